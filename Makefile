@@ -48,7 +48,7 @@ ifeq ($(OPT_$(MODE)),)
 $(error MODE is release, debug, asan, tsan or fuzz, not "$(MODE)")
 endif
 
-CPPFLAGS += -D_GNU_SOURCE -Iinclude -isystem $(GEN)
+CPPFLAGS += -D_GNU_SOURCE -Iinclude -iquote src -isystem $(GEN)
 COMMON   := -g $(OPT_$(MODE)) -fstack-protector-strong -fPIC $(WARN) -MMD -MP
 CFLAGS   += -std=gnu11 $(COMMON) $(CWARN)
 CXXFLAGS += -std=c++17 $(COMMON)
@@ -70,14 +70,18 @@ LDFLAGS  += $(filter -fsanitize%,$(OPT_$(MODE))) -Wl,-z,relro,-z,now -Wl,--as-ne
 
 comma := ,
 # A module's allowed closure, nearest first, and the system libraries of it.
-closure = $(strip $(call uniq,$(foreach d,$(DEPS_$1),$d $(call closure,$d))))
+closure = $(or $(CLOSURE_$1),$(eval CLOSURE_$1 := $(call uniq,$(foreach d,$(DEPS_$1),$d $(call closure,$d))))$(CLOSURE_$1))
 uniq    = $(if $1,$(firstword $1) $(call uniq,$(filter-out $(firstword $1),$1)))
 syslibs = $(call uniq,$(LIBS_$1) $(foreach d,$(call closure,$1),$(LIBS_$d)))
 # Only sandboxed programs link src/face; all others have only its report's shape.
-linked  = $(filter-out $(if $(filter facemain face annotate,$1),,face),$(call closure,$1))
+linked  = $(filter-out $(if $(filter sandbox face annotate,$1),,face),$(call closure,$1))
 liblibs = $(LIBS_$1) $(foreach d,$(call linked,$1),$(LIBS_$d))
 
-sources = $(wildcard src/$1/*.c) $(wildcard src/$1/*.cpp)
+MODULES := $(notdir $(LIBRARY_DIRS))
+DIRS    := $(addprefix src/,$(LIBRARY_DIRS) $(PROGRAM_DIRS))
+SOURCES := $(sort $(shell find src -name '*.c' -o -name '*.cpp'))
+# Those in a module's folder, and not in that of a module below it.
+sources = $(foreach d,$(filter %/$1,$(DIRS)),$(filter-out $(addsuffix /%,$(filter $d/%,$(DIRS))),$(filter $d/%,$(SOURCES))))
 objects = $(patsubst src/%,$B/obj/%.o,$(call sources,$1))
 
 PROTOS   := $(shell cd proto && find . -name '*.proto' | sed 's|^\./||' | LC_ALL=C sort)
@@ -150,11 +154,11 @@ $B/version: FORCE
 	@echo '$(VERSION)' | cmp -s - $@ || echo '$(VERSION)' >$@
 $B/obj/base/version.c.o: $B/version
 
-$B/obj/wire/descriptors.c.o: CFLAGS += -Wa,-I$(GEN)
-$B/obj/wire/descriptors.c.o: $(GEN)/descriptor_set.pb
-$B/obj/sharedlog/%.c.o $B/analyse/sharedlog/%.c.ok: CPPFLAGS += -isystem /usr/include/postgresql
-$B/obj/sharedlog/schema.c.o: CFLAGS += -Wa,-Iconfig/postgresql
-$B/obj/sharedlog/schema.c.o: config/postgresql/sharedlog.sql
+$B/obj/net/wire/descriptors.c.o: CFLAGS += -Wa,-I$(GEN)
+$B/obj/net/wire/descriptors.c.o: $(GEN)/descriptor_set.pb
+$B/obj/store/sharedlog/%.c.o $B/analyse/store/sharedlog/%.c.ok: CPPFLAGS += -isystem /usr/include/postgresql
+$B/obj/store/sharedlog/schema.c.o: CFLAGS += -Wa,-Iconfig/postgresql
+$B/obj/store/sharedlog/schema.c.o: config/postgresql/sharedlog.sql
 
 # The live page: its own files, and a library that the set-up command fetches.
 UPLOT := build/uplot
@@ -184,7 +188,7 @@ $B/layers/$1.so: $B/lib/lib$1.a $(foreach d,$(call linked,$1),$B/lib/lib$d.a)
 		-Wl,--end-group $(call liblibs,$1) -lc
 endef
 # The programs are archives, too, for their unit tests, which have a main of their own.
-OWN := $(MODULES) $(sort $(foreach p,$(PROGRAMS),$(DIR_$p)))
+OWN := $(notdir $(DIRS))
 $(foreach m,$(OWN),$(eval $(call module_rule,$m)))
 
 # The client library as integrators link it: in one archive, whose other symbols stay its own.
@@ -196,10 +200,10 @@ $B/lib/libbiomatch.a: $(foreach d,client $(call closure,client),$B/lib/lib$d.a)
 	$(Q)$(CROSS)ar rcs $@ $(@:.a=.o)
 
 define program_rule
-$B/$1: $(call objects,$(DIR_$1)) $(foreach d,$(call linked,$(DIR_$1)),$B/lib/lib$d.a)
+$B/$1: $(call objects,$(MAIN_$1)) $(foreach d,$(call linked,$(MAIN_$1)),$B/lib/lib$d.a)
 	@echo '  LINK    $$@'
-	$(Q)$(CC) -o $$@ $$(LDFLAGS) -pie $(call objects,$(DIR_$1)) -Wl,--start-group \
-		$(foreach d,$(call linked,$(DIR_$1)),$B/lib/lib$d.a) -Wl,--end-group $(call liblibs,$(DIR_$1))
+	$(Q)$(CC) -o $$@ $$(LDFLAGS) -pie $(call objects,$(MAIN_$1)) -Wl,--start-group \
+		$(foreach d,$(call linked,$(MAIN_$1)),$B/lib/lib$d.a) -Wl,--end-group $(call liblibs,$(MAIN_$1))
 endef
 $(foreach p,$(PROGRAMS),$(eval $(call program_rule,$p)))
 # Nothing else needs the object that needs libopencv_dnn.
@@ -212,8 +216,8 @@ LOOPBACK_SRC := $(wildcard tests/loopback/*_test.c)
 UNIT_BIN     := $(patsubst tests/%.c,$B/tests/%,$(UNIT_SRC) $(LOOPBACK_SRC))
 LIBS_openblas_test := -lopenblas
 # The cases of promtool, which it reads, are YAML.
-$B/tests/unit/alerts/rules_test: $B/lib/libyaml.a
-LIBS_rules_test := $B/lib/libyaml.a $B/lib/libbase.a -lyaml -lxxhash -lsystemd
+$B/tests/unit/alerts/rules_test: $B/lib/libconf.a
+LIBS_rules_test := $B/lib/libconf.a $B/lib/libbase.a -lyaml -lxxhash -lsystemd
 LIBS_face_test := -lturbojpeg
 LIBS_assess_test := -lturbojpeg
 LIBS_quality_test := -lturbojpeg
@@ -283,7 +287,7 @@ test: ## set up, build and run every test
 	tests/run $B unit fuzz loopback crash e2e
 
 # Whatever has threads, and the whole daemon as it starts and stops under load.
-THREADED := loopback $(addprefix unit/,alerts base/ batch client console db/db_test gallery metrics net passive service writer) \
+THREADED := loopback $(addprefix unit/,alerts base/ batch client console db/db_test gallery metrics net passport service writer) \
             e2e/stop_test e2e/osia_test e2e/mosip_test
 test-threads: ## run the tests of all that has threads under ThreadSanitizer
 	SEARCH_GALLERIES=5 $(MAKE) --no-print-directory MODE=tsan check T="$(THREADED)"
@@ -354,10 +358,10 @@ layers: $(foreach m,$(MODULES),$B/layers/$m.so) ## prove that no module reaches 
 define compile_command
 {"directory": "$(CURDIR)", "file": "$1", "command": "$(subst ",\",$(if $(filter %.cpp,$1),\
 	$(CXX) $(CPPFLAGS) -isystem /usr/include/opencv4 $(CXXFLAGS),$(CC) $(CPPFLAGS) $(CFLAGS) \
-	$(CFLAGS_$(basename $(notdir $1))) $(if $(filter src/sharedlog/%,$1),-isystem /usr/include/postgresql) \
+	$(CFLAGS_$(basename $(notdir $1))) $(if $(filter src/store/sharedlog/%,$1),-isystem /usr/include/postgresql) \
 	$(if $(filter tests/%,$1),-Itests/support -include errors.h)) -c $1)"}
 endef
-COMPILED := $(wildcard src/*/*.c src/*/*.cpp) $(UNIT_SRC) $(LOOPBACK_SRC)
+COMPILED := $(SOURCES) $(UNIT_SRC) $(LOOPBACK_SRC)
 compile_commands.json: $(GEN)/stamp ## say how each file is compiled, for clangd and other tools of editors
 	$(file >$@,[)
 	$(foreach f,$(COMPILED),$(file >>$@,$(call compile_command,$f)$(if $(filter $f,$(lastword $(COMPILED))),,$(comma))))
@@ -370,15 +374,15 @@ check-format:
 	*' version 14.'*) git ls-files '*.c' '*.h' '*.cpp' | xargs clang-format --dry-run -Werror;; \
 	*) echo "the format is not checked: that needs clang-format 14";; esac
 
-$B/analyse/%.c.ok: src/%.c .clang-tidy $(wildcard include/biomatch/*.h) | $(GEN)/stamp
+$B/analyse/%.c.ok: src/%.c .clang-tidy $(shell find include src -name '*.h') | $(GEN)/stamp
 	@mkdir -p $(@D)
 	@echo '  TIDY    $<'
 	$(Q)clang-tidy --quiet $< -- -std=gnu11 $(CPPFLAGS) $(filter -m% -D%,$(CFLAGS_$(notdir $*))) 2>$@.log || { cat $@.log; false; }
 	@touch $@
 
-analyse: $(patsubst src/%,$B/analyse/%.ok,$(wildcard src/*/*.c)) ## static analysis by clang-tidy and cppcheck
+analyse: $(patsubst src/%,$B/analyse/%.ok,$(filter %.c,$(SOURCES))) ## static analysis by clang-tidy and cppcheck
 	cppcheck -j$(shell nproc) --quiet --error-exitcode=1 --enable=warning,portability,performance \
-		--std=c11 -D_GNU_SOURCE -Iinclude --suppressions-list=.cppcheck src
+		--std=c11 -D_GNU_SOURCE -Iinclude -Isrc --suppressions-list=.cppcheck src
 
 lint: layers $(OWN:%=$B/lib/lib%.a) check-format $(GEN)/descriptor_set.pb ## layer, circle, format, length, name and proto checks
 	tests/lint/circles $B

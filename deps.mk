@@ -1,108 +1,136 @@
-# The modules and their allowed edges: the single source of the layering.
-# DEPS_x names the modules that src/x may include and link; LIBS_x the system
-# libraries that only x may use. `make layers` proves both.
+# The modules and their allowed edges: the single source of the layering. `make layers` proves it.
+#
+# A module is a folder below src, with those of its subfolders that are no modules. It is named after the folder.
+#   DEPS_x     the modules that x may include and link
+#   HEADERS_x  the headers of x that other modules may include; x.h where nothing is said
+#   LIBS_x     its system libraries
 
-MODULES := base crypto accuracy rates quality ofiq document passive yaml pack keys conf wire scrub db changes requests sharedlog audit score nn face faceworker batch policy \
-           net gallery writer client endpoint service metrics alerts console envelope dump
+LIBRARY_DIRS := base base/batch base/conf \
+                match/accuracy match/score \
+                face face/document face/nn face/pack face/quality face/worker \
+                net net/client net/wire \
+                watch/alerts watch/console watch/metrics \
+                store/audit store/changes store/db store/dump store/gallery store/keys store/sharedlog store/writer \
+                policy passport service gateway
+PROGRAM_DIRS := daemon cli face/sandbox gateway/mosip gateway/osia tools/annotate tools/calibrate
 
-DEPS_base       :=
-DEPS_quality    := base
-DEPS_ofiq       :=
-DEPS_document   := base
-DEPS_passive    := base crypto
-DEPS_crypto     :=
-DEPS_pack       := base yaml score
-DEPS_keys       := base
-DEPS_yaml       := base
-DEPS_conf       := base yaml
-DEPS_wire       := base
-DEPS_scrub      :=
-DEPS_db         := base scrub
-DEPS_changes    := base db keys
-DEPS_requests   := base db keys
-DEPS_sharedlog  := base changes keys requests
-DEPS_audit      := base wire db keys
-DEPS_score      := base
-DEPS_nn         := base
-DEPS_face       := base pack score nn quality ofiq document
-DEPS_faceworker := base pack face quality ofiq
-DEPS_accuracy   := base score
-DEPS_rates      := base accuracy
-DEPS_batch      := base
-DEPS_policy     := base yaml pack batch quality
-DEPS_net        := base
-DEPS_gallery    := base db changes requests score keys pack
-DEPS_writer     := base audit db changes requests gallery keys sharedlog
-DEPS_dump       := base audit changes db gallery wire
-DEPS_metrics    := base
-DEPS_alerts     := base
-DEPS_envelope   := base crypto
-DEPS_console    := base
-DEPS_service    := base accuracy rates passive wire audit envelope changes requests score gallery keys pack policy writer batch faceworker face db metrics quality ofiq client
-DEPS_client     := base wire
-DEPS_endpoint   := base client crypto wire
-
-# Programs: everything below src/<program> links into build/<mode>/<program>.
+# Each program, and the module that has its main().
 PROGRAMS := biomatchd biomatch biomatch-osia biomatch-mosip biomatch-face biomatch-face-opencv biomatch-calibrate biomatch-annotate
-DIR_biomatchd      := daemon
-DIR_biomatch       := cli
-DIR_biomatch-osia  := osia
-DIR_biomatch-mosip := mosip
-DIR_biomatch-face  := facemain
+MAIN_biomatchd            := daemon
+MAIN_biomatch             := cli
+MAIN_biomatch-osia        := osia
+MAIN_biomatch-mosip       := mosip
+MAIN_biomatch-face        := sandbox
 # The same with OpenCV's dnn, for models that need it: the other starts it in its place.
-DIR_biomatch-face-opencv := facemain
-DIR_biomatch-calibrate := calibrate
-DIR_biomatch-annotate := annotate
-DEPS_daemon        := base crypto passive conf pack keys db changes requests gallery writer sharedlog policy batch faceworker \
-                      service net score metrics alerts console audit envelope dump client
-DEPS_cli           := alerts passive rates base yaml conf client wire audit envelope
-DEPS_osia          := base batch client conf console db endpoint keys wire
-DEPS_mosip         := base conf console document endpoint wire
-DEPS_calibrate     := base accuracy pack face faceworker score
-DEPS_annotate      := facemain base face faceworker
-DEPS_facemain      := base pack face faceworker score
+MAIN_biomatch-face-opencv := sandbox
+MAIN_biomatch-calibrate   := calibrate
+MAIN_biomatch-annotate    := annotate
 
-LIBS_base       := -lxxhash -lsystemd -pthread
-LIBS_pack       := -lcrypto -lm
-LIBS_quality    :=
-LIBS_ofiq       := -lm
-LIBS_document   := -lexpat -lcrypto
-LIBS_passive    := -lcrypto
-LIBS_crypto     := -lcrypto
-LIBS_keys       := -lcrypto
-LIBS_yaml       := -lyaml
-LIBS_conf       :=
-LIBS_wire       := -lprotobuf-c
-LIBS_scrub      := -llmdb
-LIBS_db         := -llmdb
-LIBS_changes    := -lcrypto
-LIBS_requests   :=
-LIBS_sharedlog  := -lpq
-LIBS_audit      := -lcrypto
-LIBS_score      := -lm
-LIBS_nn         := -lm
-LIBS_face       := -lopencv_dnn -lopencv_imgproc -lopencv_core -ljpeg -lpng16 -lz -lopenjp2 \
-                   -lwebp -lwebpdemux -ltiff -lgif -lheif -lde265 -ldav1d -lstdc++ -lm -pthread
-LIBS_faceworker :=
-LIBS_accuracy   := -lm
-LIBS_rates      := -lm
-LIBS_batch      := -pthread
-LIBS_policy     := -lm
-LIBS_net        := -levent_core -lnghttp2 -lssl -lcrypto -pthread
-LIBS_gallery    := -lm
-LIBS_envelope   := -lcrypto
-LIBS_dump       := -lcrypto
-LIBS_writer     := -pthread
-LIBS_metrics    := -lm -pthread
-LIBS_alerts     := -lm -pthread
-LIBS_console    := -levent_core -pthread
-LIBS_service    := -lcrypto -pthread
-LIBS_client     := -lnghttp2 -lssl -lcrypto
-LIBS_endpoint   := -lcurl -ljansson -lsystemd
-LIBS_daemon     := -lsystemd -levent_core
-LIBS_cli        := -ljansson -lncurses -lcrypto -pthread
-LIBS_osia       := -lcjose -lcurl -ljansson -levent_openssl -levent_extra -levent_core -lssl -lcrypto -lsystemd -pthread
-LIBS_mosip      := -lcurl -ljansson -lcrypto -lm -pthread
-LIBS_calibrate  := -lcairo -ljansson -lopenblas -lcrypto -lm -pthread
-LIBS_annotate   := -lcairo -lfontconfig -lm
-LIBS_facemain   := -lseccomp
+HEADERS_base := *.h
+LIBS_base    := -lxxhash -lsystemd -lcrypto -pthread
+
+DEPS_batch := base
+
+DEPS_conf    := base
+HEADERS_conf := conf.h table.h yaml.h
+LIBS_conf    := -lyaml
+
+DEPS_score    := base
+HEADERS_score := score.h code.h
+LIBS_score    := -lm
+
+DEPS_accuracy    := base score
+HEADERS_accuracy := accuracy.h rates.h
+
+DEPS_document := base
+LIBS_document := -lexpat
+
+DEPS_nn := base
+LIBS_nn := -lm
+
+DEPS_pack := base conf score
+
+DEPS_quality    := base
+HEADERS_quality := quality.h ofiq.h
+LIBS_quality    := -lm
+
+DEPS_face    := base pack score nn quality document
+HEADERS_face := face.h codec/picture.h
+LIBS_face    := -lopencv_dnn -lopencv_imgproc -lopencv_core -ljpeg -lpng16 -lz -lopenjp2 \
+                -lwebp -lwebpdemux -ltiff -lgif -lheif -lde265 -ldav1d -lstdc++
+
+DEPS_worker    := base pack face quality
+HEADERS_worker := faceworker.h
+
+DEPS_sandbox := base pack face worker score
+LIBS_sandbox := -lseccomp
+
+DEPS_net := base
+LIBS_net := -levent_core -lnghttp2 -lssl
+
+DEPS_wire := base
+LIBS_wire := -lprotobuf-c
+
+DEPS_client := base wire
+LIBS_client := -lnghttp2 -lssl
+
+DEPS_alerts    := base
+HEADERS_alerts := alerts.h reading.h
+LIBS_alerts    := -lm
+
+DEPS_console := base
+LIBS_console := -levent_core
+
+DEPS_metrics := base
+LIBS_metrics := -lm
+
+DEPS_db := base
+LIBS_db := -llmdb
+
+DEPS_keys    := base
+HEADERS_keys := keys.h envelope.h
+
+DEPS_audit := base wire db keys
+
+DEPS_changes    := base db keys
+HEADERS_changes := changes.h requests.h
+
+DEPS_gallery    := base db changes score keys pack
+HEADERS_gallery := gallery.h models.h
+
+DEPS_sharedlog := base changes keys
+LIBS_sharedlog := -lpq
+
+DEPS_writer := base audit db changes gallery keys sharedlog
+
+DEPS_dump := base audit changes db gallery wire
+
+DEPS_policy := base conf pack batch quality
+
+DEPS_passport    := base
+HEADERS_passport := passive.h csca.h
+
+DEPS_service := base accuracy passport wire audit changes score gallery keys pack policy writer batch worker face db \
+                metrics quality client
+
+DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog policy batch worker \
+               service net score metrics alerts console audit dump client
+
+DEPS_cli := alerts passport accuracy base conf client wire audit keys
+LIBS_cli := -ljansson -lncurses
+
+DEPS_gateway    := base client conf wire
+HEADERS_gateway := endpoint.h
+LIBS_gateway    := -lcurl -ljansson
+
+DEPS_mosip := base conf console document gateway wire
+LIBS_mosip := -lm
+
+DEPS_osia := base batch client conf console db gateway keys wire
+LIBS_osia := -lcjose -levent_openssl -levent_extra
+
+DEPS_annotate := sandbox base face worker
+LIBS_annotate := -lcairo -lfontconfig
+
+DEPS_calibrate := base accuracy pack face worker score
+LIBS_calibrate := -lcairo -ljansson -lopenblas

@@ -12,10 +12,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "biomatch/audit.h"
-#include "biomatch/clock.h"
-#include "biomatch/file.h"
-#include "biomatch/writer.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "store/audit/audit.h"
+#include "store/writer/writer.h"
 
 #define MAX_WAITING 512
 /* Decisions of one row: enough for a 99th percentile, few enough for a slow disk. */

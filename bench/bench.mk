@@ -24,12 +24,12 @@ bench-face: $B/bench/face $B/bench/camera.jpg ## measure the face networks and w
 	OPENBLAS_NUM_THREADS=1 $(BENCH_MALLOC) $< build/packs/faceplugin-0.0.1 $(BENCH_PICTURES)
 
 # A process for each picture beside one for all.
-WORKER_LIBS := $(foreach d,$(call linked,facemain),$B/lib/lib$d.a)
+WORKER_LIBS := $(foreach d,$(call linked,sandbox),$B/lib/lib$d.a)
 $B/bench/worker: bench/worker.c $(WORKER_LIBS)
 	@mkdir -p $(@D)
 	@echo '  LINK    $@'
 	$(Q)$(CC) $(CPPFLAGS) $(CFLAGS) $< -o $@ $(LDFLAGS) -Wl,--start-group $(WORKER_LIBS) \
-		-Wl,--end-group $(call liblibs,facemain)
+		-Wl,--end-group $(call liblibs,sandbox)
 
 bench-worker: $B/bench/worker all ## measure what a process for each picture costs; BENCH_ARGS=TIMES, FACE=bench/face-opencv
 	OPENBLAS_NUM_THREADS=1 $(BENCH_MALLOC) \
@@ -112,8 +112,7 @@ $B/bench/audit: bench/audit.c $(foreach d,writer audit $(call linked,writer) $(c
 OBJ_serve := fill
 OBJ_soak  := process
 OBJ_fleet := fill process transact tally line timeline
-$B/obj/bench/timeline.c.o: CPPFLAGS += -Isrc/calibrate
-$B/bench/fleet: $B/obj/calibrate/plot.c.o
+$B/bench/fleet: $B/obj/tools/calibrate/plot.c.o
 define remote_rule
 $B/bench/$1: $(patsubst %,$B/obj/bench/%.c.o,$1 remote set $(OBJ_$1)) \
 		$(foreach d,gallery client $(call linked,gallery) $(call linked,client),$B/lib/lib$d.a)

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <turbojpeg.h>
 
-#include "biomatch/face.h"
-#include "biomatch/file.h"
+#include "base/file.h"
+#include "face/face.h"
 
 #define SIDE    2048
 #define NOISE   5 /* levels */

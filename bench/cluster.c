@@ -14,12 +14,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/file.h"
-#include "biomatch/log.h"
-#include "biomatch/score.h"
-#include "biomatch/sharedlog.h"
-#include "biomatch/writer.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "match/score/score.h"
+#include "store/sharedlog/sharedlog.h"
+#include "store/writer/writer.h"
 
 #define DIM         512
 #define MAX_WAITING 1000

@@ -13,9 +13,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/score.h"
+#include "base/clock.h"
 #include "faiss.h"
+#include "match/score/score.h"
 #include "remote.h"
 #include "set.h"
 

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/face.h"
-#include "biomatch/file.h"
-#include "biomatch/score.h"
+#include "base/file.h"
+#include "face/face.h"
+#include "match/score/score.h"
 
 static int embed(struct face_engine *engine, const char *path, struct face_report *report)
 {

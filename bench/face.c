@@ -12,10 +12,10 @@
 #include <immintrin.h>
 #endif
 
-#include "../src/face/network.h"
-#include "biomatch/face.h"
-#include "biomatch/file.h"
-#include "biomatch/score.h"
+#include "base/file.h"
+#include "face/face.h"
+#include "face/network.h"
+#include "match/score/score.h"
 
 #define TURNS    31
 #define MAX_WAYS 6

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/gallery.h"
+#include "base/clock.h"
 #include "remote.h"
 #include "set.h"
+#include "store/gallery/gallery.h"
 
 static void put(struct gallery_store *store, struct db_txn *txn, const struct pack *pack,
 		const struct set *set, const char *gallery, size_t i)

@@ -20,12 +20,12 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/file.h"
-#include "biomatch/score.h"
+#include "base/clock.h"
+#include "base/file.h"
 #include "fill.h"
 #include "fleet.h"
 #include "line.h"
+#include "match/score/score.h"
 #include "set.h"
 
 #define MAX_ENDPOINTS 2000

@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "biomatch/arena.h"
-#include "biomatch/net.h"
-#include "biomatch/wire.h"
 #include "grpc/health/v1/health.pb-c.h"
 #include "health.h"
+#include "net/net.h"
+#include "net/wire/wire.h"
 
 static int open_call(void *ctx, struct net_call *call, const char *path, size_t *max_message,
 		     void **state)

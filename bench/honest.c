@@ -12,9 +12,9 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/score.h"
+#include "base/clock.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
+#include "match/score/score.h"
 #include "remote.h"
 #include "set.h"
 

@@ -10,8 +10,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "biomatch/score.h"
 #include "faiss.h"
+#include "match/score/score.h"
 #include "set.h"
 
 #define BATCH    16

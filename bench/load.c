@@ -15,9 +15,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "biomatch/bytes.h"
-#include "biomatch/clock.h"
-#include "biomatch/wire.h"
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "net/wire/wire.h"
 
 #define PREFIX     5
 #define REPLY_ROOM 256

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "biomatch/score.h"
+#include "match/score/score.h"
 
 #define DIM   512
 #define TURNS 31

@@ -6,9 +6,9 @@
 #define BENCH_REMOTE_H
 
 #include "biomatch/client.h"
-#include "biomatch/keys.h"
-#include "biomatch/pack.h"
 #include "biomatch/v1/matching_service.pb-c.h"
+#include "face/pack/pack.h"
+#include "store/keys/keys.h"
 
 /* A daemon, and the store key and pack that templates for it are sealed with. */
 struct remote {

@@ -14,9 +14,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/score.h"
+#include "base/clock.h"
 #include "fill.h"
+#include "match/score/score.h"
 #include "remote.h"
 #include "set.h"
 

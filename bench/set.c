@@ -9,7 +9,7 @@
 #include <sys/mman.h>
 #include <time.h>
 
-#include "biomatch/score.h"
+#include "match/score/score.h"
 
 void *set_memory(size_t bytes)
 {

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "biomatch/code.h"
+#include "match/score/code.h"
 
 #define SET_SEGMENT_ROWS 4096
 #define SET_MAX_FOUND    64

@@ -10,8 +10,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/score.h"
+#include "base/clock.h"
+#include "match/score/score.h"
 #include "remote.h"
 #include "set.h"
 

@@ -19,10 +19,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/file.h"
-#include "biomatch/score.h"
+#include "base/clock.h"
+#include "base/file.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
+#include "match/score/score.h"
 #include "process.h"
 #include "remote.h"
 #include "set.h"

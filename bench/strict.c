@@ -8,9 +8,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "biomatch/accuracy.h"
-#include "biomatch/clock.h"
-#include "biomatch/score.h"
+#include "base/clock.h"
+#include "match/accuracy/accuracy.h"
+#include "match/score/score.h"
 #include "remote.h"
 #include "set.h"
 

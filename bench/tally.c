@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/clock.h"
+#include "base/clock.h"
 #include "fleet.h"
 
 #define WHOLE STAGES /* not a stage: all of a call */

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/clock.h"
+#include "base/clock.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "fleet.h"
 #include "grpc/health/v1/health.pb-c.h"

@@ -13,11 +13,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/faceworker.h"
-#include "biomatch/file.h"
-#include "biomatch/priority.h"
-#include "biomatch/score.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/priority.h"
+#include "face/worker/faceworker.h"
+#include "match/score/score.h"
 
 #define MOST      10000
 #define A_SECOND  40 /* pictures */

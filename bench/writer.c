@@ -12,10 +12,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/file.h"
-#include "biomatch/score.h"
-#include "biomatch/writer.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "match/score/score.h"
+#include "store/writer/writer.h"
 
 #define DIM         512
 #define MAX_WAITING 1000

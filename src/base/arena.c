@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/bytes.h"
+#include "bytes.h"
 
 #define ARENA_ALIGN 64
 /* Large enough that a call without pictures needs one block. */

@@ -1,4 +1,4 @@
-#include "biomatch/bytes.h"
+#include "bytes.h"
 
 #include <xxhash.h>
 

@@ -1,4 +1,4 @@
-#include "biomatch/clock.h"
+#include "clock.h"
 
 #include <limits.h>
 #include <stdatomic.h>

@@ -1,4 +1,4 @@
-#include "biomatch/file.h"
+#include "file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "biomatch/bytes.h"
+#include "bytes.h"
 
 int file_read_full(int fd, void *data, size_t len)
 {

@@ -1,4 +1,4 @@
-#include "biomatch/listen.h"
+#include "listen.h"
 
 #include <arpa/inet.h>
 #include <errno.h>
@@ -8,8 +8,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "biomatch/log.h"
-#include "biomatch/parse.h"
+#include "log.h"
+#include "parse.h"
 
 #define BACKLOG 1024
 

@@ -1,4 +1,4 @@
-#include "biomatch/log.h"
+#include "log.h"
 
 #include <stdarg.h>
 #include <stdatomic.h>

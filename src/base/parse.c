@@ -1,4 +1,4 @@
-#include "biomatch/parse.h"
+#include "parse.h"
 
 #include <errno.h>
 #include <math.h>

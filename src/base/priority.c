@@ -1,4 +1,4 @@
-#include "biomatch/priority.h"
+#include "priority.h"
 
 #include <linux/sched.h>
 #include <linux/sched/types.h>
@@ -8,7 +8,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#include "biomatch/clock.h"
+#include "clock.h"
 
 /* Enough for a turn of a network thread; the scheduler's own are 0.7 ms and more. */
 #define PROMPT_SLICE_NS (CLOCK_NS_PER_MS * 3 / 10)

@@ -1,4 +1,4 @@
-#include "biomatch/processors.h"
+#include "processors.h"
 
 #include <limits.h>
 #include <sched.h>

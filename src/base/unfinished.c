@@ -1,4 +1,4 @@
-#include "biomatch/unfinished.h"
+#include "unfinished.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "biomatch/file.h"
+#include "file.h"
 
 #define UNFINISHED_MAX 8
 

@@ -1,3 +1,3 @@
-#include "biomatch/version.h"
+#include "version.h"
 
 const char bm_version[] = BIOMATCH_VERSION;

@@ -6,13 +6,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "biomatch/bytes.h"
-#include "biomatch/envelope.h"
-#include "biomatch/file.h"
+#include "base/bytes.h"
+#include "base/file.h"
 #include "cli.h"
+#include "store/keys/envelope.h"
 
 #include "biomatch/v1/audit.pb-c.h"
-#include "biomatch/wire.h"
+#include "net/wire/wire.h"
 
 #define KEY_MAX  1024
 #define PATH_LEN 4096

@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "biomatch/file.h"
+#include "base/file.h"
 #include "cli.h"
 #include "local.h"
 
@@ -18,7 +18,7 @@
 #define MAX_TEXT     128
 #define CHUNK        ((size_t)1 << 20)
 
-/* What the program is started with; see src/annotate/main.c. */
+/* What the program is started with; see src/tools/annotate/main.c. */
 struct annotation {
 	char text[MAX_TEXT];
 	const char *colour;

@@ -6,10 +6,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "biomatch/audit.h"
-#include "biomatch/parse.h"
-#include "biomatch/wire.h"
+#include "base/parse.h"
 #include "cli.h"
+#include "net/wire/wire.h"
+#include "store/audit/audit.h"
 
 #define ENTRY_ARENA (64 * AUDIT_ENTRY_MAX)
 

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "biomatch/file.h"
-#include "biomatch/unfinished.h"
+#include "base/file.h"
+#include "base/unfinished.h"
 #include "cli.h"
 
 #define BACKUP_KEY_MAX 1024

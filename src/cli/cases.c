@@ -3,7 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "biomatch/file.h"
+#include "base/file.h"
 #include "biomatch/v1/case_service.pb-c.h"
 #include "command.h"
 

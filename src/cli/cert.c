@@ -10,10 +10,10 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#include "biomatch/bytes.h"
-#include "biomatch/file.h"
-#include "biomatch/parse.h"
-#include "biomatch/pem.h"
+#include "base/bytes.h"
+#include "base/file.h"
+#include "base/parse.h"
+#include "base/pem.h"
 #include "cert.h"
 
 #define PATH_MAX_LEN 4096

@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "biomatch/bytes.h"
+#include "base/bytes.h"
 #include "biomatch/client.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "biomatch/v1/analysis_service.pb-c.h"

@@ -9,7 +9,7 @@
 #include <argp.h>
 #include <stdbool.h>
 
-#include "biomatch/yaml.h"
+#include "base/conf/yaml.h"
 #include "cli.h"
 
 enum option_key {

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "biomatch/clock.h"
+#include "base/clock.h"
 #include "cli.h"
 
 #define CONNECT_MS  10000

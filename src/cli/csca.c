@@ -1,5 +1,5 @@
 /* csca import: what states publish about their signers becomes the service's trust in passports. */
-#include "biomatch/csca.h"
+#include "passport/csca.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -22,11 +22,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "biomatch/conf.h"
-#include "biomatch/file.h"
-#include "biomatch/parse.h"
-#include "biomatch/version.h"
-#include "biomatch/yaml.h"
+#include "base/conf/conf.h"
+#include "base/conf/yaml.h"
+#include "base/file.h"
+#include "base/parse.h"
+#include "base/version.h"
 #include "cli.h"
 #include "fetch.h"
 #include "local.h"

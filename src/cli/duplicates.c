@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "biomatch/file.h"
+#include "base/file.h"
 #include "command.h"
 
 static const struct method find_method = {"/biomatch.v1.MatchingService/FindDuplicates",

@@ -4,7 +4,7 @@
 #ifndef CLI_FETCH_H
 #define CLI_FETCH_H
 
-#include "biomatch/reading.h"
+#include "watch/alerts/reading.h"
 
 /*
  * Fetches a page of the operators' port, allowing each wait this time. The caller frees *out;

@@ -11,7 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "biomatch/clock.h"
+#include "base/clock.h"
 
 #define FOLDER_JOBS    4 /* where nobody says how many */
 #define FIRST_WAIT_MS  200

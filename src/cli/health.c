@@ -1,7 +1,7 @@
 /* health, reload, version. */
 #include <stdio.h>
 
-#include "biomatch/version.h"
+#include "base/version.h"
 #include "cli.h"
 #include "grpc/health/v1/health.pb-c.h"
 

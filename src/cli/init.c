@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "biomatch/yaml.h"
+#include "base/conf/yaml.h"
 #include "cli.h"
 #include "local.h"
 

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/bytes.h"
+#include "base/bytes.h"
 #include "cli.h"
 
 json_t *text_json(const char *text)

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "biomatch/bytes.h"
-#include "biomatch/file.h"
+#include "base/bytes.h"
+#include "base/file.h"
 #include "command.h"
 
 #define KEY_LEN     32

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/bytes.h"
-#include "biomatch/file.h"
-#include "biomatch/wire.h"
+#include "base/bytes.h"
+#include "base/file.h"
 #include "cli.h"
+#include "net/wire/wire.h"
 
 static const struct method verify_method = {"/biomatch.v1.MatchingService/Verify",
 					    &biomatch__v1__verify_response__descriptor, false};

@@ -2,7 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "biomatch/parse.h"
+#include "base/parse.h"
 #include "command.h"
 
 static void model_print_staged(const ProtobufCMessage *reply)

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "biomatch/file.h"
+#include "base/file.h"
 #include "command.h"
 
 static const struct method rates_method = {"/biomatch.v1.AdminService/GetErrorRates",

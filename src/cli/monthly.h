@@ -7,8 +7,8 @@
 
 #include <stdio.h>
 
-#include "biomatch/rates.h"
 #include "cli.h"
+#include "match/accuracy/rates.h"
 
 /* "2026-11" */
 #define MONTH_LEN 7

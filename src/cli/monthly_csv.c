@@ -1,4 +1,4 @@
-#include "biomatch/file.h"
+#include "base/file.h"
 #include "monthly.h"
 
 static void monthly_csv_figure(const struct rates_figure *f, FILE *out)

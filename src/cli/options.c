@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/parse.h"
+#include "base/parse.h"
 #include "command.h"
 
 static void options_parse_time(struct argp_state *state, const char *option, const char *arg,

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "biomatch/file.h"
-#include "biomatch/parse.h"
+#include "base/file.h"
+#include "base/parse.h"
 #include "biomatch/v1/policy_service.pb-c.h"
 #include "command.h"
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/bytes.h"
+#include "base/bytes.h"
 #include "cli.h"
 
 #define CELL_MAX   160

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "biomatch/yaml.h"
+#include "base/conf/yaml.h"
 #include "command.h"
 
 #define PATH_LEN 4096

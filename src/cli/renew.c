@@ -12,11 +12,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/conf.h"
-#include "biomatch/file.h"
-#include "biomatch/parse.h"
-#include "biomatch/pem.h"
+#include "base/clock.h"
+#include "base/conf/conf.h"
+#include "base/file.h"
+#include "base/parse.h"
+#include "base/pem.h"
 #include "cert.h"
 #include "fetch.h"
 #include "local.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "biomatch/file.h"
+#include "base/file.h"
 #include "cli.h"
 
 /* Some ten million files. */

@@ -5,10 +5,10 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "biomatch/bytes.h"
-#include "biomatch/file.h"
-#include "biomatch/wire.h"
+#include "base/bytes.h"
+#include "base/file.h"
 #include "cli.h"
+#include "net/wire/wire.h"
 
 static int request_read_template(struct probe *p)
 {

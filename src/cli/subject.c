@@ -1,7 +1,7 @@
 /* subject show, image, delete, delete-encounter, hold, release, holds. */
 #include <stdio.h>
 
-#include "biomatch/file.h"
+#include "base/file.h"
 #include "command.h"
 
 const struct method subject_image_method = {"/biomatch.v1.EnrolmentService/GetImage",

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "biomatch/parse.h"
+#include "base/parse.h"
 #include "cli.h"
 #include "fetch.h"
 

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/clock.h"
+#include "base/clock.h"
 #include "folder.h"
 #include "report.h"
 

@@ -11,10 +11,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "biomatch/conf.h"
+#include "base/conf/conf.h"
 #include "biomatch/error.h"
-#include "biomatch/net.h"
-#include "biomatch/service.h"
+#include "net/net.h"
+#include "service/service.h"
 
 #define DAEMON_MESSAGE_LEN 512
 

@@ -5,14 +5,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "biomatch/changes.h"
-#include "biomatch/clock.h"
-#include "biomatch/db.h"
-#include "biomatch/keys.h"
-#include "biomatch/requests.h"
-#include "biomatch/sharedlog.h"
-#include "biomatch/version.h"
+#include "base/clock.h"
+#include "base/version.h"
 #include "offline.h"
+#include "store/changes/changes.h"
+#include "store/changes/requests.h"
+#include "store/db/db.h"
+#include "store/keys/keys.h"
+#include "store/sharedlog/sharedlog.h"
 
 /* Longer than for a write: no endpoint is waiting. */
 #define SEED_PATIENCE_NS (120 * CLOCK_NS_PER_SEC)

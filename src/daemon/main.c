@@ -8,12 +8,12 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/crypto.h"
-#include "biomatch/file.h"
-#include "biomatch/log.h"
-#include "biomatch/unfinished.h"
-#include "biomatch/version.h"
+#include "base/clock.h"
+#include "base/crypto.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/unfinished.h"
+#include "base/version.h"
 #include "daemon.h"
 #include "offline.h"
 #include "process.h"

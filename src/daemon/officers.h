@@ -5,7 +5,7 @@
 #ifndef DAEMON_OFFICERS_H
 #define DAEMON_OFFICERS_H
 
-#include "biomatch/net.h"
+#include "net/net.h"
 
 #define OFFICERS_FILES 6
 

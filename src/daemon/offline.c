@@ -12,20 +12,20 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "biomatch/audit.h"
-#include "biomatch/changes.h"
-#include "biomatch/clock.h"
-#include "biomatch/db.h"
-#include "biomatch/dump.h"
-#include "biomatch/envelope.h"
-#include "biomatch/gallery.h"
-#include "biomatch/keys.h"
-#include "biomatch/models.h"
-#include "biomatch/pack.h"
-#include "biomatch/requests.h"
-#include "biomatch/unfinished.h"
-#include "biomatch/writer.h"
+#include "base/clock.h"
+#include "base/unfinished.h"
+#include "face/pack/pack.h"
 #include "process.h"
+#include "store/audit/audit.h"
+#include "store/changes/changes.h"
+#include "store/changes/requests.h"
+#include "store/db/db.h"
+#include "store/dump/dump.h"
+#include "store/gallery/gallery.h"
+#include "store/gallery/models.h"
+#include "store/keys/envelope.h"
+#include "store/keys/keys.h"
+#include "store/writer/writer.h"
 
 #define ENTRY_ARENA (64 * AUDIT_ENTRY_MAX)
 

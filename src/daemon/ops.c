@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "biomatch/version.h"
+#include "base/version.h"
 
 static int ops_render_ready(void *ctx, FILE *out)
 {

@@ -9,12 +9,12 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 
-#include "biomatch/console.h"
-#include "biomatch/metrics.h"
-#include "biomatch/net.h"
-#include "biomatch/service.h"
+#include "net/net.h"
 #include "page.h"
+#include "service/service.h"
 #include "status.h"
+#include "watch/console/console.h"
+#include "watch/metrics/metrics.h"
 
 /* Pages that are rendered: metrics, liveness, readiness and status. */
 #define OPS_FACTS 4

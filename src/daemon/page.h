@@ -5,7 +5,7 @@
 #ifndef DAEMON_PAGE_H
 #define DAEMON_PAGE_H
 
-#include "biomatch/console.h"
+#include "watch/console/console.h"
 
 #define PAGE_FILES 11
 

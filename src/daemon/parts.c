@@ -1,7 +1,7 @@
 /* The parts of the daemon whose threads are watched. */
-#include "biomatch/pulse.h"
-#include "biomatch/writer.h"
+#include "base/pulse.h"
 #include "ops.h"
+#include "store/writer/writer.h"
 
 void ops_net_stat(const struct ops *ops, struct net_stat *out)
 {

@@ -1,7 +1,7 @@
-#include "biomatch/clock.h"
-#include "biomatch/models.h"
-#include "biomatch/writer.h"
+#include "base/clock.h"
 #include "ops.h"
+#include "store/gallery/models.h"
+#include "store/writer/writer.h"
 
 static bool ready_admits_nobody(const struct ops *ops)
 {

@@ -9,10 +9,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "biomatch/db.h"
-#include "biomatch/keys.h"
-#include "biomatch/log.h"
-#include "biomatch/policy.h"
+#include "base/log.h"
+#include "policy/policy.h"
+#include "store/db/db.h"
+#include "store/keys/keys.h"
 
 /* Ticks from a refused file of revocation lists to the next try. */
 #define CRL_RETRY 30

@@ -10,10 +10,10 @@
 #include <pthread.h>
 #include <sys/stat.h>
 
-#include "biomatch/passive.h"
 #include "daemon.h"
 #include "officers.h"
 #include "ops.h"
+#include "passport/passive.h"
 
 /* Identifies one version of a file; zero if there is no file. */
 struct stamp {

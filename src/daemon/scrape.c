@@ -3,16 +3,16 @@
 #include <string.h>
 #include <sys/resource.h>
 
-#include "biomatch/audit.h"
-#include "biomatch/batch.h"
-#include "biomatch/changes.h"
-#include "biomatch/clock.h"
-#include "biomatch/log.h"
-#include "biomatch/passive.h"
-#include "biomatch/score.h"
-#include "biomatch/version.h"
-#include "biomatch/writer.h"
+#include "base/batch/batch.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/version.h"
+#include "match/score/score.h"
 #include "ops.h"
+#include "passport/passive.h"
+#include "store/audit/audit.h"
+#include "store/changes/changes.h"
+#include "store/writer/writer.h"
 
 /* Galleries with series of their own; further ones are added up under "other". */
 #define MAX_GALLERIES 256

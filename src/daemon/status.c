@@ -7,12 +7,12 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "biomatch/alerts.h"
-#include "biomatch/clock.h"
-#include "biomatch/log.h"
-#include "biomatch/sharedlog.h"
-#include "biomatch/writer.h"
+#include "base/clock.h"
+#include "base/log.h"
 #include "ops.h"
+#include "store/sharedlog/sharedlog.h"
+#include "store/writer/writer.h"
+#include "watch/alerts/alerts.h"
 
 #define READ_EVERY_S 15
 /* A page that is opened several times need not read the metrics each time. */

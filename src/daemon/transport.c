@@ -2,9 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/metrics.h"
-#include "biomatch/policy.h"
 #include "daemon.h"
+#include "policy/policy.h"
+#include "watch/metrics/metrics.h"
 
 /*
  * Made in open, freed in close: the transport's last callback, which comes after

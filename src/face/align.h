@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "biomatch/face.h"
+#include "face.h"
 
 #define ALIGN_SIDE 112
 /* Two looks at the landmarks of an upright, whole face disagree by less. */

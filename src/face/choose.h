@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "biomatch/face.h"
+#include "face.h"
 
 #ifdef __cplusplus
 extern "C" {

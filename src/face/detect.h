@@ -5,7 +5,7 @@
 #include <opencv2/core.hpp>
 #include <vector>
 
-#include "biomatch/face.h"
+#include "face.h"
 #include "network.h"
 
 /*

@@ -9,20 +9,20 @@
 #include "choose.h"
 #include "crop.h"
 #include "detect.h"
+#include "face/codec/decoders.h"
 #include "feed.h"
 #include "geometry.h"
 #include "judge.h"
-#include "picture.h"
 #include "recognise.h"
 #include "view.h"
 
 extern "C" {
-#include "biomatch/clock.h"
-#include "biomatch/log.h"
+#include "base/clock.h"
+#include "base/log.h"
 /* C lets a function have the name of a struct. */
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wshadow"
-#include "biomatch/score.h"
+#include "match/score/score.h"
 #pragma GCC diagnostic pop
 }
 

@@ -5,7 +5,7 @@
 #ifndef FACE_GEOMETRY_H
 #define FACE_GEOMETRY_H
 
-#include "biomatch/face.h"
+#include "face.h"
 
 #ifdef __cplusplus
 extern "C" {

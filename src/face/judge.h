@@ -4,7 +4,7 @@
 
 #include <opencv2/core.hpp>
 
-#include "biomatch/face.h"
+#include "face.h"
 
 /*
  * Judges a face of a BGR picture; step is the mean step of its JPEG's luminance

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/file.h"
-#include "biomatch/log.h"
-#include "biomatch/nn.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "face/nn/nn.h"
 #include "opencv.h"
 
 /* Multiplications for a picture: seconds of a core, and more than any face needs. */

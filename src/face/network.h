@@ -9,8 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "biomatch/nn.h"
-#include "biomatch/pack.h"
+#include "face/nn/nn.h"
+#include "face/pack/pack.h"
 
 #ifdef __cplusplus
 extern "C" {

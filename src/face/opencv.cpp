@@ -5,7 +5,7 @@
 #include <opencv2/dnn.hpp>
 
 extern "C" {
-#include "biomatch/log.h"
+#include "base/log.h"
 }
 
 struct opencv_net {

@@ -7,7 +7,7 @@
 
 #include <stddef.h>
 
-#include "biomatch/pack.h"
+#include "face/pack/pack.h"
 
 #ifdef __cplusplus
 extern "C" {

@@ -5,7 +5,7 @@
 #include <opencv2/core.hpp>
 #include <vector>
 
-#include "biomatch/face.h"
+#include "face.h"
 
 /* A picture at one size and one way up. */
 struct view {

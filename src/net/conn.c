@@ -7,9 +7,9 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "biomatch/bytes.h"
-#include "biomatch/clock.h"
-#include "biomatch/log.h"
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/log.h"
 #include "h2.h"
 #include "tls.h"
 

@@ -2,7 +2,7 @@
 
 #include <unistd.h>
 
-#include "biomatch/clock.h"
+#include "base/clock.h"
 
 /* From one look at whether the end is in a hurry to the next. */
 #define CORE_LOOK_NS (100 * CLOCK_NS_PER_MS)

@@ -11,7 +11,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "biomatch/net.h"
+#include "net.h"
 
 /* Buckets of endpoints that are connected. */
 #define CORE_PLACES 1024

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/clock.h"
+#include "base/clock.h"
 
 #define TIMEOUT_DIGITS 8
 /* The first allocation for a message; from there on it doubles. */

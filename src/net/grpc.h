@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "biomatch/bytes.h"
+#include "base/bytes.h"
 #include "biomatch/error.h"
 
 /* The prefix of a message: compressed flag, length. */

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/bytes.h"
-#include "biomatch/clock.h"
-#include "biomatch/log.h"
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/log.h"
 
 #define CONNECTION_WINDOW (4 << 20)
 #define LEAST_WINDOW      (64 << 10)

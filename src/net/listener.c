@@ -9,9 +9,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "biomatch/listen.h"
-#include "biomatch/log.h"
-#include "biomatch/parse.h"
+#include "base/listen.h"
+#include "base/log.h"
+#include "base/parse.h"
 
 /* Connections taken at once before other work gets its turn. */
 #define ACCEPT_AT_ONCE 64

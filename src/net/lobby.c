@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/log.h"
+#include "base/clock.h"
+#include "base/log.h"
 #include "listener.h"
 #include "tls.h"
 #include "turns.h"

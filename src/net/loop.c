@@ -6,9 +6,9 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/priority.h"
-#include "biomatch/pulse.h"
+#include "base/clock.h"
+#include "base/priority.h"
+#include "base/pulse.h"
 
 #define LOOP_SWEEP_NS (250 * CLOCK_NS_PER_MS)
 /* Priorities of events: 0, the default 1, and LOOP_BEHIND. */

@@ -14,8 +14,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "biomatch/bytes.h"
-#include "biomatch/clock.h"
+#include "base/bytes.h"
+#include "base/clock.h"
 
 /* Fuzzers are compiled with a smaller burst, so that a flood is a short input. */
 #ifndef METER_BURST

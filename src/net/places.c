@@ -1,7 +1,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/bytes.h"
+#include "base/bytes.h"
 #include "core.h"
 
 /* A quarter of the places, and never fewer than this, is every endpoint's share. */

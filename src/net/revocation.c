@@ -4,8 +4,8 @@
 #include <openssl/x509v3.h>
 #include <stdio.h>
 
-#include "biomatch/log.h"
-#include "biomatch/pem.h"
+#include "base/log.h"
+#include "base/pem.h"
 #include "tls.h"
 
 static int revocation_fail(char message[256], const char *file, const char *what)

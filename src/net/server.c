@@ -1,7 +1,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "biomatch/clock.h"
+#include "base/clock.h"
 #include "lobby.h"
 #include "tls.h"
 

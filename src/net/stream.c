@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
-#include "biomatch/bytes.h"
-#include "biomatch/clock.h"
+#include "base/bytes.h"
+#include "base/clock.h"
 #include "stream_call.h"
 
 struct net_call *stream_make(struct streams *streams, int32_t id)

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/bytes.h"
-#include "biomatch/clock.h"
+#include "base/bytes.h"
+#include "base/clock.h"
 #include "stream_call.h"
 
 /*

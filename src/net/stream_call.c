@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
-#include "biomatch/bytes.h"
-#include "biomatch/clock.h"
+#include "base/bytes.h"
+#include "base/clock.h"
 
 bool stream_hold(struct net_call *call, size_t bytes)
 {

@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/parse.h"
+#include "base/clock.h"
+#include "base/parse.h"
 #include "stream_call.h"
 
 /* Of one request. */

@@ -8,7 +8,7 @@
  */
 #include <stdio.h>
 
-#include "biomatch/clock.h"
+#include "base/clock.h"
 #include "stream_call.h"
 
 #define WEB_POLICY                                                                                 \

@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "biomatch/file.h"
-#include "biomatch/log.h"
-#include "biomatch/pem.h"
-#include "biomatch/priority.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "base/pem.h"
+#include "base/priority.h"
 #include "tls.h"
 
 /* CAs between an endpoint's certificate and the root. */

@@ -8,8 +8,8 @@
 
 #include <openssl/ssl.h>
 
-#include "biomatch/net.h"
 #include "meter.h"
+#include "net.h"
 
 /* before is the context in use, NULL at a start. */
 int tls_context(const struct net_options *options, SSL_CTX *before, SSL_CTX **out,

@@ -3,7 +3,7 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
-#include "biomatch/bytes.h"
+#include "base/bytes.h"
 
 bool net_turns_take(struct net_turns *turns, uint64_t address, int64_t now_ns)
 {

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "biomatch/clock.h"
+#include "base/clock.h"
 
 /* At once, and one more each time that this has passed. */
 #define TURNS_BURST    16

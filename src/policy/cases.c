@@ -1,8 +1,8 @@
 /* The option `cases` of a purpose: which decisions officers make. */
 #include <string.h>
 
-#include "biomatch/parse.h"
-#include "policy.h"
+#include "base/parse.h"
+#include "loaded.h"
 
 #define CASES_MAX_RANK 99
 

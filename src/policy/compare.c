@@ -6,7 +6,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "policy.h"
+#include "loaded.h"
 
 enum setting_kind {
 	SETTING_TEXT,

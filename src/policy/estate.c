@@ -1,9 +1,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/parse.h"
-#include "policy.h"
+#include "base/clock.h"
+#include "base/parse.h"
+#include "loaded.h"
 
 #define PART_MAX   63
 #define MAX_NUMBER 100000

@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/parse.h"
-#include "policy.h"
+#include "base/parse.h"
+#include "loaded.h"
 
 #define NAME_MAX_LEN 64
 /* An encounter's type is no longer. */

@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "policy.h"
+#include "loaded.h"
 
 int policy_check_name(const char *s, size_t len, size_t max)
 {

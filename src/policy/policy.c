@@ -1,4 +1,4 @@
-#include "policy.h"
+#include "loaded.h"
 
 #include <assert.h>
 #include <math.h>

@@ -1,61 +1,231 @@
 /*
- * The module's own view of a policy: what load.c makes and policy.c asks.
+ * Policy: which endpoint may do what, under which purpose, how strictly. What no
+ * purpose allows is denied.
+ *
+ * Thread: a policy is immutable once open; any thread.
+ * Errors: BM_ECONF with file, line and reason in the message; BM_EPEER,
+ * BM_EPURPOSE, BM_EDENIED from policy_decide.
+ * Owns: all strings, until policy_close.
  */
 #ifndef POLICY_POLICY_H
 #define POLICY_POLICY_H
 
-#include "biomatch/arena.h"
-#include "biomatch/policy.h"
-#include "biomatch/yaml.h"
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
 
-/* Endpoints of one class and supplier at one site. */
-struct estate_group {
-	const char *site, *class, *supplier; /* the last is "" where none is named */
-	uint64_t first, count;               /* of their numbers */
-	int64_t from_ms, until_ms;           /* when they are in service */
-	uint64_t *retired;                   /* numbers that are no longer */
-	size_t n_retired;
+#include "base/batch/batch.h"
+#include "base/bytes.h"
+#include "biomatch/error.h"
+#include "face/pack/pack.h"
+#include "face/quality/quality.h"
+
+#define POLICY_MESSAGE_LEN 512
+/* The longest candidate list that a purpose may allow. */
+#define POLICY_MAX_CANDIDATES 256
+/* The most attempts that a window may allow, and the longest window. */
+#define POLICY_MAX_ATTEMPTS  1000
+#define POLICY_MAX_WINDOW_MS (UINT64_C(7) * 24 * 3600 * 1000)
+/* The longest time that a purpose may keep what it enrols. */
+#define POLICY_MAX_RETENTION_MS (UINT64_C(36525) * 24 * 3600 * 1000)
+/* The most frames that a purpose may allow in one probe. */
+#define POLICY_MAX_FRAMES 5
+/* The most references of a subject that a purpose may have compared, and how many it has by
+ * default. */
+#define POLICY_MAX_REFERENCES     16
+#define POLICY_DEFAULT_REFERENCES 4
+
+/* What an endpoint may be allowed to do. */
+enum policy_operation {
+	POLICY_VERIFY,
+	POLICY_COMPARE,
+	POLICY_IDENTIFY,
+	POLICY_ENROL,
+	POLICY_READ,   /* GetSubject */
+	POLICY_DELETE, /* DeleteEncounter, DeleteSubject */
+	POLICY_ANALYSE,
+	POLICY_EXTRACT,
+	POLICY_ADMIN,  /* galleries */
+	POLICY_AUDIT,  /* the audit log */
+	POLICY_FOLLOW, /* the change log */
+	POLICY_VERIFY_DOCUMENT,
+	POLICY_HOLD,            /* legal holds */
+	POLICY_IMAGE,           /* kept pictures */
+	POLICY_UPDATE,          /* UpdateEncounter and its like, MoveEncounter, MergeSubjects */
+	POLICY_LIST,            /* ListSubjects */
+	POLICY_IDENTIFY_STORED, /* IdentifySubject, IdentifyEncounter */
+	POLICY_TEMPLATE,        /* ReadTemplate */
+	POLICY_DUPLICATES,      /* FindDuplicates */
+	POLICY_BACKUP,          /* the whole store */
+	POLICY_READ_POLICY,     /* GetPolicy, ListPolicies */
+	POLICY_PROPOSE_POLICY,
+	POLICY_APPROVE_POLICY,
+	POLICY_CASES,     /* what officers decide */
+	POLICY_SHARE,     /* for other daemons: parts of searches */
+	POLICY_CALIBRATE, /* MeasureGallery, KeepCalibration */
+	POLICY_REPORT,    /* GetErrorRates */
+	POLICY_OPERATIONS
 };
 
-struct policy {
-	struct yaml_tree *tree; /* all texts */
-	struct arena arena;     /* all arrays */
-	const char *version, *deployment;
-	struct policy_purpose *purposes;
-	size_t n_purposes;
-	struct estate_group *groups; /* none: every site, class and number */
-	size_t n_groups;
+/* The name used in policy files: "verify", "compare", ... */
+const char *policy_operation_name(enum policy_operation operation);
+
+/* An endpoint, from its certificate: biomatch://deployment/site/class/number. */
+struct policy_endpoint {
+	char deployment[64], site[64], class[64], number[32];
+};
+/* BM_EPEER for anything else. Parts are 1 or more of a-z A-Z 0-9 '-' '_' '.'. */
+int policy_endpoint_parse(const char *uri, struct policy_endpoint *out) BM_MUST_CHECK;
+
+/* What happens where a face does not look live. */
+enum policy_pad {
+	POLICY_PAD_OFF,    /* nobody looks */
+	POLICY_PAD_REFER,  /* REFER: an officer looks */
+	POLICY_PAD_REJECT, /* the call fails: BM_EATTACK */
+	POLICY_PADS
 };
 
-/* As policies write them. */
-extern const char *const policy_priority_names[BATCH_PRIORITIES];
-extern const char *const policy_pad_names[POLICY_PADS];
-extern const char *const policy_case_names[POLICY_CASE_KINDS];
-extern const char *const policy_calibration_names[POLICY_CALIBRATIONS];
+/* What opens a case for an officer. */
+enum policy_case {
+	POLICY_CASE_REFER,     /* Verify is referred, but for a score */
+	POLICY_CASE_UNCERTAIN, /* for its score */
+	POLICY_CASE_DUPLICATE, /* Enrol finds somebody */
+	POLICY_CASE_KINDS
+};
+struct policy_cases {
+	uint32_t open;               /* 1 << enum policy_case; 0 for none */
+	uint64_t within_ms, keep_ms; /* to decide it; until it is erased */
+	unsigned min_rank;           /* of the officer; 0 for any */
+	bool keep_image;
+};
 
-/* What a purpose has that does not say otherwise. */
-#define POLICY_PURPOSE_DEFAULT                                                                     \
-	{                                                                                          \
-		.max_frames = 1, .max_references = POLICY_DEFAULT_REFERENCES                       \
-	}
+/* What turns target_fpir into a threshold. */
+enum policy_calibration {
+	POLICY_CALIBRATION_PACK,         /* that of the model pack */
+	POLICY_CALIBRATION_GALLERY,      /* what was measured on the gallery, where it was */
+	POLICY_CALIBRATION_EXTRAPOLATED, /* the same, also for rates that were not measured */
+	POLICY_CALIBRATIONS
+};
 
-/* The purpose of a name; NULL where there is none. */
-const struct policy_purpose *policy_find(const struct policy *policy, const char *name);
-/* BM_EINVAL unless s is 1 to max bytes of a-z A-Z 0-9 '-' '_' '.'. */
-int policy_check_name(const char *s, size_t len, size_t max) BM_MUST_CHECK;
-/* The operation of this name; BM_EINVAL. */
-int policy_operation_parse(const char *name, enum policy_operation *out) BM_MUST_CHECK;
+/* What one purpose allows. A rate that it has no use for is 0. */
+struct policy_purpose {
+	const char *name;
+	const char *legal_basis;
+	const char *const *classes; /* endpoint classes; "*" for every one */
+	size_t n_classes;
+	const char *const *suppliers; /* of endpoints; every one where there are none */
+	size_t n_suppliers;
+	const char *const *galleries; /* "*" for every one */
+	size_t n_galleries;
+	uint32_t operations;   /* 1 << enum policy_operation */
+	double target_fmr;     /* Verify, Compare, VerifyDocument */
+	double refer_fmr;      /* scores between the two are referred; 0 for none */
+	double target_fpir;    /* Identify and its like and the duplicate check, over all references
+				  searched */
+	uint64_t gallery_size; /* references that target_fpir was checked for */
+	enum policy_calibration calibration;
+	unsigned max_candidates;
+	unsigned max_frames;     /* of one probe */
+	unsigned max_references; /* of the subject, that Verify compares with */
+	bool fuse_references;    /* into one; else the best of them decides */
+	const char *const
+		*reference_types; /* encounter types that count; all where there are none */
+	size_t n_reference_types;
+	/* Of an endpoint on a subject without a match, in a window; a limit of 0 is none. */
+	struct {
+		unsigned limit;
+		uint64_t window_ms;
+		uint32_t operations; /* see policy_limits_attempts */
+	} attempts;
+	uint64_t retention_ms; /* what it enrols expires so long after capture; 0 for never */
+	bool supersede;        /* what it enrols replaces the subject's others of its type */
+	bool keep_image;       /* the picture is kept with what it enrols */
+	struct policy_cases cases;
+	bool raw_scores;
+	/* A capture shows nobody else: any further usable face is refused, however small. */
+	bool one_face;
+	bool count_groups; /* of people, where callers state them: for error rates */
+	/* Searches look at sign bits first: faster, a mate missed once in 1e8. */
+	bool fast_search;
+	enum batch_priority priority;
+	enum policy_pad pad;        /* of live captures and pictures to be enrolled */
+	double pad_threshold;       /* a liveness below it is an attack */
+	struct quality min_quality; /* of live captures and pictures to be enrolled */
+	bool portrait;              /* the reference of Compare is held to quality_portrait */
+};
 
-/* Reads the option `cases`. */
-int cases_load(const struct policy *policy, const struct yaml_value *map, char *message,
-	       struct policy_cases *out) BM_MUST_CHECK;
-/* Reads the list of groups, whose arrays come from the policy's arena. */
-int estate_load(struct policy *policy, const struct yaml_value *list, char *message) BM_MUST_CHECK;
-/* The estate must have endpoints of every class and supplier that a purpose names. */
-int estate_check(const struct policy *policy, const struct yaml_value *at,
-		 char *message) BM_MUST_CHECK;
-/* The group of an endpoint that is in service now; NULL where there is none. */
-const struct estate_group *estate_find(const struct policy *policy,
-				       const struct policy_endpoint *peer);
+struct policy;
+
+/*
+ * Reads and checks a policy file against the pack: liveness where it has no model
+ * for it is refused, a target that its calibration cannot support is refused with
+ * the smallest that it can. target_fpir is
+ * checked for a search of gallery_size references, unless the galleries are measured; a search of
+ * more is for the service to check again. Both are checked for probes of max_frames frames, and
+ * target_fmr for subjects of max_references references.
+ */
+int policy_open(const char *path, const struct pack *pack, struct policy **out,
+		char message[POLICY_MESSAGE_LEN]) BM_MUST_CHECK;
+/* The same of a text: messages begin with "policy:LINE". */
+int policy_parse(struct bytes text, const struct pack *pack, struct policy **out,
+		 char message[POLICY_MESSAGE_LEN]) BM_MUST_CHECK;
+void policy_close(struct policy *policy);
+
+/* The version the file gives itself. */
+const char *policy_version(const struct policy *policy);
+/* The whole text. */
+const char *policy_yaml(const struct policy *policy);
+/* The deployment whose endpoints it is for. */
+const char *policy_deployment(const struct policy *policy);
+/*
+ * The false match rate of one comparison at which a search of n references has
+ * this false positive identification rate: 1 - (1 - fmr)^n = fpir, comparisons
+ * taken as independent (ISO/IEC 19795-1). n of 0 counts as 1.
+ */
+double policy_search_fmr(double fpir, uint64_t n);
+
+/* The name of the first purpose with an operation; NULL for none. Belongs to the policy. */
+const char *policy_find_purpose(const struct policy *policy, enum policy_operation operation);
+/*
+ * Whether attempts by this operation are limited: those that the purpose names for it, or else
+ * verify, or else, where it may not verify, all.
+ */
+bool policy_limits_attempts(const struct policy_purpose *purpose, enum policy_operation operation);
+/* Whether a purpose may touch a gallery. */
+bool policy_has_gallery(const struct policy_purpose *purpose, const char *gallery);
+/* Whether the name is that of an endpoint of this deployment. What it may do is policy_decide's. */
+bool policy_admits(const struct policy *policy, const char *peer_uri);
+
+/* Who supplied the endpoint, by the estate; "" where it names nobody. Belongs to the policy. */
+const char *policy_supplier(const struct policy *policy, const char *peer_uri);
+
+/*
+ * How soon the endpoint's requests are looked at, before it is known what they ask: the priority
+ * of the most urgent purpose that lets it do this, BATCH_BULK where there is none.
+ */
+enum batch_priority policy_priority(const struct policy *policy, const char *peer_uri,
+				    enum policy_operation operation);
+
+/*
+ * The purpose, when it lets this endpoint do this. gallery is NULL where the
+ * operation names none.
+ */
+int policy_decide(const struct policy *policy, const char *peer_uri, const char *purpose,
+		  enum policy_operation operation, const char *gallery,
+		  const struct policy_purpose **out) BM_MUST_CHECK;
+/* Whether any purpose lets the endpoint do this. */
+bool policy_lets(const struct policy *policy, const char *peer_uri,
+		 enum policy_operation operation);
+
+/* All purposes, in the policy's order. */
+const struct policy_purpose *policy_purposes(const struct policy *policy, size_t *n);
+/* Writes what a purpose allows: a line for each setting, defaults included. */
+void policy_describe(const struct policy_purpose *purpose, FILE *out);
+/*
+ * Writes what changes from one policy to another, in words, a line for each setting whose effect
+ * differs: "departure: FMR 0.0005 -> 0.001". Nothing where there is no difference.
+ */
+int policy_compare(const struct policy *from, const struct policy *to, FILE *out) BM_MUST_CHECK;
 
 #endif

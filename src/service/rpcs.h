@@ -4,7 +4,7 @@
 #ifndef SERVICE_RPCS_H
 #define SERVICE_RPCS_H
 
-#include "call.h"
+#include "service/core/call.h"
 
 /* Every RPC, each defined beside its handlers; NULL after the last. */
 extern const struct rpc *const service_rpcs[];

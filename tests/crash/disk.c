@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/file.h"
+#include "base/file.h"
 
 #define LOG_MAX ((size_t)1 << 30)
 

@@ -3,8 +3,8 @@
 #include <fcntl.h>
 #include <semaphore.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/writer.h"
+#include "base/clock.h"
+#include "store/writer/writer.h"
 
 /* Operations of one wave, each on a subject of its own. */
 #define WAVE_MAX 8

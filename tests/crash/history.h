@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "biomatch/audit.h"
+#include "store/audit/audit.h"
 
 #define HISTORY_SUBJECTS   24
 #define HISTORY_ENCOUNTERS 8

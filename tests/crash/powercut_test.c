@@ -7,9 +7,9 @@
 #include <signal.h>
 #include <sys/wait.h>
 
-#include "biomatch/scrub.h"
 #include "disk.h"
 #include "driver.h"
+#include "store/db/scrub.h"
 
 #define WAVES 260
 /* Images drawn at each point in one pass over the log. */

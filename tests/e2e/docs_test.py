@@ -51,7 +51,7 @@ class LinksTest(unittest.TestCase):
 
     def test_quoted_messages(self):
         """Each entry of troubleshooting.md begins with a message that stands in the sources."""
-        sources = "".join(text_of(path) for path in glob.glob(ROOT + "/src/*/*.c") + glob.glob(ROOT + "/include/biomatch/*.h"))
+        sources = "".join(text_of(path) for path in glob.glob(ROOT + "/src/**/*.[ch]", recursive=True) + glob.glob(ROOT + "/include/biomatch/*.h"))
         sources = re.sub(r'"\s*\\?\s*"', "", sources)  # texts are written in parts
         messages = re.findall(r"^- `([^`]+)`:", text_of(ROOT + "/docs/troubleshooting.md"), re.M)
         self.assertGreater(len(messages), 25)
@@ -60,7 +60,7 @@ class LinksTest(unittest.TestCase):
     def test_routes(self):
         """ARCHITECTURE.md writes the route of some calls as the functions that struct rpc names."""
         lines = re.findall(r"^- \*\*(\w+)\*\*: (.*→.*)$", text_of(ROOT + "/ARCHITECTURE.md"), re.M)
-        sources = "".join(text_of(path) for path in glob.glob(ROOT + "/src/service/*.c"))
+        sources = "".join(text_of(path) for path in glob.glob(ROOT + "/src/service/**/*.c", recursive=True))
         self.assertGreater(len(lines), 4)
         for method, line in lines:
             rpc = re.search(r"^const struct rpc \w+ = \{[^}]*/%s\",[^}]*\}" % method, sources, re.M).group(0)

@@ -71,9 +71,9 @@ class ManualTest(unittest.TestCase):
         page = manual("biomatch-%s.8" % name).replace("\\-", "-")
         described = set(re.findall(r"--([a-z0-9-]+)", page[page.index(".SH OPTIONS"):page.index(".SH SIGNALS")]))
         self.assertEqual(described, options(help_of("biomatch-" + name)) - COMMON - {"help"})
-        with open(os.path.join(ROOT, "include/biomatch/endpoint.h"), encoding="utf-8") as source:
+        with open(os.path.join(ROOT, "src/gateway/endpoint.h"), encoding="utf-8") as source:
             shared = re.findall(r"ENDPOINT_SERVICE_OPTION\(values, (\w+, \w+, [^,]+),", source.read())
-        with open(os.path.join(ROOT, "src/%s/options.c" % name), encoding="utf-8") as source:
+        with open(os.path.join(ROOT, "src/gateway/%s/options.c" % name), encoding="utf-8") as source:
             table = re.sub(r'\tENDPOINT_SERVICE_OPTIONS\(\w+, (".*?")\)', lambda use: "".join(
                 "\tOPTION(service, %s," % each.replace("standard_purpose", use.group(1)) for each in shared), source.read())
         known = re.findall(r"\tOPTION\((\w+), (\w+), \w+, (?:\"(.*?)\"|NULL)", table)

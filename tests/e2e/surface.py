@@ -106,7 +106,7 @@ class Surface:
         self.add("unready", re.findall(r'"([A-Z]+(?:_[A-Z]+)*_(?:STALLED|WORKER|ONLY|DOWN|STALE))"', self.sources + self.errors))
         self.add("page", re.findall(r'"(/(?:metrics|healthz|readyz|status|runbook)?)"', self.sources))
         self.add("alert", re.findall(r"alert: (\w+)", self.text("config/prometheus/biomatchd.rules.yml")))
-        self.add("osia", re.findall(r'\{"(\w+)", "\w+"', self.text("src/osia/operations.c")))
+        self.add("osia", re.findall(r'\{"(\w+)", "\w+"', self.text("src/gateway/osia/operations.c")))
 
     def c_library(self) -> None:
         symbols = self.run("nm", "-g", "--defined-only", self.build + "/lib/libbiomatch.a")

@@ -11,10 +11,10 @@
 #include <dlfcn.h>
 #include <openssl/err.h>
 
-#include "../../src/net/tls.h"
 #include "../unit/net/certs.h"
-#include "biomatch/audit.h"
 #include "fuzz.h"
+#include "net/tls.h"
+#include "store/audit/audit.h"
 
 enum which { CERTIFICATE, PRIVATE_KEY, CLIENT_CA, CRL, AUDIT_KEY, PEER, WHICH };
 

@@ -1,5 +1,5 @@
 /* The daemon's configuration: taken, or refused with a reason and its line. */
-#include "biomatch/conf.h"
+#include "base/conf/conf.h"
 #include "fuzz.h"
 
 static struct fuzz_file file;

@@ -1,6 +1,6 @@
 /* The head of a request to the operators' port. */
-#include "../../src/console/request.h"
 #include "fuzz.h"
+#include "watch/console/request.h"
 
 static void require_text(const char *text, size_t max)
 {

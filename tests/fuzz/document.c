@@ -1,5 +1,5 @@
 /* Files of documents with a picture in them: what is found lies inside what was given. */
-#include "biomatch/document.h"
+#include "face/document/document.h"
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -6,8 +6,8 @@
 #include <openssl/pem.h>
 #include <stdbool.h>
 
-#include "biomatch/envelope.h"
 #include "fuzz.h"
+#include "store/keys/envelope.h"
 
 #define ROOM ((size_t)1 << 20)
 

@@ -1,6 +1,6 @@
 /* An export of the audit log, which whoever had it in hands may have changed. */
-#include "biomatch/audit.h"
 #include "fuzz.h"
+#include "store/audit/audit.h"
 
 static struct fuzz_file file;
 

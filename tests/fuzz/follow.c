@@ -4,7 +4,7 @@
  */
 #include "filled.h"
 
-#include "../../src/changes/record.h"
+#include "store/changes/record.h"
 
 static struct changes_place head;
 

@@ -1,6 +1,6 @@
 /* The reader that cuts bytes into gRPC messages, against a second one that has all bytes at once.
  */
-#include "../../src/net/grpc.h"
+#include "net/grpc.h"
 #include "fuzz.h"
 
 #define MAX_MESSAGE 100000

@@ -9,7 +9,7 @@
 #include <dlfcn.h>
 #include <openjpeg-2.5/openjpeg.h>
 
-#include "biomatch/bytes.h"
+#include "base/bytes.h"
 #include "picture.h"
 
 #define SMALL  ((uint64_t)1 << 12)

@@ -1,5 +1,5 @@
 /* LDIF, PEM and DER of the PKD: every value is given on once, or named with its line. */
-#include "../../src/passive/ldif.h"
+#include "passport/ldif.h"
 #include "fuzz.h"
 
 static size_t given, skipped;

@@ -1,7 +1,7 @@
 /* A dump, as --load reads it into an empty store. What is taken whole makes a sound store. */
 #include "filled.h"
 
-#include "biomatch/dump.h"
+#include "store/dump/dump.h"
 
 static struct fuzz_file file;
 static struct test_store empty;

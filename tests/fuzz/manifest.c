@@ -1,7 +1,7 @@
 /* A model pack's manifest, and the thresholds that follow from it. */
 #include <errno.h>
 
-#include "biomatch/pack.h"
+#include "face/pack/pack.h"
 #include "fuzz.h"
 
 static struct fuzz_file file;

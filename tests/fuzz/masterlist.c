@@ -1,9 +1,9 @@
 /* Master lists and defect lists: without a signer of the anchor nothing passes. */
 #include <openssl/pem.h>
 
-#include "../../src/passive/defects.h"
-#include "../../src/passive/signed_list.h"
 #include "fuzz.h"
+#include "passport/defects.h"
+#include "passport/signed_list.h"
 
 static STACK_OF(X509) * anchors;
 

@@ -2,8 +2,8 @@
  * Requests of every RPC, and the details of a server's error: scanned, unpacked,
  * and packed again. The first byte says which.
  */
-#include "../../src/service/rpcs.h"
 #include "fuzz.h"
+#include "service/rpcs.h"
 
 #define MEMORY ((size_t)24 << 20)
 

@@ -1,6 +1,6 @@
 /* The page of metrics that `biomatch top` reads from whoever answers at the operators' port. */
-#include "biomatch/reading.h"
 #include "fuzz.h"
+#include "watch/alerts/reading.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

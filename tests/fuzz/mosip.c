@@ -1,7 +1,7 @@
 /* What a message broker sends: frames, and in those that are messages MOSIP's requests. */
-#include "../../src/mosip/job.h"
-#include "../../src/mosip/stomp.h"
 #include "fuzz.h"
+#include "gateway/mosip/job.h"
+#include "gateway/mosip/stomp.h"
 
 static void mosip_ask(struct bytes body)
 {

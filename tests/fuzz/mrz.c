@@ -1,6 +1,6 @@
 /* Data group 1 of a passport chip: a zone is right, or it is not; a state has letters and padding.
  */
-#include "../../src/passive/mrz.h"
+#include "passport/mrz.h"
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

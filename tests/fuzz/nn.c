@@ -5,7 +5,7 @@
 #include <errno.h>
 #include <sys/prctl.h>
 
-#include "biomatch/nn.h"
+#include "face/nn/nn.h"
 #include "fuzz.h"
 
 #define WIDTH  16

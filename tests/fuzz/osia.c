@@ -2,8 +2,8 @@
  * A request to the OSIA gateway: a line with method and URL, then the body. The service behind it
  * has nobody; every message that would go there is checked.
  */
-#include "../../src/osia/operations.h"
 #include "fuzz.h"
+#include "gateway/osia/operations.h"
 
 int biomatch_client_call(struct biomatch_client *client, const char *path,
 			 const ProtobufCMessage *request,

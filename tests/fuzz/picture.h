@@ -2,8 +2,8 @@
 #ifndef TESTS_FUZZ_PICTURE_H
 #define TESTS_FUZZ_PICTURE_H
 
-#include "../../src/face/picture.h"
-#include "biomatch/face.h"
+#include "face/codec/decoders.h"
+#include "face/face.h"
 #include "fuzz.h"
 
 /* Decodes the input as if the magic bytes stood at this place. */

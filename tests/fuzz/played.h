@@ -12,13 +12,13 @@
 #include <sys/syscall.h>
 #include <time.h>
 
-#include "../../src/net/conn.h"
-#include "../../src/net/lobby.h"
-#include "../../src/net/stream_call.h"
-#include "biomatch/bytes.h"
-#include "biomatch/clock.h"
-#include "biomatch/log.h"
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/log.h"
 #include "fuzz.h"
+#include "net/conn.h"
+#include "net/lobby.h"
+#include "net/stream_call.h"
 
 /* Enough for what the limits take, and not so much that a small input is a long one. */
 #define SENT_MAX  (64 * 1024)

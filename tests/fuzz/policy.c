@@ -1,5 +1,5 @@
 /* A policy file, and what an endpoint is told by it. */
-#include "biomatch/policy.h"
+#include "policy/policy.h"
 #include "fuzz.h"
 
 static struct fuzz_file file;

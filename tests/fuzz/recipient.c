@@ -1,6 +1,6 @@
 /* The key in PEM that the caller of ApproveSubjectExport brings. */
-#include "biomatch/envelope.h"
 #include "fuzz.h"
+#include "store/keys/envelope.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -2,10 +2,10 @@
  * What a service sends to the C client. Even first byte: the rest is fed to the HTTP/2 session as
  * it is. Odd: it is the body of an answer, in pieces whose lengths the bytes say.
  */
-#include "../../src/client/call.h"
 #include "biomatch/v1/matching_service.pb-c.h"
-#include "biomatch/wire.h"
 #include "fuzz.h"
+#include "net/client/call.h"
+#include "net/wire/wire.h"
 
 static nghttp2_session_callbacks *callbacks;
 

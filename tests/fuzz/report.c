@@ -2,7 +2,7 @@
  */
 #include <math.h>
 
-#include "../../src/faceworker/report.h"
+#include "face/worker/report.h"
 #include "fuzz.h"
 
 #define DIM 128

@@ -2,8 +2,8 @@
  */
 #include <openssl/rsa.h>
 
-#include "../../src/mosip/sealed.h"
 #include "fuzz.h"
+#include "gateway/mosip/sealed.h"
 
 static EVP_PKEY *sealed_key;
 

@@ -1,6 +1,6 @@
 /* The EF.SOD of a passport chip: what is signed for one data group is for no other. */
-#include "biomatch/passive.h"
 #include "fuzz.h"
+#include "passport/passive.h"
 
 /* The seeds are of a state whose certificates hold for a century. */
 #define NOW_MS INT64_C(1800000000000)

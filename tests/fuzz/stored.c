@@ -6,8 +6,8 @@
 #define STORE_DIM 16
 #include "filled.h"
 
-#include "../../src/gallery/handle.h"
-#include "biomatch/requests.h"
+#include "store/changes/requests.h"
+#include "store/gallery/handle.h"
 
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {

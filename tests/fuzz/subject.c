@@ -1,5 +1,5 @@
 /* An export of a subject, once it was opened, as `biomatch subject read` prints it. */
-#include "../../src/cli/cli.h"
+#include "cli/cli.h"
 #include "fuzz.h"
 
 int LLVMFuzzerInitialize(int *argc, char ***argv)

@@ -1,8 +1,8 @@
 /* Words from outside: names of endpoints, numbers, sizes, durations, addresses. */
-#include "biomatch/bytes.h"
-#include "biomatch/parse.h"
-#include "biomatch/policy.h"
+#include "base/bytes.h"
+#include "base/parse.h"
 #include "fuzz.h"
+#include "policy/policy.h"
 
 static void read_numbers(const char *s)
 {

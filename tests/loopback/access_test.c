@@ -6,10 +6,10 @@
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 
-#include "biomatch/audit.h"
-#include "biomatch/envelope.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
+#include "store/audit/audit.h"
+#include "store/keys/envelope.h"
 
 #define APPROVE "/biomatch.v1.AdminService/ApproveSubjectExport"
 #define EXPORT  "/biomatch.v1.AdminService/ExportSubject"

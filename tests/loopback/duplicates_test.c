@@ -5,7 +5,7 @@
 #include "forged.h"
 #include "gate.h"
 
-#include "biomatch/requests.h"
+#include "store/changes/requests.h"
 
 static void enrol_begin(struct loopback *l, struct exchange *x, const char *subject,
 			const char *encounter, const float *embedding, bool unique)

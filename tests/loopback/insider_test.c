@@ -7,8 +7,8 @@
 
 #include <math.h>
 
-#include "biomatch/audit.h"
 #include "biomatch/v1/matching_service.pb-c.h"
+#include "store/audit/audit.h"
 
 #define MATCHING  "/biomatch.v1.MatchingService/"
 #define ENROLMENT "/biomatch.v1.EnrolmentService/"

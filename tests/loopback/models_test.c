@@ -3,8 +3,8 @@
 #include "gate.h"
 #include "photograph.h"
 
-#include "biomatch/gallery.h"
 #include "biomatch/v1/admin_service.pb-c.h"
+#include "store/gallery/gallery.h"
 
 #define ADMIN    "/biomatch.v1.AdminService/"
 #define MATCHING "/biomatch.v1.MatchingService/"

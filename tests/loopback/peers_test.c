@@ -1,9 +1,9 @@
 /* What an endpoint without rights may leave behind: a little of its own, and a number. */
 #include "loopback.h"
 
-#include "biomatch/audit.h"
 #include "biomatch/v1/matching_service.pb-c.h"
 #include "grpc/health/v1/health.pb-c.h"
+#include "store/audit/audit.h"
 
 #define VERIFY    "/biomatch.v1.MatchingService/Verify"
 #define WATCH     "/grpc.health.v1.Health/Watch"

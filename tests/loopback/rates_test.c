@@ -8,8 +8,8 @@
 #include <math.h>
 #include <time.h>
 
-#include "biomatch/rates.h"
 #include "biomatch/v1/matching_service.pb-c.h"
+#include "match/accuracy/rates.h"
 
 /* So many that eight of them are met whenever strangers are drawn. */
 #define OTHERS    60

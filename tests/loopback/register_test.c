@@ -4,10 +4,10 @@
  */
 #include "loopback.h"
 
-#include "biomatch/audit.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
+#include "store/audit/audit.h"
 
 #define ADMIN     "/biomatch.v1.AdminService/"
 #define ENROLMENT "/biomatch.v1.EnrolmentService/"

@@ -1,10 +1,10 @@
 /* Retention through the service: what a purpose may not keep any longer is erased by the tick. */
 #include "gate.h"
 
-#include "biomatch/audit.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
+#include "store/audit/audit.h"
 
 #define ENROLMENT "/biomatch.v1.EnrolmentService/"
 #define MATCHING  "/biomatch.v1.MatchingService/"

@@ -1,12 +1,12 @@
 /* Whose face it is: calls with somebody else in the picture. */
 #include "loopback.h"
 
-#include "biomatch/audit.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "biomatch/v1/audit.pb-c.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
 #include "pixels.h"
+#include "store/audit/audit.h"
 
 static struct pixels ada, bea;
 

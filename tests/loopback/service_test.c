@@ -1,11 +1,11 @@
 #include "loopback.h"
 
-#include "biomatch/audit.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "biomatch/v1/analysis_service.pb-c.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
 #include "grpc/health/v1/health.pb-c.h"
+#include "store/audit/audit.h"
 
 #define MATCHING  "/biomatch.v1.MatchingService/"
 #define ENROLMENT "/biomatch.v1.EnrolmentService/"

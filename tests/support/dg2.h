@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/bytes.h"
+#include "base/bytes.h"
 
 /* A growing run of bytes; what is put in front encloses what is there. */
 struct dg2 {

@@ -9,8 +9,8 @@
 #include <string.h>
 #include <turbojpeg.h>
 
-#include "biomatch/bytes.h"
-#include "biomatch/file.h"
+#include "base/bytes.h"
+#include "base/file.h"
 
 /* BGR, rows without padding. */
 struct pixels {

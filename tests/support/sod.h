@@ -15,7 +15,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "biomatch/bytes.h"
+#include "base/bytes.h"
 
 enum sod_kind { SOD_RSA, SOD_PSS, SOD_EC_NAMED, SOD_EC_EXPLICIT, SOD_BRAINPOOL, SOD_KINDS };
 

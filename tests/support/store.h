@@ -16,10 +16,10 @@
 
 #include <cmocka.h>
 
-#include "biomatch/file.h"
-#include "biomatch/gallery.h"
-#include "biomatch/log.h"
-#include "biomatch/score.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "match/score/score.h"
+#include "store/gallery/gallery.h"
 
 #ifndef STORE_DIM
 #define STORE_DIM 64

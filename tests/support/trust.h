@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "biomatch/passive.h"
+#include "passport/passive.h"
 #include "sod.h"
 
 #define TRUST_DAY 86400L

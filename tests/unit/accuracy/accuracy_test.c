@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/accuracy.h"
-#include "biomatch/score.h"
+#include "match/accuracy/accuracy.h"
+#include "match/score/score.h"
 
 #define DIM 512
 

@@ -8,7 +8,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "biomatch/accuracy.h"
+#include "match/accuracy/accuracy.h"
 
 #define REFERENCES 1e6
 /* How scores of strangers are spread, as faces give them. */

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../../../src/alerts/rules.h"
-#include "biomatch/alerts.h"
-#include "biomatch/yaml.h"
+#include "base/conf/yaml.h"
+#include "watch/alerts/alerts.h"
+#include "watch/alerts/rules.h"
 
 #define MINUTE_MS 60000
 #define MINUTES   1200

@@ -18,9 +18,9 @@
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 
-#include "biomatch/audit.h"
-#include "biomatch/file.h"
-#include "biomatch/log.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "store/audit/audit.h"
 
 struct test_log {
 	char dir[64], path[96]; /* path: of an export */

@@ -8,8 +8,8 @@
 #include <limits.h>
 #include <string.h>
 
-#include "biomatch/bytes.h"
-#include "biomatch/clock.h"
+#include "base/bytes.h"
+#include "base/clock.h"
 
 static void test_big_endian_sorts_as_numbers(void **state)
 {

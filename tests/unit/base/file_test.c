@@ -15,7 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "biomatch/file.h"
+#include "base/file.h"
 
 struct place {
 	char dir[64], path[96];

@@ -13,8 +13,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "biomatch/listen.h"
-#include "biomatch/log.h"
+#include "base/listen.h"
+#include "base/log.h"
 
 /* For documentation alone (RFC 5737, RFC 3849): no machine has them. */
 #define FOUR "192.0.2.7"

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "biomatch/log.h"
+#include "base/log.h"
 
 /* Standard error goes into a pipe from here to captured(). */
 struct capture {

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "biomatch/parse.h"
+#include "base/parse.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 

@@ -12,7 +12,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#include "biomatch/priority.h"
+#include "base/priority.h"
 
 static int nice_of_thread(void)
 {

@@ -14,7 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "biomatch/processors.h"
+#include "base/processors.h"
 
 static void test_affinity(void **state)
 {

@@ -15,8 +15,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "biomatch/file.h"
-#include "biomatch/unfinished.h"
+#include "base/file.h"
+#include "base/unfinished.h"
 
 struct place {
 	char dir[64], path[96], part[128];

@@ -11,9 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/batch.h"
-#include "biomatch/clock.h"
-#include "biomatch/log.h"
+#include "base/batch/batch.h"
+#include "base/clock.h"
+#include "base/log.h"
 
 #define MAX_EVENTS 4096
 

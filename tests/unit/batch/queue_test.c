@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "../../../src/batch/queue.h"
+#include "base/batch/queue.h"
 
 #define MS      INT64_C(1000000)
 #define WAIT_NS (100 * MS)

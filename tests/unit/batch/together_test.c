@@ -8,8 +8,8 @@
 #include <pthread.h>
 #include <string.h>
 
-#include "biomatch/batch.h"
-#include "biomatch/clock.h"
+#include "base/batch/batch.h"
+#include "base/clock.h"
 
 #define ITEMS 8
 

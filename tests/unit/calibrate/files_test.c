@@ -11,8 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "../../../src/calibrate/calibrate.h"
-#include "biomatch/file.h"
+#include "base/file.h"
+#include "tools/calibrate/calibrate.h"
 
 #define DIM 16
 

@@ -12,9 +12,9 @@
 
 #include <cmocka.h>
 
-#include "biomatch/changes.h"
-#include "biomatch/file.h"
-#include "biomatch/log.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "store/changes/changes.h"
 
 struct fixture {
 	char dir[64];

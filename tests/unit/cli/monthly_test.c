@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../../../src/cli/monthly.h"
+#include "cli/monthly.h"
 
 static const char *page_path;
 

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "../../../src/cli/command.h"
+#include "cli/command.h"
 
 static void test_times(void **state)
 {

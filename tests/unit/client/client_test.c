@@ -13,10 +13,10 @@
 
 #include <cmocka.h>
 
+#include "base/clock.h"
 #include "biomatch/client.h"
-#include "biomatch/clock.h"
 #include "biomatch/v1/matching_service.pb-c.h"
-#include "biomatch/wire.h"
+#include "net/wire/wire.h"
 
 #define SERVER_SCRIPT "tests/unit/client/server.py"
 #define TYPE          (&biomatch__v1__verify_request__descriptor)

@@ -11,9 +11,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "biomatch/conf.h"
-#include "biomatch/file.h"
-#include "biomatch/yaml.h"
+#include "base/conf/conf.h"
+#include "base/conf/yaml.h"
+#include "base/file.h"
 
 /* A directory in which every path of a configuration can be found. */
 struct place {
@@ -368,7 +368,8 @@ static char *read_text(const char *path)
 /* The file we ship names every option there is, and the manual page tells of each. */
 static void test_every_option_is_documented(void **state)
 {
-	char *source = read_text("src/conf/conf.c"), *shipped = read_text("config/biomatchd.yaml");
+	char *source = read_text("src/base/conf/conf.c"),
+	     *shipped = read_text("config/biomatchd.yaml");
 	char *manual = read_text("docs/man/biomatchd.yaml.5");
 	char section[32], key[32], wanted[96];
 	int n = 0;

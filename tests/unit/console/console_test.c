@@ -11,8 +11,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/console.h"
+#include "base/clock.h"
+#include "watch/console/console.h"
 
 static int render_number(void *ctx, FILE *out)
 {

@@ -15,7 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "../../../src/daemon/process.h"
+#include "daemon/process.h"
 
 #define GUEST 12345
 

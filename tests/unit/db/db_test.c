@@ -12,10 +12,10 @@
 
 #include <cmocka.h>
 
-#include "biomatch/db.h"
-#include "biomatch/file.h"
-#include "biomatch/log.h"
+#include "base/file.h"
+#include "base/log.h"
 #include "fault.h"
+#include "store/db/db.h"
 
 static char dir[64];
 static const struct db_options options = {1 << 20, DB_SCRUB};

@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
-#include "biomatch/db.h"
-#include "biomatch/file.h"
-#include "biomatch/log.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "store/db/db.h"
 
 #define ENTRIES 400
 #define ROUNDS  12

@@ -8,8 +8,8 @@
 #include <openssl/evp.h>
 #include <stdio.h>
 
-#include "biomatch/document.h"
 #include "dg2.h"
+#include "face/document/document.h"
 
 #define FILE_SIZE 4096
 

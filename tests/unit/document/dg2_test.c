@@ -6,8 +6,8 @@
 
 #include <cmocka.h>
 
-#include "biomatch/document.h"
 #include "dg2.h"
+#include "face/document/document.h"
 
 #define MUTATIONS 200000
 

@@ -6,7 +6,7 @@
 
 #include <sys/mman.h>
 
-#include "biomatch/dump.h"
+#include "store/dump/dump.h"
 
 #define SUBJECTS 3
 #define NOW_MS   5000

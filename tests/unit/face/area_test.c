@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../../../src/face/area.h"
+#include "face/area.h"
 
 /* The share of pixel i, from i to i + 1, that lies between start and end. */
 static double covered(size_t i, double start, double end)

@@ -10,10 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/face.h"
-#include "biomatch/score.h"
+#include "base/clock.h"
 #include "dg2.h"
+#include "face/face.h"
+#include "match/score/score.h"
 #include "pixels.h"
 
 #define PACK  "build/packs/faceplugin-0.0.1"

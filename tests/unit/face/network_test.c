@@ -15,8 +15,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "../../../src/face/network.h"
-#include "biomatch/file.h"
+#include "base/file.h"
+#include "face/network.h"
 
 #define PACK      "build/packs/faceplugin-0.0.1"
 #define MAX_NODES 256

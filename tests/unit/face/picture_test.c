@@ -10,8 +10,8 @@
 #include <string.h>
 #include <zlib.h>
 
-#include "../../../src/face/picture.h"
-#include "biomatch/face.h"
+#include "face/codec/decoders.h"
+#include "face/face.h"
 #include "photos.h"
 
 #define WIDTH  64

@@ -12,9 +12,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "biomatch/face.h"
-#include "biomatch/file.h"
-#include "biomatch/score.h"
+#include "base/file.h"
+#include "face/face.h"
+#include "match/score/score.h"
 
 #define PEOPLE 10
 

@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/face.h"
-#include "biomatch/score.h"
+#include "face/face.h"
+#include "match/score/score.h"
 #include "pixels.h"
 
 #define PACK  "build/packs/faceplugin-0.0.1"

@@ -15,9 +15,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "biomatch/face.h"
-#include "biomatch/file.h"
-#include "biomatch/score.h"
+#include "base/file.h"
+#include "face/face.h"
+#include "match/score/score.h"
 
 #define MANIFEST "config/packs/yunet-faceplugin/manifest.yaml"
 #define FEATURE  "build/packs/faceplugin-0.0.1/model/fr_feature.onnx"

@@ -4,7 +4,7 @@
  */
 #include "store.h"
 
-#include "../../../src/changes/record.h"
+#include "store/changes/record.h"
 
 #define SUBJECTS 90
 

@@ -6,10 +6,10 @@
 
 #include <math.h>
 
-#include "../../../src/gallery/handle.h"
-#include "../../../src/gallery/record.h"
-#include "../../../src/gallery/rotation.h"
-#include "../../../src/gallery/subjects.h"
+#include "store/gallery/handle.h"
+#include "store/gallery/record.h"
+#include "store/gallery/rotation.h"
+#include "store/gallery/subjects.h"
 
 #define SUBJECTS 64
 

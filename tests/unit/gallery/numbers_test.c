@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "../../../src/gallery/record.h"
+#include "store/gallery/record.h"
 
 #define MAP    (64 << 20)
 #define PEOPLE 300

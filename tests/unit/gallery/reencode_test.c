@@ -8,8 +8,8 @@
 #include <math.h>
 #include <string.h>
 
-#include "../../../src/gallery/handle.h"
-#include "../../../src/gallery/rotation.h"
+#include "store/gallery/handle.h"
+#include "store/gallery/rotation.h"
 
 /* Four segments of 64 rows, some of them deleted, and a tail. */
 #define PEOPLE 300

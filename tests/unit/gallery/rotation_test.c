@@ -9,8 +9,8 @@
 #include <stdatomic.h>
 #include <time.h>
 
-#include "../../../src/gallery/handle.h"
-#include "../../../src/gallery/rotation.h"
+#include "store/gallery/handle.h"
+#include "store/gallery/rotation.h"
 
 static int init(void **state)
 {

@@ -11,12 +11,12 @@
 /* Enough for bulk searches to have heads. */
 #define STORE_DIM 256
 
-#include "biomatch/parse.h"
+#include "base/parse.h"
 #include "store.h"
 
-#include "../../../src/gallery/handle.h"
-#include "../../../src/gallery/rotation.h"
-#include "../../../src/gallery/subjects.h"
+#include "store/gallery/handle.h"
+#include "store/gallery/rotation.h"
+#include "store/gallery/subjects.h"
 
 #define MAX_ENTRIES 2000
 #define GALLERIES   40

@@ -4,8 +4,8 @@
  */
 #include "store.h"
 
-#include "../../../src/changes/record.h"
-#include "../../../src/gallery/record.h"
+#include "store/changes/record.h"
+#include "store/gallery/record.h"
 
 #define MAP      (64 << 20)
 #define SUBJECTS 90 /* a segment and a tail */

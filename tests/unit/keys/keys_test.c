@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "biomatch/file.h"
-#include "biomatch/keys.h"
+#include "base/file.h"
+#include "store/keys/keys.h"
 
 static char dir[64];
 

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/metrics.h"
+#include "base/clock.h"
+#include "watch/metrics/metrics.h"
 
 #define THREADS 4
 #define COUNTS  20000

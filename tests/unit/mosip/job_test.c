@@ -7,7 +7,7 @@
 #include <cmocka.h>
 #include <stdlib.h>
 
-#include "../../../src/mosip/job.h"
+#include "gateway/mosip/job.h"
 
 #define HEAD(operation)                                                                            \
 	"{\"id\":\"mosip.abis." operation "\",\"version\":\"1.1\",\"requestId\":\"r\","            \

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 #include <stdlib.h>
 
-#include "../../../src/mosip/stomp.h"
+#include "gateway/mosip/stomp.h"
 
 #define BYTES(text)                                                                                \
 	{                                                                                          \

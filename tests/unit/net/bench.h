@@ -5,7 +5,7 @@
 #include <signal.h>
 #include <sys/stat.h>
 
-#include "biomatch/log.h"
+#include "base/log.h"
 
 #include "certs.h"
 #include "h2client.h"

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../../../src/net/grpc.h"
+#include "net/grpc.h"
 
 static void test_timeouts(void **state)
 {

@@ -20,8 +20,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "biomatch/bytes.h"
-#include "biomatch/clock.h"
+#include "base/bytes.h"
+#include "base/clock.h"
 
 #define CLIENT_STREAMS 64
 /* Longer than anything takes on a loaded machine. */

@@ -7,8 +7,8 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "../../../src/net/meter.h"
-#include "biomatch/clock.h"
+#include "base/clock.h"
+#include "net/meter.h"
 
 enum { DATA = 0, HEADERS = 1, PING = 6, WINDOW_UPDATE = 8, UNKNOWN = 0xbb };
 

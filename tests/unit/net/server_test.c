@@ -9,8 +9,8 @@
 #include <netdb.h>
 #include <sys/resource.h>
 
-#include "../../../src/net/meter.h"
 #include "bench.h"
+#include "net/meter.h"
 
 /* Who may connect. */
 

@@ -9,8 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/net.h"
+#include "base/clock.h"
+#include "net/net.h"
 
 enum method {
 	ECHO,  /* the last message comes back when the client has sent all */

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "../../../src/net/turns.h"
+#include "net/turns.h"
 
 static void test_a_busy_address_waits(void **state)
 {

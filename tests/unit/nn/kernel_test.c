@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../../../src/nn/kernel.h"
+#include "face/nn/kernel.h"
 
 #define ROOM     65536
 #define CHANNELS 512

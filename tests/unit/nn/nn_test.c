@@ -12,8 +12,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "biomatch/file.h"
-#include "biomatch/nn.h"
+#include "base/file.h"
+#include "face/nn/nn.h"
 
 #define WIDTH  16
 #define HEIGHT 12

@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/bytes.h"
-#include "biomatch/nn.h"
+#include "base/bytes.h"
+#include "face/nn/nn.h"
 
 #define WIDTH    6
 #define HEIGHT   4

@@ -13,9 +13,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "biomatch/file.h"
-#include "biomatch/pack.h"
-#include "biomatch/score.h"
+#include "base/file.h"
+#include "face/pack/pack.h"
+#include "match/score/score.h"
 
 /* SHA-256 of "abc" (FIPS 180-2, B.1) and of nothing. */
 #define SHA_ABC   "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"

@@ -11,9 +11,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "../../../src/policy/policy.h"
-#include "biomatch/file.h"
-#include "biomatch/policy.h"
+#include "base/file.h"
+#include "policy/loaded.h"
+#include "policy/policy.h"
 
 /* Tells who is live; a calibration that supports rates down to 0.0001. */
 static struct pack pack = {

@@ -8,7 +8,7 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "biomatch/quality.h"
+#include "face/quality/quality.h"
 
 static void test_names(void **state)
 {

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "../../../src/score/code.h"
-#include "biomatch/score.h"
+#include "match/score/code_planes.h"
+#include "match/score/score.h"
 
 #define MAX_BLOCKS 8 /* of nibbles */
 

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/score.h"
+#include "match/score/score.h"
 
 #define MAX_DIM    1024
 #define MAX_ROWS   11

@@ -9,7 +9,7 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "biomatch/score.h"
+#include "match/score/score.h"
 
 #define DIM    512
 #define ROWS   301

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "biomatch/code.h"
-#include "biomatch/score.h"
+#include "match/score/code.h"
+#include "match/score/score.h"
 
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 #define GALLERIES 1000 /* of the same 10,000: sanitizers are slow */

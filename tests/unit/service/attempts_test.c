@@ -1,6 +1,6 @@
 /* Counting attempts: the limit, the window, what is given back, and more names than there is room
  * for. */
-#include "../../../src/service/attempts.h"
+#include "service/decide/attempts.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,7 +9,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "biomatch/clock.h"
+#include "base/clock.h"
 
 #define LIMIT     3
 #define WINDOW_MS 60000

@@ -1,6 +1,6 @@
 /* The route of a call: which thread has it at each stage, and that it ends once, whatever happens.
  */
-#include "../../../src/service/route.h"
+#include "service/core/route.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -10,12 +10,12 @@
 
 #include <cmocka.h>
 
-#include "../../../src/service/ending.h"
-#include "../../../src/service/packs.h"
-#include "../../../src/service/peers.h"
-#include "biomatch/clock.h"
-#include "biomatch/metrics.h"
+#include "base/clock.h"
 #include "grpc/health/v1/health.pb-c.h"
+#include "service/core/ending.h"
+#include "service/core/packs.h"
+#include "service/core/peers.h"
+#include "watch/metrics/metrics.h"
 
 /* A service of pools alone: no store, no writer. */
 struct fixture {

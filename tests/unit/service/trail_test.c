@@ -1,5 +1,5 @@
 /* The audit log's entry as a function of the request, its probes and the outcome. */
-#include "../../../src/service/trail.h"
+#include "service/core/trail.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -10,9 +10,9 @@
 
 #include <cmocka.h>
 
-#include "../../../src/service/probe.h"
-#include "biomatch/clock.h"
-#include "biomatch/file.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "service/decide/probe.h"
 
 static const struct pack pack = {
 	.version = "1",

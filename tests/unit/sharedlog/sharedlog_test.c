@@ -5,10 +5,10 @@
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/file.h"
-#include "biomatch/log.h"
-#include "biomatch/sharedlog.h"
+#include "base/clock.h"
+#include "base/file.h"
+#include "base/log.h"
+#include "store/sharedlog/sharedlog.h"
 
 /* Longer than anything takes on a loaded machine. */
 #define PATIENCE (180 * CLOCK_NS_PER_SEC)

@@ -9,11 +9,11 @@
 #include <cmocka.h>
 
 #include "biomatch/v1/matching_service.pb-c.h"
-#include "biomatch/wire.h"
 #include "google/protobuf/any.pb-c.h"
 #include "google/protobuf/duration.pb-c.h"
 #include "google/rpc/error_details.pb-c.h"
 #include "google/rpc/status.pb-c.h"
+#include "net/wire/wire.h"
 
 static void packs_what_it_unpacks(void **state)
 {

@@ -10,9 +10,9 @@
 
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
-#include "biomatch/wire.h"
 #include "google/protobuf/duration.pb-c.h"
 #include "google/rpc/error_details.pb-c.h"
+#include "net/wire/wire.h"
 
 #define ARENA_LIMIT ((size_t)16 << 20)
 

@@ -6,8 +6,8 @@
 
 #include <semaphore.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/writer.h"
+#include "base/clock.h"
+#include "store/writer/writer.h"
 
 #define VICTIMS    3
 #define OTHERS     150

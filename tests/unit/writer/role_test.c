@@ -3,9 +3,9 @@
 
 #include <semaphore.h>
 
-#include "biomatch/changes.h"
-#include "biomatch/clock.h"
-#include "biomatch/writer.h"
+#include "base/clock.h"
+#include "store/changes/changes.h"
+#include "store/writer/writer.h"
 
 /* A job that makes a gallery, or changes the role. */
 struct role_job {

@@ -8,10 +8,10 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include "biomatch/audit.h"
-#include "biomatch/clock.h"
-#include "biomatch/sharedlog.h"
-#include "biomatch/writer.h"
+#include "base/clock.h"
+#include "store/audit/audit.h"
+#include "store/sharedlog/sharedlog.h"
+#include "store/writer/writer.h"
 
 #define MAX_AGE_MS 600000
 

@@ -5,9 +5,9 @@
 #include <stdatomic.h>
 #include <sys/wait.h>
 
-#include "biomatch/clock.h"
-#include "biomatch/writer.h"
+#include "base/clock.h"
 #include "fault.h"
+#include "store/writer/writer.h"
 
 static const struct writer_options options = {.capacity = 256, .max_group = 32};
 

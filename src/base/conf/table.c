@@ -1,0 +1,391 @@
+#include "table.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "base/parse.h"
+#include "base/processors.h"
+
+/* What an option's value is, and where it stands. */
+struct value {
+	const struct conf_option *option;
+	const struct yaml_value *at; /* the root for what the file does not say */
+	const char *text;
+};
+
+static void *field_of(const struct conf_table *l, const struct conf_option *option)
+{
+	return (char *)l->values + option->offset;
+}
+
+__attribute__((format(printf, 3, 4))) static int
+fail_value(const struct conf_table *l, const struct value *v, const char *format, ...)
+{
+	char reason[YAML_MESSAGE_LEN / 2];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(reason, sizeof(reason), format, args);
+	va_end(args);
+	return yaml_fail(l->tree, v->at, l->message, "%s.%s: %s", v->option->section,
+			 v->option->key, reason);
+}
+
+static int fail_range(const struct conf_table *l, const struct value *v, const char *what)
+{
+	return fail_value(l, v, "\"%.64s\" is not %s from %s to %s", v->text, what, v->option->min,
+			  v->option->max);
+}
+
+static int store_text(const struct conf_table *l, const struct value *v, const char *text)
+{
+	char **field = field_of(l, v->option);
+
+	*field = strdup(text);
+	return *field ? 0 : BM_ENOMEM;
+}
+
+static int read_listen(const struct conf_table *l, const struct value *v)
+{
+	const char *colon = strrchr(v->text, ':');
+	uint64_t port;
+
+	if (!colon || colon == v->text || parse_uint(colon + 1, 0, 65535, &port))
+		return fail_value(l, v, "\"%.64s\" is not HOST:PORT", v->text);
+	return store_text(l, v, v->text);
+}
+
+/* A path as the process reaches it; the caller frees it. NULL when memory is out. */
+static char *resolve(const struct conf_table *l, const struct value *v)
+{
+	const char *credentials = getenv("CREDENTIALS_DIRECTORY");
+	const char *slash = strrchr(l->path, '/');
+	char *path;
+	int n;
+
+	if (v->text[0] == '/')
+		n = asprintf(&path, "%s", v->text);
+	else if (v->option->kind == CONF_KEY_PATH && !v->at->key && credentials)
+		n = asprintf(&path, "%s/%s", credentials, v->text);
+	else if (slash)
+		n = asprintf(&path, "%.*s/%s", (int)(slash - l->path), l->path, v->text);
+	else
+		n = asprintf(&path, "%s", v->text);
+	return n < 0 ? NULL : path;
+}
+
+/* 0 or the errno that using the path would give. */
+static int check_path(const char *path, enum conf_kind kind)
+{
+	static const int wanted[] = {
+		[CONF_FILE_PATH] = R_OK,       [CONF_FILE_MAYBE] = R_OK,
+		[CONF_PATH_MAYBE] = R_OK,      [CONF_KEY_PATH] = R_OK,
+		[CONF_DIR_READ] = R_OK | X_OK, [CONF_DIR_WRITE] = R_OK | W_OK | X_OK,
+		[CONF_PROGRAM] = X_OK,
+	};
+	bool dir = kind == CONF_DIR_READ || kind == CONF_DIR_WRITE;
+	struct stat st;
+
+	if (stat(path, &st))
+		return errno;
+	if (kind == CONF_PATH_MAYBE && S_ISDIR(st.st_mode))
+		return access(path, R_OK | X_OK) ? errno : 0;
+	if (dir && !S_ISDIR(st.st_mode))
+		return ENOTDIR;
+	if (!dir && !S_ISREG(st.st_mode))
+		return S_ISDIR(st.st_mode) ? EISDIR : EINVAL;
+	return access(path, wanted[kind]) ? errno : 0;
+}
+
+static int read_path(const struct conf_table *l, const struct value *v)
+{
+	char *path;
+	int error;
+
+	if (!*v->text)
+		return fail_value(l, v, "needs a path");
+	path = resolve(l, v);
+	if (!path)
+		return BM_ENOMEM;
+	error = check_path(path, v->option->kind);
+	if (error) {
+		error = fail_value(l, v, "%.160s: %s", path, strerror(error));
+		free(path);
+		return error;
+	}
+	*(char **)field_of(l, v->option) = path;
+	return 0;
+}
+
+/* One word for all, or a mapping of words; what they mean is for their reader to say. */
+static int read_rules(const struct conf_table *l, const struct value *v)
+{
+	static const char letters[] =
+		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789";
+	char **field = field_of(l, v->option), *text;
+
+	if (v->at->kind == YAML_SCALAR)
+		return store_text(l, v, v->text);
+	text = strdup("");
+	for (const struct yaml_value *rule = v->at->first; text && rule; rule = rule->next) {
+		char *longer;
+
+		if (v->at->kind != YAML_MAP || rule->kind != YAML_SCALAR || !*rule->text ||
+		    rule->text[strspn(rule->text, letters)] ||
+		    rule->key[strspn(rule->key, letters)]) {
+			free(text);
+			return fail_value(l, v, "needs a word, or a mapping of words");
+		}
+		if (asprintf(&longer, "%s%s%s=%s", text, *text ? " " : "", rule->key, rule->text) <
+		    0)
+			longer = NULL;
+		free(text);
+		text = longer;
+	}
+	*field = text;
+	return text ? 0 : BM_ENOMEM;
+}
+
+static int conf_read_count(const struct conf_table *l, const struct value *v)
+{
+	uint64_t min = strtoull(v->option->min, NULL, 10), max = strtoull(v->option->max, NULL, 10);
+	uint64_t n;
+
+	if (v->option->kind == CONF_COUNT_CPU && !strcmp(v->text, "auto")) {
+		n = processors_count();
+		n = n > max ? max : n;
+	} else if (parse_uint(v->text, min, max, &n)) {
+		return fail_range(l, v,
+				  v->option->kind == CONF_COUNT_CPU ? "\"auto\" or a whole number"
+								    : "a whole number");
+	}
+	*(unsigned *)field_of(l, v->option) = (unsigned)n;
+	return 0;
+}
+
+/* For the table's own bounds, which are well formed. */
+static uint64_t bound(const char *text, int (*parse)(const char *, uint64_t, uint64_t, uint64_t *))
+{
+	uint64_t n = 0;
+
+	return parse(text, 0, UINT64_MAX, &n) ? 0 : n;
+}
+
+static int read_size(const struct conf_table *l, const struct value *v)
+{
+	uint64_t *field = field_of(l, v->option);
+
+	if (parse_size(v->text, bound(v->option->min, parse_size),
+		       bound(v->option->max, parse_size), field))
+		return fail_range(l, v, "a size, as in 512MiB,");
+	return 0;
+}
+
+static int read_duration(const struct conf_table *l, const struct value *v)
+{
+	uint64_t ms;
+
+	if (parse_duration_ms(v->text, bound(v->option->min, parse_duration_ms),
+			      bound(v->option->max, parse_duration_ms), &ms))
+		return fail_range(l, v, "a time, as in 500ms or 5s,");
+	*(uint32_t *)field_of(l, v->option) = (uint32_t)ms;
+	return 0;
+}
+
+static int conf_read_value(const struct conf_table *l, const struct value *v)
+{
+	switch (v->option->kind) {
+	case CONF_LISTEN:
+	case CONF_LISTEN_MAYBE:
+		return read_listen(l, v);
+	case CONF_TEXT:
+	case CONF_TEXT_MAYBE:
+		if (v->option->kind == CONF_TEXT_MAYBE && !*v->text)
+			return fail_value(l, v, "needs a text");
+		return store_text(l, v, v->text);
+	case CONF_RULES:
+		return read_rules(l, v);
+	case CONF_COUNT:
+	case CONF_COUNT_CPU:
+		return conf_read_count(l, v);
+	case CONF_SIZE:
+		return read_size(l, v);
+	case CONF_DURATION:
+		return read_duration(l, v);
+	case CONF_BOOL:
+		if (parse_bool(v->text, field_of(l, v->option)))
+			return fail_value(l, v, "\"%.64s\" is neither true nor false", v->text);
+		return 0;
+	case CONF_LEVEL:
+		if (log_level_parse(v->text, field_of(l, v->option)))
+			return fail_value(l, v,
+					  "\"%.64s\" is not error, warning, notice, info or debug",
+					  v->text);
+		return 0;
+	default:
+		return read_path(l, v);
+	}
+}
+
+static const struct yaml_value *conf_find_key(const struct yaml_value *map, const char *key)
+{
+	const struct yaml_value *v = map ? map->first : NULL;
+
+	while (v && strcmp(v->key, key))
+		v = v->next;
+	return v;
+}
+
+/* "store.postgresql" is a section inside another. */
+static const struct yaml_value *conf_find_section(const struct yaml_value *root, const char *name)
+{
+	const char *dot = strchr(name, '.');
+	char outer[32];
+
+	if (!dot)
+		return conf_find_key(root, name);
+	snprintf(outer, sizeof(outer), "%.*s", (int)(dot - name), name);
+	return conf_find_key(conf_find_key(root, outer), dot + 1);
+}
+
+/* Where the file sets an option, otherwise its root. */
+static const struct yaml_value *conf_table_place(const struct conf_table *l, const char *section,
+						 const char *key)
+{
+	const struct yaml_value *root = yaml_tree_root(l->tree);
+	const struct yaml_value *at = conf_find_key(conf_find_section(root, section), key);
+
+	return at ? at : root;
+}
+
+static int load_option(const struct conf_table *l, const struct conf_option *option)
+{
+	const struct yaml_value *at = conf_table_place(l, option->section, option->key);
+	struct value v = {option, at, at->key ? at->text : option->standard};
+	bool is_single = !at->key || at->kind == YAML_SCALAR;
+
+	if (!at->key && (option->kind == CONF_FILE_MAYBE || option->kind == CONF_PATH_MAYBE ||
+			 option->kind == CONF_TEXT_MAYBE || option->kind == CONF_LISTEN_MAYBE ||
+			 option->kind == CONF_RULES))
+		return 0;
+	if (!is_single && option->kind != CONF_RULES)
+		return fail_value(l, &v, "needs a single value");
+	if (is_single && !v.text)
+		return fail_value(l, &v, "has no default and must be set");
+	return conf_read_value(l, &v);
+}
+
+/* Whether the table has a section, or with a key that option of it. */
+static bool conf_has(const struct conf_table *l, const char *section, const char *key)
+{
+	for (const struct conf_option *o = l->schema->options;
+	     o < l->schema->options + l->schema->n; o++) {
+		if (!strcmp(o->section, section) && (!key || !strcmp(o->key, key)))
+			return true;
+	}
+	return false;
+}
+
+static int check_section(const struct conf_table *l, const struct yaml_value *s, const char *name)
+{
+	char inner[128];
+	int error = 0;
+
+	if (s->kind != YAML_MAP && !(s->kind == YAML_SCALAR && !*s->text))
+		return yaml_fail(l->tree, s, l->message, "section \"%s\" needs options below it",
+				 name);
+	for (const struct yaml_value *v = s->first; !error && v; v = v->next) {
+		snprintf(inner, sizeof(inner), "%s.%s", name, v->key);
+		if (conf_has(l, inner, NULL))
+			error = check_section(l, v, inner);
+		else if (!conf_has(l, name, v->key))
+			error = yaml_fail(l->tree, v, l->message,
+					  "section \"%s\" has no option \"%.64s\"", name, v->key);
+	}
+	return error;
+}
+
+/* Every section and key must be one of the table's. */
+static int check_keys(const struct conf_table *l)
+{
+	int error = 0;
+
+	for (const struct yaml_value *s = yaml_tree_root(l->tree)->first; !error && s; s = s->next)
+		error = conf_has(l, s->key, NULL) && !strchr(s->key, '.')
+				? check_section(l, s, s->key)
+				: yaml_fail(l->tree, s, l->message, "there is no section \"%.64s\"",
+					    s->key);
+	return error;
+}
+
+static int conf_table_fill(struct conf_table *l)
+{
+	int error;
+
+	l->values = calloc(1, l->schema->size);
+	error = l->values ? yaml_tree_open(l->path, &l->tree, l->message) : BM_ENOMEM;
+	if (!error)
+		error = check_keys(l);
+	for (size_t i = 0; !error && i < l->schema->n; i++)
+		error = load_option(l, &l->schema->options[i]);
+	if (!error)
+		error = l->schema->check(l);
+	if (l->tree)
+		yaml_tree_close(l->tree);
+	return error;
+}
+
+int conf_table_read(const struct conf_schema *schema, const char *path, void **values,
+		    char message[YAML_MESSAGE_LEN])
+{
+	struct conf_table table = {.schema = schema, .path = path, .message = message};
+	int error;
+
+	message[0] = '\0';
+	error = conf_table_fill(&table);
+	if (!error) {
+		*values = table.values;
+		return 0;
+	}
+	if (error == BM_ENOMEM)
+		snprintf(message, YAML_MESSAGE_LEN, "%s: %s", path, bm_error_text(error));
+	if (table.values)
+		conf_table_free(schema, table.values);
+	return error;
+}
+
+void conf_table_free(const struct conf_schema *schema, void *values)
+{
+	for (size_t i = 0; i < schema->n; i++) {
+		switch (schema->options[i].kind) {
+		case CONF_COUNT:
+		case CONF_COUNT_CPU:
+		case CONF_SIZE:
+		case CONF_DURATION:
+		case CONF_BOOL:
+		case CONF_LEVEL:
+			break;
+		default:
+			free(*(char **)(void *)((char *)values + schema->options[i].offset));
+		}
+	}
+	free(values);
+}
+
+int conf_refuse(const struct conf_table *l, const char *section, const char *key,
+		const char *format, ...)
+{
+	char reason[YAML_MESSAGE_LEN / 2];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(reason, sizeof(reason), format, args);
+	va_end(args);
+	return yaml_fail(l->tree, conf_table_place(l, section, key), l->message, "%s", reason);
+}

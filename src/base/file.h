@@ -1,0 +1,52 @@
+/*
+ * Whole files and whole reads.
+ *
+ * Thread: any.  Errors: BM_EIO, BM_ENOMEM, BM_EINVAL (too long); errno is kept
+ * for the caller's message.
+ */
+#ifndef BASE_FILE_H
+#define BASE_FILE_H
+
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include "biomatch/error.h"
+
+/*
+ * Reads a file of at most max bytes into *data, which the caller frees; a NUL
+ * stands behind the last byte. BM_EINVAL when it is longer.
+ */
+int file_read(const char *path, size_t max, uint8_t **data, size_t *len) BM_MUST_CHECK;
+/*
+ * Reads a secret of exactly len bytes into out. BM_EINVAL when the file has
+ * another length, or can be read or written by anyone but its owner; a file of
+ * root's may be readable by the group through which a service gets it.
+ */
+int file_read_secret(const char *path, uint8_t *out, size_t len) BM_MUST_CHECK;
+/* The same for one to max secrets of len bytes, one behind the other; *n tells how many. */
+int file_read_secrets(const char *path, uint8_t *out, size_t len, size_t max,
+		      size_t *n) BM_MUST_CHECK;
+/*
+ * BM_EINVAL with errno EPERM for a file that others than its owner may read or write, but for the
+ * group that may read a file of root's; BM_EIO.
+ */
+int file_check_secret(const char *path) BM_MUST_CHECK;
+/* Writes a new file with this mode; BM_EIO with errno EEXIST when it is there. */
+int file_write_new(const char *path, const void *data, size_t len, unsigned mode) BM_MUST_CHECK;
+/* Makes or replaces a file as a whole: whoever opens it finds the old content or the new one. */
+int file_replace(const char *path, const void *data, size_t len, unsigned mode) BM_MUST_CHECK;
+/* After a change of its entries: the directory of a file, on disk. */
+int file_sync_directory(const char *path) BM_MUST_CHECK;
+/*
+ * Replaces a secret as a whole, and overwrites the former one where it was, as far as the file
+ * system does that in place.
+ */
+int file_replace_secret(const char *path, const void *data, size_t len) BM_MUST_CHECK;
+/* Reads or writes all of len bytes on a descriptor; end of file is BM_EIO. */
+int file_read_full(int fd, void *data, size_t len) BM_MUST_CHECK;
+int file_write_full(int fd, const void *data, size_t len) BM_MUST_CHECK;
+/* Writes a field of CSV (RFC 4180), quoted where it has to be, and end behind it. */
+void file_write_csv(FILE *out, const char *field, char end);
+
+#endif

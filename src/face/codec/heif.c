@@ -1,0 +1,135 @@
+#include <libheif/heif.h>
+#include <string.h>
+
+#include "decoders.h"
+#include "face/face.h"
+#include "heif_codecs.h"
+
+/*
+ * A picture of tiles says its size twice, and the library keeps memory for the second without
+ * showing it: up to the square of the longest side, so that is limited.
+ */
+#define MAX_SIDE 12288
+/* The largest block that pictures are coded in: a coded side is rounded up to whole ones. */
+#define BLOCK 128
+
+/* Whether the boxes end with the file and not after it (ISO/IEC 14496-12, 4.2). */
+static bool heif_is_whole(struct bytes file)
+{
+	while (file.len >= 8) {
+		uint64_t len = bytes_get_be32(file.data);
+
+		if (len == 1 && file.len >= 16)
+			len = (uint64_t)bytes_get_be32(file.data + 8) << 32 |
+			      bytes_get_be32(file.data + 12);
+		if (!len)
+			return true;
+		if (len < 8 || len > file.len)
+			return false;
+		file.data += len;
+		file.len -= (size_t)len;
+	}
+	return !file.len;
+}
+
+static int heif_error_of(struct heif_error error)
+{
+	if (error.code == heif_error_Ok)
+		return 0;
+	if (error.code != heif_error_Memory_allocation_error)
+		return BM_EIMGCORRUPT;
+	return error.subcode == heif_suberror_Security_limit_exceeded ? BM_EIMGSIZE : BM_ENOMEM;
+}
+
+static int heif_copy(const struct heif_image *from, struct picture *out)
+{
+	int width = heif_image_get_width(from, heif_channel_interleaved), stride;
+	int height = heif_image_get_height(from, heif_channel_interleaved), error;
+	const uint8_t *pixels =
+		heif_image_get_plane_readonly(from, heif_channel_interleaved, &stride);
+
+	if (!pixels || width <= 0 || height <= 0)
+		return BM_EIMGCORRUPT;
+	error = picture_init(out, (uint64_t)width, (uint64_t)height);
+	for (int y = 0; !error && y < height; y++) {
+		const uint8_t *rgb = pixels + (ptrdiff_t)y * stride;
+		uint8_t *bgr = out->pixels + (size_t)3 * out->width * (size_t)y;
+
+		for (int x = 0; x < width; x++, rgb += 3, bgr += 3) {
+			bgr[0] = rgb[2];
+			bgr[1] = rgb[1];
+			bgr[2] = rgb[0];
+		}
+	}
+	return error;
+}
+
+/* Turned, mirrored and cut as its properties say. */
+static int heif_read(const struct heif_image_handle *handle, struct picture *out)
+{
+	struct heif_decoding_options *options = heif_decoding_options_alloc();
+	struct heif_image *image = NULL;
+	int error;
+
+	if (!options)
+		return BM_ENOMEM;
+	options->convert_hdr_to_8bit = 1;
+	options->strict_decoding = 1;
+	error = heif_error_of(heif_decode_image(handle, &image, heif_colorspace_RGB,
+						heif_chroma_interleaved_RGB, options));
+	heif_decoding_options_free(options);
+	if (!error)
+		error = heif_copy(image, out);
+	heif_image_release(image);
+	return error;
+}
+
+static int heif_check_size(const struct heif_image_handle *handle, struct heif_context *context)
+{
+	int width = heif_image_handle_get_ispe_width(handle);
+	int height = heif_image_handle_get_ispe_height(handle);
+
+	if (width <= 0 || height <= 0)
+		return BM_EIMGCORRUPT;
+	if ((uint64_t)width * (uint64_t)height > FACE_MAX_PIXELS)
+		return BM_EIMGSIZE;
+	if ((unsigned)width < FACE_MIN_SIDE || (unsigned)height < FACE_MIN_SIDE)
+		return BM_EIMGSMALL;
+	heif_context_set_maximum_image_size_limit(context,
+						  (width > height ? width : height) + BLOCK);
+	return 0;
+}
+
+static int heif_read_first(struct heif_context *context, struct bytes file, struct picture *out)
+{
+	struct heif_image_handle *handle = NULL;
+	int error;
+
+	heif_context_set_max_decoding_threads(context, 0);
+	heif_context_set_maximum_image_size_limit(context, MAX_SIDE);
+	error = heif_error_of(
+		heif_context_read_from_memory_without_copy(context, file.data, file.len, NULL));
+	if (!error)
+		error = heif_error_of(heif_context_get_primary_image_handle(context, &handle));
+	if (!error)
+		error = heif_check_size(handle, context);
+	if (!error)
+		error = heif_read(handle, out);
+	heif_image_handle_release(handle);
+	return error;
+}
+
+int heif_decode(struct bytes file, struct picture *out, unsigned *orientation)
+{
+	struct heif_context *context;
+	int error;
+
+	(void)orientation;
+	heif_codecs_register();
+	context = heif_context_alloc();
+	if (!context)
+		return BM_ENOMEM;
+	error = heif_read_first(context, file, out);
+	heif_context_free(context);
+	return error == BM_EIMGCORRUPT && !heif_is_whole(file) ? BM_EIMGTRUNC : error;
+}

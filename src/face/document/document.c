@@ -1,0 +1,42 @@
+#include "document.h"
+
+#include <stdlib.h>
+
+#include "cbeff.h"
+#include "dg2.h"
+#include "record.h"
+
+bool document_recognise(struct bytes file)
+{
+	return dg2_recognise(file) || record_recognise(file) || cbeff_recognise(file);
+}
+
+int document_find_picture(struct bytes file, struct document_picture *out)
+{
+	int error = 0;
+
+	*out = (struct document_picture){0};
+	if (dg2_recognise(file))
+		return dg2_find_picture(file, &out->file);
+	if (cbeff_recognise(file))
+		error = cbeff_find_face(file, &file, &out->decoded, &out->decoded_len);
+	if (!error)
+		error = record_find_picture(file, &out->file);
+	if (error)
+		document_release(out);
+	return error;
+}
+
+int document_find_record(struct bytes xml, struct document_picture *out)
+{
+	*out = (struct document_picture){0};
+	return cbeff_find_face(xml, &out->file, &out->decoded, &out->decoded_len);
+}
+
+void document_release(struct document_picture *picture)
+{
+	if (picture->decoded)
+		bytes_wipe(picture->decoded, picture->decoded_len);
+	free(picture->decoded);
+	*picture = (struct document_picture){0};
+}

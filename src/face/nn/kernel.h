@@ -1,0 +1,78 @@
+/*
+ * The two loops in which a network spends its time, one file for each instruction set.
+ * Pictures inside a network lie pixel by pixel, the channels of one side by side and
+ * filled up to a multiple of NN_LANES.
+ */
+#ifndef FACE_NN_KERNEL_H
+#define FACE_NN_KERNEL_H
+
+#include "nn.h"
+
+/* Channels that are computed together. */
+#define NN_LANES 16
+
+/* What happens to each sum: out = prelu(sum + bias + add), slope being 1 for none. */
+struct nn_finish {
+	const float *bias, *slope; /* one for each channel, filled up */
+	const float *add;          /* NULL, or pixels like those of out */
+	size_t add_pitch;
+	float *out;
+	size_t out_pitch; /* floats from one pixel to the next */
+};
+
+/* m pixels of k channels times a matrix: every dense convolution. */
+struct nn_matmul {
+	const float *in;
+	size_t in_pitch;
+	const void *weights; /* as the kernel's pack laid them out */
+	size_t m, k, groups; /* groups of NN_LANES channels of the result */
+	void *scratch;       /* nn_kernel.scratch bytes, for what the kernel needs */
+	struct nn_finish finish;
+};
+
+/* One filter for each channel. */
+struct nn_depthwise {
+	const float *in, *weights; /* weights: channels of the first tap, then the next */
+	size_t in_pitch, weight_pitch;
+	unsigned in_width, in_height, width, height; /* pixels; the latter of the result */
+	unsigned groups;
+	unsigned taps_x, taps_y, stride_x, stride_y, dilation_x, dilation_y;
+	unsigned left, top; /* pixels of zero around the picture */
+	struct nn_finish finish;
+};
+
+struct nn_kernel {
+	const char *name;
+	bool (*usable)(void);
+	/* Lays out weights[channel * k + i] of n channels; to has nn_packed_bytes. */
+	void (*pack)(const float *weights, size_t n, size_t k, void *to);
+	void (*matmul)(const struct nn_matmul *job);
+	void (*depthwise)(const struct nn_depthwise *job);
+	/* The same, multiplied in bfloat16; NULL where there is none. */
+	const struct nn_kernel *bf16;
+};
+
+static inline size_t nn_fill(size_t channels)
+{
+	return (channels + NN_LANES - 1) / NN_LANES * NN_LANES;
+}
+
+/* Room for the packed weights of n channels, whatever the kernel. */
+static inline size_t nn_packed_bytes(size_t n, size_t k)
+{
+	return nn_fill(n) * k * sizeof(float);
+}
+
+/* Weights in groups: the lanes of the first input channel, then of the next. */
+void nn_pack_groups(const float *weights, size_t n, size_t k, void *to);
+
+extern const struct nn_kernel nn_portable;
+#if defined(__x86_64__)
+extern const struct nn_kernel nn_avx2;
+extern const struct nn_kernel nn_avx512;
+extern const struct nn_kernel nn_avx512_bf16;
+#elif defined(__aarch64__)
+extern const struct nn_kernel nn_neon;
+#endif
+
+#endif

@@ -1,0 +1,71 @@
+/*
+ * A network as it runs: tensors, and the steps that fill them one after another.
+ *
+ * Dimensions are ONNX's (a picture is [1, channels, height, width]); strides say where the
+ * elements are. Tensors of rank 4 and 2 have their channels side by side, filled up to
+ * NN_LANES; all others are dense. Transposing, slicing and most reshaping only make another
+ * view of the same memory.
+ */
+#ifndef FACE_NN_NET_H
+#define FACE_NN_NET_H
+
+#include "kernel.h"
+#include "onnx.h"
+
+#define NN_MAX_RANK 4
+
+/* Memory of what is computed, in use from one step to another. */
+struct nn_buffer {
+	struct nn_buffer *next;
+	size_t len, offset;            /* floats */
+	unsigned first, written, last; /* steps: the first and last to write, the last to read */
+};
+
+struct nn_tensor {
+	unsigned rank;
+	size_t dim[NN_MAX_RANK], stride[NN_MAX_RANK]; /* strides in floats */
+	struct nn_buffer *buffer;                     /* NULL for constants */
+	size_t offset;                                /* into the buffer */
+	float *data;          /* of constants from the start, of all others by the plan */
+	const int64_t *ints;  /* a constant of integers: shapes, and what they are made of */
+	struct nn_step *open; /* the layer that fills it, while more can become part of it */
+};
+
+struct nn;
+
+/* How a network computes one tensor from one or two others. */
+struct nn_step {
+	struct nn_step *next;
+	unsigned number;
+	void (*run)(const struct nn *net, const struct nn_step *step);
+	struct nn_tensor *in, *with, *out; /* with: a second operand, or NULL */
+	void *how;                         /* of run's own kind */
+};
+
+struct nn_result {
+	struct bytes name;
+	struct nn_tensor *tensor;
+	size_t len;
+};
+
+struct nn {
+	struct nn_space space; /* everything but this struct */
+	const struct nn_kernel
+		*kernel; /* of filters, and of products that are too few for bfloat16 */
+	const struct nn_kernel *dense;
+	uint64_t work;
+	struct nn_step *steps;
+	struct nn_buffer *buffers;
+	struct nn_tensor *input;
+	struct nn_result *results;
+	unsigned n_results;
+	/* Room for gathered pixels and for the kernel: the most that any step needs, floats. */
+	float *patches;
+	void *scratch;
+	size_t patches_len, scratch_len;
+};
+
+/* (sample - mean) * factor of n samples. */
+void nn_read_samples(const uint8_t *samples, size_t n, float mean, float factor, float *out);
+
+#endif

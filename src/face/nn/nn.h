@@ -1,0 +1,94 @@
+/*
+ * Neural networks from ONNX files, run on one core: the convolutional networks that
+ * find, align and embed faces. What a file may hold is a small part of ONNX; whatever
+ * else it holds is refused with a message that names it, and the caller runs the file
+ * elsewhere.
+ *
+ * The file is read once. Batch normalisation, biases, activations and residual sums
+ * become part of the convolution before them, memory is planned for the whole network,
+ * and nn_run allocates nothing.
+ *
+ * Thread: a network belongs to one thread; different networks run at the same time.
+ * Errors: BM_EPACK for a damaged file, BM_EINVAL for one that needs what is not built
+ * in, both with a message; BM_ENOMEM.
+ * Owns: the weights; the file's bytes can go once the network is open, the room cannot.
+ */
+#ifndef FACE_NN_NN_H
+#define FACE_NN_NN_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "biomatch/error.h"
+
+#define NN_MESSAGE_LEN 256
+/* The largest file that is read, the most memory that its weights and its pictures may need. */
+#define NN_MAX_BYTES  (256u << 20)
+#define NN_MAX_MEMORY (512u << 20)
+#define NN_ROOM_BYTES (64u << 20)
+
+struct nn;
+struct nn_kernel;
+struct nn_room;
+
+struct nn_options {
+	/* Where the network computes. Networks that never run at the same time share one. */
+	struct nn_room *room;
+	/* The size of the pictures, which must be what the file says where it says one. */
+	unsigned width, height;
+	/* The most multiplications for a picture: more are refused. */
+	uint64_t max_work;
+	/* Multiply in bfloat16, sum in float32. Ignored where the processor cannot. */
+	bool bf16;
+	/* NULL for the fastest that the processor has. */
+	const struct nn_kernel *kernel;
+	/* A node, by its name in the file, whose output is read as well as the network's; or NULL.
+	 */
+	const char *inner;
+};
+
+/* A picture with the channels of the network; a sample enters as (sample - mean) / scale. */
+struct nn_picture {
+	const uint8_t *samples;
+	size_t pitch; /* bytes from one row to the next */
+	float mean, scale;
+};
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/*
+ * Memory for pictures on their way through networks. A forked process finds it empty: it
+ * neither pays for a copy nor sees what was computed before.
+ */
+int nn_room_open(struct nn_room **out) BM_MUST_CHECK;
+void nn_room_close(struct nn_room *room);
+
+int nn_open(const uint8_t *file, size_t len, const struct nn_options *options, struct nn **out,
+	    char message[NN_MESSAGE_LEN]) BM_MUST_CHECK;
+void nn_close(struct nn *net);
+
+void nn_run(struct nn *net, const struct nn_picture *picture);
+/*
+ * An output of the last run in ONNX's order, until the next run in the same room: the one
+ * named, or the first for NULL; an inner node's has the node's name. NULL where the network has
+ * none of that name. channels is the output's second dimension.
+ */
+const float *nn_output(const struct nn *net, const char *name, size_t *len, size_t *channels);
+
+/* The channels of the network's input. */
+unsigned nn_channels(const struct nn *net);
+/* Multiplications for a picture. */
+uint64_t nn_work(const struct nn *net);
+/* How it is computed: "avx512", "avx512+bf16", "avx2", "neon" or "portable". */
+const char *nn_kernel_name(const struct nn *net);
+/* Every kernel built in that runs here, fastest first; NULL after the last. */
+const struct nn_kernel *nn_kernel_at(size_t index);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif

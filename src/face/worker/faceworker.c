@@ -1,0 +1,558 @@
+#include "faceworker.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "base/clock.h"
+#include "base/log.h"
+#include "face/pack/pack.h"
+#include "report.h"
+#include "said.h"
+
+/*
+ * Processes forked from one template have the same addresses. An attacker who tries to guess
+ * them loses a process with each wrong guess, and after this many the template is replaced.
+ */
+#define MAX_LOST 8
+/* setpriority's. */
+#define LEAST_PRIORITY 19
+
+/* A process for one picture. */
+struct looker {
+	pid_t pid;  /* -1 until the template has said it */
+	int socket; /* -1 for none */
+};
+
+struct faceworker {
+	struct faceworker_options options;
+	pid_t template; /* and the process group of all that it forks; -1 for none */
+	int control;    /* the socket to it */
+	struct said said;
+	struct looker next; /* gets the next picture */
+	pid_t killed;       /* the last that got one, until it is reaped; else -1 */
+	unsigned n_lost;
+	struct faceworker_answer answer;
+};
+
+pid_t faceworker_template(const struct faceworker *worker)
+{
+	return worker->template;
+}
+
+pid_t faceworker_next(const struct faceworker *worker)
+{
+	return worker->next.pid;
+}
+
+static void close_socket(int *socket)
+{
+	if (*socket >= 0)
+		close(*socket);
+	*socket = -1;
+}
+
+/* Waits until a socket can be read or written; BM_EDEADLINE at a monotonic time. */
+static int wait_for(int socket, short events, int64_t until_ns)
+{
+	struct pollfd p = {.fd = socket, .events = events};
+	int n;
+
+	do {
+		n = poll(&p, 1, clock_poll_timeout(until_ns));
+	} while (n < 0 && errno == EINTR);
+	return n > 0 ? 0 : n == 0 ? BM_EDEADLINE : BM_EWORKER;
+}
+
+static int faceworker_send_all(int socket, const void *data, size_t len, int64_t until_ns)
+{
+	const uint8_t *next = data;
+
+	while (len) {
+		ssize_t n = send(socket, next, len, MSG_NOSIGNAL | MSG_DONTWAIT);
+
+		if (n > 0) {
+			next += n;
+			len -= (size_t)n;
+		} else if (n < 0 && errno == EAGAIN) {
+			int error = wait_for(socket, POLLOUT, until_ns);
+
+			if (error)
+				return error;
+		} else if (n == 0 || errno != EINTR) {
+			return BM_EWORKER;
+		}
+	}
+	return 0;
+}
+
+static int receive_all(int socket, void *data, size_t len, int64_t until_ns)
+{
+	uint8_t *next = data;
+
+	while (len) {
+		int error = wait_for(socket, POLLIN, until_ns);
+		ssize_t n = error ? 0 : recv(socket, next, len, MSG_DONTWAIT);
+
+		if (error)
+			return error;
+		if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR))
+			return BM_EWORKER;
+		if (n > 0) {
+			next += n;
+			len -= (size_t)n;
+		}
+	}
+	return 0;
+}
+
+/* Kills a process whatever it does. The caller does not wait until it is dead. */
+static void end_looker(struct faceworker *worker, struct looker *looker)
+{
+	close_socket(&looker->socket);
+	if (looker->pid > 0)
+		kill(looker->pid, SIGKILL);
+	worker->killed = looker->pid;
+	looker->pid = -1;
+}
+
+/* Returns how it ended. */
+static int reap_killed(struct faceworker *worker)
+{
+	int status = 0;
+
+	while (worker->killed > 0 && waitpid(worker->killed, &status, 0) < 0 && errno == EINTR)
+		;
+	worker->killed = -1;
+	return status;
+}
+
+/* The same for one that broke, and says so with the signal that it died of. */
+static void lose_looker(struct faceworker *worker, struct looker *looker, const char *why)
+{
+	pid_t pid = looker->pid;
+	int status;
+
+	end_looker(worker, looker);
+	status = reap_killed(worker);
+	worker->n_lost++;
+	log_warning("face_worker_lost", "worker=%d pid=%d why=%s signal=%d", (int)worker->template,
+		    (int)pid, why, WIFSIGNALED(status) ? WTERMSIG(status) : 0);
+}
+
+/*
+ * Whether the template has ended, which is left for end_template. Where the process for the next
+ * picture has, that is logged.
+ */
+static bool has_ended(struct faceworker *worker)
+{
+	siginfo_t info = {0};
+
+	(void)reap_killed(worker);
+	if (!waitid(P_PID, (id_t)worker->template, &info, WEXITED | WNOHANG | WNOWAIT) &&
+	    info.si_pid)
+		return true;
+	if (worker->next.pid > 0 &&
+	    !waitid(P_PID, (id_t)worker->next.pid, &info, WEXITED | WNOHANG | WNOWAIT) &&
+	    info.si_pid)
+		lose_looker(worker, &worker->next, "died idle");
+	return false;
+}
+
+/* Ends the template and all that it forked; none is left, not even as a zombie. */
+static void end_template(struct faceworker *worker)
+{
+	if (worker->template > 0) {
+		kill(-worker->template, SIGKILL); /* its group */
+		while (waitpid(-worker->template, NULL, 0) > 0 || errno == EINTR)
+			;
+		said_read(&worker->said, worker->template);
+	}
+	worker->template = worker->next.pid = worker->killed = -1;
+	close_socket(&worker->next.socket);
+	close_socket(&worker->control);
+	close_socket(&worker->said.fd);
+	worker->n_lost = 0;
+}
+
+static void lose_template(struct faceworker *worker, const char *why)
+{
+	log_warning("face_worker_lost", "worker=%d why=%s", (int)worker->template, why);
+	end_template(worker);
+}
+
+/*
+ * Asks the template for a process, which gets the other end of a new socket. The last one must be
+ * dead: on an order the template restores the memory that the two shared.
+ */
+static int order_looker(struct faceworker *worker)
+{
+	union {
+		char space[CMSG_SPACE(sizeof(int))];
+		struct cmsghdr align;
+	} control = {{0}};
+	char byte = 0;
+	struct iovec iov = {&byte, 1};
+	struct msghdr message = {.msg_iov = &iov,
+				 .msg_iovlen = 1,
+				 .msg_control = &control,
+				 .msg_controllen = sizeof(control)};
+	struct cmsghdr *header = CMSG_FIRSTHDR(&message);
+	int pair[2];
+	ssize_t n;
+
+	(void)reap_killed(worker);
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair))
+		return BM_EWORKER;
+	*header = (struct cmsghdr){.cmsg_len = CMSG_LEN(sizeof(int)),
+				   .cmsg_level = SOL_SOCKET,
+				   .cmsg_type = SCM_RIGHTS};
+	memcpy(CMSG_DATA(header), &pair[1], sizeof(int));
+	n = sendmsg(worker->control, &message, MSG_NOSIGNAL);
+	close(pair[1]);
+	worker->next = (struct looker){.pid = -1, .socket = pair[0]};
+	if (n == 1)
+		return 0;
+	close_socket(&worker->next.socket);
+	return BM_EWORKER;
+}
+
+static bool is_our_child(pid_t pid)
+{
+	siginfo_t info;
+
+	return pid > 0 && !waitid(P_PID, (id_t)pid, &info, WEXITED | WNOHANG | WNOWAIT);
+}
+
+/* Learns which process was forked; the template has never seen a picture and is believed. */
+static int meet_looker(struct faceworker *worker, int64_t until_ns)
+{
+	struct faceworker_forked forked;
+	int error;
+
+	if (worker->next.pid > 0)
+		return 0;
+	error = worker->next.socket < 0 ? order_looker(worker) : 0;
+	if (!error)
+		error = receive_all(worker->control, &forked, sizeof(forked), until_ns);
+	if (error)
+		return error;
+	if (!is_our_child(forked.pid)) {
+		log_error("face_worker_not_forked", "worker=%d error=%s", (int)worker->template,
+			  strerror(forked.system_error));
+		close_socket(&worker->next.socket);
+		return BM_EWORKER;
+	}
+	worker->next.pid = forked.pid;
+	return 0;
+}
+
+/*
+ * The descriptors are duplicated above those the worker expects, so that putting
+ * one in its place cannot cover the other.
+ */
+static int fill_actions(posix_spawn_file_actions_t *actions, int socket, int said)
+{
+	int rc = posix_spawn_file_actions_adddup2(actions, socket, FACEWORKER_SOCKET_FD);
+
+	if (!rc)
+		rc = posix_spawn_file_actions_adddup2(actions, said, STDOUT_FILENO);
+	if (!rc)
+		rc = posix_spawn_file_actions_adddup2(actions, said, STDERR_FILENO);
+	if (!rc)
+		rc = posix_spawn_file_actions_addopen(actions, STDIN_FILENO, "/dev/null", O_RDONLY,
+						      0);
+	/* Whatever a library or whoever started the daemon left open stays here. */
+	if (!rc)
+		rc = posix_spawn_file_actions_addclosefrom_np(actions, FACEWORKER_SOCKET_FD + 1);
+	return rc;
+}
+
+static int fill_attributes(posix_spawnattr_t *attributes)
+{
+	sigset_t none, all;
+	int rc;
+
+	sigemptyset(&none);
+	sigfillset(&all);
+	rc = posix_spawnattr_setsigmask(attributes, &none);
+	if (!rc)
+		rc = posix_spawnattr_setsigdefault(attributes, &all);
+	if (!rc)
+		rc = posix_spawnattr_setpgroup(attributes, 0);
+	if (!rc)
+		rc = posix_spawnattr_setflags(attributes, POSIX_SPAWN_SETSIGMASK |
+								  POSIX_SPAWN_SETSIGDEF |
+								  POSIX_SPAWN_SETPGROUP);
+	return rc;
+}
+
+/*
+ * Huge pages for the heap, all functions bound at start (LD_BIND_NOW), and no restartable
+ * sequences, which src/face/sandbox/memory.c rules out.
+ */
+#define TUNABLES "GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.pthread.rseq=0"
+
+static int spawn(const struct faceworker *worker, int socket, int said, pid_t *pid)
+{
+	char memory_limit[32],
+		*environment[] = {(char *)"LC_ALL=C", (char *)"LD_BIND_NOW=1",
+				  (char *)"OPENBLAS_NUM_THREADS=1", (char *)TUNABLES, NULL};
+	const char *program = worker->options.program;
+	const char *precision = worker->options.precision ? worker->options.precision : "auto";
+	char *argv[] = {(char *)(uintptr_t)program, (char *)(uintptr_t)worker->options.pack_dir,
+			memory_limit, (char *)(uintptr_t)precision, NULL};
+	posix_spawn_file_actions_t actions;
+	posix_spawnattr_t attributes;
+	int rc;
+
+	snprintf(memory_limit, sizeof(memory_limit), "%llu",
+		 (unsigned long long)worker->options.max_memory);
+	if (posix_spawn_file_actions_init(&actions))
+		return BM_ENOMEM;
+	if (posix_spawnattr_init(&attributes)) {
+		posix_spawn_file_actions_destroy(&actions);
+		return BM_ENOMEM;
+	}
+	rc = fill_actions(&actions, socket, said);
+	if (!rc)
+		rc = fill_attributes(&attributes);
+	if (!rc)
+		rc = posix_spawn(pid, program, &actions, &attributes, argv, environment);
+	posix_spawnattr_destroy(&attributes);
+	posix_spawn_file_actions_destroy(&actions);
+	if (rc)
+		log_error("face_worker_not_started", "program=%s error=%s", program, strerror(rc));
+	return rc ? BM_EWORKER : 0;
+}
+
+/* Moves a descriptor out of the way of the fixed ones. */
+static int move_up(int *fd)
+{
+	int up = fcntl(*fd, F_DUPFD_CLOEXEC, 16);
+
+	close(*fd);
+	*fd = up;
+	return up < 0 ? BM_EWORKER : 0;
+}
+
+/* The template with its ends of a socket and of a pipe, which does not block it either. */
+static int spawn_template(struct faceworker *worker)
+{
+	int pair[2], ends[2], error;
+	pid_t pid;
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair))
+		return BM_EWORKER;
+	worker->control = pair[0];
+	if (pipe2(ends, O_CLOEXEC | O_NONBLOCK)) {
+		close(pair[1]);
+		return BM_EWORKER;
+	}
+	worker->said = (struct said){.fd = ends[0]};
+	error = move_up(&pair[1]);
+	if (move_up(&ends[1]) && !error)
+		error = BM_EWORKER;
+	if (!error)
+		error = spawn(worker, pair[1], ends[1], &pid);
+	close_socket(&pair[1]);
+	close_socket(&ends[1]);
+	if (error)
+		return error;
+	worker->template = pid;
+	/* The group: also what it forks. Where it is refused, all get their equal share. */
+	if (worker->options.is_behind)
+		(void)setpriority(PRIO_PGRP, (id_t)pid, LEAST_PRIORITY);
+	return 0;
+}
+
+/* Under their names of earlier versions, too, which people look for. */
+static void log_start_refused(const char *why)
+{
+	static const char pack[] = "pack: ", models[] = "models: ";
+
+	if (!strncmp(why, pack, sizeof(pack) - 1))
+		log_error("pack_refused", "reason=%s", why + sizeof(pack) - 1);
+	else if (!strncmp(why, models, sizeof(models) - 1))
+		log_error("models_not_loaded", "reason=%s", why + sizeof(models) - 1);
+}
+
+static int await_template(struct faceworker *worker)
+{
+	int64_t until = clock_monotonic_ns() + worker->options.start_ms * CLOCK_NS_PER_MS;
+	struct faceworker_started started;
+	int error = receive_all(worker->control, &started, sizeof(started), until);
+
+	if (error) {
+		lose_template(worker, error == BM_EDEADLINE ? "not ready in time" : "start failed");
+		return error == BM_EDEADLINE ? BM_EWORKERTIME : error;
+	}
+	started.why[sizeof(started.why) - 1] = '\0';
+	if (started.result) {
+		log_error("face_worker_not_started", "worker=%d why=%s", (int)worker->template,
+			  started.why);
+		log_start_refused(started.why);
+		end_template(worker);
+		return started.result;
+	}
+	error = meet_looker(worker, until);
+	if (error)
+		lose_template(worker, "does not fork");
+	return error;
+}
+
+static int start_template(struct faceworker *worker)
+{
+	int error = spawn_template(worker);
+
+	if (error) {
+		end_template(worker);
+		return error;
+	}
+	error = await_template(worker);
+	if (error)
+		return error;
+	said_read(&worker->said, worker->template);
+	log_info("face_worker_ready", "worker=%d", (int)worker->template);
+	return 0;
+}
+
+int faceworker_open(const struct faceworker_options *options, struct faceworker **out)
+{
+	struct faceworker *worker;
+	int error;
+
+	assert(options->dim > 0 && options->dim <= PACK_MAX_DIM);
+	worker = calloc(1, sizeof(*worker));
+	if (!worker)
+		return BM_ENOMEM;
+	worker->options = *options;
+	worker->control = worker->said.fd = worker->next.socket = -1;
+	worker->template = worker->next.pid = worker->killed = -1;
+	error = start_template(worker);
+	if (error) {
+		free(worker);
+		return error;
+	}
+	*out = worker;
+	return 0;
+}
+
+void faceworker_close(struct faceworker *worker)
+{
+	if (!worker)
+		return;
+	end_template(worker);
+	free(worker);
+}
+
+int faceworker_ready(struct faceworker *worker)
+{
+	int64_t until = clock_monotonic_ns() + worker->options.start_ms * CLOCK_NS_PER_MS;
+
+	if (worker->template > 0 && has_ended(worker)) {
+		lose_template(worker, "died idle");
+	} else if (worker->n_lost >= MAX_LOST) {
+		log_notice("face_worker_renewed", "worker=%d", (int)worker->template);
+		end_template(worker);
+	}
+	if (worker->template <= 0)
+		return start_template(worker);
+	if (meet_looker(worker, until)) {
+		lose_template(worker, "does not fork");
+		return start_template(worker);
+	}
+	return 0;
+}
+
+static int take_looker(struct faceworker *worker, int64_t until_ns, struct looker *looker)
+{
+	int error = worker->template <= 0 ? BM_EWORKER : meet_looker(worker, until_ns);
+
+	if (error)
+		return error;
+	*looker = worker->next;
+	worker->next = (struct looker){.pid = -1, .socket = -1};
+	return 0;
+}
+
+static int exchange(struct faceworker *worker, const struct looker *looker, const uint8_t *data,
+		    struct faceworker_order order, int64_t until_ns)
+{
+	int error = faceworker_send_all(looker->socket, &order, sizeof(order), until_ns);
+
+	if (!error)
+		error = faceworker_send_all(looker->socket, data, order.len, until_ns);
+	if (!error)
+		error = receive_all(looker->socket, &worker->answer, sizeof(worker->answer),
+				    until_ns);
+	return error;
+}
+
+/* What came back, whoever wrote it. */
+static int take_answer(struct faceworker *worker, unsigned wanted, struct face_report *report)
+{
+	const struct faceworker_answer *answer = &worker->answer;
+
+	if (!report_result_valid(answer->result))
+		return BM_EWORKER;
+	if (answer->result)
+		return answer->result;
+	if (!report_valid(&answer->report, worker->options.dim, wanted))
+		return BM_EWORKER;
+	*report = answer->report;
+	return 0;
+}
+
+/* late: what BM_EDEADLINE stands for, the caller's time or the worker's. */
+static int faceworker_look(struct faceworker *worker, struct looker *looker, const uint8_t *data,
+			   struct faceworker_order order, int64_t until_ns, int late,
+			   struct face_report *report)
+{
+	int error = exchange(worker, looker, data, order, until_ns);
+	const char *why = error ? "died" : "answered nonsense";
+
+	if (!error)
+		error = take_answer(worker, order.wanted, report);
+	if (error == BM_EDEADLINE)
+		error = late;
+	bytes_wipe(&worker->answer, sizeof(worker->answer));
+	if (error == BM_EWORKER || error == BM_EWORKERTIME)
+		lose_looker(worker, looker, error == BM_EWORKERTIME ? "stuck" : why);
+	else
+		end_looker(worker, looker);
+	said_read(&worker->said, worker->template);
+	return error;
+}
+
+int faceworker_run(struct faceworker *worker, const uint8_t *data, size_t len, unsigned wanted,
+		   int64_t deadline_ns, struct face_report *report)
+{
+	struct faceworker_order order = {.len = (uint32_t)len, .wanted = wanted};
+	int64_t limit_ns = clock_monotonic_ns() + worker->options.run_ms * CLOCK_NS_PER_MS;
+	int error, late = BM_EWORKERTIME;
+	struct looker looker;
+
+	if (len > FACE_MAX_IMAGE_BYTES)
+		return BM_EIMGSIZE;
+	if (deadline_ns < limit_ns) {
+		limit_ns = deadline_ns;
+		late = BM_EDEADLINE;
+	}
+	error = take_looker(worker, limit_ns, &looker);
+	if (error)
+		return error == BM_EDEADLINE ? late : error;
+	return faceworker_look(worker, &looker, data, order, limit_ns, late, report);
+}

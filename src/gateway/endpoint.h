@@ -1,0 +1,102 @@
+/*
+ * What the gateways share: programs that answer an interface of others, and ask the service for it
+ * as an endpoint of its own.
+ *
+ * Thread: any, but for endpoint_main.
+ * Errors: those named; messages are for people.
+ */
+#ifndef GATEWAY_ENDPOINT_H
+#define GATEWAY_ENDPOINT_H
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/conf/table.h"
+#include "biomatch/client.h"
+#include "biomatch/error.h"
+
+#define ENDPOINT_MESSAGE_LEN 512
+
+/* The program. */
+
+struct endpoint_program {
+	const char
+		*name; /* "osia" for biomatch-osia, /etc/biomatch-osia/osia.yaml and its events */
+	const char *about; /* for --help */
+	/* Reads the configuration and sets the level of the log. */
+	int (*configure)(const char *path, void **options, char message[ENDPOINT_MESSAGE_LEN]);
+	void (*forget)(void *options);
+	/* Begins to serve, says so in the log, and sets what systemd shows. */
+	int (*open)(const void *options, void **gateway, char message[256]);
+	int (*reload)(void *gateway, char message[256]); /* NULL: SIGHUP is ignored */
+	void (*close)(void *gateway);
+};
+
+/* Runs it until SIGTERM or SIGINT, and returns its exit status. */
+int endpoint_main(const struct endpoint_program *program, int argc, char **argv);
+
+/* The service. */
+
+/* The section `service` of a configuration. */
+struct endpoint_service {
+	char *target, *certificate, *private_key, *ca;
+	char *server_name; /* NULL for the target's host */
+	char *purpose;
+	unsigned connections;
+	uint32_t timeout; /* ms */
+};
+
+/* Its rows in the table of options of a struct that has it as `service`: see conf_table.h. */
+#define ENDPOINT_SERVICE_OPTION(values, key, kind, ...)                                            \
+	{                                                                                          \
+		"service", #key, CONF_##kind, offsetof(struct values, service.key), __VA_ARGS__    \
+	}
+#define ENDPOINT_SERVICE_OPTIONS(values, standard_purpose)                                         \
+	ENDPOINT_SERVICE_OPTION(values, target, LISTEN, "localhost:8443", NULL, NULL),             \
+		ENDPOINT_SERVICE_OPTION(values, certificate, FILE_PATH, "client.pem", NULL, NULL), \
+		ENDPOINT_SERVICE_OPTION(values, private_key, FILE_PATH, "client.key", NULL, NULL), \
+		ENDPOINT_SERVICE_OPTION(values, ca, FILE_PATH, "ca.pem", NULL, NULL),              \
+		ENDPOINT_SERVICE_OPTION(values, server_name, TEXT_MAYBE, "", NULL, NULL),          \
+		ENDPOINT_SERVICE_OPTION(values, purpose, TEXT, standard_purpose, NULL, NULL),      \
+		ENDPOINT_SERVICE_OPTION(values, connections, COUNT, "4", "1", "64"),               \
+		ENDPOINT_SERVICE_OPTION(values, timeout, DURATION, "30s", "100ms", "10m")
+
+struct endpoint_method {
+	const char *path;
+	const ProtobufCMessageDescriptor *request, *reply;
+};
+
+/* A method by its service, its name and that of its messages. */
+#define ENDPOINT_METHOD(service, name, message)                                                    \
+	{                                                                                          \
+		"/biomatch.v1." service "/" name, &biomatch__v1__##message##_request__descriptor,  \
+			&biomatch__v1__##message##_response__descriptor                            \
+	}
+
+/* As biomatch_client_open; what is wrong is in the log. */
+int endpoint_connect(const struct endpoint_service *service,
+		     struct biomatch_client **out) BM_MUST_CHECK;
+/* Sets a text field where the message has one of this name that is not set yet. */
+void endpoint_set(ProtobufCMessage *request, const char *name, const char *text);
+/* The name of a biomatch.v1.Reason, as in "NO_FACE". */
+const char *endpoint_reason(int reason);
+
+/* What others send. */
+
+/* Reads a JSON document of a bounded number of values, or returns NULL. */
+json_t *endpoint_read_json(struct bytes text);
+/* Reads a time as in 2019-05-21T12:00:00.000+01:00. BM_EINVAL. */
+int endpoint_read_time(const char *text, int64_t *seconds) BM_MUST_CHECK;
+
+/* Addresses of others that may be called: the beginnings of what is allowed. */
+struct endpoint_addresses;
+
+/* From a list with commas or spaces. BM_ECONF with option's name in the message, BM_ENOMEM. */
+int endpoint_addresses_open(const char *list, const char *option, struct endpoint_addresses **out,
+			    char message[256]) BM_MUST_CHECK;
+bool endpoint_addresses_allow(const struct endpoint_addresses *addresses, const char *address);
+void endpoint_addresses_close(struct endpoint_addresses *addresses);
+
+#endif

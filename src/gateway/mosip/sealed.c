@@ -1,0 +1,155 @@
+#include "sealed.h"
+
+#include <limits.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/rsa.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/pem.h"
+
+#define SPLITTER "#KEY_SPLITTER#"
+/* Since 1.2.0 a version stands before the thumbprint of the certificate and the key. */
+#define VERSION "VER_R2"
+#define AAD     32u
+#define NONCE   12u
+#define TAG     16u
+/* Before, the nonce was the end of the document. */
+#define OLD_NONCE 16u
+#define MAX_RSA   1024u
+
+int sealed_read_key(const char *path, EVP_PKEY **out, char message[256])
+{
+	FILE *file = fopen(path, "re");
+
+	*out = file ? PEM_read_PrivateKey(file, NULL, pem_no_pass_phrase, NULL) : NULL;
+	if (file)
+		fclose(file);
+	ERR_clear_error();
+	if (*out && EVP_PKEY_is_a(*out, "RSA") && EVP_PKEY_get_size(*out) <= (int)MAX_RSA)
+		return 0;
+	EVP_PKEY_free(*out);
+	*out = NULL;
+	snprintf(message, 256,
+		 "datashare.key: %.150s has no private RSA key in PEM without a pass phrase", path);
+	return BM_ECONF;
+}
+
+/* Both alphabets of Base64, with or without padding and line ends. */
+static int sealed_decode(uint8_t *data, size_t *len)
+{
+	EVP_ENCODE_CTX *decoder = EVP_ENCODE_CTX_new();
+	int n = 0, rest = 0, error = decoder ? 0 : BM_ENOMEM;
+	size_t digits = 0;
+
+	for (size_t i = 0; i < *len; i++) {
+		uint8_t c = data[i];
+
+		if (c == '=' || c == '\r' || c == '\n')
+			continue;
+		data[digits++] = c == '-' ? '+' : c == '_' ? '/' : c;
+	}
+	if (!error) {
+		/* A group of four that is not whole is completed apart. */
+		uint8_t last[4] = {'=', '=', '=', '='};
+		size_t whole = digits / 4 * 4;
+
+		memcpy(last, data + whole, digits - whole);
+		EVP_DecodeInit(decoder);
+		if (EVP_DecodeUpdate(decoder, data, &n, data, (int)whole) < 0 ||
+		    (digits > whole && EVP_DecodeUpdate(decoder, data + n, &rest, last, 4) < 0))
+			error = BM_EINVAL;
+		n += rest;
+		if (!error && EVP_DecodeFinal(decoder, data + n, &rest) < 0)
+			error = BM_EINVAL;
+	}
+	EVP_ENCODE_CTX_free(decoder);
+	*len = (size_t)n + (size_t)rest;
+	return error;
+}
+
+static bool sealed_open_key(EVP_PKEY *rsa, struct bytes sealed, uint8_t key[MAX_RSA])
+{
+	EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new(rsa, NULL);
+	size_t len = MAX_RSA;
+	bool ok = ctx && EVP_PKEY_decrypt_init(ctx) == 1 &&
+		  EVP_PKEY_CTX_set_rsa_padding(ctx, RSA_PKCS1_OAEP_PADDING) == 1 &&
+		  EVP_PKEY_CTX_set_rsa_oaep_md(ctx, EVP_sha256()) == 1 &&
+		  EVP_PKEY_CTX_set_rsa_mgf1_md(ctx, EVP_sha256()) == 1 &&
+		  EVP_PKEY_decrypt(ctx, key, &len, sealed.data, sealed.len) == 1 && len == 32;
+
+	EVP_PKEY_CTX_free(ctx);
+	return ok;
+}
+
+/* How a document is encrypted: the cipher's text with its tag behind it. */
+struct sealed_document {
+	struct bytes aad, nonce, text;
+};
+
+static bool sealed_read_document(struct bytes data, bool is_new, struct sealed_document *out)
+{
+	if (data.len < AAD + TAG)
+		return false;
+	if (is_new)
+		*out = (struct sealed_document){.aad = {data.data, AAD},
+						.nonce = {data.data, NONCE},
+						.text = {data.data + AAD, data.len - AAD}};
+	else
+		*out = (struct sealed_document){
+			.nonce = {data.data + data.len - OLD_NONCE, OLD_NONCE},
+			.text = {data.data, data.len - OLD_NONCE}};
+	return true;
+}
+
+/* Decrypts the text where it is. */
+static bool sealed_open_document(const uint8_t key[32], const struct sealed_document *from,
+				 size_t *len)
+{
+	uint8_t *out = (uint8_t *)(uintptr_t)from->text.data;
+	EVP_CIPHER_CTX *ctx = EVP_CIPHER_CTX_new();
+	size_t text = from->text.len - TAG;
+	int n = 0, rest = 0;
+	bool ok =
+		ctx && EVP_DecryptInit_ex(ctx, EVP_aes_256_gcm(), NULL, NULL, NULL) == 1 &&
+		EVP_CIPHER_CTX_ctrl(ctx, EVP_CTRL_GCM_SET_IVLEN, (int)from->nonce.len, NULL) == 1 &&
+		EVP_DecryptInit_ex(ctx, NULL, NULL, key, from->nonce.data) == 1 &&
+		(!from->aad.len ||
+		 EVP_DecryptUpdate(ctx, NULL, &n, from->aad.data, (int)from->aad.len) == 1) &&
+		EVP_DecryptUpdate(ctx, out, &n, out, (int)text) == 1 &&
+		EVP_CIPHER_CTX_ctrl(ctx, EVP_CTRL_GCM_SET_TAG, TAG, out + text) == 1 &&
+		EVP_DecryptFinal_ex(ctx, out + n, &rest) == 1;
+
+	EVP_CIPHER_CTX_free(ctx);
+	*len = (size_t)n + (size_t)rest;
+	return ok;
+}
+
+int sealed_open(EVP_PKEY *rsa, uint8_t *data, size_t *len)
+{
+	size_t rsa_len = (size_t)EVP_PKEY_get_size(rsa);
+	struct sealed_document document;
+	uint8_t key[MAX_RSA];
+	const uint8_t *split;
+	int error = *len > INT_MAX ? BM_EINVAL : sealed_decode(data, len);
+	struct bytes head, body;
+	bool ok;
+
+	if (error)
+		return error;
+	split = memmem(data, *len, SPLITTER, strlen(SPLITTER));
+	if (!split || (size_t)(split - data) < rsa_len)
+		return BM_EINVAL;
+	head = (struct bytes){data, (size_t)(split - data)};
+	split += strlen(SPLITTER);
+	body = (struct bytes){split, *len - (size_t)(split - data)};
+	ok = sealed_read_document(body, !memcmp(head.data, VERSION, strlen(VERSION)), &document) &&
+	     sealed_open_key(rsa, (struct bytes){head.data + head.len - rsa_len, rsa_len}, key) &&
+	     sealed_open_document(key, &document, len);
+	if (ok)
+		memmove(data, document.text.data, *len);
+	bytes_wipe(key, sizeof(key));
+	ERR_clear_error();
+	return ok ? 0 : BM_EINVAL;
+}

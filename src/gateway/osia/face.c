@@ -1,0 +1,214 @@
+#include "face.h"
+
+#include <openssl/evp.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/bytes.h"
+#include "gateway/endpoint.h"
+
+#define MAX_FRAMES 5
+
+static int face_refuse(struct ask *ask, const char *message)
+{
+	return ask_refuse(ask, 400, bm_error_reason(BM_EINVAL), message);
+}
+
+static const char *face_text(const json_t *item, const char *name)
+{
+	return json_string_value(json_object_get(item, name));
+}
+
+/* Whitespace between the characters is allowed, and nothing else. */
+static int face_decode(struct ask *ask, const char *text, ProtobufCBinaryData *out)
+{
+	size_t len = strlen(text);
+	uint8_t *data = ask_alloc(ask, len / 4 * 3 + 64);
+	EVP_ENCODE_CTX *decoder = EVP_ENCODE_CTX_new();
+	int n = 0, rest = 0, status = 0;
+
+	if (!data || !decoder)
+		status = ask_no_memory(ask);
+	if (!status) {
+		EVP_DecodeInit(decoder);
+		/* A length of more than an int was refused with the body. */
+		if (EVP_DecodeUpdate(decoder, data, &n, (const uint8_t *)text, (int)len) < 0 ||
+		    EVP_DecodeFinal(decoder, data + n, &rest) < 0 || !(n + rest))
+			status = face_refuse(ask, "an image or template is not Base64");
+	}
+	EVP_ENCODE_CTX_free(decoder);
+	*out = (ProtobufCBinaryData){(size_t)(n + rest), data};
+	return status;
+}
+
+static int face_read_template(struct ask *ask, const json_t *item, const char *text,
+			      Biomatch__V1__Frame *frame)
+{
+	Biomatch__V1__Template *made = ask_alloc(ask, sizeof(*made));
+	const char *model = face_text(item, "algorithm");
+
+	if (!made)
+		return ask_no_memory(ask);
+	if (!model)
+		return face_refuse(ask, "a template needs the algorithm that readTemplate returned "
+					"with it");
+	biomatch__v1__template__init(made);
+	made->model = (char *)model;
+	frame->kind_case = BIOMATCH__V1__FRAME__KIND_TEMPLATE;
+	frame->template_ = made;
+	return face_decode(ask, text, &made->data);
+}
+
+/* A face of the list as a frame. */
+static int face_read_item(struct ask *ask, const json_t *item, Biomatch__V1__Frame *frame)
+{
+	const char *picture = face_text(item, "image"), *made = face_text(item, "template");
+	Biomatch__V1__Image *image;
+
+	biomatch__v1__frame__init(frame);
+	if (json_object_get(item, "encryption"))
+		return face_refuse(ask, "encrypted biometric data cannot be read");
+	if (!picture && made)
+		return face_read_template(ask, item, made, frame);
+	if (!picture)
+		return face_refuse(ask, "a face needs its image or template; references to other "
+					"servers are not followed");
+	image = ask_alloc(ask, sizeof(*image));
+	if (!image)
+		return ask_no_memory(ask);
+	biomatch__v1__image__init(image);
+	frame->kind_case = BIOMATCH__V1__FRAME__KIND_IMAGE;
+	frame->image = image;
+	return face_decode(ask, picture, &image->data);
+}
+
+static int face_read_time(struct ask *ask, const char *text, Google__Protobuf__Timestamp **out)
+{
+	Google__Protobuf__Timestamp *time = ask_alloc(ask, sizeof(*time));
+
+	if (!time)
+		return ask_no_memory(ask);
+	google__protobuf__timestamp__init(time);
+	if (endpoint_read_time(text, &time->seconds))
+		return face_refuse(ask,
+				   "captureDate is not a time as in 2019-05-21T12:00:00+01:00");
+	*out = time;
+	return 0;
+}
+
+/* One frame is a probe by itself. */
+static int face_join(struct ask *ask, Biomatch__V1__Frame **frames, size_t n,
+		     Biomatch__V1__Probe *probe)
+{
+	Biomatch__V1__Frames *all;
+
+	biomatch__v1__probe__init(probe);
+	if (n == 1 && frames[0]->kind_case == BIOMATCH__V1__FRAME__KIND_IMAGE) {
+		probe->kind_case = BIOMATCH__V1__PROBE__KIND_IMAGE;
+		probe->image = frames[0]->image;
+		return 0;
+	}
+	if (n == 1) {
+		probe->kind_case = BIOMATCH__V1__PROBE__KIND_TEMPLATE;
+		probe->template_ = frames[0]->template_;
+		return 0;
+	}
+	all = ask_alloc(ask, sizeof(*all));
+	if (!all)
+		return ask_no_memory(ask);
+	biomatch__v1__frames__init(all);
+	all->frames = frames;
+	all->n_frames = n;
+	probe->kind_case = BIOMATCH__V1__PROBE__KIND_FRAMES;
+	probe->frames = all;
+	return 0;
+}
+
+/* Whether an item is a face; others are passed by where the options say so. */
+static int face_judge(struct ask *ask, const json_t *item, bool *is_face)
+{
+	const char *type = face_text(item, "biometricType");
+
+	if (!type)
+		return face_refuse(ask, "biometric data needs a biometricType");
+	*is_face = !strcmp(type, "FACE");
+	if (*is_face || ask->options->ignore_other)
+		return 0;
+	return face_refuse(ask, "only biometric data of type FACE is accepted here");
+}
+
+int face_read(struct ask *ask, const json_t *list, Biomatch__V1__Probe **probe,
+	      Google__Protobuf__Timestamp **captured)
+{
+	Biomatch__V1__Frame **frames = ask_alloc(ask, MAX_FRAMES * sizeof(*frames));
+	Biomatch__V1__Probe *made = ask_alloc(ask, sizeof(*made));
+	size_t n = 0;
+	int status = 0;
+
+	*probe = NULL;
+	*captured = NULL;
+	if (!frames || !made)
+		return ask_no_memory(ask);
+	if (!json_is_array(list))
+		return face_refuse(ask, "the biometric data is not a list");
+	for (size_t i = 0; !status && i < json_array_size(list); i++) {
+		const json_t *item = json_array_get(list, i);
+		const char *time = face_text(item, "captureDate");
+		bool is_face = false;
+
+		status = face_judge(ask, item, &is_face);
+		if (status || !is_face)
+			continue;
+		if (n == MAX_FRAMES)
+			return face_refuse(ask, "at most five faces of one capture are accepted");
+		frames[n] = ask_alloc(ask, sizeof(**frames));
+		status = frames[n] ? face_read_item(ask, item, frames[n]) : ask_no_memory(ask);
+		if (!status && time && !*captured)
+			status = face_read_time(ask, time, captured);
+		n++;
+	}
+	if (!status && n) {
+		status = face_join(ask, frames, n, made);
+		*probe = made;
+	}
+	return status;
+}
+
+int face_read_probe(struct ask *ask, const char *field, Biomatch__V1__Probe **probe)
+{
+	Google__Protobuf__Timestamp *captured;
+	int status = face_read(ask, json_object_get(ask->body, field), probe, &captured);
+
+	if (!status && !*probe)
+		return face_refuse(ask, "the biometric data has no face");
+	return status;
+}
+
+json_t *face_encode(const ProtobufCBinaryData *data)
+{
+	char *text = malloc(data->len / 3 * 4 + 5);
+	json_t *out;
+	int len;
+
+	if (!text)
+		return NULL;
+	/* The service's messages are far below the largest int. */
+	len = EVP_EncodeBlock((uint8_t *)text, data->data, (int)data->len);
+	out = json_stringn_nocheck(text, (size_t)len);
+	bytes_wipe(text, (size_t)len);
+	free(text);
+	return out;
+}
+
+json_t *face_time(const Google__Protobuf__Timestamp *time)
+{
+	time_t seconds = time ? (time_t)time->seconds : 0;
+	char text[32];
+	struct tm tm;
+
+	if (!time || !gmtime_r(&seconds, &tm) ||
+	    !strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &tm))
+		return NULL;
+	return json_string(text);
+}

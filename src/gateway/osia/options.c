@@ -1,0 +1,117 @@
+#include "options.h"
+
+#include <string.h>
+
+#include "base/conf/table.h"
+
+#define OPTION(section, key, kind, ...)                                                            \
+	{                                                                                          \
+#section, #key, CONF_##kind, offsetof(struct osia_options, section.key),           \
+			__VA_ARGS__                                                                \
+	}
+
+static const struct conf_option option_table[] = {
+	OPTION(server, listen, LISTEN, "0.0.0.0:8446", NULL, NULL),
+	OPTION(server, certificate, FILE_PATH, "server.pem", NULL, NULL),
+	OPTION(server, private_key, FILE_PATH, "server.key", NULL, NULL),
+	OPTION(server, client_ca, FILE_MAYBE, "", NULL, NULL),
+	OPTION(server, origins, TEXT_MAYBE, "", NULL, NULL),
+	OPTION(server, max_connections, COUNT, "64", "1", "4096"),
+	OPTION(server, max_body, SIZE, "28MiB", "64KiB", "64MiB"),
+	OPTION(server, request, DURATION, "30s", "100ms", "10m"),
+	OPTION(token, jwks, FILE_PATH, "jwks.json", NULL, NULL),
+	OPTION(token, issuer, TEXT, NULL, NULL, NULL),
+	OPTION(token, audience, TEXT, NULL, NULL, NULL),
+	ENDPOINT_SERVICE_OPTIONS(osia_options, "osia"),
+	OPTION(data, galleries, TEXT, NULL, NULL, NULL),
+	OPTION(data, other, TEXT, "refuse", NULL, NULL),
+	OPTION(data, images, BOOL, "false", NULL, NULL),
+	OPTION(callbacks, allow, TEXT_MAYBE, "", NULL, NULL),
+	OPTION(callbacks, path, PATH_MAYBE, "", NULL, NULL),
+	OPTION(callbacks, key, FILE_MAYBE, "", NULL, NULL),
+	OPTION(callbacks, ca, FILE_MAYBE, "", NULL, NULL),
+	OPTION(callbacks, attempts, COUNT, "10", "1", "100"),
+	OPTION(callbacks, interval, DURATION, "10s", "100ms", "1h"),
+	OPTION(callbacks, timeout, DURATION, "10s", "100ms", "1m"),
+	OPTION(callbacks, keep, DURATION, "1d", "1m", "30d"),
+	OPTION(ops, listen, LISTEN, "127.0.0.1:8447", NULL, NULL),
+	OPTION(log, level, LEVEL, "info", NULL, NULL),
+};
+
+/* Cuts the list of galleries into names. */
+static int options_read_galleries(const struct conf_table *table, struct osia_options *o)
+{
+	char *rest = NULL;
+
+	for (char *name = strtok_r(o->data.galleries, ", \t", &rest); name;
+	     name = strtok_r(NULL, ", \t", &rest)) {
+		if (o->n_galleries == OPTIONS_MAX_GALLERIES)
+			return conf_refuse(table, "data", "galleries",
+					   "data.galleries: at most %d galleries",
+					   OPTIONS_MAX_GALLERIES);
+		if (!strcmp(name, "ALL"))
+			return conf_refuse(
+				table, "data", "galleries",
+				"data.galleries: ALL means every gallery in OSIA, so none "
+				"can have this name");
+		o->galleries[o->n_galleries++] = name;
+	}
+	if (!o->n_galleries)
+		return conf_refuse(table, "data", "galleries",
+				   "data.galleries: names one gallery at least");
+	return 0;
+}
+
+/* A browser names an origin without a path: "https://a.example/" would never be one. */
+static int options_check_origins(const struct conf_table *table, const char *origins)
+{
+	while (origins && *origins) {
+		size_t scheme = !strncmp(origins, "https://", 8)  ? 8
+				: !strncmp(origins, "http://", 7) ? 7
+								  : 0;
+		size_t len = strcspn(origins, ", ");
+
+		if (!scheme || len <= scheme || memchr(origins + scheme, '/', len - scheme))
+			return conf_refuse(
+				table, "server", "origins",
+				"server.origins are like https://a.example, without a path");
+		origins += len + strspn(origins + len, ", ");
+	}
+	return 0;
+}
+
+static int options_check(const struct conf_table *table)
+{
+	struct osia_options *o = table->values;
+	int error;
+
+	o->ignore_other = !strcmp(o->data.other, "ignore");
+	if (!o->ignore_other && strcmp(o->data.other, "refuse"))
+		return conf_refuse(table, "data", "other",
+				   "data.other is \"refuse\" or \"ignore\"");
+	if (o->callbacks.allow && (!o->callbacks.path || !o->callbacks.key))
+		return conf_refuse(table, "callbacks", "allow",
+				   "callbacks.allow needs callbacks.%s",
+				   o->callbacks.path ? "key" : "path");
+	error = options_read_galleries(table, o);
+	return error ? error : options_check_origins(table, o->server.origins);
+}
+
+static const struct conf_schema option_schema = {
+	.options = option_table,
+	.n = sizeof(option_table) / sizeof(option_table[0]),
+	.size = sizeof(struct osia_options),
+	.check = options_check,
+};
+
+int options_open(const char *path, struct osia_options **out, char message[OPTIONS_MESSAGE_LEN])
+{
+	return conf_table_read(&option_schema, path, (void **)out, message);
+}
+
+void options_close(struct osia_options *options)
+{
+	conf_table_free(&option_schema, options);
+}
+
+_Static_assert(OPTIONS_MESSAGE_LEN == YAML_MESSAGE_LEN, "the message is handed through");

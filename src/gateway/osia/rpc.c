@@ -1,0 +1,98 @@
+#include "rpc.h"
+
+#include <openssl/evp.h>
+#include <string.h>
+
+#include "base/bytes.h"
+
+/* Each part with its NUL, so that no two lists of parts are the same bytes. */
+void rpc_derive_id(const struct ask *ask, const char *what, const char *gallery, char out[65])
+{
+	const char *parts[] = {ask->values.transaction_id, ask->operation->name, ask->path, what,
+			       gallery};
+	EVP_MD_CTX *digest = EVP_MD_CTX_new();
+	uint8_t hash[32] = {0};
+	bool ok = digest && EVP_DigestInit_ex(digest, EVP_sha256(), NULL) == 1 &&
+		  EVP_DigestUpdate(digest, &ask->owner, sizeof(ask->owner)) == 1;
+
+	for (size_t i = 0; ok && i < sizeof(parts) / sizeof(parts[0]); i++)
+		ok = EVP_DigestUpdate(digest, parts[i], strlen(parts[i]) + 1) == 1;
+	ok = ok && EVP_DigestFinal_ex(digest, hash, NULL) == 1;
+	EVP_MD_CTX_free(digest);
+	/* The service refuses an empty id. */
+	out[0] = '\0';
+	if (ok)
+		bytes_to_hex(hash, sizeof(hash), out);
+}
+
+static int rpc_status(const struct biomatch_status *status)
+{
+	switch (status->code) {
+	case GRPC_INVALID_ARGUMENT:
+	case GRPC_OUT_OF_RANGE:
+		return 400;
+	case GRPC_PERMISSION_DENIED:
+	case GRPC_FAILED_PRECONDITION:
+		return 403;
+	case GRPC_NOT_FOUND:
+		return 404;
+	case GRPC_ALREADY_EXISTS:
+		return 409;
+	default:
+		return !strcmp(status->reason, bm_error_reason(BM_ETOOBIG)) ? 400 : 500;
+	}
+}
+
+int rpc_ask(struct ask *ask, const struct endpoint_method *method, const char *gallery,
+	    ProtobufCMessage *request, void *reply)
+{
+	struct biomatch_status status;
+	ProtobufCMessage *message;
+	char id[65];
+	int error;
+
+	rpc_derive_id(ask, method->path, gallery, id);
+	endpoint_set(request, "purpose", ask->options->service.purpose);
+	endpoint_set(request, "request_id", id);
+	endpoint_set(request, "gallery", gallery);
+	endpoint_set(request, "subject_id", ask->values.person_id);
+	endpoint_set(request, "encounter_id", ask->values.encounter_id);
+	endpoint_set(request, "target_subject_id", ask->values.target_id);
+	error = biomatch_client_call(ask->client, method->path, request, method->reply,
+				     ask->options->service.timeout, &ask->arena, &message, &status);
+	if (error) {
+		ask->retry_after = 1;
+		return ask_refuse(ask, 500, bm_error_reason(error), bm_error_text(error));
+	}
+	if (status.code != GRPC_OK) {
+		ask->retry_after = (status.retry_ms + 999) / 1000;
+		return ask_refuse(ask, rpc_status(&status), status.reason, status.message);
+	}
+	if (reply)
+		*(ProtobufCMessage **)reply = message;
+	return 0;
+}
+
+int rpc_ask_plain(struct ask *ask, const struct endpoint_method *method, const char *gallery)
+{
+	ProtobufCMessage *request = ask_alloc(ask, method->request->sizeof_message);
+
+	if (!request)
+		return ask_no_memory(ask);
+	protobuf_c_message_init(method->request, request);
+	return rpc_ask(ask, method, gallery, request, NULL);
+}
+
+int rpc_each(struct ask *ask, const struct endpoint_method *method)
+{
+	bool done = false;
+
+	for (unsigned i = 0; i < ask->options->n_galleries; i++) {
+		int status = rpc_ask_plain(ask, method, ask->options->galleries[i]);
+
+		if (status && status != 404)
+			return status;
+		done |= !status;
+	}
+	return done ? 204 : 404;
+}

@@ -1,0 +1,95 @@
+#include <openssl/err.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/pem.h"
+#include "connection.h"
+
+int fault_set_tls(struct fault *fault, const char *what)
+{
+	unsigned long first = ERR_peek_error();
+	/* Of a file that cannot be read the first says why, the last that there was something. */
+	const char *why = ERR_SYSTEM_ERROR(first) ? strerror(ERR_GET_REASON(first))
+						  : ERR_reason_error_string(ERR_peek_last_error());
+
+	ERR_clear_error();
+	return fault_set(fault, BM_ETLS, "%s: %s", what, why ? why : "no reason given");
+}
+
+static int load_files(SSL_CTX *tls, const struct biomatch_options *options, struct fault *fault)
+{
+	char what[BIOMATCH_MESSAGE_MAX];
+	bool encrypted = false;
+	int loaded;
+
+	SSL_CTX_set_default_passwd_cb(tls, pem_no_pass_phrase);
+	ERR_clear_error();
+	snprintf(what, sizeof(what), "cannot read the CA certificate %s", options->ca);
+	if (SSL_CTX_load_verify_file(tls, options->ca) != 1)
+		return fault_set_tls(fault, what);
+	snprintf(what, sizeof(what), "cannot read the certificate %s", options->certificate);
+	if (SSL_CTX_use_certificate_chain_file(tls, options->certificate) != 1)
+		return fault_set_tls(fault, what);
+	snprintf(what, sizeof(what), "cannot use the private key %s", options->private_key);
+	SSL_CTX_set_default_passwd_cb_userdata(tls, &encrypted);
+	loaded = SSL_CTX_use_PrivateKey_file(tls, options->private_key, SSL_FILETYPE_PEM);
+	SSL_CTX_set_default_passwd_cb_userdata(tls, NULL);
+	if (loaded == 1)
+		return 0;
+	if (!encrypted)
+		return fault_set_tls(fault, what);
+	ERR_clear_error();
+	return fault_set(fault, BM_ETLS, "%s: it is encrypted", what);
+}
+
+void tls_describe_validity(const X509 *certificate, char out[TLS_VALIDITY_MAX])
+{
+	char from[32] = "", until[32] = "", now[32] = "";
+	time_t seconds = time(NULL);
+	struct tm tm;
+
+	if (certificate && ASN1_TIME_to_tm(X509_get0_notBefore(certificate), &tm))
+		(void)strftime(from, sizeof(from), "%Y-%m-%dT%H:%M:%SZ", &tm);
+	if (certificate && ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &tm))
+		(void)strftime(until, sizeof(until), "%Y-%m-%dT%H:%M:%SZ", &tm);
+	if (gmtime_r(&seconds, &tm))
+		(void)strftime(now, sizeof(now), "%Y-%m-%dT%H:%M:%SZ", &tm);
+	snprintf(out, TLS_VALIDITY_MAX, "valid from %s to %s, this clock says %s", from, until,
+		 now);
+}
+
+/* Keeps the dates of what is refused for the message. */
+static int tls_on_verify(int ok, X509_STORE_CTX *store)
+{
+	SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
+	struct connection *c = ssl ? SSL_get_app_data(ssl) : NULL;
+
+	if (!ok && c)
+		tls_describe_validity(X509_STORE_CTX_get_current_cert(store), c->validity);
+	return ok;
+}
+
+int tls_context_new(const struct biomatch_options *options, struct fault *fault, SSL_CTX **out)
+{
+	static const unsigned char alpn[] = "\x02h2";
+	SSL_CTX *tls = SSL_CTX_new(TLS_client_method());
+	int error;
+
+	if (!tls)
+		return fault_set_tls(fault, "cannot set up TLS");
+	if (SSL_CTX_set_min_proto_version(tls, TLS1_3_VERSION) != 1 ||
+	    SSL_CTX_set_alpn_protos(tls, alpn, sizeof(alpn) - 1) != 0) {
+		error = fault_set_tls(fault, "cannot set up TLS");
+		goto out;
+	}
+	SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, tls_on_verify);
+	SSL_CTX_set_mode(tls, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+	error = load_files(tls, options, fault);
+out:
+	if (error)
+		SSL_CTX_free(tls);
+	else
+		*out = tls;
+	return error;
+}

@@ -1,0 +1,20 @@
+/* From a certificate up to one that is trusted. */
+#ifndef PASSPORT_CHAIN_H
+#define PASSPORT_CHAIN_H
+
+#include <openssl/x509.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Bits of security that every key must have, and every digest but one that is referred. */
+#define CHAIN_MIN_BITS 80
+
+/*
+ * X509_V_OK, or OpenSSL's first error. Any anchor ends the chain, be it a root's or a link
+ * certificate; untrusted ones, or NULL, may stand between. Strength is for the caller to judge.
+ */
+int chain_verify(X509 *certificate, STACK_OF(X509) * anchors, STACK_OF(X509) * untrusted,
+		 int64_t now_ms);
+bool chain_key_is_strong(X509 *certificate);
+
+#endif

@@ -1,0 +1,34 @@
+/* The formats that passive authentication reads. */
+#ifndef PASSPORT_SOD_H
+#define PASSPORT_SOD_H
+
+#include <openssl/cms.h>
+#include <openssl/evp.h>
+#include <stdbool.h>
+
+#include "passive.h"
+
+/* The CMS of an EF.SOD; NULL for anything that is not a whole one. */
+CMS_ContentInfo *sod_parse(struct bytes sod);
+/* Whether what is signed is a security object, by any of the names that states give it. */
+bool sod_is_security_object(CMS_ContentInfo *cms);
+
+enum sod_strength {
+	SOD_STRONG,
+	SOD_SHA1,
+	SOD_WEAK, /* or not known */
+};
+/* How well a signature can rest on a digest; md is NULL where it is weak. */
+enum sod_strength sod_digest(const X509_ALGOR *algorithm, const EVP_MD **md);
+
+enum sod_match { SOD_SAME, SOD_OTHER, SOD_MALFORMED };
+/* Whether the signed security object names this as the data group's digest, and by which strength.
+ */
+enum sod_match sod_compare(struct bytes security_object, long group, struct bytes file,
+			   enum sod_strength *strength);
+
+/* Whether the list of document types in a signer's certificate has a passport or a card, not visas
+ * alone. */
+bool sod_lists_travel(struct bytes list);
+
+#endif

@@ -1,0 +1,61 @@
+/*
+ * The module's own view of a policy: what load.c makes and policy.c asks.
+ */
+#ifndef POLICY_LOADED_H
+#define POLICY_LOADED_H
+
+#include "base/conf/yaml.h"
+#include "biomatch/arena.h"
+#include "policy.h"
+
+/* Endpoints of one class and supplier at one site. */
+struct estate_group {
+	const char *site, *class, *supplier; /* the last is "" where none is named */
+	uint64_t first, count;               /* of their numbers */
+	int64_t from_ms, until_ms;           /* when they are in service */
+	uint64_t *retired;                   /* numbers that are no longer */
+	size_t n_retired;
+};
+
+struct policy {
+	struct yaml_tree *tree; /* all texts */
+	struct arena arena;     /* all arrays */
+	const char *version, *deployment;
+	struct policy_purpose *purposes;
+	size_t n_purposes;
+	struct estate_group *groups; /* none: every site, class and number */
+	size_t n_groups;
+};
+
+/* As policies write them. */
+extern const char *const policy_priority_names[BATCH_PRIORITIES];
+extern const char *const policy_pad_names[POLICY_PADS];
+extern const char *const policy_case_names[POLICY_CASE_KINDS];
+extern const char *const policy_calibration_names[POLICY_CALIBRATIONS];
+
+/* What a purpose has that does not say otherwise. */
+#define POLICY_PURPOSE_DEFAULT                                                                     \
+	{                                                                                          \
+		.max_frames = 1, .max_references = POLICY_DEFAULT_REFERENCES                       \
+	}
+
+/* The purpose of a name; NULL where there is none. */
+const struct policy_purpose *policy_find(const struct policy *policy, const char *name);
+/* BM_EINVAL unless s is 1 to max bytes of a-z A-Z 0-9 '-' '_' '.'. */
+int policy_check_name(const char *s, size_t len, size_t max) BM_MUST_CHECK;
+/* The operation of this name; BM_EINVAL. */
+int policy_operation_parse(const char *name, enum policy_operation *out) BM_MUST_CHECK;
+
+/* Reads the option `cases`. */
+int cases_load(const struct policy *policy, const struct yaml_value *map, char *message,
+	       struct policy_cases *out) BM_MUST_CHECK;
+/* Reads the list of groups, whose arrays come from the policy's arena. */
+int estate_load(struct policy *policy, const struct yaml_value *list, char *message) BM_MUST_CHECK;
+/* The estate must have endpoints of every class and supplier that a purpose names. */
+int estate_check(const struct policy *policy, const struct yaml_value *at,
+		 char *message) BM_MUST_CHECK;
+/* The group of an endpoint that is in service now; NULL where there is none. */
+const struct estate_group *estate_find(const struct policy *policy,
+				       const struct policy_endpoint *peer);
+
+#endif

@@ -1,0 +1,316 @@
+/*
+ * The store as a stream, sealed to a public key. A thread of its own seals what LMDB writes into a
+ * pipe, and sends it as fast as the client reads; nothing else waits for it.
+ *
+ * Until the copy is made LMDB cannot use the pages again that it has still to read, and the store
+ * grows with every write. So there is one backup at a time, and it ends where the client is too
+ * slow or the store runs short of room.
+ */
+#include "backup.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/priority.h"
+#include "biomatch/v1/admin_service.pb-c.h"
+#include "service/core/ending.h"
+#include "store/db/db.h"
+#include "store/keys/envelope.h"
+
+/* Of a message; clients accept four times as much. */
+#define BACKUP_MESSAGE ((size_t)1 << 20)
+/* The longest that a client may take for one: 100 KB a second. */
+#define BACKUP_PATIENCE_NS (10 * CLOCK_NS_PER_SEC)
+#define BACKUP_KEY_MAX     1024
+
+struct backup {
+	struct service *service;
+	pthread_t thread;
+	pthread_mutex_t lock; /* what follows, up to the thread's own */
+	pthread_cond_t changed;
+	struct service_call *call; /* whose backup is made; NULL for none */
+	bool received;             /* the client has all that was sent */
+	bool cancelled, draining, closing;
+
+	/* The thread's own. */
+	bool had_room;
+	size_t len;
+	uint8_t message[BACKUP_MESSAGE];
+};
+
+/* The thread that has LMDB write the store. */
+struct backup_copy {
+	struct db *db;
+	int to, error;
+};
+
+static void *backup_copy(void *arg)
+{
+	struct backup_copy *copy = arg;
+
+	priority_behind();
+	copy->error = db_copy(copy->db, copy->to);
+	close(copy->to);
+	return NULL;
+}
+
+/* Under the lock: 0 while the client may have more. */
+static int backup_stopped(const struct backup *backup)
+{
+	if (backup->cancelled)
+		return BM_ECANCELLED;
+	return backup->draining ? BM_EDRAIN : 0;
+}
+
+static int backup_wait_received(struct backup *backup)
+{
+	int64_t end = clock_monotonic_ns() + BACKUP_PATIENCE_NS;
+	struct timespec until = {end / CLOCK_NS_PER_SEC, end % CLOCK_NS_PER_SEC};
+	int error;
+
+	pthread_mutex_lock(&backup->lock);
+	while (!(error = backup_stopped(backup)) && !backup->received) {
+		if (pthread_cond_clockwait(&backup->changed, &backup->lock, CLOCK_MONOTONIC,
+					   &until))
+			break;
+	}
+	if (!error && !backup->received)
+		error = call_fail(backup->call, BM_EBUSY, NULL, "the backup is read too slowly");
+	pthread_mutex_unlock(&backup->lock);
+	return error;
+}
+
+static bool backup_has_room(const struct backup *backup)
+{
+	struct db_room room;
+
+	db_room(backup->service->options.db, &room);
+	return db_room_grows(&room);
+}
+
+static int backup_send(struct backup *backup)
+{
+	Biomatch__V1__BackupResponse out = BIOMATCH__V1__BACKUP_RESPONSE__INIT;
+
+	out.data = (ProtobufCBinaryData){backup->len, backup->message};
+	pthread_mutex_lock(&backup->lock);
+	backup->received = false;
+	pthread_mutex_unlock(&backup->lock);
+	call_send(backup->call, &out.base);
+	backup->len = 0;
+	if (backup->had_room && !backup_has_room(backup))
+		return call_fail(backup->call, BM_EBUSY, NULL,
+				 "the store runs short of room while it is copied");
+	return backup_wait_received(backup);
+}
+
+/* Takes what is sealed. */
+static int backup_take(void *ctx, const void *data, size_t len)
+{
+	struct backup *backup = ctx;
+	int error = backup->len + len > BACKUP_MESSAGE ? backup_send(backup) : 0;
+
+	if (error)
+		return error;
+	memcpy(backup->message + backup->len, data, len);
+	backup->len += len;
+	return 0;
+}
+
+/* The last message goes out only once the copy is known to be whole. */
+static int backup_make(struct backup *backup)
+{
+	const Biomatch__V1__BackupRequest *request = (const void *)backup->call->request.message;
+	struct backup_copy copy = {.db = backup->service->options.db};
+	pthread_t thread;
+	int ends[2], error;
+
+	if (pipe2(ends, O_CLOEXEC))
+		return BM_ENOMEM;
+	copy.to = ends[1];
+	if (pthread_create(&thread, NULL, backup_copy, &copy)) {
+		close(ends[0]);
+		close(ends[1]);
+		return BM_ENOMEM;
+	}
+	backup->len = 0;
+	backup->had_room = backup_has_room(backup);
+	error = envelope_seal_to(
+		ends[0], (struct bytes){request->recipient_key.data, request->recipient_key.len},
+		backup_take, backup);
+	/* A copy that nobody reads any more ends with EPIPE. */
+	close(ends[0]);
+	pthread_join(thread, NULL);
+	if (!error)
+		error = copy.error;
+	return error ? error : backup_send(backup);
+}
+
+static void *backup_run(void *arg)
+{
+	struct backup *backup = arg;
+
+	pthread_setname_np(pthread_self(), "backup");
+	priority_behind();
+	pthread_mutex_lock(&backup->lock);
+	while (!backup->closing) {
+		struct service_call *call = backup->call;
+		int error;
+
+		if (!call) {
+			pthread_cond_wait(&backup->changed, &backup->lock);
+			continue;
+		}
+		pthread_mutex_unlock(&backup->lock);
+		error = backup_make(backup);
+		pthread_mutex_lock(&backup->lock);
+		/* The transport's thread finds the call no more. */
+		backup->call = NULL;
+		pthread_mutex_unlock(&backup->lock);
+		call_end(call, error);
+		pthread_mutex_lock(&backup->lock);
+	}
+	pthread_mutex_unlock(&backup->lock);
+	return NULL;
+}
+
+int backup_open(struct service *service, struct backup **out)
+{
+	struct backup *backup = calloc(1, sizeof(*backup));
+
+	if (!backup)
+		return BM_ENOMEM;
+	backup->service = service;
+	pthread_mutex_init(&backup->lock, NULL);
+	pthread_cond_init(&backup->changed, NULL);
+	if (pthread_create(&backup->thread, NULL, backup_run, backup)) {
+		pthread_cond_destroy(&backup->changed);
+		pthread_mutex_destroy(&backup->lock);
+		free(backup);
+		return BM_ENOMEM;
+	}
+	*out = backup;
+	return 0;
+}
+
+/* Sets a flag that the thread looks at. */
+static void backup_tell(struct backup *backup, bool *flag)
+{
+	pthread_mutex_lock(&backup->lock);
+	*flag = true;
+	pthread_cond_signal(&backup->changed);
+	pthread_mutex_unlock(&backup->lock);
+}
+
+void backup_drain(struct backup *backup)
+{
+	backup_tell(backup, &backup->draining);
+}
+
+void backup_close(struct backup *backup)
+{
+	if (!backup)
+		return;
+	backup_tell(backup, &backup->closing);
+	pthread_join(backup->thread, NULL);
+	pthread_cond_destroy(&backup->changed);
+	pthread_mutex_destroy(&backup->lock);
+	free(backup);
+}
+
+static int backup_prepare(struct service_call *call)
+{
+	const Biomatch__V1__BackupRequest *request = (const void *)call->request.message;
+	const struct bytes key = {request->recipient_key.data, request->recipient_key.len};
+	int error = call_allow(call, request->purpose, NULL);
+	uint8_t *sealed;
+	size_t len;
+
+	if (error)
+		return error;
+	if (!key.len || key.len > BACKUP_KEY_MAX)
+		return call_fail(call, key.len ? BM_EINVAL : BM_EMISSING, "recipient_key", NULL);
+	call->request.input = key;
+	/* Before the entry says that there was a backup. */
+	error = envelope_seal_bytes((struct bytes){0}, key, &sealed, &len);
+	if (!error)
+		free(sealed);
+	return error == BM_EKEY ? call_fail(call, BM_EINVAL, "recipient_key",
+					    "it is no X25519 public key in PEM")
+				: error;
+}
+
+/* The last message of a backup that is whole: its receipt. */
+static int backup_decide(struct service_call *call, struct outcome *outcome)
+{
+	Biomatch__V1__BackupResponse *out =
+		call_message(call, &biomatch__v1__backup_response__descriptor);
+
+	if (!out)
+		return BM_ENOMEM;
+	outcome->response = &out->base;
+	return 0;
+}
+
+/* The entry is on disk. */
+static int backup_begin(struct service_call *call)
+{
+	struct backup *backup = call->service->backup;
+	int error;
+
+	pthread_mutex_lock(&backup->lock);
+	error = backup->draining ? BM_EDRAIN : 0;
+	if (!error && backup->call)
+		error = call_fail(call, BM_EBUSY, NULL, "another backup is being made");
+	/* Whoever leaves from here on finds the call. */
+	if (!error && call_given_up(call))
+		error = BM_ECANCELLED;
+	if (!error) {
+		backup->cancelled = false;
+		backup->call = call;
+		pthread_cond_signal(&backup->changed);
+	}
+	pthread_mutex_unlock(&backup->lock);
+	return error;
+}
+
+/* Of a call that is not served any more, nobody wants to know. */
+static void backup_note(struct service_call *call, bool *flag)
+{
+	struct backup *backup = call->service->backup;
+
+	pthread_mutex_lock(&backup->lock);
+	if (backup->call == call) {
+		*flag = true;
+		pthread_cond_signal(&backup->changed);
+	}
+	pthread_mutex_unlock(&backup->lock);
+}
+
+static void backup_received(struct service_call *call)
+{
+	backup_note(call, &call->service->backup->received);
+}
+
+static void backup_cancel(struct service_call *call)
+{
+	backup_note(call, &call->service->backup->cancelled);
+}
+
+const struct rpc backup_rpc = {
+	.path = "/biomatch.v1.AdminService/Backup",
+	.operation = POLICY_BACKUP,
+	.request = &biomatch__v1__backup_request__descriptor,
+	.prepare = backup_prepare,
+	.decide = backup_decide,
+	.audit = true,
+	.stream =
+		&(const struct rpc_stream){
+			.open = backup_begin,
+			.sent = backup_received,
+			.cancel = backup_cancel,
+		},
+};

@@ -1,0 +1,70 @@
+/*
+ * Cases: decisions that officers make, kept as items of the store.
+ */
+#ifndef SERVICE_CASES_CASES_H
+#define SERVICE_CASES_CASES_H
+
+#include "biomatch/v1/case_service.pb-c.h"
+#include "biomatch/v1/matching_service.pb-c.h"
+#include "service/core/call.h"
+#include "service/decide/probe.h"
+
+/*
+ * Has the call open a case where its purpose wants one of this kind: it is written with the call's
+ * entry in the audit log. *id is its id, or "" where there is none.
+ */
+int case_open(struct service_call *call, struct outcome *outcome, enum policy_case kind,
+	      const struct probe *probe, char **id) BM_MUST_CHECK;
+/* Has the case that the outcome opens keep bytes, which are the call's, for correction.h. */
+void case_keep_trial(const struct outcome *outcome, struct bytes sealed);
+/* The same for a duplicate, with the subjects that were found. */
+int case_open_duplicate(struct service_call *call, struct outcome *outcome,
+			const struct probe *probe, Biomatch__V1__Candidate *const *candidates,
+			size_t n, char **id) BM_MUST_CHECK;
+/* The writer's thread: writes the case that the outcome opens. */
+int case_write_opened(struct service_call *call, struct db_txn *txn) BM_MUST_CHECK;
+
+/* "TIME-RANDOM", both in hex. */
+#define CASE_ID_LEN 29
+
+/* A case as it is stored. BM_ECASE where there is none of this id. */
+int case_read(const struct service *service, struct db_txn *txn, struct arena *arena,
+	      const char *id, Biomatch__V1__Case **out) BM_MUST_CHECK;
+/* Its picture; of no length where none is kept. */
+int case_read_image(const struct service *service, struct db_txn *txn, struct arena *arena,
+		    const char *id, struct bytes *out) BM_MUST_CHECK;
+/* The writer's thread: stores it again; needs some memory. */
+int case_write(const struct service *service, struct db_txn *txn, struct arena *arena,
+	       const Biomatch__V1__Case *message) BM_MUST_CHECK;
+/* An entry in the audit log about a case that no call changed. */
+int case_leave_entry(const struct service *service, struct db_txn *txn,
+		     const Biomatch__V1__Case *message, const char *operation,
+		     int64_t now_ms) BM_MUST_CHECK;
+/* The next of a subject's waiting cases behind an id ("" for the first); false for none. */
+bool case_next_of(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN],
+		  char id[CASE_ID_LEN + 1]);
+/* Where it stands. */
+Biomatch__V1__CaseState case_state(const Biomatch__V1__Case *message, int64_t now_ms);
+/* Notes in the message where it stands, and whether anybody is on file to compare with. */
+int case_look(const struct service *service, struct db_txn *txn, Biomatch__V1__Case *message,
+	      int64_t now_ms) BM_MUST_CHECK;
+
+/* Those that wait for an officer, or did in vain; those that one has decided. */
+enum case_set { CASES_WAITING = 1, CASES_DECIDED = 2, CASES_ALL = 3 };
+/*
+ * The next one of the sets behind an id ("" for the first), in the order of their erasure; false
+ * for none.
+ */
+bool case_next(struct db_txn *txn, unsigned sets, char id[CASE_ID_LEN + 1], bool *is_held);
+
+/* The cases about a subject, without the ids of others; 1,000 at most. */
+int cases_of_subject(struct service_call *call, struct db_txn *txn, const char *gallery,
+		     const char *subject, Biomatch__V1__Case ***out, size_t *n) BM_MUST_CHECK;
+
+/* Whether a case is to be erased. */
+bool cases_are_due(struct db_txn *txn, int64_t now_ms);
+/* Erases those that are, up to max, each with its entry in the audit log. */
+int cases_erase_due(struct service *service, struct db_txn *txn, int64_t now_ms, unsigned max,
+		    unsigned *erased) BM_MUST_CHECK;
+
+#endif

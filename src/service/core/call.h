@@ -1,0 +1,344 @@
+/*
+ * A call inside the service, and the route that it follows.
+ *
+ * One thread at a time owns a call. It passes the stages that its RPC names, in the order of
+ * struct rpc, and every call ends in call_end (ending.h), whatever came of it.
+ */
+#ifndef SERVICE_CORE_CALL_H
+#define SERVICE_CORE_CALL_H
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+#include "base/batch/batch.h"
+#include "biomatch/arena.h"
+#include "net/wire/wire.h"
+#include "outcome.h"
+#include "policy/policy.h"
+#include "service/service.h"
+#include "store/audit/audit.h"
+#include "store/writer/writer.h"
+
+/* Who may call an RPC. */
+enum rpc_access {
+	ACCESS_POLICY,    /* whom policy lets; prepare asks it */
+	ACCESS_ALL,       /* every endpoint: health */
+	ACCESS_REFLECTION /* every endpoint, where the configuration offers reflection */
+};
+
+/* What a streaming RPC does once the stages are passed. Its calls stay until they are ended. */
+struct rpc_stream {
+	bool only_waits; /* for news: its connection may be closed as idle */
+	/* Begins to serve the call, on the thread of the last stage; 0, or why it ends at once. */
+	int (*open)(struct service_call *call);
+	/* The transport's thread: the caller has received all that was sent. May be NULL. */
+	void (*sent)(struct service_call *call);
+	/* The transport's thread: the caller has gone. Whoever serves the call ends it. */
+	void (*cancel)(struct service_call *call);
+	/*
+	 * For a stream of requests that are served side by side. The transport's thread: one takes
+	 * the bytes of a message, the other ends the stream with 0 or BM_E*, as does any thread
+	 * when the service drains. The call itself passes no stage.
+	 */
+	void (*take)(struct service_call *call, uint8_t *data, size_t len);
+	void (*end)(struct service_call *call, int error);
+	/* For a stream of questions: answers one of them, on a prepare thread (questions.h). */
+	int (*answer)(struct service_call *call, struct outcome *outcome);
+};
+
+/* An RPC: what it accepts, and the route of its calls. */
+struct rpc {
+	const char *path;
+	enum rpc_access access;
+	enum policy_operation operation; /* that policy is asked for */
+	const ProtobufCMessageDescriptor *request;
+	size_t state_size; /* of call->state */
+
+	/*
+	 * The stages, in their order; those that are NULL are left out. Each returns 0 or
+	 * BM_E*, which ends the call.
+	 */
+
+	/* A prepare thread: checks the request, which was unpacked there, and asks policy. */
+	int (*prepare)(struct service_call *call);
+	/* A read thread: answers from the store, or looks whether a change makes sense. */
+	int (*read)(struct service_call *call, struct outcome *outcome);
+	/*
+	 * Makes templates of the probes: a face thread, with its worker, where one of them is a
+	 * picture (needs_worker), else a read thread, without.
+	 */
+	int (*face)(struct service_call *call, struct faceworker *worker);
+	/*
+	 * A scan thread: searches galleries for all calls that wait for the same ones; errors has
+	 * a place for each. Left out for a call that searches nothing (search is NULL).
+	 */
+	void (*scan)(struct service *service, struct service_call *const *calls, size_t n,
+		     int *errors);
+	/*
+	 * The search is for another node: it has threads of its own, as those of others may be
+	 * waiting for that node.
+	 */
+	bool for_node;
+	/* The thread of the stage before: makes the outcome of what was found. */
+	int (*decide)(struct service_call *call, struct outcome *outcome);
+	/* The writer, in its transaction: changes the store and makes the outcome. */
+	int (*apply)(struct service_call *call, struct db_txn *txn, struct outcome *outcome);
+	/* It changes galleries: where daemons share a log, it is written there. */
+	bool shared;
+	/*
+	 * The writer, in the same transaction: appends the outcome to the audit log, and gives the
+	 * response its receipt. Without it a call leaves an entry only where it is denied.
+	 */
+	bool audit;
+	/* The writer, after the commit: does what would show the decision before that. */
+	void (*settle)(struct service_call *call);
+
+	/* For a stream: what follows instead of the one response. */
+	const struct rpc_stream *stream;
+};
+
+/* A policy with the calls that use it. */
+struct policy_ref {
+	struct policy *policy;
+	uint64_t number; /* of the version that two persons approved; 0 for that of the file */
+	atomic_uint refs;
+};
+
+struct attempts;
+struct backup;
+struct policies;
+struct cluster;
+struct feeder;
+struct follow;
+struct peers;
+struct staging;
+struct probe;
+struct search;
+struct tally;
+struct groups;
+
+/* The caller: fixed when the transport opens the call. */
+struct call_client {
+	struct service_sink sink;
+	char *uri, *traceparent;
+	int64_t opened_ns, deadline_ns;
+};
+
+/* The most galleries that one request may name. */
+#define CALL_MAX_GALLERIES 16
+
+/* The request, and what the audit log keeps of it. The strings are the message's. */
+struct call_request {
+	uint8_t *body; /* as it came; of a write until its end */
+	size_t body_len;
+	ProtobufCMessage *message;
+	const char *purpose; /* NULL until policy is asked */
+	const char *galleries[CALL_MAX_GALLERIES];
+	size_t n_galleries;
+	const char *subject, *encounter; /* NULL for none */
+	const char *const *subjects;     /* that a search is narrowed to */
+	size_t n_subjects;
+	const char *case_id;  /* NULL for none */
+	const char *officer;  /* who decides, as the endpoint states; NULL for none */
+	struct bytes input;   /* beside the probes: the log keeps its hash */
+	struct probe *probes; /* in the order of the request */
+};
+
+/* What has come on a stream of questions; under the service's lock. */
+struct call_questions {
+	struct question *first, **last;
+	unsigned n;
+	size_t bytes;
+	bool busy;   /* a thread answers them */
+	bool unread; /* the client has not received the last answer yet */
+	bool ended;  /* no more will come */
+	int error;   /* that the stream ends with */
+};
+
+/* The requests of a stream that are served side by side; under the service's lock. */
+struct call_bulk {
+	uint64_t taken;
+	unsigned under_way;  /* calls that have not ended */
+	unsigned unanswered; /* those of them whose response is still to be sent */
+	bool ended;          /* no more will be taken */
+	bool over;           /* the stream has ended, or a thread is ending it */
+	int error;           /* that it ends with */
+};
+
+/* What the call takes of its attempts; see tries.h. */
+struct tries {
+	struct try *list;
+	size_t n;
+	uint32_t wait_ms; /* until there is another attempt; 0 where there was one */
+};
+
+struct call_times {
+	int64_t queue_ns, match_ns;
+	int64_t strangers_ns;            /* comparisons for the error rates alone */
+	int64_t submitted_ns, commit_ns; /* into the writer's queue; from there to the disk */
+	uint32_t decode_us, detect_us, align_us, embed_us, quality_us, liveness_us;
+};
+
+struct service_call {
+	struct batch_item item;
+	struct writer_job job;
+	struct writer_wait wait; /* for what the caller has seen of another node */
+	struct service *service;
+	const struct rpc *rpc;
+	unsigned stage;     /* route.c's */
+	atomic_uint owners; /* the service and the transport */
+	bool handed_on;     /* the transport's thread only: no longer its to end */
+	/* The service's list of streams that take messages, until the end; else at is NULL. */
+	struct service_call *next, **at;
+
+	struct call_client client;
+	struct policy_ref *policy;
+	const struct policy_purpose *purpose; /* once policy allows it */
+	struct call_request request;
+	struct arena arena;
+	void *state; /* the RPC's own, rpc->state_size bytes */
+	bool needs_worker;
+	struct search *search;
+	struct tries tries;
+	/* Once the second model decides: its worker, in the face stage, or NULL. */
+	struct faceworker *second;
+	const struct pack *pack;    /* of the model in use when it began */
+	const struct pack *decider; /* of the second model where that has decided, else NULL */
+
+	struct call_questions questions;
+	struct call_bulk bulk;
+	struct outcome outcome;
+	struct wire_error error; /* why it fails */
+	int denied;              /* what policy said; 0 where it allowed */
+	bool counted;            /* the denial, with others of the endpoint: no entry of its own */
+	bool recorded;           /* its entry is on disk, or cannot be written */
+	Biomatch__V1__AuditEntry *entry;
+	uint8_t *reply; /* the response, packed */
+	size_t reply_len;
+	struct call_times times;
+};
+
+/* The erasure of what has expired: one batch at a time. */
+struct retention {
+	struct writer_job job;
+	bool under_way;  /* under the service's lock */
+	unsigned erased; /* by the batch; the writer's thread */
+	bool more;       /* more was due than the batch took; the writer's thread */
+	_Atomic int64_t rest_until_ns;
+};
+
+/* Cases to close, by id; see closing.h. Under the service's lock. */
+#define CLOSING_MAX 256
+struct closing {
+	char ids[CLOSING_MAX][32];
+	size_t n, n_applied; /* applied: by the batch under way */
+};
+
+/* Places in the table; two people who share one may be counted again. */
+#define LIVE_PEOPLE 16384
+
+/* See packs.h. */
+struct packs {
+	_Atomic(const struct pack *) in_use;
+	atomic_bool both_decide;       /* the second model, too */
+	atomic_bool starts;            /* a worker of the second model */
+	_Atomic int64_t rest_until_ns; /* after one that did not start */
+};
+
+struct service {
+	struct service_options options;
+	struct packs packs;
+	struct batch_pool *prepare, *read, *face, *scan;
+	struct batch_pool *share; /* searches for other nodes; NULL where there are none */
+
+	pthread_mutex_t lock; /* policies, trust, open, watches, streams and what came on them */
+	pthread_cond_t idle;
+	struct policy_ref *policy;
+	struct policy_ref *next_policy; /* NULL, or what replaces it at next_ms */
+	int64_t next_ms;
+	struct passive_trust *trust;
+	unsigned open;
+	struct watch *watches;
+	struct service_call *streams; /* that take messages */
+	bool draining;
+
+	/* service_call_open, for calls that make others. */
+	int (*open_call)(struct service *service, const char *path, const struct service_peer *peer,
+			 const struct service_sink *sink, struct service_call **out);
+	_Atomic int64_t calibration_due_ns; /* when the log may say again that one ends */
+	int64_t checkpoint_due_ns;          /* service_tick's thread only */
+	struct reflection *reflection;
+	struct attempts *attempts;
+	struct peers *peers;
+	struct staging *staging; /* NULL where there is no second model */
+	struct backup *backup;
+	struct policies *policies;
+	struct cluster *cluster; /* NULL where no searches are shared */
+	struct feeder *feeder;
+	struct follow *follow; /* NULL where no leader is configured */
+	struct tally *tally;
+	struct groups *groups;
+	struct retention retention;
+	struct closing closing;
+	/* People whose probes were compared with strangers today, by pseudonym; see live.c. */
+	_Atomic uint64_t live_people[LIVE_PEOPLE];
+};
+
+/* The pack by which a call decides. */
+static inline const struct pack *call_pack(const struct service_call *call)
+{
+	return call->decider ? call->decider : call->pack;
+}
+
+/* Unpacks the body into the request's message, and makes the RPC's state. */
+int call_unpack(struct service_call *call) BM_MUST_CHECK;
+
+/* Puts the call into a pool's queue: it is that thread's then. */
+int call_submit(struct service_call *call, struct batch_pool *pool) BM_MUST_CHECK;
+
+/* Notes what is wrong beyond the code's own text; returns the code. Static or arena strings. */
+int call_fail(struct service_call *call, int code, const char *field, const char *detail);
+/* The same with a printf format. */
+int call_failf(struct service_call *call, int code, const char *field, const char *format, ...)
+	__attribute__((format(printf, 4, 5)));
+
+/* A zeroed, initialised message in the call's arena; NULL when memory is out. */
+void *call_message(struct service_call *call, const ProtobufCMessageDescriptor *type);
+/* Zeroed memory of the call. */
+void *call_alloc(struct service_call *call, size_t size);
+/* Seals a message under the store's key, in the call's memory, for what the context names. */
+int call_seal(struct service_call *call, const char *context, const ProtobufCMessage *message,
+	      ProtobufCBinaryData *out) BM_MUST_CHECK;
+/* The reverse. Errors but BM_ENOMEM: no daemon of this store has sealed it so. */
+int call_unseal(struct service_call *call, const char *context, ProtobufCBinaryData from,
+		const ProtobufCMessageDescriptor *type, ProtobufCMessage **out) BM_MUST_CHECK;
+
+/* A text field of the request by its name; NULL where the message has none. */
+const char *call_text(const struct service_call *call, const char *field);
+/* Checks a text field: min to max bytes. */
+int call_check_text(struct service_call *call, const char *field, const char *text, size_t min,
+		    size_t max);
+/* Checks the request id and marks the write as repeatable under it. */
+int call_check_request_id(struct service_call *call, const char *request_id);
+/*
+ * Asks policy, and notes who asked for what: once for each gallery that the request names, with
+ * NULL where it names none.
+ */
+int call_allow(struct service_call *call, const char *purpose, const char *gallery);
+/* The same for a call that names a subject, whom its entry names where it is denied, too. */
+int call_allow_subject(struct service_call *call, const char *purpose, const char *gallery,
+		       const char *subject);
+/* Counts and logs that policy does not allow the call; returns `error`, its reason. */
+int call_deny(struct service_call *call, int error);
+
+/* Whether this daemon may answer from its galleries: one that is behind others may not. */
+int call_may_read(struct service_call *call);
+/* Whether it may change them: a standby may not. */
+int call_may_change(struct service_call *call);
+
+/* True once the caller has gone. */
+bool call_given_up(struct service_call *call);
+/* For loops that poll: true when the caller has gone or the deadline has passed. */
+bool call_should_stop(void *ctx);
+
+#endif

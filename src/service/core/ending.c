@@ -1,0 +1,367 @@
+#include "ending.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "packs.h"
+#include "peers.h"
+#include "service/cases/cases.h"
+#include "service/decide/tries.h"
+#include "store/changes/requests.h"
+#include "telemetry.h"
+#include "trail.h"
+
+/* The longest path of an RPC. */
+#define ENDING_MAX_PATH 128
+/* The retry hint when a queue is full, or the shared log cannot be written. */
+#define ENDING_RETRY_MS 1000
+
+void policy_unref(struct policy_ref *ref)
+{
+	if (ref && atomic_fetch_sub(&ref->refs, 1) == 1) {
+		policy_close(ref->policy);
+		free(ref);
+	}
+}
+
+void call_unref(struct service_call *call)
+{
+	if (atomic_fetch_sub(&call->owners, 1) == 1) {
+		free(call->client.uri);
+		free(call->client.traceparent);
+		free(call);
+	}
+}
+
+void call_list(struct service_call *call)
+{
+	struct service_call **first = &call->service->streams;
+
+	call->next = *first;
+	call->at = first;
+	if (*first)
+		(*first)->at = &call->next;
+	*first = call;
+}
+
+void call_unlist(struct service_call *call)
+{
+	if (!call->at)
+		return;
+	*call->at = call->next;
+	if (call->next)
+		call->next->at = call->at;
+	call->at = NULL;
+}
+
+static void ending_wipe(uint8_t **data, size_t len)
+{
+	if (*data)
+		bytes_wipe(*data, len);
+	free(*data);
+	*data = NULL;
+}
+
+/* Answers, and gives back what the call holds; what is secret in it is wiped. */
+static void ending_answer(struct service_call *call, enum grpc_status status, const char *message,
+			  struct bytes details)
+{
+	struct service *service = call->service;
+
+	call->client.sink.finish(call->client.sink.ctx, status, message, details);
+	ending_wipe(&call->request.body, call->request.body_len);
+	ending_wipe(&call->reply, call->reply_len);
+	arena_deinit(&call->arena);
+	policy_unref(call->policy);
+	call->policy = NULL;
+	call_unref(call);
+	pthread_mutex_lock(&service->lock);
+	if (--service->open == 0)
+		pthread_cond_broadcast(&service->idle);
+	pthread_mutex_unlock(&service->lock);
+}
+
+static void ending_answer_error(struct service_call *call, int code)
+{
+	char message[WIRE_MESSAGE_MAX];
+	uint8_t *details = NULL;
+	size_t len = 0;
+
+	if (call->error.code != code)
+		call->error = (struct wire_error){.code = code};
+	if (code == BM_EBUSY || code == BM_ELOG)
+		call->error.retry_ms = ENDING_RETRY_MS;
+	wire_error_message(&call->error, message);
+	if (wire_pack_error(&call->error, &details, &len))
+		details = NULL; /* the status and its text still go out */
+	if (!call->counted && peers_may_log(call->service->peers, call->client.uri))
+		log_info("call_failed", "method=%s reason=%s peer=%s traceparent=%s",
+			 call->rpc->path, bm_error_reason(code), call->client.uri,
+			 call->client.traceparent);
+	telemetry_end(call, bm_error_grpc(code), code);
+	ending_answer(call, bm_error_grpc(code), message,
+		      (struct bytes){details, details ? len : 0});
+	free(details);
+}
+
+static struct service_call *ending_call(struct writer_job *job)
+{
+	return (void *)((char *)job - offsetof(struct service_call, job));
+}
+
+/* The call belongs to the writer from here on. */
+static void ending_submit(struct service_call *call)
+{
+	int error;
+
+	call->times.submitted_ns = clock_monotonic_ns();
+	error = writer_submit(call->service->options.writer, &call->job);
+	if (error) {
+		call->recorded = true;
+		call_end(call, error);
+	}
+}
+
+static int ending_apply_refusal(struct writer_job *job, struct gallery_store *store,
+				struct db_txn *txn)
+{
+	(void)store;
+	return trail_append(ending_call(job), txn);
+}
+
+static void ending_done_refusal(struct writer_job *job, int error)
+{
+	struct service_call *call = ending_call(job);
+
+	call_end(call, error ? error : call->outcome.reason);
+}
+
+/*
+ * Denials, and errors that reveal whether something is stored. An overload or a fault reveals
+ * nothing, and must not make work for the writer.
+ */
+static bool ending_is_recorded(const struct service_call *call, int error)
+{
+	if (!call->request.purpose || call->counted || call->recorded)
+		return false;
+	switch (bm_error_grpc(error)) {
+	case GRPC_PERMISSION_DENIED:
+	case GRPC_UNAUTHENTICATED:
+		return true;
+	case GRPC_NOT_FOUND:
+	case GRPC_ALREADY_EXISTS:
+	case GRPC_FAILED_PRECONDITION:
+		return call->rpc->audit;
+	default:
+		return false;
+	}
+}
+
+static void ending_record(struct service_call *call, int error)
+{
+	int failed;
+
+	call->recorded = true;
+	/* What a handler made before it failed does not count. */
+	call->outcome = (struct outcome){.verdict = error == call->denied ? "DENIED" : "REFUSED",
+					 .reason = error};
+	call->job = (struct writer_job){
+		.apply = ending_apply_refusal,
+		.done = ending_done_refusal,
+		/* The refusal is recorded even if the client has gone. */
+		.deadline_ns = CLOCK_FOREVER,
+	};
+	failed = trail_make(call);
+	if (failed)
+		call_end(call, failed);
+	else
+		ending_submit(call);
+}
+
+/*
+ * Where the galleries have got another model since the call began, it begins again under that one.
+ * Nobody has learnt anything of it yet. Else returns why it ends.
+ */
+static int ending_begin_again(struct service_call *call)
+{
+	const struct call_request *request = &call->request;
+
+	packs_turn(call->service);
+	if (call->rpc->stream || call->pack == service_pack(call->service))
+		return BM_EMODEL;
+	tries_return(call);
+	ending_wipe(&call->reply, call->reply_len);
+	call->pack = service_pack(call->service);
+	call->decider = NULL;
+	call->request = (struct call_request){
+		.body = request->body, .body_len = request->body_len, .message = request->message};
+	call->outcome = (struct outcome){0};
+	call->job = (struct writer_job){0};
+	call->error = (struct wire_error){0};
+	call->needs_worker = false;
+	call->search = NULL;
+	call->entry = NULL;
+	call->stage = 0;
+	return call_submit(call, call->service->prepare);
+}
+
+void call_end(struct service_call *call, int error)
+{
+	/* What the log calls refused stays so. */
+	if (error == BM_EMODEL && !call->recorded) {
+		error = ending_begin_again(call);
+		if (!error)
+			return;
+	}
+	if (error && ending_is_recorded(call, error)) {
+		ending_record(call, error);
+		return;
+	}
+	if (!error && !call->reply && call->outcome.response)
+		error = wire_pack(call->outcome.response, &call->reply, &call->reply_len);
+	if (error) {
+		ending_answer_error(call, error);
+		return;
+	}
+	if (call->outcome.response)
+		telemetry_response(call, call->outcome.response);
+	if (call->reply)
+		call->client.sink.send(call->client.sink.ctx, call->reply, call->reply_len);
+	call->reply = NULL;
+	telemetry_end(call, GRPC_OK, 0);
+	ending_answer(call, GRPC_OK, NULL, (struct bytes){0});
+}
+
+/* The change, its entry and the answer, which is packed here to be remembered with them. */
+static int ending_apply(struct writer_job *job, struct gallery_store *store, struct db_txn *txn)
+{
+	struct service_call *call = ending_call(job);
+	struct outcome *outcome = &call->outcome;
+	int error = 0;
+
+	(void)store;
+	/* Without a change the call is already decided: its entry is written even if the client has
+	 * gone.
+	 */
+	if (call->rpc->apply) {
+		error = call_given_up(call) ? BM_ECANCELLED : call->rpc->apply(call, txn, outcome);
+		if (!error)
+			error = trail_make(call);
+	}
+	if (!error && outcome->opened)
+		error = case_write_opened(call, txn);
+	if (!error)
+		error = trail_append(call, txn);
+	if (error || !outcome->response)
+		return error;
+	error = wire_pack(outcome->response, &call->reply, &call->reply_len);
+	if (!error)
+		job->reply = (struct bytes){call->reply, call->reply_len};
+	return error;
+}
+
+/* What was answered to the same request before. */
+static int ending_repeat(struct service_call *call)
+{
+	const struct bytes *first = &call->job.reply;
+
+	/* Of an attempt whose outcome was not known at first. */
+	ending_wipe(&call->reply, call->reply_len);
+	call->reply = malloc(first->len + 1);
+	if (!call->reply)
+		return BM_ENOMEM; /* stored; the client can ask once more with the same id */
+	if (first->len)
+		memcpy(call->reply, first->data, first->len);
+	call->reply_len = first->len;
+	return 0;
+}
+
+/* Answers a call that has passed its stages and whose entry, if any, is on disk. */
+static void ending_go_on(struct service_call *call)
+{
+	const struct rpc_stream *stream = call->rpc->stream;
+	int error = call->outcome.reason;
+
+	if (!stream) {
+		call_end(call, 0);
+		return;
+	}
+	if (!error)
+		error = stream->open(call);
+	if (error)
+		call_end(call, error);
+}
+
+static void ending_done(struct writer_job *job, int error)
+{
+	struct service_call *call = ending_call(job);
+
+	call->times.commit_ns = clock_monotonic_ns() - call->times.submitted_ns;
+	if (!error) {
+		call->recorded = true;
+		tries_settle(call);
+		if (call->rpc->settle)
+			call->rpc->settle(call);
+		if (job->repeated)
+			error = ending_repeat(call);
+	}
+	if (error)
+		call_end(call, error);
+	else
+		ending_go_on(call);
+}
+
+/*
+ * A repetition must be of the same method, too: two methods may have requests
+ * that look alike.
+ */
+static int ending_digest(struct service_call *call)
+{
+	const struct bytes body = {call->request.body, call->request.body_len};
+	const char *path = call->rpc->path;
+	uint8_t text[REQUESTS_DIGEST_LEN + ENDING_MAX_PATH];
+	size_t len = strlen(path);
+	int error;
+
+	assert(len <= ENDING_MAX_PATH);
+	error = audit_hash(body, text);
+	if (error)
+		return error;
+	memcpy(text + REQUESTS_DIGEST_LEN, path, len);
+	return audit_hash((struct bytes){text, REQUESTS_DIGEST_LEN + len}, call->job.id.digest);
+}
+
+void call_conclude(struct service_call *call)
+{
+	int error;
+
+	if (!call->rpc->audit) {
+		ending_go_on(call);
+		return;
+	}
+	/* What a write leaves is known only once it is made. */
+	error = call->rpc->apply ? 0 : trail_make(call);
+	if (!error && call->job.has_request)
+		error = ending_digest(call);
+	if (error) {
+		call_end(call, error);
+		return;
+	}
+	/* A case is for all daemons, like a change. */
+	call->job.shared = call->rpc->shared || call->outcome.opened;
+	call->job.apply = ending_apply;
+	call->job.done = ending_done;
+	call->job.deadline_ns = call->rpc->apply ? call->client.deadline_ns : CLOCK_FOREVER;
+	ending_submit(call);
+}
+
+void call_send(struct service_call *call, const ProtobufCMessage *message)
+{
+	uint8_t *data;
+	size_t len;
+
+	if (!wire_pack(message, &data, &len))
+		call->client.sink.send(call->client.sink.ctx, data, len);
+}

@@ -1,0 +1,27 @@
+/*
+ * How a call ends: what it changed or decided goes to the writer with its entry for the audit
+ * log, and the caller is answered once both are on disk.
+ */
+#ifndef SERVICE_CORE_ENDING_H
+#define SERVICE_CORE_ENDING_H
+
+#include "call.h"
+
+/* The call has passed its stages: has its change and its entry written, and answers it. */
+void call_conclude(struct service_call *call);
+/*
+ * The one way out: answers with the outcome's response, or with the error. A refusal that reveals
+ * something to the caller is recorded in the audit log first. The call is gone.
+ */
+void call_end(struct service_call *call, int error);
+
+/* Sends one message of a stream. */
+void call_send(struct service_call *call, const ProtobufCMessage *message);
+/* Under the service's lock: its list of streams, which each leaves before its end. */
+void call_list(struct service_call *call);
+void call_unlist(struct service_call *call);
+/* Lets go of the call for the service or the transport; the second one frees it. */
+void call_unref(struct service_call *call);
+void policy_unref(struct policy_ref *ref);
+
+#endif

@@ -1,0 +1,42 @@
+/*
+ * What came of a call: the response, and what the audit log keeps of it. The handler that makes
+ * the response fills it in; of a handler that fails nothing is used.
+ */
+#ifndef SERVICE_CORE_OUTCOME_H
+#define SERVICE_CORE_OUTCOME_H
+
+#include <protobuf-c/protobuf-c.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* A score that the decision rests on. */
+struct outcome_score {
+	const char *gallery, *subject; /* both NULL for a comparison without a gallery */
+	float score;
+};
+
+struct opened_case;
+
+struct outcome {
+	ProtobufCMessage *response;
+	const char *verdict;  /* static: "MATCH", "CREATED"; NULL for "DONE" */
+	int reason;           /* why, BM_E*; 0 for none */
+	const char *document; /* static: what was found of a document; NULL for none */
+	/* How strictly templates were compared, and how many references there were. */
+	const char *calibration_id;
+	double target_rate;
+	float threshold;
+	uint64_t compared;
+	struct outcome_score *scores; /* in the call's arena */
+	size_t n_scores;
+	const char *encounter; /* that was made; NULL for the one that the request names */
+	uint32_t erased;       /* encounters, or entries of the audit log */
+	/* The extent of a list: how much, after which subject or NULL, from which entry on. */
+	uint64_t listed, listed_from;
+	const char *listed_after;
+	/* The case that the decision opens, in the same transaction as its entry; NULL for none. */
+	const struct opened_case *opened;
+	const char *case_id;
+};
+
+#endif

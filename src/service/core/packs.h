@@ -1,0 +1,29 @@
+/*
+ * The daemon's model packs: the one in use, which made the galleries' templates, and a second one.
+ * When the first model ends, the second takes its place in the log at the same point everywhere.
+ */
+#ifndef SERVICE_CORE_PACKS_H
+#define SERVICE_CORE_PACKS_H
+
+#include "call.h"
+
+/* Takes over what the store says of the models. Thread: any. */
+void packs_turn(struct service *service);
+
+/* Whether the second model decides, too, by a state of the store. */
+bool packs_second_decides(const struct service_call *call, struct gallery_snapshot *snapshot);
+
+/* The workers of a face thread: of the pack in use and, while its model decides, of the other. */
+struct hands {
+	struct service *service;
+	struct faceworker *first, *second; /* of options.pack and options.staged; NULL for none */
+};
+
+int hands_open(struct service *service, struct hands **out) BM_MUST_CHECK;
+void hands_close(struct hands *hands);
+/* Before each call: replaces workers that were lost, and starts or ends those of a second model. */
+int hands_ready(struct hands *hands) BM_MUST_CHECK;
+/* NULL where there is none for the pack. */
+struct faceworker *hands_worker(const struct hands *hands, const struct pack *pack);
+
+#endif

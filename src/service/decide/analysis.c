@@ -1,0 +1,171 @@
+#include <stdlib.h>
+
+#include "biomatch/v1/analysis_service.pb-c.h"
+#include "demand.h"
+#include "face/quality/ofiq.h"
+#include "face/quality/quality.h"
+#include "report.h"
+
+struct analysis {
+	struct probe picture;
+};
+
+static int analysis_face(struct service_call *call, struct faceworker *worker)
+{
+	return probe_run(call, worker, &((struct analysis *)call->state)->picture);
+}
+
+static int analyse_prepare(struct service_call *call)
+{
+	const Biomatch__V1__AnalyseRequest *request = (const void *)call->request.message;
+	struct analysis *analysis = call->state;
+	int error = call_allow(call, request->purpose, NULL);
+
+	analysis->picture.wanted = FACE_QUALITY | FACE_OFIQ;
+	return error ? error
+		     : probe_prepare_image(call, request->image, "image", &analysis->picture);
+}
+
+static int analysis_by_value(const void *a, const void *b)
+{
+	const Biomatch__V1__Quality *x = *(Biomatch__V1__Quality *const *)a;
+	const Biomatch__V1__Quality *y = *(Biomatch__V1__Quality *const *)b;
+
+	return x->value != y->value ? (x->value > y->value) - (x->value < y->value)
+				    : (x->component > y->component) - (x->component < y->component);
+}
+
+/* The enumerators stand in the order of the components, after one for none. */
+_Static_assert((int)BIOMATCH__V1__QUALITY_COMPONENT__QUALITY_COMPONENT_RECOGNISABILITY ==
+		       QUALITY_RECOGNISABILITY + 1,
+	       "components and their names differ");
+_Static_assert(QUALITY_RECOGNISABILITY + 1 == QUALITY_COMPONENTS, "a component has no name");
+
+static int analyse_fill_quality(struct service_call *call, const struct quality *from,
+				Biomatch__V1__AnalyseResponse *out)
+{
+	out->quality = call_alloc(call, QUALITY_COMPONENTS * sizeof(*out->quality));
+	if (!out->quality)
+		return BM_ENOMEM;
+	for (int i = 0; i < QUALITY_COMPONENTS; i++) {
+		Biomatch__V1__Quality *to;
+
+		if (from->value[i] == QUALITY_UNKNOWN)
+			continue;
+		to = call_message(call, &biomatch__v1__quality__descriptor);
+		if (!to)
+			return BM_ENOMEM;
+		to->component = (Biomatch__V1__QualityComponent)(i + 1);
+		to->value = from->value[i];
+		out->quality[out->n_quality++] = to;
+	}
+	qsort(out->quality, out->n_quality, sizeof(*out->quality), analysis_by_value);
+	return 0;
+}
+
+static int analyse_fill_ofiq(struct service_call *call, const float native[OFIQ_COMPONENTS],
+			     Biomatch__V1__AnalyseResponse *out)
+{
+	out->ofiq = call_alloc(call, OFIQ_COMPONENTS * sizeof(*out->ofiq));
+	if (!out->ofiq)
+		return BM_ENOMEM;
+	for (int i = 0; i < OFIQ_COMPONENTS; i++) {
+		Biomatch__V1__OfiqComponent *to =
+			call_message(call, &biomatch__v1__ofiq_component__descriptor);
+
+		if (!to)
+			return BM_ENOMEM;
+		to->name = (char *)(uintptr_t)ofiq_name(i);
+		to->value = ofiq_value(i, (double)native[i]);
+		to->native = to->value == OFIQ_NOT_ASSESSED ? 0 : native[i];
+		out->ofiq[out->n_ofiq++] = to;
+	}
+	return 0;
+}
+
+static int analyse_fill_measures(struct service_call *call, const struct face_report *report,
+				 Biomatch__V1__AnalyseResponse *out)
+{
+	Biomatch__V1__HeadPose *pose;
+	int error;
+
+	if (!(report->measured & FACE_QUALITY))
+		return 0;
+	pose = call_message(call, &biomatch__v1__head_pose__descriptor);
+	if (!pose)
+		return BM_ENOMEM;
+	pose->yaw = report->pose.yaw;
+	pose->roll = report->pose.roll;
+	out->pose = pose;
+	error = analyse_fill_quality(call, &report->quality, out);
+	return error ? error : analyse_fill_ofiq(call, report->ofiq, out);
+}
+
+static int analyse_decide(struct service_call *call, struct outcome *outcome)
+{
+	const struct probe *picture = &((struct analysis *)call->state)->picture;
+	Biomatch__V1__AnalyseResponse *out =
+		call_message(call, &biomatch__v1__analyse_response__descriptor);
+
+	if (!out)
+		return BM_ENOMEM;
+	out->usable = !picture->finding;
+	out->reason = report_reason(picture->finding);
+	out->report = probe_report(call, picture);
+	out->times = report_times(call);
+	outcome->response = &out->base;
+	if (!out->report || !out->times)
+		return BM_ENOMEM;
+	return analyse_fill_measures(call, picture->report, out);
+}
+
+const struct rpc analyse_rpc = {
+	.path = "/biomatch.v1.AnalysisService/Analyse",
+	.operation = POLICY_ANALYSE,
+	.request = &biomatch__v1__analyse_request__descriptor,
+	.state_size = sizeof(struct analysis),
+	.prepare = analyse_prepare,
+	.face = analysis_face,
+	.decide = analyse_decide,
+};
+
+static int extract_prepare(struct service_call *call)
+{
+	const Biomatch__V1__ExtractRequest *request = (const void *)call->request.message;
+	struct analysis *analysis = call->state;
+	int error = call_allow(call, request->purpose, NULL);
+
+	return error ? error
+		     : probe_prepare_image(call, request->image, "image", &analysis->picture);
+}
+
+static int extract_decide(struct service_call *call, struct outcome *outcome)
+{
+	const struct probe *picture = &((struct analysis *)call->state)->picture;
+	Biomatch__V1__ExtractResponse *out =
+		call_message(call, &biomatch__v1__extract_response__descriptor);
+	int error;
+
+	if (!out)
+		return BM_ENOMEM;
+	if (picture->finding)
+		return demand_fail(call, picture);
+	error = probe_seal(call, picture, &out->template_);
+	out->report = probe_report(call, picture);
+	out->times = report_times(call);
+	outcome->response = &out->base;
+	if (error)
+		return error;
+	return !out->report || !out->times ? BM_ENOMEM : 0;
+}
+
+const struct rpc extract_rpc = {
+	.path = "/biomatch.v1.AnalysisService/Extract",
+	.operation = POLICY_EXTRACT,
+	.request = &biomatch__v1__extract_request__descriptor,
+	.audit = true,
+	.state_size = sizeof(struct analysis),
+	.prepare = extract_prepare,
+	.face = analysis_face,
+	.decide = extract_decide,
+};

@@ -1,0 +1,136 @@
+#include "compare.h"
+
+#include "base/clock.h"
+#include "face/pack/pack.h"
+#include "match.h"
+#include "report.h"
+#include "tries.h"
+
+static int compare_prepare(struct service_call *call)
+{
+	const Biomatch__V1__CompareRequest *request = (const void *)call->request.message;
+	struct compare *compare = call->state;
+	int error = call_allow(call, request->purpose, NULL);
+
+	if (!error)
+		error = probe_prepare(call, request->probe, "probe", PROBE_CAPTURE,
+				      &compare->probe);
+	if (!error)
+		error = probe_prepare(call, request->reference, "reference", PROBE_GIVEN,
+				      &compare->reference);
+	return error;
+}
+
+/*
+ * An attempt on everything that the caller may have from elsewhere and want to know more of: the
+ * reference, and a template on either side, as the two can be exchanged.
+ */
+static int compare_take(struct service_call *call, const struct probe *probe)
+{
+	int error = 0;
+
+	for (size_t i = 0; !error && i < probe->n_frames; i++)
+		error = compare_take(call, &probe->frames[i]);
+	if (!error && probe->sealed.len)
+		error = tries_take_input(call, probe->sealed);
+	else if (!error && probe->role == PROBE_GIVEN && probe->picture.len)
+		error = tries_take_input(call, probe->picture);
+	return error;
+}
+
+int compare_run(struct service_call *call, struct faceworker *worker, struct compare *compare)
+{
+	int error = compare_take(call, &compare->probe);
+
+	if (!error)
+		error = compare_take(call, &compare->reference);
+	if (!error && call->tries.wait_ms) {
+		compare->probe.finding = BM_EATTEMPTS;
+		return 0;
+	}
+	if (!error)
+		error = probe_run(call, worker, &compare->probe);
+	return error ? error : probe_run(call, worker, &compare->reference);
+}
+
+static int compare_face(struct service_call *call, struct faceworker *worker)
+{
+	return compare_run(call, worker, call->state);
+}
+
+static int compare_embeddings(struct service_call *call, struct compare *compare,
+			      struct strictness *how, struct outcome *outcome,
+			      Biomatch__V1__CompareResponse *out)
+{
+	int finding = compare->probe.finding ? compare->probe.finding : compare->reference.finding;
+	float score;
+
+	if (finding) {
+		out->decision = BIOMATCH__V1__DECISION__DECISION_REFER;
+		out->reason = report_reason(finding);
+		out->reason_is_reference = !compare->probe.finding;
+		out->retry_after_ms = call->tries.wait_ms;
+		tries_decide(call, out->decision, finding);
+		outcome->verdict = decision_text(out->decision);
+		outcome->reason = finding;
+		return 0;
+	}
+	*how = strictness_of_pair(call, *how, compare->probe.recognisability,
+				  compare->reference.recognisability);
+	score = pack_score(call->pack, compare->probe.embedding, compare->reference.embedding);
+	out->decision = decide_score(how, score, &finding);
+	out->reason = report_reason(finding);
+	out->band = score_band(call, how, score);
+	tries_decide(call, out->decision, finding);
+	outcome->verdict = decision_text(out->decision);
+	outcome->reason = finding;
+	if (match_note_score(call, NULL, NULL, score, outcome))
+		return BM_ENOMEM;
+	return raw_score(call, how, score, &out->raw);
+}
+
+int compare_decide(struct service_call *call, struct compare *compare, struct outcome *outcome,
+		   Biomatch__V1__CompareResponse **response)
+{
+	Biomatch__V1__CompareResponse *out =
+		call_message(call, &biomatch__v1__compare_response__descriptor);
+	int64_t began = clock_monotonic_ns();
+	struct strictness how;
+	int error;
+
+	if (!out)
+		return BM_ENOMEM;
+	error = strictness_of_comparison(call, 1, &how);
+	if (!error)
+		error = compare_embeddings(call, compare, &how, outcome, out);
+	if (error)
+		return error;
+	call->times.match_ns += clock_monotonic_ns() - began;
+	out->basis = match_basis(call, &how, out->band ? 1 : 0, outcome);
+	out->probe = probe_report(call, &compare->probe);
+	out->reference = probe_report(call, &compare->reference);
+	out->times = report_times(call);
+	*response = out;
+	return !out->basis || !out->probe || !out->reference || !out->times ? BM_ENOMEM : 0;
+}
+
+static int compare_answer(struct service_call *call, struct outcome *outcome)
+{
+	Biomatch__V1__CompareResponse *out;
+	int error = compare_decide(call, call->state, outcome, &out);
+
+	if (!error)
+		outcome->response = &out->base;
+	return error;
+}
+
+const struct rpc compare_rpc = {
+	.path = "/biomatch.v1.MatchingService/Compare",
+	.operation = POLICY_COMPARE,
+	.request = &biomatch__v1__compare_request__descriptor,
+	.audit = true,
+	.state_size = sizeof(struct compare),
+	.prepare = compare_prepare,
+	.face = compare_face,
+	.decide = compare_answer,
+};

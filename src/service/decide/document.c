@@ -1,0 +1,166 @@
+/* VerifyDocument: passive authentication of a passport's chip, and the face on it. */
+#include "base/clock.h"
+#include "compare.h"
+#include "passport/passive.h"
+#include "watch/metrics/metrics.h"
+
+struct verify_document {
+	struct compare compare;
+	struct passive_verdict verdict;
+};
+
+#define CHECK(name)   BIOMATCH__V1__DOCUMENT_CHECK__DOCUMENT_CHECK_##name
+#define FINDING(name) BIOMATCH__V1__DOCUMENT_FINDING__DOCUMENT_FINDING_##name
+#define ROW(name, check)                                                                           \
+	[PASSIVE_##name] = {                                                                       \
+		FINDING(name),                                                                     \
+		CHECK(check),                                                                      \
+		#name,                                                                             \
+	}
+
+static const struct {
+	Biomatch__V1__DocumentFinding wire;
+	Biomatch__V1__DocumentCheck check;
+	const char *name; /* as the audit log calls it */
+} findings[PASSIVE_FINDINGS] = {
+	[PASSIVE_NOTHING] = {FINDING(UNSPECIFIED), CHECK(UNSPECIFIED), "AUTHENTIC"},
+	ROW(MALFORMED, SECURITY_OBJECT),
+	ROW(ALGORITHM, SECURITY_OBJECT),
+	ROW(SIGNER_UNKNOWN, DS_CERTIFICATE_SIGNATURE),
+	ROW(SIGNER_EXPIRED, CERTIFICATE_VALIDITY),
+	ROW(SIGNER_REVOKED, REVOCATION_STATE),
+	ROW(REVOCATION_UNKNOWN, REVOCATION_STATE),
+	ROW(SIGNATURE, SECURITY_OBJECT),
+	ROW(DIGEST, DATA_GROUP_INTEGRITY),
+	ROW(REVOCATION_UNCHECKED, REVOCATION_STATE),
+	ROW(SIGNER_IDENTIFIER, SECURITY_OBJECT),
+	ROW(CHECK_DIGITS, MRZ_CHECK_DIGITS),
+	ROW(ISSUING_STATE, ISSUING_STATE),
+};
+
+static const Biomatch__V1__DocumentResult results[] = {
+	[PASSIVE_AUTHENTIC] = BIOMATCH__V1__DOCUMENT_RESULT__DOCUMENT_RESULT_AUTHENTIC,
+	[PASSIVE_UNDETERMINED] = BIOMATCH__V1__DOCUMENT_RESULT__DOCUMENT_RESULT_UNDETERMINED,
+	[PASSIVE_NOT_AUTHENTIC] = BIOMATCH__V1__DOCUMENT_RESULT__DOCUMENT_RESULT_NOT_AUTHENTIC,
+};
+
+static int document_prepare(struct service_call *call)
+{
+	const Biomatch__V1__VerifyDocumentRequest *request = (const void *)call->request.message;
+	struct verify_document *document = call->state;
+	Biomatch__V1__Image dg2 = BIOMATCH__V1__IMAGE__INIT;
+	Biomatch__V1__Probe reference = BIOMATCH__V1__PROBE__INIT;
+	int error = call_allow(call, request->purpose, NULL);
+
+	if (!error)
+		error = probe_prepare(call, request->probe, "probe", PROBE_CAPTURE,
+				      &document->compare.probe);
+	if (!error && !request->sod.len)
+		error = call_fail(call, BM_EMISSING, "sod", NULL);
+	if (!error && request->sod.len > PASSIVE_MAX_SOD)
+		error = call_fail(call, BM_ETOOBIG, "sod", NULL);
+	if (!error)
+		call->request.input = (struct bytes){request->sod.data, request->sod.len};
+	dg2.data = request->dg2;
+	reference.kind_case = BIOMATCH__V1__PROBE__KIND_IMAGE;
+	reference.image = &dg2;
+	if (!error)
+		error = probe_prepare(call, &reference, "dg2", PROBE_GIVEN,
+				      &document->compare.reference);
+	return error;
+}
+
+/*
+ * Before the face, which takes far longer; both verdicts are given whatever the other one is. The
+ * audit log gets digests of what came in, but none of DG1: its few unknown characters could be
+ * guessed.
+ */
+static int document_face(struct service_call *call, struct faceworker *worker)
+{
+	const Biomatch__V1__VerifyDocumentRequest *request = (const void *)call->request.message;
+	struct verify_document *document = call->state;
+	struct passive_trust *trust = service_trust(call->service);
+	const struct passive_files files = {.sod = {request->sod.data, request->sod.len},
+					    .dg2 = {request->dg2.data, request->dg2.len},
+					    .dg1 = {request->dg1.data, request->dg1.len}};
+	int error = trust ? passive_check(trust, &files, clock_wall_ms(), &document->verdict)
+			  : call_fail(call, BM_ECSCA, NULL, NULL);
+
+	passive_close(trust);
+	return error ? error : compare_run(call, worker, &document->compare);
+}
+
+static int document_add_remarks(struct service_call *call, uint32_t found,
+				Biomatch__V1__DocumentVerdict *out)
+{
+	out->remarks = call_alloc(call, PASSIVE_FINDINGS * sizeof(*out->remarks));
+	if (!out->remarks)
+		return BM_ENOMEM;
+	for (unsigned i = 0; i < PASSIVE_FINDINGS; i++) {
+		Biomatch__V1__DocumentRemark *remark;
+
+		if (!(found & 1u << i))
+			continue;
+		remark = call_message(call, &biomatch__v1__document_remark__descriptor);
+		if (!remark)
+			return BM_ENOMEM;
+		remark->check = findings[i].check;
+		remark->finding = findings[i].wire;
+		out->remarks[out->n_remarks++] = remark;
+	}
+	return 0;
+}
+
+static void document_count(struct service_call *call, const struct passive_verdict *verdict)
+{
+	static const char *const names[] = {[PASSIVE_AUTHENTIC] = "AUTHENTIC",
+					    [PASSIVE_UNDETERMINED] = "UNDETERMINED",
+					    [PASSIVE_NOT_AUTHENTIC] = "NOT_AUTHENTIC"};
+	const char *country = *verdict->country ? verdict->country : "unknown";
+	struct metrics *metrics = call->service->options.metrics;
+
+	metrics_add(metrics, METRICS_DOCUMENTS, (const char *[]){country, names[verdict->result]},
+		    1);
+	for (unsigned i = 0; i < PASSIVE_FINDINGS; i++) {
+		if (verdict->findings & 1u << i)
+			metrics_add(metrics, METRICS_DOCUMENT_FINDINGS,
+				    (const char *[]){country, findings[i].name}, 1);
+	}
+}
+
+static int document_decide(struct service_call *call, struct outcome *outcome)
+{
+	struct verify_document *document = call->state;
+	const struct passive_verdict *verdict = &document->verdict;
+	Biomatch__V1__VerifyDocumentResponse *out =
+		call_message(call, &biomatch__v1__verify_document_response__descriptor);
+	int error;
+
+	if (!out)
+		return BM_ENOMEM;
+	out->document = call_message(call, &biomatch__v1__document_verdict__descriptor);
+	if (!out->document)
+		return BM_ENOMEM;
+	out->document->authentic = verdict->result == PASSIVE_AUTHENTIC;
+	out->document->result = results[verdict->result];
+	out->document->finding = findings[verdict->finding].wire;
+	out->document->country = document->verdict.country;
+	error = document_add_remarks(call, verdict->findings, out->document);
+	if (!error)
+		error = compare_decide(call, &document->compare, outcome, &out->face);
+	outcome->document = findings[verdict->finding].name;
+	outcome->response = &out->base;
+	document_count(call, verdict);
+	return error;
+}
+
+const struct rpc verify_document_rpc = {
+	.path = "/biomatch.v1.MatchingService/VerifyDocument",
+	.operation = POLICY_VERIFY_DOCUMENT,
+	.request = &biomatch__v1__verify_document_request__descriptor,
+	.audit = true,
+	.state_size = sizeof(struct verify_document),
+	.prepare = document_prepare,
+	.face = document_face,
+	.decide = document_decide,
+};

@@ -1,0 +1,226 @@
+#include "identify.h"
+#include "probe.h"
+#include "report.h"
+#include "search.h"
+#include "service/core/times.h"
+#include "tries.h"
+
+/* Entries of one list of a filter. */
+#define IDENTIFY_MAX_FILTER 256
+
+struct identify {
+	struct probe probe;
+	struct search search;
+	struct gallery_filter filter;
+};
+
+static int identify_check_list(struct service_call *call, const char *field, char **list, size_t n,
+			       size_t max)
+{
+	int error = 0;
+
+	if (n > IDENTIFY_MAX_FILTER)
+		return call_failf(call, BM_EINVAL, field, "%s has more than %d entries", field,
+				  IDENTIFY_MAX_FILTER);
+	for (size_t i = 0; !error && i < n; i++)
+		error = call_check_text(call, field, list[i], 1, max);
+	return error;
+}
+
+int identify_prepare_filter(struct service_call *call, const Biomatch__V1__IdentifyFilter *from,
+			    struct gallery_filter *filter)
+{
+	int error;
+
+	*filter = (struct gallery_filter){
+		.types = (const char *const *)from->encounter_types,
+		.n_types = from->n_encounter_types,
+		.sites = (const char *const *)from->sites,
+		.n_sites = from->n_sites,
+		.subjects = (const char *const *)from->subject_ids,
+		.n_subjects = from->n_subject_ids,
+	};
+	error = identify_check_list(call, "filter.encounter_types", from->encounter_types,
+				    from->n_encounter_types, GALLERY_TYPE_MAX);
+	if (!error)
+		error = identify_check_list(call, "filter.sites", from->sites, from->n_sites,
+					    GALLERY_SITE_MAX);
+	if (!error)
+		error = identify_check_list(call, "filter.subject_ids", from->subject_ids,
+					    from->n_subject_ids, GALLERY_SUBJECT_MAX);
+	if (!error) {
+		/* Whom the search is narrowed to: also who is denied has named them. */
+		call->request.subjects = filter->subjects;
+		call->request.n_subjects = filter->n_subjects;
+	}
+	if (!error)
+		error = time_from_wire(call, "filter.captured_from", from->captured_from, INT64_MIN,
+				       &filter->captured_from_ms);
+	if (!error)
+		error = time_from_wire(call, "filter.captured_before", from->captured_before,
+				       INT64_MAX, &filter->captured_before_ms);
+	return error;
+}
+
+/* A flood of names would push the counts of others aside. */
+static int identify_check_named(struct service_call *call, const struct search *search)
+{
+	if (policy_limits_attempts(call->purpose, POLICY_IDENTIFY) && search->filter &&
+	    search->filter->n_subjects * search->n_names > TRIES_MAX)
+		return call_failf(call, BM_EINVAL, "filter.subject_ids",
+				  "the purpose limits attempts: at most %d subjects, counted in "
+				  "each gallery",
+				  TRIES_MAX);
+	return 0;
+}
+
+static int identify_prepare_galleries(struct service_call *call,
+				      const Biomatch__V1__IdentifyRequest *request,
+				      struct search *search)
+{
+	if (!request->n_galleries)
+		return call_fail(call, BM_EMISSING, "galleries", NULL);
+	if (request->n_galleries > CALL_MAX_GALLERIES)
+		return call_failf(call, BM_EINVAL, "galleries", "at most %d galleries at once",
+				  CALL_MAX_GALLERIES);
+	for (size_t i = 0; i < request->n_galleries; i++) {
+		int error = call_check_text(call, "galleries", request->galleries[i], 1,
+					    GALLERY_NAME_MAX);
+
+		for (size_t j = 0; !error && j < i; j++) {
+			if (!strcmp(request->galleries[i], request->galleries[j]))
+				error = call_fail(call, BM_EINVAL, "galleries",
+						  "a gallery is named twice");
+		}
+		if (!error)
+			error = call_allow(call, request->purpose, request->galleries[i]);
+		if (error)
+			return error;
+	}
+	search->names = request->galleries;
+	search->n_names = request->n_galleries;
+	search->field = "galleries";
+	return 0;
+}
+
+int identify_prepare_max(struct service_call *call, uint32_t wanted, struct search *search)
+{
+	unsigned max = call->purpose->max_candidates;
+
+	if (wanted > max)
+		return call_failf(call, BM_EINVAL, "max_candidates",
+				  "the purpose allows at most %u candidates", max);
+	search->max_candidates = wanted ? wanted : max;
+	return 0;
+}
+
+static int identify_prepare(struct service_call *call)
+{
+	const Biomatch__V1__IdentifyRequest *request = (const void *)call->request.message;
+	struct identify *identify = call->state;
+	int error = 0;
+
+	if (request->filter) {
+		error = identify_prepare_filter(call, request->filter, &identify->filter);
+		identify->search.filter = &identify->filter;
+	}
+	if (!error)
+		error = identify_prepare_galleries(call, request, &identify->search);
+	if (error)
+		return error;
+	call->search = &identify->search;
+	error = identify_prepare_max(call, request->max_candidates, &identify->search);
+	if (!error)
+		error = identify_check_named(call, &identify->search);
+	if (!error)
+		error = probe_prepare(call, request->probe, "probe", PROBE_CAPTURE,
+				      &identify->probe);
+	return error;
+}
+
+/* A search among named subjects asks about each of them, as Verify does. */
+static int identify_take_attempts(struct service_call *call, const struct search *search)
+{
+	const struct gallery_filter *filter = search->filter;
+	int error = 0;
+
+	if (!filter || !filter->n_subjects)
+		return 0;
+	for (size_t i = 0; i < search->n_names; i++) {
+		for (size_t j = 0; !error && j < filter->n_subjects; j++)
+			error = tries_take_subject(call, search->names[i], filter->subjects[j]);
+	}
+	return error;
+}
+
+static int identify_face(struct service_call *call, struct faceworker *worker)
+{
+	struct identify *identify = call->state;
+	int error = identify_take_attempts(call, &identify->search);
+
+	if (!error && call->tries.wait_ms)
+		identify->probe.finding = BM_EATTEMPTS;
+	else if (!error)
+		error = probe_run(call, worker, &identify->probe);
+	identify->search.probe = &identify->probe;
+	if (identify->probe.finding)
+		call->search = NULL;
+	return error;
+}
+
+/* Of those named, who was found is forgotten; an attempt on the others stays. */
+static void identify_decide_attempts(struct service_call *call, struct identify *identify)
+{
+	const struct search *search = &identify->search;
+	int finding = identify->probe.finding;
+
+	if (finding)
+		tries_decide(call, BIOMATCH__V1__DECISION__DECISION_REFER, finding);
+	for (size_t i = 0; !finding && i < search->n_found; i++)
+		tries_match(call, search->found[i].gallery, search->found[i].candidate->subject);
+}
+
+static int identify_decide(struct service_call *call, struct outcome *outcome)
+{
+	struct identify *identify = call->state;
+	struct search *search = &identify->search;
+	Biomatch__V1__IdentifyResponse *out =
+		call_message(call, &biomatch__v1__identify_response__descriptor);
+	int error;
+
+	if (!out)
+		return BM_ENOMEM;
+	if (identify->probe.finding) {
+		out->decision = BIOMATCH__V1__DECISION__DECISION_REFER;
+		out->reason = report_reason(identify->probe.finding);
+		search->how.rate = call->purpose->target_fpir;
+	} else {
+		error = search_candidates(call, search, outcome, &out->candidates);
+		if (error)
+			return error;
+		out->n_candidates = search->n_found;
+		out->decision = search->n_found ? BIOMATCH__V1__DECISION__DECISION_MATCH
+						: BIOMATCH__V1__DECISION__DECISION_NO_MATCH;
+	}
+	identify_decide_attempts(call, identify);
+	out->retry_after_ms = call->tries.wait_ms;
+	outcome->verdict = decision_text(out->decision);
+	outcome->reason = identify->probe.finding;
+	out->basis = match_basis(call, &search->how, search->compared, outcome);
+	out->probe = probe_report(call, &identify->probe);
+	out->times = report_times(call);
+	outcome->response = &out->base;
+	return !out->basis || !out->probe || !out->times ? BM_ENOMEM : 0;
+}
+
+const struct rpc identify_rpc = {
+	.path = "/biomatch.v1.MatchingService/Identify",
+	.operation = POLICY_IDENTIFY,
+	.request = &biomatch__v1__identify_request__descriptor,
+	.audit = true,
+	.state_size = sizeof(struct identify),
+	.prepare = identify_prepare,
+	.face = identify_face,
+	.scan = search_galleries,
+	.decide = identify_decide,
+};

@@ -1,0 +1,433 @@
+#include "probe.h"
+
+#include <math.h>
+
+#include "base/clock.h"
+#include "demand.h"
+#include "face/pack/pack.h"
+#include "frames.h"
+#include "report.h"
+#include "service/core/telemetry.h"
+
+/* What the second model sees, too, once it decides. */
+#define PROBE_BY_BOTH                                                                              \
+	(1u << POLICY_VERIFY | 1u << POLICY_IDENTIFY | 1u << POLICY_ENROL | 1u << POLICY_UPDATE)
+/* From this overlap on, boxes of two detectors are around one face. */
+#define PROBE_SAME_FACE 0.4f
+
+/* Whether the picture stays behind. */
+static bool probe_is_kept(const struct service_call *call, const struct probe *probe)
+{
+	return call->purpose->keep_image && demand_stores(call) && probe->role == PROBE_CAPTURE;
+}
+
+static int probe_prepare_picture(struct service_call *call, const Biomatch__V1__Image *from,
+				 const char *field, struct probe *probe)
+{
+	if (!from || !from->data.len)
+		return call_fail(call, BM_EMISSING, field, NULL);
+	if (from->data.len > FACE_MAX_IMAGE_BYTES)
+		return call_fail(call, BM_EIMGSIZE, field, NULL);
+	if (probe_is_kept(call, probe) && from->data.len > GALLERY_IMAGE_MAX)
+		return call_failf(call, BM_EIMGSIZE, field,
+				  "the purpose keeps the picture, of %zu bytes at most",
+				  GALLERY_IMAGE_MAX);
+	probe->picture = (struct bytes){from->data.data, from->data.len};
+	probe->wanted |= demand_wanted(call, probe) | (demand_alone(call, probe) ? FACE_ALONE : 0);
+	call->needs_worker = true;
+	return 0;
+}
+
+/* What is sealed: the embedding, then its recognisability. */
+static size_t probe_plain_len(const struct pack *pack)
+{
+	return (pack->dim + 1) * sizeof(float);
+}
+
+static size_t probe_sealed_len(const struct pack *pack)
+{
+	return KEYS_SEAL_OVERHEAD + probe_plain_len(pack);
+}
+
+/* Or the embedding alone, as it was before recognisability was measured. */
+static bool probe_is_template(const struct pack *pack, size_t len)
+{
+	return len == probe_sealed_len(pack) || len == probe_sealed_len(pack) - sizeof(float);
+}
+
+/* A template that cannot be opened is damaged, or another model made it. */
+static int probe_refuse_template(struct service_call *call, const struct probe *probe)
+{
+	const char *model = call->pack->model;
+
+	if (!strcmp(probe->model, model))
+		return call_fail(call, BM_ETEMPLATE, probe->field, NULL);
+	return call_failf(call, BM_EMODEL, probe->field,
+			  "the template was made by model %.64s, the service runs %s; "
+			  "extract it again",
+			  probe->model, model);
+}
+
+/* A picture or a template. */
+static int probe_prepare_one(struct service_call *call, const Biomatch__V1__Probe *from,
+			     const char *field, enum probe_role role, struct probe *probe)
+{
+	const struct pack *pack = call->pack;
+
+	probe->field = field;
+	probe->role = role;
+	if (from->kind_case == BIOMATCH__V1__PROBE__KIND_IMAGE)
+		return probe_prepare_picture(call, from->image, field, probe);
+	if (from->kind_case != BIOMATCH__V1__PROBE__KIND_TEMPLATE)
+		return call_fail(call, BM_EMISSING, field,
+				 "the probe is neither image nor frames nor template");
+	if (demand_wanted(call, probe))
+		return call_fail(
+			call, BM_EDENIED, field,
+			"the purpose judges what a template cannot show; send the picture");
+	if (probe_is_kept(call, probe))
+		return call_fail(call, BM_EDENIED, field, "the purpose keeps the picture; send it");
+	probe->model = from->template_->model;
+	if (!probe_is_template(pack, from->template_->data.len))
+		return probe_refuse_template(call, probe);
+	probe->sealed = (struct bytes){from->template_->data.data, from->template_->data.len};
+	return 0;
+}
+
+static int probe_prepare_frame(struct service_call *call, const Biomatch__V1__Frame *from,
+			       struct probe *parent, size_t at, size_t *bytes)
+{
+	Biomatch__V1__Probe alone = BIOMATCH__V1__PROBE__INIT;
+	struct probe *frame = &parent->frames[at];
+	char path[64];
+	const char *field;
+	int error;
+
+	snprintf(path, sizeof(path), "%s.frames.frames[%zu]", parent->field, at);
+	field = arena_strndup(&call->arena, path, strlen(path));
+	if (!field)
+		return BM_ENOMEM;
+	if (from->kind_case == BIOMATCH__V1__FRAME__KIND_IMAGE) {
+		alone.kind_case = BIOMATCH__V1__PROBE__KIND_IMAGE;
+		alone.image = from->image;
+		frame->wanted = FACE_QUALITY;
+	} else if (from->kind_case == BIOMATCH__V1__FRAME__KIND_TEMPLATE) {
+		alone.kind_case = BIOMATCH__V1__PROBE__KIND_TEMPLATE;
+		alone.template_ = from->template_;
+	}
+	error = probe_prepare_one(call, &alone, field, parent->role, frame);
+	*bytes += frame->picture.len;
+	if (!error && *bytes > FACE_MAX_IMAGE_BYTES)
+		error = call_failf(call, BM_EIMGSIZE, field,
+				   "the frames have more than %u bytes together",
+				   FACE_MAX_IMAGE_BYTES);
+	return error;
+}
+
+static int probe_prepare_frames(struct service_call *call, const Biomatch__V1__Frames *from,
+				struct probe *probe)
+{
+	size_t n = from->n_frames, bytes = 0;
+	int error = 0;
+
+	if (!n)
+		return call_fail(call, BM_EMISSING, probe->field, "the probe has no frame");
+	if (n > call->purpose->max_frames)
+		return call_failf(call, BM_EFRAMECOUNT, probe->field,
+				  "the purpose allows %u frames in a probe, this one has %zu",
+				  call->purpose->max_frames, n);
+	probe->frames = call_alloc(call, n * sizeof(*probe->frames));
+	if (!probe->frames)
+		return BM_ENOMEM;
+	for (size_t i = 0; !error && i < n; i++)
+		error = probe_prepare_frame(call, from->frames[i], probe, i, &bytes);
+	probe->n_frames = n;
+	return error;
+}
+
+static void probe_add(struct service_call *call, struct probe *probe)
+{
+	struct probe **at = &call->request.probes;
+
+	while (*at)
+		at = &(*at)->next;
+	*at = probe;
+}
+
+int probe_prepare(struct service_call *call, const Biomatch__V1__Probe *from, const char *field,
+		  enum probe_role role, struct probe *probe)
+{
+	probe_add(call, probe);
+	probe->field = field;
+	probe->role = role;
+	if (!from)
+		return call_fail(call, BM_EMISSING, field, NULL);
+	if (from->kind_case == BIOMATCH__V1__PROBE__KIND_FRAMES)
+		return probe_prepare_frames(call, from->frames, probe);
+	return probe_prepare_one(call, from, field, role, probe);
+}
+
+int probe_prepare_image(struct service_call *call, const Biomatch__V1__Image *from,
+			const char *field, struct probe *probe)
+{
+	probe_add(call, probe);
+	probe->field = field;
+	probe->role = PROBE_CAPTURE;
+	return probe_prepare_picture(call, from, field, probe);
+}
+
+/* What clients send instead of a picture, recognised by its first bytes. */
+static const char *probe_name_foreign(struct bytes file)
+{
+	static const struct {
+		size_t at;
+		const char *magic, *name;
+	} kinds[] = {
+		{0, "%PDF", "this is a PDF; send the picture in it"},
+		{0, "PK\3\4", "this is an archive or an office document; send the picture in it"},
+		{0, "\xff\x0a", "this is JPEG XL; send it as JPEG or PNG"},
+		{4, "JXL ", "this is JPEG XL; send it as JPEG or PNG"},
+		{4, "ftyp", "this is a video; send a picture"},
+		{8, "AVI ", "this is a video; send a picture"},
+		{0, "\x1a\x45\xdf\xa3", "this is a video; send a picture"},
+		{0, "<", "this is text, such as SVG or a web page; send a picture"},
+		{0, "data:", "this is a picture in base64; send the bytes that it stands for"},
+		{0, "/9j/", "this is a picture in base64; send the bytes that it stands for"},
+		{0, "iVBORw0KGgo",
+		 "this is a picture in base64; send the bytes that it stands for"},
+	};
+
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+		size_t len = strlen(kinds[i].magic);
+
+		if (file.len >= kinds[i].at + len &&
+		    !memcmp(file.data + kinds[i].at, kinds[i].magic, len))
+			return kinds[i].name;
+	}
+	return NULL;
+}
+
+/* What the two boxes share of all that they cover; 1 for the same. */
+static float probe_overlap(const struct face_found *a, const struct face_found *b)
+{
+	const float width = fminf(a->x + a->width, b->x + b->width) - fmaxf(a->x, b->x);
+	const float height = fminf(a->y + a->height, b->y + b->height) - fmaxf(a->y, b->y);
+	const float both = width > 0 && height > 0 ? width * height : 0;
+
+	return both / (a->width * a->height + b->width * b->height - both);
+}
+
+/* Whether the second model has seen the face that the first one has judged, and can read it. */
+static bool probe_is_seen_again(const struct service_call *call, const struct probe *probe,
+				const struct face_report *second)
+{
+	const struct pack_recognisability *gate = &call->service->options.staged->recognisability;
+
+	return !second->finding &&
+	       probe_overlap(&second->faces[0], &probe->report->faces[0]) >= PROBE_SAME_FACE &&
+	       (!gate->weights || second->recognisability >= gate->probe);
+}
+
+/*
+ * Has the second model look at a call's one picture, too. Without it the first one decides, so it
+ * gets half of the time that is left: if it hangs, there is still an answer.
+ */
+static int probe_look_again(struct service_call *call, struct probe *probe)
+{
+	const uint32_t operation = 1u << call->rpc->operation;
+	const int64_t now_ns = clock_monotonic_ns();
+	struct face_report *report;
+
+	if (!call->second || call->request.probes->n_frames || !(operation & PROBE_BY_BOTH))
+		return 0;
+	report = call_alloc(call, sizeof(*report));
+	if (!report)
+		return BM_ENOMEM;
+	if (faceworker_run(call->second, probe->picture.data, probe->picture.len,
+			   probe->wanted & FACE_ALONE,
+			   now_ns + (call->client.deadline_ns - now_ns) / 2, report) ||
+	    !probe_is_seen_again(call, probe, report))
+		return 0;
+	probe->second = report->embedding;
+	probe->second_recognisability = report->recognisability;
+	return 0;
+}
+
+static int probe_run_picture(struct service_call *call, struct faceworker *worker,
+			     struct probe *probe)
+{
+	struct face_report *report = call_alloc(call, sizeof(*report));
+	int error;
+
+	if (!report)
+		return BM_ENOMEM;
+	error = faceworker_run(worker, probe->picture.data, probe->picture.len, probe->wanted,
+			       call->client.deadline_ns, report);
+	if (error)
+		return call_fail(
+			call, error,
+			bm_error_grpc(error) == GRPC_INVALID_ARGUMENT ? probe->field : NULL,
+			error == BM_EIMGFORMAT ? probe_name_foreign(probe->picture) : NULL);
+	call->times.decode_us += report->decode_us;
+	call->times.detect_us += report->detect_us;
+	call->times.align_us += report->align_us;
+	call->times.embed_us += report->embed_us;
+	call->times.quality_us += report->quality_us;
+	call->times.liveness_us += report->liveness_us;
+	probe->report = report;
+	probe->finding = report->finding;
+	probe->recognisability = report->recognisability;
+	if (!report->finding)
+		telemetry_face(call, report->recognisability);
+	error = demand_check(call, probe);
+	if (probe->finding)
+		return error;
+	probe->embedding = report->embedding;
+	return error ? error : probe_look_again(call, probe);
+}
+
+/* A template is bound to the models that made it by the pack's digest. */
+static struct bytes probe_seal_context(const struct service_call *call)
+{
+	return (struct bytes){call->pack->digest, PACK_SHA256_LEN};
+}
+
+static int probe_run_template(struct service_call *call, struct probe *probe)
+{
+	const struct pack *pack = call->pack;
+	float *embedding = call_alloc(call, probe_plain_len(pack));
+	int error;
+
+	if (!embedding)
+		return BM_ENOMEM;
+	error = keys_unseal(call->service->options.keys, KEYS_TEMPLATE, probe_seal_context(call),
+			    probe->sealed, (uint8_t *)embedding);
+	if (error == BM_ETEMPLATE)
+		return probe_refuse_template(call, probe);
+	if (error)
+		return call_fail(call, error, probe->field, NULL);
+	probe->recognisability = embedding[pack->dim];
+	/* Not known: it counts as it did when it was made. */
+	if (probe->recognisability <= 0)
+		probe->recognisability = pack->recognisability.certain;
+	probe->finding = demand_recognise(call, probe);
+	if (!probe->finding)
+		probe->embedding = embedding;
+	return 0;
+}
+
+static int probe_run_one(struct service_call *call, struct faceworker *worker, struct probe *probe)
+{
+	uint8_t *hash = call_alloc(call, AUDIT_HASH_LEN);
+	int error;
+
+	if (!hash)
+		return BM_ENOMEM;
+	error = audit_hash(probe->picture.data ? probe->picture : probe->sealed, hash);
+	if (error)
+		return error;
+	probe->hash = hash;
+	return probe->picture.data ? probe_run_picture(call, worker, probe)
+				   : probe_run_template(call, probe);
+}
+
+int probe_run(struct service_call *call, struct faceworker *worker, struct probe *probe)
+{
+	int error = 0;
+
+	if (!probe->n_frames)
+		return probe_run_one(call, worker, probe);
+	for (size_t i = 0; !error && i < probe->n_frames; i++)
+		error = probe_run_one(call, worker, &probe->frames[i]);
+	return error ? error : frames_fuse(call, probe);
+}
+
+unsigned probe_attempts(const struct service_call *call)
+{
+	unsigned attempts = 1;
+
+	for (const struct probe *probe = call->request.probes; probe; probe = probe->next)
+		attempts *= probe->n_frames ? (unsigned)probe->n_frames : 1;
+	return attempts;
+}
+
+int probe_seal(struct service_call *call, const struct probe *probe, Biomatch__V1__Template **out)
+{
+	const struct pack *pack = call->pack;
+	Biomatch__V1__Template *sealed = call_message(call, &biomatch__v1__template__descriptor);
+	float *embedding = call_alloc(call, probe_plain_len(pack));
+	struct bytes plain = {(const uint8_t *)embedding, probe_plain_len(pack)};
+	int error;
+
+	if (!sealed || !embedding)
+		return BM_ENOMEM;
+	memcpy(embedding, probe->embedding, pack->dim * sizeof(float));
+	embedding[pack->dim] = probe->recognisability;
+	sealed->data.len = probe_sealed_len(pack);
+	sealed->data.data = call_alloc(call, sealed->data.len);
+	sealed->model = (char *)(uintptr_t)pack->model;
+	if (!sealed->data.data)
+		return BM_ENOMEM;
+	error = keys_seal(call->service->options.keys, KEYS_TEMPLATE, probe_seal_context(call),
+			  plain, sealed->data.data);
+	*out = sealed;
+	return error;
+}
+
+static int probe_report_face(struct service_call *call, const struct face_found *from,
+			     Biomatch__V1__Face *face)
+{
+	Biomatch__V1__Box *box = call_message(call, &biomatch__v1__box__descriptor);
+	Biomatch__V1__Point **points = call_alloc(call, 5 * sizeof(*points));
+
+	if (!box || !points)
+		return BM_ENOMEM;
+	box->x = from->x;
+	box->y = from->y;
+	box->width = from->width;
+	box->height = from->height;
+	face->box = box;
+	face->confidence = from->confidence;
+	face->inter_eye_distance = from->eye_distance;
+	face->landmarks = points;
+	for (; face->n_landmarks < 5; face->n_landmarks++) {
+		Biomatch__V1__Point *point = call_message(call, &biomatch__v1__point__descriptor);
+
+		if (!point)
+			return BM_ENOMEM;
+		point->x = from->landmarks[face->n_landmarks].x;
+		point->y = from->landmarks[face->n_landmarks].y;
+		points[face->n_landmarks] = point;
+	}
+	return 0;
+}
+
+Biomatch__V1__ProbeReport *probe_report(struct service_call *call, const struct probe *probe)
+{
+	Biomatch__V1__ProbeReport *out =
+		call_message(call, &biomatch__v1__probe_report__descriptor);
+	const struct face_report *report = probe->report;
+
+	if (out && frames_report(call, probe, out))
+		return NULL;
+	if (!out || !report)
+		return out;
+	out->width = report->width;
+	out->height = report->height;
+	out->turned = report->turned;
+	if (!report->n_faces)
+		return out;
+	if (demand_report(call, probe, out))
+		return NULL;
+	out->faces = call_alloc(call, report->n_faces * sizeof(*out->faces));
+	if (!out->faces)
+		return NULL;
+	for (; out->n_faces < report->n_faces; out->n_faces++) {
+		Biomatch__V1__Face *face = call_message(call, &biomatch__v1__face__descriptor);
+
+		if (!face || probe_report_face(call, &report->faces[out->n_faces], face))
+			return NULL;
+		out->faces[out->n_faces] = face;
+	}
+	return out;
+}

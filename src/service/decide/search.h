@@ -1,0 +1,66 @@
+/*
+ * Searching galleries with one probe: Identify, and the duplicate check of
+ * Enrol.
+ */
+#ifndef SERVICE_DECIDE_SEARCH_H
+#define SERVICE_DECIDE_SEARCH_H
+
+#include "biomatch/v1/matching_service.pb-c.h"
+#include "match.h"
+#include "probe.h"
+
+/* One candidate and the gallery it came from. */
+struct found {
+	const char *gallery;
+	struct gallery_candidate *candidate;
+};
+
+/* The galleries to search and what came of it. */
+struct search {
+	char **names;
+	size_t n_names;
+	const char *field; /* of the names in the request */
+	const struct probe *probe;
+	size_t max_candidates;
+	const struct gallery_filter *filter;
+	const char *other_than;
+	bool alone; /* shares its pass with no other call */
+
+	struct strictness how;
+	struct gallery_info *galleries; /* of the names; all by their staged templates, or none */
+	const float *embedding;         /* the probe's, of their model */
+	float recognisability;
+	struct found *found; /* best first */
+	size_t n_found;
+	uint64_t compared;
+	uint64_t next_row; /* of the last gallery: rows at or above it were not seen */
+};
+
+/* Whether two searches are of the same galleries, and may go through them together. */
+bool search_alike(const struct search *a, const struct search *b);
+/*
+ * The scan stage: makes the searches of calls that are alike, in one pass over a snapshot, on
+ * this thread and those of the scan pool that are free.
+ */
+void search_galleries(struct service *service, struct service_call *const *calls, size_t n,
+		      int *errors);
+/* The same for a call that is like no other, with a search of its own. */
+int search_alone(struct service_call *call,
+		 int (*search)(struct service_call *call, struct gallery_snapshot *snapshot));
+/* Has the scan pool's free threads help with a pass: a gallery_crew's, with the pool. */
+void search_share(void *ctx, void (*part)(void *arg), void *arg);
+/* Adds one gallery's result to what was found, keeping the best. */
+int search_merge(struct service_call *call, struct search *search, const char *gallery,
+		 const struct gallery_result *result);
+/*
+ * A candidate as it is answered to a probe that is so recognisable; it borrows the texts. NULL when
+ * memory is out.
+ */
+Biomatch__V1__Candidate *search_candidate(struct service_call *call, const struct strictness *rate,
+					  float recognisability, const char *gallery,
+					  const struct gallery_candidate *from);
+/* The candidates as they are answered, with their scores in the outcome; search->n_found. */
+int search_candidates(struct service_call *call, const struct search *search,
+		      struct outcome *outcome, Biomatch__V1__Candidate ***out) BM_MUST_CHECK;
+
+#endif

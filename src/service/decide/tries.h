@@ -1,0 +1,38 @@
+/*
+ * The attempts of a call, where its purpose limits them: one on each subject that it
+ * names, and one on each reference that it brings. docs/attempts.md.
+ *
+ * They are taken before any work, so that calls under way at once cannot take more than
+ * there are, and settled once the entry of the decision is on disk: who leaves before
+ * that cannot read the decision from the count.
+ */
+#ifndef SERVICE_DECIDE_TRIES_H
+#define SERVICE_DECIDE_TRIES_H
+
+#include "biomatch/v1/common.pb-c.h"
+#include "service/core/call.h"
+
+/* The most subjects that one call may name where attempts are limited. */
+#define TRIES_MAX 64
+
+/* Takes one on a subject. Where there is none left, call->tries.wait_ms is set. */
+int tries_take_subject(struct service_call *call, const char *gallery, const char *subject);
+/* The same on a picture or template. */
+int tries_take_input(struct service_call *call, struct bytes data);
+
+/*
+ * Sets what becomes of them: a match deletes the count, a call that compared nothing returns them.
+ */
+void tries_decide(struct service_call *call, Biomatch__V1__Decision decision, int finding);
+/* This subject alone was matched. */
+void tries_match(struct service_call *call, const char *gallery, const char *subject);
+/* Makes the counts say so; after the commit. */
+void tries_settle(struct service_call *call);
+/* Returns them all, of a call that begins again. */
+void tries_return(struct service_call *call);
+
+/* What all daemons have counted together; ctx is a struct attempts. */
+void tries_count_shared(void *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN], uint64_t n,
+			int64_t ends_ms);
+
+#endif

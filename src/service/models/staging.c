@@ -1,0 +1,684 @@
+#include "staging.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "service/core/ending.h"
+#include "service/rates/tally.h"
+#include "store/db/db.h"
+
+/* Bytes of pictures that wait at most: of verifications, which are a sample, and of enrolments. */
+#define STAGING_SAMPLE_BYTES ((size_t)16 << 20)
+#define STAGING_BYTES        ((size_t)64 << 20)
+/*
+ * From one walk through the kept pictures to the next, and after a failure. Each walk looks again
+ * at those that the second model cannot use, so after a long one there is more time to the next.
+ */
+#define STAGING_REST_MS      60000
+#define STAGING_LONG_REST_MS 3600000
+/* A picture with its memory. */
+#define STAGING_ARENA (GALLERY_IMAGE_MAX + ((size_t)1 << 20))
+/* A picture may wait for long; looking at it may not take so long. */
+#define STAGING_ITEM_MS 120000
+
+struct staging {
+	struct service *service;
+	struct batch_pool *pool;
+	atomic_bool is_staged; /* a model of the configured pack */
+
+	/* Held while kept pictures are looked up, so that calls never wait for it. */
+	pthread_mutex_t walk;
+	struct gallery_place_in_images place;
+
+	pthread_mutex_t lock; /* all below */
+	pthread_cond_t idle;
+	unsigned under_way; /* jobs */
+	size_t bytes;       /* of their pictures */
+	bool ends;
+	unsigned walkers; /* jobs that go through the kept pictures, together */
+	int64_t walk_began_ns, rest_until_ns;
+	struct staging_trial trials[STAGING_CLASSES];
+	size_t n_trials;
+	struct rates_cell claims[2]; /* by the first model and by the second */
+};
+
+/* A picture on its way to a template. */
+struct staging_job {
+	struct batch_item item;
+	struct writer_job write;
+	struct staging *staging;
+	bool is_walker;            /* takes one kept picture after the other */
+	struct policy_ref *policy; /* keeps the purpose; of a verification, else NULL */
+	const struct policy_purpose *purpose;
+	uint64_t compared;
+	struct trial trial; /* by the first model, which counts as this kind */
+	struct ledger_kind kind;
+	struct gallery_unstaged about; /* encounter "" where none is to be staged */
+	uint8_t *data;                 /* the picture, of a job that is no walker */
+	struct arena arena;            /* of a walker's picture */
+	struct face_report report;
+};
+
+static struct staging_job *staging_job_of(struct batch_item *item)
+{
+	return (void *)((char *)item - offsetof(struct staging_job, item));
+}
+
+static struct staging_job *staging_writing(struct writer_job *write)
+{
+	return (void *)((char *)write - offsetof(struct staging_job, write));
+}
+
+static void staging_free(struct staging_job *job)
+{
+	if (job->data)
+		bytes_wipe(job->data, job->about.picture.len);
+	free(job->data);
+	arena_deinit(&job->arena);
+	policy_unref(job->policy);
+	bytes_wipe(job, sizeof(*job));
+	free(job);
+}
+
+/* The last touch of a job. */
+static void staging_finish(struct staging_job *job)
+{
+	struct staging *staging = job->staging;
+	const size_t bytes = job->data ? job->about.picture.len : 0;
+	const bool is_walker = job->is_walker;
+
+	staging_free(job);
+	pthread_mutex_lock(&staging->lock);
+	staging->bytes -= bytes;
+	staging->walkers -= is_walker;
+	if (!--staging->under_way)
+		pthread_cond_broadcast(&staging->idle);
+	pthread_mutex_unlock(&staging->lock);
+}
+
+/* Once the staging ends, nothing may come to the pool any more. */
+static void staging_submit(struct staging_job *job)
+{
+	struct staging *staging = job->staging;
+	int error = BM_EDRAIN;
+
+	job->item = (struct batch_item){.priority = BATCH_BULK, .deadline_ns = CLOCK_FOREVER};
+	pthread_mutex_lock(&staging->lock);
+	if (!staging->ends)
+		error = batch_pool_submit(staging->pool, &job->item);
+	pthread_mutex_unlock(&staging->lock);
+	if (error)
+		staging_finish(job);
+}
+
+/* Under the lock: whether the walkers rest, as one of them has met the end or a failure. */
+static bool staging_rests(struct staging *staging, int error)
+{
+	const int64_t now_ns = clock_monotonic_ns();
+	bool is_long;
+
+	if (now_ns < staging->rest_until_ns)
+		return true;
+	if (!error || error == BM_EEXISTS || error == BM_EBUSY)
+		return false;
+	is_long = error == BM_ENOIMAGE &&
+		  now_ns - staging->walk_began_ns > STAGING_REST_MS * CLOCK_NS_PER_MS;
+	staging->rest_until_ns =
+		now_ns + (is_long ? STAGING_LONG_REST_MS : STAGING_REST_MS) * CLOCK_NS_PER_MS;
+	return true;
+}
+
+/* A walker goes on with the next picture, or rests with all others. */
+static void staging_go_on(struct staging_job *job, int error)
+{
+	struct staging *staging = job->staging;
+	bool rests;
+
+	if (!job->is_walker) {
+		staging_finish(job);
+		return;
+	}
+	bytes_wipe(&job->about, sizeof(job->about));
+	bytes_wipe(&job->report, sizeof(job->report));
+	arena_reset(&job->arena);
+	pthread_mutex_lock(&staging->lock);
+	rests = staging_rests(staging, error);
+	pthread_mutex_unlock(&staging->lock);
+	if (rests)
+		staging_finish(job);
+	else
+		staging_submit(job);
+}
+
+static int staging_apply(struct writer_job *write, struct gallery_store *store, struct db_txn *txn)
+{
+	const struct staging_job *job = staging_writing(write);
+	const struct pack *pack = job->staging->service->options.staged;
+	struct gallery_change change = {
+		.kind = GALLERY_STAGE,
+		.gallery = job->about.gallery,
+		.subject = job->about.subject,
+		.encounter = {.recognisability = job->report.recognisability},
+		.embedding = job->report.embedding,
+		.dim = pack->dim,
+		.digest = pack->digest,
+		.row = job->about.row,
+		.now_ms = clock_wall_ms(),
+	};
+	struct gallery_outcome outcome;
+
+	strcpy(change.encounter.id, job->about.encounter);
+	return gallery_apply(store, txn, &change, &outcome);
+}
+
+/* What has been deleted meanwhile, or staged by another node, is nothing to rest for. */
+static bool staging_is_settled(int error)
+{
+	return !error || error == BM_EEXISTS || error == BM_ENOREFERENCE ||
+	       error == BM_ENOENCOUNTER || error == BM_ENOGALLERY;
+}
+
+static void staging_done(struct writer_job *write, int error)
+{
+	if (!staging_is_settled(error) && error != BM_EDRAIN)
+		log_warning("template_not_staged", "reason=%s", bm_error_reason(error));
+	staging_go_on(staging_writing(write), staging_is_settled(error) ? 0 : error);
+}
+
+static int staging_write(struct staging_job *job)
+{
+	struct service *service = job->staging->service;
+	struct db_room room;
+
+	/* What is left is for decisions, erasure and upkeep. */
+	db_room(service->options.db, &room);
+	if (!db_room_grows(&room))
+		return BM_EFULL;
+	job->write = (struct writer_job){.apply = staging_apply,
+					 .done = staging_done,
+					 .deadline_ns = CLOCK_FOREVER,
+					 .shared = true};
+	return writer_submit(service->options.writer, &job->write);
+}
+
+/* The next kept picture that has no template yet. BM_EBUSY where others were passed over. */
+static int staging_find_picture(struct staging_job *job)
+{
+	struct staging *staging = job->staging;
+	struct gallery_snapshot *snapshot;
+	int error = gallery_snapshot_open(staging->service->options.store, &snapshot);
+
+	if (error)
+		return error;
+	pthread_mutex_lock(&staging->walk);
+	error = gallery_next_unstaged(snapshot, &staging->place, &job->arena, &job->about);
+	if (error == BM_ENOIMAGE)
+		staging->place = (struct gallery_place_in_images){0};
+	pthread_mutex_unlock(&staging->walk);
+	gallery_snapshot_close(snapshot);
+	return error;
+}
+
+/* Under the lock; NULL where there is no room for another class. */
+static struct staging_trial *staging_trial_of(struct staging *staging, const char *class)
+{
+	size_t i = 0;
+
+	while (i < staging->n_trials && strcmp(staging->trials[i].class, class) != 0)
+		i++;
+	if (i == STAGING_CLASSES)
+		return NULL;
+	if (i == staging->n_trials)
+		strcpy(staging->trials[staging->n_trials++].class, class);
+	return &staging->trials[i];
+}
+
+static uint64_t staging_false_matches(const struct trial *trial)
+{
+	uint64_t n = 0;
+
+	for (size_t i = 0; i < trial->n_strangers; i++)
+		n += trial->strangers[i].accepted;
+	return n;
+}
+
+static void staging_count(const struct staging_job *job, const struct trial *second)
+{
+	const struct trial_place *claims[] = {&job->trial.claim, &second->claim};
+	const bool serving = claims[0]->accepted, staged = claims[1]->accepted;
+	struct staging *staging = job->staging;
+	struct staging_trial *trial;
+
+	pthread_mutex_lock(&staging->lock);
+	trial = staging_trial_of(staging, job->kind.class);
+	if (trial) {
+		trial->both += serving && staged;
+		trial->only_serving += serving && !staged;
+		trial->only_staged += !serving && staged;
+		trial->neither += !serving && !staged;
+		trial->strangers_serving += job->trial.n_strangers;
+		trial->false_serving += staging_false_matches(&job->trial);
+		trial->strangers_staged += second->n_strangers;
+		trial->false_staged += staging_false_matches(second);
+	}
+	for (size_t i = 0; i < 2; i++)
+		rates_count(&staging->claims[i], RATES_GENUINE, claims[i]->person, claims[i]->place,
+			    claims[i]->accepted, 1);
+	pthread_mutex_unlock(&staging->lock);
+}
+
+/*
+ * In the error rates of the month both models have the same verifications: the first one's others,
+ * of people whom the second one cannot know yet, may be the harder ones.
+ */
+static void staging_report(const struct staging_job *job, const struct trial *second)
+{
+	const struct service *service = job->staging->service;
+	struct ledger_kind kind = job->kind;
+
+	snprintf(kind.staged, sizeof(kind.staged), "%s", service->options.staged->model);
+	tally_count_kind(service->tally, &kind, &job->trial);
+	ledger_name_model(&kind, service->options.staged);
+	tally_count_kind(service->tally, &kind, second);
+}
+
+/* BM_EINVAL: the second model's calibration does not support the target rate. */
+static int staging_threshold(const struct staging_job *job, double rate, float *out)
+{
+	double smallest;
+
+	return pack_threshold(job->staging->service->options.staged,
+			      policy_search_fmr(rate, job->compared), out, &smallest);
+}
+
+/* As Verify decides (match.h). */
+static int staging_decide(const struct staging_job *job, const struct gallery_candidate *best,
+			  struct trial *second)
+{
+	const double refer = job->purpose->refer_fmr;
+	Biomatch__V1__Decision decision;
+	struct strictness how;
+	int finding, error = staging_threshold(job, job->purpose->target_fmr, &how.threshold);
+
+	how.refer_threshold = how.threshold;
+	if (!error && refer)
+		error = staging_threshold(job, refer, &how.refer_threshold);
+	if (error)
+		return error;
+	how.threshold += pack_margin(job->staging->service->options.staged,
+				     job->report.recognisability, best->recognisability);
+	decision = decide_score(&how, best->score, &finding);
+	trial_decide(second, decision, finding);
+	return 0;
+}
+
+/* Where the second model has the same references, it decides, too. */
+static int staging_compare(const struct staging_job *job, struct gallery_snapshot *snapshot,
+			   const struct gallery_info *staged)
+{
+	const struct service_options *options = &job->staging->service->options;
+	const struct policy_purpose *purpose = job->purpose;
+	const struct trial_probe probe = {.pack = options->staged,
+					  .embedding = job->report.embedding,
+					  .recognisability = job->report.recognisability,
+					  .attempts = 1,
+					  .target_fmr = purpose->target_fmr};
+	const struct gallery_references references = references_of_purpose(purpose);
+	struct gallery_stranger met[TRIAL_STRANGERS];
+	struct gallery_candidate best;
+	struct trial second = {0};
+	uint64_t compared;
+	size_t n = 0;
+	int error = gallery_verify(snapshot, staged, job->about.subject, &references,
+				   probe.embedding, staged->dim, clock_wall_ms(), &best, &compared);
+
+	if (error || compared != job->compared)
+		return error;
+	strcpy(second.month, job->trial.month);
+	trial_claim(options->keys, job->about.subject, &probe, &best, compared, &second);
+	error = staging_decide(job, &best, &second);
+	if (!error)
+		error = gallery_sample(snapshot, staged, job->about.subject, probe.embedding,
+				       staged->dim, (uint64_t)clock_monotonic_ns(), met,
+				       TRIAL_STRANGERS, &n);
+	if (!error) {
+		second.n_strangers = trial_strangers(&probe, met, n, second.strangers);
+		second.allowed = purpose->target_fmr * (double)second.n_strangers;
+		staging_report(job, &second);
+		staging_count(job, &second);
+	}
+	bytes_wipe(met, sizeof(met));
+	return error;
+}
+
+/* Also finds out whether the encounter that was matched still wants a template. */
+static void staging_judge(struct staging_job *job)
+{
+	struct gallery_info gallery, staged;
+	struct gallery_snapshot *snapshot;
+	int error = gallery_snapshot_open(job->staging->service->options.store, &snapshot);
+
+	if (error)
+		return;
+	error = gallery_find(snapshot, job->about.gallery, &gallery);
+	if (!error && gallery_staged(snapshot, &gallery, &staged)) {
+		/* Once the second model decides, what it leaves to the first one is no sample. */
+		if (!atomic_load(&job->staging->service->packs.both_decide))
+			error = staging_compare(job, snapshot, &staged);
+		if (!gallery_wants_staged(snapshot, &gallery, job->about.subject,
+					  job->about.encounter))
+			job->about.encounter[0] = '\0';
+	}
+	gallery_snapshot_close(snapshot);
+	if (error && error != BM_ENOREFERENCE && error != BM_EEXPIRED)
+		log_warning("models_not_compared", "reason=%s", bm_error_reason(error));
+}
+
+/* Whether the second model can read the face well enough for a reference. */
+static bool staging_is_reference(const struct pack *pack, float recognisability)
+{
+	return !pack->recognisability.weights || recognisability >= pack->recognisability.reference;
+}
+
+/*
+ * False where the second model finds no face that it can use, or more than one, of which it might
+ * choose another than the first model did: the picture is passed over.
+ */
+static bool staging_look(struct staging_job *job, struct faceworker *worker)
+{
+	const int64_t until_ns = clock_monotonic_ns() + STAGING_ITEM_MS / 2 * CLOCK_NS_PER_MS;
+
+	return !faceworker_run(worker, job->about.picture.data, job->about.picture.len, FACE_ALONE,
+			       until_ns, &job->report) &&
+	       !job->report.finding;
+}
+
+static bool staging_ends(struct staging *staging)
+{
+	bool ends;
+
+	pthread_mutex_lock(&staging->lock);
+	ends = staging->ends;
+	pthread_mutex_unlock(&staging->lock);
+	return ends || !atomic_load(&staging->is_staged);
+}
+
+static void staging_run(void *ctx, void *worker, struct batch_item *item)
+{
+	struct staging_job *job = staging_job_of(item);
+	bool writes = false;
+	int error = staging_ends(ctx) ? BM_ECANCELLED : 0;
+
+	if (!error && job->is_walker)
+		error = staging_find_picture(job);
+	if (!error && staging_look(job, worker)) {
+		if (job->purpose)
+			staging_judge(job);
+		writes = job->about.encounter[0] &&
+			 staging_is_reference(job->staging->service->options.staged,
+					      job->report.recognisability);
+	}
+	if (writes)
+		error = staging_write(job);
+	/* What is written goes on from there. */
+	if (!writes || error)
+		staging_go_on(job, error);
+}
+
+static void staging_drop(void *ctx, struct batch_item *item, int error)
+{
+	(void)ctx;
+	(void)error;
+	staging_finish(staging_job_of(item));
+}
+
+static int staging_start_worker(void *ctx, unsigned index, void **state)
+{
+	const struct staging *staging = ctx;
+	struct faceworker_options options = staging->service->options.staged_worker;
+
+	(void)index;
+	options.is_behind = true;
+	return faceworker_open(&options, (struct faceworker **)state);
+}
+
+static void staging_stop_worker(void *ctx, void *state)
+{
+	(void)ctx;
+	faceworker_close(state);
+}
+
+static int staging_ready(void *ctx, void *state)
+{
+	(void)ctx;
+	return faceworker_ready(state);
+}
+
+/* A job that is the staging's; the caller has made sure that it is to begin. */
+static struct staging_job *staging_new(struct staging *staging, size_t bytes, size_t limit)
+{
+	struct staging_job *job = calloc(1, sizeof(*job));
+	bool begins;
+
+	if (!job)
+		return NULL;
+	job->staging = staging;
+	arena_init(&job->arena, STAGING_ARENA);
+	pthread_mutex_lock(&staging->lock);
+	begins = !staging->ends && staging->bytes + bytes <= limit;
+	staging->under_way += begins;
+	staging->bytes += begins ? bytes : 0;
+	pthread_mutex_unlock(&staging->lock);
+	if (begins)
+		return job;
+	staging_free(job);
+	return NULL;
+}
+
+static void staging_note_verification(struct service_call *call, const struct staging_offer *offer,
+				      struct staging_job *job)
+{
+	if (ledger_find_kind(call, offer->trial->month, &job->kind))
+		return;
+	job->policy = call->policy;
+	atomic_fetch_add(&job->policy->refs, 1);
+	job->purpose = call->purpose;
+	job->compared = offer->compared;
+	job->trial = *offer->trial;
+}
+
+void staging_offer(struct service_call *call, const struct staging_offer *offer)
+{
+	struct staging *staging = call->service->staging;
+	const struct bytes picture = offer->probe->picture;
+	struct staging_job *job;
+
+	if (!staging || !atomic_load(&staging->is_staged) || !picture.len)
+		return;
+	job = staging_new(staging, picture.len,
+			  offer->trial ? STAGING_SAMPLE_BYTES : STAGING_BYTES);
+	if (!job)
+		return;
+	job->data = malloc(picture.len);
+	job->about.picture = (struct bytes){job->data, picture.len};
+	if (!job->data) {
+		pthread_mutex_lock(&staging->lock);
+		staging->bytes -= picture.len;
+		pthread_mutex_unlock(&staging->lock);
+		staging_finish(job);
+		return;
+	}
+	memcpy(job->data, picture.data, picture.len);
+	snprintf(job->about.gallery, sizeof(job->about.gallery), "%s", offer->gallery);
+	snprintf(job->about.subject, sizeof(job->about.subject), "%s", offer->subject);
+	if (offer->encounter)
+		snprintf(job->about.encounter, sizeof(job->about.encounter), "%s",
+			 offer->encounter);
+	job->about.row = offer->row;
+	if (offer->trial)
+		staging_note_verification(call, offer, job);
+	staging_submit(job);
+}
+
+int staging_put(struct service_call *call, struct db_txn *txn, const struct gallery_change *made,
+		const char *encounter, const struct probe *probe)
+{
+	const struct pack *pack = call->service->options.staged;
+	struct gallery_change change = {
+		.kind = GALLERY_STAGE,
+		.gallery = made->gallery,
+		.subject = made->subject,
+		.encounter = {.recognisability = probe->second_recognisability},
+		.embedding = probe->second,
+		.now_ms = made->now_ms,
+	};
+	struct gallery_outcome outcome;
+	int error;
+
+	if (!probe->second || !staging_is_reference(pack, probe->second_recognisability))
+		return 0;
+	change.dim = pack->dim;
+	change.digest = pack->digest;
+	snprintf(change.encounter.id, sizeof(change.encounter.id), "%s", encounter);
+	error = gallery_apply(call->service->options.store, txn, &change, &outcome);
+	/* It may have been dropped meanwhile. */
+	return error == BM_ENOTSTAGED || error == BM_EMODEL ? 0 : error;
+}
+
+/* Whether the store has the model of the pack that is configured here. */
+static bool staging_looks(struct staging *staging)
+{
+	const struct service_options *options = &staging->service->options;
+	struct gallery_snapshot *snapshot;
+	struct gallery_models models;
+	int error = gallery_snapshot_open(options->store, &snapshot);
+
+	if (error)
+		return atomic_load(&staging->is_staged);
+	error = gallery_models(snapshot, &models);
+	gallery_snapshot_close(snapshot);
+	if (error)
+		return atomic_load(&staging->is_staged);
+	return models.state != GALLERY_ONE_MODEL &&
+	       !memcmp(models.digest, options->staged->digest, sizeof(models.digest));
+}
+
+void staging_tick(struct staging *staging)
+{
+	struct staging_job *job;
+	bool begins;
+
+	if (!staging)
+		return;
+	atomic_store(&staging->is_staged, staging_looks(staging));
+	/* A standby gets the templates from its leader. */
+	if (!atomic_load(&staging->is_staged) ||
+	    writer_may_change(staging->service->options.writer))
+		return;
+	pthread_mutex_lock(&staging->lock);
+	begins = staging->walkers < staging->service->options.staged_threads &&
+		 clock_monotonic_ns() >= staging->rest_until_ns;
+	pthread_mutex_unlock(&staging->lock);
+	job = begins ? staging_new(staging, 0, SIZE_MAX) : NULL;
+	if (!job)
+		return;
+	job->is_walker = true;
+	pthread_mutex_lock(&staging->lock);
+	if (!staging->walkers++)
+		staging->walk_began_ns = clock_monotonic_ns();
+	pthread_mutex_unlock(&staging->lock);
+	staging_submit(job);
+}
+
+size_t staging_trials(struct staging *staging, struct staging_trial out[STAGING_CLASSES])
+{
+	size_t n;
+
+	if (!staging)
+		return 0;
+	pthread_mutex_lock(&staging->lock);
+	n = staging->n_trials;
+	memcpy(out, staging->trials, n * sizeof(*out));
+	pthread_mutex_unlock(&staging->lock);
+	return n;
+}
+
+void staging_forecast(struct staging *staging, double target_fmr, struct rates_figure out[2])
+{
+	const size_t point = rates_point(target_fmr);
+
+	out[0] = out[1] = (struct rates_figure){0};
+	if (!staging)
+		return;
+	pthread_mutex_lock(&staging->lock);
+	for (size_t i = 0; i < 2; i++)
+		rates_fnmr(&staging->claims[i], point, &out[i]);
+	pthread_mutex_unlock(&staging->lock);
+}
+
+static void staging_free_parts(struct staging *staging)
+{
+	pthread_cond_destroy(&staging->idle);
+	pthread_mutex_destroy(&staging->lock);
+	pthread_mutex_destroy(&staging->walk);
+	free(staging);
+}
+
+int staging_open(struct service *service, struct staging **out)
+{
+	const struct service_options *options = &service->options;
+	struct staging *staging;
+	struct batch_pool_options pool = {
+		.name = "staged",
+		.threads = options->staged_threads,
+		.capacity = options->queue,
+		.wait_ms = options->wait_ms,
+		.item_ms = STAGING_ITEM_MS,
+		.ready_ms = options->staged_worker.run_ms + options->staged_worker.start_ms,
+		.start = staging_start_worker,
+		.stop = staging_stop_worker,
+		.ready = staging_ready,
+		.run = staging_run,
+		.drop = staging_drop,
+	};
+	int error;
+
+	*out = NULL;
+	if (!options->staged || options->staged == service_pack(service))
+		return 0;
+	staging = calloc(1, sizeof(*staging));
+	if (!staging)
+		return BM_ENOMEM;
+	staging->service = service;
+	pthread_mutex_init(&staging->walk, NULL);
+	pthread_mutex_init(&staging->lock, NULL);
+	pthread_cond_init(&staging->idle, NULL);
+	pool.ctx = staging;
+	/* What is enrolled before the first tick is staged, too. */
+	atomic_store(&staging->is_staged, staging_looks(staging));
+	error = batch_pool_open(&pool, &staging->pool);
+	if (!error) {
+		*out = staging;
+		return 0;
+	}
+	staging_free_parts(staging);
+	return error;
+}
+
+void staging_close(struct staging *staging)
+{
+	if (!staging)
+		return;
+	pthread_mutex_lock(&staging->lock);
+	staging->ends = true;
+	pthread_mutex_unlock(&staging->lock);
+	batch_pool_close(staging->pool);
+	/* The rest is the writer's. */
+	pthread_mutex_lock(&staging->lock);
+	while (staging->under_way)
+		pthread_cond_wait(&staging->idle, &staging->lock);
+	pthread_mutex_unlock(&staging->lock);
+	staging_free_parts(staging);
+}

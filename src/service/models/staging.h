@@ -1,0 +1,56 @@
+/*
+ * Templates of a second model, made while the first one decides: from kept pictures, from new
+ * enrolments and from successful verifications. Verifications are also compared under both, which
+ * shows how the second one would do. Nobody waits for any of it.
+ */
+#ifndef SERVICE_MODELS_STAGING_H
+#define SERVICE_MODELS_STAGING_H
+
+#include "service/decide/probe.h"
+#include "service/rates/trial.h"
+
+struct staging;
+
+/* *out is NULL where no second pack is configured, or it is in use. */
+int staging_open(struct service *service, struct staging **out) BM_MUST_CHECK;
+/* Ends what is under way. The writer must be running, and no call may be left. */
+void staging_close(struct staging *staging);
+/* Has kept pictures looked at, where a model is staged; on the thread of service_tick alone. */
+void staging_tick(struct staging *staging);
+
+/* What a call has shown of an encounter, for the second model to see, too. */
+struct staging_offer {
+	const char *gallery, *subject;
+	const char *encounter; /* to be staged; NULL for none */
+	uint64_t row;          /* of its reference */
+	const struct probe *probe;
+	const struct trial *trial; /* of a verification, by the first model; else NULL */
+	uint64_t compared;         /* references in it */
+};
+/* Once the call is on disk. Copies what it takes; under load it may take nothing. */
+void staging_offer(struct service_call *call, const struct staging_offer *offer);
+
+/*
+ * Gives an encounter that this transaction has made its template of the second model, where the
+ * call has one: while that model decides, no reference shall miss it.
+ */
+int staging_put(struct service_call *call, struct db_txn *txn, const struct gallery_change *made,
+		const char *encounter, const struct probe *probe) BM_MUST_CHECK;
+
+/* How both models did on the same verifications, by endpoint class, since the daemon started. */
+struct staging_trial {
+	char class[64];
+	uint64_t both, only_serving, only_staged, neither; /* that they match */
+	/* Comparisons with other people, and those that match at the same target. */
+	uint64_t strangers_serving, false_serving, strangers_staged, false_staged;
+};
+#define STAGING_CLASSES 16
+/* Returns how many there are; staging may be NULL. */
+size_t staging_trials(struct staging *staging, struct staging_trial out[STAGING_CLASSES]);
+/*
+ * The same verifications at any target rate: the false non-match rates of the first model and of
+ * the second, impostors included. staging may be NULL.
+ */
+void staging_forecast(struct staging *staging, double target_fmr, struct rates_figure out[2]);
+
+#endif

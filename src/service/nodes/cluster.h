@@ -1,0 +1,45 @@
+/*
+ * The other daemons that hold the same galleries, as far as they answer. Each has a thread with a
+ * connection of its own, which asks once a second who is there, and takes one share of a search at
+ * a time.
+ *
+ * Thread: any; who has taken a node asks it, waits for it and releases it.
+ */
+#ifndef SERVICE_NODES_CLUSTER_H
+#define SERVICE_NODES_CLUSTER_H
+
+#include "biomatch/node/v1/node_service.pb-c.h"
+#include "service/core/call.h"
+
+#define CLUSTER_GREET     "/biomatch.node.v1.NodeService/Greet"
+#define CLUSTER_SEARCH    "/biomatch.node.v1.NodeService/SearchRows"
+#define CLUSTER_MAX_NODES 16
+
+struct cluster;
+struct cluster_node;
+
+/* *out is NULL where no other nodes are configured. */
+int cluster_open(struct service *service, struct cluster **out) BM_MUST_CHECK;
+void cluster_close(struct cluster *cluster);
+
+/* Nodes that take part in a search. */
+struct cluster_team {
+	struct cluster_node *nodes[CLUSTER_MAX_NODES]; /* by their names */
+	size_t n;
+	size_t place; /* of this node among them */
+};
+/* Takes the nodes that are there and have no other share. */
+void cluster_take(struct cluster *cluster, struct cluster_team *out);
+/* Asks a node that was taken. It searches once it has had so many changes. */
+void cluster_ask(struct cluster_node *node, const Biomatch__Node__V1__SearchRowsRequest *request,
+		 uint64_t position);
+/* What it has found, until the release; NULL where that does not come by then. */
+const Biomatch__Node__V1__SearchRowsResponse *cluster_await(struct cluster_node *node,
+							    int64_t until_ns);
+/* The node may be asked by others. A search that is still under way there ends. */
+void cluster_release(struct cluster_node *node);
+const char *cluster_name(const struct cluster_node *node);
+/* The purpose under which nodes ask each other, in an arena; NULL where the policy has none. */
+char *cluster_purpose(struct service *service, struct arena *arena);
+
+#endif

@@ -1,0 +1,491 @@
+/*
+ * The store has two kinds of items about the policy: "policies", the history, and "policy/NUMBER",
+ * the text of each version. Every daemon looks at the history once a second and prepares the
+ * version that comes next, so that all change at the same moment.
+ */
+#include "versions.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "service/core/ending.h"
+#include "service/core/packs.h"
+
+#define HISTORY       "policies"
+#define NAME_LEN      32
+#define MAX_MEMORY    ((size_t)16 << 20)
+#define VERSION_LEN   64
+#define FIRST_VERSION 1
+/* After a job that failed. */
+#define REST_MS 10000
+
+/* What the tick does about versions; its thread's own but for what the lock guards. */
+struct policies {
+	struct writer_job job;
+	struct service *service;
+	bool under_way;        /* under the service's lock */
+	int64_t rest_until_ns; /* the same */
+	uint64_t refused;      /* cannot be used here; 0 for none; written under the lock */
+	uint64_t told;         /* the version whose entry the audit log has */
+	uint64_t telling;      /* the same of the job under way */
+	char version[VERSION_LEN];
+};
+
+int versions_open(struct service *service, struct policies **out)
+{
+	*out = calloc(1, sizeof(**out));
+	if (!*out)
+		return BM_ENOMEM;
+	(*out)->service = service;
+	return 0;
+}
+
+void versions_close(struct policies *policies)
+{
+	free(policies);
+}
+
+static void versions_name(uint64_t number, char out[NAME_LEN])
+{
+	snprintf(out, NAME_LEN, "policy/%" PRIu64, number);
+}
+
+static int versions_read_item(const struct service *service, struct db_txn *txn,
+			      struct arena *arena, const char *name,
+			      const ProtobufCMessageDescriptor *type, ProtobufCMessage **out)
+{
+	struct bytes packed;
+	int error = gallery_item(service->options.store, txn, name, arena, &packed);
+
+	*out = NULL;
+	if (error || !packed.data)
+		return error;
+	error = wire_unpack(type, arena, packed, out);
+	return error == BM_ENOMEM || !error ? error : BM_ECORRUPT;
+}
+
+int versions_read(const struct service *service, struct db_txn *txn, struct arena *arena,
+		  Biomatch__V1__ListPoliciesResponse **out)
+{
+	const ProtobufCMessageDescriptor *type = &biomatch__v1__list_policies_response__descriptor;
+	ProtobufCMessage *message;
+	int error = versions_read_item(service, txn, arena, HISTORY, type, &message);
+
+	if (!error && !message) {
+		message = arena_alloc(arena, type->sizeof_message);
+		if (!message)
+			return BM_ENOMEM;
+		protobuf_c_message_init(type, message);
+	}
+	*out = (Biomatch__V1__ListPoliciesResponse *)message;
+	return error;
+}
+
+int versions_read_text(const struct service *service, struct db_txn *txn, struct arena *arena,
+		       uint64_t number, Biomatch__V1__GetPolicyResponse **out)
+{
+	ProtobufCMessage *message;
+	char name[NAME_LEN];
+	int error;
+
+	versions_name(number, name);
+	error = versions_read_item(service, txn, arena, name,
+				   &biomatch__v1__get_policy_response__descriptor, &message);
+	*out = (Biomatch__V1__GetPolicyResponse *)message;
+	return error || message ? error : BM_EPOLICYUNKNOWN;
+}
+
+/* NULL removes the item. */
+static int versions_write_item(const struct service *service, struct db_txn *txn, const char *name,
+			       const ProtobufCMessage *message)
+{
+	struct gallery_change change = {
+		.kind = GALLERY_ITEM, .matter = name, .now_ms = clock_wall_ms()};
+	struct gallery_outcome outcome;
+	uint8_t *packed = NULL;
+	size_t len = 0;
+	int error = message ? wire_pack(message, &packed, &len) : 0;
+
+	if (error)
+		return error;
+	change.image = (struct bytes){packed, len};
+	error = gallery_apply(service->options.store, txn, &change, &outcome);
+	free(packed);
+	return error;
+}
+
+int versions_write(const struct service *service, struct db_txn *txn,
+		   const Biomatch__V1__ListPoliciesResponse *history)
+{
+	return versions_write_item(service, txn, HISTORY, &history->base);
+}
+
+int versions_write_text(const struct service *service, struct db_txn *txn, uint64_t number,
+			const Biomatch__V1__GetPolicyResponse *text)
+{
+	char name[NAME_LEN];
+
+	versions_name(number, name);
+	return versions_write_item(service, txn, name, text ? &text->base : NULL);
+}
+
+int versions_drop_one(const struct service *service, struct db_txn *txn,
+		      Biomatch__V1__ListPoliciesResponse *history)
+{
+	uint64_t number;
+	size_t at = 0;
+
+	while (at < history->n_versions && history->versions[at]->approved_at)
+		at++;
+	if (at == history->n_versions)
+		at = 0;
+	number = history->versions[at]->number;
+	history->n_versions--;
+	memmove(&history->versions[at], &history->versions[at + 1],
+		(history->n_versions - at) * sizeof(*history->versions));
+	return versions_write_text(service, txn, number, NULL);
+}
+
+Biomatch__V1__PolicyVersion *versions_find(const Biomatch__V1__ListPoliciesResponse *history,
+					   uint64_t number)
+{
+	for (size_t i = 0; i < history->n_versions; i++) {
+		if (history->versions[i]->number == number)
+			return history->versions[i];
+	}
+	return NULL;
+}
+
+Biomatch__V1__PolicyVersion *
+versions_last_approved(const Biomatch__V1__ListPoliciesResponse *history)
+{
+	for (size_t i = history->n_versions; i > 0; i--) {
+		if (history->versions[i - 1]->approved_at)
+			return history->versions[i - 1];
+	}
+	return NULL;
+}
+
+/* INT64_MAX for one that is not approved. */
+static int64_t versions_active_ms(const Biomatch__V1__PolicyVersion *version)
+{
+	int64_t ms;
+
+	return version->approved_at && version->active_from &&
+			       !wire_time_ms(version->active_from, &ms)
+		       ? ms
+		       : INT64_MAX;
+}
+
+/* Approvals follow the order of numbers, so the highest that has come into force is. */
+static Biomatch__V1__PolicyVersion *
+versions_in_force(const Biomatch__V1__ListPoliciesResponse *history, int64_t now_ms)
+{
+	for (size_t i = history->n_versions; i > 0; i--) {
+		if (versions_active_ms(history->versions[i - 1]) <= now_ms)
+			return history->versions[i - 1];
+	}
+	return NULL;
+}
+
+/* The one that comes into force next. */
+static Biomatch__V1__PolicyVersion *versions_next(const Biomatch__V1__ListPoliciesResponse *history,
+						  int64_t now_ms)
+{
+	Biomatch__V1__PolicyVersion *next = NULL;
+
+	for (size_t i = history->n_versions; i > 0; i--) {
+		Biomatch__V1__PolicyVersion *version = history->versions[i - 1];
+		int64_t ms = versions_active_ms(version);
+
+		if (ms <= now_ms)
+			break;
+		if (ms < (next ? versions_active_ms(next) : INT64_MAX))
+			next = version;
+	}
+	return next;
+}
+
+Biomatch__V1__PolicyState versions_state(const Biomatch__V1__ListPoliciesResponse *history,
+					 const Biomatch__V1__PolicyVersion *version, int64_t now_ms)
+{
+	const Biomatch__V1__PolicyVersion *last = versions_last_approved(history);
+	const Biomatch__V1__PolicyVersion *in_force = versions_in_force(history, now_ms);
+
+	if (!version->approved_at)
+		return last && last->number == version->compared_with
+			       ? BIOMATCH__V1__POLICY_STATE__POLICY_STATE_PROPOSED
+			       : BIOMATCH__V1__POLICY_STATE__POLICY_STATE_OVERTAKEN;
+	if (version == in_force)
+		return BIOMATCH__V1__POLICY_STATE__POLICY_STATE_IN_FORCE;
+	/* One that a later version came before never comes into force. */
+	return versions_active_ms(version) > now_ms &&
+			       (!in_force || version->number > in_force->number)
+		       ? BIOMATCH__V1__POLICY_STATE__POLICY_STATE_SCHEDULED
+		       : BIOMATCH__V1__POLICY_STATE__POLICY_STATE_REPLACED;
+}
+
+/* A version as calls use it. */
+static int versions_load(struct service *service, struct db_txn *txn, struct arena *arena,
+			 uint64_t number, struct policy_ref **out, char message[POLICY_MESSAGE_LEN])
+{
+	struct policy_ref *ref = malloc(sizeof(*ref));
+	Biomatch__V1__GetPolicyResponse *text;
+	int error = ref ? versions_read_text(service, txn, arena, number, &text) : BM_ENOMEM;
+
+	snprintf(message, POLICY_MESSAGE_LEN, "%s", bm_error_text(error));
+	if (!error)
+		error = policy_parse(bytes_of_text(text->policy), service_pack(service),
+				     &ref->policy, message);
+	if (error) {
+		free(ref);
+		return error;
+	}
+	ref->number = number;
+	atomic_init(&ref->refs, 1);
+	*out = ref;
+	return 0;
+}
+
+/* Sets the policy in force, or the one that is to follow it. */
+static void versions_set(struct service *service, struct policy_ref *ref, int64_t from_ms,
+			 int64_t now_ms)
+{
+	struct policy_ref **at, *old;
+
+	pthread_mutex_lock(&service->lock);
+	at = from_ms <= now_ms ? &service->policy : &service->next_policy;
+	old = *at;
+	*at = ref;
+	if (at == &service->next_policy)
+		service->next_ms = from_ms;
+	pthread_mutex_unlock(&service->lock);
+	policy_unref(old);
+}
+
+struct policy_ref *versions_turn(struct service *service)
+{
+	struct policy_ref *old = service->policy;
+
+	if (!service->next_policy || clock_wall_ms() < service->next_ms)
+		return NULL;
+	service->policy = service->next_policy;
+	service->next_policy = NULL;
+	return old;
+}
+
+/* Which versions the service has: the one in force, and the next. */
+static void versions_used(struct service *service, uint64_t *in_force, uint64_t *next)
+{
+	struct policy_ref *old;
+
+	pthread_mutex_lock(&service->lock);
+	old = versions_turn(service);
+	*in_force = service->policy->number;
+	*next = service->next_policy ? service->next_policy->number : 0;
+	pthread_mutex_unlock(&service->lock);
+	policy_unref(old);
+}
+
+static int versions_use(struct service *service, struct db_txn *txn, struct arena *arena,
+			const Biomatch__V1__PolicyVersion *version, int64_t now_ms,
+			char message[POLICY_MESSAGE_LEN])
+{
+	struct policy_ref *ref;
+	int error = versions_load(service, txn, arena, version->number, &ref, message);
+
+	if (!error)
+		versions_set(service, ref, versions_active_ms(version), now_ms);
+	return error;
+}
+
+static void versions_refuse(struct service *service, uint64_t number)
+{
+	pthread_mutex_lock(&service->lock);
+	service->policies->refused = number;
+	pthread_mutex_unlock(&service->lock);
+}
+
+bool versions_refused(const struct service *service)
+{
+	return service->policies->refused > service->policy->number;
+}
+
+static void versions_follow(struct service *service, struct db_txn *txn, struct arena *arena,
+			    const Biomatch__V1__ListPoliciesResponse *history)
+{
+	int64_t now_ms = clock_wall_ms();
+	const Biomatch__V1__PolicyVersion *const wanted[] = {versions_in_force(history, now_ms),
+							     versions_next(history, now_ms)};
+	struct policies *policies = service->policies;
+	char message[POLICY_MESSAGE_LEN];
+	uint64_t used[2];
+
+	versions_used(service, &used[0], &used[1]);
+	if (!wanted[1] && used[1])
+		versions_set(service, NULL, INT64_MAX, now_ms);
+	for (int i = 0; i < 2; i++) {
+		if (!wanted[i] || wanted[i]->number == used[i] ||
+		    wanted[i]->number == policies->refused)
+			continue;
+		if (versions_use(service, txn, arena, wanted[i], now_ms, message)) {
+			log_error("policy_refused", "number=%" PRIu64 " message=%s",
+				  wanted[i]->number, message);
+			versions_refuse(service, wanted[i]->number);
+		}
+	}
+}
+
+/* The policy that the daemon began with becomes the first version, unless there is one by now. */
+static int versions_apply_first(struct writer_job *job, struct gallery_store *store,
+				struct db_txn *txn)
+{
+	struct service *service = ((struct policies *)(void *)job)->service;
+	Google__Protobuf__Timestamp now = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
+	Biomatch__V1__GetPolicyResponse text = BIOMATCH__V1__GET_POLICY_RESPONSE__INIT;
+	Biomatch__V1__PolicyVersion version = BIOMATCH__V1__POLICY_VERSION__INIT, *list = &version;
+	Biomatch__V1__ListPoliciesResponse *history;
+	struct arena arena;
+	int error;
+
+	(void)store;
+	arena_init(&arena, MAX_MEMORY);
+	error = versions_read(service, txn, &arena, &history);
+	if (!error && !history->n_versions) {
+		/* Nobody replaces it while there is no first version. */
+		const struct policy *policy = service->policy->policy;
+
+		wire_set_time(&now, clock_wall_ms());
+		version.number = FIRST_VERSION;
+		version.version = (char *)(uintptr_t)policy_version(policy);
+		version.proposed_at = version.approved_at = version.active_from = &now;
+		text.policy = (char *)(uintptr_t)policy_yaml(policy);
+		history->versions = &list;
+		history->n_versions = 1;
+		error = versions_write_text(service, txn, version.number, &text);
+		if (!error)
+			error = versions_write(service, txn, history);
+	}
+	arena_deinit(&arena);
+	return error;
+}
+
+/* The audit log says from when on a daemon decides by a version. */
+static int versions_apply_entry(struct writer_job *job, struct gallery_store *store,
+				struct db_txn *txn)
+{
+	struct policies *policies = (void *)job;
+	Google__Protobuf__Timestamp now = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
+	Biomatch__V1__AuditEntry entry = BIOMATCH__V1__AUDIT_ENTRY__INIT;
+	struct audit_receipt receipt;
+
+	(void)store;
+	wire_set_time(&now, clock_wall_ms());
+	entry.time = &now;
+	entry.operation = (char *)(uintptr_t) "policy";
+	entry.outcome = (char *)(uintptr_t) "DONE";
+	entry.policy_version = policies->version;
+	return audit_append(txn, &entry, &receipt);
+}
+
+static void versions_done(struct writer_job *job, int error)
+{
+	struct policies *policies = (void *)job;
+	struct service *service = policies->service;
+
+	if (error)
+		log_warning("policy_not_recorded", "reason=%s", bm_error_reason(error));
+	pthread_mutex_lock(&service->lock);
+	if (error)
+		policies->rest_until_ns = clock_monotonic_ns() + REST_MS * CLOCK_NS_PER_MS;
+	if (!error && policies->telling)
+		policies->told = policies->telling;
+	policies->under_way = false;
+	pthread_cond_signal(&service->idle);
+	pthread_mutex_unlock(&service->lock);
+}
+
+/* One job at a time: the first version, where there is none, else the entry of the present one. */
+static void versions_submit(struct service *service, bool has_versions)
+{
+	struct policies *policies = service->policies;
+	bool begins;
+	int error;
+
+	pthread_mutex_lock(&service->lock);
+	begins = !policies->under_way && !service->draining &&
+		 clock_monotonic_ns() >= policies->rest_until_ns &&
+		 (!has_versions || service->policy->number != policies->told);
+	if (begins) {
+		policies->under_way = true;
+		policies->telling = has_versions ? service->policy->number : 0;
+		snprintf(policies->version, sizeof(policies->version), "%s",
+			 policy_version(service->policy->policy));
+	}
+	pthread_mutex_unlock(&service->lock);
+	if (!begins)
+		return;
+	if (has_versions)
+		log_notice("policy_taken", "version=%s number=%" PRIu64, policies->version,
+			   policies->telling);
+	policies->job = (struct writer_job){
+		.apply = has_versions ? versions_apply_entry : versions_apply_first,
+		.done = versions_done,
+		.deadline_ns = CLOCK_FOREVER,
+		.shared = !has_versions,
+	};
+	error = writer_submit(service->options.writer, &policies->job);
+	if (error)
+		versions_done(&policies->job, error);
+}
+
+void versions_tick(struct service *service)
+{
+	Biomatch__V1__ListPoliciesResponse *history;
+	struct arena arena;
+	struct db_txn txn;
+	int error;
+
+	if (!service->options.two_persons || db_begin_read(service->options.db, &txn))
+		return;
+	arena_init(&arena, MAX_MEMORY);
+	error = versions_read(service, &txn, &arena, &history);
+	if (!error)
+		versions_follow(service, &txn, &arena, history);
+	db_abort(&txn);
+	if (!error)
+		versions_submit(service, history->n_versions);
+	arena_deinit(&arena);
+}
+
+void versions_wait(struct service *service)
+{
+	pthread_mutex_lock(&service->lock);
+	while (service->policies->under_way)
+		pthread_cond_wait(&service->idle, &service->lock);
+	pthread_mutex_unlock(&service->lock);
+}
+
+int service_load_policy(struct service *service, char message[POLICY_MESSAGE_LEN])
+{
+	Biomatch__V1__ListPoliciesResponse *history;
+	const Biomatch__V1__PolicyVersion *version;
+	struct arena arena;
+	struct db_txn txn;
+	int error = db_begin_read(service->options.db, &txn);
+
+	message[0] = '\0';
+	if (error)
+		return error;
+	arena_init(&arena, MAX_MEMORY);
+	error = versions_read(service, &txn, &arena, &history);
+	version = error ? NULL : versions_in_force(history, clock_wall_ms());
+	if (version)
+		error = versions_use(service, &txn, &arena, version, clock_wall_ms(), message);
+	db_abort(&txn);
+	arena_deinit(&arena);
+	return error;
+}

@@ -1,0 +1,17 @@
+/*
+ * What officers find corrects the error rates: somebody who was refused and is somebody else was
+ * no false non-match. The case keeps, sealed, what was counted of its verification.
+ */
+#ifndef SERVICE_RATES_CORRECTION_H
+#define SERVICE_RATES_CORRECTION_H
+
+#include "biomatch/v1/case_service.pb-c.h"
+#include "trial.h"
+
+/* In the call's memory; of no length where it fails, which leaves the rates uncorrected. */
+struct bytes correction_seal(struct service_call *call, const struct trial *trial);
+/* The writer's thread, once the finding is on disk. */
+void correction_count(struct service_call *call, ProtobufCBinaryData sealed,
+		      Biomatch__V1__CaseFinding finding);
+
+#endif

@@ -1,0 +1,29 @@
+/*
+ * Error rates of groups of people, by age, sex and issuing state (docs/report.md). Callers state
+ * the groups; they are counted only where the purpose says so. Nothing of it is stored with a
+ * person.
+ *
+ * People of one group look more alike than any two. So a probe is also compared with references of
+ * people of the same group: those who were matched lately. Which rows these are is kept in memory
+ * alone.
+ */
+#ifndef SERVICE_RATES_GROUPS_H
+#define SERVICE_RATES_GROUPS_H
+
+#include "biomatch/v1/matching_service.pb-c.h"
+#include "trial.h"
+
+int groups_open(struct groups **out) BM_MUST_CHECK;
+void groups_close(struct groups *groups);
+
+/* Checks what the caller states, and notes it where the purpose counts it. from may be NULL. */
+int groups_take(struct service_call *call, const Biomatch__V1__PersonGroups *from,
+		struct trial *trial);
+/* Compares the probe with people of the same groups. What fails is not counted. */
+void groups_compare(struct service_call *call, struct gallery_snapshot *snapshot,
+		    const struct gallery_info *gallery, const char *subject,
+		    const struct trial_probe *probe, struct trial *trial);
+/* Whoever was matched is compared with later ones. */
+void groups_note(struct service_call *call, const struct trial *trial);
+
+#endif

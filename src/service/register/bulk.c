@@ -1,0 +1,233 @@
+/*
+ * Enrolments on one stream. Each is a call of Enrol by itself, which passes the same stages, in the
+ * same queues and with the same rights as if it had come alone; its answer goes back on the stream.
+ * How many may be unanswered is a little more than keeps every face worker busy.
+ */
+#include <stdlib.h>
+
+#include "biomatch/v1/enrolment_service.pb-c.h"
+#include "service/core/ending.h"
+
+#define BULK_LEAST_WINDOW 8
+#define BULK_MOST_WINDOW  64
+/* Of an answer with its candidates. */
+#define BULK_ARENA ((size_t)4 << 20)
+
+/* One enrolment. */
+struct bulk_item {
+	struct service_call *stream, *call;
+	uint64_t n;
+	uint8_t *reply;
+	size_t len;
+};
+
+static unsigned bulk_window(const struct service *service)
+{
+	unsigned window = 2 * service->options.face_threads + 2;
+
+	if (window < BULK_LEAST_WINDOW)
+		return BULK_LEAST_WINDOW;
+	return window < BULK_MOST_WINDOW ? window : BULK_MOST_WINDOW;
+}
+
+/* Under the service's lock: whether this thread has to end the stream. */
+static bool bulk_is_over(struct service_call *stream)
+{
+	struct call_bulk *bulk = &stream->bulk;
+	bool over = bulk->ended && !bulk->under_way && !bulk->over;
+
+	bulk->over |= over;
+	if (over)
+		call_unlist(stream);
+	return over;
+}
+
+static void bulk_finish_stream(struct service_call *stream)
+{
+	int error = stream->bulk.error;
+
+	call_end(stream, error == BM_EBUSY ? call_fail(stream, error, NULL,
+						       "more requests are unanswered than the "
+						       "last response allows")
+					   : error);
+}
+
+static void bulk_end(struct service_call *stream, int error)
+{
+	struct call_bulk *bulk = &stream->bulk;
+	bool over;
+
+	pthread_mutex_lock(&stream->service->lock);
+	if (!bulk->ended)
+		bulk->error = error;
+	bulk->ended = true;
+	over = bulk_is_over(stream);
+	pthread_mutex_unlock(&stream->service->lock);
+	if (over)
+		bulk_finish_stream(stream);
+}
+
+static void bulk_on_send(void *ctx, uint8_t *data, size_t len)
+{
+	struct bulk_item *item = ctx;
+
+	item->reply = data;
+	item->len = len;
+}
+
+static bool bulk_on_cancelled(void *ctx)
+{
+	return call_given_up(((const struct bulk_item *)ctx)->stream);
+}
+
+/* The answer or the error, as the stream carries it. */
+static int bulk_fill(const struct bulk_item *item, enum grpc_status status, const char *text,
+		     struct bytes details, struct arena *arena,
+		     Biomatch__V1__BulkEnrolResponse *out, Biomatch__V1__BulkEnrolError *error)
+{
+	struct wire_told told = {.reason = "", .field = ""};
+	ProtobufCMessage *response = NULL;
+	int failed;
+
+	if (status == GRPC_OK) {
+		out->result_case = BIOMATCH__V1__BULK_ENROL_RESPONSE__RESULT_RESPONSE;
+		failed = wire_unpack(&biomatch__v1__enrol_response__descriptor, arena,
+				     (struct bytes){item->reply, item->len}, &response);
+		out->response = (void *)response;
+		return failed;
+	}
+	failed = details.len ? wire_unpack_error(details, arena, &told) : 0;
+	error->code = (uint32_t)status;
+	error->message = (char *)(uintptr_t)(text ? text : "");
+	error->reason = (char *)(uintptr_t)told.reason;
+	error->field = (char *)(uintptr_t)told.field;
+	error->retry_after_ms = told.retry_ms;
+	out->result_case = BIOMATCH__V1__BULK_ENROL_RESPONSE__RESULT_ERROR;
+	out->error = error;
+	return failed;
+}
+
+static int bulk_answer(const struct bulk_item *item, enum grpc_status status, const char *text,
+		       struct bytes details)
+{
+	Biomatch__V1__BulkEnrolResponse out = BIOMATCH__V1__BULK_ENROL_RESPONSE__INIT;
+	Biomatch__V1__BulkEnrolError error = BIOMATCH__V1__BULK_ENROL_ERROR__INIT;
+	struct service_call *stream = item->stream;
+	struct arena arena;
+	int failed;
+
+	arena_init(&arena, BULK_ARENA);
+	failed = bulk_fill(item, status, text, details, &arena, &out, &error);
+	out.item = item->n;
+	out.window = bulk_window(stream->service);
+	/* What could not be read has no request id. */
+	if (item->call->request.message)
+		out.request_id = (char *)(uintptr_t)call_text(item->call, "request_id");
+	/* Whoever reads the answer may send the next request at once. */
+	pthread_mutex_lock(&stream->service->lock);
+	stream->bulk.unanswered--;
+	pthread_mutex_unlock(&stream->service->lock);
+	if (!failed)
+		call_send(stream, &out.base);
+	arena_deinit(&arena);
+	return failed;
+}
+
+static void bulk_free(struct bulk_item *item)
+{
+	if (item->reply)
+		bytes_wipe(item->reply, item->len);
+	free(item->reply);
+	free(item);
+}
+
+static void bulk_on_finish(void *ctx, enum grpc_status status, const char *text,
+			   struct bytes details)
+{
+	struct bulk_item *item = ctx;
+	struct service_call *stream = item->stream;
+	int error = bulk_answer(item, status, text, details);
+	bool over;
+
+	bulk_free(item);
+	pthread_mutex_lock(&stream->service->lock);
+	if (error && !stream->bulk.error)
+		stream->bulk.error = error;
+	stream->bulk.ended |= error != 0;
+	stream->bulk.under_way--;
+	over = bulk_is_over(stream);
+	pthread_mutex_unlock(&stream->service->lock);
+	if (over)
+		bulk_finish_stream(stream);
+}
+
+/* Under the service's lock: whether another request may begin. */
+static int bulk_begin(struct service_call *stream, uint64_t *n)
+{
+	struct call_bulk *bulk = &stream->bulk;
+
+	if (bulk->ended)
+		return BM_ECANCELLED;
+	if (bulk->unanswered == bulk_window(stream->service))
+		return BM_EBUSY;
+	bulk->unanswered++;
+	bulk->under_way++;
+	*n = ++bulk->taken;
+	return 0;
+}
+
+static int bulk_open_item(struct service_call *stream, struct bulk_item *item)
+{
+	const struct service_peer peer = {.uri = stream->client.uri,
+					  .traceparent = stream->client.traceparent,
+					  .deadline_ns = stream->client.deadline_ns};
+	const struct service_sink sink = {item, bulk_on_send, bulk_on_finish, bulk_on_cancelled};
+	struct service *service = stream->service;
+	int error;
+
+	item->stream = stream;
+	pthread_mutex_lock(&service->lock);
+	error = bulk_begin(stream, &item->n);
+	pthread_mutex_unlock(&service->lock);
+	if (error)
+		return error;
+	error = service->open_call(service, "/biomatch.v1.EnrolmentService/Enrol", &peer, &sink,
+				   &item->call);
+	if (!error)
+		return 0;
+	pthread_mutex_lock(&service->lock);
+	stream->bulk.unanswered--;
+	stream->bulk.under_way--;
+	pthread_mutex_unlock(&service->lock);
+	return error;
+}
+
+/* The message is one of Enrol: the two have the same fields. */
+static void bulk_take(struct service_call *stream, uint8_t *data, size_t len)
+{
+	struct bulk_item *item = calloc(1, sizeof(*item));
+	int error = item ? bulk_open_item(stream, item) : BM_ENOMEM;
+	struct service_call *call;
+
+	if (error) {
+		bytes_wipe(data, len);
+		free(data);
+		free(item);
+		bulk_end(stream, error);
+		return;
+	}
+	/* The item is gone once its call has ended. */
+	call = item->call;
+	service_call_message(call, data, len);
+	service_call_half_close(call);
+	service_call_release(call);
+}
+
+static const struct rpc_stream bulk_stream = {.take = bulk_take, .end = bulk_end};
+
+const struct rpc bulk_enrol_rpc = {
+	.path = "/biomatch.v1.EnrolmentService/BulkEnrol",
+	.operation = POLICY_ENROL,
+	.request = &biomatch__v1__bulk_enrol_request__descriptor,
+	.stream = &bulk_stream,
+};

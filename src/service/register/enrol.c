@@ -1,0 +1,260 @@
+#include "base/clock.h"
+#include "biomatch/v1/enrolment_service.pb-c.h"
+#include "face/pack/pack.h"
+#include "facts.h"
+#include "service/cases/cases.h"
+#include "service/core/times.h"
+#include "service/decide/probe.h"
+#include "service/decide/report.h"
+#include "service/decide/search.h"
+#include "service/models/staging.h"
+#include "store/changes/requests.h"
+#include "store/db/db.h"
+
+_Static_assert(POLICY_MAX_CANDIDATES <= REQUESTS_MAX_OWNERS, "each may own an answer");
+
+struct enrol {
+	struct probe reference;
+	struct search search; /* the duplicate check */
+	struct gallery_encounter encounter;
+	uint64_t row; /* of the new reference */
+};
+
+static int enrol_prepare_encounter(struct service_call *call, const Biomatch__V1__Encounter *from,
+				   struct gallery_encounter *to)
+{
+	int64_t now = clock_wall_ms();
+	int error = 0;
+
+	/* One time, so that no later update finds more to keep than was allowed now. */
+	to->captured_ms = to->enrolled_ms = now;
+	to->expires_ms = GALLERY_NEVER;
+	if (from)
+		error = facts_read(call, from, now, to);
+	return error ? error : facts_limit(call, now, to);
+}
+
+static int enrol_prepare(struct service_call *call)
+{
+	Biomatch__V1__EnrolRequest *request = (void *)call->request.message;
+	struct enrol *enrol = call->state;
+	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX);
+
+	if (!error)
+		error = call_check_text(call, "subject_id", request->subject_id, 1,
+					GALLERY_SUBJECT_MAX);
+	if (!error)
+		error = call_allow_subject(call, request->purpose, request->gallery,
+					   request->subject_id);
+	if (!error && request->refuse_duplicates && !call->purpose->max_candidates)
+		error = call_fail(call, BM_EDENIED, "refuse_duplicates",
+				  "the purpose allows no duplicate check");
+	if (!error)
+		error = call_check_request_id(call, request->request_id);
+	if (!error)
+		error = enrol_prepare_encounter(call, request->encounter, &enrol->encounter);
+	if (!error)
+		error = probe_prepare(call, request->reference, "reference", PROBE_CAPTURE,
+				      &enrol->reference);
+	if (error)
+		return error;
+	enrol->search = (struct search){
+		.names = &request->gallery,
+		.n_names = 1,
+		.field = "gallery",
+		.max_candidates = call->purpose->max_candidates,
+		.other_than = request->subject_id,
+	};
+	call->search = request->refuse_duplicates ? &enrol->search : NULL;
+	return 0;
+}
+
+static int enrol_face(struct service_call *call, struct faceworker *worker)
+{
+	struct enrol *enrol = call->state;
+	int error = probe_run(call, worker, &enrol->reference);
+
+	enrol->search.probe = &enrol->reference;
+	if (enrol->reference.finding)
+		call->search = NULL;
+	return error;
+}
+
+/*
+ * A duplicate that was deleted since the search does not count, and one that it kept out of the
+ * list may: then everything is searched again.
+ */
+static int enrol_check_found(struct service_call *call, struct db_txn *txn, struct search *search)
+{
+	struct gallery_encounter encounter;
+	int error = 0;
+
+	for (size_t i = 0; !error && i < search->n_found; i++) {
+		const struct gallery_candidate *candidate = search->found[i].candidate;
+
+		error = gallery_encounter_in(call->service->options.store, txn, search->names[0],
+					     candidate->subject, candidate->encounter, &encounter);
+		if (!error && (encounter.inactive || encounter.expires_ms <= clock_wall_ms()))
+			error = BM_ENOREFERENCE;
+	}
+	if (error != BM_ENOREFERENCE && error != BM_ENOENCOUNTER)
+		return error;
+	search->n_found = 0;
+	search->compared = search->next_row = 0;
+	return 0;
+}
+
+/*
+ * What was enrolled between the search and this transaction is searched now:
+ * every such row is at or above next_row, and no other write can come between.
+ */
+static int enrol_search_newcomers(struct service_call *call, struct db_txn *txn,
+				  struct search *search)
+{
+	struct gallery_search how = {
+		.probe = search->probe->embedding,
+		.dim = call->pack->dim,
+		.digest = call->pack->digest,
+		.recognisability = search->probe->recognisability,
+		.threshold = search->how.threshold,
+		.max_candidates = search->max_candidates,
+		.now_ms = clock_wall_ms(),
+		.other_than = search->other_than,
+		.from_row = search->next_row,
+		.arena = &call->arena,
+	};
+
+	gallery_identify_in(call->service->options.store, txn, search->names[0], &how);
+	return how.error ? how.error : search_merge(call, search, search->names[0], &how.result);
+}
+
+static int enrol_add_candidates(struct service_call *call, struct db_txn *txn,
+				const struct search *search)
+{
+	struct requests_owner *owners = call_alloc(call, search->n_found * sizeof(*owners));
+	int error = owners ? 0 : BM_ENOMEM;
+
+	for (size_t i = 0; !error && i < search->n_found; i++)
+		error = facts_add_owner(call, txn, owners, search->found[i].candidate->subject,
+					search->found[i].candidate->encounter);
+	return error;
+}
+
+static int enrol_put(struct service_call *call, struct db_txn *txn, struct outcome *outcome,
+		     Biomatch__V1__EnrolResponse *out)
+{
+	const Biomatch__V1__EnrolRequest *request = (const void *)call->request.message;
+	struct enrol *enrol = call->state;
+	struct gallery_outcome *made = call_alloc(call, sizeof(*made));
+	struct requests_owner *owner = call_alloc(call, sizeof(*owner));
+	struct gallery_change change = {
+		.kind = GALLERY_PUT,
+		.gallery = request->gallery,
+		.subject = request->subject_id,
+		.encounter = enrol->encounter,
+		.embedding = enrol->reference.embedding,
+		.dim = call->pack->dim,
+		.digest = call->pack->digest,
+		.now_ms = clock_wall_ms(),
+		.supersede = call->purpose->supersede,
+	};
+	int error;
+
+	if (!made || !owner)
+		return BM_ENOMEM;
+	change.encounter.recognisability = enrol->reference.recognisability;
+	error = gallery_apply(call->service->options.store, txn, &change, made);
+	if (!error && call->purpose->keep_image)
+		error = facts_keep_image(call, txn, &change, made->encounter,
+					 enrol->reference.picture);
+	if (!error)
+		error = staging_put(call, txn, &change, made->encounter, &enrol->reference);
+	if (!error)
+		error = facts_add_owner(call, txn, owner, request->subject_id, made->encounter);
+	if (error)
+		return call_fail(call, error, NULL, NULL);
+	enrol->row = made->row;
+	out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED;
+	out->encounter_id = made->encounter;
+	out->image_kept = call->purpose->keep_image;
+	if (change.supersede)
+		out->superseded = outcome->erased = made->encounters;
+	outcome->encounter = made->encounter;
+	outcome->verdict = "CREATED";
+	return 0;
+}
+
+static int enrol_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
+{
+	struct enrol *enrol = call->state;
+	struct search *search = &enrol->search;
+	Biomatch__V1__EnrolResponse *out =
+		call_message(call, &biomatch__v1__enrol_response__descriptor);
+	int error = 0;
+
+	if (!out)
+		return BM_ENOMEM;
+	outcome->response = &out->base;
+	if (enrol->reference.finding) {
+		out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_REFER;
+		out->reason = report_reason(enrol->reference.finding);
+		outcome->verdict = "REFER";
+		outcome->reason = enrol->reference.finding;
+	} else {
+		if (call->search)
+			error = enrol_check_found(call, txn, search);
+		if (!error && call->search)
+			error = enrol_search_newcomers(call, txn, search);
+		if (!error && !search->n_found)
+			error = facts_check_room(call);
+		if (!error && !search->n_found)
+			error = enrol_put(call, txn, outcome, out);
+		if (!error && search->n_found) {
+			out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_DUPLICATE;
+			error = search_candidates(call, search, outcome, &out->candidates);
+			if (!error)
+				error = enrol_add_candidates(call, txn, search);
+			out->n_candidates = search->n_found;
+			outcome->verdict = "DUPLICATE";
+			if (!error)
+				error = case_open_duplicate(call, outcome, &enrol->reference,
+							    out->candidates, out->n_candidates,
+							    &out->case_id);
+		}
+	}
+	if (error)
+		return error;
+	if (search->compared)
+		out->basis = match_basis(call, &search->how, search->compared, outcome);
+	out->probe = probe_report(call, &enrol->reference);
+	out->times = report_times(call);
+	return !out->probe || !out->times || (search->compared && !out->basis) ? BM_ENOMEM : 0;
+}
+
+/* A repeated request was staged the first time. */
+static void enrol_settle(struct service_call *call)
+{
+	const struct enrol *enrol = call->state;
+	const struct staging_offer offer = {.gallery = call->request.galleries[0],
+					    .subject = call->request.subject,
+					    .encounter = call->outcome.encounter,
+					    .row = enrol->row,
+					    .probe = &enrol->reference};
+
+	if (offer.encounter && !call->job.repeated && !enrol->reference.second)
+		staging_offer(call, &offer);
+}
+
+const struct rpc enrol_rpc = {
+	.path = "/biomatch.v1.EnrolmentService/Enrol",
+	.operation = POLICY_ENROL,
+	.request = &biomatch__v1__enrol_request__descriptor,
+	.audit = true,
+	.state_size = sizeof(struct enrol),
+	.prepare = enrol_prepare,
+	.face = enrol_face,
+	.scan = search_galleries,
+	.apply = enrol_apply,
+	.settle = enrol_settle,
+	.shared = true,
+};

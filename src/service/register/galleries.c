@@ -1,0 +1,272 @@
+#include "base/clock.h"
+#include "biomatch/v1/admin_service.pb-c.h"
+#include "service/core/times.h"
+#include "service/decide/match.h"
+#include "service/strictness/calibration.h"
+#include "service/strictness/measurement.h"
+
+#define PAGE_DEFAULT 100
+#define PAGE_MAX     1000
+
+static int galleries_check_name(struct service_call *call, const char *field, const char *name)
+{
+	static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789-_.";
+	int error = call_check_text(call, field, name, 1, GALLERY_NAME_MAX);
+
+	if (error)
+		return error;
+	if (name[0] < 'a' || name[0] > 'z' || name[strspn(name, allowed)])
+		return call_fail(call, BM_EINVAL, field,
+				 "a gallery's name is a letter followed by a-z, 0-9, '-', '_' or "
+				 "'.'");
+	return 0;
+}
+
+static Biomatch__V1__Gallery *galleries_to_wire(struct service_call *call,
+						const struct gallery_info *from)
+{
+	Biomatch__V1__Gallery *to = call_message(call, &biomatch__v1__gallery__descriptor);
+	const char *model;
+
+	if (!to)
+		return NULL;
+	model = model_of_gallery(call, from);
+	to->name = arena_strndup(&call->arena, from->name, strlen(from->name));
+	to->model = arena_strndup(&call->arena, model, strlen(model));
+	to->created_at = time_to_wire(call, from->created_ms);
+	to->dimension = from->dim;
+	to->subjects = from->subjects;
+	to->encounters = from->encounters;
+	to->held_subjects = from->held;
+	to->segments = from->segments;
+	to->tail_rows = from->tail_rows;
+	to->key_generation = from->key_generation + 1;
+	return to->name && to->model && to->created_at ? to : NULL;
+}
+
+/* The same, with how far it is on its way to another key. */
+static int galleries_report(struct service_call *call, struct gallery_snapshot *snapshot,
+			    const struct gallery_info *from, Biomatch__V1__Gallery **out)
+{
+	*out = galleries_to_wire(call, from);
+	return *out ? gallery_rows_to_reencode(snapshot, from, &(*out)->references_to_reencode)
+		    : BM_ENOMEM;
+}
+
+/* The prepare stage of an RPC about one gallery. */
+static int gallery_prepare(struct service_call *call)
+{
+	const char *name = call_text(call, "name"), *request_id = call_text(call, "request_id");
+	int error = galleries_check_name(call, "name", name);
+
+	if (!error)
+		error = call_allow(call, call_text(call, "purpose"), name);
+	return error || !request_id ? error : call_check_request_id(call, request_id);
+}
+
+static int galleries_change(struct service_call *call, struct db_txn *txn,
+			    enum gallery_change_kind kind, struct gallery_info *changed)
+{
+	const struct gallery_change change = {
+		.kind = kind,
+		.gallery = call->request.galleries[0],
+		.now_ms = clock_wall_ms(),
+	};
+	struct gallery_outcome made = {0};
+	int error = gallery_apply(call->service->options.store, txn, &change, &made);
+
+	*changed = made.gallery;
+	return error;
+}
+
+static int create_gallery(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
+{
+	Biomatch__V1__CreateGalleryResponse *out =
+		call_message(call, &biomatch__v1__create_gallery_response__descriptor);
+	struct gallery_info created;
+	int error = out ? galleries_change(call, txn, GALLERY_CREATE, &created) : BM_ENOMEM;
+
+	if (error)
+		return error;
+	out->gallery = galleries_to_wire(call, &created);
+	outcome->response = &out->base;
+	return out->gallery ? 0 : BM_ENOMEM;
+}
+
+const struct rpc create_gallery_rpc = {
+	.path = "/biomatch.v1.AdminService/CreateGallery",
+	.operation = POLICY_ADMIN,
+	.request = &biomatch__v1__create_gallery_request__descriptor,
+	.audit = true,
+	.prepare = gallery_prepare,
+	.apply = create_gallery,
+	.shared = true,
+};
+
+static int delete_gallery(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
+{
+	struct gallery_info gone;
+
+	outcome->response = call_message(call, &biomatch__v1__delete_gallery_response__descriptor);
+	return outcome->response ? galleries_change(call, txn, GALLERY_DROP, &gone) : BM_ENOMEM;
+}
+
+const struct rpc delete_gallery_rpc = {
+	.path = "/biomatch.v1.AdminService/DeleteGallery",
+	.operation = POLICY_ADMIN,
+	.request = &biomatch__v1__delete_gallery_request__descriptor,
+	.audit = true,
+	.prepare = gallery_prepare,
+	.apply = delete_gallery,
+	.shared = true,
+};
+
+static int rotate_gallery(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
+{
+	Biomatch__V1__RotateGalleryResponse *out =
+		call_message(call, &biomatch__v1__rotate_gallery_response__descriptor);
+	struct gallery_info rotated;
+	int error = out ? galleries_change(call, txn, GALLERY_ROTATE, &rotated) : BM_ENOMEM;
+
+	if (error)
+		return error;
+	out->gallery = galleries_to_wire(call, &rotated);
+	outcome->response = &out->base;
+	if (!out->gallery)
+		return BM_ENOMEM;
+	out->gallery->references_to_reencode = rotated.encounters;
+	return 0;
+}
+
+const struct rpc rotate_gallery_rpc = {
+	.path = "/biomatch.v1.AdminService/RotateGallery",
+	.operation = POLICY_ADMIN,
+	.request = &biomatch__v1__rotate_gallery_request__descriptor,
+	.audit = true,
+	.prepare = gallery_prepare,
+	.apply = rotate_gallery,
+	.shared = true,
+};
+
+/* What was measured on it, if anything was. */
+static int galleries_report_calibration(struct service_call *call, const struct gallery_info *info,
+					Biomatch__V1__GalleryCalibration **out)
+{
+	Biomatch__Node__V1__Measurement *measurement;
+	int error = measurement_read(call->service, info, &call->arena, &measurement);
+
+	return error || !measurement ? error : calibration_to_wire(call, measurement, out);
+}
+
+static int get_gallery(struct service_call *call, struct outcome *outcome)
+{
+	const Biomatch__V1__GetGalleryRequest *request = (const void *)call->request.message;
+	Biomatch__V1__GetGalleryResponse *out =
+		call_message(call, &biomatch__v1__get_gallery_response__descriptor);
+	struct gallery_snapshot *snapshot;
+	struct gallery_info info;
+	int error;
+
+	if (!out)
+		return BM_ENOMEM;
+	error = gallery_snapshot_open(call->service->options.store, &snapshot);
+	if (error)
+		return error;
+	error = gallery_find(snapshot, request->name, &info);
+	if (!error)
+		error = galleries_report(call, snapshot, &info, &out->gallery);
+	gallery_snapshot_close(snapshot);
+	if (!error)
+		error = galleries_report_calibration(call, &info, &out->calibration);
+	if (error)
+		return call_fail(call, error, error == BM_ENOGALLERY ? "name" : NULL, NULL);
+	outcome->response = &out->base;
+	return 0;
+}
+
+const struct rpc get_gallery_rpc = {
+	.path = "/biomatch.v1.AdminService/GetGallery",
+	.operation = POLICY_ADMIN,
+	.request = &biomatch__v1__get_gallery_request__descriptor,
+	.audit = true,
+	.prepare = gallery_prepare,
+	.read = get_gallery,
+};
+
+static int list_galleries_prepare(struct service_call *call)
+{
+	const Biomatch__V1__ListGalleriesRequest *request = (const void *)call->request.message;
+	int error = call_check_text(call, "page_token", request->page_token, 0, GALLERY_NAME_MAX);
+
+	if (!error && request->page_size > PAGE_MAX)
+		error = call_failf(call, BM_EINVAL, "page_size", "at most %d galleries a page",
+				   PAGE_MAX);
+	if (!error)
+		error = call_allow(call, request->purpose, NULL);
+	return error ? error : call_may_read(call);
+}
+
+/* The galleries behind a name that the purpose may touch, until there are max or no more. */
+static int list_galleries_page(struct service_call *call, struct gallery_snapshot *snapshot,
+			       const char *after, size_t max,
+			       Biomatch__V1__ListGalleriesResponse *out)
+{
+	struct gallery_info *page = call_alloc(call, max * sizeof(*page));
+	size_t n = max;
+	int error = 0;
+
+	out->galleries = call_alloc(call, max * sizeof(*out->galleries));
+	if (!page || !out->galleries)
+		return BM_ENOMEM;
+	while (!error && n == max && out->n_galleries < max) {
+		error = gallery_list(snapshot, after, page, max, &n);
+		for (size_t i = 0; !error && i < n && out->n_galleries < max; i++) {
+			if (!policy_has_gallery(call->purpose, page[i].name))
+				continue;
+			error = galleries_report(call, snapshot, &page[i],
+						 &out->galleries[out->n_galleries]);
+			out->n_galleries += !error;
+		}
+		if (!error && n)
+			after = arena_strndup(&call->arena, page[n - 1].name,
+					      strlen(page[n - 1].name));
+		if (!after)
+			error = BM_ENOMEM;
+	}
+	return error;
+}
+
+/* The page token is the last name of the page before. */
+static int list_galleries(struct service_call *call, struct outcome *outcome)
+{
+	const Biomatch__V1__ListGalleriesRequest *request = (const void *)call->request.message;
+	Biomatch__V1__ListGalleriesResponse *out =
+		call_message(call, &biomatch__v1__list_galleries_response__descriptor);
+	size_t max = request->page_size ? request->page_size : PAGE_DEFAULT;
+	struct gallery_snapshot *snapshot;
+	int error;
+
+	if (!out)
+		return BM_ENOMEM;
+	error = gallery_snapshot_open(call->service->options.store, &snapshot);
+	if (error)
+		return error;
+	error = list_galleries_page(call, snapshot, request->page_token, max, out);
+	gallery_snapshot_close(snapshot);
+	if (error)
+		return error;
+	if (out->n_galleries == max)
+		out->next_page_token = out->galleries[max - 1]->name;
+	outcome->response = &out->base;
+	outcome->listed = out->n_galleries;
+	return 0;
+}
+
+const struct rpc list_galleries_rpc = {
+	.path = "/biomatch.v1.AdminService/ListGalleries",
+	.operation = POLICY_ADMIN,
+	.request = &biomatch__v1__list_galleries_request__descriptor,
+	.audit = true,
+	.prepare = list_galleries_prepare,
+	.read = list_galleries,
+};

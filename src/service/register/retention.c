@@ -1,0 +1,247 @@
+/*
+ * Retention: what has expired is erased through the writer, some encounters at a
+ * time, each with its entry in the audit log. A batch that was full is followed by the
+ * next, behind the jobs that have come meanwhile.
+ */
+#include "retention.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "biomatch/v1/admin_service.pb-c.h"
+#include "service/cases/cases.h"
+#include "service/cases/closing.h"
+#include "service/core/trail.h"
+
+/* A template in a segment takes a rewrite of its codes, a megabyte or so. */
+#define ERASED_AT_ONCE 8
+/* The same where somebody asks for it, and waits. */
+#define ERASED_BY_CALL 64
+/* After a batch that failed. */
+#define REST_MS 60000
+
+static struct service *retention_service(struct writer_job *job)
+{
+	return (void *)((char *)job - offsetof(struct service, retention.job));
+}
+
+/* The same entry as of a deletion, without an endpoint. */
+static int retention_leave_entry(struct service *service, struct db_txn *txn,
+				 const struct gallery_expired *expired, int64_t now_ms)
+{
+	uint8_t subject[KEYS_PSEUDONYM_LEN], encounter[KEYS_PSEUDONYM_LEN];
+	Google__Protobuf__Timestamp time = GOOGLE__PROTOBUF__TIMESTAMP__INIT, final = time;
+	Biomatch__V1__AuditEntry entry = BIOMATCH__V1__AUDIT_ENTRY__INIT;
+	char *gallery = (char *)(uintptr_t)expired->gallery;
+	char *reason = (char *)(uintptr_t)bm_error_reason(BM_EEXPIRED);
+	struct audit_receipt receipt;
+	int error = trail_pseudonym(service->options.keys, expired->gallery, expired->subject, NULL,
+				    subject);
+
+	if (!error)
+		error = trail_pseudonym(service->options.keys, expired->gallery, expired->subject,
+					expired->encounter, encounter);
+	if (error)
+		return error;
+	wire_set_time(&time, now_ms);
+	entry.time = &time;
+	entry.operation = (char *)(uintptr_t) "retention";
+	entry.outcome = (char *)(uintptr_t) "DONE";
+	entry.galleries = &gallery;
+	entry.reasons = &reason;
+	entry.n_galleries = entry.n_reasons = 1;
+	entry.subject = (ProtobufCBinaryData){sizeof(subject), subject};
+	entry.encounter = (ProtobufCBinaryData){sizeof(encounter), encounter};
+	entry.erased = 1;
+	if (service->options.final_ms) {
+		wire_set_time(&final, now_ms + service->options.final_ms);
+		entry.final_at = &final;
+	}
+	return audit_append(txn, &entry, &receipt);
+}
+
+static int retention_erase(struct service *service, struct db_txn *txn,
+			   const struct gallery_expired *expired, int64_t now_ms)
+{
+	struct gallery_change change = {
+		.kind = GALLERY_EXPIRE,
+		.gallery = expired->gallery,
+		.subject = expired->subject,
+		.now_ms = now_ms,
+	};
+	struct gallery_outcome outcome;
+	int error;
+
+	strcpy(change.encounter.id, expired->encounter);
+	error = gallery_apply(service->options.store, txn, &change, &outcome);
+	return error ? error : retention_leave_entry(service, txn, expired, now_ms);
+}
+
+/* Erases what has expired, up to max encounters; *more tells that there may be others. */
+static int retention_erase_due(struct service *service, struct db_txn *txn, unsigned max,
+			       unsigned *erased, bool *more)
+{
+	int64_t now_ms = clock_wall_ms();
+	struct gallery_expired expired;
+	int error = 0;
+
+	*more = true;
+	for (*erased = 0; !error && *erased < max; *erased += !error) {
+		error = gallery_next_expired(service->options.store, txn, now_ms, &expired);
+		if (error == BM_ENOREFERENCE || error == BM_EBUSY) {
+			*more = error == BM_EBUSY;
+			error = 0;
+			break;
+		}
+		if (!error)
+			error = retention_erase(service, txn, &expired, now_ms);
+		/* The table of expiry names a subject that does not exist. */
+		if (error == BM_ENOREFERENCE)
+			error = BM_ECORRUPT;
+	}
+	bytes_wipe(&expired, sizeof(expired));
+	return error;
+}
+
+static int retention_apply(struct writer_job *job, struct gallery_store *store, struct db_txn *txn)
+{
+	struct service *service = retention_service(job);
+	unsigned cases = 0;
+	int error;
+
+	(void)store;
+	error = retention_erase_due(service, txn, ERASED_AT_ONCE, &service->retention.erased,
+				    &service->retention.more);
+	if (!error)
+		error = cases_erase_due(service, txn, clock_wall_ms(), ERASED_AT_ONCE, &cases);
+	service->retention.more |= cases == ERASED_AT_ONCE;
+	return error ? error : closing_apply(service, txn, clock_wall_ms());
+}
+
+static void retention_end(struct service *service)
+{
+	pthread_mutex_lock(&service->lock);
+	service->retention.under_way = false;
+	pthread_cond_signal(&service->idle);
+	pthread_mutex_unlock(&service->lock);
+}
+
+static void retention_submit(struct service *service)
+{
+	/* A full or ending writer has it next time. */
+	if (writer_submit(service->options.writer, &service->retention.job))
+		retention_end(service);
+}
+
+/* Full batches follow one another until the daemon drains; the rest is for its next start. */
+static bool retention_goes_on(struct service *service)
+{
+	bool on;
+
+	pthread_mutex_lock(&service->lock);
+	on = service->retention.more && !service->draining;
+	pthread_mutex_unlock(&service->lock);
+	return on;
+}
+
+static void retention_done(struct writer_job *job, int error)
+{
+	struct service *service = retention_service(job);
+
+	if (!error)
+		closing_done(service);
+	if (error) {
+		log_error("retention_failed", "reason=%s", bm_error_reason(error));
+		atomic_store(&service->retention.rest_until_ns,
+			     clock_monotonic_ns() + REST_MS * CLOCK_NS_PER_MS);
+	} else if (service->retention.erased) {
+		log_notice("retention", "erased=%u", service->retention.erased);
+	}
+	if (!error && retention_goes_on(service))
+		retention_submit(service);
+	else
+		retention_end(service);
+}
+
+/* A look, so that a store in which nothing has expired is not written for it. */
+static bool retention_is_wanted(struct service *service)
+{
+	struct gallery_snapshot *snapshot;
+	struct db_txn txn;
+	bool wanted;
+
+	if (closing_is_wanted(service))
+		return true;
+	if (gallery_snapshot_open(service->options.store, &snapshot))
+		return false;
+	wanted = gallery_has_expired(snapshot, clock_wall_ms());
+	gallery_snapshot_close(snapshot);
+	if (wanted || db_begin_read(service->options.db, &txn))
+		return wanted;
+	wanted = cases_are_due(&txn, clock_wall_ms());
+	db_abort(&txn);
+	return wanted;
+}
+
+void retention_tick(struct service *service)
+{
+	bool begins;
+
+	if (clock_monotonic_ns() < atomic_load(&service->retention.rest_until_ns) ||
+	    writer_may_change(service->options.writer) || !retention_is_wanted(service))
+		return;
+	pthread_mutex_lock(&service->lock);
+	begins = !service->retention.under_way && !service->draining;
+	service->retention.under_way |= begins;
+	pthread_mutex_unlock(&service->lock);
+	if (!begins)
+		return;
+	service->retention.job = (struct writer_job){
+		.apply = retention_apply,
+		.done = retention_done,
+		.deadline_ns = CLOCK_FOREVER,
+		.shared = true,
+	};
+	retention_submit(service);
+}
+
+void retention_wait(struct service *service)
+{
+	pthread_mutex_lock(&service->lock);
+	while (service->retention.under_way)
+		pthread_cond_wait(&service->idle, &service->lock);
+	pthread_mutex_unlock(&service->lock);
+}
+
+static int run_retention_prepare(struct service_call *call)
+{
+	const Biomatch__V1__RunRetentionRequest *request = (const void *)call->request.message;
+	int error = call_allow(call, request->purpose, NULL);
+
+	return error ? error : call_check_request_id(call, request->request_id);
+}
+
+static int run_retention(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
+{
+	Biomatch__V1__RunRetentionResponse *out =
+		call_message(call, &biomatch__v1__run_retention_response__descriptor);
+	bool more;
+	int error;
+
+	if (!out)
+		return BM_ENOMEM;
+	outcome->response = &out->base;
+	/* Each has an entry of its own. */
+	error = retention_erase_due(call->service, txn, ERASED_BY_CALL, &out->erased, &more);
+	out->more = more;
+	return error;
+}
+
+const struct rpc run_retention_rpc = {
+	.path = "/biomatch.v1.AdminService/RunRetention",
+	.operation = POLICY_ADMIN,
+	.request = &biomatch__v1__run_retention_request__descriptor,
+	.audit = true,
+	.shared = true,
+	.prepare = run_retention_prepare,
+	.apply = run_retention,
+};

@@ -1,0 +1,192 @@
+/* Encounters that are changed in their place. */
+#include "base/clock.h"
+#include "facts.h"
+#include "service/decide/probe.h"
+#include "service/decide/report.h"
+#include "service/models/staging.h"
+#include "subject.h"
+
+struct update {
+	struct probe reference;
+	bool is_new; /* a reference was sent */
+};
+
+static int update_prepare(struct service_call *call)
+{
+	const Biomatch__V1__UpdateEncounterRequest *request = (const void *)call->request.message;
+	struct gallery_encounter facts = {.expires_ms = GALLERY_NEVER};
+	struct update *update = call->state;
+	int error = subject_prepare(call);
+
+	if (error)
+		return error;
+	if (!request->encounter)
+		return call_fail(call, BM_EMISSING, "encounter", NULL);
+	error = call_check_text(call, "encounter.encounter_id", request->encounter->encounter_id, 1,
+				GALLERY_ENCOUNTER_MAX);
+	if (error)
+		return error;
+	call->request.encounter = request->encounter->encounter_id;
+	error = facts_read(call, request->encounter, clock_wall_ms(), &facts);
+	update->is_new = request->reference;
+	return error || !update->is_new ? error
+					: probe_prepare(call, request->reference, "reference",
+							PROBE_CAPTURE, &update->reference);
+}
+
+static int update_face(struct service_call *call, struct faceworker *worker)
+{
+	struct update *update = call->state;
+
+	return update->is_new ? probe_run(call, worker, &update->reference) : 0;
+}
+
+/* The facts as they are to be: what the request leaves out stays. */
+static int update_facts(struct service_call *call, struct db_txn *txn,
+			struct gallery_change *change)
+{
+	const Biomatch__V1__UpdateEncounterRequest *request = (const void *)call->request.message;
+	const struct update *update = call->state;
+	struct gallery_encounter *facts = &change->encounter;
+	int error = gallery_encounter_in(call->service->options.store, txn, change->gallery,
+					 change->subject, request->encounter->encounter_id, facts);
+
+	if (error)
+		return error;
+	/* What is over stays so, until it is erased and under a legal hold. */
+	if (!update->is_new && facts->expires_ms <= change->now_ms)
+		return BM_EEXPIRED;
+	if (update->is_new) {
+		facts->captured_ms = facts->enrolled_ms = change->now_ms;
+		facts->recognisability = update->reference.recognisability;
+	}
+	error = facts_read(call, request->encounter, change->now_ms, facts);
+	/* Other changes neither lengthen nor shorten its time. */
+	if (!error && (update->is_new || request->encounter->expires_at))
+		error = facts_limit(call, change->now_ms, facts);
+	return error;
+}
+
+static int update_encounter(struct service_call *call, struct db_txn *txn,
+			    Biomatch__V1__UpdateEncounterResponse *out)
+{
+	const Biomatch__V1__UpdateEncounterRequest *request = (const void *)call->request.message;
+	const struct update *update = call->state;
+	struct gallery_change change = {
+		.kind = update->is_new ? GALLERY_REPLACE : GALLERY_REVISE,
+		.gallery = request->gallery,
+		.subject = request->subject_id,
+		.embedding = update->reference.embedding,
+		.dim = call->pack->dim,
+		.digest = call->pack->digest,
+		.now_ms = clock_wall_ms(),
+	};
+	struct requests_owner *owner = call_alloc(call, sizeof(*owner));
+	struct gallery_outcome made;
+	int error = owner ? update_facts(call, txn, &change) : BM_ENOMEM;
+
+	if (!error && update->is_new)
+		error = facts_check_room(call);
+	if (!error)
+		error = gallery_apply(call->service->options.store, txn, &change, &made);
+	/* The answer says what was seen in the picture. */
+	if (!error && update->is_new)
+		error = facts_add_owner(call, txn, owner, change.subject, change.encounter.id);
+	if (!error && update->is_new)
+		error = staging_put(call, txn, &change, change.encounter.id, &update->reference);
+	if (error || !update->is_new || !call->purpose->keep_image)
+		return error;
+	out->image_kept = true;
+	return facts_keep_image(call, txn, &change, change.encounter.id, update->reference.picture);
+}
+
+static int update_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
+{
+	const struct update *update = call->state;
+	Biomatch__V1__UpdateEncounterResponse *out =
+		call_message(call, &biomatch__v1__update_encounter_response__descriptor);
+	int error = 0;
+
+	if (!out)
+		return BM_ENOMEM;
+	outcome->response = &out->base;
+	outcome->reason = update->reference.finding;
+	if (outcome->reason) {
+		out->reason = report_reason(outcome->reason);
+		outcome->verdict = "REFER";
+	} else {
+		error = update_encounter(call, txn, out);
+	}
+	if (error)
+		return error;
+	if (update->is_new) {
+		out->probe = probe_report(call, &update->reference);
+		if (!out->probe)
+			return BM_ENOMEM;
+	}
+	out->times = report_times(call);
+	return out->times ? 0 : BM_ENOMEM;
+}
+
+const struct rpc update_encounter_rpc = {
+	.path = "/biomatch.v1.EnrolmentService/UpdateEncounter",
+	.operation = POLICY_UPDATE,
+	.request = &biomatch__v1__update_encounter_request__descriptor,
+	.audit = true,
+	.shared = true,
+	.state_size = sizeof(struct update),
+	.prepare = update_prepare,
+	.face = update_face,
+	.apply = update_apply,
+};
+
+static int update_status_prepare(struct service_call *call)
+{
+	const Biomatch__V1__UpdateEncounterStatusRequest *request =
+		(const void *)call->request.message;
+	bool inactive;
+	int error = subject_prepare(call);
+
+	if (!error && !request->status)
+		error = call_fail(call, BM_EMISSING, "status", NULL);
+	if (!error)
+		error = facts_read_status(call, "status", request->status, &inactive);
+	return error;
+}
+
+static int update_status_apply(struct service_call *call, struct db_txn *txn,
+			       struct outcome *outcome)
+{
+	const Biomatch__V1__UpdateEncounterStatusRequest *request =
+		(const void *)call->request.message;
+	struct gallery_store *store = call->service->options.store;
+	struct gallery_change change = {
+		.kind = GALLERY_REVISE,
+		.gallery = request->gallery,
+		.subject = request->subject_id,
+		.now_ms = clock_wall_ms(),
+	};
+	struct gallery_outcome made;
+	int error = gallery_encounter_in(store, txn, change.gallery, change.subject,
+					 request->encounter_id, &change.encounter);
+
+	outcome->response =
+		call_message(call, &biomatch__v1__update_encounter_status_response__descriptor);
+	if (!outcome->response)
+		return BM_ENOMEM;
+	if (!error)
+		error = facts_read_status(call, "status", request->status,
+					  &change.encounter.inactive);
+	outcome->verdict = change.encounter.inactive ? "INACTIVE" : "ACTIVE";
+	return error ? error : gallery_apply(store, txn, &change, &made);
+}
+
+const struct rpc update_encounter_status_rpc = {
+	.path = "/biomatch.v1.EnrolmentService/UpdateEncounterStatus",
+	.operation = POLICY_UPDATE,
+	.request = &biomatch__v1__update_encounter_status_request__descriptor,
+	.audit = true,
+	.shared = true,
+	.prepare = update_status_prepare,
+	.apply = update_status_apply,
+};

@@ -1,0 +1,213 @@
+/*
+ * The RPCs: a table of paths, and a call that moves from thread to thread by
+ * pointer. The transport is whoever opens calls; in the daemon that is net, in
+ * the loopback tests the test.
+ *
+ * Thread: call_open, _message, _half_close and _cancel from one thread per call;
+ * the sink's functions are called from any thread.
+ * Owns: a call has two owners. The service lets go of it by calling
+ * sink->finish, exactly once for every call opened; the transport by
+ * service_call_release, after which it makes no further call on it.
+ */
+#ifndef SERVICE_SERVICE_H
+#define SERVICE_SERVICE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/batch/batch.h"
+#include "base/bytes.h"
+#include "biomatch/error.h"
+#include "face/worker/faceworker.h"
+#include "policy/policy.h"
+
+struct db;
+struct gallery_info;
+struct gallery_store;
+struct keys;
+struct metrics;
+struct pack;
+struct passive_trust;
+struct writer;
+
+struct service;
+struct service_call;
+
+/* What was read again, and whether it was taken; else why not. */
+struct service_reloaded {
+	const char *part;
+	bool taken;
+	char message[512];
+};
+#define SERVICE_RELOADED_MAX 8
+
+/* The other daemons that hold the same galleries, and help with searches (docs/cluster.md). */
+struct service_cluster {
+	const char
+		*nodes; /* their addresses, and maybe this one's: "host:port,host:port"; or NULL */
+	const char *node; /* this one's name */
+	const char *certificate, *private_key,
+		*ca;         /* PEM files: this one's, and who signs theirs */
+	uint64_t share_from; /* references of a gallery that is shared */
+};
+
+/* The daemon whose changes this one follows (docs/standby.md). */
+struct service_leader {
+	const char *target;      /* "host:port"; NULL for none, and then the rest, too */
+	const char *server_name; /* in its certificate; NULL for target's host */
+	const char *certificate, *private_key,
+		*ca;         /* PEM files: this one's, and who signs the leader's */
+	const char *purpose; /* under which it is asked */
+};
+
+struct service_options {
+	struct db *db;
+	struct gallery_store *store;
+	struct writer *writer;
+	const struct keys *keys;
+	const struct pack *pack;
+	struct policy *policy;       /* becomes the service's */
+	bool two_persons;            /* decide about later versions of it, which the store has */
+	struct passive_trust *trust; /* becomes the service's; NULL for none */
+	struct metrics *metrics;
+	struct faceworker_options worker;
+	const struct pack *staged; /* of a second model, with workers of its own; NULL for none */
+	struct faceworker_options staged_worker;
+	unsigned staged_threads;
+	unsigned face_threads, read_threads, scan_threads;
+	size_t queue;     /* calls waiting in each pool */
+	uint32_t wait_ms; /* the longest that one with a person may be expected to wait there */
+	uint32_t checkpoint_ms; /* from one signed entry of the audit log to the next */
+	uint32_t
+		final_ms; /* from an erasure until nothing opens it in the shared log; 0 for none */
+	bool reflection;
+	struct service_cluster cluster;
+	struct service_leader leader;
+	const char *version;
+	/*
+	 * Has everything read again by whoever may, and waits until that is done or nobody
+	 * waits any more (BM_ECANCELLED); from any thread.
+	 */
+	int (*reload)(void *ctx, bool (*stop)(void *), void *stop_ctx,
+		      struct service_reloaded out[SERVICE_RELOADED_MAX], size_t *n);
+	void *reload_ctx;
+};
+
+/* How answers go back. */
+struct service_sink {
+	void *ctx;
+	/* One reply message; data is malloc'ed and becomes the sink's. */
+	void (*send)(void *ctx, uint8_t *data, size_t len);
+	/* The end; details is a packed google.rpc.Status or empty, borrowed. */
+	void (*finish)(void *ctx, enum grpc_status status, const char *message,
+		       struct bytes details);
+	/* True once the caller has gone. */
+	bool (*cancelled)(void *ctx);
+};
+
+/* Facts of a call, copied by open. */
+struct service_peer {
+	const char *uri;
+	const char *traceparent;
+	int64_t deadline_ns; /* monotonic, CLOCK_FOREVER for none */
+	uint64_t at_least;   /* a position that the caller has seen: it reads nothing older */
+};
+
+int service_open(const struct service_options *options, struct service **out) BM_MUST_CHECK;
+/* Health reports NOT_SERVING from here on, also to its streams, which end. */
+void service_drain(struct service *service);
+/*
+ * Looks at what health depends on and tells the watchers of a change, and has
+ * the audit log signed when that is due; every second, from one thread.
+ */
+void service_tick(struct service *service);
+/*
+ * Waits for the calls that are open and ends the pools. The transport's threads must have
+ * ended: no call is opened, cancelled or sent a message meanwhile.
+ */
+void service_close(struct service *service);
+
+/*
+ * Whether the name in a certificate is one that the policy's deployment may have. Who has another
+ * is to be turned away before it calls.
+ */
+bool service_admits(struct service *service, const char *uri);
+
+/* Takes a new policy for calls opened from here on. Not where two persons decide about it. */
+void service_set_policy(struct service *service, struct policy *policy);
+/*
+ * Where they do: takes the version that the store has in force, before there are calls; later ones
+ * are taken at their time. On failure message says what is wrong with it, or is empty.
+ */
+int service_load_policy(struct service *service, char message[POLICY_MESSAGE_LEN]) BM_MUST_CHECK;
+
+/*
+ * The pack of the model in use: options.pack, or options.staged once that has taken its place. It
+ * lives as long as the options'. Any thread.
+ */
+const struct pack *service_pack(struct service *service);
+
+/* What the policy in force names. */
+struct service_policy {
+	char version[64], deployment[64];
+	bool refused; /* a later version is approved, and cannot be used here */
+};
+void service_policy(struct service *service, struct service_policy *out);
+
+/* Takes other CSCA certificates and lists for documents checked from here on. */
+void service_set_trust(struct service *service, struct passive_trust *trust);
+/* What is in use now; the caller closes it. NULL for none. */
+struct passive_trust *service_trust(struct service *service);
+
+struct service_stat {
+	struct batch_stat prepare, read, face, scan;
+	unsigned calls_open;
+	bool draining, faces_work, writes_work; /* what health depends on */
+	unsigned standbys;                      /* that are connected */
+	uint32_t changes_late_ms;               /* the thread that feeds them; see pulse.h */
+	bool follows;                           /* the leader's changes arrive */
+	uint64_t lag;                           /* changes that the leader is ahead */
+};
+void service_stat(struct service *service, struct service_stat *out);
+
+/* Cases that officers have to decide, of the calls of one purpose. */
+struct service_cases {
+	char purpose[64];
+	unsigned open, claimed, expired; /* expired: nobody decided them in time */
+	double time_used;                /* the most of its time that one still has used, 0 to 1 */
+};
+#define SERVICE_CASES_MAX 65 /* purposes; the last one is "other" where there are more */
+/* Looks at all cases that are not decided: milliseconds for a thousand. Returns their purposes. */
+int service_count_cases(struct service *service, struct service_cases out[SERVICE_CASES_MAX],
+			size_t *n) BM_MUST_CHECK;
+
+/* How far a gallery's calibration is used up: searches are refused where one of these exceeds 1. */
+struct service_calibration {
+	bool is_kept; /* else the gallery was never measured, and the rest is 0 */
+	double age, references;
+	double model; /* 1 where other models have made the gallery's templates since */
+};
+int service_calibration(struct service *service, const struct gallery_info *gallery,
+			struct service_calibration *out) BM_MUST_CHECK;
+
+/* BM_EUNIMPL when the path is no RPC, BM_ENOMEM. */
+int service_call_open(struct service *service, const char *path, const struct service_peer *peer,
+		      const struct service_sink *sink, struct service_call **out) BM_MUST_CHECK;
+/* Whether the call only waits for news, so that its connection is as good as idle. */
+bool service_call_only_waits(const struct service_call *call);
+/* The position that the answer of a call carries: it shows nothing later. Any thread. */
+uint64_t service_position(const struct service *service);
+/* Whether more than one message may come, for as long as the caller likes. */
+bool service_call_takes_messages(const struct service_call *call);
+/* One request message; data is malloc'ed and becomes the service's. */
+void service_call_message(struct service_call *call, uint8_t *data, size_t len);
+void service_call_half_close(struct service_call *call);
+/* The caller has received all that was sent; a stream continues then. */
+void service_call_sent(struct service_call *call);
+/* The caller has gone; the sink's finish is still called. */
+void service_call_cancel(struct service_call *call);
+/* The transport's last touch; may come before or after the sink's finish. */
+void service_call_release(struct service_call *call);
+
+#endif

@@ -1,0 +1,198 @@
+#include "calibration.h"
+
+#include <math.h>
+#include <stdio.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "measurement.h"
+#include "service/core/times.h"
+
+/* References that a gallery may grow to, in those that were there when it was measured. */
+#define CALIBRATION_GROWTH 2
+#define CALIBRATION_DAY_MS (INT64_C(24) * 3600 * 1000)
+#define CALIBRATION_AGE_MS (366 * CALIBRATION_DAY_MS)
+/* With so much of its time or of its references used up, the log says so, as the alert does. */
+#define CALIBRATION_WARN      0.9
+#define CALIBRATION_REPEAT_NS (3600 * CLOCK_NS_PER_SEC)
+#define CALIBRATION_MEMORY    ((size_t)1 << 20)
+/* A gallery's name and a day. */
+#define CALIBRATION_ID_LEN (GALLERY_NAME_MAX + 12)
+
+/* The name by which answers and the audit log give it: the gallery, and the day. */
+static int calibration_name(struct service_call *call,
+			    const Biomatch__Node__V1__Measurement *measurement, const char **out)
+{
+	const time_t at = (time_t)(measurement->measured_ms / 1000);
+	char *id = call_alloc(call, CALIBRATION_ID_LEN), day[12];
+	struct tm tm;
+
+	*out = id;
+	if (!id)
+		return BM_ENOMEM;
+	gmtime_r(&at, &tm);
+	strftime(day, sizeof(day), "%Y-%m-%d", &tm);
+	snprintf(id, CALIBRATION_ID_LEN, "%s@%s", measurement->gallery, day);
+	return 0;
+}
+
+int calibration_to_wire(struct service_call *call,
+			const Biomatch__Node__V1__Measurement *measurement,
+			Biomatch__V1__GalleryCalibration **out)
+{
+	Biomatch__V1__GalleryCalibration *to =
+		call_message(call, &biomatch__v1__gallery_calibration__descriptor);
+	const char *id;
+	int error = to ? calibration_name(call, measurement, &id) : BM_ENOMEM;
+
+	if (error)
+		return error;
+	to->calibration_id = (char *)(uintptr_t)id;
+	to->max_references = CALIBRATION_GROWTH * measurement->references;
+	to->valid_until = time_to_wire(call, measurement->measured_ms + CALIBRATION_AGE_MS);
+	to->least_fpir = accuracy_least_fpir(measurement->probes);
+	*out = to;
+	return to->valid_until ? 0 : BM_ENOMEM;
+}
+
+static int calibration_fail(struct service_call *call, const struct gallery_info *gallery,
+			    const char *why)
+{
+	return call_failf(call, BM_ETARGET, NULL,
+			  "gallery %s %s; measure it: biomatch calibrate --gallery %s",
+			  gallery->name, why, gallery->name);
+}
+
+static struct service_calibration
+calibration_used(const Biomatch__Node__V1__Measurement *measurement,
+		 const struct gallery_info *gallery)
+{
+	return (struct service_calibration){
+		.is_kept = true,
+		.age = (double)(clock_wall_ms() - measurement->measured_ms) / CALIBRATION_AGE_MS,
+		.references = (double)gallery->encounters /
+			      (double)(CALIBRATION_GROWTH * measurement->references),
+		.model = !measurement_is_of(measurement, gallery)};
+}
+
+int service_calibration(struct service *service, const struct gallery_info *gallery,
+			struct service_calibration *out)
+{
+	Biomatch__Node__V1__Measurement *measurement;
+	struct arena arena;
+	int error;
+
+	*out = (struct service_calibration){0};
+	arena_init(&arena, CALIBRATION_MEMORY);
+	error = measurement_read(service, gallery, &arena, &measurement);
+	if (!error && measurement)
+		*out = calibration_used(measurement, gallery);
+	arena_deinit(&arena);
+	return error;
+}
+
+/* Within its bounds a measurement says how strict the gallery has to be searched. */
+static int calibration_check(struct service_call *call, const struct service_calibration *used,
+			     const struct gallery_info *gallery)
+{
+	if (used->model > 0)
+		return calibration_fail(call, gallery, "has other templates than were measured");
+	if (used->references > 1)
+		return calibration_fail(call, gallery,
+					"has more than twice the references that were measured");
+	if (used->age > 1)
+		return calibration_fail(call, gallery, "was measured more than a year ago");
+	return 0;
+}
+
+/* Searches will be refused before long: whoever reads the log can measure in time. */
+static void calibration_warn(struct service *service, const struct service_calibration *used,
+			     const struct gallery_info *gallery)
+{
+	int64_t now_ns = clock_monotonic_ns(), due_ns = atomic_load(&service->calibration_due_ns);
+
+	if (fmax(used->age, used->references) <= CALIBRATION_WARN || now_ns < due_ns ||
+	    !atomic_compare_exchange_strong(&service->calibration_due_ns, &due_ns,
+					    now_ns + CALIBRATION_REPEAT_NS))
+		return;
+	log_warning("calibration_ends", "gallery=%s age=%.2f references=%.2f", gallery->name,
+		    used->age, used->references);
+}
+
+/* The threshold of the next smaller rate that was extrapolated; 0 for none. */
+static float calibration_beyond(const Biomatch__Node__V1__Measurement *measurement, double fpir)
+{
+	const double decades = log10(accuracy_least_fpir(measurement->probes) / fpir);
+	const double step = ceil(decades * MEASUREMENT_STEPS - 1e-6);
+	float threshold = 0;
+	size_t at;
+
+	if (!(step <= MEASUREMENT_BEYOND))
+		return 0;
+	at = (step > 1 ? (size_t)step - 1 : 0) * sizeof(threshold);
+	if (at + sizeof(threshold) <= measurement->beyond.len)
+		memcpy(&threshold, measurement->beyond.data + at, sizeof(threshold));
+	return threshold;
+}
+
+static int calibration_apply(struct service_call *call,
+			     const Biomatch__Node__V1__Measurement *measurement, double fpir,
+			     float *threshold)
+{
+	const struct accuracy_strangers strangers = measurement_strangers(measurement);
+
+	if (!accuracy_search_threshold(&strangers, fpir, threshold))
+		return 0;
+	*threshold = call->purpose->calibration == POLICY_CALIBRATION_EXTRAPOLATED
+			     ? calibration_beyond(measurement, fpir)
+			     : 0;
+	if (*threshold > 0)
+		return 0;
+	return call_failf(
+		call, BM_ETARGET, NULL,
+		"this search needs an FPIR of %.3g in gallery %s, where %u probes support "
+		"%.3g; raise the target, or measure with more: biomatch calibrate "
+		"--gallery %s --probes %.0f",
+		fpir, measurement->gallery, measurement->probes,
+		accuracy_least_fpir(measurement->probes), measurement->gallery,
+		ceil(log(1 - ACCURACY_CONFIDENCE) / log1p(-fpir)));
+}
+
+/* A gallery that was never measured: it may be small enough for the calibration of the pack. */
+static int calibration_of_pack(struct service_call *call, const struct gallery_info *gallery,
+			       double fpir, float *threshold)
+{
+	double smallest;
+
+	if (!pack_threshold(call_pack(call), policy_search_fmr(fpir, gallery->encounters),
+			    threshold, &smallest))
+		return 0;
+	return calibration_fail(call, gallery,
+				"was never measured, and is too large for the model pack's "
+				"calibration");
+}
+
+int calibration_of_gallery(struct service_call *call, const struct gallery_info *gallery,
+			   double fpir, struct calibration *out)
+{
+	Biomatch__Node__V1__Measurement *measurement;
+	struct service_calibration used;
+	int error = measurement_read(call->service, gallery, &call->arena, &measurement);
+
+	*out = (struct calibration){0};
+	if (error)
+		return error;
+	if (!measurement)
+		return calibration_of_pack(call, gallery, fpir, &out->threshold);
+	used = calibration_used(measurement, gallery);
+	error = calibration_check(call, &used, gallery);
+	if (!error)
+		calibration_warn(call->service, &used, gallery);
+	/* Each reference that came later may be one more stranger: the union bound. */
+	if (!error && gallery->encounters > measurement->references)
+		fpir *= (double)measurement->references / (double)gallery->encounters;
+	if (!error)
+		error = calibration_apply(call, measurement, fpir, &out->threshold);
+	return error ? error : calibration_name(call, measurement, &out->id);
+}

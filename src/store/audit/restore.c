@@ -1,0 +1,68 @@
+/*
+ * Entries that an aborted transaction took with it, but not the shared log: they come back as they
+ * were, so that receipts which name them stay good.
+ */
+#include "entry.h"
+#include "net/wire/wire.h"
+
+#define ENTRY_ARENA (64 * AUDIT_ENTRY_MAX)
+
+int audit_restore(struct db_txn *txn, struct bytes packed)
+{
+	Biomatch__V1__AuditEntry *entry;
+	struct audit_receipt head;
+	struct arena arena;
+	uint8_t key[8];
+	int error = audit_head(txn, &head);
+
+	if (error)
+		return error;
+	arena_init(&arena, ENTRY_ARENA);
+	error = entry_unpack(packed, &arena, &entry);
+	if (!error && head.sequence &&
+	    (entry->sequence != head.sequence + 1 || entry->previous.len != AUDIT_HASH_LEN ||
+	     memcmp(entry->previous.data, head.hash, AUDIT_HASH_LEN)))
+		error = BM_EAUDIT;
+	if (!error) {
+		bytes_put_be64(key, entry->sequence);
+		db_put(txn, DB_AUDIT, (struct bytes){key, sizeof(key)}, packed);
+		error = txn->error;
+	}
+	arena_deinit(&arena);
+	return error;
+}
+
+int audit_withdraw(struct db_txn *txn, uint64_t first, uint64_t last, int64_t now_ms, int reason)
+{
+	Google__Protobuf__Timestamp time = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
+	Biomatch__V1__AuditEntry entry = BIOMATCH__V1__AUDIT_ENTRY__INIT;
+	char *reasons = (char *)(uintptr_t)bm_error_reason(reason);
+	uint8_t hashes[AUDIT_MAX_WITHDRAWN][AUDIT_HASH_LEN];
+	ProtobufCBinaryData inputs[AUDIT_MAX_WITHDRAWN];
+	struct audit_receipt receipt;
+	struct bytes packed;
+	int error = 0;
+
+	wire_set_time(&time, now_ms);
+	entry.time = &time;
+	entry.operation = (char *)(uintptr_t) "withdrawn";
+	entry.outcome = (char *)(uintptr_t) "DONE";
+	entry.reasons = &reasons;
+	entry.n_reasons = 1;
+	entry.inputs = inputs;
+	while (!error && first <= last) {
+		for (entry.n_inputs = 0;
+		     !error && first <= last && entry.n_inputs < AUDIT_MAX_WITHDRAWN; first++) {
+			uint8_t *hash = hashes[entry.n_inputs];
+
+			/* One that was pruned since needs no correction. */
+			if (!audit_get(txn, first, &packed))
+				continue;
+			error = audit_hash(packed, hash);
+			inputs[entry.n_inputs++] = (ProtobufCBinaryData){AUDIT_HASH_LEN, hash};
+		}
+		if (!error && entry.n_inputs)
+			error = audit_append(txn, &entry, &receipt);
+	}
+	return error ? error : txn->error;
+}

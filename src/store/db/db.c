@@ -1,0 +1,743 @@
+#include "db.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "env.h"
+#include "room.h"
+
+/* How long new transactions wait for the old ones to end, so that the map can grow. */
+#define GROW_WAIT_MS 1000
+/*
+ * Read transactions at once. Whichever program opens the store first decides it for all, so it is
+ * the same everywhere: more than the largest machine needs, 64 bytes of a sparse file for each.
+ */
+#define MAX_READERS 2048
+
+static const char *const table_names[DB_TABLES] = {
+	[DB_META] = "meta",
+	[DB_GALLERIES] = "galleries",
+	[DB_SUBJECTS] = "subjects",
+	[DB_TAIL] = "tail",
+	[DB_SEGMENTS] = "segments",
+	[DB_REQUESTS] = "requests",
+	[DB_REQUEST_AGE] = "request_age",
+	[DB_AUDIT] = "audit",
+	[DB_CHANGES] = "changes",
+	[DB_CHANGE_OWNERS] = "change_owners",
+	[DB_EXPIRY] = "expiry",
+	[DB_HOLDS] = "holds",
+	[DB_REQUEST_OWNERS] = "request_owners",
+	[DB_IMAGES] = "images",
+	[DB_ITEMS] = "items",
+	[DB_ITEM_OWNERS] = "item_owners",
+	[DB_RATES] = "rates",
+};
+
+/* Whoever looks at the map, in a transaction or for its figures, is a user of it. */
+static void db_enter(struct db *db)
+{
+	pthread_mutex_lock(&db->lock);
+	while (db->growing)
+		pthread_cond_wait(&db->changed, &db->lock);
+	db->users++;
+	pthread_mutex_unlock(&db->lock);
+}
+
+static void db_leave(struct db *db)
+{
+	pthread_mutex_lock(&db->lock);
+	if (!--db->users && db->growing)
+		pthread_cond_broadcast(&db->changed);
+	pthread_mutex_unlock(&db->lock);
+}
+
+/* Over a network, neither LMDB's shared map nor its locks hold. */
+static bool is_remote(int fd)
+{
+	static const uint32_t remote[] = {
+		0x6969,     /* NFS */
+		0xff534d42, /* CIFS */
+		0xfe534d42, /* SMB 2 */
+		0x01021997, /* 9p */
+		0x00c36400, /* Ceph */
+		0x5346414f, /* AFS */
+	};
+	struct statfs fs;
+
+	if (fstatfs(fd, &fs))
+		return false;
+	for (size_t i = 0; i < sizeof(remote) / sizeof(remote[0]); i++) {
+		if ((uint32_t)fs.f_type == remote[i])
+			return true;
+	}
+	return false;
+}
+
+static bool is_empty_dir(int dir)
+{
+	int fd = openat(dir, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	DIR *entries = fd < 0 ? NULL : fdopendir(fd);
+	unsigned found = 0;
+
+	if (!entries) {
+		if (fd >= 0)
+			close(fd);
+		return false;
+	}
+	while (readdir(entries))
+		found++;
+	closedir(entries);
+	return found == 2; /* itself and its parent */
+}
+
+/*
+ * Many users make directories that their group may write. That is put right while nobody has put
+ * anything there. It is empty only if it is so once others are kept out.
+ */
+static bool keep_others_out(int dir, mode_t mode)
+{
+	if (fchmod(dir, mode & 07755))
+		return false;
+	if (is_empty_dir(dir))
+		return true;
+	(void)fchmod(dir, mode & 07777);
+	return false;
+}
+
+/* The store's directory must be ours alone: LMDB trusts what it finds there. */
+int db_open_dir(const char *dir, int *fd, char message[256])
+{
+	struct stat st;
+
+	*fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (*fd < 0 || fstat(*fd, &st)) {
+		snprintf(message, 256, "%.180s: %s%s", dir, strerror(errno),
+			 errno == ENOENT ? "; create the directory first" : "");
+		return BM_EIO;
+	}
+	if (st.st_uid != geteuid()) {
+		snprintf(message, 256, "%.160s: belongs to user %u and must belong to user %u", dir,
+			 st.st_uid, geteuid());
+		return BM_EIO;
+	}
+	if (st.st_mode & 022 && !keep_others_out(*fd, st.st_mode)) {
+		snprintf(message, 256,
+			 "%.160s: must be writable by nobody but its owner; run chmod 700 on it",
+			 dir);
+		return BM_EIO;
+	}
+	if (is_remote(*fd)) {
+		snprintf(message, 256,
+			 "%.160s: is on a network file system; the store needs a local disk", dir);
+		return BM_EIO;
+	}
+	return 0;
+}
+
+/* The lock keeps out a second daemon, which LMDB itself would let in. */
+static int lock_dir(const char *dir, int *fd, char message[256])
+{
+	char path[512];
+
+	snprintf(path, sizeof(path), "%.480s/daemon.lock", dir);
+	*fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+	if (*fd < 0) {
+		snprintf(message, 256, "%.180s: %s", path, strerror(errno));
+		return BM_EIO;
+	}
+	if (flock(*fd, LOCK_EX | LOCK_NB)) {
+		snprintf(message, 256, "%.160s: another daemon has this store open", dir);
+		close(*fd);
+		*fd = -1;
+		return BM_ELOCKED;
+	}
+	return 0;
+}
+
+/* LMDB leaves its data file open for programs that this one starts. */
+static int keep_to_ourselves(MDB_env *env)
+{
+	int fd, rc = mdb_env_get_fd(env, &fd);
+
+	if (!rc && fcntl(fd, F_SETFD, FD_CLOEXEC))
+		rc = errno;
+	return rc;
+}
+
+static struct db *new_db(bool writes)
+{
+	struct db *db = calloc(1, sizeof(*db));
+
+	if (!db)
+		return NULL;
+	db->lock_fd = -1;
+	db->dir_fd = -1;
+	db->room.can_write = true;
+	atomic_init(&db->read_only, !writes);
+	atomic_init(&db->scrub_wanted, false);
+	atomic_init(&db->scrubbing, false);
+	atomic_init(&db->erased, 0);
+	pthread_mutex_init(&db->lock, NULL);
+	pthread_cond_init(&db->changed, NULL);
+	return db;
+}
+
+int db_copy(struct db *db, int fd)
+{
+	int rc;
+
+	db_enter(db);
+	rc = mdb_env_copyfd(db->env, fd);
+	db_leave(db);
+	return env_error(rc);
+}
+
+void db_close(struct db *db)
+{
+	if (!db)
+		return;
+	scrub_close(db->scrub);
+	if (db->env)
+		mdb_env_close(db->env);
+	if (db->lock_fd >= 0)
+		close(db->lock_fd);
+	if (db->dir_fd >= 0)
+		close(db->dir_fd);
+	pthread_cond_destroy(&db->changed);
+	pthread_mutex_destroy(&db->lock);
+	free(db);
+}
+
+/* With new users kept out: true once the old ones have left. */
+static bool wait_alone(struct db *db)
+{
+	int64_t end = clock_monotonic_ns() + GROW_WAIT_MS * CLOCK_NS_PER_MS;
+	struct timespec until = {end / CLOCK_NS_PER_SEC, end % CLOCK_NS_PER_SEC};
+
+	while (db->users) {
+		if (pthread_cond_clockwait(&db->changed, &db->lock, CLOCK_MONOTONIC, &until))
+			return !db->users;
+	}
+	return true;
+}
+
+int db_grow(struct db *db, uint64_t map_size)
+{
+	MDB_envinfo info;
+	int rc = 0;
+
+	pthread_mutex_lock(&db->lock);
+	db->growing = true;
+	if (!wait_alone(db))
+		rc = MDB_READERS_FULL;
+	else if (!(rc = mdb_env_info(db->env, &info)) && map_size > info.me_mapsize)
+		rc = mdb_env_set_mapsize(db->env, map_size);
+	db->growing = false;
+	pthread_cond_broadcast(&db->changed);
+	pthread_mutex_unlock(&db->lock);
+	return env_error(rc);
+}
+
+bool db_is_read_only(const struct db *db)
+{
+	return atomic_load(&db->read_only);
+}
+
+int db_stat(struct db *db, struct db_stat *out)
+{
+	struct env_readers readers;
+	MDB_envinfo info;
+	MDB_stat stat;
+	bool known;
+
+	db_enter(db);
+	known = !env_list_readers(db->env, &readers) && !mdb_env_info(db->env, &info) &&
+		!mdb_env_stat(db->env, &stat);
+	db_leave(db);
+	if (!known)
+		return BM_EIO;
+	out->map_bytes = info.me_mapsize;
+	out->used_bytes = (uint64_t)(info.me_last_pgno + 1) * stat.ms_psize;
+	out->readers = readers.n;
+	out->oldest_reader = readers.n ? info.me_last_txnid - readers.oldest : 0;
+	return 0;
+}
+
+static int room_error(const struct db_room *room)
+{
+	if (!room->can_write)
+		return BM_EFULL;
+	return room->map.left < room->map.last ? BM_EMAPFULL : 0;
+}
+
+/* What there is room for, as the log has it. */
+static const char *state_of(const struct db_room *room)
+{
+	if (room_error(room))
+		return "nothing";
+	return db_room_grows(room) ? "everything" : "decisions and deletions";
+}
+
+/*
+ * A program that read the store beside this one and was killed still keeps its place, and every
+ * page that was freed since.
+ */
+static int clear_dead_readers(struct db *db)
+{
+	int dead = 0, rc = mdb_reader_check(db->env, &dead);
+
+	if (dead)
+		log_notice("dead_readers_cleared", "readers=%d", dead);
+	return rc;
+}
+
+void db_measure(struct db *db)
+{
+	struct db_room room;
+	const char *before;
+	int rc;
+
+	db_enter(db);
+	rc = clear_dead_readers(db);
+	if (!rc)
+		rc = room_measure(db->env, db->dir_fd, &room);
+	db_leave(db);
+	if (rc) {
+		log_error("room_unknown", "error=%s", mdb_strerror(rc));
+		return;
+	}
+	pthread_mutex_lock(&db->lock);
+	before = state_of(&db->room);
+	db->room = room;
+	pthread_mutex_unlock(&db->lock);
+	if (before != state_of(&room))
+		log_warning("store_room", "for=%s map_left=%llu disk_left=%llu", state_of(&room),
+			    (unsigned long long)room.map.left, (unsigned long long)room.disk.left);
+}
+
+void db_room(struct db *db, struct db_room *out)
+{
+	pthread_mutex_lock(&db->lock);
+	*out = db->room;
+	pthread_mutex_unlock(&db->lock);
+}
+
+int db_has_room(struct db *db)
+{
+	struct db_room room;
+
+	db_room(db, &room);
+	return room_error(&room);
+}
+
+/* A transaction of a user, or inside that of one. */
+static int txn_begin(struct db *db, MDB_txn *parent, unsigned flags, struct db_txn *txn)
+{
+	MDB_txn *handle;
+	int rc = mdb_txn_begin(db->env, parent, flags, &handle);
+
+	if (rc == MDB_READERS_FULL && !clear_dead_readers(db))
+		rc = mdb_txn_begin(db->env, parent, flags, &handle);
+
+	*txn = (struct db_txn){.db = db, .writes = !(flags & MDB_RDONLY)};
+	if (rc) {
+		if (!parent)
+			db_leave(db);
+		txn_fail(txn, rc, "begin");
+		return txn->error;
+	}
+	txn->handle = handle;
+	return 0;
+}
+
+int db_begin_read(struct db *db, struct db_txn *txn)
+{
+	db_enter(db);
+	return txn_begin(db, NULL, MDB_RDONLY, txn);
+}
+
+int db_begin_beside(const struct db_txn *view, struct db_txn *txn)
+{
+	struct db *db = view->db;
+	int error;
+
+	/* While the other is open the map stays where it is, so this need not wait as others do. */
+	pthread_mutex_lock(&db->lock);
+	db->users++;
+	pthread_mutex_unlock(&db->lock);
+	error = txn_begin(db, NULL, MDB_RDONLY, txn);
+	if (!error && mdb_txn_id(txn->handle) != mdb_txn_id(view->handle)) {
+		db_abort(txn);
+		error = BM_EBUSY;
+	}
+	return error;
+}
+
+static int scrub_failed(struct db *db, int rc)
+{
+	int error = env_error(rc);
+
+	log_error("scrub_failed", "error=%s", mdb_strerror(rc));
+	/* Whether the disk holds what was to go is not known, nor what it takes next. */
+	if (error == BM_EIO || error == BM_EFULL)
+		atomic_store(&db->read_only, true);
+	return error;
+}
+
+/*
+ * What the last commit wrote is clean before the next one begins. The commit stands, whatever
+ * becomes of this.
+ */
+static int clear_commit(struct db *db, size_t txn)
+{
+	int rc = db->scrub && txn ? scrub_commit(db->scrub, txn) : 0;
+
+	db->unclean = rc ? txn : 0;
+	return rc ? scrub_failed(db, rc) : 0;
+}
+
+int db_begin_write(struct db *db, struct db_txn *txn)
+{
+	int error;
+
+	*txn = (struct db_txn){.db = db, .error = BM_EREADONLY};
+	if (db_is_read_only(db))
+		return BM_EREADONLY;
+	db_enter(db);
+	error = clear_commit(db, db->unclean);
+	if (!error)
+		return txn_begin(db, NULL, 0, txn);
+	db_leave(db);
+	txn->error = error;
+	return error;
+}
+
+void db_want_scrub(struct db *db)
+{
+	MDB_envinfo info;
+
+	if (!db->scrub)
+		return;
+	/* The transaction under way will be the next. */
+	if (!mdb_env_info(db->env, &info))
+		atomic_store(&db->erased, info.me_last_txnid + 1);
+	atomic_store(&db->scrub_wanted, true);
+}
+
+bool db_wants_scrub(const struct db *db)
+{
+	return atomic_load(&db->scrub_wanted) || atomic_load(&db->scrubbing);
+}
+
+/*
+ * A round clears what was erased before it, once no reader sees that any more; what is
+ * erased meanwhile asks for another.
+ */
+static bool starts_round(struct db *db, size_t oldest)
+{
+	if (atomic_load(&db->scrubbing))
+		return true;
+	if (oldest < atomic_load(&db->erased))
+		return false;
+	atomic_store(&db->scrub_wanted, false);
+	return true;
+}
+
+int db_scrub(struct db *db, bool *more)
+{
+	struct env_readers readers;
+	struct db_txn txn;
+	int rc, error = db_begin_write(db, &txn);
+
+	*more = false;
+	if (error)
+		return error;
+	rc = env_list_readers(db->env, &readers);
+	if (!rc && starts_round(db, readers.oldest))
+		rc = scrub_step(db->scrub, readers.oldest, more);
+	atomic_store(&db->scrubbing, *more);
+	if (rc)
+		atomic_store(&db->scrub_wanted, true);
+	db_abort(&txn);
+	return rc ? scrub_failed(db, rc) : 0;
+}
+
+int db_begin_nested(struct db_txn *parent, struct db_txn *txn)
+{
+	int error = txn_begin(parent->db, parent->handle, 0, txn);
+
+	txn->parent = parent;
+	return error;
+}
+
+static bool disk_is_full(const struct db *db)
+{
+	struct statvfs fs;
+
+	return !fstatvfs(db->dir_fd, &fs) && fs.f_bavail == 0;
+}
+
+int db_commit(struct db_txn *txn)
+{
+	MDB_txn *handle = txn->handle;
+	size_t id;
+	int rc;
+
+	if (txn->error || !handle) {
+		db_abort(txn);
+		return txn->error;
+	}
+	txn->handle = NULL;
+	id = mdb_txn_id(handle);
+	rc = mdb_txn_commit(handle);
+	if (!rc && txn->writes && !txn->parent)
+		(void)clear_commit(txn->db, id);
+	if (!txn->parent)
+		db_leave(txn->db);
+	if (!rc)
+		return 0;
+	/* LMDB calls a write that was cut short EIO, and on a full disk they are. */
+	if (rc == EIO && disk_is_full(txn->db))
+		rc = ENOSPC;
+	txn_fail(txn, rc, "commit");
+	/*
+	 * What is on disk after a failed write or sync is not known. A full map is
+	 * noticed while pages are taken, before any is written.
+	 */
+	if (!txn->parent && rc != MDB_MAP_FULL)
+		atomic_store(&txn->db->read_only, true);
+	/* A nested one may have handed over half of its pages: keep none of the parent. */
+	if (txn->parent && !txn->parent->error)
+		txn->parent->error = txn->error;
+	return txn->error;
+}
+
+void db_abort(struct db_txn *txn)
+{
+	if (!txn->handle)
+		return;
+	mdb_txn_abort(txn->handle);
+	txn->handle = NULL;
+	if (!txn->parent)
+		db_leave(txn->db);
+}
+
+/* The pages that bytes in the map are on. */
+static struct bytes pages_of(struct bytes part)
+{
+	size_t page = (size_t)sysconf(_SC_PAGESIZE);
+	size_t before = (uintptr_t)part.data % page;
+
+	return (struct bytes){part.data - before, (before + part.len + page - 1) / page * page};
+}
+
+bool db_is_resident(struct bytes part)
+{
+	struct bytes pages = pages_of(part);
+	size_t page = (size_t)sysconf(_SC_PAGESIZE), step = 1024;
+	unsigned char there[1024];
+
+	for (size_t at = 0; at < pages.len; at += step * page) {
+		size_t len = pages.len - at < step * page ? pages.len - at : step * page;
+
+		if (mincore((void *)(uintptr_t)(pages.data + at), len, there))
+			return true;
+		for (size_t i = 0; i < len / page; i++) {
+			if (!(there[i] & 1))
+				return false;
+		}
+	}
+	return true;
+}
+
+void db_prefetch(struct bytes part)
+{
+	struct bytes pages = pages_of(part);
+
+	/* Where the hint is refused the bytes are read when they are looked at. */
+	if (madvise((void *)(uintptr_t)pages.data, pages.len, MADV_WILLNEED))
+		log_debug("prefetch_failed", "error=%s", strerror(errno));
+}
+
+/*
+ * Who serves a store reads single pages here and there, and says what it wants of long runs
+ * (db_prefetch); who reads it for a copy or a check reads it all.
+ */
+static int open_env(struct db *db, const char *dir, const struct db_options *options, bool writes)
+{
+	int rc = mdb_env_create(&db->env);
+
+	if (!rc)
+		rc = mdb_env_set_mapsize(db->env, options->map_size);
+	if (!rc)
+		rc = mdb_env_set_maxdbs(db->env, DB_TABLES);
+	if (!rc)
+		rc = mdb_env_set_maxreaders(db->env, MAX_READERS);
+	if (!rc)
+		rc = mdb_env_open(db->env, dir, MDB_NOTLS | (writes ? MDB_NORDAHEAD : MDB_RDONLY),
+				  0600);
+	if (!rc)
+		rc = keep_to_ourselves(db->env);
+	if (!rc)
+		rc = clear_dead_readers(db);
+	/* A new data file outlives a power cut only once its name is on disk. */
+	if (!rc && writes && fsync(db->dir_fd))
+		rc = errno;
+	return rc;
+}
+
+/* With create, those that are not there yet, too. */
+static int open_tables(struct db *db, bool create)
+{
+	struct db_txn txn;
+	int error = create ? db_begin_write(db, &txn) : db_begin_read(db, &txn);
+
+	if (error)
+		return error;
+	for (int i = 0; !txn.error && i < DB_TABLES; i++) {
+		int rc = mdb_dbi_open(txn.handle, table_names[i], create ? MDB_CREATE : 0,
+				      &db->tables[i]);
+
+		if (rc == MDB_NOTFOUND)
+			db->tables[i] = DB_NO_TABLE;
+		else if (rc)
+			txn_fail(&txn, rc, "open_table");
+	}
+	return db_commit(&txn);
+}
+
+/* In DB_META while deleted data may be anywhere in the file, since it is written without a scrub.
+ */
+static struct bytes unscrubbed_key(void)
+{
+	return bytes_of_text("unscrubbed");
+}
+
+static int is_unscrubbed(struct db *db, bool *out)
+{
+	struct bytes value;
+	struct db_txn txn;
+	int error = db_begin_read(db, &txn);
+
+	if (error)
+		return error;
+	*out = db_get(&txn, DB_META, unscrubbed_key(), &value);
+	db_abort(&txn);
+	return txn.error;
+}
+
+static int mark_unscrubbed(struct db *db, bool unscrubbed)
+{
+	struct db_txn txn;
+	int error = db_begin_write(db, &txn);
+
+	if (error)
+		return error;
+	if (unscrubbed)
+		db_put(&txn, DB_META, unscrubbed_key(), (struct bytes){0});
+	else
+		db_delete(&txn, DB_META, unscrubbed_key());
+	return db_commit(&txn);
+}
+
+static int open_scrub(struct db *db, enum db_scrubbing scrubbing, bool was_unscrubbed,
+		      char message[256])
+{
+	int rc;
+
+	if (scrubbing == DB_NO_SCRUB)
+		return 0;
+	if (was_unscrubbed)
+		log_notice("scrub_all", "reason=%s",
+			   "the store was written without a scrub, so every page is read once");
+	rc = scrub_open(db->env, was_unscrubbed || scrubbing == DB_SCRUB_ALL, &db->scrub);
+	if (rc == MDB_VERSION_MISMATCH)
+		snprintf(message, 256,
+			 "the store has a page format in which deleted data cannot be overwritten; "
+			 "store.scrub: false leaves them in the file");
+	return env_error(rc);
+}
+
+/* The pages of the last commit are cleared before the next one, which may make tables. */
+static int open_to_write(struct db *db, enum db_scrubbing scrubbing, char message[256])
+{
+	bool unscrubbed = false;
+	int error = is_unscrubbed(db, &unscrubbed);
+
+	if (!error)
+		error = open_scrub(db, scrubbing, unscrubbed, message);
+	if (!error)
+		error = open_tables(db, true);
+	if (!error && unscrubbed != (scrubbing == DB_NO_SCRUB))
+		error = mark_unscrubbed(db, !unscrubbed);
+	if (!error)
+		db_measure(db);
+	return error;
+}
+
+/* A reader leaves the daemon's lock alone: LMDB's own is between the two. */
+static int open_db(struct db *db, const char *dir, const struct db_options *options, bool writes,
+		   char message[256])
+{
+	int rc, error = db_open_dir(dir, &db->dir_fd, message);
+
+	if (!error && writes)
+		error = lock_dir(dir, &db->lock_fd, message);
+	if (error)
+		return error;
+	rc = open_env(db, dir, options, writes);
+	error = env_error(rc);
+	if (rc)
+		snprintf(message, 256, "%.160s: %s", dir, mdb_strerror(rc));
+	if (!error)
+		error = open_tables(db, false);
+	if (!error && writes)
+		error = open_to_write(db, options->scrubbing, message);
+	if (error && !*message)
+		snprintf(message, 256, "%.160s: %s", dir, bm_error_text(error));
+	return error;
+}
+
+static int new_open_db(const char *dir, const struct db_options *options, bool writes,
+		       struct db **out, char message[256])
+{
+	struct db *db = new_db(writes);
+	int error;
+
+	*message = '\0';
+	if (!db)
+		return BM_ENOMEM;
+	error = open_db(db, dir, options, writes, message);
+	if (error) {
+		db_close(db);
+		return error;
+	}
+	*out = db;
+	return 0;
+}
+
+int db_open(const char *dir, const struct db_options *options, struct db **out, char message[256])
+{
+	return new_open_db(dir, options, true, out, message);
+}
+
+int db_open_reader(const char *dir, uint64_t map_size, struct db **out, char message[256])
+{
+	const struct db_options options = {.map_size = map_size};
+
+	return new_open_db(dir, &options, false, out, message);
+}

@@ -1,0 +1,49 @@
+/*
+ * The environment behind the door, and what the files of this module share.
+ */
+#ifndef STORE_DB_ENV_H
+#define STORE_DB_ENV_H
+
+#include <limits.h>
+#include <lmdb.h>
+#include <pthread.h>
+#include <stdatomic.h>
+
+#include "db.h"
+#include "scrub.h"
+
+struct db {
+	MDB_env *env;
+	MDB_dbi tables[DB_TABLES];
+	int lock_fd, dir_fd;
+	atomic_bool read_only;
+	struct scrub *scrub; /* the writer's; NULL where deleted data stay in the file */
+	size_t unclean;      /* the last transaction, where scrub_commit has failed; or 0 */
+	atomic_bool scrub_wanted, scrubbing;
+	atomic_size_t erased; /* the last transaction that asked for a scrub */
+
+	/* The map moves when it grows, and only while nobody looks at it. */
+	pthread_mutex_t lock;
+	pthread_cond_t changed;
+	unsigned users;
+	bool growing;
+	struct db_room room; /* as last measured */
+};
+
+/* A table that came with a later version than the store that is only read. */
+#define DB_NO_TABLE UINT_MAX
+
+/* The read transactions under way, of all programs. */
+struct env_readers {
+	unsigned n;
+	size_t oldest; /* the number of the oldest one's state; SIZE_MAX for none */
+};
+/* errno's value on failure. */
+int env_list_readers(MDB_env *env, struct env_readers *out) BM_MUST_CHECK;
+
+/* The error for an errno or an MDB code. */
+int env_error(int rc) BM_MUST_CHECK;
+/* Logs a failure and makes it the transaction's error, unless it has one. */
+void txn_fail(struct db_txn *txn, int rc, const char *what);
+
+#endif

@@ -1,0 +1,44 @@
+/*
+ * A store as a stream that any later version, a store under another key, and
+ * other software can read: docs/dump.md has the format. What comes out of here is
+ * neither sealed nor turned; whoever calls keeps it off the disk.
+ *
+ * Thread: any; a load is the store's only writer.
+ * Errors: BM_EDUMP for what is damaged, cut or of another format, BM_EMODEL where the
+ * store's pack is not the model of a gallery, BM_EIO with errno where it cannot be
+ * written, and those of gallery.
+ * Owns: nothing; buffers are wiped.
+ */
+#ifndef STORE_DUMP_DUMP_H
+#define STORE_DUMP_DUMP_H
+
+#include <stdint.h>
+
+#include "biomatch/error.h"
+#include "store/changes/changes.h"
+#include "store/db/db.h"
+#include "store/gallery/gallery.h"
+
+struct dump_counts {
+	uint64_t galleries, subjects, encounters, images;
+};
+
+/* Writes all galleries as they are at one moment. */
+int dump_write(struct gallery_store *store, int64_t now_ms, int fd,
+	       struct dump_counts *counts) BM_MUST_CHECK;
+/*
+ * The SHA-256 of the records that dump_write would write, without its header, and the place in the
+ * change log that they are of: stores at the same place hold the same.
+ */
+#define DUMP_SHA256_LEN 32
+int dump_digest(struct gallery_store *store, uint8_t out[DUMP_SHA256_LEN],
+		struct changes_place *place) BM_MUST_CHECK;
+/*
+ * Adds what a dump holds to a store that has no gallery of these names, in many
+ * transactions: after an error the store holds a part of it, and is to be thrown away. The
+ * last one leaves an entry in the audit log, "load", with the dump's SHA-256.
+ */
+int dump_load(struct gallery_store *store, struct db *db, int64_t now_ms, int fd,
+	      struct dump_counts *counts) BM_MUST_CHECK;
+
+#endif

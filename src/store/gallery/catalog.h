@@ -1,0 +1,35 @@
+/*
+ * The records of the store and of its galleries.
+ */
+#ifndef STORE_GALLERY_CATALOG_H
+#define STORE_GALLERY_CATALOG_H
+
+#include "handle.h"
+
+/* BM_ENOREFERENCE in a store that is new. */
+int catalog_read_store(struct db_txn *txn, struct store_record *out) BM_MUST_CHECK;
+void catalog_write_store(struct db_txn *txn, struct store_record *record);
+
+/* Reads a gallery's record. BM_ENOGALLERY. */
+int catalog_find(struct db_txn *txn, const char *name, struct gallery_record *out) BM_MUST_CHECK;
+/* Reads the first one whose name sorts after this one, "" for the first. BM_ENOGALLERY at the end.
+ */
+int catalog_next(struct db_txn *txn, const char *name, struct gallery_record *out) BM_MUST_CHECK;
+void catalog_to_info(const struct gallery_record *record, struct gallery_info *info);
+/* What rows and models need of a gallery's record. */
+struct gallery_record catalog_record(const struct gallery_info *info);
+/* Which of the store's packs has this digest; NULL for none. */
+const struct pack *catalog_pack(const struct gallery_store *store,
+				const uint8_t digest[PACK_SHA256_LEN]);
+/* BM_EMODEL when a vector of the store's pack is not like those of the gallery. */
+int catalog_fits(const struct gallery_store *store, const struct gallery_record *record,
+		 size_t dim) BM_MUST_CHECK;
+/* Writes a gallery's record with a fresh checksum; errors stick to the transaction. */
+void catalog_write(struct db_txn *txn, struct gallery_record *record);
+
+/* A number for a new gallery; never given twice. */
+int catalog_take_id(struct db_txn *txn, uint32_t *id) BM_MUST_CHECK;
+/* The name of the gallery of this number; galleries are few. */
+int catalog_name(struct db_txn *txn, uint32_t id, char out[GALLERY_NAME_MAX + 1]) BM_MUST_CHECK;
+
+#endif

@@ -1,0 +1,27 @@
+/*
+ * The order of expiry.
+ */
+#ifndef STORE_GALLERY_EXPIRY_H
+#define STORE_GALLERY_EXPIRY_H
+
+#include "subjects.h"
+
+/*
+ * The order of expiry keeps a place for each encounter of a subject that no legal hold
+ * keeps; errors stick to the transaction.
+ */
+void expiry_add(struct db_txn *txn, uint32_t gallery, const struct subject *subject,
+		const struct stored_encounter *encounter);
+void expiry_remove(struct db_txn *txn, uint32_t gallery, const struct subject *subject,
+		   const struct stored_encounter *encounter);
+bool expiry_has(struct db_txn *txn, uint32_t gallery, const struct subject *subject,
+		const struct stored_encounter *encounter);
+/* Leaves a mark in the place of a subject, until its forget_ms; and takes it away. */
+void expiry_mark(struct db_txn *txn, uint32_t gallery, const struct subject *subject);
+void expiry_unmark(struct db_txn *txn, uint32_t gallery, const struct subject *subject);
+/* Makes the order for a store that has none. */
+int expiry_build(struct db_txn *txn) BM_MUST_CHECK;
+/* Counts the places of encounters; *faults is raised by those that are damaged. */
+int expiry_check(struct db_txn *txn, uint64_t *places, uint64_t *faults) BM_MUST_CHECK;
+
+#endif

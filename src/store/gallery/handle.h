@@ -1,0 +1,36 @@
+/*
+ * The store and a snapshot of it, as the files of this module see them.
+ */
+#ifndef STORE_GALLERY_HANDLE_H
+#define STORE_GALLERY_HANDLE_H
+
+#include <pthread.h>
+
+#include "record.h"
+
+struct heads;
+struct rotation;
+struct gather;
+
+struct gallery_store {
+	struct db *db;
+	const struct keys *keys;
+	const struct pack *pack;
+	const struct pack *staged; /* of a second model; NULL for none */
+	uint32_t segment_rows;
+	uint32_t version; /* of the file; an older one that is only read keeps its own */
+	int (*erased)(void *ctx, const uint8_t owner[REQUESTS_OWNER_LEN], struct bytes tag);
+	void *erased_ctx;
+	bool passes_changes;   /* the change log keeps none */
+	struct gather *gather; /* new rows that are not in the tail yet; NULL for none */
+	pthread_mutex_t lock;  /* rotations */
+	struct rotation *rotations;
+	struct heads *heads; /* of the gallery whose duplicates were last searched for */
+};
+
+struct gallery_snapshot {
+	struct gallery_store *store;
+	struct db_txn txn;
+};
+
+#endif

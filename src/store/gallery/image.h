@@ -1,0 +1,23 @@
+/*
+ * Kept pictures.
+ */
+#ifndef STORE_GALLERY_IMAGE_H
+#define STORE_GALLERY_IMAGE_H
+
+#include "handle.h"
+
+/* The picture of an encounter that was just put. BM_EEXISTS, BM_EIMGSIZE. */
+int image_keep(const struct gallery_store *store, struct db_txn *txn, uint32_t gallery,
+	       const uint8_t *pseudonym, const struct stored_encounter *encounter,
+	       struct bytes picture) BM_MUST_CHECK;
+/* Removes what is kept of an encounter, if anything; errors stick to the transaction. */
+void image_drop(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym,
+		const struct stored_encounter *encounter);
+bool image_exists(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym,
+		  const struct stored_encounter *encounter);
+/* The picture in the arena. BM_ENOIMAGE, BM_ECORRUPT. */
+int image_read(const struct gallery_store *store, struct db_txn *txn, uint32_t gallery,
+	       const uint8_t *pseudonym, const struct stored_encounter *encounter,
+	       struct arena *arena, struct bytes *out) BM_MUST_CHECK;
+
+#endif

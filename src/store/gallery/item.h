@@ -1,0 +1,19 @@
+/*
+ * Items: what the service keeps beside the galleries.
+ */
+#ifndef STORE_GALLERY_ITEM_H
+#define STORE_GALLERY_ITEM_H
+
+#include "handle.h"
+
+/* Writes or removes the item of a change, and logs it. */
+int item_apply(const struct gallery_store *store, struct db_txn *txn,
+	       const struct gallery_change *change) BM_MUST_CHECK;
+/* Erases what belongs to an owner, or to all that begin so, from the log, too. */
+int item_erase_owned(const struct gallery_store *store, struct db_txn *txn,
+		     struct bytes owner) BM_MUST_CHECK;
+/* Unseals every item; *faults is raised by those that are damaged. */
+int item_check(const struct gallery_store *store, struct db_txn *txn, struct arena *arena,
+	       uint64_t *faults) BM_MUST_CHECK;
+
+#endif

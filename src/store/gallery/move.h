@@ -1,0 +1,25 @@
+/*
+ * From a segment back to the tail.
+ */
+#ifndef STORE_GALLERY_MOVE_H
+#define STORE_GALLERY_MOVE_H
+
+#include "handle.h"
+#include "segment.h"
+
+/*
+ * Rows moved in one transaction: some ten milliseconds of the writer's time, and a bound
+ * on the pages that LMDB holds, as it keeps those of its largest transaction for good.
+ */
+#define STEP_ROWS 256
+/* Moves rows to the tail, under the key that rows get there; they keep their numbers. */
+int rows_move(struct gallery_store *store, struct db_txn *txn, struct gallery_record *gallery,
+	      const uint64_t *rows, size_t n) BM_MUST_CHECK;
+/*
+ * Moves the first rows of a segment to the tail. Once all have moved they are a segment again:
+ * those of other segments lie between them and the rest of the tail.
+ */
+int segment_empty(struct gallery_store *store, struct db_txn *txn, struct gallery_record *gallery,
+		  const struct segment *segment) BM_MUST_CHECK;
+
+#endif

@@ -1,0 +1,14 @@
+/*
+ * The changes that the change log has, each by itself.
+ */
+#ifndef STORE_GALLERY_PRIMITIVE_H
+#define STORE_GALLERY_PRIMITIVE_H
+
+#include "handle.h"
+
+/* Makes a change and logs it; whether changes may be made here was asked before. */
+int primitive_apply(struct gallery_store *store, struct db_txn *txn,
+		    const struct gallery_change *change,
+		    struct gallery_outcome *outcome) BM_MUST_CHECK;
+
+#endif

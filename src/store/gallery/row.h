@@ -1,0 +1,50 @@
+/*
+ * Single rows, in the tail or in a segment.
+ */
+#ifndef STORE_GALLERY_ROW_H
+#define STORE_GALLERY_ROW_H
+
+#include "record.h"
+
+/* A row found: borrowed from the map. */
+struct row {
+	struct row_facts facts;
+	const float *floats;
+	/* Where floats point when LMDB put a short row on an odd address. */
+	float copy[PACK_MAX_DIM];
+};
+
+/* Finds a row in the tail or its segment, its checksums verified. BM_ECORRUPT when missing. */
+int row_read(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row,
+	     struct row *out) BM_MUST_CHECK;
+/* Takes a tail value apart; the checksums are for row_verify. */
+int tail_row_parse(struct bytes value, size_t dim, struct row *out) BM_MUST_CHECK;
+/* The checksum of a row's facts. */
+int facts_verify(const struct row_facts *facts) BM_MUST_CHECK;
+/* Whether it can be a template: of unit length, and so finite. */
+bool row_is_unit(const float *floats, size_t dim);
+/* The two checksums of a row, and that its template is one. */
+int row_verify(const struct row_facts *facts, const float *floats, size_t dim) BM_MUST_CHECK;
+void row_seal(struct row_facts *facts, const float *floats, size_t dim);
+/* The gallery's tail from a row on. */
+void tail_from(struct db_txn *txn, uint32_t gallery, uint64_t row, struct db_each *out);
+/* The number of the oldest row; the next one's where there is none. */
+uint64_t rows_first(struct db_txn *txn, const struct gallery_record *gallery);
+/* Gives a new row its number and checksums, and counts it among the gallery's tail rows. */
+void row_number(struct gallery_record *gallery, uint64_t row, struct row_facts *facts,
+		const float *floats);
+/* Writes one that has a number to the tail. */
+void row_write(struct db_txn *txn, uint32_t set, size_t dim, const struct row_facts *facts,
+	       const float *floats);
+/* Adds a tail row under a number; facts->row is set, and the gallery's counters are kept. */
+void row_add(struct db_txn *txn, struct gallery_record *gallery, uint64_t row,
+	     struct row_facts *facts, const float *floats);
+/* The same under the gallery's next number. */
+void row_append(struct db_txn *txn, struct gallery_record *gallery, struct row_facts *facts,
+		const float *floats);
+/* What gallery_record.rows_sum has to be. */
+int rows_sum(struct db_txn *txn, const struct gallery_record *gallery, uint64_t *out) BM_MUST_CHECK;
+/* Removes a row and its bytes from the tail or its segment. */
+int row_remove(struct db_txn *txn, struct gallery_record *gallery, uint64_t row) BM_MUST_CHECK;
+
+#endif

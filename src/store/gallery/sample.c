@@ -1,0 +1,192 @@
+#include <assert.h>
+
+#include "catalog.h"
+#include "handle.h"
+#include "match/score/score.h"
+#include "record.h"
+#include "rotation.h"
+#include "row.h"
+#include "segment.h"
+#include "staged.h"
+#include "subjects.h"
+
+/* SplitMix64 (Steele, Lea and Flood, 2014): good enough to draw by, and no system call. */
+static uint64_t sample_draw(uint64_t *state)
+{
+	uint64_t z = (*state += UINT64_C(0x9e3779b97f4a7c15));
+
+	z = (z ^ (z >> 30)) * UINT64_C(0xbf58476d1ce4e5b9);
+	z = (z ^ (z >> 27)) * UINT64_C(0x94d049bb133111eb);
+	return z ^ (z >> 31);
+}
+
+/*
+ * Rows are drawn from here on; those of deleted subjects below are mostly gone. While
+ * a gallery is re-encoded, the rows that have been moved stand for all.
+ */
+static uint64_t first_row(struct db_txn *txn, const struct gallery_record *gallery)
+{
+	uint64_t first = rows_first(txn, gallery);
+	uint64_t start = generation_first_row(row_generation(gallery->next_row));
+
+	return first < start ? start : first;
+}
+
+/* A row of the first segment at or above the one drawn: gaps between segments are few. */
+static bool read_sealed(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row,
+			uint64_t any, struct row *out)
+{
+	struct segment segment;
+	const float *part;
+	uint32_t at;
+
+	if (!segment_at_or_after(txn, gallery, row, &segment) || !segment.head.rows)
+		return false;
+	at = (uint32_t)(any % segment.head.rows);
+	if (!(segment.live[at / 64] >> (at % 64) & 1))
+		return false;
+	part = segment_part(txn, gallery, &segment, at / PART_ROWS);
+	if (!part)
+		return false;
+	out->facts = segment.facts[at];
+	out->floats = part + (size_t)(at % PART_ROWS) * gallery->dim;
+	return true;
+}
+
+/* False where the draw met no row: it was deleted. */
+static bool read_drawn(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row,
+		       uint64_t any, struct row *out)
+{
+	struct record_key key = row_key(gallery->set, row);
+	struct bytes value;
+
+	if (db_get(txn, DB_TAIL, key_bytes(&key), &value)) {
+		if (tail_row_parse(value, gallery->dim, out))
+			return false;
+	} else if (!read_sealed(txn, gallery, row, any, out)) {
+		return false;
+	}
+	return !row_verify(&out->facts, out->floats, gallery->dim);
+}
+
+static bool sample_has(const uint8_t (*people)[KEYS_PSEUDONYM_LEN], size_t n,
+		       const uint8_t subject[KEYS_PSEUDONYM_LEN])
+{
+	for (size_t i = 0; i < n; i++) {
+		if (!memcmp(people[i], subject, KEYS_PSEUDONYM_LEN))
+			return true;
+	}
+	return false;
+}
+
+static struct gallery_stranger sample_score(const struct row *row, const struct turned *probe)
+{
+	const float cosine = score_dot(row->floats, probe->probe, probe->pack->dim);
+	struct gallery_stranger out = {
+		.score = turned_score(probe, row->floats, cosine),
+		.recognisability = capture_recognisability(row->facts.capture),
+	};
+
+	memcpy(&out.person, row->facts.subject, sizeof(out.person));
+	return out;
+}
+
+static size_t score_drawn(struct gallery_snapshot *snapshot, const struct gallery_record *gallery,
+			  const uint8_t *subject, const struct turned *probe, uint64_t seed,
+			  struct gallery_stranger *out, size_t n)
+{
+	struct db_txn *txn = &snapshot->txn;
+	uint64_t first = first_row(txn, gallery);
+	uint8_t people[GALLERY_MAX_SAMPLE][KEYS_PSEUDONYM_LEN];
+	size_t found = 0;
+	struct row row;
+
+	if (first >= gallery->next_row)
+		return 0;
+	for (size_t tries = 0; tries < 2 * n && found < n && !txn->error; tries++) {
+		uint64_t at = first + sample_draw(&seed) % (gallery->next_row - first);
+
+		if (!read_drawn(txn, gallery, at, sample_draw(&seed), &row) ||
+		    row.facts.expires_ms == INT64_MIN ||
+		    !memcmp(row.facts.subject, subject, KEYS_PSEUDONYM_LEN) ||
+		    sample_has(people, found, row.facts.subject))
+			continue;
+		memcpy(people[found], row.facts.subject, KEYS_PSEUDONYM_LEN);
+		out[found++] = sample_score(&row, probe);
+	}
+	return found;
+}
+
+/* The probe as the gallery's newest rows are stored, and the pseudonym of whom it is to show. */
+static int sample_turn(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
+		       const char *other_than, const float *probe, size_t dim,
+		       struct gallery_record *record, uint8_t subject[KEYS_PSEUDONYM_LEN],
+		       float *rotated, struct turned *turned)
+{
+	int error = catalog_find(&snapshot->txn, gallery->name, record);
+
+	if (!error && gallery->is_staged)
+		*record = staged_view(record);
+	if (!error)
+		error = catalog_fits(snapshot->store, record, dim);
+	if (!error)
+		error = subject_pseudonym(snapshot->store, record->id, other_than, subject);
+	if (!error)
+		error = rotation_apply(snapshot->store, record->set,
+				       row_generation(record->next_row), probe, dim, rotated);
+	if (!error)
+		error = turned_init(snapshot->store, record->set, row_generation(record->next_row),
+				    catalog_pack(snapshot->store, record->digest), rotated, turned);
+	return error;
+}
+
+int gallery_sample(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
+		   const char *other_than, const float *probe, size_t dim, uint64_t seed,
+		   struct gallery_stranger *out, size_t max, size_t *n)
+{
+	_Alignas(64) float rotated[PACK_MAX_DIM];
+	uint8_t subject[KEYS_PSEUDONYM_LEN];
+	struct gallery_record record;
+	struct turned turned;
+	int error = sample_turn(snapshot, gallery, other_than, probe, dim, &record, subject,
+				rotated, &turned);
+
+	assert(max <= GALLERY_MAX_SAMPLE);
+	*n = 0;
+	if (error)
+		return error;
+	*n = score_drawn(snapshot, &record, subject, &turned, seed, out, max);
+	bytes_wipe(rotated, dim * sizeof(float));
+	return snapshot->txn.error;
+}
+
+int gallery_sample_rows(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
+			const char *other_than, const float *probe, size_t dim,
+			const uint64_t *rows, size_t max, struct gallery_stranger *out, size_t *n)
+{
+	_Alignas(64) float rotated[PACK_MAX_DIM];
+	uint8_t subject[KEYS_PSEUDONYM_LEN], people[GALLERY_MAX_SAMPLE][KEYS_PSEUDONYM_LEN];
+	struct gallery_record record;
+	struct turned turned;
+	struct row row;
+	int error = sample_turn(snapshot, gallery, other_than, probe, dim, &record, subject,
+				rotated, &turned);
+
+	assert(max <= GALLERY_MAX_SAMPLE);
+	*n = 0;
+	if (error)
+		return error;
+	for (size_t i = 0; i < max; i++) {
+		/* Rows of an older generation of the key are on their way to a later number. */
+		if (row_generation(rows[i]) != row_generation(record.next_row) ||
+		    row_read(&snapshot->txn, &record, rows[i], &row) ||
+		    row.facts.expires_ms == INT64_MIN ||
+		    !memcmp(row.facts.subject, subject, KEYS_PSEUDONYM_LEN) ||
+		    sample_has(people, *n, row.facts.subject))
+			continue;
+		memcpy(people[*n], row.facts.subject, KEYS_PSEUDONYM_LEN);
+		out[(*n)++] = sample_score(&row, &turned);
+	}
+	bytes_wipe(rotated, dim * sizeof(float));
+	return snapshot->txn.error;
+}

@@ -1,0 +1,536 @@
+#include "scan.h"
+
+#include <stdlib.h>
+
+#include "base/priority.h"
+#include "match/score/score.h"
+#include "row.h"
+#include "segment.h"
+
+_Static_assert(GALLERY_MAX_SEARCHES <= CODE_MAX_PROBES, "a scan takes every search of a pass");
+
+/* A plane in so many is looked for in memory, and after one that was not there so many on end. */
+#define LOOK_EVERY 32
+#define COLD_FOR   64
+/* Segments that are asked for from disk ahead of the scan: 2 to 10 MB. */
+#define READ_AHEAD 8
+
+/*
+ * Between two offers of the processor: some 0.1 to 0.3 ms, in rows times searches. A row that is
+ * scored from its floats takes as long as so many codes.
+ */
+#define OFFER_WORK  (8 * SEGMENT_ROWS)
+#define FLOATS_WORK 10
+
+/* Rows of the tail that are asked for from memory at once. */
+#define TAIL_BATCH 16
+
+/* One thread's part of a pass. */
+struct scan {
+	struct gallery_pass *pass;
+	struct db_txn *txn;
+	size_t m; /* seeks that have not been stopped */
+	struct seek *seeks[GALLERY_MAX_SEARCHES];
+	struct code_query queries[GALLERY_MAX_SEARCHES];
+	struct hits best[GALLERY_MAX_SEARCHES];
+	uint64_t compared;
+	struct segment segment;
+	unsigned taken;     /* segments */
+	size_t work;        /* since the processor was last offered */
+	unsigned cold;      /* segments whose planes are still to be looked for in memory */
+	uint64_t ahead_row; /* segments before it have been asked for from disk */
+};
+
+static bool scan_is_among(const uint64_t *list, size_t n, uint64_t value)
+{
+	for (size_t i = 0; i < n; i++) {
+		if (list[i] == value)
+			return true;
+	}
+	return !n;
+}
+
+static bool scan_wants_subject(const struct seek *seek, const uint8_t *subject)
+{
+	const struct gallery_filter *filter = seek->search->filter;
+
+	if (seek->search->other_than && !memcmp(seek->other_than, subject, KEYS_PSEUDONYM_LEN))
+		return false;
+	if (!filter || !filter->n_subjects)
+		return true;
+	for (size_t i = 0; i < filter->n_subjects; i++) {
+		if (!memcmp(seek->subjects[i], subject, KEYS_PSEUDONYM_LEN))
+			return true;
+	}
+	return false;
+}
+
+/* Whether a row is to be searched at all; asked only of rows whose score matters. */
+static bool scan_wants(const struct seek *seek, const struct row_facts *facts)
+{
+	const struct gallery_filter *filter = seek->search->filter;
+
+	if (facts->expires_ms <= seek->search->now_ms || facts->row < seek->search->from_row ||
+	    !scan_wants_subject(seek, facts->subject))
+		return false;
+	if (!filter)
+		return true;
+	return scan_is_among(seek->types, filter->n_types, facts->type) &&
+	       scan_is_among(seek->sites, filter->n_sites, facts->site) &&
+	       capture_ms(facts->capture) >= filter->captured_from_ms &&
+	       capture_ms(facts->capture) < filter->captured_before_ms;
+}
+
+/* The less certain both sides are, the more a score has to reach. */
+static bool scan_reaches(const struct gallery_pass *pass, const struct gallery_search *search,
+			 const struct row_facts *facts, float score)
+{
+	return score >= search->threshold + pack_margin(pass->pack, search->recognisability,
+							capture_recognisability(facts->capture));
+}
+
+/* Which of a seek's probes is like this row. */
+static size_t scan_turn_of(const struct gallery_pass *pass, uint64_t row)
+{
+	return row_generation(row) != pass->generations[0];
+}
+
+/* A row whose score is known. */
+static int scan_consider(struct scan *scan, size_t i, const struct row_facts *facts,
+			 const float *floats)
+{
+	size_t dim = scan->pass->gallery->dim;
+	const struct turned *turned = &scan->seeks[i]->turned[scan_turn_of(scan->pass, facts->row)];
+	const float cosine = score_dot(floats, turned->probe, dim);
+	struct gallery_hit hit = {
+		.score = cosine, .row = facts->row, .captured_ms = capture_ms(facts->capture)};
+	int error;
+
+	/* The score is never above the cosine, so what the codes left out stays out. */
+	if (!hits_want(&scan->best[i], cosine))
+		return 0;
+	/* Damaged facts could hide a face behind a filter. */
+	error = facts_verify(facts);
+	if (error || !scan_wants(scan->seeks[i], facts))
+		return error;
+	hit.score = turned_score(turned, floats, cosine);
+	if (!hits_want(&scan->best[i], hit.score) ||
+	    !scan_reaches(scan->pass, scan->seeks[i]->search, facts, hit.score))
+		return 0;
+	error = row_verify(facts, floats, dim);
+	if (error)
+		return error;
+	memcpy(hit.subject, facts->subject, KEYS_PSEUDONYM_LEN);
+	hits_offer(&scan->best[i], &hit);
+	return 0;
+}
+
+/* Scores from their floats the rows whose codes say that they may matter. */
+static int scan_rescore(struct scan *scan, size_t i)
+{
+	const struct gallery_record *gallery = scan->pass->gallery;
+	const struct code_query *query = &scan->queries[i];
+	uint32_t part = UINT32_MAX;
+	const float *floats = NULL;
+	int error = 0;
+
+	for (size_t r = 0; !error && r < query->n; r++) {
+		uint32_t at = query->rows[r];
+
+		if (part != at / PART_ROWS) {
+			part = at / PART_ROWS;
+			floats = segment_part(scan->txn, gallery, &scan->segment, part);
+			if (!floats)
+				return scan->txn->error;
+		}
+		error = scan_consider(scan, i, &scan->segment.facts[at],
+				      floats + (size_t)(at % PART_ROWS) * gallery->dim);
+	}
+	return error;
+}
+
+static void take_all_rows(struct code_query *query, const struct segment *segment)
+{
+	query->n = 0;
+	for (uint32_t at = 0; at < segment->head.rows; at++) {
+		if (segment->live[at / 64] >> (at % 64) & 1)
+			query->rows[query->n++] = (uint16_t)at;
+	}
+}
+
+static int scan_segment(struct scan *scan)
+{
+	const struct segment *segment = &scan->segment;
+	struct code_segment codes;
+	bool coded;
+	int error = 0;
+
+	if (!segment->head.live)
+		return 0;
+	coded = segment_codes(scan->txn, scan->pass->gallery, segment, &codes);
+	if (coded && scan->pass->heads)
+		codes.heads = heads_of_segment(scan->pass->heads, scan->txn, scan->pass->gallery,
+					       segment);
+	if (scan->txn->error)
+		return scan->txn->error;
+	for (size_t i = 0; i < scan->m; i++) {
+		scan->queries[i].bar = hits_bar(&scan->best[i]);
+		scan->queries[i].head = scan->seeks[i]->head;
+		scan->queries[i].probe =
+			scan->seeks[i]->coded[scan_turn_of(scan->pass, segment->head.last_row)];
+		if (!coded)
+			take_all_rows(&scan->queries[i], segment);
+	}
+	if (coded)
+		code_scan(&codes, scan->queries, scan->m);
+	scan->compared += segment->head.live;
+	for (size_t i = 0; !error && i < scan->m; i++)
+		error = scan_rescore(scan, i);
+	return error;
+}
+
+static bool pass_has_row(const struct gallery_pass *pass, uint64_t row)
+{
+	const uint64_t number = row_under(row, 0);
+
+	return number >= pass->rows.from && number < pass->rows.before;
+}
+
+/* The first row from this one on that may be searched, under its generation or the next. */
+static uint64_t pass_skip(const struct gallery_pass *pass, uint64_t row)
+{
+	if (pass_has_row(pass, row))
+		return row;
+	return row_under(pass->rows.from,
+			 row_generation(row) + (row_under(row, 0) >= pass->rows.before));
+}
+
+/* The next segment with rows that are searched; *next is behind it then. */
+static bool pass_next_segment(const struct gallery_pass *pass, struct db_txn *txn, uint64_t *next,
+			      struct segment *out)
+{
+	uint64_t row = pass_skip(pass, *next);
+
+	while (segment_at_or_after(txn, pass->gallery, row, out)) {
+		const uint64_t first = out->head.first_row, last = out->head.last_row;
+
+		if (row_under(first, 0) < pass->rows.before &&
+		    row_under(last, 0) >= pass->rows.from) {
+			*next = last + 1;
+			return true;
+		}
+		row = pass_skip(pass, row_under(first, 0) < pass->rows.before ? last : first);
+	}
+	return false;
+}
+
+/* Of a segment at the end of a part, only the rows that are in it. */
+static void trim_segment(const struct gallery_pass *pass, struct segment *segment)
+{
+	if (pass_has_row(pass, segment->head.first_row) &&
+	    pass_has_row(pass, segment->head.last_row))
+		return;
+	for (uint32_t at = 0; at < segment->head.rows; at++) {
+		const uint64_t bit = UINT64_C(1) << (at % 64);
+
+		if (!(segment->live[at / 64] & bit) || pass_has_row(pass, segment->facts[at].row))
+			continue;
+		segment->live[at / 64] &= ~bit;
+		segment->head.live--;
+	}
+}
+
+/* The next segment that no thread has taken yet. */
+static bool take_segment(struct scan *scan)
+{
+	struct gallery_pass *pass = scan->pass;
+	bool ok;
+
+	pthread_mutex_lock(&pass->lock);
+	ok = !pass->error && pass_next_segment(pass, scan->txn, &pass->next_row, &scan->segment);
+	pthread_mutex_unlock(&pass->lock);
+	if (ok)
+		trim_segment(pass, &scan->segment);
+	return ok;
+}
+
+/* Goes on without the searches that nobody waits for any more. */
+static bool scan_is_asked(struct scan *scan)
+{
+	for (size_t i = 0; i < scan->m;) {
+		const struct gallery_search *search = scan->seeks[i]->search;
+
+		if (!search->stop || !search->stop(search->stop_ctx)) {
+			i++;
+			continue;
+		}
+		atomic_store(&scan->seeks[i]->stopped, true);
+		scan->m--;
+		scan->seeks[i] = scan->seeks[scan->m];
+		scan->queries[i] = scan->queries[scan->m];
+		scan->best[i] = scan->best[scan->m];
+	}
+	return scan->m > 0;
+}
+
+/* The plane that is read from end to end: signs, where every search begins with them. */
+static struct bytes plane_read(const struct scan *scan, const struct segment *segment,
+			       const struct code_segment *codes)
+{
+	size_t dim = scan->pass->gallery->dim, rows = segment->head.rows;
+	size_t signs = code_sign_bytes(rows, dim), all = signs + code_nibble_bytes(rows, dim);
+	bool fast = true;
+
+	for (size_t i = 0; i < scan->m; i++)
+		fast = fast && scan->queries[i].mode == CODE_FAST && !scan->queries[i].rest;
+	return (struct bytes){codes->signs, fast ? signs : all};
+}
+
+/*
+ * Where planes are not in memory, those of the next segments are read from disk while this
+ * one is scanned, so that a search runs at the speed of the disk. It is noticed
+ * by a look at a segment now and then; for a while after that every one is looked at.
+ */
+static int read_ahead(struct scan *scan)
+{
+	uint64_t row = scan->segment.head.last_row + 1, next;
+	struct code_segment codes;
+	struct segment ahead;
+	struct bytes plane;
+
+	if (!scan->cold && scan->taken++ % LOOK_EVERY)
+		return 0;
+	scan->cold -= scan->cold > 0;
+	if (scan->ahead_row < row)
+		scan->ahead_row = row;
+	next = scan->ahead_row;
+	while (scan->ahead_row - row < (uint64_t)READ_AHEAD * SEGMENT_ROWS &&
+	       pass_next_segment(scan->pass, scan->txn, &next, &ahead) &&
+	       segment_codes(scan->txn, scan->pass->gallery, &ahead, &codes)) {
+		plane = plane_read(scan, &ahead, &codes);
+		if (!db_is_resident(plane)) {
+			db_prefetch(plane);
+			scan->cold = COLD_FOR;
+		}
+		if (!scan->cold)
+			break;
+		scan->ahead_row = next;
+	}
+	return scan->txn->error;
+}
+
+/* Lets others have the processor now and then, by how much has been done. */
+static void scan_offer(struct scan *scan, size_t rows)
+{
+	scan->work += rows * scan->m;
+	if (scan->work < OFFER_WORK)
+		return;
+	scan->work = 0;
+	priority_offer();
+}
+
+static int scan_segments(struct scan *scan)
+{
+	int error = 0;
+
+	while (!error && scan_is_asked(scan) && take_segment(scan)) {
+		/* Heads are in memory. */
+		if (!scan->pass->heads)
+			error = read_ahead(scan);
+		if (!error)
+			error = scan_segment(scan);
+		scan_offer(scan, SEGMENT_ROWS);
+	}
+	return error ? error : scan->txn->error;
+}
+
+/* Rows of the tail, each on a page of its own, on their way from memory. */
+struct tail_rows {
+	size_t n;
+	struct bytes values[TAIL_BATCH];
+};
+
+/* Takes the next rows, and asks for where their floats and facts begin: the reads overlap. */
+static bool take_tail_rows(const struct gallery_pass *pass, struct db_each *tail,
+			   struct tail_rows *rows)
+{
+	rows->n = 0;
+	while (rows->n < TAIL_BATCH && db_each_next(tail)) {
+		const struct bytes *value = &tail->value;
+
+		if (!pass_has_row(pass, key_row(tail->key)))
+			continue;
+		__builtin_prefetch(value->data + VECTOR_OFFSET);
+		__builtin_prefetch(value->data + VECTOR_OFFSET + 64);
+		__builtin_prefetch(value->data + value->len - sizeof(struct row_facts));
+		rows->values[rows->n++] = *value;
+	}
+	return rows->n > 0;
+}
+
+static int scan_tail_rows(struct scan *scan, const struct tail_rows *rows)
+{
+	int error = 0;
+
+	for (size_t r = 0; !error && r < rows->n; r++) {
+		struct row row;
+
+		error = tail_row_parse(rows->values[r], scan->pass->gallery->dim, &row);
+		scan->compared++;
+		for (size_t i = 0; !error && i < scan->m; i++)
+			error = scan_consider(scan, i, &row.facts, row.floats);
+	}
+	return error;
+}
+
+/* The tail's rows that have heads; *next is where the others begin. */
+static int scan_tail_heads(struct scan *scan, uint64_t *next)
+{
+	const struct gallery_record *gallery = scan->pass->gallery;
+	struct heads_tail tail;
+	int error = heads_lock_tail(scan->pass->heads, scan->txn, gallery, *next, &tail);
+
+	for (size_t i = 0; !error && i < scan->m; i++) {
+		scan->queries[i].bar = hits_bar(&scan->best[i]);
+		scan->queries[i].head = scan->seeks[i]->head;
+		scan->queries[i].probe = scan->seeks[i]->coded[0];
+	}
+	if (!error)
+		code_scan(&tail.codes, scan->queries, scan->m);
+	for (size_t i = 0; !error && i < scan->m; i++) {
+		for (size_t r = 0; !error && r < scan->queries[i].n; r++) {
+			struct row row;
+
+			error = tail_row_parse(tail.values[scan->queries[i].rows[r]], gallery->dim,
+					       &row);
+			if (!error)
+				error = scan_consider(scan, i, &row.facts, row.floats);
+		}
+	}
+	for (size_t i = 0; !error && i < live_words((uint32_t)tail.codes.rows); i++)
+		scan->compared += (uint64_t)__builtin_popcountll(tail.codes.live[i]);
+	*next = tail.next_row;
+	heads_unlock_tail(scan->pass->heads);
+	return error;
+}
+
+static int scan_tail(struct scan *scan)
+{
+	uint64_t first = scan->pass->first_row;
+	struct tail_rows rows;
+	struct db_each tail;
+	int error = 0;
+
+	if (scan->pass->heads)
+		error = scan_tail_heads(scan, &first);
+	if (error || first == UINT64_MAX)
+		return error;
+	tail_from(scan->txn, scan->pass->gallery->set, first, &tail);
+	while (!error && take_tail_rows(scan->pass, &tail, &rows)) {
+		error = scan_tail_rows(scan, &rows);
+		scan_offer(scan, FLOATS_WORK * rows.n);
+	}
+	db_each_close(&tail);
+	return error ? error : scan->txn->error;
+}
+
+static void scan_free(struct scan *scan)
+{
+	if (!scan)
+		return;
+	for (size_t i = 0; i < scan->pass->m; i++) {
+		free(scan->queries[i].rows);
+		free(scan->best[i].list);
+	}
+	free(scan);
+}
+
+static struct scan *scan_new(struct gallery_pass *pass)
+{
+	struct scan *scan = calloc(1, sizeof(*scan));
+	bool ok = scan;
+
+	if (!scan)
+		return NULL;
+	scan->pass = pass;
+	scan->m = pass->m;
+	for (size_t i = 0; i < pass->m; i++) {
+		struct seek *seek = pass->seeks[i];
+		uint16_t *rows = malloc(SEGMENT_ROWS * sizeof(*rows));
+
+		scan->seeks[i] = seek;
+		scan->queries[i] = (struct code_query){
+			.mode = seek->search->fast ? CODE_FAST : CODE_CERTIFIED,
+			.rows = rows,
+		};
+		scan->best[i] = (struct hits){
+			.list = calloc(seek->best.max, sizeof(struct gallery_hit)),
+			.max = seek->best.max,
+			.threshold = seek->best.threshold,
+		};
+		ok = ok && rows && scan->best[i].list;
+	}
+	if (!ok) {
+		scan_free(scan);
+		return NULL;
+	}
+	return scan;
+}
+
+static void scan_merge(struct scan *scan)
+{
+	for (size_t i = 0; i < scan->m; i++) {
+		scan->seeks[i]->compared += scan->compared;
+		for (size_t h = 0; h < scan->best[i].n; h++)
+			hits_offer(&scan->seeks[i]->best, &scan->best[i].list[h]);
+	}
+}
+
+static int scan_part(struct gallery_pass *pass, struct db_txn *txn)
+{
+	struct scan *scan = scan_new(pass);
+	bool tail;
+	int error = 0;
+
+	if (!scan)
+		return BM_ENOMEM;
+	scan->txn = txn;
+	pthread_mutex_lock(&pass->lock);
+	tail = !pass->tail_taken;
+	pass->tail_taken = true;
+	pthread_mutex_unlock(&pass->lock);
+	if (tail && scan_is_asked(scan))
+		error = scan_tail(scan);
+	if (!error)
+		error = scan_segments(scan);
+	pthread_mutex_lock(&pass->lock);
+	scan_merge(scan);
+	pthread_mutex_unlock(&pass->lock);
+	scan_free(scan);
+	return error;
+}
+
+/* One thread's part, whichever thread it is: the first takes the pass's transaction. */
+void scan_take_part(void *arg)
+{
+	struct gallery_pass *pass = arg;
+	struct db_txn *txn, own;
+	int error = 0;
+
+	pthread_mutex_lock(&pass->lock);
+	txn = pass->txn;
+	pass->txn = NULL;
+	pthread_mutex_unlock(&pass->lock);
+	if (txn) {
+		error = scan_part(pass, txn);
+	} else if (!db_begin_beside(pass->view, &own)) {
+		error = scan_part(pass, &own);
+		db_abort(&own);
+	}
+	if (!error)
+		return;
+	pthread_mutex_lock(&pass->lock);
+	if (!pass->error)
+		pass->error = error;
+	pthread_mutex_unlock(&pass->lock);
+}

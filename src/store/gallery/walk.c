@@ -1,0 +1,114 @@
+/*
+ * A gallery's references one after the other, in the order of their rows.
+ */
+#include <assert.h>
+
+#include "catalog.h"
+#include "handle.h"
+#include "match/score/score.h"
+#include "record.h"
+#include "rotation.h"
+#include "row.h"
+#include "segment.h"
+#include "subjects.h"
+
+/* The numbers of rows that are next. */
+struct walk {
+	uint64_t rows[GALLERY_MAX_SEARCHES];
+	size_t n, max;
+	uint64_t from;
+};
+
+static void walk_take(struct walk *walk, const struct row_facts *facts, int64_t now_ms)
+{
+	walk->from = facts->row + 1;
+	if (facts->expires_ms > now_ms)
+		walk->rows[walk->n++] = facts->row;
+}
+
+static void walk_segment(struct walk *walk, const struct segment *segment, int64_t now_ms)
+{
+	for (uint32_t i = 0; i < segment->head.rows && walk->n < walk->max; i++) {
+		if (segment->facts[i].row >= walk->from && segment->live[i / 64] >> (i % 64) & 1)
+			walk_take(walk, &segment->facts[i], now_ms);
+	}
+	if (walk->n < walk->max)
+		walk->from = segment->head.last_row + 1;
+}
+
+static int walk_tail(struct db_txn *txn, const struct gallery_record *gallery, struct walk *walk,
+		     uint64_t end, int64_t now_ms)
+{
+	struct db_each tail;
+	struct row row;
+	int error = 0;
+
+	tail_from(txn, gallery->set, walk->from, &tail);
+	while (!error && walk->n < walk->max && db_each_next(&tail) && key_row(tail.key) < end) {
+		error = tail_row_parse(tail.value, gallery->dim, &row);
+		if (!error)
+			walk_take(walk, &row.facts, now_ms);
+	}
+	db_each_close(&tail);
+	return error;
+}
+
+/*
+ * The tail's rows come after those of all segments; of a gallery that moves to another generation
+ * some also come between two.
+ */
+static int walk_rows(struct db_txn *txn, const struct gallery_record *gallery, struct walk *walk,
+		     int64_t now_ms)
+{
+	struct segment segment;
+	int error = 0;
+
+	while (!error && walk->n < walk->max &&
+	       segment_at_or_after(txn, gallery, walk->from, &segment)) {
+		error = walk_tail(txn, gallery, walk, segment.head.first_row, now_ms);
+		if (!error && walk->n < walk->max)
+			walk_segment(walk, &segment, now_ms);
+	}
+	if (!error)
+		error = walk_tail(txn, gallery, walk, UINT64_MAX, now_ms);
+	return error ? error : txn->error;
+}
+
+static int walk_load(struct gallery_snapshot *snapshot, const struct gallery_record *gallery,
+		     uint64_t at, struct gallery_reference *out)
+{
+	struct stored_encounter encounter;
+	struct row row;
+	int error = row_read(&snapshot->txn, gallery, at, &row);
+
+	if (!error)
+		error = subject_of_row(snapshot->store, &snapshot->txn, gallery, row.facts.subject,
+				       at, out->subject, &encounter);
+	if (error)
+		return error;
+	memcpy(out->embedding, row.floats, gallery->dim * sizeof(float));
+	out->row = at;
+	out->recognisability = capture_recognisability(encounter_capture(gallery, &encounter));
+	text_load(out->encounter, encounter.id, GALLERY_ENCOUNTER_MAX);
+	return 0;
+}
+
+int gallery_references_from(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
+			    uint64_t row, int64_t now_ms, struct arena *arena,
+			    struct gallery_reference *out, size_t max, size_t *n)
+{
+	const struct gallery_record record = catalog_record(gallery);
+	struct walk walk = {.max = max, .from = row};
+	int error = walk_rows(&snapshot->txn, &record, &walk, now_ms);
+
+	assert(max <= GALLERY_MAX_SEARCHES);
+	*n = 0;
+	for (size_t i = 0; !error && i < walk.n; i++) {
+		out[i].embedding = arena_alloc(arena, record.dim * sizeof(float));
+		error = out[i].embedding ? walk_load(snapshot, &record, walk.rows[i], &out[i])
+					 : BM_ENOMEM;
+	}
+	if (!error)
+		*n = walk.n;
+	return error;
+}

@@ -1,0 +1,466 @@
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "handle.h"
+
+/* Audit entries that are read at once, and what the context of their seals is. */
+#define READ_AUDIT "1024"
+
+struct audit_context {
+	uint8_t data[8];
+};
+
+/* The same number twice under one key would be of another node's log: the hashes tell them apart.
+ */
+static struct bytes audit_context(uint64_t sequence, struct audit_context *context)
+{
+	bytes_put_be64(context->data, sequence);
+	return (struct bytes){context->data, sizeof(context->data)};
+}
+
+void sharedlog_add_entry(struct sharedlog *log, const struct changes_entry *entry,
+			 const uint8_t *owner, struct bytes tag)
+{
+	struct additions *a = &log->added;
+
+	pg_array_add_int(&a->entries.epochs, entry->place.epoch);
+	pg_array_add_int(&a->entries.times, (uint64_t)entry->time_ms);
+	pg_array_add(&a->entries.hashes, (struct bytes){entry->place.hash, CHANGES_HASH_LEN});
+	pg_array_add_maybe(&a->entries.proofs, entry->proof);
+	/* What belongs to nobody is never erased. */
+	if (owner) {
+		dated_add(log, (struct bytes){entry->place.hash, CHANGES_HASH_LEN}, entry->sealed,
+			  &a->entries.bodies, &a->entries.wraps);
+		pg_array_add(&a->entries.owners, (struct bytes){owner, CHANGES_OWNER_LEN});
+		pg_array_add(&a->entries.tags, tag);
+	} else {
+		pg_array_add_maybe(&a->entries.bodies, entry->sealed);
+		pg_array_add_null(&a->entries.wraps);
+		pg_array_add_null(&a->entries.owners);
+		pg_array_add_null(&a->entries.tags);
+	}
+}
+
+void sharedlog_add_request(struct sharedlog *log, const struct requests_record *record,
+			   const struct requests_owner *owners, size_t n)
+{
+	const struct bytes id = {record->id.request, KEYS_PSEUDONYM_LEN};
+	struct additions *a = &log->added;
+
+	pg_array_add(&a->requests.ids, id);
+	pg_array_add_int(&a->requests.times, (uint64_t)record->answered_ms);
+	pg_array_add(&a->requests.digests, (struct bytes){record->id.digest, REQUESTS_DIGEST_LEN});
+	dated_add(log, id, record->sealed, &a->requests.answers, &a->requests.wraps);
+	for (size_t i = 0; i < n; i++) {
+		pg_array_add(&a->requests.owned, id);
+		pg_array_add(&a->requests.owners,
+			     (struct bytes){owners[i].key, REQUESTS_OWNER_LEN});
+		pg_array_add(&a->requests.tags, bytes_of_text(owners[i].tag));
+	}
+}
+
+void sharedlog_add_erasure(struct sharedlog *log, const uint8_t owner[CHANGES_OWNER_LEN],
+			   struct bytes tag)
+{
+	pg_array_add(&log->added.erasures.owners, (struct bytes){owner, CHANGES_OWNER_LEN});
+	pg_array_add(&log->added.erasures.tags, tag);
+}
+
+void sharedlog_add_audit(struct sharedlog *log, uint64_t sequence, struct bytes packed,
+			 const uint8_t hash[])
+{
+	struct pg_array *bodies = &log->added.audit.bodies;
+	uint8_t *sealed = malloc(packed.len + KEYS_SEAL_OVERHEAD);
+	struct audit_context context;
+
+	if (!bodies->n)
+		log->added.audit.first = sequence;
+	if (!sealed || keys_seal(log->options.keys, KEYS_AUDIT, audit_context(sequence, &context),
+				 packed, sealed))
+		bodies->failed = true;
+	else
+		pg_array_add(bodies, (struct bytes){sealed, packed.len + KEYS_SEAL_OVERHEAD});
+	free(sealed);
+	memcpy(log->added.audit.hash, hash, sizeof(log->added.audit.hash));
+}
+
+void sharedlog_add_attempts(struct sharedlog *log, const struct sharedlog_attempts *more)
+{
+	const struct bytes name = {more->name, sizeof(more->name)};
+	struct additions *a = &log->added;
+
+	if (more->from_zero)
+		pg_array_add(&a->attempts.matched, name);
+	if (!more->n)
+		return;
+	pg_array_add(&a->attempts.names, name);
+	pg_array_add_int(&a->attempts.numbers, more->n);
+	pg_array_add_int(&a->attempts.ends, (uint64_t)more->ends_ms);
+}
+
+static void commit_send_attempts(struct sharedlog *log)
+{
+	struct additions *a = &log->added;
+	struct pg_params params = {0};
+
+	if (!a->attempts.names.n && !a->attempts.matched.n)
+		return;
+	pg_add_int(&params, log->node);
+	pg_add_int(&params, (uint64_t)clock_wall_ms());
+	pg_add_array(&params, &a->attempts.matched);
+	pg_add_array(&params, &a->attempts.names);
+	pg_add_array(&params, &a->attempts.numbers);
+	pg_add_array(&params, &a->attempts.ends);
+	pg_send(&log->pg,
+		"SELECT biomatch.count_attempts($1::bigint, $2::bigint, $3::bytea[], $4::bytea[], "
+		"$5::bigint[], $6::bigint[])",
+		&params);
+	log->results++;
+}
+
+/* Entries bring this check along; decisions that are answered with the commit do not. */
+static void commit_send_check(struct sharedlog *log)
+{
+	const struct additions *a = &log->added;
+	struct pg_params params = {0};
+
+	if (log->state != LOCKED || a->entries.hashes.n || !a->audit.bodies.n)
+		return;
+	pg_add_text(&params, log->options.allow_single ? "true" : "false");
+	pg_send(&log->pg, "SELECT biomatch.check_server($1::boolean)", &params);
+	log->results++;
+}
+
+void sharedlog_send_proof(struct sharedlog *log)
+{
+	struct pg_params params = {0};
+
+	pg_add_text(&params, log->options.allow_single ? "true" : "false");
+	pg_send(&log->pg, "SELECT biomatch.check_server($1::boolean), pg_conf_load_time()",
+		&params);
+}
+
+int sharedlog_take_proof(struct sharedlog *log, int64_t deadline_ns)
+{
+	PGresult *result;
+	int error = pg_result(&log->pg, deadline_ns, &result);
+
+	if (!error && !log->options.allow_single && pg_int(result, 0, 1) != log->configured)
+		error = pg_fail(&log->pg, "the server's settings have changed during a commit");
+	PQclear(result);
+	return error;
+}
+
+/*
+ * Nothing depends on a commit without news, neither of this node nor of others: it is on the
+ * standbys or not. So while a server has none, nodes that have everything go on.
+ */
+static bool commit_needs_proof(const struct sharedlog *log)
+{
+	return log->state == LOCKED || log->reading->view.n || log->added.requests.ids.n;
+}
+
+static void commit_send_entries(struct sharedlog *log)
+{
+	const struct changes_place *after = &log->reading->view.head;
+	struct additions *a = &log->added;
+	struct pg_params params = {0};
+
+	if (!a->entries.hashes.n)
+		return;
+	pg_add_int(&params, log->node);
+	pg_add_text(&params, log->options.allow_single ? "true" : "false");
+	pg_add_int(&params, after->sequence);
+	pg_add_bytes(&params, (struct bytes){after->hash, CHANGES_HASH_LEN});
+	pg_add_array(&params, &a->entries.epochs);
+	pg_add_array(&params, &a->entries.times);
+	pg_add_array(&params, &a->entries.hashes);
+	pg_add_array(&params, &a->entries.owners);
+	pg_add_array(&params, &a->entries.tags);
+	pg_add_array(&params, &a->entries.bodies);
+	pg_add_array(&params, &a->entries.proofs);
+	pg_add_int(&params, log->reading->view.dated.number);
+	pg_add_array(&params, &a->entries.wraps);
+	pg_send(&log->pg,
+		"SELECT biomatch.append($1::bigint::int, $2::boolean, $3::bigint, $4::bytea, "
+		"$5::bigint[], $6::bigint[], $7::bytea[], $8::bytea[], $9::bytea[], $10::bytea[], "
+		"$11::bytea[], $12::bigint, $13::bytea[])",
+		&params);
+	log->results++;
+}
+
+static void commit_send_requests(struct sharedlog *log)
+{
+	struct additions *a = &log->added;
+	struct pg_params params = {0};
+
+	if (!a->requests.ids.n)
+		return;
+	pg_add_array(&params, &a->requests.ids);
+	pg_add_array(&params, &a->requests.times);
+	pg_add_array(&params, &a->requests.digests);
+	pg_add_array(&params, &a->requests.answers);
+	pg_add_array(&params, &a->requests.owned);
+	pg_add_array(&params, &a->requests.owners);
+	pg_add_array(&params, &a->requests.tags);
+	pg_add_int(&params, log->reading->view.dated.number);
+	pg_add_array(&params, &a->requests.wraps);
+	pg_send(&log->pg,
+		"SELECT biomatch.remember($1::bytea[], $2::bigint[], $3::bytea[], $4::bytea[], "
+		"$5::bytea[], $6::bytea[], $7::bytea[], $8::bigint, $9::bytea[])",
+		&params);
+	log->results++;
+}
+
+static void commit_send_audit(struct sharedlog *log)
+{
+	const struct sharedlog_audit *after = &log->reading->view.audit;
+	struct additions *a = &log->added;
+	struct pg_params params = {0};
+
+	if (!a->audit.bodies.n)
+		return;
+	pg_add_int(&params, log->node);
+	pg_add_int(&params, after->sequence);
+	pg_add_bytes(&params, after->hash);
+	pg_add_int(&params, a->audit.first);
+	pg_add_bytes(&params, (struct bytes){a->audit.hash, CHANGES_HASH_LEN});
+	pg_add_array(&params, &a->audit.bodies);
+	pg_send(&log->pg,
+		"SELECT biomatch.append_audit($1::bigint::int, $2::bigint, $3::bytea, $4::bigint, "
+		"$5::bytea, $6::bytea[])",
+		&params);
+	log->results++;
+}
+
+void sharedlog_prune_audit(struct sharedlog *log, uint64_t first)
+{
+	log->added.audit.kept_from = first;
+}
+
+static void commit_send_pruning(struct sharedlog *log)
+{
+	struct pg_params params = {0};
+
+	if (!log->added.audit.kept_from)
+		return;
+	pg_add_int(&params, log->node);
+	pg_add_int(&params, log->added.audit.kept_from);
+	pg_send(&log->pg, "SELECT biomatch.prune_audit($1::bigint::int, $2::bigint)", &params);
+	log->results++;
+}
+
+static void commit_send_beat(struct sharedlog *log, uint64_t applied)
+{
+	struct pg_params params = {0}, forget = {0};
+
+	pg_add_int(&params, log->node);
+	pg_add_int(&params, applied);
+	pg_add_int(&params, (uint64_t)log->described.age_ms);
+	pg_add_text(&params, log->described.is_ready ? "true" : "false");
+	pg_add_int(&params, log->described.audit_end);
+	pg_send(&log->pg,
+		"SELECT biomatch.beat($1::bigint::int, $2::bigint, $3::bigint, $4::boolean, "
+		"$5::bigint)",
+		&params);
+	log->results++;
+	/* Beside the commits of writes: nobody waits for it. */
+	if (log->state == LOCKED)
+		return;
+	pg_add_int(&forget, (uint64_t)(clock_wall_ms() - REQUESTS_REMEMBERED_MS));
+	pg_add_int(&forget, (uint64_t)clock_wall_ms());
+	pg_send(&log->pg, "SELECT biomatch.forget($1::bigint, $2::bigint)", &forget);
+	log->results++;
+}
+
+/* The proofs of the entries that are to lose their bodies. */
+static int commit_prove(struct sharedlog *log, const PGresult *found, struct pg_array *sequences,
+			struct pg_array *proofs)
+{
+	uint8_t proof[CHANGES_PROOF_LEN];
+	int error = 0;
+
+	for (int i = 0; !error && i < PQntuples(found); i++) {
+		struct changes_entry entry = {
+			.place = {.sequence = pg_int(found, i, 0), .epoch = pg_int(found, i, 1)},
+			.time_ms = (int64_t)pg_int(found, i, 2)};
+		struct bytes hash = pg_bytes(found, i, 3);
+
+		if (hash.len != CHANGES_HASH_LEN)
+			return pg_fail(&log->pg, "the log holds what no daemon has written");
+		memcpy(entry.place.hash, hash.data, CHANGES_HASH_LEN);
+		error = changes_proof(log->options.keys, &entry, proof);
+		pg_array_add_int(sequences, entry.place.sequence);
+		pg_array_add(proofs, (struct bytes){proof, sizeof(proof)});
+	}
+	return error;
+}
+
+/* What the log has of the erased is found first: each entry needs its own proof. */
+static int commit_send_erasures(struct sharedlog *log, int64_t deadline_ns)
+{
+	struct additions *a = &log->added;
+	struct pg_params find = {0}, erase = {0};
+	struct pg_array sequences, proofs;
+	PGresult *found;
+	int error;
+
+	if (!a->erasures.owners.n)
+		return 0;
+	pg_add_array(&find, &a->erasures.owners);
+	pg_add_array(&find, &a->erasures.tags);
+	pg_send(&log->pg, "SELECT * FROM biomatch.find_owned($1::bytea[], $2::bytea[])", &find);
+	pg_sync(&log->pg);
+	error = pg_result(&log->pg, deadline_ns, &found);
+	pg_array_init(&sequences, PG_INT8);
+	pg_array_init(&proofs, PG_BYTEA);
+	if (!error)
+		error = commit_prove(log, found, &sequences, &proofs);
+	PQclear(found);
+	if (!error)
+		error = pg_skip(&log->pg, deadline_ns);
+	if (!error) {
+		pg_add_array(&erase, &sequences);
+		pg_add_array(&erase, &proofs);
+		pg_add_array(&erase, &a->erasures.owners);
+		pg_add_array(&erase, &a->erasures.tags);
+		pg_send(&log->pg,
+			"SELECT biomatch.erase($1::bigint[], $2::bytea[], $3::bytea[], "
+			"$4::bytea[])",
+			&erase);
+		log->results++;
+	}
+	pg_array_free(&sequences);
+	pg_array_free(&proofs);
+	return sharedlog_must_end(log, error);
+}
+
+int sharedlog_begin_commit(struct sharedlog *log, uint64_t applied, int64_t deadline_ns)
+{
+	int error;
+
+	assert(log->state != ENDING);
+	log->results = 0;
+	log->pg.doubted = false;
+	log->proves = commit_needs_proof(log);
+	if (log->state == IDLE) {
+		pg_send(&log->pg, "BEGIN", NULL);
+		log->results++;
+	}
+	error = commit_send_erasures(log, deadline_ns);
+	if (error)
+		return error;
+	commit_send_check(log);
+	commit_send_entries(log);
+	commit_send_requests(log);
+	commit_send_audit(log);
+	commit_send_attempts(log);
+	commit_send_pruning(log);
+	commit_send_beat(log, applied);
+	pg_send(&log->pg, "COMMIT", NULL);
+	if (log->proves)
+		sharedlog_send_proof(log);
+	pg_sync(&log->pg);
+	log->state = ENDING;
+	return 0;
+}
+
+int sharedlog_commit(struct sharedlog *log, uint64_t applied, int64_t deadline_ns)
+{
+	int error = sharedlog_begin_commit(log, applied, deadline_ns);
+
+	return error ? error : sharedlog_await(log, deadline_ns);
+}
+
+/* COMMIT says ROLLBACK where the transaction had failed. */
+static int commit_take_end(struct sharedlog *log, int64_t deadline_ns)
+{
+	PGresult *result;
+	int error = pg_result(&log->pg, deadline_ns, &result);
+
+	if (!error && strcmp(PQcmdStatus(result), "COMMIT"))
+		error = pg_fail(&log->pg, "the server rolled the transaction back");
+	PQclear(result);
+	log->results -= !error;
+	return error;
+}
+
+int sharedlog_await(struct sharedlog *log, int64_t deadline_ns)
+{
+	int error = 0;
+
+	assert(log->state == ENDING);
+	while (!error && log->results > 0) {
+		error = pg_skip(&log->pg, deadline_ns);
+		log->results -= !error;
+	}
+	if (!error && !log->results)
+		error = commit_take_end(log, deadline_ns);
+	if (!error && log->proves) {
+		error = sharedlog_take_proof(log, deadline_ns);
+		log->proves = error == BM_EBUSY;
+	}
+	/* Only behind this the commit is whole. */
+	if (!error)
+		error = pg_skip(&log->pg, deadline_ns);
+	if (error == BM_EBUSY)
+		return error;
+	log->state = IDLE;
+	/* The warning that a wait was cancelled is in the place of the error. */
+	if (!error && log->pg.doubted)
+		error = pg_fail(&log->pg, log->pg.error);
+	return error;
+}
+
+static int commit_open_audit(struct sharedlog *log, const PGresult *found, int i,
+			     int (*take)(void *ctx, uint64_t sequence, struct bytes packed),
+			     void *ctx)
+{
+	struct bytes sealed = pg_bytes(found, i, 1);
+	uint64_t sequence = pg_int(found, i, 0);
+	struct audit_context context;
+	uint8_t *packed;
+	int error;
+
+	if (sealed.len < KEYS_SEAL_OVERHEAD)
+		return BM_ECORRUPT;
+	packed = malloc(sealed.len);
+	if (!packed)
+		return BM_ENOMEM;
+	error = keys_unseal(log->options.keys, KEYS_AUDIT, audit_context(sequence, &context),
+			    sealed, packed);
+	if (!error)
+		error = take(ctx, sequence,
+			     (struct bytes){packed, sealed.len - KEYS_SEAL_OVERHEAD});
+	free(packed);
+	return error == BM_ETEMPLATE ? BM_ECORRUPT : error;
+}
+
+int sharedlog_read_audit(struct sharedlog *log, uint64_t after, int64_t deadline_ns,
+			 int (*take)(void *ctx, uint64_t sequence, struct bytes packed), void *ctx,
+			 size_t *n)
+{
+	struct pg_params params = {0};
+	PGresult *found;
+	int error;
+
+	*n = 0;
+	assert(log->state == IDLE);
+	pg_add_int(&params, log->node);
+	pg_add_int(&params, after);
+	pg_send(&log->pg,
+		"SELECT sequence, sealed FROM biomatch.audit WHERE node = $1::bigint "
+		"AND sequence > $2::bigint ORDER BY sequence LIMIT " READ_AUDIT,
+		&params);
+	pg_sync(&log->pg);
+	error = pg_result(&log->pg, deadline_ns, &found);
+	if (!error)
+		error = pg_skip(&log->pg, deadline_ns);
+	error = sharedlog_must_end(log, error);
+	for (int i = 0; !error && i < PQntuples(found); i++, ++*n)
+		error = commit_open_audit(log, found, i, take, ctx);
+	PQclear(found);
+	return error;
+}

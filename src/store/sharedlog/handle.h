@@ -1,0 +1,89 @@
+/*
+ * The shared log as the files of this module see it.
+ */
+#ifndef STORE_SHAREDLOG_HANDLE_H
+#define STORE_SHAREDLOG_HANDLE_H
+
+#include "pg.h"
+#include "sharedlog.h"
+
+/* Of the tables and functions in sharedlog.sql. */
+#define SCHEMA_VERSION 1
+
+enum sharedlog_state {
+	IDLE,
+	LOCKED, /* in a transaction that holds the head */
+	ENDING, /* its commit is under way */
+};
+
+/* What the next commit writes, as parameters of the functions in sharedlog.sql. */
+struct additions {
+	struct {
+		struct pg_array epochs, times, hashes, owners, tags, bodies, proofs, wraps;
+	} entries;
+	struct {
+		struct pg_array ids, times, digests, answers, owned, owners, tags, wraps;
+	} requests;
+	struct {
+		struct pg_array owners, tags;
+	} erasures;
+	struct {
+		struct pg_array names, numbers, ends, matched;
+	} attempts;
+	struct {
+		struct pg_array bodies;
+		uint64_t first;
+		uint64_t kept_from;             /* 0 where that is not said */
+		uint8_t hash[CHANGES_HASH_LEN]; /* of the last one */
+	} audit;
+};
+
+/* What was read or locked. */
+struct reading {
+	struct sharedlog_view view;
+	PGresult *head, *entries, *requests, *attempts;
+};
+
+struct sharedlog {
+	struct sharedlog_options options;
+	struct pg pg;
+	enum sharedlog_state state;
+	uint64_t node;
+	struct sharedlog_description described;
+	struct additions added;
+	/* The last one, and the one before, which may still be in use. */
+	struct reading readings[2], *reading;
+	/* The transactions from which on counts have to be read now, and with the next look. */
+	uint64_t attempts_since, attempts_next;
+	uint64_t configured; /* when the server had last read its settings, as of the reading */
+	int results;         /* of the commit under way, that have not come yet */
+	bool proves;         /* so has the proof behind it */
+};
+
+/* A key under a dated one. */
+#define DATED_WRAP_LEN (KEYS_MASTER_LEN + KEYS_SEAL_OVERHEAD)
+/* Where the rows of a result have what is under such a key. */
+struct dated_columns {
+	int name, sealed, wrap, number;
+};
+/* Adds what is sealed under the store key, under a key of its own where the log has dated keys. */
+void dated_add(struct sharedlog *log, struct bytes name, struct bytes sealed,
+	       struct pg_array *bodies, struct pg_array *wraps);
+/* Opens a row in its place, once; what is then there. */
+int dated_open(struct sharedlog *log, const PGresult *rows, int i,
+	       const struct dated_columns *at) BM_MUST_CHECK;
+struct bytes dated_opened(const PGresult *rows, int i, const struct dated_columns *at);
+/* Why a key could not be used. */
+const char *dated_fault(int error);
+
+/*
+ * Behind a commit: whether a standby has it. One that waits for the standbys also succeeds when an
+ * administrator clears their names, and the names may be back before anybody asks.
+ */
+void sharedlog_send_proof(struct sharedlog *log);
+int sharedlog_take_proof(struct sharedlog *log, int64_t deadline_ns) BM_MUST_CHECK;
+
+/* The error of an answer that had to come: one that has not come closes the connection, too. */
+int sharedlog_must_end(struct sharedlog *log, int error) BM_MUST_CHECK;
+
+#endif

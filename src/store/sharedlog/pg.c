@@ -1,0 +1,527 @@
+#include "pg.h"
+
+#include <errno.h>
+#include <netdb.h>
+#include <poll.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+
+/* From one warning of the server in the log to the next: it may repeat them with every write. */
+#define WARNINGS_APART_NS (60 * CLOCK_NS_PER_SEC)
+
+int pg_fail(struct pg *pg, const char *what)
+{
+	char text[PG_ERROR_MAX];
+
+	snprintf(text, sizeof(text), "%s", what && *what ? what : "the connection was lost");
+	/* One line: the server adds its own ends of lines and hints. */
+	text[strcspn(text, "\r\n")] = '\0';
+	memcpy(pg->error, text, sizeof(pg->error));
+	pg_close(pg);
+	return BM_ELOG;
+}
+
+/* What the server says in its own words, without severity, hint and place. */
+static const char *pg_message(const PGresult *result)
+{
+	const char *primary = PQresultErrorField(result, PG_DIAG_MESSAGE_PRIMARY);
+
+	return primary ? primary : PQresultErrorMessage(result);
+}
+
+void pg_close(struct pg *pg)
+{
+	if (pg->conn)
+		PQfinish(pg->conn);
+	pg->conn = NULL;
+}
+
+static void pg_keep_message(const PGresult *result, char out[PG_ERROR_MAX])
+{
+	snprintf(out, PG_ERROR_MAX, "%s", pg_message(result));
+	out[strcspn(out, "\r\n")] = '\0';
+}
+
+/*
+ * A commit whose wait for the standbys was cancelled says that it succeeded, and warns from there.
+ * Other warnings have the same code, and concern whoever runs the server: it warns with every write
+ * long before it has to be vacuumed.
+ */
+static void pg_on_notice(void *ctx, const PGresult *result)
+{
+	const char *severity = PQresultErrorField(result, PG_DIAG_SEVERITY_NONLOCALIZED);
+	const char *source = PQresultErrorField(result, PG_DIAG_SOURCE_FILE);
+	int64_t now = clock_monotonic_ns();
+	char text[PG_ERROR_MAX];
+	struct pg *pg = ctx;
+
+	if (severity && strcmp(severity, "WARNING"))
+		return;
+	if (!source || strstr(source, "syncrep")) {
+		pg->doubted = true;
+		pg_keep_message(result, pg->error);
+	} else if (!pg->warned_ns || now - pg->warned_ns > WARNINGS_APART_NS) {
+		pg->warned_ns = now;
+		pg_keep_message(result, text);
+		log_warning("log_server_warns", "reason=%s", text);
+	}
+}
+
+/* Whether the socket was ready in time. */
+static bool pg_wait(const struct pg *pg, short events, int64_t deadline_ns)
+{
+	struct pollfd p = {.fd = PQsocket(pg->conn), .events = events};
+	int n;
+
+	do
+		n = poll(&p, 1, clock_poll_timeout(deadline_ns));
+	while (n < 0 && errno == EINTR);
+	return n > 0;
+}
+
+static int pg_dial(struct pg *pg, int64_t deadline_ns)
+{
+	PostgresPollingStatusType next = PGRES_POLLING_WRITING;
+
+	while (next != PGRES_POLLING_OK) {
+		if (next == PGRES_POLLING_FAILED)
+			return pg_fail(pg, PQerrorMessage(pg->conn));
+		if (!pg_wait(pg, next == PGRES_POLLING_READING ? POLLIN : POLLOUT, deadline_ns))
+			return pg_fail(pg, "the server did not accept the connection in time");
+		next = PQconnectPoll(pg->conn);
+	}
+	return 0;
+}
+
+/* The i-th of a list with commas, or the only one; NULL for none. To be freed. */
+static char *pg_pick(const char *list, unsigned i)
+{
+	const char *end;
+
+	if (!list || !*list)
+		return NULL;
+	while (i-- && strchr(list, ','))
+		list = strchr(list, ',') + 1;
+	end = strchrnul(list, ',');
+	return strndup(list, (size_t)(end - list));
+}
+
+static unsigned pg_count(const char *list)
+{
+	unsigned n = 1;
+
+	while (list && (list = strchr(list, ',')))
+		list++, n++;
+	return n;
+}
+
+#define PG_MAX_OPTIONS   64
+#define PG_MAX_ADDRESSES 16
+struct pg_target {
+	const char *names[PG_MAX_OPTIONS + 1], *values[PG_MAX_OPTIONS + 1];
+	char *picked[3]; /* host, hostaddr, port */
+	/* The addresses of the host, and its name as often. */
+	char addresses[PG_MAX_ADDRESSES * 64], hosts[PG_MAX_ADDRESSES * 256];
+};
+
+/*
+ * All addresses of a name, beginning with another one each time. libpq has them in their order, and
+ * goes to the next one only where one refuses: if the first machine is lost, it reaches none.
+ */
+static void pg_resolve(const char *host, unsigned first, struct pg_target *out)
+{
+	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+	size_t n = 0, addresses = 0, hosts = 0;
+	struct addrinfo *all, *at;
+	char text[64];
+
+	/* Where the resolver fails, libpq says so. */
+	if (!host || *host == '/' || strlen(host) > 254 || getaddrinfo(host, NULL, &hints, &all))
+		return;
+	for (at = all; at && n < PG_MAX_ADDRESSES; at = at->ai_next)
+		n++;
+	for (size_t i = 0; i < n; i++) {
+		at = all;
+		for (size_t skip = (first + i) % n; skip--;)
+			at = at->ai_next;
+		if (getnameinfo(at->ai_addr, at->ai_addrlen, text, sizeof(text) - 1, NULL, 0,
+				NI_NUMERICHOST))
+			continue;
+		addresses += (size_t)snprintf(out->addresses + addresses,
+					      sizeof(out->addresses) - addresses, "%s%s",
+					      addresses ? "," : "", text);
+		hosts += (size_t)snprintf(out->hosts + hosts, sizeof(out->hosts) - hosts, "%s%s",
+					  hosts ? "," : "", host);
+	}
+	freeaddrinfo(all);
+}
+
+/*
+ * Options for one of the servers. libpq would go through all by itself, but where it is not to
+ * block it waits for the first for as long as the kernel does, which for a lost machine is two
+ * minutes.
+ */
+static void pg_aim(const PQconninfoOption *options, unsigned server, unsigned address,
+		   struct pg_target *out)
+{
+	static const char *const lists[] = {"host", "hostaddr", "port"};
+	size_t n = 0;
+
+	*out = (struct pg_target){0};
+	for (const PQconninfoOption *o = options; o->keyword && n < PG_MAX_OPTIONS; o++) {
+		const char *value = o->val;
+
+		for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+			if (!strcmp(o->keyword, lists[i]))
+				value = out->picked[i] = pg_pick(o->val, server);
+		}
+		/* A standby accepts connections, too, and no writes. */
+		if (!strcmp(o->keyword, "target_session_attrs") &&
+		    (!value || strcmp(value, "primary")))
+			value = "read-write";
+		if (!value)
+			continue;
+		out->names[n] = o->keyword;
+		out->values[n++] = value;
+	}
+	if (!out->picked[1])
+		pg_resolve(out->picked[0], address, out);
+	if (!*out->addresses || n == PG_MAX_OPTIONS)
+		return;
+	out->names[n] = "hostaddr";
+	out->values[n] = out->addresses;
+	for (size_t i = 0; i < n; i++) {
+		if (!strcmp(out->names[i], "host"))
+			out->values[i] = out->hosts;
+	}
+}
+
+static int pg_dial_server(struct pg *pg, const PQconninfoOption *options, unsigned server,
+			  unsigned address, int64_t deadline_ns)
+{
+	struct pg_target target;
+
+	pg_aim(options, server, address, &target);
+	pg->conn = PQconnectStartParams(target.names, target.values, 0);
+	for (size_t i = 0; i < sizeof(target.picked) / sizeof(target.picked[0]); i++)
+		free(target.picked[i]);
+	if (!pg->conn)
+		return BM_ENOMEM;
+	return PQstatus(pg->conn) == CONNECTION_BAD ? pg_fail(pg, PQerrorMessage(pg->conn))
+						    : pg_dial(pg, deadline_ns);
+}
+
+/* Each server gets its part of the time, the one that served last first. */
+static int pg_dial_any(struct pg *pg, const PQconninfoOption *options, int64_t deadline_ns)
+{
+	unsigned servers = 1;
+	int error = BM_ELOG;
+
+	for (const PQconninfoOption *o = options; o->keyword; o++) {
+		if ((!strcmp(o->keyword, "host") || !strcmp(o->keyword, "hostaddr")) &&
+		    pg_count(o->val) > servers)
+			servers = pg_count(o->val);
+	}
+	for (unsigned left = servers; error == BM_ELOG && left; left--) {
+		int64_t now = clock_monotonic_ns();
+
+		error = pg_dial_server(pg, options, pg->server % servers, pg->server / servers,
+				       now + (deadline_ns - now) / left);
+		pg->server += error != 0;
+	}
+	return error;
+}
+
+int pg_open(struct pg *pg, const char *conninfo, int64_t deadline_ns)
+{
+	PQconninfoOption *options;
+	char *reason = NULL;
+	int error;
+
+	pg_close(pg);
+	pg->doubted = pg->is_read = false;
+	pg->error[0] = '\0';
+	options = PQconninfoParse(conninfo, &reason);
+	error = options ? pg_dial_any(pg, options, deadline_ns) : pg_fail(pg, reason);
+	PQconninfoFree(options);
+	PQfreemem(reason);
+	if (error)
+		return error;
+	PQsetNoticeReceiver(pg->conn, pg_on_notice, pg);
+	if (PQsetnonblocking(pg->conn, 1) || !PQenterPipelineMode(pg->conn))
+		return pg_fail(pg, PQerrorMessage(pg->conn));
+	return 0;
+}
+
+/* Dimensions, whether there are nulls, the type, the length, the first index. */
+#define ARRAY_HEAD 20
+
+static uint8_t *pg_array_grow(struct pg_array *array, size_t more)
+{
+	uint8_t *place;
+
+	if (!array->failed && array->len + more > array->room) {
+		size_t room = (array->len + more) * 2;
+		uint8_t *data = realloc(array->data, room);
+
+		array->failed = !data;
+		if (data) {
+			array->data = data;
+			array->room = room;
+		}
+	}
+	if (array->failed)
+		return NULL;
+	place = array->data + array->len;
+	array->len += more;
+	return place;
+}
+
+void pg_array_init(struct pg_array *array, enum pg_type type)
+{
+	uint8_t *head;
+
+	*array = (struct pg_array){0};
+	head = pg_array_grow(array, ARRAY_HEAD);
+	if (!head)
+		return;
+	bytes_put_be32(head, 1);
+	bytes_put_be32(head + 4, 1);
+	bytes_put_be32(head + 8, type);
+	bytes_put_be32(head + 12, 0);
+	bytes_put_be32(head + 16, 1);
+}
+
+void pg_array_add(struct pg_array *array, struct bytes value)
+{
+	uint8_t *place = pg_array_grow(array, 4 + value.len);
+
+	if (!place)
+		return;
+	bytes_put_be32(place, (uint32_t)value.len);
+	if (value.len)
+		memcpy(place + 4, value.data, value.len);
+	array->n++;
+}
+
+void pg_array_add_null(struct pg_array *array)
+{
+	uint8_t *place = pg_array_grow(array, 4);
+
+	if (!place)
+		return;
+	bytes_put_be32(place, UINT32_MAX);
+	array->n++;
+}
+
+void pg_array_add_maybe(struct pg_array *array, struct bytes value)
+{
+	if (value.len)
+		pg_array_add(array, value);
+	else
+		pg_array_add_null(array);
+}
+
+void pg_array_add_int(struct pg_array *array, uint64_t value)
+{
+	uint8_t number[8];
+
+	bytes_put_be64(number, value);
+	pg_array_add(array, (struct bytes){number, sizeof(number)});
+}
+
+void pg_array_free(struct pg_array *array)
+{
+	free(array->data);
+	*array = (struct pg_array){0};
+}
+
+static void pg_add(struct pg_params *params, const void *value, size_t len, int format)
+{
+	assert(params->n < PG_MAX_PARAMS);
+	params->values[params->n] = value;
+	params->lengths[params->n] = (int)len;
+	params->formats[params->n++] = format;
+}
+
+void pg_add_int(struct pg_params *params, uint64_t value)
+{
+	uint8_t *number = params->numbers[params->n];
+
+	bytes_put_be64(number, value);
+	pg_add(params, number, 8, 1);
+}
+
+void pg_add_text(struct pg_params *params, const char *text)
+{
+	pg_add(params, text, 0, 0);
+}
+
+void pg_add_bytes(struct pg_params *params, struct bytes value)
+{
+	/* A NULL pointer would be an SQL NULL. */
+	pg_add(params, value.len ? value.data : (const uint8_t *)"", value.len, 1);
+}
+
+void pg_add_array(struct pg_params *params, struct pg_array *array)
+{
+	params->failed |= array->failed || array->len > INT32_MAX;
+	if (array->failed)
+		return;
+	bytes_put_be32(array->data + 12, array->n);
+	/* One without elements has no dimensions. */
+	bytes_put_be32(array->data, array->n ? 1 : 0);
+	pg_add(params, array->data, array->n ? array->len : 12, 1);
+}
+
+void pg_send(struct pg *pg, const char *command, const struct pg_params *params)
+{
+	static const struct pg_params none;
+
+	if (!pg->conn)
+		return;
+	if (!params)
+		params = &none;
+	if (params->failed)
+		pg_fail(pg, "out of memory for a command");
+	else if (!PQsendQueryParams(pg->conn, command, params->n, NULL, params->values,
+				    params->lengths, params->formats, 1))
+		pg_fail(pg, PQerrorMessage(pg->conn));
+}
+
+void pg_sync(struct pg *pg)
+{
+	if (pg->conn && (!PQpipelineSync(pg->conn) || PQflush(pg->conn) < 0))
+		pg_fail(pg, PQerrorMessage(pg->conn));
+}
+
+/* Waits until a result can be read without waiting; what is still to be sent goes out meanwhile. */
+static int pg_await(struct pg *pg, int64_t deadline_ns)
+{
+	while (PQisBusy(pg->conn)) {
+		int left = PQflush(pg->conn);
+
+		if (left < 0)
+			return pg_fail(pg, PQerrorMessage(pg->conn));
+		if (!pg_wait(pg, (short)(left ? POLLIN | POLLOUT : POLLIN), deadline_ns))
+			return BM_EBUSY;
+		if (!PQconsumeInput(pg->conn))
+			return pg_fail(pg, PQerrorMessage(pg->conn));
+	}
+	return 0;
+}
+
+int pg_result(struct pg *pg, int64_t deadline_ns, PGresult **out)
+{
+	PGresult *result;
+	int error;
+
+	*out = NULL;
+	if (!pg->conn)
+		return BM_ELOG;
+	error = pg_await(pg, deadline_ns);
+	if (error)
+		return error;
+	result = PQgetResult(pg->conn);
+	/* Between two commands there is a NULL. */
+	if (!result && pg->is_read) {
+		pg->is_read = false;
+		return pg_result(pg, deadline_ns, out);
+	}
+	switch (PQresultStatus(result)) {
+	case PGRES_TUPLES_OK:
+	case PGRES_COMMAND_OK:
+		pg->is_read = true;
+		*out = result;
+		return 0;
+	case PGRES_PIPELINE_SYNC:
+		PQclear(result);
+		return 0;
+	default:
+		error = pg_fail(pg, result ? pg_message(result) : NULL);
+		PQclear(result);
+		return error;
+	}
+}
+
+int pg_skip(struct pg *pg, int64_t deadline_ns)
+{
+	PGresult *result;
+	int error = pg_result(pg, deadline_ns, &result);
+
+	PQclear(result);
+	return error;
+}
+
+/* Whether one of those that have come is of another. */
+static bool pg_hears_others(struct pg *pg, const char *own)
+{
+	PGnotify *notify;
+	bool heard = false;
+
+	while ((notify = PQnotifies(pg->conn))) {
+		heard |= strcmp(notify->extra, own) != 0;
+		PQfreemem(notify);
+	}
+	return heard;
+}
+
+bool pg_listen(struct pg *pg, const char *own, int wake_fd, int64_t deadline_ns)
+{
+	struct pollfd p[2] = {{.fd = wake_fd, .events = POLLIN},
+			      {.fd = pg->conn ? PQsocket(pg->conn) : -1, .events = POLLIN}};
+	int n;
+
+	do {
+		if (pg->conn && pg_hears_others(pg, own))
+			return true;
+		n = poll(p, 2, clock_poll_timeout(deadline_ns));
+		/* Why the connection has ended the next command finds out. */
+		if (n > 0 && p[1].revents && !PQconsumeInput(pg->conn))
+			return true;
+	} while (n < 0 ? errno == EINTR : n > 0 && !p[0].revents);
+	return false;
+}
+
+int pg_run_script(struct pg *pg, const char *script, int64_t deadline_ns)
+{
+	PGresult *result = NULL;
+	int error = 0;
+
+	if (!PQexitPipelineMode(pg->conn) || !PQsendQuery(pg->conn, script))
+		return pg_fail(pg, PQerrorMessage(pg->conn));
+	while (!error) {
+		error = pg_await(pg, deadline_ns);
+		result = error ? NULL : PQgetResult(pg->conn);
+		if (!result)
+			break;
+		if (PQresultStatus(result) != PGRES_COMMAND_OK &&
+		    PQresultStatus(result) != PGRES_TUPLES_OK)
+			error = pg_fail(pg, pg_message(result));
+		PQclear(result);
+	}
+	return error == BM_EBUSY ? pg_fail(pg, "the server did not answer in time") : error;
+}
+
+uint64_t pg_int(const PGresult *result, int row, int column)
+{
+	const uint8_t *value = (const uint8_t *)PQgetvalue(result, row, column);
+
+	switch (PQgetlength(result, row, column)) {
+	case 8:
+		return bytes_get_be64(value);
+	case 4:
+		return bytes_get_be32(value);
+	default:
+		return 0;
+	}
+}
+
+struct bytes pg_bytes(const PGresult *result, int row, int column)
+{
+	return (struct bytes){(const uint8_t *)PQgetvalue(result, row, column),
+			      (size_t)PQgetlength(result, row, column)};
+}

@@ -1,0 +1,213 @@
+/* What a group of jobs goes through, whether this store is one of several or not. */
+#include "group.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "store/audit/audit.h"
+
+/* Changes removed from the log with one commit at most: more than it adds, and few, as each is a
+ * page or two elsewhere. */
+#define PRUNED_AT_ONCE   4
+#define PRUNED_FOR_A_JOB 2
+
+/* What follows is short, however long it takes where the disk hangs. */
+void writer_beat(struct writer *writer)
+{
+	pulse_expect(&writer->pulse, clock_monotonic_ns());
+}
+
+bool writer_has_jobs(struct writer *writer)
+{
+	bool has;
+
+	pthread_mutex_lock(&writer->lock);
+	has = writer->head != NULL;
+	pthread_mutex_unlock(&writer->lock);
+	return has;
+}
+
+void writer_begin_errand(struct writer *writer, struct errand *errand)
+{
+	pthread_mutex_lock(&writer->lock);
+	assert(!writer->errand);
+	writer->errand = errand;
+	pthread_cond_signal(&writer->work);
+	pthread_mutex_unlock(&writer->lock);
+}
+
+void writer_end_errand(struct writer *writer, struct errand *errand)
+{
+	pthread_mutex_lock(&writer->lock);
+	while (!errand->is_done)
+		pthread_cond_wait(&writer->errand_done, &writer->lock);
+	pthread_mutex_unlock(&writer->lock);
+}
+
+void writer_send(struct writer *writer, struct errand *errand)
+{
+	writer_begin_errand(writer, errand);
+	writer_end_errand(writer, errand);
+}
+
+static void hold_run(struct errand *errand)
+{
+	struct hold *hold = (struct hold *)errand;
+	struct writer *writer = hold->writer;
+	const int64_t end_ns = clock_monotonic_ns() + hold->ns;
+	const struct timespec until = {end_ns / CLOCK_NS_PER_SEC, end_ns % CLOCK_NS_PER_SEC};
+
+	pthread_mutex_lock(&writer->lock);
+	hold->is_here = true;
+	pthread_cond_signal(&writer->errand_done);
+	while (!writer->errand && !hold->is_over &&
+	       !pthread_cond_clockwait(&writer->work, &writer->lock, CLOCK_MONOTONIC, &until))
+		;
+	pthread_mutex_unlock(&writer->lock);
+}
+
+void writer_begin_hold(struct writer *writer, struct hold *hold, int64_t ns)
+{
+	*hold = (struct hold){.errand.run = hold_run, .writer = writer, .ns = ns};
+	writer_begin_errand(writer, &hold->errand);
+	pthread_mutex_lock(&writer->lock);
+	while (!hold->is_here)
+		pthread_cond_wait(&writer->errand_done, &writer->lock);
+	pthread_mutex_unlock(&writer->lock);
+}
+
+void writer_end_hold(struct hold *hold)
+{
+	pthread_mutex_lock(&hold->writer->lock);
+	hold->is_over = true;
+	pthread_cond_signal(&hold->writer->work);
+	pthread_mutex_unlock(&hold->writer->lock);
+	writer_end_errand(hold->writer, &hold->errand);
+}
+
+static int writer_run_job(struct writer *writer, struct member *member, struct db_txn *txn)
+{
+	struct writer_job *job = member->job;
+	bool found = false;
+	int error = 0;
+
+	if (clock_monotonic_ns() >= job->deadline_ns)
+		return BM_EDEADLINE;
+	/* The role may have changed since the job was submitted. */
+	if (job->shared)
+		error = role_may_change(writer_role_in(writer, txn));
+	if (error)
+		return error;
+	if (job->has_request)
+		error = requests_recall(txn, writer->keys, &job->id, clock_wall_ms(), &job->reply,
+					&found);
+	if (!error && !found && member->known)
+		error = requests_answer(writer->keys, member->known, &job->id, clock_wall_ms(),
+					&job->reply, &found);
+	if (!error && !found && member->in_doubt)
+		error = BM_ELOG;
+	if (error || found) {
+		job->repeated = found && !error;
+		member->recalled = job->repeated ? (void *)(uintptr_t)job->reply.data : NULL;
+		return error;
+	}
+	error = job->apply(job, writer->store, txn);
+	if (!error && job->has_request)
+		error = requests_remember(txn, writer->keys, &job->id, clock_wall_ms(), job->reply,
+					  job->owners, job->n_owners);
+	return error;
+}
+
+/* Each job has a transaction of its own inside the group's, so that it fails alone. */
+void writer_run_member(struct writer *writer, struct member *member, struct db_txn *group)
+{
+	struct db_txn txn;
+
+	writer_beat(writer);
+	/* One with a request has its answer there. */
+	if (member->was_made && !member->job->has_request)
+		return;
+	member->error = db_begin_nested(group, &txn);
+	if (member->error)
+		return;
+	member->error = writer_run_job(writer, member, &txn);
+	if (member->error)
+		db_abort(&txn);
+	else
+		member->error = db_commit(&txn);
+}
+
+int writer_commit(struct writer *writer, struct db_txn *txn, uint64_t position)
+{
+	enum writer_role role = writer_role_in(writer, txn);
+	struct audit_receipt audit;
+	int error = audit_head(txn, &audit);
+
+	if (error) {
+		db_abort(txn);
+		return error;
+	}
+	/* Readers can see it before the call returns. */
+	atomic_store(&writer->visible, position);
+	error = db_commit(txn);
+	if (error)
+		return error;
+	atomic_store(&writer->audited, audit.sequence);
+	atomic_store(&writer->position, position);
+	role_note(writer, role);
+	pthread_mutex_lock(&writer->listener_lock);
+	if (writer->committed)
+		writer->committed(writer->listener, position);
+	pthread_mutex_unlock(&writer->listener_lock);
+	return 0;
+}
+
+/* Where the disk has no room a write is not even tried: failing, it would end all others. */
+int writer_begin(struct writer *writer, struct db_txn *txn)
+{
+	struct db_room room;
+
+	db_measure(writer->db);
+	db_room(writer->db, &room);
+	if (!room.can_write && !db_is_read_only(writer->db))
+		return BM_EFULL;
+	return db_begin_write(writer->db, txn);
+}
+
+int writer_forget(struct writer *writer, struct db_txn *txn, unsigned jobs)
+{
+	int error = requests_forget_old(txn, clock_wall_ms());
+
+	return error ? error
+		     : changes_prune(txn, &writer->options.changes, clock_wall_ms(),
+				     PRUNED_AT_ONCE + PRUNED_FOR_A_JOB * jobs);
+}
+
+void writer_note_group(struct writer *writer, const struct member *group, unsigned n, int error)
+{
+	pthread_mutex_lock(&writer->lock);
+	writer->stat.jobs += n;
+	writer->stat.commits += !error;
+	for (unsigned i = 0; i < n; i++)
+		writer->stat.repeats += group[i].recalled != NULL;
+	if (db_is_read_only(writer->db) && !writer->stat.failed) {
+		writer->stat.failed = error ? error : BM_EREADONLY;
+		log_error("store_read_only", "reason=%s", bm_error_reason(writer->stat.failed));
+	}
+	pthread_mutex_unlock(&writer->lock);
+}
+
+void writer_tell_group(struct member *group, unsigned n, int error)
+{
+	for (unsigned i = 0; i < n; i++) {
+		struct member *member = &group[i];
+		void *recalled = member->recalled;
+		size_t len = recalled ? member->job->reply.len : 0;
+
+		member->job->done(member->job, error ? error : member->error);
+		if (recalled)
+			bytes_wipe(recalled, len);
+		free(recalled);
+	}
+}

@@ -1,0 +1,118 @@
+/*
+ * The writer and its groups, as the files of this module see them.
+ */
+#ifndef STORE_WRITER_GROUP_H
+#define STORE_WRITER_GROUP_H
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+#include "base/pulse.h"
+#include "writer.h"
+
+/* A job of the group being written. */
+struct member {
+	struct writer_job *job;
+	int error;
+	void *recalled; /* the reply of a repeated request, ours to free */
+	/* What the shared log remembers of its request; NULL where it has no such request. */
+	const struct requests_record *known;
+	/* It was applied before, and whether that was committed is not known: never again. */
+	bool in_doubt;
+	bool was_made; /* then: it was, and its error is what came of it */
+};
+
+/* Work between two groups that has the write transaction for itself. */
+struct errand {
+	void (*run)(struct errand *errand);
+	bool is_done;
+};
+
+/* The writer's thread, which waits for the next errand instead of writing groups. */
+struct hold {
+	struct errand errand;
+	struct writer *writer;
+	int64_t ns; /* at most */
+	bool is_here, is_over;
+};
+
+struct writer {
+	struct db *db;
+	struct gallery_store *store;
+	const struct keys *keys;
+	struct writer_options options;
+	pthread_t thread;
+
+	pthread_mutex_t lock; /* all below but the thread's own */
+	pthread_cond_t work, errand_done;
+	struct writer_job *head, **tail;
+	struct errand *errand;
+	struct writer_wait *waits;
+	unsigned waiting;
+	bool closing;
+	struct writer_stat stat;
+
+	pthread_mutex_t listener_lock;
+	void (*committed)(void *ctx, uint64_t position);
+	void *listener;
+	writer_counted *counted;
+	void *counter;
+
+	_Atomic uint64_t position; /* of the last commit */
+	_Atomic uint64_t visible;  /* the same, or that of the commit under way */
+	_Atomic uint64_t audited;  /* the last entry of the audit log */
+	atomic_int role;
+	_Atomic int64_t fresh_ns; /* when a standby had all that its leader had; 0 for never */
+	struct pulse pulse;
+	struct sharing *sharing; /* NULL where the store is this daemon's alone */
+
+	/* The thread's own. */
+	struct member *group;
+	unsigned upkeep_rest; /* groups to go without upkeep */
+};
+
+/* Has an errand run on the writer's thread, and waits for its end. Any other thread. */
+void writer_send(struct writer *writer, struct errand *errand);
+/* The same in two steps. */
+void writer_begin_errand(struct writer *writer, struct errand *errand);
+void writer_end_errand(struct writer *writer, struct errand *errand);
+/* Waits for the writer's thread, and keeps it for an errand that comes within this time. */
+void writer_begin_hold(struct writer *writer, struct hold *hold, int64_t ns);
+void writer_end_hold(struct hold *hold);
+
+/* The rest is for the writer's thread. */
+void writer_beat(struct writer *writer);
+bool writer_has_jobs(struct writer *writer);
+int writer_begin(struct writer *writer, struct db_txn *txn) BM_MUST_CHECK;
+/* Runs a job inside a group's transaction; its error is the member's. */
+void writer_run_member(struct writer *writer, struct member *member, struct db_txn *group);
+/* Removes what is too old to be remembered. */
+int writer_forget(struct writer *writer, struct db_txn *txn, unsigned jobs) BM_MUST_CHECK;
+/* Commits, with the last change that the store has then. */
+int writer_commit(struct writer *writer, struct db_txn *txn, uint64_t position) BM_MUST_CHECK;
+void writer_note_group(struct writer *writer, const struct member *group, unsigned n, int error);
+void writer_tell_group(struct member *group, unsigned n, int error);
+
+/* When the first wait ends at the latest, or a second from now; under the lock. */
+int64_t writer_next_wait_ns(const struct writer *writer);
+/* Tells those whose wait is over. */
+void writer_end_waits(struct writer *writer);
+
+/* As writer_may_change, for a role; and as writer_may_read, as far as the role goes. */
+int role_may_change(enum writer_role role) BM_MUST_CHECK;
+int role_may_read(const struct writer *writer) BM_MUST_CHECK;
+/* The role after a commit. */
+void role_note(struct writer *writer, enum writer_role role);
+
+/* Whether this node has come to the shared log: before, it writes nothing. */
+bool sharing_joined(const struct sharing *sharing);
+/* Whether a job has to go through it; BM_ELOG where it cannot be made at all for now. */
+int sharing_wants(const struct sharing *sharing, const struct writer_job *job,
+		  bool *wants) BM_MUST_CHECK;
+/* Jobs for the shared log. */
+int sharing_submit(struct sharing *sharing, struct writer_job *job) BM_MUST_CHECK;
+/* Finishes the jobs already submitted, or gives them up where the log cannot be reached. */
+void sharing_close(struct sharing *sharing);
+unsigned sharing_waiting(struct sharing *sharing);
+
+#endif

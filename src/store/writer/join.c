@@ -1,0 +1,204 @@
+/*
+ * How a node comes to the shared log: its store is where the log has been, and its audit log ends
+ * as the shared one does.
+ */
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "round.h"
+#include "sharing.h"
+#include "store/audit/audit.h"
+
+/* Steps on the writer's thread that need the log and a write transaction. */
+struct joining {
+	struct errand errand;
+	struct writer *writer;
+	struct sharedlog *log;
+	struct changes_place base;
+	struct db_txn txn;
+	int64_t deadline_ns;
+	size_t restored;
+	int error;
+};
+
+__attribute__((format(printf, 3, 4))) static int join_fail(char message[WRITER_MESSAGE_MAX],
+							   int error, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(message, WRITER_MESSAGE_MAX, format, args);
+	va_end(args);
+	return error;
+}
+
+static void join_adopt(struct errand *errand)
+{
+	struct joining *joining = (struct joining *)errand;
+
+	joining->error = db_begin_write(joining->writer->db, &joining->txn);
+	if (joining->error)
+		return;
+	joining->error = changes_adopt(&joining->txn, &joining->base);
+	if (joining->error)
+		db_abort(&joining->txn);
+	else
+		joining->error =
+			writer_commit(joining->writer, &joining->txn, joining->base.sequence);
+}
+
+static int join_take_audit(void *ctx, uint64_t sequence, struct bytes packed)
+{
+	struct joining *joining = ctx;
+
+	(void)sequence;
+	writer_beat(joining->writer);
+	return audit_restore(&joining->txn, packed);
+}
+
+/* A daemon that ended between the two commits of a round lacks the entries of the first. */
+static void join_restore_audit(struct errand *errand)
+{
+	struct joining *joining = (struct joining *)errand;
+	struct audit_receipt head;
+
+	joining->error = db_begin_write(joining->writer->db, &joining->txn);
+	if (joining->error)
+		return;
+	joining->error = audit_head(&joining->txn, &head);
+	if (!joining->error)
+		joining->error =
+			sharedlog_read_audit(joining->log, head.sequence, joining->deadline_ns,
+					     join_take_audit, joining, &joining->restored);
+	if (joining->error)
+		db_abort(&joining->txn);
+	else
+		joining->error = db_commit(&joining->txn);
+}
+
+/* The log's view of the place that this node is at, if it has been there. */
+static int join_look(struct joining *joining, struct changes_place *place,
+		     struct audit_receipt *audit, const struct sharedlog_view **view)
+{
+	struct db_txn txn;
+	int error = db_begin_read(joining->writer->db, &txn);
+
+	if (error)
+		return error;
+	error = changes_head(&txn, place);
+	if (!error)
+		error = audit_head(&txn, audit);
+	db_abort(&txn);
+	/* With the place itself, to compare. */
+	return error ? error
+		     : sharedlog_read(joining->log, place->sequence ? place->sequence - 1 : 0, 1,
+				      joining->deadline_ns, view);
+}
+
+static bool join_was_here(const struct sharedlog_view *view, const struct changes_place *place)
+{
+	return !memcmp(&view->base, place, sizeof(*place)) ||
+	       (view->n && !memcmp(&view->entries[0].place, place, sizeof(*place)));
+}
+
+static int join_begin(struct joining *joining, const struct changes_place *place,
+		      char message[WRITER_MESSAGE_MAX])
+{
+	if (place->sequence)
+		return join_fail(message, BM_ELOGDIVERGED,
+				 "the shared log is empty and this store is not; fill the log with "
+				 "biomatchd --log-seed");
+	return sharedlog_begin(joining->log, place, joining->deadline_ns);
+}
+
+/* An empty store can follow from the beginning, where the log has one. */
+static int join_from_base(struct joining *joining, const struct sharedlog_view *view,
+			  char message[WRITER_MESSAGE_MAX])
+{
+	if (view->base.sequence)
+		return join_fail(message, BM_EPRUNED,
+				 "the shared log does not reach back to an empty store; restore a "
+				 "backup of another node first");
+	joining->base = view->base;
+	joining->errand = (struct errand){.run = join_adopt};
+	writer_send(joining->writer, &joining->errand);
+	return joining->error;
+}
+
+static int join_place(struct joining *joining, char message[WRITER_MESSAGE_MAX])
+{
+	const struct sharedlog_view *view;
+	struct audit_receipt audit;
+	struct changes_place place;
+	int error = join_look(joining, &place, &audit, &view);
+
+	if (!error && !view->is_begun) {
+		error = join_begin(joining, &place, message);
+		if (!error)
+			error = join_look(joining, &place, &audit, &view);
+	}
+	if (error || join_was_here(view, &place))
+		return error;
+	if (!place.sequence)
+		return join_from_base(joining, view, message);
+	return join_fail(message, BM_ELOGDIVERGED,
+			 "this store holds change %llu, which the shared log does not have there; "
+			 "restore a backup of another node",
+			 (unsigned long long)place.sequence);
+}
+
+static int join_audit(struct joining *joining, char message[WRITER_MESSAGE_MAX])
+{
+	const struct sharedlog_view *view;
+	struct audit_receipt audit;
+	struct changes_place place;
+	int error = join_look(joining, &place, &audit, &view);
+
+	while (!error && audit.sequence < view->audit.sequence) {
+		joining->errand = (struct errand){.run = join_restore_audit};
+		writer_send(joining->writer, &joining->errand);
+		error = joining->error;
+		if (!error && !joining->restored)
+			error = BM_EAUDIT;
+		if (!error)
+			error = join_look(joining, &place, &audit, &view);
+	}
+	if (!error) {
+		struct db_txn txn;
+
+		sharedlog_clear(joining->log);
+		error = db_begin_read(joining->writer->db, &txn);
+		if (!error)
+			error = round_add_audit(joining->log, view, &txn, 1);
+		db_abort(&txn);
+		sharedlog_clear(joining->log);
+	}
+	if (error == BM_EAUDIT)
+		return join_fail(
+			message, error,
+			"the shared log has another audit log under this node's name; give "
+			"the node a name of its own");
+	return error;
+}
+
+int sharing_join(struct sharing *sharing, char message[WRITER_MESSAGE_MAX])
+{
+	struct joining joining = {
+		.writer = sharing->writer,
+		.log = sharing->log,
+		.deadline_ns =
+			clock_monotonic_ns() + sharing->options.patience_ms * CLOCK_NS_PER_MS,
+	};
+	int error = sharedlog_connect(sharing->log, joining.deadline_ns);
+
+	message[0] = '\0';
+	if (!error)
+		error = join_place(&joining, message);
+	if (!error)
+		error = join_audit(&joining, message);
+	if (!error)
+		atomic_store(&sharing->joined, true);
+	return error;
+}

@@ -1,0 +1,313 @@
+#include "group.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/priority.h"
+#include "store/audit/audit.h"
+
+/* Under steady load upkeep takes a step after so many commits. */
+#define UPKEEP_COMMITS 16
+/* After a step that failed, a full store for one, the next is this many groups away. */
+#define UPKEEP_REST 1024
+
+int writer_submit(struct writer *writer, struct writer_job *job)
+{
+	bool is_shared = false;
+	int error = 0;
+
+	job->next = NULL;
+	job->repeated = false;
+	job->reply = (struct bytes){0};
+	job->owners = NULL;
+	job->n_owners = 0;
+	if (writer->sharing)
+		error = sharing_wants(writer->sharing, job, &is_shared);
+	if (error)
+		return error;
+	if (is_shared)
+		return sharing_submit(writer->sharing, job);
+	pthread_mutex_lock(&writer->lock);
+	if (writer->closing) {
+		error = BM_EDRAIN;
+	} else if (writer->waiting == writer->options.capacity) {
+		error = BM_EBUSY;
+	} else {
+		*writer->tail = job;
+		writer->tail = &job->next;
+		writer->waiting++;
+	}
+	pthread_mutex_unlock(&writer->lock);
+	/* Under the lock, who wakes would run into it. */
+	if (!error)
+		pthread_cond_signal(&writer->work);
+	return error;
+}
+
+/* Runs the errand that waits; false where there is none. */
+static bool writer_run_errand(struct writer *writer)
+{
+	struct errand *errand;
+
+	pthread_mutex_lock(&writer->lock);
+	errand = writer->errand;
+	writer->errand = NULL;
+	pthread_mutex_unlock(&writer->lock);
+	if (!errand)
+		return false;
+	errand->run(errand);
+	pthread_mutex_lock(&writer->lock);
+	errand->is_done = true;
+	pthread_cond_signal(&writer->errand_done);
+	pthread_mutex_unlock(&writer->lock);
+	return true;
+}
+
+/* Waits for jobs or an errand; false when there are none and there will be no more. */
+static bool writer_take_group(struct writer *writer, unsigned *taken)
+{
+	bool goes_on;
+	unsigned n = 0;
+
+	pthread_mutex_lock(&writer->lock);
+	while (!writer->head && !writer->errand && !writer->closing) {
+		int64_t wait_ns = writer_next_wait_ns(writer) - clock_monotonic_ns();
+
+		if (wait_ns <= 0)
+			break;
+		pulse_wait(&writer->pulse, &writer->work, &writer->lock, wait_ns);
+	}
+	goes_on = writer->head || writer->errand || !writer->closing;
+	for (; writer->head && n < writer->options.max_group; n++) {
+		writer->group[n] = (struct member){.job = writer->head};
+		writer->head = writer->head->next;
+		writer->waiting--;
+	}
+	if (!writer->head)
+		writer->tail = &writer->head;
+	pthread_mutex_unlock(&writer->lock);
+	*taken = n;
+	return goes_on;
+}
+
+void writer_listen(struct writer *writer, void (*committed)(void *ctx, uint64_t position),
+		   void *ctx)
+{
+	pthread_mutex_lock(&writer->listener_lock);
+	writer->committed = committed;
+	writer->listener = ctx;
+	pthread_mutex_unlock(&writer->listener_lock);
+}
+
+/* A change that the shared log does not have would part this node from all others. */
+static int writer_check_place(const struct writer *writer, struct db_txn *txn, uint64_t before,
+			      struct changes_place *after)
+{
+	int error = changes_head(txn, after);
+
+	return error || !writer->sharing || after->sequence == before ? error : BM_EINTERNAL;
+}
+
+static int writer_write_group(struct writer *writer, unsigned n)
+{
+	struct changes_place before, after;
+	struct db_txn txn;
+	int error;
+
+	writer_beat(writer);
+	error = writer_begin(writer, &txn);
+	if (error)
+		return error;
+	error = changes_head(&txn, &before);
+	for (unsigned i = 0; i < n; i++)
+		writer_run_member(writer, &writer->group[i], &txn);
+	writer_beat(writer);
+	if (!error)
+		error = writer_check_place(writer, &txn, before.sequence, &after);
+	if (!error)
+		error = writer_forget(writer, &txn,
+				      n + (unsigned)(after.sequence - before.sequence));
+	if (error) {
+		db_abort(&txn);
+		return error;
+	}
+	return writer_commit(writer, &txn, after.sequence);
+}
+
+/* One step of upkeep in a transaction of its own; true when there is more to do. */
+static bool writer_upkeep(struct writer *writer)
+{
+	struct db_txn txn;
+	bool more = false;
+	int error;
+
+	writer_beat(writer);
+	if (writer->upkeep_rest || writer_begin(writer, &txn))
+		return false;
+	error = gallery_maintain(writer->store, &txn, &more);
+	if (error || !more)
+		db_abort(&txn);
+	else
+		error = db_commit(&txn);
+	if (error) {
+		/* The data are as they were; searches go on, a little slower. */
+		log_error("upkeep_failed", "reason=%s", bm_error_reason(error));
+		writer->upkeep_rest = UPKEEP_REST;
+		writer_note_group(writer, NULL, 0, error);
+	}
+	return more && !error;
+}
+
+static bool writer_jobs_wait(struct writer *writer)
+{
+	bool waiting;
+
+	pthread_mutex_lock(&writer->lock);
+	waiting = writer->head || writer->errand || writer->closing;
+	pthread_mutex_unlock(&writer->lock);
+	return waiting;
+}
+
+/* What was erased leaves the disk, too, a step at a time while jobs wait. */
+static void writer_scrub(struct writer *writer, bool whole)
+{
+	bool more = db_wants_scrub(writer->db);
+
+	while (more) {
+		int error;
+
+		writer_beat(writer);
+		error = db_scrub(writer->db, &more);
+		if (error) {
+			writer_note_group(writer, NULL, 0, error);
+			return;
+		}
+		if (!whole && writer_jobs_wait(writer))
+			return;
+	}
+}
+
+static void *writer_run(void *arg)
+{
+	struct writer *writer = arg;
+	unsigned n, since_upkeep = 0;
+
+	pthread_setname_np(pthread_self(), "writer");
+	priority_prompt();
+	/* What an earlier daemon left undone, a move to another key or an erasure, continues. */
+	while (writer_upkeep(writer) && !writer_jobs_wait(writer))
+		;
+	writer_scrub(writer, false);
+	while (writer_take_group(writer, &n)) {
+		if (n) {
+			int error = writer_write_group(writer, n);
+
+			writer_note_group(writer, writer->group, n, error);
+			writer_tell_group(writer->group, n, error);
+		}
+		/* It may wait for the log, and looks whether jobs have come meanwhile. */
+		while (writer_run_errand(writer))
+			;
+		writer_end_waits(writer);
+		writer->upkeep_rest -= writer->upkeep_rest > 0;
+		if (++since_upkeep >= UPKEEP_COMMITS || !writer_jobs_wait(writer)) {
+			since_upkeep = 0;
+			while (writer_upkeep(writer) && !writer_jobs_wait(writer))
+				;
+			writer_scrub(writer, false);
+		}
+	}
+	writer_scrub(writer, true);
+	pulse_end(&writer->pulse);
+	return NULL;
+}
+
+static int writer_read_position(struct writer *writer)
+{
+	struct audit_receipt audit = {0};
+	struct changes_place place;
+	enum writer_role role;
+	struct db_txn txn;
+	int error = db_begin_read(writer->db, &txn);
+
+	if (error)
+		return error;
+	role = writer_role_in(writer, &txn);
+	error = changes_head(&txn, &place);
+	if (!error)
+		error = audit_head(&txn, &audit);
+	db_abort(&txn);
+	atomic_init(&writer->role, (int)role);
+	atomic_init(&writer->audited, audit.sequence);
+	atomic_init(&writer->position, place.sequence);
+	atomic_init(&writer->visible, place.sequence);
+	return error;
+}
+
+int writer_open(struct db *db, struct gallery_store *store, const struct keys *keys,
+		const struct writer_options *options, struct writer **out)
+{
+	struct writer *writer = calloc(1, sizeof(*writer));
+	int error;
+
+	if (!writer)
+		return BM_ENOMEM;
+	writer->db = db;
+	writer->store = store;
+	writer->keys = keys;
+	writer->options = *options;
+	writer->tail = &writer->head;
+	error = writer_read_position(writer);
+	if (error) {
+		free(writer);
+		return error;
+	}
+	pulse_init(&writer->pulse);
+	writer->group = calloc(options->max_group, sizeof(*writer->group));
+	pthread_mutex_init(&writer->lock, NULL);
+	pthread_mutex_init(&writer->listener_lock, NULL);
+	pthread_cond_init(&writer->work, NULL);
+	pthread_cond_init(&writer->errand_done, NULL);
+	if (!writer->group || pthread_create(&writer->thread, NULL, writer_run, writer)) {
+		pthread_cond_destroy(&writer->errand_done);
+		pthread_cond_destroy(&writer->work);
+		pthread_mutex_destroy(&writer->listener_lock);
+		pthread_mutex_destroy(&writer->lock);
+		free(writer->group);
+		free(writer);
+		return BM_ENOMEM;
+	}
+	*out = writer;
+	return 0;
+}
+
+void writer_close(struct writer *writer)
+{
+	if (!writer)
+		return;
+	sharing_close(writer->sharing);
+	pthread_mutex_lock(&writer->lock);
+	writer->closing = true;
+	pthread_cond_signal(&writer->work);
+	pthread_mutex_unlock(&writer->lock);
+	pthread_join(writer->thread, NULL);
+	assert(!writer->waits);
+	pthread_cond_destroy(&writer->errand_done);
+	pthread_cond_destroy(&writer->work);
+	pthread_mutex_destroy(&writer->listener_lock);
+	pthread_mutex_destroy(&writer->lock);
+	free(writer->group);
+	free(writer);
+}
+
+void writer_stat(struct writer *writer, struct writer_stat *out)
+{
+	pthread_mutex_lock(&writer->lock);
+	*out = writer->stat;
+	out->waiting = writer->waiting;
+	out->late_ms = pulse_late_ms(&writer->pulse, clock_monotonic_ns());
+	pthread_mutex_unlock(&writer->lock);
+	if (writer->sharing)
+		out->waiting += sharing_waiting(writer->sharing);
+}

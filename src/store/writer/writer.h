@@ -1,0 +1,191 @@
+/*
+ * The writer: one thread, one write transaction at a time, many jobs in each.
+ * A job's done callback runs after the commit that holds it is on disk, and
+ * only then may anybody be told.
+ *
+ * A job may carry a request key. The first job with a key is remembered with
+ * its reply for 24 hours in the same transaction; a later one with the same key
+ * and digest gets that reply and changes nothing, one with another digest gets
+ * BM_EREUSED, one whose reply was erased with a subject BM_EERASED.
+ *
+ * Where several daemons share a log, jobs that change what all of them hold are marked as shared.
+ * They are made once that log has them durably; their repetition is known on every node. All other
+ * jobs stay here, and go on while the log cannot be reached.
+ *
+ * Thread: submit from any; apply and done run on the writer thread.
+ * Errors: BM_EBUSY when the queue is full, BM_EDRAIN once closing, BM_EREADONLY
+ * after a failed commit; a job's own error undoes that job alone.
+ * Owns: a job belongs to the writer from submit until done.
+ */
+#ifndef STORE_WRITER_WRITER_H
+#define STORE_WRITER_WRITER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "biomatch/error.h"
+#include "store/changes/changes.h"
+#include "store/changes/requests.h"
+#include "store/db/db.h"
+#include "store/gallery/gallery.h"
+#include "store/keys/keys.h"
+
+struct writer;
+struct sharedlog;
+struct sharedlog_node;
+
+struct writer_job {
+	struct writer_job *next; /* the writer's */
+
+	/* Makes the changes. Sets reply where there is a request key. */
+	int (*apply)(struct writer_job *job, struct gallery_store *store, struct db_txn *txn);
+	/* Told the outcome: 0 once durable. The job is the caller's again. */
+	void (*done)(struct writer_job *job, int error);
+
+	bool shared; /* changes galleries */
+	bool has_request;
+	struct requests_id id;
+	/*
+	 * Set by apply and borrowed until done; for a repeated request set by the
+	 * writer to the first answer, valid until done returns.
+	 */
+	struct bytes reply;
+	/* The subjects that the reply names; set by apply and borrowed until done. */
+	const struct requests_owner *owners;
+	size_t n_owners;
+	bool repeated;        /* reply is the first answer */
+	int64_t deadline_ns;  /* monotonic; a job not begun by then is BM_EDEADLINE */
+	int64_t submitted_ns; /* the writer's */
+};
+
+struct writer_options {
+	unsigned capacity;             /* jobs waiting */
+	unsigned max_group;            /* jobs in one commit */
+	struct changes_limits changes; /* what the change log keeps */
+	bool follows; /* another daemon's changes, unless it was promoted (docs/standby.md) */
+	uint32_t max_age_ms; /* then: reads trust the galleries so long */
+};
+
+int writer_open(struct db *db, struct gallery_store *store, const struct keys *keys,
+		const struct writer_options *options, struct writer **out) BM_MUST_CHECK;
+/*
+ * Finishes the jobs already submitted, then ends the thread. Every call of writer_submit must have
+ * returned: who submits has ended before.
+ */
+void writer_close(struct writer *writer);
+
+#define WRITER_MESSAGE_MAX 256
+struct writer_sharing {
+	unsigned max_group;               /* jobs in one commit of the log */
+	uint32_t patience_ms, max_age_ms; /* jobs wait so long for it; reads trust it so long */
+	bool decisions_too; /* all jobs are made once the log has them, not only the shared ones */
+	/* Entries of the audit log that the shared one may lack; beyond, every job is BM_ELOG. */
+	uint64_t max_unshipped;
+	int64_t dated_ms; /* the age at which the log's dated key is replaced, if it has one */
+};
+/*
+ * Has shared jobs go through a log, before there are any, and follows it from here on. Of the
+ * changes that the log has, the store keeps the last ones alone. The log is
+ * the writer's until writer_close. One that cannot be reached is tried again and again, and until
+ * then every job is BM_ELOG. Where the store does not fit the log, message says what to do.
+ */
+int writer_share(struct writer *writer, struct sharedlog *log, const struct writer_sharing *options,
+		 char message[WRITER_MESSAGE_MAX]) BM_MUST_CHECK;
+
+/* What a daemon is to others that hold the same galleries; nodes of a shared log all lead. */
+enum writer_role { WRITER_LEADS, WRITER_FOLLOWS, WRITER_SUPERSEDED };
+#define WRITER_ROLES "leader", "standby", "superseded"
+enum writer_role writer_role(const struct writer *writer);
+/* The role that a transaction leaves; its errors stick to that. */
+enum writer_role writer_role_in(const struct writer *writer, struct db_txn *txn);
+/* 0, or BM_EFOLLOWER, BM_ESUPERSEDED where another daemon changes the galleries. */
+int writer_may_change(const struct writer *writer);
+/*
+ * 0, or why this daemon may not answer from its galleries: BM_ESTALE, BM_ESUPERSEDED, BM_ELOGSTALE,
+ * BM_ELOGDIVERGED.
+ */
+int writer_may_read(const struct writer *writer);
+/*
+ * Applies the next changes of a followed log, inside a job. Of many, most rows become segments
+ * without having been written one by one.
+ */
+int writer_follow(struct writer *writer, struct db_txn *txn, const struct changes_entry *entries,
+		  size_t n) BM_MUST_CHECK;
+/* A standby has all that its leader has; and how long ago that was. */
+void writer_set_fresh(struct writer *writer);
+int64_t writer_age_ms(const struct writer *writer);
+
+int writer_submit(struct writer *writer, struct writer_job *job) BM_MUST_CHECK;
+
+/*
+ * How many changes of galleries this store has had: its place in the log, where daemons share one.
+ * Whoever has seen an answer of this daemon has seen no later change. Any thread.
+ */
+uint64_t writer_position(const struct writer *writer);
+
+/* A call that waits until this store has a change. */
+struct writer_wait {
+	struct writer_wait *next; /* the writer's */
+	uint64_t position;
+	int64_t until_ns; /* monotonic */
+	/* Told the end, on the writer's thread: 0, or BM_EPOSITION when it took too long. */
+	void (*over)(struct writer_wait *wait, int error);
+};
+/*
+ * True where there is nothing to wait for: the change is here, or no other daemon could bring it.
+ * Else the wait is the writer's until it is over; any thread.
+ */
+bool writer_await(struct writer *writer, struct writer_wait *wait) BM_MUST_CHECK;
+
+/*
+ * Reports the last change on disk after every commit, on the writer's thread and before its jobs
+ * are done; it must not submit. After a call that sets it to NULL has returned, it is not called
+ * any more.
+ */
+void writer_listen(struct writer *writer, void (*committed)(void *ctx, uint64_t position),
+		   void *ctx);
+
+/*
+ * Failed attempts under a name are counted by all daemons together (docs/attempts.md). One more has
+ * failed here, in a window that ends then by the wall clock, or the subject was matched and the
+ * count begins anew. Any thread; nothing is waited for.
+ */
+void writer_share_attempt(struct writer *writer, const uint8_t name[KEYS_PSEUDONYM_LEN],
+			  int64_t ends_ms, bool matched);
+/*
+ * Reports the counts that other nodes have changed, on a thread of the writer's. After a call that
+ * sets it to NULL has returned, it is not called any more.
+ */
+typedef void writer_counted(void *ctx, const uint8_t name[KEYS_PSEUDONYM_LEN], uint64_t n,
+			    int64_t ends_ms);
+void writer_listen_attempts(struct writer *writer, writer_counted *counted, void *ctx);
+
+struct writer_stat {
+	uint64_t jobs, commits, repeats; /* since start */
+	unsigned waiting;
+	int failed;       /* 0, or the error that made the store read-only */
+	uint32_t late_ms; /* since the thread last came back from a step; 0 while idle */
+};
+void writer_stat(struct writer *writer, struct writer_stat *out);
+
+struct writer_log_stat {
+	bool is_shared; /* else the rest is 0 */
+	bool connected, diverged;
+	uint64_t applied, head; /* changes: here, and in the log when it was last read */
+	uint64_t audit;         /* this node's last audit entry that is in the log, too */
+	int64_t age_ms;         /* since this node had all that the log has */
+};
+void writer_log_stat(const struct writer *writer, struct writer_log_stat *out);
+/*
+ * Whether this daemon does all of its work. The other nodes see it with the next sign of life. Any
+ * thread, as with writer_nodes.
+ */
+void writer_set_ready(struct writer *writer, bool is_ready);
+/*
+ * The daemons that share the log, this one first: what it knows of itself now, and what the others
+ * last said. SHAREDLOG_MAX_NODES at most; returns how many.
+ */
+size_t writer_nodes(struct writer *writer, struct sharedlog_node *out);
+
+#endif

@@ -1,0 +1,144 @@
+/*
+ * What the parts of biomatch-calibrate share: labelled pictures, what the face
+ * worker made of them, and the report.
+ */
+#ifndef TOOLS_CALIBRATE_CALIBRATE_H
+#define TOOLS_CALIBRATE_CALIBRATE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+
+#include "face/pack/pack.h"
+#include "match/accuracy/accuracy.h"
+
+/* Pictures by label: the directory each lies in, or FILE without _NUMBER at the top. */
+struct pictures {
+	struct picture {
+		char *path;
+		uint32_t label;
+	} * list;
+	size_t n;
+	char **labels;
+	size_t n_labels;
+};
+
+/* Says on standard error what is wrong, and gives the code. */
+int complain(int error, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* Complains where a directory cannot be read or holds no picture. */
+int pictures_list(const char *root, struct pictures *out) BM_MUST_CHECK;
+/* Takes path, NULL for none; BM_ENOMEM. */
+int pictures_add(struct pictures *pictures, const char *label, char *path) BM_MUST_CHECK;
+void pictures_free(struct pictures *pictures);
+
+#define MAX_REASON 31
+
+/* What the worker found in each picture, in the order of the list. */
+struct looks {
+	struct look {
+		char reason[MAX_REASON + 1]; /* "OK", or why there is no template */
+		bool made;
+		float liveness; /* 0..1; negative where it was not judged */
+		float recognisability;
+	} * list;
+	float *templates; /* dim floats each, zero where there is none */
+	/* n_features each, PACK_MAX_FEATURES apart, with FACE_FEATURES; else NULL */
+	float *features;
+	size_t n, dim;
+	_Atomic size_t n_features; /* the same in every report */
+};
+
+struct look_how {
+	const char *program, *pack_dir;
+	unsigned wanted, jobs;
+};
+
+/* Looks at every picture with workers of the daemon's kind; complains where it cannot. */
+int look_at(const struct pictures *pictures, const struct pack *pack, const struct look_how *how,
+	    struct looks *out) BM_MUST_CHECK;
+void looks_free(struct looks *looks);
+
+/*
+ * A template file, JSON Lines: what made the templates, {"model", "dimension"}, then one
+ * {"label", "reason"} a picture, with "template" where there is one. Complains where
+ * it is of another model or not whole.
+ */
+int templates_write(const char *path, const struct pack *pack, const struct pictures *pictures,
+		    const struct looks *looks) BM_MUST_CHECK;
+int templates_read(const char *path, const struct pack *pack, struct pictures *pictures,
+		   struct looks *looks) BM_MUST_CHECK;
+
+/* The trade of the two errors on logarithmic axes, as PATH.svg and PATH.png. */
+int det_draw(const char *path, const struct accuracy *a, const char *title) BM_MUST_CHECK;
+
+/* Rows and scores as the service compares them: with the pack's gate and its margins. */
+struct gated {
+	struct accuracy_set set;
+	float *rows, *uncertainty, *shares;
+	uint32_t *people;
+	bool *probe_only;
+};
+
+/*
+ * Those of the looks that gave a template which the gate accepts, as far as they are chosen: NULL
+ * for all. BM_ENOMEM.
+ */
+int gated_open(const struct pack *pack, const struct pictures *pictures, const struct looks *looks,
+	       const bool *chosen, struct gated *out) BM_MUST_CHECK;
+void gated_close(struct gated *gated);
+
+/* Groups of people, by the labels of pictures; one may be in several. */
+struct groups {
+	struct group {
+		char *name;
+		bool *has; /* by label */
+	} * list;
+	size_t n;
+	bool *left_out; /* by label: whoever is in the group "-", of wrong labels; NULL for none */
+	bool known;     /* somebody has a picture */
+};
+
+/* Reads CSV of name and group; complains where it is none, or about nobody. */
+int groups_read(const char *path, const struct pictures *pictures,
+		struct groups *out) BM_MUST_CHECK;
+void groups_free(struct groups *groups);
+/* Prints the error rates of everybody and within each group, at the pack's thresholds. */
+int groups_report(const struct pack *pack, const struct pictures *pictures,
+		  const struct looks *looks, const struct groups *groups) BM_MUST_CHECK;
+
+/* Puts a file in the place of another, so that no half of one is ever read. */
+int manifest_write(const char *path, const char *text, size_t len) BM_MUST_CHECK;
+/* Puts a section in the place of the manifest's of that name, or before its calibration. */
+int manifest_replace(const char *pack_dir, const char *section, const char *text,
+		     size_t len) BM_MUST_CHECK;
+
+/* Prints an option in base64: little-endian floats; vectors as signed bytes, whatever their length.
+ */
+int manifest_print_floats(FILE *to, int indent, const char *name, const float *floats,
+			  size_t n) BM_MUST_CHECK;
+int manifest_print_vectors(FILE *to, int indent, const char *name, const float *vectors, size_t n,
+			   size_t dim) BM_MUST_CHECK;
+
+/*
+ * Learns what has to come off the scores of each group whose strangers match too often, and writes
+ * it into the manifest where asked to.
+ */
+int crowds_make(const struct pack *pack, const char *pack_dir, const struct pictures *pictures,
+		const struct looks *looks, const struct groups *groups, const char *source,
+		bool write) BM_MUST_CHECK;
+
+/*
+ * Makes the pack's gate for recognisable faces from pictures and the same with faults, a directory
+ * FAMILY/FAULT/PERSON for each; reports what every fault then costs, also where its family was
+ * left out. Writes it into the manifest where asked to.
+ */
+int gate_make(const struct pack *pack, const struct look_how *how, const char *clean,
+	      const char *faulty, const char *source, bool write) BM_MUST_CHECK;
+
+/* Presentation attack detection: pictures of living people, and attacks by species. */
+int pad_report(const struct pack *pack, const struct look_how *how, const char *bona_fide,
+	       const char *attacks) BM_MUST_CHECK;
+
+#endif

@@ -1,0 +1,38 @@
+/*
+ * The rules of config/prometheus/biomatchd.rules.yml that the daemon judges itself.
+ */
+#ifndef WATCH_ALERTS_RULES_H
+#define WATCH_ALERTS_RULES_H
+
+#include "history.h"
+
+enum rule_test {
+	RULE_ABOVE,      /* the value is above the limit */
+	RULE_AT_LEAST,   /* the limit or more */
+	RULE_BELOW,      /* less than the limit */
+	RULE_ENDS,       /* a Unix time is less than this many seconds away */
+	RULE_P99_ABOVE,  /* the histogram's 99th percentile is above the limit */
+	RULE_UNEXPECTED, /* more than a Poisson count of this expectation explains */
+};
+
+struct rule {
+	const char *name, *summary;
+	bool critical;
+	unsigned for_s;            /* how long it must hold before the alert fires */
+	struct selector what, per; /* the value: what, or what / per */
+	const char *by[2];         /* labels that each have an alert of their own */
+	unsigned window_s;         /* counters: their growth in it; 0 for the newest value */
+	enum rule_test test;
+	double limit, least; /* least: what alone has to be above this, too */
+	/* Lists "one|another": the reasons of /readyz whose cause it names, and the alerts that it
+	 * follows from. */
+	const char *reasons, *follows;
+};
+
+/* Statuses of a call that are a fault of the service, not of its caller. */
+#define RULES_FAULTS "INTERNAL|UNAVAILABLE|DATA_LOSS|UNKNOWN"
+
+#define RULES 32
+extern const struct rule rules[RULES];
+
+#endif

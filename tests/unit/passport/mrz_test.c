@@ -1,0 +1,142 @@
+/* The machine-readable zone: the specimens of ICAO Doc 9303, and every way to spoil them. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <stdlib.h>
+
+#include "passport/mrz.h"
+#include "passport/states.h"
+
+static const char *const zones[] = {
+	/* TD3 */
+	"P<UTOERIKSSON<<ANNA<MARIA<<<<<<<<<<<<<<<<<<<"
+	"L898902C36UTO7408122F1204159ZE184226B<<<<<10",
+	/* TD3 without optional data, whose check digit may be a filler */
+	"P<UTOERIKSSON<<ANNA<MARIA<<<<<<<<<<<<<<<<<<<"
+	"L898902C36UTO7408122F1204159<<<<<<<<<<<<<<<8",
+	/* TD1, and one whose number is longer than its field */
+	"I<UTOD231458907<<<<<<<<<<<<<<<"
+	"7408122F1204159UTO<<<<<<<<<<<6"
+	"ERIKSSON<<ANNA<MARIA<<<<<<<<<<",
+	"I<UTOD23145890<7349<<<<<<<<<<<"
+	"3407127M9507122UTO<<<<<<<<<<<2"
+	"STEVENSON<<PETER<JOHN<<<<<<<<<",
+	/* TD2 */
+	"I<UTOERIKSSON<<ANNA<MARIA<<<<<<<<<<<"
+	"D231458907UTO7408122F1204159<<<<<<<6",
+};
+
+#define ZONES (sizeof(zones) / sizeof(zones[0]))
+
+static bool check(const char *zone, char state[3])
+{
+	const size_t len = strlen(zone);
+	uint8_t file[128] = {0x61, (uint8_t)(len + 3), 0x5f, 0x1f, (uint8_t)len};
+	uint8_t *copy = malloc(len + 5);
+	bool holds;
+
+	memcpy(file + 5, zone, len);
+	assert_non_null(copy);
+	memcpy(copy, file, len + 5);
+	holds = mrz_check((struct bytes){copy, len + 5}, state);
+	free(copy);
+	return holds;
+}
+
+static void test_specimens(void **state)
+{
+	char issuer[3];
+
+	(void)state;
+	for (size_t i = 0; i < ZONES; i++) {
+		assert_true(check(zones[i], issuer));
+		assert_memory_equal(issuer, "UTO", 3);
+	}
+}
+
+/* Every digit of a number or a date counts; names have no check digit. */
+static void test_each_character(void **state)
+{
+	static const struct {
+		size_t zone, from, to;
+	} covered[] = {{0, 44, 54}, {0, 57, 64}, {0, 65, 88}, {2, 5, 15}, {2, 30, 37},
+		       {2, 38, 45}, {3, 5, 19},  {4, 36, 46}, {4, 49, 56}};
+	char changed[96], issuer[3];
+
+	(void)state;
+	for (size_t c = 0; c < sizeof(covered) / sizeof(covered[0]); c++) {
+		for (size_t i = covered[c].from; i < covered[c].to; i++) {
+			strcpy(changed, zones[covered[c].zone]);
+			changed[i] = changed[i] == '<'   ? '1'
+				     : changed[i] == '9' ? '0'
+							 : (char)(changed[i] + 1);
+			assert_false(check(changed, issuer));
+			changed[i] = 'a';
+			assert_false(check(changed, issuer));
+		}
+	}
+}
+
+static void test_no_zone(void **state)
+{
+	static const struct bytes files[] = {
+		{NULL, 0},
+		{(const uint8_t *)"\x61", 1},
+		{(const uint8_t *)"\x61\x00", 2},
+		{(const uint8_t *)"\x61\x03\x5f\x1f\x00", 5},
+		{(const uint8_t *)"\x61\x04\x5f\x1f\x01<", 6},
+		{(const uint8_t *)"\x61\x03\x5f\x1f\x58", 5},
+		{(const uint8_t *)"\x75\x03\x5f\x1f\x00", 5},
+		{(const uint8_t *)"\x61\x80\x5f\x1f\x00\0\0", 7},
+	};
+	char issuer[3], zone[96];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+		assert_false(mrz_check(files[i], issuer));
+		assert_memory_equal(issuer, "   ", 3);
+	}
+	for (size_t i = 0; i < ZONES; i++) {
+		strcpy(zone, zones[i]);
+		zone[strlen(zone) - 1] = '\0';
+		assert_false(check(zone, issuer));
+	}
+}
+
+static void test_states(void **state)
+{
+	static const struct {
+		const char *document, *certificate;
+		enum states_relation relation;
+	} cases[] = {
+		{"FRA", "FR", STATES_SAME},    {"FRA", "DE", STATES_OTHER},
+		{"D  ", "DE", STATES_SAME},    {"D  ", "FR", STATES_OTHER},
+		{"GBD", "GB", STATES_SAME},    {"GBR", "GB", STATES_SAME},
+		{"UNO", "UN", STATES_SAME},    {"UNO", "DE", STATES_OTHER},
+		{"EUE", "EU", STATES_SAME},    {"RKS", "KS", STATES_SAME},
+		{"XOM", "XM", STATES_SAME},    {"XOM", "IT", STATES_UNKNOWN},
+		{"CHN", "HK", STATES_SAME},    {"CHN", "TW", STATES_OTHER},
+		{"UTO", "UT", STATES_UNKNOWN}, {"ZZZ", "DE", STATES_UNKNOWN},
+		{"ZWE", "ZW", STATES_SAME},    {"ABW", "AW", STATES_SAME},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+		assert_int_equal(states_compare(cases[i].document, cases[i].certificate),
+				 cases[i].relation);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_specimens),
+		cmocka_unit_test(test_each_character),
+		cmocka_unit_test(test_no_zone),
+		cmocka_unit_test(test_states),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
