@@ -468,7 +468,7 @@ test-deb: deb ## install them in a bare Debian 12 and run the demo there (root)
 	./scripts/setup
 	tests/fresh-root --with build/deb --with build/samples debian/tests/install debian/tests/installed
 
-test-operate: deb ## follow docs/operate.md, upgrade.md, osia.md and mosip.md in a bare Debian 12 under systemd and compare what is printed (root)
+test-operate: deb ## follow docs/install.md, upgrade.md and gateways.md in a bare Debian 12 under systemd and compare what is printed (root)
 	./scripts/setup
 	tests/booted operate
 	tests/booted upgrade
@@ -481,7 +481,7 @@ bundle: $(if $(KEY),deb) ## one archive for machines without a network, signed b
 	./scripts/setup
 	scripts/bundle build/bundle "$(KEY)"
 
-test-offline: deb ## install such an archive in a bare Debian 12 without a network, as docs/offline.md says (root)
+test-offline: deb ## install such an archive in a bare Debian 12 without a network, as docs/install.md#offline says (root)
 	./scripts/setup
 	tests/booted offline
 
@@ -495,7 +495,7 @@ test-arm64: ## build for arm64 in a bare Debian and run the kernels' tests under
 image: ## make the container image of the packages in build/deb (podman)
 	scripts/image
 
-test-image: deb ## make it on a base of Debian's packages and follow docs/containers.md with it (root; needs podman, debootstrap)
+test-image: deb ## make it on a base of Debian's packages and follow docs/install.md#containers with it (root; needs podman, debootstrap)
 	tests/image
 
 sbom: all ## what the programs are made of, as SPDX 2.3: $B/biomatchd.spdx.json

@@ -74,7 +74,7 @@ ops:
   #names: metrics.example
 
 officers:
-  # Address and port of the officers' page, on which they decide cases (docs/cases.md): HTTPS, for browsers with a client
+  # Address and port of the officers' page, on which they decide cases (docs/operate.md#cases): HTTPS, for browsers with a client
   # certificate of server.client_ca. No default: without it there is no page.
   #listen: 0.0.0.0:8445
   # The purpose under which the page calls; the policy must give its operation `cases` to the officers' endpoints.
@@ -87,7 +87,7 @@ store:
   # Read again on SIGHUP; a larger value is applied. Enrolment is refused while an eighth of it, 1 GiB at most, is left.
   map_size: 64GiB
   # The store key: 32 random bytes, mode 0600 (`biomatch cert key FILE`), and its further generations (`biomatch key add
-  # FILE`; docs/keys.md). Read again on SIGHUP, for generations that were added. Default: the systemd credential "store.key" where
+  # FILE`; docs/operate.md#store-key). Read again on SIGHUP, for generations that were added. Default: the systemd credential "store.key" where
   # there is a credentials directory, else store.key beside this file. If you lose it, the store is lost.
   #key: store.key
   # Writes waiting for the writer, 1 to 65536.
@@ -165,11 +165,11 @@ policy:
   # Which endpoint may do what. Read again on SIGHUP.
   file: policy.yaml
   # How the policy changes: file, whenever the file is read again, or two_persons. Then the file is only the first version; one
-  # person proposes each later one, and another approves it at another endpoint (docs/policy.md). The same on all nodes of a
+  # person proposes each later one, and another approves it at another endpoint (docs/operate.md#policy). The same on all nodes of a
   # shared log.
   activation: file
 
-# Trust in passports, for VerifyDocument; docs/documents.md says what is checked.
+# Trust in passports, for VerifyDocument; docs/pictures.md#passports says what is checked.
 documents:
   # The CSCA certificates of the states whose passports are accepted, link certificates among them, and revocation lists: a file in
   # PEM or DER, or a directory of such files, as `biomatch csca import` writes it. Without them no document is checked.

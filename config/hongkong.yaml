@@ -22,7 +22,7 @@
 # stay of any visitor. The other galleries hold people until they leave the scheme; headquarters then deletes them.
 #
 # Liveness. Each purpose of an unattended endpoint says what happens if a capture does not look live. Today that is `pad: off`: the
-# default pack's model has not been measured with attacks, and it refers people whose face fills the picture. docs/pad.md says what
+# default pack's model has not been measured with attacks, and it refers people whose face fills the picture. docs/pictures.md#liveness says what
 # to measure with each kind of kiosk before you set `pad: refer` here.
 #
 # Suppliers. The estate can say who supplied endpoints. A purpose with `suppliers: [supplier-c]` is for their endpoints alone, and
@@ -68,7 +68,7 @@ purposes:
     min_quality: {inter_eye_distance: 30, sharpness: 20, under_exposure: 20, over_exposure: 20, pose_yaw: 30}
     priority: lane
 
-  # 1b. A visitor arrives at a counter: the camera's picture against the document's (the chip's DG2 as it was read, docs/documents.md),
+  # 1b. A visitor arrives at a counter: the camera's picture against the document's (the chip's DG2 as it was read, docs/pictures.md#passports),
   # then stored for the departure.
   - name: arrival
     legal_basis: >-
@@ -217,7 +217,7 @@ purposes:
     galleries: ["*"]
     priority: bulk
 
-  # The policy itself: shown, and changed by two persons where policy.activation is two_persons (docs/policy.md).
+  # The policy itself: shown, and changed by two persons where policy.activation is two_persons (docs/operate.md#policy).
   - name: policy
     legal_basis: Personal Data (Privacy) Ordinance (Cap. 486), data protection principles 4 and 5
     classes: [admin]

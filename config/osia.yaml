@@ -1,5 +1,5 @@
 # Configuration of biomatch-osia, the gateway for OSIA's ABIS interface: every option, with its default unless it says
-# otherwise. docs/osia.md says how the gateway answers.
+# otherwise. docs/gateways.md#osia says how the gateway answers.
 #
 # Sizes are bytes, or end in KiB, MiB or GiB. Times end in ms, s, m, h or d. Paths that do not begin with / start at this file's
 # directory. The file is checked whole at the start; `biomatch-osia --check-config` does only that.

@@ -6,7 +6,7 @@
 #
 # and every call names its purpose. A call is allowed if the purpose lists the endpoint's class, the operation and the
 # gallery. The file is read again on SIGHUP. If it is not valid, all of it is refused and the former one stays in force.
-# With policy.activation: two_persons it is only the first version; see docs/policy.md.
+# With policy.activation: two_persons it is only the first version; see docs/operate.md#policy.
 #
 # The options of a purpose:
 #
@@ -35,14 +35,14 @@
 #                   audit      sign and export the audit log
 #                   follow     the change log, for a standby (docs/standby.md). No purpose of this file has it
 #                   backup     the whole store, sealed to a key that the caller names; no purpose of this file has it
-#                   report     the error rates of each month (docs/report.md)
+#                   report     the error rates of each month (docs/accuracy.md#report)
 #                   cases      what officers decide in place of the service: list, claim, decide
 #                   read_policy     this policy and its history
 #                   propose_policy  a new version of it, where two persons decide
 #                   approve_policy  what another person has proposed
 #                   share      search for another daemon (docs/cluster.md). For daemons alone: it answers with every score.
 #                              No purpose of this file has it
-#                   calibrate  measure how strictly a gallery has to be searched, and keep that (docs/identify.md)
+#                   calibrate  measure how strictly a gallery has to be searched, and keep that (docs/search.md)
 #   galleries       galleries that it may use; ["*"] for all. Required unless the operations are only compare,
 #                   verify_document, analyse, extract, audit, follow, report, backup and those about
 #                   the policy
@@ -59,41 +59,41 @@
 #   calibration     what turns target_fpir into a threshold. pack: the model pack's calibration, for galleries of some
 #                   20,000 references. gallery: what `biomatch calibrate --gallery` has measured on the gallery, for any
 #                   size; one that was never measured is searched by the pack's. extrapolated: the same, and a target down
-#                   to a hundredth of what was measured is extrapolated. Default pack; see docs/identify.md
+#                   to a hundredth of what was measured is extrapolated. Default pack; see docs/search.md
 #   max_candidates  the longest list of candidates, 1 to 256. Needs target_fpir
 #   max_frames      frames that one probe may have, 1 to 5; default 1. The target rates hold for all frames of a probe
 #                   together: a rate f for each with 1 - (1 - f)^frames = target_fmr. Compare counts the frames of one side
-#                   times those of the other. The calibration must support that, too; see docs/frames.md
+#                   times those of the other. The calibration must support that, too; see docs/pictures.md#frames
 #   max_references  references of the subject that verify compares with, the newest by capture; 1 to 16, default 4. Each is
 #                   a further chance for a stranger, so the target rate holds for all of them together, as for frames: a
 #                   rate f for each of n with 1 - (1 - f)^(n frames) = target_fmr. The calibration must support
 #                   max_references
-#   references      best: the most similar of them decides; fused: their mean does. Default best; see docs/references.md
+#   references      best: the most similar of them decides; fused: their mean does. Default best; see docs/accuracy.md#references
 #   reference_types encounter types that verify compares with, as in [arrival]; default all of them
 #   attempts        {limit: 1 to 1000, window: 1s to 7d, operations: [verify]}: how often one endpoint may ask about one
 #                   subject or reference without a match within the window. Further calls are referred (ATTEMPTS_EXCEEDED).
 #                   operations lists what is limited, of verify, compare, verify_document and identify; default verify or,
-#                   where the purpose lacks it, all of them. Default no limit. See docs/attempts.md
+#                   where the purpose lacks it, all of them. Default no limit. See docs/accuracy.md#attempts
 #   retention       1s to 36525d: an encounter expires this long after its capture, and the daemon erases it. Default never;
-#                   a caller may ask for less. For enrol and update; see docs/retention.md
+#                   a caller may ask for less. For enrol and update; see docs/data.md#retention
 #   supersede       true: an enrolment replaces the subject's other encounters of its encounter_type, in one step. Default
 #                   false: all stay, and max_references and reference_types select those that count. For enrol; see
-#                   docs/retention.md
+#                   docs/data.md#retention
 #   keep_image      true: the picture is stored with its encounter, encrypted, and erased with it; at most 2 MiB, and
 #                   templates are refused. The operation image returns it. Default false: no picture is stored. For enrol
-#                   and update; see docs/privacy.md
+#                   and update; see docs/data.md#privacy
 #   search          certified: never misses a reference that reaches the threshold. fast: about three times as fast, with a
 #                   chance below 1e-8 to miss one. Default certified
 #   raw_scores      true: exact scores are returned, not only the decision and a coarse band. Default false. Keep it false
 #                   for endpoints: with exact scores a caller can approach an enrolled face step by step
 #   pad             off, refer, reject: what happens if a capture, or a picture to be enrolled, does not look live. refer
 #                   answers REFER, reject fails the call (PRESENTATION_ATTACK). Templates are refused, since they carry no
-#                   liveness. Default off: first measure the model with your cameras and with attacks, see docs/pad.md. A
+#                   liveness. Default off: first measure the model with your cameras and with attacks, see docs/pictures.md#liveness. A
 #                   pack without a liveness model refuses such a purpose
 #   pad_threshold   the minimum that counts as live, 0.001 to 0.999: 0 looks presented, 1 looks live. Required by pad: refer
 #                   and pad: reject
 #   min_quality     minima for a capture, or a picture to be enrolled, by the components of Analyse, 1 to 100, as in
-#                   {sharpness: 30, pose_yaw: 60}; docs/quality.md says what the numbers mean. A picture below a minimum is
+#                   {sharpness: 30, pose_yaw: 60}; docs/pictures.md#quality says what the numbers mean. A picture below a minimum is
 #                   answered REFER (LOW_QUALITY), with the components in the reply, worst first. Templates are refused, since
 #                   they carry no quality. Default: no minima, and Verify does none of that work
 #   one_face        true: a capture with another usable face, however small, is answered REFER (SEVERAL_FACES), for lanes
@@ -103,10 +103,10 @@
 #                   passport portraits (NOT_A_PORTRAIT). Default false
 #   cases           {open: [refer, uncertain, duplicate], keep: 30d, within: 10m, min_rank: 1 to 99, keep_image: true}: the
 #                   decisions for which a case is opened, so that an officer makes them later or elsewhere. Default none. For
-#                   verify and enrol; see docs/cases.md
+#                   verify and enrol; see docs/operate.md#cases
 #   count_groups    true: verifications are also counted by the age group, sex and issuing state that callers state, for the
 #                   error rates of each month. Nothing of it is stored with a person. Default false; for verify. See
-#                   docs/report.md
+#                   docs/accuracy.md#report
 #   priority        who is served first: lane, kiosk, bulk
 #
 # An estate can be listed beside the purposes: groups of a site, a class and a count, as in
@@ -225,7 +225,7 @@ purposes:
     galleries: ["*"]
     priority: bulk
 
-  # The policy itself: shown, and changed by two persons where policy.activation is two_persons (docs/policy.md).
+  # The policy itself: shown, and changed by two persons where policy.activation is two_persons (docs/operate.md#policy).
   - name: policy
     legal_basis: Personal Data (Privacy) Ordinance, accountability
     classes: [admin]

@@ -5,6 +5,31 @@ import subprocess
 from collections.abc import Mapping, Sequence
 
 END = "~~~ end of a block ~~~"
+TOP = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+
+
+def anchor(heading: str) -> str:
+    """The name that GitHub and other renderers give a heading."""
+    return re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-")
+
+
+def read(link: str) -> str:
+    """A page, as in docs/data.md, or one of its main sections, as in docs/data.md#dump."""
+    path, _, wanted = link.partition("#")
+    with open(os.path.join(TOP, path), encoding="utf-8") as file:
+        text = file.read()
+    if not wanted:
+        return text
+    section, = (part for part in re.split(r"(?m)^(?=## )", text) if anchor(part[3:].partition("\n")[0]) == wanted)
+    return section
+
+
+def write(link: str, text: str) -> None:
+    """Replaces what read() returns."""
+    path = link.partition("#")[0]
+    page = read(path).replace(read(link), text)
+    with open(os.path.join(TOP, path), "w", encoding="utf-8") as file:
+        file.write(page)
 
 
 def blocks(text: str) -> list[re.Match[str]]:

@@ -1,4 +1,4 @@
-# biomatchd under podman-compose or docker compose; docs/containers.md says how to begin.
+# biomatchd under podman-compose or docker compose; docs/install.md#containers says how to begin.
 services:
   biomatchd:
     image: localhost/biomatchd:${BIOMATCHD_VERSION:-latest}

@@ -1,4 +1,4 @@
-# biomatchd on Kubernetes: docs/containers.md says how to begin.
+# biomatchd on Kubernetes: docs/install.md#containers says how to begin.
 apiVersion: v1
 kind: Service
 metadata:

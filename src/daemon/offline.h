@@ -40,7 +40,7 @@ int offline_backup(const struct conf *conf, const char *file, const char *public
 int offline_restore(const struct conf *conf, const char *file, const char *private_key,
 		    char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 /*
- * The same with a dump, docs/dump.md, that another key, a later version or other software can
+ * The same with a dump, docs/data.md#dump, that another key, a later version or other software can
  * read: written from a store, and loaded where there is none yet, under the configuration's key.
  */
 int offline_dump(const struct conf *conf, const char *file, const char *public_key,

@@ -35,7 +35,7 @@
 #define FACE_FEATURES (1u << 2) /* what recognisability is weighed from, to make a gate */
 /*
  * The picture has to be of one person: any further face that could be used is BM_EMANYFACES.
- * Otherwise only one is that counts for half as much as the main face, see docs/quality.md.
+ * Otherwise only one is that counts for half as much as the main face, see docs/pictures.md.
  */
 #define FACE_ALONE (1u << 3)
 #define FACE_OFIQ  (1u << 4) /* the components of biomatch/ofiq.h; with FACE_QUALITY */

@@ -25,7 +25,7 @@ def anchors(path):
 
 class LinksTest(unittest.TestCase):
     def test_links(self):
-        self.assertGreater(len(PAGES), 30)
+        self.assertGreater(len(PAGES), 20)
         for page in PAGES:
             for link in re.findall(r"\]\(([^)\s]+)\)", text_of(page)):
                 if link.startswith("http"):
@@ -46,14 +46,14 @@ class LinksTest(unittest.TestCase):
 
     def test_every_document_is_on_a_path(self):
         index = text_of(os.path.join(ROOT, "docs/README.md"))
-        missing = [os.path.basename(page) for page in glob.glob(ROOT + "/docs/*.md") if "](%s)" % os.path.basename(page) not in index]
+        missing = [os.path.basename(page) for page in glob.glob(ROOT + "/docs/*.md") if "](%s" % os.path.basename(page) not in index]
         self.assertEqual(missing, ["README.md"])
 
     def test_quoted_messages(self):
-        """Each entry of troubleshooting.md begins with a message that stands in the sources."""
+        """Each entry of runbook.md#error-messages begins with a message that stands in the sources."""
         sources = "".join(text_of(path) for path in glob.glob(ROOT + "/src/**/*.[ch]", recursive=True) + glob.glob(ROOT + "/include/biomatch/*.h"))
         sources = re.sub(r'"\s*\\?\s*"', "", sources)  # texts are written in parts
-        messages = re.findall(r"^- `([^`]+)`:", text_of(ROOT + "/docs/troubleshooting.md"), re.M)
+        messages = re.findall(r"^- `([^`]+)`:", text_of(ROOT + "/docs/runbook.md").split("\n## Error messages\n")[1], re.M)
         self.assertGreater(len(messages), 25)
         self.assertEqual([message for message in messages if message not in sources and message != "Address already in use"], [])
 

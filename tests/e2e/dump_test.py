@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""A store that is dumped and loaded under another key answers as before; the format is read here as docs/dump.md says it."""
+"""A store that is dumped and loaded under another key answers as before; the format is read here as docs/data.md#dump says it."""
 import hashlib
 import os
 import shutil

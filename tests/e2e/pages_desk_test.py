@@ -24,11 +24,11 @@ class Desk(unittest.TestCase):
         service = self.service()
         shutil.copy(GROUP, service.home + "/crowd.jpg")
         service.enrol("K1234567")
-        self.assertEqual(service.follow("docs/cases.md"), "")
+        self.assertEqual(service.follow("docs/operate.md#cases"), "")
 
     def test_documents(self) -> None:
         service = self.service(more="documents: {csca: csca}\n", prepare=self.issue)
-        self.assertEqual(service.follow("docs/documents.md"), "")
+        self.assertEqual(service.follow("docs/pictures.md#passports"), "")
 
     def issue(self, service: Shipped) -> None:
         """A passport of a country that the service trusts, and what the countries publish."""

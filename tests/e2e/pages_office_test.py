@@ -9,7 +9,8 @@ from shipped import Shipped
 from turned import make_pack
 
 # Each goes on with what the ones before have left.
-PAGES = ("administer", "keys", "report", "privacy", "audit", "dump", "policy", "models")
+PAGES = ("operate.md#administrators", "operate.md#store-key", "accuracy.md#report", "data.md#privacy", "audit.md", "data.md#dump",
+         "operate.md#policy", "models.md")
 
 
 class Office(unittest.TestCase):
@@ -18,7 +19,7 @@ class Office(unittest.TestCase):
         os.environ["HOME"] = service.home
         for page in PAGES:
             with self.subTest(page=page):
-                self.assertEqual(service.follow("docs/%s.md" % page), "")
+                self.assertEqual(service.follow("docs/" + page), "")
 
     @staticmethod
     def bring(service: Shipped) -> None:

@@ -19,7 +19,7 @@ BEA = PEOPLE + "/bea/01.jpg"
 
 def printed(language):
     """The one program in this language."""
-    text = read(os.path.join(ROOT, "docs/integrate.md")).decode().split("\n## Over HTTPS and JSON\n")[1]
+    text = read(os.path.join(ROOT, "docs/integrate.md")).decode().split("\n## Over HTTPS and JSON\n")[1].split("\n## ")[0]
     program, = re.findall(r"^```%s\n(.*?)^```" % language, text, re.M | re.S)
     return program
 

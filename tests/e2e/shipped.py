@@ -128,15 +128,14 @@ class Shipped:
 
     def follow(self, page: str) -> str:
         """Saves the files of a page, runs its commands and says where they print something else. WRITE_PAGES=1 corrects the page."""
-        text = read(os.path.join(ROOT, page)).decode()
+        text = pages.read(page)
         for name, body in pages.files(text).items():
             with open(os.path.join(self.home, name), "w", encoding="utf-8") as file:
                 file.write(self.here(body))
         found = pages.blocks(text)
         printed = self.run(found)
         if os.environ.get("WRITE_PAGES"):
-            with open(os.path.join(ROOT, page), "w", encoding="utf-8") as file:
-                file.write(pages.written(text, found, printed))
+            pages.write(page, pages.written(text, found, printed))
             return ""
         return "".join(pages.differences(found, printed))
 

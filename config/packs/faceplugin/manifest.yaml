@@ -39,7 +39,7 @@ embedding:
   mean: 127
   scale: 128
 
-# Looks at the face with what is around it; its first output is a live one. docs/pad.md says what it cannot tell.
+# Looks at the face with what is around it; its first output is a live one. docs/pictures.md#liveness says what it cannot tell.
 liveness:
   file: model/fr_liveness.onnx
   sha256: afa783b7e902fdfcf323a7240cac2a1c580c25314ea4161129dc1b0d100dc32d

@@ -56,7 +56,7 @@ void sharedlog_disconnect(struct sharedlog *log);
 /* Why the connection was closed or refused, in one line. */
 const char *sharedlog_error(const struct sharedlog *log);
 
-/* Failed attempts under a name, which the daemons count together (docs/attempts.md). */
+/* Failed attempts under a name, which the daemons count together (docs/accuracy.md#attempts). */
 struct sharedlog_attempts {
 	uint8_t name[KEYS_PSEUDONYM_LEN];
 	uint64_t n;
