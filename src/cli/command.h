@@ -1,7 +1,5 @@
 /*
- * The table of commands. A new command is a row in commands.c, a function that
- * gives the exit code or a struct call, and a paragraph in biomatch(1); an option that only it has
- * is a key here, a row of its options in commands.c and a case in options.c.
+ * The tables of commands and options, which `make generated` writes from commands.yaml.
  */
 #ifndef CLI_COMMAND_H
 #define CLI_COMMAND_H
@@ -12,51 +10,36 @@
 #include "base/conf/yaml.h"
 #include "cli.h"
 
-enum option_key {
-	KEY_TARGET = 256,
-	KEY_CERT,
-	KEY_KEY,
-	KEY_CA,
-	KEY_SERVER_NAME,
-	KEY_TIMEOUT,
-	KEY_PURPOSE,
-	KEY_JSON,
-	KEY_REQUEST_ID,
-	KEY_ENCOUNTER,
-	KEY_REPORT,
-	KEY_TYPE,
-	KEY_SITE,
-	KEY_SUBJECT,
-	KEY_IMAGE,
-	KEY_CAPTURED,
-	KEY_EXPIRES,
-	KEY_FROM,
-	KEY_BEFORE,
-	KEY_REFUSE_DUPLICATES,
-	KEY_MAX,
-	KEY_JOBS,
-	KEY_DAYS,
-	KEY_ED25519,
-	KEY_FIRST,
-	KEY_PUBLIC_KEY,
-	KEY_CONFIG,
-	KEY_REQUEST,
-	KEY_PROFILE,
-	KEY_SIGNER,
-	KEY_OUT,
-	KEY_DG1,
-	KEY_ANNOTATE,
-	KEY_OPERATION,
-	KEY_OUTCOME,
-	KEY_ENDPOINT,
-	KEY_OFFICER,
-	KEY_RANK,
-	KEY_NOTE,
-	KEY_GALLERY,
-	KEY_PROBES,
-	KEY_DRY_RUN,
-	KEY_MONTH,
+enum option_kind {
+	OPTION_KIND_FLAG,
+	OPTION_KIND_TEXT,
+	OPTION_KIND_LIST,
+	OPTION_KIND_TIME,
+	OPTION_KIND_COUNT,
+	OPTION_KIND_NUMBER,
+	OPTION_KIND_MONTH,
+	OPTION_KIND_TIMEOUT,
 };
+
+/* clang-format off */
+#define OPTION_KIND_OF(field) _Generic(((struct options *)0)->field, \
+	bool: OPTION_KIND_FLAG, char *: OPTION_KIND_TEXT, const char *: OPTION_KIND_TEXT, \
+	struct list: OPTION_KIND_LIST, int64_t: OPTION_KIND_TIME, unsigned: OPTION_KIND_COUNT, \
+	uint64_t: OPTION_KIND_NUMBER)
+/* clang-format on */
+
+/* How an option's value is read, and where in struct options it goes. */
+struct option_field {
+	const char *name;
+	enum option_kind kind;
+	size_t offset;
+	unsigned max; /* of a count */
+};
+
+/* By argp's key, less the first. */
+#define OPTION_FIRST_KEY 256
+extern const struct option_field option_fields[];
+extern const int option_end_key;
 
 #define NEEDS_CONNECTION 1u
 #define NEEDS_PURPOSE    2u
@@ -70,12 +53,6 @@ struct call {
 	void (*print)(const ProtobufCMessage *reply);
 };
 int run_call(struct cli *cli);
-extern const struct call subject_show, subject_delete, subject_delete_encounter;
-extern const struct call subject_merge, encounter_move;
-extern const struct call subject_hold, subject_release, subject_holds;
-extern const struct call gallery_create, gallery_show, gallery_delete;
-extern const struct call retention_run, key_rotate, standby_promote;
-extern const struct call model_stage, model_status, model_drop, model_roll_back;
 
 /* A command: its arguments and options, and the function that runs it. */
 struct command {
@@ -90,7 +67,14 @@ struct command {
 	const char *examples;    /* a command line each, without "biomatch" */
 };
 
-/* Ends with a row without a name. */
+/* Commands of several words have their first in common. */
+struct command_group {
+	const char *name, *summary;
+};
+
+/* Each ends with a row without a name. */
+extern const struct command_group command_groups[];
+extern const char *const command_first_words[];
 extern const struct command commands[];
 extern const struct argp_option common_options[], connect_options[], purpose_options[];
 

@@ -5,26 +5,12 @@
 
 #include "command.h"
 
-#define MAX_WORD 32
+#define MAX_WORD  32
+#define MAX_GROUP 64
 
-/* Commands of several words have their first in common. */
-static const struct group {
-	const char *name, *summary;
-} groups[] = {
-	{"subject", "The stored data of a person: show, export, hold, delete"},
-	{"gallery", "Galleries: create, list, show, delete"},
-	{"cases", "Decisions that officers make: list, show, claim, decide"},
-	{"policy", "The policy: show, propose, approve"},
-	{"key", "The store key and its generations"},
-	{"audit", "The audit log: export, check, prune"},
-	{"standby", "The standby daemon"},
-	{"cert", "Keys, and certificates for tests"},
-	{0},
-};
-
-static const struct group *group_find(const char *name)
+static const struct command_group *group_find(const char *name)
 {
-	for (const struct group *g = groups; g->name; g++) {
+	for (const struct command_group *g = command_groups; g->name; g++) {
 		if (!strcmp(g->name, name))
 			return g;
 	}
@@ -74,7 +60,7 @@ static void help_print_all(FILE *out)
 	      out);
 }
 
-static void help_print_group(FILE *out, const struct group *group)
+static void help_print_group(FILE *out, const struct command_group *group)
 {
 	fprintf(out, "Usage: biomatch %s COMMAND [OPTION...] ARGUMENT...\n%s.\n\n", group->name,
 		group->summary);
@@ -134,20 +120,16 @@ const char *help_nearest(const char *word, const char *const *names)
 }
 
 /* What may have been meant: first words, or the second ones of a group. */
-static const char *help_guess(const struct group *group, const char *word)
+static const char *help_guess(const struct command_group *group, const char *word)
 {
-	static char firsts[64][MAX_WORD];
-	const char *names[64];
+	const char *names[MAX_GROUP + 1];
 	size_t n = 0;
 
-	for (const struct command *c = commands; c->name && n < 62; c++) {
-		if (group && help_first_is(c, group->name)) {
+	if (!group)
+		return help_nearest(word, command_first_words);
+	for (const struct command *c = commands; c->name && n < MAX_GROUP; c++) {
+		if (help_first_is(c, group->name))
 			names[n++] = c->name + help_first_len(c) + 1;
-		} else if (!group) {
-			snprintf(firsts[n], MAX_WORD, "%.*s", (int)help_first_len(c), c->name);
-			names[n] = firsts[n];
-			n++;
-		}
 	}
 	names[n] = NULL;
 	return help_nearest(word, names);
@@ -161,7 +143,7 @@ static bool help_asks_for_help(const char *word)
 
 int help_answer(int argc, char **argv)
 {
-	const struct group *group;
+	const struct command_group *group;
 	const char *word, *meant;
 
 	if (argc < 2 || help_asks_for_help(argv[1])) {

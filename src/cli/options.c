@@ -59,190 +59,70 @@ static void options_parse_timeout(struct argp_state *state, const char *arg, uin
 		*out = (uint32_t)ms;
 }
 
-static error_t options_parse_connect_option(struct options *o, int key, char *arg,
-					    struct argp_state *state)
+static void options_parse_value(const struct option_field *option, char *arg,
+				struct argp_state *state)
 {
-	switch (key) {
-	case KEY_PROFILE:
-		o->profile = arg;
-		return 0;
-	case KEY_TARGET:
-		o->target = arg;
-		return 0;
-	case KEY_CERT:
-		o->certificate = arg;
-		return 0;
-	case KEY_KEY:
-		o->private_key = arg;
-		return 0;
-	case KEY_CA:
-		o->ca = arg;
-		return 0;
-	case KEY_SERVER_NAME:
-		o->server_name = arg;
-		return 0;
-	case KEY_TIMEOUT:
-		options_parse_timeout(state, arg, &o->timeout_ms);
-		return 0;
-	case KEY_PURPOSE:
-		o->purpose = arg;
-		return 0;
-	default:
-		return ARGP_ERR_UNKNOWN;
+	void *field = (char *)state->input + option->offset;
+
+	switch (option->kind) {
+	case OPTION_KIND_FLAG:
+		*(bool *)field = true;
+		break;
+	case OPTION_KIND_TEXT:
+		memcpy(field, &arg, sizeof(arg));
+		break;
+	case OPTION_KIND_LIST:
+		options_parse_list(state, arg, field);
+		break;
+	case OPTION_KIND_TIME:
+		options_parse_time(state, option->name, arg, field);
+		break;
+	case OPTION_KIND_COUNT:
+		options_parse_number(state, option->name, arg, option->max, field);
+		break;
+	case OPTION_KIND_NUMBER:
+		if (parse_uint(arg, 1, UINT64_MAX, field))
+			argp_error(state, "--%s: \"%s\" is not a number from 1", option->name, arg);
+		break;
+	case OPTION_KIND_MONTH:
+		options_parse_month(state, arg, field);
+		break;
+	case OPTION_KIND_TIMEOUT:
+		options_parse_timeout(state, arg, field);
+		break;
 	}
 }
 
-static error_t options_parse_encounter_option(struct options *o, int key, char *arg,
-					      struct argp_state *state)
-{
-	switch (key) {
-	case KEY_ENCOUNTER:
-		o->encounter = arg;
-		return 0;
-	case KEY_TYPE:
-		options_parse_list(state, arg, &o->types);
-		return 0;
-	case KEY_SITE:
-		options_parse_list(state, arg, &o->sites);
-		return 0;
-	case KEY_SUBJECT:
-		options_parse_list(state, arg, &o->subjects);
-		return 0;
-	case KEY_IMAGE:
-		options_parse_list(state, arg, &o->images);
-		return 0;
-	case KEY_CAPTURED:
-		options_parse_time(state, "captured", arg, &o->captured_s);
-		return 0;
-	case KEY_EXPIRES:
-		options_parse_time(state, "expires", arg, &o->expires_s);
-		return 0;
-	case KEY_FROM:
-		options_parse_time(state, "from", arg, &o->from_s);
-		return 0;
-	case KEY_BEFORE:
-		options_parse_time(state, "before", arg, &o->before_s);
-		return 0;
-	default:
-		return options_parse_connect_option(o, key, arg, state);
-	}
-}
-
-/* Every command's options go here; which of them it has, its table row says. */
 static error_t options_parse_option(int key, char *arg, struct argp_state *state)
 {
-	struct options *o = state->input;
-
-	switch (key) {
-	case KEY_JSON:
-		o->json = true;
-		return 0;
-	case KEY_REQUEST_ID:
-		o->request_id = arg;
-		return 0;
-	case KEY_ANNOTATE:
-		o->annotate = arg;
-		return 0;
-	case KEY_REPORT:
-		o->report = arg;
-		return 0;
-	case KEY_REFUSE_DUPLICATES:
-		o->refuse_duplicates = true;
-		return 0;
-	case KEY_MAX:
-		options_parse_number(state, "max", arg, 1000, &o->max_candidates);
-		return 0;
-	case KEY_JOBS:
-		options_parse_number(state, "jobs", arg, 64, &o->jobs);
-		return 0;
-	case KEY_DAYS:
-		options_parse_number(state, "days", arg, 36500, &o->days);
-		return 0;
-	case KEY_OPERATION:
-		options_parse_list(state, arg, &o->operations);
-		return 0;
-	case KEY_OUTCOME:
-		options_parse_list(state, arg, &o->outcomes);
-		return 0;
-	case KEY_ENDPOINT:
-		o->endpoint = arg;
-		return 0;
-	case KEY_OFFICER:
-		o->officer = arg;
-		return 0;
-	case KEY_RANK:
-		options_parse_number(state, "rank", arg, 99, &o->rank);
-		return 0;
-	case KEY_NOTE:
-		o->note = arg;
-		return 0;
-	case KEY_GALLERY:
-		o->gallery = arg;
-		return 0;
-	case KEY_PROBES:
-		options_parse_number(state, "probes", arg, 30000, &o->probes);
-		return 0;
-	case KEY_DRY_RUN:
-		o->dry_run = true;
-		return 0;
-	case KEY_MONTH:
-		options_parse_month(state, arg, &o->month);
-		return 0;
-	case KEY_SIGNER:
-		o->signer = arg;
-		return 0;
-	case KEY_DG1:
-		o->dg1 = arg;
-		return 0;
-	case KEY_OUT:
-		o->output = arg;
-		return 0;
-	case KEY_CONFIG:
-		o->config = arg;
-		return 0;
-	case KEY_REQUEST:
-		o->request = true;
-		return 0;
-	case KEY_ED25519:
-		o->ed25519 = true;
-		return 0;
-	case KEY_FIRST:
-		if (parse_uint(arg, 1, UINT64_MAX, &o->first))
-			argp_error(state, "--first: \"%s\" is not a number from 1", arg);
-		return 0;
-	case KEY_PUBLIC_KEY:
-		options_parse_list(state, arg, &o->public_keys);
-		return 0;
-	case ARGP_KEY_ARG:
-		if (o->n_args == CLI_MAX_ARGS)
-			argp_error(state, "too many arguments");
-		else
-			o->args[o->n_args++] = arg;
-		return 0;
-	default:
-		return options_parse_encounter_option(o, key, arg, state);
-	}
-}
-
-static error_t options_parse_child(int key, char *arg, struct argp_state *state)
-{
-	/* The command's own parser reads the arguments. */
-	return key < KEY_TARGET ? ARGP_ERR_UNKNOWN : options_parse_option(key, arg, state);
+	if (key < OPTION_FIRST_KEY || key >= option_end_key)
+		return ARGP_ERR_UNKNOWN;
+	options_parse_value(&option_fields[key - OPTION_FIRST_KEY], arg, state);
+	return 0;
 }
 
 #define CHILDREN 3
 
 static const struct argp no_argp;
 static const struct argp common_argp = {
-	common_options, options_parse_child, NULL, NULL, NULL, NULL, NULL};
+	common_options, options_parse_option, NULL, NULL, NULL, NULL, NULL};
 static const struct argp connect_argp = {
-	connect_options, options_parse_child, NULL, NULL, NULL, NULL, NULL};
+	connect_options, options_parse_option, NULL, NULL, NULL, NULL, NULL};
 static const struct argp purpose_argp = {
-	purpose_options, options_parse_child, NULL, NULL, NULL, NULL, NULL};
+	purpose_options, options_parse_option, NULL, NULL, NULL, NULL, NULL};
 
 /* argp does not pass the input to child parsers by itself. */
 static error_t options_parse_command(int key, char *arg, struct argp_state *state)
 {
+	struct options *o = state->input;
+
+	if (key == ARGP_KEY_ARG) {
+		if (o->n_args == CLI_MAX_ARGS)
+			argp_error(state, "too many arguments");
+		else
+			o->args[o->n_args++] = arg;
+		return 0;
+	}
 	if (key == ARGP_KEY_INIT) {
 		for (size_t i = 0; i < CHILDREN; i++)
 			state->child_inputs[i] = state->input;

@@ -4,7 +4,7 @@ import os
 import re
 import unittest
 
-from harness import ROOT, help_of
+from harness import BUILD, ROOT, help_of, run
 
 # Every program has them.
 COMMON = {"usage", "version"}
@@ -37,16 +37,14 @@ def reloaded(text):
 
 class ManualTest(unittest.TestCase):
     def test_commands(self):
-        page = manual("biomatch.1")
         commands = set(re.findall(r"^  ([a-z-]+(?: [a-z-]+)?)  +\S", help_of("biomatch"), re.M))
-        self.assertEqual(set(re.findall(r"^\.It Cm ([a-z-]+(?: [a-z][a-z-]*)?)", page, re.M)), commands)
-        # What a command takes, by the number of names: "subject show GALLERY SUBJECT".
-        for command in sorted(commands):
-            for line in re.findall(r"(?:Usage:|or:) +biomatch %s \[OPTION\.\.\.\](.*)" % command, help_of("biomatch", *command.split())):
-                wanted = [name.lower() for name in re.findall(r"[A-Z_]+", line)]
-                described = [re.findall(r"[a-z_]+", " ".join(part.replace("Ar", "").replace("Op", "").replace("Ns", "").split()))
-                             for part in re.findall(r"^\.It Cm %s(?: --[a-z]+)?((?: Ar| Op|$).*)" % command, page, re.M)]
-                self.assertIn(wanted, described, command)
+        for macro in (r"Nm\n\.", "It "):  # the synopsis, and the descriptions
+            self.assertEqual(set(re.findall(r"^\.%sCm ([a-z-]+(?: [a-z][a-z-]*)?)" % macro, manual("biomatch.1"), re.M)), commands)
+        for group in {command.split()[0] for command in commands if " " in command}:
+            self.assertIn("Usage: biomatch %s COMMAND" % group, help_of("biomatch", group))
+
+    def test_last_command_is_suggested(self):
+        self.assertIn("did you mean 'version'?", run(BUILD + "/biomatch", "verison").stderr)
 
     def test_options(self):
         page = manual("biomatch.1")

@@ -1,0 +1,133 @@
+"""The commands of biomatch: their table and their manual."""
+import re
+from collections.abc import Iterator
+
+from text import Files, Row, SourceError, c_block, c_text, check, listed, load, roff
+
+SOURCE = "src/cli/commands.yaml"
+NEEDS = {"purpose": "NEEDS_BOTH", "connection": "NEEDS_CONNECTION", "nothing": "0"}
+SHARED = {"common": "Every command accepts:", "purpose": "Every command that calls the service, except `health`, needs:",
+          "connect": "Every command that calls the service accepts:"}
+
+
+def resolve(uses: list[str | Row], options: Row) -> Row:
+    """The options that a command names, with its own words for them."""
+    found = {}
+    for use in uses:
+        (spelling, words), = use.items() if isinstance(use, dict) else [(use, "")]
+        name, _, value = spelling.partition("=")
+        if name not in options:
+            raise SourceError(f"{SOURCE}: there is no option {name}")
+        found[name] = options[name] | {"help": words or options[name]["help"], "value": value or options[name].get("value")}
+    return found
+
+
+def symbol(name: str) -> str:
+    return re.sub(r"\W", "_", name)
+
+
+def forms(command: Row) -> list[str]:
+    return listed(command.get("usage", ""))
+
+
+def field_row(name: str, option: Row) -> str:
+    field = option.get("field", symbol(name))
+    kind = "OPTION_KIND_" + option["kind"].upper() if "kind" in option else f"OPTION_KIND_OF({field})"
+    return f"{{{c_text(name)}, {kind}, offsetof(struct options, {field}), {option.get('max', '~0u')}}}"
+
+
+def argp_rows(options: Row) -> list[str]:
+    return [f"{{{c_text(name)}, KEY_{symbol(name).upper()}, {c_text(option['value'])}, 0, {c_text(option['help'])}, 0}}"
+            for name, option in options.items()] + ["{0}"]
+
+
+def command_row(name: str, command: Row) -> str:
+    usage, examples = "\n".join(forms(command)), "\n".join(listed(command["examples"]))
+    least = min(len(re.sub(r"\[.*?\]", "", form).split()) for form in forms(command))
+    most = "CLI_MAX_ARGS" if "..." in usage else max(len(form.split()) for form in forms(command))
+    counts = ", ".join(command.get("arguments", (str(least), str(most))))
+    options = ",\n\t\t".join(argp_rows(command["options"]))
+    run = f"run_call, &{command['call']}" if "call" in command else command["run"] + ", NULL"
+    return (f"{{{c_text(name)}, {c_text(usage)}, {c_text(command['summary'])},\n"
+            f"\t {counts}, {NEEDS[command.get('needs', 'purpose')]}, (const struct argp_option[]){{\n\t\t{options}}},\n"
+            f"\t {run}, {c_text(examples)}}}")
+
+
+def tables(source: Row) -> Iterator[str]:
+    options, commands = source["options"], source["commands"]
+    yield from ('#include "command.h"', "")
+    yield from (f"extern const struct call {command['call']};" for command in commands.values() if "call" in command)
+    first, *further = ("KEY_" + symbol(name).upper() for name in options)
+    yield from c_block("enum", [first + " = OPTION_FIRST_KEY", *further, "END_KEY"])
+    yield "const int option_end_key = END_KEY;"
+    yield from c_block("const struct option_field option_fields[] =", map(field_row, options, options.values()))
+    for name, uses in source["shared"].items():
+        heading = ['{NULL, 0, NULL, 0, "Connection (environment variable):", 0}'] if name == "connect" else []
+        yield from c_block(f"const struct argp_option {name}_options[] =", heading + argp_rows(resolve(uses, options)))
+    yield from c_block("const struct command_group command_groups[] =",
+                       [*(f"{{{c_text(name)}, {c_text(summary)}}}" for name, summary in source["groups"].items()), "{0}"])
+    yield from c_block("const char *const command_first_words[] =",
+                       map(c_text, [*dict.fromkeys(name.split()[0] for name in commands), None]))
+    yield from c_block("const struct command commands[] =", [*map(command_row, commands, commands.values()), "{0}"])
+
+
+def sentence(text: str) -> str:
+    return text if text[-1] in ".?" else text + "."
+
+
+def descriptions(command: Row) -> Row:
+    """The manual's text for each form; where there is only one, it follows the last."""
+    manual = command.get("manual", sentence(command["summary"]))
+    return manual if isinstance(manual, dict) else dict.fromkeys(forms(command), "") | {forms(command)[-1]: manual}
+
+
+def mdoc_form(name: str, form: str) -> str:
+    words = form.replace("--", "Fl -").replace("=", " Ns = Ns ").replace("...", " ...").replace("[", "Oo ").replace("]", " Oc")
+    return f"Cm {name} {re.sub(r'[A-Z][A-Z0-9_:]*(?![a-z])', lambda word: 'Ar ' + word[0], words)}".rstrip()
+
+
+def mdoc_options(options: Row) -> Iterator[str]:
+    yield ".Bl -tag -width Ds"
+    for name, option in options.items():
+        yield f".It Fl -{name}" + (f" Ns = Ns Ar {option['value']}" if option["value"] else "")
+        yield from roff(sentence(option["help"]))
+        if option.get("max", "") not in option["help"]:
+            yield f"From 1 to {option['max']}."
+        yield from roff(option.get("manual", ""))
+    yield ".El"
+
+
+def program_options(program: str) -> Row:
+    """The rows of argp in the source of a program."""
+    rows = re.findall(r'\{"([a-z0-9-]+)",\s+KEY_\w+,\s+(?:"([^"]+)"|NULL),\s+0,\s+"(.*)",', re.sub(r'"\s+"', "", program))
+    return {name: {"value": value, "help": words} for name, value, words in rows}
+
+
+def mdoc_commands(commands: Row, files: Files) -> Iterator[str]:
+    yield ".Bl -tag -width Ds"
+    for name, command in commands.items():
+        for form, text in descriptions(command).items():
+            yield ".It " + mdoc_form(name, form)
+            yield from [line for paragraph in text.split("\n") for line in (".Pp", *roff(paragraph))][1:]
+        if options := (program_options(files[command["program"]]) if "program" in command else {}) | command["options"]:
+            yield from mdoc_options(options)
+    yield ".El"
+
+
+def generate(files: Files) -> None:
+    source = load(SOURCE)
+    options, commands = source["options"], source["commands"]
+    check(SOURCE, options, "help", "value field max kind manual")
+    check(SOURCE, commands, "summary examples", "usage arguments run call needs options manual program")
+    for name, command in commands.items():
+        if " " in name and name.split()[0] not in source["groups"]:
+            raise SourceError(f"{SOURCE}: {name} needs its first word in groups")
+        if ("run" in command) == ("call" in command):
+            raise SourceError(f"{SOURCE}: {name} needs either run or call")
+        command["options"] = resolve(command.get("options", []), options)
+    files.put_c("src/cli/commands.gen.c", SOURCE, tables(source))
+    files.put_section("biomatch.1", "SYNOPSIS", SOURCE,
+                      (f".Nm\n.{mdoc_form(name, form)}" for name, command in commands.items() for form in descriptions(command)))
+    files.put_section("biomatch.1", "COMMANDS", SOURCE, mdoc_commands(commands, files))
+    files.put_section("biomatch.1", "OPTIONS", SOURCE, [line for name, uses in source["shared"].items()
+                                                        for line in (".Pp", *roff(SHARED[name]), *mdoc_options(resolve(uses, options)))][1:])

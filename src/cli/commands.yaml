@@ -1,0 +1,951 @@
+# The commands of biomatch. `make generated` writes commands.gen.c and biomatch(1) from this file. The shells'
+# completions ask the program.
+
+# By their long names. The type of the field in struct options (cli.h) says how a value is read: bool, char *,
+# struct list, int64_t for a time, unsigned or uint64_t for a number from 1 to `max`. `kind` names another reader.
+# `field` is the option's name by default. `manual` adds to `help` in the manual.
+options:
+  json:
+    help: Print one JSON object, also for an error
+    manual: >-
+      It is the service's reply as protobuf's JSON with the names of the .proto files, 64-bit numbers as numbers, hashes
+      in hexadecimal and other bytes by their length alone. An error is an object `error` with `message` and, where they
+      are known, `status`, `reason`, `field` and `hint`; it also goes to standard output. A wrong command line is always
+      reported as text on standard error.
+  purpose:
+    value: NAME
+    help: The purpose of the call, as the policy names it (BIOMATCH_PURPOSE)
+  profile:
+    value: NAME
+    help: Use this profile for options that are not given, see biomatch(1) (BIOMATCH_PROFILE) [default]
+  target:
+    value: HOST:PORT
+    help: The service (BIOMATCH_TARGET)
+    manual: Write an IPv6 address in brackets.
+  cert:
+    value: FILE
+    field: certificate
+    help: Certificate of this endpoint, PEM (BIOMATCH_CERT)
+    manual: Intermediate certificates may follow it.
+  key:
+    value: FILE
+    field: private_key
+    help: Its private key, PEM (BIOMATCH_KEY)
+  ca:
+    value: FILE
+    help: The CA of the service's certificate, PEM (BIOMATCH_CA)
+    manual: No other CA is trusted.
+  server-name:
+    value: NAME
+    help: Name in the service's certificate, where it is not HOST (BIOMATCH_SERVER_NAME)
+  timeout:
+    value: TIME
+    field: timeout_ms
+    kind: timeout
+    help: Time allowed for a call, as in 500ms or 30s [30s]
+    manual: From 1ms to 1h, connecting included.
+  type:
+    value: TYPE
+    field: types
+    help: The type of the encounter
+  site:
+    value: SITE
+    field: sites
+    help: Where it took place
+  captured:
+    value: TIME
+    field: captured_s
+    help: When the picture was taken [now]
+  expires:
+    value: TIME
+    field: expires_s
+    help: When the reference stops being used [never]
+  refuse-duplicates:
+    help: Store the face only if no other subject has it
+  encounter:
+    value: ID
+    help: Id of the encounter (one file only)
+  request-id:
+    value: ID
+    help: Id under which the write can be repeated [random]
+  report:
+    value: FILE
+    help: File for the outcome of each picture (folder only) [FOLDER.enrol.jsonl]
+  jobs:
+    value: N
+    max: 64
+    help: Pictures on their way at a time (folder only) [as many as the service takes]
+  annotate:
+    value: FILE
+    help: Write the picture with faces, landmarks and decision to a new PNG file
+    manual: "The file holds a face: delete it when you no longer need it."
+  image:
+    value: FILE
+    field: images
+    help: A further frame of the same capture; repeatable
+    manual: The purpose's `max_frames` limits their number.
+  dg1:
+    value: FILE
+    help: "The chip's DG1: check its machine-readable zone and issuing state, too"
+  max:
+    value: N
+    field: max_candidates
+    max: 1000
+    help: The most candidates to return [the purpose's limit]
+  subject:
+    value: SUBJECT
+    field: subjects
+    help: Only this subject; repeatable
+  from:
+    value: TIME
+    field: from_s
+    help: Only encounters captured at or after this time
+  before:
+    value: TIME
+    field: before_s
+    help: Only encounters captured before this time
+  out:
+    value: DIR
+    field: output
+    help: Write the pictures that are kept of each pair to this directory
+  first:
+    value: N
+    help: The number that the export must begin with [1]
+  gallery:
+    value: NAME
+    help: The gallery to measure
+  probes:
+    value: N
+    max: 30000
+    help: People to search for, 60 to 30000 [3000]
+  dry-run:
+    help: Print the result and keep nothing
+  officer:
+    value: NAME
+    help: Who decides, by name or staff number
+    manual: Required.
+  rank:
+    value: N
+    max: 99
+    help: The officer's rank, 1 to 99 [none]
+  note:
+    value: TEXT
+    help: Why, 500 bytes at most
+  operation:
+    value: NAME
+    field: operations
+    help: Only this operation, as in Verify; repeatable
+  outcome:
+    value: NAME
+    field: outcomes
+    help: Only this outcome, as in DENIED; repeatable
+  endpoint:
+    value: URI
+    help: Only calls of this endpoint
+  public-key:
+    value: FILE
+    field: public_keys
+    help: Public key of the log, PEM; repeatable if the key was changed
+    manual: Required.
+  month:
+    value: MONTH
+    kind: month
+    help: The month, as in 2026-11 [the last one that is over]
+  config:
+    value: FILE
+    help: The service's configuration [/etc/biomatchd/biomatchd.yaml]
+  request:
+    help: Make a certificate request for your own CA instead of a new CA
+  days:
+    value: N
+    max: 36500
+    help: Days of validity [365]
+  signer:
+    value: CA
+    help: The CA that signs, CA.pem and CA.key [pki/ca beside the configuration]
+  ed25519:
+    help: Make an Ed25519 key instead of a P-256 one
+
+# The options of every command, and of those that need a purpose or a connection.
+shared:
+  common: [json]
+  purpose: [purpose]
+  connect: [profile, target, cert, key, ca, server-name, timeout]
+
+# The first words of commands that have two.
+groups:
+  subject: "The stored data of a person: show, export, hold, delete"
+  gallery: "Galleries: create, list, show, delete"
+  cases: "Decisions that officers make: list, show, claim, decide"
+  policy: "The policy: show, propose, approve"
+  key: The store key and its generations
+  audit: "The audit log: export, check, prune"
+  standby: The standby daemon
+  cert: Keys, and certificates for tests
+  encounter: "One encounter of a subject: update, place, move"
+  model: "A second model: stage, cut over, roll back, drop"
+  retention: Erasure of what has expired
+  csca: The certificates of the states that sign passports
+
+#   usage     the arguments, or a list of their forms. Their number follows from it, unless `arguments` has [least, most]
+#   run       the function that returns the exit code; or `call`, a struct call, where one RPC is all
+#   needs     `connection` or `nothing`; by default a connection and a purpose
+#   options   their names; `name: text` has another help here, `name=VALUE: text` another name of the value, too
+#   manual    in place of the summary in the manual: a text, or one for each form
+#   program   the source of another program that runs some forms; the manual lists its options, too
+commands:
+  enrol:
+    usage: [GALLERY SUBJECT FILE, GALLERY FOLDER]
+    summary: Enrol a face, or a folder with one folder of pictures for each subject
+    run: run_enrol
+    options:
+      - type
+      - site
+      - captured
+      - expires
+      - refuse-duplicates
+      - encounter
+      - request-id: Id under which the write can be repeated (one file only)
+      - report
+      - jobs
+    examples:
+      - enrol residents A123 passport.jpg --type=registration
+      - enrol residents faces/ --jobs=8
+    manual:
+      GALLERY SUBJECT FILE: >-
+        Enrols the face as an encounter of the subject, which need not exist yet. Repeating the command with the same
+        file within a day stores nothing more. The request id follows from the request by default, and the service makes
+        the id of the encounter.
+      GALLERY FOLDER: >-
+        Enrols every picture of a folder that holds one folder for each subject, as in `folder/subject/picture.jpg`.
+        Names that begin with a dot are skipped. The outcome of each file is written to a report; see FILES. At the end
+        the outcomes are counted by reason, with what to do about each. Files at another depth are skipped and counted.
+        A folder without any file for a subject is an error.
+
+        Ctrl-C lets the running calls finish. The same command continues an interrupted run and skips finished files.
+        Without the report it sends every file again, and the service recognises those that it has. A progress bar is
+        shown if standard error is a terminal.
+
+  verify:
+    usage: GALLERY SUBJECT FILE
+    summary: Is this the subject?
+    run: run_verify
+    options: [annotate, image]
+    examples: verify residents A123 live.jpg
+    manual: Is this the subject? Further frames of the same capture can be given with repeated `--image`.
+
+  compare:
+    usage: FILE FILE
+    summary: Do two pictures show the same person?
+    run: run_compare
+    options: [annotate]
+    examples:
+      - compare live.jpg passport.jpg
+      - compare live.jpg passport.jpg --annotate=seen.png
+    manual: Do two pictures show the same person? Nothing is stored.
+
+  verify-document:
+    usage: DG2 SOD FILE
+    summary: Is this the person of this passport chip, and is its signature valid?
+    run: run_verify_document
+    options: [dg1]
+    examples: verify-document EF.DG2 EF.SOD live.jpg
+    manual: >-
+      Does the picture show the person of an electronic passport, and is the chip's signature valid? The first two files
+      are EF.DG2 and EF.SOD as read from the chip. For a document that is not authentic, the exit status is that of no
+      match; for one that could not be judged, that of a referral. `--dg1` names the chip's EF.DG1, whose
+      machine-readable zone and issuing state are then checked, too.
+
+  identify:
+    usage: [GALLERY... FILE, GALLERY... FOLDER]
+    arguments: [2, 17]
+    summary: Who is this?
+    run: run_identify
+    options:
+      - image
+      - max
+      - type: Only encounters of this type; repeatable
+      - site: Only encounters at this site; repeatable
+      - subject
+      - from
+      - before
+      - jobs: Calls in flight (folder only) [4]
+    examples:
+      - identify residents visitors live.jpg --max=5
+      - identify residents pictures/
+    manual:
+      GALLERY... FILE: >-
+        Searches up to sixteen galleries for the face and lists the candidates above the threshold, best first.
+      GALLERY... FOLDER: >-
+        Searches for the face in every file of a folder, at any depth, and prints a line for each answer; with `--json`
+        a JSON object for each.
+
+  duplicates:
+    usage: GALLERY
+    summary: Who is in a gallery under two names?
+    run: run_duplicates
+    options:
+      - out
+      - first: Go on where an interrupted search stopped
+    examples: duplicates residents >pairs.csv
+    manual: >-
+      Who is in a gallery under two names? Compares all references with each other and prints, as CSV, each pair of
+      encounters of different subjects that look alike. Subjects that hang together by their pairs have the same group.
+      A purpose's `target_fpir` says how strictly, and its `max_candidates` limits the pairs of one encounter. With
+      `--out=DIRECTORY` the pictures that are kept of the pair on line 12 behind the heading are written to the files
+      `12-1` and `12-2`. An interrupted search prints what it found, and the `--first=N` with which it goes on. The
+      purpose needs the operation `duplicates`, and for pictures `image`.
+
+  calibrate:
+    usage: [--gallery=NAME, PACK PICTURES]
+    arguments: [0, 0]
+    summary: Measure how strictly to search a gallery, or a model pack on labelled pictures
+    run: run_calibrate
+    program: src/tools/calibrate/main.c
+    options: [gallery, probes, dry-run, request-id]
+    examples:
+      - calibrate --gallery=residents
+      - calibrate --gallery=residents --probes=10000
+    manual:
+      --gallery=NAME: >-
+        Measures how strictly a gallery has to be searched: searches for `--probes=N` of its people (3000 by default, 60
+        to 30000), each among all others, and prints the share for whom somebody was found (FPIR) and the share who were
+        missed (FNIR) by threshold, with 95 % intervals. Lists whoever looks like the same person under another name.
+        The service keeps the result, and searches by it for purposes with `calibration: gallery`; with `--dry-run` it
+        keeps nothing. Other searches come first. The purpose needs the operation `calibrate`.
+      PACK PICTURES: >-
+        Measures how well a model pack distinguishes people, on pictures of known people: a directory below PICTURES for
+        each person, or files named `PERSON_NUMBER.jpg`. Every pair is compared. Prints how many pictures gave no
+        template and why, and, for each false match rate that the sample supports, the score threshold and the false
+        non-match rate, with 95 % intervals. Needs no service, and is installed with the daemon.
+
+        The file of `--templates` holds biometric data in the clear, as JSON Lines. `--write` needs `--id` and
+        `--source`.
+
+        With `--groups`, strangers of one group are also compared with each other, at the thresholds of the pack's
+        manifest. The file is CSV with NAME,GROUP on each line. A name is that of the person's directory, and may be in
+        several groups. People in the group `-` are left out; use it for mislabelled pictures.
+      --pad PACK BONA_FIDE ATTACKS: >-
+        Measures the pack's liveness model on pictures of people below BONA_FIDE and of attacks, in a directory below
+        ATTACKS for each species of instrument: APCER of each and BPCER (ISO/IEC 30107-3) at thresholds from 0.1 to 0.9,
+        of those that were judged.
+      --gate PACK PICTURES FAULTY: >-
+        Makes the pack's gate for recognisable faces from pictures of known people and copies of them with faults, as
+        `share/biomatch/faults` writes them. Prints, for each fault, how many pictures are refused and how often
+        strangers match who share it, also for a gate that was made without the fault's family. With `--write` and
+        `--source` it replaces the gate in the pack's manifest. Calibrate again afterwards.
+      --crowds --groups=FILE PACK PICTURES: >-
+        Learns what to take off the scores of people whose strangers match more often than is promised, so that the
+        promised rate holds for them, too. A group needs 64 people. Give everybody in the file all of their groups:
+        whoever is not in one counts as a contrast to it. With `--write` and `--source` it replaces `crowds` in the
+        pack's manifest. Calibrate again afterwards.
+
+  analyse:
+    usage: FILE
+    summary: What is in a picture?
+    run: run_analyse
+    options: [annotate]
+    examples: analyse live.jpg --annotate=seen.png
+    manual: >-
+      Lists the faces in a picture, whether the picture is usable, and its quality by components from 0 to 100, worst
+      first.
+
+  extract:
+    usage: FILE TEMPLATE
+    summary: Turn a picture into a template file
+    run: run_extract
+    examples: extract live.jpg live.template
+    manual: >-
+      Turns a picture into a template and writes it to a new file. Only the service that made a template can read it.
+
+  subject show:
+    usage: GALLERY SUBJECT
+    summary: Show what is stored about a subject
+    call: subject_show
+    examples: subject show residents A123
+    manual: Lists the encounters of a subject.
+
+  subject list:
+    usage: GALLERY
+    summary: List the subjects of a gallery
+    run: run_subject_list
+    examples: subject list residents
+    manual: >-
+      Lists the subjects of a gallery, a line for each with the ids of its encounters; with `--json` a JSON object for
+      each. The purpose needs the operation `list`.
+
+  subject identify:
+    usage: GALLERY SUBJECT [GALLERY...]
+    arguments: [2, 17]
+    summary: Who else looks like this subject?
+    run: run_subject_identify
+    options:
+      - encounter: Search with this encounter alone
+      - max
+      - type: Only encounters of this type; repeatable
+      - site: Only encounters at this site; repeatable
+      - from
+      - before
+    examples:
+      - subject identify residents A123
+      - subject identify residents A123 residents visitors
+    manual: >-
+      Who else looks like this subject? Searches the subject's gallery, or those named behind it, with the stored
+      references; with `--encounter` with that of one encounter. The purpose needs the operation `identify_stored`.
+
+  subject merge:
+    usage: GALLERY SUBJECT TARGET
+    summary: Move all encounters of a subject to TARGET; the first subject ceases to exist
+    call: subject_merge
+    options: [request-id]
+    examples: subject merge residents A124 A123
+    manual: >-
+      Moves all encounters of a subject to another one. If both have an encounter of the same id, nothing is changed.
+
+  subject image:
+    usage: GALLERY SUBJECT ENCOUNTER FILE
+    summary: Write the stored picture of an encounter to a new file
+    run: run_subject_image
+    examples: subject image residents A123 ENCOUNTER kept.jpg
+    manual: >-
+      Writes the stored picture of an encounter to a new file that only its owner can read. The purpose needs the
+      operation `image`.
+
+  subject delete:
+    usage: GALLERY SUBJECT
+    summary: Delete a subject
+    call: subject_delete
+    options: [request-id]
+    examples: subject delete residents A123
+    manual: Deletes a subject with all its encounters.
+
+  subject delete-encounter:
+    usage: GALLERY SUBJECT ENCOUNTER
+    summary: Delete one encounter of a subject
+    call: subject_delete_encounter
+    options: [request-id]
+    examples: subject delete-encounter residents A123 ENCOUNTER
+    manual: Deletes one encounter. The subject is deleted with its last encounter.
+
+  subject hold:
+    usage: GALLERY SUBJECT MATTER
+    summary: Place a legal hold for a case or an order, so that nothing of the subject is erased
+    call: subject_hold
+    options: [request-id]
+    examples: subject hold residents A123 "HCAL 2/2026"
+    manual: >-
+      Places a legal hold for a case or an order, named in at most 128 bytes of text. While a subject has a hold,
+      nothing of it is erased, by call or by time. A subject may have eight.
+
+  subject release:
+    usage: GALLERY SUBJECT MATTER
+    summary: Release a legal hold
+    call: subject_release
+    options: [request-id]
+    examples: subject release residents A123 "HCAL 2/2026"
+    manual: Releases the hold for this matter. After the last release, everything that is due is erased.
+
+  subject holds:
+    usage: GALLERY SUBJECT
+    summary: List the legal holds on a subject
+    call: subject_holds
+    examples: subject holds residents A123
+
+  subject approve-export:
+    usage: GALLERY SUBJECT KEY
+    summary: Approve that another endpoint exports a subject's data, sealed to KEY
+    run: run_subject_approve
+    options: [request-id]
+    examples: subject approve-export residents A123 officer.pub
+    manual: >-
+      Approves that another endpoint exports a subject's data within 15 minutes, sealed to the X25519 public key in KEY.
+
+  subject export:
+    usage: GALLERY SUBJECT KEY FILE
+    summary: Write a subject's data to a new file, after another endpoint approved it
+    run: run_subject_export
+    examples: subject export residents A123 officer.pub A123.export
+    manual: >-
+      Writes a subject's data to a new file, after another endpoint approved it. If one response cannot hold all entries
+      of the audit log, further files have a number behind their name.
+
+  subject read-export:
+    usage: FILE KEY
+    summary: Print an exported file as JSON, with the private KEY
+    run: run_subject_read
+    needs: nothing
+    examples: subject read-export A123.export officer.key
+    manual: Decrypts such a file with the private key in KEY and prints it as JSON, without asking the service.
+
+  encounter update:
+    usage: GALLERY SUBJECT ENCOUNTER [FILE]
+    summary: Change the facts of an encounter, or replace its reference by a new picture
+    run: run_encounter_update
+    options:
+      - type
+      - site
+      - captured: When the picture was taken
+      - expires: When the reference stops being used
+      - request-id
+    examples:
+      - encounter update residents A123 ENCOUNTER --site=harbour
+      - encounter update residents A123 ENCOUNTER new.jpg
+    manual: >-
+      Changes the facts of an encounter that options name, and replaces its reference by a new picture if there is one.
+
+  encounter status:
+    usage: GALLERY SUBJECT ENCOUNTER STATUS
+    summary: Make an encounter inactive, so that it is not used, or active again
+    run: run_encounter_status
+    options: [request-id]
+    examples: encounter status residents A123 ENCOUNTER inactive
+    manual: >-
+      Sets the status of an encounter, `active` or `inactive`. An inactive one is stored, but neither compared with nor
+      found.
+
+  encounter place:
+    usage: GALLERY SUBJECT ENCOUNTER TO...
+    arguments: [4, 18]
+    summary: Place an encounter in the galleries TO and in no others
+    run: run_encounter_place
+    options: [request-id]
+    examples: encounter place visitors A123 ENCOUNTER visitors residents
+    manual: >-
+      Copies an encounter from the first gallery to those named last, and removes it from all others that the purpose
+      may use.
+
+  encounter move:
+    usage: GALLERY SUBJECT ENCOUNTER TARGET
+    summary: Move an encounter to another subject
+    call: encounter_move
+    options: [request-id]
+    examples: encounter move residents A123 ENCOUNTER A124
+    manual: Moves an encounter to another subject, which need not exist yet.
+
+  encounter template:
+    usage: GALLERY SUBJECT ENCOUNTER FILE
+    summary: Write the stored template of an encounter to a new file
+    run: run_encounter_template
+    examples: encounter template residents A123 ENCOUNTER stored.template
+    manual: >-
+      Writes the stored template of an encounter to a new file. Only the service that made a template can read it. The
+      purpose needs the operation `template`.
+
+  gallery create:
+    usage: NAME
+    summary: Create an empty gallery
+    call: gallery_create
+    options: [request-id]
+    examples: gallery create residents
+
+  gallery list:
+    summary: List the galleries
+    run: run_gallery_list
+    examples: gallery list
+
+  gallery show:
+    usage: NAME
+    summary: Show the size and model of a gallery
+    call: gallery_show
+    examples: gallery show residents
+
+  gallery delete:
+    usage: NAME
+    summary: Delete an empty gallery
+    call: gallery_delete
+    options: [request-id]
+    examples: gallery delete residents
+
+  key add:
+    usage: FILE
+    summary: Add a generation to the file of a store key
+    run: run_key_add
+    needs: nothing
+    examples: key add /etc/biomatchd/store.key
+    manual: >-
+      Adds a generation to the file of a store key: 32 random bytes after the existing ones. Reload the daemon
+      afterwards.
+
+  key rotate:
+    usage: GALLERY
+    summary: Move a gallery to the newest generation of the store key
+    call: key_rotate
+    options: [request-id]
+    examples: key rotate residents
+    manual: >-
+      Moves a gallery to the newest generation of the store key, while it is in use. `gallery show` reports the
+      progress.
+
+  model stage:
+    summary: Begin to make templates of a second model beside the first
+    call: model_stage
+    options: [request-id]
+    examples: model stage
+    manual: Begins to make templates of the second model that the service is configured with, beside those that decide.
+
+  model status:
+    summary: Show how far a second model is, and how it compares
+    call: model_status
+    examples: model status
+    manual: >-
+      Shows how many references have a template of the second model, when all would have one, and how both models
+      decided about the same verifications.
+
+  model cut-over:
+    usage: MODEL PERCENT
+    summary: Have the second model decide, if PERCENT of all references have a template of it
+    run: run_model_cut_over
+    options: [officer, request-id]
+    examples: model cut-over next/2.0 95 --officer="Chan Tai Man"
+    manual: >-
+      Has the second model decide verifications, if this share of all references has a template of it. Another person
+      has to ask for the same at another endpoint within 15 minutes.
+
+  model roll-back:
+    summary: Have the first model decide again
+    call: model_roll_back
+    options: [request-id]
+    examples: model roll-back
+
+  model drop:
+    usage: MODEL
+    summary: End one of two models and erase its templates
+    call: model_drop
+    options: [request-id]
+    examples: model drop next/2.0
+
+  cases list:
+    summary: List the cases that officers decide
+    run: run_cases_list
+    examples: cases list
+    manual: >-
+      Lists the cases that officers decide: id, state, time until which it can be decided, reason, gallery and subject.
+      In a terminal, those that wait for an officer come first. Otherwise, each is a line with tabs, those that are
+      erased first at the top; with `--json` a JSON object.
+
+  cases show:
+    usage: CASE [FILE]
+    summary: Show a case, and write its picture to a new file
+    run: run_cases_show
+    examples: cases show CASE live.jpg
+    manual: Shows a case, and writes the picture that is stored with it to a new file.
+
+  cases claim:
+    usage: CASE
+    summary: Claim a case for an officer, for 15 minutes
+    run: run_cases_claim
+    options: [officer, rank, request-id]
+    examples: cases claim CASE --officer="Chan Tai Man" --rank=3
+
+  cases decide:
+    usage: CASE FINDING
+    summary: "Decide a case that was claimed: same, different or undecided"
+    run: run_cases_decide
+    options: [officer, rank, note, request-id]
+    examples: cases decide CASE different --officer="Chan Tai Man" --rank=3
+    manual: >-
+      Decides a case that was claimed before; the finding is `same`, `different` or `undecided`; if nobody is on file,
+      `enrol`, `turned-away` or `undecided`.
+
+  policy show:
+    usage: "[NUMBER]"
+    summary: Show the policy in force, or another version
+    run: run_policy_show
+    examples:
+      - policy show
+      - policy show 7
+    manual: >-
+      Shows the policy in force or another version: who decided about it, what it changed, and each purpose with its
+      legal basis and settings.
+
+  policy list:
+    summary: List the versions of the policy, and who decided about them
+    run: run_policy_list
+    examples: policy list
+    manual: Lists the versions of the policy, newest first.
+
+  policy propose:
+    usage: FILE
+    summary: Propose a version of the policy, which another person has to approve
+    run: run_policy_propose
+    options:
+      - officer
+      - from: When it comes into force [once it is approved]
+      - request-id
+    examples: policy propose policy.yaml --officer="Chan Tai Man"
+    manual: >-
+      Proposes a version of the policy and shows what it changes. Another person has to approve it at another endpoint.
+
+  policy rollback:
+    usage: NUMBER
+    summary: Propose an earlier version once more
+    run: run_policy_rollback
+    options:
+      - officer
+      - from: When it comes into force [once it is approved]
+      - request-id
+    examples: policy rollback 7 --officer="Chan Tai Man"
+
+  policy approve:
+    usage: NUMBER
+    summary: Approve a version that another person has proposed
+    run: run_policy_approve
+    options: [officer, request-id]
+    examples: policy approve 8 --officer="Wong Siu Ming"
+    manual: Approves a version that another person has proposed; it then comes into force by itself.
+
+  audit export:
+    usage: FILE
+    summary: Write the audit log, signed, to a new file
+    run: run_audit_export
+    options:
+      - first: The first entry to export [the oldest]
+      - request-id
+    examples: audit export audit.log
+    manual: Signs the audit log and writes it, up to that signature, to a new file.
+
+  audit query:
+    usage: "[GALLERY SUBJECT]"
+    summary: List the entries of the service's audit log that match, of a subject or of all
+    run: run_audit_query
+    options:
+      - from: Only entries made at or after this time
+      - before: Only entries made before this time
+      - operation
+      - outcome
+      - endpoint
+    examples:
+      - audit query --from=2026-05-31 --outcome=DENIED
+      - audit query residents A123
+    manual: >-
+      Lists the entries of the service's audit log that match the options, of one subject or of all; with `--json` a
+      JSON object for each. The exit status is 1 if none matches.
+
+  audit verify:
+    usage: FILE
+    summary: Check the hashes and signatures of an export
+    run: run_audit_verify
+    needs: nothing
+    options: [public-key, first]
+    examples: audit verify audit.log --public-key=audit.pem
+    manual: >-
+      Checks an export without the service: its entries form one chain, none is missing, and it ends with a signature of
+      the log's key.
+
+  audit show:
+    usage: FILE [SEQUENCE]
+    summary: List the entries of an export, or show one
+    run: run_audit_show
+    needs: nothing
+    examples:
+      - audit show audit.log
+      - audit show audit.log 42
+    manual: Lists the entries of an export, a line for each, or shows one as JSON. It does not check them.
+
+  audit prove:
+    usage: FILE RECEIPT
+    summary: Check that a receipt, SEQUENCE:HASH, belongs to this log
+    run: run_audit_prove
+    needs: nothing
+    options: [public-key, first]
+    examples: audit prove audit.log RECEIPT --public-key=audit.pem
+    manual: Checks an export and that the receipt of a reply, SEQUENCE:HASH, belongs to an entry in it.
+
+  audit prune:
+    usage: HEAD
+    summary: Delete entries older than a verified export's head, SEQUENCE:HASH
+    run: run_audit_prune
+    examples: audit prune HEAD
+    manual: >-
+      Deletes the entries of the audit log before a checkpoint. HEAD is what `audit verify` printed for an export that
+      holds these entries.
+
+  report:
+    usage: "[HOST:PORT...]"
+    summary: "Write the error rates of a month: of --target, and of further nodes added up"
+    run: run_report
+    options:
+      - month
+      - out: Write the report to this directory [.]
+    examples:
+      - report --month=2026-11
+      - report --month=2026-11 hall-2:8443 hall-3:8443
+    manual: >-
+      Prints the error rates of a month by endpoint class, site and supplier, and writes them to new files: a page of
+      HTML, CSV and JSON. Those of further nodes are added up. Needs the operation `report` of the purpose.
+
+  standby promote:
+    summary: Make a standby the leader; stop the old leader first
+    call: standby_promote
+    options: [request-id]
+    examples: standby promote --target=standby.example:8443
+    manual: >-
+      Makes the standby at `--target` the leader. Stop the old leader first: what it accepts from then on is lost.
+
+  retention run:
+    summary: Erase what has expired now, and report how much that was
+    call: retention_run
+    options: [request-id]
+    examples: retention run
+    manual: Erases encounters that have expired, and reports how many. The service does this by itself every second.
+
+  backup:
+    usage: KEY [FILE]
+    summary: Write the whole store, sealed to a public KEY, to a new file or to the output
+    run: run_backup
+    examples:
+      - backup backup.pub node.backup
+      - backup backup.pub >node.backup
+    manual: >-
+      Writes the whole store of the service, sealed to the public KEY, to a new FILE or to standard output. `biomatchd
+      --restore` accepts it. It is whole only if the command succeeds.
+
+  reload:
+    summary: Make the service read its policy, certificates and lists again
+    run: run_reload
+    examples: reload
+    manual: >-
+      Makes the service read its keys, configuration, policy, certificates and lists again, like SIGHUP, and reports
+      which were loaded, which were refused, and why.
+
+  init:
+    usage: "[NAME...]"
+    arguments: [0, CLI_MAX_ARGS - 4]
+    summary: Make keys and certificates for a new service with these host names
+    run: run_init
+    needs: nothing
+    options:
+      - config
+      - request
+      - days: Days of validity of the certificates [365]
+    examples: init biomatch.example
+    manual: >-
+      Makes what a new service on this machine needs, beside its configuration: the store key, the key of the audit log,
+      a certification authority, the server's certificate for these names and addresses (by default this machine's name)
+      and `pki/admin.pem`, the certificate of an administrator. The daemon then checks the configuration. If one of
+      these files exists, nothing is changed. `--request` makes a certificate request, `pki/server.csr`, for an
+      authority of your own instead of a new one.
+
+  doctor:
+    summary: Find faults of the service on this machine, with the command that fixes each
+    run: run_doctor
+    needs: nothing
+    options:
+      - config
+      - cert: The endpoint's certificate to examine (BIOMATCH_CERT)
+    examples: doctor
+    manual: >-
+      Checks the service on this machine: kernel, clock, configuration, models, certificates and when they end, disk,
+      open files, readiness, your name in your certificate, and the purposes that you may use. Each line that begins
+      with `warn` or `WRONG` is followed by what to do. The exit status is 1 if something is wrong.
+
+  renew:
+    usage: "[FILE...]"
+    summary: Renew the certificate of the service on this machine, or these of endpoints
+    run: run_renew
+    needs: nothing
+    options: [config, signer, days]
+    examples:
+      - renew
+      - renew lane.pem --days=730
+    manual: >-
+      Renews the certificate of the service on this machine, for the same names, and has the service use it. Open
+      connections stay. With FILE, renews these certificates of endpoints; the private key does not change and may be on
+      another machine. The CA is `pki/ca` beside the configuration, or `--signer`. Where another CA has signed the
+      certificate, a request for it is written beside it, with the suffix `.csr`, and the exit status is 3.
+
+  health:
+    summary: Ask whether the service is ready for calls
+    run: run_health
+    needs: connection
+    examples: health
+
+  top:
+    usage: "[HOST:PORT]"
+    summary: Watch a running daemon [127.0.0.1:8444]
+    run: run_top
+    needs: nothing
+    examples: top 127.0.0.1:8444
+    manual: >-
+      Shows a running daemon in a terminal, from its operators' port (`ops.listen` of biomatchd.yaml(5); 127.0.0.1:8444
+      by default). The first lines say whether all is well, or list the alerts that fire. With `--json` it prints the
+      page `/status` once and needs no terminal. Below them are the times of Verify in the last hour, busy threads, the
+      mean time of each stage in the last minute, decisions since the start, and the sites and classes of endpoints,
+      failing ones first. The figures are refreshed every two seconds, or at once when space is pressed. Ctrl-L redraws
+      the screen; `q` ends the command.
+
+  cert ca:
+    usage: OUT
+    summary: "Make a CA for tests: OUT.pem and OUT.key"
+    run: run_cert_ca
+    needs: nothing
+    options: [days, ed25519]
+    examples: cert ca test-ca
+    manual: "Makes a certification authority for tests: `OUT.pem` and `OUT.key`."
+
+  cert server:
+    usage: CA OUT NAME...
+    summary: Make a server's certificate for these DNS names and IP addresses
+    run: run_cert_server
+    needs: nothing
+    options: [days, ed25519]
+    examples: cert server test-ca server localhost 127.0.0.1
+    manual: >-
+      Makes a server's key and certificate for DNS names and IP addresses, and for a daemon that asks others also its
+      name as an endpoint, signed by `CA.pem` and `CA.key`.
+
+  cert request:
+    usage: OUT NAME...
+    summary: "Make a server's key and a request for its certificate: OUT.key and OUT.csr"
+    run: run_cert_request
+    needs: nothing
+    options: [days, ed25519]
+    examples: cert request server biomatch.example
+    manual: >-
+      Makes a server's key, `OUT.key`, and a request for its certificate, `OUT.csr`, for an authority of your own to
+      sign.
+
+  cert endpoint:
+    usage: CA OUT URI
+    summary: Make an endpoint's certificate; URI is biomatch://DEPLOYMENT/SITE/CLASS/NUMBER
+    run: run_cert_endpoint
+    needs: nothing
+    options: [days, ed25519]
+    examples: cert endpoint test-ca lane biomatch://example/hall/lane/1
+
+  cert key:
+    usage: FILE
+    summary: Make a store key
+    run: run_cert_key
+    needs: nothing
+    examples: cert key store.key
+    manual: Makes a store key of 32 random bytes.
+
+  cert audit:
+    usage: OUT
+    summary: Make the key of an audit log, OUT.key, and its public key, OUT.pem
+    run: run_cert_audit
+    needs: nothing
+    examples: cert audit audit
+
+  csca import:
+    usage: FILE...
+    arguments: [1, CLI_MAX_ARGS - 2]
+    summary: Write the CSCA certificates and revocation lists in these files to a directory
+    run: run_csca_import
+    needs: nothing
+    options:
+      - signer=FILE: CSCA certificates whose signers may sign the lists, PEM or DER
+      - out: The directory to replace
+    examples: csca import states.ml --signer=csca-germany.pem --out=/etc/biomatchd/csca
+    manual: >-
+      Writes the CSCA certificates and revocation lists in these files to the directory `--out`, for `documents.csca`.
+      It replaces the former directory in one step. Files are master lists, defect lists, LDIF of the ICAO PKD, or
+      certificates and revocation lists in PEM or DER. A signed list counts only if a CSCA in `--signer` certified its
+      signer. Prints what is new, gone and expired by country, and names what cannot be read.
+
+  version:
+    summary: Print the version
+    run: run_version
+    needs: nothing
+    examples: version
