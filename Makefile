@@ -23,6 +23,7 @@ LIBDIR  ?= $(PREFIX)/lib
 Q       := $(if $(V),,@)
 DESTDIR ?=
 BUF     := build/node/node_modules/.bin/buf
+GENERATE := /usr/bin/python3 -B scripts/generate
 
 include deps.mk
 
@@ -91,7 +92,7 @@ GEN_C    := $(patsubst %.proto,$(GEN)/%.pb-c.c,$(PROTOS) $(GOOGLE))
 GEN_OBJ  := $(patsubst $(GEN)/%.c,$B/obj/gen/%.o,$(GEN_C))
 
 .PHONY: FORCE all help analyse check compile_commands.json setup demo demo-cluster test test-threads test-crash test-cluster test-memory test-reload test-search unit e2e lint layers format clean install uninstall install-dev deb test-deb test-operate image test-image test-arm64 reproducible check-format \
-        clients bench bench-attack bench-face bench-serve bench-start bench-worker bench-writer bench-fleet bench-grpc bench-product soak accuracy crowds sbom api released
+        clients bench bench-attack bench-face bench-serve bench-start bench-worker bench-writer bench-fleet bench-grpc bench-product soak accuracy crowds sbom generated api released
 .DELETE_ON_ERROR:
 .SECONDARY:
 
@@ -386,6 +387,7 @@ analyse: $(patsubst src/%,$B/analyse/%.ok,$(filter %.c,$(SOURCES))) ## static an
 
 lint: layers $(OWN:%=$B/lib/lib%.a) check-format $(GEN)/descriptor_set.pb ## layer, circle, format, length, name and proto checks
 	tests/lint/circles $B
+	$(GENERATE) --check
 	tests/lint/lengths
 	tests/lint/statics
 	tests/lint/protos
@@ -500,6 +502,9 @@ test-image: deb ## make it on a base of Debian's packages and follow docs/instal
 
 sbom: all ## what the programs are made of, as SPDX 2.3: $B/biomatchd.spdx.json
 	scripts/sbom $B >$B/biomatchd.spdx.json
+
+generated: api ## write all that is generated: tables, manual pages, shipped files, and what api writes
+	$(GENERATE)
 
 api: $(GEN)/descriptor_set.pb ## write what is kept of the protos: the API reference, docs/api.md, and the clients' messages
 	scripts/api-reference $< >docs/api.md
