@@ -6,7 +6,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Bits of security that every key must have, and every digest but one that is referred. */
+/* id-icao-mrtd-security-extensions */
+#define CHAIN_NAME_CHANGE    "2.23.136.1.1.6.1"
+#define CHAIN_DOCUMENT_TYPES "2.23.136.1.1.6.2"
+
+/* Bits of security that every key must have, and every digest but SHA-1. */
 #define CHAIN_MIN_BITS 80
 
 /*

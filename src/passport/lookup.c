@@ -2,6 +2,8 @@
 #include <openssl/x509v3.h>
 #include <string.h>
 
+#include "chain.h"
+#include "signature.h"
 #include "trust.h"
 
 enum lookup_key { LOOKUP_NAMED, LOOKUP_OTHER, LOOKUP_UNNAMED };
@@ -17,17 +19,22 @@ static enum lookup_key lookup_compare_key(X509 *signer, X509 *csca)
 	return ASN1_OCTET_STRING_cmp(wanted, its) ? LOOKUP_OTHER : LOOKUP_NAMED;
 }
 
-static bool lookup_is_valid(const X509 *certificate, int64_t now_ms)
+static enum trust_chain lookup_check_chain(X509 *signer, X509 *csca, int64_t now_ms)
 {
-	time_t now = (time_t)(now_ms / 1000);
+	STACK_OF(X509) *anchors = sk_X509_new_null();
+	int error = anchors && sk_X509_push(anchors, csca)
+			    ? chain_verify(signer, anchors, NULL, now_ms)
+			    : X509_V_ERR_OUT_OF_MEM;
 
-	return X509_cmp_time(X509_get0_notBefore(certificate), &now) < 0 &&
-	       X509_cmp_time(X509_get0_notAfter(certificate), &now) > 0;
+	sk_X509_free(anchors);
+	if (error == X509_V_ERR_CERT_HAS_EXPIRED || error == X509_V_ERR_CERT_NOT_YET_VALID)
+		return TRUST_CHAIN_EXPIRED;
+	return error == X509_V_OK ? TRUST_CHAIN_VALID : TRUST_CHAIN_BROKEN;
 }
 
 /*
  * A state has several keys under one name, and several certificates for one key: roots, renewed
- * ones, link certificates. One that is valid now comes first.
+ * ones, link certificates. The one with the best chain counts, whatever their order.
  */
 struct trust_issuer trust_find_issuer(const struct passive_trust *trust, X509 *signer,
 				      int64_t now_ms)
@@ -38,6 +45,7 @@ struct trust_issuer trust_find_issuer(const struct passive_trust *trust, X509 *s
 	for (int wrongly_named = 0; wrongly_named < 2; wrongly_named++) {
 		for (int i = 0; i < sk_X509_num(trust->authorities); i++) {
 			X509 *csca = sk_X509_value(trust->authorities, i);
+			enum trust_chain chain;
 			enum lookup_key key;
 
 			if (X509_NAME_cmp(X509_get_subject_name(csca), name) != 0)
@@ -45,16 +53,16 @@ struct trust_issuer trust_find_issuer(const struct passive_trust *trust, X509 *s
 			key = lookup_compare_key(signer, csca);
 			if ((key == LOOKUP_OTHER) != wrongly_named)
 				continue;
-			if (X509_verify(signer, X509_get0_pubkey(csca)) != 1) {
+			if (!signature_verify_certificate(signer, csca)) {
 				found.forged = found.forged || key == LOOKUP_NAMED;
 				continue;
 			}
-			found.certificate = csca;
-			if (lookup_is_valid(csca, now_ms))
-				break;
+			chain = lookup_check_chain(signer, csca, now_ms);
+			if (chain >= found.chain)
+				found = (struct trust_issuer){.certificate = csca, .chain = chain};
+			if (chain == TRUST_CHAIN_VALID)
+				return found;
 		}
-		if (found.certificate)
-			break;
 	}
 	found.forged = found.forged && !found.certificate;
 	return found;

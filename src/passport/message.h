@@ -16,11 +16,17 @@ CMS_ContentInfo *message_parse(struct bytes der);
 bool message_is(CMS_ContentInfo *cms, const char *const *types);
 /*
  * The certificate that a signer names, among those in the message; the caller frees it. Where it
- * names none of them, but one has the serial number it names, it is that one, and misnamed is set.
+ * names none of them, but one has the serial number it names or is the only one, it is that one,
+ * and misnamed is set.
  */
 X509 *message_find_signer(CMS_ContentInfo *cms, CMS_SignerInfo *info, bool *misnamed);
+/* The digests that a signature rests on, as NIDs. Some states use two; the caller judges both. */
+struct message_digests {
+	int content, attributes;
+};
 /* Whether the signature over signed attributes is the certificate's, and over this content. */
-bool message_verify(CMS_ContentInfo *cms, CMS_SignerInfo *info, X509 *signer);
+bool message_verify(CMS_ContentInfo *cms, CMS_SignerInfo *info, X509 *signer,
+		    struct message_digests *used);
 /* What is signed; a part of the message. */
 struct bytes message_content(CMS_ContentInfo *cms);
 

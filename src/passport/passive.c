@@ -14,8 +14,6 @@
 
 #define DG1 1
 #define DG2 2
-/* id-icao-mrtd-security-extensions-documentTypeList */
-#define DOCUMENT_TYPES "2.23.136.1.1.6.2"
 /* An EF.SOD has one signer; Doc 9303-10 allows more. */
 #define MAX_SIGNERS 4
 
@@ -46,7 +44,7 @@ static void passive_note(const struct passive_judge *judge, enum passive_finding
  */
 static bool passive_may_sign(const X509 *certificate)
 {
-	ASN1_OBJECT *type = OBJ_txt2obj(DOCUMENT_TYPES, 1);
+	ASN1_OBJECT *type = OBJ_txt2obj(CHAIN_DOCUMENT_TYPES, 1);
 	const ASN1_OCTET_STRING *value;
 	int at;
 
@@ -83,6 +81,17 @@ static void passive_note_digest(const struct passive_judge *judge, enum sod_stre
 			     refer ? PASSIVE_UNDETERMINED : PASSIVE_NOT_AUTHENTIC);
 }
 
+/*
+ * The digest of a signer's certificate or of the data groups. To replace either, a forger needs a
+ * second preimage, and SHA-1 is broken for collisions only. Italy and Spain use it there.
+ */
+static void passive_note_issued_digest(const struct passive_judge *judge,
+				       enum sod_strength strength)
+{
+	if (strength != SOD_SHA1 || rules_for(&judge->trust->sha1, judge->country) == TRUST_STRICT)
+		passive_note_digest(judge, strength);
+}
+
 static void passive_check_strength(const struct passive_judge *judge, X509 *signer, X509 *csca)
 {
 	int digest = NID_undef, bits = 0;
@@ -91,9 +100,9 @@ static void passive_check_strength(const struct passive_judge *judge, X509 *sign
 		passive_note(judge, PASSIVE_ALGORITHM, PASSIVE_NOT_AUTHENTIC);
 	if (!X509_get_signature_info(signer, &digest, NULL, &bits, NULL))
 		bits = 0;
-	passive_note_digest(judge, digest == NID_sha1      ? SOD_SHA1
-				   : bits < CHAIN_MIN_BITS ? SOD_WEAK
-							   : SOD_STRONG);
+	passive_note_issued_digest(judge, digest == NID_sha1      ? SOD_SHA1
+					  : bits < CHAIN_MIN_BITS ? SOD_WEAK
+								  : SOD_STRONG);
 }
 
 static void passive_check_revocation(const struct passive_judge *judge, X509 *signer, X509 *csca)
@@ -124,8 +133,6 @@ static void passive_check_revocation(const struct passive_judge *judge, X509 *si
 static void passive_check_chain(const struct passive_judge *judge, X509 *signer)
 {
 	const struct trust_issuer issuer = trust_find_issuer(judge->trust, signer, judge->now_ms);
-	STACK_OF(X509) * anchors;
-	int error;
 
 	if (!issuer.certificate) {
 		passive_note(judge, PASSIVE_SIGNER_UNKNOWN,
@@ -133,14 +140,9 @@ static void passive_check_chain(const struct passive_judge *judge, X509 *signer)
 		return;
 	}
 	source_country(X509_get_subject_name(issuer.certificate), judge->verdict->country);
-	anchors = sk_X509_new_null();
-	error = anchors && sk_X509_push(anchors, issuer.certificate)
-			? chain_verify(signer, anchors, NULL, judge->now_ms)
-			: X509_V_ERR_OUT_OF_MEM;
-	sk_X509_free(anchors);
-	if (error == X509_V_ERR_CERT_HAS_EXPIRED || error == X509_V_ERR_CERT_NOT_YET_VALID)
+	if (issuer.chain == TRUST_CHAIN_EXPIRED)
 		passive_note(judge, PASSIVE_SIGNER_EXPIRED, PASSIVE_NOT_AUTHENTIC);
-	else if (error != X509_V_OK)
+	else if (issuer.chain != TRUST_CHAIN_VALID)
 		passive_note(judge, PASSIVE_SIGNER_UNKNOWN, PASSIVE_NOT_AUTHENTIC);
 	passive_check_strength(judge, signer, issuer.certificate);
 	passive_check_revocation(judge, signer, issuer.certificate);
@@ -161,7 +163,7 @@ static void passive_check_group(const struct passive_judge *judge, struct bytes 
 	case SOD_SAME:
 		break;
 	}
-	passive_note_digest(judge, strength);
+	passive_note_issued_digest(judge, strength);
 }
 
 /*
@@ -195,7 +197,7 @@ static void passive_judge_signer(struct passive_judge *judge, CMS_ContentInfo *c
 	const struct bytes object = message_content(cms);
 	bool misnamed;
 	X509 *signer = message_find_signer(cms, info, &misnamed);
-	X509_ALGOR *digest;
+	struct message_digests used;
 
 	*judge->verdict = (struct passive_verdict){0};
 	if (!signer || CMS_signed_get_attr_count(info) <= 0) {
@@ -206,14 +208,14 @@ static void passive_judge_signer(struct passive_judge *judge, CMS_ContentInfo *c
 	source_country(X509_get_issuer_name(signer), judge->country);
 	if (misnamed)
 		passive_note(judge, PASSIVE_SIGNER_IDENTIFIER, PASSIVE_AUTHENTIC);
-	CMS_SignerInfo_get0_algs(info, NULL, NULL, &digest, NULL);
-	passive_note_digest(judge, sod_digest(digest, &(const EVP_MD *){NULL}));
 	if (!passive_is_signer(signer))
 		passive_note(judge, PASSIVE_SIGNER_UNKNOWN, PASSIVE_NOT_AUTHENTIC);
 	else
 		passive_check_chain(judge, signer);
-	if (!message_verify(cms, info, signer))
+	if (!message_verify(cms, info, signer, &used))
 		passive_note(judge, PASSIVE_SIGNATURE, PASSIVE_NOT_AUTHENTIC);
+	passive_note_digest(judge, sod_judge_digest(used.content));
+	passive_note_digest(judge, sod_judge_digest(used.attributes));
 	passive_check_group(judge, object, DG2, judge->files->dg2);
 	if (judge->files->dg1.len) {
 		passive_check_group(judge, object, DG1, judge->files->dg1);

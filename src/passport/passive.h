@@ -7,6 +7,7 @@
  *
  * Signatures and chains are OpenSSL's: RSA, RSA-PSS and ECDSA on named or explicit
  * curves, with digests from SHA-224 up and keys of 80 bits of strength or more.
+ * The signer's certificate and the data groups may use SHA-1.
  *
  * Thread: a trust is immutable once open; any thread.
  * Errors: BM_ECONF with the file and the reason in the message; BM_ENOMEM.
@@ -40,8 +41,7 @@ enum passive_finding {
 	PASSIVE_SIGNATURE,            /* the signature is not the signer's */
 	PASSIVE_DIGEST,               /* a data group is not the one that was signed */
 	PASSIVE_REVOCATION_UNCHECKED, /* no list of its CSCA holds now, and none must */
-	PASSIVE_SIGNER_IDENTIFIER, /* the signer's certificate was found by its serial number alone
-				    */
+	PASSIVE_SIGNER_IDENTIFIER,    /* the signature names its certificate wrongly */
 	PASSIVE_CHECK_DIGITS,  /* DG1 has no machine-readable zone whose check digits are right */
 	PASSIVE_ISSUING_STATE, /* DG1 names another state than the signer's */
 	PASSIVE_FINDINGS
@@ -70,7 +70,7 @@ struct passive_options {
 	const char *csca;
 	const char *crl;        /* more lists; NULL for none */
 	const char *revocation; /* off, soft or hard; NULL: hard with crl, else soft */
-	const char *sha1;       /* refuse or refer; NULL: refuse */
+	const char *sha1;       /* refuse, refer or strict; NULL: refuse */
 };
 
 /*

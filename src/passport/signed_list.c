@@ -85,21 +85,29 @@ static bool signed_list_may_sign(X509 *signer, const char *usage)
 	return may;
 }
 
+static enum signed_list_fault signed_list_verify(CMS_ContentInfo *cms, CMS_SignerInfo *info,
+						 X509 *signer)
+{
+	struct message_digests used;
+	bool holds = message_verify(cms, info, signer, &used);
+
+	if (sod_judge_digest(used.content) != SOD_STRONG ||
+	    sod_judge_digest(used.attributes) != SOD_STRONG)
+		return SIGNED_LIST_UNSIGNED;
+	return holds ? SIGNED_LIST_HOLDS : SIGNED_LIST_CHANGED;
+}
+
 static enum signed_list_fault signed_list_check_signer(CMS_ContentInfo *cms, CMS_SignerInfo *info,
 						       const char *usage, STACK_OF(X509) * anchors,
 						       STACK_OF(X509) * links)
 {
 	enum signed_list_fault fault = SIGNED_LIST_UNSIGNED;
-	const EVP_MD *md;
-	X509_ALGOR *digest;
 	bool misnamed;
 	X509 *signer = message_find_signer(cms, info, &misnamed);
 
-	CMS_SignerInfo_get0_algs(info, NULL, NULL, &digest, NULL);
 	if (signer && signed_list_may_sign(signer, usage) && chain_key_is_strong(signer) &&
-	    sod_digest(digest, &md) == SOD_STRONG &&
 	    chain_verify(signer, anchors, links, (int64_t)time(NULL) * 1000) == X509_V_OK)
-		fault = message_verify(cms, info, signer) ? SIGNED_LIST_HOLDS : SIGNED_LIST_CHANGED;
+		fault = signed_list_verify(cms, info, signer);
 	X509_free(signer);
 	return fault;
 }

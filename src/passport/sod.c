@@ -72,14 +72,8 @@ bool sod_is_security_object(CMS_ContentInfo *cms)
 	return message_is(cms, types);
 }
 
-enum sod_strength sod_digest(const X509_ALGOR *algorithm, const EVP_MD **md)
+enum sod_strength sod_judge_digest(int nid)
 {
-	const ASN1_OBJECT *object;
-	int nid;
-
-	X509_ALGOR_get0(&object, NULL, NULL, algorithm);
-	nid = OBJ_obj2nid(object);
-	*md = EVP_get_digestbynid(nid);
 	switch (nid) {
 	case NID_sha224:
 	case NID_sha256:
@@ -89,7 +83,6 @@ enum sod_strength sod_digest(const X509_ALGOR *algorithm, const EVP_MD **md)
 	case NID_sha1:
 		return SOD_SHA1;
 	default:
-		*md = NULL;
 		return SOD_WEAK;
 	}
 }
@@ -116,13 +109,14 @@ static enum sod_match sod_compare_hash(const security_object *object, long group
 {
 	const ASN1_OCTET_STRING *hash = sod_find_hash(object, group);
 	unsigned char digest[EVP_MAX_MD_SIZE];
-	const EVP_MD *md;
+	const int nid = OBJ_obj2nid(object->algorithm->algorithm);
+	const EVP_MD *md = EVP_get_digestbynid(nid);
 	unsigned int len;
 
-	*strength = sod_digest(object->algorithm, &md);
-	if (!md)
+	*strength = sod_judge_digest(nid);
+	if (*strength == SOD_WEAK)
 		return SOD_SAME; /* what is wrong is the algorithm */
-	if (!hash || !EVP_Digest(file.data, file.len, digest, &len, md, NULL))
+	if (!hash || !md || !EVP_Digest(file.data, file.len, digest, &len, md, NULL))
 		return SOD_OTHER;
 	return (unsigned int)ASN1_STRING_length(hash) == len &&
 			       !CRYPTO_memcmp(ASN1_STRING_get0_data(hash), digest, len)

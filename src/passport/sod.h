@@ -18,8 +18,8 @@ enum sod_strength {
 	SOD_SHA1,
 	SOD_WEAK, /* or not known */
 };
-/* How well a signature can rest on a digest; md is NULL where it is weak. */
-enum sod_strength sod_digest(const X509_ALGOR *algorithm, const EVP_MD **md);
+/* How well a signature can rest on a digest. */
+enum sod_strength sod_judge_digest(int nid);
 
 enum sod_match { SOD_SAME, SOD_OTHER, SOD_MALFORMED };
 /* Whether the signed security object names this as the data group's digest, and by which strength.

@@ -12,6 +12,7 @@
 #include "base/crypto.h"
 #include "base/file.h"
 #include "message.h"
+#include "signature.h"
 
 struct trust_loader {
 	struct passive_trust *trust;
@@ -48,11 +49,10 @@ static int trust_take_certificate(void *context, X509 *certificate)
 	return 0;
 }
 
-static int trust_take_list(void *context, X509_CRL *crl)
+/* Becomes the owner of the list, which counts for the CSCA of this name. */
+static int trust_add_list(struct passive_trust *trust, X509_CRL *crl, const X509_NAME *name,
+			  bool held)
 {
-	struct trust_loader *loader = context;
-	struct passive_trust *trust = loader->trust;
-
 	if (trust->n_lists == trust->room) {
 		size_t room = trust->room ? 2 * trust->room : 16;
 		struct trust_list *lists = reallocarray(trust->lists, room, sizeof(*lists));
@@ -64,10 +64,17 @@ static int trust_take_list(void *context, X509_CRL *crl)
 		trust->lists = lists;
 		trust->room = room;
 	}
-	trust->lists[trust->n_lists] = (struct trust_list){.crl = crl};
-	source_name_key(X509_CRL_get_issuer(crl), trust->lists[trust->n_lists++].issuer);
-	loader->lists++;
+	trust->lists[trust->n_lists] = (struct trust_list){.crl = crl, .held = held};
+	source_name_key(name, trust->lists[trust->n_lists++].issuer);
 	return 0;
+}
+
+static int trust_take_list(void *context, X509_CRL *crl)
+{
+	struct trust_loader *loader = context;
+
+	loader->lists++;
+	return trust_add_list(loader->trust, crl, X509_CRL_get_issuer(crl), false);
 }
 
 /* A defect list, whose signature was checked when it was imported. */
@@ -155,16 +162,68 @@ static void trust_check_list(const struct passive_trust *trust, struct trust_lis
 		char name[SOURCE_NAME_KEY];
 
 		source_name_key(X509_get_subject_name(csca), name);
-		list->held = !strcmp(name, list->issuer) &&
-			     X509_CRL_verify(list->crl, X509_get0_pubkey(csca)) == 1;
+		list->held = !strcmp(name, list->issuer) && signature_verify_list(list->crl, csca);
 	}
+}
+
+static bool trust_has_list(const struct passive_trust *trust, const X509_CRL *crl,
+			   const X509_NAME *name)
+{
+	char key[SOURCE_NAME_KEY];
+
+	source_name_key(name, key);
+	for (size_t i = 0; i < trust->n_lists; i++) {
+		if (trust->lists[i].crl == crl && !strcmp(trust->lists[i].issuer, key))
+			return true;
+	}
+	return false;
+}
+
+/* Whether a trusted CSCA of the same country has signed this certificate. */
+static bool trust_is_link(const struct passive_trust *trust, X509 *link)
+{
+	char from[3], to[3];
+
+	source_country(X509_get_issuer_name(link), from);
+	source_country(X509_get_subject_name(link), to);
+	for (int i = 0; !strcmp(from, to) && i < sk_X509_num(trust->authorities); i++) {
+		const X509 *csca = sk_X509_value(trust->authorities, i);
+
+		if (!X509_NAME_cmp(X509_get_subject_name(csca), X509_get_issuer_name(link)) &&
+		    signature_verify_certificate(link, csca))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * A CSCA that changed its name revokes its earlier signers under the new one. So the list is added
+ * again for each former name that a link certificate proves.
+ */
+static int trust_add_former_names(struct passive_trust *trust, size_t list)
+{
+	X509_CRL *crl = trust->lists[list].crl;
+	int error = 0;
+
+	for (int i = 0; !error && i < sk_X509_num(trust->authorities); i++) {
+		X509 *link = sk_X509_value(trust->authorities, i);
+		const X509_NAME *former = X509_get_issuer_name(link);
+		char name[SOURCE_NAME_KEY];
+
+		source_name_key(X509_get_subject_name(link), name);
+		if (!strcmp(name, trust->lists[list].issuer) &&
+		    !trust_has_list(trust, crl, former) && trust_is_link(trust, link))
+			error = X509_CRL_up_ref(crl) ? trust_add_list(trust, crl, former, true)
+						     : BM_ENOMEM;
+	}
+	return error;
 }
 
 static int trust_parse_rules(struct passive_trust *trust, const struct passive_options *options,
 			     char *message)
 {
 	static const char *const revocation[] = {"off", "soft", "hard", NULL};
-	static const char *const sha1[] = {"refuse", "refer", NULL};
+	static const char *const sha1[] = {"refuse", "refer", "strict", NULL};
 	const char *option = "revocation", *may = "off, soft or hard";
 	char wrong[32];
 	int error = rules_parse(options->revocation, revocation,
@@ -172,7 +231,7 @@ static int trust_parse_rules(struct passive_trust *trust, const struct passive_o
 
 	if (!error) {
 		option = "sha1";
-		may = "refuse or refer";
+		may = "refuse, refer or strict";
 		error = rules_parse(options->sha1, sha1, TRUST_REFUSE, &trust->sha1, wrong);
 	}
 	if (!error)
@@ -207,8 +266,11 @@ static int trust_fill(struct trust_loader *loader, const struct passive_options 
 	if (!error && options->crl && !loader->lists)
 		return trust_refuse(loader, options->crl,
 				    "holds no revocation list that can be read");
-	for (size_t i = 0; !error && i < trust->n_lists; i++)
+	for (size_t i = 0; !error && i < trust->n_lists; i++) {
 		trust_check_list(trust, &trust->lists[i]);
+		if (trust->lists[i].held)
+			error = trust_add_former_names(trust, i);
+	}
 	return error;
 }
 

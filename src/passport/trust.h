@@ -13,11 +13,11 @@
 struct trust_list {
 	X509_CRL *crl;
 	char issuer[SOURCE_NAME_KEY];
-	bool held; /* a CSCA of this name has signed it */
+	bool held; /* the CSCA that has or had this name has signed it */
 };
 
 enum trust_revocation { TRUST_OFF, TRUST_SOFT, TRUST_HARD };
-enum trust_sha1 { TRUST_REFUSE, TRUST_REFER };
+enum trust_sha1 { TRUST_REFUSE, TRUST_REFER, TRUST_STRICT };
 
 struct passive_trust {
 	atomic_uint refs;
@@ -30,10 +30,14 @@ struct passive_trust {
 	size_t n_ends;
 };
 
+/* From worst to best. */
+enum trust_chain { TRUST_CHAIN_BROKEN, TRUST_CHAIN_EXPIRED, TRUST_CHAIN_VALID };
+
 /* The CSCA certificate whose key signed this one. */
 struct trust_issuer {
 	X509 *certificate; /* the trust's; NULL where there is none */
-	bool forged;       /* there is none, but one whose key the certificate names */
+	enum trust_chain chain;
+	bool forged; /* there is none, but one whose key the certificate names */
 };
 struct trust_issuer trust_find_issuer(const struct passive_trust *trust, X509 *signer,
 				      int64_t now_ms);

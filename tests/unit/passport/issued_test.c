@@ -138,8 +138,8 @@ static void test_sha1(void **state)
 		make((struct sod_wanted){.name = "weak", .issuer = &s->old, .md = EVP_sha1()});
 	const struct sod_signing how[] = {
 		{.signer = &s->by_old, .md = EVP_sha1()},
-		{.signer = &s->by_old, .group_md = EVP_sha1()},
-		{.signer = &weak},
+		{.signer = &s->by_old, .group_md = EVP_sha1()}, /* Spain */
+		{.signer = &weak},                              /* Italy */
 	};
 	const struct sod_signing forged = {.signer = &s->by_new, .md = EVP_sha1()};
 
@@ -158,7 +158,9 @@ static void test_sha1(void **state)
 
 		for (size_t r = 0; r < sizeof(rules) / sizeof(rules[0]); r++)
 			expect(s, &how[i], (struct rules_of_test){"off", rules[r].rule},
-			       rules[r].result, FOUND(ALGORITHM));
+			       i ? PASSIVE_AUTHENTIC : rules[r].result, i ? 0 : FOUND(ALGORITHM));
+		expect(s, &how[i], (struct rules_of_test){"off", "DE=strict"},
+		       PASSIVE_NOT_AUTHENTIC, FOUND(ALGORITHM));
 	}
 	/* The rest is checked all the same. */
 	assert_true(check(s, &forged, (struct rules_of_test){"off", "refer"}).findings &
@@ -238,6 +240,44 @@ static void test_wrong_rules(void **state)
 		assert_non_null(strstr(message, wrong[i]));
 	}
 	assert_null(trust);
+}
+
+/* After two changes of name, the newest list still covers the first CSCA's signers. */
+static void test_list_under_a_new_name(void **state)
+{
+	const struct state *s = *state;
+	const struct sod_signing how = {.signer = &s->by_old};
+	const struct rules_of_test hard = {.revocation = "hard"};
+	struct sod_authority roots[] = {make((struct sod_wanted){.name = "second"}),
+					make((struct sod_wanted){.name = "third"})};
+	const struct {
+		const char *file;
+		const struct sod_authority *from, *to;
+	} links[] = {
+		{"third-link.cer", &roots[0], &roots[1]},
+		{"untrusted-link.cer", &s->new, &roots[0]},
+		{"second-link.cer", &s->old, &roots[0]},
+	};
+
+	trust_write_certificate(&s->dir, "third.cer", roots[1].certificate);
+	trust_write_list(&s->dir, "list.crl",
+			 sod_revoke(&roots[1], s->by_old.certificate, -DAY, DAY));
+	for (size_t i = 0; i < 3; i++) {
+		struct sod_authority link = make((struct sod_wanted){
+			.name = "link",
+			.issuer = links[i].from,
+			.key = links[i].to->key,
+			.subject = X509_get_subject_name(links[i].to->certificate)});
+
+		expect(s, &how, hard, PASSIVE_UNDETERMINED, FOUND(REVOCATION_UNKNOWN));
+		trust_write_certificate(&s->dir, links[i].file, link.certificate);
+		sod_free(&link);
+	}
+	expect(s, &how, hard, PASSIVE_NOT_AUTHENTIC, FOUND(SIGNER_REVOKED));
+	trust_write_list(&s->dir, "list.crl", sod_revoke(&roots[1], NULL, -DAY, DAY));
+	expect(s, &how, hard, PASSIVE_AUTHENTIC, 0);
+	sod_free(&roots[0]);
+	sod_free(&roots[1]);
 }
 
 /* The old key vouches for the new one, whose own certificate has not come yet. */
@@ -351,6 +391,7 @@ int main(void)
 		TEST(test_revocation_rules),
 		TEST(test_wrong_rules),
 		TEST(test_link_certificate),
+		TEST(test_list_under_a_new_name),
 		TEST(test_bad_file),
 		TEST(test_zone),
 		TEST(test_changed_zone),
