@@ -9,9 +9,9 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "handshake_turns.h"
 #include "listener.h"
 #include "tls.h"
-#include "turns.h"
 
 #define ADDRESS_LEN 64
 /* A peer whose machine is gone is noticed after this, with no call under way too. */

@@ -10,20 +10,20 @@
 #include "service/admin/backup.h"
 #include "service/admin/health.h"
 #include "service/admin/reflection.h"
+#include "service/core/denial_limits.h"
 #include "service/core/ending.h"
 #include "service/core/packs.h"
-#include "service/core/peers.h"
 #include "service/core/route.h"
 #include "service/core/telemetry.h"
+#include "service/decide/attempt_counts.h"
 #include "service/decide/attempts.h"
-#include "service/decide/tries.h"
 #include "service/models/staging.h"
-#include "service/nodes/cluster.h"
+#include "service/nodes/nodes.h"
 #include "service/policy/versions.h"
 #include "service/rates/groups.h"
-#include "service/rates/tally.h"
+#include "service/rates/rate_counts.h"
 #include "service/register/retention.h"
-#include "service/standby/changes.h"
+#include "service/standby/feeder.h"
 #include "service/standby/follow.h"
 #include "store/db/db.h"
 
@@ -33,19 +33,19 @@
 static int service_start_face(void *ctx, unsigned index, void **state)
 {
 	(void)index;
-	return hands_open(ctx, (struct hands **)state);
+	return face_workers_open(ctx, (struct face_workers **)state);
 }
 
 static void service_stop_face(void *ctx, void *state)
 {
 	(void)ctx;
-	hands_close(state);
+	face_workers_close(state);
 }
 
 static int service_ready_face(void *ctx, void *state)
 {
 	(void)ctx;
-	return hands_ready(state);
+	return face_workers_ready(state);
 }
 
 /* What they do takes microseconds, and of a large picture milliseconds. */
@@ -138,15 +138,15 @@ int service_open(const struct service_options *options, struct service **out)
 	pthread_cond_init(&service->idle, NULL);
 	error = reflection_open(&service->reflection);
 	if (!error)
-		error = attempts_open(&service->attempts);
+		error = attempt_counts_open(&service->attempts);
 	if (!error)
-		error = peers_open(&service->peers);
+		error = denial_limits_open(&service->denial_limits);
 	if (!error)
 		error = backup_open(service, &service->backup);
 	if (!error)
 		error = versions_open(service, &service->policies);
 	if (!error)
-		error = tally_open(service, &service->tally);
+		error = rate_counts_open(service, &service->rate_counts);
 	if (!error)
 		error = groups_open(&service->groups);
 	packs_turn(service);
@@ -155,27 +155,27 @@ int service_open(const struct service_options *options, struct service **out)
 	if (!error)
 		error = service_open_pools(service);
 	if (!error)
-		error = cluster_open(service, &service->cluster);
+		error = nodes_open(service, &service->nodes);
 	if (!error)
 		error = feeder_open(service, &service->feeder);
 	if (!error)
 		error = follow_open(service, &service->follow);
 	if (!error) {
 		telemetry_begin(service);
-		writer_listen_attempts(options->writer, tries_count_shared, service->attempts);
+		writer_listen_attempts(options->writer, attempts_count_shared, service->attempts);
 		*out = service;
 		return 0;
 	}
 	feeder_close(service->feeder);
 	service_close_pools(service);
-	tally_close(service->tally);
+	rate_counts_close(service->rate_counts);
 	groups_close(service->groups);
 	staging_close(service->staging);
 	versions_close(service->policies);
-	cluster_close(service->cluster);
+	nodes_close(service->nodes);
 	backup_close(service->backup);
-	peers_close(service->peers);
-	attempts_close(service->attempts);
+	denial_limits_close(service->denial_limits);
+	attempt_counts_close(service->attempts);
 	reflection_close(service->reflection);
 	pthread_cond_destroy(&service->idle);
 	pthread_mutex_destroy(&service->lock);
@@ -193,12 +193,12 @@ void service_tick(struct service *service)
 	health_notify(service, false);
 	telemetry_begin(service);
 	audit_tick(service);
-	peers_sum_up(service, false);
+	denial_limits_sum_up(service, false);
 	retention_tick(service);
 	packs_turn(service);
 	staging_tick(service->staging);
 	versions_tick(service);
-	tally_tick(service->tally);
+	rate_counts_tick(service->rate_counts);
 }
 
 void service_stat(struct service *service, struct service_stat *out)
@@ -282,15 +282,15 @@ void service_close(struct service *service)
 	feeder_close(service->feeder);
 	service_close_pools(service);
 	staging_close(service->staging);
-	cluster_close(service->cluster);
+	nodes_close(service->nodes);
 	backup_close(service->backup);
 	/* The writer is still running, and writes these, too. */
-	peers_sum_up(service, true);
-	peers_close(service->peers);
-	tally_close(service->tally);
+	denial_limits_sum_up(service, true);
+	denial_limits_close(service->denial_limits);
+	rate_counts_close(service->rate_counts);
 	groups_close(service->groups);
 	writer_listen_attempts(service->options.writer, NULL, NULL);
-	attempts_close(service->attempts);
+	attempt_counts_close(service->attempts);
 	reflection_close(service->reflection);
 	passive_close(service->trust);
 	policy_unref(service->policy);

@@ -15,8 +15,8 @@
 #include <sys/random.h>
 
 #include "base/clock.h"
+#include "service/core/audit_entry.h"
 #include "service/core/times.h"
-#include "service/core/trail.h"
 #include "service/decide/report.h"
 
 #define CASE_PREFIX    "case/"
@@ -396,8 +396,8 @@ int case_leave_entry(const struct service *service, struct db_txn *txn,
 	uint8_t subject[KEYS_PSEUDONYM_LEN];
 	char *gallery = message->gallery;
 	struct audit_receipt receipt;
-	int error = trail_pseudonym(service->options.keys, message->gallery, message->subject_id,
-				    NULL, subject);
+	int error = audit_entry_pseudonym(service->options.keys, message->gallery,
+					  message->subject_id, NULL, subject);
 
 	if (error)
 		return error;

@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "peers.h"
+#include "denial_limits.h"
 
 int call_unpack(struct service_call *call)
 {
@@ -172,7 +172,7 @@ int call_may_change(struct service_call *call)
 int call_deny(struct service_call *call, int error)
 {
 	call->denied = error;
-	call->counted = !peers_deny(call->service->peers, call->client.uri, error);
+	call->counted = !denial_limits_deny(call->service->denial_limits, call->client.uri, error);
 	if (!call->counted)
 		log_notice("call_denied", "method=%s reason=%s peer=%s purpose=%s", call->rpc->path,
 			   bm_error_reason(error), call->client.uri, call->request.purpose);

@@ -104,17 +104,17 @@ struct policy_ref {
 	atomic_uint refs;
 };
 
-struct attempts;
+struct attempt_counts;
 struct backup;
 struct policies;
-struct cluster;
+struct nodes;
 struct feeder;
 struct follow;
-struct peers;
+struct denial_limits;
 struct staging;
 struct probe;
 struct search;
-struct tally;
+struct rate_counts;
 struct groups;
 
 /* The caller: fixed when the transport opens the call. */
@@ -165,9 +165,9 @@ struct call_bulk {
 	int error;           /* that it ends with */
 };
 
-/* What the call takes of its attempts; see tries.h. */
-struct tries {
-	struct try *list;
+/* What the call takes of its attempts; see attempts.h. */
+struct attempts {
+	struct attempt *list;
 	size_t n;
 	uint32_t wait_ms; /* until there is another attempt; 0 where there was one */
 };
@@ -199,7 +199,7 @@ struct service_call {
 	void *state; /* the RPC's own, rpc->state_size bytes */
 	bool needs_worker;
 	struct search *search;
-	struct tries tries;
+	struct attempts attempts;
 	/* Once the second model decides: its worker, in the face stage, or NULL. */
 	struct faceworker *second;
 	const struct pack *pack;    /* of the model in use when it began */
@@ -268,15 +268,15 @@ struct service {
 	_Atomic int64_t calibration_due_ns; /* when the log may say again that one ends */
 	int64_t checkpoint_due_ns;          /* service_tick's thread only */
 	struct reflection *reflection;
-	struct attempts *attempts;
-	struct peers *peers;
+	struct attempt_counts *attempts;
+	struct denial_limits *denial_limits;
 	struct staging *staging; /* NULL where there is no second model */
 	struct backup *backup;
 	struct policies *policies;
-	struct cluster *cluster; /* NULL where no searches are shared */
+	struct nodes *nodes; /* NULL where no searches are shared */
 	struct feeder *feeder;
 	struct follow *follow; /* NULL where no leader is configured */
-	struct tally *tally;
+	struct rate_counts *rate_counts;
 	struct groups *groups;
 	struct retention retention;
 	struct closing closing;

@@ -3,15 +3,15 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "audit_entry.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "denial_limits.h"
 #include "packs.h"
-#include "peers.h"
 #include "service/cases/cases.h"
-#include "service/decide/tries.h"
+#include "service/decide/attempts.h"
 #include "store/changes/requests.h"
 #include "telemetry.h"
-#include "trail.h"
 
 /* The longest path of an RPC. */
 #define ENDING_MAX_PATH 128
@@ -96,7 +96,7 @@ static void ending_answer_error(struct service_call *call, int code)
 	wire_error_message(&call->error, message);
 	if (wire_pack_error(&call->error, &details, &len))
 		details = NULL; /* the status and its text still go out */
-	if (!call->counted && peers_may_log(call->service->peers, call->client.uri))
+	if (!call->counted && denial_limits_may_log(call->service->denial_limits, call->client.uri))
 		log_info("call_failed", "method=%s reason=%s peer=%s traceparent=%s",
 			 call->rpc->path, bm_error_reason(code), call->client.uri,
 			 call->client.traceparent);
@@ -128,7 +128,7 @@ static int ending_apply_refusal(struct writer_job *job, struct gallery_store *st
 				struct db_txn *txn)
 {
 	(void)store;
-	return trail_append(ending_call(job), txn);
+	return audit_entry_append(ending_call(job), txn);
 }
 
 static void ending_done_refusal(struct writer_job *job, int error)
@@ -173,7 +173,7 @@ static void ending_record(struct service_call *call, int error)
 		/* The refusal is recorded even if the client has gone. */
 		.deadline_ns = CLOCK_FOREVER,
 	};
-	failed = trail_make(call);
+	failed = audit_entry_make(call);
 	if (failed)
 		call_end(call, failed);
 	else
@@ -191,7 +191,7 @@ static int ending_begin_again(struct service_call *call)
 	packs_turn(call->service);
 	if (call->rpc->stream || call->pack == service_pack(call->service))
 		return BM_EMODEL;
-	tries_return(call);
+	attempts_return(call);
 	ending_wipe(&call->reply, call->reply_len);
 	call->pack = service_pack(call->service);
 	call->decider = NULL;
@@ -248,12 +248,12 @@ static int ending_apply(struct writer_job *job, struct gallery_store *store, str
 	if (call->rpc->apply) {
 		error = call_given_up(call) ? BM_ECANCELLED : call->rpc->apply(call, txn, outcome);
 		if (!error)
-			error = trail_make(call);
+			error = audit_entry_make(call);
 	}
 	if (!error && outcome->opened)
 		error = case_write_opened(call, txn);
 	if (!error)
-		error = trail_append(call, txn);
+		error = audit_entry_append(call, txn);
 	if (error || !outcome->response)
 		return error;
 	error = wire_pack(outcome->response, &call->reply, &call->reply_len);
@@ -301,7 +301,7 @@ static void ending_done(struct writer_job *job, int error)
 	call->times.commit_ns = clock_monotonic_ns() - call->times.submitted_ns;
 	if (!error) {
 		call->recorded = true;
-		tries_settle(call);
+		attempts_settle(call);
 		if (call->rpc->settle)
 			call->rpc->settle(call);
 		if (job->repeated)
@@ -342,7 +342,7 @@ void call_conclude(struct service_call *call)
 		return;
 	}
 	/* What a write leaves is known only once it is made. */
-	error = call->rpc->apply ? 0 : trail_make(call);
+	error = call->rpc->apply ? 0 : audit_entry_make(call);
 	if (!error && call->job.has_request)
 		error = ending_digest(call);
 	if (error) {

@@ -6,7 +6,7 @@
 #include "base/log.h"
 
 /* After a worker of the second model that did not start. */
-#define HANDS_REST_MS 60000
+#define FACE_WORKERS_REST_MS 60000
 
 const struct pack *service_pack(struct service *service)
 {
@@ -43,11 +43,11 @@ void packs_turn(struct service *service)
 }
 
 /* Starts or renews the worker of the pack in use. */
-static int hands_ready_used(struct hands *hands)
+static int face_workers_ready_used(struct face_workers *workers)
 {
-	const struct service_options *options = &hands->service->options;
-	const bool is_first = service_pack(hands->service) == options->pack;
-	struct faceworker **used = is_first ? &hands->first : &hands->second;
+	const struct service_options *options = &workers->service->options;
+	const bool is_first = service_pack(workers->service) == options->pack;
+	struct faceworker **used = is_first ? &workers->first : &workers->second;
 
 	return *used ? faceworker_ready(*used)
 		     : faceworker_open(is_first ? &options->worker : &options->staged_worker, used);
@@ -60,32 +60,32 @@ bool packs_second_decides(const struct service_call *call, struct gallery_snapsh
 	return !gallery_models(snapshot, &models) && packs_is_second(call->service, &models);
 }
 
-int hands_open(struct service *service, struct hands **out)
+int face_workers_open(struct service *service, struct face_workers **out)
 {
-	struct hands *hands = calloc(1, sizeof(*hands));
+	struct face_workers *workers = calloc(1, sizeof(*workers));
 	int error;
 
-	if (!hands)
+	if (!workers)
 		return BM_ENOMEM;
-	hands->service = service;
-	error = hands_ready_used(hands);
+	workers->service = service;
+	error = face_workers_ready_used(workers);
 	if (error)
-		hands_close(hands);
+		face_workers_close(workers);
 	else
-		*out = hands;
+		*out = workers;
 	return error;
 }
 
-void hands_close(struct hands *hands)
+void face_workers_close(struct face_workers *workers)
 {
-	if (!hands)
+	if (!workers)
 		return;
-	faceworker_close(hands->first);
-	faceworker_close(hands->second);
-	free(hands);
+	faceworker_close(workers->first);
+	faceworker_close(workers->second);
+	free(workers);
 }
 
-static void hands_drop(struct faceworker **worker)
+static void face_workers_drop(struct faceworker **worker)
 {
 	faceworker_close(*worker);
 	*worker = NULL;
@@ -95,40 +95,40 @@ static void hands_drop(struct faceworker **worker)
  * While the second model decides, too, each thread gets a worker of it. One thread at a time starts
  * its own, while the others serve calls, which the first model decides meanwhile.
  */
-static void hands_ready_second(struct hands *hands)
+static void face_workers_ready_second(struct face_workers *workers)
 {
-	struct packs *packs = &hands->service->packs;
+	struct packs *packs = &workers->service->packs;
 
 	if (!atomic_load(&packs->both_decide)) {
-		hands_drop(&hands->second);
+		face_workers_drop(&workers->second);
 		return;
 	}
-	if (hands->second) {
-		if (faceworker_ready(hands->second))
-			hands_drop(&hands->second);
+	if (workers->second) {
+		if (faceworker_ready(workers->second))
+			face_workers_drop(&workers->second);
 		return;
 	}
 	if (clock_monotonic_ns() < atomic_load(&packs->rest_until_ns) ||
 	    atomic_exchange(&packs->starts, true))
 		return;
-	if (faceworker_open(&hands->service->options.staged_worker, &hands->second))
+	if (faceworker_open(&workers->service->options.staged_worker, &workers->second))
 		atomic_store(&packs->rest_until_ns,
-			     clock_monotonic_ns() + HANDS_REST_MS * CLOCK_NS_PER_MS);
+			     clock_monotonic_ns() + FACE_WORKERS_REST_MS * CLOCK_NS_PER_MS);
 	atomic_store(&packs->starts, false);
 }
 
-int hands_ready(struct hands *hands)
+int face_workers_ready(struct face_workers *workers)
 {
-	int error = hands_ready_used(hands);
+	int error = face_workers_ready_used(workers);
 
-	if (service_pack(hands->service) != hands->service->options.pack)
-		hands_drop(&hands->first);
+	if (service_pack(workers->service) != workers->service->options.pack)
+		face_workers_drop(&workers->first);
 	else if (!error)
-		hands_ready_second(hands);
+		face_workers_ready_second(workers);
 	return error;
 }
 
-struct faceworker *hands_worker(const struct hands *hands, const struct pack *pack)
+struct faceworker *face_workers_worker(const struct face_workers *workers, const struct pack *pack)
 {
-	return pack == hands->service->options.pack ? hands->first : hands->second;
+	return pack == workers->service->options.pack ? workers->first : workers->second;
 }

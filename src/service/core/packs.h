@@ -14,16 +14,16 @@ void packs_turn(struct service *service);
 bool packs_second_decides(const struct service_call *call, struct gallery_snapshot *snapshot);
 
 /* The workers of a face thread: of the pack in use and, while its model decides, of the other. */
-struct hands {
+struct face_workers {
 	struct service *service;
 	struct faceworker *first, *second; /* of options.pack and options.staged; NULL for none */
 };
 
-int hands_open(struct service *service, struct hands **out) BM_MUST_CHECK;
-void hands_close(struct hands *hands);
+int face_workers_open(struct service *service, struct face_workers **out) BM_MUST_CHECK;
+void face_workers_close(struct face_workers *workers);
 /* Before each call: replaces workers that were lost, and starts or ends those of a second model. */
-int hands_ready(struct hands *hands) BM_MUST_CHECK;
+int face_workers_ready(struct face_workers *workers) BM_MUST_CHECK;
 /* NULL where there is none for the pack. */
-struct faceworker *hands_worker(const struct hands *hands, const struct pack *pack);
+struct faceworker *face_workers_worker(const struct face_workers *workers, const struct pack *pack);
 
 #endif

@@ -164,11 +164,11 @@ void route_read(void *service, void *state, struct batch_item *item)
 void route_face(void *service, void *state, struct batch_item *item)
 {
 	struct service_call *call = route_take(item);
-	struct faceworker *worker = hands_worker(state, call->pack);
+	struct faceworker *worker = face_workers_worker(state, call->pack);
 	int error = BM_EMODEL;
 
 	call->second = atomic_load(&call->service->packs.both_decide)
-			       ? hands_worker(state, call->service->options.staged)
+			       ? face_workers_worker(state, call->service->options.staged)
 			       : NULL;
 	if (worker) {
 		route_follow(call, ((struct service *)service)->face, worker);

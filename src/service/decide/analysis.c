@@ -1,10 +1,10 @@
 #include <stdlib.h>
 
 #include "biomatch/v1/analysis_service.pb-c.h"
-#include "demand.h"
 #include "face/quality/ofiq.h"
 #include "face/quality/quality.h"
 #include "report.h"
+#include "requirements.h"
 
 struct analysis {
 	struct probe picture;
@@ -149,7 +149,7 @@ static int extract_decide(struct service_call *call, struct outcome *outcome)
 	if (!out)
 		return BM_ENOMEM;
 	if (picture->finding)
-		return demand_fail(call, picture);
+		return requirements_fail(call, picture);
 	error = probe_seal(call, picture, &out->template_);
 	out->report = probe_report(call, picture);
 	out->times = report_times(call);

@@ -1,178 +1,136 @@
 #include "attempts.h"
 
-#include <pthread.h>
-#include <stdlib.h>
-#include <string.h>
-
+#include "attempt_counts.h"
 #include "base/clock.h"
 
-/* 65,536 counts in 4 MiB; those whose names agree in SET_BITS compete for WAYS places. */
-#define SET_BITS 13
-#define WAYS     8
-
-struct count {
-	uint8_t name[KEYS_PSEUDONYM_LEN];
-	int64_t ends_ns; /* of its window; free from then on */
-	unsigned taken;
-	unsigned inherited; /* of them, what the place held when it was taken over */
-	unsigned shared;    /* beside them: those that every daemon counts */
+/* What becomes of an attempt. */
+enum attempt_end {
+	ATTEMPT_STAYS,
+	ATTEMPT_RETURNED, /* it told nothing about the subject */
+	ATTEMPT_FORGOTTEN /* with all before it: it was the subject */
 };
 
-struct attempts {
-	pthread_mutex_t lock;
-	struct count sets[1u << SET_BITS][WAYS];
+struct attempt {
+	uint8_t name[KEYS_PSEUDONYM_LEN]; /* that it is counted under */
+	enum attempt_end end;
 };
 
-int attempts_open(struct attempts **out)
+/* Subjects have a gallery; what was brought has none. */
+static int attempt_name(const struct service_call *call, const char *gallery, struct bytes whom,
+			uint8_t out[KEYS_PSEUDONYM_LEN])
 {
-	*out = calloc(1, sizeof(**out));
-	if (!*out)
+	const struct bytes parts[] = {bytes_of_text(call->client.uri),
+				      bytes_of_text(call->purpose->name), bytes_of_text(gallery),
+				      whom};
+
+	return keys_pseudonym(call->service->options.keys, KEYS_SUBJECT, parts, 4, out);
+}
+
+static int attempt_take(struct service_call *call, const char *gallery, struct bytes whom)
+{
+	struct attempts *attempts = &call->attempts;
+	const struct policy_purpose *purpose = call->purpose;
+	struct attempt *taken;
+	int error;
+
+	if (!policy_limits_attempts(purpose, call->rpc->operation) || attempts->wait_ms)
+		return 0;
+	if (!attempts->list)
+		attempts->list = call_alloc(call, ATTEMPTS_MAX * sizeof(*attempts->list));
+	if (!attempts->list)
 		return BM_ENOMEM;
-	pthread_mutex_init(&(*out)->lock, NULL);
+	if (attempts->n == ATTEMPTS_MAX)
+		return BM_EINVAL;
+	taken = &attempts->list[attempts->n];
+	error = attempt_name(call, gallery, whom, taken->name);
+	if (error)
+		return error;
+	attempts->wait_ms =
+		attempt_counts_take(call->service->attempts, taken->name, purpose->attempts.limit,
+				    purpose->attempts.window_ms, clock_monotonic_ns());
+	attempts->n += !attempts->wait_ms;
 	return 0;
 }
 
-void attempts_close(struct attempts *attempts)
+int attempts_take_subject(struct service_call *call, const char *gallery, const char *subject)
 {
-	if (!attempts)
+	return attempt_take(call, gallery, bytes_of_text(subject));
+}
+
+int attempts_take_input(struct service_call *call, struct bytes data)
+{
+	return attempt_take(call, "", data);
+}
+
+void attempts_decide(struct service_call *call, Biomatch__V1__Decision decision, int finding)
+{
+	enum attempt_end end = ATTEMPT_STAYS;
+
+	if (decision == BIOMATCH__V1__DECISION__DECISION_MATCH)
+		end = ATTEMPT_FORGOTTEN;
+	else if (finding && finding != BM_EATTACK && finding != BM_EUNCERTAIN)
+		end = ATTEMPT_RETURNED;
+	for (size_t i = 0; i < call->attempts.n; i++)
+		call->attempts.list[i].end = end;
+}
+
+void attempts_match(struct service_call *call, const char *gallery, const char *subject)
+{
+	const struct attempts *attempts = &call->attempts;
+	uint8_t name[KEYS_PSEUDONYM_LEN];
+
+	/* Without memory for the name the attempt stays. */
+	if (!attempts->n || attempt_name(call, gallery, bytes_of_text(subject), name))
 		return;
-	pthread_mutex_destroy(&attempts->lock);
-	free(attempts);
-}
-
-/* A name is an HMAC, whose first bytes nobody outside can choose. */
-static struct count *attempts_set(struct attempts *attempts, const uint8_t *name)
-{
-	uint16_t first;
-
-	memcpy(&first, name, sizeof(first));
-	return attempts->sets[first & ((1u << SET_BITS) - 1)];
-}
-
-static struct count *attempts_find(struct attempts *attempts, const uint8_t *name)
-{
-	struct count *set = attempts_set(attempts, name);
-
-	for (int i = 0; i < WAYS; i++) {
-		if (!memcmp(set[i].name, name, KEYS_PSEUDONYM_LEN))
-			return &set[i];
+	for (size_t i = 0; i < attempts->n; i++) {
+		if (!memcmp(attempts->list[i].name, name, sizeof(name)))
+			attempts->list[i].end = ATTEMPT_FORGOTTEN;
 	}
-	return NULL;
 }
 
-/* The place of a new count: one that is free, else the one with the fewest taken. */
-static struct count *attempts_make_room(struct attempts *attempts, const uint8_t *name,
-					int64_t now_ns)
+static void attempt_settle(struct service *service, const struct attempt *attempt)
 {
-	struct count *set = attempts_set(attempts, name), *least = set;
+	struct attempt_counts *attempts = service->attempts;
+	struct writer *writer = service->options.writer;
+	int64_t ends_ns;
 
-	for (int i = 0; i < WAYS; i++) {
-		if (set[i].ends_ns <= now_ns)
-			return &set[i];
-		if (set[i].taken + set[i].shared < least->taken + least->shared)
-			least = &set[i];
+	switch (attempt->end) {
+	case ATTEMPT_FORGOTTEN:
+		if (attempt_counts_clear(attempts, attempt->name))
+			writer_share_attempt(writer, attempt->name, 0, true);
+		break;
+	case ATTEMPT_RETURNED:
+		attempt_counts_return(attempts, attempt->name);
+		break;
+	case ATTEMPT_STAYS:
+		ends_ns = attempt_counts_keep(attempts, attempt->name);
+		if (ends_ns)
+			writer_share_attempt(writer, attempt->name,
+					     clock_wall_ms() + (ends_ns - clock_monotonic_ns()) /
+								       CLOCK_NS_PER_MS,
+					     false);
+		break;
 	}
-	return least;
 }
 
-static void attempts_begin(struct count *count, const uint8_t *name, int64_t ends_ns,
-			   int64_t now_ns)
+void attempts_settle(struct service_call *call)
 {
-	if (count->ends_ns <= now_ns) {
-		count->taken = count->shared = 0;
-		count->ends_ns = now_ns;
-	}
-	count->inherited = count->taken += count->shared;
-	count->shared = 0;
-	if (count->ends_ns < ends_ns)
-		count->ends_ns = ends_ns;
-	memcpy(count->name, name, KEYS_PSEUDONYM_LEN);
+	for (size_t i = 0; i < call->attempts.n; i++)
+		attempt_settle(call->service, &call->attempts.list[i]);
 }
 
-static uint32_t attempts_left_ms(const struct count *count, int64_t now_ns)
+void attempts_return(struct service_call *call)
 {
-	int64_t ms = (count->ends_ns - now_ns - 1) / CLOCK_NS_PER_MS + 1;
-
-	return ms > UINT32_MAX ? UINT32_MAX : (uint32_t)ms;
+	for (size_t i = 0; i < call->attempts.n; i++)
+		attempt_counts_return(call->service->attempts, call->attempts.list[i].name);
+	call->attempts = (struct attempts){0};
 }
 
-uint32_t attempts_take(struct attempts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN],
-		       unsigned limit, uint64_t window_ms, int64_t now_ns)
+void attempts_count_shared(void *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN], uint64_t n,
+			   int64_t ends_ms)
 {
-	struct count *count;
-	uint32_t wait = 0;
+	int64_t now = clock_monotonic_ns();
 
-	pthread_mutex_lock(&attempts->lock);
-	count = attempts_find(attempts, name);
-	if (!count || count->ends_ns <= now_ns) {
-		if (!count)
-			count = attempts_make_room(attempts, name, now_ns);
-		attempts_begin(count, name, now_ns + (int64_t)window_ms * CLOCK_NS_PER_MS, now_ns);
-	}
-	if (count->taken + count->shared < limit)
-		count->taken++;
-	else
-		wait = attempts_left_ms(count, now_ns);
-	pthread_mutex_unlock(&attempts->lock);
-	return wait;
-}
-
-void attempts_return(struct attempts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN])
-{
-	struct count *count;
-
-	pthread_mutex_lock(&attempts->lock);
-	count = attempts_find(attempts, name);
-	if (count && count->taken > count->inherited)
-		count->taken--;
-	pthread_mutex_unlock(&attempts->lock);
-}
-
-int64_t attempts_keep(struct attempts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN])
-{
-	struct count *count;
-	int64_t ends_ns = 0;
-
-	pthread_mutex_lock(&attempts->lock);
-	count = attempts_find(attempts, name);
-	if (count && count->taken > count->inherited) {
-		count->taken--;
-		count->shared++;
-		ends_ns = count->ends_ns;
-	}
-	pthread_mutex_unlock(&attempts->lock);
-	return ends_ns;
-}
-
-bool attempts_clear(struct attempts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN])
-{
-	struct count *count;
-	bool were_shared = false;
-
-	pthread_mutex_lock(&attempts->lock);
-	count = attempts_find(attempts, name);
-	if (count) {
-		were_shared = count->shared > 0;
-		count->taken = count->inherited;
-		count->shared = 0;
-	}
-	pthread_mutex_unlock(&attempts->lock);
-	return were_shared;
-}
-
-void attempts_set_shared(struct attempts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN],
-			 unsigned n, int64_t ends_ns, int64_t now_ns)
-{
-	struct count *count;
-
-	pthread_mutex_lock(&attempts->lock);
-	count = attempts_find(attempts, name);
-	if ((!count || count->ends_ns <= now_ns) && n && ends_ns > now_ns) {
-		if (!count)
-			count = attempts_make_room(attempts, name, now_ns);
-		attempts_begin(count, name, ends_ns, now_ns);
-	}
-	if (count)
-		count->shared = n;
-	pthread_mutex_unlock(&attempts->lock);
+	attempt_counts_set_shared(attempts, name, n < UINT16_MAX ? (unsigned)n : UINT16_MAX,
+				  now + (ends_ms - clock_wall_ms()) * CLOCK_NS_PER_MS, now);
 }

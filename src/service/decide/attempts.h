@@ -1,45 +1,38 @@
 /*
- * Attempts on a subject that did not end in a match, counted for each endpoint and
- * purpose over a window. What answers without limit can be climbed: docs/attempts.md.
+ * The attempts of a call, where its purpose limits them: one on each subject that it
+ * names, and one on each reference that it brings. docs/attempts.md.
  *
- * Kept in memory of a fixed size, and forgotten when the daemon ends, but for those that other
- * daemons count, too. Where there is
- * no room for another count, the smallest of those that compete for its place is
- * taken over and goes on from there: a count may be too high, never too low.
- *
- * Thread: any.  Errors: BM_ENOMEM.
+ * They are taken before any work, so that calls under way at once cannot take more than
+ * there are, and settled once the entry of the decision is on disk: who leaves before
+ * that cannot read the decision from the count.
  */
 #ifndef SERVICE_DECIDE_ATTEMPTS_H
 #define SERVICE_DECIDE_ATTEMPTS_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "biomatch/v1/common.pb-c.h"
+#include "service/core/call.h"
 
-#include "biomatch/error.h"
-#include "store/keys/keys.h"
+/* The most subjects that one call may name where attempts are limited. */
+#define ATTEMPTS_MAX 64
 
-struct attempts;
-
-int attempts_open(struct attempts **out) BM_MUST_CHECK;
-void attempts_close(struct attempts *attempts);
+/* Takes one on a subject. Where there is none left, call->attempts.wait_ms is set. */
+int attempts_take_subject(struct service_call *call, const char *gallery, const char *subject);
+/* The same on a picture or template. */
+int attempts_take_input(struct service_call *call, struct bytes data);
 
 /*
- * Takes one of limit attempts under this name. 0, or the milliseconds until the
- * window ends, in which case none was taken. now_ns is monotonic.
+ * Sets what becomes of them: a match deletes the count, a call that compared nothing returns them.
  */
-uint32_t attempts_take(struct attempts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN],
-		       unsigned limit, uint64_t window_ms, int64_t now_ns);
-/* Returns an attempt that revealed nothing about the subject. */
-void attempts_return(struct attempts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN]);
-/*
- * The attempt has failed and stays, for every daemon to count. The end of its window, or 0 where
- * the name has lost its place meanwhile.
- */
-int64_t attempts_keep(struct attempts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN]);
-/* Forgets them: it was the subject. True where other daemons count some of them, too. */
-bool attempts_clear(struct attempts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN]);
-/* What all daemons have kept together, and when their window ends. */
-void attempts_set_shared(struct attempts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN],
-			 unsigned n, int64_t ends_ns, int64_t now_ns);
+void attempts_decide(struct service_call *call, Biomatch__V1__Decision decision, int finding);
+/* This subject alone was matched. */
+void attempts_match(struct service_call *call, const char *gallery, const char *subject);
+/* Makes the counts say so; after the commit. */
+void attempts_settle(struct service_call *call);
+/* Returns them all, of a call that begins again. */
+void attempts_return(struct service_call *call);
+
+/* What all daemons have counted together; ctx is a struct attempt_counts. */
+void attempts_count_shared(void *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN], uint64_t n,
+			   int64_t ends_ms);
 
 #endif

@@ -1,10 +1,10 @@
 #include "compare.h"
 
+#include "attempts.h"
 #include "base/clock.h"
 #include "face/pack/pack.h"
 #include "match.h"
 #include "report.h"
-#include "tries.h"
 
 static int compare_prepare(struct service_call *call)
 {
@@ -32,9 +32,9 @@ static int compare_take(struct service_call *call, const struct probe *probe)
 	for (size_t i = 0; !error && i < probe->n_frames; i++)
 		error = compare_take(call, &probe->frames[i]);
 	if (!error && probe->sealed.len)
-		error = tries_take_input(call, probe->sealed);
+		error = attempts_take_input(call, probe->sealed);
 	else if (!error && probe->role == PROBE_GIVEN && probe->picture.len)
-		error = tries_take_input(call, probe->picture);
+		error = attempts_take_input(call, probe->picture);
 	return error;
 }
 
@@ -44,7 +44,7 @@ int compare_run(struct service_call *call, struct faceworker *worker, struct com
 
 	if (!error)
 		error = compare_take(call, &compare->reference);
-	if (!error && call->tries.wait_ms) {
+	if (!error && call->attempts.wait_ms) {
 		compare->probe.finding = BM_EATTEMPTS;
 		return 0;
 	}
@@ -69,8 +69,8 @@ static int compare_embeddings(struct service_call *call, struct compare *compare
 		out->decision = BIOMATCH__V1__DECISION__DECISION_REFER;
 		out->reason = report_reason(finding);
 		out->reason_is_reference = !compare->probe.finding;
-		out->retry_after_ms = call->tries.wait_ms;
-		tries_decide(call, out->decision, finding);
+		out->retry_after_ms = call->attempts.wait_ms;
+		attempts_decide(call, out->decision, finding);
 		outcome->verdict = decision_text(out->decision);
 		outcome->reason = finding;
 		return 0;
@@ -81,7 +81,7 @@ static int compare_embeddings(struct service_call *call, struct compare *compare
 	out->decision = decide_score(how, score, &finding);
 	out->reason = report_reason(finding);
 	out->band = score_band(call, how, score);
-	tries_decide(call, out->decision, finding);
+	attempts_decide(call, out->decision, finding);
 	outcome->verdict = decision_text(out->decision);
 	outcome->reason = finding;
 	if (match_note_score(call, NULL, NULL, score, outcome))

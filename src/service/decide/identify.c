@@ -1,9 +1,9 @@
 #include "identify.h"
+#include "attempts.h"
 #include "probe.h"
 #include "report.h"
 #include "search.h"
 #include "service/core/times.h"
-#include "tries.h"
 
 /* Entries of one list of a filter. */
 #define IDENTIFY_MAX_FILTER 256
@@ -66,11 +66,11 @@ int identify_prepare_filter(struct service_call *call, const Biomatch__V1__Ident
 static int identify_check_named(struct service_call *call, const struct search *search)
 {
 	if (policy_limits_attempts(call->purpose, POLICY_IDENTIFY) && search->filter &&
-	    search->filter->n_subjects * search->n_names > TRIES_MAX)
+	    search->filter->n_subjects * search->n_names > ATTEMPTS_MAX)
 		return call_failf(call, BM_EINVAL, "filter.subject_ids",
 				  "the purpose limits attempts: at most %d subjects, counted in "
 				  "each gallery",
-				  TRIES_MAX);
+				  ATTEMPTS_MAX);
 	return 0;
 }
 
@@ -148,7 +148,7 @@ static int identify_take_attempts(struct service_call *call, const struct search
 		return 0;
 	for (size_t i = 0; i < search->n_names; i++) {
 		for (size_t j = 0; !error && j < filter->n_subjects; j++)
-			error = tries_take_subject(call, search->names[i], filter->subjects[j]);
+			error = attempts_take_subject(call, search->names[i], filter->subjects[j]);
 	}
 	return error;
 }
@@ -158,7 +158,7 @@ static int identify_face(struct service_call *call, struct faceworker *worker)
 	struct identify *identify = call->state;
 	int error = identify_take_attempts(call, &identify->search);
 
-	if (!error && call->tries.wait_ms)
+	if (!error && call->attempts.wait_ms)
 		identify->probe.finding = BM_EATTEMPTS;
 	else if (!error)
 		error = probe_run(call, worker, &identify->probe);
@@ -175,9 +175,9 @@ static void identify_decide_attempts(struct service_call *call, struct identify 
 	int finding = identify->probe.finding;
 
 	if (finding)
-		tries_decide(call, BIOMATCH__V1__DECISION__DECISION_REFER, finding);
+		attempts_decide(call, BIOMATCH__V1__DECISION__DECISION_REFER, finding);
 	for (size_t i = 0; !finding && i < search->n_found; i++)
-		tries_match(call, search->found[i].gallery, search->found[i].candidate->subject);
+		attempts_match(call, search->found[i].gallery, search->found[i].candidate->subject);
 }
 
 static int identify_decide(struct service_call *call, struct outcome *outcome)
@@ -203,7 +203,7 @@ static int identify_decide(struct service_call *call, struct outcome *outcome)
 						: BIOMATCH__V1__DECISION__DECISION_NO_MATCH;
 	}
 	identify_decide_attempts(call, identify);
-	out->retry_after_ms = call->tries.wait_ms;
+	out->retry_after_ms = call->attempts.wait_ms;
 	outcome->verdict = decision_text(out->decision);
 	outcome->reason = identify->probe.finding;
 	out->basis = match_basis(call, &search->how, search->compared, outcome);

@@ -3,10 +3,10 @@
 #include <math.h>
 
 #include "base/clock.h"
-#include "demand.h"
 #include "face/pack/pack.h"
 #include "frames.h"
 #include "report.h"
+#include "requirements.h"
 #include "service/core/telemetry.h"
 
 /* What the second model sees, too, once it decides. */
@@ -18,7 +18,8 @@
 /* Whether the picture stays behind. */
 static bool probe_is_kept(const struct service_call *call, const struct probe *probe)
 {
-	return call->purpose->keep_image && demand_stores(call) && probe->role == PROBE_CAPTURE;
+	return call->purpose->keep_image && requirements_stores(call) &&
+	       probe->role == PROBE_CAPTURE;
 }
 
 static int probe_prepare_picture(struct service_call *call, const Biomatch__V1__Image *from,
@@ -33,7 +34,8 @@ static int probe_prepare_picture(struct service_call *call, const Biomatch__V1__
 				  "the purpose keeps the picture, of %zu bytes at most",
 				  GALLERY_IMAGE_MAX);
 	probe->picture = (struct bytes){from->data.data, from->data.len};
-	probe->wanted |= demand_wanted(call, probe) | (demand_alone(call, probe) ? FACE_ALONE : 0);
+	probe->wanted |= requirements_wanted(call, probe) |
+			 (requirements_alone(call, probe) ? FACE_ALONE : 0);
 	call->needs_worker = true;
 	return 0;
 }
@@ -81,7 +83,7 @@ static int probe_prepare_one(struct service_call *call, const Biomatch__V1__Prob
 	if (from->kind_case != BIOMATCH__V1__PROBE__KIND_TEMPLATE)
 		return call_fail(call, BM_EMISSING, field,
 				 "the probe is neither image nor frames nor template");
-	if (demand_wanted(call, probe))
+	if (requirements_wanted(call, probe))
 		return call_fail(
 			call, BM_EDENIED, field,
 			"the purpose judges what a template cannot show; send the picture");
@@ -279,7 +281,7 @@ static int probe_run_picture(struct service_call *call, struct faceworker *worke
 	probe->recognisability = report->recognisability;
 	if (!report->finding)
 		telemetry_face(call, report->recognisability);
-	error = demand_check(call, probe);
+	error = requirements_check(call, probe);
 	if (probe->finding)
 		return error;
 	probe->embedding = report->embedding;
@@ -310,7 +312,7 @@ static int probe_run_template(struct service_call *call, struct probe *probe)
 	/* Not known: it counts as it did when it was made. */
 	if (probe->recognisability <= 0)
 		probe->recognisability = pack->recognisability.certain;
-	probe->finding = demand_recognise(call, probe);
+	probe->finding = requirements_recognise(call, probe);
 	if (!probe->finding)
 		probe->embedding = embedding;
 	return 0;
@@ -417,7 +419,7 @@ Biomatch__V1__ProbeReport *probe_report(struct service_call *call, const struct 
 	out->turned = report->turned;
 	if (!report->n_faces)
 		return out;
-	if (demand_report(call, probe, out))
+	if (requirements_report(call, probe, out))
 		return NULL;
 	out->faces = call_alloc(call, report->n_faces * sizeof(*out->faces));
 	if (!out->faces)

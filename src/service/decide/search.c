@@ -4,7 +4,7 @@
 
 #include "base/clock.h"
 #include "service/core/packs.h"
-#include "service/nodes/share.h"
+#include "service/nodes/shared_search.h"
 
 static int search_by_score(const void *a, const void *b)
 {
@@ -169,7 +169,7 @@ static void search_gallery(struct gallery_snapshot *snapshot, struct service_cal
 	}
 	if (!m)
 		return;
-	share_identify(calls[0]->service, snapshot, gallery, list, m, &crew);
+	shared_search_identify(calls[0]->service, snapshot, gallery, list, m, &crew);
 	for (size_t i = 0; i < n; i++) {
 		struct search *search = calls[i]->search;
 

@@ -1,3 +1,4 @@
+#include "attempts.h"
 #include "base/clock.h"
 #include "biomatch/v1/matching_service.pb-c.h"
 #include "face/pack/pack.h"
@@ -10,14 +11,13 @@
 #include "service/models/staging.h"
 #include "service/rates/correction.h"
 #include "service/rates/groups.h"
-#include "service/rates/live.h"
-#include "service/rates/tally.h"
-#include "tries.h"
+#include "service/rates/live_fmr.h"
+#include "service/rates/rate_counts.h"
 
 struct verify {
 	struct probe probe;
 	struct live_trials live;
-	struct trial trial;
+	struct rate_sample trial;
 	/* What a second model is to do as well; NULL where nothing was compared. */
 	const struct gallery_candidate *best;
 	uint64_t compared;
@@ -41,8 +41,8 @@ static int verify_prepare(struct service_call *call)
 	if (!error)
 		error = probe_prepare(call, request->probe, "probe", PROBE_CAPTURE, &verify->probe);
 	if (!error)
-		error = tries_take_subject(call, request->gallery, request->subject_id);
-	if (call->tries.wait_ms)
+		error = attempts_take_subject(call, request->gallery, request->subject_id);
+	if (call->attempts.wait_ms)
 		call->needs_worker = false; /* nobody looks at the picture */
 	return error;
 }
@@ -51,7 +51,7 @@ static int verify_face(struct service_call *call, struct faceworker *worker)
 {
 	struct verify *verify = call->state;
 
-	if (!call->tries.wait_ms)
+	if (!call->attempts.wait_ms)
 		return probe_run(call, worker, &verify->probe);
 	verify->probe.finding = BM_EATTEMPTS;
 	return 0;
@@ -120,9 +120,10 @@ static int verify_compare(struct service_call *call, const struct verify *verify
 }
 
 /* The probe as the model has it that decides. */
-static struct trial_probe verify_probe(const struct service_call *call, const struct probe *probe)
+static struct rate_sample_probe verify_probe(const struct service_call *call,
+					     const struct probe *probe)
 {
-	struct trial_probe out = {
+	struct rate_sample_probe out = {
 		.pack = call_pack(call),
 		.embedding = probe->embedding,
 		.recognisability = probe->recognisability,
@@ -144,11 +145,11 @@ static int verify_judge(struct service_call *call, struct strictness *how,
 {
 	const Biomatch__V1__VerifyRequest *request = (const void *)call->request.message;
 	struct verify *verify = call->state;
-	const struct trial_probe probe = verify_probe(call, &verify->probe);
+	const struct rate_sample_probe probe = verify_probe(call, &verify->probe);
 	int64_t began = clock_monotonic_ns();
 
-	trial_claim(call->service->options.keys, request->subject_id, &probe, best, how->references,
-		    &verify->trial);
+	rate_sample_claim(call->service->options.keys, request->subject_id, &probe, best,
+			  how->references, &verify->trial);
 	live_compare(call, request->gallery, request->subject_id, &probe, how, &verify->live,
 		     &verify->trial);
 	call->times.strangers_ns = clock_monotonic_ns() - began;
@@ -170,7 +171,7 @@ static int verify_open_case(struct service_call *call, struct outcome *outcome,
 	const struct verify *verify = call->state;
 	int error;
 
-	if (out->decision != BIOMATCH__V1__DECISION__DECISION_REFER || call->tries.wait_ms)
+	if (out->decision != BIOMATCH__V1__DECISION__DECISION_REFER || call->attempts.wait_ms)
 		return 0;
 	error = case_open(call, outcome,
 			  outcome->reason == BM_EUNCERTAIN ? POLICY_CASE_UNCERTAIN
@@ -206,9 +207,9 @@ static int verify_decide(struct service_call *call, struct outcome *outcome)
 	else
 		error = verify_judge(call, &how, best, out, outcome, &finding);
 	out->reason = report_reason(finding);
-	out->retry_after_ms = call->tries.wait_ms;
-	tries_decide(call, out->decision, finding);
-	trial_decide(&verify->trial, out->decision, finding);
+	out->retry_after_ms = call->attempts.wait_ms;
+	attempts_decide(call, out->decision, finding);
+	rate_sample_decide(&verify->trial, out->decision, finding);
 	outcome->verdict = decision_text(out->decision);
 	outcome->reason = finding;
 	out->basis = match_basis(call, &how, compared, outcome);
@@ -263,7 +264,7 @@ static void verify_settle(struct service_call *call)
 	if (verify->matched)
 		closing_note(call);
 	live_count(call, &verify->live);
-	tally_count(call, &verify->trial);
+	rate_counts_count(call, &verify->trial);
 	groups_note(call, &verify->trial);
 }
 

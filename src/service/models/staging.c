@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "service/core/ending.h"
-#include "service/rates/tally.h"
+#include "service/rates/rate_counts.h"
 #include "store/db/db.h"
 
 /* Bytes of pictures that wait at most: of verifications, which are a sample, and of enrolments. */
@@ -53,8 +53,8 @@ struct staging_job {
 	struct policy_ref *policy; /* keeps the purpose; of a verification, else NULL */
 	const struct policy_purpose *purpose;
 	uint64_t compared;
-	struct trial trial; /* by the first model, which counts as this kind */
-	struct ledger_kind kind;
+	struct rate_sample trial; /* by the first model, which counts as this kind */
+	struct rate_store_kind kind;
 	struct gallery_unstaged about; /* encounter "" where none is to be staged */
 	uint8_t *data;                 /* the picture, of a job that is no walker */
 	struct arena arena;            /* of a walker's picture */
@@ -235,7 +235,7 @@ static struct staging_trial *staging_trial_of(struct staging *staging, const cha
 	return &staging->trials[i];
 }
 
-static uint64_t staging_false_matches(const struct trial *trial)
+static uint64_t staging_false_matches(const struct rate_sample *trial)
 {
 	uint64_t n = 0;
 
@@ -244,9 +244,9 @@ static uint64_t staging_false_matches(const struct trial *trial)
 	return n;
 }
 
-static void staging_count(const struct staging_job *job, const struct trial *second)
+static void staging_count(const struct staging_job *job, const struct rate_sample *second)
 {
-	const struct trial_place *claims[] = {&job->trial.claim, &second->claim};
+	const struct rate_sample_place *claims[] = {&job->trial.claim, &second->claim};
 	const bool serving = claims[0]->accepted, staged = claims[1]->accepted;
 	struct staging *staging = job->staging;
 	struct staging_trial *trial;
@@ -273,15 +273,15 @@ static void staging_count(const struct staging_job *job, const struct trial *sec
  * In the error rates of the month both models have the same verifications: the first one's others,
  * of people whom the second one cannot know yet, may be the harder ones.
  */
-static void staging_report(const struct staging_job *job, const struct trial *second)
+static void staging_report(const struct staging_job *job, const struct rate_sample *second)
 {
 	const struct service *service = job->staging->service;
-	struct ledger_kind kind = job->kind;
+	struct rate_store_kind kind = job->kind;
 
 	snprintf(kind.staged, sizeof(kind.staged), "%s", service->options.staged->model);
-	tally_count_kind(service->tally, &kind, &job->trial);
-	ledger_name_model(&kind, service->options.staged);
-	tally_count_kind(service->tally, &kind, second);
+	rate_counts_count_kind(service->rate_counts, &kind, &job->trial);
+	rate_store_name_model(&kind, service->options.staged);
+	rate_counts_count_kind(service->rate_counts, &kind, second);
 }
 
 /* BM_EINVAL: the second model's calibration does not support the target rate. */
@@ -295,7 +295,7 @@ static int staging_threshold(const struct staging_job *job, double rate, float *
 
 /* As Verify decides (match.h). */
 static int staging_decide(const struct staging_job *job, const struct gallery_candidate *best,
-			  struct trial *second)
+			  struct rate_sample *second)
 {
 	const double refer = job->purpose->refer_fmr;
 	Biomatch__V1__Decision decision;
@@ -310,7 +310,7 @@ static int staging_decide(const struct staging_job *job, const struct gallery_ca
 	how.threshold += pack_margin(job->staging->service->options.staged,
 				     job->report.recognisability, best->recognisability);
 	decision = decide_score(&how, best->score, &finding);
-	trial_decide(second, decision, finding);
+	rate_sample_decide(second, decision, finding);
 	return 0;
 }
 
@@ -320,15 +320,15 @@ static int staging_compare(const struct staging_job *job, struct gallery_snapsho
 {
 	const struct service_options *options = &job->staging->service->options;
 	const struct policy_purpose *purpose = job->purpose;
-	const struct trial_probe probe = {.pack = options->staged,
-					  .embedding = job->report.embedding,
-					  .recognisability = job->report.recognisability,
-					  .attempts = 1,
-					  .target_fmr = purpose->target_fmr};
+	const struct rate_sample_probe probe = {.pack = options->staged,
+						.embedding = job->report.embedding,
+						.recognisability = job->report.recognisability,
+						.attempts = 1,
+						.target_fmr = purpose->target_fmr};
 	const struct gallery_references references = references_of_purpose(purpose);
-	struct gallery_stranger met[TRIAL_STRANGERS];
+	struct gallery_stranger met[RATE_SAMPLE_STRANGERS];
 	struct gallery_candidate best;
-	struct trial second = {0};
+	struct rate_sample second = {0};
 	uint64_t compared;
 	size_t n = 0;
 	int error = gallery_verify(snapshot, staged, job->about.subject, &references,
@@ -337,14 +337,14 @@ static int staging_compare(const struct staging_job *job, struct gallery_snapsho
 	if (error || compared != job->compared)
 		return error;
 	strcpy(second.month, job->trial.month);
-	trial_claim(options->keys, job->about.subject, &probe, &best, compared, &second);
+	rate_sample_claim(options->keys, job->about.subject, &probe, &best, compared, &second);
 	error = staging_decide(job, &best, &second);
 	if (!error)
 		error = gallery_sample(snapshot, staged, job->about.subject, probe.embedding,
 				       staged->dim, (uint64_t)clock_monotonic_ns(), met,
-				       TRIAL_STRANGERS, &n);
+				       RATE_SAMPLE_STRANGERS, &n);
 	if (!error) {
-		second.n_strangers = trial_strangers(&probe, met, n, second.strangers);
+		second.n_strangers = rate_sample_strangers(&probe, met, n, second.strangers);
 		second.allowed = purpose->target_fmr * (double)second.n_strangers;
 		staging_report(job, &second);
 		staging_count(job, &second);
@@ -480,7 +480,7 @@ static struct staging_job *staging_new(struct staging *staging, size_t bytes, si
 static void staging_note_verification(struct service_call *call, const struct staging_offer *offer,
 				      struct staging_job *job)
 {
-	if (ledger_find_kind(call, offer->trial->month, &job->kind))
+	if (rate_store_find_kind(call, offer->trial->month, &job->kind))
 		return;
 	job->policy = call->policy;
 	atomic_fetch_add(&job->policy->refs, 1);

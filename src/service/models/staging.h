@@ -7,7 +7,7 @@
 #define SERVICE_MODELS_STAGING_H
 
 #include "service/decide/probe.h"
-#include "service/rates/trial.h"
+#include "service/rates/rate_sample.h"
 
 struct staging;
 
@@ -24,8 +24,8 @@ struct staging_offer {
 	const char *encounter; /* to be staged; NULL for none */
 	uint64_t row;          /* of its reference */
 	const struct probe *probe;
-	const struct trial *trial; /* of a verification, by the first model; else NULL */
-	uint64_t compared;         /* references in it */
+	const struct rate_sample *trial; /* of a verification, by the first model; else NULL */
+	uint64_t compared;               /* references in it */
 };
 /* Once the call is on disk. Copies what it takes; under load it may take nothing. */
 void staging_offer(struct service_call *call, const struct staging_offer *offer);

@@ -1,21 +1,22 @@
 #include "correction.h"
 
 #include "base/log.h"
-#include "ledger.h"
-#include "tally.h"
+#include "rate_counts.h"
+#include "rate_store.h"
 
 #define CORRECTION_CONTEXT "trial of a case"
 
 /* What is added to the counts of each kind if the person was somebody else. */
-static int correction_make(struct service_call *call, const struct trial *trial,
+static int correction_make(struct service_call *call, const struct rate_sample *trial,
 			   ProtobufCBinaryData *out)
 {
 	Biomatch__V1__GetErrorRatesResponse all = BIOMATCH__V1__GET_ERROR_RATES_RESPONSE__INIT;
-	Biomatch__V1__ErrorCounts counts[1 + TRIAL_GROUPS], *list[1 + TRIAL_GROUPS];
-	struct ledger_kind kinds[1 + TRIAL_GROUPS];
+	Biomatch__V1__ErrorCounts counts[1 + RATE_SAMPLE_GROUPS], *list[1 + RATE_SAMPLE_GROUPS];
+	struct rate_store_kind kinds[1 + RATE_SAMPLE_GROUPS];
 	struct rates_cell *delta = call_alloc(call, sizeof(*delta));
 	uint8_t *bytes = call_alloc(call, RATES_PACKED_MAX);
-	int error = delta && bytes ? ledger_find_kind(call, trial->month, &kinds[0]) : BM_ENOMEM;
+	int error =
+		delta && bytes ? rate_store_find_kind(call, trial->month, &kinds[0]) : BM_ENOMEM;
 
 	if (error)
 		return error;
@@ -23,24 +24,24 @@ static int correction_make(struct service_call *call, const struct trial *trial,
 		rates_count(delta, RATES_GENUINE, trial->claim.person, trial->claim.place,
 			    trial->claim.accepted, -1);
 	all.counts = list;
-	for (size_t i = 0; i <= TRIAL_GROUPS; i++) {
-		struct ledger_kind *kind = &kinds[all.n_counts];
+	for (size_t i = 0; i <= RATE_SAMPLE_GROUPS; i++) {
+		struct rate_store_kind *kind = &kinds[all.n_counts];
 		Biomatch__V1__ErrorCounts *message = &counts[all.n_counts];
 
 		if (i && !trial->groups[i - 1].attribute)
 			continue;
 		*kind = kinds[0];
 		if (i)
-			ledger_narrow_kind(kind, &trial->groups[i - 1]);
+			rate_store_narrow_kind(kind, &trial->groups[i - 1]);
 		biomatch__v1__error_counts__init(message);
-		ledger_write_kind(kind, message);
+		rate_store_write_kind(kind, message);
 		message->counts = (ProtobufCBinaryData){rates_pack(delta, bytes), bytes};
 		list[all.n_counts++] = message;
 	}
 	return call_seal(call, CORRECTION_CONTEXT, &all.base, out);
 }
 
-struct bytes correction_seal(struct service_call *call, const struct trial *trial)
+struct bytes correction_seal(struct service_call *call, const struct rate_sample *trial)
 {
 	ProtobufCBinaryData sealed;
 
@@ -65,7 +66,7 @@ static int correction_add(struct service_call *call, const Biomatch__V1__ErrorCo
 			  enum rates_total total)
 {
 	struct rates_cell *delta = call_alloc(call, sizeof(*delta));
-	struct ledger_kind kind;
+	struct rate_store_kind kind;
 	int error = 0;
 
 	if (!delta)
@@ -75,10 +76,10 @@ static int correction_add(struct service_call *call, const Biomatch__V1__ErrorCo
 	if (error)
 		return error;
 	delta->totals[total]++;
-	ledger_read_kind(from, &kind);
+	rate_store_read_kind(from, &kind);
 	/* Another node may have counted it. */
-	ledger_adopt_kind(call->service, &kind);
-	tally_add(call->service->tally, &kind, delta);
+	rate_store_adopt_kind(call->service, &kind);
+	rate_counts_add(call->service->rate_counts, &kind, delta);
 	return 0;
 }
 

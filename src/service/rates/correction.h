@@ -6,10 +6,10 @@
 #define SERVICE_RATES_CORRECTION_H
 
 #include "biomatch/v1/case_service.pb-c.h"
-#include "trial.h"
+#include "rate_sample.h"
 
 /* In the call's memory; of no length where it fails, which leaves the rates uncorrected. */
-struct bytes correction_seal(struct service_call *call, const struct trial *trial);
+struct bytes correction_seal(struct service_call *call, const struct rate_sample *trial);
 /* The writer's thread, once the finding is on disk. */
 void correction_count(struct service_call *call, ProtobufCBinaryData sealed,
 		      Biomatch__V1__CaseFinding finding);

@@ -2,7 +2,7 @@
 #include <unistd.h>
 
 #include "biomatch/v1/admin_service.pb-c.h"
-#include "tally.h"
+#include "rate_counts.h"
 
 /* People in a group whose rates are shown. */
 #define ERROR_RATES_LEAST 10
@@ -72,7 +72,7 @@ static int error_rates_read(struct service_call *call, struct db_txn *txn, struc
 	const Biomatch__V1__GetErrorRatesRequest *request = (const void *)call->request.message;
 	Biomatch__V1__GetErrorRatesResponse *out =
 		call_message(call, &biomatch__v1__get_error_rates_response__descriptor);
-	int error = out ? tally_read(call, txn, request->month, out) : BM_ENOMEM;
+	int error = out ? rate_counts_read(call, txn, request->month, out) : BM_ENOMEM;
 
 	if (!error)
 		error = error_rates_hide_few(call, out);

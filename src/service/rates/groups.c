@@ -49,7 +49,7 @@ void groups_close(struct groups *groups)
 	free(groups);
 }
 
-static void groups_set(struct trial_group *group, const char *attribute, const char *name)
+static void groups_set(struct rate_sample_group *group, const char *attribute, const char *name)
 {
 	group->attribute = attribute;
 	snprintf(group->group, sizeof(group->group), "%s", name);
@@ -64,7 +64,7 @@ static bool groups_is_state(const char *text)
 }
 
 int groups_take(struct service_call *call, const Biomatch__V1__PersonGroups *from,
-		struct trial *trial)
+		struct rate_sample *trial)
 {
 	static const char *const ages[] = {"",         "under 12", "12 to 17",   "18 to 29",
 					   "30 to 44", "45 to 59", "60 and over"};
@@ -93,7 +93,7 @@ int groups_take(struct service_call *call, const Biomatch__V1__PersonGroups *fro
 }
 
 /* Under the lock: the people of a group; NULL where there are too many groups. */
-static struct groups_pool *groups_find(struct groups *groups, const struct trial_group *group)
+static struct groups_pool *groups_find(struct groups *groups, const struct rate_sample_group *group)
 {
 	struct groups_pool *pool = groups->pools;
 
@@ -117,8 +117,8 @@ static size_t groups_draw(struct groups *groups, size_t n)
 }
 
 /* Rows of other people of a group: consecutive places from one that is drawn. */
-static size_t groups_choose(struct groups *groups, const struct trial_group *group,
-			    const struct trial *trial, uint64_t rows[TRIAL_STRANGERS])
+static size_t groups_choose(struct groups *groups, const struct rate_sample_group *group,
+			    const struct rate_sample *trial, uint64_t rows[RATE_SAMPLE_STRANGERS])
 {
 	const struct groups_pool *pool;
 	size_t found = 0, first;
@@ -126,7 +126,7 @@ static size_t groups_choose(struct groups *groups, const struct trial_group *gro
 	pthread_mutex_lock(&groups->lock);
 	pool = groups_find(groups, group);
 	first = pool && pool->n ? groups_draw(groups, pool->n) : 0;
-	for (size_t i = 0; pool && i < pool->n && found < TRIAL_STRANGERS; i++) {
+	for (size_t i = 0; pool && i < pool->n && found < RATE_SAMPLE_STRANGERS; i++) {
 		const struct groups_row *row = &pool->rows[(first + i) % pool->n];
 
 		if (row->set == trial->set && row->row != trial->row)
@@ -138,13 +138,13 @@ static size_t groups_choose(struct groups *groups, const struct trial_group *gro
 
 void groups_compare(struct service_call *call, struct gallery_snapshot *snapshot,
 		    const struct gallery_info *gallery, const char *subject,
-		    const struct trial_probe *probe, struct trial *trial)
+		    const struct rate_sample_probe *probe, struct rate_sample *trial)
 {
 	trial->set = gallery->set;
-	for (size_t i = 0; i < TRIAL_GROUPS; i++) {
-		struct trial_group *group = &trial->groups[i];
-		struct gallery_stranger met[TRIAL_STRANGERS];
-		uint64_t rows[TRIAL_STRANGERS];
+	for (size_t i = 0; i < RATE_SAMPLE_GROUPS; i++) {
+		struct rate_sample_group *group = &trial->groups[i];
+		struct gallery_stranger met[RATE_SAMPLE_STRANGERS];
+		uint64_t rows[RATE_SAMPLE_STRANGERS];
 		size_t n = group->attribute
 				   ? groups_choose(call->service->groups, group, trial, rows)
 				   : 0;
@@ -152,7 +152,7 @@ void groups_compare(struct service_call *call, struct gallery_snapshot *snapshot
 		if (!n || gallery_sample_rows(snapshot, gallery, subject, probe->embedding,
 					      gallery->dim, rows, n, met, &n))
 			continue;
-		group->n_strangers = trial_strangers(probe, met, n, group->strangers);
+		group->n_strangers = rate_sample_strangers(probe, met, n, group->strangers);
 		bytes_wipe(met, sizeof(met));
 	}
 }
@@ -171,7 +171,7 @@ static void groups_add(struct groups *groups, struct groups_pool *pool,
 		pool->rows[groups_draw(groups, GROUPS_PEOPLE)] = *row;
 }
 
-void groups_note(struct service_call *call, const struct trial *trial)
+void groups_note(struct service_call *call, const struct rate_sample *trial)
 {
 	struct groups *groups = call->service->groups;
 	const struct groups_row row = {trial->row, trial->set};
@@ -179,7 +179,7 @@ void groups_note(struct service_call *call, const struct trial *trial)
 	if (trial->total != RATES_MATCH || !trial->is_compared)
 		return;
 	pthread_mutex_lock(&groups->lock);
-	for (size_t i = 0; i < TRIAL_GROUPS; i++) {
+	for (size_t i = 0; i < RATE_SAMPLE_GROUPS; i++) {
 		struct groups_pool *pool =
 			trial->groups[i].attribute ? groups_find(groups, &trial->groups[i]) : NULL;
 

@@ -11,19 +11,19 @@
 #define SERVICE_RATES_GROUPS_H
 
 #include "biomatch/v1/matching_service.pb-c.h"
-#include "trial.h"
+#include "rate_sample.h"
 
 int groups_open(struct groups **out) BM_MUST_CHECK;
 void groups_close(struct groups *groups);
 
 /* Checks what the caller states, and notes it where the purpose counts it. from may be NULL. */
 int groups_take(struct service_call *call, const Biomatch__V1__PersonGroups *from,
-		struct trial *trial);
+		struct rate_sample *trial);
 /* Compares the probe with people of the same groups. What fails is not counted. */
 void groups_compare(struct service_call *call, struct gallery_snapshot *snapshot,
 		    const struct gallery_info *gallery, const char *subject,
-		    const struct trial_probe *probe, struct trial *trial);
+		    const struct rate_sample_probe *probe, struct rate_sample *trial);
 /* Whoever was matched is compared with later ones. */
-void groups_note(struct service_call *call, const struct trial *trial);
+void groups_note(struct service_call *call, const struct rate_sample *trial);
 
 #endif

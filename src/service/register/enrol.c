@@ -1,7 +1,7 @@
 #include "base/clock.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
+#include "encounter_facts.h"
 #include "face/pack/pack.h"
-#include "facts.h"
 #include "service/cases/cases.h"
 #include "service/core/times.h"
 #include "service/decide/probe.h"
@@ -30,8 +30,8 @@ static int enrol_prepare_encounter(struct service_call *call, const Biomatch__V1
 	to->captured_ms = to->enrolled_ms = now;
 	to->expires_ms = GALLERY_NEVER;
 	if (from)
-		error = facts_read(call, from, now, to);
-	return error ? error : facts_limit(call, now, to);
+		error = encounter_facts_read(call, from, now, to);
+	return error ? error : encounter_facts_limit(call, now, to);
 }
 
 static int enrol_prepare(struct service_call *call)
@@ -135,8 +135,9 @@ static int enrol_add_candidates(struct service_call *call, struct db_txn *txn,
 	int error = owners ? 0 : BM_ENOMEM;
 
 	for (size_t i = 0; !error && i < search->n_found; i++)
-		error = facts_add_owner(call, txn, owners, search->found[i].candidate->subject,
-					search->found[i].candidate->encounter);
+		error = encounter_facts_add_owner(call, txn, owners,
+						  search->found[i].candidate->subject,
+						  search->found[i].candidate->encounter);
 	return error;
 }
 
@@ -165,12 +166,13 @@ static int enrol_put(struct service_call *call, struct db_txn *txn, struct outco
 	change.encounter.recognisability = enrol->reference.recognisability;
 	error = gallery_apply(call->service->options.store, txn, &change, made);
 	if (!error && call->purpose->keep_image)
-		error = facts_keep_image(call, txn, &change, made->encounter,
-					 enrol->reference.picture);
+		error = encounter_facts_keep_image(call, txn, &change, made->encounter,
+						   enrol->reference.picture);
 	if (!error)
 		error = staging_put(call, txn, &change, made->encounter, &enrol->reference);
 	if (!error)
-		error = facts_add_owner(call, txn, owner, request->subject_id, made->encounter);
+		error = encounter_facts_add_owner(call, txn, owner, request->subject_id,
+						  made->encounter);
 	if (error)
 		return call_fail(call, error, NULL, NULL);
 	enrol->row = made->row;
@@ -206,7 +208,7 @@ static int enrol_apply(struct service_call *call, struct db_txn *txn, struct out
 		if (!error && call->search)
 			error = enrol_search_newcomers(call, txn, search);
 		if (!error && !search->n_found)
-			error = facts_check_room(call);
+			error = encounter_facts_check_room(call);
 		if (!error && !search->n_found)
 			error = enrol_put(call, txn, outcome, out);
 		if (!error && search->n_found) {

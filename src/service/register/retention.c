@@ -10,7 +10,7 @@
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "service/cases/cases.h"
 #include "service/cases/closing.h"
-#include "service/core/trail.h"
+#include "service/core/audit_entry.h"
 
 /* A template in a segment takes a rewrite of its codes, a megabyte or so. */
 #define ERASED_AT_ONCE 8
@@ -34,12 +34,12 @@ static int retention_leave_entry(struct service *service, struct db_txn *txn,
 	char *gallery = (char *)(uintptr_t)expired->gallery;
 	char *reason = (char *)(uintptr_t)bm_error_reason(BM_EEXPIRED);
 	struct audit_receipt receipt;
-	int error = trail_pseudonym(service->options.keys, expired->gallery, expired->subject, NULL,
-				    subject);
+	int error = audit_entry_pseudonym(service->options.keys, expired->gallery, expired->subject,
+					  NULL, subject);
 
 	if (!error)
-		error = trail_pseudonym(service->options.keys, expired->gallery, expired->subject,
-					expired->encounter, encounter);
+		error = audit_entry_pseudonym(service->options.keys, expired->gallery,
+					      expired->subject, expired->encounter, encounter);
 	if (error)
 		return error;
 	wire_set_time(&time, now_ms);

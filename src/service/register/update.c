@@ -1,6 +1,6 @@
 /* Encounters that are changed in their place. */
 #include "base/clock.h"
-#include "facts.h"
+#include "encounter_facts.h"
 #include "service/decide/probe.h"
 #include "service/decide/report.h"
 #include "service/models/staging.h"
@@ -27,7 +27,7 @@ static int update_prepare(struct service_call *call)
 	if (error)
 		return error;
 	call->request.encounter = request->encounter->encounter_id;
-	error = facts_read(call, request->encounter, clock_wall_ms(), &facts);
+	error = encounter_facts_read(call, request->encounter, clock_wall_ms(), &facts);
 	update->is_new = request->reference;
 	return error || !update->is_new ? error
 					: probe_prepare(call, request->reference, "reference",
@@ -60,10 +60,10 @@ static int update_facts(struct service_call *call, struct db_txn *txn,
 		facts->captured_ms = facts->enrolled_ms = change->now_ms;
 		facts->recognisability = update->reference.recognisability;
 	}
-	error = facts_read(call, request->encounter, change->now_ms, facts);
+	error = encounter_facts_read(call, request->encounter, change->now_ms, facts);
 	/* Other changes neither lengthen nor shorten its time. */
 	if (!error && (update->is_new || request->encounter->expires_at))
-		error = facts_limit(call, change->now_ms, facts);
+		error = encounter_facts_limit(call, change->now_ms, facts);
 	return error;
 }
 
@@ -86,18 +86,20 @@ static int update_encounter(struct service_call *call, struct db_txn *txn,
 	int error = owner ? update_facts(call, txn, &change) : BM_ENOMEM;
 
 	if (!error && update->is_new)
-		error = facts_check_room(call);
+		error = encounter_facts_check_room(call);
 	if (!error)
 		error = gallery_apply(call->service->options.store, txn, &change, &made);
 	/* The answer says what was seen in the picture. */
 	if (!error && update->is_new)
-		error = facts_add_owner(call, txn, owner, change.subject, change.encounter.id);
+		error = encounter_facts_add_owner(call, txn, owner, change.subject,
+						  change.encounter.id);
 	if (!error && update->is_new)
 		error = staging_put(call, txn, &change, change.encounter.id, &update->reference);
 	if (error || !update->is_new || !call->purpose->keep_image)
 		return error;
 	out->image_kept = true;
-	return facts_keep_image(call, txn, &change, change.encounter.id, update->reference.picture);
+	return encounter_facts_keep_image(call, txn, &change, change.encounter.id,
+					  update->reference.picture);
 }
 
 static int update_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
@@ -150,7 +152,7 @@ static int update_status_prepare(struct service_call *call)
 	if (!error && !request->status)
 		error = call_fail(call, BM_EMISSING, "status", NULL);
 	if (!error)
-		error = facts_read_status(call, "status", request->status, &inactive);
+		error = encounter_facts_read_status(call, "status", request->status, &inactive);
 	return error;
 }
 
@@ -175,8 +177,8 @@ static int update_status_apply(struct service_call *call, struct db_txn *txn,
 	if (!outcome->response)
 		return BM_ENOMEM;
 	if (!error)
-		error = facts_read_status(call, "status", request->status,
-					  &change.encounter.inactive);
+		error = encounter_facts_read_status(call, "status", request->status,
+						    &change.encounter.inactive);
 	outcome->verdict = change.encounter.inactive ? "INACTIVE" : "ACTIVE";
 	return error ? error : gallery_apply(store, txn, &change, &made);
 }

@@ -11,7 +11,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "biomatch/client.h"
-#include "changes.h"
+#include "feeder.h"
 #include "store/gallery/gallery.h"
 
 /* A message of changes, unpacked. */

@@ -1,5 +1,5 @@
 #include "base/clock.h"
-#include "changes.h"
+#include "feeder.h"
 
 static int promote_prepare(struct service_call *call)
 {

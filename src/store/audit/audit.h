@@ -5,7 +5,7 @@
  * is in docs/audit.md.
  *
  * A new field of the entry is a field of AuditEntry in audit.proto, with the next free
- * number, that the service sets on the call's entry (src/service/core/trail.h). Nothing else
+ * number, that the service sets on the call's entry (src/service/core/audit_entry.h). Nothing else
  * changes: an entry is hashed as the bytes it was stored as, so logs and exports made
  * before the field existed stay valid, and older software checks newer ones.
  *

@@ -3,7 +3,7 @@
  * others have added is reported to the service. No call waits for that.
  */
 #include "base/clock.h"
-#include "sharing.h"
+#include "log_thread.h"
 
 void writer_listen_attempts(struct writer *writer, writer_counted *counted, void *ctx)
 {
@@ -25,7 +25,7 @@ static struct sharedlog_attempts *counts_find(struct counts *counts, const uint8
 void writer_share_attempt(struct writer *writer, const uint8_t name[KEYS_PSEUDONYM_LEN],
 			  int64_t ends_ms, bool matched)
 {
-	struct sharing *sharing = writer->sharing;
+	struct log_thread *sharing = writer->sharing;
 	struct sharedlog_attempts *found;
 	struct counts *waiting;
 
@@ -46,10 +46,10 @@ void writer_share_attempt(struct writer *writer, const uint8_t name[KEYS_PSEUDON
 		found->n = matched ? 0 : found->n + 1;
 	}
 	pthread_mutex_unlock(&sharing->lock);
-	sharing_wake(sharing);
+	log_thread_wake(sharing);
 }
 
-bool sharing_has_counts(struct sharing *sharing)
+bool log_thread_has_counts(struct log_thread *sharing)
 {
 	bool has;
 
@@ -59,7 +59,7 @@ bool sharing_has_counts(struct sharing *sharing)
 	return has;
 }
 
-void sharing_add_counts(struct sharing *sharing)
+void log_thread_add_counts(struct log_thread *sharing)
 {
 	struct counts *sent = &sharing->sent_counts;
 
@@ -82,7 +82,7 @@ static void counts_apply(struct counts *counts, struct sharedlog_attempts *total
 		total->n = (more->from_zero ? 0 : total->n) + more->n;
 }
 
-void sharing_tell_counts(struct sharing *sharing)
+void log_thread_tell_counts(struct log_thread *sharing)
 {
 	struct writer *writer = sharing->writer;
 	struct sharedlog_attempts total;

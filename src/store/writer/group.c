@@ -28,40 +28,40 @@ bool writer_has_jobs(struct writer *writer)
 	return has;
 }
 
-void writer_begin_errand(struct writer *writer, struct errand *errand)
+void writer_begin_task(struct writer *writer, struct writer_task *task)
 {
 	pthread_mutex_lock(&writer->lock);
-	assert(!writer->errand);
-	writer->errand = errand;
+	assert(!writer->task);
+	writer->task = task;
 	pthread_cond_signal(&writer->work);
 	pthread_mutex_unlock(&writer->lock);
 }
 
-void writer_end_errand(struct writer *writer, struct errand *errand)
+void writer_end_task(struct writer *writer, struct writer_task *task)
 {
 	pthread_mutex_lock(&writer->lock);
-	while (!errand->is_done)
-		pthread_cond_wait(&writer->errand_done, &writer->lock);
+	while (!task->is_done)
+		pthread_cond_wait(&writer->task_done, &writer->lock);
 	pthread_mutex_unlock(&writer->lock);
 }
 
-void writer_send(struct writer *writer, struct errand *errand)
+void writer_send(struct writer *writer, struct writer_task *task)
 {
-	writer_begin_errand(writer, errand);
-	writer_end_errand(writer, errand);
+	writer_begin_task(writer, task);
+	writer_end_task(writer, task);
 }
 
-static void hold_run(struct errand *errand)
+static void hold_run(struct writer_task *task)
 {
-	struct hold *hold = (struct hold *)errand;
+	struct hold *hold = (struct hold *)task;
 	struct writer *writer = hold->writer;
 	const int64_t end_ns = clock_monotonic_ns() + hold->ns;
 	const struct timespec until = {end_ns / CLOCK_NS_PER_SEC, end_ns % CLOCK_NS_PER_SEC};
 
 	pthread_mutex_lock(&writer->lock);
 	hold->is_here = true;
-	pthread_cond_signal(&writer->errand_done);
-	while (!writer->errand && !hold->is_over &&
+	pthread_cond_signal(&writer->task_done);
+	while (!writer->task && !hold->is_over &&
 	       !pthread_cond_clockwait(&writer->work, &writer->lock, CLOCK_MONOTONIC, &until))
 		;
 	pthread_mutex_unlock(&writer->lock);
@@ -69,11 +69,11 @@ static void hold_run(struct errand *errand)
 
 void writer_begin_hold(struct writer *writer, struct hold *hold, int64_t ns)
 {
-	*hold = (struct hold){.errand.run = hold_run, .writer = writer, .ns = ns};
-	writer_begin_errand(writer, &hold->errand);
+	*hold = (struct hold){.task.run = hold_run, .writer = writer, .ns = ns};
+	writer_begin_task(writer, &hold->task);
 	pthread_mutex_lock(&writer->lock);
 	while (!hold->is_here)
-		pthread_cond_wait(&writer->errand_done, &writer->lock);
+		pthread_cond_wait(&writer->task_done, &writer->lock);
 	pthread_mutex_unlock(&writer->lock);
 }
 
@@ -83,7 +83,7 @@ void writer_end_hold(struct hold *hold)
 	hold->is_over = true;
 	pthread_cond_signal(&hold->writer->work);
 	pthread_mutex_unlock(&hold->writer->lock);
-	writer_end_errand(hold->writer, &hold->errand);
+	writer_end_task(hold->writer, &hold->task);
 }
 
 static int writer_run_job(struct writer *writer, struct member *member, struct db_txn *txn)

@@ -23,14 +23,14 @@ struct member {
 };
 
 /* Work between two groups that has the write transaction for itself. */
-struct errand {
-	void (*run)(struct errand *errand);
+struct writer_task {
+	void (*run)(struct writer_task *task);
 	bool is_done;
 };
 
-/* The writer's thread, which waits for the next errand instead of writing groups. */
+/* The writer's thread, which waits for the next task instead of writing groups. */
 struct hold {
-	struct errand errand;
+	struct writer_task task;
 	struct writer *writer;
 	int64_t ns; /* at most */
 	bool is_here, is_over;
@@ -44,9 +44,9 @@ struct writer {
 	pthread_t thread;
 
 	pthread_mutex_t lock; /* all below but the thread's own */
-	pthread_cond_t work, errand_done;
+	pthread_cond_t work, task_done;
 	struct writer_job *head, **tail;
-	struct errand *errand;
+	struct writer_task *task;
 	struct writer_wait *waits;
 	unsigned waiting;
 	bool closing;
@@ -64,19 +64,19 @@ struct writer {
 	atomic_int role;
 	_Atomic int64_t fresh_ns; /* when a standby had all that its leader had; 0 for never */
 	struct pulse pulse;
-	struct sharing *sharing; /* NULL where the store is this daemon's alone */
+	struct log_thread *sharing; /* NULL where the store is this daemon's alone */
 
 	/* The thread's own. */
 	struct member *group;
 	unsigned upkeep_rest; /* groups to go without upkeep */
 };
 
-/* Has an errand run on the writer's thread, and waits for its end. Any other thread. */
-void writer_send(struct writer *writer, struct errand *errand);
+/* Has a task run on the writer's thread, and waits for its end. Any other thread. */
+void writer_send(struct writer *writer, struct writer_task *task);
 /* The same in two steps. */
-void writer_begin_errand(struct writer *writer, struct errand *errand);
-void writer_end_errand(struct writer *writer, struct errand *errand);
-/* Waits for the writer's thread, and keeps it for an errand that comes within this time. */
+void writer_begin_task(struct writer *writer, struct writer_task *task);
+void writer_end_task(struct writer *writer, struct writer_task *task);
+/* Waits for the writer's thread, and keeps it for a task that comes within this time. */
 void writer_begin_hold(struct writer *writer, struct hold *hold, int64_t ns);
 void writer_end_hold(struct hold *hold);
 
@@ -105,14 +105,14 @@ int role_may_read(const struct writer *writer) BM_MUST_CHECK;
 void role_note(struct writer *writer, enum writer_role role);
 
 /* Whether this node has come to the shared log: before, it writes nothing. */
-bool sharing_joined(const struct sharing *sharing);
+bool log_thread_joined(const struct log_thread *sharing);
 /* Whether a job has to go through it; BM_ELOG where it cannot be made at all for now. */
-int sharing_wants(const struct sharing *sharing, const struct writer_job *job,
-		  bool *wants) BM_MUST_CHECK;
+int log_thread_wants(const struct log_thread *sharing, const struct writer_job *job,
+		     bool *wants) BM_MUST_CHECK;
 /* Jobs for the shared log. */
-int sharing_submit(struct sharing *sharing, struct writer_job *job) BM_MUST_CHECK;
+int log_thread_submit(struct log_thread *sharing, struct writer_job *job) BM_MUST_CHECK;
 /* Finishes the jobs already submitted, or gives them up where the log cannot be reached. */
-void sharing_close(struct sharing *sharing);
-unsigned sharing_waiting(struct sharing *sharing);
+void log_thread_close(struct log_thread *sharing);
+unsigned log_thread_waiting(struct log_thread *sharing);
 
 #endif

@@ -7,13 +7,13 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "log_thread.h"
 #include "round.h"
-#include "sharing.h"
 #include "store/audit/audit.h"
 
 /* Steps on the writer's thread that need the log and a write transaction. */
 struct joining {
-	struct errand errand;
+	struct writer_task task;
 	struct writer *writer;
 	struct sharedlog *log;
 	struct changes_place base;
@@ -34,9 +34,9 @@ __attribute__((format(printf, 3, 4))) static int join_fail(char message[WRITER_M
 	return error;
 }
 
-static void join_adopt(struct errand *errand)
+static void join_adopt(struct writer_task *task)
 {
-	struct joining *joining = (struct joining *)errand;
+	struct joining *joining = (struct joining *)task;
 
 	joining->error = db_begin_write(joining->writer->db, &joining->txn);
 	if (joining->error)
@@ -59,9 +59,9 @@ static int join_take_audit(void *ctx, uint64_t sequence, struct bytes packed)
 }
 
 /* A daemon that ended between the two commits of a round lacks the entries of the first. */
-static void join_restore_audit(struct errand *errand)
+static void join_restore_audit(struct writer_task *task)
 {
-	struct joining *joining = (struct joining *)errand;
+	struct joining *joining = (struct joining *)task;
 	struct audit_receipt head;
 
 	joining->error = db_begin_write(joining->writer->db, &joining->txn);
@@ -122,8 +122,8 @@ static int join_from_base(struct joining *joining, const struct sharedlog_view *
 				 "the shared log does not reach back to an empty store; restore a "
 				 "backup of another node first");
 	joining->base = view->base;
-	joining->errand = (struct errand){.run = join_adopt};
-	writer_send(joining->writer, &joining->errand);
+	joining->task = (struct writer_task){.run = join_adopt};
+	writer_send(joining->writer, &joining->task);
 	return joining->error;
 }
 
@@ -157,8 +157,8 @@ static int join_audit(struct joining *joining, char message[WRITER_MESSAGE_MAX])
 	int error = join_look(joining, &place, &audit, &view);
 
 	while (!error && audit.sequence < view->audit.sequence) {
-		joining->errand = (struct errand){.run = join_restore_audit};
-		writer_send(joining->writer, &joining->errand);
+		joining->task = (struct writer_task){.run = join_restore_audit};
+		writer_send(joining->writer, &joining->task);
 		error = joining->error;
 		if (!error && !joining->restored)
 			error = BM_EAUDIT;
@@ -183,7 +183,7 @@ static int join_audit(struct joining *joining, char message[WRITER_MESSAGE_MAX])
 	return error;
 }
 
-int sharing_join(struct sharing *sharing, char message[WRITER_MESSAGE_MAX])
+int log_thread_join(struct log_thread *sharing, char message[WRITER_MESSAGE_MAX])
 {
 	struct joining joining = {
 		.writer = sharing->writer,

@@ -1,10 +1,10 @@
 /* The nodes as an operator sees them at each: where they are, and whether they serve. */
 #include "base/clock.h"
-#include "sharing.h"
+#include "log_thread.h"
 
 void writer_log_stat(const struct writer *writer, struct writer_log_stat *out)
 {
-	const struct sharing *sharing = writer->sharing;
+	const struct log_thread *sharing = writer->sharing;
 
 	*out = (struct writer_log_stat){.is_shared = sharing != NULL};
 	if (!sharing)
@@ -23,7 +23,7 @@ void writer_set_ready(struct writer *writer, bool is_ready)
 		atomic_store(&writer->sharing->ready, is_ready);
 }
 
-void sharing_describe(struct sharing *sharing)
+void log_thread_describe(struct log_thread *sharing)
 {
 	struct writer_log_stat stat;
 
@@ -36,7 +36,7 @@ void sharing_describe(struct sharing *sharing)
 			   });
 }
 
-void sharing_note_nodes(struct sharing *sharing, const struct sharedlog_view *view)
+void log_thread_note_nodes(struct log_thread *sharing, const struct sharedlog_view *view)
 {
 	pthread_mutex_lock(&sharing->lock);
 	memcpy(sharing->nodes, view->nodes, view->n_nodes * sizeof(view->nodes[0]));
@@ -46,7 +46,7 @@ void sharing_note_nodes(struct sharing *sharing, const struct sharedlog_view *vi
 }
 
 /* Also where the log cannot be reached. */
-static void nodes_see_own(const struct sharing *sharing, struct sharedlog_node *node)
+static void nodes_see_own(const struct log_thread *sharing, struct sharedlog_node *node)
 {
 	uint64_t audited = atomic_load(&sharing->writer->audited);
 	struct writer_log_stat stat;
@@ -61,7 +61,7 @@ static void nodes_see_own(const struct sharing *sharing, struct sharedlog_node *
 
 size_t writer_nodes(struct writer *writer, struct sharedlog_node *out)
 {
-	struct sharing *sharing = writer->sharing;
+	struct log_thread *sharing = writer->sharing;
 	int64_t since_ms;
 	size_t n;
 

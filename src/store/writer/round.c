@@ -1,5 +1,5 @@
 #include "round.h"
-#include "sharing.h"
+#include "log_thread.h"
 
 #include <stdlib.h>
 
@@ -205,7 +205,7 @@ static int round_make(struct round *round, struct db_txn *txn)
 	round->audit.last = head.sequence;
 	if (!error && round->is_locked) {
 		sharedlog_clear(round->log);
-		sharing_add_counts(round->writer->sharing);
+		log_thread_add_counts(round->writer->sharing);
 		error = round_add_changes(round, txn, &from);
 		if (!error)
 			error = round_add_requests(round, txn);
@@ -285,9 +285,9 @@ static int round_commit_log(struct round *round)
 	return error;
 }
 
-static void round_write(struct errand *errand)
+static void round_write(struct writer_task *task)
 {
-	struct round *round = (struct round *)errand;
+	struct round *round = (struct round *)task;
 	struct writer *writer = round->writer;
 	struct db_txn txn;
 
@@ -320,13 +320,13 @@ static void round_write(struct errand *errand)
 
 void round_begin(struct round *round)
 {
-	round->errand = (struct errand){.run = round_write};
-	writer_begin_errand(round->writer, &round->errand);
+	round->task = (struct writer_task){.run = round_write};
+	writer_begin_task(round->writer, &round->task);
 }
 
 void round_end(struct round *round)
 {
-	writer_end_errand(round->writer, &round->errand);
+	writer_end_task(round->writer, &round->task);
 	if (round->n_erasures)
 		bytes_wipe(round->erasures, round->n_erasures * sizeof(*round->erasures));
 	free(round->erasures);

@@ -27,7 +27,7 @@ enum round_end {
 };
 
 struct round {
-	struct errand errand;
+	struct writer_task task;
 	struct writer *writer;
 	struct sharedlog *log;
 	const struct sharedlog_view *view; /* what comes first */

@@ -23,11 +23,11 @@ int writer_submit(struct writer *writer, struct writer_job *job)
 	job->owners = NULL;
 	job->n_owners = 0;
 	if (writer->sharing)
-		error = sharing_wants(writer->sharing, job, &is_shared);
+		error = log_thread_wants(writer->sharing, job, &is_shared);
 	if (error)
 		return error;
 	if (is_shared)
-		return sharing_submit(writer->sharing, job);
+		return log_thread_submit(writer->sharing, job);
 	pthread_mutex_lock(&writer->lock);
 	if (writer->closing) {
 		error = BM_EDRAIN;
@@ -45,40 +45,40 @@ int writer_submit(struct writer *writer, struct writer_job *job)
 	return error;
 }
 
-/* Runs the errand that waits; false where there is none. */
-static bool writer_run_errand(struct writer *writer)
+/* Runs the task that waits; false where there is none. */
+static bool writer_run_task(struct writer *writer)
 {
-	struct errand *errand;
+	struct writer_task *task;
 
 	pthread_mutex_lock(&writer->lock);
-	errand = writer->errand;
-	writer->errand = NULL;
+	task = writer->task;
+	writer->task = NULL;
 	pthread_mutex_unlock(&writer->lock);
-	if (!errand)
+	if (!task)
 		return false;
-	errand->run(errand);
+	task->run(task);
 	pthread_mutex_lock(&writer->lock);
-	errand->is_done = true;
-	pthread_cond_signal(&writer->errand_done);
+	task->is_done = true;
+	pthread_cond_signal(&writer->task_done);
 	pthread_mutex_unlock(&writer->lock);
 	return true;
 }
 
-/* Waits for jobs or an errand; false when there are none and there will be no more. */
+/* Waits for jobs or a task; false when there are none and there will be no more. */
 static bool writer_take_group(struct writer *writer, unsigned *taken)
 {
 	bool goes_on;
 	unsigned n = 0;
 
 	pthread_mutex_lock(&writer->lock);
-	while (!writer->head && !writer->errand && !writer->closing) {
+	while (!writer->head && !writer->task && !writer->closing) {
 		int64_t wait_ns = writer_next_wait_ns(writer) - clock_monotonic_ns();
 
 		if (wait_ns <= 0)
 			break;
 		pulse_wait(&writer->pulse, &writer->work, &writer->lock, wait_ns);
 	}
-	goes_on = writer->head || writer->errand || !writer->closing;
+	goes_on = writer->head || writer->task || !writer->closing;
 	for (; writer->head && n < writer->options.max_group; n++) {
 		writer->group[n] = (struct member){.job = writer->head};
 		writer->head = writer->head->next;
@@ -164,7 +164,7 @@ static bool writer_jobs_wait(struct writer *writer)
 	bool waiting;
 
 	pthread_mutex_lock(&writer->lock);
-	waiting = writer->head || writer->errand || writer->closing;
+	waiting = writer->head || writer->task || writer->closing;
 	pthread_mutex_unlock(&writer->lock);
 	return waiting;
 }
@@ -207,7 +207,7 @@ static void *writer_run(void *arg)
 			writer_tell_group(writer->group, n, error);
 		}
 		/* It may wait for the log, and looks whether jobs have come meanwhile. */
-		while (writer_run_errand(writer))
+		while (writer_run_task(writer))
 			;
 		writer_end_waits(writer);
 		writer->upkeep_rest -= writer->upkeep_rest > 0;
@@ -268,9 +268,9 @@ int writer_open(struct db *db, struct gallery_store *store, const struct keys *k
 	pthread_mutex_init(&writer->lock, NULL);
 	pthread_mutex_init(&writer->listener_lock, NULL);
 	pthread_cond_init(&writer->work, NULL);
-	pthread_cond_init(&writer->errand_done, NULL);
+	pthread_cond_init(&writer->task_done, NULL);
 	if (!writer->group || pthread_create(&writer->thread, NULL, writer_run, writer)) {
-		pthread_cond_destroy(&writer->errand_done);
+		pthread_cond_destroy(&writer->task_done);
 		pthread_cond_destroy(&writer->work);
 		pthread_mutex_destroy(&writer->listener_lock);
 		pthread_mutex_destroy(&writer->lock);
@@ -286,14 +286,14 @@ void writer_close(struct writer *writer)
 {
 	if (!writer)
 		return;
-	sharing_close(writer->sharing);
+	log_thread_close(writer->sharing);
 	pthread_mutex_lock(&writer->lock);
 	writer->closing = true;
 	pthread_cond_signal(&writer->work);
 	pthread_mutex_unlock(&writer->lock);
 	pthread_join(writer->thread, NULL);
 	assert(!writer->waits);
-	pthread_cond_destroy(&writer->errand_done);
+	pthread_cond_destroy(&writer->task_done);
 	pthread_cond_destroy(&writer->work);
 	pthread_mutex_destroy(&writer->listener_lock);
 	pthread_mutex_destroy(&writer->lock);
@@ -309,5 +309,5 @@ void writer_stat(struct writer *writer, struct writer_stat *out)
 	out->late_ms = pulse_late_ms(&writer->pulse, clock_monotonic_ns());
 	pthread_mutex_unlock(&writer->lock);
 	if (writer->sharing)
-		out->waiting += sharing_waiting(writer->sharing);
+		out->waiting += log_thread_waiting(writer->sharing);
 }

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "net/turns.h"
+#include "net/handshake_turns.h"
 
 static void test_a_busy_address_waits(void **state)
 {

@@ -1,6 +1,6 @@
 /* Counting attempts: the limit, the window, what is given back, and more names than there is room
  * for. */
-#include "service/decide/attempts.h"
+#include "service/decide/attempt_counts.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,12 +20,12 @@
 
 static int setup(void **state)
 {
-	return attempts_open((struct attempts **)state);
+	return attempt_counts_open((struct attempt_counts **)state);
 }
 
 static int teardown(void **state)
 {
-	attempts_close(*state);
+	attempt_counts_close(*state);
 	return 0;
 }
 
@@ -39,12 +39,12 @@ static const uint8_t *name_of(unsigned n)
 	return name;
 }
 
-static uint32_t take(struct attempts *attempts, unsigned n, int64_t now_ns)
+static uint32_t take(struct attempt_counts *attempts, unsigned n, int64_t now_ns)
 {
-	return attempts_take(attempts, name_of(n), LIMIT, WINDOW_MS, now_ns);
+	return attempt_counts_take(attempts, name_of(n), LIMIT, WINDOW_MS, now_ns);
 }
 
-static void take_all(struct attempts *attempts, unsigned n, int64_t now_ns)
+static void take_all(struct attempt_counts *attempts, unsigned n, int64_t now_ns)
 {
 	for (int i = 0; i < LIMIT; i++)
 		assert_int_equal(take(attempts, n, now_ns), 0);
@@ -52,7 +52,7 @@ static void take_all(struct attempts *attempts, unsigned n, int64_t now_ns)
 
 static void test_limit_and_window(void **state)
 {
-	struct attempts *attempts = *state;
+	struct attempt_counts *attempts = *state;
 
 	take_all(attempts, 1, BEGIN);
 	assert_int_equal(take(attempts, 1, BEGIN), WINDOW_MS);
@@ -65,15 +65,15 @@ static void test_limit_and_window(void **state)
 
 static void test_given_back_and_cleared(void **state)
 {
-	struct attempts *attempts = *state;
+	struct attempt_counts *attempts = *state;
 
 	take_all(attempts, 1, BEGIN);
-	attempts_return(attempts, name_of(1));
-	attempts_return(attempts, name_of(2)); /* nobody's */
+	attempt_counts_return(attempts, name_of(1));
+	attempt_counts_return(attempts, name_of(2)); /* nobody's */
 	assert_int_equal(take(attempts, 1, BEGIN), 0);
 	assert_true(take(attempts, 1, BEGIN) > 0);
-	attempts_clear(attempts, name_of(1));
-	attempts_return(attempts, name_of(1));
+	attempt_counts_clear(attempts, name_of(1));
+	attempt_counts_return(attempts, name_of(1));
 	take_all(attempts, 1, BEGIN);
 	assert_true(take(attempts, 1, BEGIN) > 0);
 }
@@ -81,14 +81,14 @@ static void test_given_back_and_cleared(void **state)
 /* No flood of other names brings attempts back, nor do matches among them. */
 static void test_never_too_low(void **state)
 {
-	struct attempts *attempts = *state;
+	struct attempt_counts *attempts = *state;
 
 	for (unsigned n = 1; n <= 8; n++)
 		take_all(attempts, n, BEGIN);
 	for (unsigned n = 9; n < 1000; n++) {
 		assert_true(take(attempts, n, BEGIN + SECOND) > 0);
-		attempts_return(attempts, name_of(n));
-		attempts_clear(attempts, name_of(n));
+		attempt_counts_return(attempts, name_of(n));
+		attempt_counts_clear(attempts, name_of(n));
 	}
 	for (unsigned n = 1; n <= 8; n++)
 		assert_true(take(attempts, n, BEGIN + 2 * SECOND) > 0);
@@ -99,26 +99,27 @@ static void test_never_too_low(void **state)
 /* Those that other daemons count are no more than counted here, and no fewer. */
 static void test_shared(void **state)
 {
-	struct attempts *attempts = *state;
+	struct attempt_counts *attempts = *state;
 
 	assert_int_equal(take(attempts, 1, BEGIN), 0);
-	assert_int_equal(attempts_keep(attempts, name_of(1)), BEGIN + WINDOW_MS * CLOCK_NS_PER_MS);
-	assert_int_equal(attempts_keep(attempts, name_of(1)), 0);
-	attempts_set_shared(attempts, name_of(1), LIMIT - 1, BEGIN + 5 * SECOND, BEGIN);
+	assert_int_equal(attempt_counts_keep(attempts, name_of(1)),
+			 BEGIN + WINDOW_MS * CLOCK_NS_PER_MS);
+	assert_int_equal(attempt_counts_keep(attempts, name_of(1)), 0);
+	attempt_counts_set_shared(attempts, name_of(1), LIMIT - 1, BEGIN + 5 * SECOND, BEGIN);
 	assert_int_equal(take(attempts, 1, BEGIN), 0);
 	assert_true(take(attempts, 1, BEGIN) > 0);
-	attempts_return(attempts, name_of(1));
-	attempts_return(attempts, name_of(1)); /* not what others count */
+	attempt_counts_return(attempts, name_of(1));
+	attempt_counts_return(attempts, name_of(1)); /* not what others count */
 	assert_int_equal(take(attempts, 1, BEGIN), 0);
 	assert_true(take(attempts, 1, BEGIN) > 0);
-	assert_true(attempts_clear(attempts, name_of(1)));
-	assert_false(attempts_clear(attempts, name_of(1)));
+	assert_true(attempt_counts_clear(attempts, name_of(1)));
+	assert_false(attempt_counts_clear(attempts, name_of(1)));
 	take_all(attempts, 1, BEGIN);
 	/* One that begins elsewhere ends with its window. */
-	attempts_set_shared(attempts, name_of(2), LIMIT, BEGIN + 5 * SECOND, BEGIN);
+	attempt_counts_set_shared(attempts, name_of(2), LIMIT, BEGIN + 5 * SECOND, BEGIN);
 	assert_int_equal(take(attempts, 2, BEGIN), 5000);
 	take_all(attempts, 2, BEGIN + 5 * SECOND);
-	attempts_set_shared(attempts, name_of(3), 0, BEGIN + 5 * SECOND, BEGIN);
+	attempt_counts_set_shared(attempts, name_of(3), 0, BEGIN + 5 * SECOND, BEGIN);
 	take_all(attempts, 3, BEGIN);
 }
 

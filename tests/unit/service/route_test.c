@@ -12,9 +12,9 @@
 
 #include "base/clock.h"
 #include "grpc/health/v1/health.pb-c.h"
+#include "service/core/denial_limits.h"
 #include "service/core/ending.h"
 #include "service/core/packs.h"
-#include "service/core/peers.h"
 #include "watch/metrics/metrics.h"
 
 /* A service of pools alone: no store, no writer. */
@@ -174,10 +174,10 @@ static void make_call(struct fixture *f, const struct rpc *rpc)
 
 static int start_worker(void *ctx, unsigned index, void **state)
 {
-	static struct hands hands;
+	static struct face_workers hands;
 
 	(void)index;
-	hands = (struct hands){.service = ctx, .first = (void *)&worker};
+	hands = (struct face_workers){.service = ctx, .first = (void *)&worker};
 	*state = &hands;
 	return 0;
 }
@@ -213,7 +213,7 @@ static int setup(void **state)
 	pthread_mutex_init(&f->service.lock, NULL);
 	pthread_cond_init(&f->service.idle, NULL);
 	assert_int_equal(metrics_open(&f->service.options.metrics), 0);
-	assert_int_equal(peers_open(&f->service.peers), 0);
+	assert_int_equal(denial_limits_open(&f->service.denial_limits), 0);
 	f->service.prepare = open_pool(f, "prepare", route_prepare);
 	f->service.read = open_pool(f, "read", route_read);
 	f->service.face = open_pool(f, "face", route_face);
@@ -231,7 +231,7 @@ static int teardown(void **state)
 	batch_pool_close(f->service.face);
 	batch_pool_close(f->service.scan);
 	assert_int_equal(f->service.open, 0);
-	peers_close(f->service.peers);
+	denial_limits_close(f->service.denial_limits);
 	metrics_close(f->service.options.metrics);
 	pthread_cond_destroy(&f->service.idle);
 	pthread_mutex_destroy(&f->service.lock);

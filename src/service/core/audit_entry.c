@@ -1,0 +1,258 @@
+#include "audit_entry.h"
+
+#include "base/clock.h"
+#include "biomatch/v1/common.pb-c.h"
+#include "face/pack/pack.h"
+#include "service/decide/probe.h"
+#include "times.h"
+
+int audit_entry_pseudonym(const struct keys *keys, const char *gallery, const char *subject,
+			  const char *encounter, uint8_t out[KEYS_PSEUDONYM_LEN])
+{
+	const struct bytes parts[] = {bytes_of_text(gallery), bytes_of_text(subject),
+				      bytes_of_text(encounter ? encounter : "")};
+
+	return keys_pseudonym(keys, KEYS_AUDIT, parts, encounter ? 3 : 2, out);
+}
+
+static int audit_entry_name(struct service_call *call, const char *gallery, const char *subject,
+			    const char *encounter, ProtobufCBinaryData *out)
+{
+	uint8_t *name = call_alloc(call, KEYS_PSEUDONYM_LEN);
+
+	if (!name)
+		return BM_ENOMEM;
+	*out = (ProtobufCBinaryData){KEYS_PSEUDONYM_LEN, name};
+	return audit_entry_pseudonym(call->service->options.keys, gallery, subject, encounter,
+				     name);
+}
+
+/* The subject, and one encounter of it, that the request names or the outcome made. */
+static int audit_entry_add_subject(struct service_call *call, Biomatch__V1__AuditEntry *entry)
+{
+	const struct call_request *request = &call->request;
+	const char *made = call->outcome.encounter;
+	const char *encounter = made ? made : request->encounter;
+	int error;
+
+	if (!request->subject)
+		return 0;
+	error = audit_entry_name(call, request->galleries[0], request->subject, NULL,
+				 &entry->subject);
+	if (!error && encounter)
+		error = audit_entry_name(call, request->galleries[0], request->subject, encounter,
+					 &entry->encounter);
+	return error;
+}
+
+/* The subjects that a search is narrowed to, in every gallery of the request. */
+static int audit_entry_add_subjects(struct service_call *call, Biomatch__V1__AuditEntry *entry)
+{
+	const struct call_request *request = &call->request;
+	ProtobufCBinaryData *names;
+	int error = 0;
+
+	if (!request->n_subjects)
+		return 0;
+	names = call_alloc(call, request->n_galleries * request->n_subjects * sizeof(*names));
+	if (!names)
+		return BM_ENOMEM;
+	entry->named_subjects = names;
+	for (size_t i = 0; i < request->n_galleries; i++) {
+		for (size_t j = 0; !error && j < request->n_subjects; j++)
+			error = audit_entry_name(call, request->galleries[i], request->subjects[j],
+						 NULL, &names[entry->n_named_subjects++]);
+	}
+	return error;
+}
+
+static int audit_entry_add_scores(struct service_call *call, const struct outcome *outcome,
+				  Biomatch__V1__AuditEntry *entry)
+{
+	entry->scores = call_alloc(call, (outcome->n_scores + 1) * sizeof(*entry->scores));
+	if (!entry->scores)
+		return BM_ENOMEM;
+	for (; entry->n_scores < outcome->n_scores; entry->n_scores++) {
+		const struct outcome_score *from = &outcome->scores[entry->n_scores];
+		Biomatch__V1__AuditScore *to =
+			call_message(call, &biomatch__v1__audit_score__descriptor);
+
+		if (!to)
+			return BM_ENOMEM;
+		to->score = from->score;
+		if (from->subject) {
+			to->gallery = (char *)(uintptr_t)from->gallery;
+			if (audit_entry_name(call, from->gallery, from->subject, NULL,
+					     &to->subject))
+				return BM_ENOMEM;
+		}
+		entry->scores[entry->n_scores] = to;
+	}
+	return 0;
+}
+
+/* What was seen in a picture; of several live captures the least live one is named. */
+static int audit_entry_add_picture(struct service_call *call, const struct probe *probe,
+				   Biomatch__V1__AuditEntry *entry)
+{
+	const struct face_report *report = probe->report;
+	Biomatch__V1__AuditPicture *picture =
+		call_message(call, &biomatch__v1__audit_picture__descriptor);
+
+	if (!picture)
+		return BM_ENOMEM;
+	picture->faces = report->n_faces;
+	picture->turned = report->turned;
+	entry->pictures[entry->n_pictures++] = picture;
+	if (!probe->liveness_judged ||
+	    (entry->liveness && entry->liveness->score <= report->liveness))
+		return 0;
+	entry->liveness = call_message(call, &biomatch__v1__audit_liveness__descriptor);
+	if (!entry->liveness)
+		return BM_ENOMEM;
+	entry->liveness->score = report->liveness;
+	entry->liveness->threshold = (float)call->purpose->pad_threshold;
+	return 0;
+}
+
+/* A probe that was looked at; of several frames each. */
+static int audit_entry_add_probe(struct service_call *call, const struct probe *probe,
+				 Biomatch__V1__AuditEntry *entry)
+{
+	int error = 0;
+
+	for (size_t i = 0; !error && i < probe->n_frames; i++)
+		error = audit_entry_add_probe(call, &probe->frames[i], entry);
+	if (error || probe->n_frames || !probe->hash)
+		return error;
+	entry->model = (char *)(uintptr_t)call_pack(call)->model;
+	entry->inputs[entry->n_inputs++] =
+		(ProtobufCBinaryData){AUDIT_HASH_LEN, (uint8_t *)(uintptr_t)probe->hash};
+	return probe->report ? audit_entry_add_picture(call, probe, entry) : 0;
+}
+
+static size_t audit_entry_count_probes(const struct service_call *call)
+{
+	size_t n = 0;
+
+	for (const struct probe *probe = call->request.probes; probe; probe = probe->next)
+		n += probe->n_frames ? probe->n_frames : 1;
+	return n;
+}
+
+/* What the request brought: one input beside the probes, and those. */
+static int audit_entry_add_inputs(struct service_call *call, Biomatch__V1__AuditEntry *entry)
+{
+	const struct bytes *input = &call->request.input;
+	size_t n = 1 + audit_entry_count_probes(call);
+	uint8_t *hash = call_alloc(call, AUDIT_HASH_LEN);
+	int error = 0;
+
+	entry->inputs = call_alloc(call, n * sizeof(*entry->inputs));
+	entry->pictures = call_alloc(call, n * sizeof(*entry->pictures));
+	if (!hash || !entry->inputs || !entry->pictures)
+		return BM_ENOMEM;
+	if (input->data) {
+		error = audit_hash(*input, hash);
+		entry->inputs[entry->n_inputs++] = (ProtobufCBinaryData){AUDIT_HASH_LEN, hash};
+	}
+	for (const struct probe *probe = call->request.probes; !error && probe; probe = probe->next)
+		error = audit_entry_add_probe(call, probe, entry);
+	return error;
+}
+
+static int audit_entry_add_outcome(struct service_call *call, Biomatch__V1__AuditEntry *entry)
+{
+	const struct outcome *outcome = &call->outcome;
+
+	entry->outcome = (char *)(uintptr_t)(outcome->verdict ? outcome->verdict : "DONE");
+	entry->reasons = call_alloc(call, sizeof(*entry->reasons));
+	if (!entry->reasons)
+		return BM_ENOMEM;
+	if (outcome->reason)
+		entry->reasons[entry->n_reasons++] =
+			(char *)(uintptr_t)bm_error_reason(outcome->reason);
+	if (outcome->document)
+		entry->document = (char *)(uintptr_t)outcome->document;
+	if (outcome->calibration_id)
+		entry->calibration_id = (char *)(uintptr_t)outcome->calibration_id;
+	entry->target_rate = outcome->target_rate;
+	entry->threshold = outcome->threshold;
+	entry->compared = outcome->compared;
+	entry->erased = outcome->erased;
+	entry->listed = outcome->listed;
+	entry->listed_from = outcome->listed_from;
+	if (outcome->listed_after &&
+	    audit_entry_name(call, call->request.galleries[0], outcome->listed_after, NULL,
+			     &entry->listed_after))
+		return BM_ENOMEM;
+	if (entry->erased && call->rpc->shared && call->service->options.final_ms) {
+		entry->final_at =
+			time_to_wire(call, clock_wall_ms() + call->service->options.final_ms);
+		if (!entry->final_at)
+			return BM_ENOMEM;
+	}
+	return audit_entry_add_scores(call, outcome, entry);
+}
+
+int audit_entry_make(struct service_call *call)
+{
+	const struct call_request *request = &call->request;
+	Biomatch__V1__AuditEntry *entry =
+		call_message(call, &biomatch__v1__audit_entry__descriptor);
+	int error;
+
+	if (!entry)
+		return BM_ENOMEM;
+	entry->endpoint = call->client.uri;
+	entry->purpose = (char *)(uintptr_t)request->purpose;
+	entry->operation = (char *)(uintptr_t)(call->rpc->path + 1);
+	entry->officer = (char *)(uintptr_t)(request->officer ? request->officer : "");
+	if (request->case_id || call->outcome.case_id)
+		entry->case_id = (char *)(uintptr_t)(request->case_id ? request->case_id
+								      : call->outcome.case_id);
+	entry->policy_version = (char *)(uintptr_t)policy_version(call->policy->policy);
+	entry->galleries = (char **)(uintptr_t)request->galleries;
+	entry->n_galleries = request->n_galleries;
+	error = audit_entry_add_subject(call, entry);
+	if (!error)
+		error = audit_entry_add_subjects(call, entry);
+	if (!error)
+		error = audit_entry_add_inputs(call, entry);
+	if (!error)
+		error = audit_entry_add_outcome(call, entry);
+	call->entry = entry;
+	return error;
+}
+
+/* The response of every audited RPC has a field for it. */
+static int audit_entry_give_receipt(struct service_call *call, const struct audit_receipt *from,
+				    ProtobufCMessage *response)
+{
+	const ProtobufCFieldDescriptor *field =
+		protobuf_c_message_descriptor_get_field_by_name(response->descriptor, "receipt");
+	Biomatch__V1__Receipt *receipt = call_message(call, &biomatch__v1__receipt__descriptor);
+	char *hash = arena_strndup(&call->arena, (const char *)from->hash, AUDIT_HASH_LEN);
+
+	if (!field)
+		return BM_EINTERNAL;
+	if (!receipt || !hash)
+		return BM_ENOMEM;
+	receipt->sequence = from->sequence;
+	receipt->hash = (ProtobufCBinaryData){AUDIT_HASH_LEN, (uint8_t *)hash};
+	memcpy((char *)response + field->offset, &receipt, sizeof(receipt));
+	return 0;
+}
+
+int audit_entry_append(struct service_call *call, struct db_txn *txn)
+{
+	ProtobufCMessage *response = call->outcome.response;
+	struct audit_receipt receipt;
+	int error;
+
+	call->entry->time = time_to_wire(call, clock_wall_ms());
+	if (!call->entry->time)
+		return BM_ENOMEM;
+	error = audit_append(txn, call->entry, &receipt);
+	return error || !response ? error : audit_entry_give_receipt(call, &receipt, response);
+}

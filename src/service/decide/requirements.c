@@ -1,0 +1,180 @@
+#include "requirements.h"
+#include "face/pack/pack.h"
+#include "face/quality/quality.h"
+
+#include <stdlib.h>
+
+static const struct quality *requirements_quality(const struct service_call *call,
+						  const struct probe *probe)
+{
+	static const struct quality nothing;
+
+	if (probe->role == PROBE_CAPTURE)
+		return &call->purpose->min_quality;
+	return call->purpose->portrait ? &quality_portrait : &nothing;
+}
+
+static bool requirements_asks_liveness(const struct service_call *call, const struct probe *probe)
+{
+	return probe->role == PROBE_CAPTURE && call->purpose->pad != POLICY_PAD_OFF;
+}
+
+unsigned requirements_wanted(const struct service_call *call, const struct probe *probe)
+{
+	return (quality_is_asked(requirements_quality(call, probe)) ? FACE_QUALITY : 0) |
+	       (requirements_asks_liveness(call, probe) ? FACE_LIVENESS : 0);
+}
+
+bool requirements_stores(const struct service_call *call)
+{
+	return call->rpc->operation == POLICY_ENROL || call->rpc->operation == POLICY_UPDATE;
+}
+
+bool requirements_alone(const struct service_call *call, const struct probe *probe)
+{
+	enum policy_operation operation = call->rpc->operation;
+
+	return probe->role == PROBE_GIVEN || requirements_stores(call) ||
+	       operation == POLICY_EXTRACT || call->purpose->one_face;
+}
+
+static bool requirements_looks_live(const struct service_call *call, const struct probe *probe)
+{
+	return (double)probe->report->liveness >= call->purpose->pad_threshold;
+}
+
+static int requirements_check_liveness(struct service_call *call, struct probe *probe)
+{
+	probe->liveness_judged = true;
+	if (probe->finding || requirements_looks_live(call, probe))
+		return 0;
+	probe->finding = BM_EATTACK;
+	/* Analyse decides nothing: it says what it saw. */
+	if (call->purpose->pad == POLICY_PAD_REFER || call->rpc->operation == POLICY_ANALYSE)
+		return 0;
+	return call_fail(call, BM_EATTACK, probe->field, NULL);
+}
+
+int requirements_recognise(const struct service_call *call, const struct probe *probe)
+{
+	const struct pack_recognisability *gate = &call->pack->recognisability;
+	bool reference = probe->role == PROBE_GIVEN || requirements_stores(call);
+
+	if (!gate->weights || probe->recognisability >= (reference ? gate->reference : gate->probe))
+		return 0;
+	return BM_EUNRECOGNISABLE;
+}
+
+int requirements_check(struct service_call *call, struct probe *probe)
+{
+	const struct face_report *report = probe->report;
+	int error = 0;
+
+	if (!report->n_faces)
+		return 0;
+	if (requirements_asks_liveness(call, probe))
+		error = requirements_check_liveness(call, probe);
+	if (!error && !probe->finding)
+		probe->finding = requirements_recognise(call, probe);
+	if (!error && !probe->finding && report->measured & FACE_QUALITY &&
+	    quality_falls_short(&report->quality, requirements_quality(call, probe)))
+		probe->finding = probe->role == PROBE_CAPTURE ? BM_ELOWQUALITY : BM_ENOPORTRAIT;
+	return error;
+}
+
+static int requirements_report_liveness(struct service_call *call, const struct probe *probe,
+					Biomatch__V1__Liveness **out)
+{
+	Biomatch__V1__Liveness *told = call_message(call, &biomatch__v1__liveness__descriptor);
+
+	*out = told;
+	if (!told)
+		return BM_ENOMEM;
+	told->live = requirements_looks_live(call, probe);
+	if (!call->purpose->raw_scores)
+		return 0;
+	told->raw = call_message(call, &biomatch__v1__raw_liveness__descriptor);
+	if (!told->raw)
+		return BM_ENOMEM;
+	told->raw->score = probe->report->liveness;
+	told->raw->threshold = (float)call->purpose->pad_threshold;
+	return 0;
+}
+
+static int requirements_by_shortfall(const void *a, const void *b)
+{
+	const Biomatch__V1__QualityCheck *x = *(Biomatch__V1__QualityCheck *const *)a;
+	const Biomatch__V1__QualityCheck *y = *(Biomatch__V1__QualityCheck *const *)b;
+	int more = (int)y->minimum - (int)y->value - ((int)x->minimum - (int)x->value);
+
+	return more ? more : (int)x->component - (int)y->component;
+}
+
+/* What could not be judged is reported as 0, so that the reason has a visible cause. */
+static bool requirements_is_reported(const struct quality *has, int component)
+{
+	return has->value[component] != QUALITY_UNKNOWN ||
+	       has->value[QUALITY_OVERALL] == QUALITY_UNKNOWN;
+}
+
+static int requirements_report_checks(struct service_call *call, const struct quality *has,
+				      const struct quality *asked, Biomatch__V1__ProbeReport *out)
+{
+	out->checks = call_alloc(call, QUALITY_COMPONENTS * sizeof(*out->checks));
+	if (!out->checks)
+		return BM_ENOMEM;
+	for (int i = 0; i < QUALITY_COMPONENTS; i++) {
+		Biomatch__V1__QualityCheck *check;
+
+		if (!asked->value[i] || !requirements_is_reported(has, i))
+			continue;
+		check = call_message(call, &biomatch__v1__quality_check__descriptor);
+		if (!check)
+			return BM_ENOMEM;
+		check->component = (Biomatch__V1__QualityComponent)(i + 1);
+		check->value = has->value[i] == QUALITY_UNKNOWN ? 0 : has->value[i];
+		check->minimum = asked->value[i];
+		out->checks[out->n_checks++] = check;
+	}
+	if (out->n_checks)
+		qsort(out->checks, out->n_checks, sizeof(*out->checks), requirements_by_shortfall);
+	return 0;
+}
+
+int requirements_report(struct service_call *call, const struct probe *probe,
+			Biomatch__V1__ProbeReport *out)
+{
+	const struct quality *asked = requirements_quality(call, probe);
+	int error = 0;
+
+	if (requirements_asks_liveness(call, probe))
+		error = requirements_report_liveness(call, probe, &out->liveness);
+	if (!error && quality_is_asked(asked))
+		error = requirements_report_checks(call, &probe->report->quality, asked, out);
+	return error;
+}
+
+static enum quality_component requirements_worst(const struct quality *has,
+						 const struct quality *asked)
+{
+	int at = 0;
+
+	for (int i = 1; i < QUALITY_COMPONENTS; i++) {
+		if (quality_shortfall(has, asked, (enum quality_component)i) >
+		    quality_shortfall(has, asked, (enum quality_component)at))
+			at = i;
+	}
+	return (enum quality_component)at;
+}
+
+int requirements_fail(struct service_call *call, const struct probe *probe)
+{
+	const struct quality *asked = requirements_quality(call, probe);
+	enum quality_component least;
+
+	if (probe->finding != BM_ELOWQUALITY)
+		return call_fail(call, probe->finding, probe->field, NULL);
+	least = requirements_worst(&probe->report->quality, asked);
+	return call_failf(call, BM_ELOWQUALITY, probe->field, "%s falls short of %u",
+			  quality_component_name(least), (unsigned)asked->value[least]);
+}

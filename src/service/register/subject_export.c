@@ -1,0 +1,393 @@
+/*
+ * Access to what is held of a subject: one endpoint approves, another exports, and
+ * only the owner of a key that both have named can read it.
+ */
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "biomatch/v1/admin_service.pb-c.h"
+#include "service/cases/cases.h"
+#include "service/core/audit_entry.h"
+#include "service/core/times.h"
+#include "service/decide/match.h"
+#include "store/audit/audit.h"
+#include "store/db/db.h"
+#include "store/keys/envelope.h"
+#include "subject.h"
+
+#define EXPORT_FORMAT "biomatch-subject-1"
+/* How long an approval can be used; for the rest of the day a late export gets its own error. */
+#define WINDOW_MS     (INT64_C(15) * 60 * 1000)
+#define RECIPIENT_MAX 1024
+/*
+ * A response has audit entries up to this, with all that is before them: clients take 4 MiB at
+ * once. Of pictures it ends behind the one that reaches IMAGES_MAX.
+ */
+#define EXPORT_MAX ((size_t)3 << 20)
+#define IMAGES_MAX ((size_t)1 << 20)
+#define ENTRIES    4000
+
+/* What is approved: a gallery, a subject and a recipient, which the two requests share. */
+struct wanted {
+	const char *gallery, *subject;
+	struct bytes recipient;
+};
+
+/* The name of the approval. */
+static int approval_name(const struct service_call *call, const struct wanted *wanted,
+			 uint8_t out[KEYS_PSEUDONYM_LEN])
+{
+	const struct bytes parts[] = {bytes_of_text("subject-export-approval"),
+				      bytes_of_text(wanted->gallery),
+				      bytes_of_text(wanted->subject), wanted->recipient};
+
+	return keys_pseudonym(call->service->options.keys, KEYS_REQUEST, parts, 4, out);
+}
+
+static int access_check(struct service_call *call, const char *purpose, const struct wanted *wanted)
+{
+	int error = subject_check(call, purpose, wanted->gallery, wanted->subject);
+
+	if (!error && !wanted->recipient.len)
+		error = call_fail(call, BM_EMISSING, "recipient_key", NULL);
+	if (!error && wanted->recipient.len > RECIPIENT_MAX)
+		error = call_failf(call, BM_EINVAL, "recipient_key", "at most %d bytes of PEM",
+				   RECIPIENT_MAX);
+	if (!error)
+		call->request.input = wanted->recipient;
+	return error;
+}
+
+/* The key must be valid, or the export that is approved could not be made. */
+static int access_check_recipient(struct service_call *call, struct bytes recipient)
+{
+	uint8_t *sealed;
+	size_t len;
+	int error = envelope_seal_bytes((struct bytes){0}, recipient, &sealed, &len);
+
+	if (!error)
+		free(sealed);
+	return error == BM_EKEY ? call_fail(call, BM_EINVAL, "recipient_key",
+					    "the key is not an X25519 public key in PEM")
+				: error;
+}
+
+static struct wanted approve_wanted(const struct service_call *call)
+{
+	const Biomatch__V1__ApproveSubjectExportRequest *r = (const void *)call->request.message;
+
+	return (struct wanted){
+		r->gallery, r->subject_id, {r->recipient_key.data, r->recipient_key.len}};
+}
+
+static int approve_prepare(struct service_call *call)
+{
+	const Biomatch__V1__ApproveSubjectExportRequest *request =
+		(const void *)call->request.message;
+	const struct wanted wanted = approve_wanted(call);
+	int error = access_check(call, request->purpose, &wanted);
+
+	if (!error)
+		error = access_check_recipient(call, wanted.recipient);
+	return error ? error : call_check_request_id(call, request->request_id);
+}
+
+/* The subject must exist when its export is approved. */
+static int approve_read(struct service_call *call, struct outcome *outcome)
+{
+	const struct wanted wanted = approve_wanted(call);
+	struct gallery_subject subject;
+	struct gallery_info info;
+
+	(void)outcome;
+	return subject_load(call, wanted.gallery, wanted.subject, &info, &subject);
+}
+
+/* All daemons that share a log have it, so that each of them can make the export. */
+static int approve_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
+{
+	Biomatch__V1__ApproveSubjectExportResponse *out =
+		call_message(call, &biomatch__v1__approve_subject_export_response__descriptor);
+	const struct wanted wanted = approve_wanted(call);
+	const size_t len = strlen(call->client.uri);
+	uint8_t *note = call_alloc(call, KEYS_PSEUDONYM_LEN + len);
+	struct gallery_change change = {.kind = GALLERY_NOTE,
+					.gallery = wanted.gallery,
+					.subject = wanted.subject,
+					.image = {note, KEYS_PSEUDONYM_LEN + len},
+					.now_ms = clock_wall_ms()};
+	struct gallery_outcome ignored;
+	int error = out && note ? approval_name(call, &wanted, note) : BM_ENOMEM;
+
+	if (error)
+		return error;
+	memcpy(note + KEYS_PSEUDONYM_LEN, call->client.uri, len);
+	error = gallery_apply(call->service->options.store, txn, &change, &ignored);
+	if (error)
+		return error;
+	out->expires_at = time_to_wire(call, change.now_ms + WINDOW_MS);
+	outcome->response = &out->base;
+	return out->expires_at ? 0 : BM_ENOMEM;
+}
+
+const struct rpc approve_subject_export_rpc = {
+	.path = "/biomatch.v1.AdminService/ApproveSubjectExport",
+	.operation = POLICY_ADMIN,
+	.request = &biomatch__v1__approve_subject_export_request__descriptor,
+	.audit = true,
+	.prepare = approve_prepare,
+	.read = approve_read,
+	.apply = approve_apply,
+	.shared = true,
+};
+
+static struct wanted export_wanted(const struct service_call *call)
+{
+	const Biomatch__V1__ExportSubjectRequest *r = (const void *)call->request.message;
+
+	return (struct wanted){
+		r->gallery, r->subject_id, {r->recipient_key.data, r->recipient_key.len}};
+}
+
+static int export_subject_prepare(struct service_call *call)
+{
+	const Biomatch__V1__ExportSubjectRequest *request = (const void *)call->request.message;
+	const struct wanted wanted = export_wanted(call);
+
+	return access_check(call, request->purpose, &wanted);
+}
+
+/* The approval; an endpoint cannot approve its own export. */
+static int approval_find(struct service_call *call, struct db_txn *txn, struct gallery_note *out)
+{
+	const struct wanted wanted = export_wanted(call);
+	uint8_t name[KEYS_PSEUDONYM_LEN];
+	int64_t age_ms;
+	int error = approval_name(call, &wanted, name);
+
+	if (!error)
+		error = gallery_note(txn, name, out);
+	if (error)
+		return error;
+	age_ms = clock_wall_ms() - out->at_ms;
+	if (age_ms < 0 || age_ms >= WINDOW_MS)
+		return BM_EAPPROVALLATE;
+	return strcmp(out->text, call->client.uri) ? 0 : BM_EAPPROVALOWN;
+}
+
+static int export_add_entry(struct service_call *call, Biomatch__V1__SubjectExport *out,
+			    size_t *room, struct bytes entry)
+{
+	ProtobufCBinaryData *list = out->audit_entries;
+
+	if (out->n_audit_entries == *room) {
+		list = call_alloc(call, 2 * *room * sizeof(*list));
+		if (!list)
+			return BM_ENOMEM;
+		memcpy(list, out->audit_entries, *room * sizeof(*list));
+		*room *= 2;
+		out->audit_entries = list;
+	}
+	list += out->n_audit_entries++;
+	list->len = entry.len;
+	list->data = (uint8_t *)arena_strndup(&call->arena, (const char *)entry.data, entry.len);
+	return list->data ? 0 : BM_ENOMEM;
+}
+
+/*
+ * The entries that hold the pseudonym, wherever in them: it is 32 bytes that only
+ * the subject's entries have.
+ */
+static int export_add_entries(struct service_call *call, struct db_txn *txn,
+			      Biomatch__V1__SubjectExport *out, uint64_t *next)
+{
+	const ProtobufCBinaryData *name = &out->pseudonym;
+	size_t room = 16, bytes = protobuf_c_message_get_packed_size(&out->base);
+	uint64_t at = *next;
+	struct bytes entry;
+	int error = at ? 0 : audit_first(txn, &at);
+
+	out->audit_entries = call_alloc(call, room * sizeof(*out->audit_entries));
+	if (!out->audit_entries)
+		return BM_ENOMEM;
+	for (; !error && audit_get(txn, at, &entry); at++) {
+		if (at % 1024 == 0 && call_should_stop(call))
+			return BM_ECANCELLED;
+		if (!memmem(entry.data, entry.len, name->data, name->len))
+			continue;
+		bytes += entry.len;
+		/* Every response brings the export on. */
+		if ((bytes > EXPORT_MAX && (out->n_audit_entries || out->n_images)) ||
+		    out->n_audit_entries == ENTRIES)
+			break;
+		error = export_add_entry(call, out, &room, entry);
+	}
+	*next = !error && audit_get(txn, at, &entry) ? at : 0;
+	return error ? error : txn->error;
+}
+
+static int export_add_image(struct service_call *call, struct gallery_snapshot *snapshot,
+			    const struct gallery_info *info,
+			    const struct gallery_encounter *encounter,
+			    Biomatch__V1__SubjectExport *out, size_t *bytes)
+{
+	const Biomatch__V1__ExportSubjectRequest *request = (const void *)call->request.message;
+	Biomatch__V1__KeptImage *image = call_message(call, &biomatch__v1__kept_image__descriptor);
+	struct bytes picture;
+	int error;
+
+	if (!image)
+		return BM_ENOMEM;
+	error = gallery_image(snapshot, info, request->subject_id, encounter->id, &call->arena,
+			      &picture);
+	/* Erased since the encounters were read. */
+	if (error == BM_ENOIMAGE || error == BM_ENOENCOUNTER || error == BM_ENOREFERENCE)
+		return 0;
+	if (error)
+		return error;
+	image->encounter_id = (char *)(uintptr_t)encounter->id;
+	image->data = (ProtobufCBinaryData){picture.len, (uint8_t *)(uintptr_t)picture.data};
+	out->images[out->n_images++] = image;
+	*bytes += picture.len;
+	return 0;
+}
+
+/* Where an encounter is; the first where it is not there any more. */
+static size_t export_position(const struct gallery_subject *subject, const char *encounter)
+{
+	for (size_t i = 0; i < subject->n; i++) {
+		if (!strcmp(subject->encounters[i].id, encounter))
+			return i;
+	}
+	return 0;
+}
+
+/* From one encounter on; *next is where the next part begins, "" behind the last. */
+static int export_add_images(struct service_call *call, const struct gallery_info *info,
+			     const struct gallery_subject *subject,
+			     Biomatch__V1__SubjectExport *out, const char **next)
+{
+	struct gallery_snapshot *snapshot;
+	size_t bytes = 0, at = export_position(subject, *next);
+	int error = gallery_snapshot_open(call->service->options.store, &snapshot);
+
+	if (error)
+		return error;
+	out->images = call_alloc(call, (subject->n + 1) * sizeof(*out->images));
+	if (!out->images)
+		error = BM_ENOMEM;
+	for (; !error && at < subject->n && bytes < IMAGES_MAX; at++) {
+		if (subject->encounters[at].has_image)
+			error = export_add_image(call, snapshot, info, &subject->encounters[at],
+						 out, &bytes);
+	}
+	gallery_snapshot_close(snapshot);
+	while (at < subject->n && !subject->encounters[at].has_image)
+		at++;
+	*next = at < subject->n ? subject->encounters[at].id : "";
+	return error;
+}
+
+/* What the next part begins with, once this one is made. */
+struct cursor {
+	uint64_t entry;
+	const char *image;
+};
+
+static int export_fill(struct service_call *call, struct db_txn *txn,
+		       Biomatch__V1__SubjectExport *out, struct cursor *next)
+{
+	const Biomatch__V1__ExportSubjectRequest *request = (const void *)call->request.message;
+	struct gallery_subject subject;
+	struct gallery_info info;
+	const char *model;
+	int error = subject_load(call, request->gallery, request->subject_id, &info, &subject);
+
+	if (!error)
+		error = encounters_to_wire(call, &subject, &out->encounters, &out->n_encounters);
+	if (!error && !next->entry)
+		error = export_add_images(call, &info, &subject, out, &next->image);
+	if (!error && !request->first_entry && !*request->first_image)
+		error = cases_of_subject(call, txn, request->gallery, request->subject_id,
+					 &out->cases, &out->n_cases);
+	if (error)
+		return error;
+	model = model_of_gallery(call, &info);
+	out->format = (char *)(uintptr_t)EXPORT_FORMAT;
+	out->gallery = request->gallery;
+	out->subject_id = request->subject_id;
+	out->exported_by = call->client.uri;
+	out->made_at = time_to_wire(call, clock_wall_ms());
+	out->model = arena_strndup(&call->arena, model, strlen(model));
+	out->dimension = info.dim;
+	out->pseudonym.len = KEYS_PSEUDONYM_LEN;
+	out->pseudonym.data = call_alloc(call, KEYS_PSEUDONYM_LEN);
+	if (!out->made_at || !out->model || !out->pseudonym.data ||
+	    audit_entry_pseudonym(call->service->options.keys, request->gallery,
+				  request->subject_id, NULL, out->pseudonym.data))
+		return BM_ENOMEM;
+	return *next->image ? 0 : export_add_entries(call, txn, out, &next->entry);
+}
+
+/* Packs and seals; what was packed is wiped. */
+static int export_seal(struct service_call *call, const Biomatch__V1__SubjectExport *from,
+		       ProtobufCBinaryData *out)
+{
+	const struct wanted wanted = export_wanted(call);
+	uint8_t *packed, *sealed;
+	size_t packed_len, len;
+	int error = wire_pack(&from->base, &packed, &packed_len);
+
+	if (error)
+		return error;
+	error = envelope_seal_bytes((struct bytes){packed, packed_len}, wanted.recipient, &sealed,
+				    &len);
+	bytes_wipe(packed, packed_len);
+	free(packed);
+	/* It was a key when it was approved. */
+	if (error)
+		return error == BM_EKEY ? BM_ENOMEM : error;
+	out->data = (uint8_t *)arena_strndup(&call->arena, (const char *)sealed, len);
+	out->len = len;
+	free(sealed);
+	return out->data ? 0 : BM_ENOMEM;
+}
+
+static int export_subject(struct service_call *call, struct outcome *outcome)
+{
+	const Biomatch__V1__ExportSubjectRequest *request = (const void *)call->request.message;
+	Biomatch__V1__ExportSubjectResponse *out =
+		call_message(call, &biomatch__v1__export_subject_response__descriptor);
+	Biomatch__V1__SubjectExport *held =
+		call_message(call, &biomatch__v1__subject_export__descriptor);
+	struct cursor next = {request->first_entry, request->first_image};
+	struct gallery_note approval;
+	struct db_txn txn;
+	int error;
+
+	if (!out || !held)
+		return BM_ENOMEM;
+	error = db_begin_read(call->service->options.db, &txn);
+	if (error)
+		return error;
+	error = approval_find(call, &txn, &approval);
+	held->approved_by = approval.text;
+	if (!error)
+		error = export_fill(call, &txn, held, &next);
+	db_abort(&txn);
+	if (!error)
+		error = export_seal(call, held, &out->sealed);
+	out->next_entry = next.entry;
+	out->next_image = (char *)(uintptr_t)next.image;
+	outcome->response = &out->base;
+	return error;
+}
+
+const struct rpc export_subject_rpc = {
+	.path = "/biomatch.v1.AdminService/ExportSubject",
+	.operation = POLICY_ADMIN,
+	.request = &biomatch__v1__export_subject_request__descriptor,
+	.audit = true,
+	.prepare = export_subject_prepare,
+	.read = export_subject,
+};

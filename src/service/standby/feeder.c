@@ -1,0 +1,443 @@
+/*
+ * One thread feeds all streams. Each holds one message at a time and gets the next once its client
+ * has received that, so a slow standby costs no memory and keeps nobody waiting.
+ */
+#include "feeder.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "base/pulse.h"
+#include "service/core/ending.h"
+#include "store/db/db.h"
+
+#define FEED_STREAMS 16
+/* A message ends behind the change that reaches this, far below what clients take at once. */
+#define FEED_BYTES   ((size_t)1 << 20)
+#define FEED_CHANGES 1000
+#define FEED_MEMORY  ((size_t)1 << 20)
+/* After so long without a change a standby hears that there is none. */
+#define FEED_HEARTBEAT_NS (CLOCK_NS_PER_SEC / 2)
+
+struct feed_stream {
+	struct service_call *call; /* NULL for a free place */
+	uint64_t next;             /* the change that comes next */
+	int64_t sent_ns;
+	bool received, cancelled;
+};
+
+struct feeder {
+	struct service *service;
+	pthread_t thread;
+	struct pulse pulse;
+	struct arena arena; /* the thread's own */
+
+	pthread_mutex_t lock; /* of what follows */
+	pthread_cond_t changed;
+	struct feed_stream streams[FEED_STREAMS];
+	uint64_t head; /* the last change on disk */
+	bool draining, closing;
+};
+
+/* A change on its way into a message. */
+struct feed_item {
+	struct changes_entry entry;
+	Biomatch__V1__Change change;
+	Biomatch__V1__ChangePlace place;
+	Google__Protobuf__Timestamp time;
+};
+
+void place_to_wire(const struct changes_place *from, Biomatch__V1__ChangePlace *to)
+{
+	biomatch__v1__change_place__init(to);
+	to->sequence = from->sequence;
+	to->epoch = from->epoch;
+	to->hash = (ProtobufCBinaryData){CHANGES_HASH_LEN, (uint8_t *)(uintptr_t)from->hash};
+}
+
+int place_from_wire(const Biomatch__V1__ChangePlace *from, struct changes_place *out)
+{
+	if (!from || from->hash.len != CHANGES_HASH_LEN)
+		return BM_EPROTO;
+	*out = (struct changes_place){.sequence = from->sequence, .epoch = from->epoch};
+	memcpy(out->hash, from->hash.data, CHANGES_HASH_LEN);
+	return 0;
+}
+
+static ProtobufCBinaryData feed_bytes(struct bytes from)
+{
+	return (ProtobufCBinaryData){from.len, (uint8_t *)(uintptr_t)from.data};
+}
+
+static Biomatch__V1__Change *feed_item_to_wire(struct feed_item *item)
+{
+	biomatch__v1__change__init(&item->change);
+	google__protobuf__timestamp__init(&item->time);
+	place_to_wire(&item->entry.place, &item->place);
+	wire_set_time(&item->time, item->entry.time_ms);
+	item->change.place = &item->place;
+	item->change.time = &item->time;
+	item->change.sealed = feed_bytes(item->entry.sealed);
+	item->change.proof = feed_bytes(item->entry.proof);
+	return &item->change;
+}
+
+/* Adds the changes from `next` on, as many as fit into a message. */
+static int feed_read(struct arena *arena, struct db_txn *txn, uint64_t next, uint64_t last,
+		     Biomatch__V1__StreamChangesResponse *out)
+{
+	size_t n = last + 1 - next < FEED_CHANGES ? last + 1 - next : FEED_CHANGES, bytes = 0;
+	struct feed_item *items = arena_alloc(arena, (n + 1) * sizeof(*items));
+
+	out->changes = arena_alloc(arena, (n + 1) * sizeof(*out->changes));
+	if (!items || !out->changes)
+		return BM_ENOMEM;
+	for (; out->n_changes < n && bytes < FEED_BYTES; out->n_changes++) {
+		struct feed_item *item = &items[out->n_changes];
+		int error = changes_get(txn, next + out->n_changes, &item->entry);
+
+		if (error)
+			return error;
+		out->changes[out->n_changes] = feed_item_to_wire(item);
+		bytes += item->entry.sealed.len;
+	}
+	return 0;
+}
+
+/* Sends what comes next, or that there is nothing. */
+static int feed_send(struct feeder *feeder, const struct feed_stream *stream, uint64_t *n)
+{
+	Biomatch__V1__StreamChangesResponse out = BIOMATCH__V1__STREAM_CHANGES_RESPONSE__INIT;
+	Biomatch__V1__ChangePlace place;
+	struct changes_place head;
+	struct db_txn txn;
+	int error = db_begin_read(feeder->service->options.db, &txn);
+
+	if (error)
+		return error;
+	error = changes_head(&txn, &head);
+	if (!error)
+		error = feed_read(&feeder->arena, &txn, stream->next, head.sequence, &out);
+	if (!error) {
+		place_to_wire(&head, &place);
+		out.head = &place;
+		call_send(stream->call, &out.base);
+	}
+	db_abort(&txn);
+	arena_reset(&feeder->arena);
+	*n = out.n_changes;
+	return error;
+}
+
+/* Under the lock. */
+static unsigned feeder_count(const struct feeder *feeder)
+{
+	unsigned n = 0;
+
+	for (size_t i = 0; i < FEED_STREAMS; i++)
+		n += feeder->streams[i].call != NULL;
+	return n;
+}
+
+/* Under the lock: whether no call is left that could still change something. */
+static bool feeder_is_last(const struct feeder *feeder)
+{
+	struct service *service = feeder->service;
+	bool is_last;
+
+	pthread_mutex_lock(&service->lock);
+	is_last = service->open <= feeder_count(feeder);
+	pthread_mutex_unlock(&service->lock);
+	return is_last;
+}
+
+/* Under the lock: 0, or why a stream ends. A standby gets all changes before the daemon ends. */
+static int feeder_ends(const struct feeder *feeder, const struct feed_stream *stream)
+{
+	if (stream->cancelled)
+		return BM_ECANCELLED;
+	if (writer_role(feeder->service->options.writer) == WRITER_SUPERSEDED)
+		return BM_ESUPERSEDED;
+	return feeder->draining && stream->received && stream->next > feeder->head &&
+			       feeder_is_last(feeder)
+		       ? BM_EDRAIN
+		       : 0;
+}
+
+/* Under the lock: a stream with something to do; NULL for none. */
+static struct feed_stream *feeder_pick(struct feeder *feeder)
+{
+	int64_t now = clock_monotonic_ns();
+
+	for (struct feed_stream *s = feeder->streams; s < feeder->streams + FEED_STREAMS; s++) {
+		if (s->call && (feeder_ends(feeder, s) ||
+				(s->received && (s->next <= feeder->head ||
+						 now - s->sent_ns >= FEED_HEARTBEAT_NS))))
+			return s;
+	}
+	return NULL;
+}
+
+/* Feeds a stream, or ends it; under the lock, which is released meanwhile. */
+static void feeder_serve(struct feeder *feeder, struct feed_stream *stream)
+{
+	struct service_call *call = stream->call;
+	int error = feeder_ends(feeder, stream);
+	uint64_t n = 0;
+
+	if (!error) {
+		stream->received = false;
+		stream->sent_ns = clock_monotonic_ns();
+		pulse_expect(&feeder->pulse, stream->sent_ns);
+		pthread_mutex_unlock(&feeder->lock);
+		error = feed_send(feeder, stream, &n);
+		pthread_mutex_lock(&feeder->lock);
+		stream->next += n;
+	}
+	if (!error)
+		return;
+	/* The transport's thread finds the call no more. */
+	stream->call = NULL;
+	pthread_mutex_unlock(&feeder->lock);
+	call_end(call, error);
+	pthread_mutex_lock(&feeder->lock);
+}
+
+static void *feeder_run(void *arg)
+{
+	struct feeder *feeder = arg;
+
+	pthread_setname_np(pthread_self(), "changes");
+	pthread_mutex_lock(&feeder->lock);
+	for (;;) {
+		struct feed_stream *stream = feeder_pick(feeder);
+
+		if (stream)
+			feeder_serve(feeder, stream);
+		else if (feeder->closing)
+			break;
+		else
+			pulse_wait(&feeder->pulse, &feeder->changed, &feeder->lock,
+				   FEED_HEARTBEAT_NS);
+	}
+	pthread_mutex_unlock(&feeder->lock);
+	pulse_end(&feeder->pulse);
+	return NULL;
+}
+
+/* On the writer's thread. */
+static void feeder_committed(void *ctx, uint64_t position)
+{
+	struct feeder *feeder = ctx;
+
+	pthread_mutex_lock(&feeder->lock);
+	feeder->head = position;
+	pthread_cond_signal(&feeder->changed);
+	pthread_mutex_unlock(&feeder->lock);
+}
+
+int feeder_open(struct service *service, struct feeder **out)
+{
+	struct feeder *feeder = calloc(1, sizeof(*feeder));
+
+	if (!feeder)
+		return BM_ENOMEM;
+	feeder->service = service;
+	feeder->head = writer_position(service->options.writer);
+	pulse_init(&feeder->pulse);
+	arena_init(&feeder->arena, FEED_MEMORY);
+	pthread_mutex_init(&feeder->lock, NULL);
+	pthread_cond_init(&feeder->changed, NULL);
+	if (pthread_create(&feeder->thread, NULL, feeder_run, feeder)) {
+		pthread_cond_destroy(&feeder->changed);
+		pthread_mutex_destroy(&feeder->lock);
+		free(feeder);
+		return BM_ENOMEM;
+	}
+	writer_listen(service->options.writer, feeder_committed, feeder);
+	*out = feeder;
+	return 0;
+}
+
+/* Sets a flag that the thread looks at. */
+static void feeder_tell(struct feeder *feeder, bool *flag)
+{
+	pthread_mutex_lock(&feeder->lock);
+	*flag = true;
+	pthread_cond_signal(&feeder->changed);
+	pthread_mutex_unlock(&feeder->lock);
+}
+
+void feeder_drain(struct feeder *feeder)
+{
+	feeder_tell(feeder, &feeder->draining);
+}
+
+void feeder_close(struct feeder *feeder)
+{
+	if (!feeder)
+		return;
+	writer_listen(feeder->service->options.writer, NULL, NULL);
+	feeder_tell(feeder, &feeder->closing);
+	pthread_join(feeder->thread, NULL);
+	arena_deinit(&feeder->arena);
+	pthread_cond_destroy(&feeder->changed);
+	pthread_mutex_destroy(&feeder->lock);
+	free(feeder);
+}
+
+uint32_t feeder_late_ms(const struct feeder *feeder)
+{
+	return pulse_late_ms(&feeder->pulse, clock_monotonic_ns());
+}
+
+unsigned feeder_streams(struct feeder *feeder)
+{
+	unsigned n;
+
+	pthread_mutex_lock(&feeder->lock);
+	n = feeder_count(feeder);
+	pthread_mutex_unlock(&feeder->lock);
+	return n;
+}
+
+static int changes_prepare(struct service_call *call)
+{
+	const Biomatch__V1__StreamChangesRequest *request = (const void *)call->request.message;
+	struct changes_place place;
+	int error = call_allow(call, request->purpose, NULL);
+
+	if (!error && request->after && place_from_wire(request->after, &place))
+		error = call_fail(call, BM_EINVAL, "after.hash", NULL);
+	return error;
+}
+
+/* Whoever comes with a later epoch than this log has followed the daemon that leads now. */
+static int changes_check_epoch(struct service_call *call, struct db_txn *txn, uint64_t epoch)
+{
+	const struct writer *writer = call->service->options.writer;
+	struct writer_log_stat log;
+	struct changes_place head;
+	int error = changes_head(txn, &head);
+
+	if (error)
+		return error;
+	/* Nobody takes the lead of daemons that share a log. */
+	writer_log_stat(writer, &log);
+	if (epoch > head.epoch && log.is_shared)
+		return BM_EDIVERGED;
+	if (epoch > head.epoch) {
+		log_error("superseded", "by=%s epoch=%llu", call->client.uri,
+			  (unsigned long long)epoch);
+		changes_set_role(txn, CHANGES_SUPERSEDED);
+		return BM_ESUPERSEDED;
+	}
+	/* What it wrote after its epoch ended belongs to no history. */
+	return writer_role_in(writer, txn) == WRITER_SUPERSEDED ? BM_ESUPERSEDED : 0;
+}
+
+/* The first change to send. */
+static int changes_find_next(struct db_txn *txn, const Biomatch__V1__StreamChangesRequest *request,
+			     uint64_t *next)
+{
+	struct changes_place base, head, after;
+	int error = changes_base(txn, &base);
+
+	if (!error && request->after) {
+		*next = request->after->sequence + 1;
+		error = place_from_wire(request->after, &after);
+		return error ? error : changes_find(txn, &after);
+	}
+	if (!error)
+		error = changes_head(txn, &head);
+	if (error)
+		return error;
+	*next = request->first ? request->first : base.sequence + 1;
+	if (*next <= base.sequence)
+		return BM_EPRUNED;
+	return *next > head.sequence + 1 ? BM_EDIVERGED : 0;
+}
+
+/* A refusal is an outcome: it must not undo that the lead is lost. */
+static int changes_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
+{
+	const Biomatch__V1__StreamChangesRequest *request = (const void *)call->request.message;
+	int error = changes_check_epoch(call, txn, request->after ? request->after->epoch : 0);
+
+	if (!error)
+		error = changes_find_next(txn, request, call->state);
+	if (error != BM_ESUPERSEDED && error != BM_EPRUNED && error != BM_EDIVERGED)
+		return error;
+	outcome->verdict = "REFUSED";
+	outcome->reason = error;
+	return 0;
+}
+
+/* From here on the feeder's thread ends the call. */
+static int changes_open(struct service_call *call)
+{
+	struct feeder *feeder = call->service->feeder;
+	struct feed_stream *stream = feeder->streams;
+	int error = BM_EBUSY;
+
+	pthread_mutex_lock(&feeder->lock);
+	while (stream < feeder->streams + FEED_STREAMS && stream->call)
+		stream++;
+	if (feeder->draining)
+		error = BM_EDRAIN;
+	/* Whoever leaves from here on finds the stream. */
+	else if (call_given_up(call))
+		error = BM_ECANCELLED;
+	else if (stream < feeder->streams + FEED_STREAMS)
+		error = 0;
+	if (!error) {
+		*stream = (struct feed_stream){
+			.call = call, .next = *(uint64_t *)call->state, .received = true};
+		pthread_cond_signal(&feeder->changed);
+	}
+	pthread_mutex_unlock(&feeder->lock);
+	return error;
+}
+
+/* The client has all that was sent, or has gone. A stream that was ended is not there any more. */
+static void changes_note(struct service_call *call, bool is_gone)
+{
+	struct feeder *feeder = call->service->feeder;
+
+	pthread_mutex_lock(&feeder->lock);
+	for (struct feed_stream *s = feeder->streams; s < feeder->streams + FEED_STREAMS; s++) {
+		if (s->call == call) {
+			s->received = true;
+			s->cancelled |= is_gone;
+			pthread_cond_signal(&feeder->changed);
+		}
+	}
+	pthread_mutex_unlock(&feeder->lock);
+}
+
+static void changes_received(struct service_call *call)
+{
+	changes_note(call, false);
+}
+
+static void changes_cancel(struct service_call *call)
+{
+	changes_note(call, true);
+}
+
+const struct rpc stream_changes_rpc = {
+	.path = "/biomatch.v1.AdminService/StreamChanges",
+	.operation = POLICY_FOLLOW,
+	.request = &biomatch__v1__stream_changes_request__descriptor,
+	.state_size = sizeof(uint64_t), /* the first change to send */
+	.prepare = changes_prepare,
+	.apply = changes_apply,
+	.audit = true,
+	.stream =
+		&(const struct rpc_stream){
+			.open = changes_open,
+			.sent = changes_received,
+			.cancel = changes_cancel,
+		},
+};

@@ -1,0 +1,27 @@
+/*
+ * The change log as a stream, for standbys (docs/standby.md).
+ */
+#ifndef SERVICE_STANDBY_FEEDER_H
+#define SERVICE_STANDBY_FEEDER_H
+
+#include "biomatch/v1/admin_service.pb-c.h"
+#include "service/core/call.h"
+#include "store/changes/changes.h"
+
+extern const struct rpc stream_changes_rpc;
+
+int feeder_open(struct service *service, struct feeder **out) BM_MUST_CHECK;
+/* Ends every stream once it has all changes; no new ones begin. */
+void feeder_drain(struct feeder *feeder);
+void feeder_close(struct feeder *feeder);
+/* Streams under way. */
+unsigned feeder_streams(struct feeder *feeder);
+/* Of its thread, see pulse.h. */
+uint32_t feeder_late_ms(const struct feeder *feeder);
+
+/* The message borrows the hash. */
+void place_to_wire(const struct changes_place *from, Biomatch__V1__ChangePlace *to);
+/* BM_EPROTO where it is none. */
+int place_from_wire(const Biomatch__V1__ChangePlace *from, struct changes_place *out) BM_MUST_CHECK;
+
+#endif

@@ -1,0 +1,86 @@
+/*
+ * The thread between the writer and the shared log, as the files of this module see it.
+ */
+#ifndef STORE_WRITER_LOG_THREAD_H
+#define STORE_WRITER_LOG_THREAD_H
+
+#include <stdatomic.h>
+#include <sys/eventfd.h>
+
+#include "group.h"
+#include "store/sharedlog/sharedlog.h"
+
+/* Changes of counts of attempts; while the log is away, of so many names. */
+#define COUNTS_MAX 4096
+struct counts {
+	struct sharedlog_attempts list[COUNTS_MAX];
+	size_t n;
+};
+
+struct log_thread {
+	struct writer *writer;
+	struct writer_sharing options;
+	struct sharedlog *log;
+	pthread_t thread;
+
+	pthread_mutex_t lock; /* of all up to nodes_ns */
+	int wake_fd;          /* can be read once there is work */
+	struct writer_job *head, **tail;
+	unsigned waiting;
+	bool closing;
+	struct counts waiting_counts;
+	struct sharedlog_node nodes[SHAREDLOG_MAX_NODES]; /* as they were read at nodes_ns */
+	size_t n_nodes;
+	int64_t nodes_ns;
+
+	/* For others to read. */
+	atomic_bool joined; /* before, not even a decision can be written */
+	atomic_int fault;   /* 0, or why this node can never follow again */
+	atomic_bool connected;
+	atomic_bool ready;        /* by the daemon's own word */
+	_Atomic int64_t fresh_ns; /* when this node had all that the log had */
+	_Atomic uint64_t head_sequence, audit_sequence;
+
+	/* The thread's own. */
+	struct {
+		const struct sharedlog_view *view; /* NULL for none */
+		uint64_t after;
+		int64_t asked_ns;
+	} ahead;                   /* what was read while a round applied what comes before */
+	struct counts sent_counts; /* with the commit under way */
+	struct member *group;      /* taken from the queue */
+	struct requests_record *known;
+	unsigned n;
+	bool must_settle; /* a commit is in doubt, if only from before the start */
+	bool is_behind;   /* there is more to read or to bring than one commit takes */
+	/* The disk is so slow that for so many rounds the writer's thread comes before the lock. */
+	unsigned thread_first;
+	int64_t beat_ns; /* the last */
+	int error;       /* that kept this node from following, logged once */
+	int64_t renewed_ns;
+	int renewal_error; /* that kept a dated key on this node, logged once */
+};
+
+/*
+ * Brings the store and the log together, before this node writes anything. BM_ELOG where the log
+ * cannot be reached; any other error is for a person to mend.
+ */
+int log_thread_join(struct log_thread *sharing, char message[WRITER_MESSAGE_MAX]) BM_MUST_CHECK;
+
+/* Ends the thread's sleep. Of an eventfd, this fails only where the thread is woken already. */
+static inline void log_thread_wake(const struct log_thread *sharing)
+{
+	(void)eventfd_write(sharing->wake_fd, 1);
+}
+
+/* Attempts that the log does not have yet (counts.c): adds them to its next commit. */
+bool log_thread_has_counts(struct log_thread *sharing);
+void log_thread_add_counts(struct log_thread *sharing);
+/* Tells what was read with the last look at the log. */
+void log_thread_tell_counts(struct log_thread *sharing);
+
+/* What the next commits say of this node, and what others have said (nodes.c). */
+void log_thread_describe(struct log_thread *sharing);
+void log_thread_note_nodes(struct log_thread *sharing, const struct sharedlog_view *view);
+
+#endif
