@@ -296,6 +296,13 @@ int embed(struct face_engine *engine, const sight &in, unsigned wanted, struct f
 
 	if (align_find_transform(in.faces[0].landmarks, by))
 		return BM_EFACESMALL;
+	/* A network with another side sees the same part; pixel centres stay pixel centres. */
+	const double zoom = static_cast<double>(model.width) / ALIGN_SIDE;
+	for (auto &row : by) {
+		for (double &value : row)
+			value *= zoom;
+		row[2] += (zoom - 1) / 2;
+	}
 	std::vector<const char *> names = {nullptr};
 	if (model.inner)
 		names.push_back(model.inner);

@@ -296,8 +296,8 @@ static int read_embedding(struct pack_open *open, const struct yaml_value *map, 
 	int error = read_fields(open, map, FIELDS(fields), to);
 	const struct pack_model *model = &open->pack.embedding;
 
-	if (!error && (model->width != 112 || model->height != 112))
-		error = FAIL(open, map, "faces are aligned to 112 by 112 pixels");
+	if (!error && model->width != model->height)
+		error = FAIL(open, map, "faces are aligned to a square, such as 112 by 112 pixels");
 	return error;
 }
 
@@ -606,7 +606,7 @@ int pack_load_manifest(struct pack_open *open)
 		{"recognisability", read_recognisability, offsetof(struct pack, recognisability),
 		 true},
 		{"crowds", read_crowds, 0, true},
-		{"calibration", read_calibration, 0, false},
+		{"calibration", read_calibration, 0, true},
 	};
 	const struct yaml_value *root = yaml_tree_root(open->tree);
 	struct pack *pack = &open->pack;

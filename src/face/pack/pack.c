@@ -31,7 +31,7 @@ static int open_manifest(struct pack_open *open, const char *dir)
 	return error ? error : pack_load_manifest(open);
 }
 
-int pack_open(const char *dir, bool verify, struct pack **out, char message[PACK_MESSAGE_LEN])
+int pack_open_draft(const char *dir, bool verify, struct pack **out, char message[PACK_MESSAGE_LEN])
 {
 	struct pack_open *open = calloc(1, sizeof(*open));
 	int error = BM_ENOMEM;
@@ -54,6 +54,25 @@ int pack_open(const char *dir, bool verify, struct pack **out, char message[PACK
 	if (open)
 		pack_close(&open->pack);
 	return error == BM_ECONF ? BM_EPACK : error;
+}
+
+int pack_open(const char *dir, bool verify, struct pack **out, char message[PACK_MESSAGE_LEN])
+{
+	struct pack *pack;
+	int error = pack_open_draft(dir, verify, &pack, message);
+
+	if (error)
+		return error;
+	if (pack->calibration_len) {
+		*out = pack;
+		return 0;
+	}
+	pack_close(pack);
+	snprintf(message, PACK_MESSAGE_LEN,
+		 "%.360s/manifest.yaml: calibration is missing; make one with biomatch calibrate "
+		 "--write",
+		 dir);
+	return BM_EPACK;
 }
 
 void pack_close(struct pack *pack)

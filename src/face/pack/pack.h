@@ -128,7 +128,7 @@ struct pack {
 	enum pack_landmarks landmarks_kind;
 	float landmarks_margin; /* the crop is the box grown by this factor */
 
-	struct pack_model embedding; /* aligned to the 112x112 ArcFace template */
+	struct pack_model embedding; /* aligned to the ArcFace template, scaled to its side */
 
 	/* Two or more logits, the first of a live face; no part of what a template is made by. */
 	struct pack_model liveness;
@@ -163,6 +163,10 @@ extern "C" {
  */
 int pack_open(const char *dir, bool verify, struct pack **out,
 	      char message[PACK_MESSAGE_LEN]) BM_MUST_CHECK;
+/* The same for a pack that may have no calibration yet: it makes templates, but has no thresholds.
+ */
+int pack_open_draft(const char *dir, bool verify, struct pack **out,
+		    char message[PACK_MESSAGE_LEN]) BM_MUST_CHECK;
 void pack_close(struct pack *pack);
 
 /*

@@ -131,7 +131,7 @@ static int open_engine(const char *pack_dir, enum face_precision precision,
 {
 	char message[PACK_MESSAGE_LEN] = "";
 	struct pack *pack;
-	int error = pack_open(pack_dir, true, &pack, message);
+	int error = pack_open_draft(pack_dir, true, &pack, message);
 
 	if (error) {
 		snprintf(why, FACEWORKER_WHY_LEN, "pack: %.240s", message);

@@ -692,13 +692,24 @@ static void gate_free(struct gate *gate)
 	free(gate);
 }
 
+/* The report's threshold: the strictest there is where the calibration ends above the target. */
+static int gate_find_threshold(struct gate *gate)
+{
+	double smallest;
+
+	if (!pack_threshold(gate->pack, GATE_TARGET_FMR, &gate->threshold, &smallest))
+		return 0;
+	printf("Measured at an FMR of %g: the calibration does not support %g.\n\n", smallest,
+	       GATE_TARGET_FMR);
+	return pack_threshold(gate->pack, smallest, &gate->threshold, &smallest);
+}
+
 int gate_make(const struct pack *pack, const struct look_how *how, const char *clean,
 	      const char *faulty, const char *source, bool write)
 {
 	struct gate *gate = calloc(1, sizeof(*gate));
 	struct pack made = *pack;
 	float *weights = NULL;
-	double smallest;
 	int error;
 
 	if (!gate)
@@ -709,10 +720,9 @@ int gate_make(const struct pack *pack, const struct look_how *how, const char *c
 			BM_EINVAL,
 			"the manifest names no map: add \"recognisability: {layer: "
 			"NAME}\", the embedding network's last that has more than a pixel");
-	else if (pack_threshold(pack, GATE_TARGET_FMR, &gate->threshold, &smallest))
-		error = complain(BM_EINVAL, "the calibration does not support an FMR of %g",
-				 GATE_TARGET_FMR);
 	else
+		error = gate_find_threshold(gate);
+	if (!error)
 		error = gate_look(gate, how, clean, faulty);
 	gate->dim = gate->clean_looks.n_features + 1;
 	weights = calloc(gate->dim, sizeof(*weights));
