@@ -40,7 +40,7 @@ HEADERS_score := score.h code.h
 LIBS_score    := -lm
 
 DEPS_accuracy    := base score
-HEADERS_accuracy := accuracy.h rates.h
+HEADERS_accuracy := accuracy.h det.h rates.h
 
 DEPS_document := base
 LIBS_document := -lexpat

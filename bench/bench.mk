@@ -111,8 +111,7 @@ $B/bench/audit: bench/audit.c $(foreach d,writer audit $(call linked,writer) $(c
 # Searches through the daemon, and the endpoints of a deployment.
 OBJ_serve := fill
 OBJ_soak  := process
-OBJ_fleet := fill process transact tally line timeline
-$B/bench/fleet: $B/obj/tools/calibrate/plot.c.o
+OBJ_fleet := fill process transact tally line timeline plot
 define remote_rule
 $B/bench/$1: $(patsubst %,$B/obj/bench/%.c.o,$1 remote set $(OBJ_$1)) \
 		$(foreach d,gallery client $(call linked,gallery) $(call linked,client),$B/lib/lib$d.a)

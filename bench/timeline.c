@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "fleet.h"
-#include "tools/calibrate/plot.h"
+#include "plot.h"
 
 #define WIDTH           960
 #define LEFT            64.0

@@ -2,13 +2,6 @@
 
 #include <math.h>
 
-/* The DET chart, in pixels. */
-#define DET_WIDTH  680.0
-#define DET_HEIGHT 380.0
-#define DET_LEFT   64.0
-#define DET_TOP    14.0
-#define DET_BOTTOM 46.0
-
 /* An interval in a table. */
 #define RANGE_WIDTH 98.0
 
@@ -33,121 +26,25 @@ void chart_text(FILE *out, const char *text)
 	}
 }
 
-/* "0.001 %" for a power of ten. */
-static void chart_decade(int exponent, char out[32])
-{
-	snprintf(out, 32, "%.*f %%", exponent < -2 ? -2 - exponent : 0, pow(10, exponent + 2));
-}
+_Static_assert(RATES_POINTS <= ACCURACY_MAX_POINTS, "a curve has room for every target");
 
-/* Where a rate is between the ends of a scale, 0 to 1. */
-static double scale_at(const struct scale *scale, double rate)
-{
-	double at = (log10(rate) - scale->low) / (scale->high - scale->low);
-
-	return fmin(fmax(at, 0), 1);
-}
-
-void chart_widen(struct scale *scale, double rate)
-{
-	if (rate <= 0)
-		return;
-	scale->low = (int)fmin(scale->low, floor(log10(rate)));
-	scale->high = (int)fmax(scale->high, fmin(ceil(log10(rate) - 0.1), 0));
-}
-
-static double det_x(const struct scale *scale, double rate)
-{
-	return DET_LEFT + scale_at(scale, rate) * (DET_WIDTH - DET_LEFT - 16);
-}
-
-static double det_y(const struct scale *scale, double rate)
-{
-	return DET_HEIGHT - DET_BOTTOM -
-	       scale_at(scale, rate) * (DET_HEIGHT - DET_BOTTOM - DET_TOP);
-}
-
-static void det_axes(FILE *out, const struct scale *fmr, const struct scale *fnmr)
-{
-	char text[32];
-
-	for (int e = fmr->low; e <= fmr->high; e++) {
-		double x = det_x(fmr, pow(10, e));
-
-		chart_decade(e, text);
-		fprintf(out,
-			"<path class=grid d=\"M%.1f %.1fV%.1f\"/>"
-			"<text x=%.1f y=%.1f text-anchor=middle>%s</text>\n",
-			x, DET_TOP, DET_HEIGHT - DET_BOTTOM, x, DET_HEIGHT - DET_BOTTOM + 17, text);
-	}
-	for (int e = fnmr->low; e <= fnmr->high; e++) {
-		double y = det_y(fnmr, pow(10, e));
-
-		chart_decade(e, text);
-		fprintf(out,
-			"<path class=grid d=\"M%.1f %.1fH%.1f\"/>"
-			"<text x=%.1f y=%.1f text-anchor=end>%s</text>\n",
-			DET_LEFT, y, DET_WIDTH - 16, DET_LEFT - 7, y + 4, text);
-	}
-	fprintf(out,
-		"<text class=axis x=%.1f y=%.1f text-anchor=middle>False match rate</text>"
-		"<text class=axis transform=\"translate(13 %.1f)rotate(-90)\" "
-		"text-anchor=middle>False non-match rate</text>\n",
-		(DET_LEFT + DET_WIDTH) / 2, DET_HEIGHT - 8, (DET_HEIGHT - DET_BOTTOM) / 2);
-}
-
-/* Points without an error on one side have no place on the scales. */
-static bool det_point(const struct view *view, size_t point, struct rates_figure *fnmr,
-		      struct rates_figure *fmr)
-{
-	view_rates(view, point, fnmr, fmr);
-	return fnmr->errors > 0 && fmr->errors > 0;
-}
-
-static void det_curve(FILE *out, const struct view *view, size_t index, const struct scale *x,
-		      const struct scale *y)
-{
-	struct rates_figure fnmr, fmr;
-	bool begun = false;
-
-	fprintf(out, "<path class=\"curve c%zu\" d=\"", index);
-	for (size_t i = 0; i < view->targets && i < RATES_POINTS; i++) {
-		if (!det_point(view, i, &fnmr, &fmr))
-			continue;
-		fprintf(out, "%c%.1f %.1f", begun ? 'L' : 'M', det_x(x, fmr.rate.rate),
-			det_y(y, fnmr.rate.rate));
-		begun = true;
-	}
-	fputs("\"/>\n", out);
-	if (det_point(view, RATES_AS_DECIDED, &fnmr, &fmr))
-		fprintf(out, "<circle class=\"dot c%zu\" cx=%.1f cy=%.1f r=4.5 />\n", index,
-			det_x(x, fmr.rate.rate), det_y(y, fnmr.rate.rate));
-}
-
-/* Both intervals at every point of the first curve, as a cross. */
-static void det_intervals(FILE *out, const struct view *view, const struct scale *x,
-			  const struct scale *y)
+static struct accuracy_point chart_point(const struct view *view, size_t point)
 {
 	struct rates_figure fnmr, fmr;
 
-	fputs("<path class=cross d=\"", out);
-	for (size_t i = 0; i < view->targets && i < RATES_POINTS; i++) {
-		if (!det_point(view, i, &fnmr, &fmr))
-			continue;
-		fprintf(out, "M%.1f %.1fH%.1fM%.1f %.1fV%.1f", det_x(x, fmr.rate.low),
-			det_y(y, fnmr.rate.rate), det_x(x, fmr.rate.high), det_x(x, fmr.rate.rate),
-			det_y(y, fnmr.rate.low), det_y(y, fnmr.rate.high));
-	}
-	fputs("\"/>\n", out);
+	view_rates(view, point, &fnmr, &fmr);
+	if (fnmr.errors <= 0 || fmr.errors <= 0)
+		return (struct accuracy_point){0};
+	return (struct accuracy_point){.fmr = fmr.rate, .fnmr = fnmr.rate};
 }
 
-static void det_legend(FILE *out, const struct view *const *views, size_t n, bool of_models)
+static void chart_legend(FILE *out, const struct view *const *views, size_t n, bool of_models)
 {
 	fputs("<p class=legend>", out);
 	for (size_t i = 0; i < n; i++) {
-		fprintf(out,
-			"<span><svg width=26 height=10 aria-hidden=true><path class=\"curve c%zu\" "
-			"d=\"M1 5H25\"/></svg> ",
-			i);
+		fputs("<span>", out);
+		det_write_key(out, i);
+		fputc(' ', out);
 		chart_text(out, of_models                  ? views[i]->model
 				: views[i]->by == VIEW_ALL ? "all endpoints"
 							   : views[i]->name);
@@ -158,36 +55,27 @@ static void det_legend(FILE *out, const struct view *const *views, size_t n, boo
 
 void chart_det(FILE *out, const struct view *const *views, size_t n, bool of_models)
 {
-	struct scale x = {-3, -1}, y = {-2, -1};
-	struct rates_figure fnmr, fmr;
+	struct det_curve curves[DET_CURVES] = {0};
 
 	for (size_t i = 0; i < n; i++) {
 		for (size_t p = 0; p < views[i]->targets && p < RATES_POINTS; p++) {
-			if (!det_point(views[i], p, &fnmr, &fmr))
-				continue;
-			chart_widen(&x, fmr.rate.rate);
-			chart_widen(&y, fnmr.rate.rate);
+			const struct accuracy_point point = chart_point(views[i], p);
+
+			if (point.fmr.rate > 0)
+				curves[i].points[curves[i].n++] = point;
 		}
+		curves[i].marked = chart_point(views[i], RATES_AS_DECIDED);
 	}
-	fprintf(out,
-		"<svg class=det viewBox=\"0 0 %.0f %.0f\" role=img aria-label=\"DET curves: the "
-		"false non-match rate over the false match rate\">\n",
-		DET_WIDTH, DET_HEIGHT);
-	det_axes(out, &x, &y);
-	if (n)
-		det_intervals(out, views[0], &x, &y);
-	for (size_t i = n; i-- > 0;)
-		det_curve(out, views[i], i, &x, &y);
-	fputs("</svg>\n", out);
-	det_legend(out, views, n, of_models);
+	det_write_svg(out, &(struct det){.curves = curves, .n = n}, false);
+	chart_legend(out, views, n, of_models);
 }
 
 void chart_name_scale(const struct scale *scale, char out[64])
 {
 	char low[32], high[32];
 
-	chart_decade(scale->low, low);
-	chart_decade(scale->high, high);
+	scale_name_decade(scale->low, low);
+	scale_name_decade(scale->high, high);
 	snprintf(out, 64, "%.*s to %s", (int)strcspn(low, " "), low, high);
 }
 
@@ -239,7 +127,7 @@ static void trend_month(FILE *out, const struct chart_month *month, double x, do
 	if (f->trials > 0)
 		fprintf(out, "<path class=whisker d=\"M%.1f %.1fV%.1f\"/>", x, low, high);
 	if (f->errors > 0)
-		fprintf(out, "<circle class=\"dot c0\" cx=%.1f cy=%.1f r=3.4 />", x,
+		fprintf(out, "<circle class=dot cx=%.1f cy=%.1f r=3.4 />", x,
 			10 + height * (1 - fmin(f->rate.rate / top, 1)));
 }
 

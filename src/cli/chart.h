@@ -2,10 +2,8 @@
 #ifndef CLI_CHART_H
 #define CLI_CHART_H
 
+#include "match/accuracy/det.h"
 #include "monthly.h"
-
-/* Curves in one chart; a page has as many colours. */
-#define CHART_CURVES 7
 
 /* A rate as people write it: "0.52 %", two digits that count. */
 void chart_percent(double rate, char out[32]);
@@ -14,12 +12,6 @@ void chart_text(FILE *out, const char *text);
 
 /* The FNMR over the FMR, for all targets: a DET curve for each view; of models, or of endpoints. */
 void chart_det(FILE *out, const struct view *const *views, size_t n, bool of_models);
-/* Decades, as exponents of ten. */
-struct scale {
-	int low, high;
-};
-/* Makes room for a rate; a scale that is {0, -12} has none yet. */
-void chart_widen(struct scale *scale, double rate);
 /* "0.01 to 10 %" */
 void chart_name_scale(const struct scale *scale, char out[64]);
 /* A rate with its interval, beside that of all. */

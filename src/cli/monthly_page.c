@@ -42,19 +42,8 @@ static const char page_style[] =
 	"tr.own td{background:#eef4fa;font-weight:600}"
 	"svg{display:block;width:100%;height:auto}"
 	"svg text{font:11px system-ui,\"Segoe UI\",Roboto,\"Noto Sans\",sans-serif;fill:#5a6875}"
-	"svg .axis{fill:#17212b;font-size:12px}"
 	".grid{stroke:#e1e6eb;fill:none}"
-	".curve{fill:none;stroke-width:1.8;stroke-linejoin:round}"
-	".curve.c0{stroke-width:2.8}"
-	".cross{stroke:#9db9d3;stroke-width:1;fill:none}"
-	".dot{stroke:#fff;stroke-width:1.2}"
-	".c0{stroke:#1f5f99}.c1{stroke:#c2410c;stroke-dasharray:7 3}.c2{stroke:#1b7448;"
-	"stroke-dasharray:2 3}.c3{stroke:#7c3aed;stroke-dasharray:10 3 2 3}.c4{stroke:#b8860b;"
-	"stroke-dasharray:5 5}.c5{stroke:#be185d;stroke-dasharray:12 4}.c6{stroke:#475569;"
-	"stroke-dasharray:1 4}"
-	".dot.c0{fill:#1f5f99}.dot.c1{fill:#c2410c}.dot.c2{fill:#1b7448}.dot.c3{fill:#7c3aed}"
-	".dot.c4{fill:#b8860b}.dot.c5{fill:#be185d}.dot.c6{fill:#475569}"
-	".dot{stroke:#fff!important;stroke-dasharray:none!important}"
+	".dot{fill:#1f5f99;stroke:#fff;stroke-width:1.2}"
 	".legend{display:flex;flex-wrap:wrap;gap:2px 18px;font-size:12.5px;margin:4px 0 0 64px}"
 	".legend svg{display:inline-block;width:26px;height:10px}"
 	".range{width:98px;height:16px}.range path{stroke:#1f5f99;stroke-width:1.6}"
@@ -156,11 +145,11 @@ static void page_officers(FILE *out, const struct view *all)
 
 static void page_det(FILE *out, const struct monthly *monthly, const struct view *all)
 {
-	const struct view *views[CHART_CURVES] = {all};
+	const struct view *views[DET_CURVES] = {all};
 	size_t n = 1;
 
 	for (const struct view *v = NULL;
-	     n < CHART_CURVES && (v = monthly_next(monthly, VIEW_CLASS, all, v));)
+	     n < DET_CURVES && (v = monthly_next(monthly, VIEW_CLASS, all, v));)
 		views[n++] = v;
 	/* One class is all there is. */
 	if (n == 2)
@@ -213,8 +202,8 @@ static void page_widen(struct scale *scale, const struct rates_figure *f)
 {
 	if (f->errors <= 0)
 		return;
-	chart_widen(scale, f->rate.low);
-	chart_widen(scale, f->rate.high);
+	scale_widen(scale, f->rate.low);
+	scale_widen(scale, f->rate.high);
 }
 
 /* In place of what a table is by: of all models, with their classes, sites and suppliers. */
@@ -306,10 +295,10 @@ static void page_views(FILE *out, const struct monthly *monthly, const struct vi
 /* Several models beside each other, in what they decided or in a trial. */
 static void page_models(FILE *out, const struct monthly *monthly, const struct view *first)
 {
-	const struct view *views[CHART_CURVES];
+	const struct view *views[DET_CURVES];
 	size_t n = 0;
 
-	for (const struct view *v = first; v && v->by == VIEW_ALL && n < CHART_CURVES;
+	for (const struct view *v = first; v && v->by == VIEW_ALL && n < DET_CURVES;
 	     v = monthly_next_in_part(monthly, v))
 		views[n++] = v;
 	if (n < 2)

@@ -70,8 +70,8 @@ int templates_write(const char *path, const struct pack *pack, const struct pict
 int templates_read(const char *path, const struct pack *pack, struct pictures *pictures,
 		   struct looks *looks) BM_MUST_CHECK;
 
-/* The trade of the two errors on logarithmic axes, as PATH.svg and PATH.png. */
-int det_draw(const char *path, const struct accuracy *a, const char *title) BM_MUST_CHECK;
+/* Writes the DET chart as DIR/det.svg and DIR/det.png. */
+int figure_write(const char *dir, const struct pack *pack, const struct accuracy *a) BM_MUST_CHECK;
 
 /* Rows and scores as the service compares them: with the pack's gate and its margins. */
 struct gated {

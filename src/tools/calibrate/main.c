@@ -178,7 +178,7 @@ static int write_manifest(const struct options *o, const struct accuracy *a)
 
 static int write_files(const struct options *o, const struct pack *pack, const struct accuracy *a)
 {
-	char path[4096], title[256], *text = NULL;
+	char path[4096], *text = NULL;
 	size_t size;
 	FILE *memory = open_memstream(&text, &size);
 	int error = memory ? 0 : BM_ENOMEM;
@@ -193,10 +193,7 @@ static int write_files(const struct options *o, const struct pack *pack, const s
 	if (!error)
 		error = manifest_write(path, text, size);
 	free(text);
-	snprintf(path, sizeof(path), "%s/det", o->output);
-	snprintf(title, sizeof(title), "%s: %llu mates, %llu non-mates", pack->model,
-		 (unsigned long long)a->mates, (unsigned long long)a->non_mates);
-	return error ? error : det_draw(path, a, title);
+	return error ? error : figure_write(o->output, pack, a);
 }
 
 /* How many pictures gave no template, and why. */

@@ -1,8 +1,8 @@
 /*
  * Plots on logarithmic axes with cairo: what the pictures in docs/ have in common.
  */
-#ifndef TOOLS_CALIBRATE_PLOT_H
-#define TOOLS_CALIBRATE_PLOT_H
+#ifndef BENCH_PLOT_H
+#define BENCH_PLOT_H
 
 #include <cairo/cairo.h>
 
