@@ -6,6 +6,7 @@ import sys
 import yaml
 
 import commands
+import configuration
 from text import Files, SourceError
 
 
@@ -15,7 +16,7 @@ def main() -> None:
     check = parser.parse_args().check
     files = Files()
     try:
-        for part in (commands,):
+        for part in (commands, configuration):
             part.generate(files)
     except (SourceError, OSError, yaml.YAMLError) as error:
         sys.exit(str(error))

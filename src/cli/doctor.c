@@ -303,7 +303,7 @@ static unsigned long doctor_daemon_files(void)
 
 static void doctor_descriptors(struct doctor *d)
 {
-	const unsigned long wanted = d->conf->server.max_connections + CONNECTION_FILES;
+	const unsigned long wanted = d->conf->least_connections + CONNECTION_FILES;
 	unsigned long files = doctor_daemon_files();
 
 	if (!files)

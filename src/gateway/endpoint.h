@@ -16,6 +16,7 @@
 #include "base/conf/table.h"
 #include "biomatch/client.h"
 #include "biomatch/error.h"
+#include "options.gen.h"
 
 #define ENDPOINT_MESSAGE_LEN 512
 
@@ -41,27 +42,8 @@ int endpoint_main(const struct endpoint_program *program, int argc, char **argv)
 
 /* The section `service` of a configuration. */
 struct endpoint_service {
-	char *target, *certificate, *private_key, *ca;
-	char *server_name; /* NULL for the target's host */
-	char *purpose;
-	unsigned connections;
-	uint32_t timeout; /* ms */
+	ENDPOINT_SERVICE_FIELDS;
 };
-
-/* Its rows in the table of options of a struct that has it as `service`: see conf_table.h. */
-#define ENDPOINT_SERVICE_OPTION(values, key, kind, ...)                                            \
-	{                                                                                          \
-		"service", #key, CONF_##kind, offsetof(struct values, service.key), __VA_ARGS__    \
-	}
-#define ENDPOINT_SERVICE_OPTIONS(values, standard_purpose)                                         \
-	ENDPOINT_SERVICE_OPTION(values, target, LISTEN, "localhost:8443", NULL, NULL),             \
-		ENDPOINT_SERVICE_OPTION(values, certificate, FILE_PATH, "client.pem", NULL, NULL), \
-		ENDPOINT_SERVICE_OPTION(values, private_key, FILE_PATH, "client.key", NULL, NULL), \
-		ENDPOINT_SERVICE_OPTION(values, ca, FILE_PATH, "ca.pem", NULL, NULL),              \
-		ENDPOINT_SERVICE_OPTION(values, server_name, TEXT_MAYBE, "", NULL, NULL),          \
-		ENDPOINT_SERVICE_OPTION(values, purpose, TEXT, standard_purpose, NULL, NULL),      \
-		ENDPOINT_SERVICE_OPTION(values, connections, COUNT, "4", "1", "64"),               \
-		ENDPOINT_SERVICE_OPTION(values, timeout, DURATION, "30s", "100ms", "10m")
 
 struct endpoint_method {
 	const char *path;

@@ -10,7 +10,6 @@
 
 #include "base/log.h"
 #include "base/parse.h"
-#include "base/processors.h"
 
 /* What an option's value is, and where it stands. */
 struct value {
@@ -37,9 +36,15 @@ fail_value(const struct conf_table *l, const struct value *v, const char *format
 			 v->option->key, reason);
 }
 
+static bool conf_allows_auto(const struct conf_option *option)
+{
+	return option->min && option->standard && !strcmp(option->standard, "auto");
+}
+
 static int fail_range(const struct conf_table *l, const struct value *v, const char *what)
 {
-	return fail_value(l, v, "\"%.64s\" is not %s from %s to %s", v->text, what, v->option->min,
+	return fail_value(l, v, "\"%.64s\" is not %s%s from %s to %s", v->text,
+			  conf_allows_auto(v->option) ? "\"auto\" or " : "", what, v->option->min,
 			  v->option->max);
 }
 
@@ -49,6 +54,21 @@ static int store_text(const struct conf_table *l, const struct value *v, const c
 
 	*field = strdup(text);
 	return *field ? 0 : BM_ENOMEM;
+}
+
+static int conf_read_choice(const struct conf_table *l, const struct value *v)
+{
+	char all[YAML_MESSAGE_LEN / 2] = "";
+
+	for (const char *const *choice = v->option->choices; *choice; choice++) {
+		size_t len = strlen(all);
+
+		if (!strcmp(v->text, *choice))
+			return store_text(l, v, v->text);
+		snprintf(all + len, sizeof(all) - len, "%s\"%s\"", len ? " or " : "", *choice);
+	}
+	return yaml_fail(l->tree, v->at, l->message, "%s.%s is %s", v->option->section,
+			 v->option->key, all);
 }
 
 static int read_listen(const struct conf_table *l, const struct value *v)
@@ -157,14 +177,8 @@ static int conf_read_count(const struct conf_table *l, const struct value *v)
 	uint64_t min = strtoull(v->option->min, NULL, 10), max = strtoull(v->option->max, NULL, 10);
 	uint64_t n;
 
-	if (v->option->kind == CONF_COUNT_CPU && !strcmp(v->text, "auto")) {
-		n = processors_count();
-		n = n > max ? max : n;
-	} else if (parse_uint(v->text, min, max, &n)) {
-		return fail_range(l, v,
-				  v->option->kind == CONF_COUNT_CPU ? "\"auto\" or a whole number"
-								    : "a whole number");
-	}
+	if (parse_uint(v->text, min, max, &n))
+		return fail_range(l, v, "a whole number");
 	*(unsigned *)field_of(l, v->option) = (unsigned)n;
 	return 0;
 }
@@ -200,6 +214,10 @@ static int read_duration(const struct conf_table *l, const struct value *v)
 
 static int conf_read_value(const struct conf_table *l, const struct value *v)
 {
+	if (conf_allows_auto(v->option) && !strcmp(v->text, "auto"))
+		return 0;
+	if (v->option->choices)
+		return conf_read_choice(l, v);
 	switch (v->option->kind) {
 	case CONF_LISTEN:
 	case CONF_LISTEN_MAYBE:
@@ -212,7 +230,6 @@ static int conf_read_value(const struct conf_table *l, const struct value *v)
 	case CONF_RULES:
 		return read_rules(l, v);
 	case CONF_COUNT:
-	case CONF_COUNT_CPU:
 		return conf_read_count(l, v);
 	case CONF_SIZE:
 		return read_size(l, v);
@@ -284,8 +301,7 @@ static int load_option(const struct conf_table *l, const struct conf_option *opt
 /* Whether the table has a section, or with a key that option of it. */
 static bool conf_has(const struct conf_table *l, const char *section, const char *key)
 {
-	for (const struct conf_option *o = l->schema->options;
-	     o < l->schema->options + l->schema->n; o++) {
+	for (const struct conf_option *o = l->schema->options; o->section; o++) {
 		if (!strcmp(o->section, section) && (!key || !strcmp(o->key, key)))
 			return true;
 	}
@@ -332,7 +348,7 @@ static int conf_table_fill(struct conf_table *l)
 	error = l->values ? yaml_tree_open(l->path, &l->tree, l->message) : BM_ENOMEM;
 	if (!error)
 		error = check_keys(l);
-	for (size_t i = 0; !error && i < l->schema->n; i++)
+	for (size_t i = 0; !error && l->schema->options[i].section; i++)
 		error = load_option(l, &l->schema->options[i]);
 	if (!error)
 		error = l->schema->check(l);
@@ -362,10 +378,9 @@ int conf_table_read(const struct conf_schema *schema, const char *path, void **v
 
 void conf_table_free(const struct conf_schema *schema, void *values)
 {
-	for (size_t i = 0; i < schema->n; i++) {
+	for (size_t i = 0; schema->options[i].section; i++) {
 		switch (schema->options[i].kind) {
 		case CONF_COUNT:
-		case CONF_COUNT_CPU:
 		case CONF_SIZE:
 		case CONF_DURATION:
 		case CONF_BOOL:

@@ -29,9 +29,8 @@ enum conf_kind {
 	CONF_TEXT,      /* char * */
 	CONF_TEXT_MAYBE, /* as CONF_TEXT; NULL where the file does not say it */
 	CONF_RULES,      /* char *: as CONF_TEXT_MAYBE, or a mapping as "KEY=WORD KEY=WORD" */
-	CONF_COUNT,      /* unsigned */
-	CONF_COUNT_CPU,  /* unsigned; "auto" for one per processor */
-	CONF_SIZE,       /* uint64_t, bytes */
+	CONF_COUNT,      /* unsigned; 0 for "auto", if that is the default */
+	CONF_SIZE,       /* uint64_t, bytes; "auto" in the same way */
 	CONF_DURATION,   /* uint32_t, ms */
 	CONF_BOOL,       /* bool */
 	CONF_LEVEL,      /* enum log_level */
@@ -43,14 +42,14 @@ struct conf_option {
 	size_t offset;        /* in the struct of values */
 	const char *standard; /* what holds where the file says nothing; NULL: it must say */
 	const char *min, *max;
+	const char *const *choices; /* of a text, ending with NULL; NULL for any */
 };
 
 struct conf_table;
 
 struct conf_schema {
-	const struct conf_option *options;
-	size_t n;
-	size_t size; /* of the struct of values */
+	const struct conf_option *options; /* ends with a row without a section */
+	size_t size;                       /* of the struct of values */
 	/* What holds for options together: fails by conf_refuse. */
 	int (*check)(const struct conf_table *table);
 };

@@ -6,37 +6,6 @@
 #include "base/conf/table.h"
 #include "base/file.h"
 
-#define OPTION(section, key, kind, ...)                                                            \
-	{                                                                                          \
-#section, #key, CONF_##kind, offsetof(struct mosip_options, section.key),          \
-			__VA_ARGS__                                                                \
-	}
-
-static const struct conf_option mosip_option_table[] = {
-	OPTION(broker, address, LISTEN, "localhost:61613", NULL, NULL),
-	OPTION(broker, tls, BOOL, "false", NULL, NULL),
-	OPTION(broker, ca, FILE_MAYBE, "", NULL, NULL),
-	OPTION(broker, user, TEXT_MAYBE, "", NULL, NULL),
-	OPTION(broker, password, FILE_MAYBE, "", NULL, NULL),
-	OPTION(broker, inbound, TEXT, "/queue/mosip-to-abis", NULL, NULL),
-	OPTION(broker, outbound, TEXT, "/queue/abis-to-mosip", NULL, NULL),
-	OPTION(broker, prefetch, COUNT, "100", "1", "1000"),
-	OPTION(broker, heartbeat, DURATION, "10s", "1s", "10m"),
-	OPTION(datashare, allow, TEXT, NULL, NULL, NULL),
-	OPTION(datashare, ca, FILE_MAYBE, "", NULL, NULL),
-	OPTION(datashare, key, FILE_MAYBE, "", NULL, NULL),
-	OPTION(datashare, login, TEXT_MAYBE, "", NULL, NULL),
-	OPTION(datashare, app, TEXT, "regproc", NULL, NULL),
-	OPTION(datashare, client, TEXT, "mosip-abis-client", NULL, NULL),
-	OPTION(datashare, secret, FILE_MAYBE, "", NULL, NULL),
-	OPTION(datashare, timeout, DURATION, "30s", "100ms", "10m"),
-	OPTION(datashare, max_size, SIZE, "32MiB", "64KiB", "256MiB"),
-	ENDPOINT_SERVICE_OPTIONS(mosip_options, "mosip"),
-	OPTION(data, gallery, TEXT, "people", NULL, NULL),
-	OPTION(ops, listen, LISTEN, "127.0.0.1:8448", NULL, NULL),
-	OPTION(log, level, LEVEL, "info", NULL, NULL),
-};
-
 #define MAX_SECRET 1024
 
 static int mosip_options_check(const struct conf_table *table)
@@ -50,8 +19,7 @@ static int mosip_options_check(const struct conf_table *table)
 }
 
 static const struct conf_schema mosip_option_schema = {
-	.options = mosip_option_table,
-	.n = sizeof(mosip_option_table) / sizeof(mosip_option_table[0]),
+	.options = mosip_options_rows,
 	.size = sizeof(struct mosip_options),
 	.check = mosip_options_check,
 };

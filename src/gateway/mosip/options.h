@@ -1,5 +1,5 @@
 /*
- * The configuration of biomatch-mosip, config/mosip.yaml, where each option is explained.
+ * The configuration of biomatch-mosip. options.yaml defines and explains each option.
  *
  * Thread: any, once open.  Errors: BM_ECONF with file, line and reason; BM_ENOMEM.
  * Owns: all texts, until mosip_options_close.
@@ -9,35 +9,10 @@
 
 #include "base/log.h"
 #include "gateway/endpoint.h"
+#include "options.gen.h"
 
 struct mosip_options {
-	struct {
-		char *address;
-		bool tls;
-		char *ca;              /* NULL for those of the system */
-		char *user, *password; /* NULL for none; the second is a file */
-		char *inbound, *outbound;
-		unsigned prefetch;
-		uint32_t heartbeat; /* ms */
-	} broker;
-	struct {
-		char *allow;
-		char *ca, *key;              /* NULL for those of the system, and for no key */
-		char *login;                 /* NULL for none */
-		char *app, *client, *secret; /* the last is a file */
-		uint32_t timeout;            /* ms */
-		uint64_t max_size;
-	} datashare;
-	struct endpoint_service service;
-	struct {
-		char *gallery;
-	} data;
-	struct {
-		char *listen;
-	} ops;
-	struct {
-		enum log_level level;
-	} log;
+	MOSIP_OPTIONS_FIELDS;
 };
 
 int mosip_options_open(const char *path, struct mosip_options **out,

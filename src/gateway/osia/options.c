@@ -4,40 +4,6 @@
 
 #include "base/conf/table.h"
 
-#define OPTION(section, key, kind, ...)                                                            \
-	{                                                                                          \
-#section, #key, CONF_##kind, offsetof(struct osia_options, section.key),           \
-			__VA_ARGS__                                                                \
-	}
-
-static const struct conf_option option_table[] = {
-	OPTION(server, listen, LISTEN, "0.0.0.0:8446", NULL, NULL),
-	OPTION(server, certificate, FILE_PATH, "server.pem", NULL, NULL),
-	OPTION(server, private_key, FILE_PATH, "server.key", NULL, NULL),
-	OPTION(server, client_ca, FILE_MAYBE, "", NULL, NULL),
-	OPTION(server, origins, TEXT_MAYBE, "", NULL, NULL),
-	OPTION(server, max_connections, COUNT, "64", "1", "4096"),
-	OPTION(server, max_body, SIZE, "28MiB", "64KiB", "64MiB"),
-	OPTION(server, request, DURATION, "30s", "100ms", "10m"),
-	OPTION(token, jwks, FILE_PATH, "jwks.json", NULL, NULL),
-	OPTION(token, issuer, TEXT, NULL, NULL, NULL),
-	OPTION(token, audience, TEXT, NULL, NULL, NULL),
-	ENDPOINT_SERVICE_OPTIONS(osia_options, "osia"),
-	OPTION(data, galleries, TEXT, NULL, NULL, NULL),
-	OPTION(data, other, TEXT, "refuse", NULL, NULL),
-	OPTION(data, images, BOOL, "false", NULL, NULL),
-	OPTION(callbacks, allow, TEXT_MAYBE, "", NULL, NULL),
-	OPTION(callbacks, path, PATH_MAYBE, "", NULL, NULL),
-	OPTION(callbacks, key, FILE_MAYBE, "", NULL, NULL),
-	OPTION(callbacks, ca, FILE_MAYBE, "", NULL, NULL),
-	OPTION(callbacks, attempts, COUNT, "10", "1", "100"),
-	OPTION(callbacks, interval, DURATION, "10s", "100ms", "1h"),
-	OPTION(callbacks, timeout, DURATION, "10s", "100ms", "1m"),
-	OPTION(callbacks, keep, DURATION, "1d", "1m", "30d"),
-	OPTION(ops, listen, LISTEN, "127.0.0.1:8447", NULL, NULL),
-	OPTION(log, level, LEVEL, "info", NULL, NULL),
-};
-
 /* Cuts the list of galleries into names. */
 static int options_read_galleries(const struct conf_table *table, struct osia_options *o)
 {
@@ -86,9 +52,6 @@ static int options_check(const struct conf_table *table)
 	int error;
 
 	o->ignore_other = !strcmp(o->data.other, "ignore");
-	if (!o->ignore_other && strcmp(o->data.other, "refuse"))
-		return conf_refuse(table, "data", "other",
-				   "data.other is \"refuse\" or \"ignore\"");
 	if (o->callbacks.allow && (!o->callbacks.path || !o->callbacks.key))
 		return conf_refuse(table, "callbacks", "allow",
 				   "callbacks.allow needs callbacks.%s",
@@ -98,8 +61,7 @@ static int options_check(const struct conf_table *table)
 }
 
 static const struct conf_schema option_schema = {
-	.options = option_table,
-	.n = sizeof(option_table) / sizeof(option_table[0]),
+	.options = osia_options_rows,
 	.size = sizeof(struct osia_options),
 	.check = options_check,
 };

@@ -34,14 +34,14 @@ static void test_affinity(void **state)
 	assert_int_equal(WEXITSTATUS(status), 1);
 }
 
-static void put_limit(const char *groups, const char *group, const char *limit)
+static void put_limit(const char *groups, const char *group, const char *setting, const char *limit)
 {
 	char path[256];
 	FILE *file;
 
 	snprintf(path, sizeof(path), "%s%s", groups, group);
-	assert_true(!mkdir(path, 0700) || !*group);
-	strcat(path, "/cpu.max");
+	assert_true(!mkdir(path, 0700) || !access(path, F_OK));
+	strcat(path, setting);
 	file = fopen(path, "we");
 	assert_non_null(file);
 	fputs(limit, file);
@@ -56,13 +56,17 @@ static void test_control_groups(void **state)
 	(void)state;
 	assert_non_null(mkdtemp(groups));
 	assert_int_equal(processors_limit(groups, "/"), UINT_MAX);
-	put_limit(groups, "", "400000 100000\n");
-	put_limit(groups, "/pod", "150000 100000\n");
-	put_limit(groups, "/pod/service", "max 100000\n");
+	put_limit(groups, "", "/cpu.max", "400000 100000\n");
+	put_limit(groups, "/pod", "/cpu.max", "150000 100000\n");
+	put_limit(groups, "/pod/service", "/cpu.max", "max 100000\n");
 	assert_int_equal(processors_limit(groups, "/"), 4);
 	assert_int_equal(processors_limit(groups, "/pod"), 2);
 	assert_int_equal(processors_limit(groups, "/pod/service"), 2);
 	assert_int_equal(processors_limit(groups, "/other/service"), 4);
+	assert_int_equal(processors_memory_limit(groups, "/pod/service"), UINT64_MAX);
+	put_limit(groups, "/pod", "/memory.max", "8589934592\n");
+	put_limit(groups, "/pod/service", "/memory.max", "max\n");
+	assert_int_equal(processors_memory_limit(groups, "/pod/service"), UINT64_C(8) << 30);
 	snprintf(command, sizeof(command), "rm -r %s", groups);
 	assert_int_equal(system(command), 0);
 }

@@ -1,0 +1,528 @@
+# The options of biomatchd, by section. `make generated` writes the fields of struct conf, the table that reads them,
+# biomatchd.yaml(5) and config/biomatchd.yaml from this file. The gateways' options.yaml have the same form.
+#
+#   kind      an enum conf_kind (table.h), in lower case
+#   default   without one, an option is required, unless its kind ends in _maybe or is rules. A count or size whose
+#             default is auto gets its value in machine.c
+#   range     [least, most] of a count, size or duration
+#   choices   the words that a text may be
+#   tuning    true: the manual has it under TUNING
+#   shipped   the daemon's shipped file has it: under this comment or, with true, under that of the option before
+#   example   its value in the shipped file, where it has no default
+#   text      for the manual
+
+server:
+  title: the network
+  options:
+    listen:
+      kind: listen
+      default: 0.0.0.0:8443
+      shipped: Address and port of the gRPC service.
+      text: >-
+        Address and port of the gRPC service; port 0 uses any free one. Brackets for IPv6, as in "[::]:8443". Not used
+        when systemd passes a listening socket.
+    certificate:
+      kind: file_path
+      default: pki/server.pem
+      shipped: The service's certificate, its key, and the CAs of its clients. `biomatch init` makes them.
+      text: The service's certificate chain, PEM. Read again on SIGHUP.
+    private_key:
+      kind: file_path
+      default: pki/server.key
+      shipped: true
+      text: >-
+        The private key of the certificate, PEM, not encrypted. Only its owner should be able to read it (mode 0600),
+        otherwise the log has a warning; a key that belongs to root may be readable by the daemon's group. Read again on
+        SIGHUP.
+    client_ca:
+      kind: file_path
+      default: pki/ca.pem
+      shipped: true
+      text: >-
+        The CAs whose client certificates are accepted, PEM: the root, and every intermediate CA, at most three between
+        an endpoint and the root. Read again on SIGHUP.
+    crl:
+      kind: file_maybe
+      shipped: The revocation lists of those CAs. Without them, revocation is not checked.
+      example: pki/crl.pem
+      text: >-
+        Revocation lists of the client CAs, PEM. Read again on SIGHUP, and within seconds of a change of the file. Every
+        one of the CAs, root and intermediate, needs a list in it; see REVOCATION in biomatchd(8). Without this option,
+        revocation is not checked.
+    threads:
+      kind: count
+      default: auto
+      range: [1, 64]
+      tuning: true
+      text: Threads that serve connections. `auto` is one for every four processors, and 2 at least.
+    max_connections:
+      kind: count
+      default: auto
+      range: [1, 100000]
+      tuning: true
+      text: >-
+        Connections at one time; further ones wait. One endpoint may hold a quarter of them (never fewer than 8), and
+        more while a quarter of all is free. `auto` is one for each 4 MiB of memory, up to a quarter of the limit on
+        open files, and 4096 at least.
+    max_streams:
+      kind: count
+      default: 64
+      range: [1, 1000]
+      tuning: true
+      text: Calls in flight on one connection.
+    max_message:
+      kind: size
+      default: 21MiB
+      range: [64KiB, 64MiB]
+      tuning: true
+      text: One request message. Two pictures of the largest size (10 MiB) fit into the default.
+    max_connection_bytes:
+      kind: size
+      default: 64MiB
+      range: [64KiB, 1GiB]
+      tuning: true
+      text: >-
+        Bytes of requests without an answer yet, and of answers not yet read, on one connection; no less than
+        `max_message`.
+    max_total_bytes:
+      kind: size
+      default: auto
+      range: [64KiB, 64GiB]
+      tuning: true
+      text: >-
+        The same over all connections; no less than `max_connection_bytes`. One endpoint may hold at most a quarter of
+        them (never less than max_connection_bytes). `auto` is a sixteenth of the memory, and 1GiB at least.
+    connection_share:
+      kind: count
+      default: 5
+      range: [1, 100]
+      tuning: true
+      text: >-
+        The share of a thread's time, in per cent, that one connection may use beyond bursts of 5 ms. A connection that
+        needs more waits between its turns. Raise it for a client that loads a whole register through one connection.
+    handshake:
+      kind: duration
+      default: 5s
+      range: [100ms, 1m]
+      tuning: true
+      text: From the accepted connection to the end of the TLS handshake.
+    idle:
+      kind: duration
+      default: 10m
+      range: [1s, 7d]
+      text: >-
+        A connection without calls is closed after this. Streams that only watch the service's health do not count. A
+        stream of messages on which nothing moves ends after the same time.
+    request:
+      kind: duration
+      default: 30s
+      range: [100ms, 10m]
+      tuning: true
+      text: From a call's headers to the last byte of its request.
+    stall:
+      kind: duration
+      default: 30s
+      range: [100ms, 10m]
+      tuning: true
+      text: >-
+        How long a client may leave its answers unread. Then its call is reset if the stream's window is closed, or the
+        connection is closed if nothing can be written to it.
+    drain:
+      kind: duration
+      default: 20s
+      range: [0s, 10m]
+      text: >-
+        Time that open calls have to finish when the daemon stops. A client that keeps it waiting for a quarter of this,
+        with a request that does not arrive or answers that it does not read, is not waited for.
+    queue:
+      kind: count
+      default: 256
+      range: [1, 65536]
+      tuning: true
+      text: >-
+        Calls waiting for each kind of work (faces, reading, searching), counted separately for lanes, kiosks and bulk
+        work. When the queue is full, new calls get RESOURCE_EXHAUSTED. A lane or kiosk endpoint may hold at most a
+        quarter of the queue (never fewer than 8 places). Endpoints take turns.
+    wait:
+      kind: duration
+      default: 250ms
+      range: [10ms, 10m]
+      text: >-
+        The longest that a call of a lane or kiosk may wait for its turn. If the calls before it would take longer, it
+        gets RESOURCE_EXHAUSTED at once. Bulk work waits until its deadline.
+    reflection:
+      kind: bool
+      default: true
+      text: Whether clients can read the protos from the service (gRPC server reflection).
+
+ops:
+  title: the operators' pages
+  options:
+    listen:
+      kind: listen
+      default: 127.0.0.1:8444
+      shipped: "The live page, /metrics and /readyz, without authentication: loopback or a management network only."
+      text: >-
+        Address and port of the HTTP pages described in biomatchd(8); port 0 uses any free one, which the log names as
+        `ops_port`. Plain HTTP without authentication or personal data: keep it on the loopback interface or a
+        management network.
+    names:
+      kind: text_maybe
+      text: >-
+        Further host names for the pages that browsers show, separated by commas. A request with another name in its
+        Host header gets 421, so that a foreign web page cannot read them through an operator's browser. IP addresses,
+        localhost and the machine's own name, short and fully qualified, are always accepted. `/metrics`, `/healthz` and
+        `/readyz` are answered under any name.
+
+officers:
+  title: the officers' page
+  options:
+    listen:
+      kind: listen_maybe
+      shipped: The page on which officers decide cases.
+      example: 0.0.0.0:8445
+      text: >-
+        Address and port of the page on which officers decide cases, for browsers with a client certificate of
+        `server.client_ca`. Certificates, revocation and the limits of time are those of `server`. Without this option
+        there is no page.
+    purpose:
+      kind: text
+      default: casework
+      text: >-
+        The purpose under which the page calls. The policy must give its operation `cases` to the officers' endpoints,
+        and `image` if they are to see the pictures on file.
+
+store:
+  title: the database
+  options:
+    path:
+      kind: dir_write
+      default: /var/lib/biomatchd
+      shipped: "On a local, encrypted disk. Keep a copy of store.key elsewhere: without it, the store is lost."
+      text: >-
+        Directory of the database; must exist and belong to the daemon's user. A local disk, never NFS; an encrypted
+        volume.
+    map_size:
+      kind: size
+      default: auto
+      range: [16MiB, 64TiB]
+      tuning: true
+      text: >-
+        The largest size of the database. Address space, not memory or disk: choose it large. Enrolment is refused while
+        an eighth of it, 1 GiB at most, is left: that is reserved for decisions and deletions. Read again on SIGHUP: a
+        larger value is applied at once, a smaller one at the next start. `auto` is the size of the file system, up to
+        1TiB where the address space allows it, and 64GiB at least.
+    key:
+      kind: key_path
+      default: store.key
+      text: >-
+        The store key: 32 random bytes, mode 0600 (`biomatch cert key FILE`), and up to 15 more of them, the generations
+        that galleries may be moved to (`biomatch key add FILE`). Read again on SIGHUP, for generations that were added.
+        Default: the systemd credential "store.key" if there is a credentials directory, otherwise store.key beside this
+        file. If you lose it, the store is lost.
+    queue:
+      kind: count
+      default: 1024
+      range: [1, 65536]
+      tuning: true
+      text: Writes waiting for the writer.
+    max_group:
+      kind: count
+      default: 256
+      range: [1, 4096]
+      tuning: true
+      text: Writes that one commit may hold.
+    scrub:
+      kind: bool
+      default: true
+      text: >-
+        Whether deleted data are overwritten in the database file. With false they stay on disk until their place is
+        used again. Only a database library whose file format biomatchd does not know calls for false: the daemon then
+        refuses to start and says so. After a time with false, the next start with true reads the whole file once.
+    log:
+      kind: text
+      default: local
+      choices: [local, postgresql]
+      text: >-
+        Who keeps the log of changes: `local` for this store alone, or `postgresql` for several daemons that hold the
+        same galleries and each take every call. The options of `store.postgresql` are for the latter.
+
+store.postgresql:
+  title: the shared log
+  options:
+    conninfo:
+      kind: text_maybe
+      text: >-
+        How to reach the database, as libpq reads it. Name all servers, with `target_session_attrs=read-write`, and keep
+        a password in a `passfile`. Needed for `store.log: postgresql`.
+    node:
+      kind: text_maybe
+      text: "This daemon's name among them. No other has it, and it stays. Needed for `store.log: postgresql`."
+    max_group:
+      kind: count
+      default: 256
+      range: [1, 1024]
+      tuning: true
+      text: Writes that one commit of the log may hold.
+    patience:
+      kind: duration
+      default: 5s
+      range: [500ms, 1m]
+      text: How long a write waits for the log. Then it is answered LOG_UNAVAILABLE, to be repeated.
+    max_age:
+      kind: duration
+      default: 40s
+      range: [3s, 1d]
+      text: >-
+        How old what this daemon reads may be while it cannot reach the log. Then it answers LOG_STALE. Choose more than
+        a failover of PostgreSQL takes.
+    allow_single:
+      kind: bool
+      default: false
+      text: Whether a server without a synchronous standby will do. With `true`, whatever it alone has is lost with it.
+    peers:
+      kind: text_maybe
+      text: >-
+        The gRPC addresses of all nodes, separated by commas: they search large galleries together. The list may be the
+        same on each. Without it, each searches alone.
+    share_from:
+      kind: count
+      default: 1000000
+      range: [1, 4000000000]
+      tuning: true
+      text: Galleries with at least so many references are searched together. Smaller ones are found faster alone.
+    dated_key:
+      kind: file_maybe
+      text: >-
+        The dated key: 32 random bytes, mode 0600 (`biomatch cert key FILE`), the same on every node at the beginning.
+        The daemon replaces the file, so it has to be where the daemon may write, and not that of the store key. With
+        it, nothing opens what was erased from the log after `store.postgresql.erase_within`, not even the store key.
+        Either all nodes have one from the log's beginning, or none.
+    erase_within:
+      kind: duration
+      default: 30d
+      range: [1h, 40d]
+      text: >-
+        With a dated key: after this time, nobody can recover erased data from PostgreSQL's files or their backups.
+
+face:
+  title: the face workers
+  options:
+    pack:
+      kind: dir_read
+      shipped: The model pack, a second one that is being introduced, and the program that runs them.
+      example: /usr/local/share/biomatch/packs/faceplugin-0.0.1
+      text: >-
+        The model pack's directory. OpenCV runs models with operators that are not built in, which takes longer; the log
+        names them (model_runs_in_opencv).
+    staged:
+      kind: path_maybe
+      shipped: true
+      example: /usr/local/share/biomatch/packs/NEXT
+      text: The pack of a second model that is being tried or introduced.
+    staged_workers:
+      kind: count
+      default: 1
+      range: [1, 256]
+      tuning: true
+      text: Worker processes of that model, beside those of face.workers. Each needs as much memory as one of these.
+    program:
+      kind: program
+      default: /usr/local/libexec/biomatch-face
+      shipped: true
+      text: The face worker's program.
+    workers:
+      kind: count
+      default: auto
+      range: [1, 256]
+      tuning: true
+      text: "Worker processes: pictures processed at one time. `auto` is one for each processor."
+    start:
+      kind: duration
+      default: 30s
+      range: [1s, 10m]
+      tuning: true
+      text: Time a worker has to load its models.
+    run:
+      kind: duration
+      default: 5s
+      range: [100ms, 1m]
+      tuning: true
+      text: Time a worker has for one picture; then it is killed and replaced.
+    max_memory:
+      kind: size
+      default: 4GiB
+      range: [512MiB, 64GiB]
+      tuning: true
+      text: >-
+        Address space of each of a worker's processes. It is reserved at the start. Where vm.overcommit_memory is 2, the
+        kernel counts all of it as used, so set less there.
+    max_resident:
+      kind: size
+      default: 1GiB
+      range: [256MiB, 64GiB]
+      tuning: true
+      text: "Has no effect: a process ends with its picture. Accepted because files of earlier versions have it."
+    precision:
+      kind: text
+      default: auto
+      choices: [auto, f32]
+      tuning: true
+      text: >-
+        auto computes templates in bfloat16 where the processor has it, which is faster; f32 never does. Templates of
+        both can be compared.
+
+match:
+  title: scoring
+  options:
+    readers:
+      kind: count
+      default: auto
+      range: [1, 64]
+      tuning: true
+      text: Threads for one-to-one work on the store. `auto` is one for every four processors, and 2 at least.
+    scanners:
+      kind: count
+      default: auto
+      range: [1, 256]
+      tuning: true
+      text: Threads for searches. `auto` is one for each processor.
+    kernel:
+      kind: text
+      default: auto
+      tuning: true
+      text: >-
+        Scoring instructions: auto for the fastest of this machine, or portable, avx2, avx512, neon. All give the same
+        scores.
+
+policy:
+  title: rights
+  options:
+    file:
+      kind: file_path
+      default: policy.yaml
+      shipped: Which endpoint may do what.
+      text: Which endpoint may do what. Read again on SIGHUP.
+    activation:
+      kind: text
+      default: file
+      choices: [file, two_persons]
+      shipped: With two_persons, one person proposes a change and another approves it.
+      text: >-
+        How the policy changes: file, whenever the file is read again, or two_persons. Then the file is only the first
+        version; one person proposes each later one, and another approves it at another endpoint. The same on all nodes
+        of a shared log.
+
+documents:
+  title: trust in passports
+  options:
+    csca:
+      kind: path_maybe
+      shipped: The certificates of the states whose passports are accepted, from `biomatch csca import`.
+      example: pki/csca
+      text: >-
+        The CSCA certificates of the states whose passports are accepted, link certificates among them, and revocation
+        lists: a file in PEM or DER, or a directory of such files, as `biomatch csca import` writes it. Read again on
+        SIGHUP, and when the file or the directory changes. Without them, no document is checked.
+    crl:
+      kind: path_maybe
+      text: >-
+        Further revocation lists: a file or a directory. Read again on SIGHUP, and when the file or the directory
+        changes.
+    revocation:
+      kind: rules
+      text: >-
+        What happens where no revocation list of a state is valid: `hard` (the result is UNDETERMINED), `soft` (the
+        finding REVOCATION_UNCHECKED is reported), or `off` (revocation is not checked). A mapping sets exceptions by
+        country: {default: soft, DE: hard}. Default: `hard` where `documents.crl` is set, otherwise `soft`.
+    sha1:
+      kind: rules
+      text: >-
+        What happens to documents signed with SHA-1: `refuse` (NOT_AUTHENTIC) or `refer` (UNDETERMINED if all else is
+        right), with exceptions like those of documents.revocation. Default: `refuse`.
+
+audit:
+  title: the audit log
+  options:
+    key:
+      kind: key_path
+      default: audit.key
+      text: >-
+        The key that signs the audit log: 32 random bytes, mode 0600 (`biomatch cert audit OUT` makes it with its public
+        key). Default: the systemd credential "audit.key" if there is a credentials directory, otherwise audit.key
+        beside this file.
+    checkpoint:
+      kind: duration
+      default: 10m
+      range: [1s, 1d]
+      tuning: true
+      text: Time between signed entries.
+    replicate:
+      kind: text
+      default: behind
+      choices: [behind, before]
+      text: >-
+        With `store.log: postgresql`, when the entry of a decision reaches the log: behind its answer, within about a
+        second, or before it. With before, no decision is made while the log cannot be written.
+    unshipped:
+      kind: count
+      default: 100000
+      range: [1000, 100000000]
+      tuning: true
+      text: Entries that the log may lack. Beyond that, decisions are answered LOG_UNAVAILABLE.
+
+follow:
+  title: being a standby
+  options:
+    leader:
+      kind: text_maybe
+      text: The daemon whose changes are followed, HOST:PORT. Without it, this daemon leads.
+    certificate:
+      kind: file_maybe
+      text: This daemon's endpoint certificate, PEM. Needed with a leader.
+    private_key:
+      kind: file_maybe
+      text: >-
+        The private key of that certificate, PEM, under the same conditions as `server.private_key`. Needed with a
+        leader.
+    ca:
+      kind: file_maybe
+      text: The CA of the leader's certificate, PEM. Needed with a leader.
+    server_name:
+      kind: text_maybe
+      text: The name in the leader's certificate, where it is not HOST.
+    purpose:
+      kind: text_maybe
+      text: The purpose of its calls. Needed with a leader, whose policy must allow it to `follow`.
+    max_age:
+      kind: duration
+      default: 10s
+      range: [2s, 1d]
+      text: A standby whose data is older than this answers no reads (STANDBY_STALE).
+
+changes:
+  title: the change log
+  options:
+    age:
+      kind: duration
+      default: 7d
+      range: [1m, 40d]
+      tuning: true
+      text: The change log, which a standby follows, keeps a change until it is older than this.
+    entries:
+      kind: count
+      default: 1000000
+      range: [1, 1000000000]
+      tuning: true
+      text: >-
+        The most changes that the change log keeps. A change with a template uses some 4 KB of the store. Changes of a
+        deleted subject are erased, whatever their age. A standby that missed a change needs a new copy of the store.
+
+log:
+  title: logging
+  options:
+    level:
+      kind: level
+      default: info
+      shipped: error, warning, notice, info or debug.
+      text: "The least severe level written: error, warning, notice, info, debug. Read again on SIGHUP."

@@ -1,0 +1,36 @@
+/* Generated from src/gateway/mosip/options.yaml by `make generated`. Do not edit. */
+/* clang-format off */
+#include "options.h"
+
+const struct conf_option mosip_options_rows[] = {
+	{"broker", "address", CONF_LISTEN, offsetof(struct mosip_options, broker.address), "localhost:61613", NULL, NULL, NULL},
+	{"broker", "tls", CONF_BOOL, offsetof(struct mosip_options, broker.tls), "false", NULL, NULL, NULL},
+	{"broker", "ca", CONF_FILE_MAYBE, offsetof(struct mosip_options, broker.ca), NULL, NULL, NULL, NULL},
+	{"broker", "user", CONF_TEXT_MAYBE, offsetof(struct mosip_options, broker.user), NULL, NULL, NULL, NULL},
+	{"broker", "password", CONF_FILE_MAYBE, offsetof(struct mosip_options, broker.password), NULL, NULL, NULL, NULL},
+	{"broker", "inbound", CONF_TEXT, offsetof(struct mosip_options, broker.inbound), "/queue/mosip-to-abis", NULL, NULL, NULL},
+	{"broker", "outbound", CONF_TEXT, offsetof(struct mosip_options, broker.outbound), "/queue/abis-to-mosip", NULL, NULL, NULL},
+	{"broker", "prefetch", CONF_COUNT, offsetof(struct mosip_options, broker.prefetch), "100", "1", "1000", NULL},
+	{"broker", "heartbeat", CONF_DURATION, offsetof(struct mosip_options, broker.heartbeat), "10s", "1s", "10m", NULL},
+	{"datashare", "allow", CONF_TEXT, offsetof(struct mosip_options, datashare.allow), NULL, NULL, NULL, NULL},
+	{"datashare", "ca", CONF_FILE_MAYBE, offsetof(struct mosip_options, datashare.ca), NULL, NULL, NULL, NULL},
+	{"datashare", "key", CONF_FILE_MAYBE, offsetof(struct mosip_options, datashare.key), NULL, NULL, NULL, NULL},
+	{"datashare", "login", CONF_TEXT_MAYBE, offsetof(struct mosip_options, datashare.login), NULL, NULL, NULL, NULL},
+	{"datashare", "app", CONF_TEXT, offsetof(struct mosip_options, datashare.app), "regproc", NULL, NULL, NULL},
+	{"datashare", "client", CONF_TEXT, offsetof(struct mosip_options, datashare.client), "mosip-abis-client", NULL, NULL, NULL},
+	{"datashare", "secret", CONF_FILE_MAYBE, offsetof(struct mosip_options, datashare.secret), NULL, NULL, NULL, NULL},
+	{"datashare", "timeout", CONF_DURATION, offsetof(struct mosip_options, datashare.timeout), "30s", "100ms", "10m", NULL},
+	{"datashare", "max_size", CONF_SIZE, offsetof(struct mosip_options, datashare.max_size), "32MiB", "64KiB", "256MiB", NULL},
+	{"service", "target", CONF_LISTEN, offsetof(struct mosip_options, service.target), "localhost:8443", NULL, NULL, NULL},
+	{"service", "certificate", CONF_FILE_PATH, offsetof(struct mosip_options, service.certificate), "client.pem", NULL, NULL, NULL},
+	{"service", "private_key", CONF_FILE_PATH, offsetof(struct mosip_options, service.private_key), "client.key", NULL, NULL, NULL},
+	{"service", "ca", CONF_FILE_PATH, offsetof(struct mosip_options, service.ca), "ca.pem", NULL, NULL, NULL},
+	{"service", "server_name", CONF_TEXT_MAYBE, offsetof(struct mosip_options, service.server_name), NULL, NULL, NULL, NULL},
+	{"service", "purpose", CONF_TEXT, offsetof(struct mosip_options, service.purpose), "mosip", NULL, NULL, NULL},
+	{"service", "connections", CONF_COUNT, offsetof(struct mosip_options, service.connections), "4", "1", "64", NULL},
+	{"service", "timeout", CONF_DURATION, offsetof(struct mosip_options, service.timeout), "30s", "100ms", "10m", NULL},
+	{"data", "gallery", CONF_TEXT, offsetof(struct mosip_options, data.gallery), "people", NULL, NULL, NULL},
+	{"ops", "listen", CONF_LISTEN, offsetof(struct mosip_options, ops.listen), "127.0.0.1:8448", NULL, NULL, NULL},
+	{"log", "level", CONF_LEVEL, offsetof(struct mosip_options, log.level), "info", NULL, NULL, NULL},
+	{0},
+};
