@@ -8,7 +8,7 @@
 
 #include "net.h"
 
-#define BUILD_MAX_ELEMENTS (NN_MAX_MEMORY / sizeof(float))
+#define BUILD_MAX_ELEMENTS (NN_MAX_BYTES / sizeof(float))
 
 /* What the file calls a tensor, and how often it is read. */
 struct build_name {

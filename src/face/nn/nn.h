@@ -24,8 +24,8 @@
 
 #define NN_MESSAGE_LEN 256
 /* The largest file that is read, the most memory that its weights and its pictures may need. */
-#define NN_MAX_BYTES  (256u << 20)
-#define NN_MAX_MEMORY (512u << 20)
+#define NN_MAX_BYTES  (1u << 30)
+#define NN_MAX_MEMORY ((size_t)4 << 30)
 #define NN_ROOM_BYTES (64u << 20)
 
 struct nn;

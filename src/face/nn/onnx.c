@@ -146,7 +146,7 @@ static int read_dim(struct onnx_reader *reader, uint64_t value, unsigned *rank, 
 	if (*rank == ONNX_MAX_RANK)
 		return onnx_fail(reader, BM_EINVAL, "a tensor has more than %d dimensions",
 				 ONNX_MAX_RANK);
-	if (value > NN_MAX_MEMORY)
+	if (value > NN_MAX_BYTES)
 		return onnx_fail(reader, BM_EINVAL, "a tensor is too large");
 	dim[(*rank)++] = (uint32_t)value;
 	return 0;

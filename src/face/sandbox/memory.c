@@ -84,7 +84,9 @@ static uint64_t mapped_bytes(void)
 /* Grows the heap to its full size: processes for pictures cannot get more from the system. */
 static int fill_heap(uint64_t max_memory)
 {
-	uint64_t needed = mapped_bytes() + mallinfo2().uordblks + SPARE_BYTES;
+	const struct mallinfo2 heap = mallinfo2();
+	/* memory_keep copies all that is allocated, also the large blocks outside the heap. */
+	uint64_t needed = mapped_bytes() + heap.uordblks + heap.hblkhd + SPARE_BYTES;
 	size_t size = max_memory > needed ? max_memory - needed : 0;
 	void *all = NULL;
 
