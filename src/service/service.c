@@ -4,27 +4,13 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "features.h"
 #include "passport/passive.h"
-#include "rpcs.h"
-#include "service/admin/audit.h"
-#include "service/admin/backup.h"
-#include "service/admin/health.h"
-#include "service/admin/reflection.h"
 #include "service/core/denial_limits.h"
 #include "service/core/ending.h"
 #include "service/core/packs.h"
 #include "service/core/route.h"
 #include "service/core/telemetry.h"
-#include "service/decide/attempt_counts.h"
-#include "service/decide/attempts.h"
-#include "service/models/staging.h"
-#include "service/nodes/nodes.h"
-#include "service/policy/versions.h"
-#include "service/rates/groups.h"
-#include "service/rates/rate_counts.h"
-#include "service/register/retention.h"
-#include "service/standby/feeder.h"
-#include "service/standby/follow.h"
 #include "store/db/db.h"
 
 /* Two pictures of the largest size, unpacked, with room for the answer. */
@@ -114,6 +100,34 @@ static void service_close_pools(struct service *service)
 	}
 }
 
+static int service_start(struct service *service)
+{
+	int error = denial_limits_open(&service->denial_limits);
+
+	packs_turn(service);
+	if (!error)
+		error = service_open_pools(service);
+	while (!error && service->features[service->n_features]) {
+		const struct feature *feature = service->features[service->n_features++];
+
+		error = feature->open ? feature->open(service) : 0;
+	}
+	return error;
+}
+
+/* Ends all threads, also after a start that has failed. */
+static void service_stop(struct service *service)
+{
+	service_close_pools(service);
+	for (size_t i = service->n_features; i--;) {
+		if (service->features[i]->close)
+			service->features[i]->close(service);
+	}
+	denial_limits_close(service->denial_limits);
+	pthread_cond_destroy(&service->idle);
+	pthread_mutex_destroy(&service->lock);
+}
+
 int service_open(const struct service_options *options, struct service **out)
 {
 	struct service *service = calloc(1, sizeof(*service));
@@ -123,6 +137,7 @@ int service_open(const struct service_options *options, struct service **out)
 	if (!service || !policy)
 		goto out;
 	service->options = *options;
+	service->features = service_features;
 	service->open_call = service_call_open;
 	atomic_init(&service->packs.in_use, options->pack);
 	service->options.worker.dim = options->pack->dim;
@@ -132,53 +147,15 @@ int service_open(const struct service_options *options, struct service **out)
 	atomic_init(&policy->refs, 1);
 	service->policy = policy;
 	service->trust = options->trust;
-	service->checkpoint_due_ns =
-		clock_monotonic_ns() + options->checkpoint_ms * CLOCK_NS_PER_MS;
 	pthread_mutex_init(&service->lock, NULL);
 	pthread_cond_init(&service->idle, NULL);
-	error = reflection_open(&service->reflection);
-	if (!error)
-		error = attempt_counts_open(&service->attempts);
-	if (!error)
-		error = denial_limits_open(&service->denial_limits);
-	if (!error)
-		error = backup_open(service, &service->backup);
-	if (!error)
-		error = versions_open(service, &service->policies);
-	if (!error)
-		error = rate_counts_open(service, &service->rate_counts);
-	if (!error)
-		error = groups_open(&service->groups);
-	packs_turn(service);
-	if (!error)
-		error = staging_open(service, &service->staging);
-	if (!error)
-		error = service_open_pools(service);
-	if (!error)
-		error = nodes_open(service, &service->nodes);
-	if (!error)
-		error = feeder_open(service, &service->feeder);
-	if (!error)
-		error = follow_open(service, &service->follow);
+	error = service_start(service);
 	if (!error) {
 		telemetry_begin(service);
-		writer_listen_attempts(options->writer, attempts_count_shared, service->attempts);
 		*out = service;
 		return 0;
 	}
-	feeder_close(service->feeder);
-	service_close_pools(service);
-	rate_counts_close(service->rate_counts);
-	groups_close(service->groups);
-	staging_close(service->staging);
-	versions_close(service->policies);
-	nodes_close(service->nodes);
-	backup_close(service->backup);
-	denial_limits_close(service->denial_limits);
-	attempt_counts_close(service->attempts);
-	reflection_close(service->reflection);
-	pthread_cond_destroy(&service->idle);
-	pthread_mutex_destroy(&service->lock);
+	service_stop(service);
 out:
 	free(policy);
 	free(service);
@@ -190,15 +167,11 @@ void service_tick(struct service *service)
 	/* Without writes nothing else would notice that there is room again. */
 	db_measure(service->options.db);
 	gallery_store_tidy(service->options.store);
-	health_notify(service, false);
 	telemetry_begin(service);
-	audit_tick(service);
 	denial_limits_sum_up(service, false);
-	retention_tick(service);
 	packs_turn(service);
-	staging_tick(service->staging);
-	versions_tick(service);
-	rate_counts_tick(service->rate_counts);
+	FEATURES_CALL(service, tick, service);
+	upkeep_tick(service);
 }
 
 void service_stat(struct service *service, struct service_stat *out)
@@ -215,12 +188,7 @@ void service_stat(struct service *service, struct service_stat *out)
 		if (share.late_ms > out->scan.late_ms)
 			out->scan.late_ms = share.late_ms;
 	}
-	out->faces_work = health_faces_work(service);
-	out->writes_work = health_writes_work(service);
-	out->standbys = feeder_streams(service->feeder);
-	out->changes_late_ms = feeder_late_ms(service->feeder);
-	out->follows = follow_connected(service->follow);
-	out->lag = follow_lag(service->follow);
+	FEATURES_CALL(service, stat, service, out);
 	pthread_mutex_lock(&service->lock);
 	out->calls_open = service->open;
 	out->draining = service->draining;
@@ -263,10 +231,8 @@ void service_drain(struct service *service)
 	pthread_mutex_lock(&service->lock);
 	service->draining = true;
 	pthread_mutex_unlock(&service->lock);
-	health_notify(service, true);
+	FEATURES_CALL(service, drain, service);
 	service_end_streams(service);
-	backup_drain(service->backup);
-	feeder_drain(service->feeder);
 }
 
 void service_close(struct service *service)
@@ -276,66 +242,23 @@ void service_close(struct service *service)
 	while (service->open)
 		pthread_cond_wait(&service->idle, &service->lock);
 	pthread_mutex_unlock(&service->lock);
-	retention_wait(service);
-	versions_wait(service);
-	follow_close(service->follow);
-	feeder_close(service->feeder);
-	service_close_pools(service);
-	staging_close(service->staging);
-	nodes_close(service->nodes);
-	backup_close(service->backup);
+	upkeep_wait(service);
 	/* The writer is still running, and writes these, too. */
 	denial_limits_sum_up(service, true);
-	denial_limits_close(service->denial_limits);
-	rate_counts_close(service->rate_counts);
-	groups_close(service->groups);
-	writer_listen_attempts(service->options.writer, NULL, NULL);
-	attempt_counts_close(service->attempts);
-	reflection_close(service->reflection);
+	service_stop(service);
 	passive_close(service->trust);
 	policy_unref(service->policy);
 	policy_unref(service->next_policy);
-	versions_close(service->policies);
-	pthread_cond_destroy(&service->idle);
-	pthread_mutex_destroy(&service->lock);
 	free(service);
 }
 
-void service_set_policy(struct service *service, struct policy *policy)
+static const struct rpc *service_find_rpc(const char *path)
 {
-	struct policy_ref *old, *ref = calloc(1, sizeof(*ref));
-
-	if (!ref) {
-		log_error("policy_not_taken", "reason=%s", bm_error_reason(BM_ENOMEM));
-		policy_close(policy);
-		return;
-	}
-	ref->policy = policy;
-	atomic_init(&ref->refs, 1);
-	pthread_mutex_lock(&service->lock);
-	old = service->policy;
-	service->policy = ref;
-	pthread_mutex_unlock(&service->lock);
-	policy_unref(old);
-}
-
-void service_policy(struct service *service, struct service_policy *out)
-{
-	pthread_mutex_lock(&service->lock);
-	snprintf(out->version, sizeof(out->version), "%s", policy_version(service->policy->policy));
-	snprintf(out->deployment, sizeof(out->deployment), "%s",
-		 policy_deployment(service->policy->policy));
-	out->refused = versions_refused(service);
-	pthread_mutex_unlock(&service->lock);
-}
-
-static const struct rpc *service_find_rpc(const struct service *service, const char *path)
-{
-	for (const struct rpc *const *rpc = service_rpcs; *rpc; rpc++) {
-		if (!strcmp((*rpc)->path, path))
-			return (*rpc)->access == ACCESS_REFLECTION && !service->options.reflection
-				       ? NULL
-				       : *rpc;
+	for (const struct feature *const *feature = service_features; *feature; feature++) {
+		for (const struct rpc *const *rpc = (*feature)->rpcs; *rpc; rpc++) {
+			if (!strcmp((*rpc)->path, path))
+				return *rpc;
+		}
 	}
 	return NULL;
 }
@@ -391,7 +314,7 @@ static int service_add_call(struct service *service, struct service_call *call)
 	int error = 0;
 
 	pthread_mutex_lock(&service->lock);
-	former = versions_turn(service);
+	former = service_turn_policy(service);
 	if (stays && service->draining) {
 		error = BM_EDRAIN;
 	} else {
@@ -412,11 +335,11 @@ static int service_add_call(struct service *service, struct service_call *call)
 int service_call_open(struct service *service, const char *path, const struct service_peer *peer,
 		      const struct service_sink *sink, struct service_call **out)
 {
-	const struct rpc *rpc = service_find_rpc(service, path);
+	const struct rpc *rpc = service_find_rpc(path);
 	struct service_call *call;
 	int error;
 
-	if (!rpc)
+	if (!rpc || (rpc->access == ACCESS_REFLECTION && !service->options.reflection))
 		return BM_EUNIMPL;
 	call = service_new_call(peer, sink);
 	if (!call)

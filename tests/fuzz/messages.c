@@ -3,18 +3,19 @@
  * and packed again. The first byte says which.
  */
 #include "fuzz.h"
-#include "service/rpcs.h"
+#include "service/features.h"
 
 #define MEMORY ((size_t)24 << 20)
 
 static const ProtobufCMessageDescriptor *pick(uint8_t which)
 {
-	unsigned n = 0;
-
-	while (service_rpcs[n])
-		n++;
-	which %= n + 1;
-	return which < n ? service_rpcs[which]->request : NULL;
+	for (const struct feature *const *feature = service_features; *feature; feature++) {
+		for (const struct rpc *const *rpc = (*feature)->rpcs; *rpc; rpc++) {
+			if (!which--)
+				return (*rpc)->request;
+		}
+	}
+	return NULL;
 }
 
 static void read_details(struct bytes in)

@@ -18,6 +18,7 @@
 #include "service/core/audit_entry.h"
 #include "service/core/times.h"
 #include "service/decide/report.h"
+#include "service/rates/correction.h"
 
 #define CASE_PREFIX    "case/"
 #define DECIDED_PREFIX "case-decided/"
@@ -31,6 +32,7 @@
 
 /* What an outcome opens. */
 struct opened_case {
+	struct outcome_change change;
 	Biomatch__V1__Case *message;
 	struct bytes image; /* of no length for none */
 };
@@ -169,9 +171,10 @@ int case_write(const struct service *service, struct db_txn *txn, struct arena *
 	return error;
 }
 
-int case_write_opened(struct service_call *call, struct db_txn *txn)
+static int case_write_opened(struct service_call *call, struct db_txn *txn,
+			     const struct outcome_change *change)
 {
-	const struct opened_case *opened = call->outcome.opened;
+	const struct opened_case *opened = (const struct opened_case *)change;
 	int error = case_write(call->service, txn, &call->arena, opened->message);
 
 	if (!error && opened->image.len)
@@ -236,14 +239,29 @@ static int case_fill(struct service_call *call, const struct probe *probe,
 	return case_make_id(now_ms + (int64_t)cases->keep_ms, message->case_id);
 }
 
-int case_open(struct service_call *call, struct outcome *outcome, enum policy_case kind,
-	      const struct probe *probe, char **id)
+static int case_name_candidates(struct service_call *call, const struct referral *referral,
+				Biomatch__V1__Case *message)
 {
+	const size_t n =
+		referral->n_candidates < CASE_CANDIDATES ? referral->n_candidates : CASE_CANDIDATES;
+
+	message->candidates = call_alloc(call, (n + 1) * sizeof(*message->candidates));
+	if (!message->candidates)
+		return BM_ENOMEM;
+	for (size_t i = 0; i < n; i++)
+		message->candidates[i] = referral->candidates[i]->subject_id;
+	message->n_candidates = n;
+	return 0;
+}
+
+int case_open(struct service_call *call, const struct referral *referral)
+{
+	struct outcome *outcome = &call->outcome;
 	struct opened_case *opened;
 	struct db_room room;
 	int error;
 
-	if (!(call->purpose->cases.open >> kind & 1))
+	if (!(call->purpose->cases.open >> referral->kind & 1))
 		return 0;
 	/*
 	 * The endpoint sees that there is no case, and calls an officer as without them: a standby
@@ -256,39 +274,16 @@ int case_open(struct service_call *call, struct outcome *outcome, enum policy_ca
 	if (!opened)
 		return BM_ENOMEM;
 	opened->message = call_message(call, &biomatch__v1__case__descriptor);
-	error = opened->message ? case_fill(call, probe, opened) : BM_ENOMEM;
+	error = opened->message ? case_fill(call, referral->probe, opened) : BM_ENOMEM;
+	if (!error)
+		error = case_name_candidates(call, referral, opened->message);
 	if (error)
 		return error;
 	opened->message->reason = report_reason(outcome->reason);
-	outcome->opened = opened;
-	outcome->case_id = *id = opened->message->case_id;
-	return 0;
-}
-
-void case_keep_trial(const struct outcome *outcome, struct bytes sealed)
-{
-	outcome->opened->message->trial =
-		(ProtobufCBinaryData){sealed.len, (uint8_t *)(uintptr_t)sealed.data};
-}
-
-int case_open_duplicate(struct service_call *call, struct outcome *outcome,
-			const struct probe *probe, Biomatch__V1__Candidate *const *candidates,
-			size_t n, char **id)
-{
-	Biomatch__V1__Case *message;
-	int error = case_open(call, outcome, POLICY_CASE_DUPLICATE, probe, id);
-
-	if (error || !outcome->opened)
-		return error;
-	message = outcome->opened->message;
-	if (n > CASE_CANDIDATES)
-		n = CASE_CANDIDATES;
-	message->candidates = call_alloc(call, n * sizeof(*message->candidates));
-	if (!message->candidates)
-		return BM_ENOMEM;
-	for (; message->n_candidates < n; message->n_candidates++)
-		message->candidates[message->n_candidates] =
-			candidates[message->n_candidates]->subject_id;
+	opened->message->trial = correction_seal(call);
+	opened->change.apply = case_write_opened;
+	outcome->change = &opened->change;
+	outcome->case_id = *referral->case_id = opened->message->case_id;
 	return 0;
 }
 

@@ -6,23 +6,13 @@
 
 #include "biomatch/v1/case_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
-#include "service/core/call.h"
-#include "service/decide/probe.h"
+#include "service/core/feature.h"
 
 /*
  * Has the call open a case where its purpose wants one of this kind: it is written with the call's
- * entry in the audit log. *id is its id, or "" where there is none.
+ * entry in the audit log.
  */
-int case_open(struct service_call *call, struct outcome *outcome, enum policy_case kind,
-	      const struct probe *probe, char **id) BM_MUST_CHECK;
-/* Has the case that the outcome opens keep bytes, which are the call's, for correction.h. */
-void case_keep_trial(const struct outcome *outcome, struct bytes sealed);
-/* The same for a duplicate, with the subjects that were found. */
-int case_open_duplicate(struct service_call *call, struct outcome *outcome,
-			const struct probe *probe, Biomatch__V1__Candidate *const *candidates,
-			size_t n, char **id) BM_MUST_CHECK;
-/* The writer's thread: writes the case that the outcome opens. */
-int case_write_opened(struct service_call *call, struct db_txn *txn) BM_MUST_CHECK;
+int case_open(struct service_call *call, const struct referral *referral) BM_MUST_CHECK;
 
 /* "TIME-RANDOM", both in hex. */
 #define CASE_ID_LEN 29

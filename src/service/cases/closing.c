@@ -1,12 +1,31 @@
 #include "closing.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/clock.h"
 #include "cases.h"
 #include "store/db/db.h"
 
 #define CASE_MEMORY ((size_t)1 << 20)
+#define CLOSING_MAX 256
+
+/* Cases to close, by id. Under the service's lock. */
+struct closing {
+	char ids[CLOSING_MAX][CASE_ID_LEN + 1];
+	size_t n, n_applied; /* applied: by the batch under way */
+};
+
+int closing_open(struct service *service)
+{
+	service->closing = calloc(1, sizeof(*service->closing));
+	return service->closing ? 0 : BM_ENOMEM;
+}
+
+void closing_free(struct service *service)
+{
+	free(service->closing);
+}
 
 /* Opened by a verification at the endpoint, and no officer is looking at it. */
 static bool closing_concerns(const Biomatch__V1__Case *message, const char *endpoint)
@@ -18,7 +37,7 @@ static bool closing_concerns(const Biomatch__V1__Case *message, const char *endp
 /* Where many are noted already, the case stays open. */
 static void closing_add(struct service *service, const char *id)
 {
-	struct closing *closing = &service->closing;
+	struct closing *closing = service->closing;
 
 	pthread_mutex_lock(&service->lock);
 	if (closing->n < CLOSING_MAX)
@@ -26,7 +45,7 @@ static void closing_add(struct service *service, const char *id)
 	pthread_mutex_unlock(&service->lock);
 }
 
-void closing_note(struct service_call *call)
+void closing_note(struct service_call *call, const struct claim *claim)
 {
 	const struct gallery_store *store = call->service->options.store;
 	const struct call_request *request = &call->request;
@@ -35,7 +54,7 @@ void closing_note(struct service_call *call)
 	struct db_txn txn;
 	int error;
 
-	if (db_begin_read(call->service->options.db, &txn))
+	if (!claim_matched(claim) || db_begin_read(call->service->options.db, &txn))
 		return;
 	error = gallery_owner(store, &txn, request->galleries[0], request->subject, owner);
 	while (!error && case_next_of(&txn, owner, id)) {
@@ -56,7 +75,7 @@ bool closing_is_wanted(struct service *service)
 	bool wanted;
 
 	pthread_mutex_lock(&service->lock);
-	wanted = service->closing.n;
+	wanted = service->closing->n;
 	pthread_mutex_unlock(&service->lock);
 	return wanted;
 }
@@ -86,7 +105,7 @@ static int closing_close(struct service *service, struct db_txn *txn, const char
 /* What is noted meanwhile is behind these. */
 int closing_apply(struct service *service, struct db_txn *txn, int64_t now_ms)
 {
-	struct closing *closing = &service->closing;
+	struct closing *closing = service->closing;
 	char id[CASE_ID_LEN + 1];
 	int error = 0;
 
@@ -104,7 +123,7 @@ int closing_apply(struct service *service, struct db_txn *txn, int64_t now_ms)
 
 void closing_done(struct service *service)
 {
-	struct closing *closing = &service->closing;
+	struct closing *closing = service->closing;
 
 	pthread_mutex_lock(&service->lock);
 	closing->n -= closing->n_applied;

@@ -1,14 +1,16 @@
 /*
  * Whoever has matched needs no officer any more. A match notes the cases that its subject has left
- * open at the endpoint, and the next round of retention, which all daemons see, closes them.
+ * open at the endpoint, and the next batch of upkeep, which all daemons see, closes them.
  */
 #ifndef SERVICE_CASES_CLOSING_H
 #define SERVICE_CASES_CLOSING_H
 
-#include "service/core/call.h"
+#include "service/decide/claim.h"
 
-/* The writer's thread, once a match is on disk. */
-void closing_note(struct service_call *call);
+int closing_open(struct service *service) BM_MUST_CHECK;
+void closing_free(struct service *service);
+/* The writer's thread, once a verification is on disk. */
+void closing_note(struct service_call *call, const struct claim *claim);
 /* Whether there is any to close. */
 bool closing_is_wanted(struct service *service);
 /* The writer's thread: closes them, each with its entry in the audit log. */

@@ -3,7 +3,6 @@
 #include "base/clock.h"
 #include "biomatch/v1/common.pb-c.h"
 #include "face/pack/pack.h"
-#include "service/decide/probe.h"
 #include "times.h"
 
 int audit_entry_pseudonym(const struct keys *keys, const char *gallery, const char *subject,

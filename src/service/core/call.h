@@ -7,115 +7,12 @@
 #ifndef SERVICE_CORE_CALL_H
 #define SERVICE_CORE_CALL_H
 
-#include <pthread.h>
-#include <stdatomic.h>
-
-#include "base/batch/batch.h"
 #include "biomatch/arena.h"
+#include "input.h"
 #include "net/wire/wire.h"
-#include "outcome.h"
-#include "policy/policy.h"
-#include "service/service.h"
+#include "rpc.h"
+#include "state.h"
 #include "store/audit/audit.h"
-#include "store/writer/writer.h"
-
-/* Who may call an RPC. */
-enum rpc_access {
-	ACCESS_POLICY,    /* whom policy lets; prepare asks it */
-	ACCESS_ALL,       /* every endpoint: health */
-	ACCESS_REFLECTION /* every endpoint, where the configuration offers reflection */
-};
-
-/* What a streaming RPC does once the stages are passed. Its calls stay until they are ended. */
-struct rpc_stream {
-	bool only_waits; /* for news: its connection may be closed as idle */
-	/* Begins to serve the call, on the thread of the last stage; 0, or why it ends at once. */
-	int (*open)(struct service_call *call);
-	/* The transport's thread: the caller has received all that was sent. May be NULL. */
-	void (*sent)(struct service_call *call);
-	/* The transport's thread: the caller has gone. Whoever serves the call ends it. */
-	void (*cancel)(struct service_call *call);
-	/*
-	 * For a stream of requests that are served side by side. The transport's thread: one takes
-	 * the bytes of a message, the other ends the stream with 0 or BM_E*, as does any thread
-	 * when the service drains. The call itself passes no stage.
-	 */
-	void (*take)(struct service_call *call, uint8_t *data, size_t len);
-	void (*end)(struct service_call *call, int error);
-	/* For a stream of questions: answers one of them, on a prepare thread (questions.h). */
-	int (*answer)(struct service_call *call, struct outcome *outcome);
-};
-
-/* An RPC: what it accepts, and the route of its calls. */
-struct rpc {
-	const char *path;
-	enum rpc_access access;
-	enum policy_operation operation; /* that policy is asked for */
-	const ProtobufCMessageDescriptor *request;
-	size_t state_size; /* of call->state */
-
-	/*
-	 * The stages, in their order; those that are NULL are left out. Each returns 0 or
-	 * BM_E*, which ends the call.
-	 */
-
-	/* A prepare thread: checks the request, which was unpacked there, and asks policy. */
-	int (*prepare)(struct service_call *call);
-	/* A read thread: answers from the store, or looks whether a change makes sense. */
-	int (*read)(struct service_call *call, struct outcome *outcome);
-	/*
-	 * Makes templates of the probes: a face thread, with its worker, where one of them is a
-	 * picture (needs_worker), else a read thread, without.
-	 */
-	int (*face)(struct service_call *call, struct faceworker *worker);
-	/*
-	 * A scan thread: searches galleries for all calls that wait for the same ones; errors has
-	 * a place for each. Left out for a call that searches nothing (search is NULL).
-	 */
-	void (*scan)(struct service *service, struct service_call *const *calls, size_t n,
-		     int *errors);
-	/*
-	 * The search is for another node: it has threads of its own, as those of others may be
-	 * waiting for that node.
-	 */
-	bool for_node;
-	/* The thread of the stage before: makes the outcome of what was found. */
-	int (*decide)(struct service_call *call, struct outcome *outcome);
-	/* The writer, in its transaction: changes the store and makes the outcome. */
-	int (*apply)(struct service_call *call, struct db_txn *txn, struct outcome *outcome);
-	/* It changes galleries: where daemons share a log, it is written there. */
-	bool shared;
-	/*
-	 * The writer, in the same transaction: appends the outcome to the audit log, and gives the
-	 * response its receipt. Without it a call leaves an entry only where it is denied.
-	 */
-	bool audit;
-	/* The writer, after the commit: does what would show the decision before that. */
-	void (*settle)(struct service_call *call);
-
-	/* For a stream: what follows instead of the one response. */
-	const struct rpc_stream *stream;
-};
-
-/* A policy with the calls that use it. */
-struct policy_ref {
-	struct policy *policy;
-	uint64_t number; /* of the version that two persons approved; 0 for that of the file */
-	atomic_uint refs;
-};
-
-struct attempt_counts;
-struct backup;
-struct policies;
-struct nodes;
-struct feeder;
-struct follow;
-struct denial_limits;
-struct staging;
-struct probe;
-struct search;
-struct rate_counts;
-struct groups;
 
 /* The caller: fixed when the transport opens the call. */
 struct call_client {
@@ -203,7 +100,8 @@ struct service_call {
 	/* Once the second model decides: its worker, in the face stage, or NULL. */
 	struct faceworker *second;
 	const struct pack *pack;    /* of the model in use when it began */
-	const struct pack *decider; /* of the second model where that has decided, else NULL */
+	const struct pack *decider; /* of the model that has decided; NULL before */
+	struct rate_sample *sample; /* of a verification, for the error rates */
 
 	struct call_questions questions;
 	struct call_bulk bulk;
@@ -216,72 +114,6 @@ struct service_call {
 	uint8_t *reply; /* the response, packed */
 	size_t reply_len;
 	struct call_times times;
-};
-
-/* The erasure of what has expired: one batch at a time. */
-struct retention {
-	struct writer_job job;
-	bool under_way;  /* under the service's lock */
-	unsigned erased; /* by the batch; the writer's thread */
-	bool more;       /* more was due than the batch took; the writer's thread */
-	_Atomic int64_t rest_until_ns;
-};
-
-/* Cases to close, by id; see closing.h. Under the service's lock. */
-#define CLOSING_MAX 256
-struct closing {
-	char ids[CLOSING_MAX][32];
-	size_t n, n_applied; /* applied: by the batch under way */
-};
-
-/* Places in the table; two people who share one may be counted again. */
-#define LIVE_PEOPLE 16384
-
-/* See packs.h. */
-struct packs {
-	_Atomic(const struct pack *) in_use;
-	atomic_bool both_decide;       /* the second model, too */
-	atomic_bool starts;            /* a worker of the second model */
-	_Atomic int64_t rest_until_ns; /* after one that did not start */
-};
-
-struct service {
-	struct service_options options;
-	struct packs packs;
-	struct batch_pool *prepare, *read, *face, *scan;
-	struct batch_pool *share; /* searches for other nodes; NULL where there are none */
-
-	pthread_mutex_t lock; /* policies, trust, open, watches, streams and what came on them */
-	pthread_cond_t idle;
-	struct policy_ref *policy;
-	struct policy_ref *next_policy; /* NULL, or what replaces it at next_ms */
-	int64_t next_ms;
-	struct passive_trust *trust;
-	unsigned open;
-	struct watch *watches;
-	struct service_call *streams; /* that take messages */
-	bool draining;
-
-	/* service_call_open, for calls that make others. */
-	int (*open_call)(struct service *service, const char *path, const struct service_peer *peer,
-			 const struct service_sink *sink, struct service_call **out);
-	_Atomic int64_t calibration_due_ns; /* when the log may say again that one ends */
-	int64_t checkpoint_due_ns;          /* service_tick's thread only */
-	struct reflection *reflection;
-	struct attempt_counts *attempts;
-	struct denial_limits *denial_limits;
-	struct staging *staging; /* NULL where there is no second model */
-	struct backup *backup;
-	struct policies *policies;
-	struct nodes *nodes; /* NULL where no searches are shared */
-	struct feeder *feeder;
-	struct follow *follow; /* NULL where no leader is configured */
-	struct rate_counts *rate_counts;
-	struct groups *groups;
-	struct retention retention;
-	struct closing closing;
-	/* People whose probes were compared with strangers today, by pseudonym; see live.c. */
-	_Atomic uint64_t live_people[LIVE_PEOPLE];
 };
 
 /* The pack by which a call decides. */

@@ -7,9 +7,8 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "denial_limits.h"
+#include "feature.h"
 #include "packs.h"
-#include "service/cases/cases.h"
-#include "service/decide/attempts.h"
 #include "store/changes/requests.h"
 #include "telemetry.h"
 
@@ -17,14 +16,6 @@
 #define ENDING_MAX_PATH 128
 /* The retry hint when a queue is full, or the shared log cannot be written. */
 #define ENDING_RETRY_MS 1000
-
-void policy_unref(struct policy_ref *ref)
-{
-	if (ref && atomic_fetch_sub(&ref->refs, 1) == 1) {
-		policy_close(ref->policy);
-		free(ref);
-	}
-}
 
 void call_unref(struct service_call *call)
 {
@@ -191,7 +182,7 @@ static int ending_begin_again(struct service_call *call)
 	packs_turn(call->service);
 	if (call->rpc->stream || call->pack == service_pack(call->service))
 		return BM_EMODEL;
-	attempts_return(call);
+	FEATURES_CALL(call->service, call_restarts, call);
 	ending_wipe(&call->reply, call->reply_len);
 	call->pack = service_pack(call->service);
 	call->decider = NULL;
@@ -250,8 +241,8 @@ static int ending_apply(struct writer_job *job, struct gallery_store *store, str
 		if (!error)
 			error = audit_entry_make(call);
 	}
-	if (!error && outcome->opened)
-		error = case_write_opened(call, txn);
+	if (!error && outcome->change)
+		error = outcome->change->apply(call, txn, outcome->change);
 	if (!error)
 		error = audit_entry_append(call, txn);
 	if (error || !outcome->response)
@@ -301,7 +292,7 @@ static void ending_done(struct writer_job *job, int error)
 	call->times.commit_ns = clock_monotonic_ns() - call->times.submitted_ns;
 	if (!error) {
 		call->recorded = true;
-		attempts_settle(call);
+		FEATURES_CALL(call->service, call_settled, call);
 		if (call->rpc->settle)
 			call->rpc->settle(call);
 		if (job->repeated)
@@ -349,8 +340,7 @@ void call_conclude(struct service_call *call)
 		call_end(call, error);
 		return;
 	}
-	/* A case is for all daemons, like a change. */
-	call->job.shared = call->rpc->shared || call->outcome.opened;
+	call->job.shared = call->rpc->shared || call->outcome.change;
 	call->job.apply = ending_apply;
 	call->job.done = ending_done;
 	call->job.deadline_ns = call->rpc->apply ? call->client.deadline_ns : CLOCK_FOREVER;

@@ -22,6 +22,5 @@ void call_list(struct service_call *call);
 void call_unlist(struct service_call *call);
 /* Lets go of the call for the service or the transport; the second one frees it. */
 void call_unref(struct service_call *call);
-void policy_unref(struct policy_ref *ref);
 
 #endif

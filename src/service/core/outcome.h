@@ -15,7 +15,14 @@ struct outcome_score {
 	float score;
 };
 
-struct opened_case;
+struct db_txn;
+struct service_call;
+
+/* What a decision changes in the store, in the same transaction as its entry. */
+struct outcome_change {
+	int (*apply)(struct service_call *call, struct db_txn *txn,
+		     const struct outcome_change *change);
+};
 
 struct outcome {
 	ProtobufCMessage *response;
@@ -34,8 +41,7 @@ struct outcome {
 	/* The extent of a list: how much, after which subject or NULL, from which entry on. */
 	uint64_t listed, listed_from;
 	const char *listed_after;
-	/* The case that the decision opens, in the same transaction as its entry; NULL for none. */
-	const struct opened_case *opened;
+	const struct outcome_change *change; /* NULL for none */
 	const char *case_id;
 };
 

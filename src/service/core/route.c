@@ -6,7 +6,6 @@
 #include "ending.h"
 #include "packs.h"
 #include "questions.h"
-#include "service/decide/search.h"
 
 /* The next stage of a call; after the last one the writer gets it, or it ends. */
 enum route_stage {
@@ -183,7 +182,10 @@ void route_face(void *service, void *state, struct batch_item *item)
 
 static bool route_alike(const struct batch_item *a, const struct batch_item *b)
 {
-	return search_alike(route_call(a)->search, route_call(b)->search);
+	const struct service_call *one = route_call(a), *other = route_call(b);
+
+	return one->rpc->scan_alike && one->rpc->scan == other->rpc->scan &&
+	       one->rpc->scan_alike(one->search, other->search);
 }
 
 static void route_searched(struct service_call *call, int error, const struct batch_pool *here)

@@ -1,6 +1,6 @@
 /*
  * Attempts on a subject that did not end in a match, counted for each endpoint and
- * purpose over a window. What answers without limit can be climbed: docs/attempts.md.
+ * purpose over a window. What answers without limit can be climbed: docs/accuracy.md#attempts.
  *
  * Kept in memory of a fixed size, and forgotten when the daemon ends, but for those that other
  * daemons count, too. Where there is

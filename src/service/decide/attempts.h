@@ -1,6 +1,6 @@
 /*
  * The attempts of a call, where its purpose limits them: one on each subject that it
- * names, and one on each reference that it brings. docs/attempts.md.
+ * names, and one on each reference that it brings. docs/accuracy.md#attempts.
  *
  * They are taken before any work, so that calls under way at once cannot take more than
  * there are, and settled once the entry of the decision is on disk: who leaves before

@@ -58,35 +58,14 @@ static int compare_face(struct service_call *call, struct faceworker *worker)
 	return compare_run(call, worker, call->state);
 }
 
-static int compare_embeddings(struct service_call *call, struct compare *compare,
-			      struct strictness *how, struct outcome *outcome,
-			      Biomatch__V1__CompareResponse *out)
+static struct judgement compare_judge(const struct compare *compare, const struct strictness *how)
 {
-	int finding = compare->probe.finding ? compare->probe.finding : compare->reference.finding;
-	float score;
+	const struct probe *probe = &compare->probe, *reference = &compare->reference;
 
-	if (finding) {
-		out->decision = BIOMATCH__V1__DECISION__DECISION_REFER;
-		out->reason = report_reason(finding);
-		out->reason_is_reference = !compare->probe.finding;
-		out->retry_after_ms = call->attempts.wait_ms;
-		attempts_decide(call, out->decision, finding);
-		outcome->verdict = decision_text(out->decision);
-		outcome->reason = finding;
-		return 0;
-	}
-	*how = strictness_of_pair(call, *how, compare->probe.recognisability,
-				  compare->reference.recognisability);
-	score = pack_score(call->pack, compare->probe.embedding, compare->reference.embedding);
-	out->decision = decide_score(how, score, &finding);
-	out->reason = report_reason(finding);
-	out->band = score_band(call, how, score);
-	attempts_decide(call, out->decision, finding);
-	outcome->verdict = decision_text(out->decision);
-	outcome->reason = finding;
-	if (match_note_score(call, NULL, NULL, score, outcome))
-		return BM_ENOMEM;
-	return raw_score(call, how, score, &out->raw);
+	if (probe->finding || reference->finding)
+		return match_refer(probe->finding ? probe->finding : reference->finding);
+	return match_judge(how, pack_score(how->pack, probe->embedding, reference->embedding),
+			   probe->recognisability, reference->recognisability);
 }
 
 int compare_decide(struct service_call *call, struct compare *compare, struct outcome *outcome,
@@ -95,23 +74,29 @@ int compare_decide(struct service_call *call, struct compare *compare, struct ou
 	Biomatch__V1__CompareResponse *out =
 		call_message(call, &biomatch__v1__compare_response__descriptor);
 	int64_t began = clock_monotonic_ns();
+	const struct terms terms = terms_of_call(call);
+	struct judgement judged;
 	struct strictness how;
-	int error;
 
 	if (!out)
 		return BM_ENOMEM;
-	error = strictness_of_comparison(call, 1, &how);
-	if (!error)
-		error = compare_embeddings(call, compare, &how, outcome, out);
-	if (error)
-		return error;
+	if (strictness_of_comparison(&terms, call->pack, 1, &how))
+		return strictness_refuse(call, &how, how.attempts);
+	judged = compare_judge(compare, &how);
 	call->times.match_ns += clock_monotonic_ns() - began;
+	out->decision = judged.decision;
+	out->band = judged.band;
+	out->reason = report_reason(judged.finding);
+	out->reason_is_reference = !compare->probe.finding && compare->reference.finding;
+	out->retry_after_ms = call->attempts.wait_ms;
 	out->basis = match_basis(call, &how, out->band ? 1 : 0, outcome);
 	out->probe = probe_report(call, &compare->probe);
 	out->reference = probe_report(call, &compare->reference);
 	out->times = report_times(call);
 	*response = out;
-	return !out->basis || !out->probe || !out->reference || !out->times ? BM_ENOMEM : 0;
+	return !out->basis || !out->probe || !out->reference || !out->times
+		       ? BM_ENOMEM
+		       : match_conclude(call, &judged, outcome, &out->raw);
 }
 
 static int compare_answer(struct service_call *call, struct outcome *outcome)

@@ -65,7 +65,6 @@ static int duplicates_prepare(struct service_call *call)
 	all->pairs = call_alloc(call, DUPLICATES_PAGE * sizeof(*all->pairs));
 	all->scores = call_alloc(call, 2 * DUPLICATES_PAGE * sizeof(*all->scores));
 	all->crowded = call_alloc(call, DUPLICATES_PAGE * sizeof(*all->crowded));
-	all->search.alone = true;
 	call->search = &all->search;
 	call->item.priority = BATCH_BULK;
 	return all->pairs && all->scores && all->crowded ? 0 : BM_ENOMEM;

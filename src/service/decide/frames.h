@@ -1,6 +1,6 @@
 /*
- * What the frames of one probe have in common: the probe's template. docs/frames.md has the
- * statistics.
+ * What the frames of one probe have in common: the probe's template. docs/pictures.md#frames has
+ * the statistics.
  */
 #ifndef SERVICE_DECIDE_FRAMES_H
 #define SERVICE_DECIDE_FRAMES_H

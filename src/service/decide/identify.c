@@ -222,5 +222,6 @@ const struct rpc identify_rpc = {
 	.prepare = identify_prepare,
 	.face = identify_face,
 	.scan = search_galleries,
+	.scan_alike = search_alike,
 	.decide = identify_decide,
 };

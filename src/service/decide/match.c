@@ -1,127 +1,123 @@
 #include "match.h"
 
+#include <math.h>
+
 #include "face/pack/pack.h"
 #include "store/gallery/models.h"
 
+#include "attempts.h"
 #include "probe.h"
-#include "service/strictness/calibration.h"
+#include "service/core/feature.h"
 
-static int match_threshold(struct service_call *call, double fmr, float *threshold)
+static int match_threshold(const struct pack *pack, double rate, uint64_t comparisons,
+			   float *threshold)
 {
 	double smallest;
 
-	if (!pack_threshold(call_pack(call), fmr, threshold, &smallest))
-		return 0;
+	return pack_threshold(pack, policy_search_fmr(rate, comparisons), threshold, &smallest)
+		       ? BM_ETARGET
+		       : 0;
+}
+
+int strictness_refuse(struct service_call *call, const struct strictness *how, uint64_t comparisons)
+{
+	const struct pack *pack = how->pack;
+
 	return call_failf(call, BM_ETARGET, NULL,
 			  "the target needs a false match rate of %.3g for each comparison, the "
 			  "calibration supports %.3g; ask for a larger target or a larger "
 			  "calibration",
-			  fmr, smallest);
+			  policy_search_fmr(how->rate, comparisons),
+			  pack->calibration[pack->calibration_len - 1].fmr);
 }
 
-_Static_assert(POLICY_MAX_REFERENCES <= GALLERY_MAX_REFERENCES, "what a policy may ask for");
-
-struct gallery_references references_of_purpose(const struct policy_purpose *purpose)
+struct terms terms_of_call(const struct service_call *call)
 {
-	return (struct gallery_references){
-		.types = purpose->reference_types,
-		.n_types = purpose->n_reference_types,
-		.max = purpose->max_references,
-		.fused = purpose->fuse_references,
-	};
+	return (struct terms){
+		.service = call->service, .purpose = call->purpose, .frames = probe_attempts(call)};
 }
 
-int strictness_of_comparison(struct service_call *call, uint64_t references, struct strictness *out)
+int strictness_of_comparison(const struct terms *terms, const struct pack *pack,
+			     uint64_t references, struct strictness *out)
 {
+	const struct policy_purpose *purpose = terms->purpose;
 	int error;
 
-	out->rate = call->purpose->target_fmr;
-	out->refer_rate = call->purpose->refer_fmr;
-	out->references = references;
-	out->attempts = probe_attempts(call) * references;
-	out->each_rate = policy_search_fmr(out->rate, references);
-	out->calibration_id = NULL;
-	error = match_threshold(call, policy_search_fmr(out->rate, out->attempts), &out->threshold);
+	*out = (struct strictness){
+		.pack = pack,
+		.rate = purpose->target_fmr,
+		.refer_rate = purpose->refer_fmr,
+		.attempts = terms->frames * references,
+		.each_rate = policy_search_fmr(purpose->target_fmr, references),
+	};
+	error = match_threshold(pack, out->rate, out->attempts, &out->threshold);
 	out->refer_threshold = out->threshold;
 	if (!error && out->refer_rate)
-		error = match_threshold(call, policy_search_fmr(out->refer_rate, out->attempts),
+		error = match_threshold(pack, out->refer_rate, out->attempts,
 					&out->refer_threshold);
-	return error;
-}
-
-/* By what was measured on each gallery: with the strictest threshold all hold their part. */
-static int strictness_of_galleries(struct service_call *call, const struct gallery_info *galleries,
-				   size_t n, struct strictness *out)
-{
-	const double each = out->rate / (double)(n * out->attempts);
-	struct calibration one;
-	int error = 0;
-
-	for (size_t i = 0; !error && i < n; i++) {
-		error = calibration_of_gallery(call, &galleries[i], each, &one);
-		if (error || (i && one.threshold <= out->threshold))
-			continue;
-		out->threshold = one.threshold;
-		out->calibration_id = one.id;
-	}
 	return error;
 }
 
 int strictness_of_search(struct service_call *call, const struct gallery_info *galleries, size_t n,
 			 struct strictness *out)
 {
+	const struct policy_purpose *purpose = call->purpose;
 	uint64_t references = 0;
-	int error;
+	int error = 0;
 
 	for (size_t i = 0; i < n; i++)
 		references += galleries[i].encounters;
-	out->rate = call->purpose->target_fpir;
-	out->refer_rate = 0;
-	out->references = n;
-	out->attempts = probe_attempts(call);
-	out->each_rate = policy_search_fmr(out->rate, references);
-	out->calibration_id = NULL;
-	error = call->purpose->calibration == POLICY_CALIBRATION_PACK
-			? match_threshold(call,
-					  policy_search_fmr(out->rate, references * out->attempts),
-					  &out->threshold)
-			: strictness_of_galleries(call, galleries, n, out);
+	*out = (struct strictness){
+		.pack = call_pack(call),
+		.rate = purpose->target_fpir,
+		.threshold = INFINITY,
+		.attempts = probe_attempts(call),
+		.each_rate = policy_search_fmr(purpose->target_fpir, references),
+	};
+	if (purpose->calibration != POLICY_CALIBRATION_PACK)
+		error = FEATURES_ASK(call->service, search_calibrate, call, galleries, n, out);
+	else if (match_threshold(out->pack, out->rate, references * out->attempts, &out->threshold))
+		error = strictness_refuse(call, out, references * out->attempts);
 	out->refer_threshold = out->threshold;
 	return error;
 }
 
-/* A score that would do for better pictures is referred. */
-struct strictness strictness_of_pair(const struct service_call *call, struct strictness how,
-				     float probe, float reference)
+static Biomatch__V1__ScoreBand match_band(const struct pack *pack, float score, float threshold)
 {
-	how.threshold += pack_margin(call_pack(call), probe, reference);
-	return how;
-}
-
-Biomatch__V1__Decision decide_score(const struct strictness *how, float score, int *finding)
-{
-	*finding = 0;
-	if (score >= how->threshold)
-		return BIOMATCH__V1__DECISION__DECISION_MATCH;
-	if (score < how->refer_threshold)
-		return BIOMATCH__V1__DECISION__DECISION_NO_MATCH;
-	*finding = BM_EUNCERTAIN;
-	return BIOMATCH__V1__DECISION__DECISION_REFER;
-}
-
-Biomatch__V1__ScoreBand score_band(const struct service_call *call, const struct strictness *how,
-				   float score)
-{
-	const struct pack *pack = call_pack(call);
-
-	if (score >= how->threshold)
+	if (score >= threshold)
 		return score >= pack->band_mate ? BIOMATCH__V1__SCORE_BAND__SCORE_BAND_MATE
 						: BIOMATCH__V1__SCORE_BAND__SCORE_BAND_ABOVE;
 	return score < pack->band_stranger ? BIOMATCH__V1__SCORE_BAND__SCORE_BAND_STRANGER
 					   : BIOMATCH__V1__SCORE_BAND__SCORE_BAND_BELOW;
 }
 
-int raw_score(struct service_call *call, const struct strictness *how, float score,
+struct judgement match_judge(const struct strictness *how, float score, float probe,
+			     float reference)
+{
+	/* A score that would do for better pictures is referred. */
+	struct judgement out = {.score = score,
+				.threshold =
+					how->threshold + pack_margin(how->pack, probe, reference)};
+
+	out.band = match_band(how->pack, score, out.threshold);
+	if (score >= out.threshold) {
+		out.decision = BIOMATCH__V1__DECISION__DECISION_MATCH;
+	} else if (score < how->refer_threshold) {
+		out.decision = BIOMATCH__V1__DECISION__DECISION_NO_MATCH;
+	} else {
+		out.decision = BIOMATCH__V1__DECISION__DECISION_REFER;
+		out.finding = BM_EUNCERTAIN;
+	}
+	return out;
+}
+
+struct judgement match_refer(int finding)
+{
+	return (struct judgement){.decision = BIOMATCH__V1__DECISION__DECISION_REFER,
+				  .finding = finding};
+}
+
+int raw_score(struct service_call *call, const struct judgement *judged,
 	      Biomatch__V1__RawScore **out)
 {
 	*out = NULL;
@@ -130,9 +126,9 @@ int raw_score(struct service_call *call, const struct strictness *how, float sco
 	*out = call_message(call, &biomatch__v1__raw_score__descriptor);
 	if (!*out)
 		return BM_ENOMEM;
-	(*out)->score = score;
-	(*out)->threshold = how->threshold;
-	(*out)->fmr = pack_fmr(call_pack(call), score);
+	(*out)->score = judged->score;
+	(*out)->threshold = judged->threshold;
+	(*out)->fmr = pack_fmr(call_pack(call), judged->score);
 	return 0;
 }
 
@@ -170,15 +166,22 @@ Biomatch__V1__MatchBasis *match_basis(struct service_call *call, const struct st
 	return out;
 }
 
-int match_note_score(struct service_call *call, const char *gallery, const char *subject,
-		     float score, struct outcome *outcome)
+int match_conclude(struct service_call *call, const struct judgement *judged,
+		   struct outcome *outcome, Biomatch__V1__RawScore **raw)
 {
+	attempts_decide(call, judged->decision, judged->finding);
+	outcome->verdict = decision_text(judged->decision);
+	outcome->reason = judged->finding;
+	if (!judged->band)
+		return 0;
+	outcome->threshold = judged->threshold;
 	outcome->scores = call_alloc(call, sizeof(*outcome->scores));
 	if (!outcome->scores)
 		return BM_ENOMEM;
-	outcome->scores[0] = (struct outcome_score){gallery, subject, score};
+	outcome->scores[0] = (struct outcome_score){call->request.galleries[0],
+						    call->request.subject, judged->score};
 	outcome->n_scores = 1;
-	return 0;
+	return raw_score(call, judged, raw);
 }
 
 const char *model_of_gallery(const struct service_call *call, const struct gallery_info *gallery)
@@ -202,4 +205,14 @@ int find_gallery(struct service_call *call, struct gallery_snapshot *snapshot, c
 			  "the gallery holds templates of model %.64s%s, the service runs %s",
 			  out->model, strcmp(out->model, pack->model) ? "" : " from other files",
 			  pack->model);
+}
+
+int match_templates_of(const struct pack *pack, struct gallery_snapshot *snapshot,
+		       const struct gallery_info *gallery, struct gallery_info *out)
+{
+	*out = *gallery;
+	return models_fit(pack, out) ||
+			       (gallery_staged(snapshot, gallery, out) && models_fit(pack, out))
+		       ? 0
+		       : BM_EMODEL;
 }

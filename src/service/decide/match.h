@@ -10,24 +10,41 @@
 
 /* How strictly a call compares. */
 struct strictness {
+	const struct pack *pack;
 	double rate, refer_rate; /* the purpose's targets; the latter 0 where it has none */
 	float threshold;
 	float refer_threshold;      /* from here to the threshold a score is referred */
-	uint64_t references;        /* that a probe is compared with */
 	uint64_t attempts;          /* that the thresholds are corrected for */
 	double each_rate;           /* what is left of the rate for one reference */
 	const char *calibration_id; /* that they are from; NULL for the pack's */
 };
 
-/* Which of a subject's references a purpose compares with. */
-struct gallery_references references_of_purpose(const struct policy_purpose *purpose);
+/* What the threshold of a comparison depends on, beside the model and the references. */
+struct terms {
+	struct service *service;
+	const struct policy_purpose *purpose;
+	unsigned frames; /* each of which is an attempt */
+};
+
+/* What a score means. */
+struct judgement {
+	Biomatch__V1__Decision decision;
+	int finding;                  /* why it is referred, else 0 */
+	Biomatch__V1__ScoreBand band; /* 0 where nothing was compared */
+	float score, threshold;
+};
+
+struct terms terms_of_call(const struct service_call *call);
 
 /*
  * For comparisons: the purpose's target FMR over all attempts of the call
- * together, each frame of the probe against each of so many references.
+ * together, each frame of the probe against each of so many references. BM_ETARGET.
  */
-int strictness_of_comparison(struct service_call *call, uint64_t references,
-			     struct strictness *out);
+int strictness_of_comparison(const struct terms *terms, const struct pack *pack,
+			     uint64_t references, struct strictness *out);
+/* Fails with BM_ETARGET, and says what the calibration lacks for so many comparisons. */
+int strictness_refuse(struct service_call *call, const struct strictness *how,
+		      uint64_t comparisons);
 /*
  * For a search of galleries together: the per-comparison FMR f that meets the
  * purpose's FPIR over all references and attempts, 1 - (1 - f)^(n attempts) = FPIR
@@ -38,30 +55,33 @@ int strictness_of_comparison(struct service_call *call, uint64_t references,
 int strictness_of_search(struct service_call *call, const struct gallery_info *galleries, size_t n,
 			 struct strictness *out);
 
-/* The same for a probe and a reference that are so recognisable: 0..1, 0 for not known. */
-struct strictness strictness_of_pair(const struct service_call *call, struct strictness how,
-				     float probe, float reference);
+/*
+ * Where a score becomes a decision, for every RPC and model. probe and reference say how
+ * recognisable they are: 0..1, 0 for not known.
+ */
+struct judgement match_judge(const struct strictness *how, float score, float probe,
+			     float reference);
+/* For a finding that left nothing to compare. */
+struct judgement match_refer(int finding);
 
 /* The name of the model that made the gallery's templates: the pack's own where that did. */
 const char *model_of_gallery(const struct service_call *call, const struct gallery_info *gallery);
-/* *finding is BM_EUNCERTAIN where the decision is to refer, else 0. */
-Biomatch__V1__Decision decide_score(const struct strictness *how, float score, int *finding);
-/* The coarse band of a score. */
-Biomatch__V1__ScoreBand score_band(const struct service_call *call, const struct strictness *how,
-				   float score);
 /* The exact score, or *out NULL where the purpose may not see it. */
-int raw_score(struct service_call *call, const struct strictness *how, float score,
+int raw_score(struct service_call *call, const struct judgement *judged,
 	      Biomatch__V1__RawScore **out);
 /* As the audit log calls it. */
 const char *decision_text(Biomatch__V1__Decision decision);
 /* What was compared, and how strictly, also in the outcome; NULL when memory is out. */
 Biomatch__V1__MatchBasis *match_basis(struct service_call *call, const struct strictness *how,
 				      uint64_t compared, struct outcome *outcome);
-/* The one score of a comparison; gallery and subject are NULL for a picture that was brought. */
-int match_note_score(struct service_call *call, const char *gallery, const char *subject,
-		     float score, struct outcome *outcome) BM_MUST_CHECK;
+/* After match_basis: enters a call's one comparison in its attempts and its outcome. */
+int match_conclude(struct service_call *call, const struct judgement *judged,
+		   struct outcome *outcome, Biomatch__V1__RawScore **raw) BM_MUST_CHECK;
 /* Finds a gallery of the service's model. */
 int find_gallery(struct service_call *call, struct gallery_snapshot *snapshot, const char *name,
 		 const char *field, struct gallery_info *out);
+/* The gallery as it is about one model's templates. BM_EMODEL where it has none. */
+int match_templates_of(const struct pack *pack, struct gallery_snapshot *snapshot,
+		       const struct gallery_info *gallery, struct gallery_info *out) BM_MUST_CHECK;
 
 #endif

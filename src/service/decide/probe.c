@@ -7,6 +7,7 @@
 #include "frames.h"
 #include "report.h"
 #include "requirements.h"
+#include "service/core/packs.h"
 #include "service/core/telemetry.h"
 
 /* What the second model sees, too, once it decides. */
@@ -250,8 +251,8 @@ static int probe_look_again(struct service_call *call, struct probe *probe)
 			   now_ns + (call->client.deadline_ns - now_ns) / 2, report) ||
 	    !probe_is_seen_again(call, probe, report))
 		return 0;
-	probe->second = report->embedding;
-	probe->second_recognisability = report->recognisability;
+	probe->second = (struct model_view){call->service->options.staged, report->embedding,
+					    report->recognisability};
 	return 0;
 }
 
@@ -342,6 +343,18 @@ int probe_run(struct service_call *call, struct faceworker *worker, struct probe
 	for (size_t i = 0; !error && i < probe->n_frames; i++)
 		error = probe_run_one(call, worker, &probe->frames[i]);
 	return error ? error : frames_fuse(call, probe);
+}
+
+size_t probe_views(const struct service_call *call, struct gallery_snapshot *snapshot,
+		   const struct probe *probe, struct model_view out[PROBE_VIEWS])
+{
+	size_t n = 0;
+
+	/* A write also has to meet newcomers, which may have no staged template yet. */
+	if (probe->second.pack && !call->rpc->apply && packs_second_decides(call, snapshot))
+		out[n++] = probe->second;
+	out[n++] = (struct model_view){call->pack, probe->embedding, probe->recognisability};
+	return n;
 }
 
 unsigned probe_attempts(const struct service_call *call)

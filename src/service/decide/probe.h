@@ -8,34 +8,6 @@
 #include "face/face.h"
 #include "service/core/call.h"
 
-enum probe_role {
-	PROBE_CAPTURE, /* from a camera, or to be enrolled: held to what the purpose asks */
-	PROBE_GIVEN, /* what a capture is compared with: held to the rules for portraits, if any */
-};
-
-/* One picture or template of a call. */
-struct probe {
-	struct probe *next; /* of the request */
-	const char *field;  /* its path in the request */
-	enum probe_role role;
-	struct bytes picture;       /* of several frames the best one's, once they were looked at */
-	unsigned wanted;            /* of a picture beside its template: FACE_* */
-	struct bytes sealed;        /* a template's data */
-	const char *model;          /* what the template says made it; its seal decides */
-	const uint8_t *hash;        /* of what was looked at; NULL until it was */
-	struct face_report *report; /* NULL for a template */
-	bool liveness_judged;
-	const float *embedding; /* NULL where finding is set */
-	float recognisability;  /* of the embedding, 0..1 */
-	/* The same by the second model, once it decides; NULL where it saw no such face. */
-	const float *second;
-	float second_recognisability;
-	int finding;          /* 0, or BM_E* of the face */
-	struct probe *frames; /* of a probe of several; the rest is then what they make */
-	size_t n_frames;
-	unsigned weight; /* of a frame that was used */
-};
-
 /* Checks the request's probe once policy has named the purpose, and adds it to the call's. */
 int probe_prepare(struct service_call *call, const Biomatch__V1__Probe *from, const char *field,
 		  enum probe_role role, struct probe *probe);
@@ -44,6 +16,14 @@ int probe_prepare_image(struct service_call *call, const Biomatch__V1__Image *fr
 			const char *field, struct probe *probe);
 /* Computes or unseals the embedding. A finding is not an error unless the purpose says so. */
 int probe_run(struct service_call *call, struct faceworker *worker, struct probe *probe);
+
+#define PROBE_VIEWS 2
+/*
+ * The probe by each model that may decide, the preferred one first; returns how many. The first
+ * one decides that has a template of every reference and a calibration for the target.
+ */
+size_t probe_views(const struct service_call *call, struct gallery_snapshot *snapshot,
+		   const struct probe *probe, struct model_view out[PROBE_VIEWS]);
 
 /* Attempts that thresholds are corrected for: each frame is one, beside each of another probe. */
 unsigned probe_attempts(const struct service_call *call);

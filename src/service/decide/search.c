@@ -3,8 +3,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "service/core/packs.h"
-#include "service/nodes/shared_search.h"
+#include "service/core/feature.h"
 
 static int search_by_score(const void *a, const void *b)
 {
@@ -54,7 +53,7 @@ int search_merge(struct service_call *call, struct search *search, const char *g
 
 bool search_alike(const struct search *a, const struct search *b)
 {
-	if (a->alone || b->alone || a->n_names != b->n_names)
+	if (a->n_names != b->n_names)
 		return false;
 	for (size_t i = 0; i < a->n_names; i++) {
 		if (strcmp(a->names[i], b->names[i]))
@@ -63,61 +62,47 @@ bool search_alike(const struct search *a, const struct search *b)
 	return true;
 }
 
-/*
- * Once the second model decides, it does so for a search, too, if it has a template of every
- * reference in the galleries and its calibration supports the target.
- */
-static int search_by_second(struct service_call *call, struct gallery_snapshot *snapshot)
+/* BM_EMODEL where the model lacks the template of a reference. */
+static int search_by(struct service_call *call, struct gallery_snapshot *snapshot,
+		     const struct gallery_info *galleries, const struct model_view *view)
 {
 	struct search *search = call->search;
-	struct gallery_info *staged = call_alloc(call, search->n_names * sizeof(*staged));
-	int error;
 
-	if (!staged)
-		return BM_ENOMEM;
 	for (size_t i = 0; i < search->n_names; i++) {
-		if (!gallery_staged(snapshot, &search->galleries[i], &staged[i]) ||
-		    staged[i].encounters != search->galleries[i].encounters)
-			return 0;
+		if (match_templates_of(view->pack, snapshot, &galleries[i],
+				       &search->galleries[i]) ||
+		    search->galleries[i].encounters != galleries[i].encounters)
+			return BM_EMODEL;
 	}
-	call->decider = call->service->options.staged;
-	error = strictness_of_search(call, staged, search->n_names, &search->how);
-	if (error) {
-		call->decider = NULL;
-		call->error = (struct wire_error){0};
-		return error == BM_ETARGET ? 0 : error;
-	}
-	search->galleries = staged;
-	search->embedding = search->probe->second;
-	search->recognisability = search->probe->second_recognisability;
-	return 0;
+	search->view = *view;
+	call->decider = view->pack;
+	call->error = (struct wire_error){0};
+	return strictness_of_search(call, search->galleries, search->n_names, &search->how);
 }
 
 /* The rate is over all galleries together, so they are all found before any is searched. */
 static int search_find_galleries(struct service_call *call, struct gallery_snapshot *snapshot)
 {
 	struct search *search = call->search;
-	int error = 0;
+	struct gallery_info *galleries = call_alloc(call, search->n_names * sizeof(*galleries));
+	struct model_view views[PROBE_VIEWS];
+	const size_t n = probe_views(call, snapshot, search->probe, views);
+	int error;
 
-	search->embedding = search->probe->embedding;
-	search->recognisability = search->probe->recognisability;
 	search->galleries = call_alloc(call, search->n_names * sizeof(*search->galleries));
-	if (!search->galleries)
+	if (!galleries || !search->galleries)
 		return BM_ENOMEM;
 	for (size_t i = 0; i < search->n_names; i++) {
-		struct gallery_info *gallery = &search->galleries[i];
-
-		error = find_gallery(call, snapshot, search->names[i], search->field, gallery);
+		error = find_gallery(call, snapshot, search->names[i], search->field,
+				     &galleries[i]);
 		if (error)
 			return error;
-		search->next_row = gallery->next_row;
+		search->next_row = galleries[i].next_row;
 	}
-	/* A write also has to meet newcomers, which may have no staged template yet. */
-	if (search->probe->second && !call->rpc->apply && packs_second_decides(call, snapshot))
-		error = search_by_second(call, snapshot);
-	return error || call->decider ? error
-				      : strictness_of_search(call, search->galleries,
-							     search->n_names, &search->how);
+	error = BM_EMODEL;
+	for (size_t i = 0; i < n && (error == BM_EMODEL || error == BM_ETARGET); i++)
+		error = search_by(call, snapshot, galleries, &views[i]);
+	return error;
 }
 
 static struct gallery_search search_options(struct service_call *call, size_t dim)
@@ -125,9 +110,9 @@ static struct gallery_search search_options(struct service_call *call, size_t di
 	const struct search *search = call->search;
 
 	return (struct gallery_search){
-		.probe = search->embedding,
+		.probe = search->view.embedding,
 		.dim = dim,
-		.recognisability = search->recognisability,
+		.recognisability = search->view.recognisability,
 		.threshold = search->how.threshold,
 		.max_candidates = search->max_candidates,
 		.now_ms = clock_wall_ms(),
@@ -146,22 +131,23 @@ void search_share(void *ctx, void (*part)(void *arg), void *arg)
 }
 
 /* Whether a call takes part in a pass over its galleries by one of the models. */
-static bool search_takes_part(const struct service_call *call, int error, bool by_second)
+static bool search_takes_part(const struct service_call *call, int error, const struct pack *pack)
 {
-	return !error && !call->decider == !by_second;
+	return !error && call->decider == pack;
 }
 
 /* One of the galleries by one of the models, for the calls that have met no error yet. */
 static void search_gallery(struct gallery_snapshot *snapshot, struct service_call *const *calls,
-			   size_t n, size_t at, bool by_second, int *errors)
+			   size_t n, size_t at, const struct pack *pack, int *errors)
 {
-	const struct gallery_crew crew = {search_share, calls[0]->service->scan};
+	struct service *service = calls[0]->service;
+	const struct gallery_crew crew = {search_share, service->scan};
 	struct gallery_search how[GALLERY_MAX_SEARCHES], *list[GALLERY_MAX_SEARCHES];
 	const struct gallery_info *gallery = NULL;
 	size_t m = 0;
 
 	for (size_t i = 0; i < n; i++) {
-		if (!search_takes_part(calls[i], errors[i], by_second))
+		if (!search_takes_part(calls[i], errors[i], pack))
 			continue;
 		gallery = &calls[i]->search->galleries[at];
 		how[i] = search_options(calls[i], gallery->dim);
@@ -169,11 +155,12 @@ static void search_gallery(struct gallery_snapshot *snapshot, struct service_cal
 	}
 	if (!m)
 		return;
-	shared_search_identify(calls[0]->service, snapshot, gallery, list, m, &crew);
+	if (!FEATURES_ASK(service, search, service, snapshot, gallery, list, m, &crew))
+		gallery_identify(snapshot, gallery, list, m, &crew);
 	for (size_t i = 0; i < n; i++) {
 		struct search *search = calls[i]->search;
 
-		if (!search_takes_part(calls[i], errors[i], by_second))
+		if (!search_takes_part(calls[i], errors[i], pack))
 			continue;
 		errors[i] = how[i].error ? how[i].error
 					 : search_merge(calls[i], search, search->names[at],
@@ -200,8 +187,8 @@ void search_galleries(struct service *service, struct service_call *const *calls
 	for (size_t i = 0; i < n; i++)
 		errors[i] = error ? error : search_find_galleries(calls[i], snapshot);
 	for (size_t i = 0; !error && i < calls[0]->search->n_names; i++) {
-		search_gallery(snapshot, calls, n, i, false, errors);
-		search_gallery(snapshot, calls, n, i, true, errors);
+		search_gallery(snapshot, calls, n, i, service->options.pack, errors);
+		search_gallery(snapshot, calls, n, i, service->options.staged, errors);
 	}
 	if (!error)
 		gallery_snapshot_close(snapshot);
@@ -227,8 +214,8 @@ Biomatch__V1__Candidate *search_candidate(struct service_call *call, const struc
 					  float recognisability, const char *gallery,
 					  const struct gallery_candidate *from)
 {
-	const struct strictness how =
-		strictness_of_pair(call, *rate, recognisability, from->recognisability);
+	const struct judgement judged =
+		match_judge(rate, from->score, recognisability, from->recognisability);
 	Biomatch__V1__Candidate *to = call_message(call, &biomatch__v1__candidate__descriptor);
 
 	if (!to)
@@ -236,8 +223,8 @@ Biomatch__V1__Candidate *search_candidate(struct service_call *call, const struc
 	to->gallery = (char *)(uintptr_t)gallery;
 	to->subject_id = (char *)(uintptr_t)from->subject;
 	to->encounter_id = (char *)(uintptr_t)from->encounter;
-	to->band = score_band(call, &how, from->score);
-	return raw_score(call, &how, from->score, &to->raw) ? NULL : to;
+	to->band = judged.band;
+	return raw_score(call, &judged, &to->raw) ? NULL : to;
 }
 
 int search_candidates(struct service_call *call, const struct search *search,
@@ -251,8 +238,8 @@ int search_candidates(struct service_call *call, const struct search *search,
 		const struct gallery_candidate *from = search->found[i].candidate;
 		const char *gallery = search->found[i].gallery;
 
-		(*out)[i] = search_candidate(call, &search->how, search->recognisability, gallery,
-					     from);
+		(*out)[i] = search_candidate(call, &search->how, search->view.recognisability,
+					     gallery, from);
 		if (!(*out)[i])
 			return BM_ENOMEM;
 		outcome->scores[outcome->n_scores++] =

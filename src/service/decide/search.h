@@ -24,13 +24,11 @@ struct search {
 	size_t max_candidates;
 	const struct gallery_filter *filter;
 	const char *other_than;
-	bool alone; /* shares its pass with no other call */
 
 	struct strictness how;
 	struct gallery_info *galleries; /* of the names; all by their staged templates, or none */
-	const float *embedding;         /* the probe's, of their model */
-	float recognisability;
-	struct found *found; /* best first */
+	struct model_view view;         /* the probe by their model */
+	struct found *found;            /* best first */
 	size_t n_found;
 	uint64_t compared;
 	uint64_t next_row; /* of the last gallery: rows at or above it were not seen */

@@ -44,6 +44,15 @@ struct staging {
 	struct rates_cell claims[2]; /* by the first model and by the second */
 };
 
+/* What a call has shown of an encounter, for the second model to see, too. */
+struct staging_offer {
+	const char *encounter; /* to be staged; NULL for none */
+	uint64_t row;          /* of its reference */
+	const struct probe *probe;
+	const struct rate_sample *trial; /* of a verification, by the first model; else NULL */
+	uint64_t compared;               /* references in it */
+};
+
 /* A picture on its way to a template. */
 struct staging_job {
 	struct batch_item item;
@@ -284,73 +293,25 @@ static void staging_report(const struct staging_job *job, const struct rate_samp
 	rate_counts_count_kind(service->rate_counts, &kind, second);
 }
 
-/* BM_EINVAL: the second model's calibration does not support the target rate. */
-static int staging_threshold(const struct staging_job *job, double rate, float *out)
-{
-	double smallest;
-
-	return pack_threshold(job->staging->service->options.staged,
-			      policy_search_fmr(rate, job->compared), out, &smallest);
-}
-
-/* As Verify decides (match.h). */
-static int staging_decide(const struct staging_job *job, const struct gallery_candidate *best,
-			  struct rate_sample *second)
-{
-	const double refer = job->purpose->refer_fmr;
-	Biomatch__V1__Decision decision;
-	struct strictness how;
-	int finding, error = staging_threshold(job, job->purpose->target_fmr, &how.threshold);
-
-	how.refer_threshold = how.threshold;
-	if (!error && refer)
-		error = staging_threshold(job, refer, &how.refer_threshold);
-	if (error)
-		return error;
-	how.threshold += pack_margin(job->staging->service->options.staged,
-				     job->report.recognisability, best->recognisability);
-	decision = decide_score(&how, best->score, &finding);
-	rate_sample_decide(second, decision, finding);
-	return 0;
-}
-
 /* Where the second model has the same references, it decides, too. */
 static int staging_compare(const struct staging_job *job, struct gallery_snapshot *snapshot,
-			   const struct gallery_info *staged)
+			   const struct gallery_info *gallery)
 {
-	const struct service_options *options = &job->staging->service->options;
-	const struct policy_purpose *purpose = job->purpose;
-	const struct rate_sample_probe probe = {.pack = options->staged,
-						.embedding = job->report.embedding,
-						.recognisability = job->report.recognisability,
-						.attempts = 1,
-						.target_fmr = purpose->target_fmr};
-	const struct gallery_references references = references_of_purpose(purpose);
-	struct gallery_stranger met[RATE_SAMPLE_STRANGERS];
-	struct gallery_candidate best;
+	struct service *service = job->staging->service;
+	const struct model_view view = {service->options.staged, job->report.embedding,
+					job->report.recognisability};
+	struct claim claim = {.terms = {.service = service, .purpose = job->purpose, .frames = 1},
+			      .subject = job->about.subject};
 	struct rate_sample second = {0};
-	uint64_t compared;
-	size_t n = 0;
-	int error = gallery_verify(snapshot, staged, job->about.subject, &references,
-				   probe.embedding, staged->dim, clock_wall_ms(), &best, &compared);
+	int error = claim_decide(&claim, snapshot, gallery, &view);
 
-	if (error || compared != job->compared)
+	if (error || claim.compared != job->compared)
 		return error;
 	strcpy(second.month, job->trial.month);
-	rate_sample_claim(options->keys, job->about.subject, &probe, &best, compared, &second);
-	error = staging_decide(job, &best, &second);
-	if (!error)
-		error = gallery_sample(snapshot, staged, job->about.subject, probe.embedding,
-				       staged->dim, (uint64_t)clock_monotonic_ns(), met,
-				       RATE_SAMPLE_STRANGERS, &n);
-	if (!error) {
-		second.n_strangers = rate_sample_strangers(&probe, met, n, second.strangers);
-		second.allowed = purpose->target_fmr * (double)second.n_strangers;
-		staging_report(job, &second);
-		staging_count(job, &second);
-	}
-	bytes_wipe(met, sizeof(met));
-	return error;
+	rate_sample_take(snapshot, &claim, &second);
+	staging_report(job, &second);
+	staging_count(job, &second);
+	return 0;
 }
 
 /* Also finds out whether the encounter that was matched still wants a template. */
@@ -366,7 +327,7 @@ static void staging_judge(struct staging_job *job)
 	if (!error && gallery_staged(snapshot, &gallery, &staged)) {
 		/* Once the second model decides, what it leaves to the first one is no sample. */
 		if (!atomic_load(&job->staging->service->packs.both_decide))
-			error = staging_compare(job, snapshot, &staged);
+			error = staging_compare(job, snapshot, &gallery);
 		if (!gallery_wants_staged(snapshot, &gallery, job->about.subject,
 					  job->about.encounter))
 			job->about.encounter[0] = '\0';
@@ -489,7 +450,7 @@ static void staging_note_verification(struct service_call *call, const struct st
 	job->trial = *offer->trial;
 }
 
-void staging_offer(struct service_call *call, const struct staging_offer *offer)
+static void staging_offer(struct service_call *call, const struct staging_offer *offer)
 {
 	struct staging *staging = call->service->staging;
 	const struct bytes picture = offer->probe->picture;
@@ -511,8 +472,8 @@ void staging_offer(struct service_call *call, const struct staging_offer *offer)
 		return;
 	}
 	memcpy(job->data, picture.data, picture.len);
-	snprintf(job->about.gallery, sizeof(job->about.gallery), "%s", offer->gallery);
-	snprintf(job->about.subject, sizeof(job->about.subject), "%s", offer->subject);
+	snprintf(job->about.gallery, sizeof(job->about.gallery), "%s", call->request.galleries[0]);
+	snprintf(job->about.subject, sizeof(job->about.subject), "%s", call->request.subject);
 	if (offer->encounter)
 		snprintf(job->about.encounter, sizeof(job->about.encounter), "%s",
 			 offer->encounter);
@@ -522,22 +483,64 @@ void staging_offer(struct service_call *call, const struct staging_offer *offer)
 	staging_submit(job);
 }
 
+/*
+ * A match shows whom the picture is of, so that it can be a reference of the second model. All
+ * purposes will compare with it, so it has to be a match to the strictest of them, too.
+ */
+static bool staging_is_certain(const struct service_call *call, const struct claim *claim)
+{
+	double target = call->purpose->target_fmr;
+	size_t n;
+	const struct policy_purpose *purposes = policy_purposes(call->policy->policy, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		if (purposes[i].operations & 1u << POLICY_VERIFY && purposes[i].target_fmr < target)
+			target = purposes[i].target_fmr;
+	}
+	return claim_matched(claim) && call->sample->claim.place > rates_point(target);
+}
+
+void staging_offer_claim(struct service_call *call, const struct claim *claim)
+{
+	struct staging_offer offer = {.row = claim->best.row,
+				      .probe = call->request.probes,
+				      .compared = claim->compared,
+				      .trial = call->sample};
+
+	/* Where the second model has decided, it has the template. */
+	if (!call->service->staging || !claim->compared || offer.probe->n_frames ||
+	    claim->view.pack != call->pack)
+		return;
+	if (staging_is_certain(call, claim))
+		offer.encounter = claim->best.encounter;
+	staging_offer(call, &offer);
+}
+
+void staging_offer_reference(struct service_call *call, const struct probe *probe, uint64_t row)
+{
+	const struct staging_offer offer = {
+		.encounter = call->outcome.encounter, .row = row, .probe = probe};
+
+	if (!probe->second.pack)
+		staging_offer(call, &offer);
+}
+
 int staging_put(struct service_call *call, struct db_txn *txn, const struct gallery_change *made,
 		const char *encounter, const struct probe *probe)
 {
-	const struct pack *pack = call->service->options.staged;
+	const struct pack *pack = probe->second.pack;
 	struct gallery_change change = {
 		.kind = GALLERY_STAGE,
 		.gallery = made->gallery,
 		.subject = made->subject,
-		.encounter = {.recognisability = probe->second_recognisability},
-		.embedding = probe->second,
+		.encounter = {.recognisability = probe->second.recognisability},
+		.embedding = probe->second.embedding,
 		.now_ms = made->now_ms,
 	};
 	struct gallery_outcome outcome;
 	int error;
 
-	if (!probe->second || !staging_is_reference(pack, probe->second_recognisability))
+	if (!pack || !staging_is_reference(pack, probe->second.recognisability))
 		return 0;
 	change.dim = pack->dim;
 	change.digest = pack->digest;

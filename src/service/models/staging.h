@@ -18,17 +18,9 @@ void staging_close(struct staging *staging);
 /* Has kept pictures looked at, where a model is staged; on the thread of service_tick alone. */
 void staging_tick(struct staging *staging);
 
-/* What a call has shown of an encounter, for the second model to see, too. */
-struct staging_offer {
-	const char *gallery, *subject;
-	const char *encounter; /* to be staged; NULL for none */
-	uint64_t row;          /* of its reference */
-	const struct probe *probe;
-	const struct rate_sample *trial; /* of a verification, by the first model; else NULL */
-	uint64_t compared;               /* references in it */
-};
-/* Once the call is on disk. Copies what it takes; under load it may take nothing. */
-void staging_offer(struct service_call *call, const struct staging_offer *offer);
+/* Once a call is on disk, the second model gets a copy of its picture; under load it may not. */
+void staging_offer_claim(struct service_call *call, const struct claim *claim);
+void staging_offer_reference(struct service_call *call, const struct probe *probe, uint64_t row);
 
 /*
  * Gives an encounter that this transaction has made its template of the second model, where the

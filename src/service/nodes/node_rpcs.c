@@ -108,7 +108,6 @@ static int rows_prepare(struct service_call *call)
 	/* Of several searches the log keeps the first one's. */
 	call->request.input =
 		(struct bytes){request->searches[0]->probe.data, request->searches[0]->probe.len};
-	rows->search.alone = true;
 	call->search = &rows->search;
 	return 0;
 }

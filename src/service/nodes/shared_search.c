@@ -177,7 +177,7 @@ static void shared_search_check(const struct shared_search *share)
 	}
 }
 
-void shared_search_identify(struct service *service, struct gallery_snapshot *snapshot,
+bool shared_search_identify(struct service *service, struct gallery_snapshot *snapshot,
 			    const struct gallery_info *gallery,
 			    struct gallery_search *const *searches, size_t m,
 			    const struct gallery_crew *crew)
@@ -188,13 +188,11 @@ void shared_search_identify(struct service *service, struct gallery_snapshot *sn
 	char *purpose = NULL;
 
 	if (!service->nodes || gallery->is_staged ||
-	    gallery->encounters < service->options.cluster.share_from) {
-		gallery_identify(snapshot, gallery, searches, m, crew);
-		return;
-	}
+	    gallery->encounters < service->options.cluster.share_from)
+		return false;
 	share.pass = gallery_pass_open(snapshot, gallery, searches, m, crew);
 	if (!share.pass)
-		return;
+		return true;
 	if (!gallery_place(snapshot, &place))
 		purpose = nodes_purpose(service, searches[0]->arena);
 	if (purpose)
@@ -203,4 +201,5 @@ void shared_search_identify(struct service *service, struct gallery_snapshot *sn
 	shared_search_search(&share, purpose, place.sequence);
 	gallery_pass_close(share.pass);
 	shared_search_check(&share);
+	return true;
 }

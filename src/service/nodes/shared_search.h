@@ -6,8 +6,8 @@
 
 #include "service/core/call.h"
 
-/* As gallery_identify, with the other nodes where that is worth while; for search_galleries. */
-void shared_search_identify(struct service *service, struct gallery_snapshot *snapshot,
+/* As gallery_identify, with the other nodes; false where that is not worth while. */
+bool shared_search_identify(struct service *service, struct gallery_snapshot *snapshot,
 			    const struct gallery_info *gallery,
 			    struct gallery_search *const *searches, size_t m,
 			    const struct gallery_crew *crew);

@@ -34,18 +34,22 @@ struct policies {
 	char version[VERSION_LEN];
 };
 
-int versions_open(struct service *service, struct policies **out)
+int versions_open(struct service *service)
 {
-	*out = calloc(1, sizeof(**out));
-	if (!*out)
+	service->policies = calloc(1, sizeof(*service->policies));
+	if (!service->policies)
 		return BM_ENOMEM;
-	(*out)->service = service;
+	service->policies->service = service;
 	return 0;
 }
 
-void versions_close(struct policies *policies)
+void versions_close(struct service *service)
 {
-	free(policies);
+	pthread_mutex_lock(&service->lock);
+	while (service->policies && service->policies->under_way)
+		pthread_cond_wait(&service->idle, &service->lock);
+	pthread_mutex_unlock(&service->lock);
+	free(service->policies);
 }
 
 static void versions_name(uint64_t number, char out[NAME_LEN])
@@ -266,24 +270,13 @@ static void versions_set(struct service *service, struct policy_ref *ref, int64_
 	policy_unref(old);
 }
 
-struct policy_ref *versions_turn(struct service *service)
-{
-	struct policy_ref *old = service->policy;
-
-	if (!service->next_policy || clock_wall_ms() < service->next_ms)
-		return NULL;
-	service->policy = service->next_policy;
-	service->next_policy = NULL;
-	return old;
-}
-
 /* Which versions the service has: the one in force, and the next. */
 static void versions_used(struct service *service, uint64_t *in_force, uint64_t *next)
 {
 	struct policy_ref *old;
 
 	pthread_mutex_lock(&service->lock);
-	old = versions_turn(service);
+	old = service_turn_policy(service);
 	*in_force = service->policy->number;
 	*next = service->next_policy ? service->next_policy->number : 0;
 	pthread_mutex_unlock(&service->lock);
@@ -307,11 +300,6 @@ static void versions_refuse(struct service *service, uint64_t number)
 	pthread_mutex_lock(&service->lock);
 	service->policies->refused = number;
 	pthread_mutex_unlock(&service->lock);
-}
-
-bool versions_refused(const struct service *service)
-{
-	return service->policies->refused > service->policy->number;
 }
 
 static void versions_follow(struct service *service, struct db_txn *txn, struct arena *arena,
@@ -461,14 +449,6 @@ void versions_tick(struct service *service)
 	arena_deinit(&arena);
 }
 
-void versions_wait(struct service *service)
-{
-	pthread_mutex_lock(&service->lock);
-	while (service->policies->under_way)
-		pthread_cond_wait(&service->idle, &service->lock);
-	pthread_mutex_unlock(&service->lock);
-}
-
 int service_load_policy(struct service *service, char message[POLICY_MESSAGE_LEN])
 {
 	Biomatch__V1__ListPoliciesResponse *history;
@@ -488,4 +468,32 @@ int service_load_policy(struct service *service, char message[POLICY_MESSAGE_LEN
 	db_abort(&txn);
 	arena_deinit(&arena);
 	return error;
+}
+
+void service_set_policy(struct service *service, struct policy *policy)
+{
+	struct policy_ref *old, *ref = calloc(1, sizeof(*ref));
+
+	if (!ref) {
+		log_error("policy_not_taken", "reason=%s", bm_error_reason(BM_ENOMEM));
+		policy_close(policy);
+		return;
+	}
+	ref->policy = policy;
+	atomic_init(&ref->refs, 1);
+	pthread_mutex_lock(&service->lock);
+	old = service->policy;
+	service->policy = ref;
+	pthread_mutex_unlock(&service->lock);
+	policy_unref(old);
+}
+
+void service_policy(struct service *service, struct service_policy *out)
+{
+	pthread_mutex_lock(&service->lock);
+	snprintf(out->version, sizeof(out->version), "%s", policy_version(service->policy->policy));
+	snprintf(out->deployment, sizeof(out->deployment), "%s",
+		 policy_deployment(service->policy->policy));
+	out->refused = service->policies->refused > service->policy->number;
+	pthread_mutex_unlock(&service->lock);
 }

@@ -11,19 +11,11 @@
 /* From an approval to the moment when every daemon changes: all have heard of it by then. */
 #define VERSIONS_LEAD_MS 2000
 
-int versions_open(struct service *service, struct policies **out) BM_MUST_CHECK;
-void versions_close(struct policies *policies);
+int versions_open(struct service *service) BM_MUST_CHECK;
+/* Waits for the job under way; there must be no tick any more. */
+void versions_close(struct service *service);
 /* Makes ready what comes into force next; on the thread of service_tick alone. */
 void versions_tick(struct service *service);
-/*
- * Under the service's lock: the next policy takes its place at its time. Returns the former one, to
- * be let go of without the lock; else NULL.
- */
-struct policy_ref *versions_turn(struct service *service);
-/* Under the service's lock: whether a version that was approved cannot be used here. */
-bool versions_refused(const struct service *service);
-/* Waits for the job under way; there must be no tick any more. */
-void versions_wait(struct service *service);
 
 /* The history as it is stored, oldest first; empty where there is none yet. */
 int versions_read(const struct service *service, struct db_txn *txn, struct arena *arena,

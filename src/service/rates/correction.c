@@ -41,13 +41,13 @@ static int correction_make(struct service_call *call, const struct rate_sample *
 	return call_seal(call, CORRECTION_CONTEXT, &all.base, out);
 }
 
-struct bytes correction_seal(struct service_call *call, const struct rate_sample *trial)
+ProtobufCBinaryData correction_seal(struct service_call *call)
 {
 	ProtobufCBinaryData sealed;
 
-	if (!*trial->month || correction_make(call, trial, &sealed))
-		return (struct bytes){0};
-	return (struct bytes){sealed.data, sealed.len};
+	if (!call->sample || !*call->sample->month || correction_make(call, call->sample, &sealed))
+		return (ProtobufCBinaryData){0};
+	return sealed;
 }
 
 static enum rates_total correction_total(Biomatch__V1__CaseFinding finding)

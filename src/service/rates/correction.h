@@ -9,7 +9,7 @@
 #include "rate_sample.h"
 
 /* In the call's memory; of no length where it fails, which leaves the rates uncorrected. */
-struct bytes correction_seal(struct service_call *call, const struct rate_sample *trial);
+ProtobufCBinaryData correction_seal(struct service_call *call);
 /* The writer's thread, once the finding is on disk. */
 void correction_count(struct service_call *call, ProtobufCBinaryData sealed,
 		      Biomatch__V1__CaseFinding finding);

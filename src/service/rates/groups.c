@@ -137,10 +137,8 @@ static size_t groups_choose(struct groups *groups, const struct rate_sample_grou
 }
 
 void groups_compare(struct service_call *call, struct gallery_snapshot *snapshot,
-		    const struct gallery_info *gallery, const char *subject,
-		    const struct rate_sample_probe *probe, struct rate_sample *trial)
+		    const struct claim *claim, struct rate_sample *trial)
 {
-	trial->set = gallery->set;
 	for (size_t i = 0; i < RATE_SAMPLE_GROUPS; i++) {
 		struct rate_sample_group *group = &trial->groups[i];
 		struct gallery_stranger met[RATE_SAMPLE_STRANGERS];
@@ -149,10 +147,11 @@ void groups_compare(struct service_call *call, struct gallery_snapshot *snapshot
 				   ? groups_choose(call->service->groups, group, trial, rows)
 				   : 0;
 
-		if (!n || gallery_sample_rows(snapshot, gallery, subject, probe->embedding,
-					      gallery->dim, rows, n, met, &n))
+		if (!n || gallery_sample_rows(snapshot, &claim->gallery, claim->subject,
+					      claim->view.embedding, claim->gallery.dim, rows, n,
+					      met, &n))
 			continue;
-		group->n_strangers = rate_sample_strangers(probe, met, n, group->strangers);
+		group->n_strangers = rate_sample_strangers(claim, met, n, group->strangers);
 		bytes_wipe(met, sizeof(met));
 	}
 }

@@ -1,6 +1,6 @@
 /*
- * Error rates of groups of people, by age, sex and issuing state (docs/report.md). Callers state
- * the groups; they are counted only where the purpose says so. Nothing of it is stored with a
+ * Error rates of groups of people, by age, sex and issuing state (docs/accuracy.md#report). Callers
+ * state the groups; they are counted only where the purpose says so. Nothing of it is stored with a
  * person.
  *
  * People of one group look more alike than any two. So a probe is also compared with references of
@@ -21,8 +21,7 @@ int groups_take(struct service_call *call, const Biomatch__V1__PersonGroups *fro
 		struct rate_sample *trial);
 /* Compares the probe with people of the same groups. What fails is not counted. */
 void groups_compare(struct service_call *call, struct gallery_snapshot *snapshot,
-		    const struct gallery_info *gallery, const char *subject,
-		    const struct rate_sample_probe *probe, struct rate_sample *trial);
+		    const struct claim *claim, struct rate_sample *trial);
 /* Whoever was matched is compared with later ones. */
 void groups_note(struct service_call *call, const struct rate_sample *trial);
 

@@ -1,23 +1,24 @@
 #include "live_fmr.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
-#include "face/pack/pack.h"
-#include "groups.h"
-#include "store/gallery/models.h"
 #include "watch/metrics/metrics.h"
 
 #define DAY_MS 86400000
 
-void live_count(struct service_call *call, const struct live_trials *live)
-{
-	struct policy_endpoint endpoint;
+/* Places in the table; two people who share one may be counted again. */
+#define LIVE_PEOPLE 16384
 
-	if (live->n && !policy_endpoint_parse(call->client.uri, &endpoint))
-		metrics_add_trials(call->service->options.metrics, METRICS_LIVE_FMR,
-				   (const char *[]){endpoint.class, endpoint.site}, live->n,
-				   live->matches, live->rate);
+/* People whose probes were counted today, by pseudonym. */
+struct live_people {
+	_Atomic uint64_t people[LIVE_PEOPLE];
+};
+
+struct live_people *live_people_new(void)
+{
+	return calloc(1, sizeof(struct live_people));
 }
 
 /*
@@ -43,59 +44,23 @@ static bool live_met_today(struct service_call *call, const char *gallery, const
 			   5, name))
 		return true;
 	memcpy(&person, name, sizeof(person));
-	return atomic_exchange(&call->service->live_people[person % LIVE_PEOPLE], person) == person;
+	return atomic_exchange(&call->service->live_people->people[person % LIVE_PEOPLE], person) ==
+	       person;
 }
 
-static void live_add(struct service_call *call, const struct rate_sample_probe *probe,
-		     const struct strictness *how, const struct gallery_stranger *met, size_t n,
-		     struct live_trials *out)
+void live_choose(struct service_call *call, const struct claim *claim)
 {
-	*out = (struct live_trials){.n = n, .rate = how->each_rate};
-	for (size_t i = 0; i < n; i++)
-		out->matches +=
-			met[i].score >= strictness_of_pair(call, *how, probe->recognisability,
-							   met[i].recognisability)
-						.threshold;
+	if (call->sample->met && live_met_today(call, claim->gallery.name, claim->subject))
+		call->sample->met = 0;
 }
 
-/* The gallery by the templates of one model, which may be the staged ones. */
-static int live_find(struct gallery_snapshot *snapshot, const char *name, const struct pack *pack,
-		     struct gallery_info *out)
+void live_count(struct service_call *call, const struct claim *claim)
 {
-	struct gallery_info gallery;
-	int error = gallery_find(snapshot, name, out);
+	const struct rate_sample *sample = call->sample;
+	struct policy_endpoint endpoint;
 
-	if (error || models_fit(pack, out))
-		return error;
-	gallery = *out;
-	return gallery_staged(snapshot, &gallery, out) && models_fit(pack, out) ? 0 : BM_EMODEL;
-}
-
-void live_compare(struct service_call *call, const char *gallery, const char *subject,
-		  const struct rate_sample_probe *probe, const struct strictness *how,
-		  struct live_trials *out, struct rate_sample *trial)
-{
-	struct gallery_snapshot *snapshot;
-	struct gallery_info info;
-	struct gallery_stranger met[RATE_SAMPLE_STRANGERS];
-	size_t n = 0;
-	int error;
-
-	if (gallery_snapshot_open(call->service->options.store, &snapshot))
-		return;
-	error = live_find(snapshot, gallery, probe->pack, &info);
-	if (!error)
-		error = gallery_sample(snapshot, &info, subject, probe->embedding, info.dim,
-				       (uint64_t)clock_monotonic_ns(), met, RATE_SAMPLE_STRANGERS,
-				       &n);
-	if (!error && call->purpose->count_groups)
-		groups_compare(call, snapshot, &info, subject, probe, trial);
-	gallery_snapshot_close(snapshot);
-	if (error)
-		n = 0;
-	trial->n_strangers = rate_sample_strangers(probe, met, n, trial->strangers);
-	trial->allowed = how->rate * (double)trial->n_strangers;
-	if (n && !live_met_today(call, gallery, subject))
-		live_add(call, probe, how, met, n, out);
-	bytes_wipe(met, sizeof(met));
+	if (sample->met && !policy_endpoint_parse(call->client.uri, &endpoint))
+		metrics_add_trials(call->service->options.metrics, METRICS_LIVE_FMR,
+				   (const char *[]){endpoint.class, endpoint.site}, sample->met,
+				   sample->matched, claim->how.each_rate);
 }

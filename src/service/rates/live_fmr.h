@@ -8,22 +8,12 @@
 #define SERVICE_RATES_LIVE_FMR_H
 
 #include "rate_sample.h"
-#include "service/decide/match.h"
-#include "service/decide/probe.h"
 
-/* What a probe met beside the subject. */
-struct live_trials {
-	uint64_t n, matches;
-	double rate;
-};
-
-/*
- * Takes some tens of microseconds. What fails is not counted: the call owes nothing to it.
- * The outcome is for live_count, once the call's entry is on disk.
- */
-void live_compare(struct service_call *call, const char *gallery, const char *subject,
-		  const struct rate_sample_probe *probe, const struct strictness *how,
-		  struct live_trials *out, struct rate_sample *trial);
-void live_count(struct service_call *call, const struct live_trials *live);
+/* For free(); NULL when memory is out. */
+struct live_people *live_people_new(void);
+/* Leaves the call's sample out of the metric if the person is in it already. */
+void live_choose(struct service_call *call, const struct claim *claim);
+/* Once the call's entry is on disk. */
+void live_count(struct service_call *call, const struct claim *claim);
 
 #endif

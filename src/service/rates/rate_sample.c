@@ -19,11 +19,10 @@ void rate_sample_month(int64_t ms, char out[RATE_SAMPLE_MONTH_LEN + 1])
  * How many of the target rates a score reaches, each held for so many references as for a purpose.
  * What the calibration does not support is held to its last point.
  */
-static uint8_t rate_sample_place_of(const struct rate_sample_probe *probe, float score,
-				    uint64_t references)
+static uint8_t rate_sample_place_of(const struct claim *claim, float score, uint64_t references)
 {
-	const struct pack *pack = probe->pack;
-	const uint64_t attempts = probe->attempts * references;
+	const struct pack *pack = claim->view.pack;
+	const uint64_t attempts = claim->terms.frames * references;
 	uint8_t place = 0;
 
 	for (; place < RATES_POINTS; place++) {
@@ -53,48 +52,41 @@ static uint64_t rate_sample_person(const struct keys *keys, const char *month, c
 	return person;
 }
 
-void rate_sample_claim(const struct keys *keys, const char *subject,
-		       const struct rate_sample_probe *probe, const struct gallery_candidate *best,
-		       uint64_t references, struct rate_sample *trial)
+static bool rate_sample_matches(const struct claim *claim, const struct strictness *how,
+				const struct gallery_stranger *stranger)
 {
-	float margin = pack_margin(probe->pack, probe->recognisability, best->recognisability);
+	const struct judgement judged = match_judge(
+		how, stranger->score, claim->view.recognisability, stranger->recognisability);
 
-	if (!*trial->month)
-		rate_sample_month(clock_wall_ms(), trial->month);
-	trial->is_compared = true;
-	trial->claim.person = rate_sample_person(keys, trial->month, subject);
-	trial->row = best->row;
-	trial->claim.place = rate_sample_place_of(probe, best->score - margin, references);
+	return judged.decision == BIOMATCH__V1__DECISION__DECISION_MATCH;
 }
 
-size_t rate_sample_strangers(const struct rate_sample_probe *probe,
-			     const struct gallery_stranger *met, size_t n,
-			     struct rate_sample_place out[RATE_SAMPLE_STRANGERS])
+size_t rate_sample_strangers(const struct claim *claim, const struct gallery_stranger *met,
+			     size_t n, struct rate_sample_place out[RATE_SAMPLE_STRANGERS])
 {
-	const struct pack *pack = probe->pack;
+	const struct model_view *view = &claim->view;
+	struct strictness how;
 	size_t placed = 0;
-	double smallest;
-	float threshold;
 
 	/* Each has one reference here, whatever the claimed subject has. */
-	if (pack_threshold(pack, policy_search_fmr(probe->target_fmr, probe->attempts), &threshold,
-			   &smallest))
+	if (strictness_of_comparison(&claim->terms, view->pack, 1, &how))
 		return 0;
 	for (; placed < n && placed < RATE_SAMPLE_STRANGERS; placed++) {
 		const struct gallery_stranger *stranger = &met[placed];
-		float margin = pack_margin(pack, probe->recognisability, stranger->recognisability);
-		float score = stranger->score - margin;
+		float margin =
+			pack_margin(view->pack, view->recognisability, stranger->recognisability);
 
 		out[placed] = (struct rate_sample_place){
 			.person = stranger->person,
-			.place = rate_sample_place_of(probe, score, 1),
-			.accepted = score >= threshold,
+			.place = rate_sample_place_of(claim, stranger->score - margin, 1),
+			.accepted = rate_sample_matches(claim, &how, stranger),
 		};
 	}
 	return placed;
 }
 
-void rate_sample_decide(struct rate_sample *trial, Biomatch__V1__Decision decision, int finding)
+static void rate_sample_decide(struct rate_sample *trial, Biomatch__V1__Decision decision,
+			       int finding)
 {
 	trial->claim.accepted = decision == BIOMATCH__V1__DECISION__DECISION_MATCH;
 	if (trial->claim.accepted)
@@ -110,4 +102,41 @@ void rate_sample_decide(struct rate_sample *trial, Biomatch__V1__Decision decisi
 	/* Nobody has looked at one that came too often. */
 	if (finding != BM_EATTEMPTS && !*trial->month)
 		rate_sample_month(clock_wall_ms(), trial->month);
+}
+
+static void rate_sample_meet(struct gallery_snapshot *snapshot, const struct claim *claim,
+			     struct rate_sample *trial)
+{
+	struct gallery_stranger met[RATE_SAMPLE_STRANGERS];
+	size_t n;
+
+	if (gallery_sample(snapshot, &claim->gallery, claim->subject, claim->view.embedding,
+			   claim->gallery.dim, (uint64_t)clock_monotonic_ns(), met,
+			   RATE_SAMPLE_STRANGERS, &n))
+		n = 0;
+	trial->n_strangers = rate_sample_strangers(claim, met, n, trial->strangers);
+	trial->allowed = claim->how.rate * (double)trial->n_strangers;
+	for (; trial->met < n; trial->met++)
+		trial->matched += rate_sample_matches(claim, &claim->how, &met[trial->met]);
+	bytes_wipe(met, sizeof(met));
+}
+
+void rate_sample_take(struct gallery_snapshot *snapshot, const struct claim *claim,
+		      struct rate_sample *trial)
+{
+	const struct keys *keys = claim->terms.service->options.keys;
+	float margin;
+
+	rate_sample_decide(trial, claim->judged.decision, claim->judged.finding);
+	if (!claim->compared)
+		return;
+	margin = pack_margin(claim->view.pack, claim->view.recognisability,
+			     claim->best.recognisability);
+	trial->is_compared = true;
+	trial->set = claim->gallery.set;
+	trial->row = claim->best.row;
+	trial->claim.person = rate_sample_person(keys, trial->month, claim->subject);
+	trial->claim.place =
+		rate_sample_place_of(claim, claim->best.score - margin, claim->compared);
+	rate_sample_meet(snapshot, claim, trial);
 }

@@ -6,23 +6,13 @@
 #define SERVICE_RATES_RATE_SAMPLE_H
 
 #include "match/accuracy/rates.h"
-#include "service/decide/match.h"
-#include "service/decide/probe.h"
+#include "service/decide/claim.h"
 #include "store/gallery/gallery.h"
 
 /* Strangers that a probe is compared with. */
 #define RATE_SAMPLE_STRANGERS 8
 /* "2026-11" */
 #define RATE_SAMPLE_MONTH_LEN 7
-
-/* A probe as a model has it. */
-struct rate_sample_probe {
-	const struct pack *pack;
-	const float *embedding;
-	float recognisability;
-	unsigned attempts; /* its frames */
-	double target_fmr; /* of the purpose */
-};
 
 struct rate_sample_place {
 	uint64_t person; /* a number for whoever's reference it is, or who claims to be it */
@@ -50,20 +40,20 @@ struct rate_sample {
 	struct rate_sample_group groups[RATE_SAMPLE_GROUPS];
 	uint32_t set; /* of templates, in which the claimed subject has this row */
 	uint64_t row;
-	double allowed; /* false matches with them, by the purpose's target rate */
+	double allowed;        /* false matches with them, by the purpose's target rate */
+	unsigned met, matched; /* of them, by the threshold that the claim had */
 };
 
 /* The month of a time, UTC. */
 void rate_sample_month(int64_t ms, char out[RATE_SAMPLE_MONTH_LEN + 1]);
-/* Notes the score with the claimed subject, who has so many references; now, unless in a month. */
-void rate_sample_claim(const struct keys *keys, const char *subject,
-		       const struct rate_sample_probe *probe, const struct gallery_candidate *best,
-		       uint64_t references, struct rate_sample *trial);
+/*
+ * Notes a claim that is decided, and compares its probe with strangers: some tens of microseconds.
+ * What fails is not counted. It is of this month, unless the sample has one.
+ */
+void rate_sample_take(struct gallery_snapshot *snapshot, const struct claim *claim,
+		      struct rate_sample *trial);
 /* Places the scores with strangers, RATE_SAMPLE_STRANGERS at most; returns how many. */
-size_t rate_sample_strangers(const struct rate_sample_probe *probe,
-			     const struct gallery_stranger *met, size_t n,
-			     struct rate_sample_place out[RATE_SAMPLE_STRANGERS]);
-/* Notes the decision; finding is why it was referred. */
-void rate_sample_decide(struct rate_sample *trial, Biomatch__V1__Decision decision, int finding);
+size_t rate_sample_strangers(const struct claim *claim, const struct gallery_stranger *met,
+			     size_t n, struct rate_sample_place out[RATE_SAMPLE_STRANGERS]);
 
 #endif

@@ -2,12 +2,11 @@
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "encounter_facts.h"
 #include "face/pack/pack.h"
-#include "service/cases/cases.h"
+#include "service/core/feature.h"
 #include "service/core/times.h"
 #include "service/decide/probe.h"
 #include "service/decide/report.h"
 #include "service/decide/search.h"
-#include "service/models/staging.h"
 #include "store/changes/requests.h"
 #include "store/db/db.h"
 
@@ -169,7 +168,8 @@ static int enrol_put(struct service_call *call, struct db_txn *txn, struct outco
 		error = encounter_facts_keep_image(call, txn, &change, made->encounter,
 						   enrol->reference.picture);
 	if (!error)
-		error = staging_put(call, txn, &change, made->encounter, &enrol->reference);
+		error = FEATURES_ASK(call->service, reference_stored, call, txn, &change,
+				     made->encounter, &enrol->reference);
 	if (!error)
 		error = encounter_facts_add_owner(call, txn, owner, request->subject_id,
 						  made->encounter);
@@ -184,6 +184,25 @@ static int enrol_put(struct service_call *call, struct db_txn *txn, struct outco
 	outcome->encounter = made->encounter;
 	outcome->verdict = "CREATED";
 	return 0;
+}
+
+static int enrol_refuse_duplicate(struct service_call *call, struct db_txn *txn,
+				  struct outcome *outcome, Biomatch__V1__EnrolResponse *out)
+{
+	const struct enrol *enrol = call->state;
+	int error = search_candidates(call, &enrol->search, outcome, &out->candidates);
+	const struct referral referral = {.kind = POLICY_CASE_DUPLICATE,
+					  .probe = &enrol->reference,
+					  .candidates = out->candidates,
+					  .n_candidates = enrol->search.n_found,
+					  .case_id = &out->case_id};
+
+	out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_DUPLICATE;
+	out->n_candidates = enrol->search.n_found;
+	outcome->verdict = "DUPLICATE";
+	if (!error)
+		error = enrol_add_candidates(call, txn, &enrol->search);
+	return error ? error : FEATURES_ASK(call->service, call_refers, call, &referral);
 }
 
 static int enrol_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
@@ -211,18 +230,8 @@ static int enrol_apply(struct service_call *call, struct db_txn *txn, struct out
 			error = encounter_facts_check_room(call);
 		if (!error && !search->n_found)
 			error = enrol_put(call, txn, outcome, out);
-		if (!error && search->n_found) {
-			out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_DUPLICATE;
-			error = search_candidates(call, search, outcome, &out->candidates);
-			if (!error)
-				error = enrol_add_candidates(call, txn, search);
-			out->n_candidates = search->n_found;
-			outcome->verdict = "DUPLICATE";
-			if (!error)
-				error = case_open_duplicate(call, outcome, &enrol->reference,
-							    out->candidates, out->n_candidates,
-							    &out->case_id);
-		}
+		if (!error && search->n_found)
+			error = enrol_refuse_duplicate(call, txn, outcome, out);
 	}
 	if (error)
 		return error;
@@ -233,18 +242,13 @@ static int enrol_apply(struct service_call *call, struct db_txn *txn, struct out
 	return !out->probe || !out->times || (search->compared && !out->basis) ? BM_ENOMEM : 0;
 }
 
-/* A repeated request was staged the first time. */
 static void enrol_settle(struct service_call *call)
 {
 	const struct enrol *enrol = call->state;
-	const struct staging_offer offer = {.gallery = call->request.galleries[0],
-					    .subject = call->request.subject,
-					    .encounter = call->outcome.encounter,
-					    .row = enrol->row,
-					    .probe = &enrol->reference};
 
-	if (offer.encounter && !call->job.repeated && !enrol->reference.second)
-		staging_offer(call, &offer);
+	if (call->outcome.encounter && !call->job.repeated)
+		FEATURES_CALL(call->service, reference_settled, call, &enrol->reference,
+			      enrol->row);
 }
 
 const struct rpc enrol_rpc = {
@@ -256,6 +260,7 @@ const struct rpc enrol_rpc = {
 	.prepare = enrol_prepare,
 	.face = enrol_face,
 	.scan = search_galleries,
+	.scan_alike = search_alike,
 	.apply = enrol_apply,
 	.settle = enrol_settle,
 	.shared = true,

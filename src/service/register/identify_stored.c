@@ -181,6 +181,7 @@ const struct rpc identify_subject_rpc = {
 	.prepare = identify_subject_prepare,
 	.read = identify_stored_read,
 	.scan = search_galleries,
+	.scan_alike = search_alike,
 	.decide = identify_subject_decide,
 };
 
@@ -222,5 +223,6 @@ const struct rpc identify_encounter_rpc = {
 	.prepare = identify_encounter_prepare,
 	.read = identify_stored_read,
 	.scan = search_galleries,
+	.scan_alike = search_alike,
 	.decide = identify_encounter_decide,
 };

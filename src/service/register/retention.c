@@ -1,28 +1,14 @@
-/*
- * Retention: what has expired is erased through the writer, some encounters at a
- * time, each with its entry in the audit log. A batch that was full is followed by the
- * next, behind the jobs that have come meanwhile.
- */
 #include "retention.h"
 
 #include "base/clock.h"
 #include "base/log.h"
 #include "biomatch/v1/admin_service.pb-c.h"
-#include "service/cases/cases.h"
-#include "service/cases/closing.h"
 #include "service/core/audit_entry.h"
 
 /* A template in a segment takes a rewrite of its codes, a megabyte or so. */
 #define ERASED_AT_ONCE 8
 /* The same where somebody asks for it, and waits. */
 #define ERASED_BY_CALL 64
-/* After a batch that failed. */
-#define REST_MS 60000
-
-static struct service *retention_service(struct writer_job *job)
-{
-	return (void *)((char *)job - offsetof(struct service, retention.job));
-}
 
 /* The same entry as of a deletion, without an endpoint. */
 static int retention_leave_entry(struct service *service, struct db_txn *txn,
@@ -102,114 +88,31 @@ static int retention_erase_due(struct service *service, struct db_txn *txn, unsi
 	return error;
 }
 
-static int retention_apply(struct writer_job *job, struct gallery_store *store, struct db_txn *txn)
+int retention_apply(struct service *service, struct db_txn *txn, bool *more)
 {
-	struct service *service = retention_service(job);
-	unsigned cases = 0;
-	int error;
+	bool left;
+	int error = retention_erase_due(service, txn, ERASED_AT_ONCE, &service->expired, &left);
 
-	(void)store;
-	error = retention_erase_due(service, txn, ERASED_AT_ONCE, &service->retention.erased,
-				    &service->retention.more);
-	if (!error)
-		error = cases_erase_due(service, txn, clock_wall_ms(), ERASED_AT_ONCE, &cases);
-	service->retention.more |= cases == ERASED_AT_ONCE;
-	return error ? error : closing_apply(service, txn, clock_wall_ms());
+	*more |= left;
+	return error;
 }
 
-static void retention_end(struct service *service)
+void retention_settled(struct service *service)
 {
-	pthread_mutex_lock(&service->lock);
-	service->retention.under_way = false;
-	pthread_cond_signal(&service->idle);
-	pthread_mutex_unlock(&service->lock);
+	if (service->expired)
+		log_notice("retention", "erased=%u", service->expired);
 }
 
-static void retention_submit(struct service *service)
-{
-	/* A full or ending writer has it next time. */
-	if (writer_submit(service->options.writer, &service->retention.job))
-		retention_end(service);
-}
-
-/* Full batches follow one another until the daemon drains; the rest is for its next start. */
-static bool retention_goes_on(struct service *service)
-{
-	bool on;
-
-	pthread_mutex_lock(&service->lock);
-	on = service->retention.more && !service->draining;
-	pthread_mutex_unlock(&service->lock);
-	return on;
-}
-
-static void retention_done(struct writer_job *job, int error)
-{
-	struct service *service = retention_service(job);
-
-	if (!error)
-		closing_done(service);
-	if (error) {
-		log_error("retention_failed", "reason=%s", bm_error_reason(error));
-		atomic_store(&service->retention.rest_until_ns,
-			     clock_monotonic_ns() + REST_MS * CLOCK_NS_PER_MS);
-	} else if (service->retention.erased) {
-		log_notice("retention", "erased=%u", service->retention.erased);
-	}
-	if (!error && retention_goes_on(service))
-		retention_submit(service);
-	else
-		retention_end(service);
-}
-
-/* A look, so that a store in which nothing has expired is not written for it. */
-static bool retention_is_wanted(struct service *service)
+bool retention_is_due(struct service *service)
 {
 	struct gallery_snapshot *snapshot;
-	struct db_txn txn;
-	bool wanted;
+	bool due;
 
-	if (closing_is_wanted(service))
-		return true;
 	if (gallery_snapshot_open(service->options.store, &snapshot))
 		return false;
-	wanted = gallery_has_expired(snapshot, clock_wall_ms());
+	due = gallery_has_expired(snapshot, clock_wall_ms());
 	gallery_snapshot_close(snapshot);
-	if (wanted || db_begin_read(service->options.db, &txn))
-		return wanted;
-	wanted = cases_are_due(&txn, clock_wall_ms());
-	db_abort(&txn);
-	return wanted;
-}
-
-void retention_tick(struct service *service)
-{
-	bool begins;
-
-	if (clock_monotonic_ns() < atomic_load(&service->retention.rest_until_ns) ||
-	    writer_may_change(service->options.writer) || !retention_is_wanted(service))
-		return;
-	pthread_mutex_lock(&service->lock);
-	begins = !service->retention.under_way && !service->draining;
-	service->retention.under_way |= begins;
-	pthread_mutex_unlock(&service->lock);
-	if (!begins)
-		return;
-	service->retention.job = (struct writer_job){
-		.apply = retention_apply,
-		.done = retention_done,
-		.deadline_ns = CLOCK_FOREVER,
-		.shared = true,
-	};
-	retention_submit(service);
-}
-
-void retention_wait(struct service *service)
-{
-	pthread_mutex_lock(&service->lock);
-	while (service->retention.under_way)
-		pthread_cond_wait(&service->idle, &service->lock);
-	pthread_mutex_unlock(&service->lock);
+	return due;
 }
 
 static int run_retention_prepare(struct service_call *call)

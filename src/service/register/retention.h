@@ -6,9 +6,9 @@
 
 #include "service/core/call.h"
 
-/* Has what has expired erased, where there is any; on the thread of service_tick alone. */
-void retention_tick(struct service *service);
-/* Waits for the batch under way; there must be no tick any more. */
-void retention_wait(struct service *service);
+/* The hooks of upkeep: some encounters at a time, each with its entry in the audit log. */
+bool retention_is_due(struct service *service);
+int retention_apply(struct service *service, struct db_txn *txn, bool *more) BM_MUST_CHECK;
+void retention_settled(struct service *service);
 
 #endif

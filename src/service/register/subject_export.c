@@ -6,8 +6,8 @@
 
 #include "base/clock.h"
 #include "biomatch/v1/admin_service.pb-c.h"
-#include "service/cases/cases.h"
 #include "service/core/audit_entry.h"
+#include "service/core/feature.h"
 #include "service/core/times.h"
 #include "service/decide/match.h"
 #include "store/audit/audit.h"
@@ -308,8 +308,8 @@ static int export_fill(struct service_call *call, struct db_txn *txn,
 	if (!error && !next->entry)
 		error = export_add_images(call, &info, &subject, out, &next->image);
 	if (!error && !request->first_entry && !*request->first_image)
-		error = cases_of_subject(call, txn, request->gallery, request->subject_id,
-					 &out->cases, &out->n_cases);
+		error = FEATURES_ASK(call->service, subject_export, call, txn, request->gallery,
+				     request->subject_id, &out->base);
 	if (error)
 		return error;
 	model = model_of_gallery(call, &info);

@@ -1,9 +1,9 @@
 /* Encounters that are changed in their place. */
 #include "base/clock.h"
 #include "encounter_facts.h"
+#include "service/core/feature.h"
 #include "service/decide/probe.h"
 #include "service/decide/report.h"
-#include "service/models/staging.h"
 #include "subject.h"
 
 struct update {
@@ -94,7 +94,8 @@ static int update_encounter(struct service_call *call, struct db_txn *txn,
 		error = encounter_facts_add_owner(call, txn, owner, change.subject,
 						  change.encounter.id);
 	if (!error && update->is_new)
-		error = staging_put(call, txn, &change, change.encounter.id, &update->reference);
+		error = FEATURES_ASK(call->service, reference_stored, call, txn, &change,
+				     change.encounter.id, &update->reference);
 	if (error || !update->is_new || !call->purpose->keep_image)
 		return error;
 	out->image_kept = true;

@@ -20,6 +20,12 @@
 /* A gallery's name and a day. */
 #define CALIBRATION_ID_LEN (GALLERY_NAME_MAX + 12)
 
+/* What holds a rate in a gallery. */
+struct calibration {
+	float threshold;
+	const char *id; /* in the call's arena; NULL for the pack's */
+};
+
 /* The name by which answers and the audit log give it: the gallery, and the day. */
 static int calibration_name(struct service_call *call,
 			    const Biomatch__Node__V1__Measurement *measurement, const char **out)
@@ -173,8 +179,8 @@ static int calibration_of_pack(struct service_call *call, const struct gallery_i
 				"calibration");
 }
 
-int calibration_of_gallery(struct service_call *call, const struct gallery_info *gallery,
-			   double fpir, struct calibration *out)
+static int calibration_of_gallery(struct service_call *call, const struct gallery_info *gallery,
+				  double fpir, struct calibration *out)
 {
 	Biomatch__Node__V1__Measurement *measurement;
 	struct service_calibration used;
@@ -195,4 +201,22 @@ int calibration_of_gallery(struct service_call *call, const struct gallery_info 
 	if (!error)
 		error = calibration_apply(call, measurement, fpir, &out->threshold);
 	return error ? error : calibration_name(call, measurement, &out->id);
+}
+
+/* By what was measured on each gallery: with the strictest threshold all hold their part. */
+int calibration_of_search(struct service_call *call, const struct gallery_info *galleries, size_t n,
+			  struct strictness *out)
+{
+	const double each = out->rate / (double)(n * out->attempts);
+	struct calibration one;
+	int error = 0;
+
+	for (size_t i = 0; !error && i < n; i++) {
+		error = calibration_of_gallery(call, &galleries[i], each, &one);
+		if (error || (i && one.threshold <= out->threshold))
+			continue;
+		out->threshold = one.threshold;
+		out->calibration_id = one.id;
+	}
+	return error;
 }

@@ -4,22 +4,16 @@
 
 #include "biomatch/node/v1/measurement.pb-c.h"
 #include "biomatch/v1/admin_service.pb-c.h"
-#include "service/core/call.h"
+#include "service/decide/match.h"
 #include "store/gallery/gallery.h"
 
-/* What holds a rate in a gallery. */
-struct calibration {
-	float threshold;
-	const char *id; /* in the call's arena; NULL for the pack's */
-};
-
 /*
- * For a search of this gallery with this FPIR. One that was never measured is searched by the
+ * Sets the threshold of a search of galleries. One that was never measured is searched by the
  * pack's calibration, as far as that goes. BM_ETARGET, with the command to run, where the gallery
  * has outgrown its measurement, or that is too old, of another model or too small.
  */
-int calibration_of_gallery(struct service_call *call, const struct gallery_info *gallery,
-			   double fpir, struct calibration *out) BM_MUST_CHECK;
+int calibration_of_search(struct service_call *call, const struct gallery_info *galleries, size_t n,
+			  struct strictness *out) BM_MUST_CHECK;
 
 /* What is kept of a gallery, as callers see it. */
 int calibration_to_wire(struct service_call *call,

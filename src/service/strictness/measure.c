@@ -102,7 +102,6 @@ static int measure_prepare(struct service_call *call)
 		return error;
 	m->suspects = call_alloc(call, MEASURE_PAGE * sizeof(*m->suspects));
 	m->scores = call_alloc(call, 2 * MEASURE_PAGE * sizeof(*m->scores));
-	m->search.alone = true;
 	call->search = &m->search;
 	call->item.priority = BATCH_BULK;
 	return m->suspects && m->scores ? 0 : BM_ENOMEM;
@@ -263,7 +262,7 @@ static struct gallery_search measure_search(struct service_call *call, struct me
 static int measure_add_suspect(struct service_call *call, const struct measure_probe *probe,
 			       const struct gallery_candidate *found)
 {
-	const struct strictness alike = {.threshold = call->pack->band_mate};
+	const struct strictness alike = {.pack = call->pack, .threshold = call->pack->band_mate};
 	struct gallery_candidate *other = call_alloc(call, sizeof(*other));
 	Biomatch__V1__DuplicatePair *pair =
 		call_message(call, &biomatch__v1__duplicate_pair__descriptor);

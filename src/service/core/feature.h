@@ -1,0 +1,92 @@
+/*
+ * A feature: one folder of src/service, with its RPCs and the hooks by which it takes part in the
+ * life of the service and in the calls of others. features.c lists them; nothing else names one.
+ *
+ * Every hook may be NULL. Hooks are called in the order of that list, close in the reverse order.
+ */
+#ifndef SERVICE_CORE_FEATURE_H
+#define SERVICE_CORE_FEATURE_H
+
+#include "biomatch/v1/matching_service.pb-c.h"
+#include "call.h"
+
+struct claim;
+struct strictness;
+
+/* A decision that an officer may have to look at. */
+struct referral {
+	enum policy_case kind;
+	const struct probe *probe;
+	Biomatch__V1__Candidate *const *candidates; /* of a duplicate */
+	size_t n_candidates;
+	char **case_id; /* in the response */
+};
+
+struct feature {
+	const struct rpc *const *rpcs; /* NULL after the last */
+
+	/* The service's life. close also follows an open that has failed; the writer still runs. */
+	int (*open)(struct service *service);
+	void (*tick)(struct service *service);
+	void (*stat)(struct service *service, struct service_stat *out);
+	void (*drain)(struct service *service);
+	void (*close)(struct service *service);
+
+	/* Changes that time brings about (upkeep.h). upkeep sets *more if it has left some. */
+	bool (*upkeep_is_due)(struct service *service);
+	int (*upkeep)(struct service *service, struct db_txn *txn, bool *more);
+	void (*upkeep_settled)(struct service *service);
+
+	/* Any call: it begins again under another model; its entry is on disk. */
+	void (*call_restarts)(struct service_call *call);
+	void (*call_settled)(struct service_call *call);
+	/* It refers somebody. The outcome has its reason. */
+	int (*call_refers)(struct service_call *call, const struct referral *referral);
+
+	/* A verification: policy allows it; it is decided; its entry is on disk. */
+	int (*claim_allowed)(struct service_call *call, const Biomatch__V1__VerifyRequest *request);
+	void (*claim_decided)(struct service_call *call, struct gallery_snapshot *snapshot,
+			      const struct claim *claim);
+	void (*claim_settled)(struct service_call *call, const struct claim *claim);
+
+	/* A search: sets the threshold, for a purpose that does not go by the pack's calibration.
+	 */
+	int (*search_calibrate)(struct service_call *call, const struct gallery_info *galleries,
+				size_t n, struct strictness *how);
+	/* Returns true if it has searched in place of gallery_identify. */
+	bool (*search)(struct service *service, struct gallery_snapshot *snapshot,
+		       const struct gallery_info *gallery, struct gallery_search *const *searches,
+		       size_t n, const struct gallery_crew *crew);
+
+	/* A reference: it is stored in this transaction; its enrolment is on disk, in this row. */
+	int (*reference_stored)(struct service_call *call, struct db_txn *txn,
+				const struct gallery_change *made, const char *encounter,
+				const struct probe *probe);
+	void (*reference_settled)(struct service_call *call, const struct probe *probe,
+				  uint64_t row);
+	/* Adds what the feature holds about a subject to a SubjectExport. */
+	int (*subject_export)(struct service_call *call, struct db_txn *txn, const char *gallery,
+			      const char *subject, ProtobufCMessage *export);
+};
+
+/* Calls a hook of every feature that has it. */
+#define FEATURES_CALL(service, hook, ...)                                                          \
+	do {                                                                                       \
+		for (size_t at_ = 0; at_ < (service)->n_features; at_++) {                         \
+			if ((service)->features[at_]->hook)                                        \
+				(service)->features[at_]->hook(__VA_ARGS__);                       \
+		}                                                                                  \
+	} while (0)
+
+/* The same until one returns an error, or true. That is the result; else 0. */
+#define FEATURES_ASK(service, hook, ...)                                                           \
+	({                                                                                         \
+		int result_ = 0;                                                                   \
+		for (size_t at_ = 0; !result_ && at_ < (service)->n_features; at_++) {             \
+			if ((service)->features[at_]->hook)                                        \
+				result_ = (service)->features[at_]->hook(__VA_ARGS__);             \
+		}                                                                                  \
+		result_;                                                                           \
+	})
+
+#endif

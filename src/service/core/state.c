@@ -1,0 +1,24 @@
+#include "state.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+
+void policy_unref(struct policy_ref *ref)
+{
+	if (ref && atomic_fetch_sub(&ref->refs, 1) == 1) {
+		policy_close(ref->policy);
+		free(ref);
+	}
+}
+
+struct policy_ref *service_turn_policy(struct service *service)
+{
+	struct policy_ref *old = service->policy;
+
+	if (!service->next_policy || clock_wall_ms() < service->next_ms)
+		return NULL;
+	service->policy = service->next_policy;
+	service->next_policy = NULL;
+	return old;
+}

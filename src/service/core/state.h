@@ -1,0 +1,80 @@
+/*
+ * What all calls of a service share.
+ */
+#ifndef SERVICE_CORE_STATE_H
+#define SERVICE_CORE_STATE_H
+
+#include <pthread.h>
+#include <stdatomic.h>
+
+#include "base/batch/batch.h"
+#include "policy/policy.h"
+#include "service/service.h"
+#include "upkeep.h"
+
+/* A policy with the calls that use it. */
+struct policy_ref {
+	struct policy *policy;
+	uint64_t number; /* of the version that two persons approved; 0 for that of the file */
+	atomic_uint refs;
+};
+
+/* See packs.h. */
+struct packs {
+	_Atomic(const struct pack *) in_use;
+	atomic_bool both_decide;       /* the second model, too */
+	atomic_bool starts;            /* a worker of the second model */
+	_Atomic int64_t rest_until_ns; /* after one that did not start */
+};
+
+struct service {
+	struct service_options options;
+	struct packs packs;
+	struct batch_pool *prepare, *read, *face, *scan;
+	struct batch_pool *share; /* searches for other nodes; NULL where there are none */
+
+	pthread_mutex_t lock; /* policies, trust, open, watches, streams and what came on them */
+	pthread_cond_t idle;
+	struct policy_ref *policy;
+	struct policy_ref *next_policy; /* NULL, or what replaces it at next_ms */
+	int64_t next_ms;
+	struct passive_trust *trust;
+	unsigned open;
+	struct watch *watches;
+	struct service_call *streams; /* that take messages */
+	bool draining;
+
+	/* service_call_open, for calls that make others. */
+	int (*open_call)(struct service *service, const char *path, const struct service_peer *peer,
+			 const struct service_sink *sink, struct service_call **out);
+	struct denial_limits *denial_limits;
+	struct upkeep upkeep;
+
+	const struct feature *const *features;
+	size_t n_features; /* that were opened */
+	/* What each feature keeps. Only its own folder knows the type. */
+	struct attempt_counts *attempts;
+	struct backup *backup;
+	struct closing *closing;
+	struct feeder *feeder;
+	struct follow *follow; /* NULL where no leader is configured */
+	struct groups *groups;
+	struct live_people *live_people;
+	struct nodes *nodes; /* NULL where no searches are shared */
+	struct policies *policies;
+	struct rate_counts *rate_counts;
+	struct reflection *reflection;
+	struct staging *staging;            /* NULL where there is no second model */
+	_Atomic int64_t calibration_due_ns; /* when the log may say again that one ends */
+	int64_t checkpoint_due_ns;          /* service_tick's thread only */
+	unsigned expired; /* encounters that the upkeep under way has erased; the writer's thread */
+};
+
+void policy_unref(struct policy_ref *ref);
+/*
+ * Under the lock: the next policy takes its place at its time. Returns the former one, to be let go
+ * of without the lock; else NULL.
+ */
+struct policy_ref *service_turn_policy(struct service *service);
+
+#endif

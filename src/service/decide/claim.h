@@ -1,0 +1,36 @@
+/*
+ * A claim to be a subject, and its decision by one model. It needs no call, so a model on trial is
+ * asked exactly as the one that answers.
+ */
+#ifndef SERVICE_DECIDE_CLAIM_H
+#define SERVICE_DECIDE_CLAIM_H
+
+#include "match.h"
+
+struct claim {
+	struct terms terms;
+	const char *subject;
+
+	/* What came of it. */
+	struct strictness how;
+	struct judgement judged;
+	uint64_t compared; /* references; with 0, what follows is not set */
+	struct model_view view;
+	struct gallery_info gallery; /* about the templates of that model */
+	struct gallery_candidate best;
+};
+
+/* Compares a view of the probe with the subject's references, and decides. */
+int claim_decide(struct claim *claim, struct gallery_snapshot *snapshot,
+		 const struct gallery_info *gallery, const struct model_view *view) BM_MUST_CHECK;
+/* Whether an error of claim_decide says only that this model lacks templates or a calibration. */
+bool claim_is_undecided(int error);
+/* Refers it without a comparison. BM_ETARGET. */
+int claim_refer(struct claim *claim, const struct pack *pack, int finding) BM_MUST_CHECK;
+
+static inline bool claim_matched(const struct claim *claim)
+{
+	return claim->judged.decision == BIOMATCH__V1__DECISION__DECISION_MATCH;
+}
+
+#endif

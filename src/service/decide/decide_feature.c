@@ -1,0 +1,41 @@
+/*
+ * Decisions about faces: Verify, Compare, VerifyDocument and Identify, with their attempts.
+ *
+ * Page: docs/integrate.md
+ * Tests: loopback/service_test loopback/climb_test e2e/service_test
+ */
+#include "attempt_counts.h"
+#include "attempts.h"
+#include "service/core/feature.h"
+
+extern const struct rpc analyse_rpc, extract_rpc, compare_rpc, verify_document_rpc,
+	find_duplicates_rpc, identify_rpc, verify_rpc;
+
+static const struct rpc *const rpcs[] = {
+	&analyse_rpc,         &extract_rpc,  &compare_rpc, &verify_document_rpc,
+	&find_duplicates_rpc, &identify_rpc, &verify_rpc,  NULL,
+};
+
+static int decide_open(struct service *service)
+{
+	int error = attempt_counts_open(&service->attempts);
+
+	if (!error)
+		writer_listen_attempts(service->options.writer, attempts_count_shared,
+				       service->attempts);
+	return error;
+}
+
+static void decide_close(struct service *service)
+{
+	writer_listen_attempts(service->options.writer, NULL, NULL);
+	attempt_counts_close(service->attempts);
+}
+
+const struct feature decide_feature = {
+	.rpcs = rpcs,
+	.open = decide_open,
+	.close = decide_close,
+	.call_restarts = attempts_return,
+	.call_settled = attempts_settle,
+};

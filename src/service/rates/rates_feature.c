@@ -1,0 +1,79 @@
+/*
+ * Error rates in operation: every verification is counted, and compared with strangers.
+ *
+ * Page: docs/accuracy.md
+ * Tests: loopback/rates_test e2e/report_test
+ */
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "groups.h"
+#include "live_fmr.h"
+#include "rate_counts.h"
+#include "service/core/feature.h"
+
+extern const struct rpc get_error_rates_rpc;
+
+static const struct rpc *const rpcs[] = {
+	&get_error_rates_rpc,
+	NULL,
+};
+
+static int rates_open(struct service *service)
+{
+	int error = rate_counts_open(service, &service->rate_counts);
+
+	if (error)
+		return error;
+	service->live_people = live_people_new();
+	return service->live_people ? groups_open(&service->groups) : BM_ENOMEM;
+}
+
+static void rates_tick(struct service *service)
+{
+	rate_counts_tick(service->rate_counts);
+}
+
+static void rates_close(struct service *service)
+{
+	groups_close(service->groups);
+	free(service->live_people);
+	rate_counts_close(service->rate_counts);
+}
+
+static int rates_claim_allowed(struct service_call *call,
+			       const Biomatch__V1__VerifyRequest *request)
+{
+	call->sample = call_alloc(call, sizeof(*call->sample));
+	return call->sample ? groups_take(call, request->groups, call->sample) : BM_ENOMEM;
+}
+
+static void rates_claim_decided(struct service_call *call, struct gallery_snapshot *snapshot,
+				const struct claim *claim)
+{
+	const int64_t began_ns = clock_monotonic_ns();
+
+	rate_sample_take(snapshot, claim, call->sample);
+	if (!claim->compared)
+		return;
+	groups_compare(call, snapshot, claim, call->sample);
+	live_choose(call, claim);
+	call->times.strangers_ns = clock_monotonic_ns() - began_ns;
+}
+
+static void rates_claim_settled(struct service_call *call, const struct claim *claim)
+{
+	live_count(call, claim);
+	rate_counts_count(call, call->sample);
+	groups_note(call, call->sample);
+}
+
+const struct feature rates_feature = {
+	.rpcs = rpcs,
+	.open = rates_open,
+	.tick = rates_tick,
+	.close = rates_close,
+	.claim_allowed = rates_claim_allowed,
+	.claim_decided = rates_claim_decided,
+	.claim_settled = rates_claim_settled,
+};

@@ -1,0 +1,53 @@
+/*
+ * The register: galleries, enrolment, changes, legal holds, exports and retention.
+ *
+ * Page: docs/data.md
+ * Tests: loopback/register_test loopback/retention_test e2e/register_test
+ */
+#include "retention.h"
+#include "service/core/feature.h"
+
+extern const struct rpc bulk_enrol_rpc, enrol_rpc, create_gallery_rpc, delete_gallery_rpc,
+	rotate_gallery_rpc, get_gallery_rpc, list_galleries_rpc, place_legal_hold_rpc,
+	release_legal_hold_rpc, list_legal_holds_rpc, identify_subject_rpc, identify_encounter_rpc,
+	get_image_rpc, run_retention_rpc, get_subject_rpc, delete_encounter_rpc, delete_subject_rpc,
+	approve_subject_export_rpc, export_subject_rpc, list_subjects_rpc, read_template_rpc,
+	move_encounter_rpc, merge_subjects_rpc, update_encounter_galleries_rpc,
+	update_encounter_rpc, update_encounter_status_rpc;
+
+static const struct rpc *const rpcs[] = {
+	&bulk_enrol_rpc,
+	&enrol_rpc,
+	&create_gallery_rpc,
+	&delete_gallery_rpc,
+	&rotate_gallery_rpc,
+	&get_gallery_rpc,
+	&list_galleries_rpc,
+	&place_legal_hold_rpc,
+	&release_legal_hold_rpc,
+	&list_legal_holds_rpc,
+	&identify_subject_rpc,
+	&identify_encounter_rpc,
+	&get_image_rpc,
+	&run_retention_rpc,
+	&get_subject_rpc,
+	&delete_encounter_rpc,
+	&delete_subject_rpc,
+	&approve_subject_export_rpc,
+	&export_subject_rpc,
+	&list_subjects_rpc,
+	&read_template_rpc,
+	&move_encounter_rpc,
+	&merge_subjects_rpc,
+	&update_encounter_galleries_rpc,
+	&update_encounter_rpc,
+	&update_encounter_status_rpc,
+	NULL,
+};
+
+const struct feature register_feature = {
+	.rpcs = rpcs,
+	.upkeep_is_due = retention_is_due,
+	.upkeep = retention_apply,
+	.upkeep_settled = retention_settled,
+};

@@ -1,0 +1,21 @@
+/*
+ * Thresholds that are measured on the service's own people.
+ *
+ * Page: docs/accuracy.md
+ * Tests: loopback/measure_test e2e/strictness_test
+ */
+#include "calibration.h"
+#include "service/core/feature.h"
+
+extern const struct rpc keep_calibration_rpc, measure_gallery_rpc;
+
+static const struct rpc *const rpcs[] = {
+	&keep_calibration_rpc,
+	&measure_gallery_rpc,
+	NULL,
+};
+
+const struct feature strictness_feature = {
+	.rpcs = rpcs,
+	.search_calibrate = calibration_of_search,
+};
