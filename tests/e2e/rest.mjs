@@ -1,4 +1,4 @@
-// The page of docs/integrate.md in a real browser: rest.mjs URL WAIT STEPS. Each step is a button, a person and a picture; prints
+// The page of docs/examples/rest in a real browser: rest.mjs URL WAIT STEPS. Each step is a button, a person and a picture; prints
 // as JSON what the page says after each.
 import { createRequire } from 'node:module';
 import path from 'node:path';

@@ -1,9 +1,8 @@
 #!/usr/bin/python3 -B
-"""The REST clients of docs/integrate.md, as they are printed there, against the real gateway."""
+"""The REST clients of docs/examples/rest against the real gateway."""
 import http.server
 import json
 import os
-import re
 import shutil
 import sys
 import threading
@@ -15,13 +14,11 @@ from served import GROUP, PEOPLE, read
 
 ADA = [PEOPLE + "/ada/01.jpg", PEOPLE + "/ada/02.jpg"]
 BEA = PEOPLE + "/bea/01.jpg"
+PAGE = "counter.html"
 
 
-def printed(language):
-    """The one program in this language."""
-    text = read(os.path.join(ROOT, "docs/integrate.md")).decode().split("\n## Over HTTPS and JSON\n")[1].split("\n## ")[0]
-    program, = re.findall(r"^```%s\n(.*?)^```" % language, text, re.M | re.S)
-    return program
+def example(name):
+    return read(os.path.join(ROOT, "docs/examples/rest", name)).decode()
 
 
 class Desk:
@@ -54,7 +51,7 @@ class PythonTest(Osia):
         return super().osia_configuration() + "callbacks:\n  allow: %s\n  path: tasks\n  key: tasks.key\n" % self.receiver.url
 
     def client(self, person, document, live, token=None):
-        self.write("rest.py", printed("python"))
+        self.write("rest.py", example("rest.py"))
         return run(sys.executable, self.path("rest.py"), "https://localhost:%d" % self.port, token or self.issuer.token(),
                    self.path("pki/ca.pem"), self.receiver.url, person, document, live)
 
@@ -76,8 +73,8 @@ class PythonTest(Osia):
 @unittest.skipUnless(shutil.which("chromium"), "Debian's package chromium is not installed")
 class BrowserTest(Osia):
     def osia_configuration(self):
-        self.desk = Desk(self, lambda: printed("html").replace("https://biomatch.example:8446", "https://localhost:%d" % self.port))
-        self.others = Desk(self, lambda: printed("html").replace("https://biomatch.example:8446", "https://localhost:%d" % self.port))
+        self.desk = Desk(self, lambda: example(PAGE).replace("https://biomatch.example:8446", "https://localhost:%d" % self.port))
+        self.others = Desk(self, lambda: example(PAGE).replace("https://biomatch.example:8446", "https://localhost:%d" % self.port))
         return super().osia_configuration().replace(
             "server:\n", "server:\n  origins: https://desk.example.org, %s\n" % self.desk.origin)
 
