@@ -10,104 +10,118 @@
 #
 # The options of a purpose:
 #
-#   name            what callers write into `purpose`: letters, digits, '-', '_', '.'
-#   legal_basis     the law or rule behind it, as text
-#   classes         endpoint classes that may use it; ["*"] for every class
-#   suppliers       only endpoints of these suppliers, as the estate names them. Default all
-#   operations      verify     is this the subject it claims to be? (1:1)
-#                   compare    do two pictures show the same person? (nothing stored)
-#                   identify   who is this? (1:N)
-#                   identify_stored  who else looks like this subject? A search without anyone before the camera
-#                   duplicates who is in a gallery under two names? Compares everyone with everyone
-#                   enrol      store a face
-#                   update     change an encounter, its state and its galleries; move it, merge subjects
-#                   read       which encounters does a subject have?
-#                   list       who is in a gallery? No purpose needs it to decide about a face: whoever may list can copy
-#                              the register, so no purpose of this file has it
-#                   image      the stored picture of an encounter
-#                   template   the stored template of an encounter, sealed for this service
-#                   delete     delete encounters and subjects
-#                   hold       legal holds, which keep a subject from being erased
-#                   verify_document  is this the person of this passport chip, and is its signature valid?
-#                   analyse    what is in this picture?
-#                   extract    make a sealed template
-#                   admin      create, list, show and delete galleries; prune the audit log; promote a standby
-#                   audit      sign and export the audit log
-#                   follow     the change log, for a standby (docs/standby.md). No purpose of this file has it
-#                   backup     the whole store, sealed to a key that the caller names; no purpose of this file has it
-#                   report     the error rates of each month (docs/accuracy.md#report)
-#                   cases      what officers decide in place of the service: list, claim, decide
-#                   read_policy     this policy and its history
-#                   propose_policy  a new version of it, where two persons decide
-#                   approve_policy  what another person has proposed
-#                   share      search for another daemon (docs/cluster.md). For daemons alone: it answers with every score.
-#                              No purpose of this file has it
-#                   calibrate  measure how strictly a gallery has to be searched, and keep that (docs/search.md)
-#   galleries       galleries that it may use; ["*"] for all. Required unless the operations are only compare,
-#                   verify_document, analyse, extract, audit, follow, report, backup and those about
-#                   the policy
-#   target_fmr      the share of strangers that verify and compare may accept, per comparison; 1e-12 to 0.1. Required by
-#                   these operations
-#   refer_fmr       a larger share, at most 0.1. Scores between the two are REFER (UNCERTAIN), for lanes with an officer.
-#                   Default none. Needs target_fmr; no larger than the largest rate of the calibration
-#   target_fpir     the share of strangers for whom a search may return anyone; 1e-12 to 0.5. Required by identify,
-#                   identify_stored and duplicates, and by enrol if callers ask for the duplicate check
-#   gallery_size    the number of references for which the searched galleries are designed. A search of n references needs a
-#                   false match rate f with 1 - (1 - f)^n = target_fpir, and the model pack's calibration must support it.
-#                   This is checked for this size when the file is read, and for each search. A search is refused
-#                   (TARGET_UNSUPPORTED) once the galleries have outgrown the calibration. Needs target_fpir
-#   calibration     what turns target_fpir into a threshold. pack: the model pack's calibration, for galleries of some
-#                   20,000 references. gallery: what `biomatch calibrate --gallery` has measured on the gallery, for any
-#                   size; one that was never measured is searched by the pack's. extrapolated: the same, and a target down
-#                   to a hundredth of what was measured is extrapolated. Default pack; see docs/search.md
-#   max_candidates  the longest list of candidates, 1 to 256. Needs target_fpir
-#   max_frames      frames that one probe may have, 1 to 5; default 1. The target rates hold for all frames of a probe
-#                   together: a rate f for each with 1 - (1 - f)^frames = target_fmr. Compare counts the frames of one side
-#                   times those of the other. The calibration must support that, too; see docs/pictures.md#frames
-#   max_references  references of the subject that verify compares with, the newest by capture; 1 to 16, default 4. Each is
-#                   a further chance for a stranger, so the target rate holds for all of them together, as for frames: a
-#                   rate f for each of n with 1 - (1 - f)^(n frames) = target_fmr. The calibration must support
-#                   max_references
-#   references      best: the most similar of them decides; fused: their mean does. Default best; see docs/accuracy.md#references
-#   reference_types encounter types that verify compares with, as in [arrival]; default all of them
-#   attempts        {limit: 1 to 1000, window: 1s to 7d, operations: [verify]}: how often one endpoint may ask about one
-#                   subject or reference without a match within the window. Further calls are referred (ATTEMPTS_EXCEEDED).
-#                   operations lists what is limited, of verify, compare, verify_document and identify; default verify or,
-#                   where the purpose lacks it, all of them. Default no limit. See docs/accuracy.md#attempts
-#   retention       1s to 36525d: an encounter expires this long after its capture, and the daemon erases it. Default never;
-#                   a caller may ask for less. For enrol and update; see docs/data.md#retention
-#   supersede       true: an enrolment replaces the subject's other encounters of its encounter_type, in one step. Default
-#                   false: all stay, and max_references and reference_types select those that count. For enrol; see
-#                   docs/data.md#retention
-#   keep_image      true: the picture is stored with its encounter, encrypted, and erased with it; at most 2 MiB, and
-#                   templates are refused. The operation image returns it. Default false: no picture is stored. For enrol
-#                   and update; see docs/data.md#privacy
-#   search          certified: never misses a reference that reaches the threshold. fast: about three times as fast, with a
-#                   chance below 1e-8 to miss one. Default certified
-#   raw_scores      true: exact scores are returned, not only the decision and a coarse band. Default false. Keep it false
-#                   for endpoints: with exact scores a caller can approach an enrolled face step by step
-#   pad             off, refer, reject: what happens if a capture, or a picture to be enrolled, does not look live. refer
-#                   answers REFER, reject fails the call (PRESENTATION_ATTACK). Templates are refused, since they carry no
-#                   liveness. Default off: first measure the model with your cameras and with attacks, see docs/pictures.md#liveness. A
-#                   pack without a liveness model refuses such a purpose
-#   pad_threshold   the minimum that counts as live, 0.001 to 0.999: 0 looks presented, 1 looks live. Required by pad: refer
-#                   and pad: reject
-#   min_quality     minima for a capture, or a picture to be enrolled, by the components of Analyse, 1 to 100, as in
-#                   {sharpness: 30, pose_yaw: 60}; docs/pictures.md#quality says what the numbers mean. A picture below a minimum is
-#                   answered REFER (LOW_QUALITY), with the components in the reply, worst first. Templates are refused, since
-#                   they carry no quality. Default: no minima, and Verify does none of that work
-#   one_face        true: a capture with another usable face, however small, is answered REFER (SEVERAL_FACES), for lanes
-#                   that nobody watches. By default the main face is used, and only another one of comparable weight refuses.
-#                   Enrol, Extract, documents and the reference of Compare are always this strict
-#   portrait        true: the reference of Compare is a photograph that an applicant brings, and must meet the rules for
-#                   passport portraits (NOT_A_PORTRAIT). Default false
-#   cases           {open: [refer, uncertain, duplicate], keep: 30d, within: 10m, min_rank: 1 to 99, keep_image: true}: the
-#                   decisions for which a case is opened, so that an officer makes them later or elsewhere. Default none. For
-#                   verify and enrol; see docs/operate.md#cases
-#   count_groups    true: verifications are also counted by the age group, sex and issuing state that callers state, for the
-#                   error rates of each month. Nothing of it is stored with a person. Default false; for verify. See
-#                   docs/accuracy.md#report
-#   priority        who is served first: lane, kiosk, bulk
+#   name             What callers write into `purpose`: letters, digits, '-', '_', '.'. Required.
+#   legal_basis      The law or rule behind it, as text. Required.
+#   classes          Endpoint classes that may use it; ["*"] for every class. Required.
+#   suppliers        Only endpoints of these suppliers, as the estate names them. Default: all.
+#   operations       A list of the following. Required.
+#                    verify           is this the subject it claims to be? (1:1)
+#                    compare          do two pictures show the same person? (nothing stored)
+#                    identify         who is this? (1:N)
+#                    enrol            store a face
+#                    read             which encounters does a subject have?
+#                    delete           delete encounters and subjects
+#                    analyse          what is in this picture?
+#                    extract          make a sealed template
+#                    admin            create, list, show and delete galleries; prune the audit log; promote a standby
+#                    audit            sign and export the audit log
+#                    follow           the change log, for a standby (docs/standby.md)
+#                    verify_document  is this the person of this passport chip, and is its signature valid?
+#                    hold             legal holds, which keep a subject from being erased
+#                    image            the stored picture of an encounter
+#                    update           change an encounter, its state and its galleries; move it, merge subjects
+#                    list             who is in a gallery? No decision needs it, and an endpoint that may list can copy
+#                                     the register
+#                    identify_stored  who else looks like this subject? A search without anyone before the camera
+#                    template         the stored template of an encounter, sealed for this service
+#                    duplicates       who is in a gallery under two names? Compares everyone with everyone
+#                    backup           the whole store, sealed to a key that the caller names
+#                    read_policy      this policy and its history
+#                    propose_policy   a new version of it, where two persons decide
+#                    approve_policy   what another person has proposed
+#                    cases            what officers decide in place of the service: list, claim, decide
+#                    share            search for another daemon (docs/cluster.md). For daemons alone: it answers with
+#                                     every score
+#                    calibrate        measure how strictly a gallery has to be searched, and keep that (docs/search.md)
+#                    report           the error rates of each month (docs/accuracy.md#report)
+#   galleries        Galleries that it may use; ["*"] for all. Required by verify, identify, enrol, read, delete, admin,
+#                    hold, image, update, list, identify_stored, template, duplicates, cases, share and calibrate.
+#   target_fmr       The share of strangers that may be accepted, per comparison. From 1e-12 to 0.1. Required by verify,
+#                    compare and verify_document.
+#   refer_fmr        A larger share than target_fmr, and no larger than the largest rate of the calibration. Scores
+#                    between the two are REFER (UNCERTAIN), for lanes with an officer. From 1e-12 to 0.1. Default: none.
+#                    For verify, compare and verify_document.
+#   target_fpir      The share of strangers for whom a search may return anyone. enrol needs it if callers ask for the
+#                    duplicate check. From 1e-12 to 0.5. For identify, enrol, identify_stored and duplicates. Required
+#                    by identify, identify_stored and duplicates.
+#   gallery_size     The number of references for which the searched galleries are designed. A search of n references
+#                    needs a false match rate f with 1 - (1 - f)^n = target_fpir, and the model pack's calibration must
+#                    support it. This is checked for this size when the file is read, and for each search. A search is
+#                    refused (TARGET_UNSUPPORTED) once the galleries have outgrown the calibration. Needs target_fpir.
+#                    From 1 to 1000000000000. For identify, enrol, identify_stored and duplicates. Required by identify,
+#                    identify_stored and duplicates.
+#   calibration      What turns target_fpir into a threshold. pack: the model pack's calibration, for galleries of some
+#                    20,000 references. gallery: what `biomatch calibrate --gallery` has measured on the gallery, for
+#                    any size; one that was never measured is searched by the pack's. extrapolated: the same, and a
+#                    target down to a hundredth of what was measured is extrapolated. See docs/search.md. One of pack,
+#                    gallery, extrapolated. Default: pack. For identify, enrol, identify_stored and duplicates.
+#   max_candidates   The longest list of candidates. Needs target_fpir. From 1 to 256. For identify, enrol,
+#                    identify_stored and duplicates. Required by identify, identify_stored and duplicates.
+#   max_frames       Frames that one probe may have. The target rates hold for all frames of a probe together. Compare
+#                    counts the frames of one side times those of the other. The calibration must support that, too; see
+#                    docs/pictures.md#frames. From 1 to 5. Default: 1. For verify, compare, identify, enrol,
+#                    verify_document, update, identify_stored and duplicates.
+#   max_references   References of the subject that are compared with, the newest by capture. Each is a further chance
+#                    for a stranger, so the target rate holds for all of them together, as for frames. The calibration
+#                    must support that. From 1 to 16. Default: 4. For verify.
+#   references       best: the most similar of them decides. fused: their mean does. See docs/accuracy.md#references.
+#                    One of best, fused. Default: best. For verify.
+#   reference_types  Encounter types that are compared with, as in [arrival]. Default: all. For verify.
+#   attempts         {limit: 1 to 1000, window: 1s to 7d, operations: [verify]}: how often one endpoint may ask about
+#                    one subject or reference without a match within the window. Further calls are referred
+#                    (ATTEMPTS_EXCEEDED). operations lists what is limited; without it verify or, where the purpose
+#                    lacks that, all. See docs/accuracy.md#attempts. Default: no limit. For verify, compare, identify
+#                    and verify_document.
+#   retention        An encounter expires this long after its capture, and the daemon erases it. A caller may ask for
+#                    less. See docs/data.md#retention. From 1s to 36525d. Default: for ever. For enrol and update.
+#   supersede        true: an enrolment replaces the subject's other encounters of its encounter_type, in one step.
+#                    Otherwise all stay, and max_references and reference_types select those that count. See
+#                    docs/data.md#retention. Default: false. For enrol.
+#   keep_image       true: the picture is stored with its encounter, encrypted, and erased with it; at most 2 MiB, and
+#                    templates are refused. The operation image returns it. See docs/data.md#privacy. Default: false.
+#                    For enrol and update.
+#   search           certified: never misses a reference that reaches the threshold. fast: about three times as fast,
+#                    with a chance below 1e-8 to miss one. One of certified, fast. Default: certified. For identify,
+#                    enrol, identify_stored and duplicates.
+#   raw_scores       true: exact scores are returned, not only the decision and a coarse band. Keep it false for
+#                    endpoints: with exact scores a caller can approach an enrolled face step by step. Default: false.
+#                    For verify, compare, identify, enrol, verify_document, identify_stored and duplicates.
+#   pad              What happens if a capture, or a picture to be enrolled, does not look live. refer answers REFER,
+#                    reject fails the call (PRESENTATION_ATTACK). Templates are refused, since they carry no liveness. A
+#                    pack without a liveness model refuses such a purpose. First measure the model with your cameras and
+#                    with attacks; see docs/pictures.md#liveness. One of off, refer, reject. Default: off. For verify,
+#                    compare, identify, enrol, analyse, extract, verify_document and update.
+#   pad_threshold    The minimum that counts as live: 0 looks presented, 1 looks live. Needed unless pad is off. From
+#                    0.001 to 0.999. Default: none. For verify, compare, identify, enrol, analyse, extract,
+#                    verify_document and update.
+#   min_quality      Minima for a capture, or a picture to be enrolled, by the components of Analyse, 1 to 100, as in
+#                    {sharpness: 30, pose_yaw: 60}; docs/pictures.md#quality says what the numbers mean. A picture below
+#                    a minimum is answered REFER (LOW_QUALITY), with the components in the reply, worst first. Templates
+#                    are refused, since they carry no quality. Without minima, Verify does none of that work. Default:
+#                    none. For verify, compare, identify, enrol, analyse, extract, verify_document and update.
+#   one_face         true: a capture with another usable face, however small, is answered REFER (SEVERAL_FACES), for
+#                    lanes that nobody watches. Otherwise the main face is used, and only another one of comparable
+#                    weight refuses. Enrol, Extract, documents and the reference of Compare are always this strict.
+#                    Default: false. For verify, compare, identify, enrol, analyse, extract, verify_document and update.
+#   cases            {open: [refer, uncertain, duplicate], keep: 30d, within: 10m, min_rank: 1 to 99, keep_image: true}:
+#                    the decisions for which a case is opened, so that an officer makes them later or elsewhere. See
+#                    docs/operate.md#cases. Default: none. For verify and enrol.
+#   portrait         true: the reference of Compare is a photograph that an applicant brings, and must meet the rules
+#                    for passport portraits (NOT_A_PORTRAIT). Default: false. For compare.
+#   count_groups     true: verifications are also counted by the age group, sex and issuing state that callers state,
+#                    for the error rates of each month. Nothing of it is stored with a person. See
+#                    docs/accuracy.md#report. Default: false. For verify.
+#   priority         Who is served first. One of lane, kiosk, bulk. Required.
 #
 # An estate can be listed beside the purposes: groups of a site, a class and a count, as in
 #

@@ -1,212 +1,267 @@
-# Alerts for biomatchd, for Prometheus 2. Each is explained in docs/runbook.md: what it means, where to look, what to do.
+# Alerts for biomatchd, for Prometheus 2. The runbook explains each: what it means, where to look, what to do.
+# They expect a scrape job named "biomatchd". severity "critical" pages someone now, "warning" can wait for the working day.
 #
-# They expect a scrape job named "biomatchd"; see docs/runbook.md. severity "critical" pages someone now, "warning" can wait
-# for the working day. tests/prometheus/alerts.yml tests every one: when it fires, and when it does not.
+# Generated from src/watch/alerts/rules.yaml by `make generated`. Do not edit.
 
 groups:
   - name: biomatchd
     rules:
+
       - alert: BiomatchDown
         expr: up{job="biomatchd"} == 0 or absent(up{job="biomatchd"})
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: The daemon does not answer., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchdown}
+        annotations:
+          summary: "The daemon does not answer."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchdown
 
       - alert: BiomatchRestarts
         expr: changes(process_start_time_seconds{job="biomatchd"}[30m]) > 2
         labels: {severity: critical}
-        annotations: {summary: The daemon keeps restarting., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchrestarts}
+        annotations:
+          summary: "The daemon keeps restarting."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchrestarts
 
       - alert: BiomatchNotReady
-        expr: biomatch_not_ready{reason=~"TEMPLATE_MODEL|SHUTTING_DOWN"} == 1
+        expr: biomatch_not_ready{reason=~"TEMPLATE_MODEL|SHUTTING_DOWN"} > 0
         for: 5m
         labels: {severity: critical}
-        annotations: {summary: The daemon cannot do all of its work., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchnotready}
+        annotations:
+          summary: "The daemon cannot do all of its work."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchnotready
 
       - alert: BiomatchNoFaceWorker
-        expr: biomatch_face_workers_down >= on (instance, job) biomatch_pool_threads{pool="face"}
+        expr: biomatch_face_workers_down / on (instance, job) biomatch_pool_threads{pool="face"} >= 1
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: No picture can be processed., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchnofaceworker}
+        annotations:
+          summary: "No picture can be processed."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchnofaceworker
 
       - alert: BiomatchFaceWorkersDown
         expr: biomatch_face_workers_down > 0
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: Some face workers do not start., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchfaceworkersdown}
+        annotations:
+          summary: "Some face workers do not start."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchfaceworkersdown
 
       - alert: BiomatchFaceWorkersLost
         expr: sum by (instance) (increase(biomatch_errors_total{reason=~"FACE_WORKER_LOST|FACE_WORKER_TIMEOUT"}[15m])) > 5
         labels: {severity: warning}
-        annotations: {summary: Pictures break or block their face worker., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchfaceworkerslost}
+        annotations:
+          summary: "Pictures break or block their face worker."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchfaceworkerslost
 
       - alert: BiomatchStoreReadOnly
-        expr: biomatch_store_read_only == 1
+        expr: biomatch_store_read_only > 0
         labels: {severity: critical}
-        annotations: {summary: A write failed. Nothing is stored until a restart., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstorereadonly}
+        annotations:
+          summary: "A write failed. Nothing is stored until a restart."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstorereadonly
 
       - alert: BiomatchStoreFull
-        expr: biomatch_store_grows == 0
+        expr: biomatch_store_grows < 1
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: Enrolment is refused because the store is full., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstorefull}
+        annotations:
+          summary: "Enrolment is refused because the store is full."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstorefull
 
       - alert: BiomatchStoreCorrupt
         expr: sum by (instance) (increase(biomatch_errors_total{reason="STORE_CORRUPT"}[15m])) > 0
         labels: {severity: critical}
-        annotations: {summary: A stored record fails its checksum., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstorecorrupt}
+        annotations:
+          summary: "A stored record fails its checksum."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstorecorrupt
 
       - alert: BiomatchStoreFillsUp
         expr: biomatch_store_used_bytes / biomatch_store_map_bytes > 0.85
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: The database is close to its largest size., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstorefillsup}
+        annotations:
+          summary: "The database is close to its largest size."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstorefillsup
 
       - alert: BiomatchOldReader
         expr: biomatch_store_oldest_reader_commits > 10000
         for: 10m
         labels: {severity: warning}
-        annotations: {summary: A read transaction keeps old pages from reuse., runbook: /usr/share/doc/biomatchd/runbook.md#biomatcholdreader}
+        annotations:
+          summary: "A read transaction keeps old pages from reuse."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatcholdreader
 
       - alert: BiomatchFailing
-        expr: >-
-          sum by (instance) (rate(biomatch_rpcs_total{status=~"INTERNAL|UNAVAILABLE|DATA_LOSS|UNKNOWN"}[5m]))
-          / sum by (instance) (rate(biomatch_rpcs_total[5m])) > 0.01
+        expr: sum by (instance) (increase(biomatch_rpcs_total{status=~"INTERNAL|UNAVAILABLE|DATA_LOSS|UNKNOWN"}[5m])) / sum by (instance) (increase(biomatch_rpcs_total[5m])) > 0.01
         for: 5m
         labels: {severity: critical}
-        annotations: {summary: More than one call in a hundred fails for a fault of the service., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchfailing}
+        annotations:
+          summary: "More than one call in a hundred fails for a fault of the service."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchfailing
 
       - alert: BiomatchOverloaded
-        expr: sum by (instance) (rate(biomatch_errors_total{reason="OVERLOADED"}[5m])) > 0
+        expr: sum by (instance) (increase(biomatch_errors_total{reason="OVERLOADED"}[5m])) > 0
         for: 5m
         labels: {severity: critical}
-        annotations: {summary: Calls are turned away because a queue is full., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchoverloaded}
+        annotations:
+          summary: "Calls are turned away because a queue is full."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchoverloaded
 
       - alert: BiomatchDeadlines
-        expr: >-
-          sum by (instance) (rate(biomatch_errors_total{reason="DEADLINE"}[5m]))
-          / sum by (instance) (rate(biomatch_rpcs_total[5m])) > 0.01
+        expr: sum by (instance) (increase(biomatch_errors_total{reason="DEADLINE"}[5m])) / sum by (instance) (increase(biomatch_rpcs_total[5m])) > 0.01
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: More than one call in a hundred is answered too late., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchdeadlines}
+        annotations:
+          summary: "More than one call in a hundred is answered too late."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchdeadlines
 
       - alert: BiomatchSlow
-        expr: histogram_quantile(0.99, sum by (instance, le) (rate(biomatch_rpc_seconds_bucket{method="Verify"}[5m]))) > 2
+        expr: histogram_quantile(0.99, sum by (instance, le) (increase(biomatch_rpc_seconds_bucket{method="Verify"}[5m]))) > 2
         for: 10m
         labels: {severity: warning}
-        annotations: {summary: One verification in a hundred takes longer than two seconds., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchslow}
+        annotations:
+          summary: "One verification in a hundred takes longer than two seconds."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchslow
 
       - alert: BiomatchStandbyBehind
         expr: biomatch_standby_lag_seconds > 60
         for: 2m
         labels: {severity: critical}
-        annotations: {summary: The standby does not keep up with its leader., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstandbybehind}
+        annotations:
+          summary: "The standby does not keep up with its leader."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstandbybehind
 
       - alert: BiomatchSuperseded
-        expr: biomatch_role{role="superseded"} == 1
+        expr: biomatch_role{role="superseded"} > 0
         labels: {severity: critical}
-        annotations: {summary: A leader was superseded and must be made a standby., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchsuperseded}
+        annotations:
+          summary: "A leader was superseded and must be made a standby."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchsuperseded
 
       - alert: BiomatchLogBehind
         expr: biomatch_log_age_seconds > 20
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: This node does not keep up with the shared log., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchlogbehind}
+        annotations:
+          summary: "This node does not keep up with the shared log."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchlogbehind
 
       - alert: BiomatchLogDiverged
-        expr: biomatch_log_diverged == 1
+        expr: biomatch_log_diverged > 0
         labels: {severity: critical}
-        annotations: {summary: The shared log has lost what this node holds., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchlogdiverged}
+        annotations:
+          summary: "The shared log has lost what this node holds."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchlogdiverged
 
       - alert: BiomatchLogAuditWaits
         expr: biomatch_log_audit_waiting > 1000
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: Decisions of this node are in its own audit log only., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchlogauditwaits}
+        annotations:
+          summary: "Decisions of this node are in its own audit log only."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchlogauditwaits
 
       - alert: BiomatchStalled
         expr: biomatch_late_seconds >= 5
         labels: {severity: critical}
-        annotations: {summary: A part of the daemon hangs., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstalled}
+        annotations:
+          summary: "A part of the daemon hangs."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstalled
 
       - alert: BiomatchCertificateExpires
-        expr: biomatch_certificate_expiry_seconds - time() < 21 * 86400
+        expr: biomatch_certificate_expiry_seconds - time() < 1814400
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: A certificate ends within three weeks., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcertificateexpires}
+        annotations:
+          summary: "A certificate ends within three weeks."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcertificateexpires
 
       - alert: BiomatchCertificateExpired
-        expr: biomatch_certificate_expiry_seconds - time() < 2 * 86400
+        expr: biomatch_certificate_expiry_seconds - time() < 172800
         labels: {severity: critical}
-        annotations: {summary: A certificate has ended or ends within two days., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcertificateexpired}
+        annotations:
+          summary: "A certificate has ended or ends within two days."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcertificateexpired
 
       - alert: BiomatchEndpointCertificateExpires
-        expr: biomatch_estate_certificate_expiry_seconds - time() < 21 * 86400
+        expr: biomatch_estate_certificate_expiry_seconds - time() < 1814400
         for: 5m
         labels: {severity: warning}
-        annotations: {summary: The certificate of an endpoint ends within three weeks., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchendpointcertificateexpires}
+        annotations:
+          summary: "The certificate of an endpoint ends within three weeks."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchendpointcertificateexpires
 
       - alert: BiomatchEndpointCertificateExpired
         expr: increase(biomatch_tls_expired_total[15m]) > 0
         labels: {severity: warning}
-        annotations: {summary: An endpoint is refused because its certificate has ended., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchendpointcertificateexpired}
+        annotations:
+          summary: "An endpoint is refused because its certificate has ended."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchendpointcertificateexpired
 
       - alert: BiomatchRevocationListOld
-        expr: biomatch_crl_next_update_seconds < time()
+        expr: biomatch_crl_next_update_seconds - time() < 0
         for: 10m
         labels: {severity: critical}
-        annotations: {summary: The revocation list is past its next update., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchrevocationlistold}
+        annotations:
+          summary: "The revocation list is past its next update."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchrevocationlistold
 
       - alert: BiomatchTrustEnds
-        expr: biomatch_csca_first_end_seconds - time() < 14 * 86400
+        expr: biomatch_csca_first_end_seconds - time() < 1209600
         for: 10m
         labels: {severity: warning}
-        annotations: {summary: A state's last CSCA certificate ends within two weeks., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchtrustends}
+        annotations:
+          summary: "A state's last CSCA certificate ends within two weeks."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchtrustends
 
       - alert: BiomatchReloadRefused
-        expr: biomatch_reload_refused == 1
+        expr: biomatch_reload_refused > 0
         for: 2m
         labels: {severity: critical}
-        annotations: {summary: A new policy or certificate was refused and the old one is in use., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchreloadrefused}
+        annotations:
+          summary: "A new policy or certificate was refused and the old one is in use."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchreloadrefused
 
       - alert: BiomatchHandshakesFail
-        expr: >-
-          rate(biomatch_tls_handshake_failures_total[10m]) > 0.1
-          and rate(biomatch_tls_handshake_failures_total[10m]) > rate(biomatch_tls_handshakes_total[10m])
+        expr: increase(biomatch_tls_handshake_failures_total[10m]) / increase(biomatch_tls_handshakes_total[10m]) > 1 and increase(biomatch_tls_handshake_failures_total[10m]) > 60
         for: 10m
         labels: {severity: warning}
-        annotations: {summary: More TLS handshakes fail than succeed., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchhandshakesfail}
+        annotations:
+          summary: "More TLS handshakes fail than succeed."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchhandshakesfail
 
       - alert: BiomatchDenied
         expr: sum by (instance, class) (increase(biomatch_denied_total[15m])) > 20
         labels: {severity: warning}
-        annotations: {summary: Endpoints of a class ask for more than the policy allows., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchdenied}
+        annotations:
+          summary: "Endpoints of a class ask for more than the policy allows."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchdenied
 
       - alert: BiomatchReferrals
-        expr: >-
-          sum by (instance, class) (rate(biomatch_decisions_total{method="Verify",decision="REFER"}[15m]))
-          / sum by (instance, class) (rate(biomatch_decisions_total{method="Verify"}[15m])) > 0.2
+        expr: sum by (instance, class) (increase(biomatch_decisions_total{method="Verify",decision="REFER"}[15m])) / sum by (instance, class) (increase(biomatch_decisions_total{method="Verify"}[15m])) > 0.2
         for: 15m
         labels: {severity: warning}
-        annotations: {summary: More than a fifth of a class's travellers is referred., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchreferrals}
+        annotations:
+          summary: "More than a fifth of a class's travellers is referred."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchreferrals
 
-      # Every node of a shared log reports the same cases.
       - alert: BiomatchCasesWait
         expr: max by (job, purpose) (biomatch_cases_time_used_ratio) > 0.75
         labels: {severity: warning}
-        annotations: {summary: "A case will soon expire, and no officer has decided it.", runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcaseswait}
+        annotations:
+          summary: "A case will soon expire, and no officer has decided it."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcaseswait
 
       - alert: BiomatchCalibrationEnds
         expr: max by (job, gallery, limit) (biomatch_gallery_calibration_used_ratio) > 0.9
         labels: {severity: warning}
-        annotations: {summary: "Searches of a gallery will be refused, or already are: its calibration ends.", runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcalibrationends}
+        annotations:
+          summary: "Searches of a gallery will be refused, or already are: its calibration ends."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcalibrationends
 
-      # Hits are rare and independent, so their number is Poisson's: three standard deviations and three hits above what is
-      # expected. increase() copes with counters that a restart sets back.
       - alert: BiomatchFalseMatches
-        expr: >-
-          sum by (class, site) (increase(biomatch_live_fmr_hits_total[1d]))
-          > sum by (class, site) (increase(biomatch_live_fmr_expected_total[1d]))
-          + 3 * sqrt(sum by (class, site) (increase(biomatch_live_fmr_expected_total[1d]))) + 3
+        expr: sum by (class, site) (increase(biomatch_live_fmr_hits_total[1d])) > sum by (class, site) (increase(biomatch_live_fmr_expected_total[1d])) + 3 * sqrt(sum by (class, site) (increase(biomatch_live_fmr_expected_total[1d]))) + 3
         labels: {severity: critical}
-        annotations: {summary: Strangers match more often than the policy's target allows., runbook: /usr/share/doc/biomatchd/runbook.md#biomatchfalsematches}
+        annotations:
+          summary: "Strangers match more often than the policy's target allows."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchfalsematches

@@ -5,8 +5,11 @@ import sys
 
 import yaml
 
+import alerts
 import commands
 import configuration
+import metrics
+import policy
 from text import Files, SourceError
 
 
@@ -16,7 +19,7 @@ def main() -> None:
     check = parser.parse_args().check
     files = Files()
     try:
-        for part in (commands, configuration):
+        for part in (commands, configuration, policy, metrics, alerts):
             part.generate(files)
     except (SourceError, OSError, yaml.YAMLError) as error:
         sys.exit(str(error))

@@ -129,5 +129,6 @@ def generate(files: Files) -> None:
     files.put_section("biomatch.1", "SYNOPSIS", SOURCE,
                       (f".Nm\n.{mdoc_form(name, form)}" for name, command in commands.items() for form in descriptions(command)))
     files.put_section("biomatch.1", "COMMANDS", SOURCE, mdoc_commands(commands, files))
-    files.put_section("biomatch.1", "OPTIONS", SOURCE, [line for name, uses in source["shared"].items()
-                                                        for line in (".Pp", *roff(SHARED[name]), *mdoc_options(resolve(uses, options)))][1:])
+    shared = [line for name, uses in source["shared"].items()
+              for line in (".Pp", *roff(SHARED[name]), *mdoc_options(resolve(uses, options)))]
+    files.put_section("biomatch.1", "OPTIONS", SOURCE, shared[1:])

@@ -44,6 +44,13 @@ def listed(value: str | list[str]) -> list[str]:
     return [value] if isinstance(value, str) else value
 
 
+def seconds(time: str) -> int:
+    """Of a time like "15m"."""
+    if not re.fullmatch(r"\d+[smhd]", time):
+        raise SourceError(f"{time} is not a time, as in 30s, 15m, 2h or 7d")
+    return int(time[:-1]) * {"s": 1, "m": 60, "h": 3600, "d": 86400}[time[-1]]
+
+
 def series(words: Iterable[str], conjunction: str) -> str:
     """As in "a, b or c"."""
     *first, last = words
@@ -65,6 +72,10 @@ def c_text(text: str | None) -> str:
 
 def c_texts(texts: Iterable[str]) -> str:
     return "{" + (", ".join(map(c_text, texts)) or "NULL") + "}"
+
+
+def c_struct(fields: Row) -> str:
+    return "{" + ", ".join(f".{name} = {value}" for name, value in fields.items()) + "}"
 
 
 def c_block(head: str, rows: Iterable[str]) -> list[str]:

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/version.h"
 #include "match/score/score.h"
+#include "metrics.gen.h"
 #include "ops.h"
 #include "passport/passive.h"
 #include "store/audit/audit.h"
@@ -18,25 +19,16 @@
 #define MAX_GALLERIES 256
 #define PAGE          64
 
-static void scrape_write_value(FILE *out, const char *name, const char *type, const char *help,
-			       double value)
-{
-	metrics_write_head(out, name, type, help);
-	metrics_write_sample(out, name, NULL, value);
-}
-
 static void scrape_write_build(const struct ops *ops, FILE *out)
 {
 	const struct pack *pack = service_pack(ops->service);
-	const char *const labels[] = {"version", bm_version,  "kernel",      score_kernel()->name,
-				      "model",   pack->model, "calibration", pack->calibration_id,
-				      NULL};
+	const char *const labels[] = {bm_version, score_kernel()->name, pack->model,
+				      pack->calibration_id};
 
-	metrics_write_head(out, "biomatch_build_info", "gauge",
-			   "Version, scoring kernel, model and calibration.");
-	metrics_write_sample(out, "biomatch_build_info", labels, 1);
-	scrape_write_value(out, "process_start_time_seconds", "gauge",
-			   "Start of the process, Unix time.", (double)ops->started_ms / 1000);
+	metrics_write_head(out, &metric_build_info);
+	metrics_write_sample(out, &metric_build_info, labels, 1);
+	metrics_write_value(out, &metric_process_start_time_seconds,
+			    (double)ops->started_ms / 1000);
 }
 
 static void scrape_write_process(FILE *out)
@@ -45,25 +37,23 @@ static void scrape_write_process(FILE *out)
 
 	if (getrusage(RUSAGE_SELF, &usage))
 		return;
-	scrape_write_value(out, "process_cpu_seconds_total", "counter",
-			   "Processor time of the daemon, without its face workers.",
-			   (double)(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
-				   (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6);
+	metrics_write_value(out, &metric_process_cpu_seconds_total,
+			    (double)(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
+				    (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) /
+					    1e6);
 }
 
 static void scrape_write_reloads(const struct ops *ops, FILE *out)
 {
-	static const char name[] = "biomatch_reload_refused";
 	struct service_policy policy;
 
 	service_policy(ops->service, &policy);
-	metrics_write_head(out, name, "gauge",
-			   "1 while the newest file is refused and the former one is in use.");
-	metrics_write_sample(out, name, (const char *[]){"what", "policy", NULL},
+	metrics_write_head(out, &metric_reload_refused);
+	metrics_write_sample(out, &metric_reload_refused, (const char *[]){"policy"},
 			     atomic_load(&ops->policy_refused) || policy.refused);
-	metrics_write_sample(out, name, (const char *[]){"what", "certificates", NULL},
+	metrics_write_sample(out, &metric_reload_refused, (const char *[]){"certificates"},
 			     atomic_load(&ops->certificates_refused));
-	metrics_write_sample(out, name, (const char *[]){"what", "documents", NULL},
+	metrics_write_sample(out, &metric_reload_refused, (const char *[]){"documents"},
 			     atomic_load(&ops->documents_refused));
 }
 
@@ -72,11 +62,9 @@ static void scrape_write_parts(const struct ops *ops, FILE *out)
 	struct ops_part parts[OPS_PARTS];
 
 	ops_look(ops, parts);
-	metrics_write_head(out, "biomatch_late_seconds", "gauge",
-			   "How late the slowest thread of a part is; from 5 on it hangs.");
+	metrics_write_head(out, &metric_late_seconds);
 	for (size_t i = 0; i < OPS_PARTS; i++)
-		metrics_write_sample(out, "biomatch_late_seconds",
-				     (const char *[]){"part", parts[i].name, NULL},
+		metrics_write_sample(out, &metric_late_seconds, (const char *[]){parts[i].name},
 				     parts[i].late_ms / 1000.0);
 }
 
@@ -84,8 +72,7 @@ static void scrape_write_reason(FILE *out, const char *reason, const char *const
 {
 	while (n && strcmp(given[n - 1], reason) != 0)
 		n--;
-	metrics_write_sample(out, "biomatch_not_ready", (const char *[]){"reason", reason, NULL},
-			     n > 0);
+	metrics_write_sample(out, &metric_not_ready, (const char *[]){reason}, n > 0);
 }
 
 /* Every reason, so that a series is there before it says 1. */
@@ -99,8 +86,7 @@ static void scrape_write_ready(const struct ops *ops, FILE *out)
 	struct ops_part parts[OPS_PARTS];
 
 	ops_look(ops, parts);
-	metrics_write_head(out, "biomatch_not_ready", "gauge",
-			   "1 for each reason that /readyz gives.");
+	metrics_write_head(out, &metric_not_ready);
 	for (size_t i = 0; i < sizeof(errors) / sizeof(errors[0]); i++)
 		scrape_write_reason(out, bm_error_reason(errors[i]), given, n);
 	scrape_write_reason(out, OPS_CERTIFICATE_EXPIRED, given, n);
@@ -116,13 +102,12 @@ struct pool_row {
 };
 
 static void scrape_write_pool_family(FILE *out, const struct pool_row pools[POOLS],
-				     const char *name, const char *help,
+				     const struct metric *metric,
 				     double (*value)(const struct batch_stat *))
 {
-	metrics_write_head(out, name, "gauge", help);
+	metrics_write_head(out, metric);
 	for (int i = 0; i < POOLS; i++)
-		metrics_write_sample(out, name, (const char *[]){"pool", pools[i].name, NULL},
-				     value(pools[i].stat));
+		metrics_write_sample(out, metric, &pools[i].name, value(pools[i].stat));
 }
 
 static double scrape_waiting(const struct batch_stat *stat)
@@ -149,18 +134,12 @@ static void scrape_write_service(const struct ops *ops, FILE *out)
 					      {"scan", &stat.scan}};
 
 	service_stat(ops->service, &stat);
-	scrape_write_pool_family(out, pools, "biomatch_pool_waiting", "Calls waiting for a thread.",
-				 scrape_waiting);
-	scrape_write_pool_family(out, pools, "biomatch_pool_threads", "Threads of each pool.",
-				 scrape_threads);
-	scrape_write_pool_family(out, pools, "biomatch_pool_busy", "Threads that are working.",
-				 scrape_busy);
-	scrape_write_value(out, "biomatch_face_workers_down", "gauge",
-			   "Face threads whose worker process does not start.", stat.face.unready);
-	scrape_write_value(out, "biomatch_calls_open", "gauge", "Calls in progress.",
-			   stat.calls_open);
-	scrape_write_value(out, "biomatch_draining", "gauge", "1 while the daemon is stopping.",
-			   stat.draining);
+	scrape_write_pool_family(out, pools, &metric_pool_waiting, scrape_waiting);
+	scrape_write_pool_family(out, pools, &metric_pool_threads, scrape_threads);
+	scrape_write_pool_family(out, pools, &metric_pool_busy, scrape_busy);
+	metrics_write_value(out, &metric_face_workers_down, stat.face.unready);
+	metrics_write_value(out, &metric_calls_open, stat.calls_open);
+	metrics_write_value(out, &metric_draining, stat.draining);
 }
 
 static void scrape_write_store(const struct ops *ops, FILE *out)
@@ -170,42 +149,22 @@ static void scrape_write_store(const struct ops *ops, FILE *out)
 	struct db_stat db;
 
 	writer_stat(ops->writer, &writer);
-	scrape_write_value(out, "biomatch_writer_waiting", "gauge",
-			   "Writes waiting for the writer.", writer.waiting);
-	scrape_write_value(out, "biomatch_writer_jobs_total", "counter", "Writes attempted.",
-			   (double)writer.jobs);
-	scrape_write_value(out, "biomatch_writer_commits_total", "counter",
-			   "Transactions committed.", (double)writer.commits);
-	scrape_write_value(out, "biomatch_writer_repeats_total", "counter",
-			   "Repeated writes that were answered from memory.",
-			   (double)writer.repeats);
-	scrape_write_value(out, "biomatch_store_read_only", "gauge",
-			   "1 after a write failed: nothing is stored until a restart.",
-			   writer.failed || db_is_read_only(ops->db));
+	metrics_write_value(out, &metric_writer_waiting, writer.waiting);
+	metrics_write_value(out, &metric_writer_jobs_total, (double)writer.jobs);
+	metrics_write_value(out, &metric_writer_commits_total, (double)writer.commits);
+	metrics_write_value(out, &metric_writer_repeats_total, (double)writer.repeats);
+	metrics_write_value(out, &metric_store_read_only,
+			    writer.failed || db_is_read_only(ops->db));
 	if (db_stat(ops->db, &db))
 		return;
-	scrape_write_value(out, "biomatch_store_map_bytes", "gauge",
-			   "The largest size of the database.", (double)db.map_bytes);
-	scrape_write_value(out, "biomatch_store_used_bytes", "gauge",
-			   "Bytes of the database file that were ever in use.",
-			   (double)db.used_bytes);
+	metrics_write_value(out, &metric_store_map_bytes, (double)db.map_bytes);
+	metrics_write_value(out, &metric_store_used_bytes, (double)db.used_bytes);
 	db_room(ops->db, &room);
-	scrape_write_value(out, "biomatch_store_grows", "gauge",
-			   "0 while enrolment is refused, to reserve space for decisions.",
-			   db_room_grows(&room));
-	scrape_write_value(out, "biomatch_store_map_left_bytes", "gauge",
-			   "Bytes that can be written before the database has its largest size.",
-			   (double)room.map.left);
-	scrape_write_value(out, "biomatch_store_disk_left_bytes", "gauge",
-			   "Bytes that can be written before the disk is full.",
-			   (double)room.disk.left);
-	scrape_write_value(out, "biomatch_store_readers", "gauge", "Open read transactions.",
-			   db.readers);
-	scrape_write_value(
-		out, "biomatch_store_oldest_reader_commits", "gauge",
-		"Commits since the oldest open read transaction began; their pages cannot be "
-		"reused.",
-		(double)db.oldest_reader);
+	metrics_write_value(out, &metric_store_grows, db_room_grows(&room));
+	metrics_write_value(out, &metric_store_map_left_bytes, (double)room.map.left);
+	metrics_write_value(out, &metric_store_disk_left_bytes, (double)room.disk.left);
+	metrics_write_value(out, &metric_store_readers, db.readers);
+	metrics_write_value(out, &metric_store_oldest_reader_commits, (double)db.oldest_reader);
 }
 
 /* The head of the audit log; it stops when nothing is decided, or nothing can be. */
@@ -217,8 +176,7 @@ static void scrape_write_audit(const struct ops *ops, FILE *out)
 	if (db_begin_read(ops->db, &txn))
 		return;
 	if (!audit_head(&txn, &head))
-		scrape_write_value(out, "biomatch_audit_entries_total", "counter",
-				   "Entries of the audit log.", (double)head.sequence);
+		metrics_write_value(out, &metric_audit_entries_total, (double)head.sequence);
 	db_abort(&txn);
 }
 
@@ -236,15 +194,9 @@ static void scrape_write_changes(const struct ops *ops, FILE *out)
 	db_abort(&txn);
 	if (error)
 		return;
-	scrape_write_value(out, "biomatch_changes_total", "counter",
-			   "Changes of the galleries since the store was made.",
-			   (double)head.sequence);
-	scrape_write_value(out, "biomatch_changes_kept", "gauge",
-			   "Changes that the change log holds.",
-			   (double)(head.sequence - base.sequence));
-	scrape_write_value(out, "biomatch_changes_epoch", "gauge",
-			   "Grows by one when another daemon becomes the leader.",
-			   (double)head.epoch);
+	metrics_write_value(out, &metric_changes_total, (double)head.sequence);
+	metrics_write_value(out, &metric_changes_kept, (double)(head.sequence - base.sequence));
+	metrics_write_value(out, &metric_changes_epoch, (double)head.epoch);
 }
 
 static void scrape_write_standby(const struct ops *ops, FILE *out)
@@ -254,22 +206,16 @@ static void scrape_write_standby(const struct ops *ops, FILE *out)
 	struct service_stat service;
 
 	service_stat(ops->service, &service);
-	metrics_write_head(out, "biomatch_role", "gauge", "1 for the role of the daemon.");
+	metrics_write_head(out, &metric_role);
 	for (unsigned i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		metrics_write_sample(out, "biomatch_role", (const char *[]){"role", names[i], NULL},
-				     role == i);
-	scrape_write_value(out, "biomatch_followers", "gauge", "Standbys that are connected.",
-			   service.standbys);
+		metrics_write_sample(out, &metric_role, (const char *[]){names[i]}, role == i);
+	metrics_write_value(out, &metric_followers, service.standbys);
 	if (role != WRITER_FOLLOWS)
 		return;
-	scrape_write_value(out, "biomatch_standby_connected", "gauge",
-			   "1 while the leader's changes arrive.", service.follows);
-	scrape_write_value(out, "biomatch_standby_lag_changes", "gauge",
-			   "Changes that the leader has and the standby lacks.",
-			   (double)service.lag);
-	scrape_write_value(out, "biomatch_standby_lag_seconds", "gauge",
-			   "Time since the standby last had all of the leader's changes.",
-			   (double)writer_age_ms(ops->writer) / 1000);
+	metrics_write_value(out, &metric_standby_connected, service.follows);
+	metrics_write_value(out, &metric_standby_lag_changes, (double)service.lag);
+	metrics_write_value(out, &metric_standby_lag_seconds,
+			    (double)writer_age_ms(ops->writer) / 1000);
 }
 
 static void scrape_write_log(const struct ops *ops, FILE *out)
@@ -281,32 +227,24 @@ static void scrape_write_log(const struct ops *ops, FILE *out)
 	writer_log_stat(ops->writer, &log);
 	if (!log.is_shared)
 		return;
-	scrape_write_value(out, "biomatch_log_connected", "gauge",
-			   "1 while the shared log can be reached.", log.connected);
-	scrape_write_value(out, "biomatch_log_diverged", "gauge",
-			   "1 where this node holds what the shared log does not, and has stopped.",
-			   log.diverged);
-	scrape_write_value(out, "biomatch_log_age_seconds", "gauge",
-			   "Time since this node last had all that the shared log has.",
-			   (double)log.age_ms / 1000);
-	scrape_write_value(out, "biomatch_log_lag_changes", "gauge",
-			   "Changes that the shared log had and this node lacked.",
-			   log.head > log.applied ? (double)(log.head - log.applied) : 0);
+	metrics_write_value(out, &metric_log_connected, log.connected);
+	metrics_write_value(out, &metric_log_diverged, log.diverged);
+	metrics_write_value(out, &metric_log_age_seconds, (double)log.age_ms / 1000);
+	metrics_write_value(out, &metric_log_lag_changes,
+			    log.head > log.applied ? (double)(log.head - log.applied) : 0);
 	if (db_begin_read(ops->db, &txn))
 		return;
 	if (!audit_head(&txn, &audit) && audit.sequence >= log.audit)
-		scrape_write_value(out, "biomatch_log_audit_waiting", "gauge",
-				   "Entries of the audit log that the shared log lacks.",
-				   (double)(audit.sequence - log.audit));
+		metrics_write_value(out, &metric_log_audit_waiting,
+				    (double)(audit.sequence - log.audit));
 	db_abort(&txn);
 }
 
 static void scrape_write_expiry(FILE *out, const char *which, int64_t ms)
 {
 	if (ms)
-		metrics_write_sample(out, "biomatch_certificate_expiry_seconds",
-				     (const char *[]){"certificate", which, NULL},
-				     (double)ms / 1000);
+		metrics_write_sample(out, &metric_certificate_expiry_seconds,
+				     (const char *[]){which}, (double)ms / 1000);
 }
 
 /* Sites and classes with connections; those beyond are left out. */
@@ -344,7 +282,6 @@ static void scrape_add_peer(void *ctx, const struct net_peer *peer)
 /* Gates that were set up on one day lose their certificates on one day, too. */
 static void scrape_write_peers(const struct ops *ops, FILE *out)
 {
-	static const char name[] = "biomatch_estate_certificate_expiry_seconds";
 	struct scrape_groups *groups = calloc(1, sizeof(*groups));
 
 	if (!groups)
@@ -352,14 +289,11 @@ static void scrape_write_peers(const struct ops *ops, FILE *out)
 	net_server_peers(ops->net, scrape_add_peer, groups);
 	if (ops->officers)
 		net_server_peers(ops->officers, scrape_add_peer, groups);
-	metrics_write_head(out, name, "gauge",
-			   "When the first certificate of a site and class that is connected "
-			   "expires, Unix time.");
+	metrics_write_head(out, &metric_estate_certificate_expiry_seconds);
 	for (size_t i = 0; i < groups->n; i++)
-		metrics_write_sample(out, name,
-				     (const char *[]){"site", groups->list[i].endpoint.site,
-						      "class", groups->list[i].endpoint.class,
-						      NULL},
+		metrics_write_sample(out, &metric_estate_certificate_expiry_seconds,
+				     (const char *[]){groups->list[i].endpoint.site,
+						      groups->list[i].endpoint.class},
 				     (double)groups->list[i].ends_ms / 1000);
 	free(groups);
 }
@@ -369,43 +303,23 @@ static void scrape_write_net(const struct ops *ops, FILE *out)
 	struct net_stat net;
 
 	ops_net_stat(ops, &net);
-	scrape_write_value(out, "biomatch_connections", "gauge",
-			   "Open connections, including those in their handshake.",
-			   net.connections);
-	scrape_write_value(out, "biomatch_connections_handshaking", "gauge",
-			   "Connections in their handshake.", net.handshaking);
-	scrape_write_value(out, "biomatch_connections_accepted_total", "counter",
-			   "Connections accepted.", (double)net.accepted);
-	scrape_write_value(out, "biomatch_tls_handshakes_total", "counter",
-			   "TLS handshakes completed.", (double)net.handshakes);
-	scrape_write_value(out, "biomatch_tls_handshake_failures_total", "counter",
-			   "TLS handshakes that failed, for instance without a valid certificate.",
-			   (double)net.handshake_failures);
-	scrape_write_value(
-		out, "biomatch_tls_expired_total", "counter",
-		"TLS handshakes that failed because the endpoint's certificate had ended.",
-		(double)net.expired);
-	scrape_write_value(out, "biomatch_message_bytes_held", "gauge",
-			   "Bytes of queued and incomplete messages.", (double)net.bytes_held);
-	metrics_write_head(
-		out, "biomatch_certificate_expiry_seconds", "gauge",
-		"When the certificate expires, Unix time; of several CAs, the first one.");
+	metrics_write_value(out, &metric_connections, net.connections);
+	metrics_write_value(out, &metric_connections_handshaking, net.handshaking);
+	metrics_write_value(out, &metric_connections_accepted_total, (double)net.accepted);
+	metrics_write_value(out, &metric_tls_handshakes_total, (double)net.handshakes);
+	metrics_write_value(out, &metric_tls_handshake_failures_total,
+			    (double)net.handshake_failures);
+	metrics_write_value(out, &metric_tls_expired_total, (double)net.expired);
+	metrics_write_value(out, &metric_message_bytes_held, (double)net.bytes_held);
+	metrics_write_head(out, &metric_certificate_expiry_seconds);
 	scrape_write_expiry(out, "server", net.certificate_ends_ms);
 	scrape_write_expiry(out, "client_ca", net.client_ca_ends_ms);
-	scrape_write_value(out, "biomatch_connections_revoked_total", "counter",
-			   "Connections closed because their certificate was revoked or replaced.",
-			   (double)net.revoked);
-	scrape_write_value(out, "biomatch_connection_rests_total", "counter",
-			   "How often a connection had used its share of a thread and had to wait.",
-			   (double)net.rests);
+	metrics_write_value(out, &metric_connections_revoked_total, (double)net.revoked);
+	metrics_write_value(out, &metric_connection_rests_total, (double)net.rests);
 	if (net.crl_ends_ms)
-		scrape_write_value(out, "biomatch_crl_next_update_seconds", "gauge",
-				   "Next update of the first revocation list, Unix time.",
-				   (double)net.crl_ends_ms / 1000);
-	scrape_write_value(out, "biomatch_crl_missing", "gauge",
-			   "Client CAs without a revocation list, where others have one; their "
-			   "endpoints are refused.",
-			   net.cas_unlisted);
+		metrics_write_value(out, &metric_crl_next_update_seconds,
+				    (double)net.crl_ends_ms / 1000);
+	metrics_write_value(out, &metric_crl_missing, net.cas_unlisted);
 	scrape_write_peers(ops, out);
 }
 
@@ -418,30 +332,24 @@ static void scrape_write_trust(const struct ops *ops, FILE *out)
 	const int64_t now_s = clock_wall_ms() / 1000;
 	int64_t first_s = 0;
 
-	metrics_write_head(out, "biomatch_csca_end_seconds", "gauge",
-			   "End of a country's last CSCA certificate, Unix time.");
+	metrics_write_head(out, &metric_csca_end_seconds);
 	for (size_t i = 0; i < n; i++) {
 		if (!ends[i].csca_s)
 			continue;
-		metrics_write_sample(out, "biomatch_csca_end_seconds",
-				     (const char *[]){"country", ends[i].country, NULL},
-				     (double)ends[i].csca_s);
+		metrics_write_sample(out, &metric_csca_end_seconds,
+				     (const char *[]){ends[i].country}, (double)ends[i].csca_s);
 		if (ends[i].csca_s > now_s && (!first_s || ends[i].csca_s < first_s))
 			first_s = ends[i].csca_s;
 	}
-	metrics_write_head(out, "biomatch_csca_list_end_seconds", "gauge",
-			   "End of a country's last CSCA revocation list, Unix time.");
+	metrics_write_head(out, &metric_csca_list_end_seconds);
 	for (size_t i = 0; i < n; i++) {
 		if (ends[i].list_s)
-			metrics_write_sample(out, "biomatch_csca_list_end_seconds",
-					     (const char *[]){"country", ends[i].country, NULL},
+			metrics_write_sample(out, &metric_csca_list_end_seconds,
+					     (const char *[]){ends[i].country},
 					     (double)ends[i].list_s);
 	}
 	if (first_s)
-		scrape_write_value(
-			out, "biomatch_csca_first_end_seconds", "gauge",
-			"When the next country has no valid CSCA certificate left, Unix time.",
-			(double)first_s);
+		metrics_write_value(out, &metric_csca_first_end_seconds, (double)first_s);
 	passive_close(trust);
 }
 
@@ -540,11 +448,7 @@ static double scrape_tail_rows(const struct gallery_info *gallery)
 
 static void scrape_write_calibrations(const struct galleries *all, FILE *out)
 {
-	static const char name[] = "biomatch_gallery_calibration_used_ratio";
-
-	metrics_write_head(out, name, "gauge",
-			   "How far a gallery's calibration is used up, by each of its limits; "
-			   "above 1 searches are refused.");
+	metrics_write_head(out, &metric_gallery_calibration_used_ratio);
 	for (size_t i = 0; i < all->n; i++) {
 		const struct service_calibration *calibration = &all->calibrations[i];
 		const struct {
@@ -556,9 +460,8 @@ static void scrape_write_calibrations(const struct galleries *all, FILE *out)
 
 		for (size_t l = 0; calibration->is_kept && l < sizeof(limits) / sizeof(*limits);
 		     l++)
-			metrics_write_sample(out, name,
-					     (const char *[]){"gallery", all->list[i].name, "limit",
-							      limits[l].name, NULL},
+			metrics_write_sample(out, &metric_gallery_calibration_used_ratio,
+					     (const char *[]){all->list[i].name, limits[l].name},
 					     limits[l].used);
 	}
 }
@@ -566,30 +469,27 @@ static void scrape_write_calibrations(const struct galleries *all, FILE *out)
 static void scrape_write_gallery_families(const struct galleries *all, FILE *out)
 {
 	static const struct {
-		const char *name, *help;
+		const struct metric *metric;
 		double (*value)(const struct gallery_info *);
 	} families[] = {
-		{"biomatch_gallery_subjects", "Subjects of a gallery.", scrape_subjects},
-		{"biomatch_gallery_held_subjects", "Subjects under legal hold.", scrape_held},
-		{"biomatch_gallery_references", "References of a gallery.", scrape_references},
-		{"biomatch_gallery_segments", "Sealed segments of a gallery.", scrape_segments},
-		{"biomatch_gallery_tail_rows", "References that are not in a segment yet.",
-		 scrape_tail_rows},
+		{&metric_gallery_subjects, scrape_subjects},
+		{&metric_gallery_held_subjects, scrape_held},
+		{&metric_gallery_references, scrape_references},
+		{&metric_gallery_segments, scrape_segments},
+		{&metric_gallery_tail_rows, scrape_tail_rows},
 	};
 
 	for (size_t f = 0; f < sizeof(families) / sizeof(families[0]); f++) {
-		metrics_write_head(out, families[f].name, "gauge", families[f].help);
+		metrics_write_head(out, families[f].metric);
 		for (size_t i = 0; i < all->n; i++) {
-			const char *const labels[] = {"gallery", all->list[i].name, NULL};
+			const char *const labels[] = {all->list[i].name};
 
-			metrics_write_sample(out, families[f].name, labels,
+			metrics_write_sample(out, families[f].metric, labels,
 					     families[f].value(&all->list[i]));
 		}
 	}
-	scrape_write_value(out, "biomatch_galleries", "gauge", "Galleries.", (double)all->total);
-	scrape_write_value(out, "biomatch_references_to_reencode", "gauge",
-			   "References that still have to be moved to another key.",
-			   (double)all->old_rows);
+	metrics_write_value(out, &metric_galleries, (double)all->total);
+	metrics_write_value(out, &metric_references_to_reencode, (double)all->old_rows);
 	scrape_write_calibrations(all, out);
 }
 
@@ -607,10 +507,7 @@ static void scrape_write_galleries(const struct ops *ops, FILE *out)
 
 static void scrape_write_case_families(const struct service_cases *rows, size_t n, FILE *out)
 {
-	static const char count[] = "biomatch_cases", used[] = "biomatch_cases_time_used_ratio";
-
-	metrics_write_head(out, count, "gauge",
-			   "Cases that no officer has decided, by the purpose that opened them.");
+	metrics_write_head(out, &metric_cases);
 	for (size_t i = 0; i < n; i++) {
 		const struct {
 			const char *name;
@@ -620,17 +517,14 @@ static void scrape_write_case_families(const struct service_cases *rows, size_t 
 			      {"expired", rows[i].expired}};
 
 		for (size_t s = 0; s < sizeof(states) / sizeof(states[0]); s++)
-			metrics_write_sample(out, count,
-					     (const char *[]){"purpose", rows[i].purpose, "state",
-							      states[s].name, NULL},
+			metrics_write_sample(out, &metric_cases,
+					     (const char *[]){rows[i].purpose, states[s].name},
 					     states[s].n);
 	}
-	metrics_write_head(out, used, "gauge",
-			   "Age of a case by the time in which it can be decided: the highest of "
-			   "those that wait.");
+	metrics_write_head(out, &metric_cases_time_used_ratio);
 	for (size_t i = 0; i < n; i++)
-		metrics_write_sample(out, used, (const char *[]){"purpose", rows[i].purpose, NULL},
-				     rows[i].time_used);
+		metrics_write_sample(out, &metric_cases_time_used_ratio,
+				     (const char *[]){rows[i].purpose}, rows[i].time_used);
 }
 
 static void scrape_write_cases(const struct ops *ops, FILE *out)

@@ -2,9 +2,11 @@
 #include <string.h>
 
 #include "base/parse.h"
-#include "loaded.h"
+#include "option.h"
 
 #define CASES_MAX_RANK 99
+
+static const char *const policy_case_names[POLICY_CASE_KINDS] = {"refer", "uncertain", "duplicate"};
 
 static int cases_load_open(const struct yaml_value *list, uint32_t *out)
 {
@@ -36,9 +38,9 @@ static int cases_load_value(const struct yaml_value *v, struct policy_cases *out
 	if (v->kind != YAML_SCALAR)
 		return BM_EINVAL;
 	if (!strcmp(v->key, "within"))
-		return parse_duration_ms(v->text, 1000, POLICY_MAX_RETENTION_MS, &out->within_ms);
+		return parse_duration_ms(v->text, 1000, POLICY_MAX_CASE_MS, &out->within_ms);
 	if (!strcmp(v->key, "keep"))
-		return parse_duration_ms(v->text, 1000, POLICY_MAX_RETENTION_MS, &out->keep_ms);
+		return parse_duration_ms(v->text, 1000, POLICY_MAX_CASE_MS, &out->keep_ms);
 	if (!strcmp(v->key, "keep_image"))
 		return parse_bool(v->text, &out->keep_image);
 	if (!strcmp(v->key, "min_rank"))
@@ -47,25 +49,51 @@ static int cases_load_value(const struct yaml_value *v, struct policy_cases *out
 	return error;
 }
 
-int cases_load(const struct policy *policy, const struct yaml_value *map, char *message,
-	       struct policy_cases *out)
+static int cases_load(struct policy_loader *l, const struct policy_option *o,
+		      const struct yaml_value *map, struct policy_purpose *p)
 {
+	struct policy_cases *out = &p->cases;
+
+	(void)o;
 	for (const struct yaml_value *v = map->kind == YAML_MAP ? map->first : NULL; v;
 	     v = v->next) {
 		if (cases_load_value(v, out))
-			return yaml_fail(policy->tree, v, message,
-					 "cases has open (a list of refer, uncertain and "
-					 "duplicate), keep and within (times, as in 30d), min_rank "
-					 "(1 to %d) and keep_image (true or false), no such %s",
-					 CASES_MAX_RANK, v->key);
+			return POLICY_FAIL(
+				l, v,
+				"cases has open (a list of refer, uncertain and "
+				"duplicate), keep and within (times, as in 30d), min_rank "
+				"(1 to %d) and keep_image (true or false), no such %s",
+				CASES_MAX_RANK, v->key);
 	}
 	if (!out->open || !out->keep_ms)
-		return yaml_fail(policy->tree, map, message,
-				 "cases needs open and keep, as in {open: [uncertain], keep: 30d}");
+		return POLICY_FAIL(
+			l, map, "cases needs open and keep, as in {open: [uncertain], keep: 30d}");
 	if (!out->within_ms)
 		out->within_ms = out->keep_ms;
 	if (out->within_ms > out->keep_ms)
-		return yaml_fail(policy->tree, map, message,
-				 "cases are erased before the time to decide them is over");
+		return POLICY_FAIL(l, map,
+				   "cases are erased before the time to decide them is over");
 	return 0;
 }
+
+static bool cases_put_option(const struct policy_option *o, const struct policy_purpose *p,
+			     FILE *out)
+{
+	const struct policy_cases *cases = &p->cases;
+
+	(void)o;
+	if (!cases->open)
+		return false;
+	policy_put_set(cases->open, policy_case_names, out);
+	fputs(" within ", out);
+	policy_put_ms(cases->within_ms, out);
+	fputs(", kept ", out);
+	policy_put_ms(cases->keep_ms, out);
+	if (cases->min_rank)
+		fprintf(out, ", least rank %u", cases->min_rank);
+	if (cases->keep_image)
+		fputs(", with pictures", out);
+	return true;
+}
+
+const struct policy_kind policy_kind_cases = {cases_load, cases_put_option};

@@ -28,16 +28,7 @@ struct policy {
 };
 
 /* As policies write them. */
-extern const char *const policy_priority_names[BATCH_PRIORITIES];
-extern const char *const policy_pad_names[POLICY_PADS];
-extern const char *const policy_case_names[POLICY_CASE_KINDS];
-extern const char *const policy_calibration_names[POLICY_CALIBRATIONS];
-
-/* What a purpose has that does not say otherwise. */
-#define POLICY_PURPOSE_DEFAULT                                                                     \
-	{                                                                                          \
-		.max_frames = 1, .max_references = POLICY_DEFAULT_REFERENCES                       \
-	}
+extern const char *const policy_operation_names[POLICY_OPERATIONS];
 
 /* The purpose of a name; NULL where there is none. */
 const struct policy_purpose *policy_find(const struct policy *policy, const char *name);
@@ -46,9 +37,6 @@ int policy_check_name(const char *s, size_t len, size_t max) BM_MUST_CHECK;
 /* The operation of this name; BM_EINVAL. */
 int policy_operation_parse(const char *name, enum policy_operation *out) BM_MUST_CHECK;
 
-/* Reads the option `cases`. */
-int cases_load(const struct policy *policy, const struct yaml_value *map, char *message,
-	       struct policy_cases *out) BM_MUST_CHECK;
 /* Reads the list of groups, whose arrays come from the policy's arena. */
 int estate_load(struct policy *policy, const struct yaml_value *list, char *message) BM_MUST_CHECK;
 /* The estate must have endpoints of every class and supplier that a purpose names. */

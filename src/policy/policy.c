@@ -5,52 +5,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *const operation_names[POLICY_OPERATIONS] = {
-	[POLICY_VERIFY] = "verify",
-	[POLICY_COMPARE] = "compare",
-	[POLICY_IDENTIFY] = "identify",
-	[POLICY_ENROL] = "enrol",
-	[POLICY_READ] = "read",
-	[POLICY_DELETE] = "delete",
-	[POLICY_ANALYSE] = "analyse",
-	[POLICY_EXTRACT] = "extract",
-	[POLICY_ADMIN] = "admin",
-	[POLICY_AUDIT] = "audit",
-	[POLICY_FOLLOW] = "follow",
-	[POLICY_VERIFY_DOCUMENT] = "verify_document",
-	[POLICY_HOLD] = "hold",
-	[POLICY_IMAGE] = "image",
-	[POLICY_UPDATE] = "update",
-	[POLICY_LIST] = "list",
-	[POLICY_IDENTIFY_STORED] = "identify_stored",
-	[POLICY_TEMPLATE] = "template",
-	[POLICY_DUPLICATES] = "duplicates",
-	[POLICY_BACKUP] = "backup",
-	[POLICY_READ_POLICY] = "read_policy",
-	[POLICY_PROPOSE_POLICY] = "propose_policy",
-	[POLICY_APPROVE_POLICY] = "approve_policy",
-	[POLICY_CASES] = "cases",
-	[POLICY_SHARE] = "share",
-	[POLICY_CALIBRATE] = "calibrate",
-	[POLICY_REPORT] = "report",
-};
-
-const char *const policy_priority_names[BATCH_PRIORITIES] = {"lane", "kiosk", "bulk"};
-const char *const policy_pad_names[POLICY_PADS] = {"off", "refer", "reject"};
-const char *const policy_calibration_names[POLICY_CALIBRATIONS] = {"pack", "gallery",
-								   "extrapolated"};
-const char *const policy_case_names[POLICY_CASE_KINDS] = {"refer", "uncertain", "duplicate"};
-
 const char *policy_operation_name(enum policy_operation operation)
 {
 	assert(operation < POLICY_OPERATIONS);
-	return operation_names[operation];
+	return policy_operation_names[operation];
 }
 
 int policy_operation_parse(const char *name, enum policy_operation *out)
 {
 	for (int i = 0; i < POLICY_OPERATIONS; i++) {
-		if (!strcmp(name, operation_names[i])) {
+		if (!strcmp(name, policy_operation_names[i])) {
 			*out = (enum policy_operation)i;
 			return 0;
 		}

@@ -20,53 +20,15 @@
 #include "biomatch/error.h"
 #include "face/pack/pack.h"
 #include "face/quality/quality.h"
+#include "operations.gen.h"
+#include "purpose.gen.h"
 
 #define POLICY_MESSAGE_LEN 512
-/* The longest candidate list that a purpose may allow. */
-#define POLICY_MAX_CANDIDATES 256
 /* The most attempts that a window may allow, and the longest window. */
 #define POLICY_MAX_ATTEMPTS  1000
 #define POLICY_MAX_WINDOW_MS (UINT64_C(7) * 24 * 3600 * 1000)
-/* The longest time that a purpose may keep what it enrols. */
-#define POLICY_MAX_RETENTION_MS (UINT64_C(36525) * 24 * 3600 * 1000)
-/* The most frames that a purpose may allow in one probe. */
-#define POLICY_MAX_FRAMES 5
-/* The most references of a subject that a purpose may have compared, and how many it has by
- * default. */
-#define POLICY_MAX_REFERENCES     16
-#define POLICY_DEFAULT_REFERENCES 4
-
-/* What an endpoint may be allowed to do. */
-enum policy_operation {
-	POLICY_VERIFY,
-	POLICY_COMPARE,
-	POLICY_IDENTIFY,
-	POLICY_ENROL,
-	POLICY_READ,   /* GetSubject */
-	POLICY_DELETE, /* DeleteEncounter, DeleteSubject */
-	POLICY_ANALYSE,
-	POLICY_EXTRACT,
-	POLICY_ADMIN,  /* galleries */
-	POLICY_AUDIT,  /* the audit log */
-	POLICY_FOLLOW, /* the change log */
-	POLICY_VERIFY_DOCUMENT,
-	POLICY_HOLD,            /* legal holds */
-	POLICY_IMAGE,           /* kept pictures */
-	POLICY_UPDATE,          /* UpdateEncounter and its like, MoveEncounter, MergeSubjects */
-	POLICY_LIST,            /* ListSubjects */
-	POLICY_IDENTIFY_STORED, /* IdentifySubject, IdentifyEncounter */
-	POLICY_TEMPLATE,        /* ReadTemplate */
-	POLICY_DUPLICATES,      /* FindDuplicates */
-	POLICY_BACKUP,          /* the whole store */
-	POLICY_READ_POLICY,     /* GetPolicy, ListPolicies */
-	POLICY_PROPOSE_POLICY,
-	POLICY_APPROVE_POLICY,
-	POLICY_CASES,     /* what officers decide */
-	POLICY_SHARE,     /* for other daemons: parts of searches */
-	POLICY_CALIBRATE, /* MeasureGallery, KeepCalibration */
-	POLICY_REPORT,    /* GetErrorRates */
-	POLICY_OPERATIONS
-};
+/* The longest time that a case may be kept. */
+#define POLICY_MAX_CASE_MS (UINT64_C(36525) * 24 * 3600 * 1000)
 
 /* The name used in policy files: "verify", "compare", ... */
 const char *policy_operation_name(enum policy_operation operation);
@@ -83,7 +45,6 @@ enum policy_pad {
 	POLICY_PAD_OFF,    /* nobody looks */
 	POLICY_PAD_REFER,  /* REFER: an officer looks */
 	POLICY_PAD_REJECT, /* the call fails: BM_EATTACK */
-	POLICY_PADS
 };
 
 /* What opens a case for an officer. */
@@ -105,7 +66,6 @@ enum policy_calibration {
 	POLICY_CALIBRATION_PACK,         /* that of the model pack */
 	POLICY_CALIBRATION_GALLERY,      /* what was measured on the gallery, where it was */
 	POLICY_CALIBRATION_EXTRAPOLATED, /* the same, also for rates that were not measured */
-	POLICY_CALIBRATIONS
 };
 
 /* What one purpose allows. A rate that it has no use for is 0. */

@@ -90,12 +90,10 @@ class Surface:
                 self.add("configuration", (name + " " + ".".join(keys[:n + 1]) for n in range(len(keys))))
 
     def policy(self) -> None:
-        """Those that the shipped policy explains, and those that are accepted besides."""
+        """The shipped policy lists them all."""
         shipped = self.text("config/policy.yaml")
-        self.add("policy", re.findall(r"^#   ([a-z_]+)  ", shipped, re.M)
-                 + re.findall(r'^\t\{"([a-z_]+)", load_', self.text("src/policy/load.c"), re.M))
-        self.add("operation", re.findall(r"^#(?:   operations   | {18}) *([a-z_]+)  ", shipped, re.M)
-                 + re.findall(r'^\t\[POLICY_\w+\] = "([a-z_]+)"', self.text("src/policy/policy.c"), re.M))
+        self.add("policy", re.findall(r"^#   ([a-z_]+)  ", shipped, re.M))
+        self.add("operation", re.findall(r"^#(?:   operations   | {18}) *([a-z_]+)  ", shipped, re.M))
 
     def service(self) -> None:
         self.add("reason", (" ".join(row) for row in re.findall(r'X\(\w+, *"(\w+)",\s*(\w+),', self.errors)))

@@ -62,7 +62,7 @@ void alerts_close(struct alerts *alerts)
 
 static bool alerts_use(const char *family)
 {
-	for (size_t i = 0; i < RULES; i++) {
+	for (size_t i = 0; i < n_rules; i++) {
 		if (!strcmp(family, rules[i].what.family) ||
 		    (rules[i].per.family && !strcmp(family, rules[i].per.family)))
 			return true;
@@ -195,7 +195,7 @@ static void alerts_judge_all(struct alerts *alerts)
 
 	for (size_t i = 0; i < alerts->n_held; i++)
 		alerts->held[i].holds = false;
-	for (size_t i = 0; i < RULES; i++)
+	for (size_t i = 0; i < n_rules; i++)
 		alerts_judge_rule(alerts, &rules[i]);
 	for (size_t i = 0; i < alerts->n_held; i++) {
 		if (alerts->held[i].holds)
@@ -250,13 +250,21 @@ static bool alerts_has(const struct alert *list, size_t n, const char *name)
 	return n;
 }
 
-/* Whether one alert follows from another that fires about the same. */
-static bool alerts_follows(const struct alert *alert, const struct alert *list, size_t n)
+/* There must be one of this name. */
+static const struct rule *alerts_find_rule(const char *name)
 {
 	const struct rule *rule = rules;
 
-	while (strcmp(rule->name, alert->name) != 0)
+	while (strcmp(rule->name, name) != 0)
 		rule++;
+	return rule;
+}
+
+/* Whether one alert follows from another that fires about the same. */
+static bool alerts_follows(const struct alert *alert, const struct alert *list, size_t n)
+{
+	const struct rule *rule = alerts_find_rule(alert->name);
+
 	for (size_t i = 0; rule->follows && i < n; i++) {
 		if (history_is_one_of(list[i].name, rule->follows) &&
 		    (!*alert->about || !strcmp(alert->about, list[i].about)))
@@ -285,7 +293,7 @@ size_t alerts_list(struct alerts *alerts, const char *const *reasons, size_t n_r
 	}
 	pthread_mutex_unlock(&alerts->lock);
 	/* Readiness may know it before the metrics show it. */
-	for (size_t i = 0; i < RULES && n < ALERTS_MAX; i++) {
+	for (size_t i = 0; i < n_rules && n < ALERTS_MAX; i++) {
 		if (alerts_names_reason(&rules[i], reasons, n_reasons) &&
 		    !alerts_has(out, n, rules[i].name))
 			out[n++] = alerts_of_rule(&rules[i], "", now_ms);
@@ -305,7 +313,7 @@ static struct alerts_span alerts_span_between(const struct history *history,
 					      const struct history_point *to)
 {
 	/* The rule for a failing service says which statuses are its faults. */
-	const struct selector faults = {"biomatch_rpcs_total", {"status", RULES_FAULTS}};
+	const struct selector faults = alerts_find_rule("BiomatchFailing")->what;
 	double all = history_growth(history, &all_calls, from, to);
 	double answered = history_growth(history, &good_calls, from, to);
 	double failed = history_growth(history, &faults, from, to);

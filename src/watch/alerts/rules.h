@@ -1,5 +1,5 @@
 /*
- * The rules of config/prometheus/biomatchd.rules.yml that the daemon judges itself.
+ * The rules of rules.yaml that the daemon judges itself.
  */
 #ifndef WATCH_ALERTS_RULES_H
 #define WATCH_ALERTS_RULES_H
@@ -29,10 +29,7 @@ struct rule {
 	const char *reasons, *follows;
 };
 
-/* Statuses of a call that are a fault of the service, not of its caller. */
-#define RULES_FAULTS "INTERNAL|UNAVAILABLE|DATA_LOSS|UNKNOWN"
-
-#define RULES 32
-extern const struct rule rules[RULES];
+extern const struct rule rules[];
+extern const size_t n_rules;
 
 #endif

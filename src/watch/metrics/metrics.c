@@ -422,7 +422,7 @@ static void write_view(struct metrics *metrics, FILE *out, enum metrics_id id,
 
 	snprintf(name, sizeof(name), "%s%s", family->name, view->suffix);
 	snprintf(help, sizeof(help), "%s%s", family->help, view->help);
-	metrics_write_head(out, name, view->type, help);
+	metrics_write_head(out, &(struct metric){.name = name, .type = view->type, .help = help});
 	for (size_t i = 0; i <= family->max_series; i++) {
 		const struct series *series =
 			atomic_load_explicit(&metrics->families[id].slots[i], memory_order_acquire);
@@ -447,19 +447,27 @@ void metrics_write(struct metrics *metrics, FILE *out)
 		write_family(metrics, out, (enum metrics_id)id);
 }
 
-void metrics_write_head(FILE *out, const char *name, const char *type, const char *help)
+void metrics_write_head(FILE *out, const struct metric *metric)
 {
-	fprintf(out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
+	fprintf(out, "# HELP %s %s\n# TYPE %s %s\n", metric->name, metric->help, metric->name,
+		metric->type);
 }
 
-void metrics_write_sample(FILE *out, const char *name, const char *const *labels, double value)
+void metrics_write_sample(FILE *out, const struct metric *metric, const char *const *labels,
+			  double value)
 {
 	char text[2 * METRICS_LABEL_MAX + 64];
 
-	fputs(name, out);
-	for (size_t i = 0; labels && labels[i]; i += 2) {
-		put_label(text, labels[i], labels[i + 1]);
+	fputs(metric->name, out);
+	for (size_t i = 0; i < METRICS_MAX_LABELS && metric->labels[i]; i++) {
+		put_label(text, metric->labels[i], labels[i]);
 		fprintf(out, "%c%s", i ? ',' : '{', text);
 	}
-	fprintf(out, labels && labels[0] ? "} %.17g\n" : " %.17g\n", value);
+	fprintf(out, "} %.17g\n", value);
+}
+
+void metrics_write_value(FILE *out, const struct metric *metric, double value)
+{
+	metrics_write_head(out, metric);
+	fprintf(out, "%s %.17g\n", metric->name, value);
 }

@@ -2,7 +2,7 @@
  * What the daemon counts about itself, told as Prometheus text (exposition
  * format 0.0.4).
  *
- * The families are one list. Each has a bound on its series: labels beyond it
+ * The families are in metrics.yaml. Each has a bound on its series: labels beyond it
  * are counted under "other", so that no caller can make the daemon hold, or the
  * monitoring store, without end. Labels never carry subject ids, request ids or
  * endpoint numbers.
@@ -21,31 +21,11 @@
 #include <stdio.h>
 
 #include "biomatch/error.h"
+#include "metrics.gen.h"
 
 /* Labels of one family at most, and bytes of one label's value; longer ones are cut. */
 #define METRICS_MAX_LABELS 4
 #define METRICS_LABEL_MAX  64
-
-/* The families and their labels, in order. */
-enum metrics_id {
-	METRICS_RPCS,               /* method, status, class */
-	METRICS_RPC_TIME,           /* method */
-	METRICS_STAGE_TIME,         /* stage */
-	METRICS_ERRORS,             /* reason */
-	METRICS_DENIED,             /* class */
-	METRICS_DECISIONS,          /* method, decision, reason, class */
-	METRICS_SCORE_BANDS,        /* method, band */
-	METRICS_RECOGNISABILITY,    /* class */
-	METRICS_LIVE_FMR,           /* class, site */
-	METRICS_ESTATE_CALLS,       /* site, class, status */
-	METRICS_ESTATE_CONNECTIONS, /* site, class */
-	METRICS_ESTATE_LAST_CALL,   /* site, class */
-	METRICS_SUPPLIERS,          /* supplier, class, method, decision */
-	METRICS_DOCUMENTS,          /* country, result */
-	METRICS_DOCUMENT_FINDINGS,  /* country, finding */
-	METRICS_SEARCH_SHARES,      /* node, result */
-	METRICS_FAMILIES
-};
 
 struct metrics;
 
@@ -76,11 +56,17 @@ void metrics_add_trials(struct metrics *metrics, enum metrics_id id, const char 
 /* Writes every family that has been counted; the caller checks the stream. */
 void metrics_write(struct metrics *metrics, FILE *out);
 
-/*
- * Facts that are looked up instead of counted: a family's head, then its samples.
- * type is "gauge" or "counter"; labels are name, value pairs that end with NULL.
- */
-void metrics_write_head(FILE *out, const char *name, const char *type, const char *help);
-void metrics_write_sample(FILE *out, const char *name, const char *const *labels, double value);
+/* A family that is looked up at each scrape instead of counted; from its program's metrics.yaml. */
+struct metric {
+	const char *name, *type, *help;
+	const char *labels[METRICS_MAX_LABELS];
+};
+
+/* Its head, then its samples; labels holds the values in the family's order. */
+void metrics_write_head(FILE *out, const struct metric *metric);
+void metrics_write_sample(FILE *out, const struct metric *metric, const char *const *labels,
+			  double value);
+/* Both, for a family without labels. */
+void metrics_write_value(FILE *out, const struct metric *metric, double value);
 
 #endif

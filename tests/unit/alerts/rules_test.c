@@ -180,7 +180,7 @@ static void test_fires_when_prometheus_does(void **state)
 
 static const struct rule *find_rule(const char *name)
 {
-	for (size_t i = 0; i < RULES; i++) {
+	for (size_t i = 0; i < n_rules; i++) {
 		if (!strcmp(rules[i].name, name))
 			return &rules[i];
 	}
@@ -210,7 +210,7 @@ static void test_rules_are_those_of_the_file(void **state)
 		assert_int_equal(own->for_s, 60 * atoi(text_of(rule, "for")));
 		n++;
 	}
-	assert_int_equal(n, RULES);
+	assert_int_equal(n, n_rules);
 	yaml_tree_close(tree);
 }
 

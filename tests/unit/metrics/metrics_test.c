@@ -238,9 +238,9 @@ static void test_samples(void **state)
 
 	(void)state;
 	assert_non_null(out);
-	metrics_write_head(out, "a", "gauge", "What a is.");
-	metrics_write_sample(out, "a", NULL, 1.5);
-	metrics_write_sample(out, "a", (const char *[]){"x", "1\"", "y", "2", NULL}, 12345678901.0);
+	metrics_write_value(out, &(struct metric){"a", "gauge", "What a is.", {NULL}}, 1.5);
+	metrics_write_sample(out, &(struct metric){.name = "a", .labels = {"x", "y"}},
+			     (const char *[]){"1\"", "2"}, 12345678901.0);
 	assert_int_equal(fclose(out), 0);
 	assert_string_equal(text, "# HELP a What a is.\n# TYPE a gauge\na 1.5\n"
 				  "a{x=\"1\\\"\",y=\"2\"} 12345678901\n");

@@ -1,0 +1,57 @@
+"""The metrics of the daemon and the gateways: their tables and their reference."""
+from collections.abc import Iterator
+
+from text import Files, Row, c_block, c_text, c_texts, check, load, roff, series
+
+COUNTED = "src/watch/metrics/metrics.yaml"
+LOOKED_UP = "src/daemon/metrics.yaml"
+# What Prometheus sees of a kind: its type, where that differs, and its further series.
+TYPES = {"level": "gauge", "time": "gauge", "proportion": "gauge", "shares": "histogram"}
+SUFFIXES = {"summary": ("_sum", "_count"), "histogram": ("_bucket", "_sum", "_count"), "shares": ("_bucket", "_sum", "_count"),
+            "proportion": ("_trials_total", "_hits_total", "_expected_total")}
+
+
+def with_suffixes(metrics: Row) -> Row:
+    return {name + suffix: metric for name, metric in metrics.items() for suffix in ("", *SUFFIXES.get(metric["kind"], ()))}
+
+
+def of_daemon() -> Row:
+    return load(COUNTED) | load(LOOKED_UP)
+
+
+def put_counted(files: Files) -> None:
+    metrics = load(COUNTED)
+    check(COUNTED, metrics, "id kind labels series help", "")
+    ids = [f"METRICS_{metric['id']} /* {', '.join(metric['labels'])} */" for metric in metrics.values()]
+    rows = (f"{{{c_text(name)}, {c_text(metric['help'].removesuffix('.'))}, METRICS_{metric['kind'].upper()}, {metric['series']}, "
+            f"{c_texts(metric['labels'])}}}" for name, metric in metrics.items())
+    files.put_c(COUNTED.replace(".yaml", ".gen.h"), COUNTED, c_block("enum metrics_id", [*ids, "METRICS_FAMILIES"]))
+    files.put_c(COUNTED.replace(".yaml", ".gen.c"), COUNTED,
+                ['#include "family.h"', *c_block("const struct metrics_family metrics_families[METRICS_FAMILIES] =", rows)])
+
+
+def put_looked_up(files: Files, source: str) -> None:
+    metrics = load(source)
+    check(source, metrics, "kind help", "labels")
+    header, code = ["", '#include "watch/metrics/metrics.h"', ""], ['#include "metrics.gen.h"', ""]
+    for name, metric in with_suffixes(metrics).items():
+        variable = "const struct metric metric_" + name.removeprefix("biomatch_")
+        header.append(f"extern {variable};")
+        code.append(f'{variable} = {{"{name}", "{metric["kind"]}", {c_text(metric["help"])}, {c_texts(metric.get("labels", ()))}}};')
+    files.put_c(source.replace(".yaml", ".gen.h"), source, header)
+    files.put_c(source.replace(".yaml", ".gen.c"), source, code)
+
+
+def manual(metrics: Row) -> Iterator[str]:
+    for name, metric in sorted(metrics.items()):
+        kind, labels = metric["kind"], " by " + ", ".join(metric["labels"]) if "labels" in metric else ""
+        yield from (".TP", rf".B {name} \fR({TYPES.get(kind, kind)}{labels})", *roff(metric["help"]))
+        if kind == "proportion":
+            yield from roff("The label `bound` has the estimate and its 95 % interval. "
+                            f"The counts are in {series((f'`{name}{suffix}`' for suffix in SUFFIXES[kind]), 'and')}.")
+
+
+def generate(files: Files) -> None:
+    put_counted(files)
+    put_looked_up(files, LOOKED_UP)
+    files.put_section("biomatchd.8", "METRICS", f"{COUNTED} and {LOOKED_UP}", manual(of_daemon()))

@@ -1,0 +1,215 @@
+# What scrape.c looks up at each scrape. `make generated` writes a struct metric for each, metric_NAME without
+# "biomatch_", and biomatchd(8) from this file. What is counted is in src/watch/metrics/metrics.yaml.
+
+biomatch_build_info:
+  kind: gauge
+  labels: [version, kernel, model, calibration]
+  help: Version, scoring kernel, model and calibration.
+process_start_time_seconds:
+  kind: gauge
+  help: Start of the process, Unix time.
+process_cpu_seconds_total:
+  kind: counter
+  help: Processor time of the daemon, without its face workers.
+biomatch_reload_refused:
+  kind: gauge
+  labels: [what]
+  help: 1 while the newest file is refused and the former one is in use.
+biomatch_late_seconds:
+  kind: gauge
+  labels: [part]
+  help: How late the slowest thread of a part is; from 5 on it hangs.
+biomatch_not_ready:
+  kind: gauge
+  labels: [reason]
+  help: 1 for each reason that /readyz gives.
+biomatch_pool_waiting:
+  kind: gauge
+  labels: [pool]
+  help: Calls waiting for a thread.
+biomatch_pool_threads:
+  kind: gauge
+  labels: [pool]
+  help: Threads of each pool.
+biomatch_pool_busy:
+  kind: gauge
+  labels: [pool]
+  help: Threads that are working.
+biomatch_face_workers_down:
+  kind: gauge
+  help: Face threads whose worker process does not start.
+biomatch_calls_open:
+  kind: gauge
+  help: Calls in progress.
+biomatch_draining:
+  kind: gauge
+  help: 1 while the daemon is stopping.
+biomatch_writer_waiting:
+  kind: gauge
+  help: Writes waiting for the writer.
+biomatch_writer_jobs_total:
+  kind: counter
+  help: Writes attempted.
+biomatch_writer_commits_total:
+  kind: counter
+  help: Transactions committed.
+biomatch_writer_repeats_total:
+  kind: counter
+  help: Repeated writes that were answered from memory.
+biomatch_store_read_only:
+  kind: gauge
+  help: "1 after a write failed: nothing is stored until a restart."
+biomatch_store_map_bytes:
+  kind: gauge
+  help: The largest size of the database.
+biomatch_store_used_bytes:
+  kind: gauge
+  help: Bytes of the database file that were ever in use.
+biomatch_store_grows:
+  kind: gauge
+  help: 0 while enrolment is refused, to reserve space for decisions.
+biomatch_store_map_left_bytes:
+  kind: gauge
+  help: Bytes that can be written before the database has its largest size.
+biomatch_store_disk_left_bytes:
+  kind: gauge
+  help: Bytes that can be written before the disk is full.
+biomatch_store_readers:
+  kind: gauge
+  help: Open read transactions.
+biomatch_store_oldest_reader_commits:
+  kind: gauge
+  help: Commits since the oldest open read transaction began; their pages cannot be reused.
+biomatch_audit_entries_total:
+  kind: counter
+  help: Entries of the audit log.
+biomatch_changes_total:
+  kind: counter
+  help: Changes of the galleries since the store was made.
+biomatch_changes_kept:
+  kind: gauge
+  help: Changes that the change log holds.
+biomatch_changes_epoch:
+  kind: gauge
+  help: Grows by one when another daemon becomes the leader.
+biomatch_role:
+  kind: gauge
+  labels: [role]
+  help: 1 for the role of the daemon.
+biomatch_followers:
+  kind: gauge
+  help: Standbys that are connected.
+biomatch_standby_connected:
+  kind: gauge
+  help: 1 while the leader's changes arrive.
+biomatch_standby_lag_changes:
+  kind: gauge
+  help: Changes that the leader has and the standby lacks.
+biomatch_standby_lag_seconds:
+  kind: gauge
+  help: Time since the standby last had all of the leader's changes.
+biomatch_log_connected:
+  kind: gauge
+  help: 1 while the shared log can be reached.
+biomatch_log_diverged:
+  kind: gauge
+  help: 1 where this node holds what the shared log does not, and has stopped.
+biomatch_log_age_seconds:
+  kind: gauge
+  help: Time since this node last had all that the shared log has.
+biomatch_log_lag_changes:
+  kind: gauge
+  help: Changes that the shared log had and this node lacked.
+biomatch_log_audit_waiting:
+  kind: gauge
+  help: Entries of the audit log that the shared log lacks.
+biomatch_estate_certificate_expiry_seconds:
+  kind: gauge
+  labels: [site, class]
+  help: When the first certificate of a site and class that is connected expires, Unix time.
+biomatch_connections:
+  kind: gauge
+  help: Open connections, including those in their handshake.
+biomatch_connections_handshaking:
+  kind: gauge
+  help: Connections in their handshake.
+biomatch_connections_accepted_total:
+  kind: counter
+  help: Connections accepted.
+biomatch_tls_handshakes_total:
+  kind: counter
+  help: TLS handshakes completed.
+biomatch_tls_handshake_failures_total:
+  kind: counter
+  help: TLS handshakes that failed, for instance without a valid certificate.
+biomatch_tls_expired_total:
+  kind: counter
+  help: TLS handshakes that failed because the endpoint's certificate had ended.
+biomatch_message_bytes_held:
+  kind: gauge
+  help: Bytes of queued and incomplete messages.
+biomatch_certificate_expiry_seconds:
+  kind: gauge
+  labels: [certificate]
+  help: When the certificate expires, Unix time; of several CAs, the first one.
+biomatch_connections_revoked_total:
+  kind: counter
+  help: Connections closed because their certificate was revoked or replaced.
+biomatch_connection_rests_total:
+  kind: counter
+  help: How often a connection had used its share of a thread and had to wait.
+biomatch_crl_next_update_seconds:
+  kind: gauge
+  help: Next update of the first revocation list, Unix time.
+biomatch_crl_missing:
+  kind: gauge
+  help: Client CAs without a revocation list, where others have one; their endpoints are refused.
+biomatch_csca_end_seconds:
+  kind: gauge
+  labels: [country]
+  help: End of a country's last CSCA certificate, Unix time.
+biomatch_csca_list_end_seconds:
+  kind: gauge
+  labels: [country]
+  help: End of a country's last CSCA revocation list, Unix time.
+biomatch_csca_first_end_seconds:
+  kind: gauge
+  help: When the next country has no valid CSCA certificate left, Unix time.
+biomatch_gallery_calibration_used_ratio:
+  kind: gauge
+  labels: [gallery, limit]
+  help: How far a gallery's calibration is used up, by each of its limits; above 1 searches are refused.
+biomatch_gallery_subjects:
+  kind: gauge
+  labels: [gallery]
+  help: Subjects of a gallery.
+biomatch_gallery_held_subjects:
+  kind: gauge
+  labels: [gallery]
+  help: Subjects under legal hold.
+biomatch_gallery_references:
+  kind: gauge
+  labels: [gallery]
+  help: References of a gallery.
+biomatch_gallery_segments:
+  kind: gauge
+  labels: [gallery]
+  help: Sealed segments of a gallery.
+biomatch_gallery_tail_rows:
+  kind: gauge
+  labels: [gallery]
+  help: References that are not in a segment yet.
+biomatch_galleries:
+  kind: gauge
+  help: Galleries.
+biomatch_references_to_reencode:
+  kind: gauge
+  help: References that still have to be moved to another key.
+biomatch_cases:
+  kind: gauge
+  labels: [purpose, state]
+  help: Cases that no officer has decided, by the purpose that opened them.
+biomatch_cases_time_used_ratio:
+  kind: gauge
+  labels: [purpose]
+  help: "Age of a case by the time in which it can be decided: the highest of those that wait."

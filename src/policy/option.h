@@ -1,0 +1,62 @@
+/*
+ * The options of a purpose: one table, from purpose.yaml, by which they are loaded, described and
+ * compared.
+ */
+#ifndef POLICY_OPTION_H
+#define POLICY_OPTION_H
+
+#include "loaded.h"
+
+struct policy_loader {
+	struct policy *policy;
+	const struct pack *pack;
+	char *message;
+};
+
+#define POLICY_FAIL(l, at, ...) yaml_fail((l)->policy->tree, at, (l)->message, __VA_ARGS__)
+
+struct policy_option {
+	const char *key;
+	const char *words; /* NULL: it is not described */
+	const struct policy_kind *kind;
+	size_t at, size;    /* of its field in struct policy_purpose */
+	size_t count_at;    /* of a list's length */
+	double least, most; /* a time in ms */
+	const char *choices[8];
+	const char *allowed;  /* the range or the choices, for messages */
+	const char *unset;    /* what an empty or zero value means */
+	uint32_t used_by;     /* refused without one of these operations */
+	uint32_t required_by; /* missing is refused with one of these */
+};
+
+struct policy_kind {
+	int (*load)(struct policy_loader *l, const struct policy_option *o,
+		    const struct yaml_value *v, struct policy_purpose *p);
+	/* In words, on one line. false, with nothing written, where it is unset. */
+	bool (*put)(const struct policy_option *o, const struct policy_purpose *p, FILE *out);
+};
+
+/* Ends with a row without a key. */
+extern const struct policy_option policy_options[];
+extern const struct policy_purpose policy_purpose_default;
+
+/* kinds.c: for any field of their type. */
+extern const struct policy_kind policy_kind_name, policy_kind_text, policy_kind_names,
+	policy_kind_rate, policy_kind_number, policy_kind_count, policy_kind_time, policy_kind_flag,
+	policy_kind_choice;
+/* special.c and cases.c: for one option each. */
+extern const struct policy_kind policy_kind_operations, policy_kind_types, policy_kind_attempts,
+	policy_kind_pad, policy_kind_quality, policy_kind_cases;
+
+int policy_read_name(struct policy_loader *l, const struct yaml_value *v,
+		     const char **out) BM_MUST_CHECK;
+int policy_read_count(struct policy_loader *l, const struct yaml_value *v, uint64_t min,
+		      uint64_t max, uint64_t *out) BM_MUST_CHECK;
+bool policy_put_names(const struct policy_option *o, const struct policy_purpose *p, FILE *out);
+bool policy_put_choice(const struct policy_option *o, const struct policy_purpose *p, FILE *out);
+/* As in "90m". */
+void policy_put_ms(uint64_t ms, FILE *out);
+/* The names of the bits that are set, with commas. */
+void policy_put_set(uint32_t set, const char *const *names, FILE *out);
+
+#endif

@@ -1,0 +1,236 @@
+# The options of a purpose. `make generated` writes the table that loads, describes and compares them, and the list in
+# config/policy.yaml, from this file.
+#
+#   words      its name where a purpose is described or compared
+#   kind       how it is read and written: a policy_kind_* of option.h
+#   field      in struct policy_purpose (policy.h); the option's name by default
+#   range      [least, most] of a count, rate, number or time
+#   choices    in the order of the field's enum, or for false and true; the first is the default
+#   default    of a count, rate or number; otherwise `unset` says what it means to leave the option out (none)
+#   constants  names in C for its `most` and its `default`
+#   for        operations, or traits of them (operations.yaml): a purpose without one cannot have it. All by default
+#   required   the same: a purpose with one must have it
+
+name:
+  kind: name
+  required: all
+  text: "What callers write into `purpose`: letters, digits, '-', '_', '.'."
+legal_basis:
+  words: legal basis
+  kind: text
+  required: all
+  text: The law or rule behind it, as text.
+classes:
+  words: endpoint classes
+  kind: names
+  required: all
+  text: Endpoint classes that may use it; ["*"] for every class.
+suppliers:
+  words: suppliers
+  kind: names
+  unset: all
+  text: Only endpoints of these suppliers, as the estate names them.
+operations:
+  words: operations
+  kind: operations
+  required: all
+  text: A list of the following.
+galleries:
+  words: galleries
+  kind: names
+  for: gallery
+  required: gallery
+  text: Galleries that it may use; ["*"] for all.
+target_fmr:
+  words: FMR
+  kind: rate
+  range: [1e-12, 0.1]
+  for: compares
+  required: compares
+  text: The share of strangers that may be accepted, per comparison.
+refer_fmr:
+  words: FMR for REFER
+  kind: rate
+  range: [1e-12, 0.1]
+  for: compares
+  text: >-
+    A larger share than target_fmr, and no larger than the largest rate of the calibration. Scores between the two are
+    REFER (UNCERTAIN), for lanes with an officer.
+target_fpir:
+  words: FPIR
+  kind: rate
+  range: [1e-12, 0.5]
+  for: searches
+  required: identifies
+  text: >-
+    The share of strangers for whom a search may return anyone. enrol needs it if callers ask for the duplicate check.
+gallery_size:
+  words: gallery size
+  kind: count
+  range: [1, 1000000000000]
+  for: searches
+  required: identifies
+  text: >-
+    The number of references for which the searched galleries are designed. A search of n references needs a false match
+    rate f with 1 - (1 - f)^n = target_fpir, and the model pack's calibration must support it. This is checked for this
+    size when the file is read, and for each search. A search is refused (TARGET_UNSUPPORTED) once the galleries have
+    outgrown the calibration. Needs target_fpir.
+calibration:
+  words: calibration
+  kind: choice
+  choices: [pack, gallery, extrapolated]
+  for: searches
+  text: >-
+    What turns target_fpir into a threshold. pack: the model pack's calibration, for galleries of some 20,000
+    references. gallery: what `biomatch calibrate --gallery` has measured on the gallery, for any size; one that was
+    never measured is searched by the pack's. extrapolated: the same, and a target down to a hundredth of what was
+    measured is extrapolated. See docs/search.md.
+max_candidates:
+  words: most candidates
+  kind: count
+  range: [1, 256]
+  constants: {most: POLICY_MAX_CANDIDATES}
+  for: searches
+  required: identifies
+  text: The longest list of candidates. Needs target_fpir.
+max_frames:
+  words: most frames
+  kind: count
+  range: [1, 5]
+  default: 1
+  constants: {most: POLICY_MAX_FRAMES}
+  for: [compares, searches, stores]
+  text: >-
+    Frames that one probe may have. The target rates hold for all frames of a probe together. Compare counts the frames
+    of one side times those of the other. The calibration must support that, too; see docs/pictures.md#frames.
+max_references:
+  words: most references
+  kind: count
+  range: [1, 16]
+  default: 4
+  constants: {most: POLICY_MAX_REFERENCES, default: POLICY_DEFAULT_REFERENCES}
+  for: verify
+  text: >-
+    References of the subject that are compared with, the newest by capture. Each is a further chance for a stranger, so
+    the target rate holds for all of them together, as for frames. The calibration must support that.
+references:
+  words: references compared
+  kind: choice
+  choices: [best, fused]
+  field: fuse_references
+  for: verify
+  text: "best: the most similar of them decides. fused: their mean does. See docs/accuracy.md#references."
+reference_types:
+  words: reference types
+  kind: types
+  unset: all
+  for: verify
+  text: Encounter types that are compared with, as in [arrival].
+attempts:
+  words: attempts
+  kind: attempts
+  unset: no limit
+  for: [compares, identify]
+  text: >-
+    {limit: 1 to 1000, window: 1s to 7d, operations: [verify]}: how often one endpoint may ask about one subject or
+    reference without a match within the window. Further calls are referred (ATTEMPTS_EXCEEDED). operations lists what
+    is limited; without it verify or, where the purpose lacks that, all. See docs/accuracy.md#attempts.
+retention:
+  words: retention
+  kind: time
+  range: [1s, 36525d]
+  field: retention_ms
+  unset: for ever
+  for: stores
+  text: >-
+    An encounter expires this long after its capture, and the daemon erases it. A caller may ask for less. See
+    docs/data.md#retention.
+supersede:
+  words: replaces former encounters
+  kind: flag
+  for: enrol
+  text: >-
+    true: an enrolment replaces the subject's other encounters of its encounter_type, in one step. Otherwise all stay,
+    and max_references and reference_types select those that count. See docs/data.md#retention.
+keep_image:
+  words: stores pictures
+  kind: flag
+  for: stores
+  text: >-
+    true: the picture is stored with its encounter, encrypted, and erased with it; at most 2 MiB, and templates are
+    refused. The operation image returns it. See docs/data.md#privacy.
+search:
+  words: search
+  kind: choice
+  choices: [certified, fast]
+  field: fast_search
+  for: searches
+  text: >-
+    certified: never misses a reference that reaches the threshold. fast: about three times as fast, with a chance below
+    1e-8 to miss one.
+raw_scores:
+  words: exact scores
+  kind: flag
+  for: [compares, searches]
+  text: >-
+    true: exact scores are returned, not only the decision and a coarse band. Keep it false for endpoints: with exact
+    scores a caller can approach an enrolled face step by step.
+pad:
+  words: attack detection
+  kind: pad
+  choices: [off, refer, reject]
+  for: captures
+  text: >-
+    What happens if a capture, or a picture to be enrolled, does not look live. refer answers REFER, reject fails the
+    call (PRESENTATION_ATTACK). Templates are refused, since they carry no liveness. A pack without a liveness model
+    refuses such a purpose. First measure the model with your cameras and with attacks; see docs/pictures.md#liveness.
+pad_threshold:
+  words: least liveness
+  kind: number
+  range: [0.001, 0.999]
+  for: captures
+  text: "The minimum that counts as live: 0 looks presented, 1 looks live. Needed unless pad is off."
+min_quality:
+  words: least quality
+  kind: quality
+  for: captures
+  text: >-
+    Minima for a capture, or a picture to be enrolled, by the components of Analyse, 1 to 100, as in {sharpness: 30,
+    pose_yaw: 60}; docs/pictures.md#quality says what the numbers mean. A picture below a minimum is answered REFER
+    (LOW_QUALITY), with the components in the reply, worst first. Templates are refused, since they carry no quality.
+    Without minima, Verify does none of that work.
+one_face:
+  words: one face alone
+  kind: flag
+  for: captures
+  text: >-
+    true: a capture with another usable face, however small, is answered REFER (SEVERAL_FACES), for lanes that nobody
+    watches. Otherwise the main face is used, and only another one of comparable weight refuses. Enrol, Extract,
+    documents and the reference of Compare are always this strict.
+cases:
+  words: cases
+  kind: cases
+  for: [verify, enrol]
+  text: >-
+    {open: [refer, uncertain, duplicate], keep: 30d, within: 10m, min_rank: 1 to 99, keep_image: true}: the decisions
+    for which a case is opened, so that an officer makes them later or elsewhere. See docs/operate.md#cases.
+portrait:
+  words: passport portraits alone
+  kind: flag
+  for: compare
+  text: >-
+    true: the reference of Compare is a photograph that an applicant brings, and must meet the rules for passport
+    portraits (NOT_A_PORTRAIT).
+count_groups:
+  words: counts groups of people
+  kind: flag
+  for: verify
+  text: >-
+    true: verifications are also counted by the age group, sex and issuing state that callers state, for the error rates
+    of each month. Nothing of it is stored with a person. See docs/accuracy.md#report.
+priority:
+  words: priority
+  kind: choice
+  choices: [lane, kiosk, bulk]
+  required: all
+  text: Who is served first.

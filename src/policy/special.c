@@ -1,0 +1,169 @@
+/* How those options of a purpose are read and written that are more than a plain value. */
+#include <string.h>
+
+#include "base/parse.h"
+#include "option.h"
+
+/* An encounter's type is no longer. */
+#define TYPE_MAX_LEN 32
+
+static int load_operations(struct policy_loader *l, const struct policy_option *o,
+			   const struct yaml_value *list, struct policy_purpose *p)
+{
+	if (list->kind != YAML_LIST || !list->first)
+		return POLICY_FAIL(l, list, "operations needs a list, as in [verify, analyse]");
+	for (const struct yaml_value *v = list->first; v; v = v->next) {
+		enum policy_operation operation;
+
+		if (v->kind != YAML_SCALAR || policy_operation_parse(v->text, &operation))
+			return POLICY_FAIL(l, v, "%s may be %s, not \"%s\"", o->key, o->allowed,
+					   v->text ? v->text : "");
+		p->operations |= 1u << operation;
+	}
+	return 0;
+}
+
+static bool special_put_operations(const struct policy_option *o, const struct policy_purpose *p,
+				   FILE *out)
+{
+	(void)o;
+	policy_put_set(p->operations, policy_operation_names, out);
+	return true;
+}
+
+static int load_reference_types(struct policy_loader *l, const struct policy_option *o,
+				const struct yaml_value *list, struct policy_purpose *p)
+{
+	int error = policy_kind_names.load(l, o, list, p);
+
+	for (size_t i = 0; !error && i < p->n_reference_types; i++) {
+		if (strlen(p->reference_types[i]) > TYPE_MAX_LEN ||
+		    !strcmp(p->reference_types[i], "*"))
+			error = POLICY_FAIL(l, list,
+					    "an encounter type has 1 to %d characters, not \"%s\"",
+					    TYPE_MAX_LEN, p->reference_types[i]);
+	}
+	return error;
+}
+
+/* Which of the purpose's operations are limited. */
+static int load_attempts_operations(struct policy_loader *l, const struct policy_option *o,
+				    const struct yaml_value *list, struct policy_purpose *p)
+{
+	for (const struct yaml_value *v = list->first; v; v = v->next) {
+		enum policy_operation operation;
+
+		if (v->kind != YAML_SCALAR || policy_operation_parse(v->text, &operation) ||
+		    !(1u << operation & o->used_by))
+			return POLICY_FAIL(
+				l, v,
+				"attempts can be limited for verify, compare, verify_document "
+				"and identify, not \"%s\"",
+				v->text ? v->text : "");
+		p->attempts.operations |= 1u << operation;
+	}
+	return p->attempts.operations && list->kind == YAML_LIST
+		       ? 0
+		       : POLICY_FAIL(l, list, "operations needs a list, as in [verify, compare]");
+}
+
+static int load_attempts(struct policy_loader *l, const struct policy_option *o,
+			 const struct yaml_value *map, struct policy_purpose *p)
+{
+	uint64_t limit = 0;
+	int error = 0;
+
+	for (const struct yaml_value *v = map->first; !error && v; v = v->next) {
+		if (map->kind == YAML_MAP && !strcmp(v->key, "limit"))
+			error = policy_read_count(l, v, 1, POLICY_MAX_ATTEMPTS, &limit);
+		else if (map->kind == YAML_MAP && !strcmp(v->key, "operations"))
+			error = load_attempts_operations(l, o, v, p);
+		else if (map->kind != YAML_MAP || strcmp(v->key, "window") != 0)
+			error = POLICY_FAIL(
+				l, v, "attempts has limit and window, and may have operations");
+		else if (v->kind != YAML_SCALAR ||
+			 parse_duration_ms(v->text, 1000, POLICY_MAX_WINDOW_MS,
+					   &p->attempts.window_ms))
+			error = POLICY_FAIL(l, v, "window needs a time from 1s to 7d, as in 10m");
+	}
+	p->attempts.limit = (unsigned)limit;
+	if (!error && (!p->attempts.limit || !p->attempts.window_ms))
+		error = POLICY_FAIL(l, map,
+				    "attempts needs a limit and a window, as in "
+				    "{limit: 5, window: 10m}");
+	return error;
+}
+
+static bool special_put_attempts(const struct policy_option *o, const struct policy_purpose *p,
+				 FILE *out)
+{
+	(void)o;
+	if (!p->attempts.limit)
+		return false;
+	fprintf(out, "%u in ", p->attempts.limit);
+	policy_put_ms(p->attempts.window_ms, out);
+	if (p->attempts.operations)
+		fputs(" by ", out);
+	policy_put_set(p->attempts.operations, policy_operation_names, out);
+	return true;
+}
+
+static int load_pad(struct policy_loader *l, const struct policy_option *o,
+		    const struct yaml_value *v, struct policy_purpose *p)
+{
+	int error = policy_kind_choice.load(l, o, v, p);
+
+	if (!error && p->pad && !l->pack->liveness.file)
+		return POLICY_FAIL(l, v, "model pack %s cannot tell who is live: pad must be off",
+				   l->pack->model);
+	return error;
+}
+
+static int load_minimum(struct policy_loader *l, const struct yaml_value *v, struct quality *asked)
+{
+	enum quality_component component;
+	uint64_t least = 0;
+	int error;
+
+	if (quality_component_parse(v->key, &component))
+		return POLICY_FAIL(l, v, "no component of quality is called \"%s\"", v->key);
+	if (component == QUALITY_MOUTH_CLOSED && l->pack->landmarks_kind != PACK_LANDMARKS_68)
+		return POLICY_FAIL(l, v, "model pack %s cannot judge %s", l->pack->model, v->key);
+	error = policy_read_count(l, v, 1, QUALITY_MAX, &least);
+	asked->value[component] = (uint8_t)least;
+	return error;
+}
+
+static int load_min_quality(struct policy_loader *l, const struct policy_option *o,
+			    const struct yaml_value *map, struct policy_purpose *p)
+{
+	int error = 0;
+
+	if (map->kind != YAML_MAP || !map->first)
+		return POLICY_FAIL(l, map, "%s needs components, as in {sharpness: 40}", o->key);
+	for (const struct yaml_value *v = map->first; !error && v; v = v->next)
+		error = load_minimum(l, v, &p->min_quality);
+	return error;
+}
+
+static bool special_put_quality(const struct policy_option *o, const struct policy_purpose *p,
+				FILE *out)
+{
+	const char *separator = "";
+
+	(void)o;
+	for (int i = 0; i < QUALITY_COMPONENTS; i++) {
+		if (!p->min_quality.value[i])
+			continue;
+		fprintf(out, "%s%s %u", separator,
+			quality_component_name((enum quality_component)i), p->min_quality.value[i]);
+		separator = ", ";
+	}
+	return *separator;
+}
+
+const struct policy_kind policy_kind_operations = {load_operations, special_put_operations};
+const struct policy_kind policy_kind_types = {load_reference_types, policy_put_names};
+const struct policy_kind policy_kind_attempts = {load_attempts, special_put_attempts};
+const struct policy_kind policy_kind_pad = {load_pad, policy_put_choice};
+const struct policy_kind policy_kind_quality = {load_min_quality, special_put_quality};

@@ -1,0 +1,285 @@
+# The alerts. `make generated` writes the daemon's table and the rules for Prometheus from this file. Each also needs a
+# section in docs/runbook.md, and a case in tests/prometheus/alerts.yml, which tests both.
+#
+#   what, per   the value: a metric, or one divided by another; as in name{label=one|another}
+#   window      counters: their growth in this time
+#   by          labels that each have an alert of their own
+#   test        above N, at_least N, below N, p99_above N; ends TIME: a Unix time is less than that away; unexpected:
+#               three standard deviations and three above a Poisson count with the expectation `per`
+#   least       `what` alone has to be above this, too
+#   for         how long the test must hold
+#   nodes       for Prometheus: max, where all nodes of a job report the same, or sum. Otherwise each has its own alert
+#   reasons     those of /readyz whose cause it names; with one of them, the daemon reports the alert at once
+#   follows     alerts that cause it; the daemon reports only the cause
+#   expr        PromQL in place of the test, for what a daemon cannot say of itself
+
+BiomatchDown:
+  summary: The daemon does not answer.
+  severity: critical
+  expr: up{job="biomatchd"} == 0 or absent(up{job="biomatchd"})
+  for: 1m
+
+BiomatchRestarts:
+  summary: The daemon keeps restarting.
+  severity: critical
+  expr: changes(process_start_time_seconds{job="biomatchd"}[30m]) > 2
+
+BiomatchNotReady:
+  summary: The daemon cannot do all of its work.
+  severity: critical
+  what: biomatch_not_ready{reason=TEMPLATE_MODEL|SHUTTING_DOWN}
+  by: [reason]
+  test: above 0
+  for: 5m
+  reasons: [TEMPLATE_MODEL, SHUTTING_DOWN]
+
+BiomatchNoFaceWorker:
+  summary: No picture can be processed.
+  severity: critical
+  what: biomatch_face_workers_down
+  per: biomatch_pool_threads{pool=face}
+  test: at_least 1
+  for: 1m
+  reasons: [NO_FACE_WORKER]
+
+BiomatchFaceWorkersDown:
+  summary: Some face workers do not start.
+  severity: warning
+  what: biomatch_face_workers_down
+  test: above 0
+  for: 5m
+  follows: [BiomatchNoFaceWorker]
+
+BiomatchFaceWorkersLost:
+  summary: Pictures break or block their face worker.
+  severity: warning
+  what: biomatch_errors_total{reason=FACE_WORKER_LOST|FACE_WORKER_TIMEOUT}
+  window: 15m
+  test: above 5
+
+BiomatchStoreReadOnly:
+  summary: A write failed. Nothing is stored until a restart.
+  severity: critical
+  what: biomatch_store_read_only
+  test: above 0
+  reasons: [STORE_READ_ONLY]
+
+BiomatchStoreFull:
+  summary: Enrolment is refused because the store is full.
+  severity: critical
+  what: biomatch_store_grows
+  test: below 1
+  for: 1m
+  reasons: [STORE_FULL, STORE_MAP_FULL]
+
+BiomatchStoreCorrupt:
+  summary: A stored record fails its checksum.
+  severity: critical
+  what: biomatch_errors_total{reason=STORE_CORRUPT}
+  window: 15m
+  test: above 0
+
+BiomatchStoreFillsUp:
+  summary: The database is close to its largest size.
+  severity: warning
+  what: biomatch_store_used_bytes
+  per: biomatch_store_map_bytes
+  test: above 0.85
+  for: 5m
+  follows: [BiomatchStoreFull]
+
+BiomatchOldReader:
+  summary: A read transaction keeps old pages from reuse.
+  severity: warning
+  what: biomatch_store_oldest_reader_commits
+  test: above 10000
+  for: 10m
+
+BiomatchFailing:
+  summary: More than one call in a hundred fails for a fault of the service.
+  severity: critical
+  what: biomatch_rpcs_total{status=INTERNAL|UNAVAILABLE|DATA_LOSS|UNKNOWN}
+  per: biomatch_rpcs_total
+  window: 5m
+  test: above 0.01
+  for: 5m
+  follows: [BiomatchNotReady, BiomatchNoFaceWorker, BiomatchStoreReadOnly, BiomatchLogBehind, BiomatchLogDiverged,
+            BiomatchStalled]
+
+BiomatchOverloaded:
+  summary: Calls are turned away because a queue is full.
+  severity: critical
+  what: biomatch_errors_total{reason=OVERLOADED}
+  window: 5m
+  test: above 0
+  for: 5m
+
+BiomatchDeadlines:
+  summary: More than one call in a hundred is answered too late.
+  severity: warning
+  what: biomatch_errors_total{reason=DEADLINE}
+  per: biomatch_rpcs_total
+  window: 5m
+  test: above 0.01
+  for: 5m
+
+BiomatchSlow:
+  summary: One verification in a hundred takes longer than two seconds.
+  severity: warning
+  what: biomatch_rpc_seconds_bucket{method=Verify}
+  window: 5m
+  test: p99_above 2
+  for: 10m
+
+BiomatchStandbyBehind:
+  summary: The standby does not keep up with its leader.
+  severity: critical
+  what: biomatch_standby_lag_seconds
+  test: above 60
+  for: 2m
+
+BiomatchSuperseded:
+  summary: A leader was superseded and must be made a standby.
+  severity: critical
+  what: biomatch_role{role=superseded}
+  test: above 0
+
+BiomatchLogBehind:
+  summary: This node does not keep up with the shared log.
+  severity: critical
+  what: biomatch_log_age_seconds
+  test: above 20
+  for: 1m
+  reasons: [LOG_STALE]
+  follows: [BiomatchLogDiverged]
+
+BiomatchLogDiverged:
+  summary: The shared log has lost what this node holds.
+  severity: critical
+  what: biomatch_log_diverged
+  test: above 0
+  reasons: [LOG_DIVERGED]
+
+BiomatchLogAuditWaits:
+  summary: Decisions of this node are in its own audit log only.
+  severity: warning
+  what: biomatch_log_audit_waiting
+  test: above 1000
+  for: 5m
+
+BiomatchStalled:
+  summary: A part of the daemon hangs.
+  severity: critical
+  what: biomatch_late_seconds
+  by: [part]
+  test: at_least 5
+  reasons: [NETWORK_STALLED, PREPARE_STALLED, FACE_STALLED, READ_STALLED, SCAN_STALLED, WRITER_STALLED]
+
+BiomatchCertificateExpires:
+  summary: A certificate ends within three weeks.
+  severity: warning
+  what: biomatch_certificate_expiry_seconds
+  by: [certificate]
+  test: ends 21d
+  for: 5m
+  follows: [BiomatchCertificateExpired]
+
+BiomatchCertificateExpired:
+  summary: A certificate has ended or ends within two days.
+  severity: critical
+  what: biomatch_certificate_expiry_seconds
+  by: [certificate]
+  test: ends 2d
+  reasons: [CERTIFICATE_EXPIRED]
+
+BiomatchEndpointCertificateExpires:
+  summary: The certificate of an endpoint ends within three weeks.
+  severity: warning
+  what: biomatch_estate_certificate_expiry_seconds
+  by: [site, class]
+  test: ends 21d
+  for: 5m
+
+BiomatchEndpointCertificateExpired:
+  summary: An endpoint is refused because its certificate has ended.
+  severity: warning
+  what: biomatch_tls_expired_total
+  window: 15m
+  test: above 0
+  follows: [BiomatchCertificateExpired]
+
+BiomatchRevocationListOld:
+  summary: The revocation list is past its next update.
+  severity: critical
+  what: biomatch_crl_next_update_seconds
+  test: ends 0m
+  for: 10m
+
+BiomatchTrustEnds:
+  summary: A state's last CSCA certificate ends within two weeks.
+  severity: warning
+  what: biomatch_csca_first_end_seconds
+  test: ends 14d
+  for: 10m
+
+BiomatchReloadRefused:
+  summary: A new policy or certificate was refused and the old one is in use.
+  severity: critical
+  what: biomatch_reload_refused
+  by: [what]
+  test: above 0
+  for: 2m
+
+BiomatchHandshakesFail:
+  summary: More TLS handshakes fail than succeed.
+  severity: warning
+  what: biomatch_tls_handshake_failures_total
+  per: biomatch_tls_handshakes_total
+  window: 10m
+  test: above 1
+  least: 60
+  for: 10m
+
+BiomatchDenied:
+  summary: Endpoints of a class ask for more than the policy allows.
+  severity: warning
+  what: biomatch_denied_total
+  window: 15m
+  by: [class]
+  test: above 20
+
+BiomatchReferrals:
+  summary: More than a fifth of a class's travellers is referred.
+  severity: warning
+  what: biomatch_decisions_total{method=Verify,decision=REFER}
+  per: biomatch_decisions_total{method=Verify}
+  window: 15m
+  by: [class]
+  test: above 0.2
+  for: 15m
+
+BiomatchCasesWait:
+  summary: A case will soon expire, and no officer has decided it.
+  severity: warning
+  what: biomatch_cases_time_used_ratio
+  by: [purpose]
+  test: above 0.75
+  nodes: max
+
+BiomatchCalibrationEnds:
+  summary: "Searches of a gallery will be refused, or already are: its calibration ends."
+  severity: warning
+  what: biomatch_gallery_calibration_used_ratio
+  by: [gallery, limit]
+  test: above 0.9
+  nodes: max
+
+BiomatchFalseMatches:
+  summary: Strangers match more often than the policy's target allows.
+  severity: critical
+  what: biomatch_live_fmr_hits_total
+  per: biomatch_live_fmr_expected_total
+  window: 1d
+  by: [class, site]
+  test: unexpected
+  nodes: sum

@@ -1,0 +1,22 @@
+/* Generated from src/watch/metrics/metrics.yaml by `make generated`. Do not edit. */
+/* clang-format off */
+#include "family.h"
+
+const struct metrics_family metrics_families[METRICS_FAMILIES] = {
+	{"biomatch_rpcs_total", "Calls answered, by gRPC status", METRICS_COUNTER, 1024, {"method", "status", "class"}},
+	{"biomatch_rpc_seconds", "Time from a call's headers to its answer, including failed calls", METRICS_HISTOGRAM, 64, {"method"}},
+	{"biomatch_stage_seconds", "Time that a call spent in each stage", METRICS_HISTOGRAM, 16, {"stage"}},
+	{"biomatch_errors_total", "Calls that ended in an error, by reason", METRICS_COUNTER, 256, {"reason"}},
+	{"biomatch_denied_total", "Calls that the policy did not allow, or from an unknown endpoint", METRICS_COUNTER, 64, {"class"}},
+	{"biomatch_decisions_total", "Decisions, with the reason of a referral", METRICS_COUNTER, 1024, {"method", "decision", "reason", "class"}},
+	{"biomatch_score_bands_total", "Comparisons, by the band of the score", METRICS_COUNTER, 64, {"method", "band"}},
+	{"biomatch_recognisability", "How well faces can be distinguished, including refused ones", METRICS_SHARES, 64, {"class"}},
+	{"biomatch_live_fmr", "Verified probes compared with references of other people, drawn at random: share that reaches the threshold", METRICS_PROPORTION, 512, {"class", "site"}},
+	{"biomatch_estate_calls_total", "Calls from the endpoints of a site and class", METRICS_COUNTER, 2048, {"site", "class", "status"}},
+	{"biomatch_estate_connections", "Open connections from the endpoints of a site and class", METRICS_LEVEL, 512, {"site", "class"}},
+	{"biomatch_estate_last_call_seconds", "When the last call of a site and class was answered, Unix time", METRICS_TIME, 512, {"site", "class"}},
+	{"biomatch_supplier_decisions_total", "Decisions for the endpoints of a supplier that the estate names", METRICS_COUNTER, 1024, {"supplier", "class", "method", "decision"}},
+	{"biomatch_documents_total", "Passport chips checked, by the country that signed them", METRICS_COUNTER, 1024, {"country", "result"}},
+	{"biomatch_document_findings_total", "What was found about passport chips", METRICS_COUNTER, 2048, {"country", "finding"}},
+	{"biomatch_search_shares_total", "Parts of searches that another node was asked for; this one made those that were not answered", METRICS_COUNTER, 64, {"node", "result"}},
+};
