@@ -12,11 +12,13 @@ import urllib.parse
 import urllib.request
 
 import grpc
+import yaml
 
 from harness import ROOT, WAIT, run, wait_for
 from served import POLICY, Served, picture
 
 RULES = os.path.join(ROOT, "config/prometheus/biomatchd.rules.yml")
+SOURCE = os.path.join(ROOT, "src/watch/alerts/rules.yaml")
 TESTS = os.path.join(ROOT, "tests/prometheus/alerts.yml")
 DASHBOARD = os.path.join(ROOT, "config/grafana/biomatchd.json")
 RUNBOOK = os.path.join(ROOT, "docs/runbook.md")
@@ -58,6 +60,8 @@ class RulesTest(unittest.TestCase):
         pages = re.findall(r"runbook: /usr/share/doc/biomatchd/runbook.md#(\w+)", text_of(RULES))
         self.assertEqual(len(pages), len(self.alerts))
         self.assertEqual({section.lower() for section in sections}, set(pages))
+        for name, rule in yaml.safe_load(text_of(SOURCE)).items():
+            self.assertTrue("## %s\n\n**%s.**" % (name, rule["severity"]) in text_of(RUNBOOK), name + " has another severity there")
 
     def test_events_of_the_runbook_are_logged(self):
         source = "".join(text_of(os.path.join(folder, name)) for folder, _, names in os.walk(os.path.join(ROOT, "src"))
@@ -105,6 +109,12 @@ class Prometheus:
 
 class SeriesTest(Served):
     policy = POLICY.replace("classes: [lane]", "classes: [lane, kiosk]")
+
+    def test_every_reason_has_an_alert(self):
+        """The live page, top and doctor would say that all is well with a daemon that is not ready."""
+        reasons = re.findall(r'biomatch_not_ready{reason="(\w+)"}', self.daemon.page("/metrics")[1])
+        named = [reason for rule in yaml.safe_load(text_of(SOURCE)).values() for reason in rule.get("reasons", ())]
+        self.assertCountEqual(named, reasons)
 
     def test_what_alerts_count_begins_at_zero(self):
         """Prometheus sees no growth in a series that begins with its first count, so the daemon has them all from its start."""

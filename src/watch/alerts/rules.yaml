@@ -104,7 +104,7 @@ BiomatchFailing:
   test: above 0.01
   for: 5m
   follows: [BiomatchNotReady, BiomatchNoFaceWorker, BiomatchStoreReadOnly, BiomatchLogBehind, BiomatchLogDiverged,
-            BiomatchStalled]
+            BiomatchStalled, BiomatchStandbyBehind, BiomatchSuperseded]
 
 BiomatchOverloaded:
   summary: Calls are turned away because a queue is full.
@@ -137,12 +137,14 @@ BiomatchStandbyBehind:
   what: biomatch_standby_lag_seconds
   test: above 60
   for: 2m
+  reasons: [STANDBY_STALE]
 
 BiomatchSuperseded:
   summary: A leader was superseded and must be made a standby.
   severity: critical
   what: biomatch_role{role=superseded}
   test: above 0
+  reasons: [SUPERSEDED]
 
 BiomatchLogBehind:
   summary: This node does not keep up with the shared log.
@@ -173,7 +175,7 @@ BiomatchStalled:
   what: biomatch_late_seconds
   by: [part]
   test: at_least 5
-  reasons: [NETWORK_STALLED, PREPARE_STALLED, FACE_STALLED, READ_STALLED, SCAN_STALLED, WRITER_STALLED]
+  reasons: [NETWORK_STALLED, PREPARE_STALLED, FACE_STALLED, READ_STALLED, SCAN_STALLED, WRITER_STALLED, CHANGES_STALLED]
 
 BiomatchCertificateExpires:
   summary: A certificate ends within three weeks.
