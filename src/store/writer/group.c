@@ -23,7 +23,7 @@ bool writer_has_jobs(struct writer *writer)
 	bool has;
 
 	pthread_mutex_lock(&writer->lock);
-	has = writer->head != NULL;
+	has = writer->queue.n;
 	pthread_mutex_unlock(&writer->lock);
 	return has;
 }
@@ -210,4 +210,27 @@ void writer_tell_group(struct member *group, unsigned n, int error)
 			bytes_wipe(recalled, len);
 		free(recalled);
 	}
+}
+
+int job_queue_add(struct job_queue *queue, struct writer_job *job, unsigned capacity)
+{
+	if (queue->n == capacity)
+		return BM_EBUSY;
+	if (queue->n++)
+		queue->last->next = job;
+	else
+		queue->head = job;
+	queue->last = job;
+	return 0;
+}
+
+unsigned job_queue_take(struct job_queue *queue, struct member *group, unsigned max)
+{
+	unsigned n = 0;
+
+	for (; queue->n && n < max; queue->n--) {
+		group[n++] = (struct member){.job = queue->head};
+		queue->head = queue->head->next;
+	}
+	return n;
 }

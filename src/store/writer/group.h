@@ -22,6 +22,17 @@ struct member {
 	bool was_made; /* then: it was, and its error is what came of it */
 };
 
+/* Jobs that wait, the oldest first, under their owner's lock. Empty when all zeros. */
+struct job_queue {
+	struct writer_job *head, *last;
+	unsigned n;
+};
+
+/* BM_EBUSY where it has so many. */
+int job_queue_add(struct job_queue *queue, struct writer_job *job, unsigned capacity) BM_MUST_CHECK;
+/* Moves up to max jobs into a group; returns how many. */
+unsigned job_queue_take(struct job_queue *queue, struct member *group, unsigned max);
+
 /* Work between two groups that has the write transaction for itself. */
 struct writer_task {
 	void (*run)(struct writer_task *task);
@@ -45,10 +56,9 @@ struct writer {
 
 	pthread_mutex_t lock; /* all below but the thread's own */
 	pthread_cond_t work, task_done;
-	struct writer_job *head, **tail;
+	struct job_queue queue;
 	struct writer_task *task;
 	struct writer_wait *waits;
-	unsigned waiting;
 	bool closing;
 	struct writer_stat stat;
 

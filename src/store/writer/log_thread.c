@@ -53,15 +53,9 @@ int log_thread_submit(struct log_thread *sharing, struct writer_job *job)
 
 	job->submitted_ns = clock_monotonic_ns();
 	pthread_mutex_lock(&sharing->lock);
-	if (sharing->closing) {
-		error = BM_EDRAIN;
-	} else if (sharing->waiting == sharing->writer->options.capacity) {
-		error = BM_EBUSY;
-	} else {
-		*sharing->tail = job;
-		sharing->tail = &job->next;
-		sharing->waiting++;
-	}
+	error = sharing->closing
+			? BM_EDRAIN
+			: job_queue_add(&sharing->queue, job, sharing->writer->options.capacity);
 	pthread_mutex_unlock(&sharing->lock);
 	if (!error)
 		log_thread_wake(sharing);
@@ -73,7 +67,7 @@ unsigned log_thread_waiting(struct log_thread *sharing)
 	unsigned waiting;
 
 	pthread_mutex_lock(&sharing->lock);
-	waiting = sharing->waiting;
+	waiting = sharing->queue.n;
 	pthread_mutex_unlock(&sharing->lock);
 	return waiting;
 }
@@ -154,13 +148,7 @@ static void log_thread_take(struct log_thread *sharing)
 	if (sharing->n)
 		return;
 	pthread_mutex_lock(&sharing->lock);
-	while (sharing->head && sharing->n < sharing->options.max_group) {
-		sharing->group[sharing->n++] = (struct member){.job = sharing->head};
-		sharing->head = sharing->head->next;
-		sharing->waiting--;
-	}
-	if (!sharing->head)
-		sharing->tail = &sharing->head;
+	sharing->n = job_queue_take(&sharing->queue, sharing->group, sharing->options.max_group);
 	pthread_mutex_unlock(&sharing->lock);
 }
 
@@ -487,7 +475,7 @@ static bool log_thread_wait(struct log_thread *sharing, uint32_t ms, bool for_jo
 	for (;;) {
 		pthread_mutex_lock(&sharing->lock);
 		closing = sharing->closing;
-		has_jobs = sharing->head || sharing->n;
+		has_jobs = sharing->queue.n || sharing->n;
 		pthread_mutex_unlock(&sharing->lock);
 		if (closing || has_news || (for_jobs && has_jobs) || clock_monotonic_ns() >= end)
 			return !closing || has_jobs;
@@ -624,7 +612,6 @@ int writer_share(struct writer *writer, struct sharedlog *log, const struct writ
 	sharing->options = *options;
 	writer->options.changes = (struct changes_limits){INT64_MAX, KEPT_CHANGES};
 	sharing->log = log;
-	sharing->tail = &sharing->head;
 	sharing->must_settle = true;
 	/* Nothing that is here was ever compared with the log. */
 	atomic_init(&sharing->fresh_ns, INT64_MIN / 2);

@@ -25,8 +25,7 @@ struct log_thread {
 
 	pthread_mutex_t lock; /* of all up to nodes_ns */
 	int wake_fd;          /* can be read once there is work */
-	struct writer_job *head, **tail;
-	unsigned waiting;
+	struct job_queue queue;
 	bool closing;
 	struct counts waiting_counts;
 	struct sharedlog_node nodes[SHAREDLOG_MAX_NODES]; /* as they were read at nodes_ns */

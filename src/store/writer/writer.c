@@ -29,15 +29,8 @@ int writer_submit(struct writer *writer, struct writer_job *job)
 	if (is_shared)
 		return log_thread_submit(writer->sharing, job);
 	pthread_mutex_lock(&writer->lock);
-	if (writer->closing) {
-		error = BM_EDRAIN;
-	} else if (writer->waiting == writer->options.capacity) {
-		error = BM_EBUSY;
-	} else {
-		*writer->tail = job;
-		writer->tail = &job->next;
-		writer->waiting++;
-	}
+	error = writer->closing ? BM_EDRAIN
+				: job_queue_add(&writer->queue, job, writer->options.capacity);
 	pthread_mutex_unlock(&writer->lock);
 	/* Under the lock, who wakes would run into it. */
 	if (!error)
@@ -68,26 +61,18 @@ static bool writer_run_task(struct writer *writer)
 static bool writer_take_group(struct writer *writer, unsigned *taken)
 {
 	bool goes_on;
-	unsigned n = 0;
 
 	pthread_mutex_lock(&writer->lock);
-	while (!writer->head && !writer->task && !writer->closing) {
+	while (!writer->queue.n && !writer->task && !writer->closing) {
 		int64_t wait_ns = writer_next_wait_ns(writer) - clock_monotonic_ns();
 
 		if (wait_ns <= 0)
 			break;
 		pulse_wait(&writer->pulse, &writer->work, &writer->lock, wait_ns);
 	}
-	goes_on = writer->head || writer->task || !writer->closing;
-	for (; writer->head && n < writer->options.max_group; n++) {
-		writer->group[n] = (struct member){.job = writer->head};
-		writer->head = writer->head->next;
-		writer->waiting--;
-	}
-	if (!writer->head)
-		writer->tail = &writer->head;
+	goes_on = writer->queue.n || writer->task || !writer->closing;
+	*taken = job_queue_take(&writer->queue, writer->group, writer->options.max_group);
 	pthread_mutex_unlock(&writer->lock);
-	*taken = n;
 	return goes_on;
 }
 
@@ -164,7 +149,7 @@ static bool writer_jobs_wait(struct writer *writer)
 	bool waiting;
 
 	pthread_mutex_lock(&writer->lock);
-	waiting = writer->head || writer->task || writer->closing;
+	waiting = writer->queue.n || writer->task || writer->closing;
 	pthread_mutex_unlock(&writer->lock);
 	return waiting;
 }
@@ -257,7 +242,6 @@ int writer_open(struct db *db, struct gallery_store *store, const struct keys *k
 	writer->store = store;
 	writer->keys = keys;
 	writer->options = *options;
-	writer->tail = &writer->head;
 	error = writer_read_position(writer);
 	if (error) {
 		free(writer);
@@ -305,7 +289,7 @@ void writer_stat(struct writer *writer, struct writer_stat *out)
 {
 	pthread_mutex_lock(&writer->lock);
 	*out = writer->stat;
-	out->waiting = writer->waiting;
+	out->waiting = writer->queue.n;
 	out->late_ms = pulse_late_ms(&writer->pulse, clock_monotonic_ns());
 	pthread_mutex_unlock(&writer->lock);
 	if (writer->sharing)
