@@ -241,8 +241,7 @@ static void measure_verification(struct bench *b)
 	for (unsigned i = 0; i < VERIFICATIONS; i++) {
 		must(gallery_snapshot_open(b->store, &snapshot), "snapshot");
 		must(gallery_find(snapshot, "bench", &info), "gallery");
-		must(gallery_verify(snapshot, &info, subject, &references, v, DIM, 0, &best,
-				    &compared),
+		must(gallery_verify(snapshot, &info, subject, &references, v, 0, &best, &compared),
 		     "verification");
 		gallery_snapshot_close(snapshot);
 	}

@@ -90,7 +90,7 @@ static void read_subject(struct gallery_snapshot *view, const struct gallery_inf
 	filled_vector(n, v);
 	if (!gallery_subject(view, info, name, arena, &subject))
 		REQUIRE(subject.n <= GALLERY_MAX_ENCOUNTERS);
-	if (!gallery_verify(view, info, name, &any_reference, v, STORE_DIM, 0, &best, &compared))
+	if (!gallery_verify(view, info, name, &any_reference, v, 0, &best, &compared))
 		REQUIRE(best.score == best.score &&
 			strlen(best.encounter) < sizeof(best.encounter));
 	(void)!gallery_holds(view, info, name, holds, &count);
@@ -118,7 +118,7 @@ static void read_strangers(struct gallery_snapshot *view, struct arena *arena)
 	if (gallery_find(view, "g", &info))
 		return;
 	filled_vector(0, v);
-	(void)!gallery_sample(view, &info, "", v, STORE_DIM, 1, strangers, 8, &n);
+	(void)!gallery_sample(view, &info, "", v, 1, strangers, 8, &n);
 }
 
 static void read_dump(struct gallery_snapshot *view, struct arena *arena)

@@ -19,8 +19,8 @@ int claim_decide(struct claim *claim, struct gallery_snapshot *snapshot,
 	claim->view = *view;
 	if (!error)
 		error = gallery_verify(snapshot, &claim->gallery, claim->subject, &references,
-				       view->embedding, claim->gallery.dim, clock_wall_ms(),
-				       &claim->best, &claim->compared);
+				       view->embedding, clock_wall_ms(), &claim->best,
+				       &claim->compared);
 	if (!error)
 		error = strictness_of_comparison(&claim->terms, view->pack, claim->compared,
 						 &claim->how);

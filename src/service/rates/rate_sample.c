@@ -111,8 +111,7 @@ static void rate_sample_meet(struct gallery_snapshot *snapshot, const struct cla
 	size_t n;
 
 	if (gallery_sample(snapshot, &claim->gallery, claim->subject, claim->view.embedding,
-			   claim->gallery.dim, (uint64_t)clock_monotonic_ns(), met,
-			   RATE_SAMPLE_STRANGERS, &n))
+			   (uint64_t)clock_monotonic_ns(), met, RATE_SAMPLE_STRANGERS, &n))
 		n = 0;
 	trial->n_strangers = rate_sample_strangers(claim, met, n, trial->strangers);
 	trial->allowed = claim->how.rate * (double)trial->n_strangers;

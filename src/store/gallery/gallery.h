@@ -358,7 +358,7 @@ struct gallery_references {
  */
 int gallery_verify(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 		   const char *subject, const struct gallery_references *references,
-		   const float *probe, size_t dim, int64_t now_ms, struct gallery_candidate *best,
+		   const float *probe, int64_t now_ms, struct gallery_candidate *best,
 		   uint64_t *compared) BM_MUST_CHECK;
 
 #define GALLERY_MAX_SAMPLE 64
@@ -373,13 +373,12 @@ struct gallery_stranger {
  * several ids may meet themselves.
  */
 int gallery_sample(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
-		   const char *other_than, const float *probe, size_t dim, uint64_t seed,
+		   const char *other_than, const float *probe, uint64_t seed,
 		   struct gallery_stranger *out, size_t max, size_t *n) BM_MUST_CHECK;
 /* The same with given rows, in place of some that are drawn. Those that are gone are left out. */
 int gallery_sample_rows(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
-			const char *other_than, const float *probe, size_t dim,
-			const uint64_t *rows, size_t max, struct gallery_stranger *out,
-			size_t *n) BM_MUST_CHECK;
+			const char *other_than, const float *probe, const uint64_t *rows,
+			size_t max, struct gallery_stranger *out, size_t *n) BM_MUST_CHECK;
 
 /*
  * Exhaustive searches of one gallery in one pass: for each exactly the subjects

@@ -119,21 +119,21 @@ static size_t score_drawn(struct gallery_snapshot *snapshot, const struct galler
 
 /* The probe as the gallery's newest rows are stored, and the pseudonym of whom it is to show. */
 static int sample_turn(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
-		       const char *other_than, const float *probe, size_t dim,
-		       struct gallery_record *record, uint8_t subject[KEYS_PSEUDONYM_LEN],
-		       float *rotated, struct turned *turned)
+		       const char *other_than, const float *probe, struct gallery_record *record,
+		       uint8_t subject[KEYS_PSEUDONYM_LEN], float *rotated, struct turned *turned)
 {
 	int error = catalog_find(&snapshot->txn, gallery->name, record);
 
 	if (!error && gallery->is_staged)
 		*record = staged_view(record);
 	if (!error)
-		error = catalog_fits(snapshot->store, record, dim);
+		error = catalog_fits(snapshot->store, record, gallery->dim);
 	if (!error)
 		error = subject_pseudonym(snapshot->store, record->id, other_than, subject);
 	if (!error)
 		error = rotation_apply(snapshot->store, record->set,
-				       row_generation(record->next_row), probe, dim, rotated);
+				       row_generation(record->next_row), probe, gallery->dim,
+				       rotated);
 	if (!error)
 		error = turned_init(snapshot->store, record->set, row_generation(record->next_row),
 				    catalog_pack(snapshot->store, record->digest), rotated, turned);
@@ -141,36 +141,36 @@ static int sample_turn(struct gallery_snapshot *snapshot, const struct gallery_i
 }
 
 int gallery_sample(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
-		   const char *other_than, const float *probe, size_t dim, uint64_t seed,
+		   const char *other_than, const float *probe, uint64_t seed,
 		   struct gallery_stranger *out, size_t max, size_t *n)
 {
 	_Alignas(64) float rotated[PACK_MAX_DIM];
 	uint8_t subject[KEYS_PSEUDONYM_LEN];
 	struct gallery_record record;
 	struct turned turned;
-	int error = sample_turn(snapshot, gallery, other_than, probe, dim, &record, subject,
-				rotated, &turned);
+	int error = sample_turn(snapshot, gallery, other_than, probe, &record, subject, rotated,
+				&turned);
 
 	assert(max <= GALLERY_MAX_SAMPLE);
 	*n = 0;
 	if (error)
 		return error;
 	*n = score_drawn(snapshot, &record, subject, &turned, seed, out, max);
-	bytes_wipe(rotated, dim * sizeof(float));
+	bytes_wipe(rotated, gallery->dim * sizeof(float));
 	return snapshot->txn.error;
 }
 
 int gallery_sample_rows(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
-			const char *other_than, const float *probe, size_t dim,
-			const uint64_t *rows, size_t max, struct gallery_stranger *out, size_t *n)
+			const char *other_than, const float *probe, const uint64_t *rows,
+			size_t max, struct gallery_stranger *out, size_t *n)
 {
 	_Alignas(64) float rotated[PACK_MAX_DIM];
 	uint8_t subject[KEYS_PSEUDONYM_LEN], people[GALLERY_MAX_SAMPLE][KEYS_PSEUDONYM_LEN];
 	struct gallery_record record;
 	struct turned turned;
 	struct row row;
-	int error = sample_turn(snapshot, gallery, other_than, probe, dim, &record, subject,
-				rotated, &turned);
+	int error = sample_turn(snapshot, gallery, other_than, probe, &record, subject, rotated,
+				&turned);
 
 	assert(max <= GALLERY_MAX_SAMPLE);
 	*n = 0;
@@ -187,6 +187,6 @@ int gallery_sample_rows(struct gallery_snapshot *snapshot, const struct gallery_
 		memcpy(people[*n], row.facts.subject, KEYS_PSEUDONYM_LEN);
 		out[(*n)++] = sample_score(&row, &turned);
 	}
-	bytes_wipe(rotated, dim * sizeof(float));
+	bytes_wipe(rotated, gallery->dim * sizeof(float));
 	return snapshot->txn.error;
 }

@@ -188,7 +188,7 @@ static int meet_all(struct meeting *meeting, const struct chosen *chosen, bool f
 
 int gallery_verify(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 		   const char *subject, const struct gallery_references *references,
-		   const float *probe, size_t dim, int64_t now_ms, struct gallery_candidate *best,
+		   const float *probe, int64_t now_ms, struct gallery_candidate *best,
 		   uint64_t *compared)
 {
 	struct meeting meeting = {
@@ -199,7 +199,7 @@ int gallery_verify(struct gallery_snapshot *snapshot, const struct gallery_info 
 	};
 	struct subject found;
 	struct chosen chosen = {0};
-	int error = catalog_fits(snapshot->store, &meeting.record, dim);
+	int error = catalog_fits(snapshot->store, &meeting.record, gallery->dim);
 
 	*compared = 0;
 	if (!error)

@@ -122,8 +122,8 @@ static void check_subject(struct gallery_snapshot *snapshot, const struct galler
 	assert_true(found.encounters->enrolled_ms == 2000);
 	assert_true(found.encounters->expires_ms == (n ? 9000 : GALLERY_NEVER));
 	assert_int_equal(found.is_held, !n);
-	assert_int_equal(gallery_verify(snapshot, gallery, name, &any_reference, vector, STORE_DIM,
-					NOW_MS, &best, &compared),
+	assert_int_equal(gallery_verify(snapshot, gallery, name, &any_reference, vector, NOW_MS,
+					&best, &compared),
 			 0);
 	assert_true(best.score > 0.99999f);
 }

@@ -769,8 +769,8 @@ static void assert_verify(struct history *h, const struct look *look, struct spo
 		return;
 	subject_name_of(spot.subject, subject);
 	test_vector(&seed, v, look->info->dim);
-	error = gallery_verify(look->snapshot, look->info, subject, &any_reference, v,
-			       look->info->dim, h->now_ms, &best, &compared);
+	error = gallery_verify(look->snapshot, look->info, subject, &any_reference, v, h->now_ms,
+			       &best, &compared);
 	if (is_found(h, at, at->seed)) {
 		assert_int_equal(error, 0);
 		assert_float_equal(best.score, 1, 1e-5);
@@ -808,8 +808,8 @@ static void assert_staged(struct history *h, const struct look *look, struct spo
 		return;
 	subject_name_of(spot.subject, subject);
 	test_vector(&seed, v, staged.dim);
-	error = gallery_verify(look->snapshot, &staged, subject, &any_reference, v, staged.dim,
-			       h->now_ms, &best, &compared);
+	error = gallery_verify(look->snapshot, &staged, subject, &any_reference, v, h->now_ms,
+			       &best, &compared);
 	assert_int_equal(error, is_all_staged(h, spot) ? 0 : BM_ENOREFERENCE);
 	if (error)
 		return;

@@ -120,8 +120,8 @@ static void assert_verified(struct people *p, struct gallery_snapshot *snapshot,
 	int other = (i + 1) % p->n, error;
 
 	person_name(i, name);
-	error = gallery_verify(snapshot, info, name, &any_reference, p->faces[other], STORE_DIM, 0,
-			       &best, &compared);
+	error = gallery_verify(snapshot, info, name, &any_reference, p->faces[other], 0, &best,
+			       &compared);
 	assert_int_equal(error, p->there[i] ? 0 : BM_ENOREFERENCE);
 	if (error)
 		return;
@@ -200,9 +200,8 @@ static uint64_t check_all(struct people *p)
 		assert_identified(p, snapshot, &info, i);
 	assert_references_found(snapshot, &info, 0);
 	assert_references_found(snapshot, &info, generation_first_row(info.key_generation));
-	assert_int_equal(
-		gallery_sample(snapshot, &info, "p1", p->faces[1], STORE_DIM, 3, strangers, 8, &n),
-		0);
+	assert_int_equal(gallery_sample(snapshot, &info, "p1", p->faces[1], 3, strangers, 8, &n),
+			 0);
 	for (size_t i = 0; i < n; i++)
 		assert_true(strangers[i].score < 0.9f);
 	assert_int_equal(gallery_rows_to_reencode(snapshot, &info, &rows), 0);

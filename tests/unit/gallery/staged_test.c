@@ -126,7 +126,7 @@ static int verify(struct test_store *s, const char *name, const char *subject, u
 	assert_int_equal(gallery_snapshot_open(s->store, &snapshot), 0);
 	assert_int_equal(gallery_find(snapshot, name, &info), 0);
 	assert_true(gallery_staged(snapshot, &info, &other));
-	error = gallery_verify(snapshot, &other, subject, &any_reference, v, OTHER_DIM, 2000, &best,
+	error = gallery_verify(snapshot, &other, subject, &any_reference, v, 2000, &best,
 			       &compared);
 	gallery_snapshot_close(snapshot);
 	*score = best.score;

@@ -150,8 +150,8 @@ static void assert_known(const struct life *life, struct test_store *s, const ch
 	arena_init(&arena, 1 << 20);
 	search.arena = &arena;
 	assert_int_equal(gallery_snapshot_open(s->store, &snapshot), 0);
-	assert_int_equal(gallery_verify(snapshot, &info, subject, &any_reference, v, search.dim,
-					NOW_MS, &best, &compared),
+	assert_int_equal(gallery_verify(snapshot, &info, subject, &any_reference, v, NOW_MS, &best,
+					&compared),
 			 0);
 	assert_float_equal(best.score, 1, 1e-5);
 	assert_float_equal(best.recognisability, (float)(pack + 1) / 4, 1e-4);

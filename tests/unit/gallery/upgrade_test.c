@@ -208,8 +208,8 @@ static void assert_all_there(struct test_store *s, unsigned n)
 	assert_int_equal(info.subjects, n);
 	for (unsigned i = 0; i < n; i++) {
 		subject_of(i, name, v);
-		assert_int_equal(gallery_verify(snapshot, &info, name, &any_reference, v, STORE_DIM,
-						0, &best, &compared),
+		assert_int_equal(gallery_verify(snapshot, &info, name, &any_reference, v, 0, &best,
+						&compared),
 				 0);
 		assert_true(best.score > 0.999f);
 		assert_float_equal(best.recognisability, 0, 0);

@@ -70,8 +70,8 @@ static int verify(struct visit *visit, const struct gallery_references *referenc
 	face(seed, v);
 	assert_int_equal(gallery_snapshot_open(visit->s.store, &snapshot), 0);
 	assert_int_equal(gallery_find(snapshot, "g", &info), 0);
-	error = gallery_verify(snapshot, &info, "ada", references, v, STORE_DIM, now_ms,
-			       &visit->best, &visit->compared);
+	error = gallery_verify(snapshot, &info, "ada", references, v, now_ms, &visit->best,
+			       &visit->compared);
 	gallery_snapshot_close(snapshot);
 	return error;
 }
