@@ -51,12 +51,31 @@ const struct call gallery_create = {
 	.print = gallery_print_created,
 };
 
+static void gallery_print_survey(const Biomatch__V1__StrangerSurvey *survey)
+{
+	print_fact("strangers", "%" PRIu32 " people %s%s%s", survey->people,
+		   *survey->endpoint_class ? "who matched at " : "of the gallery",
+		   survey->endpoint_class, survey->n_rates ? "" : ": too few to measure");
+	for (size_t i = 0; i < survey->n_rates; i++) {
+		const Biomatch__V1__StrangerRate *rate = survey->rates[i];
+
+		if (rate->by_pack)
+			print_fact("", "FMR %.0e: %.1e (%.1e to %.1e) by the pack, threshold %+.3f",
+				   rate->target_fmr, rate->by_pack->rate, rate->by_pack->low,
+				   rate->by_pack->high, (double)rate->raised_by);
+	}
+	if (survey->n_rates)
+		print_fact("", "too few people for smaller rates, which are raised like the last");
+}
+
 static void gallery_print(const ProtobufCMessage *reply)
 {
 	const Biomatch__V1__GetGalleryResponse *r = (const void *)reply;
 	char until[32];
 
 	gallery_print_galleries(&r->gallery, r->gallery ? 1 : 0);
+	for (size_t i = 0; i < r->n_surveys; i++)
+		gallery_print_survey(r->surveys[i]);
 	if (!r->calibration)
 		return;
 	time_format(r->calibration->valid_until, until);

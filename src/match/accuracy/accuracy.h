@@ -43,6 +43,10 @@ struct accuracy_set {
 	const float *shares;
 	size_t n_shares;
 	const bool *probe_only; /* two of them are never compared; NULL for none */
+	/* Turns a pair's cosine into its score, or NaN to leave the pair out. NULL for none. */
+	float (*adjust)(const void *ctx, size_t a, size_t b, float cosine);
+	const void *ctx;
+	bool strangers_only; /* there need be no mates */
 	bool alike; /* people weigh alike at given scores, however many pictures each has */
 };
 

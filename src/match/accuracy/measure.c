@@ -65,9 +65,14 @@ static int for_each_pair(struct tally *tally, visitor *visit)
 			const float *of = scores + (a - first) * n;
 
 			for (size_t b = a + 1; b < set->n; b++) {
+				float score = of[b - first - 1];
+
 				if (set->probe_only && set->probe_only[a] && set->probe_only[b])
 					continue;
-				visit(tally, a, b, of[b - first - 1] - margin_of(set, a, b));
+				if (set->adjust)
+					score = set->adjust(set->ctx, a, b, score);
+				if (!isnan(score))
+					visit(tally, a, b, score - margin_of(set, a, b));
 			}
 		}
 	}
@@ -249,7 +254,7 @@ static int measure(struct tally *tally)
 	if (error)
 		return error;
 	out->mates = tally->n_mates;
-	if (!out->mates || !out->non_mates)
+	if ((!out->mates && !tally->set->strangers_only) || !out->non_mates)
 		return BM_EINVAL;
 	qsort(tally->mates, tally->n_mates, sizeof(*tally->mates), by_score);
 	choose_points(tally);

@@ -12,6 +12,7 @@
 
 struct claim;
 struct strictness;
+struct terms;
 
 /* A decision that an officer may have to look at. */
 struct referral {
@@ -49,8 +50,8 @@ struct feature {
 			      const struct claim *claim);
 	void (*claim_settled)(struct service_call *call, const struct claim *claim);
 
-	/* A search: sets the threshold, for a purpose that does not go by the pack's calibration.
-	 */
+	/* Thresholds, for a purpose that does not go by the pack's calibration alone. */
+	void (*comparison_calibrate)(const struct terms *terms, struct strictness *how);
 	int (*search_calibrate)(struct service_call *call, const struct gallery_info *galleries,
 				size_t n, struct strictness *how);
 	/* Returns true if it has searched in place of gallery_identify. */

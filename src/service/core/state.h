@@ -62,6 +62,7 @@ struct service {
 	struct live_people *live_people;
 	struct nodes *nodes; /* NULL where no searches are shared */
 	struct policies *policies;
+	struct populations *populations;
 	struct rate_counts *rate_counts;
 	struct reflection *reflection;
 	struct staging *staging;            /* NULL where there is no second model */

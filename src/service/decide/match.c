@@ -33,8 +33,11 @@ int strictness_refuse(struct service_call *call, const struct strictness *how, u
 
 struct terms terms_of_call(const struct service_call *call)
 {
-	return (struct terms){
-		.service = call->service, .purpose = call->purpose, .frames = probe_attempts(call)};
+	return (struct terms){.service = call->service,
+			      .purpose = call->purpose,
+			      .uri = call->client.uri,
+			      .gallery = call->request.galleries[0],
+			      .frames = probe_attempts(call)};
 }
 
 int strictness_of_comparison(const struct terms *terms, const struct pack *pack,
@@ -55,6 +58,8 @@ int strictness_of_comparison(const struct terms *terms, const struct pack *pack,
 	if (!error && out->refer_rate)
 		error = match_threshold(pack, out->refer_rate, out->attempts,
 					&out->refer_threshold);
+	if (!error && purpose->calibration != POLICY_CALIBRATION_PACK)
+		FEATURES_CALL(terms->service, comparison_calibrate, terms, out);
 	return error;
 }
 
@@ -148,10 +153,13 @@ Biomatch__V1__MatchBasis *match_basis(struct service_call *call, const struct st
 				      uint64_t compared, struct outcome *outcome)
 {
 	const struct pack *pack = call_pack(call);
-	const char *calibration = how->calibration_id ? how->calibration_id : pack->calibration_id;
+	const char *calibration = *how->calibration_id
+					  ? arena_strndup(&call->arena, how->calibration_id,
+							  strlen(how->calibration_id))
+					  : pack->calibration_id;
 	Biomatch__V1__MatchBasis *out = call_message(call, &biomatch__v1__match_basis__descriptor);
 
-	if (!out)
+	if (!out || !calibration)
 		return NULL;
 	out->model = (char *)(uintptr_t)pack->model;
 	out->calibration_id = (char *)(uintptr_t)calibration;

@@ -8,22 +8,27 @@
 #include "biomatch/v1/common.pb-c.h"
 #include "service/core/call.h"
 
+/* A gallery's name, a class of endpoints and a day. */
+#define STRICTNESS_ID_LEN (GALLERY_NAME_MAX + 64 + 13)
+
 /* How strictly a call compares. */
 struct strictness {
 	const struct pack *pack;
 	double rate, refer_rate; /* the purpose's targets; the latter 0 where it has none */
 	float threshold;
-	float refer_threshold;      /* from here to the threshold a score is referred */
-	uint64_t attempts;          /* that the thresholds are corrected for */
-	double each_rate;           /* what is left of the rate for one reference */
-	const char *calibration_id; /* that they are from; NULL for the pack's */
+	float refer_threshold;                  /* from here to the threshold a score is referred */
+	uint64_t attempts;                      /* that the thresholds are corrected for */
+	double each_rate;                       /* what is left of the rate for one reference */
+	char calibration_id[STRICTNESS_ID_LEN]; /* that they are from; "" for the pack's */
 };
 
 /* What the threshold of a comparison depends on, beside the model and the references. */
 struct terms {
 	struct service *service;
 	const struct policy_purpose *purpose;
-	unsigned frames; /* each of which is an attempt */
+	const char *uri;     /* of the endpoint; NULL where none asks */
+	const char *gallery; /* NULL for a reference that was brought */
+	unsigned frames;     /* each of which is an attempt */
 };
 
 /* What a score means. */

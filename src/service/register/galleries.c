@@ -4,6 +4,7 @@
 #include "service/decide/match.h"
 #include "service/strictness/calibration.h"
 #include "service/strictness/measurement.h"
+#include "service/strictness/populations.h"
 
 #define PAGE_DEFAULT 100
 #define PAGE_MAX     1000
@@ -178,6 +179,8 @@ static int get_gallery(struct service_call *call, struct outcome *outcome)
 	gallery_snapshot_close(snapshot);
 	if (!error)
 		error = galleries_report_calibration(call, &info, &out->calibration);
+	if (!error)
+		error = populations_report(call, &info, out);
 	if (error)
 		return call_fail(call, error, error == BM_ENOGALLERY ? "name" : NULL, NULL);
 	outcome->response = &out->base;

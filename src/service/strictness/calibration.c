@@ -17,30 +17,23 @@
 #define CALIBRATION_WARN      0.9
 #define CALIBRATION_REPEAT_NS (3600 * CLOCK_NS_PER_SEC)
 #define CALIBRATION_MEMORY    ((size_t)1 << 20)
-/* A gallery's name and a day. */
-#define CALIBRATION_ID_LEN (GALLERY_NAME_MAX + 12)
 
 /* What holds a rate in a gallery. */
 struct calibration {
 	float threshold;
-	const char *id; /* in the call's arena; NULL for the pack's */
+	char id[STRICTNESS_ID_LEN]; /* "" for the pack's */
 };
 
-/* The name by which answers and the audit log give it: the gallery, and the day. */
-static int calibration_name(struct service_call *call,
-			    const Biomatch__Node__V1__Measurement *measurement, const char **out)
+void calibration_name(const char *gallery, const char *class, int64_t measured_ms,
+		      char out[STRICTNESS_ID_LEN])
 {
-	const time_t at = (time_t)(measurement->measured_ms / 1000);
-	char *id = call_alloc(call, CALIBRATION_ID_LEN), day[12];
+	const time_t at = (time_t)(measured_ms / 1000);
+	char day[12];
 	struct tm tm;
 
-	*out = id;
-	if (!id)
-		return BM_ENOMEM;
 	gmtime_r(&at, &tm);
 	strftime(day, sizeof(day), "%Y-%m-%d", &tm);
-	snprintf(id, CALIBRATION_ID_LEN, "%s@%s", measurement->gallery, day);
-	return 0;
+	snprintf(out, STRICTNESS_ID_LEN, "%s%s%s@%s", gallery, *class ? "/" : "", class, day);
 }
 
 int calibration_to_wire(struct service_call *call,
@@ -49,12 +42,12 @@ int calibration_to_wire(struct service_call *call,
 {
 	Biomatch__V1__GalleryCalibration *to =
 		call_message(call, &biomatch__v1__gallery_calibration__descriptor);
-	const char *id;
-	int error = to ? calibration_name(call, measurement, &id) : BM_ENOMEM;
+	char *id = call_alloc(call, STRICTNESS_ID_LEN);
 
-	if (error)
-		return error;
-	to->calibration_id = (char *)(uintptr_t)id;
+	if (!to || !id)
+		return BM_ENOMEM;
+	calibration_name(measurement->gallery, "", measurement->measured_ms, id);
+	to->calibration_id = id;
 	to->max_references = CALIBRATION_GROWTH * measurement->references;
 	to->valid_until = time_to_wire(call, measurement->measured_ms + CALIBRATION_AGE_MS);
 	to->least_fpir = accuracy_least_fpir(measurement->probes);
@@ -200,7 +193,8 @@ static int calibration_of_gallery(struct service_call *call, const struct galler
 		fpir *= (double)measurement->references / (double)gallery->encounters;
 	if (!error)
 		error = calibration_apply(call, measurement, fpir, &out->threshold);
-	return error ? error : calibration_name(call, measurement, &out->id);
+	calibration_name(measurement->gallery, "", measurement->measured_ms, out->id);
+	return error;
 }
 
 /* By what was measured on each gallery: with the strictest threshold all hold their part. */
@@ -216,7 +210,7 @@ int calibration_of_search(struct service_call *call, const struct gallery_info *
 		if (error || (i && one.threshold <= out->threshold))
 			continue;
 		out->threshold = one.threshold;
-		out->calibration_id = one.id;
+		strcpy(out->calibration_id, one.id);
 	}
 	return error;
 }

@@ -15,6 +15,10 @@
 int calibration_of_search(struct service_call *call, const struct gallery_info *galleries, size_t n,
 			  struct strictness *out) BM_MUST_CHECK;
 
+/* As answers and the audit log name what was measured: the gallery, a class or "", and the day. */
+void calibration_name(const char *gallery, const char *class, int64_t measured_ms,
+		      char out[STRICTNESS_ID_LEN]);
+
 /* What is kept of a gallery, as callers see it. */
 int calibration_to_wire(struct service_call *call,
 			const Biomatch__Node__V1__Measurement *measurement,

@@ -2,9 +2,10 @@
  * Thresholds that are measured on the service's own people.
  *
  * Page: docs/accuracy.md
- * Tests: loopback/measure_test e2e/strictness_test
+ * Tests: loopback/measure_test loopback/survey_test e2e/strictness_test
  */
 #include "calibration.h"
+#include "populations.h"
 #include "service/core/feature.h"
 
 extern const struct rpc keep_calibration_rpc, measure_gallery_rpc;
@@ -17,5 +18,10 @@ static const struct rpc *const rpcs[] = {
 
 const struct feature strictness_feature = {
 	.rpcs = rpcs,
+	.open = populations_open,
+	.tick = populations_tick,
+	.close = populations_close,
+	.claim_settled = populations_note,
+	.comparison_calibrate = populations_calibrate,
 	.search_calibrate = calibration_of_search,
 };

@@ -379,6 +379,16 @@ int gallery_sample(struct gallery_snapshot *snapshot, const struct gallery_info 
 int gallery_sample_rows(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 			const char *other_than, const float *probe, const uint64_t *rows,
 			size_t max, struct gallery_stranger *out, size_t *n) BM_MUST_CHECK;
+/*
+ * The row of the newest reference in use, for up to max people. They come in the order of their
+ * pseudonyms, which makes them a random sample, and the same one on every node.
+ */
+int gallery_sample_people(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
+			  int64_t now_ms, uint64_t *rows, size_t max, size_t *n) BM_MUST_CHECK;
+/* A row's template as the model gave it. BM_ENOREFERENCE where it is gone or not in use. */
+int gallery_sample_template(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
+			    uint64_t row, int64_t now_ms, float *out,
+			    float *recognisability) BM_MUST_CHECK;
 
 /*
  * Exhaustive searches of one gallery in one pass: for each exactly the subjects

@@ -190,3 +190,51 @@ int gallery_sample_rows(struct gallery_snapshot *snapshot, const struct gallery_
 	bytes_wipe(rotated, gallery->dim * sizeof(float));
 	return snapshot->txn.error;
 }
+
+/* NULL where none is in use. */
+static const struct stored_encounter *sample_newest(const struct subject *subject, int64_t now_ms)
+{
+	for (size_t i = subject->n; i--;) {
+		const struct stored_encounter *encounter = &subject->encounters[i];
+
+		if (!enrolment_is_inactive(encounter->enrolment) && encounter->expires_ms > now_ms)
+			return encounter;
+	}
+	return NULL;
+}
+
+int gallery_sample_people(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
+			  int64_t now_ms, uint64_t *rows, size_t max, size_t *n)
+{
+	const struct gallery_record record = catalog_record(gallery);
+	struct subject subject;
+	struct db_each each;
+	int error = 0;
+
+	*n = 0;
+	subject_each(&snapshot->txn, gallery->id, &each);
+	while (!error && *n < max && db_each_next(&each)) {
+		const struct stored_encounter *newest;
+
+		error = subject_read(&snapshot->txn, gallery->id,
+				     each.key.data + sizeof(gallery->id), &subject);
+		newest = error ? NULL : sample_newest(&subject, now_ms);
+		if (newest)
+			rows[(*n)++] = encounter_row(&record, newest);
+	}
+	db_each_close(&each);
+	return error ? error : snapshot->txn.error;
+}
+
+int gallery_sample_template(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
+			    uint64_t row, int64_t now_ms, float *out, float *recognisability)
+{
+	const struct gallery_record record = catalog_record(gallery);
+	struct row found;
+
+	if (row_read(&snapshot->txn, &record, row, &found) || found.facts.expires_ms <= now_ms)
+		return snapshot->txn.error ? snapshot->txn.error : BM_ENOREFERENCE;
+	*recognisability = capture_recognisability(found.facts.capture);
+	return rotation_undo(snapshot->store, record.set, row_generation(row), found.floats,
+			     record.dim, out);
+}

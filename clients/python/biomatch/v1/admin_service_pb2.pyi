@@ -298,14 +298,16 @@ class GetGalleryRequest(_message.Message):
     def __init__(self, purpose: _Optional[str] = ..., name: _Optional[str] = ...) -> None: ...
 
 class GetGalleryResponse(_message.Message):
-    __slots__ = ["calibration", "gallery", "receipt"]
+    __slots__ = ["calibration", "gallery", "receipt", "surveys"]
     CALIBRATION_FIELD_NUMBER: _ClassVar[int]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    SURVEYS_FIELD_NUMBER: _ClassVar[int]
     calibration: GalleryCalibration
     gallery: Gallery
     receipt: _common_pb2.Receipt
-    def __init__(self, gallery: _Optional[_Union[Gallery, _Mapping]] = ..., calibration: _Optional[_Union[GalleryCalibration, _Mapping]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    surveys: _containers.RepeatedCompositeFieldContainer[StrangerSurvey]
+    def __init__(self, gallery: _Optional[_Union[Gallery, _Mapping]] = ..., calibration: _Optional[_Union[GalleryCalibration, _Mapping]] = ..., surveys: _Optional[_Iterable[_Union[StrangerSurvey, _Mapping]]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class GetModelsRequest(_message.Message):
     __slots__ = ["purpose"]
@@ -675,6 +677,28 @@ class StagedModel(_message.Message):
     staged_at: _timestamp_pb2.Timestamp
     trials: _containers.RepeatedCompositeFieldContainer[ModelTrial]
     def __init__(self, model: _Optional[str] = ..., staged_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., references: _Optional[int] = ..., all_references: _Optional[int] = ..., complete_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., configured: bool = ..., policy_fault: _Optional[str] = ..., trials: _Optional[_Iterable[_Union[ModelTrial, _Mapping]]] = ..., decides: bool = ..., proposal: _Optional[_Union[ModelProposal, _Mapping]] = ..., forecasts: _Optional[_Iterable[_Union[ModelForecast, _Mapping]]] = ...) -> None: ...
+
+class StrangerRate(_message.Message):
+    __slots__ = ["by_pack", "raised_by", "target_fmr"]
+    BY_PACK_FIELD_NUMBER: _ClassVar[int]
+    RAISED_BY_FIELD_NUMBER: _ClassVar[int]
+    TARGET_FMR_FIELD_NUMBER: _ClassVar[int]
+    by_pack: _common_pb2.MeasuredShare
+    raised_by: float
+    target_fmr: float
+    def __init__(self, target_fmr: _Optional[float] = ..., by_pack: _Optional[_Union[_common_pb2.MeasuredShare, _Mapping]] = ..., raised_by: _Optional[float] = ...) -> None: ...
+
+class StrangerSurvey(_message.Message):
+    __slots__ = ["endpoint_class", "measured_at", "people", "rates"]
+    ENDPOINT_CLASS_FIELD_NUMBER: _ClassVar[int]
+    MEASURED_AT_FIELD_NUMBER: _ClassVar[int]
+    PEOPLE_FIELD_NUMBER: _ClassVar[int]
+    RATES_FIELD_NUMBER: _ClassVar[int]
+    endpoint_class: str
+    measured_at: _timestamp_pb2.Timestamp
+    people: int
+    rates: _containers.RepeatedCompositeFieldContainer[StrangerRate]
+    def __init__(self, endpoint_class: _Optional[str] = ..., people: _Optional[int] = ..., measured_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., rates: _Optional[_Iterable[_Union[StrangerRate, _Mapping]]] = ...) -> None: ...
 
 class StreamChangesRequest(_message.Message):
     __slots__ = ["after", "first", "purpose"]

@@ -1,0 +1,25 @@
+/*
+ * The people on whom purposes with `calibration: gallery` hold their false match rate: those of
+ * each gallery, and those who matched lately at each class of endpoints. A thread surveys a
+ * population again when it has changed. All of it is in memory alone.
+ */
+#ifndef SERVICE_STRICTNESS_POPULATIONS_H
+#define SERVICE_STRICTNESS_POPULATIONS_H
+
+#include "biomatch/v1/admin_service.pb-c.h"
+#include "service/decide/claim.h"
+
+/* Surveys the galleries that the policy asks for, so that the first call finds them measured. */
+int populations_open(struct service *service) BM_MUST_CHECK;
+void populations_tick(struct service *service);
+void populations_close(struct service *service);
+
+/* A person who has matched belongs to the endpoint's class from then on. */
+void populations_note(struct service_call *call, const struct claim *claim);
+/* Raises the thresholds of a comparison to what the strictest of its populations needs. */
+void populations_calibrate(const struct terms *terms, struct strictness *how);
+/* Adds a gallery's surveys to the response. */
+int populations_report(struct service_call *call, const struct gallery_info *gallery,
+		       Biomatch__V1__GetGalleryResponse *out) BM_MUST_CHECK;
+
+#endif
