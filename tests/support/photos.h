@@ -66,11 +66,9 @@ static inline struct encoded encode_webp(const struct pixels *from, float qualit
 }
 
 /* In strips of eight rows. */
-static inline struct encoded encode_tiff(const struct pixels *from, int packing, int orientation)
+static inline void write_tiff_image(TIFF *tiff, const struct pixels *from, int packing,
+				    int orientation)
 {
-	int fd = photo_open();
-	TIFF *tiff = TIFFFdOpen(dup(fd), "", "w");
-
 	assert_non_null(tiff);
 	TIFFSetField(tiff, TIFFTAG_IMAGEWIDTH, from->width);
 	TIFFSetField(tiff, TIFFTAG_IMAGELENGTH, from->height);
@@ -92,6 +90,15 @@ static inline struct encoded encode_tiff(const struct pixels *from, int packing,
 		assert_int_equal(TIFFWriteScanline(tiff, row, (uint32_t)y, 0), 1);
 		free(row);
 	}
+	assert_int_equal(TIFFWriteDirectory(tiff), 1);
+}
+
+static inline struct encoded encode_tiff(const struct pixels *from, int packing, int orientation)
+{
+	int fd = photo_open();
+	TIFF *tiff = TIFFFdOpen(dup(fd), "", "w");
+
+	write_tiff_image(tiff, from, packing, orientation);
 	TIFFClose(tiff);
 	return photo_read(fd);
 }

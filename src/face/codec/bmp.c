@@ -10,7 +10,8 @@
 struct bmp {
 	struct bytes file;
 	uint32_t width, height, bits, masks[3]; /* of red, green, blue */
-	bool upward;                            /* the last row is stored first */
+	bool compressed;
+	bool upward; /* the last row is stored first */
 	const uint8_t *palette;
 	uint32_t colours, colour_len;
 	size_t pixels, stride;
@@ -34,7 +35,8 @@ static bool bmp_read_masks(struct bmp *bmp, const uint8_t *header, uint32_t pack
 	if (packing == 0)
 		return true;
 	/* Bit fields, with or without one for transparency; the others are compressed. */
-	if ((packing != 3 && packing != 6) || (bmp->bits != 16 && bmp->bits != 32) ||
+	bmp->compressed = packing != 3 && packing != 6;
+	if (bmp->compressed || (bmp->bits != 16 && bmp->bits != 32) ||
 	    bmp->file.len < FILE_HEADER + NEW_HEADER + 12)
 		return false;
 	for (size_t i = 0; i < 3; i++)
@@ -110,7 +112,7 @@ int bmp_decode(struct bytes file, struct picture *out, unsigned *orientation)
 	if (get_le(file.data + FILE_HEADER, 4) > 255)
 		return BM_EIMGFORMAT;
 	if (!bmp_read_header(&bmp))
-		return BM_EIMGCORRUPT;
+		return bmp.compressed ? BM_EIMGFORMAT : BM_EIMGCORRUPT;
 	if (bmp.bits != 1 && bmp.bits != 4 && bmp.bits != 8 && bmp.bits != 16 && bmp.bits != 24 &&
 	    bmp.bits != 32)
 		return BM_EIMGCORRUPT;

@@ -18,6 +18,8 @@ extern "C" {
 
 /* An empty picture of this size, within the limits. */
 int picture_init(struct picture *picture, uint64_t width, uint64_t height) BM_MUST_CHECK;
+/* Makes it higher or wider by a factor above 1. */
+int picture_stretch(struct picture *picture, bool vertical, double factor) BM_MUST_CHECK;
 int jpeg_decode(struct bytes file, struct picture *out, unsigned *orientation) BM_MUST_CHECK;
 int png_decode(struct bytes file, struct picture *out, unsigned *orientation) BM_MUST_CHECK;
 int jp2_decode(struct bytes file, struct picture *out, unsigned *orientation) BM_MUST_CHECK;

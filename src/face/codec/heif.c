@@ -1,8 +1,10 @@
 #include <libheif/heif.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "decoders.h"
 #include "face/face.h"
+#include "heif_boxes.h"
 #include "heif_codecs.h"
 
 /*
@@ -13,29 +15,13 @@
 /* The largest block that pictures are coded in: a coded side is rounded up to whole ones. */
 #define BLOCK 128
 
-/* Whether the boxes end with the file and not after it (ISO/IEC 14496-12, 4.2). */
-static bool heif_is_whole(struct bytes file)
-{
-	while (file.len >= 8) {
-		uint64_t len = bytes_get_be32(file.data);
-
-		if (len == 1 && file.len >= 16)
-			len = (uint64_t)bytes_get_be32(file.data + 8) << 32 |
-			      bytes_get_be32(file.data + 12);
-		if (!len)
-			return true;
-		if (len < 8 || len > file.len)
-			return false;
-		file.data += len;
-		file.len -= (size_t)len;
-	}
-	return !file.len;
-}
-
 static int heif_error_of(struct heif_error error)
 {
 	if (error.code == heif_error_Ok)
 		return 0;
+	if (error.code == heif_error_Unsupported_filetype ||
+	    error.code == heif_error_Unsupported_feature)
+		return BM_EIMGFORMAT;
 	if (error.code != heif_error_Memory_allocation_error)
 		return BM_EIMGCORRUPT;
 	return error.subcode == heif_suberror_Security_limit_exceeded ? BM_EIMGSIZE : BM_ENOMEM;
@@ -119,17 +105,34 @@ static int heif_read_first(struct heif_context *context, struct bytes file, stru
 	return error;
 }
 
+static int heif_read_copy(struct bytes file, struct picture *out)
+{
+	uint8_t *copy = malloc(file.len);
+	struct heif_context *context;
+	int error;
+
+	if (!copy)
+		return BM_ENOMEM;
+	memcpy(copy, file.data, file.len);
+	heif_boxes_unlink_extras(copy, file.len);
+	context = heif_context_alloc();
+	error = context ? heif_read_first(context, (struct bytes){copy, file.len}, out) : BM_ENOMEM;
+	heif_context_free(context);
+	bytes_wipe(copy, file.len);
+	free(copy);
+	return error;
+}
+
 int heif_decode(struct bytes file, struct picture *out, unsigned *orientation)
 {
-	struct heif_context *context;
 	int error;
 
 	(void)orientation;
 	heif_codecs_register();
-	context = heif_context_alloc();
-	if (!context)
-		return BM_ENOMEM;
-	error = heif_read_first(context, file, out);
-	heif_context_free(context);
-	return error == BM_EIMGCORRUPT && !heif_is_whole(file) ? BM_EIMGTRUNC : error;
+	error = heif_read_copy(file, out);
+	if (error != BM_EIMGCORRUPT && error != BM_EIMGFORMAT)
+		return error;
+	if (!heif_boxes_are_whole(file))
+		return BM_EIMGTRUNC;
+	return heif_boxes_are_sequence(file) ? BM_EIMGFORMAT : error;
 }

@@ -40,6 +40,9 @@ static void on_error(j_common_ptr jpeg)
 	switch (jpeg->err->msg_code) {
 	case JERR_OUT_OF_MEMORY:
 		jpeg_fail(jpeg, BM_ENOMEM);
+	case JERR_BAD_PRECISION:
+	case JERR_SOF_UNSUPPORTED:
+		jpeg_fail(jpeg, BM_EIMGFORMAT);
 	case JERR_INPUT_EOF:
 	case JERR_INPUT_EMPTY:
 		jpeg_fail(jpeg, BM_EIMGTRUNC);

@@ -9,6 +9,13 @@
 /* A strip or tile of the largest picture: four channels of 16 bits. */
 #define MAX_BLOCK ((tmsize_t)FACE_MAX_PIXELS * 8)
 
+/* Thumbnails and masks that may come before the picture. */
+#define MAX_SKIPPED 16
+/* Of the two resolutions. Below the first, pixels count as square; above the second, a field is
+ * wrong. */
+#define MIN_RATIO 1.02f
+#define MAX_RATIO 4.5f
+
 /* The bytes as a file. */
 struct tiff_source {
 	struct bytes file;
@@ -131,7 +138,7 @@ static int tiff_read_pixels(TIFFRGBAImage *image, struct picture *out)
 	return error;
 }
 
-static int tiff_read_first(TIFF *tiff, struct picture *out)
+static int tiff_read_image(TIFF *tiff, struct picture *out)
 {
 	uint32_t width = 0, height = 0;
 	char message[1024];
@@ -140,7 +147,9 @@ static int tiff_read_first(TIFF *tiff, struct picture *out)
 
 	TIFFGetField(tiff, TIFFTAG_IMAGEWIDTH, &width);
 	TIFFGetField(tiff, TIFFTAG_IMAGELENGTH, &height);
-	error = tiff_packing_known(tiff) ? picture_init(out, width, height) : BM_EIMGCORRUPT;
+	error = tiff_packing_known(tiff) && TIFFRGBAImageOK(tiff, message)
+			? picture_init(out, width, height)
+			: BM_EIMGFORMAT;
 	if (error)
 		return error;
 	if (!TIFFRGBAImageBegin(&image, tiff, 1, message))
@@ -150,15 +159,55 @@ static int tiff_read_first(TIFF *tiff, struct picture *out)
 	return error;
 }
 
+/* Goes to the first image that is no thumbnail or mask; without one, to the first. */
+static bool tiff_find_main(TIFF *tiff)
+{
+	unsigned skipped = 0;
+
+	do {
+		uint32_t kind = 0;
+
+		TIFFGetField(tiff, TIFFTAG_SUBFILETYPE, &kind);
+		if (!(kind & (FILETYPE_REDUCEDIMAGE | FILETYPE_MASK)))
+			return true;
+	} while (skipped++ < MAX_SKIPPED && TIFFReadDirectory(tiff));
+	return TIFFSetDirectory(tiff, 0);
+}
+
+/* Fax machines and some scanners have a lower resolution in one direction. */
+static int tiff_make_square(TIFF *tiff, struct picture *picture)
+{
+	float x = 0, y = 0;
+
+	if (!TIFFGetField(tiff, TIFFTAG_XRESOLUTION, &x) ||
+	    !TIFFGetField(tiff, TIFFTAG_YRESOLUTION, &y))
+		return 0;
+	if (x > MIN_RATIO * y && x < MAX_RATIO * y)
+		return picture_stretch(picture, true, (double)(x / y));
+	if (y > MIN_RATIO * x && y < MAX_RATIO * x)
+		return picture_stretch(picture, false, (double)(y / x));
+	return 0;
+}
+
+static int tiff_read_main(TIFF *tiff, struct picture *out, unsigned *orientation)
+{
+	int error = tiff_find_main(tiff) ? tiff_read_image(tiff, out) : BM_EIMGCORRUPT;
+	uint16_t stored;
+
+	if (error)
+		return error;
+	if (TIFFGetField(tiff, TIFFTAG_ORIENTATION, &stored))
+		*orientation = stored;
+	return tiff_make_square(tiff, out);
+}
+
 int tiff_decode(struct bytes file, struct picture *out, unsigned *orientation)
 {
 	struct tiff_source source = {file, 0, false};
 	TIFF *tiff = tiff_open(&source);
-	int error = tiff ? tiff_read_first(tiff, out) : BM_EIMGCORRUPT;
+	int error = tiff ? tiff_read_main(tiff, out, orientation) : BM_EIMGCORRUPT;
 
 	if (tiff)
 		TIFFClose(tiff);
-	/* Its head is that of EXIF. */
-	*orientation = exif_orientation(file);
 	return error == BM_EIMGCORRUPT && source.ended ? BM_EIMGTRUNC : error;
 }

@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <openssl/evp.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "record.h"
 
@@ -21,13 +22,22 @@ struct cbeff_reader {
 	bool inside; /* a data block */
 	bool broken; /* what it holds is not Base64 */
 	bool found;
+	unsigned depth, info_depth; /* of the current element, and of the open BDBInfo or 0 */
+	bool in_type;
+	char type[128]; /* what the BDBInfo before the block says: a list of words, cut to fit */
 };
 
-static bool cbeff_is_block(const char *name)
+static bool cbeff_is(const char *name, const char *wanted)
 {
 	const char *local = strrchr(name, SEPARATOR);
 
-	return !strcmp(local ? local + 1 : name, "BDB");
+	return !strcmp(local ? local + 1 : name, wanted);
+}
+
+/* MOSIP's ExceptionPhoto, which shows a person's hands, is a face record, too. */
+static bool cbeff_may_be_face(const char *type)
+{
+	return !type[strspn(type, " \t\r\n")] || strcasestr(type, "Face");
 }
 
 static void XMLCALL cbeff_begin(void *data, const char *name, const char **attributes)
@@ -35,7 +45,15 @@ static void XMLCALL cbeff_begin(void *data, const char *name, const char **attri
 	struct cbeff_reader *reader = data;
 
 	(void)attributes;
-	if (!cbeff_is_block(name))
+	reader->depth++;
+	if (cbeff_is(name, "BIR"))
+		*reader->type = '\0';
+	if (cbeff_is(name, "BDBInfo"))
+		reader->info_depth = reader->depth;
+	/* Format and Quality have a Type of their own, further down. */
+	reader->in_type = reader->info_depth && reader->depth == reader->info_depth + 1 &&
+			  cbeff_is(name, "Type");
+	if (!cbeff_is(name, "BDB") || !cbeff_may_be_face(reader->type))
 		return;
 	reader->inside = true;
 	reader->broken = false;
@@ -48,6 +66,11 @@ static void XMLCALL cbeff_text(void *data, const char *text, int len)
 	struct cbeff_reader *reader = data;
 	int written = 0;
 
+	if (reader->in_type) {
+		size_t room = sizeof(reader->type) - 1 - strlen(reader->type);
+
+		strncat(reader->type, text, (size_t)len < room ? (size_t)len : room);
+	}
 	if (!reader->inside || reader->broken)
 		return;
 	if (EVP_DecodeUpdate(reader->base64, reader->block + reader->len, &written,
@@ -62,7 +85,10 @@ static void XMLCALL cbeff_end(void *data, const char *name)
 	struct cbeff_reader *reader = data;
 	int written = 0;
 
-	if (!reader->inside || !cbeff_is_block(name))
+	reader->in_type = false;
+	if (reader->depth-- == reader->info_depth)
+		reader->info_depth = 0;
+	if (!reader->inside || !cbeff_is(name, "BDB"))
 		return;
 	reader->inside = false;
 	if (reader->broken ||

@@ -10,8 +10,8 @@
 /* True for markup that has a data block. */
 bool cbeff_recognise(struct bytes file);
 /*
- * Decodes the first data block that begins as a face record; what an element says of its block
- * is ignored. Without one the block is empty. The caller wipes and frees *memory of *room bytes.
+ * Decodes the first data block that begins as a face record and whose Type is Face or not
+ * given. Without one the block is empty. The caller wipes and frees *memory of *room bytes.
  * BM_EDG2 for what is not XML, or defines entities; BM_ENOMEM.
  */
 int cbeff_find_face(struct bytes file, struct bytes *block, uint8_t **memory,

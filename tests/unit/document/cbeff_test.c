@@ -111,6 +111,28 @@ static void test_record(void **state)
 	assert_null(found.decoded);
 }
 
+/* Two face records: the first has the type under test, the second is the face. */
+static void test_type_of_block(void **state)
+{
+	static const char *const types[] = {"Face", " FACE ", "", "ExceptionPhoto"};
+
+	(void)state;
+	for (size_t i = 0; i < 4; i++) {
+		struct document_picture found;
+		char file[FILE_SIZE];
+
+		snprintf(file, sizeof(file),
+			 "<BIR><BIR><BDBInfo><Format><Type>8</Type></Format><Type>%s</Type></"
+			 "BDBInfo>"
+			 "<BDB>RkFDADAxMAA=</BDB></BIR><BIR><BDBInfo><Type>Face</Type></BDBInfo>"
+			 "<BDB>RkFDADAzMAA=</BDB></BIR></BIR>",
+			 types[i]);
+		assert_int_equal(document_find_record(bytes_of_text(file), &found), 0);
+		assert_string_equal((const char *)found.file.data + 4, i < 3 ? "010" : "030");
+		document_release(&found);
+	}
+}
+
 static void test_other_markup(void **state)
 {
 	static const char *const files[] = {"<", "<html></html>",
@@ -142,8 +164,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_every_record), cmocka_unit_test(test_refused),
-		cmocka_unit_test(test_record),       cmocka_unit_test(test_other_markup),
-		cmocka_unit_test(test_cut),
+		cmocka_unit_test(test_record),       cmocka_unit_test(test_type_of_block),
+		cmocka_unit_test(test_other_markup), cmocka_unit_test(test_cut),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

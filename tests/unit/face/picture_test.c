@@ -11,6 +11,7 @@
 #include <zlib.h>
 
 #include "face/codec/decoders.h"
+#include "face/codec/heif_boxes.h"
 #include "face/face.h"
 #include "photos.h"
 
@@ -341,6 +342,112 @@ static void test_heif(void **state)
 	free(scene.p);
 }
 
+/* A thumbnail comes first. The picture has half the columns, stored upright or lying. */
+static void test_tiff_fields(void **state)
+{
+	struct pixels scene = make_scene(), narrow = make_pixels(WIDTH / 2, HEIGHT);
+	struct pixels thumbnail = make_wall(40, 40);
+
+	(void)state;
+	for (int i = 0; i < WIDTH / 2 * HEIGHT; i++)
+		memcpy(narrow.p + 3 * i, scene.p + 6 * i, 3);
+	for (int orientation = 1; orientation <= 8; orientation++) {
+		const bool lying = orientation >= 5;
+		struct pixels stored = store_pixels(&narrow, orientation);
+		int fd = photo_open();
+		TIFF *tiff = TIFFFdOpen(dup(fd), "", "w");
+
+		TIFFSetField(tiff, TIFFTAG_SUBFILETYPE, FILETYPE_REDUCEDIMAGE);
+		write_tiff_image(tiff, &thumbnail, COMPRESSION_NONE, 3);
+		TIFFSetField(tiff, TIFFTAG_XRESOLUTION, lying ? 200.0 : 100.0);
+		TIFFSetField(tiff, TIFFTAG_YRESOLUTION, lying ? 100.0 : 200.0);
+		write_tiff_image(tiff, &stored, COMPRESSION_LZW, orientation);
+		TIFFClose(tiff);
+		expect_scene(photo_read(fd), 1);
+		free(stored.p);
+	}
+	free(thumbnail.p);
+	free(narrow.p);
+	free(scene.p);
+}
+
+static uint8_t *find_bytes(struct encoded file, const char *bytes, size_t len)
+{
+	uint8_t *at = memmem(file.data, file.len, bytes, len);
+
+	assert_non_null(at);
+	return at;
+}
+
+/* The scene with a gain map and Exif data that each belong to two items, as iOS 18 writes them. */
+#define GAIN_MAP "tests/fuzz/corpus/heif/gain-map"
+
+static void test_heif_with_gain_map(void **state)
+{
+	struct pixels scene = make_scene();
+	struct picture picture, top;
+
+	(void)state;
+	assert_int_equal(decode(read_encoded(GAIN_MAP), &picture), 0);
+	assert_int_equal(picture.height, WIDTH); /* with black rows below */
+	top = picture;
+	top.height = HEIGHT;
+	assert_true(differ(&scene, &top) < 5);
+	picture_deinit(&picture);
+	free(scene.p);
+}
+
+/* However the file is cut or changed, only the types of its two such references are rewritten. */
+static void test_heif_boxes(void **state)
+{
+	struct encoded file = read_encoded(GAIN_MAP);
+	unsigned seed = 1;
+
+	(void)state;
+	for (int i = 0; i < 5000; i++) {
+		size_t len = 1 + (size_t)rand_r(&seed) % file.len, at = (size_t)rand_r(&seed) % len;
+		uint8_t *copy = malloc(len);
+		unsigned changed = 0;
+
+		assert_non_null(copy);
+		memcpy(copy, file.data, len);
+		copy[at] = (uint8_t)(rand_r(&seed) % (i % 2 ? 256 : 2));
+		heif_boxes_unlink_extras(copy, len);
+		for (size_t j = 0; j < len; j++)
+			changed += j != at && copy[j] != file.data[j];
+		assert_in_range(changed, 0, 8);
+		free(copy);
+	}
+	free(file.data);
+}
+
+/* A variant that is not supported is not reported as damaged. */
+static void test_unsupported_variants(void **state)
+{
+	static const char *const sequences[] = {"msf1", "hevc", "avis"};
+	struct pixels scene = make_scene();
+	struct encoded file = encode_tiff(&scene, COMPRESSION_NONE, 1);
+	struct picture picture;
+
+	(void)state;
+	find_bytes(file, "\3\1\3\0\1\0\0\0", 8)[8] = COMPRESSION_CCITTFAX4;
+	assert_int_equal(decode(file, &picture), BM_EIMGFORMAT);
+	file = encode_scene_jpeg(0);
+	find_bytes(file, "\xff\xc0", 2)[4] = 12; /* bits */
+	assert_int_equal(decode(file, &picture), BM_EIMGFORMAT);
+	file = encode_bmp(&scene, 24, false);
+	file.data[30] = 1; /* run lengths */
+	assert_int_equal(decode(file, &picture), BM_EIMGFORMAT);
+	for (size_t i = 0; i < 3; i++) {
+		uint8_t boxes[] = "\0\0\0\24ftyp....\0\0\0\0heic\0\0\0\10moov";
+
+		memcpy(boxes + 8, sequences[i], 4);
+		assert_int_equal(picture_decode((struct bytes){boxes, sizeof(boxes) - 1}, &picture),
+				 BM_EIMGFORMAT);
+	}
+	free(scene.p);
+}
+
 #define NEW_KINDS 8
 
 static struct encoded encode_new_kind(const struct pixels *from, int kind)
@@ -473,6 +580,10 @@ int main(void)
 		cmocka_unit_test(test_tiff),
 		cmocka_unit_test(test_bmp_and_gif),
 		cmocka_unit_test(test_heif),
+		cmocka_unit_test(test_tiff_fields),
+		cmocka_unit_test(test_heif_with_gain_map),
+		cmocka_unit_test(test_heif_boxes),
+		cmocka_unit_test(test_unsupported_variants),
 		cmocka_unit_test(test_truncated),
 		cmocka_unit_test(test_damaged),
 		cmocka_unit_test(test_too_large),

@@ -1,0 +1,39 @@
+#include <math.h>
+
+#include "decoders.h"
+
+/* One pixel of a row or column of n, whose pixels are step bytes apart, by linear interpolation. */
+static void stretch_sample(const uint8_t *line, size_t step, uint32_t n, double at, uint8_t out[3])
+{
+	const double inside = at < 0 ? 0 : at > n - 1 ? n - 1 : at;
+	const uint32_t before = (uint32_t)inside, after = before + 1 < n ? before + 1 : before;
+	const unsigned share = (unsigned)(256 * (inside - before));
+
+	for (size_t c = 0; c < 3; c++)
+		out[c] = (uint8_t)((line[before * step + c] * (256 - share) +
+				    line[after * step + c] * share + 128) /
+				   256);
+}
+
+int picture_stretch(struct picture *picture, bool vertical, double factor)
+{
+	const uint32_t n = vertical ? picture->height : picture->width;
+	const uint64_t longer = (uint64_t)llround(n * factor);
+	const size_t row = (size_t)3 * picture->width;
+	struct picture to = {0};
+	int error = picture_init(&to, vertical ? picture->width : longer,
+				 vertical ? longer : picture->height);
+
+	if (error)
+		return error;
+	for (size_t y = 0; y < to.height; y++) {
+		for (size_t x = 0; x < to.width; x++)
+			stretch_sample(picture->pixels + (vertical ? 3 * x : row * y),
+				       vertical ? row : 3, n,
+				       ((double)(vertical ? y : x) + 0.5) / factor - 0.5,
+				       to.pixels + 3 * (y * to.width + x));
+	}
+	picture_deinit(picture);
+	*picture = to;
+	return 0;
+}
