@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
+#include "base/stamp.h"
 #include "base/version.h"
 #include "biomatch/client.h"
 #include "face/pack/pack.h"
@@ -133,7 +134,7 @@ static int daemon_open_inputs(struct daemon *d, bool verify_pack, char message[D
 		log_warning("pack_without_gate", "pack=%s reason=%s", d->pack->model,
 			    "strangers may match whose pictures share a fault; make a gate with "
 			    "biomatch calibrate --gate");
-	d->policy_file = daemon_stamp_of(conf->policy.file);
+	d->policy_file = stamp_of_path(conf->policy.file);
 	if (!error)
 		error = daemon_open_policy(d, message);
 	if (!error)
@@ -334,7 +335,7 @@ static int daemon_open_net(struct daemon *d, const char *listen, char message[DA
 
 	d->transport = (struct transport){.service = d->service, .metrics = d->metrics};
 	d->net_options = daemon_net_options_of(d->conf, listen);
-	d->crl = daemon_stamp_of(d->conf->server.crl);
+	d->crl = stamp_of_path(d->conf->server.crl);
 	error = net_server_open(&d->net_options, &handler, &d->net, reason);
 	if (error)
 		snprintf(message, DAEMON_MESSAGE_LEN, "%s",

@@ -6,10 +6,12 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/stamp.h"
 #include "policy/policy.h"
 #include "store/db/db.h"
 #include "store/keys/keys.h"
@@ -33,21 +35,6 @@ static void daemon_tell_reloaded(struct daemon *daemon, const char *part, int er
 			 *message ? message : bm_error_text(error));
 }
 
-struct stamp daemon_stamp_of(const char *path)
-{
-	struct stamp stamp;
-	struct stat st;
-
-	memset(&stamp, 0, sizeof(stamp));
-	if (path && !stat(path, &st)) {
-		stamp.dev = st.st_dev;
-		stamp.ino = st.st_ino;
-		stamp.size = st.st_size;
-		stamp.changed = st.st_ctim;
-	}
-	return stamp;
-}
-
 int daemon_open_trust(struct daemon *d, struct passive_trust **out,
 		      char message[DAEMON_MESSAGE_LEN])
 {
@@ -60,8 +47,8 @@ int daemon_open_trust(struct daemon *d, struct passive_trust **out,
 
 	*out = NULL;
 	/* Before they are read: a change meanwhile is then seen by the next tick. */
-	d->documents[0] = daemon_stamp_of(conf->documents.csca);
-	d->documents[1] = daemon_stamp_of(conf->documents.crl);
+	d->documents[0] = stamp_of_path(conf->documents.csca);
+	d->documents[1] = stamp_of_path(conf->documents.crl);
 	if (!conf->documents.csca)
 		return 0;
 	error = passive_open(&options, out, message);
@@ -108,8 +95,8 @@ int daemon_ask_reload(void *ctx, bool (*stop)(void *), void *stop_ctx,
 /* Warns after a reload that the policy file was changed, but that two persons decide about it. */
 static void daemon_ignore_policy(struct daemon *daemon)
 {
-	const struct stamp now = daemon_stamp_of(daemon->conf->policy.file);
-	bool changed = memcmp(&now, &daemon->policy_file, sizeof(now)) != 0;
+	const uint64_t now = stamp_of_path(daemon->conf->policy.file);
+	bool changed = now != daemon->policy_file;
 
 	if (changed)
 		log_warning("policy_file_ignored", "file=%s", daemon->conf->policy.file);
@@ -163,7 +150,7 @@ static int daemon_reload_certificates(struct daemon *daemon, char message[DAEMON
 	int error;
 
 	/* Before it is read: a change meanwhile is then seen by the next tick. */
-	daemon->crl = daemon_stamp_of(daemon->conf->server.crl);
+	daemon->crl = stamp_of_path(daemon->conf->server.crl);
 	error = daemon_check_readable(daemon->conf, message);
 	if (!error)
 		error = net_server_reload(daemon->net, &daemon->net_options, message);
@@ -195,8 +182,8 @@ static int daemon_reload_documents(struct daemon *daemon, char message[DAEMON_ME
 
 void daemon_watch_documents(struct daemon *daemon)
 {
-	const struct stamp now[2] = {daemon_stamp_of(daemon->conf->documents.csca),
-				     daemon_stamp_of(daemon->conf->documents.crl)};
+	const uint64_t now[2] = {stamp_of_path(daemon->conf->documents.csca),
+				 stamp_of_path(daemon->conf->documents.crl)};
 	char message[DAEMON_MESSAGE_LEN] = "";
 
 	/* What is refused has been logged. */
@@ -206,10 +193,10 @@ void daemon_watch_documents(struct daemon *daemon)
 
 void daemon_watch_crl(struct daemon *daemon)
 {
-	struct stamp now = daemon_stamp_of(daemon->conf->server.crl);
+	uint64_t now = stamp_of_path(daemon->conf->server.crl);
 	char message[DAEMON_MESSAGE_LEN] = "";
 
-	if (memcmp(&now, &daemon->crl, sizeof(now)) || (daemon->crl_retry && !--daemon->crl_retry))
+	if (now != daemon->crl || (daemon->crl_retry && !--daemon->crl_retry))
 		(void)daemon_reload_certificates(daemon, message);
 }
 

@@ -8,20 +8,11 @@
 #define DAEMON_RELOAD_H
 
 #include <pthread.h>
-#include <sys/stat.h>
 
 #include "daemon.h"
 #include "officers.h"
 #include "ops.h"
 #include "passport/passive.h"
-
-/* Identifies one version of a file; zero if there is no file. */
-struct stamp {
-	dev_t dev;
-	ino_t ino;
-	off_t size;
-	struct timespec changed;
-};
 
 struct daemon {
 	const struct conf *conf;
@@ -44,11 +35,11 @@ struct daemon {
 	struct metrics *metrics;
 	struct ops ops; /* what the console's pages look at */
 	struct console *console;
-	unsigned hanging;          /* parts that hung at the last tick, a bit each */
-	struct stamp crl;          /* of the revocation lists that were read last */
-	unsigned crl_retry;        /* ticks until a refused file is tried again; 0 for none */
-	struct stamp policy_file;  /* of the policy's file, as the daemon began with it */
-	struct stamp documents[2]; /* of the CSCA certificates and the lists that were read last */
+	unsigned hanging;      /* parts that hung at the last tick, a bit each */
+	uint64_t crl;          /* stamp of the revocation lists that were read last */
+	unsigned crl_retry;    /* ticks until a refused file is tried again; 0 for none */
+	uint64_t policy_file;  /* stamp of the policy's file, as the daemon began with it */
+	uint64_t documents[2]; /* stamps of the CSCA certificates and lists in use */
 	struct reloads {
 		pthread_mutex_t lock;
 		pthread_cond_t done;
@@ -59,7 +50,6 @@ struct daemon {
 	} reloads;
 };
 
-struct stamp daemon_stamp_of(const char *path);
 /* *out is NULL where none is configured. */
 int daemon_open_trust(struct daemon *d, struct passive_trust **out,
 		      char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;

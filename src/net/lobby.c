@@ -60,6 +60,14 @@ static void handshake_log_failure(const struct handshake *hand, unsigned long er
 		 reason ? reason : "connection closed", peer.uri, peer.serial, unlogged);
 }
 
+static void handshake_note_failure(const struct handshake *hand, unsigned long error)
+{
+	atomic_fetch_add(&hand->lobby->core->handshake_failures, 1);
+	if (SSL_get_verify_result(hand->arrival->ssl) == X509_V_ERR_CERT_HAS_EXPIRED)
+		atomic_fetch_add(&hand->lobby->core->expired, 1);
+	handshake_log_failure(hand, error);
+}
+
 /* Takes it out of the lobby; the connection itself stays as it is. */
 static struct arrival *handshake_leave(struct handshake *hand)
 {
@@ -146,10 +154,9 @@ static void handshake_go_on(struct handshake *hand)
 	reason = ERR_peek_last_error();
 	if (rc != 1 && handshake_waits(hand, rc))
 		return;
-	atomic_fetch_add(&hand->lobby->core->handshake_failures, 1);
-	if (SSL_get_verify_result(arrival->ssl) == X509_V_ERR_CERT_HAS_EXPIRED)
-		atomic_fetch_add(&hand->lobby->core->expired, 1);
-	handshake_log_failure(hand, reason);
+	/* A load balancer's probe connects and closes without a byte: no handshake has failed. */
+	if (BIO_number_read(SSL_get_rbio(arrival->ssl)))
+		handshake_note_failure(hand, reason);
 	handshake_close(hand);
 }
 

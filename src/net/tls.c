@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/anchor.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/pem.h"
@@ -124,6 +125,7 @@ static int tls_load_files(SSL_CTX *tls, SSL_CTX *before, const struct net_option
 		return tls_fail(message, options->private_key, "does not fit the certificate");
 	if (SSL_CTX_load_verify_locations(tls, options->client_ca, NULL) != 1)
 		return tls_fail(message, options->client_ca, "not usable as client CA");
+	X509_STORE_set_verify_cb(SSL_CTX_get_cert_store(tls), anchor_allow_issuing_ca);
 	X509_STORE_set_depth(SSL_CTX_get_cert_store(tls), MAX_INTERMEDIATES);
 	error = tls_read_client_cas(tls, options->client_ca, message);
 	return error ? error

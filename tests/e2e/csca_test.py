@@ -1,8 +1,10 @@
 #!/usr/bin/python3 -B
 """Trust in passports as an agency keeps it: imported lists, a directory that is replaced, rules by country."""
+import glob
 import json
 import os
 import re
+import shutil
 import unittest
 
 from country import Country
@@ -67,6 +69,10 @@ class CscaTest(Served):
         self.assertRegex(page, r'biomatch_csca_end_seconds\{country="UT"\} \d')
         self.assertRegex(page, r'biomatch_csca_list_end_seconds\{country="UT"\} \d')
         self.assertRegex(page, r'biomatch_csca_first_end_seconds \d')
+        # A list that is overwritten in place leaves its directory unchanged.
+        self.country.list_revoked("signer")
+        shutil.copyfile(self.country.path("crl.pem"), glob.glob(self.path("trust/*-crl.pem"))[0])
+        wait_for(lambda: not self.ask(chip, sods[0]).authentic, "the revocation")
         # One bad file is named, and costs nobody the rest.
         with open(self.path("trust/notes.txt"), "w", encoding="ascii") as file:
             file.write("damaged\n")

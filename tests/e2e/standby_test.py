@@ -426,9 +426,13 @@ class StandbyTest(Served):
 
     def test_a_renewed_certificate_is_read(self):
         self.in_step()
-        self.cert("endpoint", self.path("pki/ca"), self.path("pki/renewed"), "biomatch://example/hall/standby/2")
-        for end in (".key", ".pem"):
-            os.replace(self.path("pki/renewed" + end), self.path("pki/standby" + end))
+        self.cert("ca", self.path("pki/next"))
+        self.write("pki/ca.pem", (read(self.path("pki/ca.pem")) + read(self.path("pki/next.pem"))).decode())
+        for kind, name, *names in (("endpoint", "standby", "biomatch://example/hall/standby/2"),
+                                   ("server", "server", "localhost", "127.0.0.1")):
+            self.cert(kind, self.path("pki/next"), self.path("pki/renewed"), *names)
+            for end in (".key", ".pem"):
+                os.replace(self.path("pki/renewed" + end), self.path("pki/" + name + end))
         self.assertEqual(self.a.daemon.stop(), 0)
         self.a.start()
         self.in_step()

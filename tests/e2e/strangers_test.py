@@ -78,6 +78,18 @@ class Crowds(Hostile):
                                    r'"peer":"biomatch://example/hall/lane/7","serial":"%s"' % serial, self.daemon.log()),
                  "the line of the log")
 
+    def test_probes_of_balancers(self):
+        """Some only connect and close. HAProxy asks with OPTIONS."""
+        before = self.daemon.metrics()["biomatch_tls_handshake_failures_total"]
+        with socket.create_connection(("127.0.0.1", self.daemon.port), WAIT) as raw:
+            raw.shutdown(socket.SHUT_WR)
+            while raw.recv(100):
+                pass
+        self.assertEqual(self.daemon.metrics()["biomatch_tls_handshake_failures_total"], before)
+        with socket.create_connection(("127.0.0.1", self.daemon.ops_port()), WAIT) as raw:
+            raw.sendall(b"OPTIONS /readyz HTTP/1.0\r\n\r\n")
+            self.assertEqual(raw.recv(12), b"HTTP/1.1 200")
+
     def fail_a_handshake(self):
         with socket.create_connection(("127.0.0.1", self.daemon.port)) as raw, contextlib.suppress(OSError):
             raw.sendall(b"nonsense, not a ClientHello")

@@ -8,12 +8,13 @@
 #include "base/clock.h"
 #include "call.h"
 #include "connection.h"
+#include "credentials.h"
 #include "net/wire/wire.h"
 
 struct biomatch_client {
 	struct target target;
 	uint32_t connect_ms;
-	SSL_CTX *tls;
+	struct credentials credentials;
 	nghttp2_session_callbacks *callbacks;
 	struct connection connection;
 	uint64_t position; /* the last change that an answer may have shown */
@@ -39,7 +40,7 @@ int biomatch_client_open(const struct biomatch_options *options, struct biomatch
 		fault_set(&client->fault, error, "the target is not host:port: %.128s",
 			  options->target);
 	else
-		error = tls_context_new(options, &client->fault, &client->tls);
+		error = credentials_init(&client->credentials, options, &client->fault);
 	if (!error) {
 		client->callbacks = call_callbacks_new();
 		if (!client->callbacks)
@@ -60,7 +61,7 @@ void biomatch_client_close(struct biomatch_client *client)
 		return;
 	connection_close(&client->connection);
 	nghttp2_session_callbacks_del(client->callbacks);
-	SSL_CTX_free(client->tls);
+	credentials_deinit(&client->credentials);
 	free(client);
 }
 
@@ -85,13 +86,14 @@ static int connect_client(struct biomatch_client *client, int64_t deadline_ns)
 {
 	int64_t limit = clock_monotonic_ns() + client->connect_ms * CLOCK_NS_PER_MS;
 
-	if (connection_usable(&client->connection))
+	if (!credentials_renew(&client->credentials) && connection_usable(&client->connection))
 		return 0;
 	connection_close(&client->connection);
 	client->connection.has_wake = client->has_wake;
 	client->connection.wake_fd = client->wake_fd;
-	return connection_open(&client->connection, client->tls, &client->target, client->callbacks,
-			       limit < deadline_ns ? limit : deadline_ns, &client->fault);
+	return connection_open(&client->connection, client->credentials.tls, &client->target,
+			       client->callbacks, limit < deadline_ns ? limit : deadline_ns,
+			       &client->fault);
 }
 
 static int attempt(struct biomatch_client *client, struct call *call, const char *path,

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/anchor.h"
 #include "base/pem.h"
 #include "connection.h"
 
@@ -35,7 +36,7 @@ static int load_files(SSL_CTX *tls, const struct biomatch_options *options, stru
 	SSL_CTX_set_default_passwd_cb_userdata(tls, &encrypted);
 	loaded = SSL_CTX_use_PrivateKey_file(tls, options->private_key, SSL_FILETYPE_PEM);
 	SSL_CTX_set_default_passwd_cb_userdata(tls, NULL);
-	if (loaded == 1)
+	if (loaded == 1 && SSL_CTX_check_private_key(tls) == 1)
 		return 0;
 	if (!encrypted)
 		return fault_set_tls(fault, what);
@@ -65,6 +66,7 @@ static int tls_on_verify(int ok, X509_STORE_CTX *store)
 	SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
 	struct connection *c = ssl ? SSL_get_app_data(ssl) : NULL;
 
+	ok = anchor_allow_issuing_ca(ok, store);
 	if (!ok && c)
 		tls_describe_validity(X509_STORE_CTX_get_current_cert(store), c->validity);
 	return ok;

@@ -183,7 +183,7 @@ static int console_write_head(struct evbuffer *out, int status, const char *type
 				   "Content-Security-Policy: " CONTENT_POLICY "\r\n"
 				   "Referrer-Policy: no-referrer\r\n\r\n",
 				   status, console_status_text(status), date, type, len,
-				   status == 405 ? "Allow: GET, HEAD\r\n" : "");
+				   status == 405 ? "Allow: GET, HEAD, OPTIONS\r\n" : "");
 }
 
 /* Connections. */

@@ -92,7 +92,8 @@ int request_parse(struct bytes head, struct request *out)
 	if ((!old && !request_equals(line, "HTTP/1.1")) || !target.len || *target.data != '/')
 		return 400;
 	out->head = request_equals(method, "HEAD");
-	if (!out->head && !request_equals(method, "GET"))
+	/* OPTIONS is the default of HAProxy's health checks, and is answered like GET. */
+	if (!out->head && !request_equals(method, "GET") && !request_equals(method, "OPTIONS"))
 		return 405;
 	if (!request_copy(request_cut(&target, '?'), out->path, REQUEST_PATH_MAX))
 		return 414;
