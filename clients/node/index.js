@@ -1,8 +1,8 @@
 // Client of biomatchd: typed errors, repeats by reason, failover by health.
 'use strict';
 
-const { randomUUID } = require('node:crypto');
-const { readFileSync } = require('node:fs');
+const { X509Certificate, createPrivateKey, randomUUID } = require('node:crypto');
+const { readFileSync, statSync } = require('node:fs');
 const path = require('node:path');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { grpc, loader } = packages();
@@ -87,34 +87,77 @@ function unary(client, method, request, timeout, seen = { position: 0 }) {
   });
 }
 
+// files: the paths of the CA, the private key and the certificate.
+function connect(targets, files) {
+  const credentials = grpc.credentials.createSsl(...files.map((file) => readFileSync(file)));
+  // An office's http_proxy and https_proxy are for the web. Only grpc_proxy is meant for these calls.
+  const options = { ...OPTIONS, 'grpc.enable_http_proxy': process.env.grpc_proxy ? 1 : 0 };
+  return new Map(targets.map((target) => [target, new Map([
+    ...SERVICES.map((name) => [name, new api.biomatch.v1[name](target, credentials, options)]),
+    ['Health', new api.grpc.health.v1.Health(target, credentials, options)]])]));
+}
+
+function disconnect(servers) {
+  for (const server of servers.values())
+    for (const client of server.values())
+      client.close();
+}
+
+const stampOf = (files) => files.map((file) => statSync(file)).map(({ ino, size, ctimeMs }) => [ino, size, ctimeMs]).join();
+
+// Whether the key is the certificate's. Throws where a file cannot be read.
+function fit(files) {
+  const [ca, key, cert] = files.map((file) => readFileSync(file));
+  return new X509Certificate(ca) && new X509Certificate(cert).checkPrivateKey(createPrivateKey(key));
+}
+
 // One service at several addresses. Every call of the service is a method: await client.Verify({ ... }).
 class Client {
-  #servers;
-  #chosen = new Map(); // the server that serves, by gRPC service
+  #targets;
+  #files;
+  #stamp;
+  #servers; // by address
+  #closed = false;
+  #chosen = new Map(); // the address that serves, by gRPC service
   #seen = { position: 0 };
   #oneTry;
   #allTries;
 
-  // targets: "host:port", the nearest first, as a list or with commas; ca, cert, key: paths of PEM files.
+  // targets: "host:port", the nearest first, as a list or with commas; ca, cert, key: paths of PEM files, which are
+  // read again when they change.
   constructor(targets, { ca, cert, key, oneTry = 5000, allTries = 15000 }) {
-    const credentials = grpc.credentials.createSsl(readFileSync(ca), readFileSync(key), readFileSync(cert));
     this.#oneTry = oneTry;
     this.#allTries = allTries;
-    this.#servers = [targets].flat().join().split(',').map((target) => new Map([
-      ...SERVICES.map((name) => [name, new api.biomatch.v1[name](target, credentials, OPTIONS)]),
-      ['Health', new api.grpc.health.v1.Health(target, credentials, OPTIONS)]]));
+    this.#targets = [targets].flat().join().split(',');
+    this.#files = [ca, key, cert];
+    this.#stamp = stampOf(this.#files);
+    this.#servers = connect(this.#targets, this.#files);
   }
 
   close() {
-    for (const server of this.#servers)
-      for (const client of server.values())
-        client.close();
+    this.#closed = true;
+    disconnect(this.#servers);
+  }
+
+  // Uses changed files once they fit each other. Running calls keep their connections.
+  #renew() {
+    const former = this.#servers;
+    try {
+      const stamp = stampOf(this.#files);
+      if (this.#closed || stamp === this.#stamp || !fit(this.#files))
+        return;
+      this.#servers = connect(this.#targets, this.#files);
+      this.#stamp = stamp;
+    } catch {
+      return; // a renewal is half done
+    }
+    setTimeout(disconnect, this.#allTries, former).unref();
   }
 
   // Repeats the request until it is answered, cannot be answered, or the time is over.
   async call(service, method, request) {
     const end = Date.now() + this.#allTries;
-    let elsewhere = this.#servers.length > 1; // another address may answer at once
+    let elsewhere = this.#targets.length > 1; // another address may answer at once
     for (let pause = 200; ;) {
       try {
         return await this.#once(service, method, request, Math.min(this.#oneTry, end - Date.now()));
@@ -137,10 +180,11 @@ class Client {
   }
 
   async #once(service, method, request, timeout) {
-    const server = this.#chosen.get(service) ?? await this.#choose(service);
+    this.#renew();
+    const target = this.#chosen.get(service) ?? await this.#choose(service);
     try {
-      const answer = await unary(server.get(service), method, request, timeout, this.#seen);
-      this.#chosen.set(service, server);
+      const answer = await unary(this.#servers.get(target).get(service), method, request, timeout, this.#seen);
+      this.#chosen.set(service, target);
       return answer;
     } catch (failure) {
       this.#chosen.delete(service); // ask for health again before the next call
@@ -150,12 +194,13 @@ class Client {
 
   // The first address whose health says that it serves.
   async #choose(service) {
-    for (const server of this.#servers.length > 1 ? this.#servers : []) {
+    for (const target of this.#targets.length > 1 ? this.#targets : []) {
+      const server = this.#servers.get(target);
       const health = await unary(server.get('Health'), 'Check', { service: `biomatch.v1.${service}` }, 1000).catch(() => null);
       if (health?.status === 'SERVING')
-        return server;
+        return target;
     }
-    return this.#servers[0]; // whose own error then says what is wrong
+    return this.#targets[0]; // whose own error then says what is wrong
   }
 }
 

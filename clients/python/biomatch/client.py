@@ -7,6 +7,7 @@ import uuid
 import grpc
 from google.protobuf import message_factory
 
+from .channels import Channels
 from .details_pb2 import HealthRequest, HealthResponse
 from .errors import error_of
 from .v1 import (
@@ -20,18 +21,6 @@ SERVICES = [module.DESCRIPTOR.services_by_name[name] for module, name in (
 HEALTH = "/grpc.health.v1.Health/Check"
 SERVING = 1
 
-OPTIONS = [
-    ("grpc.enable_retries", 0),  # gRPC's own know nothing of reasons
-    ("grpc.max_send_message_length", 21 << 20),
-    ("grpc.max_receive_message_length", 32 << 20),
-    ("grpc.keepalive_time_ms", 20000),  # finds a dead connection before the next traveller does
-    ("grpc.keepalive_timeout_ms", 5000),
-    ("grpc.keepalive_permit_without_calls", 1),
-    ("grpc.http2.max_pings_without_data", 0),
-    ("grpc.initial_reconnect_backoff_ms", 200),
-    ("grpc.max_reconnect_backoff_ms", 2000),
-]
-
 
 class Client:
     """Every call of the service is a method: `client.Verify(purpose=..., gallery=..., subject_id=..., probe=...)`.
@@ -44,13 +33,13 @@ class Client:
 
     A method takes the fields of its request, or the request itself, and returns the response. It raises
     biomatch.Error when nothing was decided. Threads may share a client; make one for the whole process.
+    The three files are read again when they change.
     """
 
     def __init__(self, targets, ca, cert, key, one_try=5.0, all_tries=15.0):
-        credentials = grpc.ssl_channel_credentials(_read(ca), _read(key), _read(cert))
-        targets = targets.split(",") if isinstance(targets, str) else targets
-        self._channels = [grpc.secure_channel(target, credentials, OPTIONS) for target in targets]
-        self._chosen = {}  # the channel that serves, by gRPC service
+        self._targets = targets.split(",") if isinstance(targets, str) else list(targets)
+        self._channels = Channels(self._targets, (ca, key, cert))
+        self._chosen = {}  # the address that serves, by gRPC service
         self._one_try, self._all_tries = one_try, all_tries
         self._lock, self._position = threading.Lock(), 0  # the last change that an answer may have shown
         for service in SERVICES:
@@ -58,8 +47,7 @@ class Client:
                 setattr(self, method.name, _Method(self, method))
 
     def close(self):
-        for channel in self._channels:
-            channel.close()
+        self._channels.close()
 
     def __enter__(self):
         return self
@@ -70,7 +58,7 @@ class Client:
     def call(self, path, request, response):
         """Repeats the request until it is answered, cannot be answered, or the time is over."""
         end, pause = time.monotonic() + self._all_tries, 0.2
-        elsewhere = len(self._channels) > 1  # another address may answer at once
+        elsewhere = len(self._targets) > 1  # another address may answer at once
         while True:
             try:
                 return self._once(path, request, response, min(self._one_try, end - time.monotonic()))
@@ -88,13 +76,14 @@ class Client:
 
     def _once(self, path, request, response, timeout):
         service = path.split("/")[1]
-        channel = self._chosen.get(service) or self._choose(service)
+        self._channels.renew(self._all_tries)
+        target = self._chosen.get(service) or self._choose(service)
         try:
             # Another node answers once it has what this client has seen.
             seen = [("biomatch-at-least", str(self._position))]
-            answer, call = _unary(channel, path, request, response, timeout, seen)
+            answer, call = _unary(self._channels[target], path, request, response, timeout, seen)
             self._note_position(dict(call.trailing_metadata() or ()).get("biomatch-position", 0))
-            self._chosen[service] = channel
+            self._chosen[service] = target
             return answer
         except grpc.RpcError:
             self._chosen.pop(service, None)  # ask for health again before the next call
@@ -106,13 +95,13 @@ class Client:
 
     def _choose(self, service):
         """The first address whose health says that it serves."""
-        for channel in self._channels if len(self._channels) > 1 else ():
+        for target in self._targets if len(self._targets) > 1 else ():
             try:
-                if _unary(channel, HEALTH, HealthRequest(service=service), HealthResponse, 1)[0].status == SERVING:
-                    return channel
+                if _unary(self._channels[target], HEALTH, HealthRequest(service=service), HealthResponse, 1)[0].status == SERVING:
+                    return target
             except grpc.RpcError:
                 continue
-        return self._channels[0]  # whose own error then says what is wrong
+        return self._targets[0]  # whose own error then says what is wrong
 
 
 class _Method:
