@@ -8,6 +8,7 @@
 #ifndef GATEWAY_ENDPOINT_H
 #define GATEWAY_ENDPOINT_H
 
+#include <curl/curl.h>
 #include <jansson.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -29,6 +30,8 @@ struct endpoint_program {
 	/* Reads the configuration and sets the level of the log. */
 	int (*configure)(const char *path, void **options, char message[ENDPOINT_MESSAGE_LEN]);
 	void (*forget)(void *options);
+	/* Reads the certificates and keys that the options name, for --check-config. */
+	int (*check)(const void *options, char message[256]);
 	/* Begins to serve, says so in the log, and sets what systemd shows. */
 	int (*open)(const void *options, void **gateway, char message[256]);
 	int (*reload)(void *gateway, char message[256]); /* NULL: SIGHUP is ignored */
@@ -60,6 +63,8 @@ struct endpoint_method {
 /* As biomatch_client_open; what is wrong is in the log. */
 int endpoint_connect(const struct endpoint_service *service,
 		     struct biomatch_client **out) BM_MUST_CHECK;
+/* Whether its certificate, private key and CA can be used; nothing is sent. */
+int endpoint_check(const struct endpoint_service *service, char message[256]) BM_MUST_CHECK;
 /* Sets a text field where the message has one of this name that is not set yet. */
 void endpoint_set(ProtobufCMessage *request, const char *name, const char *text);
 /* The name of a biomatch.v1.Reason, as in "NO_FACE". */
@@ -80,5 +85,8 @@ int endpoint_addresses_open(const char *list, const char *option, struct endpoin
 			    char message[256]) BM_MUST_CHECK;
 bool endpoint_addresses_allow(const struct endpoint_addresses *addresses, const char *address);
 void endpoint_addresses_close(struct endpoint_addresses *addresses);
+
+/* Trusts only the CAs in this file, read for each connection; with NULL, those of the system. */
+bool endpoint_set_ca(CURL *easy, const char *ca);
 
 #endif

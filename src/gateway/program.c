@@ -126,13 +126,25 @@ static int program_serve(const struct endpoint_program *program, const void *opt
 	return EX_OK;
 }
 
+static int program_check(const struct endpoint_program *program, const void *options,
+			 const char *config)
+{
+	char message[256] = "";
+	int error = program->check(options, message);
+
+	if (error)
+		return program_fail(program, error, message);
+	printf("%s: good\n", config);
+	return EX_OK;
+}
+
 int endpoint_main(const struct endpoint_program *program, int argc, char **argv)
 {
 	char message[ENDPOINT_MESSAGE_LEN] = "";
 	struct program_arguments a = {0};
 	sigset_t signals;
 	void *options;
-	int error, status = EX_OK;
+	int error, status;
 
 	program_parse(program, argc, argv, &a);
 	program_harden(&signals);
@@ -141,7 +153,7 @@ int endpoint_main(const struct endpoint_program *program, int argc, char **argv)
 	if (error)
 		return program_fail(program, error, message);
 	if (a.check)
-		printf("%s: good\n", a.config);
+		status = program_check(program, options, a.config);
 	else
 		status = program_serve(program, options, &signals);
 	program->forget(options);

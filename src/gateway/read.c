@@ -39,11 +39,13 @@ json_t *endpoint_read_json(struct bytes text)
 int endpoint_read_time(const char *text, int64_t *seconds)
 {
 	struct tm tm = {0}, normal, zone = {0};
-	const char *rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &tm);
+	const char *rest = strptime(text, "%Y-%m-%d", &tm);
 
+	/* RFC 3339, 5.6 allows "t" and "z". */
+	rest = rest && (*rest == 'T' || *rest == 't') ? strptime(rest + 1, "%H:%M:%S", &tm) : NULL;
 	if (rest && *rest == '.')
 		rest += 1 + strspn(rest + 1, "0123456789");
-	rest = rest ? strptime(rest, "%z", &zone) : NULL;
+	rest = rest ? strptime(strcmp(rest, "z") ? rest : "Z", "%z", &zone) : NULL;
 	/* timegm would move the 31st of February into March. */
 	normal = tm;
 	*seconds = (int64_t)timegm(&normal) - zone.tm_gmtoff;

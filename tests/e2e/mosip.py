@@ -16,7 +16,12 @@ import threading
 import unittest
 import uuid
 
+from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.asymmetric import padding
+from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+
 from harness import BUILD, ROOT, WAIT, fetch, own_port, samples, wait_for
+from osia import b64, url64
 from served import POLICY, Served
 
 JARS = os.path.join(ROOT, "build/activemq/usr/share/java")
@@ -64,6 +69,16 @@ def person(picture):
     """What MOSIP shares about a person: a finger, an iris and the face."""
     return cbeff(bir("Finger", b"FIR\x00020\x00" + bytes(64)), bir("Iris", b"IIR\x00020\x00" + bytes(64)),
                  bir("Face", face(picture)))
+
+
+def seal(key, document, is_new):
+    """As MOSIP's key manager does: since 1.2.0, and before."""
+    secret, aad = os.urandom(32), os.urandom(32)
+    wrapped = key.public_key().encrypt(secret, padding.OAEP(padding.MGF1(hashes.SHA256()), hashes.SHA256(), None))
+    if is_new:
+        return url64(b"VER_R2" + bytes(32) + wrapped + b"#KEY_SPLITTER#" + aad
+                     + AESGCM(secret).encrypt(aad[:12], document, aad)).encode()
+    return b64(bytes(32) + wrapped + b"#KEY_SPLITTER#" + AESGCM(secret).encrypt(aad[:16], document, None) + aad[:16]).encode()
 
 
 class Share:
@@ -142,7 +157,7 @@ class Broker:
 
 
 class Artemis:
-    """The broker under the name of one that does not acknowledge in transactions."""
+    """ActiveMQ under the name of Artemis, behind a relay that can delay and refuse. artemis_test.py has the real one."""
 
     def __init__(self, case):
         artemis = self
@@ -219,9 +234,8 @@ class Processor:
         self.process.stdout.close()
 
 
-@unittest.skipUnless(shutil.which("java") and os.path.isdir(JARS), "needs java and build/activemq: scripts/setup tests")
-class Mosip(Served):
-    """A case with all of it."""
+class Gateway(Served):
+    """A case that brings its own share, broker and processor."""
 
     policy = POLICY + PURPOSE
     options = ""
@@ -229,10 +243,6 @@ class Mosip(Served):
     def setUp(self):
         super().setUp()
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/mosip"), "biomatch://example/hall/abis/1")
-        self.share, self.broker = Share(self), Broker(self)
-        self.write("mosip.yaml", self.mosip_configuration())
-        self.gateway = self.start_gateway()
-        self.processor = Processor(self)
 
     def mosip_configuration(self):
         return ("broker:\n  address: 127.0.0.1:%d\n"
@@ -286,3 +296,15 @@ class Mosip(Served):
         names = [c["referenceId"] for c in answer["candidateList"]["candidates"]]
         self.assertEqual(answer["candidateList"]["count"], str(len(names)))
         return names
+
+
+@unittest.skipUnless(shutil.which("java") and os.path.isdir(JARS), "needs java and build/activemq: scripts/setup tests")
+class Mosip(Gateway):
+    """A case with all of it."""
+
+    def setUp(self):
+        super().setUp()
+        self.share, self.broker = Share(self), Broker(self)
+        self.write("mosip.yaml", self.mosip_configuration())
+        self.gateway = self.start_gateway()
+        self.processor = Processor(self)

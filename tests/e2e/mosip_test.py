@@ -1,18 +1,15 @@
 #!/usr/bin/python3 -B
 """MOSIP's ABIS interface as its registration processor sees it: the real gateway between a real broker and the real daemon."""
 import json
-import os
 import signal
 import unittest
 
-from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import padding, rsa
-from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives.asymmetric import rsa
 
 from harness import WAIT, own_port, wait_for
 from messages import admin
-from mosip import FROM, TO, Artemis, Mosip, Processor, bir, cbeff, face, person
-from osia import b64, url64
+from mosip import FROM, TO, Artemis, Mosip, Processor, bir, cbeff, face, person, seal
 from served import ADMIN, png
 
 GOOD = {"returnValue": "1"}
@@ -53,6 +50,8 @@ class MosipTest(Mosip):
             return {"referenceIds": [{"referenceId": name} for name in names]}
         self.assertEqual(self.found(referenceId="again", gallery=among("other", "ada", "nobody")), ["ada"])
         self.assertEqual(self.found(referenceId="again", gallery=among("other")), [])
+        self.assertEqual(self.found(referenceId="again", gallery=among(None, "ada")), ["ada"])
+        self.assertEqual(self.found(referenceId="again", gallery=among(None)), [])
         self.assertEqual(self.found(referenceId="again", gallery=among()), ["ada"])
 
     def test_forms(self):
@@ -300,16 +299,6 @@ class ArtemisTest(Mosip):
         self.gateway.terminate()
         self.assertEqual(self.gateway.wait(WAIT), 0, self.mosip_log())
         self.artemis.confirms.set()
-
-
-def seal(key, document, is_new):
-    """As MOSIP's key manager does: since 1.2.0, and before."""
-    secret, aad = os.urandom(32), os.urandom(32)
-    wrapped = key.public_key().encrypt(secret, padding.OAEP(padding.MGF1(hashes.SHA256()), hashes.SHA256(), None))
-    if is_new:
-        return url64(b"VER_R2" + bytes(32) + wrapped + b"#KEY_SPLITTER#" + aad
-                     + AESGCM(secret).encrypt(aad[:12], document, aad)).encode()
-    return b64(bytes(32) + wrapped + b"#KEY_SPLITTER#" + AESGCM(secret).encrypt(aad[:16], document, None) + aad[:16]).encode()
 
 
 class PartnerTest(Mosip):

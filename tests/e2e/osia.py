@@ -91,7 +91,7 @@ class Answer:
 class Receiver:
     """Who is called back; answers with the statuses that it was told, then 204."""
 
-    def __init__(self, case, *statuses):
+    def __init__(self, case, *statuses, tls=None):
         self.calls, self.statuses = [], list(statuses)
         receiver = self
 
@@ -108,7 +108,9 @@ class Receiver:
                 pass
 
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        self.url = "http://127.0.0.1:%d/osia/" % self.server.server_port
+        if tls:
+            self.server.socket = tls.wrap_socket(self.server.socket, server_side=True)
+        self.url = "%s://127.0.0.1:%d/osia/" % ("https" if tls else "http", self.server.server_port)
         threading.Thread(target=self.server.serve_forever).start()
         case.addCleanup(self.server.server_close)
         case.addCleanup(self.server.shutdown)

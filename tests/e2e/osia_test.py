@@ -10,7 +10,7 @@ import threading
 import time
 import unittest
 
-from harness import WAIT, wait_for
+from harness import WAIT, run, wait_for
 from messages import common, enrolment
 from osia import Issuer, Osia, Receiver
 from served import GROUP, read
@@ -162,6 +162,42 @@ class OsiaTest(Osia):
                               (403, self.issuer.token(scope="abis.verify")), (200, self.issuer.token(
                                   aud=["other", "abis"], scope=None, scp=["abis.gallery.read"]))):
             self.assertEqual(self.ask("GET", "galleries", token=token).status, status, token)
+
+
+class PeersTest(Osia):
+    def test_key_set_of_a_provider(self):
+        """Keycloak and others also publish keys for encryption, and of types that are not used here."""
+        stranger = Issuer()
+        others = [{**stranger.jwks()["keys"][0], "use": "enc", "alg": "RSA-OAEP"},
+                  {"kty": "OKP", "kid": "edwards", "crv": "Ed25519", "x": "A" * 43}, {"kty": "AKP", "alg": "ML-DSA-44", "pub": "AA"},
+                  {"kty": "EC", "crv": "P-384", "x": "A" * 64, "y": "A" * 64}, {"kty": "oct", "k": "AAAA"}] * 8
+        self.write("jwks.json", json.dumps({"keys": others}))
+        done = run(*self.gateway.args, "--check-config")
+        self.assertEqual(done.returncode, 78)
+        self.assertIn("has no signing key", done.stderr)
+        self.issuer = Issuer()
+        self.write("jwks.json", json.dumps({"keys": others + self.issuer.jwks()["keys"]}))
+        self.assertEqual(run(*self.gateway.args, "--check-config").returncode, 0)
+        self.gateway.send_signal(signal.SIGHUP)
+        wait_for(lambda: "osia_reloaded" in self.osia_log(), "the new keys")
+        self.assertRegex(self.osia_log(), "osia_key_skipped.*edwards")
+        self.assertEqual([self.ask("GET", "galleries", token=by.token("RS256")).status for by in (self.issuer, stranger)], [200, 401])
+
+    def test_what_the_contract_allows(self):
+        unset, hashed = {"encryption": None, "integrity": []}, {"integrity": [{"scope": "$", "alg": "SHA256", "hash": "AAAA"}]}
+        profile, portrait = self.face(self.strangers[0], self.ada[0])
+        faces = [{**profile, "biometricSubType": "LEFT_PROFILE"}, {**portrait, **unset, "captureDate": "2020-05-21t12:00:00z"}]
+        made = self.ask("POST", "persons/ada/encounters/e", self.encounter(biometricData=faces, **unset))
+        self.assertEqual(made.status, 200, made.data)
+        self.assertTrue(self.ask("POST", "verify/people/ada", {"biometricData": self.face(self.ada[1])}).json["decision"])
+        for path, status in (("people/ada", 200), ("people/ada/encounters/e", 200), ("people", 400)):
+            self.assertEqual(self.ask("POST", "identify/" + path).status, status)
+        for path, body in (("persons", self.encounter(self.ada[0], **hashed)),
+                           ("verify/people/ada", {"biometricData": [portrait], **hashed}),
+                           ("verify/people/ada", {"biometricData": [{**portrait, **hashed}]})):
+            self.assertIn("integrity is not checked", self.ask("POST", path, body).json["message"])
+        listed = self.ask("GET", "galleries/people", headers={"Accept": "application/json;q=0.5, text/csv"})
+        self.assertEqual(listed.headers.get_content_type(), "text/csv")
 
 
 class CallbackTest(Osia):

@@ -25,7 +25,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	REQUIRE(copy);
 	memcpy(copy, data, size);
 	/* Nobody can guess the key. */
-	REQUIRE(sealed_open(sealed_key, copy, &len) == BM_EINVAL);
+	REQUIRE(sealed_open(&(struct sealed_keys){{sealed_key}, 1}, copy, &len) == BM_EINVAL);
 	free(copy);
 	return 0;
 }

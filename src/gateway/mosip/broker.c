@@ -20,10 +20,11 @@
 /* How long the end waits for receipts. What they do not confirm is asked and answered again. */
 #define GOODBYE_MS 10000
 /* What a request takes: Artemis counts bytes where others count messages. */
-#define REQUEST_LEN 1024
-#define CHUNK       ((size_t)64 << 10)
-#define MAX_MESSAGE ((size_t)1 << 20)
-#define BYE         "bye"
+#define REQUEST_LEN  1024
+#define CHUNK        ((size_t)64 << 10)
+#define MAX_MESSAGE  ((size_t)1 << 20)
+#define QUEUE_PREFIX "/queue/"
+#define BYE          "bye"
 
 struct broker {
 	const struct mosip_options *options;
@@ -39,7 +40,7 @@ struct broker {
 	CURL *easy;
 	curl_socket_t socket;
 	unsigned session;
-	bool has_transactions;
+	bool is_artemis;
 	size_t unconfirmed; /* answers whose receipts, and so acknowledgements, are still to come */
 	int64_t received_ns, sent_ns, beat_ns, expect_ns; /* the last two are 0 for no heartbeat */
 	uint8_t *in;
@@ -82,24 +83,33 @@ static void broker_write_connect(struct broker *broker)
 	stomp_end(broker->out, "");
 }
 
+/* Artemis would read the prefix as part of the name, and create a queue that MOSIP does not use. */
+static void broker_write_destination(struct broker *broker, const char *queue)
+{
+	if (broker->is_artemis && !strncmp(queue, QUEUE_PREFIX, strlen(QUEUE_PREFIX)))
+		queue += strlen(QUEUE_PREFIX);
+	stomp_header(broker->out, "destination", queue);
+}
+
 static void broker_write_subscribe(struct broker *broker)
 {
-	char prefetch[16], window[16];
+	char prefetch[16];
 
-	snprintf(prefetch, sizeof(prefetch), "%u", broker->options->broker.prefetch);
-	snprintf(window, sizeof(window), "%u", broker->options->broker.prefetch * REQUEST_LEN);
+	snprintf(prefetch, sizeof(prefetch), "%u",
+		 broker->options->broker.prefetch * (broker->is_artemis ? REQUEST_LEN : 1));
 	stomp_begin(broker->out, "SUBSCRIBE");
 	stomp_header(broker->out, "id", "0");
-	stomp_header(broker->out, "destination", broker->options->broker.inbound);
+	broker_write_destination(broker, broker->options->broker.inbound);
 	stomp_header(broker->out, "ack", "client-individual");
-	/* ActiveMQ: further gateways wait until this one is gone, so that requests stay in order.
-	 */
-	stomp_header(broker->out, "activemq.exclusive", "true");
-	stomp_header(broker->out, "activemq.prefetchSize", prefetch);
-	/* Artemis, RabbitMQ. */
-	stomp_header(broker->out, "subscription-type", "ANYCAST");
-	stomp_header(broker->out, "consumer-window-size", window);
-	stomp_header(broker->out, "prefetch-count", prefetch);
+	if (broker->is_artemis) {
+		stomp_header(broker->out, "subscription-type", "ANYCAST");
+		stomp_header(broker->out, "consumer-window-size", prefetch);
+	} else {
+		/* Further gateways wait until this one is gone, so that requests stay in order. */
+		stomp_header(broker->out, "activemq.exclusive", "true");
+		stomp_header(broker->out, "activemq.prefetchSize", prefetch);
+		stomp_header(broker->out, "prefetch-count", prefetch); /* RabbitMQ */
+	}
 	stomp_end(broker->out, "");
 }
 
@@ -118,13 +128,14 @@ static void broker_write_ack(struct broker *broker, const char *ack, const char 
  */
 static void broker_write_answer(struct broker *broker, const struct broker_message *message)
 {
-	const char *transaction = broker->has_transactions ? message->ack : NULL;
+	/* Artemis acknowledges at once, whatever transaction the frame names. */
+	const char *transaction = broker->is_artemis ? NULL : message->ack;
 	char length[24];
 
 	if (transaction)
 		broker_write_plain(broker, "BEGIN", "transaction", transaction);
 	stomp_begin(broker->out, "SEND");
-	stomp_header(broker->out, "destination", broker->options->broker.outbound);
+	broker_write_destination(broker, broker->options->broker.outbound);
 	stomp_header(broker->out, "destination-type", "ANYCAST");
 	stomp_header(broker->out, "persistent", "true");
 	stomp_header(broker->out, "content-type", "application/json");
@@ -210,8 +221,7 @@ static void broker_begin_session(struct broker *broker, const struct stomp_frame
 {
 	const char *server = stomp_value(frame, "server");
 
-	/* Artemis acknowledges at once, whatever transaction the frame names. */
-	broker->has_transactions = strncmp(server, "ActiveMQ-Artemis", 16) != 0;
+	broker->is_artemis = !strncmp(server, "ActiveMQ-Artemis", 16);
 	broker_read_heartbeat(broker, stomp_value(frame, "heart-beat"));
 	broker_write_subscribe(broker);
 	atomic_store(&broker->connected, true);
@@ -375,16 +385,40 @@ static CURL *broker_handle(const struct mosip_options *o)
 	    !curl_easy_setopt(easy, CURLOPT_PROXY, "") &&
 	    !curl_easy_setopt(easy, CURLOPT_SSL_ENABLE_ALPN, 0L) &&
 	    !curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) &&
-	    (!o->broker.ca || !curl_easy_setopt(easy, CURLOPT_CAINFO, o->broker.ca)))
+	    endpoint_set_ca(easy, o->broker.ca))
 		return easy;
 	curl_easy_cleanup(easy);
 	return NULL;
 }
 
+static void broker_set_password(struct broker *broker, char *password)
+{
+	if (broker->password)
+		bytes_wipe(broker->password, strlen(broker->password));
+	free(broker->password);
+	broker->password = password;
+}
+
+/* On failure the former one stays. */
+static int broker_read_password(struct broker *broker, char message[256])
+{
+	const char *path = broker->options->broker.password;
+	char *password = NULL;
+	int error =
+		path ? mosip_options_read_secret(path, "broker.password", &password, message) : 0;
+
+	if (!error)
+		broker_set_password(broker, password);
+	return error;
+}
+
 static int broker_connect(struct broker *broker)
 {
+	char message[256];
 	CURLcode result;
 
+	if (broker_read_password(broker, message))
+		log_error("mosip_reload_failed", "reason=%s", message);
 	broker->easy = broker_handle(broker->options);
 	if (!broker->easy)
 		return BM_ENOMEM;
@@ -525,9 +559,7 @@ static void *broker_run(void *ctx)
 
 static void broker_free(struct broker *broker)
 {
-	if (broker->password)
-		bytes_wipe(broker->password, strlen(broker->password));
-	free(broker->password);
+	broker_set_password(broker, NULL);
 	if (broker->in)
 		bytes_wipe(broker->in, broker->in_room);
 	free(broker->in);
@@ -551,9 +583,8 @@ int broker_open(const struct mosip_options *options, const struct broker_callbac
 	pthread_mutex_init(&broker->lock, NULL);
 	broker->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	error = broker->wake < 0 ? BM_ENOMEM : 0;
-	if (!error && options->broker.password)
-		error = mosip_options_read_secret(options->broker.password, "broker.password",
-						  &broker->password, message);
+	if (!error)
+		error = broker_read_password(broker, message);
 	/* The first message may come before the thread's creation returns. */
 	*out = broker;
 	if (!error && pthread_create(&broker->thread, NULL, broker_run, broker))

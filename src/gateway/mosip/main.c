@@ -4,6 +4,7 @@
 #include "base/version.h"
 #include "bridge.h"
 #include "gateway/endpoint.h"
+#include "share.h"
 
 static int mosip_configure(const char *path, void **out, char message[ENDPOINT_MESSAGE_LEN])
 {
@@ -20,6 +21,18 @@ static int mosip_configure(const char *path, void **out, char message[ENDPOINT_M
 static void mosip_forget(void *options)
 {
 	mosip_options_close(options);
+}
+
+static int mosip_check(const void *options, char message[256])
+{
+	const struct mosip_options *o = options;
+	struct share_access *access;
+	int error = share_access_open(o, &access, message);
+
+	if (error)
+		return error;
+	share_access_close(access);
+	return endpoint_check(&o->service, message);
 }
 
 static int mosip_open(const void *options, void **out, char message[256])
@@ -46,6 +59,7 @@ int main(int argc, char **argv)
 		.about = "Answers MOSIP's ABIS requests for biomatchd.",
 		.configure = mosip_configure,
 		.forget = mosip_forget,
+		.check = mosip_check,
 		.open = mosip_open,
 		.close = mosip_close,
 	};

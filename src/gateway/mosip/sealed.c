@@ -19,20 +19,46 @@
 #define OLD_NONCE 16u
 #define MAX_RSA   1024u
 
-int sealed_read_key(const char *path, EVP_PKEY **out, char message[256])
+void sealed_keys_deinit(struct sealed_keys *keys)
+{
+	while (keys->n)
+		EVP_PKEY_free(keys->all[--keys->n]);
+}
+
+static bool sealed_read_file(FILE *file, struct sealed_keys *out)
+{
+	EVP_PKEY *key;
+
+	while ((key = PEM_read_PrivateKey(file, NULL, pem_no_pass_phrase, NULL))) {
+		if (out->n == SEALED_MAX_KEYS || !EVP_PKEY_is_a(key, "RSA") ||
+		    EVP_PKEY_get_size(key) > (int)MAX_RSA) {
+			EVP_PKEY_free(key);
+			return false;
+		}
+		out->all[out->n++] = key;
+	}
+	return out->n > 0;
+}
+
+int sealed_keys_read(struct sealed_keys *keys, const char *path, char message[256])
 {
 	FILE *file = fopen(path, "re");
+	struct sealed_keys fresh = {0};
+	bool ok = file && sealed_read_file(file, &fresh);
 
-	*out = file ? PEM_read_PrivateKey(file, NULL, pem_no_pass_phrase, NULL) : NULL;
 	if (file)
 		fclose(file);
 	ERR_clear_error();
-	if (*out && EVP_PKEY_is_a(*out, "RSA") && EVP_PKEY_get_size(*out) <= (int)MAX_RSA)
+	if (ok) {
+		sealed_keys_deinit(keys);
+		*keys = fresh;
 		return 0;
-	EVP_PKEY_free(*out);
-	*out = NULL;
+	}
+	sealed_keys_deinit(&fresh);
 	snprintf(message, 256,
-		 "datashare.key: %.150s has no private RSA key in PEM without a pass phrase", path);
+		 "datashare.key: %.150s must have 1 to %u private RSA keys in PEM without a pass "
+		 "phrase",
+		 path, SEALED_MAX_KEYS);
 	return BM_ECONF;
 }
 
@@ -83,6 +109,20 @@ static bool sealed_open_key(EVP_PKEY *rsa, struct bytes sealed, uint8_t key[MAX_
 	return ok;
 }
 
+/* The sealed AES key is at the end of the head. */
+static bool sealed_find_key(const struct sealed_keys *keys, struct bytes head, uint8_t key[MAX_RSA])
+{
+	for (size_t i = 0; i < keys->n; i++) {
+		size_t len = (size_t)EVP_PKEY_get_size(keys->all[i]);
+
+		if (len <= head.len &&
+		    sealed_open_key(keys->all[i], (struct bytes){head.data + head.len - len, len},
+				    key))
+			return true;
+	}
+	return false;
+}
+
 /* How a document is encrypted: the cipher's text with its tag behind it. */
 struct sealed_document {
 	struct bytes aad, nonce, text;
@@ -126,9 +166,8 @@ static bool sealed_open_document(const uint8_t key[32], const struct sealed_docu
 	return ok;
 }
 
-int sealed_open(EVP_PKEY *rsa, uint8_t *data, size_t *len)
+int sealed_open(const struct sealed_keys *keys, uint8_t *data, size_t *len)
 {
-	size_t rsa_len = (size_t)EVP_PKEY_get_size(rsa);
 	struct sealed_document document;
 	uint8_t key[MAX_RSA];
 	const uint8_t *split;
@@ -139,14 +178,13 @@ int sealed_open(EVP_PKEY *rsa, uint8_t *data, size_t *len)
 	if (error)
 		return error;
 	split = memmem(data, *len, SPLITTER, strlen(SPLITTER));
-	if (!split || (size_t)(split - data) < rsa_len)
+	if (!split || (size_t)(split - data) < strlen(VERSION))
 		return BM_EINVAL;
 	head = (struct bytes){data, (size_t)(split - data)};
 	split += strlen(SPLITTER);
 	body = (struct bytes){split, *len - (size_t)(split - data)};
 	ok = sealed_read_document(body, !memcmp(head.data, VERSION, strlen(VERSION)), &document) &&
-	     sealed_open_key(rsa, (struct bytes){head.data + head.len - rsa_len, rsa_len}, key) &&
-	     sealed_open_document(key, &document, len);
+	     sealed_find_key(keys, head, key) && sealed_open_document(key, &document, len);
 	if (ok)
 		memmove(data, document.text.data, *len);
 	bytes_wipe(key, sizeof(key));

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/stamp.h"
 #include "sealed.h"
 
 #define FIRST_ROOM ((size_t)64 << 10)
@@ -11,21 +12,28 @@
 struct share_access {
 	const struct mosip_options *options;
 	struct endpoint_addresses *allowed;
-	EVP_PKEY *key; /* NULL where documents are not encrypted */
-	char *login;   /* what is sent to log in; NULL for no login */
 };
 
 struct share {
 	const struct share_access *access;
 	CURL *easy;
 	struct curl_slist *headers; /* of a login */
+	struct sealed_keys keys;    /* none where documents are not encrypted */
+	uint64_t keys_stamp;
 	uint8_t *data;
 	size_t len, room;
 };
 
-static int share_write_login(struct share_access *access, char message[256])
+static void share_free_secret(char *text)
 {
-	const struct mosip_options *o = access->options;
+	if (text)
+		bytes_wipe(text, strlen(text));
+	free(text);
+}
+
+/* The secret is read for each login, since it may have been renewed. */
+static int share_write_login(const struct mosip_options *o, char **out, char message[256])
+{
 	json_t *body;
 	char *secret;
 	int error = mosip_options_read_secret(o->datashare.secret, "datashare.secret", &secret,
@@ -36,11 +44,23 @@ static int share_write_login(struct share_access *access, char message[256])
 	body = json_pack("{s:s, s:{}, s:{s:s, s:s, s:s}, s:s, s:s}", "id", "", "metadata",
 			 "request", "appId", o->datashare.app, "clientId", o->datashare.client,
 			 "secretKey", secret, "requesttime", "", "version", "");
-	access->login = body ? json_dumps(body, JSON_COMPACT) : NULL;
+	*out = body ? json_dumps(body, JSON_COMPACT) : NULL;
 	json_decref(body);
-	bytes_wipe(secret, strlen(secret));
-	free(secret);
-	return access->login ? 0 : BM_ENOMEM;
+	share_free_secret(secret);
+	return *out ? 0 : BM_ENOMEM;
+}
+
+static int share_check_files(const struct mosip_options *o, char message[256])
+{
+	struct sealed_keys keys = {0};
+	char *login = NULL;
+	int error = o->datashare.key ? sealed_keys_read(&keys, o->datashare.key, message) : 0;
+
+	if (!error && o->datashare.login)
+		error = share_write_login(o, &login, message);
+	share_free_secret(login);
+	sealed_keys_deinit(&keys);
+	return error;
 }
 
 int share_access_open(const struct mosip_options *options, struct share_access **out,
@@ -54,10 +74,8 @@ int share_access_open(const struct mosip_options *options, struct share_access *
 		error = endpoint_addresses_open(options->datashare.allow, "datashare.allow",
 						&access->allowed, message);
 	}
-	if (!error && options->datashare.key)
-		error = sealed_read_key(options->datashare.key, &access->key, message);
-	if (!error && options->datashare.login)
-		error = share_write_login(access, message);
+	if (!error)
+		error = share_check_files(options, message);
 	if (error && access)
 		share_access_close(access);
 	else
@@ -69,10 +87,6 @@ void share_access_close(struct share_access *access)
 {
 	if (access->allowed)
 		endpoint_addresses_close(access->allowed);
-	EVP_PKEY_free(access->key);
-	if (access->login)
-		bytes_wipe(access->login, strlen(access->login));
-	free(access->login);
 	free(access);
 }
 
@@ -112,6 +126,20 @@ static size_t share_receive(const char *data, size_t size, size_t n, void *ctx)
 	return size * n;
 }
 
+static void share_renew_keys(struct share *share)
+{
+	const char *path = share->access->options->datashare.key;
+	const uint64_t stamp = stamp_of_path(path);
+	char message[256];
+
+	if (stamp == share->keys_stamp)
+		return;
+	if (sealed_keys_read(&share->keys, path, message))
+		log_error("mosip_reload_failed", "reason=%s", message);
+	else
+		share->keys_stamp = stamp;
+}
+
 int share_open(const struct share_access *access, struct share **out)
 {
 	const struct mosip_options *o = access->options;
@@ -120,6 +148,7 @@ int share_open(const struct share_access *access, struct share **out)
 	if (!share)
 		return BM_ENOMEM;
 	share->access = access;
+	share_renew_keys(share);
 	share->easy = curl_easy_init();
 	share->headers = curl_slist_append(NULL, "Content-Type: application/json");
 	*out = share;
@@ -134,7 +163,7 @@ int share_open(const struct share_access *access, struct share **out)
 	    !curl_easy_setopt(share->easy, CURLOPT_PROTOCOLS_STR, "http,https") &&
 	    !curl_easy_setopt(share->easy, CURLOPT_PROXY, "") &&
 	    !curl_easy_setopt(share->easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) &&
-	    (!o->datashare.ca || !curl_easy_setopt(share->easy, CURLOPT_CAINFO, o->datashare.ca)))
+	    endpoint_set_ca(share->easy, o->datashare.ca))
 		return 0;
 	share_close(share);
 	return BM_ENOMEM;
@@ -188,12 +217,27 @@ static enum failure share_load(struct share *share, const char *url, bool *wants
 	return *share->data == '{' ? share_read_errors(share, wants_login) : FAILURE_NONE;
 }
 
+static enum failure share_log_in(struct share *share)
+{
+	const struct mosip_options *o = share->access->options;
+	char message[256] = "out of memory", *login;
+	enum failure failure;
+	long status;
+
+	if (share_write_login(o, &login, message)) {
+		log_error("mosip_reload_failed", "reason=%s", message);
+		return FAILURE_FETCH;
+	}
+	failure = share_send(share, o->datashare.login, login, &status);
+	share_free_secret(login);
+	return failure;
+}
+
 static enum failure share_get(struct share *share, const char *url)
 {
 	const struct share_access *access = share->access;
 	enum failure failure;
 	bool wants_login;
-	long status;
 
 	if (!endpoint_addresses_allow(access->allowed, url)) {
 		log_warning("mosip_share_denied", "option=datashare.allow");
@@ -201,8 +245,7 @@ static enum failure share_get(struct share *share, const char *url)
 	}
 	failure = share_load(share, url, &wants_login);
 	/* Tokens expire. */
-	if (wants_login && access->login &&
-	    !share_send(share, access->options->datashare.login, access->login, &status))
+	if (wants_login && access->options->datashare.login && !share_log_in(share))
 		failure = share_load(share, url, &wants_login);
 	return failure;
 }
@@ -214,8 +257,9 @@ enum failure share_fetch(struct share *share, const char *url, struct document_p
 
 	if (failure)
 		return failure;
-	if (*share->data != '<' && share->access->key &&
-	    sealed_open(share->access->key, share->data, &share->len)) {
+	share_renew_keys(share);
+	if (*share->data != '<' && share->keys.n &&
+	    sealed_open(&share->keys, share->data, &share->len)) {
 		log_warning("mosip_share_sealed", "option=datashare.key");
 		return FAILURE_FETCH;
 	}
@@ -232,6 +276,7 @@ enum failure share_fetch(struct share *share, const char *url, struct document_p
 void share_close(struct share *share)
 {
 	curl_easy_cleanup(share->easy);
+	sealed_keys_deinit(&share->keys);
 	curl_slist_free_all(share->headers);
 	if (share->data)
 		bytes_wipe(share->data, share->room);

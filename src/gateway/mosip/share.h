@@ -13,7 +13,7 @@
 struct share;
 struct share_access;
 
-/* What all threads use: the addresses that may be asked, and the partner's key. */
+/* What all threads use: the addresses that may be asked. Also checks the key and the secret. */
 int share_access_open(const struct mosip_options *options, struct share_access **out,
 		      char message[256]) BM_MUST_CHECK;
 void share_access_close(struct share_access *access);

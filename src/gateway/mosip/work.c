@@ -243,6 +243,9 @@ static enum failure work_read_gallery(const struct job *job, char **names,
 		const json_t *item = json_object_get(json_array_get(list, i), "referenceId");
 		const char *name = json_string_value(item);
 
+		/* MOSIP lists a demographic match that has no biometric data as null. */
+		if (json_is_null(item))
+			continue;
 		if (!name || !*name)
 			return FAILURE_STRUCTURE;
 		names[out->n_subject_ids++] = (char *)(uintptr_t)name;
@@ -338,7 +341,10 @@ static enum failure work_identify(struct worker *worker, struct job *job)
 	char **names = calloc(json_array_size(list) + 1, sizeof(*names));
 	enum failure failure = names ? work_read_gallery(job, names, &filter) : FAILURE_INTERNAL;
 
-	if (!failure)
+	/* An empty filter would search everybody. */
+	if (!failure && json_array_size(list) && !filter.n_subject_ids)
+		failure = work_list_candidates(job, NULL, 0);
+	else if (!failure)
 		failure = *job->reference_id ? work_identify_stored(worker, job, &filter)
 					     : work_identify_face(worker, job, &filter);
 	free(names);

@@ -28,7 +28,12 @@ struct tasks;
  * What an operation has: a body, and errors that OSIA declares beside 400, 403 and 500. Those that
  * it does not declare are answered as 400.
  */
-enum operation_traits { OPERATION_BODY = 1, OPERATION_UNKNOWN = 2, OPERATION_CONFLICT = 4 };
+enum operation_traits {
+	OPERATION_BODY = 1,
+	OPERATION_UNKNOWN = 2,
+	OPERATION_CONFLICT = 4,
+	OPERATION_BODY_OPTIONAL = 8,
+};
 
 /* An operation of OSIA's interface. */
 struct operation {
@@ -104,5 +109,7 @@ int ask_read_query(struct ask *ask, const char *query);
 int ask_read_body(struct ask *ask, struct bytes body);
 /* Memory of the arena, or NULL. */
 void *ask_alloc(struct ask *ask, size_t size);
+/* Refuses an object with `encryption`, or with `integrity` unless data.other is "ignore". */
+int ask_check_protection(struct ask *ask, const json_t *object);
 
 #endif

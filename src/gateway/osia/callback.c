@@ -131,8 +131,7 @@ static CURL *transfer_handle(const struct callbacks *callbacks, struct transfer 
 	    !curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https") &&
 	    !curl_easy_setopt(easy, CURLOPT_PROXY, "") &&
 	    !curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) &&
-	    (!callbacks->options.ca ||
-	     !curl_easy_setopt(easy, CURLOPT_CAINFO, callbacks->options.ca)))
+	    endpoint_set_ca(easy, callbacks->options.ca))
 		return easy;
 	curl_easy_cleanup(easy);
 	return NULL;

@@ -66,12 +66,10 @@ static int enrol_check_other(struct ask *ask)
 {
 	static const char *const known[] = {"encounterId",   "status",      "encounterType",
 					    "createdDate",   "updatedDate", "galleries",
-					    "biometricData", "integrity"};
+					    "biometricData", "integrity",   "encryption"};
 	const char *key;
 	json_t *value;
 
-	if (json_object_get(ask->body, "encryption"))
-		return enrol_refuse(ask, "encrypted encounters cannot be read");
 	if (ask->options->ignore_other)
 		return 0;
 	json_object_foreach(ask->body, key, value)

@@ -64,11 +64,12 @@ static int face_read_template(struct ask *ask, const json_t *item, const char *t
 static int face_read_item(struct ask *ask, const json_t *item, Biomatch__V1__Frame *frame)
 {
 	const char *picture = face_text(item, "image"), *made = face_text(item, "template");
+	int status = ask_check_protection(ask, item);
 	Biomatch__V1__Image *image;
 
 	biomatch__v1__frame__init(frame);
-	if (json_object_get(item, "encryption"))
-		return face_refuse(ask, "encrypted biometric data cannot be read");
+	if (status)
+		return status;
 	if (!picture && made)
 		return face_read_template(ask, item, made, frame);
 	if (!picture)
@@ -138,11 +139,37 @@ static int face_judge(struct ask *ask, const json_t *item, bool *is_face)
 	return face_refuse(ask, "only biometric data of type FACE is accepted here");
 }
 
+static bool face_says(const json_t *item, const char *name, const char *value)
+{
+	const char *text = face_text(item, name);
+
+	return text && !strcmp(text, value);
+}
+
+static bool face_is_profile(const json_t *item)
+{
+	return face_says(item, "biometricSubType", "LEFT_PROFILE") ||
+	       face_says(item, "biometricSubType", "RIGHT_PROFILE");
+}
+
+/* Beside a portrait, profiles are not frames of the same capture, and are left out. */
+static bool face_has_portrait(const json_t *list)
+{
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		const json_t *item = json_array_get(list, i);
+
+		if (face_says(item, "biometricType", "FACE") && !face_is_profile(item))
+			return true;
+	}
+	return false;
+}
+
 int face_read(struct ask *ask, const json_t *list, Biomatch__V1__Probe **probe,
 	      Google__Protobuf__Timestamp **captured)
 {
 	Biomatch__V1__Frame **frames = ask_alloc(ask, MAX_FRAMES * sizeof(*frames));
 	Biomatch__V1__Probe *made = ask_alloc(ask, sizeof(*made));
+	const bool has_portrait = face_has_portrait(list);
 	size_t n = 0;
 	int status = 0;
 
@@ -158,7 +185,7 @@ int face_read(struct ask *ask, const json_t *list, Biomatch__V1__Probe **probe,
 		bool is_face = false;
 
 		status = face_judge(ask, item, &is_face);
-		if (status || !is_face)
+		if (status || !is_face || (has_portrait && face_is_profile(item)))
 			continue;
 		if (n == MAX_FRAMES)
 			return face_refuse(ask, "at most five faces of one capture are accepted");

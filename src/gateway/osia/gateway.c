@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "accept.h"
 #include "ask.h"
 #include "base/clock.h"
 #include "base/log.h"
@@ -12,6 +13,7 @@
 #include "callback.h"
 #include "gateway/endpoint.h"
 #include "http.h"
+#include "identity.h"
 #include "operations.h"
 #include "tally.h"
 #include "tasks.h"
@@ -237,7 +239,7 @@ static void gateway_handle(void *ctx, struct http_request *request)
 	ask->options = gateway->options;
 	ask->http = request;
 	ask->tasks = gateway->tasks;
-	ask->wants_csv = !strncmp(request->accept, "text/csv", 8);
+	ask->wants_csv = accept_prefers_csv(request->accept);
 	status = gateway_read(gateway, ask);
 	if (status) {
 		gateway_answer(ask, status);
@@ -363,15 +365,12 @@ uint16_t gateway_ops_port(const struct gateway *gateway)
 	return console_port(gateway->console);
 }
 
-int gateway_reload(struct gateway *gateway, char message[256])
+static int gateway_reload_keys(struct gateway *gateway, char message[256])
 {
 	const struct osia_options *o = gateway->options;
 	struct token_keys *fresh, *old;
-	int error = http_reload(gateway->http, message);
+	int error = token_open(o->token.jwks, o->token.issuer, o->token.audience, &fresh, message);
 
-	if (!error)
-		error = token_open(o->token.jwks, o->token.issuer, o->token.audience, &fresh,
-				   message);
 	if (error)
 		return error;
 	pthread_mutex_lock(&gateway->lock);
@@ -380,6 +379,33 @@ int gateway_reload(struct gateway *gateway, char message[256])
 	pthread_mutex_unlock(&gateway->lock);
 	token_close(old);
 	return 0;
+}
+
+/* One bad file does not hold back the others. The message is about the last that is bad. */
+int gateway_reload(struct gateway *gateway, char message[256])
+{
+	int service = endpoint_check(&gateway->options->service, message);
+	int server = http_reload(gateway->http, message);
+	int keys = gateway_reload_keys(gateway, message);
+
+	return keys ? keys : server ? server : service;
+}
+
+int gateway_check(const struct osia_options *o, char message[256])
+{
+	struct token_keys *keys;
+	SSL_CTX *tls;
+	int error = token_open(o->token.jwks, o->token.issuer, o->token.audience, &keys, message);
+
+	if (error)
+		return error;
+	token_close(keys);
+	error = identity_open(o->server.certificate, o->server.private_key, o->server.client_ca,
+			      &tls, message);
+	if (error)
+		return error;
+	SSL_CTX_free(tls);
+	return endpoint_check(&o->service, message);
 }
 
 void gateway_close(struct gateway *gateway)

@@ -15,6 +15,8 @@
 
 struct gateway;
 
+/* Reads the certificates and keys as a start would. */
+int gateway_check(const struct osia_options *o, char message[256]) BM_MUST_CHECK;
 /* The options must outlive the gateway. */
 int gateway_open(const struct osia_options *options, struct gateway **out,
 		 char message[256]) BM_MUST_CHECK;

@@ -170,11 +170,8 @@ static SSL *http_guest_new(struct http_server *server)
 static struct bufferevent *http_next_new(struct http_server *server)
 {
 	struct bufferevent *next;
-	SSL *tls;
+	SSL *tls = http_guest_new(server);
 
-	if (server->guests >= server->options.max_connections)
-		return NULL;
-	tls = http_guest_new(server);
 	if (!tls)
 		return NULL;
 	next = bufferevent_openssl_socket_new(server->base, -1, tls, BUFFEREVENT_SSL_ACCEPTING,
@@ -187,7 +184,8 @@ static struct bufferevent *http_next_new(struct http_server *server)
 /* Accepts while there is a connection's TLS ready. */
 static void http_look(struct http_server *server)
 {
-	if (!server->next && !server->is_closing)
+	if (!server->next && !server->is_closing &&
+	    server->guests < server->options.max_connections)
 		server->next = http_next_new(server);
 	for (unsigned i = 0; i < server->listening.n; i++) {
 		if (server->next && !server->is_closing)
@@ -204,13 +202,31 @@ static void http_look_again(evutil_socket_t fd, short what, void *ctx)
 	http_look(ctx);
 }
 
+/* The next connection's TLS may be from before a reload. It stays only if memory is out. */
+static void http_renew_next(struct http_server *server)
+{
+	struct bufferevent *fresh;
+	bool is_stale;
+
+	pthread_mutex_lock(&server->lock);
+	is_stale = SSL_get_SSL_CTX(bufferevent_openssl_get_ssl(server->next)) != server->tls;
+	pthread_mutex_unlock(&server->lock);
+	fresh = is_stale ? http_next_new(server) : NULL;
+	if (!fresh)
+		return;
+	bufferevent_free(server->next);
+	server->next = fresh;
+}
+
 /* evhttp has accepted a connection; it is served by what this returns. */
 static struct bufferevent *http_take_next(struct event_base *base, void *ctx)
 {
 	struct http_server *server = ctx;
-	struct bufferevent *next = server->next;
+	struct bufferevent *next;
 
 	(void)base;
+	http_renew_next(server);
+	next = server->next;
 	server->next = NULL;
 	http_guest_limit(SSL_get_ex_data(bufferevent_openssl_get_ssl(next), http_guest_index));
 	http_look(server);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/anchor.h"
 #include "base/pem.h"
 
 static int identity_fail(const char *what, const char *file, char message[256])
@@ -25,7 +26,8 @@ static int identity_load(SSL_CTX *tls, const char *certificate, const char *priv
 	SSL_CTX_set_default_passwd_cb(tls, pem_no_pass_phrase);
 	if (SSL_CTX_use_certificate_chain_file(tls, certificate) != 1)
 		return identity_fail("cannot read the certificate", certificate, message);
-	if (SSL_CTX_use_PrivateKey_file(tls, private_key, SSL_FILETYPE_PEM) != 1)
+	if (SSL_CTX_use_PrivateKey_file(tls, private_key, SSL_FILETYPE_PEM) != 1 ||
+	    SSL_CTX_check_private_key(tls) != 1)
 		return identity_fail("cannot use the private key", private_key, message);
 	if (!client_ca)
 		return 0;
@@ -35,7 +37,8 @@ static int identity_load(SSL_CTX *tls, const char *certificate, const char *priv
 		return identity_fail("cannot read the CA", client_ca, message);
 	}
 	SSL_CTX_set_client_CA_list(tls, names);
-	SSL_CTX_set_verify(tls, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+	SSL_CTX_set_verify(tls, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
+			   anchor_allow_issuing_ca);
 	return 0;
 }
 

@@ -23,6 +23,11 @@ static void osia_forget(void *options)
 	options_close(options);
 }
 
+static int osia_check(const void *options, char message[256])
+{
+	return gateway_check(options, message);
+}
+
 static int osia_open(const void *options, void **out, char message[256])
 {
 	struct gateway *gateway;
@@ -54,6 +59,7 @@ int main(int argc, char **argv)
 		.about = "Answers OSIA's ABIS interface for biomatchd.",
 		.configure = osia_configure,
 		.forget = osia_forget,
+		.check = osia_check,
 		.open = osia_open,
 		.reload = osia_reload,
 		.close = osia_close,

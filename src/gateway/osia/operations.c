@@ -5,6 +5,7 @@
 #define WRITE    "abis.encounter.write"
 #define READ     "abis.encounter.read"
 #define BODY     OPERATION_BODY
+#define FILTER   (OPERATION_BODY | OPERATION_BODY_OPTIONAL)
 #define UNKNOWN  OPERATION_UNKNOWN
 #define CONFLICT OPERATION_CONFLICT
 
@@ -32,10 +33,10 @@ const struct operation operation_table[OPERATIONS] = {
 	{"identify", "POST", "/v1/identify/{galleryId}", "abis.identify", search_identify,
 	 BODY | UNKNOWN},
 	{"identifyFromId", "POST", "/v1/identify/{galleryId}/{personId}", "abis.identify",
-	 search_identify_person, BODY | UNKNOWN},
+	 search_identify_person, FILTER | UNKNOWN},
 	{"identifyFromEncounterId", "POST",
 	 "/v1/identify/{galleryId}/{personId}/encounters/{encounterId}", "abis.identify",
-	 search_identify_encounter, BODY | UNKNOWN},
+	 search_identify_encounter, FILTER | UNKNOWN},
 	{"verifyFromId", "POST", "/v1/verify/{galleryId}/{personId}", "abis.verify", search_verify,
 	 BODY | UNKNOWN},
 	{"verifyFromBio", "POST", "/v1/verify", "abis.verify", search_compare, BODY},

@@ -63,10 +63,32 @@ int ask_read_query(struct ask *ask, const char *query)
 	return status;
 }
 
+/* Generated clients send null or an empty list for what was not set. */
+static bool read_is_set(const json_t *object, const char *name)
+{
+	const json_t *value = json_object_get(object, name);
+
+	return value && !json_is_null(value) && (!json_is_array(value) || json_array_size(value));
+}
+
+int ask_check_protection(struct ask *ask, const json_t *object)
+{
+	if (read_is_set(object, "encryption"))
+		return read_refuse(ask,
+				   "encrypted data cannot be read; send it without encryption");
+	if (read_is_set(object, "integrity") && !ask->options->ignore_other)
+		return read_refuse(ask, "integrity is not checked here; send the data without it, "
+					"or set data.other to ignore");
+	return 0;
+}
+
 int ask_read_body(struct ask *ask, struct bytes body)
 {
+	if (!body.len && ask->operation->traits & OPERATION_BODY_OPTIONAL)
+		body = bytes_of_text("{}");
 	ask->body = endpoint_read_json(body);
-	return ask->body ? 0
-			 : read_refuse(ask, "the body is not a JSON object or list, or has too "
-					    "many values");
+	if (!ask->body)
+		return read_refuse(ask,
+				   "the body is not a JSON object or list, or has too many values");
+	return ask_check_protection(ask, ask->body);
 }

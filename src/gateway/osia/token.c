@@ -8,11 +8,13 @@
 #include <strings.h>
 
 #include "base/bytes.h"
+#include "base/log.h"
 
 #define MAX_KEYS 32
 /* By how much this clock and the issuer's may differ. */
-#define LEEWAY_S 30
-#define RSA_BITS 2048
+#define LEEWAY_S   30
+#define RSA_BITS   2048
+#define USABLE_KEY "signing key of RSA with 2048 bits or more, or of EC on P-256"
 
 struct token_keys {
 	cjose_jwk_t *keys[MAX_KEYS];
@@ -43,25 +45,40 @@ static const char *token_algorithm(const cjose_jwk_t *key)
 	}
 }
 
-static int token_add_key(struct token_keys *keys, const json_t *from, const char *path,
-			 char message[256])
+/* NULL for a key that verifies no token here. */
+static cjose_jwk_t *token_import_key(const json_t *from)
 {
-	char *text = json_dumps(from, JSON_COMPACT);
-	cjose_err error = {0};
+	const char *use = json_string_value(json_object_get(from, "use"));
+	char *text = !use || !strcmp(use, "sig") ? json_dumps(from, JSON_COMPACT) : NULL;
+	cjose_err error;
 	cjose_jwk_t *key;
 
 	if (!text)
-		return token_fail(path, "a key is not an object", message);
+		return NULL;
 	key = cjose_jwk_import(text, strlen(text), &error);
 	bytes_wipe(text, strlen(text));
 	free(text);
-	if (!key)
-		return token_fail(path, error.message ? error.message : "a key is not valid",
-				  message);
-	if (!token_algorithm(key)) {
+	if (!key || token_algorithm(key))
+		return key;
+	cjose_jwk_release(key);
+	return NULL;
+}
+
+/* Providers publish keys of other types and for encryption, too; RFC 7517, 5 says to skip them. */
+static int token_add_key(struct token_keys *keys, const json_t *from, const char *path,
+			 char message[256])
+{
+	const char *id = json_string_value(json_object_get(from, "kid"));
+	cjose_jwk_t *key = token_import_key(from);
+
+	if (!key) {
+		log_notice("osia_key_skipped", "kid=%.64s hint=%s", id ? id : "",
+			   "not a " USABLE_KEY);
+		return 0;
+	}
+	if (keys->n == MAX_KEYS) {
 		cjose_jwk_release(key);
-		return token_fail(path, "a key is neither RSA of 2048 bits nor EC on P-256",
-				  message);
+		return token_fail(path, "has more than 32 signing keys; remove old ones", message);
 	}
 	keys->keys[keys->n++] = key;
 	return 0;
@@ -77,10 +94,10 @@ static int token_read_keys(struct token_keys *keys, const char *path, char messa
 
 	if (!set)
 		error = token_fail(path, where.text, message);
-	else if (!n || n > MAX_KEYS)
-		error = token_fail(path, "\"keys\" is not a list of 1 to 32 keys", message);
 	for (size_t i = 0; !error && i < n; i++)
 		error = token_add_key(keys, json_array_get(list, i), path, message);
+	if (!error && !keys->n)
+		error = token_fail(path, "\"keys\" has no " USABLE_KEY, message);
 	json_decref(set);
 	return error;
 }
