@@ -60,11 +60,13 @@
 #                    refused (TARGET_UNSUPPORTED) once the galleries have outgrown the calibration. Needs target_fpir.
 #                    From 1 to 1000000000000. For identify, enrol, identify_stored and duplicates. Required by identify,
 #                    identify_stored and duplicates.
-#   calibration      What turns target_fpir into a threshold. pack: the model pack's calibration, for galleries of some
-#                    20,000 references. gallery: what `biomatch calibrate --gallery` has measured on the gallery, for
-#                    any size; one that was never measured is searched by the pack's. extrapolated: the same, and a
-#                    target down to a hundredth of what was measured is extrapolated. See docs/search.md. One of pack,
-#                    gallery, extrapolated. Default: pack. For identify, enrol, identify_stored and duplicates.
+#   calibration      What turns the targets into thresholds. pack: the model pack's calibration, for searches of some
+#                    20,000 references. gallery: the service's own people. Comparisons become as much stricter as the
+#                    strangers of the gallery need (docs/accuracy.md). Searches go by what `biomatch calibrate
+#                    --gallery` has measured, for any size; a gallery that was never measured is searched by the pack's.
+#                    extrapolated: the same, and a target_fpir down to a hundredth of what was measured is extrapolated.
+#                    See docs/search.md. One of pack, gallery, extrapolated. Default: pack. For verify, compare,
+#                    identify, enrol, verify_document, identify_stored and duplicates.
 #   max_candidates   The longest list of candidates. Needs target_fpir. From 1 to 256. For identify, enrol,
 #                    identify_stored and duplicates. Required by identify, identify_stored and duplicates.
 #   max_frames       Frames that one probe may have. The target rates hold for all frames of a probe together. Compare

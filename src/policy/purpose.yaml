@@ -79,12 +79,13 @@ calibration:
   words: calibration
   kind: choice
   choices: [pack, gallery, extrapolated]
-  for: searches
+  for: [compares, searches]
   text: >-
-    What turns target_fpir into a threshold. pack: the model pack's calibration, for galleries of some 20,000
-    references. gallery: what `biomatch calibrate --gallery` has measured on the gallery, for any size; one that was
-    never measured is searched by the pack's. extrapolated: the same, and a target down to a hundredth of what was
-    measured is extrapolated. See docs/search.md.
+    What turns the targets into thresholds. pack: the model pack's calibration, for searches of some 20,000
+    references. gallery: the service's own people. Comparisons become as much stricter as the strangers of the
+    gallery need (docs/accuracy.md). Searches go by what `biomatch calibrate --gallery` has measured, for any size;
+    a gallery that was never measured is searched by the pack's. extrapolated: the same, and a target_fpir down to a
+    hundredth of what was measured is extrapolated. See docs/search.md.
 max_candidates:
   words: most candidates
   kind: count
