@@ -128,12 +128,16 @@ class Outages(Revocable):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.enrol("ada")
 
-    def gates_see(self, gate: str = "lane") -> str:
+    def gates_see(self, gate: str = "lane", seconds: int = 5) -> str:
         """The reason for which a traveller is not verified, or nothing."""
-        done = self.cli(gate, "verify", "people", "ada", PEOPLE + "/ada/02.jpg", "--purpose=gate", "--timeout=5s", "--json")
+        done = self.cli(gate, "verify", "people", "ada", PEOPLE + "/ada/02.jpg", "--purpose=gate", "--timeout=%ds" % seconds, "--json")
         error = json.loads(done.stdout).get("error")
         # At the deadline, the service may answer with a reason, or the client end the call without one.
         return error.get("reason") or error["status"].removesuffix("_EXCEEDED") if error else ""
+
+    def patient_gates_see(self) -> str:
+        """Where they are to verify, a busy machine must not decide whether they do."""
+        return self.gates_see(seconds=60)
 
     def is_healthy(self) -> bool | None:
         """By the health service, which clients ask, and by the page that balancers read: both say the same."""
@@ -159,11 +163,11 @@ class Outages(Revocable):
         case.make(self)
         try:
             self.expect(self.operators_see, case.operators, iter([2] * (PROMISED // 2)) if case.gates else itertools.repeat(STEP))
-            self.expect(self.gates_see, case.gates, iter(()))
+            self.expect(self.gates_see if case.gates else self.patient_gates_see, case.gates, iter(()))
             self.expect(self.is_healthy, not case.gates, iter(()))
         finally:
             case.heal(self)
-        self.expect(self.gates_see, "", iter(()))
+        self.expect(self.patient_gates_see, "", iter(()))
         self.expect(self.operators_see, (), itertools.repeat(STEP))
 
     def play_all(self, table: Table) -> None:
