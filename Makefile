@@ -92,7 +92,7 @@ GEN_C    := $(patsubst %.proto,$(GEN)/%.pb-c.c,$(PROTOS) $(GOOGLE))
 GEN_OBJ  := $(patsubst $(GEN)/%.c,$B/obj/gen/%.o,$(GEN_C))
 
 .PHONY: FORCE all help analyse check compile_commands.json setup demo demo-cluster test test-threads test-crash test-cluster test-memory test-reload test-search unit e2e lint layers format clean install uninstall install-dev deb test-deb test-operate image test-image test-arm64 reproducible check-format \
-        clients bench bench-attack bench-face bench-serve bench-start bench-worker bench-writer bench-fleet bench-grpc bench-product soak accuracy crowds sbom generated api released
+        clients accuracy crowds sbom generated api released
 .DELETE_ON_ERROR:
 .SECONDARY:
 

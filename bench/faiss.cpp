@@ -8,7 +8,6 @@
 #include <faiss/IndexHNSW.h>
 #include <faiss/IndexIVFFlat.h>
 #include <faiss/IndexScalarQuantizer.h>
-#include <faiss/impl/AuxIndexStructures.h>
 #include <faiss/utils/distances.h>
 #include <omp.h>
 
@@ -92,15 +91,4 @@ void peer_search(struct peer *peer, const float *probes, size_t m, size_t k, flo
 {
 	peer->index->search(static_cast<faiss::Index::idx_t>(m), probes,
 			    static_cast<faiss::Index::idx_t>(k), scores, ids);
-}
-
-void peer_range(struct peer *peer, const float *probes, size_t m, float threshold,
-		void (*found)(void *ctx, size_t probe, int64_t id, float score), void *ctx)
-{
-	faiss::RangeSearchResult result(m);
-
-	peer->index->range_search(static_cast<faiss::Index::idx_t>(m), probes, threshold, &result);
-	for (size_t p = 0; p < m; p++)
-		for (size_t i = result.lims[p]; i < result.lims[p + 1]; i++)
-			found(ctx, p, result.labels[i], result.distances[i]);
 }

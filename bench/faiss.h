@@ -23,10 +23,6 @@ void peer_use_threads(unsigned threads);
 void peer_search(struct peer *peer, const float *probes, size_t m, size_t k, float *scores,
 		 int64_t *ids);
 
-/* Calls found for each row whose score with one of m probes is above the threshold. */
-void peer_range(struct peer *peer, const float *probes, size_t m, float threshold,
-		void (*found)(void *ctx, size_t probe, int64_t id, float score), void *ctx);
-
 #ifdef __cplusplus
 }
 #endif
