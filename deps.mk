@@ -45,8 +45,9 @@ HEADERS_accuracy := accuracy.h det.h rates.h
 DEPS_document := base
 LIBS_document := -lexpat
 
-DEPS_nn := base
-LIBS_nn := -lm
+DEPS_nn    := base
+HEADERS_nn := nn.h onnx.h
+LIBS_nn    := -lm
 
 DEPS_pack := base conf score
 
@@ -132,5 +133,5 @@ LIBS_osia := -lcjose -levent_openssl -levent_extra
 DEPS_annotate := sandbox base face worker
 LIBS_annotate := -lcairo -lfontconfig
 
-DEPS_calibrate := base accuracy pack face worker score
-LIBS_calibrate := -lcairo -ljansson -lopenblas
+DEPS_calibrate := base accuracy pack face worker score conf nn
+LIBS_calibrate := -lcairo -ljansson -lopenblas -lcurl

@@ -14,7 +14,7 @@ static int fail_file(struct pack_open *open, const char *path, const char *why)
 	return BM_EPACK;
 }
 
-static int hash_file(struct pack_open *open, const char *path, uint8_t out[PACK_SHA256_LEN])
+int pack_hash_file(const char *path, uint8_t out[PACK_SHA256_LEN])
 {
 	EVP_MD_CTX *hash = EVP_MD_CTX_new();
 	FILE *f = fopen(path, "rbe");
@@ -23,7 +23,7 @@ static int hash_file(struct pack_open *open, const char *path, uint8_t out[PACK_
 	size_t n;
 
 	if (!f) {
-		error = fail_file(open, path, strerror(saved));
+		error = BM_EIO;
 		goto out;
 	}
 	if (!hash || !EVP_DigestInit_ex(hash, EVP_sha256(), NULL))
@@ -32,14 +32,16 @@ static int hash_file(struct pack_open *open, const char *path, uint8_t out[PACK_
 		if (!EVP_DigestUpdate(hash, block, n))
 			goto out;
 	}
+	saved = errno;
 	if (ferror(f))
-		error = fail_file(open, path, strerror(errno));
+		error = BM_EIO;
 	else if (EVP_DigestFinal_ex(hash, out, NULL))
 		error = 0;
 out:
 	if (f)
 		fclose(f);
 	EVP_MD_CTX_free(hash);
+	errno = saved;
 	return error;
 }
 
@@ -47,8 +49,10 @@ static int verify_file(struct pack_open *open, const struct pack_model *model)
 {
 	uint8_t found[PACK_SHA256_LEN] = {0};
 	char text[2 * PACK_SHA256_LEN + 1], why[128];
-	int error = hash_file(open, model->file, found);
+	int error = pack_hash_file(model->file, found);
 
+	if (error == BM_EIO)
+		return fail_file(open, model->file, strerror(errno));
 	if (error || !memcmp(found, model->sha256, sizeof(found)))
 		return error;
 	bytes_to_hex(found, sizeof(found), text);

@@ -168,6 +168,8 @@ int pack_open(const char *dir, bool verify, struct pack **out,
 int pack_open_draft(const char *dir, bool verify, struct pack **out,
 		    char message[PACK_MESSAGE_LEN]) BM_MUST_CHECK;
 void pack_close(struct pack *pack);
+/* A file's SHA-256; BM_EIO with errno. */
+int pack_hash_file(const char *path, uint8_t out[PACK_SHA256_LEN]) BM_MUST_CHECK;
 
 /*
  * The score of two templates: their cosine, less what both share of the pack's crowds, so never

@@ -5,13 +5,27 @@
 #ifndef TOOLS_CALIBRATE_CALIBRATE_H
 #define TOOLS_CALIBRATE_CALIBRATE_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
 
+#include "face/face.h"
 #include "face/pack/pack.h"
 #include "match/accuracy/accuracy.h"
+
+/* Of a name and a text in a manifest, and room for such a text in quotes. */
+#define MAX_NAME   64
+#define MAX_TEXT   1024
+#define MAX_QUOTED (2 * MAX_TEXT + 3)
+
+/* Returns out, which is empty, and so names no file, where DIR/NAME is too long. */
+char *path_join(char out[PATH_MAX], const char *dir, const char *name);
+/* The same, valid until the end of the caller's block. */
+#define PATH_IN(dir, name) path_join((char[PATH_MAX]){0}, dir, name)
+/* A file of the project, relative to this program: as installed, or else as in a build. */
+char *path_of_own(char out[PATH_MAX], const char *installed, const char *built);
 
 /* Pictures by label: the directory each lies in, or FILE without _NUMBER at the top. */
 struct pictures {
@@ -42,6 +56,7 @@ struct looks {
 		bool made;
 		float liveness; /* 0..1; negative where it was not judged */
 		float recognisability;
+		struct face_point eyes[2]; /* not kept in a template file */
 	} * list;
 	float *templates; /* dim floats each, zero where there is none */
 	/* n_features each, PACK_MAX_FEATURES apart, with FACE_FEATURES; else NULL */
@@ -69,6 +84,23 @@ int templates_write(const char *path, const struct pack *pack, const struct pict
 		    const struct looks *looks) BM_MUST_CHECK;
 int templates_read(const char *path, const struct pack *pack, struct pictures *pictures,
 		   struct looks *looks) BM_MUST_CHECK;
+
+struct calibration {
+	const char *id, *source; /* source as manifest_quote returns it */
+	const struct accuracy *accuracy;
+};
+
+/* The rates of all pairs; complains where they are too few. */
+int calibration_measure(const struct pack *pack, const struct pictures *pictures,
+			const struct looks *looks, struct accuracy *out) BM_MUST_CHECK;
+/* Prints how many pictures gave no template, or one that the gate refuses. */
+void calibration_print_losses(FILE *to, const struct pack *pack, const struct looks *looks);
+void calibration_print_rates(FILE *to, const struct accuracy *a);
+/* Puts it into the manifest, unless the pack could not be opened with it. */
+int calibration_write(const char *pack_dir, const struct calibration *c) BM_MUST_CHECK;
+/* Writes DIR/calibration.yaml and the chart. */
+int calibration_export(const char *dir, const struct pack *pack,
+		       const struct calibration *c) BM_MUST_CHECK;
 
 /* Writes the DET chart as DIR/det.svg and DIR/det.png. */
 int figure_write(const char *dir, const struct pack *pack, const struct accuracy *a) BM_MUST_CHECK;
@@ -113,6 +145,9 @@ int manifest_write(const char *path, const char *text, size_t len) BM_MUST_CHECK
 /* Puts a section in the place of the manifest's of that name, or before its calibration. */
 int manifest_replace(const char *pack_dir, const char *section, const char *text,
 		     size_t len) BM_MUST_CHECK;
+
+/* A line of at most MAX_TEXT bytes as a YAML scalar. Returns out. */
+char *manifest_quote(const char *text, char out[MAX_QUOTED]);
 
 /* Prints an option in base64: little-endian floats; vectors as signed bytes, whatever their length.
  */

@@ -11,7 +11,7 @@
 #include "calibrate.h"
 #include "face/worker/faceworker.h"
 
-#define START_MS   30000
+#define START_MS   300000
 #define PICTURE_MS 30000
 #define MAX_MEMORY ((uint64_t)4 << 30)
 #define MAX_JOBS   64
@@ -38,6 +38,7 @@ static void note(struct crew *crew, size_t at, int finding, const struct face_re
 		 finding ? bm_error_reason(finding) : "OK");
 	if (!look->made)
 		return;
+	memcpy(look->eyes, report->faces[0].landmarks, sizeof(look->eyes));
 	memcpy(crew->looks->templates + at * dim, report->embedding, dim * sizeof(float));
 	if (!crew->looks->features)
 		return;
@@ -53,6 +54,8 @@ static int look(struct crew *crew, struct faceworker *worker, size_t at, struct 
 	size_t len;
 	int error = file_read(path, FACE_MAX_IMAGE_BYTES, &data, &len);
 
+	if (at % 20 == 0 && isatty(STDERR_FILENO))
+		fprintf(stderr, "%zu of %zu pictures\r", at, crew->pictures->n);
 	memset(report, 0, sizeof(*report));
 	if (error && error != BM_EINVAL)
 		return complain(error, "%s cannot be read", path);
@@ -104,6 +107,8 @@ static int start_and_join(struct crew *crew, unsigned jobs)
 		crew->error = BM_ENOMEM;
 	for (unsigned i = 0; i < n; i++)
 		pthread_join(threads[i], NULL);
+	if (isatty(STDERR_FILENO))
+		fprintf(stderr, "%32s\r", "");
 	return crew->error;
 }
 

@@ -4,19 +4,19 @@
  * of its own, so that a client needs neither cairo nor the models.
  */
 #include <argp.h>
-#include <libgen.h>
+#include <ctype.h>
+#include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/file.h"
 #include "base/log.h"
 #include "base/parse.h"
 #include "base/processors.h"
 #include "calibrate.h"
 #include "face/face.h"
 #include "match/score/score.h"
+#include "new/new.h"
 
 /* As biomatch's own. */
 #define EXIT_USAGE 2
@@ -34,7 +34,13 @@ enum {
 	KEY_PAD,
 	KEY_GATE,
 	KEY_GROUPS,
-	KEY_CROWDS
+	KEY_CROWDS,
+	KEY_NEW,
+	KEY_RECOGNISER,
+	KEY_DETECTOR,
+	KEY_NAME,
+	KEY_LICENCE,
+	KEY_FAULTS
 };
 
 struct options {
@@ -43,6 +49,9 @@ struct options {
 	bool write, pad, gate, crowds;
 	const char *args[3];
 	size_t n_args;
+	char quoted[MAX_QUOTED]; /* source, for a manifest */
+	struct new_options fresh;
+	bool is_new; /* an option of a new pack was given */
 };
 
 static const struct argp_option option_list[] = {
@@ -69,8 +78,97 @@ static const struct argp_option option_list[] = {
 	 "Measure how strictly to search it; --gallery=NAME --help says more", 1},
 	{"probes", KEY_GALLERY, "N", 0, "People to search for, 60 to 30000 [3000]", 1},
 	{"dry-run", KEY_GALLERY, NULL, 0, "Print the result and keep nothing", 1},
+	{0, 0, 0, 0, "A new pack, also with --id, --source and --groups:", 2},
+	{"new", KEY_NEW, "PACK", 0, "Make a calibrated pack in this new directory", 2},
+	{"recogniser", KEY_RECOGNISER, "MODEL", 0,
+	 "An ONNX file, a folder with one, or OWNER/NAME[@REVISION][:FILE] on a model hub", 2},
+	{"detector", KEY_DETECTOR, "PACK", 0,
+	 "Use the detector, landmarks and liveness of this pack [the default pack]", 2},
+	{"name", KEY_NAME, "NAME", 0, "The pack's name [the recogniser's]", 2},
+	{"licence", KEY_LICENCE, "SPDX", 0,
+	 "The recogniser's licence [as its recipe or the hub says]", 2},
+	{"faults", KEY_FAULTS, "N", 0,
+	 "People on whose picture faults are drawn for the gate; 0 for no gate [150]", 2},
 	{0},
 };
+
+/* What the manifest's reader would refuse is refused before anything is measured or written. */
+static void options_check_name(struct argp_state *state, const char *option, const char *name)
+{
+	if (name && (!*name || strlen(name) > MAX_NAME ||
+		     name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-")]))
+		argp_error(state, "%s needs 1 to %d of a-z, 0-9 and '-'", option, MAX_NAME);
+}
+
+static void options_check_text(struct argp_state *state, const char *option, const char *text,
+			       size_t max)
+{
+	json_t *utf8 = json_string(text);
+	bool good = text && utf8 && *text && strlen(text) <= max;
+
+	json_decref(utf8);
+	for (const char *at = text; good && *at; at++)
+		good = !iscntrl((unsigned char)*at);
+	if (text && !good)
+		argp_error(state, "%s needs one line of UTF-8, of at most %zu bytes", option, max);
+}
+
+static void options_check(struct argp_state *state, const struct options *o)
+{
+	const size_t n_args = o->is_new ? 1 : o->pad || o->gate ? 3 : 2;
+
+	if (o->is_new && (!o->fresh.pack || !o->fresh.recogniser))
+		argp_error(state, "a new pack needs --new=PACK and --recogniser=MODEL");
+	if (o->is_new && (o->templates || o->output || o->write || o->pad || o->gate || o->crowds))
+		argp_error(state, "--templates, --output, --write, --pad, --gate and --crowds are "
+				  "for a pack that exists");
+	if (o->n_args != n_args)
+		argp_error(state, "%s",
+			   o->n_args < n_args ? "an argument is missing" : "too many arguments");
+	if (o->crowds && !o->groups)
+		argp_error(state, "--crowds needs --groups");
+	if (o->write && (!o->source || (!o->id && !o->gate && !o->crowds)))
+		argp_error(state, "--write needs --source, and a calibration --id");
+	if (!o->write && !o->is_new)
+		return;
+	options_check_name(state, "--id", o->id);
+	options_check_name(state, "--name", o->fresh.name);
+	options_check_text(state, "--source", o->source, MAX_TEXT);
+	options_check_text(state, "--licence", o->fresh.licence, NEW_MAX_LICENCE);
+}
+
+static error_t options_parse_new(int key, const char *arg, struct argp_state *state)
+{
+	struct options *o = state->input;
+	uint64_t people = 0;
+
+	switch (key) {
+	case KEY_NEW:
+		o->fresh.pack = arg;
+		break;
+	case KEY_RECOGNISER:
+		o->fresh.recogniser = arg;
+		break;
+	case KEY_DETECTOR:
+		o->fresh.detector = arg;
+		break;
+	case KEY_NAME:
+		o->fresh.name = arg;
+		break;
+	case KEY_LICENCE:
+		o->fresh.licence = arg;
+		break;
+	case KEY_FAULTS:
+		if (parse_uint(arg, 0, 1000, &people) || people == 1)
+			argp_error(state, "--faults needs 0, or 2 to 1000");
+		o->fresh.faults = (unsigned)people;
+		break;
+	default:
+		return ARGP_ERR_UNKNOWN;
+	}
+	o->is_new = true;
+	return 0;
+}
 
 static error_t parse_option(int key, char *arg, struct argp_state *state)
 {
@@ -125,146 +223,11 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 			o->args[o->n_args++] = arg;
 		return 0;
 	case ARGP_KEY_END:
-		if (o->n_args != (o->pad || o->gate ? 3 : 2))
-			argp_error(state, "%s",
-				   o->n_args < 3 ? "an argument is missing" : "too many arguments");
-		if (o->crowds && !o->groups)
-			argp_error(state, "--crowds needs --groups");
-		if (o->write && (!o->source || (!o->id && !o->gate && !o->crowds)))
-			argp_error(state, "--write needs --source, and a calibration --id");
+		options_check(state, o);
 		return 0;
 	default:
-		return ARGP_ERR_UNKNOWN;
+		return options_parse_new(key, arg, state);
 	}
-}
-
-static void print_calibration(FILE *to, const struct options *o, const struct accuracy *a)
-{
-	fprintf(to, "calibration:\n  id: %s\n  source: %s\n  mates: %llu\n  non_mates: %llu\n",
-		o->id ? o->id : "unnamed", o->source ? o->source : "not said",
-		(unsigned long long)a->mates, (unsigned long long)a->non_mates);
-	fputs("  # After each point: the FMR measured at its score, and the FNMR, with 95 % "
-	      "intervals.\n"
-	      "  points:\n",
-	      to);
-	for (size_t i = 0; i < a->n_points; i++) {
-		const struct accuracy_point *p = &a->points[i];
-
-		fprintf(to,
-			"    - {fmr: %.0e, score: %.4f} # FMR %.2e (%.2e to %.2e), FNMR %.4f (%.4f "
-			"to %.4f)\n",
-			a->targets[i], (double)p->score, p->fmr.rate, p->fmr.low, p->fmr.high,
-			p->fnmr.rate, p->fnmr.low, p->fnmr.high);
-	}
-	fprintf(to, "  band_stranger: %.4f\n  band_mate: %.4f\n", (double)a->stranger,
-		(double)a->mate);
-}
-
-static int write_manifest(const struct options *o, const struct accuracy *a)
-{
-	char *text = NULL;
-	size_t len;
-	FILE *memory = open_memstream(&text, &len);
-	int error = BM_ENOMEM;
-
-	if (memory) {
-		print_calibration(memory, o, a);
-		if (!fclose(memory))
-			error = manifest_replace(o->args[0], "calibration", text, len);
-	}
-	free(text);
-	return error;
-}
-
-static int write_files(const struct options *o, const struct pack *pack, const struct accuracy *a)
-{
-	char path[4096], *text = NULL;
-	size_t size;
-	FILE *memory = open_memstream(&text, &size);
-	int error = memory ? 0 : BM_ENOMEM;
-
-	if (memory) {
-		print_calibration(memory, o, a);
-		error = fclose(memory) ? BM_ENOMEM : 0;
-	}
-	if (!error && mkdir(o->output, 0755) && access(o->output, W_OK))
-		error = complain(BM_EIO, "%s cannot be made: %m", o->output);
-	snprintf(path, sizeof(path), "%s/calibration.yaml", o->output);
-	if (!error)
-		error = manifest_write(path, text, size);
-	free(text);
-	return error ? error : figure_write(o->output, pack, a);
-}
-
-/* How many pictures gave no template, and why. */
-static void print_failures(const struct looks *looks)
-{
-	struct accuracy_rate fta;
-	size_t failed = 0;
-
-	for (size_t i = 0; i < looks->n; i++)
-		failed += !looks->list[i].made;
-	fta = accuracy_share((double)failed, (double)looks->n);
-	printf("failure to acquire: %zu of %zu pictures, %.2f %% (%.2f to %.2f)\n", failed,
-	       looks->n, 100 * fta.rate, 100 * fta.low, 100 * fta.high);
-	for (size_t i = 0; i < looks->n; i++) {
-		size_t same = 0;
-
-		for (size_t j = 0; j < looks->n; j++) {
-			if (strcmp(looks->list[i].reason, looks->list[j].reason))
-				continue;
-			if (j < i)
-				break;
-			same++;
-		}
-		if (same && !looks->list[i].made)
-			printf("  %-20s %6zu\n", looks->list[i].reason, same);
-	}
-}
-
-static void print_points(const struct accuracy *a)
-{
-	puts("\n| FMR wanted | score | FMR (95 %) | FNMR (95 %) |\n|--:|--:|--:|--:|");
-	for (size_t i = 0; i < a->n_points; i++) {
-		const struct accuracy_point *p = &a->points[i];
-
-		printf("| %.0e | %.4f | %.2e (%.2e to %.2e) | %.2f %% (%.2f to %.2f) |\n",
-		       a->targets[i], (double)p->score, p->fmr.rate, p->fmr.low, p->fmr.high,
-		       100 * p->fnmr.rate, 100 * p->fnmr.low, 100 * p->fnmr.high);
-	}
-}
-
-/* How many of the others the gate keeps from being compared. */
-static void print_refused(const struct pack *pack, const struct looks *looks)
-{
-	const struct pack_recognisability *gate = &pack->recognisability;
-	size_t made = 0, probes = 0, references = 0;
-
-	for (size_t i = 0; i < looks->n; i++) {
-		if (!looks->list[i].made)
-			continue;
-		made++;
-		probes += looks->list[i].recognisability < gate->probe;
-		references += looks->list[i].recognisability < gate->reference;
-	}
-	if (gate->weights && made)
-		printf("not recognisable: %.2f %% of the others as probes, %.2f %% as references\n",
-		       100 * (double)probes / (double)made,
-		       100 * (double)references / (double)made);
-}
-
-static int calibrate_measure(const struct pack *pack, const struct pictures *pictures,
-			     const struct looks *looks, struct accuracy *a)
-{
-	struct gated gated;
-	int error = gated_open(pack, pictures, looks, NULL, &gated);
-
-	if (!error)
-		error = accuracy_measure(&gated.set, a);
-	gated_close(&gated);
-	if (error == BM_EINVAL)
-		return complain(error, "there must be two pictures of a person, and two people");
-	return error;
 }
 
 static int calibrate_groups(const struct options *o, const struct pack *pack,
@@ -274,7 +237,7 @@ static int calibrate_groups(const struct options *o, const struct pack *pack,
 	int error = groups_read(o->groups, pictures, &groups);
 
 	if (!error && o->crowds)
-		error = crowds_make(pack, o->args[0], pictures, looks, &groups, o->source,
+		error = crowds_make(pack, o->args[0], pictures, looks, &groups, o->quoted,
 				    o->write);
 	else if (!error)
 		error = groups_report(pack, pictures, looks, &groups);
@@ -288,6 +251,7 @@ static int calibrate(const struct options *o, const struct pack *pack, const str
 	struct pictures pictures;
 	struct looks looks;
 	struct accuracy a = {0};
+	const struct calibration c = {o->id ?: "unnamed", o->quoted, &a};
 	int error;
 
 	if (kept) {
@@ -305,26 +269,19 @@ static int calibrate(const struct options *o, const struct pack *pack, const str
 			error = templates_write(o->templates, pack, &pictures, &looks);
 	}
 	printf("%zu pictures of %zu people, %s\n", looks.n, pictures.n_labels, pack->model);
-	print_failures(&looks);
-	print_refused(pack, &looks);
+	calibration_print_losses(stdout, pack, &looks);
 	/* Needs no two pictures of a person, as the rates of all pairs do. */
 	if (!error && o->groups)
 		error = calibrate_groups(o, pack, &pictures, &looks);
 	if (error || o->crowds)
 		goto done;
-	error = calibrate_measure(pack, &pictures, &looks, &a);
-	if (!error && !a.n_points)
-		error = complain(BM_EINVAL, "%llu pairs of two people are too few for any rate",
-				 (unsigned long long)a.non_mates);
-	if (!error) {
-		printf("%llu mate pairs, %llu non-mate pairs\n", (unsigned long long)a.mates,
-		       (unsigned long long)a.non_mates);
-		print_points(&a);
-	}
+	error = calibration_measure(pack, &pictures, &looks, &a);
+	if (!error)
+		calibration_print_rates(stdout, &a);
 	if (!error && o->output)
-		error = write_files(o, pack, &a);
+		error = calibration_export(o->output, pack, &c);
 	if (!error && o->write)
-		error = write_manifest(o, &a);
+		error = calibration_write(o->args[0], &c);
 done:
 	looks_free(&looks);
 out:
@@ -332,12 +289,38 @@ out:
 	return error;
 }
 
-static void find_worker(char path[4096])
+static int calibrate_pack(const struct options *o, struct look_how how)
 {
-	char self[4096 - 16] = "";
-	ssize_t n = readlink("/proc/self/exe", self, sizeof(self) - 1);
+	char message[PACK_MESSAGE_LEN] = "";
+	struct pack *pack;
+	/* The gate and groups are measured at the thresholds of a calibration. */
+	int error = (o->gate || o->groups ? pack_open : pack_open_draft)(o->args[0], false, &pack,
+									 message);
 
-	snprintf(path, 4096, "%s/biomatch-face", n > 0 ? dirname(self) : ".");
+	if (error)
+		return complain(BM_EPACK, "%s", message);
+	how.pack_dir = o->args[0];
+	how.wanted = (o->pad ? FACE_LIVENESS : 0) | (o->gate ? FACE_FEATURES : 0);
+	if (o->pad)
+		error = pad_report(pack, &how, o->args[1], o->args[2]);
+	else if (o->gate)
+		error = gate_make(pack, &how, o->args[1], o->args[2], o->quoted, o->write);
+	else
+		error = calibrate(o, pack, &how);
+	pack_close(pack);
+	return error;
+}
+
+static int calibrate_new(const struct options *o, struct look_how how)
+{
+	struct new_options options = o->fresh;
+
+	options.pictures = o->args[0];
+	options.groups = o->groups;
+	options.id = o->id;
+	options.source = o->source;
+	options.how = how;
+	return new_make(&options);
 }
 
 int main(int argc, char **argv)
@@ -345,41 +328,28 @@ int main(int argc, char **argv)
 	static const struct argp argp = {
 		option_list,
 		parse_option,
-		"PACK PICTURES\nPACK BONA_FIDE ATTACKS\nPACK PICTURES FAULTY",
-		"Measure a model pack on labelled pictures, a directory for each person.",
+		"PACK PICTURES\nPACK BONA_FIDE ATTACKS\nPACK PICTURES FAULTY\n--new=PACK "
+		"--recogniser=MODEL PICTURES",
+		"Measure or make a model pack on labelled pictures, a directory for each person.",
 		NULL,
 		NULL,
 		NULL};
-	struct options o = {.jobs = processors_count()};
+	struct options o = {.jobs = processors_count(), .fresh.faults = NEW_FAULTS};
 	struct look_how how = {0};
-	char worker[4096], message[PACK_MESSAGE_LEN] = "";
+	char worker[PATH_MAX];
 	char name[] = "biomatch calibrate";
-	struct pack *pack;
 	int error;
 
 	argv[0] = name;
 	argp_err_exit_status = EXIT_USAGE;
 	argp_parse(&argp, argc, argv, 0, NULL, &o);
 	log_set_level(LOG_LEVEL_WARNING);
-	find_worker(worker);
 	if (score_init(NULL))
 		return EXIT_LOCAL;
-	if (pack_open(o.args[0], false, &pack, message)) {
-		complain(0, "%s", message);
-		return EXIT_LOCAL;
-	}
-	how = (struct look_how){.program = o.worker ? o.worker : worker,
-				.pack_dir = o.args[0],
-				.wanted =
-					(o.pad ? FACE_LIVENESS : 0) | (o.gate ? FACE_FEATURES : 0),
-				.jobs = o.jobs};
-	if (o.pad)
-		error = pad_report(pack, &how, o.args[1], o.args[2]);
-	else if (o.gate)
-		error = gate_make(pack, &how, o.args[1], o.args[2], o.source, o.write);
-	else
-		error = calibrate(&o, pack, &how);
-	pack_close(pack);
+	how.program = o.worker ?: path_of_own(worker, "biomatch-face", "biomatch-face");
+	how.jobs = o.jobs;
+	manifest_quote(o.source ?: "not said", o.quoted);
+	error = o.fresh.pack ? calibrate_new(&o, how) : calibrate_pack(&o, how);
 	if (error == BM_ENOMEM)
 		complain(0, "out of memory");
 	return error || fflush(stdout) ? EXIT_LOCAL : 0;

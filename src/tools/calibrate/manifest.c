@@ -53,6 +53,8 @@ int manifest_replace(const char *pack_dir, const char *section, const char *text
 	memory = open_memstream(&joined, &size);
 	if (memory) {
 		fwrite(old, 1, (size_t)(at - old), memory);
+		if (at > old && at[-1] != '\n')
+			fputc('\n', memory);
 		fwrite(text, 1, len, memory);
 		fputs(end, memory);
 	}
@@ -60,6 +62,18 @@ int manifest_replace(const char *pack_dir, const char *section, const char *text
 	free(joined);
 	free(old);
 	return error;
+}
+
+char *manifest_quote(const char *text, char out[MAX_QUOTED])
+{
+	char *to = stpcpy(out, "'");
+
+	for (size_t i = 0; i < MAX_TEXT && text[i]; *to++ = text[i++]) {
+		if (text[i] == '\'')
+			*to++ = '\'';
+	}
+	strcpy(to, "'");
+	return out;
 }
 
 /* Base64 in lines that fit a page. */

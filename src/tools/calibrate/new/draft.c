@@ -1,0 +1,129 @@
+/* The files of a new pack before anything is measured: the networks and their manifest. */
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "base/file.h"
+#include "face/nn/nn.h"
+#include "new.h"
+
+/* Bytes of the pack's digest that are its version. */
+#define DRAFT_VERSION 4
+
+const char *const draft_colours[] = {[PACK_BGR] = "bgr", [PACK_RGB] = "rgb", [PACK_GREY] = "grey"};
+
+static int draft_copy(const struct draft *d, const char *from, const char *name)
+{
+	uint8_t *data;
+	size_t len;
+	int error = file_read(from, NN_MAX_BYTES, &data, &len);
+
+	if (error)
+		return complain(error, "%s cannot be read: %m", from);
+	error = manifest_write(PATH_IN(d->dir, name), (char *)data, len);
+	free(data);
+	return error;
+}
+
+int draft_copy_models(const struct draft *d)
+{
+	const char *licence = PATH_IN(d->base_dir, "LICENSE");
+	const char *const files[][2] = {
+		{d->base->detector.file, "model/detector.onnx"},
+		{d->base->landmarks.file, "model/landmarks.onnx"},
+		{d->base->liveness.file, "model/liveness.onnx"},
+		{d->origin.path, "model/embedding.onnx"},
+		{access(licence, F_OK) ? NULL : licence, "LICENSE.detector"},
+	};
+	int error = 0;
+
+	if (mkdir(d->dir, 0755) || mkdir(PATH_IN(d->dir, "model"), 0755))
+		return complain(BM_EIO, "%s cannot be made: %m", d->dir);
+	for (size_t i = 0; !error && i < sizeof(files) / sizeof(files[0]); i++)
+		error = files[i][0] ? draft_copy(d, files[i][0], files[i][1]) : 0;
+	return error;
+}
+
+static void draft_print_model(FILE *to, const char *section, const struct pack_model *m)
+{
+	char sha256[NEW_HEX_LEN];
+
+	bytes_to_hex(m->sha256, sizeof(m->sha256), sha256);
+	fprintf(to, "\n%s:\n  file: model/%s.onnx\n  sha256: %s\n", section, section, sha256);
+	fprintf(to, "  width: %u\n  height: %u\n  colour: %s\n  mean: %.7g\n  scale: %.7g\n",
+		m->width, m->height, draft_colours[m->colour], (double)m->mean, (double)m->scale);
+}
+
+static void draft_print_base(FILE *to, const struct pack *base)
+{
+	draft_print_model(to, "detector", &base->detector);
+	fprintf(to, "  kind: %s\n  confidence: %.7g\n  overlap: %.7g\n",
+		base->detector_kind == PACK_YUNET ? "yunet" : "ultraface",
+		(double)base->detector_confidence, (double)base->detector_overlap);
+	if (base->landmarks.file) {
+		draft_print_model(to, "landmarks", &base->landmarks);
+		fprintf(to, "  kind: points-68\n  margin: %.7g\n", (double)base->landmarks_margin);
+	}
+	if (base->liveness.file) {
+		draft_print_model(to, "liveness", &base->liveness);
+		fprintf(to, "  margin: %.7g\n", (double)base->liveness_margin);
+	}
+}
+
+static int draft_write_version(struct draft *d, const struct pack_model *embedding,
+			       const char *version)
+{
+	const char *path = PATH_IN(d->dir, "manifest.yaml");
+	char both[MAX_TEXT + 1], licence[MAX_QUOTED];
+	FILE *to = fopen(path, "we");
+
+	if (!to)
+		return complain(BM_EIO, "%s cannot be written: %m", path);
+	snprintf(both, sizeof(both), "%s AND %s", d->origin.licence, d->base->licence);
+	manifest_quote(strcasecmp(d->origin.licence, d->base->licence) ? both : d->base->licence,
+		       licence);
+	fputs("# Made by `biomatch calibrate --new`. README.md is the model card.\n", to);
+	fprintf(to, "name: \"%s\"\nversion: \"%s\"\nlicence: %s\ndimension: %u\n",
+		d->options->name ?: d->origin.name, version, licence, d->recogniser.dim);
+	draft_print_base(to, d->base);
+	draft_print_model(to, "embedding", embedding);
+	if (*d->recogniser.layer)
+		fprintf(to, "\nrecognisability:\n  layer: \"%s\"\n", d->recogniser.layer);
+	fputc('\n', to);
+	return fclose(to) ? complain(BM_EIO, "%s cannot be written: %m", path) : draft_reload(d);
+}
+
+/* The version follows from the digest, so packs with different templates have different names. */
+int draft_write(struct draft *d, const struct trial *feed)
+{
+	struct pack_model embedding = {.width = d->recogniser.side,
+				       .height = d->recogniser.side,
+				       .colour = feed->colour,
+				       .mean = feed->mean,
+				       .scale = feed->scale};
+	char version[2 * DRAFT_VERSION + 1];
+	int error = bytes_from_hex(d->origin.sha256, embedding.sha256, PACK_SHA256_LEN);
+
+	if (!error)
+		error = draft_write_version(d, &embedding, "0");
+	if (error)
+		return error;
+	bytes_to_hex(d->pack->digest, DRAFT_VERSION, version);
+	return draft_write_version(d, &embedding, version);
+}
+
+int draft_reload(struct draft *d)
+{
+	char message[PACK_MESSAGE_LEN];
+	struct pack *pack;
+	int error = pack_open_draft(d->dir, false, &pack, message);
+
+	if (error)
+		return complain(error,
+				"no valid pack follows from these pictures: %s; add more people",
+				message);
+	pack_close(d->pack);
+	d->pack = pack;
+	return 0;
+}

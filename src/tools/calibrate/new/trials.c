@@ -1,0 +1,172 @@
+/*
+ * An ONNX file does not say which order of colours and which range of values it was trained on.
+ * The usual ones are tried and compared by d' (Daugman's decidability), which still differs where
+ * a small sample shows no errors. A wrong order costs little and a wrong range nearly everything,
+ * so the range is chosen first.
+ */
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "match/score/score.h"
+#include "new.h"
+
+#define TRIALS_MIN_PEOPLE 8
+#define TRIALS_PICTURES   300
+#define TRIALS_PER_PERSON 3
+/* What the two laxest points of a calibration need. */
+#define TRIALS_MIN_PAIRS (20 * ACCURACY_MIN_FALSE_MATCHES)
+/* Below this nearly a quarter of all decisions are wrong at any threshold. */
+#define TRIALS_MIN_SEPARATION 1.5
+
+static const struct trial trials_ranges[MAX_TRIALS - 1] = {
+	{.mean = 127.5f, .scale = 127.5f},
+	{.mean = 0, .scale = 255},
+	{.mean = 0, .scale = 1},
+	{.mean = 127.5f, .scale = 1},
+};
+
+/* The number of pictures of each person. */
+static size_t *trials_count(const struct pictures *pictures)
+{
+	size_t *counts = calloc(pictures->n_labels, sizeof(*counts));
+
+	for (size_t i = 0; counts && i < pictures->n; i++)
+		counts[pictures->list[i].label]++;
+	return counts;
+}
+
+int trials_check(const struct pictures *pictures)
+{
+	size_t *counts = trials_count(pictures), people = 0, pairs = 0;
+
+	if (!counts)
+		return BM_ENOMEM;
+	for (size_t i = 0; i < pictures->n_labels; i++) {
+		people += counts[i] > 1;
+		pairs += counts[i] * (pictures->n - counts[i]);
+	}
+	free(counts);
+	if (people >= TRIALS_MIN_PEOPLE && pairs / 2 >= TRIALS_MIN_PAIRS)
+		return 0;
+	return complain(BM_EINVAL,
+			"too few people to calibrate: %zu with several pictures (%d are needed), "
+			"and %zu non-mate pairs (%d); add a directory of pictures for each person, "
+			"some 800 pictures in all for an FMR of 1e-4",
+			people, TRIALS_MIN_PEOPLE, pairs / 2, TRIALS_MIN_PAIRS);
+}
+
+/* The first pictures of people who have several. The paths are borrowed. */
+static int trials_choose(const struct pictures *all, struct pictures *out)
+{
+	size_t *left = trials_count(all);
+
+	if (!left)
+		return BM_ENOMEM;
+	for (size_t i = 0; i < all->n_labels; i++)
+		left[i] = left[i] < 2 ? 0 : TRIALS_PER_PERSON;
+	for (size_t i = 0; i < all->n && out->n < TRIALS_PICTURES; i++) {
+		if (!left[all->list[i].label])
+			continue;
+		left[all->list[i].label]--;
+		out->list[out->n++] = all->list[i];
+	}
+	free(left);
+	return 0;
+}
+
+/* Returns the number of mate pairs. */
+static double trials_score(const struct pictures *sample, const struct looks *looks,
+			   struct trial *t)
+{
+	double n[2] = {0}, sum[2] = {0}, squares[2] = {0}, variance;
+
+	for (size_t a = 0; a < looks->n; a++) {
+		for (size_t b = 0; b < a && looks->list[a].made; b++) {
+			const bool mate = sample->list[a].label == sample->list[b].label;
+			const double score =
+				(double)score_dot(looks->templates + a * looks->dim,
+						  looks->templates + b * looks->dim, looks->dim);
+
+			/* A picture without a template has zeros. */
+			n[mate] += looks->list[b].made;
+			sum[mate] += score;
+			squares[mate] += score * score;
+		}
+	}
+	if (n[0] < 1 || n[1] < 1)
+		return 0;
+	t->strangers = sum[0] / n[0];
+	t->mates = sum[1] / n[1];
+	variance =
+		(squares[0] / n[0] - pow(t->strangers, 2) + squares[1] / n[1] - pow(t->mates, 2)) /
+		2;
+	t->separation = (t->mates - t->strangers) / sqrt(fmax(variance, 1e-8));
+	return n[1];
+}
+
+/* Ranks one more trial. After the first, a network may fail on values that it is not made for. */
+static int trials_try(struct draft *d, const struct pictures *sample, struct trial feed,
+		      enum pack_colour colour)
+{
+	struct trial t = {.colour = colour, .mean = feed.mean, .scale = feed.scale};
+	size_t at = d->n_trials++;
+	struct looks looks;
+	int error = draft_write(d, &t);
+
+	if (error)
+		return error;
+	error = look_at(sample, d->pack, &d->how, &looks);
+	if (error && !at)
+		return complain(error, "the face worker cannot run %s; the lines above say why",
+				d->origin.file);
+	if (error && error != BM_EPACK)
+		return error;
+	error = 0;
+	if (trials_score(sample, &looks, &t) < TRIALS_MIN_PEOPLE && !at) {
+		calibration_print_losses(stderr, d->pack, &looks);
+		error = complain(BM_EINVAL, "too few pictures have a usable face; use pictures "
+					    "that show one face each");
+	}
+	looks_free(&looks);
+	for (; at && d->trials[at - 1].separation < t.separation; at--)
+		d->trials[at] = d->trials[at - 1];
+	d->trials[at] = t;
+	return error;
+}
+
+int trials_run(struct draft *d)
+{
+	const bool grey = d->recogniser.channels == 1;
+	struct picture list[TRIALS_PICTURES];
+	struct pictures sample = {.list = list};
+	int error = trials_choose(&d->pictures, &sample);
+
+	d->n_tried = sample.n;
+	for (size_t i = 0; !error && i < MAX_TRIALS - 1; i++)
+		error = trials_try(d, &sample, trials_ranges[i], grey ? PACK_GREY : PACK_RGB);
+	if (!error && !grey)
+		error = trials_try(d, &sample, d->trials[0], PACK_BGR);
+	if (!error && d->trials[0].separation < TRIALS_MIN_SEPARATION)
+		error = complain(BM_EINVAL,
+				 "%s does not tell these people apart (d' is %.2f at best, %.1f is "
+				 "needed); check that it is a face recogniser, and that each "
+				 "directory holds one person",
+				 d->origin.file, d->trials[0].separation, TRIALS_MIN_SEPARATION);
+	return error ? error : draft_write(d, &d->trials[0]);
+}
+
+void trials_print(FILE *to, const struct draft *d)
+{
+	const struct trial *best = d->trials;
+
+	fputs("| colours | mean | scale | mean score of mates | of non-mates | d' "
+	      "|\n|---|--:|--:|--:|--:|--:|\n",
+	      to);
+	for (const struct trial *t = best; t < best + d->n_trials; t++)
+		fprintf(to, "| %s | %g | %g | %.3f | %.3f | %.2f |\n", draft_colours[t->colour],
+			(double)t->mean, (double)t->scale, t->mates, t->strangers, t->separation);
+	fprintf(to, "\n%s with mean %g and scale %g wins by %.2f in d', on %zu pictures.\n",
+		draft_colours[best->colour], (double)best->mean, (double)best->scale,
+		best->separation - best[1].separation, d->n_tried);
+}
