@@ -5,7 +5,7 @@ import os
 import re
 import unittest
 
-from harness import ROOT
+from harness import ROOT, run
 from served import read
 
 PAGES = sorted(path for pattern in ("*.md", "bench/*.md", "docs/*.md", "docs/examples/*/*.md", "clients/*.md", "clients/*/*.md")
@@ -36,6 +36,19 @@ class LinksTest(unittest.TestCase):
                     self.assertTrue(os.path.exists(target))
                     if anchor:
                         self.assertIn(anchor, anchors(target))
+
+    def test_pages_that_sources_name(self):
+        found = run("git", "grep", "-oIE", r"docs/[a-z]+\.md(#[a-z-]+)?", "--", ".", ":!*.md", ":!tests/released", cwd=ROOT)
+        self.assertEqual(found.returncode, 0, found.stderr)
+        for line in sorted(set(found.stdout.splitlines())):
+            path, _, anchor = line.partition(":")[2].partition("#")
+            with self.subTest(line=line):
+                self.assertIn(anchor, anchors(os.path.join(ROOT, path)) | {""})
+
+    def test_number_of_rules(self):
+        """The comparison of printed output ignores numbers."""
+        rules = len(re.findall(r"- (?:alert|record):", text_of(ROOT + "/config/prometheus/biomatchd.rules.yml")))
+        self.assertEqual(re.findall(r"(\d+) rules found", text_of(ROOT + "/docs/install.md")), [str(rules)])
 
     def test_lines(self):
         """Prose has lines of 120 columns at most; tables, code and what is generated may have longer ones."""
