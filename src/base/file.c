@@ -201,16 +201,17 @@ int file_replace_secret(const char *path, const void *data, size_t len)
 
 void file_write_csv(FILE *out, const char *field, char end)
 {
-	if (field[strcspn(field, ",\"\r\n")]) {
-		fputc('"', out);
-		for (; *field; field++) {
-			if (*field == '"')
-				fputc('"', out);
-			fputc(*field, out);
-		}
-		fputc('"', out);
-	} else {
-		fputs(field, out);
+	/* A spreadsheet may also split at semicolons and tabs. */
+	const char *quote = strpbrk(field, ",;\t\"\r\n") ? "\"" : "";
+
+	fputs(quote, out);
+	if (field[0] && field[1] && strchr("=+-@\t\r", field[0]))
+		fputc('\'', out);
+	for (; *field; field++) {
+		if (*field == '"')
+			fputc('"', out);
+		fputc(*field, out);
 	}
+	fputs(quote, out);
 	fputc(end, out);
 }

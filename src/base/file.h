@@ -46,7 +46,7 @@ int file_replace_secret(const char *path, const void *data, size_t len) BM_MUST_
 /* Reads or writes all of len bytes on a descriptor; end of file is BM_EIO. */
 int file_read_full(int fd, void *data, size_t len) BM_MUST_CHECK;
 int file_write_full(int fd, const void *data, size_t len) BM_MUST_CHECK;
-/* Writes a field of CSV (RFC 4180), quoted where it has to be, and end behind it. */
+/* Writes a field of CSV (RFC 4180), and end behind it. A formula gets an apostrophe in front. */
 void file_write_csv(FILE *out, const char *field, char end);
 
 #endif

@@ -1,0 +1,26 @@
+/*
+ * Dates as offices write them: 2026-01-31, 20260131, 31.01.2026, 31/01/2026, 1/31/2026, 31 Jan
+ * 2026, 2026年1月31日, each with or without a time and a zone. A day alone begins at midnight UTC.
+ * A time without a zone is local time. The year has four digits.
+ *
+ * Thread: any.  Errors: enum date_fault.  Owns: nothing.
+ */
+#ifndef BASE_TEXT_DATE_H
+#define BASE_TEXT_DATE_H
+
+#include <stdint.h>
+
+#include "biomatch/error.h"
+
+/* Of day and month, where both are numbers before the year. These are bits: a list may show both.
+ */
+enum date_order { DATE_UNKNOWN, DATE_DAY_FIRST, DATE_MONTH_FIRST, DATE_MIXED };
+
+enum date_fault { DATE_GOOD, DATE_MALFORMED, DATE_SHORT_YEAR, DATE_NO_SUCH_DAY, DATE_AMBIGUOUS };
+
+/* The order that a date proves, as 31/01/2026 does; DATE_UNKNOWN for any other text. */
+enum date_order date_order_of(const char *text);
+/* As Unix time. Where the order is unknown, a date with full stops has the day first. */
+enum date_fault date_parse(const char *text, enum date_order order, int64_t *seconds) BM_MUST_CHECK;
+
+#endif

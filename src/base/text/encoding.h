@@ -1,0 +1,22 @@
+/*
+ * Text files in the encodings in which editors and spreadsheets save them.
+ *
+ * Thread: any.  Errors: BM_EINVAL and BM_EIO, with a message.  Owns: nothing.
+ */
+#ifndef BASE_TEXT_ENCODING_H
+#define BASE_TEXT_ENCODING_H
+
+#include <stdio.h>
+
+#include "biomatch/error.h"
+
+#define ENCODING_MESSAGE_LEN 192
+
+/*
+ * Copies a text as UTF-8, without its byte order mark. UTF-16, and UTF-8 with a mark, are
+ * recognised. Any other text is in the given encoding, a name that iconv(1) knows; NULL for UTF-8.
+ */
+int encoding_copy(FILE *in, const char *encoding, FILE *out,
+		  char message[ENCODING_MESSAGE_LEN]) BM_MUST_CHECK;
+
+#endif
