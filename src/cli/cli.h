@@ -54,9 +54,9 @@ struct options {
 	size_t n_args;
 
 	char *request_id, *encounter, *report, *output, *annotate, *signer, *dg1;
-	struct list types, sites, subjects, images, operations, outcomes;
+	struct list types, sites, subjects, images, operations, outcomes, columns;
 	char *endpoint, *officer, *note, *month;
-	const char *gallery;
+	const char *gallery, *list, *dates, *encoding;
 	int64_t captured_s, expires_s, from_s, before_s; /* Unix time; 0 for none */
 	bool refuse_duplicates, ed25519, request, dry_run;
 	const char *config; /* of the service on this machine */
@@ -90,6 +90,9 @@ struct method {
 /* Calls; on failure prints why and gives its exit code, else EXIT_DONE. */
 int cli_call(struct cli *cli, const struct method *method, const ProtobufCMessage *request,
 	     ProtobufCMessage **reply) BM_MUST_CHECK;
+/* The same, but a refusal by the service is left in status, and the exit code is EXIT_DONE. */
+int cli_try(struct cli *cli, const struct method *method, const ProtobufCMessage *request,
+	    ProtobufCMessage **reply, struct biomatch_status *status) BM_MUST_CHECK;
 /* Prints why the service refused a call, and gives its exit code. */
 int cli_fail_status(const struct cli *cli, const struct method *method,
 		    const struct biomatch_status *status);
@@ -137,6 +140,7 @@ struct capture {
 int capture_read(const struct options *options, const char *path,
 		 struct capture *out) BM_MUST_CHECK;
 void capture_free(struct capture *capture);
+int request_id_random(char out[REQUEST_ID_LEN + 1]) BM_MUST_CHECK;
 /* The request id that the options name, or a random one in room. Gives an exit code. */
 int cli_request_id(const struct cli *cli, char room[REQUEST_ID_LEN + 1], char **out) BM_MUST_CHECK;
 /* The same request and name give the same id, so that a repetition stores nothing twice. */
@@ -212,6 +216,10 @@ size_t text_control(const char *text);
 /* Copies text with these characters replaced, so that a foreign string cannot control the terminal.
  */
 void text_clean(const char *text, char *out, size_t room);
+/* An identifier as it has to be typed: one in an odd spelling is quoted for the shell, as
+ * $'A1\x0d'. */
+#define TEXT_ID_LEN (4 * 128 + 4)
+const char *text_id(const char *id, char out[TEXT_ID_LEN]);
 
 /* access.c */
 /* Prints the decrypted export of a subject as JSON. BM_EPROTO if it is not one. */
@@ -225,7 +233,7 @@ int run_identify(struct cli *cli);
 int run_analyse(struct cli *cli);
 int run_extract(struct cli *cli);
 int run_enrol(struct cli *cli);
-int run_enrol_tree(struct cli *cli);
+int run_import(struct cli *cli);
 int run_subject_image(struct cli *cli);
 int run_subject_approve(struct cli *cli);
 int run_subject_export(struct cli *cli);

@@ -89,7 +89,5 @@ int profile_read(struct options *o, char message[YAML_MESSAGE_LEN]) BM_MUST_CHEC
 const struct command *command_find(int argc, char **argv, int *words);
 /* Answers a command line that names no command: help, or what may have been meant. An exit code. */
 int help_answer(int argc, char **argv);
-/* The one of names, which end with NULL, that is most like word; NULL where none is. */
-const char *help_nearest(const char *word, const char *const *names);
 
 #endif

@@ -70,7 +70,21 @@ options:
     help: Id under which the write can be repeated [random]
   report:
     value: FILE
-    help: File for the outcome of each picture (folder only) [FOLDER.enrol.jsonl]
+    help: File for the outcome of each picture (folder only) [FOLDER.enrol.jsonl, LIST.report.csv]
+  list:
+    value: FILE
+    help: "A table that says who is who in the folder: file, subject, captured, type, site"
+  column:
+    value: NAME=HEADING
+    field: columns
+    help: The list's heading for one of these columns, as in subject=HKID; repeatable
+    manual: With an empty heading the column is not read.
+  dates:
+    value: ORDER
+    help: "dmy or mdy: whether 01/02/2026 in the list has the day or the month first [as its other dates show]"
+  encoding:
+    value: NAME
+    help: Of a list that is neither UTF-8 nor UTF-16, as in windows-1252 or big5-hkscs
   jobs:
     value: N
     max: 64
@@ -196,35 +210,45 @@ groups:
 commands:
   enrol:
     usage: [GALLERY SUBJECT FILE, GALLERY FOLDER]
-    summary: Enrol a face, or a folder with one folder of pictures for each subject
+    summary: Enrol a face, or a folder of pictures by its subfolders or by a list
     run: run_enrol
     options:
       - type
       - site
-      - captured
+      - captured: When the picture was taken [now; in a folder, as its EXIF data says]
       - expires
       - refuse-duplicates
       - encounter
       - request-id: Id under which the write can be repeated (one file only)
+      - list
+      - column
+      - dates
+      - encoding
+      - dry-run: Name the rows and files that need attention, and store nothing (folder only)
       - report
       - jobs
     examples:
       - enrol residents A123 passport.jpg --type=registration
       - enrol residents faces/ --jobs=8
+      - enrol residents photos/ --list=people.csv --dry-run
     manual:
       GALLERY SUBJECT FILE: >-
         Enrols the face as an encounter of the subject, which need not exist yet. Repeating the command with the same
         file within a day stores nothing more. The request id follows from the request by default, and the service makes
-        the id of the encounter.
+        the id of the encounter. Without `--request-id`, a request whose answer was erased, or that stored nothing and
+        opened no case, is sent once more under a new id, so that the answer is current.
       GALLERY FOLDER: >-
         Enrols every picture of a folder that holds one folder for each subject, as in `folder/subject/picture.jpg`.
-        Names that begin with a dot are skipped. The outcome of each file is written to a report; see FILES. At the end
-        the outcomes are counted by reason, with what to do about each. Files at another depth are skipped and counted.
-        A folder without any file for a subject is an error.
+        With `--list`, a table in CSV names the subject of each file instead. Hidden files and those that systems leave,
+        like `Thumbs.db`, are skipped. Every other file that is not stored is named with its cause, and the outcomes are
+        written to a report; see FILES. A folder without any file for a subject is an error.
 
-        Ctrl-C lets the running calls finish. The same command continues an interrupted run and skips finished files.
-        Without the report it sends every file again, and the service recognises those that it has. A progress bar is
-        shown if standard error is a terminal.
+        The time of capture comes from the list, else from `--captured`, else from the picture's EXIF data. Pictures
+        without one count as captured today, and the summary says how many.
+
+        Each run asks the service what it has, and sends the rest. So the same command continues an interrupted run, and
+        enrols again whoever was deleted since. If the purpose lacks the operation `read`, every file is sent, and the
+        service recognises those that it has. Ctrl-C lets the running calls finish. A terminal shows a progress bar.
 
   verify:
     usage: GALLERY SUBJECT FILE
@@ -295,6 +319,9 @@ commands:
       `--out=DIRECTORY` the pictures that are kept of the pair on line 12 behind the heading are written to the files
       `12-1` and `12-2`. An interrupted search prints what it found, and the `--first=N` with which it goes on. The
       purpose needs the operation `duplicates`, and for pictures `image`.
+
+      An identifier that a spreadsheet would change, like 00123 or =1+1, gets an apostrophe in front, and a table that is
+      not ASCII begins with a byte order mark. `--json` prints identifiers exactly.
 
   calibrate:
     usage: [--gallery=NAME, PACK PICTURES]

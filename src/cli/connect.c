@@ -139,13 +139,12 @@ int cli_fail_status(const struct cli *cli, const struct method *method,
 	return cli_fail(cli, code, &failure);
 }
 
-int cli_call(struct cli *cli, const struct method *method, const ProtobufCMessage *request,
-	     ProtobufCMessage **reply)
+int cli_try(struct cli *cli, const struct method *method, const ProtobufCMessage *request,
+	    ProtobufCMessage **reply, struct biomatch_status *status)
 {
 	int64_t start = clock_monotonic_ns();
-	struct biomatch_status status;
 	int error = biomatch_client_call(cli->client, method->path, request, method->reply,
-					 cli->options.timeout_ms, &cli->arena, reply, &status);
+					 cli->options.timeout_ms, &cli->arena, reply, status);
 
 	cli->elapsed_us = (clock_monotonic_ns() - start) / CLOCK_NS_PER_US;
 	if (error)
@@ -153,7 +152,14 @@ int cli_call(struct cli *cli, const struct method *method, const ProtobufCMessag
 				&(struct failure){.reason = bm_error_reason(error),
 						  .message = biomatch_client_error(cli->client),
 						  .hint = connection_hint(error)});
-	if (status.code != GRPC_OK)
-		return cli_fail_status(cli, method, &status);
 	return EXIT_DONE;
+}
+
+int cli_call(struct cli *cli, const struct method *method, const ProtobufCMessage *request,
+	     ProtobufCMessage **reply)
+{
+	struct biomatch_status status;
+	int result = cli_try(cli, method, request, reply, &status);
+
+	return result || status.code == GRPC_OK ? result : cli_fail_status(cli, method, &status);
 }

@@ -5,6 +5,8 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/text/csv.h"
+#include "base/text/spelling.h"
 #include "command.h"
 
 static const struct method find_method = {"/biomatch.v1.MatchingService/FindDuplicates",
@@ -199,10 +201,21 @@ static int twins_by_group(const void *a, const void *b)
 
 static void twins_print_field(const char *text)
 {
-	char clean[4 * 128 + 1];
+	char id[TEXT_ID_LEN];
 
-	text_clean(text, clean, sizeof(clean));
-	file_write_csv(stdout, clean, ',');
+	csv_write_text(stdout, text_id(text, id), ',');
+}
+
+/* Scripts do not expect a byte order mark, so there is one only where Excel needs it. */
+static void twins_print_header(const struct duplicates *all)
+{
+	bool ascii = true;
+
+	for (size_t i = 0; ascii && i < 2 * all->n; i++)
+		ascii = spelling_is_ascii(all->pairs[i / 2].subject[i % 2]) &&
+			spelling_is_ascii(all->pairs[i / 2].encounter[i % 2]);
+	printf("%sgroup,subject,encounter,other_subject,other_encounter,band\n",
+	       ascii ? "" : CSV_BYTE_ORDER_MARK);
 }
 
 static int twins_print_json(const struct twins *pair)
@@ -295,7 +308,7 @@ static int twins_print(struct duplicates *all)
 		qsort(all->pairs, all->n, sizeof(*all->pairs), twins_by_group);
 	twins_drop_repeated(all);
 	if (!error && !cli->options.json)
-		puts("group,subject,encounter,other_subject,other_encounter,band");
+		twins_print_header(all);
 	for (size_t i = 0; !error && i < all->n; i++)
 		error = twins_print_pair(cli, &all->pairs[i]);
 	if (error)

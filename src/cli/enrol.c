@@ -1,4 +1,4 @@
-/* enrol: one file here, a folder in tree.c. */
+/* enrol: one file here, a folder in import/. */
 #include <stdio.h>
 #include <string.h>
 
@@ -25,11 +25,80 @@ static void enrol_print_enrolled(const Biomatch__V1__EnrolResponse *r, int64_t e
 	print_candidates(r->candidates, r->n_candidates);
 }
 
+static int enrol_print(const struct cli *cli, const ProtobufCMessage *reply)
+{
+	const Biomatch__V1__EnrolResponse *r = (const Biomatch__V1__EnrolResponse *)reply;
+
+	if (!cli->options.json)
+		enrol_print_enrolled(r, cli->elapsed_us);
+	else if (print_json(reply))
+		return EXIT_LOCAL;
+	return r->outcome == BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED ? EXIT_DONE
+										: EXIT_REFER;
+}
+
+/*
+ * The service remembers an answer for a day, and does not say when it repeats one. A refusal may be
+ * from before its cause was removed. One that has opened a case is left to the officer.
+ */
+static bool enrol_may_be_outdated(const ProtobufCMessage *reply,
+				  const struct biomatch_status *status)
+{
+	const Biomatch__V1__EnrolResponse *r = (const Biomatch__V1__EnrolResponse *)reply;
+
+	if (status->code != GRPC_OK)
+		return !strcmp(status->reason, bm_error_reason(BM_EERASED));
+	return r->outcome != BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED && !*r->case_id;
+}
+
+/* Under a new request id. The first one names the encounter, so a repetition stores nothing more.
+ */
+static int enrol_send_anew(struct cli *cli, struct enrolment *e)
+{
+	Biomatch__V1__EnrolResponse stored = BIOMATCH__V1__ENROL_RESPONSE__INIT;
+	Biomatch__V1__EnrolRequest request = e->message;
+	struct biomatch_status status;
+	char id[REQUEST_ID_LEN + 1];
+	ProtobufCMessage *reply;
+	int result = cli_request_id(cli, id, &request.request_id);
+
+	if (!cli->options.encounter)
+		e->encounter.encounter_id = e->request_id;
+	if (!result)
+		result = cli_try(cli, &enrol_method, &request.base, &reply, &status);
+	if (result)
+		return result;
+	if (status.code == GRPC_OK)
+		return enrol_print(cli, reply);
+	if (status.code != GRPC_ALREADY_EXISTS || cli->options.encounter)
+		return cli_fail_status(cli, &enrol_method, &status);
+	stored.outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED;
+	stored.encounter_id = e->request_id;
+	return enrol_print(cli, &stored.base);
+}
+
+static int enrol_send(struct cli *cli, struct enrolment *e)
+{
+	char *given = cli->options.request_id;
+	struct biomatch_status status;
+	ProtobufCMessage *reply;
+	int result = given ? 0 : request_id_of(&e->message.base, "", e->request_id);
+
+	if (result)
+		return cli_fail_file(cli, "pack the request", result);
+	e->message.request_id = given ? given : e->request_id;
+	result = cli_try(cli, &enrol_method, &e->message.base, &reply, &status);
+	if (result)
+		return result;
+	if (!given && enrol_may_be_outdated(reply, &status))
+		return enrol_send_anew(cli, e);
+	return status.code == GRPC_OK ? enrol_print(cli, reply)
+				      : cli_fail_status(cli, &enrol_method, &status);
+}
+
 static int enrol_file(struct cli *cli)
 {
 	struct options *o = &cli->options;
-	const Biomatch__V1__EnrolResponse *response;
-	ProtobufCMessage *reply;
 	struct enrolment e;
 	struct probe probe;
 	int result = probe_read(o->args[2], &probe);
@@ -39,23 +108,8 @@ static int enrol_file(struct cli *cli)
 	enrolment_init(&e, o, o->args[1], &probe);
 	if (o->encounter)
 		e.encounter.encounter_id = o->encounter;
-	result = o->request_id ? 0 : request_id_of(&e.message.base, "", e.request_id);
-	e.message.request_id = o->request_id ? o->request_id : e.request_id;
-	if (result) {
-		probe_free(&probe);
-		return cli_fail_file(cli, "pack the request", result);
-	}
-	result = cli_call(cli, &enrol_method, &e.message.base, &reply);
+	result = enrol_send(cli, &e);
 	probe_free(&probe);
-	if (result)
-		return result;
-	response = (const Biomatch__V1__EnrolResponse *)reply;
-	result = response->outcome == BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED
-			 ? EXIT_DONE
-			 : EXIT_REFER;
-	if (cli->options.json)
-		return print_json(reply) ? EXIT_LOCAL : result;
-	enrol_print_enrolled(response, cli->elapsed_us);
 	return result;
 }
 
@@ -68,7 +122,11 @@ int run_enrol(struct cli *cli)
 		wrong = "an encounter has one --type and one --site";
 	else if (o->n_args == 2 && (o->encounter || o->request_id))
 		wrong = "--encounter and --request-id are for one file";
+	else if (o->n_args == 3 && (o->list || o->dry_run))
+		wrong = "--list and --dry-run are for a folder";
+	else if (!o->list && (o->columns.n || o->dates || o->encoding))
+		wrong = "--column, --dates and --encoding describe a --list";
 	if (wrong)
 		return cli_fail(cli, EXIT_USAGE, &(struct failure){.message = wrong});
-	return o->n_args == 2 ? run_enrol_tree(cli) : enrol_file(cli);
+	return o->n_args == 2 ? run_import(cli) : enrol_file(cli);
 }

@@ -1,17 +1,17 @@
 #include "folder.h"
 
-#include <dirent.h>
 #include <errno.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "walk.h"
 
 #define FOLDER_JOBS    4 /* where nobody says how many */
 #define FIRST_WAIT_MS  200
@@ -19,7 +19,6 @@
 #define GLANCE_MS      100 /* how often a waiting thread looks whether the run was interrupted */
 #define REFRESH_NS     (200 * CLOCK_NS_PER_MS)
 #define BAR_WIDTH      30
-#define MAX_DEPTH      16
 
 static atomic_bool interrupted;
 
@@ -34,8 +33,12 @@ bool folder_interrupted(void)
 	return atomic_load(&interrupted);
 }
 
-static int folder_add(struct folder *folder, const char *file)
+/* An entry that cannot be read fails again, by itself, when it is visited. */
+static int folder_add(void *ctx, const char *file, int fault)
 {
+	struct folder *folder = ctx;
+
+	(void)fault;
 	if (folder->n == folder->room) {
 		size_t room = folder->room ? 2 * folder->room : 256;
 		void *larger = realloc(folder->files, room * sizeof(*folder->files));
@@ -52,58 +55,55 @@ static int folder_add(struct folder *folder, const char *file)
 	return 0;
 }
 
-static int folder_visible(const struct dirent *entry)
+void folder_init(struct folder *folder, const struct cli *cli, const char *path)
 {
-	return entry->d_name[0] != '.';
-}
-
-/* path has the folder's path and room for what is below it; len is its length. */
-static int folder_walk(struct folder *folder, char path[4096], size_t len, int depth)
-{
-	struct dirent **entries;
-	int n = scandir(path, &entries, folder_visible, alphasort), error = n < 0 ? BM_EIO : 0;
-
-	for (int i = 0; i < n; i++) {
-		struct stat st;
-		int more = error ? 0 : snprintf(path + len, 4096 - len, "/%s", entries[i]->d_name);
-
-		if (!error && more >= (int)(4096 - len)) {
-			errno = ENAMETOOLONG;
-			error = BM_EIO;
-		}
-		if (!error && stat(path, &st))
-			error = BM_EIO;
-		if (!error && S_ISREG(st.st_mode))
-			error = folder_add(folder, path + strlen(folder->path) + 1);
-		else if (!error && S_ISDIR(st.st_mode) && depth < MAX_DEPTH)
-			error = folder_walk(folder, path, len + (size_t)more, depth + 1);
-		free(entries[i]);
-	}
-	if (n >= 0)
-		free(entries);
-	path[len] = '\0';
-	return error;
-}
-
-int folder_open(struct folder *folder, const struct cli *cli, const char *name)
-{
-	char path[4096];
-	int len = snprintf(path, sizeof(path), "%s", name);
-
 	folder->cli = cli;
-	folder->path = name;
+	folder->path = path;
 	folder->start_ns = clock_monotonic_ns();
+	folder->draws = isatty(STDERR_FILENO) && isatty(STDOUT_FILENO) && !cli->options.json;
 	pthread_mutex_init(&folder->lock, NULL);
 	pthread_cond_init(&folder->changed, NULL);
-	if (len < (int)sizeof(path))
-		return folder_walk(folder, path, (size_t)len, 1);
-	errno = ENAMETOOLONG;
-	return BM_EIO;
+}
+
+int folder_open(struct folder *folder, const struct cli *cli, const char *path)
+{
+	folder_init(folder, cli, path);
+	return walk_folder(path, folder_add, folder);
+}
+
+const char *folder_fault_text(int fault)
+{
+	if (fault == ENOENT)
+		return "it is a link to nothing, or was removed meanwhile";
+	return fault == EACCES ? "this user has no permission to read it" : strerror(fault);
+}
+
+int folder_read_probe(const struct folder *folder, const char *file, struct probe *out,
+		      struct failure *why)
+{
+	char path[2 * PATH_MAX];
+	int error;
+
+	snprintf(path, sizeof(path), "%s/%s", folder->path, file);
+	error = probe_read(path, out);
+	if (error == BM_EIO) {
+		*why = (struct failure){.reason = "FILE_UNREADABLE",
+					.message = folder_fault_text(errno)};
+	} else if (error) {
+		*why = (struct failure){.reason = bm_error_reason(error),
+					.message = bm_error_text(error)};
+	} else if (!out->len) {
+		probe_free(out);
+		*why = (struct failure){.reason = "FILE_EMPTY",
+					.message = "the file is empty; copy it again"};
+		error = BM_EIMGTRUNC;
+	}
+	return error;
 }
 
 void folder_close(struct folder *folder)
 {
-	for (size_t i = 0; i < folder->n; i++)
+	for (size_t i = 0; folder->files && i < folder->n; i++)
 		free(folder->files[i]);
 	free(folder->files);
 	pthread_cond_destroy(&folder->changed);
@@ -115,6 +115,14 @@ void folder_stop(struct folder *folder, enum exit_code code, const struct failur
 	pthread_mutex_lock(&folder->lock);
 	if (folder->stop == EXIT_DONE)
 		folder->stop = cli_fail(folder->cli, code, failure);
+	pthread_mutex_unlock(&folder->lock);
+}
+
+void folder_stop_file(struct folder *folder, const char *what, int error)
+{
+	pthread_mutex_lock(&folder->lock);
+	if (folder->stop == EXIT_DONE)
+		folder->stop = cli_fail_file(folder->cli, what, error);
 	pthread_mutex_unlock(&folder->lock);
 }
 
@@ -136,7 +144,8 @@ bool folder_goes_on(struct folder *folder)
 	return on;
 }
 
-const char *folder_take(struct folder *folder)
+/* The next file; NULL where there is none, or the run has ended. */
+static const char *folder_take(struct folder *folder)
 {
 	const char *file = NULL;
 
@@ -145,6 +154,11 @@ const char *folder_take(struct folder *folder)
 		file = folder->files[folder->next++];
 	pthread_mutex_unlock(&folder->lock);
 	return file;
+}
+
+bool folder_answer_is(const struct folder_answer *a, int error)
+{
+	return !a->error && !strcmp(a->status.reason, bm_error_reason(error));
 }
 
 bool folder_worth_a_retry(const struct folder_answer *a)
@@ -205,6 +219,10 @@ static bool folder_status_is_hopeless(const struct biomatch_status *status)
 
 bool folder_hopeless(struct folder_worker *w, const struct folder_answer *a)
 {
+	/* These are faults of one picture, whatever their status. */
+	if (folder_answer_is(a, BM_EWORKER) || folder_answer_is(a, BM_EWORKERTIME) ||
+	    folder_answer_is(a, BM_ETOOBIG))
+		return false;
 	if (a->error)
 		folder_stop(w->folder, EXIT_CONNECTION,
 			    &(struct failure){.reason = bm_error_reason(a->error),
@@ -220,27 +238,46 @@ bool folder_hopeless(struct folder_worker *w, const struct folder_answer *a)
 	return true;
 }
 
+bool folder_worker_open(struct folder_worker *w)
+{
+	const struct biomatch_options options = cli_client_options(&w->folder->cli->options);
+	char message[BIOMATCH_MESSAGE_MAX];
+
+	arena_init(&w->arena, (size_t)4 << 20);
+	if (!biomatch_client_open(&options, &w->client, message))
+		return true;
+	folder_stop(w->folder, EXIT_LOCAL, &(struct failure){.message = message});
+	return false;
+}
+
+void folder_worker_close(struct folder_worker *w)
+{
+	biomatch_client_close(w->client);
+	arena_deinit(&w->arena);
+}
+
 static void *folder_work(void *data)
 {
 	struct folder_worker *w = data;
 	struct folder *folder = w->folder;
-	const struct biomatch_options options = cli_client_options(&folder->cli->options);
-	char message[BIOMATCH_MESSAGE_MAX];
 	const char *file;
 
-	if (biomatch_client_open(&options, &w->client, message))
-		folder_stop(folder, EXIT_LOCAL, &(struct failure){.message = message});
-	else if (folder->work)
+	if (folder_worker_open(w) && folder->work)
 		folder->work(w);
-	while ((file = folder_take(folder)))
+	while (folder->visit && (file = folder_take(folder)))
 		folder->visit(w, file);
-	biomatch_client_close(w->client);
-	arena_deinit(&w->arena);
+	folder_worker_close(w);
 	pthread_mutex_lock(&folder->lock);
 	folder->running--;
 	pthread_cond_signal(&folder->changed);
 	pthread_mutex_unlock(&folder->lock);
 	return NULL;
+}
+
+void folder_clear_progress(const struct folder *folder)
+{
+	if (folder->draws)
+		fputs("\r\033[K", stderr);
 }
 
 static void folder_draw_progress(const struct folder *folder)
@@ -259,19 +296,17 @@ static void folder_draw_progress(const struct folder *folder)
 /* Follows the workers until the last has ended. */
 static void folder_watch(struct folder *folder)
 {
-	bool draw = isatty(STDERR_FILENO) && !isatty(STDOUT_FILENO) == !isatty(STDERR_FILENO) &&
-		    !folder->cli->options.json;
 	int64_t drawn_ns = 0;
 
 	pthread_mutex_lock(&folder->lock);
 	while (folder->running) {
 		pthread_cond_wait(&folder->changed, &folder->lock);
-		if (draw && clock_monotonic_ns() - drawn_ns >= REFRESH_NS) {
+		if (folder->draws && clock_monotonic_ns() - drawn_ns >= REFRESH_NS) {
 			folder_draw_progress(folder);
 			drawn_ns = clock_monotonic_ns();
 		}
 	}
-	if (draw) {
+	if (folder->draws) {
 		folder_draw_progress(folder);
 		fputc('\n', stderr);
 	}
@@ -298,7 +333,6 @@ int folder_run(struct folder *folder)
 	pthread_mutex_lock(&folder->lock);
 	for (; started < jobs; started++) {
 		workers[started].folder = folder;
-		arena_init(&workers[started].arena, (size_t)4 << 20);
 		if (pthread_create(&workers[started].thread, NULL, folder_work, &workers[started]))
 			break;
 	}
@@ -328,8 +362,7 @@ void folder_tally_add(struct folder_tally *tally, const char *outcome, const cha
 	tally->rows[i].n++;
 }
 
-/* The text of a reason, which says what to do; "" for one that is not in our table. */
-static const char *folder_reason_text(const char *reason)
+const char *folder_reason_text(const char *reason)
 {
 	for (int code = -1; code > BM_EINTERNAL; code--) {
 		if (!strcmp(bm_error_reason(code), reason))
@@ -341,11 +374,11 @@ static const char *folder_reason_text(const char *reason)
 void folder_tally_print(const struct folder_tally *tally, const char *outcome)
 {
 	for (size_t i = 0; i < tally->n; i++) {
-		const char *reason = tally->rows[i].reason;
+		const char *reason = tally->rows[i].reason, *text = folder_reason_text(reason);
 
 		if (!strcmp(tally->rows[i].outcome, outcome) && *reason)
-			print_fact("", "%zu %s: %s", tally->rows[i].n, reason,
-				   folder_reason_text(reason));
+			print_fact("", "%zu %s%s%s", tally->rows[i].n, reason, *text ? ": " : "",
+				   text);
 	}
 }
 

@@ -35,11 +35,14 @@ struct folder {
 	size_t next, done, fresh; /* fresh: those of done that the service was asked about */
 	size_t failed;
 	unsigned running;
-	int stop; /* the exit code that ends the run early; EXIT_DONE to go on */
+	bool draws; /* a progress bar */
+	int stop;   /* the exit code that ends the run early; EXIT_DONE to go on */
 	int64_t start_ns;
 };
 
-/* Finds every visible file, at any depth. BM_EIO with errno, BM_ENOMEM. */
+/* For work, which knows its files itself and sets n. */
+void folder_init(struct folder *folder, const struct cli *cli, const char *path);
+/* For visit: also finds every file, at any depth. BM_EIO with errno, BM_ENOMEM. */
 int folder_open(struct folder *folder, const struct cli *cli, const char *path) BM_MUST_CHECK;
 void folder_close(struct folder *folder);
 /* Visits every file; the exit code that ended the run early, or EXIT_DONE. */
@@ -48,6 +51,18 @@ int folder_run(struct folder *folder);
 bool folder_interrupted(void);
 /* Ends the run; the first failure is the one that is reported. */
 void folder_stop(struct folder *folder, enum exit_code code, const struct failure *failure);
+/* The same as cli_fail_file reports it. */
+void folder_stop_file(struct folder *folder, const char *what, int error);
+/* Gives a worker its connection; false where that has ended the run. */
+bool folder_worker_open(struct folder_worker *worker);
+void folder_worker_close(struct folder_worker *worker);
+/* Reads a file of the folder. After an error, why has a reason and a message. */
+int folder_read_probe(const struct folder *folder, const char *file, struct probe *out,
+		      struct failure *why) BM_MUST_CHECK;
+/* Why an entry of a folder cannot be read, by its errno. */
+const char *folder_fault_text(int fault);
+/* Under lock: makes room for a line of output. */
+void folder_clear_progress(const struct folder *folder);
 /* Under lock: a file is done with. */
 void folder_count(struct folder *folder, bool fresh, bool failed);
 
@@ -57,8 +72,8 @@ struct folder_answer {
 	struct biomatch_status status;
 	const ProtobufCMessage *reply;
 };
-/* The next file; NULL where there is none, or the run has ended. */
-const char *folder_take(struct folder *folder);
+/* Whether the service refused the call with this error's reason. */
+bool folder_answer_is(const struct folder_answer *answer, int error);
 /* Whether the run continues. */
 bool folder_goes_on(struct folder *folder);
 /* How often a question is asked at most. */
@@ -71,6 +86,9 @@ struct folder_answer folder_ask(struct folder_worker *worker, const struct metho
 				const ProtobufCMessage *request);
 /* True where the run was ended: every other file would meet the same. */
 bool folder_hopeless(struct folder_worker *worker, const struct folder_answer *answer);
+
+/* The text of a reason, which says what to do; "" for one that is not in our table. */
+const char *folder_reason_text(const char *reason);
 
 /* How many files had one outcome for one reason. */
 #define FOLDER_TALLY_MAX 64

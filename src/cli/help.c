@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/spelling.h"
 #include "command.h"
 
-#define MAX_WORD  32
 #define MAX_GROUP 64
 
 static const struct command_group *group_find(const char *name)
@@ -71,54 +71,6 @@ static void help_print_group(FILE *out, const struct command_group *group)
 	fprintf(out, "\n'biomatch %s COMMAND --help' has options and examples.\n", group->name);
 }
 
-/* Letters changed, missing, added or swapped with their neighbour (optimal string alignment). */
-static unsigned help_distance(const char *a, const char *b)
-{
-	size_t n = strlen(a), m = strlen(b);
-	unsigned d[MAX_WORD + 1][MAX_WORD + 1];
-
-	if (n > MAX_WORD || m > MAX_WORD)
-		return MAX_WORD;
-	for (unsigned i = 0; i <= n; i++)
-		d[i][0] = i;
-	for (unsigned j = 0; j <= m; j++)
-		d[0][j] = j;
-	for (size_t i = 1; i <= n; i++) {
-		for (size_t j = 1; j <= m; j++) {
-			unsigned least = d[i - 1][j - 1] + (a[i - 1] != b[j - 1]);
-
-			if (d[i - 1][j] + 1 < least)
-				least = d[i - 1][j] + 1;
-			if (d[i][j - 1] + 1 < least)
-				least = d[i][j - 1] + 1;
-			if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1] &&
-			    d[i - 2][j - 2] + 1 < least)
-				least = d[i - 2][j - 2] + 1;
-			d[i][j] = least;
-		}
-	}
-	return d[n][m];
-}
-
-const char *help_nearest(const char *word, const char *const *names)
-{
-	size_t len = strlen(word);
-	/* A third of the letters may be wrong. */
-	unsigned least = (unsigned)(len + 2) / 3 + 1;
-	const char *nearest = NULL;
-
-	for (; *names; names++) {
-		unsigned d =
-			len > 1 && !strncmp(*names, word, len) ? 0 : help_distance(word, *names);
-
-		if (d < least) {
-			least = d;
-			nearest = *names;
-		}
-	}
-	return nearest;
-}
-
 /* What may have been meant: first words, or the second ones of a group. */
 static const char *help_guess(const struct command_group *group, const char *word)
 {
@@ -126,13 +78,13 @@ static const char *help_guess(const struct command_group *group, const char *wor
 	size_t n = 0;
 
 	if (!group)
-		return help_nearest(word, command_first_words);
+		return spelling_nearest(word, command_first_words);
 	for (const struct command *c = commands; c->name && n < MAX_GROUP; c++) {
 		if (help_first_is(c, group->name))
 			names[n++] = c->name + help_first_len(c) + 1;
 	}
 	names[n] = NULL;
-	return help_nearest(word, names);
+	return spelling_nearest(word, names);
 }
 
 static bool help_asks_for_help(const char *word)

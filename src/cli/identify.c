@@ -121,6 +121,7 @@ static void search_record(struct search *search, const char *file,
 	search->matches += decided == EXIT_DONE;
 	search->no_matches += decided == EXIT_NO;
 	search->referred += decided == EXIT_REFER;
+	folder_clear_progress(&search->folder);
 	search_print(search, file, r, reason);
 	folder_count(&search->folder, true, !r);
 	pthread_mutex_unlock(&search->folder.lock);
@@ -135,13 +136,10 @@ static void search_visit(struct folder_worker *w, const char *file)
 	struct folder_answer a;
 	struct filter filter;
 	struct probe probe;
-	char path[4096];
-	int error;
+	struct failure why;
 
-	snprintf(path, sizeof(path), "%s/%s", w->folder->path, file);
-	error = probe_read(path, &probe);
-	if (error) {
-		search_record(search, file, NULL, bm_error_reason(error));
+	if (folder_read_probe(w->folder, file, &probe, &why)) {
+		search_record(search, file, NULL, why.reason);
 		return;
 	}
 	identify_init(&request, &options, &filter);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/parse.h"
+#include "base/text/spelling.h"
 #include "command.h"
 
 static void options_parse_time(struct argp_state *state, const char *option, const char *arg,
@@ -222,7 +223,7 @@ static void options_check_names(const char *command, int argc, char **argv,
 		if (len >= sizeof(given) || options_name_begins(names, argv[i] + 2, len))
 			continue;
 		snprintf(given, sizeof(given), "%.*s", (int)len, argv[i] + 2);
-		nearest = help_nearest(given, names);
+		nearest = spelling_nearest(given, names);
 		snprintf(wrong, sizeof(wrong),
 			 nearest ? "it has no option --%s; did you mean --%s?"
 				 : "it has no option --%s",

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "base/text/spelling.h"
 #include "cli.h"
 
 #define CELL_MAX   160
@@ -51,6 +52,22 @@ void text_clean(const char *text, char *out, size_t room)
 	if (n && *text && (unsigned char)out[n - 1] >= 0xc0)
 		n--;
 	out[n] = '\0';
+}
+
+const char *text_id(const char *id, char out[TEXT_ID_LEN])
+{
+	char cause[SPELLING_CAUSE_LEN], *p;
+
+	if (!spelling_is_odd(id, cause))
+		return id;
+	p = stpcpy(out, "$'");
+	for (; *id && p + sizeof("\\xff'") <= out + TEXT_ID_LEN; id++) {
+		const unsigned char c = (unsigned char)*id;
+
+		p += sprintf(p, c < ' ' || c > '~' || c == '\'' || c == '\\' ? "\\x%02x" : "%c", c);
+	}
+	strcpy(p, "'");
+	return out;
 }
 
 /* Columns of a terminal: East Asian characters, U+3000 to U+DFFF, need two. */
@@ -296,12 +313,12 @@ void print_candidates(Biomatch__V1__Candidate *const *candidates, size_t n)
 	table_add(table, "rank", "gallery", "subject", "encounter", "band", "score", NULL);
 	for (size_t i = 0; i < n; i++) {
 		const Biomatch__V1__Candidate *c = candidates[i];
-		char rank[24], score[16] = "-";
+		char rank[24], score[16] = "-", id[TEXT_ID_LEN];
 
 		snprintf(rank, sizeof(rank), "%zu", i + 1);
 		if (c->raw)
 			snprintf(score, sizeof(score), "%.4f", (double)c->raw->score);
-		table_add(table, rank, c->gallery, c->subject_id, c->encounter_id,
+		table_add(table, rank, c->gallery, text_id(c->subject_id, id), c->encounter_id,
 			  print_band_text(c->band), score, NULL);
 	}
 	if (n)

@@ -18,7 +18,7 @@ static const struct method identify_encounter_method = {
 static int register_print_page(const struct cli *cli,
 			       const Biomatch__V1__ListSubjectsResponse *page)
 {
-	char id[4 * 128 + 1];
+	char id[TEXT_ID_LEN];
 
 	for (size_t i = 0; i < page->n_subjects; i++) {
 		const Biomatch__V1__ListedSubject *subject = page->subjects[i];
@@ -33,12 +33,9 @@ static int register_print_page(const struct cli *cli,
 			putchar('\n');
 			continue;
 		}
-		text_clean(subject->subject_id, id, sizeof(id));
-		printf("%s", id);
-		for (size_t j = 0; j < subject->n_encounter_ids; j++) {
-			text_clean(subject->encounter_ids[j], id, sizeof(id));
-			printf("%s%s", j ? " " : "\t", id);
-		}
+		fputs(text_id(subject->subject_id, id), stdout);
+		for (size_t j = 0; j < subject->n_encounter_ids; j++)
+			printf("%s%s", j ? " " : "\t", text_id(subject->encounter_ids[j], id));
 		putchar('\n');
 	}
 	return EXIT_DONE;

@@ -107,7 +107,7 @@ void capture_free(struct capture *c)
 	errno = saved;
 }
 
-static int request_id_random(char out[REQUEST_ID_LEN + 1])
+int request_id_random(char out[REQUEST_ID_LEN + 1])
 {
 	uint8_t random[REQUEST_ID_LEN / 2];
 

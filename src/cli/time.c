@@ -8,6 +8,9 @@ int time_parse(const char *text, int64_t *out)
 {
 	static const char *const formats[] = {"%Y-%m-%dT%H:%M:%SZ", "%Y-%m-%d"};
 
+	/* strptime would read 31-12-26 as a day of the year 31. */
+	if (strspn(text, "0123456789") != 4 || *text == '0')
+		return BM_EINVAL;
 	for (size_t i = 0; i < sizeof(formats) / sizeof(formats[0]); i++) {
 		struct tm tm = {.tm_isdst = 0}, normal;
 		const char *rest = strptime(text, formats[i], &tm);

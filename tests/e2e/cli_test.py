@@ -158,10 +158,10 @@ class FolderTest(Served):
         self.write("faces/crowd/notes.txt", "not a picture")
         said = self.enrol(status=4)
         for line in ("done before  1", "referred     1: they need another picture", "1 SEVERAL_FACES: several faces",
-                     "refused      1: they will never", "1 IMAGE_FORMAT: the file is not JPEG", "left out     1 files"):
+                     "refused      1: correct them", "1 IMAGE_FORMAT: the file is not JPEG", "left out     1 files"):
             self.assertIn(line, said)
-        # What will not be otherwise is not asked again. That a file was refused, or is out of place, is said each time.
-        self.assertRegex(self.enrol(status=4), r"done before +3\n +2 of them not stored")
+        self.assertRegex(self.enrol(status=4), r"done before +1\nduplicate +0\nreferred +1")
+        os.unlink(self.path("faces/flat.jpg"))
         os.unlink(self.path("faces/crowd/notes.txt"))
         self.enrol(status=3)
 

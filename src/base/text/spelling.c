@@ -12,7 +12,7 @@
 #define SPELLING_NAME_MAX 256 /* longer names are alike only if they are equal */
 #define SPELLING_WORD_MAX 64  /* longer words are near to nothing */
 
-static bool spelling_is_ascii(const char *text)
+bool spelling_is_ascii(const char *text)
 {
 	while (*text && !(*text & 0x80))
 		text++;

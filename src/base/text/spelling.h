@@ -19,6 +19,7 @@
 #define SPELLING_MAX       4096
 #define SPELLING_CAUSE_LEN 128
 
+bool spelling_is_ascii(const char *text);
 int spelling_plain(const char *text, char *out, size_t room) BM_MUST_CHECK;
 /* The plain spelling without letter case, for comparisons. */
 int spelling_fold(const char *text, char *out, size_t room) BM_MUST_CHECK;

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 #include <string.h>
 
+#include "base/text/spelling.h"
 #include "cli/command.h"
 
 static void test_times(void **state)
@@ -15,11 +16,18 @@ static void test_times(void **state)
 		const char *text;
 		int64_t seconds; /* 0 for one that is refused */
 	} times[] = {
-		{"2024-02-29", 1709164800}, {"2024-02-29T13:45:07Z", 1709214307},
-		{"1969-12-31", -86400},     {"2023-02-29", 0},
-		{"2024-04-31", 0},          {"2024-13-01", 0},
-		{"2024-02-29 13:45", 0},    {"2024-02-29T13:45:07", 0},
-		{"2024-02-29T", 0},         {"", 0},
+		{"2024-02-29", 1709164800},
+		{"2024-02-29T13:45:07Z", 1709214307},
+		{"1969-12-31", -86400},
+		{"2023-02-29", 0},
+		{"2024-04-31", 0},
+		{"2024-13-01", 0},
+		{"2024-02-29 13:45", 0},
+		{"2024-02-29T13:45:07", 0},
+		{"2024-02-29T", 0},
+		{"", 0},
+		{"31-12-26", 0},
+		{"0026-12-31", 0},
 	};
 
 	(void)state;
@@ -45,12 +53,12 @@ static void test_nearest(void **state)
 	static const char *const names[] = {"verify", "verify-document", "identify", "enrol", NULL};
 
 	(void)state;
-	assert_string_equal(help_nearest("verfiy", names), "verify");
-	assert_string_equal(help_nearest("identfy", names), "identify");
-	assert_string_equal(help_nearest("enroll", names), "enrol");
-	assert_string_equal(help_nearest("verify-d", names), "verify-document");
-	assert_null(help_nearest("delete", names));
-	assert_null(help_nearest("e", (const char *const[]){"verify", NULL}));
+	assert_string_equal(spelling_nearest("verfiy", names), "verify");
+	assert_string_equal(spelling_nearest("identfy", names), "identify");
+	assert_string_equal(spelling_nearest("enroll", names), "enrol");
+	assert_string_equal(spelling_nearest("verify-d", names), "verify-document");
+	assert_null(spelling_nearest("delete", names));
+	assert_null(spelling_nearest("e", (const char *const[]){"verify", NULL}));
 }
 
 static void assert_clean(const char *text, size_t room, const char *expected)

@@ -1,0 +1,198 @@
+/*
+ * enrol of a folder, with or without a list. Items pass in batches, so memory does not grow with
+ * their number: source -> lookup -> upload -> report and summary. Only the service knows what is
+ * stored. So every run asks it, and a run that was interrupted needs no state to continue.
+ */
+#include <stdlib.h>
+
+#include "lookup.h"
+#include "report.h"
+#include "source.h"
+#include "summary.h"
+#include "upload.h"
+
+#define IMPORT_BATCH 1024
+#define IMPORT_TEXTS ((size_t)1 << 30) /* more than a batch of the longest rows has */
+
+struct import {
+	struct folder folder; /* first */
+	struct folder_worker *worker;
+	struct source source;
+	struct lookup lookup;
+	struct report report;
+	struct summary summary;
+	struct arena texts; /* of the items */
+	size_t n, reported;
+	struct item items[IMPORT_BATCH];
+};
+
+/* Under the folder's lock. */
+static void import_count(struct import *import, const struct item *item)
+{
+	summary_add(&import->summary, item);
+	if (item->outcome != OUTCOME_NOT_DONE && (item->row || item->outcome != OUTCOME_LEFT_OUT))
+		folder_count(&import->folder, item->sent,
+			     item->outcome == OUTCOME_ERROR || item->outcome == OUTCOME_REFUSED);
+}
+
+/* Reports items in their order: all, or up to the first that is not done. */
+static void import_report(struct import *import, bool all)
+{
+	int error = 0;
+
+	pthread_mutex_lock(&import->folder.lock);
+	for (; import->reported < import->n; import->reported++) {
+		const struct item *item = &import->items[import->reported];
+
+		if (!all && item->outcome == OUTCOME_NOT_DONE)
+			break;
+		import_count(import, item);
+		if (!error)
+			error = report_add(&import->report, item);
+	}
+	pthread_mutex_unlock(&import->folder.lock);
+	if (!error)
+		error = report_flush(&import->report);
+	if (error)
+		folder_stop_file(&import->folder, "write the report", error);
+}
+
+static void import_on_answer(void *import)
+{
+	import_report(import, false);
+}
+
+static void import_rehearse(struct import *import)
+{
+	for (size_t i = 0; i < import->n && folder_goes_on(&import->folder); i++) {
+		struct item *item = &import->items[i];
+		struct probe probe;
+
+		if (item->outcome == OUTCOME_NOT_DONE && item_load(item, &import->folder, &probe)) {
+			item->outcome = OUTCOME_READY;
+			probe_free(&probe);
+		}
+	}
+}
+
+static void import_run_batch(struct import *import)
+{
+	struct upload_job job = {.items = import->items,
+				 .n = import->n,
+				 .answered = import_on_answer,
+				 .ctx = import};
+
+	lookup_items(&import->lookup, import->items, import->n);
+	/* Without the right to read, the service recognises a file only by its encounter's name. */
+	job.former_names = import->report.is_former && atomic_load(&import->lookup.denied);
+	if (import->folder.cli->options.dry_run)
+		import_rehearse(import);
+	else
+		upload_items(import->worker, &job);
+	import_report(import, true);
+	import->n = import->reported = 0;
+	arena_reset(&import->texts);
+}
+
+static int import_take(void *ctx, const struct item *from)
+{
+	struct import *import = ctx;
+	struct item *item = &import->items[import->n];
+	const char **texts[] = {&item->file, &item->subject,         &item->type,
+				&item->site, &item->written_subject, &item->written_date};
+
+	/* The report of a list gets the remaining rows, too: it may be the next list. */
+	if (!(import->report.is_list && import->report.file) && !folder_goes_on(&import->folder))
+		return BM_ECANCELLED;
+	*item = *from;
+	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+		*texts[i] = arena_strndup(&import->texts, *texts[i], strlen(*texts[i]));
+		if (!*texts[i])
+			return BM_ENOMEM;
+	}
+	if (++import->n == IMPORT_BATCH)
+		import_run_batch(import);
+	return 0;
+}
+
+static void import_work(struct folder_worker *worker)
+{
+	struct import *import = (struct import *)worker->folder;
+	int error;
+
+	import->worker = worker;
+	arena_init(&import->texts, IMPORT_TEXTS);
+	lookup_init(&import->lookup, &import->folder);
+	error = import->source.list ? list_each(&import->source) : tree_each(&import->source);
+	if (error && error != BM_ECANCELLED)
+		folder_stop_file(&import->folder, "use a temporary file", error);
+	import_run_batch(import);
+	lookup_deinit(&import->lookup);
+	arena_deinit(&import->texts);
+}
+
+static int import_open(struct import *import, const struct cli *cli)
+{
+	struct source *source = &import->source;
+	int result;
+
+	folder_init(&import->folder, cli, cli->options.args[1]);
+	import->folder.work = import_work;
+	import->summary.folder = &import->folder;
+	*source = (struct source){.cli = cli, .take = import_take, .ctx = import};
+	result = inventory_open(&source->inventory, import->folder.path);
+	if (result && (!source->inventory.entries || ferror(source->inventory.entries)))
+		return cli_fail_file(cli, "write a temporary file in TMPDIR or /tmp", result);
+	if (result)
+		return cli_fail_file(cli, "read the folder", result);
+	if (!source->inventory.n)
+		return cli_fail(
+			cli, EXIT_LOCAL,
+			&(struct failure){.message =
+						  "nothing was enrolled: the folder has no files"});
+	result = cli->options.list ? list_open(source) : tree_open(source);
+	import->folder.n = source->n;
+	return result ? result : report_open(&import->report, cli);
+}
+
+static void import_print(struct import *import)
+{
+	summary_end_items(&import->summary);
+	if (import->source.list)
+		list_print(&import->source);
+	summary_print(&import->summary, import->report.path);
+	if (atomic_load(&import->lookup.denied) && import->folder.cli->options.dry_run)
+		print_fact("not checked",
+			   "what is stored already: the purpose may not read this gallery");
+}
+
+static int import_run(struct import *import)
+{
+	int result = folder_run(&import->folder);
+
+	/* A failure that ended the run was printed already; JSON has one object. */
+	if (!import->folder.cli->options.json)
+		import_print(import);
+	else if (result == EXIT_DONE)
+		result = summary_print_json(&import->summary, import->report.path);
+	return result ? result : summary_exit(&import->summary);
+}
+
+int run_import(struct cli *cli)
+{
+	struct import *import = calloc(1, sizeof(*import));
+	int result;
+
+	if (!import)
+		return cli_fail_file(cli, "start", BM_ENOMEM);
+	result = import_open(import, cli);
+	if (result == EXIT_DONE)
+		result = import_run(import);
+	if (report_close(&import->report) && result != EXIT_LOCAL)
+		result = cli_fail_file(cli, "write the report", BM_EIO);
+	list_close(&import->source);
+	inventory_close(&import->source.inventory);
+	folder_close(&import->folder);
+	free(import);
+	return result;
+}

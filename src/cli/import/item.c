@@ -1,0 +1,136 @@
+#include "item.h"
+
+#include <limits.h>
+#include <stdarg.h>
+#include <time.h>
+
+#include "taken.h"
+
+const char *outcome_name(enum outcome outcome)
+{
+	static const char *const names[OUTCOMES] = {"NOT_DONE", "READY",     "CREATED",
+						    "EXISTS",   "DUPLICATE", "REFER",
+						    "REFUSED",  "ERROR",     "LEFT_OUT"};
+
+	return names[outcome];
+}
+
+const char *dated_name(enum dated dated)
+{
+	static const char *const names[DATED_SOURCES] = {"", "list", "option", "exif", "today"};
+
+	return names[dated];
+}
+
+void item_init(struct item *item, const struct options *o, const char *file)
+{
+	*item = (struct item){
+		.file = file,
+		.subject = "",
+		.type = o->types.n ? o->types.items[0] : "",
+		.site = o->sites.n ? o->sites.items[0] : "",
+		.written_subject = "",
+		.written_date = "",
+		.captured_s = o->captured_s,
+		.dated = o->captured_s ? DATED_OPTION : DATED_NOT_YET,
+	};
+}
+
+void item_end(struct item *item, enum outcome outcome, const char *reason, const char *format, ...)
+{
+	char text[2 * sizeof(item->message)];
+	va_list args;
+
+	if (item->outcome != OUTCOME_NOT_DONE)
+		return;
+	item->outcome = outcome;
+	snprintf(item->reason, sizeof(item->reason), "%s", reason);
+	va_start(args, format);
+	vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	text_clean(text, item->message, sizeof(item->message));
+}
+
+void item_end_unreadable(struct item *item, int fault)
+{
+	item_end(item, OUTCOME_ERROR, "FILE_UNREADABLE", "%s", folder_fault_text(fault));
+}
+
+void item_end_status(struct item *item, const struct biomatch_status *status)
+{
+	const bool lasting = status->code == GRPC_INVALID_ARGUMENT ||
+			     status->code == GRPC_FAILED_PRECONDITION ||
+			     status->code == GRPC_OUT_OF_RANGE;
+
+	item_end(item, lasting ? OUTCOME_REFUSED : OUTCOME_ERROR,
+		 *status->reason ? status->reason : grpc_status_name((int)status->code), "%s",
+		 status->message);
+}
+
+int item_former_encounter(const struct item *item, const struct options *options,
+			  struct probe *probe, char out[REQUEST_ID_LEN + 1])
+{
+	struct enrolment e;
+
+	enrolment_init(&e, options, item->subject, probe);
+	return request_id_of(&e.message.base, basename(item->file), out);
+}
+
+/* The name follows from gallery, subject and file alone, so that no later run stores it again. */
+static int item_name_encounter(struct item *item, char *gallery, struct probe *probe)
+{
+	Biomatch__V1__EnrolRequest request = BIOMATCH__V1__ENROL_REQUEST__INIT;
+
+	request.gallery = gallery;
+	request.subject_id = (char *)item->subject;
+	request.reference = &probe->message;
+	return request_id_of(&request.base, basename(item->file), item->encounter);
+}
+
+/* A camera whose clock was never set says 1970, or some day in the future. */
+static void item_date(struct item *item, const struct probe *probe)
+{
+	const bool known = taken_at((struct bytes){probe->data, probe->len}, &item->captured_s) &&
+			   llabs(item->captured_s) > ITEM_ZONE_S &&
+			   item->captured_s <= time(NULL) + ITEM_ZONE_S;
+
+	item->dated = known ? DATED_EXIF : DATED_TODAY;
+}
+
+bool item_load(struct item *item, const struct folder *folder, struct probe *probe)
+{
+	struct failure why;
+	int error = folder_read_probe(folder, item->file, probe, &why);
+
+	if (error) {
+		item_end(item,
+			 error == BM_EIO || error == BM_ENOMEM ? OUTCOME_ERROR : OUTCOME_REFUSED,
+			 why.reason, "%s", why.message);
+		return false;
+	}
+	if (item->dated == DATED_NOT_YET)
+		item_date(item, probe);
+	error = item_name_encounter(item, folder->cli->options.args[0], probe);
+	if (error) {
+		item_end(item, OUTCOME_ERROR, bm_error_reason(error), "%s", bm_error_text(error));
+		probe_free(probe);
+	}
+	return !error;
+}
+
+void item_request(struct item *item, const struct options *options, struct probe *probe,
+		  struct enrolment *out)
+{
+	enrolment_init(out, options, item->subject, probe);
+	out->message.request_id = item->request_id;
+	out->encounter.encounter_id = item->encounter;
+	out->encounter.encounter_type = (char *)item->type;
+	out->encounter.site = (char *)item->site;
+	if (item->dated != DATED_LIST && item->dated != DATED_EXIF)
+		return;
+	/* East of Greenwich, today may not have begun in UTC. A retry sends the same time. */
+	if (item->captured_s > time(NULL))
+		item->captured_s = time(NULL);
+	out->captured.seconds = item->captured_s;
+	out->encounter.captured_at = &out->captured;
+}

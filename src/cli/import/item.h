@@ -1,0 +1,61 @@
+/* One picture of an import: what is asked for it, and what became of it. */
+#ifndef CLI_IMPORT_ITEM_H
+#define CLI_IMPORT_ITEM_H
+
+#include "cli/folder.h"
+
+/* A day begins so much earlier in the easternmost time zone than in UTC. */
+#define ITEM_ZONE_S (14 * 3600)
+
+enum outcome {
+	OUTCOME_NOT_DONE,
+	OUTCOME_READY, /* a dry run would send it */
+	OUTCOME_CREATED,
+	OUTCOME_EXISTS, /* the service has it already */
+	OUTCOME_DUPLICATE,
+	OUTCOME_REFER,
+	OUTCOME_REFUSED,  /* the file or the row has to be corrected */
+	OUTCOME_ERROR,    /* another run may succeed */
+	OUTCOME_LEFT_OUT, /* it has no subject */
+	OUTCOMES
+};
+
+/* The source of the time of capture. */
+enum dated { DATED_NOT_YET, DATED_LIST, DATED_OPTION, DATED_EXIF, DATED_TODAY, DATED_SOURCES };
+
+struct item {
+	size_t row; /* of the list; 0 for none */
+	const char *file, *subject, *type, *site;
+	const char *written_subject, *written_date; /* as the list or the folder has them */
+	int64_t captured_s;
+	enum dated dated;
+
+	enum outcome outcome;
+	bool sent;
+	unsigned superseded;
+	/* Why it was not stored; with CREATED, EXISTS and READY, a warning. "" for none. */
+	char reason[48], message[256];
+	char encounter[REQUEST_ID_LEN + 1], request_id[REQUEST_ID_LEN + 1];
+};
+
+const char *outcome_name(enum outcome outcome);
+const char *dated_name(enum dated dated);
+
+/* With the facts that the options give for all. Borrows its arguments. */
+void item_init(struct item *item, const struct options *options, const char *file);
+/* Sets outcome, reason and message, unless the item has its outcome already. */
+void item_end(struct item *item, enum outcome outcome, const char *reason, const char *format, ...)
+	__attribute__((format(printf, 4, 5)));
+void item_end_unreadable(struct item *item, int fault);
+void item_end_status(struct item *item, const struct biomatch_status *status);
+
+/* Reads the picture, dates it and names its encounter. False where that has ended the item. */
+bool item_load(struct item *item, const struct folder *folder, struct probe *probe);
+/* The name that version 0.1.0 gave the encounter, which depends on purpose and options. */
+int item_former_encounter(const struct item *item, const struct options *options,
+			  struct probe *probe, char out[REQUEST_ID_LEN + 1]) BM_MUST_CHECK;
+/* The request for an item that is loaded; borrows all. */
+void item_request(struct item *item, const struct options *options, struct probe *probe,
+		  struct enrolment *out);
+
+#endif

@@ -1,0 +1,25 @@
+/* What an import prints, and its exit code. */
+#ifndef CLI_IMPORT_SUMMARY_H
+#define CLI_IMPORT_SUMMARY_H
+
+#include "item.h"
+
+struct summary {
+	const struct folder *folder;
+	size_t counts[OUTCOMES], dated[DATED_SOURCES];
+	size_t skipped; /* those that exist and were not sent */
+	size_t named;   /* items with a reason */
+	size_t warnings, superseded;
+	struct folder_tally tally;
+};
+
+/* Counts an item, and prints a line if it needs attention. Under the folder's lock. */
+void summary_add(struct summary *summary, const struct item *item);
+/* Ends those lines. */
+void summary_end_items(const struct summary *summary);
+/* report is its path; "" for none. */
+void summary_print(const struct summary *summary, const char *report);
+int summary_print_json(const struct summary *summary, const char *report) BM_MUST_CHECK;
+int summary_exit(const struct summary *summary);
+
+#endif

@@ -1,0 +1,198 @@
+#!/usr/bin/python3 -B
+"""Lists and folders as offices have them, imported by the command line."""
+import calendar
+import csv
+import hashlib
+import json
+import os
+import shutil
+import signal
+import subprocess
+import time
+import unittest
+from typing import Any
+
+from PIL import Image
+
+from harness import BUILD, ROOT, WAIT, run
+from messages import common, enrolment
+from served import ENROLMENT, PEOPLE, POLICY, Served, read
+
+ADA = PEOPLE + "/ada/01.jpg"
+BLIND = "  - {name: blind, legal_basis: test, classes: [lane], operations: [enrol], galleries: [people], priority: bulk%s}\n"
+
+
+def day(text: str) -> int:
+    return calendar.timegm(time.strptime(text, "%Y-%m-%d"))
+
+
+class ImportTest(Served):
+    policy = POLICY + BLIND % ""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.template = self.lane.extract(self.ada[0])
+
+    def command(self, *words: str, purpose: str = "gate") -> list[str]:
+        return [BUILD + "/biomatch", *words, "--purpose=" + purpose, "--target=localhost:%d" % self.daemon.port, "--timeout=3m",
+                "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/lane.pem"), "--key=" + self.path("pki/lane.key")]
+
+    def cli(self, *words: str, status: int = 0, purpose: str = "gate", cwd: str = ".") -> str:
+        done = run(*self.command(*words, purpose=purpose), cwd=self.path(cwd), errors="replace")
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return str(done.stdout + done.stderr)
+
+    def enrol(self, *options: str, **how: Any) -> str:
+        return self.cli("enrol", "people", "photos", *options, **how)
+
+    def counts(self, *options: str, **how: Any) -> tuple[int, int, int]:
+        summary = json.loads(self.enrol("--json", *options, **how))
+        return summary["created"], summary["skipped"], summary["exists"]
+
+    def put(self, *names: str) -> None:
+        """Templates, which cost no face worker."""
+        for name in names:
+            os.makedirs(os.path.dirname(self.path("photos/" + name)), exist_ok=True)
+            with open(self.path("photos/" + name), "wb") as file:
+                file.write(b"biomatch template 1\n" + self.template.SerializeToString())
+
+    def stored(self, subject: str) -> Any:
+        """The only encounter of a subject."""
+        request = enrolment.GetSubjectRequest(purpose="gate", gallery="people", subject_id=subject)
+        encounter, = self.lane.call(ENROLMENT + "GetSubject", request, enrolment.GetSubjectResponse).encounters
+        return encounter
+
+    def report(self) -> list[dict[str, str]]:
+        with open(self.path("people.report.csv"), encoding="utf-8-sig", newline="") as file:
+            return list(csv.DictReader(file))
+
+    def test_lists(self) -> None:
+        self.put("九龍.JPG", "old/Zu\u0308rich, 3.jpg")
+        for encoding, text, options in (
+                ("utf-8", 'file,subject,captured,site\n九龍.JPG,HK/2,2024-01-31,\n"old/Zürich, 3.jpg",00123,2023-12-05,port\n', []),
+                ("utf-8-sig", "Photographs;;\r\n\r\nFile;Reference;Date;Site\r\n九龍.jpg;ＨＫ/2;31.01.2024\r\n"
+                              "C:\\photos\\old\\Zürich, 3.jpg;00123\u00a0;05.12.2023;port\r\n;;\r\n", []),
+                ("utf-16", "captured\tfile\tid\tsite\n12/5/2023\told/Zürich, 3.jpg\t00123\tport\n1/31/2024\t九龍.jpg\tHK/2", []),
+                ("gbk", "file;號碼;captured;site\n九龍.jpg;HK/2;2024年1月31日\nold/Zürich, 3.jpg;00123;05/12/2023;port",
+                 ["--encoding=gbk", "--column=subject=號碼", "--dates=dmy"])):
+            with open(self.path("people.csv"), "wb") as file:
+                file.write(text.encode(encoding))
+            self.assertEqual(self.counts("--list=people.csv", "--site=hall", *options), (2, 0, 0), encoding)
+            self.assertEqual(self.counts("--list=people.report.csv"), (0, 2, 0))
+            for subject, captured, site in (("HK/2", "2024-01-31", "hall"), ("00123", "2023-12-05", "port")):
+                found = self.stored(subject)
+                self.assertEqual((found.captured_at.seconds, found.site), (day(captured), site), encoding)
+                self.cli("subject", "delete", "people", subject)
+        self.assertIn("line 1 is not in the encoding UTF-8", self.enrol("--list=people.csv", status=6))
+
+    def test_corrections(self) -> None:
+        self.put("a", "b", "c", "d", "e", "stray", "notes.txt")
+        self.write("people.csv", "file,subject,captured\na,=1+1,2024-01-31\nb,007,01/02/2024\nlost,C,\nd,1.23E+11,\ne,Doe, J,2024-01-31\n")
+        said = self.enrol("--list=people.csv", "--dry-run", status=4)
+        for line in ('row 3, b: "01/02/2024" may have the day or the month first', "row 4, lost: the folder has no such file",
+                     "row 5, d: a spreadsheet has rounded", "row 6, e: the row has more cells", "stray: no row names", "to be sent   1"):
+            self.assertIn(line, said)
+        self.assertFalse(os.path.exists(self.path("people.report.csv")))
+        self.assertEqual(self.counts("--list=people.csv", status=4), (1, 0, 0))
+        self.assertEqual([(row["subject"], row["reason"]) for row in self.report()],
+                         [("'=1+1", ""), ("'007", "DATE_AMBIGUOUS"), ("C", "FILE_MISSING"), ("'1.23E+11", "SUBJECT_INVALID"),
+                          ("", "ROW_INVALID"), ("", "ROW_MISSING"), ("", "ROW_MISSING")])
+        text = read(self.path("people.report.csv")).decode()
+        for wrong, right in (("01/02/2024", "2024-02-01"), ("\nc,,", "\nc,C,"), ("'1.23E+11", "D"),
+                             ("\ne,,J", "\ne,E,"), ("stray,,", "stray,S,")):
+            text = text.replace(wrong, right)
+        self.write("fixed.csv", "\n".join(line for line in text.splitlines() if not line.startswith("lost")))
+        self.assertIn("would overwrite the list", self.enrol("--list=fixed.csv", "--report=./fixed.csv", status=2))
+        self.assertEqual(self.counts("--list=fixed.csv"), (5, 1, 0))
+        self.assertEqual(self.stored("007").captured_at.seconds, day("2024-02-01"))
+        self.write("people.csv", "file,subject\na,A\na,B\n")
+        self.assertIn("row 3, a: row 2 has the same file for another subject", self.enrol("--list=people.csv", "--dry-run", status=3))
+
+    def test_exif(self) -> None:
+        self.put("undated/1")
+        exif = Image.Exif()
+        exif[0x8769] = {0x9003: "2024:01:31 08:00:00", 0x9011: "+08:00"}
+        for form in ("jpg", "png", "webp"):
+            os.mkdir(self.path("photos/" + form))
+            with Image.open(ADA) as image:
+                image.save(self.path("photos/%s/1.%s" % (form, form)), exif=exif.tobytes())
+        self.assertIn("undated      1 count as captured today", self.enrol())
+        self.assertEqual({self.stored(form).captured_at.seconds for form in ("jpg", "png", "webp")}, {day("2024-01-31")})
+
+    def test_the_service_is_asked(self) -> None:
+        self.put("A/1", "B/1")
+        self.assertEqual(self.counts(), (2, 0, 0))
+        for purpose, counts in (("gate", (1, 1, 0)), ("blind", (1, 0, 1))):
+            self.cli("subject", "delete", "people", "A")
+            self.assertEqual(self.counts(purpose=purpose), counts)
+        self.assertIn("A/1: it is stored with another type", self.enrol("--type=registration", status=3))
+        self.assertEqual(self.stored("A").encounter_type, "")
+
+        # What version 0.1.0 imported is recognised, also by a purpose that may not read.
+        shutil.rmtree(self.path("photos"))
+        self.put("old/1")
+        probe = common.Probe(template=self.template)
+        request = enrolment.EnrolRequest(purpose="blind", gallery="people", subject_id="old", reference=probe, encounter={"site": "s"})
+        name = hashlib.sha256(request.SerializeToString() + b"1").hexdigest()[:32]
+        self.lane.enrol("old", probe, encounter_id=name)
+        self.write("photos.enrol.jsonl", json.dumps({"file": "old/1", "request_id": name, "outcome": "CREATED"}))
+        self.assertEqual(self.counts("--site=s", purpose="blind"), (0, 0, 1))
+
+    def test_obstacles_that_are_gone(self) -> None:
+        os.makedirs(self.path("photos/A"))
+        shutil.copy(ADA, self.path("photos/A"))
+        for minimum, status in ((", min_quality: {inter_eye_distance: 100, pose_yaw: 100, pose_roll: 100}", 3), ("", 0)):
+            self.write("policy.yaml", POLICY + BLIND % minimum)
+            self.assertEqual(self.ask(self.daemon, "reload", "--purpose=office"), 0)
+            self.enrol(purpose="blind", status=status)
+            self.cli("enrol", "people", "B", ADA, purpose="blind", status=status)
+        self.put("C/1")
+        for _ in range(3):
+            for _ in range(2):
+                self.assertIn("CREATED", self.cli("enrol", "people", "C", "photos/C/1"))
+            self.stored("C")
+            self.cli("subject", "delete", "people", "C")
+
+    def test_one_file_too_many(self) -> None:
+        self.put("K1/1", "K1/Thumbs.db", "Peru\u0301/1", "K5/2026/1", "M\udcfcller/1", "K6/secret")
+        self.write("photos/K1/empty", "")
+        os.symlink("nowhere", self.path("photos/K1/dead"))
+        os.symlink("..", self.path("photos/K1/loop"))
+        os.chmod(self.path("photos/K6/secret"), 0)
+        for _ in range(2):
+            said = self.cli("enrol", "people", ".", cwd="photos", status=4)
+            for line in ("K1/empty: the file is empty", "K1/dead: it is a link to nothing", "K1/loop: Too many levels",
+                         "K5/2026/1: move it", "ller/1: the name of its folder"):
+                self.assertIn(line, said)
+            self.assertEqual("K6/secret: this user has no permission" in said, os.geteuid() != 0)
+        self.stored("K1")
+        self.stored("Per\u00fa")
+        self.assertIn(b"K5/2026/1", read(self.path("photos.enrol.jsonl")))
+        self.assertRegex(self.cli("identify", "people", "photos", "--jobs=1", status=4), r"MATCH +K1/1 .*\nFAILED +K1/dead +FILE_UNREAD")
+
+    def test_interruptions(self) -> None:
+        """More rows than a batch has. The report is a pipe that nobody empties, so the run cannot end before its signal."""
+        names = ["%0100d" % n for n in range(1100)]
+        self.put(*names)
+        self.write("people.csv", "file,subject\n" + "".join("%s,%s\n" % (name, name) for name in names))
+        for how, status in ((signal.SIGKILL, -9), (signal.SIGINT, 130)):
+            with subprocess.Popen(self.command("enrol", "people", "photos", "--list=people.csv", "--report=/dev/stderr"), cwd=self.dir,
+                                  stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as process:
+                pipe = process.stderr
+                assert pipe
+                lines = [pipe.readline(), pipe.readline()]
+                process.send_signal(how)
+                lines += pipe.readlines()
+                self.assertEqual(process.wait(WAIT), status)
+        self.assertEqual(len(lines), 1 + len(names))
+        left = sum(b"NOT_DONE" in line for line in lines)
+        self.assertGreater(left, 0)
+        created, skipped, _ = self.counts("--list=people.csv")
+        self.assertTrue(0 < created <= left and created + skipped == len(names), (created, skipped, left))
+        shown = self.ask_for(self.daemon, "gallery", "show", "people", "--purpose=office", "--json").stdout
+        self.assertEqual(json.loads(shown)["gallery"]["encounters"], len(names))
+
+
+if __name__ == "__main__":
+    os.chdir(ROOT)
+    unittest.main(verbosity=2)
