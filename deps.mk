@@ -5,7 +5,7 @@
 #   HEADERS_x  the headers of x that other modules may include; x.h where nothing is said
 #   LIBS_x     its system libraries
 
-LIBRARY_DIRS := base base/batch base/conf \
+LIBRARY_DIRS := base base/batch base/conf base/text \
                 match/accuracy match/score \
                 face face/document face/nn face/pack face/quality face/worker \
                 net net/client net/wire \
@@ -34,6 +34,10 @@ DEPS_batch := base
 DEPS_conf    := base
 HEADERS_conf := conf.h table.h yaml.h
 LIBS_conf    := -lyaml
+
+DEPS_text    := base
+HEADERS_text := csv.h date.h spelling.h
+LIBS_text    := -lunistring
 
 DEPS_score    := base
 HEADERS_score := score.h code.h
@@ -97,7 +101,7 @@ DEPS_changes    := base db keys
 HEADERS_changes := changes.h requests.h
 
 DEPS_gallery    := base db changes score keys pack
-HEADERS_gallery := gallery.h models.h
+HEADERS_gallery := gallery.h labels.h models.h
 
 DEPS_sharedlog := base changes keys
 LIBS_sharedlog := -lpq
@@ -106,18 +110,19 @@ DEPS_writer := base audit db changes gallery keys sharedlog
 
 DEPS_dump := base audit changes db gallery wire
 
-DEPS_policy := base conf pack batch quality
+DEPS_policy    := base conf pack batch quality
+HEADERS_policy := policy.h review.h
 
 DEPS_passport    := base
 HEADERS_passport := passive.h csca.h
 
-DEPS_service := base accuracy passport wire audit changes score gallery keys pack policy writer batch worker face db \
+DEPS_service := base text accuracy passport wire audit changes score gallery keys pack policy writer batch worker face db \
                 metrics quality client
 
 DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog policy batch worker \
                service net score metrics alerts console audit dump client
 
-DEPS_cli := alerts passport accuracy base conf client wire audit keys
+DEPS_cli := text alerts passport accuracy base conf client wire audit keys
 LIBS_cli := -ljansson -lncurses
 
 DEPS_gateway    := base client conf wire
@@ -133,5 +138,5 @@ LIBS_osia := -lcjose -levent_openssl -levent_extra
 DEPS_annotate := sandbox base face worker
 LIBS_annotate := -lcairo -lfontconfig
 
-DEPS_calibrate := base accuracy pack face worker score conf nn
+DEPS_calibrate := base text accuracy pack face worker score conf nn
 LIBS_calibrate := -lcairo -ljansson -lopenblas -lcurl
