@@ -28,8 +28,6 @@ static bool avx2_usable(void)
 const struct nn_kernel nn_avx2 = {
 	.name = "avx2",
 	.usable = avx2_usable,
-	.pack = nn_pack_groups,
-	.matmul = tile_matmul,
-	.depthwise = tile_depthwise,
+	TILE_KERNEL,
 };
 #endif

@@ -14,9 +14,7 @@ static bool avx512_usable(void)
 const struct nn_kernel nn_avx512 = {
 	.name = "avx512",
 	.usable = avx512_usable,
-	.pack = nn_pack_groups,
-	.matmul = tile_matmul,
-	.depthwise = tile_depthwise,
+	TILE_KERNEL,
 	.bf16 = &nn_avx512_bf16,
 };
 #endif

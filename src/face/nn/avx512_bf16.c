@@ -76,6 +76,6 @@ const struct nn_kernel nn_avx512_bf16 = {
 	.usable = bf16_usable,
 	.pack = bf16_pack,
 	.matmul = bf16_matmul,
-	.depthwise = tile_depthwise,
+	.pairs = true,
 };
 #endif

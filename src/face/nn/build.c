@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 /* Slots for names: a power of two, at least twice what a file may have. */
-#define BUILD_SLOTS 16384
+#define BUILD_SLOTS 32768
 static_assert(BUILD_SLOTS >= 2 * (ONNX_MAX_TENSORS + ONNX_MAX_NODES + 1), "room for every name");
 
 static const struct {
@@ -17,26 +17,36 @@ static const struct {
 	 "auto_pad ceil_mode count_include_pad dilations kernel_shape pads strides"},
 	{"BatchNormalization", build_batch_normalization, 5, 5,
 	 "epsilon is_test momentum spatial training_mode"},
+	{"Cast", build_cast, 1, 1, "saturate to"},
 	{"Clip", build_clip, 1, 3, "max min"},
 	{"Concat", build_concat, 1, ONNX_MAX_ENDS, "axis"},
 	{"Constant", build_constant, 0, 0, "value"},
+	{"ConstantOfShape", build_constant_of_shape, 1, 1, "value"},
 	{"Conv", build_conv, 2, 3, "auto_pad dilations group kernel_shape pads strides"},
 	{"Div", build_div, 2, 2, ""},
 	{"Dropout", build_identity, 1, 3, "is_test ratio seed"},
+	{"Equal", build_equal, 2, 2, ""},
+	{"Erf", build_erf, 1, 1, ""},
 	{"Exp", build_exp, 1, 1, ""},
+	{"Expand", build_expand, 2, 2, ""},
 	{"Flatten", build_flatten, 1, 1, "axis"},
 	{"Gather", build_gather, 2, 2, "axis"},
+	{"Gelu", build_gelu, 1, 1, "approximate"},
 	{"Gemm", build_gemm, 2, 3, "alpha beta transA transB"},
 	{"GlobalAveragePool", build_global_average_pool, 1, 1, ""},
 	{"HardSigmoid", build_hard_sigmoid, 1, 1, "alpha beta"},
 	{"HardSwish", build_hard_swish, 1, 1, ""},
 	{"Identity", build_identity, 1, 1, ""},
+	{"LayerNormalization", build_layer_normalization, 2, 3, "axis epsilon stash_type"},
 	{"LeakyRelu", build_leaky_relu, 1, 1, "alpha"},
 	{"MatMul", build_matmul, 2, 2, ""},
 	{"MaxPool", build_max_pool, 1, 1,
 	 "auto_pad ceil_mode dilations kernel_shape pads storage_order strides"},
 	{"Mul", build_mul, 2, 2, ""},
 	{"PRelu", build_prelu, 2, 2, ""},
+	{"Pow", build_pow, 2, 2, ""},
+	{"ReduceL2", build_reduce_l2, 1, 2, "axes keepdims noop_with_empty_axes"},
+	{"ReduceMean", build_reduce_mean, 1, 2, "axes keepdims noop_with_empty_axes"},
 	{"Relu", build_relu, 1, 1, ""},
 	{"Reshape", build_reshape, 2, 2, "allowzero"},
 	{"Resize", build_resize, 1, 4,
@@ -46,10 +56,14 @@ static const struct {
 	{"Sigmoid", build_sigmoid, 1, 1, ""},
 	{"Slice", build_slice, 1, 5, "axes ends starts"},
 	{"Softmax", build_softmax, 1, 1, "axis"},
+	{"Split", build_split, 1, 2, "axis num_outputs split"},
+	{"Sqrt", build_sqrt, 1, 1, ""},
 	{"Squeeze", build_squeeze, 1, 2, "axes"},
 	{"Sub", build_sub, 2, 2, ""},
+	{"Tanh", build_tanh, 1, 1, ""},
 	{"Transpose", build_transpose, 1, 1, "perm"},
 	{"Unsqueeze", build_unsqueeze, 1, 2, "axes"},
+	{"Where", build_where, 3, 3, ""},
 };
 
 int build_refuse(struct build *build, const struct build_node *node, const char *why)
@@ -91,6 +105,14 @@ int build_sizes(struct build *build, const struct build_node *node, const char *
 	return 0;
 }
 
+int build_add_work(struct build *build, uint64_t work)
+{
+	build->net->work += work;
+	if (build->net->work > build->options->max_work)
+		return onnx_fail(&build->reader, BM_EINVAL, "it needs too many multiplications");
+	return 0;
+}
+
 /* Strides of elements one after another; returns their number. */
 static size_t build_lay_densely(struct nn_tensor *tensor)
 {
@@ -109,7 +131,7 @@ static size_t build_lay_out(struct nn_tensor *tensor)
 
 	if (tensor->rank != 4 && tensor->rank != 2)
 		return build_lay_densely(tensor);
-	for (unsigned i = 0; i < NN_MAX_RANK; i++) {
+	for (unsigned i = 0; i < sizeof(order) / sizeof(order[0]); i++) {
 		if (order[i] >= tensor->rank)
 			continue;
 		tensor->stride[order[i]] = stride;
@@ -144,6 +166,15 @@ int build_tensor(struct build *build, unsigned rank, const size_t *dim, struct n
 	return 0;
 }
 
+int build_rows(struct build *build, unsigned rank, const size_t *dim, struct nn_tensor **out)
+{
+	int error = build_tensor(build, rank, dim, out);
+
+	if (!error)
+		(*out)->buffer->len = nn_set_rows(*out, rank, dim);
+	return error;
+}
+
 int build_view(struct build *build, const struct nn_tensor *tensor, struct nn_tensor **out)
 {
 	struct nn_tensor *view = nn_alloc(&build->net->space, sizeof(*view));
@@ -152,11 +183,13 @@ int build_view(struct build *build, const struct nn_tensor *tensor, struct nn_te
 		return BM_ENOMEM;
 	*view = *tensor;
 	view->open = NULL;
+	view->origin.operation = NN_OTHER;
 	*out = view;
 	return 0;
 }
 
-int build_ints(struct build *build, size_t n, const int64_t *ints, struct nn_tensor **out)
+int build_ints(struct build *build, unsigned rank, size_t n, const int64_t *ints,
+	       struct nn_tensor **out)
 {
 	struct nn_tensor *tensor = nn_alloc(&build->space, sizeof(*tensor));
 	int64_t *copy = nn_alloc(&build->space, n * sizeof(*ints));
@@ -164,7 +197,7 @@ int build_ints(struct build *build, size_t n, const int64_t *ints, struct nn_ten
 	if (!tensor || !copy)
 		return BM_ENOMEM;
 	memcpy(copy, ints, n * sizeof(*ints));
-	tensor->rank = 1;
+	tensor->rank = rank;
 	tensor->dim[0] = n;
 	tensor->stride[0] = 1;
 	tensor->ints = copy;
@@ -182,29 +215,52 @@ static bool build_same_layout(const struct nn_tensor *a, const struct nn_tensor 
 	return true;
 }
 
-/* A constant of the file, aligned. */
+/* An aligned copy of a part of the file. */
+static void *build_align(struct build *build, const uint8_t *stored, size_t len)
+{
+	void *copy = nn_alloc(&build->space, len);
+
+	return copy && len ? memcpy(copy, stored, len) : copy;
+}
+
+/* A constant of the file. Floats stay there until build_load. */
 static int build_read_constant(struct build *build, const struct onnx_tensor *from,
 			       struct nn_tensor **out)
 {
 	struct nn_tensor *tensor = nn_alloc(&build->space, sizeof(*tensor));
-	void *data = nn_alloc(&build->space, from->data.len);
 
-	if (!tensor || !data)
+	if (!tensor)
 		return BM_ENOMEM;
 	if (from->rank > NN_MAX_RANK)
 		return onnx_fail(&build->reader, BM_EINVAL,
 				 "a constant has more than %d dimensions", NN_MAX_RANK);
-	if (from->data.len)
-		memcpy(data, from->data.data, from->data.len);
 	tensor->rank = from->rank;
 	for (unsigned i = 0; i < from->rank; i++)
 		tensor->dim[i] = from->dim[i];
 	build_lay_densely(tensor);
-	if (from->type == ONNX_INT64)
-		tensor->ints = data;
-	else
-		tensor->data = data;
 	*out = tensor;
+	if (from->type == ONNX_FLOAT) {
+		tensor->stored = from->data.data;
+		return 0;
+	}
+	tensor->ints = build_align(build, from->data.data, from->data.len);
+	return tensor->ints ? 0 : BM_ENOMEM;
+}
+
+/* Reads a node's constants, except the weights of a layer: those are packed from the file. */
+static int build_load(struct build *build, const struct build_node *node, build_operator *kind)
+{
+	const bool is_layer = kind == build_conv || kind == build_gemm || kind == build_matmul;
+
+	for (unsigned i = 0; i < node->n; i++) {
+		struct nn_tensor *in = node->in[i];
+
+		if (!in || !nn_is_constant(in) || in->ints || in->data || (is_layer && i == 1))
+			continue;
+		in->data = build_align(build, in->stored, nn_count(in) * sizeof(float));
+		if (!in->data)
+			return BM_ENOMEM;
+	}
 	return 0;
 }
 
@@ -234,6 +290,8 @@ static int build_name(struct build *build, struct bytes name, struct nn_tensor *
 	if (!name.len || place->name.len)
 		return onnx_fail(&build->reader, BM_EPACK,
 				 "two tensors have one name, or one none");
+	if (++build->n_names > BUILD_SLOTS / 2)
+		return onnx_fail(&build->reader, BM_EINVAL, "it has too many tensors");
 	place->name = name;
 	place->tensor = tensor;
 	return 0;
@@ -295,8 +353,8 @@ int build_step(struct build *build, void (*run)(const struct nn *, const struct 
 	if (out->buffer->first > step->number)
 		out->buffer->first = step->number;
 	out->buffer->written = out->buffer->last = step->number;
-	*build->end = build->last = step;
-	build->end = &step->next;
+	step->previous = build->last;
+	build->last = step;
 	build->n_steps++;
 	return 0;
 }
@@ -311,6 +369,19 @@ int build_usual(struct build *build, struct nn_tensor *tensor, struct nn_tensor 
 	if (!nn_is_constant(tensor) && build_same_layout(tensor, &usual))
 		return 0;
 	error = build_tensor(build, tensor->rank, tensor->dim, out);
+	return error ? error : build_copy(build, tensor, *out);
+}
+
+int build_as_rows(struct build *build, struct nn_tensor *tensor, struct nn_tensor **out)
+{
+	struct nn_tensor rows = *tensor;
+	int error;
+
+	nn_set_rows(&rows, tensor->rank, tensor->dim);
+	*out = tensor;
+	if (!nn_is_constant(tensor) && build_same_layout(tensor, &rows))
+		return 0;
+	error = build_rows(build, tensor->rank, tensor->dim, out);
 	return error ? error : build_copy(build, tensor, *out);
 }
 
@@ -344,9 +415,12 @@ static int build_names(struct build *build)
 			error = build_name(build, graph->tensors[i].name, constant);
 	}
 	for (unsigned i = 0; !error && i < graph->n_nodes; i++) {
-		if (graph->nodes[i].n_outputs != 1)
+		const struct onnx_node *node = &graph->nodes[i];
+
+		if (node->n_outputs != 1 && !onnx_is(node->op, "Split"))
 			return onnx_fail(&build->reader, BM_EINVAL, "a node has several outputs");
-		error = build_name(build, graph->nodes[i].outputs[0], NULL);
+		for (unsigned j = 0; !error && j < node->n_outputs; j++)
+			error = build_name(build, node->outputs[j], NULL);
 	}
 	return error;
 }
@@ -455,9 +529,9 @@ static int build_check_attributes(struct build *build, const struct build_node *
 	return 0;
 }
 
-static int build_one(struct build *build, const struct onnx_node *onnx)
+static int build_one(struct build *build, const struct onnx_node *onnx, unsigned output)
 {
-	struct build_node node = {.onnx = onnx};
+	struct build_node node = {.onnx = onnx, .output = output};
 	int error;
 
 	for (size_t i = 0; i < sizeof(operators) / sizeof(operators[0]); i++) {
@@ -469,8 +543,10 @@ static int build_one(struct build *build, const struct onnx_node *onnx)
 		if (!error)
 			error = build_inputs(build, &node, operators[i].min);
 		if (!error)
+			error = build_load(build, &node, operators[i].build);
+		if (!error)
 			error = operators[i].build(build, &node);
-		build_find(build, onnx->outputs[0])->tensor = node.out;
+		build_find(build, onnx->outputs[output])->tensor = node.out;
 		return error;
 	}
 	return build_refuse(build, &node, "is not built in");
@@ -534,9 +610,34 @@ static int build_results(struct build *build)
 	return 0;
 }
 
+static void build_need(const struct nn_tensor *tensor)
+{
+	if (tensor && tensor->buffer)
+		tensor->buffer->needed = true;
+}
+
+/* Keeps only the steps that an output depends on. */
+static void build_prune(struct build *build)
+{
+	struct nn *net = build->net;
+
+	build_need(net->input);
+	for (unsigned i = 0; i < net->n_results; i++)
+		build_need(net->results[i].tensor);
+	net->steps = NULL;
+	for (struct nn_step *step = build->last; step; step = step->previous) {
+		if (!step->out->buffer->needed)
+			continue;
+		build_need(step->in);
+		build_need(step->with);
+		step->next = net->steps;
+		net->steps = step;
+	}
+}
+
 int build_net(struct nn *net, struct bytes file, const struct nn_options *options, char *message)
 {
-	struct build build = {.net = net, .options = options, .end = &net->steps};
+	struct build build = {.net = net, .options = options};
 	int error = nn_space_open(&build.space, NN_MAX_MEMORY);
 
 	if (error)
@@ -553,11 +654,14 @@ int build_net(struct nn *net, struct bytes file, const struct nn_options *option
 	if (!error)
 		error = build_count_uses(&build);
 	for (unsigned i = 0; !error && i < build.graph.n_nodes; i++)
-		error = build_one(&build, &build.graph.nodes[i]);
+		for (unsigned j = 0; !error && j < build.graph.nodes[i].n_outputs; j++)
+			error = build_one(&build, &build.graph.nodes[i], j);
 	if (!error)
 		error = build_results(&build);
-	if (!error)
+	if (!error) {
+		build_prune(&build);
 		error = build_finish_layers(&build);
+	}
 	nn_space_close(&build.space);
 	return error;
 }

@@ -8,7 +8,7 @@
 
 #include "net.h"
 
-#define BUILD_MAX_ELEMENTS (NN_MAX_BYTES / sizeof(float))
+#define BUILD_MAX_ELEMENTS (NN_MAX_MEMORY / sizeof(float))
 
 /* What the file calls a tensor, and how often it is read. */
 struct build_name {
@@ -24,8 +24,8 @@ struct build {
 	struct onnx_reader reader;
 	struct onnx_graph graph;
 	struct build_name *names;
-	struct nn_step *last, **end; /* the newest step, and where the next one goes */
-	unsigned n_steps;
+	struct nn_step *last; /* the newest step */
+	unsigned n_steps, n_names;
 };
 
 struct build_node {
@@ -34,6 +34,7 @@ struct build_node {
 	struct nn_tensor **in; /* NULL where the file leaves one out */
 	bool *only;            /* no other node reads it */
 	struct nn_tensor *out; /* what the operator finds */
+	unsigned output;       /* which of the node's that is: only Split has several */
 };
 
 typedef int build_operator(struct build *build, struct build_node *node);
@@ -43,11 +44,19 @@ build_operator build_conv, build_gemm, build_matmul, build_batch_normalization, 
 	build_prelu, build_leaky_relu, build_global_average_pool, build_average_pool;
 /* In elements.c: element by element. */
 build_operator build_add, build_sub, build_mul, build_div, build_sigmoid, build_hard_sigmoid,
-	build_hard_swish, build_clip, build_exp, build_softmax, build_max_pool;
-/* In shape.c: other views, other shapes, and arithmetic on shapes. */
+	build_hard_swish, build_clip, build_exp, build_erf, build_sqrt, build_tanh, build_pow,
+	build_expand, build_max_pool;
+/* In rows.c: along the last dimension. */
+build_operator build_softmax, build_gelu, build_layer_normalization, build_reduce_mean,
+	build_reduce_l2;
+/* In product.c: MatMul where the second input is computed. */
+build_operator build_product;
+/* In integers.c: arithmetic on shapes. */
+build_operator build_equal, build_where, build_constant_of_shape, build_cast;
+/* In shape.c: other views and other shapes. */
 build_operator build_constant, build_shape, build_gather, build_unsqueeze, build_squeeze,
 	build_identity, build_reshape, build_flatten, build_transpose, build_slice, build_concat,
-	build_resize;
+	build_resize, build_split;
 
 /* Reads a file into an empty network. */
 int build_net(struct nn *net, struct bytes file, const struct nn_options *options,
@@ -63,6 +72,12 @@ float build_float(const struct build_node *node, const char *name, float missing
 int build_sizes(struct build *build, const struct build_node *node, const char *name, unsigned n,
 		unsigned max, unsigned missing, unsigned *out) BM_MUST_CHECK;
 
+/* Which of so many dimensions the node names as its axes, and how many. */
+int build_axes(struct build *build, const struct build_node *node, unsigned rank,
+	       bool named[NN_MAX_RANK + 1], size_t *n) BM_MUST_CHECK;
+/* Counts multiplications, and refuses too many. */
+int build_add_work(struct build *build, uint64_t work) BM_MUST_CHECK;
+
 /* What slides over a picture: down, then across. */
 struct nn_window {
 	unsigned taps[2], stride[2], dilation[2], before[2];
@@ -75,10 +90,14 @@ int build_window(struct build *build, const struct build_node *node, struct nn_w
 /* A tensor of this shape that a step will fill. */
 int build_tensor(struct build *build, unsigned rank, const size_t *dim,
 		 struct nn_tensor **out) BM_MUST_CHECK;
+/* The same, laid out as rows. */
+int build_rows(struct build *build, unsigned rank, const size_t *dim,
+	       struct nn_tensor **out) BM_MUST_CHECK;
 /* Another tensor on the same memory, to be given another shape. */
 int build_view(struct build *build, const struct nn_tensor *tensor,
 	       struct nn_tensor **out) BM_MUST_CHECK;
-int build_ints(struct build *build, size_t n, const int64_t *ints,
+/* A list of n integers; or one integer, of rank 0. */
+int build_ints(struct build *build, unsigned rank, size_t n, const int64_t *ints,
 	       struct nn_tensor **out) BM_MUST_CHECK;
 
 /* Appends a step. with may be NULL; constants are kept. */
@@ -90,13 +109,33 @@ int build_copy(struct build *build, struct nn_tensor *from, struct nn_tensor *to
 /* The tensor as build_tensor lays it out, copied where it is not. */
 int build_usual(struct build *build, struct nn_tensor *tensor,
 		struct nn_tensor **out) BM_MUST_CHECK;
+/* The tensor as build_rows lays it out, copied where it is not. */
+int build_as_rows(struct build *build, struct nn_tensor *tensor,
+		  struct nn_tensor **out) BM_MUST_CHECK;
 /* The tensor with its elements one after another in ONNX's order, copied where they are not. */
 int build_dense(struct build *build, struct nn_tensor *tensor,
 		struct nn_tensor **out) BM_MUST_CHECK;
 
+/* The node's result: of its integers; of its first input, limited; of each row of a tensor. */
+int build_of_integers(struct build *build, struct build_node *node,
+		      enum nn_operation operation) BM_MUST_CHECK;
+int build_clamp(struct build *build, struct build_node *node, float low, float high) BM_MUST_CHECK;
+int build_by_rows(struct build *build, struct build_node *node, struct nn_tensor *in,
+		  nn_row_function *function, float constant) BM_MUST_CHECK;
+
+/* x where the tensor is x times a positive factor; otherwise the tensor itself, times 1. */
+struct nn_tensor *pattern_scaled(struct nn_tensor *tensor, float *factor);
+/* x where the product is GELU(x); otherwise NULL. */
+struct nn_tensor *pattern_gelu(struct nn_tensor *const factors[2]);
+/* x where the two are x - mean(x) and sqrt(variance(x) + epsilon), by rows; otherwise NULL. */
+struct nn_tensor *pattern_standardised(const struct nn_tensor *centred,
+				       const struct nn_tensor *deviation, float *epsilon);
+
+/* Whether a layer is the way to scale the node's input of this index, or to rectify it. */
+bool build_suits_layer(const struct build_node *node, unsigned in, bool scales);
 /*
  * Multiplies the node's input of this index by a number for each channel and adds one, in the
- * layer that fills it where there is one.
+ * layer that fills it where there is one. Either may be NULL.
  */
 int build_scale(struct build *build, struct build_node *node, unsigned in, const float *factor,
 		const float *summand) BM_MUST_CHECK;
@@ -120,6 +159,50 @@ static inline size_t nn_count(const struct nn_tensor *tensor)
 static inline bool nn_is_constant(const struct nn_tensor *tensor)
 {
 	return !tensor->buffer;
+}
+
+/* Whether four dimensions are matrices of rows, as in attention, and not a picture. */
+static inline bool nn_has_matrices(const struct nn_tensor *tensor)
+{
+	return !nn_is_constant(tensor) && tensor->rank == 4 && tensor->stride[1] != 1;
+}
+
+/* Gives a tensor this shape, laid out as rows; returns the floats that it needs. */
+static inline size_t nn_set_rows(struct nn_tensor *tensor, unsigned rank, const size_t *dim)
+{
+	size_t stride = 1;
+
+	tensor->rank = rank;
+	for (unsigned i = rank; i-- > 0;) {
+		tensor->dim[i] = dim[i];
+		tensor->stride[i] = stride;
+		stride = nn_fill(stride * dim[i]);
+	}
+	return stride;
+}
+
+static inline void nn_drop_axis(struct nn_tensor *tensor, unsigned axis)
+{
+	for (tensor->rank--; axis < tensor->rank; axis++) {
+		tensor->dim[axis] = tensor->dim[axis + 1];
+		tensor->stride[axis] = tensor->stride[axis + 1];
+	}
+}
+
+/* Where a part of a tensor begins, by its index through so many leading dimensions. */
+static inline float *nn_part(const struct nn_tensor *tensor, unsigned leading, size_t index)
+{
+	float *part = tensor->data;
+
+	for (unsigned i = leading; i-- > 0; index /= tensor->dim[i])
+		part += index % tensor->dim[i] * tensor->stride[i];
+	return part;
+}
+
+static inline void nn_reserve(size_t *room, size_t len)
+{
+	if (*room < len)
+		*room = len;
 }
 
 #endif

@@ -6,6 +6,8 @@
 
 /* Below this length the innermost loop changes places with the longest. */
 #define MIN_INNER 8
+/* The innermost loop. */
+#define INNER (NN_MAX_RANK - 1)
 
 /* One row of a loop: n results, each so many floats after the last. */
 struct row {
@@ -42,6 +44,14 @@ struct loops {
 			}                                                                          \
 			return;                                                                    \
 		}                                                                                  \
+		if (side_by_side && !row->with_by) {                                               \
+			for (size_t i = 0; i < row->n; i++) {                                      \
+				float x = in[i], y = *with;                                        \
+				(void)y;                                                           \
+				out[i] = expression;                                               \
+			}                                                                          \
+			return;                                                                    \
+		}                                                                                  \
 		for (size_t i = 0; i < row->n; i++) {                                              \
 			float x = in[i * row->in_by], y = with[i * row->with_by];                  \
 			(void)y;                                                                   \
@@ -49,16 +59,27 @@ struct loops {
 		}                                                                                  \
 	}
 
+/* Unlike fminf and fmaxf, the compiler can do this in vectors. */
+static inline float elements_clamp(float x, float low, float high)
+{
+	x = x > low ? x : low;
+	return x < high ? x : high;
+}
+
 ROW_FUNCTION(row_copy, x)
 ROW_FUNCTION(row_add, x + y)
 ROW_FUNCTION(row_sub, x - y)
 ROW_FUNCTION(row_mul, x *y)
 ROW_FUNCTION(row_div, x / y)
+ROW_FUNCTION(row_pow, powf(x, y))
+ROW_FUNCTION(row_sqrt, sqrtf(x))
+ROW_FUNCTION(row_erf, erff(x))
+ROW_FUNCTION(row_tanh, tanhf(x))
 ROW_FUNCTION(row_exp, expf(x))
 ROW_FUNCTION(row_sigmoid, 1 / (1 + expf(-x)))
-ROW_FUNCTION(row_clip, fminf(fmaxf(x, a), b))
-ROW_FUNCTION(row_hard_sigmoid, fminf(fmaxf(x *a + b, 0), 1))
-ROW_FUNCTION(row_hard_swish, x *fminf(fmaxf(x *a + b, 0), 1))
+ROW_FUNCTION(row_clip, elements_clamp(x, a, b))
+ROW_FUNCTION(row_hard_sigmoid, elements_clamp(x *a + b, 0, 1))
+ROW_FUNCTION(row_hard_swish, x *elements_clamp(x *a + b, 0, 1))
 
 void nn_read_samples(const uint8_t *samples, size_t n, float mean, float factor, float *out)
 {
@@ -66,31 +87,37 @@ void nn_read_samples(const uint8_t *samples, size_t n, float mean, float factor,
 		out[i] = ((float)samples[i] - mean) * factor;
 }
 
+/* Runs this loop and those inside it, from their first row on. */
+static void elements_loop(const struct loops *loops, unsigned loop, const struct row *first)
+{
+	struct row row = *first;
+
+	for (size_t i = 0; i < loops->n[loop]; i++) {
+		row.out = first->out + i * loops->out_by[loop];
+		row.in = first->in + i * loops->in_by[loop];
+		row.with = first->with + i * loops->with_by[loop];
+		if (loop + 1 == INNER)
+			loops->function(&row, loops->a, loops->b);
+		else
+			elements_loop(loops, loop + 1, &row);
+	}
+}
+
 static void elements_run(const struct nn *net, const struct nn_step *step)
 {
 	const struct loops *loops = step->how;
-	const size_t *n = loops->n;
-	struct row row = {
-		.n = n[3],
-		.out_by = loops->out_by[3],
-		.in_by = loops->in_by[3],
-		.with_by = loops->with_by[3],
+	const struct row row = {
+		.n = loops->n[INNER],
+		.out = step->out->data,
+		.in = step->in->data,
+		.with = step->with->data,
+		.out_by = loops->out_by[INNER],
+		.in_by = loops->in_by[INNER],
+		.with_by = loops->with_by[INNER],
 	};
 
 	(void)net;
-	for (size_t i = 0; i < n[0]; i++) {
-		for (size_t j = 0; j < n[1]; j++) {
-			for (size_t k = 0; k < n[2]; k++) {
-				row.out = step->out->data + i * loops->out_by[0] +
-					  j * loops->out_by[1] + k * loops->out_by[2];
-				row.in = step->in->data + i * loops->in_by[0] +
-					 j * loops->in_by[1] + k * loops->in_by[2];
-				row.with = step->with->data + i * loops->with_by[0] +
-					   j * loops->with_by[1] + k * loops->with_by[2];
-				loops->function(&row, loops->a, loops->b);
-			}
-		}
-	}
+	elements_loop(loops, 0, &row);
 }
 
 static void swap_loops(struct loops *loops, unsigned i, unsigned j)
@@ -108,17 +135,17 @@ static void swap_loops(struct loops *loops, unsigned i, unsigned j)
 /* Side by side innermost, unless that is a row too short to be worth a call. */
 static void order_loops(struct loops *loops)
 {
-	unsigned longest = 3;
+	unsigned longest = INNER;
 
 	for (unsigned i = 0; i < NN_MAX_RANK; i++)
 		for (unsigned j = i + 1; j < NN_MAX_RANK; j++)
 			if (loops->n[j] == 1 ||
 			    (loops->n[i] > 1 && loops->out_by[i] < loops->out_by[j]))
 				swap_loops(loops, i, j);
-	for (unsigned i = 0; i < 3; i++)
+	for (unsigned i = 0; i < INNER; i++)
 		longest = loops->n[i] > loops->n[longest] ? i : longest;
-	if (loops->n[3] < MIN_INNER)
-		swap_loops(loops, longest, 3);
+	if (loops->n[INNER] < MIN_INNER)
+		swap_loops(loops, longest, INNER);
 }
 
 /* How far apart a tensor's elements are along the result's dimension, 0 where it is repeated. */
@@ -158,15 +185,25 @@ int build_copy(struct build *build, struct nn_tensor *from, struct nn_tensor *to
 	return elements_step(build, row_copy, 0, 0, from, from, to);
 }
 
+/* The node's result, laid out as rows where an input is. */
+static int elements_result(struct build *build, struct build_node *node, unsigned rank,
+			   const size_t *dim)
+{
+	for (unsigned i = 0; i < node->n; i++)
+		if (node->in[i] && nn_has_matrices(node->in[i]) && node->in[i]->dim[3] > 1)
+			return build_rows(build, rank, dim, &node->out);
+	return build_tensor(build, rank, dim, &node->out);
+}
+
 static int build_of_one(struct build *build, struct build_node *node, row_function *function,
 			float a, float b)
 {
 	struct nn_tensor *in = node->in[0];
 	int error;
 
-	if (nn_is_constant(in))
-		return build_refuse(build, node, "is of a constant");
-	error = build_tensor(build, in->rank, in->dim, &node->out);
+	if (in->ints)
+		return build_refuse(build, node, "is of integers");
+	error = elements_result(build, node, in->rank, in->dim);
 	return error ? error : elements_step(build, function, a, b, in, in, node->out);
 }
 
@@ -178,6 +215,32 @@ int build_sigmoid(struct build *build, struct build_node *node)
 int build_exp(struct build *build, struct build_node *node)
 {
 	return build_of_one(build, node, row_exp, 0, 0);
+}
+
+int build_tanh(struct build *build, struct build_node *node)
+{
+	return build_of_one(build, node, row_tanh, 0, 0);
+}
+
+/* A function of one tensor that may be part of a pattern. */
+static int elements_with_origin(struct build *build, struct build_node *node,
+				row_function *function, enum nn_operation operation)
+{
+	int error = build_of_one(build, node, function, 0, 0);
+
+	if (!error)
+		node->out->origin = (struct nn_origin){operation, {node->in[0], node->in[0]}};
+	return error;
+}
+
+int build_erf(struct build *build, struct build_node *node)
+{
+	return elements_with_origin(build, node, row_erf, NN_ERF);
+}
+
+int build_sqrt(struct build *build, struct build_node *node)
+{
+	return elements_with_origin(build, node, row_sqrt, NN_SQRT);
 }
 
 int build_hard_sigmoid(struct build *build, struct build_node *node)
@@ -206,6 +269,11 @@ static int read_limit(struct build *build, const struct build_node *node, const 
 	return 0;
 }
 
+int build_clamp(struct build *build, struct build_node *node, float low, float high)
+{
+	return build_of_one(build, node, row_clip, low, high);
+}
+
 int build_clip(struct build *build, struct build_node *node)
 {
 	float low, high;
@@ -213,14 +281,14 @@ int build_clip(struct build *build, struct build_node *node)
 
 	if (!error)
 		error = read_limit(build, node, "max", 2, INFINITY, &high);
-	return error ? error : build_of_one(build, node, row_clip, low, high);
+	return error ? error : build_clamp(build, node, low, high);
 }
 
 /* The shape of two tensors together: the larger of each dimension, where the other is 1. */
-static int find_shape(struct build *build, const struct build_node *node, unsigned *rank,
-		      size_t *dim)
+static int find_shape(struct build *build, const struct build_node *node, const struct nn_tensor *b,
+		      unsigned *rank, size_t *dim)
 {
-	const struct nn_tensor *a = node->in[0], *b = node->in[1];
+	const struct nn_tensor *a = node->in[0];
 
 	*rank = a->rank > b->rank ? a->rank : b->rank;
 	for (unsigned i = 0; i < *rank; i++) {
@@ -234,27 +302,47 @@ static int find_shape(struct build *build, const struct build_node *node, unsign
 	return 0;
 }
 
-static int build_of_two(struct build *build, struct build_node *node, row_function *function)
+int build_expand(struct build *build, struct build_node *node)
+{
+	const struct nn_tensor *shape = node->in[1];
+	struct nn_tensor like = {0};
+	size_t dim[NN_MAX_RANK];
+	unsigned rank;
+	int error;
+
+	if (node->in[0]->ints || !shape->ints || nn_count(shape) > NN_MAX_RANK)
+		return build_refuse(build, node, "is not of floats to a constant shape");
+	for (; like.rank < nn_count(shape); like.rank++)
+		like.dim[like.rank] = (size_t)shape->ints[like.rank];
+	error = find_shape(build, node, &like, &rank, dim);
+	if (!error)
+		error = elements_result(build, node, rank, dim);
+	return error ? error : build_copy(build, node->in[0], node->out);
+}
+
+static int build_of_two(struct build *build, struct build_node *node, row_function *function,
+			enum nn_operation operation)
 {
 	size_t dim[NN_MAX_RANK];
 	unsigned rank;
 	int error;
 
-	if (node->in[0]->ints || node->in[1]->ints ||
-	    (nn_is_constant(node->in[0]) && nn_is_constant(node->in[1])))
-		return build_refuse(build, node, "is of constants alone");
-	error = find_shape(build, node, &rank, dim);
+	if (node->in[0]->ints || node->in[1]->ints)
+		return build_of_integers(build, node, operation);
+	error = find_shape(build, node, node->in[1], &rank, dim);
 	if (!error)
-		error = build_tensor(build, rank, dim, &node->out);
-	return error ? error
-		     : elements_step(build, function, 0, 0, node->in[0], node->in[1], node->out);
+		error = elements_result(build, node, rank, dim);
+	if (error)
+		return error;
+	node->out->origin = (struct nn_origin){operation, {node->in[0], node->in[1]}};
+	return elements_step(build, function, 0, 0, node->in[0], node->in[1], node->out);
 }
 
 /* The index of the input that a constant for each channel goes with; -1 where there is none. */
 static int find_scaled(struct build *build, const struct build_node *node, const float **values)
 {
 	for (unsigned i = 0; i < 2; i++) {
-		if (nn_is_constant(node->in[i]))
+		if (!build_suits_layer(node, i, true))
 			continue;
 		*values = build_by_channel(build, node->in[!i], node->in[i]);
 		if (*values)
@@ -263,84 +351,52 @@ static int find_scaled(struct build *build, const struct build_node *node, const
 	return -1;
 }
 
-/* n copies of a number. */
-static const float *repeat(struct build *build, float value, size_t n)
-{
-	float *values = nn_alloc(&build->space, n * sizeof(*values));
-
-	for (size_t i = 0; values && i < n; i++)
-		values[i] = value;
-	return values;
-}
-
 int build_add(struct build *build, struct build_node *node)
 {
-	const float *summand, *one;
+	const float *summand;
 	int scaled = find_scaled(build, node, &summand);
 
-	if (scaled >= 0) {
-		one = repeat(build, 1, node->in[scaled]->dim[1]);
-		return one ? build_scale(build, node, (unsigned)scaled, one, summand) : BM_ENOMEM;
-	}
-	return build_residual(node) ? 0 : build_of_two(build, node, row_add);
+	if (scaled >= 0)
+		return build_scale(build, node, (unsigned)scaled, NULL, summand);
+	return build_residual(node) ? 0 : build_of_two(build, node, row_add, NN_ADD);
 }
 
 int build_mul(struct build *build, struct build_node *node)
 {
-	const float *factor, *zero;
-	int scaled = find_scaled(build, node, &factor);
+	struct nn_tensor *x = pattern_gelu(node->in);
+	const float *factor;
+	int scaled;
 
-	if (scaled >= 0) {
-		zero = repeat(build, 0, node->in[scaled]->dim[1]);
-		return zero ? build_scale(build, node, (unsigned)scaled, factor, zero) : BM_ENOMEM;
-	}
-	return build_of_two(build, node, row_mul);
+	if (x)
+		return build_by_rows(build, node, x, build->net->kernel->gelu, 0);
+	scaled = find_scaled(build, node, &factor);
+	if (scaled >= 0)
+		return build_scale(build, node, (unsigned)scaled, factor, NULL);
+	return build_of_two(build, node, row_mul, NN_MUL);
 }
 
 int build_sub(struct build *build, struct build_node *node)
 {
-	return build_of_two(build, node, row_sub);
+	return build_of_two(build, node, row_sub, NN_SUB);
 }
 
 int build_div(struct build *build, struct build_node *node)
 {
-	return build_of_two(build, node, row_div);
+	float epsilon;
+	struct nn_tensor *x = pattern_standardised(node->in[0], node->in[1], &epsilon);
+
+	if (x)
+		return build_by_rows(build, node, x, build->net->kernel->standardise, epsilon);
+	return build_of_two(build, node, row_div, NN_DIV);
 }
 
-/* Rows of the last dimension, each divided by its sum after the exponential. */
-static void softmax_run(const struct nn *net, const struct nn_step *step)
+int build_pow(struct build *build, struct build_node *node)
 {
-	const struct nn_tensor *in = step->in, *out = step->out;
-	size_t n = in->dim[in->rank - 1], rows = nn_count(in) / n;
-	size_t in_by = in->stride[in->rank - 2], out_by = out->stride[out->rank - 2];
+	const struct nn_tensor *power = node->in[1];
 
-	(void)net;
-	for (size_t row = 0; row < rows; row++) {
-		const float *from = in->data + row * in_by;
-		float *to = out->data + row * out_by, most = from[0], sum = 0;
-
-		for (size_t i = 1; i < n; i++)
-			most = fmaxf(most, from[i]);
-		for (size_t i = 0; i < n; i++)
-			sum += to[i] = expf(from[i] - most);
-		for (size_t i = 0; i < n; i++)
-			to[i] /= sum;
-	}
-}
-
-int build_softmax(struct build *build, struct build_node *node)
-{
-	struct nn_tensor *in = node->in[0];
-	int64_t axis = build_int(node, "axis", build->graph.version < 13 ? 1 : -1);
-	int error;
-
-	if (nn_is_constant(in) || (in->rank != 2 && !(in->rank == 3 && in->dim[0] == 1)) ||
-	    (axis != -1 && axis != in->rank - 1))
-		return build_refuse(build, node, "is not along the last dimension");
-	error = build_usual(build, in, &in);
-	if (!error)
-		error = build_tensor(build, in->rank, in->dim, &node->out);
-	return error ? error : build_step(build, softmax_run, in, NULL, node->out, NULL);
+	if (power->data && !power->rank && power->data[0] == 2)
+		return elements_with_origin(build, node, row_mul, NN_MUL);
+	return build_of_two(build, node, row_pow, NN_OTHER);
 }
 
 /* The largest of each channel under the window, from one pixel of the result. */

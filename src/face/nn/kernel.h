@@ -1,5 +1,5 @@
 /*
- * The two loops in which a network spends its time, one file for each instruction set.
+ * The loops in which a network spends its time, one file for each instruction set.
  * Pictures inside a network lie pixel by pixel, the channels of one side by side and
  * filled up to a multiple of NN_LANES.
  */
@@ -11,9 +11,9 @@
 /* Channels that are computed together. */
 #define NN_LANES 16
 
-/* What happens to each sum: out = prelu(sum + bias + add), slope being 1 for none. */
+/* What happens to each sum: out = prelu(sum + bias + add). */
 struct nn_finish {
-	const float *bias, *slope; /* one for each channel, filled up */
+	const float *bias, *slope; /* one for each channel, filled up; slope is NULL for none */
 	const float *add;          /* NULL, or pixels like those of out */
 	size_t add_pitch;
 	float *out;
@@ -41,13 +41,37 @@ struct nn_depthwise {
 	struct nn_finish finish;
 };
 
+/* The most inputs along one side of a Winograd tile, and the number of a pixel beyond the edge. */
+#define NN_MAX_SIDE 6
+#define NN_OUTSIDE  SIZE_MAX
+
+/* The (size + 2)^2 points of a Winograd tile of size^2 results, row by row. */
+struct nn_winograd {
+	unsigned size;   /* 2 or 4 */
+	size_t channels; /* filled up */
+	float *points;
+	size_t point_pitch;
+};
+
+typedef void nn_row_function(const float *in, size_t n, float constant, float *out);
+
 struct nn_kernel {
 	const char *name;
 	bool (*usable)(void);
 	/* Lays out weights[channel * k + i] of n channels; to has nn_packed_bytes. */
 	void (*pack)(const float *weights, size_t n, size_t k, void *to);
 	void (*matmul)(const struct nn_matmul *job);
+	/* Two weights fill the place of a float. Such a kernel has nothing of what follows. */
+	bool pairs;
 	void (*depthwise)(const struct nn_depthwise *job);
+	/* From a tile's input pixels to its points; from its points to the pixels of these numbers.
+	 */
+	void (*winograd_in)(const struct nn_winograd *tile, const float *const *pixels);
+	void (*winograd_out)(const struct nn_winograd *tile, const size_t *pixels,
+			     const struct nn_finish *finish);
+	nn_row_function *softmax;     /* of the row times a positive constant */
+	nn_row_function *standardise; /* (x - mean) / sqrt(variance + constant) */
+	nn_row_function *gelu;
 	/* The same, multiplied in bfloat16; NULL where there is none. */
 	const struct nn_kernel *bf16;
 };
@@ -57,10 +81,10 @@ static inline size_t nn_fill(size_t channels)
 	return (channels + NN_LANES - 1) / NN_LANES * NN_LANES;
 }
 
-/* Room for the packed weights of n channels, whatever the kernel. */
-static inline size_t nn_packed_bytes(size_t n, size_t k)
+/* Room for the packed weights of n channels. */
+static inline size_t nn_packed_bytes(const struct nn_kernel *kernel, size_t n, size_t k)
 {
-	return nn_fill(n) * k * sizeof(float);
+	return nn_fill(n) * (kernel->pairs ? (k + 1) / 2 : k) * sizeof(float);
 }
 
 /* Weights in groups: the lanes of the first input channel, then of the next. */

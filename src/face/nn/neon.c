@@ -28,8 +28,6 @@ static bool neon_usable(void)
 const struct nn_kernel nn_neon = {
 	.name = "neon",
 	.usable = neon_usable,
-	.pack = nn_pack_groups,
-	.matmul = tile_matmul,
-	.depthwise = tile_depthwise,
+	TILE_KERNEL,
 };
 #endif

@@ -4,7 +4,8 @@
  * Dimensions are ONNX's (a picture is [1, channels, height, width]); strides say where the
  * elements are. Tensors of rank 4 and 2 have their channels side by side, filled up to
  * NN_LANES; all others are dense. Transposing, slicing and most reshaping only make another
- * view of the same memory.
+ * view of the same memory. Matrix products yield rows instead, whatever their rank: the last
+ * dimension is side by side and filled up.
  */
 #ifndef FACE_NN_NET_H
 #define FACE_NN_NET_H
@@ -12,13 +13,33 @@
 #include "kernel.h"
 #include "onnx.h"
 
-#define NN_MAX_RANK 4
+#define NN_MAX_RANK 5
 
 /* Memory of what is computed, in use from one step to another. */
 struct nn_buffer {
 	struct nn_buffer *next;
 	size_t len, offset;            /* floats */
 	unsigned first, written, last; /* steps: the first and last to write, the last to read */
+	bool needed;                   /* an output depends on it */
+};
+
+enum nn_operation {
+	NN_OTHER,
+	NN_ADD,
+	NN_SUB,
+	NN_MUL,
+	NN_DIV,
+	NN_ERF,
+	NN_SQRT,
+	NN_ROW_MEAN,
+	NN_EQUAL,
+	NN_WHERE
+};
+
+/* What a tensor is computed from. Valid only while the network is built. */
+struct nn_origin {
+	enum nn_operation operation;
+	struct nn_tensor *of[2];
 };
 
 struct nn_tensor {
@@ -26,16 +47,18 @@ struct nn_tensor {
 	size_t dim[NN_MAX_RANK], stride[NN_MAX_RANK]; /* strides in floats */
 	struct nn_buffer *buffer;                     /* NULL for constants */
 	size_t offset;                                /* into the buffer */
-	float *data;          /* of constants from the start, of all others by the plan */
-	const int64_t *ints;  /* a constant of integers: shapes, and what they are made of */
-	struct nn_step *open; /* the layer that fills it, while more can become part of it */
+	float *data;           /* of constants once they are read, of all others by the plan */
+	const uint8_t *stored; /* a constant of floats in the file, where it may be unaligned */
+	const int64_t *ints;   /* a constant of integers: shapes, and what they are made of */
+	struct nn_step *open;  /* the layer that fills it, while more can become part of it */
+	struct nn_origin origin;
 };
 
 struct nn;
 
 /* How a network computes one tensor from one or two others. */
 struct nn_step {
-	struct nn_step *next;
+	struct nn_step *next, *previous;
 	unsigned number;
 	void (*run)(const struct nn *net, const struct nn_step *step);
 	struct nn_tensor *in, *with, *out; /* with: a second operand, or NULL */
@@ -49,7 +72,8 @@ struct nn_result {
 };
 
 struct nn {
-	struct nn_space space; /* everything but this struct */
+	struct nn_space space; /* everything but this struct and the layers' weights */
+	struct nn_space weights;
 	const struct nn_kernel
 		*kernel; /* of filters, and of products that are too few for bfloat16 */
 	const struct nn_kernel *dense;

@@ -98,6 +98,8 @@ static int plan(struct nn *net, const struct nn_room *room, char *message)
 
 	for (struct nn_buffer *buffer = net->buffers; buffer; buffer = next) {
 		next = buffer->next;
+		if (!buffer->needed)
+			continue;
 		buffer->len = nn_fill(buffer->len);
 		len = larger(len, plan_place(&placed, buffer));
 	}
@@ -141,6 +143,8 @@ int nn_open(const uint8_t *file, size_t len, const struct nn_options *options, s
 		error = plan(net, options->room, message);
 	if (!error)
 		error = nn_space_seal(&net->space);
+	if (error == BM_ENOMEM)
+		strcpy(message, "there is not enough memory for it");
 	if (error) {
 		nn_close(net);
 		return error;
@@ -151,8 +155,10 @@ int nn_open(const uint8_t *file, size_t len, const struct nn_options *options, s
 
 void nn_close(struct nn *net)
 {
-	if (net)
-		nn_space_close(&net->space);
+	if (!net)
+		return;
+	nn_space_close(&net->space);
+	nn_space_close(&net->weights);
 	free(net);
 }
 

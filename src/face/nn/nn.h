@@ -1,7 +1,7 @@
 /*
- * Neural networks from ONNX files, run on one core: the convolutional networks that
- * find, align and embed faces. What a file may hold is a small part of ONNX; whatever
- * else it holds is refused with a message that names it, and the caller runs the file
+ * Neural networks from ONNX files, run on one core: the convolutional networks and vision
+ * transformers that find, align and embed faces. What a file may hold is a small part of ONNX;
+ * whatever else it holds is refused with a message that names it, and the caller runs the file
  * elsewhere.
  *
  * The file is read once. Batch normalisation, biases, activations and residual sums
@@ -23,14 +23,22 @@
 #include "biomatch/error.h"
 
 #define NN_MESSAGE_LEN 256
-/* The largest file that is read, the most memory that its weights and its pictures may need. */
-#define NN_MAX_BYTES  (1u << 30)
-#define NN_MAX_MEMORY ((size_t)4 << 30)
-#define NN_ROOM_BYTES (64u << 20)
+#define NN_DIGEST_LEN  32
+/* Limits: the file, its packed weights, its other constants, and its pictures while it runs. */
+#define NN_MAX_BYTES   (1u << 30)
+#define NN_MAX_WEIGHTS (3u << 30)
+#define NN_MAX_MEMORY  (1u << 30)
+#define NN_ROOM_BYTES  (64u << 20)
 
 struct nn;
 struct nn_kernel;
 struct nn_room;
+
+/* Where processes that run the same network keep one copy of its weights. */
+struct nn_share {
+	int fd; /* a memory file that allows seals, at first empty; not needed after nn_open */
+	const uint8_t *digest; /* of the network's file, NN_DIGEST_LEN bytes */
+};
 
 struct nn_options {
 	/* Where the network computes. Networks that never run at the same time share one. */
@@ -46,6 +54,8 @@ struct nn_options {
 	/* A node, by its name in the file, whose output is read as well as the network's; or NULL.
 	 */
 	const char *inner;
+	/* NULL for weights of its own. */
+	const struct nn_share *share;
 };
 
 /* A picture with the channels of the network; a sample enters as (sample - mean) / scale. */

@@ -170,6 +170,23 @@ static int read_dims(struct onnx_reader *reader, const struct wire_field *field,
 	return error;
 }
 
+/* Integers that are stored as packed varints, made raw. */
+static int onnx_read_varints(struct onnx_reader *reader, struct bytes packed,
+			     struct onnx_tensor *tensor)
+{
+	uint64_t *values = nn_alloc(reader->space, packed.len * sizeof(*values));
+	size_t n = 0;
+
+	if (!values)
+		return BM_ENOMEM;
+	while (packed.len) {
+		if (tensor->data.len || !wire_varint(&packed, &values[n++]))
+			return wire_damaged(reader);
+	}
+	tensor->data = (struct bytes){(const uint8_t *)values, n * sizeof(*values)};
+	return 0;
+}
+
 static int read_tensor_field(struct onnx_reader *reader, const struct wire_field *field, void *to)
 {
 	struct onnx_tensor *tensor = to;
@@ -194,7 +211,18 @@ static int read_tensor_field(struct onnx_reader *reader, const struct wire_field
 			error = wire_damaged(reader);
 		tensor->data = field->bytes;
 		return error;
-	case 12:
+	case 7:
+		return field->wire == WIRE_BYTES && tensor->type == ONNX_INT64
+			       ? onnx_read_varints(reader, field->bytes, tensor)
+			       : wire_damaged(reader);
+	case 13: /* where the data is, if not here */
+	case 14:
+		if (field->value || field->bytes.len)
+			return onnx_fail(reader, BM_EINVAL,
+					 "its weights are in other files; save it as one file");
+		return 0;
+	case 12: /* remarks */
+	case 16:
 		return 0;
 	default:
 		return onnx_fail(reader, BM_EINVAL, "a tensor is stored in a way that is not read");
@@ -465,7 +493,7 @@ int onnx_read(struct onnx_reader *reader, struct bytes file, struct onnx_graph *
 
 	*out = (struct onnx_graph){0};
 	if (file.len > NN_MAX_BYTES)
-		return onnx_fail(reader, BM_EINVAL, "the file has more than %u MB",
+		return onnx_fail(reader, BM_EINVAL, "the file has more than %u MiB",
 				 NN_MAX_BYTES >> 20);
 	error = wire_read(reader, file, read_model_field, out);
 	return error || out->nodes ? error : wire_damaged(reader);

@@ -9,7 +9,7 @@
 #include "nn.h"
 #include "space.h"
 
-#define ONNX_MAX_NODES   2048
+#define ONNX_MAX_NODES   8192
 #define ONNX_MAX_TENSORS 4096
 #define ONNX_MAX_ENDS    64 /* inputs, outputs or attributes of a node */
 #define ONNX_MAX_RANK    6

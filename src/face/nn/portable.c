@@ -56,7 +56,5 @@ static bool portable_usable(void)
 const struct nn_kernel nn_portable = {
 	.name = "portable",
 	.usable = portable_usable,
-	.pack = nn_pack_groups,
-	.matmul = tile_matmul,
-	.depthwise = tile_depthwise,
+	TILE_KERNEL,
 };

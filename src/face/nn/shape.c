@@ -53,23 +53,75 @@ int build_shape(struct build *build, struct build_node *node)
 	size_t end = shape_clamp(build_int(node, "end", in->rank), in->rank);
 	int64_t dim[NN_MAX_RANK];
 
-	if (in->ints || start >= end)
-		return build_refuse(build, node, "is of integers, or of no dimension");
+	if (start >= end)
+		return build_refuse(build, node, "is of no dimension");
 	for (size_t i = start; i < end; i++)
 		dim[i - start] = (int64_t)in->dim[i];
-	return build_ints(build, end - start, dim, &node->out);
+	return build_ints(build, 1, end - start, dim, &node->out);
+}
+
+/* Whether a view can show a part of the tensor. */
+static bool shape_has_parts(const struct nn_tensor *tensor)
+{
+	return tensor->ints ? tensor->rank == 1 : !nn_is_constant(tensor);
+}
+
+static void shape_narrow(struct nn_tensor *view, unsigned axis, size_t start, size_t len)
+{
+	view->dim[axis] = len;
+	if (view->ints)
+		view->ints += start;
+	else
+		view->offset += start * view->stride[axis];
 }
 
 int build_gather(struct build *build, struct build_node *node)
 {
 	const struct nn_tensor *in = node->in[0], *which = node->in[1];
-	unsigned n = in->ints ? (unsigned)nn_count(in) : 0, i;
+	unsigned axis = read_axis(build_int(node, "axis", 0), in->rank), i;
+	int error = build_view(build, in, &node->out);
 
-	if (!in->ints || !which->ints || nn_count(which) != 1 || build_int(node, "axis", 0))
-		return build_refuse(build, node, "is not of one number of a shape");
-	i = read_axis(which->ints[0], n);
-	return i < n ? build_ints(build, 1, &in->ints[i], &node->out)
-		     : build_refuse(build, node, "is of a dimension that is not there");
+	if (error)
+		return error;
+	if (!shape_has_parts(in) || axis == in->rank || !which->ints || which->rank > 1 ||
+	    nn_count(which) != 1)
+		return build_refuse(build, node, "is not of one index of a tensor or a shape");
+	i = read_axis(which->ints[0], (unsigned)in->dim[axis]);
+	if (i == in->dim[axis])
+		return build_refuse(build, node, "is of an index that is not there");
+	shape_narrow(node->out, axis, i, 1);
+	if (!which->rank)
+		nn_drop_axis(node->out, axis);
+	return 0;
+}
+
+int build_split(struct build *build, struct build_node *node)
+{
+	const struct nn_tensor *in = node->in[0];
+	const unsigned axis = read_axis(build_int(node, "axis", 0), in->rank);
+	const unsigned parts = node->onnx->n_outputs;
+	const int64_t *sizes;
+	size_t n, at = 0;
+	int error = read_numbers(build, node, "split", 1, &sizes, &n);
+
+	if (!error)
+		error = build_view(build, in, &node->out);
+	if (error)
+		return error;
+	if (!shape_has_parts(in) || axis == in->rank || (sizes && n != parts) ||
+	    build_int(node, "num_outputs", parts) != parts)
+		return build_refuse(build, node, "is not of a tensor into its outputs");
+	for (unsigned i = 0; i < parts; i++) {
+		size_t len = sizes ? (size_t)sizes[i] : in->dim[axis] / parts,
+		       left = in->dim[axis] - at;
+
+		if (!len || len > left || (i + 1 == parts && len != left))
+			return build_refuse(build, node, "has parts that do not add up");
+		if (i == node->output)
+			shape_narrow(node->out, axis, at, len);
+		at += len;
+	}
+	return 0;
 }
 
 /* The same elements in their order, under other dimensions. */
@@ -80,8 +132,6 @@ static int change_shape(struct build *build, struct build_node *node, unsigned r
 	size_t stride = 1;
 	int error;
 
-	if (node->in[0]->ints)
-		return build_refuse(build, node, "is of integers");
 	error = build_dense(build, node->in[0], &dense);
 	if (!error)
 		error = build_view(build, dense, &node->out);
@@ -103,7 +153,7 @@ int build_reshape(struct build *build, struct build_node *node)
 
 	rank = shape->ints ? nn_count(shape) : 0;
 	if (!rank || rank > NN_MAX_RANK)
-		return build_refuse(build, node, "has no constant shape of up to 4 dimensions");
+		return build_refuse(build, node, "has no constant shape of up to 5 dimensions");
 	for (unsigned i = 0; i < rank; i++) {
 		int64_t size = shape->ints[i];
 
@@ -142,9 +192,8 @@ int build_flatten(struct build *build, struct build_node *node)
 	return change_shape(build, node, 2, dim);
 }
 
-/* Which dimensions of a result of this rank are named. */
-static int read_axes(struct build *build, const struct build_node *node, unsigned rank,
-		     bool named[NN_MAX_RANK + 1], size_t *n)
+int build_axes(struct build *build, const struct build_node *node, unsigned rank,
+	       bool named[NN_MAX_RANK + 1], size_t *n)
 {
 	const int64_t *axes;
 	int error = read_numbers(build, node, "axes", 1, &axes, n);
@@ -170,11 +219,9 @@ int build_unsqueeze(struct build *build, struct build_node *node)
 
 	if (error)
 		return error;
-	if (in->ints)
-		return build_ints(build, nn_count(in), in->ints, &node->out);
 	if (n + in->rank > NN_MAX_RANK)
-		return build_refuse(build, node, "has more than 4 dimensions");
-	error = read_axes(build, node, in->rank + (unsigned)n, added, &n);
+		return build_refuse(build, node, "has more than 5 dimensions");
+	error = build_axes(build, node, in->rank + (unsigned)n, added, &n);
 	if (error)
 		return error;
 	for (unsigned i = 0; i < in->rank + n; i++)
@@ -190,9 +237,7 @@ int build_squeeze(struct build *build, struct build_node *node)
 	unsigned rank = 0;
 	int error;
 
-	if (in->ints)
-		return build_ints(build, nn_count(in), in->ints, &node->out);
-	error = read_axes(build, node, in->rank, dropped, &n);
+	error = build_axes(build, node, in->rank, dropped, &n);
 	if (error)
 		return error;
 	for (unsigned i = 0; i < in->rank; i++) {
@@ -214,6 +259,8 @@ int build_transpose(struct build *build, struct build_node *node)
 		error = build_view(build, in, &node->out);
 	if (error)
 		return error;
+	if (in->ints)
+		return build_refuse(build, node, "is of integers");
 	for (unsigned i = 0; i < in->rank; i++) {
 		if (order[i] >= in->rank || seen & 1u << order[i])
 			return build_refuse(build, node, "has no order of the dimensions");
@@ -242,7 +289,7 @@ int build_slice(struct build *build, struct build_node *node)
 		error = build_view(build, in, &node->out);
 	if (error)
 		return error;
-	if (in->ints || !in->buffer || n > in->rank || n_ends != n || (axes && n_axes != n))
+	if (!shape_has_parts(in) || n > in->rank || n_ends != n || (axes && n_axes != n))
 		return build_refuse(build, node, "is not of a tensor from start to end");
 	for (size_t i = 0; i < n; i++) {
 		unsigned axis = read_axis(axes ? axes[i] : (int64_t)i, in->rank);
@@ -256,8 +303,7 @@ int build_slice(struct build *build, struct build_node *node)
 		end = shape_clamp(ends[i], in->dim[axis]);
 		if (start >= end)
 			return build_refuse(build, node, "is empty");
-		node->out->dim[axis] = end - start;
-		node->out->offset += start * in->stride[axis];
+		shape_narrow(node->out, axis, start, end - start);
 	}
 	return 0;
 }
@@ -271,12 +317,12 @@ static int join_ints(struct build *build, struct build_node *node)
 	for (unsigned i = 0; i < node->n; i++) {
 		size_t len = nn_count(node->in[i]);
 
-		if (!node->in[i]->ints || len > ONNX_MAX_INTS - n)
+		if (!node->in[i]->ints || node->in[i]->rank > 1 || len > ONNX_MAX_INTS - n)
 			return build_refuse(build, node, "is of too many numbers");
 		memcpy(all + n, node->in[i]->ints, len * sizeof(*all));
 		n += len;
 	}
-	return build_ints(build, n, all, &node->out);
+	return build_ints(build, 1, n, all, &node->out);
 }
 
 int build_concat(struct build *build, struct build_node *node)
@@ -286,6 +332,9 @@ int build_concat(struct build *build, struct build_node *node)
 	size_t dim[NN_MAX_RANK], at = 0;
 	int error;
 
+	for (unsigned i = 1; i < node->n; i++)
+		if (!node->in[i])
+			return build_refuse(build, node, "has an input without a name");
 	if (first->ints)
 		return join_ints(build, node);
 	if (axis == first->rank)

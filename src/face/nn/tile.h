@@ -1,6 +1,7 @@
 /*
  * The kernels of one instruction set, which defines before it includes this file:
- *   VEC, WIDTH          a register and the floats in it; NN_LANES is a multiple
+ *   VEC, WIDTH          a register and the floats in it; NN_LANES is a multiple. C's operators
+ *                       apply to VEC, as to every vector type of gcc and clang
  *   vec_load, vec_store, vec_add, vec_fma (a * b + c)
  *   vec_spread          one element of memory in every lane
  *   vec_multiply        of an element of the input and of the weights; vec_fma but for bfloat16
@@ -32,18 +33,55 @@ TILE_INLINE void tile_store(VEC sum, const float *slope, const float *add, float
 {
 	if (add)
 		sum = vec_add(sum, vec_load(add));
-	vec_store(out, vec_prelu(sum, vec_load(slope)));
+	vec_store(out, slope ? vec_prelu(sum, vec_load(slope)) : sum);
 }
 
 TILE_INLINE void tile_finish(const struct nn_finish *finish, size_t pixel, size_t channel, VEC sum)
 {
-	tile_store(sum, finish->slope + channel,
+	tile_store(sum, finish->slope ? finish->slope + channel : NULL,
 		   finish->add ? finish->add + pixel * finish->add_pitch + channel : NULL,
 		   finish->out + pixel * finish->out_pitch + channel);
 }
 
+/* The same for all sums of a tile, with one decision for each step. */
+TILE_INLINE void tile_finish_all(const struct nn_finish finish, size_t pixel, size_t channel,
+				 VEC sum[][4 * VECS], const unsigned pixels, const unsigned vecs)
+{
+	float *out = finish.out + pixel * finish.out_pitch + channel;
+
+	if (finish.add) {
+		const float *add = finish.add + pixel * finish.add_pitch + channel;
+
+		UNROLL
+		for (unsigned i = 0; i < pixels * vecs; i++)
+			sum[i / vecs][i % vecs] +=
+				vec_load(add + i / vecs * finish.add_pitch + i % vecs * WIDTH);
+	}
+	if (finish.slope) {
+		UNROLL
+		for (unsigned i = 0; i < pixels * vecs; i++)
+			sum[i / vecs][i % vecs] =
+				vec_prelu(sum[i / vecs][i % vecs],
+					  vec_load(finish.slope + channel + i % vecs * WIDTH));
+	}
+	UNROLL
+	for (unsigned i = 0; i < pixels * vecs; i++)
+		vec_store(out + i / vecs * finish.out_pitch + i % vecs * WIDTH,
+			  sum[i / vecs][i % vecs]);
+}
+
+/*
+ * Large networks read their weights from memory. So the tiles that use one panel of weights fetch
+ * the next one, each its share, so many bytes for each input. That may be beyond the last panel.
+ */
+struct tile_ahead {
+	uintptr_t address;
+	size_t step;
+};
+
 TILE_INLINE void tile_multiply(const struct nn_matmul *job, size_t pixel, size_t group,
-			       const unsigned pixels, const unsigned groups)
+			       struct tile_ahead ahead, const unsigned pixels,
+			       const unsigned groups)
 {
 	const float *weights = (const float *)job->weights + group * job->k * NN_LANES;
 	const size_t step = job->k * NN_LANES;
@@ -65,6 +103,8 @@ TILE_INLINE void tile_multiply(const struct nn_matmul *job, size_t pixel, size_t
 		for (unsigned v = 0; v < vecs; v++)
 			w[v] = vec_load(weights + v / VECS * step + v % VECS * WIDTH);
 		weights += NN_LANES;
+		__builtin_prefetch((const void *)ahead.address, 0, 2);
+		ahead.address += ahead.step;
 		UNROLL
 		for (unsigned p = 0; p < pixels; p++) {
 			VEC x = vec_spread(in[p] + i);
@@ -74,61 +114,80 @@ TILE_INLINE void tile_multiply(const struct nn_matmul *job, size_t pixel, size_t
 				sum[p][v] = vec_multiply(x, w[v], sum[p][v]);
 		}
 	}
-	UNROLL
-	for (unsigned p = 0; p < pixels; p++) {
-		UNROLL
-		for (unsigned v = 0; v < vecs; v++)
-			tile_finish(&job->finish, pixel + p, group * NN_LANES + v * WIDTH,
-				    sum[p][v]);
-	}
+	tile_finish_all(job->finish, pixel, group * NN_LANES, sum, pixels, vecs);
 }
 
-/* A tile's size, and the function for it and for the pixels that do not fill one. */
+typedef void tile_function(const struct nn_matmul *job, size_t pixel, size_t group,
+			   struct tile_ahead ahead);
+
+/* A tile's size, and the functions for it, for one pixel less, and for a single pixel. */
 struct tile {
 	unsigned groups, pixels;
-	void (*many)(const struct nn_matmul *job, size_t pixel, size_t group);
-	void (*one)(const struct nn_matmul *job, size_t pixel, size_t group);
+	tile_function *full, *less, *one;
 };
 
-#define TILE_FUNCTIONS(groups, pixels)                                                             \
-	static void tile_many_##groups(const struct nn_matmul *job, size_t pixel, size_t group)    \
+#define TILE_FUNCTION(name, groups, pixels)                                                        \
+	static void name(const struct nn_matmul *job, size_t pixel, size_t group,                  \
+			 struct tile_ahead ahead)                                                  \
 	{                                                                                          \
-		tile_multiply(job, pixel, group, pixels, groups);                                  \
-	}                                                                                          \
-	static void tile_one_##groups(const struct nn_matmul *job, size_t pixel, size_t group)     \
-	{                                                                                          \
-		tile_multiply(job, pixel, group, 1, groups);                                       \
+		tile_multiply(job, pixel, group, ahead, pixels, groups);                           \
 	}
-#define TILE_ENTRY(groups, pixels) {groups, pixels, tile_many_##groups, tile_one_##groups},
+#define TILE_FUNCTIONS(groups, pixels)                                                             \
+	TILE_FUNCTION(tile_full_##groups, groups, pixels)                                          \
+	TILE_FUNCTION(tile_less_##groups, groups, (pixels)-1)                                      \
+	TILE_FUNCTION(tile_one_##groups, groups, 1)
+#define TILE_ENTRY(groups, pixels)                                                                 \
+	{groups, pixels, tile_full_##groups, tile_less_##groups, tile_one_##groups},
 
 TILES(TILE_FUNCTIONS)
 
 static const struct tile tiles[] = {TILES(TILE_ENTRY)};
 
-/* The last tile reaches back over pixels that are done: they come out the same again. */
-static void tile_columns(const struct nn_matmul *job, const struct tile *tile, size_t group)
-{
-	size_t pixel = 0;
+#define TILE_CACHE_LINE 64
 
-	if (job->m < tile->pixels) {
-		for (; pixel < job->m; pixel++)
-			tile->one(job, pixel, group);
-		return;
+/*
+ * Pixels up to end, by tiles of both sizes. Where those do not add up, the last one reaches back
+ * over pixels that are done: they come out the same again.
+ */
+static void tile_columns(const struct nn_matmul *job, const struct tile *tile, size_t group,
+			 size_t pixel, size_t end)
+{
+	const size_t less = tile->pixels - 1, bytes = NN_LANES * sizeof(float);
+	size_t n = end < less ? end - pixel : (end - pixel + less) / tile->pixels;
+	struct tile_ahead ahead = {(uintptr_t)job->weights +
+					   (group + tile->groups) * job->k * bytes,
+				   (tile->groups * bytes + n - 1) / n};
+
+	/* A single pixel reads weights in their order, which the processor foresees. */
+	if (ahead.step > TILE_CACHE_LINE || end < less)
+		ahead.step = end < less ? 0 : TILE_CACHE_LINE;
+	for (; n; n--, ahead.address += job->k * ahead.step) {
+		if (end < less) {
+			tile->one(job, pixel++, group, ahead);
+		} else if (end - pixel > n * less) {
+			tile->full(job, pixel, group, ahead);
+			pixel += tile->pixels;
+		} else {
+			tile->less(job, n == 1 ? end - less : pixel, group, ahead);
+			pixel += less;
+		}
 	}
-	for (; pixel + tile->pixels <= job->m; pixel += tile->pixels)
-		tile->many(job, pixel, group);
-	if (pixel < job->m)
-		tile->many(job, job->m - tile->pixels, group);
 }
+
+/* Pixels are multiplied in blocks that stay in the cache while all weights run past. */
+#define TILE_BLOCK 48
 
 static void tile_matmul(const struct nn_matmul *job)
 {
-	const struct tile *tile = tiles;
+	for (size_t pixel = 0, end; pixel < job->m; pixel = end) {
+		const struct tile *tile = tiles;
 
-	for (size_t group = 0; group < job->groups; group += tile->groups) {
-		while (tile->groups > job->groups - group)
-			tile++;
-		tile_columns(job, tile, group);
+		end = job->m - pixel < TILE_BLOCK * 3 / 2 ? job->m : pixel + TILE_BLOCK;
+		for (size_t group = 0; group < job->groups; group += tile->groups) {
+			while (tile->groups > job->groups - group)
+				tile++;
+			tile_columns(job, tile, group, pixel, end);
+		}
 	}
 }
 
@@ -280,7 +339,7 @@ static void tile_depthwise_row(const struct nn_depthwise *job, size_t y)
 		row.in = job->in + from * row.row_pitch + channel;
 		row.weights = job->weights + down.first * 3 * row.weight_pitch + channel;
 		row.bias = finish->bias + channel;
-		row.slope = finish->slope + channel;
+		row.slope = finish->slope ? finish->slope + channel : NULL;
 		row.out = finish->out + y * row.width * row.out_pitch + channel;
 		if (finish->add)
 			row.add = finish->add + y * row.width * row.add_pitch + channel;
@@ -295,7 +354,7 @@ static void tile_depthwise_row(const struct nn_depthwise *job, size_t y)
 	}
 }
 
-static void tile_depthwise(const struct nn_depthwise *job)
+static inline void tile_depthwise(const struct nn_depthwise *job)
 {
 	bool usual = tile_is_usual(job);
 
@@ -307,3 +366,12 @@ static void tile_depthwise(const struct nn_depthwise *job)
 				tile_depthwise_one(job, x, y);
 	}
 }
+
+#include "rows_tile.h"
+#include "winograd_tile.h"
+
+/* The functions of a kernel in float32. */
+#define TILE_KERNEL                                                                                \
+	.pack = nn_pack_groups, .matmul = tile_matmul, .depthwise = tile_depthwise,                \
+	.winograd_in = winograd_in, .winograd_out = winograd_out, .softmax = lanes_softmax_row,    \
+	.standardise = lanes_standardise_row, .gelu = lanes_gelu_row

@@ -50,7 +50,7 @@ static void check(const struct nn_finish *finish, size_t pixel, size_t channel, 
 
 	if (finish->add)
 		want += (double)add[pixel * finish->add_pitch + channel];
-	want *= want < 0 ? (double)slope[channel] : 1;
+	want *= want < 0 && finish->slope ? (double)slope[channel] : 1;
 	got = (double)out[pixel * finish->out_pitch + channel];
 	if (!(fabs(got - want) <= error + 1e-5))
 		fail_msg("pixel %zu channel %zu is %g, not %g", pixel, channel, got, want);
@@ -68,7 +68,7 @@ static void check_matmul(const struct nn_kernel *kernel, size_t m, size_t k, siz
 		.k = k,
 		.groups = filled / NN_LANES,
 		.scratch = scratch,
-		.finish = {.bias = bias, .slope = slope, .out = out},
+		.finish = {.bias = bias, .slope = draw(2) ? slope : NULL, .out = out},
 	};
 	float *guard;
 
@@ -113,6 +113,10 @@ static void multiplies(void **state)
 			if (kernel->bf16 && kernel->bf16->usable())
 				check_matmul(kernel->bf16, m, k, n, 0x1p-7);
 		}
+		/* Every way in which pixels divide into blocks and tiles, of every width. */
+		for (size_t m = 1; m < 130; m++)
+			for (size_t groups = 1; groups <= 4; groups++)
+				check_matmul(kernel, m, 2, groups * NN_LANES, 1e-6);
 	}
 }
 
@@ -171,7 +175,7 @@ static void check_filter(const struct nn_kernel *kernel)
 	job.in_pitch = job.weight_pitch = pitch;
 	job.finish = (struct nn_finish){
 		.bias = bias,
-		.slope = slope,
+		.slope = draw(2) ? slope : NULL,
 		.add = draw(2) ? add : NULL,
 		.add_pitch = pitch,
 		.out = out,
@@ -197,11 +201,63 @@ static void filters(void **state)
 			check_filter(kernel);
 }
 
+static void check_row(nn_row_function *function, const float *row, size_t n, const double *want)
+{
+	out[n] = GUARD;
+	function(row, n, 0.5f, out);
+	for (size_t i = 0; i < n; i++)
+		if (!(fabs((double)out[i] - want[i]) <= 1e-6 * (1 + fabs(want[i]))))
+			fail_msg("element %zu of %zu is %.9g, not %.9g", i, n, (double)out[i],
+				 want[i]);
+	assert_true(out[n] == GUARD);
+}
+
+static void check_rows(const struct nn_kernel *kernel, size_t n, float spread)
+{
+	double softmax[CHANNELS], standard[CHANNELS], gelu[CHANNELS], powers = 0, mean = 0,
+								      squares = 0;
+	float row[CHANNELS];
+
+	for (size_t i = 0; i < n; i++) {
+		double x = row[i] = spread * in[draw(ROOM)];
+
+		powers += exp(x / 2);
+		mean += x / (double)n;
+		squares += x * x / (double)n;
+	}
+	for (size_t i = 0; i < n; i++) {
+		double x = row[i];
+
+		softmax[i] = exp(x / 2) / powers;
+		standard[i] = (x - mean) / sqrt(squares - mean * mean + 0.5);
+		gelu[i] = x * (1 + erf(x / sqrt(2))) / 2;
+	}
+	check_row(kernel->softmax, row, n, softmax);
+	check_row(kernel->standardise, row, n, standard);
+	check_row(kernel->gelu, row, n, gelu);
+}
+
+/* Also with numbers whose exponential is beyond a float. */
+static void computes_rows(void **state)
+{
+	const struct nn_kernel *kernel;
+
+	(void)state;
+	for (size_t i = 0; (kernel = nn_kernel_at(i)); i++) {
+		seed = 1;
+		for (size_t n = 1; n < 200; n++) {
+			check_rows(kernel, n, 6);
+			check_rows(kernel, n, 1000);
+		}
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(multiplies),
 		cmocka_unit_test(filters),
+		cmocka_unit_test(computes_rows),
 	};
 
 	return cmocka_run_group_tests(tests, setup, NULL);

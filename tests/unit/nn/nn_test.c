@@ -86,8 +86,8 @@ static void says_why_not(void **state)
 	memcpy(other, file, len);
 	op = memmem(other, len, "Clip", 4);
 	assert_non_null(op);
-	memcpy(op, "Tanh", 4);
-	assert_refused(other, len, &options, BM_EINVAL, "Tanh");
+	memcpy(op, "Sinh", 4);
+	assert_refused(other, len, &options, BM_EINVAL, "Sinh");
 	assert_refused(other, len, &options, BM_EINVAL, "is not built in");
 	free(other);
 }

@@ -12,119 +12,11 @@
 
 #include "base/bytes.h"
 #include "face/nn/nn.h"
+#include "onnx_writer.h"
 
 #define WIDTH    6
 #define HEIGHT   4
 #define CHANNELS 3
-
-/* ONNX's messages, as far as the networks here need them. */
-
-static void put_varint(FILE *out, uint64_t n)
-{
-	for (; n > 127; n >>= 7)
-		fputc((int)(n & 127) | 128, out);
-	fputc((int)n, out);
-}
-
-static void put_int(FILE *out, unsigned field, int64_t n)
-{
-	put_varint(out, field << 3);
-	put_varint(out, (uint64_t)n);
-}
-
-static void put_bytes(FILE *out, unsigned field, struct bytes value)
-{
-	put_varint(out, field << 3 | 2);
-	put_varint(out, value.len);
-	fwrite(value.data, 1, value.len, out);
-}
-
-static void put_text(FILE *out, unsigned field, const char *text)
-{
-	put_bytes(out, field, bytes_of_text(text));
-}
-
-struct message {
-	FILE *file;
-	char *data;
-	size_t len;
-};
-
-static FILE *message_begin(struct message *message)
-{
-	message->file = open_memstream(&message->data, &message->len);
-	assert_non_null(message->file);
-	return message->file;
-}
-
-static void message_end(struct message *message, FILE *out, unsigned field)
-{
-	assert_int_equal(fclose(message->file), 0);
-	put_bytes(out, field, (struct bytes){(uint8_t *)message->data, message->len});
-	free(message->data);
-}
-
-static void put_end(FILE *graph, unsigned field, const char *name, size_t rank, const int64_t *dim)
-{
-	struct message end, type, tensor, shape, size;
-
-	put_text(message_begin(&end), 1, name);
-	message_begin(&type);
-	put_int(message_begin(&tensor), 1, 1);
-	message_begin(&shape);
-	for (size_t i = 0; i < rank; i++) {
-		put_int(message_begin(&size), 1, dim[i]);
-		message_end(&size, shape.file, 1);
-	}
-	message_end(&shape, tensor.file, 2);
-	message_end(&tensor, type.file, 1);
-	message_end(&type, end.file, 2);
-	message_end(&end, graph, field);
-}
-
-static void put_constant(FILE *graph, const char *name, size_t rank, const int64_t *dim,
-			 const float *values, size_t n)
-{
-	struct message tensor;
-
-	message_begin(&tensor);
-	for (size_t i = 0; i < rank; i++)
-		put_int(tensor.file, 1, dim[i]);
-	put_int(tensor.file, 2, 1);
-	put_text(tensor.file, 8, name);
-	put_bytes(tensor.file, 9, (struct bytes){(const uint8_t *)values, n * sizeof(float)});
-	message_end(&tensor, graph, 5);
-}
-
-/* "name=word" or "name=number", one behind the other. */
-static void put_attributes(FILE *node, const char *list)
-{
-	char name[64], value[64];
-	struct message attribute;
-
-	for (int len; sscanf(list, " %63[^=]=%63s%n", name, value, &len) == 2; list += len) {
-		put_text(message_begin(&attribute), 1, name);
-		if (strspn(value, "0123456789"))
-			put_int(attribute.file, 3, atoi(value));
-		else
-			put_text(attribute.file, 4, value);
-		message_end(&attribute, node, 5);
-	}
-}
-
-static void put_node(FILE *graph, const char *op, const char *const *inputs, const char *output,
-		     const char *attributes)
-{
-	struct message node;
-
-	message_begin(&node);
-	for (; *inputs; inputs++)
-		put_text(node.file, 1, *inputs);
-	put_text(node.file, 2, output);
-	put_text(node.file, 4, op);
-	put_attributes(node.file, attributes);
-	message_end(&node, graph, 1);
-}
 
 /* One operator that makes "y" of the picture "x", of what others make of it, and of constants. */
 struct network {
@@ -143,9 +35,8 @@ static struct message network_write(const struct network *network)
 	static const char *const x[] = {"x", NULL};
 	static const float by_2[] = {1, 1, 2, 2}, by_4[] = {1, 1, 4, 4}, three[] = {1, 2, 3};
 	static const float weights[HEIGHT * WIDTH * CHANNELS] = {1, 2, 3};
-	struct message file, graph, version;
+	struct message file, graph;
 
-	put_int(message_begin(&file), 1, 7);
 	message_begin(&graph);
 	put_node(graph.file, "Flatten", x, "rows", "axis=2");
 	put_node(graph.file, "Shape", x, "last three", "start=1");
@@ -157,12 +48,7 @@ static struct message network_write(const struct network *network)
 	put_constant(graph.file, "column", 2, (const int64_t[]){3, 1}, three, 3);
 	put_constant(graph.file, "weights", 2, (const int64_t[]){HEIGHT * WIDTH, CHANNELS}, weights,
 		     HEIGHT * WIDTH * CHANNELS);
-	put_end(graph.file, 11, "x", 4, picture);
-	put_end(graph.file, 12, "y", 0, NULL);
-	message_end(&graph, file.file, 7);
-	put_int(message_begin(&version), 2, 17);
-	message_end(&version, file.file, 8);
-	assert_int_equal(fclose(file.file), 0);
+	model_end(&graph, picture, &file);
 	return file;
 }
 
@@ -209,6 +95,17 @@ static void test_attributes(void **state)
 		REFUSES("bias that is not", "Gemm", "", "rows", "weights", "column"),
 		TAKES("Reshape", "allowzero=1", "x", "last three"),
 		REFUSES("does not fit", "Reshape", "", "x", "third"),
+		TAKES("Gelu", "approximate=none", "x"),
+		REFUSES("approximation", "Gelu", "approximate=tanh", "x"),
+		REFUSES("last dimension", "Softmax", "axis=1", "x"),
+		REFUSES("last dimension", "LayerNormalization", "axis=0", "rows", "column"),
+		REFUSES("in float", "LayerNormalization", "stash_type=16", "rows", "column"),
+		REFUSES("named axes", "ReduceMean", "noop_with_empty_axes=1", "x"),
+		REFUSES("conversion", "Cast", "to=10", "x"),
+		REFUSES("do not fit", "MatMul", "", "rows", "rows"),
+		REFUSES("do not add up", "Split", "axis=3", "x", "third"),
+		REFUSES("index that is not there", "Gather", "axis=1", "x", "third"),
+		REFUSES("without a name", "Concat", "axis=1", "x", ""),
 	};
 
 	(void)state;

@@ -1,0 +1,183 @@
+/* How layers run: as a filter for each channel, or as a matrix product of gathered pixels. */
+#include "layer.h"
+
+/* Gathered pixels that stay in the nearest cache, bytes; and what fills the kernels' tiles, pixels.
+ */
+#define PATCHES_BYTES 32768
+#define MIN_PATCHES   24
+/* Below this many products for a sum, rounding to bfloat16 costs more than it saves. */
+#define MIN_BF16 32
+
+/*
+ * Copies n floats in whole fours: the next copy writes over what is too much, and behind the
+ * last one there is room.
+ */
+static inline void convolve_copy(float *to, const float *from, size_t n)
+{
+	for (size_t i = 0; i < n; i += 4)
+		memcpy(to + i, from + i, 4 * sizeof(float));
+}
+
+/* The inputs of one pixel that may reach over an edge. from has the rows, NULL for those outside.
+ */
+static void convolve_gather_edge(const struct layer *layer, const struct nn_tensor *in,
+				 const float *const *from, size_t left, float *to)
+{
+	size_t channels = in->dim[1], pitch = layer_pitch(in);
+
+	for (unsigned ty = 0; ty < layer->window.taps[0]; ty++) {
+		for (unsigned tx = 0; tx < layer->window.taps[1]; tx++, to += channels) {
+			size_t column = left + tx * layer->window.dilation[1];
+
+			/* What lies before the first column has wrapped round. */
+			if (from[ty] && column < in->dim[3])
+				convolve_copy(to, from[ty] + column * pitch, channels);
+			else
+				memset(to, 0, channels * sizeof(float));
+		}
+	}
+}
+
+/* The inputs of a row of the result, pixel by pixel, of each one row of the filter after another.
+ */
+static void convolve_gather(const struct layer *layer, const struct nn_tensor *in, size_t y,
+			    size_t width, float *to)
+{
+	const struct nn_window *window = &layer->window;
+	size_t pitch = layer_pitch(in), n = window->taps[1] * in->dim[1];
+	/* Taps side by side are copied as one. */
+	bool together = pitch == in->dim[1] && window->dilation[1] == 1;
+	const float *from[MAX_TAPS];
+	bool inside = true;
+
+	for (unsigned ty = 0; ty < window->taps[0]; ty++) {
+		size_t row = y * window->stride[0] + ty * window->dilation[0] - window->before[0];
+
+		from[ty] = row < in->dim[2] ? in->data + row * in->dim[3] * pitch : NULL;
+		inside = inside && from[ty];
+	}
+	for (size_t x = 0; x < width; x++, to += n * window->taps[0]) {
+		size_t left = x * window->stride[1] - window->before[1];
+
+		if (!together || !inside || left >= in->dim[3] ||
+		    left + window->taps[1] > in->dim[3]) {
+			convolve_gather_edge(layer, in, from, left, to);
+			continue;
+		}
+		for (unsigned ty = 0; ty < window->taps[0]; ty++)
+			convolve_copy(to + ty * n, from[ty] + left * pitch, n);
+	}
+}
+
+static void convolve_multiply(const struct nn *net, const struct nn_step *step)
+{
+	const struct layer *layer = step->how;
+	struct nn_matmul job = {
+		.in = step->in->data,
+		.in_pitch = layer_pitch(step->in),
+		.weights = (const void *)(net->weights.start + layer->offset),
+		.m = layer_width(step->out) * layer_height(step->out),
+		.k = layer_depth(layer),
+		.groups = nn_fill(layer->channels) / NN_LANES,
+		.scratch = net->scratch,
+		.finish = layer_finish(layer, step),
+	};
+	size_t width, height;
+
+	if (!layer->rows) {
+		layer->kernel->matmul(&job);
+		return;
+	}
+	width = step->out->dim[3];
+	height = step->out->dim[2];
+	job.in = net->patches;
+	job.in_pitch = job.k;
+	for (size_t y = 0; y < height; y += layer->rows) {
+		size_t rows = height - y < layer->rows ? height - y : layer->rows;
+
+		job.m = rows * width;
+		for (size_t i = 0; i < rows; i++)
+			convolve_gather(layer, step->in, y + i, width,
+					net->patches + i * width * job.k);
+		layer->kernel->matmul(&job);
+		job.finish.out += job.m * job.finish.out_pitch;
+		if (job.finish.add)
+			job.finish.add += job.m * job.finish.add_pitch;
+	}
+}
+
+static void convolve_filter(const struct nn *net, const struct nn_step *step)
+{
+	const struct layer *layer = step->how;
+	const struct nn_tensor *in = step->in, *out = step->out;
+	struct nn_depthwise job = {
+		.in = in->data,
+		.in_pitch = layer_pitch(in),
+		.weights = (const void *)(net->weights.start + layer->offset),
+		.weight_pitch = nn_fill(layer->channels),
+		.in_width = (unsigned)layer_width(in),
+		.in_height = (unsigned)layer_height(in),
+		.width = (unsigned)layer_width(out),
+		.height = (unsigned)layer_height(out),
+		.groups = (unsigned)(nn_fill(layer->channels) / NN_LANES),
+		.taps_x = layer->window.taps[1],
+		.taps_y = layer->window.taps[0],
+		.stride_x = layer->window.stride[1],
+		.stride_y = layer->window.stride[0],
+		.dilation_x = layer->window.dilation[1],
+		.dilation_y = layer->window.dilation[0],
+		.left = layer->window.before[1],
+		.top = layer->window.before[0],
+		.finish = layer_finish(layer, step),
+	};
+
+	layer->kernel->depthwise(&job);
+}
+
+void convolve_run(const struct nn *net, const struct nn_step *step)
+{
+	const struct layer *layer = step->how;
+
+	if (layer->depthwise)
+		convolve_filter(net, step);
+	else if (layer->tile)
+		winograd_run(net, step);
+	else
+		convolve_multiply(net, step);
+}
+
+/* Whether the input's pixels are what is multiplied, one after another. */
+static bool convolve_is_direct(const struct layer *layer)
+{
+	return layer_taps(layer) == 1 && layer->window.stride[0] == 1 &&
+	       layer->window.stride[1] == 1 && !layer->window.before[0] && !layer->window.before[1];
+}
+
+int convolve_plan(struct nn *net, const struct nn_step *step)
+{
+	struct layer *layer = step->how;
+	size_t k = layer->inputs * layer_taps(layer), width = layer_width(step->out);
+	size_t pixels = width * layer_height(step->out);
+
+	if (layer->depthwise)
+		return 0;
+	if (k >= MIN_BF16)
+		layer->kernel = net->dense;
+	layer->tile = winograd_choose(step);
+	if (layer->tile) {
+		layer->zeros = nn_alloc(&net->space, layer_widest(layer) * sizeof(float));
+		if (!layer->zeros)
+			return BM_ENOMEM;
+		pixels = winograd_block(layer);
+		nn_reserve(&net->patches_len, winograd_room(layer));
+	} else if (!convolve_is_direct(layer)) {
+		layer->rows = PATCHES_BYTES / (width * k * sizeof(float)) + MIN_PATCHES / width + 1;
+		if (layer->rows > layer_height(step->out))
+			layer->rows = layer_height(step->out);
+		pixels = layer->rows * width;
+		nn_reserve(&net->patches_len, pixels * k + NN_LANES);
+	}
+	if (layer->kernel->pairs)
+		nn_reserve(&net->scratch_len, pixels * (layer_depth(layer) + 1) + NN_LANES);
+	return 0;
+}

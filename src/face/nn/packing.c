@@ -1,0 +1,117 @@
+/*
+ * From the weights in the file to those that the kernels read. They are packed a group of channels
+ * at a time, so a network is never held twice; and not at all where another process has done it.
+ */
+#include <stdlib.h>
+
+#include "layer.h"
+#include "weights.h"
+
+/* Weights of n channels in the order in which pixels are gathered: [channel][tap][input]. */
+static void packing_read(const struct layer *layer, size_t first, size_t n, float *to)
+{
+	const size_t taps = layer_taps(layer), across = layer->window.taps[1], *by = layer->stride;
+
+	/* In squares, which are few cache lines whichever way round the file has a matrix. */
+	for (size_t start = 0; start < layer->inputs; start += NN_LANES) {
+		size_t end = start + NN_LANES < layer->inputs ? start + NN_LANES : layer->inputs;
+
+		for (size_t row = 0; row < n * taps; row++) {
+			size_t c = first + row / taps, tap = row % taps;
+			size_t at = c * by[0] + tap / across * by[2] + tap % across * by[3];
+
+			for (size_t i = start; i < end; i++) {
+				float weight;
+
+				memcpy(&weight, layer->stored + (at + i * by[1]) * sizeof(float),
+				       sizeof(float));
+				to[row * layer->inputs + i] = weight * layer->factor[c];
+			}
+		}
+	}
+}
+
+/* Floats from one of Winograd's points to the next, of a group's weights. */
+static size_t packing_point_pitch(const struct layer *layer)
+{
+	return NN_LANES * (layer->inputs + 1);
+}
+
+static void packing_group(const struct layer *layer, size_t first, float *read, void *to)
+{
+	size_t n = layer->channels - first < NN_LANES ? layer->channels - first : NN_LANES;
+	size_t k = layer->inputs * layer_taps(layer), pitch = packing_point_pitch(layer);
+	float *matrices = layer->tile ? read + NN_LANES * k : read;
+
+	packing_read(layer, first, n, read);
+	if (layer->depthwise) {
+		for (size_t i = 0; i < n * k; i++)
+			((float *)to)[i % k * nn_fill(layer->channels) + first + i / k] = read[i];
+		return;
+	}
+	for (size_t c = 0; layer->tile && c < n; c++)
+		winograd_weights(layer, read + c * k, pitch, matrices + c * layer->inputs);
+	to = (char *)to + nn_packed_bytes(layer->kernel, first, layer_depth(layer));
+	for (size_t i = 0; i < layer_matrices(layer); i++)
+		layer->kernel->pack(matrices + i * pitch, n, layer_depth(layer),
+				    (char *)to + i * layer_matrix_bytes(layer));
+}
+
+static int packing_layer(const struct layer *layer, char *to)
+{
+	float *read = calloc(layer_taps(layer) + layer_matrices(layer),
+			     packing_point_pitch(layer) * sizeof(float));
+
+	if (!read)
+		return BM_ENOMEM;
+	for (size_t first = 0; first < layer->channels; first += NN_LANES)
+		packing_group(layer, first, read, to + layer->offset);
+	free(read);
+	return 0;
+}
+
+static int packing_fill(const struct nn *net, char *to)
+{
+	int error = 0;
+
+	for (const struct nn_step *step = net->steps; !error && step; step = step->next)
+		if (step->run == convolve_run)
+			error = packing_layer(step->how, to);
+	return error;
+}
+
+/* Gives a layer the next place among the weights. */
+static void packing_place(struct layer *layer, struct weights_source *source)
+{
+	const uint64_t facts[] = {
+		source->layout,
+		source->len,
+		layer->tile,
+		layer->kernel->pairs,
+		bytes_checksum(layer->factor, layer->channels * sizeof(float)),
+	};
+
+	layer->offset = source->len;
+	source->len += layer_matrices(layer) * layer_matrix_bytes(layer);
+	source->layout = bytes_checksum(facts, sizeof(facts));
+}
+
+int build_finish_layers(struct build *build)
+{
+	struct weights_source source = {.fill = packing_fill, .net = build->net};
+
+	for (struct nn_step *step = build->net->steps; step; step = step->next) {
+		int error;
+
+		if (step->run != convolve_run)
+			continue;
+		error = convolve_plan(build->net, step);
+		if (error)
+			return error;
+		packing_place(step->how, &source);
+	}
+	if (source.len > NN_MAX_WEIGHTS)
+		return onnx_fail(&build->reader, BM_EINVAL, "its weights need more than %u MiB",
+				 NN_MAX_WEIGHTS >> 20);
+	return weights_open(&source, build->options->share, &build->net->weights);
+}

@@ -1,0 +1,215 @@
+/* Whole networks on every kernel: Winograd's method beside plain sums, transformers beside PyTorch.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <math.h>
+
+#include "base/file.h"
+#include "face/nn/kernel.h"
+#include "onnx_writer.h"
+
+#define MAX_SIDE 32
+
+static struct nn_room *room;
+/* tests/unit/nn/export.py has the same. */
+static uint8_t samples[MAX_SIDE * MAX_SIDE * 3];
+
+struct expected {
+	struct bytes file;
+	unsigned width, height;
+	const float *output;
+	size_t len;
+};
+
+/* No element may be further off than this share of the largest. */
+static void check_kernel(const struct expected *want, const struct nn_kernel *kernel, bool bf16,
+			 float share)
+{
+	const struct nn_options options = {.room = room,
+					   .width = want->width,
+					   .height = want->height,
+					   .max_work = UINT32_MAX,
+					   .kernel = kernel,
+					   .bf16 = bf16};
+	char message[NN_MESSAGE_LEN];
+	size_t len, channels;
+	const float *got;
+	float most = 0;
+	struct nn *net;
+
+	if (nn_open(want->file.data, want->file.len, &options, &net, message))
+		fail_msg("%s", message);
+	nn_run(net, &(struct nn_picture){samples, want->width * 3, 128, 128});
+	got = nn_output(net, NULL, &len, &channels);
+	assert_int_equal(len, want->len);
+	for (size_t i = 0; i < len; i++)
+		most = fmaxf(most, fabsf(want->output[i]));
+	for (size_t i = 0; i < len; i++)
+		if (!(fabsf(got[i] - want->output[i]) <= share * most))
+			fail_msg("%s: element %zu is %g, not %g", nn_kernel_name(net), i,
+				 (double)got[i], (double)want->output[i]);
+	nn_close(net);
+}
+
+static void check_kernels(const struct expected *want)
+{
+	const struct nn_kernel *kernel;
+
+	for (size_t i = 0; (kernel = nn_kernel_at(i)); i++) {
+		check_kernel(want, kernel, false, 3e-5f);
+		if (kernel->bf16 && kernel->bf16->usable())
+			check_kernel(want, kernel, true, 2e-2f);
+	}
+}
+
+/* A 1x1 convolution to so many inputs, then a 3x3 one with a bias and a rectifier. */
+struct block {
+	int width, height, inputs, channels;
+	int pads[4]; /* top, left, bottom, right */
+	bool residual;
+};
+
+struct block_weights {
+	float *first, *taps, *bias, *slope;
+};
+
+static void block_write(const struct block *b, struct block_weights *w, struct message *file)
+{
+	struct message graph;
+	FILE *out = message_begin(&graph);
+	char pads[64];
+
+	snprintf(pads, sizeof(pads), "pads=%d,%d,%d,%d", b->pads[0], b->pads[1], b->pads[2],
+		 b->pads[3]);
+	w->first = put_drawn(out, "first", 4, (int64_t[]){b->inputs, 3, 1, 1});
+	w->taps = put_drawn(out, "stored", 4, (int64_t[]){b->channels, 3, 3, b->inputs});
+	w->bias = put_drawn(out, "bias", 1, (int64_t[]){b->channels});
+	w->slope = put_drawn(out, "slope", 3, (int64_t[]){b->channels, 1, 1});
+	put_node(out, "Transpose", INPUTS("stored"), "taps", "perm=0,3,1,2");
+	put_node(out, "Conv", INPUTS("x", "first"), "wide", "");
+	put_node(out, "Conv", INPUTS("wide", "taps", "bias"), "filtered", pads);
+	if (b->residual)
+		put_node(out, "Add", INPUTS("filtered", "wide"), "sum", "");
+	put_node(out, "PRelu", INPUTS(b->residual ? "sum" : "filtered", "slope"), "y", "");
+	model_end(&graph, (int64_t[]){1, 3, b->height, b->width}, file);
+}
+
+static double block_sample(const struct block *b, int y, int x, int colour)
+{
+	if (y < 0 || x < 0 || y >= b->height || x >= b->width)
+		return 0;
+	return samples[(y * b->width + x) * 3 + colour] / 128.0 - 1;
+}
+
+/* One channel of the result. Both convolutions together are one filter over three colours. */
+static void block_compute(const struct block *b, const struct block_weights *w, int channel,
+			  int width, int height, float *out)
+{
+	double filter[27] = {0};
+
+	for (int t = 0; t < 27; t++) {
+		for (int i = 0; i < b->inputs; i++)
+			filter[t] += (double)w->taps[(channel * 9 + t / 3) * b->inputs + i] *
+				     w->first[i * 3 + t % 3];
+		if (b->residual && t / 3 == 4)
+			filter[t] += w->first[channel * 3 + t % 3];
+	}
+	for (int i = 0; i < width * height; i++) {
+		double sum = w->bias[channel];
+
+		for (int t = 0; t < 27; t++)
+			sum += filter[t] * block_sample(b, i / width + t / 9 - b->pads[0],
+							i % width + t / 3 % 3 - b->pads[1], t % 3);
+		out[i] = (float)(sum < 0 ? sum * w->slope[channel] : sum);
+	}
+}
+
+static void check_block(const struct block *b)
+{
+	const int width = b->width + b->pads[1] + b->pads[3] - 2;
+	const int height = b->height + b->pads[0] + b->pads[2] - 2;
+	static float output[MAX_SIDE * MAX_SIDE * 128];
+	struct block_weights w;
+	struct message file;
+
+	block_write(b, &w, &file);
+	for (int c = 0; c < b->channels; c++)
+		block_compute(b, &w, c, width, height, output + c * width * height);
+	check_kernels(&(struct expected){{(uint8_t *)file.data, file.len},
+					 b->width,
+					 b->height,
+					 output,
+					 width * height * b->channels});
+	free(file.data);
+	free(w.first);
+	free(w.taps);
+	free(w.bias);
+	free(w.slope);
+}
+
+/* Both sizes of tiles, one block of them and several, tiles and registers that are not full. */
+static void convolves_by_winograd(void **state)
+{
+	static const struct block blocks[] = {
+		{7, 7, 64, 64, {1, 1, 1, 1}, true},     {9, 8, 97, 65, {0, 0, 0, 0}, false},
+		{17, 14, 65, 100, {2, 0, 1, 2}, false}, {25, 22, 70, 70, {1, 1, 1, 1}, true},
+		{19, 24, 64, 81, {0, 2, 1, 1}, false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(blocks) / sizeof(blocks[0]); i++)
+		check_block(&blocks[i]);
+}
+
+static void check_exported(const char *name)
+{
+	size_t len, output_len;
+	uint8_t *file, *output;
+	char path[128];
+
+	snprintf(path, sizeof(path), "tests/fuzz/corpus/nn/%s.onnx", name);
+	assert_int_equal(file_read(path, 1 << 20, &file, &len), 0);
+	snprintf(path, sizeof(path), "tests/unit/nn/%s.f32", name);
+	assert_int_equal(file_read(path, 1 << 20, &output, &output_len), 0);
+	check_kernels(&(struct expected){
+		{file, len}, 16, 12, (void *)output, output_len / sizeof(float)});
+	free(file);
+	free(output);
+}
+
+static void runs_transformers(void **state)
+{
+	(void)state;
+	check_exported("transformer-11");
+	check_exported("transformer-17");
+	check_exported("transformer-20");
+}
+
+static int setup(void **state)
+{
+	(void)state;
+	for (size_t i = 0; i < sizeof(samples); i++)
+		samples[i] = (uint8_t)(i * i % 251);
+	return nn_room_open(&room);
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	nn_room_close(room);
+	return 0;
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(convolves_by_winograd),
+		cmocka_unit_test(runs_transformers),
+	};
+
+	return cmocka_run_group_tests(tests, setup, teardown);
+}
