@@ -432,7 +432,7 @@ void warm_up(struct face_engine *engine)
 		judge_liveness(engine, black, &report);
 }
 
-int open_networks(struct face_engine *engine, enum face_precision precision)
+int open_networks(struct face_engine *engine, enum face_precision precision, int weights)
 {
 	const struct pack *pack = engine->pack;
 	const struct {
@@ -444,14 +444,15 @@ int open_networks(struct face_engine *engine, enum face_precision precision)
 		{&pack->embedding, &engine->embedding},
 		{&pack->liveness, &engine->liveness},
 	};
-
+	const struct nn_share share = {weights, pack->embedding.sha256};
 	int error = nn_room_open(&engine->room);
 
 	struct network_how how = {precision == FACE_OPENCV ? NETWORK_OPENCV : NETWORK_AUTO, false,
-				  engine->room};
+				  engine->room, nullptr};
 	for (const auto &one : all) {
 		/* Boxes and points would move by enough to be seen in the template. */
 		how.bf16 = precision == FACE_AUTO && one.model == &pack->embedding;
+		how.share = weights >= 0 && one.model == &pack->embedding ? &share : nullptr;
 		if (!error && one.model->file)
 			error = network_open(one.model, &how, one.network);
 	}
@@ -462,13 +463,19 @@ int open_networks(struct face_engine *engine, enum face_precision precision)
 int face_engine_open(const struct pack *pack, enum face_precision precision,
 		     struct face_engine **out)
 {
+	return face_engine_open_shared(pack, precision, -1, out);
+}
+
+int face_engine_open_shared(const struct pack *pack, enum face_precision precision, int weights,
+			    struct face_engine **out)
+{
 	auto *engine = new (std::nothrow) face_engine();
 	int error;
 
 	if (!engine)
 		return BM_ENOMEM;
 	engine->pack = pack;
-	error = open_networks(engine, precision);
+	error = open_networks(engine, precision, weights);
 	picture_prepare();
 	try {
 		/* Processes, not threads, use the processors. */

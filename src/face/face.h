@@ -105,6 +105,9 @@ enum face_precision {
  */
 int face_engine_open(const struct pack *pack, enum face_precision precision,
 		     struct face_engine **out) BM_MUST_CHECK;
+/* The same, with the recogniser's weights in this memory file (struct nn_share); -1 for none. */
+int face_engine_open_shared(const struct pack *pack, enum face_precision precision, int weights,
+			    struct face_engine **out) BM_MUST_CHECK;
 void face_engine_close(struct face_engine *engine);
 
 /*

@@ -1,15 +1,20 @@
 #include "network.h"
 
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
-#include "base/file.h"
 #include "base/log.h"
 #include "face/nn/nn.h"
 #include "opencv.h"
 
 /* Multiplications for a picture: seconds of a core, and more than any face needs. */
-#define NETWORK_MAX_WORK UINT64_C(50000000000)
+#define NETWORK_MAX_WORK UINT64_C(100000000000)
 
 #pragma weak opencv_open
 #pragma weak opencv_close
@@ -20,6 +25,24 @@ struct network {
 	struct nn *nn; /* NULL where OpenCV runs it */
 	struct opencv_net *opencv;
 };
+
+/* Mapped, not read: workers that start together would each hold a copy of a large file. */
+static int network_map(const char *path, void **file, size_t *len, char message[NN_MESSAGE_LEN])
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	struct stat status;
+
+	*file = MAP_FAILED;
+	if (fd >= 0 && !fstat(fd, &status)) {
+		*len = (size_t)status.st_size;
+		*file = mmap(NULL, *len, PROT_READ, MAP_PRIVATE, fd, 0);
+	}
+	if (*file == MAP_FAILED)
+		snprintf(message, NN_MESSAGE_LEN, "the file cannot be read: %s", strerror(errno));
+	if (fd >= 0)
+		close(fd);
+	return *file == MAP_FAILED ? BM_EIO : 0;
+}
 
 static int network_open_nn(struct network *network, const struct network_how *how,
 			   char message[NN_MESSAGE_LEN])
@@ -32,17 +55,16 @@ static int network_open_nn(struct network *network, const struct network_how *ho
 		.height = model->height,
 		.max_work = NETWORK_MAX_WORK,
 		.inner = model->inner,
+		.share = how->share,
 	};
-	uint8_t *file;
-	size_t len;
-	int error = file_read(model->file, NN_MAX_BYTES, &file, &len);
+	void *file;
+	size_t len = 0;
+	int error = network_map(model->file, &file, &len, message);
 
-	if (error) {
-		strcpy(message, "the file cannot be read");
+	if (error)
 		return error;
-	}
 	error = nn_open(file, len, &options, &network->nn, message);
-	free(file);
+	munmap(file, len);
 	if (!error && nn_channels(network->nn) != (model->colour == PACK_GREY ? 1 : 3)) {
 		strcpy(message, "its input has other channels than the manifest says");
 		nn_close(network->nn);

@@ -22,8 +22,9 @@ enum network_engine { NETWORK_AUTO, NETWORK_NN, NETWORK_OPENCV };
 
 struct network_how {
 	enum network_engine engine;
-	bool bf16;            /* multiply in bfloat16, where nn and the processor can */
-	struct nn_room *room; /* must outlive the network, as the model must */
+	bool bf16;                    /* multiply in bfloat16, where nn and the processor can */
+	struct nn_room *room;         /* must outlive the network, as the model must */
+	const struct nn_share *share; /* NULL for weights of its own */
 };
 
 struct network_output {

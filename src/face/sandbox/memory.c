@@ -501,10 +501,19 @@ pid_t memory_fork(int socket)
 
 int memory_open(uint64_t max_memory, char why[FACEWORKER_WHY_LEN])
 {
+	const uint64_t mapped = mapped_bytes();
+
 	if (SANITIZED)
 		return 0;
 	if (fill_stack())
 		return memory_fail(why, "stack");
+	if (mapped != UINT64_MAX && mapped + SPARE_BYTES >= max_memory) {
+		snprintf(why, FACEWORKER_WHY_LEN,
+			 "memory: the program and its models need %llu MiB, and pictures more; "
+			 "raise face.max_memory",
+			 (unsigned long long)((mapped + SPARE_BYTES) / MEGABYTE));
+		return BM_EWORKER;
+	}
 	if (fill_heap(max_memory))
 		return memory_fail(why, "heap");
 	look_at_memory();

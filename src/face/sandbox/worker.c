@@ -1,6 +1,7 @@
 #include "worker.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <linux/sched.h>
 #include <signal.h>
@@ -129,6 +130,9 @@ static int serve(struct face_engine *engine, pid_t daemon)
 static int open_engine(const char *pack_dir, enum face_precision precision,
 		       struct face_engine **engine, char why[FACEWORKER_WHY_LEN])
 {
+	/* A daemon of an earlier version passes none. */
+	const int weights =
+		fcntl(FACEWORKER_WEIGHTS_FD, F_GET_SEALS) < 0 ? -1 : FACEWORKER_WEIGHTS_FD;
 	char message[PACK_MESSAGE_LEN] = "";
 	struct pack *pack;
 	int error = pack_open_draft(pack_dir, true, &pack, message);
@@ -137,9 +141,11 @@ static int open_engine(const char *pack_dir, enum face_precision precision,
 		snprintf(why, FACEWORKER_WHY_LEN, "pack: %.240s", message);
 		return error;
 	}
-	error = face_engine_open(pack, precision, engine);
+	error = face_engine_open_shared(pack, precision, weights, engine);
 	if (error)
 		snprintf(why, FACEWORKER_WHY_LEN, "models: %s", bm_error_text(error));
+	else if (weights >= 0)
+		close(weights);
 	/* The engine borrows the pack; both live as long as the process. */
 	return error;
 }
@@ -166,6 +172,8 @@ static int start(const char *pack_dir, uint64_t max_memory, enum face_precision 
 {
 	int error;
 
+	/* A limit on the size of files also applies to shared weights, and must not be fatal. */
+	(void)signal(SIGXFSZ, SIG_IGN);
 	priority_behind();
 	error = priority_offer_always(false);
 	if (!error)

@@ -21,6 +21,7 @@
 #include "face/pack/pack.h"
 #include "report.h"
 #include "said.h"
+#include "sharing.h"
 
 /*
  * Processes forked from one template have the same addresses. An attacker who tries to guess
@@ -38,6 +39,7 @@ struct looker {
 
 struct faceworker {
 	struct faceworker_options options;
+	struct sharing_file *weights;
 	pid_t template; /* and the process group of all that it forks; -1 for none */
 	int control;    /* the socket to it */
 	struct said said;
@@ -260,13 +262,15 @@ static int meet_looker(struct faceworker *worker, int64_t until_ns)
 }
 
 /*
- * The descriptors are duplicated above those the worker expects, so that putting
- * one in its place cannot cover the other.
+ * Socket and pipe are duplicated above the descriptors that the worker expects, and the weights
+ * come first, so that putting one in its place cannot cover another.
  */
-static int fill_actions(posix_spawn_file_actions_t *actions, int socket, int said)
+static int fill_actions(posix_spawn_file_actions_t *actions, int weights, int socket, int said)
 {
-	int rc = posix_spawn_file_actions_adddup2(actions, socket, FACEWORKER_SOCKET_FD);
+	int rc = posix_spawn_file_actions_adddup2(actions, weights, FACEWORKER_WEIGHTS_FD);
 
+	if (!rc)
+		rc = posix_spawn_file_actions_adddup2(actions, socket, FACEWORKER_SOCKET_FD);
 	if (!rc)
 		rc = posix_spawn_file_actions_adddup2(actions, said, STDOUT_FILENO);
 	if (!rc)
@@ -276,7 +280,7 @@ static int fill_actions(posix_spawn_file_actions_t *actions, int socket, int sai
 						      0);
 	/* Whatever a library or whoever started the daemon left open stays here. */
 	if (!rc)
-		rc = posix_spawn_file_actions_addclosefrom_np(actions, FACEWORKER_SOCKET_FD + 1);
+		rc = posix_spawn_file_actions_addclosefrom_np(actions, FACEWORKER_WEIGHTS_FD + 1);
 	return rc;
 }
 
@@ -311,7 +315,7 @@ static int spawn(const struct faceworker *worker, int socket, int said, pid_t *p
 		*environment[] = {(char *)"LC_ALL=C", (char *)"LD_BIND_NOW=1",
 				  (char *)"OPENBLAS_NUM_THREADS=1", (char *)TUNABLES, NULL};
 	const char *program = worker->options.program;
-	const char *precision = worker->options.precision ? worker->options.precision : "auto";
+	const char *precision = worker->options.precision;
 	char *argv[] = {(char *)(uintptr_t)program, (char *)(uintptr_t)worker->options.pack_dir,
 			memory_limit, (char *)(uintptr_t)precision, NULL};
 	posix_spawn_file_actions_t actions;
@@ -326,7 +330,7 @@ static int spawn(const struct faceworker *worker, int socket, int said, pid_t *p
 		posix_spawn_file_actions_destroy(&actions);
 		return BM_ENOMEM;
 	}
-	rc = fill_actions(&actions, socket, said);
+	rc = fill_actions(&actions, worker->weights->fd, socket, said);
 	if (!rc)
 		rc = fill_attributes(&attributes);
 	if (!rc)
@@ -372,9 +376,6 @@ static int spawn_template(struct faceworker *worker)
 	if (error)
 		return error;
 	worker->template = pid;
-	/* The group: also what it forks. Where it is refused, all get their equal share. */
-	if (worker->options.is_behind)
-		(void)setpriority(PRIO_PGRP, (id_t)pid, LEAST_PRIORITY);
 	return 0;
 }
 
@@ -424,6 +425,13 @@ static int start_template(struct faceworker *worker)
 	error = await_template(worker);
 	if (error)
 		return error;
+	/*
+	 * Only now: other workers may have waited for its weights, and a busy machine would not let
+	 * it load a large model in time. The group includes what it forks. Where this is refused,
+	 * all get their equal share.
+	 */
+	if (worker->options.is_behind)
+		(void)setpriority(PRIO_PGRP, (id_t)worker->template, LEAST_PRIORITY);
 	said_read(&worker->said, worker->template);
 	log_info("face_worker_ready", "worker=%d", (int)worker->template);
 	return 0;
@@ -439,11 +447,15 @@ int faceworker_open(const struct faceworker_options *options, struct faceworker 
 	if (!worker)
 		return BM_ENOMEM;
 	worker->options = *options;
+	if (!options->precision)
+		worker->options.precision = "auto";
 	worker->control = worker->said.fd = worker->next.socket = -1;
 	worker->template = worker->next.pid = worker->killed = -1;
-	error = start_template(worker);
+	error = sharing_file_open(&worker->options, &worker->weights);
+	if (!error)
+		error = start_template(worker);
 	if (error) {
-		free(worker);
+		faceworker_close(worker);
 		return error;
 	}
 	*out = worker;
@@ -455,6 +467,7 @@ void faceworker_close(struct faceworker *worker)
 	if (!worker)
 		return;
 	end_template(worker);
+	sharing_file_close(worker->weights);
 	free(worker);
 }
 

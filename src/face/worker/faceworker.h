@@ -60,9 +60,11 @@ pid_t faceworker_next(const struct faceworker *worker);
  * ready, or why it is not. Then the daemon sends it one byte with a socket for each
  * process it wants, and gets the process id. Through that socket go an order, the
  * picture, and one answer. The daemon checks an answer before it uses any of it.
+ * The template also gets the memory file of sharing.h, which it closes before it is ready.
  */
-#define FACEWORKER_SOCKET_FD 3
-#define FACEWORKER_WHY_LEN   256
+#define FACEWORKER_SOCKET_FD  3
+#define FACEWORKER_WEIGHTS_FD 4
+#define FACEWORKER_WHY_LEN    256
 
 struct faceworker_started {
 	int32_t result;               /* 0, or BM_E* */

@@ -215,7 +215,7 @@ static const struct lie {
 
 /* The other process: what stands in for the pack, the models and the engine. */
 
-int pack_open(const char *dir, bool models, struct pack **out, char message[PACK_MESSAGE_LEN])
+int pack_open_draft(const char *dir, bool models, struct pack **out, char message[PACK_MESSAGE_LEN])
 {
 	(void)models;
 	*out = NULL;
@@ -250,12 +250,13 @@ static void find_areas(void)
 		fclose(f);
 }
 
-int face_engine_open(const struct pack *pack, enum face_precision precision,
-		     struct face_engine **out)
+int face_engine_open_shared(const struct pack *pack, enum face_precision precision, int weights,
+			    struct face_engine **out)
 {
 	find_areas();
 	(void)pack;
 	(void)precision;
+	(void)weights;
 	*out = NULL;
 	return 0;
 }
