@@ -1,0 +1,45 @@
+/* The networks of src/face/nn as a shared library with plain arguments, for bench/recognisers. */
+#include <stdlib.h>
+
+#include "face/nn/kernel.h"
+
+const char *recognisers_kernel(size_t index, bool bf16);
+struct nn *recognisers_open(const uint8_t *file, size_t len, unsigned width, unsigned height,
+			    size_t kernel, bool bf16, char message[NN_MESSAGE_LEN]);
+const float *recognisers_run(struct nn *net, const uint8_t *samples, size_t pitch, size_t *len);
+
+/* The name of a kernel, fastest first; NULL where this processor has no such. */
+const char *recognisers_kernel(size_t index, bool bf16)
+{
+	const struct nn_kernel *kernel = nn_kernel_at(index);
+
+	if (kernel && bf16)
+		kernel = kernel->bf16;
+	return kernel && kernel->usable() ? kernel->name : NULL;
+}
+
+struct nn *recognisers_open(const uint8_t *file, size_t len, unsigned width, unsigned height,
+			    size_t kernel, bool bf16, char message[NN_MESSAGE_LEN])
+{
+	static struct nn_room *room;
+	struct nn_options options = {.width = width,
+				     .height = height,
+				     .max_work = UINT64_MAX,
+				     .bf16 = bf16,
+				     .kernel = nn_kernel_at(kernel)};
+	struct nn *net;
+
+	if (!room && nn_room_open(&room))
+		return NULL;
+	options.room = room;
+	return nn_open(file, len, &options, &net, message) ? NULL : net;
+}
+
+/* Samples enter as -1 to 1. Returns the first output. */
+const float *recognisers_run(struct nn *net, const uint8_t *samples, size_t pitch, size_t *len)
+{
+	size_t channels;
+
+	nn_run(net, &(struct nn_picture){samples, pitch, 127.5f, 127.5f});
+	return nn_output(net, NULL, len, &channels);
+}
