@@ -264,7 +264,9 @@ $B/tests/crash/powercut_test: $(CRASH_SRC) $(wildcard tests/crash/*.h tests/supp
 		$(filter-out -MMD -MP,$(CFLAGS)) $(CRASH_SRC) -o $@ $(LDFLAGS) -Wl,--start-group \
 		$(CRASH_LIBS) -Wl,--end-group $(foreach d,$(CRASH_MODULES),$(LIBS_$d)) -lcmocka
 
+include tests/support/avx512/avx512.mk
 include bench/bench.mk
+include bench/recognisers.mk
 include tests/fuzz/fuzz.mk
 
 tests: all $(UNIT_BIN) $(FUZZ_BIN) $B/tests/crash/powercut_test $(SHIMS) ## build every test
