@@ -129,10 +129,10 @@ DEPS_gateway    := base client conf wire
 HEADERS_gateway := endpoint.h
 LIBS_gateway    := -lcurl -ljansson
 
-DEPS_mosip := base conf console document gateway wire
+DEPS_mosip := base conf console document gateway metrics wire
 LIBS_mosip := -lm
 
-DEPS_osia := base batch client conf console db gateway keys wire
+DEPS_osia := base batch client conf console db gateway keys metrics wire
 LIBS_osia := -lcjose -levent_openssl -levent_extra
 
 DEPS_annotate := sandbox base face worker

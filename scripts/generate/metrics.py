@@ -55,3 +55,7 @@ def generate(files: Files) -> None:
     put_counted(files)
     put_looked_up(files, LOOKED_UP)
     files.put_section("biomatchd.8", "METRICS", f"{COUNTED} and {LOOKED_UP}", manual(of_daemon()))
+    for name in ("osia", "mosip"):
+        source = f"src/gateway/{name}/metrics.yaml"
+        put_looked_up(files, source)
+        files.put_section(f"biomatch-{name}.8", "METRICS", source, manual(load(source)))

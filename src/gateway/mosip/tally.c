@@ -2,6 +2,8 @@
 
 #include <stdatomic.h>
 
+#include "metrics.gen.h"
+
 static struct {
 	atomic_ulong answers[FAILURES], ns;
 } mosip_tallies[JOB_KINDS + 1];
@@ -19,13 +21,14 @@ static unsigned long mosip_tally_write(FILE *out, enum job_kind kind)
 	for (unsigned i = 0; i < FAILURES; i++) {
 		unsigned long n =
 			atomic_load_explicit(&mosip_tallies[kind].answers[i], memory_order_relaxed);
+		char failure[12];
 
 		all += n;
+		snprintf(failure, sizeof(failure), "%u", i);
 		if (n)
-			fprintf(out,
-				"biomatch_mosip_answers_total{operation=\"%s\",failure=\"%u\"} "
-				"%lu\n",
-				job_kind_name(kind), i, n);
+			metrics_write_sample(out, &metric_mosip_answers_total,
+					     (const char *[]){job_kind_name(kind), failure},
+					     (double)n);
 	}
 	return all;
 }
@@ -34,31 +37,21 @@ void mosip_tally_render(FILE *out, size_t waiting, bool is_connected)
 {
 	unsigned long all[JOB_KINDS + 1];
 
-	fputs("# HELP biomatch_mosip_answers_total Answers by operation and MOSIP's failure "
-	      "reason, 0 for none.\n"
-	      "# TYPE biomatch_mosip_answers_total counter\n",
-	      out);
+	metrics_write_head(out, &metric_mosip_answers_total);
 	for (unsigned i = 0; i <= JOB_KINDS; i++)
 		all[i] = mosip_tally_write(out, (enum job_kind)i);
-	fputs("# HELP biomatch_mosip_answer_seconds From the arrival of a request to its answer.\n"
-	      "# TYPE biomatch_mosip_answer_seconds summary\n",
-	      out);
+	metrics_write_head(out, &metric_mosip_answer_seconds);
 	for (unsigned i = 0; i <= JOB_KINDS; i++) {
 		const char *name = job_kind_name((enum job_kind)i);
 		unsigned long ns = atomic_load_explicit(&mosip_tallies[i].ns, memory_order_relaxed);
 
-		if (all[i])
-			fprintf(out,
-				"biomatch_mosip_answer_seconds_sum{operation=\"%s\"} %.6f\n"
-				"biomatch_mosip_answer_seconds_count{operation=\"%s\"} %lu\n",
-				name, (double)ns / 1e9, name, all[i]);
+		if (!all[i])
+			continue;
+		metrics_write_sample(out, &metric_mosip_answer_seconds_sum, &name,
+				     (double)ns / 1e9);
+		metrics_write_sample(out, &metric_mosip_answer_seconds_count, &name,
+				     (double)all[i]);
 	}
-	fprintf(out,
-		"# HELP biomatch_mosip_jobs Requests that are not answered yet.\n"
-		"# TYPE biomatch_mosip_jobs gauge\n"
-		"biomatch_mosip_jobs %zu\n"
-		"# HELP biomatch_mosip_connected Whether there is a connection to the broker.\n"
-		"# TYPE biomatch_mosip_connected gauge\n"
-		"biomatch_mosip_connected %d\n",
-		waiting, is_connected);
+	metrics_write_value(out, &metric_mosip_jobs, (double)waiting);
+	metrics_write_value(out, &metric_mosip_connected, is_connected);
 }

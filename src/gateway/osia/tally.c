@@ -2,6 +2,7 @@
 
 #include <stdatomic.h>
 
+#include "metrics.gen.h"
 #include "operations.h"
 #include "tasks.h"
 
@@ -36,12 +37,13 @@ static unsigned long tally_write_answers(FILE *out, const char *name, struct tal
 
 	for (size_t i = 0; i < STATUSES; i++) {
 		unsigned long n = atomic_load_explicit(&tally->answers[i], memory_order_relaxed);
+		char status[12];
 
 		all += n;
+		snprintf(status, sizeof(status), "%d", tally_statuses[i]);
 		if (n)
-			fprintf(out,
-				"biomatch_osia_answers_total{operation=\"%s\",status=\"%d\"} %lu\n",
-				name, tally_statuses[i], n);
+			metrics_write_sample(out, &metric_osia_answers_total,
+					     (const char *[]){name, status}, (double)n);
 	}
 	return all;
 }
@@ -51,36 +53,32 @@ static void tally_write_tasks(struct tasks *tasks, FILE *out)
 	unsigned counts[TASK_STATES];
 
 	tasks_count(tasks, counts);
-	fputs("# HELP biomatch_osia_tasks Requests with a callback, by state.\n"
-	      "# TYPE biomatch_osia_tasks gauge\n",
-	      out);
+	metrics_write_head(out, &metric_osia_tasks);
 	for (int i = 0; i < TASK_STATES; i++)
-		fprintf(out, "biomatch_osia_tasks{state=\"%s\"} %u\n",
-			task_state_name((enum task_state)i), counts[i]);
+		metrics_write_sample(out, &metric_osia_tasks,
+				     (const char *[]){task_state_name((enum task_state)i)},
+				     counts[i]);
 }
 
 void tally_render(struct tasks *tasks, FILE *out)
 {
 	unsigned long all[OPERATIONS + 1];
 
-	fputs("# HELP biomatch_osia_answers_total Answers by operation and HTTP status.\n"
-	      "# TYPE biomatch_osia_answers_total counter\n",
-	      out);
+	metrics_write_head(out, &metric_osia_answers_total);
 	for (size_t i = 0; i <= OPERATIONS; i++)
 		all[i] = tally_write_answers(out, i < OPERATIONS ? operation_table[i].name : "none",
 					     &tallies[i]);
-	fputs("# HELP biomatch_osia_answer_seconds From a whole request to its answer.\n"
-	      "# TYPE biomatch_osia_answer_seconds summary\n",
-	      out);
+	metrics_write_head(out, &metric_osia_answer_seconds);
 	for (size_t i = 0; i < OPERATIONS; i++) {
 		double seconds =
 			(double)atomic_load_explicit(&tallies[i].ns, memory_order_relaxed) / 1e9;
 
-		if (all[i])
-			fprintf(out,
-				"biomatch_osia_answer_seconds_sum{operation=\"%s\"} %.6f\n"
-				"biomatch_osia_answer_seconds_count{operation=\"%s\"} %lu\n",
-				operation_table[i].name, seconds, operation_table[i].name, all[i]);
+		if (!all[i])
+			continue;
+		metrics_write_sample(out, &metric_osia_answer_seconds_sum, &operation_table[i].name,
+				     seconds);
+		metrics_write_sample(out, &metric_osia_answer_seconds_count,
+				     &operation_table[i].name, (double)all[i]);
 	}
 	if (tasks)
 		tally_write_tasks(tasks, out);
