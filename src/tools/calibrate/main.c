@@ -16,7 +16,7 @@
 #include "calibrate.h"
 #include "face/face.h"
 #include "match/score/score.h"
-#include "new/new.h"
+#include "tools/calibrate/new/new.h"
 
 /* As biomatch's own. */
 #define EXIT_USAGE 2
@@ -40,6 +40,7 @@ enum {
 	KEY_DETECTOR,
 	KEY_NAME,
 	KEY_LICENCE,
+	KEY_FEED,
 	KEY_FAULTS
 };
 
@@ -87,21 +88,23 @@ static const struct argp_option option_list[] = {
 	{"name", KEY_NAME, "NAME", 0, "The pack's name [the recogniser's]", 2},
 	{"licence", KEY_LICENCE, "SPDX", 0,
 	 "The recogniser's licence [as its recipe or the hub says]", 2},
+	{"feed", KEY_FEED, "HOW", 0,
+	 "Colours, mean and scale, as in rgb,127.5,128 [the best of eight]", 2},
 	{"faults", KEY_FAULTS, "N", 0,
 	 "People on whose picture faults are drawn for the gate; 0 for no gate [150]", 2},
 	{0},
 };
 
 /* What the manifest's reader would refuse is refused before anything is measured or written. */
-static void options_check_name(struct argp_state *state, const char *option, const char *name)
+static void arguments_check_name(struct argp_state *state, const char *option, const char *name)
 {
 	if (name && (!*name || strlen(name) > MAX_NAME ||
 		     name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-")]))
 		argp_error(state, "%s needs 1 to %d of a-z, 0-9 and '-'", option, MAX_NAME);
 }
 
-static void options_check_text(struct argp_state *state, const char *option, const char *text,
-			       size_t max)
+static void arguments_check_text(struct argp_state *state, const char *option, const char *text,
+				 size_t max)
 {
 	json_t *utf8 = json_string(text);
 	bool good = text && utf8 && *text && strlen(text) <= max;
@@ -113,7 +116,7 @@ static void options_check_text(struct argp_state *state, const char *option, con
 		argp_error(state, "%s needs one line of UTF-8, of at most %zu bytes", option, max);
 }
 
-static void options_check(struct argp_state *state, const struct options *o)
+static void arguments_check(struct argp_state *state, const struct options *o)
 {
 	const size_t n_args = o->is_new ? 1 : o->pad || o->gate ? 3 : 2;
 
@@ -131,13 +134,13 @@ static void options_check(struct argp_state *state, const struct options *o)
 		argp_error(state, "--write needs --source, and a calibration --id");
 	if (!o->write && !o->is_new)
 		return;
-	options_check_name(state, "--id", o->id);
-	options_check_name(state, "--name", o->fresh.name);
-	options_check_text(state, "--source", o->source, MAX_TEXT);
-	options_check_text(state, "--licence", o->fresh.licence, NEW_MAX_LICENCE);
+	arguments_check_name(state, "--id", o->id);
+	arguments_check_name(state, "--name", o->fresh.name);
+	arguments_check_text(state, "--source", o->source, MAX_TEXT);
+	arguments_check_text(state, "--licence", o->fresh.licence, NEW_MAX_LICENCE);
 }
 
-static error_t options_parse_new(int key, const char *arg, struct argp_state *state)
+static error_t arguments_parse_new(int key, const char *arg, struct argp_state *state)
 {
 	struct options *o = state->input;
 	uint64_t people = 0;
@@ -157,6 +160,11 @@ static error_t options_parse_new(int key, const char *arg, struct argp_state *st
 		break;
 	case KEY_LICENCE:
 		o->fresh.licence = arg;
+		break;
+	case KEY_FEED:
+		if (trials_parse(arg, &o->fresh.feed))
+			argp_error(state, "--feed needs rgb, bgr or grey, a mean of 0 to 255 and a "
+					  "scale of 0.001 to 1000, as in rgb,127.5,128");
 		break;
 	case KEY_FAULTS:
 		if (parse_uint(arg, 0, 1000, &people) || people == 1)
@@ -223,10 +231,10 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 			o->args[o->n_args++] = arg;
 		return 0;
 	case ARGP_KEY_END:
-		options_check(state, o);
+		arguments_check(state, o);
 		return 0;
 	default:
-		return options_parse_new(key, arg, state);
+		return arguments_parse_new(key, arg, state);
 	}
 }
 

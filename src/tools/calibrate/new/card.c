@@ -40,8 +40,9 @@ static void card_print_rates(FILE *to, const struct draft *d)
 static void card_print_limits(FILE *to, const struct draft *d)
 {
 	fprintf(to,
-		"\n## Limits\n\n- The rates hold for people and cameras like these. A target FMR "
-		"below %.0e is refused.\n",
+		"\n## Limits\n\n- The rates hold for people and cameras like these.\n"
+		"- The least FMR for one comparison is %.0e. A purpose divides its target among "
+		"its comparisons.\n",
 		d->accuracy.targets[d->accuracy.n_points - 1]);
 	if (d->n_faulty)
 		fprintf(to,

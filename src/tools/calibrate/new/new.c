@@ -182,7 +182,7 @@ static int new_report(struct making *m)
 	putchar('\n');
 	calibration_print_losses(stdout, d->pack, &d->looks);
 	calibration_print_rates(stdout, &d->accuracy);
-	printf("\n%s supports a target FMR down to %.0e.\n", d->pack->model,
+	printf("\n%s supports an FMR down to %.0e for one comparison.\n", d->pack->model,
 	       d->accuracy.targets[d->accuracy.n_points - 1]);
 	return figure_write(d->dir, d->pack, &d->accuracy) ?: card_write(d);
 }

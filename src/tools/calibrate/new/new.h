@@ -11,10 +11,19 @@
 #define NEW_MAX_LICENCE 127
 #define NEW_FAULTS      150
 
+/* How pixels are fed to a recogniser, and how well it then separates people. */
+struct trial {
+	enum pack_colour colour;
+	float mean, scale;
+	double mates, strangers; /* mean scores */
+	double separation;       /* d': their distance in standard deviations */
+};
+
 struct new_options {
 	const char *pack, *recogniser, *pictures;
 	const char *detector, *name, *licence, *groups, *id, *source; /* NULL: not given */
-	unsigned faults; /* people whose picture is copied with faults; 0 for no gate */
+	unsigned faults;   /* people whose picture is copied with faults; 0 for no gate */
+	struct trial feed; /* without a scale, all usual ones are tried */
 	struct look_how how;
 };
 
@@ -54,15 +63,7 @@ struct recogniser {
 
 int recogniser_inspect(const struct origin *origin, struct recogniser *out) BM_MUST_CHECK;
 
-/* How pixels are fed to a recogniser, and how well it then separates people. */
-struct trial {
-	enum pack_colour colour;
-	float mean, scale;
-	double mates, strangers; /* mean scores */
-	double separation;       /* d': their distance in standard deviations */
-};
-
-#define MAX_TRIALS 5
+#define MAX_TRIALS 8
 
 /* A pack while it is made. */
 struct draft {
@@ -91,6 +92,8 @@ int draft_copy_models(const struct draft *draft) BM_MUST_CHECK;
 int draft_write(struct draft *draft, const struct trial *feed) BM_MUST_CHECK;
 int draft_reload(struct draft *draft) BM_MUST_CHECK;
 
+/* Reads COLOURS,MEAN,SCALE; BM_EINVAL, without a message. */
+int trials_parse(const char *text, struct trial *out) BM_MUST_CHECK;
 /* Refuses pictures that are too few for the trials or for a calibration. */
 int trials_check(const struct pictures *pictures) BM_MUST_CHECK;
 /* Tries the usual ways to feed pixels, and leaves the best one in the manifest. */

@@ -1,13 +1,13 @@
 /*
  * An ONNX file does not say which order of colours and which range of values it was trained on.
  * The usual ones are tried and compared by d' (Daugman's decidability), which still differs where
- * a small sample shows no errors. A wrong order costs little and a wrong range nearly everything,
- * so the range is chosen first.
+ * a small sample shows no errors.
  */
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/parse.h"
 #include "match/score/score.h"
 #include "new.h"
 
@@ -19,7 +19,7 @@
 /* Below this nearly a quarter of all decisions are wrong at any threshold. */
 #define TRIALS_MIN_SEPARATION 1.5
 
-static const struct trial trials_ranges[MAX_TRIALS - 1] = {
+static const struct trial trials_ranges[MAX_TRIALS / 2] = {
 	{.mean = 127.5f, .scale = 127.5f},
 	{.mean = 0, .scale = 255},
 	{.mean = 0, .scale = 1},
@@ -135,18 +135,48 @@ static int trials_try(struct draft *d, const struct pictures *sample, struct tri
 	return error;
 }
 
+static int trials_try_all(struct draft *d, const struct pictures *sample)
+{
+	const struct trial *stated = &d->options->feed;
+	const bool grey = d->recogniser.channels == 1;
+	int error = 0;
+
+	if (stated->scale > 0 && grey != (stated->colour == PACK_GREY))
+		return complain(BM_EINVAL, "%s needs %s in --feed", d->origin.file,
+				grey ? "grey" : "rgb or bgr");
+	if (stated->scale > 0)
+		return trials_try(d, sample, *stated, stated->colour);
+	for (size_t i = 0; !error && i < MAX_TRIALS / 2; i++) {
+		error = trials_try(d, sample, trials_ranges[i], grey ? PACK_GREY : PACK_RGB);
+		if (!error && !grey)
+			error = trials_try(d, sample, trials_ranges[i], PACK_BGR);
+	}
+	return error;
+}
+
+int trials_parse(const char *text, struct trial *out)
+{
+	char colour[8], mean[32], scale[32], more;
+	double m, s;
+
+	if (sscanf(text, "%7[^,],%31[^,],%31[^,]%c", colour, mean, scale, &more) != 3 ||
+	    parse_double(mean, 0, 255, &m) || parse_double(scale, 1e-3, 1e3, &s))
+		return BM_EINVAL;
+	*out = (struct trial){.mean = (float)m, .scale = (float)s};
+	while (out->colour < PACK_GREY && strcmp(colour, draft_colours[out->colour]))
+		out->colour++;
+	return strcmp(colour, draft_colours[out->colour]) ? BM_EINVAL : 0;
+}
+
 int trials_run(struct draft *d)
 {
-	const bool grey = d->recogniser.channels == 1;
 	struct picture list[TRIALS_PICTURES];
 	struct pictures sample = {.list = list};
 	int error = trials_choose(&d->pictures, &sample);
 
 	d->n_tried = sample.n;
-	for (size_t i = 0; !error && i < MAX_TRIALS - 1; i++)
-		error = trials_try(d, &sample, trials_ranges[i], grey ? PACK_GREY : PACK_RGB);
-	if (!error && !grey)
-		error = trials_try(d, &sample, d->trials[0], PACK_BGR);
+	if (!error)
+		error = trials_try_all(d, &sample);
 	if (!error && d->trials[0].separation < TRIALS_MIN_SEPARATION)
 		error = complain(BM_EINVAL,
 				 "%s does not tell these people apart (d' is %.2f at best, %.1f is "
@@ -166,7 +196,15 @@ void trials_print(FILE *to, const struct draft *d)
 	for (const struct trial *t = best; t < best + d->n_trials; t++)
 		fprintf(to, "| %s | %g | %g | %.3f | %.3f | %.2f |\n", draft_colours[t->colour],
 			(double)t->mean, (double)t->scale, t->mates, t->strangers, t->separation);
+	if (d->n_trials == 1) {
+		fputs("\nThese were stated with --feed; no others were tried.\n", to);
+		return;
+	}
 	fprintf(to, "\n%s with mean %g and scale %g wins by %.2f in d', on %zu pictures.\n",
 		draft_colours[best->colour], (double)best->mean, (double)best->scale,
 		best->separation - best[1].separation, d->n_tried);
+	if (d->n_tried < TRIALS_PICTURES / 2 || best[1].separation > 0.98 * best->separation)
+		fputs("That may be chance. If the recogniser's publisher names others, state them "
+		      "with --feed.\n",
+		      to);
 }
