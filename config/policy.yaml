@@ -173,6 +173,8 @@ purposes:
     operations: [compare, enrol, analyse]
     galleries: [arrivals]
     target_fmr: 0.0001
+    # Each arrival replaces the former one of its encounter type: a subject has at most 64 encounters.
+    supersede: true
     priority: lane
 
   # A driver in the car: against the driver enrolled for the vehicle.

@@ -59,9 +59,9 @@ int parse_double(const char *s, double min, double max, double *out)
 
 int parse_bool(const char *s, bool *out)
 {
-	if (strcmp(s, "true") && strcmp(s, "false"))
+	if (strcasecmp(s, "true") && strcasecmp(s, "false"))
 		return BM_EINVAL;
-	*out = s[0] == 't';
+	*out = !strcasecmp(s, "true");
 	return 0;
 }
 

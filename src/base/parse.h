@@ -17,7 +17,7 @@
 int parse_uint(const char *s, uint64_t min, uint64_t max, uint64_t *out) BM_MUST_CHECK;
 /* A decimal fraction or scientific number: "0.001", "1e-3", "-2.5". */
 int parse_double(const char *s, double min, double max, double *out) BM_MUST_CHECK;
-/* "true" or "false". */
+/* "true" or "false", in any letter case. */
 int parse_bool(const char *s, bool *out) BM_MUST_CHECK;
 /* Bytes: digits with "KiB", "MiB", "GiB", "TiB" or nothing behind them. */
 int parse_size(const char *s, uint64_t min, uint64_t max, uint64_t *out) BM_MUST_CHECK;

@@ -39,7 +39,7 @@ static int estate_read_day(const char *text, int64_t *out)
 	struct tm day = {0}, normal;
 	const char *end = strptime(text, "%Y-%m-%d", &day);
 
-	if (!end || *end || strlen(text) != 10)
+	if (!end || *end || strlen(text) != 10 || *text < '1')
 		return BM_EINVAL;
 	normal = day;
 	*out = (int64_t)timegm(&normal) * 1000;
@@ -54,6 +54,7 @@ static int estate_read_retired(struct policy *policy, const struct yaml_value *l
 
 	for (const struct yaml_value *v = list->first; v; v = v->next)
 		n++;
+	group->retired_at = list;
 	group->retired = arena_alloc(&policy->arena, (n + 1) * sizeof(*group->retired));
 	if (!group->retired)
 		return BM_ENOMEM;
@@ -100,6 +101,11 @@ static int estate_load_group(struct policy *policy, const struct yaml_value *map
 
 		if (error == BM_ENOMEM)
 			return error;
+		if (error && v->text && (!strcmp(v->key, "from") || !strcmp(v->key, "until")))
+			return yaml_fail(
+				policy->tree, v, message,
+				"%s: \"%.32s\" is not a day of the calendar, as in 2026-12-31",
+				v->key, v->text);
 		if (error)
 			return yaml_fail(
 				policy->tree, v, message,

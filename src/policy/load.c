@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "option.h"
+#include "review.h"
 
 #define MAX_MEMORY ((size_t)16 << 20)
 
@@ -230,7 +231,11 @@ int policy_open(const char *path, const struct pack *pack, struct policy **out,
 	struct yaml_tree *tree;
 	int error = yaml_tree_open(path, &tree, message);
 
-	return error ? error : load_tree(tree, pack, out, message);
+	if (!error)
+		error = load_tree(tree, pack, out, message);
+	if (!error)
+		policy_warn(*out);
+	return error;
 }
 
 int policy_parse(struct bytes text, const struct pack *pack, struct policy **out,

@@ -15,6 +15,7 @@ struct estate_group {
 	int64_t from_ms, until_ms;           /* when they are in service */
 	uint64_t *retired;                   /* numbers that are no longer */
 	size_t n_retired;
+	const struct yaml_value *retired_at;
 };
 
 struct policy {

@@ -19,7 +19,7 @@ static void read_numbers(const char *s)
 	if (!parse_double(s, -1, 1, &x))
 		REQUIRE(x >= -1 && x <= 1);
 	if (!parse_bool(s, &truth))
-		REQUIRE(!strcmp(s, truth ? "true" : "false"));
+		REQUIRE(!strcasecmp(s, truth ? "true" : "false"));
 	if (!parse_size(s, 1, UINT64_C(1) << 40, &n))
 		REQUIRE(n >= 1 && n <= UINT64_C(1) << 40);
 	if (!parse_duration_ms(s, 1, 86400000, &n))

@@ -76,6 +76,9 @@ static int read_listen(const struct conf_table *l, const struct value *v)
 	const char *colon = strrchr(v->text, ':');
 	uint64_t port;
 
+	if (strpbrk(v->text, "/ "))
+		return fail_value(l, v, "\"%.64s\" must be HOST:PORT, without spaces and not a URL",
+				  v->text);
 	if (!colon || colon == v->text || parse_uint(colon + 1, 0, 65535, &port))
 		return fail_value(l, v, "\"%.64s\" is not HOST:PORT", v->text);
 	return store_text(l, v, v->text);

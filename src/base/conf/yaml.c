@@ -1,6 +1,7 @@
 #include "yaml.h"
 
 #include <errno.h>
+#include <search.h>
 #include <stdarg.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -22,9 +23,16 @@ struct yaml_tree {
 	struct yaml_value *root;
 };
 
+struct loaded_key {
+	const struct yaml_value *map;
+	const char *text;
+	size_t line;
+};
+
 struct loader {
 	struct yaml_tree *tree;
 	yaml_parser_t parser;
+	void *keys; /* a search tree of struct loaded_key */
 	char *message;
 };
 
@@ -61,15 +69,53 @@ int yaml_fail(const struct yaml_tree *tree, const struct yaml_value *at,
 	return BM_ECONF;
 }
 
+/* What editors and web pages leave in a line, which libyaml does not name; NULL for nothing. */
+static const char *yaml_explain_line(const char *text, size_t line)
+{
+	size_t len;
+
+	for (; line && (text = strchr(text, '\n')); line--)
+		text++;
+	if (!text)
+		return NULL;
+	len = strcspn(text, "#\n");
+	if (text[strspn(text, " ")] == '\t')
+		return "the line is indented with a tab; use spaces";
+	if (text[strspn(text, " ")] == '`')
+		return "a code fence (```) was copied with the text; remove it";
+	if (memmem(text, len, "\u00a0", 2) || memmem(text, len, "\u3000", 3))
+		return "the line has a no-break or full-width space; type its spaces again";
+	return NULL;
+}
+
+static int yaml_fail_encoding(const struct loader *l)
+{
+	const char *text = l->tree->text;
+	size_t line = 1;
+
+	if (!strncmp(text, "\xff\xfe", 2) || !strncmp(text, "\xfe\xff", 2))
+		return fail_at(l, 1,
+			       "the file is in UTF-16 (\"Unicode\" in Notepad); save it as UTF-8");
+	for (size_t i = 0; i < l->parser.problem_offset && text[i]; i++)
+		line += text[i] == '\n';
+	return fail_at(l, line, "%s; save the file as plain text in UTF-8", l->parser.problem);
+}
+
 /* The next event; the caller deletes it. */
 static int next_event(struct loader *l, yaml_event_t *event)
 {
 	const yaml_parser_t *parser = &l->parser;
+	const char *cause;
 
 	if (yaml_parser_parse(&l->parser, event))
 		return 0;
 	if (parser->error == YAML_MEMORY_ERROR)
 		return BM_ENOMEM;
+	if (parser->error == YAML_READER_ERROR)
+		return yaml_fail_encoding(l);
+	cause = yaml_explain_line(l->tree->text, parser->problem_mark.line);
+	if (cause)
+		return fail_at(l, parser->problem_mark.line + 1, "%s", cause);
 	return fail_at(l, parser->problem_mark.line + 1, "%s",
 		       parser->problem ? parser->problem : "is not valid YAML");
 }
@@ -94,6 +140,40 @@ static const char *copy_text(struct loader *l, const yaml_event_t *event)
 static int load_value(struct loader *l, const yaml_event_t *event, unsigned depth,
 		      struct yaml_value **out);
 
+static int yaml_compare_keys(const void *a, const void *b)
+{
+	const struct loaded_key *x = a, *y = b;
+
+	if (x->map != y->map)
+		return (uintptr_t)x->map < (uintptr_t)y->map ? -1 : 1;
+	return strcmp(x->text, y->text);
+}
+
+/* The arena owns it. */
+static void yaml_leave_key(void *key)
+{
+	(void)key;
+}
+
+static int yaml_add_key(struct loader *l, const struct yaml_value *map, const char *text,
+			size_t line)
+{
+	struct loaded_key **found, *key = arena_alloc(&l->tree->arena, sizeof(*key));
+	const char *cause = yaml_explain_line(text, 0);
+
+	if (!key)
+		return BM_ENOMEM;
+	if (cause && *text & 0x80)
+		return fail_at(l, line, "%s", cause);
+	*key = (struct loaded_key){map, text, line};
+	found = tsearch(key, &l->keys, yaml_compare_keys);
+	if (!found)
+		return BM_ENOMEM;
+	return *found == key ? 0
+			     : fail_at(l, line, "\"%.64s\" stands already in line %zu", text,
+				       (*found)->line);
+}
+
 /* Reads the key that begins an entry of a map. */
 static int load_key(struct loader *l, const struct yaml_value *map, const yaml_event_t *event,
 		    const char **out)
@@ -107,15 +187,7 @@ static int load_key(struct loader *l, const struct yaml_value *map, const yaml_e
 	if (error)
 		return error;
 	*out = copy_text(l, event);
-	if (!*out)
-		return BM_ENOMEM;
-	for (const struct yaml_value *v = map->first; v; v = v->next) {
-		if (!strcmp(v->key, *out)) {
-			return fail_at(l, line, "\"%.64s\" stands already in line %u", *out,
-				       v->line);
-		}
-	}
-	return 0;
+	return *out ? yaml_add_key(l, map, *out, line) : BM_ENOMEM;
 }
 
 /* Reads the entries of a list or map up to its end. */
@@ -238,9 +310,15 @@ static int load_bytes(struct yaml_tree *tree, const uint8_t *data, size_t len, c
 
 	if (!yaml_parser_initialize(&l.parser))
 		return BM_ENOMEM;
+	/* libyaml would count a byte order mark as indentation. */
+	if (len >= 3 && !memcmp(data, "\xef\xbb\xbf", 3)) {
+		data += 3;
+		len -= 3;
+	}
 	yaml_parser_set_encoding(&l.parser, YAML_UTF8_ENCODING);
 	yaml_parser_set_input_string(&l.parser, data, len);
 	error = load_document(&l);
+	tdestroy(l.keys, yaml_leave_key);
 	yaml_parser_delete(&l.parser);
 	return error;
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/conf/table.h"
+#include "base/names.h"
 
 /* Cuts the list of galleries into names. */
 static int options_read_galleries(const struct conf_table *table, struct osia_options *o)
@@ -20,6 +21,11 @@ static int options_read_galleries(const struct conf_table *table, struct osia_op
 				table, "data", "galleries",
 				"data.galleries: ALL means every gallery in OSIA, so none "
 				"can have this name");
+		if (!name_is_of_gallery(name))
+			return conf_refuse(table, "data", "galleries",
+					   "data.galleries: \"%.64s\": commas separate the names, "
+					   "and " NAME_OF_GALLERY_RULE,
+					   name);
 		o->galleries[o->n_galleries++] = name;
 	}
 	if (!o->n_galleries)

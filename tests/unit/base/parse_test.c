@@ -72,7 +72,7 @@ static void test_double(void **state)
 
 static void test_bool(void **state)
 {
-	static const char *const bad[] = {"", "True", "yes", "no", "1", "0", "truex", " true"};
+	static const char *const bad[] = {"", "yes", "no", "1", "0", "truex", " true"};
 	bool v = true;
 
 	(void)state;
@@ -80,7 +80,7 @@ static void test_bool(void **state)
 		assert_int_equal(parse_bool(bad[i], &v), BM_EINVAL);
 	assert_int_equal(parse_bool("false", &v), 0);
 	assert_false(v);
-	assert_int_equal(parse_bool("true", &v), 0);
+	assert_int_equal(parse_bool("True", &v), 0);
 	assert_true(v);
 }
 

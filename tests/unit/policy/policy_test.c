@@ -497,7 +497,7 @@ static const struct {
 	 HEAD GATE ESTATE "  - {site: pier, class: lane, count: 2}\n"},
 	{15, "lists lane at pier twice",
 	 HEAD GATE ESTATE "  - {site: pier, class: lane, first: 12, count: 2}\n"},
-	{12, "no such from",
+	{12, "is not a day",
 	 HEAD GATE "estate:\n  - {site: a, class: lane, count: 1, from: 2026-02-31}\n"},
 	{12, "no such retired",
 	 HEAD GATE "estate:\n  - {site: a, class: lane, count: 1, retired: 3}\n"},

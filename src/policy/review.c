@@ -1,0 +1,73 @@
+#include "review.h"
+
+#include <inttypes.h>
+
+#include "base/log.h"
+#include "base/names.h"
+#include "loaded.h"
+
+#define REVIEW_DAY_MS (24 * 3600 * 1000)
+
+/* The first entry of a map's list; NULL for none. */
+static const struct yaml_value *review_list(const struct yaml_value *map, const char *key)
+{
+	for (const struct yaml_value *v = map->first; v; v = v->next) {
+		if (!strcmp(v->key, key))
+			return v->first;
+	}
+	return NULL;
+}
+
+static int review_galleries(const struct yaml_tree *tree, char *message)
+{
+	for (const struct yaml_value *p = review_list(yaml_tree_root(tree), "purposes"); p;
+	     p = p->next) {
+		for (const struct yaml_value *v = review_list(p, "galleries"); v; v = v->next) {
+			if (strcmp(v->text, "*") != 0 && !name_is_of_gallery(v->text))
+				return yaml_fail(tree, v, message,
+						 "\"%s\" is no gallery: " NAME_OF_GALLERY_RULE,
+						 v->text);
+		}
+	}
+	return 0;
+}
+
+static int review_retired(const struct yaml_tree *tree, const struct estate_group *group,
+			  char *message)
+{
+	const uint64_t last = group->first + group->count - 1;
+
+	for (size_t i = 0; i < group->n_retired; i++) {
+		if (group->retired[i] < group->first || group->retired[i] > last)
+			return yaml_fail(tree, group->retired_at, message,
+					 "retired: %" PRIu64 " is not among the numbers %" PRIu64
+					 " to %" PRIu64 " of its group",
+					 group->retired[i], group->first, last);
+	}
+	return 0;
+}
+
+int policy_review(const struct policy *policy, char message[POLICY_MESSAGE_LEN])
+{
+	int error = review_galleries(policy->tree, message);
+
+	for (size_t i = 0; !error && i < policy->n_groups; i++)
+		error = review_retired(policy->tree, &policy->groups[i], message);
+	return error;
+}
+
+void policy_warn(const struct policy *policy)
+{
+	char message[POLICY_MESSAGE_LEN];
+
+	if (policy_review(policy, message))
+		log_warning("policy_doubtful", "message=%s", message);
+	for (size_t i = 0; i < policy->n_purposes; i++) {
+		const struct policy_purpose *p = &policy->purposes[i];
+
+		if (p->retention_ms && p->retention_ms < REVIEW_DAY_MS)
+			log_warning("retention_short", "purpose=%s hint=%s", p->name,
+				    "references are erased within a day; m is minutes, and six "
+				    "months are 180d");
+	}
+}

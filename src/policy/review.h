@@ -1,0 +1,17 @@
+/*
+ * Settings that are well formed and cannot mean what they say. A policy that has them still loads,
+ * since it may be in force already. A check and a proposal refuse it.
+ *
+ * Thread: any.  Errors: BM_ECONF with "file:line: reason".  Owns: nothing.
+ */
+#ifndef POLICY_REVIEW_H
+#define POLICY_REVIEW_H
+
+#include "policy.h"
+
+/* Refuses a gallery or a retired endpoint that cannot exist. */
+int policy_review(const struct policy *policy, char message[POLICY_MESSAGE_LEN]) BM_MUST_CHECK;
+/* Logs the same as a warning, and each retention below a day. */
+void policy_warn(const struct policy *policy);
+
+#endif
