@@ -3,9 +3,12 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "cli.h"
+#include "walk.h"
 
 /* Heard while the files are read, so that a long list does not hide what came before it. */
 static void csca_note_skipped(void *context, const char *what)
@@ -65,10 +68,33 @@ static int csca_print_json(const struct csca_report *report)
 	return result;
 }
 
-int run_csca_import(struct cli *cli)
+/* The arguments, with the files of each folder in its place. */
+struct csca_files {
+	char **paths;
+	size_t n;
+	const char *folder; /* "" for none */
+};
+
+/* A file that cannot be read fails the import, which names it. */
+static int csca_add_file(void *ctx, const char *file, int fault)
 {
-	const struct csca_import import = {.files = (const char *const *)cli->options.args,
-					   .n_files = cli->options.n_args,
+	struct csca_files *files = ctx;
+	char **more = reallocarray(files->paths, files->n + 1, sizeof(*more));
+
+	(void)fault;
+	if (!more)
+		return BM_ENOMEM;
+	files->paths = more;
+	if (asprintf(&more[files->n], "%s%s%s", files->folder, *files->folder ? "/" : "", file) < 0)
+		return BM_ENOMEM;
+	files->n++;
+	return 0;
+}
+
+static int csca_import_files(const struct cli *cli, const struct csca_files *files)
+{
+	const struct csca_import import = {.files = (const char *const *)files->paths,
+					   .n_files = files->n,
 					   .signer = cli->options.signer,
 					   .out = cli->options.output,
 					   .skipped = csca_note_skipped};
@@ -90,5 +116,26 @@ int run_csca_import(struct cli *cli)
 	else
 		csca_print_table(&report);
 	csca_report_free(&report);
+	return result;
+}
+
+int run_csca_import(struct cli *cli)
+{
+	struct csca_files files = {0};
+	int result = 0;
+
+	for (size_t i = 0; !result && i < cli->options.n_args; i++) {
+		const char *path = cli->options.args[i];
+		struct stat st;
+
+		files.folder = !stat(path, &st) && S_ISDIR(st.st_mode) ? path : "";
+		result = *files.folder ? walk_folder(path, csca_add_file, &files)
+				       : csca_add_file(&files, path, 0);
+	}
+	result = result ? cli_fail_file(cli, "read the folder", result)
+			: csca_import_files(cli, &files);
+	for (size_t i = 0; i < files.n; i++)
+		free(files.paths[i]);
+	free(files.paths);
 	return result;
 }

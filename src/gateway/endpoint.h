@@ -73,7 +73,7 @@ const char *endpoint_reason(int reason);
 /* What others send. */
 
 /* Reads a JSON document of a bounded number of values, or returns NULL. */
-json_t *endpoint_read_json(struct bytes text);
+json_t *endpoint_read_json(struct bytes text, json_error_t *where /* may be NULL */);
 /* Reads a time as in 2019-05-21T12:00:00.000+01:00. BM_EINVAL. */
 int endpoint_read_time(const char *text, int64_t *seconds) BM_MUST_CHECK;
 

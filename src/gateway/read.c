@@ -27,12 +27,10 @@ static bool read_is_small(struct bytes text)
 	return n <= MAX_VALUES;
 }
 
-json_t *endpoint_read_json(struct bytes text)
+json_t *endpoint_read_json(struct bytes text, json_error_t *where)
 {
-	json_error_t where;
-
 	return read_is_small(text) ? json_loadb((const char *)text.data, text.len,
-						JSON_REJECT_DUPLICATES, &where)
+						JSON_REJECT_DUPLICATES, where)
 				   : NULL;
 }
 
@@ -49,5 +47,7 @@ int endpoint_read_time(const char *text, int64_t *seconds)
 	/* timegm would move the 31st of February into March. */
 	normal = tm;
 	*seconds = (int64_t)timegm(&normal) - zone.tm_gmtoff;
-	return !rest || *rest || normal.tm_mday != tm.tm_mday ? BM_EINVAL : 0;
+	return !rest || *rest || strspn(text, "0123456789") != 4 || normal.tm_mday != tm.tm_mday
+		       ? BM_EINVAL
+		       : 0;
 }

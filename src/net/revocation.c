@@ -15,6 +15,18 @@ static int revocation_fail(char message[256], const char *file, const char *what
 	return BM_ETLS;
 }
 
+/* A file that is one list in DER and nothing else, as CAs publish it. */
+static bool revocation_add_der(X509_STORE *store, BIO *in)
+{
+	X509_CRL *list = BIO_reset(in) < 0 ? NULL : d2i_X509_CRL_bio(in, NULL);
+	char more;
+	const bool added =
+		list && BIO_read(in, &more, 1) <= 0 && X509_STORE_add_crl(store, list) == 1;
+
+	X509_CRL_free(list);
+	return added;
+}
+
 /* Every list in the file; a file that ends within one, or has none, is refused. */
 static int revocation_add_lists(X509_STORE *store, const char *file, char message[256])
 {
@@ -32,9 +44,10 @@ static int revocation_add_lists(X509_STORE *store, const char *file, char messag
 		n++;
 	}
 	reason = ERR_peek_last_error();
-	if (!error && (!n || ERR_GET_LIB(reason) != ERR_LIB_PEM ||
-		       ERR_GET_REASON(reason) != PEM_R_NO_START_LINE))
-		error = revocation_fail(message, file, "no whole revocation list in PEM");
+	if (!error &&
+	    (n ? ERR_GET_LIB(reason) != ERR_LIB_PEM || ERR_GET_REASON(reason) != PEM_R_NO_START_LINE
+	       : !revocation_add_der(store, in)))
+		error = revocation_fail(message, file, "no whole revocation list in PEM or DER");
 	ERR_clear_error();
 	BIO_free(in);
 	return error;

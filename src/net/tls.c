@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/anchor.h"
+#include "base/certform.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/pem.h"
@@ -16,9 +17,11 @@
 
 static int tls_fail(char message[256], const char *file, const char *what)
 {
-	const char *reason = ERR_reason_error_string(ERR_peek_last_error());
+	const char *reason = certform_advice(file);
 
-	snprintf(message, 256, "%.120s: %s: %.80s", file, what, reason ? reason : "unknown reason");
+	if (!reason)
+		reason = ERR_reason_error_string(ERR_peek_last_error());
+	snprintf(message, 256, "%.120s: %s: %.90s", file, what, reason ? reason : "unknown reason");
 	ERR_clear_error();
 	return BM_ETLS;
 }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/certform.h"
 #include "base/file.h"
 #include "ldif.h"
 #include "signed_list.h"
@@ -107,18 +108,19 @@ static int import_read_file(struct importer *importer, const char *path,
 			    const struct source_sink *sink)
 {
 	uint8_t *data;
-	size_t len;
+	size_t len, mark;
 	int error = file_read(path, SOURCE_MAX_FILE, &data, &len);
 
 	importer->path = path;
 	if (error) {
 		if (error != BM_ENOMEM)
 			snprintf(importer->message, CSCA_MESSAGE_LEN, "%.300s: %s", path,
-				 error == BM_EINVAL ? "is too large" : strerror(errno));
+				 errno == EFBIG ? "is too large" : strerror(errno));
 		return error == BM_ENOMEM ? error : BM_ECONF;
 	}
-	if (ldif_recognise((struct bytes){data, len}))
-		error = ldif_read((struct bytes){data, len}, sink);
+	mark = strncmp((const char *)data, "\xef\xbb\xbf", 3) ? 0 : 3;
+	if (ldif_recognise((struct bytes){data + mark, len - mark}))
+		error = ldif_read((struct bytes){data + mark, len - mark}, sink);
 	else
 		error = source_read((struct bytes){data, len}, sink);
 	free(data);
@@ -129,14 +131,16 @@ static int import_read_file(struct importer *importer, const char *path,
 static int import_take_file(struct importer *importer, const char *path)
 {
 	const struct source_sink sink = import_sink(importer);
+	const char *advice;
 	int error;
 
 	importer->found = 0;
 	error = import_read_file(importer, path, &sink);
 	if ((error && error != BM_EINVAL) || importer->found)
 		return error == BM_EINVAL ? 0 : error;
-	snprintf(importer->message, CSCA_MESSAGE_LEN,
-		 "%.300s: holds nothing that can be used; nothing was imported", path);
+	advice = certform_advice(path);
+	snprintf(importer->message, CSCA_MESSAGE_LEN, "%.300s: %s; nothing was imported", path,
+		 advice ? advice : "holds nothing that can be used");
 	return BM_ECONF;
 }
 

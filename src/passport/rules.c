@@ -3,6 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/log.h"
+#include "states.h"
+
 #define DEFAULT "default="
 
 static int rules_choice(const char *word, size_t len, const char *const *choices)
@@ -33,6 +36,10 @@ static int rules_add(struct rules *rules, const char *word, size_t len, const ch
 	if (rules->n == RULES_MAX || word[0] < 'A' || word[0] > 'Z' || word[1] < 'A' ||
 	    word[1] > 'Z')
 		return BM_EINVAL;
+	if (!states_has_country(word))
+		log_warning("country_unknown", "code=%s hint=%s",
+			    ((const char[]){word[0], word[1], 0}),
+			    "a rule in documents names no state of ISO 3166-1");
 	memcpy(rules->exceptions[rules->n].country, word, 2);
 	rules->exceptions[rules->n++].choice = (unsigned char)choice;
 	return 0;
@@ -54,10 +61,23 @@ int rules_parse(const char *text, const char *const *choices, int standard, stru
 	return 0;
 }
 
+/* Whether two codes are of one state: people and some certificates write UK for GB, and EL for GR.
+ */
+static bool rules_are_synonyms(const char *a, const char *b)
+{
+	const char pair[] = {a[0], a[1], '=', b[0], b[1], '\0'};
+
+	return strlen(pair) == 5 && strstr("UK=GB GB=UK EL=GR GR=EL", pair);
+}
+
 int rules_for(const struct rules *rules, const char country[3])
 {
 	for (unsigned i = 0; i < rules->n; i++) {
 		if (!memcmp(rules->exceptions[i].country, country, 2))
+			return rules->exceptions[i].choice;
+	}
+	for (unsigned i = 0; i < rules->n; i++) {
+		if (rules_are_synonyms(rules->exceptions[i].country, country))
 			return rules->exceptions[i].choice;
 	}
 	return rules->standard;

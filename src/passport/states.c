@@ -64,3 +64,10 @@ enum states_relation states_compare(const char state[3], const char country[2])
 		return STATES_OTHER;
 	return *state == 'X' && states_is_free(country) ? STATES_SAME : STATES_UNKNOWN;
 }
+
+bool states_has_country(const char country[2])
+{
+	const char end[] = {country[0], country[1], ' ', '\0'};
+
+	return states_is_free(country) || strstr(iso, end) || strstr(others, end);
+}

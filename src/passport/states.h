@@ -2,6 +2,8 @@
 #ifndef PASSPORT_STATES_H
 #define PASSPORT_STATES_H
 
+#include <stdbool.h>
+
 enum states_relation {
 	STATES_SAME,
 	STATES_OTHER,
@@ -10,5 +12,7 @@ enum states_relation {
 
 /* Both in capitals; a state of fewer letters is padded with spaces. */
 enum states_relation states_compare(const char state[3], const char country[2]);
+/* Whether a state or an organisation can have these two capitals. */
+bool states_has_country(const char country[2]);
 
 #endif

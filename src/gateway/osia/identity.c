@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/anchor.h"
+#include "base/certform.h"
 #include "base/pem.h"
 
 static int identity_fail(const char *what, const char *file, char message[256])
@@ -12,7 +13,10 @@ static int identity_fail(const char *what, const char *file, char message[256])
 	unsigned long first = ERR_peek_error();
 	const char *why = ERR_SYSTEM_ERROR(first) ? strerror(ERR_GET_REASON(first))
 						  : ERR_reason_error_string(ERR_peek_last_error());
+	const char *advice = certform_advice(file);
 
+	if (advice)
+		why = advice;
 	snprintf(message, 256, "%s %.140s: %s", what, file, why ? why : "no reason given");
 	ERR_clear_error();
 	return BM_ETLS;

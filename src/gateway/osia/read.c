@@ -1,6 +1,7 @@
 /* Reads the texts of a request: its URL and its JSON. */
 #include <event2/http.h>
 #include <event2/keyvalq_struct.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -82,11 +83,29 @@ int ask_check_protection(struct ask *ask, const json_t *object)
 	return 0;
 }
 
+/* The parser's own text quotes the body, which may hold personal data. */
+static int read_refuse_syntax(struct ask *ask, const json_error_t *where)
+{
+	const char *message;
+	char text[96];
+	int status;
+
+	snprintf(text, sizeof(text),
+		 "the body is not a JSON object or list: see line %d, column %d", where->line,
+		 where->column);
+	status = read_keep(ask, text, &message);
+	return status ? status : read_refuse(ask, message);
+}
+
 int ask_read_body(struct ask *ask, struct bytes body)
 {
+	json_error_t where = {0};
+
 	if (!body.len && ask->operation->traits & OPERATION_BODY_OPTIONAL)
 		body = bytes_of_text("{}");
-	ask->body = endpoint_read_json(body);
+	ask->body = endpoint_read_json(body, &where);
+	if (!ask->body && where.line > 0)
+		return read_refuse_syntax(ask, &where);
 	if (!ask->body)
 		return read_refuse(ask,
 				   "the body is not a JSON object or list, or has too many values");

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "base/anchor.h"
+#include "base/certform.h"
 #include "base/pem.h"
 #include "connection.h"
 
@@ -18,6 +19,16 @@ int fault_set_tls(struct fault *fault, const char *what)
 	return fault_set(fault, BM_ETLS, "%s: %s", what, why ? why : "no reason given");
 }
 
+static int tls_fail_file(struct fault *fault, const char *what, const char *file)
+{
+	const char *advice = certform_advice(file);
+
+	if (!advice)
+		return fault_set_tls(fault, what);
+	ERR_clear_error();
+	return fault_set(fault, BM_ETLS, "%s: %s", what, advice);
+}
+
 static int load_files(SSL_CTX *tls, const struct biomatch_options *options, struct fault *fault)
 {
 	char what[BIOMATCH_MESSAGE_MAX];
@@ -28,10 +39,10 @@ static int load_files(SSL_CTX *tls, const struct biomatch_options *options, stru
 	ERR_clear_error();
 	snprintf(what, sizeof(what), "cannot read the CA certificate %s", options->ca);
 	if (SSL_CTX_load_verify_file(tls, options->ca) != 1)
-		return fault_set_tls(fault, what);
+		return tls_fail_file(fault, what, options->ca);
 	snprintf(what, sizeof(what), "cannot read the certificate %s", options->certificate);
 	if (SSL_CTX_use_certificate_chain_file(tls, options->certificate) != 1)
-		return fault_set_tls(fault, what);
+		return tls_fail_file(fault, what, options->certificate);
 	snprintf(what, sizeof(what), "cannot use the private key %s", options->private_key);
 	SSL_CTX_set_default_passwd_cb_userdata(tls, &encrypted);
 	loaded = SSL_CTX_use_PrivateKey_file(tls, options->private_key, SSL_FILETYPE_PEM);
@@ -39,7 +50,7 @@ static int load_files(SSL_CTX *tls, const struct biomatch_options *options, stru
 	if (loaded == 1 && SSL_CTX_check_private_key(tls) == 1)
 		return 0;
 	if (!encrypted)
-		return fault_set_tls(fault, what);
+		return tls_fail_file(fault, what, options->private_key);
 	ERR_clear_error();
 	return fault_set(fault, BM_ETLS, "%s: it is encrypted", what);
 }
