@@ -99,9 +99,9 @@ class CalibrateTest(unittest.TestCase):
         with open(self.path("drawn"), "w", encoding="ascii") as file:
             file.writelines(json.dumps(line) + "\n" for line in lines)
         groups = {"alike": range(20), "first": range(10), "others": range(20, 50)}
-        with open(self.path("groups.csv"), "w", encoding="ascii") as file:
-            print("name,group", *["p%d,%s" % (i, name) for name in groups for i in groups[name]], "nobody,first",
-                  "p58,-", "p59,others", "p59,-", sep="\n", file=file)
+        with open(self.path("groups.csv"), "w", encoding="utf-16") as file:  # as a spreadsheet has it
+            print("Groups", "Name;Group", *["P%d;%s" % (i, name) for name in groups for i in groups[name]], "nobody;first",
+                  "p58;-", "p59;others", "p59;-", sep="\n", file=file)
         done = self.calibrate(self.pack, "-", "--templates", self.path("drawn"), "--groups", self.path("groups.csv"))
         self.assertEqual(done.returncode, 0, done.stderr)
         with open(self.path("pack/manifest.yaml"), encoding="utf-8") as file:

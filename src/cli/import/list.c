@@ -243,6 +243,8 @@ static int list_visit_row(void *ctx, const struct csv_row *row)
 	list_read_cells(source->list, row, plain, &item);
 	if (n == 1)
 		error = list_claim_file(source, &entry, &item);
+	else if (!*item.file)
+		item_end(&item, OUTCOME_REFUSED, "FILE_MISSING", "the row names no file");
 	else if (n)
 		item_end(&item, OUTCOME_REFUSED, "FILE_AMBIGUOUS",
 			 "%zu files have this name in another letter case; write it exactly", n);

@@ -2,10 +2,13 @@
  * Whether the rates hold within groups of people: strangers of one group are compared with each
  * other, at the thresholds that the service uses (ISO/IEC 19795-10).
  */
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text/csv.h"
+#include "base/text/spelling.h"
 #include "calibrate.h"
 
 static const double group_targets[] = {1e-3, 1e-4, 1e-5};
@@ -16,7 +19,7 @@ static struct group *group_named(struct groups *groups, const char *name, size_t
 	struct group *grown;
 
 	for (size_t i = 0; i < groups->n; i++) {
-		if (!strcmp(groups->list[i].name, name))
+		if (!strcasecmp(groups->list[i].name, name))
 			return &groups->list[i];
 	}
 	grown = reallocarray(groups->list, groups->n + 1, sizeof(*grown));
@@ -28,24 +31,68 @@ static struct group *group_named(struct groups *groups, const char *name, size_t
 	return grown->name && grown->has ? grown : NULL;
 }
 
+struct groups_reading {
+	const char *path;
+	const struct pictures *pictures;
+	struct groups *groups;
+	char (*folded)[NAME_MAX + 1]; /* the labels */
+};
+
+/* The person of this name, else of another spelling of it; n_labels for nobody. */
+static size_t group_find_person(const struct groups_reading *r, const char *name)
+{
+	size_t found = r->pictures->n_labels;
+	char folded[NAME_MAX + 1];
+	const bool folds = !spelling_fold(name, folded, sizeof(folded));
+
+	for (size_t i = 0; i < r->pictures->n_labels; i++) {
+		if (!strcmp(r->pictures->labels[i], name))
+			return i;
+		if (folds && !strcmp(r->folded[i], folded))
+			found = i;
+	}
+	return found;
+}
+
 /*
  * NAME,GROUP; a name may be in several groups, and need not have a picture. Whoever is in the group
  * "-" is left out everywhere.
  */
-static int group_add_person(struct groups *groups, const struct pictures *pictures, char *line)
+static int group_add_person(void *ctx, const struct csv_row *row)
 {
-	char *comma = strrchr(line, ',');
+	const struct groups_reading *r = ctx;
+	const size_t person = group_find_person(r, row->cells[0]);
+	char name[SPELLING_MAX];
 	struct group *group;
 
-	if (!comma || comma == line || !comma[1])
-		return BM_EINVAL;
-	*comma = '\0';
-	group = group_named(groups, comma + 1, pictures->n_labels);
-	for (size_t i = 0; group && i < pictures->n_labels; i++) {
-		if (!strcmp(pictures->labels[i], line))
-			group->has[i] = groups->known = true;
-	}
+	if (row->overfull || !*row->cells[0] || spelling_plain(row->cells[1], name, sizeof(name)) ||
+	    !*name)
+		return complain(BM_EINVAL, "%s, line %zu: not NAME,GROUP", r->path, row->number);
+	group = group_named(r->groups, name, r->pictures->n_labels);
+	if (group && person < r->pictures->n_labels)
+		group->has[person] = r->groups->known = true;
 	return group ? 0 : BM_ENOMEM;
+}
+
+static int groups_read_table(struct groups_reading *r)
+{
+	static const char *const people[] = {"name", "person", "subject", NULL}, *const groups[] = {
+											 "group",
+											 NULL};
+	static const struct csv_format format = {
+		.columns = {{people, true}, {groups, true}}, .n = 2, .header_optional = true};
+	char message[CSV_MESSAGE_LEN];
+	struct csv *csv = NULL;
+	int error = csv_open(r->path, &format, &csv, message);
+
+	for (size_t i = 0; i < r->pictures->n_labels; i++) {
+		if (spelling_fold(r->pictures->labels[i], r->folded[i], sizeof(r->folded[i])))
+			r->folded[i][0] = '\0';
+	}
+	if (!error)
+		error = csv_each(csv, group_add_person, r);
+	csv_close(csv);
+	return *message ? complain(error, "%s", message) : error;
 }
 
 /* Takes those who are left out from the other groups, and their group to the end of the list. */
@@ -69,30 +116,18 @@ static void groups_leave_out(struct groups *groups, size_t people)
 
 int groups_read(const char *path, const struct pictures *pictures, struct groups *out)
 {
-	FILE *file = fopen(path, "re");
-	char *line = NULL;
-	size_t size = 0;
-	int error = 0;
+	struct groups_reading r = {path, pictures, out,
+				   calloc(pictures->n_labels + 1, sizeof(*r.folded))};
+	int error;
 
 	*out = (struct groups){0};
-	if (!file)
-		return complain(BM_EIO, "%s cannot be read: %m", path);
-	for (size_t n = 1; !error && getline(&line, &size, file) > 0; n++) {
-		line[strcspn(line, "\r\n")] = '\0';
-		if (*line && (n > 1 || strcmp(line, "name,group") != 0))
-			error = group_add_person(out, pictures, line);
-		if (error == BM_EINVAL)
-			complain(error, "%s, line %zu: not NAME,GROUP", path, n);
-	}
-	if (!error && ferror(file))
-		error = complain(BM_EIO, "%s cannot be read", path);
+	error = r.folded ? groups_read_table(&r) : BM_ENOMEM;
+	free(r.folded);
 	if (!error && !out->known)
 		error = complain(BM_EINVAL,
 				 "%s names nobody who has a picture: a name is that of the "
 				 "person's directory",
 				 path);
-	free(line);
-	fclose(file);
 	if (!error)
 		groups_leave_out(out, pictures->n_labels);
 	else
