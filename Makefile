@@ -91,7 +91,7 @@ GOOGLE   := google/protobuf/any.proto google/protobuf/timestamp.proto google/pro
 GEN_C    := $(patsubst %.proto,$(GEN)/%.pb-c.c,$(PROTOS) $(GOOGLE))
 GEN_OBJ  := $(patsubst $(GEN)/%.c,$B/obj/gen/%.o,$(GEN_C))
 
-.PHONY: FORCE all help analyse check compile_commands.json setup demo demo-cluster test test-threads test-crash test-cluster test-memory test-reload test-search unit e2e lint layers format clean install uninstall install-dev deb test-deb test-operate image test-image test-arm64 reproducible check-format \
+.PHONY: FORCE all help analyse check compile_commands.json setup demo demo-cluster test test-threads test-crash test-cluster test-memory test-reload test-stage test-search unit e2e lint layers format clean install uninstall install-dev deb test-deb test-operate image test-image test-arm64 reproducible check-format \
         clients accuracy crowds sbom generated api released
 .DELETE_ON_ERROR:
 .SECONDARY:
@@ -308,6 +308,12 @@ test-search: $B/tests/unit/gallery/search_test ## compare 10,000 random gallerie
 test-memory: all $(SHIMS) ## fail each allocation once: starts, calls, reloads (an hour)
 	MEMORY_SHARE=1 tests/e2e/memory_test.py $B
 
+build/ir100.onnx: bench/recognisers_graphs.py $(RECOGNISERS_VENV)/installed
+	PYTHONPATH=bench $(RECOGNISERS_VENV)/bin/python -B -c 'import recognisers_graphs as g; open("$@", "wb").write(g.NETWORKS["ir100"]())'
+
+test-stage: $(addprefix $B/,biomatchd biomatch biomatch-face biomatch-calibrate) build/ir100.onnx ## make a pack of a drawn IR-100, and move a service to it under calls
+	tests/e2e/stage_large.py $B build/ir100.onnx
+
 test-reload: all ## rotate policy, certificates, revocation list and log level 1,000 times under calls
 	RELOADS=1000 tests/e2e/reload_test.py $B
 
@@ -418,6 +424,8 @@ install: all install-dev ## install under DESTDIR and PREFIX, and start at boot;
 	install -D -m 755 $B/biomatch-annotate $(DESTDIR)$(PREFIX)/lib/biomatch/biomatch-annotate
 	install -D -m 755 $B/biomatch-calibrate $(DESTDIR)$(PREFIX)/libexec/biomatch-calibrate
 	install -D -m 755 scripts/faults $(DESTDIR)$(PREFIX)/share/biomatch/faults
+	for r in $(patsubst config/packs/%/recipe.yaml,%,$(wildcard config/packs/*/recipe.yaml)); do \
+		install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch/recipes/$$r config/packs/$$r/recipe.yaml; done
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/libexec $B/biomatch-face $B/biomatch-face-opencv
 	install -D -m 755 scripts/fetch-models $(DESTDIR)$(PREFIX)/sbin/biomatch-fetch-models
 	sed -i 's|/usr/share/biomatch|$(PREFIX)/share/biomatch|' $(DESTDIR)$(PREFIX)/sbin/biomatch-fetch-models

@@ -352,6 +352,13 @@ commands:
         With `--groups`, strangers of one group are also compared with each other, at the thresholds of the pack's
         manifest. The file is CSV with NAME,GROUP on each line. A name is that of the person's directory, and may be in
         several groups. People in the group `-` are left out; use it for mislabelled pictures.
+      --new=PACK --recogniser=MODEL PICTURES: >-
+        Makes a model pack in the new directory PACK: finds how the recogniser is fed, learns the gate, the corrections
+        for `--groups` and the calibration from PICTURES, and writes a DET chart and a model card. If it fails, nothing
+        of the pack is left. The gate needs python3-numpy and python3-pil.
+
+        A download from a model hub honours `HF_ENDPOINT`, `HF_TOKEN`, `https_proxy` and `SSL_CERT_FILE`. It is kept in
+        `~/.cache/biomatch`, or below `XDG_CACHE_HOME`, and the next run resumes one that broke.
       --pad PACK BONA_FIDE ATTACKS: >-
         Measures the pack's liveness model on pictures of people below BONA_FIDE and of attacks, in a directory below
         ATTACKS for each species of instrument: APCER of each and BPCER (ISO/IEC 30107-3) at thresholds from 0.1 to 0.9,

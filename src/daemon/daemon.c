@@ -14,6 +14,7 @@
 #include "base/stamp.h"
 #include "base/version.h"
 #include "biomatch/client.h"
+#include "capacity.h"
 #include "face/pack/pack.h"
 #include "face/worker/faceworker.h"
 #include "match/score/score.h"
@@ -574,7 +575,7 @@ static int daemon_check_certificates(const struct conf *conf, char message[DAEMO
  * log says which step failed.
  */
 static int daemon_check_worker(const struct daemon *d, const struct pack *pack, char *pack_dir,
-			       char message[DAEMON_MESSAGE_LEN])
+			       double *ms, char message[DAEMON_MESSAGE_LEN])
 {
 	struct faceworker_options options = daemon_worker_options_of(d->conf, pack_dir);
 	struct faceworker *worker;
@@ -585,13 +586,33 @@ static int daemon_check_worker(const struct daemon *d, const struct pack *pack, 
 	if (log_get_level() > LOG_LEVEL_WARNING)
 		log_set_level(LOG_LEVEL_WARNING);
 	error = faceworker_open(&options, &worker);
-	if (!error)
-		faceworker_close(worker);
-	else
+	if (error) {
 		snprintf(message, DAEMON_MESSAGE_LEN,
 			 "%s: no face worker starts as this user; the line above says why",
 			 options.program);
-	return error;
+		return error;
+	}
+	*ms = capacity_measure(worker);
+	faceworker_close(worker);
+	return 0;
+}
+
+static int daemon_check_workers(const struct daemon *d, char message[DAEMON_MESSAGE_LEN])
+{
+	double ms = 0, staged_ms = 0;
+	int error = daemon_check_worker(d, d->pack, d->conf->face.pack, &ms, message);
+
+	if (!error && d->staged)
+		error = daemon_check_worker(d, d->staged, d->conf->face.staged, &staged_ms,
+					    message);
+	if (error)
+		return error;
+	capacity_print(d->conf, d->pack->model, ms);
+	if (d->staged)
+		capacity_print(d->conf, d->staged->model, staged_ms);
+	if (ms > 0 && staged_ms > 0)
+		capacity_print(d->conf, "both, after a cut-over", ms + staged_ms);
+	return 0;
 }
 
 int daemon_check(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
@@ -607,9 +628,7 @@ int daemon_check(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 	if (!error)
 		error = offline_check_models(conf, d->policy, message);
 	if (!error)
-		error = daemon_check_worker(d, d->pack, conf->face.pack, message);
-	if (!error && d->staged)
-		error = daemon_check_worker(d, d->staged, conf->face.staged, message);
+		error = daemon_check_workers(d, message);
 	daemon_close_parts(d, 0);
 	return error;
 }

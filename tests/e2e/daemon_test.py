@@ -38,6 +38,14 @@ class DaemonTest(Place):
         for part in parts:
             self.assertIn(part, text)
 
+    def test_check_config_reports_capacity(self):
+        self.write("biomatchd.yaml", self.configuration().replace("wait: 1m", "wait: 10m\n  queue: 9"))
+        speed, verdict = run(BUILD + "/biomatchd", "--check-config", "--config", self.path("biomatchd.yaml")).stdout.splitlines()
+        self.assertRegex(speed, r"^faceplugin/\S+: about \S+ faces a second \(1 at a time, \S+ ms each\), 9 can wait$")
+        rate, ms = float(speed.split()[2]), float(speed.split()[10])
+        self.assertAlmostEqual(rate * ms, 1000, delta=0.06 * (rate + ms))
+        self.assertEqual(verdict, self.path("biomatchd.yaml") + ": good")
+
     def test_check_config(self):
         self.assertEqual(self.check(), (0, ""))
         self.assertEqual(os.listdir(self.path("store")), [])
