@@ -43,7 +43,7 @@ static int check_one(const struct face_report *report, const struct face_found *
 	return face->eye_distance < FACE_MIN_EYES ? BM_EFACESMALL : 0;
 }
 
-static bool is_rival(const struct face_report *report, const struct face_found *face, bool alone)
+bool choose_is_rival(const struct face_report *report, const struct face_found *face, bool alone)
 {
 	float width = (float)report->width, height = (float)report->height;
 
@@ -65,14 +65,12 @@ static bool reaches_edge(const struct face_report *report, const struct face_fou
 	       face->y + (1 + near) * face->height > (float)report->height;
 }
 
-int choose_check(const struct face_report *report, bool alone)
+int choose_check(const struct face_report *report, bool has_rival)
 {
 	if (!report->n_faces)
 		return BM_ENOFACE;
-	for (uint32_t i = 1; i < report->n_faces; i++) {
-		if (is_rival(report, &report->faces[i], alone))
-			return BM_EMANYFACES;
-	}
+	if (has_rival)
+		return BM_EMANYFACES;
 	if ((double)report->doubt > ALIGN_MAX_DOUBT && reaches_edge(report, &report->faces[0]))
 		return BM_EFACECUT;
 	return check_one(report, &report->faces[0]);

@@ -17,10 +17,12 @@ extern "C" {
 void choose_main_face(struct face_found *faces, size_t n, float width, float height);
 
 /*
- * 0 where the first face of the report can be used, else BM_E* of what speaks against it. Where
- * the picture has to be of one person alone, any further face that could be used does.
+ * Whether a further face may be the one that is meant. Where the picture has to be of one person
+ * alone, that is any face that could be used.
  */
-int choose_check(const struct face_report *report, bool alone);
+bool choose_is_rival(const struct face_report *report, const struct face_found *face, bool alone);
+/* 0 where the first face of the report can be used, else BM_E* of what speaks against it. */
+int choose_check(const struct face_report *report, bool has_rival);
 
 #ifdef __cplusplus
 }

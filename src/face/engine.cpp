@@ -250,7 +250,7 @@ void draw_near(struct face_engine *engine, const std::vector<view> &sizes, sight
 	change_view(engine, view_turn(sizes[i], in.at.turned), in);
 }
 
-/* Of the faces in all sizes of a picture. The report gets them in pixels of the first. */
+/* Of the faces in all sizes of a picture. The report gets them in pixels of the file. */
 sight find_faces(struct face_engine *engine, const std::vector<view> &sizes,
 		 struct face_report *report)
 {
@@ -267,7 +267,7 @@ sight find_faces(struct face_engine *engine, const std::vector<view> &sizes,
 	report->doubt = static_cast<float>(std::min(found.doubt, 1000.0));
 	report->turned = 90 * static_cast<uint32_t>(found.at.turned);
 	for (const face_found &face : found.faces)
-		report->faces[report->n_faces++] = view_map(found.at, face, sizes[0]);
+		report->faces[report->n_faces++] = view_map(found.at, face, {cv::Mat(), 1, 0});
 	return found;
 }
 
@@ -321,6 +321,46 @@ int embed(struct face_engine *engine, const sight &in, unsigned wanted, struct f
 			 pack_limit_recognisability(engine->pack, report->embedding));
 	report->embed_us = microseconds_since(start);
 	return 0;
+}
+
+/* The template of any face that was found; false where it has none. */
+bool embed_face(struct face_engine *engine, const sight &in, size_t i, struct face_report *out)
+{
+	sight one = {in.at, {in.faces[i]}, {}, {}, 0};
+
+	look_twice(engine, one);
+	return !embed(engine, one, 0, out);
+}
+
+/*
+ * A passport's data page repeats the portrait, and so does a sheet of prints. Such a copy matches
+ * at the strictest threshold, and is more alike than most pictures of one person are.
+ */
+bool is_copy(const struct pack *pack, const struct face_report &a, const struct face_report &b)
+{
+	float strictest = pack->calibration[pack->calibration_len - 1].score +
+			  pack_margin(pack, a.recognisability, b.recognisability);
+
+	return pack_score(pack, a.embedding, b.embedding) >= std::max(strictest, pack->band_mate);
+}
+
+bool has_rival(struct face_engine *engine, const sight &in, unsigned wanted,
+	       const struct face_report &report)
+{
+	struct face_report first, other;
+	bool has_first = false;
+
+	for (uint32_t i = 1; i < report.n_faces; i++) {
+		if (!choose_is_rival(&report, &report.faces[i], wanted & FACE_ALONE))
+			continue;
+		if (wanted & FACE_NO_COPIES || !engine->pack->calibration_len)
+			return true;
+		has_first = has_first || embed_face(engine, in, 0, &first);
+		if (!has_first || !embed_face(engine, in, i, &other) ||
+		    !is_copy(engine->pack, first, other))
+			return true;
+	}
+	return false;
 }
 
 void judge_quality(struct face_engine *engine, const sight &in, double step, unsigned wanted,
@@ -393,11 +433,11 @@ void look(struct face_engine *engine, const struct picture &picture, unsigned wa
 	cv::Mat pixels(static_cast<int>(picture.height), static_cast<int>(picture.width), CV_8UC3,
 		       picture.pixels);
 
-	report->width = picture.width;
-	report->height = picture.height;
+	report->width = picture.full_width ? picture.full_width : picture.width;
+	report->height = picture.full_height ? picture.full_height : picture.height;
 	report->dim = engine->pack->dim;
-	sight found = find_faces(engine, view_sizes(pixels), report);
-	report->finding = choose_check(report, wanted & FACE_ALONE);
+	sight found = find_faces(engine, view_sizes(pixels, picture_scale(&picture)), report);
+	report->finding = choose_check(report, has_rival(engine, found, wanted, *report));
 	if (wanted & FACE_QUALITY && report->n_faces)
 		judge_quality(engine, found, picture.jpeg_step, wanted, report);
 	if (wanted & FACE_LIVENESS && report->n_faces && engine->pack->liveness.file)

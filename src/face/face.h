@@ -20,11 +20,13 @@
 #include "face/quality/quality.h"
 
 #define FACE_MAX_FACES       32
-#define FACE_MAX_IMAGE_BYTES (10u << 20)
+#define FACE_MAX_IMAGE_BYTES (20u << 20)
 /* The fuzzers have a smaller one. */
 #ifndef FACE_MAX_PIXELS
 #define FACE_MAX_PIXELS 40000000u
 #endif
+/* JPEG, HEIF and AVIF may have this many, and are then looked at in half their size. */
+#define FACE_MAX_PHOTO_PIXELS (3 * (uint64_t)FACE_MAX_PIXELS)
 /* The shortest side of a picture that is looked at, pixels. */
 #define FACE_MIN_SIDE 32u
 /* Below this distance between the eye centres a face is BM_EFACESMALL, pixels. */
@@ -39,6 +41,8 @@
  */
 #define FACE_ALONE (1u << 3)
 #define FACE_OFIQ  (1u << 4) /* the components of biomatch/ofiq.h; with FACE_QUALITY */
+/* A further face counts even if it looks like the main one: at a lane it may be a twin. */
+#define FACE_NO_COPIES (1u << 5)
 
 struct face_point {
 	float x, y;

@@ -22,9 +22,9 @@ face_point turn_point(const face_point &p, float width, float height, int quarte
 }
 } // namespace
 
-std::vector<view> view_sizes(const cv::Mat &original)
+std::vector<view> view_sizes(const cv::Mat &original, int scale)
 {
-	std::vector<view> sizes = {{original, 1, 0}};
+	std::vector<view> sizes = {{original, scale, 0}};
 
 	while (std::max(sizes.back().picture.cols, sizes.back().picture.rows) > LONGEST) {
 		const view &last = sizes.back();

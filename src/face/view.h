@@ -16,9 +16,10 @@ struct view {
 
 /*
  * The original, then each half as large as the one before, until the longer side is at
- * most 1,000 pixels. Every pixel is a mean of those it stands for. Throws.
+ * most 1,000 pixels. Every pixel is a mean of those it stands for. scale is 2 where the
+ * decoder has halved the original already, else 1. Throws.
  */
-std::vector<view> view_sizes(const cv::Mat &original);
+std::vector<view> view_sizes(const cv::Mat &original, int scale);
 /* Turned clockwise by so many more quarters. Throws. */
 view view_turn(const view &from, int quarters);
 /* The same face in another view of the picture. */

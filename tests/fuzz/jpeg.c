@@ -16,7 +16,7 @@ static bool begins_large_frame(const uint8_t *at)
 	    at[1] == 0xcc)
 		return false;
 	pixels = (uint32_t)(at[5] << 8 | at[6]) * (uint32_t)(at[7] << 8 | at[8]);
-	return pixels > SMALL && pixels <= FACE_MAX_PIXELS;
+	return pixels > SMALL && pixels <= FACE_MAX_PHOTO_PIXELS;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

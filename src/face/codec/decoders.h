@@ -18,6 +18,8 @@ extern "C" {
 
 /* An empty picture of this size, within the limits. */
 int picture_init(struct picture *picture, uint64_t width, uint64_t height) BM_MUST_CHECK;
+/* The same for what telephones write. Above FACE_MAX_PIXELS its sides are halved, rounding up. */
+int picture_init_photo(struct picture *picture, uint32_t width, uint32_t height) BM_MUST_CHECK;
 /* Makes it higher or wider by a factor above 1. */
 int picture_stretch(struct picture *picture, bool vertical, double factor) BM_MUST_CHECK;
 int jpeg_decode(struct bytes file, struct picture *out, unsigned *orientation) BM_MUST_CHECK;

@@ -99,6 +99,8 @@ int exif_turn(struct picture *picture, unsigned orientation)
 			       picture->pixels + ((size_t)sy * w + sx) * 3, 3);
 		}
 	}
+	turned.full_width = swap ? picture->full_height : picture->full_width;
+	turned.full_height = swap ? picture->full_width : picture->full_height;
 	picture_deinit(picture);
 	*picture = turned;
 	return 0;

@@ -11,7 +11,7 @@
  * A picture of tiles says its size twice, and the library keeps memory for the second without
  * showing it: up to the square of the longest side, so that is limited.
  */
-#define MAX_SIDE 12288
+#define MAX_SIDE 16384
 /* The largest block that pictures are coded in: a coded side is rounded up to whole ones. */
 #define BLOCK 128
 
@@ -27,6 +27,26 @@ static int heif_error_of(struct heif_error error)
 	return error.subcode == heif_suberror_Security_limit_exceeded ? BM_EIMGSIZE : BM_ENOMEM;
 }
 
+/* The mean of each square of four pixels; an odd last row or column counts twice. */
+static void heif_copy_halved(const uint8_t *pixels, size_t stride, struct picture *out)
+{
+	uint8_t *bgr = out->pixels;
+
+	for (size_t y = 0; y < out->full_height; y += 2) {
+		const size_t down = y + 1 < out->full_height ? stride : 0;
+
+		for (size_t x = 0; x < out->full_width; x += 2) {
+			const size_t right = x + 1 < out->full_width ? 3 : 0;
+			const uint8_t *rgb = pixels + y * stride + 3 * x;
+
+			for (size_t c = 3; c--;)
+				*bgr++ = (uint8_t)((rgb[c] + rgb[c + right] + rgb[c + down] +
+						    rgb[c + down + right] + 2) /
+						   4);
+		}
+	}
+}
+
 static int heif_copy(const struct heif_image *from, struct picture *out)
 {
 	int width = heif_image_get_width(from, heif_channel_interleaved), stride;
@@ -36,7 +56,11 @@ static int heif_copy(const struct heif_image *from, struct picture *out)
 
 	if (!pixels || width <= 0 || height <= 0)
 		return BM_EIMGCORRUPT;
-	error = picture_init(out, (uint64_t)width, (uint64_t)height);
+	error = picture_init_photo(out, (uint32_t)width, (uint32_t)height);
+	if (!error && out->full_width) {
+		heif_copy_halved(pixels, (size_t)stride, out);
+		return 0;
+	}
 	for (int y = 0; !error && y < height; y++) {
 		const uint8_t *rgb = pixels + (ptrdiff_t)y * stride;
 		uint8_t *bgr = out->pixels + (size_t)3 * out->width * (size_t)y;
@@ -77,7 +101,7 @@ static int heif_check_size(const struct heif_image_handle *handle, struct heif_c
 
 	if (width <= 0 || height <= 0)
 		return BM_EIMGCORRUPT;
-	if ((uint64_t)width * (uint64_t)height > FACE_MAX_PIXELS)
+	if ((uint64_t)width * (uint64_t)height > FACE_MAX_PHOTO_PIXELS)
 		return BM_EIMGSIZE;
 	if ((unsigned)width < FACE_MIN_SIDE || (unsigned)height < FACE_MIN_SIDE)
 		return BM_EIMGSMALL;

@@ -91,7 +91,7 @@ static struct heif_error make_image(const struct planes *planes, struct heif_ima
 static int hevc_get_buffer(de265_decoder_context *decoder, struct de265_image_spec *spec,
 			   struct de265_image *image, void *user)
 {
-	if ((uint64_t)spec->width * (uint64_t)spec->height > FACE_MAX_PIXELS)
+	if ((uint64_t)spec->width * (uint64_t)spec->height > FACE_MAX_PHOTO_PIXELS)
 		return 0;
 	return de265_get_default_image_allocation_functions()->get_buffer(decoder, spec, image,
 									  user);
@@ -195,7 +195,7 @@ static struct heif_error av1_open(void **out)
 	settings.n_threads = 1;
 	settings.max_frame_delay = 1;
 	settings.all_layers = 0;
-	settings.frame_size_limit = FACE_MAX_PIXELS;
+	settings.frame_size_limit = FACE_MAX_PHOTO_PIXELS;
 	settings.logger.callback = NULL;
 	if (dav1d_open(&decoder, &settings))
 		return no_memory;

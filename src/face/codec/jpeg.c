@@ -154,9 +154,11 @@ static void read_all(struct reader *r, struct picture *out, unsigned *orientatio
 	if (jpeg_read_header(jpeg, TRUE) != JPEG_HEADER_OK)
 		jpeg_fail((j_common_ptr)jpeg, BM_EIMGCORRUPT);
 	*orientation = find_orientation(jpeg);
-	r->error = picture_init(out, jpeg->image_width, jpeg->image_height);
+	r->error = picture_init_photo(out, jpeg->image_width, jpeg->image_height);
 	if (r->error)
 		return;
+	jpeg->scale_num = 1;
+	jpeg->scale_denom = (unsigned)picture_scale(out);
 	jpeg->out_color_space = JCS_EXT_BGR;
 	if (jpeg->num_components == 4) {
 		jpeg->out_color_space = JCS_CMYK;

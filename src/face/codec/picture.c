@@ -23,6 +23,19 @@ int picture_init(struct picture *picture, uint64_t width, uint64_t height)
 	return 0;
 }
 
+int picture_init_photo(struct picture *picture, uint32_t width, uint32_t height)
+{
+	const uint64_t pixels = (uint64_t)width * height;
+
+	if (pixels <= FACE_MAX_PIXELS)
+		return picture_init(picture, width, height);
+	if (pixels > FACE_MAX_PHOTO_PIXELS)
+		return BM_EIMGSIZE;
+	picture->full_width = width;
+	picture->full_height = height;
+	return picture_init(picture, (width + 1) / 2, (height + 1) / 2);
+}
+
 void picture_deinit(struct picture *picture)
 {
 	if (picture->pixels)

@@ -23,8 +23,16 @@ extern "C" {
 struct picture {
 	uint8_t *pixels;
 	uint32_t width, height;
-	double jpeg_step; /* mean of the JPEG's luminance quantisation table, else 0 */
+	uint32_t full_width,
+		full_height; /* of a photograph that was decoded at half size, else 0 */
+	double jpeg_step;    /* mean of the JPEG's luminance quantisation table, else 0 */
 };
+
+/* Pixels of the file for each decoded pixel, along a side. */
+static inline int picture_scale(const struct picture *picture)
+{
+	return picture->full_width ? 2 : 1;
+}
 
 /* What decoders do once in a process that a sandbox would not let them do later. */
 void picture_prepare(void);

@@ -85,8 +85,9 @@ static bool measures_valid(const struct face_report *report)
 bool report_valid(const struct face_report *report, uint32_t dim, unsigned wanted)
 {
 	if (report->n_faces > FACE_MAX_FACES ||
-	    (uint64_t)report->width * report->height > FACE_MAX_PIXELS || !measures_valid(report) ||
-	    !times_valid(report) || report->turned % 90 || report->turned >= 360)
+	    (uint64_t)report->width * report->height > FACE_MAX_PHOTO_PIXELS ||
+	    !measures_valid(report) || !times_valid(report) || report->turned % 90 ||
+	    report->turned >= 360)
 		return false;
 	/* What was asked for is not left out. */
 	if (report->n_faces && (wanted & KNOWN & ~report->measured))

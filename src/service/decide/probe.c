@@ -37,6 +37,8 @@ static int probe_prepare_picture(struct service_call *call, const Biomatch__V1__
 	probe->picture = (struct bytes){from->data.data, from->data.len};
 	probe->wanted |= requirements_wanted(call, probe) |
 			 (requirements_alone(call, probe) ? FACE_ALONE : 0);
+	if (call->purpose->one_face && probe->role == PROBE_CAPTURE)
+		probe->wanted |= FACE_NO_COPIES;
 	call->needs_worker = true;
 	return 0;
 }
@@ -247,7 +249,7 @@ static int probe_look_again(struct service_call *call, struct probe *probe)
 	if (!report)
 		return BM_ENOMEM;
 	if (faceworker_run(call->second, probe->picture.data, probe->picture.len,
-			   probe->wanted & FACE_ALONE,
+			   probe->wanted & (FACE_ALONE | FACE_NO_COPIES),
 			   now_ns + (call->client.deadline_ns - now_ns) / 2, report) ||
 	    !probe_is_seen_again(call, probe, report))
 		return 0;

@@ -109,9 +109,12 @@ static bool annotate_next_number(const char **at, double *out)
 static void annotate_draw_faces(cairo_t *cr, const struct shot *shot)
 {
 	const char *at = shot->faces;
+	const double shrink = 1.0 / picture_scale(&shot->picture), scale = shot->scale * shrink;
 	double box[4], x, y;
 
-	cairo_set_line_width(cr, 3 / shot->scale);
+	/* Faces are given in pixels of the file. */
+	cairo_scale(cr, shrink, shrink);
+	cairo_set_line_width(cr, 3 / scale);
 	while (*at == ';') {
 		at++;
 		for (int i = 0; i < 4; i++) {
@@ -121,7 +124,7 @@ static void annotate_draw_faces(cairo_t *cr, const struct shot *shot)
 		cairo_rectangle(cr, box[0], box[1], box[2], box[3]);
 		cairo_stroke(cr);
 		while (annotate_next_number(&at, &x) && annotate_next_number(&at, &y)) {
-			cairo_arc(cr, x, y, 4 / shot->scale, 0, 7);
+			cairo_arc(cr, x, y, 4 / scale, 0, 7);
 			cairo_fill(cr);
 		}
 	}

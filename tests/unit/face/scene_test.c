@@ -163,13 +163,73 @@ static void test_company(void **state)
 	assert_int_equal(report.finding, BM_EMANYFACES);
 }
 
+/* A data page with its small grey second portrait, or a sheet with two prints. */
+static struct pixels repeat_ada(bool is_page)
+{
+	struct pixels scene = make_wall(3 * ada.width, 2 * ada.height);
+	struct pixels copy = shrink_pixels(&ada, is_page ? 2 : 1);
+
+	for (int i = 0; is_page && i < copy.width * copy.height; i++)
+		memset(copy.p + 3 * i, 70 + copy.p[3 * i + 1] * 160 / 255, 3);
+	put_pixels(&scene, &ada, ada.width, ada.height / 2, 1);
+	put_pixels(&scene, &copy, 2 * ada.width, ada.height / 2, 1);
+	free(copy.p);
+	return scene;
+}
+
+static void test_copies(void **state)
+{
+	(void)state;
+	for (int is_page = 0; is_page < 2; is_page++) {
+		struct face_report report = look(repeat_ada(is_page), FACE_ALONE);
+		struct pixels scene = repeat_ada(is_page);
+
+		assert_int_equal(report.finding, 0);
+		assert_int_equal(report.n_faces, 2);
+		assert_true(likeness(&report) > 0.9f);
+		report = look(repeat_ada(is_page), FACE_ALONE | FACE_NO_COPIES);
+		assert_int_equal(report.finding, BM_EMANYFACES);
+		put_pixels(&scene, &bea, ada.width, ada.height * 3 / 2, 0.6);
+		assert_int_equal(look(scene, FACE_ALONE).finding, BM_EMANYFACES);
+	}
+}
+
+/* The face is reported in pixels of the file, which is stored lying as telephones do. */
+static void test_108_megapixels(void **state)
+{
+	const int width = 12001, height = 9000, by = 4, left = 4000, top = 3000;
+	struct pixels lying = store_pixels(&ada, 6);
+	uint8_t *grey = calloc((size_t)width, (size_t)height);
+	const struct face_found *small = &reference.faces[0];
+	struct face_report report;
+	struct encoded file;
+
+	(void)state;
+	assert_non_null(grey);
+	for (int y = 0; y < by * lying.height; y++) {
+		for (int x = 0; x < by * lying.width; x++)
+			grey[(top + y) * width + left + x] = pixel_at(&lying, x / by, y / by)[1];
+	}
+	file = encode_jpeg(grey, width, height, TJPF_GRAY, TJSAMP_GRAY, 0);
+	add_exif_to_jpeg(&file, 6, true);
+	assert_int_equal(face_engine_run(engine, file.data, file.len, FACE_QUALITY, &report), 0);
+	assert_int_equal(report.finding, 0);
+	assert_int_equal(report.width, height);
+	assert_int_equal(report.height, width);
+	assert_float_equal(report.faces[0].landmarks[0].y, (4000 + 4 * small->landmarks[0].y), 30);
+	assert_float_equal(report.faces[0].eye_distance, (4 * small->eye_distance), 30);
+	assert_true(likeness(&report) > 0.8f);
+	free(file.data);
+	free(grey);
+	free(lying.p);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_turned),
-		cmocka_unit_test(test_incomplete),
-		cmocka_unit_test(test_shapes),
-		cmocka_unit_test(test_company),
+		cmocka_unit_test(test_turned), cmocka_unit_test(test_incomplete),
+		cmocka_unit_test(test_shapes), cmocka_unit_test(test_company),
+		cmocka_unit_test(test_copies), cmocka_unit_test(test_108_megapixels),
 	};
 
 	return cmocka_run_group_tests(tests, group_setup, group_teardown);
