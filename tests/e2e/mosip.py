@@ -264,7 +264,8 @@ class Gateway(Served):
             process = subprocess.Popen([BUILD + "/biomatch-mosip", "--config", self.path("mosip.yaml")],
                                        stdin=subprocess.DEVNULL, stderr=log)
         self.addCleanup(self.end_gateway, process)
-        wait_for(lambda: process.poll() is not None or "mosip_connected" in self.mosip_log(name), "the gateway's start")
+        wait_for(lambda: process.poll() is not None or all(event in self.mosip_log(name) for event in ("mosip_started", "mosip_connected")),
+                 "the gateway's start")
         self.assertIsNone(process.poll(), self.mosip_log(name))
         return process
 

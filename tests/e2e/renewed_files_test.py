@@ -53,6 +53,10 @@ def serve_tls(case: Place, tls: ssl.SSLContext | None = None) -> ssl.SSLContext:
 class DaemonTest(Place):
     policy = POLICY
 
+    def configuration(self, more: str = "") -> str:
+        self.officers = own_port(self)
+        return super().configuration(more) + "officers:\n  listen: 127.0.0.1:%d\n" % self.officers
+
     def setUp(self) -> None:
         super().setUp()
         self.daemon = self.start()
@@ -82,6 +86,14 @@ class DaemonTest(Place):
         for revoked in ((), (partner,)):
             self.trust(gates.pem, gates.revoke(), partner.chain, partner.revoke(), other_root.revoke(*revoked))
             self.assertEqual(self.admits(Holder(partner, "admin")), not revoked)
+
+    def test_officers_page(self) -> None:
+        move_to(self, Holder())
+        tls = ssl.create_default_context(cafile=self.path("pki/ca.pem"))
+        tls.load_cert_chain(self.path("pki/admin.pem"), self.path("pki/admin.key"))
+        tls.set_alpn_protocols(["h2"])
+        with tls.wrap_socket(socket.create_connection(("127.0.0.1", self.officers), WAIT), server_hostname="localhost") as browser:
+            self.assertTrue(browser.recv(1))
 
     def check_client(self, *command: str) -> None:
         """The program calls for each line of its input. Nothing listens at the office's proxy."""
