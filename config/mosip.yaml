@@ -16,7 +16,7 @@ broker:
   # The file with its password. No default.
   #password: broker.password
   # The queue of requests: inboundQueueName of MOSIP's registration-processor-abis.json. ActiveMQ wants /queue/ before
-  # the name, Artemis the name alone.
+  # the name; for Artemis the gateway leaves it out.
   inbound: /queue/mosip-to-abis
   # The queue of answers, in the same way: outboundQueueName.
   outbound: /queue/abis-to-mosip
@@ -32,7 +32,7 @@ datashare:
   # The CA of those addresses, PEM. Without it, those of the system. No default.
   #ca: datashare-ca.pem
   # The private RSA key of the partner for whom MOSIP encrypts the data, PEM without a pass phrase. Without it, only
-  # data that is not encrypted can be read. No default.
+  # data that is not encrypted can be read. During a renewal the file may hold up to four keys. No default.
   #key: partner.key
   # Where the gateway gets a token if the data share wants one: MOSIP's authmanager, on the same host as the data share.
   # Without it, no token is sent. No default.

@@ -59,7 +59,7 @@ data:
   # The galleries that OSIA's callers see, 1 to 15 names separated by commas. ALL means all of them. No default.
   galleries: people
   # What happens to data that the service does not keep: biographic, contextual and client data, other biometric data
-  # than faces, and filters on them. refuse answers 400; ignore does as if they had not been sent.
+  # than faces, filters on them, and integrity blocks. refuse answers 400; ignore does as if they had not been sent.
   other: refuse
   # true returns the stored pictures with encounters. The purpose must then keep pictures and allow `image`.
   images: false

@@ -76,7 +76,8 @@ enum grpc_status {
 	X(ETOOBIG, "MESSAGE_TOO_LARGE", RESOURCE_EXHAUSTED,                                        \
 	  "the message is larger than the service accepts")                                        \
 	X(EIMGFORMAT, "IMAGE_FORMAT", INVALID_ARGUMENT,                                            \
-	  "the file is not JPEG, PNG, JPEG 2000, WebP, HEIF, AVIF, TIFF, BMP or GIF")              \
+	  "the file is not JPEG, PNG, JPEG 2000, WebP, HEIF, AVIF, TIFF, BMP or GIF, or is a "     \
+	  "variant of one that is not supported; save it as JPEG")                                 \
 	X(EDG2, "DOCUMENT_FACE", INVALID_ARGUMENT,                                                 \
 	  "the document's file holds no face picture that can be found; send the whole file as "   \
 	  "the chip or the device returns it")                                                     \
@@ -84,7 +85,8 @@ enum grpc_status {
 	  "the picture ends too early; send the whole file")                                       \
 	X(EIMGCORRUPT, "IMAGE_CORRUPT", INVALID_ARGUMENT, "the picture cannot be decoded")         \
 	X(EIMGSIZE, "IMAGE_TOO_LARGE", INVALID_ARGUMENT,                                           \
-	  "the picture has more bytes or pixels than the service accepts")                         \
+	  "the picture has more bytes or pixels than the service accepts: 20 MiB, and 120 "        \
+	  "megapixels for JPEG, HEIF and AVIF or 40 for others; scale it down")                    \
 	X(EIMGSMALL, "IMAGE_TOO_SMALL", INVALID_ARGUMENT,                                          \
 	  "the picture has fewer pixels than a face needs")                                        \
 	X(EFRAMECOUNT, "TOO_MANY_FRAMES", INVALID_ARGUMENT,                                        \

@@ -35,7 +35,7 @@ enum exit_code {
 #define CLI_MAX_ARGS 32
 #define CLI_MAX_LIST 64
 /* The largest picture that the service accepts. */
-#define CLI_MAX_PICTURE ((size_t)10 << 20)
+#define CLI_MAX_PICTURE ((size_t)20 << 20)
 #define REQUEST_ID_LEN  32
 
 /* An option that may be given several times. */

@@ -39,8 +39,8 @@ server:
       default: pki/ca.pem
       shipped: true
       text: >-
-        The CAs whose client certificates are accepted, PEM: the root, and every intermediate CA, at most three between
-        an endpoint and the root. Read again on SIGHUP.
+        The CAs whose client certificates are accepted, PEM. An issuing CA is enough. With its root, every CA below that
+        root is trusted, at most three between an endpoint and the root. Read again on SIGHUP.
     crl:
       kind: file_maybe
       shipped: The revocation lists of those CAs. Without them, revocation is not checked.
@@ -75,7 +75,7 @@ server:
       default: 21MiB
       range: [64KiB, 64MiB]
       tuning: true
-      text: One request message. Two pictures of the largest size (10 MiB) fit into the default.
+      text: One request message. One picture of the largest size (20 MiB) fits into the default.
     max_connection_bytes:
       kind: size
       default: 64MiB
@@ -438,8 +438,9 @@ documents:
     sha1:
       kind: rules
       text: >-
-        What happens to documents signed with SHA-1: `refuse` (NOT_AUTHENTIC) or `refer` (UNDETERMINED if all else is
-        right), with exceptions like those of documents.revocation. Default: `refuse`.
+        What happens to a chip whose own signature uses SHA-1: `refuse` (NOT_AUTHENTIC) or `refer` (UNDETERMINED if all
+        else is right). Both accept SHA-1 in the signer's certificate and for the data groups; `strict` refuses it there,
+        too. Exceptions are like those of documents.revocation. Default: `refuse`.
 
 audit:
   title: the audit log

@@ -29,7 +29,7 @@ broker:
       default: /queue/mosip-to-abis
       text: >-
         The queue of requests: inboundQueueName of MOSIP's registration-processor-abis.json. ActiveMQ wants /queue/
-        before the name, Artemis the name alone.
+        before the name; for Artemis the gateway leaves it out.
     outbound:
       kind: text
       default: /queue/abis-to-mosip
@@ -63,7 +63,7 @@ datashare:
       example: partner.key
       text: >-
         The private RSA key of the partner for whom MOSIP encrypts the data, PEM without a pass phrase. Without it, only
-        data that is not encrypted can be read.
+        data that is not encrypted can be read. During a renewal the file may hold up to four keys.
     login:
       kind: text_maybe
       example: https://mosip.example.org/v1/authmanager/authenticate/clientidsecretkey

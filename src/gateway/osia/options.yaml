@@ -83,7 +83,8 @@ data:
       choices: [refuse, ignore]
       text: >-
         What happens to data that the service does not keep: biographic, contextual and client data, other biometric
-        data than faces, and filters on them. refuse answers 400; ignore does as if they had not been sent.
+        data than faces, filters on them, and integrity blocks. refuse answers 400; ignore does as if they had not been
+        sent.
     images:
       kind: bool
       default: false
