@@ -144,6 +144,17 @@ TILES(TILE_FUNCTIONS)
 static const struct tile tiles[] = {TILES(TILE_ENTRY)};
 
 #define TILE_CACHE_LINE 64
+#define TILE_NEAR_AHEAD 2048
+
+/* Too few pixels for a tile. A panel may be larger than the cache here: it fetches from its own. */
+static void tile_singly(const struct nn_matmul *job, const struct tile *tile, size_t group)
+{
+	const float *panel = (const float *)job->weights + group * job->k * NN_LANES;
+	const struct tile_ahead ahead = {(uintptr_t)panel + TILE_NEAR_AHEAD, TILE_CACHE_LINE};
+
+	for (size_t pixel = 0; pixel < job->m; pixel++)
+		tile->one(job, pixel, group, ahead);
+}
 
 /*
  * Pixels up to end, by tiles of both sizes. Where those do not add up, the last one reaches back
@@ -153,18 +164,15 @@ static void tile_columns(const struct nn_matmul *job, const struct tile *tile, s
 			 size_t pixel, size_t end)
 {
 	const size_t less = tile->pixels - 1, bytes = NN_LANES * sizeof(float);
-	size_t n = end < less ? end - pixel : (end - pixel + less) / tile->pixels;
+	size_t n = (end - pixel + less) / tile->pixels;
 	struct tile_ahead ahead = {(uintptr_t)job->weights +
 					   (group + tile->groups) * job->k * bytes,
 				   (tile->groups * bytes + n - 1) / n};
 
-	/* A single pixel reads weights in their order, which the processor foresees. */
-	if (ahead.step > TILE_CACHE_LINE || end < less)
-		ahead.step = end < less ? 0 : TILE_CACHE_LINE;
+	if (ahead.step > TILE_CACHE_LINE)
+		ahead.step = TILE_CACHE_LINE;
 	for (; n; n--, ahead.address += job->k * ahead.step) {
-		if (end < less) {
-			tile->one(job, pixel++, group, ahead);
-		} else if (end - pixel > n * less) {
+		if (end - pixel > n * less) {
 			tile->full(job, pixel, group, ahead);
 			pixel += tile->pixels;
 		} else {
@@ -175,7 +183,7 @@ static void tile_columns(const struct nn_matmul *job, const struct tile *tile, s
 }
 
 /* Pixels are multiplied in blocks that stay in the cache while all weights run past. */
-#define TILE_BLOCK 48
+#define TILE_BLOCK 240
 
 static void tile_matmul(const struct nn_matmul *job)
 {
@@ -186,7 +194,10 @@ static void tile_matmul(const struct nn_matmul *job)
 		for (size_t group = 0; group < job->groups; group += tile->groups) {
 			while (tile->groups > job->groups - group)
 				tile++;
-			tile_columns(job, tile, group, pixel, end);
+			if (job->m < tile->pixels - 1)
+				tile_singly(job, tile, group);
+			else
+				tile_columns(job, tile, group, pixel, end);
 		}
 	}
 }
@@ -238,13 +249,14 @@ static void tile_depthwise_one(const struct nn_depthwise *job, unsigned x, unsig
 }
 
 /*
- * One register of channels along a row of a 3x3 filter's results. The weights stay in registers
- * while the pixels run past, and an input is read once for all results that it is part of.
+ * A row of a 3x3 filter's results. A few neighbours at a time go through all channels, so memory is
+ * read in its order, and an input is read once for all neighbours that it is part of.
  */
 struct tile_row {
 	const float *in, *weights, *bias, *slope, *add; /* in: the first column and row needed */
 	float *out;
 	size_t in_pitch, row_pitch, weight_pitch, add_pitch, out_pitch; /* floats */
+	size_t channels;
 	unsigned width, left;
 	bool right; /* the last result reaches over the edge */
 };
@@ -253,20 +265,26 @@ struct tile_row {
 #define TILE_NEIGHBOURS 4
 
 /* From this result on. Their first or last column of inputs may be outside the picture. */
-TILE_INLINE void tile_neighbours(const struct tile_row *row, size_t x, const VEC *weights,
+TILE_INLINE void tile_neighbours(const struct tile_row *row, size_t x, size_t channel,
 				 const unsigned stride, const unsigned rows, const bool first,
 				 const bool last)
 {
-	const float *in = row->in + (first ? 0 : (x * stride - row->left) * row->in_pitch);
-	const float *add = row->add ? row->add + x * row->add_pitch : NULL;
+	const float *in =
+		row->in + channel + (first ? 0 : (x * stride - row->left) * row->in_pitch);
+	const float *add = row->add ? row->add + x * row->add_pitch + channel : NULL;
 	const unsigned columns = (TILE_NEIGHBOURS - 1) * stride + 3;
-	VEC sum[TILE_NEIGHBOURS];
+	const float *slope = row->slope ? row->slope + channel : NULL;
+	VEC sum[TILE_NEIGHBOURS], weights[3];
 
 	UNROLL
 	for (unsigned p = 0; p < TILE_NEIGHBOURS; p++)
-		sum[p] = vec_load(row->bias);
+		sum[p] = vec_load(row->bias + channel);
 	UNROLL
 	for (unsigned ty = 0; ty < rows; ty++) {
+		UNROLL
+		for (unsigned t = 0; t < 3; t++)
+			weights[t] =
+				vec_load(row->weights + (3 * ty + t) * row->weight_pitch + channel);
 		UNROLL
 		for (unsigned i = first; i < columns - last; i++) {
 			VEC here = vec_load(in + ty * row->row_pitch + (i - first) * row->in_pitch);
@@ -275,35 +293,38 @@ TILE_INLINE void tile_neighbours(const struct tile_row *row, size_t x, const VEC
 			for (unsigned t = 0; t < 3; t++)
 				if (i >= t && (i - t) % stride == 0 &&
 				    (i - t) / stride < TILE_NEIGHBOURS)
-					sum[(i - t) / stride] = vec_fma(here, weights[3 * ty + t],
-									sum[(i - t) / stride]);
+					sum[(i - t) / stride] =
+						vec_fma(here, weights[t], sum[(i - t) / stride]);
 		}
 	}
 	UNROLL
 	for (unsigned p = 0; p < TILE_NEIGHBOURS; p++)
-		tile_store(sum[p], row->slope, add ? add + p * row->add_pitch : NULL,
-			   row->out + (x + p) * row->out_pitch);
+		tile_store(sum[p], slope, add ? add + p * row->add_pitch : NULL,
+			   row->out + (x + p) * row->out_pitch + channel);
+}
+
+TILE_INLINE void tile_channels(const struct tile_row *row, size_t x, const unsigned stride,
+			       const unsigned rows, const bool first, const bool last)
+{
+	for (size_t channel = 0; channel < row->channels; channel += WIDTH)
+		tile_neighbours(row, x, channel, stride, rows, first, last);
 }
 
 TILE_INLINE void tile_filter(const struct tile_row row, const unsigned stride, const unsigned rows)
 {
 	size_t x = 0, last = row.width - TILE_NEIGHBOURS;
-	VEC weights[9];
 
-	UNROLL
-	for (unsigned t = 0; t < 3 * rows; t++)
-		weights[t] = vec_load(row.weights + t * row.weight_pitch);
 	if (row.left) {
-		tile_neighbours(&row, 0, weights, stride, rows, true, false);
+		tile_channels(&row, 0, stride, rows, true, false);
 		x = TILE_NEIGHBOURS;
 	}
 	for (; x + row.right <= last; x += TILE_NEIGHBOURS)
-		tile_neighbours(&row, x, weights, stride, rows, false, false);
+		tile_channels(&row, x, stride, rows, false, false);
 	/* As with pixels above, the last ones reach back. */
 	if (row.right)
-		tile_neighbours(&row, last, weights, stride, rows, false, true);
+		tile_channels(&row, last, stride, rows, false, true);
 	else if (x < row.width)
-		tile_neighbours(&row, last, weights, stride, rows, false, false);
+		tile_channels(&row, last, stride, rows, false, false);
 }
 
 /* Whether the loops above do: 3x3, by one or two pixels, at most one outside on each side. */
@@ -323,7 +344,14 @@ static void tile_depthwise_row(const struct nn_depthwise *job, size_t y)
 	const struct nn_finish *finish = &job->finish;
 	struct tile_taps down = tile_clip(y * job->stride_y, job->top, 3, 1, job->in_height);
 	size_t from = y * job->stride_y + down.first - job->top;
-	struct tile_row row = {
+	const struct tile_row row = {
+		.in = job->in + from * job->in_width * job->in_pitch,
+		.weights = job->weights + down.first * 3 * job->weight_pitch,
+		.bias = finish->bias,
+		.slope = finish->slope,
+		.add = finish->add ? finish->add + y * job->width * finish->add_pitch : NULL,
+		.out = finish->out + y * job->width * finish->out_pitch,
+		.channels = (size_t)job->groups * NN_LANES,
 		.in_pitch = job->in_pitch,
 		.row_pitch = job->in_width * job->in_pitch,
 		.weight_pitch = job->weight_pitch,
@@ -335,23 +363,14 @@ static void tile_depthwise_row(const struct nn_depthwise *job, size_t y)
 	};
 	bool all = down.end - down.first == 3;
 
-	for (size_t channel = 0; channel < (size_t)job->groups * NN_LANES; channel += WIDTH) {
-		row.in = job->in + from * row.row_pitch + channel;
-		row.weights = job->weights + down.first * 3 * row.weight_pitch + channel;
-		row.bias = finish->bias + channel;
-		row.slope = finish->slope ? finish->slope + channel : NULL;
-		row.out = finish->out + y * row.width * row.out_pitch + channel;
-		if (finish->add)
-			row.add = finish->add + y * row.width * row.add_pitch + channel;
-		if (job->stride_x == 1 && all)
-			tile_filter(row, 1, 3);
-		else if (job->stride_x == 1)
-			tile_filter(row, 1, 2);
-		else if (all)
-			tile_filter(row, 2, 3);
-		else
-			tile_filter(row, 2, 2);
-	}
+	if (job->stride_x == 1 && all)
+		tile_filter(row, 1, 3);
+	else if (job->stride_x == 1)
+		tile_filter(row, 1, 2);
+	else if (all)
+		tile_filter(row, 2, 3);
+	else
+		tile_filter(row, 2, 2);
 }
 
 static inline void tile_depthwise(const struct nn_depthwise *job)

@@ -114,7 +114,7 @@ static void multiplies(void **state)
 				check_matmul(kernel->bf16, m, k, n, 0x1p-7);
 		}
 		/* Every way in which pixels divide into blocks and tiles, of every width. */
-		for (size_t m = 1; m < 130; m++)
+		for (size_t m = 1; m < 620; m += m < 130 ? 1 : 23)
 			for (size_t groups = 1; groups <= 4; groups++)
 				check_matmul(kernel, m, 2, groups * NN_LANES, 1e-6);
 	}

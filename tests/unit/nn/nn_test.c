@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -158,6 +159,59 @@ static void knows_its_outputs(void **state)
 	nn_close(net);
 }
 
+/* Whether it runs; otherwise it is refused with a message. */
+static bool runs(const uint8_t *data, size_t size)
+{
+	static const uint8_t samples[WIDTH * HEIGHT * 4];
+	const struct nn_options options = usual();
+	char message[NN_MESSAGE_LEN];
+	struct nn *net;
+
+	if (nn_open(data, size, &options, &net, message)) {
+		assert_true(message[0]);
+		return false;
+	}
+	nn_run(net, &(struct nn_picture){samples, WIDTH * 4, 1, 1});
+	nn_close(net);
+	return true;
+}
+
+/* Changes digits, as in the names that connect nodes, and small numbers, as in shapes and axes. */
+static void damage(const char *path, int rounds)
+{
+	uint8_t *data;
+	size_t size;
+	int ran = 0;
+
+	assert_int_equal(file_read(path, 1 << 20, &data, &size), 0);
+	for (int round = 0; round < rounds;) {
+		uint8_t *at = data + (size_t)lrand48() % size, before = *at;
+
+		if (before > 4 && (before < '0' || before > '9'))
+			continue;
+		*at = (uint8_t)(before > 4 ? '0' + lrand48() % 10 : lrand48() % 6);
+		ran += runs(data, size);
+		*at = before;
+		round++;
+	}
+	assert_in_range(ran, 1, rounds - 1);
+	free(data);
+}
+
+static void survives_damaged_transformers(void **state)
+{
+	const char *asked = getenv("DAMAGE_ROUNDS");
+	const int rounds = asked ? atoi(asked) : 100;
+
+	(void)state;
+	/* Clearing huge pages would take most of the time. */
+	(void)prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
+	srand48(1);
+	damage("tests/fuzz/corpus/nn/transformer-11.onnx", rounds);
+	damage("tests/fuzz/corpus/nn/transformer-17.onnx", rounds);
+	damage("tests/fuzz/corpus/nn/transformer-20.onnx", rounds);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -165,6 +219,7 @@ int main(void)
 		cmocka_unit_test(leaves_forks_nothing),
 		cmocka_unit_test(leaves_arithmetic_as_it_was),
 		cmocka_unit_test(knows_its_outputs),
+		cmocka_unit_test(survives_damaged_transformers),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);
