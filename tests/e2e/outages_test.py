@@ -161,7 +161,7 @@ CASES = (
     Case("The disk takes a second for each write", lambda m: m.slow_disk(1000),
          "", (), "nothing to do", lambda m: m.slow_disk(0)),
     Case("The disk does not answer", Machine.stop_disk,
-         "DEADLINE", ("WRITER_STALLED", "BiomatchStalled (part writer)"), "a disk that answers", lambda m: m.slow_disk(0)),
+         "STORE_IO", ("WRITER_STALLED", "BiomatchStalled (part writer)"), "a disk that answers", lambda m: m.slow_disk(0)),
     Case("The host has more processors than the service may use", Machine.bind, "", (), "nothing to do", lambda m: None),
     Case("The machine gets its address after the service has started", Machine.come_late, "", (), "nothing to do", lambda m: None),
     Case("The client CA has ended, and with it all that it signed", lambda m: m.go(3650 * DAY),

@@ -118,6 +118,11 @@ class DiskTest(Watched):
         self.check_hanging(["WRITER_STALLED"])
         self.assertEqual(self.ask(self.daemon, "health"), 4)
         self.assertFalse(any(call.done() for call in pending.values()), "acknowledged, and not on disk")
+        # One more may wait, if all of those are in the commit that hangs. The next is refused at once.
+        late = {name: self.create(name) for name in ("late-0", "late-1")}
+        refused, *_ = wait_for(lambda: [call for call in late.values() if call.done()], "a refusal")
+        self.assertEqual(refused.code(), grpc.StatusCode.UNAVAILABLE)
+        pending |= late
         self.daemon.stop(signal.SIGKILL)
         for call in pending.values():
             self.assertEqual(call.exception().code(), grpc.StatusCode.UNAVAILABLE)

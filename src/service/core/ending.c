@@ -6,6 +6,7 @@
 #include "audit_entry.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/pulse.h"
 #include "denial_limits.h"
 #include "feature.h"
 #include "packs.h"
@@ -102,13 +103,24 @@ static struct service_call *ending_call(struct writer_job *job)
 	return (void *)((char *)job - offsetof(struct service_call, job));
 }
 
+/* A writer that is late with nothing waiting may only have been paused with the whole machine. */
+static bool ending_writer_hangs(struct writer *writer)
+{
+	struct writer_stat stat;
+
+	writer_stat(writer, &stat);
+	return stat.waiting && stat.late_ms >= PULSE_HANGS_MS;
+}
+
 /* The call belongs to the writer from here on. */
 static void ending_submit(struct service_call *call)
 {
+	struct writer *writer = call->service->options.writer;
 	int error;
 
 	call->times.submitted_ns = clock_monotonic_ns();
-	error = writer_submit(call->service->options.writer, &call->job);
+	/* Refused at once, so that the client can ask another node before its deadline. */
+	error = ending_writer_hangs(writer) ? BM_EIO : writer_submit(writer, &call->job);
 	if (error) {
 		call->recorded = true;
 		call_end(call, error);
