@@ -440,5 +440,7 @@ int run_audit_query(struct cli *cli)
 		/* The page is done with: the next one gets its memory. */
 		arena_reset(&cli->arena);
 	} while (!result && request.first);
+	if (!result && !shown && !cli->options.json)
+		fputs("biomatch: no entry matches\n", stderr);
 	return result || shown ? result : EXIT_NO;
 }

@@ -23,6 +23,7 @@
 #include "ops.h"
 #include "passport/passive.h"
 #include "policy/policy.h"
+#include "policy/review.h"
 #include "process.h"
 #include "reload.h"
 #include "store/db/db.h"
@@ -623,6 +624,8 @@ int daemon_check(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 	if (!d)
 		return daemon_fail(message, BM_ENOMEM, "biomatchd");
 	error = daemon_open_inputs(d, true, message);
+	if (!error)
+		error = policy_review(d->policy, message);
 	if (!error)
 		error = daemon_check_certificates(conf, message);
 	if (!error)

@@ -178,6 +178,21 @@ class DumpTest(Served):
         self.assertEqual((end.end.galleries, end.end.subjects, end.end.encounters), (2, len(subjects), len(self.probes)))
         self.assertEqual(end.end.sha256, hashlib.sha256(stream[:at]).digest())
 
+    def test_subject_in_an_odd_spelling(self):
+        """Earlier versions stored such ids, and they stay reachable."""
+        self.dump()
+        self.assertEqual(self.daemon.stop(), 0)
+        found = [record for _, record in records(unseal(read(self.path("dump")), read(self.path("archive.key"))))]
+        next(record for record in found if record.subject.subject_id == "stranger-0").subject.subject_id = "odd\r"
+        seal(self.path("odd"), self.reckoned([framed(record) for record in found[:-1]], found[-1]), read(self.path("archive.pub")))
+        self.empty_store()
+        self.good(*self.load("odd"))
+        self.daemon = self.start()
+        lane, face = Client(self, self.daemon.port, "lane"), self.probes[2]
+        self.assertEqual(lane.verify("odd\r", face).decision, common.DECISION_MATCH)
+        self.assertEqual(len(lane.identify(face, filter=matching.IdentifyFilter(subject_ids=["odd\r"])).candidates), 1)
+        self.assertEqual(lane.enrol("odd\r", face).outcome, enrolment.ENROL_OUTCOME_CREATED)
+
     def test_refused(self):
         self.dump()
         done = self.biomatchd(*self.load())

@@ -1,15 +1,21 @@
 /* Entries of the audit log by time, operation, outcome, endpoint and subject. */
 #include <string.h>
 
+#include "base/names.h"
+#include "base/text/spelling.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "service/core/audit_entry.h"
 #include "service/core/call.h"
+#include "service/core/feature.h"
+#include "service/core/names.h"
 #include "service/core/times.h"
 #include "store/audit/audit.h"
 #include "store/db/db.h"
 
 #define QUERY_PAGE_DEFAULT 100
 #define QUERY_PAGE_MAX     1000
+#define QUERY_MAX_NAMES    512
+#define QUERY_NAME_MAX     96
 /* A page ends behind the entry that reaches this, far below what clients take at once. */
 #define QUERY_BYTES ((size_t)1 << 20)
 /* Entries that one call looks at: some tenths of a second. */
@@ -41,6 +47,86 @@ static int query_check_subject(struct service_call *call,
 				     request->subject_id, NULL, query->subject);
 }
 
+/* Of entries that no call has left. */
+static const char *const query_events[] = {"checkpoint", "closing",   "denials",  "load",
+					   "policy",     "retention", "withdrawn"};
+static const char *const query_outcomes[] = {"MATCH",     "NO_MATCH",    "REFER",     "CREATED",
+					     "DUPLICATE", "SAME",        "DIFFERENT", "UNDECIDED",
+					     "ENROL",     "TURNED_AWAY", "ACTIVE",    "INACTIVE",
+					     "DENIED",    "REFUSED",     "DONE",      NULL};
+
+/* Each method by its name and with its service's, and the events; ending with NULL. */
+static void query_list_operations(const struct service *service, const char *out[QUERY_MAX_NAMES])
+{
+	size_t n = sizeof(query_events) / sizeof(query_events[0]);
+
+	memcpy(out, query_events, sizeof(query_events));
+	for (const struct feature *const *feature = service->features; *feature; feature++) {
+		for (const struct rpc *const *rpc = (*feature)->rpcs; *rpc; rpc++) {
+			assert(n + 2 < QUERY_MAX_NAMES);
+			out[n++] = strrchr((*rpc)->path, '/') + 1;
+			out[n++] = (*rpc)->path + 1;
+		}
+	}
+	out[n] = NULL;
+}
+
+/* Replaces each word by its spelling in the log. */
+static int query_resolve(struct service_call *call, const char *field, char **words, size_t n,
+			 const char *const *known)
+{
+	for (size_t i = 0; i < n; i++) {
+		const char *const *name = known;
+		int error = call_check_text(call, field, words[i], 0, QUERY_NAME_MAX);
+
+		if (error)
+			return error;
+		while (*name && !spelling_alike(words[i], *name))
+			name++;
+		if (!*name)
+			return names_refuse(call, field, "no entry can have", words[i], known);
+		words[i] = (char *)(uintptr_t)*name;
+	}
+	return 0;
+}
+
+/* What no entry can have is a mistake, and must not look like an empty log. */
+static int query_check_names(struct service_call *call,
+			     const Biomatch__V1__QueryAuditRequest *request)
+{
+	const char *operations[QUERY_MAX_NAMES];
+	int error = names_check_spelling(call, "endpoint", request->endpoint);
+
+	if (*request->gallery && !name_is_of_gallery(request->gallery))
+		return call_fail(call, BM_EINVAL, "gallery", NAME_OF_GALLERY_RULE);
+	if (*request->endpoint && !strchr(request->endpoint, ':'))
+		return call_fail(
+			call, BM_EINVAL, "endpoint",
+			"an endpoint is a URI, as in biomatch://DEPLOYMENT/SITE/CLASS/NUMBER");
+	query_list_operations(call->service, operations);
+	if (!error)
+		error = query_resolve(call, "operations", request->operations,
+				      request->n_operations, operations);
+	return error ? error
+		     : query_resolve(call, "outcomes", request->outcomes, request->n_outcomes,
+				     query_outcomes);
+}
+
+/* A deleted gallery still has entries. So its absence is an error only where the log has none. */
+static int query_check_gallery(struct service_call *call, const char *name)
+{
+	struct gallery_snapshot *snapshot;
+	struct gallery_info gallery;
+	int error = gallery_snapshot_open(call->service->options.store, &snapshot);
+
+	if (error)
+		return error;
+	error = gallery_find(snapshot, name, &gallery);
+	gallery_snapshot_close(snapshot);
+	return error == BM_ENOGALLERY ? call_fail(call, error, "gallery", "and no entry matches")
+				      : error;
+}
+
 static int query_prepare(struct service_call *call)
 {
 	const Biomatch__V1__QueryAuditRequest *request = (const void *)call->request.message;
@@ -49,6 +135,8 @@ static int query_prepare(struct service_call *call)
 
 	if (!error)
 		error = call_allow(call, request->purpose, NULL);
+	if (!error)
+		error = query_check_names(call, request);
 	if (!error && request->page_size > QUERY_PAGE_MAX)
 		error = call_failf(call, BM_EINVAL, "page_size", "at most %d entries a page",
 				   QUERY_PAGE_MAX);
@@ -57,6 +145,8 @@ static int query_prepare(struct service_call *call)
 	if (!error)
 		error = time_from_wire(call, "before", request->before, INT64_MAX,
 				       &query->before_ms);
+	if (!error && query->from_ms > query->before_ms)
+		error = call_fail(call, BM_EINVAL, "before", "the period ends before it begins");
 	return error;
 }
 
@@ -135,7 +225,7 @@ static int query_matches(const Biomatch__V1__QueryAuditRequest *request, struct 
 	*matches = made_ms >= query->from_ms && made_ms < query->before_ms &&
 		   query_names(request->operations, request->n_operations, entry->operation) &&
 		   query_names(request->outcomes, request->n_outcomes, entry->outcome) &&
-		   (!*request->endpoint || !strcmp(request->endpoint, entry->endpoint));
+		   (!*request->endpoint || !strcasecmp(request->endpoint, entry->endpoint));
 	return 0;
 }
 
@@ -221,6 +311,8 @@ static int query_audit(struct service_call *call, struct outcome *outcome)
 	error = query_page(call, &txn, out);
 	arena_deinit(&query->scratch);
 	db_abort(&txn);
+	if (!error && *request->gallery && !request->first && !out->next && !out->n_entries)
+		error = query_check_gallery(call, request->gallery);
 	outcome->response = &out->base;
 	outcome->listed = out->n_entries;
 	outcome->listed_from = request->first;

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/pulse.h"
+#include "base/text/spelling.h"
 #include "denial_limits.h"
 #include "feature.h"
 #include "packs.h"
@@ -75,6 +76,26 @@ static void ending_answer(struct service_call *call, enum grpc_status status, co
 	pthread_mutex_unlock(&service->lock);
 }
 
+/* Adds the cause to errors of the store that many methods pass on. */
+static void ending_explain(struct service_call *call, int code)
+{
+	const char *subject = call->request.subject;
+	char cause[SPELLING_CAUSE_LEN];
+
+	if (!subject || call->error.detail)
+		return;
+	if (code == BM_ENOREFERENCE && spelling_is_odd(subject, cause))
+		call_failf(call, code, call->error.field, "subject_id %s", cause);
+	else if (code == BM_ELIMIT && call->rpc->operation == POLICY_HOLD)
+		call_failf(call, code, NULL, "a subject has at most %d legal holds",
+			   GALLERY_MAX_HOLDS);
+	else if (code == BM_ELIMIT)
+		call_failf(call, code, NULL,
+			   "a subject has at most %d encounters; a purpose with supersede: true "
+			   "replaces them, except under legal hold",
+			   GALLERY_MAX_ENCOUNTERS);
+}
+
 static void ending_answer_error(struct service_call *call, int code)
 {
 	char message[WIRE_MESSAGE_MAX];
@@ -83,6 +104,7 @@ static void ending_answer_error(struct service_call *call, int code)
 
 	if (call->error.code != code)
 		call->error = (struct wire_error){.code = code};
+	ending_explain(call, code);
 	if (code == BM_EBUSY || code == BM_ELOG)
 		call->error.retry_ms = ENDING_RETRY_MS;
 	wire_error_message(&call->error, message);

@@ -1,12 +1,10 @@
 #include "identify.h"
 #include "attempts.h"
+#include "filter.h"
 #include "probe.h"
 #include "report.h"
 #include "search.h"
 #include "service/core/times.h"
-
-/* Entries of one list of a filter. */
-#define IDENTIFY_MAX_FILTER 256
 
 struct identify {
 	struct probe probe;
@@ -19,9 +17,9 @@ static int identify_check_list(struct service_call *call, const char *field, cha
 {
 	int error = 0;
 
-	if (n > IDENTIFY_MAX_FILTER)
+	if (n > FILTER_MAX_LIST)
 		return call_failf(call, BM_EINVAL, field, "%s has more than %d entries", field,
-				  IDENTIFY_MAX_FILTER);
+				  FILTER_MAX_LIST);
 	for (size_t i = 0; !error && i < n; i++)
 		error = call_check_text(call, field, list[i], 1, max);
 	return error;

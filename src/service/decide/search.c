@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "filter.h"
 #include "service/core/feature.h"
 
 static int search_by_score(const void *a, const void *b)
@@ -99,6 +100,11 @@ static int search_find_galleries(struct service_call *call, struct gallery_snaps
 			return error;
 		search->next_row = galleries[i].next_row;
 	}
+	error = search->filter
+			? filter_check(call, snapshot, galleries, search->n_names, search->filter)
+			: 0;
+	if (error)
+		return error;
 	error = BM_EMODEL;
 	for (size_t i = 0; i < n && (error == BM_EMODEL || error == BM_ETARGET); i++)
 		error = search_by(call, snapshot, galleries, &views[i]);

@@ -22,7 +22,7 @@ struct search {
 	const char *field; /* of the names in the request */
 	const struct probe *probe;
 	size_t max_candidates;
-	const struct gallery_filter *filter;
+	struct gallery_filter *filter;
 	const char *other_than;
 
 	struct strictness how;

@@ -4,6 +4,7 @@
 #include "probe.h"
 #include "report.h"
 #include "service/core/feature.h"
+#include "service/core/names.h"
 
 struct verify {
 	struct probe probe;
@@ -55,6 +56,9 @@ static int verify_compare(struct service_call *call, struct gallery_snapshot *sn
 		return claim_refer(&verify->claim, call->pack, verify->probe.finding);
 	for (size_t i = 0; i < n && claim_is_undecided(error); i++)
 		error = claim_decide(&verify->claim, snapshot, gallery, &views[i]);
+	if (error == BM_ENOREFERENCE &&
+	    names_check_spelling(call, "subject_id", call->request.subject))
+		return BM_EINVAL;
 	return error == BM_ENOREFERENCE || error == BM_EEXPIRED
 		       ? claim_refer(&verify->claim, call->pack, error)
 		       : error;

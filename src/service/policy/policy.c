@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "policy/review.h"
 #include "service/core/officer.h"
 #include "service/core/times.h"
 #include "store/db/db.h"
@@ -110,6 +111,16 @@ static int policy_write_difference(struct service_call *call, const struct polic
 	return *out ? 0 : BM_ENOMEM;
 }
 
+/* An earlier version can always come back. */
+static int policy_review_proposal(struct service_call *call, const struct policy *proposed)
+{
+	char message[POLICY_MESSAGE_LEN];
+
+	if (*call_text(call, "policy") && policy_review(proposed, message))
+		return call_failf(call, BM_EINVAL, "policy", "%s", message);
+	return 0;
+}
+
 static int policy_compare_texts(struct service_call *call, const char *base,
 				struct decision *decision)
 {
@@ -126,6 +137,8 @@ static int policy_compare_texts(struct service_call *call, const char *base,
 		error = policy_write_difference(call, from, to, &decision->difference);
 		policy_close(from);
 	}
+	if (!error)
+		error = policy_review_proposal(call, to);
 	if (!error && !policy_lets(to, call->client.uri, POLICY_PROPOSE_POLICY))
 		error = BM_EPOLICYLOCK;
 	policy_close(to);

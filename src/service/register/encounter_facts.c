@@ -1,5 +1,7 @@
 #include "encounter_facts.h"
 
+#include "base/text/spelling.h"
+#include "service/core/names.h"
 #include "service/core/times.h"
 
 /*
@@ -7,6 +9,8 @@
  * reference of its subject for as long as its clock was wrong.
  */
 #define CAPTURE_AHEAD_MS (5 * 60 * 1000)
+/* 1900-01-01. An earlier capture is a year of two digits, or a time that was never set. */
+#define CAPTURE_FIRST_MS INT64_C(-2208988800000)
 
 static int encounter_facts_read_times(struct service_call *call,
 				      const Biomatch__V1__Encounter *from, int64_t now,
@@ -18,6 +22,9 @@ static int encounter_facts_read_times(struct service_call *call,
 	if (!error && from->captured_at && to->captured_ms > now + CAPTURE_AHEAD_MS)
 		error = call_fail(call, BM_EINVAL, "encounter.captured_at",
 				  "the capture is in the future; set the clock of the camera");
+	if (!error && from->captured_at && to->captured_ms < CAPTURE_FIRST_MS)
+		error = call_fail(call, BM_EINVAL, "encounter.captured_at",
+				  "the capture is before 1900; write the year with four digits");
 	if (!error)
 		error = time_from_wire(call, "encounter.expires_at", from->expires_at,
 				       to->expires_ms, &to->expires_ms);
@@ -35,6 +42,12 @@ int encounter_facts_read(struct service_call *call, const Biomatch__V1__Encounte
 					GALLERY_TYPE_MAX);
 	if (!error)
 		error = call_check_text(call, "encounter.site", from->site, 0, GALLERY_SITE_MAX);
+	/* No filter would find "airport\r". Names in other scripts have their own punctuation. */
+	if (!error && spelling_is_ascii(from->encounter_type))
+		error = names_check_spelling(call, "encounter.encounter_type",
+					     from->encounter_type);
+	if (!error && spelling_is_ascii(from->site))
+		error = names_check_spelling(call, "encounter.site", from->site);
 	if (!error)
 		error = encounter_facts_read_times(call, from, now, to);
 	if (error)
@@ -73,8 +86,11 @@ int encounter_facts_limit(struct service_call *call, int64_t now, struct gallery
 		to->expires_ms = latest;
 	if (to->expires_ms > now)
 		return 0;
-	return call_fail(call, BM_EINVAL, "encounter.expires_at",
-			 "the encounter would already be expired");
+	return call_failf(call, BM_EINVAL, "encounter.expires_at",
+			  "the encounter would already be expired%s",
+			  purpose->retention_ms && latest <= now
+				  ? ": its capture is older than the purpose's retention"
+				  : "");
 }
 
 /* What is left is for decisions, erasure and upkeep. */

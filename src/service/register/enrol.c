@@ -3,6 +3,7 @@
 #include "encounter_facts.h"
 #include "face/pack/pack.h"
 #include "service/core/feature.h"
+#include "service/core/names.h"
 #include "service/core/times.h"
 #include "service/decide/probe.h"
 #include "service/decide/report.h"
@@ -211,8 +212,10 @@ static int enrol_apply(struct service_call *call, struct db_txn *txn, struct out
 	struct search *search = &enrol->search;
 	Biomatch__V1__EnrolResponse *out =
 		call_message(call, &biomatch__v1__enrol_response__descriptor);
-	int error = 0;
+	int error = names_check_subject(call, txn, "subject_id", call->request.subject);
 
+	if (error)
+		return error;
 	if (!out)
 		return BM_ENOMEM;
 	outcome->response = &out->base;

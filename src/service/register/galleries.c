@@ -1,4 +1,5 @@
 #include "base/clock.h"
+#include "base/names.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "service/core/times.h"
 #include "service/decide/match.h"
@@ -11,16 +12,12 @@
 
 static int galleries_check_name(struct service_call *call, const char *field, const char *name)
 {
-	static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789-_.";
 	int error = call_check_text(call, field, name, 1, GALLERY_NAME_MAX);
 
 	if (error)
 		return error;
-	if (name[0] < 'a' || name[0] > 'z' || name[strspn(name, allowed)])
-		return call_fail(call, BM_EINVAL, field,
-				 "a gallery's name is a letter followed by a-z, 0-9, '-', '_' or "
-				 "'.'");
-	return 0;
+	return name_is_of_gallery(name) ? 0
+					: call_fail(call, BM_EINVAL, field, NAME_OF_GALLERY_RULE);
 }
 
 static Biomatch__V1__Gallery *galleries_to_wire(struct service_call *call,

@@ -1,6 +1,7 @@
 /* Encounters that go to other subjects and other galleries. */
 #include "base/clock.h"
 #include "encounter_facts.h"
+#include "service/core/names.h"
 #include "service/decide/match.h"
 #include "subject.h"
 
@@ -32,6 +33,8 @@ static int move_apply(struct service_call *call, struct db_txn *txn, struct gall
 
 	change->now_ms = clock_wall_ms();
 	error = encounter_facts_check_room(call);
+	if (!error && change->to.subject && strcmp(change->to.subject, change->subject) != 0)
+		error = names_check_subject(call, txn, "target_subject_id", change->to.subject);
 	if (error)
 		return error;
 	error = gallery_apply(call->service->options.store, txn, change, &made);

@@ -9,6 +9,7 @@
 #include "record.h"
 
 struct heads;
+struct labels;
 struct rotation;
 struct gather;
 
@@ -23,7 +24,8 @@ struct gallery_store {
 	void *erased_ctx;
 	bool passes_changes;   /* the change log keeps none */
 	struct gather *gather; /* new rows that are not in the tail yet; NULL for none */
-	pthread_mutex_t lock;  /* rotations */
+	pthread_mutex_t lock;  /* rotations, and the list of labels */
+	struct labels *labels;
 	struct rotation *rotations;
 	struct heads *heads; /* of the gallery whose duplicates were last searched for */
 };

@@ -274,11 +274,14 @@ static int apply_note(const struct gallery_store *store, struct db_txn *txn,
 	return error ? error : change_log(store, txn, &logged);
 }
 
-/* Each former encounter of the new one's type goes as a deletion of its own, so that it is
- * followed. */
+/*
+ * Deletes up to max former encounters of the new one's type, and counts them. Each is a deletion of
+ * its own, so that it is followed.
+ */
 static int apply_supersede(struct gallery_store *store, struct db_txn *txn,
 			   struct gallery_record *record, struct subject *subject,
-			   const struct gallery_change *change, struct gallery_outcome *outcome)
+			   const struct gallery_change *change, uint32_t max,
+			   struct gallery_outcome *outcome)
 {
 	struct gallery_change former = {.kind = GALLERY_DELETE_ENCOUNTER,
 					.gallery = change->gallery,
@@ -287,11 +290,11 @@ static int apply_supersede(struct gallery_store *store, struct db_txn *txn,
 	struct gallery_outcome left;
 	int error = 0;
 
-	outcome->encounters = 0;
-	for (uint16_t i = 0; !error && i + 1 < subject->n;) {
+	for (uint16_t i = 0; !error && i < subject->n && outcome->encounters < max;) {
 		const struct stored_encounter *old = &subject->encounters[i];
 
-		if (memcmp(old->type, old[subject->n - 1 - i].type, sizeof(old->type)) != 0) {
+		if (strncmp(old->type, change->encounter.type, sizeof(old->type)) != 0 ||
+		    !strncmp(old->id, outcome->encounter, sizeof(old->id))) {
 			i++;
 			continue;
 		}
@@ -300,6 +303,25 @@ static int apply_supersede(struct gallery_store *store, struct db_txn *txn,
 		outcome->encounters++;
 	}
 	return error;
+}
+
+static int apply_put(struct gallery_store *store, struct db_txn *txn, struct gallery_record *record,
+		     struct subject *subject, const struct gallery_change *change,
+		     struct gallery_outcome *outcome)
+{
+	int error = 0;
+
+	if (!change->supersede || subject->is_held)
+		return encounter_put(store, txn, record, subject, change, outcome);
+	*outcome = (struct gallery_outcome){0};
+	/* A subject may have become full before its purpose began to supersede. */
+	if (subject->n == GALLERY_MAX_ENCOUNTERS && !encounter_find(subject, change->encounter.id))
+		error = apply_supersede(store, txn, record, subject, change, 1, outcome);
+	if (!error)
+		error = encounter_put(store, txn, record, subject, change, outcome);
+	return error ? error
+		     : apply_supersede(store, txn, record, subject, change, GALLERY_MAX_ENCOUNTERS,
+				       outcome);
 }
 
 /* Whose change it is: found by the id here, by the pseudonym where another store tells. */
@@ -372,7 +394,7 @@ static int change_subject(struct gallery_store *store, struct db_txn *txn,
 	follow_numbers(&record, change, true);
 	staged_settle(&record, &subject);
 	if (change->kind == GALLERY_PUT)
-		error = encounter_put(store, txn, &record, &subject, change, outcome);
+		error = apply_put(store, txn, &record, &subject, change, outcome);
 	else if (change->kind == GALLERY_REVISE)
 		error = encounter_revise(store, txn, &record, &subject, change);
 	else if (change->kind == GALLERY_REPLACE)
@@ -387,8 +409,6 @@ static int change_subject(struct gallery_store *store, struct db_txn *txn,
 		error = change_holds(store, txn, &record, &subject, change, outcome);
 	else
 		error = remove_from_subject(store, txn, &record, &subject, change, outcome);
-	if (!error && change->supersede && !subject.is_held)
-		error = apply_supersede(store, txn, &record, &subject, change, outcome);
 	follow_numbers(&record, change, false);
 	if (!error)
 		catalog_write(txn, &record);

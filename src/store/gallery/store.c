@@ -6,6 +6,7 @@
 #include "expiry.h"
 #include "handle.h"
 #include "heads.h"
+#include "labels.h"
 #include "record.h"
 #include "reencode.h"
 #include "rotation.h"
@@ -200,6 +201,7 @@ void gallery_store_close(struct gallery_store *store)
 		return;
 	heads_forget(store, true);
 	rotations_free(store);
+	gallery_labels_free(store);
 	pthread_mutex_destroy(&store->lock);
 	free(store);
 }

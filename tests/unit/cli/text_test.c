@@ -100,10 +100,20 @@ static void test_request_ids(void **state)
 	assert_string_not_equal(first, other);
 }
 
+static void test_odd_ids_can_be_typed(void **state)
+{
+	char text[TEXT_ID_LEN];
+
+	(void)state;
+	assert_string_equal(text_id("陳 1", text), "陳 1");
+	assert_string_equal(text_id("O'1\r", text), "$'O\\x271\\x0d'");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_times),
+		cmocka_unit_test(test_odd_ids_can_be_typed),
 		cmocka_unit_test(test_nearest),
 		cmocka_unit_test(test_nothing_drives_the_terminal),
 		cmocka_unit_test(test_request_ids),
