@@ -36,6 +36,27 @@ struct loader {
 	char *message;
 };
 
+static size_t yaml_line_at(const char *text, size_t offset)
+{
+	size_t line = 1;
+
+	for (size_t i = 0; i < offset && text[i]; i++)
+		line += text[i] == '\n';
+	return line;
+}
+
+/* It makes key and value one text, and the error appears in another line. */
+static void yaml_mention_no_break_space(const char *text, char message[YAML_MESSAGE_LEN])
+{
+	const char *found = strstr(text, ":\u00a0");
+	const size_t len = strlen(message);
+
+	if (found && !strstr(message, "no-break"))
+		snprintf(message + len, YAML_MESSAGE_LEN - len,
+			 "; line %zu has a no-break space behind its colon",
+			 yaml_line_at(text, (size_t)(found - text)));
+}
+
 /* "file:line: " and the reason; a long path is cut so that the reason has room. */
 __attribute__((format(printf, 4, 0))) static int fail_va(const struct yaml_tree *tree, size_t line,
 							 char message[YAML_MESSAGE_LEN],
@@ -44,6 +65,7 @@ __attribute__((format(printf, 4, 0))) static int fail_va(const struct yaml_tree 
 	int n = snprintf(message, YAML_MESSAGE_LEN, "%.256s:%zu: ", tree->path, line);
 
 	vsnprintf(message + n, YAML_MESSAGE_LEN - (size_t)n, format, args);
+	yaml_mention_no_break_space(tree->text, message);
 	return BM_ECONF;
 }
 
@@ -91,13 +113,11 @@ static const char *yaml_explain_line(const char *text, size_t line)
 static int yaml_fail_encoding(const struct loader *l)
 {
 	const char *text = l->tree->text;
-	size_t line = 1;
+	const size_t line = yaml_line_at(text, l->parser.problem_offset);
 
 	if (!strncmp(text, "\xff\xfe", 2) || !strncmp(text, "\xfe\xff", 2))
 		return fail_at(l, 1,
 			       "the file is in UTF-16 (\"Unicode\" in Notepad); save it as UTF-8");
-	for (size_t i = 0; i < l->parser.problem_offset && text[i]; i++)
-		line += text[i] == '\n';
 	return fail_at(l, line, "%s; save the file as plain text in UTF-8", l->parser.problem);
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/conf/table.h"
 #include "base/file.h"
+#include "base/names.h"
 
 #define MAX_SECRET 1024
 
@@ -15,6 +16,8 @@ static int mosip_options_check(const struct conf_table *table)
 	if (o->datashare.login && !o->datashare.secret)
 		return conf_refuse(table, "datashare", "login",
 				   "datashare.login needs datashare.secret");
+	if (!name_is_of_gallery(o->data.gallery))
+		return conf_refuse(table, "data", "gallery", "data.gallery: " NAME_OF_GALLERY_RULE);
 	return 0;
 }
 

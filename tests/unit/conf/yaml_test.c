@@ -134,6 +134,7 @@ static const struct {
 	CASE(1, "code fence", "```yaml\na: 1\n"),
 	CASE(2, "no-break", "a:\n\u00a0\u00a0b: 1\n"),
 	CASE(2, "no-break", "a: x\n \u00a0b: 1\n"),
+	CASE(3, "line 2 has a no-break", "a:\n  b:\u00a01\n  c: 2\n"),
 	CASE(1, "UTF-16", "\xff\xfex\0:\0"),
 	CASE(2, "in UTF-8", "a: 1\n# Z\xfcrich\n"),
 	CASE(2, "stands already in line 1", "\ufeffa: 1\na: 2\n"),
