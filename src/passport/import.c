@@ -182,7 +182,7 @@ static int import_read_anchors(struct importer *importer, const char *path)
 	return BM_ECONF;
 }
 
-static int import_run(struct importer *importer)
+static int import_take_all(struct importer *importer)
 {
 	const struct csca_import *import = importer->import;
 	int error = import->signer ? import_read_anchors(importer, import->signer) : 0;
@@ -210,7 +210,7 @@ int csca_import(const struct csca_import *import, struct csca_report *out,
 	*out = (struct csca_report){0};
 	*message = '\0';
 	if (!error)
-		error = import_run(&importer);
+		error = import_take_all(&importer);
 	reason = errno;
 	items_free(&importer.items);
 	sk_X509_pop_free(importer.anchors, X509_free);
