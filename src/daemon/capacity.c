@@ -8,6 +8,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
+#include <time.h>
 
 #include "base/clock.h"
 #include "base/processors.h"
@@ -79,6 +81,32 @@ static void capacity_draw(struct capacity_picture *picture)
 		capacity_paint(picture, &capacity_face[i]);
 }
 
+static int64_t capacity_read_clock(clockid_t clock)
+{
+	struct timespec now;
+
+	return clock_gettime(clock, &now) ? 0 : now.tv_sec * CLOCK_NS_PER_SEC + now.tv_nsec;
+}
+
+/*
+ * The processor time of this thread, of the worker's template, and of the pictures' processes,
+ * which are children of this one. Elapsed time would count the load of a daemon that runs beside
+ * the check.
+ */
+static int64_t capacity_used_ns(const struct faceworker *worker)
+{
+	int64_t ns = capacity_read_clock(CLOCK_THREAD_CPUTIME_ID);
+	struct rusage ended;
+	clockid_t template;
+
+	if (!clock_getcpuclockid(faceworker_template(worker), &template))
+		ns += capacity_read_clock(template);
+	if (!getrusage(RUSAGE_CHILDREN, &ended))
+		ns += (ended.ru_utime.tv_sec + ended.ru_stime.tv_sec) * CLOCK_NS_PER_SEC +
+		      (ended.ru_utime.tv_usec + ended.ru_stime.tv_usec) * CLOCK_NS_PER_US;
+	return ns;
+}
+
 double capacity_measure(struct faceworker *worker)
 {
 	struct capacity_picture *picture = malloc(sizeof(*picture));
@@ -89,14 +117,14 @@ double capacity_measure(struct faceworker *worker)
 		return 0;
 	capacity_draw(picture);
 	for (int i = 0; i < CAPACITY_RUNS && spent < CAPACITY_NS; i++) {
-		int64_t ns = clock_monotonic_ns();
+		int64_t ns = capacity_used_ns(worker);
 
-		/* Starting the next picture's process is part of the cost. */
+		/* faceworker_ready waits for the end of this picture's process. */
 		if (faceworker_run(worker, (uint8_t *)picture, sizeof(*picture),
 				   FACE_QUALITY | FACE_LIVENESS, CLOCK_FOREVER, &report) ||
 		    report.finding || faceworker_ready(worker))
 			break;
-		ns = clock_monotonic_ns() - ns;
+		ns = capacity_used_ns(worker) - ns;
 		spent += ns;
 		best = best && best < ns ? best : ns;
 	}

@@ -18,7 +18,7 @@ from PIL import Image
 import models_test
 from harness import BUILD, run, wait_for
 from messages import admin
-from served import ADMIN, PEOPLE, Client, picture
+from served import ADMIN, PEOPLE, Client, picture, read
 
 NETWORK = sys.argv.pop(1)
 CALLS = 20  # in each phase, at least
@@ -48,11 +48,20 @@ class LargeTest(models_test.StagedTest):
             phase, start = self.phase, time.monotonic()
             model = self.matches(subject, picture(data)).basis.model
             self.calls[phase, model].append(time.monotonic() - start)
+            # A staged model gets only the processor time that is left over, so lanes are busy half of the time.
+            self.ended.wait(time.monotonic() - start)
+
+    def used(self) -> tuple[float, int]:
+        """Milliseconds of processor time of the daemon and its pictures' processes, and the calls so far."""
+        ticks = read("/proc/%d/stat" % self.daemon.process.pid).split()[13:17]
+        return 1000 * sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK"), sum(map(len, list(self.calls.values())))
 
     def observe(self, phase: str, model: str) -> None:
         """Until the model has decided enough calls; a lane that fails ends the run."""
-        self.phase = phase
+        self.phase, before = phase, self.used()
         wait_for(lambda: [lane.result() for lane in self.lanes if lane.done()] or len(self.calls[phase, model]) >= CALLS, phase)
+        ms, calls = (now - then for now, then in zip(self.used(), before))
+        print("%s: %.1f ms of processor time a verification\n" % (phase, ms / calls))
 
     def move(self) -> None:
         first = "faceplugin/0.0.1"
