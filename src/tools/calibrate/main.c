@@ -302,8 +302,8 @@ static int calibrate_pack(const struct options *o, struct look_how how)
 	char message[PACK_MESSAGE_LEN] = "";
 	struct pack *pack;
 	/* The gate and groups are measured at the thresholds of a calibration. */
-	int error = (o->gate || o->groups ? pack_open : pack_open_draft)(o->args[0], false, &pack,
-									 message);
+	int error = o->gate || o->groups ? pack_open(o->args[0], false, &pack, message)
+					 : pack_open_draft(o->args[0], false, &pack, message);
 
 	if (error)
 		return complain(BM_EPACK, "%s", message);
