@@ -18,11 +18,12 @@ struct det_sheet {
 	struct scale fmr, fnmr;
 };
 
+/* A rate just beyond a power of ten, as one at its target is, opens no further decade. */
 void scale_widen(struct scale *scale, double rate)
 {
 	if (rate <= 0)
 		return;
-	scale->low = (int)fmin(scale->low, floor(log10(rate)));
+	scale->low = (int)fmin(scale->low, floor(log10(rate) + 0.01));
 	scale->high = (int)fmax(scale->high, fmin(ceil(log10(rate) - 0.1), 0));
 }
 
