@@ -118,6 +118,21 @@ class OsiaTest(Osia):
         self.assertEqual(csv.headers["Content-Type"].split(";")[0], "text/csv")
         self.assertEqual(csv.data.decode().splitlines(), ["personId,encounterId"] + [e["personId"] + ",e" for e in whole])
 
+    def test_mistakes_are_named(self):
+        self.assertEqual(self.ask("POST", "persons/=1/encounters/e", self.encounter(self.ada[0])).status, 200)
+        self.assertIn(b"\n'=1,e", self.ask("GET", "galleries/people", headers={"Accept": "text/csv"}).data)
+        early = self.encounter(self.ada[0])
+        early["biometricData"][0]["captureDate"] = "26-01-31T00:00:00Z"
+        for path, body, said in (
+                ("identify/people", {"filter": {"encounterType": "Arrival"}, "biometricData": self.face(self.ada[0])}, b"did you mean"),
+                ("persons/a%0D/encounters/e", self.encounter(self.ada[0]), b"carriage return"),
+                ("persons/a/encounters/e", early, b"captureDate"), ("identify/people", b'{"a": 1,\n}', b"line 2")):
+            answer = self.ask("POST", path, body)
+            self.assertEqual((answer.status, said in answer.data), (400, True), answer.data)
+        with open(self.path("osia.yaml"), encoding="utf-8") as file:
+            self.write("osia.yaml", file.read().replace("people", "People"))
+        self.assertIn("lower case", run(*self.gateway.args, "--check-config").stderr)
+
     def test_long_gallery(self):
         """More subjects than the service lists at once, read in parts."""
         template = common.Probe(template=self.lane.extract(self.ada[0]))

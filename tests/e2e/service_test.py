@@ -347,7 +347,7 @@ class ServiceTest(Served):
             done = run(*base, *command, *more, "--purpose=gate")
             self.assertEqual(done.returncode, status, (command, done.stdout, done.stderr))
         # Nobody's name drives the terminal of whoever looks at it: U+202E turns round what follows.
-        self.lane.enrol("ada\u202egpj.exe\u0085", picture(read(one)))
+        self.lane.enrol("eve", picture(read(one)), encounter_id="ada\u202egpj.exe\u0085")
         for flag, shown in ((), "ada?gpj.exe?"), (("--json",), "ada\\u202egpj.exe\\u0085"):
             done = run(*base, "identify", "people", two, *more, "--purpose=gate", *flag)
             self.assertIn(shown, done.stdout)

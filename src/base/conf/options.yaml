@@ -46,7 +46,8 @@ server:
       shipped: The revocation lists of those CAs. Without them, revocation is not checked.
       example: pki/crl.pem
       text: >-
-        Revocation lists of the client CAs, PEM. Read again on SIGHUP, and within seconds of a change of the file. Every
+        Revocation lists of the client CAs, PEM, or a single one in DER.
+        Read again on SIGHUP, and within seconds of a change of the file. Every
         one of the CAs, root and intermediate, needs a list in it; see REVOCATION in biomatchd(8). Without this option,
         revocation is not checked.
     threads:

@@ -115,7 +115,7 @@ static enum date_order date_proven_order(const struct date_parts *d)
 
 enum date_order date_order_of(const char *text)
 {
-	struct date_parts d;
+	struct date_parts d = {0};
 
 	if (!date_split(text, &d) || !d.digits[0] || !d.digits[1] || d.digits[2] != 4)
 		return DATE_UNKNOWN;
@@ -201,7 +201,7 @@ static bool date_read_zone(const char *p, long *offset_s)
 
 enum date_fault date_parse(const char *text, enum date_order order, int64_t *seconds)
 {
-	struct date_parts d;
+	struct date_parts d = {0};
 	enum date_fault fault;
 	struct tm tm;
 	long offset_s;

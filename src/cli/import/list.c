@@ -118,8 +118,7 @@ static void list_read_date(const struct roster *list, const char *text, struct i
 		[DATE_MALFORMED] = "is not a date; write it as in 2026-01-31",
 		[DATE_SHORT_YEAR] = "has no year of four digits; write it as in 2026-01-31",
 		[DATE_NO_SUCH_DAY] = "is not a day of the calendar since 1900",
-		[DATE_AMBIGUOUS] = "may have the day or the month first; give --dates=dmy or "
-				   "--dates=mdy, or write it as in 2026-01-31",
+		[DATE_AMBIGUOUS] = "may have the day or the month first; give --dates=dmy or mdy",
 	};
 	const enum date_fault fault = date_parse(text, list->order, &item->captured_s);
 

@@ -15,6 +15,7 @@
 #include "store.h"
 
 #include "store/gallery/handle.h"
+#include "store/gallery/labels.h"
 #include "store/gallery/rotation.h"
 #include "store/gallery/subjects.h"
 
@@ -432,6 +433,27 @@ static uint64_t walk_on(struct test_store *s, struct oracle *o, uint64_t row, in
 	return n == max ? row : UINT64_MAX;
 }
 
+/* Whether its rows are in the tail or in segments, every site is known once. */
+static void check_labels(struct test_store *s, const struct oracle *o)
+{
+	const char *sites[GALLERY_MAX_LABELS];
+	struct gallery_snapshot *snapshot;
+	struct gallery_info info;
+	size_t n;
+
+	assert_int_equal(gallery_snapshot_open(s->store, &snapshot), 0);
+	assert_int_equal(gallery_find(snapshot, "g", &info), 0);
+	assert_int_equal(gallery_labels(snapshot, &info, GALLERY_LABEL_SITE, sites, &n), 0);
+	for (size_t i = 0; i < o->n; i++) {
+		size_t found = 0;
+
+		for (size_t j = 0; j < n; j++)
+			found += !strcmp(sites[j], o->entries[i].site);
+		assert_int_equal(found, 1);
+	}
+	gallery_snapshot_close(snapshot);
+}
+
 /* In steps, between which upkeep moves rows: nobody is left out. */
 static void random_walk(struct test_store *s, struct oracle *o, uint64_t *state)
 {
@@ -466,6 +488,7 @@ static void random_step(struct test_store *s, struct oracle *o, uint64_t *state)
 			test_store_open(s, 64 << 20);
 		}
 		test_maintain(s);
+		check_labels(s, o);
 		break;
 	default:
 		random_put(s, o, state);
