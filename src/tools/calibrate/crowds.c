@@ -6,8 +6,7 @@
  * are, and the weight of each.
  *
  * Everybody who is in one of the groups is learnt from, by one picture. A share is 0 where most
- * others are, and 1 from the group's median on; both are measured on people who are left out in
- * turn, which needs no second regression (Allen 1974).
+ * others are, and 1 for the group's innermost fifth. Both ends, and the margin, are measured on people who are left out in turn, which needs no second regression (Allen 1974).
  */
 #include <cblas.h>
 #include <math.h>
@@ -21,20 +20,20 @@
 #define CROWDS_RIDGE   0.1
 /* Of all weight in the regression a group has this at least, however few its people are. */
 #define CROWDS_WEIGHT 0.3
-/* More of them fit the people who are learnt from, and take more off others' mates. */
-#define CROWDS_AXES 12
-/* The share of others who are outside, and of the group that is in the middle. */
-#define CROWDS_OUTSIDE 0.8
-#define CROWDS_MIDDLE  0.5
+#define CROWDS_AXES 32
 /*
- * The rate at which the margin is measured; fewer people do not show it. Half of a group is short
- * of the middle, so the margin is more than the whole difference.
+ * The share of others who are outside, and of the group that is short of the middle. Poor pictures
+ * reach less far into a crowd, so a long ramp spares the mates whose scores are lowest.
  */
+#define CROWDS_OUTSIDE 0.8
+#define CROWDS_MIDDLE  0.8
+/* The rate at which the margin is measured; fewer people do not show it. */
 #define CROWDS_FMR    1e-3
 #define CROWDS_PEOPLE 64
-#define CROWDS_PART   1.5
-/* Less than this is not worth an axis. */
-#define CROWDS_MARGIN 0.03
+/* Times that rate which a group may reach. Stricter rates exceed their targets by more. */
+#define CROWDS_EXCESS 1.75
+/* More would turn away too many of the group. */
+#define CROWDS_MAX_MARGIN 0.2
 
 /* LAPACK: the inverse of a positive definite matrix, and a symmetric one's eigenvectors, in place.
  */
@@ -49,9 +48,11 @@ struct crowds {
 	uint32_t *labels; /* of the people who are learnt from */
 	double *rows;     /* their templates */
 	int n, dim;
+	float threshold; /* of CROWDS_FMR */
 	/* For one group after the other. */
 	double *kernel, *target, *weights, *left_out;
 	size_t members;
+	double outside, middle; /* the ends of the ramp */
 	/* What is learnt: the linear part, and the axes with their values, the largest last. */
 	double *line, *form, *values, constant;
 };
@@ -100,31 +101,47 @@ static int crowds_choose(struct crowds *c, const struct pictures *pictures,
 	return 0;
 }
 
-/* How much more than is promised strangers of the group score; 0 for too few people. */
-static int crowds_margin(const struct crowds *c, const struct group *group, double *out)
+/* Of a person whom the regression has not seen. */
+static double crowds_share(const struct crowds *c, int person)
 {
-	const size_t room = c->members * c->members / 2;
-	double *scores = malloc((room + 1) * sizeof(*scores)), smallest;
-	float promised;
-	size_t n = 0;
+	return fmin(fmax((c->left_out[person] - c->outside) / (c->middle - c->outside), 0), 1);
+}
 
-	*out = 0;
-	if (!scores)
-		return BM_ENOMEM;
+/* How often strangers of the group match. A margin other than 0 needs the ramp. */
+static struct accuracy_rate crowds_rate(const struct crowds *c, double margin)
+{
+	double pairs = 0, matches = 0;
+
 	for (int a = 0; a < c->n; a++) {
-		for (int b = 0; b < a && group->has[c->labels[a]]; b++) {
-			if (group->has[c->labels[b]])
-				scores[n++] = cblas_ddot(c->dim, c->rows + (size_t)a * c->dim, 1,
-							 c->rows + (size_t)b * c->dim, 1);
+		for (int b = 0; b < a && c->target[a] > 0; b++) {
+			double score;
+
+			if (c->target[b] <= 0)
+				continue;
+			score = cblas_ddot(c->dim, c->rows + (size_t)a * c->dim, 1, c->rows + (size_t)b * c->dim, 1);
+			if (margin > 0)
+				score -= margin * crowds_share(c, a) * crowds_share(c, b);
+			matches += score >= (double)c->threshold;
+			pairs++;
 		}
 	}
-	qsort(scores, n, sizeof(*scores), crowds_by_size);
-	if (c->members >= CROWDS_PEOPLE &&
-	    !pack_threshold(c->pack, CROWDS_FMR, &promised, &smallest))
-		*out = CROWDS_PART *
-		       (scores[(size_t)((1 - CROWDS_FMR) * (double)n)] - (double)promised);
-	free(scores);
-	return 0;
+	return accuracy_share(matches, pairs);
+}
+
+/* The least margin that holds the upper end of the rate's interval: few people get a safer one. */
+static double crowds_margin(const struct crowds *c)
+{
+	double low = 0, high = CROWDS_MAX_MARGIN;
+
+	while (high - low > 0.001) {
+		const double margin = (low + high) / 2;
+
+		if (crowds_rate(c, margin).high > CROWDS_EXCESS * CROWDS_FMR)
+			low = margin;
+		else
+			high = margin;
+	}
+	return high;
 }
 
 /* Who is in the group, and the weight of each person. */
@@ -231,7 +248,7 @@ static double crowds_rest(const struct crowds *c)
 }
 
 /* The lowest and the highest of the ramp, on people left out. */
-static int crowds_ramp(const struct crowds *c, double *outside, double *middle)
+static int crowds_ramp(struct crowds *c)
 {
 	double *sorted = malloc(((size_t)c->n + 1) * sizeof(*sorted));
 
@@ -245,70 +262,80 @@ static int crowds_ramp(const struct crowds *c, double *outside, double *middle)
 				sorted[n++] = c->left_out[i];
 		}
 		qsort(sorted, n, sizeof(*sorted), crowds_by_size);
-		*(inside ? middle : outside) =
+		*(inside ? &c->middle : &c->outside) =
 			sorted[(size_t)((inside ? CROWDS_MIDDLE : CROWDS_OUTSIDE) * (double)n)];
 	}
 	free(sorted);
-	return *outside < *middle ? 0 : BM_EINVAL;
+	return c->outside < c->middle ? 0 : BM_EINVAL;
 }
 
 static int crowds_print(struct crowds *c, const char *source, double margin, FILE *to)
 {
 	float weights[2 * (CROWDS_AXES + 1) + 1] = {0}, *axes;
-	double outside, middle, length = cblas_dnrm2(c->dim, c->line, 1);
-	int error = crowds_ramp(c, &outside, &middle);
+	const double length = cblas_dnrm2(c->dim, c->line, 1), ramp = c->middle - c->outside;
+	const size_t n = 1 + (size_t)(c->dim < CROWDS_AXES ? c->dim : CROWDS_AXES);
+	int error;
 
-	if (error)
-		return error;
-	axes = malloc((CROWDS_AXES + 1) * (size_t)c->dim * sizeof(*axes));
+	axes = malloc(n * (size_t)c->dim * sizeof(*axes));
 	if (!axes)
 		return BM_ENOMEM;
-	for (size_t i = 0; i <= CROWDS_AXES; i++) {
+	for (size_t i = 0; i < n; i++) {
 		const size_t at = i ? crowds_next_axis(c) : 0;
 		const double *from = i ? c->form + at * (size_t)c->dim : c->line;
 
 		weights[1 + 2 * i + (i > 0)] =
-			(float)((i ? c->values[at] : length) / (middle - outside));
+			(float)((i ? c->values[at] : length) / ramp);
 		for (int d = 0; d < c->dim; d++)
 			axes[i * (size_t)c->dim + (size_t)d] = (float)(from[d] / (i ? 1 : length));
 		if (i)
 			c->values[at] = NAN;
 	}
-	weights[0] = (float)((c->constant + crowds_rest(c) - outside) / (middle - outside));
+	weights[0] = (float)((c->constant + crowds_rest(c) - c->outside) / ramp);
 	fprintf(to, "  - source: %s\n    margin: %.3f\n", source, margin);
 	error = manifest_print_floats(to, 4, "weights", weights,
-				      sizeof(weights) / sizeof(weights[0]));
+				      2 * n + 1);
 	if (!error)
-		error = manifest_print_vectors(to, 4, "axes", axes, CROWDS_AXES + 1,
+		error = manifest_print_vectors(to, 4, "axes", axes, n,
 					       (size_t)c->dim);
 	free(axes);
 	return error;
 }
 
+static int crowds_learn_group(struct crowds *c, const struct group *group, const char *source, FILE *to, size_t *learnt)
+{
+	double margin;
+	int error;
+
+	crowds_aim(c, group);
+	if (c->members < CROWDS_PEOPLE || crowds_rate(c, 0).rate <= CROWDS_EXCESS * CROWDS_FMR) {
+		printf("%s: %zu people, margin 0.000: %s\n", group->name, c->members, c->members < CROWDS_PEOPLE ? "too few people" : "not needed");
+		return 0;
+	}
+	if (c->members == (size_t)c->n)
+		return complain(BM_EINVAL, "everybody is in %s; add people of other groups", group->name);
+	if (++*learnt > PACK_MAX_CROWDS)
+		return complain(BM_EINVAL, "more than %d groups need a margin; join some of them", PACK_MAX_CROWDS);
+	error = crowds_invert(c) ?: crowds_solve(c) ?: crowds_ramp(c);
+	if (error == BM_EINVAL)
+		complain(error, "the templates do not tell %s from others", group->name);
+	if (error)
+		return error;
+	margin = crowds_margin(c);
+	printf("%s: %zu people, margin %.3f\n", group->name, c->members, margin);
+	printf("  strangers match %.1f times as often as promised at %.0e, and %.1f times with it\n", crowds_rate(c, 0).rate / CROWDS_FMR, CROWDS_FMR, crowds_rate(c, margin).rate / CROWDS_FMR);
+	return crowds_print(c, source, margin, to);
+}
+
 static int crowds_learn(struct crowds *c, const char *source, FILE *to)
 {
+	size_t learnt = 0;
+	double smallest;
 	int error = 0;
 
-	for (size_t i = 0; !error && i < c->groups->n; i++) {
-		const struct group *group = &c->groups->list[i];
-		double margin;
-
-		crowds_aim(c, group);
-		error = crowds_margin(c, group, &margin);
-		printf("%s: %zu people, margin %.3f%s\n", group->name, c->members, margin,
-		       c->members < CROWDS_PEOPLE ? ": too few people"
-		       : margin < CROWDS_MARGIN   ? ": not needed"
-						  : "");
-		if (error || margin < CROWDS_MARGIN)
-			continue;
-		error = crowds_invert(c);
-		if (!error)
-			error = crowds_solve(c);
-		if (!error)
-			error = crowds_print(c, source, margin, to);
-		if (error == BM_EINVAL)
-			complain(error, "the templates do not tell %s from others", group->name);
-	}
+	if (pack_threshold(c->pack, CROWDS_FMR, &c->threshold, &smallest))
+		return complain(BM_EINVAL, "the calibration ends at an FMR of %g, and crowds need %g; calibrate with more people", smallest, CROWDS_FMR);
+	for (size_t i = 0; !error && i < c->groups->n; i++)
+		error = crowds_learn_group(c, &c->groups->list[i], source, to, &learnt);
 	return error;
 }
 
