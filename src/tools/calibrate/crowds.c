@@ -6,7 +6,8 @@
  * are, and the weight of each.
  *
  * Everybody who is in one of the groups is learnt from, by one picture. A share is 0 where most
- * others are, and 1 for the group's innermost fifth. Both ends, and the margin, are measured on people who are left out in turn, which needs no second regression (Allen 1974).
+ * others are, and 1 for the group's innermost fifth. Both ends, and the margin, are measured on
+ * people who are left out in turn, which needs no second regression (Allen 1974).
  */
 #include <cblas.h>
 #include <math.h>
@@ -20,7 +21,7 @@
 #define CROWDS_RIDGE   0.1
 /* Of all weight in the regression a group has this at least, however few its people are. */
 #define CROWDS_WEIGHT 0.3
-#define CROWDS_AXES 32
+#define CROWDS_AXES   32
 /*
  * The share of others who are outside, and of the group that is short of the middle. Poor pictures
  * reach less far into a crowd, so a long ramp spares the mates whose scores are lowest.
@@ -118,7 +119,8 @@ static struct accuracy_rate crowds_rate(const struct crowds *c, double margin)
 
 			if (c->target[b] <= 0)
 				continue;
-			score = cblas_ddot(c->dim, c->rows + (size_t)a * c->dim, 1, c->rows + (size_t)b * c->dim, 1);
+			score = cblas_ddot(c->dim, c->rows + (size_t)a * c->dim, 1,
+					   c->rows + (size_t)b * c->dim, 1);
 			if (margin > 0)
 				score -= margin * crowds_share(c, a) * crowds_share(c, b);
 			matches += score >= (double)c->threshold;
@@ -283,8 +285,7 @@ static int crowds_print(struct crowds *c, const char *source, double margin, FIL
 		const size_t at = i ? crowds_next_axis(c) : 0;
 		const double *from = i ? c->form + at * (size_t)c->dim : c->line;
 
-		weights[1 + 2 * i + (i > 0)] =
-			(float)((i ? c->values[at] : length) / ramp);
+		weights[1 + 2 * i + (i > 0)] = (float)((i ? c->values[at] : length) / ramp);
 		for (int d = 0; d < c->dim; d++)
 			axes[i * (size_t)c->dim + (size_t)d] = (float)(from[d] / (i ? 1 : length));
 		if (i)
@@ -292,29 +293,31 @@ static int crowds_print(struct crowds *c, const char *source, double margin, FIL
 	}
 	weights[0] = (float)((c->constant + crowds_rest(c) - c->outside) / ramp);
 	fprintf(to, "  - source: %s\n    margin: %.3f\n", source, margin);
-	error = manifest_print_floats(to, 4, "weights", weights,
-				      2 * n + 1);
+	error = manifest_print_floats(to, 4, "weights", weights, 2 * n + 1);
 	if (!error)
-		error = manifest_print_vectors(to, 4, "axes", axes, n,
-					       (size_t)c->dim);
+		error = manifest_print_vectors(to, 4, "axes", axes, n, (size_t)c->dim);
 	free(axes);
 	return error;
 }
 
-static int crowds_learn_group(struct crowds *c, const struct group *group, const char *source, FILE *to, size_t *learnt)
+static int crowds_learn_group(struct crowds *c, const struct group *group, const char *source,
+			      FILE *to, size_t *learnt)
 {
 	double margin;
 	int error;
 
 	crowds_aim(c, group);
 	if (c->members < CROWDS_PEOPLE || crowds_rate(c, 0).rate <= CROWDS_EXCESS * CROWDS_FMR) {
-		printf("%s: %zu people, margin 0.000: %s\n", group->name, c->members, c->members < CROWDS_PEOPLE ? "too few people" : "not needed");
+		printf("%s: %zu people, margin 0.000: %s\n", group->name, c->members,
+		       c->members < CROWDS_PEOPLE ? "too few people" : "not needed");
 		return 0;
 	}
 	if (c->members == (size_t)c->n)
-		return complain(BM_EINVAL, "everybody is in %s; add people of other groups", group->name);
+		return complain(BM_EINVAL, "everybody is in %s; add people of other groups",
+				group->name);
 	if (++*learnt > PACK_MAX_CROWDS)
-		return complain(BM_EINVAL, "more than %d groups need a margin; join some of them", PACK_MAX_CROWDS);
+		return complain(BM_EINVAL, "more than %d groups need a margin; join some of them",
+				PACK_MAX_CROWDS);
 	error = crowds_invert(c) ?: crowds_solve(c) ?: crowds_ramp(c);
 	if (error == BM_EINVAL)
 		complain(error, "the templates do not tell %s from others", group->name);
@@ -322,7 +325,10 @@ static int crowds_learn_group(struct crowds *c, const struct group *group, const
 		return error;
 	margin = crowds_margin(c);
 	printf("%s: %zu people, margin %.3f\n", group->name, c->members, margin);
-	printf("  strangers match %.1f times as often as promised at %.0e, and %.1f times with it\n", crowds_rate(c, 0).rate / CROWDS_FMR, CROWDS_FMR, crowds_rate(c, margin).rate / CROWDS_FMR);
+	printf("  strangers match %.1f times as often as promised at %.0e, and %.1f times with "
+	       "it\n",
+	       crowds_rate(c, 0).rate / CROWDS_FMR, CROWDS_FMR,
+	       crowds_rate(c, margin).rate / CROWDS_FMR);
 	return crowds_print(c, source, margin, to);
 }
 
@@ -333,7 +339,10 @@ static int crowds_learn(struct crowds *c, const char *source, FILE *to)
 	int error = 0;
 
 	if (pack_threshold(c->pack, CROWDS_FMR, &c->threshold, &smallest))
-		return complain(BM_EINVAL, "the calibration ends at an FMR of %g, and crowds need %g; calibrate with more people", smallest, CROWDS_FMR);
+		return complain(BM_EINVAL,
+				"the calibration ends at an FMR of %g, and crowds need %g; "
+				"calibrate with more people",
+				smallest, CROWDS_FMR);
 	for (size_t i = 0; !error && i < c->groups->n; i++)
 		error = crowds_learn_group(c, &c->groups->list[i], source, to, &learnt);
 	return error;
