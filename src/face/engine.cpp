@@ -30,6 +30,7 @@ struct face_engine {
 	const struct pack *pack;
 	struct nn_room *room;
 	struct network *detector, *landmarks, *embedding, *liveness; /* NULL: not in the pack */
+	struct network *overprints; /* the embedding network again, read at another map */
 };
 
 namespace
@@ -39,6 +40,8 @@ namespace
  * of Labeled Faces in the Wild.
  */
 constexpr double BOX_X = 56.1, BOX_Y = 63.1, BOX_SIDE = 113;
+/* The tip of the nose on that template. */
+constexpr double NOSE_X = 56, NOSE_Y = 72;
 /* A larger view is used where the eyes are closer than this, pixels. */
 constexpr float NEAR_EYES = 70;
 
@@ -271,54 +274,108 @@ sight find_faces(struct face_engine *engine, const std::vector<view> &sizes,
 	return found;
 }
 
-/* Features stay in the report where they are wanted. */
-void recognise(const struct pack_recognisability &gate, const network_output &map, unsigned wanted,
-	       struct face_report *report)
+/* A measure of a map, 0 without weights. Its features stay in the report, if there is one. */
+float measure_map(const network_output &map, const float *weights, size_t n_features,
+		  struct face_report *report)
 {
 	float features[PACK_MAX_FEATURES];
 	size_t n = 2 * map.channels;
 
-	CV_Assert(n && n <= PACK_MAX_FEATURES && (!gate.weights || n == gate.n_features));
+	CV_Assert(n && n <= PACK_MAX_FEATURES && (!weights || n == n_features));
 	recognise_describe(map.data, map.channels, map.len / map.channels, features);
-	if (gate.weights)
-		report->recognisability = recognise_measure(&gate, features);
-	if (wanted & FACE_FEATURES) {
+	if (report) {
 		report->n_features = static_cast<uint32_t>(n);
 		std::copy(features, features + n, report->features);
 	}
+	return weights ? recognise_measure(weights, features, n) : 0;
+}
+
+/* The unit template of what a transform aligns. Returns the model's inner map, where it has one. */
+network_output embed_view(struct network *network, const struct pack_model &model,
+			  const cv::Mat &picture, const cv::Matx23d &by, size_t dim,
+			  float *embedding)
+{
+	/* A network with another side sees the same part; pixel centres stay pixel centres. */
+	const double zoom = static_cast<double>(model.width) / ALIGN_SIDE, shift = (zoom - 1) / 2;
+	std::vector<const char *> names = {nullptr};
+
+	if (model.inner)
+		names.push_back(model.inner);
+	std::vector<network_output> out =
+		run(network, model, picture, by * zoom + cv::Matx23d(0, 0, shift, 0, 0, shift),
+		    cv::BORDER_CONSTANT, names);
+	CV_Assert(out[0].len == dim);
+	std::copy(out[0].data, out[0].data + dim, embedding);
+	/* Only a broken model gives a vector without a direction. */
+	CV_Assert(!score_normalise(embedding, dim));
+	return out.back();
+}
+
+/* The gate judges the face as it is aligned. */
+void embed_first(struct face_engine *engine, const cv::Mat &picture, const cv::Matx23d &by,
+		 unsigned wanted, struct face_report *report)
+{
+	const struct pack *pack = engine->pack;
+	const struct pack_recognisability &gate = pack->recognisability;
+	network_output map = embed_view(engine->embedding, pack->embedding, picture, by, pack->dim,
+					report->embedding);
+
+	report->recognisability = 1;
+	if (!gate.layer)
+		return;
+	float measure = measure_map(map, gate.weights, gate.n_features,
+				    wanted & FACE_FEATURES ? report : nullptr);
+	if (!gate.weights)
+		return;
+	report->recognisability =
+		std::min(measure, pack_limit_recognisability(pack, report->embedding));
+	/* Before overprints lower it: a purpose's least quality refuses nobody on a suspicion. */
+	if (report->measured & FACE_QUALITY)
+		report->quality.value[QUALITY_RECOGNISABILITY] =
+			static_cast<uint8_t>(std::lround(QUALITY_MAX * report->recognisability));
+}
+
+cv::Matx23d mirror_transform(const struct pack_mirror &mirror, const cv::Matx23d &by)
+{
+	const auto zoom = static_cast<double>(mirror.zoom), up = static_cast<double>(mirror.up);
+
+	return cv::Matx22d(-zoom, 0, 0, zoom) * by +
+	       cv::Matx23d(0, 0, ALIGN_SIDE - 1 - NOSE_X * (1 - zoom), 0, 0,
+			   NOSE_Y * (1 - zoom) - up);
+}
+
+/* Adds the second view to the template, and looks for overprints in it. */
+void embed_mirrored(struct face_engine *engine, const cv::Mat &picture, const cv::Matx23d &by,
+		    unsigned wanted, struct face_report *report)
+{
+	const struct pack *pack = engine->pack;
+	const struct pack_overprints &prints = pack->overprints;
+	float second[PACK_MAX_DIM];
+	network_output map = embed_view(prints.layer ? engine->overprints : engine->embedding,
+					prints.layer ? prints.model : pack->embedding, picture,
+					mirror_transform(pack->mirror, by), pack->dim, second);
+
+	for (size_t i = 0; i < pack->dim; i++)
+		report->embedding[i] += second[i];
+	CV_Assert(!score_normalise(report->embedding, pack->dim));
+	if (!prints.layer)
+		return;
+	float suspicion = measure_map(map, prints.weights, prints.n_features,
+				      wanted & FACE_OVERPRINTS ? report : nullptr);
+	report->recognisability =
+		std::min(report->recognisability, pack_limit_by_suspicion(pack, suspicion));
 }
 
 int embed(struct face_engine *engine, const sight &in, unsigned wanted, struct face_report *report)
 {
-	const struct pack_model &model = engine->pack->embedding;
 	int64_t start = clock_monotonic_ns();
 	double by[2][3];
 
 	if (align_find_transform(in.faces[0].landmarks, by))
 		return BM_EFACESMALL;
-	/* A network with another side sees the same part; pixel centres stay pixel centres. */
-	const double zoom = static_cast<double>(model.width) / ALIGN_SIDE;
-	for (auto &row : by) {
-		for (double &value : row)
-			value *= zoom;
-		row[2] += (zoom - 1) / 2;
-	}
-	std::vector<const char *> names = {nullptr};
-	if (model.inner)
-		names.push_back(model.inner);
-	std::vector<network_output> out = run(engine->embedding, model, in.at.picture,
-					      cv::Matx23d(&by[0][0]), cv::BORDER_CONSTANT, names);
-	CV_Assert(out[0].len == engine->pack->dim);
-
-	std::memcpy(report->embedding, out[0].data, engine->pack->dim * sizeof(float));
-	report->recognisability = 1;
-	if (model.inner)
-		recognise(engine->pack->recognisability, out[1], wanted, report);
-	/* Only a broken model gives a vector without a direction. */
-	CV_Assert(!score_normalise(report->embedding, engine->pack->dim));
-	report->recognisability =
-		std::min(report->recognisability,
-			 pack_limit_recognisability(engine->pack, report->embedding));
+	embed_first(engine, in.at.picture, cv::Matx23d(&by[0][0]), wanted, report);
+	if (engine->pack->mirror.zoom > 0)
+		embed_mirrored(engine, in.at.picture, cv::Matx23d(&by[0][0]), wanted, report);
 	report->embed_us = microseconds_since(start);
 	return 0;
 }
@@ -347,7 +404,7 @@ bool is_copy(const struct pack *pack, const struct face_report &a, const struct 
 bool has_rival(struct face_engine *engine, const sight &in, unsigned wanted,
 	       const struct face_report &report)
 {
-	struct face_report first, other;
+	struct face_report first = {}, other = {};
 	bool has_first = false;
 
 	for (uint32_t i = 1; i < report.n_faces; i++) {
@@ -445,10 +502,6 @@ void look(struct face_engine *engine, const struct picture &picture, unsigned wa
 	report->measured |= wanted & FACE_FEATURES;
 	if (!report->finding)
 		report->finding = embed(engine, found, wanted, report);
-	if (!report->finding && report->measured & FACE_QUALITY &&
-	    engine->pack->recognisability.weights)
-		report->quality.value[QUALITY_RECOGNISABILITY] =
-			static_cast<uint8_t>(std::lround(QUALITY_MAX * report->recognisability));
 }
 
 /*
@@ -482,6 +535,7 @@ int open_networks(struct face_engine *engine, enum face_precision precision, int
 		{&pack->detector, &engine->detector},
 		{&pack->landmarks, &engine->landmarks},
 		{&pack->embedding, &engine->embedding},
+		{&pack->overprints.model, &engine->overprints},
 		{&pack->liveness, &engine->liveness},
 	};
 	const struct nn_share share = {weights, pack->embedding.sha256};
@@ -491,7 +545,8 @@ int open_networks(struct face_engine *engine, enum face_precision precision, int
 				  engine->room, nullptr};
 	for (const auto &one : all) {
 		/* Boxes and points would move by enough to be seen in the template. */
-		how.bf16 = precision == FACE_AUTO && one.model == &pack->embedding;
+		how.bf16 = precision == FACE_AUTO &&
+			   (one.model == &pack->embedding || one.model == &pack->overprints.model);
 		how.share = weights >= 0 && one.model == &pack->embedding ? &share : nullptr;
 		if (!error && one.model->file)
 			error = network_open(one.model, &how, one.network);
@@ -541,6 +596,7 @@ void face_engine_close(struct face_engine *engine)
 	network_close(engine->detector);
 	network_close(engine->landmarks);
 	network_close(engine->embedding);
+	network_close(engine->overprints);
 	network_close(engine->liveness);
 	nn_room_close(engine->room);
 	delete engine;

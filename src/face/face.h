@@ -43,6 +43,8 @@
 #define FACE_OFIQ  (1u << 4) /* the components of biomatch/ofiq.h; with FACE_QUALITY */
 /* A further face counts even if it looks like the main one: at a lane it may be a twin. */
 #define FACE_NO_COPIES (1u << 5)
+/* With FACE_FEATURES: those that overprints are measured by, instead. */
+#define FACE_OVERPRINTS (1u << 6)
 
 struct face_point {
 	float x, y;

@@ -18,11 +18,11 @@ void recognise_describe(const float *map, size_t channels, size_t pixels, float 
 	}
 }
 
-float recognise_measure(const struct pack_recognisability *gate, const float *features)
+float recognise_measure(const float *weights, const float *features, size_t n)
 {
-	double sum = (double)gate->weights[0];
+	double sum = (double)weights[0];
 
-	for (size_t i = 0; i < gate->n_features; i++)
-		sum += (double)gate->weights[i + 1] * (double)features[i];
+	for (size_t i = 0; i < n; i++)
+		sum += (double)weights[i + 1] * (double)features[i];
 	return (float)fmin(fmax(sum, 0), 1);
 }

@@ -7,8 +7,6 @@
 
 #include <stddef.h>
 
-#include "face/pack/pack.h"
-
 #ifdef __cplusplus
 extern "C" {
 #endif
@@ -18,8 +16,8 @@ extern "C" {
  * 2 * channels features.
  */
 void recognise_describe(const float *map, size_t channels, size_t pixels, float *features);
-/* The measure, 0..1; the features are those of the gate. */
-float recognise_measure(const struct pack_recognisability *gate, const float *features);
+/* The measure, 0..1; weights has a constant, then one for each of n features. */
+float recognise_measure(const float *weights, const float *features, size_t n);
 
 #ifdef __cplusplus
 }

@@ -455,6 +455,52 @@ static int read_recognisability(struct pack_open *open, const struct yaml_value 
 	return error;
 }
 
+static int read_mirror_zoom(struct pack_open *open, const struct yaml_value *v, void *to)
+{
+	return read_float(open, v, 0.8, 1.25, to);
+}
+
+static int read_mirror_up(struct pack_open *open, const struct yaml_value *v, void *to)
+{
+	return read_float(open, v, -8, 8, to);
+}
+
+static int read_mirror(struct pack_open *open, const struct yaml_value *map, void *to)
+{
+	static const struct field fields[] = {
+		{"zoom", read_mirror_zoom, offsetof(struct pack, mirror.zoom), true},
+		{"up", read_mirror_up, offsetof(struct pack, mirror.up), true},
+	};
+
+	open->pack.mirror.zoom = 1;
+	return read_fields(open, map, FIELDS(fields), to);
+}
+
+static int read_overprint_weights(struct pack_open *open, const struct yaml_value *v, void *to)
+{
+	struct pack_overprints *overprints = to;
+	size_t n = 1;
+	int error =
+		read_floats(open, v, PACK_MAX_FEATURES + 1, "a channel", &overprints->weights, &n);
+
+	overprints->n_features = n - 1;
+	return error;
+}
+
+static int read_overprints(struct pack_open *open, const struct yaml_value *map, void *to)
+{
+	static const struct field fields[] = {
+		{"layer", read_prose, offsetof(struct pack, overprints.layer), false},
+		{"source", read_prose, offsetof(struct pack, overprints.source), true},
+		{"weights", read_overprint_weights, offsetof(struct pack, overprints), true},
+	};
+
+	if (!manifest_find_key(yaml_tree_root(open->tree), "mirror"))
+		return FAIL(open, map,
+			    "overprints are measured in the second view: mirror is missing");
+	return read_fields(open, map, FIELDS(fields), to);
+}
+
 static int read_crowd_weights(struct pack_open *open, const struct yaml_value *v, void *to)
 {
 	struct pack_crowd *crowd = to;
@@ -605,6 +651,8 @@ int pack_load_manifest(struct pack_open *open)
 		{"liveness", read_liveness, 0, true},
 		{"recognisability", read_recognisability, offsetof(struct pack, recognisability),
 		 true},
+		{"mirror", read_mirror, 0, true},
+		{"overprints", read_overprints, 0, true},
 		{"crowds", read_crowds, 0, true},
 		{"calibration", read_calibration, 0, true},
 	};
@@ -621,5 +669,9 @@ int pack_load_manifest(struct pack_open *open)
 	if (!error && pack->n_crowds)
 		error = join_axes(open, root);
 	pack->embedding.inner = pack->recognisability.layer;
+	if (pack->overprints.layer) {
+		pack->overprints.model = pack->embedding;
+		pack->overprints.model.inner = pack->overprints.layer;
+	}
 	return error ? error : name_model(open);
 }

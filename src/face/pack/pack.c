@@ -115,7 +115,7 @@ float pack_limit_recognisability(const struct pack *pack, const float *embedding
 {
 	const struct pack_recognisability *gate = &pack->recognisability;
 	const float *direction = gate->directions;
-	double squares = 0, part;
+	double squares = 0;
 
 	for (size_t i = 0; i < gate->n_directions; i++, direction += pack->dim) {
 		double along = 0;
@@ -124,11 +124,20 @@ float pack_limit_recognisability(const struct pack *pack, const float *embedding
 			along += (double)direction[d] * (double)embedding[d];
 		squares += along * along;
 	}
-	part = fmin((sqrt(squares) - (double)gate->near) / (double)(gate->far - gate->near),
-		    0.999); /* above the least reference, however it is rounded */
-	if (!gate->n_directions || part <= 0)
+	if (!gate->n_directions)
 		return 1;
-	return gate->certain - (float)part * (gate->certain - gate->reference);
+	return pack_limit_by_suspicion(pack, ((float)sqrt(squares) - gate->near) /
+						     (gate->far - gate->near));
+}
+
+float pack_limit_by_suspicion(const struct pack *pack, float suspicion)
+{
+	const struct pack_recognisability *gate = &pack->recognisability;
+
+	if (!gate->weights || suspicion <= 0)
+		return 1;
+	/* Above the least reference, however it is rounded. */
+	return gate->certain - fminf(suspicion, 0.999f) * (gate->certain - gate->reference);
 }
 
 float pack_uncertainty(const struct pack *pack, float recognisability)

@@ -94,6 +94,27 @@ struct pack_recognisability {
 };
 
 /*
+ * A second view of each face, mirrored and framed a little differently, so that its chance errors
+ * differ. The template is the mean of both views, and compares with templates of one.
+ */
+struct pack_mirror {
+	float zoom; /* about the tip of the nose; 0: there is no second view */
+	float up;   /* pixels of a face that is aligned to 112 */
+};
+
+/*
+ * Strangers under the same stamp or watermark look alike. The network's last map hardly shows one,
+ * an early map does. The measure, 0 to 1, is a weighted sum over that map of the second view.
+ */
+struct pack_overprints {
+	const char *layer;    /* NULL where nobody has named one */
+	const char *source;   /* how it was learnt, for people */
+	const float *weights; /* a constant, then one for each feature; NULL: not learnt yet */
+	size_t n_features;
+	struct pack_model model; /* the embedding network, read at that layer */
+};
+
+/*
  * Where a network leaves faces little room, so that strangers there score higher than elsewhere. A
  * template's share in it is 0 to 1: a constant and, for its reach r along each axis, w r + v r^2.
  * The margin times the shares of both is taken off a score.
@@ -137,6 +158,8 @@ struct pack {
 
 	/* No part of what a template is made by either. */
 	struct pack_recognisability recognisability;
+	struct pack_mirror mirror;
+	struct pack_overprints overprints;
 
 	struct pack_crowd crowds[PACK_MAX_CROWDS];
 	size_t n_crowds;
@@ -198,6 +221,11 @@ int pack_threshold(const struct pack *pack, double fmr, float *score,
  * with those of other people under a fault; 1 where that is nothing unusual.
  */
 float pack_limit_recognisability(const struct pack *pack, const float *embedding);
+/*
+ * The most that recognisability can be under a suspicion of 0 to 1, such as the measure of
+ * overprints: 1 for none, and never so little that a face is refused.
+ */
+float pack_limit_by_suspicion(const struct pack *pack, float suspicion);
 /*
  * How uncertain it is what a template shows, by its recognisability: 0 from certain on, 1 for the
  * least probe; 0 where the pack has no gate.

@@ -172,6 +172,13 @@ int crowds_make(const struct pack *pack, const char *pack_dir, const struct pict
 int gate_make(const struct pack *pack, const struct look_how *how, const char *clean,
 	      const char *faulty, const char *source, bool write) BM_MUST_CHECK;
 
+/*
+ * Learns the pack's measure of overprints from pictures of the same people without and with them,
+ * and writes it into the manifest where asked to.
+ */
+int overprints_make(const struct pack *pack, struct look_how how, const char *plain,
+		    const char *printed, const char *source, bool write) BM_MUST_CHECK;
+
 /* Presentation attack detection: pictures of living people, and attacks by species. */
 int pad_report(const struct pack *pack, const struct look_how *how, const char *bona_fide,
 	       const char *attacks) BM_MUST_CHECK;

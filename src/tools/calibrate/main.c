@@ -33,6 +33,7 @@ enum {
 	KEY_JOBS,
 	KEY_PAD,
 	KEY_GATE,
+	KEY_OVERPRINTS,
 	KEY_GROUPS,
 	KEY_CROWDS,
 	KEY_NEW,
@@ -47,7 +48,7 @@ enum {
 struct options {
 	const char *templates, *output, *id, *source, *worker, *groups;
 	unsigned jobs;
-	bool write, pad, gate, crowds;
+	bool write, pad, gate, overprints, crowds;
 	const char *args[3];
 	size_t n_args;
 	char quoted[MAX_QUOTED]; /* source, for a manifest */
@@ -66,6 +67,8 @@ static const struct argp_option option_list[] = {
 	 "Report APCER and BPCER of the pack's liveness model: PACK BONA_FIDE ATTACKS", 0},
 	{"gate", KEY_GATE, NULL, 0,
 	 "Make the gate for recognisable faces: PACK PICTURES FAULTY, see docs/accuracy.md", 0},
+	{"overprints", KEY_OVERPRINTS, NULL, 0,
+	 "Learn to notice stamps and watermarks: PACK PLAIN PRINTED", 0},
 	{"groups", KEY_GROUPS, "FILE", 0,
 	 "Report the error rates within groups of people, too: CSV of name and group", 0},
 	{"crowds", KEY_CROWDS, NULL, 0,
@@ -118,19 +121,22 @@ static void arguments_check_text(struct argp_state *state, const char *option, c
 
 static void arguments_check(struct argp_state *state, const struct options *o)
 {
-	const size_t n_args = o->is_new ? 1 : o->pad || o->gate ? 3 : 2;
+	const size_t n_args = o->is_new ? 1 : o->pad || o->gate || o->overprints ? 3 : 2;
 
 	if (o->is_new && (!o->fresh.pack || !o->fresh.recogniser))
 		argp_error(state, "a new pack needs --new=PACK and --recogniser=MODEL");
 	if (o->is_new && (o->templates || o->output || o->write || o->pad || o->gate || o->crowds))
 		argp_error(state, "--templates, --output, --write, --pad, --gate and --crowds are "
 				  "for a pack that exists");
+	if (o->overprints && (o->is_new || o->pad || o->gate || o->groups))
+		argp_error(state,
+			   "--overprints cannot be combined with --new, --pad, --gate or --groups");
 	if (o->n_args != n_args)
 		argp_error(state, "%s",
 			   o->n_args < n_args ? "an argument is missing" : "too many arguments");
 	if (o->crowds && !o->groups)
 		argp_error(state, "--crowds needs --groups");
-	if (o->write && (!o->source || (!o->id && !o->gate && !o->crowds)))
+	if (o->write && (!o->source || (!o->id && !o->gate && !o->overprints && !o->crowds)))
 		argp_error(state, "--write needs --source, and a calibration --id");
 	if (!o->write && !o->is_new)
 		return;
@@ -204,6 +210,9 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 		return 0;
 	case KEY_GATE:
 		o->gate = true;
+		return 0;
+	case KEY_OVERPRINTS:
+		o->overprints = true;
 		return 0;
 	case KEY_GALLERY:
 		/* biomatch itself measures a gallery. */
@@ -311,6 +320,8 @@ static int calibrate_pack(const struct options *o, struct look_how how)
 	how.wanted = (o->pad ? FACE_LIVENESS : 0) | (o->gate ? FACE_FEATURES : 0);
 	if (o->pad)
 		error = pad_report(pack, &how, o->args[1], o->args[2]);
+	else if (o->overprints)
+		error = overprints_make(pack, how, o->args[1], o->args[2], o->quoted, o->write);
 	else if (o->gate)
 		error = gate_make(pack, &how, o->args[1], o->args[2], o->quoted, o->write);
 	else
