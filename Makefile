@@ -92,7 +92,7 @@ GEN_C    := $(patsubst %.proto,$(GEN)/%.pb-c.c,$(PROTOS) $(GOOGLE))
 GEN_OBJ  := $(patsubst $(GEN)/%.c,$B/obj/gen/%.o,$(GEN_C))
 
 .PHONY: FORCE all help analyse check compile_commands.json setup demo demo-cluster test test-threads test-crash test-cluster test-memory test-reload test-stage test-search unit e2e lint layers format clean install uninstall install-dev deb test-deb test-operate image test-image test-arm64 reproducible check-format \
-        clients accuracy crowds sbom generated api released
+        clients accuracy crowds overprints sbom generated api released
 .DELETE_ON_ERROR:
 .SECONDARY:
 
@@ -323,31 +323,19 @@ accuracy: all ## measure the pack on the labelled faces in BIOMATCH_DATA: rates,
 	scripts/faults $(or $(BIOMATCH_DATA),../shared/data)/faces/lfw_dev build/accuracy/faulty 150
 	$B/biomatch-calibrate --gate build/packs/faceplugin-0.0.1 $(or $(BIOMATCH_DATA),../shared/data)/faces/lfw_dev \
 		build/accuracy/faulty
-	tests/accuracy/held_out.py $(or $(BIOMATCH_DATA),../shared/data)/faces/lfw_dev \
-		$(or $(BIOMATCH_DATA),../shared/data)/faces/lfw_dev_groups.csv >build/accuracy/groups.csv
 	$B/biomatch calibrate build/packs/faceplugin-0.0.1 $(or $(BIOMATCH_DATA),../shared/data)/faces/lfw_dev \
-		--templates build/accuracy/templates.jsonl --groups build/accuracy/groups.csv --output build/accuracy
+		--templates build/accuracy/templates.jsonl --output build/accuracy
 	/usr/bin/python3 tests/accuracy/frames.py build/packs/faceplugin-0.0.1 build/accuracy/templates.jsonl
 	/usr/bin/python3 -B tests/accuracy/references.py build/packs/faceplugin-0.0.1 build/accuracy/templates.jsonl
 	/usr/bin/python3 -B tests/accuracy/quality.py $B $(or $(BIOMATCH_DATA),../shared/data)/faces/lfw_dev
 	/usr/bin/python3 -B tests/accuracy/scenes.py $B $(or $(BIOMATCH_DATA),../shared/data)/faces/lfw_dev
 
 FACES := $(or $(BIOMATCH_DATA),../shared/data)/faces/lfw_dev
-LEARN := $B/biomatch calibrate build/accuracy/pack $(FACES) --templates build/accuracy/templates.jsonl
-# Judged on people whom nothing is learnt from, before and after.
-crowds: all ## learn the default pack's crowds from the labelled faces in BIOMATCH_DATA
-	mkdir -p build/accuracy
-	rm -rf build/accuracy/pack
-	cp -r build/packs/faceplugin-0.0.1 build/accuracy/pack
-	sed '/^crowds:/,/^$$/d' config/packs/faceplugin/manifest.yaml >build/accuracy/pack/manifest.yaml
-	tests/accuracy/held_out.py $(FACES) $(FACES)_groups.csv >build/accuracy/groups.csv
-	tests/accuracy/held_out.py $(FACES) $(FACES)_groups.csv --learnt >build/accuracy/learnt.csv
-	$(LEARN) --groups build/accuracy/groups.csv
-	$(LEARN) --crowds --groups build/accuracy/learnt.csv --write \
-		--source "65 % of the people in one half of Labeled Faces in the Wild, by model-labelled groups"
-	$(LEARN) --groups build/accuracy/groups.csv
-	cp build/accuracy/pack/manifest.yaml config/packs/faceplugin/manifest.yaml
-	cp build/accuracy/pack/manifest.yaml build/packs/faceplugin-0.0.1/manifest.yaml
+crowds: all ## learn and measure the default pack's crowds on the labelled faces in BIOMATCH_DATA
+	tests/accuracy/learn $@ $B $(FACES)
+
+overprints: all ## the same for its measure of overprints
+	tests/accuracy/learn $@ $B $(FACES)
 
 SHOWN := $(addprefix $B/,biomatchd biomatch biomatch-face)
 demo: ## set up, build, start the daemon, enrol, verify, compare, identify
@@ -423,7 +411,7 @@ install: all install-dev ## install under DESTDIR and PREFIX, and start at boot;
 	install -D -m 755 $B/biomatch $(DESTDIR)$(PREFIX)/bin/biomatch
 	install -D -m 755 $B/biomatch-annotate $(DESTDIR)$(PREFIX)/lib/biomatch/biomatch-annotate
 	install -D -m 755 $B/biomatch-calibrate $(DESTDIR)$(PREFIX)/libexec/biomatch-calibrate
-	install -D -m 755 scripts/faults $(DESTDIR)$(PREFIX)/share/biomatch/faults
+	install -D -m 755 -t $(DESTDIR)$(PREFIX)/share/biomatch scripts/faults scripts/overprints
 	for r in $(patsubst config/packs/%/recipe.yaml,%,$(wildcard config/packs/*/recipe.yaml)); do \
 		install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch/recipes/$$r config/packs/$$r/recipe.yaml; done
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/libexec $B/biomatch-face $B/biomatch-face-opencv

@@ -368,6 +368,10 @@ commands:
         `share/biomatch/faults` writes them. Prints, for each fault, how many pictures are refused and how often
         strangers match who share it, also for a gate that was made without the fault's family. With `--write` and
         `--source` it replaces the gate in the pack's manifest. Calibrate again afterwards.
+      --overprints PACK PLAIN PRINTED: >-
+        Learns to notice stamps and watermarks, from pictures of the same people without and with random overprints, as
+        `share/biomatch/overprints` writes them. Use a thousand people or more. The manifest needs a gate, `mirror`, and
+        a `layer` under `overprints`. With `--write` and `--source` it stores the result there.
       --crowds --groups=FILE PACK PICTURES: >-
         Learns what to take off the scores of people whose strangers match more often than is promised, so that the
         promised rate holds for them, too. A group needs 64 people. Give everybody in the file all of their groups:
