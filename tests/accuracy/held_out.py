@@ -22,9 +22,9 @@ def is_learnt(name: str) -> bool:
     return int(digest[:8], 16) / 2**32 < LEARNT
 
 
-def link(pictures: str, to: str, learnt: bool) -> None:
+def link_learnt(pictures: str, to: str) -> None:
     for name in os.listdir(pictures):
-        if is_learnt(name) == learnt:
+        if is_learnt(name):
             os.symlink(os.path.abspath(os.path.join(pictures, name)), os.path.join(to, name))
 
 

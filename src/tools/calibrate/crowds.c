@@ -33,8 +33,8 @@
 #define CROWDS_PEOPLE 64
 /* Times that rate which a group may reach. Stricter rates exceed their targets by more. */
 #define CROWDS_EXCESS 1.75
-/* More would turn away too many of the group. */
-#define CROWDS_MAX_MARGIN 0.2
+/* As a share of that rate's threshold. More turns mates away, and stops few more strangers. */
+#define CROWDS_MAX_MARGIN 0.33
 
 /* LAPACK: the inverse of a positive definite matrix, and a symmetric one's eigenvectors, in place.
  */
@@ -133,7 +133,7 @@ static struct accuracy_rate crowds_rate(const struct crowds *c, double margin)
 /* The least margin that holds the upper end of the rate's interval: few people get a safer one. */
 static double crowds_margin(const struct crowds *c)
 {
-	double low = 0, high = CROWDS_MAX_MARGIN;
+	double low = 0, high = CROWDS_MAX_MARGIN * fmax((double)c->threshold, 0);
 
 	while (high - low > 0.001) {
 		const double margin = (low + high) / 2;

@@ -9,9 +9,15 @@
 
 #include "calibrate.h"
 
-/* The shares of plain pictures that measure 0, and less than 1. */
-#define OVERPRINTS_NEAR  0.75
-#define OVERPRINTS_FAR   0.98
+/*
+ * Where the measure leaves 0 and reaches 1, on a scale from the LOW to the HIGH quantile of plain
+ * pictures. A ramp that begins earlier turns away mates who wear caps or glasses.
+ */
+#define OVERPRINTS_LOW  0.75
+#define OVERPRINTS_HIGH 0.98
+#define OVERPRINTS_NEAR 0.4
+#define OVERPRINTS_FAR  1.8
+
 #define OVERPRINTS_RIDGE 10
 /* Of Newton's method. */
 #define OVERPRINTS_STEPS 8
@@ -150,15 +156,17 @@ static double overprints_above(const double *values, size_t n, double limit)
 static int overprints_scale(struct overprints *o)
 {
 	const size_t plain = o->held.plain, printed = o->held.n - plain;
-	double *sums = calloc(o->held.n + 1, sizeof(*sums)), near, far, found;
+	double *sums = calloc(o->held.n + 1, sizeof(*sums)), low, unit, near, far, found;
 
 	if (!sums)
 		return BM_ENOMEM;
 	for (size_t i = 0; i < o->held.n; i++)
 		sums[i] = cblas_ddot((int)o->dim, o->held.rows + i * o->dim, 1, o->weights, 1);
 	qsort(sums, plain, sizeof(*sums), overprints_by_size);
-	near = sums[(size_t)(OVERPRINTS_NEAR * (double)plain)];
-	far = sums[(size_t)(OVERPRINTS_FAR * (double)plain)];
+	low = sums[(size_t)(OVERPRINTS_LOW * (double)plain)];
+	unit = sums[(size_t)(OVERPRINTS_HIGH * (double)plain)] - low;
+	near = low + OVERPRINTS_NEAR * unit;
+	far = low + OVERPRINTS_FAR * unit;
 	found = overprints_above(sums + plain, printed, near);
 	printf("Learnt from %zu pictures. Of the people who were held back:\n\n"
 	       "| kind | pictures | suspected, %% | certain, %% |\n|---|--:|--:|--:|\n"

@@ -1,0 +1,94 @@
+#!/usr/bin/python3 -B
+"""The second view of a face, and the measure of overprints: what the default pack does with them, and learning it anew."""
+import glob
+import json
+import os
+import re
+import sys
+import tempfile
+import unittest
+
+import numpy as np
+from PIL import Image
+
+from harness import BUILD, PACK, ROOT, run
+
+sys.path.append(ROOT + "/tests/accuracy")
+from overprints import TRIED  # noqa: E402
+
+PEOPLE = ROOT + "/build/samples/people"
+REFERENCE = 0.639  # the least recognisability that the default pack enrols
+
+
+class OverprintsTest(unittest.TestCase):
+    def setUp(self):
+        scratch = tempfile.TemporaryDirectory(prefix="biomatch-overprints-")
+        self.addCleanup(scratch.cleanup)
+        self.dir = scratch.name
+
+    def pack(self, without="nothing", more=""):
+        pack = tempfile.mkdtemp(dir=self.dir)
+        os.symlink(PACK + "/model", pack + "/model")
+        with open(PACK + "/manifest.yaml", encoding="utf-8") as old, open(pack + "/manifest.yaml", "w", encoding="utf-8") as new:
+            new.write(re.sub(r"^(%s):\n.*?\n\n" % without, "", old.read(), flags=re.S | re.M) + more)
+        return pack
+
+    def pictures(self, mark, people=9):
+        folder, paths = tempfile.mkdtemp(dir=self.dir), sorted(glob.glob(PEOPLE + "/*/01.jpg"))
+        for number in range(people):
+            image = Image.open(paths[number % len(paths)]).convert("RGB")
+            image.thumbnail((250, 250))
+            mark(image.rotate(number // len(paths), Image.BICUBIC)).save("%s/p%02d.jpg" % (folder, number), quality=92)
+        return folder
+
+    def look(self, pack, pictures, field="recognisability"):
+        kept = tempfile.mkdtemp(dir=self.dir) + "/templates"
+        done = run(BUILD + "/biomatch-calibrate", pack, pictures, "--jobs=1", "--templates", kept)
+        self.assertTrue(os.path.exists(kept), done.stderr)
+        with open(kept, encoding="utf-8") as file:
+            return np.array([line[field] for line in map(json.loads, file) if "template" in line])
+
+    def learn(self, pack, *pictures):
+        return run(BUILD + "/biomatch-calibrate", "--overprints", pack, *pictures, "--jobs=1", "--write", "--source=a: test")
+
+    def test_templates_of_one_view_stay_valid(self):
+        alike = (self.look(PACK, PEOPLE, "template") * self.look(self.pack("mirror|overprints"), PEOPLE, "template")).sum(1)
+        self.assertEqual(len(alike), 10)
+        self.assertGreater(alike.min(), 0.96)
+        self.assertLess(alike.max(), 0.999)
+
+    def test_an_unknown_overprint_is_doubted_and_not_refused(self):
+        printed = self.pictures(TRIED["guilloche"])
+        before, after = self.look(self.pack("overprints"), printed), self.look(PACK, printed)
+        self.assertGreater(np.median((before - after)[before >= REFERENCE]), 0.05)
+        self.assertEqual(list(before >= REFERENCE), list(after >= REFERENCE))
+
+    def test_learning(self):
+        pack, mark = self.pack("overprints", "overprints: {layer: PRelu_12}\n"), TRIED["void-faint"]
+        printed = self.pictures(mark)
+        before = self.look(pack, printed)
+        done = self.learn(pack, self.pictures(lambda image: image, 52), self.pictures(mark, 52))
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertGreater(np.median((before - self.look(pack, printed))[before >= REFERENCE]), 0.05)
+        self.assertGreater(np.median(self.look(pack, self.pictures(lambda image: image))), 0.75)
+
+    def test_refusals(self):
+        for pack, text in ((self.pack(), "too few usable faces"), (self.pack("overprints"), "names no map"),
+                           (self.pack("recognisability"), "has no gate"), (self.pack("mirror"), "mirror is missing"),
+                           (self.pack("mirror", "mirror: {zoom: 0}\n"), "zoom needs a number from 0.8"),
+                           (self.pack("overprints", "overprints: {layer: x, weights: AAAA}\n"), "two floats a channel")):
+            done = self.learn(pack, PEOPLE + "/ada", PEOPLE + "/ada")
+            self.assertEqual(done.returncode, 6, text)
+            self.assertIn(text, done.stderr)
+
+    def test_the_script_repeats_itself(self):
+        os.mkdir(self.dir + "/people")
+        os.symlink(PEOPLE + "/ada", self.dir + "/people/ada")
+        for out in ("/one", "/two"):
+            self.assertEqual(run(ROOT + "/scripts/overprints", self.dir + "/people", self.dir + out, "6").returncode, 0)
+        self.assertEqual(len(glob.glob(self.dir + "/one/*/ada/*.jpg")), 12)
+        self.assertEqual(run("diff", "-r", self.dir + "/one", self.dir + "/two").returncode, 0)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
