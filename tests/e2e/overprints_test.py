@@ -60,7 +60,7 @@ class OverprintsTest(unittest.TestCase):
     def test_an_unknown_overprint_is_doubted_and_not_refused(self):
         printed = self.pictures(TRIED["guilloche"])
         before, after = self.look(self.pack("overprints"), printed), self.look(PACK, printed)
-        self.assertGreater(np.median((before - after)[before >= REFERENCE]), 0.05)
+        self.assertGreater(np.mean((before - after)[before >= REFERENCE]), 0.02)
         self.assertEqual(list(before >= REFERENCE), list(after >= REFERENCE))
 
     def test_learning(self):

@@ -58,7 +58,8 @@ static void write_manifest(const struct message *model)
 	while (fgets(line, sizeof(line), in)) {
 		if (line[0] != ' ')
 			skips = !strcmp(line, "embedding:\n") ||
-				!strcmp(line, "recognisability:\n");
+				!strcmp(line, "recognisability:\n") || !strcmp(line, "mirror:\n") ||
+				!strcmp(line, "overprints:\n");
 		if (!skips)
 			fputs(line, out);
 	}
