@@ -240,8 +240,9 @@ static size_t check_listed(struct soak *soak, const struct answer *answer)
 		sent = atomic_load(&soak->lives[at].enrol_sent);
 		deleted = atomic_load(&soak->lives[at].deleted);
 		wrong += !sent || sent > answer->to || (deleted && deleted < answer->from);
-		wrong += fabsf(score - score_dot(soak->rows + at * soak->set.dim, answer->probe,
-						 soak->set.dim)) > ROUNDING;
+		wrong +=
+			fabsf(score - pack_score(soak->remote.pack, soak->rows + at * soak->set.dim,
+						 answer->probe)) > ROUNDING;
 		wrong += score > before || score < candidate->raw->threshold;
 		before = score;
 	}
@@ -264,7 +265,7 @@ static size_t check_missing(struct soak *soak, const struct answer *answer)
 		char subject[32];
 
 		if (!enrolled || enrolled > answer->from || (sent && sent < answer->to) ||
-		    score_dot(soak->rows + at * soak->set.dim, answer->probe, soak->set.dim) <=
+		    pack_score(soak->remote.pack, soak->rows + at * soak->set.dim, answer->probe) <=
 			    bar + ROUNDING)
 			continue;
 		snprintf(subject, sizeof(subject), "s%zu", at);
