@@ -43,7 +43,7 @@ spec:
       containers:
         - name: biomatchd
           # Where make image put it for your cluster.
-          image: registry.example/biomatchd:0.1.0
+          image: registry.example/biomatchd:1.0.0
           securityContext:
             readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false
