@@ -381,11 +381,12 @@ analyse: $(patsubst src/%,$B/analyse/%.ok,$(filter %.c,$(SOURCES))) ## static an
 	cppcheck -j$(shell nproc) --quiet --error-exitcode=1 --enable=warning,portability,performance \
 		--std=c11 -D_GNU_SOURCE -Iinclude -Isrc --suppressions-list=.cppcheck src
 
-lint: layers $(OWN:%=$B/lib/lib%.a) check-format $(GEN)/descriptor_set.pb ## layer, circle, format, length, name and proto checks
+lint: layers $(OWN:%=$B/lib/lib%.a) check-format $(GEN)/descriptor_set.pb ## layer, circle, format, length, name, script and proto checks
 	tests/lint/circles $B
 	$(GENERATE) --check
 	tests/lint/lengths
 	tests/lint/statics
+	tests/lint/scripts
 	tests/lint/protos
 	tests/lint/units
 

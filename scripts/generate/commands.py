@@ -83,7 +83,8 @@ def descriptions(command: Row) -> Row:
 
 def mdoc_form(name: str, form: str) -> str:
     words = form.replace("--", "Fl -").replace("=", " Ns = Ns ").replace("...", " ...").replace("[", "Oo ").replace("]", " Oc")
-    return f"Cm {name} {re.sub(r'[A-Z][A-Z0-9_:]*(?![a-z])', lambda word: 'Ar ' + word[0], words)}".rstrip()
+    words = re.sub(r"[A-Z][A-Z0-9_:]*(?![a-z])", r"Ar \g<0>", words)
+    return f"Cm {name} {words}".rstrip()
 
 
 def mdoc_options(options: Row) -> Iterator[str]:

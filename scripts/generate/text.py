@@ -70,7 +70,7 @@ def c_text(text: str | None) -> str:
     return "NULL" if text is None else json.dumps(text)
 
 
-def c_texts(texts: Iterable[str]) -> str:
+def c_texts(texts: Iterable[str | None]) -> str:
     return "{" + (", ".join(map(c_text, texts)) or "NULL") + "}"
 
 

@@ -6,7 +6,7 @@ import unittest
 
 from harness import PACK
 from messages import common, enrolment, matching
-from served import ENROLMENT, MATCHING, POLICY, Served, pack_with
+from served import MATCHING, POLICY, Served, pack_with
 
 # Everybody is in the middle of this crowd, so its margin comes off every score.
 AXIS = bytes([1]) + bytes(511)

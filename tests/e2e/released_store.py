@@ -276,4 +276,3 @@ class Writer(ReleasedPlace):
         with tarfile.open(archive, "w:xz") as tar:
             for name in KEPT:
                 tar.add(self.path(name), name)
-
