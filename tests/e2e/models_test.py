@@ -290,6 +290,8 @@ class StagedTest(Models):
         self.assertIn("MODEL_INCOMPLETE", done.stderr)
         self.lane.call(ENROLMENT + "DeleteSubject", enrolment.DeleteSubjectRequest(
             purpose="gate", request_id="gone", gallery="people", subject_id="late"), enrolment.DeleteSubjectResponse)
+        # Until its worker has started, an enrolment gets that template later, when the processors have time.
+        wait_for(lambda: self.matches("ada", picture(self.ada[1])).basis.model == "turned/2.0", "the second model to decide")
         with self.traffic() as answers:
             wait_for(lambda: len(answers) > 20, "calls before the end")
             self.assertEqual(self.model("drop", "faceplugin/0.0.1").returncode, 0)
