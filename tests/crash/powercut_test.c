@@ -10,6 +10,7 @@
 #include "disk.h"
 #include "driver.h"
 #include "store/db/scrub.h"
+#include "tempdir.h"
 
 #define WAVES 260
 /* Images drawn at each point in one pass over the log. */
@@ -489,8 +490,7 @@ static int record(void **state)
 	pid_t pid;
 
 	(void)state;
-	strcpy(log_dir, "/dev/shm/biomatch-crash-XXXXXX");
-	if (!mkdtemp(log_dir))
+	if (tempdir_make(TEMPDIR_MEMORY, log_dir))
 		return -1;
 	snprintf(log_path, sizeof(log_path), "%s/log", log_dir);
 	snprintf(log, sizeof(log), "SHIM_LOG=%s", log_path);
@@ -505,11 +505,8 @@ static int record(void **state)
 
 static int forget(void **state)
 {
-	char command[128];
-
 	(void)state;
-	snprintf(command, sizeof(command), "rm -r %s", log_dir);
-	return system(command);
+	return tempdir_remove(log_dir);
 }
 
 int main(int argc, char **argv)

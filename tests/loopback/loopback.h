@@ -30,6 +30,7 @@
 #include "service/service.h"
 #include "store/audit/audit.h"
 #include "store/writer/writer.h"
+#include "tempdir.h"
 #include "watch/metrics/metrics.h"
 
 #define LOOPBACK_LANE  "biomatch://test/gate-hall/lane/1"
@@ -316,8 +317,7 @@ static int loopback_setup(void **state)
 
 	log_set_level(LOG_LEVEL_ERROR);
 	assert_non_null(l);
-	strcpy(l->dir, "/tmp/biomatch-loopback-XXXXXX");
-	assert_non_null(mkdtemp(l->dir));
+	assert_int_equal(tempdir_make(TEMPDIR_DISK, l->dir), 0);
 	memset(key, 7, sizeof(key));
 	loopback_path(l, "store.key", path);
 	assert_int_equal(file_write_new(path, key, sizeof(key), 0600), 0);
@@ -339,7 +339,6 @@ static int loopback_setup(void **state)
 static int loopback_teardown(void **state)
 {
 	struct loopback *l = *state;
-	char command[128];
 
 	service_close(l->service);
 	metrics_close(l->metrics);
@@ -348,8 +347,7 @@ static int loopback_teardown(void **state)
 	db_close(l->db);
 	pack_close(l->pack);
 	keys_close(l->keys);
-	snprintf(command, sizeof(command), "rm -r %s", l->dir);
-	assert_int_equal(system(command), 0);
+	assert_int_equal(tempdir_remove(l->dir), 0);
 	free(l);
 	return 0;
 }

@@ -20,6 +20,8 @@
 
 #include <cmocka.h>
 
+#include "tempdir.h"
+
 static struct {
 	char dir[64];
 	FILE *life; /* the servers run as long as this is open */
@@ -39,8 +41,7 @@ static inline int postgres_start(void **state)
 	char command[128];
 
 	(void)state;
-	strcpy(postgres.dir, "/dev/shm/biomatch-pg-XXXXXX");
-	assert_non_null(mkdtemp(postgres.dir));
+	assert_int_equal(tempdir_make(TEMPDIR_MEMORY, postgres.dir), 0);
 	assert_int_equal(chmod(postgres.dir, 0755), 0);
 	snprintf(command, sizeof(command), "exec setsid tests/support/postgres run %s",
 		 postgres.dir);
@@ -57,12 +58,9 @@ static inline int postgres_start(void **state)
 
 static inline int postgres_stop(void **state)
 {
-	char command[128];
-
 	(void)state;
 	pclose(postgres.life);
-	snprintf(command, sizeof(command), "rm -r %s", postgres.dir);
-	return system(command);
+	return tempdir_remove(postgres.dir);
 }
 
 /* Runs SQL as the superuser on the primary (port 6401) or the standby (6402); the first line. */

@@ -20,6 +20,7 @@
 #include "base/log.h"
 #include "match/score/score.h"
 #include "store/gallery/gallery.h"
+#include "tempdir.h"
 
 #ifndef STORE_DIM
 #define STORE_DIM 64
@@ -80,8 +81,7 @@ static inline void test_store_init(struct test_store *s, uint64_t map_size)
 		.pack = {.name = "test", .version = "1", .model = "test/1", .dim = STORE_DIM}};
 	memcpy(s->pack.digest, store_digest, sizeof(store_digest));
 	/* In memory, where each of the many commits does not wait for a disk. */
-	strcpy(s->dir, "/dev/shm/biomatch-store-XXXXXX");
-	assert_non_null(mkdtemp(s->dir));
+	assert_int_equal(tempdir_make(TEMPDIR_MEMORY, s->dir), 0);
 	test_store_key(s, "key", 7);
 	test_store_path(s, "key", path);
 	assert_int_equal(keys_open(path, &s->keys), 0);
@@ -93,11 +93,8 @@ static inline void test_store_init(struct test_store *s, uint64_t map_size)
 /* The place of a store that is closed. */
 static inline void test_store_remove(struct test_store *s)
 {
-	char command[128];
-
 	keys_close(s->keys);
-	snprintf(command, sizeof(command), "rm -r %s", s->dir);
-	assert_int_equal(system(command), 0);
+	assert_int_equal(tempdir_remove(s->dir), 0);
 }
 
 static inline void test_store_deinit(struct test_store *s)
@@ -167,8 +164,7 @@ static inline void test_store_copy(const struct test_store *s, struct test_store
 	char path[128], command[512];
 
 	*copy = *s;
-	strcpy(copy->dir, "/dev/shm/biomatch-store-XXXXXX");
-	assert_non_null(mkdtemp(copy->dir));
+	assert_int_equal(tempdir_make(TEMPDIR_MEMORY, copy->dir), 0);
 	snprintf(command, sizeof(command), "cp -r %s/store %s/key %s/", s->dir, s->dir, copy->dir);
 	assert_int_equal(system(command), 0);
 	test_store_path(copy, "key", path);

@@ -2,13 +2,13 @@
 #ifndef TESTS_SUPPORT_TRUST_H
 #define TESTS_SUPPORT_TRUST_H
 
-#include <ftw.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "passport/passive.h"
 #include "sod.h"
+#include "tempdir.h"
 
 #define TRUST_DAY 86400L
 
@@ -24,16 +24,9 @@ static inline void trust_dir_make(struct trust_dir *dir)
 	assert_non_null(mkdtemp(dir->path));
 }
 
-static inline int trust_remove_one(const char *path, const struct stat *st, int type,
-				   struct FTW *place)
-{
-	(void)st, (void)type, (void)place;
-	return remove(path);
-}
-
 static inline void trust_dir_remove(const struct trust_dir *dir)
 {
-	assert_int_equal(nftw(dir->path, trust_remove_one, 8, FTW_DEPTH | FTW_PHYS), 0);
+	assert_int_equal(tempdir_remove(dir->path), 0);
 }
 
 static inline void trust_write(const struct trust_dir *dir, const char *name, const void *data,

@@ -21,6 +21,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "store/audit/audit.h"
+#include "tempdir.h"
 
 struct test_log {
 	char dir[64], path[96]; /* path: of an export */
@@ -51,8 +52,7 @@ static inline int test_log_setup(void **state)
 
 	log_set_level(LOG_LEVEL_ERROR);
 	assert_non_null(t);
-	strcpy(t->dir, "/dev/shm/biomatch-audit-XXXXXX");
-	assert_non_null(mkdtemp(t->dir));
+	assert_int_equal(tempdir_make(TEMPDIR_MEMORY, t->dir), 0);
 	snprintf(t->path, sizeof(t->path), "%s/export", t->dir);
 	memset(seed, 5, sizeof(seed));
 	snprintf(path, sizeof(path), "%s/key", t->dir);
@@ -70,12 +70,10 @@ static inline int test_log_setup(void **state)
 static inline int test_log_teardown(void **state)
 {
 	struct test_log *t = *state;
-	char command[128];
 
 	db_close(t->db);
 	keys_close(t->keys);
-	snprintf(command, sizeof(command), "rm -r %s", t->dir);
-	assert_int_equal(system(command), 0);
+	assert_int_equal(tempdir_remove(t->dir), 0);
 	free(t);
 	return 0;
 }

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "tempdir.h"
 
 struct place {
 	char dir[64], path[96];
@@ -26,8 +27,7 @@ static int setup(void **state)
 	struct place *place = calloc(1, sizeof(*place));
 
 	assert_non_null(place);
-	strcpy(place->dir, "/tmp/biomatch-file-XXXXXX");
-	assert_non_null(mkdtemp(place->dir));
+	assert_int_equal(tempdir_make(TEMPDIR_DISK, place->dir), 0);
 	snprintf(place->path, sizeof(place->path), "%s/f", place->dir);
 	*state = place;
 	return 0;

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/processors.h"
+#include "tempdir.h"
 
 static void test_affinity(void **state)
 {
@@ -51,7 +52,7 @@ static void put_limit(const char *groups, const char *group, const char *setting
 /* A container on a large machine has the group "/"; a service of systemd is some levels below. */
 static void test_control_groups(void **state)
 {
-	char groups[] = "/tmp/biomatch-groups-XXXXXX", command[64];
+	char groups[] = "/tmp/biomatch-groups-XXXXXX";
 
 	(void)state;
 	assert_non_null(mkdtemp(groups));
@@ -67,8 +68,7 @@ static void test_control_groups(void **state)
 	put_limit(groups, "/pod", "/memory.max", "8589934592\n");
 	put_limit(groups, "/pod/service", "/memory.max", "max\n");
 	assert_int_equal(processors_memory_limit(groups, "/pod/service"), UINT64_C(8) << 30);
-	snprintf(command, sizeof(command), "rm -r %s", groups);
-	assert_int_equal(system(command), 0);
+	assert_int_equal(tempdir_remove(groups), 0);
 }
 
 int main(void)

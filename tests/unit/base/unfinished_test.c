@@ -17,6 +17,7 @@
 
 #include "base/file.h"
 #include "base/unfinished.h"
+#include "tempdir.h"
 
 struct place {
 	char dir[64], path[96], part[128];
@@ -27,8 +28,7 @@ static int setup(void **state)
 	struct place *place = calloc(1, sizeof(*place));
 
 	assert_non_null(place);
-	strcpy(place->dir, "/tmp/biomatch-part-XXXXXX");
-	assert_non_null(mkdtemp(place->dir));
+	assert_int_equal(tempdir_make(TEMPDIR_DISK, place->dir), 0);
 	snprintf(place->path, sizeof(place->path), "%s/f", place->dir);
 	snprintf(place->part, sizeof(place->part), "%s.part", place->path);
 	*state = place;

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "tempdir.h"
 #include "tools/calibrate/calibrate.h"
 
 #define DIM 16
@@ -28,8 +29,7 @@ int complain(int error, const char *format, ...)
 static int setup(void **state)
 {
 	(void)state;
-	strcpy(dir, "/tmp/biomatch-calibrate-XXXXXX");
-	return mkdtemp(dir) ? 0 : -1;
+	return tempdir_make(TEMPDIR_DISK, dir);
 }
 
 static int teardown(void **state)

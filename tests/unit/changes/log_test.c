@@ -15,6 +15,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "store/changes/changes.h"
+#include "tempdir.h"
 
 struct fixture {
 	char dir[64];
@@ -31,8 +32,7 @@ static int init(void **state)
 
 	assert_non_null(f);
 	log_set_level(LOG_LEVEL_ERROR);
-	strcpy(f->dir, "/dev/shm/biomatch-changes-XXXXXX");
-	assert_non_null(mkdtemp(f->dir));
+	assert_int_equal(tempdir_make(TEMPDIR_MEMORY, f->dir), 0);
 	snprintf(path, sizeof(path), "%s/key", f->dir);
 	assert_int_equal(file_write_new(path, key, sizeof(key), 0600), 0);
 	assert_int_equal(keys_open(path, &f->keys), 0);
@@ -50,15 +50,13 @@ static int deinit(void **state)
 {
 	struct fixture *f = *state;
 	uint64_t entries = 0, faults = 0;
-	char command[128];
 
 	assert_int_equal(changes_check(&f->txn, f->keys, &entries, &faults), 0);
 	assert_int_equal(faults, 0);
 	assert_int_equal(db_commit(&f->txn), 0);
 	db_close(f->db);
 	keys_close(f->keys);
-	snprintf(command, sizeof(command), "rm -r %s", f->dir);
-	assert_int_equal(system(command), 0);
+	assert_int_equal(tempdir_remove(f->dir), 0);
 	free(f);
 	return 0;
 }

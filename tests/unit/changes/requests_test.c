@@ -16,6 +16,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "store/changes/requests.h"
+#include "tempdir.h"
 
 #define DAY_MS (INT64_C(24) * 3600 * 1000)
 
@@ -33,8 +34,7 @@ static int init(void **state)
 
 	assert_non_null(f);
 	log_set_level(LOG_LEVEL_ERROR);
-	strcpy(f->dir, "/dev/shm/biomatch-requests-XXXXXX");
-	assert_non_null(mkdtemp(f->dir));
+	assert_int_equal(tempdir_make(TEMPDIR_MEMORY, f->dir), 0);
 	snprintf(path, sizeof(path), "%s/key", f->dir);
 	assert_int_equal(file_write_new(path, key, sizeof(key), 0600), 0);
 	assert_int_equal(keys_open(path, &f->keys), 0);
@@ -47,12 +47,10 @@ static int init(void **state)
 static int deinit(void **state)
 {
 	struct fixture *f = *state;
-	char command[128];
 
 	db_close(f->db);
 	keys_close(f->keys);
-	snprintf(command, sizeof(command), "rm -r %s", f->dir);
-	assert_int_equal(system(command), 0);
+	assert_int_equal(tempdir_remove(f->dir), 0);
 	free(f);
 	return 0;
 }

@@ -17,6 +17,7 @@
 #include "biomatch/client.h"
 #include "biomatch/v1/matching_service.pb-c.h"
 #include "net/wire/wire.h"
+#include "tempdir.h"
 
 #define SERVER_SCRIPT "tests/unit/client/server.py"
 #define TYPE          (&biomatch__v1__verify_request__descriptor)
@@ -484,12 +485,9 @@ static int start_all(void **state)
 
 static int stop_all(void **state)
 {
-	char command[64];
-
 	(void)state;
 	server_stop(&grpc);
-	snprintf(command, sizeof(command), "rm -r %s", directory);
-	return system(command);
+	return tempdir_remove(directory);
 }
 
 /* Requests that are given one behind another, no more than two ahead of the answers. */

@@ -14,6 +14,7 @@
 #include "base/conf/conf.h"
 #include "base/conf/machine.h"
 #include "base/file.h"
+#include "tempdir.h"
 
 /* A directory in which every path of a configuration can be found. */
 struct place {
@@ -52,8 +53,7 @@ static int setup(void **state)
 	struct place *place = calloc(1, sizeof(*place));
 
 	assert_non_null(place);
-	strcpy(place->dir, "/tmp/biomatch-conf-XXXXXX");
-	assert_non_null(mkdtemp(place->dir));
+	assert_int_equal(tempdir_make(TEMPDIR_DISK, place->dir), 0);
 	snprintf(place->path, sizeof(place->path), "%s/b.yaml", place->dir);
 	make_dir(place, "pki");
 	make_dir(place, "pack");
@@ -69,10 +69,8 @@ static int setup(void **state)
 static int teardown(void **state)
 {
 	struct place *place = *state;
-	char command[96];
 
-	snprintf(command, sizeof(command), "rm -r %s", place->dir);
-	assert_int_equal(system(command), 0);
+	assert_int_equal(tempdir_remove(place->dir), 0);
 	free(place);
 	return 0;
 }

@@ -12,6 +12,7 @@
 
 #include "base/conf/yaml.h"
 #include "base/file.h"
+#include "tempdir.h"
 
 struct place {
 	char dir[64], path[96];
@@ -22,8 +23,7 @@ static int setup(void **state)
 	struct place *place = calloc(1, sizeof(*place));
 
 	assert_non_null(place);
-	strcpy(place->dir, "/tmp/biomatch-yaml-XXXXXX");
-	assert_non_null(mkdtemp(place->dir));
+	assert_int_equal(tempdir_make(TEMPDIR_DISK, place->dir), 0);
 	snprintf(place->path, sizeof(place->path), "%s/f.yaml", place->dir);
 	*state = place;
 	return 0;

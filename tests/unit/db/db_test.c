@@ -16,6 +16,7 @@
 #include "base/log.h"
 #include "fault.h"
 #include "store/db/db.h"
+#include "tempdir.h"
 
 static char dir[64];
 static const struct db_options options = {1 << 20, DB_SCRUB};
@@ -39,17 +40,13 @@ static int setup(void **state)
 {
 	(void)state;
 	log_set_level(LOG_LEVEL_ERROR);
-	strcpy(dir, "/tmp/biomatch-db-XXXXXX");
-	return mkdtemp(dir) ? 0 : -1;
+	return tempdir_make(TEMPDIR_DISK, dir);
 }
 
 static int teardown(void **state)
 {
-	char command[128];
-
 	(void)state;
-	snprintf(command, sizeof(command), "rm -r %s", dir);
-	return system(command);
+	return tempdir_remove(dir);
 }
 
 static void test_directory_refused(void **state)

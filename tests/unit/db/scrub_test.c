@@ -12,6 +12,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "store/db/db.h"
+#include "tempdir.h"
 
 #define ENTRIES 400
 #define ROUNDS  12
@@ -23,17 +24,13 @@ static int setup(void **state)
 {
 	(void)state;
 	log_set_level(LOG_LEVEL_ERROR);
-	strcpy(dir, "/dev/shm/biomatch-scrub-XXXXXX");
-	return mkdtemp(dir) ? 0 : -1;
+	return tempdir_make(TEMPDIR_MEMORY, dir);
 }
 
 static int teardown(void **state)
 {
-	char command[128];
-
 	(void)state;
-	snprintf(command, sizeof(command), "rm -r %s", dir);
-	return system(command);
+	return tempdir_remove(dir);
 }
 
 /* An entry's life: its value is its mark again and again, another mark each time. */

@@ -18,6 +18,7 @@
 #include "base/file.h"
 #include "face/face.h"
 #include "match/score/score.h"
+#include "tempdir.h"
 
 #define MANIFEST "config/packs/yunet-faceplugin/manifest.yaml"
 #define FEATURE  "build/packs/faceplugin-0.0.1/model/fr_feature.onnx"
@@ -49,8 +50,7 @@ static int setup(void **state)
 		print_message("skipped: there is no %s\n", yunet);
 		return 0;
 	}
-	strcpy(p->dir, "/tmp/biomatch-face-XXXXXX");
-	assert_non_null(mkdtemp(p->dir));
+	assert_int_equal(tempdir_make(TEMPDIR_DISK, p->dir), 0);
 	snprintf(p->models, sizeof(p->models), "%s/model", p->dir);
 	snprintf(p->manifest, sizeof(p->manifest), "%s/manifest.yaml", p->dir);
 	snprintf(p->feature, sizeof(p->feature), "%s/fr_feature.onnx", p->models);

@@ -5,6 +5,7 @@
 #include "store.h"
 
 #include "store/changes/record.h"
+#include "tempdir.h"
 
 #define SUBJECTS 90
 
@@ -38,8 +39,7 @@ static void copy_store(struct pair *p)
 
 	test_store_close(&p->leader);
 	p->follower = (struct test_store){.pack = p->leader.pack};
-	strcpy(p->follower.dir, "/dev/shm/biomatch-store-XXXXXX");
-	assert_non_null(mkdtemp(p->follower.dir));
+	assert_int_equal(tempdir_make(TEMPDIR_MEMORY, p->follower.dir), 0);
 	snprintf(command, sizeof(command), "cp -r %s/. %s", p->leader.dir, p->follower.dir);
 	assert_int_equal(system(command), 0);
 	test_store_path(&p->follower, "key", command);

@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#include "tempdir.h"
+
 struct pair {
 	struct test_store s, follower;
 };
@@ -269,8 +271,7 @@ static void copy_store(struct pair *p)
 	char path[128], command[512];
 
 	p->follower = p->s;
-	strcpy(p->follower.dir, "/dev/shm/biomatch-store-XXXXXX");
-	assert_non_null(mkdtemp(p->follower.dir));
+	assert_int_equal(tempdir_make(TEMPDIR_MEMORY, p->follower.dir), 0);
 	snprintf(command, sizeof(command), "cp -r %s/store %s/key %s/", p->s.dir, p->s.dir,
 		 p->follower.dir);
 	assert_int_equal(system(command), 0);

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "store/gallery/record.h"
+#include "tempdir.h"
 
 #define MAP    (64 << 20)
 #define PEOPLE 300
@@ -404,8 +405,7 @@ static void restore(struct nodes *nodes)
 
 	test_store_close(&nodes->first);
 	nodes->restored = (struct test_store){.pack = nodes->first.pack};
-	strcpy(nodes->restored.dir, "/dev/shm/biomatch-store-XXXXXX");
-	assert_non_null(mkdtemp(nodes->restored.dir));
+	assert_int_equal(tempdir_make(TEMPDIR_MEMORY, nodes->restored.dir), 0);
 	snprintf(command, sizeof(command), "cp -r %s/. %s", nodes->first.dir, nodes->restored.dir);
 	assert_int_equal(system(command), 0);
 	test_store_path(&nodes->restored, "key", command);

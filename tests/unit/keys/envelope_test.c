@@ -15,6 +15,7 @@
 
 #include "base/file.h"
 #include "store/keys/envelope.h"
+#include "tempdir.h"
 
 #define CHUNK  65536
 #define HEADER 50
@@ -50,8 +51,7 @@ static void write_keys(const char *kind, const char *private, const char *public
 static int setup(void **state)
 {
 	(void)state;
-	strcpy(dir, "/dev/shm/biomatch-envelope-XXXXXX");
-	if (!mkdtemp(dir))
+	if (tempdir_make(TEMPDIR_MEMORY, dir))
 		return -1;
 	write_keys("X25519", "private", "public");
 	write_keys("X25519", "other", "other.pub");
@@ -61,11 +61,8 @@ static int setup(void **state)
 
 static int teardown(void **state)
 {
-	char command[128];
-
 	(void)state;
-	snprintf(command, sizeof(command), "rm -r %s", dir);
-	return system(command);
+	return tempdir_remove(dir);
 }
 
 static void put(const char *name, const void *data, size_t len)

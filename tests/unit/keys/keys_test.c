@@ -11,6 +11,7 @@
 
 #include "base/file.h"
 #include "store/keys/keys.h"
+#include "tempdir.h"
 
 static char dir[64];
 
@@ -35,17 +36,13 @@ static struct keys *open_key(const char *name, uint8_t fill)
 static int setup(void **state)
 {
 	(void)state;
-	strcpy(dir, "/tmp/biomatch-keys-XXXXXX");
-	return mkdtemp(dir) ? 0 : -1;
+	return tempdir_make(TEMPDIR_DISK, dir);
 }
 
 static int teardown(void **state)
 {
-	char command[128];
-
 	(void)state;
-	snprintf(command, sizeof(command), "rm -r %s", dir);
-	return system(command);
+	return tempdir_remove(dir);
 }
 
 static void test_files_refused(void **state)

@@ -16,6 +16,7 @@
 #include "base/file.h"
 #include "face/pack/pack.h"
 #include "match/score/score.h"
+#include "tempdir.h"
 
 /* SHA-256 of "abc" (FIPS 180-2, B.1) and of nothing. */
 #define SHA_ABC   "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"
@@ -66,8 +67,7 @@ static int setup(void **state)
 	struct place *p = calloc(1, sizeof(*p));
 
 	assert_non_null(p);
-	strcpy(p->dir, "/tmp/biomatch-pack-XXXXXX");
-	assert_non_null(mkdtemp(p->dir));
+	assert_int_equal(tempdir_make(TEMPDIR_DISK, p->dir), 0);
 	snprintf(p->models, sizeof(p->models), "%s/m", p->dir);
 	snprintf(p->abc, sizeof(p->abc), "%s/m/abc", p->dir);
 	snprintf(p->empty, sizeof(p->empty), "%s/m/empty", p->dir);

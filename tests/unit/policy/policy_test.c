@@ -14,6 +14,7 @@
 #include "base/file.h"
 #include "policy/loaded.h"
 #include "policy/policy.h"
+#include "tempdir.h"
 
 /* Tells who is live; a calibration that supports rates down to 0.0001. */
 static struct pack pack = {
@@ -66,8 +67,7 @@ static int setup(void **state)
 	struct place *place = calloc(1, sizeof(*place));
 
 	assert_non_null(place);
-	strcpy(place->dir, "/tmp/biomatch-policy-XXXXXX");
-	assert_non_null(mkdtemp(place->dir));
+	assert_int_equal(tempdir_make(TEMPDIR_DISK, place->dir), 0);
 	snprintf(place->path, sizeof(place->path), "%s/p.yaml", place->dir);
 	*state = place;
 	return 0;

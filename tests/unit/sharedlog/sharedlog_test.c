@@ -9,6 +9,7 @@
 #include "base/file.h"
 #include "base/log.h"
 #include "store/sharedlog/sharedlog.h"
+#include "tempdir.h"
 
 /* Longer than anything takes on a loaded machine. */
 #define PATIENCE (180 * CLOCK_NS_PER_SEC)
@@ -44,8 +45,7 @@ static void node_open(struct fixture *f, struct node *node, const char *name, bo
 	struct db_txn txn;
 	char message[256];
 
-	strcpy(node->dir, "/dev/shm/biomatch-log-XXXXXX");
-	assert_non_null(mkdtemp(node->dir));
+	assert_int_equal(tempdir_make(TEMPDIR_MEMORY, node->dir), 0);
 	assert_int_equal(
 		db_open(node->dir, &(struct db_options){16 << 20, DB_NO_SCRUB}, &node->db, message),
 		0);
@@ -64,13 +64,10 @@ static void node_open(struct fixture *f, struct node *node, const char *name, bo
 
 static void node_close(struct node *node)
 {
-	char command[128];
-
 	sharedlog_close(node->log);
 	keys_close(node->keys);
 	db_close(node->db);
-	snprintf(command, sizeof(command), "rm -r %s", node->dir);
-	assert_int_equal(system(command), 0);
+	assert_int_equal(tempdir_remove(node->dir), 0);
 }
 
 static void node_connect(struct node *node)
