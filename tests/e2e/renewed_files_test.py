@@ -6,9 +6,11 @@ Each case moves to a new CA, so a single file that is not read again fails it.
 from __future__ import annotations
 
 import contextlib
+import glob
 import json
 import os
 import queue
+import shutil
 import signal
 import socket
 import socketserver
@@ -25,6 +27,7 @@ from authority import Holder, key_text
 from harness import BUILD, ROOT, WAIT, Place, own_port, run, wait_for
 from mosip import Gateway, Share, person, seal
 from osia import Issuer, Osia, Receiver
+from postgres import Postgres
 from served import POLICY
 
 KINDS = {"server": "server", "admin": "admin", "osia": "register", "mosip": "abis"}
@@ -95,6 +98,18 @@ class DaemonTest(Place):
         with tls.wrap_socket(socket.create_connection(("127.0.0.1", self.officers), WAIT), server_hostname="localhost") as browser:
             self.assertTrue(browser.recv(1))
 
+    def test_audit_key(self) -> None:
+        """The one file here that needs a restart. The log stays one chain, under both keys."""
+        self.assertEqual(self.ask(self.daemon, "audit", "export", self.path("earlier"), "--purpose=office"), 0)
+        self.assertEqual(self.daemon.stop(), 0)
+        self.cert("audit", self.path("next"))
+        os.replace(self.path("next.key"), self.path("audit.key"))
+        self.daemon = self.start()
+        self.assertEqual(self.ask(self.daemon, "audit", "export", self.path("export"), "--purpose=office"), 0)
+        for keys in (["audit"], ["audit", "next"]):
+            done = run(BUILD + "/biomatch", "audit", "verify", self.path("export"), *("--public-key=%s.pem" % self.path(key) for key in keys))
+            self.assertEqual(done.returncode == 0, "next" in keys, done.stdout + done.stderr)
+
     def check_client(self, *command: str) -> None:
         """The program calls for each line of its input. Nothing listens at the office's proxy."""
         proxy = "http://127.0.0.1:%d" % own_port(self)
@@ -126,6 +141,46 @@ with biomatch.Client(*sys.argv[1:], one_try=60, all_tries=60) as client:
 const client = new (require('./clients/node').Client)(target, { ca, cert, key, oneTry: 60000, allTries: 60000 });
 process.stdin.on('data', () => client.ListGalleries({ purpose: 'office' }).then(() => console.log('answered')))
   .on('end', () => client.close());""")
+
+
+@unittest.skipUnless(glob.glob("/usr/lib/postgresql/*/bin/initdb"), "the package postgresql is not installed")
+class SharedLogTest(Place):
+    """The daemon and PostgreSQL each check the other's certificate."""
+
+    policy = POLICY
+
+    def configuration(self, more: str = "") -> str:
+        self.port = own_port(self)
+        conninfo = "host=127.0.0.1 port=%d user=postgres sslmode=verify-ca sslrootcert=%s sslcert=%s sslkey=%s" % (
+            self.port, self.path("log-ca.pem"), self.path("log.pem"), self.path("log.key"))
+        return super().configuration(more).replace(
+            "store:\n", "store:\n  log: postgresql\n  postgresql:\n    conninfo: %s\n    node: hall-1\n" % conninfo)
+
+    def move_log(self, postgres: Postgres) -> None:
+        ca, data = Holder(), postgres.dir + "/primary/"
+        self.write("log-ca.pem", ca.pem)
+        Holder(ca, "node").save(self.path("log"))
+        Holder(ca, "server").save(data + "server")
+        shutil.copy(self.path("log-ca.pem"), data)
+        for name in ("server.pem", "server.key", "log-ca.pem"):
+            os.chown(data + name, os.stat(data).st_uid, -1)
+        postgres.kill("primary")
+        postgres.start("primary")
+
+    def test_conninfo(self) -> None:
+        postgres = Postgres(self)
+        for setting in ("ssl = on", "ssl_cert_file = 'server.pem'", "ssl_ca_file = 'log-ca.pem'", "listen_addresses = '127.0.0.1'",
+                        "port = %d" % self.port):
+            postgres.ask("ALTER SYSTEM SET " + setting)
+        self.write(postgres.dir + "/primary/pg_hba.conf", "local replication all trust\nhostssl all all 127.0.0.1/32 trust clientcert=verify-ca\n")
+        postgres.set("wal_retrieve_retry_interval", "100ms", "standby")
+        postgres.set("primary_conninfo", "host=%s port=%d user=postgres application_name=standby" % (postgres.dir, self.port), "standby")
+        self.move_log(postgres)
+        wait_for(lambda: not run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), "--log-init").returncode, "the log")
+        daemon = self.start()
+        wait_for(lambda: not self.ask(daemon, "gallery", "create", "before", "--purpose=office", "--request-id=1"), "a write")
+        self.move_log(postgres)
+        wait_for(lambda: not self.ask(daemon, "gallery", "create", "after", "--purpose=office", "--request-id=2"), "a write with the new files")
 
 
 class OsiaTest(Osia):
