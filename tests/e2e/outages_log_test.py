@@ -62,6 +62,7 @@ class Node(Outages):
         self.postgres.promote()
         done = run_there(SCRIPT, "replace", self.postgres.dir)
         self.assertEqual(done.returncode, 0, done.stderr)
+        self.postgres.start("primary")
         self.postgres.set("synchronous_standby_names", "primary", "standby")
         self.enrol("later")
 
