@@ -87,7 +87,7 @@ class ConnectionTest(Served):
 
     def test_certificates_have_names(self):
         """By which a person chooses one in a browser."""
-        self.assertIn("CN = hall/lane/1", run("openssl", "x509", "-noout", "-subject", "-in", self.path("pki/lane.pem")).stdout)
+        self.assertRegex(run("openssl", "x509", "-noout", "-subject", "-in", self.path("pki/lane.pem")).stdout, "CN ?= ?hall/lane/1")
 
 
 class AnnotateTest(Served):

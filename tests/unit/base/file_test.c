@@ -126,7 +126,7 @@ static void test_replace(void **state)
 	assert_int_equal(file_replace(place->path, "new", 3, 0644), 0);
 	assert_int_equal(file_replace(place->path, "newer", 5, 0644), 0);
 	assert_int_equal(file_read(place->path, 8, &data, &len), 0);
-	assert_string_equal(data, "newer");
+	assert_string_equal((char *)data, "newer");
 	free(data);
 	assert_int_not_equal(access(fresh, F_OK), 0);
 	assert_int_equal(file_replace("/nonexistent/f", "x", 1, 0600), BM_EIO);

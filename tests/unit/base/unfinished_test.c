@@ -105,7 +105,7 @@ static void test_kept(void **state)
 	close(fd);
 	unfinished_remove();
 	assert_int_equal(file_read(place->path, 32, &data, &len), 0);
-	assert_string_equal(data, "whole");
+	assert_string_equal((char *)data, "whole");
 	free(data);
 	assert_int_equal(unfinished_open(place->path, &fd), BM_EIO);
 	assert_int_equal(errno, EEXIST);
