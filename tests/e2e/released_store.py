@@ -184,6 +184,7 @@ class Upgraded(ReleasedPlace):
         self.known: Answer = json.loads(read(self.path("known.json")))
         # A minute after the place was made.
         self.environment = {"LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0], "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+                            "FAKETIME_FORCE_MONOTONIC_FIX": "0",
                             "FAKETIME": "-%ds" % (time.time() - self.known["made"] - 60)}
 
 
