@@ -186,7 +186,7 @@ class PortTest(OfficersTest):
         for kind in ("application/grpc", "text/plain", "application/x-www-form-urlencoded"):
             self.refuses(415, *HEADERS[:2], "content-type: " + kind)
         self.assertIn("grpc-status:12", self.call(ADMIN + "ListGalleries", *HEADERS))
-        self.assertRegex(self.call(SERVICE + "GetCase", *HEADERS), "grpc-status:3\s+grpc-message:")
+        self.assertRegex(self.call(SERVICE + "GetCase", *HEADERS), r"grpc-status:3\s+grpc-message:")
         # A request beyond what a person sends.
         with open(self.path("request"), "wb") as file:
             file.write(bytes([0]) + (1 << 20).to_bytes(4, "big"))
@@ -197,6 +197,8 @@ class PortTest(OfficersTest):
 
 if shutil.which("chromium") is None or shutil.which("certutil") is None:
     PageTest = unittest.skip("Debian's packages chromium and libnss3-tools are not installed")(PageTest)
+elif run("unshare", "--mount", "--map-root-user", "true").returncode:
+    PageTest = unittest.skip("the browser gets its policy in a user namespace, which cannot be made here")(PageTest)
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
