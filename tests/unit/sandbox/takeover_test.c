@@ -31,6 +31,7 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/priority.h"
 #include "face/sandbox/worker.h"
 #include "face/worker/faceworker.h"
 
@@ -301,6 +302,9 @@ static void scrawl(void)
 	static struct faceworker_answer answer;
 	int n = n_areas;
 
+	/* No handler of a signal could run any more. */
+	if (priority_offer_always(false))
+		return;
 	tell_truth(&answer.report);
 	for (int i = 0; i < n; i++) {
 		volatile uint8_t *end = areas[i].end;
