@@ -101,7 +101,8 @@ static int heif_check_size(const struct heif_image_handle *handle, struct heif_c
 
 	if (width <= 0 || height <= 0)
 		return BM_EIMGCORRUPT;
-	if ((uint64_t)width * (uint64_t)height > FACE_MAX_PHOTO_PIXELS)
+	if (width > MAX_SIDE || height > MAX_SIDE ||
+	    (uint64_t)width * (uint64_t)height > FACE_MAX_PHOTO_PIXELS)
 		return BM_EIMGSIZE;
 	if ((unsigned)width < FACE_MIN_SIDE || (unsigned)height < FACE_MIN_SIDE)
 		return BM_EIMGSMALL;

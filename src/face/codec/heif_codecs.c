@@ -265,13 +265,60 @@ static int av1_supports(enum heif_compression_format format)
 	return format == heif_compression_AV1 ? PRIORITY : 0;
 }
 
+/* From 1.21 on, libheif uses only decoders with its calls for sequences. A picture is one frame. */
+#if LIBHEIF_NUMERIC_VERSION >= 0x01150000
+#define SEQUENCE_CALLS(codec)                                                                      \
+	static int codec##_supports2(const heif_decoder_plugin_compressed_format_description *of)  \
+	{                                                                                          \
+		return codec##_supports(of->format);                                               \
+	}                                                                                          \
+	static struct heif_error codec##_open2(void **out,                                         \
+					       const heif_decoder_plugin_options *options)         \
+	{                                                                                          \
+		(void)options;                                                                     \
+		return codec##_open(out);                                                          \
+	}                                                                                          \
+	static struct heif_error codec##_push2(void *decoder, const void *data, size_t len,        \
+					       uintptr_t frame)                                    \
+	{                                                                                          \
+		(void)frame;                                                                       \
+		return codec##_push(decoder, data, len);                                           \
+	}                                                                                          \
+	static struct heif_error codec##_read2(void *decoder, struct heif_image **out,             \
+					       uintptr_t *frame,                                   \
+					       const heif_security_limits *limits)                 \
+	{                                                                                          \
+		(void)limits;                                                                      \
+		if (frame)                                                                         \
+			*frame = 0;                                                                \
+		return codec##_read(decoder, out);                                                 \
+	}
+SEQUENCE_CALLS(hevc)
+SEQUENCE_CALLS(av1)
+
+/* Reading a picture does that. */
+static struct heif_error heif_codecs_flush(void *decoder)
+{
+	(void)decoder;
+	return ok;
+}
+
+#define PLUGIN_VERSION(codec)                                                                      \
+	.plugin_api_version = 5, .does_support_format2 = codec##_supports2,                        \
+	.new_decoder2 = codec##_open2, .push_data2 = codec##_push2,                                \
+	.flush_data = heif_codecs_flush, .decode_next_image2 = codec##_read2
+#else
+#define PLUGIN_VERSION(codec) .plugin_api_version = 3
+#endif
+
 /* What libheif asks of a decoder; the functions of each begin with its name. */
 #define PLUGIN(codec, init)                                                                        \
 	{                                                                                          \
-		.plugin_api_version = 3, .get_plugin_name = codec##_name, .init_plugin = (init),   \
-		.does_support_format = codec##_supports, .new_decoder = codec##_open,              \
-		.free_decoder = codec##_close, .push_data = codec##_push,                          \
-		.decode_image = codec##_read, .id_name = #codec "_one_thread",                     \
+		PLUGIN_VERSION(codec), .get_plugin_name = codec##_name, .init_plugin = (init),     \
+				       .does_support_format = codec##_supports,                    \
+				       .new_decoder = codec##_open, .free_decoder = codec##_close, \
+				       .push_data = codec##_push, .decode_image = codec##_read,    \
+				       .id_name = #codec "_one_thread",                            \
 	}
 
 static void register_once(void)
@@ -279,6 +326,8 @@ static void register_once(void)
 	static const struct heif_decoder_plugin hevc = PLUGIN(hevc, hevc_init);
 	static const struct heif_decoder_plugin av1 = PLUGIN(av1, NULL);
 
+	/* With its first context libheif looks for plugins, which the sandbox would not allow. */
+	heif_context_free(heif_context_alloc());
 	(void)heif_register_decoder_plugin(&hevc);
 	(void)heif_register_decoder_plugin(&av1);
 }
