@@ -155,6 +155,12 @@ $B/version: FORCE
 	@echo '$(VERSION)' | cmp -s - $@ || echo '$(VERSION)' >$@
 $B/obj/base/version.c.o: $B/version
 
+# Instrumented, these kernels take most of the time of all tests. Sanitizers see their one template in the portable kernels and
+# in the emulated ones.
+ifneq ($(filter asan tsan,$(MODE)),)
+$B/obj/face/nn/avx%.c.o: CFLAGS += -O2 -fno-sanitize=all
+endif
+
 $B/obj/net/wire/descriptors.c.o: CFLAGS += -Wa,-I$(GEN)
 $B/obj/net/wire/descriptors.c.o: $(GEN)/descriptor_set.pb
 $B/obj/store/sharedlog/%.c.o $B/analyse/store/sharedlog/%.c.ok: CPPFLAGS += -isystem /usr/include/postgresql
