@@ -62,6 +62,7 @@ const struct rpc stage_model_rpc = {
 	.audit = true,
 	.prepare = models_prepare,
 	.apply = stage_model,
+	.settle = staging_begin,
 	.shared = true,
 };
 

@@ -568,6 +568,14 @@ static bool staging_looks(struct staging *staging)
 	       !memcmp(models.digest, options->staged->digest, sizeof(models.digest));
 }
 
+void staging_begin(struct service_call *call)
+{
+	struct staging *staging = call->service->staging;
+
+	if (staging)
+		atomic_store(&staging->is_staged, staging_looks(staging));
+}
+
 void staging_tick(struct staging *staging)
 {
 	struct staging_job *job;
