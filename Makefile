@@ -158,7 +158,7 @@ $B/obj/base/version.c.o: $B/version
 # Instrumented, these kernels take most of the time of all tests. Sanitizers see their one template in the portable kernels and
 # in the emulated ones.
 ifneq ($(filter asan tsan,$(MODE)),)
-$B/obj/face/nn/avx%.c.o: CFLAGS += -O2 -fno-sanitize=all
+$B/obj/face/nn/avx%.c.o: CFLAGS += -O2 -DNDEBUG=1 -fno-sanitize=all
 endif
 
 $B/obj/net/wire/descriptors.c.o: CFLAGS += -Wa,-I$(GEN)
