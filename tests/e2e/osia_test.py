@@ -244,7 +244,7 @@ class CallbackTest(Osia):
         self.promise("DELETE", "persons/ada")
         kind, reason, body = self.receiver.wait(3)[2:]
         self.assertEqual((kind, reason, body["code"]), ("application/error+json", "NO_REFERENCE", 404))
-        self.assertIn('biomatch_osia_tasks{state="COMPLETED"} 3', self.osia_metrics())
+        wait_for(lambda: 'biomatch_osia_tasks{state="COMPLETED"} 3' in self.osia_metrics(), "the last callback's end")
 
     def test_other_addresses(self):
         port = self.receiver.server.server_port
