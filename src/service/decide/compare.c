@@ -101,10 +101,10 @@ int compare_decide(struct service_call *call, struct compare *compare, struct ou
 
 static int compare_answer(struct service_call *call, struct outcome *outcome)
 {
-	Biomatch__V1__CompareResponse *out;
+	Biomatch__V1__CompareResponse *out = NULL;
 	int error = compare_decide(call, call->state, outcome, &out);
 
-	if (!error)
+	if (out)
 		outcome->response = &out->base;
 	return error;
 }
