@@ -317,11 +317,9 @@ static const char *top_status_text(const json_t *object, const char *name)
 /* Why load balancers take this node out. */
 static void top_draw_reasons(const json_t *reasons)
 {
-	const json_t *reason;
-	size_t i;
-
-	json_array_foreach(reasons, i, reason)
-		printw("%s%s", i ? ", " : "  not ready: ", json_string_value(reason));
+	for (size_t i = 0; i < json_array_size(reasons); i++)
+		printw("%s%s",
+		       i ? ", " : "  not ready: ", json_string_value(json_array_get(reasons, i)));
 	printw("\n");
 }
 

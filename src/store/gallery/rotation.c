@@ -282,7 +282,8 @@ static int rotation_axes(struct gallery_store *store, uint32_t gallery, unsigned
 	made->kind = ROTATION_AXES;
 	made->rows = pack->n_axes;
 	rotation_multiply(rotation, pack->axes, made->rows, made->matrix);
-	*out = rotation_keep(store, made)->matrix;
+	axes = rotation_keep(store, made);
+	*out = axes->matrix;
 	return 0;
 }
 

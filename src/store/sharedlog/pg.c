@@ -189,6 +189,7 @@ static void pg_aim(const PQconninfoOption *options, unsigned server, unsigned ad
 	}
 	if (!out->picked[1])
 		pg_resolve(out->picked[0], address, out);
+	/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): out->picked has it, for the caller to free */
 	if (!*out->addresses || n == PG_MAX_OPTIONS)
 		return;
 	out->names[n] = "hostaddr";

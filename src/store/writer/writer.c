@@ -96,7 +96,7 @@ static int writer_check_place(const struct writer *writer, struct db_txn *txn, u
 
 static int writer_write_group(struct writer *writer, unsigned n)
 {
-	struct changes_place before, after;
+	struct changes_place before, after = {0};
 	struct db_txn txn;
 	int error;
 
