@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/memstream.h"
 #include "cli.h"
 #include "local.h"
 
@@ -55,7 +56,7 @@ static char *annotation_faces(size_t len, const Biomatch__V1__ProbeReport *repor
 {
 	char *text = NULL;
 	size_t text_len;
-	FILE *out = open_memstream(&text, &text_len);
+	FILE *out = memstream_open(&text, &text_len);
 
 	if (!out)
 		return NULL;

@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/memstream.h"
 #include "ops.h"
 #include "store/sharedlog/sharedlog.h"
 #include "store/writer/writer.h"
@@ -34,7 +35,7 @@ static int status_read(struct status *status)
 	struct reading reading;
 	char *text = NULL;
 	size_t len;
-	FILE *out = open_memstream(&text, &len);
+	FILE *out = memstream_open(&text, &len);
 	int error;
 
 	if (!out)

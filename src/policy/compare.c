@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/memstream.h"
 #include "option.h"
 
 static void compare_put(const struct policy_option *o, const struct policy_purpose *p, FILE *out)
@@ -19,7 +20,7 @@ static char *compare_text(const struct policy_option *setting, const struct poli
 {
 	char *text = NULL;
 	size_t len;
-	FILE *out = open_memstream(&text, &len);
+	FILE *out = memstream_open(&text, &len);
 
 	if (!out)
 		return NULL;

@@ -7,6 +7,7 @@ once; and everything fails for a while. Whatever is answered then must be true, 
 MEMORY_SHARE is the share of places that take part, one in so many.
 """
 import contextlib
+import http.client
 import mmap
 import os
 import random
@@ -43,8 +44,8 @@ class Allocator:
             file.truncate(self.SIZE)
             self.map = mmap.mmap(file.fileno(), self.SIZE)
 
-    def set(self, mode, after=0):
-        struct.pack_into("<IIQQQ", self.map, 0, WORKS, SHARE, after, 0, 0)
+    def set(self, mode, after, share):
+        struct.pack_into("<IIQQQ", self.map, 0, WORKS, share, after, 0, 0)
         struct.pack_into("<I", self.map, 0, mode)
 
     def stop(self):
@@ -70,8 +71,8 @@ class MemoryTest(Served):
             "ALLOC_CONTROL": self.path("allocator"), "ALLOC_TRACE": self.path("trace")}, **options)
 
     @contextlib.contextmanager
-    def failing(self, mode, after=0):
-        self.allocator.set(mode, after)
+    def failing(self, mode, after=0, share=SHARE):
+        self.allocator.set(mode, after, share)
         try:
             yield
         finally:
@@ -287,7 +288,7 @@ class CallsTest(MemoryTest):
                 ask.__qualname__, error, self.callers()))
             if told(error)[0] == "STORE_READ_ONLY":
                 self.restart()
-        self.assertIsNone(self.daemon.process.poll(), self.daemon.log())
+        self.assertIsNone(self.daemon.process.poll(), "%s, allocation%s" % (ask.__qualname__, self.callers()))
         self.refused_calls += 1
         return False
 
@@ -329,6 +330,31 @@ class CallsTest(MemoryTest):
             self.go_through(rounds, OUTAGE, after)
         self.end()
         print("%d calls in %d rounds, %d refused, %d restarts" % (self.made, rounds, self.refused_calls, self.restarts))
+
+
+class PagesTest(MemoryTest):
+    """The operators' port. The daemon reads its own metrics in the same way every 15 seconds, whatever else it does."""
+
+    def names(self):
+        """Of the metrics; None where the page was refused."""
+        try:
+            status, text = self.daemon.page("/metrics")
+        except (OSError, http.client.HTTPException):
+            return None
+        return {re.split("[{ ]", line)[0] for line in text.splitlines() if line[0] != "#"} if status == 200 else None
+
+    def test_a_page_is_whole_or_refused(self):
+        always = {"biomatch_build_info", "biomatch_calls_open", "biomatch_connections"}
+        refused, more = 0, True
+        while more:
+            with self.failing(ONCE, share=1):
+                names = self.names()
+            more = self.allocator.failed > 0
+            self.assertIsNone(self.daemon.process.poll(), more and self.callers())
+            self.assertTrue(names is None or always <= names, more and self.callers())
+            refused += names is None
+        self.assertGreater(refused, 0)
+        self.end()
 
 
 if __name__ == "__main__":

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/memstream.h"
 #include "stomp.h"
 
 #define CONNECT_MS 10000L
@@ -181,7 +182,7 @@ static int broker_flush(struct broker *broker)
 	size_t sent;
 	CURLcode result;
 
-	if (fflush(broker->out))
+	if (fflush(broker->out) || ferror(broker->out))
 		return BM_ENOMEM;
 	while (broker->out_at < broker->out_len) {
 		result = curl_easy_send(broker->easy, broker->out_text + broker->out_at,
@@ -435,9 +436,10 @@ static int broker_connect(struct broker *broker)
 	broker->said_bye = broker->heard_bye = broker->is_refused = false;
 	broker->bye_ns = 0;
 	broker->received_ns = broker->sent_ns = clock_monotonic_ns();
-	broker->out = open_memstream(&broker->out_text, &broker->out_len);
+	broker->out = memstream_open(&broker->out_text, &broker->out_len);
 	broker->out_at = 0;
-	if (!broker->out)
+	/* No copy of an answer stays in a buffer of stdio. */
+	if (!broker->out || setvbuf(broker->out, NULL, _IONBF, 0))
 		return BM_ENOMEM;
 	broker_write_connect(broker);
 	return broker_flush(broker);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "base/memstream.h"
 #include "base/parse.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "operations.h"
@@ -165,7 +166,7 @@ int gallery_content(struct ask *ask)
 		return ask_refuse(ask, 400, bm_error_reason(BM_EINVAL),
 				  "offset is a number, and limit one from 1 to 100000");
 	if (ask->wants_csv)
-		window.csv = open_memstream(&ask->csv, &len);
+		window.csv = memstream_open(&ask->csv, &len);
 	else
 		ask->result = json_array();
 	if (ask->wants_csv && !window.csv)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/memstream.h"
 #include "policy/review.h"
 #include "service/core/officer.h"
 #include "service/core/times.h"
@@ -101,7 +102,7 @@ static int policy_write_difference(struct service_call *call, const struct polic
 {
 	char *text = NULL;
 	size_t len;
-	FILE *file = open_memstream(&text, &len);
+	FILE *file = memstream_open(&text, &len);
 	int error = file ? policy_compare(from, to, file) : BM_ENOMEM;
 
 	if (file && fclose(file))
@@ -384,7 +385,7 @@ static int policy_put_purpose(struct service_call *call, const struct policy_pur
 		call_message(call, &biomatch__v1__policy_purpose__descriptor);
 	char *text = NULL;
 	size_t len;
-	FILE *file = to ? open_memstream(&text, &len) : NULL;
+	FILE *file = to ? memstream_open(&text, &len) : NULL;
 
 	if (!file)
 		return BM_ENOMEM;

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/memstream.h"
 #include "calibrate.h"
 
 static void print_calibration(FILE *to, const struct calibration *c)
@@ -50,7 +51,7 @@ int calibration_write(const char *pack_dir, const struct calibration *c)
 			BM_EINVAL,
 			"these pairs are too few, or their scores too alike, for a calibration; "
 			"add more people, and check that each directory holds one person");
-	memory = open_memstream(&text, &len);
+	memory = memstream_open(&text, &len);
 	if (memory) {
 		print_calibration(memory, c);
 		if (!fclose(memory))

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/memstream.h"
 #include "calibrate.h"
 #include "match/score/score.h"
 
@@ -356,7 +357,7 @@ int crowds_make(const struct pack *pack, const char *pack_dir, const struct pict
 	const size_t dim = looks->dim;
 	char *text = NULL;
 	size_t len, n;
-	FILE *memory = open_memstream(&text, &len);
+	FILE *memory = memstream_open(&text, &len);
 	int error = memory ? crowds_choose(&c, pictures, looks) : BM_ENOMEM;
 
 	n = (size_t)c.n;

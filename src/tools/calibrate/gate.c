@@ -1,6 +1,7 @@
 /* `biomatch calibrate --gate`: reads the pictures, has a gate learnt and measured, and writes it.
  */
 #include "gate.h"
+#include "base/memstream.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -94,7 +95,7 @@ static int gate_write(const struct pack *pack, const char *pack_dir, const char 
 	const struct pack_recognisability *made = &pack->recognisability;
 	char *text = NULL;
 	size_t len;
-	FILE *memory = open_memstream(&text, &len);
+	FILE *memory = memstream_open(&text, &len);
 	int error;
 
 	if (!memory)

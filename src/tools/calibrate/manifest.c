@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/memstream.h"
 #include "calibrate.h"
 
 int manifest_write(const char *path, const char *text, size_t len)
@@ -50,7 +51,7 @@ int manifest_replace(const char *pack_dir, const char *section, const char *text
 		at = find_section(old, "calibration", &end) ?: old + old_len;
 		end = at;
 	}
-	memory = open_memstream(&joined, &size);
+	memory = memstream_open(&joined, &size);
 	if (memory) {
 		fwrite(old, 1, (size_t)(at - old), memory);
 		if (at > old && at[-1] != '\n')

@@ -7,6 +7,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "base/memstream.h"
 #include "calibrate.h"
 
 /*
@@ -190,7 +191,7 @@ static int overprints_write(const struct overprints *o, const char *layer, const
 	float weights[PACK_MAX_FEATURES + 1] = {0};
 	char *text = NULL, quoted[MAX_QUOTED];
 	size_t len;
-	FILE *memory = open_memstream(&text, &len);
+	FILE *memory = memstream_open(&text, &len);
 	int error;
 
 	if (!memory)

@@ -19,6 +19,7 @@
 
 #include "base/listen.h"
 #include "base/log.h"
+#include "base/memstream.h"
 #include "request.h"
 
 #define MAX_HEAD 8192
@@ -86,7 +87,7 @@ static int console_render(const struct console *console, const struct console_pa
 
 	if (!page->render)
 		return evbuffer_add(body, page->content.data, page->content.len) ? 500 : 200;
-	out = open_memstream(&text, &len);
+	out = memstream_open(&text, &len);
 	if (!out)
 		return 500;
 	status = page->render(console->options.ctx, out);

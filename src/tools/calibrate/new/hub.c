@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/memstream.h"
 #include "face/nn/nn.h"
 #include "new.h"
 
@@ -158,7 +159,7 @@ static int hub_get_info(struct hub *hub, json_t **out)
 	int error;
 
 	hub->max = HUB_MAX_INFO;
-	hub->to = open_memstream(&text, &len);
+	hub->to = memstream_open(&text, &len);
 	if (!hub->to)
 		return BM_ENOMEM;
 	snprintf(url, sizeof(url), "%s/api/models/%s/revision/%s?blobs=true", hub->endpoint,
