@@ -101,7 +101,7 @@ DEPS_changes    := base db keys
 HEADERS_changes := changes.h requests.h
 
 DEPS_gallery    := base db changes score keys pack
-HEADERS_gallery := gallery.h labels.h models.h
+HEADERS_gallery := gallery.h labels.h lookalikes.h models.h named.h
 
 DEPS_sharedlog := base changes keys
 LIBS_sharedlog := -lpq

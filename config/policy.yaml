@@ -44,35 +44,39 @@
 #                                     every score
 #                    calibrate        measure how strictly a gallery has to be searched, and keep that (docs/search.md)
 #                    report           the error rates of each month (docs/accuracy.md#report)
+#                    expect           write and show lists of expected travellers (docs/lanes.md)
+#                    walk             who walks through this lane? Frames of several cameras, one answer for each person
 #   galleries        Galleries that it may use; ["*"] for all. Required by verify, identify, enrol, read, delete, admin,
-#                    hold, image, update, list, identify_stored, template, duplicates, cases, share and calibrate.
+#                    hold, image, update, list, identify_stored, template, duplicates, cases, share, calibrate, expect
+#                    and walk.
 #   target_fmr       The share of strangers that may be accepted, per comparison. From 1e-12 to 0.1. Required by verify,
 #                    compare and verify_document.
 #   refer_fmr        A larger share than target_fmr, and no larger than the largest rate of the calibration. Scores
 #                    between the two are REFER (UNCERTAIN), for lanes with an officer. From 1e-12 to 0.1. Default: none.
 #                    For verify, compare and verify_document.
 #   target_fpir      The share of strangers for whom a search may return anyone. enrol needs it if callers ask for the
-#                    duplicate check. From 1e-12 to 0.5. For identify, enrol, identify_stored and duplicates. Required
-#                    by identify, identify_stored and duplicates.
+#                    duplicate check, verify with better_fit. From 1e-12 to 0.5. For verify, identify, enrol,
+#                    identify_stored, duplicates and walk. Required by identify, identify_stored, duplicates and walk.
 #   gallery_size     The number of references for which the searched galleries are designed. A search of n references
 #                    needs a false match rate f with 1 - (1 - f)^n = target_fpir, and the model pack's calibration must
 #                    support it. This is checked for this size when the file is read, and for each search. A search is
 #                    refused (TARGET_UNSUPPORTED) once the galleries have outgrown the calibration. Needs target_fpir.
-#                    From 1 to 1000000000000. For identify, enrol, identify_stored and duplicates. Required by identify,
-#                    identify_stored and duplicates.
+#                    From 1 to 1000000000000. For verify, identify, enrol, identify_stored, duplicates and walk.
+#                    Required by identify, identify_stored, duplicates and walk.
 #   calibration      What turns the targets into thresholds. pack: the model pack's calibration, for searches of some
 #                    20,000 references. gallery: the service's own people. Comparisons become as much stricter as the
 #                    strangers of the gallery need (docs/accuracy.md). Searches go by what `biomatch calibrate
 #                    --gallery` has measured, for any size; a gallery that was never measured is searched by the pack's.
 #                    extrapolated: the same, and a target_fpir down to a hundredth of what was measured is extrapolated.
 #                    See docs/search.md. One of pack, gallery, extrapolated. Default: pack. For verify, compare,
-#                    identify, enrol, verify_document, identify_stored and duplicates.
-#   max_candidates   The longest list of candidates. Needs target_fpir. From 1 to 256. For identify, enrol,
-#                    identify_stored and duplicates. Required by identify, identify_stored and duplicates.
+#                    identify, enrol, verify_document, identify_stored, duplicates and walk.
+#   max_candidates   The longest list of candidates. Needs target_fpir. From 1 to 256. For verify, identify, enrol,
+#                    identify_stored, duplicates and walk. Required by identify, identify_stored, duplicates and walk.
 #   max_frames       Frames that one probe may have. The target rates hold for all frames of a probe together. Compare
 #                    counts the frames of one side times those of the other. The calibration must support that, too; see
-#                    docs/pictures.md#frames. From 1 to 5. Default: 1. For verify, compare, identify, enrol,
-#                    verify_document, update, identify_stored and duplicates.
+#                    docs/pictures.md#frames. For walk: the searches that one passage may have, however many frames show
+#                    it. From 1 to 5. Default: 1. For verify, compare, identify, enrol, verify_document, update,
+#                    identify_stored, duplicates and walk.
 #   max_references   References of the subject that are compared with, the newest by capture. Each is a further chance
 #                    for a stranger, so the target rate holds for all of them together, as for frames. The calibration
 #                    must support that. From 1 to 16. Default: 4. For verify.
@@ -93,28 +97,29 @@
 #                    templates are refused. The operation image returns it. See docs/data.md#privacy. Default: false.
 #                    For enrol and update.
 #   search           certified: never misses a reference that reaches the threshold. fast: about three times as fast,
-#                    with a chance below 1e-8 to miss one. One of certified, fast. Default: certified. For identify,
-#                    enrol, identify_stored and duplicates.
+#                    with a chance below 1e-8 to miss one. One of certified, fast. Default: certified. For verify,
+#                    identify, enrol, identify_stored, duplicates and walk.
 #   raw_scores       true: exact scores are returned, not only the decision and a coarse band. Keep it false for
 #                    endpoints: with exact scores a caller can approach an enrolled face step by step. Default: false.
-#                    For verify, compare, identify, enrol, verify_document, identify_stored and duplicates.
+#                    For verify, compare, identify, enrol, verify_document, identify_stored, duplicates and walk.
 #   pad              What happens if a capture, or a picture to be enrolled, does not look live. refer answers REFER,
 #                    reject fails the call (PRESENTATION_ATTACK). Templates are refused, since they carry no liveness. A
 #                    pack without a liveness model refuses such a purpose. First measure the model with your cameras and
 #                    with attacks; see docs/pictures.md#liveness. One of off, refer, reject. Default: off. For verify,
-#                    compare, identify, enrol, analyse, extract, verify_document and update.
+#                    compare, identify, enrol, analyse, extract, verify_document, update and walk.
 #   pad_threshold    The minimum that counts as live: 0 looks presented, 1 looks live. Needed unless pad is off. From
 #                    0.001 to 0.999. Default: none. For verify, compare, identify, enrol, analyse, extract,
-#                    verify_document and update.
+#                    verify_document, update and walk.
 #   min_quality      Minima for a capture, or a picture to be enrolled, by the components of Analyse, 1 to 100, as in
 #                    {sharpness: 30, pose_yaw: 60}; docs/pictures.md#quality says what the numbers mean. A picture below
 #                    a minimum is answered REFER (LOW_QUALITY), with the components in the reply, worst first. Templates
 #                    are refused, since they carry no quality. Without minima, Verify does none of that work. Default:
-#                    none. For verify, compare, identify, enrol, analyse, extract, verify_document and update.
+#                    none. For verify, compare, identify, enrol, analyse, extract, verify_document, update and walk.
 #   one_face         true: a capture with another usable face, however small, is answered REFER (SEVERAL_FACES), for
 #                    lanes that nobody watches. Otherwise the main face is used, and only another one of comparable
-#                    weight refuses. Enrol, Extract, documents and the reference of Compare are always this strict.
-#                    Default: false. For verify, compare, identify, enrol, analyse, extract, verify_document and update.
+#                    weight refuses. Enrol, Extract, documents and the reference of Compare are always this strict. Walk
+#                    follows every face. Default: false. For verify, compare, identify, enrol, analyse, extract,
+#                    verify_document, update and walk.
 #   cases            {open: [refer, uncertain, duplicate], keep: 30d, within: 10m, min_rank: 1 to 99, keep_image: true}:
 #                    the decisions for which a case is opened, so that an officer makes them later or elsewhere. See
 #                    docs/operate.md#cases. Default: none. For verify and enrol.
@@ -123,6 +128,28 @@
 #   count_groups     true: verifications are also counted by the age group, sex and issuing state that callers state,
 #                    for the error rates of each month. Nothing of it is stored with a person. See
 #                    docs/accuracy.md#report. Default: false. For verify.
+#   expected_only    true: a search has to name subjects or a list of expected travellers, and never covers a whole
+#                    gallery. gallery_size is then the size of such a list. See docs/lanes.md#expected-travellers.
+#                    Default: false. For identify and walk.
+#   list_retention   How far ahead the end of a list may be. From 1s to 366d. Default: 7d. For expect.
+#   decide_within    A passage that is not certain this long after its first frame is decided by what was seen. See
+#                    docs/lanes.md#walk-through. From 1s to 10m. Default: 3s. For walk.
+#   look_alikes      Whether an officer's finding that two subjects are different people is stored with both. See
+#                    docs/lanes.md#look-alikes. One of remembered, forgotten. Default: remembered. For cases.
+#   better_fit       true: after a narrow match the gallery is searched, and a subject who fits clearly better makes it
+#                    REFER (OTHER_FITS_BETTER). Needs target_fpir, and cases that open for refer. See
+#                    docs/lanes.md#a-better-fit. Default: false. For verify.
+#   renewals         true: subjects of whom a good picture matches narrowly are put on the list of `biomatch renewals`.
+#                    See docs/lanes.md#worn-references. Default: false. For verify.
+#   compare_cameras  true: the quality of each capture is judged, and each endpoint is compared with the others of its
+#                    class. See docs/lanes.md#cameras. Default: false. For verify, compare, identify, enrol,
+#                    verify_document and walk.
+#   languages        The languages of hints, in the order in which they are shown: any of en, zh-Hant, zh-Hans, ja, ko,
+#                    pt, es, fr and de. See docs/lanes.md#hints. Default: en, zh-Hant, zh-Hans. For verify, compare,
+#                    identify, enrol, analyse, extract, verify_document, update and walk.
+#   rehearsal        true: callers choose the answer, and nothing is looked at, stored or counted. Give it a class of
+#                    its own: a gate would open for anyone. See docs/lanes.md#rehearsal. Default: false. For verify,
+#                    compare, identify, enrol, analyse, verify_document and walk.
 #   priority         Who is served first. One of lane, kiosk, bulk. Required.
 #
 # An estate can be listed beside the purposes: groups of a site, a class and a count, as in
@@ -227,6 +254,29 @@ purposes:
     target_fmr: 0.0001
     priority: kiosk
 
+  # A registered traveller walks through a lane without showing a document (docs/lanes.md).
+  - name: walk-through
+    legal_basis: Immigration Ordinance, self-service clearance by consent
+    classes: [walk-through-lane]
+    operations: [walk]
+    galleries: [residents]
+    target_fpir: 0.01
+    gallery_size: 1500
+    max_candidates: 2
+    max_frames: 3
+    expected_only: true
+    compare_cameras: true
+    priority: lane
+
+  # A carrier's system says who is on a flight or a coach.
+  - name: manifests
+    legal_basis: Immigration Ordinance, advance passenger information
+    classes: [carrier, admin]
+    operations: [expect]
+    galleries: [residents]
+    list_retention: 2d
+    priority: kiosk
+
   # Galleries, and the deletion of data that may no longer be kept.
   - name: administration
     legal_basis: Personal Data (Privacy) Ordinance, retention and erasure
@@ -294,3 +344,16 @@ purposes:
     max_candidates: 5
     retention: 7d
     priority: kiosk
+
+  # Suppliers try every branch of their lane: they choose the answer. Never give the class rehearsal to a real gate.
+  - name: rehearsal
+    legal_basis: acceptance tests, without personal data
+    classes: [rehearsal]
+    operations: [verify, compare, verify_document, identify, enrol, analyse, walk]
+    galleries: ["*"]
+    target_fmr: 0.0001
+    target_fpir: 0.05
+    gallery_size: 20000
+    max_candidates: 5
+    rehearsal: true
+    priority: bulk

@@ -50,6 +50,7 @@ export class Client {
   MergeSubjects: Call;
   ListSubjects: Call;
   ReadTemplate: Call;
+  ListRenewals: Call;
   Analyse: Call;
   Extract: Call;
   CreateGallery: Call;
@@ -84,6 +85,11 @@ export class Client {
   GetCase: Call;
   ClaimCase: Call;
   DecideCase: Call;
+  SetLookAlikes: Call;
+  Expect: Call;
+  ListExpected: Call;
+  /** Sends frames and yields every response as it comes. It is not repeated after an error. */
+  Walk(frames: Iterable<object> | AsyncIterable<object>): AsyncGenerator<any>;
 }
 
 /** The probe or reference of one picture: a path, or the bytes of a file. */

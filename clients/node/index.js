@@ -4,6 +4,7 @@
 const { X509Certificate, createPrivateKey, randomUUID } = require('node:crypto');
 const { readFileSync, statSync } = require('node:fs');
 const path = require('node:path');
+const { Readable } = require('node:stream');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { grpc, loader } = packages();
 
@@ -18,10 +19,10 @@ const OPTIONS = {
 };
 
 const api = grpc.loadPackageDefinition(loader.loadSync(
-  ['matching', 'enrolment', 'analysis', 'admin', 'policy', 'case'].map((name) => `biomatch/v1/${name}_service.proto`)
+  ['matching', 'enrolment', 'analysis', 'admin', 'policy', 'case', 'lane'].map((name) => `biomatch/v1/${name}_service.proto`)
     .concat('grpc/health/v1/health.proto', 'google/rpc/status.proto', 'google/rpc/error_details.proto'),
   { includeDirs: [path.join(__dirname, 'proto')], keepCase: true, enums: String, longs: String, defaults: true }));
-const SERVICES = ['MatchingService', 'EnrolmentService', 'AnalysisService', 'AdminService', 'PolicyService', 'CaseService'];
+const SERVICES = ['MatchingService', 'EnrolmentService', 'AnalysisService', 'AdminService', 'PolicyService', 'CaseService', 'LaneService'];
 
 // npm may link a folder outside the project instead of installing it, and then leaves out what the folder needs.
 function packages() {
@@ -176,6 +177,23 @@ class Client {
         }
         await sleep(wait);
       }
+    }
+  }
+
+  // Sends the frames of an iterable, which may be asynchronous, and yields every response as it comes. It is not
+  // repeated: after an error, passages without an answer get none, and the lane calls Walk again.
+  async* Walk(frames) {
+    this.#renew();
+    const stream = this.#servers.get(await this.#choose('LaneService')).get('LaneService').Walk();
+    const source = Readable.from(frames).on('error', (error) => stream.destroy(error));
+    source.pipe(stream);
+    try {
+      yield* stream;
+    } catch (failure) {
+      throw failure.metadata ? new BiomatchError(failure) : failure;
+    } finally {
+      source.destroy();
+      stream.on('error', () => {}).cancel();
     }
   }
 

@@ -252,6 +252,13 @@ groups:
           summary: "A case will soon expire, and no officer has decided it."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcaseswait
 
+      - alert: BiomatchCameraDiffers
+        expr: max by (job, camera, measure) (biomatch_camera_differs) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A camera's pictures are worse than those of its siblings."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcameradiffers
+
       - alert: BiomatchCalibrationEnds
         expr: max by (job, gallery, limit) (biomatch_gallery_calibration_used_ratio) > 0.9
         labels: {severity: warning}

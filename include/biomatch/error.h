@@ -65,6 +65,8 @@ enum grpc_status {
 	  "the photograph breaks a rule for portraits; bring one that meets the checks")           \
 	X(EUNCERTAIN, "UNCERTAIN", FAILED_PRECONDITION,                                            \
 	  "the faces are neither similar nor different enough for a decision; an officer decides") \
+	X(EOTHERFITS, "OTHER_FITS_BETTER", FAILED_PRECONDITION,                                    \
+	  "the face matches, but it may be someone else's who looks alike; an officer decides")    \
 	X(ENOREFERENCE, "NO_REFERENCE", NOT_FOUND, "the subject is not in the gallery")            \
 	X(EEXPIRED, "REFERENCE_EXPIRED", FAILED_PRECONDITION,                                      \
 	  "every reference of the subject has expired; enrol a new one")                           \
@@ -106,6 +108,9 @@ enum grpc_status {
 	  "the purpose does not allow this operation for this endpoint and gallery")               \
 	X(ENOGALLERY, "GALLERY_UNKNOWN", NOT_FOUND,                                                \
 	  "no gallery has this name; create it with 'biomatch gallery create'")                    \
+	X(ENOLIST, "LIST_UNKNOWN", NOT_FOUND,                                                      \
+	  "no list of expected travellers has this name, or its time is over; fill it with "       \
+	  "'biomatch expect'")                                                                     \
 	X(ENOENCOUNTER, "ENCOUNTER_UNKNOWN", NOT_FOUND,                                            \
 	  "the subject has no encounter of this name")                                             \
 	X(EINACTIVE, "ENCOUNTER_INACTIVE", FAILED_PRECONDITION,                                    \

@@ -19,19 +19,24 @@ def mask(words: str | list[str], operations: Row) -> str:
     return "~0u" if words == "all" else " | ".join(f"BIT({name.upper()})" for name in select(words, operations)) or "0"
 
 
+def value(option: Row, text: str) -> str:
+    """As C has it: a time in milliseconds."""
+    return str(seconds(text) * 1000) if option["kind"] == "time" else text
+
+
 def table_row(key: str, option: Row, operations: Row) -> str:
     field, kind = option.get("field", key), option["kind"]
     row: Row = {"key": c_text(key), "words": c_text(option.get("words")), "kind": "&policy_kind_" + kind, "at": f"AT({field})",
                 "size": f"SIZE({field})", "unset": c_text(option.get("unset", "none")),
                 "used_by": mask(option.get("for", "all"), operations), "required_by": mask(option.get("required", []), operations)}
-    if kind in ("names", "types"):
+    if kind in ("names", "types", "languages"):
         row["count_at"] = f"AT(n_{field})"
     if kind == "operations":
         row["allowed"] = c_text(series(operations, "and"))
     if "choices" in option:
         row |= {"choices": c_texts([*option["choices"], None]), "allowed": c_text(series(option["choices"], "or"))}
     if "range" in option:
-        row["least"], row["most"] = (seconds(bound) * 1000 if kind == "time" else bound for bound in option["range"])
+        row["least"], row["most"] = (value(option, bound) for bound in option["range"])
         row["allowed"] = c_text(" to ".join(option["range"]))
     return c_struct(row)
 
@@ -40,7 +45,7 @@ def table(options: Row, operations: Row) -> Iterator[str]:
     yield from ('#include "option.h"', "", "#define AT(field) offsetof(struct policy_purpose, field)",
                 "#define SIZE(field) sizeof(policy_purpose_default.field)", "#define BIT(operation) (1u << POLICY_##operation)")
     yield from c_block("const struct policy_purpose policy_purpose_default =",
-                       (f".{option.get('field', key)} = {option['default']}" for key, option in options.items() if "default" in option))
+                       (f".{option.get('field', key)} = {value(option, option['default'])}" for key, option in options.items() if "default" in option))
     yield from c_block("const struct policy_option policy_options[] =",
                        [*(table_row(key, option, operations) for key, option in options.items()), "{0}"])
 

@@ -25,9 +25,9 @@ static const char *cases_state(const Biomatch__V1__Case *found)
 
 static const char *cases_reason(const Biomatch__V1__Case *found)
 {
-	return found->n_candidates ? "DUPLICATE"
-				   : enum_text(&biomatch__v1__reason__descriptor,
-					       (int)found->reason, "REASON_");
+	return !found->reason ? "DUPLICATE"
+			      : enum_text(&biomatch__v1__reason__descriptor, (int)found->reason,
+					  "REASON_");
 }
 
 static int cases_print_json(const struct cli *cli, const Biomatch__V1__Case *found)
@@ -280,5 +280,33 @@ int run_cases_decide(struct cli *cli)
 	response = (const Biomatch__V1__DecideCaseResponse *)reply;
 	cases_print_case(response->decided);
 	print_receipt(response->receipt);
+	return EXIT_DONE;
+}
+
+int run_cases_look_alikes(struct cli *cli)
+{
+	static const struct method method = {"/biomatch.v1.CaseService/SetLookAlikes",
+					     &biomatch__v1__set_look_alikes_response__descriptor,
+					     true};
+	Biomatch__V1__SetLookAlikesRequest request = BIOMATCH__V1__SET_LOOK_ALIKES_REQUEST__INIT;
+	const struct options *o = &cli->options;
+	char id[REQUEST_ID_LEN + 1];
+	ProtobufCMessage *reply;
+	int result = cases_officer(cli, &request.officer, id, &request.request_id);
+
+	request.purpose = (char *)(uintptr_t)o->purpose;
+	request.gallery = o->args[0];
+	request.subject_id = o->args[1];
+	request.other_id = o->args[2];
+	request.withdraw = o->withdraw;
+	if (!result)
+		result = cli_call(cli, &method, &request.base, &reply);
+	if (result)
+		return result;
+	if (o->json)
+		return print_json(reply);
+	print_fact("look-alikes", "%s",
+		   o->withdraw ? "forgotten" : "remembered as different people");
+	print_receipt(((const Biomatch__V1__SetLookAlikesResponse *)reply)->receipt);
 	return EXIT_DONE;
 }

@@ -33,10 +33,15 @@ enum exit_code {
 };
 
 #define CLI_MAX_ARGS 32
-#define CLI_MAX_LIST 64
+/* On a list of expected travellers: the one command with more arguments. */
+#define CLI_MAX_EXPECTED 5000
+#define CLI_MAX_LIST     64
 /* The largest picture that the service accepts. */
 #define CLI_MAX_PICTURE ((size_t)20 << 20)
 #define REQUEST_ID_LEN  32
+/* What tables call the column of subject ids. */
+#define CLI_SUBJECT_HEADINGS                                                                       \
+	"subject", "subject id", "reference", "ref", "id", "identifier", "person", "person id"
 
 /* An option that may be given several times. */
 struct list {
@@ -50,15 +55,15 @@ struct options {
 	const char *target, *certificate, *private_key, *ca, *server_name, *purpose;
 	uint32_t timeout_ms;
 	bool json;
-	char *args[CLI_MAX_ARGS];
+	char *args[1 + CLI_MAX_EXPECTED];
 	size_t n_args;
 
 	char *request_id, *encounter, *report, *output, *annotate, *signer, *dg1;
 	struct list types, sites, subjects, images, operations, outcomes, columns;
 	char *endpoint, *officer, *note, *month;
-	const char *gallery, *list, *dates, *encoding;
-	int64_t captured_s, expires_s, from_s, before_s; /* Unix time; 0 for none */
-	bool refuse_duplicates, ed25519, request, dry_run;
+	const char *gallery, *expected, *list, *dates, *encoding;
+	int64_t captured_s, expires_s, from_s, before_s, until_s; /* Unix time; 0 for none */
+	bool refuse_duplicates, ed25519, request, dry_run, replace, withdraw;
 	const char *config; /* of the service on this machine */
 	struct list public_keys;
 	uint64_t first;
@@ -208,6 +213,8 @@ void print_receipt(const Biomatch__V1__Receipt *receipt);
 void print_candidates(Biomatch__V1__Candidate *const *candidates, size_t n);
 /* The reason of a referral and what to do. */
 void print_reason(const char *name, Biomatch__V1__Reason reason);
+/* In its first language; nothing for NULL. */
+void print_hint(const Biomatch__V1__Hint *hint);
 void print_decision(Biomatch__V1__Decision decision);
 /* The exit code of a decision; an answer that is neither yes nor no decided nothing. */
 int decision_exit(Biomatch__V1__Decision decision);
@@ -256,6 +263,10 @@ int run_cases_list(struct cli *cli);
 int run_cases_show(struct cli *cli);
 int run_cases_claim(struct cli *cli);
 int run_cases_decide(struct cli *cli);
+int run_cases_look_alikes(struct cli *cli);
+int run_expect(struct cli *cli);
+int run_expected(struct cli *cli);
+int run_renewals(struct cli *cli);
 int run_report(struct cli *cli);
 int run_reload(struct cli *cli);
 int run_backup(struct cli *cli);

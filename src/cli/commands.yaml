@@ -60,6 +60,17 @@ options:
     value: TIME
     field: expires_s
     help: When the reference stops being used [never]
+  until:
+    value: TIME
+    field: until_s
+    help: When the list is erased, UTC; a new list needs it
+  replace:
+    help: Take everybody else off the list; without subjects, erase it
+  expected:
+    value: LIST
+    help: Only the subjects on this list of expected travellers
+  withdraw:
+    help: Forget the finding
   refuse-duplicates:
     help: Store the face only if no other subject has it
   encounter:
@@ -291,6 +302,7 @@ commands:
       - type: Only encounters of this type; repeatable
       - site: Only encounters at this site; repeatable
       - subject
+      - expected
       - from
       - before
       - jobs: Calls in flight (folder only) [4]
@@ -303,6 +315,43 @@ commands:
       GALLERY... FOLDER: >-
         Searches for the face in every file of a folder, at any depth, and prints a line for each answer; with `--json`
         a JSON object for each.
+
+  expect:
+    usage: LIST [SUBJECT...]
+    arguments: [1, CLI_MAX_EXPECTED + 1]
+    summary: Put subjects on a list of expected travellers
+    run: run_expect
+    options:
+      - until
+      - gallery: The gallery of the subjects [the purpose's only one]
+      - list: A table with further subjects in a column, such as a carrier's manifest
+      - column=subject=HEADING: The table's heading for the subjects
+      - encoding
+      - replace
+      - request-id
+    examples:
+      - expect CX251 A123 B456 --until=2026-12-31T18:00:00Z
+      - expect CX251 --list=manifest.csv --until=2026-12-31T18:00:00Z --replace
+    manual: >-
+      Puts up to 5000 subjects on a list, which need not exist yet, and names those who are not enrolled. Identify and
+      Walk search such a list less strictly than the whole gallery, at the same rate of false positives. The list is
+      erased at its time. The purpose needs the operation `expect`.
+
+  expected:
+    summary: List the lists of expected travellers
+    run: run_expected
+    options:
+      - gallery: The gallery [the purpose's only one]
+    examples: expected --gallery=residents
+
+  renewals:
+    usage: GALLERY
+    summary: Who should get a new reference?
+    run: run_renewals
+    examples: renewals residents >renewals.csv
+    manual: >-
+      Prints, as CSV, the subjects of whom a good picture has matched only narrowly, with the encounter and the time of
+      its capture; with `--json` a JSON object for each. The purpose needs the operation `list`.
 
   duplicates:
     usage: GALLERY
@@ -684,6 +733,16 @@ commands:
     manual: >-
       Decides a case that was claimed before; the finding is `same`, `different` or `undecided`; if nobody is on file,
       `enrol`, `turned-away` or `undecided`.
+
+  cases look-alikes:
+    usage: GALLERY SUBJECT OTHER
+    summary: Remember that two subjects who look alike are different people
+    run: run_cases_look_alikes
+    options: [officer, withdraw, request-id]
+    examples: cases look-alikes residents A123 A124 --officer="Chan Tai Man"
+    manual: >-
+      Remembers that two subjects who look alike are different people. They are no longer reported as duplicates, and a
+      verification of one is referred if the other fits better.
 
   policy show:
     usage: "[NUMBER]"

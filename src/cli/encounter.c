@@ -41,6 +41,7 @@ static int encounter_print_update(const struct cli *cli, const ProtobufCMessage 
 		return print_json(reply) ? EXIT_LOCAL : result;
 	print_fact("outcome", "%s", r->reason ? "REFER" : "UPDATED");
 	print_reason("reason", r->reason);
+	print_hint(r->hint);
 	if (r->image_kept)
 		print_fact("picture", "kept");
 	if (r->probe)

@@ -10,6 +10,7 @@ static void enrol_print_enrolled(const Biomatch__V1__EnrolResponse *r, int64_t e
 		   enum_text(&biomatch__v1__enrol_outcome__descriptor, (int)r->outcome,
 			     "ENROL_OUTCOME_"));
 	print_reason("reason", r->reason);
+	print_hint(r->hint);
 	if (*r->encounter_id)
 		print_fact("encounter", "%s", r->encounter_id);
 	if (r->image_kept)

@@ -12,6 +12,7 @@ static void identify_print_identified(const Biomatch__V1__IdentifyResponse *r, i
 {
 	print_decision(r->decision);
 	print_reason("reason", r->reason);
+	print_hint(r->hint);
 	print_basis(r->basis, "FPIR");
 	print_report("probe", r->probe);
 	print_times(r->times, elapsed_us);
@@ -31,6 +32,8 @@ void filter_init(struct filter *f, struct options *o)
 	f->message.sites = o->sites.items;
 	f->message.n_subject_ids = o->subjects.n;
 	f->message.subject_ids = o->subjects.items;
+	if (o->expected)
+		f->message.expected_list = (char *)(uintptr_t)o->expected;
 	f->from.seconds = o->from_s;
 	f->before.seconds = o->before_s;
 	f->message.captured_from = o->from_s ? &f->from : NULL;

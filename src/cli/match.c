@@ -50,6 +50,9 @@ static void match_print_verified(const Biomatch__V1__VerifyResponse *r, int64_t 
 {
 	print_decision(r->decision);
 	print_reason("reason", r->reason);
+	print_hint(r->hint);
+	if (r->renew)
+		print_fact("renew", "a good picture matched narrowly; enrol a new reference");
 	match_print_band(r->band);
 	if (*r->encounter_id)
 		print_fact("encounter", "%s", r->encounter_id);
@@ -94,6 +97,7 @@ static void match_print_compared(const Biomatch__V1__CompareResponse *r, int64_t
 {
 	print_decision(r->decision);
 	print_reason(r->reason_is_reference ? "second file" : "first file", r->reason);
+	print_hint(r->hint);
 	match_print_band(r->band);
 	print_raw(r->raw);
 	print_basis(r->basis, "FMR");
@@ -327,6 +331,7 @@ int run_analyse(struct cli *cli)
 		return print_json(reply) ? EXIT_LOCAL : result;
 	print_fact("usable", "%s", response->usable ? "yes" : "no");
 	print_reason("reason", response->reason);
+	print_hint(response->hint);
 	print_report("picture", response->report);
 	print_times(response->times, cli->elapsed_us);
 	if (response->report)

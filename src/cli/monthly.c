@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "base/file.h"
+#include "base/memstream.h"
 #include "command.h"
 
 static const struct method rates_method = {"/biomatch.v1.AdminService/GetErrorRates",
@@ -120,6 +121,28 @@ static int monthly_order(const void *a, const void *b)
 	return order ? order : strcmp(x->calibration, y->calibration);
 }
 
+/* Nodes that share a log have the same ones. */
+static int monthly_keep_cameras(struct monthly *monthly,
+				const Biomatch__V1__GetErrorRatesResponse *response)
+{
+	if (monthly->cameras || !response->n_cameras)
+		return 0;
+	monthly->cameras = calloc(response->n_cameras, sizeof(*monthly->cameras));
+	if (!monthly->cameras)
+		return BM_ENOMEM;
+	for (; monthly->n_cameras < response->n_cameras; monthly->n_cameras++) {
+		const Biomatch__V1__CameraFinding *from = response->cameras[monthly->n_cameras];
+		struct monthly_camera *to = &monthly->cameras[monthly->n_cameras];
+
+		text_clean(from->camera, to->name, sizeof(to->name));
+		text_clean(from->measure, to->measure, sizeof(to->measure));
+		time_format(from->found_at, to->found);
+		to->value = from->value;
+		to->siblings = from->siblings;
+	}
+	return 0;
+}
+
 /* Asks one node for the month and those before it. */
 static int monthly_ask(struct cli *cli, struct monthly *monthly)
 {
@@ -142,6 +165,10 @@ static int monthly_ask(struct cli *cli, struct monthly *monthly)
 		response = (const Biomatch__V1__GetErrorRatesResponse *)reply;
 		for (size_t i = 0; i < response->n_counts && !error; i++)
 			error = monthly_add(monthly, response->counts[i]);
+		for (size_t i = 0; i < response->n_by_reference_age && !before && !error; i++)
+			error = monthly_add(monthly, response->by_reference_age[i]);
+		if (!before && !error)
+			error = monthly_keep_cameras(monthly, response);
 		snprintf(node->name, sizeof(node->name), "%s", response->node);
 		receipt_format(response->receipt, node->receipt);
 		arena_reset(&cli->arena);
@@ -216,6 +243,17 @@ static void monthly_print(const struct monthly *monthly)
 	}
 }
 
+static void monthly_print_cameras(const struct monthly *monthly)
+{
+	for (size_t i = 0; i < monthly->n_cameras; i++) {
+		const struct monthly_camera *camera = &monthly->cameras[i];
+
+		printf("%scamera %s differs in %s since %s: %.0f, its siblings %.0f\n",
+		       i ? "" : "\n", camera->name, camera->measure, camera->found,
+		       (double)camera->value, (double)camera->siblings);
+	}
+}
+
 /* Writes a file of the report and names it. */
 static int monthly_write(const struct cli *cli, const struct monthly *monthly, const char *ending,
 			 const char *text, size_t len)
@@ -251,7 +289,7 @@ static int monthly_write_text(const struct cli *cli, const struct monthly *month
 {
 	char *text = NULL;
 	size_t len = 0;
-	FILE *out = open_memstream(&text, &len);
+	FILE *out = memstream_open(&text, &len);
 	int error = out ? 0 : BM_ENOMEM, result;
 
 	if (out) {
@@ -278,9 +316,11 @@ static int monthly_report(struct cli *cli, const struct monthly *monthly)
 	}
 	if (!monthly_next(monthly, VIEW_ALL, NULL, NULL)) {
 		printf("No verification was counted in %s.\n", monthly->month);
+		monthly_print_cameras(monthly);
 		return EXIT_NO;
 	}
 	monthly_print(monthly);
+	monthly_print_cameras(monthly);
 	putchar('\n');
 	result = monthly_write_json(cli, monthly);
 	if (!result)
@@ -300,6 +340,7 @@ int run_report(struct cli *cli)
 	result = monthly_ask_all(cli, &monthly);
 	if (!result)
 		result = monthly_report(cli, &monthly);
+	free(monthly.cameras);
 	free(monthly.views);
 	return result;
 }

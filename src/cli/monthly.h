@@ -25,6 +25,7 @@ enum view_by {
 	VIEW_AGE,   /* of people, not of endpoints: these three */
 	VIEW_SEX,
 	VIEW_STATE,
+	VIEW_REFERENCE_AGE,
 	VIEWS
 };
 /* view.c */
@@ -46,6 +47,12 @@ struct monthly_node {
 		receipt[RECEIPT_LEN + 1]; /* of the call for the report's month, as SEQUENCE:HASH */
 };
 
+/* A camera that differed from its siblings. */
+struct monthly_camera {
+	char name[200], measure[32], found[32];
+	float value, siblings;
+};
+
 struct monthly {
 	char month[MONTH_LEN + 1];
 	bool is_over;
@@ -53,6 +60,8 @@ struct monthly {
 	size_t n, room;
 	struct monthly_node nodes[MONTHLY_NODES];
 	size_t n_nodes;
+	struct monthly_camera *cameras;
+	size_t n_cameras;
 };
 
 /*

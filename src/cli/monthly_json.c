@@ -57,10 +57,17 @@ static json_t *monthly_view_json(const struct view *view)
 		"at_targets", monthly_points_json(view));
 }
 
+static json_t *monthly_camera_json(const struct monthly_camera *camera)
+{
+	return json_pack("{s:o, s:o, s:s, s:f, s:f}", "camera", text_json(camera->name), "measure",
+			 text_json(camera->measure), "found_at", camera->found, "value",
+			 (double)camera->value, "siblings", (double)camera->siblings);
+}
+
 json_t *monthly_json(const struct monthly *monthly)
 {
-	json_t *nodes = json_array(), *views = json_array();
-	int error = nodes && views ? 0 : -1;
+	json_t *nodes = json_array(), *views = json_array(), *cameras = json_array();
+	int error = nodes && views && cameras ? 0 : -1;
 
 	for (size_t i = 0; i < monthly->n_nodes && !error; i++)
 		error = json_array_append_new(
@@ -68,12 +75,15 @@ json_t *monthly_json(const struct monthly *monthly)
 					 "receipt", monthly->nodes[i].receipt));
 	for (size_t i = 0; i < monthly->n && !error; i++)
 		error = json_array_append_new(views, monthly_view_json(&monthly->views[i]));
+	for (size_t i = 0; i < monthly->n_cameras && !error; i++)
+		error = json_array_append_new(cameras, monthly_camera_json(&monthly->cameras[i]));
 	if (error) {
+		json_decref(cameras);
 		json_decref(nodes);
 		json_decref(views);
 		return NULL;
 	}
-	return json_pack("{s:s, s:s, s:b, s:o, s:o}", "format", "biomatch-report-1", "month",
+	return json_pack("{s:s, s:s, s:b, s:o, s:o, s:o}", "format", "biomatch-report-1", "month",
 			 monthly->month, "is_over", monthly->is_over, "nodes", nodes, "views",
-			 views);
+			 views, "cameras", cameras);
 }

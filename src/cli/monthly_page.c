@@ -345,7 +345,7 @@ static void page_people(FILE *out, const struct monthly *monthly, const struct v
 {
 	static const char *const titles[] = {"By age group", "By sex", "By issuing state"};
 
-	for (enum view_by by = VIEW_AGE; by < VIEWS; by++) {
+	for (enum view_by by = VIEW_AGE; by <= VIEW_STATE; by++) {
 		double fnmr = page_ratio(monthly, all, by, false);
 		double fmr = page_ratio(monthly, all, by, true);
 
@@ -396,8 +396,31 @@ static void page_model(FILE *out, const struct monthly *monthly, const struct vi
 	page_views(out, monthly, all, VIEW_SITE, "By site");
 	page_views(out, monthly, all, VIEW_SUPPLIER, "By supplier");
 	page_people(out, monthly, all);
+	page_views(out, monthly, all, VIEW_REFERENCE_AGE, "By age of the reference");
 	page_trends(out, monthly, all);
 	page_targets(out, all);
+}
+
+static void page_cameras(FILE *out, const struct monthly *monthly)
+{
+	if (!monthly->n_cameras)
+		return;
+	fputs("<section><h2>Cameras that differ</h2>\n<p>Their pictures were worse than those of "
+	      "other endpoints of their class. Tilt is in degrees, referrals are per cent, and the "
+	      "rest is from 0 to 100.</p>\n<table><thead><tr><th>Camera<th>In<th class=n>Its mean"
+	      "<th class=n>Siblings<th>Found</thead><tbody>\n",
+	      out);
+	for (size_t i = 0; i < monthly->n_cameras; i++) {
+		const struct monthly_camera *camera = &monthly->cameras[i];
+
+		fputs("<tr><td>", out);
+		chart_text(out, camera->name);
+		fputs("<td>", out);
+		chart_text(out, camera->measure);
+		fprintf(out, "<td class=n>%.0f<td class=n>%.0f<td>%.10s\n", (double)camera->value,
+			(double)camera->siblings, camera->found);
+	}
+	fputs("</tbody></table></section>\n", out);
 }
 
 static void page_notes(FILE *out, const struct monthly *monthly)
@@ -410,7 +433,7 @@ static void page_notes(FILE *out, const struct monthly *monthly)
 	      "People who look alike match more often than that.</p>\n"
 	      "<p>Rates <b>differ between groups</b> of people, and an average can hide that. "
 	      "A group that has no row here was not measured by itself. Neither were children, "
-	      "unless an age group shows them, nor the effect of ageing since enrolment.</p>\n"
+	      "unless an age group shows them.</p>\n"
 	      "<p>The <b>intervals</b> hold "
 	      "the true rate in 95 of 100 months. They count people, not visits: somebody who "
 	      "comes "
@@ -444,6 +467,7 @@ void monthly_page(const struct monthly *monthly, FILE *out)
 		     v = monthly_next_in_part(monthly, v))
 			page_model(out, monthly, v);
 	}
+	page_cameras(out, monthly);
 	page_notes(out, monthly);
 	fputs("</main></html>\n", out);
 }

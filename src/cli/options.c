@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/memstream.h"
 #include "base/parse.h"
 #include "base/text/spelling.h"
 #include "command.h"
@@ -118,7 +119,7 @@ static error_t options_parse_command(int key, char *arg, struct argp_state *stat
 	struct options *o = state->input;
 
 	if (key == ARGP_KEY_ARG) {
-		if (o->n_args == CLI_MAX_ARGS)
+		if (o->n_args == sizeof(o->args) / sizeof(o->args[0]))
 			argp_error(state, "too many arguments");
 		else
 			o->args[o->n_args++] = arg;
@@ -237,7 +238,7 @@ static char *options_make_doc(const struct command *command)
 {
 	char *doc = NULL;
 	size_t len;
-	FILE *out = open_memstream(&doc, &len);
+	FILE *out = memstream_open(&doc, &len);
 
 	if (!out)
 		return NULL;

@@ -197,6 +197,7 @@ void print_reason(const char *name, Biomatch__V1__Reason reason)
 		[BIOMATCH__V1__REASON__REASON_FACE_NOT_RECOGNISABLE] = BM_EUNRECOGNISABLE,
 		[BIOMATCH__V1__REASON__REASON_NOT_A_PORTRAIT] = BM_ENOPORTRAIT,
 		[BIOMATCH__V1__REASON__REASON_UNCERTAIN] = BM_EUNCERTAIN,
+		[BIOMATCH__V1__REASON__REASON_OTHER_FITS_BETTER] = BM_EOTHERFITS,
 	};
 	const char *text = enum_text(&biomatch__v1__reason__descriptor, (int)reason, "REASON_");
 
@@ -206,6 +207,12 @@ void print_reason(const char *name, Biomatch__V1__Reason reason)
 		print_fact(name, "%s: %s", text, bm_error_text(codes[reason]));
 	else
 		print_fact(name, "%s", text);
+}
+
+void print_hint(const Biomatch__V1__Hint *hint)
+{
+	if (hint && hint->n_texts)
+		print_fact("hint", "%s", hint->texts[0]->text);
 }
 
 void print_raw(const Biomatch__V1__RawScore *raw)

@@ -3,8 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-const char *const view_names[VIEWS] = {
-	"all", "class", "site", "supplier", "class and site", "age group", "sex", "issuing state"};
+const char *const view_names[VIEWS] = {"all",      "class",          "site",
+				       "supplier", "class and site", "age group",
+				       "sex",      "issuing state",  "reference age"};
 
 uint64_t view_verifications(const struct view *view)
 {

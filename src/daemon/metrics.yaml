@@ -213,3 +213,7 @@ biomatch_cases_time_used_ratio:
   kind: gauge
   labels: [purpose]
   help: "Age of a case by the time in which it can be decided: the highest of those that wait."
+biomatch_camera_differs:
+  kind: gauge
+  labels: [camera, measure]
+  help: 1 for a camera whose pictures are worse than those of its siblings; others have no series.

@@ -539,6 +539,17 @@ static void scrape_write_cases(const struct ops *ops, FILE *out)
 		scrape_write_case_families(rows, n, out);
 }
 
+static void scrape_write_cameras(const struct ops *ops, FILE *out)
+{
+	struct service_camera cameras[SERVICE_CAMERAS_MAX];
+	const size_t n = service_cameras(ops->service, cameras);
+
+	metrics_write_head(out, &metric_camera_differs);
+	for (size_t i = 0; i < n; i++)
+		metrics_write_sample(out, &metric_camera_differs,
+				     (const char *[]){cameras[i].name, cameras[i].measure}, 1);
+}
+
 int ops_render_metrics(void *ctx, FILE *out)
 {
 	const struct ops *ops = ctx;
@@ -558,6 +569,7 @@ int ops_render_metrics(void *ctx, FILE *out)
 	scrape_write_trust(ops, out);
 	scrape_write_galleries(ops, out);
 	scrape_write_cases(ops, out);
+	scrape_write_cameras(ops, out);
 	metrics_write(ops->metrics, out);
 	return 200;
 }

@@ -484,24 +484,85 @@ void judge_liveness(struct face_engine *engine, const sight &in, struct face_rep
 	report->liveness_us = microseconds_since(start);
 }
 
-void look(struct face_engine *engine, const struct picture &picture, unsigned wanted,
-	  struct face_report *report)
+void begin_report(const struct face_engine *engine, const struct picture &picture,
+		  struct face_report *report)
 {
-	cv::Mat pixels(static_cast<int>(picture.height), static_cast<int>(picture.width), CV_8UC3,
-		       picture.pixels);
-
 	report->width = picture.full_width ? picture.full_width : picture.width;
 	report->height = picture.full_height ? picture.full_height : picture.height;
 	report->dim = engine->pack->dim;
-	sight found = find_faces(engine, view_sizes(pixels, picture_scale(&picture)), report);
-	report->finding = choose_check(report, has_rival(engine, found, wanted, *report));
+}
+
+/* What is wanted of the main face beside its template. */
+void measure(struct face_engine *engine, const sight &in, double step, unsigned wanted,
+	     struct face_report *report)
+{
 	if (wanted & FACE_QUALITY && report->n_faces)
-		judge_quality(engine, found, picture.jpeg_step, wanted, report);
+		judge_quality(engine, in, step, wanted, report);
 	if (wanted & FACE_LIVENESS && report->n_faces && engine->pack->liveness.file)
-		judge_liveness(engine, found, report);
+		judge_liveness(engine, in, report);
 	report->measured |= wanted & FACE_FEATURES;
+}
+
+/* Of a face that the gate may refuse, the quality says what its person can do about it. */
+int embed_and_explain(struct face_engine *engine, const sight &in, double step, unsigned wanted,
+		      struct face_report *report)
+{
+	int finding = embed(engine, in, wanted, report);
+
+	if (!finding && !(report->measured & FACE_QUALITY) &&
+	    report->recognisability < engine->pack->recognisability.reference)
+		judge_quality(engine, in, step, wanted, report);
+	return finding;
+}
+
+void look(struct face_engine *engine, const std::vector<view> &sizes, double step, unsigned wanted,
+	  struct face_report *report)
+{
+	sight found = find_faces(engine, sizes, report);
+
+	report->finding = choose_check(report, has_rival(engine, found, wanted, *report));
+	measure(engine, found, step, wanted, report);
 	if (!report->finding)
-		report->finding = embed(engine, found, wanted, report);
+		report->finding = embed_and_explain(engine, found, step, wanted, report);
+}
+
+/* One of several faces that the detector has found in the smallest view. */
+void look_at_one(struct face_engine *engine, const std::vector<view> &sizes, const face_found &face,
+		 double step, unsigned wanted, struct face_report *report)
+{
+	int64_t start = clock_monotonic_ns();
+	sight one = {sizes.back(), {face}, {}, {}, 0};
+
+	look_twice(engine, one);
+	draw_near(engine, sizes, one);
+	one.doubt = align_compare_points(one.first.landmarks, one.faces[0].landmarks);
+	report->align_us = microseconds_since(start);
+	report->doubt = static_cast<float>(std::min(one.doubt, 1000.0));
+	report->faces[report->n_faces++] = view_map(one.at, one.faces[0], {cv::Mat(), 1, 0});
+	report->finding = choose_check(report, false);
+	measure(engine, one, step, wanted, report);
+	if (one.faces[0].eye_distance < FACE_MIN_EYES ||
+	    embed_and_explain(engine, one, step, wanted, report))
+		report->finding = BM_EFACESMALL;
+}
+
+/* The first report has the picture's size and times. */
+void look_at_each(struct face_engine *engine, const std::vector<view> &sizes, double step,
+		  unsigned wanted, struct face_report *reports)
+{
+	int64_t start = clock_monotonic_ns();
+	std::vector<face_found> faces =
+		detect_faces(engine->detector, *engine->pack, sizes.back().picture);
+	const size_t n = std::min<size_t>(faces.size(), FACE_MAX_EACH);
+
+	reports[0].detect_us = microseconds_since(start);
+	for (size_t i = 1; i <= n; i++) {
+		reports[i] = reports[0];
+		reports[i].decode_us = reports[i].detect_us = 0;
+	}
+	for (size_t i = 0; i < n; i++)
+		look_at_one(engine, sizes, faces[i], step, wanted, &reports[i]);
+	reports[n].finding = BM_ENOFACE;
 }
 
 /*
@@ -613,8 +674,14 @@ int face_engine_run(struct face_engine *engine, const uint8_t *data, size_t len,
 	if (error)
 		return error;
 	report->decode_us = microseconds_since(start);
+	begin_report(engine, picture, report);
 	try {
-		look(engine, picture, wanted, report);
+		cv::Mat pixels(static_cast<int>(picture.height), static_cast<int>(picture.width),
+			       CV_8UC3, picture.pixels);
+
+		(wanted & FACE_EACH ? look_at_each
+				    : look)(engine, view_sizes(pixels, picture_scale(&picture)),
+					    picture.jpeg_step, wanted, report);
 	} catch (const std::bad_alloc &) {
 		error = BM_ENOMEM;
 	} catch (const std::exception &e) {

@@ -45,6 +45,13 @@
 #define FACE_NO_COPIES (1u << 5)
 /* With FACE_FEATURES: those that overprints are measured by, instead. */
 #define FACE_OVERPRINTS (1u << 6)
+/*
+ * A report for each of the FACE_MAX_EACH largest faces of an upright picture, as if it were the
+ * only one, and then one without a face: there has to be room for so many. A face that is cut off
+ * has a template, too.
+ */
+#define FACE_EACH     (1u << 7)
+#define FACE_MAX_EACH 16
 
 struct face_point {
 	float x, y;

@@ -58,6 +58,51 @@ static int check_options(struct policy_loader *l, const struct yaml_value *map,
 	return 0;
 }
 
+/* Those that have a use for an option. */
+static uint32_t operations_of(const char *key)
+{
+	const struct policy_option *option = find_option(key);
+
+	return option ? option->used_by : 0;
+}
+
+/* Verify searches only for a better fit. */
+static int check_better_fit(struct policy_loader *l, const struct yaml_value *map,
+			    const struct policy_purpose *p)
+{
+	const uint32_t others = operations_of("target_fpir") & ~BIT(POLICY_VERIFY);
+
+	if (p->target_fpir && !p->better_fit && !(p->operations & others))
+		return POLICY_FAIL(l, policy_find_key(map, "target_fpir"),
+				   "target_fpir has no use with these operations");
+	if (p->better_fit && (!p->target_fpir || !(p->cases.open & BIT(POLICY_CASE_REFER))))
+		return POLICY_FAIL(l, policy_find_key(map, "better_fit"),
+				   "better_fit needs target_fpir, gallery_size and max_candidates "
+				   "for its search, and cases with open: [refer]");
+	return 0;
+}
+
+/* A rehearsal must not reach real gates or real data. */
+static int check_rehearsal(struct policy_loader *l, const struct yaml_value *map,
+			   const struct policy_purpose *p)
+{
+	const struct yaml_value *at = policy_find_key(map, "rehearsal");
+	const uint32_t others = p->operations & ~operations_of("rehearsal");
+
+	if (!p->rehearsal)
+		return 0;
+	if (others)
+		return POLICY_FAIL(l, at, "%s cannot be rehearsed; give it another purpose",
+				   policy_operation_names[__builtin_ctz(others)]);
+	if (!strcmp(p->classes[0], "*"))
+		return POLICY_FAIL(l, at,
+				   "a rehearsal answers MATCH for anyone; name the classes that "
+				   "may use it, not \"*\"");
+	if (p->attempts.limit || p->cases.open)
+		return POLICY_FAIL(l, at, "a rehearsal counts no attempts and opens no cases");
+	return 0;
+}
+
 /* Verify has a probe of frames meet references; both sides of Compare may have frames. */
 static unsigned most_attempts(const struct policy_purpose *p)
 {
@@ -146,6 +191,10 @@ static int load_purpose(struct policy_loader *l, const struct yaml_value *map,
 		return POLICY_FAIL(l, map, "purpose \"%s\" needs operations",
 				   p->name ? p->name : "");
 	error = check_options(l, map, p);
+	if (!error)
+		error = check_better_fit(l, map, p);
+	if (!error)
+		error = check_rehearsal(l, map, p);
 	return error ? error : check_targets(l, map, p);
 }
 

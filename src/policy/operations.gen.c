@@ -32,4 +32,6 @@ const char *const policy_operation_names[POLICY_OPERATIONS] = {
 	"share",
 	"calibrate",
 	"report",
+	"expect",
+	"walk",
 };

@@ -80,3 +80,9 @@ calibrate:
   text: measure how strictly a gallery has to be searched, and keep that (docs/search.md)
 report:
   text: the error rates of each month (docs/accuracy.md#report)
+expect:
+  traits: [gallery]
+  text: write and show lists of expected travellers (docs/lanes.md)
+walk:
+  traits: [gallery, captures, searches, identifies]
+  text: who walks through this lane? Frames of several cameras, one answer for each person

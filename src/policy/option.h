@@ -46,7 +46,7 @@ extern const struct policy_kind policy_kind_name, policy_kind_text, policy_kind_
 	policy_kind_choice;
 /* special.c and cases.c: for one option each. */
 extern const struct policy_kind policy_kind_operations, policy_kind_types, policy_kind_attempts,
-	policy_kind_pad, policy_kind_quality, policy_kind_cases;
+	policy_kind_pad, policy_kind_quality, policy_kind_cases, policy_kind_languages;
 
 int policy_read_name(struct policy_loader *l, const struct yaml_value *v,
 		     const char **out) BM_MUST_CHECK;

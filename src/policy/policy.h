@@ -68,6 +68,13 @@ enum policy_calibration {
 	POLICY_CALIBRATION_EXTRAPOLATED, /* the same, also for rates that were not measured */
 };
 
+/* The languages that hints are written in, as BCP 47 names them. The first ones are the default. */
+#define POLICY_LANGUAGES         9
+#define POLICY_DEFAULT_LANGUAGES 3
+extern const char *const policy_languages[POLICY_LANGUAGES];
+/* The place of a language among them; POLICY_LANGUAGES for another. */
+size_t policy_language(const char *name);
+
 /* What one purpose allows. A rate that it has no use for is 0. */
 struct policy_purpose {
 	const char *name;
@@ -113,6 +120,16 @@ struct policy_purpose {
 	double pad_threshold;       /* a liveness below it is an attack */
 	struct quality min_quality; /* of live captures and pictures to be enrolled */
 	bool portrait;              /* the reference of Compare is held to quality_portrait */
+	bool expected_only;         /* no search covers a whole gallery */
+	uint64_t list_retention_ms; /* the longest that a list of expected travellers is kept */
+	uint64_t decide_within_ms;  /* from a passage's first frame */
+	bool forgets_lookalikes;    /* what its officers find about two subjects is not stored */
+	bool better_fit;            /* a narrow match is followed by a search */
+	bool renewals;              /* subjects who need a new reference are listed */
+	bool compare_cameras;
+	const char *const *languages; /* of hints, among policy_languages; none for the default */
+	size_t n_languages;
+	bool rehearsal; /* callers choose the answer */
 };
 
 struct policy;

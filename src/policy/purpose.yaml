@@ -6,7 +6,7 @@
 #   field      in struct policy_purpose (policy.h); the option's name by default
 #   range      [least, most] of a count, rate, number or time
 #   choices    in the order of the field's enum, or for false and true; the first is the default
-#   default    of a count, rate or number; otherwise `unset` says what it means to leave the option out (none)
+#   default    of a count, rate, number or time; otherwise `unset` says what it means to leave the option out (none)
 #   constants  names in C for its `most` and its `default`
 #   for        operations, or traits of them (operations.yaml): a purpose without one cannot have it. All by default
 #   required   the same: a purpose with one must have it
@@ -60,15 +60,16 @@ target_fpir:
   words: FPIR
   kind: rate
   range: [1e-12, 0.5]
-  for: searches
+  for: [searches, verify]
   required: identifies
   text: >-
-    The share of strangers for whom a search may return anyone. enrol needs it if callers ask for the duplicate check.
+    The share of strangers for whom a search may return anyone. enrol needs it if callers ask for the duplicate check,
+    verify with better_fit.
 gallery_size:
   words: gallery size
   kind: count
   range: [1, 1000000000000]
-  for: searches
+  for: [searches, verify]
   required: identifies
   text: >-
     The number of references for which the searched galleries are designed. A search of n references needs a false match
@@ -91,7 +92,7 @@ max_candidates:
   kind: count
   range: [1, 256]
   constants: {most: POLICY_MAX_CANDIDATES}
-  for: searches
+  for: [searches, verify]
   required: identifies
   text: The longest list of candidates. Needs target_fpir.
 max_frames:
@@ -103,7 +104,8 @@ max_frames:
   for: [compares, searches, stores]
   text: >-
     Frames that one probe may have. The target rates hold for all frames of a probe together. Compare counts the frames
-    of one side times those of the other. The calibration must support that, too; see docs/pictures.md#frames.
+    of one side times those of the other. The calibration must support that, too; see docs/pictures.md#frames. For
+    walk: the searches that one passage may have, however many frames show it.
 max_references:
   words: most references
   kind: count
@@ -165,7 +167,7 @@ search:
   kind: choice
   choices: [certified, fast]
   field: fast_search
-  for: searches
+  for: [searches, verify]
   text: >-
     certified: never misses a reference that reaches the threshold. fast: about three times as fast, with a chance below
     1e-8 to miss one.
@@ -207,7 +209,7 @@ one_face:
   text: >-
     true: a capture with another usable face, however small, is answered REFER (SEVERAL_FACES), for lanes that nobody
     watches. Otherwise the main face is used, and only another one of comparable weight refuses. Enrol, Extract,
-    documents and the reference of Compare are always this strict.
+    documents and the reference of Compare are always this strict. Walk follows every face.
 cases:
   words: cases
   kind: cases
@@ -229,6 +231,76 @@ count_groups:
   text: >-
     true: verifications are also counted by the age group, sex and issuing state that callers state, for the error rates
     of each month. Nothing of it is stored with a person. See docs/accuracy.md#report.
+expected_only:
+  words: only expected travellers
+  kind: flag
+  for: [identify, walk]
+  text: >-
+    true: a search has to name subjects or a list of expected travellers, and never covers a whole gallery. gallery_size
+    is then the size of such a list. See docs/lanes.md#expected-travellers.
+list_retention:
+  words: lists kept at most
+  kind: time
+  range: [1s, 366d]
+  default: 7d
+  field: list_retention_ms
+  for: expect
+  text: How far ahead the end of a list may be.
+decide_within:
+  words: passages decided within
+  kind: time
+  range: [1s, 10m]
+  default: 3s
+  field: decide_within_ms
+  for: walk
+  text: >-
+    A passage that is not certain this long after its first frame is decided by what was seen. See
+    docs/lanes.md#walk-through.
+look_alikes:
+  words: look-alikes
+  kind: choice
+  choices: [remembered, forgotten]
+  field: forgets_lookalikes
+  for: cases
+  text: >-
+    Whether an officer's finding that two subjects are different people is stored with both. See
+    docs/lanes.md#look-alikes.
+better_fit:
+  words: searches after a narrow match
+  kind: flag
+  for: verify
+  text: >-
+    true: after a narrow match the gallery is searched, and a subject who fits clearly better makes it REFER
+    (OTHER_FITS_BETTER). Needs target_fpir, and cases that open for refer. See docs/lanes.md#a-better-fit.
+renewals:
+  words: lists references to renew
+  kind: flag
+  for: verify
+  text: >-
+    true: subjects of whom a good picture matches narrowly are put on the list of `biomatch renewals`. See
+    docs/lanes.md#worn-references.
+compare_cameras:
+  words: compares cameras
+  kind: flag
+  for: [compares, identify, enrol, walk]
+  text: >-
+    true: the quality of each capture is judged, and each endpoint is compared with the others of its class. See
+    docs/lanes.md#cameras.
+languages:
+  words: languages of hints
+  kind: languages
+  unset: en, zh-Hant, zh-Hans
+  for: captures
+  text: >-
+    The languages of hints, in the order in which they are shown: any of en, zh-Hant, zh-Hans, ja, ko, pt, es, fr and de.
+    See docs/lanes.md#hints.
+rehearsal:
+  words: rehearsal
+  kind: flag
+  for: [compares, identify, enrol, analyse, walk]
+  text: >-
+    true: callers choose the answer, and nothing is looked at, stored or counted. Give it a class of its own: a gate
+    would open for anyone. See docs/lanes.md#rehearsal.
 priority:
   words: priority
   kind: choice

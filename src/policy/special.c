@@ -46,6 +46,37 @@ static int load_reference_types(struct policy_loader *l, const struct policy_opt
 	return error;
 }
 
+const char *const policy_languages[POLICY_LANGUAGES] = {"en", "zh-Hant", "zh-Hans", "ja", "ko",
+							"pt", "es",      "fr",      "de"};
+
+size_t policy_language(const char *name)
+{
+	size_t at = 0;
+
+	while (at < POLICY_LANGUAGES && strcmp(policy_languages[at], name) != 0)
+		at++;
+	return at;
+}
+
+static int load_languages(struct policy_loader *l, const struct policy_option *o,
+			  const struct yaml_value *list, struct policy_purpose *p)
+{
+	int error = policy_kind_names.load(l, o, list, p);
+
+	for (size_t i = 0; !error && i < p->n_languages; i++) {
+		char known[128] = "";
+
+		if (policy_language(p->languages[i]) < POLICY_LANGUAGES)
+			continue;
+		for (size_t k = 0; k < POLICY_LANGUAGES; k++)
+			snprintf(known + strlen(known), sizeof(known) - strlen(known), "%s%s",
+				 k ? ", " : "", policy_languages[k]);
+		error = POLICY_FAIL(l, list, "there are no hints in \"%s\", but in %s",
+				    p->languages[i], known);
+	}
+	return error;
+}
+
 /* Which of the purpose's operations are limited. */
 static int load_attempts_operations(struct policy_loader *l, const struct policy_option *o,
 				    const struct yaml_value *list, struct policy_purpose *p)
@@ -164,6 +195,7 @@ static bool special_put_quality(const struct policy_option *o, const struct poli
 
 const struct policy_kind policy_kind_operations = {load_operations, special_put_operations};
 const struct policy_kind policy_kind_types = {load_reference_types, policy_put_names};
+const struct policy_kind policy_kind_languages = {load_languages, policy_put_names};
 const struct policy_kind policy_kind_attempts = {load_attempts, special_put_attempts};
 const struct policy_kind policy_kind_pad = {load_pad, policy_put_choice};
 const struct policy_kind policy_kind_quality = {load_min_quality, special_put_quality};

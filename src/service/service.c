@@ -11,6 +11,7 @@
 #include "service/core/packs.h"
 #include "service/core/route.h"
 #include "service/core/telemetry.h"
+#include "service/core/timers.h"
 #include "store/db/db.h"
 
 /* Two pictures of the largest size, unpacked, with room for the answer. */
@@ -106,6 +107,8 @@ static int service_start(struct service *service)
 
 	packs_turn(service);
 	if (!error)
+		error = timers_open(&service->timers);
+	if (!error)
 		error = service_open_pools(service);
 	while (!error && service->features[service->n_features]) {
 		const struct feature *feature = service->features[service->n_features++];
@@ -123,10 +126,15 @@ static void service_stop(struct service *service)
 		if (service->features[i]->close)
 			service->features[i]->close(service);
 	}
+	timers_close(service->timers);
 	denial_limits_close(service->denial_limits);
 	pthread_cond_destroy(&service->idle);
 	pthread_mutex_destroy(&service->lock);
 }
+
+static int service_open_call(struct service *service, const struct rpc *rpc,
+			     const struct service_peer *peer, const struct service_sink *sink,
+			     struct service_call **out);
 
 int service_open(const struct service_options *options, struct service **out)
 {
@@ -138,7 +146,7 @@ int service_open(const struct service_options *options, struct service **out)
 		goto out;
 	service->options = *options;
 	service->features = service_features;
-	service->open_call = service_call_open;
+	service->open_call = service_open_call;
 	atomic_init(&service->packs.in_use, options->pack);
 	service->options.worker.dim = options->pack->dim;
 	if (options->staged)
@@ -233,6 +241,7 @@ void service_drain(struct service *service)
 	pthread_mutex_unlock(&service->lock);
 	FEATURES_CALL(service, drain, service);
 	service_end_streams(service);
+	timers_hurry(service->timers);
 }
 
 void service_close(struct service *service)
@@ -332,25 +341,39 @@ static int service_add_call(struct service *service, struct service_call *call)
 	return error;
 }
 
-int service_call_open(struct service *service, const char *path, const struct service_peer *peer,
-		      const struct service_sink *sink, struct service_call **out)
+static int service_open_call(struct service *service, const struct rpc *rpc,
+			     const struct service_peer *peer, const struct service_sink *sink,
+			     struct service_call **out)
 {
-	const struct rpc *rpc = service_find_rpc(path);
-	struct service_call *call;
-	int error;
+	struct service_call *call = service_new_call(peer, sink);
+	int error = 0;
 
-	if (!rpc || (rpc->access == ACCESS_REFLECTION && !service->options.reflection))
-		return BM_EUNIMPL;
-	call = service_new_call(peer, sink);
 	if (!call)
 		return BM_ENOMEM;
 	call->service = service;
 	call->rpc = rpc;
 	arena_init(&call->arena, CALL_MEMORY);
-	error = service_add_call(service, call);
-	if (error)
-		call_unref(call);
-	else
+	if (rpc->stream && rpc->stream->take) {
+		call->state = call_alloc(call, rpc->state_size);
+		error = call->state ? 0 : BM_ENOMEM;
+	}
+	if (!error)
+		error = service_add_call(service, call);
+	if (!error) {
 		*out = call;
+		return 0;
+	}
+	arena_deinit(&call->arena);
+	call_unref(call);
 	return error;
+}
+
+int service_call_open(struct service *service, const char *path, const struct service_peer *peer,
+		      const struct service_sink *sink, struct service_call **out)
+{
+	const struct rpc *rpc = service_find_rpc(path);
+
+	if (!rpc || (rpc->access == ACCESS_REFLECTION && !service->options.reflection))
+		return BM_EUNIMPL;
+	return service_open_call(service, rpc, peer, sink, out);
 }

@@ -182,6 +182,16 @@ struct service_cases {
 int service_count_cases(struct service *service, struct service_cases out[SERVICE_CASES_MAX],
 			size_t *n) BM_MUST_CHECK;
 
+/* A camera whose pictures differ from those of its siblings. */
+#define SERVICE_CAMERA_LEN 200
+struct service_camera {
+	char name[SERVICE_CAMERA_LEN]; /* "site/class/number", and "/camera" for one of Walk */
+	const char *measure;           /* static */
+	float value, siblings;
+};
+#define SERVICE_CAMERAS_MAX 64
+size_t service_cameras(struct service *service, struct service_camera out[SERVICE_CAMERAS_MAX]);
+
 /* How far a gallery's calibration is used up: searches are refused where one of these exceeds 1. */
 struct service_calibration {
 	bool is_kept; /* else the gallery was never measured, and the rest is 0 */

@@ -34,6 +34,7 @@ audit = _Module(_FILES[9])
 dump = _Module(_FILES[10])
 policy = _Module(_FILES[11])
 cases = _Module(_FILES[12])
+lanes = _Module("biomatch/v1/lane_service.proto")
 node = _Module("biomatch/node/v1/node_service.proto")
 
 

@@ -552,6 +552,22 @@ tests:
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcaseswait
       - {eval_time: 16m, alertname: BiomatchCasesWait, exp_alerts: []}
 
+  - name: BiomatchCameraDiffers
+    interval: 1m
+    input_series:
+      - series: 'biomatch_camera_differs{instance="a:8444",job="biomatchd",camera="hall/lane/7",measure="light"}'
+        values: '_x4 1x5 stale'
+    alert_rule_test:
+      - {eval_time: 2m, alertname: BiomatchCameraDiffers, exp_alerts: []}
+      - eval_time: 6m
+        alertname: BiomatchCameraDiffers
+        exp_alerts:
+          - exp_labels: {severity: warning, job: biomatchd, camera: hall/lane/7, measure: light}
+            exp_annotations:
+              summary: A camera's pictures are worse than those of its siblings.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcameradiffers
+      - {eval_time: 16m, alertname: BiomatchCameraDiffers, exp_alerts: []}
+
   - name: BiomatchCalibrationEnds
     interval: 1m
     input_series:

@@ -11,13 +11,14 @@ from .channels import Channels
 from .details_pb2 import HealthRequest, HealthResponse
 from .errors import error_of
 from .v1 import (
-    admin_service_pb2, analysis_service_pb2, case_service_pb2, enrolment_service_pb2, matching_service_pb2, policy_service_pb2)
+    admin_service_pb2, analysis_service_pb2, case_service_pb2, enrolment_service_pb2, lane_service_pb2, matching_service_pb2,
+    policy_service_pb2)
 from .v1.common_pb2 import Image, Probe
 
 SERVICES = [module.DESCRIPTOR.services_by_name[name] for module, name in (
     (matching_service_pb2, "MatchingService"), (enrolment_service_pb2, "EnrolmentService"),
     (analysis_service_pb2, "AnalysisService"), (admin_service_pb2, "AdminService"),
-    (policy_service_pb2, "PolicyService"), (case_service_pb2, "CaseService"))]
+    (policy_service_pb2, "PolicyService"), (case_service_pb2, "CaseService"), (lane_service_pb2, "LaneService"))]
 HEALTH = "/grpc.health.v1.Health/Check"
 SERVING = 1
 
@@ -44,7 +45,8 @@ class Client:
         self._lock, self._position = threading.Lock(), 0  # the last change that an answer may have shown
         for service in SERVICES:
             for method in service.methods:
-                setattr(self, method.name, _Method(self, method))
+                if method.name != "Walk":
+                    setattr(self, method.name, _Method(self, method))
 
     def close(self):
         self._channels.close()
@@ -73,6 +75,25 @@ class Client:
                         self._position = 0  # the service may have been restored from before it
                     raise error from None  # whose text says all that gRPC's does
                 time.sleep(wait)
+
+    def Walk(self, frames):
+        """Sends frames, each a WalkRequest or a dict of its fields, and yields every WalkResponse as it comes.
+
+        The stream ends once frames does and all passages are answered. It is not repeated: after a biomatch.Error,
+        passages without an answer get none, and the lane calls Walk again.
+        """
+        service, request = "biomatch.v1.LaneService", lane_service_pb2.WalkRequest
+        self._channels.renew(self._all_tries)
+        walk = self._channels[self._choose(service)].stream_stream(
+            "/%s/Walk" % service, request_serializer=request.SerializeToString,
+            response_deserializer=lane_service_pb2.WalkResponse.FromString)
+        news = walk((request(**frame) if isinstance(frame, dict) else frame for frame in frames))
+        try:
+            yield from news
+        except grpc.RpcError as failure:
+            raise error_of(failure) from None
+        finally:
+            news.cancel()
 
     def _once(self, path, request, response, timeout):
         service = path.split("/")[1]

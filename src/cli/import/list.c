@@ -12,7 +12,7 @@ enum list_column { LIST_FILE, LIST_SUBJECT, LIST_CAPTURED, LIST_TYPE, LIST_SITE,
 
 static const char *const list_headings[LIST_COLUMNS][10] = {
 	{"file", "file name", "path", "picture", "photo", "photograph", "image"},
-	{"subject", "subject id", "reference", "ref", "id", "identifier", "person", "person id"},
+	{CLI_SUBJECT_HEADINGS},
 	{"captured", "captured at", "capture date", "date of capture", "day of capture", "date",
 	 "taken", "date taken"},
 	{"type", "encounter type"},

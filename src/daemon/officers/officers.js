@@ -9,6 +9,7 @@ const REASONS = {
   0: 'Enrolled under another name?', 1: 'No face found', 2: 'Several faces', 3: 'Face too small', 4: 'Nothing on file to compare with',
   5: 'What is on file has expired', 6: 'Part of the face is missing', 7: 'Face may not be live', 8: 'Pictures of several people',
   10: 'Picture too poor', 11: 'Not a portrait', 12: 'Similar, but not clearly the same', 13: 'Face not recognisable',
+  14: 'Somebody else fits better',
 };
 // What a refusal means for the officer; other reasons come with a text of their own.
 const REFUSALS = {
@@ -133,7 +134,7 @@ function caseFace(one) {
   if (one.nobodyOnFile)
     return face;
   face.dataset.gallery = one.gallery;
-  face.dataset.subject = one.candidates[0] || one.subjectId;
+  face.dataset.subject = onFile(one)[0];
   seen.observe(face);
   return face;
 }
@@ -329,8 +330,11 @@ async function claim(one) {
 
 const keys = () => KEYS[current.found.nobodyOnFile ? 1 : 0];
 
+// Whom the picture is compared with. The subject of a duplicate is not on file.
+const onFile = (found) => (found.reason ? [found.subjectId, ...found.candidates] : found.candidates);
+
 function openCase() {
-  const { found } = current, people = found.candidates.length ? found.candidates : [found.subjectId];
+  const { found } = current, people = onFile(found);
   show('case');
   $('choices').replaceChildren(...Object.entries(keys()).map(([key, finding]) => {
     const hint = element('kbd', '', key.toUpperCase()), button = element('button', '', hint, ` ${FINDINGS[finding]}`);

@@ -44,6 +44,24 @@ static bool worker_send_all(const void *data, size_t len)
 	return true;
 }
 
+/* An answer for each face, and one without. */
+static bool worker_look_at_each(struct face_engine *engine, const uint8_t *picture,
+				const struct faceworker_order *order,
+				struct faceworker_answer *answer)
+{
+	struct face_report *next = malloc((FACE_MAX_EACH + 1) * sizeof(*next));
+	bool sent;
+
+	answer->result = next ? face_engine_run(engine, picture, order->len, order->wanted, next)
+			      : BM_ENOMEM;
+	do {
+		if (!answer->result)
+			answer->report = *next++;
+		sent = worker_send_all(answer, sizeof(*answer));
+	} while (sent && answer->report.n_faces);
+	return sent;
+}
+
 /* The only picture that this process sees. */
 static int worker_look(struct face_engine *engine, struct faceworker_answer *answer)
 {
@@ -61,6 +79,8 @@ static int worker_look(struct face_engine *engine, struct faceworker_answer *ans
 		return 1;
 	else
 		answer->result = priority_offer_always(true);
+	if (!answer->result && order.wanted & FACE_EACH)
+		return !worker_look_at_each(engine, picture, &order, answer);
 	if (!answer->result)
 		answer->result =
 			face_engine_run(engine, picture, order.len, order.wanted, &answer->report);

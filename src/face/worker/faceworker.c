@@ -501,17 +501,12 @@ static int take_looker(struct faceworker *worker, int64_t until_ns, struct looke
 	return 0;
 }
 
-static int exchange(struct faceworker *worker, const struct looker *looker, const uint8_t *data,
-		    struct faceworker_order order, int64_t until_ns)
+static int send_order(const struct looker *looker, const uint8_t *data,
+		      struct faceworker_order order, int64_t until_ns)
 {
 	int error = faceworker_send_all(looker->socket, &order, sizeof(order), until_ns);
 
-	if (!error)
-		error = faceworker_send_all(looker->socket, data, order.len, until_ns);
-	if (!error)
-		error = receive_all(looker->socket, &worker->answer, sizeof(worker->answer),
-				    until_ns);
-	return error;
+	return error ? error : faceworker_send_all(looker->socket, data, order.len, until_ns);
 }
 
 /* What came back, whoever wrote it. */
@@ -529,16 +524,33 @@ static int take_answer(struct faceworker *worker, unsigned wanted, struct face_r
 	return 0;
 }
 
+/* One report, or with FACE_EACH all. *why says what went wrong with the process. */
+static int receive_reports(struct faceworker *worker, const struct looker *looker, unsigned wanted,
+			   int64_t until_ns, struct face_report *reports, const char **why)
+{
+	for (size_t i = 0; i <= FACE_MAX_EACH; i++) {
+		int error = receive_all(looker->socket, &worker->answer, sizeof(worker->answer),
+					until_ns);
+
+		*why = error ? "died" : "answered nonsense";
+		if (!error)
+			error = take_answer(worker, wanted, &reports[i]);
+		if (error || !(wanted & FACE_EACH) || !reports[i].n_faces)
+			return error;
+	}
+	return BM_EWORKER;
+}
+
 /* late: what BM_EDEADLINE stands for, the caller's time or the worker's. */
 static int faceworker_look(struct faceworker *worker, struct looker *looker, const uint8_t *data,
 			   struct faceworker_order order, int64_t until_ns, int late,
 			   struct face_report *report)
 {
-	int error = exchange(worker, looker, data, order, until_ns);
-	const char *why = error ? "died" : "answered nonsense";
+	int error = send_order(looker, data, order, until_ns);
+	const char *why = "died";
 
 	if (!error)
-		error = take_answer(worker, order.wanted, report);
+		error = receive_reports(worker, looker, order.wanted, until_ns, report, &why);
 	if (error == BM_EDEADLINE)
 		error = late;
 	bytes_wipe(&worker->answer, sizeof(worker->answer));

@@ -59,7 +59,7 @@ pid_t faceworker_next(const struct faceworker *worker);
  * What passes between the daemon and biomatch-face. The template says once that it is
  * ready, or why it is not. Then the daemon sends it one byte with a socket for each
  * process it wants, and gets the process id. Through that socket go an order, the
- * picture, and one answer. The daemon checks an answer before it uses any of it.
+ * picture, and one answer for each report. The daemon checks an answer before it uses any of it.
  * The template also gets the memory file of sharing.h, which it closes before it is ready.
  */
 #define FACEWORKER_SOCKET_FD  3

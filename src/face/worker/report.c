@@ -101,9 +101,11 @@ bool report_valid(const struct face_report *report, uint32_t dim, unsigned wante
 		return embedding_valid(report, dim);
 	case BM_ENOFACE:
 	case BM_EMANYFACES:
+		return !(wanted & FACE_EACH) || !report->n_faces;
 	case BM_EFACESMALL:
-	case BM_EFACECUT:
 		return true;
+	case BM_EFACECUT:
+		return !(wanted & FACE_EACH) || embedding_valid(report, dim);
 	default:
 		return false;
 	}

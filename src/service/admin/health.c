@@ -25,6 +25,7 @@ static const struct {
 } services[] = {
 	{"", true, true, true, false},
 	{"biomatch.v1.MatchingService", true, true, true, false},
+	{"biomatch.v1.LaneService", true, true, true, false},
 	{"biomatch.v1.AnalysisService", true, true, false, false},
 	{"biomatch.v1.EnrolmentService", true, true, true, true},
 	{"biomatch.v1.AdminService", false, true, false, false},

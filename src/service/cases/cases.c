@@ -16,6 +16,7 @@
 
 #include "base/clock.h"
 #include "service/core/audit_entry.h"
+#include "service/core/items.h"
 #include "service/core/times.h"
 #include "service/decide/report.h"
 #include "service/rates/correction.h"
@@ -123,33 +124,22 @@ static int case_write_item(const struct service *service, struct db_txn *txn, st
 			   const char *prefix, const Biomatch__V1__Case *message,
 			   struct bytes content)
 {
-	struct gallery_change change = {.kind = GALLERY_ITEM,
-					.image = content,
-					.n_owners = 1 + message->n_candidates,
-					.now_ms = clock_wall_ms()};
-	char name[GALLERY_ITEM_MAX + 1];
-	struct gallery_outcome outcome;
+	char name[ITEM_NAME_LEN];
 	uint8_t *owners;
 	int error = case_owners(service, txn, arena, message, &owners);
 
-	if (error)
-		return error;
 	case_item_name(prefix, message->case_id, name);
-	change.matter = name;
-	change.owners = owners;
-	return gallery_apply(service->options.store, txn, &change, &outcome);
+	return error ? error
+		     : items_put(service, txn, name, owners, 1 + message->n_candidates, content);
 }
 
 static int case_remove_item(const struct service *service, struct db_txn *txn, const char *prefix,
 			    const char *id)
 {
-	struct gallery_change change = {.kind = GALLERY_ITEM, .now_ms = clock_wall_ms()};
-	char name[GALLERY_ITEM_MAX + 1];
-	struct gallery_outcome outcome;
+	char name[ITEM_NAME_LEN];
 
 	case_item_name(prefix, id, name);
-	change.matter = name;
-	return gallery_apply(service->options.store, txn, &change, &outcome);
+	return items_remove(service, txn, name);
 }
 
 int case_write(const struct service *service, struct db_txn *txn, struct arena *arena,
@@ -382,33 +372,17 @@ bool cases_are_due(struct db_txn *txn, int64_t now_ms)
 	return cases_next_due(txn, now_ms, id);
 }
 
-/* Without an endpoint, like that of an encounter. */
 int case_leave_entry(const struct service *service, struct db_txn *txn,
-		     const Biomatch__V1__Case *message, const char *operation, int64_t now_ms)
+		     const Biomatch__V1__Case *message, const char *operation)
 {
-	Google__Protobuf__Timestamp time = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
 	Biomatch__V1__AuditEntry entry = BIOMATCH__V1__AUDIT_ENTRY__INIT;
-	uint8_t subject[KEYS_PSEUDONYM_LEN];
-	char *gallery = message->gallery;
-	struct audit_receipt receipt;
-	int error = audit_entry_pseudonym(service->options.keys, message->gallery,
-					  message->subject_id, NULL, subject);
 
-	if (error)
-		return error;
-	wire_set_time(&time, now_ms);
-	entry.time = &time;
-	entry.operation = (char *)(uintptr_t)operation;
-	entry.outcome = (char *)(uintptr_t) "DONE";
-	entry.galleries = &gallery;
-	entry.n_galleries = 1;
-	entry.subject = (ProtobufCBinaryData){sizeof(subject), subject};
 	entry.case_id = message->case_id;
-	return audit_append(txn, &entry, &receipt);
+	return audit_entry_leave(service, txn, operation, message->gallery, message->subject_id,
+				 entry);
 }
 
-static int cases_erase_one(struct service *service, struct db_txn *txn, const char *id,
-			   int64_t now_ms)
+static int cases_erase_one(struct service *service, struct db_txn *txn, const char *id)
 {
 	Biomatch__V1__Case *message;
 	struct arena arena;
@@ -417,7 +391,7 @@ static int cases_erase_one(struct service *service, struct db_txn *txn, const ch
 	arena_init(&arena, CASE_MEMORY);
 	error = case_read(service, txn, &arena, id, &message);
 	if (!error)
-		error = case_leave_entry(service, txn, message, "retention", now_ms);
+		error = case_leave_entry(service, txn, message, "retention");
 	if (!error && message->has_image)
 		error = case_remove_item(service, txn, IMAGE_PREFIX, id);
 	if (!error)
@@ -433,6 +407,6 @@ int cases_erase_due(struct service *service, struct db_txn *txn, int64_t now_ms,
 	int error = 0;
 
 	for (*erased = 0; !error && *erased < max && cases_next_due(txn, now_ms, id); ++*erased)
-		error = cases_erase_one(service, txn, id, now_ms);
+		error = cases_erase_one(service, txn, id);
 	return error ? error : txn->error;
 }

@@ -28,8 +28,7 @@ int case_write(const struct service *service, struct db_txn *txn, struct arena *
 	       const Biomatch__V1__Case *message) BM_MUST_CHECK;
 /* An entry in the audit log about a case that no call changed. */
 int case_leave_entry(const struct service *service, struct db_txn *txn,
-		     const Biomatch__V1__Case *message, const char *operation,
-		     int64_t now_ms) BM_MUST_CHECK;
+		     const Biomatch__V1__Case *message, const char *operation) BM_MUST_CHECK;
 /* The next of a subject's waiting cases behind an id ("" for the first); false for none. */
 bool case_next_of(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN],
 		  char id[CASE_ID_LEN + 1]);

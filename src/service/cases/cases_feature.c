@@ -1,26 +1,30 @@
 /*
- * Cases: referrals that officers decide.
+ * Cases: referrals that officers decide, and the look-alikes that they find.
  *
  * Page: docs/operate.md
- * Tests: e2e/cases_test e2e/officers_test
+ * Tests: e2e/cases_test e2e/officers_test e2e/lookalikes_test
  */
 #include "base/clock.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "cases.h"
 #include "closing.h"
+#include "pairs.h"
+#include "service/core/backlog.h"
 #include "service/core/feature.h"
 
-extern const struct rpc list_cases_rpc, get_case_rpc, claim_case_rpc, decide_case_rpc;
+extern const struct rpc list_cases_rpc, get_case_rpc, claim_case_rpc, decide_case_rpc,
+	set_look_alikes_rpc;
 
 static const struct rpc *const rpcs[] = {
-	&list_cases_rpc, &get_case_rpc, &claim_case_rpc, &decide_case_rpc, NULL,
+	&list_cases_rpc,  &get_case_rpc,        &claim_case_rpc,
+	&decide_case_rpc, &set_look_alikes_rpc, NULL,
 };
 
 #define ERASED_AT_ONCE 8
 
 static bool cases_upkeep_is_due(struct service *service)
 {
-	bool due = closing_is_wanted(service);
+	bool due = backlog_is_due(service->closing);
 	struct db_txn txn;
 
 	if (due || db_begin_read(service->options.db, &txn))
@@ -36,24 +40,37 @@ static int cases_upkeep(struct service *service, struct db_txn *txn, bool *more)
 	int error = cases_erase_due(service, txn, clock_wall_ms(), ERASED_AT_ONCE, &erased);
 
 	*more |= erased == ERASED_AT_ONCE;
-	return error ? error : closing_apply(service, txn, clock_wall_ms());
+	return error ? error : backlog_write(service->closing, service, txn, closing_close);
+}
+
+static void cases_upkeep_settled(struct service *service)
+{
+	backlog_settled(service->closing);
+}
+
+static void cases_close(struct service *service)
+{
+	backlog_free(service->closing);
 }
 
 static int cases_export(struct service_call *call, struct db_txn *txn, const char *gallery,
 			const char *subject, ProtobufCMessage *export)
 {
 	Biomatch__V1__SubjectExport *out = (void *)export;
+	int error = cases_of_subject(call, txn, gallery, subject, &out->cases, &out->n_cases);
 
-	return cases_of_subject(call, txn, gallery, subject, &out->cases, &out->n_cases);
+	return error ? error
+		     : pairs_of_subject(call, txn, gallery, subject, &out->look_alikes,
+					&out->n_look_alikes);
 }
 
 const struct feature cases_feature = {
 	.rpcs = rpcs,
 	.open = closing_open,
-	.close = closing_free,
+	.close = cases_close,
 	.upkeep_is_due = cases_upkeep_is_due,
 	.upkeep = cases_upkeep,
-	.upkeep_settled = closing_done,
+	.upkeep_settled = cases_upkeep_settled,
 	.call_refers = case_open,
 	.claim_settled = closing_note,
 	.subject_export = cases_export,

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "cases.h"
+#include "pairs.h"
 #include "service/core/officer.h"
 #include "service/core/times.h"
 #include "service/rates/correction.h"
@@ -380,7 +381,8 @@ static int decide_case(struct service_call *call, struct db_txn *txn, struct out
 	out->decided = message;
 	outcome->response = &out->base;
 	outcome->verdict = case_finding_text(request->finding);
-	return message->decided_at ? case_store(call, txn, message) : BM_ENOMEM;
+	error = message->decided_at ? case_store(call, txn, message) : BM_ENOMEM;
+	return error ? error : pairs_learn(call, txn, message);
 }
 
 /* The answer to a repeated request decides nothing anew. */

@@ -210,6 +210,8 @@ int audit_entry_make(struct service_call *call)
 	if (request->case_id || call->outcome.case_id)
 		entry->case_id = (char *)(uintptr_t)(request->case_id ? request->case_id
 								      : call->outcome.case_id);
+	if (request->expected_list)
+		entry->expected_list = (char *)(uintptr_t)request->expected_list;
 	entry->policy_version = (char *)(uintptr_t)policy_version(call->policy->policy);
 	entry->galleries = (char **)(uintptr_t)request->galleries;
 	entry->n_galleries = request->n_galleries;
@@ -222,6 +224,29 @@ int audit_entry_make(struct service_call *call)
 		error = audit_entry_add_outcome(call, entry);
 	call->entry = entry;
 	return error;
+}
+
+int audit_entry_leave(const struct service *service, struct db_txn *txn, const char *operation,
+		      const char *gallery, const char *subject, Biomatch__V1__AuditEntry entry)
+{
+	Google__Protobuf__Timestamp time = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
+	uint8_t name[KEYS_PSEUDONYM_LEN];
+	struct audit_receipt receipt;
+	int error =
+		subject ? audit_entry_pseudonym(service->options.keys, gallery, subject, NULL, name)
+			: 0;
+
+	if (error)
+		return error;
+	wire_set_time(&time, clock_wall_ms());
+	entry.time = &time;
+	entry.operation = (char *)(uintptr_t)operation;
+	entry.outcome = (char *)(uintptr_t) "DONE";
+	entry.galleries = (char **)(uintptr_t)&gallery;
+	entry.n_galleries = gallery != NULL;
+	if (subject)
+		entry.subject = (ProtobufCBinaryData){sizeof(name), name};
+	return audit_append(txn, &entry, &receipt);
 }
 
 /* The response of every audited RPC has a field for it. */

@@ -13,5 +13,12 @@ int audit_entry_pseudonym(const struct keys *keys, const char *gallery, const ch
 int audit_entry_make(struct service_call *call) BM_MUST_CHECK;
 /* Appends it, and gives the outcome's response its receipt. */
 int audit_entry_append(struct service_call *call, struct db_txn *txn) BM_MUST_CHECK;
+/*
+ * Appends an entry about a change that no call has made. gallery and subject may be NULL; entry has
+ * whatever else it says.
+ */
+int audit_entry_leave(const struct service *service, struct db_txn *txn, const char *operation,
+		      const char *gallery, const char *subject,
+		      Biomatch__V1__AuditEntry entry) BM_MUST_CHECK;
 
 #endif

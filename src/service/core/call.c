@@ -113,13 +113,19 @@ int call_unseal(struct service_call *call, const char *context, ProtobufCBinaryD
 				   (struct bytes){packed, from.len - KEYS_SEAL_OVERHEAD}, out);
 }
 
-const char *call_text(const struct service_call *call, const char *field)
+void *call_field(const ProtobufCMessage *message, const char *field)
 {
-	const ProtobufCMessage *message = call->request.message;
 	const ProtobufCFieldDescriptor *found =
 		protobuf_c_message_descriptor_get_field_by_name(message->descriptor, field);
 
-	return found ? *(char *const *)(const void *)((const char *)message + found->offset) : NULL;
+	return found ? (void *)((uintptr_t)message + found->offset) : NULL;
+}
+
+const char *call_text(const struct service_call *call, const char *field)
+{
+	char *const *text = call_field(call->request.message, field);
+
+	return text ? *text : NULL;
 }
 
 int call_check_text(struct service_call *call, const char *field, const char *text, size_t min,

@@ -35,10 +35,11 @@ struct call_request {
 	const char *subject, *encounter; /* NULL for none */
 	const char *const *subjects;     /* that a search is narrowed to */
 	size_t n_subjects;
-	const char *case_id;  /* NULL for none */
-	const char *officer;  /* who decides, as the endpoint states; NULL for none */
-	struct bytes input;   /* beside the probes: the log keeps its hash */
-	struct probe *probes; /* in the order of the request */
+	const char *expected_list; /* NULL for none */
+	const char *case_id;       /* NULL for none */
+	const char *officer;       /* who decides, as the endpoint states; NULL for none */
+	struct bytes input;        /* beside the probes: the log keeps its hash */
+	struct probe *probes;      /* in the order of the request */
 };
 
 /* What has come on a stream of questions; under the service's lock. */
@@ -52,14 +53,11 @@ struct call_questions {
 	int error;   /* that the stream ends with */
 };
 
-/* The requests of a stream that are served side by side; under the service's lock. */
-struct call_bulk {
-	uint64_t taken;
-	unsigned under_way;  /* calls that have not ended */
-	unsigned unanswered; /* those of them whose response is still to be sent */
-	bool ended;          /* no more will be taken */
-	bool over;           /* the stream has ended, or a thread is ending it */
-	int error;           /* that it ends with */
+/* Of a stream whose requests are served side by side (subcalls.h); under the service's lock. */
+struct call_subcalls {
+	unsigned holds;
+	bool stopped;
+	int error; /* that it ends with */
 };
 
 /* What the call takes of its attempts; see attempts.h. */
@@ -104,7 +102,7 @@ struct service_call {
 	struct rate_sample *sample; /* of a verification, for the error rates */
 
 	struct call_questions questions;
-	struct call_bulk bulk;
+	struct call_subcalls subcalls;
 	struct outcome outcome;
 	struct wire_error error; /* why it fails */
 	int denied;              /* what policy said; 0 where it allowed */
@@ -145,6 +143,8 @@ int call_seal(struct service_call *call, const char *context, const ProtobufCMes
 int call_unseal(struct service_call *call, const char *context, ProtobufCBinaryData from,
 		const ProtobufCMessageDescriptor *type, ProtobufCMessage **out) BM_MUST_CHECK;
 
+/* A field of a message by its name, in the message's memory; NULL where it has none. */
+void *call_field(const ProtobufCMessage *message, const char *field);
 /* A text field of the request by its name; NULL where the message has none. */
 const char *call_text(const struct service_call *call, const char *field);
 /* Checks a text field: min to max bytes. */

@@ -6,7 +6,6 @@
 #include "audit_entry.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "base/pulse.h"
 #include "base/text/spelling.h"
 #include "denial_limits.h"
 #include "feature.h"
@@ -125,24 +124,14 @@ static struct service_call *ending_call(struct writer_job *job)
 	return (void *)((char *)job - offsetof(struct service_call, job));
 }
 
-/* A writer that is late with nothing waiting may only have been paused with the whole machine. */
-static bool ending_writer_hangs(struct writer *writer)
-{
-	struct writer_stat stat;
-
-	writer_stat(writer, &stat);
-	return stat.waiting && stat.late_ms >= PULSE_HANGS_MS;
-}
-
-/* The call belongs to the writer from here on. */
-static void ending_submit(struct service_call *call)
+void call_write(struct service_call *call)
 {
 	struct writer *writer = call->service->options.writer;
 	int error;
 
 	call->times.submitted_ns = clock_monotonic_ns();
 	/* Refused at once, so that the client can ask another node before its deadline. */
-	error = ending_writer_hangs(writer) ? BM_EIO : writer_submit(writer, &call->job);
+	error = writer_hangs(writer) ? BM_EIO : writer_submit(writer, &call->job);
 	if (error) {
 		call->recorded = true;
 		call_end(call, error);
@@ -202,7 +191,7 @@ static void ending_record(struct service_call *call, int error)
 	if (failed)
 		call_end(call, failed);
 	else
-		ending_submit(call);
+		call_write(call);
 }
 
 /*
@@ -378,14 +367,16 @@ void call_conclude(struct service_call *call)
 	call->job.apply = ending_apply;
 	call->job.done = ending_done;
 	call->job.deadline_ns = call->rpc->apply ? call->client.deadline_ns : CLOCK_FOREVER;
-	ending_submit(call);
+	call_write(call);
 }
 
-void call_send(struct service_call *call, const ProtobufCMessage *message)
+int call_send(struct service_call *call, const ProtobufCMessage *message)
 {
 	uint8_t *data;
 	size_t len;
+	int error = wire_pack(message, &data, &len);
 
-	if (!wire_pack(message, &data, &len))
+	if (!error)
 		call->client.sink.send(call->client.sink.ctx, data, len);
+	return error;
 }

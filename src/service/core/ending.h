@@ -15,8 +15,11 @@ void call_conclude(struct service_call *call);
  */
 void call_end(struct service_call *call, int error);
 
-/* Sends one message of a stream. */
-void call_send(struct service_call *call, const ProtobufCMessage *message);
+/* Hands the call's job to the writer, whose call it is then; ends it where that fails. */
+void call_write(struct service_call *call);
+
+/* Sends one message of a stream. BM_ENOMEM. */
+int call_send(struct service_call *call, const ProtobufCMessage *message);
 /* Under the service's lock: its list of streams, which each leaves before its end. */
 void call_list(struct service_call *call);
 void call_unlist(struct service_call *call);

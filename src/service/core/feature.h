@@ -18,7 +18,7 @@ struct terms;
 struct referral {
 	enum policy_case kind;
 	const struct probe *probe;
-	Biomatch__V1__Candidate *const *candidates; /* of a duplicate */
+	Biomatch__V1__Candidate *const *candidates; /* of a duplicate, or who fits better */
 	size_t n_candidates;
 	char **case_id; /* in the response */
 };
@@ -38,6 +38,9 @@ struct feature {
 	int (*upkeep)(struct service *service, struct db_txn *txn, bool *more);
 	void (*upkeep_settled)(struct service *service);
 
+	/* Any call that has passed prepare. Returns true if it ends the call in place of the RPC.
+	 */
+	bool (*call_diverted)(struct service_call *call);
 	/* Any call: it begins again under another model; its entry is on disk. */
 	void (*call_restarts)(struct service_call *call);
 	void (*call_settled)(struct service_call *call);
@@ -54,6 +57,12 @@ struct feature {
 	void (*comparison_calibrate)(const struct terms *terms, struct strictness *how);
 	int (*search_calibrate)(struct service_call *call, const struct gallery_info *galleries,
 				size_t n, struct strictness *how);
+	/*
+	 * The subjects on the call's expected_list in a gallery, each a gallery_owner, in the
+	 * call's memory. BM_ENOLIST.
+	 */
+	int (*search_list)(struct service_call *call, struct db_txn *txn, const char *gallery,
+			   uint8_t (**subjects)[REQUESTS_OWNER_LEN], size_t *n);
 	/* Returns true if it has searched in place of gallery_identify. */
 	bool (*search)(struct service *service, struct gallery_snapshot *snapshot,
 		       const struct gallery_info *gallery, struct gallery_search *const *searches,
@@ -68,6 +77,9 @@ struct feature {
 	/* Adds what the feature holds about a subject to a SubjectExport. */
 	int (*subject_export)(struct service_call *call, struct db_txn *txn, const char *gallery,
 			      const char *subject, ProtobufCMessage *export);
+	/* Adds what the feature has found in a month to a GetErrorRatesResponse. */
+	int (*month_report)(struct service_call *call, struct db_txn *txn, const char *month,
+			    ProtobufCMessage *report);
 };
 
 /* Calls a hook of every feature that has it. */

@@ -6,6 +6,7 @@
 #define SERVICE_CORE_OUTCOME_H
 
 #include <protobuf-c/protobuf-c.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -43,6 +44,7 @@ struct outcome {
 	const char *listed_after;
 	const struct outcome_change *change; /* NULL for none */
 	const char *case_id;
+	bool is_rehearsed; /* the response, or the error, is what the caller asked for */
 };
 
 #endif

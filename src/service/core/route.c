@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "ending.h"
+#include "feature.h"
 #include "packs.h"
 #include "questions.h"
 
@@ -117,6 +118,9 @@ static void route_follow(struct service_call *call, const struct batch_pool *her
 		} else {
 			error = route_pass(call, worker);
 		}
+		if (!error && call->stage == ROUTE_PREPARE &&
+		    FEATURES_ASK(call->service, call_diverted, call))
+			return;
 	}
 	if (error)
 		call_end(call, error);

@@ -29,7 +29,8 @@ struct rpc_stream {
 	/*
 	 * For a stream of requests that are served side by side. The transport's thread: one takes
 	 * the bytes of a message, the other ends the stream with 0 or BM_E*, as does any thread
-	 * when the service drains. The call itself passes no stage.
+	 * when the service drains. The call itself passes no stage, and has its state from the
+	 * start. See subcalls.h.
 	 */
 	void (*take)(struct service_call *call, uint8_t *data, size_t len);
 	void (*end)(struct service_call *call, int error);

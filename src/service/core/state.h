@@ -12,6 +12,8 @@
 #include "service/service.h"
 #include "upkeep.h"
 
+struct rpc;
+
 /* A policy with the calls that use it. */
 struct policy_ref {
 	struct policy *policy;
@@ -44,18 +46,21 @@ struct service {
 	struct service_call *streams; /* that take messages */
 	bool draining;
 
-	/* service_call_open, for calls that make others. */
-	int (*open_call)(struct service *service, const char *path, const struct service_peer *peer,
-			 const struct service_sink *sink, struct service_call **out);
+	/* For calls that make others. */
+	int (*open_call)(struct service *service, const struct rpc *rpc,
+			 const struct service_peer *peer, const struct service_sink *sink,
+			 struct service_call **out);
 	struct denial_limits *denial_limits;
 	struct upkeep upkeep;
+	struct timers *timers;
 
 	const struct feature *const *features;
 	size_t n_features; /* that were opened */
 	/* What each feature keeps. Only its own folder knows the type. */
 	struct attempt_counts *attempts;
 	struct backup *backup;
-	struct closing *closing;
+	struct cameras *cameras;
+	struct backlog *closing, *renewals, *camera_findings;
 	struct feeder *feeder;
 	struct follow *follow; /* NULL where no leader is configured */
 	struct groups *groups;

@@ -63,6 +63,25 @@ void telemetry_begin(struct service *service)
 	pthread_mutex_unlock(&service->lock);
 }
 
+/* Its feature counts it, and nothing else does. */
+static bool telemetry_is_rehearsal(const struct service_call *call)
+{
+	return call->purpose && call->purpose->rehearsal;
+}
+
+static void telemetry_hint(struct service_call *call, const ProtobufCMessage *response)
+{
+	const ProtobufCMessage *const *hint = call_field(response, "hint");
+	struct policy_endpoint endpoint;
+
+	if (!hint || !*hint)
+		return;
+	telemetry_peer(call->client.uri, &endpoint);
+	metrics_add(call->service->options.metrics, METRICS_HINTS,
+		    (const char *[]){telemetry_enum(*hint, "kind", "HINT_KIND_"), endpoint.class},
+		    1);
+}
+
 void telemetry_response(struct service_call *call, const ProtobufCMessage *response)
 {
 	struct metrics *metrics = call->service->options.metrics;
@@ -74,9 +93,12 @@ void telemetry_response(struct service_call *call, const ProtobufCMessage *respo
 	struct policy_endpoint endpoint;
 	const char *supplier;
 
+	if (telemetry_is_rehearsal(call))
+		return;
+	telemetry_hint(call, response);
 	if (!decision)
 		decision = telemetry_enum(response, "outcome", "ENROL_OUTCOME_");
-	if (decision) {
+	if (decision && strcmp(decision, unset) != 0) {
 		if (!reason || !strcmp(reason, unset))
 			reason = "NONE";
 		telemetry_peer(call->client.uri, &endpoint);
@@ -135,6 +157,8 @@ void telemetry_end(struct service_call *call, enum grpc_status status, int error
 	struct policy_endpoint endpoint;
 	const char *class = endpoint.class;
 
+	if (telemetry_is_rehearsal(call))
+		return;
 	telemetry_peer(call->client.uri, &endpoint);
 	metrics_add(metrics, METRICS_RPCS, (const char *[]){method, name, endpoint.class}, 1);
 	metrics_add(metrics, METRICS_ESTATE_CALLS,

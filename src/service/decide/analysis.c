@@ -3,6 +3,7 @@
 #include "biomatch/v1/analysis_service.pb-c.h"
 #include "face/quality/ofiq.h"
 #include "face/quality/quality.h"
+#include "hint.h"
 #include "report.h"
 #include "requirements.h"
 
@@ -111,10 +112,11 @@ static int analyse_decide(struct service_call *call, struct outcome *outcome)
 		return BM_ENOMEM;
 	out->usable = !picture->finding;
 	out->reason = report_reason(picture->finding);
+	out->hint = hint_make(call, hint_choose(call, picture, picture->finding));
 	out->report = probe_report(call, picture);
 	out->times = report_times(call);
 	outcome->response = &out->base;
-	if (!out->report || !out->times)
+	if (!out->hint || !out->report || !out->times)
 		return BM_ENOMEM;
 	return analyse_fill_measures(call, picture->report, out);
 }

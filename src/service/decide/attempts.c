@@ -68,7 +68,8 @@ void attempts_decide(struct service_call *call, Biomatch__V1__Decision decision,
 
 	if (decision == BIOMATCH__V1__DECISION__DECISION_MATCH)
 		end = ATTEMPT_FORGOTTEN;
-	else if (finding && finding != BM_EATTACK && finding != BM_EUNCERTAIN)
+	else if (finding && finding != BM_EATTACK && finding != BM_EUNCERTAIN &&
+		 finding != BM_EOTHERFITS)
 		end = ATTEMPT_RETURNED;
 	for (size_t i = 0; i < call->attempts.n; i++)
 		call->attempts.list[i].end = end;

@@ -18,6 +18,7 @@ struct claim {
 	struct model_view view;
 	struct gallery_info gallery; /* about the templates of that model */
 	struct gallery_candidate best;
+	struct gallery_candidate rival; /* who fits better; its subject is "" for nobody */
 };
 
 /* Compares a view of the probe with the subject's references, and decides. */
@@ -31,6 +32,13 @@ int claim_refer(struct claim *claim, const struct pack *pack, int finding) BM_MU
 static inline bool claim_matched(const struct claim *claim)
 {
 	return claim->judged.decision == BIOMATCH__V1__DECISION__DECISION_MATCH;
+}
+
+/* Whether a good picture has matched only narrowly: the reference is to blame. */
+static inline bool claim_wants_renewal(const struct claim *claim)
+{
+	return match_is_narrow(&claim->how, &claim->judged) &&
+	       pack_uncertainty(claim->view.pack, claim->view.recognisability) <= 0;
 }
 
 #endif

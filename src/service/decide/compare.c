@@ -3,6 +3,7 @@
 #include "attempts.h"
 #include "base/clock.h"
 #include "face/pack/pack.h"
+#include "hint.h"
 #include "match.h"
 #include "report.h"
 
@@ -88,13 +89,20 @@ int compare_decide(struct service_call *call, struct compare *compare, struct ou
 	out->band = judged.band;
 	out->reason = report_reason(judged.finding);
 	out->reason_is_reference = !compare->probe.finding && compare->reference.finding;
+	if (judged.finding)
+		out->hint =
+			hint_make(call, hint_choose(call,
+						    out->reason_is_reference ? &compare->reference
+									     : &compare->probe,
+						    judged.finding));
 	out->retry_after_ms = call->attempts.wait_ms;
 	out->basis = match_basis(call, &how, out->band ? 1 : 0, outcome);
 	out->probe = probe_report(call, &compare->probe);
 	out->reference = probe_report(call, &compare->reference);
 	out->times = report_times(call);
 	*response = out;
-	return !out->basis || !out->probe || !out->reference || !out->times
+	return !out->basis || !out->probe || !out->reference || !out->times ||
+			       (judged.finding && !out->hint)
 		       ? BM_ENOMEM
 		       : match_conclude(call, &judged, outcome, &out->raw);
 }

@@ -130,7 +130,7 @@ int filter_check(struct service_call *call, struct gallery_snapshot *snapshot,
 	if (!error && filter->n_sites)
 		error = filter_check_labels(&scope, GALLERY_LABEL_SITE, &filter->sites,
 					    &filter->n_sites);
-	for (size_t i = 0; !error && i < filter->n_subjects; i++)
-		error = filter_check_subject(&scope, filter->subjects[i]);
+	for (size_t i = 0; !error && i < call->request.n_subjects; i++)
+		error = filter_check_subject(&scope, call->request.subjects[i]);
 	return error;
 }

@@ -1,6 +1,7 @@
 #include "identify.h"
 #include "attempts.h"
 #include "filter.h"
+#include "hint.h"
 #include "probe.h"
 #include "report.h"
 #include "search.h"
@@ -9,48 +10,72 @@
 struct identify {
 	struct probe probe;
 	struct search search;
-	struct gallery_filter filter;
 };
 
 static int identify_check_list(struct service_call *call, const char *field, char **list, size_t n,
-			       size_t max)
+			       size_t max_n, size_t max_len)
 {
 	int error = 0;
 
-	if (n > FILTER_MAX_LIST)
-		return call_failf(call, BM_EINVAL, field, "%s has more than %d entries", field,
-				  FILTER_MAX_LIST);
+	if (n > max_n)
+		return call_failf(call, BM_EINVAL, field, "%s has more than %zu entries", field,
+				  max_n);
 	for (size_t i = 0; !error && i < n; i++)
-		error = call_check_text(call, field, list[i], 1, max);
+		error = call_check_text(call, field, list[i], 1, max_len);
 	return error;
 }
 
-int identify_prepare_filter(struct service_call *call, const Biomatch__V1__IdentifyFilter *from,
-			    struct gallery_filter *filter)
+/* Whom the search is narrowed to: also who is denied has named them. */
+static int identify_prepare_named(struct service_call *call,
+				  const Biomatch__V1__IdentifyFilter *from, size_t n_galleries,
+				  struct search *search)
 {
+	int error =
+		identify_check_list(call, "filter.subject_ids", from->subject_ids,
+				    from->n_subject_ids, GALLERY_MAX_NAMED, GALLERY_SUBJECT_MAX);
+
+	/* The audit entry names each in every gallery. */
+	if (!error && n_galleries <= CALL_MAX_GALLERIES &&
+	    from->n_subject_ids * n_galleries > GALLERY_MAX_NAMED)
+		error = call_failf(call, BM_EINVAL, "filter.subject_ids",
+				   "at most %d subjects, counted in each gallery",
+				   GALLERY_MAX_NAMED);
+	if (!error)
+		error = call_check_text(call, "filter.expected_list", from->expected_list, 0,
+					SEARCH_LIST_MAX);
+	if (!error && *from->expected_list && from->n_subject_ids)
+		error = call_fail(call, BM_EINVAL, "filter.expected_list",
+				  "name subjects or a list, not both");
+	if (error)
+		return error;
+	call->request.subjects = (const char *const *)from->subject_ids;
+	call->request.n_subjects = from->n_subject_ids;
+	call->request.expected_list = *from->expected_list ? from->expected_list : NULL;
+	search->is_named = call->request.n_subjects || call->request.expected_list;
+	return 0;
+}
+
+int identify_prepare_filter(struct service_call *call, const Biomatch__V1__IdentifyFilter *from,
+			    size_t n_galleries, struct search *search)
+{
+	struct gallery_filter *filter = search->filter = call_alloc(call, sizeof(*filter));
 	int error;
 
+	if (!filter)
+		return BM_ENOMEM;
 	*filter = (struct gallery_filter){
 		.types = (const char *const *)from->encounter_types,
 		.n_types = from->n_encounter_types,
 		.sites = (const char *const *)from->sites,
 		.n_sites = from->n_sites,
-		.subjects = (const char *const *)from->subject_ids,
-		.n_subjects = from->n_subject_ids,
 	};
 	error = identify_check_list(call, "filter.encounter_types", from->encounter_types,
-				    from->n_encounter_types, GALLERY_TYPE_MAX);
+				    from->n_encounter_types, FILTER_MAX_LIST, GALLERY_TYPE_MAX);
 	if (!error)
 		error = identify_check_list(call, "filter.sites", from->sites, from->n_sites,
-					    GALLERY_SITE_MAX);
+					    FILTER_MAX_LIST, GALLERY_SITE_MAX);
 	if (!error)
-		error = identify_check_list(call, "filter.subject_ids", from->subject_ids,
-					    from->n_subject_ids, GALLERY_SUBJECT_MAX);
-	if (!error) {
-		/* Whom the search is narrowed to: also who is denied has named them. */
-		call->request.subjects = filter->subjects;
-		call->request.n_subjects = filter->n_subjects;
-	}
+		error = identify_prepare_named(call, from, n_galleries, search);
 	if (!error)
 		error = time_from_wire(call, "filter.captured_from", from->captured_from, INT64_MIN,
 				       &filter->captured_from_ms);
@@ -60,16 +85,26 @@ int identify_prepare_filter(struct service_call *call, const Biomatch__V1__Ident
 	return error;
 }
 
+int identify_check_expected(struct service_call *call, const struct search *search,
+			    const char *field)
+{
+	if (call->purpose->expected_only && !search->is_named)
+		return call_fail(
+			call, BM_EDENIED, field,
+			"the purpose searches only among expected travellers; name a list");
+	return 0;
+}
+
 /* A flood of names would push the counts of others aside. */
 static int identify_check_named(struct service_call *call, const struct search *search)
 {
-	if (policy_limits_attempts(call->purpose, POLICY_IDENTIFY) && search->filter &&
-	    search->filter->n_subjects * search->n_names > ATTEMPTS_MAX)
+	if (policy_limits_attempts(call->purpose, POLICY_IDENTIFY) &&
+	    call->request.n_subjects * search->n_names > ATTEMPTS_MAX)
 		return call_failf(call, BM_EINVAL, "filter.subject_ids",
 				  "the purpose limits attempts: at most %d subjects, counted in "
 				  "each gallery",
 				  ATTEMPTS_MAX);
-	return 0;
+	return identify_check_expected(call, search, "filter.expected_list");
 }
 
 static int identify_prepare_galleries(struct service_call *call,
@@ -118,10 +153,9 @@ static int identify_prepare(struct service_call *call)
 	struct identify *identify = call->state;
 	int error = 0;
 
-	if (request->filter) {
-		error = identify_prepare_filter(call, request->filter, &identify->filter);
-		identify->search.filter = &identify->filter;
-	}
+	if (request->filter)
+		error = identify_prepare_filter(call, request->filter, request->n_galleries,
+						&identify->search);
 	if (!error)
 		error = identify_prepare_galleries(call, request, &identify->search);
 	if (error)
@@ -139,14 +173,12 @@ static int identify_prepare(struct service_call *call)
 /* A search among named subjects asks about each of them, as Verify does. */
 static int identify_take_attempts(struct service_call *call, const struct search *search)
 {
-	const struct gallery_filter *filter = search->filter;
+	const struct call_request *request = &call->request;
 	int error = 0;
 
-	if (!filter || !filter->n_subjects)
-		return 0;
 	for (size_t i = 0; i < search->n_names; i++) {
-		for (size_t j = 0; !error && j < filter->n_subjects; j++)
-			error = attempts_take_subject(call, search->names[i], filter->subjects[j]);
+		for (size_t j = 0; !error && j < request->n_subjects; j++)
+			error = attempts_take_subject(call, search->names[i], request->subjects[j]);
 	}
 	return error;
 }
@@ -191,6 +223,10 @@ static int identify_decide(struct service_call *call, struct outcome *outcome)
 	if (identify->probe.finding) {
 		out->decision = BIOMATCH__V1__DECISION__DECISION_REFER;
 		out->reason = report_reason(identify->probe.finding);
+		out->hint = hint_make(call,
+				      hint_choose(call, &identify->probe, identify->probe.finding));
+		if (!out->hint)
+			return BM_ENOMEM;
 		search->how.rate = call->purpose->target_fpir;
 	} else {
 		error = search_candidates(call, search, outcome, &out->candidates);

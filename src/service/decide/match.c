@@ -87,6 +87,30 @@ int strictness_of_search(struct service_call *call, const struct gallery_info *g
 	return error;
 }
 
+int strictness_of_named(struct service_call *call, const struct gallery_info *galleries, size_t n,
+			uint64_t references, struct strictness *out)
+{
+	const struct policy_purpose *purpose = call->purpose;
+	struct terms terms = terms_of_call(call);
+
+	*out = (struct strictness){
+		.pack = call_pack(call),
+		.rate = purpose->target_fpir,
+		.attempts = terms.frames * references,
+		.each_rate = policy_search_fmr(purpose->target_fpir, references),
+	};
+	if (match_threshold(out->pack, out->rate, out->attempts, &out->threshold))
+		return purpose->calibration == POLICY_CALIBRATION_PACK
+			       ? strictness_refuse(call, out, out->attempts)
+			       : strictness_of_search(call, galleries, n, out);
+	terms.gallery = n == 1 ? galleries[0].name : NULL;
+	if (purpose->calibration != POLICY_CALIBRATION_PACK)
+		FEATURES_CALL(call->service, comparison_calibrate, &terms, out);
+	out->attempts = terms.frames;
+	out->refer_threshold = out->threshold;
+	return 0;
+}
+
 static Biomatch__V1__ScoreBand match_band(const struct pack *pack, float score, float threshold)
 {
 	if (score >= threshold)
@@ -114,6 +138,17 @@ struct judgement match_judge(const struct strictness *how, float score, float pr
 		out.finding = BM_EUNCERTAIN;
 	}
 	return out;
+}
+
+float match_clearance(const struct strictness *how)
+{
+	return fmaxf(how->pack->band_mate - how->threshold, 0) / 3;
+}
+
+bool match_is_narrow(const struct strictness *how, const struct judgement *judged)
+{
+	return judged->decision == BIOMATCH__V1__DECISION__DECISION_MATCH &&
+	       judged->score < judged->threshold + match_clearance(how);
 }
 
 struct judgement match_refer(int finding)
@@ -183,7 +218,7 @@ int match_conclude(struct service_call *call, const struct judgement *judged,
 	if (!judged->band)
 		return 0;
 	outcome->threshold = judged->threshold;
-	outcome->scores = call_alloc(call, sizeof(*outcome->scores));
+	outcome->scores = call_alloc(call, MATCH_SCORES * sizeof(*outcome->scores));
 	if (!outcome->scores)
 		return BM_ENOMEM;
 	outcome->scores[0] = (struct outcome_score){call->request.galleries[0],

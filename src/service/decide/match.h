@@ -61,11 +61,25 @@ int strictness_of_search(struct service_call *call, const struct gallery_info *g
 			 struct strictness *out);
 
 /*
+ * For a search of so many references that were named: they are comparisons like those of Verify.
+ * Where the pack's calibration does not reach that far, what was measured on the whole galleries
+ * holds for a part of them, too.
+ */
+int strictness_of_named(struct service_call *call, const struct gallery_info *galleries, size_t n,
+			uint64_t references, struct strictness *out);
+
+/*
  * Where a score becomes a decision, for every RPC and model. probe and reference say how
  * recognisable they are: 0..1, 0 for not known.
  */
 struct judgement match_judge(const struct strictness *how, float score, float probe,
 			     float reference);
+/*
+ * A third of the way from the threshold to the median of mates. A match by less than this is
+ * narrow, and a score that is higher than another by this much is clearly better.
+ */
+float match_clearance(const struct strictness *how);
+bool match_is_narrow(const struct strictness *how, const struct judgement *judged);
 /* For a finding that left nothing to compare. */
 struct judgement match_refer(int finding);
 
@@ -79,6 +93,8 @@ const char *decision_text(Biomatch__V1__Decision decision);
 /* What was compared, and how strictly, also in the outcome; NULL when memory is out. */
 Biomatch__V1__MatchBasis *match_basis(struct service_call *call, const struct strictness *how,
 				      uint64_t compared, struct outcome *outcome);
+/* Room in the outcome of a comparison: for its score, and for that of a rival. */
+#define MATCH_SCORES 2
 /* After match_basis: enters a call's one comparison in its attempts and its outcome. */
 int match_conclude(struct service_call *call, const struct judgement *judged,
 		   struct outcome *outcome, Biomatch__V1__RawScore **raw) BM_MUST_CHECK;

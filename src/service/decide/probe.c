@@ -39,6 +39,8 @@ static int probe_prepare_picture(struct service_call *call, const Biomatch__V1__
 			 (requirements_alone(call, probe) ? FACE_ALONE : 0);
 	if (call->purpose->one_face && probe->role == PROBE_CAPTURE)
 		probe->wanted |= FACE_NO_COPIES;
+	if (call->purpose->compare_cameras && probe->role == PROBE_CAPTURE)
+		probe->wanted |= FACE_QUALITY;
 	call->needs_worker = true;
 	return 0;
 }
@@ -212,8 +214,7 @@ static const char *probe_name_foreign(struct bytes file)
 	return NULL;
 }
 
-/* What the two boxes share of all that they cover; 1 for the same. */
-static float probe_overlap(const struct face_found *a, const struct face_found *b)
+float probe_overlap(const struct face_found *a, const struct face_found *b)
 {
 	const float width = fminf(a->x + a->width, b->x + b->width) - fmaxf(a->x, b->x);
 	const float height = fminf(a->y + a->height, b->y + b->height) - fmaxf(a->y, b->y);
@@ -258,21 +259,23 @@ static int probe_look_again(struct service_call *call, struct probe *probe)
 	return 0;
 }
 
-static int probe_run_picture(struct service_call *call, struct faceworker *worker,
-			     struct probe *probe)
+int probe_look(struct service_call *call, struct faceworker *worker, const struct probe *probe,
+	       struct face_report *reports)
 {
-	struct face_report *report = call_alloc(call, sizeof(*report));
+	int error = faceworker_run(worker, probe->picture.data, probe->picture.len, probe->wanted,
+				   call->client.deadline_ns, reports);
+
+	if (!error)
+		return 0;
+	return call_fail(call, error,
+			 bm_error_grpc(error) == GRPC_INVALID_ARGUMENT ? probe->field : NULL,
+			 error == BM_EIMGFORMAT ? probe_name_foreign(probe->picture) : NULL);
+}
+
+int probe_judge(struct service_call *call, struct probe *probe, struct face_report *report)
+{
 	int error;
 
-	if (!report)
-		return BM_ENOMEM;
-	error = faceworker_run(worker, probe->picture.data, probe->picture.len, probe->wanted,
-			       call->client.deadline_ns, report);
-	if (error)
-		return call_fail(
-			call, error,
-			bm_error_grpc(error) == GRPC_INVALID_ARGUMENT ? probe->field : NULL,
-			error == BM_EIMGFORMAT ? probe_name_foreign(probe->picture) : NULL);
 	call->times.decode_us += report->decode_us;
 	call->times.detect_us += report->detect_us;
 	call->times.align_us += report->align_us;
@@ -285,10 +288,20 @@ static int probe_run_picture(struct service_call *call, struct faceworker *worke
 	if (!report->finding)
 		telemetry_face(call, report->recognisability);
 	error = requirements_check(call, probe);
-	if (probe->finding)
-		return error;
-	probe->embedding = report->embedding;
-	return error ? error : probe_look_again(call, probe);
+	if (!probe->finding)
+		probe->embedding = report->embedding;
+	return error;
+}
+
+static int probe_run_picture(struct service_call *call, struct faceworker *worker,
+			     struct probe *probe)
+{
+	struct face_report *report = call_alloc(call, sizeof(*report));
+	int error = report ? probe_look(call, worker, probe, report) : BM_ENOMEM;
+
+	if (!error)
+		error = probe_judge(call, probe, report);
+	return error || probe->finding ? error : probe_look_again(call, probe);
 }
 
 /* A template is bound to the models that made it by the pack's digest. */

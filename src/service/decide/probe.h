@@ -16,6 +16,13 @@ int probe_prepare_image(struct service_call *call, const Biomatch__V1__Image *fr
 			const char *field, struct probe *probe);
 /* Computes or unseals the embedding. A finding is not an error unless the purpose says so. */
 int probe_run(struct service_call *call, struct faceworker *worker, struct probe *probe);
+/* Two steps of that for a picture: the worker's reports, and what the purpose makes of one. */
+int probe_look(struct service_call *call, struct faceworker *worker, const struct probe *probe,
+	       struct face_report *reports) BM_MUST_CHECK;
+int probe_judge(struct service_call *call, struct probe *probe,
+		struct face_report *report) BM_MUST_CHECK;
+/* What two boxes share of all that they cover; 1 for the same. */
+float probe_overlap(const struct face_found *a, const struct face_found *b);
 
 #define PROBE_VIEWS 2
 /*

@@ -10,6 +10,8 @@
 
 /* The Reason of a finding. */
 Biomatch__V1__Reason report_reason(int finding);
+/* The other way round; 0 for none. */
+int report_finding(Biomatch__V1__Reason reason);
 /* Where the time went; NULL when memory is out. */
 Biomatch__V1__StageTimes *report_times(struct service_call *call);
 /* The same of a share with its interval. */

@@ -49,8 +49,9 @@ static int requirements_check_liveness(struct service_call *call, struct probe *
 	if (probe->finding || requirements_looks_live(call, probe))
 		return 0;
 	probe->finding = BM_EATTACK;
-	/* Analyse decides nothing: it says what it saw. */
-	if (call->purpose->pad == POLICY_PAD_REFER || call->rpc->operation == POLICY_ANALYSE)
+	/* Analyse decides nothing: it says what it saw. A frame of Walk shows other people, too. */
+	if (call->purpose->pad == POLICY_PAD_REFER || call->rpc->operation == POLICY_ANALYSE ||
+	    call->rpc->operation == POLICY_WALK)
 		return 0;
 	return call_fail(call, BM_EATTACK, probe->field, NULL);
 }
@@ -154,9 +155,11 @@ int requirements_report(struct service_call *call, const struct probe *probe,
 	return error;
 }
 
-static enum quality_component requirements_worst(const struct quality *has,
-						 const struct quality *asked)
+enum quality_component requirements_worst(const struct service_call *call,
+					  const struct probe *probe)
 {
+	const struct quality *has = &probe->report->quality,
+			     *asked = requirements_quality(call, probe);
 	int at = 0;
 
 	for (int i = 1; i < QUALITY_COMPONENTS; i++) {
@@ -174,7 +177,7 @@ int requirements_fail(struct service_call *call, const struct probe *probe)
 
 	if (probe->finding != BM_ELOWQUALITY)
 		return call_fail(call, probe->finding, probe->field, NULL);
-	least = requirements_worst(&probe->report->quality, asked);
+	least = requirements_worst(call, probe);
 	return call_failf(call, BM_ELOWQUALITY, probe->field, "%s falls short of %u",
 			  quality_component_name(least), (unsigned)asked->value[least]);
 }

@@ -27,5 +27,8 @@ int requirements_report(struct service_call *call, const struct probe *probe,
 			Biomatch__V1__ProbeReport *out);
 /* Fails with the finding of a probe, for RPCs that have no decision to give. */
 int requirements_fail(struct service_call *call, const struct probe *probe);
+/* The component of a picture that is furthest below what is asked of it. */
+enum quality_component requirements_worst(const struct service_call *call,
+					  const struct probe *probe);
 
 #endif

@@ -54,13 +54,64 @@ int search_merge(struct service_call *call, struct search *search, const char *g
 
 bool search_alike(const struct search *a, const struct search *b)
 {
-	if (a->n_names != b->n_names)
+	if (a->is_named || b->is_named || a->n_names != b->n_names)
 		return false;
 	for (size_t i = 0; i < a->n_names; i++) {
 		if (strcmp(a->names[i], b->names[i]))
 			return false;
 	}
 	return true;
+}
+
+/* Whom the call names in a gallery. BM_ENOLIST. */
+static int search_name_subjects(struct service_call *call, struct db_txn *txn, const char *gallery,
+				uint8_t (**out)[REQUESTS_OWNER_LEN], size_t *n)
+{
+	const struct call_request *request = &call->request;
+	int error = 0;
+
+	if (request->expected_list)
+		return FEATURES_ASK(call->service, search_list, call, txn, gallery, out, n);
+	*n = request->n_subjects;
+	*out = call_alloc(call, *n * sizeof(**out));
+	if (!*out)
+		return BM_ENOMEM;
+	for (size_t i = 0; !error && i < *n; i++)
+		error = gallery_owner(call->service->options.store, txn, gallery,
+				      request->subjects[i], (*out)[i]);
+	return error;
+}
+
+/* Finds the references of those who are named, and how strict a search of so many has to be. */
+static int search_find_named(struct service_call *call, struct gallery_snapshot *snapshot)
+{
+	struct search *search = call->search;
+	uint64_t references = 0;
+	bool is_known = false;
+
+	search->named = call_alloc(call, search->n_names * sizeof(*search->named));
+	if (!search->named)
+		return BM_ENOMEM;
+	for (size_t i = 0; i < search->n_names; i++) {
+		uint8_t(*subjects)[REQUESTS_OWNER_LEN] = NULL;
+		size_t n = 0;
+		int error = search_name_subjects(call, gallery_snapshot_txn(snapshot),
+						 search->names[i], &subjects, &n);
+
+		if (error == BM_ENOLIST)
+			continue;
+		if (!error)
+			error = gallery_named_rows(snapshot, &search->galleries[i], subjects, n,
+						   clock_wall_ms(), &call->arena,
+						   &search->named[i]);
+		if (error)
+			return error;
+		references += search->named[i].n;
+		is_known = true;
+	}
+	return is_known ? strictness_of_named(call, search->galleries, search->n_names, references,
+					      &search->how)
+			: BM_ENOLIST;
 }
 
 /* BM_EMODEL where the model lacks the template of a reference. */
@@ -78,6 +129,8 @@ static int search_by(struct service_call *call, struct gallery_snapshot *snapsho
 	search->view = *view;
 	call->decider = view->pack;
 	call->error = (struct wire_error){0};
+	if (search->is_named)
+		return search_find_named(call, snapshot);
 	return strictness_of_search(call, search->galleries, search->n_names, &search->how);
 }
 
@@ -111,19 +164,21 @@ static int search_find_galleries(struct service_call *call, struct gallery_snaps
 	return error;
 }
 
-static struct gallery_search search_options(struct service_call *call, size_t dim)
+static struct gallery_search search_options(struct service_call *call, size_t at)
 {
 	const struct search *search = call->search;
 
 	return (struct gallery_search){
 		.probe = search->view.embedding,
-		.dim = dim,
+		.dim = search->galleries[at].dim,
 		.recognisability = search->view.recognisability,
 		.threshold = search->how.threshold,
 		.max_candidates = search->max_candidates,
 		.now_ms = clock_wall_ms(),
 		.filter = search->filter,
 		.other_than = search->other_than,
+		.with_lookalikes = search->with_lookalikes,
+		.named = search->is_named ? &search->named[at] : NULL,
 		.fast = call->purpose->fast_search,
 		.stop = call_should_stop,
 		.stop_ctx = call,
@@ -156,12 +211,13 @@ static void search_gallery(struct gallery_snapshot *snapshot, struct service_cal
 		if (!search_takes_part(calls[i], errors[i], pack))
 			continue;
 		gallery = &calls[i]->search->galleries[at];
-		how[i] = search_options(calls[i], gallery->dim);
+		how[i] = search_options(calls[i], at);
 		list[m++] = &how[i];
 	}
 	if (!m)
 		return;
-	if (!FEATURES_ASK(service, search, service, snapshot, gallery, list, m, &crew))
+	if (list[0]->named ||
+	    !FEATURES_ASK(service, search, service, snapshot, gallery, list, m, &crew))
 		gallery_identify(snapshot, gallery, list, m, &crew);
 	for (size_t i = 0; i < n; i++) {
 		struct search *search = calls[i]->search;

@@ -8,6 +8,10 @@
 #include "biomatch/v1/matching_service.pb-c.h"
 #include "match.h"
 #include "probe.h"
+#include "store/gallery/named.h"
+
+/* Bytes in the name of a list of expected travellers. */
+#define SEARCH_LIST_MAX 64
 
 /* One candidate and the gallery it came from. */
 struct found {
@@ -24,9 +28,12 @@ struct search {
 	size_t max_candidates;
 	struct gallery_filter *filter;
 	const char *other_than;
+	bool with_lookalikes; /* of that subject */
+	bool is_named;        /* among the call's subjects, or those of its expected_list */
 
 	struct strictness how;
 	struct gallery_info *galleries; /* of the names; all by their staged templates, or none */
+	struct gallery_named *named;    /* of each gallery, where is_named */
 	struct model_view view;         /* the probe by their model */
 	struct found *found;            /* best first */
 	size_t n_found;

@@ -1,14 +1,17 @@
 #include "attempts.h"
 #include "base/clock.h"
 #include "claim.h"
+#include "hint.h"
 #include "probe.h"
 #include "report.h"
+#include "rivals.h"
 #include "service/core/feature.h"
 #include "service/core/names.h"
 
 struct verify {
 	struct probe probe;
 	struct claim claim;
+	struct search search; /* for a better fit */
 };
 
 static int verify_prepare(struct service_call *call)
@@ -34,16 +37,6 @@ static int verify_prepare(struct service_call *call)
 	return error;
 }
 
-static int verify_face(struct service_call *call, struct faceworker *worker)
-{
-	struct verify *verify = call->state;
-
-	if (!call->attempts.wait_ms)
-		return probe_run(call, worker, &verify->probe);
-	verify->probe.finding = BM_EATTEMPTS;
-	return 0;
-}
-
 /* By the first model that can decide. */
 static int verify_compare(struct service_call *call, struct gallery_snapshot *snapshot,
 			  const struct gallery_info *gallery, struct verify *verify)
@@ -67,7 +60,6 @@ static int verify_compare(struct service_call *call, struct gallery_snapshot *sn
 static int verify_claim(struct service_call *call, struct gallery_snapshot *snapshot,
 			struct verify *verify)
 {
-	const int64_t began_ns = clock_monotonic_ns();
 	struct claim *claim = &verify->claim;
 	struct gallery_info gallery;
 	int error = find_gallery(call, snapshot, call->request.galleries[0], "gallery", &gallery);
@@ -75,10 +67,56 @@ static int verify_claim(struct service_call *call, struct gallery_snapshot *snap
 	*claim = (struct claim){.terms = terms_of_call(call), .subject = call->request.subject};
 	if (!error)
 		error = verify_compare(call, snapshot, &gallery, verify);
+	return error == BM_ETARGET ? strictness_refuse(call, &claim->how, claim->how.attempts)
+				   : error;
+}
+
+/* A first comparison says whether the gallery is searched before the claim is decided. */
+static int verify_plan_search(struct service_call *call, struct verify *verify)
+{
+	struct gallery_snapshot *snapshot;
+	int error = gallery_snapshot_open(call->service->options.store, &snapshot);
+
 	if (error)
-		return error == BM_ETARGET
-			       ? strictness_refuse(call, &claim->how, claim->how.attempts)
-			       : error;
+		return error;
+	error = verify_claim(call, snapshot, verify);
+	gallery_snapshot_close(snapshot);
+	if (error || !match_is_narrow(&verify->claim.how, &verify->claim.judged))
+		return error;
+	verify->search = (struct search){.names = call_field(call->request.message, "gallery"),
+					 .n_names = 1,
+					 .field = "gallery",
+					 .probe = &verify->probe,
+					 .max_candidates = 1,
+					 .other_than = call->request.subject};
+	call->search = &verify->search;
+	return 0;
+}
+
+static int verify_face(struct service_call *call, struct faceworker *worker)
+{
+	struct verify *verify = call->state;
+	int error;
+
+	if (call->attempts.wait_ms) {
+		verify->probe.finding = BM_EATTEMPTS;
+		return 0;
+	}
+	error = probe_run(call, worker, &verify->probe);
+	return error || !call->purpose->better_fit ? error : verify_plan_search(call, verify);
+}
+
+static int verify_judge(struct service_call *call, struct gallery_snapshot *snapshot,
+			struct verify *verify)
+{
+	const int64_t began_ns = clock_monotonic_ns();
+	struct claim *claim = &verify->claim;
+	int error = verify_claim(call, snapshot, verify);
+
+	if (!error)
+		error = rivals_check(claim, snapshot, call->search);
+	if (error)
+		return error;
 	call->decider = claim->how.pack;
 	call->times.match_ns += clock_monotonic_ns() - began_ns;
 	FEATURES_CALL(call->service, claim_decided, call, snapshot, claim);
@@ -89,32 +127,45 @@ static int verify_answer(struct service_call *call, struct verify *verify, struc
 			 Biomatch__V1__VerifyResponse *out)
 {
 	struct claim *claim = &verify->claim;
+	const int finding = claim->judged.finding;
+	int error;
 
 	outcome->response = &out->base;
 	out->decision = claim->judged.decision;
 	out->band = claim->judged.band;
-	out->reason = report_reason(claim->judged.finding);
+	out->reason = report_reason(finding);
+	out->renew = claim_wants_renewal(claim);
+	if (finding)
+		out->hint = hint_make(call, hint_choose(call, &verify->probe, finding));
 	out->retry_after_ms = call->attempts.wait_ms;
 	if (claim->compared)
 		out->encounter_id = claim->best.encounter;
 	out->basis = match_basis(call, &claim->how, claim->compared, outcome);
 	out->probe = probe_report(call, &verify->probe);
 	out->times = report_times(call);
-	if (!out->basis || !out->probe || !out->times)
+	if (!out->basis || !out->probe || !out->times || (finding && !out->hint))
 		return BM_ENOMEM;
-	return match_conclude(call, &claim->judged, outcome, &out->raw);
+	error = match_conclude(call, &claim->judged, outcome, &out->raw);
+	if (!error && *claim->rival.subject)
+		outcome->scores[outcome->n_scores++] = (struct outcome_score){
+			call->request.galleries[0], claim->rival.subject, claim->rival.score};
+	return error;
 }
 
 /* Where an officer has to look and none may stand by. */
-static int verify_refer(struct service_call *call, const struct verify *verify, char **case_id)
+static int verify_refer(struct service_call *call, struct verify *verify, char **case_id)
 {
 	const int finding = verify->claim.judged.finding;
+	Biomatch__V1__Candidate rival = BIOMATCH__V1__CANDIDATE__INIT, *rivals = &rival;
 	const struct referral referral = {
 		.kind = finding == BM_EUNCERTAIN ? POLICY_CASE_UNCERTAIN : POLICY_CASE_REFER,
 		.probe = &verify->probe,
+		.candidates = &rivals,
+		.n_candidates = finding == BM_EOTHERFITS,
 		.case_id = case_id,
 	};
 
+	rival.subject_id = verify->claim.rival.subject;
 	if (!finding || finding == BM_EATTEMPTS)
 		return 0;
 	return FEATURES_ASK(call->service, call_refers, call, &referral);
@@ -130,7 +181,7 @@ static int verify_decide(struct service_call *call, struct outcome *outcome)
 
 	if (error)
 		return error;
-	error = verify_claim(call, snapshot, call->state);
+	error = verify_judge(call, snapshot, call->state);
 	gallery_snapshot_close(snapshot);
 	if (!error)
 		error = verify_answer(call, call->state, outcome, out);
@@ -153,6 +204,8 @@ const struct rpc verify_rpc = {
 	.state_size = sizeof(struct verify),
 	.prepare = verify_prepare,
 	.face = verify_face,
+	.scan = search_galleries,
+	.scan_alike = search_alike,
 	.decide = verify_decide,
 	.settle = verify_settle,
 };

@@ -75,6 +75,7 @@ static void rows_read_search(struct service_call *call, const Biomatch__Node__V1
 		.now_ms = from->now_ms,
 		.filter = filter,
 		.other_than = *from->other_than ? from->other_than : NULL,
+		.with_lookalikes = from->with_look_alikes,
 		.fast = from->fast,
 		.stop = call_should_stop,
 		.stop_ctx = call,

@@ -51,6 +51,7 @@ static void shared_search_fill_search(const struct gallery_search *search,
 	out->max_candidates = (uint32_t)search->max_candidates;
 	out->now_ms = search->now_ms;
 	out->fast = search->fast;
+	out->with_look_alikes = search->with_lookalikes;
 	if (search->other_than)
 		out->other_than = (char *)(uintptr_t)search->other_than;
 	out->captured_from_ms = INT64_MIN;

@@ -3,6 +3,7 @@
 
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "rate_counts.h"
+#include "service/core/feature.h"
 
 /* People in a group whose rates are shown. */
 #define ERROR_RATES_LEAST 10
@@ -66,6 +67,25 @@ static int error_rates_hide_few(struct service_call *call, Biomatch__V1__GetErro
 	return 0;
 }
 
+/* In a field of their own, so that whoever adds up the counts meets none twice. */
+static int error_rates_part_ages(struct service_call *call,
+				 Biomatch__V1__GetErrorRatesResponse *out)
+{
+	size_t n = 0;
+
+	out->by_reference_age = call_alloc(call, out->n_counts * sizeof(*out->by_reference_age));
+	if (!out->by_reference_age)
+		return BM_ENOMEM;
+	for (size_t i = 0; i < out->n_counts; i++) {
+		if (!strcmp(out->counts[i]->attribute, RATE_SAMPLE_REFERENCE_AGE))
+			out->by_reference_age[out->n_by_reference_age++] = out->counts[i];
+		else
+			out->counts[n++] = out->counts[i];
+	}
+	out->n_counts = n;
+	return 0;
+}
+
 /* On the writer's thread, since what is counted reaches the store there. */
 static int error_rates_read(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
@@ -76,6 +96,11 @@ static int error_rates_read(struct service_call *call, struct db_txn *txn, struc
 
 	if (!error)
 		error = error_rates_hide_few(call, out);
+	if (!error)
+		error = error_rates_part_ages(call, out);
+	if (!error)
+		error = FEATURES_ASK(call->service, month_report, call, txn, request->month,
+				     &out->base);
 	if (error)
 		return error;
 	out->node = error_rates_node(call);

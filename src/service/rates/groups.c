@@ -139,7 +139,7 @@ static size_t groups_choose(struct groups *groups, const struct rate_sample_grou
 void groups_compare(struct service_call *call, struct gallery_snapshot *snapshot,
 		    const struct claim *claim, struct rate_sample *trial)
 {
-	for (size_t i = 0; i < RATE_SAMPLE_GROUPS; i++) {
+	for (size_t i = 0; i < RATE_SAMPLE_STATED; i++) {
 		struct rate_sample_group *group = &trial->groups[i];
 		struct gallery_stranger met[RATE_SAMPLE_STRANGERS];
 		uint64_t rows[RATE_SAMPLE_STRANGERS];
@@ -177,7 +177,7 @@ void groups_note(struct service_call *call, const struct rate_sample *trial)
 	if (trial->total != RATES_MATCH || !trial->is_compared)
 		return;
 	pthread_mutex_lock(&groups->lock);
-	for (size_t i = 0; i < RATE_SAMPLE_GROUPS; i++) {
+	for (size_t i = 0; i < RATE_SAMPLE_STATED; i++) {
 		struct groups_pool *pool =
 			trial->groups[i].attribute ? groups_find(groups, &trial->groups[i]) : NULL;
 

@@ -1,10 +1,13 @@
 #include "rate_sample.h"
 
+#include <math.h>
 #include <stdio.h>
 #include <time.h>
 
 #include "base/clock.h"
 #include "face/pack/pack.h"
+
+#define RATE_SAMPLE_YEAR_MS (365.25 * 24 * 3600 * 1000)
 
 void rate_sample_month(int64_t ms, char out[RATE_SAMPLE_MONTH_LEN + 1])
 {
@@ -93,7 +96,7 @@ static void rate_sample_decide(struct rate_sample *trial, Biomatch__V1__Decision
 		trial->total = RATES_MATCH;
 	else if (!finding)
 		trial->total = RATES_NO_MATCH;
-	else if (finding == BM_EUNCERTAIN)
+	else if (finding == BM_EUNCERTAIN || finding == BM_EOTHERFITS)
 		trial->total = RATES_UNCERTAIN;
 	else if (finding == BM_ENOREFERENCE || finding == BM_EEXPIRED)
 		trial->total = RATES_NO_REFERENCE;
@@ -120,6 +123,27 @@ static void rate_sample_meet(struct gallery_snapshot *snapshot, const struct cla
 	bytes_wipe(met, sizeof(met));
 }
 
+/* The names sort by age. */
+static void rate_sample_age(const struct claim *claim, struct rate_sample_group *group)
+{
+	static const struct {
+		double below;
+		char name[sizeof(group->group)];
+	} ages[] = {{1, "0 to 1 years"},
+		    {2, "1 to 2 years"},
+		    {5, "2 to 5 years"},
+		    {10, "5 to 10 years"},
+		    {INFINITY, "over 10 years"}};
+	const double years =
+		(double)(clock_wall_ms() - claim->best.captured_ms) / RATE_SAMPLE_YEAR_MS;
+	size_t at = 0;
+
+	while (years >= ages[at].below)
+		at++;
+	group->attribute = RATE_SAMPLE_REFERENCE_AGE;
+	memcpy(group->group, ages[at].name, sizeof(group->group));
+}
+
 void rate_sample_take(struct gallery_snapshot *snapshot, const struct claim *claim,
 		      struct rate_sample *trial)
 {
@@ -137,5 +161,6 @@ void rate_sample_take(struct gallery_snapshot *snapshot, const struct claim *cla
 	trial->claim.person = rate_sample_person(keys, trial->month, claim->subject);
 	trial->claim.place =
 		rate_sample_place_of(claim, claim->best.score - margin, claim->compared);
+	rate_sample_age(claim, &trial->groups[RATE_SAMPLE_STATED]);
 	rate_sample_meet(snapshot, claim, trial);
 }

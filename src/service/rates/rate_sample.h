@@ -20,8 +20,10 @@ struct rate_sample_place {
 	bool accepted;   /* by the rate that the purpose has */
 };
 
-/* Age group, sex and issuing state. */
-#define RATE_SAMPLE_GROUPS 3
+/* Age group, sex and issuing state, which callers state; then the age of the reference. */
+#define RATE_SAMPLE_STATED        3
+#define RATE_SAMPLE_GROUPS        4
+#define RATE_SAMPLE_REFERENCE_AGE "reference age"
 
 /* A group of the claimed subject, and what came of strangers of the same group. */
 struct rate_sample_group {

@@ -14,8 +14,6 @@
  */
 #define RATE_STORE_KINDS  1000
 #define RATE_STORE_GROUPS 600
-/* For how long months are kept. */
-#define RATE_STORE_YEARS 5
 /* A record, unpacked and packed again. */
 #define RATE_STORE_MEMORY ((size_t)256 << 10)
 

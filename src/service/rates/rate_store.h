@@ -8,6 +8,9 @@
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "rate_sample.h"
 
+/* For how long months are kept. */
+#define RATE_STORE_YEARS 5
+
 /* A kind of verification: when, by which model and calibration, and at which endpoints. */
 struct rate_store_kind {
 	char month[RATE_SAMPLE_MONTH_LEN + 1];

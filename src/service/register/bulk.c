@@ -7,11 +7,19 @@
 
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "service/core/ending.h"
+#include "service/core/subcalls.h"
 
 #define BULK_LEAST_WINDOW 8
 #define BULK_MOST_WINDOW  64
 /* Of an answer with its candidates. */
 #define BULK_ARENA ((size_t)4 << 20)
+
+extern const struct rpc enrol_rpc;
+
+struct bulk {
+	uint64_t taken;         /* the transport's thread */
+	atomic_uint unanswered; /* requests whose response is still to be sent */
+};
 
 /* One enrolment. */
 struct bulk_item {
@@ -30,41 +38,12 @@ static unsigned bulk_window(const struct service *service)
 	return window < BULK_MOST_WINDOW ? window : BULK_MOST_WINDOW;
 }
 
-/* Under the service's lock: whether this thread has to end the stream. */
-static bool bulk_is_over(struct service_call *stream)
-{
-	struct call_bulk *bulk = &stream->bulk;
-	bool over = bulk->ended && !bulk->under_way && !bulk->over;
-
-	bulk->over |= over;
-	if (over)
-		call_unlist(stream);
-	return over;
-}
-
-static void bulk_finish_stream(struct service_call *stream)
-{
-	int error = stream->bulk.error;
-
-	call_end(stream, error == BM_EBUSY ? call_fail(stream, error, NULL,
-						       "more requests are unanswered than the "
-						       "last response allows")
-					   : error);
-}
-
 static void bulk_end(struct service_call *stream, int error)
 {
-	struct call_bulk *bulk = &stream->bulk;
-	bool over;
-
-	pthread_mutex_lock(&stream->service->lock);
-	if (!bulk->ended)
-		bulk->error = error;
-	bulk->ended = true;
-	over = bulk_is_over(stream);
-	pthread_mutex_unlock(&stream->service->lock);
-	if (over)
-		bulk_finish_stream(stream);
+	if (!subcalls_hold(stream))
+		return;
+	subcalls_stop(stream, error);
+	subcalls_release(stream);
 }
 
 static void bulk_on_send(void *ctx, uint8_t *data, size_t len)
@@ -124,21 +103,11 @@ static int bulk_answer(const struct bulk_item *item, enum grpc_status status, co
 	if (item->call->request.message)
 		out.request_id = (char *)(uintptr_t)call_text(item->call, "request_id");
 	/* Whoever reads the answer may send the next request at once. */
-	pthread_mutex_lock(&stream->service->lock);
-	stream->bulk.unanswered--;
-	pthread_mutex_unlock(&stream->service->lock);
+	atomic_fetch_sub(&((struct bulk *)stream->state)->unanswered, 1);
 	if (!failed)
-		call_send(stream, &out.base);
+		failed = call_send(stream, &out.base);
 	arena_deinit(&arena);
 	return failed;
-}
-
-static void bulk_free(struct bulk_item *item)
-{
-	if (item->reply)
-		bytes_wipe(item->reply, item->len);
-	free(item->reply);
-	free(item);
 }
 
 static void bulk_on_finish(void *ctx, enum grpc_status status, const char *text,
@@ -147,80 +116,47 @@ static void bulk_on_finish(void *ctx, enum grpc_status status, const char *text,
 	struct bulk_item *item = ctx;
 	struct service_call *stream = item->stream;
 	int error = bulk_answer(item, status, text, details);
-	bool over;
 
-	bulk_free(item);
-	pthread_mutex_lock(&stream->service->lock);
-	if (error && !stream->bulk.error)
-		stream->bulk.error = error;
-	stream->bulk.ended |= error != 0;
-	stream->bulk.under_way--;
-	over = bulk_is_over(stream);
-	pthread_mutex_unlock(&stream->service->lock);
-	if (over)
-		bulk_finish_stream(stream);
-}
-
-/* Under the service's lock: whether another request may begin. */
-static int bulk_begin(struct service_call *stream, uint64_t *n)
-{
-	struct call_bulk *bulk = &stream->bulk;
-
-	if (bulk->ended)
-		return BM_ECANCELLED;
-	if (bulk->unanswered == bulk_window(stream->service))
-		return BM_EBUSY;
-	bulk->unanswered++;
-	bulk->under_way++;
-	*n = ++bulk->taken;
-	return 0;
+	subcalls_discard(item->reply, item->len);
+	free(item);
+	if (error)
+		subcalls_stop(stream, error);
+	subcalls_release(stream);
 }
 
 static int bulk_open_item(struct service_call *stream, struct bulk_item *item)
 {
-	const struct service_peer peer = {.uri = stream->client.uri,
-					  .traceparent = stream->client.traceparent,
-					  .deadline_ns = stream->client.deadline_ns};
 	const struct service_sink sink = {item, bulk_on_send, bulk_on_finish, bulk_on_cancelled};
-	struct service *service = stream->service;
-	int error;
+	struct bulk *bulk = stream->state;
 
+	if (atomic_fetch_add(&bulk->unanswered, 1) >= bulk_window(stream->service))
+		return call_fail(stream, BM_EBUSY, NULL,
+				 "more requests are unanswered than the last response allows");
 	item->stream = stream;
-	pthread_mutex_lock(&service->lock);
-	error = bulk_begin(stream, &item->n);
-	pthread_mutex_unlock(&service->lock);
-	if (error)
-		return error;
-	error = service->open_call(service, "/biomatch.v1.EnrolmentService/Enrol", &peer, &sink,
-				   &item->call);
-	if (!error)
-		return 0;
-	pthread_mutex_lock(&service->lock);
-	stream->bulk.unanswered--;
-	stream->bulk.under_way--;
-	pthread_mutex_unlock(&service->lock);
-	return error;
+	item->n = ++bulk->taken;
+	return subcalls_open(stream, &enrol_rpc, &sink, &item->call);
 }
 
 /* The message is one of Enrol: the two have the same fields. */
 static void bulk_take(struct service_call *stream, uint8_t *data, size_t len)
 {
-	struct bulk_item *item = calloc(1, sizeof(*item));
-	int error = item ? bulk_open_item(stream, item) : BM_ENOMEM;
-	struct service_call *call;
+	struct bulk_item *item;
+	int error;
 
-	if (error) {
-		bytes_wipe(data, len);
-		free(data);
-		free(item);
-		bulk_end(stream, error);
+	if (!subcalls_hold(stream)) {
+		subcalls_discard(data, len);
 		return;
 	}
-	/* The item is gone once its call has ended. */
-	call = item->call;
-	service_call_message(call, data, len);
-	service_call_half_close(call);
-	service_call_release(call);
+	item = calloc(1, sizeof(*item));
+	error = item ? bulk_open_item(stream, item) : BM_ENOMEM;
+	if (!error) {
+		subcalls_start(item->call, data, len);
+		return;
+	}
+	subcalls_discard(data, len);
+	free(item);
+	subcalls_stop(stream, error);
+	subcalls_release(stream);
 }
 
 static const struct rpc_stream bulk_stream = {.take = bulk_take, .end = bulk_end};
@@ -229,5 +165,6 @@ const struct rpc bulk_enrol_rpc = {
 	.path = "/biomatch.v1.EnrolmentService/BulkEnrol",
 	.operation = POLICY_ENROL,
 	.request = &biomatch__v1__bulk_enrol_request__descriptor,
+	.state_size = sizeof(struct bulk),
 	.stream = &bulk_stream,
 };

@@ -5,6 +5,7 @@
 #include "service/core/feature.h"
 #include "service/core/names.h"
 #include "service/core/times.h"
+#include "service/decide/hint.h"
 #include "service/decide/probe.h"
 #include "service/decide/report.h"
 #include "service/decide/search.h"
@@ -224,6 +225,8 @@ static int enrol_apply(struct service_call *call, struct db_txn *txn, struct out
 		out->reason = report_reason(enrol->reference.finding);
 		outcome->verdict = "REFER";
 		outcome->reason = enrol->reference.finding;
+		out->hint = hint_make(call, hint_choose(call, &enrol->reference, outcome->reason));
+		error = out->hint ? 0 : BM_ENOMEM;
 	} else {
 		if (call->search)
 			error = enrol_check_found(call, txn, search);

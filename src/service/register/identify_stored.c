@@ -12,7 +12,6 @@ struct identify_stored {
 	uint32_t max_candidates;
 	const Biomatch__V1__IdentifyFilter *from;
 
-	struct gallery_filter filter;
 	struct search search;
 	struct probe probe;
 };
@@ -56,15 +55,12 @@ static int identify_stored_prepare(struct service_call *call, struct identify_st
 	int error = 0;
 
 	/* Before policy is asked: the log names the filter's subjects also where it denies. */
-	if (r->from) {
-		error = identify_prepare_filter(call, r->from, &r->filter);
-		r->search.filter = &r->filter;
-	}
+	if (r->from)
+		error = identify_prepare_filter(call, r->from, 1 + r->n_galleries, &r->search);
 	if (!error)
 		error = subject_prepare(call);
 	/* Who may enrol would approach somebody's face by this, uncounted. */
-	if (!error && policy_limits_attempts(call->purpose, POLICY_IDENTIFY) &&
-	    r->filter.n_subjects)
+	if (!error && policy_limits_attempts(call->purpose, POLICY_IDENTIFY) && r->search.is_named)
 		error = call_fail(call, BM_EINVAL, "filter.subject_ids",
 				  "the purpose limits attempts: no search with what is stored may "
 				  "name subjects");
@@ -73,6 +69,7 @@ static int identify_stored_prepare(struct service_call *call, struct identify_st
 	if (!error)
 		error = identify_prepare_max(call, r->max_candidates, &r->search);
 	r->search.other_than = r->subject;
+	r->search.with_lookalikes = true;
 	r->search.probe = &r->probe;
 	call->search = &r->search;
 	return error;

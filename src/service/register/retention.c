@@ -14,35 +14,25 @@
 static int retention_leave_entry(struct service *service, struct db_txn *txn,
 				 const struct gallery_expired *expired, int64_t now_ms)
 {
-	uint8_t subject[KEYS_PSEUDONYM_LEN], encounter[KEYS_PSEUDONYM_LEN];
-	Google__Protobuf__Timestamp time = GOOGLE__PROTOBUF__TIMESTAMP__INIT, final = time;
+	Google__Protobuf__Timestamp final = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
 	Biomatch__V1__AuditEntry entry = BIOMATCH__V1__AUDIT_ENTRY__INIT;
-	char *gallery = (char *)(uintptr_t)expired->gallery;
 	char *reason = (char *)(uintptr_t)bm_error_reason(BM_EEXPIRED);
-	struct audit_receipt receipt;
+	uint8_t encounter[KEYS_PSEUDONYM_LEN];
 	int error = audit_entry_pseudonym(service->options.keys, expired->gallery, expired->subject,
-					  NULL, subject);
+					  expired->encounter, encounter);
 
-	if (!error)
-		error = audit_entry_pseudonym(service->options.keys, expired->gallery,
-					      expired->subject, expired->encounter, encounter);
 	if (error)
 		return error;
-	wire_set_time(&time, now_ms);
-	entry.time = &time;
-	entry.operation = (char *)(uintptr_t) "retention";
-	entry.outcome = (char *)(uintptr_t) "DONE";
-	entry.galleries = &gallery;
 	entry.reasons = &reason;
-	entry.n_galleries = entry.n_reasons = 1;
-	entry.subject = (ProtobufCBinaryData){sizeof(subject), subject};
+	entry.n_reasons = 1;
 	entry.encounter = (ProtobufCBinaryData){sizeof(encounter), encounter};
 	entry.erased = 1;
 	if (service->options.final_ms) {
 		wire_set_time(&final, now_ms + service->options.final_ms);
 		entry.final_at = &final;
 	}
-	return audit_append(txn, &entry, &receipt);
+	return audit_entry_leave(service, txn, "retention", expired->gallery, expired->subject,
+				 entry);
 }
 
 static int retention_erase(struct service *service, struct db_txn *txn,

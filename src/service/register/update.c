@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "encounter_facts.h"
 #include "service/core/feature.h"
+#include "service/decide/hint.h"
 #include "service/decide/probe.h"
 #include "service/decide/report.h"
 #include "subject.h"
@@ -117,6 +118,8 @@ static int update_apply(struct service_call *call, struct db_txn *txn, struct ou
 	if (outcome->reason) {
 		out->reason = report_reason(outcome->reason);
 		outcome->verdict = "REFER";
+		out->hint = hint_make(call, hint_choose(call, &update->reference, outcome->reason));
+		error = out->hint ? 0 : BM_ENOMEM;
 	} else {
 		error = update_encounter(call, txn, out);
 	}

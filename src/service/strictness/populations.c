@@ -15,8 +15,10 @@
 
 /* A population is surveyed again once a tenth of it has changed, or after this time if any has. */
 #define POPULATION_AGE_MS 3600000
+/* Those that compare, and those that may search among named subjects. */
 #define POPULATION_OPERATIONS                                                                      \
-	(1u << POLICY_VERIFY | 1u << POLICY_COMPARE | 1u << POLICY_VERIFY_DOCUMENT)
+	(1u << POLICY_VERIFY | 1u << POLICY_COMPARE | 1u << POLICY_VERIFY_DOCUMENT |               \
+	 1u << POLICY_IDENTIFY | 1u << POLICY_IDENTIFY_STORED | 1u << POLICY_WALK)
 
 struct population {
 	struct population *next;
@@ -45,11 +47,7 @@ static bool populations_concern(const struct policy_purpose *purpose, const char
 	if (purpose->calibration == POLICY_CALIBRATION_PACK ||
 	    !(purpose->operations & POPULATION_OPERATIONS))
 		return false;
-	for (size_t i = 0; gallery && i < purpose->n_galleries; i++) {
-		if (!strcmp(purpose->galleries[i], gallery) || !strcmp(purpose->galleries[i], "*"))
-			return true;
-	}
-	return !gallery || !purpose->n_galleries;
+	return !gallery || !purpose->n_galleries || policy_has_gallery(purpose, gallery);
 }
 
 static bool populations_are_wanted(struct service *service, const char *gallery)

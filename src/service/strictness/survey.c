@@ -12,6 +12,7 @@ struct survey_sample {
 	const struct pack *pack;
 	size_t n, bytes;
 	uint32_t people[SURVEY_MAX];
+	uint64_t likeness[SURVEY_MAX];
 	float recognisability[SURVEY_MAX];
 	struct pack_shares shares[SURVEY_MAX];
 	float templates[];
@@ -23,7 +24,8 @@ static int survey_sample_add(struct survey_sample *sample, struct gallery_snapsh
 	const struct pack *pack = sample->pack;
 	float *template = sample->templates + sample->n * pack->dim;
 	int error = gallery_sample_template(snapshot, gallery, row, clock_wall_ms(), template,
-					    &sample->recognisability[sample->n]);
+					    &sample->recognisability[sample->n],
+					    &sample->likeness[sample->n]);
 
 	if (error)
 		return error == BM_ENOREFERENCE ? 0 : error;
@@ -62,7 +64,10 @@ void survey_sample_free(struct survey_sample *sample)
 	free(sample);
 }
 
-/* As it is held against a threshold. Two who score like mates are one person under two names. */
+/*
+ * As it is held against a threshold. Two who score like mates are one person under two names, and
+ * known look-alikes are no random strangers.
+ */
 static float survey_score(const void *ctx, size_t a, size_t b, float cosine)
 {
 	const struct survey_sample *sample = ctx;
@@ -72,7 +77,7 @@ static float survey_score(const void *ctx, size_t a, size_t b, float cosine)
 	/* Once for each person: decisions come first. */
 	if (b == a + 1)
 		priority_offer();
-	if (score >= pack->band_mate)
+	if (score >= pack->band_mate || sample->likeness[a] == sample->likeness[b])
 		return NAN;
 	return score - pack_margin(pack, sample->recognisability[a], sample->recognisability[b]);
 }

@@ -190,7 +190,7 @@ void db_cursor_delete(struct db_cursor *cursor);
 struct db_each {
 	struct bytes key, value;
 	struct db_cursor cursor;
-	uint8_t prefix[8];
+	uint8_t prefix[64];
 	size_t prefix_len;
 	bool is_ahead, more;
 };

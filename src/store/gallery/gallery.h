@@ -54,6 +54,7 @@
 
 struct gallery_store;
 struct gallery_snapshot;
+struct gallery_named;
 
 /* A gallery's facts at one moment. */
 struct gallery_info {
@@ -113,7 +114,8 @@ struct gallery_candidate {
 	float recognisability; /* of the reference; of fused ones, on average */
 	char subject[GALLERY_SUBJECT_MAX + 1];
 	char encounter[GALLERY_ENCOUNTER_MAX + 1];
-	uint64_t row; /* after gallery_verify: of the reference */
+	uint64_t row;        /* after gallery_verify: of the reference */
+	int64_t captured_ms; /* the same */
 };
 
 struct gallery_result {
@@ -133,9 +135,12 @@ struct gallery_search {
 	size_t max_candidates; /* 1..GALLERY_MAX_CANDIDATES */
 	int64_t now_ms;        /* encounters expired by then are left out */
 	const struct gallery_filter *filter; /* NULL for none */
-	const char *other_than;              /* leaves out this subject; NULL for none */
-	uint64_t from_row;                   /* only rows at or above it; 0 for all */
-	bool fast;                           /* CODE_FAST instead of CODE_CERTIFIED */
+	const char *other_than; /* leaves out this subject, and its look-alikes; NULL for none */
+	bool with_lookalikes;   /* these may be found */
+	/* Only these rows (named.h); NULL for all. Such a search has a pass of its own. */
+	const struct gallery_named *named;
+	uint64_t from_row; /* only rows at or above it; 0 for all */
+	bool fast;         /* CODE_FAST instead of CODE_CERTIFIED */
 	/*
 	 * One of so many searches of this gallery that it pays to make shorter codes of all its
 	 * templates first, some 200 bytes each, which stay in memory for the next. All of a pass or
@@ -199,6 +204,8 @@ void gallery_store_set_segment_rows(struct gallery_store *store, uint32_t rows);
 /* A consistent view; keep it for one call at most. */
 int gallery_snapshot_open(struct gallery_store *store, struct gallery_snapshot **out) BM_MUST_CHECK;
 void gallery_snapshot_close(struct gallery_snapshot *snapshot);
+/* Its transaction, for items. */
+struct db_txn *gallery_snapshot_txn(struct gallery_snapshot *snapshot);
 
 /* How far the change log had come. */
 int gallery_place(struct gallery_snapshot *snapshot, struct changes_place *out) BM_MUST_CHECK;
@@ -385,10 +392,13 @@ int gallery_sample_rows(struct gallery_snapshot *snapshot, const struct gallery_
  */
 int gallery_sample_people(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 			  int64_t now_ms, uint64_t *rows, size_t max, size_t *n) BM_MUST_CHECK;
-/* A row's template as the model gave it. BM_ENOREFERENCE where it is gone or not in use. */
+/*
+ * A row's template as the model gave it. *likeness is a number that only its subject and their
+ * look-alikes share. BM_ENOREFERENCE where it is gone or not in use.
+ */
 int gallery_sample_template(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
-			    uint64_t row, int64_t now_ms, float *out,
-			    float *recognisability) BM_MUST_CHECK;
+			    uint64_t row, int64_t now_ms, float *out, float *recognisability,
+			    uint64_t *likeness) BM_MUST_CHECK;
 
 /*
  * Exhaustive searches of one gallery in one pass: for each exactly the subjects
@@ -592,7 +602,10 @@ int gallery_item(const struct gallery_store *store, struct db_txn *txn, const ch
  */
 bool gallery_next_item(struct db_txn *txn, const char *prefix, char name[GALLERY_ITEM_MAX + 1],
 		       bool *is_held);
-/* The same among the items that one owner has. */
+/* The first owners of the items whose names begin with the prefix, up to max. */
+int gallery_item_owners(struct db_txn *txn, const char *prefix, uint8_t (*out)[REQUESTS_OWNER_LEN],
+			size_t max, size_t *n) BM_MUST_CHECK;
+/* As gallery_next_item, among the items that one owner has. */
 bool gallery_next_item_of(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN],
 			  const char *prefix, char name[GALLERY_ITEM_MAX + 1]);
 

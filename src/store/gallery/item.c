@@ -252,6 +252,39 @@ int gallery_item(const struct gallery_store *store, struct db_txn *txn, const ch
 	return error;
 }
 
+int item_owners(struct db_txn *txn, const char *name, struct bytes *out)
+{
+	struct bytes value;
+	struct item item;
+	int error;
+
+	*out = (struct bytes){0};
+	if (!db_get(txn, DB_ITEMS, bytes_of_text(name), &value))
+		return txn->error;
+	error = item_load(value, &item);
+	if (!error)
+		*out = (struct bytes){item.owners, item.n_owners * (size_t)OWNER_LEN};
+	return error;
+}
+
+int gallery_item_owners(struct db_txn *txn, const char *prefix, uint8_t (*out)[OWNER_LEN],
+			size_t max, size_t *n)
+{
+	struct db_each items;
+	struct item item;
+	int error = 0;
+
+	*n = 0;
+	db_each_open(txn, DB_ITEMS, bytes_of_text(prefix), strlen(prefix), &items);
+	while (!error && *n < max && db_each_next(&items)) {
+		error = item_load(items.value, &item);
+		if (!error && item.n_owners)
+			memcpy(out[(*n)++], item.owners, OWNER_LEN);
+	}
+	db_each_close(&items);
+	return error ? error : txn->error;
+}
+
 /* Whether a legal hold stands on one of the subjects. */
 static bool item_is_held(struct db_txn *txn, const struct item *item)
 {

@@ -12,6 +12,8 @@ int item_apply(const struct gallery_store *store, struct db_txn *txn,
 /* Erases what belongs to an owner, or to all that begin so, from the log, too. */
 int item_erase_owned(const struct gallery_store *store, struct db_txn *txn,
 		     struct bytes owner) BM_MUST_CHECK;
+/* The owners of an item, one behind the other, in the map. None where there is no such item. */
+int item_owners(struct db_txn *txn, const char *name, struct bytes *out) BM_MUST_CHECK;
 /* Unseals every item; *faults is raised by those that are damaged. */
 int item_check(const struct gallery_store *store, struct db_txn *txn, struct arena *arena,
 	       uint64_t *faults) BM_MUST_CHECK;

@@ -108,6 +108,11 @@ int gallery_rows_to_reencode(struct gallery_snapshot *snapshot, const struct gal
 	return snapshot->txn.error;
 }
 
+struct db_txn *gallery_snapshot_txn(struct gallery_snapshot *snapshot)
+{
+	return &snapshot->txn;
+}
+
 int gallery_owner(const struct gallery_store *store, struct db_txn *txn, const char *gallery,
 		  const char *subject, uint8_t out[REQUESTS_OWNER_LEN])
 {

@@ -2,6 +2,7 @@
 
 #include "catalog.h"
 #include "handle.h"
+#include "lookalikes.h"
 #include "match/score/score.h"
 #include "record.h"
 #include "rotation.h"
@@ -69,6 +70,19 @@ static bool read_drawn(struct db_txn *txn, const struct gallery_record *gallery,
 	return !row_verify(&out->facts, out->floats, gallery->dim);
 }
 
+/* Who is no stranger to a probe: whom it is to show, and their look-alikes. */
+struct sample_known {
+	uint8_t subject[KEYS_PSEUDONYM_LEN];
+	struct lookalikes lookalikes;
+};
+
+static bool sample_is_stranger(const struct sample_known *known, const struct row *row)
+{
+	return row->facts.expires_ms != INT64_MIN &&
+	       memcmp(row->facts.subject, known->subject, KEYS_PSEUDONYM_LEN) != 0 &&
+	       !lookalikes_have(&known->lookalikes, row->facts.subject);
+}
+
 static bool sample_has(const uint8_t (*people)[KEYS_PSEUDONYM_LEN], size_t n,
 		       const uint8_t subject[KEYS_PSEUDONYM_LEN])
 {
@@ -92,8 +106,8 @@ static struct gallery_stranger sample_score(const struct row *row, const struct 
 }
 
 static size_t score_drawn(struct gallery_snapshot *snapshot, const struct gallery_record *gallery,
-			  const uint8_t *subject, const struct turned *probe, uint64_t seed,
-			  struct gallery_stranger *out, size_t n)
+			  const struct sample_known *known, const struct turned *probe,
+			  uint64_t seed, struct gallery_stranger *out, size_t n)
 {
 	struct db_txn *txn = &snapshot->txn;
 	uint64_t first = first_row(txn, gallery);
@@ -107,8 +121,7 @@ static size_t score_drawn(struct gallery_snapshot *snapshot, const struct galler
 		uint64_t at = first + sample_draw(&seed) % (gallery->next_row - first);
 
 		if (!read_drawn(txn, gallery, at, sample_draw(&seed), &row) ||
-		    row.facts.expires_ms == INT64_MIN ||
-		    !memcmp(row.facts.subject, subject, KEYS_PSEUDONYM_LEN) ||
+		    !sample_is_stranger(known, &row) ||
 		    sample_has(people, found, row.facts.subject))
 			continue;
 		memcpy(people[found], row.facts.subject, KEYS_PSEUDONYM_LEN);
@@ -117,10 +130,10 @@ static size_t score_drawn(struct gallery_snapshot *snapshot, const struct galler
 	return found;
 }
 
-/* The probe as the gallery's newest rows are stored, and the pseudonym of whom it is to show. */
+/* The probe as the gallery's newest rows are stored, and who is no stranger to it. */
 static int sample_turn(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 		       const char *other_than, const float *probe, struct gallery_record *record,
-		       uint8_t subject[KEYS_PSEUDONYM_LEN], float *rotated, struct turned *turned)
+		       struct sample_known *known, float *rotated, struct turned *turned)
 {
 	int error = catalog_find(&snapshot->txn, gallery->name, record);
 
@@ -129,7 +142,10 @@ static int sample_turn(struct gallery_snapshot *snapshot, const struct gallery_i
 	if (!error)
 		error = catalog_fits(snapshot->store, record, gallery->dim);
 	if (!error)
-		error = subject_pseudonym(snapshot->store, record->id, other_than, subject);
+		error = subject_pseudonym(snapshot->store, record->id, other_than, known->subject);
+	if (!error)
+		error = lookalikes_read(&snapshot->txn, record->id, known->subject,
+					&known->lookalikes);
 	if (!error)
 		error = rotation_apply(snapshot->store, record->set,
 				       row_generation(record->next_row), probe, gallery->dim,
@@ -145,17 +161,17 @@ int gallery_sample(struct gallery_snapshot *snapshot, const struct gallery_info 
 		   struct gallery_stranger *out, size_t max, size_t *n)
 {
 	_Alignas(64) float rotated[PACK_MAX_DIM];
-	uint8_t subject[KEYS_PSEUDONYM_LEN];
+	struct sample_known known;
 	struct gallery_record record;
 	struct turned turned;
-	int error = sample_turn(snapshot, gallery, other_than, probe, &record, subject, rotated,
+	int error = sample_turn(snapshot, gallery, other_than, probe, &record, &known, rotated,
 				&turned);
 
 	assert(max <= GALLERY_MAX_SAMPLE);
 	*n = 0;
 	if (error)
 		return error;
-	*n = score_drawn(snapshot, &record, subject, &turned, seed, out, max);
+	*n = score_drawn(snapshot, &record, &known, &turned, seed, out, max);
 	bytes_wipe(rotated, gallery->dim * sizeof(float));
 	return snapshot->txn.error;
 }
@@ -165,11 +181,12 @@ int gallery_sample_rows(struct gallery_snapshot *snapshot, const struct gallery_
 			size_t max, struct gallery_stranger *out, size_t *n)
 {
 	_Alignas(64) float rotated[PACK_MAX_DIM];
-	uint8_t subject[KEYS_PSEUDONYM_LEN], people[GALLERY_MAX_SAMPLE][KEYS_PSEUDONYM_LEN];
+	uint8_t people[GALLERY_MAX_SAMPLE][KEYS_PSEUDONYM_LEN];
+	struct sample_known known;
 	struct gallery_record record;
 	struct turned turned;
 	struct row row;
-	int error = sample_turn(snapshot, gallery, other_than, probe, &record, subject, rotated,
+	int error = sample_turn(snapshot, gallery, other_than, probe, &record, &known, rotated,
 				&turned);
 
 	assert(max <= GALLERY_MAX_SAMPLE);
@@ -180,9 +197,7 @@ int gallery_sample_rows(struct gallery_snapshot *snapshot, const struct gallery_
 		/* Rows of an older generation of the key are on their way to a later number. */
 		if (row_generation(rows[i]) != row_generation(record.next_row) ||
 		    row_read(&snapshot->txn, &record, rows[i], &row) ||
-		    row.facts.expires_ms == INT64_MIN ||
-		    !memcmp(row.facts.subject, subject, KEYS_PSEUDONYM_LEN) ||
-		    sample_has(people, *n, row.facts.subject))
+		    !sample_is_stranger(&known, &row) || sample_has(people, *n, row.facts.subject))
 			continue;
 		memcpy(people[*n], row.facts.subject, KEYS_PSEUDONYM_LEN);
 		out[(*n)++] = sample_score(&row, &turned);
@@ -226,15 +241,34 @@ int gallery_sample_people(struct gallery_snapshot *snapshot, const struct galler
 	return error ? error : snapshot->txn.error;
 }
 
+/* The least pseudonym among a subject and its look-alikes. */
+static int sample_likeness(struct db_txn *txn, uint32_t gallery, const uint8_t *subject,
+			   uint64_t *out)
+{
+	struct lookalikes others;
+	int error = lookalikes_read(txn, gallery, subject, &others);
+
+	*out = bytes_get_be64(subject);
+	for (size_t i = 0; !error && i < others.n; i++) {
+		if (bytes_get_be64(others.subjects[i]) < *out)
+			*out = bytes_get_be64(others.subjects[i]);
+	}
+	return error;
+}
+
 int gallery_sample_template(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
-			    uint64_t row, int64_t now_ms, float *out, float *recognisability)
+			    uint64_t row, int64_t now_ms, float *out, float *recognisability,
+			    uint64_t *likeness)
 {
 	const struct gallery_record record = catalog_record(gallery);
 	struct row found;
+	int error;
 
 	if (row_read(&snapshot->txn, &record, row, &found) || found.facts.expires_ms <= now_ms)
 		return snapshot->txn.error ? snapshot->txn.error : BM_ENOREFERENCE;
 	*recognisability = capture_recognisability(found.facts.capture);
-	return rotation_undo(snapshot->store, record.set, row_generation(row), found.floats,
-			     record.dim, out);
+	error = sample_likeness(&snapshot->txn, gallery->id, found.facts.subject, likeness);
+	return error ? error
+		     : rotation_undo(snapshot->store, record.set, row_generation(row), found.floats,
+				     record.dim, out);
 }

@@ -4,6 +4,7 @@
 
 #include "base/priority.h"
 #include "match/score/score.h"
+#include "named.h"
 #include "row.h"
 #include "segment.h"
 
@@ -55,6 +56,8 @@ static bool scan_wants_subject(const struct seek *seek, const uint8_t *subject)
 	const struct gallery_filter *filter = seek->search->filter;
 
 	if (seek->search->other_than && !memcmp(seek->other_than, subject, KEYS_PSEUDONYM_LEN))
+		return false;
+	if (lookalikes_have(&seek->lookalikes, subject))
 		return false;
 	if (!filter || !filter->n_subjects)
 		return true;
@@ -434,6 +437,37 @@ static int scan_tail(struct scan *scan)
 	return error ? error : scan->txn->error;
 }
 
+static int scan_named(struct scan *scan, const struct gallery_named *named)
+{
+	struct row row;
+	int error = 0;
+
+	for (size_t i = 0; !error && i < named->n; i++) {
+		error = row_read(scan->txn, scan->pass->gallery, named->rows[i], &row);
+		if (!error)
+			error = scan_consider(scan, 0, &row.facts, row.floats);
+		scan->compared++;
+		scan_offer(scan, 2 * FLOATS_WORK);
+	}
+	return error;
+}
+
+/* The tail, if no other thread has taken it, and segments as long as there are any. */
+static int scan_gallery(struct scan *scan)
+{
+	struct gallery_pass *pass = scan->pass;
+	bool tail;
+	int error = 0;
+
+	pthread_mutex_lock(&pass->lock);
+	tail = !pass->tail_taken;
+	pass->tail_taken = true;
+	pthread_mutex_unlock(&pass->lock);
+	if (tail && scan_is_asked(scan))
+		error = scan_tail(scan);
+	return error ? error : scan_segments(scan);
+}
+
 static void scan_free(struct scan *scan)
 {
 	if (!scan)
@@ -488,21 +522,14 @@ static void scan_merge(struct scan *scan)
 
 static int scan_part(struct gallery_pass *pass, struct db_txn *txn)
 {
+	const struct gallery_named *named = pass->seeks[0]->search->named;
 	struct scan *scan = scan_new(pass);
-	bool tail;
-	int error = 0;
+	int error;
 
 	if (!scan)
 		return BM_ENOMEM;
 	scan->txn = txn;
-	pthread_mutex_lock(&pass->lock);
-	tail = !pass->tail_taken;
-	pass->tail_taken = true;
-	pthread_mutex_unlock(&pass->lock);
-	if (tail && scan_is_asked(scan))
-		error = scan_tail(scan);
-	if (!error)
-		error = scan_segments(scan);
+	error = named ? scan_named(scan, named) : scan_gallery(scan);
 	pthread_mutex_lock(&pass->lock);
 	scan_merge(scan);
 	pthread_mutex_unlock(&pass->lock);

@@ -10,6 +10,7 @@
 
 #include "heads.h"
 #include "hits.h"
+#include "lookalikes.h"
 #include "record.h"
 #include "rotation.h"
 
@@ -24,6 +25,7 @@ struct seek {
 	uint64_t *types, *sites;
 	uint8_t (*subjects)[KEYS_PSEUDONYM_LEN];
 	uint8_t other_than[KEYS_PSEUDONYM_LEN];
+	struct lookalikes lookalikes; /* of that subject, which are left out, too */
 	atomic_bool stopped;
 	struct hits best;  /* under the pass's lock */
 	uint64_t compared; /* under the pass's lock */

@@ -28,6 +28,9 @@ static int search_prepare_filter(const struct gallery_pass *pass, struct seek *s
 	if (search->other_than)
 		error = subject_pseudonym(pass->store, pass->gallery->id, search->other_than,
 					  seek->other_than);
+	if (!error && search->other_than && !search->with_lookalikes)
+		error = lookalikes_read(pass->view, pass->gallery->id, seek->other_than,
+					&seek->lookalikes);
 	if (error || !filter)
 		return error;
 	seek->types = text_sums(arena, filter->types, filter->n_types);
@@ -181,7 +184,7 @@ static void pass_init(struct gallery_pass *pass, struct gallery_store *store, st
 				      .crew = crew,
 				      .lock = PTHREAD_MUTEX_INITIALIZER,
 				      .first_row = UINT64_MAX};
-	assert(m > 0 && m <= GALLERY_MAX_SEARCHES);
+	assert(m > 0 && m <= (searches[0]->named ? 1 : GALLERY_MAX_SEARCHES));
 	pass->generations[0] = row_generation(gallery->next_row);
 	pass->generations[1] = row_generation(rows_first(txn, gallery));
 	if (searches[0]->bulk)
@@ -196,7 +199,7 @@ void gallery_pass_scan(struct gallery_pass *pass, const struct gallery_rows *row
 	pass->txn = pass->view;
 	pass->tail_taken = false;
 	pass->next_row = pass->first_row;
-	if (pass->m && pass->crew)
+	if (pass->m && pass->crew && !pass->seeks[0]->search->named)
 		pass->crew->share(pass->crew->ctx, scan_take_part, pass);
 	else if (pass->m)
 		scan_take_part(pass);

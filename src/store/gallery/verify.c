@@ -174,6 +174,7 @@ static int meet_all(struct meeting *meeting, const struct chosen *chosen, bool f
 		if (!i || score > best->score) {
 			best->score = score;
 			best->recognisability = recognisability;
+			best->captured_ms = capture_ms(chosen->encounters[i]->capture);
 			best->row = encounter_row(&meeting->record, chosen->encounters[i]);
 			text_load(best->encounter, chosen->encounters[i]->id,
 				  GALLERY_ENCOUNTER_MAX);

@@ -295,3 +295,14 @@ void writer_stat(struct writer *writer, struct writer_stat *out)
 	if (writer->sharing)
 		out->waiting += log_thread_waiting(writer->sharing);
 }
+
+bool writer_hangs(struct writer *writer)
+{
+	struct writer_stat stat;
+
+	if (pulse_late_ms(&writer->pulse, clock_monotonic_ns()) < PULSE_HANGS_MS)
+		return false;
+	/* With nothing waiting it may only have been paused with the whole machine. */
+	writer_stat(writer, &stat);
+	return stat.waiting;
+}

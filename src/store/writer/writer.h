@@ -168,6 +168,8 @@ struct writer_stat {
 	uint32_t late_ms; /* since the thread last came back from a step; 0 while idle */
 };
 void writer_stat(struct writer *writer, struct writer_stat *out);
+/* Whether jobs wait for a thread that hangs. Takes no lock while all is well. */
+bool writer_hangs(struct writer *writer);
 
 struct writer_log_stat {
 	bool is_shared; /* else the rest is 0 */

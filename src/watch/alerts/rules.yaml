@@ -268,6 +268,14 @@ BiomatchCasesWait:
   test: above 0.75
   nodes: max
 
+BiomatchCameraDiffers:
+  summary: A camera's pictures are worse than those of its siblings.
+  severity: warning
+  what: biomatch_camera_differs
+  by: [camera, measure]
+  test: above 0
+  nodes: max
+
 BiomatchCalibrationEnds:
   summary: "Searches of a gallery will be refused, or already are: its calibration ends."
   severity: warning

@@ -19,4 +19,10 @@ const struct metrics_family metrics_families[METRICS_FAMILIES] = {
 	{"biomatch_documents_total", "Passport chips checked, by the country that signed them", METRICS_COUNTER, 1024, {"country", "result"}},
 	{"biomatch_document_findings_total", "What was found about passport chips", METRICS_COUNTER, 2048, {"country", "finding"}},
 	{"biomatch_search_shares_total", "Parts of searches that another node was asked for; this one made those that were not answered", METRICS_COUNTER, 64, {"node", "result"}},
+	{"biomatch_hints_total", "Hints that answers carried", METRICS_COUNTER, 512, {"hint", "class"}},
+	{"biomatch_expected_searches_total", "Searches among expected travellers, by whether the list was known or unknown", METRICS_COUNTER, 4, {"list"}},
+	{"biomatch_passage_seconds", "Time from the first frame of a passage to its answer", METRICS_HISTOGRAM, 4, {"decision"}},
+	{"biomatch_walk_frames_dropped_total", "Frames of Walk that were dropped because too many were unanswered", METRICS_COUNTER, 64, {"class"}},
+	{"biomatch_renewals_total", "Verifications in which a good picture matched only narrowly", METRICS_COUNTER, 64, {"purpose"}},
+	{"biomatch_rehearsals_total", "Rehearsed answers. No other metric counts them", METRICS_COUNTER, 64, {"purpose"}},
 };

@@ -20,6 +20,12 @@ enum metrics_id {
 	METRICS_DOCUMENTS /* country, result */,
 	METRICS_DOCUMENT_FINDINGS /* country, finding */,
 	METRICS_SEARCH_SHARES /* node, result */,
+	METRICS_HINTS /* hint, class */,
+	METRICS_EXPECTED_SEARCHES /* list */,
+	METRICS_PASSAGE_TIME /* decision */,
+	METRICS_FRAMES_DROPPED /* class */,
+	METRICS_RENEWALS /* purpose */,
+	METRICS_REHEARSALS /* purpose */,
 	METRICS_FAMILIES,
 };
 

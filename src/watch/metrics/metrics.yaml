@@ -100,3 +100,39 @@ biomatch_search_shares_total:
   labels: [node, result]
   series: 64
   help: Parts of searches that another node was asked for; this one made those that were not answered.
+biomatch_hints_total:
+  id: HINTS
+  kind: counter
+  labels: [hint, class]
+  series: 512
+  help: Hints that answers carried.
+biomatch_expected_searches_total:
+  id: EXPECTED_SEARCHES
+  kind: counter
+  labels: [list]
+  series: 4
+  help: Searches among expected travellers, by whether the list was known or unknown.
+biomatch_passage_seconds:
+  id: PASSAGE_TIME
+  kind: histogram
+  labels: [decision]
+  series: 4
+  help: Time from the first frame of a passage to its answer.
+biomatch_walk_frames_dropped_total:
+  id: FRAMES_DROPPED
+  kind: counter
+  labels: [class]
+  series: 64
+  help: Frames of Walk that were dropped because too many were unanswered.
+biomatch_renewals_total:
+  id: RENEWALS
+  kind: counter
+  labels: [purpose]
+  series: 64
+  help: Verifications in which a good picture matched only narrowly.
+biomatch_rehearsals_total:
+  id: REHEARSALS
+  kind: counter
+  labels: [purpose]
+  series: 64
+  help: Rehearsed answers. No other metric counts them.

@@ -1,6 +1,7 @@
 from biomatch.v1 import case_service_pb2 as _case_service_pb2
 from biomatch.v1 import common_pb2 as _common_pb2
 from biomatch.v1 import enrolment_service_pb2 as _enrolment_service_pb2
+from biomatch.v1 import lane_service_pb2 as _lane_service_pb2
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf import descriptor as _descriptor
@@ -46,6 +47,20 @@ class BackupResponse(_message.Message):
     data: bytes
     receipt: _common_pb2.Receipt
     def __init__(self, data: _Optional[bytes] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+
+class CameraFinding(_message.Message):
+    __slots__ = ["camera", "found_at", "measure", "siblings", "value"]
+    CAMERA_FIELD_NUMBER: _ClassVar[int]
+    FOUND_AT_FIELD_NUMBER: _ClassVar[int]
+    MEASURE_FIELD_NUMBER: _ClassVar[int]
+    SIBLINGS_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    camera: str
+    found_at: _timestamp_pb2.Timestamp
+    measure: str
+    siblings: float
+    value: float
+    def __init__(self, camera: _Optional[str] = ..., measure: _Optional[str] = ..., found_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., value: _Optional[float] = ..., siblings: _Optional[float] = ...) -> None: ...
 
 class Change(_message.Message):
     __slots__ = ["place", "proof", "sealed", "time"]
@@ -280,14 +295,18 @@ class GetErrorRatesRequest(_message.Message):
     def __init__(self, purpose: _Optional[str] = ..., month: _Optional[str] = ...) -> None: ...
 
 class GetErrorRatesResponse(_message.Message):
-    __slots__ = ["counts", "node", "receipt"]
+    __slots__ = ["by_reference_age", "cameras", "counts", "node", "receipt"]
+    BY_REFERENCE_AGE_FIELD_NUMBER: _ClassVar[int]
+    CAMERAS_FIELD_NUMBER: _ClassVar[int]
     COUNTS_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    by_reference_age: _containers.RepeatedCompositeFieldContainer[ErrorCounts]
+    cameras: _containers.RepeatedCompositeFieldContainer[CameraFinding]
     counts: _containers.RepeatedCompositeFieldContainer[ErrorCounts]
     node: str
     receipt: _common_pb2.Receipt
-    def __init__(self, node: _Optional[str] = ..., counts: _Optional[_Iterable[_Union[ErrorCounts, _Mapping]]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, node: _Optional[str] = ..., counts: _Optional[_Iterable[_Union[ErrorCounts, _Mapping]]] = ..., by_reference_age: _Optional[_Iterable[_Union[ErrorCounts, _Mapping]]] = ..., cameras: _Optional[_Iterable[_Union[CameraFinding, _Mapping]]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class GetGalleryRequest(_message.Message):
     __slots__ = ["name", "purpose"]
@@ -719,31 +738,37 @@ class StreamChangesResponse(_message.Message):
     def __init__(self, changes: _Optional[_Iterable[_Union[Change, _Mapping]]] = ..., head: _Optional[_Union[ChangePlace, _Mapping]] = ...) -> None: ...
 
 class SubjectExport(_message.Message):
-    __slots__ = ["approved_by", "audit_entries", "cases", "dimension", "encounters", "exported_by", "format", "gallery", "images", "made_at", "model", "pseudonym", "subject_id"]
+    __slots__ = ["approved_by", "audit_entries", "cases", "dimension", "encounters", "expected", "exported_by", "format", "gallery", "images", "look_alikes", "made_at", "model", "pseudonym", "renewal", "subject_id"]
     APPROVED_BY_FIELD_NUMBER: _ClassVar[int]
     AUDIT_ENTRIES_FIELD_NUMBER: _ClassVar[int]
     CASES_FIELD_NUMBER: _ClassVar[int]
     DIMENSION_FIELD_NUMBER: _ClassVar[int]
     ENCOUNTERS_FIELD_NUMBER: _ClassVar[int]
+    EXPECTED_FIELD_NUMBER: _ClassVar[int]
     EXPORTED_BY_FIELD_NUMBER: _ClassVar[int]
     FORMAT_FIELD_NUMBER: _ClassVar[int]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     IMAGES_FIELD_NUMBER: _ClassVar[int]
+    LOOK_ALIKES_FIELD_NUMBER: _ClassVar[int]
     MADE_AT_FIELD_NUMBER: _ClassVar[int]
     MODEL_FIELD_NUMBER: _ClassVar[int]
     PSEUDONYM_FIELD_NUMBER: _ClassVar[int]
+    RENEWAL_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     approved_by: str
     audit_entries: _containers.RepeatedScalarFieldContainer[bytes]
     cases: _containers.RepeatedCompositeFieldContainer[_case_service_pb2.Case]
     dimension: int
     encounters: _containers.RepeatedCompositeFieldContainer[_enrolment_service_pb2.Encounter]
+    expected: _containers.RepeatedCompositeFieldContainer[_lane_service_pb2.ExpectedList]
     exported_by: str
     format: str
     gallery: str
     images: _containers.RepeatedCompositeFieldContainer[KeptImage]
+    look_alikes: _containers.RepeatedCompositeFieldContainer[_case_service_pb2.LookAlikes]
     made_at: _timestamp_pb2.Timestamp
     model: str
     pseudonym: bytes
+    renewal: _enrolment_service_pb2.Renewal
     subject_id: str
-    def __init__(self, format: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., made_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., approved_by: _Optional[str] = ..., exported_by: _Optional[str] = ..., model: _Optional[str] = ..., dimension: _Optional[int] = ..., encounters: _Optional[_Iterable[_Union[_enrolment_service_pb2.Encounter, _Mapping]]] = ..., pseudonym: _Optional[bytes] = ..., audit_entries: _Optional[_Iterable[bytes]] = ..., images: _Optional[_Iterable[_Union[KeptImage, _Mapping]]] = ..., cases: _Optional[_Iterable[_Union[_case_service_pb2.Case, _Mapping]]] = ...) -> None: ...
+    def __init__(self, format: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., made_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., approved_by: _Optional[str] = ..., exported_by: _Optional[str] = ..., model: _Optional[str] = ..., dimension: _Optional[int] = ..., encounters: _Optional[_Iterable[_Union[_enrolment_service_pb2.Encounter, _Mapping]]] = ..., pseudonym: _Optional[bytes] = ..., audit_entries: _Optional[_Iterable[bytes]] = ..., images: _Optional[_Iterable[_Union[KeptImage, _Mapping]]] = ..., cases: _Optional[_Iterable[_Union[_case_service_pb2.Case, _Mapping]]] = ..., expected: _Optional[_Iterable[_Union[_lane_service_pb2.ExpectedList, _Mapping]]] = ..., look_alikes: _Optional[_Iterable[_Union[_case_service_pb2.LookAlikes, _Mapping]]] = ..., renewal: _Optional[_Union[_enrolment_service_pb2.Renewal, _Mapping]] = ...) -> None: ...

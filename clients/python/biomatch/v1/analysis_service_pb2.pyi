@@ -7,30 +7,36 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 DESCRIPTOR: _descriptor.FileDescriptor
 
 class AnalyseRequest(_message.Message):
-    __slots__ = ["image", "purpose"]
+    __slots__ = ["image", "purpose", "rehearsal"]
     IMAGE_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
+    REHEARSAL_FIELD_NUMBER: _ClassVar[int]
     image: _common_pb2.Image
     purpose: str
-    def __init__(self, purpose: _Optional[str] = ..., image: _Optional[_Union[_common_pb2.Image, _Mapping]] = ...) -> None: ...
+    rehearsal: _common_pb2.Rehearsal
+    def __init__(self, purpose: _Optional[str] = ..., image: _Optional[_Union[_common_pb2.Image, _Mapping]] = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
 
 class AnalyseResponse(_message.Message):
-    __slots__ = ["ofiq", "pose", "quality", "reason", "report", "times", "usable"]
+    __slots__ = ["hint", "ofiq", "pose", "quality", "reason", "rehearsed", "report", "times", "usable"]
+    HINT_FIELD_NUMBER: _ClassVar[int]
     OFIQ_FIELD_NUMBER: _ClassVar[int]
     POSE_FIELD_NUMBER: _ClassVar[int]
     QUALITY_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
+    REHEARSED_FIELD_NUMBER: _ClassVar[int]
     REPORT_FIELD_NUMBER: _ClassVar[int]
     TIMES_FIELD_NUMBER: _ClassVar[int]
     USABLE_FIELD_NUMBER: _ClassVar[int]
+    hint: _common_pb2.Hint
     ofiq: _containers.RepeatedCompositeFieldContainer[OfiqComponent]
     pose: HeadPose
     quality: _containers.RepeatedCompositeFieldContainer[_common_pb2.Quality]
     reason: _common_pb2.Reason
+    rehearsed: bool
     report: _common_pb2.ProbeReport
     times: _common_pb2.StageTimes
     usable: bool
-    def __init__(self, usable: bool = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., report: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., quality: _Optional[_Iterable[_Union[_common_pb2.Quality, _Mapping]]] = ..., pose: _Optional[_Union[HeadPose, _Mapping]] = ..., ofiq: _Optional[_Iterable[_Union[OfiqComponent, _Mapping]]] = ...) -> None: ...
+    def __init__(self, usable: bool = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., report: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., quality: _Optional[_Iterable[_Union[_common_pb2.Quality, _Mapping]]] = ..., pose: _Optional[_Union[HeadPose, _Mapping]] = ..., ofiq: _Optional[_Iterable[_Union[OfiqComponent, _Mapping]]] = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., rehearsed: bool = ...) -> None: ...
 
 class ExtractRequest(_message.Message):
     __slots__ = ["image", "purpose"]

@@ -158,6 +158,40 @@ class ListCasesResponse(_message.Message):
     receipt: _common_pb2.Receipt
     def __init__(self, cases: _Optional[_Iterable[_Union[Case, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., ranks: _Optional[_Iterable[int]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
+class LookAlikes(_message.Message):
+    __slots__ = ["case_id", "decided_at", "officer"]
+    CASE_ID_FIELD_NUMBER: _ClassVar[int]
+    DECIDED_AT_FIELD_NUMBER: _ClassVar[int]
+    OFFICER_FIELD_NUMBER: _ClassVar[int]
+    case_id: str
+    decided_at: _timestamp_pb2.Timestamp
+    officer: str
+    def __init__(self, officer: _Optional[str] = ..., decided_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., case_id: _Optional[str] = ...) -> None: ...
+
+class SetLookAlikesRequest(_message.Message):
+    __slots__ = ["gallery", "officer", "other_id", "purpose", "request_id", "subject_id", "withdraw"]
+    GALLERY_FIELD_NUMBER: _ClassVar[int]
+    OFFICER_FIELD_NUMBER: _ClassVar[int]
+    OTHER_ID_FIELD_NUMBER: _ClassVar[int]
+    PURPOSE_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
+    WITHDRAW_FIELD_NUMBER: _ClassVar[int]
+    gallery: str
+    officer: str
+    other_id: str
+    purpose: str
+    request_id: str
+    subject_id: str
+    withdraw: bool
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., other_id: _Optional[str] = ..., officer: _Optional[str] = ..., withdraw: bool = ...) -> None: ...
+
+class SetLookAlikesResponse(_message.Message):
+    __slots__ = ["receipt"]
+    RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    receipt: _common_pb2.Receipt
+    def __init__(self, receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+
 class CaseState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 

@@ -9,6 +9,29 @@ DECISION_NO_MATCH: Decision
 DECISION_REFER: Decision
 DECISION_UNSPECIFIED: Decision
 DESCRIPTOR: _descriptor.FileDescriptor
+HINT_KIND_CLOSE_MOUTH: HintKind
+HINT_KIND_COME_CLOSER: HintKind
+HINT_KIND_HEAD_STRAIGHT: HintKind
+HINT_KIND_HOLD_STILL: HintKind
+HINT_KIND_LESS_LIGHT: HintKind
+HINT_KIND_LOOK_AT_CAMERA: HintKind
+HINT_KIND_LOOK_DOWN: HintKind
+HINT_KIND_LOOK_UP: HintKind
+HINT_KIND_MORE_LIGHT: HintKind
+HINT_KIND_MOVE_DOWN: HintKind
+HINT_KIND_MOVE_LEFT: HintKind
+HINT_KIND_MOVE_RIGHT: HintKind
+HINT_KIND_MOVE_UP: HintKind
+HINT_KIND_ONE_PERSON: HintKind
+HINT_KIND_OTHER_PHOTOGRAPH: HintKind
+HINT_KIND_READY: HintKind
+HINT_KIND_SEE_OFFICER: HintKind
+HINT_KIND_STEP_BACK: HintKind
+HINT_KIND_TURN_LEFT: HintKind
+HINT_KIND_TURN_RIGHT: HintKind
+HINT_KIND_UNCOVER_EYES: HintKind
+HINT_KIND_UNCOVER_FACE: HintKind
+HINT_KIND_UNSPECIFIED: HintKind
 QUALITY_COMPONENT_BACKGROUND_UNIFORMITY: QualityComponent
 QUALITY_COMPONENT_COMPRESSION: QualityComponent
 QUALITY_COMPONENT_DYNAMIC_RANGE: QualityComponent
@@ -41,6 +64,7 @@ REASON_LOW_QUALITY: Reason
 REASON_NOT_A_PORTRAIT: Reason
 REASON_NO_FACE: Reason
 REASON_NO_REFERENCE: Reason
+REASON_OTHER_FITS_BETTER: Reason
 REASON_PRESENTATION_ATTACK: Reason
 REASON_REFERENCE_EXPIRED: Reason
 REASON_SEVERAL_FACES: Reason
@@ -97,6 +121,22 @@ class Frames(_message.Message):
     FRAMES_FIELD_NUMBER: _ClassVar[int]
     frames: _containers.RepeatedCompositeFieldContainer[Frame]
     def __init__(self, frames: _Optional[_Iterable[_Union[Frame, _Mapping]]] = ...) -> None: ...
+
+class Hint(_message.Message):
+    __slots__ = ["kind", "texts"]
+    KIND_FIELD_NUMBER: _ClassVar[int]
+    TEXTS_FIELD_NUMBER: _ClassVar[int]
+    kind: HintKind
+    texts: _containers.RepeatedCompositeFieldContainer[HintText]
+    def __init__(self, kind: _Optional[_Union[HintKind, str]] = ..., texts: _Optional[_Iterable[_Union[HintText, _Mapping]]] = ...) -> None: ...
+
+class HintText(_message.Message):
+    __slots__ = ["language", "text"]
+    LANGUAGE_FIELD_NUMBER: _ClassVar[int]
+    TEXT_FIELD_NUMBER: _ClassVar[int]
+    language: str
+    text: str
+    def __init__(self, language: _Optional[str] = ..., text: _Optional[str] = ...) -> None: ...
 
 class Image(_message.Message):
     __slots__ = ["data"]
@@ -218,6 +258,26 @@ class Receipt(_message.Message):
     sequence: int
     def __init__(self, sequence: _Optional[int] = ..., hash: _Optional[bytes] = ...) -> None: ...
 
+class Rehearsal(_message.Message):
+    __slots__ = ["decision", "delay_ms", "document_finding", "fault", "hint", "reason", "renew", "subject_id"]
+    DECISION_FIELD_NUMBER: _ClassVar[int]
+    DELAY_MS_FIELD_NUMBER: _ClassVar[int]
+    DOCUMENT_FINDING_FIELD_NUMBER: _ClassVar[int]
+    FAULT_FIELD_NUMBER: _ClassVar[int]
+    HINT_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    RENEW_FIELD_NUMBER: _ClassVar[int]
+    SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
+    decision: Decision
+    delay_ms: int
+    document_finding: str
+    fault: str
+    hint: HintKind
+    reason: Reason
+    renew: bool
+    subject_id: str
+    def __init__(self, decision: _Optional[_Union[Decision, str]] = ..., reason: _Optional[_Union[Reason, str]] = ..., fault: _Optional[str] = ..., delay_ms: _Optional[int] = ..., hint: _Optional[_Union[HintKind, str]] = ..., subject_id: _Optional[str] = ..., renew: bool = ..., document_finding: _Optional[str] = ...) -> None: ...
+
 class StageTimes(_message.Message):
     __slots__ = ["align_us", "decode_us", "detect_us", "embed_us", "liveness_us", "match_us", "quality_us", "queue_us"]
     ALIGN_US_FIELD_NUMBER: _ClassVar[int]
@@ -256,4 +316,7 @@ class ScoreBand(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class QualityComponent(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class HintKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

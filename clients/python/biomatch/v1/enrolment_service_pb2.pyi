@@ -31,12 +31,13 @@ class BulkEnrolError(_message.Message):
     def __init__(self, code: _Optional[int] = ..., reason: _Optional[str] = ..., message: _Optional[str] = ..., field: _Optional[str] = ..., retry_after_ms: _Optional[int] = ...) -> None: ...
 
 class BulkEnrolRequest(_message.Message):
-    __slots__ = ["encounter", "gallery", "purpose", "reference", "refuse_duplicates", "request_id", "subject_id"]
+    __slots__ = ["encounter", "gallery", "purpose", "reference", "refuse_duplicates", "rehearsal", "request_id", "subject_id"]
     ENCOUNTER_FIELD_NUMBER: _ClassVar[int]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REFERENCE_FIELD_NUMBER: _ClassVar[int]
     REFUSE_DUPLICATES_FIELD_NUMBER: _ClassVar[int]
+    REHEARSAL_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     encounter: Encounter
@@ -44,9 +45,10 @@ class BulkEnrolRequest(_message.Message):
     purpose: str
     reference: _common_pb2.Probe
     refuse_duplicates: bool
+    rehearsal: _common_pb2.Rehearsal
     request_id: str
     subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter: _Optional[_Union[Encounter, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., refuse_duplicates: bool = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter: _Optional[_Union[Encounter, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., refuse_duplicates: bool = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
 
 class BulkEnrolResponse(_message.Message):
     __slots__ = ["error", "item", "request_id", "response", "window"]
@@ -129,12 +131,13 @@ class Encounter(_message.Message):
     def __init__(self, encounter_id: _Optional[str] = ..., encounter_type: _Optional[str] = ..., site: _Optional[str] = ..., captured_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., expires_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., enrolled_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., model: _Optional[str] = ..., has_image: bool = ..., recognisability: _Optional[float] = ..., status: _Optional[_Union[EncounterStatus, str]] = ...) -> None: ...
 
 class EnrolRequest(_message.Message):
-    __slots__ = ["encounter", "gallery", "purpose", "reference", "refuse_duplicates", "request_id", "subject_id"]
+    __slots__ = ["encounter", "gallery", "purpose", "reference", "refuse_duplicates", "rehearsal", "request_id", "subject_id"]
     ENCOUNTER_FIELD_NUMBER: _ClassVar[int]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REFERENCE_FIELD_NUMBER: _ClassVar[int]
     REFUSE_DUPLICATES_FIELD_NUMBER: _ClassVar[int]
+    REHEARSAL_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     encounter: Encounter
@@ -142,35 +145,40 @@ class EnrolRequest(_message.Message):
     purpose: str
     reference: _common_pb2.Probe
     refuse_duplicates: bool
+    rehearsal: _common_pb2.Rehearsal
     request_id: str
     subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter: _Optional[_Union[Encounter, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., refuse_duplicates: bool = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter: _Optional[_Union[Encounter, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., refuse_duplicates: bool = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
 
 class EnrolResponse(_message.Message):
-    __slots__ = ["basis", "candidates", "case_id", "encounter_id", "image_kept", "outcome", "probe", "reason", "receipt", "superseded", "times"]
+    __slots__ = ["basis", "candidates", "case_id", "encounter_id", "hint", "image_kept", "outcome", "probe", "reason", "receipt", "rehearsed", "superseded", "times"]
     BASIS_FIELD_NUMBER: _ClassVar[int]
     CANDIDATES_FIELD_NUMBER: _ClassVar[int]
     CASE_ID_FIELD_NUMBER: _ClassVar[int]
     ENCOUNTER_ID_FIELD_NUMBER: _ClassVar[int]
+    HINT_FIELD_NUMBER: _ClassVar[int]
     IMAGE_KEPT_FIELD_NUMBER: _ClassVar[int]
     OUTCOME_FIELD_NUMBER: _ClassVar[int]
     PROBE_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    REHEARSED_FIELD_NUMBER: _ClassVar[int]
     SUPERSEDED_FIELD_NUMBER: _ClassVar[int]
     TIMES_FIELD_NUMBER: _ClassVar[int]
     basis: _common_pb2.MatchBasis
     candidates: _containers.RepeatedCompositeFieldContainer[_matching_service_pb2.Candidate]
     case_id: str
     encounter_id: str
+    hint: _common_pb2.Hint
     image_kept: bool
     outcome: EnrolOutcome
     probe: _common_pb2.ProbeReport
     reason: _common_pb2.Reason
     receipt: _common_pb2.Receipt
+    rehearsed: bool
     superseded: int
     times: _common_pb2.StageTimes
-    def __init__(self, outcome: _Optional[_Union[EnrolOutcome, str]] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., encounter_id: _Optional[str] = ..., candidates: _Optional[_Iterable[_Union[_matching_service_pb2.Candidate, _Mapping]]] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., superseded: _Optional[int] = ..., image_kept: bool = ..., case_id: _Optional[str] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, outcome: _Optional[_Union[EnrolOutcome, str]] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., encounter_id: _Optional[str] = ..., candidates: _Optional[_Iterable[_Union[_matching_service_pb2.Candidate, _Mapping]]] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., superseded: _Optional[int] = ..., image_kept: bool = ..., case_id: _Optional[str] = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., rehearsed: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class GetImageRequest(_message.Message):
     __slots__ = ["encounter_id", "gallery", "purpose", "subject_id"]
@@ -213,6 +221,26 @@ class GetSubjectResponse(_message.Message):
     receipt: _common_pb2.Receipt
     subject_id: str
     def __init__(self, subject_id: _Optional[str] = ..., encounters: _Optional[_Iterable[_Union[Encounter, _Mapping]]] = ..., legal_hold: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+
+class ListRenewalsRequest(_message.Message):
+    __slots__ = ["gallery", "page_token", "purpose"]
+    GALLERY_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    PURPOSE_FIELD_NUMBER: _ClassVar[int]
+    gallery: str
+    page_token: str
+    purpose: str
+    def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ..., page_token: _Optional[str] = ...) -> None: ...
+
+class ListRenewalsResponse(_message.Message):
+    __slots__ = ["next_page_token", "receipt", "renewals"]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    RENEWALS_FIELD_NUMBER: _ClassVar[int]
+    next_page_token: str
+    receipt: _common_pb2.Receipt
+    renewals: _containers.RepeatedCompositeFieldContainer[Renewal]
+    def __init__(self, renewals: _Optional[_Iterable[_Union[Renewal, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class ListSubjectsRequest(_message.Message):
     __slots__ = ["gallery", "page_size", "page_token", "purpose"]
@@ -310,6 +338,18 @@ class ReadTemplateResponse(_message.Message):
     template: _common_pb2.Template
     def __init__(self, template: _Optional[_Union[_common_pb2.Template, _Mapping]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
+class Renewal(_message.Message):
+    __slots__ = ["captured_at", "encounter_id", "noted_at", "subject_id"]
+    CAPTURED_AT_FIELD_NUMBER: _ClassVar[int]
+    ENCOUNTER_ID_FIELD_NUMBER: _ClassVar[int]
+    NOTED_AT_FIELD_NUMBER: _ClassVar[int]
+    SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
+    captured_at: _timestamp_pb2.Timestamp
+    encounter_id: str
+    noted_at: _timestamp_pb2.Timestamp
+    subject_id: str
+    def __init__(self, subject_id: _Optional[str] = ..., encounter_id: _Optional[str] = ..., captured_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., noted_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+
 class UpdateEncounterGalleriesRequest(_message.Message):
     __slots__ = ["encounter_id", "galleries", "gallery", "purpose", "request_id", "subject_id"]
     ENCOUNTER_ID_FIELD_NUMBER: _ClassVar[int]
@@ -353,18 +393,20 @@ class UpdateEncounterRequest(_message.Message):
     def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter: _Optional[_Union[Encounter, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ...) -> None: ...
 
 class UpdateEncounterResponse(_message.Message):
-    __slots__ = ["image_kept", "probe", "reason", "receipt", "times"]
+    __slots__ = ["hint", "image_kept", "probe", "reason", "receipt", "times"]
+    HINT_FIELD_NUMBER: _ClassVar[int]
     IMAGE_KEPT_FIELD_NUMBER: _ClassVar[int]
     PROBE_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
     TIMES_FIELD_NUMBER: _ClassVar[int]
+    hint: _common_pb2.Hint
     image_kept: bool
     probe: _common_pb2.ProbeReport
     reason: _common_pb2.Reason
     receipt: _common_pb2.Receipt
     times: _common_pb2.StageTimes
-    def __init__(self, reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., image_kept: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., image_kept: bool = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class UpdateEncounterStatusRequest(_message.Message):
     __slots__ = ["encounter_id", "gallery", "purpose", "request_id", "status", "subject_id"]

@@ -59,40 +59,46 @@ class Candidate(_message.Message):
     def __init__(self, gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter_id: _Optional[str] = ..., band: _Optional[_Union[_common_pb2.ScoreBand, str]] = ..., raw: _Optional[_Union[_common_pb2.RawScore, _Mapping]] = ...) -> None: ...
 
 class CompareRequest(_message.Message):
-    __slots__ = ["probe", "purpose", "reference"]
+    __slots__ = ["probe", "purpose", "reference", "rehearsal"]
     PROBE_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REFERENCE_FIELD_NUMBER: _ClassVar[int]
+    REHEARSAL_FIELD_NUMBER: _ClassVar[int]
     probe: _common_pb2.Probe
     purpose: str
     reference: _common_pb2.Probe
-    def __init__(self, purpose: _Optional[str] = ..., probe: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ...) -> None: ...
+    rehearsal: _common_pb2.Rehearsal
+    def __init__(self, purpose: _Optional[str] = ..., probe: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
 
 class CompareResponse(_message.Message):
-    __slots__ = ["band", "basis", "decision", "probe", "raw", "reason", "reason_is_reference", "receipt", "reference", "retry_after_ms", "times"]
+    __slots__ = ["band", "basis", "decision", "hint", "probe", "raw", "reason", "reason_is_reference", "receipt", "reference", "rehearsed", "retry_after_ms", "times"]
     BAND_FIELD_NUMBER: _ClassVar[int]
     BASIS_FIELD_NUMBER: _ClassVar[int]
     DECISION_FIELD_NUMBER: _ClassVar[int]
+    HINT_FIELD_NUMBER: _ClassVar[int]
     PROBE_FIELD_NUMBER: _ClassVar[int]
     RAW_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
     REASON_IS_REFERENCE_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
     REFERENCE_FIELD_NUMBER: _ClassVar[int]
+    REHEARSED_FIELD_NUMBER: _ClassVar[int]
     RETRY_AFTER_MS_FIELD_NUMBER: _ClassVar[int]
     TIMES_FIELD_NUMBER: _ClassVar[int]
     band: _common_pb2.ScoreBand
     basis: _common_pb2.MatchBasis
     decision: _common_pb2.Decision
+    hint: _common_pb2.Hint
     probe: _common_pb2.ProbeReport
     raw: _common_pb2.RawScore
     reason: _common_pb2.Reason
     reason_is_reference: bool
     receipt: _common_pb2.Receipt
     reference: _common_pb2.ProbeReport
+    rehearsed: bool
     retry_after_ms: int
     times: _common_pb2.StageTimes
-    def __init__(self, decision: _Optional[_Union[_common_pb2.Decision, str]] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., reason_is_reference: bool = ..., band: _Optional[_Union[_common_pb2.ScoreBand, str]] = ..., raw: _Optional[_Union[_common_pb2.RawScore, _Mapping]] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., retry_after_ms: _Optional[int] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, decision: _Optional[_Union[_common_pb2.Decision, str]] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., reason_is_reference: bool = ..., band: _Optional[_Union[_common_pb2.ScoreBand, str]] = ..., raw: _Optional[_Union[_common_pb2.RawScore, _Mapping]] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., retry_after_ms: _Optional[int] = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., rehearsed: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class DocumentRemark(_message.Message):
     __slots__ = ["check", "finding"]
@@ -189,52 +195,60 @@ class IdentifyEncounterResponse(_message.Message):
     def __init__(self, decision: _Optional[_Union[_common_pb2.Decision, str]] = ..., candidates: _Optional[_Iterable[_Union[Candidate, _Mapping]]] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class IdentifyFilter(_message.Message):
-    __slots__ = ["captured_before", "captured_from", "encounter_types", "sites", "subject_ids"]
+    __slots__ = ["captured_before", "captured_from", "encounter_types", "expected_list", "sites", "subject_ids"]
     CAPTURED_BEFORE_FIELD_NUMBER: _ClassVar[int]
     CAPTURED_FROM_FIELD_NUMBER: _ClassVar[int]
     ENCOUNTER_TYPES_FIELD_NUMBER: _ClassVar[int]
+    EXPECTED_LIST_FIELD_NUMBER: _ClassVar[int]
     SITES_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_IDS_FIELD_NUMBER: _ClassVar[int]
     captured_before: _timestamp_pb2.Timestamp
     captured_from: _timestamp_pb2.Timestamp
     encounter_types: _containers.RepeatedScalarFieldContainer[str]
+    expected_list: str
     sites: _containers.RepeatedScalarFieldContainer[str]
     subject_ids: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, encounter_types: _Optional[_Iterable[str]] = ..., sites: _Optional[_Iterable[str]] = ..., captured_from: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., captured_before: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., subject_ids: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, encounter_types: _Optional[_Iterable[str]] = ..., sites: _Optional[_Iterable[str]] = ..., captured_from: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., captured_before: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., subject_ids: _Optional[_Iterable[str]] = ..., expected_list: _Optional[str] = ...) -> None: ...
 
 class IdentifyRequest(_message.Message):
-    __slots__ = ["filter", "galleries", "max_candidates", "probe", "purpose"]
+    __slots__ = ["filter", "galleries", "max_candidates", "probe", "purpose", "rehearsal"]
     FILTER_FIELD_NUMBER: _ClassVar[int]
     GALLERIES_FIELD_NUMBER: _ClassVar[int]
     MAX_CANDIDATES_FIELD_NUMBER: _ClassVar[int]
     PROBE_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
+    REHEARSAL_FIELD_NUMBER: _ClassVar[int]
     filter: IdentifyFilter
     galleries: _containers.RepeatedScalarFieldContainer[str]
     max_candidates: int
     probe: _common_pb2.Probe
     purpose: str
-    def __init__(self, purpose: _Optional[str] = ..., galleries: _Optional[_Iterable[str]] = ..., probe: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., max_candidates: _Optional[int] = ..., filter: _Optional[_Union[IdentifyFilter, _Mapping]] = ...) -> None: ...
+    rehearsal: _common_pb2.Rehearsal
+    def __init__(self, purpose: _Optional[str] = ..., galleries: _Optional[_Iterable[str]] = ..., probe: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., max_candidates: _Optional[int] = ..., filter: _Optional[_Union[IdentifyFilter, _Mapping]] = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
 
 class IdentifyResponse(_message.Message):
-    __slots__ = ["basis", "candidates", "decision", "probe", "reason", "receipt", "retry_after_ms", "times"]
+    __slots__ = ["basis", "candidates", "decision", "hint", "probe", "reason", "receipt", "rehearsed", "retry_after_ms", "times"]
     BASIS_FIELD_NUMBER: _ClassVar[int]
     CANDIDATES_FIELD_NUMBER: _ClassVar[int]
     DECISION_FIELD_NUMBER: _ClassVar[int]
+    HINT_FIELD_NUMBER: _ClassVar[int]
     PROBE_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    REHEARSED_FIELD_NUMBER: _ClassVar[int]
     RETRY_AFTER_MS_FIELD_NUMBER: _ClassVar[int]
     TIMES_FIELD_NUMBER: _ClassVar[int]
     basis: _common_pb2.MatchBasis
     candidates: _containers.RepeatedCompositeFieldContainer[Candidate]
     decision: _common_pb2.Decision
+    hint: _common_pb2.Hint
     probe: _common_pb2.ProbeReport
     reason: _common_pb2.Reason
     receipt: _common_pb2.Receipt
+    rehearsed: bool
     retry_after_ms: int
     times: _common_pb2.StageTimes
-    def __init__(self, decision: _Optional[_Union[_common_pb2.Decision, str]] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., candidates: _Optional[_Iterable[_Union[Candidate, _Mapping]]] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., retry_after_ms: _Optional[int] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, decision: _Optional[_Union[_common_pb2.Decision, str]] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., candidates: _Optional[_Iterable[_Union[Candidate, _Mapping]]] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., retry_after_ms: _Optional[int] = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., rehearsed: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class IdentifySubjectRequest(_message.Message):
     __slots__ = ["filter", "galleries", "gallery", "max_candidates", "purpose", "subject_id"]
@@ -329,54 +343,63 @@ class SearchPoint(_message.Message):
     def __init__(self, target_fpir: _Optional[float] = ..., threshold: _Optional[float] = ..., fpir: _Optional[_Union[_common_pb2.MeasuredShare, _Mapping]] = ..., fpir_without_suspects: _Optional[_Union[_common_pb2.MeasuredShare, _Mapping]] = ..., fnir: _Optional[_Union[_common_pb2.MeasuredShare, _Mapping]] = ...) -> None: ...
 
 class VerifyDocumentRequest(_message.Message):
-    __slots__ = ["dg1", "dg2", "probe", "purpose", "sod"]
+    __slots__ = ["dg1", "dg2", "probe", "purpose", "rehearsal", "sod"]
     DG1_FIELD_NUMBER: _ClassVar[int]
     DG2_FIELD_NUMBER: _ClassVar[int]
     PROBE_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
+    REHEARSAL_FIELD_NUMBER: _ClassVar[int]
     SOD_FIELD_NUMBER: _ClassVar[int]
     dg1: bytes
     dg2: bytes
     probe: _common_pb2.Probe
     purpose: str
+    rehearsal: _common_pb2.Rehearsal
     sod: bytes
-    def __init__(self, purpose: _Optional[str] = ..., probe: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., dg2: _Optional[bytes] = ..., sod: _Optional[bytes] = ..., dg1: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., probe: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., dg2: _Optional[bytes] = ..., sod: _Optional[bytes] = ..., dg1: _Optional[bytes] = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
 
 class VerifyDocumentResponse(_message.Message):
-    __slots__ = ["document", "face", "receipt"]
+    __slots__ = ["document", "face", "receipt", "rehearsed"]
     DOCUMENT_FIELD_NUMBER: _ClassVar[int]
     FACE_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    REHEARSED_FIELD_NUMBER: _ClassVar[int]
     document: DocumentVerdict
     face: CompareResponse
     receipt: _common_pb2.Receipt
-    def __init__(self, document: _Optional[_Union[DocumentVerdict, _Mapping]] = ..., face: _Optional[_Union[CompareResponse, _Mapping]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    rehearsed: bool
+    def __init__(self, document: _Optional[_Union[DocumentVerdict, _Mapping]] = ..., face: _Optional[_Union[CompareResponse, _Mapping]] = ..., rehearsed: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class VerifyRequest(_message.Message):
-    __slots__ = ["gallery", "groups", "probe", "purpose", "subject_id"]
+    __slots__ = ["gallery", "groups", "probe", "purpose", "rehearsal", "subject_id"]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     GROUPS_FIELD_NUMBER: _ClassVar[int]
     PROBE_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
+    REHEARSAL_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     gallery: str
     groups: PersonGroups
     probe: _common_pb2.Probe
     purpose: str
+    rehearsal: _common_pb2.Rehearsal
     subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., probe: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., groups: _Optional[_Union[PersonGroups, _Mapping]] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., probe: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., groups: _Optional[_Union[PersonGroups, _Mapping]] = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
 
 class VerifyResponse(_message.Message):
-    __slots__ = ["band", "basis", "case_id", "decision", "encounter_id", "probe", "raw", "reason", "receipt", "retry_after_ms", "times"]
+    __slots__ = ["band", "basis", "case_id", "decision", "encounter_id", "hint", "probe", "raw", "reason", "receipt", "rehearsed", "renew", "retry_after_ms", "times"]
     BAND_FIELD_NUMBER: _ClassVar[int]
     BASIS_FIELD_NUMBER: _ClassVar[int]
     CASE_ID_FIELD_NUMBER: _ClassVar[int]
     DECISION_FIELD_NUMBER: _ClassVar[int]
     ENCOUNTER_ID_FIELD_NUMBER: _ClassVar[int]
+    HINT_FIELD_NUMBER: _ClassVar[int]
     PROBE_FIELD_NUMBER: _ClassVar[int]
     RAW_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    REHEARSED_FIELD_NUMBER: _ClassVar[int]
+    RENEW_FIELD_NUMBER: _ClassVar[int]
     RETRY_AFTER_MS_FIELD_NUMBER: _ClassVar[int]
     TIMES_FIELD_NUMBER: _ClassVar[int]
     band: _common_pb2.ScoreBand
@@ -384,13 +407,16 @@ class VerifyResponse(_message.Message):
     case_id: str
     decision: _common_pb2.Decision
     encounter_id: str
+    hint: _common_pb2.Hint
     probe: _common_pb2.ProbeReport
     raw: _common_pb2.RawScore
     reason: _common_pb2.Reason
     receipt: _common_pb2.Receipt
+    rehearsed: bool
+    renew: bool
     retry_after_ms: int
     times: _common_pb2.StageTimes
-    def __init__(self, decision: _Optional[_Union[_common_pb2.Decision, str]] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., band: _Optional[_Union[_common_pb2.ScoreBand, str]] = ..., encounter_id: _Optional[str] = ..., raw: _Optional[_Union[_common_pb2.RawScore, _Mapping]] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., retry_after_ms: _Optional[int] = ..., case_id: _Optional[str] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, decision: _Optional[_Union[_common_pb2.Decision, str]] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., band: _Optional[_Union[_common_pb2.ScoreBand, str]] = ..., encounter_id: _Optional[str] = ..., raw: _Optional[_Union[_common_pb2.RawScore, _Mapping]] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., retry_after_ms: _Optional[int] = ..., case_id: _Optional[str] = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., renew: bool = ..., rehearsed: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class AgeGroup(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

@@ -1,0 +1,155 @@
+from biomatch.v1 import common_pb2 as _common_pb2
+from biomatch.v1 import matching_service_pb2 as _matching_service_pb2
+from google.protobuf import timestamp_pb2 as _timestamp_pb2
+from google.protobuf.internal import containers as _containers
+from google.protobuf import descriptor as _descriptor
+from google.protobuf import message as _message
+from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+
+DESCRIPTOR: _descriptor.FileDescriptor
+
+class ExpectRequest(_message.Message):
+    __slots__ = ["gallery", "name", "purpose", "replace", "request_id", "subject_ids", "until"]
+    GALLERY_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    PURPOSE_FIELD_NUMBER: _ClassVar[int]
+    REPLACE_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    SUBJECT_IDS_FIELD_NUMBER: _ClassVar[int]
+    UNTIL_FIELD_NUMBER: _ClassVar[int]
+    gallery: str
+    name: str
+    purpose: str
+    replace: bool
+    request_id: str
+    subject_ids: _containers.RepeatedScalarFieldContainer[str]
+    until: _timestamp_pb2.Timestamp
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., name: _Optional[str] = ..., subject_ids: _Optional[_Iterable[str]] = ..., until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., replace: bool = ...) -> None: ...
+
+class ExpectResponse(_message.Message):
+    __slots__ = ["list", "not_enrolled", "receipt"]
+    LIST_FIELD_NUMBER: _ClassVar[int]
+    NOT_ENROLLED_FIELD_NUMBER: _ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    list: ExpectedList
+    not_enrolled: _containers.RepeatedScalarFieldContainer[int]
+    receipt: _common_pb2.Receipt
+    def __init__(self, list: _Optional[_Union[ExpectedList, _Mapping]] = ..., not_enrolled: _Optional[_Iterable[int]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+
+class ExpectedList(_message.Message):
+    __slots__ = ["gallery", "name", "subjects", "until"]
+    GALLERY_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    SUBJECTS_FIELD_NUMBER: _ClassVar[int]
+    UNTIL_FIELD_NUMBER: _ClassVar[int]
+    gallery: str
+    name: str
+    subjects: int
+    until: _timestamp_pb2.Timestamp
+    def __init__(self, gallery: _Optional[str] = ..., name: _Optional[str] = ..., until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., subjects: _Optional[int] = ...) -> None: ...
+
+class ListExpectedRequest(_message.Message):
+    __slots__ = ["gallery", "purpose"]
+    GALLERY_FIELD_NUMBER: _ClassVar[int]
+    PURPOSE_FIELD_NUMBER: _ClassVar[int]
+    gallery: str
+    purpose: str
+    def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ...) -> None: ...
+
+class ListExpectedResponse(_message.Message):
+    __slots__ = ["lists", "receipt"]
+    LISTS_FIELD_NUMBER: _ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    lists: _containers.RepeatedCompositeFieldContainer[ExpectedList]
+    receipt: _common_pb2.Receipt
+    def __init__(self, lists: _Optional[_Iterable[_Union[ExpectedList, _Mapping]]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+
+class Passage(_message.Message):
+    __slots__ = ["basis", "box", "camera", "decision", "elapsed_ms", "error", "faces_used", "frame", "hint", "known", "passage", "reason", "receipt", "rehearsed"]
+    BASIS_FIELD_NUMBER: _ClassVar[int]
+    BOX_FIELD_NUMBER: _ClassVar[int]
+    CAMERA_FIELD_NUMBER: _ClassVar[int]
+    DECISION_FIELD_NUMBER: _ClassVar[int]
+    ELAPSED_MS_FIELD_NUMBER: _ClassVar[int]
+    ERROR_FIELD_NUMBER: _ClassVar[int]
+    FACES_USED_FIELD_NUMBER: _ClassVar[int]
+    FRAME_FIELD_NUMBER: _ClassVar[int]
+    HINT_FIELD_NUMBER: _ClassVar[int]
+    KNOWN_FIELD_NUMBER: _ClassVar[int]
+    PASSAGE_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    REHEARSED_FIELD_NUMBER: _ClassVar[int]
+    basis: _common_pb2.MatchBasis
+    box: _common_pb2.Box
+    camera: str
+    decision: _common_pb2.Decision
+    elapsed_ms: int
+    error: WalkError
+    faces_used: int
+    frame: int
+    hint: _common_pb2.Hint
+    known: _matching_service_pb2.Candidate
+    passage: int
+    reason: _common_pb2.Reason
+    receipt: _common_pb2.Receipt
+    rehearsed: bool
+    def __init__(self, passage: _Optional[int] = ..., decision: _Optional[_Union[_common_pb2.Decision, str]] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., known: _Optional[_Union[_matching_service_pb2.Candidate, _Mapping]] = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., camera: _Optional[str] = ..., frame: _Optional[int] = ..., box: _Optional[_Union[_common_pb2.Box, _Mapping]] = ..., faces_used: _Optional[int] = ..., elapsed_ms: _Optional[int] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., error: _Optional[_Union[WalkError, _Mapping]] = ..., rehearsed: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+
+class Sighting(_message.Message):
+    __slots__ = ["box", "by_place", "passage"]
+    BOX_FIELD_NUMBER: _ClassVar[int]
+    BY_PLACE_FIELD_NUMBER: _ClassVar[int]
+    PASSAGE_FIELD_NUMBER: _ClassVar[int]
+    box: _common_pb2.Box
+    by_place: bool
+    passage: int
+    def __init__(self, passage: _Optional[int] = ..., box: _Optional[_Union[_common_pb2.Box, _Mapping]] = ..., by_place: bool = ...) -> None: ...
+
+class WalkError(_message.Message):
+    __slots__ = ["code", "message", "reason"]
+    CODE_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    code: int
+    message: str
+    reason: str
+    def __init__(self, code: _Optional[int] = ..., reason: _Optional[str] = ..., message: _Optional[str] = ...) -> None: ...
+
+class WalkFrame(_message.Message):
+    __slots__ = ["error", "faces", "number", "times"]
+    ERROR_FIELD_NUMBER: _ClassVar[int]
+    FACES_FIELD_NUMBER: _ClassVar[int]
+    NUMBER_FIELD_NUMBER: _ClassVar[int]
+    TIMES_FIELD_NUMBER: _ClassVar[int]
+    error: WalkError
+    faces: _containers.RepeatedCompositeFieldContainer[Sighting]
+    number: int
+    times: _common_pb2.StageTimes
+    def __init__(self, number: _Optional[int] = ..., faces: _Optional[_Iterable[_Union[Sighting, _Mapping]]] = ..., error: _Optional[_Union[WalkError, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ...) -> None: ...
+
+class WalkRequest(_message.Message):
+    __slots__ = ["camera", "captured_at", "expected_list", "gallery", "image", "purpose", "rehearsal"]
+    CAMERA_FIELD_NUMBER: _ClassVar[int]
+    CAPTURED_AT_FIELD_NUMBER: _ClassVar[int]
+    EXPECTED_LIST_FIELD_NUMBER: _ClassVar[int]
+    GALLERY_FIELD_NUMBER: _ClassVar[int]
+    IMAGE_FIELD_NUMBER: _ClassVar[int]
+    PURPOSE_FIELD_NUMBER: _ClassVar[int]
+    REHEARSAL_FIELD_NUMBER: _ClassVar[int]
+    camera: str
+    captured_at: _timestamp_pb2.Timestamp
+    expected_list: str
+    gallery: str
+    image: _common_pb2.Image
+    purpose: str
+    rehearsal: _common_pb2.Rehearsal
+    def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ..., expected_list: _Optional[str] = ..., camera: _Optional[str] = ..., captured_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., image: _Optional[_Union[_common_pb2.Image, _Mapping]] = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
+
+class WalkResponse(_message.Message):
+    __slots__ = ["frame", "passage"]
+    FRAME_FIELD_NUMBER: _ClassVar[int]
+    PASSAGE_FIELD_NUMBER: _ClassVar[int]
+    frame: WalkFrame
+    passage: Passage
+    def __init__(self, frame: _Optional[_Union[WalkFrame, _Mapping]] = ..., passage: _Optional[_Union[Passage, _Mapping]] = ...) -> None: ...

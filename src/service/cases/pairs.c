@@ -1,0 +1,165 @@
+#include "pairs.h"
+
+#include "base/clock.h"
+#include "service/core/items.h"
+#include "service/core/names.h"
+#include "service/core/officer.h"
+#include "service/core/times.h"
+#include "store/gallery/lookalikes.h"
+
+struct pair {
+	uint8_t owners[2][REQUESTS_OWNER_LEN];
+	char name[ITEM_NAME_LEN];
+};
+
+static int pairs_find(const struct service_call *call, struct db_txn *txn, const char *gallery,
+		      const char *one, const char *other, struct pair *out)
+{
+	const struct gallery_store *store = call->service->options.store;
+	int error = gallery_owner(store, txn, gallery, one, out->owners[0]);
+
+	if (!error)
+		error = gallery_owner(store, txn, gallery, other, out->owners[1]);
+	if (!error)
+		lookalikes_name(out->owners[0], out->owners[1], out->name);
+	return error;
+}
+
+static bool pairs_are_full(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN])
+{
+	char name[ITEM_NAME_LEN] = LOOKALIKES_PREFIX;
+	size_t n = 0;
+
+	while (gallery_next_item_of(txn, owner, LOOKALIKES_PREFIX, name))
+		n++;
+	return n >= LOOKALIKES_MAX;
+}
+
+/* BM_ELIMIT where one of them has as many look-alikes as are kept. */
+static int pairs_put(struct service_call *call, struct db_txn *txn, const struct pair *pair,
+		     const char *case_id)
+{
+	Biomatch__V1__LookAlikes finding = BIOMATCH__V1__LOOK_ALIKES__INIT;
+
+	if (!items_have(txn, pair->name) &&
+	    (pairs_are_full(txn, pair->owners[0]) || pairs_are_full(txn, pair->owners[1])))
+		return BM_ELIMIT;
+	finding.officer = (char *)(uintptr_t)call->request.officer;
+	finding.case_id = (char *)(uintptr_t)case_id;
+	finding.decided_at = time_to_wire(call, clock_wall_ms());
+	if (!finding.decided_at)
+		return BM_ENOMEM;
+	return items_put_message(call->service, txn, pair->name, (const uint8_t *)pair->owners, 2,
+				 &finding.base);
+}
+
+int pairs_learn(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *decided)
+{
+	struct pair pair;
+	int error = 0;
+
+	if (decided->reason || call->purpose->forgets_lookalikes ||
+	    decided->finding != BIOMATCH__V1__CASE_FINDING__CASE_FINDING_DIFFERENT)
+		return 0;
+	call->request.subjects = (const char *const *)decided->candidates;
+	call->request.n_subjects = decided->n_candidates;
+	for (size_t i = 0; !error && i < decided->n_candidates; i++) {
+		error = pairs_find(call, txn, decided->gallery, decided->subject_id,
+				   decided->candidates[i], &pair);
+		if (!error)
+			error = pairs_put(call, txn, &pair, decided->case_id);
+		/* The case is decided all the same. */
+		if (error == BM_ELIMIT)
+			error = 0;
+	}
+	return error;
+}
+
+int pairs_of_subject(struct service_call *call, struct db_txn *txn, const char *gallery,
+		     const char *subject, Biomatch__V1__LookAlikes ***out, size_t *n)
+{
+	char name[ITEM_NAME_LEN] = LOOKALIKES_PREFIX;
+	uint8_t owner[REQUESTS_OWNER_LEN];
+	ProtobufCMessage *message;
+	int error = gallery_owner(call->service->options.store, txn, gallery, subject, owner);
+
+	*out = call_alloc(call, LOOKALIKES_MAX * sizeof(**out));
+	if (!*out)
+		return BM_ENOMEM;
+	for (*n = 0; !error && *n < LOOKALIKES_MAX &&
+		     gallery_next_item_of(txn, owner, LOOKALIKES_PREFIX, name);) {
+		error = items_get(call->service, txn, name, &biomatch__v1__look_alikes__descriptor,
+				  &call->arena, &message);
+		if (!error && message)
+			(*out)[(*n)++] = (Biomatch__V1__LookAlikes *)message;
+	}
+	return error;
+}
+
+static int set_look_alikes_prepare(struct service_call *call)
+{
+	const Biomatch__V1__SetLookAlikesRequest *request = (const void *)call->request.message;
+	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX);
+
+	if (!error)
+		error = call_check_text(call, "subject_id", request->subject_id, 1,
+					GALLERY_SUBJECT_MAX);
+	if (!error)
+		error = call_check_text(call, "other_id", request->other_id, 1,
+					GALLERY_SUBJECT_MAX);
+	if (!error && !strcmp(request->subject_id, request->other_id))
+		error = call_fail(call, BM_EINVAL, "other_id", "name two different subjects");
+	if (!error)
+		error = officer_take(call, request->officer);
+	if (error)
+		return error;
+	call->request.subjects = (const char *const *)&request->other_id;
+	call->request.n_subjects = 1;
+	error = call_allow_subject(call, request->purpose, request->gallery, request->subject_id);
+	if (!error && call->purpose->forgets_lookalikes && !request->withdraw)
+		error = call_fail(call, BM_EDENIED, NULL, "the purpose has look_alikes: forgotten");
+	return error ? error : call_check_request_id(call, request->request_id);
+}
+
+/* One of the two is enrolled, so that the finding is erased some day. */
+static int set_look_alikes_check(struct service_call *call, struct db_txn *txn)
+{
+	const Biomatch__V1__SetLookAlikesRequest *request = (const void *)call->request.message;
+	struct gallery_encounter none;
+	int error = gallery_encounter_in(call->service->options.store, txn, request->gallery,
+					 request->subject_id, "", &none);
+
+	if (error && error != BM_ENOENCOUNTER)
+		return call_fail(call, error, error == BM_ENOREFERENCE ? "subject_id" : NULL, NULL);
+	return names_check_subject(call, txn, "other_id", request->other_id);
+}
+
+static int set_look_alikes(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
+{
+	const Biomatch__V1__SetLookAlikesRequest *request = (const void *)call->request.message;
+	struct pair pair;
+	int error = set_look_alikes_check(call, txn);
+
+	if (!error)
+		error = pairs_find(call, txn, request->gallery, request->subject_id,
+				   request->other_id, &pair);
+	if (!error)
+		error = request->withdraw ? items_remove(call->service, txn, pair.name)
+					  : pairs_put(call, txn, &pair, "");
+	if (error == BM_ELIMIT)
+		return call_failf(call, error, NULL, "a subject has at most %d look-alikes",
+				  LOOKALIKES_MAX);
+	outcome->verdict = request->withdraw ? "DONE" : "DIFFERENT";
+	outcome->response = call_message(call, &biomatch__v1__set_look_alikes_response__descriptor);
+	return error || outcome->response ? error : BM_ENOMEM;
+}
+
+const struct rpc set_look_alikes_rpc = {
+	.path = "/biomatch.v1.CaseService/SetLookAlikes",
+	.operation = POLICY_CASES,
+	.request = &biomatch__v1__set_look_alikes_request__descriptor,
+	.audit = true,
+	.shared = true,
+	.prepare = set_look_alikes_prepare,
+	.apply = set_look_alikes,
+};

@@ -1,0 +1,157 @@
+#include "hint.h"
+
+#include <math.h>
+
+#include "requirements.h"
+
+/* A face that has this much of the picture's height or width does not fit it. */
+#define HINT_TOO_NEAR 0.8f
+/*
+ * Where the nose is between eyes (0) and mouth (1) of a head that is clearly raised or lowered. It
+ * is a guess from five points, so it is used only where nothing else is wrong.
+ */
+#define HINT_RAISED  0.35f
+#define HINT_LOWERED 0.72f
+
+/* Below these a component is worth a hint. One may spoil those after it: nothing is sharp at night.
+ */
+static const struct {
+	enum quality_component component;
+	uint8_t least;
+} hint_limits[] = {
+	{QUALITY_UNDER_EXPOSURE, 50}, {QUALITY_OVER_EXPOSURE, 50}, {QUALITY_INTER_EYE_DISTANCE, 30},
+	{QUALITY_SHARPNESS, 30},      {QUALITY_EYES_VISIBLE, 40},  {QUALITY_MOUTH_VISIBLE, 40},
+	{QUALITY_POSE_YAW, 75},       {QUALITY_POSE_ROLL, 85},
+};
+
+/* Toward the middle of the upright picture, whose left is the person's right. */
+static Biomatch__V1__HintKind hint_of_place(const struct face_report *report)
+{
+	const struct face_found *face = &report->faces[0];
+	const float width = (float)report->width, height = (float)report->height;
+	/* By how much of the room on either side the face is off the middle. */
+	float x = (2 * face->x + face->width - width) / fmaxf(width - face->width, 1);
+	float y = (2 * face->y + face->height - height) / fmaxf(height - face->height, 1);
+
+	if (face->width > HINT_TOO_NEAR * width && face->height > HINT_TOO_NEAR * height)
+		return HINT(STEP_BACK);
+	for (uint32_t turned = 0; turned < report->turned; turned += 90) {
+		const float before = x;
+
+		x = -y;
+		y = before;
+	}
+	if (fabsf(x) >= fabsf(y))
+		return x < 0 ? HINT(MOVE_LEFT) : HINT(MOVE_RIGHT);
+	return y < 0 ? HINT(MOVE_DOWN) : HINT(MOVE_UP);
+}
+
+static Biomatch__V1__HintKind hint_of_pitch(const struct face_found *face,
+					    Biomatch__V1__HintKind otherwise)
+{
+	const struct face_point *p = face->landmarks;
+	const struct face_point eyes = {(p[0].x + p[1].x) / 2, (p[0].y + p[1].y) / 2};
+	const float x = (p[3].x + p[4].x) / 2 - eyes.x, y = (p[3].y + p[4].y) / 2 - eyes.y;
+	const float nose = (p[2].x - eyes.x) * x + (p[2].y - eyes.y) * y, mouth = x * x + y * y;
+
+	if (nose < HINT_RAISED * mouth)
+		return HINT(LOOK_DOWN);
+	return nose > HINT_LOWERED * mouth ? HINT(LOOK_UP) : otherwise;
+}
+
+/* UNSPECIFIED for a component that follows from others, or that a person cannot change. */
+static Biomatch__V1__HintKind hint_of_component(const struct face_report *report,
+						enum quality_component component)
+{
+	switch (component) {
+	case QUALITY_INTER_EYE_DISTANCE:
+		return HINT(COME_CLOSER);
+	case QUALITY_SHARPNESS:
+		return HINT(HOLD_STILL);
+	case QUALITY_UNDER_EXPOSURE:
+	case QUALITY_DYNAMIC_RANGE:
+	case QUALITY_ILLUMINATION_UNIFORMITY:
+		return HINT(MORE_LIGHT);
+	case QUALITY_OVER_EXPOSURE:
+		return HINT(LESS_LIGHT);
+	case QUALITY_POSE_YAW:
+		return report->pose.yaw > 0 ? HINT(TURN_RIGHT) : HINT(TURN_LEFT);
+	case QUALITY_POSE_ROLL:
+		return HINT(HEAD_STRAIGHT);
+	case QUALITY_MOUTH_CLOSED:
+		return HINT(CLOSE_MOUTH);
+	case QUALITY_HEAD_SIZE:
+		return 2 * report->faces[0].height < (float)report->height ? HINT(COME_CLOSER)
+									   : HINT(STEP_BACK);
+	case QUALITY_HEAD_POSITION:
+	case QUALITY_MARGIN_LEFT:
+	case QUALITY_MARGIN_RIGHT:
+	case QUALITY_MARGIN_ABOVE:
+	case QUALITY_MARGIN_BELOW:
+		return hint_of_place(report);
+	case QUALITY_EYES_VISIBLE:
+		return HINT(UNCOVER_EYES);
+	case QUALITY_MOUTH_VISIBLE:
+		return HINT(UNCOVER_FACE);
+	default:
+		return HINT(UNSPECIFIED);
+	}
+}
+
+/* What is wrong with a picture that has a face. */
+static Biomatch__V1__HintKind hint_of_picture(const struct face_report *report,
+					      Biomatch__V1__HintKind otherwise)
+{
+	const size_t n =
+		report->measured & FACE_QUALITY ? sizeof(hint_limits) / sizeof(hint_limits[0]) : 0;
+
+	for (size_t i = 0; i < n; i++) {
+		if (report->quality.value[hint_limits[i].component] < hint_limits[i].least)
+			return hint_of_component(report, hint_limits[i].component);
+	}
+	return hint_of_pitch(&report->faces[0], otherwise);
+}
+
+static Biomatch__V1__HintKind hint_of_face(const struct service_call *call,
+					   const struct probe *probe, int finding)
+{
+	const struct face_report *report = probe->report;
+	Biomatch__V1__HintKind kind = HINT(UNSPECIFIED);
+
+	if (finding == BM_EFACECUT)
+		return hint_of_place(report);
+	if (finding == BM_ELOWQUALITY)
+		kind = hint_of_component(report, requirements_worst(call, probe));
+	return kind ? kind : hint_of_picture(report, finding ? HINT(LOOK_AT_CAMERA) : HINT(READY));
+}
+
+Biomatch__V1__HintKind hint_choose(const struct service_call *call, const struct probe *probe,
+				   int finding)
+{
+	if (probe->role == PROBE_GIVEN)
+		return call->rpc->operation == POLICY_VERIFY_DOCUMENT ? HINT(SEE_OFFICER)
+								      : HINT(OTHER_PHOTOGRAPH);
+	switch (finding) {
+	case BM_EMANYFACES:
+	case BM_EFRAMES:
+		return HINT(ONE_PERSON);
+	case BM_EFACESMALL:
+		return HINT(COME_CLOSER);
+	case BM_ENOPORTRAIT:
+		return HINT(OTHER_PHOTOGRAPH);
+	case BM_EUNCERTAIN:
+		if (pack_uncertainty(call->pack, probe->recognisability) <= 0 || !probe->report)
+			return HINT(SEE_OFFICER);
+		break;
+	case 0:
+	case BM_ENOFACE:
+	case BM_EFACECUT:
+	case BM_ELOWQUALITY:
+	case BM_EUNRECOGNISABLE:
+		break;
+	default: /* whoever shows a mask is not told how to do better, either */
+		return HINT(SEE_OFFICER);
+	}
+	return probe->report && probe->report->n_faces ? hint_of_face(call, probe, finding)
+						       : HINT(LOOK_AT_CAMERA);
+}

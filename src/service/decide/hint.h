@@ -1,0 +1,19 @@
+/*
+ * Hints: the one thing that a person at a camera should do next, ready to show.
+ */
+#ifndef SERVICE_DECIDE_HINT_H
+#define SERVICE_DECIDE_HINT_H
+
+#include "biomatch/v1/common.pb-c.h"
+#include "service/core/call.h"
+
+#define HINT(kind) BIOMATCH__V1__HINT_KIND__HINT_KIND_##kind
+#define HINT_KINDS (HINT(SEE_OFFICER) + 1)
+
+/* For a finding about a probe; with 0, what would still improve its picture. */
+Biomatch__V1__HintKind hint_choose(const struct service_call *call, const struct probe *probe,
+				   int finding);
+/* hint_texts.c: in the languages of the call's purpose; NULL when memory is out. */
+Biomatch__V1__Hint *hint_make(struct service_call *call, Biomatch__V1__HintKind kind);
+
+#endif

@@ -1,0 +1,276 @@
+#include "script.h"
+
+#include <stdio.h>
+
+#include "biomatch/v1/analysis_service.pb-c.h"
+#include "biomatch/v1/enrolment_service.pb-c.h"
+#include "biomatch/v1/lane_service.pb-c.h"
+#include "service/core/names.h"
+#include "service/decide/hint.h"
+#include "service/decide/match.h"
+#include "service/decide/probe.h"
+#include "service/decide/report.h"
+
+#define DECISION(name) BIOMATCH__V1__DECISION__DECISION_##name
+/* What stands for ids, and how long ATTEMPTS_EXCEEDED asks to wait. */
+#define SCRIPT_NAME    ((char *)(uintptr_t) "rehearsal")
+#define SCRIPT_WAIT_MS 60000
+
+/* All that responses have of a decision. */
+struct scene {
+	const Biomatch__V1__Rehearsal *script;
+	Biomatch__V1__Decision decision;
+	Biomatch__V1__ScoreBand band;
+	Biomatch__V1__Hint *hint;
+	Biomatch__V1__MatchBasis *basis;
+	Biomatch__V1__ProbeReport *report;
+	Biomatch__V1__StageTimes *times;
+	Biomatch__V1__Candidate **found; /* one */
+	uint32_t wait_ms;
+};
+
+static int script_find_fault(struct service_call *call, const char *reason, int *fault)
+{
+#define SCRIPT_REASON(symbol, reason, grpc, text) reason,
+	static const char *const reasons[] = {BM_ERRORS(SCRIPT_REASON) NULL};
+#undef SCRIPT_REASON
+
+	for (int i = 0; reasons[i]; i++) {
+		if (!strcmp(reasons[i], reason)) {
+			*fault = -(i + 1);
+			return 0;
+		}
+	}
+	return names_refuse(call, "rehearsal.fault", "no fault has the reason", reason, reasons);
+}
+
+static int script_check(struct service_call *call, const struct scene *scene)
+{
+	const Biomatch__V1__Rehearsal *script = scene->script;
+
+	if (scene->decision < DECISION(MATCH) || scene->decision > DECISION(REFER))
+		return call_fail(call, BM_EINVAL, "rehearsal.decision",
+				 "ask for a decision, a reason or a fault");
+	if ((scene->decision == DECISION(REFER)) != (report_finding(script->reason) != 0))
+		return call_fail(call, BM_EINVAL, "rehearsal.reason",
+				 "REFER needs a known reason, and other decisions have none");
+	if ((unsigned)script->hint >= HINT_KINDS)
+		return call_fail(call, BM_EINVAL, "rehearsal.hint", "there is no such hint");
+	return call_check_text(call, "rehearsal.subject_id", script->subject_id, 0,
+			       GALLERY_SUBJECT_MAX);
+}
+
+static Biomatch__V1__ScoreBand script_band(const struct scene *scene, int finding)
+{
+	if (finding == BM_EOTHERFITS ||
+	    (scene->decision == DECISION(MATCH) && scene->script->renew))
+		return BIOMATCH__V1__SCORE_BAND__SCORE_BAND_ABOVE;
+	if (finding)
+		return finding == BM_EUNCERTAIN ? BIOMATCH__V1__SCORE_BAND__SCORE_BAND_BELOW : 0;
+	return scene->decision == DECISION(MATCH) ? BIOMATCH__V1__SCORE_BAND__SCORE_BAND_MATE
+						  : BIOMATCH__V1__SCORE_BAND__SCORE_BAND_STRANGER;
+}
+
+static int script_find_somebody(struct service_call *call, struct scene *scene)
+{
+	Biomatch__V1__Candidate *found = call_message(call, &biomatch__v1__candidate__descriptor);
+
+	scene->found = call_alloc(call, sizeof(*scene->found));
+	if (!found || !scene->found)
+		return BM_ENOMEM;
+	if (call->request.n_galleries)
+		found->gallery = (char *)(uintptr_t)call->request.galleries[0];
+	found->subject_id = *scene->script->subject_id ? scene->script->subject_id : SCRIPT_NAME;
+	found->encounter_id = SCRIPT_NAME;
+	found->band = scene->band;
+	scene->found[0] = found;
+	return 0;
+}
+
+static int script_set_scene(struct service_call *call, struct scene *scene)
+{
+	const struct policy_purpose *purpose = call->purpose;
+	const int finding = report_finding(scene->script->reason);
+	const struct probe nothing = {0};
+	struct strictness how = {.rate = purpose->target_fmr ? purpose->target_fmr
+							     : purpose->target_fpir,
+				 .attempts = 1,
+				 .calibration_id = "rehearsal"};
+	struct outcome unused;
+
+	scene->band = script_band(scene, finding);
+	scene->wait_ms = finding == BM_EATTEMPTS ? SCRIPT_WAIT_MS : 0;
+	scene->basis = match_basis(call, &how, scene->band != 0, &unused);
+	scene->report = probe_report(call, &nothing);
+	scene->times = report_times(call);
+	if (finding)
+		scene->hint =
+			hint_make(call, scene->script->hint ? scene->script->hint
+							    : hint_choose(call, &nothing, finding));
+	if (!scene->basis || !scene->report || !scene->times || (finding && !scene->hint))
+		return BM_ENOMEM;
+	return script_find_somebody(call, scene);
+}
+
+/* Sets a field of a response that has it. */
+#define SCRIPT_SET(response, field, value)                                                         \
+	do {                                                                                       \
+		__typeof__(value) *at_ = call_field(response, field);                              \
+		if (at_)                                                                           \
+			*at_ = (value);                                                            \
+	} while (0)
+
+/* A response with the fields that have one name and meaning in all of them. */
+static void *script_respond(struct service_call *call, const ProtobufCMessageDescriptor *type,
+			    struct scene *scene)
+{
+	ProtobufCMessage *out = call_message(call, type);
+
+	if (!out)
+		return NULL;
+	SCRIPT_SET(out, "decision", scene->decision);
+	SCRIPT_SET(out, "reason", (Biomatch__V1__Reason)scene->script->reason);
+	SCRIPT_SET(out, "band", scene->band);
+	SCRIPT_SET(out, "hint", scene->hint);
+	SCRIPT_SET(out, "basis", scene->basis);
+	SCRIPT_SET(out, "probe", scene->report);
+	SCRIPT_SET(out, "reference", scene->report);
+	SCRIPT_SET(out, "report", scene->report);
+	SCRIPT_SET(out, "times", scene->times);
+	SCRIPT_SET(out, "retry_after_ms", scene->wait_ms);
+	SCRIPT_SET(out, "rehearsed", (protobuf_c_boolean) true);
+	return out;
+}
+
+static void *script_verify(struct service_call *call, struct scene *scene)
+{
+	Biomatch__V1__VerifyResponse *out =
+		script_respond(call, &biomatch__v1__verify_response__descriptor, scene);
+
+	if (out && scene->band) {
+		out->encounter_id = SCRIPT_NAME;
+		out->renew = scene->script->renew && scene->decision == DECISION(MATCH);
+	}
+	return out;
+}
+
+static void *script_identify(struct service_call *call, struct scene *scene)
+{
+	Biomatch__V1__IdentifyResponse *out =
+		script_respond(call, &biomatch__v1__identify_response__descriptor, scene);
+
+	if (out) {
+		out->candidates = scene->found;
+		out->n_candidates = scene->decision == DECISION(MATCH);
+	}
+	return out;
+}
+
+static void *script_enrol(struct service_call *call, struct scene *scene)
+{
+	Biomatch__V1__EnrolResponse *out =
+		script_respond(call, &biomatch__v1__enrol_response__descriptor, scene);
+
+	if (out && scene->decision == DECISION(MATCH)) {
+		out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_DUPLICATE;
+		out->candidates = scene->found;
+		out->n_candidates = 1;
+	} else if (out && scene->decision == DECISION(NO_MATCH)) {
+		out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED;
+		out->encounter_id = SCRIPT_NAME;
+	} else if (out) {
+		out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_REFER;
+	}
+	return out;
+}
+
+static void *script_analyse(struct service_call *call, struct scene *scene)
+{
+	Biomatch__V1__AnalyseResponse *out =
+		script_respond(call, &biomatch__v1__analyse_response__descriptor, scene);
+
+	if (!out || scene->hint)
+		return out;
+	out->usable = true;
+	out->hint = hint_make(call, scene->script->hint ? scene->script->hint : HINT(READY));
+	return out->hint ? out : NULL;
+}
+
+static void *script_walk(struct service_call *call, struct scene *scene)
+{
+	Biomatch__V1__Passage *out =
+		script_respond(call, &biomatch__v1__passage__descriptor, scene);
+
+	if (out && scene->decision == DECISION(MATCH))
+		out->known = scene->found[0];
+	return out;
+}
+
+static int script_document(struct service_call *call, struct scene *scene,
+			   ProtobufCMessage **response)
+{
+	Biomatch__V1__VerifyDocumentResponse *out =
+		script_respond(call, &biomatch__v1__verify_document_response__descriptor, scene);
+	const char *wanted = scene->script->document_finding;
+	const ProtobufCEnumValue *finding;
+	char name[96];
+
+	snprintf(name, sizeof(name), "DOCUMENT_FINDING_%s", *wanted ? wanted : "UNSPECIFIED");
+	finding = protobuf_c_enum_descriptor_get_value_by_name(
+		&biomatch__v1__document_finding__descriptor, name);
+	if (!finding)
+		return call_fail(call, BM_EINVAL, "rehearsal.document_finding",
+				 "name a DocumentFinding without its prefix, as in SIGNATURE");
+	if (!out)
+		return BM_ENOMEM;
+	out->face = script_respond(call, &biomatch__v1__compare_response__descriptor, scene);
+	out->document = call_message(call, &biomatch__v1__document_verdict__descriptor);
+	if (!out->face || !out->document)
+		return BM_ENOMEM;
+	out->document->finding = (Biomatch__V1__DocumentFinding)finding->value;
+	out->document->authentic = !finding->value;
+	out->document->result =
+		finding->value ? BIOMATCH__V1__DOCUMENT_RESULT__DOCUMENT_RESULT_NOT_AUTHENTIC
+			       : BIOMATCH__V1__DOCUMENT_RESULT__DOCUMENT_RESULT_AUTHENTIC;
+	*response = &out->base;
+	return 0;
+}
+
+static void *script_answer(struct service_call *call, struct scene *scene)
+{
+	switch (call->rpc->operation) {
+	case POLICY_VERIFY:
+		return script_verify(call, scene);
+	case POLICY_IDENTIFY:
+		return script_identify(call, scene);
+	case POLICY_ENROL:
+		return script_enrol(call, scene);
+	case POLICY_ANALYSE:
+		return script_analyse(call, scene);
+	case POLICY_WALK:
+		return script_walk(call, scene);
+	default:
+		return script_respond(call, &biomatch__v1__compare_response__descriptor, scene);
+	}
+}
+
+int script_play(struct service_call *call, const Biomatch__V1__Rehearsal *script,
+		ProtobufCMessage **response, int *fault)
+{
+	struct scene scene = {.script = script, .decision = script->decision};
+	int error;
+
+	if (*script->fault)
+		return script_find_fault(call, script->fault, fault);
+	if (!scene.decision && script->reason)
+		scene.decision = DECISION(REFER);
+	error = script_check(call, &scene);
+	if (!error)
+		error = script_set_scene(call, &scene);
+	if (error)
+		return error;
+	if (call->rpc->operation == POLICY_VERIFY_DOCUMENT)
+		return script_document(call, &scene, response);
+	*response = script_answer(call, &scene);
+	return *response ? 0 : BM_ENOMEM;
+}

@@ -1,0 +1,226 @@
+/*
+ * Worn references: who should get a new one. The item "renewal/GALLERY/SUBJECT" is a Renewal, and
+ * belongs to its subject. No reference is changed here.
+ *
+ * Page: docs/lanes.md
+ * Tests: e2e/renewals_test
+ */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "biomatch/v1/admin_service.pb-c.h"
+#include "service/core/audit_entry.h"
+#include "service/core/backlog.h"
+#include "service/core/feature.h"
+#include "service/core/items.h"
+#include "service/decide/claim.h"
+#include "store/db/db.h"
+#include "watch/metrics/metrics.h"
+
+#define RENEWALS_PAGE 1000
+
+struct renewal_note {
+	char gallery[GALLERY_NAME_MAX + 1];
+	struct gallery_candidate matched;
+	int64_t noted_ms;
+};
+
+/* Of a subject's item; without a subject, what those of the gallery begin with. */
+static int renewal_name(const struct service *service, struct db_txn *txn, const char *gallery,
+			const char *subject, uint8_t owner[REQUESTS_OWNER_LEN],
+			char name[ITEM_NAME_LEN])
+{
+	int error = gallery_owner(service->options.store, txn, gallery, subject, owner);
+
+	if (error)
+		return error;
+	name += snprintf(name, ITEM_NAME_LEN, "renewal/%08" PRIx32 "/", bytes_get_be32(owner));
+	if (subject)
+		bytes_to_hex(owner + sizeof(uint32_t), ITEM_KEY_BYTES, name);
+	return 0;
+}
+
+static void renewals_note(struct service_call *call, const struct claim *claim)
+{
+	struct renewal_note note = {.noted_ms = clock_wall_ms()};
+
+	if (!claim_wants_renewal(claim))
+		return;
+	metrics_add(call->service->options.metrics, METRICS_RENEWALS, &call->purpose->name, 1);
+	if (!call->purpose->renewals || writer_may_change(call->service->options.writer))
+		return;
+	strcpy(note.gallery, claim->gallery.name);
+	note.matched = claim->best;
+	/* Where many are noted already, the subject's next passage notes it again. */
+	backlog_add(call->service->renewals, &note);
+	bytes_wipe(&note, sizeof(note));
+}
+
+static int renewal_put(struct service *service, struct db_txn *txn, const struct renewal_note *note,
+		       const uint8_t *owner, const char *name)
+{
+	Google__Protobuf__Timestamp captured = GOOGLE__PROTOBUF__TIMESTAMP__INIT, noted = captured;
+	Biomatch__V1__Renewal renewal = BIOMATCH__V1__RENEWAL__INIT;
+	int error;
+
+	wire_set_time(&captured, note->matched.captured_ms);
+	wire_set_time(&noted, note->noted_ms);
+	renewal.subject_id = (char *)(uintptr_t)note->matched.subject;
+	renewal.encounter_id = (char *)(uintptr_t)note->matched.encounter;
+	renewal.captured_at = &captured;
+	renewal.noted_at = &noted;
+	error = items_put_message(service, txn, name, owner, 1, &renewal.base);
+	return error ? error
+		     : audit_entry_leave(service, txn, "renewal", note->gallery,
+					 note->matched.subject,
+					 (Biomatch__V1__AuditEntry)BIOMATCH__V1__AUDIT_ENTRY__INIT);
+}
+
+/* The encounter may have been erased since it matched. */
+static int renewal_write(struct service *service, struct db_txn *txn, const void *data)
+{
+	const struct renewal_note *note = data;
+	uint8_t owner[REQUESTS_OWNER_LEN];
+	struct gallery_encounter encounter;
+	char name[ITEM_NAME_LEN];
+	int error =
+		gallery_encounter_in(service->options.store, txn, note->gallery,
+				     note->matched.subject, note->matched.encounter, &encounter);
+
+	if (error)
+		return bm_error_grpc(error) == GRPC_NOT_FOUND ? 0 : error;
+	error = renewal_name(service, txn, note->gallery, note->matched.subject, owner, name);
+	return error || items_have(txn, name) ? error
+					      : renewal_put(service, txn, note, owner, name);
+}
+
+static int renewals_forget(struct service_call *call, struct db_txn *txn,
+			   const struct gallery_change *made, const char *encounter,
+			   const struct probe *probe)
+{
+	uint8_t owner[REQUESTS_OWNER_LEN];
+	char name[ITEM_NAME_LEN];
+	int error = renewal_name(call->service, txn, made->gallery, made->subject, owner, name);
+
+	(void)encounter;
+	(void)probe;
+	return error || !items_have(txn, name) ? error : items_remove(call->service, txn, name);
+}
+
+static int renewal_read(struct service_call *call, struct db_txn *txn, const char *name,
+			Biomatch__V1__Renewal **out)
+{
+	ProtobufCMessage *message;
+	int error = items_get(call->service, txn, name, &biomatch__v1__renewal__descriptor,
+			      &call->arena, &message);
+
+	*out = (Biomatch__V1__Renewal *)message;
+	return error;
+}
+
+static int renewals_export(struct service_call *call, struct db_txn *txn, const char *gallery,
+			   const char *subject, ProtobufCMessage *export)
+{
+	Biomatch__V1__SubjectExport *out = (void *)export;
+	uint8_t owner[REQUESTS_OWNER_LEN];
+	char name[ITEM_NAME_LEN];
+	int error = renewal_name(call->service, txn, gallery, subject, owner, name);
+
+	return error ? error : renewal_read(call, txn, name, &out->renewal);
+}
+
+static int list_renewals_prepare(struct service_call *call)
+{
+	const Biomatch__V1__ListRenewalsRequest *request = (const void *)call->request.message;
+	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX);
+
+	if (!error && *request->page_token && strlen(request->page_token) != 2 * ITEM_KEY_BYTES)
+		error = call_fail(call, BM_EINVAL, "page_token", "no response returned this token");
+	return error ? error : call_allow(call, request->purpose, request->gallery);
+}
+
+static int list_renewals_fill(struct service_call *call, struct db_txn *txn,
+			      Biomatch__V1__ListRenewalsResponse *out)
+{
+	const Biomatch__V1__ListRenewalsRequest *request = (const void *)call->request.message;
+	char prefix[ITEM_NAME_LEN], *name = call_alloc(call, ITEM_NAME_LEN);
+	uint8_t owner[REQUESTS_OWNER_LEN];
+	int error = renewal_name(call->service, txn, request->gallery, NULL, owner, prefix);
+
+	out->renewals = call_alloc(call, RENEWALS_PAGE * sizeof(*out->renewals));
+	if (error || !name || !out->renewals)
+		return error ? error : BM_ENOMEM;
+	strcpy(stpcpy(name, prefix), request->page_token);
+	while (!error && out->n_renewals < RENEWALS_PAGE && items_next(txn, prefix, name))
+		error = renewal_read(call, txn, name, &out->renewals[out->n_renewals++]);
+	if (out->n_renewals == RENEWALS_PAGE)
+		out->next_page_token = name + strlen(prefix);
+	return error ? error : txn->error;
+}
+
+static int list_renewals(struct service_call *call, struct outcome *outcome)
+{
+	Biomatch__V1__ListRenewalsResponse *out =
+		call_message(call, &biomatch__v1__list_renewals_response__descriptor);
+	struct db_txn txn;
+	int error = out ? db_begin_read(call->service->options.db, &txn) : BM_ENOMEM;
+
+	if (error)
+		return error;
+	error = list_renewals_fill(call, &txn, out);
+	db_abort(&txn);
+	outcome->response = &out->base;
+	outcome->listed = out->n_renewals;
+	return error;
+}
+
+static const struct rpc list_renewals_rpc = {
+	.path = "/biomatch.v1.EnrolmentService/ListRenewals",
+	.operation = POLICY_LIST,
+	.request = &biomatch__v1__list_renewals_request__descriptor,
+	.audit = true,
+	.prepare = list_renewals_prepare,
+	.read = list_renewals,
+};
+
+static const struct rpc *const rpcs[] = {&list_renewals_rpc, NULL};
+
+static int renewals_open(struct service *service)
+{
+	service->renewals = backlog_new(sizeof(struct renewal_note));
+	return service->renewals ? 0 : BM_ENOMEM;
+}
+
+static void renewals_close(struct service *service)
+{
+	backlog_free(service->renewals);
+}
+
+static bool renewals_are_due(struct service *service)
+{
+	return backlog_is_due(service->renewals);
+}
+
+static int renewals_upkeep(struct service *service, struct db_txn *txn, bool *more)
+{
+	(void)more;
+	return backlog_write(service->renewals, service, txn, renewal_write);
+}
+
+static void renewals_settled(struct service *service)
+{
+	backlog_settled(service->renewals);
+}
+
+const struct feature renewals_feature = {
+	.rpcs = rpcs,
+	.open = renewals_open,
+	.close = renewals_close,
+	.upkeep_is_due = renewals_are_due,
+	.upkeep = renewals_upkeep,
+	.upkeep_settled = renewals_settled,
+	.claim_settled = renewals_note,
+	.reference_stored = renewals_forget,
+	.subject_export = renewals_export,
+};

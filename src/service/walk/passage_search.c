@@ -1,0 +1,174 @@
+/*
+ * One search of a passage, by the template of all its faces so far. The threshold is corrected for
+ * all searches that the passage may have, so the purpose's rate holds for the passage.
+ */
+#include "base/clock.h"
+#include "biomatch/v1/lane_service.pb-c.h"
+#include "lane.h"
+#include "service/decide/hint.h"
+#include "service/decide/report.h"
+#include "service/decide/rivals.h"
+
+#define DECISION(name) BIOMATCH__V1__DECISION__DECISION_##name
+
+struct passage_search {
+	struct probe probe, frames[POLICY_MAX_FRAMES];
+	struct search search;
+};
+
+/* It has as many frames as the passage has searches: each is an attempt. */
+static void passage_search_fill_probe(const struct errand *errand, struct passage_search *state)
+{
+	const struct evidence *evidence = errand->evidence;
+
+	state->probe = (struct probe){.embedding = evidence->likeness.embedding,
+				      .recognisability = evidence->likeness.recognisability,
+				      .frames = state->frames,
+				      .n_frames = errand->passage->terms.searches};
+	for (size_t i = 0; i < state->probe.n_frames && i < evidence->faces; i++)
+		state->frames[i].hash =
+			evidence->hashes[(evidence->faces - 1 - i) % POLICY_MAX_FRAMES];
+}
+
+static int passage_search_prepare(struct service_call *call)
+{
+	const struct errand *errand = errand_of(call);
+	struct passage_search *state = call->state;
+	int error = walk_allow(call, &state->search);
+
+	if (error)
+		return error;
+	if (call->purpose->rehearsal)
+		return call_fail(call, BM_EDENIED, NULL, "the purpose has become a rehearsal");
+	if (call->pack != errand->passage->terms.pack)
+		return call_fail(call, BM_EMODEL, NULL,
+				 "the model has changed during this passage");
+	passage_search_fill_probe(errand, state);
+	call->request.probes = &state->probe;
+	state->search.probe = &state->probe;
+	state->search.max_candidates = 2;
+	if (errand->evidence->faces && !errand->evidence->bar)
+		call->search = &state->search;
+	return 0;
+}
+
+/* BM_EOTHERFITS where a look-alike of the first candidate fits better, on a list or not. */
+static int passage_search_check_rivals(struct service_call *call, const struct search *search)
+{
+	struct claim claim = {.subject = search->found[0].candidate->subject,
+			      .how = search->how,
+			      .judged.decision = DECISION(MATCH),
+			      .view = search->view,
+			      .best = *search->found[0].candidate};
+	struct gallery_snapshot *snapshot;
+	int error = gallery_snapshot_open(call->service->options.store, &snapshot);
+
+	if (error)
+		return error;
+	error = find_gallery(call, snapshot, search->names[0], "gallery", &claim.gallery);
+	if (!error)
+		error = rivals_check(&claim, snapshot, NULL);
+	gallery_snapshot_close(snapshot);
+	return error ? error : claim.judged.finding;
+}
+
+/* Of somebody who was found: 0 where the passage has the name now, else a finding or an error. */
+static int passage_search_name(struct service_call *call, const struct search *search)
+{
+	const struct errand *errand = errand_of(call);
+	const struct gallery_candidate *first = search->found[0].candidate;
+	int finding;
+
+	if (search->n_found > 1 &&
+	    first->score - search->found[1].candidate->score <= match_clearance(&search->how))
+		return BM_EUNCERTAIN;
+	finding = passage_search_check_rivals(call, search);
+	if (finding)
+		return finding;
+	pthread_mutex_lock(&errand->lane->lock);
+	finding = passages_name(&errand->lane->passages, errand->passage, first->subject,
+				clock_monotonic_ns());
+	pthread_mutex_unlock(&errand->lane->lock);
+	return finding;
+}
+
+/* 0 for a decision, else a finding or an error. */
+static int passage_search_judge(struct service_call *call)
+{
+	const struct evidence *evidence = errand_of(call)->evidence;
+
+	if (evidence->bar)
+		return evidence->bar;
+	if (!call->search)
+		return evidence->finding;
+	if (call->search->n_found)
+		return passage_search_name(call, call->search);
+	return evidence_is_good(evidence, call->pack) ? 0 : BM_EUNRECOGNISABLE;
+}
+
+static int passage_search_describe(struct service_call *call, Biomatch__V1__Passage *out)
+{
+	const struct errand *errand = errand_of(call);
+	const struct glimpse *last = &errand->evidence->last;
+
+	/* A camera's name is written once, before its first passage. */
+	out->camera = errand->lane->cameras[last->camera];
+	out->frame = last->frame;
+	out->box = walk_box(call, &last->face);
+	out->faces_used = errand->evidence->faces;
+	out->elapsed_ms =
+		(uint32_t)((clock_monotonic_ns() - errand->passage->first_ns) / CLOCK_NS_PER_MS);
+	return out->box ? 0 : BM_ENOMEM;
+}
+
+static int passage_search_refer(struct service_call *call, int finding, Biomatch__V1__Passage *out)
+{
+	const struct evidence *evidence = errand_of(call)->evidence;
+	const struct probe *probe = &((struct passage_search *)call->state)->probe;
+
+	out->decision = DECISION(REFER);
+	out->reason = report_reason(finding);
+	out->hint =
+		hint_make(call, finding == evidence->finding ? evidence->hint
+							     : hint_choose(call, probe, finding));
+	return out->hint ? 0 : BM_ENOMEM;
+}
+
+static int passage_search_decide(struct service_call *call, struct outcome *outcome)
+{
+	Biomatch__V1__Passage *out = call_message(call, &biomatch__v1__passage__descriptor);
+	const struct search *search = call->search;
+	Biomatch__V1__Candidate **found = NULL;
+	int finding, error = out ? passage_search_describe(call, out) : BM_ENOMEM;
+
+	if (!error && search) {
+		out->basis = match_basis(call, &search->how, search->compared, outcome);
+		error = out->basis ? search_candidates(call, search, outcome, &found) : BM_ENOMEM;
+	}
+	finding = error ? error : passage_search_judge(call);
+	if (error || (finding && !report_reason(finding)))
+		return finding;
+	outcome->response = &out->base;
+	if (!finding && found && search->n_found) {
+		out->decision = DECISION(MATCH);
+		out->known = found[0];
+	} else if (errand_of(call)->is_last) {
+		out->decision = DECISION(NO_MATCH);
+		outcome->reason = finding;
+		error = finding ? passage_search_refer(call, finding, out) : 0;
+	}
+	outcome->verdict = out->decision ? decision_text(out->decision) : "UNDECIDED";
+	return error;
+}
+
+const struct rpc walk_search_rpc = {
+	.path = "/biomatch.v1.LaneService/Walk",
+	.operation = POLICY_WALK,
+	.request = &biomatch__v1__walk_request__descriptor,
+	.audit = true,
+	.state_size = sizeof(struct passage_search),
+	.prepare = passage_search_prepare,
+	.scan = search_galleries,
+	.scan_alike = search_alike,
+	.decide = passage_search_decide,
+};

@@ -1,0 +1,100 @@
+"""What the tests of face-first lanes share: scenes of several faces, a Walk stream, and templates of a chosen likeness."""
+import io
+import queue
+
+from PIL import Image
+
+from harness import BUILD, WAIT, run
+from messages import admin, audit, common, lanes
+from served import ADMIN, Served
+
+LANES = "/biomatch.v1.LaneService/"
+MATCH, NO_MATCH, REFER = common.DECISION_MATCH, common.DECISION_NO_MATCH, common.DECISION_REFER
+
+
+def opened(data):
+    return Image.open(io.BytesIO(data)).convert("RGB")
+
+
+def saved(picture):
+    out = io.BytesIO()
+    picture.save(out, "JPEG", quality=90)
+    return out.getvalue()
+
+
+def scene(*people, size=(960, 540), height=260):
+    """A frame with pictures of people, each (picture, x, y)."""
+    frame = Image.new("RGB", size, (120, 125, 130))
+    for data, x, y in people:
+        one = opened(data)
+        frame.paste(one.resize((one.width * height // one.height, height), Image.LANCZOS), (x, y))
+    return saved(frame)
+
+
+class Walk:
+    """One stream. A frame is sent once the one before is answered, so nothing depends on the machine's speed."""
+
+    def __init__(self, client, **fields):
+        self.fields, self.requests, self.passages, self.ms = fields, queue.Queue(), {}, 1_800_000_000_000
+        self.news = client.channel.stream_stream(LANES + "Walk", request_serializer=lambda m: m.SerializeToString(),
+                                                 response_deserializer=lanes.WalkResponse.FromString)(iter(self.requests.get, None), timeout=WAIT)
+
+    def send(self, data, camera="front", after_ms=100, **more):
+        self.ms += after_ms
+        request = lanes.WalkRequest(**{**self.fields, **more}, camera=camera, image=common.Image(data=data))
+        request.captured_at.FromMilliseconds(self.ms)
+        self.requests.put(request)
+
+    def read(self):
+        """The next response; that of a frame is returned, a passage is kept."""
+        news = next(self.news)
+        if news.HasField("frame"):
+            return news.frame
+        assert news.passage.passage not in self.passages, "a passage is answered twice"
+        self.passages[news.passage.passage] = news.passage
+        return None
+
+    def show(self, data, **more):
+        self.send(data, **more)
+        while (frame := self.read()) is None:
+            pass
+        return frame
+
+    def answer(self, passage):
+        while passage not in self.passages:
+            self.read()
+        return self.passages[passage]
+
+    def end(self):
+        """All passages, in their order."""
+        self.requests.put(None)
+        try:
+            while True:
+                self.read()
+        except StopIteration:
+            return [self.passages[number] for number in sorted(self.passages)]
+
+
+def outcome(passage):
+    return passage.decision, passage.reason, passage.known.subject_id
+
+
+class Lanes(Served):
+    """A daemon that has to end well, with a whole store."""
+
+    def tearDown(self):
+        if self.daemon.process.poll() is None:
+            self.assertEqual(self.daemon.stop(), 0, self.daemon.log())
+        done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), "--fsck")
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def biomatch(self, *words, name="admin", status=0):
+        done = run(BUILD + "/biomatch", *words, "--target=localhost:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),
+                   "--cert=" + self.path("pki/%s.pem" % name), "--key=" + self.path("pki/%s.key" % name), cwd=self.dir)
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def entries(self, operation):
+        """Those of the audit log whose operation ends so."""
+        page = self.office.call(ADMIN + "QueryAudit", admin.QueryAuditRequest(purpose="office", page_size=1000), admin.QueryAuditResponse)
+        return [entry for entry in map(audit.AuditEntry.FromString, page.entries) if entry.operation.endswith(operation)]

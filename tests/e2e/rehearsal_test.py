@@ -1,0 +1,124 @@
+#!/usr/bin/python3 -B
+"""A purpose with rehearsal: any answer on demand, marked, and neither stored nor counted."""
+import os
+import time
+import unittest
+
+import grpc
+
+from country import Country
+from harness import BUILD, ROOT, WAIT, run, wait_for
+from facefirst import MATCH, NO_MATCH, REFER, Lanes, Walk, outcome
+from messages import admin, analysis, common, enrolment, matching
+from served import ADMIN, ANALYSIS, ENROLMENT, MATCHING, POLICY, dg2, picture
+
+INVALID = grpc.StatusCode.INVALID_ARGUMENT
+STAGE = """  - name: stage
+    legal_basis: test
+    classes: [lane]
+    operations: [verify, compare, verify_document, identify, enrol, analyse, walk]
+    galleries: [people]
+    target_fmr: 0.001
+    target_fpir: 0.1
+    gallery_size: 100
+    max_candidates: 5
+    rehearsal: true
+    priority: lane
+"""
+ANYTHING = picture(b"no picture is looked at")
+
+
+class RehearsalTest(Lanes):
+    policy = POLICY + STAGE
+
+    def request(self, purpose="stage", **script):
+        return matching.VerifyRequest(purpose=purpose, gallery="people", subject_id="ada", probe=ANYTHING,
+                                      rehearsal=common.Rehearsal(**script) if script else None)
+
+    def verify(self, **more):
+        return self.lane.call(MATCHING + "Verify", self.request(**more), matching.VerifyResponse)
+
+    def test_every_decision_reason_and_fault(self):
+        before = self.daemon.metrics()
+        for decision in (MATCH, NO_MATCH):
+            answer = self.verify(decision=decision, renew=True)
+            self.assertEqual((answer.decision, answer.rehearsed, answer.renew, answer.HasField("hint")), (decision, True, decision == MATCH, False))
+        reasons = [number for name, number in vars(common).items() if name.startswith("REASON_") and number]
+        for reason in reasons:
+            answer = self.verify(reason=reason)
+            self.assertEqual((answer.decision, answer.reason, answer.rehearsed, len(answer.hint.texts)), (REFER, reason, True, 3))
+        for fault, status in (("OVERLOADED", "RESOURCE_EXHAUSTED"), ("TEMPLATE_MODEL", "FAILED_PRECONDITION"), ("PURPOSE_DENIED", "PERMISSION_DENIED")):
+            self.refused(grpc.StatusCode[status], fault, "", self.verify, fault=fault)
+        grown = {name for name, value in self.daemon.metrics().items() if value != before.get(name, 0) and "_estate_" not in name}
+        self.assertEqual({name for name in grown if "Verify" in name or "lane" in name or "errors_total" in name}, set())
+        self.assertEqual(self.daemon.metrics()['biomatch_rehearsals_total{purpose="stage"}'], 5 + len(reasons))
+        self.assertEqual([(entry.outcome, entry.subject) for entry in self.entries("/Verify")], [("REHEARSED", b"")] * (5 + len(reasons)))
+
+    def test_every_hint_in_every_language(self):
+        self.write("policy.yaml", POLICY + STAGE + "    languages: [de, fr, es, pt, ko, ja, zh-Hans, zh-Hant, en]\n")
+        self.assertEqual(self.daemon.stop(), 0)
+        self.daemon = self.start()
+        self.lane = type(self.lane)(self, self.daemon.port, "lane")
+        kinds = [number for name, number in vars(common).items() if name.startswith("HINT_KIND_") and number]
+        hints = [self.verify(reason=common.REASON_NO_FACE, hint=kind).hint for kind in kinds]
+        self.assertEqual([hint.kind for hint in hints], kinds)
+        for at, language in enumerate("de fr es pt ko ja zh-Hans zh-Hant en".split()):
+            self.assertEqual({hint.texts[at].language for hint in hints}, {language})
+            self.assertEqual(len({hint.texts[at].text for hint in hints} - {""}), len(kinds))
+
+    def test_other_calls_store_nothing(self):
+        def ask(path, module, name, script, **fields):
+            answer = self.lane.call(path + name, getattr(module, name + "Request")(purpose="stage", rehearsal=common.Rehearsal(**script), **fields),
+                                    getattr(module, name + "Response"))
+            self.assertTrue(answer.rehearsed)
+            return answer
+        self.assertEqual(ask(MATCHING, matching, "Compare", {"decision": MATCH}, probe=ANYTHING, reference=ANYTHING).decision, MATCH)
+        self.assertEqual(ask(MATCHING, matching, "Identify", {"decision": MATCH, "subject_id": "bea"}, galleries=["people"],
+                             probe=ANYTHING).candidates[0].subject_id, "bea")
+        self.assertEqual(ask(ANALYSIS, analysis, "Analyse", {"decision": MATCH}, image=ANYTHING.image).hint.kind, common.HINT_KIND_READY)
+        chip = dg2(self.ada[0])
+        answer = ask(MATCHING, matching, "VerifyDocument", {"decision": MATCH, "document_finding": "SIGNATURE"}, probe=ANYTHING, dg2=chip,
+                     sod=Country(self.path("country")).sign(chip))
+        self.assertEqual((answer.face.decision, answer.document.result), (MATCH, matching.DOCUMENT_RESULT_NOT_AUTHENTIC))
+        for decision, wanted in ((NO_MATCH, enrolment.ENROL_OUTCOME_CREATED), (MATCH, enrolment.ENROL_OUTCOME_DUPLICATE)):
+            self.assertEqual(ask(ENROLMENT, enrolment, "Enrol", {"decision": decision}, request_id="same", gallery="people", subject_id="ada",
+                                 reference=picture(self.ada[0])).outcome, wanted)
+        self.assertEqual(self.office.call(ADMIN + "GetGallery", admin.GetGalleryRequest(purpose="office", name="people"),
+                                          admin.GetGalleryResponse).gallery.subjects, 0)
+
+    def test_walk(self):
+        walk = Walk(self.lane, purpose="stage", gallery="people")
+        for script in ({"decision": MATCH}, {"reason": common.REASON_FACE_NOT_RECOGNISABLE}, {"fault": "PURPOSE_DENIED"}):
+            self.assertFalse(walk.show(b"x", rehearsal=common.Rehearsal(**script)).HasField("error"))
+        self.assertEqual([(*outcome(passage), passage.error.reason, passage.rehearsed) for passage in walk.end()], [
+            (MATCH, 0, "rehearsal", "", True), (REFER, common.REASON_FACE_NOT_RECOGNISABLE, "", "", True), (0, 0, "", "PURPOSE_DENIED", True)])
+
+    def test_a_delay_holds_up_nobody(self):
+        began = time.monotonic()
+        self.verify(decision=MATCH, delay_ms=300)
+        self.assertGreaterEqual(time.monotonic() - began, 0.3)
+        verify = self.lane.method(MATCHING + "Verify", matching.VerifyResponse)
+        slow = [verify.future(self.request(decision=MATCH, delay_ms=60000), timeout=WAIT) for _ in range(12)]
+        wait_for(lambda: self.daemon.metrics()['biomatch_rehearsals_total{purpose="stage"}'] == 13, "the calls to wait")
+        self.assertTrue(self.lane.extract(self.ada[0]).data)
+        self.assertFalse(any(call.done() for call in slow))
+        self.assertEqual(self.daemon.stop(), 0)
+        self.assertEqual({call.result().decision for call in slow}, {MATCH})
+
+    def test_real_purposes_and_rehearsals_do_not_mix(self):
+        self.refused(grpc.StatusCode.PERMISSION_DENIED, "PURPOSE_DENIED", "rehearsal", self.verify, purpose="gate", decision=MATCH)
+        self.refused(INVALID, "FIELD_MISSING", "rehearsal", self.verify)
+        for field, script in (("fault", {"fault": "OVERLODED"}), ("reason", {"decision": REFER}), ("decision", {"delay_ms": 1}),
+                              ("reason", {"decision": MATCH, "reason": 1}), ("hint", {"reason": 1, "hint": 99}), ("delay_ms", {"delay_ms": 60001})):
+            self.refused(INVALID, "INVALID_ARGUMENT", "rehearsal." + field, lambda: self.verify(**script))
+        for old, new, message in (("[lane]", '["*"]', "name the classes"), ("walk]", "delete]", "delete cannot be rehearsed"),
+                                  ("rehearsal: true", "languages: [zh]", 'no hints in "zh", but in en, zh-Hant')):
+            self.write("policy.yaml", POLICY + STAGE.replace(old, new))
+            done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), "--check-config")
+            self.assertIn(message, done.stdout + done.stderr)
+        self.write("policy.yaml", self.policy)
+
+
+if __name__ == "__main__":
+    os.chdir(ROOT)
+    unittest.main(verbosity=2)
