@@ -92,7 +92,7 @@ GEN_C    := $(patsubst %.proto,$(GEN)/%.pb-c.c,$(PROTOS) $(GOOGLE))
 GEN_OBJ  := $(patsubst $(GEN)/%.c,$B/obj/gen/%.o,$(GEN_C))
 
 .PHONY: FORCE all help analyse check compile_commands.json setup demo demo-cluster test test-threads test-crash test-cluster test-memory test-reload test-stage test-search unit e2e lint layers format clean install uninstall install-dev deb test-deb test-operate image test-image test-arm64 reproducible check-format \
-        clients accuracy crowds overprints sbom generated api released
+        clients accuracy accuracy-lanes demo-walk crowds overprints sbom generated api released
 .DELETE_ON_ERROR:
 .SECONDARY:
 
@@ -343,11 +343,19 @@ crowds: all ## learn and measure the default pack's crowds on the labelled faces
 overprints: all ## the same for its measure of overprints
 	tests/accuracy/learn $@ $B $(FACES)
 
+accuracy-lanes: all $B/bench/serve $B/bench/siblings ## measure expected travellers, walk-through, cameras and hints on the labelled faces in BIOMATCH_DATA; PARTS="walk hints"
+	TMPDIR=/dev/shm tests/accuracy/facelanes.py $B $(FACES) $(PARTS)
+
 SHOWN := $(addprefix $B/,biomatchd biomatch biomatch-face)
 demo: ## set up, build, start the daemon, enrol, verify, compare, identify
 	./scripts/setup demo
 	$(MAKE) --no-print-directory $(JOBS) $(SHOWN)
 	scripts/demo $B
+
+demo-walk: ## set up, build, and show a walk-through lane with three cameras, in build/demo-walk.png
+	./scripts/setup walk
+	$(MAKE) --no-print-directory $(JOBS) $(SHOWN)
+	scripts/demo-walk $B build/demo-walk.png
 
 demo-cluster: ## set up, build, and show three machines with one register, one of which is cut off (root or sudo)
 	./scripts/setup cluster

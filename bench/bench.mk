@@ -1,6 +1,6 @@
 # Programs for measurements, not installed: bench/x.c with further files OBJ_x, the modules USES_x and the libraries LIBS_bench_x.
 REMOTE  := serve soak fleet honest strict
-BENCHES := embed face camera worker identify writer cluster audit $(REMOTE)
+BENCHES := embed face camera worker identify writer cluster audit siblings $(REMOTE)
 
 USES_embed    := face
 USES_face     := face
@@ -10,6 +10,7 @@ USES_identify := score
 USES_writer   := writer
 USES_cluster  := writer
 USES_audit    := writer
+USES_siblings := service
 OBJ_identify  := set.c faiss.cpp
 OBJ_serve     := fill.c
 OBJ_soak      := process.c

@@ -336,7 +336,7 @@ purposes:
   - name: trial
     legal_basis: consent of those who try it out
     classes: [trial]
-    operations: [compare, verify, identify, enrol, read, delete, analyse, extract, verify_document]
+    operations: [compare, verify, identify, enrol, read, delete, analyse, extract, verify_document, expect, walk]
     galleries: [trial]
     target_fmr: 0.0001
     target_fpir: 0.05

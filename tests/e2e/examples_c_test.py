@@ -28,7 +28,8 @@ class C(Built, Served):
         made("cc", "-std=gnu11", "-Wall", "-Wextra", "-Werror", source, *options, *flags)
 
     def test_warnings(self):
-        self.build(ROOT + "/docs/examples/c/traveller.c", "-fsyntax-only")
+        for name in ("traveller", "lane"):
+            self.build(ROOT + "/docs/examples/c/%s.c" % name, "-fsyntax-only")
 
     def test_objects_of_another_version(self):
         """What was compiled with other headers would misread answers: it does not link."""

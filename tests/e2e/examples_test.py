@@ -7,10 +7,24 @@ import shutil
 import sys
 import unittest
 
-from examples import EXAMPLES, MODULES, PROTO, Language, packages, python_program
+from examples import ADA, EXAMPLES, MODULES, PROTO, Language, packages, python_program
 from harness import ROOT, run
 from messages import common
-from served import Served, read
+from served import POLICY, Served, picture, read
+
+WALK = """import biomatch from 'biomatch';
+const port = %d, pki = '%s', { image } = biomatch.picture('%s');
+const client = new biomatch.Client(`localhost:${port}`, { ca: `${pki}/ca.pem`, cert: `${pki}/lane.pem`, key: `${pki}/lane.key` });
+for await (const news of client.Walk([{ purpose: 'gate', gallery: 'people', camera: 'front', image }])) {
+  console.log(news.passage ? `${news.passage.decision} ${news.passage.known.subject_id}` : 'frame');
+}
+try {
+  for await (const news of client.Walk([{ purpose: 'none', gallery: 'people', camera: 'front', image }])) void news;
+} catch (error) {
+  console.log(error.reason);
+}
+client.close();
+"""
 
 
 class Python(Language, Served):
@@ -29,10 +43,17 @@ class Python(Language, Served):
 
 @unittest.skipUnless(os.path.isdir(MODULES), "build/node is missing")
 class JavaScript(Language, Served):
+    policy = POLICY.replace("analyse, extract]", "analyse, extract, walk]")
+
     @classmethod
     def make(cls, folder):
         packages(folder)
         return ["node", shutil.copy(os.path.join(EXAMPLES, "javascript/traveller.mjs"), folder)]
+
+    def test_walk(self):
+        self.lane.enrol("ada", picture(self.ada[0]))
+        done = run("node", "--input-type=module", "-e", WALK % (self.daemon.port, self.path("pki"), ADA[1]), cwd=self.folder)
+        self.assertEqual(done.stdout.split(), ["frame", "DECISION_MATCH", "ada", "PURPOSE_UNKNOWN"], done.stderr)
 
 
 class Guide(unittest.TestCase):

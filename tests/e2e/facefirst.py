@@ -1,14 +1,17 @@
-"""What the tests of face-first lanes share: scenes of several faces, a Walk stream, and templates of a chosen likeness."""
+"""What the tests of face-first lanes share: scenes of several faces, a Walk stream, and a narrow match."""
 import io
+import json
 import queue
 
 from PIL import Image
 
 from harness import BUILD, WAIT, run
 from messages import admin, audit, common, lanes
-from served import ADMIN, Served
+from served import ADMIN, Served, picture
 
 LANES = "/biomatch.v1.LaneService/"
+LOOSE = "  - {name: %s, legal_basis: test, classes: [lane], operations: [verify], galleries: [people], priority: lane, target_fmr: 0.1, %s}\n"
+MONTHLY = "  - {name: monthly, legal_basis: test, classes: [admin], operations: [report], priority: bulk}\n"
 MATCH, NO_MATCH, REFER = common.DECISION_MATCH, common.DECISION_NO_MATCH, common.DECISION_REFER
 
 
@@ -93,6 +96,23 @@ class Lanes(Served):
                    "--cert=" + self.path("pki/%s.pem" % name), "--key=" + self.path("pki/%s.key" % name), cwd=self.dir)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout + done.stderr
+
+    def narrow(self, purpose):
+        """Enrols the strangers as s0, s1, ..., and gives a claim with `renew` under a purpose so loose that some of them match."""
+        for i, data in enumerate(self.strangers):
+            self.lane.enrol("s%d" % i, picture(data))
+        probes = [common.Probe(template=self.lane.extract(data)) for data in self.strangers]
+        return next(("s%d" % claimed, probe, "s%d" % real) for real, probe in enumerate(probes) for claimed in range(len(probes))
+                    if self.lane.verify("s%d" % claimed, probe, purpose=purpose).renew)
+
+    def held_of(self, subject):
+        """The subject's own export."""
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/second"), "biomatch://example/test/admin/2")
+        run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path("own.key"))
+        run("openssl", "pkey", "-in", self.path("own.key"), "-pubout", "-out", self.path("own.pem"))
+        self.biomatch("subject", "approve-export", "people", subject, "own.pem", "--purpose=office")
+        self.biomatch("subject", "export", "people", subject, "own.pem", "export", "--purpose=office", name="second")
+        return json.loads(run(BUILD + "/biomatch", "subject", "read-export", self.path("export"), self.path("own.key")).stdout)
 
     def entries(self, operation):
         """Those of the audit log whose operation ends so."""

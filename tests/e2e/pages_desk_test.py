@@ -26,6 +26,11 @@ class Desk(unittest.TestCase):
         service.enrol("K1234567")
         self.assertEqual(service.follow("docs/operate.md#cases"), "")
 
+    def test_lanes(self) -> None:
+        service = self.service()
+        service.enrol("K1234567")
+        self.assertEqual(service.follow("docs/lanes.md"), "")
+
     def test_documents(self) -> None:
         service = self.service(more="documents: {csca: csca}\n", prepare=self.issue)
         self.assertEqual(service.follow("docs/pictures.md#passports"), "")

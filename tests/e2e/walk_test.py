@@ -124,7 +124,7 @@ class WalkTest(Lanes):
         request.until.FromSeconds(int(time.time()) + 3600)
         self.lane.call(LANES + "Expect", request, lanes.ExpectResponse)
         walk = self.walk(expected_list="coach")
-        ada, bea = self.by_x(walk.show(scene((self.ada[1], 100, 100), (self.bea, 600, 100))))
+        ada, bea = self.by_x(walk.show(scene((self.ada[0], 100, 100), (self.bea, 600, 100))))
         walk.show(scene((self.stranger, 350, 100)), expected_list="gone")
         walk.end()
         self.assertEqual((outcome(walk.answer(ada)), outcome(walk.answer(bea))), ((NO_MATCH, 0, ""), (MATCH, 0, "bea")))

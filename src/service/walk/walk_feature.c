@@ -351,7 +351,7 @@ static struct lane *lane_hold(struct service_call *stream)
 	return lane;
 }
 
-static void walk_take(struct service_call *stream, uint8_t *data, size_t len)
+static void lane_take(struct service_call *stream, uint8_t *data, size_t len)
 {
 	struct lane *lane = lane_hold(stream);
 	int error;
@@ -371,7 +371,7 @@ static void walk_take(struct service_call *stream, uint8_t *data, size_t len)
 	subcalls_release(stream);
 }
 
-static void walk_end(struct service_call *stream, int error)
+static void lane_end(struct service_call *stream, int error)
 {
 	struct lane *lane = lane_hold(stream);
 
@@ -382,7 +382,7 @@ static void walk_end(struct service_call *stream, int error)
 	subcalls_release(stream);
 }
 
-static const struct rpc_stream walk_stream = {.take = walk_take, .end = walk_end};
+static const struct rpc_stream walk_stream = {.take = lane_take, .end = lane_end};
 
 static const struct rpc walk_rpc = {
 	.path = "/biomatch.v1.LaneService/Walk",

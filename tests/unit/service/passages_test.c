@@ -1,0 +1,132 @@
+/* Passages with drawn faces and a clock of the test's own. */
+#include "service/walk/passages.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+
+#define SECOND  CLOCK_NS_PER_SEC
+#define COVERED (-1)
+
+static const struct pack pack = {.dim = PACK_MAX_DIM};
+static const struct passage_terms terms = {
+	.gallery = "people", .pack = &pack, .searches = 3, .within_ns = 3 * SECOND, .link = 0.5f};
+
+struct lane {
+	struct passages passages;
+	uint64_t frames;
+	int64_t now_ns;
+};
+
+static int setup(void **state)
+{
+	*state = calloc(1, sizeof(struct lane));
+	return !*state;
+}
+
+static int teardown(void **state)
+{
+	struct lane *lane = *state;
+
+	for (struct passage *passage = lane->passages.first; passage; passage = passage->next)
+		passage->state = PASSAGE_ANSWERED;
+	passages_tidy(&lane->passages, lane->now_ns, true);
+	assert_int_equal(lane->passages.n, 0);
+	free(lane);
+	return 0;
+}
+
+/* A frame with one person, who is an axis, at a place. NULL where there is no room. */
+static struct passage *see(struct lane *lane, int person, float x)
+{
+	static const uint8_t hash[AUDIT_HASH_LEN];
+	struct sighting face = {
+		.at = {.frame = ++lane->frames,
+		       .captured_ms = lane->now_ns / CLOCK_NS_PER_MS,
+		       .face = {.x = x, .width = 100, .height = 100}},
+		.has_template = person != COVERED,
+		.finding = person == COVERED ? BM_EUNRECOGNISABLE : 0,
+	};
+	const struct sightings frame = {&terms, hash, lane->now_ns, &face, 1};
+
+	if (person != COVERED)
+		face.likeness.embedding[person] = 1;
+	return passages_see(&lane->passages, &frame) ? NULL : face.passage;
+}
+
+static void a_covered_face_carries_a_passage_for_a_second(void **state)
+{
+	struct lane *lane = *state;
+	struct passage *known = see(lane, 1, 0);
+
+	for (int i = 1; i <= 2; i++) {
+		lane->now_ns += SECOND / 2;
+		assert_ptr_equal(see(lane, COVERED, 40 * (float)i), known);
+	}
+	lane->now_ns += SECOND / 2;
+	assert_ptr_not_equal(see(lane, COVERED, 80), known);
+	assert_int_equal(known->evidence.faces, 1);
+}
+
+static void searches_wait_for_more_faces(void **state)
+{
+	struct lane *lane = *state;
+	struct passage *passage;
+	bool is_last;
+
+	for (int faces = 1; faces <= 9; faces++) {
+		const bool is_due = passage_is_due(passage = see(lane, 1, 0), 0, false, &is_last);
+
+		assert_int_equal(is_due, faces == 1 || faces == 3 || faces == 9);
+		assert_int_equal(is_due && is_last, faces == 9);
+		passage->searches += is_due;
+	}
+	passage = see(lane, COVERED, 500);
+	assert_false(passage_is_due(passage, terms.within_ns - 1, false, &is_last));
+	assert_true(passage_is_due(passage, terms.within_ns, false, &is_last) && is_last);
+}
+
+static void a_name_returns_only_with_its_face(void **state)
+{
+	struct lane *lane = *state;
+	struct passage *first = see(lane, 1, 0);
+
+	assert_int_equal(passages_name(&lane->passages, first, "ada", 0), 0);
+	first->state = PASSAGE_ANSWERED;
+	lane->now_ns = 30 * SECOND;
+	passages_tidy(&lane->passages, lane->now_ns, false);
+	assert_int_equal(passages_name(&lane->passages, see(lane, 2, 0), "ada", lane->now_ns),
+			 BM_EOTHERFITS);
+	assert_int_equal(passages_name(&lane->passages, see(lane, 1, 0), "ada", lane->now_ns), 0);
+}
+
+static void a_lane_is_bounded(void **state)
+{
+	struct lane *lane = *state;
+
+	for (int person = 0; person < WALK_MAX_PASSAGES; person++)
+		assert_non_null(see(lane, person, 0));
+	assert_null(see(lane, WALK_MAX_PASSAGES, 0));
+	assert_non_null(see(lane, 0, 0));
+	/* Beside 4 MiB of frames, that leaves a lane below 8 MB. */
+	assert_in_range(WALK_MAX_PASSAGES * sizeof(struct passage), 1, 3000000);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(a_covered_face_carries_a_passage_for_a_second,
+						setup, teardown),
+		cmocka_unit_test_setup_teardown(searches_wait_for_more_faces, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_name_returns_only_with_its_face, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_lane_is_bounded, setup, teardown),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
