@@ -556,7 +556,7 @@ tests:
     interval: 1m
     input_series:
       - series: 'biomatch_camera_differs{instance="a:8444",job="biomatchd",camera="hall/lane/7",measure="light"}'
-        values: '_x4 1x5 stale'
+        values: '0x3 1x5 0x9'
     alert_rule_test:
       - {eval_time: 2m, alertname: BiomatchCameraDiffers, exp_alerts: []}
       - eval_time: 6m

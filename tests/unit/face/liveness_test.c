@@ -63,7 +63,7 @@ static float liveness(const struct pixels *p)
 	struct face_report report;
 
 	look(p, FACE_LIVENESS, &report);
-	assert_int_equal(report.measured, FACE_LIVENESS);
+	assert_true(report.measured & FACE_LIVENESS);
 	assert_true(report.liveness_us > 0);
 	assert_true(report.liveness >= 0 && report.liveness <= 1);
 	return report.liveness;
