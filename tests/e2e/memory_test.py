@@ -14,13 +14,15 @@ import random
 import re
 import signal
 import struct
+import time
 import unittest
 
 import grpc
 
 from country import Country
+from facefirst import LANES, LOOSE, Walk
 from harness import BUILD, ROOT, run, wait_for
-from messages import admin, analysis, common, enrolment, health, matching
+from messages import admin, analysis, cases, common, enrolment, health, lanes, matching
 from served import ADMIN, ANALYSIS, ENROLMENT, MATCHING, POLICY, Client, Served, dg2, picture, read, told
 
 SHARE = int(os.environ.get("MEMORY_SHARE", "60"))
@@ -330,6 +332,50 @@ class CallsTest(MemoryTest):
             self.go_through(rounds, OUTAGE, after)
         self.end()
         print("%d calls in %d rounds, %d refused, %d restarts" % (self.made, rounds, self.refused_calls, self.restarts))
+
+
+class LaneCallsTest(CallsTest):
+    """The same for the calls of docs/lanes.md."""
+
+    policy = POLICY + """  - {name: lanes, legal_basis: test, classes: [lane], operations: [expect, walk, cases, list], galleries: [people], priority: lane,
+     target_fpir: 0.1, gallery_size: 100, max_candidates: 2, decide_within: 10m, compare_cameras: true}
+""" + LOOSE % ("stage", "rehearsal: true")
+    until = int(time.time()) + 86400
+
+    def expect(self, client, n):
+        self.assertEqual(client.call(LANES + "Expect", lanes.ExpectRequest(
+            purpose="lanes", request_id="e%d" % n, name="coach", subject_ids=["ada", "s%d" % n], replace=True,
+            until={"seconds": self.until}), lanes.ExpectResponse).list.subjects, 2)
+
+    def lists(self, client, _):
+        self.assertEqual([one.subjects for one in client.call(LANES + "ListExpected", lanes.ListExpectedRequest(purpose="lanes"),
+                                                              lanes.ListExpectedResponse).lists], [2])
+
+    def look_alikes(self, client, n):
+        client.call("/biomatch.v1.CaseService/SetLookAlikes", cases.SetLookAlikesRequest(
+            purpose="lanes", request_id="l%d" % n, gallery="people", subject_id="ada", other_id="twin", officer="Chan"), cases.SetLookAlikesResponse)
+
+    def walk(self, client, _):
+        walk = Walk(client, purpose="lanes", gallery="people", expected_list="coach")
+        walk.send(self.ada[0])
+        walk.requests.put(None)
+        news = list(walk.news)
+        faults = {one.frame.error.code or one.passage.error.code for one in news} - {0}
+        self.assertLessEqual(faults, {status.value[0] for status in HONEST})
+        if faults:
+            raise Refused()
+        self.assertEqual([one.passage.known.subject_id for one in news if one.HasField("passage")], ["ada"])
+
+    def rehearse(self, client, _):
+        self.assertTrue(client.call(MATCHING + "Verify", matching.VerifyRequest(
+            purpose="stage", gallery="people", subject_id="ada", probe=self.template, rehearsal={"reason": common.REASON_NO_FACE, "delay_ms": 1}),
+            matching.VerifyResponse).hint.texts)
+
+    def steps(self):
+        for ask in (self.expect, self.lists, self.walk, self.look_alikes, self.verify(self.template), self.rehearse):
+            yield "lane", ask
+        yield "admin", self.approve
+        yield "second", self.export
 
 
 class PagesTest(MemoryTest):

@@ -225,6 +225,7 @@ static bool console_guest_answer(struct guest *guest, int status, const struct r
 /* The first byte of a TLS client. */
 #define TLS_HANDSHAKE 0x16
 
+/* It bounds the input itself: a watermark of libevent crashes when memory is out. */
 static void console_readable(struct bufferevent *events, void *ctx)
 {
 	struct evbuffer *in = bufferevent_get_input(events);
@@ -232,6 +233,7 @@ static void console_readable(struct bufferevent *events, void *ctx)
 	struct guest *guest = ctx;
 	struct evbuffer_ptr end;
 	size_t len = evbuffer_get_length(in);
+	uint8_t head[MAX_HEAD];
 	bool is_tls;
 	int status;
 
@@ -241,15 +243,13 @@ static void console_readable(struct bufferevent *events, void *ctx)
 	}
 	end = evbuffer_search(in, "\r\n\r\n", 4, NULL);
 	/* A client that takes this for the port of the service hears at once that it is not. */
-	is_tls = len && *evbuffer_pullup(in, 1) == TLS_HANDSHAKE;
+	is_tls = evbuffer_copyout(in, head, sizeof(head)) > 0 && head[0] == TLS_HANDSHAKE;
 	if (end.pos < 0 && len < MAX_HEAD && !is_tls)
 		return;
 	status = is_tls ? 400
 		 : end.pos < 0 || end.pos > MAX_HEAD
 			 ? 431
-			 : request_parse(
-				   (struct bytes){evbuffer_pullup(in, end.pos), (size_t)end.pos},
-				   &request);
+			 : request_parse((struct bytes){head, (size_t)end.pos}, &request);
 	if (console_guest_answer(guest, status, &request))
 		evbuffer_drain(in, len);
 }
@@ -311,7 +311,6 @@ static void console_guest_open(struct console *console, int fd)
 	*at = guest;
 	console->n_guests++;
 	bufferevent_setcb(guest->events, console_readable, console_written, console_ended, guest);
-	bufferevent_setwatermark(guest->events, EV_READ, 0, MAX_HEAD);
 	if (bufferevent_enable(guest->events, EV_READ | EV_WRITE))
 		console_guest_close(guest);
 }
