@@ -271,7 +271,7 @@ purposes:
   # A carrier's system says who is on a flight or a coach.
   - name: manifests
     legal_basis: Immigration Ordinance, advance passenger information
-    classes: [carrier, admin]
+    classes: [carrier]
     operations: [expect]
     galleries: [residents]
     list_retention: 2d

@@ -19,7 +19,7 @@ import page_test
 import top_test
 from examples import ADA, python_program
 from harness import BUILD, ROOT, WAIT, Daemon, own_port, run, wait_for
-from messages import admin, audit, cases, common, enrolment, health, matching, policy
+from messages import admin, audit, cases, common, enrolment, health, lanes, matching, policy
 from messages import node as node_messages
 from postgres import Postgres, needed
 from served import ADMIN, ENROLMENT, MATCHING, POLICY, Client, Served, picture, png, read, refused, told
@@ -54,7 +54,7 @@ OFFICERS = POLICY[POLICY.index("  - name: gate"):POLICY.index("  - name: office"
     galleries: [people]
     priority: bulk
 """
-SERVICE, CASES = "/biomatch.v1.PolicyService/", "/biomatch.v1.CaseService/"
+SERVICE, CASES, LANES = "/biomatch.v1.PolicyService/", "/biomatch.v1.CaseService/", "/biomatch.v1.LaneService/"
 NODES = """  - name: nodes
     legal_basis: test
     classes: [node]
@@ -135,7 +135,7 @@ class Node:
 
 
 class ClusterTest(Served):
-    policy = POLICY + STRICT + KEEPER + NODES
+    policy = POLICY.replace("analyse, extract]", "analyse, extract, expect]") + STRICT + KEEPER + NODES
     more = ""  # of the configuration
 
     def configuration(self, more=""):
@@ -211,6 +211,20 @@ class ClusterTest(Served):
     def holds(self, node, subject):
         reply = node.lane.verify(subject, self.template(subject))
         return reply.reason != common.REASON_NO_REFERENCE
+
+    def test_a_list_of_expected_travellers_is_on_every_node(self):
+        one, other = self.bring_up(2)
+        self.repeat(one.lane.enrol, "ada", self.ada_templates[0])
+        self.repeat(one.lane.call, LANES + "Expect", lanes.ExpectRequest(
+            purpose="gate", request_id="e", gallery="people", name="ship", subject_ids=["ada"] + ["s%d" % i for i in range(4999)],
+            until={"seconds": int(time.time()) + 3600}), lanes.ExpectResponse)
+        self.in_step()
+        found = other.lane.identify(self.ada_templates[1], filter=matching.IdentifyFilter(expected_list="ship"))
+        self.assertEqual([candidate.subject_id for candidate in found.candidates], ["ada"])
+        self.repeat(self.delete, other, "ada", "d")
+        self.repeat(one.lane.call, LANES + "Expect", lanes.ExpectRequest(
+            purpose="gate", request_id="none", gallery="people", name="ship", replace=True), lanes.ExpectResponse)
+        self.assert_same_stores()
 
     def test_every_node_takes_every_call(self):
         a, b, c = self.bring_up(3)
@@ -304,7 +318,7 @@ class ClusterTest(Served):
         self.in_step()
         filters = [{}, {"max_candidates": 1}, {"filter": matching.IdentifyFilter(subject_ids=["s1", "s2", "s3", "s17"])}]
         wanted = [(probe, more, self.found(alone, probe, **more)) for probe in self.others for more in filters]
-        self.assertEqual({found[0] for _, _, found in wanted}, {34})
+        self.assertEqual({found[0] for _, _, found in wanted}, {34, 4})
         self.assertTrue(any(len(found[1]) == 5 for _, _, found in wanted))
 
         def assert_found(node):

@@ -21,9 +21,10 @@
 #include "biomatch/client.h"
 #include "biomatch/v1/lane_service.pb-c.h"
 
-#define FRAME_MAX (2u << 20)
-#define REPLY_MAX (1u << 20)
-#define IDLE_MS   60000
+#define FRAME_MAX  (2u << 20)
+#define REPLY_MAX  (1u << 20)
+#define CONNECT_MS 15000
+#define IDLE_MS    60000
 
 enum exit_status { ALL_ANSWERED = 0, BROKEN = 4, USAGE = 64 };
 
@@ -118,7 +119,8 @@ static int walk(struct biomatch_client *client, struct lane *lane)
 int main(int argc, char **argv)
 {
 	char message[BIOMATCH_MESSAGE_MAX], certificate[4096], key[4096];
-	struct biomatch_options options = {.certificate = certificate, .private_key = key};
+	struct biomatch_options options = {
+		.certificate = certificate, .private_key = key, .connect_ms = CONNECT_MS};
 	struct lane lane = {.request = BIOMATCH__V1__WALK_REQUEST__INIT,
 			    .image = BIOMATCH__V1__IMAGE__INIT};
 	struct biomatch_client *client;
