@@ -31,6 +31,8 @@ def table_row(key: str, option: Row, operations: Row) -> str:
                 "used_by": mask(option.get("for", "all"), operations), "required_by": mask(option.get("required", []), operations)}
     if kind in ("names", "types", "languages"):
         row["count_at"] = f"AT(n_{field})"
+    if option.get("quiet"):
+        row["is_quiet"] = "true"
     if kind == "operations":
         row["allowed"] = c_text(series(operations, "and"))
     if "choices" in option:
@@ -79,7 +81,7 @@ def comments(options: Row, operations: Row) -> Iterator[str]:
 def generate(files: Files) -> None:
     operations, options = load(OPERATIONS), load(PURPOSE)
     check(OPERATIONS, operations, "text", "traits")
-    check(PURPOSE, options, "kind text", "words field range choices default unset constants for required")
+    check(PURPOSE, options, "kind text", "words quiet field range choices default unset constants for required")
     for key, option in options.items():
         if key != "name" and "words" not in option:
             raise SourceError(f"{PURPOSE}: {key} needs words, or an approver would not see that it changes")

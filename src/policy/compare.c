@@ -117,10 +117,16 @@ static void compare_groups(const struct policy *policy, const struct policy *oth
 	}
 }
 
+static bool compare_is_default(const struct policy_option *o, const struct policy_purpose *purpose)
+{
+	return !memcmp((const char *)purpose + o->at, (const char *)&policy_purpose_default + o->at,
+		       o->size);
+}
+
 void policy_describe(const struct policy_purpose *purpose, FILE *out)
 {
 	for (const struct policy_option *o = policy_options; o->key; o++) {
-		if (!o->words)
+		if (!o->words || (o->is_quiet && compare_is_default(o, purpose)))
 			continue;
 		fprintf(out, "%s ", o->words);
 		compare_put(o, purpose, out);

@@ -18,6 +18,7 @@ struct policy_loader {
 struct policy_option {
 	const char *key;
 	const char *words; /* NULL: it is not described */
+	bool is_quiet;     /* not described at its default */
 	const struct policy_kind *kind;
 	size_t at, size;    /* of its field in struct policy_purpose */
 	size_t count_at;    /* of a list's length */

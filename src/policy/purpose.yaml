@@ -2,6 +2,7 @@
 # config/policy.yaml, from this file.
 #
 #   words      its name where a purpose is described or compared
+#   quiet      true: a description leaves it out at its default, so that those of earlier policies stay as they were
 #   kind       how it is read and written: a policy_kind_* of option.h
 #   field      in struct policy_purpose (policy.h); the option's name by default
 #   range      [least, most] of a count, rate, number or time
@@ -233,6 +234,7 @@ count_groups:
     of each month. Nothing of it is stored with a person. See docs/accuracy.md#report.
 expected_only:
   words: only expected travellers
+  quiet: true
   kind: flag
   for: [identify, walk]
   text: >-
@@ -240,6 +242,7 @@ expected_only:
     is then the size of such a list. See docs/lanes.md#expected-travellers.
 list_retention:
   words: lists kept at most
+  quiet: true
   kind: time
   range: [1s, 366d]
   default: 7d
@@ -248,6 +251,7 @@ list_retention:
   text: How far ahead the end of a list may be.
 decide_within:
   words: passages decided within
+  quiet: true
   kind: time
   range: [1s, 10m]
   default: 3s
@@ -258,6 +262,7 @@ decide_within:
     docs/lanes.md#walk-through.
 look_alikes:
   words: look-alikes
+  quiet: true
   kind: choice
   choices: [remembered, forgotten]
   field: forgets_lookalikes
@@ -267,6 +272,7 @@ look_alikes:
     docs/lanes.md#look-alikes.
 better_fit:
   words: searches after a narrow match
+  quiet: true
   kind: flag
   for: verify
   text: >-
@@ -274,6 +280,7 @@ better_fit:
     (OTHER_FITS_BETTER). Needs target_fpir, and cases that open for refer. See docs/lanes.md#a-better-fit.
 renewals:
   words: lists references to renew
+  quiet: true
   kind: flag
   for: verify
   text: >-
@@ -281,6 +288,7 @@ renewals:
     docs/lanes.md#worn-references.
 compare_cameras:
   words: compares cameras
+  quiet: true
   kind: flag
   for: [compares, identify, enrol, walk]
   text: >-
@@ -288,6 +296,7 @@ compare_cameras:
     docs/lanes.md#cameras.
 languages:
   words: languages of hints
+  quiet: true
   kind: languages
   unset: en, zh-Hant, zh-Hans
   for: captures
@@ -296,6 +305,7 @@ languages:
     See docs/lanes.md#hints.
 rehearsal:
   words: rehearsal
+  quiet: true
   kind: flag
   for: [compares, identify, enrol, analyse, walk]
   text: >-
