@@ -211,6 +211,8 @@ void print_times(const Biomatch__V1__StageTimes *times, int64_t elapsed_us);
 void receipt_format(const Biomatch__V1__Receipt *receipt, char out[RECEIPT_LEN + 1]);
 void print_receipt(const Biomatch__V1__Receipt *receipt);
 void print_candidates(Biomatch__V1__Candidate *const *candidates, size_t n);
+/* What a stable reason means; "" for one that this program does not know. */
+const char *reason_text(const char *reason);
 /* The reason of a referral and what to do. */
 void print_reason(const char *name, Biomatch__V1__Reason reason);
 /* In its first language; nothing for NULL. */

@@ -362,19 +362,10 @@ void folder_tally_add(struct folder_tally *tally, const char *outcome, const cha
 	tally->rows[i].n++;
 }
 
-const char *folder_reason_text(const char *reason)
-{
-	for (int code = -1; code > BM_EINTERNAL; code--) {
-		if (!strcmp(bm_error_reason(code), reason))
-			return bm_error_text(code);
-	}
-	return "";
-}
-
 void folder_tally_print(const struct folder_tally *tally, const char *outcome)
 {
 	for (size_t i = 0; i < tally->n; i++) {
-		const char *reason = tally->rows[i].reason, *text = folder_reason_text(reason);
+		const char *reason = tally->rows[i].reason, *text = reason_text(reason);
 
 		if (!strcmp(tally->rows[i].outcome, outcome) && *reason)
 			print_fact("", "%zu %s%s%s", tally->rows[i].n, reason, *text ? ": " : "",

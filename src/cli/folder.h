@@ -87,9 +87,6 @@ struct folder_answer folder_ask(struct folder_worker *worker, const struct metho
 /* True where the run was ended: every other file would meet the same. */
 bool folder_hopeless(struct folder_worker *worker, const struct folder_answer *answer);
 
-/* The text of a reason, which says what to do; "" for one that is not in our table. */
-const char *folder_reason_text(const char *reason);
-
 /* How many files had one outcome for one reason. */
 #define FOLDER_TALLY_MAX 64
 struct folder_tally {

@@ -181,32 +181,22 @@ static const char *print_band_text(Biomatch__V1__ScoreBand band)
 	return enum_text(&biomatch__v1__score_band__descriptor, (int)band, "SCORE_BAND_");
 }
 
+const char *reason_text(const char *reason)
+{
+	for (int code = -1; code > BM_EINTERNAL; code--) {
+		if (!strcmp(bm_error_reason(code), reason))
+			return bm_error_text(code);
+	}
+	return "";
+}
+
 void print_reason(const char *name, Biomatch__V1__Reason reason)
 {
-	static const int codes[] = {
-		[BIOMATCH__V1__REASON__REASON_NO_FACE] = BM_ENOFACE,
-		[BIOMATCH__V1__REASON__REASON_SEVERAL_FACES] = BM_EMANYFACES,
-		[BIOMATCH__V1__REASON__REASON_FACE_TOO_SMALL] = BM_EFACESMALL,
-		[BIOMATCH__V1__REASON__REASON_NO_REFERENCE] = BM_ENOREFERENCE,
-		[BIOMATCH__V1__REASON__REASON_REFERENCE_EXPIRED] = BM_EEXPIRED,
-		[BIOMATCH__V1__REASON__REASON_FACE_INCOMPLETE] = BM_EFACECUT,
-		[BIOMATCH__V1__REASON__REASON_PRESENTATION_ATTACK] = BM_EATTACK,
-		[BIOMATCH__V1__REASON__REASON_FRAMES_DIFFER] = BM_EFRAMES,
-		[BIOMATCH__V1__REASON__REASON_ATTEMPTS_EXCEEDED] = BM_EATTEMPTS,
-		[BIOMATCH__V1__REASON__REASON_LOW_QUALITY] = BM_ELOWQUALITY,
-		[BIOMATCH__V1__REASON__REASON_FACE_NOT_RECOGNISABLE] = BM_EUNRECOGNISABLE,
-		[BIOMATCH__V1__REASON__REASON_NOT_A_PORTRAIT] = BM_ENOPORTRAIT,
-		[BIOMATCH__V1__REASON__REASON_UNCERTAIN] = BM_EUNCERTAIN,
-		[BIOMATCH__V1__REASON__REASON_OTHER_FITS_BETTER] = BM_EOTHERFITS,
-	};
-	const char *text = enum_text(&biomatch__v1__reason__descriptor, (int)reason, "REASON_");
+	const char *word = enum_text(&biomatch__v1__reason__descriptor, (int)reason, "REASON_");
+	const char *text = reason_text(word);
 
-	if (reason == BIOMATCH__V1__REASON__REASON_UNSPECIFIED)
-		return;
-	if ((size_t)reason < sizeof(codes) / sizeof(codes[0]))
-		print_fact(name, "%s: %s", text, bm_error_text(codes[reason]));
-	else
-		print_fact(name, "%s", text);
+	if (reason != BIOMATCH__V1__REASON__REASON_UNSPECIFIED)
+		print_fact(name, "%s%s%s", word, *text ? ": " : "", text);
 }
 
 void print_hint(const Biomatch__V1__Hint *hint)

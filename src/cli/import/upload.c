@@ -4,7 +4,7 @@ static void upload_read_response(struct item *item, const Biomatch__V1__EnrolRes
 {
 	const char *reason =
 		enum_text(&biomatch__v1__reason__descriptor, (int)r->reason, "REASON_");
-	const char *text = folder_reason_text(reason);
+	const char *text = reason_text(reason);
 
 	item->superseded = r->superseded;
 	if (r->outcome == BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED)
