@@ -12,11 +12,14 @@ from served import ENROLMENT, POLICY, picture
 
 CASES = "/biomatch.v1.CaseService/"
 DESK = "  - {name: %s, legal_basis: test, classes: [admin], operations: [cases], galleries: [people], priority: bulk, look_alikes: %s}\n"
+SWEEP = """  - {name: sweep, legal_basis: test, classes: [admin], operations: [duplicates], galleries: [people], priority: bulk,
+     target_fpir: 0.1, gallery_size: 100, max_candidates: 5}
+"""
 
 
 class LookAlikesTest(Lanes):
     policy = (POLICY.replace("    raw_scores", "    cases: {open: [refer, duplicate], keep: 1h}\n    raw_scores")
-              + DESK % ("desk", "remembered") + DESK % ("forgetful", "forgotten") + LOOSE % ("loose", "raw_scores: true")
+              + SWEEP + DESK % ("desk", "remembered") + DESK % ("forgetful", "forgotten") + LOOSE % ("loose", "raw_scores: true")
               + LOOSE % ("fit", "better_fit: true, target_fpir: 0.1, gallery_size: 100, max_candidates: 1, cases: {open: [refer], keep: 1h}"))
 
     def tell_apart(self, *more, one="ada", other="twin", purpose="desk", status=0):
@@ -64,6 +67,15 @@ class LookAlikesTest(Lanes):
         self.tell_apart("--withdraw", one="twin", other="ada")
         self.assertEqual(self.claims_ada(self.ada[1]), (MATCH, 0))
         self.assertEqual([entry.outcome for entry in self.entries("/SetLookAlikes")], ["DIFFERENT", "DONE"])
+
+    def test_they_are_no_duplicates_of_the_gallery(self):
+        def pairs():
+            return [line for line in self.biomatch("duplicates", "people", "--purpose=sweep").splitlines() if "twin" in line]
+        self.lane.enrol("ada", picture(self.ada[0]))
+        self.lane.enrol("twin", picture(self.ada[1]))
+        self.assertEqual(len(pairs()), 1)
+        self.tell_apart()
+        self.assertEqual(pairs(), [])
 
     def test_it_is_erased_with_either(self):
         self.lane.enrol("ada", picture(self.ada[0]))
