@@ -1,5 +1,6 @@
 """What the end-to-end tests share: a place with certificates and keys, and a real daemon in it."""
 import contextlib
+import glob
 import http.client
 import os
 import re
@@ -40,6 +41,12 @@ def wait_for(condition, what):
             return found
         time.sleep(0.02)
     raise AssertionError("waited in vain for " + what)
+
+
+def moved_clock(by):
+    """The variables of a program whose clock is wrong."""
+    return {"LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0], "FAKETIME": by,
+            "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0", "ASAN_OPTIONS": "verify_asan_link_order=0"}
 
 
 def fetch(host, port, path):

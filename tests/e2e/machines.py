@@ -106,12 +106,6 @@ def slow_disk(ms):
     return {"LD_PRELOAD": BUILD + "/tests/e2e/slow.so", "SLOW_MS": str(ms), "ASAN_OPTIONS": "verify_asan_link_order=0"}
 
 
-def moved_clock(by):
-    """The variables of a program whose clock is wrong."""
-    return {"LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0], "FAKETIME": by,
-            "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0", "ASAN_OPTIONS": "verify_asan_link_order=0"}
-
-
 class Machine:
     """One of the cluster's machines. Its directory has what an installed one keeps in /etc and /var."""
 

@@ -18,7 +18,7 @@ os.environ.setdefault("GRPC_VERBOSITY", "NONE")  # connections fail all the time
 import grpc  # noqa: E402
 
 import machines
-from harness import BUILD, ROOT, WAIT, run, wait_for
+from harness import BUILD, ROOT, WAIT, moved_clock, run, wait_for
 from history import History, check
 from messages import admin, common, enrolment, matching
 from served import ADMIN, ENROLMENT, MATCHING, PEOPLE, POLICY, Client, read, told
@@ -282,7 +282,7 @@ class Faults:
 
     def fault_clock(self):
         machine = self.any()
-        machine.restart_daemon(machines.moved_clock(self.random.choice(("+10m", "-10m"))))
+        machine.restart_daemon(moved_clock(self.random.choice(("+10m", "-10m"))))
         yield machine
         machine.restart_daemon()
 

@@ -152,10 +152,10 @@ class Osia(Served):
             connection.request("GET", "/metrics")
             return connection.getresponse().read().decode()
 
-    def start_gateway(self):
+    def start_gateway(self, **environment):
         with open(self.path("osia.log"), "w", encoding="utf-8") as log:
             process = subprocess.Popen([BUILD + "/biomatch-osia", "--config", self.path("osia.yaml")],
-                                       stdin=subprocess.DEVNULL, stderr=log)
+                                       stdin=subprocess.DEVNULL, stderr=log, env={**os.environ, **environment})
         self.addCleanup(self.end_gateway, process)
         wait_for(lambda: process.poll() is not None or "osia_started" in self.osia_log(), "the gateway's start")
         self.assertIsNone(process.poll(), self.osia_log())

@@ -13,7 +13,7 @@ import mosip
 import osia
 import osia_contract_test
 from harness import wait_for
-from releases import having, released
+from releases import having, released, soon_after
 from served import read
 
 
@@ -91,7 +91,7 @@ class OsiaTest(OsiaAnswers):
             self.end_gateway(self.gateway)
             with tarfile.open(released(release, "tasks.tar.xz")) as tar:
                 tar.extractall(self.dir)
-            self.gateway = self.start_gateway()
+            self.gateway = self.start_gateway(**soon_after(os.path.getmtime(self.path("task"))))
             self.assertEqual(self.task_state(read(self.path("task")).decode()), "RESPONSE_ERROR", release)
 
 

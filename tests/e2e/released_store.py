@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import base64
 import contextlib
-import glob
 import json
 import os
 import shutil
@@ -19,7 +18,7 @@ from typing import Any
 import grpc
 
 from harness import BUILD, Daemon, Place, run
-from releases import Interface, released
+from releases import Interface, released, soon_after
 from served import PEOPLE, read
 
 POLICY = """version: released
@@ -182,10 +181,7 @@ class Upgraded(ReleasedPlace):
         self.names = set(read(released(self.release, "names.txt")).decode().splitlines())
         self.write("biomatchd.yaml", self.configuration())
         self.known: Answer = json.loads(read(self.path("known.json")))
-        # A minute after the place was made.
-        self.environment = {"LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0], "FAKETIME_DONT_FAKE_MONOTONIC": "1",
-                            "FAKETIME_FORCE_MONOTONIC_FIX": "0",
-                            "FAKETIME": "-%ds" % (time.time() - self.known["made"] - 60)}
+        self.environment = soon_after(self.known["made"])
 
 
 class Writer(ReleasedPlace):

@@ -2,12 +2,13 @@
 from __future__ import annotations
 
 import os
+import time
 from typing import Any
 
 import grpc
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message_factory
 
-from harness import ROOT, WAIT
+from harness import ROOT, WAIT, moved_clock
 
 RELEASED = os.path.join(ROOT, "tests/released")
 RELEASES = sorted(name for name in os.listdir(RELEASED) if os.path.isdir(os.path.join(RELEASED, name)))
@@ -51,3 +52,8 @@ class Interface:
             json_format.ParseDict(fields, asks()), timeout=WAIT)
         found: dict[str, Any] = json_format.MessageToDict(answer, preserving_proto_field_name=True)
         return found
+
+
+def soon_after(made: float) -> dict[str, str]:
+    """The environment of a program whose clock is a minute after something was left, so that none of it has expired."""
+    return moved_clock("-%ds" % (time.time() - made - 60))
