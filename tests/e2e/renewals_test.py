@@ -8,8 +8,8 @@ import unittest
 
 from harness import ROOT, wait_for
 from facefirst import LOOSE, MATCH, MONTHLY, Lanes
-from messages import enrolment
-from served import ENROLMENT, POLICY, picture
+from messages import common, enrolment
+from served import ENROLMENT, POLICY
 
 REGISTER = "  - {name: register, legal_basis: test, classes: [admin], operations: [list], galleries: [people], priority: bulk}\n"
 
@@ -50,16 +50,17 @@ class RenewalsTest(Lanes):
         self.assertEqual(self.listed(), [])
 
     def test_rates_by_age(self):
-        self.lane.enrol("new", picture(self.ada[0]))
-        self.lane.enrol("old", picture(self.ada[0]), captured_at={"seconds": int(time.time()) - 7 * 365 * 86400})
-        for subject in ("new", "old", "old"):
-            self.lane.verify(subject, picture(self.ada[1]))
+        """Groups of fewer than ten people are left out."""
+        reference, probe = (common.Probe(template=self.lane.extract(data)) for data in self.ada)
+        for i, years in enumerate([0] * 20 + [7] * 30 + [3]):
+            self.lane.enrol("s%d" % i, reference, captured_at={"seconds": int(time.time()) - years * 365 * 86400})
+            self.lane.verify("s%d" % i, probe)
         month = time.strftime("%Y-%m", time.gmtime())
         views = [view for view in json.loads(self.biomatch("report", "--month=" + month, "--json", "--purpose=monthly"))["views"]
                  if view["month"] == month]
         self.assertEqual([(view["name"], view["verifications"]["match"]) for view in views if view["by"] == "reference age"],
-                         [("0 to 1 years", 1), ("5 to 10 years", 2)])
-        self.assertEqual([view["verifications"]["match"] for view in views if view["by"] == "all"], [3])
+                         [("0 to 1 years", 20), ("5 to 10 years", 30)])
+        self.assertEqual([view["verifications"]["match"] for view in views if view["by"] == "all"], [51])
 
 
 if __name__ == "__main__":

@@ -434,10 +434,8 @@ class StandbyTest(Served):
                 os.replace(self.path("pki/renewed" + end), self.path("pki/" + name + end))
         self.assertEqual(self.a.daemon.stop(), 0)
         self.a.start()
+        wait_for(lambda: "biomatch://example/hall/standby/2" in self.a.ask("audit", "query", "--json").stdout, "the standby under its new name")
         self.in_step()
-        log = self.a.ask("audit", "query", "--json")
-        self.assertEqual(log.returncode, 0, log.stderr)
-        self.assertIn("biomatch://example/hall/standby/2", log.stdout)
 
     def test_writes_of_two_leaders_are_not_mixed(self):
         self.in_step()
