@@ -1,5 +1,6 @@
 #include "scan.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "base/priority.h"
@@ -268,6 +269,8 @@ static bool scan_is_asked(struct scan *scan)
 			continue;
 		}
 		atomic_store(&scan->seeks[i]->stopped, true);
+		free(scan->queries[i].rows);
+		free(scan->best[i].list);
 		scan->m--;
 		scan->seeks[i] = scan->seeks[scan->m];
 		scan->queries[i] = scan->queries[scan->m];
@@ -442,6 +445,7 @@ static int scan_named(struct scan *scan, const struct gallery_named *named)
 	struct row row;
 	int error = 0;
 
+	assert(scan->m == 1);
 	for (size_t i = 0; !error && i < named->n; i++) {
 		error = row_read(scan->txn, scan->pass->gallery, named->rows[i], &row);
 		if (!error)
@@ -472,7 +476,7 @@ static void scan_free(struct scan *scan)
 {
 	if (!scan)
 		return;
-	for (size_t i = 0; i < scan->pass->m; i++) {
+	for (size_t i = 0; i < scan->m; i++) {
 		free(scan->queries[i].rows);
 		free(scan->best[i].list);
 	}

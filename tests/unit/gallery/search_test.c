@@ -283,7 +283,13 @@ static void share(void *ctx, void (*part)(void *arg), void *arg)
 		assert_int_equal(pthread_join(others[i], NULL), 0);
 }
 
-/* A pass of the search and of others like it. */
+static bool given_up(void *ctx)
+{
+	(void)ctx;
+	return true;
+}
+
+/* A pass of the search and of others like it, some of which nobody waits for. */
 static void search_together(struct test_store *s, const struct oracle *o, uint64_t *state,
 			    struct gallery_snapshot *snapshot, struct gallery_search *search)
 {
@@ -306,6 +312,7 @@ static void search_together(struct test_store *s, const struct oracle *o, uint64
 		all[i].threshold = (float)(test_random(state) % 100) / 200.0f - 0.1f;
 		all[i].max_candidates = 1 + test_random(state) % 12;
 		all[i].fast = test_random(state) % 2;
+		all[i].stop = i % 5 == 1 ? given_up : NULL;
 		all[i].recognisability = (float)(test_random(state) % 6) / 5.0f;
 		if (o->n) {
 			const struct entry *e = &o->entries[test_random(state) % o->n];
@@ -316,8 +323,9 @@ static void search_together(struct test_store *s, const struct oracle *o, uint64
 	}
 	gallery_identify(snapshot, &info, list, m, test_random(state) % 2 ? &crew : NULL);
 	for (size_t i = 0; i < m; i++) {
-		assert_int_equal(all[i].error, 0);
-		compare(s, o, &all[i], &all[i].result);
+		assert_int_equal(all[i].error, all[i].stop ? BM_ECANCELLED : 0);
+		if (!all[i].stop)
+			compare(s, o, &all[i], &all[i].result);
 		arena_deinit(&arenas[i]);
 	}
 }
