@@ -150,6 +150,7 @@ static void bulk_take(struct service_call *stream, uint8_t *data, size_t len)
 	item = calloc(1, sizeof(*item));
 	error = item ? bulk_open_item(stream, item) : BM_ENOMEM;
 	if (!error) {
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the sink of its call frees it. */
 		subcalls_start(item->call, data, len);
 		return;
 	}

@@ -103,13 +103,14 @@ static void lane_end_search(struct errand *errand, Biomatch__V1__Passage *answer
 {
 	struct passage *passage = errand->passage;
 	struct lane *lane = errand->lane;
-	const bool is_answered = error || answer->decision;
+	const bool is_answered = !answer || answer->decision;
 
 	if (is_answered) {
 		lane_send_passage(lane, passage->number, answer, error, text);
-		metrics_observe(lane->stream->service->options.metrics, METRICS_PASSAGE_TIME,
-				(const char *[]){error ? "ERROR" : decision_text(answer->decision)},
-				clock_monotonic_ns() - passage->first_ns);
+		metrics_observe(
+			lane->stream->service->options.metrics, METRICS_PASSAGE_TIME,
+			(const char *[]){answer ? decision_text(answer->decision) : "ERROR"},
+			clock_monotonic_ns() - passage->first_ns);
 	}
 	pthread_mutex_lock(&lane->lock);
 	passage->state = is_answered ? PASSAGE_ANSWERED : PASSAGE_OPEN;
