@@ -76,6 +76,7 @@ FILE *memstream_open(char **text, size_t *len)
 		free(stream);
 		return NULL;
 	}
-	*stream = (struct memstream){data, 0, MEMSTREAM_ROOM, text, len};
+	*stream = (struct memstream){.room = MEMSTREAM_ROOM, .text = text, .text_len = len};
+	stream->data = data;
 	return file;
 }

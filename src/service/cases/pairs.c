@@ -55,7 +55,7 @@ static int pairs_put(struct service_call *call, struct db_txn *txn, const struct
 
 int pairs_learn(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *decided)
 {
-	struct pair pair;
+	struct pair pair = {0};
 	int error = 0;
 
 	if (decided->reason || call->purpose->forgets_lookalikes ||
@@ -137,7 +137,7 @@ static int set_look_alikes_check(struct service_call *call, struct db_txn *txn)
 static int set_look_alikes(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
 	const Biomatch__V1__SetLookAlikesRequest *request = (const void *)call->request.message;
-	struct pair pair;
+	struct pair pair = {0};
 	int error = set_look_alikes_check(call, txn);
 
 	if (!error)
