@@ -63,6 +63,8 @@ CFLAGS_version  := -DBIOMATCH_VERSION='"$(VERSION)"'
 ifneq ($(filter x86_64-%,$(shell $(CC) -dumpmachine 2>/dev/null)),)
 CFLAGS_avx2   := -mavx2 -mfma
 CFLAGS_avx512 := -mavx2 -mfma -mavx512f
+CFLAGS_avx2_int16 := $(CFLAGS_avx2) -fno-math-errno
+CFLAGS_avx512_int16 := $(CFLAGS_avx512) -mavx512vnni -fno-math-errno
 CFLAGS_avx512_bf16 := $(CFLAGS_avx512) -mavx512bw -mavx512vl -mavx512bf16
 CFLAGS_avx2_code   := -mavx2
 CFLAGS_avx512_code := -O3 -mavx2 -mavx512f -mavx512bw -mavx512vl -mavx512dq -mavx512vbmi -mavx512vnni
@@ -314,8 +316,8 @@ test-search: $B/tests/unit/gallery/search_test ## compare 10,000 random gallerie
 test-memory: all $(SHIMS) ## fail each allocation once: starts, calls, reloads (an hour)
 	MEMORY_SHARE=1 tests/e2e/memory_test.py $B
 
-build/ir100.onnx: bench/recognisers_graphs.py $(RECOGNISERS_VENV)/installed
-	PYTHONPATH=bench $(RECOGNISERS_VENV)/bin/python -B -c 'import recognisers_graphs as g; open("$@", "wb").write(g.NETWORKS["ir100"]())'
+build/ir100.onnx: bench/recognisers_graphs.py $(PEERS)/installed
+	PYTHONPATH=bench $(PEERS)/bin/python -B -c 'import recognisers_graphs as g; open("$@", "wb").write(g.NETWORKS["ir100"]())'
 
 test-stage: $(addprefix $B/,biomatchd biomatch biomatch-face biomatch-calibrate) build/ir100.onnx ## make a pack of a drawn IR-100, and move a service to it under calls
 	tests/e2e/stage_large.py $B build/ir100.onnx
@@ -337,8 +339,9 @@ accuracy: all ## measure the pack on the labelled faces in BIOMATCH_DATA: rates,
 	/usr/bin/python3 -B tests/accuracy/scenes.py $B $(or $(BIOMATCH_DATA),../shared/data)/faces/lfw_dev
 
 FACES := $(or $(BIOMATCH_DATA),../shared/data)/faces/lfw_dev
-crowds: all ## learn and measure the default pack's crowds on the labelled faces in BIOMATCH_DATA
-	tests/accuracy/learn $@ $B $(FACES)
+FAIRFACE ?= $(dir $(FACES))fairface
+crowds: all ## learn and measure the default pack's crowds on the labelled faces in BIOMATCH_DATA and FAIRFACE
+	tests/accuracy/learn $@ $B $(FACES) $(FAIRFACE)
 
 overprints: all ## the same for its measure of overprints
 	tests/accuracy/learn $@ $B $(FACES)

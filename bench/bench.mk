@@ -11,24 +11,18 @@ USES_writer   := writer
 USES_cluster  := writer
 USES_audit    := writer
 USES_siblings := service
-OBJ_identify  := set.c faiss.cpp
+OBJ_identify  := set.c peer.c
 OBJ_serve     := fill.c
 OBJ_soak      := process.c
 OBJ_fleet     := fill.c process.c transact.c tally.c line.c timeline.c plot.c
 $(foreach p,$(REMOTE),$(eval USES_$p := gallery client accuracy)$(eval OBJ_$p += remote.c set.c))
 LIBS_bench_camera   := -lturbojpeg
-LIBS_bench_identify := -lfaiss -lopenblas -lstdc++ -lgomp
 LIBS_bench_fleet    := -lcairo
 
 $B/obj/bench/%.c.o: bench/%.c $(GEN)/stamp
 	@mkdir -p $(@D)
 	@echo '  CC      $<'
 	$(Q)$(CC) $(CPPFLAGS) $(CFLAGS) -c $< -o $@
-
-$B/obj/bench/%.cpp.o: bench/%.cpp
-	@mkdir -p $(@D)
-	@echo '  CXX     $<'
-	$(Q)$(CXX) $(CPPFLAGS) $(CXXFLAGS) -fopenmp -c $< -o $@
 
 define bench_rule
 $B/bench/$1: $(patsubst %,$B/obj/bench/%.o,$1.c $(OBJ_$1)) $(patsubst %,$B/lib/lib%.a,$(foreach m,$(USES_$1),$m $(call linked,$m)))
@@ -58,11 +52,18 @@ bench-worker: $B/bench/worker all ## measure what a process for each picture cos
 	OPENBLAS_NUM_THREADS=1 $(BENCH_MALLOC) \
 		$< $(or $(FACE),$B/biomatch-face) build/packs/faceplugin-0.0.1 build/samples/people/ada/01.jpg $(BENCH_ARGS)
 
-# Searches side by side with faiss (libfaiss-dev, libopenblas-dev).
+# The peers, from PyPI. OpenVINO's only other dependency is its telemetry.
+PEERS ?= build/peers
+$(PEERS)/installed:
+	python3 -m venv $(@D)
+	$(@D)/bin/pip install --quiet faiss-cpu onnx onnxruntime pillow safetensors huggingface_hub
+	$(@D)/bin/pip install --quiet --no-deps openvino
+	@touch $@
+
 BENCH_ARGS   ?=
 # Idle threads of OpenMP must not spin beside ours.
-bench: $B/bench/identify ## measure searches beside faiss; BENCH_ARGS="-n 100000" for less
-	OMP_WAIT_POLICY=passive $< $(BENCH_ARGS)
+bench: $B/bench/identify $(PEERS)/installed ## measure searches beside faiss; BENCH_ARGS="-n 100000" for less
+	OMP_WAIT_POLICY=passive $< -p $(PEERS)/bin/python $(BENCH_ARGS)
 
 bench-writer: $B/bench/writer ## measure durable writes on this disk, in groups and one by one; BENCH_ARGS=ENROLMENTS
 	rm -rf $B/bench/store

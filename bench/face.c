@@ -18,7 +18,7 @@
 #include "match/score/score.h"
 
 #define TURNS    31
-#define MAX_WAYS 6
+#define MAX_WAYS 8
 
 /* One way to do what the others do, too. */
 struct way {
@@ -128,15 +128,15 @@ static void run_opencv(const struct way *way)
 		die("OpenCV cannot run a model");
 }
 
-static void open_nn(const struct pack_model *model, const struct nn_kernel *kernel, bool bf16,
-		    struct way *out)
+static void open_nn(const struct pack_model *model, const struct nn_kernel *kernel,
+		    enum nn_precision precision, struct way *out)
 {
 	const struct nn_options options = {
 		.room = room,
 		.width = model->width,
 		.height = model->height,
 		.max_work = UINT64_MAX,
-		.bf16 = bf16,
+		.precision = precision,
 		.kernel = kernel,
 	};
 	char message[NN_MESSAGE_LEN];
@@ -175,7 +175,7 @@ static void print_network(const char *name, const struct way *ways, size_t n, do
 	}
 }
 
-/* By OpenCV, by every kernel that runs here, and in bfloat16. */
+/* By OpenCV, by every kernel that runs here, and by the best in 16 bits. */
 static void measure_network(const char *name, const struct pack_model *model)
 {
 	const struct network_how how = {.engine = NETWORK_OPENCV, .room = room};
@@ -189,13 +189,19 @@ static void measure_network(const char *name, const struct pack_model *model)
 	if (network_open(model, &how, &ways[0].network))
 		die("OpenCV cannot open a model");
 	for (; nn_kernel_at(n - 1); n++)
-		open_nn(model, nn_kernel_at(n - 1), false, &ways[n]);
-	open_nn(model, NULL, true, &ways[n]);
+		open_nn(model, nn_kernel_at(n - 1), NN_F32, &ways[n]);
+	for (enum nn_precision precision = NN_INT16; precision <= NN_BF16; precision++) {
+		open_nn(model, NULL, precision, &ways[n]);
+		if (strcmp(ways[n].name, ways[1].name) && strcmp(ways[n].name, ways[n - 1].name))
+			n++;
+		else
+			nn_close(ways[n].nn);
+	}
 	fill_picture(model);
-	peak = measure(ways, n + 1);
-	print_network(name, ways, strcmp(ways[n].name, ways[1].name) ? n + 1 : n, peak);
+	peak = measure(ways, n);
+	print_network(name, ways, n, peak);
 	network_close(ways[0].network);
-	for (size_t i = 1; i <= n; i++)
+	for (size_t i = 1; i < n; i++)
 		nn_close(ways[i].nn);
 	free(seen.data);
 }

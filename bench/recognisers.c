@@ -3,29 +3,32 @@
 
 #include "face/nn/kernel.h"
 
-const char *recognisers_kernel(size_t index, bool bf16);
+const char *recognisers_kernel(size_t index, enum nn_precision precision);
 struct nn *recognisers_open(const uint8_t *file, size_t len, unsigned width, unsigned height,
-			    size_t kernel, bool bf16, char message[NN_MESSAGE_LEN]);
+			    size_t kernel, enum nn_precision precision,
+			    char message[NN_MESSAGE_LEN]);
 const float *recognisers_run(struct nn *net, const uint8_t *samples, size_t pitch, size_t *len);
 
 /* The name of a kernel, fastest first; NULL where this processor has no such. */
-const char *recognisers_kernel(size_t index, bool bf16)
+const char *recognisers_kernel(size_t index, enum nn_precision precision)
 {
 	const struct nn_kernel *kernel = nn_kernel_at(index);
 
-	if (kernel && bf16)
-		kernel = kernel->bf16;
-	return kernel && kernel->usable() ? kernel->name : NULL;
+	if (!kernel ||
+	    (precision && nn_kernel_for(kernel, precision) == nn_kernel_for(kernel, precision - 1)))
+		return NULL;
+	return nn_kernel_for(kernel, precision)->name;
 }
 
 struct nn *recognisers_open(const uint8_t *file, size_t len, unsigned width, unsigned height,
-			    size_t kernel, bool bf16, char message[NN_MESSAGE_LEN])
+			    size_t kernel, enum nn_precision precision,
+			    char message[NN_MESSAGE_LEN])
 {
 	static struct nn_room *room;
 	struct nn_options options = {.width = width,
 				     .height = height,
 				     .max_work = UINT64_MAX,
-				     .bf16 = bf16,
+				     .precision = precision,
 				     .kernel = nn_kernel_at(kernel)};
 	struct nn *net;
 

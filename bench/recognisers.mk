@@ -1,11 +1,4 @@
-# Networks beside ONNX Runtime and OpenVINO, which are installed from PyPI. OpenVINO's only other dependency is its telemetry.
-RECOGNISERS_VENV ?= build/recognisers-venv
-$(RECOGNISERS_VENV)/installed:
-	python3 -m venv $(@D)
-	$(@D)/bin/pip install --quiet onnx onnxruntime pillow safetensors huggingface_hub
-	$(@D)/bin/pip install --quiet --no-deps openvino
-	@touch $@
-
+# Networks beside ONNX Runtime and OpenVINO.
 $B/bench/recognisers-emulated.so: $(EMULATED_OBJ)
 $B/bench/recognisers-emulated.so: LDFLAGS += $(EMULATED_OBJ)
 $B/bench/recognisers.so $B/bench/recognisers-emulated.so: $B/obj/bench/recognisers.c.o $B/lib/libnn.a $B/lib/libbase.a
@@ -13,5 +6,5 @@ $B/bench/recognisers.so $B/bench/recognisers-emulated.so: $B/obj/bench/recognise
 	$(Q)$(CC) -shared -o $@ $< $(LDFLAGS) $(filter %.a,$^) $(call liblibs,nn)
 
 .PHONY: bench-recognisers
-bench-recognisers: $B/bench/recognisers$(if $(EMULATED),-emulated).so $(RECOGNISERS_VENV)/installed ## measure networks beside ONNX Runtime and OpenVINO; BENCH_ARGS=--help; EMULATED=1 checks AVX-512's results on any x86-64
-	OPENBLAS_NUM_THREADS=1 $(RECOGNISERS_VENV)/bin/python -B bench/recognisers $< $(if $(EMULATED),--turns=0) $(BENCH_ARGS)
+bench-recognisers: $B/bench/recognisers$(if $(EMULATED),-emulated).so $(PEERS)/installed ## measure networks beside ONNX Runtime and OpenVINO; BENCH_ARGS=--help; EMULATED=1 checks AVX-512's results on any x86-64
+	OPENBLAS_NUM_THREADS=1 $(PEERS)/bin/python -B bench/recognisers $< $(if $(EMULATED),--turns=0) $(BENCH_ARGS)

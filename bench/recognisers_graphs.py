@@ -2,7 +2,7 @@
 from typing import Any, Callable
 
 import numpy as np
-from onnx import TensorProto, helper, numpy_helper
+from onnx import TensorProto, helper, load_from_string, numpy_helper
 
 
 class Graph:
@@ -140,6 +140,18 @@ def trained_resnet() -> bytes:
             y = layer(g.op("Relu", layer(y, name + "conv2", name + "bn2", stride)), name + "conv3", name + "bn3")
             x = g.op("Relu", g.op("Add", y, x if unit else layer(x, name + "downsample.0", name + "downsample.1", stride)))
     return g.finish(g.op("Flatten", g.op("GlobalAveragePool", x)), 224, 2048)
+
+
+def trunk(network: bytes) -> bytes:
+    """Its convolutions, up to the first node that takes in the whole face, for pictures of any height."""
+    model = load_from_string(network)
+    graph = model.graph
+    end = next(i for i, node in enumerate(graph.node) if node.op_type in ("Flatten", "Reshape", "GlobalAveragePool")
+               or any(each.name == "kernel_shape" and each.ints[0] > 3 for each in node.attribute))
+    del graph.node[end:], graph.output[:], graph.value_info[:]
+    graph.output.append(helper.make_tensor_value_info(graph.node[-1].output[0], TensorProto.FLOAT, None))
+    graph.input[0].type.tensor_type.shape.dim[2].dim_param = "height"
+    return bytes(model.SerializeToString())
 
 
 NETWORKS: dict[str, Callable[[], bytes]] = {

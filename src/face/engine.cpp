@@ -398,7 +398,9 @@ bool is_copy(const struct pack *pack, const struct face_report &a, const struct 
 	float strictest = pack->calibration[pack->calibration_len - 1].score +
 			  pack_margin(pack, a.recognisability, b.recognisability);
 
-	return pack_score(pack, a.embedding, b.embedding) >= std::max(strictest, pack->band_mate);
+	/* In a crowd, even a picture's score with itself may be below that of most mates. */
+	return pack_score(pack, a.embedding, b.embedding) >= strictest &&
+	       score_dot(a.embedding, b.embedding, pack->dim) >= pack->band_mate;
 }
 
 bool has_rival(struct face_engine *engine, const sight &in, unsigned wanted,
@@ -602,12 +604,14 @@ int open_networks(struct face_engine *engine, enum face_precision precision, int
 	const struct nn_share share = {weights, pack->embedding.sha256};
 	int error = nn_room_open(&engine->room);
 
-	struct network_how how = {precision == FACE_OPENCV ? NETWORK_OPENCV : NETWORK_AUTO, false,
+	struct network_how how = {precision == FACE_OPENCV ? NETWORK_OPENCV : NETWORK_AUTO, NN_F32,
 				  engine->room, nullptr};
 	for (const auto &one : all) {
-		/* Boxes and points would move by enough to be seen in the template. */
-		how.bf16 = precision == FACE_AUTO &&
-			   (one.model == &pack->embedding || one.model == &pack->overprints.model);
+		bool embeds = one.model == &pack->embedding || one.model == &pack->overprints.model;
+
+		/* In bfloat16, boxes and points would move by enough to be seen in the template. */
+		if (precision == FACE_AUTO)
+			how.precision = embeds ? NN_BF16 : NN_INT16;
 		how.share = weights >= 0 && one.model == &pack->embedding ? &share : nullptr;
 		if (!error && one.model->file)
 			error = network_open(one.model, &how, one.network);

@@ -50,7 +50,7 @@ static int network_open_nn(struct network *network, const struct network_how *ho
 	const struct pack_model *model = network->model;
 	const struct nn_options options = {
 		.room = how->room,
-		.bf16 = how->bf16,
+		.precision = how->precision,
 		.width = model->width,
 		.height = model->height,
 		.max_work = NETWORK_MAX_WORK,

@@ -22,7 +22,7 @@ enum network_engine { NETWORK_AUTO, NETWORK_NN, NETWORK_OPENCV };
 
 struct network_how {
 	enum network_engine engine;
-	bool bf16;                    /* multiply in bfloat16, where nn and the processor can */
+	enum nn_precision precision;  /* where nn runs it */
 	struct nn_room *room;         /* must outlive the network, as the model must */
 	const struct nn_share *share; /* NULL for weights of its own */
 };

@@ -370,8 +370,8 @@ face:
       choices: [auto, f32]
       tuning: true
       text: >-
-        auto computes templates in bfloat16 where the processor has it, which is faster; f32 never does. Templates of
-        both can be compared.
+        auto multiplies in 16 bits where the processor can, as integers or bfloat16, which is faster; f32 never does.
+        Templates of both can be compared.
 
 match:
   title: scoring

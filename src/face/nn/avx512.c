@@ -15,6 +15,7 @@ const struct nn_kernel nn_avx512 = {
 	.name = "avx512",
 	.usable = avx512_usable,
 	TILE_KERNEL,
+	.int16 = &nn_avx512_int16,
 	.bf16 = &nn_avx512_bf16,
 };
 #endif

@@ -5,18 +5,12 @@
  */
 #define PATCHES_BYTES 32768
 #define MIN_PATCHES   24
-/* Below this many products for a sum, rounding to bfloat16 costs more than it saves. */
-#define MIN_BF16 32
-
-/*
- * Copies n floats in whole fours: the next copy writes over what is too much, and behind the
- * last one there is room.
- */
-static inline void convolve_copy(float *to, const float *from, size_t n)
-{
-	for (size_t i = 0; i < n; i += 4)
-		memcpy(to + i, from + i, 4 * sizeof(float));
-}
+/* Below this many products for a sum, rounding to 16 bits costs more than it saves. */
+#define MIN_PAIRS 32
+/* Integers cost more for each input and each result. In longer sums, their steps are too coarse. */
+#define INT16_MIN_CHANNELS 48
+#define INT16_MIN_WEIGHTS  3000
+#define INT16_MAX_DEPTH    65536
 
 /* The inputs of one pixel that may reach over an edge. from has the rows, NULL for those outside.
  */
@@ -31,7 +25,7 @@ static void convolve_gather_edge(const struct layer *layer, const struct nn_tens
 
 			/* What lies before the first column has wrapped round. */
 			if (from[ty] && column < in->dim[3])
-				convolve_copy(to, from[ty] + column * pitch, channels);
+				layer_copy(to, from[ty] + column * pitch, channels);
 			else
 				memset(to, 0, channels * sizeof(float));
 		}
@@ -65,23 +59,14 @@ static void convolve_gather(const struct layer *layer, const struct nn_tensor *i
 			continue;
 		}
 		for (unsigned ty = 0; ty < window->taps[0]; ty++)
-			convolve_copy(to + ty * n, from[ty] + left * pitch, n);
+			layer_copy(to + ty * n, from[ty] + left * pitch, n);
 	}
 }
 
 static void convolve_multiply(const struct nn *net, const struct nn_step *step)
 {
 	const struct layer *layer = step->how;
-	struct nn_matmul job = {
-		.in = step->in->data,
-		.in_pitch = layer_pitch(step->in),
-		.weights = (const void *)(net->weights.start + layer->offset),
-		.m = layer_width(step->out) * layer_height(step->out),
-		.k = layer_depth(layer),
-		.groups = nn_fill(layer->channels) / NN_LANES,
-		.scratch = net->scratch,
-		.finish = layer_finish(layer, step),
-	};
+	struct nn_matmul job = layer_job(net, step);
 	size_t width, height;
 
 	if (!layer->rows) {
@@ -100,9 +85,7 @@ static void convolve_multiply(const struct nn *net, const struct nn_step *step)
 			convolve_gather(layer, step->in, y + i, width,
 					net->patches + i * width * job.k);
 		layer->kernel->matmul(&job);
-		job.finish.out += job.m * job.finish.out_pitch;
-		if (job.finish.add)
-			job.finish.add += job.m * job.finish.add_pitch;
+		nn_finish_skip(&job.finish, job.m);
 	}
 }
 
@@ -142,6 +125,8 @@ void convolve_run(const struct nn *net, const struct nn_step *step)
 		convolve_filter(net, step);
 	else if (layer->tile)
 		winograd_run(net, step);
+	else if (layer->runs)
+		framed_run(net, step);
 	else
 		convolve_multiply(net, step);
 }
@@ -153,6 +138,13 @@ static bool convolve_is_direct(const struct layer *layer)
 	       layer->window.stride[1] == 1 && !layer->window.before[0] && !layer->window.before[1];
 }
 
+static bool convolve_gains(const struct nn_kernel *dense, size_t k, size_t channels)
+{
+	return k >= MIN_PAIRS &&
+	       (!dense->scaled || (k <= INT16_MAX_DEPTH && channels >= INT16_MIN_CHANNELS &&
+				   k * channels >= INT16_MIN_WEIGHTS));
+}
+
 int convolve_plan(struct nn *net, const struct nn_step *step)
 {
 	struct layer *layer = step->how;
@@ -161,8 +153,10 @@ int convolve_plan(struct nn *net, const struct nn_step *step)
 
 	if (layer->depthwise)
 		return 0;
-	if (k >= MIN_BF16)
+	if (convolve_gains(net->dense, k, nn_fill(layer->channels)))
 		layer->kernel = net->dense;
+	if (framed_suits(step))
+		return framed_plan(net, step);
 	layer->tile = winograd_choose(step);
 	if (layer->tile) {
 		layer->zeros = nn_alloc(&net->space, layer_widest(layer) * sizeof(float));

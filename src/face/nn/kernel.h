@@ -20,10 +20,22 @@ struct nn_finish {
 	size_t out_pitch; /* floats from one pixel to the next */
 };
 
+/* Goes on so many pixels later. */
+static inline void nn_finish_skip(struct nn_finish *finish, size_t pixels)
+{
+	finish->out += pixels * finish->out_pitch;
+	if (finish->add)
+		finish->add += pixels * finish->add_pitch;
+}
+
 /* m pixels of k channels times a matrix: every dense convolution. */
 struct nn_matmul {
 	const float *in;
 	size_t in_pitch;
+	/* Where a pixel's inputs are not side by side: the starts of equal runs. In float32 only.
+	 */
+	const size_t *runs;
+	size_t n_runs, run_len;
 	const void *weights; /* as the kernel's pack laid them out */
 	size_t m, k, groups; /* groups of NN_LANES channels of the result */
 	void *scratch;       /* nn_kernel.scratch bytes, for what the kernel needs */
@@ -63,6 +75,8 @@ struct nn_kernel {
 	void (*matmul)(const struct nn_matmul *job);
 	/* Two weights fill the place of a float. Such a kernel has nothing of what follows. */
 	bool pairs;
+	/* Each channel's pairs are followed by the float that they are multiples of. */
+	bool scaled;
 	void (*depthwise)(const struct nn_depthwise *job);
 	/* From a tile's input pixels to its points; from its points to the pixels of these numbers.
 	 */
@@ -72,9 +86,12 @@ struct nn_kernel {
 	nn_row_function *softmax;     /* of the row times a positive constant */
 	nn_row_function *standardise; /* (x - mean) / sqrt(variance + constant) */
 	nn_row_function *gelu;
-	/* The same, multiplied in bfloat16; NULL where there is none. */
-	const struct nn_kernel *bf16;
+	/* The same with factors of 16 bits, integers or bfloat16; NULL where there is none. */
+	const struct nn_kernel *int16, *bf16;
 };
+
+/* The kernel for dense layers: of this precision, or the next finer one that runs here. */
+const struct nn_kernel *nn_kernel_for(const struct nn_kernel *kernel, enum nn_precision precision);
 
 static inline size_t nn_fill(size_t channels)
 {
@@ -84,16 +101,26 @@ static inline size_t nn_fill(size_t channels)
 /* Room for the packed weights of n channels. */
 static inline size_t nn_packed_bytes(const struct nn_kernel *kernel, size_t n, size_t k)
 {
-	return nn_fill(n) * (kernel->pairs ? (k + 1) / 2 : k) * sizeof(float);
+	return nn_fill(n) * ((kernel->pairs ? (k + 1) / 2 : k) + kernel->scaled) * sizeof(float);
 }
 
 /* Weights in groups: the lanes of the first input channel, then of the next. */
 void nn_pack_groups(const float *weights, size_t n, size_t k, void *to);
 
+/*
+ * A pixel in integers is this long before it is rounded, so each of them fits 16 bits. Weights are
+ * as long as leaves every sum within 32 bits, by the inequality of Cauchy and Schwarz.
+ */
+#define NN_INT16_LENGTH 32700.0f
+/* The same layout in pairs of such integers. */
+void nn_pack_int16(const float *weights, size_t n, size_t k, void *to);
+
 extern const struct nn_kernel nn_portable;
 #if defined(__x86_64__)
 extern const struct nn_kernel nn_avx2;
+extern const struct nn_kernel nn_avx2_int16;
 extern const struct nn_kernel nn_avx512;
+extern const struct nn_kernel nn_avx512_int16;
 extern const struct nn_kernel nn_avx512_bf16;
 #elif defined(__aarch64__)
 extern const struct nn_kernel nn_neon;

@@ -1,6 +1,6 @@
 /*
  * A layer: a convolution with all that has become part of it. layer.c builds it, packing.c lays
- * out its weights, convolve.c and winograd.c run it.
+ * out its weights, convolve.c, framed.c and winograd.c run it.
  */
 #ifndef FACE_NN_LAYER_H
 #define FACE_NN_LAYER_H
@@ -25,6 +25,7 @@ struct layer {
 	const struct nn_kernel *kernel;
 	size_t offset; /* of its packed weights in the network's, bytes */
 	size_t rows; /* of the result, whose pixels are gathered at once; 0 where none need to be */
+	size_t *runs;       /* where a pixel's inputs begin in the frame; NULL without one */
 	unsigned tile;      /* the size of Winograd's tiles, or 0 */
 	const float *zeros; /* for those: layer_widest of them */
 };
@@ -32,6 +33,10 @@ struct layer {
 /* Chooses how a layer's step is computed, and reserves the room for that. */
 int convolve_plan(struct nn *net, const struct nn_step *step) BM_MUST_CHECK;
 void convolve_run(const struct nn *net, const struct nn_step *step);
+
+bool framed_suits(const struct nn_step *step);
+int framed_plan(struct nn *net, const struct nn_step *step) BM_MUST_CHECK;
+void framed_run(const struct nn *net, const struct nn_step *step);
 
 /* The size of tiles for a dense layer; 0 where Winograd's method does not apply or pay. */
 unsigned winograd_choose(const struct nn_step *step);
@@ -98,6 +103,33 @@ static inline size_t layer_matrices(const struct layer *layer)
 static inline size_t layer_depth(const struct layer *layer)
 {
 	return layer->inputs * (layer->tile ? 1 : layer_taps(layer));
+}
+
+/* The product of a dense layer whose input's pixels are what is multiplied. */
+static inline struct nn_matmul layer_job(const struct nn *net, const struct nn_step *step)
+{
+	const struct layer *layer = step->how;
+
+	return (struct nn_matmul){
+		.in = step->in->data,
+		.in_pitch = layer_pitch(step->in),
+		.weights = (const void *)(net->weights.start + layer->offset),
+		.m = layer_width(step->out) * layer_height(step->out),
+		.k = layer_depth(layer),
+		.groups = nn_fill(layer->channels) / NN_LANES,
+		.scratch = net->scratch,
+		.finish = layer_finish(layer, step),
+	};
+}
+
+/*
+ * Copies n floats in whole fours: the next copy writes over what is too much, and behind the
+ * last one there is room.
+ */
+static inline void layer_copy(float *to, const float *from, size_t n)
+{
+	for (size_t i = 0; i < n; i += 4)
+		memcpy(to + i, from + i, 4 * sizeof(float));
 }
 
 static inline size_t layer_matrix_bytes(const struct layer *layer)

@@ -74,8 +74,7 @@ struct nn_result {
 struct nn {
 	struct nn_space space; /* everything but this struct and the layers' weights */
 	struct nn_space weights;
-	const struct nn_kernel
-		*kernel; /* of filters, and of products that are too few for bfloat16 */
+	const struct nn_kernel *kernel; /* of filters, and of products too small for 16 bits */
 	const struct nn_kernel *dense;
 	uint64_t work;
 	struct nn_step *steps;

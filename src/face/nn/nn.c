@@ -29,6 +29,15 @@ const struct nn_kernel *nn_kernel_at(size_t index)
 	return NULL;
 }
 
+const struct nn_kernel *nn_kernel_for(const struct nn_kernel *kernel, enum nn_precision precision)
+{
+	if (precision >= NN_BF16 && kernel->bf16 && kernel->bf16->usable())
+		return kernel->bf16;
+	if (precision >= NN_INT16 && kernel->int16 && kernel->int16->usable())
+		return kernel->int16;
+	return kernel;
+}
+
 struct nn_room {
 	struct nn_space space;
 };
@@ -133,9 +142,7 @@ int nn_open(const uint8_t *file, size_t len, const struct nn_options *options, s
 	if (!net)
 		return BM_ENOMEM;
 	net->kernel = options->kernel ? options->kernel : nn_kernel_at(0);
-	net->dense = net->kernel;
-	if (options->bf16 && net->kernel->bf16 && net->kernel->bf16->usable())
-		net->dense = net->kernel->bf16;
+	net->dense = nn_kernel_for(net->kernel, options->precision);
 	error = nn_space_open(&net->space, NN_MAX_MEMORY);
 	if (!error)
 		error = build_net(net, (struct bytes){file, len}, options, message);

@@ -40,6 +40,13 @@ struct nn_share {
 	const uint8_t *digest; /* of the network's file, NN_DIGEST_LEN bytes */
 };
 
+/* Of the factors in dense layers. A processor without one uses the one before. */
+enum nn_precision {
+	NN_F32,
+	NN_INT16, /* each pixel with its own scale: errors of some 1e-4 of its length */
+	NN_BF16,  /* errors of some 1e-3 */
+};
+
 struct nn_options {
 	/* Where the network computes. Networks that never run at the same time share one. */
 	struct nn_room *room;
@@ -47,8 +54,7 @@ struct nn_options {
 	unsigned width, height;
 	/* The most multiplications for a picture: more are refused. */
 	uint64_t max_work;
-	/* Multiply in bfloat16, sum in float32. Ignored where the processor cannot. */
-	bool bf16;
+	enum nn_precision precision;
 	/* NULL for the fastest that the processor has. */
 	const struct nn_kernel *kernel;
 	/* A node, by its name in the file, whose output is read as well as the network's; or NULL.
@@ -92,7 +98,7 @@ const float *nn_output(const struct nn *net, const char *name, size_t *len, size
 unsigned nn_channels(const struct nn *net);
 /* Multiplications for a picture. */
 uint64_t nn_work(const struct nn *net);
-/* How it is computed: "avx512", "avx512+bf16", "avx2", "neon" or "portable". */
+/* How it is computed: "avx512", "avx2", "neon" or "portable", and "+int16" or "+bf16". */
 const char *nn_kernel_name(const struct nn *net);
 /* Every kernel built in that runs here, fastest first; NULL after the last. */
 const struct nn_kernel *nn_kernel_at(size_t index);

@@ -88,6 +88,7 @@ static void packing_place(struct layer *layer, struct weights_source *source)
 		source->len,
 		layer->tile,
 		layer->kernel->pairs,
+		layer->kernel->scaled,
 		bytes_checksum(layer->factor, layer->channels * sizeof(float)),
 	};
 

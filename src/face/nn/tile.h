@@ -4,7 +4,7 @@
  *                       apply to VEC, as to every vector type of gcc and clang
  *   vec_load, vec_store, vec_add, vec_fma (a * b + c)
  *   vec_spread          one element of memory in every lane
- *   vec_multiply        of an element of the input and of the weights; vec_fma but for bfloat16
+ *   vec_multiply        of an element of the input and of the weights; vec_fma but for pairs
  *   vec_prelu           x where it is positive, else x * slope
  *   TILES               the tiles below that the registers hold, widest first
  *
@@ -79,12 +79,27 @@ struct tile_ahead {
 	size_t step;
 };
 
+/* Sums of floats begin with the bias. Those of integers get it last, with the scales of both sides.
+ */
+#if defined(TILE_SCALED)
+#define TILE_SCALES      1
+#define tile_begin(bias) ((VEC){0})
+#define tile_end(sum, in, weights, bias)                                                           \
+	vec_fma(vec_of_integers(sum), vec_spread(in) * vec_load(weights), vec_load(bias))
+#else
+#define TILE_SCALES                      0
+#define tile_begin(bias)                 vec_load(bias)
+#define tile_end(sum, in, weights, bias) (sum)
+#endif
+
 TILE_INLINE void tile_multiply(const struct nn_matmul *job, size_t pixel, size_t group,
 			       struct tile_ahead ahead, const unsigned pixels,
 			       const unsigned groups)
 {
 	const float *weights = (const float *)job->weights + group * job->k * NN_LANES;
-	const size_t step = job->k * NN_LANES;
+	const float *bias = job->finish.bias + group * NN_LANES;
+	const size_t step = job->k * NN_LANES, depth = job->k - TILE_SCALES;
+	const size_t runs = job->runs ? job->n_runs : 1, len = job->runs ? job->run_len : depth;
 	const unsigned vecs = groups * VECS;
 	const float *in[16];
 	VEC sum[16][4 * VECS];
@@ -94,25 +109,38 @@ TILE_INLINE void tile_multiply(const struct nn_matmul *job, size_t pixel, size_t
 		in[p] = job->in + (pixel + p) * job->in_pitch;
 		UNROLL
 		for (unsigned v = 0; v < vecs; v++)
-			sum[p][v] = vec_load(job->finish.bias + group * NN_LANES + v * WIDTH);
+			sum[p][v] = tile_begin(bias + v * WIDTH);
 	}
-	for (size_t i = 0; i < job->k; i++) {
-		VEC w[4 * VECS];
+	for (size_t run = 0; run < runs; run++) {
+		for (size_t i = job->runs ? job->runs[run] : 0, end = i + len; i < end; i++) {
+			VEC w[4 * VECS];
 
-		UNROLL
-		for (unsigned v = 0; v < vecs; v++)
-			w[v] = vec_load(weights + v / VECS * step + v % VECS * WIDTH);
-		weights += NN_LANES;
-		__builtin_prefetch((const void *)ahead.address, 0, 2);
-		ahead.address += ahead.step;
-		UNROLL
-		for (unsigned p = 0; p < pixels; p++) {
-			VEC x = vec_spread(in[p] + i);
-
+			/* One index for all pixels, where the compiler would move a pointer for
+			 * each. */
+			__asm__("" : "+r"(i));
 			UNROLL
 			for (unsigned v = 0; v < vecs; v++)
-				sum[p][v] = vec_multiply(x, w[v], sum[p][v]);
+				w[v] = vec_load(weights + v / VECS * step + v % VECS * WIDTH);
+			weights += NN_LANES;
+			__builtin_prefetch((const void *)ahead.address, 0, 2);
+			ahead.address += ahead.step;
+			UNROLL
+			for (unsigned p = 0; p < pixels; p++) {
+				VEC x = vec_spread(in[p] + i);
+
+				UNROLL
+				for (unsigned v = 0; v < vecs; v++)
+					sum[p][v] = vec_multiply(x, w[v], sum[p][v]);
+			}
 		}
+	}
+	UNROLL
+	for (unsigned i = 0; i < pixels * vecs; i++) {
+		const unsigned p = i / vecs, v = i % vecs;
+
+		sum[p][v] =
+			tile_end(sum[p][v], in[p] + depth,
+				 weights + v / VECS * step + v % VECS * WIDTH, bias + v * WIDTH);
 	}
 	tile_finish_all(job->finish, pixel, group * NN_LANES, sum, pixels, vecs);
 }
@@ -185,12 +213,17 @@ static void tile_columns(const struct nn_matmul *job, const struct tile *tile, s
 /* Pixels are multiplied in blocks that stay in the cache while all weights run past. */
 #define TILE_BLOCK 240
 
+static size_t tile_block(size_t left)
+{
+	return left < TILE_BLOCK * 3 / 2 ? left : TILE_BLOCK;
+}
+
 static void tile_matmul(const struct nn_matmul *job)
 {
 	for (size_t pixel = 0, end; pixel < job->m; pixel = end) {
 		const struct tile *tile = tiles;
 
-		end = job->m - pixel < TILE_BLOCK * 3 / 2 ? job->m : pixel + TILE_BLOCK;
+		end = pixel + tile_block(job->m - pixel);
 		for (size_t group = 0; group < job->groups; group += tile->groups) {
 			while (tile->groups > job->groups - group)
 				tile++;

@@ -19,6 +19,7 @@ unsigned winograd_choose(const struct nn_step *step)
 {
 	const struct layer *layer = step->how;
 	const struct nn_window *window = &layer->window;
+	size_t pixels;
 
 	for (unsigned i = 0; i < 2; i++) {
 		if (window->taps[i] != 3 || window->stride[i] != 1 || window->dilation[i] != 1 ||
@@ -28,9 +29,11 @@ unsigned winograd_choose(const struct nn_step *step)
 	if (layer->inputs < WINOGRAD_MIN_CHANNELS || layer->channels < WINOGRAD_MIN_CHANNELS)
 		return 0;
 	/* Large tiles amplify rounding errors too much for bfloat16. */
-	if (layer->kernel->pairs)
+	if (layer->kernel->pairs && !layer->kernel->scaled)
 		return 2;
-	return step->out->dim[2] * step->out->dim[3] < WINOGRAD_LARGE_PIXELS ? 2 : 4;
+	/* In pairs, weights are half the bytes, and 14 by 14 pixels are enough. */
+	pixels = step->out->dim[2] * step->out->dim[3] * (layer->kernel->pairs ? 3 : 1);
+	return pixels < WINOGRAD_LARGE_PIXELS ? 2 : 4;
 }
 
 size_t winograd_block(const struct layer *layer)

@@ -1,5 +1,5 @@
 # The kernels for AVX-512 on any x86-64. Linked before libnn.a, they take the place of the real ones.
-EMULATED_OBJ := $B/obj/emulated/avx512.o $B/obj/emulated/avx512_bf16.o
+EMULATED_OBJ := $(addprefix $B/obj/emulated/,avx512.o avx512_bf16.o avx512_int16.o)
 $(EMULATED_OBJ): $B/obj/emulated/%.o: src/face/nn/%.c
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(CPPFLAGS) -Itests/support/avx512 $(CFLAGS) -UNDEBUG -Wno-psabi -c $< -o $@

@@ -5,11 +5,13 @@
 #ifndef TESTS_AVX512_IMMINTRIN_H
 #define TESTS_AVX512_IMMINTRIN_H
 
+#include <math.h>
 #include <stdint.h>
 #include <string.h>
 
 typedef float __m512 __attribute__((vector_size(64)));
 typedef uint32_t __m512bh __attribute__((vector_size(64)));
+typedef int32_t __m512i __attribute__((vector_size(64)));
 typedef uint16_t __m256i __attribute__((vector_size(32)));
 typedef uint16_t __mmask16;
 
@@ -80,6 +82,51 @@ static inline __m512 _mm512_dpbf16_ps(__m512 sum, __m512bh a, __m512bh b)
 {
 	sum += (__m512)(a & 0xffff0000u) * (__m512)(b & 0xffff0000u);
 	return sum + (__m512)(a << 16) * (__m512)(b << 16);
+}
+
+/* Sums wrap round. */
+static inline __m512i _mm512_dpwssd_epi32(__m512i sum, __m512i a, __m512i b)
+{
+	const __m512i low =
+		((__m512i)((__m512bh)a << 16) >> 16) * ((__m512i)((__m512bh)b << 16) >> 16);
+
+	return (__m512i)((__m512bh)sum + (__m512bh)low + (__m512bh)((a >> 16) * (b >> 16)));
+}
+
+#define _mm512_cvtepi32_ps(x) __builtin_convertvector(x, __m512)
+
+static inline __m512i _mm512_cvtps_epi32(__m512 x)
+{
+	__m512i rounded;
+
+	for (unsigned i = 0; i < 16; i++)
+		rounded[i] = (int32_t)lrintf(x[i]);
+	return rounded;
+}
+
+static inline __m256i _mm512_cvtsepi32_epi16(__m512i x)
+{
+	__m256i narrow;
+
+	for (unsigned i = 0; i < 16; i++)
+		narrow[i] = (uint16_t)(x[i] < INT16_MIN   ? INT16_MIN
+				       : x[i] > INT16_MAX ? INT16_MAX
+							  : x[i]);
+	return narrow;
+}
+
+static inline void _mm256_storeu_si256(void *p, __m256i x)
+{
+	memcpy(p, &x, sizeof(x));
+}
+
+static inline float _mm512_reduce_add_ps(__m512 x)
+{
+	float sum = 0;
+
+	for (unsigned i = 0; i < 16; i++)
+		sum += x[i];
+	return sum;
 }
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * Templates do not depend on how they were computed: by OpenCV, in float32, or in bfloat16
- * where the processor has it.
+ * Templates do not depend on how they were computed: by OpenCV, in float32, or in 16 bits
+ * where the processor can.
  */
 #include <setjmp.h>
 #include <stdarg.h>

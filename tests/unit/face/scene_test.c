@@ -194,6 +194,19 @@ static void test_copies(void **state)
 	}
 }
 
+/* A passport of somebody who is deep in a crowd, as children are. */
+static void test_copies_in_a_crowd(void **state)
+{
+	static const float everybody[] = {1, 0, 0};
+	const struct pack kept = *pack;
+
+	(void)state;
+	pack->crowds[0] = (struct pack_crowd){.weights = everybody, .n_axes = 1, .margin = 0.3f};
+	pack->n_crowds = pack->n_axes = 1;
+	assert_int_equal(look(repeat_ada(false), FACE_ALONE).finding, 0);
+	*pack = kept;
+}
+
 /* The face is reported in pixels of the file, which is stored lying as telephones do. */
 static void test_108_megapixels(void **state)
 {
@@ -227,9 +240,10 @@ static void test_108_megapixels(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_turned), cmocka_unit_test(test_incomplete),
-		cmocka_unit_test(test_shapes), cmocka_unit_test(test_company),
-		cmocka_unit_test(test_copies), cmocka_unit_test(test_108_megapixels),
+		cmocka_unit_test(test_turned),         cmocka_unit_test(test_incomplete),
+		cmocka_unit_test(test_shapes),         cmocka_unit_test(test_company),
+		cmocka_unit_test(test_copies),         cmocka_unit_test(test_copies_in_a_crowd),
+		cmocka_unit_test(test_108_megapixels),
 	};
 
 	return cmocka_run_group_tests(tests, group_setup, group_teardown);

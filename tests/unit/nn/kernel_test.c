@@ -112,11 +112,57 @@ static void multiplies(void **state)
 			/* Both factors have eight bits. */
 			if (kernel->bf16 && kernel->bf16->usable())
 				check_matmul(kernel->bf16, m, k, n, 0x1p-7);
+			check_matmul(nn_kernel_for(kernel, NN_INT16), m, k, n, 0x1p-12);
 		}
 		/* Every way in which pixels divide into blocks and tiles, of every width. */
-		for (size_t m = 1; m < 620; m += m < 130 ? 1 : 23)
-			for (size_t groups = 1; groups <= 4; groups++)
+		for (size_t m = 1; m < 620; m += m < 130 ? 1 : 23) {
+			for (size_t groups = 1; groups <= 4; groups++) {
 				check_matmul(kernel, m, 2, groups * NN_LANES, 1e-6);
+				check_matmul(nn_kernel_for(kernel, NN_INT16), m, 16,
+					     groups * NN_LANES, 0x1p-12);
+			}
+		}
+	}
+}
+
+/* The product of a pixel with weights that are the same numbers, over their squares. */
+static double multiply_by_itself(const struct nn_kernel *kernel, const float *pixel, size_t k)
+{
+	static const float zeros[NN_LANES];
+	double squares = 0;
+
+	for (size_t i = 0; i < k; i++)
+		squares += (double)pixel[i] * (double)pixel[i];
+	kernel->pack(pixel, 1, k, packed);
+	kernel->matmul(&(struct nn_matmul){.in = pixel,
+					   .weights = packed,
+					   .m = 1,
+					   .k = k,
+					   .groups = 1,
+					   .scratch = scratch,
+					   .finish = {.bias = zeros, .out = out}});
+	return squares > 0 ? (double)out[0] / squares : 1 + (double)out[0];
+}
+
+/* Integers are largest where both sides point the same way, or where one element is all. */
+static void never_overflows(void **state)
+{
+	static const float sizes[] = {0, 1e-9f, -1, 3, 1e9f};
+	static float pixel[4000];
+	const struct nn_kernel *kernel;
+
+	(void)state;
+	for (size_t i = 0; (kernel = nn_kernel_at(i)); i++) {
+		for (size_t k = 1; k <= 4000; k += 1 + k / 8) {
+			for (size_t shape = 0; shape < 2 * 5; shape++) {
+				for (size_t j = 0; j < k; j++)
+					pixel[j] = shape % 2 && j ? 0 : sizes[shape / 2];
+				assert_float_equal(
+					multiply_by_itself(nn_kernel_for(kernel, NN_INT16), pixel,
+							   k),
+					1, 2e-3);
+			}
+		}
 	}
 }
 
@@ -256,6 +302,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(multiplies),
+		cmocka_unit_test(never_overflows),
 		cmocka_unit_test(filters),
 		cmocka_unit_test(computes_rows),
 	};

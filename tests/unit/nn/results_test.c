@@ -26,15 +26,15 @@ struct expected {
 };
 
 /* No element may be further off than this share of the largest. */
-static void check_kernel(const struct expected *want, const struct nn_kernel *kernel, bool bf16,
-			 float share)
+static void check_kernel(const struct expected *want, const struct nn_kernel *kernel,
+			 enum nn_precision precision, float share)
 {
 	const struct nn_options options = {.room = room,
 					   .width = want->width,
 					   .height = want->height,
 					   .max_work = UINT32_MAX,
 					   .kernel = kernel,
-					   .bf16 = bf16};
+					   .precision = precision};
 	char message[NN_MESSAGE_LEN];
 	size_t len, channels;
 	const float *got;
@@ -60,9 +60,11 @@ static void check_kernels(const struct expected *want)
 	const struct nn_kernel *kernel;
 
 	for (size_t i = 0; (kernel = nn_kernel_at(i)); i++) {
-		check_kernel(want, kernel, false, 3e-5f);
+		check_kernel(want, kernel, NN_F32, 3e-5f);
+		if (kernel->int16 && kernel->int16->usable())
+			check_kernel(want, kernel, NN_INT16, 3e-3f);
 		if (kernel->bf16 && kernel->bf16->usable())
-			check_kernel(want, kernel, true, 2e-2f);
+			check_kernel(want, kernel, NN_BF16, 2e-2f);
 	}
 }
 
@@ -71,6 +73,7 @@ struct block {
 	int width, height, inputs, channels;
 	int pads[4]; /* top, left, bottom, right */
 	bool residual;
+	int stride, dilation;
 };
 
 struct block_weights {
@@ -83,8 +86,9 @@ static void block_write(const struct block *b, struct block_weights *w, struct m
 	FILE *out = message_begin(&graph);
 	char pads[64];
 
-	snprintf(pads, sizeof(pads), "pads=%d,%d,%d,%d", b->pads[0], b->pads[1], b->pads[2],
-		 b->pads[3]);
+	snprintf(pads, sizeof(pads), "pads=%d,%d,%d,%d strides=%d,%d dilations=%d,%d", b->pads[0],
+		 b->pads[1], b->pads[2], b->pads[3], b->stride, b->stride, b->dilation,
+		 b->dilation);
 	w->first = put_drawn(out, "first", 4, (int64_t[]){b->inputs, 3, 1, 1});
 	w->taps = put_drawn(out, "stored", 4, (int64_t[]){b->channels, 3, 3, b->inputs});
 	w->bias = put_drawn(out, "bias", 1, (int64_t[]){b->channels});
@@ -122,16 +126,21 @@ static void block_compute(const struct block *b, const struct block_weights *w, 
 		double sum = w->bias[channel];
 
 		for (int t = 0; t < 27; t++)
-			sum += filter[t] * block_sample(b, i / width + t / 9 - b->pads[0],
-							i % width + t / 3 % 3 - b->pads[1], t % 3);
+			sum += filter[t] *
+			       block_sample(
+				       b, i / width * b->stride + t / 9 * b->dilation - b->pads[0],
+				       i % width * b->stride + t / 3 % 3 * b->dilation - b->pads[1],
+				       t % 3);
 		out[i] = (float)(sum < 0 ? sum * w->slope[channel] : sum);
 	}
 }
 
 static void check_block(const struct block *b)
 {
-	const int width = b->width + b->pads[1] + b->pads[3] - 2;
-	const int height = b->height + b->pads[0] + b->pads[2] - 2;
+	const int width =
+		(b->width + b->pads[1] + b->pads[3] - 2 * b->dilation - 1) / b->stride + 1;
+	const int height =
+		(b->height + b->pads[0] + b->pads[2] - 2 * b->dilation - 1) / b->stride + 1;
 	static float output[MAX_SIDE * MAX_SIDE * 128];
 	struct block_weights w;
 	struct message file;
@@ -155,9 +164,28 @@ static void check_block(const struct block *b)
 static void convolves_by_winograd(void **state)
 {
 	static const struct block blocks[] = {
-		{7, 7, 64, 64, {1, 1, 1, 1}, true},     {9, 8, 97, 65, {0, 0, 0, 0}, false},
-		{17, 14, 65, 100, {2, 0, 1, 2}, false}, {25, 22, 70, 70, {1, 1, 1, 1}, true},
-		{19, 24, 64, 81, {0, 2, 1, 1}, false},
+		{7, 7, 64, 64, {1, 1, 1, 1}, true, 1, 1},
+		{9, 8, 97, 65, {0, 0, 0, 0}, false, 1, 1},
+		{17, 14, 65, 100, {2, 0, 1, 2}, false, 1, 1},
+		{25, 22, 70, 70, {1, 1, 1, 1}, true, 1, 1},
+		{19, 24, 64, 81, {0, 2, 1, 1}, false, 1, 1},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(blocks) / sizeof(blocks[0]); i++)
+		check_block(&blocks[i]);
+}
+
+/* Few channels: one band of rows and several, inputs that fill a register and such that do not. */
+static void convolves_in_a_frame(void **state)
+{
+	static const struct block blocks[] = {
+		{12, 9, 16, 16, {1, 1, 1, 1}, true, 1, 1},
+		{25, 24, 60, 16, {1, 1, 1, 1}, false, 1, 1},
+		{24, 25, 61, 9, {1, 0, 0, 1}, false, 2, 1},
+		{25, 20, 3, 40, {0, 0, 0, 0}, false, 2, 1},
+		{20, 7, 8, 12, {5, 5, 5, 5}, false, 1, 5},
+		{24, 25, 32, 32, {3, 4, 0, 2}, false, 2, 2},
 	};
 
 	(void)state;
@@ -208,6 +236,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(convolves_by_winograd),
+		cmocka_unit_test(convolves_in_a_frame),
 		cmocka_unit_test(runs_transformers),
 	};
 

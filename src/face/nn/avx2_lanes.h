@@ -1,0 +1,21 @@
+/* AVX2: two registers hold a group of channels. */
+#ifndef FACE_NN_AVX2_LANES_H
+#define FACE_NN_AVX2_LANES_H
+
+#include <immintrin.h>
+
+#define VEC   __m256
+#define WIDTH 8
+
+#define vec_load(p)      _mm256_loadu_ps(p)
+#define vec_store(p, x)  _mm256_storeu_ps(p, x)
+#define vec_add(a, b)    _mm256_add_ps(a, b)
+#define vec_fma(a, b, c) _mm256_fmadd_ps(a, b, c)
+#define vec_spread(p)    _mm256_broadcast_ss(p)
+/* The sign of each lane chooses. */
+#define vec_prelu(x, slope) _mm256_blendv_ps(x, _mm256_mul_ps(x, slope), x)
+
+/* 16 registers: 12 sums, the weights and an input. */
+#define TILES(X) X(1, 6)
+
+#endif

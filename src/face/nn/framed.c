@@ -1,0 +1,112 @@
+/*
+ * Dense layers with few channels, where gathering a pixel's inputs takes as long as multiplying
+ * them. Rows of the input are copied once, into a frame of zeros, and the kernel reads each tap
+ * from its place there.
+ */
+#include "layer.h"
+
+/* All weights run past each row of the result: they should be in the cache, and the row long. */
+#define FRAMED_MAX_WEIGHTS 16384
+#define FRAMED_MIN_WIDTH   10
+/* Floats of the frame, beyond those that one row of the result needs. */
+#define FRAMED_BAND 16384
+
+/* Pixels of the input, padding included, that so many results need along an axis. */
+static size_t framed_reach(const struct layer *layer, unsigned axis, size_t results)
+{
+	const struct nn_window *window = &layer->window;
+
+	return (results - 1) * window->stride[axis] +
+	       (size_t)(window->taps[axis] - 1) * window->dilation[axis] + 1;
+}
+
+/* Floats from one row of the frame to the next. */
+static size_t framed_pitch(const struct nn_step *step)
+{
+	const struct layer *layer = step->how;
+
+	return framed_reach(layer, 1, step->out->dim[3]) * layer->inputs;
+}
+
+/* Taps side by side are one run. */
+static size_t framed_runs_across(const struct layer *layer)
+{
+	return layer->window.dilation[1] == 1 ? 1 : layer->window.taps[1];
+}
+
+bool framed_suits(const struct nn_step *step)
+{
+	const struct layer *layer = step->how;
+
+	return !layer->kernel->pairs && layer_taps(layer) > 1 &&
+	       layer_depth(layer) * nn_fill(layer->channels) <= FRAMED_MAX_WEIGHTS &&
+	       step->out->dim[3] >= FRAMED_MIN_WIDTH;
+}
+
+int framed_plan(struct nn *net, const struct nn_step *step)
+{
+	struct layer *layer = step->how;
+	const struct nn_window *window = &layer->window;
+	const size_t pitch = framed_pitch(step), across = framed_runs_across(layer);
+
+	layer->runs = nn_alloc(&net->space, window->taps[0] * across * sizeof(*layer->runs));
+	if (!layer->runs)
+		return BM_ENOMEM;
+	for (size_t i = 0; i < window->taps[0] * across; i++)
+		layer->runs[i] = i / across * window->dilation[0] * pitch +
+				 i % across * window->dilation[1] * layer->inputs;
+	layer->rows = FRAMED_BAND / (pitch * window->stride[0]) + 1;
+	nn_reserve(&net->patches_len, framed_reach(layer, 0, layer->rows) * pitch + NN_LANES);
+	return 0;
+}
+
+/* One row of the frame. What lies before the input's first row has wrapped round. */
+static void framed_copy(const struct nn_step *step, size_t y, float *to)
+{
+	const struct layer *layer = step->how;
+	const struct nn_tensor *in = step->in;
+	const size_t k = layer->inputs, len = framed_pitch(step), pitch = layer_pitch(in);
+	const size_t left = layer->window.before[1], room = len / k - left;
+	const size_t n = room < in->dim[3] ? room : in->dim[3];
+	const float *from;
+
+	if (y >= in->dim[2]) {
+		memset(to, 0, len * sizeof(float));
+		return;
+	}
+	from = in->data + y * in->dim[3] * pitch;
+	memset(to, 0, left * k * sizeof(float));
+	to += left * k;
+	if (pitch == k)
+		memcpy(to, from, n * k * sizeof(float));
+	else
+		for (size_t x = 0; x < n; x++)
+			layer_copy(to + x * k, from + x * pitch, k);
+	memset(to + n * k, 0, (room - n) * k * sizeof(float));
+}
+
+void framed_run(const struct nn *net, const struct nn_step *step)
+{
+	const struct layer *layer = step->how;
+	const struct nn_window *window = &layer->window;
+	const size_t pitch = framed_pitch(step), height = step->out->dim[2];
+	struct nn_matmul job = layer_job(net, step);
+
+	job.m = step->out->dim[3];
+	job.in_pitch = window->stride[1] * layer->inputs;
+	job.runs = layer->runs;
+	job.n_runs = window->taps[0] * framed_runs_across(layer);
+	job.run_len = job.k / job.n_runs;
+	for (size_t y = 0; y < height; y += layer->rows) {
+		const size_t rows = height - y < layer->rows ? height - y : layer->rows;
+
+		for (size_t i = 0; i < framed_reach(layer, 0, rows); i++)
+			framed_copy(step, y * window->stride[0] + i - window->before[0],
+				    net->patches + i * pitch);
+		for (size_t i = 0; i < rows; i++) {
+			job.in = net->patches + i * window->stride[0] * pitch;
+			layer->kernel->matmul(&job);
+			nn_finish_skip(&job.finish, job.m);
+		}
+	}
+}
