@@ -424,8 +424,8 @@ commands:
       --crowds --groups=FILE PACK PICTURES: >-
         Learns what to take off the scores of people whose strangers match more often than is promised, so that the
         promised rate holds for them, too. A group needs 64 people. Give everybody in the file all of their groups:
-        whoever is not in one counts as a contrast to it. With `--write` and `--source` it replaces `crowds` in the
-        pack's manifest. Calibrate again afterwards.
+        whoever is not in one counts as a contrast to it. With `--write` and `--source` it adds to `crowds` in the
+        pack's manifest; those that are there stay.
 
   analyse:
     usage: FILE

@@ -3,7 +3,8 @@
 
 Usage: folds.py BUILD PACK TEMPLATES GROUPS
 
-A pack without crowds is measured as it is. People weigh alike, as for `biomatch calibrate --groups`.
+A pack without crowds is measured as it is. Those of another pack stay, and these groups' own are added.
+People weigh alike, as for `biomatch calibrate --groups`.
 """
 
 import csv

@@ -65,7 +65,6 @@ def measure(build: str, pack: str, paths: list[str], mark: Mark) -> list[str]:
     with tempfile.TemporaryDirectory() as folder:
         for number, path in enumerate(paths):
             mark(Image.open(path).convert("RGB")).save("%s/p%d.jpg" % (folder, number), quality=92)
-        # It fails after this table, for want of mates.
         done = subprocess.run([build + "/biomatch-calibrate", pack, folder, "--groups=/dev/stdin"], input="p0,any\n",
                               capture_output=True, text=True, check=False)
     if "| all |" not in done.stdout:

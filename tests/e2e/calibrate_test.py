@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 """biomatch calibrate: on the sample photographs, and on drawn templates whose rates are counted here."""
+import base64
 import json
 import os
 import re
@@ -9,6 +10,7 @@ import tempfile
 import unittest
 
 import numpy as np
+import yaml
 
 from harness import BUILD, ROOT, run
 from served import pack_with
@@ -162,6 +164,44 @@ class CalibrateTest(unittest.TestCase):
         self.assertLess(after["crowd"][1], 1)
         self.assertEqual(after["others"], before["others"])
         self.assertEqual(self.calibrate("--crowds", self.pack, PEOPLE).returncode, 2)
+
+    def test_wide_crowds(self):
+        """Two large groups lean to one side, and each to its own: strangers are held apart, and nobody is locked out."""
+        rng, people = np.random.default_rng(4), 3000
+        group, sides = np.arange(people) // 1000, np.eye(DIM)[:3]
+        lean = np.array([0 * sides[0], sides[0] + sides[1] / 2, sides[0] + sides[2] / 2])[group] * rng.uniform(0, 1.0, (people, 1))
+        rows = np.repeat(rng.normal(size=(people, DIM)) / DIM ** 0.5 + lean, 2, axis=0) + rng.normal(size=(2 * people, DIM)) / 45
+        with open(self.path("drawn"), "w", encoding="ascii") as file:
+            print(json.dumps({"model": MODEL, "dimension": DIM}), file=file)
+            for i, row in enumerate(rows):
+                if i % 2 == 0 or i % 20 < 4:  # few have a second picture
+                    print(json.dumps({"label": "p%d" % (i // 2), "reason": "OK", "template": list(row.round(4))}), file=file)
+        for name, part in (("learnt", 0), ("measured", 1)):
+            with open(self.path(name), "w", encoding="ascii") as file:
+                print(*["p%d,%s" % (i, "g%d" % group[i] if i % 2 == part else "-") for i in range(people)], sep="\n", file=file)
+        templates = ("--templates", self.path("drawn"), "--groups")
+
+        def measured():
+            done = self.calibrate(self.pack, "-", *templates, self.path("measured"))
+            self.assertEqual(done.returncode, 0, done.stderr)
+            rows = sorted(line.split("|") for line in done.stdout.splitlines() if re.match(r"\| g\d ", line))
+            return [(float(row[7]), float(row[8].split()[0])) for row in rows]
+
+        def learn():
+            done = self.calibrate("--crowds", self.pack, "-", *templates, self.path("learnt"), "--write", "--source", "it's drawn")
+            self.assertEqual(done.returncode, 0, done.stderr)
+            with open(self.path("pack/manifest.yaml"), encoding="utf-8") as file:
+                return yaml.safe_load(file)["crowds"]
+        shipped = [{"source": "others", "margin": 0.125, "weights": base64.b64encode(np.float32([0, 1, 0])).decode(),
+                    "axes": base64.b64encode(bytes(DIM - 1) + b"\x7f").decode()}]
+        with open(self.path("pack/manifest.yaml"), "a", encoding="utf-8") as file:
+            print("crowds:", json.dumps(shipped), file=file)
+        before, crowds, after = measured(), learn(), measured()
+        self.assertGreater(min(before[1][0], before[2][0]), 100)
+        self.assertLess(max(times for times, _ in after), 15)
+        self.assertEqual([missed for _, missed in after], [0, 0, 0])
+        self.assertEqual([crowd["source"] for crowd in crowds[len(shipped):]], ["it's drawn"] * 2)
+        self.assertEqual([{**crowds[0], "axes": crowds[0]["axes"].replace(" ", "")}], shipped)
 
     def test_photographs(self):
         """Ten photographs are looked at by the real worker, and are too few; their templates are kept."""

@@ -177,7 +177,8 @@ class NewPackTest(Place):
         said, files = self.make("maker/Faces")
         self.assertIn("100 % of 4.9 MB", said)
         self.assertEqual(files["embedding.onnx"], self.data)
-        for part in (COMMIT, hashlib.sha256(self.data).hexdigest(), "apache-2.0", "45 pictures of 9 people", "has no gate"):
+        for part in (COMMIT, hashlib.sha256(self.data).hexdigest(), "apache-2.0", "45 pictures of 9 people", "has no gate",
+                     "dimensions the templates use was not measured"):
             self.assertIn(part, files["README.md"].decode())
         self.assertTrue(self.make("maker/Faces@main:onnx/model.onnx", "--jobs=2", to="second/")[1] == files)
         self.assertEqual(self.ranges(), [None] + ["bytes=%d000000-" % i for i in range(1, 5)])

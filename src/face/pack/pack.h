@@ -31,7 +31,7 @@
 /* In which faults move templates. */
 #define PACK_MAX_DIRECTIONS 64
 /* Regions of the template space where strangers are alike, and their axes together. */
-#define PACK_MAX_CROWDS 8
+#define PACK_MAX_CROWDS 32
 #define PACK_MAX_AXES   512
 
 enum pack_colour { PACK_BGR, PACK_RGB, PACK_GREY };

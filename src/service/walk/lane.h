@@ -12,7 +12,7 @@
 /* Of one frame, and of those that are unanswered. */
 #define WALK_FRAME_BYTES  ((size_t)2 << 20)
 #define WALK_WINDOW       16
-#define WALK_WINDOW_BYTES ((size_t)4 << 20)
+#define WALK_WINDOW_BYTES ((size_t)4000000)
 
 struct lane {
 	struct timer timer; /* first; holds the stream while it is set */

@@ -27,6 +27,16 @@ char *path_join(char out[PATH_MAX], const char *dir, const char *name);
 /* A file of the project, relative to this program: as installed, or else as in a build. */
 char *path_of_own(char out[PATH_MAX], const char *installed, const char *built);
 
+/* Numbers by names, which are not copied. Zeroed, it is empty. */
+struct lookup {
+	void *root;
+};
+
+/* A name that is there keeps its number. BM_ENOMEM. */
+int lookup_add(struct lookup *lookup, const char *name, uint32_t number) BM_MUST_CHECK;
+bool lookup_find(const struct lookup *lookup, const char *name, uint32_t *number);
+void lookup_free(struct lookup *lookup);
+
 /* Pictures by label: the directory each lies in, or FILE without _NUMBER at the top. */
 struct pictures {
 	struct picture {
@@ -36,6 +46,7 @@ struct pictures {
 	size_t n;
 	char **labels;
 	size_t n_labels;
+	struct lookup by_label;
 };
 
 /* Says on standard error what is wrong, and gives the code. */
@@ -157,8 +168,8 @@ int manifest_print_vectors(FILE *to, int indent, const char *name, const float *
 			   size_t dim) BM_MUST_CHECK;
 
 /*
- * Learns what has to come off the scores of each group whose strangers match too often, and writes
- * it into the manifest where asked to.
+ * Learns what more has to come off the scores of each group whose strangers match too often, and
+ * adds it to the manifest where asked to. source is plain text, or NULL.
  */
 int crowds_make(const struct pack *pack, const char *pack_dir, const struct pictures *pictures,
 		const struct looks *looks, const struct groups *groups, const char *source,

@@ -36,22 +36,17 @@ struct groups_reading {
 	const struct pictures *pictures;
 	struct groups *groups;
 	char (*folded)[NAME_MAX + 1]; /* the labels */
+	struct lookup by_folded;
 };
 
-/* The person of this name, else of another spelling of it; n_labels for nobody. */
-static size_t group_find_person(const struct groups_reading *r, const char *name)
+/* The person of this name, else of another spelling of it. */
+static bool group_find_person(const struct groups_reading *r, const char *name, uint32_t *person)
 {
-	size_t found = r->pictures->n_labels;
 	char folded[NAME_MAX + 1];
-	const bool folds = !spelling_fold(name, folded, sizeof(folded));
 
-	for (size_t i = 0; i < r->pictures->n_labels; i++) {
-		if (!strcmp(r->pictures->labels[i], name))
-			return i;
-		if (folds && !strcmp(r->folded[i], folded))
-			found = i;
-	}
-	return found;
+	return lookup_find(&r->pictures->by_label, name, person) ||
+	       (!spelling_fold(name, folded, sizeof(folded)) &&
+		lookup_find(&r->by_folded, folded, person));
 }
 
 /*
@@ -61,15 +56,15 @@ static size_t group_find_person(const struct groups_reading *r, const char *name
 static int group_add_person(void *ctx, const struct csv_row *row)
 {
 	const struct groups_reading *r = ctx;
-	const size_t person = group_find_person(r, row->cells[0]);
 	char name[SPELLING_MAX];
 	struct group *group;
+	uint32_t person;
 
 	if (row->overfull || !*row->cells[0] || spelling_plain(row->cells[1], name, sizeof(name)) ||
 	    !*name)
 		return complain(BM_EINVAL, "%s, line %zu: not NAME,GROUP", r->path, row->number);
 	group = group_named(r->groups, name, r->pictures->n_labels);
-	if (group && person < r->pictures->n_labels)
+	if (group && group_find_person(r, row->cells[0], &person))
 		group->has[person] = r->groups->known = true;
 	return group ? 0 : BM_ENOMEM;
 }
@@ -85,9 +80,9 @@ static int groups_read_table(struct groups_reading *r)
 	struct csv *csv = NULL;
 	int error = csv_open(r->path, &format, &csv, message);
 
-	for (size_t i = 0; i < r->pictures->n_labels; i++) {
-		if (spelling_fold(r->pictures->labels[i], r->folded[i], sizeof(r->folded[i])))
-			r->folded[i][0] = '\0';
+	for (uint32_t i = 0; !error && i < r->pictures->n_labels; i++) {
+		if (!spelling_fold(r->pictures->labels[i], r->folded[i], sizeof(r->folded[i])))
+			error = lookup_add(&r->by_folded, r->folded[i], i);
 	}
 	if (!error)
 		error = csv_each(csv, group_add_person, r);
@@ -116,12 +111,13 @@ static void groups_leave_out(struct groups *groups, size_t people)
 
 int groups_read(const char *path, const struct pictures *pictures, struct groups *out)
 {
-	struct groups_reading r = {path, pictures, out,
-				   calloc(pictures->n_labels + 1, sizeof(*r.folded))};
+	struct groups_reading r = {
+		path, pictures, out, calloc(pictures->n_labels + 1, sizeof(*r.folded)), {NULL}};
 	int error;
 
 	*out = (struct groups){0};
 	error = r.folded ? groups_read_table(&r) : BM_ENOMEM;
+	lookup_free(&r.by_folded);
 	free(r.folded);
 	if (!error && !out->known)
 		error = complain(BM_EINVAL,
@@ -180,9 +176,13 @@ static void group_print(const struct accuracy_point *points, size_t n)
 		const struct accuracy_rate *fmr = &points[i].fmr, *fnmr = &points[i].fnmr;
 		const double times = fmr->rate / group_targets[i];
 
-		printf("%s| %.0e | %.2e (%.2e to %.2e) | %.1f | %.2f %% (%.2f to %.2f) |\n",
-		       i ? "| | | | " : "", group_targets[i], fmr->rate, fmr->low, fmr->high, times,
-		       100 * fnmr->rate, 100 * fnmr->low, 100 * fnmr->high);
+		printf("%s| %.0e | %.2e (%.2e to %.2e) | %.1f ", i ? "| | | | " : "",
+		       group_targets[i], fmr->rate, fmr->low, fmr->high, times);
+		if (fnmr->low <= 0 && fnmr->high >= 1)
+			puts("| no mates |");
+		else
+			printf("| %.2f %% (%.2f to %.2f) |\n", 100 * fnmr->rate, 100 * fnmr->low,
+			       100 * fnmr->high);
 	}
 }
 

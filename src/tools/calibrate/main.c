@@ -254,7 +254,7 @@ static int calibrate_groups(const struct options *o, const struct pack *pack,
 	int error = groups_read(o->groups, pictures, &groups);
 
 	if (!error && o->crowds)
-		error = crowds_make(pack, o->args[0], pictures, looks, &groups, o->quoted,
+		error = crowds_make(pack, o->args[0], pictures, looks, &groups, o->source,
 				    o->write);
 	else if (!error)
 		error = groups_report(pack, pictures, looks, &groups);
@@ -290,7 +290,8 @@ static int calibrate(const struct options *o, const struct pack *pack, const str
 	/* Needs no two pictures of a person, as the rates of all pairs do. */
 	if (!error && o->groups)
 		error = calibrate_groups(o, pack, &pictures, &looks);
-	if (error || o->crowds)
+	if (error || o->crowds ||
+	    (o->groups && !o->output && !o->write && looks.n == pictures.n_labels))
 		goto done;
 	error = calibration_measure(pack, &pictures, &looks, &a);
 	if (!error)

@@ -24,12 +24,8 @@ static int find_label(struct pictures *p, const char *label, uint32_t *out)
 {
 	char **grown;
 
-	for (size_t i = p->n_labels; i-- > 0;) {
-		if (!strcmp(p->labels[i], label)) {
-			*out = (uint32_t)i;
-			return 0;
-		}
-	}
+	if (lookup_find(&p->by_label, label, out))
+		return 0;
 	grown = reallocarray(p->labels, p->n_labels + 1, sizeof(*grown));
 	if (!grown)
 		return BM_ENOMEM;
@@ -38,7 +34,7 @@ static int find_label(struct pictures *p, const char *label, uint32_t *out)
 	if (!p->labels[p->n_labels])
 		return BM_ENOMEM;
 	*out = (uint32_t)p->n_labels++;
-	return 0;
+	return lookup_add(&p->by_label, p->labels[*out], *out);
 }
 
 int pictures_add(struct pictures *p, const char *label, char *path)
@@ -126,5 +122,6 @@ void pictures_free(struct pictures *p)
 		free(p->labels[i]);
 	free(p->list);
 	free(p->labels);
+	lookup_free(&p->by_label);
 	*p = (struct pictures){0};
 }

@@ -86,7 +86,7 @@ static void test_templates_come_back(void **state)
 			       {.reason = "OK", .made = true, .recognisability = 0.75f}};
 	struct picture files[2] = {{.label = 0}, {.label = 1}};
 	char *labels[2] = {(char *)(uintptr_t) "ada", (char *)(uintptr_t) "\u9673"};
-	const struct pictures made = {files, 2, labels, 2};
+	const struct pictures made = {files, 2, labels, 2, {NULL}};
 	const struct looks looks = {.list = list, .templates = templates, .n = 2, .dim = DIM};
 	const struct pack pack = {.model = "m/1", .dim = DIM};
 	struct pictures pictures;

@@ -1,5 +1,8 @@
 /* The model card. It has no date, path or person's name: the same inputs give the same bytes. */
+#include <stdlib.h>
+
 #include "base/bytes.h"
+#include "match/score/code.h"
 #include "new.h"
 
 static void card_print_origin(FILE *to, const struct draft *d)
@@ -37,6 +40,42 @@ static void card_print_rates(FILE *to, const struct draft *d)
 	fputs("\n![DET chart with 95 % intervals](det.svg)\n", to);
 }
 
+/* Fewer templates than this seem to use fewer dimensions than they do. */
+#define CARD_MIN_TEMPLATES 1000
+#define CARD_MAX_TEMPLATES 8192
+
+static int card_print_search(FILE *to, const struct draft *d)
+{
+	const size_t n = d->looks.n < CARD_MAX_TEMPLATES ? d->looks.n : CARD_MAX_TEMPLATES,
+		     dim = d->looks.dim;
+	struct code_axes *axes;
+	int error;
+
+	fputs("\n## Searches\n\n", to);
+	if (n < CARD_MIN_TEMPLATES) {
+		fprintf(to,
+			"How many dimensions the templates use was not measured: that takes %d "
+			"pictures.\n",
+			CARD_MIN_TEMPLATES);
+		return 0;
+	}
+	axes = aligned_alloc(CODE_ALIGN, sizeof(*axes));
+	error = axes ? code_axes_find(axes, d->looks.templates, n, dim) : BM_ENOMEM;
+	if (!error && axes->n)
+		fprintf(to,
+			"The templates lie mostly in %zu of %zu dimensions. A certified search "
+			"reads %zu bytes of each, not %zu.\n",
+			axes->n, dim, code_head_bytes(64, axes) / 64,
+			code_nibble_bytes(64, dim) / 64);
+	else if (!error)
+		fprintf(to,
+			"The templates use most of their %zu dimensions. A certified search reads "
+			"%zu bytes of each.\n",
+			dim, code_nibble_bytes(64, dim) / 64);
+	free(axes);
+	return error;
+}
+
 static void card_print_limits(FILE *to, const struct draft *d)
 {
 	fprintf(to,
@@ -68,6 +107,7 @@ int card_write(const struct draft *d)
 {
 	const char *path = PATH_IN(d->dir, "README.md");
 	FILE *to = fopen(path, "we");
+	int error;
 
 	if (!to)
 		return complain(BM_EIO, "%s cannot be written: %m", path);
@@ -81,6 +121,7 @@ int card_write(const struct draft *d)
 	      to);
 	trials_print(to, d);
 	card_print_rates(to, d);
+	error = card_print_search(to, d);
 	card_print_limits(to, d);
-	return fclose(to) ? complain(BM_EIO, "%s cannot be written: %m", path) : 0;
+	return fclose(to) ? complain(BM_EIO, "%s cannot be written: %m", path) : error;
 }

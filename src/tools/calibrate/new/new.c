@@ -11,7 +11,7 @@
 struct making {
 	struct draft draft;
 	const char *scratch;
-	char id[MAX_NAME + 1], source[MAX_QUOTED];
+	char id[MAX_NAME + 1], plain[MAX_TEXT + 1], source[MAX_QUOTED];
 };
 
 static int new_read_pictures(struct making *m)
@@ -31,7 +31,8 @@ static int new_read_pictures(struct making *m)
 	snprintf(m->id, sizeof(m->id), "pictures-%.8s", d->pictures_sha256);
 	snprintf(text, sizeof(text), "%zu pictures of %zu people, origin not stated", d->pictures.n,
 		 d->pictures.n_labels);
-	manifest_quote(o->source ?: text, m->source);
+	snprintf(m->plain, sizeof(m->plain), "%s", o->source ?: text);
+	manifest_quote(m->plain, m->source);
 	return error;
 }
 
@@ -151,7 +152,7 @@ static int new_learn_groups(struct making *m)
 	int error;
 
 	puts("# Error rates within groups\n\n```text");
-	error = crowds_make(d->pack, d->dir, &d->pictures, &d->looks, &d->groups, m->source, true);
+	error = crowds_make(d->pack, d->dir, &d->pictures, &d->looks, &d->groups, m->plain, true);
 	puts("```");
 	if (!error)
 		error = draft_reload(d) ?: new_calibrate(m);
