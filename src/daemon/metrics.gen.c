@@ -19,6 +19,7 @@ const struct metric metric_writer_jobs_total = {"biomatch_writer_jobs_total", "c
 const struct metric metric_writer_commits_total = {"biomatch_writer_commits_total", "counter", "Transactions committed.", {NULL}};
 const struct metric metric_writer_repeats_total = {"biomatch_writer_repeats_total", "counter", "Repeated writes that were answered from memory.", {NULL}};
 const struct metric metric_store_read_only = {"biomatch_store_read_only", "gauge", "1 after a write failed: nothing is stored until a restart.", {NULL}};
+const struct metric metric_heads_bytes = {"biomatch_heads_bytes", "gauge", "Memory for the short codes that certified searches of large galleries begin with.", {NULL}};
 const struct metric metric_store_map_bytes = {"biomatch_store_map_bytes", "gauge", "The largest size of the database.", {NULL}};
 const struct metric metric_store_used_bytes = {"biomatch_store_used_bytes", "gauge", "Bytes of the database file that were ever in use.", {NULL}};
 const struct metric metric_store_grows = {"biomatch_store_grows", "gauge", "0 while enrolment is refused, to reserve space for decisions.", {NULL}};

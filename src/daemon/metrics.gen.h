@@ -22,6 +22,7 @@ extern const struct metric metric_writer_jobs_total;
 extern const struct metric metric_writer_commits_total;
 extern const struct metric metric_writer_repeats_total;
 extern const struct metric metric_store_read_only;
+extern const struct metric metric_heads_bytes;
 extern const struct metric metric_store_map_bytes;
 extern const struct metric metric_store_used_bytes;
 extern const struct metric metric_store_grows;

@@ -59,6 +59,9 @@ biomatch_writer_repeats_total:
 biomatch_store_read_only:
   kind: gauge
   help: "1 after a write failed: nothing is stored until a restart."
+biomatch_heads_bytes:
+  kind: gauge
+  help: Memory for the short codes that certified searches of large galleries begin with.
 biomatch_store_map_bytes:
   kind: gauge
   help: The largest size of the database.

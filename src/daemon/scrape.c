@@ -155,6 +155,7 @@ static void scrape_write_store(const struct ops *ops, FILE *out)
 	metrics_write_value(out, &metric_writer_repeats_total, (double)writer.repeats);
 	metrics_write_value(out, &metric_store_read_only,
 			    writer.failed || db_is_read_only(ops->db));
+	metrics_write_value(out, &metric_heads_bytes, (double)gallery_heads_bytes(ops->store));
 	if (db_stat(ops->db, &db))
 		return;
 	metrics_write_value(out, &metric_store_map_bytes, (double)db.map_bytes);

@@ -174,7 +174,6 @@ void service_tick(struct service *service)
 {
 	/* Without writes nothing else would notice that there is room again. */
 	db_measure(service->options.db);
-	gallery_store_tidy(service->options.store);
 	telemetry_begin(service);
 	denial_limits_sum_up(service, false);
 	packs_turn(service);

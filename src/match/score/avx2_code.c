@@ -74,6 +74,7 @@ static uint64_t avx2_sign_block(const uint8_t *block, size_t dim, const struct s
 		__m256i second = table_at(probe->by_four[2 * j + 1]);
 		const uint8_t *at = block + j * SIGN_BLOCK;
 
+		__builtin_prefetch(at + sign_block_bytes(dim));
 		s0 = avx2_add_plane(s0, at, first, second);
 		s1 = avx2_add_plane(s1, at + 32, first, second);
 	}
@@ -93,76 +94,96 @@ static void avx2_signs(const uint8_t *plane, size_t blocks, size_t dim,
 								dim, &queries[p]);
 }
 
-/* Half a block's rows against n probes, which is known when this is compiled. */
-static inline __attribute__((always_inline)) void avx2_head_rows(const uint8_t *add,
-								 const uint8_t *elements,
-								 const struct head_query *queries,
-								 size_t n, uint32_t *fails)
+/* Adds two elements of 16 rows in each vector to the sums of n probes. */
+static inline __attribute__((always_inline)) void
+avx2_head_pair(const __m256i *steps, size_t vectors, const struct head_query *queries, size_t n,
+	       size_t i, __m256i sums[][4])
 {
-	__m256i sums[HEADS_AT_ONCE][2];
-
 #pragma GCC unroll 4
 	for (size_t p = 0; p < n; p++) {
-		sums[p][0] = avx2_load(add);
-		sums[p][1] = avx2_load(add + 32);
-	}
-	for (size_t i = 0; i < queries->head->n / 2; i++, elements += 2 * SIGN_BLOCK) {
-		__m256i first = avx2_load(elements), second = avx2_load(elements + 32);
+		int32_t twice;
+		__m256i pair;
 
-		/* The next block, half of it by each half of this one. */
-		__builtin_prefetch(elements + head_block_bytes(queries->head->n));
-
+		memcpy(&twice, queries[p].head->pairs[i], sizeof(twice));
+		pair = _mm256_set1_epi32(twice);
 #pragma GCC unroll 4
-		for (size_t p = 0; p < n; p++) {
-			int32_t twice;
-			__m256i pair;
-
-			memcpy(&twice, queries[p].head->pairs[i], sizeof(twice));
-			pair = _mm256_set1_epi32(twice);
-			sums[p][0] =
-				_mm256_add_epi16(sums[p][0], _mm256_maddubs_epi16(first, pair));
-			sums[p][1] =
-				_mm256_add_epi16(sums[p][1], _mm256_maddubs_epi16(second, pair));
+		for (size_t v = 0; v < vectors; v++) {
+			sums[p][v] =
+				_mm256_add_epi16(sums[p][v], _mm256_maddubs_epi16(steps[v], pair));
 			/* gcc would multiply for all probes first, and run out of registers. */
-			__asm__ volatile("" : "+x"(sums[p][0]), "+x"(sums[p][1]));
+			__asm__ volatile("" : "+x"(sums[p][v]));
 		}
-	}
-#pragma GCC unroll 4
-	for (size_t p = 0; p < n; p++) {
-		__m256i cut = _mm256_set1_epi16((short)queries[p].cut);
-		__m256i both = _mm256_packs_epi16(_mm256_sub_epi16(sums[p][0], cut),
-						  _mm256_sub_epi16(sums[p][1], cut));
-
-		fails[p] = (uint32_t)_mm256_movemask_epi8(_mm256_permute4x64_epi64(both, 0xd8));
 	}
 }
 
-static inline __attribute__((always_inline)) void avx2_head_block(const uint8_t *block,
-								  const struct head_query *queries,
-								  size_t n, size_t blocks,
-								  uint64_t *masks)
+/* Negative for each of 16 rows that fails. */
+static inline __m256i avx2_head_fails(__m256i sums, const uint8_t *misses,
+				      const struct head_query *query)
 {
-	const uint8_t *elements = block + SIGN_BLOCK * sizeof(uint16_t);
-	uint32_t low[HEADS_AT_ONCE], high[HEADS_AT_ONCE];
+	const __m256i miss = avx2_load(misses);
 
-	avx2_head_rows(block, elements, queries, n, low);
-	avx2_head_rows(block + SIGN_BLOCK, elements + SIGN_BLOCK, queries, n, high);
-	for (size_t p = 0; p < n; p++)
-		masks[p * blocks] = ~((uint64_t)high[p] << 32 | low[p]);
+	sums = _mm256_add_epi16(
+		sums, _mm256_mulhi_epu16(miss, _mm256_set1_epi16((short)query->head->scale)));
+	return _mm256_andnot_si256(_mm256_cmpeq_epi16(miss, _mm256_set1_epi16((short)HEAD_UNFIT)),
+				   _mm256_sub_epi16(sums, _mm256_set1_epi16((short)query->cut)));
+}
+
+/* 32 or 64 rows of a block from the first on, against n probes; both are known when this is
+ * compiled. */
+static inline __attribute__((always_inline)) void
+avx2_head_rows(const uint8_t *block, size_t first, size_t rows, const struct head_query *queries,
+	       size_t n, size_t blocks, uint64_t *masks)
+{
+	const size_t pairs = queries->head->n / 2, ahead = head_block_bytes(2 * pairs),
+		     vectors = rows / 16;
+	const uint8_t *misses = block + 2 * first, *at = misses + 2 * SIGN_BLOCK;
+	const __m256i mask = _mm256_set1_epi8(15);
+	__m256i sums[HEADS_AT_ONCE][4] = {{{0}}}, low[4], high[4];
+
+	/* The same rows of the next block, piece by piece. */
+	for (size_t v = 0; v < vectors; v += 2)
+		__builtin_prefetch(misses + 32 * v + ahead);
+	for (size_t i = 0; i < pairs; i += 2, at += 2 * SIGN_BLOCK) {
+#pragma GCC unroll 4
+		for (size_t v = 0; v < vectors; v++) {
+			low[v] = _mm256_and_si256(avx2_load(at + 32 * v), mask);
+			high[v] = _mm256_and_si256(_mm256_srli_epi16(avx2_load(at + 32 * v), 4),
+						   mask);
+			if (v % 2 == 0)
+				__builtin_prefetch(at + 32 * v + ahead);
+		}
+		avx2_head_pair(low, vectors, queries, n, i, sums);
+		avx2_head_pair(high, vectors, queries, n, i + 1, sums);
+	}
+#pragma GCC unroll 4
+	for (size_t i = 0; i < n * vectors; i += 2) {
+		const size_t p = i / vectors, v = i % vectors;
+		__m256i both = _mm256_packs_epi16(
+			avx2_head_fails(sums[p][v], misses + 32 * v, &queries[p]),
+			avx2_head_fails(sums[p][v + 1], misses + 32 * v + 32, &queries[p]));
+		uint32_t passing =
+			~(uint32_t)_mm256_movemask_epi8(_mm256_permute4x64_epi64(both, 0xd8));
+
+		masks[p * blocks] |= (uint64_t)passing << (first + 16 * v);
+	}
 }
 
 void avx2_heads(const uint8_t *plane, size_t blocks, const struct head_query *queries, size_t m,
 		uint64_t *masks)
 {
+	memset(masks, 0, m * blocks * sizeof(*masks));
 	for (size_t b = 0; b < blocks; b++) {
 		const uint8_t *block = plane + b * head_block_bytes(queries->head->n);
 		size_t p = 0;
 
-		for (; p + HEADS_AT_ONCE <= m; p += HEADS_AT_ONCE)
-			avx2_head_block(block, queries + p, HEADS_AT_ONCE, blocks,
-					masks + p * blocks + b);
+		for (; p + HEADS_AT_ONCE <= m; p += HEADS_AT_ONCE) {
+			for (size_t first = 0; first < SIGN_BLOCK; first += 32)
+				avx2_head_rows(block, first, 32, queries + p, HEADS_AT_ONCE, blocks,
+					       masks + p * blocks + b);
+		}
 		for (; p < m; p++)
-			avx2_head_block(block, queries + p, 1, blocks, masks + p * blocks + b);
+			avx2_head_rows(block, 0, SIGN_BLOCK, queries + p, 1, blocks,
+				       masks + p * blocks + b);
 	}
 }
 

@@ -71,21 +71,17 @@ static bool aim_signs(const struct code_probe *probe, double t, struct sign_quer
  *   <x, y> = <Bx, By> + x'(I - B'B)y <= <Bx, By> + sqrt(|x|² - |Bx|²) sqrt(|y|² - |By|²)
  *
  * which is the product of two longer vectors u and v of unit length: what is on the axes and, as
- * one more element, the length of what is beside them. With their integers U and V, u = U / s + d
- * and v = V / s + e:
+ * one more element, the length of what is beside them. A row keeps u as steps c of the lengths h
+ * from the mean m, u = m + h c + d. The probe's integers are V = s h v - e for its scale s. So
  *
- *   <u, v> = <U, V> / s² + <U, e> / s + <d, v> <= <U, V> / s² + |e| (|u| + |d|) + |d| |v|
+ *   s <u, v> = s <m, v> + <V, c> + <e, c> + s <d, v> <= s <m, v> + <V, c> + |e| |c| + s |d| |v|
  *
- * A row has |d| s² added to its sum, and |d| is at most HEAD_MISS_MAX; the rest is the cut's.
+ * A row has s |d| added to its sum, and |c| is limited by HEAD_MAX_STEPS; the rest is the cut's.
  */
-static bool aim_head(const struct code_head *head, double t, struct head_query *out)
+static void aim_head(const struct code_head *head, double t, struct head_query *out)
 {
-	double cut = HEAD_ONE * (t - HEAD_SLACK - (1.0002 + HEAD_MISS_MAX) * head->miss);
-	double most = head->length * HEAD_LENGTH_MAX * HEAD_SCALE + HEAD_ONE * HEAD_MISS_MAX + 8;
-
 	out->head = head;
-	out->cut = (uint16_t)((int32_t)floor(cut) + HEAD_LIMIT * head->sum);
-	return cut > 1 && most - cut < INT16_MAX;
+	out->cut = (uint16_t)(int32_t)floor(head->base + head->scale * (t - HEAD_SLACK));
 }
 
 /* The rows of a block of signs that count. */
@@ -149,9 +145,11 @@ struct by_nibbles {
 static bool aim_first(const struct code_segment *segment, const struct code_query *query, double t,
 		      struct by_signs *stage)
 {
-	if (segment->heads)
-		return aim_head(query->head, t, &stage->heads[stage->m]);
-	return query->mode == CODE_FAST && aim_signs(query->probe, t, &stage->aim[stage->m]);
+	if (!segment->heads)
+		return query->mode == CODE_FAST &&
+		       aim_signs(query->probe, t, &stage->aim[stage->m]);
+	aim_head(query->head, t, &stage->heads[stage->m]);
+	return true;
 }
 
 static void scan_signs(const struct code_segment *segment, size_t dim, const struct by_signs *stage)

@@ -64,11 +64,12 @@ void code_probe_init(struct code_probe *probe, const float *vector, size_t dim);
 
 /*
  * The axes along which the templates of a gallery spread most. Faces need some 150 of 512. What a
- * template has on them is its head: a product of heads says which rows can reach a bar in a third
- * of the work that nibbles are, with the same certainty. Any axes are right, and good ones fast.
+ * template has on them is its head: four bits for each say which rows can reach a bar in a third of
+ * the bytes that nibbles are, with the same certainty. Any axes are right, and good ones fast.
  */
 struct code_axes {
-	size_t dim, n; /* no axes: nibbles alone are faster */
+	size_t dim, n; /* one less than a multiple of 4; no axes: nibbles alone are faster */
+	float mean[CODE_MAX_HEAD], step[CODE_MAX_HEAD]; /* of each element's 16 steps */
 	_Alignas(CODE_ALIGN) float axes[(CODE_MAX_HEAD - 1) * CODE_MAX_DIM];
 };
 
@@ -80,12 +81,14 @@ size_t code_head_bytes(size_t rows, const struct code_axes *axes);
 /* Writes the heads of templates, dim floats apart, into rows first..first + n - 1 of a plane. */
 void code_head_encode(const struct code_axes *axes, const float *templates, size_t first, size_t n,
 		      void *plane);
+/* Forgets a row's head. */
+void code_head_erase(const struct code_axes *axes, size_t row, void *plane);
 
 /* The head of a probe. The fields are the module's. */
 struct code_head {
 	size_t n;
-	double length, miss; /* of its integers; their distance from the probe */
-	int32_t sum;
+	uint16_t scale; /* its integers are so many times what a step adds to a score */
+	double base;    /* the sum of a row whose score is 0, less what rounding can take */
 	/* Two elements, twice. */
 	_Alignas(CODE_ALIGN) int8_t pairs[CODE_MAX_HEAD / 2][4];
 };

@@ -11,9 +11,9 @@
  * element j below and element j + dim/2 above, as steps 0..15 that stand for
  * -7.5..7.5. After the 16 codes come 16 pairs (struct nibble_fit).
  *
- * Heads: blocks of 64 rows. First what is to be added to each row's sum, in 16 bits; then elements
- * 0 and 1 of all rows, elements 2 and 3, and so on. An element has HEAD_LIMIT added, so that it is
- * not negative.
+ * Heads: blocks of 64 rows. First how far each row's steps are from its head, in 16 bits; then two
+ * bytes of each row with elements 0 and 1 below and 2 and 3 above, then those of 4 to 7, and so on.
+ * Steps 0..15 stand for -7.5..7.5 from the element's mean.
  */
 #ifndef MATCH_SCORE_CODE_PLANES_H
 #define MATCH_SCORE_CODE_PLANES_H
@@ -67,22 +67,23 @@ struct nibble_query {
 #define NIBBLE_CUT_SHIFT 10
 
 /*
- * Sums of heads are kept in 16 bits. Two products of a row's element, with HEAD_LIMIT added, and a
- * probe's must fit: 2 * 2 * HEAD_LIMIT * HEAD_LIMIT. So must whatever passes, less the cut; what
- * does not is left to wrap around.
+ * Sums of heads are kept in 16 bits. Whatever passes has to fit, less the cut: twice the scale, and
+ * twice what the probe's rounding can move. What does not pass is left to wrap around.
  */
-#define HEAD_LIMIT      90
-#define HEAD_SCALE      181.0
-#define HEAD_ONE        (HEAD_SCALE * HEAD_SCALE)
-#define HEAD_MISS_MAX   0.06 /* of a row; one with more passes always */
-#define HEAD_LENGTH_MAX 1.02
+#define HEAD_MAX_SCALE 15000
+/* A row's distance from its steps at most, and the root of their mean square. */
+#define HEAD_MAX_MISS  0.5
+#define HEAD_MAX_STEPS 4.5
+/* In place of the distance of a row beyond either: it passes always. */
+#define HEAD_UNFIT UINT16_MAX
 
 static inline size_t head_block_bytes(size_t n)
 {
-	return SIGN_BLOCK * (n + sizeof(int16_t));
+	return SIGN_BLOCK * (n / 2 + sizeof(uint16_t));
 }
 
-/* Row passes where its sum and what is added to it, less the cut, are not negative in 16 bits. */
+/* Row passes where its sum and (distance * scale >> 16), less the cut, are not negative in 16 bits.
+ */
 struct head_query {
 	const struct code_head *head;
 	uint16_t cut;

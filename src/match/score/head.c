@@ -13,7 +13,7 @@
 /* Templates that are summed up at once, as many as the longest sum of a kernel has elements. */
 #define SUM CODE_MAX_DIM
 /* Each round turns the axes further to where templates spread most, twice. */
-#define ROUNDS 4
+#define ROUNDS 5
 /* The square of the share of all variance below which an axis is noise. */
 #define NO_VARIANCE 1e-10f
 
@@ -30,9 +30,13 @@
  * nibbles alone. Only the choice of the number of axes depends on these.
  */
 #define COST_LEFT    4000
-#define COST_NIBBLES 2 /* for each element of a template */
+#define COST_NIBBLES 1 /* for each element of a template */
 /* The bar for which the number of axes is chosen, less what rounding to integers takes. */
-#define USUAL_BAR 0.31
+#define USUAL_BAR 0.275
+
+/* The step that rounds a normal distribution to 16 values best, in deviations (Max 1960). */
+#define HEAD_STEP     0.335
+#define HEAD_MIN_STEP 1e-4
 
 /* The products of all rows with all others, at most 0.2 ms of them at a time. */
 static void axes_products(const float *rows, size_t n, const float *others, size_t m, size_t dim,
@@ -71,22 +75,37 @@ static void axes_subtract(float *restrict row, const float *restrict other, floa
 	}
 }
 
-/* Gram and Schmidt's. An axis with nothing of its own becomes zero. */
+/* Directions to begin with. Regular ones could be blind to some of the templates' axes. */
+static void axes_scatter(float *axes, size_t n)
+{
+	uint64_t state = 1;
+
+	for (size_t i = 0; i < n; i++) {
+		state = state * UINT64_C(6364136223846793005) + 1;
+		axes[i] = (float)(state >> 40) / 0x1p23f - 1;
+	}
+}
+
+/* Gram and Schmidt's. Axes with nothing of their own become zero, and go to the end. */
 static void axes_orthonormalise(float *axes, size_t n, size_t dim)
 {
+	size_t kept = 0;
+
 	for (size_t r = 0; r < n; r++) {
 		float *row = axes + r * dim, length;
 
-		for (size_t s = 0; s < r; s++) {
+		for (size_t s = 0; s < kept; s++) {
 			const float *other = axes + s * dim;
 
 			axes_subtract(row, other, score_dot(row, other, dim), dim);
 		}
 		length = sqrtf(score_dot(row, row, dim));
-		for (size_t i = 0; i < dim; i++)
-			row[i] = length > NO_VARIANCE ? row[i] / length : 0;
+		for (size_t i = 0; length > NO_VARIANCE && i < dim; i++)
+			axes[kept * dim + i] = row[i] / length;
+		kept += length > NO_VARIANCE;
 		priority_offer();
 	}
+	memset(axes + kept * dim, 0, (n - kept) * dim * sizeof(float));
 }
 
 /*
@@ -123,12 +142,54 @@ static size_t axes_choose(const float *axes, const float *moved, size_t n, size_
 		beside -= share;
 		squares += share * share;
 		cost = (double)i + COST_LEFT * erfc((USUAL_BAR - beside) / sqrt(2 * squares)) / 2;
-		if (i % 2 == 0 && cost < least) {
+		if (i % 4 == 2 && cost < least) {
 			least = cost;
 			best = i + 1;
 		}
 	}
 	return best;
+}
+
+/* What a template has on the axes, and the length of what is beside them. */
+static void head_of(const struct code_axes *axes, const float *on_axes, double *out)
+{
+	double square = 0;
+
+	for (size_t i = 0; i < axes->n; i++) {
+		out[i] = (double)on_axes[i];
+		square += out[i] * out[i];
+	}
+	out[axes->n] = sqrt(fmax(0, 1 - square) + HEAD_BESIDE);
+}
+
+/* Deleted templates are zero, and do not count. */
+static void axes_measure_steps(struct code_axes *axes, const float *templates, size_t n)
+{
+	double sums[CODE_MAX_HEAD] = {0}, squares[CODE_MAX_HEAD] = {0}, head[CODE_MAX_HEAD];
+	float on_axes[CODE_MAX_HEAD];
+	double counted = 0;
+
+	for (const float *one = templates; one < templates + n * axes->dim; one += axes->dim) {
+		if (!(score_dot(one, one, axes->dim) > 0.5f))
+			continue;
+		score_kernel()->scan(axes->axes, axes->n, one, 1, axes->dim, on_axes);
+		head_of(axes, on_axes, head);
+		for (size_t i = 0; i <= axes->n; i++) {
+			sums[i] += head[i];
+			squares[i] += head[i] * head[i];
+		}
+		counted++;
+		priority_offer();
+	}
+	for (size_t i = 0; i <= axes->n; i++) {
+		const double mean = sums[i] / fmax(counted, 1);
+		const double deviation = sqrt(fmax(squares[i] / fmax(counted, 1) - mean * mean, 0));
+
+		axes->mean[i] = (float)mean;
+		axes->step[i] = (float)fmax(HEAD_STEP * deviation, HEAD_MIN_STEP);
+	}
+	bytes_wipe(on_axes, sizeof(on_axes));
+	bytes_wipe(head, sizeof(head));
 }
 
 int code_axes_find(struct code_axes *out, const float *templates, size_t n, size_t dim)
@@ -147,8 +208,7 @@ int code_axes_find(struct code_axes *out, const float *templates, size_t n, size
 	for (size_t i = 0; i < dim; i++)
 		all += (double)moments[i * dim + i];
 	axes_products(moments, dim, moments, dim, dim, turned);
-	/* Templates are rotated at random, so that any directions do to begin with. */
-	memcpy(out->axes, turned, axes * dim * sizeof(float));
+	axes_scatter(out->axes, axes * dim);
 	for (size_t round = 0; round < ROUNDS; round++) {
 		axes_orthonormalise(out->axes, axes, dim);
 		axes_products(turned, dim, out->axes, axes, dim, moved);
@@ -158,8 +218,10 @@ int code_axes_find(struct code_axes *out, const float *templates, size_t n, size
 	axes_products(moments, dim, out->axes, axes, dim, moved);
 	out->dim = dim;
 	out->n = all > 0 ? axes_choose(out->axes, moved, axes, dim, all) : 0;
-	if (out->n)
+	if (out->n) {
 		axes_shrink(out->axes, out->n, dim, moved);
+		axes_measure_steps(out, templates, n);
+	}
 	bytes_wipe(turned, room * sizeof(float));
 	free(turned);
 	return 0;
@@ -170,81 +232,94 @@ size_t code_head_bytes(size_t rows, const struct code_axes *axes)
 	return (rows + SIGN_BLOCK - 1) / SIGN_BLOCK * head_block_bytes(axes->n + 1);
 }
 
-/* To the nearest integer within the limits; what is not a number is the lower one. */
-static int head_integer(double x)
+static void head_store(const uint8_t *steps, size_t n, uint16_t miss, size_t row, uint8_t *plane)
 {
-	x = x > -HEAD_LIMIT ? x : -HEAD_LIMIT;
-	x = x < HEAD_LIMIT ? x : HEAD_LIMIT;
-	return (int)(x + HEAD_LIMIT + 0.5) - HEAD_LIMIT;
-}
-
-/*
- * From coordinates to integers, the last one for what is beside the axes. Returns the distance
- * between the two, in which a coordinate out of range counts, too.
- */
-static double head_round(const float *on_axes, size_t n, int *out, double *length)
-{
-	double square = 0, miss = 0, whole = 0;
-
-	for (size_t i = 0; i <= n; i++) {
-		double x = i < n ? (double)on_axes[i] : sqrt(fmax(0, 1 - square) + HEAD_BESIDE);
-		double off;
-
-		square += x * x;
-		out[i] = head_integer(x * HEAD_SCALE);
-		off = x - (double)out[i] / HEAD_SCALE;
-		miss += off * off;
-		whole += (double)out[i] * out[i];
-	}
-	*length = sqrt(whole);
-	return sqrt(miss);
-}
-
-static void head_store(const float *on_axes, size_t n, size_t row, uint8_t *plane)
-{
-	uint8_t *block = plane + row / SIGN_BLOCK * head_block_bytes(n + 1);
-	int value[CODE_MAX_HEAD];
-	double length, miss = head_round(on_axes, n, value, &length);
-	bool fits = miss <= HEAD_MISS_MAX && length <= HEAD_LENGTH_MAX * HEAD_SCALE;
-	int16_t add = fits ? (int16_t)ceil(HEAD_ONE * 1.0002 * miss) : INT16_MAX;
+	uint8_t *block = plane + row / SIGN_BLOCK * head_block_bytes(n);
 
 	row %= SIGN_BLOCK;
-	memcpy(block + row * sizeof(add), &add, sizeof(add));
-	block += SIGN_BLOCK * sizeof(add);
-	for (size_t i = 0; i <= n; i++)
-		block[(i / 2 * SIGN_BLOCK + row) * 2 + i % 2] =
-			(uint8_t)(HEAD_LIMIT + (fits ? value[i] : 0));
+	memcpy(block + row * sizeof(miss), &miss, sizeof(miss));
+	block += SIGN_BLOCK * sizeof(miss) + 2 * row;
+	for (size_t i = 0; i < n; i += 4, block += 2 * SIGN_BLOCK) {
+		block[0] = (uint8_t)(steps[i] | steps[i + 2] << 4);
+		block[1] = (uint8_t)(steps[i + 1] | steps[i + 3] << 4);
+	}
+}
+
+/* Returns how far the steps are from the head, for which the probe's length is allowed. */
+static uint16_t head_round(const struct code_axes *axes, const double *head, uint8_t *steps)
+{
+	const size_t n = axes->n + 1;
+	double miss = 0, squares = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		const double from = head[i] - (double)axes->mean[i],
+			     at = from / (double)axes->step[i] + 8;
+		double middle;
+
+		/* What is not a number is the lowest step. */
+		steps[i] = at > 0 ? (uint8_t)(at < 15 ? at : 15) : 0;
+		middle = steps[i] - 7.5;
+		squares += middle * middle;
+		miss += pow(from - middle * (double)axes->step[i], 2);
+	}
+	miss = 1.0002 * sqrt(miss);
+	if (miss <= HEAD_MAX_MISS && squares <= HEAD_MAX_STEPS * HEAD_MAX_STEPS * (double)n)
+		return (uint16_t)ceil(miss * 0x1p16);
+	return HEAD_UNFIT;
+}
+
+void code_head_erase(const struct code_axes *axes, size_t row, void *plane)
+{
+	static const uint8_t none[CODE_MAX_HEAD];
+
+	head_store(none, axes->n + 1, 0, row, plane);
 }
 
 void code_head_encode(const struct code_axes *axes, const float *templates, size_t first, size_t n,
 		      void *plane)
 {
 	float on_axes[CODE_MAX_PROBES * CODE_MAX_HEAD];
+	uint8_t steps[CODE_MAX_HEAD] = {0};
+	double head[CODE_MAX_HEAD];
 
 	for (size_t done = 0; done < n; done += CODE_MAX_PROBES) {
 		size_t some = n - done < CODE_MAX_PROBES ? n - done : CODE_MAX_PROBES;
 
 		score_kernel()->scan(axes->axes, axes->n, templates + done * axes->dim, some,
 				     axes->dim, on_axes);
-		for (size_t k = 0; k < some; k++)
-			head_store(on_axes + k * axes->n, axes->n, first + done + k, plane);
+		for (size_t k = 0; k < some; k++) {
+			head_of(axes, on_axes + k * axes->n, head);
+			head_store(steps, axes->n + 1, head_round(axes, head, steps),
+				   first + done + k, plane);
+		}
 	}
 	bytes_wipe(on_axes, sizeof(on_axes));
+	bytes_wipe(steps, sizeof(steps));
+	bytes_wipe(head, sizeof(head));
 }
 
 void code_head_init(struct code_head *head, const struct code_axes *axes, const float *vector)
 {
+	double v[CODE_MAX_HEAD], largest = (double)INT8_MAX / HEAD_MAX_SCALE, errors = 0;
 	float on_axes[CODE_MAX_HEAD];
-	int value[CODE_MAX_HEAD];
 
 	score_kernel()->scan(axes->axes, axes->n, vector, 1, axes->dim, on_axes);
+	head_of(axes, on_axes, v);
 	head->n = axes->n + 1;
-	head->miss = head_round(on_axes, axes->n, value, &head->length);
-	head->sum = 0;
+	for (size_t i = 0; i < head->n; i++)
+		largest = fmax(largest, fabs(v[i] * (double)axes->step[i]));
+	head->scale = (uint16_t)(INT8_MAX / largest);
+	/* What a row adds for its distance is rounded down. */
+	head->base = -1;
 	for (size_t i = 0; i < head->n; i++) {
-		head->pairs[i / 2][i % 2] = head->pairs[i / 2][i % 2 + 2] = (int8_t)value[i];
-		head->sum += value[i];
+		const double exact = head->scale * v[i] * (double)axes->step[i];
+		const int8_t value = (int8_t)lrint(exact);
+
+		head->pairs[i / 2][i % 2] = head->pairs[i / 2][i % 2 + 2] = value;
+		head->base += 7.5 * value - head->scale * v[i] * (double)axes->mean[i];
+		errors += (exact - value) * (exact - value);
 	}
+	head->base -= HEAD_MAX_STEPS * sqrt(errors * (double)head->n);
 	bytes_wipe(on_axes, sizeof(on_axes));
-	bytes_wipe(value, sizeof(value));
+	bytes_wipe(v, sizeof(v));
 }

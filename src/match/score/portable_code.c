@@ -42,20 +42,25 @@ static void portable_signs(const uint8_t *plane, size_t blocks, size_t dim,
 
 static uint64_t portable_head_block(const uint8_t *block, const struct head_query *query)
 {
-	const uint8_t *elements = block + SIGN_BLOCK * sizeof(uint16_t);
-	uint16_t sums[SIGN_BLOCK];
+	const uint8_t *steps = block + SIGN_BLOCK * sizeof(uint16_t);
+	uint16_t misses[SIGN_BLOCK], sums[SIGN_BLOCK];
 	uint64_t mask = 0;
 
-	memcpy(sums, block, sizeof(sums));
-	for (size_t i = 0; i < query->head->n / 2; i++) {
-		const int8_t *pair = query->head->pairs[i];
+	memcpy(misses, block, sizeof(misses));
+	for (size_t row = 0; row < SIGN_BLOCK; row++)
+		sums[row] =
+			(uint16_t)(((uint32_t)misses[row] * query->head->scale >> 16) - query->cut);
+	for (size_t i = 0; i < query->head->n / 2; i += 2) {
+		const int8_t *low = query->head->pairs[i], *high = query->head->pairs[i + 1];
 
-		for (size_t row = 0; row < SIGN_BLOCK; row++, elements += 2)
-			sums[row] = (uint16_t)(sums[row] + elements[0] * pair[0] +
-					       elements[1] * pair[1]);
+		for (size_t row = 0; row < SIGN_BLOCK; row++, steps += 2)
+			sums[row] =
+				(uint16_t)(sums[row] + (steps[0] & 15) * low[0] +
+					   (steps[1] & 15) * low[1] + (steps[0] >> 4) * high[0] +
+					   (steps[1] >> 4) * high[1]);
 	}
 	for (size_t row = 0; row < SIGN_BLOCK; row++)
-		mask |= (uint64_t)((uint16_t)(sums[row] - query->cut) <= INT16_MAX) << row;
+		mask |= (uint64_t)(sums[row] <= INT16_MAX || misses[row] == HEAD_UNFIT) << row;
 	return mask;
 }
 

@@ -8,6 +8,7 @@
 #include <stdatomic.h>
 
 #include "base/batch/batch.h"
+#include "chore.h"
 #include "policy/policy.h"
 #include "service/service.h"
 #include "upkeep.h"
@@ -53,6 +54,7 @@ struct service {
 	struct denial_limits *denial_limits;
 	struct upkeep upkeep;
 	struct timers *timers;
+	struct chore heads; /* that searches have asked for */
 
 	const struct feature *const *features;
 	size_t n_features; /* that were opened */

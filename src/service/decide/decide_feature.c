@@ -26,8 +26,22 @@ static int decide_open(struct service *service)
 	return error;
 }
 
+static void decide_keep_heads(void *ctx)
+{
+	struct service *service = ctx;
+
+	gallery_keep_heads(service->options.store, &service->heads.closing);
+}
+
+static void decide_tick(struct service *service)
+{
+	if (gallery_heads_bytes(service->options.store))
+		chore_start(&service->heads, "heads", decide_keep_heads, service);
+}
+
 static void decide_close(struct service *service)
 {
+	chore_close(&service->heads);
 	writer_listen_attempts(service->options.writer, NULL, NULL);
 	attempt_counts_close(service->attempts);
 }
@@ -35,6 +49,7 @@ static void decide_close(struct service *service)
 const struct feature decide_feature = {
 	.rpcs = rpcs,
 	.open = decide_open,
+	.tick = decide_tick,
 	.close = decide_close,
 	.call_restarts = attempts_return,
 	.call_settled = attempts_settle,

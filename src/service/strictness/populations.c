@@ -6,7 +6,6 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "base/priority.h"
 #include "calibration.h"
 #include "service/core/times.h"
 #include "service/decide/report.h"
@@ -32,10 +31,8 @@ struct population {
 
 struct populations {
 	struct service *service;
-	struct batch_pool *pool; /* NULL until a policy asks; service_tick's thread */
-	struct batch_item item;
-	atomic_bool under_way, closing;
-	int failed; /* what the log has of the last surveys */
+	struct chore chore; /* without a thread until a policy asks */
+	int failed;         /* what the log has of the last surveys */
 	/* Any thread adds at the front. Only the one that surveys removes, and changes a survey. */
 	pthread_mutex_t lock;
 	struct population *first;
@@ -232,15 +229,16 @@ static int populations_add_galleries(struct populations *all)
 }
 
 /* A survey that fails leaves the last one in force. */
-static void populations_survey(struct populations *all)
+static void populations_survey(void *ctx)
 {
+	struct populations *all = ctx;
 	struct population *one, *next;
 	int failed = populations_add_galleries(all);
 
 	pthread_mutex_lock(&all->lock);
 	one = all->first;
 	pthread_mutex_unlock(&all->lock);
-	for (; one && !atomic_load(&all->closing); one = next) {
+	for (; one && !atomic_load(&all->chore.closing); one = next) {
 		const int error = population_survey(all, one);
 
 		next = one->next;
@@ -254,52 +252,12 @@ static void populations_survey(struct populations *all)
 	all->failed = failed;
 }
 
-static int populations_start(void *ctx, unsigned index, void **state)
-{
-	(void)ctx;
-	(void)index;
-	*state = NULL;
-	priority_behind();
-	return 0;
-}
-
-static void populations_done(void *ctx, struct batch_item *item, int error)
-{
-	(void)item;
-	(void)error;
-	atomic_store(&((struct populations *)ctx)->under_way, false);
-}
-
-static void populations_run(void *ctx, void *state, struct batch_item *item)
-{
-	(void)state;
-	populations_survey(ctx);
-	populations_done(ctx, item, 0);
-}
-
 void populations_tick(struct service *service)
 {
 	struct populations *all = service->populations;
-	const struct batch_pool_options pool = {
-		.name = "survey",
-		.threads = 1,
-		.capacity = 1,
-		.item_ms = POPULATION_AGE_MS,
-		.ctx = all,
-		.start = populations_start,
-		.run = populations_run,
-		.drop = populations_done,
-	};
 
-	/* What fails here is tried again at the next tick. */
-	if (!all->pool &&
-	    (!populations_are_wanted(service, NULL) || batch_pool_open(&pool, &all->pool)))
-		return;
-	if (atomic_exchange(&all->under_way, true))
-		return;
-	all->item = (struct batch_item){.priority = BATCH_BULK, .deadline_ns = CLOCK_FOREVER};
-	if (batch_pool_submit(all->pool, &all->item))
-		atomic_store(&all->under_way, false);
+	if (all->chore.pool || populations_are_wanted(service, NULL))
+		chore_start(&all->chore, "survey", populations_survey, all);
 }
 
 int populations_open(struct service *service)
@@ -321,9 +279,7 @@ void populations_close(struct service *service)
 
 	if (!all)
 		return;
-	atomic_store(&all->closing, true);
-	if (all->pool)
-		batch_pool_close(all->pool);
+	chore_close(&all->chore);
 	while (all->first)
 		populations_remove(all, all->first);
 	pthread_mutex_destroy(&all->lock);

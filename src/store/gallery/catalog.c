@@ -105,11 +105,13 @@ struct gallery_record catalog_record(const struct gallery_info *info)
 		.dim = info->dim,
 		.next_row = info->next_row,
 		.encounters = info->encounters,
+		.segments = info->segments,
 		.set = info->set,
 		.is_staged = info->is_staged,
 	};
 
 	memcpy(record.digest, info->digest, sizeof(record.digest));
+	memcpy(record.name, info->name, strnlen(info->name, sizeof(record.name)));
 	return record;
 }
 

@@ -19,6 +19,7 @@
 #ifndef STORE_GALLERY_GALLERY_H
 #define STORE_GALLERY_GALLERY_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -142,9 +143,8 @@ struct gallery_search {
 	uint64_t from_row; /* only rows at or above it; 0 for all */
 	bool fast;         /* CODE_FAST instead of CODE_CERTIFIED */
 	/*
-	 * One of so many searches of this gallery that it pays to make shorter codes of all its
-	 * templates first, some 200 bytes each, which stay in memory for the next. All of a pass or
-	 * none.
+	 * One of so many searches of this gallery that it pays to make its heads first, and codes
+	 * of its newest templates. All of a pass or none.
 	 */
 	bool bulk;
 	/* Polled between segments, from any thread; a true ends the search with BM_ECANCELLED. */
@@ -179,8 +179,13 @@ int gallery_store_open(struct db *db, const struct keys *keys, const struct pack
 /* Another pack, of a second model, before there are calls; borrowed for the store's life. */
 void gallery_store_set_staged(struct gallery_store *store, const struct pack *pack);
 void gallery_store_close(struct gallery_store *store);
-/* Frees what bulk searches left in memory a minute ago; call it now and then. */
-void gallery_store_tidy(struct gallery_store *store);
+/*
+ * Makes the heads that searches have asked for, wipes those of deleted templates, and frees those
+ * of galleries that nobody has searched for an hour. It takes seconds for a million new templates,
+ * and ends early at stop. One thread calls it every second while gallery_heads_bytes is not 0.
+ */
+void gallery_keep_heads(struct gallery_store *store, const atomic_bool *stop);
+size_t gallery_heads_bytes(struct gallery_store *store);
 /* Whether the change log keeps the changes that are applied from now on; it does at first. */
 void gallery_store_keep_changes(struct gallery_store *store, bool keep);
 /*

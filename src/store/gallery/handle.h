@@ -24,10 +24,10 @@ struct gallery_store {
 	void *erased_ctx;
 	bool passes_changes;   /* the change log keeps none */
 	struct gather *gather; /* new rows that are not in the tail yet; NULL for none */
-	pthread_mutex_t lock;  /* rotations, and the list of labels */
+	pthread_mutex_t lock;  /* rotations, and the lists of labels and heads */
 	struct labels *labels;
 	struct rotation *rotations;
-	struct heads *heads; /* of the gallery whose duplicates were last searched for */
+	struct heads *heads; /* in the order of their sets */
 };
 
 struct gallery_snapshot {

@@ -1,85 +1,55 @@
 #include "heads.h"
 
-#include <stdatomic.h>
 #include <stdlib.h>
 
 #include "base/clock.h"
 #include "base/priority.h"
+#include "catalog.h"
 #include "row.h"
+#include "staged.h"
+#include "tail_codes.h"
 
-#define HEADS_IDLE_NS (60 * CLOCK_NS_PER_SEC)
-/* At most: enough for ten million templates. Other segments are searched without. */
+#define HEADS_IDLE_NS (3600 * CLOCK_NS_PER_SEC)
+/* Of all galleries: some 25 million templates. Other segments are searched without. */
 #define HEADS_MAX_BYTES ((size_t)2 << 30)
+/* A gallery of fewer segments is searched in well under a millisecond as it is. */
+#define HEADS_MIN_SEGMENTS 8
+/* Axes are found again once a gallery is so many times as large. */
+#define HEADS_GROWTH 4
 /* Parts of segments that stand for all templates when the axes are found. */
 #define SAMPLE_PARTS 32
-#define PLACES       1024
 
-/* What was made for one segment. Its rows are those of any segment with these numbers. */
-struct heads_plane {
-	struct heads_plane *next;
-	uint64_t first_row, last_row;
-	uint32_t rows;
-	size_t len;
-	_Alignas(CODE_ALIGN) uint8_t data[];
-};
-
-/* Codes of the tail's rows, in order. */
-struct tail_codes {
-	pthread_mutex_t lock;
-	uint32_t n;
-	uint32_t encoded; /* of them; the others' floats are in fresh */
-	uint64_t rows[SEGMENT_ROWS], live[SEGMENT_ROWS / 64];
-	struct bytes values[SEGMENT_ROWS];
-	float *fresh; /* of PART_ROWS rows */
-	uint8_t *signs, *nibbles, *heads;
-};
-
-struct heads {
-	uint32_t set; /* of the gallery's templates */
-	unsigned generation;
-	atomic_uint users;      /* one of them the store */
-	atomic_int_fast64_t at; /* when they were last opened */
-	atomic_size_t bytes;    /* of all planes */
-	pthread_mutex_t lock;   /* planes */
-	struct heads_plane *planes[PLACES];
-	struct tail_codes tail;
-	struct code_axes axes;
-};
-
-static size_t tail_codes_len(const struct heads *heads)
+void heads_release(struct heads_plane *plane)
 {
-	return code_sign_bytes(SEGMENT_ROWS, heads->axes.dim) +
-	       code_nibble_bytes(SEGMENT_ROWS, heads->axes.dim) +
-	       code_head_bytes(SEGMENT_ROWS, &heads->axes);
+	if (!plane || atomic_fetch_sub(&plane->users, 1) != 1)
+		return;
+	bytes_wipe(plane->data, plane->len);
+	free(plane);
 }
 
-static void heads_free(struct heads *heads)
+/* Under the lock, or by the last user. */
+static void heads_unlink(struct heads *heads, struct heads_plane **at)
 {
-	for (size_t i = 0; i < PLACES; i++) {
-		while (heads->planes[i]) {
-			struct heads_plane *plane = heads->planes[i];
+	struct heads_plane *plane = *at;
 
-			heads->planes[i] = plane->next;
-			bytes_wipe(plane->data, plane->len);
-			free(plane);
-		}
-	}
-	if (heads->tail.signs)
-		bytes_wipe(heads->tail.signs, tail_codes_len(heads));
-	if (heads->tail.fresh)
-		bytes_wipe(heads->tail.fresh, PART_ROWS * heads->axes.dim * sizeof(float));
-	free(heads->tail.signs);
-	free(heads->tail.fresh);
-	pthread_mutex_destroy(&heads->tail.lock);
-	pthread_mutex_destroy(&heads->lock);
-	bytes_wipe(&heads->axes, sizeof(heads->axes));
-	free(heads);
+	*at = plane->next;
+	heads->bytes -= plane->len;
+	heads_release(plane);
 }
 
 void heads_close(struct heads *heads)
 {
-	if (heads && atomic_fetch_sub(&heads->users, 1) == 1)
-		heads_free(heads);
+	if (!heads || atomic_fetch_sub(&heads->users, 1) != 1)
+		return;
+	for (size_t i = 0; i < HEADS_PLACES; i++) {
+		while (heads->planes[i])
+			heads_unlink(heads, &heads->planes[i]);
+	}
+	tail_codes_forget(heads, true);
+	pthread_mutex_destroy(&heads->tail_lock);
+	pthread_mutex_destroy(&heads->lock);
+	bytes_wipe(&heads->axes, sizeof(heads->axes));
+	free(heads);
 }
 
 /* Templates from all over the gallery; those of deleted rows are zero. */
@@ -126,128 +96,156 @@ static int heads_find_axes(struct heads *heads, struct db_txn *txn,
 	return error;
 }
 
-static void tail_restart(struct heads *heads)
-{
-	struct tail_codes *tail = &heads->tail;
-
-	tail->n = tail->encoded = 0;
-	memset(tail->live, 0, sizeof(tail->live));
-	memset(tail->signs, 0, tail_codes_len(heads));
-}
-
-static int heads_make_tail(struct heads *heads)
-{
-	struct tail_codes *tail = &heads->tail;
-	size_t dim = heads->axes.dim;
-
-	tail->signs = aligned_alloc(CODE_ALIGN, tail_codes_len(heads));
-	tail->fresh = malloc(PART_ROWS * dim * sizeof(float));
-	if (!tail->signs || !tail->fresh)
-		return BM_ENOMEM;
-	tail->nibbles = tail->signs + code_sign_bytes(SEGMENT_ROWS, dim);
-	tail->heads = tail->nibbles + code_nibble_bytes(SEGMENT_ROWS, dim);
-	tail_restart(heads);
-	return 0;
-}
-
-static struct heads *heads_make(struct db_txn *txn, const struct gallery_record *gallery)
+static struct heads *heads_new(const struct gallery_record *gallery)
 {
 	struct heads *heads = aligned_alloc(CODE_ALIGN, sizeof(*heads));
 
 	if (!heads)
 		return NULL;
-	memset(heads, 0, sizeof(*heads));
+	memset(heads, 0, offsetof(struct heads, axes.axes));
+	text_load(heads->name, gallery->name, GALLERY_NAME_MAX);
 	heads->set = gallery->set;
 	heads->generation = row_generation(gallery->next_row);
 	heads->users = 1;
+	heads->at = clock_monotonic_ns();
 	pthread_mutex_init(&heads->lock, NULL);
-	pthread_mutex_init(&heads->tail.lock, NULL);
-	if (heads_find_axes(heads, txn, gallery) || (heads->axes.n && heads_make_tail(heads))) {
-		heads_free(heads);
-		return NULL;
-	}
+	pthread_mutex_init(&heads->tail_lock, NULL);
 	return heads;
 }
 
-/* Those that the store has, unless most of them are of segments that are gone. */
-static struct heads *heads_kept(struct gallery_store *store, const struct gallery_record *gallery)
+/* Those of the next set that the store has, until heads_close; NULL after the last. */
+static struct heads *heads_from(struct gallery_store *store, uint64_t set)
 {
 	struct heads *heads;
 
 	pthread_mutex_lock(&store->lock);
-	heads = store->heads;
-	if (heads && heads->set == gallery->set &&
-	    heads->generation == row_generation(gallery->next_row) &&
-	    heads->bytes <= 4 * code_head_bytes(gallery->encounters + SEGMENT_ROWS, &heads->axes))
-		atomic_fetch_add(&heads->users, 1);
-	else
-		heads = NULL;
+	for (heads = store->heads; heads && heads->set < set;)
+		heads = heads->next;
+	if (heads)
+		heads->users++;
 	pthread_mutex_unlock(&store->lock);
 	return heads;
 }
 
-static void heads_keep(struct gallery_store *store, struct heads *heads)
+/* Puts heads, or none, in the place of a set's, unless these are no longer the expected ones. */
+static void heads_replace(struct gallery_store *store, uint32_t set, const struct heads *expected,
+			  struct heads *heads)
 {
-	struct heads *old;
+	struct heads **at = &store->heads, *old;
 
-	atomic_fetch_add(&heads->users, 1);
 	pthread_mutex_lock(&store->lock);
-	old = store->heads;
-	store->heads = heads;
+	while (*at && (*at)->set < set)
+		at = &(*at)->next;
+	old = *at && (*at)->set == set ? *at : NULL;
+	if (old != expected)
+		old = heads = NULL;
+	if (old)
+		*at = old->next;
+	if (heads) {
+		heads->users++;
+		heads->next = *at;
+		*at = heads;
+	}
 	pthread_mutex_unlock(&store->lock);
 	heads_close(old);
 }
 
+static bool heads_suit(const struct heads *heads, const struct gallery_record *gallery)
+{
+	return heads->generation == row_generation(gallery->next_row) &&
+	       gallery->encounters < HEADS_GROWTH * heads->encounters;
+}
+
+static bool heads_are_possible(struct db_txn *txn, const struct gallery_record *gallery)
+{
+	return gallery->segments &&
+	       row_generation(rows_first(txn, gallery)) == row_generation(gallery->next_row);
+}
+
+/* New ones in place of the old, which are closed; NULL where none can be made. */
+static struct heads *heads_renew(struct gallery_store *store, struct db_txn *txn,
+				 const struct gallery_record *gallery, struct heads *old)
+{
+	struct heads *heads = heads_new(gallery);
+
+	if (heads && heads_find_axes(heads, txn, gallery)) {
+		heads_close(heads);
+		heads = NULL;
+	}
+	if (heads)
+		heads->encounters = gallery->encounters + 1;
+	heads_replace(store, gallery->set, old, heads);
+	heads_close(old);
+	return heads;
+}
+
 struct heads *heads_open(struct gallery_store *store, struct db_txn *txn,
-			 const struct gallery_record *gallery)
+			 const struct gallery_record *gallery, bool make)
 {
 	struct heads *heads;
 
-	if (row_generation(rows_first(txn, gallery)) != row_generation(gallery->next_row))
+	if ((!make && gallery->segments < HEADS_MIN_SEGMENTS) || !heads_are_possible(txn, gallery))
 		return NULL;
-	heads = heads_kept(store, gallery);
-	if (!heads) {
-		heads = heads_make(txn, gallery);
-		if (!heads)
-			return NULL;
-		heads_keep(store, heads);
+	heads = heads_from(store, gallery->set);
+	if (heads && heads->set != gallery->set) {
+		heads_close(heads);
+		heads = NULL;
 	}
-	heads->at = clock_monotonic_ns();
-	if (heads->axes.n)
+	if (make && (!heads || !heads_suit(heads, gallery)))
+		heads = heads_renew(store, txn, gallery, heads);
+	else if (!heads && (heads = heads_new(gallery)))
+		heads_replace(store, gallery->set, NULL, heads);
+	if (heads)
+		heads->at = clock_monotonic_ns();
+	if (heads && heads->axes.n && heads->generation == row_generation(gallery->next_row))
 		return heads;
 	heads_close(heads);
 	return NULL;
 }
 
-void heads_forget(struct gallery_store *store, bool all)
+void heads_forget_all(struct gallery_store *store)
 {
-	struct heads *heads;
-
-	pthread_mutex_lock(&store->lock);
-	heads = store->heads;
-	if (heads && (all || clock_monotonic_ns() - heads->at > HEADS_IDLE_NS))
-		store->heads = NULL;
-	else
-		heads = NULL;
-	pthread_mutex_unlock(&store->lock);
-	heads_close(heads);
+	while (store->heads)
+		heads_replace(store, store->heads->set, store->heads, NULL);
 }
 
-const struct code_axes *heads_axes(const struct heads *heads)
-{
-	return &heads->axes;
-}
-
-/* Under the lock. */
+/* Under the lock. Segments with these numbers have the same rows, but for deleted ones. */
 static struct heads_plane **heads_place(struct heads *heads, const struct segment *segment)
 {
-	struct heads_plane **at = &heads->planes[segment->head.last_row / SEGMENT_ROWS % PLACES];
+	struct heads_plane **at =
+		&heads->planes[segment->head.last_row / SEGMENT_ROWS % HEADS_PLACES];
 
 	while (*at &&
 	       ((*at)->last_row != segment->head.last_row ||
 		(*at)->first_row != segment->head.first_row || (*at)->rows != segment->head.rows))
 		at = &(*at)->next;
 	return at;
+}
+
+/* Whether the first rows are all among the second. */
+static bool heads_are_among(const uint64_t *these, const uint64_t *those, uint32_t rows)
+{
+	uint64_t others = 0;
+
+	for (size_t i = 0; i < live_words(rows); i++)
+		others |= these[i] & ~those[i];
+	return !others;
+}
+
+struct heads_plane *heads_find(struct heads *heads, const struct segment *segment)
+{
+	struct heads_plane *plane;
+
+	pthread_mutex_lock(&heads->lock);
+	plane = *heads_place(heads, segment);
+	if (plane && !heads_are_among(segment->live, plane->live, plane->rows))
+		plane = NULL;
+	if (plane) {
+		plane->users++;
+		plane->round = heads->round;
+	}
+	pthread_mutex_unlock(&heads->lock);
+	return plane;
 }
 
 static int heads_encode(const struct heads *heads, struct db_txn *txn,
@@ -260,158 +258,165 @@ static int heads_encode(const struct heads *heads, struct db_txn *txn,
 
 		if (!floats)
 			return txn->error;
-		code_head_encode(&heads->axes, floats, first, left < PART_ROWS ? left : PART_ROWS,
-				 out);
+		left = left < PART_ROWS ? left : PART_ROWS;
+		db_prefetch(
+			(struct bytes){(const void *)floats, left * gallery->dim * sizeof(float)});
+		code_head_encode(&heads->axes, floats, first, left, out);
 		priority_offer();
 	}
 	return 0;
 }
 
-/* Of two threads that make the same plane, the second's is dropped. */
-static const void *heads_add(struct heads *heads, const struct segment *segment,
-			     struct heads_plane *made)
+/* Of the segment's live rows, from a plane that has more, or else from their floats. */
+static struct heads_plane *heads_make(struct heads *heads, struct db_txn *txn,
+				      const struct gallery_record *gallery,
+				      const struct segment *segment, const struct heads_plane *from)
 {
-	struct heads_plane **at, *other;
+	const size_t len = code_head_bytes(segment->head.rows, &heads->axes);
+	struct heads_plane *plane = aligned_alloc(CODE_ALIGN, sizeof(*plane) + len), **at;
 
-	pthread_mutex_lock(&heads->lock);
-	at = heads_place(heads, segment);
-	other = *at;
-	if (!other) {
-		*at = made;
-		heads->bytes += made->len;
-	}
-	pthread_mutex_unlock(&heads->lock);
-	if (!other)
-		return made->data;
-	free(made);
-	return other->data;
-}
-
-const void *heads_of_segment(struct heads *heads, struct db_txn *txn,
-			     const struct gallery_record *gallery, const struct segment *segment)
-{
-	size_t len = code_head_bytes(segment->head.rows, &heads->axes);
-	struct heads_plane *plane;
-
-	pthread_mutex_lock(&heads->lock);
-	plane = *heads_place(heads, segment);
-	pthread_mutex_unlock(&heads->lock);
-	if (plane)
-		return plane->data;
-	if (heads->bytes + len > HEADS_MAX_BYTES)
-		return NULL;
-	plane = aligned_alloc(CODE_ALIGN, sizeof(*plane) + len);
 	if (!plane)
 		return NULL;
-	*plane = (struct heads_plane){.first_row = segment->head.first_row,
+	*plane = (struct heads_plane){.users = 1,
+				      .first_row = segment->head.first_row,
 				      .last_row = segment->head.last_row,
 				      .rows = segment->head.rows,
 				      .len = len};
-	if (!heads_encode(heads, txn, gallery, segment, plane->data))
-		return heads_add(heads, segment, plane);
-	free(plane);
-	return NULL;
+	memcpy(plane->live, segment->live, live_words(plane->rows) * sizeof(*plane->live));
+	if (from) {
+		memcpy(plane->data, from->data, len);
+	} else if (heads_encode(heads, txn, gallery, segment, memset(plane->data, 0, len))) {
+		heads_release(plane);
+		return NULL;
+	}
+	for (uint32_t row = 0; row < plane->rows; row++) {
+		if (!(plane->live[row / 64] >> row % 64 & 1))
+			code_head_erase(&heads->axes, row, plane->data);
+	}
+	pthread_mutex_lock(&heads->lock);
+	at = heads_place(heads, segment);
+	if (*at)
+		heads_unlink(heads, at);
+	plane->users++;
+	plane->round = heads->round;
+	plane->next = *at;
+	*at = plane;
+	heads->bytes += len;
+	pthread_mutex_unlock(&heads->lock);
+	return plane;
 }
 
-/* Makes the codes of rows that came since the last time. */
-static void tail_encode(struct heads *heads)
+struct heads_plane *heads_provide(struct gallery_store *store, struct heads *heads,
+				  struct db_txn *txn, const struct gallery_record *gallery,
+				  const struct segment *segment)
 {
-	struct tail_codes *tail = &heads->tail;
-	size_t n = tail->n - tail->encoded;
+	struct heads_plane *plane = heads_find(heads, segment);
 
-	code_encode(tail->fresh, tail->encoded, n, heads->axes.dim, tail->signs, tail->nibbles);
-	code_head_encode(&heads->axes, tail->fresh, tail->encoded, n, tail->heads);
-	tail->encoded = tail->n;
-	priority_offer();
+	return plane || gallery_heads_bytes(store) >= HEADS_MAX_BYTES
+		       ? plane
+		       : heads_make(heads, txn, gallery, segment, NULL);
 }
 
-static int tail_append(struct heads *heads, uint64_t row, struct bytes value)
+/* The record of the heads' set; false where that is gone, or moves to another generation. */
+static bool heads_read_gallery(const struct heads *heads, struct db_txn *txn,
+			       struct gallery_record *out)
 {
-	struct tail_codes *tail = &heads->tail;
-	size_t dim = heads->axes.dim;
-	struct row parsed;
-	int error = tail_row_parse(value, dim, &parsed);
+	if (catalog_find(txn, heads->name, out))
+		return false;
+	if (out->set != heads->set)
+		*out = staged_view(out);
+	return out->set == heads->set && heads_are_possible(txn, out);
+}
+
+/* Gives the next segment a plane of just its live rows. *row is behind it, or 0 at the end. */
+static int heads_keep_segment(struct gallery_store *store, struct heads *heads, struct db_txn *txn,
+			      const struct gallery_record *gallery, uint64_t *row)
+{
+	struct heads_plane *plane, *less;
+	struct segment segment;
+
+	if (!heads->axes.n || !segment_at_or_after(txn, gallery, *row, &segment)) {
+		*row = 0;
+		return txn->error;
+	}
+	*row = segment.head.last_row + 1;
+	plane = heads_provide(store, heads, txn, gallery, &segment);
+	less = plane && !heads_are_among(plane->live, segment.live, plane->rows)
+		       ? heads_make(heads, txn, gallery, &segment, plane)
+		       : plane;
+	if (less != plane)
+		heads_release(less);
+	heads_release(plane);
+	return plane && !less ? BM_ENOMEM : txn->error;
+}
+
+/* In a transaction of its own: a long one would keep the writer from erasing pages. */
+static int heads_keep_step(struct gallery_store *store, struct heads **heads, uint64_t *row)
+{
+	struct gallery_record gallery;
+	struct db_txn txn;
+	int error = db_begin_read(store->db, &txn);
 
 	if (error)
 		return error;
-	memcpy(tail->fresh + (tail->n - tail->encoded) * dim, parsed.floats, dim * sizeof(float));
-	tail->rows[tail->n++] = row;
-	if (tail->n - tail->encoded == PART_ROWS)
-		tail_encode(heads);
-	return 0;
+	if (!heads_read_gallery(*heads, &txn, &gallery)) {
+		error = BM_ENOGALLERY;
+	} else if (heads_suit(*heads, &gallery)) {
+		error = heads_keep_segment(store, *heads, &txn, &gallery, row);
+	} else {
+		*heads = heads_renew(store, &txn, &gallery, *heads);
+		*row = 1;
+		error = *heads ? 0 : BM_ENOMEM;
+	}
+	db_abort(&txn);
+	return error;
 }
 
-/*
- * Goes through the tail beside the rows that have codes. Those that are no longer in the tail stay
- * dead until there is no room for a new one, or until a row comes that belongs between them.
- */
-static int tail_match(struct heads *heads, struct db_each *each, uint64_t *next_row)
+/* Drops the planes that nobody has asked for in this round, whose segments are gone. */
+static void heads_end_round(struct heads *heads)
 {
-	struct tail_codes *tail = &heads->tail;
-	uint32_t at = 0;
-	int error = 0;
-
-	memset(tail->live, 0, sizeof(tail->live));
-	for (; !error && db_each_next(each); at++) {
-		uint64_t row = key_row(each->key);
-
-		while (at < tail->n && tail->rows[at] < row)
-			at++;
-		if (at == SEGMENT_ROWS || (at < tail->n && tail->rows[at] > row)) {
-			*next_row = row;
-			return 0;
+	pthread_mutex_lock(&heads->lock);
+	for (size_t i = 0; i < HEADS_PLACES; i++) {
+		for (struct heads_plane **at = &heads->planes[i]; *at;) {
+			if ((*at)->round == heads->round)
+				at = &(*at)->next;
+			else
+				heads_unlink(heads, at);
 		}
-		if (at == tail->n)
-			error = tail_append(heads, row, each->value);
-		tail->live[at / 64] |= UINT64_C(1) << (at % 64);
-		tail->values[at] = each->value;
 	}
-	return error;
+	heads->round++;
+	pthread_mutex_unlock(&heads->lock);
 }
 
-static int tail_read(struct heads *heads, struct db_txn *txn, const struct gallery_record *gallery,
-		     uint64_t from, uint64_t *next_row)
+/* Heads that cannot be kept true to their gallery are dropped: searches do without. */
+void gallery_keep_heads(struct gallery_store *store, const atomic_bool *stop)
 {
-	struct db_each each;
-	int error;
+	struct heads *heads;
 
-	*next_row = UINT64_MAX;
-	tail_from(txn, gallery->set, from, &each);
-	error = tail_match(heads, &each, next_row);
-	db_each_close(&each);
-	if (heads->tail.encoded < heads->tail.n)
-		tail_encode(heads);
-	return error ? error : txn->error;
-}
+	for (uint64_t set = 0; !*stop && (heads = heads_from(store, set)); set++) {
+		bool keep = clock_monotonic_ns() - heads->at < HEADS_IDLE_NS;
+		uint64_t row = 1;
 
-static bool tail_has_dead(const struct tail_codes *tail)
-{
-	uint32_t live = 0;
-
-	for (size_t i = 0; i < SEGMENT_ROWS / 64; i++)
-		live += (uint32_t)__builtin_popcountll(tail->live[i]);
-	return live < tail->n;
-}
-
-int heads_lock_tail(struct heads *heads, struct db_txn *txn, const struct gallery_record *gallery,
-		    uint64_t from, struct heads_tail *out)
-{
-	struct tail_codes *tail = &heads->tail;
-	int error;
-
-	pthread_mutex_lock(&tail->lock);
-	error = tail_read(heads, txn, gallery, from, &out->next_row);
-	if (!error && out->next_row != UINT64_MAX && tail_has_dead(tail)) {
-		tail_restart(heads);
-		error = tail_read(heads, txn, gallery, from, &out->next_row);
+		set = heads->set;
+		while (keep && row && !*stop)
+			keep = !heads_keep_step(store, &heads, &row);
+		if (keep) {
+			heads_end_round(heads);
+			tail_codes_forget(heads, false);
+		} else if (heads) {
+			heads_replace(store, heads->set, heads, NULL);
+		}
+		heads_close(heads);
 	}
-	out->codes =
-		(struct code_segment){tail->signs, tail->nibbles, tail->live, tail->n, tail->heads};
-	out->values = tail->values;
-	return error;
 }
 
-void heads_unlock_tail(struct heads *heads)
+size_t gallery_heads_bytes(struct gallery_store *store)
 {
-	pthread_mutex_unlock(&heads->tail.lock);
+	size_t bytes = 0;
+
+	pthread_mutex_lock(&store->lock);
+	for (const struct heads *heads = store->heads; heads; heads = heads->next)
+		bytes += sizeof(*heads) + heads->bytes;
+	pthread_mutex_unlock(&store->lock);
+	return bytes;
 }

@@ -1,46 +1,62 @@
 /*
- * Heads of a gallery's templates (biomatch/code.h), for many searches of all of it. They are made
- * as searches come by, a segment at a time, and stay in memory until nobody has searched so for a
- * minute. One gallery has them at a time: the last one that was asked for.
+ * Heads of a gallery's templates (match/score/code.h): the shortest codes that are certain. They
+ * are in memory alone, a plane for each segment. Bulk searches make what they lack. Others ask for
+ * them, and go without until gallery_keep_heads has made them.
  *
  * Thread: any.
  */
 #ifndef STORE_GALLERY_HEADS_H
 #define STORE_GALLERY_HEADS_H
 
+#include <stdatomic.h>
+
 #include "handle.h"
 #include "segment.h"
 
-struct heads;
+#define HEADS_PLACES 1024
+
+/* Of one segment. It never changes: another takes its place. */
+struct heads_plane {
+	struct heads_plane *next;
+	atomic_uint users; /* one of them the heads */
+	uint64_t first_row, last_row, live[SEGMENT_ROWS / 64];
+	uint32_t rows;
+	unsigned round; /* of the keeper, in which its segment was last seen */
+	size_t len;
+	_Alignas(CODE_ALIGN) uint8_t data[];
+};
+
+struct heads {
+	struct heads *next; /* under the store's lock */
+	char name[GALLERY_NAME_MAX + 1];
+	uint32_t set; /* of the gallery's templates */
+	unsigned generation;
+	uint64_t encounters;    /* when the axes were found; 0 while they are only asked for */
+	atomic_uint users;      /* one of them the store */
+	atomic_int_fast64_t at; /* when they were last opened */
+	atomic_size_t bytes;    /* of all planes */
+	pthread_mutex_t lock;   /* planes and round */
+	struct heads_plane *planes[HEADS_PLACES];
+	unsigned round;
+	pthread_mutex_t tail_lock;
+	struct tail_codes *tail; /* of bulk searches; NULL for none */
+	struct code_axes axes;
+};
 
 /*
  * The heads of a gallery, until heads_close. NULL where it has none: without segments, while it
  * moves to another generation of the key, where they would save nothing, or without memory.
  */
 struct heads *heads_open(struct gallery_store *store, struct db_txn *txn,
-			 const struct gallery_record *gallery);
+			 const struct gallery_record *gallery, bool make);
 void heads_close(struct heads *heads);
-const struct code_axes *heads_axes(const struct heads *heads);
-/* The plane of a segment's heads; NULL without memory, or with the transaction's error set. */
-const void *heads_of_segment(struct heads *heads, struct db_txn *txn,
-			     const struct gallery_record *gallery, const struct segment *segment);
-
-/* Rows of the tail as if they were a segment. */
-struct heads_tail {
-	struct code_segment codes;
-	const struct bytes *values; /* of the live ones, in the map */
-	uint64_t next_row;          /* rows from here on are not among them */
-};
-
-/*
- * The tail from a row on, for one thread at a time: others wait until heads_unlock_tail. Also
- * where this fails.
- */
-int heads_lock_tail(struct heads *heads, struct db_txn *txn, const struct gallery_record *gallery,
-		    uint64_t from, struct heads_tail *out) BM_MUST_CHECK;
-void heads_unlock_tail(struct heads *heads);
-
-/* Forgets heads that nobody has used for a minute, or all. */
-void heads_forget(struct gallery_store *store, bool all);
+/* The plane with all live rows of a segment, until heads_release; NULL for none. */
+struct heads_plane *heads_find(struct heads *heads, const struct segment *segment);
+/* The same, made if it is missing; NULL without memory, or with the transaction's error set. */
+struct heads_plane *heads_provide(struct gallery_store *store, struct heads *heads,
+				  struct db_txn *txn, const struct gallery_record *gallery,
+				  const struct segment *segment);
+void heads_release(struct heads_plane *plane);
+void heads_forget_all(struct gallery_store *store);
 
 #endif

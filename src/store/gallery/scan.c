@@ -8,6 +8,7 @@
 #include "named.h"
 #include "row.h"
 #include "segment.h"
+#include "tail_codes.h"
 
 _Static_assert(GALLERY_MAX_SEARCHES <= CODE_MAX_PROBES, "a scan takes every search of a pass");
 
@@ -162,7 +163,7 @@ static void take_all_rows(struct code_query *query, const struct segment *segmen
 	}
 }
 
-static int scan_segment(struct scan *scan)
+static int scan_segment(struct scan *scan, const struct heads_plane *plane)
 {
 	const struct segment *segment = &scan->segment;
 	struct code_segment codes;
@@ -172,9 +173,7 @@ static int scan_segment(struct scan *scan)
 	if (!segment->head.live)
 		return 0;
 	coded = segment_codes(scan->txn, scan->pass->gallery, segment, &codes);
-	if (coded && scan->pass->heads)
-		codes.heads = heads_of_segment(scan->pass->heads, scan->txn, scan->pass->gallery,
-					       segment);
+	codes.heads = plane ? plane->data : NULL;
 	if (scan->txn->error)
 		return scan->txn->error;
 	for (size_t i = 0; i < scan->m; i++) {
@@ -335,16 +334,29 @@ static void scan_offer(struct scan *scan, size_t rows)
 	priority_offer();
 }
 
+static struct heads_plane *scan_find_heads(const struct scan *scan)
+{
+	const struct gallery_pass *pass = scan->pass;
+
+	if (pass->heads && pass->bulk)
+		return heads_provide(pass->store, pass->heads, scan->txn, pass->gallery,
+				     &scan->segment);
+	return pass->heads ? heads_find(pass->heads, &scan->segment) : NULL;
+}
+
 static int scan_segments(struct scan *scan)
 {
 	int error = 0;
 
 	while (!error && scan_is_asked(scan) && take_segment(scan)) {
+		struct heads_plane *plane = scan_find_heads(scan);
+
 		/* Heads are in memory. */
-		if (!scan->pass->heads)
+		if (!plane)
 			error = read_ahead(scan);
 		if (!error)
-			error = scan_segment(scan);
+			error = scan_segment(scan, plane);
+		heads_release(plane);
 		scan_offer(scan, SEGMENT_ROWS);
 	}
 	return error ? error : scan->txn->error;
@@ -393,8 +405,8 @@ static int scan_tail_rows(struct scan *scan, const struct tail_rows *rows)
 static int scan_tail_heads(struct scan *scan, uint64_t *next)
 {
 	const struct gallery_record *gallery = scan->pass->gallery;
-	struct heads_tail tail;
-	int error = heads_lock_tail(scan->pass->heads, scan->txn, gallery, *next, &tail);
+	struct tail_segment tail = {0};
+	int error = tail_codes_lock(scan->pass->heads, scan->txn, gallery, *next, &tail);
 
 	for (size_t i = 0; !error && i < scan->m; i++) {
 		scan->queries[i].bar = hits_bar(&scan->best[i]);
@@ -416,7 +428,7 @@ static int scan_tail_heads(struct scan *scan, uint64_t *next)
 	for (size_t i = 0; !error && i < live_words((uint32_t)tail.codes.rows); i++)
 		scan->compared += (uint64_t)__builtin_popcountll(tail.codes.live[i]);
 	*next = tail.next_row;
-	heads_unlock_tail(scan->pass->heads);
+	tail_codes_unlock(scan->pass->heads);
 	return error;
 }
 
@@ -427,7 +439,7 @@ static int scan_tail(struct scan *scan)
 	struct db_each tail;
 	int error = 0;
 
-	if (scan->pass->heads)
+	if (scan->pass->heads && scan->pass->bulk)
 		error = scan_tail_heads(scan, &first);
 	if (error || first == UINT64_MAX)
 		return error;

@@ -38,6 +38,7 @@ struct gallery_pass {
 	const struct pack *pack; /* of the gallery's model */
 	struct db_txn *view;     /* the state of the store that all search */
 	struct heads *heads;     /* NULL for none */
+	bool bulk;
 	const struct gallery_crew *crew;
 	struct seek *
 		asked[GALLERY_MAX_SEARCHES]; /* by their places; NULL for one that cannot be made */

@@ -124,7 +124,7 @@ static int search_turn_probes(const struct gallery_pass *pass, struct seek *seek
 		seek->head = arena_alloc(seek->search->arena, sizeof(*seek->head));
 		if (!seek->head)
 			return BM_ENOMEM;
-		code_head_init(seek->head, heads_axes(pass->heads), seek->probes[0]);
+		code_head_init(seek->head, &pass->heads->axes, seek->probes[0]);
 	}
 	seek->probes[1] = seek->probes[0];
 	seek->turned[1] = seek->turned[0];
@@ -173,6 +173,16 @@ static void search_add(struct gallery_pass *pass, size_t i, struct gallery_searc
 		pass->first_row = search->from_row;
 }
 
+/* Signs are no longer than heads, and need no memory beside the map. */
+static bool search_wants_heads(struct gallery_search *const *searches, size_t m)
+{
+	for (size_t i = 0; i < m && !searches[0]->named; i++) {
+		if (searches[i]->bulk || !searches[i]->fast)
+			return true;
+	}
+	return false;
+}
+
 static void pass_init(struct gallery_pass *pass, struct gallery_store *store, struct db_txn *txn,
 		      const struct gallery_record *gallery, struct gallery_search *const *searches,
 		      size_t m, const struct gallery_crew *crew)
@@ -187,8 +197,9 @@ static void pass_init(struct gallery_pass *pass, struct gallery_store *store, st
 	assert(m > 0 && m <= (searches[0]->named ? 1 : GALLERY_MAX_SEARCHES));
 	pass->generations[0] = row_generation(gallery->next_row);
 	pass->generations[1] = row_generation(rows_first(txn, gallery));
-	if (searches[0]->bulk)
-		pass->heads = heads_open(store, txn, gallery);
+	pass->bulk = searches[0]->bulk;
+	if (search_wants_heads(searches, m))
+		pass->heads = heads_open(store, txn, gallery, pass->bulk);
 	for (size_t i = 0; i < m; i++)
 		search_add(pass, i, searches[i]);
 }

@@ -199,16 +199,11 @@ void gallery_store_close(struct gallery_store *store)
 {
 	if (!store)
 		return;
-	heads_forget(store, true);
+	heads_forget_all(store);
 	rotations_free(store);
 	gallery_labels_free(store);
 	pthread_mutex_destroy(&store->lock);
 	free(store);
-}
-
-void gallery_store_tidy(struct gallery_store *store)
-{
-	heads_forget(store, false);
 }
 
 int gallery_snapshot_open(struct gallery_store *store, struct gallery_snapshot **out)

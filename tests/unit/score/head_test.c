@@ -41,14 +41,13 @@ static void compare_kernel(const struct code_kernel *kernel, size_t n, size_t bl
 	struct head_query queries[CODE_MAX_PROBES];
 
 	for (size_t i = 0; i < blocks * head_block_bytes(n); i++)
-		plane[i] = (uint8_t)(draw() % 8 ? draw() % (2 * HEAD_LIMIT + 1) : 2 * HEAD_LIMIT);
+		plane[i] = (uint8_t)(draw() % 4 ? draw() : UINT8_MAX);
 	for (size_t p = 0; p < m; p++) {
 		heads[p].n = n;
+		heads[p].scale = (uint16_t)(draw() % (HEAD_MAX_SCALE + 1));
 		for (size_t i = 0; i < n; i++)
 			heads[p].pairs[i / 2][i % 2] = heads[p].pairs[i / 2][i % 2 + 2] =
-				(int8_t)(draw() % 8
-						 ? (int)(draw() % (2 * HEAD_LIMIT + 1)) - HEAD_LIMIT
-						 : HEAD_LIMIT);
+				(int8_t)(draw() % 8 ? (int)(draw() % 255) - INT8_MAX : INT8_MAX);
 		queries[p] = (struct head_query){&heads[p], (uint16_t)draw()};
 	}
 	memset(want, 0x33, sizeof(want));
@@ -66,7 +65,7 @@ static void kernels_equal_portable(void **state)
 	for (size_t k = 0; score_kernel_at(k); k++) {
 		if (!score_kernel_at(k)->usable())
 			continue;
-		for (size_t n = 2; n <= CODE_MAX_HEAD; n += 2 + n / 4 * 2)
+		for (size_t n = 4; n <= CODE_MAX_HEAD; n += 4 + n / 8 * 4)
 			for (size_t blocks = 1; blocks <= SIGN_BLOCKS_AT_ONCE; blocks++)
 				for (size_t m = 1; m <= CODE_MAX_PROBES; m++)
 					compare_kernel(score_kernel_at(k)->codes, n, blocks, m);
@@ -188,9 +187,13 @@ static void no_row_is_lost(void **state)
 		if (axes->n)
 			find_all(axes, templates);
 		memset(axes->axes, 0, sizeof(axes->axes));
-		axes->n = 1 + draw() % (dim < CODE_MAX_HEAD ? dim / 2 : 127) * 2;
+		axes->n = 3 + draw() % (dim < CODE_MAX_HEAD ? dim / 4 : 64) * 4;
 		for (size_t axis = 0; axis < axes->n; axis++)
 			axes->axes[axis * dim + dim - 1 - axis] = 1;
+		for (size_t at = 0; at <= axes->n; at++) {
+			axes->mean[at] = at == axes->n ? 0.7f : (float)(draw() % 100) / 4000;
+			axes->step[at] = (float)(10 + draw() % 100) / 100 / sqrtf((float)dim);
+		}
 		find_all(axes, templates);
 	}
 	free(templates);
@@ -206,14 +209,57 @@ static void axes_are_found_where_they_pay(void **state)
 	(void)state;
 	draw_templates(templates, 4 * ROWS, 512, 225);
 	assert_int_equal(code_axes_find(axes, templates, 4 * ROWS, 512), 0);
-	assert_true(axes->n > 100 && axes->n < 200);
-	assert_true(find_all(axes, templates) < 0.05);
+	assert_true(axes->n > 100 && axes->n < 225);
+	assert_true(find_all(axes, templates) < 0.1);
 	draw_templates(templates, 4 * ROWS, 512, 1e9);
 	assert_int_equal(code_axes_find(axes, templates, 4 * ROWS, 512), 0);
 	assert_int_equal(axes->n, 0);
 	memset(templates, 0, ROWS * 512 * sizeof(float));
 	assert_int_equal(code_axes_find(axes, templates, ROWS, 512), 0);
 	assert_int_equal(axes->n, 0);
+	free(templates);
+	free(axes);
+}
+
+/* The worst probe for a row points to where its steps miss it: the bound has no room to spare. */
+static void never_loses_the_worst_row(void **state)
+{
+	struct code_axes *axes = allocate(sizeof(*axes));
+	float *templates = allocate(ROWS * 512 * sizeof(float)), probe[512];
+	struct code_head head;
+	uint64_t mask;
+	uint8_t *plane;
+
+	(void)state;
+	draw_templates(templates, ROWS, 512, 150);
+	assert_int_equal(code_axes_find(axes, templates, ROWS, 512), 0);
+	plane = allocate(code_head_bytes(1, axes));
+	for (const float *row = templates; row < templates + ROWS * 512; row += 512) {
+		struct head_query query = {&head, 0};
+
+		code_head_encode(axes, row, 0, 1, plane);
+		for (size_t d = 0; d < 512; d++)
+			probe[d] = 0.02f * row[d];
+		for (size_t i = 0; i < axes->n; i++) {
+			const int step = plane[128 * (1 + i / 4) + i % 2] >> (i & 2) * 2 & 15;
+			const float *axis = axes->axes + i * 512;
+			const float miss = score_dot(axis, row, 512) - axes->mean[i] -
+					   ((float)step - 7.5f) * axes->step[i];
+
+			for (size_t d = 0; d < 512; d++)
+				probe[d] += miss * axis[d];
+		}
+		assert_int_equal(score_normalise(probe, 512), 0);
+		code_head_init(&head, axes, probe);
+		for (int above = 0; above < 2; above++) {
+			query.cut = (uint16_t)(int32_t)floor(
+				head.base +
+				head.scale * (score_dot(probe, row, 512) + 0.1 * above));
+			score_kernel()->codes->heads(plane, 1, &query, 1, &mask);
+			assert_int_equal(mask & 1, !above);
+		}
+	}
+	free(plane);
 	free(templates);
 	free(axes);
 }
@@ -231,6 +277,8 @@ static void odd_rows_are_kept(void **state)
 	axes->n = 31;
 	for (size_t i = 0; i < axes->n; i++)
 		axes->axes[i * 64 + i] = 1;
+	for (size_t i = 0; i <= axes->n; i++)
+		axes->step[i] = 0.04f;
 	for (size_t i = 0; i < 64; i++)
 		probe[i] = 0.125f;
 	for (size_t k = 0; score_kernel_at(k); k++) {
@@ -239,7 +287,7 @@ static void odd_rows_are_kept(void **state)
 
 		if (score_kernel_at(k)->usable()) {
 			code_head_init(&head, axes, probe);
-			query.cut = (uint16_t)(16000 + HEAD_LIMIT * head.sum);
+			query.cut = (uint16_t)(int32_t)(head.base + 0.9 * head.scale);
 			code_head_encode(axes, rows[0], 0, 3, plane);
 			score_kernel_at(k)->codes->heads(plane, 1, &query, 1, &mask);
 			assert_int_equal(mask & 7, 7);
@@ -255,6 +303,7 @@ int main(void)
 		cmocka_unit_test(kernels_equal_portable),
 		cmocka_unit_test(no_row_is_lost),
 		cmocka_unit_test(axes_are_found_where_they_pay),
+		cmocka_unit_test(never_loses_the_worst_row),
 		cmocka_unit_test(odd_rows_are_kept),
 	};
 
