@@ -10,8 +10,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "faiss.h"
 #include "match/score/score.h"
+#include "peer.h"
 #include "set.h"
 
 #define BATCH    16
@@ -24,8 +24,8 @@ struct options {
 	size_t n[8], sizes;
 	size_t dim, runs, mates, approximate;
 	float threshold, spread;
-	const char *seeds, *kernel;
-	bool faiss, growth;
+	const char *seeds, *kernel, *python; /* that has faiss; NULL to go without */
+	bool growth;
 };
 
 /* One way to search, ready to run. */
@@ -34,7 +34,8 @@ struct way {
 	bool approximate;  /* or quantised: may miss */
 	bool single;       /* gains nothing by batches, or loses */
 	double bytes;      /* a vector, of what is always read; 0 where that has no meaning */
-	struct peer *peer; /* or a method of ours */
+	bool small;        /* takes too long to build for a large gallery */
+	const char *index; /* of faiss; NULL for a method of ours */
 	bool sgemm;
 	enum method method;
 };
@@ -43,6 +44,7 @@ struct bench {
 	const struct options *options;
 	struct set *set;
 	struct team *team;
+	struct peer *peer;
 	unsigned threads;
 	float *probes;             /* BATCH strangers */
 	struct found truth[BATCH]; /* of the scan of float32 */
@@ -80,7 +82,7 @@ static void run(struct bench *bench, const struct way *way, const float *probes,
 	float scores[BATCH * SET_MAX_FOUND];
 	int64_t ids[BATCH * SET_MAX_FOUND];
 
-	if (way->peer == NULL) {
+	if (way->index == NULL) {
 		*search = (struct search){.method = way->method,
 					  .probes = probes,
 					  .m = m,
@@ -90,8 +92,9 @@ static void run(struct bench *bench, const struct way *way, const float *probes,
 		team_search(bench->team, bench->set, search);
 		return;
 	}
-	peer_use_sgemm(way->sgemm);
-	peer_search(way->peer, probes, m, k, scores, ids);
+	peer_search(bench->peer,
+		    &(struct peer_question){way->index, bench->threads, way->sgemm, m, k, probes},
+		    scores, ids);
 	for (size_t p = 0; p < m; p++) {
 		found[p].n = 0;
 		for (size_t i = p * k; i < (p + 1) * k; i++)
@@ -176,8 +179,8 @@ static void print_row(const struct bench *bench, const struct way *way, size_t m
 		      const struct search *search, bool same)
 {
 	double read = way->bytes * (double)bench->set->n / ((double)m * seconds);
-	const char *equal = way->peer != NULL ? "" : (same ? "yes" : "NO");
-	bool batch = m > 1, codes = way->peer == NULL && way->method != METHOD_FLOAT;
+	const char *equal = way->index != NULL ? "" : (same ? "yes" : "NO");
+	bool batch = m > 1, codes = way->index == NULL && way->method != METHOD_FLOAT;
 	char left[32] = "", bytes[32] = "", share[32] = "", faiss[16], scan[16];
 
 	if (codes)
@@ -215,9 +218,9 @@ static void run_ways(struct bench *bench, const struct way *ways, size_t n)
 			if (m > 1 && ways[i].single)
 				continue;
 			seconds[i] = measure(bench, &ways[i], m, &search[i], found);
-			if (ways[i].peer != NULL && !ways[i].approximate)
+			if (ways[i].index != NULL && !ways[i].approximate)
 				bench->faiss[m > 1] = fmin(bench->faiss[m > 1], seconds[i]);
-			if (ways[i].peer == NULL && ways[i].method == METHOD_FLOAT) {
+			if (ways[i].index == NULL && ways[i].method == METHOD_FLOAT) {
 				bench->scan[m > 1] = seconds[i];
 				memcpy(bench->truth, found, m * sizeof(found[0]));
 			}
@@ -236,7 +239,7 @@ static void report_missed(struct bench *bench, const struct way *ways, size_t n)
 	for (size_t i = 0; i < n; i++) {
 		size_t mates = bench->options->mates;
 
-		if (ways[i].peer != NULL || ways[i].method == METHOD_FLOAT)
+		if (ways[i].index != NULL || ways[i].method == METHOD_FLOAT)
 			mates = mates < 1000 ? mates : 1000;
 		if (ways[i].single)
 			mates = mates < 96 ? mates : 96;
@@ -320,53 +323,51 @@ static void report_spread(const struct bench *bench)
 	       sqrt(squares / n - sum / n * sum / n));
 }
 
-#define FAISS_WAYS       6
-#define FAISS_EXHAUSTIVE 4
-
 /* Bytes are of an element here. */
-static const struct way faiss_ways[FAISS_WAYS] = {
-	{.name = "faiss IndexFlatIP, its own loops", .single = true, .bytes = 4},
-	{.name = "faiss IndexFlatIP, sgemm", .sgemm = true, .bytes = 4},
-	{.name = "faiss IndexScalarQuantizer fp16",
+static const struct way faiss_ways[] = {
+	{.name = "faiss Flat, its own loops", .index = "Flat", .single = true, .bytes = 4},
+	{.name = "faiss Flat, sgemm", .index = "Flat", .sgemm = true, .bytes = 4},
+	{.name = "faiss SQ8", .index = "SQ8", .approximate = true, .single = true, .bytes = 1},
+	{.name = "faiss PQ128x4fs,RFlat, 10 times k",
+	 .index = "PQ128x4fs,RFlat",
+	 .approximate = true},
+	{.name = "faiss PQ256x4fs,RFlat, 10 times k",
+	 .index = "PQ256x4fs,RFlat",
+	 .approximate = true},
+	{.name = "faiss IVF256,Flat, nprobe 16",
+	 .index = "IVF256,Flat",
 	 .approximate = true,
-	 .single = true,
-	 .bytes = 2},
-	{.name = "faiss IndexScalarQuantizer 8 bit",
+	 .small = true},
+	{.name = "faiss HNSW32, efSearch 128",
+	 .index = "HNSW32",
 	 .approximate = true,
-	 .single = true,
-	 .bytes = 1},
-	{.name = "faiss IVF256,Flat, nprobe 16", .approximate = true},
-	{.name = "faiss HNSW32, efSearch 128", .approximate = true},
+	 .small = true},
 };
 
-static const enum peer_kind faiss_kinds[FAISS_WAYS] = {PEER_FLAT, PEER_FLAT, PEER_FP16,
-						       PEER_SQ8,  PEER_IVF,  PEER_HNSW};
-
-static size_t list_ways(struct bench *bench, struct way *ways, struct peer **peers)
+static size_t list_ways(const struct bench *bench, struct way *ways)
 {
 	const struct set *set = bench->set;
 	double dim = (double)set->dim, n = (double)set->n;
 	size_t count = 0;
 
-	if (bench->options->faiss) {
-		bool small = set->n <= bench->options->approximate;
-
-		for (int kind = PEER_FLAT; kind <= (small ? PEER_HNSW : PEER_FP16); kind++)
-			peers[kind] = peer_new((enum peer_kind)kind, set->rows, set->n, set->dim);
-		memcpy(ways, faiss_ways, sizeof(faiss_ways));
-		count = small ? FAISS_WAYS : FAISS_EXHAUSTIVE;
-		for (size_t i = 0; i < count; i++) {
-			ways[i].peer = peers[faiss_kinds[i]];
-			ways[i].bytes *= dim;
-		}
+	for (size_t i = 0; bench->peer && i < sizeof(faiss_ways) / sizeof(faiss_ways[0]); i++) {
+		if ((faiss_ways[i].small && set->n > bench->options->approximate) ||
+		    (faiss_ways[i].index[0] == 'P' && set->dim < 256))
+			continue;
+		ways[count] = faiss_ways[i];
+		ways[count++].bytes *= dim;
 	}
 	ways[count++] =
 		(struct way){.name = "float32 scan", .bytes = 4 * dim, .method = METHOD_FLOAT};
-	ways[count++] = (struct way){.name = "certified",
+	ways[count++] = (struct way){.name = "certified, before it has heads",
 				     .bytes = (double)set_bytes_nibbles(set) / n,
 				     .method = METHOD_CERTIFIED};
 	ways[count++] = (struct way){
 		.name = "fast", .bytes = (double)set_bytes_signs(set) / n, .method = METHOD_FAST};
+	if (set->heads)
+		ways[count++] = (struct way){.name = "certified",
+					     .bytes = (double)set_bytes_heads(set) / n,
+					     .method = METHOD_HEADS};
 	return count;
 }
 
@@ -374,24 +375,23 @@ static void bench_size(const struct options *options, const struct seeds *seeds,
 {
 	struct set set = {.dim = options->dim, .seeds = seeds, .spread = options->spread};
 	struct bench bench = {.options = options, .set = &set};
-	struct peer *peers[PEER_HNSW + 1] = {0};
 	struct way ways[16];
 	size_t count;
 
 	set_make(&set, n, NULL);
 	make_probes(&bench);
 	report_spread(&bench);
-	count = list_ways(&bench, ways, peers);
+	if (options->python)
+		bench.peer = peer_new(options->python, set.rows, n, set.dim);
+	count = list_ways(&bench, ways);
 	for (bench.threads = 1; bench.threads <= 2; bench.threads++) {
 		bench.team = team_new(bench.threads);
-		peer_use_threads(bench.threads);
 		run_ways(&bench, ways, count);
 		if (bench.threads == 2)
 			report_missed(&bench, ways, count);
 		team_free(bench.team);
 	}
-	for (size_t i = 0; i <= PEER_HNSW; i++)
-		peer_free(peers[i]);
+	peer_free(bench.peer);
 	free_probes(&bench);
 	set_free(&set);
 }
@@ -400,7 +400,7 @@ static void bench_size(const struct options *options, const struct seeds *seeds,
 static void grow(const struct options *options, const struct seeds *seeds, size_t n,
 		 double first[2][2])
 {
-	static const struct way ways[2] = {{.name = "certified", .method = METHOD_CERTIFIED},
+	static const struct way ways[2] = {{.name = "certified", .method = METHOD_HEADS},
 					   {.name = "fast", .method = METHOD_FAST}};
 	struct set set = {
 		.dim = options->dim, .seeds = seeds, .spread = options->spread, .lean = true};
@@ -457,11 +457,12 @@ static void parse_sizes(struct options *options, char *list)
 static void usage(void)
 {
 	fputs("usage: identify [-n rows,...] [-d dim] [-t threshold] [-s spread] [-e embeddings]\n"
-	      "                [-r runs] [-m mates] [-a rows] [-k kernel] [-g] [-x]\n"
+	      "                [-r runs] [-m mates] [-a rows] [-k kernel] [-p python] [-g] [-x]\n"
 	      "  -d  a power of two, 16..1024\n"
 	      "  -e  file of float32 embeddings to draw from, dim each\n"
 	      "  -a  largest gallery that IVF and HNSW are built for\n"
 	      "  -g  only how the cost of a query grows with the gallery\n"
+	      "  -p  a Python that has faiss\n"
 	      "  -x  without faiss\n",
 	      stderr);
 	exit(2);
@@ -471,7 +472,7 @@ static void parse(struct options *options, int argc, char **argv)
 {
 	int option;
 
-	while ((option = getopt(argc, argv, "n:d:t:s:e:r:m:a:k:gx")) != -1) {
+	while ((option = getopt(argc, argv, "n:d:t:s:e:r:m:a:k:p:gx")) != -1) {
 		switch (option) {
 		case 'n':
 			parse_sizes(options, optarg);
@@ -503,8 +504,11 @@ static void parse(struct options *options, int argc, char **argv)
 		case 'g':
 			options->growth = true;
 			break;
+		case 'p':
+			options->python = optarg;
+			break;
 		case 'x':
-			options->faiss = false;
+			options->python = NULL;
 			break;
 		default:
 			usage();
@@ -524,9 +528,8 @@ int main(int argc, char **argv)
 				  .runs = 21,
 				  .mates = 10000,
 				  .approximate = 100000,
-				  .threshold = 0.4f,
-				  .spread = SET_SPREAD,
-				  .faiss = true};
+				  .threshold = 0.5f,
+				  .spread = SET_SPREAD};
 	struct seeds seeds = {0};
 
 	parse(&options, argc, argv);

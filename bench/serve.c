@@ -292,6 +292,22 @@ static void make_templates(struct bench *b)
 	}
 }
 
+/* The daemon would make them in the background. One page of duplicates returns when it has. */
+static void make_heads(const struct bench *b)
+{
+	Biomatch__V1__FindDuplicatesRequest request = BIOMATCH__V1__FIND_DUPLICATES_REQUEST__INIT;
+	struct biomatch_client *client = remote_dial(&b->remote);
+	struct arena arena;
+
+	request.purpose = (char[]){"certified"};
+	request.gallery = (char[]){"bench"};
+	arena_init(&arena, 16 << 20);
+	remote_ask(client, "/biomatch.v1.MatchingService/FindDuplicates", &request.base,
+		   &biomatch__v1__find_duplicates_response__descriptor, &arena);
+	arena_deinit(&arena);
+	biomatch_client_close(client);
+}
+
 static void measure(struct bench *b, size_t n, unsigned scanners, size_t seconds)
 {
 	b->set.dim = b->remote.pack->dim;
@@ -302,13 +318,14 @@ static void measure(struct bench *b, size_t n, unsigned scanners, size_t seconds
 	learn_threshold(b);
 	printf("N = %zu, d = %zu, threshold %.3f, %u scan thread%s, %s kernels\n\n", n, b->set.dim,
 	       (double)b->threshold, scanners, scanners > 1 ? "s" : "", score_kernel()->name);
+	make_heads(b);
 	check(b, "certified");
 	check(b, "fast");
 	set_copy_paged(&b->set, &b->paged);
 	printf("\n| ms of a search | | kernels alone, huge pages | kernels alone, 4 KB pages | in "
 	       "the "
 	       "daemon | whole RPC |\n|---|---|--:|--:|--:|--:|\n");
-	compare(b, "certified", METHOD_CERTIFIED, scanners);
+	compare(b, "certified", METHOD_HEADS, scanners);
 	compare(b, "fast", METHOD_FAST, scanners);
 	printf("\n| Verify beside | p50 ms | p99 ms | p99.9 ms | searches |\n"
 	       "|---|--:|--:|--:|--:|\n");
@@ -380,6 +397,7 @@ static void measure_small(struct bench *b, const char *pid)
 	       "each |\n"
 	       "|---|--:|--:|--:|--:|--:|--:|--:|\n");
 	measure_cold(b, "fast", pid);
+	make_heads(b);
 	measure_cold(b, "certified", pid);
 	arena_deinit(&b->arena);
 }

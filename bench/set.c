@@ -173,6 +173,11 @@ size_t set_bytes_nibbles(const struct set *set)
 	return code_nibble_bytes(set->n, set->dim);
 }
 
+size_t set_bytes_heads(const struct set *set)
+{
+	return code_head_bytes(set->n, set->axes);
+}
+
 /* Blocks divide segments, so a plane of all rows is the planes of all segments in order. */
 static struct code_segment segment_at(const struct set *set, size_t index)
 {
@@ -183,6 +188,7 @@ static struct code_segment segment_at(const struct set *set, size_t index)
 		.signs = set->signs + code_sign_bytes(first, set->dim),
 		.nibbles = set->nibbles + code_nibble_bytes(first, set->dim),
 		.rows = rows,
+		.heads = set->heads ? set->heads + code_head_bytes(first, set->axes) : NULL,
 	};
 }
 
@@ -195,8 +201,8 @@ void set_free(struct set *set)
 {
 	if (set->rows != NULL)
 		set_memory_free(set->rows, set->n * set->dim * sizeof(float));
-	set_memory_free(set->signs, set_bytes_signs(set));
-	set_memory_free(set->nibbles, set_bytes_nibbles(set));
+	set_free_paged(set);
+	set_memory_free(set->axes, sizeof(*set->axes));
 }
 
 static bool better(float score, uint32_t row, const struct found *found, size_t i)
@@ -225,6 +231,7 @@ struct job {
 	const struct set *set;
 	struct search *search; /* NULL to read memory */
 	const struct code_probe *probes;
+	const struct code_head *heads;
 	const uint8_t *memory;
 	size_t bytes;
 	size_t next; /* segment */
@@ -246,6 +253,7 @@ struct team {
 	bool ends;
 	struct job job;
 	struct code_probe probes[CODE_MAX_PROBES];
+	struct code_head heads[CODE_MAX_PROBES];
 	struct member member[];
 };
 
@@ -260,10 +268,12 @@ static const float *row_at(const struct set *set, uint32_t row, float *buffer)
 
 static void scan_codes(struct member *member, struct job *job, size_t s)
 {
-	const struct code_segment segment = segment_at(job->set, s);
+	struct code_segment segment = segment_at(job->set, s);
 	const struct search *search = job->search;
 	size_t dim = job->set->dim;
 
+	if (search->method != METHOD_HEADS)
+		segment.heads = NULL;
 	code_scan(&segment, member->queries, search->m);
 	for (size_t p = 0; p < search->m; p++) {
 		struct code_query *query = &member->queries[p];
@@ -314,6 +324,7 @@ static void work_search(struct member *member, struct job *job)
 		member->found[p].n = 0;
 		member->queries[p] = (struct code_query){
 			.probe = &job->probes[p],
+			.head = &job->heads[p],
 			.mode = search->method == METHOD_FAST ? CODE_FAST : CODE_CERTIFIED,
 			.bar = search->threshold,
 			.rows = member->rows[p],
@@ -435,10 +446,13 @@ static void merge(struct team *team, struct search *search)
 void team_search(struct team *team, const struct set *set, struct search *search)
 {
 	search->by_signs = search->by_nibbles = 0;
-	team->job = (struct job){.set = set, .search = search, .probes = team->probes};
+	team->job = (struct job){
+		.set = set, .search = search, .probes = team->probes, .heads = team->heads};
 	if (search->method != METHOD_FLOAT)
 		for (size_t p = 0; p < search->m; p++)
 			code_probe_init(&team->probes[p], search->probes + p * set->dim, set->dim);
+	for (size_t p = 0; search->method == METHOD_HEADS && set->heads && p < search->m; p++)
+		code_head_init(&team->heads[p], set->axes, search->probes + p * set->dim);
 	team_work(team);
 	merge(team, search);
 }
@@ -484,9 +498,25 @@ static void *make_segments(void *arg)
 			set_draw(set, first + i, rows + i * set->dim);
 		code_encode(rows, 0, segment.rows, set->dim, (void *)segment.signs,
 			    (void *)segment.nibbles);
+		if (set->heads)
+			code_head_encode(set->axes, rows, 0, segment.rows, (void *)segment.heads);
 		if (making->truth != NULL)
 			offer_floats(set, making->truth, rows, first, segment.rows, making->found);
 	}
+}
+
+static void find_axes(struct set *set)
+{
+	const size_t n = 2048, bytes = n * set->dim * sizeof(float);
+	float *sample = set_memory(bytes);
+
+	set->axes = set_memory(sizeof(*set->axes));
+	for (size_t i = 0; i < n; i++)
+		set_draw(set, i, sample + i * set->dim);
+	if (code_axes_find(set->axes, sample, n, set->dim))
+		abort();
+	set->heads = set->axes->n ? set_memory(set_bytes_heads(set)) : NULL;
+	set_memory_free(sample, bytes);
 }
 
 void set_make(struct set *set, size_t n, struct search *truth)
@@ -499,6 +529,7 @@ void set_make(struct set *set, size_t n, struct search *truth)
 	set->rows = set->lean ? NULL : set_memory(n * set->dim * sizeof(float));
 	set->signs = set_memory(set_bytes_signs(set));
 	set->nibbles = set_memory(set_bytes_nibbles(set));
+	find_axes(set);
 	for (int i = 0; i < 2; i++) {
 		making[i].set = set;
 		making[i].truth = truth;
@@ -535,12 +566,15 @@ static uint8_t *copy_paged(const uint8_t *from, size_t bytes)
 void set_copy_paged(const struct set *set, struct set *out)
 {
 	*out = *set;
+	out->heads = set->heads ? copy_paged(set->heads, set_bytes_heads(set)) : NULL;
 	out->signs = copy_paged(set->signs, set_bytes_signs(set));
 	out->nibbles = copy_paged(set->nibbles, set_bytes_nibbles(set));
 }
 
 void set_free_paged(struct set *set)
 {
+	if (set->heads)
+		set_memory_free(set->heads, set_bytes_heads(set));
 	set_memory_free(set->signs, set_bytes_signs(set));
 	set_memory_free(set->nibbles, set_bytes_nibbles(set));
 }

@@ -13,8 +13,8 @@
 
 #define SET_SEGMENT_ROWS 4096
 #define SET_MAX_FOUND    64
-/* The standard deviation of the scores of strangers that real faces give. */
-#define SET_SPREAD 0.077f
+/* The standard deviation of the scores of strangers that the default pack gives. */
+#define SET_SPREAD 0.096f
 
 /* Embeddings of real faces to draw from; the mean is taken off. */
 struct seeds {
@@ -27,8 +27,9 @@ struct set {
 	const struct seeds *seeds; /* NULL to draw from the spread alone */
 	bool lean;                 /* only codes are kept: a row that is scored is drawn again */
 	float *rows;               /* n rows of dim, of unit length; NULL where lean */
-	uint8_t *signs, *nibbles;  /* segment after segment */
-	float spread;              /* standard deviation of strangers' scores */
+	struct code_axes *axes;
+	uint8_t *signs, *nibbles, *heads; /* segment after segment; heads are NULL without axes */
+	float spread;                     /* standard deviation of strangers' scores */
 };
 
 /* What a search found: best first, equal scores in order of row. */
@@ -38,7 +39,8 @@ struct found {
 	float score[SET_MAX_FOUND];
 };
 
-enum method { METHOD_FLOAT, METHOD_CERTIFIED, METHOD_FAST };
+/* METHOD_CERTIFIED is by nibbles alone, as while a gallery has no heads. */
+enum method { METHOD_FLOAT, METHOD_HEADS, METHOD_CERTIFIED, METHOD_FAST };
 
 struct search {
 	enum method method;
@@ -74,6 +76,7 @@ void set_free_paged(struct set *set);
 void set_draw(const struct set *set, uint64_t index, float *out);
 size_t set_bytes_signs(const struct set *set);
 size_t set_bytes_nibbles(const struct set *set);
+size_t set_bytes_heads(const struct set *set);
 
 struct team *team_new(unsigned threads);
 void team_free(struct team *team);
