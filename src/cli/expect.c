@@ -47,6 +47,7 @@ static int expect_add_row(void *ctx, const struct csv_row *row)
 		return expect_refuse_row(all, row, "the subject is not a text that can be an id");
 	if (!*id)
 		return 0;
+	_Static_assert(CLI_MAX_EXPECTED == 5000, "as the message says");
 	if (all->n == CLI_MAX_EXPECTED)
 		return expect_refuse_row(all, row, "a list holds at most 5000 subjects; divide it");
 	all->ids[all->n] = arena_strndup(&all->arena, id, strlen(id));

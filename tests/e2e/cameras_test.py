@@ -45,7 +45,7 @@ class CamerasTest(Lanes):
         self.biomatch(*report, "--out=.")
         with open(self.path("report-%s.html" % month), encoding="utf-8") as page:
             self.assertIn("<td>hall/lane/4<td>referrals", page.read())
-        self.assertIn("hall/lane/4", self.daemon.page("/status")[1])
+        wait_for(lambda: "hall/lane/4" in self.daemon.page("/status")[1], "the next reading of the metrics")
 
     def test_hints_have_a_direction(self):
         one = opened(self.strangers[5])

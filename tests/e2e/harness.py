@@ -18,6 +18,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 PACK = os.path.join(os.path.dirname(BUILD), "packs/faceplugin-0.0.1")
 WAIT = 180  # seconds; longer than anything takes on a loaded machine
 os.environ["PATH"] += ":" + os.path.join(ROOT, "build/prometheus/usr/bin")  # where scripts/setup unpacks it
+os.environ["PATH"] += ":/usr/sbin"  # haproxy, which ordinary users may run, too
 
 
 def run(*command, **options):

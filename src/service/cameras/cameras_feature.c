@@ -61,13 +61,14 @@ static int finding_leave_entry(struct service *service, struct db_txn *txn,
 static int finding_write(struct service *service, struct db_txn *txn, const void *note)
 {
 	const struct service_camera *camera = note;
+	const int64_t now_ms = clock_wall_ms();
 	Biomatch__V1__CameraFinding finding = BIOMATCH__V1__CAMERA_FINDING__INIT;
 	Google__Protobuf__Timestamp now = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
 	char month[RATE_SAMPLE_MONTH_LEN + 1], name[ITEM_NAME_LEN];
 	int error;
 
-	wire_set_time(&now, clock_wall_ms());
-	rate_sample_month(clock_wall_ms(), month);
+	wire_set_time(&now, now_ms);
+	rate_sample_month(now_ms, month);
 	snprintf(name, sizeof(name), FINDING_PREFIX "%s/%016" PRIx64 "/%s", month,
 		 bytes_checksum(camera->name, strlen(camera->name)), camera->measure);
 	if (items_have(txn, name))
