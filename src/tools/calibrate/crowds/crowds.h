@@ -34,6 +34,9 @@ struct crowds {
 	float weights[2 * PACK_MAX_AXES + PACK_MAX_CROWDS];
 };
 
+/* Everybody who is not left out, with the first two pictures that would do as references. */
+int crowds_gather(struct crowds *c, const struct pictures *pictures,
+		  const struct looks *looks) BM_MUST_CHECK;
 /* Those in a group, or those who are only in others: at most so many, evenly from all. */
 size_t crowds_choose(const struct crowds *c, const struct group *group, bool inside, size_t most,
 		     uint32_t *out);
@@ -41,7 +44,9 @@ size_t crowds_choose(const struct crowds *c, const struct group *group, bool ins
 float crowds_score(const struct crowds *c, size_t a, size_t b);
 /* What the gate adds to their threshold. */
 float crowds_doubt(const struct crowds *c, size_t a, size_t b);
-/* Appends a crowd with so many unit axes. Complains where a pack has no room for it. */
+/* Copies a crowd with its unit axes. Complains where a pack has no room for it. */
+int crowds_append(struct crowds *c, struct pack_crowd crowd, const float *axes) BM_MUST_CHECK;
+/* The same for one that was just learnt. */
 int crowds_add(struct crowds *c, float margin, const float *weights, const float *axes,
 	       size_t n_axes) BM_MUST_CHECK;
 
