@@ -153,9 +153,20 @@ int groups_report(const struct pack *pack, const struct pictures *pictures,
 
 /* Puts a file in the place of another, so that no half of one is ever read. */
 int manifest_write(const char *path, const char *text, size_t len) BM_MUST_CHECK;
-/* Puts a section in the place of the manifest's of that name, or before its calibration. */
-int manifest_replace(const char *pack_dir, const char *section, const char *text,
-		     size_t len) BM_MUST_CHECK;
+/* A section of a manifest while it is printed. It stays where it is until manifest_end. */
+struct manifest_section {
+	FILE *to;
+	char *text;
+	size_t len;
+};
+
+int manifest_begin(struct manifest_section *section) BM_MUST_CHECK;
+/*
+ * Frees it. Unless printing had this error, which is returned, it takes the place of the manifest's
+ * section of that name, or goes before the calibration.
+ */
+int manifest_end(struct manifest_section *section, int error, const char *pack_dir,
+		 const char *name) BM_MUST_CHECK;
 
 /* A line of at most MAX_TEXT bytes as a YAML scalar. Returns out. */
 char *manifest_quote(const char *text, char out[MAX_QUOTED]);

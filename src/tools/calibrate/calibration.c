@@ -4,7 +4,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/memstream.h"
 #include "calibrate.h"
 
 static void print_calibration(FILE *to, const struct calibration *c)
@@ -41,24 +40,17 @@ static bool calibration_is_usable(const struct accuracy *a)
 
 int calibration_write(const char *pack_dir, const struct calibration *c)
 {
-	char *text = NULL;
-	size_t len;
-	FILE *memory;
-	int error = BM_ENOMEM;
+	struct manifest_section section;
 
 	if (!calibration_is_usable(c->accuracy))
 		return complain(
 			BM_EINVAL,
 			"these pairs are too few, or their scores too alike, for a calibration; "
 			"add more people, and check that each directory holds one person");
-	memory = memstream_open(&text, &len);
-	if (memory) {
-		print_calibration(memory, c);
-		if (!fclose(memory))
-			error = manifest_replace(pack_dir, "calibration", text, len);
-	}
-	free(text);
-	return error;
+	if (manifest_begin(&section))
+		return BM_ENOMEM;
+	print_calibration(section.to, c);
+	return manifest_end(&section, 0, pack_dir, "calibration");
 }
 
 int calibration_export(const char *dir, const struct pack *pack, const struct calibration *c)

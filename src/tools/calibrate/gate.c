@@ -1,7 +1,6 @@
 /* `biomatch calibrate --gate`: reads the pictures, has a gate learnt and measured, and writes it.
  */
 #include "gate.h"
-#include "base/memstream.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -93,33 +92,27 @@ static int gate_look(struct gate *gate, const struct look_how *how, const char *
 static int gate_write(const struct pack *pack, const char *pack_dir, const char *source)
 {
 	const struct pack_recognisability *made = &pack->recognisability;
-	char *text = NULL;
-	size_t len;
-	FILE *memory = memstream_open(&text, &len);
-	int error;
+	struct manifest_section section;
+	int error = manifest_begin(&section);
 
-	if (!memory)
-		return BM_ENOMEM;
-	fprintf(memory,
+	if (error)
+		return error;
+	fprintf(section.to,
 		"recognisability:\n  layer: \"%s\"\n  source: %s\n  probe: %.3f\n  reference: "
 		"%.3f\n"
 		"  certain: %.3f\n  margin: %.2f\n",
 		made->layer, source, (double)made->probe, (double)made->reference,
 		(double)made->certain, (double)made->margin);
-	error = manifest_print_floats(memory, 2, "weights", made->weights, made->n_features + 1);
+	error = manifest_print_floats(section.to, 2, "weights", made->weights,
+				      made->n_features + 1);
 	if (!error && made->n_directions) {
-		fprintf(memory, "  near: %.3f\n  far: %.3f\n", (double)made->near,
+		fprintf(section.to, "  near: %.3f\n  far: %.3f\n", (double)made->near,
 			(double)made->far);
-		error = manifest_print_vectors(memory, 2, "directions", made->directions,
+		error = manifest_print_vectors(section.to, 2, "directions", made->directions,
 					       made->n_directions, pack->dim);
 	}
-	fputc('\n', memory);
-	if (fclose(memory) && !error)
-		error = BM_ENOMEM;
-	if (!error)
-		error = manifest_replace(pack_dir, "recognisability", text, len);
-	free(text);
-	return error;
+	fputc('\n', section.to);
+	return manifest_end(&section, error, pack_dir, "recognisability");
 }
 
 static void gate_free(struct gate *gate)

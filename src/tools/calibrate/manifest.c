@@ -35,7 +35,7 @@ static char *find_section(char *text, const char *name, char **end)
 	return at;
 }
 
-int manifest_replace(const char *pack_dir, const char *section, const char *text, size_t len)
+static int manifest_replace(const char *pack_dir, const char *section, const char *text, size_t len)
 {
 	char path[4096], *joined = NULL, *old, *at, *end = NULL;
 	size_t old_len, size;
@@ -62,6 +62,24 @@ int manifest_replace(const char *pack_dir, const char *section, const char *text
 	error = memory && !fclose(memory) ? manifest_write(path, joined, size) : BM_ENOMEM;
 	free(joined);
 	free(old);
+	return error;
+}
+
+int manifest_begin(struct manifest_section *section)
+{
+	*section = (struct manifest_section){0};
+	section->to = memstream_open(&section->text, &section->len);
+	return section->to ? 0 : BM_ENOMEM;
+}
+
+int manifest_end(struct manifest_section *section, int error, const char *pack_dir,
+		 const char *name)
+{
+	if (fclose(section->to) && !error)
+		error = BM_ENOMEM;
+	if (!error)
+		error = manifest_replace(pack_dir, name, section->text, section->len);
+	free(section->text);
 	return error;
 }
 

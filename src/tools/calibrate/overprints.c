@@ -7,7 +7,6 @@
 #include <math.h>
 #include <stdlib.h>
 
-#include "base/memstream.h"
 #include "calibrate.h"
 
 /*
@@ -189,25 +188,19 @@ static int overprints_write(const struct overprints *o, const char *layer, const
 			    const char *source)
 {
 	float weights[PACK_MAX_FEATURES + 1] = {0};
-	char *text = NULL, quoted[MAX_QUOTED];
-	size_t len;
-	FILE *memory = memstream_open(&text, &len);
-	int error;
+	char quoted[MAX_QUOTED];
+	struct manifest_section section;
+	int error = manifest_begin(&section);
 
-	if (!memory)
-		return BM_ENOMEM;
+	if (error)
+		return error;
 	for (size_t i = 0; i < o->dim; i++)
 		weights[i] = (float)o->weights[i];
-	fprintf(memory, "overprints:\n  layer: %s\n  source: %s\n", manifest_quote(layer, quoted),
-		source);
-	error = manifest_print_floats(memory, 2, "weights", weights, o->dim);
-	fputc('\n', memory);
-	if (fclose(memory) && !error)
-		error = BM_ENOMEM;
-	if (!error)
-		error = manifest_replace(pack_dir, "overprints", text, len);
-	free(text);
-	return error;
+	fprintf(section.to, "overprints:\n  layer: %s\n  source: %s\n",
+		manifest_quote(layer, quoted), source);
+	error = manifest_print_floats(section.to, 2, "weights", weights, o->dim);
+	fputc('\n', section.to);
+	return manifest_end(&section, error, pack_dir, "overprints");
 }
 
 int overprints_make(const struct pack *pack, struct look_how how, const char *plain,

@@ -42,13 +42,16 @@ static int teardown(void **state)
 static void assert_replaced(const char *before, const char *section, const char *text,
 			    const char *after)
 {
+	struct manifest_section printed;
 	uint8_t *found;
 	size_t len;
 
 	snprintf(path, sizeof(path), "%s/manifest.yaml", dir);
 	unlink(path);
 	assert_int_equal(file_write_new(path, before, strlen(before), 0600), 0);
-	assert_int_equal(manifest_replace(dir, section, text, strlen(text)), 0);
+	assert_int_equal(manifest_begin(&printed), 0);
+	fputs(text, printed.to);
+	assert_int_equal(manifest_end(&printed, 0, dir, section), 0);
 	assert_int_equal(file_read(path, 4096, &found, &len), 0);
 	assert_int_equal(len, strlen(after));
 	assert_memory_equal(found, after, len);

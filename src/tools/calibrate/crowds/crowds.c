@@ -3,8 +3,6 @@
 
 #include <stdlib.h>
 
-#include "base/memstream.h"
-
 /* The pack's own crowds stay: they may be of people whom this sample lacks. */
 static int crowds_learn(struct crowds *c, const struct pack *pack)
 {
@@ -20,6 +18,7 @@ static int crowds_learn(struct crowds *c, const struct pack *pack)
 	c->pack.n_crowds = c->pack.n_axes = 0;
 	for (size_t i = 0; !error && i < pack->n_crowds; i++)
 		error = crowds_append(c, pack->crowds[i], pack->axes + c->pack.n_axes * pack->dim);
+	crowds_place(c);
 	held = calloc(c->groups->n + 1, sizeof(*held));
 	if (!error)
 		error = held ? wide_learn(c, held) : BM_ENOMEM;
@@ -31,33 +30,27 @@ static int crowds_learn(struct crowds *c, const struct pack *pack)
 
 static int crowds_write(const struct crowds *c, const char *pack_dir)
 {
-	char *text = NULL, quoted[MAX_QUOTED];
+	char quoted[MAX_QUOTED];
 	const float *axes = c->axes;
-	size_t len;
-	FILE *to = memstream_open(&text, &len);
-	int error = 0;
+	struct manifest_section section;
+	int error = manifest_begin(&section);
 
-	if (!to)
-		return BM_ENOMEM;
-	fputs("crowds:\n", to);
+	if (error)
+		return error;
+	fputs("crowds:\n", section.to);
 	for (size_t i = 0; !error && i < c->pack.n_crowds; i++) {
 		const struct pack_crowd *crowd = &c->pack.crowds[i];
 
-		fprintf(to, "  - source: %s\n    margin: %.3f\n",
+		fprintf(section.to, "  - source: %s\n    margin: %.3f\n",
 			manifest_quote(crowd->source, quoted), (double)crowd->margin);
-		error = manifest_print_floats(to, 4, "weights", crowd->weights,
+		error = manifest_print_floats(section.to, 4, "weights", crowd->weights,
 					      2 * crowd->n_axes + 1)
-				?: manifest_print_vectors(to, 4, "axes", axes, crowd->n_axes,
-							  c->pack.dim);
+				?: manifest_print_vectors(section.to, 4, "axes", axes,
+							  crowd->n_axes, c->pack.dim);
 		axes += crowd->n_axes * c->pack.dim;
 	}
-	fputc('\n', to);
-	if (fclose(to) && !error)
-		error = BM_ENOMEM;
-	if (!error)
-		error = manifest_replace(pack_dir, "crowds", text, len);
-	free(text);
-	return error;
+	fputc('\n', section.to);
+	return manifest_end(&section, error, pack_dir, "crowds");
 }
 
 int crowds_make(const struct pack *pack, const char *pack_dir, const struct pictures *pictures,

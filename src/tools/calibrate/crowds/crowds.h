@@ -19,7 +19,7 @@ struct crowds_person {
 	const float *template;
 	const float *mate; /* of a second picture; NULL for none */
 	uint32_t label;
-	float uncertainty;
+	float recognisability;
 	struct pack_shares shares; /* in the crowds so far */
 };
 
@@ -37,13 +37,13 @@ struct crowds {
 /* Everybody who is not left out, with the first two pictures that would do as references. */
 int crowds_gather(struct crowds *c, const struct pictures *pictures,
 		  const struct looks *looks) BM_MUST_CHECK;
+/* Works out everybody's shares, which crowds_score needs after crowds were appended. */
+void crowds_place(struct crowds *c);
 /* Those in a group, or those who are only in others: at most so many, evenly from all. */
 size_t crowds_choose(const struct crowds *c, const struct group *group, bool inside, size_t most,
 		     uint32_t *out);
 /* Of two people, by the crowds so far, as if both pictures were good. */
 float crowds_score(const struct crowds *c, size_t a, size_t b);
-/* What the gate adds to their threshold. */
-float crowds_doubt(const struct crowds *c, size_t a, size_t b);
 /* Copies a crowd with its unit axes. Complains where a pack has no room for it. */
 int crowds_append(struct crowds *c, struct pack_crowd crowd, const float *axes) BM_MUST_CHECK;
 /* The same for one that was just learnt. */

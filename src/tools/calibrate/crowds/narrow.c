@@ -243,6 +243,7 @@ static int narrow_keep(struct narrow *c, double margin)
 	}
 	weights[0] = (float)((c->constant + narrow_rest(c) - c->outside) / ramp);
 	error = crowds_add(c->crowds, (float)margin, weights, axes, n);
+	crowds_place(c->crowds);
 	free(axes);
 	return error;
 }
@@ -306,8 +307,11 @@ int narrow_learn(struct crowds *crowds, const struct group *group)
 		return BM_ENOMEM;
 	for (size_t a = 0; a < c.members; a++) {
 		for (size_t b = 0; b < a; b++)
-			c.scores[pairs++] = crowds_score(crowds, c.people[a], c.people[b]) -
-					    crowds_doubt(crowds, c.people[a], c.people[b]);
+			c.scores[pairs++] =
+				crowds_score(crowds, c.people[a], c.people[b]) -
+				pack_margin(&crowds->pack,
+					    crowds->people[c.people[a]].recognisability,
+					    crowds->people[c.people[b]].recognisability);
 	}
 	if (c.members < NARROW_PEOPLE || narrow_rate(&c, 0).rate <= CROWDS_EXCESS * CROWDS_FMR)
 		printf("%s: %zu people, margin 0.000: %s\n", group->name, c.members,

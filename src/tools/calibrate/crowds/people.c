@@ -43,9 +43,10 @@ float crowds_score(const struct crowds *c, size_t a, size_t b)
 			    &one->shares, &other->shares);
 }
 
-float crowds_doubt(const struct crowds *c, size_t a, size_t b)
+void crowds_place(struct crowds *c)
 {
-	return c->pack.recognisability.margin * c->people[a].uncertainty * c->people[b].uncertainty;
+	for (size_t i = 0; i < c->n; i++)
+		pack_place(&c->pack, c->axes, c->people[i].template, &c->people[i].shares);
 }
 
 int crowds_append(struct crowds *c, struct pack_crowd crowd, const float *axes)
@@ -62,8 +63,6 @@ int crowds_append(struct crowds *c, struct pack_crowd crowd, const float *axes)
 	memcpy(c->axes + pack->n_axes * pack->dim, axes, crowd.n_axes * pack->dim * sizeof(float));
 	pack->crowds[pack->n_crowds++] = crowd;
 	pack->n_axes += crowd.n_axes;
-	for (size_t i = 0; i < c->n; i++)
-		pack_place(pack, c->axes, c->people[i].template, &c->people[i].shares);
 	return 0;
 }
 
@@ -91,7 +90,7 @@ int crowds_gather(struct crowds *c, const struct pictures *pictures, const struc
 			c->people[c->n] = (struct crowds_person){
 				.template = template,
 				.label = label,
-				.uncertainty = pack_uncertainty(&c->pack, seen),
+				.recognisability = seen,
 			};
 			place[label] = ++c->n;
 		} else if (!c->people[place[label] - 1].mate) {

@@ -304,6 +304,7 @@ static int wide_keep(struct wide *w)
 		cblas_sscal((int)w->dim, 1 / length, v, 1);
 		error = crowds_add(w->crowds, fminf(length * length, 1), reach, v, 1);
 	}
+	crowds_place(w->crowds);
 	return error;
 }
 
