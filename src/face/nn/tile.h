@@ -84,12 +84,9 @@ struct tile_ahead {
 #if defined(TILE_SCALED)
 #define TILE_SCALES      1
 #define tile_begin(bias) ((VEC){0})
-#define tile_end(sum, in, weights, bias)                                                           \
-	vec_fma(vec_of_integers(sum), vec_spread(in) * vec_load(weights), vec_load(bias))
 #else
-#define TILE_SCALES                      0
-#define tile_begin(bias)                 vec_load(bias)
-#define tile_end(sum, in, weights, bias) (sum)
+#define TILE_SCALES      0
+#define tile_begin(bias) vec_load(bias)
 #endif
 
 TILE_INLINE void tile_multiply(const struct nn_matmul *job, size_t pixel, size_t group,
@@ -134,14 +131,16 @@ TILE_INLINE void tile_multiply(const struct nn_matmul *job, size_t pixel, size_t
 			}
 		}
 	}
+#if defined(TILE_SCALED)
 	UNROLL
 	for (unsigned i = 0; i < pixels * vecs; i++) {
 		const unsigned p = i / vecs, v = i % vecs;
+		const VEC scale = vec_spread(in[p] + depth) *
+				  vec_load(weights + v / VECS * step + v % VECS * WIDTH);
 
-		sum[p][v] =
-			tile_end(sum[p][v], in[p] + depth,
-				 weights + v / VECS * step + v % VECS * WIDTH, bias + v * WIDTH);
+		sum[p][v] = vec_fma(vec_of_integers(sum[p][v]), scale, vec_load(bias + v * WIDTH));
 	}
+#endif
 	tile_finish_all(job->finish, pixel, group * NN_LANES, sum, pixels, vecs);
 }
 
