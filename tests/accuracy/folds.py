@@ -64,13 +64,15 @@ def main() -> None:
                  if look.get("recognisability", 0) >= gate["probe"] and groups.get(look["label"]) != "-"]
     looks.sort(key=lambda look: fold_of(look["label"]))
     names, rows, seen = (np.array([look[field] for look in looks]) for field in ("label", "template", "recognisability"))
-    off = gate["margin"] ** 0.5 * np.maximum(gate["certain"] - seen, 0)[:, None] / (gate["certain"] - gate["probe"])
+    uncertain = gate["margin"] ** 0.5 * np.maximum(gate["certain"] - seen, 0) / (gate["certain"] - gate["probe"])
+    off = np.outer(uncertain, uncertain)
     if pack.get("crowds"):
-        off = np.hstack([off, np.vstack([place(fold, groups, rows[[fold_of(name) == fold for name in names]]) for fold in range(FOLDS)])])
+        placed = np.vstack([place(fold, groups, rows[[fold_of(name) == fold for name in names]]) for fold in range(FOLDS)])
+        off = np.maximum(off, placed @ placed.T)
     print("| group | people | with mates | times 1e-3 | times 1e-4 | times 1e-5 | FNMR at 1e-4, % |\n|---|--:|--:|--:|--:|--:|--:|")
     for group in (*sorted(set(groups.values()) - {"-"}), "all"):
         chosen = [group in ("all", groups.get(name)) for name in names]
-        report(group, names[chosen], rows[chosen] @ rows[chosen].T - off[chosen] @ off[chosen].T,
+        report(group, names[chosen], rows[chosen] @ rows[chosen].T - off[np.ix_(chosen, chosen)],
                {float(point["fmr"]): point["score"] for point in pack["calibration"]["points"]})
 
 

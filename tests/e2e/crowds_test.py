@@ -1,6 +1,8 @@
 #!/usr/bin/python3 -B
 """What a pack takes off scores reaches every comparison, whichever call makes it."""
 import base64
+import pathlib
+import re
 import struct
 import unittest
 
@@ -74,6 +76,28 @@ class CrowdedTest(CrowdsTest):
         self.assertFalse(self.lane.identify(self.probe).candidates)
         self.assertFalse(self.resembling())
         self.assertFalse(self.duplicates())
+
+
+class UncertainTest(CrowdsTest):
+    """Every picture reaches so far in this gate's directions that two need 0.248 more. The crowd's margin counts towards that."""
+    margin = 0.1
+
+    def configuration(self, more=""):
+        text, manifest = super().configuration(more), pathlib.Path(self.path("pack"), "manifest.yaml")
+        manifest.write_text(re.sub(r"near: .*\n  far: .*", "near: 0.01\n  far: 0.02", manifest.read_text("utf-8")), "utf-8")
+        return text
+
+    def test_scores(self):
+        """One reference is searched, so each call has one rate that the manifest lists."""
+        points = dict(re.findall(r"{fmr: (\S+), score: (\S+)}", pathlib.Path(PACK, "manifest.yaml").read_text("utf-8")))
+        for fmr, answer in (("1e-03", self.compare()), ("1e-03", self.lane.verify("ada", self.probe)),
+                            ("1e-03", self.lane.verify("ada", self.probe, purpose="fused")),
+                            ("1e-01", self.lane.identify(self.probe).candidates[0])):
+            self.assertAlmostEqual(answer.raw.threshold - float(points[fmr]), max(0.248 - self.margin, 0), delta=0.005)
+
+
+class UncertainCrowdTest(UncertainTest):
+    margin = 0.3
 
 
 del Served  # whose tests are those of others

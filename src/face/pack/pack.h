@@ -236,8 +236,11 @@ float pack_uncertainty(const struct pack *pack, float recognisability);
  * times the uncertainty of both, since templates err in the same direction only where neither can
  * be read. Nothing where it is not known of one of them (0): that was enrolled before it was
  * measured, and is decided about as it was then.
+ *
+ * Poor pictures lie in the crowds, too, and pay for that once: a score's discount, which is what
+ * the crowds took off its cosine, counts towards the margin.
  */
-float pack_margin(const struct pack *pack, float probe, float reference);
+float pack_margin(const struct pack *pack, float discount, float probe, float reference);
 /* The other way round: the share of non-mates that reach a score; beyond the points, theirs. */
 double pack_fmr(const struct pack *pack, float score);
 

@@ -37,8 +37,8 @@ struct accuracy_set {
 	const float *uncertainty;
 	float margin;
 	/*
-	 * So many numbers of each row: the sum of their products is taken off the score of a pair.
-	 * NULL for none.
+	 * So many numbers of each row: the sum of their products is taken off the score of a pair,
+	 * and counts towards that margin. NULL for none.
 	 */
 	const float *shares;
 	size_t n_shares;

@@ -41,12 +41,13 @@ static float margin_of(const struct accuracy_set *set, size_t a, size_t b)
 {
 	const float *one = set->shares + a * set->n_shares,
 		    *other = set->shares + b * set->n_shares;
-	float margin =
+	const float margin =
 		set->uncertainty ? set->margin * set->uncertainty[a] * set->uncertainty[b] : 0;
+	float discount = 0;
 
 	for (size_t i = 0; i < set->n_shares; i++)
-		margin += one[i] * other[i];
-	return margin;
+		discount += one[i] * other[i];
+	return fmaxf(margin, discount);
 }
 
 static int for_each_pair(struct tally *tally, visitor *visit)

@@ -25,8 +25,8 @@ int claim_decide(struct claim *claim, struct gallery_snapshot *snapshot,
 		error = strictness_of_comparison(&claim->terms, view->pack, claim->compared,
 						 &claim->how);
 	if (!error)
-		claim->judged = match_judge(&claim->how, claim->best.score, view->recognisability,
-					    claim->best.recognisability);
+		claim->judged = match_judge(&claim->how, claim->best.score, claim->best.discount,
+					    view->recognisability, claim->best.recognisability);
 	return error;
 }
 

@@ -79,7 +79,8 @@ static float survey_score(const void *ctx, size_t a, size_t b, float cosine)
 		priority_offer();
 	if (score >= pack->band_mate || sample->likeness[a] == sample->likeness[b])
 		return NAN;
-	return score - pack_margin(pack, sample->recognisability[a], sample->recognisability[b]);
+	return score - pack_margin(pack, cosine - score, sample->recognisability[a],
+				   sample->recognisability[b]);
 }
 
 /* A measured score is trusted only for the upper end of its rate's interval. */

@@ -29,13 +29,14 @@ static float passage_fit(const struct passage *passage, const struct pack *pack,
 			 const struct likeness *other)
 {
 	const struct likeness *own = &passage->evidence.likeness;
+	float cosine, score;
 
 	if (!passage->evidence.faces || passage->terms.pack != pack)
 		return -INFINITY;
-	return pack_correct(pack, score_dot(own->embedding, other->embedding, pack->dim),
-			    &own->shares, &other->shares) -
-	       pack_margin(pack, own->recognisability, other->recognisability) -
-	       passage->terms.link;
+	cosine = score_dot(own->embedding, other->embedding, pack->dim);
+	score = pack_correct(pack, cosine, &own->shares, &other->shares);
+	return score - passage->terms.link -
+	       pack_margin(pack, cosine - score, own->recognisability, other->recognisability);
 }
 
 static bool passage_is_in_view(const struct passage *passage, int64_t now_ns)

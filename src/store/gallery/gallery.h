@@ -111,7 +111,7 @@ struct gallery_filter {
 
 /* A subject found by a search, at its best encounter. */
 struct gallery_candidate {
-	float score;
+	float score, discount; /* the latter as for pack_margin */
 	float recognisability; /* of the reference; of fused ones, on average */
 	char subject[GALLERY_SUBJECT_MAX + 1];
 	char encounter[GALLERY_ENCOUNTER_MAX + 1];
@@ -375,8 +375,8 @@ int gallery_verify(struct gallery_snapshot *snapshot, const struct gallery_info 
 
 #define GALLERY_MAX_SAMPLE 64
 struct gallery_stranger {
-	float score, recognisability; /* the latter of the reference, as a candidate's */
-	uint64_t person;              /* a number for the subject, which depends on the key */
+	float score, discount, recognisability; /* as a candidate's */
+	uint64_t person; /* a number for the subject, which depends on the key */
 };
 /*
  * Scores a probe against up to max references of other subjects, drawn at random
@@ -430,7 +430,7 @@ void gallery_split(struct gallery_snapshot *snapshot, const struct gallery_info 
 
 /* A row that a search has found: the best of its subject. */
 struct gallery_hit {
-	float score;
+	float score, discount;
 	uint64_t row;
 	int64_t captured_ms;
 	uint8_t subject[KEYS_PSEUDONYM_LEN];

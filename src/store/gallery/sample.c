@@ -96,8 +96,10 @@ static bool sample_has(const uint8_t (*people)[KEYS_PSEUDONYM_LEN], size_t n,
 static struct gallery_stranger sample_score(const struct row *row, const struct turned *probe)
 {
 	const float cosine = score_dot(row->floats, probe->probe, probe->pack->dim);
+	const float score = turned_score(probe, row->floats, cosine);
 	struct gallery_stranger out = {
-		.score = turned_score(probe, row->floats, cosine),
+		.score = score,
+		.discount = cosine - score,
 		.recognisability = capture_recognisability(row->facts.capture),
 	};
 

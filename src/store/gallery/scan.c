@@ -88,10 +88,11 @@ static bool scan_wants(const struct seek *seek, const struct row_facts *facts)
 
 /* The less certain both sides are, the more a score has to reach. */
 static bool scan_reaches(const struct gallery_pass *pass, const struct gallery_search *search,
-			 const struct row_facts *facts, float score)
+			 const struct row_facts *facts, const struct gallery_hit *hit)
 {
-	return score >= search->threshold + pack_margin(pass->pack, search->recognisability,
-							capture_recognisability(facts->capture));
+	return hit->score >=
+	       search->threshold + pack_margin(pass->pack, hit->discount, search->recognisability,
+					       capture_recognisability(facts->capture));
 }
 
 /* Which of a seek's probes is like this row. */
@@ -119,8 +120,9 @@ static int scan_consider(struct scan *scan, size_t i, const struct row_facts *fa
 	if (error || !scan_wants(scan->seeks[i], facts))
 		return error;
 	hit.score = turned_score(turned, floats, cosine);
+	hit.discount = cosine - hit.score;
 	if (!hits_want(&scan->best[i], hit.score) ||
-	    !scan_reaches(scan->pass, scan->seeks[i]->search, facts, hit.score))
+	    !scan_reaches(scan->pass, scan->seeks[i]->search, facts, &hit))
 		return 0;
 	error = row_verify(facts, floats, dim);
 	if (error)

@@ -120,7 +120,16 @@ static int verify_turn_sum(struct meeting *meeting, unsigned generation)
 	return error;
 }
 
-static int meet(struct meeting *meeting, const struct stored_encounter *encounter, float *score)
+static void meet_row(const struct meeting *meeting, const float *row, struct gallery_candidate *out)
+{
+	const float cosine = score_dot(row, meeting->rotated, meeting->record.dim);
+
+	out->score = turned_score(&meeting->turned, row, cosine);
+	out->discount = cosine - out->score;
+}
+
+static int meet(struct meeting *meeting, const struct stored_encounter *encounter,
+		struct gallery_candidate *out)
 {
 	const uint64_t at = encounter_row(&meeting->record, encounter);
 	unsigned generation = row_generation(at);
@@ -138,23 +147,19 @@ static int meet(struct meeting *meeting, const struct stored_encounter *encounte
 		return error;
 	for (size_t i = 0; i < dim; i++)
 		meeting->sum[i] += row.floats[i];
-	*score = turned_score(&meeting->turned, row.floats,
-			      score_dot(row.floats, meeting->rotated, dim));
+	meet_row(meeting, row.floats, out);
 	return 0;
 }
 
 /* With r the references and q the probe: that of q and sum(r) / |sum(r)|. */
-static float fused_score(struct meeting *meeting)
+static void meet_fused(struct meeting *meeting, struct gallery_candidate *out)
 {
 	size_t dim = meeting->record.dim;
-	float length = sqrtf(score_dot(meeting->sum, meeting->sum, dim)), cosine;
+	float length = sqrtf(score_dot(meeting->sum, meeting->sum, dim));
 
-	if (!(length > 0))
-		return 0;
-	cosine = score_dot(meeting->sum, meeting->rotated, dim) / length;
-	for (size_t i = 0; i < dim; i++)
+	for (size_t i = 0; length > 0 && i < dim; i++)
 		meeting->sum[i] /= length;
-	return turned_score(&meeting->turned, meeting->sum, cosine);
+	meet_row(meeting, meeting->sum, out);
 }
 
 static int meet_all(struct meeting *meeting, const struct chosen *chosen, bool fused,
@@ -165,14 +170,15 @@ static int meet_all(struct meeting *meeting, const struct chosen *chosen, bool f
 	for (unsigned i = 0; i < chosen->n; i++) {
 		float recognisability = capture_recognisability(
 			encounter_capture(&meeting->record, chosen->encounters[i]));
-		float score;
-		int error = meet(meeting, chosen->encounters[i], &score);
+		struct gallery_candidate met;
+		int error = meet(meeting, chosen->encounters[i], &met);
 
 		if (error)
 			return error;
 		capture_add(&mean, recognisability);
-		if (!i || score > best->score) {
-			best->score = score;
+		if (!i || met.score > best->score) {
+			best->score = met.score;
+			best->discount = met.discount;
 			best->recognisability = recognisability;
 			best->captured_ms = capture_ms(chosen->encounters[i]->capture);
 			best->row = encounter_row(&meeting->record, chosen->encounters[i]);
@@ -181,7 +187,7 @@ static int meet_all(struct meeting *meeting, const struct chosen *chosen, bool f
 		}
 	}
 	if (fused) {
-		best->score = fused_score(meeting);
+		meet_fused(meeting, best);
 		best->recognisability = capture_mean(&mean);
 	}
 	return 0;

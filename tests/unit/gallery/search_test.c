@@ -209,10 +209,11 @@ static const struct entry *best_left(const struct pack *pack, const struct oracl
 
 	for (size_t i = 0; i < o->n; i++) {
 		const struct entry *e = &o->entries[i];
-		float x = turned_score(probe, e->vector,
-				       score_dot(e->vector, probe->probe, STORE_DIM));
-		float least = search->threshold +
-			      pack_margin(pack, search->recognisability, e->recognisability);
+		float cosine = score_dot(e->vector, probe->probe, STORE_DIM);
+		float x = turned_score(probe, e->vector, cosine);
+		float least =
+			search->threshold +
+			pack_margin(pack, cosine - x, search->recognisability, e->recognisability);
 		bool used = false;
 
 		for (size_t t = 0; t < n; t++)

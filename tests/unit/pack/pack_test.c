@@ -356,13 +356,16 @@ static void test_gate(void **state)
 	assert_float_equal(pack_uncertainty(pack, 0.6f), 1, 1e-6);
 	assert_float_equal(pack_uncertainty(pack, 0), 1, 1e-6);
 	/* One certain side is enough; a reference is at least what one has to be. */
-	assert_float_equal(pack_margin(pack, 0.6f, 1), 0, 0);
-	assert_float_equal(pack_margin(pack, 1, 0.1f), 0, 0);
-	assert_float_equal(pack_margin(pack, 0.8f, 0.9f), 0.2 * 0.5 * 0.25, 1e-6);
-	assert_float_equal(pack_margin(pack, 0.1f, 0.1f), 0.2 * 0.5, 1e-6);
+	assert_float_equal(pack_margin(pack, 0, 0.6f, 1), 0, 0);
+	assert_float_equal(pack_margin(pack, 0, 1, 0.1f), 0, 0);
+	assert_float_equal(pack_margin(pack, 0, 0.8f, 0.9f), 0.2 * 0.5 * 0.25, 1e-6);
+	assert_float_equal(pack_margin(pack, 0, 0.1f, 0.1f), 0.2 * 0.5, 1e-6);
+	/* What crowds have taken off counts towards it. */
+	assert_float_equal(pack_margin(pack, 0.03f, 0.1f, 0.1f), 0.2 * 0.5 - 0.03, 1e-6);
+	assert_float_equal(pack_margin(pack, 0.3f, 0.1f, 0.1f), 0, 0);
 	/* Of what was enrolled before it was measured nothing more is asked. */
-	assert_float_equal(pack_margin(pack, 0.6f, 0), 0, 0);
-	assert_float_equal(pack_margin(pack, 0, 0.6f), 0, 0);
+	assert_float_equal(pack_margin(pack, 0, 0.6f, 0), 0, 0);
+	assert_float_equal(pack_margin(pack, 0, 0, 0.6f), 0, 0);
 	pack_close(pack);
 }
 
@@ -485,7 +488,7 @@ static void test_pack_without_gate(void **state)
 	assert_int_equal(open_text(*state, text, false, &pack), 0);
 	assert_memory_equal(digest, pack->digest, sizeof(digest));
 	assert_null(pack->recognisability.weights);
-	assert_float_equal(pack_margin(pack, 0, 0), 0, 0);
+	assert_float_equal(pack_margin(pack, 0, 0, 0), 0, 0);
 	pack_close(pack);
 }
 

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "crowds.h"
+#include "match/score/score.h"
 
 #define NARROW_SQUARES 16.0
 #define NARROW_RIDGE   0.1
@@ -44,8 +45,7 @@ struct narrow {
 	uint32_t people[NARROW_MAX_PEOPLE]; /* the members, then the others */
 	size_t members;
 	int n, dim;
-	float *scores; /* of members with those before them, as they are held against the threshold
-			*/
+	float *scores; /* of members with those before them */
 	double *rows, *kernel, *target, *weights, *left_out;
 	double outside, middle; /* the ends of the ramp */
 	/* What is learnt: the linear part, and the axes with their values, the largest last. */
@@ -295,6 +295,18 @@ static int narrow_contrast(struct narrow *c, const struct group *group)
 	return error;
 }
 
+/* Strangers whom the gate keeps apart need no crowd. */
+static float narrow_score(const struct crowds *crowds, size_t a, size_t b)
+{
+	const struct crowds_person *one = &crowds->people[a], *other = &crowds->people[b];
+	const float least = crowds->threshold + pack_margin(&crowds->pack, 0, one->recognisability,
+							    other->recognisability);
+
+	return score_dot(one->template, other->template, crowds->pack.dim) < least
+		       ? -INFINITY
+		       : crowds_score(crowds, a, b);
+}
+
 int narrow_learn(struct crowds *crowds, const struct group *group)
 {
 	struct narrow c = {.crowds = crowds, .dim = (int)crowds->pack.dim};
@@ -307,11 +319,7 @@ int narrow_learn(struct crowds *crowds, const struct group *group)
 		return BM_ENOMEM;
 	for (size_t a = 0; a < c.members; a++) {
 		for (size_t b = 0; b < a; b++)
-			c.scores[pairs++] =
-				crowds_score(crowds, c.people[a], c.people[b]) -
-				pack_margin(&crowds->pack,
-					    crowds->people[c.people[a]].recognisability,
-					    crowds->people[c.people[b]].recognisability);
+			c.scores[pairs++] = narrow_score(crowds, c.people[a], c.people[b]);
 	}
 	if (c.members < NARROW_PEOPLE || narrow_rate(&c, 0).rate <= CROWDS_EXCESS * CROWDS_FMR)
 		printf("%s: %zu people, margin 0.000: %s\n", group->name, c.members,
