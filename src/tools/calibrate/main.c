@@ -287,11 +287,13 @@ static int calibrate(const struct options *o, const struct pack *pack, const str
 	}
 	printf("%zu pictures of %zu people, %s\n", looks.n, pictures.n_labels, pack->model);
 	calibration_print_losses(stdout, pack, &looks);
-	/* Needs no two pictures of a person, as the rates of all pairs do. */
 	if (!error && o->groups)
 		error = calibrate_groups(o, pack, &pictures, &looks);
+	/* Groups and new templates need no two pictures of a person, as the rates of all pairs do.
+	 */
 	if (error || o->crowds ||
-	    (o->groups && !o->output && !o->write && looks.n == pictures.n_labels))
+	    ((o->groups || (o->templates && !kept)) && !o->output && !o->write &&
+	     looks.n == pictures.n_labels))
 		goto done;
 	error = calibration_measure(pack, &pictures, &looks, &a);
 	if (!error)
