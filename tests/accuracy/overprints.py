@@ -46,17 +46,22 @@ TRIED = {
     "guilloche": ink(np.sin(RADIUS / 3 + 2 * np.sin(9 * ANGLE)) > 0.7, BLUE, 0.3),
     "band": ink(abs(Y - 25) < 22, WHITE, 0.45),
     "round-frame": ink(RADIUS > 100, BLACK, 1),
+    "copyright": ink((abs(RADIUS - 85) < 8) + text("c", 90, 100), WHITE, 0.35),
 }
 # Nothing was chosen with these.
 FRESH = {
     "copy": ink(text("C O P Y", 470, 120, turn=30), WHITE, 0.55),
     "cancelled": ink(text("CANCELLED", 330, 60, -10, 12), BLACK, 0.4),
-    "copyright": ink((abs(RADIUS - 85) < 8) + text("c", 90, 100), WHITE, 0.35),
     "postmark": ink((np.sin(Y / 4 + 2 * np.sin(X / 18)) > 0.75) * (Y > 0), BLACK, 0.55),
     "emblem": ink(RADIUS < 60 + 30 * np.cos(5 * ANGLE), (220, 180, 40), 0.35),
     "rays": ink(np.sin(16 * ANGLE) > 0.3, (60, 200, 160), 0.2),
     "raster": ink(np.cos(X / 1.4) + np.cos(Y / 1.4) > 0.7, BLACK, 0.45),
     "square-frame": ink(np.maximum(abs(X), abs(Y - 10) - 15) > 80, WHITE, 1),
+    "large-digit": ink(text("4", 190, 230, turn=10), BLUE, 0.25),
+    "large-word": ink(text("NO", 240, 190), BLACK, 0.25),
+    "squares": ink(np.sin(X / 14) * np.sin(Y / 14) > 0, BLACK, 0.15),
+    "spiral": ink(np.sin(RADIUS / 7 + ANGLE) > 0.5, WHITE, 0.2),
+    "crease": ink(np.exp(-((X + 0.3 * Y) / 3) ** 2), WHITE, 0.8),
 }
 
 

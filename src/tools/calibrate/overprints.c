@@ -18,7 +18,7 @@
 #define OVERPRINTS_NEAR 0.4
 #define OVERPRINTS_FAR  1.8
 
-#define OVERPRINTS_RIDGE 10
+#define OVERPRINTS_RIDGE 30
 /* Of Newton's method. */
 #define OVERPRINTS_STEPS 8
 /* Usable pictures of each kind, to learn from and to hold back. */
