@@ -12,10 +12,11 @@
 #define vec_add(a, b)    _mm256_add_ps(a, b)
 #define vec_fma(a, b, c) _mm256_fmadd_ps(a, b, c)
 #define vec_spread(p)    _mm256_broadcast_ss(p)
+#define vec_relu(x)      _mm256_max_ps(_mm256_setzero_ps(), x)
 /* The sign of each lane chooses. */
 #define vec_prelu(x, slope) _mm256_blendv_ps(x, _mm256_mul_ps(x, slope), x)
 
 /* 16 registers: 12 sums, the weights and an input. */
-#define TILES(X) X(1, 6)
+#define TILES(X) X(2, 6) X(1, 8)
 
 #endif

@@ -12,6 +12,7 @@
 #define vec_add(a, b)    _mm512_add_ps(a, b)
 #define vec_fma(a, b, c) _mm512_fmadd_ps(a, b, c)
 #define vec_spread(p)    _mm512_set1_ps(*(p))
+#define vec_relu(x)      _mm512_max_ps(_mm512_setzero_ps(), x)
 
 static inline __m512 vec_prelu(__m512 x, __m512 slope)
 {

@@ -34,9 +34,11 @@ static void convolve_gather_edge(const struct layer *layer, const struct nn_tens
 
 /* The inputs of a row of the result, pixel by pixel, of each one row of the filter after another.
  */
-static void convolve_gather(const struct layer *layer, const struct nn_tensor *in, size_t y,
-			    size_t width, float *to)
+static void convolve_gather(const struct nn_step *step, const struct layer_band *band, size_t y,
+			    float *to)
 {
+	const struct layer *layer = step->how;
+	const struct nn_tensor *in = step->in;
 	const struct nn_window *window = &layer->window;
 	size_t pitch = layer_pitch(in), n = window->taps[1] * in->dim[1];
 	/* Taps side by side are copied as one. */
@@ -47,10 +49,10 @@ static void convolve_gather(const struct layer *layer, const struct nn_tensor *i
 	for (unsigned ty = 0; ty < window->taps[0]; ty++) {
 		size_t row = y * window->stride[0] + ty * window->dilation[0] - window->before[0];
 
-		from[ty] = row < in->dim[2] ? in->data + row * in->dim[3] * pitch : NULL;
+		from[ty] = layer_row(step, band, row);
 		inside = inside && from[ty];
 	}
-	for (size_t x = 0; x < width; x++, to += n * window->taps[0]) {
+	for (size_t x = 0; x < step->out->dim[3]; x++, to += n * window->taps[0]) {
 		size_t left = x * window->stride[1] - window->before[1];
 
 		if (!together || !inside || left >= in->dim[3] ||
@@ -63,46 +65,46 @@ static void convolve_gather(const struct layer *layer, const struct nn_tensor *i
 	}
 }
 
-static void convolve_multiply(const struct nn *net, const struct nn_step *step)
+static void convolve_multiply(const struct nn *net, const struct nn_step *step,
+			      const struct layer_band *band)
 {
 	const struct layer *layer = step->how;
-	struct nn_matmul job = layer_job(net, step);
-	size_t width, height;
+	struct nn_matmul job = layer_job(net, step, band);
+	const size_t width = layer_width(step->out);
 
 	if (!layer->rows) {
 		layer->kernel->matmul(&job);
 		return;
 	}
-	width = step->out->dim[3];
-	height = step->out->dim[2];
 	job.in = net->patches;
 	job.in_pitch = job.k;
-	for (size_t y = 0; y < height; y += layer->rows) {
-		size_t rows = height - y < layer->rows ? height - y : layer->rows;
+	for (size_t y = band->first; y < band->end; y += layer->rows) {
+		size_t rows = band->end - y < layer->rows ? band->end - y : layer->rows;
 
 		job.m = rows * width;
 		for (size_t i = 0; i < rows; i++)
-			convolve_gather(layer, step->in, y + i, width,
-					net->patches + i * width * job.k);
+			convolve_gather(step, band, y + i, net->patches + i * width * job.k);
 		layer->kernel->matmul(&job);
 		nn_finish_skip(&job.finish, job.m);
 	}
 }
 
-static void convolve_filter(const struct nn *net, const struct nn_step *step)
+static void convolve_filter(const struct nn *net, const struct nn_step *step,
+			    const struct layer_band *band)
 {
 	const struct layer *layer = step->how;
 	const struct nn_tensor *in = step->in, *out = step->out;
+	const struct layer_rows rows = layer_needs(step, band);
 	struct nn_depthwise job = {
-		.in = in->data,
+		.in = layer_row(step, band, rows.first),
 		.in_pitch = layer_pitch(in),
 		.weights = (const void *)(net->weights.start + layer->offset),
 		.weight_pitch = nn_fill(layer->channels),
 		.in_width = (unsigned)layer_width(in),
-		.in_height = (unsigned)layer_height(in),
+		.in_height = (unsigned)(rows.end - rows.first),
 		.width = (unsigned)layer_width(out),
-		.height = (unsigned)layer_height(out),
-		.groups = (unsigned)(nn_fill(layer->channels) / NN_LANES),
+		.height = (unsigned)(band->end - band->first),
+		.channels = (unsigned)layer->channels,
 		.taps_x = layer->window.taps[1],
 		.taps_y = layer->window.taps[0],
 		.stride_x = layer->window.stride[1],
@@ -110,25 +112,34 @@ static void convolve_filter(const struct nn *net, const struct nn_step *step)
 		.dilation_x = layer->window.dilation[1],
 		.dilation_y = layer->window.dilation[0],
 		.left = layer->window.before[1],
-		.top = layer->window.before[0],
-		.finish = layer_finish(layer, step),
+		.top = (unsigned)(rows.first + layer->window.before[0] -
+				  band->first * layer->window.stride[0]),
+		.finish = layer_finish(step, band->first, band->out),
 	};
 
 	layer->kernel->depthwise(&job);
+}
+
+void convolve_band(const struct nn *net, const struct nn_step *step, const struct layer_band *band)
+{
+	const struct layer *layer = step->how;
+
+	if (layer->depthwise)
+		convolve_filter(net, step, band);
+	else if (layer->runs)
+		framed_run(net, step, band);
+	else
+		convolve_multiply(net, step, band);
 }
 
 void convolve_run(const struct nn *net, const struct nn_step *step)
 {
 	const struct layer *layer = step->how;
 
-	if (layer->depthwise)
-		convolve_filter(net, step);
-	else if (layer->tile)
+	if (layer->tile)
 		winograd_run(net, step);
-	else if (layer->runs)
-		framed_run(net, step);
-	else
-		convolve_multiply(net, step);
+	else if (!layer->chained)
+		chain_run(net, step);
 }
 
 /* Whether the input's pixels are what is multiplied, one after another. */

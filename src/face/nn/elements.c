@@ -81,12 +81,6 @@ ROW_FUNCTION(row_clip, elements_clamp(x, a, b))
 ROW_FUNCTION(row_hard_sigmoid, elements_clamp(x *a + b, 0, 1))
 ROW_FUNCTION(row_hard_swish, x *elements_clamp(x *a + b, 0, 1))
 
-void nn_read_samples(const uint8_t *samples, size_t n, float mean, float factor, float *out)
-{
-	for (size_t i = 0; i < n; i++)
-		out[i] = ((float)samples[i] - mean) * factor;
-}
-
 /* Runs this loop and those inside it, from their first row on. */
 static void elements_loop(const struct loops *loops, unsigned loop, const struct row *first)
 {
@@ -132,6 +126,21 @@ static void swap_loops(struct loops *loops, unsigned i, unsigned j)
 	}
 }
 
+/* A loop that only continues the innermost one becomes part of it. */
+static void merge_loops(struct loops *loops)
+{
+	for (unsigned i = INNER; i-- > 0;) {
+		const size_t n = loops->n[INNER];
+
+		if (loops->out_by[i] == n * loops->out_by[INNER] &&
+		    loops->in_by[i] == n * loops->in_by[INNER] &&
+		    loops->with_by[i] == n * loops->with_by[INNER]) {
+			loops->n[INNER] *= loops->n[i];
+			loops->n[i] = 1;
+		}
+	}
+}
+
 /* Side by side innermost, unless that is a row too short to be worth a call. */
 static void order_loops(struct loops *loops)
 {
@@ -142,6 +151,7 @@ static void order_loops(struct loops *loops)
 			if (loops->n[j] == 1 ||
 			    (loops->n[i] > 1 && loops->out_by[i] < loops->out_by[j]))
 				swap_loops(loops, i, j);
+	merge_loops(loops);
 	for (unsigned i = 0; i < INNER; i++)
 		longest = loops->n[i] > loops->n[longest] ? i : longest;
 	if (loops->n[INNER] < MIN_INNER)

@@ -11,21 +11,12 @@
 /* Floats of the frame, beyond those that one row of the result needs. */
 #define FRAMED_BAND 16384
 
-/* Pixels of the input, padding included, that so many results need along an axis. */
-static size_t framed_reach(const struct layer *layer, unsigned axis, size_t results)
-{
-	const struct nn_window *window = &layer->window;
-
-	return (results - 1) * window->stride[axis] +
-	       (size_t)(window->taps[axis] - 1) * window->dilation[axis] + 1;
-}
-
 /* Floats from one row of the frame to the next. */
 static size_t framed_pitch(const struct nn_step *step)
 {
 	const struct layer *layer = step->how;
 
-	return framed_reach(layer, 1, step->out->dim[3]) * layer->inputs;
+	return layer_reach(layer, 1, step->out->dim[3]) * layer->inputs;
 }
 
 /* Taps side by side are one run. */
@@ -56,25 +47,23 @@ int framed_plan(struct nn *net, const struct nn_step *step)
 		layer->runs[i] = i / across * window->dilation[0] * pitch +
 				 i % across * window->dilation[1] * layer->inputs;
 	layer->rows = FRAMED_BAND / (pitch * window->stride[0]) + 1;
-	nn_reserve(&net->patches_len, framed_reach(layer, 0, layer->rows) * pitch + NN_LANES);
+	nn_reserve(&net->patches_len, layer_reach(layer, 0, layer->rows) * pitch + NN_LANES);
 	return 0;
 }
 
-/* One row of the frame. What lies before the input's first row has wrapped round. */
-static void framed_copy(const struct nn_step *step, size_t y, float *to)
+/* One row of the frame; from is NULL outside the picture. */
+static void framed_copy(const struct nn_step *step, const float *from, float *to)
 {
 	const struct layer *layer = step->how;
 	const struct nn_tensor *in = step->in;
 	const size_t k = layer->inputs, len = framed_pitch(step), pitch = layer_pitch(in);
 	const size_t left = layer->window.before[1], room = len / k - left;
 	const size_t n = room < in->dim[3] ? room : in->dim[3];
-	const float *from;
 
-	if (y >= in->dim[2]) {
+	if (!from) {
 		memset(to, 0, len * sizeof(float));
 		return;
 	}
-	from = in->data + y * in->dim[3] * pitch;
 	memset(to, 0, left * k * sizeof(float));
 	to += left * k;
 	if (pitch == k)
@@ -85,23 +74,25 @@ static void framed_copy(const struct nn_step *step, size_t y, float *to)
 	memset(to + n * k, 0, (room - n) * k * sizeof(float));
 }
 
-void framed_run(const struct nn *net, const struct nn_step *step)
+void framed_run(const struct nn *net, const struct nn_step *step, const struct layer_band *band)
 {
 	const struct layer *layer = step->how;
 	const struct nn_window *window = &layer->window;
-	const size_t pitch = framed_pitch(step), height = step->out->dim[2];
-	struct nn_matmul job = layer_job(net, step);
+	const size_t pitch = framed_pitch(step);
+	struct nn_matmul job = layer_job(net, step, band);
 
 	job.m = step->out->dim[3];
 	job.in_pitch = window->stride[1] * layer->inputs;
 	job.runs = layer->runs;
 	job.n_runs = window->taps[0] * framed_runs_across(layer);
 	job.run_len = job.k / job.n_runs;
-	for (size_t y = 0; y < height; y += layer->rows) {
-		const size_t rows = height - y < layer->rows ? height - y : layer->rows;
+	for (size_t y = band->first; y < band->end; y += layer->rows) {
+		const size_t rows = band->end - y < layer->rows ? band->end - y : layer->rows;
 
-		for (size_t i = 0; i < framed_reach(layer, 0, rows); i++)
-			framed_copy(step, y * window->stride[0] + i - window->before[0],
+		for (size_t i = 0; i < layer_reach(layer, 0, rows); i++)
+			framed_copy(step,
+				    layer_row(step, band,
+					      y * window->stride[0] + i - window->before[0]),
 				    net->patches + i * pitch);
 		for (size_t i = 0; i < rows; i++) {
 			job.in = net->patches + i * window->stride[0] * pitch;

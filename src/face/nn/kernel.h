@@ -11,13 +11,14 @@
 /* Channels that are computed together. */
 #define NN_LANES 16
 
-/* What happens to each sum: out = prelu(sum + bias + add). */
+/* What happens to each sum: out = prelu(sum + bias + add), or relu of it. */
 struct nn_finish {
 	const float *bias, *slope; /* one for each channel, filled up; slope is NULL for none */
 	const float *add;          /* NULL, or pixels like those of out */
 	size_t add_pitch;
 	float *out;
 	size_t out_pitch; /* floats from one pixel to the next */
+	bool relu;
 };
 
 /* Goes on so many pixels later. */
@@ -37,7 +38,7 @@ struct nn_matmul {
 	const size_t *runs;
 	size_t n_runs, run_len;
 	const void *weights; /* as the kernel's pack laid them out */
-	size_t m, k, groups; /* groups of NN_LANES channels of the result */
+	size_t m, k, n;      /* n: channels of the result; those that fill them up may be written */
 	void *scratch;       /* nn_kernel.scratch bytes, for what the kernel needs */
 	struct nn_finish finish;
 };
@@ -47,7 +48,7 @@ struct nn_depthwise {
 	const float *in, *weights; /* weights: channels of the first tap, then the next */
 	size_t in_pitch, weight_pitch;
 	unsigned in_width, in_height, width, height; /* pixels; the latter of the result */
-	unsigned groups;
+	unsigned channels;
 	unsigned taps_x, taps_y, stride_x, stride_y, dilation_x, dilation_y;
 	unsigned left, top; /* pixels of zero around the picture */
 	struct nn_finish finish;
@@ -83,6 +84,8 @@ struct nn_kernel {
 	void (*winograd_in)(const struct nn_winograd *tile, const float *const *pixels);
 	void (*winograd_out)(const struct nn_winograd *tile, const size_t *pixels,
 			     const struct nn_finish *finish);
+	/* (sample - mean) * factor of n samples. */
+	void (*read)(const uint8_t *samples, size_t n, float mean, float factor, float *out);
 	nn_row_function *softmax;     /* of the row times a positive constant */
 	nn_row_function *standardise; /* (x - mean) / sqrt(variance + constant) */
 	nn_row_function *gelu;

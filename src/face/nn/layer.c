@@ -31,8 +31,7 @@ static int layer_new(struct build *build, size_t channels, size_t inputs, const 
 	layer->stored = (const uint8_t *)&one;
 	layer->factor = nn_alloc(&build->space, filled * sizeof(float));
 	layer->bias = nn_alloc(&build->net->space, filled * sizeof(float));
-	layer->slope = nn_alloc(&build->net->space, filled * sizeof(float));
-	if (!layer->factor || !layer->bias || !layer->slope)
+	if (!layer->factor || !layer->bias)
 		return BM_ENOMEM;
 	for (size_t i = 0; i < filled; i++)
 		layer->factor[i] = 1;
@@ -337,9 +336,9 @@ int build_batch_normalization(struct build *build, struct build_node *node)
 	return build_scale(build, node, 0, factor, summand);
 }
 
-/* What falls below zero is multiplied by a slope: all of a rectifier. */
+/* What falls below zero is multiplied by a slope: each channel's, or the same one everywhere. */
 static int layer_rectify(struct build *build, struct build_node *node, const float *slope,
-			 float everywhere)
+			 size_t stride)
 {
 	int error = 0;
 	struct layer *layer = layer_open(build, node, 0, false, &error);
@@ -347,8 +346,13 @@ static int layer_rectify(struct build *build, struct build_node *node, const flo
 	if (!layer)
 		return error;
 	layer->rectified = true;
+	if (!slope)
+		return 0;
+	layer->slope = nn_alloc(&build->net->space, nn_fill(layer->channels) * sizeof(float));
+	if (!layer->slope)
+		return BM_ENOMEM;
 	for (size_t i = 0; i < layer->channels; i++)
-		layer->slope[i] = slope ? slope[i] : everywhere;
+		layer->slope[i] = slope[i * stride];
 	return 0;
 }
 
@@ -361,14 +365,16 @@ int build_relu(struct build *build, struct build_node *node)
 
 int build_leaky_relu(struct build *build, struct build_node *node)
 {
-	return layer_rectify(build, node, NULL, build_float(node, "alpha", 0.01f));
+	const float slope = build_float(node, "alpha", 0.01f);
+
+	return layer_rectify(build, node, &slope, 0);
 }
 
 int build_prelu(struct build *build, struct build_node *node)
 {
 	const float *slope = build_by_channel(build, node->in[1], node->in[0]);
 
-	return slope ? layer_rectify(build, node, slope, 0)
+	return slope ? layer_rectify(build, node, slope, 1)
 		     : build_refuse(build, node, "has no constant for each channel");
 }
 

@@ -1,6 +1,6 @@
 /*
  * A layer: a convolution with all that has become part of it. layer.c builds it, packing.c lays
- * out its weights, convolve.c, framed.c and winograd.c run it.
+ * out its weights, convolve.c, framed.c and winograd.c run it, chain.c together with others.
  */
 #ifndef FACE_NN_LAYER_H
 #define FACE_NN_LAYER_H
@@ -15,7 +15,7 @@ struct layer {
 	size_t channels; /* of the result */
 	size_t inputs;   /* of which each result is a sum */
 	struct nn_window window;
-	float *bias, *slope;
+	float *bias, *slope; /* NULL where what is rectified becomes 0 */
 
 	/* Until they are packed, weights are floats of the file times a factor for each channel. */
 	const uint8_t *stored;
@@ -28,15 +28,34 @@ struct layer {
 	size_t *runs;       /* where a pixel's inputs begin in the frame; NULL without one */
 	unsigned tile;      /* the size of Winograd's tiles, or 0 */
 	const float *zeros; /* for those: layer_widest of them */
+
+	const struct nn_step *source; /* the layer before it in a chain, or NULL */
+	size_t band;                  /* with one: rows of the result that are computed at once */
+	bool chained;                 /* it is a source */
+};
+
+/* Some rows of a layer's result, first to end, and where those of its input are. */
+struct layer_band {
+	size_t first, end;
+	float *out;
+	const float *in; /* row in_first */
+	size_t in_first;
 };
 
 /* Chooses how a layer's step is computed, and reserves the room for that. */
 int convolve_plan(struct nn *net, const struct nn_step *step) BM_MUST_CHECK;
 void convolve_run(const struct nn *net, const struct nn_step *step);
+/* Of any layer but one with Winograd's tiles. */
+void convolve_band(const struct nn *net, const struct nn_step *step, const struct layer_band *band);
+
+/* Needs the plans of all layers. */
+void chain_plan(struct nn *net);
+/* Computes the last layer of a chain, which may be the only one, and those before it. */
+void chain_run(const struct nn *net, const struct nn_step *step);
 
 bool framed_suits(const struct nn_step *step);
 int framed_plan(struct nn *net, const struct nn_step *step) BM_MUST_CHECK;
-void framed_run(const struct nn *net, const struct nn_step *step);
+void framed_run(const struct nn *net, const struct nn_step *step, const struct layer_band *band);
 
 /* The size of tiles for a dense layer; 0 where Winograd's method does not apply or pay. */
 unsigned winograd_choose(const struct nn_step *step);
@@ -72,20 +91,60 @@ static inline size_t layer_height(const struct nn_tensor *tensor)
 	return tensor->rank == 2 ? 1 : tensor->dim[2];
 }
 
-static inline struct nn_finish layer_finish(const struct layer *layer, const struct nn_step *step)
+/* Floats from one row of pixels to the next. */
+static inline size_t layer_row_pitch(const struct nn_tensor *tensor)
 {
-	struct nn_finish finish = {
-		.bias = layer->bias,
-		.slope = layer->rectified ? layer->slope : NULL,
-		.out = step->out->data,
-		.out_pitch = layer_pitch(step->out),
-	};
+	return layer_width(tensor) * layer_pitch(tensor);
+}
 
-	if (step->with) {
-		finish.add = step->with->data;
-		finish.add_pitch = finish.out_pitch;
-	}
-	return finish;
+/* Pixels of the input, padding included, that so many results need along an axis. */
+static inline size_t layer_reach(const struct layer *layer, unsigned axis, size_t results)
+{
+	const struct nn_window *window = &layer->window;
+
+	return (results - 1) * window->stride[axis] +
+	       (size_t)(window->taps[axis] - 1) * window->dilation[axis] + 1;
+}
+
+struct layer_rows {
+	size_t first, end;
+};
+
+/* The rows of its input that a band is computed from. */
+static inline struct layer_rows layer_needs(const struct nn_step *step,
+					    const struct layer_band *band)
+{
+	const struct layer *layer = step->how;
+	const size_t top = band->first * layer->window.stride[0], before = layer->window.before[0];
+	const size_t end = top + layer_reach(layer, 0, band->end - band->first) - before;
+
+	return (struct layer_rows){top > before ? top - before : 0,
+				   end < layer_height(step->in) ? end : layer_height(step->in)};
+}
+
+/* A row of the input; NULL outside the picture. What lies before the first has wrapped round. */
+static inline const float *layer_row(const struct nn_step *step, const struct layer_band *band,
+				     size_t y)
+{
+	return y < layer_height(step->in)
+		       ? band->in + (y - band->in_first) * layer_row_pitch(step->in)
+		       : NULL;
+}
+
+/* Of the results from this row on, which go to out. */
+static inline struct nn_finish layer_finish(const struct nn_step *step, size_t row, float *out)
+{
+	const struct layer *layer = step->how;
+
+	return (struct nn_finish){
+		.bias = layer->bias,
+		.slope = layer->slope,
+		.add = step->with ? step->with->data + row * layer_row_pitch(step->out) : NULL,
+		.add_pitch = layer_pitch(step->out),
+		.out = out,
+		.out_pitch = layer_pitch(step->out),
+		.relu = layer->rectified && !layer->slope,
+	};
 }
 
 static inline size_t layer_widest(const struct layer *layer)
@@ -106,19 +165,20 @@ static inline size_t layer_depth(const struct layer *layer)
 }
 
 /* The product of a dense layer whose input's pixels are what is multiplied. */
-static inline struct nn_matmul layer_job(const struct nn *net, const struct nn_step *step)
+static inline struct nn_matmul layer_job(const struct nn *net, const struct nn_step *step,
+					 const struct layer_band *band)
 {
 	const struct layer *layer = step->how;
 
 	return (struct nn_matmul){
-		.in = step->in->data,
+		.in = layer_row(step, band, layer_needs(step, band).first),
 		.in_pitch = layer_pitch(step->in),
 		.weights = (const void *)(net->weights.start + layer->offset),
-		.m = layer_width(step->out) * layer_height(step->out),
+		.m = layer_width(step->out) * (band->end - band->first),
 		.k = layer_depth(layer),
-		.groups = nn_fill(layer->channels) / NN_LANES,
+		.n = layer->channels,
 		.scratch = net->scratch,
-		.finish = layer_finish(layer, step),
+		.finish = layer_finish(step, band->first, band->out),
 	};
 }
 

@@ -13,10 +13,11 @@
 #define vec_fma(a, b, c)      vfmaq_f32(c, a, b)
 #define vec_multiply(a, b, c) vec_fma(a, b, c)
 #define vec_spread(p)         vld1q_dup_f32(p)
+#define vec_relu(x)           vmaxq_f32(x, vdupq_n_f32(0))
 #define vec_prelu(x, slope)   vbslq_f32(vcltzq_f32(x), vmulq_f32(x, slope), x)
 
 /* 32 registers: 24 sums, the weights and an input. */
-#define TILES(X) X(1, 6)
+#define TILES(X) X(4, 6)
 #include "tile.h"
 
 /* Every ARMv8-A has it. */

@@ -88,7 +88,4 @@ struct nn {
 	size_t patches_len, scratch_len;
 };
 
-/* (sample - mean) * factor of n samples. */
-void nn_read_samples(const uint8_t *samples, size_t n, float mean, float factor, float *out);
-
 #endif

@@ -210,8 +210,8 @@ void nn_run(struct nn *net, const struct nn_picture *picture)
 	uint64_t control = tiny_to_zero();
 
 	for (size_t y = 0; y < height; y++)
-		nn_read_samples(picture->samples + y * picture->pitch, row, picture->mean,
-				1 / picture->scale, net->input->data + y * row);
+		net->kernel->read(picture->samples + y * picture->pitch, row, picture->mean,
+				  1 / picture->scale, net->input->data + y * row);
 	for (const struct nn_step *step = net->steps; step; step = step->next)
 		step->run(net, step);
 	tiny_restore(control);

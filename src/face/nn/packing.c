@@ -111,6 +111,7 @@ int build_finish_layers(struct build *build)
 			return error;
 		packing_place(step->how, &source);
 	}
+	chain_plan(build->net);
 	if (source.len > NN_MAX_WEIGHTS)
 		return onnx_fail(&build->reader, BM_EINVAL, "its weights need more than %u MiB",
 				 NN_MAX_WEIGHTS >> 20);

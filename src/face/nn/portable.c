@@ -26,6 +26,7 @@ static inline void vec_store(float *p, vector x)
 #define vec_fma(a, b, c)      ((a) * (b) + (c))
 #define vec_multiply(a, b, c) vec_fma(a, b, c)
 #define vec_spread(p)         ((vector){*(p), *(p), *(p), *(p)})
+#define vec_relu(x)           ((vector)(~((x) < 0) & (vector_mask)(x)))
 
 static inline vector vec_prelu(vector x, vector slope)
 {
@@ -35,7 +36,7 @@ static inline vector vec_prelu(vector x, vector slope)
 }
 
 /* 16 registers at least: 8 sums, the weights and an input. */
-#define TILES(X) X(1, 2)
+#define TILES(X) X(4, 2)
 #include "tile.h"
 
 void nn_pack_groups(const float *weights, size_t n, size_t k, void *to)

@@ -34,7 +34,7 @@ static void product_run(const struct nn *net, const struct nn_step *step)
 		.weights = net->patches,
 		.m = in->dim[rows],
 		.k = in->dim[columns],
-		.groups = nn_fill(out->dim[columns]) / NN_LANES,
+		.n = out->dim[columns],
 		.finish = {.bias = step->how, .out_pitch = out->stride[rows]},
 	};
 

@@ -1,10 +1,23 @@
 /*
- * Part of tile.h: what transformers compute along a row of n floats. Elements that do not fill a
+ * Part of tile.h: what is computed along a row of n floats. Elements that do not fill a
  * register are computed one by one, so nothing beyond the row is read or written.
  */
 #include <math.h>
 
 typedef uint32_t lanes_bits __attribute__((vector_size(sizeof(VEC))));
+
+static inline void lanes_read(const uint8_t *restrict samples, size_t n, float mean, float factor,
+			      float *restrict out)
+{
+	size_t i = 0;
+
+	/* A loop of constant length, which the compiler does in vectors. */
+	for (; i + 32 <= n; i += 32)
+		for (size_t j = 0; j < 32; j++)
+			out[i + j] = ((float)samples[i + j] - mean) * factor;
+	for (; i < n; i++)
+		out[i] = ((float)samples[i] - mean) * factor;
+}
 
 TILE_INLINE VEC lanes_of(float x)
 {
@@ -88,7 +101,7 @@ TILE_INLINE void lanes_divide(float *row, size_t n, float by)
 	for (; i + WIDTH <= n; i += WIDTH)
 		vec_store(row + i, vec_load(row + i) * (1 / by));
 	for (; i < n; i++)
-		row[i] /= by;
+		row[i] *= 1 / by;
 }
 
 static inline void lanes_softmax_row(const float *in, size_t n, float factor, float *out)
@@ -104,7 +117,7 @@ static inline void lanes_softmax_row(const float *in, size_t n, float factor, fl
 		sums += power;
 	}
 	for (sum = i ? lanes_sum(sums) : 0; i < n; i++)
-		sum += out[i] = expf((in[i] - most) * factor);
+		sum += out[i] = in[i] >= most ? 1 : expf((in[i] - most) * factor);
 	lanes_divide(out, n, sum);
 }
 

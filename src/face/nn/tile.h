@@ -5,8 +5,9 @@
  *   vec_load, vec_store, vec_add, vec_fma (a * b + c)
  *   vec_spread          one element of memory in every lane
  *   vec_multiply        of an element of the input and of the weights; vec_fma but for pairs
- *   vec_prelu           x where it is positive, else x * slope
- *   TILES               the tiles below that the registers hold, widest first
+ *   vec_relu, vec_prelu x where it is positive, else 0 or x * slope
+ *   TILES               registers and pixels of the tiles below, widest first. They are whole
+ *                       groups, but for a last one that may follow a tile of one group
  *
  * Results are computed in tiles, so many pixels by so many groups of channels that the sums
  * stay in registers while the inputs run past: a tile of r pixels and v registers reads r + v
@@ -22,52 +23,59 @@
 #else
 #define UNROLL _Pragma("GCC unroll 32")
 #endif
+/* The compiler keeps this one value, not all that it could work out from it in advance. */
+#define TILE_OPAQUE(x) __asm__("" : "+r"(x))
 /* Inlined with constants for its last arguments: the loops over registers vanish. */
 #define TILE_INLINE static inline __attribute__((always_inline))
 
-/*
- * What is done with the sum of a register's channels, which began with the bias. Where a caller has
- * pointers of its own in registers, the compiler need not read them again after each store.
- */
-TILE_INLINE void tile_store(VEC sum, const float *slope, const float *add, float *out)
-{
-	if (add)
-		sum = vec_add(sum, vec_load(add));
-	vec_store(out, slope ? vec_prelu(sum, vec_load(slope)) : sum);
-}
-
+/* What is done with the sum of a register's channels, which began with the bias. */
 TILE_INLINE void tile_finish(const struct nn_finish *finish, size_t pixel, size_t channel, VEC sum)
 {
-	tile_store(sum, finish->slope ? finish->slope + channel : NULL,
-		   finish->add ? finish->add + pixel * finish->add_pitch + channel : NULL,
-		   finish->out + pixel * finish->out_pitch + channel);
+	if (finish->add)
+		sum = vec_add(sum, vec_load(finish->add + pixel * finish->add_pitch + channel));
+	if (finish->relu)
+		sum = vec_relu(sum);
+	else if (finish->slope)
+		sum = vec_prelu(sum, vec_load(finish->slope + channel));
+	vec_store(finish->out + pixel * finish->out_pitch + channel, sum);
 }
 
 /* The same for all sums of a tile, with one decision for each step. */
-TILE_INLINE void tile_finish_all(const struct nn_finish finish, size_t pixel, size_t channel,
+TILE_INLINE void tile_finish_all(const struct nn_finish *finish, size_t pixel, size_t channel,
 				 VEC sum[][4 * VECS], const unsigned pixels, const unsigned vecs)
 {
-	float *out = finish.out + pixel * finish.out_pitch + channel;
+	const size_t out_pitch = finish->out_pitch;
+	float *out = finish->out + pixel * out_pitch + channel;
 
-	if (finish.add) {
-		const float *add = finish.add + pixel * finish.add_pitch + channel;
+	if (finish->add) {
+		const float *add = finish->add + pixel * finish->add_pitch + channel;
 
 		UNROLL
-		for (unsigned i = 0; i < pixels * vecs; i++)
-			sum[i / vecs][i % vecs] +=
-				vec_load(add + i / vecs * finish.add_pitch + i % vecs * WIDTH);
+		for (unsigned p = 0; p < pixels; p++, add += finish->add_pitch) {
+			TILE_OPAQUE(add);
+			UNROLL
+			for (unsigned v = 0; v < vecs; v++)
+				sum[p][v] += vec_load(add + v * WIDTH);
+		}
 	}
-	if (finish.slope) {
+	if (finish->relu) {
+		UNROLL
+		for (unsigned i = 0; i < pixels * vecs; i++)
+			sum[i / vecs][i % vecs] = vec_relu(sum[i / vecs][i % vecs]);
+	} else if (finish->slope) {
 		UNROLL
 		for (unsigned i = 0; i < pixels * vecs; i++)
 			sum[i / vecs][i % vecs] =
 				vec_prelu(sum[i / vecs][i % vecs],
-					  vec_load(finish.slope + channel + i % vecs * WIDTH));
+					  vec_load(finish->slope + channel + i % vecs * WIDTH));
 	}
 	UNROLL
-	for (unsigned i = 0; i < pixels * vecs; i++)
-		vec_store(out + i / vecs * finish.out_pitch + i % vecs * WIDTH,
-			  sum[i / vecs][i % vecs]);
+	for (unsigned p = 0; p < pixels; p++, out += out_pitch) {
+		TILE_OPAQUE(out);
+		UNROLL
+		for (unsigned v = 0; v < vecs; v++)
+			vec_store(out + v * WIDTH, sum[p][v]);
+	}
 }
 
 /*
@@ -90,20 +98,19 @@ struct tile_ahead {
 #endif
 
 TILE_INLINE void tile_multiply(const struct nn_matmul *job, size_t pixel, size_t group,
-			       struct tile_ahead ahead, const unsigned pixels,
-			       const unsigned groups)
+			       struct tile_ahead ahead, const unsigned pixels, const unsigned vecs)
 {
 	const float *weights = (const float *)job->weights + group * job->k * NN_LANES;
 	const float *bias = job->finish.bias + group * NN_LANES;
 	const size_t step = job->k * NN_LANES, depth = job->k - TILE_SCALES;
 	const size_t runs = job->runs ? job->n_runs : 1, len = job->runs ? job->run_len : depth;
-	const unsigned vecs = groups * VECS;
 	const float *in[16];
 	VEC sum[16][4 * VECS];
 
 	UNROLL
 	for (unsigned p = 0; p < pixels; p++) {
-		in[p] = job->in + (pixel + p) * job->in_pitch;
+		in[p] = p ? in[p - 1] + job->in_pitch : job->in + pixel * job->in_pitch;
+		TILE_OPAQUE(in[p]);
 		UNROLL
 		for (unsigned v = 0; v < vecs; v++)
 			sum[p][v] = tile_begin(bias + v * WIDTH);
@@ -112,9 +119,7 @@ TILE_INLINE void tile_multiply(const struct nn_matmul *job, size_t pixel, size_t
 		for (size_t i = job->runs ? job->runs[run] : 0, end = i + len; i < end; i++) {
 			VEC w[4 * VECS];
 
-			/* One index for all pixels, where the compiler would move a pointer for
-			 * each. */
-			__asm__("" : "+r"(i));
+			TILE_OPAQUE(i);
 			UNROLL
 			for (unsigned v = 0; v < vecs; v++)
 				w[v] = vec_load(weights + v / VECS * step + v % VECS * WIDTH);
@@ -141,7 +146,7 @@ TILE_INLINE void tile_multiply(const struct nn_matmul *job, size_t pixel, size_t
 		sum[p][v] = vec_fma(vec_of_integers(sum[p][v]), scale, vec_load(bias + v * WIDTH));
 	}
 #endif
-	tile_finish_all(job->finish, pixel, group * NN_LANES, sum, pixels, vecs);
+	tile_finish_all(&job->finish, pixel, group * NN_LANES, sum, pixels, vecs);
 }
 
 typedef void tile_function(const struct nn_matmul *job, size_t pixel, size_t group,
@@ -149,26 +154,41 @@ typedef void tile_function(const struct nn_matmul *job, size_t pixel, size_t gro
 
 /* A tile's size, and the functions for it, for one pixel less, and for a single pixel. */
 struct tile {
-	unsigned groups, pixels;
+	unsigned vecs, pixels;
 	tile_function *full, *less, *one;
 };
 
-#define TILE_FUNCTION(name, groups, pixels)                                                        \
+#define TILE_FUNCTION(name, vecs, pixels)                                                          \
 	static void name(const struct nn_matmul *job, size_t pixel, size_t group,                  \
 			 struct tile_ahead ahead)                                                  \
 	{                                                                                          \
-		tile_multiply(job, pixel, group, ahead, pixels, groups);                           \
+		tile_multiply(job, pixel, group, ahead, pixels, vecs);                             \
 	}
-#define TILE_FUNCTIONS(groups, pixels)                                                             \
-	TILE_FUNCTION(tile_full_##groups, groups, pixels)                                          \
-	TILE_FUNCTION(tile_less_##groups, groups, (pixels)-1)                                      \
-	TILE_FUNCTION(tile_one_##groups, groups, 1)
-#define TILE_ENTRY(groups, pixels)                                                                 \
-	{groups, pixels, tile_full_##groups, tile_less_##groups, tile_one_##groups},
+#define TILE_FUNCTIONS(vecs, pixels)                                                               \
+	TILE_FUNCTION(tile_full_##vecs, vecs, pixels)                                              \
+	TILE_FUNCTION(tile_less_##vecs, vecs, (pixels)-1)                                          \
+	TILE_FUNCTION(tile_one_##vecs, vecs, 1)
+#define TILE_ENTRY(vecs, pixels)                                                                   \
+	{vecs, pixels, tile_full_##vecs, tile_less_##vecs, tile_one_##vecs},
 
 TILES(TILE_FUNCTIONS)
 
 static const struct tile tiles[] = {TILES(TILE_ENTRY)};
+
+static size_t tile_groups(const struct tile *tile)
+{
+	return (tile->vecs + VECS - 1) / VECS;
+}
+
+/* The widest that so many channels fill, or the narrowest. */
+static const struct tile *tile_choose(size_t channels)
+{
+	const struct tile *tile = tiles, *last = tiles + sizeof(tiles) / sizeof(*tiles) - 1;
+
+	while (tile < last && (size_t)(tile->vecs - 1) * WIDTH >= channels)
+		tile++;
+	return tile;
+}
 
 #define TILE_CACHE_LINE 64
 #define TILE_NEAR_AHEAD 2048
@@ -193,8 +213,8 @@ static void tile_columns(const struct nn_matmul *job, const struct tile *tile, s
 	const size_t less = tile->pixels - 1, bytes = NN_LANES * sizeof(float);
 	size_t n = (end - pixel + less) / tile->pixels;
 	struct tile_ahead ahead = {(uintptr_t)job->weights +
-					   (group + tile->groups) * job->k * bytes,
-				   (tile->groups * bytes + n - 1) / n};
+					   (group + tile_groups(tile)) * job->k * bytes,
+				   (tile_groups(tile) * bytes + n - 1) / n};
 
 	if (ahead.step > TILE_CACHE_LINE)
 		ahead.step = TILE_CACHE_LINE;
@@ -220,12 +240,11 @@ static size_t tile_block(size_t left)
 static void tile_matmul(const struct nn_matmul *job)
 {
 	for (size_t pixel = 0, end; pixel < job->m; pixel = end) {
-		const struct tile *tile = tiles;
+		const struct tile *tile;
 
 		end = pixel + tile_block(job->m - pixel);
-		for (size_t group = 0; group < job->groups; group += tile->groups) {
-			while (tile->groups > job->groups - group)
-				tile++;
+		for (size_t group = 0; group * NN_LANES < job->n; group += tile_groups(tile)) {
+			tile = tile_choose(job->n - group * NN_LANES);
 			if (job->m < tile->pixels - 1)
 				tile_singly(job, tile, group);
 			else
@@ -259,9 +278,12 @@ static void tile_depthwise_one(const struct nn_depthwise *job, unsigned x, unsig
 	struct tile_taps down = tile_clip((size_t)y * job->stride_y, job->top, job->taps_y,
 					  job->dilation_y, job->in_height);
 
-	for (size_t channel = 0; channel < (size_t)job->groups * NN_LANES; channel += WIDTH) {
-		VEC sum = vec_load(job->finish.bias + channel);
+	for (size_t channel = 0; channel < job->channels; channel += NN_LANES) {
+		VEC sum[VECS];
 
+		UNROLL
+		for (unsigned v = 0; v < VECS; v++)
+			sum[v] = vec_load(job->finish.bias + channel + v * WIDTH);
 		for (size_t ty = down.first; ty < down.end; ty++) {
 			size_t row = y * job->stride_y + ty * job->dilation_y - job->top;
 			const float *in = job->in + row * job->in_width * job->in_pitch + channel;
@@ -272,11 +294,19 @@ static void tile_depthwise_one(const struct nn_depthwise *job, unsigned x, unsig
 				size_t column =
 					x * job->stride_x + tx * job->dilation_x - job->left;
 
-				sum = vec_fma(vec_load(in + column * job->in_pitch),
-					      vec_load(weights + tx * job->weight_pitch), sum);
+				UNROLL
+				for (unsigned v = 0; v < VECS; v++)
+					sum[v] = vec_fma(
+						vec_load(in + column * job->in_pitch + v * WIDTH),
+						vec_load(weights + tx * job->weight_pitch +
+							 v * WIDTH),
+						sum[v]);
 			}
 		}
-		tile_finish(&job->finish, (size_t)y * job->width + x, channel, sum);
+		UNROLL
+		for (unsigned v = 0; v < VECS; v++)
+			tile_finish(&job->finish, (size_t)y * job->width + x, channel + v * WIDTH,
+				    sum[v]);
 	}
 }
 
@@ -285,67 +315,81 @@ static void tile_depthwise_one(const struct nn_depthwise *job, unsigned x, unsig
  * read in its order, and an input is read once for all neighbours that it is part of.
  */
 struct tile_row {
-	const float *in, *weights, *bias, *slope, *add; /* in: the first column and row needed */
-	float *out;
-	size_t in_pitch, row_pitch, weight_pitch, add_pitch, out_pitch; /* floats */
+	const float *in, *weights;                /* in: the first column and row needed */
+	size_t in_pitch, row_pitch, weight_pitch; /* floats */
 	size_t channels;
 	unsigned width, left;
 	bool right; /* the last result reaches over the edge */
+	struct nn_finish finish;
 };
 
-/* Results that are computed together; a row has more, so that no filter reaches over both edges. */
+/* Results that are computed together; a row has as many at least. And registers of each. */
 #define TILE_NEIGHBOURS 4
+#define TILE_ABREAST    (VECS < 2 ? 1 : 2)
 
-/* From this result on. Their first or last column of inputs may be outside the picture. */
-TILE_INLINE void tile_neighbours(const struct tile_row *row, size_t x, size_t channel,
-				 const unsigned stride, const unsigned rows, const bool first,
-				 const bool last)
+/* Adds one row of the filter. The first or last column of inputs may be outside the picture. */
+TILE_INLINE void tile_add_taps(const struct tile_row *row, const float *in, const float *weights,
+			       VEC sum[][4 * VECS], const unsigned stride, const bool first,
+			       const bool last)
 {
-	const float *in =
-		row->in + channel + (first ? 0 : (x * stride - row->left) * row->in_pitch);
-	const float *add = row->add ? row->add + x * row->add_pitch + channel : NULL;
-	const unsigned columns = (TILE_NEIGHBOURS - 1) * stride + 3;
-	const float *slope = row->slope ? row->slope + channel : NULL;
-	VEC sum[TILE_NEIGHBOURS], weights[3];
+	VEC tap[3][TILE_ABREAST];
 
 	UNROLL
-	for (unsigned p = 0; p < TILE_NEIGHBOURS; p++)
-		sum[p] = vec_load(row->bias + channel);
+	for (unsigned i = 0; i < 3 * TILE_ABREAST; i++)
+		tap[i / TILE_ABREAST][i % TILE_ABREAST] = vec_load(
+			weights + i / TILE_ABREAST * row->weight_pitch + i % TILE_ABREAST * WIDTH);
 	UNROLL
-	for (unsigned ty = 0; ty < rows; ty++) {
+	for (unsigned i = first; i < (TILE_NEIGHBOURS - 1) * stride + 3 - last;
+	     i++, in += row->in_pitch) {
+		TILE_OPAQUE(in);
 		UNROLL
-		for (unsigned t = 0; t < 3; t++)
-			weights[t] =
-				vec_load(row->weights + (3 * ty + t) * row->weight_pitch + channel);
-		UNROLL
-		for (unsigned i = first; i < columns - last; i++) {
-			VEC here = vec_load(in + ty * row->row_pitch + (i - first) * row->in_pitch);
+		for (unsigned v = 0; v < TILE_ABREAST; v++) {
+			const VEC here = vec_load(in + v * WIDTH);
 
 			UNROLL
-			for (unsigned t = 0; t < 3; t++)
-				if (i >= t && (i - t) % stride == 0 &&
-				    (i - t) / stride < TILE_NEIGHBOURS)
-					sum[(i - t) / stride] =
-						vec_fma(here, weights[t], sum[(i - t) / stride]);
+			for (unsigned t = 0; t < 3; t++) {
+				const unsigned p = (i - t) / stride;
+
+				if (i >= t && (i - t) % stride == 0 && p < TILE_NEIGHBOURS)
+					sum[p][v] = vec_fma(here, tap[t][v], sum[p][v]);
+			}
 		}
 	}
-	UNROLL
-	for (unsigned p = 0; p < TILE_NEIGHBOURS; p++)
-		tile_store(sum[p], slope, add ? add + p * row->add_pitch : NULL,
-			   row->out + (x + p) * row->out_pitch + channel);
 }
 
+/* The neighbours from this result on. */
 TILE_INLINE void tile_channels(const struct tile_row *row, size_t x, const unsigned stride,
 			       const unsigned rows, const bool first, const bool last)
 {
-	for (size_t channel = 0; channel < row->channels; channel += WIDTH)
-		tile_neighbours(row, x, channel, stride, rows, first, last);
+	const float *start = row->in + (first ? 0 : (x * stride - row->left) * row->in_pitch);
+
+	for (size_t channel = 0; channel < row->channels; channel += TILE_ABREAST * WIDTH) {
+		const float *in = start + channel, *weights = row->weights + channel;
+		VEC sum[TILE_NEIGHBOURS][4 * VECS];
+
+		UNROLL
+		for (unsigned i = 0; i < TILE_NEIGHBOURS * TILE_ABREAST; i++)
+			sum[i / TILE_ABREAST][i % TILE_ABREAST] =
+				vec_load(row->finish.bias + channel + i % TILE_ABREAST * WIDTH);
+		UNROLL
+		for (unsigned ty = 0; ty < rows;
+		     ty++, in += row->row_pitch, weights += 3 * row->weight_pitch) {
+			TILE_OPAQUE(in);
+			TILE_OPAQUE(weights);
+			tile_add_taps(row, in, weights, sum, stride, first, last);
+		}
+		tile_finish_all(&row->finish, x, channel, sum, TILE_NEIGHBOURS, TILE_ABREAST);
+	}
 }
 
 TILE_INLINE void tile_filter(const struct tile_row row, const unsigned stride, const unsigned rows)
 {
 	size_t x = 0, last = row.width - TILE_NEIGHBOURS;
 
+	if (row.left && row.right && !last) {
+		tile_channels(&row, 0, stride, rows, true, true);
+		return;
+	}
 	if (row.left) {
 		tile_channels(&row, 0, stride, rows, true, false);
 		x = TILE_NEIGHBOURS;
@@ -366,35 +410,30 @@ static bool tile_is_usual(const struct nn_depthwise *job)
 
 	return job->taps_x == 3 && job->taps_y == 3 && job->dilation_x == 1 &&
 	       job->dilation_y == 1 && stride == job->stride_y && stride <= 2 && job->left <= 1 &&
-	       job->top <= 1 && job->in_height >= 2 && job->width > TILE_NEIGHBOURS &&
+	       job->top <= 1 && job->in_height >= 2 && job->width >= TILE_NEIGHBOURS &&
 	       (job->width - 1) * stride + 2 <= job->in_width + job->left &&
 	       (job->height - 1) * stride + 2 <= job->in_height + job->top;
 }
 
 static void tile_depthwise_row(const struct nn_depthwise *job, size_t y)
 {
-	const struct nn_finish *finish = &job->finish;
 	struct tile_taps down = tile_clip(y * job->stride_y, job->top, 3, 1, job->in_height);
 	size_t from = y * job->stride_y + down.first - job->top;
-	const struct tile_row row = {
+	struct tile_row row = {
 		.in = job->in + from * job->in_width * job->in_pitch,
 		.weights = job->weights + down.first * 3 * job->weight_pitch,
-		.bias = finish->bias,
-		.slope = finish->slope,
-		.add = finish->add ? finish->add + y * job->width * finish->add_pitch : NULL,
-		.out = finish->out + y * job->width * finish->out_pitch,
-		.channels = (size_t)job->groups * NN_LANES,
+		.channels = job->channels,
 		.in_pitch = job->in_pitch,
 		.row_pitch = job->in_width * job->in_pitch,
 		.weight_pitch = job->weight_pitch,
-		.add_pitch = finish->add_pitch,
-		.out_pitch = finish->out_pitch,
 		.width = job->width,
 		.left = job->left,
 		.right = (job->width - 1) * job->stride_x + 3 > job->in_width + job->left,
+		.finish = job->finish,
 	};
 	bool all = down.end - down.first == 3;
 
+	nn_finish_skip(&row.finish, y * job->width);
 	if (job->stride_x == 1 && all)
 		tile_filter(row, 1, 3);
 	else if (job->stride_x == 1)
@@ -424,5 +463,5 @@ static inline void tile_depthwise(const struct nn_depthwise *job)
 /* The functions of a kernel in float32. */
 #define TILE_KERNEL                                                                                \
 	.pack = nn_pack_groups, .matmul = tile_matmul, .depthwise = tile_depthwise,                \
-	.winograd_in = winograd_in, .winograd_out = winograd_out, .softmax = lanes_softmax_row,    \
-	.standardise = lanes_standardise_row, .gelu = lanes_gelu_row
+	.winograd_in = winograd_in, .winograd_out = winograd_out, .read = lanes_read,              \
+	.softmax = lanes_softmax_row, .standardise = lanes_standardise_row, .gelu = lanes_gelu_row

@@ -134,7 +134,7 @@ static void winograd_multiply(const struct nn *net, const struct layer *layer, s
 		.in_pitch = nn_fill(layer->inputs),
 		.m = n,
 		.k = layer->inputs,
-		.groups = nn_fill(layer->channels) / NN_LANES,
+		.n = layer->channels,
 		.scratch = net->scratch,
 		.finish = {.bias = layer->zeros, .out_pitch = nn_fill(layer->channels)},
 	};
@@ -153,7 +153,7 @@ static void winograd_scatter(const struct nn *net, const struct nn_step *step, s
 {
 	const struct layer *layer = step->how;
 	const size_t across = winograd_tiles(layer, step->out->dim[3]), size = layer->tile;
-	const struct nn_finish finish = layer_finish(layer, step);
+	const struct nn_finish finish = layer_finish(step, 0, step->out->data);
 	struct nn_winograd tile = {layer->tile, nn_fill(layer->channels), net->patches,
 				   winograd_point_pitch(layer, n)};
 	size_t pixels[NN_MAX_SIDE * NN_MAX_SIDE];

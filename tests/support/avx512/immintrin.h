@@ -53,6 +53,13 @@ static inline __m512 _mm512_mask_mul_ps(__m512 x, __mmask16 mask, __m512 a, __m5
 	return x;
 }
 
+static inline __m512 _mm512_max_ps(__m512 a, __m512 b)
+{
+	for (unsigned i = 0; i < 16; i++)
+		a[i] = a[i] > b[i] ? a[i] : b[i];
+	return a;
+}
+
 static inline __m512 _mm512_maskz_loadu_ps(__mmask16 mask, const float *p)
 {
 	__m512 x = {0};

@@ -50,7 +50,8 @@ static void check(const struct nn_finish *finish, size_t pixel, size_t channel, 
 
 	if (finish->add)
 		want += (double)add[pixel * finish->add_pitch + channel];
-	want *= want < 0 && finish->slope ? (double)slope[channel] : 1;
+	if (want < 0 && (finish->relu || finish->slope))
+		want *= finish->relu ? 0 : (double)slope[channel];
 	got = (double)out[pixel * finish->out_pitch + channel];
 	if (!(fabs(got - want) <= error + 1e-5))
 		fail_msg("pixel %zu channel %zu is %g, not %g", pixel, channel, got, want);
@@ -66,7 +67,7 @@ static void check_matmul(const struct nn_kernel *kernel, size_t m, size_t k, siz
 		.weights = packed,
 		.m = m,
 		.k = k,
-		.groups = filled / NN_LANES,
+		.n = n,
 		.scratch = scratch,
 		.finish = {.bias = bias, .slope = draw(2) ? slope : NULL, .out = out},
 	};
@@ -75,6 +76,7 @@ static void check_matmul(const struct nn_kernel *kernel, size_t m, size_t k, siz
 	job.finish.out_pitch = filled + draw(2) * NN_LANES;
 	job.finish.add_pitch = filled + draw(2) * NN_LANES;
 	job.finish.add = draw(2) ? add : NULL;
+	job.finish.relu = !job.finish.slope && draw(2);
 	guard = out + (m - 1) * job.finish.out_pitch + filled;
 	*guard = GUARD;
 	kernel->pack(weights, n, k, packed);
@@ -116,10 +118,9 @@ static void multiplies(void **state)
 		}
 		/* Every way in which pixels divide into blocks and tiles, of every width. */
 		for (size_t m = 1; m < 620; m += m < 130 ? 1 : 23) {
-			for (size_t groups = 1; groups <= 4; groups++) {
-				check_matmul(kernel, m, 2, groups * NN_LANES, 1e-6);
-				check_matmul(nn_kernel_for(kernel, NN_INT16), m, 16,
-					     groups * NN_LANES, 0x1p-12);
+			for (size_t n = 8; n <= 4 * NN_LANES; n += n < NN_LANES ? 8 : NN_LANES) {
+				check_matmul(kernel, m, 2, n, 1e-6);
+				check_matmul(nn_kernel_for(kernel, NN_INT16), m, 16, n, 0x1p-12);
 			}
 		}
 	}
@@ -138,7 +139,7 @@ static double multiply_by_itself(const struct nn_kernel *kernel, const float *pi
 					   .weights = packed,
 					   .m = 1,
 					   .k = k,
-					   .groups = 1,
+					   .n = 1,
 					   .scratch = scratch,
 					   .finish = {.bias = zeros, .out = out}});
 	return squares > 0 ? (double)out[0] / squares : 1 + (double)out[0];
@@ -215,8 +216,9 @@ static void draw_filter(struct nn_depthwise *job)
 
 static void check_filter(const struct nn_kernel *kernel)
 {
-	struct nn_depthwise job = {.in = in, .weights = weights, .groups = 1 + draw(3)};
-	size_t pitch = (size_t)job.groups * NN_LANES, end;
+	struct nn_depthwise job = {
+		.in = in, .weights = weights, .channels = 1 + draw(3 * NN_LANES)};
+	size_t pitch = nn_fill(job.channels), end;
 
 	job.in_pitch = job.weight_pitch = pitch;
 	job.finish = (struct nn_finish){
@@ -227,12 +229,13 @@ static void check_filter(const struct nn_kernel *kernel)
 		.out = out,
 		.out_pitch = pitch,
 	};
+	job.finish.relu = !job.finish.slope && draw(2);
 	draw_filter(&job);
 	end = job.width * job.height * pitch;
 	out[end] = GUARD;
 	kernel->depthwise(&job);
 	for (unsigned pixel = 0; pixel < job.width * job.height; pixel++)
-		for (size_t c = 0; c < pitch; c++)
+		for (size_t c = 0; c < job.channels; c++)
 			check(&job.finish, pixel, c, sum_taps(&job, pixel, c), 1e-5);
 	assert_true(out[end] == GUARD);
 }

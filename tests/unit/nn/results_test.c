@@ -12,7 +12,7 @@
 #include "face/nn/kernel.h"
 #include "onnx_writer.h"
 
-#define MAX_SIDE 32
+#define MAX_SIDE 64
 
 static struct nn_room *room;
 /* tests/unit/nn/export.py has the same. */
@@ -74,6 +74,7 @@ struct block {
 	int pads[4]; /* top, left, bottom, right */
 	bool residual;
 	int stride, dilation;
+	bool depthwise; /* of as many channels as inputs */
 };
 
 struct block_weights {
@@ -84,13 +85,14 @@ static void block_write(const struct block *b, struct block_weights *w, struct m
 {
 	struct message graph;
 	FILE *out = message_begin(&graph);
-	char pads[64];
+	char pads[128];
 
-	snprintf(pads, sizeof(pads), "pads=%d,%d,%d,%d strides=%d,%d dilations=%d,%d", b->pads[0],
-		 b->pads[1], b->pads[2], b->pads[3], b->stride, b->stride, b->dilation,
-		 b->dilation);
+	snprintf(pads, sizeof(pads), "pads=%d,%d,%d,%d strides=%d,%d dilations=%d,%d group=%d",
+		 b->pads[0], b->pads[1], b->pads[2], b->pads[3], b->stride, b->stride, b->dilation,
+		 b->dilation, b->depthwise ? b->inputs : 1);
 	w->first = put_drawn(out, "first", 4, (int64_t[]){b->inputs, 3, 1, 1});
-	w->taps = put_drawn(out, "stored", 4, (int64_t[]){b->channels, 3, 3, b->inputs});
+	w->taps = put_drawn(out, "stored", 4,
+			    (int64_t[]){b->channels, 3, 3, b->depthwise ? 1 : b->inputs});
 	w->bias = put_drawn(out, "bias", 1, (int64_t[]){b->channels});
 	w->slope = put_drawn(out, "slope", 3, (int64_t[]){b->channels, 1, 1});
 	put_node(out, "Transpose", INPUTS("stored"), "taps", "perm=0,3,1,2");
@@ -116,7 +118,10 @@ static void block_compute(const struct block *b, const struct block_weights *w, 
 	double filter[27] = {0};
 
 	for (int t = 0; t < 27; t++) {
-		for (int i = 0; i < b->inputs; i++)
+		if (b->depthwise)
+			filter[t] = (double)w->taps[channel * 9 + t / 3] *
+				    w->first[channel * 3 + t % 3];
+		for (int i = 0; !b->depthwise && i < b->inputs; i++)
 			filter[t] += (double)w->taps[(channel * 9 + t / 3) * b->inputs + i] *
 				     w->first[i * 3 + t % 3];
 		if (b->residual && t / 3 == 4)
@@ -164,11 +169,11 @@ static void check_block(const struct block *b)
 static void convolves_by_winograd(void **state)
 {
 	static const struct block blocks[] = {
-		{7, 7, 64, 64, {1, 1, 1, 1}, true, 1, 1},
-		{9, 8, 97, 65, {0, 0, 0, 0}, false, 1, 1},
-		{17, 14, 65, 100, {2, 0, 1, 2}, false, 1, 1},
-		{25, 22, 70, 70, {1, 1, 1, 1}, true, 1, 1},
-		{19, 24, 64, 81, {0, 2, 1, 1}, false, 1, 1},
+		{7, 7, 64, 64, {1, 1, 1, 1}, true, 1, 1, false},
+		{9, 8, 97, 65, {0, 0, 0, 0}, false, 1, 1, false},
+		{17, 14, 65, 100, {2, 0, 1, 2}, false, 1, 1, false},
+		{25, 22, 70, 70, {1, 1, 1, 1}, true, 1, 1, false},
+		{19, 24, 64, 81, {0, 2, 1, 1}, false, 1, 1, false},
 	};
 
 	(void)state;
@@ -180,12 +185,31 @@ static void convolves_by_winograd(void **state)
 static void convolves_in_a_frame(void **state)
 {
 	static const struct block blocks[] = {
-		{12, 9, 16, 16, {1, 1, 1, 1}, true, 1, 1},
-		{25, 24, 60, 16, {1, 1, 1, 1}, false, 1, 1},
-		{24, 25, 61, 9, {1, 0, 0, 1}, false, 2, 1},
-		{25, 20, 3, 40, {0, 0, 0, 0}, false, 2, 1},
-		{20, 7, 8, 12, {5, 5, 5, 5}, false, 1, 5},
-		{24, 25, 32, 32, {3, 4, 0, 2}, false, 2, 2},
+		{12, 9, 16, 16, {1, 1, 1, 1}, true, 1, 1, false},
+		{25, 24, 60, 16, {1, 1, 1, 1}, false, 1, 1, false},
+		{24, 25, 61, 9, {1, 0, 0, 1}, false, 2, 1, false},
+		{25, 20, 3, 40, {0, 0, 0, 0}, false, 2, 1, false},
+		{20, 7, 8, 12, {5, 5, 5, 5}, false, 1, 5, false},
+		{24, 25, 32, 32, {3, 4, 0, 2}, false, 2, 2, false},
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(blocks) / sizeof(blocks[0]); i++)
+		check_block(&blocks[i]);
+}
+
+/* Maps too large for the cache, of which the second layer holds some rows, or as few as it can. */
+static void convolves_in_a_chain(void **state)
+{
+	static const struct block blocks[] = {
+		{64, 41, 103, 103, {1, 1, 1, 1}, false, 1, 1, true},
+		{64, 41, 103, 103, {1, 1, 1, 1}, true, 1, 1, true},
+		{33, 40, 231, 231, {1, 1, 1, 1}, false, 2, 1, true},
+		{64, 20, 400, 400, {0, 0, 1, 1}, false, 2, 1, true},
+		{30, 64, 200, 200, {4, 0, 3, 2}, false, 5, 2, true},
+		{64, 39, 100, 7, {1, 1, 1, 1}, false, 1, 1, false},
+		{64, 40, 112, 16, {2, 0, 3, 1}, false, 2, 2, false},
+		{40, 64, 112, 16, {1, 1, 0, 0}, false, 5, 1, false},
 	};
 
 	(void)state;
@@ -237,6 +261,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(convolves_by_winograd),
 		cmocka_unit_test(convolves_in_a_frame),
+		cmocka_unit_test(convolves_in_a_chain),
 		cmocka_unit_test(runs_transformers),
 	};
 
