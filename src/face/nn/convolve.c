@@ -11,6 +11,8 @@
 #define INT16_MIN_CHANNELS 48
 #define INT16_MIN_WEIGHTS  3000
 #define INT16_MAX_DEPTH    65536
+/* Narrow layers come first, where trained maps have offsets that leave little of eight bits. */
+#define BF16_MIN_INPUTS 65
 
 /* The inputs of one pixel that may reach over an edge. from has the rows, NULL for those outside.
  */
@@ -159,13 +161,16 @@ static bool convolve_gains(const struct nn_kernel *dense, size_t k, size_t chann
 int convolve_plan(struct nn *net, const struct nn_step *step)
 {
 	struct layer *layer = step->how;
+	const struct nn_kernel *dense = net->dense;
 	size_t k = layer->inputs * layer_taps(layer), width = layer_width(step->out);
 	size_t pixels = width * layer_height(step->out);
 
 	if (layer->depthwise)
 		return 0;
-	if (convolve_gains(net->dense, k, nn_fill(layer->channels)))
-		layer->kernel = net->dense;
+	if (dense == net->kernel->bf16 && layer->inputs < BF16_MIN_INPUTS)
+		dense = nn_kernel_for(net->kernel, NN_INT16);
+	if (convolve_gains(dense, k, nn_fill(layer->channels)))
+		layer->kernel = dense;
 	if (framed_suits(step))
 		return framed_plan(net, step);
 	layer->tile = winograd_choose(step);

@@ -55,7 +55,8 @@ static void check_kernel(const struct expected *want, const struct nn_kernel *ke
 	nn_close(net);
 }
 
-static void check_kernels(const struct expected *want)
+/* Narrow layers never run in bfloat16. */
+static void check_kernels(const struct expected *want, bool narrow)
 {
 	const struct nn_kernel *kernel;
 
@@ -64,7 +65,7 @@ static void check_kernels(const struct expected *want)
 		if (kernel->int16 && kernel->int16->usable())
 			check_kernel(want, kernel, NN_INT16, 3e-3f);
 		if (kernel->bf16 && kernel->bf16->usable())
-			check_kernel(want, kernel, NN_BF16, 2e-2f);
+			check_kernel(want, kernel, NN_BF16, narrow ? 3e-3f : 2e-2f);
 	}
 }
 
@@ -157,7 +158,8 @@ static void check_block(const struct block *b)
 					 b->width,
 					 b->height,
 					 output,
-					 width * height * b->channels});
+					 width * height * b->channels},
+		      b->inputs <= 64);
 	free(file.data);
 	free(w.first);
 	free(w.taps);
@@ -227,8 +229,9 @@ static void check_exported(const char *name)
 	assert_int_equal(file_read(path, 1 << 20, &file, &len), 0);
 	snprintf(path, sizeof(path), "tests/unit/nn/%s.f32", name);
 	assert_int_equal(file_read(path, 1 << 20, &output, &output_len), 0);
-	check_kernels(&(struct expected){
-		{file, len}, 16, 12, (void *)output, output_len / sizeof(float)});
+	check_kernels(
+		&(struct expected){{file, len}, 16, 12, (void *)output, output_len / sizeof(float)},
+		false);
 	free(file);
 	free(output);
 }
