@@ -242,7 +242,7 @@ static size_t check_listed(struct soak *soak, const struct answer *answer)
 		wrong += !sent || sent > answer->to || (deleted && deleted < answer->from);
 		wrong +=
 			fabsf(score - pack_score(soak->remote.pack, soak->rows + at * soak->set.dim,
-						 answer->probe)) > ROUNDING;
+						 answer->probe, 0)) > ROUNDING;
 		wrong += score > before || score < candidate->raw->threshold;
 		before = score;
 	}
@@ -265,8 +265,8 @@ static size_t check_missing(struct soak *soak, const struct answer *answer)
 		char subject[32];
 
 		if (!enrolled || enrolled > answer->from || (sent && sent < answer->to) ||
-		    pack_score(soak->remote.pack, soak->rows + at * soak->set.dim, answer->probe) <=
-			    bar + ROUNDING)
+		    pack_score(soak->remote.pack, soak->rows + at * soak->set.dim, answer->probe,
+			       0) <= bar + ROUNDING)
 			continue;
 		snprintf(subject, sizeof(subject), "s%zu", at);
 		wrong += !listed(answer, subject);

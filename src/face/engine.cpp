@@ -395,14 +395,12 @@ bool embed_face(struct face_engine *engine, const sight &in, size_t i, struct fa
  */
 bool is_copy(const struct pack *pack, const struct face_report &a, const struct face_report &b)
 {
-	const float cosine = score_dot(a.embedding, b.embedding, pack->dim);
-	const float score = pack_score(pack, a.embedding, b.embedding);
-	const float strictest =
-		pack->calibration[pack->calibration_len - 1].score +
-		pack_margin(pack, cosine - score, a.recognisability, b.recognisability);
+	const float margin = pack_margin(pack, a.recognisability, b.recognisability);
+	const float strictest = pack->calibration[pack->calibration_len - 1].score + margin;
 
 	/* In a crowd, even a picture's score with itself may be below that of most mates. */
-	return score >= strictest && cosine >= pack->band_mate;
+	return pack_score(pack, a.embedding, b.embedding, margin) >= strictest &&
+	       score_dot(a.embedding, b.embedding, pack->dim) >= pack->band_mate;
 }
 
 bool has_rival(struct face_engine *engine, const sight &in, unsigned wanted,

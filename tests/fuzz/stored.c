@@ -118,7 +118,7 @@ static void read_strangers(struct gallery_snapshot *view, struct arena *arena)
 	if (gallery_find(view, "g", &info))
 		return;
 	filled_vector(0, v);
-	(void)!gallery_sample(view, &info, "", v, 1, strangers, 8, &n);
+	(void)!gallery_sample(view, &info, "", v, 0, 1, strangers, 8, &n);
 }
 
 static void read_dump(struct gallery_snapshot *view, struct arena *arena)

@@ -176,7 +176,7 @@ static double times_the_target(const struct loopback *l, float threshold)
 		pack_place(l->pack, l->pack->axes, faces[a], &shares[a]);
 		for (unsigned b = 0; b < a; b++)
 			matched += pack_correct(l->pack, score_dot(faces[a], faces[b], 48),
-						&shares[a], &shares[b]) >= threshold;
+						&shares[a], &shares[b], 0) >= threshold;
 	}
 	return matched / (TARGET * N * (N - 1) / 2);
 }

@@ -38,13 +38,13 @@ void pack_place(const struct pack *pack, const float *axes, const float *embeddi
 }
 
 float pack_correct(const struct pack *pack, float cosine, const struct pack_shares *a,
-		   const struct pack_shares *b)
+		   const struct pack_shares *b, float margin)
 {
 	float score = cosine;
 
 	for (size_t i = 0; i < pack->n_crowds; i++)
 		score = fmaf(-pack->crowds[i].margin, a->of[i] * b->of[i], score);
-	return score;
+	return fminf(score + margin, cosine);
 }
 
 bool pack_is_crowded(const struct pack *pack, const struct pack_shares *place)
@@ -56,11 +56,11 @@ bool pack_is_crowded(const struct pack *pack, const struct pack_shares *place)
 	return false;
 }
 
-float pack_score(const struct pack *pack, const float *a, const float *b)
+float pack_score(const struct pack *pack, const float *a, const float *b, float margin)
 {
 	struct pack_shares shares[2];
 
 	pack_place(pack, pack->axes, a, &shares[0]);
 	pack_place(pack, pack->axes, b, &shares[1]);
-	return pack_correct(pack, score_dot(a, b, pack->dim), &shares[0], &shares[1]);
+	return pack_correct(pack, score_dot(a, b, pack->dim), &shares[0], &shares[1], margin);
 }

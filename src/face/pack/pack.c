@@ -150,13 +150,14 @@ float pack_uncertainty(const struct pack *pack, float recognisability)
 	       (gate->certain - gate->probe);
 }
 
-float pack_margin(const struct pack *pack, float discount, float probe, float reference)
+float pack_margin(const struct pack *pack, float probe, float reference)
 {
 	const struct pack_recognisability *gate = &pack->recognisability;
-	const float margin = gate->margin * pack_uncertainty(pack, probe) *
-			     pack_uncertainty(pack, fmaxf(reference, gate->reference));
 
-	return probe > 0 && reference > 0 ? fmaxf(margin - discount, 0) : 0;
+	if (probe <= 0 || reference <= 0)
+		return 0;
+	return gate->margin * pack_uncertainty(pack, probe) *
+	       pack_uncertainty(pack, fmaxf(reference, gate->reference));
 }
 
 double pack_fmr(const struct pack *pack, float score)

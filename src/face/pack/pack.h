@@ -198,13 +198,16 @@ int pack_hash_file(const char *path, uint8_t out[PACK_SHA256_LEN]) BM_MUST_CHECK
  * The score of two templates: their cosine, less what both share of the pack's crowds, so never
  * more than that. Everything that is compared, kept or reported as a score is one of these. Needs
  * score_init.
+ *
+ * margin is what pack_margin adds to their threshold, and so much less comes off: poor pictures lie
+ * in the crowds, too, and would pay twice.
  */
-float pack_score(const struct pack *pack, const float *a, const float *b);
+float pack_score(const struct pack *pack, const float *a, const float *b, float margin);
 /* The same in two steps. axes are the pack's, turned as the template is. */
 void pack_place(const struct pack *pack, const float *axes, const float *embedding,
 		struct pack_shares *out);
 float pack_correct(const struct pack *pack, float cosine, const struct pack_shares *a,
-		   const struct pack_shares *b);
+		   const struct pack_shares *b, float margin);
 /* Whether a template can have anything taken off its scores. */
 bool pack_is_crowded(const struct pack *pack, const struct pack_shares *place);
 
@@ -236,11 +239,8 @@ float pack_uncertainty(const struct pack *pack, float recognisability);
  * times the uncertainty of both, since templates err in the same direction only where neither can
  * be read. Nothing where it is not known of one of them (0): that was enrolled before it was
  * measured, and is decided about as it was then.
- *
- * Poor pictures lie in the crowds, too, and pay for that once: a score's discount, which is what
- * the crowds took off its cosine, counts towards the margin.
  */
-float pack_margin(const struct pack *pack, float discount, float probe, float reference);
+float pack_margin(const struct pack *pack, float probe, float reference);
 /* The other way round: the share of non-mates that reach a score; beyond the points, theirs. */
 double pack_fmr(const struct pack *pack, float score);
 

@@ -13,6 +13,7 @@ int claim_decide(struct claim *claim, struct gallery_snapshot *snapshot,
 		.n_types = purpose->n_reference_types,
 		.max = purpose->max_references,
 		.fused = purpose->fuse_references,
+		.recognisability = view->recognisability,
 	};
 	int error = match_templates_of(view->pack, snapshot, gallery, &claim->gallery);
 
@@ -25,8 +26,8 @@ int claim_decide(struct claim *claim, struct gallery_snapshot *snapshot,
 		error = strictness_of_comparison(&claim->terms, view->pack, claim->compared,
 						 &claim->how);
 	if (!error)
-		claim->judged = match_judge(&claim->how, claim->best.score, claim->best.discount,
-					    view->recognisability, claim->best.recognisability);
+		claim->judged = match_judge(&claim->how, claim->best.score, view->recognisability,
+					    claim->best.recognisability);
 	return error;
 }
 

@@ -5,7 +5,6 @@
 #include "face/pack/pack.h"
 #include "hint.h"
 #include "match.h"
-#include "match/score/score.h"
 #include "report.h"
 
 static int compare_prepare(struct service_call *call)
@@ -63,14 +62,14 @@ static int compare_face(struct service_call *call, struct faceworker *worker)
 static struct judgement compare_judge(const struct compare *compare, const struct strictness *how)
 {
 	const struct probe *probe = &compare->probe, *reference = &compare->reference;
-	float cosine, score;
+	const float margin =
+		pack_margin(how->pack, probe->recognisability, reference->recognisability);
 
 	if (probe->finding || reference->finding)
 		return match_refer(probe->finding ? probe->finding : reference->finding);
-	cosine = score_dot(probe->embedding, reference->embedding, how->pack->dim);
-	score = pack_score(how->pack, probe->embedding, reference->embedding);
-	return match_judge(how, score, cosine - score, probe->recognisability,
-			   reference->recognisability);
+	return match_judge(how,
+			   pack_score(how->pack, probe->embedding, reference->embedding, margin),
+			   probe->recognisability, reference->recognisability);
 }
 
 int compare_decide(struct service_call *call, struct compare *compare, struct outcome *outcome,

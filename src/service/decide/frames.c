@@ -87,7 +87,7 @@ static int frames_check_alike(struct service_call *call, struct probe *probe)
 		for (size_t j = 0; one && j < i; j++) {
 			const float *other = probe->frames[j].embedding;
 
-			if (other && pack_score(pack, one, other) < least)
+			if (other && pack_score(pack, one, other, 0) < least)
 				probe->finding = BM_EFRAMES;
 		}
 	}

@@ -120,13 +120,13 @@ static Biomatch__V1__ScoreBand match_band(const struct pack *pack, float score, 
 					   : BIOMATCH__V1__SCORE_BAND__SCORE_BAND_BELOW;
 }
 
-struct judgement match_judge(const struct strictness *how, float score, float discount, float probe,
+struct judgement match_judge(const struct strictness *how, float score, float probe,
 			     float reference)
 {
 	/* A score that would do for better pictures is referred. */
 	struct judgement out = {.score = score,
-				.threshold = how->threshold +
-					     pack_margin(how->pack, discount, probe, reference)};
+				.threshold =
+					how->threshold + pack_margin(how->pack, probe, reference)};
 
 	out.band = match_band(how->pack, score, out.threshold);
 	if (score >= out.threshold) {

@@ -69,10 +69,10 @@ int strictness_of_named(struct service_call *call, const struct gallery_info *ga
 			uint64_t references, struct strictness *out);
 
 /*
- * Where a score becomes a decision, for every RPC and model. The discount is pack_margin's. probe
- * and reference say how recognisable they are: 0..1, 0 for not known.
+ * Where a score becomes a decision, for every RPC and model. probe and reference say how
+ * recognisable they are: 0..1, 0 for not known.
  */
-struct judgement match_judge(const struct strictness *how, float score, float discount, float probe,
+struct judgement match_judge(const struct strictness *how, float score, float probe,
 			     float reference);
 /*
  * A third of the way from the threshold to the median of mates. A match by less than this is

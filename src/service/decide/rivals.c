@@ -12,9 +12,10 @@ struct contest {
 /* By the model that has decided the claim, whichever has searched. */
 static int rivals_compare(void *ctx, const char *subject)
 {
-	static const struct gallery_references all = {.max = GALLERY_MAX_REFERENCES};
 	struct contest *contest = ctx;
 	struct claim *claim = contest->claim;
+	const struct gallery_references all = {.max = GALLERY_MAX_REFERENCES,
+					       .recognisability = claim->view.recognisability};
 	struct gallery_candidate rival;
 	uint64_t compared;
 	int error = gallery_verify(contest->snapshot, &claim->gallery, subject, &all,

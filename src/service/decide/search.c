@@ -276,8 +276,8 @@ Biomatch__V1__Candidate *search_candidate(struct service_call *call, const struc
 					  float recognisability, const char *gallery,
 					  const struct gallery_candidate *from)
 {
-	const struct judgement judged = match_judge(rate, from->score, from->discount,
-						    recognisability, from->recognisability);
+	const struct judgement judged =
+		match_judge(rate, from->score, recognisability, from->recognisability);
 	Biomatch__V1__Candidate *to = call_message(call, &biomatch__v1__candidate__descriptor);
 
 	if (!to)

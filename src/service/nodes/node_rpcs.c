@@ -126,7 +126,6 @@ static int rows_add_hit(struct service_call *call, const struct gallery_hit *fro
 	to->subject = (ProtobufCBinaryData){KEYS_PSEUDONYM_LEN, subject};
 	to->row = from->row;
 	to->score = from->score;
-	to->discount = from->discount;
 	to->captured_ms = from->captured_ms;
 	*out = to;
 	return 0;

@@ -120,7 +120,6 @@ static void shared_search_add(struct shared_search *share,
 			const Biomatch__Node__V1__RowHit *hit = result->hits[h];
 
 			hits[h] = (struct gallery_hit){.score = hit->score,
-						       .discount = hit->discount,
 						       .row = hit->row,
 						       .captured_ms = hit->captured_ms};
 			memcpy(hits[h].subject, hit->subject.data, KEYS_PSEUDONYM_LEN);

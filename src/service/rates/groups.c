@@ -148,7 +148,8 @@ void groups_compare(struct service_call *call, struct gallery_snapshot *snapshot
 				   : 0;
 
 		if (!n || gallery_sample_rows(snapshot, &claim->gallery, claim->subject,
-					      claim->view.embedding, rows, n, met, &n))
+					      claim->view.embedding, claim->view.recognisability,
+					      rows, n, met, &n))
 			continue;
 		group->n_strangers = rate_sample_strangers(claim, met, n, group->strangers);
 		bytes_wipe(met, sizeof(met));

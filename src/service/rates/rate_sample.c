@@ -58,9 +58,8 @@ static uint64_t rate_sample_person(const struct keys *keys, const char *month, c
 static bool rate_sample_matches(const struct claim *claim, const struct strictness *how,
 				const struct gallery_stranger *stranger)
 {
-	const struct judgement judged =
-		match_judge(how, stranger->score, stranger->discount, claim->view.recognisability,
-			    stranger->recognisability);
+	const struct judgement judged = match_judge(
+		how, stranger->score, claim->view.recognisability, stranger->recognisability);
 
 	return judged.decision == BIOMATCH__V1__DECISION__DECISION_MATCH;
 }
@@ -77,8 +76,8 @@ size_t rate_sample_strangers(const struct claim *claim, const struct gallery_str
 		return 0;
 	for (; placed < n && placed < RATE_SAMPLE_STRANGERS; placed++) {
 		const struct gallery_stranger *stranger = &met[placed];
-		float margin = pack_margin(view->pack, stranger->discount, view->recognisability,
-					   stranger->recognisability);
+		float margin =
+			pack_margin(view->pack, view->recognisability, stranger->recognisability);
 
 		out[placed] = (struct rate_sample_place){
 			.person = stranger->person,
@@ -115,7 +114,8 @@ static void rate_sample_meet(struct gallery_snapshot *snapshot, const struct cla
 	size_t n;
 
 	if (gallery_sample(snapshot, &claim->gallery, claim->subject, claim->view.embedding,
-			   (uint64_t)clock_monotonic_ns(), met, RATE_SAMPLE_STRANGERS, &n))
+			   claim->view.recognisability, (uint64_t)clock_monotonic_ns(), met,
+			   RATE_SAMPLE_STRANGERS, &n))
 		n = 0;
 	trial->n_strangers = rate_sample_strangers(claim, met, n, trial->strangers);
 	trial->allowed = claim->how.rate * (double)trial->n_strangers;
@@ -154,7 +154,7 @@ void rate_sample_take(struct gallery_snapshot *snapshot, const struct claim *cla
 	rate_sample_decide(trial, claim->judged.decision, claim->judged.finding);
 	if (!claim->compared)
 		return;
-	margin = pack_margin(claim->view.pack, claim->best.discount, claim->view.recognisability,
+	margin = pack_margin(claim->view.pack, claim->view.recognisability,
 			     claim->best.recognisability);
 	trial->is_compared = true;
 	trial->set = claim->gallery.set;

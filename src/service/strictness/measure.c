@@ -9,7 +9,6 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "match/score/score.h"
 #include "measurement.h"
 #include "service/decide/report.h"
 #include "service/decide/search.h"
@@ -124,13 +123,6 @@ static int measure_open(struct service_call *call, struct gallery_snapshot *snap
 	return 0;
 }
 
-/* What a score of two templates is worth: what the gate adds to thresholds is taken off. */
-static float measure_worth(const struct service_call *call, float score, float discount,
-			   float probe, float reference)
-{
-	return score - pack_margin(call->pack, discount, probe, reference);
-}
-
 static bool measure_is_usable(const struct gallery_encounter *encounter, int64_t now_ms)
 {
 	return !encounter->inactive && encounter->expires_ms > now_ms;
@@ -167,7 +159,7 @@ static int measure_find_mate(const struct service_call *call, struct gallery_sna
 	int error = other ? 0 : BM_ENOMEM;
 
 	for (size_t i = 0; !error && i < subject->n; i++) {
-		float cosine, score;
+		float margin, score;
 
 		if (!measure_is_usable(&subject->encounters[i], clock_wall_ms()) ||
 		    !strcmp(subject->encounters[i].id, probe->encounter))
@@ -176,10 +168,8 @@ static int measure_find_mate(const struct service_call *call, struct gallery_sna
 					 subject->encounters[i].id, other, &facts);
 		if (error)
 			break;
-		cosine = score_dot(probe->embedding, other, gallery->dim);
-		score = pack_score(call->pack, probe->embedding, other);
-		score = measure_worth(call, score, cosine - score, probe->recognisability,
-				      facts.recognisability);
+		margin = pack_margin(call->pack, probe->recognisability, facts.recognisability);
+		score = pack_score(call->pack, probe->embedding, other, margin) - margin;
 		if (!probe->has_mate || score > probe->mate)
 			probe->mate = score;
 		probe->has_mate = true;
@@ -306,8 +296,8 @@ static int measure_keep(struct service_call *call, const struct measure_probe *p
 		best = other = fmaxf(best, result->candidates[result->n - 1].score);
 	for (size_t i = 0; i < result->n; i++) {
 		const struct gallery_candidate *found = &result->candidates[i];
-		const float worth = measure_worth(call, found->score, found->discount,
-						  probe->recognisability, found->recognisability);
+		const float worth = found->score - pack_margin(call->pack, probe->recognisability,
+							       found->recognisability);
 
 		best = fmaxf(best, worth);
 		if (worth < alike) {

@@ -72,15 +72,17 @@ static float survey_score(const void *ctx, size_t a, size_t b, float cosine)
 {
 	const struct survey_sample *sample = ctx;
 	const struct pack *pack = sample->pack;
-	const float score = pack_correct(pack, cosine, &sample->shares[a], &sample->shares[b]);
+	const float margin =
+		pack_margin(pack, sample->recognisability[a], sample->recognisability[b]);
+	const float score =
+		pack_correct(pack, cosine, &sample->shares[a], &sample->shares[b], margin);
 
 	/* Once for each person: decisions come first. */
 	if (b == a + 1)
 		priority_offer();
 	if (score >= pack->band_mate || sample->likeness[a] == sample->likeness[b])
 		return NAN;
-	return score - pack_margin(pack, cosine - score, sample->recognisability[a],
-				   sample->recognisability[b]);
+	return score - margin;
 }
 
 /* A measured score is trusted only for the upper end of its rate's interval. */

@@ -29,14 +29,13 @@ static float passage_fit(const struct passage *passage, const struct pack *pack,
 			 const struct likeness *other)
 {
 	const struct likeness *own = &passage->evidence.likeness;
-	float cosine, score;
+	const float margin = pack_margin(pack, own->recognisability, other->recognisability);
 
 	if (!passage->evidence.faces || passage->terms.pack != pack)
 		return -INFINITY;
-	cosine = score_dot(own->embedding, other->embedding, pack->dim);
-	score = pack_correct(pack, cosine, &own->shares, &other->shares);
-	return score - passage->terms.link -
-	       pack_margin(pack, cosine - score, own->recognisability, other->recognisability);
+	return pack_correct(pack, score_dot(own->embedding, other->embedding, pack->dim),
+			    &own->shares, &other->shares, margin) -
+	       margin - passage->terms.link;
 }
 
 static bool passage_is_in_view(const struct passage *passage, int64_t now_ns)

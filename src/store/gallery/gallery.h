@@ -111,7 +111,7 @@ struct gallery_filter {
 
 /* A subject found by a search, at its best encounter. */
 struct gallery_candidate {
-	float score, discount; /* the latter as for pack_margin */
+	float score;
 	float recognisability; /* of the reference; of fused ones, on average */
 	char subject[GALLERY_SUBJECT_MAX + 1];
 	char encounter[GALLERY_ENCOUNTER_MAX + 1];
@@ -360,6 +360,7 @@ struct gallery_references {
 	size_t n_types;
 	unsigned max; /* the newest so many by time of capture; 1 to GALLERY_MAX_REFERENCES */
 	bool fused;   /* one score, with their sum scaled to unit length, not the best of each */
+	float recognisability; /* of the probe; 0 for not known */
 };
 
 /*
@@ -375,8 +376,8 @@ int gallery_verify(struct gallery_snapshot *snapshot, const struct gallery_info 
 
 #define GALLERY_MAX_SAMPLE 64
 struct gallery_stranger {
-	float score, discount, recognisability; /* as a candidate's */
-	uint64_t person; /* a number for the subject, which depends on the key */
+	float score, recognisability; /* the latter of the reference, as a candidate's */
+	uint64_t person;              /* a number for the subject, which depends on the key */
 };
 /*
  * Scores a probe against up to max references of other subjects, drawn at random
@@ -385,12 +386,13 @@ struct gallery_stranger {
  * several ids may meet themselves.
  */
 int gallery_sample(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
-		   const char *other_than, const float *probe, uint64_t seed,
+		   const char *other_than, const float *probe, float recognisability, uint64_t seed,
 		   struct gallery_stranger *out, size_t max, size_t *n) BM_MUST_CHECK;
 /* The same with given rows, in place of some that are drawn. Those that are gone are left out. */
 int gallery_sample_rows(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
-			const char *other_than, const float *probe, const uint64_t *rows,
-			size_t max, struct gallery_stranger *out, size_t *n) BM_MUST_CHECK;
+			const char *other_than, const float *probe, float recognisability,
+			const uint64_t *rows, size_t max, struct gallery_stranger *out,
+			size_t *n) BM_MUST_CHECK;
 /*
  * The row of the newest reference in use, for up to max people. They come in the order of their
  * pseudonyms, which makes them a random sample, and the same one on every node.
@@ -430,7 +432,7 @@ void gallery_split(struct gallery_snapshot *snapshot, const struct gallery_info 
 
 /* A row that a search has found: the best of its subject. */
 struct gallery_hit {
-	float score, discount;
+	float score;
 	uint64_t row;
 	int64_t captured_ms;
 	uint8_t subject[KEYS_PSEUDONYM_LEN];

@@ -299,14 +299,14 @@ int turned_init(struct gallery_store *store, uint32_t gallery, unsigned generati
 	return error;
 }
 
-float turned_score(const struct turned *turned, const float *row, float cosine)
+float turned_score(const struct turned *turned, const float *row, float cosine, float margin)
 {
 	struct pack_shares place;
 
 	if (!pack_is_crowded(turned->pack, &turned->place))
 		return cosine;
 	pack_place(turned->pack, turned->axes, row, &place);
-	return pack_correct(turned->pack, cosine, &turned->place, &place);
+	return pack_correct(turned->pack, cosine, &turned->place, &place, margin);
 }
 
 int rotation_apply(struct gallery_store *store, uint32_t gallery, unsigned generation,

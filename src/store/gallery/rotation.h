@@ -32,8 +32,8 @@ struct turned {
 /* Takes a probe that is turned already, and borrows it. */
 int turned_init(struct gallery_store *store, uint32_t gallery, unsigned generation,
 		const struct pack *pack, const float *probe, struct turned *out) BM_MUST_CHECK;
-/* The score of a row, of which the cosine is known; never more than that. */
-float turned_score(const struct turned *turned, const float *row, float cosine);
+/* The score of a row, of which the cosine is known; never more than that. See pack_score. */
+float turned_score(const struct turned *turned, const float *row, float cosine, float margin);
 /* Makes the rotation now, so that nobody has to wait for it later. */
 int rotation_prepare(struct gallery_store *store, uint32_t gallery, unsigned generation,
 		     size_t dim) BM_MUST_CHECK;

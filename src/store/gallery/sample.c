@@ -93,14 +93,15 @@ static bool sample_has(const uint8_t (*people)[KEYS_PSEUDONYM_LEN], size_t n,
 	return false;
 }
 
-static struct gallery_stranger sample_score(const struct row *row, const struct turned *probe)
+static struct gallery_stranger sample_score(const struct row *row, const struct turned *probe,
+					    float recognisability)
 {
 	const float cosine = score_dot(row->floats, probe->probe, probe->pack->dim);
-	const float score = turned_score(probe, row->floats, cosine);
+	const float own = capture_recognisability(row->facts.capture);
 	struct gallery_stranger out = {
-		.score = score,
-		.discount = cosine - score,
-		.recognisability = capture_recognisability(row->facts.capture),
+		.score = turned_score(probe, row->floats, cosine,
+				      pack_margin(probe->pack, recognisability, own)),
+		.recognisability = own,
 	};
 
 	memcpy(&out.person, row->facts.subject, sizeof(out.person));
@@ -109,7 +110,8 @@ static struct gallery_stranger sample_score(const struct row *row, const struct 
 
 static size_t score_drawn(struct gallery_snapshot *snapshot, const struct gallery_record *gallery,
 			  const struct sample_known *known, const struct turned *probe,
-			  uint64_t seed, struct gallery_stranger *out, size_t n)
+			  float recognisability, uint64_t seed, struct gallery_stranger *out,
+			  size_t n)
 {
 	struct db_txn *txn = &snapshot->txn;
 	uint64_t first = first_row(txn, gallery);
@@ -127,7 +129,7 @@ static size_t score_drawn(struct gallery_snapshot *snapshot, const struct galler
 		    sample_has(people, found, row.facts.subject))
 			continue;
 		memcpy(people[found], row.facts.subject, KEYS_PSEUDONYM_LEN);
-		out[found++] = sample_score(&row, probe);
+		out[found++] = sample_score(&row, probe, recognisability);
 	}
 	return found;
 }
@@ -159,7 +161,7 @@ static int sample_turn(struct gallery_snapshot *snapshot, const struct gallery_i
 }
 
 int gallery_sample(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
-		   const char *other_than, const float *probe, uint64_t seed,
+		   const char *other_than, const float *probe, float recognisability, uint64_t seed,
 		   struct gallery_stranger *out, size_t max, size_t *n)
 {
 	_Alignas(64) float rotated[PACK_MAX_DIM];
@@ -173,14 +175,14 @@ int gallery_sample(struct gallery_snapshot *snapshot, const struct gallery_info 
 	*n = 0;
 	if (error)
 		return error;
-	*n = score_drawn(snapshot, &record, &known, &turned, seed, out, max);
+	*n = score_drawn(snapshot, &record, &known, &turned, recognisability, seed, out, max);
 	bytes_wipe(rotated, gallery->dim * sizeof(float));
 	return snapshot->txn.error;
 }
 
 int gallery_sample_rows(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
-			const char *other_than, const float *probe, const uint64_t *rows,
-			size_t max, struct gallery_stranger *out, size_t *n)
+			const char *other_than, const float *probe, float recognisability,
+			const uint64_t *rows, size_t max, struct gallery_stranger *out, size_t *n)
 {
 	_Alignas(64) float rotated[PACK_MAX_DIM];
 	uint8_t people[GALLERY_MAX_SAMPLE][KEYS_PSEUDONYM_LEN];
@@ -202,7 +204,7 @@ int gallery_sample_rows(struct gallery_snapshot *snapshot, const struct gallery_
 		    !sample_is_stranger(&known, &row) || sample_has(people, *n, row.facts.subject))
 			continue;
 		memcpy(people[*n], row.facts.subject, KEYS_PSEUDONYM_LEN);
-		out[(*n)++] = sample_score(&row, &turned);
+		out[(*n)++] = sample_score(&row, &turned, recognisability);
 	}
 	bytes_wipe(rotated, gallery->dim * sizeof(float));
 	return snapshot->txn.error;

@@ -86,15 +86,6 @@ static bool scan_wants(const struct seek *seek, const struct row_facts *facts)
 	       capture_ms(facts->capture) < filter->captured_before_ms;
 }
 
-/* The less certain both sides are, the more a score has to reach. */
-static bool scan_reaches(const struct gallery_pass *pass, const struct gallery_search *search,
-			 const struct row_facts *facts, const struct gallery_hit *hit)
-{
-	return hit->score >=
-	       search->threshold + pack_margin(pass->pack, hit->discount, search->recognisability,
-					       capture_recognisability(facts->capture));
-}
-
 /* Which of a seek's probes is like this row. */
 static size_t scan_turn_of(const struct gallery_pass *pass, uint64_t row)
 {
@@ -110,6 +101,8 @@ static int scan_consider(struct scan *scan, size_t i, const struct row_facts *fa
 	const float cosine = score_dot(floats, turned->probe, dim);
 	struct gallery_hit hit = {
 		.score = cosine, .row = facts->row, .captured_ms = capture_ms(facts->capture)};
+	const struct gallery_search *search = scan->seeks[i]->search;
+	float margin;
 	int error;
 
 	/* The score is never above the cosine, so what the codes left out stays out. */
@@ -119,10 +112,11 @@ static int scan_consider(struct scan *scan, size_t i, const struct row_facts *fa
 	error = facts_verify(facts);
 	if (error || !scan_wants(scan->seeks[i], facts))
 		return error;
-	hit.score = turned_score(turned, floats, cosine);
-	hit.discount = cosine - hit.score;
-	if (!hits_want(&scan->best[i], hit.score) ||
-	    !scan_reaches(scan->pass, scan->seeks[i]->search, facts, &hit))
+	/* The less certain both sides are, the more a score has to reach. */
+	margin = pack_margin(scan->pass->pack, search->recognisability,
+			     capture_recognisability(facts->capture));
+	hit.score = turned_score(turned, floats, cosine, margin);
+	if (!hits_want(&scan->best[i], hit.score) || hit.score < search->threshold + margin)
 		return 0;
 	error = row_verify(facts, floats, dim);
 	if (error)

@@ -54,7 +54,6 @@ static int search_resolve(const struct gallery_pass *pass, struct db_txn *txn,
 	if (error)
 		return error;
 	out->score = hit->score;
-	out->discount = hit->discount;
 	out->recognisability =
 		capture_recognisability(encounter_capture(pass->gallery, &encounter));
 	text_load(out->encounter, encounter.id, GALLERY_ENCOUNTER_MAX);

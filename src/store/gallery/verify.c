@@ -24,7 +24,8 @@ struct meeting {
 	struct gallery_record record;
 	const struct subject *subject;
 	const float *probe;
-	unsigned generation; /* of the rotation that rotated was made by */
+	float recognisability; /* of the probe */
+	unsigned generation;   /* of the rotation that rotated was made by */
 	struct turned turned;
 	_Alignas(64) float rotated[PACK_MAX_DIM];
 	_Alignas(64) float sum[PACK_MAX_DIM]; /* of the references under that rotation */
@@ -120,16 +121,15 @@ static int verify_turn_sum(struct meeting *meeting, unsigned generation)
 	return error;
 }
 
-static void meet_row(const struct meeting *meeting, const float *row, struct gallery_candidate *out)
+static float meet_row(const struct meeting *meeting, const float *row, float recognisability)
 {
-	const float cosine = score_dot(row, meeting->rotated, meeting->record.dim);
-
-	out->score = turned_score(&meeting->turned, row, cosine);
-	out->discount = cosine - out->score;
+	return turned_score(
+		&meeting->turned, row, score_dot(row, meeting->rotated, meeting->record.dim),
+		pack_margin(meeting->turned.pack, meeting->recognisability, recognisability));
 }
 
 static int meet(struct meeting *meeting, const struct stored_encounter *encounter,
-		struct gallery_candidate *out)
+		float recognisability, float *score)
 {
 	const uint64_t at = encounter_row(&meeting->record, encounter);
 	unsigned generation = row_generation(at);
@@ -147,19 +147,21 @@ static int meet(struct meeting *meeting, const struct stored_encounter *encounte
 		return error;
 	for (size_t i = 0; i < dim; i++)
 		meeting->sum[i] += row.floats[i];
-	meet_row(meeting, row.floats, out);
+	*score = meet_row(meeting, row.floats, recognisability);
 	return 0;
 }
 
 /* With r the references and q the probe: that of q and sum(r) / |sum(r)|. */
-static void meet_fused(struct meeting *meeting, struct gallery_candidate *out)
+static float fused_score(struct meeting *meeting, float recognisability)
 {
 	size_t dim = meeting->record.dim;
 	float length = sqrtf(score_dot(meeting->sum, meeting->sum, dim));
 
-	for (size_t i = 0; length > 0 && i < dim; i++)
+	if (!(length > 0))
+		return 0;
+	for (size_t i = 0; i < dim; i++)
 		meeting->sum[i] /= length;
-	meet_row(meeting, meeting->sum, out);
+	return meet_row(meeting, meeting->sum, recognisability);
 }
 
 static int meet_all(struct meeting *meeting, const struct chosen *chosen, bool fused,
@@ -170,15 +172,14 @@ static int meet_all(struct meeting *meeting, const struct chosen *chosen, bool f
 	for (unsigned i = 0; i < chosen->n; i++) {
 		float recognisability = capture_recognisability(
 			encounter_capture(&meeting->record, chosen->encounters[i]));
-		struct gallery_candidate met;
-		int error = meet(meeting, chosen->encounters[i], &met);
+		float score;
+		int error = meet(meeting, chosen->encounters[i], recognisability, &score);
 
 		if (error)
 			return error;
 		capture_add(&mean, recognisability);
-		if (!i || met.score > best->score) {
-			best->score = met.score;
-			best->discount = met.discount;
+		if (!i || score > best->score) {
+			best->score = score;
 			best->recognisability = recognisability;
 			best->captured_ms = capture_ms(chosen->encounters[i]->capture);
 			best->row = encounter_row(&meeting->record, chosen->encounters[i]);
@@ -187,8 +188,8 @@ static int meet_all(struct meeting *meeting, const struct chosen *chosen, bool f
 		}
 	}
 	if (fused) {
-		meet_fused(meeting, best);
 		best->recognisability = capture_mean(&mean);
+		best->score = fused_score(meeting, best->recognisability);
 	}
 	return 0;
 }
@@ -202,6 +203,7 @@ int gallery_verify(struct gallery_snapshot *snapshot, const struct gallery_info 
 		.snapshot = snapshot,
 		.record = catalog_record(gallery),
 		.probe = probe,
+		.recognisability = references->recognisability,
 		.generation = row_generation(gallery->next_row),
 	};
 	struct subject found;

@@ -17,13 +17,13 @@ static bool gate_matches(const struct gate *gate, const struct pack *pack, size_
 {
 	const float *probe = gate->faulty_looks.templates + faulty * pack->dim;
 	const float *reference = gate->clean_looks.templates + clean * pack->dim;
-	const float least = gate->threshold +
-			    pack_margin(pack, 0, gate->faulty_looks.list[faulty].recognisability,
-					gate->clean_looks.list[clean].recognisability);
+	const float least =
+		gate->threshold + pack_margin(pack, gate->faulty_looks.list[faulty].recognisability,
+					      gate->clean_looks.list[clean].recognisability);
 
-	/* The cosine is far cheaper than the score. */
+	/* The cosine is far cheaper than the score. The larger of both corrections counts. */
 	return score_dot(probe, reference, pack->dim) >= least &&
-	       pack_score(pack, probe, reference) >= gate->threshold;
+	       pack_score(pack, probe, reference, 0) >= gate->threshold;
 }
 
 /* Against clean pictures: strangers that match, and the same picture that no longer does. */

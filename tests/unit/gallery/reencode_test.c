@@ -200,7 +200,7 @@ static uint64_t check_all(struct people *p)
 		assert_identified(p, snapshot, &info, i);
 	assert_references_found(snapshot, &info, 0);
 	assert_references_found(snapshot, &info, generation_first_row(info.key_generation));
-	assert_int_equal(gallery_sample(snapshot, &info, "p1", p->faces[1], 3, strangers, 8, &n),
+	assert_int_equal(gallery_sample(snapshot, &info, "p1", p->faces[1], 0, 3, strangers, 8, &n),
 			 0);
 	for (size_t i = 0; i < n; i++)
 		assert_true(strangers[i].score < 0.9f);

@@ -57,8 +57,8 @@ static void draw(struct test_store *s, struct person *people, uint64_t seed, siz
 
 	assert_int_equal(gallery_snapshot_open(s->store, &snapshot), 0);
 	assert_int_equal(gallery_find(snapshot, "g", &gallery), 0);
-	assert_int_equal(gallery_sample(snapshot, &gallery, "s0", people[0].vector, seed, strangers,
-					max, &n),
+	assert_int_equal(gallery_sample(snapshot, &gallery, "s0", people[0].vector, 0, seed,
+					strangers, max, &n),
 			 0);
 	gallery_snapshot_close(snapshot);
 	assert_true(n <= max);

@@ -209,11 +209,10 @@ static const struct entry *best_left(const struct pack *pack, const struct oracl
 
 	for (size_t i = 0; i < o->n; i++) {
 		const struct entry *e = &o->entries[i];
-		float cosine = score_dot(e->vector, probe->probe, STORE_DIM);
-		float x = turned_score(probe, e->vector, cosine);
-		float least =
-			search->threshold +
-			pack_margin(pack, cosine - x, search->recognisability, e->recognisability);
+		float margin = pack_margin(pack, search->recognisability, e->recognisability);
+		float x = turned_score(probe, e->vector,
+				       score_dot(e->vector, probe->probe, STORE_DIM), margin);
+		float least = search->threshold + margin;
 		bool used = false;
 
 		for (size_t t = 0; t < n; t++)

@@ -356,16 +356,13 @@ static void test_gate(void **state)
 	assert_float_equal(pack_uncertainty(pack, 0.6f), 1, 1e-6);
 	assert_float_equal(pack_uncertainty(pack, 0), 1, 1e-6);
 	/* One certain side is enough; a reference is at least what one has to be. */
-	assert_float_equal(pack_margin(pack, 0, 0.6f, 1), 0, 0);
-	assert_float_equal(pack_margin(pack, 0, 1, 0.1f), 0, 0);
-	assert_float_equal(pack_margin(pack, 0, 0.8f, 0.9f), 0.2 * 0.5 * 0.25, 1e-6);
-	assert_float_equal(pack_margin(pack, 0, 0.1f, 0.1f), 0.2 * 0.5, 1e-6);
-	/* What crowds have taken off counts towards it. */
-	assert_float_equal(pack_margin(pack, 0.03f, 0.1f, 0.1f), 0.2 * 0.5 - 0.03, 1e-6);
-	assert_float_equal(pack_margin(pack, 0.3f, 0.1f, 0.1f), 0, 0);
+	assert_float_equal(pack_margin(pack, 0.6f, 1), 0, 0);
+	assert_float_equal(pack_margin(pack, 1, 0.1f), 0, 0);
+	assert_float_equal(pack_margin(pack, 0.8f, 0.9f), 0.2 * 0.5 * 0.25, 1e-6);
+	assert_float_equal(pack_margin(pack, 0.1f, 0.1f), 0.2 * 0.5, 1e-6);
 	/* Of what was enrolled before it was measured nothing more is asked. */
-	assert_float_equal(pack_margin(pack, 0, 0.6f, 0), 0, 0);
-	assert_float_equal(pack_margin(pack, 0, 0, 0.6f), 0, 0);
+	assert_float_equal(pack_margin(pack, 0.6f, 0), 0, 0);
+	assert_float_equal(pack_margin(pack, 0, 0.6f), 0, 0);
 	pack_close(pack);
 }
 
@@ -435,12 +432,15 @@ static void test_crowds(void **state)
 	assert_int_equal(pack_open(p->dir, false, &pack, p->message), 0);
 	assert_int_equal(pack->n_crowds, 2);
 	assert_int_equal(pack->n_axes, 3);
-	assert_float_equal(pack_score(pack, a, b), both[0], 1e-6);
-	assert_float_equal(pack_score(pack, b, a), both[0], 1e-6);
-	assert_float_equal(pack_score(pack, a, c), both[1], 1e-6);
+	assert_float_equal(pack_score(pack, a, b, 0), both[0], 1e-6);
+	assert_float_equal(pack_score(pack, b, a, 0), both[0], 1e-6);
+	assert_float_equal(pack_score(pack, a, c, 0), both[1], 1e-6);
 	/* 0.6 and 0.8 + 0.6, of which no more than 1 counts. */
-	assert_float_equal(pack_score(pack, b, d), 0.48f - 0.2f * 0.6f, 1e-6);
-	assert_float_equal(pack_score(pack, d, d), 1 - 0.2f, 1e-6);
+	assert_float_equal(pack_score(pack, b, d, 0), 0.48f - 0.2f * 0.6f, 1e-6);
+	assert_float_equal(pack_score(pack, d, d, 0), 1 - 0.2f, 1e-6);
+	/* What the gate adds to the threshold is not taken off as well. */
+	assert_float_equal(pack_score(pack, d, d, 0.05f), 1 - 0.15f, 1e-6);
+	assert_float_equal(pack_score(pack, d, d, 0.3f), 1, 1e-6);
 	pack_close(pack);
 }
 
@@ -488,7 +488,7 @@ static void test_pack_without_gate(void **state)
 	assert_int_equal(open_text(*state, text, false, &pack), 0);
 	assert_memory_equal(digest, pack->digest, sizeof(digest));
 	assert_null(pack->recognisability.weights);
-	assert_float_equal(pack_margin(pack, 0, 0, 0), 0, 0);
+	assert_float_equal(pack_margin(pack, 0, 0), 0, 0);
 	pack_close(pack);
 }
 

@@ -299,7 +299,7 @@ static int narrow_contrast(struct narrow *c, const struct group *group)
 static float narrow_score(const struct crowds *crowds, size_t a, size_t b)
 {
 	const struct crowds_person *one = &crowds->people[a], *other = &crowds->people[b];
-	const float least = crowds->threshold + pack_margin(&crowds->pack, 0, one->recognisability,
+	const float least = crowds->threshold + pack_margin(&crowds->pack, one->recognisability,
 							    other->recognisability);
 
 	return score_dot(one->template, other->template, crowds->pack.dim) < least

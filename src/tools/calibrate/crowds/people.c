@@ -40,7 +40,7 @@ float crowds_score(const struct crowds *c, size_t a, size_t b)
 	const struct crowds_person *one = &c->people[a], *other = &c->people[b];
 
 	return pack_correct(&c->pack, score_dot(one->template, other->template, c->pack.dim),
-			    &one->shares, &other->shares);
+			    &one->shares, &other->shares, 0);
 }
 
 void crowds_place(struct crowds *c)
