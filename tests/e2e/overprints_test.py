@@ -58,10 +58,11 @@ class OverprintsTest(unittest.TestCase):
         self.assertLess(alike.max(), 0.999)
 
     def test_an_unknown_overprint_is_doubted_and_not_refused(self):
-        printed = self.pictures(TRIED["guilloche"])
-        before, after = self.look(self.pack("overprints"), printed), self.look(PACK, printed)
-        self.assertGreater(np.mean((before - after)[before >= REFERENCE]), 0.02)
-        self.assertEqual(list(before >= REFERENCE), list(after >= REFERENCE))
+        for kind, least in (("void-faint", 0.02), ("large-letter", 0.07)):
+            printed = self.pictures(TRIED[kind])
+            before, after = self.look(self.pack("overprints"), printed), self.look(PACK, printed)
+            self.assertGreater(np.mean((before - after)[before >= REFERENCE]), least, kind)
+            self.assertEqual(list(before >= REFERENCE), list(after >= REFERENCE))
 
     def test_learning(self):
         pack, mark = self.pack("overprints", "overprints: {layer: PRelu_12}\n"), TRIED["void-faint"]

@@ -13,8 +13,7 @@
 /* The square of a length that counts as none. */
 #define INT16_NOTHING 1e-30f
 
-/* The floats of a pixel that do not fill a step: where the second register begins, and the lanes
- * that count. */
+/* The floats of a pixel that do not fill a step: where two registers begin, and what counts. */
 struct int16_rest {
 	size_t at, second;
 	lanes_bits counts[2];
