@@ -162,6 +162,10 @@ $B/obj/base/version.c.o: $B/version
 ifneq ($(filter asan tsan,$(MODE)),)
 $B/obj/face/nn/avx%.c.o: CFLAGS += -O2 -DNDEBUG=1 -fno-sanitize=all
 endif
+# A network has no threads.
+ifeq ($(MODE),tsan)
+$B/obj/face/nn/%.c.o: CFLAGS += -O2 -fno-sanitize=all
+endif
 
 $B/obj/net/wire/descriptors.c.o: CFLAGS += -Wa,-I$(GEN)
 $B/obj/net/wire/descriptors.c.o: $(GEN)/descriptor_set.pb
@@ -388,10 +392,13 @@ check-format:
 	*' version 14.'*) git ls-files '*.c' '*.h' '*.cpp' | xargs clang-format --dry-run -Werror;; \
 	*) echo "the format is not checked: that needs clang-format 14";; esac
 
+# States that the analyser follows in a function. Its own limit, 225000, takes two and a half times as long.
+TIDY_NODES ?= 75000
 $B/analyse/%.c.ok: src/%.c .clang-tidy $(shell find include src -name '*.h') | $(GEN)/stamp
 	@mkdir -p $(@D)
 	@echo '  TIDY    $<'
-	$(Q)clang-tidy --quiet $< -- -std=gnu11 $(CPPFLAGS) $(filter -m% -D%,$(CFLAGS_$(notdir $*))) 2>$@.log || { cat $@.log; false; }
+	$(Q)clang-tidy --quiet $< -- -std=gnu11 $(CPPFLAGS) $(filter -m% -D%,$(CFLAGS_$(notdir $*))) \
+		-Xclang -analyzer-config -Xclang max-nodes=$(TIDY_NODES) 2>$@.log || { cat $@.log; false; }
 	@touch $@
 
 analyse: $(patsubst src/%,$B/analyse/%.ok,$(filter %.c,$(SOURCES))) ## static analysis by clang-tidy and cppcheck

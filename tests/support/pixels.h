@@ -183,11 +183,11 @@ static inline struct encoded encode_png(const void *pixels, int width, int heigh
 	png_image png = {.version = PNG_IMAGE_VERSION,
 			 .width = (unsigned)width,
 			 .height = (unsigned)height,
-			 .format = format};
-	png_alloc_size_t len = 0;
+			 .format = format,
+			 .flags = PNG_IMAGE_FLAG_FAST};
+	png_alloc_size_t len = PNG_IMAGE_PNG_SIZE_MAX(png);
 	struct encoded out;
 
-	assert_true(png_image_write_to_memory(&png, NULL, &len, 0, pixels, 0, NULL));
 	out.data = malloc(len);
 	assert_non_null(out.data);
 	assert_true(png_image_write_to_memory(&png, out.data, &len, 0, pixels, 0, NULL));

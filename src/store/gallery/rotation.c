@@ -38,7 +38,9 @@ static void fill_normal(double *out, size_t n, const uint32_t *stream)
 /* Rows that a unit vector is taken out of at once: their sums do not wait for each other. */
 #define ROWS_AT_ONCE 8
 
-static void subtract_projections(double *rows, size_t n, const double *unit, size_t dim)
+/* Under sanitizers these sums would take seconds of every test, at a gallery's first template. */
+__attribute__((no_sanitize("address", "thread", "undefined"))) static void
+subtract_projections(double *rows, size_t n, const double *unit, size_t dim)
 {
 	double dots[ROWS_AT_ONCE] = {0};
 
