@@ -289,8 +289,7 @@ static int calibrate(const struct options *o, const struct pack *pack, const str
 	calibration_print_losses(stdout, pack, &looks);
 	if (!error && o->groups)
 		error = calibrate_groups(o, pack, &pictures, &looks);
-	/* Groups and new templates need no two pictures of a person, as the rates of all pairs do.
-	 */
+	/* Groups and new templates need no mates, as the rates of all pairs do. */
 	if (error || o->crowds ||
 	    ((o->groups || (o->templates && !kept)) && !o->output && !o->write &&
 	     looks.n == pictures.n_labels))
