@@ -150,7 +150,9 @@ static void test_queue_is_bounded(void **state)
 		put_init(&jobs[i], "s");
 		error = writer_submit(writer, &jobs[i].job);
 		assert_true(error == 0 || error == BM_EBUSY);
-		jobs[i].done = error != 0;
+		/* One that was accepted is the writer's, and may be done already. */
+		if (error)
+			jobs[i].done = true;
 		refused += error != 0;
 	}
 	assert_true(refused > 0);
