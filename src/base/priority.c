@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
+#include <threads.h>
 #include <unistd.h>
 
 #include "clock.h"
@@ -15,9 +16,10 @@
 /* Enough for a turn of a network thread; the scheduler's own are 0.7 ms and more. */
 #define PROMPT_SLICE_NS (CLOCK_NS_PER_MS * 3 / 10)
 /* Each step takes a tenth of the share (sched(7), nice). */
-#define BEHIND_NICE  5
-#define OFFER_US     500
-#define OFFER_MAX_US 4000
+#define BEHIND_NICE 5
+#define OFFER_US    500
+/* The most that a thread computes between two offers; several slices of the scheduler. */
+#define OFFER_MAX_NS (16 * CLOCK_NS_PER_MS)
 
 void priority_prompt(void)
 {
@@ -38,9 +40,22 @@ void priority_behind(void)
 	(void)setpriority(PRIO_PROCESS, 0, BEHIND_NICE);
 }
 
+/*
+ * An offer that is accepted costs the rest of the slice. Unlimited, offers would leave a thread a
+ * fraction of its share beside a program that makes none. So it first makes up for the last one.
+ */
 void priority_offer(void)
 {
-	(void)syscall(SYS_sched_yield);
+	static _Thread_local int64_t due_ns;
+	const int64_t used_ns = clock_thread_ns(); /* enters the kernel, too */
+	int64_t away_ns;
+
+	if (used_ns < due_ns)
+		return;
+	away_ns = -clock_monotonic_ns();
+	thrd_yield();
+	away_ns += clock_monotonic_ns();
+	due_ns = used_ns + MIN(away_ns, OFFER_MAX_NS);
 }
 
 static volatile sig_atomic_t offering;
@@ -53,21 +68,15 @@ static int priority_offer_in(int64_t us)
 	return setitimer(ITIMER_REAL, &timer, NULL) ? BM_EINTERNAL : 0;
 }
 
-/*
- * The time to the next offer begins when this one has ended: a periodic timer would be due again at
- * once, and leave no time to compute. A neighbour that keeps the processor long gets fewer offers.
- */
+/* The time to the next offer begins when this one has ended, so that some is left to compute. */
 static void alarmed(int signal)
 {
 	const int saved = errno;
-	const int64_t began_ns = clock_monotonic_ns();
-	int64_t half_us;
 
 	(void)signal;
 	priority_offer();
-	half_us = (clock_monotonic_ns() - began_ns) / 2000;
 	if (offering)
-		(void)priority_offer_in(MIN(MAX(half_us, OFFER_US), OFFER_MAX_US));
+		(void)priority_offer_in(OFFER_US);
 	errno = saved;
 }
 

@@ -23,7 +23,8 @@ void priority_behind(void);
 /*
  * Lets who waits have the processor, for those that compute without a system call: a
  * kernel that preempts lazily (Linux 6.13) chooses anew when it is entered, else at its
- * next tick, 4 ms away. Costs a fraction of a microsecond where nobody waits.
+ * next tick, 4 ms away. Costs about a microsecond where nobody waits. A thread that had to wait
+ * computes for as long before it offers again.
  */
 void priority_offer(void);
 /*

@@ -10,9 +10,25 @@
 #include <pthread.h>
 #include <sys/resource.h>
 #include <sys/time.h>
+#include <threads.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/priority.h"
+
+#define NEIGHBOUR_NS (8 * CLOCK_NS_PER_MS)
+
+static _Atomic unsigned yields;
+
+/* In place of the C library's: a neighbour accepts each offer, and keeps the processor. */
+void thrd_yield(void)
+{
+	struct timespec left = {.tv_nsec = NEIGHBOUR_NS};
+
+	yields++;
+	while (nanosleep(&left, &left))
+		;
+}
 
 static int nice_of_thread(void)
 {
@@ -58,6 +74,16 @@ static void test_of_one_thread_alone(void **state)
 	assert_int_equal(nice_of_thread(), before);
 }
 
+static void test_makes_up_for_an_offer(void **state)
+{
+	const int64_t began_ns = clock_thread_ns();
+
+	(void)state;
+	while (yields < 4)
+		priority_offer();
+	assert_true(clock_thread_ns() - began_ns >= 3 * NEIGHBOUR_NS);
+}
+
 static void test_offers_until_told(void **state)
 {
 	struct itimerval timer;
@@ -79,6 +105,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_of_one_thread_alone),
+		cmocka_unit_test(test_makes_up_for_an_offer),
 		cmocka_unit_test(test_offers_until_told),
 	};
 
