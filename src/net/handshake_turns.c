@@ -1,6 +1,7 @@
 #include "handshake_turns.h"
 
 #include <netinet/in.h>
+#include <stddef.h>
 #include <sys/socket.h>
 
 #include "base/bytes.h"
@@ -30,4 +31,30 @@ uint64_t net_turns_address(int fd)
 	if (IN6_IS_ADDR_V4MAPPED(&six->sin6_addr))
 		return bytes_checksum(six->sin6_addr.s6_addr + 12, 4);
 	return bytes_checksum(six->sin6_addr.s6_addr, 8);
+}
+
+void net_turns_add(struct net_turns *turns, struct net_turn *turn)
+{
+	LIST_INSERT_HEAD(&turns->queues[2 * turn->is_behind + !turn->is_answered], turn, link);
+	turn->is_queued = true;
+}
+
+void net_turns_remove(struct net_turn *turn)
+{
+	if (turn->is_queued)
+		LIST_REMOVE(turn, link);
+	turn->is_queued = false;
+}
+
+struct net_turn *net_turns_next(struct net_turns *turns)
+{
+	for (size_t rank = 0; rank < TURNS_RANKS; rank++) {
+		struct net_turn *turn = LIST_FIRST(&turns->queues[rank]);
+
+		if (turn) {
+			net_turns_remove(turn);
+			return turn;
+		}
+	}
+	return NULL;
 }

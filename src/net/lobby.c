@@ -6,6 +6,7 @@
 #include <openssl/err.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -18,14 +19,16 @@
 #define PEER_GONE_MS (60 * 1000)
 /* What the kernel takes of answers beyond what is on its way: the rest is counted here. */
 #define UNSENT_IN_KERNEL (128 * 1024)
+/* Work on handshakes between two looks at the sockets and the time limits. */
+#define LOBBY_SLICE_NS CLOCK_NS_PER_MS
 
 /* A connection until its peer is known. */
 struct handshake {
+	struct net_turn turn; /* first: see lobby_work */
 	struct lobby *lobby;
-	struct handshake *prev, *next;
-	struct arrival *arrival; /* what becomes of it */
-	struct event *readable, *writable;
-	bool write_blocked;
+	LIST_ENTRY(handshake) link;
+	struct arrival *arrival;           /* what becomes of it */
+	struct event *readable, *writable; /* one is pending, unless the turn is queued */
 	int64_t accepted_ns;
 	struct sockaddr_storage from; /* the kernel forgets it when the peer leaves */
 };
@@ -36,36 +39,41 @@ struct lobby {
 	struct listener *listener;
 	struct conns *const *conns;
 	unsigned n, next;
-	struct handshake *first;
+	LIST_HEAD(, handshake) handshakes;
 	struct net_turns turns;
+	struct event *work;
 	struct loop_post drain;
 };
 
-static void handshake_log_failure(const struct handshake *hand, unsigned long error)
+static void handshake_log_failure(const struct handshake *hand, const char *reason)
 {
 	struct net_peer peer;
-	const char *reason;
+	const char *refusal;
 	unsigned long unlogged;
 	char from[ADDRESS_LEN];
 
 	if (!loop_may_log(hand->lobby->loop, &unlogged))
 		return;
-	reason = tls_refusal(hand->arrival->ssl, &peer);
-	if (!reason && error)
-		reason = ERR_reason_error_string(error);
+	refusal = tls_refusal(hand->arrival->ssl, &peer);
 	if (getnameinfo((const struct sockaddr *)&hand->from, sizeof(hand->from), from,
 			sizeof(from), NULL, 0, NI_NUMERICHOST))
 		strcpy(from, "unknown");
 	log_info("handshake_failed", "from=%s reason=%s peer=%s serial=%s unlogged=%lu", from,
-		 reason ? reason : "connection closed", peer.uri, peer.serial, unlogged);
+		 refusal ? refusal : reason, peer.uri, peer.serial, unlogged);
 }
 
-static void handshake_note_failure(const struct handshake *hand, unsigned long error)
+/* A load balancer's probe connects and closes without a byte: no handshake has failed. */
+static bool handshake_is_begun(const struct handshake *hand)
+{
+	return BIO_number_read(SSL_get_rbio(hand->arrival->ssl));
+}
+
+static void handshake_note_failure(const struct handshake *hand, const char *reason)
 {
 	atomic_fetch_add(&hand->lobby->core->handshake_failures, 1);
 	if (SSL_get_verify_result(hand->arrival->ssl) == X509_V_ERR_CERT_HAS_EXPIRED)
 		atomic_fetch_add(&hand->lobby->core->expired, 1);
-	handshake_log_failure(hand, error);
+	handshake_log_failure(hand, reason);
 }
 
 /* Takes it out of the lobby; the connection itself stays as it is. */
@@ -77,12 +85,8 @@ static struct arrival *handshake_leave(struct handshake *hand)
 		event_free(hand->readable);
 	if (hand->writable)
 		event_free(hand->writable);
-	if (hand->prev)
-		hand->prev->next = hand->next;
-	else
-		hand->lobby->first = hand->next;
-	if (hand->next)
-		hand->next->prev = hand->prev;
+	net_turns_remove(&hand->turn);
+	LIST_REMOVE(hand, link);
 	free(hand);
 	return arrival;
 }
@@ -132,17 +136,14 @@ static bool handshake_waits(struct handshake *hand, int rc)
 {
 	int why = SSL_get_error(hand->arrival->ssl, rc);
 
-	if (why == SSL_ERROR_WANT_WRITE && !hand->write_blocked) {
-		hand->write_blocked = true;
-		return !event_add(hand->writable, NULL);
-	}
-	return why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE;
+	return (why == SSL_ERROR_WANT_READ && !event_add(hand->readable, NULL)) ||
+	       (why == SSL_ERROR_WANT_WRITE && !event_add(hand->writable, NULL));
 }
 
 static void handshake_go_on(struct handshake *hand)
 {
 	struct arrival *arrival = hand->arrival;
-	unsigned long reason;
+	const char *reason;
 	int rc;
 
 	ERR_clear_error(); /* SSL_get_error looks at the thread's, of any connection */
@@ -151,36 +152,57 @@ static void handshake_go_on(struct handshake *hand)
 		handshake_let_in(hand);
 		return;
 	}
-	reason = ERR_peek_last_error();
 	if (rc != 1 && handshake_waits(hand, rc))
 		return;
-	/* A load balancer's probe connects and closes without a byte: no handshake has failed. */
-	if (BIO_number_read(SSL_get_rbio(arrival->ssl)))
-		handshake_note_failure(hand, reason);
+	reason = ERR_peek_last_error() ? ERR_reason_error_string(ERR_peek_last_error()) : NULL;
+	if (handshake_is_begun(hand))
+		handshake_note_failure(hand, reason ? reason : "connection closed");
 	handshake_close(hand);
 }
 
-static void handshake_readable(evutil_socket_t fd, short what, void *ctx)
+static void handshake_time_out(struct handshake *hand)
 {
-	(void)fd;
-	(void)what;
-	handshake_go_on(ctx);
+	if (hand->turn.is_queued)
+		handshake_note_failure(hand, "the daemon is too busy");
+	else if (handshake_is_begun(hand))
+		handshake_note_failure(hand, "the peer is too slow");
+	handshake_close(hand);
 }
 
-static void handshake_writable(evutil_socket_t fd, short what, void *ctx)
+static void handshake_ready(evutil_socket_t fd, short what, void *ctx)
 {
 	struct handshake *hand = ctx;
 
 	(void)fd;
 	(void)what;
-	hand->write_blocked = false;
-	handshake_go_on(hand);
+	hand->turn.is_answered = BIO_number_written(SSL_get_wbio(hand->arrival->ssl));
+	net_turns_add(&hand->lobby->turns, &hand->turn);
+	/* It runs after the other sockets that are ready have been queued. */
+	event_active(hand->lobby->work, EV_TIMEOUT, 0);
+}
+
+static void lobby_work(evutil_socket_t fd, short what, void *ctx)
+{
+	struct lobby *lobby = ctx;
+	const int64_t until_ns = clock_monotonic_ns() + LOBBY_SLICE_NS;
+	const struct timeval at_once = {0};
+	struct net_turn *turn;
+
+	(void)fd;
+	(void)what;
+	while ((turn = net_turns_next(&lobby->turns))) {
+		handshake_go_on((struct handshake *)turn);
+		if (clock_monotonic_ns() >= until_ns && !evtimer_add(lobby->work, &at_once))
+			return;
+	}
 }
 
 /* A socket that will not take one of them still works. */
-static void lobby_set_options(int fd)
+static void lobby_set_options(int fd, uint32_t stall_ms)
 {
-	const int on = 1, gone_ms = PEER_GONE_MS, idle = 30, interval = 10, probes = 3;
+	const int on = 1, idle = 30, interval = 10, probes = 3;
+	/* The kernel applies this limit also to a peer that is there and does not read. */
+	const unsigned gone_ms = MAX(PEER_GONE_MS, stall_ms);
 	const int unsent = UNSENT_IN_KERNEL;
 
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
@@ -205,13 +227,6 @@ static int handshake_open_tls(struct handshake *hand)
 		       : BM_ENOMEM;
 }
 
-/* Its events are handled after those of all others. */
-static int handshake_let_others_first(struct handshake *hand)
-{
-	return event_priority_set(hand->readable, LOOP_BEHIND) ||
-	       event_priority_set(hand->writable, LOOP_BEHIND);
-}
-
 static struct handshake *handshake_new(struct lobby *lobby, int fd)
 {
 	struct handshake *hand = calloc(1, sizeof(*hand));
@@ -226,10 +241,9 @@ static struct handshake *handshake_new(struct lobby *lobby, int fd)
 	hand->arrival = arrival;
 	hand->lobby = lobby;
 	hand->accepted_ns = clock_monotonic_ns();
-	hand->next = lobby->first;
-	if (hand->next)
-		hand->next->prev = hand;
-	lobby->first = hand;
+	hand->turn.is_behind =
+		!net_turns_take(&lobby->turns, net_turns_address(fd), hand->accepted_ns);
+	LIST_INSERT_HEAD(&lobby->handshakes, hand, link);
 	return hand;
 }
 
@@ -244,13 +258,11 @@ void lobby_accept(struct lobby *lobby, int fd)
 		core_close_socket(lobby->core, fd);
 		return;
 	}
-	lobby_set_options(fd);
+	lobby_set_options(fd, lobby->core->options.stall_ms);
 	(void)getpeername(fd, (struct sockaddr *)&hand->from, &len);
-	hand->readable = event_new(base, fd, EV_READ | EV_PERSIST, handshake_readable, hand);
-	hand->writable = event_new(base, fd, EV_WRITE, handshake_writable, hand);
+	hand->readable = event_new(base, fd, EV_READ, handshake_ready, hand);
+	hand->writable = event_new(base, fd, EV_WRITE, handshake_ready, hand);
 	if (!hand->readable || !hand->writable || handshake_open_tls(hand) ||
-	    (!net_turns_take(&lobby->turns, net_turns_address(fd), hand->accepted_ns) &&
-	     handshake_let_others_first(hand)) ||
 	    event_add(hand->readable, NULL))
 		handshake_close(hand);
 }
@@ -266,10 +278,10 @@ static void lobby_sweep(void *ctx, int64_t now_ns)
 	const int64_t limit_ns = lobby->core->options.handshake_ms * CLOCK_NS_PER_MS;
 	struct handshake *next;
 
-	for (struct handshake *hand = lobby->first; hand; hand = next) {
-		next = hand->next;
+	for (struct handshake *hand = LIST_FIRST(&lobby->handshakes); hand; hand = next) {
+		next = LIST_NEXT(hand, link);
 		if (now_ns - hand->accepted_ns >= limit_ns)
-			handshake_close(hand);
+			handshake_time_out(hand);
 	}
 }
 
@@ -284,8 +296,8 @@ static void lobby_shut(struct lobby *lobby)
 	struct handshake *next;
 
 	listener_stop(lobby->listener);
-	for (struct handshake *hand = lobby->first; hand; hand = next) {
-		next = hand->next;
+	for (struct handshake *hand = LIST_FIRST(&lobby->handshakes); hand; hand = next) {
+		next = LIST_NEXT(hand, link);
 		handshake_close(hand);
 	}
 }
@@ -317,6 +329,8 @@ int lobby_open(struct net_core *core, struct conns *const *conns, unsigned n, st
 	error = listener_open(core, &lobby->listener, message);
 	if (!error)
 		error = loop_open(&options, &lobby->loop);
+	if (!error && !(lobby->work = evtimer_new(loop_base(lobby->loop), lobby_work, lobby)))
+		error = BM_ENOMEM;
 	if (!error)
 		error = listener_start(lobby->listener, loop_base(lobby->loop), lobby_accepted,
 				       lobby);
@@ -349,6 +363,8 @@ void lobby_close(struct lobby *lobby)
 	if (!lobby)
 		return;
 	listener_close(lobby->listener);
+	if (lobby->work)
+		event_free(lobby->work);
 	loop_close(lobby->loop);
 	free(lobby);
 }

@@ -11,8 +11,6 @@
 #include "base/pulse.h"
 
 #define LOOP_SWEEP_NS (250 * CLOCK_NS_PER_MS)
-/* Priorities of events: 0, the default 1, and LOOP_BEHIND. */
-#define LOOP_PRIORITIES 3
 /* Lines about misbehaving peers that a loop writes at most. */
 #define LOOP_LOG_PER_SECOND 10
 
@@ -108,8 +106,7 @@ static int loop_make_events(struct loop *loop)
 	const struct timeval every = {.tv_usec = LOOP_SWEEP_NS / CLOCK_NS_PER_US};
 
 	loop->base = event_base_new();
-	if (loop->wake_fd < 0 || !loop->base ||
-	    event_base_priority_init(loop->base, LOOP_PRIORITIES))
+	if (loop->wake_fd < 0 || !loop->base)
 		return BM_ENOMEM;
 	loop->wake = event_new(loop->base, loop->wake_fd, EV_READ | EV_PERSIST, loop_woken, loop);
 	loop->sweep = event_new(loop->base, -1, EV_PERSIST, loop_sweep, loop);

@@ -15,8 +15,6 @@
 
 #include "biomatch/error.h"
 
-/* Of events: those that let others go first; the default is 1. */
-#define LOOP_BEHIND 2
 /* Room for several frames of the largest size a peer may ask for by default. */
 #define LOOP_SCRATCH (64 * 1024)
 

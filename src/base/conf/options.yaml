@@ -127,7 +127,8 @@ server:
       tuning: true
       text: >-
         How long a client may leave its answers unread. Then its call is reset if the stream's window is closed, or the
-        connection is closed if nothing can be written to it.
+        connection is closed if nothing can be written to it. A client that has vanished is dropped after the same
+        time, but never in less than a minute.
     drain:
       kind: duration
       default: 20s

@@ -434,6 +434,7 @@ static void test_slow_handshake_is_closed(void **state)
 		assert_true(clock_monotonic_ns() - start < CLIENT_WAIT_NS);
 	}
 	assert_true(clock_monotonic_ns() - start >= 300 * CLOCK_NS_PER_MS);
+	assert_int_equal(stat_of(&b).handshake_failures, 1);
 	end(&b, c);
 }
 
@@ -509,6 +510,36 @@ static void test_the_kernel_keeps_little(void **state)
 	assert_true(stat_of(&b).bytes_held > 4 << 20);
 	assert_int_equal(client_end(c, 1)->len, 20 * (5 + BIG_LEN));
 	client_free(other);
+	end(&b, c);
+}
+
+/* The server's end of a client's connection. */
+static int server_socket(const struct client *c)
+{
+	struct sockaddr_in own, peer;
+	socklen_t len = sizeof(own);
+
+	assert_int_equal(getsockname(c->fd, (struct sockaddr *)&own, &len), 0);
+	for (int fd = 0; fd < 1024; fd++) {
+		len = sizeof(peer);
+		if (!getpeername(fd, (struct sockaddr *)&peer, &len) &&
+		    !memcmp(&own, &peer, sizeof(own)))
+			return fd;
+	}
+	return -1;
+}
+
+/* The kernel ends a connection that is not read, too, and must not do so before stall_ms. */
+static void test_the_kernel_is_as_patient(void **state)
+{
+	struct bench b;
+	struct client *c = begin(&b);
+	unsigned ms = 0;
+	socklen_t len = sizeof(ms);
+
+	(void)state;
+	assert_int_equal(getsockopt(server_socket(c), IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, &len), 0);
+	assert_int_equal(ms, b.options.stall_ms);
 	end(&b, c);
 }
 
@@ -737,6 +768,7 @@ int main(void)
 		cmocka_unit_test(test_idle_connection_is_told_and_closed),
 		cmocka_unit_test(test_a_client_that_does_not_read),
 		cmocka_unit_test(test_the_kernel_keeps_little),
+		cmocka_unit_test(test_the_kernel_is_as_patient),
 		cmocka_unit_test(test_a_socket_that_is_not_read),
 		cmocka_unit_test(test_uploads_take_turns),
 		cmocka_unit_test(test_limit_over_all_connections),

@@ -48,7 +48,7 @@ enum {
 struct answer {
 	char headers[2048]; /* "name: value\n", trailers behind the headers */
 	uint8_t *body;
-	size_t len;
+	size_t len, room;
 	unsigned blocks; /* of headers */
 	bool ended, reset;
 	uint32_t reset_code;
@@ -242,7 +242,11 @@ static inline void take_data(struct client *c, int32_t stream, const uint8_t *da
 
 	if (!len)
 		return;
-	answer->body = realloc(answer->body, answer->len + len);
+	/* A sanitizer's realloc copies every time. */
+	if (answer->len + len > answer->room) {
+		answer->room = 2 * (answer->len + len);
+		answer->body = realloc(answer->body, answer->room);
+	}
 	memcpy(answer->body + answer->len, data, len);
 	answer->len += len;
 	if (!c->keeps_windows) {

@@ -29,10 +29,32 @@ static void test_a_busy_address_waits(void **state)
 	assert_false(net_turns_take(&turns, 1, now));
 }
 
+static void test_order(void **state)
+{
+	static struct net_turns turns;
+	struct net_turn answered = {.is_answered = true}, older = {0}, gone = {0}, newer = {0};
+	struct net_turn busy_answered = {.is_behind = true, .is_answered = true};
+	struct net_turn busy = {.is_behind = true};
+	struct net_turn *const arrive[] = {&answered, &older, &gone, &newer, &busy_answered, &busy};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(arrive) / sizeof(*arrive); i++)
+		net_turns_add(&turns, arrive[i]);
+	net_turns_remove(&gone);
+	assert_ptr_equal(net_turns_next(&turns), &answered);
+	net_turns_remove(&answered);
+	assert_ptr_equal(net_turns_next(&turns), &newer);
+	assert_ptr_equal(net_turns_next(&turns), &older);
+	assert_ptr_equal(net_turns_next(&turns), &busy_answered);
+	assert_ptr_equal(net_turns_next(&turns), &busy);
+	assert_null(net_turns_next(&turns));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_busy_address_waits),
+		cmocka_unit_test(test_order),
 	};
 
 	return cmocka_run_group_tests_name("turns", tests, NULL, NULL);
