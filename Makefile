@@ -162,9 +162,10 @@ $B/obj/base/version.c.o: $B/version
 ifneq ($(filter asan tsan,$(MODE)),)
 $B/obj/face/nn/avx%.c.o: CFLAGS += -O2 -DNDEBUG=1 -fno-sanitize=all
 endif
-# A network has no threads.
+# A network has no threads. Products of floats would take most of ThreadSanitizer's time; it still sees how their callers get
+# the vectors. Codes change while they are scanned, and stay checked.
 ifeq ($(MODE),tsan)
-$B/obj/face/nn/%.c.o: CFLAGS += -O2 -fno-sanitize=all
+$B/obj/face/nn/%.c.o $B/obj/match/score/avx2.c.o $B/obj/match/score/avx512.c.o: CFLAGS += -O2 -fno-sanitize=all
 endif
 
 $B/obj/net/wire/descriptors.c.o: CFLAGS += -Wa,-I$(GEN)
