@@ -1,4 +1,7 @@
-"""Scores as the service compares them: cosines, less what both templates share of the pack's crowds (pack_score)."""
+"""Cosines, less what both templates share of the pack's crowds: pack_score with a margin of 0.
+
+Where both pictures are poor and the gate's margin is the larger correction, the service rejects more pairs than these scores do.
+"""
 
 import base64
 from typing import Any, Callable

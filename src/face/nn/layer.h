@@ -15,7 +15,8 @@ struct layer {
 	size_t channels; /* of the result */
 	size_t inputs;   /* of which each result is a sum */
 	struct nn_window window;
-	float *bias, *slope; /* NULL where what is rectified becomes 0 */
+	float *bias;
+	float *slope; /* NULL where what is rectified becomes 0 */
 
 	/* Until they are packed, weights are floats of the file times a factor for each channel. */
 	const uint8_t *stored;
