@@ -36,7 +36,7 @@ struct net_turn {
 struct net_turns {
 	/* When each address will have made up for its handshakes; addresses may share a slot. */
 	int64_t even_ns[TURNS_SLOTS];
-	LIST_HEAD(, net_turn) queues[TURNS_RANKS];
+	LIST_HEAD(net_turn_list, net_turn) queues[TURNS_RANKS];
 };
 
 /* Notes a handshake; false where the address has had more than its turns. */

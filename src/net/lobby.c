@@ -39,7 +39,7 @@ struct lobby {
 	struct listener *listener;
 	struct conns *const *conns;
 	unsigned n, next;
-	LIST_HEAD(, handshake) handshakes;
+	LIST_HEAD(handshake_list, handshake) handshakes;
 	struct net_turns turns;
 	struct event *work;
 	struct loop_post drain;
