@@ -2,7 +2,6 @@
 
 #include <netinet/in.h>
 #include <stddef.h>
-#include <sys/socket.h>
 
 #include "base/bytes.h"
 
@@ -18,24 +17,21 @@ bool net_turns_take(struct net_turns *turns, uint64_t address, int64_t now_ns)
 	return true;
 }
 
-uint64_t net_turns_address(int fd)
+uint64_t net_turns_address(const struct sockaddr_storage *at)
 {
-	struct sockaddr_storage at = {0};
-	const struct sockaddr_in6 *six = (void *)&at;
-	socklen_t len = sizeof(at);
+	const struct sockaddr_in *four = (const void *)at;
+	const struct sockaddr_in6 *six = (const void *)at;
 
-	if (getpeername(fd, (struct sockaddr *)&at, &len))
-		return 0;
-	if (at.ss_family != AF_INET6)
-		return bytes_checksum(&((struct sockaddr_in *)(void *)&at)->sin_addr, 4);
+	if (at->ss_family != AF_INET6)
+		return bytes_checksum(&four->sin_addr, 4);
 	if (IN6_IS_ADDR_V4MAPPED(&six->sin6_addr))
 		return bytes_checksum(six->sin6_addr.s6_addr + 12, 4);
 	return bytes_checksum(six->sin6_addr.s6_addr, 8);
 }
 
-void net_turns_add(struct net_turns *turns, struct net_turn *turn)
+void net_turns_add(struct net_turns *turns, struct net_turn *turn, bool is_answered)
 {
-	LIST_INSERT_HEAD(&turns->queues[2 * turn->is_behind + !turn->is_answered], turn, link);
+	LIST_INSERT_HEAD(&turns->queues[2 * turn->is_behind + !is_answered], turn, link);
 	turn->is_queued = true;
 }
 

@@ -15,6 +15,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
+#include <sys/socket.h>
 
 #include "base/clock.h"
 
@@ -28,7 +29,6 @@
 struct net_turn {
 	LIST_ENTRY(net_turn) link;
 	bool is_behind; /* its address has had more than its turns */
-	bool is_answered;
 	bool is_queued;
 };
 
@@ -42,10 +42,10 @@ struct net_turns {
 /* Notes a handshake; false where the address has had more than its turns. */
 bool net_turns_take(struct net_turns *turns, uint64_t address, int64_t now_ns);
 /* A number for the peer's address; of IPv6, for its network of 64 bits. */
-uint64_t net_turns_address(int fd);
+uint64_t net_turns_address(const struct sockaddr_storage *at);
 
 /* Queues a handshake whose socket is ready. */
-void net_turns_add(struct net_turns *turns, struct net_turn *turn);
+void net_turns_add(struct net_turns *turns, struct net_turn *turn, bool is_answered);
 /* Does nothing for one that is not queued. */
 void net_turns_remove(struct net_turn *turn);
 /* Removes and returns the one to work on; NULL for none. */

@@ -154,7 +154,7 @@ static void handshake_go_on(struct handshake *hand)
 	}
 	if (rc != 1 && handshake_waits(hand, rc))
 		return;
-	reason = ERR_peek_last_error() ? ERR_reason_error_string(ERR_peek_last_error()) : NULL;
+	reason = ERR_reason_error_string(ERR_peek_last_error());
 	if (handshake_is_begun(hand))
 		handshake_note_failure(hand, reason ? reason : "connection closed");
 	handshake_close(hand);
@@ -172,11 +172,11 @@ static void handshake_time_out(struct handshake *hand)
 static void handshake_ready(evutil_socket_t fd, short what, void *ctx)
 {
 	struct handshake *hand = ctx;
+	const bool is_answered = BIO_number_written(SSL_get_wbio(hand->arrival->ssl));
 
 	(void)fd;
 	(void)what;
-	hand->turn.is_answered = BIO_number_written(SSL_get_wbio(hand->arrival->ssl));
-	net_turns_add(&hand->lobby->turns, &hand->turn);
+	net_turns_add(&hand->lobby->turns, &hand->turn, is_answered);
 	/* It runs after the other sockets that are ready have been queued. */
 	event_active(hand->lobby->work, EV_TIMEOUT, 0);
 }
@@ -241,8 +241,6 @@ static struct handshake *handshake_new(struct lobby *lobby, int fd)
 	hand->arrival = arrival;
 	hand->lobby = lobby;
 	hand->accepted_ns = clock_monotonic_ns();
-	hand->turn.is_behind =
-		!net_turns_take(&lobby->turns, net_turns_address(fd), hand->accepted_ns);
 	LIST_INSERT_HEAD(&lobby->handshakes, hand, link);
 	return hand;
 }
@@ -260,6 +258,8 @@ void lobby_accept(struct lobby *lobby, int fd)
 	}
 	lobby_set_options(fd, lobby->core->options.stall_ms);
 	(void)getpeername(fd, (struct sockaddr *)&hand->from, &len);
+	hand->turn.is_behind =
+		!net_turns_take(&lobby->turns, net_turns_address(&hand->from), hand->accepted_ns);
 	hand->readable = event_new(base, fd, EV_READ, handshake_ready, hand);
 	hand->writable = event_new(base, fd, EV_WRITE, handshake_ready, hand);
 	if (!hand->readable || !hand->writable || handshake_open_tls(hand) ||

@@ -32,14 +32,16 @@ static void test_a_busy_address_waits(void **state)
 static void test_order(void **state)
 {
 	static struct net_turns turns;
-	struct net_turn answered = {.is_answered = true}, older = {0}, gone = {0}, newer = {0};
-	struct net_turn busy_answered = {.is_behind = true, .is_answered = true};
-	struct net_turn busy = {.is_behind = true};
-	struct net_turn *const arrive[] = {&answered, &older, &gone, &newer, &busy_answered, &busy};
+	struct net_turn answered = {0}, older = {0}, gone = {0}, newer = {0};
+	struct net_turn busy_answered = {.is_behind = true}, busy = {.is_behind = true};
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(arrive) / sizeof(*arrive); i++)
-		net_turns_add(&turns, arrive[i]);
+	net_turns_add(&turns, &answered, true);
+	net_turns_add(&turns, &older, false);
+	net_turns_add(&turns, &gone, false);
+	net_turns_add(&turns, &newer, false);
+	net_turns_add(&turns, &busy_answered, true);
+	net_turns_add(&turns, &busy, false);
 	net_turns_remove(&gone);
 	assert_ptr_equal(net_turns_next(&turns), &answered);
 	net_turns_remove(&answered);
