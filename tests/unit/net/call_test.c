@@ -414,28 +414,40 @@ static void test_slow_uploads_end(void **state)
 	end(&b, c);
 }
 
-static void test_slow_handshake_is_closed(void **state)
+/* A byte now and then does not help. */
+static void dawdle_until_closed(struct bench *b)
 {
-	struct bench b;
-	struct client *c;
-	int64_t start = clock_monotonic_ns();
+	const uint64_t accepted = stat_of(b).accepted;
+	const int64_t start = clock_monotonic_ns();
+	struct client *c = client_new(net_server_port(b->server), dir, "kiosk", TLS1_3_VERSION);
 	char byte = 22;
 
-	(void)state;
-	bench_init(&b);
-	b.options.handshake_ms = 300;
-	bench_open(&b);
-	c = client_new(net_server_port(b.server), dir, "kiosk", TLS1_3_VERSION);
-	EVENTUALLY(stat_of(&b).accepted == 1);
-	/* A byte now and then does not help. */
+	EVENTUALLY(stat_of(b).accepted == accepted + 1);
 	while (send(c->fd, &byte, 1, MSG_NOSIGNAL) == 1) {
 		poll(NULL, 0, 20);
 		byte = 3;
 		assert_true(clock_monotonic_ns() - start < CLIENT_WAIT_NS);
 	}
-	assert_true(clock_monotonic_ns() - start >= 300 * CLOCK_NS_PER_MS);
+	assert_true(clock_monotonic_ns() - start >= b->options.handshake_ms * CLOCK_NS_PER_MS);
+	client_free(c);
+}
+
+static void test_slow_handshake_is_closed(void **state)
+{
+	const int64_t start = clock_monotonic_ns();
+	struct bench b;
+
+	(void)state;
+	bench_init(&b);
+	b.options.handshake_ms = 300;
+	bench_open(&b);
+	/* On a busy machine its first byte may be too late, and a silent peer is not counted. */
+	do {
+		assert_true(clock_monotonic_ns() - start < CLIENT_WAIT_NS);
+		dawdle_until_closed(&b);
+	} while (!stat_of(&b).handshake_failures);
 	assert_int_equal(stat_of(&b).handshake_failures, 1);
-	end(&b, c);
+	bench_close(&b);
 }
 
 static void test_idle_connection_is_told_and_closed(void **state)
