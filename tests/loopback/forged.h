@@ -9,6 +9,7 @@
 
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
+#include "biomatch/v1/matching_service.pb-c.h"
 
 /* A template that was never a picture's, under the service's own seal. */
 struct forged {
@@ -78,6 +79,23 @@ static void enrol_as(struct loopback *l, const char *subject, const float *embed
 static inline void enrol(struct loopback *l, const float *embedding)
 {
 	enrol_as(l, "victim", embedding);
+}
+
+/* A lane's search; NULL where it is refused. */
+static inline const Biomatch__V1__IdentifyResponse *
+identify_for(struct loopback *l, struct exchange *x, const char *purpose, char **galleries,
+	     size_t n, const float *face)
+{
+	Biomatch__V1__IdentifyRequest request = BIOMATCH__V1__IDENTIFY_REQUEST__INIT;
+	struct forged f;
+
+	forge(l, &f, face);
+	request.purpose = (char *)(uintptr_t)purpose;
+	request.galleries = galleries;
+	request.n_galleries = n;
+	request.probe = &f.probe;
+	return exchange_call(l, x, "/biomatch.v1.MatchingService/Identify", LOOPBACK_LANE,
+			     &request.base, &biomatch__v1__identify_response__descriptor);
 }
 
 #endif

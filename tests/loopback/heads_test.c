@@ -3,8 +3,6 @@
 
 #include <poll.h>
 
-#include "biomatch/v1/matching_service.pb-c.h"
-
 #define ROWS   64 /* of a segment */
 #define PEOPLE (12 * ROWS)
 /* Of the dimensions, as of faces. */
@@ -13,19 +11,11 @@
 
 static void expect_found(struct loopback *l, const float *face, const char *subject)
 {
-	Biomatch__V1__IdentifyRequest request = BIOMATCH__V1__IDENTIFY_REQUEST__INIT;
-	const Biomatch__V1__IdentifyResponse *reply;
-	char purpose[] = "gate", gallery[] = "people", *galleries[] = {gallery};
+	char gallery[] = "people", *galleries[] = {gallery};
 	struct exchange x;
-	struct forged f;
+	const Biomatch__V1__IdentifyResponse *reply =
+		identify_for(l, &x, "gate", galleries, 1, face);
 
-	forge(l, &f, face);
-	request.purpose = purpose;
-	request.galleries = galleries;
-	request.n_galleries = 1;
-	request.probe = &f.probe;
-	reply = exchange_call(l, &x, "/biomatch.v1.MatchingService/Identify", LOOPBACK_LANE,
-			      &request.base, &biomatch__v1__identify_response__descriptor);
 	if (!reply)
 		fail_msg("%s", x.text);
 	assert_true(reply->n_candidates > 0);

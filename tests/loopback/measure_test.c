@@ -11,10 +11,9 @@
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
 
-#define MEASURE  "/biomatch.v1.MatchingService/MeasureGallery"
-#define KEEP     "/biomatch.v1.AdminService/KeepCalibration"
-#define IDENTIFY "/biomatch.v1.MatchingService/Identify"
-#define TEXT(s)  ((char *)(uintptr_t)(s))
+#define MEASURE "/biomatch.v1.MatchingService/MeasureGallery"
+#define KEEP    "/biomatch.v1.AdminService/KeepCalibration"
+#define TEXT(s) ((char *)(uintptr_t)(s))
 
 #define LARGE      20000
 #define PROBES     1000
@@ -210,23 +209,6 @@ static void check_shown(struct loopback *l, const char *gallery, const char *id,
 	exchange_close(&x);
 }
 
-/* A search for a stranger; NULL where it is refused. */
-static const Biomatch__V1__IdentifyResponse *identify(struct loopback *l, struct exchange *x,
-						      const char *purpose, char **galleries,
-						      size_t n, const float *face)
-{
-	Biomatch__V1__IdentifyRequest request = BIOMATCH__V1__IDENTIFY_REQUEST__INIT;
-	struct forged f;
-
-	forge(l, &f, face);
-	request.purpose = TEXT(purpose);
-	request.galleries = galleries;
-	request.n_galleries = n;
-	request.probe = &f.probe;
-	return exchange_call(l, x, IDENTIFY, LOOPBACK_LANE, &request.base,
-			     &biomatch__v1__identify_response__descriptor);
-}
-
 static void expect_unsupported(struct people *p, const char *purpose, const char *says)
 {
 	char *galleries[] = {TEXT(p->gallery)};
@@ -234,7 +216,7 @@ static void expect_unsupported(struct people *p, const char *purpose, const char
 	struct exchange x;
 
 	people_draw(p, face);
-	assert_null(identify(p->l, &x, purpose, galleries, 1, face));
+	assert_null(identify_for(p->l, &x, purpose, galleries, 1, face));
 	assert_string_equal(x.reason, "TARGET_UNSUPPORTED");
 	if (!strstr(x.text, says) || !strstr(x.text, "biomatch calibrate --gallery people"))
 		fail_msg("%s", x.text);
@@ -277,7 +259,7 @@ static void check_searches(struct people *p, const char *id, float threshold)
 		struct exchange x;
 
 		people_draw(p, face);
-		reply = identify(p->l, &x, "strict", galleries, 1, face);
+		reply = identify_for(p->l, &x, "strict", galleries, 1, face);
 		if (!reply)
 			fail_msg("%s", x.text);
 		assert_string_equal(reply->basis->calibration_id, id);
@@ -345,7 +327,7 @@ static void test_extrapolates_where_allowed(void **state)
 	/* The first who was enrolled is found, by a threshold between two of the steps. */
 	p.seed = 12;
 	people_draw(&p, face);
-	reply = identify(l, &y, "strictest", galleries, 1, face);
+	reply = identify_for(l, &y, "strictest", galleries, 1, face);
 	if (!reply)
 		fail_msg("%s", y.text);
 	assert_int_equal(reply->n_candidates, 1);
@@ -487,13 +469,13 @@ static void test_ends_at_its_bounds(void **state)
 	exchange_close(&x);
 	/* Half of the target for each; the other gallery is small enough for the pack. */
 	people_draw(&p, face);
-	reply = identify(l, &x, "strict", galleries, 1, face);
+	reply = identify_for(l, &x, "strict", galleries, 1, face);
 	assert_non_null(reply);
 	exchange_close(&x);
-	assert_null(identify(l, &x, "strict", galleries, 2, face));
+	assert_null(identify_for(l, &x, "strict", galleries, 2, face));
 	assert_string_equal(x.reason, "TARGET_UNSUPPORTED");
 	exchange_close(&x);
-	reply = identify(l, &x, "strict", galleries + 1, 1, face);
+	reply = identify_for(l, &x, "strict", galleries + 1, 1, face);
 	assert_non_null(reply);
 	assert_string_equal(reply->basis->calibration_id, l->pack->calibration_id);
 	exchange_close(&x);

@@ -20,6 +20,7 @@ static struct test_ca ca, other_ca, sub_ca;
 struct bench {
 	char certificate[64], private_key[64], client_ca[64];
 	struct net_options options;
+	bool (*admit)(void *ctx, const struct net_peer *peer); /* NULL lets everybody in */
 	struct record record;
 	struct net_server *server;
 	char message[256];
@@ -52,8 +53,9 @@ static inline void bench_init(struct bench *b)
 
 static inline void bench_open(struct bench *b)
 {
-	const struct net_handler handler = service_handler(&b->record);
+	struct net_handler handler = service_handler(&b->record);
 
+	handler.admit = b->admit;
 	assert_int_equal(net_server_open(&b->options, &handler, &b->server, b->message), 0);
 	assert_int_not_equal(net_server_port(b->server), 0);
 }

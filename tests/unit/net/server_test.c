@@ -7,7 +7,6 @@
 #include <cmocka.h>
 
 #include <netdb.h>
-#include <semaphore.h>
 #include <sys/resource.h>
 
 #include "bench.h"
@@ -219,15 +218,13 @@ static bool admit_named(void *ctx, const struct net_peer *peer)
 /* A good certificate is not all: whom the handler does not want gets one answer, and is out. */
 static void test_handler_turns_away(void **state)
 {
-	struct net_handler handler;
 	struct client *unwanted;
 	struct bench b;
 
 	(void)state;
 	bench_init(&b);
-	handler = service_handler(&b.record);
-	handler.admit = admit_named;
-	assert_int_equal(net_server_open(&b.options, &handler, &b.server, b.message), 0);
+	b.admit = admit_named;
+	bench_open(&b);
 	assert_true(is_let_in(&b, "kiosk", TLS1_3_VERSION));
 	unwanted = connect_as(&b, "two-names");
 	EVENTUALLY(stat_of(&b).handshake_failures == 1);
@@ -242,16 +239,14 @@ static void test_handler_turns_away(void **state)
 /* Without a call it has the time of a handshake. */
 static void test_unwanted_and_silent(void **state)
 {
-	struct net_handler handler;
 	struct client *unwanted;
 	struct bench b;
 
 	(void)state;
 	bench_init(&b);
 	b.options.handshake_ms = 1000;
-	handler = service_handler(&b.record);
-	handler.admit = admit_named;
-	assert_int_equal(net_server_open(&b.options, &handler, &b.server, b.message), 0);
+	b.admit = admit_named;
+	bench_open(&b);
 	do {
 		unwanted = client_new(net_server_port(b.server), dir, "two-names", TLS1_3_VERSION);
 		if (client_handshake(unwanted))
@@ -261,70 +256,6 @@ static void test_unwanted_and_silent(void **state)
 	client_greet(unwanted);
 	CLIENT_UNTIL(unwanted, false);
 	client_free(unwanted);
-	bench_close(&b);
-}
-
-/* The lobby waits in the handler until the test lets it continue. */
-static sem_t admitting, admitted;
-
-static bool admit_when_told(void *ctx, const struct net_peer *peer)
-{
-	(void)ctx;
-	(void)peer;
-	return !sem_post(&admitting) && !sem_wait(&admitted);
-}
-
-static bool has_bytes(const struct client *c)
-{
-	return poll(&(struct pollfd){.fd = c->fd, .events = POLLIN}, 1, 0) == 1;
-}
-
-/* Sends the first message of a handshake and reads nothing. */
-static void say_hello(struct client *c)
-{
-	SSL_set0_rbio(c->ssl, BIO_new(BIO_s_mem()));
-	assert_int_equal(SSL_get_error(c->ssl, SSL_connect(c->ssl)), SSL_ERROR_WANT_READ);
-	assert_int_equal(SSL_set_rfd(c->ssl, c->fd), 1);
-}
-
-/* Otherwise, with more of them than can be done in time, all are begun and none ends. */
-static void test_answered_handshakes_go_first(void **state)
-{
-	struct client *clients[8], *blocking, *answered;
-	const size_t n = sizeof(clients) / sizeof(*clients);
-	struct net_handler handler;
-	struct bench b;
-
-	(void)state;
-	assert_false(sem_init(&admitting, 0, 0) || sem_init(&admitted, 0, 0));
-	bench_init(&b);
-	handler = service_handler(&b.record);
-	handler.admit = admit_when_told;
-	assert_int_equal(net_server_open(&b.options, &handler, &b.server, b.message), 0);
-	for (size_t i = 0; i < n; i++)
-		clients[i] = client_new(net_server_port(b.server), dir, "kiosk", TLS1_3_VERSION);
-	blocking = clients[0];
-	answered = clients[1];
-	EVENTUALLY(stat_of(&b).accepted == n);
-	say_hello(answered);
-	EVENTUALLY(has_bytes(answered));
-	assert_true(client_handshake(blocking));
-	assert_int_equal(sem_wait(&admitting), 0);
-
-	/* Some come before its second message, and some after it. */
-	for (size_t i = 2; i < n; i++) {
-		if (i == n / 2)
-			assert_true(client_handshake(answered));
-		say_hello(clients[i]);
-	}
-	assert_false(sem_post(&admitted) || sem_wait(&admitting));
-	for (size_t i = 2; i < n; i++)
-		assert_false(has_bytes(clients[i]));
-	assert_int_equal(sem_post(&admitted), 0);
-	for (size_t i = 2; i < n; i++)
-		EVENTUALLY(has_bytes(clients[i]));
-	for (size_t i = 0; i < n; i++)
-		client_free(clients[i]);
 	bench_close(&b);
 }
 
@@ -842,7 +773,6 @@ int main(void)
 		cmocka_unit_test(test_no_endpoint_takes_all_places),
 		cmocka_unit_test(test_handler_turns_away),
 		cmocka_unit_test(test_unwanted_and_silent),
-		cmocka_unit_test(test_answered_handshakes_go_first),
 		cmocka_unit_test(test_peers_are_shown),
 		cmocka_unit_test(test_certificate_ends),
 		cmocka_unit_test(test_waiting_is_idle),

@@ -6,6 +6,9 @@
 
 #include <cmocka.h>
 
+#include <semaphore.h>
+
+#include "bench.h"
 #include "net/handshake_turns.h"
 
 static void test_a_busy_address_waits(void **state)
@@ -52,12 +55,75 @@ static void test_order(void **state)
 	assert_null(net_turns_next(&turns));
 }
 
+/* The lobby waits in the handler until the test lets it continue. */
+static sem_t admitting, admitted;
+
+static bool admit_when_told(void *ctx, const struct net_peer *peer)
+{
+	(void)ctx;
+	(void)peer;
+	return !sem_post(&admitting) && !sem_wait(&admitted);
+}
+
+static bool has_bytes(const struct client *c)
+{
+	return poll(&(struct pollfd){.fd = c->fd, .events = POLLIN}, 1, 0) == 1;
+}
+
+/* Sends the first message of a handshake and reads nothing. */
+static void say_hello(struct client *c)
+{
+	SSL_set0_rbio(c->ssl, BIO_new(BIO_s_mem()));
+	assert_int_equal(SSL_get_error(c->ssl, SSL_connect(c->ssl)), SSL_ERROR_WANT_READ);
+	assert_int_equal(SSL_set_rfd(c->ssl, c->fd), 1);
+}
+
+/* Otherwise, with more of them than can be done in time, all are begun and none ends. */
+static void test_answered_handshakes_go_first(void **state)
+{
+	struct client *clients[8], *blocking, *answered;
+	const size_t n = sizeof(clients) / sizeof(*clients);
+	struct bench b;
+
+	(void)state;
+	assert_false(sem_init(&admitting, 0, 0) || sem_init(&admitted, 0, 0));
+	bench_init(&b);
+	b.admit = admit_when_told;
+	bench_open(&b);
+	for (size_t i = 0; i < n; i++)
+		clients[i] = client_new(net_server_port(b.server), dir, "kiosk", TLS1_3_VERSION);
+	blocking = clients[0];
+	answered = clients[1];
+	EVENTUALLY(stat_of(&b).accepted == n);
+	say_hello(answered);
+	EVENTUALLY(has_bytes(answered));
+	assert_true(client_handshake(blocking));
+	assert_int_equal(sem_wait(&admitting), 0);
+
+	/* Some come before its second message, and some after it. */
+	for (size_t i = 2; i < n; i++) {
+		if (i == n / 2)
+			assert_true(client_handshake(answered));
+		say_hello(clients[i]);
+	}
+	assert_false(sem_post(&admitted) || sem_wait(&admitting));
+	for (size_t i = 2; i < n; i++)
+		assert_false(has_bytes(clients[i]));
+	assert_int_equal(sem_post(&admitted), 0);
+	for (size_t i = 2; i < n; i++)
+		EVENTUALLY(has_bytes(clients[i]));
+	for (size_t i = 0; i < n; i++)
+		client_free(clients[i]);
+	bench_close(&b);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_a_busy_address_waits),
 		cmocka_unit_test(test_order),
+		cmocka_unit_test(test_answered_handshakes_go_first),
 	};
 
-	return cmocka_run_group_tests_name("turns", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("turns", tests, make_certificates, remove_certificates);
 }
