@@ -49,7 +49,7 @@ ifeq ($(OPT_$(MODE)),)
 $(error MODE is release, debug, asan, tsan or fuzz, not "$(MODE)")
 endif
 
-CPPFLAGS += -D_GNU_SOURCE -Iinclude -iquote src -isystem $(GEN)
+CPPFLAGS += -D_GNU_SOURCE -Iinclude -iquote src -I$(GEN)
 COMMON   := -g $(OPT_$(MODE)) -fstack-protector-strong -fPIC $(WARN) -MMD -MP
 CFLAGS   += -std=gnu11 $(COMMON) $(CWARN)
 CXXFLAGS += -std=c++17 $(COMMON)
@@ -93,7 +93,7 @@ GOOGLE   := google/protobuf/any.proto google/protobuf/timestamp.proto google/pro
 GEN_C    := $(patsubst %.proto,$(GEN)/%.pb-c.c,$(PROTOS) $(GOOGLE))
 GEN_OBJ  := $(patsubst $(GEN)/%.c,$B/obj/gen/%.o,$(GEN_C))
 
-.PHONY: FORCE all help analyse check compile_commands.json setup demo demo-cluster test test-threads test-crash test-cluster test-memory test-reload test-stage test-search unit e2e lint layers format clean install uninstall install-dev deb test-deb test-operate image test-image test-arm64 reproducible check-format \
+.PHONY: FORCE all help analyse check compile_commands.json setup demo demo-cluster test test-all former test-threads test-crash test-cluster test-memory test-reload test-stage test-search unit e2e lint lint-c layers format clean install uninstall install-dev deb test-deb test-operate image test-image test-arm64 reproducible check-format \
         clients accuracy accuracy-lanes demo-walk crowds overprints sbom generated api released
 .DELETE_ON_ERROR:
 .SECONDARY:
@@ -110,14 +110,21 @@ setup: ## install what the build needs, the model pack and the sample photograph
 # What a clone needs first; the set-up command installs it with everything else.
 PROTOC = $(if $(shell command -v protoc && command -v protoc-gen-c),protoc,$(error protoc or protoc-gen-c is missing; run: make setup))
 
-$(GEN)/%.pb-c.c: proto/%.proto
-	@mkdir -p $(GEN)
-	@echo '  PROTOC  $<'
-	$(Q)$(PROTOC) -Iproto -I/usr/include --c_out=$(GEN) $<
+# A generated file is replaced only if its text has changed, so that only the users of a changed message are compiled again.
+# Its stamp, a file that ends in .made, has the time of the last run.
+replace = { cmp -s $1 $2 && rm $1 || mv $1 $2; }
 
-$(GEN)/google/protobuf/%.pb-c.c:
-	@mkdir -p $(GEN)
-	$(Q)$(PROTOC) -I/usr/include --c_out=$(GEN) google/protobuf/$*.proto
+$(PROTOS:%.proto=$(GEN)/%.made): $(GEN)/%.made: proto/%.proto
+$(GEN)/%.made: Makefile
+	@mkdir -p $(@D) $(GEN)/new
+	@echo '  PROTOC  $*.proto'
+	$(Q)$(PROTOC) -Iproto -I/usr/include --c_out=$(GEN)/new --dependency_out=$@.in $*.proto
+	@sed -i '1,/:/{/:/!d;s|^[^:]*|$@|}' $@.in && mv $@.in $(GEN)/$*.d
+	@$(foreach s,c h,$(call replace,$(GEN)/new/$*.pb-c.$s,$(GEN)/$*.pb-c.$s) &&) touch $@
+$(GEN_C): %.pb-c.c: %.made ;
+$(GEN_C:.c=.h): %.pb-c.h: %.made ;
+# An imported file that was deleted is no reason to stop.
+proto/%.proto: ;
 
 $(GEN)/descriptor_set.pb: $(addprefix proto/,$(PROTOS))
 	@mkdir -p $(GEN)
@@ -126,27 +133,29 @@ $(GEN)/descriptor_set.pb: $(addprefix proto/,$(PROTOS))
 
 # Names what objects of C programs have to be compiled with: the messages, without their comments, and the client's headers.
 CLIENT_HEADERS := $(addprefix include/biomatch/,client.h arena.h error.h)
-$(GEN)/biomatch/abi.h: $(addprefix proto/,$(PROTOS)) $(CLIENT_HEADERS)
+ABI := $(GEN)/biomatch/abi
+$(ABI).made: $(addprefix proto/,$(PROTOS)) $(CLIENT_HEADERS)
 	@mkdir -p $(@D)
-	$(Q)protoc -Iproto -I/usr/include --include_imports --descriptor_set_out=$@.pb $(PROTOS)
-	$(Q)echo "#define BIOMATCH_ABI biomatch_abi_$$(cat $@.pb $(CLIENT_HEADERS) | sha256sum | cut -c1-16)" >$@
-	@rm $@.pb
+	$(Q)$(PROTOC) -Iproto -I/usr/include --include_imports --descriptor_set_out=$(ABI).pb $(PROTOS)
+	$(Q)echo "#define BIOMATCH_ABI biomatch_abi_$$(cat $(ABI).pb $(CLIENT_HEADERS) | sha256sum | cut -c1-16)" >$(ABI).new
+	@rm $(ABI).pb && $(call replace,$(ABI).new,$(ABI).h) && touch $@
+$(ABI).h: $(ABI).made ;
 
-$(GEN)/stamp: $(GEN_C) $(GEN)/descriptor_set.pb $(GEN)/biomatch/abi.h
+# All generated headers exist before the first object is compiled. From then on, an object's dependency file names its own.
+GEN_MADE := $(GEN_C:.pb-c.c=.made) $(ABI).made
+$(GEN)/stamp: $(GEN_MADE) $(GEN)/descriptor_set.pb
 	@touch $@
 
-# Generated headers are included as the system's, which -MMD leaves out: whatever changes there
-# makes every object anew.
-$B/obj/gen/%.o: $(GEN)/%.c $(GEN)/stamp
+$B/obj/gen/%.o: $(GEN)/%.c Makefile | $(GEN)/stamp
 	@mkdir -p $(@D)
-	$(Q)$(CC) $(CPPFLAGS) -std=gnu11 -g $(filter -ffile-prefix-map=%,$(CFLAGS)) $(OPT_$(MODE)) -fPIC -w -c $< -o $@
+	$(Q)$(CC) $(CPPFLAGS) -std=gnu11 -g $(filter -ffile-prefix-map=%,$(CFLAGS)) $(OPT_$(MODE)) -fPIC -w -MMD -MP -c $< -o $@
 
-$B/obj/%.c.o: src/%.c $(GEN)/stamp
+$B/obj/%.c.o: src/%.c Makefile | $(GEN)/stamp
 	@mkdir -p $(@D)
 	@echo '  CC      $<'
 	$(Q)$(CC) $(CPPFLAGS) $(CFLAGS) $(CFLAGS_$(notdir $*)) -c $< -o $@
 
-$B/obj/%.cpp.o: src/%.cpp $(GEN)/stamp
+$B/obj/%.cpp.o: src/%.cpp Makefile | $(GEN)/stamp
 	@mkdir -p $(@D)
 	@echo '  CXX     $<'
 	$(Q)$(CXX) $(CPPFLAGS) -isystem /usr/include/opencv4 $(CXXFLAGS) -c $< -o $@
@@ -170,7 +179,7 @@ endif
 
 $B/obj/net/wire/descriptors.c.o: CFLAGS += -Wa,-I$(GEN)
 $B/obj/net/wire/descriptors.c.o: $(GEN)/descriptor_set.pb
-$B/obj/store/sharedlog/%.c.o $B/analyse/store/sharedlog/%.c.ok: CPPFLAGS += -isystem /usr/include/postgresql
+$B/obj/store/sharedlog/%.c.o $B/analyse/store/sharedlog/%.ok: CPPFLAGS += -isystem /usr/include/postgresql
 $B/obj/store/sharedlog/schema.c.o: CFLAGS += -Wa,-Iconfig/postgresql
 $B/obj/store/sharedlog/schema.c.o: config/postgresql/sharedlog.sql
 
@@ -183,7 +192,7 @@ $B/obj/daemon/page.c.o: $(wildcard src/daemon/page/*) docs/runbook.md $(UPLOT)/u
 
 # `make setup all` builds once it has set up, with -j, too.
 ifneq ($(filter setup,$(MAKECMDGOALS)),)
-$(GEN_C) $(GEN)/descriptor_set.pb $(GEN)/biomatch/abi.h $(UPLOT)/uPlot.LICENSE: | setup
+$(GEN_MADE) $(GEN)/descriptor_set.pb $(UPLOT)/uPlot.LICENSE: | setup
 endif
 
 $B/obj/daemon/officers.c.o: CFLAGS += -Wa,-Isrc/daemon/officers -Wa,-Isrc/daemon/page
@@ -242,7 +251,7 @@ LIBS_faceworker_test := -lturbojpeg -lpng16 -lopenjp2 -lwebp -lwebpmux -ltiff -l
 test_module   = $(if $(filter loopback%,$1),service,$(word 2,$(subst /, ,$1)))
 test_libs     = $(foreach d,$(call test_module,$1) $(call linked,$(call test_module,$1)),$B/lib/lib$d.a)
 
-$B/obj/tests/%.c.o: tests/%.c $(GEN)/stamp
+$B/obj/tests/%.c.o: tests/%.c Makefile | $(GEN)/stamp
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(CPPFLAGS) -DBUILD_DIR='"$B"' -Itests/support -include errors.h $(CFLAGS) -c $< -o $@
 
@@ -296,11 +305,18 @@ check: all $(foreach w,$T,$(foreach t,$(TEST_BIN),$(if $(findstring $w,$(t:$B/te
 	$(if $T,,$(error say which tests, as in "make check T=batch"))
 	tests/run $B $T
 
-test: ## set up, build and run every test
+test: ## set up, build and run the quick tests, with the real daemon (five minutes)
+	./scripts/setup quick
+	$(MAKE) --no-print-directory $(JOBS) tests lint-c
+	tests/run $B quick
+
+test-all: ## set up, build and run every test: with a browser, Java, brokers, PostgreSQL and the released versions
 	./scripts/setup tests
-	$(MAKE) --no-print-directory $(JOBS) all tests
-	$(MAKE) --no-print-directory $(JOBS) lint
-	tests/run $B unit fuzz loopback crash e2e
+	$(MAKE) --no-print-directory $(JOBS) tests lint former
+	tests/run $B all
+
+former: ## build the released versions, for the tests that run beside them: build/former/
+	+tests/former build
 
 # Whatever has threads, and the whole daemon as it starts and stops under load.
 THREADED := loopback $(addprefix unit/,alerts base/ batch client console db/db_test gallery metrics net passport service writer) \
@@ -393,24 +409,27 @@ check-format:
 	*' version 14.'*) git ls-files '*.c' '*.h' '*.cpp' | xargs clang-format --dry-run -Werror;; \
 	*) echo "the format is not checked: that needs clang-format 14";; esac
 
-# States that the analyser follows in a function. Its own limit, 225000, takes two and a half times as long.
-TIDY_NODES ?= 75000
-$B/analyse/%.c.ok: src/%.c .clang-tidy $(shell find include src -name '*.h') | $(GEN)/stamp
+# Each source is analysed by itself, and again only when it or one of its headers has changed.
+ANALYSED ?= $(SOURCES)
+analyse_flags = $(CPPFLAGS) $(filter -m% -D%,$(CFLAGS_$(basename $(notdir $<))))
+$B/analyse/%.ok: src/% .clang-tidy .cppcheck | $(GEN)/stamp
 	@mkdir -p $(@D)
-	@echo '  TIDY    $<'
-	$(Q)clang-tidy --quiet $< -- -std=gnu11 $(CPPFLAGS) $(filter -m% -D%,$(CFLAGS_$(notdir $*))) \
-		-Xclang -analyzer-config -Xclang max-nodes=$(TIDY_NODES) 2>$@.log || { cat $@.log; false; }
+	@echo '  ANALYSE $<'
+	$(Q)$(CC) $(analyse_flags) -isystem /usr/include/opencv4 -MM -MP -MT $@ -MF $(@:.ok=.d) $<
+	$(Q)cppcheck --quiet --error-exitcode=1 --enable=warning,portability,performance \
+		--std=c11 -D_GNU_SOURCE -Iinclude -Isrc --suppressions-list=.cppcheck $<
+	$(Q)$(if $(filter %.c,$<),clang-tidy --quiet $< -- -std=gnu11 $(analyse_flags) 2>$@.log || { cat $@.log; false; })
 	@touch $@
 
-analyse: $(patsubst src/%,$B/analyse/%.ok,$(filter %.c,$(SOURCES))) ## static analysis by clang-tidy and cppcheck
-	cppcheck -j$(shell nproc) --quiet --error-exitcode=1 --enable=warning,portability,performance \
-		--std=c11 -D_GNU_SOURCE -Iinclude -Isrc --suppressions-list=.cppcheck src
+analyse: $(ANALYSED:src/%=$B/analyse/%.ok) ## static analysis by clang-tidy and cppcheck; ANALYSED="FILE..." for some sources
 
-lint: layers $(OWN:%=$B/lib/lib%.a) check-format $(GEN)/descriptor_set.pb ## layer, circle, format, length, name, script and proto checks
+lint-c: layers $(OWN:%=$B/lib/lib%.a) check-format ## layer, circle, format, length and name checks
 	tests/lint/circles $B
-	$(GENERATE) --check
 	tests/lint/lengths
 	tests/lint/statics
+
+lint: lint-c $(GEN)/descriptor_set.pb ## those, and the checks of generated files, scripts, protos and units
+	$(GENERATE) --check
 	tests/lint/scripts
 	tests/lint/protos
 	tests/lint/units
@@ -424,7 +443,7 @@ install-dev: $B/lib/libbiomatch.a ## install the client library with its headers
 	install -D -m 644 -t $(DESTDIR)$(LIBDIR)/pkgconfig config/biomatch.pc
 	sed -i 's|^prefix=.*|prefix=$(PREFIX)|; s|^libdir=.*|libdir=$(LIBDIR)|; s|@VERSION@|$(VERSION)|' \
 		$(DESTDIR)$(LIBDIR)/pkgconfig/biomatch.pc
-	install -D -m 644 -t $(DESTDIR)$(PREFIX)/include/biomatch-1/biomatch $(CLIENT_HEADERS) $(GEN)/biomatch/abi.h
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/include/biomatch-1/biomatch $(CLIENT_HEADERS) $(ABI).h
 	for f in $(GEN_C:$(GEN)/%.c=%.h); do \
 		install -D -m 644 $(GEN)/$$f $(DESTDIR)$(PREFIX)/include/biomatch-1/$$f; done
 	for f in $(PROTOS); do install -D -m 644 proto/$$f $(DESTDIR)$(PREFIX)/share/biomatch/proto/$$f; done
@@ -496,6 +515,7 @@ test-deb: deb ## install them in a bare Debian 12 and run the demo there (root)
 
 test-operate: deb ## follow docs/install.md, upgrade.md and gateways.md in a bare Debian 12 under systemd and compare what is printed (root)
 	./scripts/setup
+	tests/former packages
 	tests/booted operate
 	tests/booted upgrade
 	tests/booted osia
@@ -541,4 +561,4 @@ released: all ## with a release: keep what it offers in tests/released, for all 
 clean: ## remove what this MODE built
 	rm -rf $B
 
--include $(shell find $B -name '*.d' 2>/dev/null)
+-include $(shell find $B $(GEN) -name '*.d' 2>/dev/null)

@@ -19,7 +19,7 @@ $(foreach p,$(REMOTE),$(eval USES_$p := gallery client accuracy)$(eval OBJ_$p +=
 LIBS_bench_camera   := -lturbojpeg
 LIBS_bench_fleet    := -lcairo
 
-$B/obj/bench/%.c.o: bench/%.c $(GEN)/stamp
+$B/obj/bench/%.c.o: bench/%.c Makefile | $(GEN)/stamp
 	@mkdir -p $(@D)
 	@echo '  CC      $<'
 	$(Q)$(CC) $(CPPFLAGS) $(CFLAGS) -c $< -o $@

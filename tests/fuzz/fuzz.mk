@@ -42,7 +42,7 @@ FUZZ_webp         := face
 FUZZ_SECONDS ?= 60
 FUZZ_TARGETS := $(patsubst tests/fuzz/%.c,%,$(filter-out %/replay.c,$(wildcard tests/fuzz/*.c)))
 FUZZ_BIN     := $(FUZZ_TARGETS:%=$B/tests/fuzz/%)
-FUZZ_MAIN    := $(if $(filter fuzz,$(MODE)),-fsanitize=fuzzer,tests/fuzz/replay.c)
+FUZZ_MAIN    := $(if $(filter fuzz,$(MODE)),-fsanitize=fuzzer,$B/obj/tests/fuzz/replay.c.o)
 
 # Files of a program that a target needs.
 FUZZ_OBJ_subject := $(filter-out %/main.c.o,$(call objects,cli))
@@ -65,12 +65,15 @@ LIBS_fuzz_subject      := $(LIBS_cli)
 fuzz_modules = $(call uniq,$(foreach m,$(FUZZ_$1),$m $(call linked,$m)))
 fuzz_libs    = $(foreach m,$(call fuzz_modules,$1),$B/lib/lib$m.a)
 
+$B/obj/tests/fuzz/%.c.o: tests/fuzz/%.c Makefile | $(GEN)/stamp
+	@mkdir -p $(@D)
+	$(Q)$(CC) $(CPPFLAGS) -Itests/support $(CFLAGS) -c $< -o $@
+
 define fuzz_rule
-$B/tests/fuzz/$1: tests/fuzz/$1.c $(wildcard tests/fuzz/*.h) tests/fuzz/replay.c $(FUZZ_OBJ_$1) $(call fuzz_libs,$1)
+$B/tests/fuzz/$1: $B/obj/tests/fuzz/$1.c.o $(filter %.o,$(FUZZ_MAIN)) $(FUZZ_OBJ_$1) $(call fuzz_libs,$1)
 	@mkdir -p $$(@D)
 	@echo '  FUZZ    $$@'
-	$(Q)$(CC) $(CPPFLAGS) -Itests/support $(filter-out -MMD -MP,$(CFLAGS)) tests/fuzz/$1.c $(FUZZ_OBJ_$1) \
-		$(FUZZ_MAIN) -o $$@ $(LDFLAGS) -Wl,--start-group $(call fuzz_libs,$1) \
+	$(Q)$(CC) $$< $(FUZZ_OBJ_$1) $(FUZZ_MAIN) -o $$@ $(LDFLAGS) -Wl,--start-group $(call fuzz_libs,$1) \
 		-Wl,--end-group $(foreach m,$(call fuzz_modules,$1),$(LIBS_$m)) $(LIBS_fuzz_$1)
 endef
 $(foreach t,$(FUZZ_TARGETS),$(eval $(call fuzz_rule,$t)))
