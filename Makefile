@@ -515,7 +515,6 @@ test-deb: deb ## install them in a bare Debian 12 and run the demo there (root)
 
 test-operate: deb ## follow docs/install.md, upgrade.md and gateways.md in a bare Debian 12 under systemd and compare what is printed (root)
 	./scripts/setup
-	tests/former packages
 	tests/booted operate
 	tests/booted upgrade
 	tests/booted osia

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: data, release
 """Labelled people through the real daemon: every pair of the deepface set, and the LFW pairs, where they are there.
 
 The data is looked for in BIOMATCH_DATA, by default shared/data beside the repository.
@@ -7,13 +8,12 @@ import csv
 import os
 import random
 import re
-import sys
 import threading
 import unittest
 
 import grpc
 
-from harness import BUILD, PACK, ROOT, WAIT
+from harness import PACK, ROOT, WAIT
 from messages import common, matching
 from served import MATCHING, POLICY, Client, Served, read
 
@@ -115,10 +115,4 @@ class AccuracyTest(Served):
 
 
 if __name__ == "__main__":
-    if os.path.basename(BUILD).startswith(("asan", "tsan")):
-        print("accuracy is measured with the release build; thousands of pictures take too long here")
-        sys.exit(77)
-    if not os.path.isdir(DEEPFACE):
-        print("no labelled faces in " + DATA)
-        sys.exit(77)
     unittest.main(verbosity=2)

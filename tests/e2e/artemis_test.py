@@ -1,14 +1,13 @@
 #!/usr/bin/python3 -B
+# Needs: artemis, modules, release
 """The gateway with the broker that MOSIP's deployment installs, Apache ActiveMQ Artemis, set up as docs/gateways.md says."""
 from __future__ import annotations
 
 import json
 import os
 import re
-import shutil
 import socket
 import subprocess
-import sys
 import unittest
 
 from harness import ROOT, Place, own_port, wait_for
@@ -95,7 +94,4 @@ class ArtemisTest(Gateway):
 
 
 if __name__ == "__main__":
-    if not shutil.which("java") or not os.path.isdir(HOME):
-        print("needs java and build/artemis, which 'scripts/setup tests' fetches where Maven is installed and reaches its repository")
-        sys.exit(77)
     unittest.main(verbosity=2)

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Tier: quick
 """The audit log: what calls leave there, and that what was replied can be proven without the service."""
 import hashlib
 import json
@@ -260,4 +261,4 @@ class Checkpoints(Audited):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(verbosity=2)

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Tier: quick
 """Backups of a store in use, what is made of them, and what fsck says of good and bad stores."""
 import os
 import shutil
@@ -7,7 +8,7 @@ import subprocess
 import threading
 import unittest
 
-from harness import BUILD, ROOT, run, wait_for
+from harness import BUILD, ROOT, needs, run, wait_for
 from messages import admin
 from served import ADMIN, Served, picture
 
@@ -157,7 +158,7 @@ class BackupTest(Served):
         self.assertEqual(os.listdir(self.path("store")), [])
         self.good("--restore=" + file, private)
 
-    @unittest.skipIf(os.geteuid(), "only root can work for another user")
+    @needs("root")
     def test_root_works_for_the_service(self):
         """The keys are root's and the store is the service's; what root restores there is the service's, too."""
         service = 65534

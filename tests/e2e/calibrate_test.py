@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: modules, release
 """biomatch calibrate: on the sample photographs, and on drawn templates whose rates are counted here."""
 import base64
 import json

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Tier: quick
 """What the command line says about mistakes, and what it does with folders."""
 import json
 import os
@@ -9,7 +10,7 @@ import unittest
 
 from PIL import Image
 
-from harness import BUILD, ROOT, WAIT, run, wait_for
+from harness import BUILD, ROOT, WAIT, needs, run, wait_for
 from served import GROUP, PEOPLE, Served, picture, read
 
 
@@ -70,7 +71,7 @@ class ConnectionTest(Served):
         self.assertIn("cannot read %s: No such file" % self.path("none.pem"),
                       biomatch("cert", "endpoint", self.path("none"), self.path("x"), "biomatch://example/hall/lane/1").stderr)
 
-    @unittest.skipUnless(os.geteuid() == 0, "only root can be somebody else")
+    @needs("root")
     def test_files_made_under_sudo(self):
         """They belong to whoever called it, where they may write; the service's own directory stays root's."""
         theirs, roots = self.path("theirs"), self.path("roots")

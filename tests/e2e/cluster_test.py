@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: postgres
 """Several real daemons on one log in a real PostgreSQL: what one has acknowledged all have, once, whatever is killed."""
 import concurrent.futures
 import contextlib
@@ -18,10 +19,10 @@ import grpc
 import page_test
 import top_test
 from examples import ADA, python_program
-from harness import BUILD, ROOT, WAIT, Daemon, own_port, run, wait_for
+from harness import BUILD, ROOT, WAIT, Daemon, needs, own_port, require, run, wait_for
 from messages import admin, audit, cases, common, enrolment, health, lanes, matching, policy
 from messages import node as node_messages
-from postgres import Postgres, needed
+from postgres import Postgres
 from served import ADMIN, ENROLMENT, MATCHING, POLICY, Client, Served, picture, png, read, refused, told
 
 STRICT = """  - name: strict
@@ -485,7 +486,8 @@ class ClusterTest(Served):
         seen = self.seen_at(a)
         self.assertEqual([(seen[node.name]["position"], seen[node.name]["lag"]) for node in self.nodes], [(4, 0), (4, 0), (1, 3)])
         self.assertGreaterEqual(seen["hall-3"]["age"], 10)
-        if shutil.which("chromium"):
+        with self.subTest("the live page"):
+            require("browser", "node")
             found = page_test.look_at(a.daemon, "All is well", "wide-light", looks=self.path("looks"))["wide-light"]
             self.assertEqual([row[:4] for row in found["nodes"]], [["hall-1", "serving", "4", "0"], ["hall-2", "serving", "4", "0"],
                                                                   ["hall-3", "silent", "1", "3"]])
@@ -749,7 +751,7 @@ class ClusterTest(Served):
         for subject in ("one", "two"):
             self.assertEqual(b.lane.verify(subject, self.ada_templates[0]).decision, common.DECISION_MATCH)
 
-    @unittest.skipUnless(shutil.which("haproxy"), "haproxy is not installed")
+    @needs("haproxy")
     def test_behind_a_balancer(self):
         """With the configuration of docs/cluster.md#load-balancer, which passes TLS through."""
         a, b = self.bring_up(2)
@@ -890,5 +892,4 @@ class ClusterTest(Served):
 
 
 if __name__ == "__main__":
-    needed()
     unittest.main(verbosity=2)

@@ -1,4 +1,5 @@
 #!/bin/bash
+# Needs: release, shells
 # What bash, fish and zsh offer for a command line of biomatch, against the program's own help.
 set -eu -o pipefail
 build=$(realpath "$1")
@@ -37,7 +38,6 @@ expect() { # WANTED WORD...
 }
 
 for shell in bash fish zsh; do
-	command -v $shell >/dev/null || continue
 	expect "verify verify-document version" ver
 	expect "verify verify-document" verify
 	expect "create delete list show" gallery ""

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Tier: quick
 """The daemon as a process: its start, its signals, what it tells systemd, what it leaves."""
 import json
 import os
@@ -9,7 +10,7 @@ import signal
 import socket
 import unittest
 
-from harness import BUILD, ROOT, WAIT, Place, run, wait_for
+from harness import BUILD, ROOT, WAIT, Place, needs, run, wait_for
 
 POLICY = """version: {version}
 deployment: example
@@ -197,7 +198,7 @@ class DaemonTest(Place):
             self.assertEqual(self.ask(daemon, "health"), 0)
             self.assertEqual(daemon.stop(), 0)
 
-    @unittest.skipIf(os.geteuid(), "only root sees what a process has open that cannot be dumped")
+    @needs("root")
     def test_worker_inherits_nothing(self):
         with open(self.path("leak"), "w", encoding="utf-8") as leak:
             os.set_inheritable(leak.fileno(), True)
@@ -227,7 +228,7 @@ class DaemonTest(Place):
             self.assertRegex(file.read(), r"Umask:\s+0077")
         self.assertEqual(daemon.stop(), 0)
 
-    @unittest.skipIf(os.geteuid(), "only root sees what a process has open that cannot be dumped")
+    @needs("root")
     def test_process_is_confined(self):
         daemon = self.start(prefix=("sh", "-c", 'exec "$@" </etc/passwd', "-"))
         self.assertEqual(os.readlink("/proc/%d/fd/0" % daemon.process.pid), "/dev/null")

@@ -1,4 +1,6 @@
 #!/usr/bin/python3 -B
+# Needs: release
+# Tier: quick
 """The documents: links lead somewhere, and quoted messages are what the programs print."""
 import glob
 import os

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Tier: quick
 """The face data group of a passport chip, and other records of a face, wherever a picture is accepted."""
 import base64
 import json

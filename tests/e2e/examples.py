@@ -157,14 +157,6 @@ class Built(Language):
         self.assertEqual(pages.differences(self.blocks[-1:], service.run(self.blocks[-1:])), [])
 
 
-def need(**files):
-    """Ends the test as skipped where something is missing: the package of each file."""
-    missing = [package.replace("_", "-") for package, file in files.items() if not os.path.exists(file)]
-    if missing:
-        print("not installed: " + " ".join(missing))
-        sys.exit(77)
-
-
 def made(*command, **options):
     done = run(*command, **options)
     if done.returncode:

@@ -1,14 +1,14 @@
 #!/usr/bin/python3 -B
+# Needs: release
 """The examples in C against the real daemon, built as their page says with the client library as it is installed."""
 import os
 import re
 import shutil
 import subprocess
-import sys
 import unittest
 
 from examples import Built, made
-from harness import BUILD, ROOT, run
+from harness import ROOT, run
 from served import Served, read
 from shipped import Shipped
 
@@ -53,7 +53,4 @@ class C(Built, Served):
 
 
 if __name__ == "__main__":
-    if not os.path.basename(BUILD).startswith("release"):
-        print("the page's commands know no sanitizers")
-        sys.exit(77)
     unittest.main(verbosity=2)

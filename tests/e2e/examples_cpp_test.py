@@ -1,8 +1,9 @@
 #!/usr/bin/python3 -B
+# Needs: grpc++, release
 """The example in C++ against the real daemon, built as its page says with the gRPC of Debian."""
 import unittest
 
-from examples import Built, need
+from examples import Built
 from served import Served
 
 
@@ -15,5 +16,4 @@ class Cpp(Built, Served):
 
 
 if __name__ == "__main__":
-    need(protobuf_compiler_grpc="/usr/bin/grpc_cpp_plugin", **{"libgrpc++_dev": "/usr/include/grpcpp/grpcpp.h"})
     unittest.main(verbosity=2)

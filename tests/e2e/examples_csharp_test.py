@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: release
 """The example in C#, as far as it goes without .NET: its syntax, by Mono's compiler, and what it uses of the messages, held
 against what protoc generates."""
 import glob
@@ -10,6 +11,7 @@ import unittest
 import xml.etree.ElementTree
 
 from examples import EXAMPLES, PROTO, made, protos
+from harness import needs
 from served import read
 
 FOLDER = os.path.join(EXAMPLES, "csharp")
@@ -37,7 +39,7 @@ class CSharp(unittest.TestCase):
         cls.known = members("".join(read(path).decode() for path in glob.glob(folder + "/*.cs")))
         cls.text = re.sub(r"//.*|\"[^\"\n]*\"", "", read(SOURCE).decode())
 
-    @unittest.skipUnless(shutil.which("mcs"), "mono-mcs is not installed")
+    @needs("mono")
     def test_syntax(self):
         made("mcs", "--parse", SOURCE)
 

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: node, release
 """The examples in Python and JavaScript against the real daemon, and what the guide names against the protos."""
 import glob
 import os
@@ -7,7 +8,7 @@ import shutil
 import sys
 import unittest
 
-from examples import ADA, EXAMPLES, MODULES, PROTO, Language, packages, python_program
+from examples import ADA, EXAMPLES, PROTO, Language, packages, python_program
 from harness import ROOT, run
 from messages import common
 from served import POLICY, Served, picture, read
@@ -41,7 +42,6 @@ class Python(Language, Served):
             self.assertEqual(done.returncode, status, done.stdout + done.stderr)
 
 
-@unittest.skipUnless(os.path.isdir(MODULES), "build/node is missing")
 class JavaScript(Language, Served):
     policy = POLICY.replace("analyse, extract]", "analyse, extract, walk]")
 

@@ -1,8 +1,9 @@
 #!/usr/bin/env node
+// Needs: node, release
 // The service as npm's @grpc/grpc-js sees it.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { createInterface } from 'node:readline';
 import path from 'node:path';
@@ -11,10 +12,6 @@ import { fileURLToPath } from 'node:url';
 const here = path.dirname(fileURLToPath(import.meta.url));
 const root = path.resolve(here, '../..');
 const modules = path.join(root, 'build/node/node_modules');
-if (!existsSync(modules)) {
-  console.log('build/node is missing; run scripts/setup tests');
-  process.exit(77);
-}
 const require = createRequire(path.join(modules, 'any.js'));
 const grpc = require('@grpc/grpc-js');
 const loader = require('@grpc/proto-loader');

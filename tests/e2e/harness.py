@@ -13,12 +13,27 @@ import tempfile
 import time
 import unittest
 
+sys.path.append(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "support"))
+from needs import missing  # noqa: E402
+
 BUILD = os.path.abspath(sys.argv.pop(1) if len(sys.argv) > 1 else "build/release")
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 PACK = os.path.join(os.path.dirname(BUILD), "packs/faceplugin-0.0.1")
 WAIT = 180  # seconds; longer than anything takes on a loaded machine
 os.environ["PATH"] += ":" + os.path.join(ROOT, "build/prometheus/usr/bin")  # where scripts/setup unpacks it
 os.environ["PATH"] += ":/usr/sbin"  # haproxy, which ordinary users may run, too
+
+
+def needs(*wanted):
+    """Skips a case or a class if one of these needs is not met; tests/support/needs.py lists them."""
+    reason = missing(wanted, BUILD)
+    return unittest.skipIf(reason, reason)
+
+
+def require(*wanted):
+    """The same for the rest of a subtest."""
+    if reason := missing(wanted, BUILD):
+        raise unittest.SkipTest(reason)
 
 
 def run(*command, **options):

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: modules
 """Every transaction of config/hongkong.yaml: real faces, each endpoint's own certificate, three suppliers' clients."""
 import collections
 import csv
@@ -15,7 +16,7 @@ import grpc
 import numpy
 
 from country import Country
-from harness import BUILD, ROOT, WAIT, Place, run, wait_for
+from harness import BUILD, ROOT, WAIT, Place, needs, run, wait_for
 from messages import admin, analysis, common, enrolment, matching
 from revocable import Revocable
 from served import ADMIN, ANALYSIS, ENROLMENT, GROUP, MATCHING, PEOPLE, Client, dg2, picture, read, refused
@@ -246,10 +247,9 @@ class HongKongTest(Revocable, Place):
         self.stops(kiosk.verifies("driver", STRANGERS[1], "drivers"))
         self.refers(kiosk.verifies("passenger", ADA[1], "drivers"), common.REASON_NO_REFERENCE)
 
+    @needs("node")
     def test_2_second_supplier(self):
         """Shenzhen Bay's kiosks from another supplier: the same work over npm's client."""
-        if not os.path.isdir(os.path.join(ROOT, "build/node/node_modules")):
-            self.skipTest("build/node is missing; run scripts/setup tests")
         self.enrol_driver()
         kiosk = self.endpoint("shenzhen-bay", "vehicle-echannel", 50, "vehicle-clearance")
         for probe, expected in ((ADA[1], "DECISION_MATCH"), (STRANGERS[0], "DECISION_NO_MATCH")):
@@ -440,7 +440,7 @@ class EstateTest(unittest.TestCase):
             "id-registration-counter": 320, "id-collection-kiosk": 25, "passport-application-kiosk": 33})
         self.assertEqual(sum(classes.values()), 1395)
 
-    @unittest.skipUnless(os.path.exists(ENDPOINTS), "the operator's table is not there")
+    @needs("data")
     def test_sites(self):
         with open(ENDPOINTS, encoding="utf-8") as file:
             table = {(re.sub("[^a-z0-9]+", "-", row["site"].lower()), row["endpoint_class"], row["count"])

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: modules
 """Peers with a good certificate that mean harm: each is gone in time, costs little, and nobody else notices."""
 import contextlib
 import os

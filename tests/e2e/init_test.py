@@ -11,7 +11,7 @@ import tempfile
 import threading
 import unittest
 
-from harness import BUILD, PACK, ROOT, Daemon, run
+from harness import BUILD, PACK, ROOT, Daemon, needs, run
 
 
 class Init(unittest.TestCase):
@@ -119,7 +119,7 @@ class Init(unittest.TestCase):
         missing = self.found()[1]["address"]
         self.assertEqual(["ops.listen is 192.0.2.7:8444, which this machine does not have"], [one["found"] for one in missing])
 
-    @unittest.skipIf(os.geteuid(), "only root can look as another user")
+    @needs("root")
     def test_doctor_sees_what_the_service_sees(self):
         self.assertEqual(0, self.biomatch("init").returncode)
         os.chmod(self.directory, 0o755)
@@ -139,4 +139,4 @@ class Init(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(verbosity=2)

@@ -1,4 +1,5 @@
 #!/bin/bash
+# Needs: release
 # `make install` brings what the packages have, and `make uninstall` removes it all but the configuration.
 set -eu -o pipefail
 build=$1

@@ -1,17 +1,14 @@
 #!/usr/bin/env node
+// Needs: node, release
 // The manifests for Kubernetes and compose keep to the schemas of these, and name the files that the service reads.
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../..');
 const modules = path.join(root, 'build/node/node_modules');
-if (!existsSync(modules)) {
-  console.log('build/node is missing; run scripts/setup tests');
-  process.exit(77);
-}
 const require = createRequire(path.join(modules, 'any.js'));
 const yaml = require('js-yaml');
 const read = (file) => yaml.loadAll(readFileSync(path.join(root, 'config', file), 'utf8'));

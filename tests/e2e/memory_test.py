@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: release
 """
 Allocations that fail: at the start, in each call, on the operators' port and on a reload.
 
@@ -59,7 +60,6 @@ class Allocator:
         return struct.unpack_from("<Q", self.map, 24)[0]
 
 
-@unittest.skipIf(re.search("asan|tsan", BUILD), "a sanitizer is an allocator of its own")
 class MemoryTest(Served):
     allocator = None
 

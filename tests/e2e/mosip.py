@@ -6,21 +6,19 @@ import json
 import os
 import queue
 import re
-import shutil
 import socket
 import socketserver
 import ssl
 import struct
 import subprocess
 import threading
-import unittest
 import uuid
 
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import padding
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-from harness import BUILD, ROOT, WAIT, fetch, own_port, samples, wait_for
+from harness import BUILD, ROOT, WAIT, fetch, needs, own_port, samples, wait_for
 from osia import b64, url64
 from served import POLICY, Served
 
@@ -299,7 +297,7 @@ class Gateway(Served):
         return names
 
 
-@unittest.skipUnless(shutil.which("java") and os.path.isdir(JARS), "needs java and build/activemq: scripts/setup tests")
+@needs("activemq")
 class Mosip(Gateway):
     """A case with all of it."""
 

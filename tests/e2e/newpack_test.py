@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: release
 """biomatch calibrate --new: from a file, a folder and a hub on loopback to a pack that a daemon decides with."""
 import hashlib
 import http.server

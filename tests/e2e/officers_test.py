@@ -10,7 +10,7 @@ import unittest
 
 import cases_test
 from cases_test import FAY, GWEN, NOBODY, SERVICE
-from harness import BUILD, ROOT, WAIT, own_port, run
+from harness import BUILD, ROOT, WAIT, needs, own_port, run
 from messages import admin, audit, cases, enrolment
 from served import ADMIN, ENROLMENT, Client, Served, picture
 
@@ -41,6 +41,7 @@ class OfficersTest(Served):
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/second"), "biomatch://example/test/admin/2")
 
 
+@needs("browser", "node", "user-namespaces")
 class PageTest(OfficersTest):
     def home(self, name, certificate=None):
         """A browser's home that trusts the CA, with this certificate."""
@@ -194,11 +195,6 @@ class PortTest(OfficersTest):
         self.assertGreaterEqual(self.daemon.metrics()["biomatch_tls_handshake_failures_total"], 2)
         self.assertEqual(self.daemon.stop(), 0)
 
-
-if shutil.which("chromium") is None or shutil.which("certutil") is None:
-    PageTest = unittest.skip("Debian's packages chromium and libnss3-tools are not installed")(PageTest)
-elif run("unshare", "--mount", "--map-root-user", "true").returncode:
-    PageTest = unittest.skip("the browser gets its policy in a user namespace, which cannot be made here")(PageTest)
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

@@ -10,7 +10,7 @@ import unittest
 
 import grpc
 
-from harness import BUILD, ROOT, run, wait_for
+from harness import BUILD, ROOT, needs, run, wait_for
 from served import Client, Served, picture
 
 WORK = '{method="%s",status="%s",class="lane"}'
@@ -134,7 +134,7 @@ class OpsTest(Served):
         self.assertEqual(daemon.page("/healthz")[0], 200)
         self.assertEqual(daemon.metrics()["biomatch_face_workers_down"], 2)
 
-    @unittest.skipUnless(shutil.which("promtool"), "promtool is not installed (Debian's package prometheus)")
+    @needs("prometheus")
     def test_promtool(self):
         self.lane.enrol("ada", picture(self.ada[0]))
         self.lane.verify("ada", picture(self.ada[1]))

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: data, modules, node, release
 """The gateway against OSIA's own description of its interface, abis.yaml 1.6.0.
 
 Prism, a validating proxy, stands between the client and the gateway. It answers 422 for a request and 500 for an answer that
@@ -11,7 +12,6 @@ import http.server
 import os
 import signal
 import subprocess
-import sys
 import threading
 import unittest
 
@@ -187,8 +187,4 @@ class ContractTest(Osia):
 
 
 if __name__ == "__main__":
-    for needed, what in ((CONTRACT, "OSIA's abis.yaml 1.6.0"), (PRISM, "prism, which scripts/setup installs,")):
-        if not os.path.exists(needed):
-            print("%s is missing: %s" % (what, needed))
-            sys.exit(77)
-    unittest.main()
+    unittest.main(verbosity=2)

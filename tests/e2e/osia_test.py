@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: modules
 """OSIA's ABIS interface as a client of HTTPS and JSON sees it: the real gateway before the real daemon."""
 import concurrent.futures
 import contextlib
@@ -376,4 +377,4 @@ class LimitsTest(Osia):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(verbosity=2)

@@ -80,8 +80,6 @@ class Outages(Revocable):
 
     def setUp(self) -> None:
         faketime = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
-        if not faketime:
-            self.skipTest("Debian's package faketime is not installed")
         self.clock = tempfile.mkdtemp(prefix="biomatch-clock-")
         self.addCleanup(shutil.rmtree, self.clock)
         self.now = int(time.time())

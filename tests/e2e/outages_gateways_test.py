@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: activemq, modules, release
 """What happens around the gateways for MOSIP and OSIA, as their clients and operators see it."""
 from __future__ import annotations
 

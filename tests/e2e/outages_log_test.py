@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: postgres, release
 """What happens to the PostgreSQL that daemons share a log in, as the gates and operators of one of them see it."""
 from __future__ import annotations
 
@@ -8,7 +9,7 @@ import unittest
 
 from harness import BUILD, ROOT, run, wait_for
 from outages import Case, Outages, Table
-from postgres import SCRIPT, Postgres, needed, run_there
+from postgres import SCRIPT, Postgres, run_there
 
 # A warning with each write, as PostgreSQL gives long before a database must be vacuumed.
 WARN = ("CREATE FUNCTION warn() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE WARNING ''this database must be vacuumed''; RETURN NULL; END'",
@@ -90,5 +91,4 @@ class LogTest(Node):
 
 if __name__ == "__main__":
     os.chdir(ROOT)
-    needed()
     unittest.main(verbosity=2)

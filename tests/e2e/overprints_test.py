@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: modules
 """The second view of a face, and the measure of overprints: what the default pack does with them, and learning it anew."""
 import glob
 import json

@@ -1,10 +1,10 @@
 #!/usr/bin/python3 -B
+# Needs: browser, node, release
 """The live page in Chromium: what it shows of a daemon at work, wide and on a phone, light and dark."""
 import concurrent.futures
 import json
 import os
 import re
-import shutil
 import threading
 import unittest
 
@@ -25,7 +25,6 @@ def look_at(daemon, verdict, *only, looks=LOOKS):
     return {look["name"]: look for look in json.loads(done.stdout)}
 
 
-@unittest.skipUnless(shutil.which("chromium"), "Debian's package chromium is not installed")
 class PageTest(Served):
     def work(self):
         """Enrolments, decisions of each kind, refusals, from two sites."""

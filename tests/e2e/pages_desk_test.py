@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: node, release
 """Pages for which a reader has more than two photographs, followed as they are printed, with the shipped policy."""
 import os
 import shutil

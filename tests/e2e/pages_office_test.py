@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: node, release
 """Pages for administrators and auditors, followed as they are printed, with the shipped policy."""
 import os
 import unittest

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: node, release
 """Integrators' pages, followed as they are printed, with the shipped policy and the keys of `biomatch init`."""
 import re
 import sys

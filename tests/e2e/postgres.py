@@ -1,23 +1,14 @@
 """A real PostgreSQL for a test: a primary and its synchronous standby, as tests/support/postgres runs them."""
-import glob
 import os
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 
 from harness import ROOT, run, wait_for
 
 SCRIPT = os.path.join(ROOT, "tests/support/postgres")
 PORTS = {"primary": 6401, "standby": 6402}
-
-
-def needed():
-    """Ends a test file as skipped where there is none."""
-    if not glob.glob("/usr/lib/postgresql/*/bin/initdb"):
-        print("the package postgresql is not installed")
-        sys.exit(77)
 
 
 def run_there(*command):

@@ -1,10 +1,10 @@
 #!/usr/bin/python3 -B
+# Needs: prometheus, release
 """The alerts that ship: tested by promtool, explained in the runbook, and taken by a real Prometheus that scrapes a real daemon."""
 import json
 import math
 import os
 import re
-import shutil
 import signal
 import subprocess
 import unittest
@@ -30,7 +30,6 @@ scrape_configs:
     static_configs: [{{targets: ["127.0.0.1:{port}"]}}]
 """
 
-NOT_INSTALLED = "Debian's package prometheus is not installed"
 
 
 def text_of(path):
@@ -43,7 +42,6 @@ class RulesTest(unittest.TestCase):
         self.alerts = re.findall(r"- alert: (\w+)", text_of(RULES))
         self.assertGreater(len(self.alerts), 20)
 
-    @unittest.skipUnless(shutil.which("promtool"), NOT_INSTALLED)
     def test_promtool(self):
         for command in (["check", "rules", RULES], ["test", "rules", TESTS]):
             done = run("promtool", *command)
@@ -125,7 +123,6 @@ class SeriesTest(Served):
             self.assertEqual(found.get("%s{%s}" % (name, labels)), 0, labels)
 
 
-@unittest.skipUnless(shutil.which("prometheus"), NOT_INSTALLED)
 class PrometheusTest(Served):
     def test_scrape(self):
         self.lane.enrol("ada", picture(self.ada[0]))

@@ -1,9 +1,8 @@
 #!/bin/bash
+# Needs: node, release
 # tests/lint/breaking finds what it is for: each change that would break a caller is refused, and what is only added is not.
 set -eu -o pipefail
 cd "$(dirname "$0")/../.."
-buf=build/node/node_modules/.bin/buf
-[ -x "$buf" ] || { echo "build/node is missing; run scripts/setup tests"; exit 77; }
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 failed=0

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: release
 """Strangers whose pictures share a fault never match, and none of them is enrolled as somebody's reference."""
 import importlib.machinery
 import importlib.util
@@ -35,11 +36,7 @@ def load_faults():
     return module
 
 
-try:
-    FAULTS = load_faults()
-except ImportError as error:
-    print("not installed: python3-pil (%s)" % error)
-    raise SystemExit(77) from error
+FAULTS = load_faults()
 
 
 class RecognisableTest(Served):

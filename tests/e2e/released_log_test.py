@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: postgres, release
 """A log that daemons of earlier releases shared in PostgreSQL is followed and continued by those of today."""
 from __future__ import annotations
 
@@ -8,7 +9,7 @@ import tarfile
 import unittest
 
 from harness import run, wait_for
-from postgres import PORTS, Postgres, needed
+from postgres import PORTS, Postgres
 from released_store import ReleasedPlace, Upgraded, probe
 from releases import having, released
 
@@ -89,5 +90,4 @@ def load_tests(_loader: unittest.TestLoader, _tests: unittest.TestSuite, _patter
 
 
 if __name__ == "__main__":
-    needed()
     unittest.main(verbosity=2)

@@ -1,4 +1,6 @@
 #!/usr/bin/python3 -B
+# Needs: release
+# Tier: quick
 """Scripts, units and configurations written for earlier releases meet the same exit statuses."""
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
 #!/usr/bin/python3 -B
+# Needs: release
+# Tier: quick
 """What users stored and exported with earlier releases opens whole: each has left a place, and what was seen there."""
 from __future__ import annotations
 

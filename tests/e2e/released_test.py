@@ -1,4 +1,6 @@
 #!/usr/bin/python3 -B
+# Needs: release
+# Tier: quick
 """What users built on earlier releases is still there: names, metrics, configuration, policies, and a store.
 
 tests/released has what each release offered; docs/compatibility.md promises that it stays.

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: modules
 """Programs use renewed files without a restart: the table "Renewed files" of docs/operate.md.
 
 Each case moves to a new CA, so a single file that is not read again fails it.
@@ -6,7 +7,6 @@ Each case moves to a new CA, so a single file that is not read again fails it.
 from __future__ import annotations
 
 import contextlib
-import glob
 import json
 import os
 import queue
@@ -24,7 +24,7 @@ from typing import Any
 from cryptography.hazmat.primitives.asymmetric import rsa
 
 from authority import Holder, key_text
-from harness import BUILD, ROOT, WAIT, Place, own_port, run, wait_for
+from harness import BUILD, ROOT, WAIT, Place, needs, own_port, run, wait_for
 from mosip import Gateway, Share, person, seal
 from osia import Issuer, Osia, Receiver
 from postgres import Postgres
@@ -135,7 +135,7 @@ with biomatch.Client(*sys.argv[1:], one_try=60, all_tries=60) as client:
         client.ListGalleries(purpose="office")
         print("answered", flush=True)""")
 
-    @unittest.skipUnless(os.path.isdir(ROOT + "/build/node"), "build/node is missing")
+    @needs("node")
     def test_node_client(self) -> None:
         self.check_client("node", "-e", """const [target, ca, cert, key] = process.argv.slice(1);
 const client = new (require('./clients/node').Client)(target, { ca, cert, key, oneTry: 60000, allTries: 60000 });
@@ -143,7 +143,7 @@ process.stdin.on('data', () => client.ListGalleries({ purpose: 'office' }).then(
   .on('end', () => client.close());""")
 
 
-@unittest.skipUnless(glob.glob("/usr/lib/postgresql/*/bin/initdb"), "the package postgresql is not installed")
+@needs("postgres")
 class SharedLogTest(Place):
     """The daemon and PostgreSQL each check the other's certificate."""
 

@@ -1,14 +1,14 @@
 #!/usr/bin/python3 -B
+# Needs: modules, release
 """The REST clients of docs/examples/rest against the real gateway."""
 import http.server
 import json
 import os
-import shutil
 import sys
 import threading
 import unittest
 
-from harness import ROOT, WAIT, run
+from harness import ROOT, WAIT, needs, run
 from osia import Osia, Receiver
 from served import GROUP, PEOPLE, read
 
@@ -70,7 +70,7 @@ class PythonTest(Osia):
         self.assertEqual((done.returncode, done.stderr), (1, "nothing was decided: 401 TOKEN_INVALID\n"))
 
 
-@unittest.skipUnless(shutil.which("chromium"), "Debian's package chromium is not installed")
+@needs("browser", "node")
 class BrowserTest(Osia):
     def osia_configuration(self):
         self.desk = Desk(self, lambda: example(PAGE).replace("https://biomatch.example:8446", "https://localhost:%d" % self.port))
@@ -113,4 +113,4 @@ class OriginsTest(Osia):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(verbosity=2)

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Tier: quick
 """The service as Debian's grpcio sees it: real faces, real refusals, real losses."""
 import glob
 import os

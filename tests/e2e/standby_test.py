@@ -1,6 +1,7 @@
 #!/usr/bin/python3 -B
 """A leader and its warm standby, both real: following under load and kills, promotion, and what becomes of the old leader."""
 import contextlib
+import glob
 import os
 import random
 import re
@@ -14,13 +15,13 @@ import unittest
 import grpc
 
 from examples import ADA, python_program
-from harness import BUILD, PACK, ROOT, WAIT, Daemon, run, own_port, wait_for
+from harness import BUILD, PACK, ROOT, WAIT, Daemon, needs, own_port, run, wait_for
 from messages import admin, cases, common, enrolment, health
 from served import ADMIN, ENROLMENT, POLICY, Client, Served, picture, png, read, refused, told
 
 MAX_AGE = 2
 # Builds of earlier versions whose leaders are followed, too: "CHECKOUT/build/release:...".
-FORMER = [os.path.abspath(path) for path in os.environ.get("BIOMATCH_FORMER_BUILDS", "").split(":") if path]
+FORMER = sorted(glob.glob(ROOT + "/build/former/*/build/release"))
 FOLLOW_POLICY = POLICY + """  - name: standby
     legal_basis: test
     classes: [standby]
@@ -359,7 +360,7 @@ class StandbyTest(Served):
             function(*arguments)
         return caught.exception
 
-    @unittest.skipUnless(shutil.which("haproxy"), "haproxy is not installed")
+    @needs("haproxy")
     def test_behind_a_balancer(self):
         """With the configuration of docs/cluster.md#load-balancer, which passes TLS through."""
         ready, writes = own_port(self), own_port(self)
@@ -657,7 +658,7 @@ class PageTest(Served):
                          common.DECISION_MATCH)
 
 
-@unittest.skipUnless(FORMER, "BIOMATCH_FORMER_BUILDS names no build of an earlier version")
+@needs("former")
 class FormerLeaderTest(StandbyTest):
     """A standby of this version and a leader of an earlier one, which may have no standby and be updated meanwhile."""
 

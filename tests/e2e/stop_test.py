@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: modules
 """How the daemon ends while peers keep calling: after a start that failed, in a hurry, and told twice."""
 import contextlib
 import os

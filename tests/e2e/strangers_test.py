@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: modules
 """Crowds, strangers and their pictures: who has no place here gets none, and takes nobody else's."""
 import contextlib
 import glob

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: data
 """biomatch calibrate --gallery, on real faces: what it says of a gallery, and that searches go by it.
 
 The faces are looked for in BIOMATCH_DATA, by default shared/data beside the repository.
@@ -6,7 +7,6 @@ The faces are looked for in BIOMATCH_DATA, by default shared/data beside the rep
 import glob
 import json
 import os
-import sys
 import unittest
 
 from harness import BUILD, ROOT, run
@@ -92,7 +92,4 @@ class StrictnessTest(Served):
 
 
 if __name__ == "__main__":
-    if not os.path.isdir(LFW):
-        print("no labelled faces in " + LFW)
-        sys.exit(77)
-    unittest.main()
+    unittest.main(verbosity=2)

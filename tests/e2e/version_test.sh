@@ -1,4 +1,5 @@
 #!/bin/bash
+# Needs: release
 # Each commit has a version of its own, which dpkg sorts, with git and without; and another version compiles one file anew.
 set -eu -o pipefail
 build=$1

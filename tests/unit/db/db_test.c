@@ -59,8 +59,16 @@ static void test_directory_refused(void **state)
 	assert_non_null(strstr(message, "/nonexistent/store: No such file or directory; create"));
 	assert_int_equal(db_open("/dev/null", &options, &db, message), BM_EIO);
 	assert_non_null(strstr(message, "/dev/null: Not a directory"));
+}
+
+static void test_directory_of_another_user(void **state)
+{
+	char message[256] = "";
+	struct db *db;
+
+	(void)state;
 	if (geteuid()) /* only root can give a directory away */
-		return;
+		skip();
 	assert_int_equal(chmod(dir, 0755), 0);
 	assert_int_equal(chown(dir, 12345, 0), 0);
 	assert_int_equal(db_open(dir, &options, &db, message), BM_EIO);
@@ -455,6 +463,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_directory_refused, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_directory_of_another_user, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_directory_that_others_may_write, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(test_second_daemon_refused, setup, teardown),

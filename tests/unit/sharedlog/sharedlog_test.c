@@ -1,3 +1,4 @@
+/* Needs: postgres */
 /* The shared log by itself, on a real PostgreSQL: two nodes, and what goes wrong between them. */
 #include "postgres.h"
 

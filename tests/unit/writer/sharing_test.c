@@ -1,3 +1,4 @@
+/* Needs: postgres */
 /*
  * Writers of several nodes on one log in a real PostgreSQL: what one has done all have, once, and
  * what happens when the answer to a commit is lost.

@@ -1,0 +1,53 @@
+#!/usr/bin/python3 -B
+# Needs: analysers, release
+"""After a change of a proto or a header, make compiles and analyses what depends on it, and nothing else."""
+import os
+import re
+import shutil
+import tempfile
+import unittest
+
+from harness import ROOT, run
+
+# The first uses health.proto, the second uses common.proto through an import, and the third uses no message.
+HEALTH, COMMON, NEITHER = "base/uses_health.c", "base/uses_common.c", "base/uses_header.c"
+INCLUDES = {HEALTH: "grpc/health/v1/health.pb-c.h", COMMON: "biomatch/v1/matching_service.pb-c.h", NEITHER: "base/own.h"}
+
+
+class RebuildTest(unittest.TestCase):
+    def append(self, name, text):
+        with open(os.path.join(self.dir, name), "a", encoding="utf-8") as file:
+            file.write(text)
+
+    def make(self):
+        """The sources that were compiled, which are also those that were analysed."""
+        targets = ["build/release/%s/%s.%s" % (folder, name, suffix) for name in INCLUDES for folder, suffix in (("obj", "o"), ("analyse", "ok"))]
+        done = run("make", "MODE=release", "CC=gcc", *targets, cwd=self.dir)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        compiled, analysed = (set(re.findall(r"^  %s +src/(.*)" % step, done.stdout, re.M)) for step in ("CC", "ANALYSE"))
+        self.assertEqual(compiled, analysed)
+        return compiled
+
+    def test_only_dependents(self):
+        self.dir = tempfile.mkdtemp(prefix="biomatch-rebuild-")
+        self.addCleanup(shutil.rmtree, self.dir)
+        done = run("bash", "-c", 'cp -r --parents Makefile VERSION deps.mk .clang-tidy .cppcheck proto include scripts/version '
+                   '$(git ls-files "*/*.mk") "$0" && mkdir -p "$0/src/base"', self.dir, cwd=ROOT)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.append("src/base/own.h", "int own(void);\n")
+        for name, header in INCLUDES.items():
+            self.append("src/" + name, '#include "%s"\n' % header)
+        self.assertEqual(self.make(), set(INCLUDES))
+        self.assertEqual(self.make(), set())
+        self.append("proto/biomatch/v1/common.proto", "\n")
+        self.assertEqual(self.make(), set(), "the generated text is the same")
+        self.append("proto/biomatch/v1/common.proto", "message Later {}\n")
+        self.assertEqual(self.make(), {COMMON})
+        self.append("proto/grpc/health/v1/health.proto", "message Later {}\n")
+        self.assertEqual(self.make(), {HEALTH})
+        self.append("src/base/own.h", "int later(void);\n")
+        self.assertEqual(self.make(), {NEITHER})
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

@@ -1,0 +1,136 @@
+#!/usr/bin/python3 -B
+# Needs: release
+# Tier: quick
+"""tests/run and tests/skips, in a checkout of small tests of each language."""
+import os
+import shutil
+import tempfile
+import unittest
+
+from harness import ROOT, needs, run
+
+PYTHON = '''import os, sys, unittest
+SKIP = os.environ.get("SKIP")
+
+class Some(unittest.TestCase):
+    def test_runs(self):
+        print("noise", flush=True)
+
+    @unittest.skipIf(SKIP, "no moon")
+    def test_whole(self):
+        """A case with a description."""
+
+    def test_parts(self):
+        for kind in "ab":
+            with self.subTest(kind=kind):
+                if SKIP and kind == "b":
+                    self.skipTest("it's (very) late")
+
+class Other(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        if SKIP:
+            raise unittest.SkipTest("no class")
+
+    def test_one(self):
+        pass
+
+unittest.main(argv=sys.argv[:1], verbosity=%d)
+'''
+C = '''#include <setjmp.h>
+#include <stdarg.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <cmocka.h>
+static void runs(void **state) {}
+static void waits(void **state) { if (getenv("SKIP")) skip(); }
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(runs), cmocka_unit_test(waits)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
+'''
+NODE = '''import test from 'node:test';
+test('runs', () => {});
+test('waits', { skip: 'no moon' }, () => {});
+'''
+
+
+class RunnerTest(unittest.TestCase):
+    def setUp(self):
+        self.dir = tempfile.mkdtemp(prefix="biomatch-runner-")
+        self.addCleanup(shutil.rmtree, self.dir)
+        self.write("tests/skips.txt", "")
+        os.mkdir(self.dir + "/tests/support")
+        for name in ("run", "skips", "support/cases.py", "support/needs.py"):
+            shutil.copy(os.path.join(ROOT, "tests", name), os.path.join(self.dir, "tests", name))
+
+    def write(self, name, text):
+        path = os.path.join(self.dir, name)
+        os.makedirs(os.path.dirname(path), exist_ok=True)
+        with open(path, "w", encoding="utf-8") as file:
+            file.write(text)
+
+    def run_tests(self, word="all", build="build/release", status=0, **variables):
+        done = run(self.dir + "/tests/run", build, word, env={**os.environ, "TEST_RECORD": self.dir + "/record", **variables})
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def never_ran(self):
+        done = run(self.dir + "/tests/skips", self.dir + "/record")
+        found = [line.removeprefix("NEVER RAN ") for line in done.stdout.splitlines() if line.startswith("NEVER RAN")]
+        self.assertEqual(done.returncode, int(bool(found)), done.stdout + done.stderr)
+        return sorted(found)
+
+    def test_python(self):
+        self.write("tests/e2e/some_test.py", PYTHON % 2)
+        self.assertTrue(self.run_tests(SKIP="1").endswith("\n2 passed, 0 failed, 3 skipped\n"))
+        self.assertEqual(self.never_ran(), ["e2e/some_test.py Other: no class", "e2e/some_test.py Some.test_parts (kind='b'): it's (very) late",
+                                            "e2e/some_test.py Some.test_whole: no moon"])
+        self.assertTrue(self.run_tests().endswith("\n4 passed, 0 failed, 0 skipped\n"))
+        self.assertEqual(self.never_ran(), [])
+
+    def test_python_that_names_no_case(self):
+        self.write("tests/e2e/some_test.py", PYTHON % 1)
+        self.assertIn(" 3 skipped\n", self.run_tests(SKIP="1"))
+        self.assertEqual(len(self.never_ran()), 3)
+
+    def test_c(self):
+        self.write("tests/unit/some/some_test.c", C)
+        os.makedirs(self.dir + "/build/release/tests/unit/some")
+        done = run("cc", "tests/unit/some/some_test.c", "-o", "build/release/tests/unit/some/some_test", "-lcmocka", cwd=self.dir)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertTrue(self.run_tests(SKIP="1").endswith("\n1 passed, 0 failed, 1 skipped\n"))
+        self.assertEqual(self.never_ran(), ["unit/some/some_test waits: it called skip()"])
+        self.write("tests/skips.txt", "unit/some/some_test waits No machine has a moon.\n")
+        self.assertEqual(self.never_ran(), [])
+        self.write("tests/skips.txt", "unit/some/some_test waits\n")
+        self.assertIn("the reason", run(self.dir + "/tests/skips", self.dir + "/record").stderr)
+
+    @needs("node")
+    def test_node(self):
+        self.write("tests/e2e/some_test.mjs", NODE)
+        self.assertTrue(self.run_tests().endswith("\n1 passed, 0 failed, 1 skipped\n"))
+        self.assertEqual(self.never_ran(), ["e2e/some_test.mjs waits: no moon"])
+
+    def test_whole_files(self):
+        self.write("tests/e2e/ends_test.sh", "echo no moon; exit 77")
+        self.write("tests/e2e/needy_test.sh", "# Needs: former\nexit 1")
+        self.write("tests/e2e/page_test.sh", "# Needs: release\n")
+        self.assertTrue(self.run_tests(build="build/asan").endswith("\n0 passed, 0 failed, 2 skipped\n"))
+        self.assertEqual(self.never_ran(), ["e2e/ends_test.sh *: no moon", "e2e/needy_test.sh *: needs former; run: make former",
+                                            "e2e/page_test.sh *: it was not started"])
+
+    def test_quick_tier_names_what_it_leaves_out(self):
+        self.write("tests/e2e/fast_test.sh", "# Tier: quick\n")
+        self.write("tests/e2e/slow_test.sh", "exit 1")
+        self.write("tests/e2e/page_test.sh", "# Needs: browser\nexit 1")
+        self.assertRegex(self.run_tests("quick"), r"Left out: 2 tests.*\n  take longer: slow\n  need browser: page\n1 passed, 0 failed, 0 skipped\n$")
+
+    def test_unknown_need(self):
+        self.write("tests/e2e/some_test.sh", "# Needs: moon\n")
+        self.assertIn('tests/e2e/some_test.sh declares "moon"', self.run_tests(status=1))
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

@@ -1,0 +1,90 @@
+"""What tests need beyond `scripts/setup quick`, and how a test declares it.
+
+A test declares its needs and its tier in comments of their own, in any language:
+
+    # Needs: postgres, release
+    # Tier: quick
+
+`make test` runs the tier "quick". A test in C belongs to it unless it has needs or says "Tier: full"; an end-to-end test
+belongs to it only if it says so. If only some cases in Python have a need, they get the decorator `@needs("root")`.
+"""
+import collections
+import functools
+import glob
+import os
+import re
+import shutil
+import subprocess
+import sys
+
+ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+DATA = os.environ.get("BIOMATCH_DATA") or os.path.join(os.path.dirname(ROOT), "shared/data")
+SETUP = "run: scripts/setup tests"
+
+Declared = collections.namedtuple("Declared", "needs tier")
+
+
+def programs(*names):
+    return lambda _: all(shutil.which(name, path=os.environ["PATH"] + ":/usr/sbin") for name in names)
+
+
+def files(*patterns):
+    """Relative patterns begin at the top of the checkout."""
+    return lambda _: all(glob.glob(os.path.join(glob.escape(ROOT), pattern)) for pattern in patterns)
+
+
+def is_release(build):
+    return os.path.basename(os.path.abspath(build)).startswith("release")
+
+
+def has_user_namespaces(_):
+    return subprocess.run(["unshare", "--mount", "--map-root-user", "true"], capture_output=True, check=False).returncode == 0
+
+
+# For each need: whether it is met, and how to meet it.
+NEEDS = {
+    "activemq": (lambda build: programs("java")(build) and files("build/activemq")(build), SETUP),
+    "analysers": (programs("clang-tidy", "cppcheck"), SETUP),
+    "artemis": (lambda build: programs("java")(build) and files("build/artemis")(build), SETUP),
+    "browser": (programs("chromium", "certutil", "curl"), SETUP),
+    "data": (lambda _: os.path.isdir(DATA), "set BIOMATCH_DATA to the folder of labelled faces and other outside files"),
+    "former": (files("build/former/*/build/release/biomatchd"), "run: make former"),
+    "grpc++": (files("/usr/bin/grpc_cpp_plugin", "/usr/include/grpcpp/grpcpp.h"), SETUP),
+    "haproxy": (programs("haproxy"), SETUP),
+    "jdk": (files("/usr/bin/javac", "/usr/bin/grpc_java_plugin", "/usr/share/java/grpc-netty.jar"), SETUP),
+    "modules": (files(*("/usr/lib/python3/dist-packages/" + name for name in ("cryptography", "hpack", "numpy"))), SETUP),
+    "mono": (programs("mcs"), SETUP),
+    "node": (lambda build: programs("node")(build) and files("build/node/node_modules")(build), SETUP),
+    "patroni": (lambda build: programs("patroni", "ip")(build) and files("build/etcd")(build), SETUP),
+    "postgres": (files("/usr/lib/postgresql/*/bin/initdb"), SETUP),
+    "prometheus": (files("build/prometheus/usr/bin/promtool"), SETUP),
+    # For tests of pages, packages, clients, whole machines and accuracy, in which a sanitizer has little to find.
+    "release": (is_release, "use the build without sanitizers"),
+    "root": (lambda _: os.geteuid() == 0, "run it with sudo"),
+    "shells": (programs("fish", "zsh"), SETUP),
+    "user-namespaces": (has_user_namespaces, "allow them in the kernel"),
+}
+
+
+@functools.cache
+def declared(name):
+    """The needs and the tier of a test, which is named as tests/run names it."""
+    end_to_end = name.startswith("e2e/")
+    path = os.path.join("tests", name if end_to_end else name + ".c")
+    with open(os.path.join(ROOT, path), encoding="utf-8") as file:
+        said = dict(re.findall(r"^(?:#|//|/\*) (Needs|Tier): (.*?)(?: \*/)?$", file.read(), re.M))
+    wanted = sorted(said.get("Needs", "").replace(",", " ").split())
+    tier = said.get("Tier", "full" if end_to_end or wanted else "quick")
+    for word, known in [*((need, NEEDS) for need in wanted), (tier, ("quick", "full"))]:
+        if word not in known:
+            sys.exit('%s declares "%s", which is none of: %s' % (path, word, ", ".join(known)))
+    return Declared(wanted, tier)
+
+
+def missing(wanted, build):
+    """Returns the first need that is not met, with what to do about it, or None."""
+    for need in wanted:
+        is_met, remedy = NEEDS[need]
+        if not is_met(build):
+            return "needs %s; %s" % (need, remedy)
+    return None
