@@ -1,6 +1,7 @@
 /*
- * Stands in for the compiler's header: the AVX-512 instructions that src/face/nn uses, lane by
- * lane, so that those kernels are tested on processors without them.
+ * Stands in for the compiler's header: the AVX-512 instructions that src/face/nn uses, so that
+ * those kernels are tested on processors with AVX2 alone. Each rounds as the real one does, because
+ * the last bit can decide which pixels of a picture are cut out.
  */
 #ifndef TESTS_AVX512_IMMINTRIN_H
 #define TESTS_AVX512_IMMINTRIN_H
@@ -15,13 +16,24 @@ typedef int32_t __m512i __attribute__((vector_size(64)));
 typedef uint16_t __m256i __attribute__((vector_size(32)));
 typedef uint16_t __mmask16;
 
-#define __builtin_cpu_supports(feature) 1
-#define _mm512_setzero_ps()             ((__m512){0})
-#define _mm512_set1_ps(x)               ((x) - (__m512){0})
-#define _mm512_add_ps(a, b)             ((a) + (b))
-/* Rounds twice, where the instruction rounds once. */
+#define __builtin_cpu_supports(feature)                                                            \
+	(__builtin_cpu_supports("avx2") && __builtin_cpu_supports("fma"))
+#define _mm512_setzero_ps() ((__m512){0})
+#define _mm512_add_ps(a, b) ((a) + (b))
+/* Rounds once, because avx512.mk has the compiler fuse it. */
 #define _mm512_fmadd_ps(a, b, c)      ((a) * (b) + (c))
 #define _mm512_cmp_ps_mask(a, b, how) emulated##how(a, b)
+
+/* By halves: the compiler would fill a whole register lane by lane. */
+static inline __m512 _mm512_set1_ps(float x)
+{
+	const union {
+		float __attribute__((vector_size(32))) halves[2];
+		__m512 whole;
+	} lanes = {{{x, x, x, x, x, x, x, x}, {x, x, x, x, x, x, x, x}}};
+
+	return lanes.whole;
+}
 
 static inline __m512 _mm512_loadu_ps(const float *p)
 {
@@ -127,13 +139,13 @@ static inline void _mm256_storeu_si256(void *p, __m256i x)
 	memcpy(p, &x, sizeof(x));
 }
 
+/* Half onto half, as the compilers do it. */
 static inline float _mm512_reduce_add_ps(__m512 x)
 {
-	float sum = 0;
-
-	for (unsigned i = 0; i < 16; i++)
-		sum += x[i];
-	return sum;
+	for (unsigned half = 8; half; half /= 2)
+		for (unsigned i = 0; i < half; i++)
+			x[i] += x[i + half];
+	return x[0];
 }
 
 #endif
