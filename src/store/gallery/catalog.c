@@ -75,6 +75,47 @@ void catalog_write(struct db_txn *txn, struct gallery_record *record)
 	db_put_record(txn, DB_GALLERIES, bytes_of_text(name), record, sizeof(*record));
 }
 
+static const char ordered_prefix[] = "ordered-";
+
+static struct record_key catalog_ordered_key(const struct gallery_record *gallery)
+{
+	struct record_key key = {.len = sizeof(ordered_prefix) - 1 + sizeof(gallery->id)};
+
+	memcpy(key.data, ordered_prefix, sizeof(ordered_prefix) - 1);
+	bytes_put_be32(key.data + sizeof(ordered_prefix) - 1, gallery->id);
+	return key;
+}
+
+bool catalog_is_ordered(struct db_txn *txn, const struct gallery_record *gallery)
+{
+	const unsigned generation = row_generation(gallery->next_row);
+	const struct record_key key = catalog_ordered_key(gallery);
+	struct bytes noted;
+
+	return !generation ||
+	       (db_get(txn, DB_META, key_bytes(&key), &noted) && noted.len == sizeof(uint32_t) &&
+		bytes_get_be32(noted.data) == generation);
+}
+
+void catalog_note_ordered(struct db_txn *txn, const struct gallery_record *gallery)
+{
+	const struct record_key key = catalog_ordered_key(gallery);
+	uint8_t generation[sizeof(uint32_t)];
+
+	bytes_put_be32(generation, row_generation(gallery->next_row));
+	db_put(txn, DB_META, key_bytes(&key), (struct bytes){generation, sizeof(generation)});
+}
+
+void catalog_remove(struct db_txn *txn, const struct gallery_record *gallery)
+{
+	const struct record_key key = catalog_ordered_key(gallery);
+	char name[GALLERY_NAME_MAX + 1];
+
+	text_load(name, gallery->name, GALLERY_NAME_MAX);
+	db_delete(txn, DB_GALLERIES, bytes_of_text(name));
+	db_delete(txn, DB_META, key_bytes(&key));
+}
+
 void catalog_to_info(const struct gallery_record *record, struct gallery_info *info)
 {
 	*info = (struct gallery_info){

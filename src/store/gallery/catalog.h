@@ -26,6 +26,14 @@ int catalog_fits(const struct gallery_store *store, const struct gallery_record 
 		 size_t dim) BM_MUST_CHECK;
 /* Writes a gallery's record with a fresh checksum; errors stick to the transaction. */
 void catalog_write(struct db_txn *txn, struct gallery_record *record);
+void catalog_remove(struct db_txn *txn, const struct gallery_record *gallery);
+/*
+ * Returns whether the gallery's segments are known to be in order: it was never rotated, or it was
+ * checked after its last rotation (repair.h). The note has the generation of the key, so a later
+ * rotation makes it void, whichever version does that rotation.
+ */
+bool catalog_is_ordered(struct db_txn *txn, const struct gallery_record *gallery);
+void catalog_note_ordered(struct db_txn *txn, const struct gallery_record *gallery);
 
 /* A number for a new gallery; never given twice. */
 int catalog_take_id(struct db_txn *txn, uint32_t *id) BM_MUST_CHECK;

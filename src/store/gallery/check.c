@@ -1,11 +1,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "catalog.h"
 #include "expiry.h"
 #include "handle.h"
 #include "hold.h"
 #include "image.h"
 #include "item.h"
+#include "order.h"
 #include "record.h"
 #include "row.h"
 #include "segment.h"
@@ -24,13 +26,18 @@ struct check {
 	uint64_t expiring; /* encounters that have a place in it */
 };
 
-static void check_fault(struct check *check, const char *gallery, const char *what)
+static void check_report(struct check *check, const char *gallery, const char *what)
 {
-	char text[160];
+	char text[200];
 
 	snprintf(text, sizeof(text), "gallery %.64s: %s", gallery, what);
-	check->faults++;
 	check->report(check->ctx, text);
+}
+
+static void check_fault(struct check *check, const char *gallery, const char *what)
+{
+	check->faults++;
+	check_report(check, gallery, what);
 }
 
 /* Reports what a reader stumbled over; the check goes on behind it. */
@@ -190,8 +197,6 @@ static void encode_rows(struct check *check, const struct gallery_record *galler
 		if (!part)
 			return;
 		floats = part + (size_t)(at % PART_ROWS) * gallery->dim;
-		if (at && segment->facts[at].row <= segment->facts[at - 1].row)
-			check_fault(check, gallery->name, "the rows of a segment are out of order");
 		if (segment->live[at / 64] >> (at % 64) & 1) {
 			/* Anything else has no codes, and so none that agree. */
 			if (row_is_unit(floats, gallery->dim))
@@ -236,6 +241,22 @@ static void check_sum(struct check *check, const struct gallery_record *gallery)
 		check_fault(check, gallery->name, "the sum of its rows is wrong");
 }
 
+/* Disorder that the next start repairs is reported, but is no fault: every row can be read. */
+static void check_order(struct check *check, const struct gallery_record *gallery)
+{
+	struct segment segment;
+	uint64_t from = 0;
+
+	if (!order_find_misplaced(check->txn, gallery, &from, &segment))
+		return;
+	if (gallery->is_staged || catalog_is_ordered(check->txn, gallery))
+		check_fault(check, gallery->name, "the rows of a segment are out of order");
+	else
+		check_report(check, gallery->name,
+			     "a key rotation left its segments out of order; "
+			     "the daemon repairs that when it starts");
+}
+
 /* The rows of tail and segments are as many as the encounters. */
 static void check_rows(struct check *check, const struct gallery_record *gallery)
 {
@@ -257,6 +278,7 @@ static void check_rows(struct check *check, const struct gallery_record *gallery
 		segments++;
 		row = segment.head.last_row + 1;
 	}
+	check_order(check, gallery);
 	note_damage(check, gallery->name, "a segment's head is damaged");
 	if (tail != gallery->tail_rows || segments != gallery->segments ||
 	    dead != gallery->dead_rows)

@@ -169,10 +169,10 @@ struct gallery_crew {
 };
 
 /*
- * Opens or makes the store in a database; an older one is brought up to this version. keys and pack
- * are borrowed for the store's life. BM_ESTOREVER, BM_ESTORENEW, BM_EKEY when the store was made
- * otherwise. The pack is that of the model in use, unless the store says otherwise: see
- * gallery_serving_model.
+ * Opens or makes the store in a database; an older one is brought up to this version and
+ * repaired. keys and pack are borrowed for the store's life. BM_ESTOREVER, BM_ESTORENEW, BM_EKEY
+ * when the store was made otherwise. The pack is that of the model in use, unless the store says
+ * otherwise: see gallery_serving_model.
  */
 int gallery_store_open(struct db *db, const struct keys *keys, const struct pack *pack,
 		       struct gallery_store **out) BM_MUST_CHECK;
@@ -653,7 +653,10 @@ void gallery_identify_in(struct gallery_store *store, struct db_txn *txn, const 
  */
 int gallery_maintain(struct gallery_store *store, struct db_txn *txn, bool *more) BM_MUST_CHECK;
 
-/* Checks every record, row and count; calls report for each fault found. */
+/*
+ * Checks every record, row and count; calls report for each fault found. It also reports a gallery
+ * that gallery_store_open would repair, but does not count that as a fault.
+ */
 int gallery_check(struct gallery_snapshot *snapshot, void (*report)(void *ctx, const char *fault),
 		  void *ctx, uint64_t *faults) BM_MUST_CHECK;
 

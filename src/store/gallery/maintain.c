@@ -1,5 +1,6 @@
 #include "catalog.h"
 #include "handle.h"
+#include "order.h"
 #include "record.h"
 #include "reencode.h"
 #include "seal.h"
@@ -51,15 +52,16 @@ static size_t maintain_find_sparse(const struct gallery_store *store, struct db_
 static int maintain_gallery(struct gallery_store *store, struct db_txn *txn,
 			    struct gallery_record *gallery, bool *did)
 {
+	const uint32_t due = order_rows_due(txn, gallery, store->segment_rows);
 	struct segment sparse[2];
 	size_t n = 0;
 	int error = 0;
 
 	*did = true;
-	if (reencode_wanted(store, txn, gallery)) {
+	if (due) {
+		error = segment_seal(txn, gallery, due);
+	} else if (reencode_wanted(txn, gallery)) {
 		error = reencode_step(store, txn, gallery);
-	} else if (gallery->tail_rows >= store->segment_rows) {
-		error = segment_seal(txn, gallery, store->segment_rows);
 	} else if (gallery->dead_rows * 2 > store->segment_rows &&
 		   (n = maintain_find_sparse(store, txn, gallery, sparse))) {
 		error = segments_join(txn, gallery, sparse, n);

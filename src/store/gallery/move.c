@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "handle.h"
+#include "order.h"
 #include "record.h"
 #include "rotation.h"
 #include "row.h"
@@ -143,31 +144,17 @@ static size_t move_list_live(const struct segment *segment, uint64_t rows[STEP_R
 	return n;
 }
 
-/* The rows of the tail up to this one. */
-static uint32_t move_count_tail(struct db_txn *txn, uint32_t gallery, uint64_t last_row)
-{
-	struct db_each tail;
-	uint32_t n = 0;
-
-	tail_from(txn, gallery, 0, &tail);
-	while (db_each_next(&tail) && key_row(tail.key) <= last_row)
-		n++;
-	db_each_close(&tail);
-	return n;
-}
-
 /* The segment's place is taken by one of its rows as they are now. */
-static int move_end_segment(struct db_txn *txn, struct gallery_record *gallery,
-			    const struct segment *segment)
+static int move_end_segment(const struct gallery_store *store, struct db_txn *txn,
+			    struct gallery_record *gallery, const struct segment *segment)
 {
-	const unsigned generation = row_generation(gallery->next_row);
-	uint32_t moved = 0;
+	uint32_t rows;
+	int error = 0;
 
 	segment_drop(txn, gallery, segment);
-	if (gallery->version >= ROWS_KEEP_NUMBERS)
-		moved = move_count_tail(txn, gallery->set,
-					row_under(segment->head.last_row, generation));
-	return moved && !txn->error ? segment_seal(txn, gallery, moved) : txn->error;
+	while (!error && (rows = order_rows_due(txn, gallery, store->segment_rows)))
+		error = segment_seal(txn, gallery, rows);
+	return error ? error : txn->error;
 }
 
 int segment_empty(struct gallery_store *store, struct db_txn *txn, struct gallery_record *gallery,
@@ -182,5 +169,5 @@ int segment_empty(struct gallery_store *store, struct db_txn *txn, struct galler
 	/* Its values may have moved with the first write. */
 	if (!segment_at_or_after(txn, gallery, segment->head.last_row, &left))
 		return txn->error ? txn->error : BM_ECORRUPT;
-	return left.head.live ? txn->error : move_end_segment(txn, gallery, &left);
+	return left.head.live ? txn->error : move_end_segment(store, txn, gallery, &left);
 }

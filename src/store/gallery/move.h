@@ -16,8 +16,8 @@
 int rows_move(struct gallery_store *store, struct db_txn *txn, struct gallery_record *gallery,
 	      const uint64_t *rows, size_t n) BM_MUST_CHECK;
 /*
- * Moves the first rows of a segment to the tail. Once all have moved they are a segment again:
- * those of other segments lie between them and the rest of the tail.
+ * Moves the first rows of a segment to the tail. Once all have moved, they are sealed again if
+ * other segments lie between them and the rest of the tail.
  */
 int segment_empty(struct gallery_store *store, struct db_txn *txn, struct gallery_record *gallery,
 		  const struct segment *segment) BM_MUST_CHECK;

@@ -76,7 +76,7 @@ static int apply_drop(struct gallery_store *store, struct db_txn *txn,
 	segments_drop(txn, &record);
 	if (view.set)
 		segments_drop(txn, &view);
-	db_delete(txn, DB_GALLERIES, bytes_of_text(change->gallery));
+	catalog_remove(txn, &record);
 	/* An owner begins with its gallery. */
 	bytes_put_be32(owners, record.id);
 	error = item_erase_owned(store, txn, (struct bytes){owners, sizeof(owners)});

@@ -4,6 +4,7 @@
  * segments of a gallery stand in order.
  *
  *   galleries  name                              -> struct gallery_record
+ *   meta       "ordered-", gallery               -> generation, see catalog_is_ordered
  *   subjects   gallery, pseudonym                -> struct subject_record, sealed id,
  *                                                   struct stored_encounter ...
  *                                                   or, of one expired, struct subject_mark
@@ -16,7 +17,7 @@
  * A set is a gallery's templates of one model. The first one has the number of its gallery.
  *
  * A segment is found by any of its rows: the first key at or above the row
- * belongs to the segment that holds it.
+ * belongs to the segment that holds it (order.h).
  */
 #ifndef STORE_GALLERY_RECORD_H
 #define STORE_GALLERY_RECORD_H

@@ -74,24 +74,11 @@ int reencode_begin(struct gallery_store *store, struct db_txn *txn, struct galle
 	return txn->error;
 }
 
-bool reencode_wanted(const struct gallery_store *store, struct db_txn *txn,
-		     const struct gallery_record *gallery)
+bool reencode_wanted(struct db_txn *txn, const struct gallery_record *gallery)
 {
 	unsigned generation = row_generation(gallery->next_row);
-	uint64_t first = rows_first(txn, gallery);
-	struct db_each tail;
-	bool tail_is_full = false;
 
-	if (!generation || row_generation(first) == generation)
-		return false;
-	/* Rows that have come since are sealed between two segments, so that they do not pile up.
-	 */
-	tail_from(txn, gallery->set, 0, &tail);
-	if (db_each_next(&tail))
-		tail_is_full = key_row(tail.key) > row_under(first, generation) &&
-			       gallery->tail_rows >= store->segment_rows;
-	db_each_close(&tail);
-	return !tail_is_full;
+	return generation && row_generation(rows_first(txn, gallery)) != generation;
 }
 
 /* The oldest rows of the tail, as far as they are of another generation. */
@@ -128,7 +115,7 @@ int reencode_step(struct gallery_store *store, struct db_txn *txn, struct galler
 	size_t n = old_tail_rows(txn, gallery, rows);
 	int error = n ? rows_move(store, txn, gallery, rows, n) : move_segment(store, txn, gallery);
 
-	if (!error && row_generation(rows_first(txn, gallery)) == generation) {
+	if (!error && !reencode_wanted(txn, gallery)) {
 		text_load(name, gallery->name, GALLERY_NAME_MAX);
 		log_notice("gallery_reencoded", "gallery=%s key_generation=%u", name,
 			   generation + 1);

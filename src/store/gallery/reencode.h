@@ -9,9 +9,8 @@
 /* Begins to move a gallery to a generation of the key. */
 int reencode_begin(struct gallery_store *store, struct db_txn *txn, struct gallery_record *gallery,
 		   unsigned generation) BM_MUST_CHECK;
-/* Whether rows of an older generation are left, and there is room for them in the tail. */
-bool reencode_wanted(const struct gallery_store *store, struct db_txn *txn,
-		     const struct gallery_record *gallery);
+/* Whether rows of an older generation are left. */
+bool reencode_wanted(struct db_txn *txn, const struct gallery_record *gallery);
 /* Moves a few of them. */
 int reencode_step(struct gallery_store *store, struct db_txn *txn,
 		  struct gallery_record *gallery) BM_MUST_CHECK;

@@ -2,6 +2,7 @@
 
 #include <math.h>
 
+#include "catalog.h"
 #include "match/score/score.h"
 #include "record.h"
 #include "segment.h"
@@ -65,14 +66,48 @@ static bool row_position(const struct segment *segment, uint64_t row, uint32_t *
 	return low < segment->head.rows && segment->facts[low].row == row;
 }
 
+/* The same in a segment whose rows may not ascend. */
+static bool row_position_unsorted(const struct segment *segment, uint64_t row, uint32_t *out)
+{
+	for (*out = 0; *out < segment->head.rows; ++*out) {
+		if (segment->facts[*out].row == row)
+			return true;
+	}
+	return false;
+}
+
+static bool row_search_segments(struct db_txn *txn, const struct gallery_record *gallery,
+				uint64_t row,
+				bool (*position)(const struct segment *, uint64_t, uint32_t *),
+				struct segment *segment, uint32_t *at)
+{
+	for (uint64_t from = 0; segment_at_or_after(txn, gallery, from, segment);
+	     from = segment->head.last_row + 1) {
+		if (position(segment, row, at))
+			return true;
+	}
+	return false;
+}
+
+/* This lets a store that awaits its repair (repair.h) be checked, backed up and dumped. */
+static bool row_find_misplaced(struct db_txn *txn, const struct gallery_record *gallery,
+			       uint64_t row, struct segment *segment, uint32_t *at)
+{
+	return !catalog_is_ordered(txn, gallery) &&
+	       (row_search_segments(txn, gallery, row, row_position, segment, at) ||
+		row_search_segments(txn, gallery, row, row_position_unsorted, segment, at));
+}
+
 static int row_find_sealed(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row,
 			   struct segment *segment, uint32_t *at)
 {
-	if (!segment_at_or_after(txn, gallery, row, segment))
+	const bool found = (segment_at_or_after(txn, gallery, row, segment) &&
+			    row_position(segment, row, at)) ||
+			   row_find_misplaced(txn, gallery, row, segment, at);
+
+	if (!found)
 		return txn->error ? txn->error : BM_ECORRUPT;
-	if (!row_position(segment, row, at) || !(segment->live[*at / 64] >> (*at % 64) & 1))
-		return BM_ECORRUPT;
-	return 0;
+	return segment->live[*at / 64] >> (*at % 64) & 1 ? 0 : BM_ECORRUPT;
 }
 
 int row_read(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row,

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "order.h"
 #include "record.h"
 #include "row.h"
 
@@ -105,8 +106,12 @@ int seal_write(struct db_txn *txn, struct gallery_record *gallery, const struct 
 {
 	struct record_key facts, codes;
 	uint64_t last_row;
+	int error;
 
 	assert(seal->n > 0);
+	error = order_admit(txn, gallery, seal->facts, seal->n);
+	if (error)
+		return error;
 	last_row = seal->facts[seal->n - 1].row;
 	facts = plane_key(gallery->set, last_row, PLANE_FACTS, 0);
 	codes = plane_key(gallery->set, last_row, PLANE_CODES, 0);
@@ -181,6 +186,27 @@ static int seal_take_segment(struct db_txn *txn, struct gallery_record *gallery,
 					 gallery->dim);
 	}
 	return error;
+}
+
+int segment_unseal(struct db_txn *txn, struct gallery_record *gallery,
+		   const struct segment *segment)
+{
+	struct seal seal;
+	int error = seal_init(&seal, segment->head.rows, gallery->dim);
+
+	if (!error)
+		error = seal_take_segment(txn, gallery, segment, &seal);
+	if (!error && seal.n != segment->head.live)
+		error = BM_ECORRUPT;
+	if (!error) {
+		segment_drop(txn, gallery, segment);
+		for (uint32_t i = 0; i < seal.n; i++)
+			row_write(txn, gallery->set, gallery->dim, &seal.facts[i],
+				  seal.floats + (size_t)i * gallery->dim);
+		gallery->tail_rows += seal.n;
+	}
+	seal_deinit(&seal, gallery->dim);
+	return error ? error : txn->error;
 }
 
 int segments_join(struct db_txn *txn, struct gallery_record *gallery,

@@ -9,6 +9,7 @@
 #include "labels.h"
 #include "record.h"
 #include "reencode.h"
+#include "repair.h"
 #include "rotation.h"
 #include "row.h"
 
@@ -162,6 +163,8 @@ int gallery_store_open(struct db *db, const struct keys *keys, const struct pack
 	error = store_open(store);
 	if (!error)
 		error = prepare_rotations(store);
+	if (!error && !db_is_read_only(db))
+		error = repair_galleries(store);
 	if (error) {
 		gallery_store_close(store);
 		return error;
