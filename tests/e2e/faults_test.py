@@ -1,13 +1,15 @@
 #!/usr/bin/python3 -B
 """A disk that fails under the daemon: what it says, what it keeps, what it still does."""
+import concurrent.futures
 import os
 import signal
+import threading
 import unittest
 
 import grpc
 
 from harness import BUILD, ROOT, run, wait_for
-from messages import admin
+from messages import admin, common
 from served import ADMIN, Client, Served, told
 
 
@@ -99,11 +101,39 @@ class DiskFullTest(FaultsTest):
 class MapTest(FaultsTest):
     fails = "none"
 
+    def keep_calling(self, caller, probe, rounds, stop):
+        """Enrols and verifies until it is stopped, and counts its rounds."""
+        while not stop.is_set():
+            subject = "%d-%d" % (caller, rounds[caller])
+            self.lane.enrol(subject, probe)
+            self.assertEqual(self.lane.verify(subject, probe).decision, common.DECISION_MATCH)
+            rounds[caller] += 1
+
+    def grow_under_calls(self):
+        """Four callers write and read from before the signal until after the growth. No call may fail."""
+        probe, rounds, stop = common.Probe(template=self.lane.extract(self.ada[0])), [0] * 4, threading.Event()
+        with concurrent.futures.ThreadPoolExecutor(len(rounds)) as pool:
+            callers = [pool.submit(self.keep_calling, caller, probe, rounds, stop) for caller in range(len(rounds))]
+
+            def wait_for_rounds():
+                before = list(rounds)
+                wait_for(lambda: all(caller.done() or now > then + 1 for caller, now, then in zip(callers, rounds, before)), "more calls")
+            try:
+                wait_for_rounds()
+                self.daemon.process.send_signal(signal.SIGHUP)
+                wait_for(lambda: self.daemon.events("map_size_taken"), "the larger map")
+                wait_for_rounds()
+            finally:
+                stop.set()
+        for caller in callers:
+            caller.result()
+        people = self.office.call(ADMIN + "GetGallery", admin.GetGalleryRequest(purpose="office", name="people"), admin.GetGalleryResponse)
+        self.assertEqual(people.gallery.subjects, sum(rounds))
+
     def test_fault(self):
         """No fault: the map grows while calls go on."""
         self.write("biomatchd.yaml", self.configuration().replace("1GiB", "2GiB"))
-        self.daemon.process.send_signal(signal.SIGHUP)
-        wait_for(lambda: self.daemon.events("map_size_taken"), "the larger map")
+        self.grow_under_calls()
         self.assertIn('"bytes":"2147483648"', self.daemon.log())
         self.create("after")
         self.write("biomatchd.yaml", "nonsense: 1\n")

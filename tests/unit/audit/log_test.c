@@ -118,7 +118,7 @@ static void test_checkpoints(void **state)
 static void test_key_change(void **state)
 {
 	struct test_log *t = *state;
-	uint8_t both[2][AUDIT_KEY_LEN], seed[KEYS_SIGNING_LEN];
+	uint8_t keys[3][AUDIT_KEY_LEN], seed[KEYS_SIGNING_LEN];
 	struct audit_receipt receipt;
 	struct audit_chain chain;
 	char path[128];
@@ -133,12 +133,18 @@ static void test_key_change(void **state)
 	assert_int_equal(db_begin_write(t->db, &txn), 0);
 	assert_int_equal(audit_checkpoint(&txn, t->keys, 1, &receipt), 0);
 	assert_int_equal(db_commit(&txn), 0);
-	assert_non_null(walk(t, &chain));
-	memcpy(both[1], t->public, AUDIT_KEY_LEN);
-	test_public_key(9, both[0]);
-	t->trust = (struct audit_trust){(const uint8_t(*)[AUDIT_KEY_LEN])both, 2};
-	assert_null(walk(t, &chain));
-	assert_int_equal(chain.checkpoints, 2);
+	memcpy(keys[0], t->public, AUDIT_KEY_LEN);
+	test_public_key(9, keys[1]);
+	memcpy(keys[2], t->public, AUDIT_KEY_LEN);
+	/* From 0 on the keys are old and new, from 1 on new and old. */
+	for (size_t first = 0; first < 2; first++) {
+		t->trust = (struct audit_trust){(const uint8_t(*)[AUDIT_KEY_LEN])keys + first, 1};
+		assert_string_equal(walk(t, &chain),
+				    "is a checkpoint that no trusted key has signed");
+		t->trust.n = 2;
+		assert_null(walk(t, &chain));
+		assert_int_equal(chain.checkpoints, 2);
+	}
 }
 
 static void test_no_signing_key(void **state)
