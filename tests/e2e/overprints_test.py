@@ -15,10 +15,15 @@ from PIL import Image
 from harness import BUILD, PACK, ROOT, run
 
 sys.path.append(ROOT + "/tests/accuracy")
-from overprints import TRIED  # noqa: E402
+from overprints import FRESH, TRIED  # noqa: E402
 
 PEOPLE = ROOT + "/build/samples/people"
 REFERENCE = 0.639  # the least recognisability that the default pack enrols
+LEAST_DOUBT = 0.02
+# The marks that the default pack doubts less than that. They are known faults: choose no setting by those of FRESH.
+SHORT = ("copy", "cancelled", "square-frame", "crease", "guilloche")
+# Under these the gate enrols no picture, so there is nothing to doubt.
+UNRECOGNISABLE = ("postmark", "raster")
 
 
 class OverprintsTest(unittest.TestCase):
@@ -42,12 +47,15 @@ class OverprintsTest(unittest.TestCase):
             mark(image.rotate(number // len(paths), Image.BICUBIC)).save("%s/p%02d.jpg" % (folder, number), quality=92)
         return folder
 
-    def look(self, pack, pictures, field="recognisability"):
+    def lines(self, pack, pictures):
         kept = tempfile.mkdtemp(dir=self.dir) + "/templates"
         done = run(BUILD + "/biomatch-calibrate", pack, pictures, "--jobs=1", "--templates", kept)
         self.assertTrue(os.path.exists(kept), done.stderr)
         with open(kept, encoding="utf-8") as file:
-            return np.array([line[field] for line in map(json.loads, file) if "template" in line])
+            return [line for line in map(json.loads, file) if "template" in line]
+
+    def look(self, pack, pictures, field="recognisability"):
+        return np.array([line[field] for line in self.lines(pack, pictures)])
 
     def learn(self, pack, *pictures):
         return run(BUILD + "/biomatch-calibrate", "--overprints", pack, *pictures, "--jobs=1", "--write", "--source=a: test")
@@ -58,12 +66,36 @@ class OverprintsTest(unittest.TestCase):
         self.assertGreater(alike.min(), 0.96)
         self.assertLess(alike.max(), 0.999)
 
-    def test_an_unknown_overprint_is_doubted_and_not_refused(self):
-        for kind, least in (("void-faint", 0.02), ("large-letter", 0.07)):
-            printed = self.pictures(TRIED[kind])
-            before, after = self.look(self.pack("overprints"), printed), self.look(PACK, printed)
-            self.assertGreater(np.mean((before - after)[before >= REFERENCE]), least, kind)
-            self.assertEqual(list(before >= REFERENCE), list(after >= REFERENCE))
+    def doubts(self, marks):
+        """For each mark, the mean recognisability that the measure takes off pictures that can be enrolled; None without any."""
+        folder, doubts = tempfile.mkdtemp(dir=self.dir), {}
+        for kind, mark in marks.items():
+            os.rename(self.pictures(mark), folder + "/" + kind)
+        bare, whole = self.lines(self.pack("overprints"), folder), self.lines(PACK, folder)
+        for kind in marks:
+            before, after = (np.array([line["recognisability"] for line in lines if line["label"] == kind]) for lines in (bare, whole))
+            usable = before >= REFERENCE
+            self.assertEqual(list(usable), list(after >= REFERENCE), kind + ": a suspicion has refused a picture")
+            doubts[kind] = np.mean((before - after)[usable]) if usable.any() else None
+            print("%-13s %d can be enrolled, doubt %s" % (kind, usable.sum(), "%.3f" % doubts[kind] if usable.any() else "-"))
+        return doubts
+
+    def test_unknown_overprints_are_doubted_but_for_those_listed(self):
+        doubts = self.doubts({**FRESH, "guilloche": TRIED["guilloche"]})
+        short = [kind for kind, doubt in doubts.items() if doubt is not None and doubt <= LEAST_DOUBT]
+        print("short of a doubt of %g: %s" % (LEAST_DOUBT, ", ".join(short)))
+        self.assertCountEqual(short, SHORT)
+        self.assertCountEqual([kind for kind, doubt in doubts.items() if doubt is None], UNRECOGNISABLE)
+
+    def test_the_manual_names_those_that_fall_short(self):
+        with open(ROOT + "/docs/accuracy.md", encoding="utf-8") as file:
+            point = re.search(r"^- \*\*Some marks are hardly noticed\*\*:([^.]*)", file.read(), re.M)
+        self.assertCountEqual(re.findall("`(.*?)`", point.group(1)), SHORT)
+
+    def test_faint_overprints_that_settings_were_chosen_with_are_doubted(self):
+        doubts = self.doubts({kind: TRIED[kind] for kind in ("void-faint", "large-letter")})
+        self.assertGreater(doubts["void-faint"], LEAST_DOUBT)
+        self.assertGreater(doubts["large-letter"], 0.07)
 
     def test_learning(self):
         pack, mark = self.pack("overprints", "overprints: {layer: PRelu_12}\n"), TRIED["void-faint"]
