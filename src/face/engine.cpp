@@ -594,12 +594,17 @@ int open_networks(struct face_engine *engine, enum face_precision precision, int
 	const struct {
 		const struct pack_model *model;
 		struct network **network;
+		enum nn_precision automatic;
 	} all[] = {
-		{&pack->detector, &engine->detector},
-		{&pack->landmarks, &engine->landmarks},
-		{&pack->embedding, &engine->embedding},
-		{&pack->overprints.model, &engine->overprints},
-		{&pack->liveness, &engine->liveness},
+		/*
+		 * These two decide which pixels the others get. Cutting out rounds to whole pixels,
+		 * so an error of a hundredth of a pixel can move a score by 0.01.
+		 */
+		{&pack->detector, &engine->detector, NN_F32},
+		{&pack->landmarks, &engine->landmarks, NN_F32},
+		{&pack->embedding, &engine->embedding, NN_BF16},
+		{&pack->overprints.model, &engine->overprints, NN_BF16},
+		{&pack->liveness, &engine->liveness, NN_INT16},
 	};
 	const struct nn_share share = {weights, pack->embedding.sha256};
 	int error = nn_room_open(&engine->room);
@@ -607,11 +612,7 @@ int open_networks(struct face_engine *engine, enum face_precision precision, int
 	struct network_how how = {precision == FACE_OPENCV ? NETWORK_OPENCV : NETWORK_AUTO, NN_F32,
 				  engine->room, nullptr};
 	for (const auto &one : all) {
-		bool embeds = one.model == &pack->embedding || one.model == &pack->overprints.model;
-
-		/* In bfloat16, boxes and points would move by enough to be seen in the template. */
-		if (precision == FACE_AUTO)
-			how.precision = embeds ? NN_BF16 : NN_INT16;
+		how.precision = precision == FACE_AUTO ? one.automatic : NN_F32;
 		how.share = weights >= 0 && one.model == &pack->embedding ? &share : nullptr;
 		if (!error && one.model->file)
 			error = network_open(one.model, &how, one.network);

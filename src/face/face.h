@@ -107,8 +107,7 @@ struct face_engine;
 
 /* How the networks multiply. Templates made either way compare alike. */
 enum face_precision {
-	FACE_AUTO,   /* in 16 bits where the processor can: the embedding in bfloat16, else integers
-		      */
+	FACE_AUTO,   /* templates and liveness in 16 bits, if the processor can */
 	FACE_F32,    /* all in float32 */
 	FACE_OPENCV, /* all by OpenCV's dnn: the yardstick of tests and measurements */
 };

@@ -371,8 +371,8 @@ face:
       choices: [auto, f32]
       tuning: true
       text: >-
-        auto multiplies in 16 bits where the processor can, as integers or bfloat16, which is faster; f32 never does.
-        Templates of both can be compared.
+        auto computes templates and liveness in 16 bits if the processor can, as integers or bfloat16, which is faster;
+        f32 never does. Faces are always found in float32. Templates of both can be compared.
 
 match:
   title: scoring

@@ -1,0 +1,3 @@
+/* The same tests, of the kernels for AVX-512 alone, which run with AVX2 (tests/support/avx512). */
+#define KERNELS 1
+#include "precision_test.c"
