@@ -19,6 +19,8 @@ from released_gateways_test import MosipAnswers, OsiaAnswers
 from released_log_test import Node
 from released_models_test import Models
 from released_programs_test import EveryCall
+from released_rotation_test import Rotation
+from released_standby_test import Pair
 from released_statuses import Statuses
 from released_store import Upgraded, Writer
 from released_test import Metrics
@@ -29,7 +31,7 @@ from surface import Surface
 RELEASE = sys.argv.pop(1)
 ROOT = os.path.abspath(sys.argv.pop(1) if len(sys.argv) > 1 else HERE)
 FILES = ("biomatchd.yaml", "policy.yaml", "hongkong.yaml", "osia.yaml", "mosip.yaml")
-PROGRAMS = ("c/traveller.c", "python/traveller.py", "python/receipt.py", "javascript/traveller.mjs")
+PROGRAMS = ("c/traveller.c", "python/traveller.py", "python/receipt.py", "javascript/traveller.mjs", "c/lane.c", "python/lane.py")
 
 
 def keep(name: str, found: list[str]) -> None:
@@ -88,6 +90,16 @@ class SharedLog(Upgraded, Node):
         self.leave(released(RELEASE, "log.tar.xz"))
 
 
+class RotatedGallery(Upgraded, Rotation):
+    def test_rotatedgallery(self) -> None:
+        self.leave(released(RELEASE, "rotation.tar.xz"))
+
+
+class Standby(Upgraded, Pair):
+    def test_standby(self) -> None:
+        self.leave(released(RELEASE, "standby.tar.xz"))
+
+
 class Osia(OsiaAnswers):
     def runTest(self) -> None:
         keep("gateways.txt", list(self.answers()))
@@ -107,7 +119,8 @@ def main() -> int:
     copy_files()
     keep("names.txt", sorted(Surface(ROOT, BUILD).names))
     done = unittest.TextTestRunner(verbosity=2, failfast=True).run(unittest.TestSuite([
-        Interfaces(), Calls(), Place(), ExitStatuses(RELEASE), SecondModel(RELEASE), SharedLog(RELEASE), Osia(), Mosip()]))
+        Interfaces(), Calls(), Place(), ExitStatuses(RELEASE), SecondModel(RELEASE), SharedLog(RELEASE),
+        RotatedGallery(RELEASE), Standby(RELEASE), Osia(), Mosip()]))
     if not done.wasSuccessful():
         shutil.rmtree(released(RELEASE))
     return not done.wasSuccessful()

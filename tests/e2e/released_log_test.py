@@ -4,7 +4,6 @@
 from __future__ import annotations
 
 import os
-import shutil
 import tarfile
 import unittest
 
@@ -31,8 +30,7 @@ class Node(ReleasedPlace):
     def begin(self) -> None:
         """From here on it shares the log; certificates are valid now, too, so time is what it is."""
         self.environment = {}
-        shutil.rmtree(self.path("store"))
-        os.mkdir(self.path("store"), 0o700)
+        self.empty_store()
         self.postgres = Postgres(self)
         self.write("biomatchd.yaml", self.configuration())
 

@@ -3,19 +3,14 @@
 """A second model that is staged and a gallery's calibration, as earlier releases left them, are still in use."""
 from __future__ import annotations
 
-import hashlib
 import json
 import os
 import random
-import shutil
-import struct
 import tarfile
 import unittest
 
-import dump_test
-from harness import run, wait_for
-from messages import dump
-from released_store import Answer, ReleasedPlace, Upgraded, probe
+from harness import wait_for
+from released_store import Answer, ReleasedPlace, Upgraded, probe, unit
 from releases import having, released
 from served import read
 from turned import make_pack
@@ -41,11 +36,6 @@ PURPOSES = """  - name: measuring
 FILES = ("store/data.mdb", "store.key", "audit.key", "audit.pem", "models.json")
 
 
-def unit(numbers: list[float]) -> bytes:
-    length = sum(number * number for number in numbers) ** 0.5
-    return struct.pack("<%df" % len(numbers), *(number / length for number in numbers))
-
-
 class Models(ReleasedPlace):
     """A place with both."""
 
@@ -67,31 +57,12 @@ class Models(ReleasedPlace):
 
     def load_crowd(self) -> None:
         """Makes the store anew: of the gallery and of ada as they were dumped, and people who do not exist."""
-        stream = dump_test.unseal(read(self.path("dump")), read(self.path("backup.key")))
-        found = [record for _, record in dump_test.records(stream)]
-        ada = next(record for record in found if record.subject.subject_id == "ada")
-        del ada.subject.encounters[1:]
-        kept = [found[0], next(record for record in found if record.gallery.name == "residents"), ada]
         chance = random.Random(1)
+        people = {}
         for n in range(PEOPLE):
             face = [chance.gauss(0, 1) for _ in range(512)]
-            one = dump.DumpRecord()
-            one.subject.subject_id = "person-%d" % n
-            for name in ("first", "second"):
-                encounter = one.subject.encounters.add()
-                encounter.CopyFrom(ada.subject.encounters[0])
-                encounter.facts.encounter_id = name
-                encounter.template = unit([part + chance.gauss(0, 0.5) for part in face])
-            kept.append(one)
-        before = b"".join(map(dump_test.framed, kept))
-        end = dump.DumpRecord()
-        end.end.galleries, end.end.subjects, end.end.encounters = 1, PEOPLE + 1, 2 * PEOPLE + 1
-        end.end.sha256 = hashlib.sha256(before).digest()
-        public = run("openssl", "pkey", "-in", self.path("backup.key"), "-pubout").stdout.encode()
-        dump_test.seal(self.path("crowd"), before + dump_test.framed(end), public)
-        shutil.rmtree(self.path("store"))
-        os.mkdir(self.path("store"), 0o700)
-        self.offline("--load=" + self.path("crowd"), "--key=" + self.path("backup.key"))
+            people["person-%d" % n] = [unit([part + chance.gauss(0, 0.5) for part in face]) for _ in range(2)]
+        self.load_residents(people, with_ada=True)
 
     def leave(self, archive: str) -> None:
         self.add_purposes()

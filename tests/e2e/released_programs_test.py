@@ -6,27 +6,31 @@ from __future__ import annotations
 import os
 import shutil
 import sys
+import tempfile
 import unittest
 
 from examples import MODULES, PROTO, Language, made, packages, protos
 from harness import BUILD, ROOT, run
 from releases import having, released
-from served import PEOPLE, Served, read
+from served import PEOPLE, POLICY, Served, picture, read
 
 
 class Program(Language, Served):
     examples = ""  # of the release
 
 
-class C(Program):
-    """With the headers and the library as they are installed."""
+def compiled(source: str, folder: str) -> str:
+    """Builds a C program with the headers and the library as they are installed, and returns its path."""
+    made("make", "-s", "-C", ROOT, "B=" + BUILD, "install-dev", "PREFIX=" + folder)
+    flags = run("pkg-config", "--cflags", "--libs", "biomatch", env={**os.environ, "PKG_CONFIG_PATH": folder + "/lib/pkgconfig"})
+    made("cc", "-std=gnu11", source, "-o", folder + "/program", *flags.stdout.split())
+    return folder + "/program"
 
+
+class C(Program):
     @classmethod
     def make(cls, folder: str) -> list[str]:
-        made("make", "-s", "-C", ROOT, "B=" + BUILD, "install-dev", "PREFIX=" + folder)
-        flags = run("pkg-config", "--cflags", "--libs", "biomatch", env={**os.environ, "PKG_CONFIG_PATH": folder + "/lib/pkgconfig"})
-        made("cc", "-std=gnu11", cls.examples + "/c/traveller.c", "-o", folder + "/traveller", *flags.stdout.split())
-        return [folder + "/traveller"]
+        return [compiled(cls.examples + "/c/traveller.c", folder)]
 
 
 class Python(Program):
@@ -68,7 +72,7 @@ class EveryCall(Served):
     """Programs that use all of the client packages: what a release answered to an empty request of each call stays."""
 
     def answers(self, methods: list[str]) -> list[str]:
-        folder = packages(self.path("packages"))
+        folder = packages(tempfile.mkdtemp(dir=self.dir))
         found = set()
         for program in (sys.executable, "every_call.py"), ("node", "every_call.mjs"):
             path = shutil.copy(os.path.join(ROOT, "tests/e2e", program[1]), folder)
@@ -86,9 +90,28 @@ class EveryCall(Served):
                 self.assertEqual(self.answers([line.split()[0] for line in before]), before)
 
 
+class Lanes(Served):
+    """The programs of a walk-through lane open the gate for a registered person, and not for a stranger."""
+
+    policy = POLICY.replace("operations: [verify,", "operations: [walk, verify,")
+
+    def test_lanes(self) -> None:
+        self.lane.enrol("ada", picture(self.ada[0]))
+        folder = packages(self.path("packages"))
+        for release in having("examples/c/lane.c"):
+            for program in ([compiled(released(release, "examples/c/lane.c"), self.dir)],
+                            [sys.executable, released(release, "examples/python/lane.py")]):
+                for frame, gate in (("ada/02.jpg", "open for ada"), ("bea/01.jpg", "shut: .+")):
+                    with self.subTest("lanes of " + release, program=program[-1], frame=frame):
+                        done = run(*program, "localhost:%d" % self.daemon.port, self.path("pki/ca.pem"), self.path("pki/lane"), "gate",
+                                   "people", "-", "front=" + os.path.join(PEOPLE, frame), env={**os.environ, "PYTHONPATH": folder})
+                        self.assertEqual(done.returncode, 0, done.stderr)
+                        self.assertRegex(done.stdout, r"\Apassage 1: %s\n\Z" % gate)
+
+
 def load_tests(_loader: unittest.TestLoader, _tests: unittest.TestSuite, _pattern: str | None) -> unittest.TestSuite:
     """Each enrols and verifies past an address that is gone, and tells faults from decisions."""
-    suite = unittest.TestSuite([EveryCall("test_calls")])
+    suite = unittest.TestSuite([EveryCall("test_calls"), Lanes("test_lanes")])
     for release in having("examples"):
         languages = [C, *((Stubs, Loader) if release == "0.1.0+bee9207" else (Python, JavaScript))]
         for language in languages:

@@ -9,13 +9,15 @@ import http.client
 import os
 import re
 import shutil
+import time
 from collections.abc import Iterator
 
 from harness import BUILD, WAIT, run
-from released_store import ReleasedPlace
+from released_store import Answer, ReleasedPlace
 from served import PEOPLE
 
 # Below each [endpoint purpose], in their order. MATE is another picture of ada, HEAD the audit log's head that was printed last.
+# SOON is six hours after the place was made.
 COMMANDS = """
 [lane gate]
 health
@@ -98,6 +100,19 @@ cases list
 policy show
 policy list
 report
+cases look-alikes lanes bea elsa --officer=chan
+cases look-alikes lanes bea elsa --officer=chan --withdraw
+[lane carrier]
+expect CX252 bea nobody --gallery=lanes --until=SOON
+expect CX252 elsa --gallery=lanes --replace
+expect CX253 bea --gallery=lanes
+expected --gallery=lanes
+[lane clerk]
+renewals lanes
+[lane gate]
+expected --gallery=lanes
+identify lanes MATE --expected=CX251
+identify lanes MATE --expected=nowhere
 [hall profile]
 health
 verify residents nobody MATE
@@ -112,6 +127,7 @@ class Statuses(ReleasedPlace):
     """Runs them in a place with a store, a daemon beside them."""
 
     names: set[str]  # of the release, as surface.py lists them
+    known: Answer
     everywhere: list[str] = []
 
     def knows(self, line: str, option: str = "") -> bool:
@@ -129,6 +145,7 @@ class Statuses(ReleasedPlace):
             os.mkdir(self.path(name))
         self.write("folder/p3/1.jpg", "no picture")
         head, environment = "", dict(os.environ)
+        soon = time.strftime("%FT%TZ", time.gmtime(self.known["made"] + 6 * 3600))
         for line in COMMANDS.strip().splitlines():
             if line == "[hall profile]":
                 os.mkdir(self.path("biomatch"))
@@ -146,7 +163,8 @@ class Statuses(ReleasedPlace):
             if not self.knows(line) and line not in UNKNOWN:
                 continue
             patience = ["--timeout=3m"] if self.knows(line, "timeout") and "--timeout" not in line else []
-            done = run(BUILD + "/biomatch", *line.replace("HEAD", head).split(), *patience, cwd=self.dir, env=environment)
+            words = line.replace("HEAD", head).replace("SOON", soon).split()
+            done = run(BUILD + "/biomatch", *words, *patience, cwd=self.dir, env=environment)
             head = (re.findall(r"\d+:[0-9a-f]{64}", done.stdout) or [head])[-1]
             yield "%d %s %s: %s" % (done.returncode, who, purpose, line)
 

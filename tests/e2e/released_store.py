@@ -6,10 +6,12 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import hashlib
 import json
 import os
 import shutil
 import signal
+import struct
 import tarfile
 import tempfile
 import time
@@ -17,7 +19,9 @@ from typing import Any
 
 import grpc
 
-from harness import BUILD, Daemon, Place, run
+import dump_test
+from harness import BUILD, Daemon, Place, run, wait_for
+from messages import dump
 from releases import Interface, released, soon_after
 from served import PEOPLE, read
 
@@ -72,6 +76,31 @@ LATER_POLICY = """  - name: clerk
     galleries: ["*"]
     priority: bulk
 """
+# For releases with lists of expected travellers, look-alikes and renewals.
+LANES_POLICY = """  - name: carrier
+    legal_basis: test
+    classes: [lane]
+    operations: [expect]
+    galleries: [lanes]
+    priority: bulk
+  - name: register
+    legal_basis: test
+    classes: [lane]
+    operations: [verify, enrol]
+    galleries: [lanes]
+    target_fmr: 0.1
+    target_fpir: 0.1
+    gallery_size: 500
+    max_candidates: 5
+    renewals: true
+    cases: {open: [duplicate], keep: 365d, within: 7d, keep_image: true}
+    priority: lane
+  - name: standby
+    legal_basis: test
+    classes: [standby]
+    operations: [follow]
+    priority: bulk
+"""
 # Subject, its picture, and the encounter that it has besides.
 RESIDENTS = ("bea", "elsa", "fay", "gwen", "hana", "iris")
 KEPT = ("store/data.mdb", "store.key", "audit.key", "audit.pem", "policy.yaml", "pki", "backup", "backup.key", "dump", "audit.export",
@@ -81,6 +110,11 @@ Answer = dict[str, Any]
 
 def probe(name: str) -> Answer:
     return {"image": {"data": base64.b64encode(read(os.path.join(PEOPLE, name))).decode()}}
+
+
+def unit(numbers: list[float]) -> bytes:
+    length = sum(number * number for number in numbers) ** 0.5
+    return struct.pack("<%df" % len(numbers), *(number / length for number in numbers))
 
 
 class ReleasedPlace(Place):
@@ -119,9 +153,10 @@ class ReleasedPlace(Place):
         self.assertEqual(done.returncode, 0, (command, done.stdout, done.stderr))
         return str(done.stdout)
 
-    def offline(self, *options: str) -> None:
+    def offline(self, *options: str) -> str:
         done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), *options, env={**os.environ, **self.environment})
         self.assertEqual(done.returncode, 0, (options, done.stdout, done.stderr))
+        return str(done.stdout)
 
     def enrol_folder(self) -> Answer:
         """What `biomatch enrol` says of a folder with a face and a file that is no picture, by its report."""
@@ -162,6 +197,54 @@ class ReleasedPlace(Place):
             policy = self.call("Policy", "GetPolicy", "admin", purpose="work")
             seen["policy"] = {key: value for key, value in policy.items() if key != "receipt"}
         return seen
+
+    def observe_lanes(self) -> Answer:
+        """The same of the gallery "lanes", where ada's two pictures play the twins ann and amy."""
+        seen: Answer = {"lists": self.call("Lane", "ListExpected", purpose="carrier", gallery="lanes")["lists"], "expected": []}
+        for name in ("bea", "fay"):  # only bea is on the list
+            found = self.call("Matching", "Identify", purpose="gate", galleries=["lanes"], probe=probe(name + "/01.jpg"),
+                              filter={"expected_list": "CX251"})
+            seen["expected"].append([found["decision"], *(candidate["subject_id"] for candidate in found.get("candidates", []))])
+        found = self.call("Matching", "Verify", purpose="gate", gallery="lanes", subject_id="ann", probe=probe("ada/02.jpg"))
+        seen["look-alikes"] = [found["decision"], found.get("reason")]
+        seen["renewals"] = self.call("Enrolment", "ListRenewals", purpose="clerk", gallery="lanes")["renewals"]
+        seen["case files"] = {}
+        for state in ("OPEN", "CLAIMED", "DECIDED"):
+            for case in self.call("Case", "ListCases", "admin", purpose="work", state="CASE_STATE_" + state)["cases"]:
+                found = self.call("Case", "GetCase", "admin", purpose="work", case_id=case["case_id"])
+                picture = hashlib.sha256(found.get("image", {}).get("data", "").encode()).hexdigest()
+                seen["case files"][case["case_id"]] = [found["found"], picture]
+        return seen
+
+    def load_residents(self, people: dict[str, list[bytes]], with_ada: bool) -> None:
+        """Makes the store anew. It has the gallery "residents", and these people with an encounter for each template."""
+        stream = dump_test.unseal(read(self.path("dump")), read(self.path("backup.key")))
+        found = [record for _, record in dump_test.records(stream)]
+        ada = next(record for record in found if record.subject.subject_id == "ada")
+        del ada.subject.encounters[1:]
+        subjects = [ada] if with_ada else []
+        for name, templates in people.items():
+            subjects.append(dump.DumpRecord(subject={"subject_id": name}))
+            for n, template in enumerate(templates):
+                encounter = subjects[-1].subject.encounters.add()
+                encounter.CopyFrom(ada.subject.encounters[0])
+                encounter.facts.encounter_id, encounter.template = "e%d" % n, template
+        gallery = next(record for record in found if record.gallery.name == "residents")
+        before = b"".join(map(dump_test.framed, [found[0], gallery, *subjects]))
+        end = dump.DumpRecord(end={"galleries": 1, "subjects": len(subjects), "sha256": hashlib.sha256(before).digest(),
+                                   "encounters": sum(len(record.subject.encounters) for record in subjects)})
+        public = run("openssl", "pkey", "-in", self.path("backup.key"), "-pubout").stdout.encode()
+        dump_test.seal(self.path("crowd"), before + dump_test.framed(end), public)
+        self.empty_store()
+        self.offline("--load=" + self.path("crowd"), "--key=" + self.path("backup.key"))
+
+    def add_key(self) -> None:
+        self.assertEqual(run(BUILD + "/biomatch", "key", "add", self.path("store.key")).returncode, 0)
+        self.biomatch("reload")
+
+    def empty_store(self) -> None:
+        shutil.rmtree(self.path("store"))
+        os.mkdir(self.path("store"), 0o700)
 
 
 class Upgraded(ReleasedPlace):
@@ -205,7 +288,8 @@ class Writer(ReleasedPlace):
             os.mkdir(self.path(name))
         self.cert("ca", self.path("pki/ca"), hundred_years)
         self.cert("server", self.path("pki/ca"), self.path("pki/server"), "localhost", "127.0.0.1", hundred_years)
-        for name, uri in (("lane", "hall/lane/1"), ("admin", "office/admin/1"), ("second", "office/admin/2")):
+        for name, uri in (("lane", "hall/lane/1"), ("admin", "office/admin/1"), ("second", "office/admin/2"),
+                          ("standby", "hall/standby/1")):
             self.cert("endpoint", self.path("pki/ca"), self.path("pki/" + name), "biomatch://example/" + uri, hundred_years)
         self.cert("key", self.path("store.key"))
         self.cert("audit", self.path("audit"))
@@ -242,26 +326,50 @@ class Writer(ReleasedPlace):
         update("MergeSubjects", "gwen", target_subject_id="hana")
         self.write_call("Matching", "Verify", purpose="doubt", gallery="residents", subject_id="nobody", probe=probe("lena/01.jpg"))
 
+    def fill_lanes(self) -> None:
+        """A list, twins, a worn reference, and a case in each of three states."""
+        self.write_call("Admin", "CreateGallery", "admin", purpose="office", request_id="create-lanes", name="lanes")
+        for subject, picture in (("ann", "ada/01.jpg"), ("amy", "ada/02.jpg"), *((name, name + "/01.jpg") for name in RESIDENTS)):
+            self.enrol("lanes", subject, picture, encounter_id="lane-" + subject)
+        self.write_call("Lane", "Expect", purpose="carrier", request_id="flight", gallery="lanes", name="CX251",
+                        subject_ids=["bea", "elsa", "not enrolled"], until=time.strftime("%FT%TZ", time.gmtime(time.time() + 6 * 3600)))
+        self.write_call("Case", "SetLookAlikes", "admin", purpose="work", request_id="twins", gallery="lanes", subject_id="ann",
+                        other_id="amy", officer="chan")
+        # At this purpose's rate, some strangers match narrowly.
+        self.assertTrue(any(self.call("Matching", "Verify", purpose="register", gallery="lanes", subject_id=claimed,
+                                      probe=probe(shown + "/01.jpg")).get("renew") for claimed in RESIDENTS for shown in RESIDENTS))
+        wait_for(lambda: self.call("Enrolment", "ListRenewals", purpose="clerk", gallery="lanes").get("renewals"), "the renewal")
+        for name in ("gwen", "hana"):
+            case = self.write_call("Enrolment", "Enrol", purpose="register", request_id="like-" + name, gallery="lanes",
+                                   subject_id="like-" + name, reference=probe(name + "/01.jpg"), refuse_duplicates=True)["case_id"]
+            officer: Answer = {"purpose": "work", "case_id": case, "officer": "chan", "rank": 1}
+            self.write_call("Case", "ClaimCase", "admin", request_id="claim-" + name, **officer)
+        self.write_call("Case", "DecideCase", "admin", request_id="decide", finding="CASE_FINDING_DIFFERENT", note="a scar", **officer)
+
     def write_all(self, archive: str) -> None:
         self.receipts = []
         self.make_keys()
         later = self.interface.has("Case", "ListCases")
-        self.write("policy.yaml", POLICY + (LATER_POLICY if later else ""))
+        lanes = self.interface.has("Lane", "Expect")
+        self.write("policy.yaml", POLICY + (LATER_POLICY if later else "") + (LANES_POLICY if lanes else ""))
         self.write("biomatchd.yaml", self.configuration())
         self.serve()
         self.enrol_people()
         # A gallery under a second generation of the key.
-        self.assertEqual(run(BUILD + "/biomatch", "key", "add", self.path("store.key")).returncode, 0)
-        self.biomatch("reload")
+        self.add_key()
         self.biomatch("key", "rotate", "visitors")
         if later:
             self.change_people()
+        if lanes:
+            self.fill_lanes()
         known: Answer = {"template": self.write_call("Analysis", "Extract", purpose="gate", image=probe("ada/02.jpg")["image"])["template"]}
         self.biomatch("extract", os.path.join(PEOPLE, "ada/02.jpg"), self.path("ada.template"), who="lane", purpose="gate")
         self.biomatch("subject", "approve-export", "residents", "ada", self.path("person.pub"), "--request-id=approve")
         self.biomatch("subject", "export", "residents", "ada", self.path("person.pub"), self.path("person.export"), who="second")
         self.assertEqual(self.enrol_folder()["created"], 1)
         known["seen"] = self.observe()
+        if lanes:
+            known["lanes"] = self.observe_lanes()
         self.biomatch("audit", "export", self.path("audit.export"))
         for name in ("backup", "dump"):
             self.offline("--%s=%s" % (name, self.path(name)), "--key=" + self.path("backup.pub"))

@@ -4,8 +4,6 @@
 """What users stored and exported with earlier releases opens whole: each has left a place, and what was seen there."""
 from __future__ import annotations
 
-import os
-import shutil
 import unittest
 
 import grpc
@@ -23,17 +21,19 @@ class Store(Upgraded):
         self.check_exports()
         self.serve()
         self.check_seen()
+        self.check_lanes()
         self.check_answers()
         self.end()
         self.offline("--fsck", "--public-key", self.path("audit.pem"))
         for name, option in (("backup", "restore"), ("dump", "load")):
             with self.subTest(name):
-                shutil.rmtree(self.path("store"))
-                os.mkdir(self.path("store"), 0o700)
+                self.empty_store()
                 self.offline("--%s=%s" % (option, self.path(name)), "--key=" + self.path("backup.key"))
                 self.serve()
                 # A dump has the people, and not what belongs to the store itself.
                 self.check_seen(() if name == "backup" else ("cases", "policy"))
+                if name == "backup":
+                    self.check_lanes()
                 self.end()
 
     def check_seen(self, without: tuple[str, ...] = ()) -> None:
@@ -42,6 +42,12 @@ class Store(Upgraded):
             if what not in without and what != "gallery staff":  # it got one more after this was noted
                 with self.subTest(what):
                     self.assertEqual(seen[what], before)
+
+    def check_lanes(self) -> None:
+        """Lists, look-alikes, renewals and cases, if the release had them."""
+        if "lanes" in self.known:
+            self.maxDiff = None
+            self.assertEqual(self.observe_lanes(), self.known["lanes"])
 
     def prove(self, log: str, receipts: list[str]) -> None:
         for receipt in receipts:
