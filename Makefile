@@ -111,7 +111,7 @@ setup: ## install what the build needs, the model pack and the sample photograph
 PROTOC = $(if $(shell command -v protoc && command -v protoc-gen-c),protoc,$(error protoc or protoc-gen-c is missing; run: make setup))
 
 # A generated file is replaced only if its text has changed, so that only the users of a changed message are compiled again.
-# Its stamp, a file that ends in .made, has the time of the last run.
+# Its stamp, a file that ends in .made, has the time of the last run. With "+", `make -n` also looks at the real times.
 replace = { cmp -s $1 $2 && rm $1 || mv $1 $2; }
 
 $(PROTOS:%.proto=$(GEN)/%.made): $(GEN)/%.made: proto/%.proto
@@ -121,8 +121,8 @@ $(GEN)/%.made: Makefile
 	$(Q)$(PROTOC) -Iproto -I/usr/include --c_out=$(GEN)/new --dependency_out=$@.in $*.proto
 	@sed -i '1,/:/{/:/!d;s|^[^:]*|$@|}' $@.in && mv $@.in $(GEN)/$*.d
 	@$(foreach s,c h,$(call replace,$(GEN)/new/$*.pb-c.$s,$(GEN)/$*.pb-c.$s) &&) touch $@
-$(GEN_C): %.pb-c.c: %.made ;
-$(GEN_C:.c=.h): %.pb-c.h: %.made ;
+$(GEN_C): %.pb-c.c: %.made ; +@:
+$(GEN_C:.c=.h): %.pb-c.h: %.made ; +@:
 # An imported file that was deleted is no reason to stop.
 proto/%.proto: ;
 
@@ -139,7 +139,7 @@ $(ABI).made: $(addprefix proto/,$(PROTOS)) $(CLIENT_HEADERS)
 	$(Q)$(PROTOC) -Iproto -I/usr/include --include_imports --descriptor_set_out=$(ABI).pb $(PROTOS)
 	$(Q)echo "#define BIOMATCH_ABI biomatch_abi_$$(cat $(ABI).pb $(CLIENT_HEADERS) | sha256sum | cut -c1-16)" >$(ABI).new
 	@rm $(ABI).pb && $(call replace,$(ABI).new,$(ABI).h) && touch $@
-$(ABI).h: $(ABI).made ;
+$(ABI).h: $(ABI).made ; +@:
 
 # All generated headers exist before the first object is compiled. From then on, an object's dependency file names its own.
 GEN_MADE := $(GEN_C:.pb-c.c=.made) $(ABI).made
