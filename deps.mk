@@ -6,7 +6,7 @@
 #   LIBS_x     its system libraries
 
 LIBRARY_DIRS := base base/batch base/conf base/text \
-                match/accuracy match/score \
+                match/accuracy match/neighbours match/score \
                 face face/document face/nn face/pack face/quality face/worker \
                 net net/client net/wire \
                 watch/alerts watch/console watch/metrics \
@@ -45,6 +45,9 @@ LIBS_score    := -lm
 
 DEPS_accuracy    := base score
 HEADERS_accuracy := accuracy.h det.h rates.h
+
+DEPS_neighbours := base score
+LIBS_neighbours := -lm
 
 DEPS_document := base
 LIBS_document := -lexpat
@@ -117,7 +120,7 @@ DEPS_passport    := base
 HEADERS_passport := passive.h csca.h
 
 DEPS_service := base text accuracy passport wire audit changes score gallery keys pack policy writer batch worker face db \
-                metrics quality client
+                metrics quality client neighbours
 
 DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog policy batch worker \
                service net score metrics alerts console audit dump client

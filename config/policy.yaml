@@ -63,13 +63,16 @@
 #                    refused (TARGET_UNSUPPORTED) once the galleries have outgrown the calibration. Needs target_fpir.
 #                    From 1 to 1000000000000. For verify, identify, enrol, identify_stored, duplicates and walk.
 #                    Required by identify, identify_stored, duplicates and walk.
-#   calibration      What turns the targets into thresholds. pack: the model pack's calibration, for searches of some
-#                    20,000 references. gallery: the service's own people. Comparisons become as much stricter as the
-#                    strangers of the gallery need (docs/accuracy.md). Searches go by what `biomatch calibrate
+#   calibration      What turns the targets into thresholds. neighbours: the model pack's calibration, and each score is
+#                    corrected by the faces' neighbours in a sample of the gallery, so that the targets hold on your own
+#                    people (docs/accuracy.md). A purpose without galleries keeps a sample of the references that it has
+#                    compared, in memory. pack: the pack's calibration alone. Both support searches of some 20,000
+#                    references. gallery: as neighbours, and the threshold of comparisons also rises for everybody, as
+#                    far as the gallery or the class of endpoints needs. Searches go by what `biomatch calibrate
 #                    --gallery` has measured, for any size; a gallery that was never measured is searched by the pack's.
 #                    extrapolated: the same, and a target_fpir down to a hundredth of what was measured is extrapolated.
-#                    See docs/search.md. One of pack, gallery, extrapolated. Default: pack. For verify, compare,
-#                    identify, enrol, verify_document, identify_stored, duplicates and walk.
+#                    See docs/search.md. One of neighbours, pack, gallery, extrapolated. Default: neighbours. For
+#                    verify, compare, identify, enrol, verify_document, identify_stored, duplicates and walk.
 #   max_candidates   The longest list of candidates. Needs target_fpir. From 1 to 256. For verify, identify, enrol,
 #                    identify_stored, duplicates and walk. Required by identify, identify_stored, duplicates and walk.
 #   max_frames       Frames that one probe may have. The target rates hold for all frames of a probe together. Compare

@@ -266,6 +266,13 @@ groups:
           summary: "Searches of a gallery will be refused, or already are: its calibration ends."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcalibrationends
 
+      - alert: BiomatchStrangersMatch
+        expr: max by (job, purpose, gallery) (biomatch_sample_fmr{bound="lower"}) / max by (job, purpose, gallery) (biomatch_sample_target_fmr) > 2
+        labels: {severity: warning}
+        annotations:
+          summary: "The people of a gallery match each other more often than a purpose's target allows."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstrangersmatch
+
       - alert: BiomatchFalseMatches
         expr: sum by (class, site) (increase(biomatch_live_fmr_hits_total[1d])) > sum by (class, site) (increase(biomatch_live_fmr_expected_total[1d])) + 3 * sqrt(sum by (class, site) (increase(biomatch_live_fmr_expected_total[1d]))) + 3
         labels: {severity: critical}

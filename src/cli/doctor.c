@@ -380,6 +380,39 @@ static void doctor_alerts(struct doctor *d, const char *host, uint16_t port)
 	free(text);
 }
 
+/* A line of the metrics that says that a purpose's sample is too small. */
+static void doctor_sample(struct doctor *d, const char *line)
+{
+	char purpose[64], gallery[65] = "";
+
+	if (strcmp(line + strlen(line) - 2, " 1") != 0 ||
+	    sscanf(line, "biomatch_sample_too_small{purpose=\"%63[^\"]\",gallery=\"%64[^\"]",
+		   purpose, gallery) < 1)
+		return;
+	doctor_say(d, DOCTOR_WARN, "sample",
+		   "nothing; from 60 people on, their neighbours correct the scores "
+		   "(docs/accuracy.md)",
+		   "purpose %s has %s %s%s: the model pack's thresholds apply, and may not hold "
+		   "the target on these people",
+		   purpose, *gallery ? "too few people in gallery" : "seen too few", gallery,
+		   *gallery ? "" : "people");
+}
+
+static void doctor_samples(struct doctor *d, const char *host, uint16_t port)
+{
+	char *text, *rest;
+	bool ok;
+
+	if (fetch_page(host, port, "/metrics", WAIT_MS, &text, &ok))
+		return;
+	for (const char *line = strtok_r(text, "\n", &rest); ok && line;
+	     line = strtok_r(NULL, "\n", &rest)) {
+		if (strlen(line) > 2)
+			doctor_sample(d, line);
+	}
+	free(text);
+}
+
 static void doctor_service(struct doctor *d)
 {
 	char host[PARSE_HOST_MAX + 1], *text;
@@ -399,6 +432,7 @@ static void doctor_service(struct doctor *d)
 		   text);
 	free(text);
 	doctor_alerts(d, *host ? host : "localhost", port);
+	doctor_samples(d, *host ? host : "localhost", port);
 	doctor_version(d, *host ? host : "localhost", port);
 }
 

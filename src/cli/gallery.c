@@ -51,21 +51,31 @@ const struct call gallery_create = {
 	.print = gallery_print_created,
 };
 
+static void gallery_print_rate(const Biomatch__V1__StrangerRate *rate)
+{
+	const Biomatch__V1__MeasuredShare *own = rate->corrected, *pack = rate->by_pack;
+	char corrected[80] = "";
+
+	if (own)
+		snprintf(corrected, sizeof(corrected), "%.1e (%.1e to %.1e) with neighbours, ",
+			 own->rate, own->low, own->high);
+	if (pack)
+		print_fact("", "FMR %.0e: %s%.1e (%.1e to %.1e) by the pack, threshold %+.3f",
+			   rate->target_fmr, corrected, pack->rate, pack->low, pack->high,
+			   (double)rate->raised_by);
+}
+
 static void gallery_print_survey(const Biomatch__V1__StrangerSurvey *survey)
 {
-	print_fact("strangers", "%" PRIu32 " people %s%s%s", survey->people,
+	print_fact("strangers", "%" PRIu32 " people %s%s%s%s%s", survey->people,
 		   *survey->endpoint_class ? "who matched at " : "of the gallery",
-		   survey->endpoint_class, survey->n_rates ? "" : ": too few to measure");
-	for (size_t i = 0; i < survey->n_rates; i++) {
-		const Biomatch__V1__StrangerRate *rate = survey->rates[i];
-
-		if (rate->by_pack)
-			print_fact("", "FMR %.0e: %.1e (%.1e to %.1e) by the pack, threshold %+.3f",
-				   rate->target_fmr, rate->by_pack->rate, rate->by_pack->low,
-				   rate->by_pack->high, (double)rate->raised_by);
-	}
+		   survey->endpoint_class, survey->n_rates ? "" : ": too few to measure",
+		   *survey->sample_id ? ", sample " : "", survey->sample_id);
+	for (size_t i = 0; i < survey->n_rates; i++)
+		gallery_print_rate(survey->rates[i]);
 	if (survey->n_rates)
-		print_fact("", "too few people for smaller rates, which are raised like the last");
+		print_fact("", "too few people for smaller rates; `threshold` is what "
+			       "`calibration: gallery` adds");
 }
 
 static void gallery_print(const ProtobufCMessage *reply)

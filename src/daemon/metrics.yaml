@@ -182,6 +182,22 @@ biomatch_gallery_calibration_used_ratio:
   kind: gauge
   labels: [gallery, limit]
   help: How far a gallery's calibration is used up, by each of its limits; above 1 searches are refused.
+biomatch_sample_people:
+  kind: gauge
+  labels: [purpose, gallery]
+  help: People in the sample of a gallery that a purpose uses; without a gallery, of the faces that it has seen.
+biomatch_sample_too_small:
+  kind: gauge
+  labels: [purpose, gallery]
+  help: 1 while a sample has too few people to correct the purpose's scores, so that the pack applies.
+biomatch_sample_fmr:
+  kind: gauge
+  labels: [purpose, gallery, bound]
+  help: Share of the pairs of a sample's people that match under the purpose's calibration, with its 95 % interval.
+biomatch_sample_target_fmr:
+  kind: gauge
+  labels: [purpose, gallery]
+  help: "The target at which that was measured: the purpose's, or the next larger one that the sample supports."
 biomatch_gallery_subjects:
   kind: gauge
   labels: [gallery]

@@ -551,6 +551,47 @@ static void scrape_write_cameras(const struct ops *ops, FILE *out)
 				     (const char *[]){cameras[i].name, cameras[i].measure}, 1);
 }
 
+static void scrape_write_sample_rates(const struct service_promise *all, size_t n, FILE *out)
+{
+	metrics_write_head(out, &metric_sample_fmr);
+	for (const struct service_promise *one = all; one < all + n; one++) {
+		const struct {
+			const char *name;
+			double rate;
+		} bounds[] = {{"lower", one->low}, {"estimate", one->rate}, {"upper", one->high}};
+
+		for (size_t b = 0; one->target && b < sizeof(bounds) / sizeof(bounds[0]); b++)
+			metrics_write_sample(
+				out, &metric_sample_fmr,
+				(const char *[]){one->purpose, one->gallery, bounds[b].name},
+				bounds[b].rate);
+	}
+	metrics_write_head(out, &metric_sample_target_fmr);
+	for (const struct service_promise *one = all; one < all + n; one++) {
+		if (one->target)
+			metrics_write_sample(out, &metric_sample_target_fmr,
+					     (const char *[]){one->purpose, one->gallery},
+					     one->target);
+	}
+}
+
+static void scrape_write_samples(const struct ops *ops, FILE *out)
+{
+	struct service_promise all[SERVICE_PROMISES_MAX];
+	const size_t n = service_promises(ops->service, all);
+
+	metrics_write_head(out, &metric_sample_people);
+	for (const struct service_promise *one = all; one < all + n; one++)
+		metrics_write_sample(out, &metric_sample_people,
+				     (const char *[]){one->purpose, one->gallery},
+				     (double)one->people);
+	metrics_write_head(out, &metric_sample_too_small);
+	for (const struct service_promise *one = all; one < all + n; one++)
+		metrics_write_sample(out, &metric_sample_too_small,
+				     (const char *[]){one->purpose, one->gallery}, one->too_small);
+	scrape_write_sample_rates(all, n, out);
+}
+
 int ops_render_metrics(void *ctx, FILE *out)
 {
 	const struct ops *ops = ctx;
@@ -569,6 +610,7 @@ int ops_render_metrics(void *ctx, FILE *out)
 	scrape_write_net(ops, out);
 	scrape_write_trust(ops, out);
 	scrape_write_galleries(ops, out);
+	scrape_write_samples(ops, out);
 	scrape_write_cases(ops, out);
 	scrape_write_cameras(ops, out);
 	metrics_write(ops->metrics, out);

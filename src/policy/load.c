@@ -157,7 +157,7 @@ static int check_targets(struct policy_loader *l, const struct yaml_value *map,
 			"is %g",
 			p->refer_fmr, l->pack->calibration_id, l->pack->calibration[0].fmr);
 	/* Of a gallery that is measured each search is checked. */
-	if (p->calibration == POLICY_CALIBRATION_PACK && p->target_fpir &&
+	if (!policy_goes_by_gallery(p) && p->target_fpir &&
 	    pack_threshold(l->pack, fmr, &score, &smallest))
 		return POLICY_FAIL(
 			l, policy_find_key(map, "target_fpir"),

@@ -61,9 +61,10 @@ struct policy_cases {
 	bool keep_image;
 };
 
-/* What turns target_fpir into a threshold. */
+/* What turns the targets into thresholds. Neighbours correct the scores with all but PACK. */
 enum policy_calibration {
-	POLICY_CALIBRATION_PACK,         /* that of the model pack */
+	POLICY_CALIBRATION_NEIGHBOURS,   /* that of the model pack */
+	POLICY_CALIBRATION_PACK,         /* the same */
 	POLICY_CALIBRATION_GALLERY,      /* what was measured on the gallery, where it was */
 	POLICY_CALIBRATION_EXTRAPOLATED, /* the same, also for rates that were not measured */
 };
@@ -131,6 +132,13 @@ struct policy_purpose {
 	size_t n_languages;
 	bool rehearsal; /* callers choose the answer */
 };
+
+/* Whether its thresholds come from what was measured on the galleries, not from the pack. */
+static inline bool policy_goes_by_gallery(const struct policy_purpose *purpose)
+{
+	return purpose->calibration == POLICY_CALIBRATION_GALLERY ||
+	       purpose->calibration == POLICY_CALIBRATION_EXTRAPOLATED;
+}
 
 struct policy;
 

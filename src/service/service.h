@@ -201,6 +201,20 @@ struct service_calibration {
 int service_calibration(struct service *service, const struct gallery_info *gallery,
 			struct service_calibration *out) BM_MUST_CHECK;
 
+/* Whether a purpose's target holds among the people of one sample. */
+struct service_promise {
+	char purpose[64];
+	char gallery[65]; /* "" for the faces that the purpose has seen */
+	size_t people;
+	bool too_small; /* to correct scores, which the purpose asks for */
+	/* The purpose's, or the next larger one that so many people support; 0 for none. */
+	double target;
+	double rate, low, high; /* measured at that target, with the 95 % interval */
+};
+#define SERVICE_PROMISES_MAX 128
+/* Returns how many. Of more than fit, those that exceed their target are preferred. */
+size_t service_promises(struct service *service, struct service_promise out[SERVICE_PROMISES_MAX]);
+
 /* BM_EUNIMPL when the path is no RPC, BM_ENOMEM. */
 int service_call_open(struct service *service, const char *path, const struct service_peer *peer,
 		      const struct service_sink *sink, struct service_call **out) BM_MUST_CHECK;

@@ -595,6 +595,26 @@ tests:
               summary: "Searches of a gallery will be refused, or already are: its calibration ends."
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcalibrationends
 
+  - name: BiomatchStrangersMatch
+    interval: 1m
+    input_series:
+      - series: 'biomatch_sample_fmr{instance="a:8444",job="biomatchd",purpose="gate",gallery="people",bound="lower"}'
+        values: '0.0019x4 0.03x4 0.0005x5'
+      - series: 'biomatch_sample_fmr{instance="a:8444",job="biomatchd",purpose="gate",gallery="people",bound="upper"}'
+        values: '0.05x15'
+      - series: 'biomatch_sample_target_fmr{instance="a:8444",job="biomatchd",purpose="gate",gallery="people"}'
+        values: '0.001x15'
+    alert_rule_test:
+      - {eval_time: 3m, alertname: BiomatchStrangersMatch, exp_alerts: []}
+      - eval_time: 7m
+        alertname: BiomatchStrangersMatch
+        exp_alerts:
+          - exp_labels: {severity: warning, job: biomatchd, purpose: gate, gallery: people}
+            exp_annotations:
+              summary: The people of a gallery match each other more often than a purpose's target allows.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstrangersmatch
+      - {eval_time: 12m, alertname: BiomatchStrangersMatch, exp_alerts: []}
+
   - name: BiomatchFalseMatches
     interval: 1m
     input_series:

@@ -221,6 +221,23 @@ function drawLiveFmr(status, now) {
     ['Matches', 'number roomy'], ['Trials', 'number roomy']], rows, 'No probe has been compared with references of other people yet.'));
 }
 
+function drawSamples(status, now) {
+  const alarming = new Set(status.alerts.filter(({ alert }) => alert === 'BiomatchStrangersMatch').map(({ about }) => about));
+  const rows = now.all('biomatch_sample_people').map(({ labels, value: people }) => {
+    const bound = (name) => now.one('biomatch_sample_fmr', { ...labels, bound: name });
+    const target = now.one('biomatch_sample_target_fmr', labels);
+    const names = [labels.purpose, labels.gallery || 'faces seen'];
+    if (target === undefined)
+      return [...names, '', 'too few people', '', count(people)];
+    const state = alarming.has(`purpose ${labels.purpose}, gallery ${labels.gallery}`) ? 'bad' : bound('upper') < target ? 'good' : '';
+    return [...names, [bar([onScale(bound('lower')), onScale(bound('upper')), state], [onScale(target), 0, 'mark']), 'range'],
+      [element('span', '', proportion(bound('lower')), ' to ', proportion(bound('upper'))), state === 'bad' ? 'bad' : ''],
+      proportion(target), count(people)];
+  }).sort((a, b) => a[0].localeCompare(b[0]) || a[1].localeCompare(b[1]));
+  $('samples').replaceChildren(table([['Purpose', ''], ['Gallery', ''], ['1e−6 to 1', ''], ['Interval', 'number'], ['Target', 'number'],
+    ['People', 'number roomy']], rows, 'Nobody has been enrolled or compared yet.'));
+}
+
 function drawGalleries(now) {
   const rows = now.all('biomatch_gallery_subjects').map(({ labels, value }) => [labels.gallery, count(value),
     count(now.one('biomatch_gallery_references', labels)), count(now.one('biomatch_gallery_segments', labels)),
@@ -350,6 +367,7 @@ async function turn() {
     drawDecisions(now);
     drawReasons(readings[0], now);
     drawLiveFmr(status, now);
+    drawSamples(status, now);
     drawStages(readings[0], now);
     drawWorkers(now);
     drawGalleries(now);

@@ -79,6 +79,7 @@ static int audit_entry_add_scores(struct service_call *call, const struct outcom
 		if (!to)
 			return BM_ENOMEM;
 		to->score = from->score;
+		to->deduction = from->deduction;
 		if (from->subject) {
 			to->gallery = (char *)(uintptr_t)from->gallery;
 			if (audit_entry_name(call, from->gallery, from->subject, NULL,
@@ -173,6 +174,8 @@ static int audit_entry_add_outcome(struct service_call *call, Biomatch__V1__Audi
 			(char *)(uintptr_t)bm_error_reason(outcome->reason);
 	if (outcome->document)
 		entry->document = (char *)(uintptr_t)outcome->document;
+	if (outcome->sample_id)
+		entry->sample_id = (char *)(uintptr_t)outcome->sample_id;
 	if (outcome->calibration_id)
 		entry->calibration_id = (char *)(uintptr_t)outcome->calibration_id;
 	entry->target_rate = outcome->target_rate;

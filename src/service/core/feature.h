@@ -11,6 +11,7 @@
 #include "call.h"
 
 struct claim;
+struct neighbourhoods;
 struct strictness;
 struct terms;
 
@@ -57,6 +58,12 @@ struct feature {
 	void (*comparison_calibrate)(const struct terms *terms, struct strictness *how);
 	int (*search_calibrate)(struct service_call *call, const struct gallery_info *galleries,
 				size_t n, struct strictness *how);
+	/* Adds the samples that correct the scores in a gallery; NULL for a reference that was
+	 * brought. */
+	void (*neighbourhoods_find)(const struct terms *terms, const char *gallery,
+				    struct neighbourhoods *out);
+	/* A reference that was brought has been compared. */
+	void (*reference_compared)(struct service_call *call, const struct probe *reference);
 	/*
 	 * The subjects on the call's expected_list in a gallery, each a gallery_owner, in the
 	 * call's memory. BM_ENOLIST.

@@ -13,7 +13,7 @@
 /* A score that the decision rests on. */
 struct outcome_score {
 	const char *gallery, *subject; /* both NULL for a comparison without a gallery */
-	float score;
+	float score, deduction;
 };
 
 struct db_txn;
@@ -31,7 +31,7 @@ struct outcome {
 	int reason;           /* why, BM_E*; 0 for none */
 	const char *document; /* static: what was found of a document; NULL for none */
 	/* How strictly templates were compared, and how many references there were. */
-	const char *calibration_id;
+	const char *calibration_id, *sample_id;
 	double target_rate;
 	float threshold;
 	uint64_t compared;

@@ -1,19 +1,47 @@
 #include "claim.h"
 
 #include "base/clock.h"
+#include "neighbourhood.h"
 
 _Static_assert(POLICY_MAX_REFERENCES <= GALLERY_MAX_REFERENCES, "what a policy may ask for");
+
+/* Corrects the score with the subject's template, and decides. */
+static int claim_judge(struct claim *claim, struct gallery_snapshot *snapshot,
+		       const float *template)
+{
+	const struct neighbours_face probe = {.template = claim->view.embedding};
+	struct neighbours_face reference = {.template = template};
+	struct gallery_candidate *best = &claim->best;
+	struct neighbourhoods neighbourhoods;
+	int error = 0;
+
+	neighbourhoods_open(&neighbourhoods, &claim->terms, claim->gallery.name, &claim->how);
+	if (neighbourhoods.n)
+		error = gallery_sample_likeness(claim->terms.service->options.store,
+						gallery_snapshot_txn(snapshot), &claim->gallery,
+						claim->subject, &reference.person);
+	if (!error) {
+		best->deduction =
+			neighbourhoods_deduct(&neighbourhoods, best->score, &probe, &reference);
+		claim->judged = match_judge(&claim->how, best->score, best->deduction,
+					    claim->view.recognisability, best->recognisability);
+	}
+	neighbourhoods_close(&neighbourhoods);
+	return error;
+}
 
 int claim_decide(struct claim *claim, struct gallery_snapshot *snapshot,
 		 const struct gallery_info *gallery, const struct model_view *view)
 {
 	const struct policy_purpose *purpose = claim->terms.purpose;
+	float template[PACK_MAX_DIM];
 	const struct gallery_references references = {
 		.types = purpose->reference_types,
 		.n_types = purpose->n_reference_types,
 		.max = purpose->max_references,
 		.fused = purpose->fuse_references,
 		.recognisability = view->recognisability,
+		.template = purpose->calibration == POLICY_CALIBRATION_PACK ? NULL : template,
 	};
 	int error = match_templates_of(view->pack, snapshot, gallery, &claim->gallery);
 
@@ -26,8 +54,8 @@ int claim_decide(struct claim *claim, struct gallery_snapshot *snapshot,
 		error = strictness_of_comparison(&claim->terms, view->pack, claim->compared,
 						 &claim->how);
 	if (!error)
-		claim->judged = match_judge(&claim->how, claim->best.score, view->recognisability,
-					    claim->best.recognisability);
+		error = claim_judge(claim, snapshot, references.template);
+	bytes_wipe(template, sizeof(template));
 	return error;
 }
 

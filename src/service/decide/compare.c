@@ -5,7 +5,9 @@
 #include "face/pack/pack.h"
 #include "hint.h"
 #include "match.h"
+#include "neighbourhood.h"
 #include "report.h"
+#include "service/core/feature.h"
 
 static int compare_prepare(struct service_call *call)
 {
@@ -59,17 +61,25 @@ static int compare_face(struct service_call *call, struct faceworker *worker)
 	return compare_run(call, worker, call->state);
 }
 
-static struct judgement compare_judge(const struct compare *compare, const struct strictness *how)
+static struct judgement compare_judge(const struct compare *compare, const struct terms *terms,
+				      struct strictness *how)
 {
 	const struct probe *probe = &compare->probe, *reference = &compare->reference;
+	const struct neighbours_face faces[] = {{.template = probe->embedding},
+						{.template = reference->embedding}};
 	const float margin =
 		pack_margin(how->pack, probe->recognisability, reference->recognisability);
+	struct neighbourhoods neighbourhoods;
+	float score, deduction;
 
 	if (probe->finding || reference->finding)
 		return match_refer(probe->finding ? probe->finding : reference->finding);
-	return match_judge(how,
-			   pack_score(how->pack, probe->embedding, reference->embedding, margin),
-			   probe->recognisability, reference->recognisability);
+	score = pack_score(how->pack, probe->embedding, reference->embedding, margin);
+	neighbourhoods_open(&neighbourhoods, terms, NULL, how);
+	deduction = neighbourhoods_deduct(&neighbourhoods, score, &faces[0], &faces[1]);
+	neighbourhoods_close(&neighbourhoods);
+	return match_judge(how, score, deduction, probe->recognisability,
+			   reference->recognisability);
 }
 
 int compare_decide(struct service_call *call, struct compare *compare, struct outcome *outcome,
@@ -86,7 +96,9 @@ int compare_decide(struct service_call *call, struct compare *compare, struct ou
 		return BM_ENOMEM;
 	if (strictness_of_comparison(&terms, call->pack, 1, &how))
 		return strictness_refuse(call, &how, how.attempts);
-	judged = compare_judge(compare, &how);
+	judged = compare_judge(compare, &terms, &how);
+	if (judged.band)
+		FEATURES_CALL(call->service, reference_compared, call, &compare->reference);
 	call->times.match_ns += clock_monotonic_ns() - began;
 	out->decision = judged.decision;
 	out->band = judged.band;

@@ -7,6 +7,7 @@
 #include "base/parse.h"
 #include "report.h"
 #include "search.h"
+#include "sieve.h"
 
 /* A call's work where nobody else searches. */
 #define DUPLICATES_SLICE_NS ((int64_t)1000000000)
@@ -18,6 +19,7 @@
 struct duplicates {
 	struct search search;   /* how strictly; it is shared with no other call */
 	uint64_t next_row, set; /* of whose templates it is a row */
+	struct sieve sieve;
 	uint64_t searched;
 	bool at_end, is_full;
 	/* What was found, with room for a page. */
@@ -89,9 +91,10 @@ static int duplicates_add(struct service_call *call, const struct gallery_refere
 	pair->encounter_id = one->encounter;
 	pair->duplicate =
 		search_candidate(call, &all->search.how, one->recognisability, gallery, other);
-	all->scores[2 * all->n_pairs] = (struct outcome_score){gallery, one->subject, found->score};
+	all->scores[2 * all->n_pairs] =
+		(struct outcome_score){gallery, one->subject, found->score, found->deduction};
 	all->scores[2 * all->n_pairs + 1] =
-		(struct outcome_score){gallery, other->subject, found->score};
+		(struct outcome_score){gallery, other->subject, found->score, found->deduction};
 	all->pairs[all->n_pairs++] = pair;
 	return pair->duplicate ? 0 : BM_ENOMEM;
 }
@@ -114,15 +117,16 @@ static int duplicates_keep_result(struct service_call *call,
 }
 
 /* What no longer fits the page is searched for again with the next one. */
-static int duplicates_keep(struct service_call *call, const struct duplicates_pass *pass)
+static int duplicates_keep(struct service_call *call, struct gallery_snapshot *snapshot,
+			   struct duplicates_pass *pass)
 {
 	struct duplicates *all = call->state;
 	int error = 0;
 
 	for (size_t i = 0; !error && !all->is_full && i < pass->n; i++) {
-		const struct gallery_search *search = &pass->searches[i];
+		struct gallery_search *search = &pass->searches[i];
 
-		error = search->error;
+		error = sieve_apply(&all->sieve, snapshot, search, call->purpose->max_candidates);
 		if (error)
 			return error;
 		all->is_full = all->n_pairs + search->result.n > DUPLICATES_PAGE;
@@ -145,7 +149,7 @@ static struct gallery_search duplicates_search(struct service_call *call,
 		.dim = dim,
 		.recognisability = reference->recognisability,
 		.threshold = all->search.how.threshold,
-		.max_candidates = call->purpose->max_candidates,
+		.max_candidates = sieve_room(&all->sieve, call->purpose->max_candidates),
 		.now_ms = clock_wall_ms(),
 		.other_than = reference->subject,
 		.from_row = reference->row + 1,
@@ -177,7 +181,7 @@ static int duplicates_pass(struct service_call *call, struct gallery_snapshot *s
 		list[i] = &pass->searches[i];
 	}
 	gallery_identify(snapshot, gallery, list, pass->n, &crew);
-	return duplicates_keep(call, pass);
+	return duplicates_keep(call, snapshot, pass);
 }
 
 /* Whether there is time for another pass. */
@@ -205,6 +209,8 @@ static int duplicates_find(struct service_call *call, struct gallery_snapshot *s
 	error = find_gallery(call, snapshot, call->request.galleries[0], "gallery", gallery);
 	if (!error)
 		error = strictness_of_search(call, gallery, 1, &all->search.how);
+	if (!error)
+		sieve_open(&all->sieve, call, gallery, &all->search.how);
 	all->search.galleries = gallery;
 	/* Another model has taken over, under which the rows are in another order. */
 	if (!error && all->set != gallery->set)
@@ -215,6 +221,7 @@ static int duplicates_find(struct service_call *call, struct gallery_snapshot *s
 			error = duplicates_pass(call, snapshot, gallery, pass);
 		arena_deinit(&pass->arena);
 	} while (!error && duplicates_go_on(call, until_ns));
+	sieve_close(&all->sieve);
 	return error;
 }
 

@@ -58,7 +58,7 @@ int strictness_of_comparison(const struct terms *terms, const struct pack *pack,
 	if (!error && out->refer_rate)
 		error = match_threshold(pack, out->refer_rate, out->attempts,
 					&out->refer_threshold);
-	if (!error && purpose->calibration != POLICY_CALIBRATION_PACK)
+	if (!error && policy_goes_by_gallery(purpose))
 		FEATURES_CALL(terms->service, comparison_calibrate, terms, out);
 	return error;
 }
@@ -68,7 +68,8 @@ int strictness_of_search(struct service_call *call, const struct gallery_info *g
 {
 	const struct policy_purpose *purpose = call->purpose;
 	uint64_t references = 0;
-	int error = 0;
+	float by_pack;
+	int error;
 
 	for (size_t i = 0; i < n; i++)
 		references += galleries[i].encounters;
@@ -79,10 +80,16 @@ int strictness_of_search(struct service_call *call, const struct gallery_info *g
 		.attempts = probe_attempts(call),
 		.each_rate = policy_search_fmr(purpose->target_fpir, references),
 	};
-	if (purpose->calibration != POLICY_CALIBRATION_PACK)
+	/* Beyond the pack's calibration, its last point applies to corrected scores. */
+	by_pack = out->pack->calibration[out->pack->calibration_len - 1].score;
+	error = match_threshold(out->pack, out->rate, references * out->attempts, &by_pack);
+	if (policy_goes_by_gallery(purpose))
 		error = FEATURES_ASK(call->service, search_calibrate, call, galleries, n, out);
-	else if (match_threshold(out->pack, out->rate, references * out->attempts, &out->threshold))
+	else if (error)
 		error = strictness_refuse(call, out, references * out->attempts);
+	else
+		out->threshold = by_pack;
+	out->raised = fmaxf(out->threshold - by_pack, 0);
 	out->refer_threshold = out->threshold;
 	return error;
 }
@@ -100,11 +107,11 @@ int strictness_of_named(struct service_call *call, const struct gallery_info *ga
 		.each_rate = policy_search_fmr(purpose->target_fpir, references),
 	};
 	if (match_threshold(out->pack, out->rate, out->attempts, &out->threshold))
-		return purpose->calibration == POLICY_CALIBRATION_PACK
-			       ? strictness_refuse(call, out, out->attempts)
-			       : strictness_of_search(call, galleries, n, out);
+		return policy_goes_by_gallery(purpose)
+			       ? strictness_of_search(call, galleries, n, out)
+			       : strictness_refuse(call, out, out->attempts);
 	terms.gallery = n == 1 ? galleries[0].name : NULL;
-	if (purpose->calibration != POLICY_CALIBRATION_PACK)
+	if (policy_goes_by_gallery(purpose))
 		FEATURES_CALL(call->service, comparison_calibrate, &terms, out);
 	out->attempts = terms.frames;
 	out->refer_threshold = out->threshold;
@@ -120,18 +127,21 @@ static Biomatch__V1__ScoreBand match_band(const struct pack *pack, float score, 
 					   : BIOMATCH__V1__SCORE_BAND__SCORE_BAND_BELOW;
 }
 
-struct judgement match_judge(const struct strictness *how, float score, float probe,
-			     float reference)
+struct judgement match_judge(const struct strictness *how, float score, float deduction,
+			     float probe, float reference)
 {
+	/* The corrected score has to reach the pack's threshold, not one that was raised. */
+	const float beyond = fmaxf(deduction - how->raised, 0);
 	/* A score that would do for better pictures is referred. */
+	const float margin = pack_margin(how->pack, probe, reference);
 	struct judgement out = {.score = score,
-				.threshold =
-					how->threshold + pack_margin(how->pack, probe, reference)};
+				.deduction = deduction,
+				.threshold = how->threshold + fmaxf(margin, beyond)};
 
 	out.band = match_band(how->pack, score, out.threshold);
 	if (score >= out.threshold) {
 		out.decision = BIOMATCH__V1__DECISION__DECISION_MATCH;
-	} else if (score < how->refer_threshold) {
+	} else if (score < how->refer_threshold + beyond) {
 		out.decision = BIOMATCH__V1__DECISION__DECISION_NO_MATCH;
 	} else {
 		out.decision = BIOMATCH__V1__DECISION__DECISION_REFER;
@@ -168,7 +178,8 @@ int raw_score(struct service_call *call, const struct judgement *judged,
 		return BM_ENOMEM;
 	(*out)->score = judged->score;
 	(*out)->threshold = judged->threshold;
-	(*out)->fmr = pack_fmr(call_pack(call), judged->score);
+	(*out)->fmr = pack_fmr(call_pack(call), judged->score - judged->deduction);
+	(*out)->deduction = judged->deduction;
 	return 0;
 }
 
@@ -188,21 +199,23 @@ Biomatch__V1__MatchBasis *match_basis(struct service_call *call, const struct st
 				      uint64_t compared, struct outcome *outcome)
 {
 	const struct pack *pack = call_pack(call);
-	const char *calibration = *how->calibration_id
-					  ? arena_strndup(&call->arena, how->calibration_id,
-							  strlen(how->calibration_id))
-					  : pack->calibration_id;
+	const char *own = *how->calibration_id ? how->calibration_id : how->sample_id;
+	const char *calibration =
+		*own ? arena_strndup(&call->arena, own, strlen(own)) : pack->calibration_id;
+	char *sample = arena_strndup(&call->arena, how->sample_id, strlen(how->sample_id));
 	Biomatch__V1__MatchBasis *out = call_message(call, &biomatch__v1__match_basis__descriptor);
 
-	if (!out || !calibration)
+	if (!out || !calibration || !sample)
 		return NULL;
 	out->model = (char *)(uintptr_t)pack->model;
 	out->calibration_id = (char *)(uintptr_t)calibration;
+	out->sample_id = sample;
 	out->target_rate = how->rate;
 	out->refer_rate = how->refer_rate;
 	out->compared = compared;
 	out->attempts = (uint32_t)how->attempts;
 	outcome->calibration_id = calibration;
+	outcome->sample_id = sample;
 	outcome->target_rate = how->rate;
 	outcome->threshold = how->threshold;
 	outcome->compared = compared;
@@ -221,8 +234,9 @@ int match_conclude(struct service_call *call, const struct judgement *judged,
 	outcome->scores = call_alloc(call, MATCH_SCORES * sizeof(*outcome->scores));
 	if (!outcome->scores)
 		return BM_ENOMEM;
-	outcome->scores[0] = (struct outcome_score){call->request.galleries[0],
-						    call->request.subject, judged->score};
+	outcome->scores[0] =
+		(struct outcome_score){call->request.galleries[0], call->request.subject,
+				       judged->score, judged->deduction};
 	outcome->n_scores = 1;
 	return raw_score(call, judged, raw);
 }

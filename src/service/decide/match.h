@@ -10,6 +10,9 @@
 
 /* A gallery's name, a class of endpoints and a day. */
 #define STRICTNESS_ID_LEN (GALLERY_NAME_MAX + 64 + 13)
+/* The name of a sample, and how many samples one call may use. */
+#define STRICTNESS_SAMPLE_LEN (GALLERY_NAME_MAX + 16)
+#define STRICTNESS_SAMPLES    CALL_MAX_GALLERIES
 
 /* How strictly a call compares. */
 struct strictness {
@@ -20,6 +23,9 @@ struct strictness {
 	uint64_t attempts;                      /* that the thresholds are corrected for */
 	double each_rate;                       /* what is left of the rate for one reference */
 	char calibration_id[STRICTNESS_ID_LEN]; /* that they are from; "" for the pack's */
+	float raised; /* above the pack's threshold, by that calibration */
+	/* The samples that correct the scores; see neighbourhood.h. */
+	char sample_id[STRICTNESS_SAMPLES * STRICTNESS_SAMPLE_LEN];
 };
 
 /* What the threshold of a comparison depends on, beside the model and the references. */
@@ -36,7 +42,8 @@ struct judgement {
 	Biomatch__V1__Decision decision;
 	int finding;                  /* why it is referred, else 0 */
 	Biomatch__V1__ScoreBand band; /* 0 where nothing was compared */
-	float score, threshold;
+	float score, deduction;
+	float threshold; /* of this pair */
 };
 
 struct terms terms_of_call(const struct service_call *call);
@@ -69,11 +76,11 @@ int strictness_of_named(struct service_call *call, const struct gallery_info *ga
 			uint64_t references, struct strictness *out);
 
 /*
- * Where a score becomes a decision, for every RPC and model. probe and reference say how
- * recognisable they are: 0..1, 0 for not known.
+ * Where a score becomes a decision, for every RPC and model. The deduction is that of the pair's
+ * neighbours. probe and reference say how recognisable they are: 0..1, 0 for not known.
  */
-struct judgement match_judge(const struct strictness *how, float score, float probe,
-			     float reference);
+struct judgement match_judge(const struct strictness *how, float score, float deduction,
+			     float probe, float reference);
 /*
  * A third of the way from the threshold to the median of mates. A match by less than this is
  * narrow, and a score that is higher than another by this much is clearly better.

@@ -1,10 +1,12 @@
 #include "search.h"
 
+#include <math.h>
 #include <stdlib.h>
 
 #include "base/clock.h"
 #include "filter.h"
 #include "service/core/feature.h"
+#include "sieve.h"
 
 static int search_by_score(const void *a, const void *b)
 {
@@ -164,7 +166,8 @@ static int search_find_galleries(struct service_call *call, struct gallery_snaps
 	return error;
 }
 
-static struct gallery_search search_options(struct service_call *call, size_t at)
+static struct gallery_search search_options(struct service_call *call, size_t at,
+					    const struct sieve *sieve)
 {
 	const struct search *search = call->search;
 
@@ -173,7 +176,7 @@ static struct gallery_search search_options(struct service_call *call, size_t at
 		.dim = search->galleries[at].dim,
 		.recognisability = search->view.recognisability,
 		.threshold = search->how.threshold,
-		.max_candidates = search->max_candidates,
+		.max_candidates = sieve_room(sieve, search->max_candidates),
 		.now_ms = clock_wall_ms(),
 		.filter = search->filter,
 		.other_than = search->other_than,
@@ -197,6 +200,18 @@ static bool search_takes_part(const struct service_call *call, int error, const 
 	return !error && call->decider == pack;
 }
 
+/* Adds the subjects that match in one of the galleries to what a call has found. */
+static int search_take(struct service_call *call, struct gallery_snapshot *snapshot, size_t at,
+		       struct sieve *sieve, struct gallery_search *done)
+{
+	struct search *search = call->search;
+	int error = sieve_apply(sieve, snapshot, done, search->max_candidates);
+
+	search->dropped = fmaxf(search->dropped, sieve->dropped);
+	sieve_close(sieve);
+	return error ? error : search_merge(call, search, search->names[at], &done->result);
+}
+
 /* One of the galleries by one of the models, for the calls that have met no error yet. */
 static void search_gallery(struct gallery_snapshot *snapshot, struct service_call *const *calls,
 			   size_t n, size_t at, const struct pack *pack, int *errors)
@@ -204,6 +219,7 @@ static void search_gallery(struct gallery_snapshot *snapshot, struct service_cal
 	struct service *service = calls[0]->service;
 	const struct gallery_crew crew = {search_share, service->scan};
 	struct gallery_search how[GALLERY_MAX_SEARCHES], *list[GALLERY_MAX_SEARCHES];
+	struct sieve sieves[GALLERY_MAX_SEARCHES] = {0};
 	const struct gallery_info *gallery = NULL;
 	size_t m = 0;
 
@@ -211,7 +227,9 @@ static void search_gallery(struct gallery_snapshot *snapshot, struct service_cal
 		if (!search_takes_part(calls[i], errors[i], pack))
 			continue;
 		gallery = &calls[i]->search->galleries[at];
-		how[i] = search_options(calls[i], at);
+		if (!calls[i]->search->is_uncorrected)
+			sieve_open(&sieves[i], calls[i], gallery, &calls[i]->search->how);
+		how[i] = search_options(calls[i], at, &sieves[i]);
 		list[m++] = &how[i];
 	}
 	if (!m)
@@ -220,13 +238,8 @@ static void search_gallery(struct gallery_snapshot *snapshot, struct service_cal
 	    !FEATURES_ASK(service, search, service, snapshot, gallery, list, m, &crew))
 		gallery_identify(snapshot, gallery, list, m, &crew);
 	for (size_t i = 0; i < n; i++) {
-		struct search *search = calls[i]->search;
-
-		if (!search_takes_part(calls[i], errors[i], pack))
-			continue;
-		errors[i] = how[i].error ? how[i].error
-					 : search_merge(calls[i], search, search->names[at],
-							&how[i].result);
+		if (search_takes_part(calls[i], errors[i], pack))
+			errors[i] = search_take(calls[i], snapshot, at, &sieves[i], &how[i]);
 	}
 }
 
@@ -276,8 +289,8 @@ Biomatch__V1__Candidate *search_candidate(struct service_call *call, const struc
 					  float recognisability, const char *gallery,
 					  const struct gallery_candidate *from)
 {
-	const struct judgement judged =
-		match_judge(rate, from->score, recognisability, from->recognisability);
+	const struct judgement judged = match_judge(rate, from->score, from->deduction,
+						    recognisability, from->recognisability);
 	Biomatch__V1__Candidate *to = call_message(call, &biomatch__v1__candidate__descriptor);
 
 	if (!to)
@@ -304,8 +317,8 @@ int search_candidates(struct service_call *call, const struct search *search,
 					     gallery, from);
 		if (!(*out)[i])
 			return BM_ENOMEM;
-		outcome->scores[outcome->n_scores++] =
-			(struct outcome_score){gallery, from->subject, from->score};
+		outcome->scores[outcome->n_scores++] = (struct outcome_score){
+			gallery, from->subject, from->score, from->deduction};
 	}
 	return 0;
 }

@@ -30,6 +30,7 @@ struct search {
 	const char *other_than;
 	bool with_lookalikes; /* of that subject */
 	bool is_named;        /* among the call's subjects, or those of its expected_list */
+	bool is_uncorrected;  /* a search for rivals, who count by the pack's score */
 
 	struct strictness how;
 	struct gallery_info *galleries; /* of the names; all by their staged templates, or none */
@@ -37,6 +38,7 @@ struct search {
 	struct model_view view;         /* the probe by their model */
 	struct found *found;            /* best first */
 	size_t n_found;
+	float dropped; /* the best score that only the correction kept from matching; 0 for none */
 	uint64_t compared;
 	uint64_t next_row; /* of the last gallery: rows at or above it were not seen */
 };

@@ -88,7 +88,8 @@ static int verify_plan_search(struct service_call *call, struct verify *verify)
 					 .field = "gallery",
 					 .probe = &verify->probe,
 					 .max_candidates = 1,
-					 .other_than = call->request.subject};
+					 .other_than = call->request.subject,
+					 .is_uncorrected = true};
 	call->search = &verify->search;
 	return 0;
 }
@@ -148,7 +149,7 @@ static int verify_answer(struct service_call *call, struct verify *verify, struc
 	error = match_conclude(call, &claim->judged, outcome, &out->raw);
 	if (!error && *claim->rival.subject)
 		outcome->scores[outcome->n_scores++] = (struct outcome_score){
-			call->request.galleries[0], claim->rival.subject, claim->rival.score};
+			call->request.galleries[0], claim->rival.subject, claim->rival.score, 0};
 	return error;
 }
 

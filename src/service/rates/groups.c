@@ -151,7 +151,8 @@ void groups_compare(struct service_call *call, struct gallery_snapshot *snapshot
 					      claim->view.embedding, claim->view.recognisability,
 					      rows, n, met, &n))
 			continue;
-		group->n_strangers = rate_sample_strangers(claim, met, n, group->strangers);
+		group->n_strangers =
+			rate_sample_strangers(snapshot, claim, met, n, group->strangers);
 		bytes_wipe(met, sizeof(met));
 	}
 }

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "face/pack/pack.h"
+#include "service/decide/neighbourhood.h"
 
 #define RATE_SAMPLE_YEAR_MS (365.25 * 24 * 3600 * 1000)
 
@@ -58,21 +59,49 @@ static uint64_t rate_sample_person(const struct keys *keys, const char *month, c
 static bool rate_sample_matches(const struct claim *claim, const struct strictness *how,
 				const struct gallery_stranger *stranger)
 {
-	const struct judgement judged = match_judge(
-		how, stranger->score, claim->view.recognisability, stranger->recognisability);
+	const struct judgement judged =
+		match_judge(how, stranger->score, stranger->deduction, claim->view.recognisability,
+			    stranger->recognisability);
 
 	return judged.decision == BIOMATCH__V1__DECISION__DECISION_MATCH;
 }
 
-size_t rate_sample_strangers(const struct claim *claim, const struct gallery_stranger *met,
-			     size_t n, struct rate_sample_place out[RATE_SAMPLE_STRANGERS])
+/*
+ * Corrects the scores that could match. The others are placed by the pack's score, so the rates at
+ * laxer targets than the purpose's are upper bounds.
+ */
+static int rate_sample_correct(struct gallery_snapshot *snapshot, const struct claim *claim,
+			       struct strictness *how, struct gallery_stranger *met, size_t n)
+{
+	const struct neighbourhoods_probe probe = {.store = claim->terms.service->options.store,
+						   .txn = gallery_snapshot_txn(snapshot),
+						   .gallery = &claim->gallery,
+						   .template = claim->view.embedding,
+						   .subject = claim->subject};
+	struct neighbourhoods neighbourhoods;
+	int error = 0;
+
+	neighbourhoods_open(&neighbourhoods, &claim->terms, claim->gallery.name, how);
+	for (size_t i = 0; !error && i < n; i++) {
+		if (met[i].score >= how->threshold)
+			error = neighbourhoods_deduct_row(&neighbourhoods, &probe, met[i].row,
+							  met[i].score, &met[i].deduction);
+	}
+	neighbourhoods_close(&neighbourhoods);
+	return error;
+}
+
+size_t rate_sample_strangers(struct gallery_snapshot *snapshot, const struct claim *claim,
+			     struct gallery_stranger *met, size_t n,
+			     struct rate_sample_place out[RATE_SAMPLE_STRANGERS])
 {
 	const struct model_view *view = &claim->view;
 	struct strictness how;
 	size_t placed = 0;
 
 	/* Each has one reference here, whatever the claimed subject has. */
-	if (strictness_of_comparison(&claim->terms, view->pack, 1, &how))
+	if (strictness_of_comparison(&claim->terms, view->pack, 1, &how) ||
+	    rate_sample_correct(snapshot, claim, &how, met, n))
 		return 0;
 	for (; placed < n && placed < RATE_SAMPLE_STRANGERS; placed++) {
 		const struct gallery_stranger *stranger = &met[placed];
@@ -81,7 +110,8 @@ size_t rate_sample_strangers(const struct claim *claim, const struct gallery_str
 
 		out[placed] = (struct rate_sample_place){
 			.person = stranger->person,
-			.place = rate_sample_place_of(claim, stranger->score - margin, 1),
+			.place = rate_sample_place_of(
+				claim, stranger->score - fmaxf(margin, stranger->deduction), 1),
 			.accepted = rate_sample_matches(claim, &how, stranger),
 		};
 	}
@@ -117,9 +147,9 @@ static void rate_sample_meet(struct gallery_snapshot *snapshot, const struct cla
 			   claim->view.recognisability, (uint64_t)clock_monotonic_ns(), met,
 			   RATE_SAMPLE_STRANGERS, &n))
 		n = 0;
-	trial->n_strangers = rate_sample_strangers(claim, met, n, trial->strangers);
+	trial->n_strangers = rate_sample_strangers(snapshot, claim, met, n, trial->strangers);
 	trial->allowed = claim->how.rate * (double)trial->n_strangers;
-	for (; trial->met < n; trial->met++)
+	for (; trial->met < trial->n_strangers; trial->met++)
 		trial->matched += rate_sample_matches(claim, &claim->how, &met[trial->met]);
 	bytes_wipe(met, sizeof(met));
 }
@@ -160,8 +190,8 @@ void rate_sample_take(struct gallery_snapshot *snapshot, const struct claim *cla
 	trial->set = claim->gallery.set;
 	trial->row = claim->best.row;
 	trial->claim.person = rate_sample_person(keys, trial->month, claim->subject);
-	trial->claim.place =
-		rate_sample_place_of(claim, claim->best.score - margin, claim->compared);
+	trial->claim.place = rate_sample_place_of(
+		claim, claim->best.score - fmaxf(margin, claim->best.deduction), claim->compared);
 	rate_sample_age(claim, &trial->groups[RATE_SAMPLE_STATED]);
 	rate_sample_meet(snapshot, claim, trial);
 }

@@ -54,8 +54,10 @@ void rate_sample_month(int64_t ms, char out[RATE_SAMPLE_MONTH_LEN + 1]);
  */
 void rate_sample_take(struct gallery_snapshot *snapshot, const struct claim *claim,
 		      struct rate_sample *trial);
-/* Places the scores with strangers, RATE_SAMPLE_STRANGERS at most; returns how many. */
-size_t rate_sample_strangers(const struct claim *claim, const struct gallery_stranger *met,
-			     size_t n, struct rate_sample_place out[RATE_SAMPLE_STRANGERS]);
+/* Corrects and places the scores with strangers, RATE_SAMPLE_STRANGERS at most; returns how many.
+ */
+size_t rate_sample_strangers(struct gallery_snapshot *snapshot, const struct claim *claim,
+			     struct gallery_stranger *met, size_t n,
+			     struct rate_sample_place out[RATE_SAMPLE_STRANGERS]);
 
 #endif

@@ -9,6 +9,7 @@
 #include "service/decide/probe.h"
 #include "service/decide/report.h"
 #include "service/decide/search.h"
+#include "service/decide/sieve.h"
 #include "store/changes/requests.h"
 #include "store/db/db.h"
 
@@ -118,15 +119,20 @@ static int enrol_search_newcomers(struct service_call *call, struct db_txn *txn,
 		.digest = call->pack->digest,
 		.recognisability = search->probe->recognisability,
 		.threshold = search->how.threshold,
-		.max_candidates = search->max_candidates,
 		.now_ms = clock_wall_ms(),
 		.other_than = search->other_than,
 		.from_row = search->next_row,
 		.arena = &call->arena,
 	};
+	struct sieve sieve;
+	int error;
 
+	sieve_open(&sieve, call, &search->galleries[0], &search->how);
+	how.max_candidates = sieve_room(&sieve, search->max_candidates);
 	gallery_identify_in(call->service->options.store, txn, search->names[0], &how);
-	return how.error ? how.error : search_merge(call, search, search->names[0], &how.result);
+	error = sieve_apply_in(&sieve, txn, &how, search->max_candidates);
+	sieve_close(&sieve);
+	return error ? error : search_merge(call, search, search->names[0], &how.result);
 }
 
 static int enrol_add_candidates(struct service_call *call, struct db_txn *txn,

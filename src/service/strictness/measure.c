@@ -272,9 +272,9 @@ static int measure_add_suspect(struct service_call *call, const struct measure_p
 	if (!pair->subject_id || !pair->encounter_id || !pair->duplicate)
 		return BM_ENOMEM;
 	m->scores[2 * m->n_suspects] =
-		(struct outcome_score){gallery, pair->subject_id, found->score};
+		(struct outcome_score){gallery, pair->subject_id, found->score, 0};
 	m->scores[2 * m->n_suspects + 1] =
-		(struct outcome_score){gallery, other->subject, found->score};
+		(struct outcome_score){gallery, other->subject, found->score, 0};
 	m->suspects[m->n_suspects++] = pair;
 	return 0;
 }

@@ -2,7 +2,7 @@
  * Thresholds that are measured on the service's own people.
  *
  * Page: docs/accuracy.md
- * Tests: loopback/measure_test loopback/survey_test e2e/strictness_test
+ * Tests: loopback/measure_test loopback/survey_test e2e/strictness_test e2e/neighbours_test
  */
 #include "calibration.h"
 #include "populations.h"
@@ -24,4 +24,6 @@ const struct feature strictness_feature = {
 	.claim_settled = populations_note,
 	.comparison_calibrate = populations_calibrate,
 	.search_calibrate = calibration_of_search,
+	.neighbourhoods_find = populations_find_neighbourhoods,
+	.reference_compared = populations_see,
 };

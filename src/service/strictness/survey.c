@@ -10,58 +10,64 @@
 
 struct survey_sample {
 	const struct pack *pack;
-	size_t n, bytes;
+	struct neighbourhood *neighbourhood; /* has the templates */
+	struct neighbours_pairs *pairs;      /* while the corrected rates are measured */
 	uint32_t people[SURVEY_MAX];
 	uint64_t likeness[SURVEY_MAX];
 	float recognisability[SURVEY_MAX];
 	struct pack_shares shares[SURVEY_MAX];
-	float templates[];
 };
 
-static int survey_sample_add(struct survey_sample *sample, struct gallery_snapshot *snapshot,
-			     const struct gallery_info *gallery, uint64_t row)
+struct survey_sample *survey_sample_new(const struct pack *pack, size_t room)
 {
-	const struct pack *pack = sample->pack;
-	float *template = sample->templates + sample->n * pack->dim;
-	int error = gallery_sample_template(snapshot, gallery, row, clock_wall_ms(), template,
-					    &sample->recognisability[sample->n],
-					    &sample->likeness[sample->n]);
+	struct survey_sample *sample = calloc(1, sizeof(*sample));
 
-	if (error)
-		return error == BM_ENOREFERENCE ? 0 : error;
-	pack_place(pack, pack->axes, template, &sample->shares[sample->n]);
-	sample->people[sample->n] = (uint32_t)sample->n;
-	sample->n++;
-	return 0;
-}
-
-int survey_sample_new(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
-		      const struct pack *pack, const uint64_t *rows, size_t n,
-		      struct survey_sample **out)
-{
-	const size_t bytes = sizeof(**out) + n * pack->dim * sizeof(float);
-	struct survey_sample *sample = calloc(1, bytes);
-	int error = 0;
-
-	assert(n <= SURVEY_MAX);
+	assert(room <= SURVEY_MAX);
 	if (!sample)
-		return BM_ENOMEM;
+		return NULL;
 	sample->pack = pack;
-	sample->bytes = bytes;
-	for (size_t i = 0; !error && i < n; i++)
-		error = survey_sample_add(sample, snapshot, gallery, rows[i]);
-	if (error)
-		survey_sample_free(sample);
-	else
-		*out = sample;
-	return error;
+	sample->neighbourhood = neighbourhood_new(pack, room);
+	if (sample->neighbourhood)
+		return sample;
+	free(sample);
+	return NULL;
 }
 
 void survey_sample_free(struct survey_sample *sample)
 {
-	if (sample)
-		bytes_wipe(sample, sample->bytes);
+	if (!sample)
+		return;
+	neighbours_pairs_free(sample->pairs);
+	neighbourhood_unref(sample->neighbourhood);
+	bytes_wipe(sample, sizeof(*sample));
 	free(sample);
+}
+
+void survey_sample_add(struct survey_sample *sample, const float *template, float recognisability,
+		       uint64_t likeness)
+{
+	struct neighbours *faces = &sample->neighbourhood->sample;
+	const size_t at = faces->n++;
+
+	memcpy(faces->templates + at * faces->dim, template, faces->dim * sizeof(float));
+	faces->people[at] = sample->likeness[at] = likeness;
+	sample->people[at] = (uint32_t)at;
+	sample->recognisability[at] = recognisability;
+}
+
+int survey_sample_add_row(struct survey_sample *sample, struct gallery_store *store,
+			  struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
+			  uint64_t row, int64_t now_ms)
+{
+	float template[PACK_MAX_DIM], recognisability;
+	uint64_t likeness;
+	int error = gallery_sample_template(store, gallery_snapshot_txn(snapshot), gallery, row,
+					    now_ms, template, &recognisability, &likeness);
+
+	if (!error)
+		survey_sample_add(sample, template, recognisability, likeness);
+	bytes_wipe(template, sizeof(template));
+	return error;
 }
 
 /*
@@ -72,25 +78,42 @@ static float survey_score(const void *ctx, size_t a, size_t b, float cosine)
 {
 	const struct survey_sample *sample = ctx;
 	const struct pack *pack = sample->pack;
-	const float margin =
-		pack_margin(pack, sample->recognisability[a], sample->recognisability[b]);
-	const float score =
-		pack_correct(pack, cosine, &sample->shares[a], &sample->shares[b], margin);
+	float margin, score;
 
 	/* Once for each person: decisions come first. */
 	if (b == a + 1)
 		priority_offer();
-	if (score >= pack->band_mate || sample->likeness[a] == sample->likeness[b])
+	if (sample->likeness[a] == sample->likeness[b])
 		return NAN;
-	return score - margin;
+	/* Most pairs are below every threshold. */
+	if (cosine < pack->calibration[0].score)
+		return cosine;
+	margin = pack_margin(pack, sample->recognisability[a], sample->recognisability[b]);
+	score = pack_correct(pack, cosine, &sample->shares[a], &sample->shares[b], margin);
+	return score >= pack->band_mate ? NAN : score - margin;
+}
+
+/* The same once the neighbours have corrected it. */
+static float survey_score_corrected(const void *ctx, size_t a, size_t b, float cosine)
+{
+	const struct survey_sample *sample = ctx;
+	const uint64_t *people = sample->neighbourhood->sample.people;
+	const float score = survey_score(ctx, a, b, cosine);
+
+	if (people[a] == NEIGHBOURS_NOBODY || people[b] == NEIGHBOURS_NOBODY)
+		return NAN;
+	if (!(score >= sample->pack->calibration[0].score))
+		return score;
+	return fminf(score, neighbours_convert(&sample->neighbourhood->scale,
+					       neighbours_pair(sample->pairs, a, b)));
 }
 
 /* A measured score is trusted only for the upper end of its rate's interval. */
 static int survey_compare(const struct pack *pack, const struct accuracy_set *set,
-			  const struct accuracy *found, struct survey *out)
+			  const struct accuracy *found, float *thresholds, struct survey *out)
 {
 	struct accuracy_point by_pack[ACCURACY_MAX_POINTS];
-	float thresholds[ACCURACY_MAX_POINTS], expected;
+	float expected;
 	double smallest;
 	size_t n = 0;
 	int error;
@@ -110,28 +133,74 @@ static int survey_compare(const struct pack *pack, const struct accuracy_set *se
 	return error;
 }
 
-int survey_measure(const struct survey_sample *sample, struct survey *out)
+/* Measures the neighbourhood's scale. It has no points if too few of the people are different. */
+static int survey_scale(struct survey_sample *sample)
 {
+	struct neighbourhood *one = sample->neighbourhood;
+	struct neighbours_scale *scale = &one->scale;
+	const struct pack *pack = sample->pack;
+	int error = neighbours_pairs_new(&one->sample, &sample->pairs);
+
+	if (error || neighbours_count(&one->sample) < SURVEY_MIN)
+		return error;
+	for (; scale->n < pack->calibration_len && scale->n < NEIGHBOURS_MAX_POINTS; scale->n++)
+		scale->points[scale->n] =
+			(struct neighbours_point){.rate = pack->calibration[scale->n].fmr,
+						  .threshold = pack->calibration[scale->n].score};
+	return neighbours_measure(sample->pairs, scale);
+}
+
+static int survey_correct(struct survey_sample *sample, struct accuracy_set set,
+			  const float *thresholds, struct survey *out,
+			  struct neighbourhood **neighbourhood)
+{
+	struct accuracy_point corrected[ACCURACY_MAX_POINTS];
+	int error = survey_scale(sample);
+
+	if (error || !sample->neighbourhood->scale.n)
+		return error;
+	set.adjust = survey_score_corrected;
+	error = accuracy_measure_at(&set, thresholds, out->n_points, corrected);
+	if (error)
+		return error;
+	for (size_t i = 0; i < out->n_points; i++)
+		out->points[i].corrected = corrected[i].fmr;
+	atomic_fetch_add(&sample->neighbourhood->refs, 1);
+	*neighbourhood = sample->neighbourhood;
+	return 0;
+}
+
+int survey_measure(struct survey_sample *sample, struct survey *out,
+		   struct neighbourhood **neighbourhood)
+{
+	const struct neighbours *faces = &sample->neighbourhood->sample;
+	const struct pack *pack = sample->pack;
 	const struct accuracy_set set = {
-		.rows = sample->templates,
+		.rows = faces->templates,
 		.people = sample->people,
-		.n = sample->n,
-		.n_people = sample->n,
-		.dim = sample->pack->dim,
+		.n = faces->n,
+		.n_people = faces->n,
+		.dim = faces->dim,
 		.adjust = survey_score,
 		.ctx = sample,
 		.strangers_only = true,
 	};
+	float thresholds[ACCURACY_MAX_POINTS];
 	struct accuracy found;
 	int error;
 
-	*out = (struct survey){.measured_ms = clock_wall_ms(), .people = sample->n};
-	if (sample->n < SURVEY_MIN)
+	*out = (struct survey){.measured_ms = clock_wall_ms(), .people = faces->n};
+	if (faces->n < SURVEY_MIN)
 		return 0;
+	for (size_t i = 0; i < faces->n; i++)
+		pack_place(pack, pack->axes, faces->templates + i * faces->dim, &sample->shares[i]);
 	error = accuracy_measure(&set, &found);
 	if (error)
 		return error == BM_EINVAL ? 0 : error; /* all are one person */
-	return survey_compare(sample->pack, &set, &found, out);
+	error = survey_compare(pack, &set, &found, thresholds, out);
+	if (error || !out->n_points || !neighbourhood)
+		return error;
+	return survey_correct(sample, set, thresholds, out, neighbourhood);
 }
 
 float survey_raise(const struct survey *survey, double fmr)

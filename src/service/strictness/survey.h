@@ -1,21 +1,23 @@
 /*
- * A survey: every pair of a sample of enrolled people is scored, to see by how much the pack's
- * thresholds have to rise to hold their false match rates among these people.
+ * A survey scores every pair of a sample of people. It makes the sample a neighbourhood, which
+ * corrects scores, and it measures the false match rates with and without that.
  */
 #ifndef SERVICE_STRICTNESS_SURVEY_H
 #define SERVICE_STRICTNESS_SURVEY_H
 
 #include "match/accuracy/accuracy.h"
+#include "service/decide/neighbourhood.h"
 #include "store/gallery/gallery.h"
 
 /* People in a sample. The most support a rate of 5e-6, and take about a second. */
-#define SURVEY_MIN 100
+#define SURVEY_MIN 60
 #define SURVEY_MAX 4096
 
 struct survey_point {
 	double target;
-	struct accuracy_rate by_pack; /* at the pack's threshold for the target */
-	float raise;                  /* of that threshold; never negative */
+	struct accuracy_rate by_pack;   /* at the pack's threshold for the target */
+	struct accuracy_rate corrected; /* the same with the neighbourhood, if there is one */
+	float raise;                    /* of that threshold for everybody; never negative */
 };
 
 struct survey {
@@ -25,15 +27,25 @@ struct survey {
 	size_t n_points;                                 /* 0 where there are too few people */
 };
 
-/* The references of a sample, each of another person. */
 struct survey_sample;
 
-/* Copies those of n rows that are still in use, SURVEY_MAX at most. */
-int survey_sample_new(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
-		      const struct pack *pack, const uint64_t *rows, size_t n,
-		      struct survey_sample **out) BM_MUST_CHECK;
+/* An empty one for so many faces, SURVEY_MAX at most; NULL when memory is out. */
+struct survey_sample *survey_sample_new(const struct pack *pack, size_t room);
 void survey_sample_free(struct survey_sample *sample);
-int survey_measure(const struct survey_sample *sample, struct survey *out) BM_MUST_CHECK;
+/* Copies a face. Faces of one person have one likeness. */
+void survey_sample_add(struct survey_sample *sample, const float *template, float recognisability,
+		       uint64_t likeness);
+/* Copies a reference. BM_ENOREFERENCE if it is no longer in use. */
+int survey_sample_add_row(struct survey_sample *sample, struct gallery_store *store,
+			  struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
+			  uint64_t row, int64_t now_ms) BM_MUST_CHECK;
+
+/*
+ * Once for a sample. *neighbourhood has the faces in their order, and no id yet; it is NULL with
+ * too few people. A caller that needs none passes NULL.
+ */
+int survey_measure(struct survey_sample *sample, struct survey *out,
+		   struct neighbourhood **neighbourhood) BM_MUST_CHECK;
 /* For any rate: the larger of the two points around it; beyond them, that of the last one. */
 float survey_raise(const struct survey *survey, double fmr);
 

@@ -2,6 +2,8 @@
  * One search of a passage, by the template of all its faces so far. The threshold is corrected for
  * all searches that the passage may have, so the purpose's rate holds for the passage.
  */
+#include <math.h>
+
 #include "base/clock.h"
 #include "biomatch/v1/lane_service.pb-c.h"
 #include "lane.h"
@@ -77,10 +79,12 @@ static int passage_search_name(struct service_call *call, const struct search *s
 {
 	const struct errand *errand = errand_of(call);
 	const struct gallery_candidate *first = search->found[0].candidate;
+	/* A close second leaves a doubt, even if the correction has dropped it. */
+	const float second =
+		fmaxf(search->dropped, search->n_found > 1 ? search->found[1].candidate->score : 0);
 	int finding;
 
-	if (search->n_found > 1 &&
-	    first->score - search->found[1].candidate->score <= match_clearance(&search->how))
+	if (second > 0 && first->score - second <= match_clearance(&search->how))
 		return BM_EUNCERTAIN;
 	finding = passage_search_check_rivals(call, search);
 	if (finding)

@@ -47,7 +47,7 @@
 #define GALLERY_MAX_HOLDS 8
 /* Encounters one subject may have. */
 #define GALLERY_MAX_ENCOUNTERS 64
-/* Candidates one search may return. */
+/* Candidates that one search may return to a client or to another node. */
 #define GALLERY_MAX_CANDIDATES 256
 #define GALLERY_NEVER          INT64_MAX
 /* How long it is remembered that a subject was there, of whom all has expired and is erased. */
@@ -115,8 +115,9 @@ struct gallery_candidate {
 	float recognisability; /* of the reference; of fused ones, on average */
 	char subject[GALLERY_SUBJECT_MAX + 1];
 	char encounter[GALLERY_ENCOUNTER_MAX + 1];
-	uint64_t row;        /* after gallery_verify: of the reference */
-	int64_t captured_ms; /* the same */
+	uint64_t row;        /* of the reference */
+	int64_t captured_ms; /* after gallery_verify: the same */
+	float deduction;     /* 0; for a caller that corrects the score */
 };
 
 struct gallery_result {
@@ -133,7 +134,7 @@ struct gallery_search {
 	const uint8_t *digest; /* of the probe's pack: BM_EMODEL for another; NULL: it is known */
 	float recognisability; /* of the probe, 0..1 */
 	float threshold;       /* candidates reach it, with pack_margin */
-	size_t max_candidates; /* 1..GALLERY_MAX_CANDIDATES */
+	size_t max_candidates; /* 1 or more */
 	int64_t now_ms;        /* encounters expired by then are left out */
 	const struct gallery_filter *filter; /* NULL for none */
 	const char *other_than; /* leaves out this subject, and its look-alikes; NULL for none */
@@ -361,6 +362,7 @@ struct gallery_references {
 	unsigned max; /* the newest so many by time of capture; 1 to GALLERY_MAX_REFERENCES */
 	bool fused;   /* one score, with their sum scaled to unit length, not the best of each */
 	float recognisability; /* of the probe; 0 for not known */
+	float *template;       /* gets the one that was scored, as the model gave it; or NULL */
 };
 
 /*
@@ -378,6 +380,8 @@ int gallery_verify(struct gallery_snapshot *snapshot, const struct gallery_info 
 struct gallery_stranger {
 	float score, recognisability; /* the latter of the reference, as a candidate's */
 	uint64_t person;              /* a number for the subject, which depends on the key */
+	uint64_t row;
+	float deduction; /* as a candidate's */
 };
 /*
  * Scores a probe against up to max references of other subjects, drawn at random
@@ -393,19 +397,35 @@ int gallery_sample_rows(struct gallery_snapshot *snapshot, const struct gallery_
 			const char *other_than, const float *probe, float recognisability,
 			const uint64_t *rows, size_t max, struct gallery_stranger *out,
 			size_t *n) BM_MUST_CHECK;
+
+/* A person in a sample of a gallery. */
+struct gallery_member {
+	uint8_t subject[KEYS_PSEUDONYM_LEN];
+	uint64_t row;    /* of the newest reference in use */
+	uint64_t number; /* of that row, whatever the generation of the key */
+	uint64_t likeness;
+};
 /*
- * The row of the newest reference in use, for up to max people. They come in the order of their
- * pseudonyms, which makes them a random sample, and the same one on every node.
+ * Up to max people. They come in the order of their pseudonyms, which makes them a random sample,
+ * and the same one on every node.
  */
 int gallery_sample_people(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
-			  int64_t now_ms, uint64_t *rows, size_t max, size_t *n) BM_MUST_CHECK;
-/*
- * A row's template as the model gave it. *likeness is a number that only its subject and their
- * look-alikes share. BM_ENOREFERENCE where it is gone or not in use.
- */
-int gallery_sample_template(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
-			    uint64_t row, int64_t now_ms, float *out, float *recognisability,
+			  int64_t now_ms, struct gallery_member *out, size_t max,
+			  size_t *n) BM_MUST_CHECK;
+/* 0 while a member's reference is in use, else BM_ENOREFERENCE. */
+int gallery_sample_check(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
+			 const struct gallery_member *member, int64_t now_ms) BM_MUST_CHECK;
+/* A number that only a subject and their look-alikes share. The subject need not be enrolled. */
+int gallery_sample_likeness(const struct gallery_store *store, struct db_txn *txn,
+			    const struct gallery_info *gallery, const char *subject,
 			    uint64_t *likeness) BM_MUST_CHECK;
+/*
+ * A row's template as the model gave it, and the likeness of its subject. BM_ENOREFERENCE where it
+ * is gone or not in use.
+ */
+int gallery_sample_template(struct gallery_store *store, struct db_txn *txn,
+			    const struct gallery_info *gallery, uint64_t row, int64_t now_ms,
+			    float *out, float *recognisability, uint64_t *likeness) BM_MUST_CHECK;
 
 /*
  * Exhaustive searches of one gallery in one pass: for each exactly the subjects

@@ -102,6 +102,7 @@ static struct gallery_stranger sample_score(const struct row *row, const struct 
 		.score = turned_score(probe, row->floats, cosine,
 				      pack_margin(probe->pack, recognisability, own)),
 		.recognisability = own,
+		.row = row->facts.row,
 	};
 
 	memcpy(&out.person, row->facts.subject, sizeof(out.person));
@@ -210,39 +211,23 @@ int gallery_sample_rows(struct gallery_snapshot *snapshot, const struct gallery_
 	return snapshot->txn.error;
 }
 
-/* NULL where none is in use. */
-static const struct stored_encounter *sample_newest(const struct subject *subject, int64_t now_ms)
+/* A second model may have no template of an encounter. */
+static bool sample_is_in_use(const struct gallery_record *gallery,
+			     const struct stored_encounter *encounter, int64_t now_ms)
 {
-	for (size_t i = subject->n; i--;) {
-		const struct stored_encounter *encounter = &subject->encounters[i];
-
-		if (!enrolment_is_inactive(encounter->enrolment) && encounter->expires_ms > now_ms)
-			return encounter;
-	}
-	return NULL;
+	return !enrolment_is_inactive(encounter->enrolment) && encounter->expires_ms > now_ms &&
+	       encounter_row(gallery, encounter);
 }
 
-int gallery_sample_people(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
-			  int64_t now_ms, uint64_t *rows, size_t max, size_t *n)
+/* NULL where none is in use. */
+static const struct stored_encounter *sample_newest(const struct gallery_record *gallery,
+						    const struct subject *subject, int64_t now_ms)
 {
-	const struct gallery_record record = catalog_record(gallery);
-	struct subject subject;
-	struct db_each each;
-	int error = 0;
-
-	*n = 0;
-	subject_each(&snapshot->txn, gallery->id, &each);
-	while (!error && *n < max && db_each_next(&each)) {
-		const struct stored_encounter *newest;
-
-		error = subject_read(&snapshot->txn, gallery->id,
-				     each.key.data + sizeof(gallery->id), &subject);
-		newest = error ? NULL : sample_newest(&subject, now_ms);
-		if (newest)
-			rows[(*n)++] = encounter_row(&record, newest);
+	for (size_t i = subject->n; i--;) {
+		if (sample_is_in_use(gallery, &subject->encounters[i], now_ms))
+			return &subject->encounters[i];
 	}
-	db_each_close(&each);
-	return error ? error : snapshot->txn.error;
+	return NULL;
 }
 
 /* The least pseudonym among a subject and its look-alikes. */
@@ -260,19 +245,76 @@ static int sample_likeness(struct db_txn *txn, uint32_t gallery, const uint8_t *
 	return error;
 }
 
-int gallery_sample_template(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
-			    uint64_t row, int64_t now_ms, float *out, float *recognisability,
+int gallery_sample_likeness(const struct gallery_store *store, struct db_txn *txn,
+			    const struct gallery_info *gallery, const char *subject,
 			    uint64_t *likeness)
+{
+	uint8_t pseudonym[KEYS_PSEUDONYM_LEN];
+	int error = subject_pseudonym(store, gallery->id, subject, pseudonym);
+
+	return error ? error : sample_likeness(txn, gallery->id, pseudonym, likeness);
+}
+
+int gallery_sample_people(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
+			  int64_t now_ms, struct gallery_member *out, size_t max, size_t *n)
+{
+	const struct gallery_record record = catalog_record(gallery);
+	struct subject subject;
+	struct db_each each;
+	int error = 0;
+
+	*n = 0;
+	subject_each(&snapshot->txn, gallery->id, &each);
+	while (!error && *n < max && db_each_next(&each)) {
+		const struct stored_encounter *newest;
+		struct gallery_member *member = &out[*n];
+
+		error = subject_read(&snapshot->txn, gallery->id,
+				     each.key.data + sizeof(gallery->id), &subject);
+		newest = error ? NULL : sample_newest(&record, &subject, now_ms);
+		if (!newest)
+			continue;
+		memcpy(member->subject, subject.pseudonym, KEYS_PSEUDONYM_LEN);
+		member->row = encounter_row(&record, newest);
+		member->number = row_under(member->row, 0);
+		error = sample_likeness(&snapshot->txn, gallery->id, subject.pseudonym,
+					&member->likeness);
+		++*n;
+	}
+	db_each_close(&each);
+	return error ? error : snapshot->txn.error;
+}
+
+int gallery_sample_check(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
+			 const struct gallery_member *member, int64_t now_ms)
+{
+	const struct gallery_record record = catalog_record(gallery);
+	struct subject subject;
+	int error = subject_read(&snapshot->txn, gallery->id, member->subject, &subject);
+
+	for (uint16_t i = 0; !error && i < subject.n; i++) {
+		const struct stored_encounter *encounter = &subject.encounters[i];
+
+		if (sample_is_in_use(&record, encounter, now_ms) &&
+		    row_under(encounter_row(&record, encounter), 0) == member->number)
+			return 0;
+	}
+	return error ? error : BM_ENOREFERENCE;
+}
+
+int gallery_sample_template(struct gallery_store *store, struct db_txn *txn,
+			    const struct gallery_info *gallery, uint64_t row, int64_t now_ms,
+			    float *out, float *recognisability, uint64_t *likeness)
 {
 	const struct gallery_record record = catalog_record(gallery);
 	struct row found;
 	int error;
 
-	if (row_read(&snapshot->txn, &record, row, &found) || found.facts.expires_ms <= now_ms)
-		return snapshot->txn.error ? snapshot->txn.error : BM_ENOREFERENCE;
+	if (row_read(txn, &record, row, &found) || found.facts.expires_ms <= now_ms)
+		return txn->error ? txn->error : BM_ENOREFERENCE;
 	*recognisability = capture_recognisability(found.facts.capture);
-	error = sample_likeness(&snapshot->txn, gallery->id, found.facts.subject, likeness);
+	error = sample_likeness(txn, gallery->id, found.facts.subject, likeness);
 	return error ? error
-		     : rotation_undo(snapshot->store, record.set, row_generation(row), found.floats,
+		     : rotation_undo(store, record.set, row_generation(row), found.floats,
 				     record.dim, out);
 }

@@ -54,6 +54,7 @@ static int search_resolve(const struct gallery_pass *pass, struct db_txn *txn,
 	if (error)
 		return error;
 	out->score = hit->score;
+	out->row = hit->row;
 	out->recognisability =
 		capture_recognisability(encounter_capture(pass->gallery, &encounter));
 	text_load(out->encounter, encounter.id, GALLERY_ENCOUNTER_MAX);
@@ -141,7 +142,7 @@ static int search_prepare(struct gallery_pass *pass, struct seek *seek)
 
 	if (search->digest && memcmp(search->digest, pass->gallery->digest, PACK_SHA256_LEN) != 0)
 		error = BM_EMODEL;
-	assert(search->max_candidates >= 1 && search->max_candidates <= GALLERY_MAX_CANDIDATES);
+	assert(search->max_candidates >= 1);
 	if (error)
 		return error;
 	seek->best = (struct hits){

@@ -194,6 +194,23 @@ static int meet_all(struct meeting *meeting, const struct chosen *chosen, bool f
 	return 0;
 }
 
+/* The template that has the score: the best reference, or all of them fused. */
+static int verify_turn_back(struct meeting *meeting, bool fused, uint64_t best, float *out)
+{
+	struct gallery_snapshot *snapshot = meeting->snapshot;
+	const struct gallery_record *record = &meeting->record;
+	struct row row;
+	int error;
+
+	if (fused)
+		return rotation_undo(snapshot->store, record->set, meeting->generation,
+				     meeting->sum, record->dim, out);
+	error = row_read(&snapshot->txn, record, best, &row);
+	return error ? error
+		     : rotation_undo(snapshot->store, record->set, row_generation(best), row.floats,
+				     record->dim, out);
+}
+
 int gallery_verify(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 		   const char *subject, const struct gallery_references *references,
 		   const float *probe, int64_t now_ms, struct gallery_candidate *best,
@@ -220,8 +237,12 @@ int gallery_verify(struct gallery_snapshot *snapshot, const struct gallery_info 
 	meeting.subject = &found;
 	if (!error)
 		error = meet_all(&meeting, &chosen, references->fused, best);
+	if (!error && references->template)
+		error = verify_turn_back(&meeting, references->fused, best->row,
+					 references->template);
 	if (!error) {
 		*compared = chosen.n;
+		best->deduction = 0;
 		strcpy(best->subject, subject);
 	}
 	bytes_wipe(meeting.rotated, sizeof(meeting.rotated));

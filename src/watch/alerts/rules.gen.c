@@ -35,6 +35,7 @@ const struct rule rules[] = {
 	{.name = "BiomatchCasesWait", .summary = "A case will soon expire, and no officer has decided it.", .critical = false, .test = RULE_ABOVE, .limit = 0.75, .least = 0, .by = {"purpose"}, .what = {"biomatch_cases_time_used_ratio", {NULL}}},
 	{.name = "BiomatchCameraDiffers", .summary = "A camera's pictures are worse than those of its siblings.", .critical = false, .test = RULE_ABOVE, .limit = 0, .least = 0, .by = {"camera", "measure"}, .what = {"biomatch_camera_differs", {NULL}}},
 	{.name = "BiomatchCalibrationEnds", .summary = "Searches of a gallery will be refused, or already are: its calibration ends.", .critical = false, .test = RULE_ABOVE, .limit = 0.9, .least = 0, .by = {"gallery", "limit"}, .what = {"biomatch_gallery_calibration_used_ratio", {NULL}}},
+	{.name = "BiomatchStrangersMatch", .summary = "The people of a gallery match each other more often than a purpose's target allows.", .critical = false, .test = RULE_ABOVE, .limit = 2, .least = 0, .by = {"purpose", "gallery"}, .what = {"biomatch_sample_fmr", {"bound", "lower"}}, .per = {"biomatch_sample_target_fmr", {NULL}}},
 	{.name = "BiomatchFalseMatches", .summary = "Strangers match more often than the policy's target allows.", .critical = true, .test = RULE_UNEXPECTED, .limit = 0, .least = 0, .by = {"class", "site"}, .what = {"biomatch_live_fmr_hits_total", {NULL}}, .per = {"biomatch_live_fmr_expected_total", {NULL}}, .window_s = 86400},
 };
 const size_t n_rules = sizeof(rules) / sizeof(rules[0]);

@@ -284,6 +284,15 @@ BiomatchCalibrationEnds:
   test: above 0.9
   nodes: max
 
+BiomatchStrangersMatch:
+  summary: The people of a gallery match each other more often than a purpose's target allows.
+  severity: warning
+  what: biomatch_sample_fmr{bound=lower}
+  per: biomatch_sample_target_fmr
+  by: [purpose, gallery]
+  test: above 2
+  nodes: max
+
 BiomatchFalseMatches:
   summary: Strangers match more often than the policy's target allows.
   severity: critical

@@ -698,26 +698,30 @@ class StagedModel(_message.Message):
     def __init__(self, model: _Optional[str] = ..., staged_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., references: _Optional[int] = ..., all_references: _Optional[int] = ..., complete_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., configured: bool = ..., policy_fault: _Optional[str] = ..., trials: _Optional[_Iterable[_Union[ModelTrial, _Mapping]]] = ..., decides: bool = ..., proposal: _Optional[_Union[ModelProposal, _Mapping]] = ..., forecasts: _Optional[_Iterable[_Union[ModelForecast, _Mapping]]] = ...) -> None: ...
 
 class StrangerRate(_message.Message):
-    __slots__ = ["by_pack", "raised_by", "target_fmr"]
+    __slots__ = ["by_pack", "corrected", "raised_by", "target_fmr"]
     BY_PACK_FIELD_NUMBER: _ClassVar[int]
+    CORRECTED_FIELD_NUMBER: _ClassVar[int]
     RAISED_BY_FIELD_NUMBER: _ClassVar[int]
     TARGET_FMR_FIELD_NUMBER: _ClassVar[int]
     by_pack: _common_pb2.MeasuredShare
+    corrected: _common_pb2.MeasuredShare
     raised_by: float
     target_fmr: float
-    def __init__(self, target_fmr: _Optional[float] = ..., by_pack: _Optional[_Union[_common_pb2.MeasuredShare, _Mapping]] = ..., raised_by: _Optional[float] = ...) -> None: ...
+    def __init__(self, target_fmr: _Optional[float] = ..., by_pack: _Optional[_Union[_common_pb2.MeasuredShare, _Mapping]] = ..., raised_by: _Optional[float] = ..., corrected: _Optional[_Union[_common_pb2.MeasuredShare, _Mapping]] = ...) -> None: ...
 
 class StrangerSurvey(_message.Message):
-    __slots__ = ["endpoint_class", "measured_at", "people", "rates"]
+    __slots__ = ["endpoint_class", "measured_at", "people", "rates", "sample_id"]
     ENDPOINT_CLASS_FIELD_NUMBER: _ClassVar[int]
     MEASURED_AT_FIELD_NUMBER: _ClassVar[int]
     PEOPLE_FIELD_NUMBER: _ClassVar[int]
     RATES_FIELD_NUMBER: _ClassVar[int]
+    SAMPLE_ID_FIELD_NUMBER: _ClassVar[int]
     endpoint_class: str
     measured_at: _timestamp_pb2.Timestamp
     people: int
     rates: _containers.RepeatedCompositeFieldContainer[StrangerRate]
-    def __init__(self, endpoint_class: _Optional[str] = ..., people: _Optional[int] = ..., measured_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., rates: _Optional[_Iterable[_Union[StrangerRate, _Mapping]]] = ...) -> None: ...
+    sample_id: str
+    def __init__(self, endpoint_class: _Optional[str] = ..., people: _Optional[int] = ..., measured_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., rates: _Optional[_Iterable[_Union[StrangerRate, _Mapping]]] = ..., sample_id: _Optional[str] = ...) -> None: ...
 
 class StreamChangesRequest(_message.Message):
     __slots__ = ["after", "first", "purpose"]

@@ -7,7 +7,7 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 DESCRIPTOR: _descriptor.FileDescriptor
 
 class AuditEntry(_message.Message):
-    __slots__ = ["calibration_id", "case_id", "compared", "denials", "document", "encounter", "endpoint", "erased", "expected_list", "final_at", "galleries", "inputs", "listed", "listed_after", "listed_from", "liveness", "model", "named_subjects", "officer", "operation", "outcome", "pictures", "policy_version", "previous", "purpose", "reasons", "salt", "scores", "sequence", "signature", "software", "subject", "target_rate", "threshold", "time"]
+    __slots__ = ["calibration_id", "case_id", "compared", "denials", "document", "encounter", "endpoint", "erased", "expected_list", "final_at", "galleries", "inputs", "listed", "listed_after", "listed_from", "liveness", "model", "named_subjects", "officer", "operation", "outcome", "pictures", "policy_version", "previous", "purpose", "reasons", "salt", "sample_id", "scores", "sequence", "signature", "software", "subject", "target_rate", "threshold", "time"]
     CALIBRATION_ID_FIELD_NUMBER: _ClassVar[int]
     CASE_ID_FIELD_NUMBER: _ClassVar[int]
     COMPARED_FIELD_NUMBER: _ClassVar[int]
@@ -35,6 +35,7 @@ class AuditEntry(_message.Message):
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REASONS_FIELD_NUMBER: _ClassVar[int]
     SALT_FIELD_NUMBER: _ClassVar[int]
+    SAMPLE_ID_FIELD_NUMBER: _ClassVar[int]
     SCORES_FIELD_NUMBER: _ClassVar[int]
     SEQUENCE_FIELD_NUMBER: _ClassVar[int]
     SIGNATURE_FIELD_NUMBER: _ClassVar[int]
@@ -70,6 +71,7 @@ class AuditEntry(_message.Message):
     purpose: str
     reasons: _containers.RepeatedScalarFieldContainer[str]
     salt: bytes
+    sample_id: str
     scores: _containers.RepeatedCompositeFieldContainer[AuditScore]
     sequence: int
     signature: bytes
@@ -78,7 +80,7 @@ class AuditEntry(_message.Message):
     target_rate: float
     threshold: float
     time: _timestamp_pb2.Timestamp
-    def __init__(self, sequence: _Optional[int] = ..., previous: _Optional[bytes] = ..., time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., endpoint: _Optional[str] = ..., purpose: _Optional[str] = ..., operation: _Optional[str] = ..., policy_version: _Optional[str] = ..., galleries: _Optional[_Iterable[str]] = ..., subject: _Optional[bytes] = ..., encounter: _Optional[bytes] = ..., inputs: _Optional[_Iterable[bytes]] = ..., outcome: _Optional[str] = ..., reasons: _Optional[_Iterable[str]] = ..., model: _Optional[str] = ..., calibration_id: _Optional[str] = ..., target_rate: _Optional[float] = ..., threshold: _Optional[float] = ..., compared: _Optional[int] = ..., scores: _Optional[_Iterable[_Union[AuditScore, _Mapping]]] = ..., erased: _Optional[int] = ..., signature: _Optional[bytes] = ..., liveness: _Optional[_Union[AuditLiveness, _Mapping]] = ..., document: _Optional[str] = ..., salt: _Optional[bytes] = ..., named_subjects: _Optional[_Iterable[bytes]] = ..., denials: _Optional[int] = ..., pictures: _Optional[_Iterable[_Union[AuditPicture, _Mapping]]] = ..., officer: _Optional[str] = ..., listed: _Optional[int] = ..., listed_after: _Optional[bytes] = ..., listed_from: _Optional[int] = ..., case_id: _Optional[str] = ..., final_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., software: _Optional[str] = ..., expected_list: _Optional[str] = ...) -> None: ...
+    def __init__(self, sequence: _Optional[int] = ..., previous: _Optional[bytes] = ..., time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., endpoint: _Optional[str] = ..., purpose: _Optional[str] = ..., operation: _Optional[str] = ..., policy_version: _Optional[str] = ..., galleries: _Optional[_Iterable[str]] = ..., subject: _Optional[bytes] = ..., encounter: _Optional[bytes] = ..., inputs: _Optional[_Iterable[bytes]] = ..., outcome: _Optional[str] = ..., reasons: _Optional[_Iterable[str]] = ..., model: _Optional[str] = ..., calibration_id: _Optional[str] = ..., target_rate: _Optional[float] = ..., threshold: _Optional[float] = ..., compared: _Optional[int] = ..., scores: _Optional[_Iterable[_Union[AuditScore, _Mapping]]] = ..., erased: _Optional[int] = ..., signature: _Optional[bytes] = ..., liveness: _Optional[_Union[AuditLiveness, _Mapping]] = ..., document: _Optional[str] = ..., salt: _Optional[bytes] = ..., named_subjects: _Optional[_Iterable[bytes]] = ..., denials: _Optional[int] = ..., pictures: _Optional[_Iterable[_Union[AuditPicture, _Mapping]]] = ..., officer: _Optional[str] = ..., listed: _Optional[int] = ..., listed_after: _Optional[bytes] = ..., listed_from: _Optional[int] = ..., case_id: _Optional[str] = ..., final_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., software: _Optional[str] = ..., expected_list: _Optional[str] = ..., sample_id: _Optional[str] = ...) -> None: ...
 
 class AuditExport(_message.Message):
     __slots__ = ["entries", "format", "head"]
@@ -107,11 +109,13 @@ class AuditPicture(_message.Message):
     def __init__(self, faces: _Optional[int] = ..., turned: _Optional[int] = ...) -> None: ...
 
 class AuditScore(_message.Message):
-    __slots__ = ["gallery", "score", "subject"]
+    __slots__ = ["deduction", "gallery", "score", "subject"]
+    DEDUCTION_FIELD_NUMBER: _ClassVar[int]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     SCORE_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_FIELD_NUMBER: _ClassVar[int]
+    deduction: float
     gallery: str
     score: float
     subject: bytes
-    def __init__(self, gallery: _Optional[str] = ..., subject: _Optional[bytes] = ..., score: _Optional[float] = ...) -> None: ...
+    def __init__(self, gallery: _Optional[str] = ..., subject: _Optional[bytes] = ..., score: _Optional[float] = ..., deduction: _Optional[float] = ...) -> None: ...

@@ -153,20 +153,22 @@ class Liveness(_message.Message):
     def __init__(self, live: bool = ..., raw: _Optional[_Union[RawLiveness, _Mapping]] = ...) -> None: ...
 
 class MatchBasis(_message.Message):
-    __slots__ = ["attempts", "calibration_id", "compared", "model", "refer_rate", "target_rate"]
+    __slots__ = ["attempts", "calibration_id", "compared", "model", "refer_rate", "sample_id", "target_rate"]
     ATTEMPTS_FIELD_NUMBER: _ClassVar[int]
     CALIBRATION_ID_FIELD_NUMBER: _ClassVar[int]
     COMPARED_FIELD_NUMBER: _ClassVar[int]
     MODEL_FIELD_NUMBER: _ClassVar[int]
     REFER_RATE_FIELD_NUMBER: _ClassVar[int]
+    SAMPLE_ID_FIELD_NUMBER: _ClassVar[int]
     TARGET_RATE_FIELD_NUMBER: _ClassVar[int]
     attempts: int
     calibration_id: str
     compared: int
     model: str
     refer_rate: float
+    sample_id: str
     target_rate: float
-    def __init__(self, model: _Optional[str] = ..., calibration_id: _Optional[str] = ..., target_rate: _Optional[float] = ..., compared: _Optional[int] = ..., attempts: _Optional[int] = ..., refer_rate: _Optional[float] = ...) -> None: ...
+    def __init__(self, model: _Optional[str] = ..., calibration_id: _Optional[str] = ..., target_rate: _Optional[float] = ..., compared: _Optional[int] = ..., attempts: _Optional[int] = ..., refer_rate: _Optional[float] = ..., sample_id: _Optional[str] = ...) -> None: ...
 
 class MeasuredShare(_message.Message):
     __slots__ = ["high", "low", "rate"]
@@ -241,14 +243,16 @@ class RawLiveness(_message.Message):
     def __init__(self, score: _Optional[float] = ..., threshold: _Optional[float] = ...) -> None: ...
 
 class RawScore(_message.Message):
-    __slots__ = ["fmr", "score", "threshold"]
+    __slots__ = ["deduction", "fmr", "score", "threshold"]
+    DEDUCTION_FIELD_NUMBER: _ClassVar[int]
     FMR_FIELD_NUMBER: _ClassVar[int]
     SCORE_FIELD_NUMBER: _ClassVar[int]
     THRESHOLD_FIELD_NUMBER: _ClassVar[int]
+    deduction: float
     fmr: float
     score: float
     threshold: float
-    def __init__(self, score: _Optional[float] = ..., threshold: _Optional[float] = ..., fmr: _Optional[float] = ...) -> None: ...
+    def __init__(self, score: _Optional[float] = ..., threshold: _Optional[float] = ..., fmr: _Optional[float] = ..., deduction: _Optional[float] = ...) -> None: ...
 
 class Receipt(_message.Message):
     __slots__ = ["hash", "sequence"]
