@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: modules
 """A purpose that sets only its targets holds them on the register's own people.
 
 These are drawn so close together that the pack's thresholds fail. `gate` corrects their scores; `plain` has `calibration: pack`.
@@ -19,7 +20,7 @@ import standby_test
 from country import Country
 from drawn import Crowd, Seal, unit
 from facefirst import LANES, MATCH, NO_MATCH, REFER, Lanes, Walk, outcome
-from harness import BUILD, PACK, ROOT, own_port, run, wait_for
+from harness import BUILD, PACK, ROOT, needs, own_port, run, wait_for
 from messages import admin, audit, common, enrolment, lanes, matching
 from served import ADMIN, ENROLMENT, MATCHING, Client, dg2, pack_with, picture, read
 from turned import make_pack
@@ -240,7 +241,7 @@ class DecisionsTest(Register):
     def test_better_fit(self):
         """A match that the pack finds clear is narrow on the corrected scale, so the gallery is searched."""
         people = self.crowd.people(300)
-        probe = self.crowd.like(people[0], 0.52, towards=self.crowd.people(1)[0] + 0.2 * self.crowd.middle)
+        probe = self.crowd.like(people[0], 0.52, towards=self.crowd.people(1)[0] - 0.2 * self.crowd.middle)
         self.fill(np.vstack([people, self.crowd.like(probe, 0.95)]))
         self.assertEqual(self.verify("p0", probe, "plain-fit").decision, MATCH)
         answer = self.verify("p0", probe, "fit")
@@ -445,7 +446,7 @@ class SampleTest(Register):
         self.assert_refuses(wait_for(agree, "the same sample on both"))
 
 
-@unittest.skipUnless(os.path.isdir(LFW), "no labelled faces in " + LFW)
+@needs("data")
 class SecondModelTest(Register):
     def configuration(self, more=""):
         if not os.path.exists(self.path("next")):
@@ -470,7 +471,9 @@ class SecondModelTest(Register):
         self.biomatch("model", "stage", "--purpose=office")
         wait_for(lambda: json.loads(self.biomatch("model", "status", "--json", "--purpose=office"))["staged"].get("references") == len(enrolled),
                  "the second model's templates")
-        self.biomatch("model", "cut-over", "--purpose=office")
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/second"), "biomatch://example/test/admin/2")
+        for name in ("admin", "second"):
+            self.biomatch("model", "cut-over", "turned/2.0", "100", "--officer=" + name, "--purpose=office", name=name)
         wait_for(alike, "the second model to decide with its sample")
         self.assertEqual(self.lane.verify(subject, template).raw, first.raw)
         self.assertTrue(self.lane.identify(probe).basis.sample_id)

@@ -27,7 +27,7 @@
 
 /* Unit templates, dim floats apart, and whose each is: 0 to n_people - 1, in any order. */
 struct accuracy_set {
-	const float *rows;
+	const float *rows; /* NULL if adjust knows the scores without them */
 	const uint32_t *people;
 	size_t n, dim, n_people;
 	/*

@@ -53,15 +53,16 @@ static float margin_of(const struct accuracy_set *set, size_t a, size_t b)
 static int for_each_pair(struct tally *tally, visitor *visit)
 {
 	const struct accuracy_set *set = tally->set;
-	float *scores = malloc((set->n + 1) * AT_ONCE * sizeof(*scores));
+	float *scores = calloc((set->n + 1) * AT_ONCE, sizeof(*scores));
 
 	if (!scores)
 		return BM_ENOMEM;
 	for (size_t first = 0; first + 1 < set->n; first += AT_ONCE) {
-		const float *next = set->rows + (first + 1) * set->dim;
 		size_t n = set->n - first - 1, m = n < AT_ONCE ? n : AT_ONCE;
 
-		score_kernel()->scan(next, n, next - set->dim, m, set->dim, scores);
+		if (set->rows)
+			score_kernel()->scan(set->rows + (first + 1) * set->dim, n,
+					     set->rows + first * set->dim, m, set->dim, scores);
 		for (size_t a = first; a < first + m; a++) {
 			const float *of = scores + (a - first) * n;
 

@@ -3,13 +3,55 @@
 
 #include <assert.h>
 #include <math.h>
-#include <string.h>
 
 #include "base/bytes.h"
 #include "match/score/score.h"
 
-/* Templates that are scored at once. */
-#define NEIGHBOURS_BLOCK 256
+/* An element of 1 in a face that is compared with codes. No sum of products can overflow. */
+#define NEIGHBOURS_ONE 16384
+
+void neighbours_add(struct neighbours *sample, const float *template, uint64_t person)
+{
+	int8_t *code = sample->codes + sample->n * sample->dim;
+	float largest = 0;
+
+	for (size_t i = 0; i < sample->dim; i++)
+		largest = fmaxf(largest, fabsf(template[i]));
+	for (size_t i = 0; i < sample->dim; i++)
+		code[i] = (int8_t)lrintf(template[i] / largest * INT8_MAX);
+	sample->steps[sample->n] = largest / INT8_MAX;
+	sample->people[sample->n++] = person;
+}
+
+void neighbours_erase(struct neighbours *sample, size_t at)
+{
+	bytes_wipe(sample->codes + at * sample->dim, sample->dim);
+	sample->steps[at] = 0;
+	sample->people[at] = NEIGHBOURS_NOBODY;
+}
+
+/* Two faces in integers. */
+struct rounded {
+	int16_t a[NEIGHBOURS_MAX_DIM], b[NEIGHBOURS_MAX_DIM];
+};
+
+/* The cosines of a template with both. Compilers vectorise the loop, as its length shows no rest.
+ */
+static void neighbours_compare(const struct neighbours *sample, size_t at,
+			       const struct rounded *faces, float *with_a, float *with_b)
+{
+	const int8_t *code = sample->codes + at * sample->dim;
+	const float step = sample->steps[at] / NEIGHBOURS_ONE;
+	const size_t dim = sample->dim & ~(size_t)15;
+	int32_t a = 0, b = 0;
+
+	for (size_t i = 0; i < dim; i++) {
+		a += code[i] * faces->a[i];
+		b += code[i] * faces->b[i];
+	}
+	*with_a = (float)a * step;
+	*with_b = (float)b * step;
+}
 
 /* The neighbours of one face so far, the nearest first: their cosines with it and with the other.
  */
@@ -47,32 +89,28 @@ static float neighbours_fit(const struct nearest *nearest)
 float neighbours_score(const struct neighbours *sample, const struct neighbours_face *a,
 		       const struct neighbours_face *b)
 {
-	_Alignas(64) float both[2 * NEIGHBOURS_MAX_DIM];
-	float cosines[2 * NEIGHBOURS_BLOCK];
 	struct nearest of_a = {0}, of_b = {0};
 	const size_t dim = sample->dim;
+	struct rounded faces = {0};
 
 	assert(dim <= NEIGHBOURS_MAX_DIM);
-	memcpy(both, a->template, dim * sizeof(float));
-	memcpy(both + dim, b->template, dim * sizeof(float));
-	for (size_t first = 0; first < sample->n; first += NEIGHBOURS_BLOCK) {
-		const size_t left = sample->n - first;
-		const size_t n = left < NEIGHBOURS_BLOCK ? left : NEIGHBOURS_BLOCK;
-
-		score_kernel()->scan(sample->templates + first * dim, n, both, 2, dim, cosines);
-		for (size_t i = 0; i < n; i++) {
-			const uint64_t person = sample->people[first + i];
-			const float with_a = cosines[i], with_b = cosines[n + i];
-
-			if (person == NEIGHBOURS_NOBODY || person == a->person ||
-			    person == b->person || with_a >= sample->alike ||
-			    with_b >= sample->alike)
-				continue;
-			neighbours_offer(&of_a, with_a, with_b);
-			neighbours_offer(&of_b, with_b, with_a);
-		}
+	for (size_t i = 0; i < dim; i++) {
+		faces.a[i] = (int16_t)lrintf(a->template[i] * NEIGHBOURS_ONE);
+		faces.b[i] = (int16_t)lrintf(b->template[i] * NEIGHBOURS_ONE);
 	}
-	bytes_wipe(both, 2 * dim * sizeof(float));
+	for (size_t i = 0; i < sample->n; i++) {
+		const uint64_t person = sample->people[i];
+		float with_a, with_b;
+
+		if (person == NEIGHBOURS_NOBODY || person == a->person || person == b->person)
+			continue;
+		neighbours_compare(sample, i, &faces, &with_a, &with_b);
+		if (with_a >= sample->alike || with_b >= sample->alike)
+			continue;
+		neighbours_offer(&of_a, with_a, with_b);
+		neighbours_offer(&of_b, with_b, with_a);
+	}
+	bytes_wipe(&faces, sizeof(faces));
 	return fmaf(-NEIGHBOURS_WEIGHT / 2, neighbours_fit(&of_a) + neighbours_fit(&of_b),
 		    score_dot(a->template, b->template, dim));
 }

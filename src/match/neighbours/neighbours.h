@@ -31,12 +31,20 @@
 /* In place of a person: a face whose owner is not known, or a template that is left out. */
 #define NEIGHBOURS_NOBODY 0
 
+/* Every decision reads all of it, so a template has 8 bits an element. Cosines keep three places.
+ */
 struct neighbours {
-	float *templates; /* n of unit length, dim floats apart */
+	int8_t *codes;    /* n x dim; dim is a multiple of 16 */
+	float *steps;     /* what 1 in each code stands for */
 	uint64_t *people; /* a number for the owner of each */
 	size_t n, dim;
 	float alike; /* from this cosine on, two templates are taken to show one person */
 };
+
+/* Appends a template of unit length. The caller has made room. */
+void neighbours_add(struct neighbours *sample, const float *template, uint64_t person);
+/* Wipes a template and leaves it out. */
+void neighbours_erase(struct neighbours *sample, size_t at);
 
 struct neighbours_face {
 	const float *template;
@@ -50,10 +58,16 @@ float neighbours_score(const struct neighbours *sample, const struct neighbours_
 /* The cosines of all pairs of a sample: two bytes for each, twice. */
 struct neighbours_pairs;
 
-/* Also leaves out all but the first template of each person, by setting sample->people. */
-int neighbours_pairs_new(struct neighbours *sample, struct neighbours_pairs **out) BM_MUST_CHECK;
+/*
+ * templates are those that were added, dim floats apart. It also leaves out all but the first
+ * template of each person, by setting sample->people.
+ */
+int neighbours_pairs_new(struct neighbours *sample, const float *templates,
+			 struct neighbours_pairs **out) BM_MUST_CHECK;
 void neighbours_pairs_free(struct neighbours_pairs *pairs);
-/* neighbours_score of two templates of the sample, to four places. NaN if one is left out. */
+/* To four places. */
+float neighbours_cosine(const struct neighbours_pairs *pairs, size_t a, size_t b);
+/* neighbours_score of two templates of the sample. NaN if one is left out. */
 float neighbours_pair(const struct neighbours_pairs *pairs, size_t a, size_t b);
 /* Templates that are not left out. */
 size_t neighbours_count(const struct neighbours *sample);

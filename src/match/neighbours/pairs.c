@@ -28,7 +28,7 @@ struct neighbours_pairs {
 	uint32_t (*nearest)[NEIGHBOURS_K + 1];
 };
 
-static int pairs_score_all(struct neighbours_pairs *pairs)
+static int pairs_score_all(struct neighbours_pairs *pairs, const float *templates)
 {
 	const size_t n = pairs->sample->n, dim = pairs->sample->dim;
 	float *scores = malloc(n * PAIRS_AT_ONCE * sizeof(*scores));
@@ -36,7 +36,7 @@ static int pairs_score_all(struct neighbours_pairs *pairs)
 	if (!scores)
 		return BM_ENOMEM;
 	for (size_t first = 0; first < n; first += PAIRS_AT_ONCE) {
-		const float *rows = pairs->sample->templates + first * dim;
+		const float *rows = templates + first * dim;
 		const size_t left = n - first, m = left < PAIRS_AT_ONCE ? left : PAIRS_AT_ONCE;
 
 		score_kernel()->scan(rows, left, rows, m, dim, scores);
@@ -111,7 +111,8 @@ static void pairs_find_nearest(struct neighbours_pairs *pairs, size_t a)
 	}
 }
 
-int neighbours_pairs_new(struct neighbours *sample, struct neighbours_pairs **out)
+int neighbours_pairs_new(struct neighbours *sample, const float *templates,
+			 struct neighbours_pairs **out)
 {
 	struct neighbours_pairs *pairs = calloc(1, sizeof(*pairs));
 	int error = BM_ENOMEM;
@@ -122,7 +123,7 @@ int neighbours_pairs_new(struct neighbours *sample, struct neighbours_pairs **ou
 	pairs->cosines = calloc(sample->n * sample->n, sizeof(*pairs->cosines));
 	pairs->nearest = calloc(sample->n, sizeof(*pairs->nearest));
 	if (pairs->cosines && pairs->nearest)
-		error = pairs_score_all(pairs);
+		error = pairs_score_all(pairs, templates);
 	if (!error)
 		error = pairs_leave_out_copies(pairs, sample->people);
 	if (error) {
@@ -143,6 +144,11 @@ void neighbours_pairs_free(struct neighbours_pairs *pairs)
 	free(pairs->nearest);
 	free(pairs->cosines);
 	free(pairs);
+}
+
+float neighbours_cosine(const struct neighbours_pairs *pairs, size_t a, size_t b)
+{
+	return (float)pairs->cosines[a * pairs->sample->n + b] / PAIRS_ONE;
 }
 
 float neighbours_pair(const struct neighbours_pairs *pairs, size_t a, size_t b)

@@ -16,9 +16,10 @@ static struct neighbourhood *neighbourhood_alloc(size_t dim, size_t room)
 		return NULL;
 	atomic_init(&one->refs, 1);
 	one->sample.dim = dim;
-	one->sample.templates = aligned_alloc(64, (room + 1) * dim * sizeof(float));
+	one->sample.codes = calloc(room + 1, dim);
+	one->sample.steps = calloc(room + 1, sizeof(*one->sample.steps));
 	one->sample.people = calloc(room + 1, sizeof(*one->sample.people));
-	if (one->sample.templates && one->sample.people)
+	if (one->sample.codes && one->sample.steps && one->sample.people)
 		return one;
 	neighbourhood_unref(one);
 	return NULL;
@@ -46,7 +47,8 @@ struct neighbourhood *neighbourhood_copy(const struct neighbourhood *from)
 	one->scale = from->scale;
 	one->sample.n = sample->n;
 	one->sample.alike = sample->alike;
-	memcpy(one->sample.templates, sample->templates, sample->n * sample->dim * sizeof(float));
+	memcpy(one->sample.codes, sample->codes, sample->n * sample->dim);
+	memcpy(one->sample.steps, sample->steps, sample->n * sizeof(*sample->steps));
 	memcpy(one->sample.people, sample->people, sample->n * sizeof(*sample->people));
 	return one;
 }
@@ -56,8 +58,9 @@ void neighbourhood_unref(struct neighbourhood *one)
 	if (!one || atomic_fetch_sub(&one->refs, 1) != 1)
 		return;
 	if (one->sample.n)
-		bytes_wipe(one->sample.templates, one->sample.n * one->sample.dim * sizeof(float));
-	free(one->sample.templates);
+		bytes_wipe(one->sample.codes, one->sample.n * one->sample.dim);
+	free(one->sample.codes);
+	free(one->sample.steps);
 	free(one->sample.people);
 	free(one);
 }

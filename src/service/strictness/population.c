@@ -201,15 +201,11 @@ static uint64_t population_sum(uint64_t sum, const struct gallery_member *member
 /* Takes a member out of a copy of the neighbourhood, which is made for the first one. */
 static int population_drop_member(struct population *one, size_t at, struct neighbourhood **copy)
 {
-	struct neighbours *sample;
-
 	if (!*copy)
 		*copy = neighbourhood_copy(one->neighbourhood);
 	if (!*copy)
 		return BM_ENOMEM;
-	sample = &(*copy)->sample;
-	bytes_wipe(sample->templates + at * sample->dim, sample->dim * sizeof(float));
-	sample->people[at] = NEIGHBOURS_NOBODY;
+	neighbours_erase(&(*copy)->sample, at);
 	one->members_sum = population_sum(one->members_sum, &one->members[at]);
 	one->members[at] = (struct gallery_member){0};
 	return 0;

@@ -8,12 +8,15 @@
 #include "calibration.h"
 #include "population.h"
 
-/* Galleries that are not surveyed after so long at a start are left to the thread. */
-#define POPULATIONS_START_NS (5 * CLOCK_NS_PER_SEC)
+/* After so long, a start leaves the remaining galleries to the thread. */
+#define POPULATIONS_START_NS (2 * CLOCK_NS_PER_SEC)
 /* Those that compare, and those that may search among named subjects. */
 #define POPULATIONS_RAISED                                                                         \
 	(1u << POLICY_VERIFY | 1u << POLICY_COMPARE | 1u << POLICY_VERIFY_DOCUMENT |               \
 	 1u << POLICY_IDENTIFY | 1u << POLICY_IDENTIFY_STORED | 1u << POLICY_WALK)
+
+/* Whether the policy needs a population's survey, and whether a start waits for it in any case. */
+enum need { NEED_NONE, NEED_SOON, NEED_AT_START };
 
 struct policy_ref *populations_policy(struct service *service)
 {
@@ -34,26 +37,31 @@ static bool populations_raise(const struct policy_purpose *purpose, const char *
 }
 
 /* A gallery is surveyed for `calibration: pack`, too: the operator sees what that costs. */
-static bool populations_serve(const struct population *one, const struct policy_purpose *purpose)
+static enum need populations_need_of(const struct population *one,
+				     const struct policy_purpose *purpose)
 {
-	if (one->kind == POPULATION_SEEN)
-		return population_concerns(one, purpose) &&
-		       purpose->calibration != POLICY_CALIBRATION_PACK;
-	return populations_raise(purpose, one->gallery.name) ||
-	       (one->kind == POPULATION_GALLERY && population_concerns(one, purpose));
+	if (one->kind != POPULATION_SEEN && populations_raise(purpose, one->gallery.name))
+		return NEED_AT_START;
+	if (one->kind == POPULATION_CLASS ||
+	    (one->kind == POPULATION_SEEN && purpose->calibration == POLICY_CALIBRATION_PACK))
+		return NEED_NONE;
+	return population_concerns(one, purpose) ? NEED_SOON : NEED_NONE;
 }
 
-static bool populations_want(struct service *service, const struct population *one)
+static enum need populations_need(struct service *service, const struct population *one)
 {
 	struct policy_ref *policy = populations_policy(service);
 	size_t n;
 	const struct policy_purpose *purposes = policy_purposes(policy->policy, &n);
-	bool wanted = false;
+	enum need most = NEED_NONE;
 
-	for (size_t i = 0; !wanted && i < n; i++)
-		wanted = populations_serve(one, &purposes[i]);
+	for (size_t i = 0; i < n; i++) {
+		const enum need need = populations_need_of(one, &purposes[i]);
+
+		most = need > most ? need : most;
+	}
 	policy_unref(policy);
-	return wanted;
+	return most;
 }
 
 /* Under the lock. Adds it if it is new; NULL when memory is out. */
@@ -136,7 +144,7 @@ static int populations_add_gallery(struct populations *all, struct gallery_snaps
 	int error;
 
 	if (!pack || match_templates_of(pack, snapshot, gallery, &wish.gallery) ||
-	    !populations_want(all->service, &wish))
+	    !populations_need(all->service, &wish))
 		return 0;
 	pthread_mutex_lock(&all->lock);
 	error = populations_find(all, wish.kind, "", pack, &wish.gallery) ? 0 : BM_ENOMEM;
@@ -174,11 +182,12 @@ static void populations_refresh(struct populations *all, int64_t until_ns)
 	pthread_mutex_lock(&all->lock);
 	one = all->first;
 	pthread_mutex_unlock(&all->lock);
-	for (; one && !atomic_load(&all->chore.closing) && clock_monotonic_ns() < until_ns;
-	     one = next) {
-		const int error = populations_want(all->service, one) ? population_refresh(all, one)
-								      : BM_ENOGALLERY;
+	for (; one && !atomic_load(&all->chore.closing); one = next) {
+		const enum need need = populations_need(all->service, one);
+		int error = need ? 0 : BM_ENOGALLERY;
 
+		if (need == NEED_AT_START || (need && clock_monotonic_ns() < until_ns))
+			error = population_refresh(all, one);
 		next = one->next;
 		if (error == BM_ENOGALLERY)
 			populations_remove(all, one);

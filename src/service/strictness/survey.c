@@ -10,22 +10,26 @@
 
 struct survey_sample {
 	const struct pack *pack;
-	struct neighbourhood *neighbourhood; /* has the templates */
-	struct neighbours_pairs *pairs;      /* while the corrected rates are measured */
+	struct neighbourhood *neighbourhood;
+	struct neighbours_pairs *pairs; /* once it is measured */
+	size_t bytes;
 	uint32_t people[SURVEY_MAX];
 	uint64_t likeness[SURVEY_MAX];
 	float recognisability[SURVEY_MAX];
 	struct pack_shares shares[SURVEY_MAX];
+	_Alignas(16) float templates[];
 };
 
 struct survey_sample *survey_sample_new(const struct pack *pack, size_t room)
 {
-	struct survey_sample *sample = calloc(1, sizeof(*sample));
+	const size_t bytes = sizeof(struct survey_sample) + room * pack->dim * sizeof(float);
+	struct survey_sample *sample = calloc(1, bytes);
 
 	assert(room <= SURVEY_MAX);
 	if (!sample)
 		return NULL;
 	sample->pack = pack;
+	sample->bytes = bytes;
 	sample->neighbourhood = neighbourhood_new(pack, room);
 	if (sample->neighbourhood)
 		return sample;
@@ -39,7 +43,7 @@ void survey_sample_free(struct survey_sample *sample)
 		return;
 	neighbours_pairs_free(sample->pairs);
 	neighbourhood_unref(sample->neighbourhood);
-	bytes_wipe(sample, sizeof(*sample));
+	bytes_wipe(sample, sample->bytes);
 	free(sample);
 }
 
@@ -47,10 +51,11 @@ void survey_sample_add(struct survey_sample *sample, const float *template, floa
 		       uint64_t likeness)
 {
 	struct neighbours *faces = &sample->neighbourhood->sample;
-	const size_t at = faces->n++;
+	const size_t at = faces->n;
 
-	memcpy(faces->templates + at * faces->dim, template, faces->dim * sizeof(float));
-	faces->people[at] = sample->likeness[at] = likeness;
+	neighbours_add(faces, template, likeness);
+	memcpy(sample->templates + at * faces->dim, template, faces->dim * sizeof(float));
+	sample->likeness[at] = likeness;
 	sample->people[at] = (uint32_t)at;
 	sample->recognisability[at] = recognisability;
 }
@@ -74,12 +79,14 @@ int survey_sample_add_row(struct survey_sample *sample, struct gallery_store *st
  * As it is held against a threshold. Two who score like mates are one person under two names, and
  * known look-alikes are no random strangers.
  */
-static float survey_score(const void *ctx, size_t a, size_t b, float cosine)
+static float survey_score(const void *ctx, size_t a, size_t b, float unset)
 {
 	const struct survey_sample *sample = ctx;
 	const struct pack *pack = sample->pack;
+	const float cosine = neighbours_cosine(sample->pairs, a, b);
 	float margin, score;
 
+	(void)unset;
 	/* Once for each person: decisions come first. */
 	if (b == a + 1)
 		priority_offer();
@@ -94,11 +101,11 @@ static float survey_score(const void *ctx, size_t a, size_t b, float cosine)
 }
 
 /* The same once the neighbours have corrected it. */
-static float survey_score_corrected(const void *ctx, size_t a, size_t b, float cosine)
+static float survey_score_corrected(const void *ctx, size_t a, size_t b, float unset)
 {
 	const struct survey_sample *sample = ctx;
 	const uint64_t *people = sample->neighbourhood->sample.people;
-	const float score = survey_score(ctx, a, b, cosine);
+	const float score = survey_score(ctx, a, b, unset);
 
 	if (people[a] == NEIGHBOURS_NOBODY || people[b] == NEIGHBOURS_NOBODY)
 		return NAN;
@@ -139,10 +146,9 @@ static int survey_scale(struct survey_sample *sample)
 	struct neighbourhood *one = sample->neighbourhood;
 	struct neighbours_scale *scale = &one->scale;
 	const struct pack *pack = sample->pack;
-	int error = neighbours_pairs_new(&one->sample, &sample->pairs);
 
-	if (error || neighbours_count(&one->sample) < SURVEY_MIN)
-		return error;
+	if (neighbours_count(&one->sample) < SURVEY_MIN)
+		return 0;
 	for (; scale->n < pack->calibration_len && scale->n < NEIGHBOURS_MAX_POINTS; scale->n++)
 		scale->points[scale->n] =
 			(struct neighbours_point){.rate = pack->calibration[scale->n].fmr,
@@ -173,14 +179,12 @@ static int survey_correct(struct survey_sample *sample, struct accuracy_set set,
 int survey_measure(struct survey_sample *sample, struct survey *out,
 		   struct neighbourhood **neighbourhood)
 {
-	const struct neighbours *faces = &sample->neighbourhood->sample;
+	struct neighbours *faces = &sample->neighbourhood->sample;
 	const struct pack *pack = sample->pack;
 	const struct accuracy_set set = {
-		.rows = faces->templates,
 		.people = sample->people,
 		.n = faces->n,
 		.n_people = faces->n,
-		.dim = faces->dim,
 		.adjust = survey_score,
 		.ctx = sample,
 		.strangers_only = true,
@@ -193,8 +197,11 @@ int survey_measure(struct survey_sample *sample, struct survey *out,
 	if (faces->n < SURVEY_MIN)
 		return 0;
 	for (size_t i = 0; i < faces->n; i++)
-		pack_place(pack, pack->axes, faces->templates + i * faces->dim, &sample->shares[i]);
-	error = accuracy_measure(&set, &found);
+		pack_place(pack, pack->axes, sample->templates + i * faces->dim,
+			   &sample->shares[i]);
+	error = neighbours_pairs_new(faces, sample->templates, &sample->pairs);
+	if (!error)
+		error = accuracy_measure(&set, &found);
 	if (error)
 		return error == BM_EINVAL ? 0 : error; /* all are one person */
 	error = survey_compare(pack, &set, &found, thresholds, out);

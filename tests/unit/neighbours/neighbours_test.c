@@ -16,7 +16,19 @@
 #define ALIKE  0.7f
 
 static float templates[PEOPLE][DIM];
+static int8_t codes[PEOPLE][DIM];
+static float steps[PEOPLE];
 static uint64_t people[PEOPLE];
+
+/* Of the first n templates, each of another person. */
+static struct neighbours sample_of(size_t n)
+{
+	struct neighbours sample = {codes[0], steps, people, 0, DIM, ALIKE};
+
+	for (size_t i = 0; i < n; i++)
+		neighbours_add(&sample, templates[i], i + 1);
+	return sample;
+}
 
 /* Strangers score about `crowd`, give or take 0.08. */
 static void draw(float out[DIM], float crowd, uint64_t *seed)
@@ -40,11 +52,9 @@ static struct neighbours draw_sample(size_t n, size_t every)
 {
 	uint64_t seed = 1;
 
-	for (size_t i = 0; i < n; i++) {
+	for (size_t i = 0; i < n; i++)
 		draw(templates[i], i % every ? 0 : 0.25f, &seed);
-		people[i] = i + 1;
-	}
-	return (struct neighbours){templates[0], people, n, DIM, ALIKE};
+	return sample_of(n);
 }
 
 /* Its thresholds are those of people who are far apart. */
@@ -54,13 +64,14 @@ static struct neighbours_scale measure(struct neighbours *sample)
 		{{1e-1, 0.114f, 0}, {1e-2, 0.205f, 0}, {1e-3, 0.270f, 0}, {1e-4, 0.323f, 0}}, 4};
 	struct neighbours_pairs *pairs;
 
-	assert_int_equal(neighbours_pairs_new(sample, &pairs), 0);
+	assert_int_equal(neighbours_pairs_new(sample, templates[0], &pairs), 0);
 	assert_int_equal(neighbours_measure(pairs, &scale), 0);
 	neighbours_pairs_free(pairs);
 	return scale;
 }
 
-static float score_of(const struct neighbours *sample, const float *a, const float *b, uint64_t b_is)
+static float score_of(const struct neighbours *sample, const float *a, const float *b,
+		      uint64_t b_is)
 {
 	return neighbours_score(sample, &(struct neighbours_face){a, NEIGHBOURS_NOBODY},
 				&(struct neighbours_face){b, b_is});
@@ -79,32 +90,35 @@ static double rate_of(const struct neighbours *sample, const struct neighbours_s
 		draw(faces[a], crowd, &seed);
 		for (size_t b = 0; b < a; b++)
 			matched += score_dot(faces[a], faces[b], DIM) >= threshold &&
-				   (!scale || neighbours_convert(scale, score_of(sample, faces[a],
-										 faces[b], 0)) >=
-						      threshold);
+				   (!scale ||
+				    neighbours_convert(scale, score_of(sample, faces[a], faces[b],
+								       0)) >= threshold);
 	}
 	return matched / (N * (N - 1) / 2.0);
 }
 
-/* x and y have a cosine of 0.5. Each has neighbours of its own, at 0.6, and these have 0.3 with the other. */
+/* x and y have a cosine of 0.5. Each has neighbours of its own, at 0.6, and these have 0.3 with the
+ * other. */
 static void test_follows_the_formula(void **state)
 {
-	struct neighbours sample = {templates[0], people, 2 * NEIGHBOURS_K, DIM, ALIKE};
 	const float x[DIM] = {1}, y[DIM] = {0.5f, sqrtf(0.75f)};
+	struct neighbours sample;
 
 	(void)state;
 	memset(templates, 0, sizeof(templates));
-	for (size_t i = 0; i < sample.n; i++) {
+	for (size_t i = 0; i < 2 * NEIGHBOURS_K; i++) {
 		const float *of = i % 2 ? x : y;
 
 		templates[i][0] = 0.6f * of[0];
 		templates[i][1] = 0.6f * of[1];
 		templates[i][2 + i] = 0.8f;
-		people[i] = i + 1;
 	}
-	assert_float_equal(score_of(&sample, x, y, 0), 0.5f - NEIGHBOURS_WEIGHT * 0.3f, 1e-6);
+	sample = sample_of(2 * NEIGHBOURS_K);
+	assert_float_equal(score_of(&sample, x, y, 0), 0.5f - NEIGHBOURS_WEIGHT * 0.3f, 3e-3);
 	assert_true(score_of(&sample, x, y, 0) == score_of(&sample, y, x, 0));
-	sample.n = 0;
+	for (size_t i = 0; i < sample.n; i++)
+		neighbours_erase(&sample, i);
+	assert_memory_equal(codes[1], (int8_t[DIM]){0}, DIM);
 	assert_float_equal(score_of(&sample, x, y, 0), 0.5f, 1e-6);
 }
 
@@ -131,18 +145,24 @@ static void test_holds_for_a_small_group_and_spares_the_others(void **state)
 	assert_true(rate_of(&sample, &scale, 0, 0.270f) > rate_of(&sample, NULL, 0, 0.270f) / 3);
 }
 
+/* Rounding may exchange the last neighbour for the next one, so single pairs differ a little. */
 static void test_pairs_score_as_decisions_do(void **state)
 {
 	struct neighbours sample = draw_sample(70, 2);
 	struct neighbours_pairs *pairs;
+	unsigned alike = 0;
 
 	(void)state;
-	assert_int_equal(neighbours_pairs_new(&sample, &pairs), 0);
+	assert_int_equal(neighbours_pairs_new(&sample, templates[0], &pairs), 0);
 	for (size_t a = 0; a < 20; a++) {
-		for (size_t b = a + 1; b < 20; b++)
-			assert_float_equal(neighbours_pair(pairs, a, b),
-					   score_of(&sample, templates[a], templates[b], 0), 1e-4);
+		for (size_t b = a + 1; b < 20; b++) {
+			const float score = score_of(&sample, templates[a], templates[b], 0);
+
+			assert_float_equal(neighbours_pair(pairs, a, b), score, 0.03);
+			alike += fabsf(neighbours_pair(pairs, a, b) - score) < 1e-3f;
+		}
 	}
+	assert_true(alike > 190 / 2);
 	neighbours_pairs_free(pairs);
 }
 
@@ -165,12 +185,11 @@ static void test_own_pictures_are_no_neighbours(void **state)
 	blend(x, other, 0.65f, y);
 	before = score_of(&sample, x, y, 7000);
 	/* Under another name, and like the probe alone. */
-	people[sample.n] = 5000;
-	memcpy(templates[sample.n++], x, sizeof(x));
+	neighbours_add(&sample, x, 5000);
 	/* Under the own name, and not much like either. */
 	draw(other, 0, &seed);
-	people[sample.n] = 7000;
-	blend(y, other, 0.6f, templates[sample.n++]);
+	blend(y, other, 0.6f, other);
+	neighbours_add(&sample, other, 7000);
 	assert_true(score_of(&sample, x, y, 7000) == before);
 	assert_true(score_of(&sample, x, y, NEIGHBOURS_NOBODY) < before);
 }
@@ -186,7 +205,7 @@ static void test_a_person_counts_once(void **state)
 	blend(templates[1], templates[2], 0.6f, templates[2]);
 	blend(templates[1], templates[2], 0.5f, templates[3]);
 	assert_true(score_dot(templates[1], templates[2], DIM) < ALIKE);
-	assert_int_equal(neighbours_pairs_new(&sample, &pairs), 0);
+	assert_int_equal(neighbours_pairs_new(&sample, templates[0], &pairs), 0);
 	assert_int_equal(neighbours_count(&sample), 97);
 	assert_true(people[1] && !people[2] && !people[3] && people[8] && !people[9]);
 	assert_true(isnan(neighbours_pair(pairs, 1, 2)));
@@ -212,7 +231,8 @@ static void test_converts_between_and_beyond_points(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(expected) / sizeof(expected[0]); i++)
-		assert_float_equal(neighbours_convert(&scale, expected[i][0]), expected[i][1], 1e-6);
+		assert_float_equal(neighbours_convert(&scale, expected[i][0]), expected[i][1],
+				   1e-6);
 }
 
 int main(void)
