@@ -163,7 +163,7 @@ purposes:
     min_quality: {inter_eye_distance: 30, sharpness: 20, under_exposure: 20, over_exposure: 20, pose_yaw: 30}
     priority: kiosk
 
-  # 5. An applicant brings a photograph: the live picture against it, its quality judged, nothing stored.
+  # 5. An applicant brings a photograph: the live picture against it, its quality judged, nothing on disk.
   - name: passport-photo
     legal_basis: >-
       Hong Kong Special Administrative Region Passports Ordinance (Cap. 539);

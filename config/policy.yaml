@@ -16,7 +16,7 @@
 #   suppliers        Only endpoints of these suppliers, as the estate names them. Default: all.
 #   operations       A list of the following. Required.
 #                    verify           is this the subject it claims to be? (1:1)
-#                    compare          do two pictures show the same person? (nothing stored)
+#                    compare          do two pictures show the same person? (nothing is written to disk)
 #                    identify         who is this? (1:N)
 #                    enrol            store a face
 #                    read             which encounters does a subject have?
@@ -63,16 +63,18 @@
 #                    refused (TARGET_UNSUPPORTED) once the galleries have outgrown the calibration. Needs target_fpir.
 #                    From 1 to 1000000000000. For verify, identify, enrol, identify_stored, duplicates and walk.
 #                    Required by identify, identify_stored, duplicates and walk.
-#   calibration      What turns the targets into thresholds. neighbours: the model pack's calibration, and each score is
-#                    corrected by the faces' neighbours in a sample of the gallery, so that the targets hold on your own
-#                    people (docs/accuracy.md). A purpose without galleries keeps a sample of the references that it has
-#                    compared, in memory. pack: the pack's calibration alone. Both support searches of some 20,000
-#                    references. gallery: as neighbours, and the threshold of comparisons also rises for everybody, as
-#                    far as the gallery or the class of endpoints needs. Searches go by what `biomatch calibrate
+#   calibration      What turns the targets into thresholds. pack: the model pack's calibration, for searches of some
+#                    20,000 references. gallery: the service's own people. Comparisons become as much stricter as the
+#                    strangers of the gallery need (docs/accuracy.md). Searches go by what `biomatch calibrate
 #                    --gallery` has measured, for any size; a gallery that was never measured is searched by the pack's.
 #                    extrapolated: the same, and a target_fpir down to a hundredth of what was measured is extrapolated.
-#                    See docs/search.md. One of neighbours, pack, gallery, extrapolated. Default: neighbours. For
-#                    verify, compare, identify, enrol, verify_document, identify_stored, duplicates and walk.
+#                    See docs/search.md. One of pack, gallery, extrapolated. Default: pack. For verify, compare,
+#                    identify, enrol, verify_document, identify_stored, duplicates and walk.
+#   neighbours       on: each score is corrected by the faces' neighbours in a sample of the gallery, so that the
+#                    targets hold on your own people. A purpose without galleries keeps a sample of the references that
+#                    it has compared, in memory. A purpose that states `calibration: pack` has it off, unless it states
+#                    this option, too. See docs/accuracy.md#your-own-people. One of on, off. Default: on. For verify,
+#                    compare, identify, enrol, verify_document, identify_stored, duplicates and walk.
 #   max_candidates   The longest list of candidates. Needs target_fpir. From 1 to 256. For verify, identify, enrol,
 #                    identify_stored, duplicates and walk. Required by identify, identify_stored, duplicates and walk.
 #   max_frames       Frames that one probe may have. The target rates hold for all frames of a probe together. Compare
@@ -249,7 +251,7 @@ purposes:
     target_fmr: 0.0001
     priority: kiosk
 
-  # An applicant brings a photograph: the live picture against it, its quality judged, nothing stored.
+  # An applicant brings a photograph: the live picture against it, its quality judged, nothing on disk.
   - name: passport-photo
     legal_basis: Passports Ordinance
     classes: [passport-application-kiosk]

@@ -67,7 +67,8 @@ static void gallery_print_rate(const Biomatch__V1__StrangerRate *rate)
 
 static void gallery_print_survey(const Biomatch__V1__StrangerSurvey *survey)
 {
-	print_fact("strangers", "%" PRIu32 " people %s%s%s%s%s", survey->people,
+	print_fact("strangers", "%" PRIu32 " %s %s%s%s%s%s", survey->people,
+		   survey->people == 1 ? "person" : "people",
 		   *survey->endpoint_class ? "who matched at " : "of the gallery",
 		   survey->endpoint_class, survey->n_rates ? "" : ": too few to measure",
 		   *survey->sample_id ? ", sample " : "", survey->sample_id);

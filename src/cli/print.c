@@ -210,6 +210,9 @@ void print_raw(const Biomatch__V1__RawScore *raw)
 	if (raw)
 		print_fact("score", "%.4f, threshold %.4f, reached by %.1e of strangers",
 			   (double)raw->score, (double)raw->threshold, raw->fmr);
+	if (raw && raw->deduction > 0)
+		print_fact("neighbours", "explain %.4f of the score; the threshold includes that",
+			   (double)raw->deduction);
 }
 
 const char *share_text(const Biomatch__V1__MeasuredShare *share, const char *none, char out[64])

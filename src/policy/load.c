@@ -186,6 +186,10 @@ static int load_purpose(struct policy_loader *l, const struct yaml_value *map,
 		if (error)
 			return error;
 	}
+	/* A purpose that names the pack's calibration has asked for that alone. */
+	if (p->calibration == POLICY_CALIBRATION_PACK && policy_find_key(map, "calibration") &&
+	    !policy_find_key(map, "neighbours"))
+		p->without_neighbours = true;
 	/* What else is required depends on them. */
 	if (!p->operations)
 		return POLICY_FAIL(l, map, "purpose \"%s\" needs operations",

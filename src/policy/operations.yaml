@@ -11,7 +11,7 @@ verify:
   text: is this the subject it claims to be? (1:1)
 compare:
   traits: [captures, compares]
-  text: do two pictures show the same person? (nothing stored)
+  text: do two pictures show the same person? (nothing is written to disk)
 identify:
   traits: [gallery, captures, searches, identifies]
   text: who is this? (1:N)

@@ -61,10 +61,9 @@ struct policy_cases {
 	bool keep_image;
 };
 
-/* What turns the targets into thresholds. Neighbours correct the scores with all but PACK. */
+/* What turns target_fpir into a threshold. */
 enum policy_calibration {
-	POLICY_CALIBRATION_NEIGHBOURS,   /* that of the model pack */
-	POLICY_CALIBRATION_PACK,         /* the same */
+	POLICY_CALIBRATION_PACK,         /* that of the model pack */
 	POLICY_CALIBRATION_GALLERY,      /* what was measured on the gallery, where it was */
 	POLICY_CALIBRATION_EXTRAPOLATED, /* the same, also for rates that were not measured */
 };
@@ -93,6 +92,7 @@ struct policy_purpose {
 				  searched */
 	uint64_t gallery_size; /* references that target_fpir was checked for */
 	enum policy_calibration calibration;
+	bool without_neighbours; /* no sample of people corrects its scores */
 	unsigned max_candidates;
 	unsigned max_frames;     /* of one probe */
 	unsigned max_references; /* of the subject, that Verify compares with */

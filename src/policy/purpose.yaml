@@ -80,17 +80,26 @@ gallery_size:
 calibration:
   words: calibration
   kind: choice
-  choices: [neighbours, pack, gallery, extrapolated]
+  choices: [pack, gallery, extrapolated]
   for: [compares, searches]
   text: >-
-    What turns the targets into thresholds. neighbours: the model pack's calibration, and each score is corrected by the
-    faces' neighbours in a sample of the gallery, so that the targets hold on your own people (docs/accuracy.md). A
-    purpose without galleries keeps a sample of the references that it has compared, in memory. pack: the pack's
-    calibration alone. Both support searches of some 20,000 references. gallery: as neighbours, and the threshold of
-    comparisons also rises for everybody, as far as the gallery or the class of endpoints needs. Searches go by what
-    `biomatch calibrate --gallery` has measured, for any size; a gallery that was never measured is searched by the
-    pack's. extrapolated: the same, and a target_fpir down to a hundredth of what was measured is extrapolated. See
-    docs/search.md.
+    What turns the targets into thresholds. pack: the model pack's calibration, for searches of some 20,000
+    references. gallery: the service's own people. Comparisons become as much stricter as the strangers of the
+    gallery need (docs/accuracy.md). Searches go by what `biomatch calibrate --gallery` has measured, for any size;
+    a gallery that was never measured is searched by the pack's. extrapolated: the same, and a target_fpir down to a
+    hundredth of what was measured is extrapolated. See docs/search.md.
+neighbours:
+  words: correction by neighbours
+  quiet: true
+  kind: choice
+  choices: [on, off]
+  field: without_neighbours
+  for: [compares, searches]
+  text: >-
+    on: each score is corrected by the faces' neighbours in a sample of the gallery, so that the targets hold on your
+    own people. A purpose without galleries keeps a sample of the references that it has compared, in memory. A purpose
+    that states `calibration: pack` has it off, unless it states this option, too. See
+    docs/accuracy.md#your-own-people.
 max_candidates:
   words: most candidates
   kind: count

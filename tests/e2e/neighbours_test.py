@@ -2,7 +2,7 @@
 # Needs: modules
 """A purpose that sets only its targets holds them on the register's own people.
 
-These are drawn so close together that the pack's thresholds fail. `gate` corrects their scores; `plain` has `calibration: pack`.
+These are drawn so close together that the pack's thresholds fail. `gate` corrects their scores; `plain` does not.
 The second model needs pictures of many people: they are looked for in BIOMATCH_DATA, by default shared/data beside the repository.
 """
 import concurrent.futures
@@ -33,12 +33,13 @@ ALL = ("operations: [verify, compare, identify, identify_stored, duplicates, enr
 FIT = ("operations: [verify], galleries: [people], target_fmr: 0.001, target_fpir: 0.05, gallery_size: 1000, max_candidates: 1, "
        "better_fit: true, cases: {open: [refer], keep: 1h}")
 BROUGHT = "operations: [compare, verify_document], raw_scores: true, target_fmr: "
-OFF = ", calibration: pack"
+OFF = ", neighbours: off"
 POLICY = ("version: test\ndeployment: example\npurposes:\n"
           "  - {name: office, legal_basis: test, classes: [admin], operations: [admin, audit, cases], galleries: ['*'], priority: bulk}\n"
           "  - {name: standby, legal_basis: test, classes: [standby], operations: [follow], priority: bulk}\n"
           + PURPOSE % ("gate", ALL) + PURPOSE % ("plain", ALL + OFF) + PURPOSE % ("fit", FIT) + PURPOSE % ("plain-fit", FIT + OFF)
           + PURPOSE % ("fused", ALL + ", references: fused") + PURPOSE % ("unsure", ALL + ", refer_fmr: 0.05")
+          + PURPOSE % ("frames", ALL + ", max_frames: 2") + PURPOSE % ("plain-frames", ALL + ", max_frames: 2" + OFF)
           + PURPOSE % ("desk", BROUGHT + "0.001") + PURPOSE % ("border", BROUGHT + "0.1")
           + PURPOSE % ("registration", "operations: [enrol], galleries: [people], keep_image: true"))
 
@@ -267,6 +268,21 @@ class DecisionsTest(Register):
         self.lane.enrol("ada", picture(self.ada[0]), "again")
         self.assertEqual(walk("gate"), (MATCH, 0, "ada"))
 
+    def test_faces_of_one_call_are_told_apart_by_corrected_scores(self):
+        """In a crowd that is this close to both, ada's two pictures could be of two people."""
+        one, other = (self.seal.face(self.lane.extract(data)) for data in self.ada)
+        self.fill(Crowd(0.42, 60, middle=one + other).people(100))
+
+        def passages(purpose):
+            lane = Walk(self.lane, purpose=purpose, gallery="people")
+            for data in self.ada:
+                lane.show(data)
+            return len(lane.end())
+        self.assertEqual((passages("plain"), passages("gate")), (1, 2))
+        frames = common.Probe(frames=common.Frames(frames=[common.Frame(image=common.Image(data=data)) for data in self.ada]))
+        self.assertEqual([self.lane.verify("p0", frames, purpose=purpose).reason == common.REASON_FRAMES_DIFFER
+                          for purpose in ("plain-frames", "frames")], [False, True])
+
 
 class SeenTest(Register):
     """Purposes without a gallery."""
@@ -326,7 +342,7 @@ class SampleTest(Register):
         self.assertEqual(self.fill(people[:59]), "")
         answer = self.verify("p0", impostor)
         self.assertEqual((answer.decision, answer.basis.calibration_id, answer.basis.sample_id), (MATCH, PACKS, ""))
-        self.assertEqual(self.doctor(), ["purpose %s has too few people in gallery people" % name for name in ("fit", "fused", "gate", "unsure")])
+        self.assertEqual(self.doctor(), ["purpose %s has too few people in gallery people" % name for name in ("fit", "frames", "fused", "gate", "unsure")])
         self.assertIn("59 people of the gallery: too few to measure", self.biomatch("gallery", "show", "people", "--purpose=office"))
         self.fill(people[59:], 59)
         self.assert_refuses(self.verify("p0", impostor))
@@ -348,16 +364,23 @@ class SampleTest(Register):
         def alerts():
             return sorted(alert["about"] for alert in json.loads(self.daemon.page("/status")[1])["alerts"] if alert["alert"] == "BiomatchStrangersMatch")
         self.restart()  # alerts are evaluated at the start, and then every 15 seconds
-        self.assertEqual(wait_for(alerts, "the alert"), ["purpose plain, gallery people", "purpose plain-fit, gallery people"])
+        self.assertEqual(wait_for(alerts, "the alert"), ["purpose %s, gallery people" % name for name in ("plain", "plain-fit", "plain-frames")])
 
     def test_switched_off_and_on(self):
         people = self.crowd.people(100)
         self.fill(people)
         impostor = self.impostor(people[0])
-        self.reload(POLICY.replace(PURPOSE % ("gate", ALL), PURPOSE % ("gate", ALL + OFF)))
-        self.assertEqual((self.verify("p0", impostor).decision, self.identify(impostor).decision), (MATCH, MATCH))
-        self.reload(POLICY)
-        self.assertEqual((self.verify("p0", impostor).decision, self.identify(impostor).decision), (NO_MATCH, NO_MATCH))
+        for options, decision in ((OFF, MATCH), ("", NO_MATCH), (", calibration: pack", MATCH), (", calibration: pack, neighbours: on", NO_MATCH)):
+            self.reload(POLICY.replace(PURPOSE % ("gate", ALL), PURPOSE % ("gate", ALL + options)))
+            self.assertEqual((self.verify("p0", impostor).decision, self.identify(impostor).decision), (decision, decision), options)
+        # A threshold that is raised for everybody is not raised again by the deduction.
+        answers = []
+        for options in ("", ", calibration: gallery" + OFF, ", calibration: gallery"):
+            self.reload(POLICY.replace(PURPOSE % ("gate", ALL), PURPOSE % ("gate", ALL + options)))
+            answers.append(self.verify("p0", impostor))
+        self.assertAlmostEqual(answers[2].raw.threshold, max(answer.raw.threshold for answer in answers[:2]), 5)
+        self.assertEqual([(answer.basis.calibration_id[:7], answer.basis.sample_id[:7]) for answer in answers],
+                         [("people~", "people~"), ("people@", ""), ("people@", "people~")])
 
     def test_whoever_is_erased_leaves(self):
         """A dozen people around one pair, in a sample so large that its next survey is not due for some seconds."""

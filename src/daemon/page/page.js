@@ -228,13 +228,13 @@ function drawSamples(status, now) {
     const target = now.one('biomatch_sample_target_fmr', labels);
     const names = [labels.purpose, labels.gallery || 'faces seen'];
     if (target === undefined)
-      return [...names, '', 'too few people', '', count(people)];
+      return [...names, '', now.one('biomatch_sample_too_small', labels) ? 'too few people' : 'not measured', '', count(people)];
     const state = alarming.has(`purpose ${labels.purpose}, gallery ${labels.gallery}`) ? 'bad' : bound('upper') < target ? 'good' : '';
     return [...names, [bar([onScale(bound('lower')), onScale(bound('upper')), state], [onScale(target), 0, 'mark']), 'range'],
       [element('span', '', proportion(bound('lower')), ' to ', proportion(bound('upper'))), state === 'bad' ? 'bad' : ''],
       proportion(target), count(people)];
   }).sort((a, b) => a[0].localeCompare(b[0]) || a[1].localeCompare(b[1]));
-  $('samples').replaceChildren(table([['Purpose', ''], ['Gallery', ''], ['1e−6 to 1', ''], ['Interval', 'number'], ['Target', 'number'],
+  $('samples').replaceChildren(table([['Purpose', ''], ['Gallery', ''], ['1e−6 to 1', ''], ['Interval', 'number'], ['Target', 'number roomy'],
     ['People', 'number roomy']], rows, 'Nobody has been enrolled or compared yet.'));
 }
 

@@ -164,7 +164,9 @@ float neighbours_pair(const struct neighbours_pairs *pairs, size_t a, size_t b)
 		fit += pairs->cosines[of_a[of_a[i] == b ? NEIGHBOURS_K : i] * sample->n + b];
 		fit += with_a[of_b[of_b[i] == a ? NEIGHBOURS_K : i]];
 	}
-	return fmaf(-NEIGHBOURS_WEIGHT / (2 * NEIGHBOURS_K), (float)fit, with_a[b]) / PAIRS_ONE;
+	/* The difference is exact, so it is the same with and without fused multiply-add. */
+	return ((float)(2 * NEIGHBOURS_K * with_a[b]) - NEIGHBOURS_WEIGHT * (float)fit) /
+	       (2 * NEIGHBOURS_K * PAIRS_ONE);
 }
 
 static void pairs_count(const struct neighbours_pairs *pairs, uint32_t counts[PAIRS_BINS])

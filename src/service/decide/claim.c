@@ -41,7 +41,7 @@ int claim_decide(struct claim *claim, struct gallery_snapshot *snapshot,
 		.max = purpose->max_references,
 		.fused = purpose->fuse_references,
 		.recognisability = view->recognisability,
-		.template = purpose->calibration == POLICY_CALIBRATION_PACK ? NULL : template,
+		.template = purpose->without_neighbours ? NULL : template,
 	};
 	int error = match_templates_of(view->pack, snapshot, gallery, &claim->gallery);
 

@@ -1,4 +1,5 @@
 #include "frames.h"
+#include "neighbourhood.h"
 #include "report.h"
 
 #include "face/pack/pack.h"
@@ -70,9 +71,19 @@ static void frames_choose(struct probe *probe)
 	probe->finding = chosen->finding;
 }
 
+static float frames_score(const struct neighbourhoods *neighbourhoods, const float *one,
+			  const float *other)
+{
+	const struct neighbours_face faces[] = {{.template = one}, {.template = other}};
+	const float score = pack_score(neighbourhoods->pack, one, other, 0);
+
+	return score - neighbourhoods_deduct(neighbourhoods, score, &faces[0], &faces[1]);
+}
+
 static int frames_check_alike(struct service_call *call, struct probe *probe)
 {
 	const struct pack *pack = call->pack;
+	struct neighbourhoods neighbourhoods;
 	double smallest;
 	float least;
 
@@ -81,16 +92,18 @@ static int frames_check_alike(struct service_call *call, struct probe *probe)
 				  "frames need a calibration that supports a false match rate of "
 				  "%g",
 				  FRAMES_FMR);
+	neighbourhoods_open_call(&neighbourhoods, call);
 	for (size_t i = 0; i < probe->n_frames; i++) {
 		const float *one = probe->frames[i].embedding;
 
 		for (size_t j = 0; one && j < i; j++) {
 			const float *other = probe->frames[j].embedding;
 
-			if (other && pack_score(pack, one, other, 0) < least)
+			if (other && frames_score(&neighbourhoods, one, other) < least)
 				probe->finding = BM_EFRAMES;
 		}
 	}
+	neighbourhoods_close(&neighbourhoods);
 	return 0;
 }
 

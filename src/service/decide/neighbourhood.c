@@ -91,7 +91,7 @@ void neighbourhoods_open(struct neighbourhoods *out, const struct terms *terms, 
 			 struct strictness *how)
 {
 	*out = (struct neighbourhoods){.pack = how->pack};
-	if (terms->purpose->calibration == POLICY_CALIBRATION_PACK)
+	if (terms->purpose->without_neighbours)
 		return;
 	FEATURES_CALL(terms->service, neighbourhoods_find, terms, gallery, out);
 	for (size_t i = 0; i < out->n; i++) {
@@ -101,6 +101,14 @@ void neighbourhoods_open(struct neighbourhoods *out, const struct terms *terms, 
 			snprintf(how->sample_id + len, sizeof(how->sample_id) - len, "%s%s",
 				 len ? " " : "", out->of[i]->id);
 	}
+}
+
+void neighbourhoods_open_call(struct neighbourhoods *out, const struct service_call *call)
+{
+	const struct terms terms = {.service = call->service, .purpose = call->purpose};
+	struct strictness unnamed = {.pack = call->pack};
+
+	neighbourhoods_open(out, &terms, call->request.galleries[0], &unnamed);
 }
 
 void neighbourhoods_close(struct neighbourhoods *all)

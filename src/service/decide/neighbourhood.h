@@ -32,10 +32,12 @@ struct neighbourhoods {
 
 /*
  * Finds those of a gallery, or with NULL those of a reference that was brought, and names them in
- * how. There are none if the purpose has `calibration: pack`, or with too few people.
+ * how. There are none if the purpose has `neighbours: off`, or with too few people.
  */
 void neighbourhoods_open(struct neighbourhoods *out, const struct terms *terms, const char *gallery,
 			 struct strictness *how);
+/* Those of a call's first gallery, or of its purpose, for comparisons among its own pictures. */
+void neighbourhoods_open_call(struct neighbourhoods *out, const struct service_call *call);
 void neighbourhoods_close(struct neighbourhoods *all);
 /* For the feature that keeps them: takes a reference. If all is full, the largest ones stay. */
 void neighbourhoods_add(struct neighbourhoods *all, struct neighbourhood *one);

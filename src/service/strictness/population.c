@@ -235,6 +235,26 @@ static int population_drop_gone(struct populations *all, struct population *one,
 	return error;
 }
 
+/* A damaged row is left out. */
+static int population_copy_members(struct populations *all, struct gallery_snapshot *snapshot,
+				   struct population_draft *draft, int64_t now_ms)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < draft->n_members; i++) {
+		int error =
+			survey_sample_add_row(draft->sample, all->service->options.store, snapshot,
+					      &draft->gallery, draft->members[i].row, now_ms);
+
+		if (!error)
+			draft->members[kept++] = draft->members[i];
+		else if (error != BM_ENOREFERENCE)
+			return error;
+	}
+	draft->n_members = kept;
+	return 0;
+}
+
 /* Lists the sample as it is now, and copies its templates unless it is the one in use. */
 static int population_draft_members(struct populations *all, const struct population *one,
 				    struct gallery_snapshot *snapshot,
@@ -255,12 +275,7 @@ static int population_draft_members(struct populations *all, const struct popula
 	if (error || (one->survey.measured_ms && draft->sum == one->members_sum))
 		return error;
 	draft->sample = survey_sample_new(one->pack, draft->n_members);
-	if (!draft->sample)
-		return BM_ENOMEM;
-	for (size_t i = 0; !error && i < draft->n_members; i++)
-		error = survey_sample_add_row(draft->sample, all->service->options.store, snapshot,
-					      gallery, draft->members[i].row, now_ms);
-	return error == BM_ENOREFERENCE ? BM_ECORRUPT : error;
+	return draft->sample ? population_copy_members(all, snapshot, draft, now_ms) : BM_ENOMEM;
 }
 
 static bool population_gallery_is_due(const struct population *one, const struct gallery_info *now,

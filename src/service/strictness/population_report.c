@@ -72,7 +72,7 @@ static double population_target(const struct population *one, const struct polic
 static struct service_promise population_promise(const struct population *one,
 						 const struct policy_purpose *purpose)
 {
-	const bool corrects = purpose->calibration != POLICY_CALIBRATION_PACK;
+	const bool corrects = !purpose->without_neighbours;
 	const struct survey *survey = &one->survey;
 	struct service_promise out = {.people = survey->people,
 				      .too_small = corrects && !one->neighbourhood};
@@ -81,7 +81,8 @@ static struct service_promise population_promise(const struct population *one,
 
 	snprintf(out.purpose, sizeof(out.purpose), "%s", purpose->name);
 	snprintf(out.gallery, sizeof(out.gallery), "%s", one->gallery.name);
-	if (!survey->n_points)
+	/* The rate at a threshold that is raised for everybody is not measured. */
+	if (!survey->n_points || (!corrects && policy_goes_by_gallery(purpose)))
 		return out;
 	while (point + 1 < survey->points + survey->n_points &&
 	       point[1].target >= population_target(one, purpose) * (1 - 1e-9))

@@ -36,14 +36,14 @@ static bool populations_raise(const struct policy_purpose *purpose, const char *
 	       (!purpose->n_galleries || policy_has_gallery(purpose, gallery));
 }
 
-/* A gallery is surveyed for `calibration: pack`, too: the operator sees what that costs. */
+/* A gallery is surveyed for `neighbours: off`, too: the operator sees what that costs. */
 static enum need populations_need_of(const struct population *one,
 				     const struct policy_purpose *purpose)
 {
 	if (one->kind != POPULATION_SEEN && populations_raise(purpose, one->gallery.name))
 		return NEED_AT_START;
 	if (one->kind == POPULATION_CLASS ||
-	    (one->kind == POPULATION_SEEN && purpose->calibration == POLICY_CALIBRATION_PACK))
+	    (one->kind == POPULATION_SEEN && purpose->without_neighbours))
 		return NEED_NONE;
 	return population_concerns(one, purpose) ? NEED_SOON : NEED_NONE;
 }
@@ -126,7 +126,7 @@ void populations_see(struct service_call *call, const struct probe *reference)
 	const struct policy_purpose *purpose = call->purpose;
 	struct population *one;
 
-	if (purpose->n_galleries || purpose->calibration == POLICY_CALIBRATION_PACK)
+	if (purpose->n_galleries || purpose->without_neighbours)
 		return;
 	pthread_mutex_lock(&all->lock);
 	one = populations_find(all, POPULATION_SEEN, purpose->name, call->pack, NULL);

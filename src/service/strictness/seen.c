@@ -97,22 +97,31 @@ size_t seen_changes(struct seen *seen, int64_t now_ms)
 	return changes;
 }
 
+/* One face at a time, so that no call waits for all of them. */
+static void seen_copy(struct seen *seen, size_t at, struct survey_sample *to, uint64_t *sum)
+{
+	pthread_mutex_lock(&seen->lock);
+	if (seen->sums[at])
+		survey_sample_add(to, seen->faces[at]->template, seen->faces[at]->recognisability,
+				  seen->sums[at]);
+	*sum += seen->sums[at];
+	pthread_mutex_unlock(&seen->lock);
+}
+
 struct survey_sample *seen_sample(struct seen *seen, uint64_t *sum)
 {
 	struct survey_sample *sample;
+	size_t first, n;
 
-	*sum = 0;
 	pthread_mutex_lock(&seen->lock);
-	sample = survey_sample_new(seen->pack, seen->n);
-	for (size_t i = 0; sample && i < seen->n; i++) {
-		const size_t at = (seen->first + i) % SURVEY_MAX;
-
-		survey_sample_add(sample, seen->faces[at]->template,
-				  seen->faces[at]->recognisability, seen->sums[at]);
-		*sum += seen->sums[at];
-	}
+	first = seen->first;
+	n = seen->n;
+	sample = survey_sample_new(seen->pack, n);
 	if (sample)
 		seen->changes = 0;
 	pthread_mutex_unlock(&seen->lock);
+	*sum = 0;
+	for (size_t i = 0; sample && i < n; i++)
+		seen_copy(seen, (first + i) % SURVEY_MAX, sample, sum);
 	return sample;
 }

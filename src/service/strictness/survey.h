@@ -9,7 +9,7 @@
 #include "service/decide/neighbourhood.h"
 #include "store/gallery/gallery.h"
 
-/* People in a sample. The most support a rate of 5e-6, and take about a second. */
+/* People in a sample. The most support a rate of 5e-6, and take about two seconds. */
 #define SURVEY_MIN 60
 #define SURVEY_MAX 4096
 

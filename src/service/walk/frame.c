@@ -197,8 +197,11 @@ static int frame_decide(struct service_call *call, struct outcome *outcome)
 	Biomatch__V1__WalkFrame *out = call_message(call, &biomatch__v1__walk_frame__descriptor);
 	const struct frame *frame = call->state;
 	struct passage_terms terms;
-	const struct sightings seen = {&terms, frame->hash, call->client.opened_ns,
-				       call_alloc(call, frame->n * sizeof(*seen.faces)), frame->n};
+	struct sightings seen = {.terms = &terms,
+				 .hash = frame->hash,
+				 .arrived_ns = call->client.opened_ns,
+				 .faces = call_alloc(call, frame->n * sizeof(*seen.faces)),
+				 .n = frame->n};
 	int error = out && seen.faces ? frame_respond(call, frame, out) : BM_ENOMEM;
 
 	if (error)
@@ -206,7 +209,9 @@ static int frame_decide(struct service_call *call, struct outcome *outcome)
 	frame_find_terms(call, &terms);
 	for (size_t i = 0; i < frame->n; i++)
 		frame_fill_sighting(call, &frame->faces[i], &seen.faces[i]);
+	neighbourhoods_open_call(&seen.neighbourhoods, call);
 	error = frame_follow(call, &seen, out->faces);
+	neighbourhoods_close(&seen.neighbourhoods);
 	/* Each person once, so that a camera's pictures are as independent as those of a gate. */
 	for (size_t i = 0; !error && call->purpose->compare_cameras && i < frame->n; i++) {
 		if (seen.faces[i].is_first)

@@ -67,6 +67,22 @@ static float passage_fit_place(const struct passage *passage, const struct sight
 	return probe_overlap(&place->face, &face->at.face) - PLACE_OVERLAP;
 }
 
+/* Whether a face that fits a passage by the pack still does with the score corrected. */
+static bool passage_fits_corrected(const struct passage *passage, const struct sightings *frame,
+				   const struct sighting *face)
+{
+	const struct likeness *own = &passage->evidence.likeness, *other = &face->likeness;
+	const struct neighbours_face faces[] = {{.template = own->embedding},
+						{.template = other->embedding}};
+	const float score =
+		passage_fit_face(passage, frame, face) + passage->terms.link +
+		pack_margin(passage->terms.pack, own->recognisability, other->recognisability);
+
+	return !frame->neighbourhoods.n ||
+	       score - neighbourhoods_deduct(&frame->neighbourhoods, score, &faces[0], &faces[1]) >=
+		       passage->terms.link;
+}
+
 static bool sighting_is_followed(const struct sighting *face)
 {
 	return face->finding != BM_EFACESMALL;
@@ -100,7 +116,8 @@ static bool passages_join_best(struct passages *passages, const struct sightings
 				continue;
 			fit = (by_place ? passage_fit_place : passage_fit_face)(passage, frame,
 										face);
-			if (fit < best)
+			if (fit < best ||
+			    (!by_place && !passage_fits_corrected(passage, frame, face)))
 				continue;
 			best = fit;
 			best_passage = passage;

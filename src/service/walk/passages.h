@@ -10,6 +10,7 @@
 #define SERVICE_WALK_PASSAGES_H
 
 #include "biomatch/v1/common.pb-c.h"
+#include "service/decide/neighbourhood.h"
 #include "service/decide/search.h"
 
 #define WALK_MAX_CAMERAS  16
@@ -91,7 +92,8 @@ struct sightings {
 	const uint8_t *hash;
 	int64_t arrived_ns;
 	struct sighting *faces;
-	size_t n; /* FACE_MAX_EACH at most */
+	size_t n;                             /* FACE_MAX_EACH at most */
+	struct neighbourhoods neighbourhoods; /* of the gallery */
 };
 
 void likeness_init(struct likeness *likeness, const struct pack *pack, const float *embedding,

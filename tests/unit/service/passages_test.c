@@ -53,7 +53,7 @@ static struct passage *see(struct lane *lane, int person, float x)
 		.has_template = person != COVERED,
 		.finding = person == COVERED ? BM_EUNRECOGNISABLE : 0,
 	};
-	const struct sightings frame = {&terms, hash, lane->now_ns, &face, 1};
+	const struct sightings frame = {&terms, hash, lane->now_ns, &face, 1, {0}};
 
 	if (person != COVERED)
 		face.likeness.embedding[person] = 1;
