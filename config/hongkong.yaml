@@ -45,6 +45,8 @@ purposes:
     operations: [verify]
     galleries: [arrivals]
     target_fmr: 0.0005
+    min_age: 7
+    max_reference_age: {0: 2y, 11: 5y, 18: 10y}
     max_frames: 3
     max_references: 1
     attempts: {limit: 5, window: 10m}
@@ -61,6 +63,8 @@ purposes:
     operations: [verify]
     galleries: [visitors]
     target_fmr: 0.0005
+    min_age: 7
+    max_reference_age: {0: 2y, 11: 5y, 18: 10y}
     max_frames: 3
     max_references: 1
     attempts: {limit: 5, window: 10m}
@@ -78,6 +82,7 @@ purposes:
     operations: [compare, verify_document, enrol, analyse]
     galleries: [arrivals]
     target_fmr: 0.0005
+    max_reference_age: {0: 2y, 11: 5y, 18: 10y}
     refer_fmr: 0.005
     retention: 180d
     supersede: true
@@ -94,6 +99,8 @@ purposes:
     operations: [compare, verify_document, identify, enrol, analyse]
     galleries: [visitors]
     target_fmr: 0.0001
+    min_age: 7
+    max_reference_age: {0: 2y, 11: 5y, 18: 10y}
     refer_fmr: 0.001
     target_fpir: 0.05
     gallery_size: 20000
@@ -127,6 +134,7 @@ purposes:
     operations: [verify, enrol, analyse]
     galleries: [residents]
     target_fmr: 0.0001
+    max_reference_age: {0: 2y, 11: 5y, 18: 10y}
     references: fused
     refer_fmr: 0.001
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
@@ -157,6 +165,8 @@ purposes:
     operations: [verify]
     galleries: [residents]
     target_fmr: 0.0001
+    min_age: 7
+    max_reference_age: {0: 2y, 11: 5y, 18: 10y}
     references: fused
     attempts: {limit: 5, window: 1h}
     pad: off

@@ -88,6 +88,12 @@
 #   references       best: the most similar of them decides. fused: their mean does. See docs/accuracy.md#references.
 #                    One of best, fused. Default: best. For verify.
 #   reference_types  Encounter types that are compared with, as in [arrival]. Default: all. For verify.
+#   min_age          In years. If the endpoint states a lower age, the answer is REFER (UNDER_AGE). See
+#                    docs/lanes.md#age. From 1 to 150. Default: none. For verify, compare and verify_document.
+#   max_reference_age  {0: 2y, 11: 5y, 18: 10y}: how old a reference may be, by the person's age at its capture. If the
+#                    endpoint states the age, older references are not compared; with none left, the answer is REFER
+#                    (REFERENCE_TOO_OLD) with renew. See docs/lanes.md#age. Default: none. For verify, compare and
+#                    verify_document.
 #   attempts         {limit: 1 to 1000, window: 1s to 7d, operations: [verify]}: how often one endpoint may ask about
 #                    one subject or reference without a match within the window. Further calls are referred
 #                    (ATTEMPTS_EXCEEDED). operations lists what is limited; without it verify or, where the purpose
@@ -144,8 +150,8 @@
 #   better_fit       true: after a narrow match the gallery is searched, and a subject who fits clearly better makes it
 #                    REFER (OTHER_FITS_BETTER). Needs target_fpir, and cases that open for refer. See
 #                    docs/lanes.md#a-better-fit. Default: false. For verify.
-#   renewals         true: subjects of whom a good picture matches narrowly are put on the list of `biomatch renewals`.
-#                    See docs/lanes.md#worn-references. Default: false. For verify.
+#   renewals         true: subjects whose answer has renew are put on the list of `biomatch renewals`. See
+#                    docs/lanes.md#worn-references. Default: false. For verify.
 #   compare_cameras  true: the quality of each capture is judged, and each endpoint is compared with the others of its
 #                    class. See docs/lanes.md#cameras. Default: false. For verify, compare, identify, enrol,
 #                    verify_document and walk.
@@ -196,6 +202,9 @@ purposes:
     operations: [verify]
     galleries: [arrivals]
     target_fmr: 0.0001
+    # If the gate states the traveller's age: children go to an officer, and their pictures serve for a shorter time.
+    min_age: 7
+    max_reference_age: {0: 2y, 11: 5y, 18: 10y}
     priority: lane
 
   # A visitor arrives at a counter: the camera's picture against the document's, then stored for the departure.
@@ -249,6 +258,8 @@ purposes:
     operations: [verify]
     galleries: [residents]
     target_fmr: 0.0001
+    min_age: 7
+    max_reference_age: {0: 2y, 11: 5y, 18: 10y}
     priority: kiosk
 
   # An applicant brings a photograph: the live picture against it, its quality judged, nothing on disk.

@@ -67,6 +67,10 @@ enum grpc_status {
 	  "the faces are neither similar nor different enough for a decision; an officer decides") \
 	X(EOTHERFITS, "OTHER_FITS_BETTER", FAILED_PRECONDITION,                                    \
 	  "the face matches, but it may be someone else's who looks alike; an officer decides")    \
+	X(EUNDERAGE, "UNDER_AGE", FAILED_PRECONDITION,                                             \
+	  "the person is younger than the purpose allows; an officer decides")                     \
+	X(ETOOOLD, "REFERENCE_TOO_OLD", FAILED_PRECONDITION,                                       \
+	  "the reference is too old for the age at which it was captured; enrol a new one")        \
 	X(ENOREFERENCE, "NO_REFERENCE", NOT_FOUND, "the subject is not in the gallery")            \
 	X(EEXPIRED, "REFERENCE_EXPIRED", FAILED_PRECONDITION,                                      \
 	  "every reference of the subject has expired; enrol a new one")                           \

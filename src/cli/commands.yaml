@@ -109,6 +109,9 @@ options:
     field: images
     help: A further frame of the same capture; repeatable
     manual: The purpose's `max_frames` limits their number.
+  age:
+    value: AGE
+    help: The person's years or day of birth (2015-01-31), for rules about age
   dg1:
     value: FILE
     help: "The chip's DG1: check its machine-readable zone and issuing state, too"
@@ -265,7 +268,7 @@ commands:
     usage: GALLERY SUBJECT FILE
     summary: Is this the subject?
     run: run_verify
-    options: [annotate, image]
+    options: [annotate, image, age]
     examples: verify residents A123 live.jpg
     manual: Is this the subject? Further frames of the same capture can be given with repeated `--image`.
 
@@ -273,17 +276,19 @@ commands:
     usage: FILE FILE
     summary: Do two pictures show the same person?
     run: run_compare
-    options: [annotate]
+    options: [annotate, age, captured]
     examples:
       - compare live.jpg passport.jpg
       - compare live.jpg passport.jpg --annotate=seen.png
-    manual: Do two pictures show the same person? Nothing is stored.
+    manual: >-
+      Do two pictures show the same person? Nothing is stored. `--captured` is the time of the second picture, for a
+      purpose's `max_reference_age`.
 
   verify-document:
     usage: DG2 SOD FILE
     summary: Is this the person of this passport chip, and is its signature valid?
     run: run_verify_document
-    options: [dg1]
+    options: [dg1, age, captured]
     examples: verify-document EF.DG2 EF.SOD live.jpg
     manual: >-
       Does the picture show the person of an electronic passport, and is the chip's signature valid? The first two files

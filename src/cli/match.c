@@ -38,6 +38,46 @@ void print_decision(Biomatch__V1__Decision decision)
 		   enum_text(&biomatch__v1__decision__descriptor, (int)decision, "DECISION_"));
 }
 
+/* What a request says about ages. It borrows from the options. */
+struct match_ages {
+	Biomatch__V1__Age age;
+	Google__Protobuf__Timestamp captured;
+};
+
+/* Returns the person's age, or NULL without --age. The service checks its value. */
+static Biomatch__V1__Age *match_age(const struct options *options, struct match_ages *ages)
+{
+	char *text = options->age;
+
+	if (!text)
+		return NULL;
+	ages->age = (Biomatch__V1__Age)BIOMATCH__V1__AGE__INIT;
+	if (*text && strlen(text) <= 3 && !text[strspn(text, "0123456789")]) {
+		ages->age.kind_case = BIOMATCH__V1__AGE__KIND_YEARS;
+		ages->age.years = (uint32_t)strtoul(text, NULL, 10);
+	} else {
+		ages->age.kind_case = BIOMATCH__V1__AGE__KIND_DATE_OF_BIRTH;
+		ages->age.date_of_birth = text;
+	}
+	return &ages->age;
+}
+
+/* Returns the time of the reference, or NULL without --captured. */
+static Google__Protobuf__Timestamp *match_captured(const struct options *options,
+						   struct match_ages *ages)
+{
+	ages->captured = (Google__Protobuf__Timestamp)GOOGLE__PROTOBUF__TIMESTAMP__INIT;
+	ages->captured.seconds = options->captured_s;
+	return options->captured_s ? &ages->captured : NULL;
+}
+
+static void match_print_renew(bool renew, Biomatch__V1__Reason reason)
+{
+	if (renew)
+		print_fact("renew", "%s; enrol a new reference",
+			   reason ? "the reference is too old" : "a good picture matched narrowly");
+}
+
 static void match_print_band(Biomatch__V1__ScoreBand band)
 {
 	if (band != BIOMATCH__V1__SCORE_BAND__SCORE_BAND_UNSPECIFIED)
@@ -51,8 +91,7 @@ static void match_print_verified(const Biomatch__V1__VerifyResponse *r, int64_t 
 	print_decision(r->decision);
 	print_reason("reason", r->reason);
 	print_hint(r->hint);
-	if (r->renew)
-		print_fact("renew", "a good picture matched narrowly; enrol a new reference");
+	match_print_renew(r->renew, r->reason);
 	match_print_band(r->band);
 	if (*r->encounter_id)
 		print_fact("encounter", "%s", r->encounter_id);
@@ -68,6 +107,7 @@ int run_verify(struct cli *cli)
 	Biomatch__V1__VerifyRequest request = BIOMATCH__V1__VERIFY_REQUEST__INIT;
 	const Biomatch__V1__VerifyResponse *response;
 	ProtobufCMessage *reply;
+	struct match_ages ages;
 	struct capture capture;
 	int result = capture_read(&cli->options, cli->options.args[2], &capture);
 
@@ -77,6 +117,7 @@ int run_verify(struct cli *cli)
 	request.gallery = cli->options.args[0];
 	request.subject_id = cli->options.args[1];
 	request.probe = &capture.message;
+	request.age = match_age(&cli->options, &ages);
 	result = cli_call(cli, &verify_method, &request.base, &reply);
 	capture_free(&capture);
 	if (result)
@@ -98,6 +139,7 @@ static void match_print_compared(const Biomatch__V1__CompareResponse *r, int64_t
 	print_decision(r->decision);
 	print_reason(r->reason_is_reference ? "second file" : "first file", r->reason);
 	print_hint(r->hint);
+	match_print_renew(r->renew, r->reason);
 	match_print_band(r->band);
 	print_raw(r->raw);
 	print_basis(r->basis, "FMR");
@@ -113,6 +155,7 @@ int run_compare(struct cli *cli)
 	const Biomatch__V1__CompareResponse *response;
 	ProtobufCMessage *reply;
 	struct probe probe, reference;
+	struct match_ages ages;
 	int result = probe_read(cli->options.args[0], &probe);
 
 	if (result)
@@ -125,6 +168,8 @@ int run_compare(struct cli *cli)
 	request.purpose = (char *)cli->options.purpose;
 	request.probe = &probe.message;
 	request.reference = &reference.message;
+	request.age = match_age(&cli->options, &ages);
+	request.reference_captured_at = match_captured(&cli->options, &ages);
 	result = cli_call(cli, &compare_method, &request.base, &reply);
 	probe_free(&probe);
 	probe_free(&reference);
@@ -206,6 +251,7 @@ int run_verify_document(struct cli *cli)
 	Biomatch__V1__VerifyDocumentRequest request = BIOMATCH__V1__VERIFY_DOCUMENT_REQUEST__INIT;
 	char *const *files = cli->options.args;
 	ProtobufCMessage *reply;
+	struct match_ages ages;
 	struct probe probe;
 	int error, result;
 
@@ -230,6 +276,8 @@ int run_verify_document(struct cli *cli)
 		goto out;
 	}
 	request.purpose = (char *)cli->options.purpose;
+	request.age = match_age(&cli->options, &ages);
+	request.reference_captured_at = match_captured(&cli->options, &ages);
 	request.probe = &probe.message;
 	result = cli_call(cli, &verify_document_method, &request.base, &reply);
 	probe_free(&probe);

@@ -76,6 +76,16 @@ extern const char *const policy_languages[POLICY_LANGUAGES];
 size_t policy_language(const char *name);
 
 /* What one purpose allows. A rate that it has no use for is 0. */
+#define POLICY_MAX_AGE_STEPS 8
+
+/* How old a reference may be, by the person's age at its capture. Both rise from step to step. */
+struct policy_reference_ages {
+	unsigned n; /* 0 for no limit; otherwise the first step is from the age of 0 */
+	struct {
+		unsigned from, years;
+	} steps[POLICY_MAX_AGE_STEPS];
+};
+
 struct policy_purpose {
 	const char *name;
 	const char *legal_basis;
@@ -100,6 +110,8 @@ struct policy_purpose {
 	const char *const
 		*reference_types; /* encounter types that count; all where there are none */
 	size_t n_reference_types;
+	unsigned min_age; /* in years; 0 for none */
+	struct policy_reference_ages max_reference_age;
 	/* Of an endpoint on a subject without a match, in a window; a limit of 0 is none. */
 	struct {
 		unsigned limit;

@@ -142,6 +142,24 @@ reference_types:
   unset: all
   for: verify
   text: Encounter types that are compared with, as in [arrival].
+min_age:
+  words: least age
+  quiet: true
+  kind: count
+  range: [1, 150]
+  constants: {most: POLICY_MAX_AGE}
+  for: compares
+  text: >-
+    In years. If the endpoint states a lower age, the answer is REFER (UNDER_AGE). See docs/lanes.md#age.
+max_reference_age:
+  words: oldest reference
+  quiet: true
+  kind: reference_ages
+  for: compares
+  text: >-
+    {0: 2y, 11: 5y, 18: 10y}: how old a reference may be, by the person's age at its capture. If the endpoint states the
+    age, older references are not compared; with none left, the answer is REFER (REFERENCE_TOO_OLD) with renew. See
+    docs/lanes.md#age.
 attempts:
   words: attempts
   kind: attempts
@@ -296,7 +314,7 @@ renewals:
   kind: flag
   for: verify
   text: >-
-    true: subjects of whom a good picture matches narrowly are put on the list of `biomatch renewals`. See
+    true: subjects whose answer has renew are put on the list of `biomatch renewals`. See
     docs/lanes.md#worn-references.
 compare_cameras:
   words: compares cameras

@@ -40,6 +40,7 @@ int claim_decide(struct claim *claim, struct gallery_snapshot *snapshot,
 		.n_types = purpose->n_reference_types,
 		.max = purpose->max_references,
 		.fused = purpose->fuse_references,
+		.max_age_ms = claim->max_reference_age_ms,
 		.recognisability = view->recognisability,
 		.template = purpose->without_neighbours ? NULL : template,
 	};

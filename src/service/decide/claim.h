@@ -10,11 +10,12 @@
 struct claim {
 	struct terms terms;
 	const char *subject;
+	int64_t max_reference_age_ms; /* 0 for no limit */
 
 	/* What came of it. */
 	struct strictness how;
 	struct judgement judged;
-	uint64_t compared; /* references; with 0, what follows is not set */
+	uint64_t compared; /* references; with 0, what follows is set only for BM_ETOOOLD */
 	struct model_view view;
 	struct gallery_info gallery; /* about the templates of that model */
 	struct gallery_candidate best;
@@ -34,9 +35,11 @@ static inline bool claim_matched(const struct claim *claim)
 	return claim->judged.decision == BIOMATCH__V1__DECISION__DECISION_MATCH;
 }
 
-/* Whether a good picture has matched only narrowly: the reference is to blame. */
+/* Whether the references are too old, or a good picture has matched only narrowly. */
 static inline bool claim_wants_renewal(const struct claim *claim)
 {
+	if (claim->judged.finding == BM_ETOOOLD)
+		return true;
 	return match_is_narrow(&claim->how, &claim->judged) &&
 	       pack_uncertainty(claim->view.pack, claim->view.recognisability) <= 0;
 }

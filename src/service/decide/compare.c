@@ -8,6 +8,23 @@
 #include "neighbourhood.h"
 #include "report.h"
 #include "service/core/feature.h"
+#include "service/core/times.h"
+
+int compare_prepare_age(struct service_call *call, const Biomatch__V1__Age *age,
+			const Google__Protobuf__Timestamp *captured_at, struct compare *compare)
+{
+	const int64_t now_ms = clock_wall_ms();
+	int64_t captured_ms;
+	int error =
+		time_from_wire(call, "reference_captured_at", captured_at, now_ms, &captured_ms);
+
+	if (!error)
+		error = age_apply(call, age, &compare->age);
+	if (!error && compare->age.max_reference_age_ms)
+		compare->is_reference_too_old =
+			captured_ms < now_ms - compare->age.max_reference_age_ms;
+	return error;
+}
 
 static int compare_prepare(struct service_call *call)
 {
@@ -21,7 +38,9 @@ static int compare_prepare(struct service_call *call)
 	if (!error)
 		error = probe_prepare(call, request->reference, "reference", PROBE_GIVEN,
 				      &compare->reference);
-	return error;
+	return error ? error
+		     : compare_prepare_age(call, request->age, request->reference_captured_at,
+					   compare);
 }
 
 /*
@@ -65,6 +84,7 @@ static struct judgement compare_judge(const struct compare *compare, const struc
 				      struct strictness *how)
 {
 	const struct probe *probe = &compare->probe, *reference = &compare->reference;
+	const int finding = age_finding(&compare->age, probe->finding);
 	const struct neighbours_face faces[] = {{.template = probe->embedding},
 						{.template = reference->embedding}};
 	const float margin =
@@ -72,8 +92,12 @@ static struct judgement compare_judge(const struct compare *compare, const struc
 	struct neighbourhoods neighbourhoods;
 	float score, deduction;
 
-	if (probe->finding || reference->finding)
-		return match_refer(probe->finding ? probe->finding : reference->finding);
+	if (finding)
+		return match_refer(finding);
+	if (compare->is_reference_too_old)
+		return match_refer(BM_ETOOOLD);
+	if (reference->finding)
+		return match_refer(reference->finding);
 	score = pack_score(how->pack, probe->embedding, reference->embedding, margin);
 	neighbourhoods_open(&neighbourhoods, terms, NULL, how);
 	deduction = neighbourhoods_deduct(&neighbourhoods, score, &faces[0], &faces[1]);
@@ -103,7 +127,9 @@ int compare_decide(struct service_call *call, struct compare *compare, struct ou
 	out->decision = judged.decision;
 	out->band = judged.band;
 	out->reason = report_reason(judged.finding);
-	out->reason_is_reference = !compare->probe.finding && compare->reference.finding;
+	out->renew = judged.finding == BM_ETOOOLD;
+	out->reason_is_reference = !age_finding(&compare->age, compare->probe.finding) &&
+				   (out->renew || compare->reference.finding);
 	if (judged.finding)
 		out->hint =
 			hint_make(call, hint_choose(call,

@@ -4,13 +4,21 @@
 #ifndef SERVICE_DECIDE_COMPARE_H
 #define SERVICE_DECIDE_COMPARE_H
 
+#include "age.h"
 #include "biomatch/v1/matching_service.pb-c.h"
 #include "probe.h"
 
 struct compare {
 	struct probe probe, reference;
+	struct age_limits age;
+	bool is_reference_too_old;
 };
 
+/* Applies the purpose's rules about age. The request may lack the age and the time of the
+ * reference. */
+int compare_prepare_age(struct service_call *call, const Biomatch__V1__Age *age,
+			const Google__Protobuf__Timestamp *captured_at,
+			struct compare *compare) BM_MUST_CHECK;
 int compare_run(struct service_call *call, struct faceworker *worker, struct compare *compare);
 /* The answer, without a receipt, and what the audit log keeps of it. */
 int compare_decide(struct service_call *call, struct compare *compare, struct outcome *outcome,

@@ -67,7 +67,9 @@ static int document_prepare(struct service_call *call)
 	if (!error)
 		error = probe_prepare(call, &reference, "dg2", PROBE_GIVEN,
 				      &document->compare.reference);
-	return error;
+	return error ? error
+		     : compare_prepare_age(call, request->age, request->reference_captured_at,
+					   &document->compare);
 }
 
 /*

@@ -1,3 +1,4 @@
+#include "age.h"
 #include "attempts.h"
 #include "base/clock.h"
 #include "claim.h"
@@ -10,6 +11,7 @@
 
 struct verify {
 	struct probe probe;
+	struct age_limits age;
 	struct claim claim;
 	struct search search; /* for a better fit */
 };
@@ -29,6 +31,8 @@ static int verify_prepare(struct service_call *call)
 	if (!error)
 		error = FEATURES_ASK(call->service, claim_allowed, call, request);
 	if (!error)
+		error = age_apply(call, request->age, &verify->age);
+	if (!error)
 		error = probe_prepare(call, request->probe, "probe", PROBE_CAPTURE, &verify->probe);
 	if (!error)
 		error = attempts_take_subject(call, request->gallery, request->subject_id);
@@ -43,16 +47,17 @@ static int verify_compare(struct service_call *call, struct gallery_snapshot *sn
 {
 	struct model_view views[PROBE_VIEWS];
 	const size_t n = probe_views(call, snapshot, &verify->probe, views);
+	const int finding = age_finding(&verify->age, verify->probe.finding);
 	int error = BM_EMODEL;
 
-	if (verify->probe.finding)
-		return claim_refer(&verify->claim, call->pack, verify->probe.finding);
+	if (finding)
+		return claim_refer(&verify->claim, call->pack, finding);
 	for (size_t i = 0; i < n && claim_is_undecided(error); i++)
 		error = claim_decide(&verify->claim, snapshot, gallery, &views[i]);
 	if (error == BM_ENOREFERENCE &&
 	    names_check_spelling(call, "subject_id", call->request.subject))
 		return BM_EINVAL;
-	return error == BM_ENOREFERENCE || error == BM_EEXPIRED
+	return error == BM_ENOREFERENCE || error == BM_EEXPIRED || error == BM_ETOOOLD
 		       ? claim_refer(&verify->claim, call->pack, error)
 		       : error;
 }
@@ -64,7 +69,9 @@ static int verify_claim(struct service_call *call, struct gallery_snapshot *snap
 	struct gallery_info gallery;
 	int error = find_gallery(call, snapshot, call->request.galleries[0], "gallery", &gallery);
 
-	*claim = (struct claim){.terms = terms_of_call(call), .subject = call->request.subject};
+	*claim = (struct claim){.terms = terms_of_call(call),
+				.subject = call->request.subject,
+				.max_reference_age_ms = verify->age.max_reference_age_ms};
 	if (!error)
 		error = verify_compare(call, snapshot, &gallery, verify);
 	return error == BM_ETARGET ? strictness_refuse(call, &claim->how, claim->how.attempts)

@@ -51,6 +51,7 @@ struct staging_offer {
 	const struct probe *probe;
 	const struct rate_sample *trial; /* of a verification, by the first model; else NULL */
 	uint64_t compared;               /* references in it */
+	int64_t max_reference_age_ms;
 };
 
 /* A picture on its way to a template. */
@@ -62,6 +63,7 @@ struct staging_job {
 	struct policy_ref *policy; /* keeps the purpose; of a verification, else NULL */
 	const struct policy_purpose *purpose;
 	uint64_t compared;
+	int64_t max_reference_age_ms;
 	struct rate_sample trial; /* by the first model, which counts as this kind */
 	struct rate_store_kind kind;
 	struct gallery_unstaged about; /* encounter "" where none is to be staged */
@@ -301,7 +303,8 @@ static int staging_compare(const struct staging_job *job, struct gallery_snapsho
 	const struct model_view view = {service->options.staged, job->report.embedding,
 					job->report.recognisability};
 	struct claim claim = {.terms = {.service = service, .purpose = job->purpose, .frames = 1},
-			      .subject = job->about.subject};
+			      .subject = job->about.subject,
+			      .max_reference_age_ms = job->max_reference_age_ms};
 	struct rate_sample second = {0};
 	int error = claim_decide(&claim, snapshot, gallery, &view);
 
@@ -333,7 +336,7 @@ static void staging_judge(struct staging_job *job)
 			job->about.encounter[0] = '\0';
 	}
 	gallery_snapshot_close(snapshot);
-	if (error && error != BM_ENOREFERENCE && error != BM_EEXPIRED)
+	if (error && error != BM_ENOREFERENCE && error != BM_EEXPIRED && error != BM_ETOOOLD)
 		log_warning("models_not_compared", "reason=%s", bm_error_reason(error));
 }
 
@@ -447,6 +450,7 @@ static void staging_note_verification(struct service_call *call, const struct st
 	atomic_fetch_add(&job->policy->refs, 1);
 	job->purpose = call->purpose;
 	job->compared = offer->compared;
+	job->max_reference_age_ms = offer->max_reference_age_ms;
 	job->trial = *offer->trial;
 }
 
@@ -505,6 +509,7 @@ void staging_offer_claim(struct service_call *call, const struct claim *claim)
 	struct staging_offer offer = {.row = claim->best.row,
 				      .probe = call->request.probes,
 				      .compared = claim->compared,
+				      .max_reference_age_ms = claim->max_reference_age_ms,
 				      .trial = call->sample};
 
 	/* Where the second model has decided, it has the template. */

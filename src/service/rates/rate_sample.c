@@ -121,6 +121,9 @@ size_t rate_sample_strangers(struct gallery_snapshot *snapshot, const struct cla
 static void rate_sample_decide(struct rate_sample *trial, Biomatch__V1__Decision decision,
 			       int finding)
 {
+	/* A caller without attempts and a person under age say nothing about the recogniser. */
+	const bool counts = finding != BM_EATTEMPTS && finding != BM_EUNDERAGE;
+
 	trial->claim.accepted = decision == BIOMATCH__V1__DECISION__DECISION_MATCH;
 	if (trial->claim.accepted)
 		trial->total = RATES_MATCH;
@@ -128,12 +131,11 @@ static void rate_sample_decide(struct rate_sample *trial, Biomatch__V1__Decision
 		trial->total = RATES_NO_MATCH;
 	else if (finding == BM_EUNCERTAIN || finding == BM_EOTHERFITS)
 		trial->total = RATES_UNCERTAIN;
-	else if (finding == BM_ENOREFERENCE || finding == BM_EEXPIRED)
+	else if (finding == BM_ENOREFERENCE || finding == BM_EEXPIRED || finding == BM_ETOOOLD)
 		trial->total = RATES_NO_REFERENCE;
-	else if (finding != BM_EATTEMPTS)
+	else if (counts)
 		trial->total = RATES_NOT_ACQUIRED;
-	/* Nobody has looked at one that came too often. */
-	if (finding != BM_EATTEMPTS && !*trial->month)
+	if (counts && !*trial->month)
 		rate_sample_month(clock_wall_ms(), trial->month);
 }
 

@@ -138,6 +138,8 @@ static void *script_respond(struct service_call *call, const ProtobufCMessageDes
 	SCRIPT_SET(out, "report", scene->report);
 	SCRIPT_SET(out, "times", scene->times);
 	SCRIPT_SET(out, "retry_after_ms", scene->wait_ms);
+	SCRIPT_SET(out, "renew",
+		   (protobuf_c_boolean)(report_finding(scene->script->reason) == BM_ETOOOLD));
 	SCRIPT_SET(out, "rehearsed", (protobuf_c_boolean) true);
 	return out;
 }

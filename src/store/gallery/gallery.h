@@ -361,6 +361,7 @@ struct gallery_references {
 	size_t n_types;
 	unsigned max; /* the newest so many by time of capture; 1 to GALLERY_MAX_REFERENCES */
 	bool fused;   /* one score, with their sum scaled to unit length, not the best of each */
+	int64_t max_age_ms;    /* older ones, by time of capture, do not count; 0 for no limit */
 	float recognisability; /* of the probe; 0 for not known */
 	float *template;       /* gets the one that was scored, as the model gave it; or NULL */
 };
@@ -369,7 +370,8 @@ struct gallery_references {
  * Scores a probe against a subject's references that count and have not expired.
  * best names the one that is most like the probe by itself, with its score or, where
  * they are fused, with that of all. BM_ENOREFERENCE; BM_EEXPIRED where all that
- * count have, or all have and were erased.
+ * count have, or all have and were erased. BM_ETOOOLD if the others are older than max_age_ms; best
+ * then names the newest of them, without a score.
  */
 int gallery_verify(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 		   const char *subject, const struct gallery_references *references,

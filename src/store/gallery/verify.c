@@ -62,6 +62,13 @@ static void verify_choose(struct chosen *chosen, unsigned max,
 	chosen->encounters[at] = encounter;
 }
 
+/* Leaves out those captured before a time. If that is all of them, the newest stays in place. */
+static void verify_drop_older(struct chosen *chosen, int64_t from_ms)
+{
+	while (chosen->n && capture_ms(chosen->encounters[chosen->n - 1]->capture) < from_ms)
+		chosen->n--;
+}
+
 static int verify_choose_all(const struct gallery_record *gallery, const struct subject *subject,
 			     const struct gallery_references *references, int64_t now_ms,
 			     struct chosen *chosen)
@@ -80,6 +87,10 @@ static int verify_choose_all(const struct gallery_record *gallery, const struct 
 	}
 	if (!chosen->n)
 		return chosen->expired ? BM_EEXPIRED : BM_ENOREFERENCE;
+	if (references->max_age_ms)
+		verify_drop_older(chosen, now_ms - references->max_age_ms);
+	if (!chosen->n)
+		return BM_ETOOOLD;
 	/* An older one must not stand in for one that a second model has no template of. */
 	for (unsigned i = 0; i < chosen->n; i++) {
 		if (!encounter_row(gallery, chosen->encounters[i]))
@@ -164,6 +175,13 @@ static float fused_score(struct meeting *meeting, float recognisability)
 	return meet_row(meeting, meeting->sum, recognisability);
 }
 
+static void verify_name(struct gallery_candidate *candidate,
+			const struct stored_encounter *encounter)
+{
+	candidate->captured_ms = capture_ms(encounter->capture);
+	text_load(candidate->encounter, encounter->id, GALLERY_ENCOUNTER_MAX);
+}
+
 static int meet_all(struct meeting *meeting, const struct chosen *chosen, bool fused,
 		    struct gallery_candidate *best)
 {
@@ -181,10 +199,8 @@ static int meet_all(struct meeting *meeting, const struct chosen *chosen, bool f
 		if (!i || score > best->score) {
 			best->score = score;
 			best->recognisability = recognisability;
-			best->captured_ms = capture_ms(chosen->encounters[i]->capture);
 			best->row = encounter_row(&meeting->record, chosen->encounters[i]);
-			text_load(best->encounter, chosen->encounters[i]->id,
-				  GALLERY_ENCOUNTER_MAX);
+			verify_name(best, chosen->encounters[i]);
 		}
 	}
 	if (fused) {
@@ -240,7 +256,9 @@ int gallery_verify(struct gallery_snapshot *snapshot, const struct gallery_info 
 	if (!error && references->template)
 		error = verify_turn_back(&meeting, references->fused, best->row,
 					 references->template);
-	if (!error) {
+	if (error == BM_ETOOOLD)
+		verify_name(best, chosen.encounters[0]);
+	if (!error || error == BM_ETOOOLD) {
 		*compared = chosen.n;
 		best->deduction = 0;
 		strcpy(best->subject, subject);

@@ -44,6 +44,14 @@ SEX_MALE: Sex
 SEX_OTHER: Sex
 SEX_UNSPECIFIED: Sex
 
+class Age(_message.Message):
+    __slots__ = ["date_of_birth", "years"]
+    DATE_OF_BIRTH_FIELD_NUMBER: _ClassVar[int]
+    YEARS_FIELD_NUMBER: _ClassVar[int]
+    date_of_birth: str
+    years: int
+    def __init__(self, years: _Optional[int] = ..., date_of_birth: _Optional[str] = ...) -> None: ...
+
 class Candidate(_message.Message):
     __slots__ = ["band", "encounter_id", "gallery", "raw", "subject_id"]
     BAND_FIELD_NUMBER: _ClassVar[int]
@@ -59,19 +67,23 @@ class Candidate(_message.Message):
     def __init__(self, gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter_id: _Optional[str] = ..., band: _Optional[_Union[_common_pb2.ScoreBand, str]] = ..., raw: _Optional[_Union[_common_pb2.RawScore, _Mapping]] = ...) -> None: ...
 
 class CompareRequest(_message.Message):
-    __slots__ = ["probe", "purpose", "reference", "rehearsal"]
+    __slots__ = ["age", "probe", "purpose", "reference", "reference_captured_at", "rehearsal"]
+    AGE_FIELD_NUMBER: _ClassVar[int]
     PROBE_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
+    REFERENCE_CAPTURED_AT_FIELD_NUMBER: _ClassVar[int]
     REFERENCE_FIELD_NUMBER: _ClassVar[int]
     REHEARSAL_FIELD_NUMBER: _ClassVar[int]
+    age: Age
     probe: _common_pb2.Probe
     purpose: str
     reference: _common_pb2.Probe
+    reference_captured_at: _timestamp_pb2.Timestamp
     rehearsal: _common_pb2.Rehearsal
-    def __init__(self, purpose: _Optional[str] = ..., probe: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., probe: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., age: _Optional[_Union[Age, _Mapping]] = ..., reference_captured_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
 
 class CompareResponse(_message.Message):
-    __slots__ = ["band", "basis", "decision", "hint", "probe", "raw", "reason", "reason_is_reference", "receipt", "reference", "rehearsed", "retry_after_ms", "times"]
+    __slots__ = ["band", "basis", "decision", "hint", "probe", "raw", "reason", "reason_is_reference", "receipt", "reference", "rehearsed", "renew", "retry_after_ms", "times"]
     BAND_FIELD_NUMBER: _ClassVar[int]
     BASIS_FIELD_NUMBER: _ClassVar[int]
     DECISION_FIELD_NUMBER: _ClassVar[int]
@@ -83,6 +95,7 @@ class CompareResponse(_message.Message):
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
     REFERENCE_FIELD_NUMBER: _ClassVar[int]
     REHEARSED_FIELD_NUMBER: _ClassVar[int]
+    RENEW_FIELD_NUMBER: _ClassVar[int]
     RETRY_AFTER_MS_FIELD_NUMBER: _ClassVar[int]
     TIMES_FIELD_NUMBER: _ClassVar[int]
     band: _common_pb2.ScoreBand
@@ -96,9 +109,10 @@ class CompareResponse(_message.Message):
     receipt: _common_pb2.Receipt
     reference: _common_pb2.ProbeReport
     rehearsed: bool
+    renew: bool
     retry_after_ms: int
     times: _common_pb2.StageTimes
-    def __init__(self, decision: _Optional[_Union[_common_pb2.Decision, str]] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., reason_is_reference: bool = ..., band: _Optional[_Union[_common_pb2.ScoreBand, str]] = ..., raw: _Optional[_Union[_common_pb2.RawScore, _Mapping]] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., retry_after_ms: _Optional[int] = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., rehearsed: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, decision: _Optional[_Union[_common_pb2.Decision, str]] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., reason_is_reference: bool = ..., band: _Optional[_Union[_common_pb2.ScoreBand, str]] = ..., raw: _Optional[_Union[_common_pb2.RawScore, _Mapping]] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., retry_after_ms: _Optional[int] = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., renew: bool = ..., rehearsed: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class DocumentRemark(_message.Message):
     __slots__ = ["check", "finding"]
@@ -343,20 +357,24 @@ class SearchPoint(_message.Message):
     def __init__(self, target_fpir: _Optional[float] = ..., threshold: _Optional[float] = ..., fpir: _Optional[_Union[_common_pb2.MeasuredShare, _Mapping]] = ..., fpir_without_suspects: _Optional[_Union[_common_pb2.MeasuredShare, _Mapping]] = ..., fnir: _Optional[_Union[_common_pb2.MeasuredShare, _Mapping]] = ...) -> None: ...
 
 class VerifyDocumentRequest(_message.Message):
-    __slots__ = ["dg1", "dg2", "probe", "purpose", "rehearsal", "sod"]
+    __slots__ = ["age", "dg1", "dg2", "probe", "purpose", "reference_captured_at", "rehearsal", "sod"]
+    AGE_FIELD_NUMBER: _ClassVar[int]
     DG1_FIELD_NUMBER: _ClassVar[int]
     DG2_FIELD_NUMBER: _ClassVar[int]
     PROBE_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
+    REFERENCE_CAPTURED_AT_FIELD_NUMBER: _ClassVar[int]
     REHEARSAL_FIELD_NUMBER: _ClassVar[int]
     SOD_FIELD_NUMBER: _ClassVar[int]
+    age: Age
     dg1: bytes
     dg2: bytes
     probe: _common_pb2.Probe
     purpose: str
+    reference_captured_at: _timestamp_pb2.Timestamp
     rehearsal: _common_pb2.Rehearsal
     sod: bytes
-    def __init__(self, purpose: _Optional[str] = ..., probe: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., dg2: _Optional[bytes] = ..., sod: _Optional[bytes] = ..., dg1: _Optional[bytes] = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., probe: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., dg2: _Optional[bytes] = ..., sod: _Optional[bytes] = ..., dg1: _Optional[bytes] = ..., age: _Optional[_Union[Age, _Mapping]] = ..., reference_captured_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
 
 class VerifyDocumentResponse(_message.Message):
     __slots__ = ["document", "face", "receipt", "rehearsed"]
@@ -371,20 +389,22 @@ class VerifyDocumentResponse(_message.Message):
     def __init__(self, document: _Optional[_Union[DocumentVerdict, _Mapping]] = ..., face: _Optional[_Union[CompareResponse, _Mapping]] = ..., rehearsed: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class VerifyRequest(_message.Message):
-    __slots__ = ["gallery", "groups", "probe", "purpose", "rehearsal", "subject_id"]
+    __slots__ = ["age", "gallery", "groups", "probe", "purpose", "rehearsal", "subject_id"]
+    AGE_FIELD_NUMBER: _ClassVar[int]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     GROUPS_FIELD_NUMBER: _ClassVar[int]
     PROBE_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REHEARSAL_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
+    age: Age
     gallery: str
     groups: PersonGroups
     probe: _common_pb2.Probe
     purpose: str
     rehearsal: _common_pb2.Rehearsal
     subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., probe: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., groups: _Optional[_Union[PersonGroups, _Mapping]] = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., probe: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., groups: _Optional[_Union[PersonGroups, _Mapping]] = ..., age: _Optional[_Union[Age, _Mapping]] = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
 
 class VerifyResponse(_message.Message):
     __slots__ = ["band", "basis", "case_id", "decision", "encounter_id", "hint", "probe", "raw", "reason", "receipt", "rehearsed", "renew", "retry_after_ms", "times"]

@@ -1,0 +1,121 @@
+#!/usr/bin/python3 -B
+"""Rules about age: a least age, and how old a reference may be by the age at which it was captured."""
+import csv
+import datetime
+import os
+import unittest
+
+import grpc
+
+from harness import BUILD, ROOT, run, wait_for
+from facefirst import MATCH, NO_MATCH, REFER, Lanes
+from messages import common, matching
+from served import MATCHING, PEOPLE, POLICY, picture, read
+
+RULES = "min_age: 7, max_reference_age: {0: 2y, 11: 5y, 18: 10y}"
+PURPOSE = ("  - {name: aged, legal_basis: test, classes: [lane, admin], operations: [verify, compare], galleries: [people], priority: lane,\n"
+           "     target_fmr: 0.0001, raw_scores: true, renewals: true, attempts: {limit: 2, window: 1h}, %s}\n")
+REGISTER = "  - {name: register, legal_basis: test, classes: [admin], operations: [list], galleries: [people], priority: bulk}\n"
+UNDER_AGE, TOO_OLD = common.REASON_UNDER_AGE, common.REASON_REFERENCE_TOO_OLD
+
+
+def ago(years, days=0):
+    return datetime.datetime.now(datetime.timezone.utc) - datetime.timedelta(days=years * 365.25 + days)
+
+
+def born(years, days=0):
+    return {"date_of_birth": ago(years, days).strftime("%Y-%m-%d")}
+
+
+def stamp(years):
+    return {"seconds": int(ago(years).timestamp())}
+
+
+class AgeTest(Lanes):
+    policy = POLICY + REGISTER + PURPOSE % RULES
+
+    def setUp(self):
+        super().setUp()
+        self.reference, self.probe, self.stranger = (common.Probe(template=self.lane.extract(data)) for data in (*self.ada, self.strangers[0]))
+
+    def verify(self, subject, age, probe=None, purpose="aged"):
+        request = matching.VerifyRequest(purpose=purpose, gallery="people", subject_id=subject, probe=probe or self.probe, age=age)
+        return self.lane.call(MATCHING + "Verify", request, matching.VerifyResponse)
+
+    def compare(self, **fields):
+        request = matching.CompareRequest(purpose="aged", probe=self.probe, reference=self.reference, **fields)
+        return self.lane.call(MATCHING + "Compare", request, matching.CompareResponse)
+
+    def test_least_age(self):
+        self.lane.enrol("child", self.reference)
+        for age in ({"years": 0}, {"years": 6}, born(7, -3)):
+            for probe in (self.probe, self.stranger):
+                answer = self.verify("child", age, probe)
+                self.assertEqual((answer.decision, answer.reason, answer.hint.kind, answer.band, answer.HasField("raw")),
+                                 (REFER, UNDER_AGE, common.HINT_KIND_SEE_OFFICER, 0, False))
+        for age in ({"years": 7}, born(7, 3), None):
+            self.assertEqual(self.verify("child", age).decision, MATCH)
+        self.assertEqual(self.verify("child", {"years": 7}, self.stranger).decision, NO_MATCH)
+        self.assertEqual(self.verify("child", {"years": 3}, purpose="gate").decision, MATCH, "a purpose without rules")
+        answer = self.compare(age={"years": 6})
+        self.assertEqual((answer.decision, answer.reason, answer.reason_is_reference), (REFER, UNDER_AGE, False))
+
+    def test_reference_by_the_age_at_its_capture(self):
+        cases = [(born(9), 1.9, True), (born(9), 2.1, False), (born(13), 2.1, False), (born(14), 2.9, True), (born(14), 3.1, False),
+                 (born(17), 4.9, True), (born(17), 5.1, False), (born(24), 5.9, True), (born(24), 6.1, False), (born(80), 9.9, True),
+                 (born(80), 10.1, False), (born(14.9), 3.5, True), ({"years": 14}, 3.5, False), (None, 30, True)]
+        for number, (age, years, serves) in enumerate(cases):
+            with self.subTest(age=age, years=years):
+                self.lane.enrol("s%d" % number, self.reference, captured_at=stamp(years))
+                for answer in self.verify("s%d" % number, age), self.compare(age=age, reference_captured_at=stamp(years)):
+                    self.assertEqual((answer.decision, answer.reason, answer.renew), (MATCH, 0, False) if serves else (REFER, TOO_OLD, True))
+
+    def test_old_references_are_left_out_and_renewed(self):
+        def listed():
+            return [row["subject"] for row in csv.DictReader(self.biomatch("renewals", "people", "--purpose=register").splitlines())]
+        self.lane.enrol("child", self.reference, captured_at=stamp(3))
+        self.assertEqual(self.verify("child", born(9), self.stranger).reason, TOO_OLD)
+        self.assertEqual(wait_for(listed, "the list of renewals"), ["child"])
+        self.lane.enrol("child", self.stranger, request_id="new")
+        self.assertEqual(listed(), [])
+        answer = self.verify("child", born(9))
+        self.assertEqual((answer.decision, answer.basis.compared), (NO_MATCH, 1))
+
+    def test_the_date_is_not_kept(self):
+        self.lane.enrol("child", self.reference)
+        day = born(5)["date_of_birth"]
+        self.verify("child", born(5))
+        entry = str(self.entries("Verify")[-1])
+        self.assertIn("UNDER_AGE", entry)
+        self.assertNotIn(day, entry + self.daemon.log() + self.daemon.page("/metrics")[1])
+        self.assertNotIn(day.encode(), read(self.path("store/data.mdb")))
+
+    def test_invalid_ages(self):
+        for age in ({}, {"years": 151}, born(-1), born(160), *({"date_of_birth": text} for text in ("", "2015-02-30", "31.01.2015", "150131"))):
+            with self.subTest(age=age), self.assertRaises(grpc.RpcError) as failed:
+                self.verify("anybody", matching.Age(**age))
+            self.assertEqual(failed.exception.code(), grpc.StatusCode.INVALID_ARGUMENT)
+
+    def test_invalid_rules(self):
+        for rule, message in (("min_age: 0", "1 to 150"), ("max_reference_age: 2y", "needs ages and years"),
+                              ("max_reference_age: {0: 730d}", "each with 1y to 150y"), ("max_reference_age: {7: 2y}", "begin with 0 and rise"),
+                              ("max_reference_age: {0: 2y, 18: 9y, 11: 9y}", "begin with 0 and rise"),
+                              ("max_reference_age: {0: 5y, 11: 2y}", "at least 5y from the age of 11")):
+            self.write("policy.yaml", POLICY + PURPOSE % rule)
+            done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), "--check-config")
+            self.assertEqual(done.returncode, 78, rule)
+            self.assertIn(message, done.stderr)
+
+    def test_command_line(self):
+        self.lane.enrol("child", picture(self.ada[0]), captured_at=stamp(3))
+        live, document = PEOPLE + "/ada/02.jpg", PEOPLE + "/ada/01.jpg"
+        for command, said in ((("verify", "people", "child", live, "--age=5"), "UNDER_AGE"),
+                              (("verify", "people", "child", live, "--age=" + born(9)["date_of_birth"]), "the reference is too old"),
+                              (("verify", "people", "child", live, "--age=40"), " MATCH"),
+                              (("compare", live, document, "--age=9", "--captured=" + ago(3).strftime("%Y-%m-%d")), "REFERENCE_TOO_OLD")):
+            self.assertIn(said, self.ask_for(self.daemon, *command, "--purpose=aged").stdout)
+
+
+if __name__ == "__main__":
+    os.chdir(ROOT)
+    unittest.main(verbosity=2)
