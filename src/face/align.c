@@ -8,6 +8,11 @@ static const struct face_point target[5] = {
 	{41.5493f, 92.3655f}, {70.7299f, 92.2041f},
 };
 
+/* From the template's edge to the chin, to the forehead above the brows, and to a temple. */
+#define CHIN     (ALIGN_SIDE * 0.1f)
+#define FOREHEAD 30.0f
+#define TEMPLE   26.0f
+
 static void mean_of(const struct face_point p[5], double mean[2])
 {
 	mean[0] = mean[1] = 0;
@@ -61,10 +66,15 @@ double align_compare_points(const struct face_point a[5], const struct face_poin
 	return sqrt(sum) * hypot(by[0][0], by[1][0]);
 }
 
-bool align_is_inside(const struct face_point landmarks[5], float width, float height)
+/* Whether the picture reaches this near to the template's sides, its top and its bottom. */
+static bool align_reaches(const struct face_point landmarks[5], float width, float height,
+			  float beside, float above, float below)
 {
-	const float near = ALIGN_SIDE * 0.1f, far = ALIGN_SIDE - near, half = ALIGN_SIDE / 2.0f;
-	const struct face_point sides[4] = {{half, near}, {half, far}, {near, half}, {far, half}};
+	const float half = ALIGN_SIDE / 2.0f;
+	const struct face_point sides[4] = {{half, above},
+					    {half, ALIGN_SIDE - below},
+					    {beside, half},
+					    {ALIGN_SIDE - beside, half}};
 	const struct face_point *left = &landmarks[0], *right = &landmarks[1];
 	/* The template's axes in the picture: its eyes are level, to a fifth of a pixel. */
 	float apart = target[1].x - target[0].x;
@@ -78,4 +88,16 @@ bool align_is_inside(const struct face_point landmarks[5], float width, float he
 			return false;
 	}
 	return true;
+}
+
+bool align_is_inside(const struct face_point landmarks[5], float width, float height)
+{
+	const float tenth = ALIGN_SIDE * 0.1f;
+
+	return align_reaches(landmarks, width, height, tenth, tenth, tenth);
+}
+
+bool align_is_whole(const struct face_point landmarks[5], float width, float height)
+{
+	return align_reaches(landmarks, width, height, TEMPLE, FOREHEAD, CHIN);
 }

@@ -31,10 +31,12 @@ int align_find_transform(const struct face_point from[5], double m[2][3]) BM_MUS
 double align_compare_points(const struct face_point a[5], const struct face_point b[5]);
 
 /*
- * Whether alignment finds the face in a picture of this size: chin, forehead and sides by the
- * place of the eyes alone, since what is outside is guessed into the picture. A tenth
- * of the template may be missing at each side.
+ * Whether a picture of this size shows the face from temple to temple, and from above the
+ * brows to the chin. This goes by the place of the eyes alone, since points that are outside
+ * are guessed into the picture.
  */
+bool align_is_whole(const struct face_point landmarks[5], float width, float height);
+/* Whether it also shows what is around the face: all but a tenth of the template at each side. */
 bool align_is_inside(const struct face_point landmarks[5], float width, float height);
 
 #ifdef __cplusplus

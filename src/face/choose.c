@@ -35,19 +35,12 @@ void choose_main_face(struct face_found *faces, size_t n, float width, float hei
 	faces[0] = found;
 }
 
-/* Whether a face could be compared if it were the only one. */
-static int check_one(const struct face_report *report, const struct face_found *face)
-{
-	if (!align_is_inside(face->landmarks, (float)report->width, (float)report->height))
-		return BM_EFACECUT;
-	return face->eye_distance < FACE_MIN_EYES ? BM_EFACESMALL : 0;
-}
-
 bool choose_is_rival(const struct face_report *report, const struct face_found *face, bool alone)
 {
 	float width = (float)report->width, height = (float)report->height;
 
-	if (alone && !check_one(report, face))
+	if (alone && face->eye_distance >= FACE_MIN_EYES &&
+	    align_is_inside(face->landmarks, width, height))
 		return true;
 	return weight(face, width, height) >= RIVAL * weight(&report->faces[0], width, height);
 }
@@ -67,11 +60,15 @@ static bool reaches_edge(const struct face_report *report, const struct face_fou
 
 int choose_check(const struct face_report *report, bool has_rival)
 {
+	const struct face_found *face = &report->faces[0];
+
 	if (!report->n_faces)
 		return BM_ENOFACE;
 	if (has_rival)
 		return BM_EMANYFACES;
-	if ((double)report->doubt > ALIGN_MAX_DOUBT && reaches_edge(report, &report->faces[0]))
+	if ((double)report->doubt > ALIGN_MAX_DOUBT && reaches_edge(report, face))
 		return BM_EFACECUT;
-	return check_one(report, &report->faces[0]);
+	if (!align_is_whole(face->landmarks, (float)report->width, (float)report->height))
+		return BM_EFACECUT;
+	return face->eye_distance < FACE_MIN_EYES ? BM_EFACESMALL : 0;
 }

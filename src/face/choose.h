@@ -18,7 +18,7 @@ void choose_main_face(struct face_found *faces, size_t n, float width, float hei
 
 /*
  * Whether a further face may be the one that is meant. Where the picture has to be of one person
- * alone, that is any face that could be used.
+ * alone, that is any face that is large enough and clear of the edges.
  */
 bool choose_is_rival(const struct face_report *report, const struct face_found *face, bool alone);
 /* 0 where the first face of the report can be used, else BM_E* of what speaks against it. */

@@ -240,3 +240,16 @@ std::vector<face_found> detect_small_faces(struct network *network, const struct
 	}
 	return settle(std::move(faces), pack);
 }
+
+std::vector<face_found> detect_large_faces(struct network *network, const struct pack &pack,
+					   const cv::Mat &picture)
+{
+	const int border = std::max(picture.cols, picture.rows) / 4;
+	cv::Mat framed;
+
+	cv::copyMakeBorder(picture, framed, border, border, border, border, cv::BORDER_REPLICATE);
+	std::vector<face_found> faces = run(network, pack, framed);
+	for (face_found &face : faces)
+		shift(face, {-border, -border});
+	return settle(std::move(faces), pack);
+}

@@ -17,5 +17,8 @@ std::vector<face_found> detect_faces(struct network *network, const struct pack 
 /* The same in tiles of twice the model's input, for faces too small to be found in the whole. */
 std::vector<face_found> detect_small_faces(struct network *network, const struct pack &pack,
 					   const cv::Mat &picture);
+/* The same with a border around the picture, for faces that fill it. */
+std::vector<face_found> detect_large_faces(struct network *network, const struct pack &pack,
+					   const cv::Mat &picture);
 
 #endif

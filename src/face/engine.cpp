@@ -171,7 +171,7 @@ void look_twice(struct face_engine *engine, sight &in)
 	in.faces[0].eye_distance = eye_distance(in.at, in.faces[0]);
 }
 
-/* detect is detect_faces or detect_small_faces. */
+/* detect is one of detect.h. */
 sight look_at(struct face_engine *engine, const view &at, decltype(detect_faces) detect,
 	      struct face_report *report)
 {
@@ -253,7 +253,17 @@ void draw_near(struct face_engine *engine, const std::vector<view> &sizes, sight
 	change_view(engine, view_turn(sizes[i], in.at.turned), in);
 }
 
-/* Of the faces in all sizes of a picture. The report gets them in pixels of the file. */
+/* The report gets the faces in pixels of the file. */
+void report_faces(const sight &found, struct face_report *report)
+{
+	report->doubt = static_cast<float>(std::min(found.doubt, 1000.0));
+	report->turned = 90 * static_cast<uint32_t>(found.at.turned);
+	report->n_faces = 0;
+	for (const face_found &face : found.faces)
+		report->faces[report->n_faces++] = view_map(found.at, face, {cv::Mat(), 1, 0});
+}
+
+/* Of the faces in all sizes of a picture. */
 sight find_faces(struct face_engine *engine, const std::vector<view> &sizes,
 		 struct face_report *report)
 {
@@ -267,11 +277,32 @@ sight find_faces(struct face_engine *engine, const std::vector<view> &sizes,
 	if (found.faces.empty())
 		return found;
 	draw_near(engine, sizes, found);
-	report->doubt = static_cast<float>(std::min(found.doubt, 1000.0));
-	report->turned = 90 * static_cast<uint32_t>(found.at.turned);
-	for (const face_found &face : found.faces)
-		report->faces[report->n_faces++] = view_map(found.at, face, {cv::Mat(), 1, 0});
+	report_faces(found, report);
 	return found;
+}
+
+/*
+ * A detector misses a face that fills the picture, or draws its box badly. A face that it finds
+ * with a border replaces what was found, if it is upright and whole beyond doubt. Returns whether
+ * it did.
+ */
+bool find_large_face(struct face_engine *engine, const std::vector<view> &sizes, sight &found,
+		     struct face_report *report)
+{
+	sight large =
+		look_at(engine, view_turn(sizes.back(), static_cast<int>(report->turned / 90)),
+			detect_large_faces, report);
+	struct face_report with = *report;
+
+	if (large.doubt > ALIGN_MAX_DOUBT || find_quarters(large.faces[0]))
+		return false;
+	draw_near(engine, sizes, large);
+	report_faces(large, &with);
+	if (choose_check(&with, false))
+		return false;
+	found = std::move(large);
+	*report = with;
+	return true;
 }
 
 /* A measure of a map, 0 without weights. Its features stay in the report, if there is one. */
@@ -498,7 +529,8 @@ void begin_report(const struct face_engine *engine, const struct picture &pictur
 void measure(struct face_engine *engine, const sight &in, double step, unsigned wanted,
 	     struct face_report *report)
 {
-	if (wanted & FACE_QUALITY && report->n_faces)
+	/* A face that seems cut off may be a profile. Its pose says so. */
+	if ((wanted & FACE_QUALITY || report->finding == BM_EFACECUT) && report->n_faces)
 		judge_quality(engine, in, step, wanted, report);
 	if (wanted & FACE_LIVENESS && report->n_faces && engine->pack->liveness.file)
 		judge_liveness(engine, in, report);
@@ -523,6 +555,9 @@ void look(struct face_engine *engine, const std::vector<view> &sizes, double ste
 	sight found = find_faces(engine, sizes, report);
 
 	report->finding = choose_check(report, has_rival(engine, found, wanted, *report));
+	if ((report->finding == BM_ENOFACE || report->finding == BM_EFACECUT) &&
+	    find_large_face(engine, sizes, found, report))
+		report->finding = choose_check(report, has_rival(engine, found, wanted, *report));
 	measure(engine, found, step, wanted, report);
 	if (!report->finding)
 		report->finding = embed_and_explain(engine, found, step, wanted, report);
@@ -539,8 +574,7 @@ void look_at_one(struct face_engine *engine, const std::vector<view> &sizes, con
 	draw_near(engine, sizes, one);
 	one.doubt = align_compare_points(one.first.landmarks, one.faces[0].landmarks);
 	report->align_us = microseconds_since(start);
-	report->doubt = static_cast<float>(std::min(one.doubt, 1000.0));
-	report->faces[report->n_faces++] = view_map(one.at, one.faces[0], {cv::Mat(), 1, 0});
+	report_faces(one, report);
 	report->finding = choose_check(report, false);
 	measure(engine, one, step, wanted, report);
 	if (one.faces[0].eye_distance < FACE_MIN_EYES ||

@@ -115,6 +115,23 @@ static void test_incomplete(void **state)
 	assert_int_equal(report.finding, BM_EFACECUT);
 }
 
+/* From temple to temple, and from the forehead to the chin. */
+static void test_filling_the_picture(void **state)
+{
+	const struct face_found *face = &reference.faces[0];
+	const float eyes = face->eye_distance;
+	const struct face_point *eye = face->landmarks;
+	const int left = (int)(eye[0].x - 0.6f * eyes), top = (int)(eye[0].y - 0.8f * eyes);
+	struct face_report report =
+		look(cut_pixels(&ada, left, top, (int)(2.3f * eyes), (int)(2.8f * eyes)), 0);
+
+	(void)state;
+	assert_int_equal(report.finding, 0);
+	assert_true(likeness(&report) > 0.8f);
+	assert_float_equal(report.faces[0].landmarks[0].x, (eye[0].x - (float)left), 8);
+	assert_float_equal(report.faces[0].landmarks[0].y, (eye[0].y - (float)top), 8);
+}
+
 static void test_shapes(void **state)
 {
 	static const struct {
@@ -161,6 +178,21 @@ static void test_company(void **state)
 	assert_int_equal(report.finding, BM_EMANYFACES);
 	report = look(two_people(1.2), 0);
 	assert_int_equal(report.finding, BM_EMANYFACES);
+}
+
+/* Somebody smaller at the edge does not spoil a picture that has to be of one person. */
+static void test_company_at_the_edge(void **state)
+{
+	struct pixels scene = two_people(0.5);
+	struct face_report report = look(cut_pixels(&scene, 0, 0, scene.width, scene.height), 0);
+	const struct face_found other = report.faces[1];
+	const int right = (int)(other.landmarks[1].x + 0.55f * other.eye_distance);
+
+	(void)state;
+	report = look(cut_pixels(&scene, 0, 0, right, scene.height), FACE_ALONE);
+	free(scene.p);
+	assert_int_equal(report.n_faces, 2);
+	assert_int_equal(report.finding, 0);
 }
 
 /* A data page with its small grey second portrait, or a sheet with two prints. */
@@ -240,10 +272,15 @@ static void test_108_megapixels(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_turned),         cmocka_unit_test(test_incomplete),
-		cmocka_unit_test(test_shapes),         cmocka_unit_test(test_company),
-		cmocka_unit_test(test_copies),         cmocka_unit_test(test_copies_in_a_crowd),
+		cmocka_unit_test(test_turned),
+		cmocka_unit_test(test_incomplete),
+		cmocka_unit_test(test_shapes),
+		cmocka_unit_test(test_company),
+		cmocka_unit_test(test_copies),
+		cmocka_unit_test(test_copies_in_a_crowd),
 		cmocka_unit_test(test_108_megapixels),
+		cmocka_unit_test(test_filling_the_picture),
+		cmocka_unit_test(test_company_at_the_edge),
 	};
 
 	return cmocka_run_group_tests(tests, group_setup, group_teardown);
