@@ -7,8 +7,10 @@
 #include <vector>
 
 #include "align.h"
+#include "background.h"
 #include "crop.h"
 #include "geometry.h"
+#include "histogram.h"
 
 /*
  * Each measure is a number with a physical meaning, mapped to 0..100 by a straight
@@ -21,6 +23,8 @@ namespace
 constexpr double ZOOM = 2;
 constexpr double BORDER = 8;
 constexpr int SIDE = 256; /* (112 + 2 * BORDER) * ZOOM */
+/* The brightness of light skin over that of white, in the same light. */
+constexpr double SKIN_OVER_WHITE = 0.85;
 
 uint8_t ramp(double value, double useless, double perfect)
 {
@@ -76,52 +80,6 @@ cv::Matx23d by_eyes(const face_found &face)
 	return {factor.real(), -factor.imag(), shift.real(),
 		factor.imag(), factor.real(),  shift.imag()};
 }
-
-/* Shares of the skin's pixels by brightness. */
-struct histogram {
-	double share[256] = {};
-
-	explicit histogram(const portrait &face)
-	{
-		double n = cv::countNonZero(face.skin);
-
-		for (int y = 0; y < SIDE; y++) {
-			const uint8_t *grey = face.grey.ptr(y), *skin = face.skin.ptr(y);
-
-			for (int x = 0; x < SIDE; x++)
-				share[grey[x]] += skin[x] ? 1 / n : 0;
-		}
-	}
-	/* The brightness that this share of the pixels stays below. */
-	double quantile(double below) const
-	{
-		double sum = 0;
-
-		for (int i = 0; i < 256; i++) {
-			if (sum + share[i] > below)
-				return i + (below - sum) / share[i];
-			sum += share[i];
-		}
-		return 256;
-	}
-	double at_least(int brightness) const
-	{
-		double sum = 0;
-
-		for (int i = brightness; i < 256; i++)
-			sum += share[i];
-		return sum;
-	}
-	/* Bits. */
-	double entropy() const
-	{
-		double sum = 0;
-
-		for (double p : share)
-			sum -= p > 0 ? p * std::log2(p) : 0;
-		return sum;
-	}
-};
 
 /*
  * The share of differences between neighbours that another blur takes away (Crete
@@ -221,44 +179,6 @@ void judge_cover(const portrait &face, uint8_t *value)
 	value[QUALITY_MOUTH_VISIBLE] = ramp(mouth, 0, 0.5);
 }
 
-/* What is behind the head, at a size where it is 60 pixels wide. */
-double clutter(const cv::Mat &picture, const geometry_head &head)
-{
-	double shrink = std::min(1.0, 60 / (head.scale * GEOMETRY_WIDTH_MM));
-	auto mm = [&](double n) { return n * head.scale; };
-	cv::Rect area(cv::Point(cvFloor(head.eyes.x - mm(330)), cvFloor(head.eyes.y - mm(260))),
-		      cv::Point(cvCeil(head.eyes.x + mm(330)), cvCeil(head.eyes.y + mm(70))));
-	cv::Mat grey, mask, dx, dy, steps;
-
-	area &= cv::Rect(0, 0, picture.cols, picture.rows);
-	if (area.width * shrink < 8 || area.height * shrink < 8)
-		return -1;
-	crop_shrink(picture(area), grey,
-		    cv::Size(cvRound(area.width * shrink), cvRound(area.height * shrink)));
-	cv::cvtColor(grey, grey, cv::COLOR_BGR2GRAY);
-	mask = cv::Mat(grey.size(), CV_8U, cv::Scalar(255));
-	double scale = head.scale * shrink;
-	cv::Point2f centre(static_cast<float>((head.eyes.x - area.x) * shrink),
-			   static_cast<float>((head.eyes.y - area.y) * shrink + 15 * scale));
-	/* With room for hair. */
-	cv::ellipse(mask,
-		    cv::RotatedRect(centre,
-				    cv::Size2f(static_cast<float>(230 * scale),
-					       static_cast<float>(320 * scale)),
-				    0),
-		    cv::Scalar(0), cv::FILLED);
-	/* Nor is it background below the head. */
-	mask(cv::Rect(cv::Point(cvFloor(centre.x - 115 * scale), cvFloor(centre.y)),
-		      cv::Point(cvCeil(centre.x + 115 * scale), mask.rows)) &
-	     cv::Rect(cv::Point(0, 0), mask.size())) = 0;
-	if (cv::countNonZero(mask) < 0.03 * (60 * 60))
-		return -1;
-	cv::Sobel(grey, dx, CV_32F, 1, 0, 3, 0.25);
-	cv::Sobel(grey, dy, CV_32F, 0, 1, 3, 0.25);
-	cv::magnitude(dx, dy, steps);
-	return cv::mean(steps, mask)[0];
-}
-
 uint8_t turned(float degrees)
 {
 	double c = std::max(0.0, std::cos(static_cast<double>(degrees) * CV_PI / 180));
@@ -294,16 +214,46 @@ void judge_place(const cv::Mat &picture, const geometry_head &head, uint8_t *val
 		ramp((picture.rows - y) / (head.scale * GEOMETRY_CHIN_MM), 0.6, 1);
 }
 
-void judge_light(const portrait &face, uint8_t *value)
+/* The brightest twentieth of both eyes: their whites, which are alike whatever the skin. */
+double eye_whites(const portrait &face, const face_found &found, const cv::Matx23d &by)
 {
-	histogram light(face);
+	cv::Mat eyes = cv::Mat::zeros(SIDE, SIDE, CV_8U);
+
+	for (int i = 0; i < 2; i++) {
+		cv::Vec2d at = by * cv::Vec3d(static_cast<double>(found.landmarks[i].x),
+					      static_cast<double>(found.landmarks[i].y), 1);
+
+		cv::rectangle(eyes, patch(at[0] - 7, at[1] - 2.5, at[0] + 7, at[1] + 2.5),
+			      cv::Scalar(255), cv::FILLED);
+	}
+	return cv::countNonZero(eyes) ? histogram(face.grey, eyes).quantile(0.95) : 0;
+}
+
+/*
+ * How bright light skin would be in this picture. Dark skin says little about the light, so the
+ * brightest of three witnesses counts: the skin, the whites of the eyes, and the surroundings,
+ * taken for white. These add a third at most, so that a face against the light stays dark.
+ */
+double exposure(double skin, double eyes, double surroundings)
+{
+	const double face = std::max(skin, eyes);
+
+	return std::clamp(SKIN_OVER_WHITE * surroundings, face, face * 4 / 3);
+}
+
+void judge_light(const portrait &face, double eyes, double surroundings, uint8_t *value)
+{
+	const histogram light(face.grey, face.skin);
+	const double skin = light.quantile(0.95), level = exposure(skin, eyes, surroundings);
+	/* In the same light, darker skin has fewer levels and less colour, by this factor. */
+	const double darker = level / skin;
 
 	value[QUALITY_SHARPNESS] = ramp(sharpness(face), 0.1, 0.6);
-	value[QUALITY_UNDER_EXPOSURE] = ramp(light.quantile(0.95), 30, 130);
+	value[QUALITY_UNDER_EXPOSURE] = ramp(level, 30, 130);
 	value[QUALITY_OVER_EXPOSURE] = ramp(light.at_least(250), 0.5, 0.005);
-	value[QUALITY_DYNAMIC_RANGE] = ramp(light.entropy(), 3.5, 7);
+	value[QUALITY_DYNAMIC_RANGE] = ramp(light.entropy() + std::log2(darker), 3.5, 7);
 	value[QUALITY_ILLUMINATION_UNIFORMITY] = ramp(evenness(face), 0.2, 0.8);
-	value[QUALITY_NATURAL_COLOUR] = ramp(warmth(face), 1, 8);
+	value[QUALITY_NATURAL_COLOUR] = ramp(warmth(face) * darker, 1, 8);
 }
 } // namespace
 
@@ -312,27 +262,29 @@ void judge_face(const cv::Mat &picture, double step, const face_found &face,
 {
 	uint8_t *value = quality.value;
 	geometry_head head;
-	double by[2][3], measure;
+	double by[2][3];
 
 	std::fill_n(value, QUALITY_COMPONENTS, static_cast<uint8_t>(QUALITY_UNKNOWN));
 	geometry_find_head(face.landmarks, &head);
 	if (!plausible(picture, face, head) || align_find_transform(face.landmarks, by))
 		return;
 
-	portrait shown = take_portrait(picture, cv::Matx23d(&by[0][0]));
+	const cv::Matx23d aligned(&by[0][0]);
+	const portrait shown = take_portrait(picture, aligned);
+	const background behind = background_measure(picture, head);
+
 	geometry_find_pose(face.landmarks, &pose);
 	value[QUALITY_INTER_EYE_DISTANCE] = ramp(static_cast<double>(face.eye_distance), 0, 90);
 	value[QUALITY_POSE_YAW] = turned(pose.yaw);
 	value[QUALITY_POSE_ROLL] = turned(pose.roll);
 	judge_place(picture, head, value);
-	judge_light(shown, value);
+	judge_light(shown, eye_whites(shown, face, aligned), behind.brightest, value);
 	judge_cover(take_portrait(picture, by_eyes(face)), value);
 	if (points)
 		value[QUALITY_MOUTH_CLOSED] =
 			ramp(geometry_mouth_opening(points, &head), 0.3, 0.05);
-	measure = clutter(picture, head);
-	if (measure >= 0)
-		value[QUALITY_BACKGROUND_UNIFORMITY] = ramp(measure, 16, 1.5);
+	if (behind.clutter >= 0)
+		value[QUALITY_BACKGROUND_UNIFORMITY] = ramp(behind.clutter, 16, 1.5);
 	if (step > 0)
 		value[QUALITY_COMPRESSION] = ramp(std::log2(step), 8, 3.5);
 	value[QUALITY_OVERALL] = quality_overall(&quality);

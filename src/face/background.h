@@ -1,0 +1,19 @@
+/* What is beside and above a head. */
+#ifndef FACE_BACKGROUND_H
+#define FACE_BACKGROUND_H
+
+#include <opencv2/core.hpp>
+
+#include "geometry.h"
+
+struct background {
+	/* The mean step of brightness outside head and hair; -1 if too little of that shows. */
+	double clutter;
+	/* The brightness that 95 % of the head and its surroundings stay below; 0 if unknown. */
+	double brightest;
+};
+
+/* Of a BGR picture. Throws. */
+background background_measure(const cv::Mat &picture, const geometry_head &head);
+
+#endif
