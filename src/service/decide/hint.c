@@ -8,10 +8,17 @@
 #define HINT_TOO_NEAR 0.8f
 /*
  * Where the nose is between eyes (0) and mouth (1) of a head that is clearly raised or lowered. It
- * is a guess from five points, so it is used only where nothing else is wrong.
+ * is a guess from five points, and noses differ: from 0.29 to 0.59 in people who face the camera.
+ * So it is used only for a referral that nothing else explains.
  */
-#define HINT_RAISED  0.35f
+#define HINT_RAISED  0.25f
 #define HINT_LOWERED 0.72f
+/* Below this pose yaw (39 degrees) a head is in profile. */
+#define HINT_PROFILE 60
+/* Below this under-exposure a picture is dark. */
+#define HINT_DARK 50
+/* A landmark nearer to the picture's edge than this share of the face's width may be a guess. */
+#define HINT_AT_EDGE 0.15f
 
 /* Below these a component is worth a hint. One may spoil those after it: nothing is sharp at night.
  */
@@ -19,9 +26,14 @@ static const struct {
 	enum quality_component component;
 	uint8_t least;
 } hint_limits[] = {
-	{QUALITY_UNDER_EXPOSURE, 50}, {QUALITY_OVER_EXPOSURE, 50}, {QUALITY_INTER_EYE_DISTANCE, 30},
-	{QUALITY_SHARPNESS, 30},      {QUALITY_EYES_VISIBLE, 40},  {QUALITY_MOUTH_VISIBLE, 40},
-	{QUALITY_POSE_YAW, 75},       {QUALITY_POSE_ROLL, 85},
+	{QUALITY_UNDER_EXPOSURE, HINT_DARK},
+	{QUALITY_OVER_EXPOSURE, 50},
+	{QUALITY_INTER_EYE_DISTANCE, 30},
+	{QUALITY_SHARPNESS, 30},
+	{QUALITY_POSE_YAW, 75},
+	{QUALITY_EYES_VISIBLE, 40},
+	{QUALITY_MOUTH_VISIBLE, 40},
+	{QUALITY_POSE_ROLL, 85},
 };
 
 /* Toward the middle of the upright picture, whose left is the person's right. */
@@ -46,8 +58,7 @@ static Biomatch__V1__HintKind hint_of_place(const struct face_report *report)
 	return y < 0 ? HINT(MOVE_DOWN) : HINT(MOVE_UP);
 }
 
-static Biomatch__V1__HintKind hint_of_pitch(const struct face_found *face,
-					    Biomatch__V1__HintKind otherwise)
+static Biomatch__V1__HintKind hint_of_pitch(const struct face_found *face)
 {
 	const struct face_point *p = face->landmarks;
 	const struct face_point eyes = {(p[0].x + p[1].x) / 2, (p[0].y + p[1].y) / 2};
@@ -56,7 +67,7 @@ static Biomatch__V1__HintKind hint_of_pitch(const struct face_found *face,
 
 	if (nose < HINT_RAISED * mouth)
 		return HINT(LOOK_DOWN);
-	return nose > HINT_LOWERED * mouth ? HINT(LOOK_UP) : otherwise;
+	return nose > HINT_LOWERED * mouth ? HINT(LOOK_UP) : HINT(LOOK_AT_CAMERA);
 }
 
 /* UNSPECIFIED for a component that follows from others, or that a person cannot change. */
@@ -98,9 +109,29 @@ static Biomatch__V1__HintKind hint_of_component(const struct face_report *report
 	}
 }
 
+/*
+ * A profile spoils other measures: an eye is hidden, the eyes are close, and the landmarks are in
+ * doubt. A face in the dark, or half outside the picture, may only seem to be turned.
+ */
+static bool hint_is_profile(const struct face_report *report)
+{
+	const struct face_found *face = &report->faces[0];
+	const float near = HINT_AT_EDGE * face->width;
+
+	for (size_t i = 0; i < 5; i++) {
+		const struct face_point *p = &face->landmarks[i];
+
+		if (p->x < near || p->x > (float)report->width - near || p->y < near ||
+		    p->y > (float)report->height - near)
+			return false;
+	}
+	return report->measured & FACE_QUALITY &&
+	       report->quality.value[QUALITY_POSE_YAW] < HINT_PROFILE &&
+	       report->quality.value[QUALITY_UNDER_EXPOSURE] >= HINT_DARK;
+}
+
 /* What is wrong with a picture that has a face. */
-static Biomatch__V1__HintKind hint_of_picture(const struct face_report *report,
-					      Biomatch__V1__HintKind otherwise)
+static Biomatch__V1__HintKind hint_of_picture(const struct face_report *report, bool is_referred)
 {
 	const size_t n =
 		report->measured & FACE_QUALITY ? sizeof(hint_limits) / sizeof(hint_limits[0]) : 0;
@@ -109,7 +140,7 @@ static Biomatch__V1__HintKind hint_of_picture(const struct face_report *report,
 		if (report->quality.value[hint_limits[i].component] < hint_limits[i].least)
 			return hint_of_component(report, hint_limits[i].component);
 	}
-	return hint_of_pitch(&report->faces[0], otherwise);
+	return is_referred ? hint_of_pitch(&report->faces[0]) : HINT(READY);
 }
 
 static Biomatch__V1__HintKind hint_of_face(const struct service_call *call,
@@ -118,11 +149,13 @@ static Biomatch__V1__HintKind hint_of_face(const struct service_call *call,
 	const struct face_report *report = probe->report;
 	Biomatch__V1__HintKind kind = HINT(UNSPECIFIED);
 
+	if (hint_is_profile(report))
+		return hint_of_component(report, QUALITY_POSE_YAW);
 	if (finding == BM_EFACECUT)
 		return hint_of_place(report);
 	if (finding == BM_ELOWQUALITY)
 		kind = hint_of_component(report, requirements_worst(call, probe));
-	return kind ? kind : hint_of_picture(report, finding ? HINT(LOOK_AT_CAMERA) : HINT(READY));
+	return kind ? kind : hint_of_picture(report, finding != 0);
 }
 
 Biomatch__V1__HintKind hint_choose(const struct service_call *call, const struct probe *probe,
