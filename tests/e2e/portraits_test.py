@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: data, modules, release
 """Portrait rules and hints on people of every skin and hair, who all sat in one light before one wall.
 
 The faces are looked for in BIOMATCH_DATA, by default shared/data beside the repository.
@@ -27,8 +28,6 @@ class PortraitsTest(Served):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        if not all(os.path.isdir(os.path.join(FACES, name)) for name in ("london", "lfw_dev")):
-            raise unittest.SkipTest("london and lfw_dev are not in " + FACES)
         cls.everybody = list(studio.sitters(FACES + "/london"))
         cls.black = [one for one in cls.everybody if one.origin == "black"]
         cls.others = [one for one in cls.everybody if one.origin != "black"][::4]
