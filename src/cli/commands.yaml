@@ -281,8 +281,8 @@ commands:
       - compare live.jpg passport.jpg
       - compare live.jpg passport.jpg --annotate=seen.png
     manual: >-
-      Do two pictures show the same person? Nothing is stored. `--captured` is the time of the second picture, for a
-      purpose's `max_reference_age`.
+      Do two pictures show the same person? No face is written to disk. `--captured` is the time of the second picture,
+      for a purpose's `max_reference_age`.
 
   verify-document:
     usage: DG2 SOD FILE
