@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -146,13 +147,14 @@ int file_write_new(const char *path, const void *data, size_t len, unsigned mode
 
 int file_sync_directory(const char *path)
 {
-	char *copy = strdup(path);
-	int fd = copy ? open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+	char copy[PATH_MAX];
+	int fd = snprintf(copy, sizeof(copy), "%s", path) < PATH_MAX
+			 ? open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+			 : -1;
 	int error = fd < 0 || fsync(fd) ? BM_EIO : 0;
 
 	if (fd >= 0)
 		close(fd);
-	free(copy);
 	return error;
 }
 
