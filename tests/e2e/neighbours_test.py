@@ -10,6 +10,7 @@ import glob
 import itertools
 import json
 import os
+import re
 import signal
 import time
 import unittest
@@ -347,6 +348,14 @@ class SampleTest(Register):
         self.fill(people[59:], 59)
         self.assert_refuses(self.verify("p0", impostor))
         self.assertEqual(self.doctor(), [])
+
+    def test_a_pack_with_few_points(self):
+        manifest = read(self.path("pack/manifest.yaml")).decode()
+        self.write("pack/manifest.yaml", re.sub(r"    - {fmr: (?!1e-01|2e-06).*\n", "", manifest))
+        self.restart()
+        people = self.crowd.people(100)
+        self.fill(people)
+        self.assertEqual([self.verify("p0", self.impostor(people[0]), purpose).decision for purpose in ("plain", "gate")], [MATCH, NO_MATCH])
 
     def test_the_operator_sees_the_rate_beside_the_target(self):
         name = self.fill(self.crowd.people(300))

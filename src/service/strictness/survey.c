@@ -8,6 +8,8 @@
 #include "base/priority.h"
 #include "face/pack/pack.h"
 
+_Static_assert(ACCURACY_MAX_POINTS <= NEIGHBOURS_MAX_POINTS, "a scale has room for every target");
+
 struct survey_sample {
 	const struct pack *pack;
 	struct neighbourhood *neighbourhood;
@@ -141,18 +143,20 @@ static int survey_compare(const struct pack *pack, const struct accuracy_set *se
 }
 
 /* Measures the neighbourhood's scale. It has no points if too few of the people are different. */
-static int survey_scale(struct survey_sample *sample)
+static int survey_scale(struct survey_sample *sample, const struct survey *survey,
+			const float *thresholds)
 {
 	struct neighbourhood *one = sample->neighbourhood;
 	struct neighbours_scale *scale = &one->scale;
-	const struct pack *pack = sample->pack;
 
 	if (neighbours_count(&one->sample) < SURVEY_MIN)
 		return 0;
-	for (; scale->n < pack->calibration_len && scale->n < NEIGHBOURS_MAX_POINTS; scale->n++)
-		scale->points[scale->n] =
-			(struct neighbours_point){.rate = pack->calibration[scale->n].fmr,
-						  .threshold = pack->calibration[scale->n].score};
+	for (size_t i = 0; i < survey->n_points; i++) {
+		/* All rates beyond the pack's laxest have its threshold. */
+		if (survey->points[i].target <= sample->pack->calibration[0].fmr * (1 + 1e-9))
+			scale->points[scale->n++] = (struct neighbours_point){
+				.rate = survey->points[i].target, .threshold = thresholds[i]};
+	}
 	return neighbours_measure(sample->pairs, scale);
 }
 
@@ -161,7 +165,7 @@ static int survey_correct(struct survey_sample *sample, struct accuracy_set set,
 			  struct neighbourhood **neighbourhood)
 {
 	struct accuracy_point corrected[ACCURACY_MAX_POINTS];
-	int error = survey_scale(sample);
+	int error = survey_scale(sample, out, thresholds);
 
 	if (error || !sample->neighbourhood->scale.n)
 		return error;
