@@ -131,7 +131,7 @@ static void test_nothing_but_the_question(void **state)
 static void test_decision(void **state)
 {
 	struct fixture *f = *state;
-	struct outcome_score scores[] = {{"people", "ada", 0.8f}, {NULL, NULL, 0.1f}};
+	struct outcome_score scores[] = {{"people", "ada", 0.8f, 0}, {NULL, NULL, 0.1f, 0}};
 	const Biomatch__V1__AuditEntry *entry;
 
 	f->call.request.subject = "ada";
