@@ -8,7 +8,12 @@
 #include "crop.h"
 #include "histogram.h"
 
-/* Lengths are millimetres of an average head, from the middle between the eyes. */
+/*
+ * Lengths are millimetres of an average head, from the middle between the eyes.
+ *
+ * OpenCV's operators on matrices are not used. They call virtual functions, and
+ * UndefinedBehaviorSanitizer needs a pipe to check those, which a sandboxed worker cannot open.
+ */
 namespace
 {
 /* The width of the head in the picture that is measured, pixels. */
@@ -39,7 +44,7 @@ struct scene {
 	}
 	cv::Mat blank() const
 	{
-		return cv::Mat::zeros(grey.size(), CV_8U);
+		return cv::Mat(grey.size(), CV_8U, cv::Scalar(0));
 	}
 	/* The mask of a rectangle, from one corner to the other. */
 	cv::Mat box(double x0, double y0, double x1, double y1) const
@@ -50,6 +55,14 @@ struct scene {
 		return mask;
 	}
 };
+
+cv::Mat mask_outside(const cv::Mat &mask)
+{
+	cv::Mat outside;
+
+	cv::bitwise_not(mask, outside);
+	return outside;
+}
 
 /* An average head with room for ordinary hair, and all that is below it. */
 cv::Mat mask_head(const scene &in)
@@ -76,7 +89,8 @@ cv::Mat mask_like_hair(const scene &in, const cv::Mat &outside)
 	const double wall = light - hair > hair - dark ? light : dark;
 
 	cv::absdiff(in.grey, cv::Scalar(hair), unlike);
-	return unlike < std::abs(wall - hair) * 2 / 3;
+	cv::compare(unlike, std::abs(wall - hair) * 2 / 3, unlike, cv::CMP_LT);
+	return unlike;
 }
 
 /*
@@ -108,10 +122,13 @@ cv::Mat weigh_wall(const scene &in, const cv::Mat &around)
 {
 	cv::Mat from_hair, weights;
 
-	cv::distanceTransform(~mask_hair(in, mask_like_hair(in, around)), from_hair, cv::DIST_L2,
-			      cv::DIST_MASK_3);
-	cv::pow(cv::min(from_hair / (HAIR_STRANDS * in.scale), 1), 4, weights);
-	return weights.setTo(0, ~around | in.box(-BESIDE, -FAR, BESIDE, FAR));
+	cv::distanceTransform(mask_outside(mask_hair(in, mask_like_hair(in, around))), from_hair,
+			      cv::DIST_L2, cv::DIST_MASK_3);
+	from_hair.convertTo(weights, CV_32F, 1 / (HAIR_STRANDS * in.scale));
+	cv::threshold(weights, weights, 1, 0, cv::THRESH_TRUNC);
+	cv::pow(weights, 4, weights);
+	weights.setTo(0, mask_outside(around));
+	return weights.setTo(0, in.box(-BESIDE, -FAR, BESIDE, FAR));
 }
 
 /*
@@ -120,8 +137,8 @@ cv::Mat weigh_wall(const scene &in, const cv::Mat &around)
  */
 double clutter(const scene &in)
 {
-	const cv::Mat around = ~mask_head(in);
-	cv::Mat dx, dy, steps;
+	const cv::Mat around = mask_outside(mask_head(in));
+	cv::Mat dx, dy, steps, weighted, side;
 	double sum = 0;
 	int pixels = 0;
 
@@ -131,9 +148,10 @@ double clutter(const scene &in)
 	cv::Sobel(in.grey, dy, CV_32F, 0, 1, 3, 0.25);
 	cv::magnitude(dx, dy, steps);
 
-	const cv::Mat weights = weigh_wall(in, around), weighted = steps.mul(weights);
+	const cv::Mat weights = weigh_wall(in, around);
+	cv::multiply(steps, weights, weighted);
 	for (double edge : {-FAR, FAR}) {
-		const cv::Mat side = around & in.box(0, -FAR, edge, FAR);
+		cv::bitwise_and(around, in.box(0, -FAR, edge, FAR), side);
 		const int room = cv::countNonZero(side);
 		auto total = [&](const cv::Mat &of) { return room * cv::mean(of, side)[0]; };
 
@@ -160,5 +178,5 @@ background background_measure(const cv::Mat &picture, const geometry_head &head)
 	crop_shrink(picture(area), in.grey,
 		    cv::Size(cvRound(area.width * shrink), cvRound(area.height * shrink)));
 	cv::cvtColor(in.grey, in.grey, cv::COLOR_BGR2GRAY);
-	return {clutter(in), histogram(in.grey, ~in.blank()).quantile(0.95)};
+	return {clutter(in), histogram(in.grey, mask_outside(in.blank())).quantile(0.95)};
 }
