@@ -1,5 +1,5 @@
 # Programs for measurements, not installed: bench/x.c with further files OBJ_x, the modules USES_x and the libraries LIBS_bench_x.
-REMOTE  := serve soak fleet honest strict
+REMOTE  := serve corrected soak fleet honest strict
 BENCHES := embed face camera worker identify writer cluster audit siblings $(REMOTE)
 
 USES_embed    := face
@@ -79,7 +79,7 @@ bench-attack: all $B/bench/honest ## honest endpoints beside a hostile one, for 
 bench-beside: all $B/bench/honest $B/bench/serve ## what FindDuplicates and BulkEnrol cost lanes beside them; BENCH_ARGS="TEMPLATES ROUNDS SECONDS"
 	TMPDIR=/dev/shm bench/beside $B $(BENCH_ARGS)
 
-bench-serve: all $B/bench/serve ## measure searches through the daemon; BENCH_ARGS="N SCANNERS SECONDS"
+bench-serve: all $B/bench/serve $B/bench/corrected ## measure searches through the daemon; BENCH_ARGS="N SCANNERS SECONDS"
 	TMPDIR=/dev/shm bench/serve $B ask $(BENCH_ARGS)
 
 bench-strict: all $B/bench/serve $B/bench/strict ## measure how strictly to search a gallery whose truth is known; BENCH_ARGS="N SCANNERS STRANGERS"
