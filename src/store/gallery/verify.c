@@ -62,16 +62,28 @@ static void verify_choose(struct chosen *chosen, unsigned max,
 	chosen->encounters[at] = encounter;
 }
 
-/* Leaves out those captured before a time. If that is all of them, the newest stays in place. */
-static void verify_drop_older(struct chosen *chosen, int64_t from_ms)
+static void verify_name(struct gallery_candidate *candidate,
+			const struct stored_encounter *encounter)
+{
+	candidate->captured_ms = capture_ms(encounter->capture);
+	text_load(candidate->encounter, encounter->id, GALLERY_ENCOUNTER_MAX);
+}
+
+/* Leaves out those captured before a time. If that is all of them, newest names the latest. */
+static int verify_drop_older(struct chosen *chosen, int64_t from_ms,
+			     struct gallery_candidate *newest)
 {
 	while (chosen->n && capture_ms(chosen->encounters[chosen->n - 1]->capture) < from_ms)
 		chosen->n--;
+	if (chosen->n)
+		return 0;
+	verify_name(newest, chosen->encounters[0]);
+	return BM_ETOOOLD;
 }
 
 static int verify_choose_all(const struct gallery_record *gallery, const struct subject *subject,
 			     const struct gallery_references *references, int64_t now_ms,
-			     struct chosen *chosen)
+			     struct chosen *chosen, struct gallery_candidate *newest)
 {
 	assert(references->max && references->max <= GALLERY_MAX_REFERENCES);
 	*chosen = (struct chosen){.expired = !subject->n};
@@ -87,9 +99,8 @@ static int verify_choose_all(const struct gallery_record *gallery, const struct 
 	}
 	if (!chosen->n)
 		return chosen->expired ? BM_EEXPIRED : BM_ENOREFERENCE;
-	if (references->max_age_ms)
-		verify_drop_older(chosen, now_ms - references->max_age_ms);
-	if (!chosen->n)
+	if (references->max_age_ms &&
+	    verify_drop_older(chosen, now_ms - references->max_age_ms, newest))
 		return BM_ETOOOLD;
 	/* An older one must not stand in for one that a second model has no template of. */
 	for (unsigned i = 0; i < chosen->n; i++) {
@@ -175,13 +186,6 @@ static float fused_score(struct meeting *meeting, float recognisability)
 	return meet_row(meeting, meeting->sum, recognisability);
 }
 
-static void verify_name(struct gallery_candidate *candidate,
-			const struct stored_encounter *encounter)
-{
-	candidate->captured_ms = capture_ms(encounter->capture);
-	text_load(candidate->encounter, encounter->id, GALLERY_ENCOUNTER_MAX);
-}
-
 static int meet_all(struct meeting *meeting, const struct chosen *chosen, bool fused,
 		    struct gallery_candidate *best)
 {
@@ -247,7 +251,8 @@ int gallery_verify(struct gallery_snapshot *snapshot, const struct gallery_info 
 	if (!error)
 		error = subject_read_named(snapshot, gallery->id, subject, &found);
 	if (!error)
-		error = verify_choose_all(&meeting.record, &found, references, now_ms, &chosen);
+		error = verify_choose_all(&meeting.record, &found, references, now_ms, &chosen,
+					  best);
 	if (!error)
 		error = verify_turn_probe(&meeting, meeting.generation);
 	meeting.subject = &found;
@@ -256,8 +261,6 @@ int gallery_verify(struct gallery_snapshot *snapshot, const struct gallery_info 
 	if (!error && references->template)
 		error = verify_turn_back(&meeting, references->fused, best->row,
 					 references->template);
-	if (error == BM_ETOOOLD)
-		verify_name(best, chosen.encounters[0]);
 	if (!error || error == BM_ETOOOLD) {
 		*compared = chosen.n;
 		best->deduction = 0;
