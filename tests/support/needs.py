@@ -52,7 +52,7 @@ NEEDS = {
     "grpc++": (files("/usr/bin/grpc_cpp_plugin", "/usr/include/grpcpp/grpcpp.h"), SETUP),
     "haproxy": (programs("haproxy"), SETUP),
     "jdk": (files("/usr/bin/javac", "/usr/bin/grpc_java_plugin", "/usr/share/java/grpc-netty.jar"), SETUP),
-    "modules": (files(*("/usr/lib/python3/dist-packages/" + name for name in ("cryptography", "hpack", "numpy"))), SETUP),
+    "modules": (files(*("/usr/lib/python3/dist-packages/" + name for name in ("hpack", "numpy"))), SETUP),
     "mono": (programs("mcs"), SETUP),
     "node": (lambda build: programs("node")(build) and files("build/node/node_modules")(build), SETUP),
     "patroni": (lambda build: programs("patroni", "ip")(build) and files("build/etcd")(build), SETUP),
