@@ -21,6 +21,8 @@
 
 /* How long new transactions wait for the old ones to end, so that the map can grow. */
 #define GROW_WAIT_MS 1000
+/* How long a write waits for a reader that keeps the last of the room. */
+#define READER_WAIT_MS 3000
 /*
  * Read transactions at once. Whichever program opens the store first decides it for all, so it is
  * the same everywhere: more than the largest machine needs, 64 bytes of a sparse file for each.
@@ -60,7 +62,7 @@ static void db_enter(struct db *db)
 static void db_leave(struct db *db)
 {
 	pthread_mutex_lock(&db->lock);
-	if (!--db->users && db->growing)
+	if ((!--db->users && db->growing) || atomic_load(&db->awaiting))
 		pthread_cond_broadcast(&db->changed);
 	pthread_mutex_unlock(&db->lock);
 }
@@ -191,6 +193,7 @@ static struct db *new_db(bool writes)
 	atomic_init(&db->scrub_wanted, false);
 	atomic_init(&db->scrubbing, false);
 	atomic_init(&db->erased, 0);
+	atomic_init(&db->awaiting, false);
 	pthread_mutex_init(&db->lock, NULL);
 	pthread_cond_init(&db->changed, NULL);
 	return db;
@@ -327,6 +330,44 @@ void db_measure(struct db *db)
 	if (before != state_of(&room))
 		log_warning("store_room", "for=%s map_left=%llu disk_left=%llu", state_of(&room),
 			    (unsigned long long)room.map.left, (unsigned long long)room.disk.left);
+}
+
+/* The oldest reader that keeps freed pages from being used again, or 0. Under the lock. */
+static size_t db_oldest_keeper(struct db *db)
+{
+	struct env_readers readers;
+	MDB_envinfo info;
+
+	if (env_list_readers(db->env, &readers) || mdb_env_info(db->env, &info))
+		return 0;
+	return readers.oldest < info.me_last_txnid ? readers.oldest : 0;
+}
+
+/* A reader that outlasts the wait, such as a backup, is not waited for again. */
+static void db_await_readers(struct db *db)
+{
+	const int64_t end = clock_monotonic_ns() + READER_WAIT_MS * CLOCK_NS_PER_MS;
+	const struct timespec until = {end / CLOCK_NS_PER_SEC, end % CLOCK_NS_PER_SEC};
+	size_t keeper;
+
+	pthread_mutex_lock(&db->lock);
+	while ((keeper = db_oldest_keeper(db)) && keeper != db->outlasted) {
+		atomic_store(&db->awaiting, true);
+		if (pthread_cond_clockwait(&db->changed, &db->lock, CLOCK_MONOTONIC, &until))
+			db->outlasted = keeper;
+	}
+	atomic_store(&db->awaiting, false);
+	pthread_mutex_unlock(&db->lock);
+}
+
+void db_make_room(struct db *db)
+{
+	struct db_room room;
+
+	db_room(db, &room);
+	if (room.map.left < 2 * room.map.last || room.disk.left < 2 * room.disk.last)
+		db_await_readers(db);
+	db_measure(db);
 }
 
 void db_room(struct db *db, struct db_room *out)

@@ -115,8 +115,13 @@ struct db_room {
 	struct db_space map, disk; /* pages that are free again count for both */
 	bool can_write; /* false where a commit could fail for want of disk and end all writing */
 };
-/* Measures the room: before a group of writes, and now and then while there are none. */
+/* Measures the room, now and then while there are no writes. */
 void db_measure(struct db *db);
+/*
+ * The same before a group of writes, on the writer's thread. If the room is about to end, it first
+ * waits for older readers, three seconds at most: what they still see cannot be used again.
+ */
+void db_make_room(struct db *db);
 /* As it was last measured. Any thread. */
 void db_room(struct db *db, struct db_room *out);
 /* Whether galleries may grow. */

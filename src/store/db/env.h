@@ -27,7 +27,9 @@ struct db {
 	pthread_cond_t changed;
 	unsigned users;
 	bool growing;
-	struct db_room room; /* as last measured */
+	atomic_bool awaiting; /* the writer waits for readers to end */
+	size_t outlasted;     /* the writer's: the last reader that it has waited for in vain */
+	struct db_room room;  /* as last measured */
 };
 
 /* A table that came with a later version than the store that is only read. */

@@ -168,7 +168,7 @@ int writer_begin(struct writer *writer, struct db_txn *txn)
 {
 	struct db_room room;
 
-	db_measure(writer->db);
+	db_make_room(writer->db);
 	db_room(writer->db, &room);
 	if (!room.can_write && !db_is_read_only(writer->db))
 		return BM_EFULL;

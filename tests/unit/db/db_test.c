@@ -1,4 +1,5 @@
 #include <pthread.h>
+#include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdatomic.h>
@@ -16,6 +17,7 @@
 #include "base/log.h"
 #include "fault.h"
 #include "store/db/db.h"
+#include "store/db/env.h"
 #include "tempdir.h"
 
 static char dir[64];
@@ -276,6 +278,49 @@ static bool grows(struct db *db)
 	return db_room_grows(&room);
 }
 
+struct slow_reader {
+	struct db *db;
+	atomic_bool reads, is_over;
+};
+
+/* It gets no further until the writer has nothing else to do, like a thread of low priority. */
+static void *read_slowly(void *ctx)
+{
+	struct slow_reader *reader = ctx;
+	struct db_txn txn;
+
+	if (db_begin_read(reader->db, &txn))
+		abort();
+	atomic_store(&reader->reads, true);
+	while (!atomic_load(&reader->db->awaiting) && !atomic_load(&reader->is_over))
+		sched_yield();
+	db_abort(&txn);
+	return NULL;
+}
+
+static void test_slow_reader_does_not_use_up_the_room(void **state)
+{
+	struct slow_reader reader = {.db = open_db(4 << 20)};
+	struct db_txn txn;
+	pthread_t thread;
+	int error = 0;
+
+	(void)state;
+	assert_int_equal(pthread_create(&thread, NULL, read_slowly, &reader), 0);
+	while (!atomic_load(&reader.reads))
+		sched_yield();
+	for (int i = 0; !error && i < 200; i++) {
+		db_make_room(reader.db);
+		assert_int_equal(db_begin_write(reader.db, &txn), 0);
+		db_reserve(&txn, DB_SEGMENTS, text("again"), 40000);
+		error = db_commit(&txn);
+	}
+	atomic_store(&reader.is_over, true);
+	assert_int_equal(pthread_join(thread, NULL), 0);
+	db_close(reader.db);
+	assert_int_equal(error, 0);
+}
+
 /* What a reader still sees is no room; what a dead one saw is room again. */
 static void test_room_beside_readers(void **state)
 {
@@ -471,6 +516,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_cursor, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_each, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_room_beside_readers, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_slow_reader_does_not_use_up_the_room, setup,
+						teardown),
 		cmocka_unit_test_setup_teardown(test_places_for_readers, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_stat, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_map_full, setup, teardown),
