@@ -445,7 +445,8 @@ class Strain(Busy):
         def connections():
             return self.daemon.metrics()["biomatch_connections"]
         workers = self.daemon.workers()
-        self.lane.verify("subject-a", picture(self.ada[0]))
+        # No picture yet: right after one, its worker lacks the socket for the next.
+        self.assertRaises(grpc.RpcError, self.subject, "subject-a")
         before, peers = self.daemon.descriptors(), connections()
         with self.stopped(workers):
             clients = [subprocess.Popen([
