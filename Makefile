@@ -58,6 +58,7 @@ CFLAGS_code_encode := -O3 -ffp-contract=off
 # Loops over elements, which -O2 leaves as they are.
 CFLAGS_elements := -O3
 CFLAGS_area     := -O3
+CFLAGS_rotation := -O3
 CFLAGS_version  := -DBIOMATCH_VERSION='"$(VERSION)"'
 # Kernels are compiled for their instruction set and run only where it is found.
 ifneq ($(filter x86_64-%,$(shell $(CC) -dumpmachine 2>/dev/null)),)
