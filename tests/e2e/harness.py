@@ -1,9 +1,12 @@
 """What the end-to-end tests share: a place with certificates and keys, and a real daemon in it."""
+import atexit
 import contextlib
+import functools
 import glob
 import http.client
 import os
 import re
+import resource
 import shutil
 import signal
 import socket
@@ -49,13 +52,16 @@ def help_of(program, *command):
 
 
 def wait_for(condition, what):
-    """Waits until condition() is true, and gives what it gave."""
+    """Waits until condition() is true, and gives what it gave. Asking takes at most a fifth of a processor from the awaited work."""
+    def spent():
+        return time.thread_time() + sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
     end = time.monotonic() + WAIT
     while time.monotonic() < end:
+        before = spent()
         found = condition()
         if found:
             return found
-        time.sleep(0.02)
+        time.sleep(min(max(4 * (spent() - before), 0.02), 1))
     raise AssertionError("waited in vain for " + what)
 
 
@@ -144,6 +150,16 @@ class Daemon:
         return self.process.wait(WAIT)
 
 
+@functools.cache
+def usual_keys():
+    """A folder with the certificates and keys of a place. The cases of a test share them, since each takes a program to make."""
+    place = Place()
+    place.dir = tempfile.mkdtemp(prefix="biomatch-keys-")
+    atexit.register(shutil.rmtree, place.dir)
+    place.make_keys()
+    return place.dir
+
+
 class Place(unittest.TestCase):
     """A directory with all that a daemon needs; a test case of its own place."""
 
@@ -160,16 +176,22 @@ class Place(unittest.TestCase):
         done = run(BUILD + "/biomatch", "cert", *arguments)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
-    def setUp(self):
-        self.dir = tempfile.mkdtemp(prefix="biomatch-daemon-")
-        self.addCleanup(shutil.rmtree, self.dir)
+    def make_keys(self):
         os.mkdir(self.path("pki"))
-        os.mkdir(self.path("store"))
         self.cert("ca", self.path("pki/ca"))
         self.cert("server", self.path("pki/ca"), self.path("pki/server"), "localhost", "127.0.0.1")
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/admin"), "biomatch://example/test/admin/1")
         self.cert("key", self.path("store.key"))
         self.cert("audit", self.path("audit"))
+
+    def setUp(self):
+        self.dir = tempfile.mkdtemp(prefix="biomatch-daemon-")
+        self.addCleanup(shutil.rmtree, self.dir)
+        if type(self).cert is Place.cert:
+            shutil.copytree(usual_keys(), self.dir, dirs_exist_ok=True)
+        else:
+            self.make_keys()
+        os.mkdir(self.path("store"))
         self.write("policy.yaml", self.policy)
         self.write("biomatchd.yaml", self.configuration())
 
