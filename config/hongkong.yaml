@@ -149,6 +149,7 @@ purposes:
     classes: [id-registration-counter]
     operations: [identify, enrol, analyse]
     galleries: [residents]
+    target_fmr: 0.0001
     target_fpir: 0.05
     gallery_size: 20000
     max_candidates: 10

@@ -49,7 +49,9 @@
 #   galleries        Galleries that it may use; ["*"] for all. Required by verify, identify, enrol, read, delete, admin,
 #                    hold, image, update, list, identify_stored, template, duplicates, cases, share, calibrate, expect
 #                    and walk.
-#   target_fmr       The share of strangers that may be accepted, per comparison. From 1e-12 to 0.1. Required by verify,
+#   target_fmr       The share of strangers that may be accepted, per comparison. Identify and Walk keep it for each
+#                    subject beside target_fpir, so that a short list is no weaker than a verification. From 1e-12 to
+#                    0.1. For verify, compare, identify, verify_document, identify_stored and walk. Required by verify,
 #                    compare and verify_document.
 #   refer_fmr        A larger share than target_fmr, and no larger than the largest rate of the calibration. Scores
 #                    between the two are REFER (UNCERTAIN), for lanes with an officer. From 1e-12 to 0.1. Default: none.
@@ -143,13 +145,18 @@
 #                    gallery. gallery_size is then the size of such a list. See docs/lanes.md#expected-travellers.
 #                    Default: false. For identify and walk.
 #   list_retention   How far ahead the end of a list may be. From 1s to 366d. Default: 7d. For expect.
+#   list_owner       endpoint: a caller sees, changes and erases only the lists that it has begun. supplier: also those
+#                    of its supplier's other endpoints, by the estate. See docs/lanes.md#expected-travellers. One of
+#                    anyone, endpoint, supplier. Default: anyone. For expect.
+#   not_enrolled     Whether Expect says which of the subjects are not enrolled. A caller can read the register by that.
+#                    One of reported, hidden. Default: reported. For expect.
 #   decide_within    A passage that is not certain this long after its first frame is decided by what was seen. See
 #                    docs/lanes.md#walk-through. From 1s to 10m. Default: 3s. For walk.
 #   look_alikes      Whether an officer's finding that two subjects are different people is stored with both. See
 #                    docs/lanes.md#look-alikes. One of remembered, forgotten. Default: remembered. For cases.
-#   better_fit       true: after a narrow match the gallery is searched, and a subject who fits clearly better makes it
-#                    REFER (OTHER_FITS_BETTER). Needs target_fpir, and cases that open for refer. See
-#                    docs/lanes.md#a-better-fit. Default: false. For verify.
+#   better_fit       true: after a narrow match of a claim or among a list, the gallery is searched. A subject who fits
+#                    clearly better makes it REFER (OTHER_FITS_BETTER). Needs target_fpir and, with verify, cases that
+#                    open for refer. See docs/lanes.md#a-better-fit. Default: false. For verify, identify and walk.
 #   renewals         true: subjects whose answer has renew are put on the list of `biomatch renewals`. See
 #                    docs/lanes.md#worn-references. Default: false. For verify.
 #   compare_cameras  true: the quality of each capture is judged, and each endpoint is compared with the others of its
@@ -276,6 +283,8 @@ purposes:
     classes: [walk-through-lane]
     operations: [walk]
     galleries: [residents]
+    # However short the list, nobody on it is compared more loosely than this.
+    target_fmr: 0.0001
     target_fpir: 0.01
     gallery_size: 1500
     max_candidates: 2
@@ -291,6 +300,9 @@ purposes:
     operations: [expect]
     galleries: [residents]
     list_retention: 2d
+    # A carrier sees and changes only its own lists, and does not learn who is in the register.
+    list_owner: supplier
+    not_enrolled: hidden
     priority: kiosk
 
   # Galleries, and the deletion of data that may no longer be kept.

@@ -101,6 +101,10 @@ static void expect_print(const Biomatch__V1__ExpectResponse *response,
 	}
 	if (response->n_not_enrolled > EXPECT_NAMED)
 		print_fact("", "and %zu more", response->n_not_enrolled - EXPECT_NAMED);
+	if (response->not_enrolled_hidden)
+		print_fact("not enrolled", "hidden by the purpose");
+	if (*response->warning)
+		print_fact("warning", "%s", response->warning);
 	print_receipt(response->receipt);
 }
 

@@ -75,7 +75,8 @@ static int check_better_fit(struct policy_loader *l, const struct yaml_value *ma
 	if (p->target_fpir && !p->better_fit && !(p->operations & others))
 		return POLICY_FAIL(l, policy_find_key(map, "target_fpir"),
 				   "target_fpir has no use with these operations");
-	if (p->better_fit && (!p->target_fpir || !(p->cases.open & BIT(POLICY_CASE_REFER))))
+	if (p->better_fit && p->operations & BIT(POLICY_VERIFY) &&
+	    (!p->target_fpir || !(p->cases.open & BIT(POLICY_CASE_REFER))))
 		return POLICY_FAIL(l, policy_find_key(map, "better_fit"),
 				   "better_fit needs target_fpir, gallery_size and max_candidates "
 				   "for its search, and cases with open: [refer]");

@@ -68,6 +68,13 @@ enum policy_calibration {
 	POLICY_CALIBRATION_EXTRAPOLATED, /* the same, also for rates that were not measured */
 };
 
+/* Who may see and change a list of expected travellers. */
+enum policy_list_owner {
+	POLICY_LIST_ANYONE,
+	POLICY_LIST_ENDPOINT, /* that has begun it */
+	POLICY_LIST_SUPPLIER, /* that endpoint, and the others of its supplier */
+};
+
 /* The languages that hints are written in, as BCP 47 names them. The first ones are the default. */
 #define POLICY_LANGUAGES         9
 #define POLICY_DEFAULT_LANGUAGES 3
@@ -96,7 +103,7 @@ struct policy_purpose {
 	const char *const *galleries; /* "*" for every one */
 	size_t n_galleries;
 	uint32_t operations;   /* 1 << enum policy_operation */
-	double target_fmr;     /* Verify, Compare, VerifyDocument */
+	double target_fmr;     /* of comparisons; the loosest one in a search for a name */
 	double refer_fmr;      /* scores between the two are referred; 0 for none */
 	double target_fpir;    /* Identify and its like and the duplicate check, over all references
 				  searched */
@@ -135,10 +142,12 @@ struct policy_purpose {
 	bool portrait;              /* the reference of Compare is held to quality_portrait */
 	bool expected_only;         /* no search covers a whole gallery */
 	uint64_t list_retention_ms; /* the longest that a list of expected travellers is kept */
-	uint64_t decide_within_ms;  /* from a passage's first frame */
-	bool forgets_lookalikes;    /* what its officers find about two subjects is not stored */
-	bool better_fit;            /* a narrow match is followed by a search */
-	bool renewals;              /* subjects who need a new reference are listed */
+	enum policy_list_owner list_owner;
+	bool hides_not_enrolled;   /* Expect does not say who is enrolled */
+	uint64_t decide_within_ms; /* from a passage's first frame */
+	bool forgets_lookalikes;   /* what its officers find about two subjects is not stored */
+	bool better_fit;           /* a narrow match is followed by a search */
+	bool renewals;             /* subjects who need a new reference are listed */
 	bool compare_cameras;
 	const char *const *languages; /* of hints, among policy_languages; none for the default */
 	size_t n_languages;

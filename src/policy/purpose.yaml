@@ -46,9 +46,11 @@ target_fmr:
   words: FMR
   kind: rate
   range: [1e-12, 0.1]
-  for: compares
+  for: [compares, identify, identify_stored, walk]
   required: compares
-  text: The share of strangers that may be accepted, per comparison.
+  text: >-
+    The share of strangers that may be accepted, per comparison. Identify and Walk keep it for each subject beside
+    target_fpir, so that a short list is no weaker than a verification.
 refer_fmr:
   words: FMR for REFER
   kind: rate
@@ -279,6 +281,23 @@ list_retention:
   field: list_retention_ms
   for: expect
   text: How far ahead the end of a list may be.
+list_owner:
+  words: lists belong to
+  quiet: true
+  kind: choice
+  choices: [anyone, endpoint, supplier]
+  for: expect
+  text: >-
+    endpoint: a caller sees, changes and erases only the lists that it has begun. supplier: also those of its supplier's
+    other endpoints, by the estate. See docs/lanes.md#expected-travellers.
+not_enrolled:
+  words: who is not enrolled
+  quiet: true
+  kind: choice
+  choices: [reported, hidden]
+  field: hides_not_enrolled
+  for: expect
+  text: Whether Expect says which of the subjects are not enrolled. A caller can read the register by that.
 decide_within:
   words: passages decided within
   quiet: true
@@ -304,10 +323,11 @@ better_fit:
   words: searches after a narrow match
   quiet: true
   kind: flag
-  for: verify
+  for: [verify, identify, walk]
   text: >-
-    true: after a narrow match the gallery is searched, and a subject who fits clearly better makes it REFER
-    (OTHER_FITS_BETTER). Needs target_fpir, and cases that open for refer. See docs/lanes.md#a-better-fit.
+    true: after a narrow match of a claim or among a list, the gallery is searched. A subject who fits clearly better
+    makes it REFER (OTHER_FITS_BETTER). Needs target_fpir and, with verify, cases that open for refer. See
+    docs/lanes.md#a-better-fit.
 renewals:
   words: lists references to renew
   quiet: true

@@ -9,7 +9,7 @@ import grpc
 from harness import ROOT, wait_for
 from facefirst import LANES, MATCH, NO_MATCH, Lanes
 from messages import common, enrolment, lanes, matching
-from served import ENROLMENT, MATCHING, POLICY
+from served import ENROLMENT, MATCHING, POLICY, Client
 
 INVALID, NOT_FOUND = grpc.StatusCode.INVALID_ARGUMENT, grpc.StatusCode.NOT_FOUND
 MORE = """  - name: manifests
@@ -29,6 +29,20 @@ MORE = """  - name: manifests
     max_candidates: 1
     expected_only: true
     priority: lane
+  - {name: loose, legal_basis: test, classes: [lane], operations: [identify], galleries: [people], priority: lane,
+     target_fpir: 0.1, gallery_size: 100, max_candidates: 5, raw_scores: true}
+  - {name: strict, legal_basis: test, classes: [lane], operations: [identify], galleries: [people], priority: lane,
+     target_fpir: 0.00001, gallery_size: 4, max_candidates: 1}
+  - {name: own, legal_basis: test, classes: [carrier], operations: [expect], galleries: [people], priority: kiosk,
+     list_owner: endpoint, not_enrolled: hidden}
+  - {name: ours, legal_basis: test, classes: [carrier], operations: [expect], galleries: [people], priority: kiosk, list_owner: supplier}
+estate:
+  - {site: hall, class: lane, count: 1}
+  - {site: test, class: admin, count: 1}
+  - {site: coach, class: carrier, count: 2}
+  - supplier: airline
+    groups:
+      - {site: air, class: carrier, count: 2}
 """
 
 
@@ -43,28 +57,29 @@ class ExpectedTest(Lanes):
             self.lane.enrol("s%d" % i, common.Probe(template=self.lane.extract(data)))
         self.written = 0
 
-    def expect(self, name, subjects, seconds=3600, **more):
+    def expect(self, name, subjects, seconds=3600, client=None, purpose="manifests", **more):
         self.written += 1
-        request = lanes.ExpectRequest(purpose="manifests", request_id="e%d" % self.written, name=name, subject_ids=subjects, **more)
+        request = lanes.ExpectRequest(purpose=purpose, request_id="e%d" % self.written, name=name, subject_ids=subjects, **more)
         if seconds:
             request.until.FromMilliseconds(int((time.time() + seconds) * 1000))
-        return self.office.call(LANES + "Expect", request, lanes.ExpectResponse)
+        return (client or self.office).call(LANES + "Expect", request, lanes.ExpectResponse)
 
-    def lists(self):
-        return [(one.name, one.subjects) for one in self.office.call(
-            LANES + "ListExpected", lanes.ListExpectedRequest(purpose="manifests"), lanes.ListExpectedResponse).lists]
+    def lists(self, client=None, purpose="manifests"):
+        return [(one.name, one.subjects) for one in (client or self.office).call(
+            LANES + "ListExpected", lanes.ListExpectedRequest(purpose=purpose), lanes.ListExpectedResponse).lists]
 
-    def among(self, **named):
-        return self.lane.identify(self.probe, filter=matching.IdentifyFilter(**named))
+    def among(self, purpose="gate", **named):
+        return self.lane.call(MATCHING + "Identify", matching.IdentifyRequest(
+            purpose=purpose, galleries=["people"], probe=self.probe, filter=matching.IdentifyFilter(**named)), matching.IdentifyResponse)
 
     def test_a_set_is_as_strict_as_a_gallery_of_its_size(self):
-        whole = self.lane.identify(self.probe)
+        whole = self.among("loose")
         self.expect("coach", ["ada", "s0", "s1", "ada", "nobody"])
-        answers = [self.among(subject_ids=["ada", "s0", "s1", "ada", "nobody"]), self.among(expected_list="coach")]
+        answers = [self.among("loose", subject_ids=["ada", "s0", "s1", "ada", "nobody"]), self.among("loose", expected_list="coach")]
         for i in range(2, len(self.strangers)):
             self.lane.call(ENROLMENT + "DeleteSubject", enrolment.DeleteSubjectRequest(
                 purpose="gate", request_id="d%d" % i, gallery="people", subject_id="s%d" % i), enrolment.DeleteSubjectResponse)
-        small = self.lane.identify(self.probe)
+        small = self.among("loose")
         self.assertLess(small.candidates[0].raw.threshold, whole.candidates[0].raw.threshold)
         for answer in answers:
             self.assertEqual((answer.decision, answer.basis.compared, answer.candidates[0]), (MATCH, 3, small.candidates[0]))
@@ -110,6 +125,46 @@ class ExpectedTest(Lanes):
         self.assertEqual(self.lists(), [("long", 1), ("longer", 1)])
         self.refused(NOT_FOUND, "LIST_UNKNOWN", "", self.among, expected_list="short")
         self.assertEqual(self.expect("short", ["s0"]).list.subjects, 1)
+
+    def test_a_list_that_is_too_long_for_the_calibration(self):
+        """The purpose `strict` supports five references."""
+        self.lane.enrol("bea", self.probe, "old", captured_at={"seconds": 1_500_000_000})
+        self.lane.enrol("bea", common.Probe(template=self.lane.extract(self.strangers[0])), "new", captured_at={"seconds": 1_700_000_000})
+        self.lane.enrol("bea", self.probe, "older", captured_at={"seconds": 1_400_000_000})
+        self.assertEqual(self.expect("coach", ["bea", "s1", "s2"]).warning, "")
+        answer = self.among("strict", expected_list="coach")
+        self.assertEqual((answer.decision, answer.basis.compared), (MATCH, 5))
+        self.assertEqual(self.expect("coach", ["s3"]).warning, "")
+        answer = self.among("strict", expected_list="coach")
+        self.assertEqual((answer.decision, answer.basis.compared), (NO_MATCH, 4))
+        unsupported = (grpc.StatusCode.FAILED_PRECONDITION, "TARGET_UNSUPPORTED", "", self.among, "strict")
+        self.refused(*unsupported, expected_list="coach", captured_before={"seconds": 1_600_000_000})
+        self.assertIn("purpose strict cannot search a list of more than 5 ", self.expect("coach", ["s4", "s5"]).warning)
+        self.refused(*unsupported, expected_list="coach")
+        self.assertRegex(self.biomatch("expect", "coach", "ada", "--purpose=manifests"), "\nwarning +purpose strict cannot")
+
+    def test_a_list_belongs_to_its_writer(self):
+        def carrier(site, number):
+            name = "%s%d" % (site, number)
+            self.cert("endpoint", self.path("pki/ca"), self.path("pki/" + name), "biomatch://example/%s/carrier/%d" % (site, number))
+            return Client(self, self.daemon.port, name)
+        air, air2, coach, coach2 = (carrier(site, number) for site in ("air", "coach") for number in (1, 2))
+        answer = self.expect("CX251", ["ada", "nobody"], client=air, purpose="own")
+        self.assertEqual((answer.list.owner, answer.not_enrolled, answer.not_enrolled_hidden), ("biomatch://example/air/carrier/1", [], True))
+        self.expect("bus", ["s0"], seconds=7200, client=coach, purpose="ours")
+        for name, client, purpose in (("CX251", air2, "own"), ("CX251", coach, "ours"), ("bus", coach2, "ours")):
+            for subjects, replace in ((["s1"], False), (["s1"], True), ([], True)):
+                self.refused(grpc.StatusCode.PERMISSION_DENIED, "PURPOSE_DENIED", "name", self.expect, name, subjects,
+                             client=client, purpose=purpose, replace=replace)
+        self.assertEqual(self.entries("/Expect")[-1].outcome, "DENIED")
+        self.assertEqual([self.lists(*who) for who in ((air2, "own"), (air2, "ours"), (coach, "ours"), (coach2, "ours"))],
+                         [[], [("CX251", 2)], [("bus", 1)], []])
+        # Another endpoint of the supplier, and a purpose without the rule, change the list and leave its owner.
+        self.assertEqual(self.expect("CX251", ["s1"], client=air2, purpose="ours").list.owner, answer.list.owner)
+        self.assertEqual(self.expect("CX251", ["s2"]).list.owner, answer.list.owner)
+        self.assertEqual(self.among(expected_list="CX251").decision, MATCH)
+        self.expect("CX251", [], client=air, purpose="own", replace=True)
+        self.assertEqual(self.expect("CX251", ["s0"], client=coach, purpose="own").list.subjects, 1)
 
     def test_refusals(self):
         for field, more in (("until", {"seconds": -60}), ("until", {"seconds": 3 * 86400}), ("name", {"name": "coach "}),

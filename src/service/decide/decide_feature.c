@@ -2,7 +2,7 @@
  * Decisions about faces: Verify, Compare, VerifyDocument and Identify, with their attempts.
  *
  * Page: docs/integrate.md
- * Tests: loopback/service_test loopback/climb_test e2e/service_test
+ * Tests: loopback/service_test loopback/climb_test e2e/service_test e2e/naming_test
  */
 #include "attempt_counts.h"
 #include "attempts.h"

@@ -2,6 +2,7 @@
 #include "attempts.h"
 #include "filter.h"
 #include "hint.h"
+#include "naming.h"
 #include "probe.h"
 #include "report.h"
 #include "search.h"
@@ -161,6 +162,7 @@ static int identify_prepare(struct service_call *call)
 	if (error)
 		return error;
 	call->search = &identify->search;
+	identify->search.gives_name = true;
 	error = identify_prepare_max(call, request->max_candidates, &identify->search);
 	if (!error)
 		error = identify_check_named(call, &identify->search);
@@ -199,15 +201,27 @@ static int identify_face(struct service_call *call, struct faceworker *worker)
 }
 
 /* Of those named, who was found is forgotten; an attempt on the others stays. */
-static void identify_decide_attempts(struct service_call *call, struct identify *identify)
+static void identify_decide_attempts(struct service_call *call, const struct search *search,
+				     int finding)
 {
-	const struct search *search = &identify->search;
-	int finding = identify->probe.finding;
-
 	if (finding)
 		attempts_decide(call, BIOMATCH__V1__DECISION__DECISION_REFER, finding);
 	for (size_t i = 0; !finding && i < search->n_found; i++)
 		attempts_match(call, search->found[i].gallery, search->found[i].candidate->subject);
+}
+
+/* If a rival fits better than the first candidate, the caller gets no name at all. */
+static int identify_name(struct service_call *call, const struct search *search,
+			 struct outcome *outcome, Biomatch__V1__IdentifyResponse *out, int *finding)
+{
+	int error = search_candidates(call, search, outcome, &out->candidates);
+
+	if (!error && search->n_found)
+		error = naming_decide_found(call, outcome, finding);
+	out->n_candidates = *finding ? 0 : search->n_found;
+	out->decision = search->n_found ? BIOMATCH__V1__DECISION__DECISION_MATCH
+					: BIOMATCH__V1__DECISION__DECISION_NO_MATCH;
+	return error;
 }
 
 static int identify_decide(struct service_call *call, struct outcome *outcome)
@@ -216,30 +230,25 @@ static int identify_decide(struct service_call *call, struct outcome *outcome)
 	struct search *search = &identify->search;
 	Biomatch__V1__IdentifyResponse *out =
 		call_message(call, &biomatch__v1__identify_response__descriptor);
-	int error;
+	int finding = identify->probe.finding, error = out ? 0 : BM_ENOMEM;
 
-	if (!out)
-		return BM_ENOMEM;
-	if (identify->probe.finding) {
+	if (finding)
+		search->how.rate = call->purpose->target_fpir;
+	else if (!error)
+		error = identify_name(call, search, outcome, out, &finding);
+	if (error)
+		return error;
+	if (finding) {
 		out->decision = BIOMATCH__V1__DECISION__DECISION_REFER;
-		out->reason = report_reason(identify->probe.finding);
-		out->hint = hint_make(call,
-				      hint_choose(call, &identify->probe, identify->probe.finding));
+		out->reason = report_reason(finding);
+		out->hint = hint_make(call, hint_choose(call, &identify->probe, finding));
 		if (!out->hint)
 			return BM_ENOMEM;
-		search->how.rate = call->purpose->target_fpir;
-	} else {
-		error = search_candidates(call, search, outcome, &out->candidates);
-		if (error)
-			return error;
-		out->n_candidates = search->n_found;
-		out->decision = search->n_found ? BIOMATCH__V1__DECISION__DECISION_MATCH
-						: BIOMATCH__V1__DECISION__DECISION_NO_MATCH;
 	}
-	identify_decide_attempts(call, identify);
+	identify_decide_attempts(call, search, finding);
 	out->retry_after_ms = call->attempts.wait_ms;
 	outcome->verdict = decision_text(out->decision);
-	outcome->reason = identify->probe.finding;
+	outcome->reason = finding;
 	out->basis = match_basis(call, &search->how, search->compared, outcome);
 	out->probe = probe_report(call, &identify->probe);
 	out->times = report_times(call);

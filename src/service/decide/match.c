@@ -9,6 +9,9 @@
 #include "probe.h"
 #include "service/core/feature.h"
 
+/* The searches that target_fmr limits. A check for duplicates would only miss more by it. */
+#define MATCH_FLOORED (1u << POLICY_IDENTIFY | 1u << POLICY_IDENTIFY_STORED | 1u << POLICY_WALK)
+
 static int match_threshold(const struct pack *pack, double rate, uint64_t comparisons,
 			   float *threshold)
 {
@@ -63,16 +66,49 @@ int strictness_of_comparison(const struct terms *terms, const struct pack *pack,
 	return error;
 }
 
+/* The threshold becomes at least that of a verification of the search's average subject. */
+static void strictness_apply_floor(const struct service_call *call,
+				   const struct gallery_info *galleries, size_t n,
+				   const struct search_size *size, struct strictness *how)
+{
+	const struct pack *pack = how->pack;
+	struct terms terms = terms_of_call(call);
+	struct strictness least;
+	float by_pack;
+
+	if (!call->purpose->target_fmr || !(MATCH_FLOORED & 1u << call->rpc->operation) ||
+	    !size->subjects)
+		return;
+	terms.gallery = n == 1 ? galleries[0].name : NULL;
+	if (strictness_of_comparison(
+		    &terms, pack, (size->references + size->subjects - 1) / size->subjects, &least))
+		least.threshold = pack->calibration[pack->calibration_len - 1].score;
+	by_pack = fmaxf(how->threshold - how->raised, least.threshold - least.raised);
+	if (least.threshold > how->threshold) {
+		how->threshold = how->refer_threshold = least.threshold;
+		strcpy(how->calibration_id, least.calibration_id);
+	}
+	how->raised = how->threshold - by_pack;
+}
+
+uint64_t strictness_room(const struct pack *pack, double fpir, unsigned frames)
+{
+	return (uint64_t)(log1p(-fpir) / log1p(-pack->calibration[pack->calibration_len - 1].fmr)) /
+	       frames;
+}
+
 int strictness_of_search(struct service_call *call, const struct gallery_info *galleries, size_t n,
 			 struct strictness *out)
 {
 	const struct policy_purpose *purpose = call->purpose;
-	uint64_t references = 0;
+	uint64_t subjects = 0, references = 0;
 	float by_pack;
 	int error;
 
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < n; i++) {
+		subjects += galleries[i].subjects;
 		references += galleries[i].encounters;
+	}
 	*out = (struct strictness){
 		.pack = call_pack(call),
 		.rate = purpose->target_fpir,
@@ -91,13 +127,17 @@ int strictness_of_search(struct service_call *call, const struct gallery_info *g
 		out->threshold = by_pack;
 	out->raised = fmaxf(out->threshold - by_pack, 0);
 	out->refer_threshold = out->threshold;
+	if (!error)
+		strictness_apply_floor(call, galleries, n,
+				       &(struct search_size){subjects, references}, out);
 	return error;
 }
 
 int strictness_of_named(struct service_call *call, const struct gallery_info *galleries, size_t n,
-			uint64_t references, struct strictness *out)
+			const struct search_size *size, struct strictness *out)
 {
 	const struct policy_purpose *purpose = call->purpose;
+	const uint64_t references = size->references;
 	struct terms terms = terms_of_call(call);
 
 	*out = (struct strictness){
@@ -115,6 +155,7 @@ int strictness_of_named(struct service_call *call, const struct gallery_info *ga
 		FEATURES_CALL(call->service, comparison_calibrate, &terms, out);
 	out->attempts = terms.frames;
 	out->refer_threshold = out->threshold;
+	strictness_apply_floor(call, galleries, n, size, out);
 	return 0;
 }
 

@@ -37,6 +37,11 @@ struct terms {
 	unsigned frames;     /* each of which is an attempt */
 };
 
+/* What a search covers. */
+struct search_size {
+	uint64_t subjects, references;
+};
+
 /* What a score means. */
 struct judgement {
 	Biomatch__V1__Decision decision;
@@ -62,7 +67,8 @@ int strictness_refuse(struct service_call *call, const struct strictness *how,
  * purpose's FPIR over all references and attempts, 1 - (1 - f)^(n attempts) = FPIR
  * (ISO/IEC 19795-1, independent comparisons). Where the purpose asks for what was measured on the
  * galleries, each has its part of the FPIR, and the strictest threshold is that of all. BM_ETARGET
- * where the calibration's sample cannot support it.
+ * where the calibration's sample cannot support it. However small the galleries are, Identify and
+ * Walk compare no subject more loosely than a verification at the purpose's target FMR would.
  */
 int strictness_of_search(struct service_call *call, const struct gallery_info *galleries, size_t n,
 			 struct strictness *out);
@@ -73,7 +79,9 @@ int strictness_of_search(struct service_call *call, const struct gallery_info *g
  * holds for a part of them, too.
  */
 int strictness_of_named(struct service_call *call, const struct gallery_info *galleries, size_t n,
-			uint64_t references, struct strictness *out);
+			const struct search_size *size, struct strictness *out);
+/* The most references that a pack's calibration supports at an FPIR, for a probe of frames. */
+uint64_t strictness_room(const struct pack *pack, double fpir, unsigned frames);
 
 /*
  * Where a score becomes a decision, for every RPC and model. The deduction is that of the pair's

@@ -84,16 +84,14 @@ static int search_name_subjects(struct service_call *call, struct db_txn *txn, c
 	return error;
 }
 
-/* Finds the references of those who are named, and how strict a search of so many has to be. */
-static int search_find_named(struct service_call *call, struct gallery_snapshot *snapshot)
+/* Finds the newest references of those who are named: at most so many of each. */
+static int search_collect_named(struct service_call *call, struct gallery_snapshot *snapshot,
+				unsigned most, struct search_size *size)
 {
 	struct search *search = call->search;
-	uint64_t references = 0;
 	bool is_known = false;
 
-	search->named = call_alloc(call, search->n_names * sizeof(*search->named));
-	if (!search->named)
-		return BM_ENOMEM;
+	*size = (struct search_size){0};
 	for (size_t i = 0; i < search->n_names; i++) {
 		uint8_t(*subjects)[REQUESTS_OWNER_LEN] = NULL;
 		size_t n = 0;
@@ -104,16 +102,52 @@ static int search_find_named(struct service_call *call, struct gallery_snapshot 
 			continue;
 		if (!error)
 			error = gallery_named_rows(snapshot, &search->galleries[i], subjects, n,
-						   clock_wall_ms(), &call->arena,
+						   most, clock_wall_ms(), &call->arena,
 						   &search->named[i]);
 		if (error)
 			return error;
-		references += search->named[i].n;
+		size->subjects += search->named[i].subjects;
+		size->references += search->named[i].n;
 		is_known = true;
 	}
-	return is_known ? strictness_of_named(call, search->galleries, search->n_names, references,
-					      &search->how)
-			: BM_ENOLIST;
+	return is_known ? 0 : BM_ENOLIST;
+}
+
+static bool search_selects_encounters(const struct gallery_filter *filter)
+{
+	return filter &&
+	       (filter->n_types || filter->n_sites || filter->captured_from_ms != INT64_MIN ||
+		filter->captured_before_ms != INT64_MAX);
+}
+
+/*
+ * Finds the references of those who are named, and how strict a search of so many has to be. If the
+ * calibration does not reach that far, older references are left out, unless a filter may ask for
+ * just these.
+ */
+static int search_find_named(struct service_call *call, struct gallery_snapshot *snapshot)
+{
+	struct search *search = call->search;
+	const uint64_t room =
+		strictness_room(call_pack(call), call->purpose->target_fpir, probe_attempts(call));
+	struct search_size size;
+	int error;
+
+	search->named = call_alloc(call, search->n_names * sizeof(*search->named));
+	if (!search->named)
+		return BM_ENOMEM;
+	error = search_collect_named(call, snapshot, GALLERY_MAX_ENCOUNTERS, &size);
+	if (!error)
+		error = strictness_of_named(call, search->galleries, search->n_names, &size,
+					    &search->how);
+	if (error != BM_ETARGET || !size.subjects || size.subjects > room ||
+	    search_selects_encounters(search->filter))
+		return error;
+	call->error = (struct wire_error){0};
+	error = search_collect_named(call, snapshot, (unsigned)(room / size.subjects), &size);
+	return error ? error
+		     : strictness_of_named(call, search->galleries, search->n_names, &size,
+					   &search->how);
 }
 
 /* BM_EMODEL where the model lacks the template of a reference. */
@@ -227,7 +261,7 @@ static void search_gallery(struct gallery_snapshot *snapshot, struct service_cal
 		if (!search_takes_part(calls[i], errors[i], pack))
 			continue;
 		gallery = &calls[i]->search->galleries[at];
-		if (!calls[i]->search->is_uncorrected)
+		if (!calls[i]->search->is_for_rivals)
 			sieve_open(&sieves[i], calls[i], gallery, &calls[i]->search->how);
 		how[i] = search_options(calls[i], at, &sieves[i]);
 		list[m++] = &how[i];
@@ -252,6 +286,65 @@ static int search_end(struct service_call *call, int64_t began_ns, int error)
 	return error == BM_ECANCELLED && now_ns >= call->client.deadline_ns ? BM_EDEADLINE : error;
 }
 
+static void search_pass(struct gallery_snapshot *snapshot, struct service_call *const *calls,
+			size_t n, int *errors)
+{
+	const struct service *service = calls[0]->service;
+
+	for (size_t i = 0; i < n; i++)
+		errors[i] = search_find_galleries(calls[i], snapshot);
+	for (size_t i = 0; i < calls[0]->search->n_names; i++) {
+		search_gallery(snapshot, calls, n, i, service->options.pack, errors);
+		search_gallery(snapshot, calls, n, i, service->options.staged, errors);
+	}
+}
+
+struct search search_for_rivals(char **gallery, const char *field, const struct probe *probe,
+				const char *subject)
+{
+	return (struct search){.names = gallery,
+			       .n_names = 1,
+			       .field = field,
+			       .probe = probe,
+			       .max_candidates = 1,
+			       .other_than = subject,
+			       .is_for_rivals = true};
+}
+
+struct judgement search_judge_first(const struct search *search)
+{
+	const struct gallery_candidate *first = search->found[0].candidate;
+
+	return match_judge(&search->how, first->score, first->deduction,
+			   search->view.recognisability, first->recognisability);
+}
+
+/* After a narrow match among named subjects, somebody else in the gallery may fit better. */
+static int search_find_rivals(struct service_call *call, struct gallery_snapshot *snapshot)
+{
+	struct search *search = call->search;
+	struct judgement judged;
+	int error;
+
+	if (!call->purpose->better_fit || !search->gives_name || !search->is_named ||
+	    !search->n_found)
+		return 0;
+	judged = search_judge_first(search);
+	if (!match_is_narrow(&search->how, &judged))
+		return 0;
+	search->rivals = call_alloc(call, sizeof(*search->rivals));
+	if (!search->rivals)
+		return BM_ENOMEM;
+	*search->rivals =
+		search_for_rivals((char **)(uintptr_t)&search->found[0].gallery, search->field,
+				  search->probe, search->found[0].candidate->subject);
+	call->search = search->rivals;
+	search_pass(snapshot, &call, 1, &error);
+	call->search = search;
+	call->decider = search->view.pack;
+	return error;
+}
+
 void search_galleries(struct service *service, struct service_call *const *calls, size_t n,
 		      int *errors)
 {
@@ -259,16 +352,14 @@ void search_galleries(struct service *service, struct service_call *const *calls
 	struct gallery_snapshot *snapshot;
 	int error = gallery_snapshot_open(service->options.store, &snapshot);
 
-	for (size_t i = 0; i < n; i++)
-		errors[i] = error ? error : search_find_galleries(calls[i], snapshot);
-	for (size_t i = 0; !error && i < calls[0]->search->n_names; i++) {
-		search_gallery(snapshot, calls, n, i, service->options.pack, errors);
-		search_gallery(snapshot, calls, n, i, service->options.staged, errors);
-	}
-	if (!error)
+	if (!error) {
+		search_pass(snapshot, calls, n, errors);
+		for (size_t i = 0; i < n; i++)
+			errors[i] = errors[i] ? errors[i] : search_find_rivals(calls[i], snapshot);
 		gallery_snapshot_close(snapshot);
+	}
 	for (size_t i = 0; i < n; i++)
-		errors[i] = search_end(calls[i], began_ns, errors[i]);
+		errors[i] = search_end(calls[i], began_ns, error ? error : errors[i]);
 }
 
 int search_alone(struct service_call *call,

@@ -30,7 +30,8 @@ struct search {
 	const char *other_than;
 	bool with_lookalikes; /* of that subject */
 	bool is_named;        /* among the call's subjects, or those of its expected_list */
-	bool is_uncorrected;  /* a search for rivals, who count by the pack's score */
+	bool is_for_rivals;   /* of other_than; they count by the pack's score */
+	bool gives_name;      /* its first candidate goes to naming_decide_found */
 
 	struct strictness how;
 	struct gallery_info *galleries; /* of the names; all by their staged templates, or none */
@@ -39,10 +40,16 @@ struct search {
 	struct found *found;            /* best first */
 	size_t n_found;
 	float dropped; /* the best score that only the correction kept from matching; 0 for none */
+	struct search *rivals; /* that followed it for a better fit; NULL for none */
 	uint64_t compared;
 	uint64_t next_row; /* of the last gallery: rows at or above it were not seen */
 };
 
+/* The search of a whole gallery for the one who fits a probe best, beside a subject. */
+struct search search_for_rivals(char **gallery, const char *field, const struct probe *probe,
+				const char *subject);
+/* What the score of the first candidate means. */
+struct judgement search_judge_first(const struct search *search);
 /* Whether two searches are of the same galleries, and may go through them together. */
 bool search_alike(const struct search *a, const struct search *b);
 /*
@@ -66,7 +73,10 @@ int search_merge(struct service_call *call, struct search *search, const char *g
 Biomatch__V1__Candidate *search_candidate(struct service_call *call, const struct strictness *rate,
 					  float recognisability, const char *gallery,
 					  const struct gallery_candidate *from);
-/* The candidates as they are answered, with their scores in the outcome; search->n_found. */
+/*
+ * The candidates as they are answered; search->n_found. The outcome gets their scores, and room for
+ * one more.
+ */
 int search_candidates(struct service_call *call, const struct search *search,
 		      struct outcome *outcome, Biomatch__V1__Candidate ***out) BM_MUST_CHECK;
 

@@ -3,9 +3,9 @@
 #include "base/clock.h"
 #include "claim.h"
 #include "hint.h"
+#include "naming.h"
 #include "probe.h"
 #include "report.h"
-#include "rivals.h"
 #include "service/core/feature.h"
 #include "service/core/names.h"
 
@@ -41,19 +41,15 @@ static int verify_prepare(struct service_call *call)
 	return error;
 }
 
-/* By the first model that can decide. */
 static int verify_compare(struct service_call *call, struct gallery_snapshot *snapshot,
 			  const struct gallery_info *gallery, struct verify *verify)
 {
-	struct model_view views[PROBE_VIEWS];
-	const size_t n = probe_views(call, snapshot, &verify->probe, views);
 	const int finding = age_finding(&verify->age, verify->probe.finding);
-	int error = BM_EMODEL;
+	int error;
 
 	if (finding)
 		return claim_refer(&verify->claim, call->pack, finding);
-	for (size_t i = 0; i < n && claim_is_undecided(error); i++)
-		error = claim_decide(&verify->claim, snapshot, gallery, &views[i]);
+	error = naming_decide(call, snapshot, gallery, &verify->probe, &verify->claim);
 	if (error == BM_ENOREFERENCE &&
 	    names_check_spelling(call, "subject_id", call->request.subject))
 		return BM_EINVAL;
@@ -90,13 +86,8 @@ static int verify_plan_search(struct service_call *call, struct verify *verify)
 	gallery_snapshot_close(snapshot);
 	if (error || !match_is_narrow(&verify->claim.how, &verify->claim.judged))
 		return error;
-	verify->search = (struct search){.names = call_field(call->request.message, "gallery"),
-					 .n_names = 1,
-					 .field = "gallery",
-					 .probe = &verify->probe,
-					 .max_candidates = 1,
-					 .other_than = call->request.subject,
-					 .is_uncorrected = true};
+	verify->search = search_for_rivals(call_field(call->request.message, "gallery"), "gallery",
+					   &verify->probe, call->request.subject);
 	call->search = &verify->search;
 	return 0;
 }
@@ -121,8 +112,6 @@ static int verify_judge(struct service_call *call, struct gallery_snapshot *snap
 	struct claim *claim = &verify->claim;
 	int error = verify_claim(call, snapshot, verify);
 
-	if (!error)
-		error = rivals_check(claim, snapshot, call->search);
 	if (error)
 		return error;
 	call->decider = claim->how.pack;

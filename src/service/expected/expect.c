@@ -1,4 +1,5 @@
 /* Expect and ListExpected. */
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "base/clock.h"
@@ -74,6 +75,17 @@ static int expect_by_owner(const void *a, const void *b)
 	return memcmp(a, b, REQUESTS_OWNER_LEN);
 }
 
+static bool expect_owns(const struct service_call *call, const Biomatch__V1__ExpectedList *list)
+{
+	const enum policy_list_owner rule = call->purpose->list_owner;
+	const char *supplier = policy_supplier(call->policy->policy, call->client.uri);
+
+	if (rule == POLICY_LIST_ANYONE || !*list->owner || !strcmp(list->owner, call->client.uri))
+		return true;
+	return rule == POLICY_LIST_SUPPLIER && *supplier &&
+	       !strcmp(supplier, policy_supplier(call->policy->policy, list->owner));
+}
+
 /* The request's subjects in the order of their owners; the response learns who is not enrolled. */
 static int expect_find_subjects(struct service_call *call, struct db_txn *txn,
 				struct list_subjects *named, Biomatch__V1__ExpectResponse *out)
@@ -82,6 +94,7 @@ static int expect_find_subjects(struct service_call *call, struct db_txn *txn,
 	struct gallery_store *store = call->service->options.store;
 	struct gallery_encounter none;
 
+	out->not_enrolled_hidden = call->purpose->hides_not_enrolled;
 	named->n = request->n_subjects;
 	named->owners = call_alloc(call, named->n * sizeof(*named->owners));
 	out->not_enrolled = call_alloc(call, named->n * sizeof(*out->not_enrolled));
@@ -89,12 +102,15 @@ static int expect_find_subjects(struct service_call *call, struct db_txn *txn,
 		return BM_ENOMEM;
 	for (uint32_t i = 0; i < named->n; i++) {
 		const char *gallery = request->galleries[0], *subject = request->subjects[i];
-		int error = gallery_encounter_in(store, txn, gallery, subject, "", &none);
+		/* Not even a refused spelling may show who is enrolled. */
+		int error = out->not_enrolled_hidden
+				    ? BM_ENOREFERENCE
+				    : gallery_encounter_in(store, txn, gallery, subject, "", &none);
 
-		if (error == BM_ENOREFERENCE) {
+		if (error == BM_ENOREFERENCE && !out->not_enrolled_hidden)
 			out->not_enrolled[out->n_not_enrolled++] = i;
+		if (error == BM_ENOREFERENCE)
 			error = names_check_spelling(call, "subject_ids", subject);
-		}
 		if (!error || error == BM_ENOENCOUNTER)
 			error = gallery_owner(store, txn, gallery, subject, named->owners[i]);
 		if (error)
@@ -110,18 +126,18 @@ static bool expect_has(const struct list_subjects *subjects, const uint8_t *owne
 		       expect_by_owner);
 }
 
-/* Writes only what changes; *n becomes the length of the list. */
+/* Writes only what changes; the list gets its length and its revision. */
 static int expect_write_subjects(struct service_call *call, struct db_txn *txn,
 				 const struct list_place *place, const struct list_subjects *named,
-				 bool replace, uint32_t *n)
+				 bool replace, Biomatch__V1__ExpectedList *list)
 {
 	struct list_subjects before;
+	uint32_t kept = 0, added = 0;
 	int error = list_read_subjects(call, txn, place, GALLERY_MAX_NAMED, &before);
 
-	*n = 0;
 	for (size_t i = 0; !error && i < before.n; i++) {
 		if (!replace || expect_has(named, before.owners[i]))
-			++*n;
+			kept++;
 		else
 			error = list_set_subject(call->service, txn, place, before.owners[i],
 						 false);
@@ -130,11 +146,48 @@ static int expect_write_subjects(struct service_call *call, struct db_txn *txn,
 		if (expect_has(&before, named->owners[i]) ||
 		    (i && !expect_by_owner(named->owners[i - 1], named->owners[i])))
 			continue;
-		error = ++*n > GALLERY_MAX_NAMED ? expect_too_many(call, BM_ELIMIT)
-						 : list_set_subject(call->service, txn, place,
-								    named->owners[i], true);
+		error = kept + ++added > GALLERY_MAX_NAMED
+				? expect_too_many(call, BM_ELIMIT)
+				: list_set_subject(call->service, txn, place, named->owners[i],
+						   true);
 	}
+	list->subjects = kept + added;
+	list->revision += added || kept < before.n;
 	return error;
+}
+
+/* A purpose that goes by what was measured on the gallery has no such limit. */
+static uint64_t expect_room(const struct service_call *call, const struct policy_purpose *purpose)
+{
+	if (!(purpose->operations & (1u << POLICY_IDENTIFY | 1u << POLICY_WALK)) ||
+	    purpose->rehearsal || policy_goes_by_gallery(purpose) ||
+	    !policy_has_gallery(purpose, call->request.galleries[0]))
+		return UINT64_MAX;
+	return strictness_room(call->pack, purpose->target_fpir, purpose->max_frames);
+}
+
+/* Everybody on the list counts, since they may be enrolled before it is searched. */
+static int expect_warn(struct service_call *call, Biomatch__V1__ExpectResponse *out)
+{
+	size_t n;
+	const struct policy_purpose *purposes = policy_purposes(call->policy->policy, &n);
+	uint64_t least = out->list->subjects;
+	char text[256] = "";
+
+	for (size_t i = 0; i < n; i++) {
+		const uint64_t room = expect_room(call, &purposes[i]);
+
+		if (room >= least)
+			continue;
+		least = room;
+		snprintf(text, sizeof(text),
+			 "purpose %s cannot search a list of more than %" PRIu64
+			 " enrolled subjects (TARGET_UNSUPPORTED); divide the list, or have its "
+			 "target_fpir raised",
+			 purposes[i].name, room);
+	}
+	out->warning = arena_strndup(&call->arena, text, strlen(text));
+	return out->warning ? 0 : BM_ENOMEM;
 }
 
 static int expect_write(struct service_call *call, struct db_txn *txn,
@@ -146,6 +199,9 @@ static int expect_write(struct service_call *call, struct db_txn *txn,
 	struct list_subjects named;
 	int error;
 
+	if (before && !expect_owns(call, before))
+		return call_fail(call, call_deny(call, BM_EDENIED), "name",
+				 "the list belongs to another endpoint; choose another name");
 	if (!before && erases)
 		return call_fail(call, BM_ENOLIST, "name", NULL);
 	if (!before && !request->until)
@@ -153,11 +209,15 @@ static int expect_write(struct service_call *call, struct db_txn *txn,
 	out->list->gallery = (char *)(uintptr_t)call->request.galleries[0];
 	out->list->name = request->name;
 	out->list->until = request->until ? request->until : before->until;
+	out->list->owner = before && *before->owner ? before->owner : call->client.uri;
+	out->list->revision = before ? before->revision : 1;
 	error = expect_find_subjects(call, txn, &named, out);
 	/* Of a list whose time is over, upkeep may not have erased everybody yet. */
 	if (!error)
 		error = expect_write_subjects(call, txn, place, &named, request->replace || !before,
-					      &out->list->subjects);
+					      out->list);
+	if (!error)
+		error = expect_warn(call, out);
 	if (error)
 		return error;
 	error = list_write(call->service, txn, place, erases ? NULL : out->list);
@@ -202,6 +262,18 @@ static int list_expected_prepare(struct service_call *call)
 	return expect_allow(call, call_text(call, "purpose"), call_text(call, "gallery"));
 }
 
+static void list_expected_keep_own(const struct service_call *call,
+				   Biomatch__V1__ListExpectedResponse *out)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < out->n_lists; i++) {
+		if (expect_owns(call, out->lists[i]))
+			out->lists[n++] = out->lists[i];
+	}
+	out->n_lists = n;
+}
+
 static int list_expected(struct service_call *call, struct outcome *outcome)
 {
 	Biomatch__V1__ListExpectedResponse *out =
@@ -213,6 +285,8 @@ static int list_expected(struct service_call *call, struct outcome *outcome)
 		return error;
 	error = lists_of(call, &txn, call->request.galleries[0], NULL, &out->lists, &out->n_lists);
 	db_abort(&txn);
+	if (!error)
+		list_expected_keep_own(call, out);
 	outcome->response = &out->base;
 	outcome->listed = out->n_lists;
 	return error;

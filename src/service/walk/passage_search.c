@@ -8,8 +8,8 @@
 #include "biomatch/v1/lane_service.pb-c.h"
 #include "lane.h"
 #include "service/decide/hint.h"
+#include "service/decide/naming.h"
 #include "service/decide/report.h"
-#include "service/decide/rivals.h"
 
 #define DECISION(name) BIOMATCH__V1__DECISION__DECISION_##name
 
@@ -49,46 +49,28 @@ static int passage_search_prepare(struct service_call *call)
 	call->request.probes = &state->probe;
 	state->search.probe = &state->probe;
 	state->search.max_candidates = 2;
+	state->search.gives_name = true;
 	if (errand->evidence->faces && !errand->evidence->bar)
 		call->search = &state->search;
 	return 0;
 }
 
-/* BM_EOTHERFITS where a look-alike of the first candidate fits better, on a list or not. */
-static int passage_search_check_rivals(struct service_call *call, const struct search *search)
-{
-	struct claim claim = {.subject = search->found[0].candidate->subject,
-			      .how = search->how,
-			      .judged.decision = DECISION(MATCH),
-			      .view = search->view,
-			      .best = *search->found[0].candidate};
-	struct gallery_snapshot *snapshot;
-	int error = gallery_snapshot_open(call->service->options.store, &snapshot);
-
-	if (error)
-		return error;
-	error = find_gallery(call, snapshot, search->names[0], "gallery", &claim.gallery);
-	if (!error)
-		error = rivals_check(&claim, snapshot, NULL);
-	gallery_snapshot_close(snapshot);
-	return error ? error : claim.judged.finding;
-}
-
 /* Of somebody who was found: 0 where the passage has the name now, else a finding or an error. */
-static int passage_search_name(struct service_call *call, const struct search *search)
+static int passage_search_name(struct service_call *call, struct outcome *outcome)
 {
+	const struct search *search = call->search;
 	const struct errand *errand = errand_of(call);
 	const struct gallery_candidate *first = search->found[0].candidate;
 	/* A close second leaves a doubt, even if the correction has dropped it. */
 	const float second =
 		fmaxf(search->dropped, search->n_found > 1 ? search->found[1].candidate->score : 0);
-	int finding;
+	int finding, error;
 
 	if (second > 0 && first->score - second <= match_clearance(&search->how))
 		return BM_EUNCERTAIN;
-	finding = passage_search_check_rivals(call, search);
-	if (finding)
-		return finding;
+	error = naming_decide_found(call, outcome, &finding);
+	if (error || finding)
+		return error ? error : finding;
 	pthread_mutex_lock(&errand->lane->lock);
 	finding = passages_name(&errand->lane->passages, errand->passage, first->subject,
 				clock_monotonic_ns());
@@ -97,7 +79,7 @@ static int passage_search_name(struct service_call *call, const struct search *s
 }
 
 /* 0 for a decision, else a finding or an error. */
-static int passage_search_judge(struct service_call *call)
+static int passage_search_judge(struct service_call *call, struct outcome *outcome)
 {
 	const struct evidence *evidence = errand_of(call)->evidence;
 
@@ -106,7 +88,7 @@ static int passage_search_judge(struct service_call *call)
 	if (!call->search)
 		return evidence->finding;
 	if (call->search->n_found)
-		return passage_search_name(call, call->search);
+		return passage_search_name(call, outcome);
 	return evidence_is_good(evidence, call->pack) ? 0 : BM_EUNRECOGNISABLE;
 }
 
@@ -149,7 +131,7 @@ static int passage_search_decide(struct service_call *call, struct outcome *outc
 		out->basis = match_basis(call, &search->how, search->compared, outcome);
 		error = out->basis ? search_candidates(call, search, outcome, &found) : BM_ENOMEM;
 	}
-	finding = error ? error : passage_search_judge(call);
+	finding = error ? error : passage_search_judge(call, outcome);
 	if (error || (finding && !report_reason(finding)))
 		return finding;
 	outcome->response = &out->base;

@@ -28,22 +28,40 @@ static int named_make_room(struct arena *arena, struct gallery_named *named, siz
 	return 0;
 }
 
-static void named_add(const struct gallery_record *gallery, const struct subject *subject,
-		      int64_t now_ms, struct gallery_named *named)
+/* Of two captures of one moment, the one that was enrolled later comes first. */
+static int named_by_capture(const void *a, const void *b)
 {
+	const struct stored_encounter *x = *(const struct stored_encounter *const *)a;
+	const struct stored_encounter *y = *(const struct stored_encounter *const *)b;
+
+	if (capture_ms(x->capture) == capture_ms(y->capture))
+		return (x < y) - (x > y);
+	return capture_ms(x->capture) < capture_ms(y->capture) ? 1 : -1;
+}
+
+static void named_add(const struct gallery_record *gallery, const struct subject *subject,
+		      unsigned most, int64_t now_ms, struct gallery_named *named)
+{
+	const struct stored_encounter *in_use[GALLERY_MAX_ENCOUNTERS];
+	size_t n = 0;
+
 	for (uint16_t i = 0; i < subject->n; i++) {
 		const struct stored_encounter *encounter = &subject->encounters[i];
-		const uint64_t row = encounter_row(gallery, encounter);
 
-		if (row && encounter->expires_ms > now_ms &&
+		if (encounter_row(gallery, encounter) && encounter->expires_ms > now_ms &&
 		    !enrolment_is_inactive(encounter->enrolment))
-			named->rows[named->n++] = row;
+			in_use[n++] = encounter;
 	}
+	if (n > most)
+		qsort(in_use, n, sizeof(*in_use), named_by_capture);
+	for (size_t i = 0; i < n && i < most; i++)
+		named->rows[named->n++] = encounter_row(gallery, in_use[i]);
+	named->subjects += n > 0;
 }
 
 int gallery_named_rows(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
-		       uint8_t (*subjects)[REQUESTS_OWNER_LEN], size_t n, int64_t now_ms,
-		       struct arena *arena, struct gallery_named *out)
+		       uint8_t (*subjects)[REQUESTS_OWNER_LEN], size_t n, unsigned most,
+		       int64_t now_ms, struct arena *arena, struct gallery_named *out)
 {
 	const struct gallery_record record = catalog_record(gallery);
 	struct subject subject;
@@ -60,7 +78,7 @@ int gallery_named_rows(struct gallery_snapshot *snapshot, const struct gallery_i
 			error = subject_read(&snapshot->txn, gallery->id,
 					     subjects[i] + sizeof(gallery->id), &subject);
 		if (!error)
-			named_add(&record, &subject, now_ms, out);
+			named_add(&record, &subject, most, now_ms, out);
 		if (error == BM_ENOREFERENCE)
 			error = 0;
 	}

@@ -16,14 +16,16 @@
 struct gallery_named {
 	uint64_t *rows;
 	size_t n;
+	size_t subjects; /* who have a row */
 };
 
 /*
- * The references in use of these subjects, each a gallery_owner. Subjects may be repeated or not
- * enrolled. Sorts them.
+ * The references in use of these subjects, each a gallery_owner: of each the newest by capture, up
+ * to `most`. Subjects may be repeated or not enrolled. Sorts them.
  */
 int gallery_named_rows(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
-		       uint8_t (*subjects)[REQUESTS_OWNER_LEN], size_t n, int64_t now_ms,
-		       struct arena *arena, struct gallery_named *out) BM_MUST_CHECK;
+		       uint8_t (*subjects)[REQUESTS_OWNER_LEN], size_t n, unsigned most,
+		       int64_t now_ms, struct arena *arena,
+		       struct gallery_named *out) BM_MUST_CHECK;
 
 #endif

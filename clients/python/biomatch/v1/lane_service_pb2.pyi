@@ -27,26 +27,34 @@ class ExpectRequest(_message.Message):
     def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., name: _Optional[str] = ..., subject_ids: _Optional[_Iterable[str]] = ..., until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., replace: bool = ...) -> None: ...
 
 class ExpectResponse(_message.Message):
-    __slots__ = ["list", "not_enrolled", "receipt"]
+    __slots__ = ["list", "not_enrolled", "not_enrolled_hidden", "receipt", "warning"]
     LIST_FIELD_NUMBER: _ClassVar[int]
     NOT_ENROLLED_FIELD_NUMBER: _ClassVar[int]
+    NOT_ENROLLED_HIDDEN_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    WARNING_FIELD_NUMBER: _ClassVar[int]
     list: ExpectedList
     not_enrolled: _containers.RepeatedScalarFieldContainer[int]
+    not_enrolled_hidden: bool
     receipt: _common_pb2.Receipt
-    def __init__(self, list: _Optional[_Union[ExpectedList, _Mapping]] = ..., not_enrolled: _Optional[_Iterable[int]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    warning: str
+    def __init__(self, list: _Optional[_Union[ExpectedList, _Mapping]] = ..., not_enrolled: _Optional[_Iterable[int]] = ..., not_enrolled_hidden: bool = ..., warning: _Optional[str] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class ExpectedList(_message.Message):
-    __slots__ = ["gallery", "name", "subjects", "until"]
+    __slots__ = ["gallery", "name", "owner", "revision", "subjects", "until"]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
+    OWNER_FIELD_NUMBER: _ClassVar[int]
+    REVISION_FIELD_NUMBER: _ClassVar[int]
     SUBJECTS_FIELD_NUMBER: _ClassVar[int]
     UNTIL_FIELD_NUMBER: _ClassVar[int]
     gallery: str
     name: str
+    owner: str
+    revision: int
     subjects: int
     until: _timestamp_pb2.Timestamp
-    def __init__(self, gallery: _Optional[str] = ..., name: _Optional[str] = ..., until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., subjects: _Optional[int] = ...) -> None: ...
+    def __init__(self, gallery: _Optional[str] = ..., name: _Optional[str] = ..., until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., subjects: _Optional[int] = ..., owner: _Optional[str] = ..., revision: _Optional[int] = ...) -> None: ...
 
 class ListExpectedRequest(_message.Message):
     __slots__ = ["gallery", "purpose"]
