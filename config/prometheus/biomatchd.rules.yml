@@ -138,6 +138,13 @@ groups:
           summary: "A leader was superseded and must be made a standby."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchsuperseded
 
+      - alert: BiomatchRecordsDiffer
+        expr: biomatch_records_differ > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A follower has diverged in its cases, lists or look-alikes, and needs a new copy of the store."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchrecordsdiffer
+
       - alert: BiomatchLogBehind
         expr: biomatch_log_age_seconds > 20
         for: 1m

@@ -10,6 +10,7 @@ import commands
 import configuration
 import metrics
 import policy
+import records
 from text import Files, SourceError
 
 
@@ -19,7 +20,7 @@ def main() -> None:
     check = parser.parse_args().check
     files = Files()
     try:
-        for part in (commands, configuration, policy, metrics, alerts):
+        for part in (commands, configuration, policy, metrics, alerts, records):
             part.generate(files)
     except (SourceError, OSError, yaml.YAMLError) as error:
         sys.exit(str(error))

@@ -509,7 +509,7 @@ commands:
     call: subject_delete
     options: [request-id]
     examples: subject delete residents A123
-    manual: Deletes a subject with all its encounters.
+    manual: Deletes a subject with all its encounters, cases, findings and places on lists. It need not be enrolled.
 
   subject delete-encounter:
     usage: GALLERY SUBJECT ENCOUNTER

@@ -36,6 +36,7 @@ const struct metric metric_followers = {"biomatch_followers", "gauge", "Standbys
 const struct metric metric_standby_connected = {"biomatch_standby_connected", "gauge", "1 while the leader's changes arrive.", {NULL}};
 const struct metric metric_standby_lag_changes = {"biomatch_standby_lag_changes", "gauge", "Changes that the leader has and the standby lacks.", {NULL}};
 const struct metric metric_standby_lag_seconds = {"biomatch_standby_lag_seconds", "gauge", "Time since the standby last had all of the leader's changes.", {NULL}};
+const struct metric metric_records_differ = {"biomatch_records_differ", "gauge", "1 while cases, lists or look-alikes differ from those of the leader, or of another node.", {NULL}};
 const struct metric metric_log_connected = {"biomatch_log_connected", "gauge", "1 while the shared log can be reached.", {NULL}};
 const struct metric metric_log_diverged = {"biomatch_log_diverged", "gauge", "1 where this node holds what the shared log does not, and has stopped.", {NULL}};
 const struct metric metric_log_age_seconds = {"biomatch_log_age_seconds", "gauge", "Time since this node last had all that the shared log has.", {NULL}};

@@ -39,6 +39,7 @@ extern const struct metric metric_followers;
 extern const struct metric metric_standby_connected;
 extern const struct metric metric_standby_lag_changes;
 extern const struct metric metric_standby_lag_seconds;
+extern const struct metric metric_records_differ;
 extern const struct metric metric_log_connected;
 extern const struct metric metric_log_diverged;
 extern const struct metric metric_log_age_seconds;

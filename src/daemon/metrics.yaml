@@ -111,6 +111,9 @@ biomatch_standby_lag_changes:
 biomatch_standby_lag_seconds:
   kind: gauge
   help: Time since the standby last had all of the leader's changes.
+biomatch_records_differ:
+  kind: gauge
+  help: 1 while cases, lists or look-alikes differ from those of the leader, or of another node.
 biomatch_log_connected:
   kind: gauge
   help: 1 while the shared log can be reached.

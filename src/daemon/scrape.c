@@ -210,6 +210,7 @@ static void scrape_write_standby(const struct ops *ops, FILE *out)
 	metrics_write_head(out, &metric_role);
 	for (unsigned i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		metrics_write_sample(out, &metric_role, (const char *[]){names[i]}, role == i);
+	metrics_write_value(out, &metric_records_differ, service.records_differ);
 	metrics_write_value(out, &metric_followers, service.standbys);
 	if (role != WRITER_FOLLOWS)
 		return;

@@ -164,6 +164,7 @@ struct service_stat {
 	struct batch_stat prepare, read, face, scan;
 	unsigned calls_open;
 	bool draining, faces_work, writes_work; /* what health depends on */
+	bool records_differ;                    /* from those of the leader, or of another node */
 	unsigned standbys;                      /* that are connected */
 	uint32_t changes_late_ms;               /* the thread that feeds them; see pulse.h */
 	bool follows;                           /* the leader's changes arrive */

@@ -207,6 +207,21 @@ tests:
               summary: A leader was superseded and must be made a standby.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchsuperseded
 
+  - name: BiomatchRecordsDiffer
+    interval: 1m
+    input_series:
+      - series: 'biomatch_records_differ{instance="b:8444",job="biomatchd"}'
+        values: '0x4 1x9'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BiomatchRecordsDiffer, exp_alerts: []}
+      - eval_time: 6m
+        alertname: BiomatchRecordsDiffer
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: "b:8444", job: biomatchd}
+            exp_annotations:
+              summary: A follower has diverged in its cases, lists or look-alikes, and needs a new copy of the store.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchrecordsdiffer
+
   - name: BiomatchStoreFull
     interval: 1m
     input_series:

@@ -4,8 +4,7 @@
  * The items "case/ID" are packed messages, "case-image/ID" the pictures. A case that is decided
  * moves to "case-decided/ID", so that the few that wait are found without the many that do not. An
  * id begins with the time at which its case is erased, so that the first in order is the first to
- * go. All kinds belong to the subjects that the case names, and go with the first of them that is
- * erased.
+ * go. All kinds belong to the subjects that the case names (store/gallery/kinds.c).
  */
 #include "cases.h"
 
@@ -28,8 +27,6 @@
 /* Subjects that a case names beside its own. */
 #define CASE_CANDIDATES 16
 #define CASE_MEMORY     ((size_t)1 << 20)
-/* Cases in one export. */
-#define CASES_OF_SUBJECT 1000
 
 /* What an outcome opens. */
 struct opened_case {
@@ -307,50 +304,6 @@ bool case_next_of(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN],
 		return false;
 	snprintf(id, CASE_ID_LEN + 1, "%.*s", CASE_ID_LEN, name + strlen(CASE_PREFIX));
 	return true;
-}
-
-/* Whether a case names a subject; what it says of others is taken out. */
-static bool case_is_about(Biomatch__V1__Case *message, const char *gallery, const char *subject)
-{
-	bool is_named = false;
-
-	if (strcmp(message->gallery, gallery) != 0)
-		return false;
-	for (size_t i = 0; i < message->n_candidates; i++)
-		is_named |= !strcmp(message->candidates[i], subject);
-	message->n_candidates = 0;
-	if (!strcmp(message->subject_id, subject))
-		return true;
-	message->subject_id = (char *)(uintptr_t) "";
-	return is_named;
-}
-
-int cases_of_subject(struct service_call *call, struct db_txn *txn, const char *gallery,
-		     const char *subject, Biomatch__V1__Case ***out, size_t *n)
-{
-	char id[CASE_ID_LEN + 1] = "";
-	bool is_held;
-	int error = 0;
-
-	*out = call_alloc(call, CASES_OF_SUBJECT * sizeof(**out));
-	if (!*out)
-		return BM_ENOMEM;
-	for (*n = 0; !error && *n < CASES_OF_SUBJECT && case_next(txn, CASES_ALL, id, &is_held);) {
-		Biomatch__V1__Case *message;
-		struct arena arena;
-
-		if (call_should_stop(call))
-			return BM_ECANCELLED;
-		/* Most are about others: what they need is given back. */
-		arena_init(&arena, CASE_MEMORY);
-		error = case_read(call->service, txn, &arena, id, &message);
-		if (!error && case_is_about(message, gallery, subject)) {
-			error = case_read(call->service, txn, &call->arena, id, &(*out)[*n]);
-			*n += !error && case_is_about((*out)[*n], gallery, subject);
-		}
-		arena_deinit(&arena);
-	}
-	return error ? error : txn->error;
 }
 
 /* The first case that is due and that no legal hold keeps. */

@@ -46,10 +46,6 @@ enum case_set { CASES_WAITING = 1, CASES_DECIDED = 2, CASES_ALL = 3 };
  */
 bool case_next(struct db_txn *txn, unsigned sets, char id[CASE_ID_LEN + 1], bool *is_held);
 
-/* The cases about a subject, without the ids of others; 1,000 at most. */
-int cases_of_subject(struct service_call *call, struct db_txn *txn, const char *gallery,
-		     const char *subject, Biomatch__V1__Case ***out, size_t *n) BM_MUST_CHECK;
-
 /* Whether a case is to be erased. */
 bool cases_are_due(struct db_txn *txn, int64_t now_ms);
 /* Erases those that are, up to max, each with its entry in the audit log. */

@@ -5,10 +5,8 @@
  * Tests: e2e/cases_test e2e/officers_test e2e/lookalikes_test
  */
 #include "base/clock.h"
-#include "biomatch/v1/admin_service.pb-c.h"
 #include "cases.h"
 #include "closing.h"
-#include "pairs.h"
 #include "service/core/backlog.h"
 #include "service/core/feature.h"
 
@@ -53,17 +51,6 @@ static void cases_close(struct service *service)
 	backlog_free(service->closing);
 }
 
-static int cases_export(struct service_call *call, struct db_txn *txn, const char *gallery,
-			const char *subject, ProtobufCMessage *export)
-{
-	Biomatch__V1__SubjectExport *out = (void *)export;
-	int error = cases_of_subject(call, txn, gallery, subject, &out->cases, &out->n_cases);
-
-	return error ? error
-		     : pairs_of_subject(call, txn, gallery, subject, &out->look_alikes,
-					&out->n_look_alikes);
-}
-
 const struct feature cases_feature = {
 	.rpcs = rpcs,
 	.open = closing_open,
@@ -73,5 +60,4 @@ const struct feature cases_feature = {
 	.upkeep_settled = cases_upkeep_settled,
 	.call_refers = case_open,
 	.claim_settled = closing_note,
-	.subject_export = cases_export,
 };

@@ -25,16 +25,6 @@ static int pairs_find(const struct service_call *call, struct db_txn *txn, const
 	return error;
 }
 
-static bool pairs_are_full(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN])
-{
-	char name[ITEM_NAME_LEN] = LOOKALIKES_PREFIX;
-	size_t n = 0;
-
-	while (gallery_next_item_of(txn, owner, LOOKALIKES_PREFIX, name))
-		n++;
-	return n >= LOOKALIKES_MAX;
-}
-
 /* BM_ELIMIT where one of them has as many look-alikes as are kept. */
 static int pairs_put(struct service_call *call, struct db_txn *txn, const struct pair *pair,
 		     const char *case_id)
@@ -42,7 +32,8 @@ static int pairs_put(struct service_call *call, struct db_txn *txn, const struct
 	Biomatch__V1__LookAlikes finding = BIOMATCH__V1__LOOK_ALIKES__INIT;
 
 	if (!items_have(txn, pair->name) &&
-	    (pairs_are_full(txn, pair->owners[0]) || pairs_are_full(txn, pair->owners[1])))
+	    (lookalikes_count(txn, pair->owners[0]) >= LOOKALIKES_MAX ||
+	     lookalikes_count(txn, pair->owners[1]) >= LOOKALIKES_MAX))
 		return BM_ELIMIT;
 	finding.officer = (char *)(uintptr_t)call->request.officer;
 	finding.case_id = (char *)(uintptr_t)case_id;
@@ -64,6 +55,9 @@ int pairs_learn(struct service_call *call, struct db_txn *txn, const Biomatch__V
 	call->request.subjects = (const char *const *)decided->candidates;
 	call->request.n_subjects = decided->n_candidates;
 	for (size_t i = 0; !error && i < decided->n_candidates; i++) {
+		/* The two were merged since. */
+		if (!strcmp(decided->subject_id, decided->candidates[i]))
+			continue;
 		error = pairs_find(call, txn, decided->gallery, decided->subject_id,
 				   decided->candidates[i], &pair);
 		if (!error)
@@ -71,27 +65,6 @@ int pairs_learn(struct service_call *call, struct db_txn *txn, const Biomatch__V
 		/* The case is decided all the same. */
 		if (error == BM_ELIMIT)
 			error = 0;
-	}
-	return error;
-}
-
-int pairs_of_subject(struct service_call *call, struct db_txn *txn, const char *gallery,
-		     const char *subject, Biomatch__V1__LookAlikes ***out, size_t *n)
-{
-	char name[ITEM_NAME_LEN] = LOOKALIKES_PREFIX;
-	uint8_t owner[REQUESTS_OWNER_LEN];
-	ProtobufCMessage *message;
-	int error = gallery_owner(call->service->options.store, txn, gallery, subject, owner);
-
-	*out = call_alloc(call, LOOKALIKES_MAX * sizeof(**out));
-	if (!*out)
-		return BM_ENOMEM;
-	for (*n = 0; !error && *n < LOOKALIKES_MAX &&
-		     gallery_next_item_of(txn, owner, LOOKALIKES_PREFIX, name);) {
-		error = items_get(call->service, txn, name, &biomatch__v1__look_alikes__descriptor,
-				  &call->arena, &message);
-		if (!error && message)
-			(*out)[(*n)++] = (Biomatch__V1__LookAlikes *)message;
 	}
 	return error;
 }

@@ -10,8 +10,5 @@
 /* Stores what a decided case says: DIFFERENT about a duplicate is said of each candidate. */
 int pairs_learn(struct service_call *call, struct db_txn *txn,
 		const Biomatch__V1__Case *decided) BM_MUST_CHECK;
-/* The findings about a subject. */
-int pairs_of_subject(struct service_call *call, struct db_txn *txn, const char *gallery,
-		     const char *subject, Biomatch__V1__LookAlikes ***out, size_t *n) BM_MUST_CHECK;
 
 #endif

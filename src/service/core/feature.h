@@ -81,7 +81,7 @@ struct feature {
 				const struct probe *probe);
 	void (*reference_settled)(struct service_call *call, const struct probe *probe,
 				  uint64_t row);
-	/* Adds what the feature holds about a subject to a SubjectExport. */
+	/* Adds to a SubjectExport what the feature's items of the kind EXPORT_OTHER say. */
 	int (*subject_export)(struct service_call *call, struct db_txn *txn, const char *gallery,
 			      const char *subject, ProtobufCMessage *export);
 	/* Adds what the feature has found in a month to a GetErrorRatesResponse. */

@@ -12,7 +12,7 @@
 /* Bytes of a pseudonym that stand for it in a name. */
 #define ITEM_KEY_BYTES 12
 
-/* Stores content under a name; it is erased with the first of n owners. */
+/* Stores content under a name; its kind says what becomes of it with its n owners. */
 int items_put(const struct service *service, struct db_txn *txn, const char *name,
 	      const uint8_t *owners, size_t n, struct bytes content) BM_MUST_CHECK;
 /* The same with a message, which must not be empty. */

@@ -59,6 +59,7 @@ struct service {
 	const struct feature *const *features;
 	size_t n_features; /* that were opened */
 	/* What each feature keeps. Only its own folder knows the type. */
+	struct agreement *agreement;
 	struct attempt_counts *attempts;
 	struct backup *backup;
 	struct cameras *cameras;

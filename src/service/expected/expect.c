@@ -133,7 +133,7 @@ static int expect_write_subjects(struct service_call *call, struct db_txn *txn,
 {
 	struct list_subjects before;
 	uint32_t kept = 0, added = 0;
-	int error = list_read_subjects(call, txn, place, GALLERY_MAX_NAMED, &before);
+	int error = list_read_subjects(call, txn, place, &before);
 
 	for (size_t i = 0; !error && i < before.n; i++) {
 		if (!replace || expect_has(named, before.owners[i]))

@@ -27,8 +27,7 @@ static int expected_search_list(struct service_call *call, struct db_txn *txn, c
 		return error;
 	metrics_add(call->service->options.metrics, METRICS_EXPECTED_SEARCHES,
 		    (const char *[]){list ? "known" : "unknown"}, 1);
-	error = list ? list_read_subjects(call, txn, &place, list->subjects, &subjects)
-		     : BM_ENOLIST;
+	error = list ? list_read_subjects(call, txn, &place, &subjects) : BM_ENOLIST;
 	*owners = subjects.owners;
 	*n = subjects.n;
 	return error;

@@ -7,8 +7,9 @@
 #include "base/clock.h"
 #include "service/core/audit_entry.h"
 #include "store/db/db.h"
+#include "store/gallery/kinds.h"
 
-#define LIST_PREFIX    "expected/"
+#define LIST_PREFIX    KIND_LIST_PREFIX
 #define SUBJECT_PREFIX "expected-on/"
 #define END_PREFIX     "expected-end/"
 /* Characters of GALLERY/ and of TIME/. */
@@ -34,19 +35,13 @@ static char *list_name_subjects(const char *key, char out[ITEM_NAME_LEN])
 int list_find(const struct service *service, struct db_txn *txn, const char *gallery,
 	      const char *name, struct list_place *out)
 {
-	const struct bytes parts[] = {bytes_of_text(LIST_PREFIX),
-				      {out->gallery, sizeof(out->gallery)},
-				      bytes_of_text(name)};
-	uint8_t pseudonym[KEYS_PSEUDONYM_LEN];
 	int error = gallery_owner(service->options.store, txn, gallery, NULL, out->gallery);
 
-	if (!error)
-		error = keys_pseudonym(service->options.keys, KEYS_ITEM, parts, 3, pseudonym);
 	if (error)
 		return error;
 	snprintf(out->key, sizeof(out->key), "%08" PRIx32 "/", bytes_get_be32(out->gallery));
-	bytes_to_hex(pseudonym, ITEM_KEY_BYTES, out->key + LIST_GALLERY_LEN);
-	return 0;
+	return kind_name_list(service->options.keys, out->gallery, name,
+			      out->key + LIST_GALLERY_LEN);
 }
 
 static int list_load(const struct service *service, struct db_txn *txn, const char *key,
@@ -79,24 +74,16 @@ int list_read(struct service_call *call, struct db_txn *txn, const struct list_p
 }
 
 int list_read_subjects(struct service_call *call, struct db_txn *txn,
-		       const struct list_place *place, size_t max, struct list_subjects *out)
+		       const struct list_place *place, struct list_subjects *out)
 {
 	char prefix[ITEM_NAME_LEN];
+	size_t max;
 
 	list_name_subjects(place->key, prefix);
+	max = gallery_count_items(txn, prefix);
 	out->owners = call_alloc(call, max * sizeof(*out->owners));
 	return out->owners ? gallery_item_owners(txn, prefix, out->owners, max, &out->n)
 			   : BM_ENOMEM;
-}
-
-static size_t list_count(struct db_txn *txn, const char *prefix)
-{
-	char name[ITEM_NAME_LEN];
-	size_t n = 0;
-
-	for (strcpy(name, prefix); items_next(txn, prefix, name);)
-		n++;
-	return n;
 }
 
 static void list_name_subject(const char *key, const uint8_t owner[REQUESTS_OWNER_LEN],
@@ -126,7 +113,7 @@ static int lists_add(struct service_call *call, struct db_txn *txn, const struct
 	error = list_read(call, txn, place, &lists[*n]);
 	list_name_subjects(place->key, name);
 	if (!error && lists[*n])
-		lists[(*n)++]->subjects = (uint32_t)list_count(txn, name);
+		lists[(*n)++]->subjects = (uint32_t)gallery_count_items(txn, name);
 	return error;
 }
 
@@ -176,7 +163,7 @@ int list_write(const struct service *service, struct db_txn *txn, const struct l
 	if (!list)
 		return items_remove(service, txn, name);
 	list_name_gallery(place, prefix);
-	if (!items_have(txn, name) && list_count(txn, prefix) >= LISTS_MAX)
+	if (!items_have(txn, name) && gallery_count_items(txn, prefix) >= LISTS_MAX)
 		return BM_ELIMIT;
 	error = wire_time_ms(list->until, &until_ms);
 	if (!error)

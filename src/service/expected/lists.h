@@ -36,10 +36,9 @@ int list_find(const struct service *service, struct db_txn *txn, const char *gal
 /* *out is NULL where there is none, or its time is over. It may count subjects who were erased. */
 int list_read(struct service_call *call, struct db_txn *txn, const struct list_place *place,
 	      Biomatch__V1__ExpectedList **out) BM_MUST_CHECK;
-/* Up to max of its subjects, in the order of their owners, in the call's memory. */
+/* All its subjects, in the order of their owners, in the call's memory. */
 int list_read_subjects(struct service_call *call, struct db_txn *txn,
-		       const struct list_place *place, size_t max,
-		       struct list_subjects *out) BM_MUST_CHECK;
+		       const struct list_place *place, struct list_subjects *out) BM_MUST_CHECK;
 /* The lists of a gallery, or those of them that a subject is on; subject may be NULL. */
 int lists_of(struct service_call *call, struct db_txn *txn, const char *gallery,
 	     const char *subject, Biomatch__V1__ExpectedList ***out, size_t *n) BM_MUST_CHECK;

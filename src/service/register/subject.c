@@ -149,7 +149,10 @@ static int subject_delete(struct service_call *call, struct db_txn *txn,
 		strcpy(change.encounter.id, call->request.encounter);
 	error = gallery_apply(call->service->options.store, txn, &change, &made);
 	*encounters = made.encounters;
-	return error;
+	return error == BM_EHELD
+		       ? call_fail(call, error, NULL,
+				   "a hold on anybody whom a case of the subject names counts, too")
+		       : error;
 }
 
 static int delete_encounter(struct service_call *call, struct db_txn *txn, struct outcome *outcome)

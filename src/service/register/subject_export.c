@@ -6,8 +6,8 @@
 
 #include "base/clock.h"
 #include "biomatch/v1/admin_service.pb-c.h"
+#include "export_items.h"
 #include "service/core/audit_entry.h"
-#include "service/core/feature.h"
 #include "service/core/times.h"
 #include "service/decide/match.h"
 #include "store/audit/audit.h"
@@ -92,7 +92,19 @@ static int approve_prepare(struct service_call *call)
 	return error ? error : call_check_request_id(call, request->request_id);
 }
 
-/* The subject must exist when its export is approved. */
+/* The encounters of a person; none of one who is only in a case, a finding or a list. */
+static int access_load(struct service_call *call, const char *gallery, const char *subject,
+		       struct gallery_info *info, struct gallery_subject *out)
+{
+	int error = subject_load(call, gallery, subject, info, out);
+
+	if (error != BM_ENOREFERENCE)
+		return error;
+	*out = (struct gallery_subject){0};
+	return export_items_exist(call, gallery, subject);
+}
+
+/* The person must exist when its export is approved. */
 static int approve_read(struct service_call *call, struct outcome *outcome)
 {
 	const struct wanted wanted = approve_wanted(call);
@@ -100,7 +112,7 @@ static int approve_read(struct service_call *call, struct outcome *outcome)
 	struct gallery_info info;
 
 	(void)outcome;
-	return subject_load(call, wanted.gallery, wanted.subject, &info, &subject);
+	return access_load(call, wanted.gallery, wanted.subject, &info, &subject);
 }
 
 /* All daemons that share a log have it, so that each of them can make the export. */
@@ -301,15 +313,14 @@ static int export_fill(struct service_call *call, struct db_txn *txn,
 	struct gallery_subject subject;
 	struct gallery_info info;
 	const char *model;
-	int error = subject_load(call, request->gallery, request->subject_id, &info, &subject);
+	int error = access_load(call, request->gallery, request->subject_id, &info, &subject);
 
 	if (!error)
 		error = encounters_to_wire(call, &subject, &out->encounters, &out->n_encounters);
 	if (!error && !next->entry)
 		error = export_add_images(call, &info, &subject, out, &next->image);
 	if (!error && !request->first_entry && !*request->first_image)
-		error = FEATURES_ASK(call->service, subject_export, call, txn, request->gallery,
-				     request->subject_id, &out->base);
+		error = export_items(call, txn, request->gallery, request->subject_id, out);
 	if (error)
 		return error;
 	model = model_of_gallery(call, &info);

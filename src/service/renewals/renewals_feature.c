@@ -119,17 +119,6 @@ static int renewal_read(struct service_call *call, struct db_txn *txn, const cha
 	return error;
 }
 
-static int renewals_export(struct service_call *call, struct db_txn *txn, const char *gallery,
-			   const char *subject, ProtobufCMessage *export)
-{
-	Biomatch__V1__SubjectExport *out = (void *)export;
-	uint8_t owner[REQUESTS_OWNER_LEN];
-	char name[ITEM_NAME_LEN];
-	int error = renewal_name(call->service, txn, gallery, subject, owner, name);
-
-	return error ? error : renewal_read(call, txn, name, &out->renewal);
-}
-
 static int list_renewals_prepare(struct service_call *call)
 {
 	const Biomatch__V1__ListRenewalsRequest *request = (const void *)call->request.message;
@@ -222,5 +211,4 @@ const struct feature renewals_feature = {
 	.upkeep_settled = renewals_settled,
 	.claim_settled = renewals_note,
 	.reference_stored = renewals_forget,
-	.subject_export = renewals_export,
 };

@@ -122,6 +122,7 @@ static int feed_send(struct feeder *feeder, const struct feed_stream *stream, ui
 	if (!error) {
 		place_to_wire(&head, &place);
 		out.head = &place;
+		out.tally = gallery_tally(&txn);
 		call_send(stream->call, &out.base);
 	}
 	db_abort(&txn);

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "biomatch/client.h"
 #include "feeder.h"
+#include "service/agreement/agreement.h"
 #include "store/gallery/gallery.h"
 
 /* A message of changes, unpacked. */
@@ -159,6 +160,7 @@ static int follow_take(void *ctx, const ProtobufCMessage *message)
 		error = follow_write(follow);
 	if (error)
 		return error;
+	agreement_compare(follow->service, from->head->sequence, from->tally);
 	here = writer_position(writer);
 	atomic_store(&follow->lag, from->head->sequence > here ? from->head->sequence - here : 0);
 	if (here >= from->head->sequence)

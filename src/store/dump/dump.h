@@ -20,15 +20,15 @@
 #include "store/gallery/gallery.h"
 
 struct dump_counts {
-	uint64_t galleries, subjects, encounters, images;
+	uint64_t galleries, subjects, encounters, images, items;
 };
 
 /* Writes all galleries as they are at one moment. */
 int dump_write(struct gallery_store *store, int64_t now_ms, int fd,
 	       struct dump_counts *counts) BM_MUST_CHECK;
 /*
- * The SHA-256 of the records that dump_write would write, without its header, and the place in the
- * change log that they are of: stores at the same place hold the same.
+ * The SHA-256 of the galleries as dump_write would write them and of the items as they are stored,
+ * and the place in the change log that they are of: stores at the same place hold the same.
  */
 #define DUMP_SHA256_LEN 32
 int dump_digest(struct gallery_store *store, uint8_t out[DUMP_SHA256_LEN],

@@ -3,6 +3,7 @@
 #include "base/file.h"
 #include "net/wire/wire.h"
 #include "store/audit/audit.h"
+#include "store/gallery/carry.h"
 #include "stream.h"
 
 /* Encounters that one transaction takes. */
@@ -79,8 +80,8 @@ static int take_text(const char *from, size_t min, size_t max, char *to)
 	return 0;
 }
 
-static int load_apply(struct loader *loader, const struct gallery_change *change,
-		      struct gallery_outcome *outcome)
+/* Before each change. */
+static int load_begin(struct loader *loader)
 {
 	int error = 0;
 
@@ -90,7 +91,15 @@ static int load_apply(struct loader *loader, const struct gallery_change *change
 		return error;
 	loader->in_txn = true;
 	loader->in_batch++;
-	return gallery_apply(loader->store, &loader->txn, change, outcome);
+	return 0;
+}
+
+static int load_apply(struct loader *loader, const struct gallery_change *change,
+		      struct gallery_outcome *outcome)
+{
+	int error = load_begin(loader);
+
+	return error ? error : gallery_apply(loader->store, &loader->txn, change, outcome);
 }
 
 static int commit(struct loader *loader)
@@ -268,6 +277,23 @@ static int load_image(struct loader *loader, const Biomatch__V1__DumpImage *from
 	return error ? error : end_batch(loader);
 }
 
+static int load_item(struct loader *loader, const Biomatch__V1__DumpItem *from)
+{
+	const struct carried item = {from->name,
+				     from->list,
+				     from->subject_ids,
+				     from->n_subject_ids,
+				     {from->content.data, from->content.len}};
+	int error = *loader->gallery.name && !loader->ended ? load_begin(loader) : BM_EDUMP;
+
+	if (!error)
+		error = carry_put(loader->store, &loader->txn, loader->gallery.name, &item,
+				  loader->now_ms);
+	loader->stream.counts.items++;
+	loader->in_batch += (unsigned)(PICTURE_COUNTS * item.content.len / GALLERY_IMAGE_MAX);
+	return error == BM_EINVAL ? BM_EDUMP : error ? error : end_batch(loader);
+}
+
 /* The trace of where all this came from, in the transaction that completes it. */
 static int load_leave_entry(struct loader *loader)
 {
@@ -300,7 +326,7 @@ static int load_end(struct loader *loader, const Biomatch__V1__DumpEnd *end)
 
 	if (end->galleries != counts->galleries || end->subjects != counts->subjects ||
 	    end->encounters != counts->encounters || end->images != counts->images ||
-	    end->sha256.len != DUMP_DIGEST_LEN ||
+	    end->items != counts->items || end->sha256.len != DUMP_DIGEST_LEN ||
 	    memcmp(end->sha256.data, loader->digest, DUMP_DIGEST_LEN) != 0)
 		return BM_EDUMP;
 	/* Nothing follows the end. */
@@ -329,7 +355,7 @@ static int load_record(struct loader *loader, const Biomatch__V1__DumpRecord *re
 	case BIOMATCH__V1__DUMP_RECORD__KIND_END:
 		return load_end(loader, record->end);
 	default:
-		return BM_EDUMP;
+		return record->n_items ? 0 : BM_EDUMP;
 	}
 }
 
@@ -352,6 +378,8 @@ int dump_load(struct gallery_store *store, struct db *db, int64_t now_ms, int fd
 		error = read_record(loader, &record);
 		if (!error)
 			error = load_record(loader, record);
+		for (size_t i = 0; !error && i < record->n_items; i++)
+			error = load_item(loader, record->items[i]);
 	}
 	if (loader->in_txn)
 		db_abort(&loader->txn);

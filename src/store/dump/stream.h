@@ -19,7 +19,7 @@
 
 _Static_assert(GALLERY_MAX_ENCOUNTERS *(PACK_MAX_DIM * sizeof(float) + 1024) < DUMP_RECORD_MAX / 2,
 	       "every subject fits");
-_Static_assert(GALLERY_IMAGE_MAX + 1024 < DUMP_RECORD_MAX, "every picture fits");
+_Static_assert(GALLERY_IMAGE_MAX + 8192 < DUMP_RECORD_MAX, "every picture and item fits");
 
 /* A stream and the digest of what has passed. */
 struct dump_stream {

@@ -3,7 +3,13 @@
 #include "base/file.h"
 #include "base/version.h"
 #include "net/wire/wire.h"
+#include "store/gallery/carry.h"
 #include "stream.h"
+
+/* With all their fields they stay below WIRE_MAX_FIELDS. */
+#define ITEMS_AT_ONCE 384
+/* The tag and the length before an item. */
+#define ITEM_FRAME 8
 
 /* What a subject's record is made in. */
 struct writer {
@@ -11,6 +17,9 @@ struct writer {
 	struct gallery_info gallery; /* whose subjects are written */
 	struct dump_stream stream;
 	struct arena arena;
+	struct carry_place items;  /* of the gallery */
+	bool has_items;            /* that are still to be written; never for the digest */
+	struct arena item, record; /* one item; those of one record */
 };
 
 static int write_bytes(struct dump_stream *stream, const void *data, size_t len)
@@ -35,6 +44,80 @@ static int write_record(struct dump_stream *stream, const Biomatch__V1__DumpReco
 		error = write_bytes(stream, packed, len);
 	bytes_wipe(packed, len);
 	free(packed);
+	return error;
+}
+
+/* Copies an item into the record's arena, unless it is larger than the room. */
+static int add_item(struct writer *writer, const struct carried *from, size_t *room,
+		    Biomatch__V1__DumpRecord *record)
+{
+	Biomatch__V1__DumpItem item = BIOMATCH__V1__DUMP_ITEM__INIT;
+	ProtobufCMessage *copy;
+	uint8_t *packed;
+	size_t len;
+	int error;
+
+	item.name = from->name;
+	item.list = from->list;
+	item.subject_ids = from->subjects;
+	item.n_subject_ids = from->n_subjects;
+	item.content =
+		(ProtobufCBinaryData){from->content.len, (uint8_t *)(uintptr_t)from->content.data};
+	len = protobuf_c_message_get_packed_size(&item.base);
+	if (len + ITEM_FRAME > *room)
+		return BM_ETOOBIG;
+	*room -= len + ITEM_FRAME;
+	packed = arena_alloc(&writer->item, len);
+	if (!packed)
+		return BM_ENOMEM;
+	protobuf_c_message_pack(&item.base, packed);
+	error = wire_unpack(item.base.descriptor, &writer->record, (struct bytes){packed, len},
+			    &copy);
+	if (!error)
+		record->items[record->n_items++] = (Biomatch__V1__DumpItem *)copy;
+	return error;
+}
+
+/*
+ * Writes a record with as many of the gallery's items as fit. Earlier versions skip a field that
+ * they do not know, but refuse such a record, so items get records of their own only at the end.
+ */
+static int write_with_items(struct writer *writer, Biomatch__V1__DumpRecord *record)
+{
+	size_t room = DUMP_RECORD_MAX - protobuf_c_message_get_packed_size(&record->base);
+	Biomatch__V1__DumpItem *items[ITEMS_AT_ONCE];
+	struct carry_place next = writer->items;
+	struct carried item;
+	int error = 0;
+
+	record->items = items;
+	while (!error && writer->has_items && record->n_items < ITEMS_AT_ONCE) {
+		error = carry_next(writer->snapshot, &writer->gallery, &next, &writer->item, &item);
+		writer->has_items = error != BM_ENOREFERENCE;
+		if (!error)
+			error = add_item(writer, &item, &room, record);
+		if (!error)
+			writer->items = next;
+	}
+	writer->stream.counts.items += record->n_items;
+	if (!error || error == BM_ENOREFERENCE || error == BM_ETOOBIG)
+		error = record->kind_case || record->n_items ? write_record(&writer->stream, record)
+							     : 0;
+	record->items = NULL;
+	arena_reset(&writer->item);
+	arena_reset(&writer->record);
+	return error;
+}
+
+static int write_items_left(struct writer *writer)
+{
+	int error = 0;
+
+	while (!error && writer->has_items) {
+		Biomatch__V1__DumpRecord record = BIOMATCH__V1__DUMP_RECORD__INIT;
+
+		error = write_with_items(writer, &record);
+	}
 	return error;
 }
 
@@ -68,8 +151,9 @@ static int write_header(struct dump_stream *stream, int64_t now_ms)
 	return write_record(stream, &record);
 }
 
-static int write_gallery(struct dump_stream *stream, const struct gallery_info *info)
+static int write_gallery(struct writer *writer)
 {
+	const struct gallery_info *info = &writer->gallery;
 	Biomatch__V1__DumpRecord record = BIOMATCH__V1__DUMP_RECORD__INIT;
 	Biomatch__V1__DumpGallery gallery = BIOMATCH__V1__DUMP_GALLERY__INIT;
 	Google__Protobuf__Timestamp created_at;
@@ -83,8 +167,10 @@ static int write_gallery(struct dump_stream *stream, const struct gallery_info *
 	gallery.created_at = &created_at;
 	record.kind_case = BIOMATCH__V1__DUMP_RECORD__KIND_GALLERY;
 	record.gallery = &gallery;
-	stream->counts.galleries++;
-	return write_record(stream, &record);
+	writer->stream.counts.galleries++;
+	writer->items = (struct carry_place){0};
+	writer->has_items = writer->stream.fd >= 0;
+	return write_with_items(writer, &record);
 }
 
 static int fill_encounter(struct arena *arena, const struct gallery_dumped *from, size_t i,
@@ -189,7 +275,7 @@ static int write_subject(void *ctx, const struct gallery_dumped *from)
 	record.subject = &subject;
 	writer->stream.counts.subjects++;
 	writer->stream.counts.encounters += from->n;
-	error = write_record(&writer->stream, &record);
+	error = write_with_items(writer, &record);
 	return error ? error : write_images(writer, from);
 }
 
@@ -206,6 +292,7 @@ static int write_end(struct dump_stream *stream)
 	end.subjects = stream->counts.subjects;
 	end.encounters = stream->counts.encounters;
 	end.images = stream->counts.images;
+	end.items = stream->counts.items;
 	end.sha256 = (ProtobufCBinaryData){sizeof(digest), digest};
 	record.kind_case = BIOMATCH__V1__DUMP_RECORD__KIND_END;
 	record.end = &end;
@@ -222,9 +309,11 @@ static int dump_galleries(struct writer *writer)
 		error = gallery_list(writer->snapshot, gallery->name, gallery, 1, &n);
 		if (error || !n)
 			break;
-		error = write_gallery(&writer->stream, gallery);
+		error = write_gallery(writer);
 		if (!error)
 			error = gallery_dump(writer->snapshot, gallery, write_subject, writer);
+		if (!error)
+			error = write_items_left(writer);
 	}
 	return error;
 }
@@ -251,6 +340,16 @@ int dump_write(struct gallery_store *store, int64_t now_ms, int fd, struct dump_
 	return error;
 }
 
+static int digest_part(void *ctx, struct bytes part)
+{
+	uint8_t head[4];
+	int error;
+
+	bytes_put_be32(head, (uint32_t)part.len);
+	error = stream_take(ctx, head, sizeof(head));
+	return error || !part.len ? error : stream_take(ctx, part.data, part.len);
+}
+
 int dump_digest(struct gallery_store *store, uint8_t out[DUMP_SHA256_LEN],
 		struct changes_place *place)
 {
@@ -265,6 +364,8 @@ int dump_digest(struct gallery_store *store, uint8_t out[DUMP_SHA256_LEN],
 		error = gallery_place(writer.snapshot, place);
 	if (!error)
 		error = dump_galleries(&writer);
+	if (!error)
+		error = carry_digest(writer.snapshot, digest_part, &writer.stream);
 	if (!error)
 		error = stream_digest(&writer.stream, out);
 	stream_close(&writer.stream);

@@ -37,6 +37,16 @@ _Static_assert(sizeof(struct body_head) + GALLERY_SUBJECT_MAX + PACK_MAX_DIM * s
 _Static_assert(GALLERY_ENCOUNTER_MAX <= CHANGES_TAG_MAX, "an encounter's id is a change's tag");
 _Static_assert(GALLERY_MATTER_MAX <= GALLERY_SUBJECT_MAX, "a body has room for either text");
 
+/*
+ * The result has the place of the capture time, which these changes do not use. So a node of an
+ * earlier version writes it again as it came, and arrives at the same hash.
+ */
+static int64_t change_captured_or_result(const struct logged *l)
+{
+	return l->result && !l->change->replica ? (int64_t)l->result
+						: l->change->encounter.captured_ms;
+}
+
 static void change_fill_head(const struct logged *l, struct body_head *head)
 {
 	const struct gallery_change *change = l->change;
@@ -48,7 +58,7 @@ static void change_fill_head(const struct logged *l, struct body_head *head)
 		.generation = row_generation(l->gallery->next_row),
 		.now_ms = change->now_ms,
 		.recognisability = change->encounter.recognisability,
-		.captured_ms = change->encounter.captured_ms,
+		.captured_ms = change_captured_or_result(l),
 		.expires_ms = change->encounter.expires_ms,
 		.enrolment =
 			enrolment_make(change->encounter.enrolled_ms, change->encounter.inactive),
@@ -169,7 +179,8 @@ int change_read(struct bytes body, struct parsed *out)
 						.dim = head.dim,
 						.generation = head.generation,
 						.next_row = next_rows[0],
-						.next_staged = next_rows[1]};
+						.next_staged = next_rows[1],
+						.result = (uint64_t)head.captured_ms};
 	memcpy(out->replica.pseudonym, head.pseudonym, KEYS_PSEUDONYM_LEN);
 	memcpy(out->replica.digest, head.digest, sizeof(head.digest));
 	text_load(out->replica.model, head.model, GALLERY_MODEL_MAX);

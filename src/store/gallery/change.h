@@ -7,12 +7,16 @@
 #include "handle.h"
 #include "store/changes/changes.h"
 
+/* What the removal of an encounter left of its subject. Versions before 11 do not say. */
+enum change_left { CHANGE_LEFT_UNKNOWN, CHANGE_LEFT_SOME, CHANGE_LEFT_NONE };
+
 /* What a change that was made elsewhere brings along: what was decided there. */
 struct gallery_replica {
 	uint32_t gallery, dim;
 	unsigned generation;  /* of the key that the gallery is under by then */
 	uint64_t next_row;    /* of the gallery behind the change; 0 of older software */
 	uint64_t next_staged; /* the same of its staged templates; 0 where it has none */
+	uint64_t result;      /* as in struct logged */
 	uint8_t pseudonym[KEYS_PSEUDONYM_LEN];
 	uint8_t digest[PACK_SHA256_LEN];
 	char model[GALLERY_MODEL_MAX + 1];
@@ -25,6 +29,7 @@ struct logged {
 	const uint8_t *pseudonym; /* NULL for a change of the gallery */
 	const char *encounter;    /* "" for none */
 	const float *stored;      /* of a put, the floats as they are stored; else NULL */
+	uint64_t result; /* of a removal an enum change_left, of an item the tally; else 0 */
 };
 int change_log(const struct gallery_store *store, struct db_txn *txn,
 	       const struct logged *l) BM_MUST_CHECK;

@@ -13,6 +13,7 @@
 #include "segment.h"
 #include "staged.h"
 #include "subjects.h"
+#include "tally.h"
 
 /* A check under way. */
 struct check {
@@ -304,6 +305,8 @@ static void check_items(struct check *check)
 
 	if (!item_check(check->store, check->txn, &check->arena, &faults) && faults)
 		check_fault(check, "", "an item beside the galleries is damaged");
+	else if (check->store->version >= 11 && !tally_is_right(check->txn))
+		check_fault(check, "", "the tally of items is wrong");
 }
 
 int gallery_check(struct gallery_snapshot *snapshot,

@@ -177,6 +177,8 @@ struct gallery_crew {
  */
 int gallery_store_open(struct db *db, const struct keys *keys, const struct pack *pack,
 		       struct gallery_store **out) BM_MUST_CHECK;
+/* Whether it had an earlier version when it was opened. */
+bool gallery_store_was_upgraded(const struct gallery_store *store);
 /* Another pack, of a second model, before there are calls; borrowed for the store's life. */
 void gallery_store_set_staged(struct gallery_store *store, const struct pack *pack);
 void gallery_store_close(struct gallery_store *store);
@@ -485,7 +487,7 @@ enum gallery_change_kind {
 	GALLERY_DROP,             /* gallery */
 	GALLERY_PUT,              /* gallery, subject, encounter, embedding, digest; BM_EMODEL */
 	GALLERY_DELETE_ENCOUNTER, /* gallery, subject, encounter.id */
-	GALLERY_DELETE_SUBJECT,   /* gallery, subject */
+	GALLERY_DELETE_SUBJECT,   /* gallery, subject, who may have items alone */
 	GALLERY_ROTATE,           /* gallery: to the newest generation of the key */
 	GALLERY_EXPIRE,           /* gallery, subject, encounter.id; BM_EINVAL before its time */
 	/* gallery, subject, matter; BM_EEXISTS where it stands. From encounter.enrolled_ms, or now
@@ -512,7 +514,7 @@ enum gallery_change_kind {
 	GALLERY_NOTE,
 	/*
 	 * matter, image, owners: the name of an item and its content, which replaces the former
-	 * one; none removes it.
+	 * one; none removes it. BM_EINVAL for a name of no kind (kinds.h).
 	 */
 	GALLERY_ITEM,
 	/*
@@ -542,7 +544,8 @@ enum gallery_change_kind {
 
 	/*
 	 * These are logged as the changes above that they consist of. What is moved or copied keeps
-	 * its facts and its picture, and brings along the legal holds of its subject.
+	 * its facts and its picture, and brings along the legal holds of its subject. Within a
+	 * gallery, the subject's items follow a merge, and a move of the last encounter.
 	 */
 	GALLERY_MOVE = 1000, /* gallery, subject, encounter.id, to; BM_EEXISTS, BM_ELIMIT */
 	GALLERY_COPY,        /* the same; the encounter stays where it is, too */
@@ -620,23 +623,38 @@ int gallery_note(struct db_txn *txn, const uint8_t name[KEYS_PSEUDONYM_LEN],
 
 /* What the service keeps beside the galleries, under a name. */
 #define GALLERY_ITEM_MAX 64
-/* Subjects that one may be about; it is erased with the first of them that is, or their gallery. */
+/* Subjects that one may be about. kinds.c says what becomes of it with them. */
 #define GALLERY_ITEM_OWNERS 32
 /* The content of an item, in the arena; of no length where there is none. */
 int gallery_item(const struct gallery_store *store, struct db_txn *txn, const char *name,
 		 struct arena *arena, struct bytes *out) BM_MUST_CHECK;
 /*
  * Replaces a name by that of the next item, if that begins with the prefix; else false. *is_held
- * tells whether a legal hold stands on one of its subjects.
+ * tells whether a legal hold keeps it.
  */
 bool gallery_next_item(struct db_txn *txn, const char *prefix, char name[GALLERY_ITEM_MAX + 1],
 		       bool *is_held);
-/* The first owners of the items whose names begin with the prefix, up to max. */
+/* The number of items whose names begin with the prefix. */
+size_t gallery_count_items(struct db_txn *txn, const char *prefix);
+/* Their first owners, up to max. */
 int gallery_item_owners(struct db_txn *txn, const char *prefix, uint8_t (*out)[REQUESTS_OWNER_LEN],
 			size_t max, size_t *n) BM_MUST_CHECK;
 /* As gallery_next_item, among the items that one owner has. */
 bool gallery_next_item_of(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN],
 			  const char *prefix, char name[GALLERY_ITEM_MAX + 1]);
+
+/* A sum over all items; 0 after an error. Stores at the same place in the change log have the same
+ * one. */
+uint64_t gallery_tally(struct db_txn *txn);
+/*
+ * Whether this store had the tally of the store that made the last followed change of an item. That
+ * says something only at the end of the log: before it, items that are erased later are missing.
+ */
+enum gallery_agreement { GALLERY_UNCOMPARED, GALLERY_AGREES, GALLERY_DIFFERS };
+enum gallery_agreement gallery_agreement(struct db_txn *txn);
+/* The writer's thread: logs the tally, by a change that changes nothing. */
+int gallery_state_tally(struct gallery_store *store, struct db_txn *txn,
+			int64_t now_ms) BM_MUST_CHECK;
 
 /*
  * Applies the next change of a followed log. BM_EDIVERGED when it does not come next,

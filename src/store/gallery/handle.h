@@ -20,6 +20,7 @@ struct gallery_store {
 	const struct pack *staged; /* of a second model; NULL for none */
 	uint32_t segment_rows;
 	uint32_t version; /* of the file; an older one that is only read keeps its own */
+	bool was_upgraded;
 	int (*erased)(void *ctx, const uint8_t owner[REQUESTS_OWNER_LEN], struct bytes tag);
 	void *erased_ctx;
 	bool passes_changes;   /* the change log keeps none */

@@ -5,8 +5,8 @@
  *   item_owners  owner, name -> nothing
  *
  * They are changes like those of galleries, so that all daemons that share a log have them. An item
- * that is about subjects belongs to each of them and is erased with the first that is. Their
- * gallery takes along what is left: items about itself, and about people whom it never had.
+ * that is about people belongs to each of them (person.h). Their gallery takes along what is left:
+ * items about itself, and about people who have no encounter.
  */
 #include "item.h"
 
@@ -14,7 +14,9 @@
 
 #include "change.h"
 #include "encounter.h"
+#include "kinds.h"
 #include "record.h"
+#include "tally.h"
 
 #define OWNER_LEN REQUESTS_OWNER_LEN
 
@@ -37,21 +39,35 @@ static struct record_key item_owner_key(const uint8_t *owner, struct bytes name)
 
 _Static_assert(GALLERY_ITEM_MAX <= GALLERY_ENCOUNTER_MAX, "a key has room for an item's name");
 
-/* To be wiped and freed; NULL when memory is out. */
+static bool item_owner_is_repeated(const uint8_t *owners, size_t i)
+{
+	for (size_t before = 0; before < i; before++) {
+		if (!memcmp(owners + before * OWNER_LEN, owners + i * OWNER_LEN, OWNER_LEN))
+			return true;
+	}
+	return false;
+}
+
+/* With each owner once. To be wiped and freed; NULL when memory is out. */
 static uint8_t *item_pack(const struct gallery_change *change, struct bytes *out)
 {
-	const uint32_t n = (uint32_t)change->n_owners;
-	const size_t owners = n * (size_t)OWNER_LEN, len = sizeof(n) + owners + change->image.len;
-	uint8_t *packed = malloc(len);
+	uint32_t n = 0;
+	uint8_t *packed = malloc(sizeof(n) + change->n_owners * OWNER_LEN + change->image.len);
+	size_t head = sizeof(n);
 
 	if (!packed)
 		return NULL;
+	for (size_t i = 0; i < change->n_owners; i++) {
+		if (item_owner_is_repeated(change->owners, i))
+			continue;
+		memcpy(packed + head, change->owners + i * OWNER_LEN, OWNER_LEN);
+		head += OWNER_LEN;
+		n++;
+	}
 	memcpy(packed, &n, sizeof(n));
-	if (owners)
-		memcpy(packed + sizeof(n), change->owners, owners);
 	if (change->image.len)
-		memcpy(packed + sizeof(n) + owners, change->image.data, change->image.len);
-	*out = (struct bytes){packed, len};
+		memcpy(packed + head, change->image.data, change->image.len);
+	*out = (struct bytes){packed, head + change->image.len};
 	return packed;
 }
 
@@ -108,6 +124,7 @@ static int item_remove(const struct gallery_store *store, struct db_txn *txn, st
 		return BM_ENOMEM;
 	memcpy(owners, item.owners, item.n_owners * (size_t)OWNER_LEN);
 	db_delete(txn, DB_ITEMS, name);
+	tally_count(txn, name, false);
 	db_want_scrub(txn->db);
 	for (uint32_t i = 0; i < item.n_owners; i++) {
 		key = item_owner_key(owners + i * (size_t)OWNER_LEN, name);
@@ -136,6 +153,7 @@ static int item_write(const struct gallery_store *store, struct db_txn *txn, str
 	memcpy(value + sizeof(record), item->owners, owners);
 	error = keys_seal(store->keys, KEYS_ITEM, name, item->content, value + head);
 	db_record_stamp(value, len);
+	tally_count(txn, name, true);
 	for (uint32_t i = 0; i < item->n_owners; i++) {
 		struct record_key key = item_owner_key(item->owners + i * (size_t)OWNER_LEN, name);
 
@@ -151,6 +169,10 @@ static int item_log(const struct gallery_store *store, struct db_txn *txn,
 	struct gallery_record none = {0};
 	struct logged logged = {.change = change, .gallery = &none, .encounter = ""};
 
+	if (change->replica)
+		tally_compare(txn, change->replica->result);
+	else
+		logged.result = gallery_tally(txn);
 	if (item->n_owners) {
 		none.id = bytes_get_be32(item->owners);
 		logged.pseudonym = item->owners + sizeof(none.id);
@@ -181,11 +203,13 @@ int item_apply(const struct gallery_store *store, struct db_txn *txn,
 	uint8_t *data;
 	int error;
 
-	if (!name_len || name_len > GALLERY_ITEM_MAX || change->image.len > GALLERY_IMAGE_MAX ||
-	    change->n_owners > GALLERY_ITEM_OWNERS)
+	if (!name_len || name_len > GALLERY_ITEM_MAX)
 		return BM_EINVAL;
 	if (change->replica)
 		return item_change(store, txn, change);
+	if (change->image.len > GALLERY_IMAGE_MAX || change->n_owners > GALLERY_ITEM_OWNERS ||
+	    (change->image.len && !kind_of(bytes_of_text(change->matter))))
+		return BM_EINVAL;
 	data = item_pack(change, &packed.image);
 	if (!data)
 		return BM_ENOMEM;
@@ -267,6 +291,18 @@ int item_owners(struct db_txn *txn, const char *name, struct bytes *out)
 	return error;
 }
 
+size_t gallery_count_items(struct db_txn *txn, const char *prefix)
+{
+	struct db_each items;
+	size_t n = 0;
+
+	db_each_open(txn, DB_ITEMS, bytes_of_text(prefix), strlen(prefix), &items);
+	while (db_each_next(&items))
+		n++;
+	db_each_close(&items);
+	return n;
+}
+
 int gallery_item_owners(struct db_txn *txn, const char *prefix, uint8_t (*out)[OWNER_LEN],
 			size_t max, size_t *n)
 {
@@ -285,14 +321,15 @@ int gallery_item_owners(struct db_txn *txn, const char *prefix, uint8_t (*out)[O
 	return error ? error : txn->error;
 }
 
-/* Whether a legal hold stands on one of the subjects. */
-static bool item_is_held(struct db_txn *txn, const struct item *item)
+bool item_is_kept(struct db_txn *txn, const char *name)
 {
-	struct bytes value;
+	const struct kind *kind = kind_of(bytes_of_text(name));
+	struct bytes owners, value;
 
-	for (uint32_t i = 0; i < item->n_owners; i++) {
-		if (db_get(txn, DB_HOLDS,
-			   (struct bytes){item->owners + i * (size_t)OWNER_LEN, OWNER_LEN}, &value))
+	if (!kind || kind->hold != HOLD_KEEPS || item_owners(txn, name, &owners))
+		return false;
+	for (size_t at = 0; at < owners.len; at += OWNER_LEN) {
+		if (db_get(txn, DB_HOLDS, (struct bytes){owners.data + at, OWNER_LEN}, &value))
 			return true;
 	}
 	return false;
@@ -303,7 +340,6 @@ bool gallery_next_item(struct db_txn *txn, const char *prefix, char name[GALLERY
 {
 	struct bytes found, value;
 	struct db_cursor cursor;
-	struct item item;
 	bool more;
 
 	db_cursor_open(txn, DB_ITEMS, &cursor);
@@ -314,7 +350,7 @@ bool gallery_next_item(struct db_txn *txn, const char *prefix, char name[GALLERY
 	       !memcmp(found.data, prefix, strlen(prefix));
 	if (more) {
 		text_load(name, (const char *)found.data, found.len);
-		*is_held = !item_load(value, &item) && item_is_held(txn, &item);
+		*is_held = item_is_kept(txn, name);
 	}
 	db_cursor_close(&cursor);
 	return more;

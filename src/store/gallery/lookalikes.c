@@ -1,22 +1,26 @@
 #include "lookalikes.h"
 
 #include "item.h"
+#include "kinds.h"
 #include "subjects.h"
 
-/* Bytes of each pseudonym in the item's name. */
-#define LOOKALIKES_NAMED 12
-
-_Static_assert(sizeof(LOOKALIKES_PREFIX) - 1 + 4 * LOOKALIKES_NAMED <= GALLERY_ITEM_MAX,
-	       "the name fits");
+_Static_assert(sizeof(LOOKALIKES_PREFIX KIND_PAIR) - 1 <= GALLERY_ITEM_MAX, "the name fits");
 
 void lookalikes_name(const uint8_t one[REQUESTS_OWNER_LEN], const uint8_t other[REQUESTS_OWNER_LEN],
 		     char out[GALLERY_ITEM_MAX + 1])
 {
-	const bool swap = memcmp(one, other, REQUESTS_OWNER_LEN) > 0;
-	char *at = stpcpy(out, LOOKALIKES_PREFIX);
+	strcpy(out, LOOKALIKES_PREFIX KIND_PAIR);
+	kind_name_pair(one, other, out + strlen(LOOKALIKES_PREFIX));
+}
 
-	bytes_to_hex((swap ? other : one) + sizeof(uint32_t), LOOKALIKES_NAMED, at);
-	bytes_to_hex((swap ? one : other) + sizeof(uint32_t), LOOKALIKES_NAMED, at + strlen(at));
+size_t lookalikes_count(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN])
+{
+	char name[GALLERY_ITEM_MAX + 1] = LOOKALIKES_PREFIX;
+	size_t n = 0;
+
+	while (gallery_next_item_of(txn, owner, LOOKALIKES_PREFIX, name))
+		n++;
+	return n;
 }
 
 int lookalikes_read(struct db_txn *txn, uint32_t gallery, const uint8_t *subject,

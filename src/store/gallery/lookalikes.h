@@ -21,6 +21,7 @@ struct lookalikes {
 /* The name of the item about two subjects, each a gallery_owner, in whichever order. */
 void lookalikes_name(const uint8_t one[REQUESTS_OWNER_LEN], const uint8_t other[REQUESTS_OWNER_LEN],
 		     char out[GALLERY_ITEM_MAX + 1]);
+size_t lookalikes_count(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN]);
 /* Those of the subject with this pseudonym. */
 int lookalikes_read(struct db_txn *txn, uint32_t gallery, const uint8_t *subject,
 		    struct lookalikes *out) BM_MUST_CHECK;

@@ -8,15 +8,17 @@
 #include "handle.h"
 #include "hold.h"
 #include "image.h"
-#include "item.h"
+#include "item_copy.h"
 #include "move.h"
 #include "note.h"
+#include "person.h"
 #include "record.h"
 #include "reencode.h"
 #include "rotation.h"
 #include "row.h"
 #include "staged.h"
 #include "subjects.h"
+#include "tally.h"
 
 static int log_gallery(const struct gallery_store *store, struct db_txn *txn,
 		       const struct gallery_change *change, const struct gallery_record *record)
@@ -77,15 +79,17 @@ static int apply_drop(struct gallery_store *store, struct db_txn *txn,
 	if (view.set)
 		segments_drop(txn, &view);
 	catalog_remove(txn, &record);
-	/* An owner begins with its gallery. */
+	/* The change has no tally, and erases items from the log. An owner begins with its gallery.
+	 */
+	tally_compare(txn, 0);
 	bytes_put_be32(owners, record.id);
 	error = item_erase_owned(store, txn, (struct bytes){owners, sizeof(owners)});
 	return error ? error : log_gallery(store, txn, change, &record);
 }
 
-static int apply_delete_subject(const struct gallery_store *store, struct db_txn *txn,
-				struct gallery_record *record, struct subject *subject,
-				struct gallery_outcome *outcome)
+/* Its record and its encounters. */
+static int apply_delete_subject(struct db_txn *txn, struct gallery_record *record,
+				struct subject *subject, struct gallery_outcome *outcome)
 {
 	struct record_key key = subject_key(record->id, subject->pseudonym);
 	int error = 0;
@@ -106,8 +110,7 @@ static int apply_delete_subject(const struct gallery_store *store, struct db_txn
 	outcome->encounters = subject->n;
 	record->encounters -= subject->n;
 	record->subjects--;
-	error = item_erase_owned(store, txn, key_bytes(&key));
-	return error ? error : encounter_erase_told(store, txn, &key, (struct bytes){0});
+	return txn->error;
 }
 
 static int apply_delete_encounter(struct gallery_store *store, struct db_txn *txn,
@@ -121,9 +124,11 @@ static int apply_delete_encounter(struct gallery_store *store, struct db_txn *tx
 	if (!encounter)
 		return BM_ENOENCOUNTER;
 	if (subject->n == 1) {
-		error = apply_delete_subject(store, txn, record, subject, outcome);
+		const struct record_key key = subject_key(record->id, subject->pseudonym);
+
+		error = apply_delete_subject(txn, record, subject, outcome);
 		outcome->encounters = 0;
-		return error;
+		return error ? error : encounter_erase_told(store, txn, &key, bytes_of_text(id));
 	}
 	error = encounter_clear(store, txn, record, subject, encounter, id);
 	if (error)
@@ -155,8 +160,8 @@ static int expire_encounter(struct gallery_store *store, struct db_txn *txn,
 }
 
 /*
- * Another store's log removes somebody who was never here, as their changes were erased in it
- * before. The mark of whom all has expired is left here, too, and goes like there.
+ * Somebody without encounters: a person who has items alone, or one whose encounters a followed log
+ * has lost. The mark of whom all has expired is left here, too, and goes like there.
  */
 static int remove_absent(struct db_txn *txn, const struct gallery_record *record,
 			 struct subject *subject, const struct gallery_change *change)
@@ -170,33 +175,111 @@ static int remove_absent(struct db_txn *txn, const struct gallery_record *record
 	return txn->error;
 }
 
+static int remove_encounters(struct gallery_store *store, struct db_txn *txn,
+			     struct gallery_record *record, struct subject *subject,
+			     const struct gallery_change *change, struct gallery_outcome *outcome)
+{
+	int error;
+
+	outcome->encounters = 0;
+	if (!subject->n)
+		return remove_absent(txn, record, subject, change);
+	if (change->kind == GALLERY_DELETE_SUBJECT)
+		return apply_delete_subject(txn, record, subject, outcome);
+	error = change->kind == GALLERY_EXPIRE
+			? expire_encounter(store, txn, record, subject, change, outcome)
+			: apply_delete_encounter(store, txn, record, subject, change->encounter.id,
+						 outcome);
+	/* A followed log holds no more of what was erased there than that it was erased. */
+	return change->replica && error == BM_ENOENCOUNTER ? 0 : error;
+}
+
+static bool remove_takes_last(struct subject *subject, const struct gallery_change *change)
+{
+	return change->kind == GALLERY_DELETE_SUBJECT ||
+	       (subject->n == 1 && encounter_find(subject, change->encounter.id));
+}
+
+/* A removal that is made here: checks it, and ends the items that end with it. */
+static int remove_decide(const struct gallery_store *store, struct db_txn *txn,
+			 const struct record_key *person, struct subject *subject,
+			 const struct gallery_change *change, bool *is_last)
+{
+	const bool is_all = change->kind == GALLERY_DELETE_SUBJECT;
+
+	*is_last = remove_takes_last(subject, change);
+	if (!subject->n && !(is_all && person_has_items(txn, person)))
+		return txn->error ? txn->error : BM_ENOREFERENCE;
+	if (subject->is_held && change->kind != GALLERY_WITHDRAW)
+		return BM_EHELD;
+	if (!is_all && !encounter_find(subject, change->encounter.id))
+		return BM_ENOENCOUNTER;
+	return person_lose(store, txn, person, change, *is_last);
+}
+
+/*
+ * Whether a followed deletion is part of an enrolment that was erased since. All changes of an
+ * enrolment that supersedes have the same time, and the new encounter comes first.
+ */
+static bool remove_is_superseded(struct db_txn *txn, const struct gallery_change *change)
+{
+	struct changes_entry entry;
+	struct changes_place head;
+
+	if (change->kind != GALLERY_DELETE_ENCOUNTER || changes_head(txn, &head))
+		return false;
+	for (uint64_t back = 0; back <= GALLERY_MAX_ENCOUNTERS && back < head.sequence; back++) {
+		if (changes_get(txn, head.sequence - back, &entry) ||
+		    entry.time_ms != change->now_ms)
+			break;
+		if (!entry.sealed.len)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * A removal that is followed says whether it took the last encounter. A version before 11 does not,
+ * and has erased the person's items with the last one without logging that. Only for its changes is
+ * that worked out here, as far as a log with erased changes allows; tally.h finds the rest.
+ */
+static int remove_follow(const struct gallery_store *store, struct db_txn *txn,
+			 const struct record_key *person, struct subject *subject,
+			 const struct gallery_change *change, bool *is_last)
+{
+	if (change->replica->result != CHANGE_LEFT_UNKNOWN) {
+		*is_last = change->replica->result == CHANGE_LEFT_NONE;
+		return 0;
+	}
+	tally_compare(txn, 0);
+	*is_last = remove_takes_last(subject, change) && !remove_is_superseded(txn, change);
+	return *is_last ? item_erase_owned(store, txn, key_bytes(person)) : txn->error;
+}
+
 static int remove_from_subject(struct gallery_store *store, struct db_txn *txn,
 			       struct gallery_record *record, struct subject *subject,
 			       const struct gallery_change *change, struct gallery_outcome *outcome)
 {
-	const char *encounter = change->kind == GALLERY_DELETE_SUBJECT ? "" : change->encounter.id;
-	const struct logged logged = {.change = change,
-				      .gallery = record,
-				      .pseudonym = subject->pseudonym,
-				      .encounter = encounter};
-	int error = 0;
+	const struct record_key person = subject_key(record->id, subject->pseudonym);
+	struct logged logged = {
+		.change = change,
+		.gallery = record,
+		.pseudonym = subject->pseudonym,
+		.encounter = change->kind == GALLERY_DELETE_SUBJECT ? "" : change->encounter.id};
+	bool is_last;
+	int error = change->replica ? remove_follow(store, txn, &person, subject, change, &is_last)
+				    : remove_decide(store, txn, &person, subject, change, &is_last);
 
-	if (!subject->n)
-		error = change->replica ? remove_absent(txn, record, subject, change)
-					: BM_ENOREFERENCE;
-	/* A followed log has lost that the hold was released, with the subject. */
-	else if (subject->is_held && !change->replica && change->kind != GALLERY_WITHDRAW)
-		error = BM_EHELD;
-	else if (change->kind == GALLERY_DELETE_SUBJECT)
-		error = apply_delete_subject(store, txn, record, subject, outcome);
-	else if (change->kind == GALLERY_EXPIRE)
-		error = expire_encounter(store, txn, record, subject, change, outcome);
-	else
-		error = apply_delete_encounter(store, txn, record, subject, encounter, outcome);
-	/* A followed log holds no more of what was erased there than that it was erased. */
-	if (change->replica && error == BM_ENOENCOUNTER)
-		error = 0;
-	return error ? error : change_log(store, txn, &logged);
+	logged.result = is_last ? CHANGE_LEFT_NONE : CHANGE_LEFT_SOME;
+	if (!error)
+		error = remove_encounters(store, txn, record, subject, change, outcome);
+	if (!error && is_last)
+		error = encounter_erase_told(store, txn, &person, (struct bytes){0});
+	if (!error)
+		error = change_log(store, txn, &logged);
+	return error || !is_last || change->replica
+		       ? error
+		       : person_restate(store, txn, &person, change->now_ms);
 }
 
 /* The order of expiry has no place for what a hold keeps. */
@@ -269,7 +352,10 @@ static int apply_note(const struct gallery_store *store, struct db_txn *txn,
 				      .gallery = record,
 				      .pseudonym = subject->pseudonym,
 				      .encounter = ""};
-	int error = subject->n || change->replica ? note_write(txn, change) : BM_ENOREFERENCE;
+	const struct record_key person = subject_key(record->id, subject->pseudonym);
+	int error = subject->n || change->replica || person_has_items(txn, &person)
+			    ? note_write(txn, change)
+			    : BM_ENOREFERENCE;
 
 	return error ? error : change_log(store, txn, &logged);
 }
@@ -518,7 +604,9 @@ static int apply_drop_model(struct gallery_store *store, struct db_txn *txn,
 		error = erase_all_unstaged(store, txn, &record);
 		catalog_write(txn, &record);
 	}
-	return error && error != BM_ENOGALLERY ? error : staged_apply(store, txn, change);
+	if (!error || error == BM_ENOGALLERY)
+		error = staged_apply(store, txn, change);
+	return error || replica ? error : item_end_with_model(store, txn, change->now_ms);
 }
 
 int primitive_apply(struct gallery_store *store, struct db_txn *txn,

@@ -5,6 +5,7 @@
  *
  *   galleries  name                              -> struct gallery_record
  *   meta       "ordered-", gallery               -> generation, see catalog_is_ordered
+ *              "items"                           -> see tally.h
  *   subjects   gallery, pseudonym                -> struct subject_record, sealed id,
  *                                                   struct stored_encounter ...
  *                                                   or, of one expired, struct subject_mark
@@ -29,10 +30,11 @@
 /*
  * 2 has the change log, 3 the order of expiry, 4 legal holds, 5 kept pictures, 6 proofs that
  * changes were erased, 7 how recognisable a reference is, 8 inactive encounters, 9 the sums of
- * galleries' rows, and items, 10 templates of a second model; an older store is given an empty log,
- * the order, no holds, the proofs and the sums when it is opened to be written.
+ * galleries' rows, and items, 10 templates of a second model, 11 people apart from encounters, and
+ * the tally of items; an older store is given an empty log, the order, no holds, the proofs, the
+ * sums and the tally when it is opened to be written.
  */
-#define STORE_VERSION     10u
+#define STORE_VERSION     11u
 #define STORE_VERSION_OLD 1u
 
 /* In front of vectors, so that in the map they begin on a 64-byte boundary. */

@@ -12,6 +12,7 @@
 #include "repair.h"
 #include "rotation.h"
 #include "row.h"
+#include "tally.h"
 
 static int store_check(struct gallery_store *store, const struct store_record *record)
 {
@@ -80,10 +81,13 @@ static int store_upgrade(struct gallery_store *store, struct store_record *recor
 		error = expiry_build(&txn);
 	if (!error && store->version < 9)
 		error = store_sum_rows(&txn);
+	if (!error && store->version < 11)
+		tally_build(&txn);
 	error = store_commit(&txn, error);
 	if (!error)
 		log_notice("store_upgraded", "from=%u to=%u", store->version, STORE_VERSION);
 	store->version = STORE_VERSION;
+	store->was_upgraded = true;
 	return error;
 }
 
@@ -171,6 +175,11 @@ int gallery_store_open(struct db *db, const struct keys *keys, const struct pack
 	}
 	*out = store;
 	return 0;
+}
+
+bool gallery_store_was_upgraded(const struct gallery_store *store)
+{
+	return store->was_upgraded;
 }
 
 void gallery_store_set_staged(struct gallery_store *store, const struct pack *pack)

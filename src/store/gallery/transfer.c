@@ -11,6 +11,7 @@
 #include "hold.h"
 #include "image.h"
 #include "match/score/score.h"
+#include "person.h"
 #include "primitive.h"
 #include "record.h"
 #include "rotation.h"
@@ -21,6 +22,7 @@
 struct transfer {
 	const struct gallery_change *change;
 	struct gallery_record from, to;
+	struct record_key person;
 	struct subject subject; /* as it was */
 	struct holds holds;
 };
@@ -38,11 +40,25 @@ static int transfer_open(struct gallery_store *store, struct db_txn *txn,
 		error = BM_EMODEL;
 	if (!error)
 		error = subject_pseudonym(store, out->from.id, change->subject, pseudonym);
-	if (!error)
-		error = subject_read(txn, out->from.id, pseudonym, &out->subject);
-	if (!error && !out->subject.n)
-		error = BM_ENOREFERENCE;
-	return error ? error : holds_read(txn, out->from.id, pseudonym, &out->holds);
+	if (error)
+		return error;
+	out->person = subject_key(out->from.id, pseudonym);
+	out->subject.n = 0;
+	error = subject_read(txn, out->from.id, pseudonym, &out->subject);
+	if (error && error != BM_ENOREFERENCE)
+		return error;
+	if (!out->subject.n &&
+	    !(change->kind == GALLERY_MERGE && person_has_items(txn, &out->person)))
+		return BM_ENOREFERENCE;
+	return holds_read(txn, out->from.id, pseudonym, &out->holds);
+}
+
+/* The subject continues as the target. Items belong to their gallery, and stay in it. */
+static int transfer_items(struct gallery_store *store, struct db_txn *txn,
+			  const struct transfer *transfer)
+{
+	return transfer->from.id == transfer->to.id ? person_merge(store, txn, transfer->change)
+						    : 0;
 }
 
 /* As the model gave it; what turning there and back has taken or added is put right. */
@@ -219,7 +235,10 @@ int transfer_encounter(struct gallery_store *store, struct db_txn *txn,
 	outcome->encounters = transfer.subject.n;
 	if (error || change->kind == GALLERY_COPY)
 		return error;
-	error = transfer_withdraw(store, txn, &transfer, encounter, outcome);
+	if (transfer.subject.n == 1)
+		error = transfer_items(store, txn, &transfer);
+	if (!error)
+		error = transfer_withdraw(store, txn, &transfer, encounter, outcome);
 	return error || !outcome->encounters ? error : transfer_place_anew(store, txn, &transfer);
 }
 
@@ -232,6 +251,8 @@ int transfer_subject(struct gallery_store *store, struct db_txn *txn,
 
 	for (uint16_t i = 0; !error && i < transfer.subject.n; i++)
 		error = transfer_copy(store, txn, &transfer, &transfer.subject.encounters[i]);
+	if (!error)
+		error = transfer_items(store, txn, &transfer);
 	for (uint16_t i = 0; !error && i < transfer.subject.n; i++)
 		error = transfer_withdraw(store, txn, &transfer, &transfer.subject.encounters[i],
 					  &left);

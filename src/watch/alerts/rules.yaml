@@ -146,6 +146,12 @@ BiomatchSuperseded:
   test: above 0
   reasons: [SUPERSEDED]
 
+BiomatchRecordsDiffer:
+  summary: A follower has diverged in its cases, lists or look-alikes, and needs a new copy of the store.
+  severity: critical
+  what: biomatch_records_differ
+  test: above 0
+
 BiomatchLogBehind:
   summary: This node does not keep up with the shared log.
   severity: critical

@@ -58,25 +58,26 @@ static void test_kept(void **state)
 	uint8_t *data;
 	size_t len;
 
-	assert_item(s, "a", "");
-	assert_int_equal(put(s, "a", content), 0);
-	assert_int_equal(put(s, "b", "first"), 0);
-	assert_int_equal(put(s, "b", "second"), 0);
-	assert_item(s, "a", content);
-	assert_item(s, "b", "second");
+	assert_item(s, "policy/a", "");
+	assert_int_equal(put(s, "policy/a", content), 0);
+	assert_int_equal(put(s, "policy/b", "first"), 0);
+	assert_int_equal(put(s, "policy/b", "second"), 0);
+	assert_item(s, "policy/a", content);
+	assert_item(s, "policy/b", "second");
 	memset(long_name, 'n', sizeof(long_name) - 1);
 	long_name[sizeof(long_name) - 1] = '\0';
 	assert_int_equal(put(s, long_name, "x"), BM_EINVAL);
 	assert_int_equal(put(s, "", "x"), BM_EINVAL);
+	assert_int_equal(put(s, "of-no-kind/1", "x"), BM_EINVAL);
 	test_store_path(s, "store/data.mdb", path);
 	assert_int_equal(file_read(path, MAP, &data, &len), 0);
 	assert_null(memmem(data, len, content, strlen(content)));
 	free(data);
 	test_store_close(s);
 	test_store_open(s, MAP);
-	assert_item(s, "a", content);
-	assert_int_equal(put(s, "a", ""), 0);
-	assert_item(s, "a", "");
+	assert_item(s, "policy/a", content);
+	assert_int_equal(put(s, "policy/a", ""), 0);
+	assert_item(s, "policy/a", "");
 	test_check(s, 0);
 }
 
@@ -85,15 +86,15 @@ static void test_followed(void **state)
 	struct test_store *s = *state, follower;
 
 	test_store_copy(s, &follower, MAP);
-	assert_int_equal(put(s, "a", content), 0);
-	assert_int_equal(put(s, "b", "first"), 0);
+	assert_int_equal(put(s, "policy/a", content), 0);
+	assert_int_equal(put(s, "policy/b", "first"), 0);
 	test_catch_up(s, &follower);
-	assert_item(&follower, "a", content);
-	assert_int_equal(put(s, "a", ""), 0);
-	assert_int_equal(put(s, "b", "second"), 0);
+	assert_item(&follower, "policy/a", content);
+	assert_int_equal(put(s, "policy/a", ""), 0);
+	assert_int_equal(put(s, "policy/b", "second"), 0);
 	test_catch_up(s, &follower);
-	assert_item(&follower, "a", "");
-	assert_item(&follower, "b", "second");
+	assert_item(&follower, "policy/a", "");
+	assert_item(&follower, "policy/b", "second");
 	test_check(&follower, 0);
 	test_store_deinit(&follower);
 }
@@ -105,14 +106,14 @@ static void test_damage_is_found(void **state)
 	struct db_txn txn;
 	uint8_t copy[256];
 
-	assert_int_equal(put(s, "a", content), 0);
-	assert_int_equal(put(s, "b", content), 0);
+	assert_int_equal(put(s, "policy/a", content), 0);
+	assert_int_equal(put(s, "policy/b", content), 0);
 	assert_int_equal(db_begin_write(s->db, &txn), 0);
-	assert_true(db_get(&txn, DB_ITEMS, bytes_of_text("a"), &value));
+	assert_true(db_get(&txn, DB_ITEMS, bytes_of_text("policy/a"), &value));
 	assert_true(value.len <= sizeof(copy));
 	memcpy(copy, value.data, value.len);
 	/* Whole, but another's. */
-	db_put(&txn, DB_ITEMS, bytes_of_text("b"), (struct bytes){copy, value.len});
+	db_put(&txn, DB_ITEMS, bytes_of_text("policy/b"), (struct bytes){copy, value.len});
 	assert_int_equal(db_commit(&txn), 0);
 	test_check(s, 1);
 }
@@ -201,7 +202,7 @@ static void test_gone_with_a_subject(void **state)
 	put_about(s, "case/1", "claimed", "ada", "bob");
 	put_about(s, "case/2", "open", "bob", "ada");
 	put_about(s, "case/3", "open", "ada", "eve");
-	assert_int_equal(put(s, "policy", "stays"), 0);
+	assert_int_equal(put(s, "policies", "stays"), 0);
 	test_catch_up(s, &early);
 	assert_item(&early, "case/1", "claimed");
 	test_check(&early, 0);
@@ -214,11 +215,11 @@ static void test_gone_with_a_subject(void **state)
 		assert_item(stores[i], "case/1", "");
 		assert_item(stores[i], "case/2", "");
 		assert_item(stores[i], "case/3", "open");
-		assert_item(stores[i], "policy", "stays");
+		assert_item(stores[i], "policies", "stays");
 		test_check(stores[i], 0);
 	}
-	/* The gallery, two subjects, one item about them, the policy, and the deletion. */
-	assert_int_equal(bodies(s), 6);
+	/* The gallery, two subjects, one item about them, the policy, and three removals. */
+	assert_int_equal(bodies(s), 8);
 	test_store_deinit(&early);
 	test_store_deinit(&late);
 }
@@ -298,7 +299,7 @@ static void test_next(void **state)
 	put_about(s, "case/2", "x", "bob", "eve");
 	put_about(s, "case/1", "x", "bob", "ada");
 	assert_int_equal(put(s, "case-image/1", "x"), 0);
-	assert_int_equal(put(s, "d", "x"), 0);
+	assert_int_equal(put(s, "policy/d", "x"), 0);
 	assert_int_equal(change_subject(s, GALLERY_HOLD, "ada"), 0);
 	assert_int_equal(db_begin_read(s->db, &txn), 0);
 	assert_true(gallery_next_item(&txn, "case/", name, &is_held));

@@ -173,6 +173,8 @@ static void make_older(struct test_store *s, uint32_t version)
 	struct db_txn txn;
 
 	assert_int_equal(db_begin_write(s->db, &txn), 0);
+	if (version < 11)
+		db_delete(&txn, DB_META, bytes_of_text("items"));
 	if (version < 10) {
 		shorten_encounters(&txn);
 		drop_sums(&txn, version);
@@ -284,7 +286,10 @@ static void succeed(struct test_store *s, const struct pack *next)
 
 static void upgrade(uint32_t version)
 {
+	const struct gallery_change item = {
+		.kind = GALLERY_ITEM, .matter = "policies", .image = bytes_of_text("x")};
 	struct changes_place before = {0}, after;
+	struct gallery_outcome outcome;
 	struct test_store s;
 	struct db_txn txn;
 	struct pack next;
@@ -294,6 +299,9 @@ static void upgrade(uint32_t version)
 	for (unsigned i = 0; i < SUBJECTS; i++)
 		put(&s, i);
 	erase_one(&s);
+	/* The check after the upgrade compares the tally with it. */
+	if (version >= 9)
+		assert_int_equal(test_apply(&s, &item, &outcome), 0);
 	test_maintain(&s);
 	if (version > 1) {
 		assert_int_equal(db_begin_read(s.db, &txn), 0);

@@ -734,12 +734,14 @@ class StreamChangesRequest(_message.Message):
     def __init__(self, purpose: _Optional[str] = ..., first: _Optional[int] = ..., after: _Optional[_Union[ChangePlace, _Mapping]] = ...) -> None: ...
 
 class StreamChangesResponse(_message.Message):
-    __slots__ = ["changes", "head"]
+    __slots__ = ["changes", "head", "tally"]
     CHANGES_FIELD_NUMBER: _ClassVar[int]
     HEAD_FIELD_NUMBER: _ClassVar[int]
+    TALLY_FIELD_NUMBER: _ClassVar[int]
     changes: _containers.RepeatedCompositeFieldContainer[Change]
     head: ChangePlace
-    def __init__(self, changes: _Optional[_Iterable[_Union[Change, _Mapping]]] = ..., head: _Optional[_Union[ChangePlace, _Mapping]] = ...) -> None: ...
+    tally: int
+    def __init__(self, changes: _Optional[_Iterable[_Union[Change, _Mapping]]] = ..., head: _Optional[_Union[ChangePlace, _Mapping]] = ..., tally: _Optional[int] = ...) -> None: ...
 
 class SubjectExport(_message.Message):
     __slots__ = ["approved_by", "audit_entries", "cases", "dimension", "encounters", "expected", "exported_by", "format", "gallery", "images", "look_alikes", "made_at", "model", "pseudonym", "renewal", "subject_id"]

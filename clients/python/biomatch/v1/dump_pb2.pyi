@@ -17,18 +17,20 @@ class DumpEncounter(_message.Message):
     def __init__(self, facts: _Optional[_Union[_enrolment_service_pb2.Encounter, _Mapping]] = ..., template: _Optional[bytes] = ...) -> None: ...
 
 class DumpEnd(_message.Message):
-    __slots__ = ["encounters", "galleries", "images", "sha256", "subjects"]
+    __slots__ = ["encounters", "galleries", "images", "items", "sha256", "subjects"]
     ENCOUNTERS_FIELD_NUMBER: _ClassVar[int]
     GALLERIES_FIELD_NUMBER: _ClassVar[int]
     IMAGES_FIELD_NUMBER: _ClassVar[int]
+    ITEMS_FIELD_NUMBER: _ClassVar[int]
     SHA256_FIELD_NUMBER: _ClassVar[int]
     SUBJECTS_FIELD_NUMBER: _ClassVar[int]
     encounters: int
     galleries: int
     images: int
+    items: int
     sha256: bytes
     subjects: int
-    def __init__(self, galleries: _Optional[int] = ..., subjects: _Optional[int] = ..., encounters: _Optional[int] = ..., sha256: _Optional[bytes] = ..., images: _Optional[int] = ...) -> None: ...
+    def __init__(self, galleries: _Optional[int] = ..., subjects: _Optional[int] = ..., encounters: _Optional[int] = ..., sha256: _Optional[bytes] = ..., images: _Optional[int] = ..., items: _Optional[int] = ...) -> None: ...
 
 class DumpGallery(_message.Message):
     __slots__ = ["created_at", "dimension", "model", "model_digest", "name"]
@@ -62,19 +64,33 @@ class DumpImage(_message.Message):
     encounter_id: str
     def __init__(self, encounter_id: _Optional[str] = ..., data: _Optional[bytes] = ...) -> None: ...
 
+class DumpItem(_message.Message):
+    __slots__ = ["content", "list", "name", "subject_ids"]
+    CONTENT_FIELD_NUMBER: _ClassVar[int]
+    LIST_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    SUBJECT_IDS_FIELD_NUMBER: _ClassVar[int]
+    content: bytes
+    list: str
+    name: str
+    subject_ids: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, name: _Optional[str] = ..., list: _Optional[str] = ..., subject_ids: _Optional[_Iterable[str]] = ..., content: _Optional[bytes] = ...) -> None: ...
+
 class DumpRecord(_message.Message):
-    __slots__ = ["end", "gallery", "header", "image", "subject"]
+    __slots__ = ["end", "gallery", "header", "image", "items", "subject"]
     END_FIELD_NUMBER: _ClassVar[int]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     HEADER_FIELD_NUMBER: _ClassVar[int]
     IMAGE_FIELD_NUMBER: _ClassVar[int]
+    ITEMS_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_FIELD_NUMBER: _ClassVar[int]
     end: DumpEnd
     gallery: DumpGallery
     header: DumpHeader
     image: DumpImage
+    items: _containers.RepeatedCompositeFieldContainer[DumpItem]
     subject: DumpSubject
-    def __init__(self, header: _Optional[_Union[DumpHeader, _Mapping]] = ..., gallery: _Optional[_Union[DumpGallery, _Mapping]] = ..., subject: _Optional[_Union[DumpSubject, _Mapping]] = ..., end: _Optional[_Union[DumpEnd, _Mapping]] = ..., image: _Optional[_Union[DumpImage, _Mapping]] = ...) -> None: ...
+    def __init__(self, header: _Optional[_Union[DumpHeader, _Mapping]] = ..., gallery: _Optional[_Union[DumpGallery, _Mapping]] = ..., subject: _Optional[_Union[DumpSubject, _Mapping]] = ..., end: _Optional[_Union[DumpEnd, _Mapping]] = ..., image: _Optional[_Union[DumpImage, _Mapping]] = ..., items: _Optional[_Iterable[_Union[DumpItem, _Mapping]]] = ...) -> None: ...
 
 class DumpSubject(_message.Message):
     __slots__ = ["encounters", "holds", "subject_id"]

@@ -1,0 +1,148 @@
+/*
+ * A follower of a version before 11 could lose items, or keep erased ones. This finds that out, by
+ * the tally of items. A leader sends its tally with the end of its log. In a shared log, every
+ * change of an item has the tally of the node that made it. A node also logs its own when it starts
+ * and when its finding changes, so that the others compare while nothing is written.
+ *
+ * Page: docs/upgrade.md
+ * Tests: e2e/records_test e2e/records_former_test
+ */
+#include "agreement.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "service/core/feature.h"
+#include "store/db/db.h"
+
+/* A node that has not had the whole log for longer does not know where that ends. */
+#define AGREEMENT_FRESH_MS 5000
+
+struct agreement {
+	atomic_bool differs;
+	atomic_uint wanted, stated; /* statements of the tally */
+	unsigned stating;           /* by the upkeep under way; the writer's thread */
+};
+
+static const struct rpc *const rpcs[] = {NULL};
+
+/* Returns whether that is news. */
+static bool agreement_note(struct service *service, bool differs, const char *advice)
+{
+	if (atomic_exchange(&service->agreement->differs, differs) == differs)
+		return false;
+	if (differs)
+		log_error("records_differ", "message=%s", advice);
+	else
+		log_notice("records_agree", NULL);
+	return true;
+}
+
+void agreement_compare(struct service *service, uint64_t sequence, uint64_t tally)
+{
+	struct changes_place here;
+	struct db_txn txn;
+	bool differs;
+
+	if (!tally || db_begin_read(service->options.db, &txn))
+		return;
+	differs = gallery_tally(&txn) != tally;
+	if (!changes_head(&txn, &here) && !txn.error && here.sequence == sequence)
+		agreement_note(
+			service, differs,
+			"this standby has diverged: its cases, lists or look-alikes are not "
+			"the leader's; stop it, empty its store, and restore a backup of the "
+			"leader");
+	db_abort(&txn);
+}
+
+/* The store's finding counts only at the end of the log, which is therefore read after it. */
+static void agreement_tick(struct service *service)
+{
+	enum gallery_agreement found;
+	struct writer_log_stat log;
+	struct changes_place here;
+	struct db_txn txn;
+	int error = db_begin_read(service->options.db, &txn);
+
+	if (error)
+		return;
+	found = gallery_agreement(&txn);
+	error = changes_head(&txn, &here);
+	db_abort(&txn);
+	writer_log_stat(service->options.writer, &log);
+	if (error || found == GALLERY_UNCOMPARED || !log.is_shared || !log.connected ||
+	    log.age_ms > AGREEMENT_FRESH_MS || here.sequence < log.head)
+		return;
+	if (agreement_note(service, found == GALLERY_DIFFERS,
+			   "this node and another have diverged in their cases, lists or "
+			   "look-alikes; stop the one that was away, empty its store, and start it "
+			   "again"))
+		atomic_fetch_add(&service->agreement->wanted, 1);
+}
+
+static bool agreement_is_due(struct service *service)
+{
+	const struct agreement *agreement = service->agreement;
+	struct writer_log_stat log;
+
+	writer_log_stat(service->options.writer, &log);
+	return log.is_shared && log.connected &&
+	       atomic_load(&agreement->wanted) != atomic_load(&agreement->stated);
+}
+
+static int agreement_state(struct service *service, struct db_txn *txn, bool *more)
+{
+	struct agreement *agreement = service->agreement;
+
+	(void)more;
+	agreement->stating = atomic_load(&agreement->stated);
+	if (!agreement_is_due(service))
+		return 0;
+	agreement->stating = atomic_load(&agreement->wanted);
+	return gallery_state_tally(service->options.store, txn, clock_wall_ms());
+}
+
+static void agreement_settled(struct service *service)
+{
+	atomic_store(&service->agreement->stated, service->agreement->stating);
+}
+
+static int agreement_open(struct service *service)
+{
+	struct db_txn txn;
+	int error;
+
+	service->agreement = calloc(1, sizeof(*service->agreement));
+	error = service->agreement ? db_begin_read(service->options.db, &txn) : BM_ENOMEM;
+	if (error)
+		return error;
+	/* A node that has lost its only items has to say so, too. */
+	atomic_store(&service->agreement->wanted,
+		     db_count(&txn, DB_ITEM_OWNERS) ||
+			     gallery_store_was_upgraded(service->options.store));
+	db_abort(&txn);
+	return 0;
+}
+
+static void agreement_stat(struct service *service, struct service_stat *out)
+{
+	out->records_differ = atomic_load(&service->agreement->differs);
+}
+
+static void agreement_close(struct service *service)
+{
+	free(service->agreement);
+}
+
+const struct feature agreement_feature = {
+	.rpcs = rpcs,
+	.open = agreement_open,
+	.tick = agreement_tick,
+	.stat = agreement_stat,
+	.close = agreement_close,
+	.upkeep_is_due = agreement_is_due,
+	.upkeep = agreement_state,
+	.upkeep_settled = agreement_settled,
+};
