@@ -247,6 +247,7 @@ LIBS_face_test := -lturbojpeg
 LIBS_assess_test := -lturbojpeg
 LIBS_quality_test := -lturbojpeg
 LIBS_picture_test := -lturbojpeg -lwebpmux
+LIBS_camera_files_test := -lturbojpeg -lwebpmux
 LIBS_liveness_test := -lturbojpeg
 LIBS_scene_test := -lturbojpeg -lpng16 -lopenjp2
 LIBS_faceworker_test := -lturbojpeg -lpng16 -lopenjp2 -lwebp -lwebpmux -ltiff -lgif -lheif

@@ -15,6 +15,7 @@ struct bmp {
 	const uint8_t *palette;
 	uint32_t colours, colour_len;
 	size_t pixels, stride;
+	double aspect;
 };
 
 static uint32_t get_le(const uint8_t *p, unsigned bytes)
@@ -58,6 +59,7 @@ static bool bmp_read_header(struct bmp *bmp)
 		height = get_le(header + 8, 4);
 		bmp->bits = get_le(header + 14, 2);
 		packing = get_le(header + 16, 4);
+		bmp->aspect = picture_aspect(get_le(header + 24, 4), get_le(header + 28, 4));
 	} else {
 		return false;
 	}
@@ -100,12 +102,11 @@ static void bmp_put_pixel(const struct bmp *bmp, const uint8_t *row, uint32_t x,
 	}
 }
 
-int bmp_decode(struct bytes file, struct picture *out, unsigned *orientation)
+int bmp_decode(struct bytes file, struct picture *out, struct picture_view *view)
 {
 	struct bmp bmp = {.file = file};
 	int error;
 
-	(void)orientation;
 	if (file.len < FILE_HEADER + OLD_HEADER)
 		return BM_EIMGTRUNC;
 	/* Its own header's length; the magic bytes are two letters that a text may begin with. */
@@ -119,6 +120,7 @@ int bmp_decode(struct bytes file, struct picture *out, unsigned *orientation)
 	error = picture_init(out, bmp.width, bmp.height);
 	if (error)
 		return error;
+	view->aspect = bmp.aspect;
 	bmp.stride = ((size_t)bmp.width * bmp.bits + 31) / 32 * 4;
 	if (bmp.pixels > file.len || file.len - bmp.pixels < bmp.stride * bmp.height)
 		return BM_EIMGTRUNC;

@@ -16,20 +16,36 @@
 extern "C" {
 #endif
 
+/* How a file wants its stored pixels to be shown. */
+struct picture_view {
+	unsigned orientation; /* 1 to 8, as in EXIF */
+	/* A pixel's height over its width, by the format's own fields and by EXIF; 0 for unknown.
+	 */
+	double aspect, exif_aspect;
+};
+
+/* The aspect of pixels, of which there are x to the unit across, and y down. */
+static inline double picture_aspect(double x, double y)
+{
+	return x > 0 && y > 0 ? x / y : 0;
+}
+
 /* An empty picture of this size, within the limits. */
 int picture_init(struct picture *picture, uint64_t width, uint64_t height) BM_MUST_CHECK;
 /* The same for what telephones write. Above FACE_MAX_PIXELS its sides are halved, rounding up. */
 int picture_init_photo(struct picture *picture, uint32_t width, uint32_t height) BM_MUST_CHECK;
-/* Makes it higher or wider by a factor above 1. */
-int picture_stretch(struct picture *picture, bool vertical, double factor) BM_MUST_CHECK;
-int jpeg_decode(struct bytes file, struct picture *out, unsigned *orientation) BM_MUST_CHECK;
-int png_decode(struct bytes file, struct picture *out, unsigned *orientation) BM_MUST_CHECK;
-int jp2_decode(struct bytes file, struct picture *out, unsigned *orientation) BM_MUST_CHECK;
-int webp_decode(struct bytes file, struct picture *out, unsigned *orientation) BM_MUST_CHECK;
-int heif_decode(struct bytes file, struct picture *out, unsigned *orientation) BM_MUST_CHECK;
-int tiff_decode(struct bytes file, struct picture *out, unsigned *orientation) BM_MUST_CHECK;
-int bmp_decode(struct bytes file, struct picture *out, unsigned *orientation) BM_MUST_CHECK;
-int gif_decode(struct bytes file, struct picture *out, unsigned *orientation) BM_MUST_CHECK;
+/* Stretches a picture whose pixels have this aspect, so that they are square. */
+int picture_make_square(struct picture *picture, double aspect) BM_MUST_CHECK;
+int jpeg_decode(struct bytes file, struct picture *out, struct picture_view *view) BM_MUST_CHECK;
+int png_decode(struct bytes file, struct picture *out, struct picture_view *view) BM_MUST_CHECK;
+/* Fills a picture of the file's size from a PNG of 16 bits. */
+int png_deep_decode(struct bytes file, struct picture *out) BM_MUST_CHECK;
+int jp2_decode(struct bytes file, struct picture *out, struct picture_view *view) BM_MUST_CHECK;
+int webp_decode(struct bytes file, struct picture *out, struct picture_view *view) BM_MUST_CHECK;
+int heif_decode(struct bytes file, struct picture *out, struct picture_view *view) BM_MUST_CHECK;
+int tiff_decode(struct bytes file, struct picture *out, struct picture_view *view) BM_MUST_CHECK;
+int bmp_decode(struct bytes file, struct picture *out, struct picture_view *view) BM_MUST_CHECK;
+int gif_decode(struct bytes file, struct picture *out, struct picture_view *view) BM_MUST_CHECK;
 
 /* Shows a transparent pixel on white, as a viewer would; its colours are scaled by its alpha. */
 static inline void picture_put_on_white(const uint8_t bgra[4], uint8_t bgr[3])
@@ -38,11 +54,17 @@ static inline void picture_put_on_white(const uint8_t bgra[4], uint8_t bgr[3])
 		bgr[c] = (uint8_t)(bgra[c] > bgra[3] ? 255 : bgra[c] + 255 - bgra[3]);
 }
 
+/* The same for a colour that is not scaled by its alpha. */
+static inline uint8_t picture_blend_white(uint8_t colour, uint8_t alpha)
+{
+	return (uint8_t)((colour * alpha + 255 * (255 - alpha) + 127) / 255);
+}
+
 /*
- * The orientation 1 to 8 of a TIFF header and its first directory, with or without "Exif" before
- * it; 1 if it has none.
+ * Reads a TIFF header and its first directory, with or without "Exif" before it. It sets the
+ * orientation and exif_aspect, unless view has them already.
  */
-unsigned exif_orientation(struct bytes tiff);
+void exif_read_view(struct bytes tiff, struct picture_view *view);
 /* Turns a picture of this orientation upright. */
 int exif_turn(struct picture *picture, unsigned orientation) BM_MUST_CHECK;
 

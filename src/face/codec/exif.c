@@ -2,8 +2,11 @@
 
 #include <string.h>
 
-#define TAG_ORIENTATION 0x0112
-#define ENTRY_LEN       12
+#define TAG_ORIENTATION  0x0112
+#define TAG_X_RESOLUTION 0x011a
+#define TAG_Y_RESOLUTION 0x011b
+#define TYPE_RATIONAL    5
+#define ENTRY_LEN        12
 
 static const uint8_t intro[] = {'E', 'x', 'i', 'f', 0, 0};
 
@@ -34,30 +37,46 @@ static uint32_t exif_read_value(const uint8_t *entry, bool big)
 	}
 }
 
-unsigned exif_orientation(struct bytes file)
+/* The fraction that an entry points to; 0 for none. */
+static double exif_read_fraction(struct bytes tiff, const uint8_t *entry, bool big)
+{
+	const uint32_t at = read32(entry + 8, big);
+
+	if (read16(entry + 2, big) != TYPE_RATIONAL || at > tiff.len - 8 ||
+	    !read32(tiff.data + at + 4, big))
+		return 0;
+	return (double)read32(tiff.data + at, big) / read32(tiff.data + at + 4, big);
+}
+
+void exif_read_view(struct bytes file, struct picture_view *view)
 {
 	bool prefixed = file.len > sizeof(intro) && !memcmp(file.data, intro, sizeof(intro));
 	const uint8_t *tiff = prefixed ? file.data + sizeof(intro) : file.data;
 	size_t len = prefixed ? file.len - sizeof(intro) : file.len;
+	double x = 0, y = 0;
 	uint32_t at, n;
 	bool big;
 
 	if (len < 8 || tiff[0] != tiff[1] || (tiff[0] != 'M' && tiff[0] != 'I'))
-		return 1;
+		return;
 	big = tiff[0] == 'M';
 	at = read32(tiff + 4, big);
 	if (read16(tiff + 2, big) != 42 || at > len - 2)
-		return 1;
+		return;
 	n = read16(tiff + at, big);
 	for (at += 2; n && len - at >= ENTRY_LEN; n--, at += ENTRY_LEN) {
-		uint32_t value;
+		const unsigned tag = read16(tiff + at, big);
+		const uint32_t value = exif_read_value(tiff + at, big);
 
-		if (read16(tiff + at, big) != TAG_ORIENTATION)
-			continue;
-		value = exif_read_value(tiff + at, big);
-		return value >= 1 && value <= 8 ? value : 1;
+		if (tag == TAG_ORIENTATION && view->orientation == 1 && value >= 1 && value <= 8)
+			view->orientation = value;
+		else if (tag == TAG_X_RESOLUTION)
+			x = exif_read_fraction((struct bytes){tiff, len}, tiff + at, big);
+		else if (tag == TAG_Y_RESOLUTION)
+			y = exif_read_fraction((struct bytes){tiff, len}, tiff + at, big);
 	}
-	return 1;
+	if (view->exif_aspect <= 0)
+		view->exif_aspect = picture_aspect(x, y);
 }
 
 /*

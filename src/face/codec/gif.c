@@ -114,13 +114,15 @@ static int gif_read_picture(GifFileType *gif, struct picture *out)
 	return error;
 }
 
-int gif_decode(struct bytes file, struct picture *out, unsigned *orientation)
+int gif_decode(struct bytes file, struct picture *out, struct picture_view *view)
 {
 	struct gif_source source = {file, false};
 	int error, ignored;
 	GifFileType *gif = DGifOpen(&source, gif_read, &ignored);
 
-	(void)orientation;
+	/* The width of a pixel in 64ths of its height, less 15. */
+	if (gif && gif->AspectByte)
+		view->aspect = picture_aspect(64, gif->AspectByte + 15);
 	error = gif ? gif_read_picture(gif, out) : BM_EIMGCORRUPT;
 	if (gif)
 		(void)DGifCloseFile(gif, &ignored);

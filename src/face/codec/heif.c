@@ -74,10 +74,34 @@ static int heif_copy(const struct heif_image *from, struct picture *out)
 	return error;
 }
 
+/* Shows a transparent picture on white. Each row then begins with its pixels of three bytes. */
+static void heif_flatten(struct heif_image *image, bool premultiplied)
+{
+	const int width = heif_image_get_width(image, heif_channel_interleaved);
+	const int height = heif_image_get_height(image, heif_channel_interleaved);
+	int stride;
+	uint8_t *pixels = heif_image_get_plane(image, heif_channel_interleaved, &stride);
+
+	for (ptrdiff_t y = 0; pixels && y < height; y++) {
+		for (ptrdiff_t x = 0; x < width; x++) {
+			uint8_t rgba[4], *rgb = pixels + y * stride + 3 * x;
+
+			memcpy(rgba, pixels + y * stride + 4 * x, sizeof(rgba));
+			if (premultiplied)
+				picture_put_on_white(rgba, rgb);
+			for (size_t c = 0; !premultiplied && c < 3; c++)
+				rgb[c] = picture_blend_white(rgba[c], rgba[3]);
+		}
+	}
+}
+
 /* Turned, mirrored and cut as its properties say. */
 static int heif_read(const struct heif_image_handle *handle, struct picture *out)
 {
 	struct heif_decoding_options *options = heif_decoding_options_alloc();
+	const enum heif_chroma chroma = heif_image_handle_has_alpha_channel(handle)
+						? heif_chroma_interleaved_RGBA
+						: heif_chroma_interleaved_RGB;
 	struct heif_image *image = NULL;
 	int error;
 
@@ -85,9 +109,11 @@ static int heif_read(const struct heif_image_handle *handle, struct picture *out
 		return BM_ENOMEM;
 	options->convert_hdr_to_8bit = 1;
 	options->strict_decoding = 1;
-	error = heif_error_of(heif_decode_image(handle, &image, heif_colorspace_RGB,
-						heif_chroma_interleaved_RGB, options));
+	error = heif_error_of(
+		heif_decode_image(handle, &image, heif_colorspace_RGB, chroma, options));
 	heif_decoding_options_free(options);
+	if (!error && heif_image_get_chroma_format(image) == heif_chroma_interleaved_RGBA)
+		heif_flatten(image, heif_image_handle_is_premultiplied_alpha(handle));
 	if (!error)
 		error = heif_copy(image, out);
 	heif_image_release(image);
@@ -148,11 +174,11 @@ static int heif_read_copy(struct bytes file, struct picture *out)
 	return error;
 }
 
-int heif_decode(struct bytes file, struct picture *out, unsigned *orientation)
+int heif_decode(struct bytes file, struct picture *out, struct picture_view *view)
 {
 	int error;
 
-	(void)orientation;
+	view->aspect = heif_boxes_aspect(file);
 	heif_codecs_register();
 	error = heif_read_copy(file, out);
 	if (error != BM_EIMGCORRUPT && error != BM_EIMGFORMAT)

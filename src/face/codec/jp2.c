@@ -1,10 +1,13 @@
+#include <math.h>
 #include <openjpeg-2.5/openjpeg.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 
 #include "base/bytes.h"
+#include "boxes.h"
 #include "decoders.h"
+#include "depth.h"
 #include "face/face.h"
 
 /* Each tile costs memory for its state, however small it is. */
@@ -200,12 +203,31 @@ static void put_pixel(const opj_image_t *picture, uint32_t x, uint32_t y, uint8_
 	}
 }
 
-static int convert(const opj_image_t *picture, struct picture *out)
+/* Components of 16 bits get the precision that their samples have. */
+static void jp2_narrow(opj_image_t *picture)
+{
+	const unsigned colours = picture->numcomps < 3 ? 1 : 3;
+	struct depth depth = {0};
+
+	for (unsigned i = 0; i < colours; i++) {
+		const opj_image_comp_t *c = &picture->comps[i];
+
+		if (c->prec != DEPTH_FULL || c->sgnd)
+			return;
+		for (size_t at = 0; at < (size_t)c->w * c->h; at++)
+			depth_count(&depth, (uint16_t)c->data[at]);
+	}
+	for (unsigned i = 0; i < colours; i++)
+		picture->comps[i].prec = depth_bits(&depth);
+}
+
+static int convert(opj_image_t *picture, struct picture *out)
 {
 	for (unsigned i = 0; i < picture->numcomps; i++) {
 		if (!picture->comps[i].data)
 			return BM_EIMGCORRUPT;
 	}
+	jp2_narrow(picture);
 	for (uint32_t y = 0; y < out->height; y++) {
 		for (uint32_t x = 0; x < out->width; x++)
 			put_pixel(picture, x, y, out->pixels + ((size_t)y * out->width + x) * 3);
@@ -255,14 +277,34 @@ static int open_and_decode(opj_codec_t *codec, struct source *source, struct pic
 	return error;
 }
 
-int jp2_decode(struct bytes file, struct picture *out, unsigned *orientation)
+/* By the resolution for display, else by that of the capture (I.5.3.7). */
+static double jp2_read_aspect(struct bytes file)
+{
+	const struct bytes both = box_find(box_find(file, "jp2h", 0), "res ", 0);
+	struct bytes box = box_find(both, "resd", 0);
+	double resolutions[2]; /* down, across */
+
+	if (!box.len)
+		box = box_find(both, "resc", 0);
+	for (size_t i = 0; i < 2; i++) {
+		const uint32_t numerator = box_take_number(&box, 2);
+		const uint32_t denominator = box_take_number(&box, 2);
+
+		resolutions[i] = denominator ? (double)numerator / denominator : 0;
+	}
+	for (size_t i = 0; i < 2; i++)
+		resolutions[i] *= pow(10, (int8_t)box_take_number(&box, 1));
+	return picture_aspect(resolutions[1], resolutions[0]);
+}
+
+int jp2_decode(struct bytes file, struct picture *out, struct picture_view *view)
 {
 	size_t missing = count_missing(file);
 	struct source source = {file, file.len + missing, 0};
 	int error = check_sizes(file);
 	opj_codec_t *codec;
 
-	(void)orientation;
+	view->aspect = jp2_read_aspect(file);
 	if (error)
 		return error;
 	codec = opj_create_decompress(file.data[0] == 0xff ? OPJ_CODEC_J2K : OPJ_CODEC_JP2);

@@ -24,6 +24,7 @@ struct reader {
 	jmp_buf failed;
 	struct bytes file;
 	int error;
+	bool ended;    /* the file has; the library then reads an end marker */
 	uint8_t *cmyk; /* one row, where the file has four inks */
 };
 
@@ -31,7 +32,7 @@ static __attribute__((noreturn)) void jpeg_fail(j_common_ptr jpeg, int error)
 {
 	struct reader *r = jpeg->client_data;
 
-	r->error = error;
+	r->error = error != BM_ENOMEM && r->ended ? BM_EIMGTRUNC : error;
 	longjmp(r->failed, 1);
 }
 
@@ -62,21 +63,27 @@ static bool is_padding(const struct jpeg_decompress_struct *jpeg, int skipped)
 	return !memcmp(end - skipped, end - skipped + 1, (size_t)skipped - 1);
 }
 
-/* Level -1 is damage; of it, only what leaves every pixel whole is let pass. */
+/*
+ * Level -1 is damage; of it, only what leaves every pixel whole is let pass. Data that ends before
+ * the last row is a warning of its own.
+ */
 static void on_message(j_common_ptr jpeg, int level)
 {
 	if (level >= 0)
 		return;
 	switch (jpeg->err->msg_code) {
 	case JWRN_JPEG_EOF:
-		jpeg_fail(jpeg, BM_EIMGTRUNC);
+		((struct reader *)jpeg->client_data)->ended = true;
+		return;
 	case JWRN_EXTRANEOUS_DATA:
 		if (jpeg->err->msg_parm.i[0] > MAX_EXTRANEOUS &&
+		    jpeg->err->msg_parm.i[1] != JPEG_EOI &&
 		    !is_padding((j_decompress_ptr)jpeg, jpeg->err->msg_parm.i[0]))
 			jpeg_fail(jpeg, BM_EIMGCORRUPT);
 		return;
 	case JWRN_ADOBE_XFORM:
 	case JWRN_JFIF_MAJOR:
+	case JWRN_NOT_SEQUENTIAL: /* unused fields of the scan header, as Samsung writes them */
 		return;
 	default:
 		jpeg_fail(jpeg, BM_EIMGCORRUPT);
@@ -89,14 +96,19 @@ static void on_progress(j_common_ptr jpeg)
 		jpeg_fail(jpeg, BM_EIMGCORRUPT);
 }
 
-/* Other kinds of data use the same marker. */
-static unsigned find_orientation(const struct jpeg_decompress_struct *jpeg)
+static void jpeg_read_view(const struct jpeg_decompress_struct *jpeg, struct picture_view *view)
 {
-	unsigned orientation = 1;
+	/* Without a unit, writers put 1:1 or the picture's size there if they know nothing. */
+	const bool is_unknown =
+		!jpeg->density_unit &&
+		(jpeg->X_density == jpeg->Y_density ||
+		 (jpeg->X_density == jpeg->image_width && jpeg->Y_density == jpeg->image_height));
 
-	for (jpeg_saved_marker_ptr m = jpeg->marker_list; m && orientation == 1; m = m->next)
-		orientation = exif_orientation((struct bytes){m->data, m->data_length});
-	return orientation;
+	if (jpeg->saw_JFIF_marker && !is_unknown)
+		view->aspect = picture_aspect(jpeg->X_density, jpeg->Y_density);
+	/* Other kinds of data use the same marker. */
+	for (jpeg_saved_marker_ptr m = jpeg->marker_list; m; m = m->next)
+		exif_read_view((struct bytes){m->data, m->data_length}, view);
 }
 
 /* Ink to light; Adobe's files, which are nearly all, store it inverted. */
@@ -124,6 +136,34 @@ static double mean_step(const struct jpeg_decompress_struct *jpeg)
 	return sum / DCTSIZE2;
 }
 
+/*
+ * Whether a file without its end marker had all its scans. The arithmetic decoder does not report
+ * missing data, so that is unknown for it.
+ */
+static bool jpeg_is_whole(const struct jpeg_decompress_struct *jpeg)
+{
+	for (int c = 0; c < jpeg->num_components; c++) {
+		if (!jpeg->comp_info[c].quant_table)
+			return false;
+		for (int i = 0; jpeg->progressive_mode && i < DCTSIZE2; i++) {
+			if (jpeg->coef_bits[c][i])
+				return false;
+		}
+	}
+	return !jpeg->arith_code;
+}
+
+/* Zeros in place of the rest of a file would be decoded as rows. Real data may end in a few. */
+static struct bytes jpeg_trim_zeros(struct bytes file)
+{
+	static const uint8_t zeros[3];
+
+	while (file.len > sizeof(zeros) &&
+	       !memcmp(file.data + file.len - sizeof(zeros), zeros, sizeof(zeros)))
+		file.len--;
+	return file;
+}
+
 static void read_rows(struct reader *r, struct picture *out)
 {
 	jpeg_start_decompress(&r->jpeg);
@@ -136,13 +176,13 @@ static void read_rows(struct reader *r, struct picture *out)
 		if (r->cmyk)
 			convert_cmyk(r, row);
 	}
-	/* The tables are gone once the image is finished. */
+	/* Whatever follows the last row changes no pixel, and is not read. */
+	if (r->ended && !jpeg_is_whole(&r->jpeg))
+		jpeg_fail((j_common_ptr)&r->jpeg, BM_EIMGTRUNC);
 	out->jpeg_step = mean_step(&r->jpeg);
-	/* Reads on to the end, which must be there. */
-	jpeg_finish_decompress(&r->jpeg);
 }
 
-static void read_all(struct reader *r, struct picture *out, unsigned *orientation)
+static void read_all(struct reader *r, struct picture *out, struct picture_view *view)
 {
 	struct jpeg_decompress_struct *jpeg = &r->jpeg;
 
@@ -153,7 +193,9 @@ static void read_all(struct reader *r, struct picture *out, unsigned *orientatio
 	jpeg_mem_src(jpeg, r->file.data, r->file.len);
 	if (jpeg_read_header(jpeg, TRUE) != JPEG_HEADER_OK)
 		jpeg_fail((j_common_ptr)jpeg, BM_EIMGCORRUPT);
-	*orientation = find_orientation(jpeg);
+	if (r->ended)
+		jpeg_fail((j_common_ptr)jpeg, BM_EIMGTRUNC);
+	jpeg_read_view(jpeg, view);
 	r->error = picture_init_photo(out, jpeg->image_width, jpeg->image_height);
 	if (r->error)
 		return;
@@ -169,21 +211,21 @@ static void read_all(struct reader *r, struct picture *out, unsigned *orientatio
 	read_rows(r, out);
 }
 
-int jpeg_decode(struct bytes file, struct picture *out, unsigned *orientation)
+int jpeg_decode(struct bytes file, struct picture *out, struct picture_view *view)
 {
 	struct reader *r = calloc(1, sizeof(*r));
 	int error;
 
 	if (!r)
 		return BM_ENOMEM;
-	r->file = file;
+	r->file = jpeg_trim_zeros(file);
 	r->jpeg.err = jpeg_std_error(&r->errors);
 	r->jpeg.client_data = r;
 	r->errors.error_exit = on_error;
 	r->errors.emit_message = on_message;
 	r->progress.progress_monitor = on_progress;
 	if (!setjmp(r->failed))
-		read_all(r, out, orientation);
+		read_all(r, out, view);
 	jpeg_destroy_decompress(&r->jpeg);
 	free(r->cmyk);
 	error = r->error;

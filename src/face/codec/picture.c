@@ -49,7 +49,7 @@ struct format {
 	size_t at;
 	const char *magic;
 	size_t len;
-	int (*decode)(struct bytes file, struct picture *out, unsigned *orientation);
+	int (*decode)(struct bytes file, struct picture *out, struct picture_view *view);
 };
 
 #define FORMAT(at, magic, decode)                                                                  \
@@ -70,6 +70,8 @@ static const struct format formats[] = {
 	FORMAT(4, "ftypavi", heif_decode),
 	FORMAT(0, "II*\0", tiff_decode),
 	FORMAT(0, "MM\0*", tiff_decode),
+	FORMAT(0, "II+\0", tiff_decode),
+	FORMAT(0, "MM\0+", tiff_decode),
 	FORMAT(0, "GIF87a", gif_decode),
 	FORMAT(0, "GIF89a", gif_decode),
 	FORMAT(0, "BM", bmp_decode),
@@ -78,7 +80,7 @@ static const struct format formats[] = {
 static int picture_decode_as(struct bytes file, struct picture *out)
 {
 	const struct format *format = formats, *end = formats + sizeof(formats) / sizeof(*formats);
-	unsigned orientation = 1;
+	struct picture_view view = {.orientation = 1};
 	int error;
 
 	while (format < end && (file.len < format->at + format->len ||
@@ -86,9 +88,11 @@ static int picture_decode_as(struct bytes file, struct picture *out)
 		format++;
 	if (format == end)
 		return BM_EIMGFORMAT;
-	error = format->decode(file, out, &orientation);
+	error = format->decode(file, out, &view);
 	if (!error)
-		error = exif_turn(out, orientation);
+		error = picture_make_square(out, view.aspect > 0 ? view.aspect : view.exif_aspect);
+	if (!error)
+		error = exif_turn(out, view.orientation);
 	if (error)
 		picture_deinit(out);
 	return error;

@@ -11,12 +11,6 @@
  */
 #define PROFILE_MAX 4096
 
-/* What the chunks of a file say. */
-struct chunks {
-	unsigned orientation;
-	bool ends; /* with IEND */
-};
-
 static int png_hex_digit(uint8_t c)
 {
 	static const char digits[] = "0123456789abcdef";
@@ -26,7 +20,7 @@ static int png_hex_digit(uint8_t c)
 }
 
 /* "\nexif\n    1234\n4d4d002a...": a name, a length, the bytes. */
-static unsigned read_profile(const uint8_t *text, size_t len)
+static void read_profile(const uint8_t *text, size_t len, struct picture_view *view)
 {
 	uint8_t exif[PROFILE_MAX / 2];
 	size_t at = 0, n = 0;
@@ -35,7 +29,7 @@ static unsigned read_profile(const uint8_t *text, size_t len)
 		const uint8_t *end = memchr(text + at, '\n', len - at);
 
 		if (!end)
-			return 1;
+			return;
 		at = (size_t)(end - text) + 1;
 	}
 	for (int high = -1; at < len; at++) {
@@ -47,10 +41,10 @@ static unsigned read_profile(const uint8_t *text, size_t len)
 			exif[n++] = (uint8_t)(high << 4 | digit);
 		high = high >= 0 ? -1 : digit;
 	}
-	return exif_orientation((struct bytes){exif, n});
+	exif_read_view((struct bytes){exif, n}, view);
 }
 
-static unsigned inflate_profile(struct bytes packed)
+static void inflate_profile(struct bytes packed, struct picture_view *view)
 {
 	uint8_t text[PROFILE_MAX];
 	z_stream stream = {.next_in = (Bytef *)(uintptr_t)packed.data,
@@ -59,15 +53,15 @@ static unsigned inflate_profile(struct bytes packed)
 			   .avail_out = sizeof(text)};
 
 	if (inflateInit(&stream) != Z_OK)
-		return 1;
+		return;
 	/* However it ends, what came out is there. */
 	(void)inflate(&stream, Z_SYNC_FLUSH);
 	(void)inflateEnd(&stream);
-	return read_profile(text, sizeof(text) - stream.avail_out);
+	read_profile(text, sizeof(text) - stream.avail_out, view);
 }
 
-/* The orientation in a text chunk, packed or not; 1 where it holds no such profile. */
-static unsigned png_read_text(struct bytes chunk, bool packed)
+/* A text chunk, packed or not, may hold such a profile. */
+static void png_read_text(struct bytes chunk, bool packed, struct picture_view *view)
 {
 	static const char *const names[] = {"Raw profile type exif", "Raw profile type APP1"};
 
@@ -78,39 +72,40 @@ static unsigned png_read_text(struct bytes chunk, bool packed)
 		if (chunk.len < head || memcmp(chunk.data, names[i], strlen(names[i]) + 1) != 0)
 			continue;
 		if (packed)
-			return inflate_profile(profile);
-		if (profile.len > PROFILE_MAX)
-			profile.len = PROFILE_MAX;
-		return read_profile(profile.data, profile.len);
+			inflate_profile(profile, view);
+		else
+			read_profile(profile.data,
+				     profile.len < PROFILE_MAX ? profile.len : PROFILE_MAX, view);
 	}
-	return 1;
 }
 
-static void read_chunks(const uint8_t *data, size_t len, struct chunks *out)
+/* Returns whether the file ends with IEND. */
+static bool read_chunks(const uint8_t *data, size_t len, struct picture_view *view)
 {
-	*out = (struct chunks){.orientation = 1};
 	for (size_t at = 8; len - at >= 12;) {
 		uint32_t size = bytes_get_be32(data + at);
 		const uint8_t *type = data + at + 4;
 		struct bytes chunk = {type + 4, size};
 
 		if (size > len - at - 12)
-			return;
-		if (!memcmp(type, "eXIf", 4))
-			out->orientation = exif_orientation(chunk);
-		else if (out->orientation == 1 && !memcmp(type, "tEXt", 4))
-			out->orientation = png_read_text(chunk, false);
-		else if (out->orientation == 1 && !memcmp(type, "zTXt", 4))
-			out->orientation = png_read_text(chunk, true);
-		if (!memcmp(type, "IEND", 4)) {
-			out->ends = true;
-			return;
+			break;
+		if (!memcmp(type, "IEND", 4))
+			return true;
+		if (!memcmp(type, "eXIf", 4)) {
+			view->orientation = 1; /* it overrules a profile */
+			exif_read_view(chunk, view);
+		} else if (!memcmp(type, "tEXt", 4) || !memcmp(type, "zTXt", 4)) {
+			png_read_text(chunk, *type == 'z', view);
+		} else if (!memcmp(type, "pHYs", 4) && size >= 8) {
+			view->aspect = picture_aspect(bytes_get_be32(chunk.data),
+						      bytes_get_be32(chunk.data + 4));
 		}
 		at += 12 + (size_t)size;
 	}
+	return false;
 }
 
-static int png_take(png_image *png, struct picture *out)
+static int png_take(struct bytes file, png_image *png, struct picture *out)
 {
 	/* What is transparent is shown on white, as a viewer would. */
 	const png_color white = {255, 255, 255};
@@ -118,26 +113,25 @@ static int png_take(png_image *png, struct picture *out)
 
 	if (error)
 		return error;
+	/* The library's name for 16 bits. */
+	if (png->format & PNG_FORMAT_FLAG_LINEAR)
+		return png_deep_decode(file, out);
 	png->format = PNG_FORMAT_BGR;
-	/* Deep pictures without gAMA are not linear, as the library would have it. */
-	png->flags |= PNG_IMAGE_FLAG_16BIT_sRGB;
 	return png_image_finish_read(png, &white, out->pixels, 0, NULL) ? 0 : BM_EIMGCORRUPT;
 }
 
-int png_decode(struct bytes file, struct picture *out, unsigned *orientation)
+int png_decode(struct bytes file, struct picture *out, struct picture_view *view)
 {
 	const uint8_t *data = file.data;
 	size_t len = file.len;
 	png_image png = {.version = PNG_IMAGE_VERSION};
-	struct chunks chunks;
+	const bool ends = read_chunks(data, len, view);
 	int error = BM_EIMGCORRUPT;
 
-	read_chunks(data, len, &chunks);
 	if (png_image_begin_read_from_memory(&png, data, len))
-		error = png_take(&png, out);
+		error = png_take(file, &png, out);
 	png_image_free(&png);
-	if (error == BM_EIMGCORRUPT && !chunks.ends)
+	if (error == BM_EIMGCORRUPT && !ends)
 		error = BM_EIMGTRUNC;
-	*orientation = chunks.orientation;
 	return error;
 }

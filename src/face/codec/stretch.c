@@ -1,6 +1,11 @@
 #include <math.h>
 
 #include "decoders.h"
+#include "face/face.h"
+
+/* Of a pixel's sides. Below the first, it counts as square; above the second, a field is wrong. */
+#define STRETCH_MIN_RATIO 1.02
+#define STRETCH_MAX_RATIO 4.5
 
 /* One pixel of a row or column of n, whose pixels are step bytes apart, by linear interpolation. */
 static void stretch_sample(const uint8_t *line, size_t step, uint32_t n, double at, uint8_t out[3])
@@ -15,7 +20,7 @@ static void stretch_sample(const uint8_t *line, size_t step, uint32_t n, double 
 				   256);
 }
 
-int picture_stretch(struct picture *picture, bool vertical, double factor)
+static int stretch_side(struct picture *picture, bool vertical, double factor)
 {
 	const uint32_t n = vertical ? picture->height : picture->width;
 	const uint64_t longer = (uint64_t)llround(n * factor);
@@ -33,7 +38,25 @@ int picture_stretch(struct picture *picture, bool vertical, double factor)
 				       ((double)(vertical ? y : x) + 0.5) / factor - 0.5,
 				       to.pixels + 3 * (y * to.width + x));
 	}
+	if (picture->full_width) {
+		to.full_width = vertical ? picture->full_width : 2 * to.width;
+		to.full_height = vertical ? 2 * to.height : picture->full_height;
+	}
+	to.jpeg_step = picture->jpeg_step;
 	picture_deinit(picture);
 	*picture = to;
 	return 0;
+}
+
+int picture_make_square(struct picture *picture, double aspect)
+{
+	const bool vertical = aspect > 1;
+	const double ratio = vertical || aspect <= 0 ? aspect : 1 / aspect;
+
+	if (!(ratio > STRETCH_MIN_RATIO && ratio < STRETCH_MAX_RATIO))
+		return 0;
+	/* A picture that would become too large is shrunk in the other direction. */
+	if ((picture->width + 1.0) * (picture->height + 1.0) * ratio > FACE_MAX_PIXELS)
+		return stretch_side(picture, !vertical, 1 / ratio);
+	return stretch_side(picture, vertical, ratio);
 }

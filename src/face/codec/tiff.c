@@ -5,16 +5,10 @@
 
 #include "decoders.h"
 #include "face/face.h"
+#include "tiff_parts.h"
 
 /* A strip or tile of the largest picture: four channels of 16 bits. */
 #define MAX_BLOCK ((tmsize_t)FACE_MAX_PIXELS * 8)
-
-/* Thumbnails and masks that may come before the picture. */
-#define MAX_SKIPPED 16
-/* Of the two resolutions. Below the first, pixels count as square; above the second, a field is
- * wrong. */
-#define MIN_RATIO 1.02f
-#define MAX_RATIO 4.5f
 
 /* The bytes as a file. */
 struct tiff_source {
@@ -113,7 +107,7 @@ static bool tiff_packing_known(TIFF *tiff)
 	}
 }
 
-static int tiff_read_pixels(TIFFRGBAImage *image, struct picture *out)
+static int tiff_read_pixels(struct tiff_image *image, struct picture *out)
 {
 	size_t n = (size_t)out->width * out->height;
 	uint32_t *pixels = malloc(n * sizeof(*pixels));
@@ -123,8 +117,8 @@ static int tiff_read_pixels(TIFFRGBAImage *image, struct picture *out)
 		return BM_ENOMEM;
 	/* As it is stored: EXIF's way of turning knows every orientation, the library's does not.
 	 */
-	image->orientation = image->req_orientation = ORIENTATION_TOPLEFT;
-	if (TIFFRGBAImageGet(image, pixels, out->width, out->height)) {
+	image->image.orientation = image->image.req_orientation = ORIENTATION_TOPLEFT;
+	if (tiff_deep_get(image, pixels)) {
 		for (size_t i = 0; i < n; i++) {
 			uint32_t v = pixels[i];
 			const uint8_t bgra[] = {TIFFGetB(v), TIFFGetG(v), TIFFGetR(v), TIFFGetA(v)};
@@ -142,7 +136,7 @@ static int tiff_read_image(TIFF *tiff, struct picture *out)
 {
 	uint32_t width = 0, height = 0;
 	char message[1024];
-	TIFFRGBAImage image;
+	struct tiff_image image;
 	int error;
 
 	TIFFGetField(tiff, TIFFTAG_IMAGEWIDTH, &width);
@@ -152,61 +146,51 @@ static int tiff_read_image(TIFF *tiff, struct picture *out)
 			: BM_EIMGFORMAT;
 	if (error)
 		return error;
-	if (!TIFFRGBAImageBegin(&image, tiff, 1, message))
+	if (!TIFFRGBAImageBegin(&image.image, tiff, 1, message))
 		return BM_EIMGCORRUPT;
 	error = tiff_read_pixels(&image, out);
-	TIFFRGBAImageEnd(&image);
+	TIFFRGBAImageEnd(&image.image);
 	return error;
 }
 
-/* Goes to the first image that is no thumbnail or mask; without one, to the first. */
-static bool tiff_find_main(TIFF *tiff)
+static int tiff_locate(struct tiff_source *source, struct tiff_place *place)
 {
-	unsigned skipped = 0;
+	TIFF *tiff = tiff_open(source);
+	int error = tiff ? tiff_find_picture(tiff, place) : BM_EIMGCORRUPT;
 
-	do {
-		uint32_t kind = 0;
-
-		TIFFGetField(tiff, TIFFTAG_SUBFILETYPE, &kind);
-		if (!(kind & (FILETYPE_REDUCEDIMAGE | FILETYPE_MASK)))
-			return true;
-	} while (skipped++ < MAX_SKIPPED && TIFFReadDirectory(tiff));
-	return TIFFSetDirectory(tiff, 0);
+	if (tiff)
+		TIFFClose(tiff);
+	return error && source->ended ? BM_EIMGTRUNC : error;
 }
 
-/* Fax machines and some scanners have a lower resolution in one direction. */
-static int tiff_make_square(TIFF *tiff, struct picture *picture)
+static int tiff_read_place(TIFF *tiff, struct tiff_place place, struct picture *out,
+			   struct picture_view *view)
 {
 	float x = 0, y = 0;
 
-	if (!TIFFGetField(tiff, TIFFTAG_XRESOLUTION, &x) ||
-	    !TIFFGetField(tiff, TIFFTAG_YRESOLUTION, &y))
-		return 0;
-	if (x > MIN_RATIO * y && x < MAX_RATIO * y)
-		return picture_stretch(picture, true, (double)(x / y));
-	if (y > MIN_RATIO * x && y < MAX_RATIO * x)
-		return picture_stretch(picture, false, (double)(y / x));
-	return 0;
+	if (place.offset != TIFFCurrentDirOffset(tiff) && !TIFFSetSubDirectory(tiff, place.offset))
+		return BM_EIMGCORRUPT;
+	TIFFGetField(tiff, TIFFTAG_ORIENTATION, &place.orientation);
+	TIFFGetField(tiff, TIFFTAG_XRESOLUTION, &x);
+	TIFFGetField(tiff, TIFFTAG_YRESOLUTION, &y);
+	view->orientation = place.orientation ? place.orientation : 1;
+	view->aspect = picture_aspect((double)x, (double)y);
+	return tiff_read_image(tiff, out);
 }
 
-static int tiff_read_main(TIFF *tiff, struct picture *out, unsigned *orientation)
+int tiff_decode(struct bytes file, struct picture *out, struct picture_view *view)
 {
-	int error = tiff_find_main(tiff) ? tiff_read_image(tiff, out) : BM_EIMGCORRUPT;
-	uint16_t stored;
+	struct tiff_source source = {file, 0, false};
+	struct tiff_place place;
+	int error = tiff_locate(&source, &place);
+	TIFF *tiff;
 
 	if (error)
 		return error;
-	if (TIFFGetField(tiff, TIFFTAG_ORIENTATION, &stored))
-		*orientation = stored;
-	return tiff_make_square(tiff, out);
-}
-
-int tiff_decode(struct bytes file, struct picture *out, unsigned *orientation)
-{
-	struct tiff_source source = {file, 0, false};
-	TIFF *tiff = tiff_open(&source);
-	int error = tiff ? tiff_read_main(tiff, out, orientation) : BM_EIMGCORRUPT;
-
+	/* Versions of the library differ in how they return from a directory below. */
+	source.at = 0;
+	tiff = tiff_open(&source);
+	error = tiff ? tiff_read_place(tiff, place, out, view) : BM_EIMGCORRUPT;
 	if (tiff)
 		TIFFClose(tiff);
 	return error == BM_EIMGCORRUPT && source.ended ? BM_EIMGTRUNC : error;

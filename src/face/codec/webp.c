@@ -67,19 +67,17 @@ static int webp_read_frame(const WebPData *data, struct picture *out)
 				      : webp_read(data, &config, MODE_BGR, out->pixels, 3);
 }
 
-static unsigned webp_orientation(const WebPDemuxer *demuxer)
+static void webp_read_view(const WebPDemuxer *demuxer, struct picture_view *view)
 {
 	WebPChunkIterator chunk;
-	unsigned orientation = 1;
 
 	if (!WebPDemuxGetChunk(demuxer, "EXIF", 1, &chunk))
-		return 1;
-	orientation = exif_orientation((struct bytes){chunk.chunk.bytes, chunk.chunk.size});
+		return;
+	exif_read_view((struct bytes){chunk.chunk.bytes, chunk.chunk.size}, view);
 	WebPDemuxReleaseChunkIterator(&chunk);
-	return orientation;
 }
 
-int webp_decode(struct bytes file, struct picture *out, unsigned *orientation)
+int webp_decode(struct bytes file, struct picture *out, struct picture_view *view)
 {
 	const WebPData data = {file.data, file.len};
 	WebPDemuxState state;
@@ -92,7 +90,7 @@ int webp_decode(struct bytes file, struct picture *out, unsigned *orientation)
 	} else if (demuxer && WebPDemuxGetFrame(demuxer, 1, &frame)) {
 		error = webp_read_frame(&frame.fragment, out);
 		WebPDemuxReleaseIterator(&frame);
-		*orientation = webp_orientation(demuxer);
+		webp_read_view(demuxer, view);
 	}
 	WebPDemuxDelete(demuxer);
 	return error;
