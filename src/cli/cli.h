@@ -39,9 +39,6 @@ enum exit_code {
 /* The largest picture that the service accepts. */
 #define CLI_MAX_PICTURE ((size_t)20 << 20)
 #define REQUEST_ID_LEN  32
-/* What tables call the column of subject ids. */
-#define CLI_SUBJECT_HEADINGS                                                                       \
-	"subject", "subject id", "reference", "ref", "id", "identifier", "person", "person id"
 
 /* An option that may be given several times. */
 struct list {
@@ -153,8 +150,11 @@ int request_id_of(const ProtobufCMessage *request, const char *name,
 		  char out[REQUEST_ID_LEN + 1]) BM_MUST_CHECK;
 
 /* time.c */
-/* "2024-05-31" or "2024-05-31T13:45:00Z" as Unix time, also before 1970, but not 0. BM_EINVAL. */
-int time_parse(const char *text, int64_t *out) BM_MUST_CHECK;
+/*
+ * A date as lists have it (base/text/date.h), or a distance from now like +6h or -2d, as Unix time,
+ * but not 0. The distance of an end needs no sign. BM_EINVAL.
+ */
+int time_parse(const char *text, bool is_end, int64_t *out) BM_MUST_CHECK;
 void time_format(const Google__Protobuf__Timestamp *t, char out[32]);
 
 /* annotate.c */

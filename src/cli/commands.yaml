@@ -59,11 +59,13 @@ options:
   expires:
     value: TIME
     field: expires_s
+    kind: end
     help: When the reference stops being used [never]
   until:
     value: TIME
     field: until_s
-    help: When the list is erased, UTC; a new list needs it
+    kind: end
+    help: When the list is erased, as in 6h or 2026-12-31T18:00+08:00; a new list needs it
   replace:
     help: Take everybody else off the list; without subjects, erase it
   expected:
@@ -333,14 +335,20 @@ commands:
       - column=subject=HEADING: The table's heading for the subjects
       - encoding
       - replace
+      - dry-run: Print the summary, and change nothing
       - request-id
     examples:
       - expect CX251 A123 B456 --until=2026-12-31T18:00:00Z
-      - expect CX251 --list=manifest.csv --until=2026-12-31T18:00:00Z --replace
+      - expect CX251 --list=manifest.csv --until=6h --replace
     manual: >-
       Puts up to 5000 subjects on a list, which need not exist yet, and names those who are not enrolled. Identify and
       Walk search such a list less strictly than the whole gallery, at the same rate of false positives. The list is
       erased at its time. The purpose needs the operation `expect`.
+
+      A table is read and checked like the list of `enrol`; a single column needs no header. The exit status is 4 if
+      rows were refused, and 3 if the table, or the whole list, names nobody who is enrolled. In both cases `--replace`
+      changes nothing if it would take somebody off the list. If cells are shifted or rows are joined, nothing is
+      changed, and the exit status is 6.
 
   expected:
     summary: List the lists of expected travellers

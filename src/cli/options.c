@@ -8,14 +8,14 @@
 #include "base/text/spelling.h"
 #include "command.h"
 
-static void options_parse_time(struct argp_state *state, const char *option, const char *arg,
-			       int64_t *out)
+static void options_parse_time(struct argp_state *state, const struct option_field *option,
+			       const char *arg, int64_t *out)
 {
-	if (time_parse(arg, out))
+	if (time_parse(arg, option->kind == OPTION_KIND_END, out))
 		argp_error(state,
-			   "--%s: \"%s\" is not a time, as in 2024-05-31 or 2024-05-31T13:45:00Z "
-			   "(UTC)",
-			   option, arg);
+			   "--%s: \"%s\" is not a time, as in 2024-05-31, 2024-05-31T13:45:00Z, "
+			   "2024-05-31T21:45+08:00, or +6h and -2d from now",
+			   option->name, arg);
 }
 
 static void options_parse_month(struct argp_state *state, char *arg, char **out)
@@ -24,7 +24,7 @@ static void options_parse_month(struct argp_state *state, char *arg, char **out)
 	int64_t at;
 
 	snprintf(first, sizeof(first), "%s-01", arg);
-	if (strlen(arg) != strlen("2026-11") || time_parse(first, &at))
+	if (strlen(arg) != strlen("2026-11") || arg[4] != '-' || time_parse(first, false, &at))
 		argp_error(state, "--month: \"%s\" is not a month, as in 2026-11", arg);
 	else
 		*out = arg;
@@ -77,7 +77,8 @@ static void options_parse_value(const struct option_field *option, char *arg,
 		options_parse_list(state, arg, field);
 		break;
 	case OPTION_KIND_TIME:
-		options_parse_time(state, option->name, arg, field);
+	case OPTION_KIND_END:
+		options_parse_time(state, option, arg, field);
 		break;
 	case OPTION_KIND_COUNT:
 		options_parse_number(state, option->name, arg, option->max, field);

@@ -2,29 +2,24 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "base/parse.h"
+#include "base/text/date.h"
 #include "cli.h"
 
-int time_parse(const char *text, int64_t *out)
+/* A hundred years. */
+#define TIME_MAX_DISTANCE_MS (UINT64_C(36525) * 86400 * 1000)
+
+int time_parse(const char *text, bool is_end, int64_t *out)
 {
-	static const char *const formats[] = {"%Y-%m-%dT%H:%M:%SZ", "%Y-%m-%d"};
+	const bool has_sign = *text == '+' || *text == '-';
+	uint64_t ms;
 
-	/* strptime would read 31-12-26 as a day of the year 31. */
-	if (strspn(text, "0123456789") != 4 || *text == '0')
+	if ((has_sign || is_end) &&
+	    !parse_duration_ms(text + has_sign, 1000, TIME_MAX_DISTANCE_MS, &ms))
+		*out = time(NULL) + (*text == '-' ? -1 : 1) * (int64_t)(ms / 1000);
+	else if (date_parse(text, DATE_UNKNOWN, out))
 		return BM_EINVAL;
-	for (size_t i = 0; i < sizeof(formats) / sizeof(formats[0]); i++) {
-		struct tm tm = {.tm_isdst = 0}, normal;
-		const char *rest = strptime(text, formats[i], &tm);
-
-		if (!rest || *rest)
-			continue;
-		/* timegm would move the 31st of February into March. */
-		normal = tm;
-		*out = timegm(&normal);
-		if (!*out || normal.tm_mday != tm.tm_mday)
-			return BM_EINVAL;
-		return 0;
-	}
-	return BM_EINVAL;
+	return *out ? 0 : BM_EINVAL;
 }
 
 void time_format(const Google__Protobuf__Timestamp *t, char out[32])

@@ -107,6 +107,7 @@ class CalibrateTest(unittest.TestCase):
                   "p58;-", "p59;others", "p59;-", sep="\n", file=file)
         done = self.calibrate(self.pack, "-", "--templates", self.path("drawn"), "--groups", self.path("groups.csv"))
         self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("1 of 64 rows name nobody who has a picture", done.stderr)
         with open(self.path("pack/manifest.yaml"), encoding="utf-8") as file:
             points = dict(re.findall(r"\{fmr: (\S+), score: (\S+)\}", file.read()))
         table = [[field.strip() for field in line.split("|")[1:-1]] for line in done.stdout.splitlines()

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 """Searches among expected travellers: named with the call, or on a list."""
+import json
 import os
 import time
 import unittest
@@ -182,11 +183,45 @@ class ExpectedTest(Lanes):
             file.write("Flight CX251\r\n\r\nName;HKID\r\n陳大文;ada\r\nvisitor;\r\nLee; nobody \r\n")
         said = self.biomatch("expect", "CX251", "s0", "--list=manifest.csv", "--column=subject=HKID", until, "--purpose=manifests")
         self.assertRegex(said, "subjects +3, until .*\nnot enrolled +nobody\n")
-        self.biomatch("expect", "ship", *("t%d" % i for i in range(5000)), until, "--purpose=manifests")
+        self.biomatch("expect", "ship", *("t%d" % i for i in range(5000)), until, "--purpose=manifests", status=3)
         self.assertRegex(self.biomatch("expected", "--purpose=manifests"), "CX251 +3 .*\nship +5000 ")
         self.assertIn("--column=subject=HEADING", self.biomatch("expect", "x", "--list=manifest.csv", until, "--purpose=manifests", status=6))
         self.assertIn("ada", self.biomatch("identify", "people", ROOT + "/build/samples/people/ada/02.jpg", "--expected=CX251",
                                            "--purpose=coach", name="lane"))
+
+    def test_faulty_tables(self):
+        def table(text, *options, status=0):
+            self.write("manifest.csv", text)
+            return self.biomatch("expect", "CX251", "--list=manifest.csv", "--until=6h", "--purpose=manifests", *options, status=status)
+
+        self.assertIn("nothing was changed", table("ada\ns0\n", "--dry-run", "--request-id=once"))
+        self.assertEqual(self.lists(), [])
+        table("ada\ns0\n", "--request-id=once")
+        for status, text, line in (
+                (6, 'seat,subject,remarks\n1A,s1,x\n1B,s2,"\n1C,ada,\n1D,s3,"\n', "row 3: a quotation mark has joined"),
+                (6, "seat,subject\n1A,s1\n\nStaff,Rank\nada,captain\n", "row 4: the row is in another table"),
+                (6, "ID,HKID\n1,ada\n", "--column='subject=HKID'"),
+                (3, "Ref,Name,Document No\nQX7R2B,ADA,ada\n", "Ref as subject"),
+                (4, "subject\ns1\n#N/A\n1.10105E+17\n", "row 4: a spreadsheet has rounded"),
+                (4, "subject\nnan\n", 'row 2: "nan" stands for a missing subject')):
+            for options in (["--replace"], ["--replace", "--dry-run"]):
+                self.assertIn(line, table(text, *options, status=status))
+                self.assertEqual(self.lists(), [("CX251", 2)], text)
+        self.biomatch("expect", "CX251", "nobody", "--replace", "--purpose=manifests", status=3)
+        self.assertEqual(self.among(expected_list="CX251").decision, MATCH)
+        self.biomatch("expect", "CX251", "enrolled later", "--purpose=manifests")
+        said = json.loads(table("subject\ns1\nNULL\n", "--json", status=4))
+        self.assertEqual((said["stored"], said["list"]["subjects"], [(row["row"], row["reason"]) for row in said["skipped_rows"]]),
+                         (True, 4, [(3, "SUBJECT_INVALID")]))
+        self.assertRegex(table("seat,subject\n1A,s1\n\nsubject,rank\nada,captain\n", "--replace"), "subjects +2, .*\ntaken off +2\n")
+        self.assertEqual(self.among(expected_list="CX251").decision, MATCH)
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/air"), "biomatch://example/air/carrier/1")
+        self.write("manifest.csv", "Ref,Document No\nQX7R2B,ada\n")
+        for status, options in ((0, ["--column=subject=Document No"]), (3, [])):
+            said = self.biomatch("expect", "own", "--list=manifest.csv", "--until=6h", "--replace", "--purpose=own", *options,
+                                 name="air", status=status)
+        self.assertRegex(said, "not replaced .*\nnot enrolled hidden by the purpose; so name the column")
+        self.assertIn("DRY_RUN", [entry.outcome for entry in self.entries("Expect")])
 
 
 if __name__ == "__main__":

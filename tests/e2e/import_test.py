@@ -108,6 +108,36 @@ class ImportTest(Served):
         self.write("people.csv", "file,subject\na,A\na,B\n")
         self.assertIn("row 3, a: row 2 has the same file for another subject", self.enrol("--list=people.csv", "--dry-run", status=3))
 
+    def test_lists_that_would_join_or_lose_people(self) -> None:
+        self.put("a", "b", "c")
+        self.write("people.csv", "ID,HKID,Photo\n1,A1,a\n2,B2,b\n3,C3,c\n")
+        self.assertIn('"ID" looks like row numbers, and "HKID" may have', self.enrol("--list=people.csv", status=6))
+        for heading in ("ID", "HKID"):
+            self.enrol("--list=people.csv", "--dry-run", "--column=subject=" + heading)
+        for text, reasons in (("a,0,\nb,nan,\nc,1234567.0,\n", ["SUBJECT_INVALID"] * 3),
+                              ("a,A,1900-01-01\nb,B,1970-01-01 08:00\nc,C,1899-12-30\n", ["DATE_INVALID"] * 3),
+                              ('a,A,"\nb,B,\nc,C,"\n', ["ROW_INVALID", "ROW_MISSING", "ROW_MISSING"])):
+            self.write("people.csv", "file,subject,captured\n" + text)
+            self.assertEqual(self.counts("--list=people.csv", status=4), (0, 0, 0))
+            self.assertEqual([row["reason"] for row in self.report()], reasons)
+        self.put("nan/1")
+        self.assertIn("nan/1: the name of its folder stands for a missing", self.enrol("--dry-run", status=4))
+
+    def test_other_times_of_capture(self) -> None:
+        data = read(ADA)
+        xmp = b'http://ns.adobe.com/xap/1.0/\0<rdf:Description xmp:CreateDate="2024-01-31T08:00:00+08:00"/>'
+        for name, tags in (("created", {0x9004: "2024:01:31 08:00:00", 0x9012: "+08:00"}), ("reset", {0x9003: "2000:01:01 00:03:12"})):
+            exif = Image.Exif()
+            exif[0x8769] = tags
+            os.makedirs(self.path("photos/" + name))
+            with Image.open(ADA) as image:
+                image.save(self.path("photos/%s/1.jpg" % name), exif=exif.tobytes())
+        os.mkdir(self.path("photos/xmp"))
+        with open(self.path("photos/xmp/1.jpg"), "wb") as file:
+            file.write(data[:2] + b"\xff\xe1" + (len(xmp) + 2).to_bytes(2, "big") + xmp + data[2:])
+        self.assertIn("undated      1 count as captured today", self.enrol())
+        self.assertEqual({self.stored(name).captured_at.seconds for name in ("created", "xmp")}, {day("2024-01-31")})
+
     def test_exif(self) -> None:
         self.put("undated/1")
         exif = Image.Exif()

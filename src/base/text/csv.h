@@ -2,8 +2,9 @@
  * Tables as spreadsheets save and open them (RFC 4180 and its dialects).
  *
  * The reader finds the separator (comma, semicolon, tab, bar) and the header, which may be below a
- * title. It skips empty rows and repeated headers, and trims cells. It reads from a temporary copy,
- * so memory does not grow with the file, and the file may be a pipe or change meanwhile.
+ * title. It skips empty rows, reads a further table by its own header, and trims cells. It marks
+ * rows whose cells cannot be trusted. It reads from a temporary copy, so memory does not grow with
+ * the file, and the file may be a pipe or change meanwhile.
  *
  * Thread: one at a time.  Errors: BM_EINVAL, BM_EIO, BM_ENOMEM, with a message that names the file.
  * Owns: the texts of a row, until the visitor returns.
@@ -32,13 +33,22 @@ struct csv_format {
 	struct csv_column columns[CSV_MAX_WANTED];
 	size_t n;
 	const char *encoding; /* see encoding_copy */
-	bool header_optional; /* without a header, the columns are in this order */
+	/* Without a header, the table has only these columns, in this order. */
+	bool header_optional;
+};
+
+enum csv_fault {
+	CSV_GOOD,
+	CSV_OVERFULL,    /* it has more cells than the header: they may be shifted */
+	CSV_SWALLOWS,    /* stray quotation marks have joined cells or rows */
+	CSV_UNSPLIT,     /* it has another separator */
+	CSV_OTHER_TABLE, /* it belongs to a table whose header lacks the columns */
 };
 
 struct csv_row {
 	size_t number;                     /* as a spreadsheet shows it */
 	const char *cells[CSV_MAX_WANTED]; /* of the format's columns; "" for none */
-	bool overfull; /* it has more cells than the header: they may be shifted */
+	enum csv_fault fault;
 };
 
 struct csv;
@@ -50,6 +60,8 @@ void csv_close(struct csv *csv);
 /* Visits all rows from the first, until visit returns an error, which is returned. */
 int csv_each(struct csv *csv, int (*visit)(void *ctx, const struct csv_row *row),
 	     void *ctx) BM_MUST_CHECK;
+/* What is wrong with a row, and what to do. */
+const char *csv_fault_text(enum csv_fault fault);
 /* The heading at a position, NULL behind the last; *column is the format's, or -1 if it is not
  * used. */
 const char *csv_heading(const struct csv *csv, size_t at, int *column);

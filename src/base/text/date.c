@@ -2,19 +2,23 @@
 
 #include <ctype.h>
 #include <stdbool.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 #include "spelling.h"
 
 #define DATE_TEXT_MAX   96
-#define DATE_FIRST_YEAR 1900
+#define DATE_FIRST_YEAR 1000
+#define DATE_DAY_S      86400
+#define DATE_1900_S     INT64_C(-2208988800)
+#define DATE_1904_S     INT64_C(-2082844800)
 
 /* A date taken apart. A part without digits is the name of a month. */
 struct date_parts {
 	char text[DATE_TEXT_MAX];
 	int value[3], digits[3];
-	bool dotted;
+	bool dotted, compact;
 	const char *time; /* the rest of the text */
 };
 
@@ -86,11 +90,14 @@ static void date_skip_separators(const char **p, bool last)
 static bool date_split(const char *text, struct date_parts *out)
 {
 	const char *p = out->text;
+	size_t digits;
 	bool compact;
 
 	if (spelling_fold(text, out->text, sizeof(out->text)))
 		return false;
-	compact = strspn(p, "0123456789") == strlen("20260131");
+	digits = strspn(p, "0123456789");
+	compact = out->compact = digits == strlen("20260131") || digits == strlen("202601311345") ||
+				 digits == strlen("20260131134500");
 	for (int i = 0; i < 3; i++) {
 		out->digits[i] = date_read_number(&p, compact && i ? 2 : 4, &out->value[i]);
 		if (!out->digits[i] && !(out->value[i] = date_read_month(&p)))
@@ -164,25 +171,43 @@ static enum date_fault date_read_day(const struct date_parts *d, enum date_order
 		       : DATE_GOOD;
 }
 
-static bool date_read_clock(const char **p, struct tm *tm)
+/* The hours that the word for a half of the day adds; -1 if there is no such word at p. */
+static int date_read_half(const char **p)
 {
-	bool pm;
+	static const char *const words[] = {"am",   "pm",   "a.m.", "p.m.", "上午",
+					    "下午", "午前", "午後", "오전", "오후"};
 
-	if (!date_read_number(p, 2, &tm->tm_hour) || !date_skip(p, ":") ||
+	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+		if (date_skip(p, words[i])) {
+			date_skip(p, " ");
+			return i % 2 ? 12 : 0;
+		}
+	}
+	return -1;
+}
+
+/* After a compact date, the time may be compact, too: 20260131134500. */
+static bool date_read_clock(const char **p, bool compact, struct tm *tm)
+{
+	int half = date_read_half(p);
+
+	compact = compact && strspn(*p, "0123456789") >= strlen("1345");
+	if (!date_read_number(p, 2, &tm->tm_hour) || !(compact || date_skip(p, ":")) ||
 	    date_read_number(p, 2, &tm->tm_min) != 2)
 		return false;
-	if (date_skip(p, ":") && date_read_number(p, 2, &tm->tm_sec) != 2)
+	if ((compact ? isdigit((unsigned char)**p) : date_skip(p, ":")) &&
+	    date_read_number(p, 2, &tm->tm_sec) != 2)
 		return false;
-	if (date_skip(p, "."))
+	if (date_skip(p, ".") || date_skip(p, ","))
 		*p += strspn(*p, "0123456789");
 	date_skip(p, " ");
-	pm = date_skip(p, "pm");
-	if (pm || date_skip(p, "am")) {
+	if (half < 0)
+		half = date_read_half(p);
+	if (half >= 0) {
 		if (tm->tm_hour > 12)
 			return false;
-		tm->tm_hour = tm->tm_hour % 12 + (pm ? 12 : 0);
+		tm->tm_hour = tm->tm_hour % 12 + half;
 	}
-	date_skip(p, " ");
 	return tm->tm_hour < 24 && tm->tm_min < 60 && tm->tm_sec <= 60;
 }
 
@@ -213,7 +238,8 @@ enum date_fault date_parse(const char *text, enum date_order order, int64_t *sec
 	if (fault)
 		return fault;
 	timed = *d.time;
-	if ((timed && !date_read_clock(&d.time, &tm)) || !date_read_zone(d.time, &offset_s))
+	if ((timed && !date_read_clock(&d.time, d.compact, &tm)) ||
+	    !date_read_zone(d.time, &offset_s))
 		return DATE_MALFORMED;
 	tm.tm_isdst = -1;
 	/* Spreadsheets and databases add 00:00 to a day. */
@@ -222,4 +248,10 @@ enum date_fault date_parse(const char *text, enum date_order order, int64_t *sec
 	else
 		*seconds = timegm(&tm) - offset_s;
 	return DATE_GOOD;
+}
+
+bool date_is_filler(int64_t seconds)
+{
+	return seconds < DATE_1900_S + DATE_DAY_S || llabs(seconds - DATE_1904_S) < DATE_DAY_S ||
+	       llabs(seconds) < DATE_DAY_S;
 }

@@ -8,6 +8,7 @@
 #ifndef BASE_TEXT_DATE_H
 #define BASE_TEXT_DATE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "biomatch/error.h"
@@ -22,5 +23,8 @@ enum date_fault { DATE_GOOD, DATE_MALFORMED, DATE_SHORT_YEAR, DATE_NO_SUCH_DAY, 
 enum date_order date_order_of(const char *text);
 /* As Unix time. Where the order is unknown, a date with full stops has the day first. */
 enum date_fault date_parse(const char *text, enum date_order order, int64_t *seconds) BM_MUST_CHECK;
+/* Whether programs write this time for "no date": the first day of 1904 or 1970, or up to
+ * 1900-01-01. */
+bool date_is_filler(int64_t seconds);
 
 #endif

@@ -35,6 +35,25 @@ static const char *encoding_detect(struct encoding_input *in, const char *given)
 	return given ? given : "UTF-8";
 }
 
+/* What a file is, if it is not plain text; else NULL. */
+static const char *encoding_find_obstacle(struct encoding_input in)
+{
+	static const char *const starts[] = {"<!doctype", "<html",  "<head", "<meta",
+					     "<style",    "<table", "<?xml", "mime-version:"};
+
+	if (encoding_skip(&in, "PK\x03\x04") || encoding_skip(&in, "\xd0\xcf\x11\xe0"))
+		return "a workbook or an archive, not text";
+	while (encoding_skip(&in, "\xef\xbb\xbf") || encoding_skip(&in, " ") ||
+	       encoding_skip(&in, "\r") || encoding_skip(&in, "\n"))
+		;
+	for (size_t i = 0; i < sizeof(starts) / sizeof(starts[0]); i++) {
+		if (in.left >= strlen(starts[i]) &&
+		    !strncasecmp(in.at, starts[i], strlen(starts[i])))
+			return "HTML or XML, as some programs export a workbook";
+	}
+	return NULL;
+}
+
 /* Converts what was read, up to a character that the next read completes. */
 static int encoding_convert(iconv_t converter, struct encoding_input *in, FILE *out)
 {
@@ -75,13 +94,17 @@ static int encoding_convert_all(iconv_t converter, struct encoding_input *in, FI
 int encoding_copy(FILE *in, const char *encoding, FILE *out, char message[ENCODING_MESSAGE_LEN])
 {
 	struct encoding_input input = {.at = input.data, .line = 1};
+	const char *obstacle;
 	iconv_t converter;
 	int error;
 
 	input.left = fread(input.data, 1, sizeof(input.data), in);
-	if (encoding_skip(&input, "PK\x03\x04") || encoding_skip(&input, "\xd0\xcf\x11\xe0")) {
-		snprintf(message, ENCODING_MESSAGE_LEN,
-			 "this is a workbook or an archive, not text; save it as \"CSV UTF-8\"");
+	obstacle = encoding_find_obstacle(input);
+	if (obstacle) {
+		snprintf(
+			message, ENCODING_MESSAGE_LEN,
+			"this is %s; open it, format the ids as text, and save it as \"CSV UTF-8\"",
+			obstacle);
 		return BM_EINVAL;
 	}
 	encoding = encoding_detect(&input, encoding);

@@ -159,7 +159,7 @@ static void import_print(struct import *import)
 {
 	summary_end_items(&import->summary);
 	if (import->source.list)
-		list_print(&import->source);
+		roster_print(import->source.list);
 	summary_print(&import->summary, import->report.path);
 	if (atomic_load(&import->lookup.denied) && import->folder.cli->options.dry_run)
 		print_fact("not checked",
@@ -190,7 +190,7 @@ int run_import(struct cli *cli)
 		result = import_run(import);
 	if (report_close(&import->report) && result != EXIT_LOCAL)
 		result = cli_fail_file(cli, "write the report", BM_EIO);
-	list_close(&import->source);
+	roster_close(import->source.list);
 	inventory_close(&import->source.inventory);
 	folder_close(&import->folder);
 	free(import);

@@ -87,11 +87,10 @@ static int item_name_encounter(struct item *item, char *gallery, struct probe *p
 	return request_id_of(&request.base, basename(item->file), item->encounter);
 }
 
-/* A camera whose clock was never set says 1970, or some day in the future. */
+/* A camera whose clock is wrong may say some day in the future. */
 static void item_date(struct item *item, const struct probe *probe)
 {
 	const bool known = taken_at((struct bytes){probe->data, probe->len}, &item->captured_s) &&
-			   llabs(item->captured_s) > ITEM_ZONE_S &&
 			   item->captured_s <= time(NULL) + ITEM_ZONE_S;
 
 	item->dated = known ? DATED_EXIF : DATED_TODAY;

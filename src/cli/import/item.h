@@ -3,9 +3,9 @@
 #define CLI_IMPORT_ITEM_H
 
 #include "cli/folder.h"
+#include "cli/roster.h"
 
-/* A day begins so much earlier in the easternmost time zone than in UTC. */
-#define ITEM_ZONE_S (14 * 3600)
+#define ITEM_ZONE_S ROSTER_ZONE_S
 
 enum outcome {
 	OUTCOME_NOT_DONE,

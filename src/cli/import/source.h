@@ -11,8 +11,9 @@
 struct source {
 	const struct cli *cli;
 	struct inventory inventory;
-	struct roster *list; /* NULL for a tree */
-	size_t n;            /* items; not counting files without a subject's folder or a row */
+	struct roster *list;   /* NULL for a tree */
+	char folder[PATH_MAX]; /* for a list: the folder's own name, as "/photos/" */
+	size_t n;              /* items; not counting files without a subject's folder or a row */
 	int (*take)(void *ctx, const struct item *item);
 	void *ctx;
 };
@@ -20,11 +21,8 @@ struct source {
 /* These count the items. They print what is wrong, and return an exit code. */
 int tree_open(struct source *source) BM_MUST_CHECK;
 int list_open(struct source *source) BM_MUST_CHECK;
-void list_close(struct source *source);
 /* These hand over every item. They return the error of take, or BM_EIO with errno. */
 int tree_each(struct source *source) BM_MUST_CHECK;
 int list_each(struct source *source) BM_MUST_CHECK;
-/* Prints how the list was understood. */
-void list_print(const struct source *source);
 
 #endif

@@ -1,5 +1,6 @@
 /* The items of a folder that has a folder of pictures for each subject. */
 #include "base/text/spelling.h"
+#include "cli/subject_cell.h"
 #include "source.h"
 
 /* The length of SUBJECT in SUBJECT/FILE; 0 for any other path. */
@@ -39,6 +40,7 @@ static int tree_visit(void *ctx, const struct inventory_entry *entry)
 	const struct source *source = ctx;
 	char written[PATH_MAX], plain[PATH_MAX];
 	struct item item;
+	char message[sizeof(item.message)];
 
 	item_init(&item, &source->cli->options, entry->file);
 	snprintf(written, sizeof(written), "%.*s", tree_subject_len(entry->file), entry->file);
@@ -51,6 +53,9 @@ static int tree_visit(void *ctx, const struct inventory_entry *entry)
 		item_end(&item, OUTCOME_REFUSED, "SUBJECT_INVALID",
 			 "the name of its folder is blank or not UTF-8; rename it, for example "
 			 "with convmv");
+	else if (subject_cell_is_spoilt(plain, true, message, sizeof(message)))
+		item_end(&item, OUTCOME_REFUSED, "SUBJECT_INVALID",
+			 "the name of its folder stands for a missing or changed id; rename it");
 	else
 		item.subject = plain;
 	return source->take(source->ctx, &item);

@@ -67,7 +67,7 @@ static int expect_prepare(struct service_call *call)
 	error = expect_allow(call, request->purpose, request->gallery);
 	if (!error)
 		error = expect_check_until(call, request->until);
-	return error ? error : call_check_request_id(call, request->request_id);
+	return error || request->dry_run ? error : call_check_request_id(call, request->request_id);
 }
 
 static int expect_by_owner(const void *a, const void *b)
@@ -126,10 +126,15 @@ static bool expect_has(const struct list_subjects *subjects, const uint8_t *owne
 		       expect_by_owner);
 }
 
+static bool expect_is_dry(const struct service_call *call)
+{
+	return ((const Biomatch__V1__ExpectRequest *)call->request.message)->dry_run;
+}
+
 /* Writes only what changes; the list gets its length and its revision. */
 static int expect_write_subjects(struct service_call *call, struct db_txn *txn,
 				 const struct list_place *place, const struct list_subjects *named,
-				 bool replace, Biomatch__V1__ExpectedList *list)
+				 bool replace, Biomatch__V1__ExpectResponse *out)
 {
 	struct list_subjects before;
 	uint32_t kept = 0, added = 0;
@@ -138,7 +143,7 @@ static int expect_write_subjects(struct service_call *call, struct db_txn *txn,
 	for (size_t i = 0; !error && i < before.n; i++) {
 		if (!replace || expect_has(named, before.owners[i]))
 			kept++;
-		else
+		else if (!expect_is_dry(call))
 			error = list_set_subject(call->service, txn, place, before.owners[i],
 						 false);
 	}
@@ -146,13 +151,14 @@ static int expect_write_subjects(struct service_call *call, struct db_txn *txn,
 		if (expect_has(&before, named->owners[i]) ||
 		    (i && !expect_by_owner(named->owners[i - 1], named->owners[i])))
 			continue;
-		error = kept + ++added > GALLERY_MAX_NAMED
-				? expect_too_many(call, BM_ELIMIT)
-				: list_set_subject(call->service, txn, place, named->owners[i],
-						   true);
+		if (kept + ++added > GALLERY_MAX_NAMED)
+			error = expect_too_many(call, BM_ELIMIT);
+		else if (!expect_is_dry(call))
+			error = list_set_subject(call->service, txn, place, named->owners[i], true);
 	}
-	list->subjects = kept + added;
-	list->revision += added || kept < before.n;
+	out->removed = (uint32_t)before.n - kept;
+	out->list->subjects = kept + added;
+	out->list->revision += added || kept < before.n;
 	return error;
 }
 
@@ -215,10 +221,12 @@ static int expect_write(struct service_call *call, struct db_txn *txn,
 	/* Of a list whose time is over, upkeep may not have erased everybody yet. */
 	if (!error)
 		error = expect_write_subjects(call, txn, place, &named, request->replace || !before,
-					      out->list);
+					      out);
+	if (!before)
+		out->removed = 0;
 	if (!error)
 		error = expect_warn(call, out);
-	if (error)
+	if (error || request->dry_run)
 		return error;
 	error = list_write(call->service, txn, place, erases ? NULL : out->list);
 	return error == BM_ELIMIT
@@ -243,6 +251,7 @@ static int expect_apply(struct service_call *call, struct db_txn *txn, struct ou
 		return BM_ENOMEM;
 	error = expect_write(call, txn, &place, before, out);
 	outcome->response = &out->base;
+	outcome->verdict = expect_is_dry(call) ? "DRY_RUN" : NULL;
 	outcome->listed = out->list->subjects;
 	return error;
 }

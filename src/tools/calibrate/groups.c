@@ -37,6 +37,7 @@ struct groups_reading {
 	struct groups *groups;
 	char (*folded)[NAME_MAX + 1]; /* the labels */
 	struct lookup by_folded;
+	size_t rows, strangers; /* all, and those whose name has no picture */
 };
 
 /* The person of this name, else of another spelling of it. */
@@ -55,17 +56,23 @@ static bool group_find_person(const struct groups_reading *r, const char *name, 
  */
 static int group_add_person(void *ctx, const struct csv_row *row)
 {
-	const struct groups_reading *r = ctx;
+	struct groups_reading *r = ctx;
 	char name[SPELLING_MAX];
 	struct group *group;
 	uint32_t person;
 
-	if (row->overfull || !*row->cells[0] || spelling_plain(row->cells[1], name, sizeof(name)) ||
+	if (row->fault && row->fault != CSV_OVERFULL)
+		return complain(BM_EINVAL, "%s, line %zu: not NAME,GROUP: %s", r->path, row->number,
+				csv_fault_text(row->fault));
+	if (row->fault || !*row->cells[0] || spelling_plain(row->cells[1], name, sizeof(name)) ||
 	    !*name)
 		return complain(BM_EINVAL, "%s, line %zu: not NAME,GROUP", r->path, row->number);
 	group = group_named(r->groups, name, r->pictures->n_labels);
 	if (group && group_find_person(r, row->cells[0], &person))
 		group->has[person] = r->groups->known = true;
+	else
+		r->strangers++;
+	r->rows++;
 	return group ? 0 : BM_ENOMEM;
 }
 
@@ -112,7 +119,8 @@ static void groups_leave_out(struct groups *groups, size_t people)
 int groups_read(const char *path, const struct pictures *pictures, struct groups *out)
 {
 	struct groups_reading r = {
-		path, pictures, out, calloc(pictures->n_labels + 1, sizeof(*r.folded)), {NULL}};
+		path,   pictures, out, calloc(pictures->n_labels + 1, sizeof(*r.folded)),
+		{NULL}, 0,        0};
 	int error;
 
 	*out = (struct groups){0};
@@ -124,6 +132,10 @@ int groups_read(const char *path, const struct pictures *pictures, struct groups
 				 "%s names nobody who has a picture: a name is that of the "
 				 "person's directory",
 				 path);
+	if (!error && r.strangers)
+		complain(0,
+			 "%s: %zu of %zu rows name nobody who has a picture, and are not counted",
+			 path, r.strangers, r.rows);
 	if (!error)
 		groups_leave_out(out, pictures->n_labels);
 	else

@@ -5,10 +5,13 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "base/text/spelling.h"
 #include "cli/command.h"
+#include "cli/subject_cell.h"
 
 static void test_times(void **state)
 {
@@ -22,21 +25,24 @@ static void test_times(void **state)
 		{"2023-02-29", 0},
 		{"2024-04-31", 0},
 		{"2024-13-01", 0},
-		{"2024-02-29 13:45", 0},
-		{"2024-02-29T13:45:07", 0},
-		{"2024-02-29T", 0},
+		{"2024-02-29 13:45", 1709185500},
+		{"2024-02-29T13:45:07.250+01:00", 1709210707},
+		{"1800-01-01", -5364662400},
+		{"01/02/2024", 0},
+		{"6h", 0},
 		{"", 0},
 		{"31-12-26", 0},
 		{"0026-12-31", 0},
 	};
 
 	(void)state;
+	assert_int_equal(setenv("TZ", "HKT-8", 1), 0);
 	for (size_t i = 0; i < sizeof(times) / sizeof(times[0]); i++) {
 		Google__Protobuf__Timestamp time = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
 		int64_t seconds = 0;
 		char text[32];
 
-		assert_int_equal(time_parse(times[i].text, &seconds),
+		assert_int_equal(time_parse(times[i].text, false, &seconds),
 				 times[i].seconds ? 0 : BM_EINVAL);
 		if (!times[i].seconds)
 			continue;
@@ -45,6 +51,54 @@ static void test_times(void **state)
 		time_format(&time, text);
 		assert_memory_equal(text, times[i].text, 10);
 	}
+}
+
+static void test_distances(void **state)
+{
+	const int64_t before = time(NULL);
+	int64_t ahead, ago;
+
+	(void)state;
+	assert_int_equal(time_parse("6h", true, &ahead), 0);
+	assert_int_equal(time_parse("-2d", false, &ago), 0);
+	assert_in_range(ahead - 21600, before, time(NULL));
+	assert_in_range(ago + 172800, before, time(NULL));
+}
+
+static void test_spoilt_subjects(void **state)
+{
+	static const char *const spoilt[] = {"nan",        "NaN",
+					     "None",       "NULL",
+					     "(null)",     "<NA>",
+					     "\\N",        "#N/A",
+					     "#DIV/0!",    "#NAME?",
+					     "#WERT!",     "########",
+					     "Err:502",    "-",
+					     "0",          "000",
+					     "0.0",        "1234567.0",
+					     "1.10105E17", "1,1E+17",
+					     "1.23e+11",   "FALSE",
+					     "(blank)",    "unknown",
+					     "1,234,567",  "[object Object]",
+					     "\"",         "n/a"};
+	static const char *const real[] = {"A123456(3)", "Nan", "007",        "12E45",  "#17",
+					   "10",         "1.5", "12.345.678", "陳大文", "nancy"};
+	char message[256];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(spoilt) / sizeof(spoilt[0]); i++) {
+		if (!subject_cell_is_spoilt(spoilt[i], false, message, sizeof(message)))
+			fail_msg("%s passes", spoilt[i]);
+	}
+	for (size_t i = 0; i < sizeof(real) / sizeof(real[0]); i++) {
+		if (subject_cell_is_spoilt(real[i], false, message, sizeof(message)))
+			fail_msg("%s", message);
+	}
+	assert_false(subject_cell_is_spoilt("0", true, message, sizeof(message)));
+	assert_true(subject_cell_heads_ids("HKID") && subject_cell_heads_ids("Document No.") &&
+		    subject_cell_heads_ids("staffId") && subject_cell_heads_ids("身份證號碼"));
+	assert_false(subject_cell_heads_ids("valid") || subject_cell_heads_ids("Phone No") ||
+		     subject_cell_heads_ids("Name") || subject_cell_heads_ids("Document type"));
 }
 
 /* Letters may be wrong, missing or swapped, but not most of them. */
@@ -114,6 +168,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_times),
 		cmocka_unit_test(test_odd_ids_can_be_typed),
+		cmocka_unit_test(test_distances),
+		cmocka_unit_test(test_spoilt_subjects),
 		cmocka_unit_test(test_nearest),
 		cmocka_unit_test(test_nothing_drives_the_terminal),
 		cmocka_unit_test(test_request_ids),

@@ -18,8 +18,13 @@ static const struct csv_format format = {.columns = {{names, true}, {groups, tru
 
 static int show(void *out, const struct csv_row *row)
 {
-	fprintf(out, "%zu<%s><%s>%s", row->number, row->cells[0], row->cells[1],
-		row->overfull ? "!" : "");
+	static const char *const marks[] = {[CSV_GOOD] = "",
+					    [CSV_OVERFULL] = "!",
+					    [CSV_SWALLOWS] = "Q",
+					    [CSV_UNSPLIT] = "S",
+					    [CSV_OTHER_TABLE] = "T"};
+
+	fprintf(out, "%zu<%s><%s>%s", row->number, row->cells[0], row->cells[1], marks[row->fault]);
 	return 0;
 }
 
@@ -85,6 +90,55 @@ static void test_refusals(void **state)
 	}
 }
 
+static void test_stray_quotation_marks(void **state)
+{
+	static const char *const joined[] = {
+		"a,b,\"\nc,d,\ne,f,\"\n", "a,b,\"\r\nc,d,\"\r\n",   "a, b, \"\nc, d, \"\n",
+		"a,b,\"VIP\nc,d,\"VIP\n", "a,b,\"big\nc,d,6'2\"\n", "a,b,\"x\nc,d,\ne\"\n",
+	};
+	static const char *const honest[] = {
+		"a,b,\"Flat 3, 12/F,\nNathan Road, Kowloon, HK\"\n",
+		"a,b,\"one\ntwo\nthree,four\"\n",
+		"a,b,\"\nnote\n\"\n",
+		"a,b,\"\"\n",
+	};
+	char text[128];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(joined) / sizeof(joined[0]); i++) {
+		snprintf(text, sizeof(text), "name,group,note\n%s", joined[i]);
+		assert_string_equal(rows_of(&format, text, strlen(text)), "2<a><b>Q");
+	}
+	for (size_t i = 0; i < sizeof(honest) / sizeof(honest[0]); i++) {
+		snprintf(text, sizeof(text), "name,group,note\n%s", honest[i]);
+		assert_string_equal(rows_of(&format, text, strlen(text)), "2<a><b>");
+	}
+	assert_string_equal(ROWS(&format, "x,name,group\n\",a,b\n\",c,d\n"), "2<c><d>Q");
+	assert_string_equal(ROWS(&format, "x,y,name,group\n\",\",a,b\n"), "2<b><>Q");
+	assert_string_equal(ROWS(&format, "name,group\na;b\n"), "2<a;b><>S");
+}
+
+static void test_several_tables(void **state)
+{
+	const struct csv_format one = {.columns = {{names, true}}, .n = 1, .header_optional = true};
+
+	(void)state;
+	assert_string_equal(ROWS(&one, "seat,id\n1A,K1\n\nname,rank,age\nK3,captain,50\n"),
+			    "2<K1><>5<K3><>");
+	assert_string_equal(ROWS(&one, "seat,id\n1A,K1\nid,rank\nK3,captain\n"), "2<K1><>4<K3><>");
+	assert_string_equal(ROWS(&one, "seat,id\n1A,K1\n\nStaff,Rank\nK3,cook\n\nseat,id\n2A,K4\n"),
+			    "2<K1><>4<Rank><>T5<cook><>T8<K4><>");
+	assert_string_equal(ROWS(&one, "id,kind\nK1,ID\n\nK2,person\n\nK3,ID\n"),
+			    "2<K1><>4<K2><>6<K3><>");
+	assert_non_null(strstr(ROWS(&one, "seat,HKID\n1A,K1\n1B,K2\n\nid,rank\nK3,cook\n"),
+			       "row 1 begins a table above the header in row 5"));
+	assert_string_equal(ROWS(&one, "Carrier,CX\nFlight,251\nGate,7\nseat,id\n1A,K1\n"),
+			    "5<K1><>");
+	assert_string_equal(ROWS(&one, "K1\r\nK2\r\n"), "1<K1><>2<K2><>");
+	assert_non_null(strstr(ROWS(&one, "K1;1A\nK2;1B\n"), "no column has the heading"));
+	assert_non_null(strstr(ROWS(&one, "\n<HTML><table>"), "format the ids as text"));
+}
+
 static void test_text_stays_text(void **state)
 {
 	static const char *const cells[] = {"=1+1", "+852", "@SUM(A1)", "00123", "123456789012",
@@ -116,7 +170,9 @@ static void test_random_cells_come_back(void **state)
 		csv_write_text(out, cell, '\n');
 		fclose(out);
 		snprintf(expected, sizeof(expected), "2<x><%s>", cell);
-		assert_string_equal(rows_of(&format, text, strlen(text)), expected);
+		/* A cell that looks like swallowed rows is marked, and still read whole. */
+		assert_memory_equal(rows_of(&format, text, strlen(text)), expected,
+				    strlen(expected));
 		assert_true(*rows_of(&format, cell, strlen(cell)));
 	}
 }
@@ -126,6 +182,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_dialects),
 		cmocka_unit_test(test_refusals),
+		cmocka_unit_test(test_stray_quotation_marks),
+		cmocka_unit_test(test_several_tables),
 		cmocka_unit_test(test_text_stays_text),
 		cmocka_unit_test(test_random_cells_come_back),
 	};

@@ -1,0 +1,343 @@
+#include "roster.h"
+
+#include <stdarg.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "base/parse.h"
+#include "base/text/csv.h"
+#include "base/text/date.h"
+#include "base/text/spelling.h"
+#include "subject_cell.h"
+
+/* Numbers up to here may count rows, even if some rows were taken out. */
+#define ROSTER_MAX_ROW_NUMBER 99999
+
+static const char *const roster_headings[ROSTER_COLUMNS][10] = {
+	{"subject", "subject id", "reference", "ref", "id", "identifier", "person", "person id"},
+	{"file", "file name", "path", "picture", "photo", "photograph", "image"},
+	{"captured", "captured at", "capture date", "date of capture", "day of capture", "date",
+	 "taken", "date taken"},
+	{"type", "encounter type"},
+	{"site", "location"},
+};
+
+struct roster {
+	const struct options *options;
+	struct csv *csv;
+	struct csv_format format;
+	const char *chosen[ROSTER_COLUMNS][2]; /* by --column */
+	size_t rows;
+	enum date_order order;
+	size_t order_row; /* the first that proves the order */
+	/* The subjects, and those that are numbers, small numbers, and one more than the last. */
+	size_t subjects, numbers, small, successors;
+	uint64_t last_number;
+	bool has_one; /* a subject is 1 */
+	char message[CSV_MESSAGE_LEN];
+};
+
+/* --column=subject=HKID */
+static bool roster_choose_column(struct roster *roster, const char *choice)
+{
+	for (size_t c = 0; c < roster->format.n; c++) {
+		const size_t len = strlen(roster_headings[c][0]);
+
+		if (strncasecmp(choice, roster_headings[c][0], len) != 0 || choice[len] != '=')
+			continue;
+		roster->chosen[c][0] = choice[len + 1] ? choice + len + 1 : NULL;
+		roster->format.columns[c] =
+			(struct csv_column){roster->chosen[c], roster->chosen[c][0] != NULL};
+		return roster->chosen[c][0] || c > ROSTER_FILE;
+	}
+	return false;
+}
+
+/* Returns what is wrong with the options, or NULL. */
+static const char *roster_read_options(struct roster *roster, enum roster_kind kind)
+{
+	const struct options *o = roster->options;
+	const bool pictures = kind == ROSTER_OF_PICTURES;
+
+	roster->format = (struct csv_format){.n = pictures ? ROSTER_COLUMNS : 1,
+					     .encoding = o->encoding,
+					     .header_optional = !pictures && !o->columns.n};
+	for (size_t c = 0; c < roster->format.n; c++)
+		roster->format.columns[c] =
+			(struct csv_column){roster_headings[c], c <= ROSTER_FILE};
+	for (size_t i = 0; i < o->columns.n; i++) {
+		if (!roster_choose_column(roster, o->columns.items[i]))
+			return pictures ? "--column is NAME=HEADING, where NAME is file, subject, "
+					  "captured, type or site"
+					: "--column is subject=HEADING";
+	}
+	if (o->dates && !strcasecmp(o->dates, "dmy"))
+		roster->order = DATE_DAY_FIRST;
+	else if (o->dates && !strcasecmp(o->dates, "mdy"))
+		roster->order = DATE_MONTH_FIRST;
+	else if (o->dates)
+		return "--dates is dmy (day first) or mdy (month first)";
+	return NULL;
+}
+
+static void roster_survey_subject(struct roster *roster, const char *subject)
+{
+	uint64_t number;
+
+	roster->subjects += *subject != '\0';
+	roster->has_one |= !strcmp(subject + strspn(subject, "0"), "1");
+	if (parse_uint(subject, 0, UINT32_MAX, &number))
+		return;
+	roster->small += number <= ROSTER_MAX_ROW_NUMBER;
+	roster->successors += roster->numbers++ && number == roster->last_number + 1;
+	roster->last_number = number;
+}
+
+static int roster_survey(void *ctx, const struct csv_row *row)
+{
+	struct roster *roster = ctx;
+	const enum date_order order = date_order_of(row->cells[ROSTER_CAPTURED]);
+
+	roster->rows++;
+	if (row->fault)
+		return 0;
+	roster_survey_subject(roster, row->cells[ROSTER_SUBJECT]);
+	if (roster->options->dates || order == DATE_UNKNOWN)
+		return 0;
+	roster->order |= order;
+	if (!roster->order_row)
+		roster->order_row = row->number;
+	return 0;
+}
+
+/*
+ * The heading of an unused column that may hold the ids, if the subjects have a vague heading like
+ * "ID" or "Ref", which is then in *used. Else NULL.
+ */
+static const char *roster_find_rival(const struct roster *roster, const char **used)
+{
+	const char *heading, *rival = NULL;
+	int c;
+
+	*used = NULL;
+	for (size_t i = 0; (heading = csv_heading(roster->csv, i, &c)); i++) {
+		if (c == ROSTER_SUBJECT)
+			*used = heading;
+		else if (c < 0 && (!rival || strlen(rival) <= strlen("No.")) &&
+			 subject_cell_heads_ids(heading))
+			rival = heading;
+	}
+	return !*used || roster->chosen[ROSTER_SUBJECT][0] || strcasestr(*used, "subject") ? NULL
+											   : rival;
+}
+
+/* Row numbers begin again in each list, and so would join different people. */
+static int roster_check_subjects(struct roster *roster)
+{
+	const char *used, *rival = roster_find_rival(roster, &used);
+	const bool counts = roster->small == roster->subjects ||
+			    (roster->successors && roster->successors + 1 == roster->subjects);
+
+	if (!rival || !roster->subjects || !counts)
+		return 0;
+	snprintf(roster->message, sizeof(roster->message),
+		 "%.256s: the column \"%.64s\" looks like row numbers, and \"%.64s\" may have the "
+		 "subjects; name the right one, as in --column='subject=%.64s'",
+		 roster->options->list, used, rival, rival);
+	return BM_EINVAL;
+}
+
+int roster_open(const struct cli *cli, enum roster_kind kind, struct roster **out)
+{
+	struct roster *roster = *out = calloc(1, sizeof(*roster));
+	struct failure failure = {0};
+	int error;
+
+	if (!roster)
+		return cli_fail_file(cli, "read the list", BM_ENOMEM);
+	roster->options = &cli->options;
+	failure.message = roster_read_options(roster, kind);
+	if (failure.message)
+		return cli_fail(cli, EXIT_USAGE, &failure);
+	error = csv_open(cli->options.list, &roster->format, &roster->csv, roster->message);
+	if (error == BM_EINVAL)
+		failure.hint = "--column=subject=HEADING and --encoding=NAME describe other lists";
+	if (!error)
+		error = csv_each(roster->csv, roster_survey, roster);
+	if (!error)
+		error = roster_check_subjects(roster);
+	failure.message = error ? roster->message
+				: "nothing was changed: the list has no rows below its header";
+	return error || !roster->rows ? cli_fail(cli, EXIT_LOCAL, &failure) : EXIT_DONE;
+}
+
+void roster_close(struct roster *roster)
+{
+	if (roster)
+		csv_close(roster->csv);
+	free(roster);
+}
+
+size_t roster_rows(const struct roster *roster)
+{
+	return roster->rows;
+}
+
+bool roster_has_rival(const struct roster *roster)
+{
+	const char *used;
+
+	return roster_find_rival(roster, &used);
+}
+
+const char *roster_reason(enum roster_fault fault)
+{
+	static const char *const names[] = {
+		[ROSTER_GOOD] = "",
+		[ROSTER_ROW_INVALID] = "ROW_INVALID",
+		[ROSTER_SUBJECT_MISSING] = "SUBJECT_MISSING",
+		[ROSTER_SUBJECT_INVALID] = "SUBJECT_INVALID",
+		[ROSTER_DATE_INVALID] = "DATE_INVALID",
+		[ROSTER_DATE_AMBIGUOUS] = "DATE_AMBIGUOUS",
+	};
+
+	return names[fault];
+}
+
+/* Only the first fault of a row is kept. */
+__attribute__((format(printf, 3, 4))) static void
+roster_refuse(struct roster_row *row, enum roster_fault fault, const char *format, ...)
+{
+	char text[2 * sizeof(row->message)];
+	va_list args;
+
+	if (row->fault)
+		return;
+	row->fault = fault;
+	va_start(args, format);
+	vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	text_clean(text, row->message, sizeof(row->message));
+}
+
+static void roster_check_subject(const struct roster *roster, struct roster_row *row)
+{
+	const char *subject = row->plain[ROSTER_SUBJECT];
+	char message[sizeof(row->message)];
+
+	if (!*subject)
+		roster_refuse(row, ROSTER_SUBJECT_MISSING, "the row has no subject");
+	else if (subject_cell_is_spoilt(subject, roster->has_one, message, sizeof(message)))
+		roster_refuse(row, ROSTER_SUBJECT_INVALID, "%s", message);
+}
+
+static void roster_read_date(const struct roster *roster, struct roster_row *row)
+{
+	static const char *const faults[] = {
+		[DATE_MALFORMED] = "is not a date; write it as in 2026-01-31",
+		[DATE_SHORT_YEAR] = "has no year of four digits; write it as in 2026-01-31",
+		[DATE_NO_SUCH_DAY] = "is not a day of the calendar",
+		[DATE_AMBIGUOUS] = "may have the day or the month first; give --dates=dmy or mdy",
+	};
+	const char *text = row->plain[ROSTER_CAPTURED];
+	const enum date_fault fault = date_parse(text, roster->order, &row->captured_s);
+	const char *why = faults[fault];
+
+	if (!why && row->captured_s > time(NULL) + ROSTER_ZONE_S)
+		why = "is in the future";
+	else if (!why && date_is_filler(row->captured_s))
+		why = "stands for a missing date; fill it in, or empty the cell";
+	row->dated = !why;
+	if (why)
+		roster_refuse(row,
+			      fault == DATE_AMBIGUOUS ? ROSTER_DATE_AMBIGUOUS : ROSTER_DATE_INVALID,
+			      "\"%s\" %s", text, why);
+}
+
+/* Whether a cell has text on several lines, which its plain spelling would join. */
+static bool roster_has_lines(const char *cell)
+{
+	cell += strspn(cell, "\r\n ");
+	cell += strcspn(cell, "\r\n");
+	return cell[strspn(cell, "\r\n ")];
+}
+
+struct roster_visit {
+	const struct roster *roster;
+	int (*visit)(void *ctx, const struct roster_row *row);
+	void *ctx;
+};
+
+static int roster_check_row(void *ctx, const struct csv_row *cells)
+{
+	const struct roster_visit *v = ctx;
+	struct roster_row row = {.number = cells->number};
+	char plain[ROSTER_COLUMNS][SPELLING_MAX];
+
+	if (cells->fault)
+		roster_refuse(&row, ROSTER_ROW_INVALID, "%s", csv_fault_text(cells->fault));
+	for (int c = 0; c < ROSTER_COLUMNS; c++) {
+		row.written[c] = cells->cells[c];
+		row.plain[c] = "";
+		if (c == ROSTER_FILE)
+			continue;
+		if (spelling_plain(cells->cells[c], plain[c], SPELLING_MAX))
+			roster_refuse(&row, ROSTER_ROW_INVALID, "the cell \"%s\" is too long",
+				      roster_headings[c][0]);
+		else
+			row.plain[c] = plain[c];
+	}
+	if (roster_has_lines(row.written[ROSTER_SUBJECT]))
+		roster_refuse(&row, ROSTER_ROW_INVALID,
+			      "the subject has several lines; give each subject a row");
+	/* A report must not pass shifted cells off as a good row. */
+	if (row.fault)
+		row.plain[ROSTER_SUBJECT] = "";
+	roster_check_subject(v->roster, &row);
+	if (*row.plain[ROSTER_CAPTURED])
+		roster_read_date(v->roster, &row);
+	return v->visit(v->ctx, &row);
+}
+
+int roster_each(struct roster *roster, int (*visit)(void *ctx, const struct roster_row *row),
+		void *ctx)
+{
+	return csv_each(roster->csv, roster_check_row, &(struct roster_visit){roster, visit, ctx});
+}
+
+static void roster_print_columns(const struct roster *roster, const char *name, bool used)
+{
+	const char *heading;
+	char text[400];
+	size_t len = 0;
+	int c;
+
+	for (size_t i = 0; len < sizeof(text) && (heading = csv_heading(roster->csv, i, &c)); i++) {
+		const bool renamed = c >= 0 && strcasecmp(heading, roster_headings[c][0]) != 0;
+
+		if (*heading && (c >= 0) == used)
+			len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s%s%s",
+						len ? ", " : "", heading, renamed ? " as " : "",
+						renamed ? roster_headings[c][0] : "");
+	}
+	if (len)
+		print_fact(name, "%s", text);
+	else if (used)
+		print_fact(name, "one without a header, as subject");
+}
+
+void roster_print(const struct roster *roster)
+{
+	const char *used, *rival = roster_find_rival(roster, &used);
+
+	roster_print_columns(roster, "columns", true);
+	roster_print_columns(roster, "not used", false);
+	if (rival)
+		print_fact("check", "if the subjects are not in \"%s\", give --column='subject=%s'",
+			   used, rival);
+	if (roster->order == DATE_MIXED)
+		print_fact("dates", "some rows have the day first, others the month");
+	else if (roster->order_row)
+		print_fact("dates", "%s first, as row %zu shows",
+			   roster->order == DATE_DAY_FIRST ? "day" : "month", roster->order_row);
+}
