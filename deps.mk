@@ -104,7 +104,7 @@ DEPS_changes    := base db keys
 HEADERS_changes := changes.h requests.h
 
 DEPS_gallery    := base db changes score keys pack wire
-HEADERS_gallery := carry.h gallery.h kinds.h labels.h lookalikes.h models.h named.h
+HEADERS_gallery := carry.h faces.h gallery.h kinds.h labels.h lookalikes.h models.h named.h
 
 DEPS_sharedlog := base changes keys
 LIBS_sharedlog := -lpq

@@ -10,6 +10,10 @@
 #   drivers      cross-boundary drivers who chose the vehicle e-Channel
 #   residents    the register of persons
 #
+# Residents are known by the number of their identity card. With this rule A123456(3), A1234563 and a123456 (3) are one person:
+#
+#   biomatch gallery create residents --pattern='[A-Z]{1,2}[0-9]{6}[0-9A]' --case=upper --ignore='() '
+#
 # Rates. Gates accept one stranger in 2,000 (0.05 %, what the European Entry/Exit System asks for), the issue of a document one
 # in 10,000. Searches are designed for 20,000 references, which is what the default pack's calibration supports at one
 # wrong answer in twenty. The register has eight million. Raise gallery_size here with a pack that was calibrated on enough
@@ -88,6 +92,8 @@ purposes:
     supersede: true
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
+    faces_differ: refer
+    cases: {open: [faces_differ], keep: 30d}
     priority: lane
 
   # 1c. A visitor signs up for e-Channel: against the document, for the same face under another identity, then enrolled.
@@ -108,6 +114,8 @@ purposes:
     pad: off
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
+    faces_differ: refer
+    cases: {open: [faces_differ], keep: 30d}
     priority: kiosk
 
   # 1d and 2. A driver in the car, at every supplier's kiosk: against the enrolled driver.
@@ -139,6 +147,8 @@ purposes:
     refer_fmr: 0.001
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
+    faces_differ: refer
+    cases: {open: [faces_differ], keep: 30d}
     priority: lane
 
   # 4a. A resident who applies for the first time: against the whole register, then enrolled.
@@ -155,6 +165,8 @@ purposes:
     max_candidates: 10
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
+    faces_differ: refer
+    cases: {open: [faces_differ], keep: 30d}
     priority: lane
 
   # 4b. A resident collects the card by self-service: against the applicant's record.
@@ -203,6 +215,8 @@ purposes:
     max_candidates: 5
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
+    faces_differ: refer
+    cases: {open: [faces_differ], keep: 30d}
     priority: kiosk
 
   # The second daemon (docs/standby.md); it follows whichever of the two is the leader.
@@ -220,7 +234,7 @@ purposes:
     galleries: ["*"]
     priority: bulk
 
-  # Officers decide what the service refers to them. Purposes open cases only with an option `cases`; none here has it.
+  # Officers decide what the service refers to them. Here that is a face which is not the subject's (option `cases`).
   - name: casework
     legal_basis: Immigration Ordinance (Cap. 115), examination by an officer
     classes: [admin]

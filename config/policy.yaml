@@ -103,9 +103,13 @@
 #                    and verify_document.
 #   retention        An encounter expires this long after its capture, and the daemon erases it. A caller may ask for
 #                    less. See docs/data.md#retention. From 1s to 36525d. Default: for ever. For enrol and update.
-#   supersede        true: an enrolment replaces the subject's other encounters of its encounter_type, in one step.
-#                    Otherwise all stay, and max_references and reference_types select those that count. See
-#                    docs/data.md#retention. Default: false. For enrol.
+#   supersede        true: a subject keeps only the newest capture of each encounter_type, and one that comes late is
+#                    not stored (NEWER_CAPTURE). Otherwise all stay, and max_references and reference_types select those
+#                    that count. See docs/data.md#retention. Default: false. For enrol and update.
+#   faces_differ     What happens to a further face of a subject that is clearly not the one that it has. store: the
+#                    answer says so. refer: nothing is stored (FACES_DIFFER). See
+#                    docs/integrate.md#one-subject-one-person. One of store, refer. Default: store. For enrol and
+#                    update.
 #   keep_image       true: the picture is stored with its encounter, encrypted, and erased with it; at most 2 MiB, and
 #                    templates are refused. The operation image returns it. See docs/data.md#privacy. Default: false.
 #                    For enrol and update.
@@ -133,9 +137,9 @@
 #                    weight refuses. Enrol, Extract, documents and the reference of Compare are always this strict. Walk
 #                    follows every face. Default: false. For verify, compare, identify, enrol, analyse, extract,
 #                    verify_document, update and walk.
-#   cases            {open: [refer, uncertain, duplicate], keep: 30d, within: 10m, min_rank: 1 to 99, keep_image: true}:
-#                    the decisions for which a case is opened, so that an officer makes them later or elsewhere. See
-#                    docs/operate.md#cases. Default: none. For verify and enrol.
+#   cases            {open: [refer, uncertain, duplicate, faces_differ], keep: 30d, within: 10m, min_rank: 1 to 99,
+#                    keep_image: true}: the decisions for which a case is opened, so that an officer makes them later or
+#                    elsewhere. See docs/operate.md#cases. Default: none. For verify, enrol and update.
 #   portrait         true: the reference of Compare is a photograph that an applicant brings, and must meet the rules
 #                    for passport portraits (NOT_A_PORTRAIT). Default: false. For compare.
 #   count_groups     true: verifications are also counted by the age group, sex and issuing state that callers state,
@@ -223,6 +227,8 @@ purposes:
     target_fmr: 0.0001
     # Each arrival replaces the former one of its encounter type: a subject has at most 64 encounters.
     supersede: true
+    faces_differ: refer
+    cases: {open: [faces_differ], keep: 30d}
     priority: lane
 
   # A driver in the car: against the driver enrolled for the vehicle.
@@ -244,6 +250,8 @@ purposes:
     target_fpir: 0.05
     gallery_size: 20000
     max_candidates: 5
+    faces_differ: refer
+    cases: {open: [faces_differ], keep: 30d}
     priority: kiosk
 
   # A resident applies for a card: against the stored record; a first-time applicant against the whole register.
@@ -256,6 +264,8 @@ purposes:
     target_fpir: 0.05
     gallery_size: 20000
     max_candidates: 10
+    faces_differ: refer
+    cases: {open: [faces_differ], keep: 30d}
     priority: lane
 
   # A resident collects the card by self-service: against the applicant's record.
@@ -313,7 +323,7 @@ purposes:
     galleries: ["*"]
     priority: bulk
 
-  # Officers decide what the service refers to them. Purposes open cases only with an option `cases`; none here has it.
+  # Officers decide what the service refers to them. Here that is a face which is not the subject's (option `cases`).
   - name: casework
     legal_basis: Immigration Ordinance, examination by an officer
     classes: [admin]
@@ -357,6 +367,8 @@ purposes:
     target_fpir: 0.05
     gallery_size: 20000
     max_candidates: 5
+    faces_differ: refer
+    cases: {open: [faces_differ], keep: 30d}
     priority: bulk
 
   # Integrators try out an endpoint: all that it may need, on faces that are erased after a week. Only certificates of the class
@@ -371,6 +383,8 @@ purposes:
     gallery_size: 20000
     max_candidates: 5
     retention: 7d
+    faces_differ: refer
+    cases: {open: [faces_differ], keep: 7d}
     priority: kiosk
 
   # Suppliers try every branch of their lane: they choose the answer. Never give the class rehearsal to a real gate.

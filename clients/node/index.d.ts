@@ -49,6 +49,7 @@ export class Client {
   MoveEncounter: Call;
   MergeSubjects: Call;
   ListSubjects: Call;
+  CheckSubjects: Call;
   ReadTemplate: Call;
   ListRenewals: Call;
   Analyse: Call;
@@ -57,6 +58,7 @@ export class Client {
   ListGalleries: Call;
   GetGallery: Call;
   DeleteGallery: Call;
+  SetIdRule: Call;
   RotateGallery: Call;
   KeepCalibration: Call;
   StageModel: Call;

@@ -71,12 +71,18 @@ enum grpc_status {
 	  "the person is younger than the purpose allows; an officer decides")                     \
 	X(ETOOOLD, "REFERENCE_TOO_OLD", FAILED_PRECONDITION,                                       \
 	  "the reference is too old for the age at which it was captured; enrol a new one")        \
+	X(EFACESDIFFER, "FACES_DIFFER", FAILED_PRECONDITION,                                       \
+	  "the face is not the one that the subject has; check the id, or an officer decides")     \
+	X(ENEWER, "NEWER_CAPTURE", FAILED_PRECONDITION,                                            \
+	  "the subject has a newer capture of this type, which stays; nothing has to be done")     \
 	X(ENOREFERENCE, "NO_REFERENCE", NOT_FOUND, "the subject is not in the gallery")            \
 	X(EEXPIRED, "REFERENCE_EXPIRED", FAILED_PRECONDITION,                                      \
 	  "every reference of the subject has expired; enrol a new one")                           \
                                                                                                    \
 	X(EINVAL, "INVALID_ARGUMENT", INVALID_ARGUMENT, "a field of the request is not valid")     \
 	X(EMISSING, "FIELD_MISSING", INVALID_ARGUMENT, "a required field is missing")              \
+	X(EIDPATTERN, "ID_PATTERN", INVALID_ARGUMENT,                                              \
+	  "the subject id does not match the gallery's pattern; correct the id")                   \
 	X(EPROTO, "MESSAGE_MALFORMED", INVALID_ARGUMENT,                                           \
 	  "the message is not valid protobuf of this type")                                        \
 	X(ETOOBIG, "MESSAGE_TOO_LARGE", RESOURCE_EXHAUSTED,                                        \

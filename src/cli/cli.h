@@ -63,6 +63,7 @@ struct options {
 	bool refuse_duplicates, ed25519, request, dry_run, replace, withdraw;
 	const char *config; /* of the service on this machine */
 	struct list public_keys;
+	char *pattern, *letter_case, *ignore, *after;
 	uint64_t first;
 	unsigned max_candidates, jobs, days, rank, probes;
 };
@@ -209,6 +210,8 @@ void print_times(const Biomatch__V1__StageTimes *times, int64_t elapsed_us);
 /* The call's place in the audit log, as SEQUENCE:HASH; "" for none. */
 #define RECEIPT_LEN 85
 void receipt_format(const Biomatch__V1__Receipt *receipt, char out[RECEIPT_LEN + 1]);
+/* What a write says of the subject's other encounters; nothing for false and 0. */
+void print_further(bool faces_differ, uint32_t superseded);
 void print_receipt(const Biomatch__V1__Receipt *receipt);
 void print_candidates(Biomatch__V1__Candidate *const *candidates, size_t n);
 /* What a stable reason means; "" for one that this program does not know. */
@@ -272,6 +275,9 @@ int run_renewals(struct cli *cli);
 int run_report(struct cli *cli);
 int run_reload(struct cli *cli);
 int run_backup(struct cli *cli);
+int run_gallery_create(struct cli *cli);
+int run_gallery_ids(struct cli *cli);
+int run_gallery_check(struct cli *cli);
 int run_gallery_list(struct cli *cli);
 int run_key_add(struct cli *cli);
 int run_cert_ca(struct cli *cli);

@@ -10,7 +10,6 @@ extern const struct call subject_hold;
 extern const struct call subject_release;
 extern const struct call subject_holds;
 extern const struct call encounter_move;
-extern const struct call gallery_create;
 extern const struct call gallery_show;
 extern const struct call gallery_delete;
 extern const struct call key_rotate;
@@ -39,6 +38,10 @@ enum {
 	KEY_REPLACE,
 	KEY_EXPECTED,
 	KEY_WITHDRAW,
+	KEY_PATTERN,
+	KEY_CASE,
+	KEY_IGNORE,
+	KEY_AFTER,
 	KEY_REFUSE_DUPLICATES,
 	KEY_ENCOUNTER,
 	KEY_REQUEST_ID,
@@ -96,6 +99,10 @@ const struct option_field option_fields[] = {
 	{"replace", OPTION_KIND_OF(replace), offsetof(struct options, replace), ~0u},
 	{"expected", OPTION_KIND_OF(expected), offsetof(struct options, expected), ~0u},
 	{"withdraw", OPTION_KIND_OF(withdraw), offsetof(struct options, withdraw), ~0u},
+	{"pattern", OPTION_KIND_OF(pattern), offsetof(struct options, pattern), ~0u},
+	{"case", OPTION_KIND_OF(letter_case), offsetof(struct options, letter_case), ~0u},
+	{"ignore", OPTION_KIND_OF(ignore), offsetof(struct options, ignore), ~0u},
+	{"after", OPTION_KIND_OF(after), offsetof(struct options, after), ~0u},
 	{"refuse-duplicates", OPTION_KIND_OF(refuse_duplicates), offsetof(struct options, refuse_duplicates), ~0u},
 	{"encounter", OPTION_KIND_OF(encounter), offsetof(struct options, encounter), ~0u},
 	{"request-id", OPTION_KIND_OF(request_id), offsetof(struct options, request_id), ~0u},
@@ -399,9 +406,25 @@ const struct command commands[] = {
 	 run_encounter_template, NULL, "encounter template residents A123 ENCOUNTER stored.template"},
 	{"gallery create", "NAME", "Create an empty gallery",
 	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
+		{"pattern", KEY_PATTERN, "REGEX", 0, "What the normal form of a subject id looks like, as in [A-Z][0-9]{7}", 0},
+		{"case", KEY_CASE, "CASE", 0, "The letter case of the normal form, upper or lower [as written]", 0},
+		{"ignore", KEY_IGNORE, "CHARACTERS", 0, "Characters that the normal form leaves out", 0},
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
 		{0}},
-	 run_call, &gallery_create, "gallery create residents"},
+	 run_gallery_create, NULL, "gallery create residents\ngallery create residents --pattern='[A-Z]{1,2}[0-9]{6}[0-9A]' --case=upper --ignore='() '"},
+	{"gallery ids", "NAME", "Set the pattern and the normal form of a gallery's subject ids",
+	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
+		{"pattern", KEY_PATTERN, "REGEX", 0, "What the normal form of a subject id looks like, as in [A-Z][0-9]{7}", 0},
+		{"case", KEY_CASE, "CASE", 0, "The letter case of the normal form, upper or lower [as written]", 0},
+		{"ignore", KEY_IGNORE, "CHARACTERS", 0, "Characters that the normal form leaves out", 0},
+		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
+		{0}},
+	 run_gallery_ids, NULL, "gallery ids residents --pattern='[A-Z]{1,2}[0-9]{6}[0-9A]' --case=upper --ignore='() '"},
+	{"gallery check", "NAME", "Find subjects who have the faces of several people, or an id that breaks the rule",
+	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
+		{"after", KEY_AFTER, "SUBJECT", 0, "Go on after this subject", 0},
+		{0}},
+	 run_gallery_check, NULL, "gallery check residents >findings.csv"},
 	{"gallery list", "", "List the galleries",
 	 0, 0, NEEDS_BOTH, (const struct argp_option[]){
 		{0}},

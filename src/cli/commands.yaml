@@ -73,6 +73,19 @@ options:
     help: Only the subjects on this list of expected travellers
   withdraw:
     help: Forget the finding
+  pattern:
+    value: REGEX
+    help: What the normal form of a subject id looks like, as in [A-Z][0-9]{7}
+  case:
+    value: CASE
+    field: letter_case
+    help: The letter case of the normal form, upper or lower [as written]
+  ignore:
+    value: CHARACTERS
+    help: Characters that the normal form leaves out
+  after:
+    value: SUBJECT
+    help: Go on after this subject
   refuse-duplicates:
     help: Store the face only if no other subject has it
   encounter:
@@ -634,9 +647,35 @@ commands:
   gallery create:
     usage: NAME
     summary: Create an empty gallery
-    call: gallery_create
-    options: [request-id]
-    examples: gallery create residents
+    run: run_gallery_create
+    options: [pattern, case, ignore, request-id]
+    examples:
+      - gallery create residents
+      - gallery create residents --pattern='[A-Z]{1,2}[0-9]{6}[0-9A]' --case=upper --ignore='() '
+
+  gallery ids:
+    usage: NAME
+    summary: Set the pattern and the normal form of a gallery's subject ids
+    run: run_gallery_ids
+    options: [pattern, case, ignore, request-id]
+    examples: gallery ids residents --pattern='[A-Z]{1,2}[0-9]{6}[0-9A]' --case=upper --ignore='() '
+    manual: >-
+      Replaces the gallery's rule for subject ids; `--pattern=` alone removes it. Subjects that are enrolled keep their
+      ids. `gallery check` lists those that break the rule, and `subject merge` renames them. A pattern may have
+      characters, a dot, lists as in `[0-9A]`, each with `?`, `*`, `+`, `{6}` or `{1,2}`; `|`; and groups, which may be
+      followed by `?`.
+
+  gallery check:
+    usage: NAME
+    summary: Find subjects who have the faces of several people, or an id that breaks the rule
+    run: run_gallery_check
+    options: [after]
+    examples: gallery check residents >findings.csv
+    manual: >-
+      Checks every subject of a gallery, and prints each finding as a line of CSV. FACES_DIFFER names an encounter that
+      shows another person than the subject's first one, also if an officer has accepted it. ID_PATTERN names the normal
+      form of an id, if it has one. An interrupted check goes on with `--after` and the last subject that was printed.
+      The exit status is 3 if something was found. The purpose needs the operation `list`.
 
   gallery list:
     summary: List the galleries

@@ -134,7 +134,9 @@ int cli_fail_status(const struct cli *cli, const struct method *method,
 
 	if (method->missing_is_no && status->code == GRPC_NOT_FOUND)
 		code = EXIT_NO;
-	else if (reason_is_finding(status->reason))
+	else if (reason_is_finding(status->reason) ||
+		 !strcmp(status->reason, bm_error_reason(BM_EFACESDIFFER)) ||
+		 !strcmp(status->reason, bm_error_reason(BM_ENEWER)))
 		code = EXIT_REFER;
 	return cli_fail(cli, code, &failure);
 }

@@ -44,6 +44,9 @@ static int encounter_print_update(const struct cli *cli, const ProtobufCMessage 
 	print_hint(r->hint);
 	if (r->image_kept)
 		print_fact("picture", "kept");
+	print_further(r->faces_differ, r->superseded);
+	if (*r->case_id)
+		print_fact("case", "%s", r->case_id);
 	if (r->probe)
 		print_report("picture", r->probe);
 	print_times(r->times, cli->elapsed_us);
@@ -116,6 +119,8 @@ int run_encounter_status(struct cli *cli)
 	if (cli->options.json)
 		return print_json(reply);
 	print_fact("status", "%s", args[3]);
+	print_further(((const Biomatch__V1__UpdateEncounterStatusResponse *)reply)->faces_differ,
+		      0);
 	print_receipt(((const Biomatch__V1__UpdateEncounterStatusResponse *)reply)->receipt);
 	return EXIT_DONE;
 }
@@ -148,6 +153,7 @@ int run_encounter_place(struct cli *cli)
 		print_fact("added to", "%s", response->added[i]);
 	for (size_t i = 0; i < response->n_removed; i++)
 		print_fact("removed from", "%s", response->removed[i]);
+	print_further(response->faces_differ, 0);
 	print_receipt(response->receipt);
 	return EXIT_DONE;
 }
@@ -159,6 +165,7 @@ static void encounter_print_moved(const ProtobufCMessage *reply)
 	print_fact("moved", "the encounter");
 	print_fact("left", "%u%s", r->encounters_left,
 		   r->encounters_left ? "" : ", the subject is gone");
+	print_further(r->faces_differ, r->superseded);
 	print_receipt(r->receipt);
 }
 

@@ -15,8 +15,9 @@ static void enrol_print_enrolled(const Biomatch__V1__EnrolResponse *r, int64_t e
 		print_fact("encounter", "%s", r->encounter_id);
 	if (r->image_kept)
 		print_fact("picture", "kept");
-	if (r->superseded)
-		print_fact("superseded", "%u", r->superseded);
+	print_further(r->faces_differ, r->superseded);
+	if (*r->case_id)
+		print_fact("case", "%s", r->case_id);
 	print_basis(r->basis, "FPIR");
 	print_report("picture", r->probe);
 	print_times(r->times, elapsed_us);
@@ -40,7 +41,8 @@ static int enrol_print(const struct cli *cli, const ProtobufCMessage *reply)
 
 /*
  * The service remembers an answer for a day, and does not say when it repeats one. A refusal may be
- * from before its cause was removed. One that has opened a case is left to the officer.
+ * from before its cause was removed. A duplicate that has opened a case is left to the officer. A
+ * face that differs opens no second case, and is stored once the officer has accepted it.
  */
 static bool enrol_may_be_outdated(const ProtobufCMessage *reply,
 				  const struct biomatch_status *status)
@@ -49,7 +51,8 @@ static bool enrol_may_be_outdated(const ProtobufCMessage *reply,
 
 	if (status->code != GRPC_OK)
 		return !strcmp(status->reason, bm_error_reason(BM_EERASED));
-	return r->outcome != BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED && !*r->case_id;
+	return r->outcome != BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED &&
+	       (!*r->case_id || r->reason == BIOMATCH__V1__REASON__REASON_FACES_DIFFER);
 }
 
 /* Under a new request id. The first one names the encounter, so a repetition stores nothing more.

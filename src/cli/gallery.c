@@ -1,7 +1,8 @@
-/* gallery create, list, show, delete. */
+/* gallery create, ids, list, show, delete. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "command.h"
 
@@ -35,21 +36,101 @@ static void gallery_print_galleries(Biomatch__V1__Gallery *const *galleries, siz
 	table_free(table);
 }
 
-static void gallery_print_created(const ProtobufCMessage *reply)
-{
-	const Biomatch__V1__CreateGalleryResponse *r = (const void *)reply;
+/* By LetterCase. */
+static const char *const gallery_cases[] = {"as written", "upper", "lower"};
+#define GALLERY_CASES (sizeof(gallery_cases) / sizeof(gallery_cases[0]))
 
-	gallery_print_galleries(&r->gallery, r->gallery ? 1 : 0);
-	print_receipt(r->receipt);
+static void gallery_print_one(Biomatch__V1__Gallery *gallery)
+{
+	const Biomatch__V1__IdRule *rule = gallery ? gallery->id_rule : NULL;
+
+	gallery_print_galleries(&gallery, gallery ? 1 : 0);
+	if (rule && (size_t)rule->letter_case < GALLERY_CASES)
+		print_fact("ids", "pattern '%s', case %s, ignored '%s'", rule->pattern,
+			   gallery_cases[rule->letter_case], rule->ignored);
 }
 
-const struct call gallery_create = {
-	.method = {"/biomatch.v1.AdminService/CreateGallery",
-		   &biomatch__v1__create_gallery_response__descriptor, false},
-	.request = &biomatch__v1__create_gallery_request__descriptor,
-	.arguments = {"name"},
-	.print = gallery_print_created,
-};
+/* The rule that the options give; *out is NULL where they give none. An exit code. */
+static int gallery_read_rule(const struct cli *cli, Biomatch__V1__IdRule *rule,
+			     Biomatch__V1__IdRule **out)
+{
+	const struct options *o = &cli->options;
+
+	biomatch__v1__id_rule__init(rule);
+	*out = o->pattern || o->letter_case || o->ignore ? rule : NULL;
+	if (o->pattern)
+		rule->pattern = o->pattern;
+	if (o->ignore)
+		rule->ignored = o->ignore;
+	for (size_t i = 1; o->letter_case && i < GALLERY_CASES; i++) {
+		if (!strcmp(o->letter_case, gallery_cases[i]))
+			rule->letter_case = (Biomatch__V1__LetterCase)i;
+	}
+	if (o->letter_case && !rule->letter_case)
+		return cli_fail(cli, EXIT_USAGE,
+				&(struct failure){.message = "--case is upper or lower"});
+	return EXIT_DONE;
+}
+
+int run_gallery_create(struct cli *cli)
+{
+	static const struct method method = {"/biomatch.v1.AdminService/CreateGallery",
+					     &biomatch__v1__create_gallery_response__descriptor,
+					     false};
+	Biomatch__V1__CreateGalleryRequest request = BIOMATCH__V1__CREATE_GALLERY_REQUEST__INIT;
+	const Biomatch__V1__CreateGalleryResponse *r;
+	Biomatch__V1__IdRule rule;
+	char id[REQUEST_ID_LEN + 1];
+	ProtobufCMessage *reply;
+	int result = gallery_read_rule(cli, &rule, &request.id_rule);
+
+	request.purpose = (char *)cli->options.purpose;
+	request.name = cli->options.args[0];
+	if (!result)
+		result = cli_request_id(cli, id, &request.request_id);
+	if (!result)
+		result = cli_call(cli, &method, &request.base, &reply);
+	if (result || cli->options.json)
+		return result ? result : print_json(reply);
+	r = (const void *)reply;
+	gallery_print_one(r->gallery);
+	print_receipt(r->receipt);
+	return EXIT_DONE;
+}
+
+int run_gallery_ids(struct cli *cli)
+{
+	static const struct method method = {"/biomatch.v1.AdminService/SetIdRule",
+					     &biomatch__v1__set_id_rule_response__descriptor, true};
+	Biomatch__V1__SetIdRuleRequest request = BIOMATCH__V1__SET_ID_RULE_REQUEST__INIT;
+	const Biomatch__V1__SetIdRuleResponse *r;
+	Biomatch__V1__IdRule rule;
+	char id[REQUEST_ID_LEN + 1];
+	ProtobufCMessage *reply;
+	int result = gallery_read_rule(cli, &rule, &request.id_rule);
+
+	request.purpose = (char *)cli->options.purpose;
+	request.name = cli->options.args[0];
+	if (!result && !request.id_rule)
+		result = cli_fail(cli, EXIT_USAGE,
+				  &(struct failure){.message = "give --pattern, --case or --ignore",
+						    .hint = "'biomatch gallery show' prints the "
+							    "rule; --pattern= removes it"});
+	if (!result)
+		result = cli_request_id(cli, id, &request.request_id);
+	if (!result)
+		result = cli_call(cli, &method, &request.base, &reply);
+	if (result || cli->options.json)
+		return result ? result : print_json(reply);
+	r = (const void *)reply;
+	gallery_print_one(r->gallery);
+	if (r->gallery && r->gallery->id_rule && r->gallery->subjects)
+		print_fact(
+			"next",
+			"subjects keep their ids; 'biomatch gallery check' lists those to rename");
+	print_receipt(r->receipt);
+	return EXIT_DONE;
+}
 
 static void gallery_print_rate(const Biomatch__V1__StrangerRate *rate)
 {
@@ -84,7 +165,7 @@ static void gallery_print(const ProtobufCMessage *reply)
 	const Biomatch__V1__GetGalleryResponse *r = (const void *)reply;
 	char until[32];
 
-	gallery_print_galleries(&r->gallery, r->gallery ? 1 : 0);
+	gallery_print_one(r->gallery);
 	for (size_t i = 0; i < r->n_surveys; i++)
 		gallery_print_survey(r->surveys[i]);
 	if (!r->calibration)

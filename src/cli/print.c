@@ -297,6 +297,14 @@ void receipt_format(const Biomatch__V1__Receipt *receipt, char out[RECEIPT_LEN +
 	snprintf(out, RECEIPT_LEN + 1, "%llu:%s", (unsigned long long)receipt->sequence, hash);
 }
 
+void print_further(bool faces_differ, uint32_t superseded)
+{
+	if (superseded)
+		print_fact("superseded", "%u", superseded);
+	if (faces_differ)
+		print_fact("warning", "FACES_DIFFER: the face is not the one that the subject had");
+}
+
 void print_receipt(const Biomatch__V1__Receipt *receipt)
 {
 	char text[RECEIPT_LEN + 1];

@@ -72,6 +72,7 @@ static void register_print_merged(const ProtobufCMessage *reply)
 
 	print_fact("moved", "%u encounter%s", r->encounters_moved,
 		   r->encounters_moved == 1 ? "" : "s");
+	print_further(r->faces_differ, r->superseded);
 	print_receipt(r->receipt);
 }
 

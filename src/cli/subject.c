@@ -31,6 +31,8 @@ static void subject_print(const ProtobufCMessage *reply)
 	table_free(table);
 	if (r->legal_hold)
 		print_fact("legal hold", "stands: nothing of the subject is erased");
+	if (r->faces_differ)
+		print_fact("warning", "FACES_DIFFER: the references show different people");
 }
 
 const struct call subject_show = {

@@ -6,7 +6,8 @@
 
 #define CASES_MAX_RANK 99
 
-static const char *const policy_case_names[POLICY_CASE_KINDS] = {"refer", "uncertain", "duplicate"};
+static const char *const policy_case_names[POLICY_CASE_KINDS] = {"refer", "uncertain", "duplicate",
+								 "faces_differ"};
 
 static int cases_load_open(const struct yaml_value *list, uint32_t *out)
 {
@@ -60,8 +61,8 @@ static int cases_load(struct policy_loader *l, const struct policy_option *o,
 		if (cases_load_value(v, out))
 			return POLICY_FAIL(
 				l, v,
-				"cases has open (a list of refer, uncertain and "
-				"duplicate), keep and within (times, as in 30d), min_rank "
+				"cases has open (a list of refer, uncertain, duplicate and "
+				"faces_differ), keep and within (times, as in 30d), min_rank "
 				"(1 to %d) and keep_image (true or false), no such %s",
 				CASES_MAX_RANK, v->key);
 	}

@@ -83,6 +83,15 @@ static int check_better_fit(struct policy_loader *l, const struct yaml_value *ma
 	return 0;
 }
 
+static int check_faces_differ(struct policy_loader *l, const struct yaml_value *map,
+			      const struct policy_purpose *p)
+{
+	if (p->cases.open & BIT(POLICY_CASE_FACES_DIFFER) && !p->refers_other_face)
+		return POLICY_FAIL(l, policy_find_key(map, "cases"),
+				   "cases that open for faces_differ need faces_differ: refer");
+	return 0;
+}
+
 /* A rehearsal must not reach real gates or real data. */
 static int check_rehearsal(struct policy_loader *l, const struct yaml_value *map,
 			   const struct policy_purpose *p)
@@ -198,6 +207,8 @@ static int load_purpose(struct policy_loader *l, const struct yaml_value *map,
 	error = check_options(l, map, p);
 	if (!error)
 		error = check_better_fit(l, map, p);
+	if (!error)
+		error = check_faces_differ(l, map, p);
 	if (!error)
 		error = check_rehearsal(l, map, p);
 	return error ? error : check_targets(l, map, p);

@@ -49,9 +49,10 @@ enum policy_pad {
 
 /* What opens a case for an officer. */
 enum policy_case {
-	POLICY_CASE_REFER,     /* Verify is referred, but for a score */
-	POLICY_CASE_UNCERTAIN, /* for its score */
-	POLICY_CASE_DUPLICATE, /* Enrol finds somebody */
+	POLICY_CASE_REFER,        /* Verify is referred, but for a score */
+	POLICY_CASE_UNCERTAIN,    /* for its score */
+	POLICY_CASE_DUPLICATE,    /* Enrol finds somebody */
+	POLICY_CASE_FACES_DIFFER, /* a subject is to get the face of another person */
 	POLICY_CASE_KINDS
 };
 struct policy_cases {
@@ -125,9 +126,10 @@ struct policy_purpose {
 		uint64_t window_ms;
 		uint32_t operations; /* see policy_limits_attempts */
 	} attempts;
-	uint64_t retention_ms; /* what it enrols expires so long after capture; 0 for never */
-	bool supersede;        /* what it enrols replaces the subject's others of its type */
-	bool keep_image;       /* the picture is kept with what it enrols */
+	uint64_t retention_ms;  /* what it enrols expires so long after capture; 0 for never */
+	bool supersede;         /* what it enrols replaces the subject's others of its type */
+	bool keep_image;        /* the picture is kept with what it enrols */
+	bool refers_other_face; /* a further face that is clearly another is not stored */
 	struct policy_cases cases;
 	bool raw_scores;
 	/* A capture shows nobody else: any further usable face is refused, however small. */

@@ -184,10 +184,21 @@ retention:
 supersede:
   words: replaces former encounters
   kind: flag
-  for: enrol
+  for: stores
   text: >-
-    true: an enrolment replaces the subject's other encounters of its encounter_type, in one step. Otherwise all stay,
-    and max_references and reference_types select those that count. See docs/data.md#retention.
+    true: a subject keeps only the newest capture of each encounter_type, and one that comes late is not stored
+    (NEWER_CAPTURE). Otherwise all stay, and max_references and reference_types select those that count. See
+    docs/data.md#retention.
+faces_differ:
+  words: another person's face
+  quiet: true
+  kind: choice
+  choices: [store, refer]
+  field: refers_other_face
+  for: stores
+  text: >-
+    What happens to a further face of a subject that is clearly not the one that it has. store: the answer says so.
+    refer: nothing is stored (FACES_DIFFER). See docs/integrate.md#one-subject-one-person.
 keep_image:
   words: stores pictures
   kind: flag
@@ -246,10 +257,11 @@ one_face:
 cases:
   words: cases
   kind: cases
-  for: [verify, enrol]
+  for: [verify, stores]
   text: >-
-    {open: [refer, uncertain, duplicate], keep: 30d, within: 10m, min_rank: 1 to 99, keep_image: true}: the decisions
-    for which a case is opened, so that an officer makes them later or elsewhere. See docs/operate.md#cases.
+    {open: [refer, uncertain, duplicate, faces_differ], keep: 30d, within: 10m, min_rank: 1 to 99, keep_image: true}:
+    the decisions for which a case is opened, so that an officer makes them later or elsewhere. See
+    docs/operate.md#cases.
 portrait:
   words: passport portraits alone
   kind: flag

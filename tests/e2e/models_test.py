@@ -161,6 +161,12 @@ class StagedTest(Models):
         # A template of the first one still matches, by the first.
         template = common.Probe(template=self.lane.extract(self.ada[1]))
         self.assertEqual(self.matches("ada", template).basis.model, "faceplugin/0.0.1")
+        # The first one also compares a further face.
+        for name, data, differs in (("own", self.ada[1], False), ("other", self.strangers[0], True)):
+            further = self.lane.enrol("ada", picture(data), name, encounter_id=name)
+            self.assertEqual(further.faces_differ, differs)
+            self.lane.call(ENROLMENT + "DeleteEncounter", enrolment.DeleteEncounterRequest(
+                purpose="gate", request_id="no " + name, gallery="people", subject_id="ada", encounter_id=name), enrolment.DeleteEncounterResponse)
         self.assertEqual(self.model("roll-back").returncode, 0)
         self.assertEqual(by(), "faceplugin/0.0.1")
 

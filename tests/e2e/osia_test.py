@@ -36,6 +36,10 @@ class OsiaTest(Osia):
         self.assertEqual(self.ask("DELETE", "persons/ada/encounters/first").status, 204)
         self.assertEqual(self.ask("GET", "persons/ada/encounters/first").status, 404)
 
+    def test_another_face_is_stored_with_a_warning(self):
+        answers = [self.ask("POST", "persons/ada/encounters", self.encounter(data)) for data in (self.ada[0], self.strangers[0])]
+        self.assertEqual([(answer.status, answer.reason or "") for answer in answers], [(200, ""), (200, "FACES_DIFFER")])
+
     def ids(self, person):
         answer = self.ask("GET", "persons/%s/encounters" % person)
         return {e["encounterId"]: e["galleries"] for e in answer.json} if answer.status == 200 else answer.status
@@ -178,6 +182,25 @@ class OsiaTest(Osia):
                               (403, self.issuer.token(scope="abis.verify")), (200, self.issuer.token(
                                   aud=["other", "abis"], scope=None, scp=["abis.gallery.read"]))):
             self.assertEqual(self.ask("GET", "galleries", token=token).status, status, token)
+
+
+class OnePersonTest(Osia):
+    policy = Osia.policy + "    faces_differ: refer\n    supersede: true\n"
+
+    def test_another_face_and_a_late_capture_are_refused(self):
+        def send(method, path, *pictures, **more):
+            answer = self.ask(method, "persons/" + path, self.encounter(*pictures, **more) if pictures else None)
+            return answer.status, answer.reason
+        self.assertEqual(self.ask_for(self.daemon, "gallery", "ids", "others", "--pattern=[0-9]+", "--purpose=office").returncode, 0)
+        self.assertEqual((send("POST", "ada/encounters/1", self.ada[0])[0], send("POST", "bea/encounters/2", self.strangers[0])[0]), (200, 200))
+        self.assertEqual(send("POST", "ada/encounters/3", self.strangers[0]), (400, "FACES_DIFFER"))
+        self.assertEqual(send("PUT", "ada/encounters/1", self.strangers[0]), (400, "FACES_DIFFER"))
+        self.assertEqual(send("POST", "ada/merge/bea"), (403, "FACES_DIFFER"))
+        self.assertEqual(send("POST", "ada/move/bea/encounters/2"), (403, "FACES_DIFFER"))
+        late = [{**self.face(self.ada[1])[0], "captureDate": "2020-01-01T00:00:00Z"}]
+        self.assertEqual(send("POST", "ada/encounters/4", self.ada[1], biometricData=late), (400, "NEWER_CAPTURE"))
+        self.assertEqual(send("POST", "ada/encounters/5", self.ada[1], galleries=["others"]), (400, "ID_PATTERN"))
+        self.assertEqual([one["encounterId"] for one in self.ask("GET", "persons/ada/encounters").json], ["1"])
 
 
 class PeersTest(Osia):

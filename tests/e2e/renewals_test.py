@@ -41,6 +41,8 @@ class RenewalsTest(Lanes):
         self.assertEqual(self.daemon.metrics()['biomatch_renewals_total{purpose="listing"}'], 2)
         self.assertEqual(len(self.entries("renewal")), 1)
         self.assertEqual(self.held_of(subject)["renewal"]["subject_id"], subject)
+        self.lane.enrol(subject, probe, request_id="older", captured_at={"seconds": 1_000_000_000})
+        self.assertEqual(self.listed(), [subject])
         self.lane.enrol(subject, probe, request_id="new")
         self.assertEqual(self.listed(), [])
 

@@ -155,6 +155,12 @@ class StandbyTest(Served):
                 and b["biomatch_standby_lag_seconds"] < MAX_AGE
         wait_for(same, "the standby to be in step: " + standby.daemon.log()[-2000:])
 
+    def test_a_rule_for_ids_is_followed(self):
+        self.assertEqual(self.a.ask("gallery", "ids", "people", "--case=upper", "--ignore=-").returncode, 0)
+        self.a.lane.enrol("k-1", self.templates[0])
+        self.in_step()
+        self.assertEqual(self.b.lane.verify("k1", self.templates[0]).decision, common.DECISION_MATCH)
+
     def promote(self, site):
         done = site.ask("standby", "promote")
         self.assertEqual(done.returncode, 0, done.stderr)

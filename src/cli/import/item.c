@@ -4,13 +4,14 @@
 #include <stdarg.h>
 #include <time.h>
 
+#include "net/wire/wire.h"
 #include "taken.h"
 
 const char *outcome_name(enum outcome outcome)
 {
-	static const char *const names[OUTCOMES] = {"NOT_DONE", "READY",     "CREATED",
-						    "EXISTS",   "DUPLICATE", "REFER",
-						    "REFUSED",  "ERROR",     "LEFT_OUT"};
+	static const char *const names[OUTCOMES] = {"NOT_DONE", "READY",     "CREATED", "EXISTS",
+						    "OUTDATED", "DUPLICATE", "REFER",   "REFUSED",
+						    "ERROR",    "LEFT_OUT"};
 
 	return names[outcome];
 }
@@ -125,6 +126,10 @@ void item_request(struct item *item, const struct options *options, struct probe
 	out->encounter.encounter_id = item->encounter;
 	out->encounter.encounter_type = (char *)item->type;
 	out->encounter.site = (char *)item->site;
+	if (item->undated_ms) {
+		wire_set_time(&out->captured, item->undated_ms);
+		out->encounter.captured_at = &out->captured;
+	}
 	if (item->dated != DATED_LIST && item->dated != DATED_EXIF)
 		return;
 	/* East of Greenwich, today may not have begun in UTC. A retry sends the same time. */

@@ -11,7 +11,8 @@ enum outcome {
 	OUTCOME_NOT_DONE,
 	OUTCOME_READY, /* a dry run would send it */
 	OUTCOME_CREATED,
-	OUTCOME_EXISTS, /* the service has it already */
+	OUTCOME_EXISTS,   /* the service has it already */
+	OUTCOME_OUTDATED, /* it has a newer capture, and the purpose keeps only that */
 	OUTCOME_DUPLICATE,
 	OUTCOME_REFER,
 	OUTCOME_REFUSED,  /* the file or the row has to be corrected */
@@ -29,6 +30,8 @@ struct item {
 	const char *written_subject, *written_date; /* as the list or the folder has them */
 	int64_t captured_s;
 	enum dated dated;
+	/* Of an undated file: the time that it has in the service, or is to get; 0 for now. */
+	int64_t undated_ms;
 
 	enum outcome outcome;
 	bool sent;

@@ -1,6 +1,10 @@
 #include "lookup.h"
 
+#include <limits.h>
 #include <stdlib.h>
+#include <sys/stat.h>
+
+#include "net/wire/wire.h"
 
 /* Fewer items are not worth another connection. */
 #define LOOKUP_ITEMS_A_THREAD 32
@@ -72,6 +76,9 @@ static void lookup_found(struct item *item, const struct options *o,
 	const char *fact = lookup_difference(item, o, stored);
 
 	snprintf(item->encounter, sizeof(item->encounter), "%s", stored->encounter_id);
+	if (item->dated == DATED_TODAY && stored->captured_at &&
+	    wire_time_ms(stored->captured_at, &item->undated_ms))
+		item->undated_ms = 0;
 	if (fact)
 		item_end(item, OUTCOME_EXISTS, "FACTS_DIFFER",
 			 "it is stored with another %s; change encounter %s with 'biomatch "
@@ -99,6 +106,12 @@ static void lookup_compare(const struct folder *folder, struct item *item,
 		if (!strcmp(stored->encounter_id, item->encounter) ||
 		    !strcmp(stored->encounter_id, former))
 			lookup_found(item, &folder->cli->options, stored);
+	}
+	if (item->outcome == OUTCOME_EXISTS && subject->faces_differ && !*item->reason) {
+		item->outcome = OUTCOME_NOT_DONE;
+		item_end(item, OUTCOME_EXISTS, bm_error_reason(BM_EFACESDIFFER),
+			 "the subject has the faces of different people; see 'biomatch gallery "
+			 "check'");
 	}
 }
 
@@ -148,6 +161,35 @@ static size_t lookup_threads_for(const struct lookup *lookup)
 	return open / LOOKUP_ITEMS_A_THREAD < most ? open / LOOKUP_ITEMS_A_THREAD : most;
 }
 
+/* Whether a file was in its folder at a time. */
+static bool lookup_was_there(const struct folder *folder, const char *file, int64_t at_ms)
+{
+	char path[2 * PATH_MAX];
+	struct stat status;
+
+	snprintf(path, sizeof(path), "%s/%s", folder->path, file);
+	return !stat(path, &status) &&
+	       status.st_ctim.tv_sec * 1000 + status.st_ctim.tv_nsec / 1000000 < at_ms;
+}
+
+/*
+ * An undated file counts as captured when it is sent, so two of one subject would supersede each
+ * other in every run. A file that was there when its sibling was stored is dated just before that.
+ */
+static void lookup_date_by_sibling(const struct lookup *lookup, struct item *item)
+{
+	for (size_t i = 0; i < lookup->n; i++) {
+		const struct item *sibling = &lookup->items[i];
+
+		if (sibling->outcome == OUTCOME_EXISTS && sibling->undated_ms > item->undated_ms &&
+		    !strcmp(sibling->subject, item->subject) &&
+		    !strcmp(sibling->type, item->type) &&
+		    lookup_was_there(lookup->threads[0].worker.folder, item->file,
+				     sibling->undated_ms))
+			item->undated_ms = sibling->undated_ms - 1;
+	}
+}
+
 void lookup_items(struct lookup *lookup, struct item *items, size_t n)
 {
 	struct lookup_thread *threads = lookup->threads;
@@ -166,4 +208,8 @@ void lookup_items(struct lookup *lookup, struct item *items, size_t n)
 	lookup_work(threads);
 	while (--started)
 		pthread_join(threads[started].worker.thread, NULL);
+	for (size_t i = 0; i < n; i++) {
+		if (items[i].outcome == OUTCOME_NOT_DONE && items[i].dated == DATED_TODAY)
+			lookup_date_by_sibling(lookup, &items[i]);
+	}
 }

@@ -26,7 +26,8 @@ static void summary_print_item(const struct summary *summary, const struct item 
 void summary_add(struct summary *summary, const struct item *item)
 {
 	const bool is_new = item->outcome == OUTCOME_CREATED || item->outcome == OUTCOME_READY;
-	const bool is_good = is_new || item->outcome == OUTCOME_EXISTS;
+	const bool is_good =
+		is_new || item->outcome == OUTCOME_EXISTS || item->outcome == OUTCOME_OUTDATED;
 
 	summary->counts[item->outcome]++;
 	summary->dated[item->dated] += is_new;
@@ -70,6 +71,7 @@ int summary_print_json(const struct summary *summary, const char *report)
 		{"ready", counts[OUTCOME_READY]},
 		{"created", counts[OUTCOME_CREATED]},
 		{"exists", counts[OUTCOME_EXISTS] - summary->skipped},
+		{"outdated", counts[OUTCOME_OUTDATED]},
 		{"duplicate", counts[OUTCOME_DUPLICATE]},
 		{"refer", counts[OUTCOME_REFER]},
 		{"refused", counts[OUTCOME_REFUSED]},
@@ -117,6 +119,10 @@ static void summary_print_new(const struct summary *summary)
 		print_fact("undated",
 			   "%zu count as captured today; a list or --captured gives the real day",
 			   dated[DATED_TODAY]);
+	if (summary->counts[OUTCOME_OUTDATED])
+		print_fact("outdated",
+			   "%zu are not stored: the subject has a newer capture of their type",
+			   summary->counts[OUTCOME_OUTDATED]);
 	if (summary->superseded)
 		print_fact("superseded",
 			   "%zu encounters: the purpose keeps one of each type for a subject",

@@ -7,13 +7,20 @@ static void upload_read_response(struct item *item, const Biomatch__V1__EnrolRes
 	const char *text = reason_text(reason);
 
 	item->superseded = r->superseded;
-	if (r->outcome == BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED)
+	if (r->faces_differ)
+		item_end(item, r->reason ? OUTCOME_OUTDATED : OUTCOME_CREATED,
+			 bm_error_reason(BM_EFACESDIFFER),
+			 "the face is not the one that the subject had; check the id");
+	else if (r->outcome == BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED)
 		item->outcome = OUTCOME_CREATED;
+	else if (r->reason == BIOMATCH__V1__REASON__REASON_NEWER_CAPTURE)
+		item->outcome = OUTCOME_OUTDATED;
 	else if (r->outcome == BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_DUPLICATE)
 		item_end(item, OUTCOME_DUPLICATE, "", "the face is enrolled as %s",
 			 r->n_candidates ? r->candidates[0]->subject_id : "another subject");
 	else
-		item_end(item, OUTCOME_REFER, reason, "%s", *text ? text : reason);
+		item_end(item, OUTCOME_REFER, reason, "%s%s%s", *text ? text : reason,
+			 *r->case_id ? "; case " : "", r->case_id);
 }
 
 static void upload_end_item(struct folder_worker *w, struct item *item,

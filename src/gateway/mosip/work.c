@@ -97,7 +97,8 @@ static enum failure work_failure(const struct biomatch_status *status)
 	case GRPC_FAILED_PRECONDITION:
 		return FAILURE_ABORTED;
 	case GRPC_INVALID_ARGUMENT:
-		return work_is_reason(status, BM_EINVAL) || work_is_reason(status, BM_EREUSED)
+		return work_is_reason(status, BM_EINVAL) || work_is_reason(status, BM_EREUSED) ||
+				       work_is_reason(status, BM_EIDPATTERN)
 			       ? FAILURE_STRUCTURE
 			       : FAILURE_CBEFF;
 	case GRPC_RESOURCE_EXHAUSTED:
@@ -212,10 +213,16 @@ static enum failure work_insert(struct worker *worker, struct job *job)
 	request.reference = &face.probe;
 	failure = work_call(worker, job, &work_enrol, &request.base, &made);
 	document_release(&face.face);
+	if (!failure && made->faces_differ)
+		log_warning("mosip_faces_differ", "operation=%s", job_kind_name(job->kind));
 	if (failure || made->outcome == BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED)
 		return failure;
 	log_notice("mosip_refused", "reason=%s", endpoint_reason(made->reason));
-	return FAILURE_QUALITY;
+	/* Another insertion has made the reference meanwhile. */
+	return made->reason == BIOMATCH__V1__REASON__REASON_FACES_DIFFER ||
+			       made->reason == BIOMATCH__V1__REASON__REASON_NEWER_CAPTURE
+		       ? FAILURE_EXISTS
+		       : FAILURE_QUALITY;
 }
 
 /* Identify. */

@@ -75,7 +75,7 @@ struct ask {
 	/* The answer. */
 	json_t *result;       /* or NULL */
 	char *csv;            /* in place of it, from malloc; or NULL */
-	const char *referred; /* why a verification decides nothing; or NULL */
+	const char *referred; /* why a verification decides nothing, or a warning; or NULL */
 	const char *reason;   /* of a refusal, stable */
 	const char *message;  /* of a refusal, for people */
 	unsigned retry_after; /* seconds */

@@ -27,6 +27,17 @@ static int enrol_refuse(struct ask *ask, const char *message)
 	return ask_refuse(ask, 400, bm_error_reason(BM_EINVAL), message);
 }
 
+static int enrol_refuse_picture(struct ask *ask, Biomatch__V1__Reason reason)
+{
+	const char *message = "the picture cannot be used as a reference";
+
+	if (reason == BIOMATCH__V1__REASON__REASON_FACES_DIFFER)
+		message = bm_error_text(BM_EFACESDIFFER);
+	else if (reason == BIOMATCH__V1__REASON__REASON_NEWER_CAPTURE)
+		message = bm_error_text(BM_ENEWER);
+	return ask_refuse(ask, 400, endpoint_reason(reason), message);
+}
+
 /* The gallery's place among those of the gateway, or -1. */
 static int enrol_find_gallery(const struct ask *ask, const char *name)
 {
@@ -188,8 +199,7 @@ int encounter_create(struct ask *ask)
 	if (status)
 		return status;
 	if (made->outcome != BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED)
-		return ask_refuse(ask, 400, endpoint_reason(made->reason),
-				  "the picture cannot be used as a reference");
+		return enrol_refuse_picture(ask, made->reason);
 	if (wish.n > 1)
 		status = enrol_set_galleries(ask, &wish, wish.galleries[0], made->encounter_id);
 	return status ? status : enrol_answer(ask, made->encounter_id);
@@ -206,8 +216,7 @@ static int enrol_update_one(struct ask *ask, const struct enrol_wish *wish, cons
 	request.reference = wish->probe;
 	status = rpc_ask(ask, &enrol_again, gallery, &request.base, &made);
 	if (!status && made->reason)
-		return ask_refuse(ask, 400, endpoint_reason(made->reason),
-				  "the picture cannot be used as a reference");
+		return enrol_refuse_picture(ask, made->reason);
 	return status;
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "biomatch/v1/enrolment_service.pb-c.h"
 
 /* Each part with its NUL, so that no two lists of parts are the same bytes. */
 void rpc_derive_id(const struct ask *ask, const char *what, const char *gallery, char out[65])
@@ -43,6 +44,24 @@ static int rpc_status(const struct biomatch_status *status)
 	}
 }
 
+/* An id that breaks a gallery's rule is nobody there, unless the call would store it. */
+static bool rpc_names_nobody(const ProtobufCMessage *request, const struct biomatch_status *status)
+{
+	return !strcmp(status->reason, bm_error_reason(BM_EIDPATTERN)) &&
+	       !strcmp(status->field, "subject_id") &&
+	       request->descriptor != &biomatch__v1__enrol_request__descriptor;
+}
+
+/* Whether a write has given the person a face that is clearly another person's. */
+static bool rpc_faces_differ(const ProtobufCMessage *reply)
+{
+	const ProtobufCFieldDescriptor *field =
+		protobuf_c_message_descriptor_get_field_by_name(reply->descriptor, "faces_differ");
+
+	return field && reply->descriptor != &biomatch__v1__get_subject_response__descriptor &&
+	       *(const protobuf_c_boolean *)(const void *)((const char *)reply + field->offset);
+}
+
 int rpc_ask(struct ask *ask, const struct endpoint_method *method, const char *gallery,
 	    ProtobufCMessage *request, void *reply)
 {
@@ -66,8 +85,12 @@ int rpc_ask(struct ask *ask, const struct endpoint_method *method, const char *g
 	}
 	if (status.code != GRPC_OK) {
 		ask->retry_after = (status.retry_ms + 999) / 1000;
-		return ask_refuse(ask, rpc_status(&status), status.reason, status.message);
+		return ask_refuse(ask,
+				  rpc_names_nobody(request, &status) ? 404 : rpc_status(&status),
+				  status.reason, status.message);
 	}
+	if (rpc_faces_differ(message))
+		ask->referred = bm_error_reason(BM_EFACESDIFFER);
 	if (reply)
 		*(ProtobufCMessage **)reply = message;
 	return 0;

@@ -26,6 +26,8 @@
 struct query {
 	int64_t from_ms, before_ms;
 	uint8_t subject[KEYS_PSEUDONYM_LEN];
+	/* Entries from before the gallery's rule for ids name the subject as it was written. */
+	uint8_t as_written[KEYS_PSEUDONYM_LEN];
 	struct arena scratch; /* of the entry that is looked at */
 };
 
@@ -43,8 +45,12 @@ static int query_check_subject(struct service_call *call,
 	/* Whom an auditor asked about is in the log, too, also where policy denies it. */
 	call->request.subject = request->subject_id;
 	call->request.galleries[call->request.n_galleries++] = request->gallery;
-	return audit_entry_pseudonym(call->service->options.keys, request->gallery,
-				     request->subject_id, NULL, query->subject);
+	error = audit_entry_pseudonym(call->service->options.keys, request->gallery,
+				      request->subject_id, NULL, query->subject);
+	return error ? error
+		     : audit_entry_pseudonym(call->service->options.keys, request->gallery,
+					     call->request.written_subject, NULL,
+					     query->as_written);
 }
 
 /* Of entries that no call has left. */
@@ -214,7 +220,8 @@ static int query_matches(const Biomatch__V1__QueryAuditRequest *request, struct 
 
 	/* A pseudonym is 32 bytes that only the subject's entries have, wherever in them. */
 	*matches = !*request->subject_id ||
-		   memmem(packed.data, packed.len, query->subject, sizeof(query->subject));
+		   memmem(packed.data, packed.len, query->subject, sizeof(query->subject)) ||
+		   memmem(packed.data, packed.len, query->as_written, sizeof(query->as_written));
 	if (!*matches)
 		return 0;
 	error = query_unpack(query, packed, &entry);

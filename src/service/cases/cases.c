@@ -218,7 +218,7 @@ static int case_fill(struct service_call *call, const struct probe *probe,
 	message->min_rank = cases->min_rank;
 	message->opened_at = time_to_wire(call, now_ms);
 	message->decide_by = time_to_wire(call, now_ms + (int64_t)cases->within_ms);
-	if (cases->keep_image && probe->picture.len <= GALLERY_IMAGE_MAX)
+	if (cases->keep_image && probe && probe->picture.len <= GALLERY_IMAGE_MAX)
 		opened->image = probe->picture;
 	message->has_image = opened->image.len;
 	if (!message->opened_at || !message->decide_by)
@@ -241,7 +241,8 @@ static int case_name_candidates(struct service_call *call, const struct referral
 	return 0;
 }
 
-int case_open(struct service_call *call, const struct referral *referral)
+static int case_open_about(struct service_call *call, const struct referral *referral,
+			   struct bytes face)
 {
 	struct outcome *outcome = &call->outcome;
 	struct opened_case *opened;
@@ -267,10 +268,67 @@ int case_open(struct service_call *call, const struct referral *referral)
 	if (error)
 		return error;
 	opened->message->reason = report_reason(outcome->reason);
+	opened->message->face = (ProtobufCBinaryData){face.len, (uint8_t *)(uintptr_t)face.data};
+	if (referral->subject) {
+		opened->message->gallery = (char *)(uintptr_t)referral->gallery;
+		opened->message->subject_id = (char *)(uintptr_t)referral->subject;
+	}
 	opened->message->trial = correction_seal(call);
 	opened->change.apply = case_write_opened;
 	outcome->change = &opened->change;
 	outcome->case_id = *referral->case_id = opened->message->case_id;
+	return 0;
+}
+
+int case_open(struct service_call *call, const struct referral *referral)
+{
+	return case_open_about(call, referral, (struct bytes){0});
+}
+
+/* Whether a case is about a face, and is or can still be decided. */
+static bool case_settles_face(const Biomatch__V1__Case *message, struct bytes face)
+{
+	return message->face.len == face.len && !memcmp(message->face.data, face.data, face.len) &&
+	       message->finding != BIOMATCH__V1__CASE_FINDING__CASE_FINDING_UNDECIDED &&
+	       case_state(message, clock_wall_ms()) != BIOMATCH__V1__CASE_STATE__CASE_STATE_EXPIRED;
+}
+
+/* Such a case among those of an owner under a prefix, in the call's memory; else *out stays. */
+static int case_find_face(struct service_call *call, struct db_txn *txn, const uint8_t *owner,
+			  const char *prefix, struct bytes face, Biomatch__V1__Case **out)
+{
+	char name[GALLERY_ITEM_MAX + 1];
+	const char *id = name + strlen(prefix);
+	int error = 0;
+
+	case_item_name(prefix, "", name);
+	while (!error && !*out && gallery_next_item_of(txn, owner, prefix, name)) {
+		Biomatch__V1__Case *message;
+		struct arena arena;
+
+		arena_init(&arena, CASE_MEMORY);
+		error = case_read(call->service, txn, &arena, id, &message);
+		if (!error && case_settles_face(message, face))
+			error = case_read(call->service, txn, &call->arena, id, out);
+		arena_deinit(&arena);
+	}
+	return error ? error : txn->error;
+}
+
+int case_open_face(struct service_call *call, struct db_txn *txn, const struct referral *referral,
+		   struct bytes face, bool *is_same)
+{
+	uint8_t owner[REQUESTS_OWNER_LEN];
+	Biomatch__V1__Case *former = NULL;
+	int error = gallery_owner(call->service->options.store, txn, referral->gallery,
+				  referral->subject, owner);
+
+	for (size_t i = 0; !error && i < CASE_SETS; i++)
+		error = case_find_face(call, txn, owner, case_prefixes[i], face, &former);
+	if (error || !former)
+		return error ? error : case_open_about(call, referral, face);
+	*is_same = former->finding == BIOMATCH__V1__CASE_FINDING__CASE_FINDING_SAME;
+	call->outcome.case_id = *referral->case_id = former->case_id;
 	return 0;
 }
 

@@ -13,6 +13,9 @@
  * entry in the audit log.
  */
 int case_open(struct service_call *call, const struct referral *referral) BM_MUST_CHECK;
+/* The same for a further face of a subject: the hook face_refers. */
+int case_open_face(struct service_call *call, struct db_txn *txn, const struct referral *referral,
+		   struct bytes face, bool *is_same) BM_MUST_CHECK;
 
 /* "TIME-RANDOM", both in hex. */
 #define CASE_ID_LEN 29

@@ -59,5 +59,6 @@ const struct feature cases_feature = {
 	.upkeep = cases_upkeep,
 	.upkeep_settled = cases_upkeep_settled,
 	.call_refers = case_open,
+	.face_refers = case_open_face,
 	.claim_settled = closing_note,
 };

@@ -33,6 +33,8 @@ struct call_request {
 	const char *galleries[CALL_MAX_GALLERIES];
 	size_t n_galleries;
 	const char *subject, *encounter; /* NULL for none */
+	const char *written_subject;     /* subject_id before the gallery's rule (ids.h); or NULL */
+	struct wire_error bad_id;        /* an id that breaks that rule, until policy was asked */
 	const char *const *subjects;     /* that a search is narrowed to */
 	size_t n_subjects;
 	const char *expected_list; /* NULL for none */

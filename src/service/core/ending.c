@@ -141,8 +141,12 @@ void call_write(struct service_call *call)
 static int ending_apply_refusal(struct writer_job *job, struct gallery_store *store,
 				struct db_txn *txn)
 {
+	struct service_call *call = ending_call(job);
+	const struct outcome_change *change = call->outcome.change;
+	int error = change ? change->apply(call, txn, change) : 0;
+
 	(void)store;
-	return audit_entry_append(ending_call(job), txn);
+	return error ? error : audit_entry_append(call, txn);
 }
 
 static void ending_done_refusal(struct writer_job *job, int error)
@@ -175,13 +179,19 @@ static bool ending_is_recorded(const struct service_call *call, int error)
 
 static void ending_record(struct service_call *call, int error)
 {
+	const struct outcome made = call->outcome;
 	int failed;
 
 	call->recorded = true;
-	/* What a handler made before it failed does not count. */
+	/* What a handler made before it failed does not count, but for a case about the refusal. */
 	call->outcome = (struct outcome){.verdict = error == call->denied ? "DENIED" : "REFUSED",
 					 .reason = error};
+	if (made.reason == error) {
+		call->outcome.change = made.change;
+		call->outcome.case_id = made.case_id;
+	}
 	call->job = (struct writer_job){
+		.shared = call->outcome.change,
 		.apply = ending_apply_refusal,
 		.done = ending_done_refusal,
 		/* The refusal is recorded even if the client has gone. */

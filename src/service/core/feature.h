@@ -18,10 +18,12 @@ struct terms;
 /* A decision that an officer may have to look at. */
 struct referral {
 	enum policy_case kind;
-	const struct probe *probe;
+	const struct probe *probe;                  /* NULL for a face that is stored */
 	Biomatch__V1__Candidate *const *candidates; /* of a duplicate, or who fits better */
 	size_t n_candidates;
 	char **case_id; /* in the response */
+	/* Who is to get a further face; NULL for the subject of the request. */
+	const char *gallery, *subject;
 };
 
 struct feature {
@@ -47,6 +49,12 @@ struct feature {
 	void (*call_settled)(struct service_call *call);
 	/* It refers somebody. The outcome has its reason. */
 	int (*call_refers)(struct service_call *call, const struct referral *referral);
+	/*
+	 * The same for a further face, which has a digest. If it was referred before, that case
+	 * counts, and *is_same is set if an officer has found it to be the subject's.
+	 */
+	int (*face_refers)(struct service_call *call, struct db_txn *txn,
+			   const struct referral *referral, struct bytes face, bool *is_same);
 
 	/* A verification: policy allows it; it is decided; its entry is on disk. */
 	int (*claim_allowed)(struct service_call *call, const Biomatch__V1__VerifyRequest *request);

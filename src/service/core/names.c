@@ -1,6 +1,7 @@
 #include "names.h"
 
 #include "base/text/spelling.h"
+#include "ids.h"
 
 int names_check_spelling(struct service_call *call, const char *field, const char *text)
 {
@@ -16,10 +17,10 @@ int names_check_subject(struct service_call *call, struct db_txn *txn, const cha
 {
 	char cause[SPELLING_CAUSE_LEN];
 	struct gallery_encounter none;
-	int error;
+	int error = ids_check_stored(call, txn, call->request.galleries[0], field, subject);
 
-	if (!spelling_is_odd(subject, cause))
-		return 0;
+	if (error || !spelling_is_odd(subject, cause))
+		return error;
 	error = gallery_encounter_in(call->service->options.store, txn, call->request.galleries[0],
 				     subject, "", &none);
 	if (error == BM_ENOREFERENCE)

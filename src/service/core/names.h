@@ -11,7 +11,7 @@
 /* Refuses an odd spelling. */
 int names_check_spelling(struct service_call *call, const char *field,
 			 const char *text) BM_MUST_CHECK;
-/* The same for a subject that gets an encounter, unless the call's gallery has it. */
+/* The same for a subject that gets an encounter, unless the call's gallery has it. See ids.h. */
 int names_check_subject(struct service_call *call, struct db_txn *txn, const char *field,
 			const char *subject) BM_MUST_CHECK;
 /* Refuses a word with the nearest of names, which end with NULL: "no encounter has the site ...".

@@ -1,6 +1,6 @@
 /*
  * What came of a call: the response, and what the audit log keeps of it. The handler that makes
- * the response fills it in; of a handler that fails nothing is used.
+ * the response fills it in; of a handler that fails only a case is used, if it has that reason.
  */
 #ifndef SERVICE_CORE_OUTCOME_H
 #define SERVICE_CORE_OUTCOME_H

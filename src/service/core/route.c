@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "ending.h"
 #include "feature.h"
+#include "ids.h"
 #include "packs.h"
 #include "questions.h"
 
@@ -60,7 +61,11 @@ static int route_pass(struct service_call *call, struct faceworker *worker)
 	switch (call->stage) {
 	case ROUTE_PREPARE:
 		error = call_unpack(call);
-		return error || !rpc->prepare ? error : rpc->prepare(call);
+		if (!error)
+			error = ids_normalise(call);
+		if (!error && rpc->prepare)
+			error = rpc->prepare(call);
+		return error ? error : ids_conclude(call);
 	case ROUTE_READ:
 		return rpc->read ? rpc->read(call, &call->outcome) : 0;
 	case ROUTE_FACE:

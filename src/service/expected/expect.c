@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "lists.h"
+#include "service/core/ids.h"
 #include "service/core/names.h"
 #include "service/core/times.h"
 #include "service/decide/search.h"
@@ -111,6 +112,8 @@ static int expect_find_subjects(struct service_call *call, struct db_txn *txn,
 			out->not_enrolled[out->n_not_enrolled++] = i;
 		if (error == BM_ENOREFERENCE)
 			error = names_check_spelling(call, "subject_ids", subject);
+		if (!error)
+			error = ids_check_stored(call, txn, gallery, "subject_ids", subject);
 		if (!error || error == BM_ENOENCOUNTER)
 			error = gallery_owner(store, txn, gallery, subject, named->owners[i]);
 		if (error)

@@ -2,6 +2,8 @@
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "encounter_facts.h"
 #include "face/pack/pack.h"
+#include "further.h"
+#include "newest.h"
 #include "service/core/feature.h"
 #include "service/core/names.h"
 #include "service/core/times.h"
@@ -170,7 +172,6 @@ static int enrol_put(struct service_call *call, struct db_txn *txn, struct outco
 
 	if (!made || !owner)
 		return BM_ENOMEM;
-	change.encounter.recognisability = enrol->reference.recognisability;
 	error = gallery_apply(call->service->options.store, txn, &change, made);
 	if (!error && call->purpose->keep_image)
 		error = encounter_facts_keep_image(call, txn, &change, made->encounter,
@@ -213,6 +214,57 @@ static int enrol_refuse_duplicate(struct service_call *call, struct db_txn *txn,
 	return error ? error : FEATURES_ASK(call->service, call_refers, call, &referral);
 }
 
+static int enrol_refer(struct service_call *call, int finding, struct outcome *outcome,
+		       Biomatch__V1__EnrolResponse *out)
+{
+	const struct enrol *enrol = call->state;
+
+	out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_REFER;
+	out->reason = report_reason(finding);
+	outcome->verdict = "REFER";
+	outcome->reason = finding;
+	out->hint = hint_make(call, hint_choose(call, &enrol->reference, finding));
+	return out->hint ? 0 : BM_ENOMEM;
+}
+
+/* Compares the new encounter with what the subject has. */
+static int enrol_check_subject(struct service_call *call, struct db_txn *txn,
+			       Biomatch__V1__EnrolResponse *out)
+{
+	const struct enrol *enrol = call->state;
+	struct gallery_faces has;
+	const struct further further = {.has = &has,
+					.probe = &enrol->reference,
+					.differs = &out->faces_differ,
+					.case_id = &out->case_id};
+	int error =
+		further_load(call, txn, call->request.galleries[0], call->request.subject, &has);
+
+	if (!error && gallery_faces_find(&has, enrol->encounter.id))
+		error = BM_EEXISTS;
+	if (!error)
+		error = further_check(call, txn, &further);
+	return error ? error : newest_check(call, &has, &enrol->encounter);
+}
+
+static int enrol_admit(struct service_call *call, struct db_txn *txn, struct outcome *outcome,
+		       Biomatch__V1__EnrolResponse *out)
+{
+	struct enrol *enrol = call->state;
+	struct requests_owner *owner = call_alloc(call, sizeof(*owner));
+	int error, finding;
+
+	enrol->encounter.recognisability = enrol->reference.recognisability;
+	finding = owner ? enrol_check_subject(call, txn, out) : BM_ENOMEM;
+	if (finding != BM_EFACESDIFFER && finding != BM_ENEWER) {
+		error = finding ? finding : encounter_facts_check_room(call);
+		return error ? error : enrol_put(call, txn, outcome, out);
+	}
+	/* The answer is about the subject, and is erased with it. */
+	error = encounter_facts_add_owner(call, txn, owner, call->request.subject, "");
+	return error ? error : enrol_refer(call, finding, outcome, out);
+}
+
 static int enrol_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
 	struct enrol *enrol = call->state;
@@ -227,21 +279,14 @@ static int enrol_apply(struct service_call *call, struct db_txn *txn, struct out
 		return BM_ENOMEM;
 	outcome->response = &out->base;
 	if (enrol->reference.finding) {
-		out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_REFER;
-		out->reason = report_reason(enrol->reference.finding);
-		outcome->verdict = "REFER";
-		outcome->reason = enrol->reference.finding;
-		out->hint = hint_make(call, hint_choose(call, &enrol->reference, outcome->reason));
-		error = out->hint ? 0 : BM_ENOMEM;
+		error = enrol_refer(call, enrol->reference.finding, outcome, out);
 	} else {
 		if (call->search)
 			error = enrol_check_found(call, txn, search);
 		if (!error && call->search)
 			error = enrol_search_newcomers(call, txn, search);
 		if (!error && !search->n_found)
-			error = encounter_facts_check_room(call);
-		if (!error && !search->n_found)
-			error = enrol_put(call, txn, outcome, out);
+			error = enrol_admit(call, txn, outcome, out);
 		if (!error && search->n_found)
 			error = enrol_refuse_duplicate(call, txn, outcome, out);
 	}

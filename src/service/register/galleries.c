@@ -10,6 +10,10 @@
 #define PAGE_DEFAULT 100
 #define PAGE_MAX     1000
 
+_Static_assert((int)ID_RULE_UPPER == (int)BIOMATCH__V1__LETTER_CASE__LETTER_CASE_UPPER &&
+		       (int)ID_RULE_LOWER == (int)BIOMATCH__V1__LETTER_CASE__LETTER_CASE_LOWER,
+	       "a letter case has one number");
+
 static int galleries_check_name(struct service_call *call, const char *field, const char *name)
 {
 	int error = call_check_text(call, field, name, 1, GALLERY_NAME_MAX);
@@ -18,6 +22,19 @@ static int galleries_check_name(struct service_call *call, const char *field, co
 		return error;
 	return name_is_of_gallery(name) ? 0
 					: call_fail(call, BM_EINVAL, field, NAME_OF_GALLERY_RULE);
+}
+
+static Biomatch__V1__IdRule *galleries_rule_to_wire(struct service_call *call,
+						    const struct id_rule *from)
+{
+	Biomatch__V1__IdRule *to = call_message(call, &biomatch__v1__id_rule__descriptor);
+
+	if (!to)
+		return NULL;
+	to->pattern = arena_strndup(&call->arena, from->pattern, strlen(from->pattern));
+	to->ignored = arena_strndup(&call->arena, from->ignored, strlen(from->ignored));
+	to->letter_case = (Biomatch__V1__LetterCase)from->letter_case;
+	return to->pattern && to->ignored ? to : NULL;
 }
 
 static Biomatch__V1__Gallery *galleries_to_wire(struct service_call *call,
@@ -39,6 +56,11 @@ static Biomatch__V1__Gallery *galleries_to_wire(struct service_call *call,
 	to->segments = from->segments;
 	to->tail_rows = from->tail_rows;
 	to->key_generation = from->key_generation + 1;
+	if (id_rule_is_set(&from->id_rule)) {
+		to->id_rule = galleries_rule_to_wire(call, &from->id_rule);
+		if (!to->id_rule)
+			return NULL;
+	}
 	return to->name && to->model && to->created_at ? to : NULL;
 }
 
@@ -77,6 +99,60 @@ static int galleries_change(struct service_call *call, struct db_txn *txn,
 	return error;
 }
 
+/* The same for one that brings a rule for ids, which becomes the call's state. */
+static int gallery_prepare_rule(struct service_call *call)
+{
+	const Biomatch__V1__IdRule *const *from = call_field(call->request.message, "id_rule");
+	const char *fault;
+	int error = gallery_prepare(call);
+
+	if (error || !*from)
+		return error;
+	fault = id_rule_init(call->state, (*from)->pattern, (*from)->letter_case, (*from)->ignored);
+	return fault ? call_fail(call, BM_EINVAL, "id_rule", fault) : 0;
+}
+
+static int galleries_set_rule(struct service_call *call, struct db_txn *txn,
+			      struct gallery_info *changed)
+{
+	const struct gallery_change change = {
+		.kind = GALLERY_SET_ID_RULE,
+		.gallery = call->request.galleries[0],
+		.image = {call->state, sizeof(struct id_rule)},
+		.now_ms = clock_wall_ms(),
+	};
+	struct gallery_outcome made = {0};
+	int error = gallery_apply(call->service->options.store, txn, &change, &made);
+
+	*changed = made.gallery;
+	return error;
+}
+
+static int set_id_rule(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
+{
+	Biomatch__V1__SetIdRuleResponse *out =
+		call_message(call, &biomatch__v1__set_id_rule_response__descriptor);
+	struct gallery_info changed;
+	int error = out ? galleries_set_rule(call, txn, &changed) : BM_ENOMEM;
+
+	if (error)
+		return error;
+	out->gallery = galleries_to_wire(call, &changed);
+	outcome->response = &out->base;
+	return out->gallery ? 0 : BM_ENOMEM;
+}
+
+const struct rpc set_id_rule_rpc = {
+	.path = "/biomatch.v1.AdminService/SetIdRule",
+	.operation = POLICY_ADMIN,
+	.request = &biomatch__v1__set_id_rule_request__descriptor,
+	.audit = true,
+	.state_size = sizeof(struct id_rule),
+	.prepare = gallery_prepare_rule,
+	.apply = set_id_rule,
+	.shared = true,
+};
+
 static int create_gallery(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
 	Biomatch__V1__CreateGalleryResponse *out =
@@ -84,6 +160,8 @@ static int create_gallery(struct service_call *call, struct db_txn *txn, struct 
 	struct gallery_info created;
 	int error = out ? galleries_change(call, txn, GALLERY_CREATE, &created) : BM_ENOMEM;
 
+	if (!error && id_rule_is_set(call->state))
+		error = galleries_set_rule(call, txn, &created);
 	if (error)
 		return error;
 	out->gallery = galleries_to_wire(call, &created);
@@ -96,7 +174,8 @@ const struct rpc create_gallery_rpc = {
 	.operation = POLICY_ADMIN,
 	.request = &biomatch__v1__create_gallery_request__descriptor,
 	.audit = true,
-	.prepare = gallery_prepare,
+	.state_size = sizeof(struct id_rule),
+	.prepare = gallery_prepare_rule,
 	.apply = create_gallery,
 	.shared = true,
 };

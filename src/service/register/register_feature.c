@@ -2,7 +2,7 @@
  * The register: galleries, enrolment, changes, legal holds, exports and retention.
  *
  * Page: docs/data.md
- * Tests: loopback/register_test loopback/retention_test e2e/register_test
+ * Tests: loopback/register_test loopback/retention_test e2e/register_test e2e/captures_test
  */
 #include "retention.h"
 #include "service/core/feature.h"
@@ -13,13 +13,14 @@ extern const struct rpc bulk_enrol_rpc, enrol_rpc, create_gallery_rpc, delete_ga
 	get_image_rpc, run_retention_rpc, get_subject_rpc, delete_encounter_rpc, delete_subject_rpc,
 	approve_subject_export_rpc, export_subject_rpc, list_subjects_rpc, read_template_rpc,
 	move_encounter_rpc, merge_subjects_rpc, update_encounter_galleries_rpc,
-	update_encounter_rpc, update_encounter_status_rpc;
+	update_encounter_rpc, update_encounter_status_rpc, check_subjects_rpc, set_id_rule_rpc;
 
 static const struct rpc *const rpcs[] = {
 	&bulk_enrol_rpc,
 	&enrol_rpc,
 	&create_gallery_rpc,
 	&delete_gallery_rpc,
+	&set_id_rule_rpc,
 	&rotate_gallery_rpc,
 	&get_gallery_rpc,
 	&list_galleries_rpc,
@@ -36,6 +37,7 @@ static const struct rpc *const rpcs[] = {
 	&approve_subject_export_rpc,
 	&export_subject_rpc,
 	&list_subjects_rpc,
+	&check_subjects_rpc,
 	&read_template_rpc,
 	&move_encounter_rpc,
 	&merge_subjects_rpc,

@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "face/pack/pack.h"
+#include "further.h"
 #include "service/core/times.h"
 #include "service/decide/match.h"
 
@@ -103,6 +104,20 @@ int subject_load(struct service_call *call, const char *gallery, const char *sub
 	return error;
 }
 
+static int subject_faces_differ(struct service_call *call, protobuf_c_boolean *out)
+{
+	struct gallery_faces faces;
+	struct db_txn txn;
+	int error = db_begin_read(call->service->options.db, &txn);
+
+	if (error)
+		return error;
+	error = further_load(call, &txn, call->request.galleries[0], call->request.subject, &faces);
+	db_abort(&txn);
+	*out = !error && further_differing(&faces);
+	return error;
+}
+
 static int get_subject(struct service_call *call, struct outcome *outcome)
 {
 	const Biomatch__V1__GetSubjectRequest *request = (const void *)call->request.message;
@@ -115,6 +130,8 @@ static int get_subject(struct service_call *call, struct outcome *outcome)
 	if (!out)
 		return BM_ENOMEM;
 	error = subject_load(call, request->gallery, request->subject_id, &gallery, &subject);
+	if (!error && subject.n > 1)
+		error = subject_faces_differ(call, &out->faces_differ);
 	if (error)
 		return error;
 	out->subject_id = request->subject_id;

@@ -1,6 +1,9 @@
 /* Encounters that go to other subjects and other galleries. */
 #include "base/clock.h"
 #include "encounter_facts.h"
+#include "further.h"
+#include "newest.h"
+#include "service/core/ids.h"
 #include "service/core/names.h"
 #include "service/decide/match.h"
 #include "subject.h"
@@ -25,19 +28,56 @@ static int move_prepare(struct service_call *call, const char *subject, char *co
 	return error;
 }
 
-static int move_apply(struct service_call *call, struct db_txn *txn, struct gallery_change *change,
-		      uint32_t *encounters)
+/* Compares what is moved or copied with what its target has; from gets the subject that it leaves.
+ */
+static int move_check(struct service_call *call, struct db_txn *txn,
+		      const struct gallery_change *change, struct gallery_faces *from,
+		      protobuf_c_boolean *differs)
 {
+	const char *only = *change->encounter.id ? change->encounter.id : NULL;
+	struct gallery_faces has;
+	const struct further further = {
+		.has = &has, .from = from, .encounter = only, .differs = differs};
+	const struct gallery_encounter *moved;
+	int error = further_load(call, txn, change->gallery, change->subject, from);
+
+	if (!error)
+		error = further_load(call, txn, change->to.gallery, change->to.subject, &has);
+	for (size_t i = 0; !error && i < from->n; i++) {
+		const char *id = from->encounters[i].id;
+
+		if ((!only || !strcmp(only, id)) && gallery_faces_find(&has, id))
+			error = BM_EEXISTS;
+	}
+	if (!error)
+		error = further_check(call, txn, &further);
+	if (error || !only || from->is_held || strcmp(change->gallery, change->to.gallery) != 0)
+		return error;
+	moved = gallery_faces_find(from, only);
+	return moved ? newest_check(call, &has, moved) : 0;
+}
+
+static int move_apply(struct service_call *call, struct db_txn *txn, struct gallery_change *change,
+		      uint32_t *encounters, protobuf_c_boolean *differs, uint32_t *superseded)
+{
+	const bool is_merge = change->kind == GALLERY_MERGE;
 	struct gallery_outcome made = {0};
+	struct gallery_faces from;
 	int error;
 
 	change->now_ms = clock_wall_ms();
 	error = encounter_facts_check_room(call);
 	if (!error && change->to.subject && strcmp(change->to.subject, change->subject) != 0)
 		error = names_check_subject(call, txn, "target_subject_id", change->to.subject);
-	if (error)
-		return error;
-	error = gallery_apply(call->service->options.store, txn, change, &made);
+	if (!error)
+		error = move_check(call, txn, change, &from, differs);
+	if (!error)
+		error = gallery_apply(call->service->options.store, txn, change, &made);
+	if (!error)
+		error = newest_keep(call, txn, change->to.subject,
+				    is_merge ? from.encounters
+					     : gallery_faces_find(&from, change->encounter.id),
+				    is_merge ? from.n : 1, superseded);
 	*encounters = made.encounters;
 	return error == BM_EEXISTS ? call_fail(call, error, "target_subject_id",
 					       "the target has an encounter of the same id")
@@ -68,7 +108,8 @@ static int move_encounter_apply(struct service_call *call, struct db_txn *txn,
 		return BM_ENOMEM;
 	strcpy(change.encounter.id, request->encounter_id);
 	outcome->response = &out->base;
-	return move_apply(call, txn, &change, &out->encounters_left);
+	return move_apply(call, txn, &change, &out->encounters_left, &out->faces_differ,
+			  &out->superseded);
 }
 
 const struct rpc move_encounter_rpc = {
@@ -104,7 +145,8 @@ static int merge_subjects_apply(struct service_call *call, struct db_txn *txn,
 	if (!out)
 		return BM_ENOMEM;
 	outcome->response = &out->base;
-	return move_apply(call, txn, &change, &out->encounters_moved);
+	return move_apply(call, txn, &change, &out->encounters_moved, &out->faces_differ,
+			  &out->superseded);
 }
 
 const struct rpc merge_subjects_rpc = {
@@ -249,6 +291,21 @@ static int spread_change(struct service_call *call, struct db_txn *txn,
 	return error;
 }
 
+/* Whether the subject may get the encounter in another gallery. */
+static int spread_check(struct service_call *call, struct db_txn *txn, const char *gallery,
+			protobuf_c_boolean *differs)
+{
+	const struct call_request *request = &call->request;
+	struct gallery_change change = {.gallery = request->galleries[0],
+					.subject = request->subject,
+					.to = {gallery, request->subject}};
+	struct gallery_faces from;
+	int error = ids_check_stored(call, txn, gallery, "galleries", request->subject);
+
+	strcpy(change.encounter.id, request->encounter);
+	return error ? error : move_check(call, txn, &change, &from, differs);
+}
+
 /*
  * Copies the encounter to each gallery where it is missing. To the last one it moves where it is
  * not to stay: so its holds do not keep it from leaving.
@@ -266,6 +323,8 @@ static int spread_add(struct service_call *call, struct db_txn *txn, bool *moved
 		if (!error && !has)
 			out->added[out->n_added++] = request->galleries[i];
 	}
+	for (size_t i = 0; !error && i < out->n_added; i++)
+		error = spread_check(call, txn, out->added[i], &out->faces_differ);
 	if (!error && out->n_added)
 		error = encounter_facts_check_room(call);
 	*moved = !stays && out->n_added;

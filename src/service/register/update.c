@@ -1,6 +1,8 @@
 /* Encounters that are changed in their place. */
 #include "base/clock.h"
 #include "encounter_facts.h"
+#include "further.h"
+#include "newest.h"
 #include "service/core/feature.h"
 #include "service/decide/hint.h"
 #include "service/decide/probe.h"
@@ -68,6 +70,47 @@ static int update_facts(struct service_call *call, struct db_txn *txn,
 	return error;
 }
 
+/* Compares a new picture with what the subject has. */
+static int update_check_picture(struct service_call *call, struct db_txn *txn,
+				const struct gallery_change *change,
+				Biomatch__V1__UpdateEncounterResponse *out)
+{
+	const struct update *update = call->state;
+	struct gallery_faces has;
+	const struct further further = {.has = &has,
+					.replaces = change->encounter.id,
+					.probe = &update->reference,
+					.differs = &out->faces_differ,
+					.case_id = &out->case_id};
+	int error = further_load(call, txn, change->gallery, change->subject, &has);
+
+	if (!error && has.is_held)
+		error = BM_EHELD;
+	if (!error)
+		error = further_check(call, txn, &further);
+	return error ? error : newest_check(call, &has, &change->encounter);
+}
+
+/* An encounter that was set aside is a further face when it is used again. */
+static int update_check_status(struct service_call *call, struct db_txn *txn,
+			       const struct gallery_change *change, struct further further)
+{
+	struct gallery_encounter *stored;
+	struct gallery_faces has;
+	int error;
+
+	if (change->encounter.inactive)
+		return 0;
+	error = further_load(call, txn, change->gallery, change->subject, &has);
+	stored = error ? NULL : gallery_faces_find(&has, change->encounter.id);
+	if (!stored || !stored->inactive)
+		return error;
+	stored->inactive = false;
+	further.has = further.from = &has;
+	further.replaces = further.encounter = stored->id;
+	return further_check(call, txn, &further);
+}
+
 static int update_encounter(struct service_call *call, struct db_txn *txn,
 			    Biomatch__V1__UpdateEncounterResponse *out)
 {
@@ -82,18 +125,25 @@ static int update_encounter(struct service_call *call, struct db_txn *txn,
 		.digest = call->pack->digest,
 		.now_ms = clock_wall_ms(),
 	};
+	const struct further further = {.differs = &out->faces_differ, .case_id = &out->case_id};
 	struct requests_owner *owner = call_alloc(call, sizeof(*owner));
 	struct gallery_outcome made;
 	int error = owner ? update_facts(call, txn, &change) : BM_ENOMEM;
 
-	if (!error && update->is_new)
-		error = encounter_facts_check_room(call);
-	if (!error)
-		error = gallery_apply(call->service->options.store, txn, &change, &made);
 	/* The answer says what was seen in the picture. */
 	if (!error && update->is_new)
 		error = encounter_facts_add_owner(call, txn, owner, change.subject,
 						  change.encounter.id);
+	if (!error)
+		error = update->is_new ? update_check_picture(call, txn, &change, out)
+				       : update_check_status(call, txn, &change, further);
+	if (!error && update->is_new)
+		error = encounter_facts_check_room(call);
+	if (!error)
+		error = gallery_apply(call->service->options.store, txn, &change, &made);
+	if (!error && update->is_new)
+		error = newest_keep(call, txn, change.subject, &change.encounter, 1,
+				    &out->superseded);
 	if (!error && update->is_new)
 		error = FEATURES_ASK(call->service, reference_stored, call, txn, &change,
 				     change.encounter.id, &update->reference);
@@ -109,19 +159,19 @@ static int update_apply(struct service_call *call, struct db_txn *txn, struct ou
 	const struct update *update = call->state;
 	Biomatch__V1__UpdateEncounterResponse *out =
 		call_message(call, &biomatch__v1__update_encounter_response__descriptor);
-	int error = 0;
+	int error;
 
 	if (!out)
 		return BM_ENOMEM;
 	outcome->response = &out->base;
-	outcome->reason = update->reference.finding;
-	if (outcome->reason) {
+	error = update->reference.finding ? update->reference.finding
+					  : update_encounter(call, txn, out);
+	if (update->reference.finding || error == BM_EFACESDIFFER || error == BM_ENEWER) {
+		outcome->reason = error;
 		out->reason = report_reason(outcome->reason);
 		outcome->verdict = "REFER";
 		out->hint = hint_make(call, hint_choose(call, &update->reference, outcome->reason));
 		error = out->hint ? 0 : BM_ENOMEM;
-	} else {
-		error = update_encounter(call, txn, out);
 	}
 	if (error)
 		return error;
@@ -172,17 +222,21 @@ static int update_status_apply(struct service_call *call, struct db_txn *txn,
 		.subject = request->subject_id,
 		.now_ms = clock_wall_ms(),
 	};
+	Biomatch__V1__UpdateEncounterStatusResponse *out =
+		call_message(call, &biomatch__v1__update_encounter_status_response__descriptor);
 	struct gallery_outcome made;
 	int error = gallery_encounter_in(store, txn, change.gallery, change.subject,
 					 request->encounter_id, &change.encounter);
 
-	outcome->response =
-		call_message(call, &biomatch__v1__update_encounter_status_response__descriptor);
-	if (!outcome->response)
+	if (!out)
 		return BM_ENOMEM;
+	outcome->response = &out->base;
 	if (!error)
 		error = encounter_facts_read_status(call, "status", request->status,
 						    &change.encounter.inactive);
+	if (!error)
+		error = update_check_status(call, txn, &change,
+					    (struct further){.differs = &out->faces_differ});
 	outcome->verdict = change.encounter.inactive ? "INACTIVE" : "ACTIVE";
 	return error ? error : gallery_apply(store, txn, &change, &made);
 }

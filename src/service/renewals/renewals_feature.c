@@ -95,19 +95,6 @@ static int renewal_write(struct service *service, struct db_txn *txn, const void
 					      : renewal_put(service, txn, note, owner, name);
 }
 
-static int renewals_forget(struct service_call *call, struct db_txn *txn,
-			   const struct gallery_change *made, const char *encounter,
-			   const struct probe *probe)
-{
-	uint8_t owner[REQUESTS_OWNER_LEN];
-	char name[ITEM_NAME_LEN];
-	int error = renewal_name(call->service, txn, made->gallery, made->subject, owner, name);
-
-	(void)encounter;
-	(void)probe;
-	return error || !items_have(txn, name) ? error : items_remove(call->service, txn, name);
-}
-
 static int renewal_read(struct service_call *call, struct db_txn *txn, const char *name,
 			Biomatch__V1__Renewal **out)
 {
@@ -117,6 +104,29 @@ static int renewal_read(struct service_call *call, struct db_txn *txn, const cha
 
 	*out = (Biomatch__V1__Renewal *)message;
 	return error;
+}
+
+static int renewals_forget(struct service_call *call, struct db_txn *txn,
+			   const struct gallery_change *made, const char *encounter,
+			   const struct probe *probe)
+{
+	uint8_t owner[REQUESTS_OWNER_LEN];
+	char name[ITEM_NAME_LEN];
+	Biomatch__V1__Renewal *noted = NULL;
+	int64_t worn_ms;
+	int error = renewal_name(call->service, txn, made->gallery, made->subject, owner, name);
+
+	(void)encounter;
+	(void)probe;
+	if (!error)
+		error = renewal_read(call, txn, name, &noted);
+	if (error || !noted)
+		return error;
+	/* A picture that is older still renews nothing. */
+	if (noted->captured_at && !wire_time_ms(noted->captured_at, &worn_ms) &&
+	    made->encounter.captured_ms < worn_ms)
+		return 0;
+	return items_remove(call->service, txn, name);
 }
 
 static int list_renewals_prepare(struct service_call *call)

@@ -150,6 +150,21 @@ static int load_header(struct loader *loader, const Biomatch__V1__DumpHeader *he
 	return 0;
 }
 
+static int load_id_rule(struct loader *loader, const struct gallery_change *created,
+			const Biomatch__V1__IdRule *from)
+{
+	struct id_rule rule;
+	const struct gallery_change change = {.kind = GALLERY_SET_ID_RULE,
+					      .gallery = created->gallery,
+					      .image = {(const uint8_t *)&rule, sizeof(rule)},
+					      .now_ms = created->now_ms};
+	struct gallery_outcome outcome;
+
+	if (id_rule_init(&rule, from->pattern, from->letter_case, from->ignored))
+		return BM_EDUMP;
+	return load_apply(loader, &change, &outcome);
+}
+
 static int load_gallery(struct loader *loader, const Biomatch__V1__DumpGallery *from)
 {
 	struct gallery_change change = {.kind = GALLERY_CREATE};
@@ -166,6 +181,8 @@ static int load_gallery(struct loader *loader, const Biomatch__V1__DumpGallery *
 	change.gallery = name;
 	change.digest = from->model_digest.data;
 	error = load_apply(loader, &change, &outcome);
+	if (!error && from->id_rule)
+		error = load_id_rule(loader, &change, from->id_rule);
 	if (error)
 		return error;
 	loader->gallery = outcome.gallery;

@@ -156,6 +156,7 @@ static int write_gallery(struct writer *writer)
 	const struct gallery_info *info = &writer->gallery;
 	Biomatch__V1__DumpRecord record = BIOMATCH__V1__DUMP_RECORD__INIT;
 	Biomatch__V1__DumpGallery gallery = BIOMATCH__V1__DUMP_GALLERY__INIT;
+	Biomatch__V1__IdRule rule = BIOMATCH__V1__ID_RULE__INIT;
 	Google__Protobuf__Timestamp created_at;
 
 	set_time(&created_at, info->created_ms);
@@ -165,6 +166,10 @@ static int write_gallery(struct writer *writer)
 		(ProtobufCBinaryData){sizeof(info->digest), (uint8_t *)(uintptr_t)info->digest};
 	gallery.dimension = info->dim;
 	gallery.created_at = &created_at;
+	rule.pattern = (char *)(uintptr_t)info->id_rule.pattern;
+	rule.letter_case = (Biomatch__V1__LetterCase)info->id_rule.letter_case;
+	rule.ignored = (char *)(uintptr_t)info->id_rule.ignored;
+	gallery.id_rule = id_rule_is_set(&info->id_rule) ? &rule : NULL;
 	record.kind_case = BIOMATCH__V1__DUMP_RECORD__KIND_GALLERY;
 	record.gallery = &gallery;
 	writer->stream.counts.galleries++;

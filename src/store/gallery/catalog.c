@@ -133,6 +133,7 @@ void catalog_to_info(const struct gallery_record *record, struct gallery_info *i
 		.set = record->set,
 		.is_staged = record->is_staged,
 		.key_generation = row_generation(record->next_row),
+		.id_rule = record->id_rule,
 	};
 	memcpy(info->digest, record->digest, sizeof(info->digest));
 	text_load(info->name, record->name, GALLERY_NAME_MAX);
@@ -196,6 +197,16 @@ int gallery_find(struct gallery_snapshot *snapshot, const char *name, struct gal
 
 	if (!error)
 		catalog_to_info(&record, out);
+	return error;
+}
+
+int gallery_id_rule(struct db_txn *txn, const char *gallery, struct id_rule *out)
+{
+	struct gallery_record record;
+	int error = catalog_find(txn, gallery, &record);
+
+	if (!error)
+		*out = record.id_rule;
 	return error;
 }
 

@@ -109,7 +109,8 @@ static bool change_has_template(uint32_t kind)
 
 static bool change_has_image(uint32_t kind)
 {
-	return kind == GALLERY_KEEP_IMAGE || kind == GALLERY_NOTE || kind == GALLERY_ITEM;
+	return kind == GALLERY_KEEP_IMAGE || kind == GALLERY_NOTE || kind == GALLERY_ITEM ||
+	       kind == GALLERY_SET_ID_RULE;
 }
 
 int change_log(const struct gallery_store *store, struct db_txn *txn, const struct logged *l)

@@ -25,6 +25,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/id_rule.h"
 #include "biomatch/arena.h"
 #include "biomatch/error.h"
 #include "face/pack/pack.h"
@@ -72,6 +73,7 @@ struct gallery_info {
 	uint64_t next_row;       /* rows at or above it came later than this snapshot */
 	uint64_t rows_sum;       /* over all rows, their numbers and model: equal where these are */
 	unsigned key_generation; /* of the store's key, for its rotation; the first is 0 */
+	struct id_rule id_rule;
 };
 
 /* The facts of one encounter; strings end with NUL. */
@@ -540,6 +542,7 @@ enum gallery_change_kind {
 	GALLERY_CUT_OVER,
 	/* The first one decides again. BM_ENOTSERVES */
 	GALLERY_ROLL_BACK,
+	GALLERY_SET_ID_RULE,  /* gallery, image: a struct id_rule */
 	GALLERY_CHANGE_KINDS, /* that the change log has */
 
 	/*
@@ -577,7 +580,10 @@ struct gallery_change {
 	const uint8_t *owners;
 	size_t n_owners;
 	int64_t now_ms;
-	/* A put deletes the subject's other encounters of its type, unless a hold keeps them. */
+	/*
+	 * A put deletes the subject's other encounters of its type, unless a hold keeps them. The
+	 * caller has found it to be the newest (faces.h).
+	 */
 	bool supersede;
 	const struct gallery_replica *replica; /* gallery_follow's; NULL for a change made here */
 };
@@ -599,6 +605,8 @@ struct gallery_outcome {
 int gallery_apply(struct gallery_store *store, struct db_txn *txn,
 		  const struct gallery_change *change,
 		  struct gallery_outcome *outcome) BM_MUST_CHECK;
+/* The rule for a gallery's subject ids, as the transaction has it. */
+int gallery_id_rule(struct db_txn *txn, const char *gallery, struct id_rule *out) BM_MUST_CHECK;
 /* One encounter as the transaction has it. BM_ENOREFERENCE, BM_ENOENCOUNTER. */
 int gallery_encounter_in(struct gallery_store *store, struct db_txn *txn, const char *gallery,
 			 const char *subject, const char *encounter,

@@ -63,6 +63,22 @@ static int apply_create(struct gallery_store *store, struct db_txn *txn,
 	return log_gallery(store, txn, change, &record);
 }
 
+static int apply_id_rule(struct gallery_store *store, struct db_txn *txn,
+			 const struct gallery_change *change, struct gallery_outcome *outcome)
+{
+	struct gallery_record record;
+	int error = catalog_find(txn, change->gallery, &record);
+
+	if (error)
+		return error;
+	if (change->image.len != sizeof(record.id_rule))
+		return BM_ECORRUPT;
+	memcpy(&record.id_rule, change->image.data, sizeof(record.id_rule));
+	catalog_write(txn, &record);
+	catalog_to_info(&record, &outcome->gallery);
+	return log_gallery(store, txn, change, &record);
+}
+
 static int apply_drop(struct gallery_store *store, struct db_txn *txn,
 		      const struct gallery_change *change)
 {
@@ -617,6 +633,8 @@ int primitive_apply(struct gallery_store *store, struct db_txn *txn,
 		return apply_create(store, txn, change, outcome);
 	case GALLERY_DROP:
 		return apply_drop(store, txn, change);
+	case GALLERY_SET_ID_RULE:
+		return apply_id_rule(store, txn, change, outcome);
 	case GALLERY_ROTATE:
 		return apply_rotate(store, txn, change, outcome);
 	case GALLERY_ITEM:

@@ -53,18 +53,19 @@ bool dim_is_valid(uint32_t dim)
 
 int gallery_record_load(struct bytes name, struct bytes value, struct gallery_record *out)
 {
-	if ((value.len != sizeof(*out) && value.len != GALLERY_RECORD_9 &&
-	     value.len != GALLERY_RECORD_OLD) ||
+	if ((value.len != sizeof(*out) && value.len != GALLERY_RECORD_10 &&
+	     value.len != GALLERY_RECORD_9 && value.len != GALLERY_RECORD_OLD) ||
 	    db_record_check(value, GALLERY_RECORD_OLD))
 		return BM_ECORRUPT;
 	memset(out, 0, sizeof(*out));
 	memcpy(out, value.data, value.len);
-	if (value.len < sizeof(*out))
+	if (value.len < GALLERY_RECORD_10)
 		out->set = out->id;
 	if (strnlen(out->name, GALLERY_NAME_MAX) != name.len ||
 	    memcmp(out->name, name.data, name.len) != 0)
 		return BM_ECORRUPT;
-	if (out->is_staged || (out->staged.set && !dim_is_valid(out->staged.dim)))
+	if (!id_rule_is_whole(&out->id_rule) || out->is_staged ||
+	    (out->staged.set && !dim_is_valid(out->staged.dim)))
 		return BM_ECORRUPT;
 	return dim_is_valid(out->dim) ? 0 : BM_ECORRUPT;
 }

@@ -117,11 +117,13 @@ struct gallery_record {
 	uint32_t set;       /* of the templates that all of the above is about */
 	uint32_t is_staged; /* of staged_view alone, which is never stored: see staged.h */
 	struct staged_set staged;
+	struct id_rule id_rule; /* since version 11 */
 };
 
-/* The length of a gallery's record before version 9, and in it. */
+/* The length of a gallery's record before version 9, in it, and in version 10. */
 #define GALLERY_RECORD_OLD offsetof(struct gallery_record, rows_sum)
 #define GALLERY_RECORD_9   offsetof(struct gallery_record, set)
+#define GALLERY_RECORD_10  offsetof(struct gallery_record, id_rule)
 
 /* What made templates. */
 struct stored_model {

@@ -4,11 +4,15 @@ from biomatch.v1 import enrolment_service_pb2 as _enrolment_service_pb2
 from biomatch.v1 import lane_service_pb2 as _lane_service_pb2
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from google.protobuf.internal import containers as _containers
+from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
 from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
+LETTER_CASE_LOWER: LetterCase
+LETTER_CASE_UNSPECIFIED: LetterCase
+LETTER_CASE_UPPER: LetterCase
 
 class ApproveSubjectExportRequest(_message.Message):
     __slots__ = ["gallery", "purpose", "recipient_key", "request_id", "subject_id"]
@@ -101,14 +105,16 @@ class CreateAuditCheckpointResponse(_message.Message):
     def __init__(self, checkpoint: _Optional[bytes] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class CreateGalleryRequest(_message.Message):
-    __slots__ = ["name", "purpose", "request_id"]
+    __slots__ = ["id_rule", "name", "purpose", "request_id"]
+    ID_RULE_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    id_rule: IdRule
     name: str
     purpose: str
     request_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., name: _Optional[str] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., name: _Optional[str] = ..., id_rule: _Optional[_Union[IdRule, _Mapping]] = ...) -> None: ...
 
 class CreateGalleryResponse(_message.Message):
     __slots__ = ["gallery", "receipt"]
@@ -249,11 +255,12 @@ class ExportSubjectResponse(_message.Message):
     def __init__(self, sealed: _Optional[bytes] = ..., next_entry: _Optional[int] = ..., next_image: _Optional[str] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class Gallery(_message.Message):
-    __slots__ = ["created_at", "dimension", "encounters", "held_subjects", "key_generation", "model", "name", "references_to_reencode", "segments", "subjects", "tail_rows"]
+    __slots__ = ["created_at", "dimension", "encounters", "held_subjects", "id_rule", "key_generation", "model", "name", "references_to_reencode", "segments", "subjects", "tail_rows"]
     CREATED_AT_FIELD_NUMBER: _ClassVar[int]
     DIMENSION_FIELD_NUMBER: _ClassVar[int]
     ENCOUNTERS_FIELD_NUMBER: _ClassVar[int]
     HELD_SUBJECTS_FIELD_NUMBER: _ClassVar[int]
+    ID_RULE_FIELD_NUMBER: _ClassVar[int]
     KEY_GENERATION_FIELD_NUMBER: _ClassVar[int]
     MODEL_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
@@ -265,6 +272,7 @@ class Gallery(_message.Message):
     dimension: int
     encounters: int
     held_subjects: int
+    id_rule: IdRule
     key_generation: int
     model: str
     name: str
@@ -272,7 +280,7 @@ class Gallery(_message.Message):
     segments: int
     subjects: int
     tail_rows: int
-    def __init__(self, name: _Optional[str] = ..., model: _Optional[str] = ..., dimension: _Optional[int] = ..., created_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., subjects: _Optional[int] = ..., encounters: _Optional[int] = ..., segments: _Optional[int] = ..., tail_rows: _Optional[int] = ..., key_generation: _Optional[int] = ..., references_to_reencode: _Optional[int] = ..., held_subjects: _Optional[int] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., model: _Optional[str] = ..., dimension: _Optional[int] = ..., created_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., subjects: _Optional[int] = ..., encounters: _Optional[int] = ..., segments: _Optional[int] = ..., tail_rows: _Optional[int] = ..., key_generation: _Optional[int] = ..., references_to_reencode: _Optional[int] = ..., held_subjects: _Optional[int] = ..., id_rule: _Optional[_Union[IdRule, _Mapping]] = ...) -> None: ...
 
 class GalleryCalibration(_message.Message):
     __slots__ = ["calibration_id", "least_fpir", "max_references", "valid_until"]
@@ -343,6 +351,16 @@ class GetModelsResponse(_message.Message):
     receipt: _common_pb2.Receipt
     staged: StagedModel
     def __init__(self, model: _Optional[str] = ..., staged: _Optional[_Union[StagedModel, _Mapping]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+
+class IdRule(_message.Message):
+    __slots__ = ["ignored", "letter_case", "pattern"]
+    IGNORED_FIELD_NUMBER: _ClassVar[int]
+    LETTER_CASE_FIELD_NUMBER: _ClassVar[int]
+    PATTERN_FIELD_NUMBER: _ClassVar[int]
+    ignored: str
+    letter_case: LetterCase
+    pattern: str
+    def __init__(self, pattern: _Optional[str] = ..., letter_case: _Optional[_Union[LetterCase, str]] = ..., ignored: _Optional[str] = ...) -> None: ...
 
 class KeepCalibrationRequest(_message.Message):
     __slots__ = ["gallery", "measurement", "purpose", "request_id"]
@@ -655,6 +673,26 @@ class RunRetentionResponse(_message.Message):
     receipt: _common_pb2.Receipt
     def __init__(self, erased: _Optional[int] = ..., more: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
+class SetIdRuleRequest(_message.Message):
+    __slots__ = ["id_rule", "name", "purpose", "request_id"]
+    ID_RULE_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    PURPOSE_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    id_rule: IdRule
+    name: str
+    purpose: str
+    request_id: str
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., name: _Optional[str] = ..., id_rule: _Optional[_Union[IdRule, _Mapping]] = ...) -> None: ...
+
+class SetIdRuleResponse(_message.Message):
+    __slots__ = ["gallery", "receipt"]
+    GALLERY_FIELD_NUMBER: _ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    gallery: Gallery
+    receipt: _common_pb2.Receipt
+    def __init__(self, gallery: _Optional[_Union[Gallery, _Mapping]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+
 class StageModelRequest(_message.Message):
     __slots__ = ["purpose", "request_id"]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
@@ -778,3 +816,6 @@ class SubjectExport(_message.Message):
     renewal: _enrolment_service_pb2.Renewal
     subject_id: str
     def __init__(self, format: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., made_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., approved_by: _Optional[str] = ..., exported_by: _Optional[str] = ..., model: _Optional[str] = ..., dimension: _Optional[int] = ..., encounters: _Optional[_Iterable[_Union[_enrolment_service_pb2.Encounter, _Mapping]]] = ..., pseudonym: _Optional[bytes] = ..., audit_entries: _Optional[_Iterable[bytes]] = ..., images: _Optional[_Iterable[_Union[KeptImage, _Mapping]]] = ..., cases: _Optional[_Iterable[_Union[_case_service_pb2.Case, _Mapping]]] = ..., expected: _Optional[_Iterable[_Union[_lane_service_pb2.ExpectedList, _Mapping]]] = ..., look_alikes: _Optional[_Iterable[_Union[_case_service_pb2.LookAlikes, _Mapping]]] = ..., renewal: _Optional[_Union[_enrolment_service_pb2.Renewal, _Mapping]] = ...) -> None: ...
+
+class LetterCase(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []

@@ -21,7 +21,7 @@ CASE_STATE_UNSPECIFIED: CaseState
 DESCRIPTOR: _descriptor.FileDescriptor
 
 class Case(_message.Message):
-    __slots__ = ["candidates", "case_id", "claimed_at", "claimed_until", "closed_at", "decide_by", "decided_at", "endpoint", "finding", "gallery", "has_image", "min_rank", "nobody_on_file", "note", "officer", "opened_at", "opened_for", "rank", "reason", "state", "subject_id", "trial"]
+    __slots__ = ["candidates", "case_id", "claimed_at", "claimed_until", "closed_at", "decide_by", "decided_at", "endpoint", "face", "finding", "gallery", "has_image", "min_rank", "nobody_on_file", "note", "officer", "opened_at", "opened_for", "rank", "reason", "state", "subject_id", "trial"]
     CANDIDATES_FIELD_NUMBER: _ClassVar[int]
     CASE_ID_FIELD_NUMBER: _ClassVar[int]
     CLAIMED_AT_FIELD_NUMBER: _ClassVar[int]
@@ -30,6 +30,7 @@ class Case(_message.Message):
     DECIDED_AT_FIELD_NUMBER: _ClassVar[int]
     DECIDE_BY_FIELD_NUMBER: _ClassVar[int]
     ENDPOINT_FIELD_NUMBER: _ClassVar[int]
+    FACE_FIELD_NUMBER: _ClassVar[int]
     FINDING_FIELD_NUMBER: _ClassVar[int]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     HAS_IMAGE_FIELD_NUMBER: _ClassVar[int]
@@ -52,6 +53,7 @@ class Case(_message.Message):
     decide_by: _timestamp_pb2.Timestamp
     decided_at: _timestamp_pb2.Timestamp
     endpoint: str
+    face: bytes
     finding: CaseFinding
     gallery: str
     has_image: bool
@@ -66,7 +68,7 @@ class Case(_message.Message):
     state: CaseState
     subject_id: str
     trial: bytes
-    def __init__(self, case_id: _Optional[str] = ..., state: _Optional[_Union[CaseState, str]] = ..., opened_for: _Optional[str] = ..., endpoint: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., candidates: _Optional[_Iterable[str]] = ..., opened_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., decide_by: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., min_rank: _Optional[int] = ..., has_image: bool = ..., officer: _Optional[str] = ..., rank: _Optional[int] = ..., claimed_at: _Optional[str] = ..., claimed_until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., finding: _Optional[_Union[CaseFinding, str]] = ..., note: _Optional[str] = ..., decided_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., trial: _Optional[bytes] = ..., closed_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., nobody_on_file: bool = ...) -> None: ...
+    def __init__(self, case_id: _Optional[str] = ..., state: _Optional[_Union[CaseState, str]] = ..., opened_for: _Optional[str] = ..., endpoint: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., candidates: _Optional[_Iterable[str]] = ..., opened_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., decide_by: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., min_rank: _Optional[int] = ..., has_image: bool = ..., officer: _Optional[str] = ..., rank: _Optional[int] = ..., claimed_at: _Optional[str] = ..., claimed_until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., finding: _Optional[_Union[CaseFinding, str]] = ..., note: _Optional[str] = ..., decided_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., trial: _Optional[bytes] = ..., closed_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., nobody_on_file: bool = ..., face: _Optional[bytes] = ...) -> None: ...
 
 class ClaimCaseRequest(_message.Message):
     __slots__ = ["case_id", "officer", "purpose", "rank", "request_id"]

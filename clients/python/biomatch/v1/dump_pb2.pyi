@@ -33,18 +33,20 @@ class DumpEnd(_message.Message):
     def __init__(self, galleries: _Optional[int] = ..., subjects: _Optional[int] = ..., encounters: _Optional[int] = ..., sha256: _Optional[bytes] = ..., images: _Optional[int] = ..., items: _Optional[int] = ...) -> None: ...
 
 class DumpGallery(_message.Message):
-    __slots__ = ["created_at", "dimension", "model", "model_digest", "name"]
+    __slots__ = ["created_at", "dimension", "id_rule", "model", "model_digest", "name"]
     CREATED_AT_FIELD_NUMBER: _ClassVar[int]
     DIMENSION_FIELD_NUMBER: _ClassVar[int]
+    ID_RULE_FIELD_NUMBER: _ClassVar[int]
     MODEL_DIGEST_FIELD_NUMBER: _ClassVar[int]
     MODEL_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     created_at: _timestamp_pb2.Timestamp
     dimension: int
+    id_rule: _admin_service_pb2.IdRule
     model: str
     model_digest: bytes
     name: str
-    def __init__(self, name: _Optional[str] = ..., model: _Optional[str] = ..., model_digest: _Optional[bytes] = ..., dimension: _Optional[int] = ..., created_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., model: _Optional[str] = ..., model_digest: _Optional[bytes] = ..., dimension: _Optional[int] = ..., created_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., id_rule: _Optional[_Union[_admin_service_pb2.IdRule, _Mapping]] = ...) -> None: ...
 
 class DumpHeader(_message.Message):
     __slots__ = ["format", "made_at", "software"]

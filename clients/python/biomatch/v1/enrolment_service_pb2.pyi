@@ -64,6 +64,42 @@ class BulkEnrolResponse(_message.Message):
     window: int
     def __init__(self, item: _Optional[int] = ..., request_id: _Optional[str] = ..., response: _Optional[_Union[EnrolResponse, _Mapping]] = ..., error: _Optional[_Union[BulkEnrolError, _Mapping]] = ..., window: _Optional[int] = ...) -> None: ...
 
+class CheckSubjectsRequest(_message.Message):
+    __slots__ = ["gallery", "page_size", "page_token", "purpose"]
+    GALLERY_FIELD_NUMBER: _ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    PURPOSE_FIELD_NUMBER: _ClassVar[int]
+    gallery: str
+    page_size: int
+    page_token: str
+    purpose: str
+    def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+
+class CheckSubjectsResponse(_message.Message):
+    __slots__ = ["checked", "next_page_token", "receipt", "subjects"]
+    CHECKED_FIELD_NUMBER: _ClassVar[int]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    SUBJECTS_FIELD_NUMBER: _ClassVar[int]
+    checked: int
+    next_page_token: str
+    receipt: _common_pb2.Receipt
+    subjects: _containers.RepeatedCompositeFieldContainer[CheckedSubject]
+    def __init__(self, subjects: _Optional[_Iterable[_Union[CheckedSubject, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., checked: _Optional[int] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+
+class CheckedSubject(_message.Message):
+    __slots__ = ["breaks_id_rule", "differing_encounter_ids", "normal_id", "subject_id"]
+    BREAKS_ID_RULE_FIELD_NUMBER: _ClassVar[int]
+    DIFFERING_ENCOUNTER_IDS_FIELD_NUMBER: _ClassVar[int]
+    NORMAL_ID_FIELD_NUMBER: _ClassVar[int]
+    SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
+    breaks_id_rule: bool
+    differing_encounter_ids: _containers.RepeatedScalarFieldContainer[str]
+    normal_id: str
+    subject_id: str
+    def __init__(self, subject_id: _Optional[str] = ..., differing_encounter_ids: _Optional[_Iterable[str]] = ..., breaks_id_rule: bool = ..., normal_id: _Optional[str] = ...) -> None: ...
+
 class DeleteEncounterRequest(_message.Message):
     __slots__ = ["encounter_id", "gallery", "purpose", "request_id", "subject_id"]
     ENCOUNTER_ID_FIELD_NUMBER: _ClassVar[int]
@@ -151,11 +187,12 @@ class EnrolRequest(_message.Message):
     def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter: _Optional[_Union[Encounter, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., refuse_duplicates: bool = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
 
 class EnrolResponse(_message.Message):
-    __slots__ = ["basis", "candidates", "case_id", "encounter_id", "hint", "image_kept", "outcome", "probe", "reason", "receipt", "rehearsed", "superseded", "times"]
+    __slots__ = ["basis", "candidates", "case_id", "encounter_id", "faces_differ", "hint", "image_kept", "outcome", "probe", "reason", "receipt", "rehearsed", "superseded", "times"]
     BASIS_FIELD_NUMBER: _ClassVar[int]
     CANDIDATES_FIELD_NUMBER: _ClassVar[int]
     CASE_ID_FIELD_NUMBER: _ClassVar[int]
     ENCOUNTER_ID_FIELD_NUMBER: _ClassVar[int]
+    FACES_DIFFER_FIELD_NUMBER: _ClassVar[int]
     HINT_FIELD_NUMBER: _ClassVar[int]
     IMAGE_KEPT_FIELD_NUMBER: _ClassVar[int]
     OUTCOME_FIELD_NUMBER: _ClassVar[int]
@@ -169,6 +206,7 @@ class EnrolResponse(_message.Message):
     candidates: _containers.RepeatedCompositeFieldContainer[_matching_service_pb2.Candidate]
     case_id: str
     encounter_id: str
+    faces_differ: bool
     hint: _common_pb2.Hint
     image_kept: bool
     outcome: EnrolOutcome
@@ -178,7 +216,7 @@ class EnrolResponse(_message.Message):
     rehearsed: bool
     superseded: int
     times: _common_pb2.StageTimes
-    def __init__(self, outcome: _Optional[_Union[EnrolOutcome, str]] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., encounter_id: _Optional[str] = ..., candidates: _Optional[_Iterable[_Union[_matching_service_pb2.Candidate, _Mapping]]] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., superseded: _Optional[int] = ..., image_kept: bool = ..., case_id: _Optional[str] = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., rehearsed: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, outcome: _Optional[_Union[EnrolOutcome, str]] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., encounter_id: _Optional[str] = ..., candidates: _Optional[_Iterable[_Union[_matching_service_pb2.Candidate, _Mapping]]] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., superseded: _Optional[int] = ..., image_kept: bool = ..., case_id: _Optional[str] = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., faces_differ: bool = ..., rehearsed: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class GetImageRequest(_message.Message):
     __slots__ = ["encounter_id", "gallery", "purpose", "subject_id"]
@@ -211,16 +249,18 @@ class GetSubjectRequest(_message.Message):
     def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ...) -> None: ...
 
 class GetSubjectResponse(_message.Message):
-    __slots__ = ["encounters", "legal_hold", "receipt", "subject_id"]
+    __slots__ = ["encounters", "faces_differ", "legal_hold", "receipt", "subject_id"]
     ENCOUNTERS_FIELD_NUMBER: _ClassVar[int]
+    FACES_DIFFER_FIELD_NUMBER: _ClassVar[int]
     LEGAL_HOLD_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     encounters: _containers.RepeatedCompositeFieldContainer[Encounter]
+    faces_differ: bool
     legal_hold: bool
     receipt: _common_pb2.Receipt
     subject_id: str
-    def __init__(self, subject_id: _Optional[str] = ..., encounters: _Optional[_Iterable[_Union[Encounter, _Mapping]]] = ..., legal_hold: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, subject_id: _Optional[str] = ..., encounters: _Optional[_Iterable[_Union[Encounter, _Mapping]]] = ..., legal_hold: bool = ..., faces_differ: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class ListRenewalsRequest(_message.Message):
     __slots__ = ["gallery", "page_token", "purpose"]
@@ -287,12 +327,16 @@ class MergeSubjectsRequest(_message.Message):
     def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., target_subject_id: _Optional[str] = ...) -> None: ...
 
 class MergeSubjectsResponse(_message.Message):
-    __slots__ = ["encounters_moved", "receipt"]
+    __slots__ = ["encounters_moved", "faces_differ", "receipt", "superseded"]
     ENCOUNTERS_MOVED_FIELD_NUMBER: _ClassVar[int]
+    FACES_DIFFER_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    SUPERSEDED_FIELD_NUMBER: _ClassVar[int]
     encounters_moved: int
+    faces_differ: bool
     receipt: _common_pb2.Receipt
-    def __init__(self, encounters_moved: _Optional[int] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    superseded: int
+    def __init__(self, encounters_moved: _Optional[int] = ..., faces_differ: bool = ..., superseded: _Optional[int] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class MoveEncounterRequest(_message.Message):
     __slots__ = ["encounter_id", "gallery", "purpose", "request_id", "subject_id", "target_subject_id"]
@@ -311,12 +355,16 @@ class MoveEncounterRequest(_message.Message):
     def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter_id: _Optional[str] = ..., target_subject_id: _Optional[str] = ...) -> None: ...
 
 class MoveEncounterResponse(_message.Message):
-    __slots__ = ["encounters_left", "receipt"]
+    __slots__ = ["encounters_left", "faces_differ", "receipt", "superseded"]
     ENCOUNTERS_LEFT_FIELD_NUMBER: _ClassVar[int]
+    FACES_DIFFER_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    SUPERSEDED_FIELD_NUMBER: _ClassVar[int]
     encounters_left: int
+    faces_differ: bool
     receipt: _common_pb2.Receipt
-    def __init__(self, encounters_left: _Optional[int] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    superseded: int
+    def __init__(self, encounters_left: _Optional[int] = ..., faces_differ: bool = ..., superseded: _Optional[int] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class ReadTemplateRequest(_message.Message):
     __slots__ = ["encounter_id", "gallery", "purpose", "subject_id"]
@@ -367,14 +415,16 @@ class UpdateEncounterGalleriesRequest(_message.Message):
     def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter_id: _Optional[str] = ..., galleries: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class UpdateEncounterGalleriesResponse(_message.Message):
-    __slots__ = ["added", "receipt", "removed"]
+    __slots__ = ["added", "faces_differ", "receipt", "removed"]
     ADDED_FIELD_NUMBER: _ClassVar[int]
+    FACES_DIFFER_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
     REMOVED_FIELD_NUMBER: _ClassVar[int]
     added: _containers.RepeatedScalarFieldContainer[str]
+    faces_differ: bool
     receipt: _common_pb2.Receipt
     removed: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, added: _Optional[_Iterable[str]] = ..., removed: _Optional[_Iterable[str]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, added: _Optional[_Iterable[str]] = ..., removed: _Optional[_Iterable[str]] = ..., faces_differ: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class UpdateEncounterRequest(_message.Message):
     __slots__ = ["encounter", "gallery", "purpose", "reference", "request_id", "subject_id"]
@@ -393,20 +443,26 @@ class UpdateEncounterRequest(_message.Message):
     def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter: _Optional[_Union[Encounter, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ...) -> None: ...
 
 class UpdateEncounterResponse(_message.Message):
-    __slots__ = ["hint", "image_kept", "probe", "reason", "receipt", "times"]
+    __slots__ = ["case_id", "faces_differ", "hint", "image_kept", "probe", "reason", "receipt", "superseded", "times"]
+    CASE_ID_FIELD_NUMBER: _ClassVar[int]
+    FACES_DIFFER_FIELD_NUMBER: _ClassVar[int]
     HINT_FIELD_NUMBER: _ClassVar[int]
     IMAGE_KEPT_FIELD_NUMBER: _ClassVar[int]
     PROBE_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    SUPERSEDED_FIELD_NUMBER: _ClassVar[int]
     TIMES_FIELD_NUMBER: _ClassVar[int]
+    case_id: str
+    faces_differ: bool
     hint: _common_pb2.Hint
     image_kept: bool
     probe: _common_pb2.ProbeReport
     reason: _common_pb2.Reason
     receipt: _common_pb2.Receipt
+    superseded: int
     times: _common_pb2.StageTimes
-    def __init__(self, reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., image_kept: bool = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., image_kept: bool = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., faces_differ: bool = ..., superseded: _Optional[int] = ..., case_id: _Optional[str] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class UpdateEncounterStatusRequest(_message.Message):
     __slots__ = ["encounter_id", "gallery", "purpose", "request_id", "status", "subject_id"]
@@ -425,10 +481,12 @@ class UpdateEncounterStatusRequest(_message.Message):
     def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter_id: _Optional[str] = ..., status: _Optional[_Union[EncounterStatus, str]] = ...) -> None: ...
 
 class UpdateEncounterStatusResponse(_message.Message):
-    __slots__ = ["receipt"]
+    __slots__ = ["faces_differ", "receipt"]
+    FACES_DIFFER_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    faces_differ: bool
     receipt: _common_pb2.Receipt
-    def __init__(self, receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, faces_differ: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class EncounterStatus(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

@@ -1,0 +1,47 @@
+/*
+ * The rule for the subject ids of a gallery: a normal form, and a pattern that it has to match.
+ *
+ * A pattern is a regular expression without repeated groups and back references. It is matched as
+ * it is read, in time linear in its length and without memory, so no pattern can hold up a call.
+ *
+ * Thread: any.  Errors: none.  Owns: nothing.
+ */
+#ifndef BASE_ID_RULE_H
+#define BASE_ID_RULE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Bytes of the longest id. */
+#define ID_RULE_ID_MAX 128
+
+enum id_rule_case { ID_RULE_AS_WRITTEN, ID_RULE_UPPER, ID_RULE_LOWER };
+
+/* As it is stored. All zeros is no rule. */
+struct id_rule {
+	char pattern[224];   /* "" for any id */
+	char ignored[31];    /* characters that the normal form leaves out */
+	uint8_t letter_case; /* enum id_rule_case */
+};
+
+_Static_assert(sizeof(struct id_rule) == 256, "no padding in stored structs");
+
+static inline bool id_rule_is_set(const struct id_rule *rule)
+{
+	return *rule->pattern || *rule->ignored || rule->letter_case;
+}
+
+/* Whether the texts of one that was read from somewhere end. */
+static inline bool id_rule_is_whole(const struct id_rule *rule)
+{
+	return !rule->pattern[sizeof(rule->pattern) - 1] &&
+	       !rule->ignored[sizeof(rule->ignored) - 1];
+}
+
+/* Returns NULL, or a sentence about what is wrong. */
+const char *id_rule_init(struct id_rule *rule, const char *pattern, unsigned letter_case,
+			 const char *ignored);
+/* Brings an id to its normal form, in place. False if that is empty, too long or does not match. */
+bool id_rule_apply(const struct id_rule *rule, char *id);
+
+#endif

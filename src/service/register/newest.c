@@ -1,0 +1,71 @@
+#include "newest.h"
+
+#include "base/clock.h"
+#include "further.h"
+
+/* Whether another encounter of the same type wins. One that has expired wins over none. */
+static bool newest_is_beaten(const struct gallery_faces *has, const struct gallery_encounter *one,
+			     int64_t now_ms)
+{
+	for (size_t i = 0; i < has->n; i++) {
+		const struct gallery_encounter *other = &has->encounters[i];
+
+		if (strcmp(other->id, one->id) != 0 && !strcmp(other->type, one->type) &&
+		    other->expires_ms > now_ms &&
+		    (one->expires_ms <= now_ms || gallery_is_newer(other, one)))
+			return true;
+	}
+	return false;
+}
+
+int newest_check(const struct service_call *call, const struct gallery_faces *has,
+		 const struct gallery_encounter *coming)
+{
+	const struct gallery_encounter *replaced = gallery_faces_find(has, coming->id);
+	const int64_t now_ms = clock_wall_ms();
+
+	if (!call->purpose->supersede || has->is_held)
+		return 0;
+	if (replaced && replaced->expires_ms > now_ms &&
+	    replaced->captured_ms > coming->captured_ms)
+		return BM_ENEWER;
+	return newest_is_beaten(has, coming, now_ms) ? BM_ENEWER : 0;
+}
+
+static bool newest_has_type(const struct gallery_encounter *all, size_t n, const char *type)
+{
+	for (size_t i = 0; i < n; i++) {
+		if (!strcmp(all[i].type, type))
+			return true;
+	}
+	return false;
+}
+
+int newest_keep(struct service_call *call, struct db_txn *txn, const char *subject,
+		const struct gallery_encounter *come, size_t n, uint32_t *erased)
+{
+	struct gallery_change change = {.kind = GALLERY_DELETE_ENCOUNTER,
+					.gallery = call->request.galleries[0],
+					.subject = subject,
+					.now_ms = clock_wall_ms()};
+	struct gallery_outcome left;
+	struct gallery_faces has;
+	int error;
+
+	*erased = 0;
+	if (!call->purpose->supersede)
+		return 0;
+	error = further_load(call, txn, change.gallery, subject, &has);
+	for (size_t i = 0; !error && !has.is_held && i < has.n; i++) {
+		const struct gallery_encounter *one = &has.encounters[i];
+
+		if (!newest_has_type(come, n, one->type) ||
+		    !newest_is_beaten(&has, one, change.now_ms))
+			continue;
+		strcpy(change.encounter.id, one->id);
+		error = gallery_apply(call->service->options.store, txn, &change, &left);
+		++*erased;
+	}
+	call->outcome.erased = *erased;
+	return error;
+}

@@ -1,0 +1,21 @@
+/*
+ * Under a purpose with supersede, a subject keeps the newest capture of each type, in whatever
+ * order they arrive. A legal hold keeps all. Other purposes pass here without effect.
+ */
+#ifndef SERVICE_REGISTER_NEWEST_H
+#define SERVICE_REGISTER_NEWEST_H
+
+#include "service/core/call.h"
+#include "store/gallery/faces.h"
+
+/* BM_ENEWER if an encounter that is about to come would replace a newer capture. */
+int newest_check(const struct service_call *call, const struct gallery_faces *has,
+		 const struct gallery_encounter *coming) BM_MUST_CHECK;
+/*
+ * After encounters have come to a subject of the call's gallery: erases all but the newest of each
+ * of their types, and counts them in *erased and in the call's outcome.
+ */
+int newest_keep(struct service_call *call, struct db_txn *txn, const char *subject,
+		const struct gallery_encounter *come, size_t n, uint32_t *erased) BM_MUST_CHECK;
+
+#endif
