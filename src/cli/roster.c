@@ -82,13 +82,14 @@ static const char *roster_read_options(struct roster *roster, enum roster_kind k
 
 static void roster_survey_subject(struct roster *roster, const char *subject)
 {
+	const char *digits = subject + strspn(subject, "0");
 	uint64_t number;
 
 	roster->subjects += *subject != '\0';
-	roster->has_one |= !strcmp(subject + strspn(subject, "0"), "1");
-	if (parse_uint(subject, 0, UINT32_MAX, &number))
+	if (parse_uint(digits, 1, UINT32_MAX, &number))
 		return;
-	roster->small += number <= ROSTER_MAX_ROW_NUMBER;
+	roster->has_one |= number == 1;
+	roster->small += digits == subject && number <= ROSTER_MAX_ROW_NUMBER;
 	roster->successors += roster->numbers++ && number == roster->last_number + 1;
 	roster->last_number = number;
 }
@@ -135,8 +136,9 @@ static const char *roster_find_rival(const struct roster *roster, const char **u
 static int roster_check_subjects(struct roster *roster)
 {
 	const char *used, *rival = roster_find_rival(roster, &used);
-	const bool counts = roster->small == roster->subjects ||
-			    (roster->successors && roster->successors + 1 == roster->subjects);
+	/* Most of them: the column may also have a total or a remark. */
+	const bool counts = 2 * roster->small >= roster->subjects ||
+			    (roster->successors && 2 * (roster->successors + 1) > roster->subjects);
 
 	if (!rival || !roster->subjects || !counts)
 		return 0;

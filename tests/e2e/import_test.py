@@ -110,8 +110,9 @@ class ImportTest(Served):
 
     def test_lists_that_would_join_or_lose_people(self) -> None:
         self.put("a", "b", "c")
-        self.write("people.csv", "ID,HKID,Photo\n1,A1,a\n2,B2,b\n3,C3,c\n")
-        self.assertIn('"ID" looks like row numbers, and "HKID" may have', self.enrol("--list=people.csv", status=6))
+        for ids in (("001", "002", "003"), ("7", "12", "Total"), ("1", "2", "3")):
+            self.write("people.csv", "ID,HKID,Photo\n%s,A1,a\n%s,B2,b\n%s,C3,c\n" % ids)
+            self.assertIn('"ID" looks like row numbers, and "HKID" may have', self.enrol("--list=people.csv", status=6))
         for heading in ("ID", "HKID"):
             self.enrol("--list=people.csv", "--dry-run", "--column=subject=" + heading)
         for text, reasons in (("a,0,\nb,nan,\nc,1234567.0,\n", ["SUBJECT_INVALID"] * 3),
