@@ -160,8 +160,6 @@ static int carry_take(struct carry *carry, const struct carry_place *place, stru
 	error = item_copy_read(carry->store, carry->txn, name, carry->arena, &carry->item);
 	if (!error)
 		error = carry_ids(carry, out);
-	if (error == BM_ENOREFERENCE && carry->kind->dump != DUMP_IF_NAMED)
-		error = BM_ECORRUPT;
 	if (!error)
 		error = carry_list(carry, out);
 	if (!error)
