@@ -4,7 +4,7 @@ import uuid
 
 import grpc
 
-from harness import run
+from harness import run, wait_for
 from messages import admin, cases, common, enrolment, lanes, matching
 from served import POLICY, Client, picture, told
 
@@ -34,10 +34,14 @@ class Desk:
         request, response = (getattr(SERVICES[service], method + end) for end in ("Request", "Response"))
         usual = {"purpose": "desk", "gallery": "people", "galleries": ["people"], "request_id": str(uuid.uuid4())}
         fields = {**{name: value for name, value in usual.items() if name in request.DESCRIPTOR.fields_by_name}, **fields}
+        return wait_for(lambda: self.answer("/biomatch.v1.%sService/%s" % (service, method), request(**fields), response), path)
+
+    def answer(self, *call):
+        """None if the call has to be sent again, as while a shared log is slow."""
         try:
-            return self.client.call("/biomatch.v1.%sService/%s" % (service, method), request(**fields), response)
+            return self.client.call(*call)
         except grpc.RpcError as error:
-            return told(error)[0]
+            return None if error.code() == grpc.StatusCode.UNAVAILABLE else told(error)[0]
 
     def does(self, path, /, **fields):
         answer = self(path, **fields)
@@ -49,6 +53,14 @@ class Desk:
 
     def expect(self, *subjects, name="flight", **more):
         self.does("Lane.Expect", name=name, subject_ids=subjects, until={"seconds": int(time.time()) + 3600}, **more)
+
+    def expire(self, subject, encounter):
+        """Lets the subject's only encounter expire. A call that came after the time that it names is made again."""
+        def soon():
+            facts = {"encounter_id": encounter, "expires_at": {"seconds": int(time.time()) + 2}}
+            return not isinstance(self("Enrolment.UpdateEncounter", subject_id=subject, encounter=facts), str)
+        wait_for(soon, "a time of expiry")
+        wait_for(lambda: self("Enrolment.GetSubject", subject_id=subject) == "NO_REFERENCE", "the expiry")
 
     def twins(self, one, other):
         self.does("Case.SetLookAlikes", subject_id=one, other_id=other, officer="o")

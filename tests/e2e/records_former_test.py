@@ -49,7 +49,6 @@ class Machine:
         self.case.addCleanup(lambda: daemon.process.poll() is None and (daemon.process.kill(), daemon.process.wait()))
         wait_for(lambda: daemon.page("/readyz")[0] == 200, "readiness")
         self.desk = Desk(self.case, self.port)
-        self.desk.client.patient = True
 
     def stop(self):
         if self.daemon:
@@ -84,7 +83,7 @@ class FormerRecordsTest(Served):
         wait_for(lambda: len({one.daemon.metrics()["biomatch_changes_total"] for one in machines}) == 1, "one place in the log")
 
     def fill(self, desk):
-        wait_for(lambda: not isinstance(desk("Admin.CreateGallery", purpose="office", request_id="people", name="people"), str), "a write")
+        desk.does("Admin.CreateGallery", purpose="office", name="people")
         desk.enrol("ann", self.ann, purpose="arrival")
         desk.enrol("amy", self.amy)
         desk.twins("ann", "amy")
@@ -155,10 +154,14 @@ class FormerRecordsTest(Served):
         self.assertRegex(away.daemon.log(), "records_differ.*empty its store")
         wait_for(stays.differs, "the other node to hear of it")
         away.empty()
+        # The log keeps the items of somebody whose encounters it has erased.
+        stays.desk.enrol("eve", self.eve, encounter={"encounter_id": "e"})
+        stays.desk.expect("eve")
+        stays.desk.expire("eve", "e")
         away.start(BUILD)
         wait_for(lambda: not stays.differs() and not away.differs(), "both to agree")
         self.in_step(stays, away)
-        self.assertTrue(away.desk.refers("ann", self.amy))
+        self.assertEqual((away.desk.refers("ann", self.amy), away.desk.places()), (True, [3]))
         self.assertEqual(stays.digest(), away.digest())
 
 

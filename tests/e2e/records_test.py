@@ -2,7 +2,6 @@
 """Cases, look-alikes, lists and renewals belong to a person: beside merges, expiry, erasure, holds, exports and dumps."""
 import os
 import shutil
-import time
 import unittest
 
 from facefirst import LOOSE, Lanes
@@ -32,13 +31,6 @@ class RecordsTest(Lanes):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
 
-    def expire(self, subject):
-        soon = {"encounter_id": subject + "-1", "expires_at": {"seconds": int(time.time()) + 2}}
-        while (answer := self.desk("Enrolment.UpdateEncounter", subject_id=subject, encounter=soon)) == "INVALID_ARGUMENT":
-            soon["expires_at"]["seconds"] += 2
-        self.assertNotIsInstance(answer, str)
-        wait_for(lambda: self.desk("Enrolment.GetSubject", subject_id=subject) == "NO_REFERENCE", "the expiry")
-
     def test_they_follow_a_merge(self):
         desk = self.desk
         desk.does("Enrolment.MergeSubjects", subject_id="ann", target_subject_id="ann2")
@@ -59,15 +51,15 @@ class RecordsTest(Lanes):
 
     def test_they_outlive_a_reference(self):
         desk = self.desk
-        self.expire("ann")
+        desk.expire("ann", "ann-1")
         desk.enrol("ann", self.ann, encounter={"encounter_id": "ann-1"})
         self.assertTrue(desk.refers("ann", self.amy))
         self.assertEqual(desk.places(), [3])
         desk.does("Enrolment.DeleteEncounter", subject_id="bea", encounter_id="bea-1")
         self.assertEqual((desk.places(), desk.case(self.case)), ([2], "CASE_UNKNOWN"))
         # A finding about two people who are both gone would stay for ever.
-        self.expire("ann")
-        self.expire("amy")
+        desk.expire("ann", "ann-1")
+        desk.expire("amy", "amy-1")
         self.assertEqual(desk("Enrolment.DeleteSubject", subject_id="amy"), "NO_REFERENCE")
         desk.enrol("ann", self.ann)
         self.assertEqual(desk.listed(self.ann), ["ann"])

@@ -1,8 +1,8 @@
 /*
  * A follower of a version before 11 could lose items, or keep erased ones. This finds that out, by
  * the tally of items. A leader sends its tally with the end of its log. In a shared log, every
- * change of an item has the tally of the node that made it. A node also logs its own when it starts
- * and when its finding changes, so that the others compare while nothing is written.
+ * change of an item has the tally of the node that made it. A node also logs its own once it has
+ * caught up, and when its finding changes, so that the others compare while nothing is written.
  *
  * Page: docs/upgrade.md
  * Tests: e2e/records_test e2e/records_former_test
@@ -21,6 +21,7 @@
 
 struct agreement {
 	atomic_bool differs;
+	bool has_caught_up;         /* since the start; the tick's thread */
 	atomic_uint wanted, stated; /* statements of the tally */
 	unsigned stating;           /* by the upkeep under way; the writer's thread */
 };
@@ -57,29 +58,46 @@ void agreement_compare(struct service *service, uint64_t sequence, uint64_t tall
 	db_abort(&txn);
 }
 
-/* The store's finding counts only at the end of the log, which is therefore read after it. */
-static void agreement_tick(struct service *service)
+/* What a node's store says; false unless the node is at the end of the log, where that counts. */
+static bool agreement_read(struct service *service, enum gallery_agreement *found, bool *has_items)
 {
-	enum gallery_agreement found;
 	struct writer_log_stat log;
 	struct changes_place here;
 	struct db_txn txn;
 	int error = db_begin_read(service->options.db, &txn);
 
 	if (error)
-		return;
-	found = gallery_agreement(&txn);
+		return false;
+	*found = gallery_agreement(&txn);
+	*has_items = db_count(&txn, DB_ITEM_OWNERS);
 	error = changes_head(&txn, &here);
 	db_abort(&txn);
+	/* After the store, so that this end is not older than what the store has followed. */
 	writer_log_stat(service->options.writer, &log);
-	if (error || found == GALLERY_UNCOMPARED || !log.is_shared || !log.connected ||
-	    log.age_ms > AGREEMENT_FRESH_MS || here.sequence < log.head)
+	return !error && log.is_shared && log.connected && log.age_ms <= AGREEMENT_FRESH_MS &&
+	       here.sequence >= log.head;
+}
+
+static void agreement_tick(struct service *service)
+{
+	struct agreement *agreement = service->agreement;
+	enum gallery_agreement found;
+	bool has_items, states;
+
+	if (!agreement_read(service, &found, &has_items))
 		return;
-	if (agreement_note(service, found == GALLERY_DIFFERS,
-			   "this node and another have diverged in their cases, lists or "
-			   "look-alikes; stop the one that was away, empty its store, and start it "
-			   "again"))
-		atomic_fetch_add(&service->agreement->wanted, 1);
+	/* An upgraded node may have lost its only items. */
+	states = !agreement->has_caught_up &&
+		 (has_items || gallery_store_was_upgraded(service->options.store));
+	agreement->has_caught_up = true;
+	if (found != GALLERY_UNCOMPARED)
+		states |=
+			agreement_note(service, found == GALLERY_DIFFERS,
+				       "this node and another have diverged in their cases, lists "
+				       "or look-alikes; stop the one that was away, empty its "
+				       "store, and start it again");
+	if (states)
+		atomic_fetch_add(&agreement->wanted, 1);
 }
 
 static bool agreement_is_due(struct service *service)
@@ -111,19 +129,8 @@ static void agreement_settled(struct service *service)
 
 static int agreement_open(struct service *service)
 {
-	struct db_txn txn;
-	int error;
-
 	service->agreement = calloc(1, sizeof(*service->agreement));
-	error = service->agreement ? db_begin_read(service->options.db, &txn) : BM_ENOMEM;
-	if (error)
-		return error;
-	/* A node that has lost its only items has to say so, too. */
-	atomic_store(&service->agreement->wanted,
-		     db_count(&txn, DB_ITEM_OWNERS) ||
-			     gallery_store_was_upgraded(service->options.store));
-	db_abort(&txn);
-	return 0;
+	return service->agreement ? 0 : BM_ENOMEM;
 }
 
 static void agreement_stat(struct service *service, struct service_stat *out)
