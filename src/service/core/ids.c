@@ -210,7 +210,7 @@ int ids_conclude(struct service_call *call)
 int ids_check_stored(struct service_call *call, struct db_txn *txn, const char *gallery,
 		     const char *field, const char *subject)
 {
-	const char *normal;
+	const char *normal = subject;
 	struct id_rule rule;
 	int error = ids_read_rule(txn, gallery, &rule);
 

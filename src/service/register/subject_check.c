@@ -113,7 +113,7 @@ static int check_page(struct service_call *call, uint32_t max)
 }
 
 /* The page token is the last subject that was checked. */
-static int check_subjects(struct service_call *call, struct outcome *outcome)
+static int check_subjects_read(struct service_call *call, struct outcome *outcome)
 {
 	const Biomatch__V1__CheckSubjectsRequest *request = (const void *)call->request.message;
 	Biomatch__V1__CheckSubjectsResponse *out =
@@ -150,5 +150,5 @@ const struct rpc check_subjects_rpc = {
 	.audit = true,
 	.state_size = sizeof(struct check),
 	.prepare = check_subjects_prepare,
-	.read = check_subjects,
+	.read = check_subjects_read,
 };
