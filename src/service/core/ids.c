@@ -109,7 +109,7 @@ static int ids_normalise_one(struct service_call *call, struct db_txn *txn,
 
 static int ids_normalise_field(struct service_call *call, const struct ids_field *field)
 {
-	struct id_rule rules[CALL_MAX_GALLERIES];
+	struct id_rule rules[CALL_MAX_GALLERIES] = {0};
 	struct db_txn txn;
 	int error;
 
