@@ -213,7 +213,7 @@ static bool folder_status_is_hopeless(const struct biomatch_status *status)
 	case GRPC_UNAVAILABLE:
 		return true;
 	default:
-		return false;
+		return !strcmp(status->reason, bm_error_reason(BM_EFOLLOWER));
 	}
 }
 
