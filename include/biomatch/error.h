@@ -144,6 +144,10 @@ enum grpc_status {
 	  "another daemon is the leader now; make this one its standby")                           \
 	X(ESTALE, "STANDBY_STALE", UNAVAILABLE,                                                    \
 	  "the standby has not kept up with its leader for longer than follow.max_age")            \
+	X(EBEHIND, "STANDBY_BEHIND", FAILED_PRECONDITION,                                          \
+	  "the standby may lack changes; let it catch up, or promote it with force")               \
+	X(EUNSETTLED, "ROLE_UNSETTLED", UNAVAILABLE,                                               \
+	  "this daemon is finding out whether its peer leads; repeat the call")                    \
 	X(ELOG, "LOG_UNAVAILABLE", UNAVAILABLE,                                                    \
 	  "the shared log cannot be written now; repeat the call with the same request_id")        \
 	X(ELOGSTALE, "LOG_STALE", UNAVAILABLE,                                                     \

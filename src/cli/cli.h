@@ -60,6 +60,7 @@ struct options {
 	char *endpoint, *officer, *note, *month;
 	const char *gallery, *expected, *list, *dates, *encoding;
 	int64_t captured_s, expires_s, from_s, before_s, until_s; /* Unix time; 0 for none */
+	bool force;
 	bool refuse_duplicates, ed25519, request, dry_run, replace, withdraw;
 	const char *config; /* of the service on this machine */
 	struct list public_keys;
@@ -271,6 +272,7 @@ int run_cases_decide(struct cli *cli);
 int run_cases_look_alikes(struct cli *cli);
 int run_expect(struct cli *cli);
 int run_expected(struct cli *cli);
+int run_standby_promote(struct cli *cli);
 int run_renewals(struct cli *cli);
 int run_report(struct cli *cli);
 int run_reload(struct cli *cli);

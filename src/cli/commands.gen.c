@@ -17,7 +17,6 @@ extern const struct call model_stage;
 extern const struct call model_status;
 extern const struct call model_roll_back;
 extern const struct call model_drop;
-extern const struct call standby_promote;
 extern const struct call retention_run;
 
 enum {
@@ -44,6 +43,7 @@ enum {
 	KEY_AFTER,
 	KEY_REFUSE_DUPLICATES,
 	KEY_ENCOUNTER,
+	KEY_FORCE,
 	KEY_REQUEST_ID,
 	KEY_REPORT,
 	KEY_LIST,
@@ -105,6 +105,7 @@ const struct option_field option_fields[] = {
 	{"after", OPTION_KIND_OF(after), offsetof(struct options, after), ~0u},
 	{"refuse-duplicates", OPTION_KIND_OF(refuse_duplicates), offsetof(struct options, refuse_duplicates), ~0u},
 	{"encounter", OPTION_KIND_OF(encounter), offsetof(struct options, encounter), ~0u},
+	{"force", OPTION_KIND_OF(force), offsetof(struct options, force), ~0u},
 	{"request-id", OPTION_KIND_OF(request_id), offsetof(struct options, request_id), ~0u},
 	{"report", OPTION_KIND_OF(report), offsetof(struct options, report), ~0u},
 	{"list", OPTION_KIND_OF(list), offsetof(struct options, list), ~0u},
@@ -573,9 +574,10 @@ const struct command commands[] = {
 	 run_report, NULL, "report --month=2026-11\nreport --month=2026-11 hall-2:8443 hall-3:8443"},
 	{"standby promote", "", "Make a standby the leader; stop the old leader first",
 	 0, 0, NEEDS_BOTH, (const struct argp_option[]){
+		{"force", KEY_FORCE, NULL, 0, "Promote a standby that is stale, pruned or diverged; what it lacks is lost", 0},
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
 		{0}},
-	 run_call, &standby_promote, "standby promote --target=standby.example:8443"},
+	 run_standby_promote, NULL, "standby promote --target=standby.example:8443"},
 	{"retention run", "", "Erase what has expired now, and report how much that was",
 	 0, 0, NEEDS_BOTH, (const struct argp_option[]){
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},

@@ -91,6 +91,8 @@ options:
   encounter:
     value: ID
     help: Id of the encounter (one file only)
+  force:
+    help: Promote a standby that is stale, pruned or diverged; what it lacks is lost
   request-id:
     value: ID
     help: Id under which the write can be repeated [random]
@@ -925,11 +927,13 @@ commands:
 
   standby promote:
     summary: Make a standby the leader; stop the old leader first
-    call: standby_promote
-    options: [request-id]
+    run: run_standby_promote
+    options: [force, request-id]
     examples: standby promote --target=standby.example:8443
     manual: >-
       Makes the standby at `--target` the leader. Stop the old leader first: what it accepts from then on is lost.
+      Prints when the standby was last in step with its leader. A standby that is stale, pruned or diverged is refused
+      (STANDBY_BEHIND) without `--force`.
 
   retention run:
     summary: Erase what has expired now, and report how much that was

@@ -493,6 +493,8 @@ int daemon_open(const struct conf *conf, const char *listen, struct daemon **out
 	if (!error)
 		error = daemon_open_net(d, listen, message);
 	if (!error)
+		service_listening(d->service);
+	if (!error)
 		error = daemon_open_officers(d, message);
 	if (!error)
 		error = daemon_open_console(d, message);

@@ -107,10 +107,10 @@ biomatch_standby_connected:
   help: 1 while the leader's changes arrive.
 biomatch_standby_lag_changes:
   kind: gauge
-  help: Changes that the leader has and the standby lacks.
+  help: Changes that the leader has and the standby lacks; NaN while the leader is not heard.
 biomatch_standby_lag_seconds:
   kind: gauge
-  help: Time since the standby last had all of the leader's changes.
+  help: Time since the standby last had all of the leader's changes; +Inf if it never had.
 biomatch_records_differ:
   kind: gauge
   help: 1 while cases, lists or look-alikes differ from those of the leader, or of another node.
@@ -125,7 +125,7 @@ biomatch_log_age_seconds:
   help: Time since this node last had all that the shared log has.
 biomatch_log_lag_changes:
   kind: gauge
-  help: Changes that the shared log had and this node lacked.
+  help: Changes that the shared log had and this node lacked; NaN while the log is not read.
 biomatch_log_audit_waiting:
   kind: gauge
   help: Entries of the audit log that the shared log lacks.

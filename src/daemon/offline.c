@@ -522,6 +522,7 @@ static int offline_forget_role(struct look *look, const struct conf *conf, const
 		/* A store of the version before has no role; it is upgraded when it is served. */
 		if (changes_exist(&txn))
 			changes_set_role(&txn, CHANGES_AS_CONFIGURED);
+		changes_forget_standing(&txn);
 		error = db_commit(&txn);
 	}
 	db_close(db);

@@ -215,9 +215,8 @@ static void scrape_write_standby(const struct ops *ops, FILE *out)
 	if (role != WRITER_FOLLOWS)
 		return;
 	metrics_write_value(out, &metric_standby_connected, service.follows);
-	metrics_write_value(out, &metric_standby_lag_changes, (double)service.lag);
-	metrics_write_value(out, &metric_standby_lag_seconds,
-			    (double)writer_age_ms(ops->writer) / 1000);
+	metrics_write_value(out, &metric_standby_lag_changes, service.lag_changes);
+	metrics_write_value(out, &metric_standby_lag_seconds, service.lag_seconds);
 }
 
 static void scrape_write_log(const struct ops *ops, FILE *out)
@@ -225,6 +224,7 @@ static void scrape_write_log(const struct ops *ops, FILE *out)
 	struct audit_receipt audit = {0};
 	struct writer_log_stat log;
 	struct db_txn txn;
+	double lag;
 
 	writer_log_stat(ops->writer, &log);
 	if (!log.is_shared)
@@ -232,8 +232,8 @@ static void scrape_write_log(const struct ops *ops, FILE *out)
 	metrics_write_value(out, &metric_log_connected, log.connected);
 	metrics_write_value(out, &metric_log_diverged, log.diverged);
 	metrics_write_value(out, &metric_log_age_seconds, (double)log.age_ms / 1000);
-	metrics_write_value(out, &metric_log_lag_changes,
-			    log.head > log.applied ? (double)(log.head - log.applied) : 0);
+	lag = log.head > log.applied ? (double)(log.head - log.applied) : 0;
+	metrics_write_value(out, &metric_log_lag_changes, log.knows_head ? lag : NAN);
 	if (db_begin_read(ops->db, &txn))
 		return;
 	if (!audit_head(&txn, &audit) && audit.sequence >= log.audit)

@@ -170,6 +170,54 @@ out:
 	return error;
 }
 
+/*
+ * Takes no more on the streams of messages that were opened before a time: each ends once what it
+ * has is answered. Streams of questions are not about the galleries, and end only with the daemon.
+ */
+static void service_end_streams(struct service *service, int64_t before_ns, int error)
+{
+	struct service_call *call;
+
+	do {
+		pthread_mutex_lock(&service->lock);
+		call = service->streams;
+		while (call && (call->client.opened_ns >= before_ns ||
+				(error != BM_EDRAIN && !call->rpc->stream->take)))
+			call = call->next;
+		if (call) {
+			call_unlist(call);
+			/* It may end meanwhile. */
+			atomic_fetch_add(&call->owners, 1);
+		}
+		pthread_mutex_unlock(&service->lock);
+		if (call) {
+			route_end_stream(call, error);
+			call_unref(call);
+		}
+	} while (call);
+}
+
+/* A stream leaves a daemon that has lost the lead with its next request, or after this time. */
+#define LEAVE_NS (5 * CLOCK_NS_PER_SEC)
+
+static void service_end_idle_streams(struct service *service)
+{
+	const int64_t yielded_ns = atomic_load(&service->yielded_ns);
+	const int64_t before_ns = clock_monotonic_ns() - LEAVE_NS;
+
+	if (yielded_ns > before_ns)
+		return;
+	if (writer_role(service->options.writer) == WRITER_SUPERSEDED)
+		service_end_streams(service, before_ns, BM_ESUPERSEDED);
+	else if (yielded_ns)
+		service_end_streams(service, yielded_ns, BM_ESUPERSEDED);
+}
+
+void service_listening(struct service *service)
+{
+	FEATURES_CALL(service, listening, service);
+}
+
 void service_tick(struct service *service)
 {
 	/* Without writes nothing else would notice that there is room again. */
@@ -179,6 +227,7 @@ void service_tick(struct service *service)
 	packs_turn(service);
 	FEATURES_CALL(service, tick, service);
 	upkeep_tick(service);
+	service_end_idle_streams(service);
 }
 
 void service_stat(struct service *service, struct service_stat *out)
@@ -212,34 +261,13 @@ bool service_admits(struct service *service, const char *uri)
 	return admits;
 }
 
-/* Takes no more on any stream of messages: each ends once what it has is answered. */
-static void service_end_streams(struct service *service)
-{
-	struct service_call *call;
-
-	do {
-		pthread_mutex_lock(&service->lock);
-		call = service->streams;
-		if (call) {
-			call_unlist(call);
-			/* It may end meanwhile. */
-			atomic_fetch_add(&call->owners, 1);
-		}
-		pthread_mutex_unlock(&service->lock);
-		if (call) {
-			route_end_stream(call, BM_EDRAIN);
-			call_unref(call);
-		}
-	} while (call);
-}
-
 void service_drain(struct service *service)
 {
 	pthread_mutex_lock(&service->lock);
 	service->draining = true;
 	pthread_mutex_unlock(&service->lock);
 	FEATURES_CALL(service, drain, service);
-	service_end_streams(service);
+	service_end_streams(service, CLOCK_FOREVER, BM_EDRAIN);
 	timers_hurry(service->timers);
 }
 

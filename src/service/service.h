@@ -160,6 +160,10 @@ void service_set_trust(struct service *service, struct passive_trust *trust);
 /* What is in use now; the caller closes it. NULL for none. */
 struct passive_trust *service_trust(struct service *service);
 
+/* The daemon accepts calls now. Returns once it knows its role, within seconds (docs/standby.md).
+ */
+void service_listening(struct service *service);
+
 struct service_stat {
 	struct batch_stat prepare, read, face, scan;
 	unsigned calls_open;
@@ -168,7 +172,8 @@ struct service_stat {
 	unsigned standbys;                      /* that are connected */
 	uint32_t changes_late_ms;               /* the thread that feeds them; see pulse.h */
 	bool follows;                           /* the leader's changes arrive */
-	uint64_t lag;                           /* changes that the leader is ahead */
+	double lag_changes; /* that the leader is ahead; NAN if that is not known */
+	double lag_seconds; /* since the standby was in step; INFINITY if it never was */
 };
 void service_stat(struct service *service, struct service_stat *out);
 

@@ -78,9 +78,12 @@ class Site:
         self.case.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def ask(self, *command):
-        return run(BUILD + "/biomatch", *command, "--purpose=office", "--target=127.0.0.1:%d" % self.port,
-                   "--ca=" + self.case.path("pki/ca.pem"), "--cert=" + self.case.path("pki/admin.pem"),
-                   "--key=" + self.case.path("pki/admin.key"))
+        return self.ask_as("admin", "office", *command)
+
+    def ask_as(self, endpoint, purpose, *command):
+        return run(BUILD + "/biomatch", *command, "--purpose=" + purpose, "--target=127.0.0.1:%d" % self.port,
+                   "--ca=" + self.case.path("pki/ca.pem"), "--cert=" + self.case.path("pki/%s.pem" % endpoint),
+                   "--key=" + self.case.path("pki/%s.key" % endpoint))
 
     def role(self):
         metrics = self.daemon.metrics()
@@ -91,12 +94,14 @@ class Site:
                               health.HealthCheckResponse).status == 1
 
 
-class StandbyTest(Served):
+class Pair(Served):
+    """A leader, a, and its standby, b."""
+
     policy = CASES_POLICY
 
-    def follow(self, leader):
+    def follow(self, leader, max_age=3600):
         return ("follow:\n  leader: localhost:%d\n  certificate: pki/standby.pem\n  private_key: pki/standby.key\n  ca: pki/ca.pem\n"
-                "  purpose: standby\n  max_age: %ds\n" % (leader.port, MAX_AGE))
+                "  purpose: standby\n  max_age: %ds\n" % (leader.port, max_age))
 
     def setUp(self):
         super().setUp()
@@ -155,16 +160,24 @@ class StandbyTest(Served):
                 and b["biomatch_standby_lag_seconds"] < MAX_AGE
         wait_for(same, "the standby to be in step: " + standby.daemon.log()[-2000:])
 
+    def promote(self, site, *options):
+        done = site.ask("standby", "promote", *options)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("in epoch", done.stdout)
+        return done.stdout
+
+    def fails(self, function, *arguments):
+        with self.assertRaises(grpc.RpcError) as caught:
+            function(*arguments)
+        return caught.exception
+
+
+class StandbyTest(Pair):
     def test_a_rule_for_ids_is_followed(self):
         self.assertEqual(self.a.ask("gallery", "ids", "people", "--case=upper", "--ignore=-").returncode, 0)
         self.a.lane.enrol("k-1", self.templates[0])
         self.in_step()
         self.assertEqual(self.b.lane.verify("k1", self.templates[0]).decision, common.DECISION_MATCH)
-
-    def promote(self, site):
-        done = site.ask("standby", "promote")
-        self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("in epoch", done.stdout)
 
     def test_follows_and_refuses(self):
         self.in_step()
@@ -216,6 +229,9 @@ class StandbyTest(Served):
         self.assertNotEqual(refer(self.b), "")
 
     def test_reads_have_an_age(self):
+        self.b.kill()
+        self.b.configure(self.follow(self.a, MAX_AGE))
+        self.b.start()
         self.in_step()
         self.assertEqual(self.a.daemon.stop(), 0)
         wait_for(lambda: not self.b.serving("biomatch.v1.MatchingService"), "the standby to be stale")
@@ -224,6 +240,7 @@ class StandbyTest(Served):
         self.assertEqual(status, 503)
         self.assertIn("STANDBY_STALE", page)
         self.assertGreater(self.b.daemon.metrics()["biomatch_standby_lag_seconds"], MAX_AGE)
+        self.assertIn("it is stale", self.b.ask("standby", "promote").stderr)
         self.a.start()
         self.in_step()
         self.assertTrue(self.holds(self.b, "first"))
@@ -361,11 +378,6 @@ class StandbyTest(Served):
         self.assertEqual(self.b.lane.verify("one", self.templates[0]).decision, common.DECISION_MATCH)
         self.assertEqual(self.b.lane.verify("two", self.templates[0]).decision, common.DECISION_MATCH)
 
-    def fails(self, function, *arguments):
-        with self.assertRaises(grpc.RpcError) as caught:
-            function(*arguments)
-        return caught.exception
-
     @needs("haproxy")
     def test_behind_a_balancer(self):
         """With the configuration of docs/cluster.md#load-balancer, which passes TLS through."""
@@ -450,7 +462,7 @@ class StandbyTest(Served):
         self.enrol(self.a, "lost")
         self.a.kill()
         self.b.start()
-        self.promote(self.b)
+        self.promote(self.b, "--force")
         self.enrol(self.b, "ours")
         self.a.configure(self.follow(self.b))
         self.a.start()

@@ -8,8 +8,9 @@
 
 /*
  * The standby's thread: compares with the tally that the leader has at the end of its log, if this
- * store has come that far. An earlier version sends 0.
+ * store has come that far. An earlier version sends 0. Returns whether they differed when they were
+ * last compared.
  */
-void agreement_compare(struct service *service, uint64_t sequence, uint64_t tally);
+bool agreement_compare(struct service *service, uint64_t sequence, uint64_t tally);
 
 #endif

@@ -40,14 +40,14 @@ static bool agreement_note(struct service *service, bool differs, const char *ad
 	return true;
 }
 
-void agreement_compare(struct service *service, uint64_t sequence, uint64_t tally)
+bool agreement_compare(struct service *service, uint64_t sequence, uint64_t tally)
 {
 	struct changes_place here;
 	struct db_txn txn;
 	bool differs;
 
 	if (!tally || db_begin_read(service->options.db, &txn))
-		return;
+		return atomic_load(&service->agreement->differs);
 	differs = gallery_tally(&txn) != tally;
 	if (!changes_head(&txn, &here) && !txn.error && here.sequence == sequence)
 		agreement_note(
@@ -56,6 +56,7 @@ void agreement_compare(struct service *service, uint64_t sequence, uint64_t tall
 			"the leader's; stop it, empty its store, and restore a backup of the "
 			"leader");
 	db_abort(&txn);
+	return atomic_load(&service->agreement->differs);
 }
 
 /* What a node's store says; false unless the node is at the end of the log, where that counts. */

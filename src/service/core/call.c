@@ -162,7 +162,9 @@ static int call_refer(struct service_call *call, int error)
 {
 	const char *leader = call->service->options.leader.target;
 
-	return error && leader ? call_failf(call, error, NULL, "the leader is %s", leader) : error;
+	if (!error || !leader || error == BM_EUNSETTLED)
+		return error;
+	return call_failf(call, error, NULL, "the leader is %s", leader);
 }
 
 int call_may_read(struct service_call *call)

@@ -105,6 +105,8 @@ struct service_call {
 
 	struct call_questions questions;
 	struct call_subcalls subcalls;
+	struct service_call *stream; /* whose request this call serves; else NULL */
+	void (*note_failure)(struct service_call *stream, int error); /* then: before it ends */
 	struct outcome outcome;
 	struct wire_error error; /* why it fails */
 	int denied;              /* what policy said; 0 where it allowed */

@@ -114,6 +114,8 @@ static void ending_answer_error(struct service_call *call, int code)
 			 call->rpc->path, bm_error_reason(code), call->client.uri,
 			 call->client.traceparent);
 	telemetry_end(call, bm_error_grpc(code), code);
+	if (call->stream)
+		call->note_failure(call->stream, code);
 	ending_answer(call, bm_error_grpc(code), message,
 		      (struct bytes){details, details ? len : 0});
 	free(details);
@@ -308,12 +310,12 @@ static void ending_go_on(struct service_call *call)
 	const struct rpc_stream *stream = call->rpc->stream;
 	int error = call->outcome.reason;
 
-	if (!stream) {
+	if (!stream && !call->rpc->defer) {
 		call_end(call, 0);
 		return;
 	}
 	if (!error)
-		error = stream->open(call);
+		error = stream ? stream->open(call) : call->rpc->defer(call);
 	if (error)
 		call_end(call, error);
 }

@@ -31,6 +31,7 @@ struct feature {
 
 	/* The service's life. close also follows an open that has failed; the writer still runs. */
 	int (*open)(struct service *service);
+	void (*listening)(struct service *service); /* may wait; the daemon is ready after it */
 	void (*tick)(struct service *service);
 	void (*stat)(struct service *service, struct service_stat *out);
 	void (*drain)(struct service *service);

@@ -86,6 +86,9 @@ struct rpc {
 	bool audit;
 	/* The writer, after the commit: does what would show the decision before that. */
 	void (*settle)(struct service_call *call);
+	/* The writer, after that: hands the call to a thread that ends it later; 0, or why it
+	 * fails. */
+	int (*defer)(struct service_call *call);
 
 	/* For a stream: what follows instead of the one response. */
 	const struct rpc_stream *stream;

@@ -65,10 +65,10 @@ struct service {
 	struct cameras *cameras;
 	struct backlog *closing, *renewals, *camera_findings;
 	struct feeder *feeder;
-	struct follow *follow; /* NULL where no leader is configured */
 	struct groups *groups;
 	struct live_people *live_people;
 	struct nodes *nodes; /* NULL where no searches are shared */
+	struct pair *pair;
 	struct policies *policies;
 	struct populations *populations;
 	struct rate_counts *rate_counts;
@@ -76,6 +76,7 @@ struct service {
 	struct staging *staging;            /* NULL where there is no second model */
 	_Atomic int64_t calibration_due_ns; /* when the log may say again that one ends */
 	int64_t checkpoint_due_ns;          /* service_tick's thread only */
+	_Atomic int64_t yielded_ns;         /* when the daemon last lost the lead; 0 for never */
 	unsigned expired; /* encounters that the upkeep under way has erased; the writer's thread */
 };
 

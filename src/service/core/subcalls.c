@@ -54,14 +54,34 @@ void subcalls_release(struct service_call *stream)
 		call_end(stream, stream->subcalls.error);
 }
 
+/*
+ * A request of the stream has failed. If the daemon answers nothing from its galleries, the stream
+ * ends, too, so that its client asks another daemon.
+ */
+static void subcalls_note_failure(struct service_call *stream, int error)
+{
+	/* The stream was opened to a leader, which has become a standby since. */
+	if ((error == BM_EFOLLOWER || error == BM_ESTALE) &&
+	    stream->client.opened_ns < atomic_load(&stream->service->yielded_ns))
+		error = BM_ESUPERSEDED;
+	if (error == BM_ESUPERSEDED || error == BM_ESTALE || error == BM_ELOGSTALE ||
+	    error == BM_ELOGDIVERGED)
+		subcalls_stop(stream, error);
+}
+
 int subcalls_open(struct service_call *stream, const struct rpc *rpc,
 		  const struct service_sink *sink, struct service_call **out)
 {
 	const struct service_peer peer = {.uri = stream->client.uri,
 					  .traceparent = stream->client.traceparent,
 					  .deadline_ns = stream->client.deadline_ns};
+	int error = stream->service->open_call(stream->service, rpc, &peer, sink, out);
 
-	return stream->service->open_call(stream->service, rpc, &peer, sink, out);
+	if (error)
+		return error;
+	(*out)->stream = stream;
+	(*out)->note_failure = subcalls_note_failure;
+	return 0;
 }
 
 void subcalls_start(struct service_call *call, uint8_t *data, size_t len)

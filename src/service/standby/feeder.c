@@ -7,8 +7,9 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "base/log.h"
 #include "base/pulse.h"
+#include "pair.h"
+#include "place.h"
 #include "service/core/ending.h"
 #include "store/db/db.h"
 
@@ -48,23 +49,6 @@ struct feed_item {
 	Google__Protobuf__Timestamp time;
 };
 
-void place_to_wire(const struct changes_place *from, Biomatch__V1__ChangePlace *to)
-{
-	biomatch__v1__change_place__init(to);
-	to->sequence = from->sequence;
-	to->epoch = from->epoch;
-	to->hash = (ProtobufCBinaryData){CHANGES_HASH_LEN, (uint8_t *)(uintptr_t)from->hash};
-}
-
-int place_from_wire(const Biomatch__V1__ChangePlace *from, struct changes_place *out)
-{
-	if (!from || from->hash.len != CHANGES_HASH_LEN)
-		return BM_EPROTO;
-	*out = (struct changes_place){.sequence = from->sequence, .epoch = from->epoch};
-	memcpy(out->hash, from->hash.data, CHANGES_HASH_LEN);
-	return 0;
-}
-
 static ProtobufCBinaryData feed_bytes(struct bytes from)
 {
 	return (ProtobufCBinaryData){from.len, (uint8_t *)(uintptr_t)from.data};
@@ -80,6 +64,7 @@ static Biomatch__V1__Change *feed_item_to_wire(struct feed_item *item)
 	item->change.time = &item->time;
 	item->change.sealed = feed_bytes(item->entry.sealed);
 	item->change.proof = feed_bytes(item->entry.proof);
+	item->change.continues_write = item->entry.continues;
 	return &item->change;
 }
 
@@ -109,6 +94,8 @@ static int feed_read(struct arena *arena, struct db_txn *txn, uint64_t next, uin
 static int feed_send(struct feeder *feeder, const struct feed_stream *stream, uint64_t *n)
 {
 	Biomatch__V1__StreamChangesResponse out = BIOMATCH__V1__STREAM_CHANGES_RESPONSE__INIT;
+	Google__Protobuf__Timestamp since = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
+	const int64_t since_ms = pair_leads_since_ms(feeder->service->pair);
 	Biomatch__V1__ChangePlace place;
 	struct changes_place head;
 	struct db_txn txn;
@@ -123,6 +110,8 @@ static int feed_send(struct feeder *feeder, const struct feed_stream *stream, ui
 		place_to_wire(&head, &place);
 		out.head = &place;
 		out.tally = gallery_tally(&txn);
+		wire_set_time(&since, since_ms);
+		out.leads_since = since_ms ? &since : NULL;
 		call_send(stream->call, &out.base);
 	}
 	db_abort(&txn);
@@ -314,28 +303,28 @@ static int changes_prepare(struct service_call *call)
 	return error;
 }
 
-/* Whoever comes with a later epoch than this log has followed the daemon that leads now. */
-static int changes_check_epoch(struct service_call *call, struct db_txn *txn, uint64_t epoch)
+/* A caller that names its place is the peer, and may show that this daemon has lost the lead. */
+static int changes_check_caller(struct service_call *call, struct db_txn *txn,
+				const Biomatch__V1__StreamChangesRequest *request)
 {
 	const struct writer *writer = call->service->options.writer;
 	struct writer_log_stat log;
 	struct changes_place head;
+	int64_t since_ms = 0;
 	int error = changes_head(txn, &head);
 
 	if (error)
 		return error;
+	if (request->leads_since && wire_time_ms(request->leads_since, &since_ms))
+		return call_fail(call, BM_EINVAL, "leads_since", NULL);
 	/* Nobody takes the lead of daemons that share a log. */
 	writer_log_stat(writer, &log);
-	if (epoch > head.epoch && log.is_shared)
-		return BM_EDIVERGED;
-	if (epoch > head.epoch) {
-		log_error("superseded", "by=%s epoch=%llu", call->client.uri,
-			  (unsigned long long)epoch);
-		changes_set_role(txn, CHANGES_SUPERSEDED);
-		return BM_ESUPERSEDED;
-	}
+	if (log.is_shared)
+		return request->after && request->after->epoch > head.epoch ? BM_EDIVERGED : 0;
+	if (request->after)
+		error = pair_hear(call, txn, request->after->epoch, since_ms);
 	/* What it wrote after its epoch ended belongs to no history. */
-	return writer_role_in(writer, txn) == WRITER_SUPERSEDED ? BM_ESUPERSEDED : 0;
+	return !error && writer_role(writer) == WRITER_SUPERSEDED ? BM_ESUPERSEDED : error;
 }
 
 /* The first change to send. */
@@ -364,7 +353,7 @@ static int changes_find_next(struct db_txn *txn, const Biomatch__V1__StreamChang
 static int changes_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
 	const Biomatch__V1__StreamChangesRequest *request = (const void *)call->request.message;
-	int error = changes_check_epoch(call, txn, request->after ? request->after->epoch : 0);
+	int error = changes_check_caller(call, txn, request);
 
 	if (!error)
 		error = changes_find_next(txn, request, call->state);

@@ -19,9 +19,4 @@ unsigned feeder_streams(struct feeder *feeder);
 /* Of its thread, see pulse.h. */
 uint32_t feeder_late_ms(const struct feeder *feeder);
 
-/* The message borrows the hash. */
-void place_to_wire(const struct changes_place *from, Biomatch__V1__ChangePlace *to);
-/* BM_EPROTO where it is none. */
-int place_from_wire(const Biomatch__V1__ChangePlace *from, struct changes_place *out) BM_MUST_CHECK;
-
 #endif

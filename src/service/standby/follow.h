@@ -1,17 +1,31 @@
 /*
- * A standby's thread: applies what another daemon's change log brings, until this one is promoted.
- * From then on it shows the new epoch to the old leader, which learns by it that it was superseded.
+ * A standby's work: it applies the leader's changes, each write whole or not at all, and keeps in
+ * the store how far it can be trusted.
+ *
+ * Thread: the pair's; follow_look from any.
  */
 #ifndef SERVICE_STANDBY_FOLLOW_H
 #define SERVICE_STANDBY_FOLLOW_H
 
-#include "service/core/call.h"
+#include "link.h"
 
-/* *out is NULL where no leader is configured. */
-int follow_open(struct service *service, struct follow **out) BM_MUST_CHECK;
-void follow_close(struct follow *follow);
-/* Whether changes arrive, and how many the leader has beyond those here. */
-bool follow_connected(const struct follow *follow);
-uint64_t follow_lag(const struct follow *follow);
+struct follow;
+
+int follow_new(struct service *service, const struct changes_standing *stored,
+	       struct follow **out) BM_MUST_CHECK;
+void follow_free(struct follow *follow);
+/* One stream, from where this log ends until something ends it. True if it has brought anything. */
+bool follow_once(struct follow *follow, struct link *link);
+/* The daemon leads, so what it knew as a standby does not hold any more. */
+void follow_forget(struct follow *follow);
+
+struct follow_state {
+	bool is_connected;
+	bool knows_lag; /* the leader was heard just now */
+	uint64_t lag;   /* changes that the leader had beyond those here, when it was last heard */
+	int64_t in_step_ms; /* 0 for never */
+	int refusal;        /* 0, BM_EPRUNED, or BM_EDIVERGED also if its items differ */
+};
+struct follow_state follow_look(struct follow *follow);
 
 #endif

@@ -1,5 +1,22 @@
+/* PromoteStandby: begins a new epoch, and answers once the old leader knows or cannot be reached.
+ */
+#include <time.h>
+
 #include "base/clock.h"
-#include "feeder.h"
+#include "base/log.h"
+#include "pair.h"
+#include "place.h"
+
+#define PROMOTE_TIME_LEN 32
+
+struct promotion {
+	struct changes_place head;
+	struct follow_state before;
+	int doubt; /* why it needs force; else 0 */
+	int64_t at_ms;
+	Biomatch__V1__ChangePlace place;
+	Google__Protobuf__Timestamp in_step;
+};
 
 static int promote_prepare(struct service_call *call)
 {
@@ -9,40 +26,107 @@ static int promote_prepare(struct service_call *call)
 	return error ? error : call_check_request_id(call, request->request_id);
 }
 
-static int promote_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
+/* The time in UTC, or "never" for 0. */
+static const char *promote_time(int64_t ms, char room[PROMOTE_TIME_LEN])
+{
+	const time_t seconds = (time_t)(ms / 1000);
+	struct tm tm;
+
+	if (!ms || !gmtime_r(&seconds, &tm) ||
+	    !strftime(room, PROMOTE_TIME_LEN, "%Y-%m-%dT%H:%M:%SZ", &tm))
+		return "never";
+	return room;
+}
+
+static int promote_refuse(struct service_call *call, const struct promotion *promotion)
+{
+	const char *cause = promotion->doubt == BM_EPRUNED ? "its leader has pruned what it lacks"
+			    : promotion->doubt == BM_EDIVERGED ? "it has diverged from its leader"
+							       : "it is stale";
+	char room[PROMOTE_TIME_LEN];
+
+	return call_failf(call, BM_EBEHIND, NULL,
+			  "%s (%s); last in step: %s; --force accepts the loss", cause,
+			  bm_error_reason(promotion->doubt),
+			  promote_time(promotion->before.in_step_ms, room));
+}
+
+static int promote_store(struct service_call *call, struct db_txn *txn, struct promotion *promotion)
+{
+	const struct changes_standing standing = {.promoted_ms = promotion->at_ms,
+						  .was_followed =
+							  changes_standing(txn).was_followed};
+	int error;
+
+	changes_set_role(txn, CHANGES_PROMOTED);
+	changes_set_standing(txn, &standing);
+	error = changes_raise_epoch(txn, call->service->options.keys, promotion->at_ms);
+	return error ? error : changes_head(txn, &promotion->head);
+}
+
+static int promote_answer(struct service_call *call, struct promotion *promotion,
+			  struct outcome *outcome)
 {
 	Biomatch__V1__PromoteStandbyResponse *out =
 		call_message(call, &biomatch__v1__promote_standby_response__descriptor);
-	struct changes_place *head = call->state;
-	enum writer_role role = writer_role_in(call->service->options.writer, txn);
-	int error;
 
 	if (!out)
 		return BM_ENOMEM;
-	if (role == WRITER_LEADS)
-		return call_fail(call, BM_EEXISTS, NULL, "this daemon leads already");
-	if (role == WRITER_SUPERSEDED)
-		return BM_ESUPERSEDED;
-	changes_set_role(txn, CHANGES_PROMOTED);
-	error = changes_raise_epoch(txn, call->service->options.keys, clock_wall_ms());
-	if (!error)
-		error = changes_head(txn, head);
-	if (error)
-		return error;
-	out->head = call_message(call, &biomatch__v1__change_place__descriptor);
-	if (!out->head)
-		return BM_ENOMEM;
-	place_to_wire(head, out->head);
+	place_to_wire(&promotion->head, &promotion->place);
+	out->head = &promotion->place;
+	google__protobuf__timestamp__init(&promotion->in_step);
+	wire_set_time(&promotion->in_step, promotion->before.in_step_ms);
+	out->in_step_at = promotion->before.in_step_ms ? &promotion->in_step : NULL;
+	out->missing_changes = promotion->before.lag;
+	if (promotion->doubt)
+		out->forced_despite = (char *)(uintptr_t)bm_error_reason(promotion->doubt);
 	outcome->response = &out->base;
 	return 0;
+}
+
+static int promote_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
+{
+	const Biomatch__V1__PromoteStandbyRequest *request = (const void *)call->request.message;
+	const struct writer *writer = call->service->options.writer;
+	struct promotion *promotion = call->state;
+	int error;
+
+	if (writer_claims_lead(writer))
+		return call_fail(call, BM_EEXISTS, NULL, "this daemon leads already");
+	if (writer_role(writer) == WRITER_SUPERSEDED)
+		return BM_ESUPERSEDED;
+	promotion->at_ms = clock_wall_ms();
+	promotion->before = pair_look(call->service->pair);
+	promotion->doubt =
+		promotion->before.refusal ? promotion->before.refusal : writer_may_read(writer);
+	if (promotion->doubt && !request->force)
+		return promote_refuse(call, promotion);
+	error = promote_store(call, txn, promotion);
+	return error ? error : promote_answer(call, promotion, outcome);
+}
+
+static void promote_settle(struct service_call *call)
+{
+	const struct promotion *promotion = call->state;
+	char room[PROMOTE_TIME_LEN];
+
+	if (call->job.repeated)
+		return;
+	log_notice("promoted", "by=%s epoch=%llu in_step=%s forced_despite=%s", call->client.uri,
+		   (unsigned long long)promotion->head.epoch,
+		   promote_time(promotion->before.in_step_ms, room),
+		   promotion->doubt ? bm_error_reason(promotion->doubt) : "");
+	pair_promote(call->service->pair, promotion->at_ms);
 }
 
 const struct rpc promote_standby_rpc = {
 	.path = "/biomatch.v1.AdminService/PromoteStandby",
 	.operation = POLICY_ADMIN,
 	.request = &biomatch__v1__promote_standby_request__descriptor,
-	.state_size = sizeof(struct changes_place),
+	.state_size = sizeof(struct promotion),
 	.audit = true,
 	.prepare = promote_prepare,
 	.apply = promote_apply,
+	.settle = promote_settle,
+	.defer = pair_await,
 };

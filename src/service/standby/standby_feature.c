@@ -2,10 +2,13 @@
  * The warm standby: a daemon that follows another one's change log.
  *
  * Page: docs/standby.md
- * Tests: e2e/standby_test
+ * Tests: unit/writer/role_test e2e/standby_test e2e/role_test
  */
+#include <math.h>
+
+#include "base/clock.h"
 #include "feeder.h"
-#include "follow.h"
+#include "pair.h"
 #include "service/core/feature.h"
 
 extern const struct rpc stream_changes_rpc, promote_standby_rpc;
@@ -18,17 +21,41 @@ static const struct rpc *const rpcs[] = {
 
 static int standby_open(struct service *service)
 {
-	int error = feeder_open(service, &service->feeder);
+	int error = pair_open(service, &service->pair);
 
-	return error ? error : follow_open(service, &service->follow);
+	return error ? error : feeder_open(service, &service->feeder);
+}
+
+static void standby_listening(struct service *service)
+{
+	pair_listening(service->pair);
+}
+
+static void standby_tick(struct service *service)
+{
+	pair_tick(service->pair);
+}
+
+/* After a start only the store knows when the standby was in step, by a clock that may be moved. */
+static double standby_lag_seconds(const struct writer *writer, int64_t in_step_ms)
+{
+	int64_t ms = writer_age_ms(writer);
+
+	if (ms >= 0)
+		return (double)ms / 1000;
+	ms = clock_wall_ms() - in_step_ms;
+	return in_step_ms && ms > 0 ? (double)ms / 1000 : INFINITY;
 }
 
 static void standby_stat(struct service *service, struct service_stat *out)
 {
+	const struct follow_state state = pair_look(service->pair);
+
 	out->standbys = feeder_streams(service->feeder);
 	out->changes_late_ms = feeder_late_ms(service->feeder);
-	out->follows = follow_connected(service->follow);
-	out->lag = follow_lag(service->follow);
+	out->follows = state.is_connected;
+	out->lag_changes = state.knows_lag ? (double)state.lag : NAN;
+	out->lag_seconds = standby_lag_seconds(service->options.writer, state.in_step_ms);
 }
 
 static void standby_drain(struct service *service)
@@ -38,13 +65,15 @@ static void standby_drain(struct service *service)
 
 static void standby_close(struct service *service)
 {
-	follow_close(service->follow);
 	feeder_close(service->feeder);
+	pair_close(service->pair);
 }
 
 const struct feature standby_feature = {
 	.rpcs = rpcs,
 	.open = standby_open,
+	.listening = standby_listening,
+	.tick = standby_tick,
 	.stat = standby_stat,
 	.drain = standby_drain,
 	.close = standby_close,

@@ -49,7 +49,18 @@ struct changes_entry {
 	int64_t time_ms;
 	struct bytes sealed; /* for changes_unseal; empty once it was erased */
 	struct bytes proof;  /* that it was erased; empty before */
+	bool continues;      /* it was written in the same transaction as the change before it */
 };
+
+/* Copies of changes that wait until their write is whole. Empty when all zeros. */
+struct changes_batch {
+	struct changes_entry *entries;
+	size_t n, room;
+	size_t bytes; /* that the entries use */
+};
+int changes_batch_add(struct changes_batch *batch, const struct changes_entry *entry) BM_MUST_CHECK;
+/* Removes the first n entries. A batch that becomes empty holds no memory. */
+void changes_batch_drop(struct changes_batch *batch, size_t n);
 
 /* A change to be appended. */
 struct changes_new {
@@ -67,6 +78,17 @@ enum changes_role {
 	CHANGES_AS_CONFIGURED,
 	CHANGES_PROMOTED,   /* leads, though it is configured to follow */
 	CHANGES_SUPERSEDED, /* another daemon has taken the lead */
+};
+
+/* Why the leader last refused to continue this log. */
+enum changes_refusal { CHANGES_NOT_REFUSED, CHANGES_PRUNED, CHANGES_DIVERGED };
+
+/* What a store remembers of the other daemon of its pair. All zeros if it never had one. */
+struct changes_standing {
+	int64_t in_step_ms;  /* when it last had all changes of its leader */
+	int64_t promoted_ms; /* when it was last promoted */
+	enum changes_refusal refusal;
+	bool was_followed; /* a standby has called it */
 };
 
 /* False in a store of the version that had no log. */
@@ -126,6 +148,9 @@ int changes_prune(struct db_txn *txn, const struct changes_limits *limits, int64
 /* Errors stick to the transaction. */
 enum changes_role changes_role(struct db_txn *txn);
 void changes_set_role(struct db_txn *txn, enum changes_role role);
+struct changes_standing changes_standing(struct db_txn *txn);
+void changes_set_standing(struct db_txn *txn, const struct changes_standing *standing);
+void changes_forget_standing(struct db_txn *txn);
 
 /* Checks every change: number, hash, seal or proof, index; *faults is raised by those that are
  * damaged. */

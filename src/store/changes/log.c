@@ -150,10 +150,20 @@ static int write_change(struct db_txn *txn, const struct keys *keys, uint64_t se
 	return error;
 }
 
+/* Whether the change that is appended now has another one before it in its transaction. */
+static bool log_continues(struct db_txn *txn)
+{
+	bool continues = txn->has_changes;
+
+	txn->has_changes = true;
+	return continues;
+}
+
 static int append(struct db_txn *txn, const struct keys *keys, const struct changes_place *before,
 		  uint64_t epoch, const struct changes_new *change)
 {
-	struct change_record record = {.epoch = epoch, .time_ms = change->time_ms};
+	struct change_record record = {
+		.epoch = epoch, .time_ms = change->time_ms, .continues = log_continues(txn)};
 	struct owner_key key;
 	int error;
 
@@ -187,8 +197,10 @@ static int write_erased(struct db_txn *txn, const struct keys *keys,
 	struct {
 		struct change_record head;
 		uint8_t proof[CHANGES_PROOF_LEN];
-	} record = {
-		.head = {.epoch = entry->place.epoch, .time_ms = entry->time_ms, .is_erased = 1}};
+	} record = {.head = {.epoch = entry->place.epoch,
+			     .time_ms = entry->time_ms,
+			     .is_erased = 1,
+			     .continues = entry->continues}};
 	struct change_key key;
 	int error = changes_proof(keys, entry, record.proof);
 
@@ -203,6 +215,7 @@ static int write_erased(struct db_txn *txn, const struct keys *keys,
 int changes_append_erased(struct db_txn *txn, const struct keys *keys,
 			  const struct changes_entry *entry)
 {
+	struct changes_entry here = *entry;
 	struct changes_place before;
 	int error = changes_head(txn, &before);
 
@@ -210,7 +223,8 @@ int changes_append_erased(struct db_txn *txn, const struct keys *keys,
 		return error;
 	if (entry->place.sequence != before.sequence + 1 || entry->place.epoch != before.epoch)
 		return BM_EDIVERGED;
-	return change_is_proven(keys, entry) ? write_erased(txn, keys, entry) : BM_ECORRUPT;
+	here.continues = log_continues(txn);
+	return change_is_proven(keys, entry) ? write_erased(txn, keys, &here) : BM_ECORRUPT;
 }
 
 static int erase_change(struct db_txn *txn, const struct keys *keys, uint64_t sequence)

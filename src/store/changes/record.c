@@ -57,6 +57,7 @@ int change_parse(uint64_t sequence, struct bytes value, struct change_record *re
 	out->place = (struct changes_place){.sequence = sequence, .epoch = record->epoch};
 	memcpy(out->place.hash, record->hash, CHANGES_HASH_LEN);
 	out->time_ms = record->time_ms;
+	out->continues = record->continues;
 	value = (struct bytes){value.data + sizeof(*record), value.len - sizeof(*record)};
 	out->sealed = out->proof = (struct bytes){0};
 	*(record->is_erased ? &out->proof : &out->sealed) = value;

@@ -3,6 +3,7 @@
  * checksum over everything behind it.
  *
  *   meta           "changes"         -> struct state_record
+ *   meta           "standing"        -> struct standing_record
  *   changes        sequence          -> struct change_record, sealed body
  *   change_owners  owner, sequence   -> tag
  */
@@ -18,6 +19,13 @@ struct state_record {
 	struct changes_place base;
 };
 
+struct standing_record {
+	uint64_t sum;
+	int64_t in_step_ms, promoted_ms;
+	uint32_t refusal; /* enum changes_refusal */
+	uint32_t was_followed;
+};
+
 struct change_record {
 	uint64_t sum;
 	uint64_t epoch;
@@ -25,11 +33,13 @@ struct change_record {
 	uint8_t hash[CHANGES_HASH_LEN];
 	/* The change's place in change_owners; zero where it has none. */
 	uint8_t owner[CHANGES_OWNER_LEN];
-	uint16_t has_owner, is_erased;
+	uint16_t has_owner;
+	uint8_t is_erased, continues;
 	/* sealed body; of one erased the proof of it */
 };
 
 _Static_assert(sizeof(struct state_record) == 64, "no padding in stored structs");
+_Static_assert(sizeof(struct standing_record) == 32, "no padding in stored structs");
 _Static_assert(sizeof(struct change_record) == 96, "no padding in stored structs");
 
 /* A key that sorts as the number it is. */

@@ -50,6 +50,7 @@ struct db_txn {
 	void *handle; /* MDB_txn */
 	int error;    /* first failure, sticky; 0 while all went well */
 	bool writes;
+	bool has_changes; /* it has added to the change log, which marks what belongs together */
 	struct db_txn *parent; /* of a nested one */
 };
 

@@ -278,8 +278,12 @@ static int sharedlog_take_entries(struct sharedlog *log)
 	for (int i = 0; i < PQntuples(log->reading->entries); i++) {
 		struct changes_entry *entry = &view->entries[view->n];
 		struct bytes hash = pg_bytes(log->reading->entries, i, 3);
-		int error = dated_open(log, log->reading->entries, i, &at);
+		int error;
 
+		/* What was written after the head was read may end in the middle of a write. */
+		if (view->is_begun && pg_int(log->reading->entries, i, 0) > view->head.sequence)
+			break;
+		error = dated_open(log, log->reading->entries, i, &at);
 		if (error)
 			return pg_fail(&log->pg, dated_fault(error));
 		if (view->n == SHAREDLOG_MAX_ENTRIES || hash.len != CHANGES_HASH_LEN)

@@ -100,7 +100,7 @@ struct sharedlog_view {
 	struct changes_place base; /* before its first entry */
 	struct changes_place head;
 	struct sharedlog_audit audit; /* of this node, as far as it is in the log */
-	/* What follows the place that was asked for, in order and without a gap. */
+	/* What follows the place that was asked for, in order and without a gap, up to the head. */
 	struct changes_entry entries[SHAREDLOG_MAX_ENTRIES];
 	size_t n;
 	struct sharedlog_node nodes[SHAREDLOG_MAX_NODES]; /* this one first, the others by name */

@@ -96,7 +96,7 @@ static int writer_run_job(struct writer *writer, struct member *member, struct d
 		return BM_EDEADLINE;
 	/* The role may have changed since the job was submitted. */
 	if (job->shared)
-		error = role_may_change(writer_role_in(writer, txn));
+		error = writer_may_change(writer);
 	if (error)
 		return error;
 	if (job->has_request)
@@ -140,7 +140,6 @@ void writer_run_member(struct writer *writer, struct member *member, struct db_t
 
 int writer_commit(struct writer *writer, struct db_txn *txn, uint64_t position)
 {
-	enum writer_role role = writer_role_in(writer, txn);
 	struct audit_receipt audit;
 	int error = audit_head(txn, &audit);
 
@@ -155,7 +154,6 @@ int writer_commit(struct writer *writer, struct db_txn *txn, uint64_t position)
 		return error;
 	atomic_store(&writer->audited, audit.sequence);
 	atomic_store(&writer->position, position);
-	role_note(writer, role);
 	pthread_mutex_lock(&writer->listener_lock);
 	if (writer->committed)
 		writer->committed(writer->listener, position);

@@ -108,11 +108,10 @@ int64_t writer_next_wait_ns(const struct writer *writer);
 /* Tells those whose wait is over. */
 void writer_end_waits(struct writer *writer);
 
-/* As writer_may_change, for a role; and as writer_may_read, as far as the role goes. */
-int role_may_change(enum writer_role role) BM_MUST_CHECK;
+/* As writer_may_read, as far as the role goes. */
 int role_may_read(const struct writer *writer) BM_MUST_CHECK;
-/* The role after a commit. */
-void role_note(struct writer *writer, enum writer_role role);
+/* The role with which a daemon starts; errors stick to the transaction. */
+enum writer_role role_at_start(const struct writer *writer, struct db_txn *txn);
 
 /* Whether this node has come to the shared log: before, it writes nothing. */
 bool log_thread_joined(const struct log_thread *sharing);

@@ -27,6 +27,8 @@
  */
 #define THREAD_WAITS_MS 250
 #define THREAD_FIRST    32
+/* The most that a node keeps in memory in order to go on answering while it catches up. */
+#define GATHERED_BYTES ((size_t)256 << 20)
 
 bool log_thread_joined(const struct log_thread *sharing)
 {
@@ -166,6 +168,7 @@ static void log_thread_disconnect(struct log_thread *sharing)
 	sharedlog_disconnect(sharing->log);
 	sharing->ahead.view = NULL;
 	atomic_store(&sharing->connected, false);
+	atomic_store(&sharing->knows_head, false);
 }
 
 /* This node holds what the log does not: it must not answer any more. */
@@ -212,6 +215,7 @@ static bool log_thread_fits(struct log_thread *sharing, const struct sharedlog_v
 		why = "the log has another change at the place that this node has come to";
 	else if (view->head.sequence > place->sequence && !view->n)
 		why = "changes are missing in the log";
+	atomic_store(&sharing->knows_head, !why);
 	if (why)
 		log_thread_diverged(sharing, why);
 	return !why;
@@ -349,6 +353,9 @@ static void log_thread_write_round(struct log_thread *sharing, const struct chan
 		return;
 	log_thread_tell_counts(sharing);
 	is_near = place->sequence + round.view->n >= round.view->head.sequence;
+	round.entries = round.view->entries;
+	/* Short of the head, the entries may end in the middle of a write. */
+	round.n_entries = is_near ? round.view->n : 0;
 	round.group = sharing->group;
 	round.n = is_near && round.settles == doubts ? sharing->n : 0;
 	round.is_locked = !round.settles;
@@ -419,26 +426,66 @@ static bool log_thread_ship_audit(struct log_thread *sharing, const struct share
 	return true;
 }
 
-/*
- * Looks at the log, and takes over what others have written once a commit of its own has shown that
- * the standbys have it, too.
- */
-static void log_thread_follow(struct log_thread *sharing, const struct changes_place *place)
+static bool log_thread_reaches_head(const struct sharedlog_view *view)
 {
-	int64_t asked_ns = clock_monotonic_ns();
-	const struct sharedlog_view *view = sharing->ahead.view;
-	struct round round = {0};
+	return !view->n || view->entries[view->n - 1].place.sequence == view->head.sequence;
+}
+
+static int log_thread_keep(struct changes_batch *batch, const struct sharedlog_view *view)
+{
+	int error = 0;
+
+	for (size_t i = 0; !error && i < view->n; i++)
+		error = changes_batch_add(batch, &view->entries[i]);
+	return error;
+}
+
+/*
+ * Only a head of the log is known to be the end of a write. So a node that answers reads collects
+ * all changes up to a head, and applies them together. If they are too many, it stops answering
+ * until it has caught up. Leaves the last view in *view; false if the log was lost.
+ */
+static bool log_thread_gather(struct log_thread *sharing, const struct sharedlog_view **view,
+			      struct changes_batch *batch)
+{
+	const int64_t too_old_ns = (sharing->options.max_age_ms + INT64_C(1)) * CLOCK_NS_PER_MS;
+	int error;
+
+	while (!(error = log_thread_keep(batch, *view)) && !log_thread_reaches_head(*view)) {
+		const struct changes_place *last = &batch->entries[batch->n - 1].place;
+
+		if (batch->bytes > GATHERED_BYTES) {
+			atomic_store(&sharing->fresh_ns, clock_monotonic_ns() - too_old_ns);
+			break;
+		}
+		if (sharedlog_read(sharing->log, last->sequence, SHAREDLOG_MAX_ENTRIES,
+				   log_thread_patience(sharing), view)) {
+			log_thread_lost(sharing);
+			return false;
+		}
+		if (!log_thread_fits(sharing, *view, last))
+			return false;
+	}
+	if (error) {
+		log_thread_disconnect(sharing);
+		log_thread_stuck(sharing, error);
+	}
+	return !error;
+}
+
+/*
+ * Takes over what others have written, once a commit of its own has shown that the standbys have
+ * it, too. The changes are those of the batch, or of the view if the batch is empty.
+ */
+static void log_thread_take_over(struct log_thread *sharing, const struct changes_place *place,
+				 const struct sharedlog_view *view,
+				 const struct changes_batch *batch, int64_t asked_ns)
+{
+	struct round round = {.view = view,
+			      .entries = batch->n ? batch->entries : view->entries,
+			      .n_entries = batch->n ? batch->n : view->n};
 	bool is_whole = true;
 
-	sharing->ahead.view = NULL;
-	if (view && sharing->ahead.after == place->sequence) {
-		asked_ns = sharing->ahead.asked_ns;
-	} else if (log_thread_read(sharing, place->sequence, &view)) {
-		log_thread_lost(sharing);
-		return;
-	}
-	if (!log_thread_fits(sharing, view, place))
-		return;
 	log_thread_tell_counts(sharing);
 	if (!view->n && !sharing->is_behind && !log_thread_has_counts(sharing) &&
 	    asked_ns - sharing->beat_ns < BEAT_MS * CLOCK_NS_PER_MS)
@@ -454,12 +501,33 @@ static void log_thread_follow(struct log_thread *sharing, const struct changes_p
 	}
 	sharing->beat_ns = asked_ns;
 	sharing->sent_counts.n = 0;
-	round.view = view;
 	if (view->n)
 		log_thread_run_round(sharing, &round, asked_ns);
 	else
 		log_thread_note_place(sharing, view, place, asked_ns);
 	sharing->is_behind |= !is_whole;
+}
+
+/* Looks at the log, and applies what is new. */
+static void log_thread_follow(struct log_thread *sharing, const struct changes_place *place)
+{
+	int64_t asked_ns = clock_monotonic_ns();
+	const struct sharedlog_view *view = sharing->ahead.view;
+	struct changes_batch batch = {0};
+
+	sharing->ahead.view = NULL;
+	if (view && sharing->ahead.after == place->sequence) {
+		asked_ns = sharing->ahead.asked_ns;
+	} else if (log_thread_read(sharing, place->sequence, &view)) {
+		log_thread_lost(sharing);
+		return;
+	}
+	if (!log_thread_fits(sharing, view, place))
+		return;
+	if (log_thread_reaches_head(view) || writer_may_read(sharing->writer) ||
+	    log_thread_gather(sharing, &view, &batch))
+		log_thread_take_over(sharing, place, view, &batch, asked_ns);
+	changes_batch_drop(&batch, batch.n);
 }
 
 /*
@@ -608,6 +676,8 @@ int writer_share(struct writer *writer, struct sharedlog *log, const struct writ
 	message[0] = '\0';
 	if (!sharing)
 		return error;
+	/* A node has no peer to wait for, even if its store once had a standby. */
+	writer_change_role(writer, WRITER_CONFIRM);
 	sharing->writer = writer;
 	sharing->options = *options;
 	writer->options.changes = (struct changes_limits){INT64_MAX, KEPT_CHANGES};

@@ -35,7 +35,7 @@ struct log_thread {
 	/* For others to read. */
 	atomic_bool joined; /* before, not even a decision can be written */
 	atomic_int fault;   /* 0, or why this node can never follow again */
-	atomic_bool connected;
+	atomic_bool connected, knows_head;
 	atomic_bool ready;        /* by the daemon's own word */
 	_Atomic int64_t fresh_ns; /* when this node had all that the log had */
 	_Atomic uint64_t head_sequence, audit_sequence;

@@ -10,6 +10,7 @@ void writer_log_stat(const struct writer *writer, struct writer_log_stat *out)
 	if (!sharing)
 		return;
 	out->connected = atomic_load(&sharing->connected);
+	out->knows_head = atomic_load(&sharing->knows_head);
 	out->diverged = atomic_load(&sharing->fault) != 0;
 	out->applied = writer_position(sharing->writer);
 	out->head = atomic_load(&sharing->head_sequence);

@@ -187,7 +187,7 @@ static int round_make(struct round *round, struct db_txn *txn)
 
 	round->audit.before = head.sequence;
 	if (!error)
-		error = writer_follow(round->writer, txn, round->view->entries, round->view->n);
+		error = writer_follow(round->writer, txn, round->entries, round->n_entries);
 	if (!error && (round->is_locked || round->settles))
 		error = doubt_settle(round, txn);
 	if (!error)
@@ -222,7 +222,7 @@ static int round_make(struct round *round, struct db_txn *txn)
 			error = round_keep_audit(&round->audit, txn, head.sequence);
 	}
 	return error ? error
-		     : writer_forget(round->writer, txn, round->n + (unsigned)round->view->n);
+		     : writer_forget(round->writer, txn, round->n + (unsigned)round->n_entries);
 }
 
 /* The entries come back as they were, before anything else is added; receipts may name them. */

@@ -30,7 +30,9 @@ struct round {
 	struct writer_task task;
 	struct writer *writer;
 	struct sharedlog *log;
-	const struct sharedlog_view *view; /* what comes first */
+	const struct sharedlog_view *view;
+	const struct changes_entry *entries; /* of the log, which come first */
+	size_t n_entries;
 	struct member *group;
 	unsigned n;
 	bool is_locked; /* the log: without that the round only follows it */

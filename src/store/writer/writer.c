@@ -218,8 +218,8 @@ static int writer_read_position(struct writer *writer)
 
 	if (error)
 		return error;
-	role = writer_role_in(writer, &txn);
-	error = changes_head(&txn, &place);
+	role = role_at_start(writer, &txn);
+	error = txn.error ? txn.error : changes_head(&txn, &place);
 	if (!error)
 		error = audit_head(&txn, &audit);
 	db_abort(&txn);

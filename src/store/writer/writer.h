@@ -94,16 +94,33 @@ int writer_share(struct writer *writer, struct sharedlog *log, const struct writ
 		 char message[WRITER_MESSAGE_MAX]) BM_MUST_CHECK;
 
 /* What a daemon is to others that hold the same galleries; nodes of a shared log all lead. */
-enum writer_role { WRITER_LEADS, WRITER_FOLLOWS, WRITER_SUPERSEDED };
-#define WRITER_ROLES "leader", "standby", "superseded"
+enum writer_role {
+	WRITER_LEADS,
+	WRITER_FOLLOWS,
+	WRITER_SUPERSEDED, /* has lost the lead, and has no peer configured that it could follow */
+	WRITER_STARTING, /* led before its start, and does not know yet whether its peer does now */
+	WRITER_PROMOTED, /* leads as soon as the old leader knows, or cannot be reached */
+};
+#define WRITER_ROLES "leader", "standby", "superseded", "starting", "promoted"
+/* What changes the role; role.c has the table. The caller stores what has to outlive a restart. */
+enum writer_event {
+	WRITER_PROMOTE, /* a promotion is on disk */
+	WRITER_CONFIRM, /* the peer does not lead, or cannot be reached */
+	WRITER_YIELD,   /* the peer has taken the lead after this daemon */
+};
 enum writer_role writer_role(const struct writer *writer);
-/* The role that a transaction leaves; its errors stick to that. */
-enum writer_role writer_role_in(const struct writer *writer, struct db_txn *txn);
-/* 0, or BM_EFOLLOWER, BM_ESUPERSEDED where another daemon changes the galleries. */
+/* Any thread. An event for which the role has no transition changes nothing. */
+void writer_change_role(struct writer *writer, enum writer_event event);
+/* Whether the daemon leads, or will unless its peer does. */
+bool writer_claims_lead(const struct writer *writer);
+/* Whether it still has to hear from its peer before it leads. */
+bool writer_is_unsettled(const struct writer *writer);
+/* 0, or why this daemon may not change the galleries: BM_EFOLLOWER, BM_ESUPERSEDED, BM_EUNSETTLED.
+ */
 int writer_may_change(const struct writer *writer);
 /*
- * 0, or why this daemon may not answer from its galleries: BM_ESTALE, BM_ESUPERSEDED, BM_ELOGSTALE,
- * BM_ELOGDIVERGED.
+ * 0, or why this daemon may not answer from its galleries: BM_ESTALE, BM_ESUPERSEDED,
+ * BM_EUNSETTLED, BM_ELOGSTALE, BM_ELOGDIVERGED.
  */
 int writer_may_read(const struct writer *writer);
 /*
@@ -112,7 +129,8 @@ int writer_may_read(const struct writer *writer);
  */
 int writer_follow(struct writer *writer, struct db_txn *txn, const struct changes_entry *entries,
 		  size_t n) BM_MUST_CHECK;
-/* A standby has all that its leader has; and how long ago that was. */
+/* A standby has all that its leader has; and how long ago that was, -1 if not since it began to
+ * follow. */
 void writer_set_fresh(struct writer *writer);
 int64_t writer_age_ms(const struct writer *writer);
 
@@ -174,6 +192,7 @@ bool writer_hangs(struct writer *writer);
 struct writer_log_stat {
 	bool is_shared; /* else the rest is 0 */
 	bool connected, diverged;
+	bool knows_head;        /* it was read over the present connection */
 	uint64_t applied, head; /* changes: here, and in the log when it was last read */
 	uint64_t audit;         /* this node's last audit entry that is in the log, too */
 	int64_t age_ms;         /* since this node had all that the log has */

@@ -469,5 +469,10 @@ void metrics_write_sample(FILE *out, const struct metric *metric, const char *co
 void metrics_write_value(FILE *out, const struct metric *metric, double value)
 {
 	metrics_write_head(out, metric);
-	fprintf(out, "%s %.17g\n", metric->name, value);
+	if (isnan(value))
+		fprintf(out, "%s NaN\n", metric->name);
+	else if (isinf(value))
+		fprintf(out, "%s %cInf\n", metric->name, value > 0 ? '+' : '-');
+	else
+		fprintf(out, "%s %.17g\n", metric->name, value);
 }

@@ -157,6 +157,29 @@ static void test_role(void **state)
 	assert_int_equal(f->txn.error, 0);
 }
 
+/* The changes of one transaction belong together, also after one of them was erased. */
+static void test_writes_are_marked(void **state)
+{
+	struct fixture *f = *state;
+	struct db_txn outer = f->txn;
+	struct changes_entry entry;
+
+	for (int write = 0; write < 2; write++) {
+		assert_int_equal(db_begin_nested(&outer, &f->txn), 0);
+		append(f, 0, "", "first");
+		append(f, 1, "", "second");
+		append(f, 0, "", "third");
+		assert_int_equal(db_commit(&f->txn), 0);
+	}
+	f->txn = outer;
+	erase(f, 1, "");
+	for (uint64_t i = 0; i < 6; i++) {
+		assert_int_equal(changes_get(&f->txn, i + 1, &entry), 0);
+		assert_int_equal(entry.continues, i % 3 != 0);
+		assert_int_equal(!entry.sealed.len, i % 3 == 1);
+	}
+}
+
 static void test_limits(void **state)
 {
 	static uint8_t body[CHANGES_BODY_MAX + 1];
@@ -210,6 +233,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_erased_by_owner_and_tag, init, deinit),
 		cmocka_unit_test_setup_teardown(test_epochs, init, deinit),
 		cmocka_unit_test_setup_teardown(test_role, init, deinit),
+		cmocka_unit_test_setup_teardown(test_writes_are_marked, init, deinit),
 		cmocka_unit_test_setup_teardown(test_limits, init, deinit),
 		cmocka_unit_test_setup_teardown(test_passed, init, deinit),
 	};

@@ -7,24 +7,20 @@
 #include "store/changes/changes.h"
 #include "store/writer/writer.h"
 
-/* A job that makes a gallery, or changes the role. */
+/* A job that makes a gallery. */
 struct role_job {
 	struct writer_job job;
-	enum changes_role role;
-	int fails_with, error;
+	int error;
 	sem_t done;
 };
 
 static int role_apply(struct writer_job *job, struct gallery_store *store, struct db_txn *txn)
 {
-	const struct role_job *role = (const void *)job;
 	struct gallery_change change = {.kind = GALLERY_CREATE, .gallery = "another"};
 	struct gallery_outcome outcome;
 
-	if (job->shared)
-		return gallery_apply(store, txn, &change, &outcome);
-	changes_set_role(txn, role->role);
-	return role->fails_with;
+	(void)job;
+	return gallery_apply(store, txn, &change, &outcome);
 }
 
 static void role_done(struct writer_job *job, int error)
@@ -35,8 +31,10 @@ static void role_done(struct writer_job *job, int error)
 	sem_post(&role->done);
 }
 
-static int run(struct writer *writer, struct role_job role)
+static int change_gallery(struct writer *writer)
 {
+	struct role_job role = {.job.shared = true};
+
 	role.job.apply = role_apply;
 	role.job.done = role_done;
 	role.job.deadline_ns = CLOCK_FOREVER;
@@ -45,11 +43,6 @@ static int run(struct writer *writer, struct role_job role)
 	assert_int_equal(sem_wait(&role.done), 0);
 	sem_destroy(&role.done);
 	return role.error;
-}
-
-static int change_gallery(struct writer *writer)
-{
-	return run(writer, (struct role_job){.job.shared = true});
 }
 
 static struct writer *open_as(struct test_store *s, bool follows)
@@ -62,6 +55,40 @@ static struct writer *open_as(struct test_store *s, bool follows)
 	return writer;
 }
 
+/* Stores a role, and returns the one that a start leads to. */
+static enum writer_role start_with(struct test_store *s, enum changes_role stored,
+				   bool was_followed, bool follows)
+{
+	struct writer *writer;
+	enum writer_role role;
+	struct db_txn txn;
+
+	assert_int_equal(db_begin_write(s->db, &txn), 0);
+	changes_set_role(&txn, stored);
+	changes_set_standing(&txn, &(struct changes_standing){.was_followed = was_followed});
+	assert_int_equal(db_commit(&txn), 0);
+	writer = open_as(s, follows);
+	role = writer_role(writer);
+	writer_close(writer);
+	return role;
+}
+
+static void test_start(void **state)
+{
+	struct test_store s;
+
+	(void)state;
+	test_store_init(&s, 16 << 20);
+	assert_int_equal(start_with(&s, CHANGES_AS_CONFIGURED, false, false), WRITER_LEADS);
+	assert_int_equal(start_with(&s, CHANGES_AS_CONFIGURED, true, false), WRITER_STARTING);
+	assert_int_equal(start_with(&s, CHANGES_AS_CONFIGURED, true, true), WRITER_FOLLOWS);
+	assert_int_equal(start_with(&s, CHANGES_PROMOTED, false, true), WRITER_STARTING);
+	assert_int_equal(start_with(&s, CHANGES_PROMOTED, false, false), WRITER_LEADS);
+	assert_int_equal(start_with(&s, CHANGES_SUPERSEDED, true, false), WRITER_SUPERSEDED);
+	assert_int_equal(start_with(&s, CHANGES_SUPERSEDED, true, true), WRITER_FOLLOWS);
+	test_store_deinit(&s);
+}
+
 static void test_leader_is_superseded(void **state)
 {
 	struct test_store s;
@@ -70,30 +97,19 @@ static void test_leader_is_superseded(void **state)
 	(void)state;
 	test_store_init(&s, 16 << 20);
 	writer = open_as(&s, false);
-	assert_int_equal(writer_role(writer), WRITER_LEADS);
 	assert_int_equal(writer_may_change(writer), 0);
-	/* Nobody acts on a role that is not on disk. */
-	assert_int_equal(
-		run(writer, (struct role_job){.role = CHANGES_SUPERSEDED, .fails_with = BM_EINVAL}),
-		BM_EINVAL);
-	assert_int_equal(writer_role(writer), WRITER_LEADS);
-	assert_int_equal(run(writer, (struct role_job){.role = CHANGES_SUPERSEDED}), 0);
-	assert_int_equal(writer_may_change(writer), BM_ESUPERSEDED);
+	writer_change_role(writer, WRITER_YIELD);
 	assert_int_equal(writer_may_read(writer), BM_ESUPERSEDED);
 	assert_int_equal(change_gallery(writer), BM_ESUPERSEDED);
-	writer_close(writer);
-
-	writer = open_as(&s, false);
+	/* No event leads back. */
+	writer_change_role(writer, WRITER_PROMOTE);
+	writer_change_role(writer, WRITER_CONFIRM);
 	assert_int_equal(writer_role(writer), WRITER_SUPERSEDED);
-	writer_close(writer);
-	/* It follows as soon as it is told whom. */
-	writer = open_as(&s, true);
-	assert_int_equal(writer_role(writer), WRITER_FOLLOWS);
 	writer_close(writer);
 	test_store_deinit(&s);
 }
 
-static void test_standby_is_promoted(void **state)
+static void test_standby_is_promoted_and_yields(void **state)
 {
 	struct test_store s;
 	struct writer *writer;
@@ -101,19 +117,24 @@ static void test_standby_is_promoted(void **state)
 	(void)state;
 	test_store_init(&s, 16 << 20);
 	writer = open_as(&s, true);
+	writer_change_role(writer, WRITER_CONFIRM);
 	assert_int_equal(change_gallery(writer), BM_EFOLLOWER);
 	/* Nothing is known of its age yet. */
 	assert_int_equal(writer_may_read(writer), BM_ESTALE);
 	writer_set_fresh(writer);
 	assert_int_equal(writer_may_read(writer), 0);
-	assert_int_equal(run(writer, (struct role_job){.role = CHANGES_PROMOTED}), 0);
-	assert_int_equal(writer_role(writer), WRITER_LEADS);
-	assert_int_equal(writer_age_ms(writer), 0);
-	assert_int_equal(change_gallery(writer), 0);
-	writer_close(writer);
 
-	writer = open_as(&s, true);
-	assert_int_equal(writer_role(writer), WRITER_LEADS);
+	/* Gates go on while it calls the old leader. */
+	writer_change_role(writer, WRITER_PROMOTE);
+	assert_int_equal(writer_may_read(writer), 0);
+	assert_int_equal(change_gallery(writer), BM_EUNSETTLED);
+	writer_change_role(writer, WRITER_CONFIRM);
+	assert_int_equal(change_gallery(writer), 0);
+
+	/* That it was in step before its promotion does not count. */
+	writer_change_role(writer, WRITER_YIELD);
+	assert_int_equal(change_gallery(writer), BM_EFOLLOWER);
+	assert_int_equal(writer_may_read(writer), BM_ESTALE);
 	writer_close(writer);
 	test_store_deinit(&s);
 }
@@ -121,8 +142,9 @@ static void test_standby_is_promoted(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_start),
 		cmocka_unit_test(test_leader_is_superseded),
-		cmocka_unit_test(test_standby_is_promoted),
+		cmocka_unit_test(test_standby_is_promoted_and_yields),
 	};
 
 	if (score_init(NULL))

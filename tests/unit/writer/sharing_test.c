@@ -683,6 +683,59 @@ static void test_long_log(void **state)
 	test_check(&f->b.store, 0);
 }
 
+/* One write with more changes than a node that is in step reads at once. */
+#define LARGE_WRITE (2 * SHAREDLOG_FEW_ENTRIES)
+
+static int large_apply(struct writer_job *job, struct gallery_store *store, struct db_txn *txn)
+{
+	struct gallery_change change = {.gallery = "h", .now_ms = 1000};
+	struct gallery_outcome outcome;
+	int error = 0;
+
+	(void)job;
+	for (unsigned i = 0; !error && i < LARGE_WRITE; i++) {
+		change.kind = i % 2 ? GALLERY_DROP : GALLERY_CREATE;
+		change.dim = STORE_DIM;
+		change.digest = store_digest;
+		error = gallery_apply(store, txn, &change, &outcome);
+	}
+	return error;
+}
+
+/* Keeps the first place beyond the one that it holds. */
+static void note_next_place(void *ctx, uint64_t position)
+{
+	uint64_t *places = ctx;
+
+	if (position > places[0] && !places[1])
+		places[1] = position;
+}
+
+static void test_write_is_whole(void **state)
+{
+	struct fixture *f = fixture_of(state);
+	struct job large = {.job = {.apply = large_apply,
+				    .done = job_done,
+				    .deadline_ns = CLOCK_FOREVER,
+				    .shared = true}};
+	uint64_t places[2] = {writer_position(f->a.writer)};
+
+	assert_int_equal(await_change(&f->b, places[0], 180000), 0);
+	while (writer_may_read(f->b.writer))
+		usleep(10000);
+	writer_listen(f->b.writer, note_next_place, places);
+	/* On a slow machine the log's lock may end first. Then nothing was written. */
+	do {
+		large.done = false;
+		assert_int_equal(writer_submit(f->a.writer, &large.job), 0);
+	} while (job_wait(&large) == BM_ELOG);
+	assert_int_equal(large.error, 0);
+	assert_int_equal(await_change(&f->b, places[0] + LARGE_WRITE, 180000), 0);
+	writer_listen(f->b.writer, NULL, NULL);
+	assert_int_equal(places[1], places[0] + LARGE_WRITE);
+	assert_same(f);
+}
+
 /* A store that has another history, or another node's name, is not let in. */
 static void test_strangers(void **state)
 {
@@ -807,12 +860,12 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, init, deinit)
 	const struct CMUnitTest tests[] = {
-		TEST(test_shared),         TEST(test_repeated),      TEST(test_standby_silent),
-		TEST(test_cancelled),      TEST(test_not_made),      TEST(test_from_the_log),
-		TEST(test_strangers),      TEST(test_diverged),      TEST(test_unreachable),
-		TEST(test_position),       TEST(test_decisions_too), TEST(test_unshipped),
-		TEST(test_slow_commits),   TEST(test_slow_disk),     TEST(test_long_log),
-		TEST(test_feature_behind),
+		TEST(test_shared),         TEST(test_repeated),       TEST(test_standby_silent),
+		TEST(test_cancelled),      TEST(test_not_made),       TEST(test_from_the_log),
+		TEST(test_strangers),      TEST(test_diverged),       TEST(test_unreachable),
+		TEST(test_position),       TEST(test_decisions_too),  TEST(test_unshipped),
+		TEST(test_slow_commits),   TEST(test_slow_disk),      TEST(test_long_log),
+		TEST(test_feature_behind), TEST(test_write_is_whole),
 	};
 
 	if (score_init(NULL))

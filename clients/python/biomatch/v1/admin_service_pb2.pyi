@@ -67,16 +67,18 @@ class CameraFinding(_message.Message):
     def __init__(self, camera: _Optional[str] = ..., measure: _Optional[str] = ..., found_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., value: _Optional[float] = ..., siblings: _Optional[float] = ...) -> None: ...
 
 class Change(_message.Message):
-    __slots__ = ["place", "proof", "sealed", "time"]
+    __slots__ = ["continues_write", "place", "proof", "sealed", "time"]
+    CONTINUES_WRITE_FIELD_NUMBER: _ClassVar[int]
     PLACE_FIELD_NUMBER: _ClassVar[int]
     PROOF_FIELD_NUMBER: _ClassVar[int]
     SEALED_FIELD_NUMBER: _ClassVar[int]
     TIME_FIELD_NUMBER: _ClassVar[int]
+    continues_write: bool
     place: ChangePlace
     proof: bytes
     sealed: bytes
     time: _timestamp_pb2.Timestamp
-    def __init__(self, place: _Optional[_Union[ChangePlace, _Mapping]] = ..., time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., sealed: _Optional[bytes] = ..., proof: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, place: _Optional[_Union[ChangePlace, _Mapping]] = ..., time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., sealed: _Optional[bytes] = ..., proof: _Optional[bytes] = ..., continues_write: bool = ...) -> None: ...
 
 class ChangePlace(_message.Message):
     __slots__ = ["epoch", "hash", "sequence"]
@@ -509,20 +511,28 @@ class PlaceLegalHoldResponse(_message.Message):
     def __init__(self, holds: _Optional[int] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class PromoteStandbyRequest(_message.Message):
-    __slots__ = ["purpose", "request_id"]
+    __slots__ = ["force", "purpose", "request_id"]
+    FORCE_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    force: bool
     purpose: str
     request_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., force: bool = ...) -> None: ...
 
 class PromoteStandbyResponse(_message.Message):
-    __slots__ = ["head", "receipt"]
+    __slots__ = ["forced_despite", "head", "in_step_at", "missing_changes", "receipt"]
+    FORCED_DESPITE_FIELD_NUMBER: _ClassVar[int]
     HEAD_FIELD_NUMBER: _ClassVar[int]
+    IN_STEP_AT_FIELD_NUMBER: _ClassVar[int]
+    MISSING_CHANGES_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    forced_despite: str
     head: ChangePlace
+    in_step_at: _timestamp_pb2.Timestamp
+    missing_changes: int
     receipt: _common_pb2.Receipt
-    def __init__(self, head: _Optional[_Union[ChangePlace, _Mapping]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, head: _Optional[_Union[ChangePlace, _Mapping]] = ..., in_step_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., missing_changes: _Optional[int] = ..., forced_despite: _Optional[str] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class PruneAuditRequest(_message.Message):
     __slots__ = ["checkpoint", "purpose", "request_id"]
@@ -762,24 +772,28 @@ class StrangerSurvey(_message.Message):
     def __init__(self, endpoint_class: _Optional[str] = ..., people: _Optional[int] = ..., measured_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., rates: _Optional[_Iterable[_Union[StrangerRate, _Mapping]]] = ..., sample_id: _Optional[str] = ...) -> None: ...
 
 class StreamChangesRequest(_message.Message):
-    __slots__ = ["after", "first", "purpose"]
+    __slots__ = ["after", "first", "leads_since", "purpose"]
     AFTER_FIELD_NUMBER: _ClassVar[int]
     FIRST_FIELD_NUMBER: _ClassVar[int]
+    LEADS_SINCE_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     after: ChangePlace
     first: int
+    leads_since: _timestamp_pb2.Timestamp
     purpose: str
-    def __init__(self, purpose: _Optional[str] = ..., first: _Optional[int] = ..., after: _Optional[_Union[ChangePlace, _Mapping]] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., first: _Optional[int] = ..., after: _Optional[_Union[ChangePlace, _Mapping]] = ..., leads_since: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
 
 class StreamChangesResponse(_message.Message):
-    __slots__ = ["changes", "head", "tally"]
+    __slots__ = ["changes", "head", "leads_since", "tally"]
     CHANGES_FIELD_NUMBER: _ClassVar[int]
     HEAD_FIELD_NUMBER: _ClassVar[int]
+    LEADS_SINCE_FIELD_NUMBER: _ClassVar[int]
     TALLY_FIELD_NUMBER: _ClassVar[int]
     changes: _containers.RepeatedCompositeFieldContainer[Change]
     head: ChangePlace
+    leads_since: _timestamp_pb2.Timestamp
     tally: int
-    def __init__(self, changes: _Optional[_Iterable[_Union[Change, _Mapping]]] = ..., head: _Optional[_Union[ChangePlace, _Mapping]] = ..., tally: _Optional[int] = ...) -> None: ...
+    def __init__(self, changes: _Optional[_Iterable[_Union[Change, _Mapping]]] = ..., head: _Optional[_Union[ChangePlace, _Mapping]] = ..., tally: _Optional[int] = ..., leads_since: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
 
 class SubjectExport(_message.Message):
     __slots__ = ["approved_by", "audit_entries", "cases", "dimension", "encounters", "expected", "exported_by", "format", "gallery", "images", "look_alikes", "made_at", "model", "pseudonym", "renewal", "subject_id"]

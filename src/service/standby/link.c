@@ -1,0 +1,135 @@
+#include "link.h"
+
+#include <stdio.h>
+
+#include "grpc/health/v1/health.pb-c.h"
+#include "place.h"
+
+/* A message of changes, unpacked. */
+#define LINK_MEMORY ((size_t)16 << 20)
+/* Long enough for a handshake, and for a health check. */
+#define LINK_WAIT_MS 3000
+
+static void link_say(struct link *link, const char *reason, const char *message)
+{
+	snprintf(link->end.reason, sizeof(link->end.reason), "%s", reason);
+	snprintf(link->end.message, sizeof(link->end.message), "%s", message);
+}
+
+void link_fail(struct link *link, int error)
+{
+	link->end.kind = LINK_FAILED;
+	link_say(link, bm_error_reason(error), bm_error_text(error));
+}
+
+bool link_ended_with(const struct link *link, int error)
+{
+	return !strcmp(link->end.reason, bm_error_reason(error));
+}
+
+static int link_find_place(const struct link *link, struct changes_place *out)
+{
+	struct db_txn txn;
+	int error = db_begin_read(link->service->options.db, &txn);
+
+	if (error)
+		return error;
+	error = changes_head(&txn, out);
+	db_abort(&txn);
+	return error;
+}
+
+int link_open(struct link *link, struct changes_place *here)
+{
+	const struct service_leader *peer = &link->service->options.leader;
+	const struct biomatch_options options = {.target = peer->target,
+						 .certificate = peer->certificate,
+						 .private_key = peer->private_key,
+						 .ca = peer->ca,
+						 .server_name = peer->server_name,
+						 .connect_ms = LINK_WAIT_MS};
+	char message[BIOMATCH_MESSAGE_MAX] = "";
+	int error = link_find_place(link, here);
+
+	if (!error)
+		error = biomatch_client_open(&options, &link->client, message);
+	if (error) {
+		link->client = NULL;
+		link->end.kind = LINK_FAILED;
+		link_say(link, bm_error_reason(error), *message ? message : bm_error_text(error));
+		return error;
+	}
+	biomatch_client_set_wake(link->client, link->wake_fd);
+	arena_init(&link->arena, LINK_MEMORY);
+	return 0;
+}
+
+void link_close(struct link *link)
+{
+	if (!link->client)
+		return;
+	biomatch_client_close(link->client);
+	link->client = NULL;
+	arena_deinit(&link->arena);
+}
+
+static void link_note_status(struct link *link, const struct biomatch_status *status)
+{
+	link->end.kind = status->code == GRPC_UNAVAILABLE ? LINK_UNAVAILABLE : LINK_REFUSED;
+	if (status->code == GRPC_UNIMPLEMENTED)
+		link_say(link, bm_error_reason(BM_EUNIMPL),
+			 "the leader's version cannot be followed; update it");
+	else
+		link_say(link, *status->reason ? status->reason : bm_error_reason(BM_ENET),
+			 status->message);
+}
+
+void link_stream(struct link *link, const struct link_question *question)
+{
+	const struct biomatch_stream stream = {.take = question->take,
+					       .ctx = question->ctx,
+					       .idle_ms = question->idle_ms,
+					       .wake_fd = link->wake_fd};
+	Biomatch__V1__StreamChangesRequest request = BIOMATCH__V1__STREAM_CHANGES_REQUEST__INIT;
+	Google__Protobuf__Timestamp since = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
+	Biomatch__V1__ChangePlace after;
+	struct biomatch_status status = {0};
+	int error;
+
+	request.purpose = (char *)(uintptr_t)link->service->options.leader.purpose;
+	if (question->after) {
+		place_to_wire(question->after, &after);
+		request.after = &after;
+	}
+	wire_set_time(&since, question->leads_since_ms);
+	request.leads_since = question->leads_since_ms ? &since : NULL;
+	error = biomatch_client_stream(
+		link->client, "/biomatch.v1.AdminService/StreamChanges", &request.base,
+		&biomatch__v1__stream_changes_response__descriptor, &stream, &link->arena, &status);
+	link->end.kind = LINK_FAILED;
+	if (error)
+		link_say(link, bm_error_reason(error), biomatch_client_error(link->client));
+	else
+		link_note_status(link, &status);
+	arena_reset(&link->arena);
+}
+
+bool link_peer_is_passive(struct link *link)
+{
+	Grpc__Health__V1__HealthCheckRequest request = GRPC__HEALTH__V1__HEALTH_CHECK_REQUEST__INIT;
+	char service[] = "biomatch.v1.EnrolmentService";
+	struct biomatch_status status;
+	ProtobufCMessage *reply = NULL;
+	bool is_passive;
+
+	request.service = service;
+	is_passive =
+		!biomatch_client_call(link->client, "/grpc.health.v1.Health/Check", &request.base,
+				      &grpc__health__v1__health_check_response__descriptor,
+				      LINK_WAIT_MS, &link->arena, &reply, &status) &&
+		reply &&
+		((const Grpc__Health__V1__HealthCheckResponse *)(void *)reply)->status !=
+			GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING;
+	arena_reset(&link->arena);
+	return is_passive;
+}

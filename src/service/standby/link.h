@@ -1,0 +1,50 @@
+/*
+ * A connection to the other daemon of a pair, which `follow.leader` names. One thread uses it.
+ */
+#ifndef SERVICE_STANDBY_LINK_H
+#define SERVICE_STANDBY_LINK_H
+
+#include "biomatch/client.h"
+#include "biomatch/v1/admin_service.pb-c.h"
+#include "service/core/call.h"
+#include "store/changes/changes.h"
+
+/* Why the last call ended. */
+struct link_end {
+	enum { LINK_FAILED, LINK_UNAVAILABLE, LINK_REFUSED } kind; /* the peer said the last two */
+	char reason[64];
+	char message[BIOMATCH_MESSAGE_MAX];
+};
+
+struct link {
+	const struct service *service;
+	int wake_fd;                    /* ends a call with CANCELLED once it can be read */
+	struct biomatch_client *client; /* NULL while it is closed */
+	struct arena arena;
+	struct link_end end;
+};
+
+/* What StreamChanges is asked, and who gets its messages. */
+struct link_question {
+	const struct changes_place *after; /* NULL for the oldest change */
+	int64_t leads_since_ms;            /* 0 for a standby */
+	uint32_t idle_ms;
+	int (*take)(void *ctx, const ProtobufCMessage *message);
+	void *ctx;
+};
+
+/*
+ * Reads the certificate again, so a renewed one is used, and finds the end of the own log. If it
+ * fails, link->end says why.
+ */
+int link_open(struct link *link, struct changes_place *here) BM_MUST_CHECK;
+void link_close(struct link *link);
+/* One stream of changes; link->end says how it ended. */
+void link_stream(struct link *link, const struct link_question *question);
+/* True if the peer answers that it accepts no changes. This leaves no entry in its audit log. */
+bool link_peer_is_passive(struct link *link);
+
+void link_fail(struct link *link, int error);
+bool link_ended_with(const struct link *link, int error);
+
+#endif

@@ -1,0 +1,36 @@
+/*
+ * A daemon and its peer: the source of all events that change the role (store/writer/role.c).
+ *
+ * If the configuration names a peer, a thread calls it. A standby follows it. A leader shows it its
+ * claim to the lead, and learns the peer's. The claim of the higher epoch wins, and within an epoch
+ * the later one. A daemon without a configured peer learns the same from the calls that it gets.
+ *
+ * Thread: any, unless a function says otherwise.
+ */
+#ifndef SERVICE_STANDBY_PAIR_H
+#define SERVICE_STANDBY_PAIR_H
+
+#include "follow.h"
+
+int pair_open(struct service *service, struct pair **out) BM_MUST_CHECK;
+void pair_close(struct pair *pair);
+/* The peer can reach this daemon from now on. Returns once the role is settled. */
+void pair_listening(struct pair *pair);
+/* Gives up a wait for the peer that has taken too long. */
+void pair_tick(struct pair *pair);
+struct follow_state pair_look(struct pair *pair);
+/* Since when this daemon claims the lead; 0 if it does not. */
+int64_t pair_leads_since_ms(struct pair *pair);
+
+/*
+ * The peer has called, from this epoch, and leads since then or not at all (0). BM_ESUPERSEDED if
+ * it outranks this daemon; the transaction has to be committed all the same. The writer's thread.
+ */
+int pair_hear(struct service_call *call, struct db_txn *txn, uint64_t epoch,
+	      int64_t leads_since_ms) BM_MUST_CHECK;
+/* A promotion at this time is on disk. */
+void pair_promote(struct pair *pair, int64_t at_ms);
+/* Ends the call of a promotion once the role is settled. BM_EUNSETTLED if another one waits. */
+int pair_await(struct service_call *call) BM_MUST_CHECK;
+
+#endif
