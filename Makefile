@@ -95,7 +95,7 @@ GEN_C    := $(patsubst %.proto,$(GEN)/%.pb-c.c,$(PROTOS) $(GOOGLE))
 GEN_OBJ  := $(patsubst $(GEN)/%.c,$B/obj/gen/%.o,$(GEN_C))
 
 .PHONY: FORCE all help analyse check compile_commands.json setup demo demo-cluster test test-all former test-threads test-crash test-cluster test-memory test-reload test-stage test-search unit e2e lint lint-c layers format clean install uninstall install-dev deb test-deb test-operate image test-image test-arm64 reproducible check-format \
-        clients accuracy accuracy-people accuracy-lanes demo-walk crowds overprints sbom generated api released
+        clients accuracy accuracy-people accuracy-liveness accuracy-lanes demo-walk crowds overprints sbom generated api released
 .DELETE_ON_ERROR:
 .SECONDARY:
 
@@ -374,6 +374,10 @@ accuracy-people: all ## measure for whom the rates hold, on BIOMATCH_DATA and th
 	$(if $(and $(CUHK),$(FGNET),$(FIW)),,$(error name the folders, as in "make $@ CUHK=DIR FGNET=DIR FIW=DIR"; see tests/accuracy/people.py))
 	rm -f build/accuracy/people.shelf*
 	TMPDIR=/dev/shm tests/accuracy/people.py $B $(dir $(FACES)) "$(CUHK)" "$(FGNET)" "$(FIW)" $(or $(NUMBERS),odd) $(PARTS)
+
+accuracy-liveness: all ## measure APCER and BPCER on the public sets in the folders MSU and NUAA
+	$(if $(and $(MSU),$(NUAA)),,$(error name the folders, as in "make $@ MSU=DIR NUAA=DIR"; see tests/accuracy/liveness))
+	tests/accuracy/liveness $B "$(MSU)" "$(NUAA)"
 
 accuracy-lanes: all $B/bench/serve $B/bench/siblings ## measure expected travellers, walk-through, cameras and hints on the labelled faces in BIOMATCH_DATA; PARTS="walk hints"
 	TMPDIR=/dev/shm tests/accuracy/facelanes.py $B $(FACES) $(PARTS)

@@ -266,7 +266,8 @@ int main(int argc, char **argv)
 	measure_network("detector", &pack->detector);
 	measure_network("landmarks", &pack->landmarks);
 	measure_network("embedding", &pack->embedding);
-	measure_network("liveness", &pack->liveness);
+	for (size_t i = 0; i < pack->n_liveness; i++)
+		measure_network("liveness", &pack->liveness[i].model);
 	measure_pictures(pack, argv + 2, (size_t)argc - 2);
 	pack_close(pack);
 	nn_room_close(room);

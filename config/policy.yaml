@@ -120,12 +120,31 @@
 #                    endpoints: with exact scores a caller can approach an enrolled face step by step. Default: false.
 #                    For verify, compare, identify, enrol, verify_document, identify_stored, duplicates and walk.
 #   pad              What happens if a capture, or a picture to be enrolled, does not look live. refer answers REFER,
-#                    reject fails the call (PRESENTATION_ATTACK). Templates are refused, since they carry no liveness. A
-#                    pack without a liveness model refuses such a purpose. First measure the model with your cameras and
-#                    with attacks; see docs/pictures.md#liveness. One of off, refer, reject. Default: off. For verify,
-#                    compare, identify, enrol, analyse, extract, verify_document, update and walk.
+#                    reject fails the call (PRESENTATION_ATTACK); both refuse templates, which carry no liveness. record
+#                    changes no decision: the result is only in the answer, the audit log and the metrics. A pack
+#                    without a liveness model refuses such a purpose. See docs/pictures.md#liveness. One of off, refer,
+#                    reject, record. Default: off. For verify, compare, identify, enrol, analyse, extract,
+#                    verify_document, update and walk.
 #   pad_threshold    The minimum that counts as live: 0 looks presented, 1 looks live. Needed unless pad is off. From
 #                    0.001 to 0.999. Default: none. For verify, compare, identify, enrol, analyse, extract,
+#                    verify_document, update and walk.
+#   pad_thresholds   [{class: kiosk, threshold: 0.3}, {supplier: supplier-c, threshold: 0.7}]: replaces pad_threshold
+#                    for some endpoints. An entry with both class and supplier comes first, then one with the supplier,
+#                    then one with the class. Default: none. For verify, compare, identify, enrol, analyse, extract,
+#                    verify_document, update and walk.
+#   pad_room         The picture must be this many times as wide and as high as the face's box. Otherwise liveness is
+#                    not judged, and refer and reject answer REFER (LIVENESS_NOT_JUDGED) with the hint to step back. 1
+#                    judges every face. From 1 to 8. Default: 1.6. For verify, compare, identify, enrol, analyse,
+#                    extract, verify_document, update and walk.
+#   fresh_captures   true: a copy of the reference, a picture that was sent before and a frozen camera are answered
+#                    REFER (CAPTURE_NOT_FRESH). Templates are refused as captures, and attempts also count by the live
+#                    face. See docs/pictures.md#fresh-captures. Default: false. For verify, compare, identify, enrol,
+#                    analyse, extract, verify_document, update and walk.
+#   capture_lifetime  With fresh_captures: how long an endpoint may use one capture, as for Analyse and then Compare.
+#                    From 1s to 1h. Default: 5m. For verify, compare, identify, enrol, analyse, extract,
+#                    verify_document, update and walk.
+#   retry_within     With fresh_captures: how long after a match the endpoint may repeat the call, three times at most.
+#                    From 1s to 10m. Default: 15s. For verify, compare, identify, enrol, analyse, extract,
 #                    verify_document, update and walk.
 #   min_quality      Minima for a capture, or a picture to be enrolled, by the components of Analyse, 1 to 100, as in
 #                    {sharpness: 30, pose_yaw: 60}; docs/pictures.md#quality says what the numbers mean. A picture below

@@ -266,6 +266,13 @@ groups:
           summary: "A camera's pictures are worse than those of its siblings."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcameradiffers
 
+      - alert: BiomatchStaleCaptures
+        expr: max by (job, endpoint, cause) (biomatch_endpoint_stale_captures) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "An endpoint sends stored pictures as captures, or its camera is frozen."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstalecaptures
+
       - alert: BiomatchCalibrationEnds
         expr: max by (job, gallery, limit) (biomatch_gallery_calibration_used_ratio) > 0.9
         labels: {severity: warning}

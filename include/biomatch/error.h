@@ -54,6 +54,11 @@ enum grpc_status {
 	X(EATTACK, "PRESENTATION_ATTACK", FAILED_PRECONDITION,                                     \
 	  "the face does not look live; take the picture again, with nothing before the camera "   \
 	  "but the person")                                                                        \
+	X(ENOROOM, "LIVENESS_NOT_JUDGED", FAILED_PRECONDITION,                                     \
+	  "liveness cannot be judged without room around the face; step back, and send the "       \
+	  "camera's whole picture")                                                                \
+	X(ENOTFRESH, "CAPTURE_NOT_FRESH", FAILED_PRECONDITION,                                     \
+	  "the picture is a stored one, or was sent before; take a new one with the camera")       \
 	X(EFRAMES, "FRAMES_DIFFER", FAILED_PRECONDITION,                                           \
 	  "the frames do not show the same face; send frames of one capture")                      \
 	X(EATTEMPTS, "ATTEMPTS_EXCEEDED", RESOURCE_EXHAUSTED,                                      \

@@ -439,7 +439,9 @@ commands:
       --pad PACK BONA_FIDE ATTACKS: >-
         Measures the pack's liveness model on pictures of people below BONA_FIDE and of attacks, in a directory below
         ATTACKS for each species of instrument: APCER of each and BPCER (ISO/IEC 30107-3) at thresholds from 0.1 to 0.9,
-        of those that were judged.
+        of those that were judged. It also finds the highest threshold for a BPCER of 1, 5 and 10 %, or for that of
+        `--bpcer RATE`. Intervals count people, so keep each person's pictures in a directory. Faces with less room than
+        `--room N` are not judged, as under a purpose's `pad_room`.
       --gate PACK PICTURES FAULTY: >-
         Makes the pack's gate for recognisable faces from pictures of known people and copies of them with faults, as
         `share/biomatch/faults` writes them. Prints, for each fault, how many pictures are refused and how often

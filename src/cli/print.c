@@ -240,6 +240,9 @@ static void print_liveness(const Biomatch__V1__Liveness *liveness)
 	if (liveness && liveness->raw)
 		print_fact("live", "%s: %.3f, threshold %.3f", liveness->live ? "yes" : "no",
 			   (double)liveness->raw->score, (double)liveness->raw->threshold);
+	else if (liveness && liveness->too_close)
+		print_fact("live", "not judged: the picture is only %.1f times the face",
+			   (double)liveness->room);
 	else if (liveness)
 		print_fact("live", "%s", liveness->live ? "yes" : "no");
 }

@@ -72,4 +72,5 @@ const struct metric metric_galleries = {"biomatch_galleries", "gauge", "Gallerie
 const struct metric metric_references_to_reencode = {"biomatch_references_to_reencode", "gauge", "References that still have to be moved to another key.", {NULL}};
 const struct metric metric_cases = {"biomatch_cases", "gauge", "Cases that no officer has decided, by the purpose that opened them.", {"purpose", "state"}};
 const struct metric metric_cases_time_used_ratio = {"biomatch_cases_time_used_ratio", "gauge", "Age of a case by the time in which it can be decided: the highest of those that wait.", {"purpose"}};
+const struct metric metric_endpoint_stale_captures = {"biomatch_endpoint_stale_captures", "gauge", "Captures of an endpoint that were not fresh. The series ends 15 minutes after the last one.", {"endpoint", "cause"}};
 const struct metric metric_camera_differs = {"biomatch_camera_differs", "gauge", "1 for a camera whose pictures are worse than those of its siblings; others have no series.", {"camera", "measure"}};

@@ -75,6 +75,7 @@ extern const struct metric metric_galleries;
 extern const struct metric metric_references_to_reencode;
 extern const struct metric metric_cases;
 extern const struct metric metric_cases_time_used_ratio;
+extern const struct metric metric_endpoint_stale_captures;
 extern const struct metric metric_camera_differs;
 
 #endif

@@ -235,6 +235,10 @@ biomatch_cases_time_used_ratio:
   kind: gauge
   labels: [purpose]
   help: "Age of a case by the time in which it can be decided: the highest of those that wait."
+biomatch_endpoint_stale_captures:
+  kind: gauge
+  labels: [endpoint, cause]
+  help: Captures of an endpoint that were not fresh. The series ends 15 minutes after the last one.
 biomatch_camera_differs:
   kind: gauge
   labels: [camera, measure]

@@ -552,6 +552,18 @@ static void scrape_write_cameras(const struct ops *ops, FILE *out)
 				     (const char *[]){cameras[i].name, cameras[i].measure}, 1);
 }
 
+static void scrape_write_stale_endpoints(const struct ops *ops, FILE *out)
+{
+	struct service_stale_endpoint all[SERVICE_STALE_ENDPOINTS_MAX];
+	const size_t n = service_stale_endpoints(ops->service, all);
+
+	metrics_write_head(out, &metric_endpoint_stale_captures);
+	for (size_t i = 0; i < n; i++)
+		metrics_write_sample(out, &metric_endpoint_stale_captures,
+				     (const char *[]){all[i].name, all[i].cause},
+				     (double)all[i].captures);
+}
+
 static void scrape_write_sample_rates(const struct service_promise *all, size_t n, FILE *out)
 {
 	metrics_write_head(out, &metric_sample_fmr);
@@ -614,6 +626,7 @@ int ops_render_metrics(void *ctx, FILE *out)
 	scrape_write_samples(ops, out);
 	scrape_write_cases(ops, out);
 	scrape_write_cameras(ops, out);
+	scrape_write_stale_endpoints(ops, out);
 	metrics_write(ops->metrics, out);
 	return 200;
 }

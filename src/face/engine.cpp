@@ -1,8 +1,10 @@
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <cstring>
 #include <new>
 #include <opencv2/imgproc.hpp>
+#include <xxhash.h>
 
 #include "align.h"
 #include "assess.h"
@@ -13,6 +15,7 @@
 #include "feed.h"
 #include "geometry.h"
 #include "judge.h"
+#include "liveness.h"
 #include "recognise.h"
 #include "view.h"
 
@@ -29,7 +32,8 @@ extern "C" {
 struct face_engine {
 	const struct pack *pack;
 	struct nn_room *room;
-	struct network *detector, *landmarks, *embedding, *liveness; /* NULL: not in the pack */
+	struct network *detector, *landmarks, *embedding; /* NULL: not in the pack */
+	struct network *liveness[PACK_MAX_LIVENESS];
 	struct network *overprints; /* the embedding network again, read at another map */
 };
 
@@ -397,6 +401,16 @@ void embed_mirrored(struct face_engine *engine, const cv::Mat &picture, const cv
 		std::min(report->recognisability, pack_limit_by_suspicion(pack, suspicion));
 }
 
+void draw_thumbnail(const cv::Mat &picture, const cv::Matx23d &by, struct face_report *report)
+{
+	const cv::Size size(FACE_THUMBNAIL_SIDE, FACE_THUMBNAIL_SIDE);
+	cv::Mat small, grey(size, CV_8UC1, report->thumbnail);
+
+	crop_shrink(crop_part(picture, by, {ALIGN_SIDE, ALIGN_SIDE}, cv::BORDER_REPLICATE), small,
+		    size);
+	cv::cvtColor(small, grey, cv::COLOR_BGR2GRAY);
+}
+
 int embed(struct face_engine *engine, const sight &in, unsigned wanted, struct face_report *report)
 {
 	int64_t start = clock_monotonic_ns();
@@ -407,6 +421,8 @@ int embed(struct face_engine *engine, const sight &in, unsigned wanted, struct f
 	embed_first(engine, in.at.picture, cv::Matx23d(&by[0][0]), wanted, report);
 	if (engine->pack->mirror.zoom > 0)
 		embed_mirrored(engine, in.at.picture, cv::Matx23d(&by[0][0]), wanted, report);
+	if (wanted & FACE_THUMBNAIL)
+		draw_thumbnail(in.at.picture, cv::Matx23d(&by[0][0]), report);
 	report->embed_us = microseconds_since(start);
 	return 0;
 }
@@ -473,53 +489,23 @@ void judge_quality(struct face_engine *engine, const sight &in, double step, uns
 	report->quality_us = microseconds_since(start);
 }
 
-/*
- * The box grown about its middle, less where the picture is too small for it, and
- * moved into the picture: the model was taught with nothing painted in.
- */
-cv::Rect2d find_surroundings(const cv::Mat &picture, const face_found &face, double margin)
-{
-	double width = static_cast<double>(face.width), height = static_cast<double>(face.height);
-	double scale = std::min({margin, picture.cols / width, picture.rows / height});
-	double x = static_cast<double>(face.x) + width * (1 - scale) / 2;
-	double y = static_cast<double>(face.y) + height * (1 - scale) / 2;
-
-	return {std::clamp(x, 0.0, std::max(0.0, picture.cols - width * scale)),
-		std::clamp(y, 0.0, std::max(0.0, picture.rows - height * scale)), width * scale,
-		height * scale};
-}
-
-/* The share that softmax gives the first output. */
-float first_share(const float *logits, size_t n)
-{
-	double sum = 0;
-
-	for (size_t i = 0; i < n; i++)
-		sum += std::exp(static_cast<double>(logits[i]) - static_cast<double>(logits[0]));
-	return static_cast<float>(1 / sum);
-}
-
 void judge_liveness(struct face_engine *engine, const sight &in, struct face_report *report)
 {
-	const struct pack_model &model = engine->pack->liveness;
 	int64_t start = clock_monotonic_ns();
-	cv::Rect2d area = find_surroundings(in.at.picture, in.faces[0],
-					    static_cast<double>(engine->pack->liveness_margin));
-	double sx = model.width / area.width, sy = model.height / area.height;
-	/* Pixel centres stay pixel centres. */
-	const cv::Matx23d by(sx, 0, (0.5 - area.x) * sx - 0.5, 0, sy, (0.5 - area.y) * sy - 0.5);
 
-	network_output out =
-		run(engine->liveness, model, in.at.picture, by, cv::BORDER_REPLICATE)[0];
-	CV_Assert(out.len >= 2);
-	report->liveness = first_share(out.data, out.len);
+	report->liveness =
+		liveness_measure(engine->liveness, *engine->pack, in.at.picture, in.faces[0]);
+	report->room = liveness_room(in.at.picture, in.faces[0]);
 	report->measured |= FACE_LIVENESS;
 	report->liveness_us = microseconds_since(start);
 }
 
-void begin_report(const struct face_engine *engine, const struct picture &picture,
+void begin_report(const struct face_engine *engine, const struct picture &picture, unsigned wanted,
 		  struct face_report *report)
 {
+	if (wanted & FACE_THUMBNAIL)
+		report->pixels =
+			XXH3_64bits(picture.pixels, size_t{3} * picture.width * picture.height);
 	report->width = picture.full_width ? picture.full_width : picture.width;
 	report->height = picture.full_height ? picture.full_height : picture.height;
 	report->dim = engine->pack->dim;
@@ -532,7 +518,7 @@ void measure(struct face_engine *engine, const sight &in, double step, unsigned 
 	/* A face that seems cut off may be a profile. Its pose says so. */
 	if ((wanted & FACE_QUALITY || report->finding == BM_EFACECUT) && report->n_faces)
 		judge_quality(engine, in, step, wanted, report);
-	if (wanted & FACE_LIVENESS && report->n_faces && engine->pack->liveness.file)
+	if (wanted & FACE_LIVENESS && report->n_faces && engine->pack->n_liveness)
 		judge_liveness(engine, in, report);
 	report->measured |= wanted & FACE_FEATURES;
 }
@@ -618,18 +604,19 @@ void warm_up(struct face_engine *engine)
 		find_points_in_box(engine, black.at.picture, face, black.points);
 	std::copy(apart, apart + 5, face.landmarks);
 	CV_Assert(!embed(engine, black, 0, &report));
-	if (engine->pack->liveness.file)
+	if (engine->pack->n_liveness)
 		judge_liveness(engine, black, &report);
 }
 
 int open_networks(struct face_engine *engine, enum face_precision precision, int weights)
 {
 	const struct pack *pack = engine->pack;
-	const struct {
+	struct wanted_network {
 		const struct pack_model *model;
 		struct network **network;
 		enum nn_precision automatic;
-	} all[] = {
+	};
+	std::array<wanted_network, 4 + PACK_MAX_LIVENESS> all = {{
 		/*
 		 * These two decide which pixels the others get. Cutting out rounds to whole pixels,
 		 * so an error of a hundredth of a pixel can move a score by 0.01.
@@ -638,11 +625,12 @@ int open_networks(struct face_engine *engine, enum face_precision precision, int
 		{&pack->landmarks, &engine->landmarks, NN_F32},
 		{&pack->embedding, &engine->embedding, NN_BF16},
 		{&pack->overprints.model, &engine->overprints, NN_BF16},
-		{&pack->liveness, &engine->liveness, NN_INT16},
-	};
+	}};
 	const struct nn_share share = {weights, pack->embedding.sha256};
 	int error = nn_room_open(&engine->room);
 
+	for (size_t i = 0; i < PACK_MAX_LIVENESS; i++)
+		all[4 + i] = {&pack->liveness[i].model, &engine->liveness[i], NN_INT16};
 	struct network_how how = {precision == FACE_OPENCV ? NETWORK_OPENCV : NETWORK_AUTO, NN_F32,
 				  engine->room, nullptr};
 	for (const auto &one : all) {
@@ -697,7 +685,8 @@ void face_engine_close(struct face_engine *engine)
 	network_close(engine->landmarks);
 	network_close(engine->embedding);
 	network_close(engine->overprints);
-	network_close(engine->liveness);
+	for (struct network *network : engine->liveness)
+		network_close(network);
 	nn_room_close(engine->room);
 	delete engine;
 }
@@ -713,7 +702,7 @@ int face_engine_run(struct face_engine *engine, const uint8_t *data, size_t len,
 	if (error)
 		return error;
 	report->decode_us = microseconds_since(start);
-	begin_report(engine, picture, report);
+	begin_report(engine, picture, wanted, report);
 	try {
 		cv::Mat pixels(static_cast<int>(picture.height), static_cast<int>(picture.width),
 			       CV_8UC3, picture.pixels);

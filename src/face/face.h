@@ -52,6 +52,10 @@
  */
 #define FACE_EACH     (1u << 7)
 #define FACE_MAX_EACH 16
+/* What copies of the picture are recognised by: pixels, and the thumbnail of a face with a
+ * template. */
+#define FACE_THUMBNAIL      (1u << 8)
+#define FACE_THUMBNAIL_SIDE 56
 
 struct face_point {
 	float x, y;
@@ -88,7 +92,8 @@ struct face_report {
 	uint32_t decode_us, detect_us, align_us, embed_us, quality_us, liveness_us;
 	struct quality quality;
 	struct face_pose pose;
-	float liveness;              /* 0 looks presented, 1 looks live */
+	float liveness; /* 0 looks presented, 1 looks live */
+	float room;     /* with liveness: how many times the box fits into the picture's sides */
 	float ofiq[OFIQ_COMPONENTS]; /* native values, not a number where not assessed */
 	/* Of the template, where there is one: see struct pack_recognisability; 1 without a gate.
 	 */
@@ -97,6 +102,8 @@ struct face_report {
 	float embedding[PACK_MAX_DIM]; /* unit length */
 	uint32_t n_features;
 	float features[PACK_MAX_FEATURES]; /* with FACE_FEATURES */
+	uint64_t pixels; /* with FACE_THUMBNAIL: a checksum of the decoded picture */
+	uint8_t thumbnail[FACE_THUMBNAIL_SIDE * FACE_THUMBNAIL_SIDE]; /* the aligned face, grey */
 };
 
 #ifdef __cplusplus

@@ -213,6 +213,16 @@ int estate_check(const struct policy *policy, const struct yaml_value *at, char 
 						 "estate has no endpoints",
 						 p->name, p->suppliers[j]);
 		}
+		for (size_t j = 0; j < p->pad_thresholds.n; j++) {
+			const char *supplier = p->pad_thresholds.list[j].supplier;
+
+			if (supplier && !estate_has_supplier(policy, supplier))
+				return yaml_fail(policy->tree, at, message,
+						 "purpose \"%s\" has a liveness threshold for "
+						 "supplier %s, of whom the "
+						 "estate has no endpoints",
+						 p->name, supplier);
+		}
 	}
 	return 0;
 }

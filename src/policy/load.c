@@ -49,12 +49,46 @@ static int check_options(struct policy_loader *l, const struct yaml_value *map,
 		return POLICY_FAIL(
 			l, policy_find_key(map, "refer_fmr"),
 			"refer_fmr must be larger than target_fmr: what lies between is referred");
+	return 0;
+}
+
+static bool load_has_class(const struct policy_purpose *p, const char *class)
+{
+	for (size_t i = 0; i < p->n_classes; i++) {
+		if (!strcmp(p->classes[i], "*") || !strcmp(p->classes[i], class))
+			return true;
+	}
+	return false;
+}
+
+/* Liveness and fresh captures: options that would have no effect are mistakes. */
+static int check_captures(struct policy_loader *l, const struct yaml_value *map,
+			  const struct policy_purpose *p)
+{
+	const struct yaml_value *of_pad =
+		policy_find_key(map, "pad_thresholds") ?: policy_find_key(map, "pad_room");
+	const struct yaml_value *of_fresh =
+		policy_find_key(map, "capture_lifetime") ?: policy_find_key(map, "retry_within");
+
 	if ((p->pad != POLICY_PAD_OFF) != (p->pad_threshold > 0))
-		return POLICY_FAIL(
-			l, map,
-			"purpose \"%s\" needs pad_threshold with pad: refer or reject, and only "
-			"then",
-			p->name);
+		return POLICY_FAIL(l, map,
+				   "purpose \"%s\" needs pad_threshold with pad: refer or reject "
+				   "or record, and only "
+				   "then",
+				   p->name);
+	if (of_pad && p->pad == POLICY_PAD_OFF)
+		return POLICY_FAIL(l, of_pad, "%s has no use with pad: off", of_pad->key);
+	if (of_fresh && !p->fresh_captures)
+		return POLICY_FAIL(l, of_fresh, "%s needs fresh_captures: true", of_fresh->key);
+	for (size_t i = 0; i < p->pad_thresholds.n; i++) {
+		const char *class = p->pad_thresholds.list[i].class;
+
+		if (class && !load_has_class(p, class))
+			return POLICY_FAIL(l, of_pad,
+					   "pad_thresholds names class %s, which is not among the "
+					   "purpose's classes",
+					   class);
+	}
 	return 0;
 }
 
@@ -205,6 +239,8 @@ static int load_purpose(struct policy_loader *l, const struct yaml_value *map,
 		return POLICY_FAIL(l, map, "purpose \"%s\" needs operations",
 				   p->name ? p->name : "");
 	error = check_options(l, map, p);
+	if (!error)
+		error = check_captures(l, map, p);
 	if (!error)
 		error = check_better_fit(l, map, p);
 	if (!error)

@@ -45,10 +45,10 @@ extern const struct policy_purpose policy_purpose_default;
 extern const struct policy_kind policy_kind_name, policy_kind_text, policy_kind_names,
 	policy_kind_rate, policy_kind_number, policy_kind_count, policy_kind_time, policy_kind_flag,
 	policy_kind_choice;
-/* special.c, cases.c and reference_ages.c: for one option each. */
+/* special.c, cases.c, pad_thresholds.c and reference_ages.c: for one option each. */
 extern const struct policy_kind policy_kind_operations, policy_kind_types, policy_kind_attempts,
 	policy_kind_pad, policy_kind_quality, policy_kind_cases, policy_kind_languages,
-	policy_kind_reference_ages;
+	policy_kind_pad_thresholds, policy_kind_reference_ages;
 
 int policy_read_name(struct policy_loader *l, const struct yaml_value *v,
 		     const char **out) BM_MUST_CHECK;

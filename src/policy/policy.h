@@ -45,6 +45,17 @@ enum policy_pad {
 	POLICY_PAD_OFF,    /* nobody looks */
 	POLICY_PAD_REFER,  /* REFER: an officer looks */
 	POLICY_PAD_REJECT, /* the call fails: BM_EATTACK */
+	POLICY_PAD_RECORD, /* it is recorded, and changes no decision */
+};
+
+/* The least liveness at some endpoints. */
+struct policy_pad_threshold {
+	const char *class, *supplier; /* NULL for any */
+	double threshold;
+};
+struct policy_pad_thresholds {
+	const struct policy_pad_threshold *list;
+	size_t n;
 };
 
 /* What opens a case for an officer. */
@@ -138,8 +149,12 @@ struct policy_purpose {
 	/* Searches look at sign bits first: faster, a mate missed once in 1e8. */
 	bool fast_search;
 	enum batch_priority priority;
-	enum policy_pad pad;        /* of live captures and pictures to be enrolled */
-	double pad_threshold;       /* a liveness below it is an attack */
+	enum policy_pad pad;  /* of live captures and pictures to be enrolled */
+	double pad_threshold; /* a liveness below it is an attack; see policy_pad_threshold */
+	struct policy_pad_thresholds pad_thresholds;
+	double pad_room;     /* the least face_report.room at which liveness is judged */
+	bool fresh_captures; /* stored pictures are referred */
+	uint64_t capture_lifetime_ms, retry_within_ms;
 	struct quality min_quality; /* of live captures and pictures to be enrolled */
 	bool portrait;              /* the reference of Compare is held to quality_portrait */
 	bool expected_only;         /* no search covers a whole gallery */
@@ -207,6 +222,10 @@ bool policy_admits(const struct policy *policy, const char *peer_uri);
 
 /* Who supplied the endpoint, by the estate; "" where it names nobody. Belongs to the policy. */
 const char *policy_supplier(const struct policy *policy, const char *peer_uri);
+
+/* The least liveness that a purpose asks of this endpoint's captures. */
+double policy_pad_threshold(const struct policy *policy, const struct policy_purpose *purpose,
+			    const char *peer_uri);
 
 /*
  * How soon the endpoint's requests are looked at, before it is known what they ask: the priority

@@ -225,18 +225,64 @@ raw_scores:
 pad:
   words: attack detection
   kind: pad
-  choices: [off, refer, reject]
+  choices: [off, refer, reject, record]
   for: captures
   text: >-
     What happens if a capture, or a picture to be enrolled, does not look live. refer answers REFER, reject fails the
-    call (PRESENTATION_ATTACK). Templates are refused, since they carry no liveness. A pack without a liveness model
-    refuses such a purpose. First measure the model with your cameras and with attacks; see docs/pictures.md#liveness.
+    call (PRESENTATION_ATTACK); both refuse templates, which carry no liveness. record changes no decision: the result
+    is only in the answer, the audit log and the metrics. A pack without a liveness model refuses such a purpose. See
+    docs/pictures.md#liveness.
 pad_threshold:
   words: least liveness
   kind: number
   range: [0.001, 0.999]
   for: captures
   text: "The minimum that counts as live: 0 looks presented, 1 looks live. Needed unless pad is off."
+pad_thresholds:
+  words: least liveness by endpoint
+  quiet: true
+  kind: pad_thresholds
+  for: captures
+  text: >-
+    [{class: kiosk, threshold: 0.3}, {supplier: supplier-c, threshold: 0.7}]: replaces pad_threshold for some
+    endpoints. An entry with both class and supplier comes first, then one with the supplier, then one with the class.
+pad_room:
+  words: least room for liveness
+  quiet: true
+  kind: number
+  range: [1, 8]
+  default: 1.6
+  for: captures
+  text: >-
+    The picture must be this many times as wide and as high as the face's box. Otherwise liveness is not judged, and
+    refer and reject answer REFER (LIVENESS_NOT_JUDGED) with the hint to step back. 1 judges every face.
+fresh_captures:
+  words: fresh captures alone
+  quiet: true
+  kind: flag
+  for: captures
+  text: >-
+    true: a copy of the reference, a picture that was sent before and a frozen camera are answered REFER
+    (CAPTURE_NOT_FRESH). Templates are refused as captures, and attempts also count by the live face. See
+    docs/pictures.md#fresh-captures.
+capture_lifetime:
+  words: captures usable for
+  quiet: true
+  kind: time
+  range: [1s, 1h]
+  default: 5m
+  field: capture_lifetime_ms
+  for: captures
+  text: "With fresh_captures: how long an endpoint may use one capture, as for Analyse and then Compare."
+retry_within:
+  words: matches repeated within
+  quiet: true
+  kind: time
+  range: [1s, 10m]
+  default: 15s
+  field: retry_within_ms
+  for: captures
+  text: "With fresh_captures: how long after a match the endpoint may repeat the call, three times at most."
 min_quality:
   words: least quality
   kind: quality

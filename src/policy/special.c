@@ -144,7 +144,7 @@ static int load_pad(struct policy_loader *l, const struct policy_option *o,
 {
 	int error = policy_kind_choice.load(l, o, v, p);
 
-	if (!error && p->pad && !l->pack->liveness.file)
+	if (!error && p->pad && !l->pack->n_liveness)
 		return POLICY_FAIL(l, v, "model pack %s cannot tell who is live: pad must be off",
 				   l->pack->model);
 	return error;

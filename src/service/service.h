@@ -198,6 +198,16 @@ struct service_camera {
 #define SERVICE_CAMERAS_MAX 64
 size_t service_cameras(struct service *service, struct service_camera out[SERVICE_CAMERAS_MAX]);
 
+/* An endpoint whose captures have lately not been fresh. */
+struct service_stale_endpoint {
+	char name[SERVICE_CAMERA_LEN]; /* as that of a camera */
+	const char *cause;             /* static */
+	uint64_t captures;
+};
+#define SERVICE_STALE_ENDPOINTS_MAX 128
+size_t service_stale_endpoints(struct service *service,
+			       struct service_stale_endpoint out[SERVICE_STALE_ENDPOINTS_MAX]);
+
 /* How far a gallery's calibration is used up: searches are refused where one of these exceeds 1. */
 struct service_calibration {
 	bool is_kept; /* else the gallery was never measured, and the rest is 0 */

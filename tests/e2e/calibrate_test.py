@@ -2,6 +2,7 @@
 # Needs: modules, release
 """biomatch calibrate: on the sample photographs, and on drawn templates whose rates are counted here."""
 import base64
+import glob
 import json
 import os
 import re
@@ -269,6 +270,20 @@ class CalibrateTest(unittest.TestCase):
         self.assertTrue((values[:, 10] == values[:, (4, 7)].max(axis=1)).all())
         self.assertIn("bona fide: 10 judged, 0 without a face", done.stdout)
         self.assertIn("half: 3 judged", done.stdout)
+        # Ten pictures of nine people: the threshold refuses the two least live ones, and promises nothing.
+        done = self.calibrate("--pad", "--bpcer=0.2", self.pack, PEOPLE, self.path("attacks"))
+        threshold, bpcer = map(float, re.search(r"\| at most 20 % \| (\S+) \| +(\S+) %", done.stdout).groups())
+        self.assertEqual((0.5 < threshold < 0.85, bpcer), (True, 20))
+        self.assertIn("| surely at most 20 % | none: measure more people |", done.stdout)
+        self.assertIn("0 too close; 9 people", done.stdout)
+        # Each picture twice says no more than once.
+        for number, path in enumerate(sorted(glob.glob(PEOPLE + "/*/*.jpg")) * 2):
+            folder = self.path("twice/" + os.path.basename(os.path.dirname(path)))
+            os.makedirs(folder, exist_ok=True)
+            os.symlink(path, "%s/%d.jpg" % (folder, number))
+        twice = self.calibrate("--pad", "--bpcer=0.2", self.pack, self.path("twice"), self.path("attacks"))
+        self.assertEqual(twice.stdout, done.stdout.replace("10 judged", "20 judged"))
+        self.refused("10 too little room", "--pad", "--room=2.5", self.pack, PEOPLE, self.path("attacks"))
         self.refused("no directory for each kind", "--pad", self.pack, PEOPLE, PEOPLE + "/ada")
 
 

@@ -1,4 +1,5 @@
 #!/usr/bin/python3 -B
+# Needs: modules
 """Liveness where a purpose asks for it: what passes, what is referred, what is rejected, and that nothing slips by."""
 import os
 import unittest
@@ -7,7 +8,8 @@ import grpc
 
 from harness import PACK, run, BUILD
 from messages import analysis, audit, common, enrolment, matching
-from served import ANALYSIS, ENROLMENT, MATCHING, PEOPLE, POLICY, Served, picture, read
+from served import ANALYSIS, ENROLMENT, MATCHING, PEOPLE, POLICY, Client, Served, picture, read
+from shots import cut
 
 FAILED, DENIED = grpc.StatusCode.FAILED_PRECONDITION, grpc.StatusCode.PERMISSION_DENIED
 PURPOSE = POLICY[POLICY.index("  - name: gate"):POLICY.index("  - name: office")]
@@ -23,7 +25,8 @@ class PadTest(Served):
     """The model takes ada's first picture for live (0.97), and june's for presented (0.05)."""
 
     policy = (POLICY + purpose("refers", "refer", 0.5) + purpose("rejects", "reject", 0.5, "false")
-              + purpose("lenient", "refer", 0.01))
+              + purpose("lenient", "refer", 0.01) + purpose("records", "record", 0.5) + "    max_frames: 2\n"
+              + purpose("any-room", "refer", 0.001) + "    pad_room: 1\n")
 
     def setUp(self):
         super().setUp()
@@ -116,20 +119,93 @@ class PadTest(Served):
         for name in ("refers", "rejects", "lenient"):
             self.refused(DENIED, "PURPOSE_DENIED", "probe", self.lane.verify, "june", template, purpose=name)
 
-    def test_audit(self):
-        self.verify("refers", "ada", self.live)
-        self.verify("refers", "june", self.shown)
-        self.refused(FAILED, "PRESENTATION_ATTACK", "probe", self.verify, "rejects", "june", self.shown)
+    def test_record(self):
+        answers = [self.verify("records", "ada", self.live), self.verify("records", "june", self.shown)]
+        self.assertEqual([(a.decision, a.probe.liveness.live) for a in answers],
+                         [(common.DECISION_MATCH, True), (common.DECISION_MATCH, False)])
+        # Of frames it records what refer would go by: the least live one.
+        both = common.Probe(frames=common.Frames(frames=[common.Frame(image=common.Image(data=data)) for data in self.ada]))
+        answer = self.lane.verify("ada", both, purpose="records")
+        self.assertEqual((answer.decision, answer.probe.liveness.live), (common.DECISION_MATCH, False))
+        template = common.Probe(template=self.extract("records", self.shown).template)
+        self.assertEqual(self.lane.verify("june", template, purpose="records").decision, common.DECISION_MATCH)
+        samples, name = self.daemon.metrics(), 'biomatch_liveness_total{result="%s",mode="record",class="lane",supplier="none"}'
+        self.assertEqual((samples[name % "live"], samples[name % "attack"]), (1, 3))
+        self.assertEqual(samples['biomatch_liveness_score_count{class="lane",supplier="none"}'], 4)
+        self.assertEqual([(e.outcome, e.liveness.score > 0.5) for e in self.entries()][:3],
+                         [("MATCH", True), ("MATCH", False), ("MATCH", False)])
+
+    def test_no_room(self):
+        close = cut(self.live, self.analyse("gate", self.live).report.faces[0].box, 1.4)
+        for name in ("refers", "rejects"):
+            answer = self.verify(name, "ada", close)
+            self.assertEqual((answer.decision, answer.reason, answer.hint.kind),
+                             (common.DECISION_REFER, common.REASON_LIVENESS_NOT_JUDGED, common.HINT_KIND_STEP_BACK))
+            told = answer.probe.liveness
+            self.assertEqual((told.live, told.too_close, told.HasField("raw")), (False, True, False))
+            self.assertAlmostEqual(told.room, 1.4, delta=0.15)
+        for name, too_close in (("records", True), ("any-room", False)):
+            answer = self.verify(name, "ada", close)
+            self.assertEqual((answer.decision, answer.probe.liveness.too_close), (common.DECISION_MATCH, too_close))
+        self.assertEqual([e.liveness.too_close for e in self.entries()], [True, True, True, False])
+
+    def entries(self):
+        """Those of the audit log that have a liveness."""
         done = run(BUILD + "/biomatch", "audit", "export", self.path("export"), "--purpose=office",
                    "--target=127.0.0.1:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),
                    "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key"))
         self.assertEqual(done.returncode, 0, done.stderr)
-        entries = [audit.AuditEntry.FromString(packed)
-                   for packed in audit.AuditExport.FromString(read(self.path("export"))).entries]
-        told = [(e.outcome, list(e.reasons), e.liveness.score > 0.5, e.liveness.threshold)
-                for e in entries if e.HasField("liveness")]
+        entries = map(audit.AuditEntry.FromString, audit.AuditExport.FromString(read(self.path("export"))).entries)
+        return [entry for entry in entries if entry.HasField("liveness")]
+
+    def test_audit(self):
+        self.verify("refers", "ada", self.live)
+        self.verify("refers", "june", self.shown)
+        self.refused(FAILED, "PRESENTATION_ATTACK", "probe", self.verify, "rejects", "june", self.shown)
+        told = [(e.outcome, list(e.reasons), e.liveness.score > 0.5, e.liveness.threshold) for e in self.entries()]
         self.assertEqual(told, [("MATCH", [], True, 0.5), ("REFER", ["PRESENTATION_ATTACK"], False, 0.5),
                                 ("REFUSED", ["PRESENTATION_ATTACK"], False, 0.5)])
+
+
+class ThresholdsTest(Served):
+    """Thresholds for classes and suppliers."""
+
+    policy = POLICY + purpose("refers", "refer", 0.5).replace("[lane]", "[lane, kiosk]") + """\
+    pad_thresholds:
+      - {class: kiosk, threshold: 0.25}
+      - {supplier: acme, class: kiosk, threshold: 0.125}
+      - {supplier: acme, threshold: 0.015625}
+estate:
+  - {site: test, class: admin, count: 1}
+  - {site: hall, class: lane, count: 1}
+  - {site: hall, class: kiosk, count: 1}
+  - supplier: acme
+    groups:
+      - {site: pier, class: lane, count: 1}
+      - {site: pier, class: kiosk, count: 1}
+"""
+
+    def test_closest_entry(self):
+        shown = picture(read(os.path.join(PEOPLE, "june/01.jpg")))
+        self.lane.enrol("june", shown)
+        for place, threshold in (("hall/lane", 0.5), ("hall/kiosk", 0.25), ("pier/kiosk", 0.125), ("pier/lane", 0.015625)):
+            name = place.replace("/", "-")
+            self.cert("endpoint", self.path("pki/ca"), self.path("pki/" + name), "biomatch://example/%s/1" % place)
+            answer = Client(self, self.daemon.port, name).verify("june", shown, purpose="refers")
+            self.assertEqual((answer.probe.liveness.raw.threshold, answer.decision),
+                             (threshold, common.DECISION_MATCH if place == "pier/lane" else common.DECISION_REFER))
+
+    def test_mistakes(self):
+        self.assertEqual(self.daemon.stop(), 0)
+        for old, new, message in (
+                ("{class: kiosk, t", "{class: gate, t", "not among the purpose's classes"),
+                ("{supplier: acme, t", "{supplier: acne, t", "threshold for supplier acne"),
+                ("{supplier: acme, t", "{class: kiosk, t", "twice"), ("{supplier: acme, t", "{t", "a class or a supplier"),
+                ("0.125", "1", "from 0.001 to 0.999"), ("pad: refer\n    pad_threshold: 0.5", "pad: off", "no use with pad: off"),
+                ("pad: refer", "pad: refer\n    retry_within: 5s", "needs fresh_captures")):
+            self.write("policy.yaml", self.policy.replace(old, new))
+            done = run(BUILD + "/biomatchd", "--check-config", "--config", self.path("biomatchd.yaml"))
+            self.assertIn(message, done.stdout + done.stderr)
 
 
 class PackWithoutLivenessTest(Served):

@@ -11,7 +11,7 @@ static const struct pack pack = {
 	.model = "test/1",
 	.dim = 16,
 	.landmarks_kind = PACK_LANDMARKS_68,
-	.liveness = {.file = "/nowhere/live.onnx"},
+	.n_liveness = 1,
 	.calibration_id = "cal-1",
 	.calibration_mates = 1000,
 	.calibration_non_mates = 100000,

@@ -583,6 +583,22 @@ tests:
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcameradiffers
       - {eval_time: 16m, alertname: BiomatchCameraDiffers, exp_alerts: []}
 
+  - name: BiomatchStaleCaptures
+    interval: 1m
+    input_series:
+      - series: 'biomatch_endpoint_stale_captures{instance="a:8444",job="biomatchd",endpoint="hall/lane/7",cause="frozen"}'
+        values: '0x3 1+1x5 0x9'
+    alert_rule_test:
+      - {eval_time: 2m, alertname: BiomatchStaleCaptures, exp_alerts: []}
+      - eval_time: 6m
+        alertname: BiomatchStaleCaptures
+        exp_alerts:
+          - exp_labels: {severity: warning, job: biomatchd, endpoint: hall/lane/7, cause: frozen}
+            exp_annotations:
+              summary: An endpoint sends stored pictures as captures, or its camera is frozen.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstalecaptures
+      - {eval_time: 16m, alertname: BiomatchStaleCaptures, exp_alerts: []}
+
   - name: BiomatchCalibrationEnds
     interval: 1m
     input_series:

@@ -40,6 +40,7 @@ embedding:
   scale: 128
 
 # Looks at the face with what is around it; its first output is a live one. docs/pictures.md#liveness says what it cannot tell.
+# Keep `colour: bgr`, although the package's own script feeds RGB: with rgb, most live faces look presented.
 liveness:
   file: model/fr_liveness.onnx
   sha256: afa783b7e902fdfcf323a7240cac2a1c580c25314ea4161129dc1b0d100dc32d

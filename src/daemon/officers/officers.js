@@ -9,7 +9,7 @@ const REASONS = {
   0: 'Enrolled under another name?', 1: 'No face found', 2: 'Several faces', 3: 'Face too small', 4: 'Nothing on file to compare with',
   5: 'What is on file has expired', 6: 'Part of the face is missing', 7: 'Face may not be live', 8: 'Pictures of several people',
   10: 'Picture too poor', 11: 'Not a portrait', 12: 'Similar, but not clearly the same', 13: 'Face not recognisable',
-  14: 'Somebody else fits better',
+  14: 'Somebody else fits better', 17: 'Not a new picture from the camera', 18: 'Too close to tell whether live',
 };
 // What a refusal means for the officer; other reasons come with a text of their own.
 const REFUSALS = {

@@ -87,9 +87,9 @@ int pack_check_models(struct pack_open *open, bool verify)
 		if (!error && verify)
 			error = verify_file(open, models[i]);
 	}
-	/* No template depends on it: it may be exchanged under a store. */
-	if (!error && verify && pack->liveness.file)
-		error = verify_file(open, &pack->liveness);
+	/* No template depends on them: they may be exchanged under a store. */
+	for (size_t i = 0; !error && verify && i < pack->n_liveness; i++)
+		error = verify_file(open, &pack->liveness[i].model);
 	if (!error && !EVP_DigestFinal_ex(hash, pack->digest, NULL))
 		error = BM_ENOMEM;
 	EVP_MD_CTX_free(hash);

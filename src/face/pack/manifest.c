@@ -246,23 +246,24 @@ static int read_sha256(struct pack_open *open, const struct yaml_value *v, void 
 	return 0;
 }
 
-#define MODEL(member, type) (offsetof(struct pack, member) + offsetof(struct pack_model, type))
+#define MODEL(owner, member, type)                                                                 \
+	(offsetof(struct owner, member) + offsetof(struct pack_model, type))
 /* The options that every model has. */
-#define MODEL_FIELDS(member)                                                                       \
-	{"file", read_file, MODEL(member, file), false},                                           \
-		{"sha256", read_sha256, MODEL(member, sha256), false},                             \
-		{"width", read_side, MODEL(member, width), false},                                 \
-		{"height", read_side, MODEL(member, height), false},                               \
-		{"colour", read_colour, MODEL(member, colour), false},                             \
-		{"mean", read_mean, MODEL(member, mean), false},                                   \
+#define MODEL_FIELDS(owner, member)                                                                \
+	{"file", read_file, MODEL(owner, member, file), false},                                    \
+		{"sha256", read_sha256, MODEL(owner, member, sha256), false},                      \
+		{"width", read_side, MODEL(owner, member, width), false},                          \
+		{"height", read_side, MODEL(owner, member, height), false},                        \
+		{"colour", read_colour, MODEL(owner, member, colour), false},                      \
+		{"mean", read_mean, MODEL(owner, member, mean), false},                            \
 	{                                                                                          \
-		"scale", read_scale, MODEL(member, scale), false                                   \
+		"scale", read_scale, MODEL(owner, member, scale), false                            \
 	}
 
 static int read_detector(struct pack_open *open, const struct yaml_value *map, void *to)
 {
 	static const struct field fields[] = {
-		MODEL_FIELDS(detector),
+		MODEL_FIELDS(pack, detector),
 		{"kind", read_detector_kind, offsetof(struct pack, detector_kind), false},
 		{"confidence", read_share, offsetof(struct pack, detector_confidence), false},
 		{"overlap", read_share, offsetof(struct pack, detector_overlap), false},
@@ -279,7 +280,7 @@ static int read_detector(struct pack_open *open, const struct yaml_value *map, v
 static int read_landmarks(struct pack_open *open, const struct yaml_value *map, void *to)
 {
 	static const struct field fields[] = {
-		MODEL_FIELDS(landmarks),
+		MODEL_FIELDS(pack, landmarks),
 		{"kind", read_landmarks_kind, offsetof(struct pack, landmarks_kind), false},
 		{"margin", read_margin, offsetof(struct pack, landmarks_margin), false},
 	};
@@ -292,7 +293,7 @@ static int read_landmarks(struct pack_open *open, const struct yaml_value *map, 
 
 static int read_embedding(struct pack_open *open, const struct yaml_value *map, void *to)
 {
-	static const struct field fields[] = {MODEL_FIELDS(embedding)};
+	static const struct field fields[] = {MODEL_FIELDS(pack, embedding)};
 	int error = read_fields(open, map, FIELDS(fields), to);
 	const struct pack_model *model = &open->pack.embedding;
 
@@ -301,16 +302,44 @@ static int read_embedding(struct pack_open *open, const struct yaml_value *map, 
 	return error;
 }
 
-static int read_liveness(struct pack_open *open, const struct yaml_value *map, void *to)
+static int read_live_output(struct pack_open *open, const struct yaml_value *v, void *to)
+{
+	uint64_t output = 0;
+	int error = read_whole(open, v, 0, 255, &output);
+
+	*(unsigned *)to = (unsigned)output;
+	return error;
+}
+
+static int read_liveness_network(struct pack_open *open, const struct yaml_value *map,
+				 struct pack *pack)
 {
 	static const struct field fields[] = {
-		MODEL_FIELDS(liveness),
-		{"margin", read_crop, offsetof(struct pack, liveness_margin), false},
+		MODEL_FIELDS(pack_liveness, model),
+		{"margin", read_crop, offsetof(struct pack_liveness, margin), false},
+		{"live", read_live_output, offsetof(struct pack_liveness, live), true},
 	};
-	int error = read_fields(open, map, FIELDS(fields), to);
+	struct pack_liveness *network;
+	int error;
 
-	if (!error && open->pack.liveness.colour == PACK_GREY)
+	if (pack->n_liveness == PACK_MAX_LIVENESS)
+		return FAIL(open, map, "there may be %d liveness networks", PACK_MAX_LIVENESS);
+	network = &pack->liveness[pack->n_liveness++];
+	error = read_fields(open, map, FIELDS(fields), network);
+	if (!error && network->model.colour == PACK_GREY)
 		error = FAIL(open, map, "a liveness model looks at colours");
+	return error;
+}
+
+/* One network, or a list of them. */
+static int read_liveness(struct pack_open *open, const struct yaml_value *list, void *to)
+{
+	int error = 0;
+
+	if (list->kind != YAML_LIST || !list->first)
+		return read_liveness_network(open, list, to);
+	for (const struct yaml_value *v = list->first; !error && v; v = v->next)
+		error = read_liveness_network(open, v, to);
 	return error;
 }
 

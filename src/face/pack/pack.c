@@ -178,3 +178,12 @@ double pack_fmr(const struct pack *pack, float score)
 }
 
 _Static_assert(PACK_MESSAGE_LEN == YAML_MESSAGE_LEN, "the message is handed through");
+
+bool pack_has_room(const struct pack *pack, float room, double least)
+{
+	for (size_t i = 0; i < pack->n_liveness; i++) {
+		if (room < pack->liveness[i].margin)
+			return (double)room >= least;
+	}
+	return true;
+}

@@ -33,6 +33,8 @@
 /* Regions of the template space where strangers are alike, and their axes together. */
 #define PACK_MAX_CROWDS 32
 #define PACK_MAX_AXES   512
+/* Liveness networks of one pack. */
+#define PACK_MAX_LIVENESS 4
 
 enum pack_colour { PACK_BGR, PACK_RGB, PACK_GREY };
 
@@ -60,6 +62,13 @@ struct pack_model {
 	enum pack_colour colour;
 	float mean, scale;
 	const char *inner; /* a node whose output is read, too, or NULL */
+};
+
+/* A network that tells live faces from presented ones. It returns two or more logits. */
+struct pack_liveness {
+	struct pack_model model;
+	float margin;  /* the crop is the box grown by this factor, as far as there is room */
+	unsigned live; /* the output that means a live face, from 0 */
 };
 
 /* One point of the calibration: this share of non-mates reaches the score. */
@@ -151,10 +160,9 @@ struct pack {
 
 	struct pack_model embedding; /* aligned to the ArcFace template, scaled to its side */
 
-	/* Two or more logits, the first of a live face; no part of what a template is made by. */
-	struct pack_model liveness;
-	float liveness_margin; /* the crop is the box grown by this factor, as far as there is room
-				*/
+	/* The mean of their log odds counts. No part of what a template is made by. */
+	struct pack_liveness liveness[PACK_MAX_LIVENESS];
+	size_t n_liveness;
 
 	/* No part of what a template is made by either. */
 	struct pack_recognisability recognisability;
@@ -243,6 +251,9 @@ float pack_uncertainty(const struct pack *pack, float recognisability);
 float pack_margin(const struct pack *pack, float probe, float reference);
 /* The other way round: the share of non-mates that reach a score; beyond the points, theirs. */
 double pack_fmr(const struct pack *pack, float score);
+
+/* Whether a face has the least room around it, or all that the liveness networks look at. */
+bool pack_has_room(const struct pack *pack, float room, double least);
 
 #ifdef __cplusplus
 }

@@ -79,7 +79,8 @@ static bool measures_valid(const struct face_report *report)
 	}
 	return between(report->pose.yaw, -360, 360) && between(report->pose.roll, -360, 360) &&
 	       between(report->liveness, 0, 1) && between(report->recognisability, 0, 1) &&
-	       between(report->doubt, 0, 1000) && !(report->measured & ~KNOWN);
+	       between(report->room, 0, FARTHEST) && between(report->doubt, 0, 1000) &&
+	       !(report->measured & ~KNOWN);
 }
 
 bool report_valid(const struct face_report *report, uint32_t dim, unsigned wanted)

@@ -91,7 +91,7 @@ static int audit_entry_add_scores(struct service_call *call, const struct outcom
 	return 0;
 }
 
-/* What was seen in a picture; of several live captures the least live one is named. */
+/* What was seen in a picture. */
 static int audit_entry_add_picture(struct service_call *call, const struct probe *probe,
 				   Biomatch__V1__AuditEntry *entry)
 {
@@ -104,14 +104,22 @@ static int audit_entry_add_picture(struct service_call *call, const struct probe
 	picture->faces = report->n_faces;
 	picture->turned = report->turned;
 	entry->pictures[entry->n_pictures++] = picture;
-	if (!probe->liveness_judged ||
-	    (entry->liveness && entry->liveness->score <= report->liveness))
+	return 0;
+}
+
+static int audit_entry_add_liveness(struct service_call *call, const struct probe *probe,
+				    Biomatch__V1__AuditEntry *entry)
+{
+	const struct probe *least = probe_least_live(probe);
+
+	if (!least->liveness)
 		return 0;
 	entry->liveness = call_message(call, &biomatch__v1__audit_liveness__descriptor);
 	if (!entry->liveness)
 		return BM_ENOMEM;
-	entry->liveness->score = report->liveness;
-	entry->liveness->threshold = (float)call->purpose->pad_threshold;
+	entry->liveness->score = least->report->liveness;
+	entry->liveness->threshold = least->pad_threshold;
+	entry->liveness->too_close = least->liveness == LIVENESS_NO_ROOM;
 	return 0;
 }
 
@@ -156,8 +164,12 @@ static int audit_entry_add_inputs(struct service_call *call, Biomatch__V1__Audit
 		error = audit_hash(*input, hash);
 		entry->inputs[entry->n_inputs++] = (ProtobufCBinaryData){AUDIT_HASH_LEN, hash};
 	}
-	for (const struct probe *probe = call->request.probes; !error && probe; probe = probe->next)
+	for (const struct probe *probe = call->request.probes; !error && probe;
+	     probe = probe->next) {
 		error = audit_entry_add_probe(call, probe, entry);
+		if (!error)
+			error = audit_entry_add_liveness(call, probe, entry);
+	}
 	return error;
 }
 

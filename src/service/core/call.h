@@ -66,7 +66,9 @@ struct call_subcalls {
 struct attempts {
 	struct attempt *list;
 	size_t n;
-	uint32_t wait_ms; /* until there is another attempt; 0 where there was one */
+	uint32_t wait_ms;  /* until there is another attempt; 0 where there was one */
+	uint64_t face;     /* the ticket of the attempt by the live face; 0 for none */
+	bool face_returns; /* that attempt does not count */
 };
 
 struct call_times {

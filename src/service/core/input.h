@@ -19,6 +19,18 @@ enum probe_role {
 	PROBE_GIVEN, /* what a capture is compared with: held to the rules for portraits, if any */
 };
 
+/* How live a face looked. Of several frames, the one that comes last here counts. */
+enum liveness_result { LIVENESS_UNSEEN, LIVENESS_NO_ROOM, LIVENESS_LIVE, LIVENESS_ATTACK };
+
+/* Why a capture is not fresh. */
+enum fresh_cause {
+	FRESH_OK,
+	FRESH_SAME_PICTURE, /* as the reference of the same request */
+	FRESH_COPY,         /* of a reference in a gallery */
+	FRESH_SEEN_BEFORE,  /* at another endpoint */
+	FRESH_FROZEN,       /* the endpoint sends it again and again */
+};
+
 /* One picture or template of a call. */
 struct probe {
 	struct probe *next; /* of the request */
@@ -30,7 +42,9 @@ struct probe {
 	const char *model;          /* what the template says made it; its seal decides */
 	const uint8_t *hash;        /* of what was looked at; NULL until it was */
 	struct face_report *report; /* NULL for a template */
-	bool liveness_judged;
+	enum liveness_result liveness;
+	float pad_threshold;    /* that it was judged by */
+	enum fresh_cause stale; /* with the finding BM_ENOTFRESH */
 	const float *embedding; /* NULL where finding is set */
 	float recognisability;  /* of the embedding, 0..1 */
 	/* By the second model, once it decides; all zeros where it saw no such face. */
@@ -40,5 +54,21 @@ struct probe {
 	size_t n_frames;
 	unsigned weight; /* of a frame that was used */
 };
+
+/* The probe, or the frame of it, whose liveness counts. */
+static inline const struct probe *probe_least_live(const struct probe *probe)
+{
+	const struct probe *least = probe;
+
+	for (size_t i = 0; i < probe->n_frames; i++) {
+		const struct probe *frame = &probe->frames[i];
+
+		if (frame->liveness > least->liveness ||
+		    (frame->liveness && frame->liveness == least->liveness &&
+		     frame->report->liveness < least->report->liveness))
+			least = frame;
+	}
+	return least;
+}
 
 #endif

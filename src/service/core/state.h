@@ -64,6 +64,7 @@ struct service {
 	struct backup *backup;
 	struct cameras *cameras;
 	struct backlog *closing, *renewals, *camera_findings;
+	struct face_counts *face_counts;
 	struct feeder *feeder;
 	struct groups *groups;
 	struct live_people *live_people;
@@ -72,7 +73,9 @@ struct service {
 	struct policies *policies;
 	struct populations *populations;
 	struct rate_counts *rate_counts;
+	struct recent *recent; /* captures */
 	struct reflection *reflection;
+	struct stale_endpoints *stale_endpoints;
 	struct staging *staging;            /* NULL where there is no second model */
 	_Atomic int64_t calibration_due_ns; /* when the log may say again that one ends */
 	int64_t checkpoint_due_ns;          /* service_tick's thread only */

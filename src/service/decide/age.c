@@ -82,7 +82,8 @@ int age_apply(struct service_call *call, const Biomatch__V1__Age *age, struct ag
 
 int age_finding(const struct age_limits *limits, int finding)
 {
-	return limits->is_under_age && finding != BM_EATTACK && finding != BM_EATTEMPTS
+	return limits->is_under_age && finding != BM_EATTACK && finding != BM_ENOTFRESH &&
+			       finding != BM_EATTEMPTS
 		       ? BM_EUNDERAGE
 		       : finding;
 }

@@ -2,6 +2,8 @@
 
 #include "attempt_counts.h"
 #include "base/clock.h"
+#include "face_counts.h"
+#include "probe.h"
 
 /* What becomes of an attempt. */
 enum attempt_end {
@@ -62,17 +64,53 @@ int attempts_take_input(struct service_call *call, struct bytes data)
 	return attempt_take(call, "", data);
 }
 
+int attempts_take_face(struct service_call *call, struct probe *capture)
+{
+	const struct policy_purpose *purpose = call->purpose;
+	struct attempts *attempts = &call->attempts;
+	struct face_attempt attempt = {
+		.face = {call->pack, capture->embedding, capture->recognisability},
+		.limit = purpose->attempts.limit,
+		.window_ms = purpose->attempts.window_ms};
+	uint8_t name[KEYS_PSEUDONYM_LEN];
+	int error;
+
+	if (!purpose->fresh_captures || !attempts->n || capture->finding)
+		return 0;
+	error = attempt_name(call, "", bytes_of_text(""), name);
+	if (error)
+		return error;
+	memcpy(&attempt.owner, name, sizeof(attempt.owner));
+	error = face_counts_take(call->service->face_counts, &attempt, clock_monotonic_ns(),
+				 &attempts->face, &attempts->wait_ms);
+	if (attempts->wait_ms)
+		probe_refer(capture, BM_EATTEMPTS);
+	return error;
+}
+
+/* The answer says whether a stale picture looks live, too, so an attack must not try for free. */
+static bool attempts_hide_attack(const struct service_call *call)
+{
+	for (const struct probe *probe = call->request.probes; probe; probe = probe->next) {
+		if (probe->stale && probe_least_live(probe)->liveness == LIVENESS_ATTACK)
+			return true;
+	}
+	return false;
+}
+
 void attempts_decide(struct service_call *call, Biomatch__V1__Decision decision, int finding)
 {
 	enum attempt_end end = ATTEMPT_STAYS;
 
 	if (decision == BIOMATCH__V1__DECISION__DECISION_MATCH)
 		end = ATTEMPT_FORGOTTEN;
-	else if (finding && finding != BM_EATTACK && finding != BM_EUNCERTAIN &&
-		 finding != BM_EOTHERFITS)
+	else if (finding && !attempts_hide_attack(call) && finding != BM_EATTACK &&
+		 finding != BM_EUNCERTAIN && finding != BM_EOTHERFITS)
 		end = ATTEMPT_RETURNED;
 	for (size_t i = 0; i < call->attempts.n; i++)
 		call->attempts.list[i].end = end;
+	/* A match keeps the face's earlier attempts, or an honest photograph would buy new ones. */
+	call->attempts.face_returns = end != ATTEMPT_STAYS;
 }
 
 void attempts_match(struct service_call *call, const char *gallery, const char *subject)
@@ -83,6 +121,7 @@ void attempts_match(struct service_call *call, const char *gallery, const char *
 	/* Without memory for the name the attempt stays. */
 	if (!attempts->n || attempt_name(call, gallery, bytes_of_text(subject), name))
 		return;
+	call->attempts.face_returns = true;
 	for (size_t i = 0; i < attempts->n; i++) {
 		if (!memcmp(attempts->list[i].name, name, sizeof(name)))
 			attempts->list[i].end = ATTEMPT_FORGOTTEN;
@@ -118,12 +157,16 @@ void attempts_settle(struct service_call *call)
 {
 	for (size_t i = 0; i < call->attempts.n; i++)
 		attempt_settle(call->service, &call->attempts.list[i]);
+	if (call->attempts.face && call->attempts.face_returns)
+		face_counts_return(call->service->face_counts, call->attempts.face);
 }
 
 void attempts_return(struct service_call *call)
 {
 	for (size_t i = 0; i < call->attempts.n; i++)
 		attempt_counts_return(call->service->attempts, call->attempts.list[i].name);
+	if (call->attempts.face)
+		face_counts_return(call->service->face_counts, call->attempts.face);
 	call->attempts = (struct attempts){0};
 }
 

@@ -19,6 +19,11 @@
 int attempts_take_subject(struct service_call *call, const char *gallery, const char *subject);
 /* The same on a picture or template. */
 int attempts_take_input(struct service_call *call, struct bytes data);
+/*
+ * A call that has taken some also takes one on its capture's face, if the purpose has
+ * fresh_captures. If there is none left, the capture gets the finding BM_EATTEMPTS.
+ */
+int attempts_take_face(struct service_call *call, struct probe *capture) BM_MUST_CHECK;
 
 /*
  * Sets what becomes of them: a match deletes the count, a call that compared nothing returns them.

@@ -2,11 +2,16 @@
  * Decisions about faces: Verify, Compare, VerifyDocument and Identify, with their attempts.
  *
  * Page: docs/integrate.md
- * Tests: loopback/service_test loopback/climb_test e2e/service_test e2e/naming_test
+ * Tests: loopback/service_test loopback/climb_test e2e/service_test e2e/naming_test e2e/fresh_test
  */
 #include "attempt_counts.h"
 #include "attempts.h"
+#include "base/clock.h"
+#include "face_counts.h"
+#include "fresh.h"
+#include "recent.h"
 #include "service/core/feature.h"
+#include "stale_endpoints.h"
 
 extern const struct rpc analyse_rpc, extract_rpc, compare_rpc, verify_document_rpc,
 	find_duplicates_rpc, identify_rpc, verify_rpc;
@@ -20,6 +25,12 @@ static int decide_open(struct service *service)
 {
 	int error = attempt_counts_open(&service->attempts);
 
+	if (!error)
+		error = face_counts_open(&service->face_counts);
+	if (!error)
+		error = recent_open(&service->recent);
+	if (!error)
+		error = stale_endpoints_open(&service->stale_endpoints);
 	if (!error)
 		writer_listen_attempts(service->options.writer, attempts_count_shared,
 				       service->attempts);
@@ -35,6 +46,7 @@ static void decide_keep_heads(void *ctx)
 
 static void decide_tick(struct service *service)
 {
+	face_counts_expire(service->face_counts, clock_monotonic_ns());
 	if (gallery_heads_bytes(service->options.store))
 		chore_start(&service->heads, "heads", decide_keep_heads, service);
 }
@@ -44,6 +56,15 @@ static void decide_close(struct service *service)
 	chore_close(&service->heads);
 	writer_listen_attempts(service->options.writer, NULL, NULL);
 	attempt_counts_close(service->attempts);
+	face_counts_close(service->face_counts);
+	recent_close(service->recent);
+	stale_endpoints_close(service->stale_endpoints);
+}
+
+static void decide_settle(struct service_call *call)
+{
+	attempts_settle(call);
+	fresh_settle(call);
 }
 
 const struct feature decide_feature = {
@@ -52,5 +73,5 @@ const struct feature decide_feature = {
 	.tick = decide_tick,
 	.close = decide_close,
 	.call_restarts = attempts_return,
-	.call_settled = attempts_settle,
+	.call_settled = decide_settle,
 };

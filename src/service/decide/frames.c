@@ -18,7 +18,7 @@
 static bool frames_is_passing(int finding)
 {
 	return finding == BM_ENOFACE || finding == BM_EFACESMALL || finding == BM_EFACECUT ||
-	       finding == BM_EUNRECOGNISABLE || finding == BM_ELOWQUALITY;
+	       finding == BM_EUNRECOGNISABLE || finding == BM_ELOWQUALITY || finding == BM_ENOROOM;
 }
 
 static unsigned frames_weight(const struct probe *frame)

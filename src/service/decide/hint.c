@@ -170,6 +170,8 @@ Biomatch__V1__HintKind hint_choose(const struct service_call *call, const struct
 		return HINT(ONE_PERSON);
 	case BM_EFACESMALL:
 		return HINT(COME_CLOSER);
+	case BM_ENOROOM:
+		return HINT(STEP_BACK);
 	case BM_ENOPORTRAIT:
 		return HINT(OTHER_PHOTOGRAPH);
 	case BM_EUNCERTAIN:

@@ -1,6 +1,7 @@
 #include "identify.h"
 #include "attempts.h"
 #include "filter.h"
+#include "fresh.h"
 #include "hint.h"
 #include "naming.h"
 #include "probe.h"
@@ -230,8 +231,12 @@ static int identify_decide(struct service_call *call, struct outcome *outcome)
 	struct search *search = &identify->search;
 	Biomatch__V1__IdentifyResponse *out =
 		call_message(call, &biomatch__v1__identify_response__descriptor);
-	int finding = identify->probe.finding, error = out ? 0 : BM_ENOMEM;
+	int finding, error = out ? 0 : BM_ENOMEM;
 
+	for (size_t i = 0; !error && i < search->n_found; i++)
+		error = fresh_check_subject(call, &identify->probe, search->found[i].gallery,
+					    search->found[i].candidate->subject);
+	finding = identify->probe.finding;
 	if (finding)
 		search->how.rate = call->purpose->target_fpir;
 	else if (!error)

@@ -2,9 +2,12 @@
 
 #include <math.h>
 
+#include "attempts.h"
 #include "base/clock.h"
 #include "face/pack/pack.h"
 #include "frames.h"
+#include "fresh.h"
+#include "liveness.h"
 #include "report.h"
 #include "requirements.h"
 #include "service/core/packs.h"
@@ -41,6 +44,10 @@ static int probe_prepare_picture(struct service_call *call, const Biomatch__V1__
 		probe->wanted |= FACE_NO_COPIES;
 	if (call->purpose->compare_cameras && probe->role == PROBE_CAPTURE)
 		probe->wanted |= FACE_QUALITY;
+	if (liveness_is_judged(call, probe))
+		probe->wanted |= FACE_LIVENESS;
+	if (call->purpose->fresh_captures)
+		probe->wanted |= FACE_THUMBNAIL;
 	call->needs_worker = true;
 	return 0;
 }
@@ -88,7 +95,8 @@ static int probe_prepare_one(struct service_call *call, const Biomatch__V1__Prob
 	if (from->kind_case != BIOMATCH__V1__PROBE__KIND_TEMPLATE)
 		return call_fail(call, BM_EMISSING, field,
 				 "the probe is neither image nor frames nor template");
-	if (requirements_wanted(call, probe))
+	if (requirements_wanted(call, probe) ||
+	    (role == PROBE_CAPTURE && call->purpose->fresh_captures))
 		return call_fail(
 			call, BM_EDENIED, field,
 			"the purpose judges what a template cannot show; send the picture");
@@ -349,7 +357,7 @@ static int probe_run_one(struct service_call *call, struct faceworker *worker, s
 				   : probe_run_template(call, probe);
 }
 
-int probe_run(struct service_call *call, struct faceworker *worker, struct probe *probe)
+static int probe_run_all(struct service_call *call, struct faceworker *worker, struct probe *probe)
 {
 	int error = 0;
 
@@ -358,6 +366,18 @@ int probe_run(struct service_call *call, struct faceworker *worker, struct probe
 	for (size_t i = 0; !error && i < probe->n_frames; i++)
 		error = probe_run_one(call, worker, &probe->frames[i]);
 	return error ? error : frames_fuse(call, probe);
+}
+
+int probe_run(struct service_call *call, struct faceworker *worker, struct probe *probe)
+{
+	int error = probe_run_all(call, worker, probe);
+
+	liveness_count(call, probe);
+	if (!error)
+		error = fresh_check(call, probe);
+	if (!error && probe->role == PROBE_CAPTURE)
+		error = attempts_take_face(call, probe);
+	return error;
 }
 
 size_t probe_views(const struct service_call *call, struct gallery_snapshot *snapshot,

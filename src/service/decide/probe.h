@@ -21,6 +21,13 @@ int probe_look(struct service_call *call, struct faceworker *worker, const struc
 	       struct face_report *reports) BM_MUST_CHECK;
 int probe_judge(struct service_call *call, struct probe *probe,
 		struct face_report *report) BM_MUST_CHECK;
+/* Gives a probe that was looked at a finding, in place of its templates. */
+static inline void probe_refer(struct probe *probe, int finding)
+{
+	probe->finding = finding;
+	probe->embedding = NULL;
+	probe->second = (struct model_view){0};
+}
 /* What two boxes share of all that they cover; 1 for the same. */
 float probe_overlap(const struct face_found *a, const struct face_found *b);
 

@@ -1,6 +1,7 @@
 #include "requirements.h"
 #include "face/pack/pack.h"
 #include "face/quality/quality.h"
+#include "liveness.h"
 
 #include <stdlib.h>
 
@@ -14,15 +15,10 @@ static const struct quality *requirements_quality(const struct service_call *cal
 	return call->purpose->portrait ? &quality_portrait : &nothing;
 }
 
-static bool requirements_asks_liveness(const struct service_call *call, const struct probe *probe)
-{
-	return probe->role == PROBE_CAPTURE && call->purpose->pad != POLICY_PAD_OFF;
-}
-
 unsigned requirements_wanted(const struct service_call *call, const struct probe *probe)
 {
 	return (quality_is_asked(requirements_quality(call, probe)) ? FACE_QUALITY : 0) |
-	       (requirements_asks_liveness(call, probe) ? FACE_LIVENESS : 0);
+	       (liveness_is_required(call, probe) ? FACE_LIVENESS : 0);
 }
 
 bool requirements_stores(const struct service_call *call)
@@ -38,24 +34,6 @@ bool requirements_alone(const struct service_call *call, const struct probe *pro
 	       operation == POLICY_EXTRACT || call->purpose->one_face;
 }
 
-static bool requirements_looks_live(const struct service_call *call, const struct probe *probe)
-{
-	return (double)probe->report->liveness >= call->purpose->pad_threshold;
-}
-
-static int requirements_check_liveness(struct service_call *call, struct probe *probe)
-{
-	probe->liveness_judged = true;
-	if (probe->finding || requirements_looks_live(call, probe))
-		return 0;
-	probe->finding = BM_EATTACK;
-	/* Analyse decides nothing: it says what it saw. A frame of Walk shows other people, too. */
-	if (call->purpose->pad == POLICY_PAD_REFER || call->rpc->operation == POLICY_ANALYSE ||
-	    call->rpc->operation == POLICY_WALK)
-		return 0;
-	return call_fail(call, BM_EATTACK, probe->field, NULL);
-}
-
 int requirements_recognise(const struct service_call *call, const struct probe *probe)
 {
 	const struct pack_recognisability *gate = &call->pack->recognisability;
@@ -69,37 +47,17 @@ int requirements_recognise(const struct service_call *call, const struct probe *
 int requirements_check(struct service_call *call, struct probe *probe)
 {
 	const struct face_report *report = probe->report;
-	int error = 0;
+	int error;
 
 	if (!report->n_faces)
 		return 0;
-	if (requirements_asks_liveness(call, probe))
-		error = requirements_check_liveness(call, probe);
+	error = liveness_check(call, probe);
 	if (!error && !probe->finding)
 		probe->finding = requirements_recognise(call, probe);
 	if (!error && !probe->finding && report->measured & FACE_QUALITY &&
 	    quality_falls_short(&report->quality, requirements_quality(call, probe)))
 		probe->finding = probe->role == PROBE_CAPTURE ? BM_ELOWQUALITY : BM_ENOPORTRAIT;
 	return error;
-}
-
-static int requirements_report_liveness(struct service_call *call, const struct probe *probe,
-					Biomatch__V1__Liveness **out)
-{
-	Biomatch__V1__Liveness *told = call_message(call, &biomatch__v1__liveness__descriptor);
-
-	*out = told;
-	if (!told)
-		return BM_ENOMEM;
-	told->live = requirements_looks_live(call, probe);
-	if (!call->purpose->raw_scores)
-		return 0;
-	told->raw = call_message(call, &biomatch__v1__raw_liveness__descriptor);
-	if (!told->raw)
-		return BM_ENOMEM;
-	told->raw->score = probe->report->liveness;
-	told->raw->threshold = (float)call->purpose->pad_threshold;
-	return 0;
 }
 
 static int requirements_by_shortfall(const void *a, const void *b)
@@ -146,10 +104,8 @@ int requirements_report(struct service_call *call, const struct probe *probe,
 			Biomatch__V1__ProbeReport *out)
 {
 	const struct quality *asked = requirements_quality(call, probe);
-	int error = 0;
+	int error = liveness_report(call, probe, &out->liveness);
 
-	if (requirements_asks_liveness(call, probe))
-		error = requirements_report_liveness(call, probe, &out->liveness);
 	if (!error && quality_is_asked(asked))
 		error = requirements_report_checks(call, &probe->report->quality, asked, out);
 	return error;

@@ -66,6 +66,7 @@ struct looks {
 		char reason[MAX_REASON + 1]; /* "OK", or why there is no template */
 		bool made;
 		float liveness; /* 0..1; negative where it was not judged */
+		float room;     /* around the face, with liveness */
 		float recognisability;
 		struct face_point eyes[2]; /* not kept in a template file */
 	} * list;
@@ -201,8 +202,17 @@ int gate_make(const struct pack *pack, const struct look_how *how, const char *c
 int overprints_make(const struct pack *pack, struct look_how how, const char *plain,
 		    const char *printed, const char *source, bool write) BM_MUST_CHECK;
 
+/* The default of a purpose's pad_room. */
+#define PAD_ROOM 1.6
+
+struct pad_options {
+	double bpcer; /* that a threshold is wanted for; 0 for some usual ones */
+	double room;  /* as a purpose's pad_room; 0 for PAD_ROOM */
+};
+
 /* Presentation attack detection: pictures of living people, and attacks by species. */
-int pad_report(const struct pack *pack, const struct look_how *how, const char *bona_fide,
+int pad_report(const struct pack *pack, const struct look_how *how,
+	       const struct pad_options *options, const char *bona_fide,
 	       const char *attacks) BM_MUST_CHECK;
 
 #endif

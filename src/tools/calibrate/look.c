@@ -33,6 +33,7 @@ static void note(struct crew *crew, size_t at, int finding, const struct face_re
 
 	look->made = !finding;
 	look->liveness = report->measured & FACE_LIVENESS ? report->liveness : -1;
+	look->room = report->room;
 	look->recognisability = report->recognisability;
 	snprintf(look->reason, sizeof(look->reason), "%s",
 		 finding ? bm_error_reason(finding) : "OK");

@@ -32,6 +32,8 @@ enum {
 	KEY_GALLERY,
 	KEY_JOBS,
 	KEY_PAD,
+	KEY_BPCER,
+	KEY_ROOM,
 	KEY_GATE,
 	KEY_OVERPRINTS,
 	KEY_GROUPS,
@@ -49,6 +51,7 @@ struct options {
 	const char *templates, *output, *id, *source, *worker, *groups;
 	unsigned jobs;
 	bool write, pad, gate, overprints, crowds;
+	struct pad_options of_pad;
 	const char *args[3];
 	size_t n_args;
 	char quoted[MAX_QUOTED]; /* source, for a manifest */
@@ -65,6 +68,11 @@ static const struct argp_option option_list[] = {
 	{"write", KEY_WRITE, NULL, 0, "Put the calibration into the pack's manifest", 0},
 	{"pad", KEY_PAD, NULL, 0,
 	 "Report APCER and BPCER of the pack's liveness model: PACK BONA_FIDE ATTACKS", 0},
+	{"bpcer", KEY_BPCER, "RATE", 0,
+	 "With --pad: find the threshold that refuses this share of people [0.01, 0.05 and 0.1]",
+	 0},
+	{"room", KEY_ROOM, "N", 0,
+	 "With --pad: the least room around a face, as a purpose's pad_room [1.6]", 0},
 	{"gate", KEY_GATE, NULL, 0,
 	 "Make the gate for recognisable faces: PACK PICTURES FAULTY, see docs/accuracy.md", 0},
 	{"overprints", KEY_OVERPRINTS, NULL, 0,
@@ -134,6 +142,8 @@ static void arguments_check(struct argp_state *state, const struct options *o)
 	if (o->n_args != n_args)
 		argp_error(state, "%s",
 			   o->n_args < n_args ? "an argument is missing" : "too many arguments");
+	if ((o->of_pad.bpcer || o->of_pad.room) && !o->pad)
+		argp_error(state, "--bpcer and --room need --pad");
 	if (o->crowds && !o->groups)
 		argp_error(state, "--crowds needs --groups");
 	if (o->write && (!o->source || (!o->id && !o->gate && !o->overprints && !o->crowds)))
@@ -207,6 +217,15 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 		return 0;
 	case KEY_PAD:
 		o->pad = true;
+		return 0;
+	case KEY_BPCER:
+		if (parse_double(arg, 1e-4, 0.5, &o->of_pad.bpcer))
+			argp_error(state,
+				   "--bpcer needs a rate from 0.0001 to 0.5, as in 0.05 for 5 %%");
+		return 0;
+	case KEY_ROOM:
+		if (parse_double(arg, 1, 8, &o->of_pad.room))
+			argp_error(state, "--room needs a number from 1 to 8");
 		return 0;
 	case KEY_GATE:
 		o->gate = true;
@@ -321,7 +340,7 @@ static int calibrate_pack(const struct options *o, struct look_how how)
 	how.pack_dir = o->args[0];
 	how.wanted = (o->pad ? FACE_LIVENESS : 0) | (o->gate ? FACE_FEATURES : 0);
 	if (o->pad)
-		error = pad_report(pack, &how, o->args[1], o->args[2]);
+		error = pad_report(pack, &how, &o->of_pad, o->args[1], o->args[2]);
 	else if (o->overprints)
 		error = overprints_make(pack, how, o->args[1], o->args[2], o->quoted, o->write);
 	else if (o->gate)

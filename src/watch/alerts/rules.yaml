@@ -282,6 +282,14 @@ BiomatchCameraDiffers:
   test: above 0
   nodes: max
 
+BiomatchStaleCaptures:
+  summary: An endpoint sends stored pictures as captures, or its camera is frozen.
+  severity: warning
+  what: biomatch_endpoint_stale_captures
+  by: [endpoint, cause]
+  test: above 0
+  nodes: max
+
 BiomatchCalibrationEnds:
   summary: "Searches of a gallery will be refused, or already are: its calibration ends."
   severity: warning

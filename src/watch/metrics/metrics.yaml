@@ -52,6 +52,24 @@ biomatch_recognisability:
   labels: [class]
   series: 64
   help: How well faces can be distinguished, including refused ones.
+biomatch_liveness_total:
+  id: LIVENESS
+  kind: counter
+  labels: [result, mode, class, supplier]
+  series: 1024
+  help: "Captures by their liveness (live, attack, too_close), and by the purpose's pad."
+biomatch_liveness_score:
+  id: LIVENESS_SCORE
+  kind: shares
+  labels: [class, supplier]
+  series: 128
+  help: How live the judged captures look.
+biomatch_stale_captures_total:
+  id: STALE_CAPTURES
+  kind: counter
+  labels: [cause, class]
+  series: 256
+  help: "Captures that were not fresh: same_picture, copy_of_reference, seen_before or frozen."
 biomatch_live_fmr:
   id: LIVE_FMR
   kind: proportion

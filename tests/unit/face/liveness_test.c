@@ -154,6 +154,59 @@ static void test_looks_inside_the_picture(void **state)
 	free(p.p);
 }
 
+/* The log odds of a picture under the pack with other liveness networks. */
+static double log_odds_by(const struct pack_liveness *networks, size_t n, const char *name)
+{
+	struct face_engine *const usual = engine;
+	struct pixels p = read_person(name);
+	struct pack other = *pack;
+	double live;
+
+	memcpy(other.liveness, networks, n * sizeof(*networks));
+	other.n_liveness = n;
+	assert_int_equal(face_engine_open(&other, FACE_AUTO, &engine), 0);
+	live = (double)liveness(&p);
+	face_engine_close(engine);
+	engine = usual;
+	free(p.p);
+	return log(live / (1 - live));
+}
+
+static void test_networks_are_combined(void **state)
+{
+	struct pack_liveness two[] = {pack->liveness[0], pack->liveness[0]};
+	double first, second;
+
+	(void)state;
+	two[1].live = 1;
+	first = log_odds_by(&two[0], 1, "hana");
+	second = log_odds_by(&two[1], 1, "hana");
+	assert_true(first > 0 && second < 0);
+	assert_float_equal(log_odds_by(two, 2, "hana"), (first + second) / 2, 1e-3);
+}
+
+static void test_missing_output(void **state)
+{
+	struct face_engine *none = NULL;
+	struct pack other = *pack;
+
+	(void)state;
+	other.liveness[0].live = 200;
+	assert_int_equal(face_engine_open(&other, FACE_AUTO, &none), BM_EPACK);
+}
+
+/* The makers' own script feeds RGB, with which living people look presented. */
+static void test_colour_order(void **state)
+{
+	struct pack_liveness swapped = pack->liveness[0];
+
+	(void)state;
+	assert_int_equal(swapped.model.colour, PACK_BGR);
+	assert_true(log_odds_by(&swapped, 1, "elsa") > 0);
+	swapped.model.colour = PACK_RGB;
+	assert_true(log_odds_by(&swapped, 1, "elsa") < 0);
+}
+
 static void test_only_when_wanted(void **state)
 {
 	struct pixels p = read_person("bea"), blank = make_pixels(300, 200);
@@ -182,6 +235,9 @@ int main(void)
 		cmocka_unit_test(test_falls_as_the_face_is_presented),
 		cmocka_unit_test(test_holds_at_another_size),
 		cmocka_unit_test(test_looks_inside_the_picture),
+		cmocka_unit_test(test_networks_are_combined),
+		cmocka_unit_test(test_missing_output),
+		cmocka_unit_test(test_colour_order),
 		cmocka_unit_test(test_only_when_wanted),
 	};
 

@@ -292,7 +292,7 @@ static void equals_opencv(void **state)
 	compare_model(&pack->detector);
 	compare_model(&pack->landmarks);
 	compare_model(&pack->embedding);
-	compare_model(&pack->liveness);
+	compare_model(&pack->liveness[0].model);
 	pack_close(pack);
 }
 

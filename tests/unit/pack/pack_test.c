@@ -138,9 +138,9 @@ static void test_reads_all(void **state)
 	assert_float_equal(pack->embedding.mean, 127.5f, 1e-6);
 	assert_int_equal(pack->embedding.file[0], '/');
 	assert_int_equal(access(pack->embedding.file, R_OK), 0);
-	assert_int_equal(pack->liveness.width, 128);
-	assert_int_equal(access(pack->liveness.file, R_OK), 0);
-	assert_float_equal(pack->liveness_margin, 2.7f, 1e-6);
+	assert_int_equal(pack->liveness[0].model.width, 128);
+	assert_int_equal(access(pack->liveness[0].model.file, R_OK), 0);
+	assert_float_equal(pack->liveness[0].margin, 2.7f, 1e-6);
 	assert_string_equal(pack->calibration_id, "cal-1");
 	assert_int_equal(pack->calibration_mates, 500);
 	assert_int_equal(pack->calibration_non_mates, 30000);
@@ -183,8 +183,34 @@ static void test_digest_is_not_of_liveness(void **state)
 	assert_int_equal(open_text(p, HEAD DETECTOR LANDMARKS EMBEDDING CALIBRATION, true, &pack),
 			 0);
 	assert_memory_equal(first, pack->digest, sizeof(first));
-	assert_null(pack->liveness.file);
+	assert_int_equal(pack->n_liveness, 0);
 	pack_close(pack);
+}
+
+#define NETWORK(more)                                                                              \
+	"  - {file: m/empty, sha256: " SHA_EMPTY ", width: 80, height: 80, colour: bgr,\n"         \
+	"     mean: 0, scale: 1, " more "}\n"
+#define WITH_NETWORKS(list) HEAD DETECTOR LANDMARKS EMBEDDING "liveness:\n" list CALIBRATION
+
+static void test_several_liveness_networks(void **state)
+{
+	struct place *p = *state;
+	struct pack *pack;
+
+	assert_int_equal(
+		open_text(p, WITH_NETWORKS(NETWORK("margin: 2") NETWORK("margin: 4, live: 1")),
+			  true, &pack),
+		0);
+	assert_int_equal(pack->n_liveness, 2);
+	assert_int_equal(pack->liveness[0].live, 0);
+	assert_int_equal(pack->liveness[1].live, 1);
+	assert_false(pack_has_room(pack, 3, 3.5));
+	assert_true(pack_has_room(pack, 3, 2.5));
+	assert_true(pack_has_room(pack, 4, 8));
+	pack_close(pack);
+#define ONE NETWORK("margin: 2")
+	assert_int_equal(open_text(p, WITH_NETWORKS(ONE ONE ONE ONE ONE), true, &pack), BM_EPACK);
+	assert_non_null(strstr(p->message, "there may be 4 liveness networks"));
 }
 
 static void test_damaged_liveness(void **state)
@@ -499,6 +525,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_digest_is_of_models_and_feeding, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(test_digest_is_not_of_liveness, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_several_liveness_networks, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_damaged_liveness, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_damaged_model, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_missing_pack, setup, teardown),

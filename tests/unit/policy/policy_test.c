@@ -23,7 +23,7 @@ static struct pack pack = {
 	.model = "test/1",
 	.dim = 16,
 	.landmarks_kind = PACK_LANDMARKS_68,
-	.liveness = {.file = "/nowhere/live.onnx"},
+	.n_liveness = 1,
 	.calibration_id = "cal-1",
 	.calibration_mates = 1000,
 	.calibration_non_mates = 100000,
@@ -249,13 +249,13 @@ static void test_pad(void **state)
 	policy_close(policy);
 
 	/* A pack that cannot tell serves no purpose that asks. */
-	pack.liveness.file = NULL;
+	pack.n_liveness = 0;
 	assert_int_equal(open_text(*state, HEAD GATE "    pad_threshold: 0.5\n    pad: refer\n",
 				   &policy, message),
 			 BM_ECONF);
 	assert_non_null(strstr(message, ":12: model pack test/1 cannot tell who is live"));
 	policy_close(open_good(*state, HEAD GATE "    pad: off\n"));
-	pack.liveness.file = "/nowhere/live.onnx";
+	pack.n_liveness = 1;
 }
 
 static void test_quality(void **state)

@@ -212,8 +212,8 @@ static void test_probes(void **state)
 	struct face_report live = {.n_faces = 1, .liveness = 0.9f};
 	struct face_report attack = {.n_faces = 2, .turned = 90, .liveness = 0.2f};
 	struct probe frames[] = {
-		{.hash = hashes[0], .report = &live, .liveness_judged = true},
-		{.hash = hashes[1], .report = &attack, .liveness_judged = true},
+		{.hash = hashes[0], .report = &live, .liveness = LIVENESS_LIVE},
+		{.hash = hashes[1], .report = &attack, .liveness = LIVENESS_ATTACK},
 	};
 	struct probe unseen = {0}, template = {.next = &unseen, .hash = hashes[2]};
 	struct probe probe = {.next = &template, .frames = frames, .n_frames = 2, .report = &live};

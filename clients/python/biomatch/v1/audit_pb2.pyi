@@ -93,12 +93,14 @@ class AuditExport(_message.Message):
     def __init__(self, format: _Optional[str] = ..., head: _Optional[bytes] = ..., entries: _Optional[_Iterable[bytes]] = ...) -> None: ...
 
 class AuditLiveness(_message.Message):
-    __slots__ = ["score", "threshold"]
+    __slots__ = ["score", "threshold", "too_close"]
     SCORE_FIELD_NUMBER: _ClassVar[int]
     THRESHOLD_FIELD_NUMBER: _ClassVar[int]
+    TOO_CLOSE_FIELD_NUMBER: _ClassVar[int]
     score: float
     threshold: float
-    def __init__(self, score: _Optional[float] = ..., threshold: _Optional[float] = ...) -> None: ...
+    too_close: bool
+    def __init__(self, score: _Optional[float] = ..., threshold: _Optional[float] = ..., too_close: bool = ...) -> None: ...
 
 class AuditPicture(_message.Message):
     __slots__ = ["faces", "turned"]

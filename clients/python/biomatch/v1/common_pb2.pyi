@@ -56,11 +56,13 @@ QUALITY_COMPONENT_SHARPNESS: QualityComponent
 QUALITY_COMPONENT_UNDER_EXPOSURE: QualityComponent
 QUALITY_COMPONENT_UNSPECIFIED: QualityComponent
 REASON_ATTEMPTS_EXCEEDED: Reason
+REASON_CAPTURE_NOT_FRESH: Reason
 REASON_FACES_DIFFER: Reason
 REASON_FACE_INCOMPLETE: Reason
 REASON_FACE_NOT_RECOGNISABLE: Reason
 REASON_FACE_TOO_SMALL: Reason
 REASON_FRAMES_DIFFER: Reason
+REASON_LIVENESS_NOT_JUDGED: Reason
 REASON_LOW_QUALITY: Reason
 REASON_NEWER_CAPTURE: Reason
 REASON_NOT_A_PORTRAIT: Reason
@@ -149,12 +151,16 @@ class Image(_message.Message):
     def __init__(self, data: _Optional[bytes] = ...) -> None: ...
 
 class Liveness(_message.Message):
-    __slots__ = ["live", "raw"]
+    __slots__ = ["live", "raw", "room", "too_close"]
     LIVE_FIELD_NUMBER: _ClassVar[int]
     RAW_FIELD_NUMBER: _ClassVar[int]
+    ROOM_FIELD_NUMBER: _ClassVar[int]
+    TOO_CLOSE_FIELD_NUMBER: _ClassVar[int]
     live: bool
     raw: RawLiveness
-    def __init__(self, live: bool = ..., raw: _Optional[_Union[RawLiveness, _Mapping]] = ...) -> None: ...
+    room: float
+    too_close: bool
+    def __init__(self, live: bool = ..., raw: _Optional[_Union[RawLiveness, _Mapping]] = ..., too_close: bool = ..., room: _Optional[float] = ...) -> None: ...
 
 class MatchBasis(_message.Message):
     __slots__ = ["attempts", "calibration_id", "compared", "model", "refer_rate", "sample_id", "target_rate"]

@@ -26,13 +26,16 @@ static int draft_copy(const struct draft *d, const char *from, const char *name)
 	return error;
 }
 
+static const char *const draft_liveness_files[PACK_MAX_LIVENESS] = {
+	"model/liveness.onnx", "model/liveness-2.onnx", "model/liveness-3.onnx",
+	"model/liveness-4.onnx"};
+
 int draft_copy_models(const struct draft *d)
 {
 	const char *licence = PATH_IN(d->base_dir, "LICENSE");
 	const char *const files[][2] = {
 		{d->base->detector.file, "model/detector.onnx"},
 		{d->base->landmarks.file, "model/landmarks.onnx"},
-		{d->base->liveness.file, "model/liveness.onnx"},
 		{d->origin.path, "model/embedding.onnx"},
 		{access(licence, F_OK) ? NULL : licence, "LICENSE.detector"},
 	};
@@ -42,17 +45,41 @@ int draft_copy_models(const struct draft *d)
 		return complain(BM_EIO, "%s cannot be made: %m", d->dir);
 	for (size_t i = 0; !error && i < sizeof(files) / sizeof(files[0]); i++)
 		error = files[i][0] ? draft_copy(d, files[i][0], files[i][1]) : 0;
+	for (size_t i = 0; !error && i < d->base->n_liveness; i++)
+		error = draft_copy(d, d->base->liveness[i].model.file, draft_liveness_files[i]);
 	return error;
 }
 
-static void draft_print_model(FILE *to, const char *section, const struct pack_model *m)
+/* The options after a model's file. */
+static void draft_print_feed(FILE *to, const char *indent, const struct pack_model *m)
 {
 	char sha256[NEW_HEX_LEN];
 
 	bytes_to_hex(m->sha256, sizeof(m->sha256), sha256);
-	fprintf(to, "\n%s:\n  file: model/%s.onnx\n  sha256: %s\n", section, section, sha256);
-	fprintf(to, "  width: %u\n  height: %u\n  colour: %s\n  mean: %.7g\n  scale: %.7g\n",
-		m->width, m->height, draft_colours[m->colour], (double)m->mean, (double)m->scale);
+	fprintf(to, "%ssha256: %s\n", indent, sha256);
+	fprintf(to, "%swidth: %u\n%sheight: %u\n", indent, m->width, indent, m->height);
+	fprintf(to, "%scolour: %s\n", indent, draft_colours[m->colour]);
+	fprintf(to, "%smean: %.7g\n%sscale: %.7g\n", indent, (double)m->mean, indent,
+		(double)m->scale);
+}
+
+static void draft_print_model(FILE *to, const char *section, const struct pack_model *m)
+{
+	fprintf(to, "\n%s:\n  file: model/%s.onnx\n", section, section);
+	draft_print_feed(to, "  ", m);
+}
+
+static void draft_print_liveness(FILE *to, const struct pack *base)
+{
+	fputs("\nliveness:\n", to);
+	for (size_t i = 0; i < base->n_liveness; i++) {
+		const struct pack_liveness *network = &base->liveness[i];
+
+		fprintf(to, "  - file: %s\n", draft_liveness_files[i]);
+		draft_print_feed(to, "    ", &network->model);
+		fprintf(to, "    margin: %.7g\n    live: %u\n", (double)network->margin,
+			network->live);
+	}
 }
 
 static void draft_print_base(FILE *to, const struct pack *base)
@@ -65,10 +92,8 @@ static void draft_print_base(FILE *to, const struct pack *base)
 		draft_print_model(to, "landmarks", &base->landmarks);
 		fprintf(to, "  kind: points-68\n  margin: %.7g\n", (double)base->landmarks_margin);
 	}
-	if (base->liveness.file) {
-		draft_print_model(to, "liveness", &base->liveness);
-		fprintf(to, "  margin: %.7g\n", (double)base->liveness_margin);
-	}
+	if (base->n_liveness)
+		draft_print_liveness(to, base);
 }
 
 static int draft_write_version(struct draft *d, const struct pack_model *embedding,

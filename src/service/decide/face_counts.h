@@ -1,0 +1,38 @@
+/*
+ * Attempts by the live face: the faces that have lately failed at each endpoint, and how often.
+ *
+ * A template stays in memory until its window ends or its last attempt is returned, and is then
+ * wiped. The room is fixed. A new face without room replaces the one of its set with the fewest
+ * attempts.
+ *
+ * Thread: any.  Errors: BM_ENOMEM.
+ */
+#ifndef SERVICE_DECIDE_FACE_COUNTS_H
+#define SERVICE_DECIDE_FACE_COUNTS_H
+
+#include "service/core/input.h"
+
+struct face_counts;
+
+struct face_attempt {
+	uint64_t owner; /* a checksum of endpoint and purpose */
+	struct model_view face;
+	unsigned limit;
+	uint64_t window_ms;
+};
+
+int face_counts_open(struct face_counts **out) BM_MUST_CHECK;
+void face_counts_close(struct face_counts *counts);
+
+/*
+ * Takes one of a face's attempts, and sets a ticket for it that is never 0. If none is left, sets
+ * *wait_ms to the rest of the window instead. now_ns is monotonic.
+ */
+int face_counts_take(struct face_counts *counts, const struct face_attempt *attempt, int64_t now_ns,
+		     uint64_t *ticket, uint32_t *wait_ms) BM_MUST_CHECK;
+/* The attempt does not count. Those before it stay. */
+void face_counts_return(struct face_counts *counts, uint64_t ticket);
+/* Wipes the faces whose windows have ended. */
+void face_counts_expire(struct face_counts *counts, int64_t now_ns);
+
+#endif

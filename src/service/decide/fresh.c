@@ -1,0 +1,288 @@
+#include "fresh.h"
+
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "copies.h"
+#include "recent.h"
+#include "stale_endpoints.h"
+#include "store/gallery/models.h"
+#include "watch/metrics/metrics.h"
+
+/* How often a call that has succeeded may be repeated. */
+#define FRESH_RETRIES 3
+
+/* The frames of a probe, or the probe itself. */
+static size_t fresh_pictures(const struct probe *probe, const struct probe **first)
+{
+	*first = probe->n_frames ? probe->frames : probe;
+	return probe->n_frames ? probe->n_frames : 1;
+}
+
+/* The call's probe of a role, once it was looked at; otherwise NULL. */
+static struct probe *fresh_find_probe(const struct service_call *call, enum probe_role role)
+{
+	for (struct probe *probe = call->request.probes; probe; probe = probe->next) {
+		if (probe->role == role && (probe->n_frames ? probe->frames : probe)->hash)
+			return probe;
+	}
+	return NULL;
+}
+
+/* Also of a picture that the purpose refers; NULL if the model made none. */
+static const float *fresh_template(const struct probe *picture)
+{
+	if (!picture->report)
+		return picture->embedding;
+	return picture->report->finding ? NULL : picture->report->embedding;
+}
+
+static uint64_t fresh_mix(uint64_t sum, struct bytes more)
+{
+	const uint64_t both[] = {sum, bytes_checksum(more.data, more.len)};
+
+	return bytes_checksum(both, sizeof(both));
+}
+
+/* The key of a picture for one kind of call. A kiosk may compare, search and enrol it in turn. */
+static uint64_t fresh_use(const struct service_call *call, uint64_t pixels)
+{
+	uint64_t sum =
+		fresh_mix(pixels, bytes_of_text(policy_operation_name(call->rpc->operation)));
+
+	for (size_t i = 0; i < call->request.n_galleries; i++)
+		sum = fresh_mix(sum, bytes_of_text(call->request.galleries[i]));
+	return sum;
+}
+
+/* Whom a call is about: the subject, and the reference that it brings. */
+static uint32_t fresh_question(const struct service_call *call)
+{
+	uint64_t sum = fresh_mix(0, bytes_of_text(call->request.subject ?: ""));
+
+	for (const struct probe *probe = call->request.probes; probe; probe = probe->next) {
+		const struct probe *pictures;
+		const size_t n = fresh_pictures(probe, &pictures);
+
+		for (size_t i = 0; probe->role == PROBE_GIVEN && i < n; i++)
+			sum = fresh_mix(sum, pictures[i].sealed.len ? pictures[i].sealed
+								    : pictures[i].picture);
+	}
+	return (uint32_t)sum;
+}
+
+static bool fresh_is_within(const struct service_call *call, const struct recent_entry *entry,
+			    uint64_t ms)
+{
+	return call->client.opened_ns - entry->first_ns <= (int64_t)ms * CLOCK_NS_PER_MS;
+}
+
+enum fresh_cause fresh_remember(const struct service_call *call, uint64_t pixels)
+{
+	const uint32_t endpoint = (uint32_t)fresh_mix(0, bytes_of_text(call->client.uri));
+	struct recent_entry first;
+
+	if (!call->purpose->fresh_captures)
+		return FRESH_OK;
+	first = recent_add(call->service->recent, pixels, endpoint, clock_monotonic_ns());
+	if (first.tag != endpoint)
+		return FRESH_SEEN_BEFORE;
+	return fresh_is_within(call, &first, call->purpose->capture_lifetime_ms) ? FRESH_OK
+										 : FRESH_FROZEN;
+}
+
+/* Whether the picture has succeeded in such a call, and this is not that call's repeated try. */
+static bool fresh_is_used_up(const struct service_call *call, uint64_t pixels)
+{
+	const struct recent_entry used =
+		recent_find(call->service->recent, fresh_use(call, pixels));
+
+	return used.times && (used.times > FRESH_RETRIES || used.tag != fresh_question(call) ||
+			      !fresh_is_within(call, &used, call->purpose->retry_within_ms));
+}
+
+/* Remembers every frame, whatever is found about the others. */
+static enum fresh_cause fresh_judge_history(const struct service_call *call,
+					    const struct probe *capture)
+{
+	const struct probe *pictures;
+	const size_t n = fresh_pictures(capture, &pictures);
+	enum fresh_cause found = FRESH_OK;
+
+	for (size_t i = 0; i < n; i++) {
+		const uint64_t pixels = pictures[i].report->pixels;
+		enum fresh_cause cause = fresh_remember(call, pixels);
+
+		for (size_t j = 0; !cause && j < i; j++)
+			cause = pictures[j].report->pixels == pixels ? FRESH_FROZEN : FRESH_OK;
+		if (!cause && fresh_is_used_up(call, pixels))
+			cause = FRESH_FROZEN;
+		found = found ?: cause;
+	}
+	return found;
+}
+
+void fresh_report(const struct service_call *call, const char *camera, enum fresh_cause cause)
+{
+	static const char *const causes[] = {[FRESH_SAME_PICTURE] = "same_picture",
+					     [FRESH_COPY] = "copy_of_reference",
+					     [FRESH_SEEN_BEFORE] = "seen_before",
+					     [FRESH_FROZEN] = "frozen"};
+	struct policy_endpoint endpoint;
+	char name[SERVICE_CAMERA_LEN];
+
+	if (policy_endpoint_parse(call->client.uri, &endpoint))
+		return;
+	snprintf(name, sizeof(name), "%s/%s/%s%s%s", endpoint.site, endpoint.class, endpoint.number,
+		 *camera ? "/" : "", camera);
+	metrics_add(call->service->options.metrics, METRICS_STALE_CAPTURES,
+		    (const char *[]){causes[cause], endpoint.class}, 1);
+	if (stale_endpoints_add(call->service->stale_endpoints, name, causes[cause],
+				clock_monotonic_ns()))
+		log_warning("capture_not_fresh", "endpoint=%s cause=%s", name, causes[cause]);
+}
+
+/* A write is reported once it is known that it does not repeat a request id. */
+static void fresh_refer(struct service_call *call, struct probe *capture, enum fresh_cause cause)
+{
+	probe_refer(capture, BM_ENOTFRESH);
+	capture->stale = cause;
+	if (!call->job.has_request)
+		fresh_report(call, "", cause);
+}
+
+static bool fresh_is_same_picture(const struct pack *pack, const struct probe *a,
+				  const struct probe *b)
+{
+	const float *one = fresh_template(a), *other = fresh_template(b);
+
+	if (b->report && a->report->pixels == b->report->pixels)
+		return true;
+	if (!one || !other)
+		return false;
+	return b->report ? copies_are_pictures(pack, a->report, b->report)
+			 : copies_are_templates(pack, one, other, 0);
+}
+
+static bool fresh_is_on_both_sides(const struct pack *pack, const struct probe *capture,
+				   const struct probe *given)
+{
+	const struct probe *captures, *references;
+	const size_t n = fresh_pictures(capture, &captures), m = fresh_pictures(given, &references);
+
+	for (size_t i = 0; i < n * m; i++) {
+		if (fresh_is_same_picture(pack, &captures[i / m], &references[i % m]))
+			return true;
+	}
+	return false;
+}
+
+/* With the subject's nearest reference, whichever of them the purpose compares with. */
+static int fresh_compare(const struct pack *pack, struct gallery_snapshot *snapshot,
+			 const struct gallery_info *gallery, const char *subject,
+			 const float *embedding)
+{
+	const int64_t now_ms = clock_wall_ms();
+	float template[PACK_MAX_DIM];
+	const struct gallery_references references = {.max = GALLERY_MAX_REFERENCES,
+						      .template = template};
+	struct gallery_candidate best;
+	uint64_t compared;
+	int error = models_fit(pack, gallery) ? 0 : BM_EMODEL;
+
+	if (!error)
+		error = gallery_verify(snapshot, gallery, subject, &references, embedding, now_ms,
+				       &best, &compared);
+	if (!error && copies_are_templates(pack, embedding, template, now_ms - best.captured_ms))
+		error = BM_ENOTFRESH;
+	bytes_wipe(template, sizeof(template));
+	return error;
+}
+
+int fresh_check_reference(struct service_call *call, const char *gallery, const char *subject,
+			  const float *embedding)
+{
+	struct gallery_snapshot *snapshot;
+	struct gallery_info info;
+	int error;
+
+	if (!call->purpose->fresh_captures)
+		return 0;
+	error = gallery_snapshot_open(call->service->options.store, &snapshot);
+	if (error)
+		return error;
+	error = gallery_find(snapshot, gallery, &info);
+	if (!error)
+		error = fresh_compare(call->pack, snapshot, &info, subject, embedding);
+	gallery_snapshot_close(snapshot);
+	/* There is nothing to be a copy of. The call itself says so, where that matters. */
+	if (error == BM_ENOGALLERY || error == BM_EMODEL || error == BM_ENOREFERENCE ||
+	    error == BM_EEXPIRED)
+		return 0;
+	return error;
+}
+
+int fresh_check_subject(struct service_call *call, struct probe *capture, const char *gallery,
+			const char *subject)
+{
+	const struct probe *pictures;
+	const size_t n = fresh_pictures(capture, &pictures);
+	int error = 0;
+
+	for (size_t i = 0; !error && !capture->stale && i < n; i++) {
+		if (fresh_template(&pictures[i]))
+			error = fresh_check_reference(call, gallery, subject,
+						      fresh_template(&pictures[i]));
+	}
+	if (error != BM_ENOTFRESH)
+		return error;
+	fresh_refer(call, capture, FRESH_COPY);
+	return 0;
+}
+
+int fresh_check(struct service_call *call, const struct probe *probe)
+{
+	const struct call_request *request = &call->request;
+	const struct probe *given = fresh_find_probe(call, PROBE_GIVEN);
+	struct probe *capture = fresh_find_probe(call, PROBE_CAPTURE);
+	enum fresh_cause cause = FRESH_OK;
+
+	if (!call->purpose->fresh_captures || !capture || capture->stale || call->attempts.wait_ms)
+		return 0;
+	if (probe == capture)
+		cause = fresh_judge_history(call, capture);
+	if (!cause && given && fresh_is_on_both_sides(call->pack, capture, given))
+		cause = FRESH_SAME_PICTURE;
+	if (cause)
+		fresh_refer(call, capture, cause);
+	if (probe != capture || !request->subject)
+		return 0;
+	return fresh_check_subject(call, capture, request->galleries[0], request->subject);
+}
+
+/* A match opens a gate, and an enrolment stores the picture. After other answers it may be used
+ * again. */
+static bool fresh_has_succeeded(const struct outcome *outcome)
+{
+	return outcome->encounter || (outcome->verdict && !strcmp(outcome->verdict, "MATCH"));
+}
+
+void fresh_settle(struct service_call *call)
+{
+	const struct probe *capture = fresh_find_probe(call, PROBE_CAPTURE), *pictures;
+	size_t n;
+
+	/* The probe of a passage is no picture. */
+	if (!capture || !capture->report || !call->purpose->fresh_captures || call->job.repeated ||
+	    call->rpc->operation == POLICY_WALK)
+		return;
+	if (capture->stale && call->job.has_request)
+		fresh_report(call, "", capture->stale);
+	if (!fresh_has_succeeded(&call->outcome))
+		return;
+	n = fresh_pictures(capture, &pictures);
+	for (size_t i = 0; i < n; i++)
+		recent_add(call->service->recent, fresh_use(call, pictures[i].report->pixels),
+			   fresh_question(call), clock_monotonic_ns());
+}

@@ -1,0 +1,57 @@
+"""The sample photographs as a camera would deliver them anew, and as copies."""
+import io
+import itertools
+
+import numpy
+from PIL import Image
+
+SEEDS = itertools.count()
+
+
+def decoded(data):
+    return Image.open(io.BytesIO(data)).convert("RGB")
+
+
+def encoded(image, quality=95):
+    out = io.BytesIO()
+    image.save(out, "JPEG", quality=quality)
+    return out.getvalue()
+
+
+def anew(data):
+    """With other noise of the sensor each time. It is no longer the same file, but still a copy of the picture."""
+    pixels = numpy.asarray(decoded(data))
+    noise = numpy.random.default_rng(next(SEEDS)).integers(-1, 2, pixels.shape[:2] + (1,))
+    return encoded(Image.fromarray((pixels + noise).clip(0, 255).astype(numpy.uint8)))
+
+
+def moved(data):
+    """Stands in for a second photograph of one sitting: the parts of the face have moved against each other."""
+    pixels = numpy.asarray(decoded(data))
+    height, width = pixels.shape[:2]
+    y, x = numpy.mgrid[:height, :width]
+    far, wave = width / 200, 25 / width
+    rows = numpy.rint(y + far * numpy.sin(wave * x)).astype(int).clip(0, height - 1)
+    columns = numpy.rint(x + far * numpy.sin(wave * y)).astype(int).clip(0, width - 1)
+    return encoded(Image.fromarray(pixels[rows, columns]))
+
+
+def scaled(data):
+    image = decoded(data)
+    return encoded(image.resize((image.width * 3 // 4, image.height * 3 // 4), Image.BICUBIC), 85)
+
+
+def mirrored(data):
+    return encoded(decoded(data).transpose(Image.FLIP_LEFT_RIGHT))
+
+
+def commented(data):
+    """The same pixels in another file, as from a camera that writes the time into each."""
+    return data[:2] + b"\xff\xfe\x00\x0a12:00:01" + data[2:]
+
+
+def cut(data, box, times):
+    """As from a camera that cuts the face out, at so many times its box."""
+    more = (times - 1) / 2
+    return encoded(decoded(data).crop((box.x - more * box.width, box.y - more * box.height,
+                                       box.x + (1 + more) * box.width, box.y + (1 + more) * box.height)))

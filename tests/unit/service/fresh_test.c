@@ -1,0 +1,140 @@
+/* What fresh captures keep in memory: it is bounded, and keeps what matters under a flood. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "match/score/score.h"
+#include "service/decide/copies.h"
+#include "service/decide/face_counts.h"
+#include "service/decide/recent.h"
+#include "service/decide/stale_endpoints.h"
+
+#define DIM    64
+#define MINUTE (60 * CLOCK_NS_PER_SEC)
+
+static const struct pack pack = {.dim = DIM,
+				 .calibration = {{1e-3, 0.3f}, {1e-5, 0.5f}},
+				 .calibration_len = 2,
+				 .band_mate = 0.73f};
+
+static uint64_t key_of(uint64_t number)
+{
+	return bytes_checksum(&number, sizeof(number));
+}
+
+/* A camera that keeps sending one picture stays known, however many others pass. */
+static void test_recent_keeps_what_returns(void **state)
+{
+	const uint64_t frozen = key_of(0), last = 3 * (uint64_t)RECENT_KEYS;
+	struct recent *recent;
+	size_t lost = 0;
+
+	(void)state;
+	assert_int_equal(recent_open(&recent), 0);
+	assert_int_equal(recent_find(recent, frozen).times, 0);
+	assert_int_equal(recent_add(recent, frozen, 7, 100).times, 1);
+	for (uint64_t i = 1; i <= last; i++) {
+		recent_add(recent, key_of(i), 1, 200);
+		if (i % 10000 == 0)
+			assert_int_equal(recent_add(recent, frozen, 8, 200).tag, 7);
+	}
+	assert_int_equal(recent_find(recent, frozen).first_ns, 100);
+	assert_int_equal(recent_find(recent, key_of(1)).times, 0);
+	for (uint64_t i = last - 50000; i <= last; i++)
+		lost += !recent_find(recent, key_of(i)).times;
+	assert_int_equal(lost, 0);
+	recent_close(recent);
+}
+
+/* Returns the wait; people are at right angles to each other. */
+static uint32_t take(struct face_counts *counts, uint64_t owner, size_t person, int64_t now_ns,
+		     uint64_t *ticket)
+{
+	_Alignas(64) float embedding[DIM] = {0};
+	const struct face_attempt attempt = {owner, {&pack, embedding, 1}, 2, 60000};
+	uint32_t wait_ms;
+
+	embedding[person] = 1;
+	assert_int_equal(face_counts_take(counts, &attempt, now_ns, ticket, &wait_ms), 0);
+	assert_true(!wait_ms != !*ticket);
+	return wait_ms;
+}
+
+static void test_faces_are_counted(void **state)
+{
+	struct face_counts *counts;
+	uint64_t ticket, second;
+
+	(void)state;
+	assert_int_equal(face_counts_open(&counts), 0);
+	assert_int_equal(take(counts, 1, 0, 0, &ticket), 0);
+	assert_int_equal(take(counts, 1, 0, 0, &second), 0);
+	/* Others who fail once do not push out a face that has used up its attempts. */
+	for (size_t person = 1; person < DIM; person++)
+		assert_int_equal(take(counts, 1, person, 0, &ticket), 0);
+	assert_int_equal(take(counts, 1, 0, MINUTE / 2, &ticket), 30000);
+	assert_int_equal(take(counts, 1 + 1024, 0, MINUTE / 2, &ticket), 0);
+	face_counts_return(counts, second);
+	assert_int_equal(take(counts, 1, 0, MINUTE / 2, &ticket), 0);
+	assert_int_equal(take(counts, 1, 0, MINUTE - 1, &ticket), 1);
+	/* A ticket of a window that is over returns nothing to the next one. */
+	face_counts_expire(counts, MINUTE);
+	assert_int_equal(take(counts, 1, 0, MINUTE, &ticket), 0);
+	assert_int_equal(take(counts, 1, 0, MINUTE, &ticket), 0);
+	face_counts_return(counts, second);
+	assert_int_equal(take(counts, 1, 0, MINUTE, &ticket), 60000);
+	face_counts_close(counts);
+}
+
+static void test_endpoints_are_listed_for_a_time(void **state)
+{
+	struct service_stale_endpoint list[SERVICE_STALE_ENDPOINTS_MAX];
+	struct stale_endpoints *all;
+	char name[32];
+
+	(void)state;
+	assert_int_equal(stale_endpoints_open(&all), 0);
+	for (int i = 0; i < 1395; i++) {
+		snprintf(name, sizeof(name), "hall/lane/%d", i);
+		assert_true(stale_endpoints_add(all, name, "frozen", i));
+	}
+	assert_int_equal(stale_endpoints_list(all, MINUTE, list), SERVICE_STALE_ENDPOINTS_MAX);
+	assert_false(stale_endpoints_add(all, name, "frozen", 10 * MINUTE));
+	assert_int_equal(stale_endpoints_list(all, 16 * MINUTE, list), 1);
+	assert_string_equal(list[0].name, name);
+	assert_int_equal(list[0].captures, 2);
+	assert_int_equal(stale_endpoints_list(all, 25 * MINUTE, list), 0);
+	stale_endpoints_close(all);
+}
+
+/* A likeness that one sitting explains is too much for a reference of another day. */
+static void test_copies_by_age(void **state)
+{
+	_Alignas(64) const float a[DIM] = {1}, b[DIM] = {0.98f, 0.199f}, c[DIM] = {0.96f, 0.28f};
+	const int64_t day_ms = INT64_C(86400000);
+
+	(void)state;
+	assert_true(copies_are_templates(&pack, a, a, 0));
+	assert_false(copies_are_templates(&pack, a, b, 60000));
+	assert_true(copies_are_templates(&pack, a, b, day_ms));
+	assert_false(copies_are_templates(&pack, a, c, day_ms));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_recent_keeps_what_returns),
+		cmocka_unit_test(test_faces_are_counted),
+		cmocka_unit_test(test_endpoints_are_listed_for_a_time),
+		cmocka_unit_test(test_copies_by_age),
+	};
+
+	if (score_init(NULL))
+		return 1;
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
