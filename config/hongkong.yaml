@@ -25,9 +25,9 @@
 # Retention. An arrival photograph is for one stay. The next arrival replaces it, and it is erased after 180 days, the longest
 # stay of any visitor. The other galleries hold people until they leave the scheme; headquarters then deletes them.
 #
-# Liveness. Each purpose of an unattended endpoint says what happens if a capture does not look live. Today that is `pad: off`: the
-# default pack's model has not been measured with attacks, and it refers people whose face fills the picture. docs/pictures.md#liveness says what
-# to measure with each kind of kiosk before you set `pad: refer` here.
+# Liveness. Unattended endpoints refer a capture that does not look live, or that the camera has not just taken. They must send the
+# camera's whole picture, not a cut-out face or a template. The threshold of 0.5 is a start: docs/pictures.md#liveness says what
+# it lets pass. Measure each kind of camera with `pad: record`, and give it its own threshold in `pad_thresholds`.
 #
 # Suppliers. The estate can say who supplied endpoints. A purpose with `suppliers: [supplier-c]` is for their endpoints alone, and
 # `biomatch_supplier_decisions_total` counts their decisions. To cut a supplier off, give its groups an `until`. To replace kiosks
@@ -54,7 +54,9 @@ purposes:
     max_frames: 3
     max_references: 1
     attempts: {limit: 5, window: 10m}
-    pad: off
+    pad: refer
+    pad_threshold: 0.5
+    fresh_captures: true
     min_quality: {inter_eye_distance: 30, sharpness: 20, under_exposure: 20, over_exposure: 20, pose_yaw: 30}
     priority: lane
 
@@ -72,7 +74,9 @@ purposes:
     max_frames: 3
     max_references: 1
     attempts: {limit: 5, window: 10m}
-    pad: off
+    pad: refer
+    pad_threshold: 0.5
+    fresh_captures: true
     min_quality: {inter_eye_distance: 30, sharpness: 20, under_exposure: 20, over_exposure: 20, pose_yaw: 30}
     priority: lane
 
@@ -111,7 +115,10 @@ purposes:
     target_fpir: 0.05
     gallery_size: 20000
     max_candidates: 5
-    pad: off
+    attempts: {limit: 5, window: 10m, operations: [compare, verify_document]}
+    pad: refer
+    pad_threshold: 0.5
+    fresh_captures: true
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
     faces_differ: refer
@@ -129,7 +136,9 @@ purposes:
     target_fmr: 0.0005
     max_frames: 3
     attempts: {limit: 5, window: 10m}
-    pad: off
+    pad: refer
+    pad_threshold: 0.5
+    fresh_captures: true
     min_quality: {inter_eye_distance: 30, sharpness: 20, under_exposure: 20, over_exposure: 20, pose_yaw: 30}
     priority: lane
 
@@ -182,7 +191,9 @@ purposes:
     max_reference_age: {0: 2y, 11: 5y, 18: 10y}
     references: fused
     attempts: {limit: 5, window: 1h}
-    pad: off
+    pad: refer
+    pad_threshold: 0.5
+    fresh_captures: true
     min_quality: {inter_eye_distance: 30, sharpness: 20, under_exposure: 20, over_exposure: 20, pose_yaw: 30}
     priority: kiosk
 
@@ -194,10 +205,13 @@ purposes:
     classes: [passport-application-kiosk]
     operations: [compare, analyse]
     target_fmr: 0.0001
-    pad: off
+    attempts: {limit: 5, window: 10m}
+    pad: refer
+    pad_threshold: 0.5
+    fresh_captures: true
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
-    portrait: true
+    portrait: true  # of the photograph
     priority: kiosk
 
   # Drivers are enrolled at headquarters from their applications.

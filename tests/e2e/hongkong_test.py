@@ -8,7 +8,6 @@ import json
 import math
 import os
 import re
-import shutil
 import subprocess
 import unittest
 
@@ -20,6 +19,7 @@ from harness import BUILD, ROOT, WAIT, Place, needs, run, wait_for
 from messages import admin, analysis, common, enrolment, matching
 from revocable import Revocable
 from served import ADMIN, ANALYSIS, ENROLMENT, GROUP, MATCHING, PEOPLE, Client, dg2, picture, read, refused
+from shots import anew, cut, moved, scaled
 
 PROFILE = os.path.join(ROOT, "config/hongkong.yaml")
 ENDPOINTS = os.path.join(os.environ.get("BIOMATCH_DATA", os.path.join(ROOT, "../shared/data")), "hk_endpoints.csv")
@@ -77,6 +77,11 @@ def from_afar(path, out):
     write_pixels(numpy.pad(read_pixels(path), ((wall, wall), (wall, wall), (0, 0)), constant_values=190), out)
 
 
+def capture(source):
+    """Bytes as they are, or a new picture from a camera before the photograph in a file."""
+    return source if isinstance(source, bytes) else anew(read(source))
+
+
 class Endpoint(Client):
     """One endpoint with its purpose."""
 
@@ -89,35 +94,35 @@ class Endpoint(Client):
         self.name, self.purpose, self.who = name, purpose, (site, kind, number)
 
     def verifies(self, subject, path, gallery):
-        return self.verify(subject, picture(read(path)), gallery=gallery, purpose=self.purpose)
+        return self.verify(subject, picture(capture(path)), gallery=gallery, purpose=self.purpose)
 
     def verifies_frames(self, subject, paths, gallery):
         return self.verify(subject, common.Probe(frames=common.Frames(frames=[
-            common.Frame(image=common.Image(data=read(path))) for path in paths])), gallery=gallery, purpose=self.purpose)
+            common.Frame(image=common.Image(data=capture(path))) for path in paths])), gallery=gallery, purpose=self.purpose)
 
     def compares(self, live, other, chip=False):
         """Against another picture, or the passport chip that holds it."""
         reference = dg2(read(other)) if chip else read(other)
         return self.call(MATCHING + "Compare", matching.CompareRequest(
-            purpose=self.purpose, probe=picture(read(live)), reference=picture(reference)), matching.CompareResponse)
+            purpose=self.purpose, probe=picture(capture(live)), reference=picture(reference)), matching.CompareResponse)
 
     def reads_passport(self, live, chip, sod):
         return self.call(MATCHING + "VerifyDocument", matching.VerifyDocumentRequest(
-            purpose=self.purpose, probe=picture(read(live)), dg2=chip, sod=sod), matching.VerifyDocumentResponse)
+            purpose=self.purpose, probe=picture(capture(live)), dg2=chip, sod=sod), matching.VerifyDocumentResponse)
 
     def identifies(self, path, gallery):
         return self.call(MATCHING + "Identify", matching.IdentifyRequest(
-            purpose=self.purpose, galleries=[gallery], probe=picture(read(path))), matching.IdentifyResponse)
+            purpose=self.purpose, galleries=[gallery], probe=picture(capture(path))), matching.IdentifyResponse)
 
     def enrols(self, subject, path, gallery, kind="", unique=False):
         return self.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
             purpose=self.purpose, request_id="%s/%s/%s" % (subject, gallery, path[-20:]), gallery=gallery,
-            subject_id=subject, reference=picture(read(path)), refuse_duplicates=unique,
+            subject_id=subject, reference=picture(capture(path)), refuse_duplicates=unique,
             encounter=enrolment.Encounter(encounter_type=kind)), enrolment.EnrolResponse)
 
     def judges(self, path):
         return self.call(ANALYSIS + "Analyse", analysis.AnalyseRequest(
-            purpose=self.purpose, image=common.Image(data=read(path))), analysis.AnalyseResponse)
+            purpose=self.purpose, image=common.Image(data=capture(path))), analysis.AnalyseResponse)
 
 
 class HongKongTest(Revocable, Place):
@@ -129,7 +134,9 @@ class HongKongTest(Revocable, Place):
     def setUp(self):
         super().setUp()
         self.country = Country(self.path("country"))
-        shutil.copy(PROFILE, self.path("policy.yaml"))
+        policy = read(PROFILE).decode()
+        # The samples are press photographs, and some do not look live. One case has the policy as it is.
+        self.write("policy.yaml", policy if "unattended" in self.id() else policy.replace("pad: refer", "pad: record"))
         self.daemon = self.start()
         office = self.endpoint(*HEADQUARTERS, "administration")
         for gallery in ("arrivals", "visitors", "drivers", "residents"):
@@ -178,12 +185,42 @@ class HongKongTest(Revocable, Place):
         refused = other.verifies("visitor", ADA[1], "arrivals")
         self.refers(refused, common.REASON_ATTEMPTS_EXCEEDED)
         self.assertTrue(0 < refused.retry_after_ms <= 600000)
-        passage = [ADA[1], ADA[0], ADA[1]]
+        passage = [ADA[1]] * 3
         self.passes(gate.verifies_frames("visitor", passage, "arrivals"))
         self.stops(gate.verifies_frames("visitor", [STRANGERS[0]] * 3, "arrivals"))
         self.refers(gate.verifies_frames("visitor", [ADA[1], STRANGERS[0]], "arrivals"), common.REASON_FRAMES_DIFFER)
         self.refused(grpc.StatusCode.INVALID_ARGUMENT, "TOO_MANY_FRAMES", "probe", gate.verifies_frames, "visitor",
                      passage + [ADA[1]], "arrivals")
+
+    def test_unattended(self):
+        """Every unattended endpoint wants a live face, with room around it, that its camera has just taken."""
+        live, shown = ADA[0], os.path.join(PEOPLE, "june", "01.jpg")
+        enrolling = {"arrivals": ("lo-wu", "arrival-counter", 1, "arrival"), "drivers": (*HEADQUARTERS, "driver-enrolment"),
+                     "residents": ("registration-of-persons-offices", "id-registration-counter", 1, "id-application")}
+        for gallery, who in enrolling.items():
+            self.endpoint(*who).enrols("ada", ADA[1], gallery)
+        box = self.endpoint(*enrolling["arrivals"]).judges(live).report.faces[0].box
+        for kind in ("echannel-departure", "vehicle-echannel", "id-collection-kiosk"):
+            site, purpose, gallery = EVERY_CLASS[kind]
+            gate, other = (self.endpoint(site, kind, number, purpose) for number in (1, 2))
+            taken = capture(live)
+            self.passes(gate.verifies("ada", taken, gallery))
+            self.refers(other.verifies("ada", taken, gallery), common.REASON_CAPTURE_NOT_FRESH)
+            self.refers(gate.verifies("ada", ADA[1], gallery), common.REASON_CAPTURE_NOT_FRESH)
+            self.refers(gate.verifies("ada", shown, gallery), common.REASON_PRESENTATION_ATTACK)
+            self.refers(gate.verifies("ada", cut(capture(live), box, 1.4), gallery), common.REASON_LIVENESS_NOT_JUDGED)
+        # An attack uses up attempts, even if it is referred as stale.
+        gate.verifies("june", read(shown), gallery)
+        for reason in [common.REASON_CAPTURE_NOT_FRESH] * 5 + [common.REASON_ATTEMPTS_EXCEEDED]:
+            self.refers(other.verifies("june", read(shown), gallery), reason)
+        for kind in ("registration-kiosk", "passport-application-kiosk"):
+            site, purpose, _ = EVERY_CLASS[kind]
+            kiosk = self.endpoint(site, kind, 1, purpose)
+            self.refers(kiosk.compares(scaled(capture(FAY)), FAY), common.REASON_CAPTURE_NOT_FRESH)
+            self.refers(kiosk.compares(shown, FAY), common.REASON_PRESENTATION_ATTACK)
+            # The head of a portrait fills the picture.
+            close = kiosk.judges(cut(capture(live), box, 1.4)).report.liveness
+            self.assertEqual(close.too_close, kind == "registration-kiosk")
 
     def test_1b_arrival(self):
         self.arrive("west-kowloon-high-speed-rail", 1, "visitor")
@@ -269,6 +306,13 @@ class HongKongTest(Revocable, Place):
         self.assertEqual(done.stderr, "")
         return done.returncode, json.loads(done.stdout)
 
+    def shot(self, path):
+        """A file with a new capture."""
+        name = self.path("shot-%d.jpg" % len(glob.glob(self.path("shot-*"))))
+        with open(name, "wb") as file:
+            file.write(capture(path))
+        return name
+
     def test_3_bridge(self):
         """1a to 1d from a third integrator's clients at the Hong Kong-Zhuhai-Macao Bridge."""
         for expected, *call in (
@@ -276,11 +320,12 @@ class HongKongTest(Revocable, Place):
                 (0, "arrival-counter", 55, "arrival", "enrol", "arrivals", "visitor", ADA[0]),
                 (0, "echannel-departure", 40, "departure", "verify", "arrivals", "visitor", ADA[1]),
                 (1, "echannel-departure", 40, "departure", "verify", "arrivals", "visitor", STRANGERS[0]),
-                (0, "echannel-departure", 40, "departure", "verify", "arrivals", "visitor", ADA[1], "--image=" + ADA[0]),
+                (0, "echannel-departure", 40, "departure", "verify", "arrivals", "visitor", self.shot(ADA[1]),
+                 "--image=" + self.shot(ADA[1])),
                 (3, "echannel-departure", 40, "departure", "verify", "arrivals", "nobody", ADA[1]),
                 (1, "registration-kiosk", 2, "visitor-registration", "identify", "visitors", ADA[0]),
                 (0, "registration-kiosk", 2, "visitor-registration", "enrol", "visitors", "visitor", ADA[0]),
-                (0, "registration-kiosk", 2, "visitor-registration", "identify", "visitors", ADA[1])):
+                (0, "registration-kiosk", 2, "visitor-registration", "identify", "visitors", self.shot(ADA[1]))):
             status, answer = self.third_supplier(*call)
             self.assertEqual(status, expected, (call, answer))
             if "verify" in call:
@@ -290,7 +335,7 @@ class HongKongTest(Revocable, Place):
         self.assertEqual((status, "No such file" in answer["error"]["message"]), (6, True), answer)
         self.enrol_driver()
         status, answer = self.third_supplier("vehicle-echannel", 30, "vehicle-clearance",
-                                             "verify", "drivers", "driver", ADA[1])
+                                             "verify", "drivers", "driver", self.shot(ADA[1]))
         self.assertEqual((status, answer["decision"]), (0, "DECISION_MATCH"))
 
     def test_4a_identity_card(self):
@@ -322,24 +367,25 @@ class HongKongTest(Revocable, Place):
         eyes = kiosk.judges(FAY).report.faces[0].landmarks[:2]
         photo = self.path("photo.jpg")
         before_plain_background(FAY, eyes, photo)
-        answer = kiosk.compares(FAY, photo)
+        live = moved(read(FAY))
+        answer = kiosk.compares(anew(live), photo)
         self.passes(answer)
         self.assertEqual(self.broken(answer.reference), [])
         self.assertIn(common.QUALITY_COMPONENT_BACKGROUND_UNIFORMITY, [c.component for c in answer.reference.checks])
         self.stops(kiosk.compares(ADA[0], photo))
         # The same picture before the wall where it was taken; another one, tilted, with the mouth open.
         for path, rules in ((FAY, {"BACKGROUND_UNIFORMITY"}), (ADA[0], {"POSE_ROLL", "MOUTH_CLOSED", "INTER_EYE_DISTANCE"})):
-            answer = kiosk.compares(FAY, path)
+            answer = kiosk.compares(anew(live), path)
             self.refers(answer, common.REASON_NOT_A_PORTRAIT)
             self.assertTrue(answer.reason_is_reference)
             self.assertEqual(set(self.broken(answer.reference)), rules)
             self.assertEqual(self.broken(answer.probe), [])
         far = self.path("far.jpg")
         from_afar(photo, far)
-        self.assertIn("HEAD_SIZE", self.broken(kiosk.compares(FAY, far).reference))
+        self.assertIn("HEAD_SIZE", self.broken(kiosk.compares(anew(live), far).reference))
         # What is wrong with the live picture is told of it.
         dark = self.path("dark.jpg")
-        darker(FAY, dark)
+        darker(ADA[0], dark)
         answer = kiosk.compares(dark, photo)
         self.refers(answer, common.REASON_LOW_QUALITY)
         self.assertFalse(answer.reason_is_reference)
