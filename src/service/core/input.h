@@ -55,6 +55,13 @@ struct probe {
 	unsigned weight; /* of a frame that was used */
 };
 
+/* A face that is too small or cut off is skipped, so it counts only if there is no other. */
+static inline unsigned probe_liveness_rank(const struct probe *frame)
+{
+	return frame->liveness +
+	       (frame->liveness && !frame->report->finding ? LIVENESS_ATTACK : 0u);
+}
+
 /* The probe, or the frame of it, whose liveness counts. */
 static inline const struct probe *probe_least_live(const struct probe *probe)
 {
@@ -62,10 +69,11 @@ static inline const struct probe *probe_least_live(const struct probe *probe)
 
 	for (size_t i = 0; i < probe->n_frames; i++) {
 		const struct probe *frame = &probe->frames[i];
+		const unsigned rank = probe_liveness_rank(frame),
+			       before = probe_liveness_rank(least);
 
-		if (frame->liveness > least->liveness ||
-		    (frame->liveness && frame->liveness == least->liveness &&
-		     frame->report->liveness < least->report->liveness))
+		if (rank > before ||
+		    (rank && rank == before && frame->report->liveness < least->report->liveness))
 			least = frame;
 	}
 	return least;

@@ -233,6 +233,9 @@ static void test_probes(void **state)
 	assert_int_equal(entry->pictures[1]->faces, 2);
 	assert_int_equal(entry->pictures[1]->turned, 90);
 	assert_float_equal(entry->liveness->score, 0.2f, 0);
+	/* The decision has not used a face that is too small. */
+	attack.finding = BM_EFACESMALL;
+	assert_float_equal(make(f)->liveness->score, 0.9f, 0);
 }
 
 int main(void)
