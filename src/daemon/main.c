@@ -23,13 +23,14 @@
 struct arguments {
 	const char *config, *port_file, *backup, *restore, *dump, *load, *key;
 	struct offline_trust trust;
-	bool check, fsck, log_init, log_seed, log_upgrade;
+	bool check, fsck, digest, log_init, log_seed, log_upgrade;
 };
 
 enum {
 	KEY_CHECK = 256,
 	KEY_PORT_FILE,
 	KEY_FSCK,
+	KEY_DIGEST,
 	KEY_BACKUP,
 	KEY_RESTORE,
 	KEY_DUMP,
@@ -46,6 +47,8 @@ static const struct argp_option option_list[] = {
 	{"check-config", KEY_CHECK, NULL, 0, "Check the configuration and what it names, then end",
 	 0},
 	{"fsck", KEY_FSCK, NULL, 0, "Check every record of the store, then end", 0},
+	{"digest", KEY_DIGEST, NULL, 0,
+	 "Let --fsck end with a digest of what the store holds, to compare it with another", 0},
 	{"backup", KEY_BACKUP, "FILE", 0, "Back the store up to a new file sealed to --key", 0},
 	{"restore", KEY_RESTORE, "FILE", 0, "Make the store from a backup opened with --key", 0},
 	{"dump", KEY_DUMP, "FILE", 0,
@@ -81,6 +84,9 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 		return 0;
 	case KEY_FSCK:
 		a->fsck = true;
+		return 0;
+	case KEY_DIGEST:
+		a->digest = true;
 		return 0;
 	case KEY_LOG_INIT:
 		a->log_init = true;
@@ -128,6 +134,8 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 				   "nothing else");
 		if (a->trust.n && !a->fsck)
 			argp_error(state, "--public-key is for --fsck");
+		if (a->digest && !a->fsck)
+			argp_error(state, "--digest is for --fsck");
 		return 0;
 	default:
 		return ARGP_ERR_UNKNOWN;
@@ -226,7 +234,7 @@ static int main_work_offline(const struct arguments *a, const struct conf *conf)
 		return main_fail(BM_EIO, message);
 	}
 	if (a->fsck)
-		error = offline_fsck(conf, &a->trust, message);
+		error = offline_fsck(conf, &a->trust, a->digest, message);
 	else if (a->log_init)
 		error = offline_log_init(conf, message);
 	else if (a->log_seed)

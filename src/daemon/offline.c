@@ -320,7 +320,7 @@ static int offline_tell_digest(const struct conf *conf, char message[DAEMON_MESS
 	return 0;
 }
 
-int offline_fsck(const struct conf *conf, const struct offline_trust *files,
+int offline_fsck(const struct conf *conf, const struct offline_trust *files, bool with_digest,
 		 char message[DAEMON_MESSAGE_LEN])
 {
 	uint8_t keys[OFFLINE_MAX_KEYS][AUDIT_KEY_LEN];
@@ -334,7 +334,7 @@ int offline_fsck(const struct conf *conf, const struct offline_trust *files,
 	if (!error)
 		printf("%s: good, %" PRIu64 " audit entries%s\n", conf->store.path, entries,
 		       files->n ? ", signatures judged" : "");
-	if (!error && !strcmp(conf->store.log, "postgresql"))
+	if (!error && (with_digest || !strcmp(conf->store.log, "postgresql")))
 		error = offline_tell_digest(conf, message);
 	return error;
 }

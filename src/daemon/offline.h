@@ -17,8 +17,11 @@ struct offline_trust {
 	size_t n; /* 0 to judge no signature */
 };
 
-/* Checks all there is and prints every fault. BM_ECORRUPT when there was one. */
-int offline_fsck(const struct conf *conf, const struct offline_trust *trust,
+/*
+ * Checks all there is and prints every fault. BM_ECORRUPT when there was one. A node of a shared
+ * log always prints its digest.
+ */
+int offline_fsck(const struct conf *conf, const struct offline_trust *trust, bool with_digest,
 		 char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 /*
  * BM_ECONF, and why, where the pack that the store uses does not support the policy. That of a
