@@ -94,7 +94,7 @@ GOOGLE   := google/protobuf/any.proto google/protobuf/timestamp.proto google/pro
 GEN_C    := $(patsubst %.proto,$(GEN)/%.pb-c.c,$(PROTOS) $(GOOGLE))
 GEN_OBJ  := $(patsubst $(GEN)/%.c,$B/obj/gen/%.o,$(GEN_C))
 
-.PHONY: FORCE all help analyse check compile_commands.json setup demo demo-cluster test test-all former test-threads test-crash test-cluster test-memory test-reload test-stage test-search unit e2e lint lint-c layers format clean install uninstall install-dev deb test-deb test-operate image test-image test-arm64 reproducible check-format \
+.PHONY: FORCE all help analyse check compile_commands.json setup demo demo-cluster test test-all former test-threads test-crash test-cluster test-memory test-reload test-stage test-seeded test-unmended test-search unit e2e lint lint-c layers format clean install uninstall install-dev deb test-deb test-operate image test-image test-arm64 reproducible check-format \
         clients accuracy accuracy-people accuracy-liveness accuracy-lanes demo-walk crowds overprints sbom generated api released
 .DELETE_ON_ERROR:
 .SECONDARY:
@@ -278,7 +278,20 @@ $B/tests/e2e/%.so: tests/e2e/%.c
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(CPPFLAGS) $(filter-out -fsanitize% -MMD -MP,$(CFLAGS)) -shared $< -o $@ -ldl
 
-SHIMS         := $B/tests/crash/shim.so $B/tests/crash/alloc.so $B/tests/e2e/deaf.so $B/tests/e2e/slow.so
+# The daemon of the seeded test, with tiny segments and a clock that the test moves.
+SEEDED_LIBS := $(foreach d,$(call linked,daemon),$B/lib/lib$d.a)
+$B/tests/e2e/seeded/biomatchd $B/unmended/biomatchd: $B/obj/tests/e2e/seeded/tiny.c.o $(call objects,daemon) $(SEEDED_LIBS)
+	@mkdir -p $(@D)
+	@echo '  LINK    $@'
+	$(Q)$(CC) -o $@ $(LDFLAGS) -pie -Wl,--wrap=gallery_store_open,--wrap=clock_wall_ms $(filter %.o,$^) \
+		-Wl,--start-group $(SEEDED_LIBS) -Wl,--end-group $(call liblibs,daemon)
+# The same with one source of the folder UNMENDED in another form.
+$B/unmended/biomatchd: $B/unmended/source.o
+$B/unmended/source.o: $B/unmended/source.c
+	$(Q)$(CC) $(CPPFLAGS) -iquote $(UNMENDED) $(filter-out -MMD -MP,$(CFLAGS)) -w -c $< -o $@
+
+SHIMS         := $B/tests/crash/shim.so $B/tests/crash/alloc.so $B/tests/e2e/deaf.so $B/tests/e2e/slow.so \
+                 $B/tests/e2e/seeded/biomatchd
 CRASH_MODULES := $(call uniq,writer $(call linked,writer) audit $(call linked,audit))
 CRASH_LIBS    := $(foreach d,$(CRASH_MODULES),$B/lib/lib$d.a)
 CRASH_SRC     := $(addprefix tests/crash/,powercut_test.c driver.c disk.c)
@@ -333,6 +346,14 @@ test-crash: $B/tests/crash/powercut_test ## check 100,000 images that power cuts
 test-cluster: all $(SHIMS) ## let 300 faults happen to three machines that share a log, and check what clients saw (root; an hour)
 	./scripts/setup cluster
 	CYCLES=$(or $(CYCLES),300) tests/e2e/machines_test.py $B
+
+test-seeded: all $(SHIMS) ## play 100,000 seeded steps of all features against a plain model (STEPS=, SEED=; hours)
+	./scripts/setup tests
+	STEPS=$(or $(STEPS),100000) SEED=$(or $(SEED),$(shell date +%s)) tests/e2e/seeded_test.py $B
+
+test-unmended: all $(SHIMS) ## show that the seeded test finds former faults, with their mends taken out one by one (an hour)
+	./scripts/setup tests
+	tests/e2e/unmended.py $B
 
 test-search: $B/tests/unit/gallery/search_test ## compare 10,000 random galleries with a search by brute force
 	SEARCH_GALLERIES=10000 $<

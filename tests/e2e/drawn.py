@@ -17,11 +17,11 @@ DIM = 512
 
 
 class Seal:
-    """Makes and reads the templates of a store key's service, for the default pack."""
+    """Makes and reads the templates of a store key's service."""
 
-    def __init__(self, key_file):
+    def __init__(self, key_file, pack=PACK):
         self.cipher = AESGCM(HKDF(hashes.SHA256(), 32, None, b"biomatch store v1 aead 2").derive(read(key_file)[:32]))
-        manifest = yaml.load(read(PACK + "/manifest.yaml"), yaml.CSafeLoader)
+        manifest = yaml.load(read(pack + "/manifest.yaml"), yaml.CSafeLoader)
         self.model = "%s/%s" % (manifest["name"], manifest["version"])
         self.digest = hashlib.sha256(b"".join(
             bytes.fromhex(model["sha256"]) + b"%dx%d %d %.9g %.9g\n" % (

@@ -38,6 +38,14 @@ lanes = _Module("biomatch/v1/lane_service.proto")
 node = _Module("biomatch/node/v1/node_service.proto")
 
 
+def methods():
+    """The path, the request and the response of each RPC of biomatch.v1, by its name."""
+    factory = message_factory.MessageFactory(_pool)
+    files = [_pool.FindFileByName(name) for name in (*_FILES, "biomatch/v1/lane_service.proto") if name.startswith("biomatch/")]
+    return {method.name: ("/%s/%s" % (service.full_name, method.name), *map(factory.GetPrototype, (method.input_type, method.output_type)))
+            for file in files for service in file.services_by_name.values() for method in service.methods}
+
+
 class _Status:
     """google.rpc.Status with the details that the service sends."""
 

@@ -208,7 +208,7 @@ void gallery_store_set_erased(struct gallery_store *store,
 			      int (*erased)(void *ctx, const uint8_t owner[REQUESTS_OWNER_LEN],
 					    struct bytes tag),
 			      void *ctx);
-/* Rows of the segments sealed from here on, a multiple of 64 up to 4096; for tests. */
+/* Rows of the segments sealed from here on, 2 to 4096; for tests. */
 void gallery_store_set_segment_rows(struct gallery_store *store, uint32_t rows);
 
 /* A consistent view; keep it for one call at most. */

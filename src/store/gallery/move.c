@@ -133,11 +133,11 @@ int rows_move(struct gallery_store *store, struct db_txn *txn, struct gallery_re
 	return error;
 }
 
-static size_t move_list_live(const struct segment *segment, uint64_t rows[STEP_ROWS])
+static size_t move_list_live(const struct segment *segment, uint64_t rows[STEP_ROWS], size_t max)
 {
 	size_t n = 0;
 
-	for (uint32_t i = 0; i < segment->head.rows && n < STEP_ROWS; i++) {
+	for (uint32_t i = 0; i < segment->head.rows && n < max; i++) {
 		if (segment->live[i / 64] >> (i % 64) & 1)
 			rows[n++] = segment->facts[i].row;
 	}
@@ -162,7 +162,7 @@ int segment_empty(struct gallery_store *store, struct db_txn *txn, struct galler
 {
 	uint64_t rows[STEP_ROWS];
 	struct segment left;
-	int error = rows_move(store, txn, gallery, rows, move_list_live(segment, rows));
+	int error = rows_move(store, txn, gallery, rows, move_list_live(segment, rows, move_step_rows(store)));
 
 	if (error)
 		return error;

@@ -12,6 +12,11 @@
  * on the pages that LMDB holds, as it keeps those of its largest transaction for good.
  */
 #define STEP_ROWS 256
+/* The tiny segments of tests take several steps, too. */
+static inline size_t move_step_rows(const struct gallery_store *store)
+{
+	return store->segment_rows < PART_ROWS ? 1 : STEP_ROWS;
+}
 /* Moves rows to the tail, under the key that rows get there; they keep their numbers. */
 int rows_move(struct gallery_store *store, struct db_txn *txn, struct gallery_record *gallery,
 	      const uint64_t *rows, size_t n) BM_MUST_CHECK;

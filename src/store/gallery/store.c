@@ -189,7 +189,7 @@ void gallery_store_set_staged(struct gallery_store *store, const struct pack *pa
 
 void gallery_store_set_segment_rows(struct gallery_store *store, uint32_t rows)
 {
-	assert(rows >= PART_ROWS && rows <= SEGMENT_ROWS && rows % PART_ROWS == 0);
+	assert(rows > 1 && rows <= SEGMENT_ROWS);
 	store->segment_rows = rows;
 }
 

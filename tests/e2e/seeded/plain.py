@@ -1,0 +1,381 @@
+"""A plain model of the register: what the manual says that each write does and each read answers.
+
+It has no store, no log and no copies. Time passes in whole periods. A face is known by its person and by its score against
+that person's probe. Faces of one person match each other, and those of two persons never do.
+"""
+import collections
+import copy
+import dataclasses
+
+CASE_PERIODS = 3  # for which a case is kept
+TIE = 1e-4  # scores that are closer than this may come in either order
+
+Face = collections.namedtuple("Face", "name person score has_picture")
+
+
+class Refused(Exception):
+    """A write fails for this reason, and changes nothing."""
+
+
+class Anything:
+    """The answer where two scores tie."""
+
+    def __eq__(self, other):
+        return True
+
+
+@dataclasses.dataclass(frozen=True)
+class Encounter:
+    id: str
+    face: Face
+    type: str
+    captured: int
+    expires: int  # the first period in which it is not used; 0 for never
+    active: bool = True
+
+
+@dataclasses.dataclass
+class Case:
+    id: str
+    subject: str
+    candidates: set
+    ends: int
+    about: object = None  # the face that differs from the subject's, or "merge"
+    is_duplicate: bool = False
+    finding: str = ""
+
+    def people(self):
+        return self.candidates | {self.subject}
+
+
+class Gallery:
+    def __init__(self):
+        self.now = 0
+        self.subjects = {}  # id: {encounter id: Encounter}
+        self.holds = {}  # id: matters
+        self.marks = set()  # those whose last encounter has expired
+        self.lists = {}  # name: (the first period without it, ids)
+        self.pairs = set()  # of look-alikes
+        self.renewals = {}  # id: Encounter
+        self.cases = []
+
+    def is_due(self, encounter):
+        return 0 < encounter.expires <= self.now
+
+    def in_use(self, encounters):
+        return [one for one in encounters if one.active and not self.is_due(one)]
+
+    def encounters(self, subject):
+        return list(self.subjects.get(subject, {}).values())
+
+    def find(self, subject, encounter):
+        if subject not in self.subjects:
+            raise Refused("NO_REFERENCE")
+        if encounter not in self.subjects[subject]:
+            raise Refused("ENCOUNTER_UNKNOWN")
+        return self.subjects[subject][encounter]
+
+    def lists_of(self, subject):
+        return sorted(name for name, (ends, ids) in self.lists.items() if subject in ids and ends > self.now)
+
+    def cases_of(self, subject):
+        return [case for case in self.cases if subject in case.people()]
+
+    def look_alikes(self, subject):
+        return sorted(other for pair in self.pairs if subject in pair for other in pair - {subject})
+
+    def need_known(self, subject):
+        if not (subject in self.subjects or self.lists_of(subject) or self.cases_of(subject) or self.look_alikes(subject)):
+            raise Refused("NO_REFERENCE")
+
+    def need_free(self, *subjects):
+        if any(subject in self.holds for subject in subjects):
+            raise Refused("LEGAL_HOLD")
+
+    def differ(self, new, others):
+        persons = {one.face.person for one in self.in_use(others)}
+        return bool(persons) and any(one.face.person not in persons for one in new)
+
+    def rank(self, encounter):
+        return not self.is_due(encounter), encounter.captured, encounter.id
+
+    def put(self, subject, encounter):
+        self.subjects.setdefault(subject, {})[encounter.id] = encounter
+        self.marks.discard(subject)
+
+    def remove(self, subject, encounter):
+        """The person stays. A finding goes once neither of its two has an encounter."""
+        del self.subjects[subject][encounter]
+        if subject in self.renewals and self.renewals[subject].id == encounter:
+            del self.renewals[subject]
+        if not self.subjects[subject]:
+            del self.subjects[subject]
+            self.holds.pop(subject, None)
+            self.renewals.pop(subject, None)
+            self.pairs = {pair for pair in self.pairs if subject not in pair or pair & set(self.subjects)}
+
+    def rivals_of(self, subject, new):
+        return [one for one in self.encounters(subject) if one.type == new.type and one.id != new.id]
+
+    def is_late(self, subject, new):
+        return any(self.rank(one) > self.rank(new) for one in self.rivals_of(subject, new))
+
+    def supersede(self, subject, winner):
+        for one in self.rivals_of(subject, winner):
+            self.remove(subject, one.id)
+
+    def renew(self, subject, new):
+        if subject in self.renewals and new.captured >= self.renewals[subject].captured:
+            del self.renewals[subject]
+
+    def open_case(self, name, subject, candidates=(), **more):
+        self.cases.append(Case(name, subject, set(candidates), self.now + CASE_PERIODS, **more))
+
+    def refers_face(self, name, subject, face):
+        """Opens a case for a face that differs, unless there is one. An officer's SAME lets the face in."""
+        findings = {case.finding for case in self.cases if (case.subject, case.about) == (subject, face) and case.ends > self.now}
+        if not findings:
+            self.open_case(name, subject, about=face)
+        return "SAME" not in findings
+
+    def enrol(self, name, subject, new, purpose, unique):
+        doubles = set(self.search(new.face.person, self.subjects)) - {subject, *self.look_alikes(subject)} if unique else ()
+        if doubles:
+            if purpose == "careful":
+                self.open_case(name, subject, doubles, is_duplicate=True)
+            return "DUPLICATE"
+        if new.id in self.subjects.get(subject, {}):
+            raise Refused("ALREADY_EXISTS")
+        differs = self.differ([new], self.encounters(subject))
+        if differs and purpose == "careful" and self.refers_face(name, subject, new.face):
+            return "FACES_DIFFER"
+        supersedes = purpose == "newest" and subject not in self.holds
+        if supersedes and self.is_late(subject, new):
+            return "NEWER_CAPTURE"
+        self.put(subject, new)
+        self.renew(subject, new)
+        if supersedes:
+            self.supersede(subject, new)
+        return "differs" if differs and purpose != "careful" else "done"
+
+    def judge(self, differs, purpose):
+        if differs and purpose == "strict":
+            raise Refused("FACES_DIFFER")
+        return "differs" if differs else "done"
+
+    def others(self, subject, encounter):
+        return [one for one in self.encounters(subject) if one.id != encounter]
+
+    def replace(self, subject, encounter, face, captured, purpose):
+        old = self.find(subject, encounter)
+        if self.is_due(old):
+            raise Refused("INVALID_ARGUMENT")  # the new reference would have expired already
+        self.need_free(subject)
+        new = dataclasses.replace(old, face=face, captured=captured)
+        outcome = self.judge(self.differ([new], self.in_use(self.others(subject, encounter)) or [old]), purpose)
+        if purpose == "newest" and (self.is_late(subject, new) or old.captured > captured):
+            return "NEWER_CAPTURE"
+        self.put(subject, new)
+        self.renew(subject, new)
+        if purpose == "newest":
+            self.supersede(subject, new)
+        return outcome
+
+    def set_expiry(self, subject, encounter, expires):
+        old = self.find(subject, encounter)
+        if self.is_due(old):
+            raise Refused("REFERENCE_EXPIRED")
+        self.need_free(subject)
+        self.put(subject, dataclasses.replace(old, expires=expires))
+
+    def set_status(self, subject, encounter, active, purpose):
+        old = self.find(subject, encounter)
+        new = dataclasses.replace(old, active=active)
+        self.put(subject, new)
+        return self.judge(not old.active and self.differ(self.in_use([new]), self.others(subject, encounter)), purpose)
+
+    def erase(self, subject):
+        self.need_known(subject)
+        self.need_free(subject, *(other for case in self.cases_of(subject) for other in case.people()))
+        for one in self.encounters(subject):
+            self.remove(subject, one.id)
+        self.marks.discard(subject)
+        self.pairs = {pair for pair in self.pairs if subject not in pair}
+        self.lists = {name: (ends, ids - {subject}) for name, (ends, ids) in self.lists.items()}
+        self.cases = [case for case in self.cases if subject not in case.people()]
+
+    def delete(self, subject, encounter):
+        self.need_free(subject)
+        self.find(subject, encounter)
+        if self.others(subject, encounter):
+            self.remove(subject, encounter)
+        else:
+            self.erase(subject)
+
+    def take(self, target, moved, holds, purpose):
+        """Encounters come from another subject or gallery, with the holds that were on them."""
+        if any(one.id in self.subjects.get(target, {}) for one in moved):
+            raise Refused("ALREADY_EXISTS")
+        outcome = self.judge(self.differ(self.in_use(moved), self.encounters(target)), purpose)
+        for one in moved:
+            self.put(target, one)
+        if holds:
+            self.holds[target] = self.holds.get(target, set()) | holds
+        return outcome
+
+    def continue_as(self, subject, target):
+        def renamed(ids):
+            return frozenset(target if one == subject else one for one in ids)
+        self.pairs = {renamed(pair) for pair in self.pairs if pair != {subject, target}}
+        self.lists = {name: (ends, renamed(ids)) for name, (ends, ids) in self.lists.items()}
+        for case in self.cases:
+            (case.subject,), case.candidates = renamed([case.subject]), set(renamed(case.candidates))
+        if subject in self.renewals:
+            self.renewals.setdefault(target, self.renewals.pop(subject))
+
+    def move(self, subject, encounter, target, purpose):
+        moved = self.find(subject, encounter)
+        outcome = self.take(target, [moved], self.holds.get(subject), purpose)
+        supersedes = purpose == "newest" and target not in self.holds
+        if supersedes and self.is_late(target, moved):
+            raise Refused("NEWER_CAPTURE")
+        if not self.others(subject, encounter):
+            self.continue_as(subject, target)
+        self.remove(subject, encounter)
+        if supersedes:
+            self.supersede(target, moved)
+        return outcome
+
+    def merge(self, subject, target, purpose):
+        self.need_known(subject)
+        moved = self.encounters(subject)
+        outcome = self.take(target, moved, self.holds.get(subject), purpose)
+        self.continue_as(subject, target)
+        for one in moved:
+            self.remove(subject, one.id)
+        for kind in {one.type for one in moved if purpose == "newest" and target not in self.holds}:
+            self.supersede(target, max((one for one in self.encounters(target) if one.type == kind), key=self.rank))
+        return outcome
+
+    def hold(self, subject, matter):
+        if subject not in self.subjects:
+            raise Refused("NO_REFERENCE")
+        if matter in self.holds.get(subject, ()):
+            raise Refused("ALREADY_EXISTS")
+        self.holds.setdefault(subject, set()).add(matter)
+
+    def release(self, subject, matter):
+        if subject not in self.subjects:
+            raise Refused("NO_REFERENCE")
+        if matter not in self.holds.get(subject, ()):
+            raise Refused("HOLD_UNKNOWN")
+        self.holds[subject].remove(matter)
+        if not self.holds[subject]:
+            del self.holds[subject]
+
+    def expect(self, name, subjects, ends, replace):
+        if replace and not subjects:
+            if not self.lists.pop(name, None):
+                raise Refused("LIST_UNKNOWN")
+            return
+        before = self.lists[name][1] if name in self.lists and not replace else frozenset()
+        self.lists[name] = ends, before | set(subjects)
+
+    def set_look_alikes(self, subject, other, withdraw):
+        if subject not in self.subjects:
+            raise Refused("NO_REFERENCE")
+        (self.pairs.discard if withdraw else self.pairs.add)(frozenset((subject, other)))
+
+    def decide(self, name, finding):
+        case = next(case for case in self.cases if case.id == name)
+        case.finding = finding
+        if case.is_duplicate and finding == "DIFFERENT":
+            self.pairs |= {frozenset((case.subject, other)) for other in case.candidates - {case.subject}}
+
+    def note_renewal(self, subject, encounter):
+        self.renewals.setdefault(subject, self.find(subject, encounter))
+
+    def erase_due(self):
+        for subject in sorted(set(self.subjects) - set(self.holds)):
+            for one in filter(self.is_due, self.encounters(subject)):
+                self.remove(subject, one.id)
+            if subject not in self.subjects:
+                self.marks.add(subject)
+        self.lists = {name: one for name, one in self.lists.items() if one[0] > self.now}
+        self.cases = [case for case in self.cases if case.ends > self.now or case.people() & set(self.holds)]
+
+    def pass_dump(self):
+        """What the manual lists as lost: marks, and records of those whom the store knows only by a pseudonym."""
+        named = set(self.subjects).union(*(case.people() for case in self.cases))
+        self.marks = set()
+        self.pairs = {pair for pair in self.pairs if pair <= named}
+        self.lists = {name: (ends, ids & named) for name, (ends, ids) in self.lists.items()}
+
+    def score(self, person, subject):
+        return max((one.face.score for one in self.in_use(self.encounters(subject)) if one.face.person == person), default=0)
+
+    def search(self, person, subjects):
+        return sorted(subject for subject in subjects if self.score(person, subject))
+
+    def name(self, person, subject):
+        """What a match becomes if a known look-alike fits better."""
+        rival = max((self.score(person, other) for other in self.look_alikes(subject)), default=0) - self.score(person, subject)
+        return Anything() if abs(rival) < TIE else "OTHER_FITS_BETTER" if rival > 0 else "MATCH"
+
+    def verify(self, person, subject):
+        if self.score(person, subject):
+            return self.name(person, subject)
+        if self.in_use(self.encounters(subject)):
+            return "NO_MATCH"
+        has_expired = subject in self.marks or any(one.active for one in self.encounters(subject))
+        return "REFERENCE_EXPIRED" if has_expired else "NO_REFERENCE"
+
+    def identify(self, person, name):
+        """Among the whole gallery, or among a list."""
+        if name and self.lists.get(name, (0,))[0] <= self.now:
+            return "LIST_UNKNOWN"
+        found = self.search(person, self.lists[name][1] & set(self.subjects) if name else self.subjects)
+        if not found:
+            return "NO_MATCH"
+        scores = sorted(self.score(person, subject) for subject in found)
+        if len(found) > 1 and scores[-1] - scores[-2] < TIE:
+            return Anything()
+        decision = self.name(person, max(found, key=lambda subject: self.score(person, subject)))
+        return decision if isinstance(decision, Anything) or decision != "MATCH" else found
+
+
+class Register:
+    def __init__(self, names):
+        self.galleries = {name: Gallery() for name in names}
+        self.second_model = ""  # or staged, decides, alone
+
+    def has_due(self):
+        """Whether the daemon's upkeep has something to erase."""
+        erased = copy.deepcopy(self.galleries)
+        for gallery in erased.values():
+            gallery.erase_due()
+        return any(vars(erased[name]) != vars(gallery) for name, gallery in self.galleries.items())
+
+    def at(self, now):
+        """The same at a later time, with nothing erased yet."""
+        later = copy.deepcopy(self)
+        for gallery in later.galleries.values():
+            gallery.now = now
+        return later
+
+    def spread(self, source, subject, encounter, names, purpose):
+        """UpdateEncounterGalleries, between two galleries."""
+        here, (there,) = self.galleries[source], (gallery for name, gallery in self.galleries.items() if name != source)
+        one, outcome = here.find(subject, encounter), "done"
+        is_there, stays, goes = encounter in there.subjects.get(subject, {}), source in names, set(names) != {source}
+        if goes and not is_there:
+            outcome = there.take(subject, [one], here.holds.get(subject), purpose)
+        if not goes and is_there:
+            there.delete(subject, encounter)
+        if not stays and is_there:
+            here.delete(subject, encounter)
+        elif not stays:
+            if here.cases_of(subject) and not here.others(subject, encounter):
+                here.need_free(subject)
+            here.remove(subject, encounter)
+        return outcome

@@ -1,0 +1,88 @@
+"""Every read of a register, as a daemon answers it and as the plain model does."""
+from messages import cases, common, enrolment
+from seeded.faces import PERSONS
+
+GALLERIES = ("people", "others")
+SUBJECTS = {"people": ("A1", "A2", "A3", "B1", "B2"), "others": ("A1", "B1")}
+LISTS = ("first", "second")
+WORDS = {value: name.split("_", 1)[1] for name, value in vars(common).items() if name.startswith("REASON_")}
+FINDINGS = {"": 0, "SAME": cases.CASE_FINDING_SAME, "DIFFERENT": cases.CASE_FINDING_DIFFERENT}
+
+
+def decision(response):
+    return WORDS[response.reason] if response.reason else "MATCH" if response.decision == common.DECISION_MATCH else "NO_MATCH"
+
+
+def candidates(response):
+    return sorted(one.subject_id for one in response.candidates) or decision(response)
+
+
+def subject_reads(game, name, gallery, subject):
+    def shown(response):
+        return response.legal_hold, response.faces_differ, sorted(
+            (one.encounter_id, one.encounter_type, one.captured_at.seconds, one.expires_at.seconds, one.has_image,
+             one.status != enrolment.ENCOUNTER_STATUS_INACTIVE) for one in response.encounters)
+    whose, held = {"gallery": name, "subject_id": subject}, gallery.encounters(subject)
+    encounters = sorted((one.id, one.type, game.captured(one.captured), game.end(one.expires), one.face.has_picture, one.active) for one in held)
+    differ = len({one.face.person for one in gallery.in_use(held)}) > 1
+    yield "GetSubject", whose, shown, (subject in gallery.holds, differ, encounters) if held else "NO_REFERENCE"
+    if subject in gallery.holds:
+        yield "ListLegalHolds", whose, lambda response: {one.matter for one in response.holds}, gallery.holds[subject]
+    for one in held:
+        if one.face.has_picture:
+            yield "GetImage", {**whose, "encounter_id": one.id}, lambda response: hash(response.data), hash(game.faces.pictures[one.face.name])
+    for person in range(PERSONS if held else 1):
+        yield "Verify", {**whose, "probe": person}, decision, gallery.verify(person, subject)
+
+
+def gallery_reads(game, name, gallery):
+    def counts(response):
+        return response.gallery.subjects, response.gallery.encounters, response.gallery.held_subjects
+    here = {"gallery": name}
+    yield "GetGallery", {"name": name}, counts, (len(gallery.subjects), sum(map(len, gallery.subjects.values())), len(gallery.holds))
+    yield ("ListSubjects", here, lambda response: {one.subject_id: set(one.encounter_ids) for one in response.subjects},
+           {subject: set(encounters) for subject, encounters in gallery.subjects.items()})
+    yield ("ListExpected", here, lambda response: {one.name: (one.until.seconds, one.subjects) for one in response.lists},
+           {title: (game.end(ends), len(ids)) for title, (ends, ids) in gallery.lists.items() if ends > gallery.now})
+    yield ("ListRenewals", here, lambda response: {one.subject_id: one.encounter_id for one in response.renewals},
+           {subject: one.id for subject, one in gallery.renewals.items()})
+    for subject in sorted({*SUBJECTS[name], *gallery.subjects, *gallery.marks}):
+        yield from subject_reads(game, name, gallery, subject)
+    for person in range(PERSONS):
+        for title in ("", *LISTS) if name == GALLERIES[0] else ("",):
+            if not person or not title or title in gallery.lists:
+                yield ("Identify", {"galleries": [name], "probe": person, "filter": {"expected_list": title}}, candidates,
+                       gallery.identify(person, title))
+
+
+def reads(game, model):
+    """Each is an RPC, its fields, what is taken from the response, and what the model says. A probe is given as its person."""
+    for name, gallery in model.galleries.items():
+        yield from gallery_reads(game, name, gallery)
+    yield ("ListCases", {}, lambda response: {one.case_id: (one.gallery, one.subject_id, set(one.candidates), one.finding) for one in response.cases},
+           {case.id: (name, case.subject, case.candidates, FINDINGS[case.finding])
+            for name, gallery in model.galleries.items() for case in gallery.cases})
+    yield ("GetModels", {}, lambda response: (response.model == "turned/2.0", bool(response.staged.model), response.staged.decides),
+           (model.second_model == "alone", model.second_model in ("staged", "decides"), model.second_model == "decides"))
+    # Only a picture is decided by the second model, and a picture costs as much as all other reads.
+    for name, gallery in model.galleries.items() if model.second_model == "decides" else ():
+        for subject in gallery.subjects:
+            for person in range(PERSONS):
+                if gallery.verify(person, subject) in ["OTHER_FITS_BETTER"]:
+                    yield "Verify", {"gallery": name, "subject_id": subject, "probe": "P%d" % person}, decision, gallery.verify(person, subject)
+
+
+def differences(game, site, model):
+    """Where the daemon does not answer like the model, in lines."""
+    def send(rpc, fields):
+        probe = fields.get("probe")
+        if probe is not None:
+            fields = {**fields, "probe": game.faces.reference(probe) if isinstance(probe, str) else game.faces.probes[probe]}
+        return site.send(rpc, **fields)
+    wanted, lines = list(reads(game, model)), []
+    for (rpc, fields, take, expected), answer in zip(wanted, [send(rpc, fields) for rpc, fields, _, _ in wanted]):
+        response = answer()
+        said = response if isinstance(response, str) else take(response)
+        if expected != said:
+            lines.append("%s %s: %s says %s, the model %s" % (rpc, fields, site.name, said, expected))
+    return lines

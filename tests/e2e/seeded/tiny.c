@@ -1,0 +1,45 @@
+/*
+ * Linked into the daemon, this makes its segments tiny, and adds to its wall clock the milliseconds
+ * that the test keeps in the file SEEDED_CLOCK.
+ */
+#include <fcntl.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "store/gallery/gallery.h"
+
+#define TINY_ROWS 3
+
+#define WRAP(name) __typeof__(name) __real_##name, __wrap_##name
+WRAP(clock_wall_ms);
+WRAP(gallery_store_open);
+
+static _Atomic int64_t *shift_ms;
+
+__attribute__((constructor)) static void tiny_map_clock(void)
+{
+	const char *path = getenv("SEEDED_CLOCK");
+	const int fd = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+
+	shift_ms = mmap(NULL, sizeof(*shift_ms), PROT_READ, MAP_SHARED, fd, 0);
+	if (shift_ms == MAP_FAILED || close(fd))
+		abort();
+}
+
+int64_t __wrap_clock_wall_ms(void)
+{
+	return __real_clock_wall_ms() + atomic_load(shift_ms);
+}
+
+int __wrap_gallery_store_open(struct db *db, const struct keys *keys, const struct pack *pack,
+			      struct gallery_store **out)
+{
+	const int error = __real_gallery_store_open(db, keys, pack, out);
+
+	if (!error)
+		gallery_store_set_segment_rows(*out, TINY_ROWS);
+	return error;
+}
