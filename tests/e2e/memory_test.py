@@ -105,11 +105,11 @@ class StartTest(MemoryTest):
         return True
 
     def judge_end(self, text):
-        """The reason was told; or OpenSSL, which cannot set itself up without memory, ended the process by a fault."""
+        """The reason was told; or OpenSSL or glibc's resolver, which cannot set themselves up without memory, ended the process."""
         if re.search("status [1-9][0-9]*: (.*\n)*biomatchd: .", text):
             return
         self.assertRegex(text, "status -(6|11):")
-        self.assertIn("CRYPTO_THREAD_run_once", self.callers(), text)
+        self.assertTrue("CRYPTO_THREAD_run_once" in self.callers() or "nss_database.c" in text, self.callers() + text)
         self.faults += 1
 
     def test_start(self):
@@ -123,7 +123,7 @@ class StartTest(MemoryTest):
         for after in random.Random(1).sample(range(20000), max(2, 200 // SHARE)):
             results.append(self.try_start(OUTAGE, after))
         self.assertTrue(self.try_start(WORKS))
-        print("%d starts short of memory: %d served, %d refused, %d of them by a fault in OpenSSL's set-up" % (
+        print("%d starts short of memory: %d served, %d refused, %d of them by a fault in a library's set-up" % (
             len(results), sum(results), results.count(False), self.faults))
 
 
