@@ -1,3 +1,4 @@
+#include <math.h>
 #include <setjmp.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +16,8 @@
 #define MAX_SCANS 64
 /* Bytes before a marker that some cameras leave; more is data that lost its place, or padding. */
 #define MAX_EXTRANEOUS 64
+/* Dots per inch; a scan of a portrait has no more. */
+#define MAX_DENSITY 1200
 
 /* On the heap: what longjmp leaves in registers must not matter. */
 struct reader {
@@ -96,13 +99,27 @@ static void on_progress(j_common_ptr jpeg)
 		jpeg_fail(jpeg, BM_EIMGCORRUPT);
 }
 
+/*
+ * Some writers put the picture's size there, and it stays when the picture is scaled or cut. A
+ * resolution that is a multiple of the other one is believed, unless both are the size itself.
+ */
+static bool jpeg_density_is_size(const struct jpeg_decompress_struct *jpeg)
+{
+	const unsigned x = jpeg->X_density, y = jpeg->Y_density;
+	const double shape = (double)jpeg->image_width / jpeg->image_height;
+
+	if (x == jpeg->image_width && y == jpeg->image_height)
+		return true;
+	if (!x || !y || !(x % y) || !(y % x))
+		return false;
+	return x > MAX_DENSITY || y > MAX_DENSITY || fabs(x / shape / y - 1) < 0.01;
+}
+
 static void jpeg_read_view(const struct jpeg_decompress_struct *jpeg, struct picture_view *view)
 {
-	/* Without a unit, writers put 1:1 or the picture's size there if they know nothing. */
-	const bool is_unknown =
-		!jpeg->density_unit &&
-		(jpeg->X_density == jpeg->Y_density ||
-		 (jpeg->X_density == jpeg->image_width && jpeg->Y_density == jpeg->image_height));
+	/* Writers that know nothing put 1:1 without a unit there. */
+	const bool is_unknown = (!jpeg->density_unit && jpeg->X_density == jpeg->Y_density) ||
+				jpeg_density_is_size(jpeg);
 
 	if (jpeg->saw_JFIF_marker && !is_unknown)
 		view->aspect = picture_aspect(jpeg->X_density, jpeg->Y_density);

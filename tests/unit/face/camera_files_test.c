@@ -268,6 +268,10 @@ static void test_oblong_pixels(void **state)
 	file = encode_scene_jpeg(0);
 	memcpy(find_bytes(file, "JFIF", 4) + 7, (uint8_t[]){0, 0, WIDTH, 0, HEIGHT}, 5);
 	expect_scene(file, 2);
+	/* The size of a photograph before it was scaled, 4655 by 3102, as dots per inch. */
+	file = encode_scene_jpeg(0);
+	memcpy(find_bytes(file, "JFIF", 4) + 7, "\1\x12\x2f\x0c\x1e", 5);
+	expect_scene(file, 2);
 	free(narrow.p);
 }
 
