@@ -319,6 +319,9 @@ purposes:
     max_candidates: 2
     max_frames: 3
     expected_only: true
+    # A camera that hangs, or a stored picture, opens no gate.
+    fresh_captures: true
+    capture_lifetime: 10s
     compare_cameras: true
     priority: lane
 

@@ -4,7 +4,7 @@
 Usage: facelanes.py BUILD_DIR PICTURES [PART...]
 
 PICTURES has a folder for each person, with faces that stand as in Labeled Faces in the Wild. The parts are expected, walk,
-load, narrow, cameras and hints; each has a daemon of its own, and always draws the same pictures. Shares come with Wilson's
+moving, prints, load, narrow, cameras and hints; each has a daemon of its own, and always draws the same pictures. Shares come with Wilson's
 95 % interval, which takes trials for independent.
 """
 
@@ -19,7 +19,7 @@ import time
 
 import grpc
 from frames import interval
-from PIL import ImageEnhance, ImageFilter
+from PIL import ImageEnhance, ImageFilter, ImageOps
 
 PICTURES = os.path.abspath(sys.argv.pop(2)) if len(sys.argv) > 2 else sys.exit(__doc__)
 sys.argv[2:] = ["Measure.test_" + part for part in sys.argv[2:]]
@@ -31,10 +31,11 @@ from facefirst import LANES, MATCH, NO_MATCH, REFER, Lanes, Walk, opened, saved,
 from harness import BUILD, PACK, run, wait_for  # noqa: E402
 from messages import analysis, common, enrolment, lanes, matching  # noqa: E402
 from served import ANALYSIS, ENROLMENT, MATCHING, POLICY, Client, picture, read  # noqa: E402
+from walkers import KINDS, Person, Pose, play, render  # noqa: E402
 
 PURPOSE = "  - {name: %s, legal_basis: test, classes: [lane], galleries: [\"*\"], priority: lane, %s}\n"
 SEARCH = "gallery_size: 420, max_candidates: 5, target_fpir: "
-EXPECTED, STRANGERS = 420, 1000
+EXPECTED, STRANGERS, SCENES = 420, 1000, 60
 FAULTS = {
     "dark": lambda one: ImageEnhance.Brightness(one).enhance(0.35),
     "blurred": lambda one: one.filter(ImageFilter.GaussianBlur(2)),
@@ -78,6 +79,7 @@ class Measure(Lanes):
         ("search", "operations: [identify, expect, enrol], " + SEARCH + "0.01"),
         ("loose", "operations: [identify], " + SEARCH + "0.5"),
         ("walk", "operations: [walk], max_frames: 3, decide_within: 10m, " + SEARCH + "0.01"),
+        ("live", "operations: [walk], max_frames: 3, decide_within: 10m, pad: refer, pad_threshold: 0.5, " + SEARCH + "0.01"),
         ("fit", "operations: [verify], target_fmr: 0.001, better_fit: true, cases: {open: [refer], keep: 1h}, " + SEARCH + "0.05"),
         ("watched", "operations: [verify], target_fmr: 0.001, compare_cameras: true")))
 
@@ -174,6 +176,37 @@ class Measure(Lanes):
                        NO_MATCH if any(one.decision == NO_MATCH for one in answers) else REFER] += 1
                 counts["several"] += len(answers) > 1
             print("| %s | %s |" % (title, " | ".join(share(counts[what], len(theirs)) for what in ("own", "another", NO_MATCH, REFER, "several"))))
+
+    def test_moving(self):
+        """Of those whom Identify names by one sharp frame. Strangers queue, too: each new answer is another chance for them."""
+        known, others = everybody()
+        people = [Person(subject, opened(read(paths[1]))) for subject, paths in self.enrol(known).items()]
+        people = [one for one in people[:SCENES * 13 // 10] if one.subject in [
+            found.subject_id for found in self.identify(picture(render([Pose(one, 400, 320)])[0])).candidates]][:SCENES]
+        strangers = [Person("", opened(read(paths[0]))) for paths in others[:3 * SCENES]]
+        print("\n| scene | own name | another name | more answers than people |\n|---|--:|--:|--:|")
+        for title, kind, ones in [(kind, kind, people) for kind in ("stand", *KINDS)] + [("strangers queue", "queue", strangers)]:
+            def counts(seed, kind=kind, ones=ones):
+                walk = Walk(self.lane, purpose="walk", gallery="people")
+                opens = play(walk, kind, seed, ones[seed], strangers[seed])
+                return (any(who.subject == name for who, name in opens), any(who.subject != name for who, name in opens),
+                        len(walk.passages) > (2 if kind in KINDS[2:] else 1))
+            print("| %s | %s |" % (title, " | ".join(share(sum(column), len(ones)) for column in zip(*both(counts, range(len(ones)))))), flush=True)
+
+    def test_prints(self):
+        """A print with a white border is carried towards the camera."""
+        def answers(paths):
+            sheet, walk = ImageOps.expand(opened(read(paths[1])), 15, "white"), Walk(self.lane, purpose="live", gallery="people")
+            faces = [face for step in range(12) for height in [200 + 28 * step] for face in walk.show(scene(
+                (saved(sheet.rotate(step % 5 - 2)), 480 - height // 2, 270 - height // 2), height=height)).faces
+                if face.box.x < 480 < face.box.x + face.box.width and face.box.y < 270 < face.box.y + face.box.height]
+            walk.end()
+            return "".join("A" if face.reason == common.REASON_PRESENTATION_ATTACK else
+                           "M" if face.passage and not face.by_place and walk.answer(face.passage).decision == MATCH else "" for face in faces)
+        results = both(answers, list(self.enrol(everybody()[0][:SCENES]).values()))
+        caught = [one for one in results if "A" in one]
+        print("\nPrints that are named: %s. Called an attack: %s. Of these, a gate may open later: %s." % (
+            share(sum("M" in one for one in results), len(results)), share(len(caught), len(results)), share(sum("AM" in one for one in caught), len(caught))))
 
     def test_load(self):
         enrolled = list(self.enrol(everybody()[0][:100]).values())

@@ -8,7 +8,7 @@
  * CA        the CAs that sign the service's certificates, PEM
  * ENDPOINT  ENDPOINT.pem and ENDPOINT.key are this endpoint's certificate and its key
  * LIST      the list of expected travellers; - for the whole gallery
- * FRAME     a picture of that camera
+ * FRAME     a picture of that camera. The camera that is named last is the one at the gate
  *
  * Exits with 0 once every passage is answered, and with 4 where the stream broke.
  */
@@ -25,11 +25,26 @@
 #define REPLY_MAX  (1u << 20)
 #define CONNECT_MS 15000
 #define IDLE_MS    60000
+#define PASSAGES   256 /* that a stream has at one time */
+/* Every other face has at most this share of the nearest one's width. */
+#define NEAREST 0.8f
 
 enum exit_status { ALL_ANSWERED = 0, BROKEN = 4, USAGE = 64 };
 
+/* It opens once for a passage that has a name, and only while that person stands before it. */
+struct gate {
+	const char *camera; /* as CAMERA=FRAME */
+	uint64_t waiting;   /* the passage at the gate; 0 for nobody, or for a doubt */
+	struct known {
+		uint64_t passage; /* 0 once it has gone through */
+		char name[128 + 1];
+	} known[PASSAGES];
+};
+
 struct lane {
-	char **files; /* that are still to be sent */
+	struct gate gate;
+	bool is_of_gate; /* the frame that was sent last */
+	char **files;    /* that are still to be sent */
 	bool waits; /* for the answer to a frame. A live camera would leave frames out meanwhile */
 	Biomatch__V1__WalkRequest request;
 	Biomatch__V1__Image image;
@@ -45,6 +60,8 @@ static int read_frame(struct lane *lane)
 		fprintf(stderr, "fault: cannot read %s\n", *lane->files);
 		return BM_EINVAL;
 	}
+	lane->is_of_gate =
+		!strncmp(*lane->files, lane->gate.camera, (size_t)(path + 1 - *lane->files));
 	*path = 0;
 	lane->request.camera = *lane->files++;
 	lane->image.data = (ProtobufCBinaryData){fread(data, 1, sizeof(data), file), data};
@@ -62,13 +79,46 @@ static int give(void *ctx, const ProtobufCMessage **next, bool *end)
 	return *next ? read_frame(lane) : 0;
 }
 
-/* It opens for a match, and for nothing else. */
-static void gate(const Biomatch__V1__Passage *passage)
+static void gate_open(struct gate *gate)
 {
+	struct known *known = &gate->known[gate->waiting % PASSAGES];
+
+	if (!gate->waiting || known->passage != gate->waiting)
+		return;
+	printf("passage %" PRIu64 ": open for %s\n", known->passage, known->name);
+	known->passage = 0;
+}
+
+/* A frame of the gate's camera. One with an error has no faces. */
+static void gate_see(struct gate *gate, const Biomatch__V1__WalkFrame *frame)
+{
+	const Biomatch__V1__Sighting *nearest = NULL;
+
+	for (size_t i = 0; i < frame->n_faces; i++) {
+		if (!nearest || frame->faces[i]->box->width > nearest->box->width)
+			nearest = frame->faces[i];
+	}
+	gate->waiting = nearest && !nearest->by_place ? nearest->passage : 0;
+	for (size_t i = 0; gate->waiting && i < frame->n_faces; i++) {
+		if (frame->faces[i] != nearest &&
+		    frame->faces[i]->box->width > NEAREST * nearest->box->width)
+			gate->waiting = 0;
+	}
+	gate_open(gate);
+}
+
+static void gate_hear(struct gate *gate, const Biomatch__V1__Passage *passage)
+{
+	struct known *known = &gate->known[passage->passage % PASSAGES];
+
+	if (passage->decision == BIOMATCH__V1__DECISION__DECISION_MATCH && passage->known) {
+		known->passage = passage->passage;
+		snprintf(known->name, sizeof(known->name), "%s", passage->known->subject_id);
+		gate_open(gate);
+		return;
+	}
 	printf("passage %" PRIu64 ": ", passage->passage);
-	if (passage->decision == BIOMATCH__V1__DECISION__DECISION_MATCH && passage->known)
-		printf("open for %s\n", passage->known->subject_id);
-	else if (passage->decision == BIOMATCH__V1__DECISION__DECISION_NO_MATCH)
+	if (passage->decision == BIOMATCH__V1__DECISION__DECISION_NO_MATCH)
 		puts("shut: not registered");
 	else if (passage->hint && passage->hint->n_texts)
 		printf("shut: %s\n", passage->hint->texts[0]->text);
@@ -82,12 +132,14 @@ static int take(void *ctx, const ProtobufCMessage *message)
 	struct lane *lane = ctx;
 
 	if (news->news_case == BIOMATCH__V1__WALK_RESPONSE__NEWS_PASSAGE)
-		gate(news->passage);
+		gate_hear(&lane->gate, news->passage);
 	if (news->news_case != BIOMATCH__V1__WALK_RESPONSE__NEWS_FRAME)
 		return 0;
 	if (news->frame->error)
 		fprintf(stderr, "frame %" PRIu64 ": %s\n", news->frame->number,
 			news->frame->error->message);
+	if (lane->is_of_gate)
+		gate_see(&lane->gate, news->frame);
 	lane->waits = false;
 	return 0;
 }
@@ -141,6 +193,7 @@ int main(int argc, char **argv)
 		lane.request.expected_list = argv[6];
 	lane.request.image = &lane.image;
 	lane.files = argv + 7;
+	lane.gate.camera = argv[argc - 1];
 	if (biomatch_client_open(&options, &client, message)) {
 		fprintf(stderr, "fault %s\n", message);
 		return BROKEN;

@@ -91,6 +91,20 @@ static void strictness_apply_floor(const struct service_call *call,
 	how->raised = how->threshold - by_pack;
 }
 
+void strictness_count_attempts(struct strictness *how, unsigned attempts)
+{
+	const struct pack *pack = how->pack;
+	const float by_pack = how->threshold - how->raised;
+	float stricter = pack->calibration[pack->calibration_len - 1].score;
+
+	if (attempts <= how->attempts)
+		return;
+	(void)match_threshold(pack, pack_fmr(pack, by_pack) * (double)how->attempts / attempts, 1,
+			      &stricter);
+	how->threshold = how->refer_threshold = how->threshold + fmaxf(stricter - by_pack, 0);
+	how->attempts = attempts;
+}
+
 uint64_t strictness_room(const struct pack *pack, double fpir, unsigned frames)
 {
 	return (uint64_t)(log1p(-fpir) / log1p(-pack->calibration[pack->calibration_len - 1].fmr)) /

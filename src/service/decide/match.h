@@ -80,6 +80,11 @@ int strictness_of_search(struct service_call *call, const struct gallery_info *g
  */
 int strictness_of_named(struct service_call *call, const struct gallery_info *galleries, size_t n,
 			const struct search_size *size, struct strictness *out);
+/*
+ * Corrects a search's threshold for more attempts than it was made for, as far as the pack's
+ * calibration reaches.
+ */
+void strictness_count_attempts(struct strictness *how, unsigned attempts);
 /* The most references that a pack's calibration supports at an FPIR, for a probe of frames. */
 uint64_t strictness_room(const struct pack *pack, double fpir, unsigned frames);
 

@@ -155,6 +155,7 @@ static int search_by(struct service_call *call, struct gallery_snapshot *snapsho
 		     const struct gallery_info *galleries, const struct model_view *view)
 {
 	struct search *search = call->search;
+	int error;
 
 	for (size_t i = 0; i < search->n_names; i++) {
 		if (match_templates_of(view->pack, snapshot, &galleries[i],
@@ -165,9 +166,12 @@ static int search_by(struct service_call *call, struct gallery_snapshot *snapsho
 	search->view = *view;
 	call->decider = view->pack;
 	call->error = (struct wire_error){0};
-	if (search->is_named)
-		return search_find_named(call, snapshot);
-	return strictness_of_search(call, search->galleries, search->n_names, &search->how);
+	error = search->is_named ? search_find_named(call, snapshot)
+				 : strictness_of_search(call, search->galleries, search->n_names,
+							&search->how);
+	if (!error)
+		strictness_count_attempts(&search->how, search->attempts);
+	return error;
 }
 
 /* The rate is over all galleries together, so they are all found before any is searched. */

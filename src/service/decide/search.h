@@ -26,6 +26,8 @@ struct search {
 	const char *field; /* of the names in the request */
 	const struct probe *probe;
 	size_t max_candidates;
+	unsigned attempts; /* that this face has had, with this one; 0 for those of the probe alone
+			    */
 	struct gallery_filter *filter;
 	const char *other_than;
 	bool with_lookalikes; /* of that subject */

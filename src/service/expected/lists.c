@@ -73,6 +73,24 @@ int list_read(struct service_call *call, struct db_txn *txn, const struct list_p
 	return error;
 }
 
+int list_read_revision(struct service_call *call, const char *gallery, const char *name,
+		       uint64_t *out)
+{
+	Biomatch__V1__ExpectedList *list = NULL;
+	struct list_place place;
+	struct db_txn txn;
+	int error = db_begin_read(call->service->options.db, &txn);
+
+	if (error)
+		return error;
+	error = list_find(call->service, &txn, gallery, name, &place);
+	if (!error)
+		error = list_read(call, &txn, &place, &list);
+	db_abort(&txn);
+	*out = !error && list ? list->revision + 1 : 0;
+	return error == BM_ENOGALLERY ? 0 : error;
+}
+
 int list_read_subjects(struct service_call *call, struct db_txn *txn,
 		       const struct list_place *place, struct list_subjects *out)
 {

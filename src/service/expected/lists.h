@@ -36,6 +36,9 @@ int list_find(const struct service *service, struct db_txn *txn, const char *gal
 /* *out is NULL where there is none, or its time is over. It may count subjects who were erased. */
 int list_read(struct service_call *call, struct db_txn *txn, const struct list_place *place,
 	      Biomatch__V1__ExpectedList **out) BM_MUST_CHECK;
+/* The revision of a list as the store has it now, plus 1; 0 if there is no such list. */
+int list_read_revision(struct service_call *call, const char *gallery, const char *name,
+		       uint64_t *out) BM_MUST_CHECK;
 /* All its subjects, in the order of their owners, in the call's memory. */
 int list_read_subjects(struct service_call *call, struct db_txn *txn,
 		       const struct list_place *place, struct list_subjects *out) BM_MUST_CHECK;

@@ -6,9 +6,12 @@
 #include "lane.h"
 #include "service/cameras/cameras.h"
 #include "service/core/times.h"
+#include "service/decide/fresh.h"
 #include "service/decide/hint.h"
 #include "service/decide/identify.h"
+#include "service/decide/liveness.h"
 #include "service/decide/report.h"
+#include "service/expected/lists.h"
 
 /*
  * A stranger who is taken for somebody in the lane would get that person's answer. With the lane
@@ -16,6 +19,8 @@
  */
 #define FRAME_LINK_SHARE (0.1 / FACE_MAX_EACH)
 #define FRAME_LINK_FMR   1e-4
+/* If liveness decides, so many faces of a person have to look live before there is a name. */
+#define FRAME_LIVE_FACES 3
 
 struct frame {
 	struct probe picture;
@@ -23,6 +28,7 @@ struct frame {
 	uint8_t hash[AUDIT_HASH_LEN];
 	struct probe faces[FACE_MAX_EACH];
 	size_t n;
+	enum fresh_cause stale; /* why it is no capture, if the purpose asks for fresh ones */
 };
 
 int walk_allow(struct service_call *call, struct search *search)
@@ -55,6 +61,30 @@ static int frame_check_camera(struct service_call *call, const char *camera)
 	return error;
 }
 
+static int frame_check_zone(struct service_call *call, const Biomatch__V1__Zone *zone)
+{
+	const Biomatch__V1__Box *box = zone->box;
+
+	if (!isfinite(zone->min_face_width) || zone->min_face_width < 0)
+		return call_fail(call, BM_EINVAL, "zone.min_face_width",
+				 "give a width in pixels, or 0 for any");
+	if (box && (!isfinite(box->x + box->y + box->width + box->height) || box->width <= 0 ||
+		    box->height <= 0))
+		return call_fail(call, BM_EINVAL, "zone.box",
+				 "give a width and a height in pixels, or leave the box unset");
+	return 0;
+}
+
+static bool frame_is_in_zone(const Biomatch__V1__Zone *zone, const struct face_found *face)
+{
+	const Biomatch__V1__Box *box = zone->box;
+	const float x = face->x + face->width / 2, y = face->y + face->height / 2;
+
+	return face->width >= zone->min_face_width &&
+	       (!box || (x >= box->x && x <= box->x + box->width && y >= box->y &&
+			 y <= box->y + box->height));
+}
+
 static int frame_prepare(struct service_call *call)
 {
 	const Biomatch__V1__WalkRequest *request = (const void *)call->request.message;
@@ -64,6 +94,8 @@ static int frame_prepare(struct service_call *call)
 
 	if (!error)
 		error = frame_check_camera(call, request->camera);
+	if (!error && request->zone)
+		error = frame_check_zone(call, request->zone);
 	if (!error)
 		error = time_from_wire(call, "captured_at", request->captured_at, clock_wall_ms(),
 				       &frame->captured_ms);
@@ -72,6 +104,11 @@ static int frame_prepare(struct service_call *call)
 				   WALK_FRAME_BYTES >> 20);
 	frame->picture.wanted = FACE_EACH;
 	return error ? error : probe_prepare_image(call, request->image, "image", &frame->picture);
+}
+
+static uint64_t frame_pixels(const struct frame *frame)
+{
+	return (frame->n ? &frame->faces[0] : &frame->picture)->report->pixels;
 }
 
 static int frame_face(struct service_call *call, struct faceworker *worker)
@@ -84,38 +121,47 @@ static int frame_face(struct service_call *call, struct faceworker *worker)
 		error = probe_look(call, worker, &frame->picture, reports);
 	for (; !error && reports[frame->n].n_faces; frame->n++)
 		error = probe_judge(call, &frame->faces[frame->n], &reports[frame->n]);
+	if (!error && frame->n)
+		frame->stale = fresh_remember(call, frame_pixels(frame));
 	/* The last report has no face. Of an empty frame it has the times. */
 	return error ? error : probe_judge(call, &frame->picture, &reports[frame->n]);
 }
 
-static void frame_find_terms(const struct service_call *call, struct passage_terms *out)
+static int frame_find_terms(struct service_call *call, struct passage_terms *out)
 {
 	const Biomatch__V1__WalkRequest *request = (const void *)call->request.message;
 	const struct policy_purpose *purpose = call->purpose;
 	const struct pack *pack = call->pack;
-	double smallest;
+	const bool needs_liveness =
+		purpose->pad == POLICY_PAD_REFER || purpose->pad == POLICY_PAD_REJECT;
+	double link_fmr = fmin(FRAME_LINK_FMR, purpose->target_fpir * FRAME_LINK_SHARE), smallest;
 
 	*out = (struct passage_terms){.pack = pack,
 				      .searches = purpose->max_frames,
+				      .live_faces = needs_liveness ? FRAME_LIVE_FACES : 0,
 				      .within_ns =
 					      (int64_t)purpose->decide_within_ms * CLOCK_NS_PER_MS};
 	strcpy(out->purpose, request->purpose);
 	strcpy(out->gallery, request->gallery);
 	strcpy(out->list, request->expected_list);
-	if (pack_threshold(pack, fmin(FRAME_LINK_FMR, purpose->target_fpir * FRAME_LINK_SHARE),
-			   &out->link, &smallest))
+	if (purpose->target_fmr)
+		link_fmr = fmin(link_fmr, purpose->target_fmr);
+	if (pack_threshold(pack, link_fmr, &out->link, &smallest))
 		out->link = pack->calibration[pack->calibration_len - 1].score;
+	return *out->list ? list_read_revision(call, out->gallery, out->list, &out->revision) : 0;
 }
 
 static void frame_fill_sighting(const struct service_call *call, const struct probe *face,
 				struct sighting *out)
 {
+	const Biomatch__V1__WalkRequest *request = (const void *)call->request.message;
 	const struct frame *frame = call->state;
 	const struct face_report *report = face->report;
 
 	out->at = (struct glimpse){.frame = errand_of(call)->number,
 				   .captured_ms = frame->captured_ms,
 				   .face = report->faces[0]};
+	out->is_outside = request->zone && !frame_is_in_zone(request->zone, &out->at.face);
 	out->finding = face->finding;
 	out->hint = hint_choose(call, face, face->finding);
 	out->has_template = report->finding != BM_EFACESMALL;
@@ -140,7 +186,34 @@ static int frame_find_camera(struct service_call *call, struct lane *lane, size_
 	return 0;
 }
 
-static int frame_follow(struct service_call *call, const struct sightings *seen,
+/* Under the lane's lock. The faces of a stale frame cannot be used. */
+static void frame_check_fresh(struct service_call *call, struct repeats *repeats, size_t camera,
+			      struct sightings *seen)
+{
+	const Biomatch__V1__WalkRequest *request = (const void *)call->request.message;
+	struct repeats_camera *own = &repeats->cameras[camera];
+	struct frame *frame = call->state;
+	bool stands;
+
+	if (!call->purpose->fresh_captures) {
+		seen->is_repeated = repeats_have_seen(repeats, bytes_get_be64(frame->hash));
+		return;
+	}
+	seen->is_repeated = repeats_have_seen(repeats, frame_pixels(frame));
+	stands = request->captured_at &&
+		 repeats_clock_stands(own, errand_of(call)->number, frame->captured_ms);
+	seen->is_frozen = repeats_count(own, stands || seen->is_repeated) || frame->stale;
+	if (!frame->stale && (stands || seen->is_repeated))
+		frame->stale = FRESH_FROZEN;
+	for (size_t i = 0; frame->stale && i < seen->n; i++) {
+		if (seen->faces[i].finding == BM_EFACESMALL)
+			continue;
+		seen->faces[i].finding = BM_ENOTFRESH;
+		seen->faces[i].hint = hint_choose(call, &frame->faces[i], BM_ENOTFRESH);
+	}
+}
+
+static int frame_follow(struct service_call *call, struct sightings *seen,
 			Biomatch__V1__Sighting *const *out)
 {
 	struct lane *lane = errand_of(call)->lane;
@@ -151,11 +224,16 @@ static int frame_follow(struct service_call *call, const struct sightings *seen,
 	error = frame_find_camera(call, lane, &camera);
 	for (size_t i = 0; i < seen->n; i++)
 		seen->faces[i].at.camera = camera;
-	if (!error)
+	if (!error) {
+		frame_check_fresh(call, &lane->repeats, camera, seen);
 		error = passages_see(&lane->passages, seen);
+	}
 	for (size_t i = 0; !error && i < seen->n; i++) {
-		out[i]->passage = seen->faces[i].passage ? seen->faces[i].passage->number : 0;
-		out[i]->by_place = seen->faces[i].by_place;
+		const struct sighting *face = &seen->faces[i];
+
+		out[i]->passage = face->passage ? face->passage->number : 0;
+		out[i]->by_place = face->passage && face->doubt;
+		out[i]->reason = report_reason(face->is_outside ? 0 : face->doubt);
 	}
 	pthread_mutex_unlock(&lane->lock);
 	return error;
@@ -192,6 +270,24 @@ static int frame_respond(struct service_call *call, const struct frame *frame,
 	return 0;
 }
 
+/* Each person counts once, so that a camera's pictures are as independent as those of a gate. */
+static void frame_count(const struct service_call *call, const struct sightings *seen)
+{
+	const struct frame *frame = call->state;
+	const char *camera = call_text(call, "camera");
+
+	/* The picture of an empty lane may well stay the same. */
+	if (frame->stale && frame->n)
+		fresh_report(call, camera, frame->stale);
+	for (size_t i = 0; !frame->stale && i < frame->n; i++) {
+		if (!seen->faces[i].is_first)
+			continue;
+		liveness_count(call, &frame->faces[i]);
+		if (call->purpose->compare_cameras)
+			cameras_count(call, camera, &frame->faces[i], frame->faces[i].finding);
+	}
+}
+
 static int frame_decide(struct service_call *call, struct outcome *outcome)
 {
 	Biomatch__V1__WalkFrame *out = call_message(call, &biomatch__v1__walk_frame__descriptor);
@@ -204,20 +300,17 @@ static int frame_decide(struct service_call *call, struct outcome *outcome)
 				 .n = frame->n};
 	int error = out && seen.faces ? frame_respond(call, frame, out) : BM_ENOMEM;
 
+	if (!error)
+		error = frame_find_terms(call, &terms);
 	if (error)
 		return error;
-	frame_find_terms(call, &terms);
 	for (size_t i = 0; i < frame->n; i++)
 		frame_fill_sighting(call, &frame->faces[i], &seen.faces[i]);
 	neighbourhoods_open_call(&seen.neighbourhoods, call);
 	error = frame_follow(call, &seen, out->faces);
 	neighbourhoods_close(&seen.neighbourhoods);
-	/* Each person once, so that a camera's pictures are as independent as those of a gate. */
-	for (size_t i = 0; !error && call->purpose->compare_cameras && i < frame->n; i++) {
-		if (seen.faces[i].is_first)
-			cameras_count(call, call_text(call, "camera"), &frame->faces[i],
-				      frame->faces[i].finding);
-	}
+	if (!error)
+		frame_count(call, &seen);
 	outcome->response = &out->base;
 	return error;
 }

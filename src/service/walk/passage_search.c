@@ -1,12 +1,14 @@
 /*
  * One search of a passage, by the template of all its faces so far. The threshold is corrected for
- * all searches that the passage may have, so the purpose's rate holds for the passage.
+ * all searches that the passage may have, so the purpose's rate holds for the passage. If the face
+ * has had more searches than that, in the passages before, it is corrected for these.
  */
 #include <math.h>
 
 #include "base/clock.h"
 #include "biomatch/v1/lane_service.pb-c.h"
 #include "lane.h"
+#include "service/decide/fresh.h"
 #include "service/decide/hint.h"
 #include "service/decide/naming.h"
 #include "service/decide/report.h"
@@ -50,9 +52,28 @@ static int passage_search_prepare(struct service_call *call)
 	state->search.probe = &state->probe;
 	state->search.max_candidates = 2;
 	state->search.gives_name = true;
+	state->search.attempts = errand->evidence->searches;
 	if (errand->evidence->faces && !errand->evidence->bar)
 		call->search = &state->search;
 	return 0;
+}
+
+/* A copy of the reference bars the passage, or further frames could hide it in the template. */
+static int passage_search_check_fresh(struct service_call *call, const char *subject)
+{
+	const struct errand *errand = errand_of(call);
+	struct lane *lane = errand->lane;
+	int finding = fresh_check_reference(call, call->search->names[0], subject,
+					    call->search->probe->embedding);
+
+	if (finding != BM_ENOTFRESH)
+		return finding;
+	fresh_report(call, lane->cameras[errand->evidence->last.camera], FRESH_COPY);
+	pthread_mutex_lock(&lane->lock);
+	if (errand->passage->evidence.bar != BM_EATTACK)
+		errand->passage->evidence.bar = finding;
+	pthread_mutex_unlock(&lane->lock);
+	return finding;
 }
 
 /* Of somebody who was found: 0 where the passage has the name now, else a finding or an error. */
@@ -71,6 +92,9 @@ static int passage_search_name(struct service_call *call, struct outcome *outcom
 	error = naming_decide_found(call, outcome, &finding);
 	if (error || finding)
 		return error ? error : finding;
+	finding = passage_search_check_fresh(call, first->subject);
+	if (finding)
+		return finding;
 	pthread_mutex_lock(&errand->lane->lock);
 	finding = passages_name(&errand->lane->passages, errand->passage, first->subject,
 				clock_monotonic_ns());

@@ -9,12 +9,19 @@
 /* Boxes of one camera that overlap so much, so soon after each other, are around one person. */
 #define PLACE_OVERLAP 0.3f
 #define PLACE_MS      1000
-/* How long after its last frame a passage keeps its name from others. */
-#define NAME_NS (60 * CLOCK_NS_PER_SEC)
 /* A face that can just be read counts as so much of one that is certain. */
 #define LEAST_WEIGHT 0.1f
-/* Each search waits for so many times the faces of the one before. */
-#define SEARCH_GROWTH 3
+/*
+ * A look is clearly better if it is so much more recognisable, or so many times as large. Beyond
+ * that distance of the eyes, more pixels do not help.
+ */
+#define BETTER_RECOGNISABILITY 0.05f
+#define BETTER_SIZE            1.3f
+#define ENOUGH_EYE_DISTANCE    60
+/* Beside it, all faces before count as so much of one. */
+#define FADED_WEIGHT 0.5f
+/* After an error, a face that stays in view is tried again so much later. */
+#define RETRY_NS CLOCK_NS_PER_SEC
 
 void likeness_init(struct likeness *likeness, const struct pack *pack, const float *embedding,
 		   float recognisability)
@@ -24,9 +31,8 @@ void likeness_init(struct likeness *likeness, const struct pack *pack, const flo
 	pack_place(pack, pack->axes, embedding, &likeness->shares);
 }
 
-/* By how much a face exceeds the score at which it is the passage's person; below 0 it is not. */
-static float passage_fit(const struct passage *passage, const struct pack *pack,
-			 const struct likeness *other)
+float passage_fit(const struct passage *passage, const struct pack *pack,
+		  const struct likeness *other)
 {
 	const struct likeness *own = &passage->evidence.likeness;
 	const float margin = pack_margin(pack, own->recognisability, other->recognisability);
@@ -38,23 +44,35 @@ static float passage_fit(const struct passage *passage, const struct pack *pack,
 	       margin - passage->terms.link;
 }
 
-static bool passage_is_in_view(const struct passage *passage, int64_t now_ns)
+bool passage_is_in_view(const struct passage *passage, int64_t now_ns)
 {
 	return passage->state != PASSAGE_ANSWERED ||
-	       now_ns - passage->last_ns < passage->terms.within_ns;
+	       (!passage->is_replaced && now_ns - passage->last_ns < passage->terms.within_ns);
 }
 
 static float passage_fit_face(const struct passage *passage, const struct sightings *frame,
 			      const struct sighting *face)
 {
-	return face->has_template ? passage_fit(passage, frame->terms->pack, &face->likeness)
-				  : -INFINITY;
+	return face->has_template && !frame->is_frozen
+		       ? passage_fit(passage, frame->terms->pack, &face->likeness)
+		       : -INFINITY;
 }
 
 /*
- * The same by place. A face that can be read has had its chance by its template. It continues only
- * a passage that has none and is still open: who was referred for a covered face may uncover it.
+ * Whether a face may continue a passage that it has not matched. One that can be used may not: it
+ * would give its name to whoever stood there before. An attack needs a passage that keeps its
+ * template, and must not bar anybody else.
  */
+static bool sighting_goes_by_place(const struct sighting *face, const struct sightings *frame,
+				   const struct passage *passage)
+{
+	if (face->finding == BM_EATTACK)
+		return passage->evidence.bar == BM_EATTACK &&
+		       pack_uncertainty(frame->terms->pack, face->likeness.recognisability) >= 1;
+	return face->finding && (!frame->is_frozen || passage->evidence.bar == BM_ENOTFRESH);
+}
+
+/* The same by place. */
 static float passage_fit_place(const struct passage *passage, const struct sightings *frame,
 			       const struct sighting *face)
 {
@@ -62,7 +80,7 @@ static float passage_fit_place(const struct passage *passage, const struct sight
 
 	if (!place->frame || llabs(place->captured_ms - face->at.captured_ms) > PLACE_MS ||
 	    passage->terms.pack != frame->terms->pack ||
-	    (!face->finding && (passage->evidence.faces || passage->state != PASSAGE_OPEN)))
+	    !sighting_goes_by_place(face, frame, passage))
 		return -INFINITY;
 	return probe_overlap(&place->face, &face->at.face) - PLACE_OVERLAP;
 }
@@ -85,7 +103,7 @@ static bool passage_fits_corrected(const struct passage *passage, const struct s
 
 static bool sighting_is_followed(const struct sighting *face)
 {
-	return face->finding != BM_EFACESMALL;
+	return !face->is_outside && face->finding != BM_EFACESMALL;
 }
 
 static bool sightings_have(const struct sightings *frame, const struct passage *passage)
@@ -127,7 +145,7 @@ static bool passages_join_best(struct passages *passages, const struct sightings
 	if (!best_face)
 		return false;
 	best_face->passage = best_passage;
-	best_face->by_place = by_place && best_face->finding;
+	best_face->by_place = by_place;
 	return true;
 }
 
@@ -136,6 +154,7 @@ static int passages_begin(struct passages *passages, const struct sightings *fra
 {
 	struct passage *passage;
 
+	face->passage = NULL;
 	if (passages->n == WALK_MAX_PASSAGES)
 		return BM_EBUSY;
 	passage = face->passage = calloc(1, sizeof(*passage));
@@ -144,24 +163,113 @@ static int passages_begin(struct passages *passages, const struct sightings *fra
 	passage->number = ++passages->numbered;
 	passage->terms = *frame->terms;
 	passage->first_ns = frame->arrived_ns;
+	passage->evidence.bar = face->finding == BM_ENOTFRESH ? BM_ENOTFRESH : 0;
 	passage->next = passages->first;
 	passages->first = passage;
 	passages->n++;
-	face->by_place = face->finding;
 	return 0;
+}
+
+/* The face's passage is followed by a new one, with a template of its own. */
+static int passages_renew(struct passages *passages, const struct sightings *frame,
+			  struct sighting *face)
+{
+	struct passage *before = face->passage, *passage;
+	int error = passages_begin(passages, frame, face);
+
+	if (error)
+		return error;
+	passage = face->passage;
+	passage->evidence.replaces = before->number;
+	passage->evidence.searches = before->evidence.searches;
+	passage->evidence.live_faces = before->evidence.live_faces;
+	passage->best_recognisability = before->best_recognisability;
+	passage->best_eye_distance = before->best_eye_distance;
+	passage->has_new_frame = before->has_new_frame;
+	memcpy(passage->places, before->places, sizeof(passage->places));
+	before->is_replaced = true;
+	/* The passage of a reflection that has gone must not attract the face any more. */
+	for (struct passage *other = passages->first; other; other = other->next) {
+		if (other->state == PASSAGE_ANSWERED && other->evidence.bar == BM_EOTHERFITS &&
+		    !*other->name && !sightings_have(frame, other) &&
+		    passage_fit_face(other, frame, face) >= 0)
+			other->is_replaced = true;
+	}
+	return 0;
+}
+
+/* Notes a usable face that is clearly better than all before it, and lets these fade. */
+static void passage_weigh_look(struct passage *passage, const struct sighting *face)
+{
+	const float gain = face->likeness.recognisability - passage->best_recognisability;
+	const float eye_distance = face->at.face.eye_distance;
+	const bool is_larger = passage->best_eye_distance < ENOUGH_EYE_DISTANCE &&
+			       eye_distance > BETTER_SIZE * passage->best_eye_distance;
+
+	if (*passage->name || (gain < BETTER_RECOGNISABILITY && !is_larger))
+		return;
+	passage->best_recognisability += fmaxf(gain, 0);
+	passage->best_eye_distance = fmaxf(passage->best_eye_distance, eye_distance);
+	passage->has_better_look = true;
+	if (passage->mass <= FADED_WEIGHT)
+		return;
+	for (size_t i = 0; i < passage->terms.pack->dim; i++)
+		passage->sum[i] *= FADED_WEIGHT / passage->mass;
+	passage->mass = FADED_WEIGHT;
+}
+
+static bool passage_terms_differ(const struct passage_terms *a, const struct passage_terms *b)
+{
+	return a->revision != b->revision || strcmp(a->list, b->list) != 0 ||
+	       strcmp(a->gallery, b->gallery) != 0;
+}
+
+/* Whether a usable face that has matched an answered passage is owed a new answer. */
+static bool passage_is_outdated(const struct passage *passage, const struct sightings *frame)
+{
+	const struct evidence *evidence = &passage->evidence;
+
+	if (passage->state != PASSAGE_ANSWERED || *passage->name)
+		return false;
+	if (evidence->bar)
+		return evidence->bar == BM_EOTHERFITS && passage->alone >= WALK_ALONE_FRAMES;
+	if (passage->was_unjudged)
+		return evidence->live_faces + 1 >= passage->terms.live_faces;
+	return passage->has_better_look || passage_terms_differ(&passage->terms, frame->terms) ||
+	       (passage->failed_ns && frame->arrived_ns - passage->failed_ns >= RETRY_NS);
+}
+
+/* Gives a passage to a face that has none, or whose passage has an answer that is out of date. */
+static int passages_provide(struct passages *passages, const struct sightings *frame,
+			    struct sighting *face)
+{
+	int error = face->passage ? 0 : passages_begin(passages, frame, face);
+
+	if (error || face->finding)
+		return error;
+	passage_weigh_look(face->passage, face);
+	return face->at.frame > face->passage->evidence.last.frame &&
+			       passage_is_outdated(face->passage, frame)
+		       ? passages_renew(passages, frame, face)
+		       : 0;
 }
 
 static void passage_add_face(struct passage *passage, const struct sightings *frame,
 			     const struct likeness *face)
 {
 	const struct pack *pack = passage->terms.pack;
-	const float weight = 1 - (1 - LEAST_WEIGHT) * pack_uncertainty(pack, face->recognisability);
+	const float uncertainty = pack_uncertainty(pack, face->recognisability);
+	const float weight = 1 - (1 - LEAST_WEIGHT) * uncertainty;
 	struct evidence *evidence = &passage->evidence;
 	struct likeness *own = &evidence->likeness;
 
+	/* Poor faces resemble each other, and would lead a name over to somebody else. */
+	if (*passage->name && uncertainty > 0)
+		return;
 	own->recognisability =
-		(own->recognisability * passage->weight + face->recognisability * weight) /
-		(passage->weight + weight);
+		(own->recognisability * passage->mass + face->recognisability * weight) /
+		(passage->mass + weight);
+	passage->mass += weight;
 	passage->weight += weight;
 	for (size_t i = 0; i < pack->dim; i++)
 		own->embedding[i] = passage->sum[i] += weight * face->embedding[i];
@@ -178,6 +286,8 @@ static void passage_take(struct passage *passage, const struct sightings *frame,
 {
 	struct glimpse *place = &passage->places[face->at.camera];
 	struct evidence *evidence = &passage->evidence;
+	/* The bar for an attack follows the face by its template. */
+	const bool counts = !face->finding || (face->finding == BM_EATTACK && !face->by_place);
 
 	face->is_first = !place->frame;
 	/* Nobody with a covered face can carry a known person's passage on for long. */
@@ -185,7 +295,7 @@ static void passage_take(struct passage *passage, const struct sightings *frame,
 		place->face = face->at.face;
 	else
 		*place = face->at;
-	if (face->at.frame > evidence->last.frame)
+	if (face->at.frame > evidence->last.frame && (counts || !evidence->faces))
 		evidence->last = face->at;
 	if (frame->arrived_ns > passage->last_ns)
 		passage->last_ns = frame->arrived_ns;
@@ -195,8 +305,20 @@ static void passage_take(struct passage *passage, const struct sightings *frame,
 		evidence->finding = face->finding;
 		evidence->hint = face->hint;
 	} else {
-		passage_add_face(passage, frame, &face->likeness);
+		evidence->live_faces += frame->terms->live_faces > 0;
+		passage->has_new_frame |= !frame->is_repeated;
+		passage->alone++;
 	}
+	if (counts)
+		passage_add_face(passage, frame, &face->likeness);
+}
+
+static void passage_bar_double(struct passage *passage)
+{
+	passage->had_double = true;
+	passage->alone = 0;
+	if (!passage->evidence.bar)
+		passage->evidence.bar = BM_EOTHERFITS;
 }
 
 /* Two people in one frame who fit each other cannot be told apart in the next. */
@@ -205,102 +327,41 @@ static void passages_find_doubles(const struct sightings *frame)
 	for (struct sighting *face = frame->faces; face < frame->faces + frame->n; face++) {
 		for (struct sighting *other = frame->faces; other < frame->faces + frame->n;
 		     other++) {
-			if (other != face && !face->finding && face->passage && other->passage &&
-			    passage_fit_face(other->passage, frame, face) >= 0)
-				face->passage->evidence.bar = other->passage->evidence.bar =
-					BM_EOTHERFITS;
+			if (other == face || face->finding || !face->passage || !other->passage ||
+			    passage_fit_face(other->passage, frame, face) < 0)
+				continue;
+			passage_bar_double(face->passage);
+			passage_bar_double(other->passage);
 		}
 	}
-	for (struct sighting *face = frame->faces; face < frame->faces + frame->n; face++)
-		face->by_place |= face->passage && face->passage->evidence.bar == BM_EOTHERFITS;
+}
+
+/* A passage that has its name needs no new answer when a double has gone. */
+static int passage_doubt(struct passage *passage, const struct sighting *face)
+{
+	if (*passage->name && passage->evidence.bar == BM_EOTHERFITS &&
+	    passage->alone >= WALK_ALONE_FRAMES)
+		passage->evidence.bar = 0;
+	return face->finding ? face->finding : passage->evidence.bar;
 }
 
 int passages_see(struct passages *passages, const struct sightings *frame)
 {
+	struct sighting *const end = frame->faces + frame->n;
 	int error = 0;
 
 	while (passages_join_best(passages, frame, false))
 		;
 	while (passages_join_best(passages, frame, true))
 		;
-	for (struct sighting *face = frame->faces; face < frame->faces + frame->n; face++) {
-		if (!error && !face->passage && sighting_is_followed(face))
-			error = passages_begin(passages, frame, face);
+	for (struct sighting *face = frame->faces; face < end; face++) {
+		if (!error && sighting_is_followed(face))
+			error = passages_provide(passages, frame, face);
 		if (face->passage)
 			passage_take(face->passage, frame, face);
 	}
 	passages_find_doubles(frame);
+	for (struct sighting *face = frame->faces; face < end; face++)
+		face->doubt = face->passage ? passage_doubt(face->passage, face) : face->finding;
 	return error;
-}
-
-bool evidence_is_good(const struct evidence *evidence, const struct pack *pack)
-{
-	return evidence->faces && pack_uncertainty(pack, evidence->likeness.recognisability) < 0.5f;
-}
-
-bool passage_is_due(const struct passage *passage, int64_t now_ns, bool closing, bool *is_last)
-{
-	const struct evidence *evidence = &passage->evidence;
-	const bool is_over =
-		closing || evidence->bar || now_ns - passage->first_ns >= passage->terms.within_ns;
-	const float wanted = powf(SEARCH_GROWTH, (float)passage->searches) - 1 + LEAST_WEIGHT / 2;
-
-	*is_last = is_over || passage->searches + 1 >= passage->terms.searches;
-	if (passage->state != PASSAGE_OPEN || is_over)
-		return passage->state == PASSAGE_OPEN;
-	/* The last search is kept for a good picture, as long as there is time. */
-	return passage->weight >= wanted &&
-	       (!*is_last || evidence_is_good(evidence, passage->terms.pack));
-}
-
-int passages_name(struct passages *passages, struct passage *passage, const char *name,
-		  int64_t now_ns)
-{
-	if (passage->evidence.bar)
-		return passage->evidence.bar;
-	for (const struct passage *other = passages->first; other; other = other->next) {
-		if (strcmp(other->name, name) != 0 ||
-		    strcmp(other->terms.gallery, passage->terms.gallery) != 0)
-			continue;
-		/* Only the same face may come back under a name. */
-		if (passage_is_in_view(other, now_ns) ||
-		    passage_fit(other, passage->terms.pack, &passage->evidence.likeness) < 0)
-			return BM_EOTHERFITS;
-	}
-	strcpy(passage->name, name);
-	return 0;
-}
-
-/* When something happens to it without another frame. */
-static int64_t passage_next_ns(const struct passage *passage)
-{
-	if (passage->state == PASSAGE_SEARCHED)
-		return CLOCK_FOREVER;
-	if (passage->state == PASSAGE_OPEN)
-		return passage->first_ns + passage->terms.within_ns;
-	return passage->last_ns + passage->terms.within_ns + (*passage->name ? NAME_NS : 0);
-}
-
-int64_t passages_tidy(struct passages *passages, int64_t now_ns, bool closing)
-{
-	int64_t next_ns = CLOCK_FOREVER;
-
-	/* Names are taken as long as anybody may get one. */
-	for (const struct passage *passage = passages->first; passage; passage = passage->next)
-		closing &= passage->state == PASSAGE_ANSWERED;
-	for (struct passage **at = &passages->first; *at;) {
-		struct passage *passage = *at;
-		const int64_t own_ns = passage_next_ns(passage);
-
-		if (passage->state == PASSAGE_ANSWERED && (closing || own_ns <= now_ns)) {
-			*at = passage->next;
-			passages->n--;
-			bytes_wipe(passage, sizeof(*passage));
-			free(passage);
-			continue;
-		}
-		next_ns = own_ns < next_ns ? own_ns : next_ns;
-		at = &passage->next;
-	}
-	return next_ns;
 }

@@ -2,9 +2,13 @@
  * Passages: the people in one lane, followed through its frames. It knows no calls and no locks.
  *
  * A face that can be read belongs to the passage whose template it matches, strictly, from
- * whichever camera; only such faces are added to a template. Any other face may continue a passage
- * by its place in the same camera's last frames. Whatever belongs to none begins one, so that a
- * mistake costs a second answer, and not a person without one.
+ * whichever camera, or it begins one. Any other face may continue a passage by its place in the
+ * same camera's last frames, and is marked. So a mistake costs a second answer, and this holds:
+ *
+ *   Every sighting of a passage with a name has matched its template, or has a doubt.
+ *
+ * passages.c follows the faces, and begins a new passage when an answer is out of date. answers.c
+ * says when a passage is searched, and whether it may have a name.
  */
 #ifndef SERVICE_WALK_PASSAGES_H
 #define SERVICE_WALK_PASSAGES_H
@@ -15,12 +19,16 @@
 
 #define WALK_MAX_CAMERAS  16
 #define WALK_MAX_PASSAGES 256
+/* A double has gone once the face was seen alone in so many frames in a row. */
+#define WALK_ALONE_FRAMES 3
 
 /* What a passage is searched under: from the request of its first frame. */
 struct passage_terms {
 	char purpose[64 + 1], gallery[GALLERY_NAME_MAX + 1], list[SEARCH_LIST_MAX + 1];
+	uint64_t revision; /* of that list; 0 if it does not exist */
 	const struct pack *pack;
-	unsigned searches; /* that it may have */
+	unsigned searches;   /* that it may have */
+	unsigned live_faces; /* that it needs before a search; 0 if liveness decides nothing */
 	int64_t within_ns;
 	float link; /* the score at which two faces are one person */
 };
@@ -45,10 +53,13 @@ struct evidence {
 	unsigned faces; /* in the template; with 0 there is none */
 	struct likeness likeness;
 	uint8_t hashes[POLICY_MAX_FRAMES][AUDIT_HASH_LEN]; /* of the last frames with these */
-	struct glimpse last;
-	int finding; /* of its last face that could not be used */
+	struct glimpse last; /* once it has a template, of a face that has matched it */
+	int finding;         /* of its last face that could not be used */
 	Biomatch__V1__HintKind hint;
-	int bar; /* why it cannot be named, whatever a search finds; 0 for nothing */
+	int bar;           /* why it cannot be named, whatever a search finds; 0 for nothing */
+	uint64_t replaces; /* the number of this face's passage before; 0 for none */
+	/* With those of the passages before. */
+	unsigned searches, live_faces;
 };
 
 enum passage_state { PASSAGE_OPEN, PASSAGE_SEARCHED, PASSAGE_ANSWERED };
@@ -61,7 +72,17 @@ struct passage {
 	unsigned searches;         /* that it has had */
 	int64_t first_ns, last_ns; /* when frames of it arrived */
 	struct evidence evidence;
-	float weight, sum[PACK_MAX_DIM]; /* of the faces in its template */
+	float weight;                  /* of all its faces */
+	float mass, sum[PACK_MAX_DIM]; /* of its template, in which poorer looks fade */
+	float best_recognisability, best_eye_distance; /* that a better look has to exceed */
+	bool has_better_look;                          /* than its searches have had */
+	unsigned searched_faces;                       /* in the template at its last search */
+	unsigned alone;                                /* frames since it had a double */
+	bool had_double;
+	bool has_new_frame; /* one that the stream had not seen, also in the passages before */
+	bool was_unjudged;  /* it was answered with too few live faces */
+	bool is_replaced;   /* it gets no more faces */
+	int64_t failed_ns;  /* when it was answered with an error; 0 for never */
 	/* In each camera. The time is that of the last face which vouches for the place. */
 	struct glimpse places[WALK_MAX_CAMERAS];
 	char name[GALLERY_SUBJECT_MAX + 1]; /* that it was given; "" for none */
@@ -71,19 +92,22 @@ struct passages {
 	struct passage *first;
 	size_t n;
 	uint64_t numbered;
+	bool has_named;
 };
 
 /* A face of a frame. */
 struct sighting {
 	struct glimpse at;
+	bool is_outside; /* of the camera's zone */
 	bool has_template;
 	struct likeness likeness;
 	int finding; /* why it cannot be used; 0 for a face that can */
 	Biomatch__V1__HintKind hint;
 
 	/* What came of it. The passage is valid as long as the caller keeps others away. */
-	struct passage *passage; /* NULL for a face that is too small */
+	struct passage *passage; /* NULL for a face that is too small, or outside */
 	bool by_place, is_first; /* the latter: of this passage in this camera */
+	int doubt;               /* why a gate must not open for it; 0 for nothing */
 };
 
 /* One frame. */
@@ -94,15 +118,26 @@ struct sightings {
 	struct sighting *faces;
 	size_t n;                             /* FACE_MAX_EACH at most */
 	struct neighbourhoods neighbourhoods; /* of the gallery */
+	bool is_repeated;                     /* the stream has seen it before */
+	bool is_frozen;                       /* its faces continue nobody's passage */
 };
 
 void likeness_init(struct likeness *likeness, const struct pack *pack, const float *embedding,
 		   float recognisability);
 
+/* By how much a face exceeds the score at which it is the passage's person; below 0 it is not. */
+float passage_fit(const struct passage *passage, const struct pack *pack,
+		  const struct likeness *other);
+bool passage_is_in_view(const struct passage *passage, int64_t now_ns);
 /* Gives each face its passage. BM_EBUSY where there are too many, BM_ENOMEM. */
 int passages_see(struct passages *passages, const struct sightings *frame) BM_MUST_CHECK;
+
 /* Whether an open passage is to be searched now; *is_last: and answered, whatever is found. */
 bool passage_is_due(const struct passage *passage, int64_t now_ns, bool closing, bool *is_last);
+/* A passage that is due is searched by this evidence, until passage_end_search. */
+void passage_begin_search(struct passage *passage, struct evidence *out);
+/* error is that of the search, which answers the passage; 0 for none. */
+void passage_end_search(struct passage *passage, bool is_answered, int error, int64_t now_ns);
 /* Whether a search that finds nobody means that the person is not there to be found. */
 bool evidence_is_good(const struct evidence *evidence, const struct pack *pack);
 /* Gives a passage a name. Returns 0, or why it cannot have it. */

@@ -3,7 +3,7 @@
  * due, and sends what comes of them.
  *
  * Page: docs/lanes.md
- * Tests: unit/service/passages_test e2e/walk_test
+ * Tests: unit/service/passages_test unit/service/scenes_test e2e/walk_test e2e/gate_test
  */
 #include <stdlib.h>
 
@@ -19,7 +19,7 @@
 /* With every passage in a search, and the frames that wait. */
 _Static_assert(WALK_MAX_PASSAGES *(sizeof(struct passage) + sizeof(struct errand) +
 				   sizeof(struct evidence)) +
-			       WALK_WINDOW_BYTES <=
+			       sizeof(struct lane) + WALK_WINDOW_BYTES <=
 		       8000000,
 	       "a lane's state takes at most 8 MB");
 
@@ -73,8 +73,8 @@ static void lane_send_frame(struct lane *lane, uint64_t number, Biomatch__V1__Wa
 }
 
 /* passage is NULL with an error. */
-static void lane_send_passage(struct lane *lane, uint64_t number, Biomatch__V1__Passage *passage,
-			      int error, const char *text)
+static void lane_send_passage(struct lane *lane, uint64_t number, uint64_t replaces,
+			      Biomatch__V1__Passage *passage, int error, const char *text)
 {
 	Biomatch__V1__WalkResponse news = BIOMATCH__V1__WALK_RESPONSE__INIT;
 	Biomatch__V1__Passage undecided = BIOMATCH__V1__PASSAGE__INIT;
@@ -83,6 +83,7 @@ static void lane_send_passage(struct lane *lane, uint64_t number, Biomatch__V1__
 	news.news_case = BIOMATCH__V1__WALK_RESPONSE__NEWS_PASSAGE;
 	news.passage = passage ? passage : &undecided;
 	news.passage->passage = number;
+	news.passage->replaces = replaces;
 	news.passage->error = lane_fill_error(&why, error, text);
 	lane_send(lane, &news);
 }
@@ -105,15 +106,18 @@ static void lane_end_search(struct errand *errand, Biomatch__V1__Passage *answer
 	struct lane *lane = errand->lane;
 	const bool is_answered = !answer || answer->decision;
 
+	/* Under the lock, so that a frame which the lane sends after the answer meets that state.
+	 */
+	pthread_mutex_lock(&lane->lock);
+	passage_end_search(passage, is_answered, error, clock_monotonic_ns());
 	if (is_answered) {
-		lane_send_passage(lane, passage->number, answer, error, text);
+		lane_send_passage(lane, passage->number, passage->evidence.replaces, answer, error,
+				  text);
 		metrics_observe(
 			lane->stream->service->options.metrics, METRICS_PASSAGE_TIME,
 			(const char *[]){answer ? decision_text(answer->decision) : "ERROR"},
 			clock_monotonic_ns() - passage->first_ns);
 	}
-	pthread_mutex_lock(&lane->lock);
-	passage->state = is_answered ? PASSAGE_ANSWERED : PASSAGE_OPEN;
 	pthread_mutex_unlock(&lane->lock);
 }
 
@@ -168,15 +172,15 @@ static struct errand *lane_plan_searches(struct lane *lane, int64_t now_ns, bool
 		if (!passage_is_due(passage, now_ns, closing, &is_last))
 			continue;
 		errand = malloc(SEARCH_ERRAND_SIZE);
-		passage->state = errand ? PASSAGE_SEARCHED : PASSAGE_ANSWERED;
-		passage->searches++;
 		if (!errand) {
-			lane_send_passage(lane, passage->number, NULL, BM_ENOMEM, NULL);
+			passage_end_search(passage, true, BM_ENOMEM, now_ns);
+			lane_send_passage(lane, passage->number, passage->evidence.replaces, NULL,
+					  BM_ENOMEM, NULL);
 			continue;
 		}
 		*errand = (struct errand){
 			.next = errands, .lane = lane, .passage = passage, .is_last = is_last};
-		errand->evidence[0] = passage->evidence;
+		passage_begin_search(passage, errand->evidence);
 		errands = errand;
 	}
 	return errands;
@@ -262,7 +266,7 @@ static void lane_send_rehearsal(struct errand *errand, int error, const char *te
 	answer->frame = errand->number;
 	answer->camera = (char *)(uintptr_t)call_text(errand->call, "camera");
 	lane_send_frame(lane, errand->number, NULL, 0, NULL);
-	lane_send_passage(lane, number, answer, error, text);
+	lane_send_passage(lane, number, 0, answer, error, text);
 }
 
 static void lane_count_frame(struct lane *lane, size_t bytes)

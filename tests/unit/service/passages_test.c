@@ -53,7 +53,8 @@ static struct passage *see(struct lane *lane, int person, float x)
 		.has_template = person != COVERED,
 		.finding = person == COVERED ? BM_EUNRECOGNISABLE : 0,
 	};
-	const struct sightings frame = {&terms, hash, lane->now_ns, &face, 1, {0}};
+	const struct sightings frame = {
+		.terms = &terms, .hash = hash, .arrived_ns = lane->now_ns, .faces = &face, .n = 1};
 
 	if (person != COVERED)
 		face.likeness.embedding[person] = 1;
@@ -106,6 +107,50 @@ static void a_name_returns_only_with_its_face(void **state)
 	assert_int_equal(passages_name(&lane->passages, see(lane, 1, 0), "ada", lane->now_ns), 0);
 }
 
+/* Person 1 is at 0, and person 2, who looks the same, at 500. Returns the doubt about the first. */
+static int see_twins(struct lane *lane, bool first, bool second, struct passage **out)
+{
+	static const uint8_t hash[AUDIT_HASH_LEN];
+	struct sighting faces[2] = {0};
+	struct sightings frame = {
+		.terms = &terms, .hash = hash, .arrived_ns = lane->now_ns, .faces = faces};
+
+	lane->frames++;
+	for (int twin = !first; twin <= second; twin++, frame.n++) {
+		faces[frame.n].at = (struct glimpse){
+			.frame = lane->frames,
+			.face = {.x = 500 * (float)twin, .width = 100, .height = 100}};
+		faces[frame.n].has_template = true;
+		faces[frame.n].likeness.embedding[0] = 0.8f;
+		faces[frame.n].likeness.embedding[1 + twin] = 0.6f;
+	}
+	assert_int_equal(passages_see(&lane->passages, &frame), 0);
+	*out = faces[0].passage;
+	return faces[0].doubt;
+}
+
+static void a_double_of_a_named_person_never_gets_the_name(void **state)
+{
+	struct lane *lane = *state;
+	struct passage *ann, *seen;
+
+	assert_int_equal(see_twins(lane, true, false, &ann), 0);
+	assert_int_equal(passages_name(&lane->passages, ann, "ann", 0), 0);
+	ann->state = PASSAGE_ANSWERED;
+	assert_int_equal(see_twins(lane, true, true, &seen), BM_EOTHERFITS);
+	lane->passages.first->state = PASSAGE_ANSWERED;
+	for (int frame = 1; frame <= WALK_ALONE_FRAMES; frame++)
+		assert_int_equal(!see_twins(lane, true, false, &seen), frame == WALK_ALONE_FRAMES);
+	assert_ptr_equal(seen, ann);
+	for (int frame = 0; frame < 10; frame++) {
+		lane->now_ns += SECOND / 2;
+		see_twins(lane, false, true, &seen);
+		assert_ptr_not_equal(seen, ann);
+		assert_int_equal(passages_name(&lane->passages, seen, "ann", lane->now_ns),
+				 BM_EOTHERFITS);
+	}
+}
+
 static void a_lane_is_bounded(void **state)
 {
 	struct lane *lane = *state;
@@ -125,6 +170,8 @@ int main(void)
 						setup, teardown),
 		cmocka_unit_test_setup_teardown(searches_wait_for_more_faces, setup, teardown),
 		cmocka_unit_test_setup_teardown(a_name_returns_only_with_its_face, setup, teardown),
+		cmocka_unit_test_setup_teardown(a_double_of_a_named_person_never_gets_the_name,
+						setup, teardown),
 		cmocka_unit_test_setup_teardown(a_lane_is_bounded, setup, teardown),
 	};
 

@@ -77,7 +77,7 @@ class ListExpectedResponse(_message.Message):
     def __init__(self, lists: _Optional[_Iterable[_Union[ExpectedList, _Mapping]]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class Passage(_message.Message):
-    __slots__ = ["basis", "box", "camera", "decision", "elapsed_ms", "error", "faces_used", "frame", "hint", "known", "passage", "reason", "receipt", "rehearsed"]
+    __slots__ = ["basis", "box", "camera", "decision", "elapsed_ms", "error", "faces_used", "frame", "hint", "known", "passage", "reason", "receipt", "rehearsed", "replaces"]
     BASIS_FIELD_NUMBER: _ClassVar[int]
     BOX_FIELD_NUMBER: _ClassVar[int]
     CAMERA_FIELD_NUMBER: _ClassVar[int]
@@ -92,6 +92,7 @@ class Passage(_message.Message):
     REASON_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
     REHEARSED_FIELD_NUMBER: _ClassVar[int]
+    REPLACES_FIELD_NUMBER: _ClassVar[int]
     basis: _common_pb2.MatchBasis
     box: _common_pb2.Box
     camera: str
@@ -106,17 +107,20 @@ class Passage(_message.Message):
     reason: _common_pb2.Reason
     receipt: _common_pb2.Receipt
     rehearsed: bool
-    def __init__(self, passage: _Optional[int] = ..., decision: _Optional[_Union[_common_pb2.Decision, str]] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., known: _Optional[_Union[_matching_service_pb2.Candidate, _Mapping]] = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., camera: _Optional[str] = ..., frame: _Optional[int] = ..., box: _Optional[_Union[_common_pb2.Box, _Mapping]] = ..., faces_used: _Optional[int] = ..., elapsed_ms: _Optional[int] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., error: _Optional[_Union[WalkError, _Mapping]] = ..., rehearsed: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    replaces: int
+    def __init__(self, passage: _Optional[int] = ..., decision: _Optional[_Union[_common_pb2.Decision, str]] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., known: _Optional[_Union[_matching_service_pb2.Candidate, _Mapping]] = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., camera: _Optional[str] = ..., frame: _Optional[int] = ..., box: _Optional[_Union[_common_pb2.Box, _Mapping]] = ..., faces_used: _Optional[int] = ..., elapsed_ms: _Optional[int] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., error: _Optional[_Union[WalkError, _Mapping]] = ..., replaces: _Optional[int] = ..., rehearsed: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class Sighting(_message.Message):
-    __slots__ = ["box", "by_place", "passage"]
+    __slots__ = ["box", "by_place", "passage", "reason"]
     BOX_FIELD_NUMBER: _ClassVar[int]
     BY_PLACE_FIELD_NUMBER: _ClassVar[int]
     PASSAGE_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
     box: _common_pb2.Box
     by_place: bool
     passage: int
-    def __init__(self, passage: _Optional[int] = ..., box: _Optional[_Union[_common_pb2.Box, _Mapping]] = ..., by_place: bool = ...) -> None: ...
+    reason: _common_pb2.Reason
+    def __init__(self, passage: _Optional[int] = ..., box: _Optional[_Union[_common_pb2.Box, _Mapping]] = ..., by_place: bool = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ...) -> None: ...
 
 class WalkError(_message.Message):
     __slots__ = ["code", "message", "reason"]
@@ -141,7 +145,7 @@ class WalkFrame(_message.Message):
     def __init__(self, number: _Optional[int] = ..., faces: _Optional[_Iterable[_Union[Sighting, _Mapping]]] = ..., error: _Optional[_Union[WalkError, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ...) -> None: ...
 
 class WalkRequest(_message.Message):
-    __slots__ = ["camera", "captured_at", "expected_list", "gallery", "image", "purpose", "rehearsal"]
+    __slots__ = ["camera", "captured_at", "expected_list", "gallery", "image", "purpose", "rehearsal", "zone"]
     CAMERA_FIELD_NUMBER: _ClassVar[int]
     CAPTURED_AT_FIELD_NUMBER: _ClassVar[int]
     EXPECTED_LIST_FIELD_NUMBER: _ClassVar[int]
@@ -149,6 +153,7 @@ class WalkRequest(_message.Message):
     IMAGE_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REHEARSAL_FIELD_NUMBER: _ClassVar[int]
+    ZONE_FIELD_NUMBER: _ClassVar[int]
     camera: str
     captured_at: _timestamp_pb2.Timestamp
     expected_list: str
@@ -156,7 +161,8 @@ class WalkRequest(_message.Message):
     image: _common_pb2.Image
     purpose: str
     rehearsal: _common_pb2.Rehearsal
-    def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ..., expected_list: _Optional[str] = ..., camera: _Optional[str] = ..., captured_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., image: _Optional[_Union[_common_pb2.Image, _Mapping]] = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
+    zone: Zone
+    def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ..., expected_list: _Optional[str] = ..., camera: _Optional[str] = ..., captured_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., image: _Optional[_Union[_common_pb2.Image, _Mapping]] = ..., zone: _Optional[_Union[Zone, _Mapping]] = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
 
 class WalkResponse(_message.Message):
     __slots__ = ["frame", "passage"]
@@ -165,3 +171,11 @@ class WalkResponse(_message.Message):
     frame: WalkFrame
     passage: Passage
     def __init__(self, frame: _Optional[_Union[WalkFrame, _Mapping]] = ..., passage: _Optional[_Union[Passage, _Mapping]] = ...) -> None: ...
+
+class Zone(_message.Message):
+    __slots__ = ["box", "min_face_width"]
+    BOX_FIELD_NUMBER: _ClassVar[int]
+    MIN_FACE_WIDTH_FIELD_NUMBER: _ClassVar[int]
+    box: _common_pb2.Box
+    min_face_width: float
+    def __init__(self, box: _Optional[_Union[_common_pb2.Box, _Mapping]] = ..., min_face_width: _Optional[float] = ...) -> None: ...
