@@ -95,7 +95,7 @@ GEN_C    := $(patsubst %.proto,$(GEN)/%.pb-c.c,$(PROTOS) $(GOOGLE))
 GEN_OBJ  := $(patsubst $(GEN)/%.c,$B/obj/gen/%.o,$(GEN_C))
 
 .PHONY: FORCE all help analyse check compile_commands.json setup demo demo-cluster test test-all former test-threads test-crash test-cluster test-memory test-reload test-stage test-seeded test-unmended test-search unit e2e lint lint-c layers format clean install uninstall install-dev deb test-deb test-operate image test-image test-arm64 reproducible check-format \
-        clients accuracy accuracy-people accuracy-liveness accuracy-lanes demo-walk crowds overprints sbom generated api released
+        clients accuracy accuracy-people accuracy-liveness accuracy-lanes accuracy-morphs demo-walk crowds overprints remainders sbom generated api released
 .DELETE_ON_ERROR:
 .SECONDARY:
 
@@ -390,6 +390,13 @@ crowds: all ## learn and measure the default pack's crowds on the labelled faces
 
 overprints: all ## the same for its measure of overprints
 	tests/accuracy/learn $@ $B $(FACES)
+
+remainders: all ## the same for the thresholds of its morph check
+	tests/accuracy/learn $@ $B $(FACES)
+
+accuracy-morphs: all ## measure the morph check through a daemon, on BIOMATCH_DATA; MORE=DIR adds people to its gallery
+	rm -f build/accuracy/morphs.shelf*
+	TMPDIR=/dev/shm tests/accuracy/morphs.py $B $(dir $(FACES)) $(MORE)
 
 accuracy-people: all ## measure for whom the rates hold, on BIOMATCH_DATA and the folders CUHK, FGNET and FIW; NUMBERS=even, PARTS="pack rules"
 	$(if $(and $(CUHK),$(FGNET),$(FIW)),,$(error name the folders, as in "make $@ CUHK=DIR FGNET=DIR FIW=DIR"; see tests/accuracy/people.py))

@@ -29,6 +29,11 @@
 # camera's whole picture, not a cut-out face or a template. The threshold of 0.5 is a start: docs/pictures.md#liveness says what
 # it lets pass. Measure each kind of camera with `pad: record`, and give it its own threshold in `pad_thresholds`.
 #
+# Morphs. At the kiosks that accept photographs and passports, and for drivers who apply in person, a gallery is searched for a
+# second person in the photograph (docs/pictures.md#morphs). A hit or an uncertain score opens a case. The default pack supports
+# 1 % of honest applicants referred among 5,000 references, or 4 % among 20,000; beyond that these calls are refused
+# (TARGET_UNSUPPORTED). Among millions the check finds little: let the passport kiosk take the photograph itself.
+#
 # Suppliers. The estate can say who supplied endpoints. A purpose with `suppliers: [supplier-c]` is for their endpoints alone, and
 # `biomatch_supplier_decisions_total` counts their decisions. To cut a supplier off, give its groups an `until`. To replace kiosks
 # one after the other, list the new ones with `first` and `from`.
@@ -115,6 +120,7 @@ purposes:
     target_fpir: 0.05
     gallery_size: 20000
     max_candidates: 5
+    morphs: {gallery: visitors, bpcer: 0.04, gallery_size: 20000}
     attempts: {limit: 5, window: 10m, operations: [compare, verify_document]}
     pad: refer
     pad_threshold: 0.5
@@ -122,7 +128,7 @@ purposes:
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
     faces_differ: refer
-    cases: {open: [faces_differ], keep: 30d}
+    cases: {open: [uncertain, duplicate, faces_differ], keep: 30d, keep_image: true}
     priority: kiosk
 
   # 1d and 2. A driver in the car, at every supplier's kiosk: against the enrolled driver.
@@ -197,21 +203,26 @@ purposes:
     min_quality: {inter_eye_distance: 30, sharpness: 20, under_exposure: 20, over_exposure: 20, pose_yaw: 30}
     priority: kiosk
 
-  # 5. An applicant brings a photograph: the live picture against it, its quality judged, nothing on disk.
+  # 5. An applicant brings a photograph: the live picture against it, its quality judged, the register searched for a morph. Or
+  # the kiosk takes the photograph, with Analyse. Pictures are stored only in a case.
   - name: passport-photo
     legal_basis: >-
       Hong Kong Special Administrative Region Passports Ordinance (Cap. 539);
+      Registration of Persons Ordinance (Cap. 177), use of the register to prevent fraud;
       Personal Data (Privacy) Ordinance (Cap. 486); departmental guidelines on facial recognition
     classes: [passport-application-kiosk]
     operations: [compare, analyse]
     target_fmr: 0.0001
+    refer_fmr: 0.001
+    morphs: {gallery: residents, bpcer: 0.01, gallery_size: 5000}
+    cases: {open: [uncertain], keep: 30d, keep_image: true}
     attempts: {limit: 5, window: 10m}
     pad: refer
     pad_threshold: 0.5
     fresh_captures: true
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
-    portrait: true  # of the photograph
+    portrait: true
     priority: kiosk
 
   # Drivers are enrolled at headquarters from their applications.
@@ -227,10 +238,11 @@ purposes:
     target_fpir: 0.05
     gallery_size: 20000
     max_candidates: 5
+    morphs: {gallery: drivers, bpcer: 0.04, gallery_size: 20000}
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
     faces_differ: refer
-    cases: {open: [faces_differ], keep: 30d}
+    cases: {open: [uncertain, faces_differ], keep: 30d, keep_image: true}
     priority: kiosk
 
   # The second daemon (docs/standby.md); it follows whichever of the two is the leader.
@@ -248,7 +260,7 @@ purposes:
     galleries: ["*"]
     priority: bulk
 
-  # Officers decide what the service refers to them. Here that is a face which is not the subject's (option `cases`).
+  # Officers decide what the service refers to them: faces that are not the subject's, and applications (option `cases`).
   - name: casework
     legal_basis: Immigration Ordinance (Cap. 115), examination by an officer
     classes: [admin]

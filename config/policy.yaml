@@ -158,9 +158,16 @@
 #                    verify_document, update and walk.
 #   cases            {open: [refer, uncertain, duplicate, faces_differ], keep: 30d, within: 10m, min_rank: 1 to 99,
 #                    keep_image: true}: the decisions for which a case is opened, so that an officer makes them later or
-#                    elsewhere. See docs/operate.md#cases. Default: none. For verify, enrol and update.
-#   portrait         true: the reference of Compare is a photograph that an applicant brings, and must meet the rules
-#                    for passport portraits (NOT_A_PORTRAIT). Default: false. For compare.
+#                    elsewhere. Compare and VerifyDocument open cases only with morphs. See docs/operate.md#cases.
+#                    Default: none. For verify, compare, enrol, verify_document and update.
+#   morphs           {gallery: residents, bpcer: 0.01, gallery_size: 5000}: this gallery is searched for a second person
+#                    in a photograph that an applicant brings, also one for Enrol with a capture. A hit is REFER
+#                    (UNCERTAIN) and opens a case (MORPH_SUSPECTED). bpcer is the share of honest applicants who are
+#                    referred; it is checked for gallery_size references. Needs refer_fmr, and cases that open for
+#                    uncertain. See docs/pictures.md#morphs. Default: none. For compare and verify_document.
+#   portrait         true: a photograph that an applicant brings must meet the rules for passport portraits
+#                    (NOT_A_PORTRAIT). So must a picture for Analyse, so that a kiosk can take the photograph itself.
+#                    See docs/pictures.md#portraits. Default: false. For compare and analyse.
 #   count_groups     true: verifications are also counted by the age group, sex and issuing state that callers state,
 #                    for the error rates of each month. Nothing of it is stored with a person. See
 #                    docs/accuracy.md#report. Default: false. For verify.
@@ -304,6 +311,7 @@ purposes:
     classes: [passport-application-kiosk]
     operations: [compare, analyse]
     target_fmr: 0.0001
+    portrait: true
     priority: kiosk
 
   # A registered traveller walks through a lane without showing a document (docs/lanes.md).

@@ -259,6 +259,13 @@ groups:
           summary: "A case will soon expire, and no officer has decided it."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcaseswait
 
+      - alert: BiomatchMorphsUnchecked
+        expr: sum by (instance, purpose) (increase(biomatch_morph_checks_total{result="NO_GALLERY"}[15m])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Photographs pass without the morph check, because its gallery does not exist."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchmorphsunchecked
+
       - alert: BiomatchCameraDiffers
         expr: max by (job, camera, measure) (biomatch_camera_differs) > 0
         labels: {severity: warning}

@@ -80,6 +80,10 @@ enum grpc_status {
 	  "the face is not the one that the subject has; check the id, or an officer decides")     \
 	X(ENEWER, "NEWER_CAPTURE", FAILED_PRECONDITION,                                            \
 	  "the subject has a newer capture of this type, which stays; nothing has to be done")     \
+	X(EMORPH, "MORPH_SUSPECTED", FAILED_PRECONDITION,                                          \
+	  "the photograph may be a blend of two people's faces; an officer decides")               \
+	X(EDIFFERS, "PHOTOGRAPH_DIFFERS", FAILED_PRECONDITION,                                     \
+	  "the photograph does not show the person of the live capture; ask for another one")      \
 	X(ENOREFERENCE, "NO_REFERENCE", NOT_FOUND, "the subject is not in the gallery")            \
 	X(EEXPIRED, "REFERENCE_EXPIRED", FAILED_PRECONDITION,                                      \
 	  "every reference of the subject has expired; enrol a new one")                           \

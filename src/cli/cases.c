@@ -147,7 +147,8 @@ static void cases_print_case(const Biomatch__V1__Case *found)
 	print_fact("gallery", "%s", found->gallery);
 	cases_print_text("subject", found->subject_id);
 	for (size_t i = 0; i < found->n_candidates; i++)
-		cases_print_text("looks like", found->candidates[i]);
+		cases_print_text(found->is_application ? "partner" : "looks like",
+				 found->candidates[i]);
 	print_fact("opened for", "%s", found->opened_for);
 	print_fact("opened by", "%s", found->endpoint);
 	if (found->nobody_on_file)
@@ -168,13 +169,29 @@ static void cases_print_case(const Biomatch__V1__Case *found)
 	cases_print_time("closed", found->closed_at);
 }
 
+/* is_kept says whether the case has it. what is "picture" or "photograph". */
+static int cases_write_image(struct cli *cli, const char *path, const Biomatch__V1__Image *image,
+			     bool is_kept, const char *what)
+{
+	char message[64];
+	int error;
+
+	snprintf(message, sizeof(message), "no %s is kept of the case", what);
+	if (!image)
+		return cli_fail(
+			cli, EXIT_NO,
+			&(struct failure){.message = is_kept ? "claim the case first" : message});
+	error = file_write_new(path, image->data.data, image->data.len, 0600);
+	return error ? cli_fail_file(cli, "write the picture", error) : EXIT_DONE;
+}
+
 int run_cases_show(struct cli *cli)
 {
 	Biomatch__V1__GetCaseRequest request = BIOMATCH__V1__GET_CASE_REQUEST__INIT;
 	const Biomatch__V1__GetCaseResponse *response;
 	const struct options *o = &cli->options;
 	ProtobufCMessage *reply;
-	int error, result;
+	int result;
 
 	request.purpose = (char *)(uintptr_t)o->purpose;
 	request.case_id = o->args[0];
@@ -182,24 +199,19 @@ int run_cases_show(struct cli *cli)
 	if (result)
 		return result;
 	response = (const Biomatch__V1__GetCaseResponse *)reply;
-	if (o->n_args > 1) {
-		if (!response->image)
-			return cli_fail(
-				cli, EXIT_NO,
-				&(struct failure){.message = response->found->has_image
-								     ? "claim the case first"
-								     : "no picture is kept of "
-								       "the case"});
-		error = file_write_new(o->args[1], response->image->data.data,
-				       response->image->data.len, 0600);
-		if (error)
-			return cli_fail_file(cli, "write the picture", error);
-	}
+	if (o->n_args > 1)
+		result = cases_write_image(cli, o->args[1], response->image,
+					   response->found->has_image, "picture");
+	if (!result && o->n_args > 2)
+		result = cases_write_image(cli, o->args[2], response->photograph,
+					   response->found->has_photograph, "photograph");
+	if (result)
+		return result;
 	if (o->json)
 		return print_json(&response->found->base);
 	cases_print_case(response->found);
-	if (o->n_args > 1)
-		print_fact("wrote", "%s", o->args[1]);
+	for (size_t i = 1; i < o->n_args; i++)
+		print_fact("wrote", "%s", o->args[i]);
 	print_receipt(response->receipt);
 	return EXIT_DONE;
 }

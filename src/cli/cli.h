@@ -55,7 +55,7 @@ struct options {
 	char *args[1 + CLI_MAX_EXPECTED];
 	size_t n_args;
 
-	char *request_id, *encounter, *report, *output, *annotate, *signer, *dg1, *age;
+	char *request_id, *encounter, *report, *output, *annotate, *signer, *dg1, *age, *capture;
 	struct list types, sites, subjects, images, operations, outcomes, columns;
 	char *endpoint, *officer, *note, *month;
 	const char *gallery, *expected, *list, *dates, *encoding;

@@ -42,6 +42,7 @@ enum {
 	KEY_IGNORE,
 	KEY_AFTER,
 	KEY_REFUSE_DUPLICATES,
+	KEY_CAPTURE,
 	KEY_ENCOUNTER,
 	KEY_FORCE,
 	KEY_REQUEST_ID,
@@ -104,6 +105,7 @@ const struct option_field option_fields[] = {
 	{"ignore", OPTION_KIND_OF(ignore), offsetof(struct options, ignore), ~0u},
 	{"after", OPTION_KIND_OF(after), offsetof(struct options, after), ~0u},
 	{"refuse-duplicates", OPTION_KIND_OF(refuse_duplicates), offsetof(struct options, refuse_duplicates), ~0u},
+	{"capture", OPTION_KIND_OF(capture), offsetof(struct options, capture), ~0u},
 	{"encounter", OPTION_KIND_OF(encounter), offsetof(struct options, encounter), ~0u},
 	{"force", OPTION_KIND_OF(force), offsetof(struct options, force), ~0u},
 	{"request-id", OPTION_KIND_OF(request_id), offsetof(struct options, request_id), ~0u},
@@ -224,6 +226,7 @@ const struct command commands[] = {
 		{"captured", KEY_CAPTURED, "TIME", 0, "When the picture was taken [now; in a folder, as its EXIF data says]", 0},
 		{"expires", KEY_EXPIRES, "TIME", 0, "When the reference stops being used [never]", 0},
 		{"refuse-duplicates", KEY_REFUSE_DUPLICATES, NULL, 0, "Store the face only if no other subject has it", 0},
+		{"capture", KEY_CAPTURE, "FILE", 0, "A live capture of the applicant, who brought the picture (one file only)", 0},
 		{"encounter", KEY_ENCOUNTER, "ID", 0, "Id of the encounter (one file only)", 0},
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated (one file only)", 0},
 		{"list", KEY_LIST, "FILE", 0, "A table that says who is who in the folder: file, subject, captured, type, site", 0},
@@ -477,8 +480,8 @@ const struct command commands[] = {
 	 0, 0, NEEDS_BOTH, (const struct argp_option[]){
 		{0}},
 	 run_cases_list, NULL, "cases list"},
-	{"cases show", "CASE [FILE]", "Show a case, and write its picture to a new file",
-	 1, 2, NEEDS_BOTH, (const struct argp_option[]){
+	{"cases show", "CASE [FILE]\nCASE FILE PHOTOGRAPH", "Show a case, and write its picture to a new file",
+	 1, 3, NEEDS_BOTH, (const struct argp_option[]){
 		{0}},
 	 run_cases_show, NULL, "cases show CASE live.jpg"},
 	{"cases claim", "CASE", "Claim a case for an officer, for 15 minutes",

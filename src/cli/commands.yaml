@@ -88,6 +88,10 @@ options:
     help: Go on after this subject
   refuse-duplicates:
     help: Store the face only if no other subject has it
+  capture:
+    value: FILE
+    help: A live capture of the applicant, who brought the picture (one file only)
+    manual: The picture is stored only if it passes as with `compare`. The purpose needs `morphs`.
   encounter:
     value: ID
     help: Id of the encounter (one file only)
@@ -249,6 +253,7 @@ commands:
       - captured: When the picture was taken [now; in a folder, as its EXIF data says]
       - expires
       - refuse-duplicates
+      - capture
       - encounter
       - request-id: Id under which the write can be repeated (one file only)
       - list
@@ -451,6 +456,16 @@ commands:
         Learns to notice stamps and watermarks, from pictures of the same people without and with random overprints, as
         `share/biomatch/overprints` writes them. Use a thousand people or more. The manifest needs a gate, `mirror`, and
         a `layer` under `overprints`. With `--write` and `--source` it stores the result there.
+      --morphs PACK PICTURES [MORPHS]: >-
+        Measures the morph check (ISO/IEC 20059) in a gallery of all people of PICTURES: the share of honest applicants
+        who are referred (BPCER), of morphs that match their applicant and are missed (MACER), and of morphs that match
+        both of their people (MMPMR). MORPHS has a directory `APPLICANT+PARTNER` for each pair. Make morphs from each
+        person's first picture; the last one serves as live capture and as reference. The figures are those of the pack
+        alone; the service also adapts each threshold to the sample of its gallery.
+
+        It also prints which share of strangers the remainders of honest photographs reach. With `--write` and
+        `--source` that becomes `remainders` in the pack's manifest, from which the service takes its thresholds. Use
+        pictures of different occasions, and measure the result on other people.
       --crowds --groups=FILE PACK PICTURES: >-
         Learns what to take off the scores of people whose strangers match more often than is promised, so that the
         promised rate holds for them, too. A group needs 64 people. Give everybody in the file all of their groups:
@@ -767,11 +782,13 @@ commands:
       erased first at the top; with `--json` a JSON object.
 
   cases show:
-    usage: CASE [FILE]
+    usage: ["CASE [FILE]", CASE FILE PHOTOGRAPH]
     summary: Show a case, and write its picture to a new file
     run: run_cases_show
     examples: cases show CASE live.jpg
-    manual: Shows a case, and writes the picture that is stored with it to a new file.
+    manual: >-
+      Shows a case, and writes the picture that is stored with it to a new file. The photograph that an applicant brought
+      goes to the new file PHOTOGRAPH.
 
   cases claim:
     usage: CASE

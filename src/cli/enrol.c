@@ -9,8 +9,10 @@ static void enrol_print_enrolled(const Biomatch__V1__EnrolResponse *r, int64_t e
 	print_fact("outcome", "%s",
 		   enum_text(&biomatch__v1__enrol_outcome__descriptor, (int)r->outcome,
 			     "ENROL_OUTCOME_"));
-	print_reason("reason", r->reason);
+	print_reason(r->reason_is_capture ? "capture" : "reason", r->reason);
 	print_hint(r->hint);
+	if (*r->case_id)
+		print_fact("case", "%s", r->case_id);
 	if (*r->encounter_id)
 		print_fact("encounter", "%s", r->encounter_id);
 	if (r->image_kept)
@@ -20,6 +22,8 @@ static void enrol_print_enrolled(const Biomatch__V1__EnrolResponse *r, int64_t e
 		print_fact("case", "%s", r->case_id);
 	print_basis(r->basis, "FPIR");
 	print_report("picture", r->probe);
+	if (r->capture)
+		print_report("capture", r->capture);
 	print_times(r->times, elapsed_us);
 	print_receipt(r->receipt);
 	if (r->n_candidates)
@@ -100,6 +104,20 @@ static int enrol_send(struct cli *cli, struct enrolment *e)
 				      : cli_fail_status(cli, &enrol_method, &status);
 }
 
+static int enrol_send_application(struct cli *cli, struct enrolment *e)
+{
+	struct probe capture;
+	int result = probe_read(cli->options.capture, &capture);
+
+	if (result)
+		return cli_fail_file(cli, "read the capture", result);
+	e->message.capture = &capture.message;
+	result = enrol_send(cli, e);
+	e->message.capture = NULL;
+	probe_free(&capture);
+	return result;
+}
+
 static int enrol_file(struct cli *cli)
 {
 	struct options *o = &cli->options;
@@ -112,7 +130,7 @@ static int enrol_file(struct cli *cli)
 	enrolment_init(&e, o, o->args[1], &probe);
 	if (o->encounter)
 		e.encounter.encounter_id = o->encounter;
-	result = enrol_send(cli, &e);
+	result = o->capture ? enrol_send_application(cli, &e) : enrol_send(cli, &e);
 	probe_free(&probe);
 	return result;
 }
@@ -126,6 +144,8 @@ int run_enrol(struct cli *cli)
 		wrong = "an encounter has one --type and one --site";
 	else if (o->n_args == 2 && (o->encounter || o->request_id))
 		wrong = "--encounter and --request-id are for one file";
+	else if (o->n_args == 2 && o->capture)
+		wrong = "--capture is for one file";
 	else if (o->n_args == 3 && (o->list || o->dry_run))
 		wrong = "--list and --dry-run are for a folder";
 	else if (!o->list && (o->columns.n || o->dates || o->encoding))

@@ -139,6 +139,8 @@ static void match_print_compared(const Biomatch__V1__CompareResponse *r, int64_t
 	print_decision(r->decision);
 	print_reason(r->reason_is_reference ? "second file" : "first file", r->reason);
 	print_hint(r->hint);
+	if (*r->case_id)
+		print_fact("case", "%s", r->case_id);
 	match_print_renew(r->renew, r->reason);
 	match_print_band(r->band);
 	print_raw(r->raw);

@@ -247,6 +247,8 @@ static int load_purpose(struct policy_loader *l, const struct yaml_value *map,
 		error = check_faces_differ(l, map, p);
 	if (!error)
 		error = check_rehearsal(l, map, p);
+	if (!error)
+		error = policy_check_morphs(l, policy_find_key(map, "morphs") ?: map, p);
 	return error ? error : check_targets(l, map, p);
 }
 

@@ -50,6 +50,11 @@ extern const struct policy_kind policy_kind_operations, policy_kind_types, polic
 	policy_kind_pad, policy_kind_quality, policy_kind_cases, policy_kind_languages,
 	policy_kind_pad_thresholds, policy_kind_reference_ages;
 
+/* morphs.c: the option, and what it needs of the others once all are loaded. */
+extern const struct policy_kind policy_kind_morphs;
+int policy_check_morphs(struct policy_loader *l, const struct yaml_value *at,
+			const struct policy_purpose *p) BM_MUST_CHECK;
+
 int policy_read_name(struct policy_loader *l, const struct yaml_value *v,
 		     const char **out) BM_MUST_CHECK;
 int policy_read_count(struct policy_loader *l, const struct yaml_value *v, uint64_t min,

@@ -61,7 +61,7 @@ struct policy_pad_thresholds {
 /* What opens a case for an officer. */
 enum policy_case {
 	POLICY_CASE_REFER,        /* Verify is referred, but for a score */
-	POLICY_CASE_UNCERTAIN,    /* for its score */
+	POLICY_CASE_UNCERTAIN,    /* for its score; so is an application under morphs */
 	POLICY_CASE_DUPLICATE,    /* Enrol finds somebody */
 	POLICY_CASE_FACES_DIFFER, /* a subject is to get the face of another person */
 	POLICY_CASE_KINDS
@@ -71,6 +71,13 @@ struct policy_cases {
 	uint64_t within_ms, keep_ms; /* to decide it; until it is erased */
 	unsigned min_rank;           /* of the officer; 0 for any */
 	bool keep_image;
+};
+
+/* The search for a second person in photographs that applicants bring. */
+struct policy_morphs {
+	const char *gallery;   /* NULL for no search */
+	double bpcer;          /* the share of honest applicants who may be referred */
+	uint64_t gallery_size; /* references that it was checked for */
 };
 
 /* What turns target_fpir into a threshold. */
@@ -142,6 +149,7 @@ struct policy_purpose {
 	bool keep_image;        /* the picture is kept with what it enrols */
 	bool refers_other_face; /* a further face that is clearly another is not stored */
 	struct policy_cases cases;
+	struct policy_morphs morphs;
 	bool raw_scores;
 	/* A capture shows nobody else: any further usable face is refused, however small. */
 	bool one_face;
@@ -156,7 +164,7 @@ struct policy_purpose {
 	bool fresh_captures; /* stored pictures are referred */
 	uint64_t capture_lifetime_ms, retry_within_ms;
 	struct quality min_quality; /* of live captures and pictures to be enrolled */
-	bool portrait;              /* the reference of Compare is held to quality_portrait */
+	bool portrait;              /* photographs are held to quality_portrait */
 	bool expected_only;         /* no search covers a whole gallery */
 	uint64_t list_retention_ms; /* the longest that a list of expected travellers is kept */
 	enum policy_list_owner list_owner;

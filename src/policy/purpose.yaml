@@ -303,18 +303,28 @@ one_face:
 cases:
   words: cases
   kind: cases
-  for: [verify, stores]
+  for: [compares, stores]
   text: >-
     {open: [refer, uncertain, duplicate, faces_differ], keep: 30d, within: 10m, min_rank: 1 to 99, keep_image: true}:
-    the decisions for which a case is opened, so that an officer makes them later or elsewhere. See
-    docs/operate.md#cases.
+    the decisions for which a case is opened, so that an officer makes them later or elsewhere. Compare and
+    VerifyDocument open cases only with morphs. See docs/operate.md#cases.
+morphs:
+  words: searches for morphs in
+  quiet: true
+  kind: morphs
+  for: [compare, verify_document]
+  text: >-
+    {gallery: residents, bpcer: 0.01, gallery_size: 5000}: this gallery is searched for a second person in a photograph
+    that an applicant brings, also one for Enrol with a capture. A hit is REFER (UNCERTAIN) and opens a case
+    (MORPH_SUSPECTED). bpcer is the share of honest applicants who are referred; it is checked for gallery_size
+    references. Needs refer_fmr, and cases that open for uncertain. See docs/pictures.md#morphs.
 portrait:
   words: passport portraits alone
   kind: flag
-  for: compare
+  for: [compare, analyse]
   text: >-
-    true: the reference of Compare is a photograph that an applicant brings, and must meet the rules for passport
-    portraits (NOT_A_PORTRAIT).
+    true: a photograph that an applicant brings must meet the rules for passport portraits (NOT_A_PORTRAIT). So must a
+    picture for Analyse, so that a kiosk can take the photograph itself. See docs/pictures.md#portraits.
 count_groups:
   words: counts groups of people
   kind: flag

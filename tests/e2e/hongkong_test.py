@@ -393,12 +393,17 @@ class HongKongTest(Revocable, Place):
         answer = kiosk.compares(ADA[0], GROUP)
         self.refers(answer, common.REASON_SEVERAL_FACES)
         self.assertTrue(answer.reason_is_reference)
-        self.assertTrue(kiosk.judges(ADA[1]).usable)
+        # The kiosk can take the photograph itself.
+        hints = [(answer.usable, answer.reason, answer.hint.kind) for answer in map(kiosk.judges, (photo, FAY, far, dark))]
+        self.assertEqual(hints, [(True, 0, common.HINT_KIND_READY), (False, common.REASON_NOT_A_PORTRAIT, common.HINT_KIND_SEE_OFFICER),
+                                 (False, common.REASON_NOT_A_PORTRAIT, common.HINT_KIND_COME_CLOSER),
+                                 (False, common.REASON_LOW_QUALITY, common.HINT_KIND_MORE_LIGHT)])
         self.assertFalse(kiosk.judges(GROUP).usable)
         office = self.endpoint(*HEADQUARTERS, "administration")
         galleries = office.call(ADMIN + "ListGalleries", admin.ListGalleriesRequest(purpose="administration"),
                                 admin.ListGalleriesResponse).galleries
         self.assertEqual([g.encounters for g in galleries], [0] * 4)
+        self.assertEqual(self.daemon.metrics()['biomatch_morph_checks_total{purpose="passport-photo",result="CLEAR"}'], 1)
 
     def test_audit(self):
         """Auditors get the log, and nothing else."""

@@ -167,6 +167,21 @@ async function phone() {
   tell('turned away', { done: await text(page, '#done'), complaints: page.complaints });
 }
 
+// A suspected morph: both names, and the photograph that was brought between the other two pictures.
+async function morph() {
+  await want('morph');
+  const page = pages[0];
+  await page.keyboard.press('r');
+  await says(page, 'cases', 'morph');
+  const row = (await rows(page))[0][1];
+  await page.focus('#cases button');
+  await claim(page, 3);
+  await page.keyboard.press('2');
+  await says(page, 'kept', 'On file: fay');
+  await picture(page, 'morph');
+  tell('morph', { row, facts: await text(page, '#facts'), choices: await text(page, '#choices'), complaints: page.complaints });
+}
+
 async function refusals() {
   const lane = await open('lane'), stranger = await open('nobody');
   await signIn(lane, 'Chan', 3);
@@ -178,6 +193,7 @@ async function refusals() {
 try {
   await work();
   await phone();
+  await morph();
   await refusals();
 } catch (error) {
   await Promise.all(pages.map((page, i) => picture(page, `failed-${i}`)));

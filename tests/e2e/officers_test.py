@@ -9,10 +9,11 @@ import subprocess
 import unittest
 
 import cases_test
+from applications import KIOSK, MORPHS, blend
 from cases_test import FAY, GWEN, NOBODY, SERVICE
 from harness import BUILD, ROOT, WAIT, needs, own_port, run
-from messages import admin, audit, cases, enrolment
-from served import ADMIN, ENROLMENT, Client, Served, picture
+from messages import admin, audit, cases, enrolment, matching
+from served import ADMIN, ENROLMENT, MATCHING, Client, Served, picture
 
 LOOKS = BUILD + "/officers"
 LONG = "CHAN Tai Man, 陳大文, passport K12345678901234567890123456789"
@@ -27,7 +28,7 @@ HEADERS = ("sec-fetch-site: same-origin", "x-grpc-web: 1", "content-type: applic
 class OfficersTest(Served):
     """The cases of cases_test, with a page for them."""
     policy = cases_test.CasesTest.policy.replace("operations: [cases, hold]", "operations: [cases, hold, image]").replace(
-        "  - name: watched\n", "  - name: watched\n    keep_image: true\n")
+        "  - name: watched\n", "  - name: watched\n    keep_image: true\n") + KIOSK % ("kiosk", MORPHS)
     refer, get = cases_test.CasesTest.refer, cases_test.CasesTest.get
 
     def configuration(self, more=""):
@@ -84,9 +85,16 @@ class PageTest(OfficersTest):
     def meet(self):
         self.unknown = self.refer(data=FAY, subject=LONG)
 
+    def bring_morph(self):
+        ada = picture(self.ada[0])
+        self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
+            purpose="watched", request_id="ada", gallery="people", subject_id="ada", reference=ada), enrolment.EnrolResponse)
+        self.lane.call(MATCHING + "Compare", matching.CompareRequest(
+            purpose="kiosk", probe=ada, reference=picture(blend(self.lane, self.ada[0], FAY))), matching.CompareResponse)
+
     def serve(self, wants):
         {"state": lambda: self.assertEqual(self.get(self.twin).found.state, cases.CASE_STATE_CLAIMED),
-         "gone": self.kill, "back": self.restart, "erased": self.erase, "unknown": self.meet}[wants]()
+         "gone": self.kill, "back": self.restart, "erased": self.erase, "unknown": self.meet, "morph": self.bring_morph}[wants]()
 
     def browse(self):
         """What the browsers found, by scene."""
@@ -133,6 +141,9 @@ class PageTest(OfficersTest):
                          (0, "E Enrol at the counter T Turned away U Undecided"))
         self.assertEqual((found["turned away"]["done"], found["turned away"]["complaints"]), ("Recorded: turned away.", []))
         self.assertEqual(self.get(self.unknown).found.finding, cases.CASE_FINDING_TURNED_AWAY)
+        self.assertEqual(found["morph"]["row"], "ada and fay\nPhotograph may be a morph of two people")
+        self.assertRegex(found["morph"]["facts"], r"Person\s+ada\s+Second person\s+fay")
+        self.assertEqual(re.sub(r"\s+", " ", found["morph"]["choices"]), "S Shows the applicant alone D Shows somebody else U Undecided")
         self.assertEqual(found["without rights"]["notice"], "This workplace has no right to work on cases. Ask your administrator.")
         self.assertIn("net::ERR_", found["without certificate"]["error"])
         self.assertEqual(found["complaints"]["complaints"], [])

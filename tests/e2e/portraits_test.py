@@ -23,7 +23,8 @@ PROFILES = {"George_Clooney_0002": 1, "Coco_dEste_0001": 1, "Allan_Houston_0001"
 
 
 class PortraitsTest(Served):
-    policy = POLICY + "  - {name: photo, legal_basis: test, classes: [lane], operations: [compare], priority: lane, target_fmr: 0.001, portrait: true}\n"
+    policy = POLICY + "  - {name: photo, legal_basis: test, classes: [lane], operations: [compare, analyse], priority: lane,\n" \
+                      "     target_fmr: 0.001, portrait: true}\n"
 
     @classmethod
     def setUpClass(cls):
@@ -40,8 +41,8 @@ class PortraitsTest(Served):
         self.assertTrue(answer.reference.checks)
         return {check.component for check in answer.reference.checks if check.value < check.minimum}
 
-    def analyse(self, photo):
-        return self.lane.call(ANALYSIS + "Analyse", analysis.AnalyseRequest(purpose="gate", image=common.Image(data=saved(photo))),
+    def analyse(self, photo, purpose="gate"):
+        return self.lane.call(ANALYSIS + "Analyse", analysis.AnalyseRequest(purpose=purpose, image=common.Image(data=saved(photo))),
                               analysis.AnalyseResponse)
 
     def mean_exposure(self, sitters, change):
@@ -50,6 +51,27 @@ class PortraitsTest(Served):
 
     def test_neither_skin_nor_hair_breaks_a_rule(self):
         self.assertEqual([one.person for one in self.everybody if self.broken_rules(one.photo) & {BACKGROUND, *LIGHT}], [])
+
+    def test_hints_lead_to_a_portrait_that_compare_accepts(self):
+        """The person stands aside, too far away or with a tilted head, and does what the kiosk says."""
+        moves = {common.HINT_KIND_COME_CLOSER: ("zoom", 0.1), common.HINT_KIND_STEP_BACK: ("zoom", -0.1), common.HINT_KIND_MOVE_LEFT: ("x", 30),
+                 common.HINT_KIND_MOVE_RIGHT: ("x", -30), common.HINT_KIND_MOVE_UP: ("y", -30), common.HINT_KIND_MOVE_DOWN: ("y", 30),
+                 common.HINT_KIND_HEAD_STRAIGHT: ("tilt", -7)}
+        sitter = next(one for one in self.others if not self.broken_rules(one.photo))
+        for start in ({"zoom": 0.6}, {"zoom": 1.4}, {"x": 90}, {"y": -90}, {"tilt": 14}, {"zoom": 0.7, "x": -90, "y": 60}):
+            place, hints = {"zoom": 1, "x": 0, "y": 0, "tilt": 0, **start}, []
+            while True:
+                photo = studio.moved(sitter.photo, **place)
+                answer = self.analyse(photo, "photo")
+                hints.append(answer.hint.kind)
+                if answer.usable:
+                    break
+                self.assertTrue(hints[-1] in moves and len(hints) < 10, (start, hints, answer.report.checks[:2]))
+                place[moves[hints[-1]][0]] += moves[hints[-1]][1]
+            self.assertEqual((len(hints) > 1, hints[-1], self.broken_rules(photo)), (True, common.HINT_KIND_READY, set()), start)
+        # Nothing that the person does changes the wall.
+        striped = studio.before(studio.moved(sitter.photo, 0.85, 0, 0, 0), studio.PATTERNS["stripes"])
+        self.assertEqual(self.analyse(striped, "photo").hint.kind, common.HINT_KIND_SEE_OFFICER)
 
     def test_patterned_walls_fail(self):
         for name, wall in studio.PATTERNS.items():

@@ -46,7 +46,8 @@ class RehearsalTest(Lanes):
         reasons = [number for name, number in vars(common).items() if name.startswith("REASON_") and number]
         for reason in reasons:
             answer = self.verify(reason=reason)
-            self.assertEqual((answer.decision, answer.reason, answer.rehearsed, len(answer.hint.texts)), (REFER, reason, True, 3))
+            told = common.REASON_UNCERTAIN if reason == common.REASON_MORPH_SUSPECTED else reason
+            self.assertEqual((answer.decision, answer.reason, answer.rehearsed, len(answer.hint.texts)), (REFER, told, True, 3))
         for fault, status in (("OVERLOADED", "RESOURCE_EXHAUSTED"), ("TEMPLATE_MODEL", "FAILED_PRECONDITION"), ("PURPOSE_DENIED", "PERMISSION_DENIED")):
             self.refused(grpc.StatusCode[status], fault, "", self.verify, fault=fault)
         grown = {name for name, value in self.daemon.metrics().items() if value != before.get(name, 0) and "_estate_" not in name}

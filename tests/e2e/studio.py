@@ -36,6 +36,14 @@ def dimmed(photo, share):
     return ImageEnhance.Brightness(photo).enhance(share)
 
 
+def moved(photo, zoom, x, y, tilt):
+    """The person nearer, further right, lower, and tilted by so many degrees. The wall goes on as in the upper corner."""
+    wall = photo.getpixel((5, 5))
+    photo = photo.rotate(tilt, Image.BICUBIC, fillcolor=wall)
+    return photo.transform(photo.size, Image.AFFINE, (1 / zoom, 0, WIDTH / 2 - (WIDTH / 2 + x) / zoom, 0, 1 / zoom, HEIGHT / 2 - (HEIGHT / 2 + y) / zoom),
+                           Image.BICUBIC, fillcolor=wall)
+
+
 def before(photo, wall, light=1):
     """Another wall in place of all that is light grey outside the face. The person keeps this share of the light."""
     pixels = np.asarray(photo).astype(int)

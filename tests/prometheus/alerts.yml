@@ -567,6 +567,24 @@ tests:
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcaseswait
       - {eval_time: 16m, alertname: BiomatchCasesWait, exp_alerts: []}
 
+  - name: BiomatchMorphsUnchecked
+    interval: 1m
+    input_series:
+      - series: 'biomatch_morph_checks_total{instance="a:8444",job="biomatchd",purpose="photo",result="NO_GALLERY"}'
+        values: '1x20 2x30'
+      - series: 'biomatch_morph_checks_total{instance="a:8444",job="biomatchd",purpose="signup",result="CLEAR"}'
+        values: '0+5x50'
+    alert_rule_test:
+      - {eval_time: 19m, alertname: BiomatchMorphsUnchecked, exp_alerts: []}
+      - eval_time: 25m
+        alertname: BiomatchMorphsUnchecked
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "a:8444", purpose: photo}
+            exp_annotations:
+              summary: Photographs pass without the morph check, because its gallery does not exist.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchmorphsunchecked
+      - {eval_time: 45m, alertname: BiomatchMorphsUnchecked, exp_alerts: []}
+
   - name: BiomatchCameraDiffers
     interval: 1m
     input_series:

@@ -864,6 +864,25 @@ crowds:
       pUcH+sQE8svQ6M5FBu36BefUyzOu9eRAGQ264Q4HOuexQBezEQ/eBdXT1Q6BGvcLKz/yMRQrEeQYMi1ZCVkKEPEhG8fI/Q1h5P+DIOQeFCClBiAu
       tRMUBxD3+dr4HPML
 
+remainders:
+  source: '65 % of the people in one half of Labeled Faces in the Wild'
+  comparisons: 20949367
+  mean: 0.0046
+  deviation: 0.0944
+  points:
+    - {share: 1e-02, score: 0.2265}
+    - {share: 5e-03, score: 0.2531}
+    - {share: 2e-03, score: 0.2859}
+    - {share: 1e-03, score: 0.3089}
+    - {share: 5e-04, score: 0.3307}
+    - {share: 2e-04, score: 0.3578}
+    - {share: 1e-04, score: 0.3770}
+    - {share: 5e-05, score: 0.3948}
+    - {share: 2e-05, score: 0.4172}
+    - {share: 1e-05, score: 0.4325}
+    - {share: 5e-06, score: 0.4500}
+    - {share: 2e-06, score: 0.4687}
+
 calibration:
   id: lfw-half-6
   source: all pairs that the gate lets be compared, of one half of Labeled Faces in the Wild

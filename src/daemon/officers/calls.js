@@ -8,12 +8,14 @@ const CASE = {
   6: ['subjectId', 'text'], 7: ['reason', 'number'], 8: ['candidates', ['text']], 9: ['openedAt', TIME], 10: ['decideBy', TIME],
   11: ['minRank', 'number'], 12: ['hasImage', 'number'], 13: ['officer', 'text'], 14: ['rank', 'number'], 15: ['claimedAt', 'text'],
   16: ['claimedUntil', TIME], 17: ['finding', 'number'], 18: ['note', 'text'], 19: ['decidedAt', TIME], 22: ['nobodyOnFile', 'number'],
+  24: ['isApplication', 'number'], 25: ['hasPhotograph', 'number'],
 };
 const CASES = '/biomatch.v1.CaseService/';
 const METHODS = {
   ListCases: [CASES, { 1: ['purpose', 'text'], 2: ['state', 'number'], 3: ['pageSize', 'number'], 4: ['pageToken', 'text'] },
     { 1: ['cases', [CASE]], 2: ['nextPageToken', 'text'], 3: ['ranks', ['number']] }],
-  GetCase: [CASES, { 1: ['purpose', 'text'], 2: ['caseId', 'text'] }, { 1: ['found', CASE], 2: ['image', { 1: ['data', 'bytes'] }] }],
+  GetCase: [CASES, { 1: ['purpose', 'text'], 2: ['caseId', 'text'] },
+    { 1: ['found', CASE], 2: ['image', { 1: ['data', 'bytes'] }], 4: ['photograph', { 1: ['data', 'bytes'] }] }],
   ClaimCase: [CASES, { 1: ['purpose', 'text'], 2: ['requestId', 'text'], 3: ['caseId', 'text'], 4: ['officer', 'text'], 5: ['rank', 'number'] },
     { 1: ['found', CASE] }],
   DecideCase: [CASES, { 1: ['purpose', 'text'], 2: ['requestId', 'text'], 3: ['caseId', 'text'], 4: ['officer', 'text'], 5: ['rank', 'number'],

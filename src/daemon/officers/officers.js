@@ -3,13 +3,16 @@
 
 const OPEN = 1, CLAIMED = 2;
 const FINDINGS = { 1: 'Same person', 2: 'Different people', 3: 'Undecided', 4: 'Enrol at the counter', 5: 'Turned away' };
+// The same of an application, where the question is whether the photograph shows the applicant and nobody else.
+const OF_APPLICATION = { 1: 'Shows the applicant alone', 2: 'Shows somebody else', 3: 'Undecided' };
 // By key: what can be found with somebody on file, and with nobody.
 const KEYS = [{ s: 1, d: 2, u: 3 }, { e: 4, t: 5, u: 3 }];
 const REASONS = {
   0: 'Enrolled under another name?', 1: 'No face found', 2: 'Several faces', 3: 'Face too small', 4: 'Nothing on file to compare with',
   5: 'What is on file has expired', 6: 'Part of the face is missing', 7: 'Face may not be live', 8: 'Pictures of several people',
   10: 'Picture too poor', 11: 'Not a portrait', 12: 'Similar, but not clearly the same', 13: 'Face not recognisable',
-  14: 'Somebody else fits better', 17: 'Not a new picture from the camera', 18: 'Too close to tell whether live',
+  14: 'Somebody else fits better', 17: 'Not the face that is on file', 19: 'Not a new picture from the camera',
+  20: 'Too close to tell whether live', 21: 'Photograph may be a morph of two people',
 };
 // What a refusal means for the officer; other reasons come with a text of their own.
 const REFUSALS = {
@@ -49,6 +52,11 @@ function notify(text, done = '') {
 function explain(error) {
   return REFUSALS[error.reason] || (error.reason ? `The service refused: ${error.message}.` : 'The service does not answer.');
 }
+
+const findingText = (found, finding) => (found.isApplication ? OF_APPLICATION : FINDINGS)[finding];
+const person = (found) => found.subjectId || 'Applicant who is not on file';
+// Whom the photograph of a suspected morph shows beside the applicant.
+const partners = (found) => (found.isApplication ? found.candidates : []);
 
 const ms = (time) => (time ? 1000 * time.seconds : 0);
 
@@ -131,7 +139,7 @@ function forgetFaces() {
 
 function caseFace(one) {
   const face = element('span', 'face');
-  if (one.nobodyOnFile)
+  if (one.nobodyOnFile || !onFile(one).length)
     return face;
   face.dataset.gallery = one.gallery;
   face.dataset.subject = onFile(one)[0];
@@ -145,14 +153,15 @@ function caseButton(one) {
   const button = element('button', '', isMine(one) ? 'Continue' : 'Claim');
   button.type = 'button';
   button.dataset.id = one.caseId;
-  button.setAttribute('aria-label', `${button.textContent}: ${one.subjectId}, ${REASONS[one.reason]}, ${place(one.endpoint)}`);
+  button.setAttribute('aria-label', `${button.textContent}: ${person(one)}, ${REASONS[one.reason]}, ${place(one.endpoint)}`);
   button.addEventListener('click', () => claim(one));
   return button;
 }
 
 function caseRow(one) {
   return element('tr', '', element('td', 'picture', caseFace(one)),
-    element('td', 'who', element('strong', '', one.subjectId), element('small', '', REASONS[one.reason] || 'Referred')),
+    element('td', 'who', element('strong', '', [person(one), ...partners(one)].join(' and ')),
+      element('small', '', REASONS[one.reason] || 'Referred')),
     element('td', 'where', place(one.endpoint), element('small', '', one.openedFor)),
     element('td', 'roomy', duration(Date.now() - ms(one.openedAt))), element('td', 'until', timeLeft(one)),
     element('td', 'do', caseButton(one)));
@@ -255,8 +264,8 @@ async function showKept(subjectId) {
   for (const button of $('candidates').children)
     button.setAttribute('aria-pressed', button.dataset.subject === subjectId);
   shown.subject = subjectId;
-  if (shown.found.nobodyOnFile) {
-    say(view, 'Nobody of this name is on file.');
+  if (shown.found.nobodyOnFile || !subjectId) {
+    say(view, subjectId ? 'Nobody of this name is on file.' : 'The applicant was not found on file.');
     return;
   }
   say(view, 'Loading the picture…');
@@ -273,20 +282,27 @@ async function showKept(subjectId) {
   }
 }
 
+// The pictures of the call. Each is kept or not, and has its place on the page and in the answer.
 async function showLive() {
-  const shown = current, view = $('live').querySelector('.view');
-  say(view, shown.found.hasImage ? 'Loading the picture…' : 'No picture of this call is kept.');
-  if (!shown.found.hasImage)
+  const shown = current, { hasImage, hasPhotograph, isApplication, caseId } = shown.found;
+  const all = [[hasImage, 'live', 'image', 'Picture taken at the endpoint'], [hasPhotograph, 'brought', 'photograph', 'Photograph that was brought']]
+    .map(([isKept, id, field, name]) => ({ isKept, view: $(id).querySelector('.view'), field, name }));
+  const kept = all.filter(({ isKept }) => isKept);
+  $('brought').hidden = !isApplication;
+  all.forEach(({ isKept, view }) => say(view, isKept ? 'Loading the picture…' : 'No picture of this call is kept.'));
+  if (!kept.length)
     return;
   try {
-    const { image } = await call('GetCase', { purpose, caseId: shown.found.caseId });
-    if (current === shown && image)
-      showPicture(view, image.data, 'Picture taken at the endpoint');
-    else if (current === shown)
-      say(view, 'The picture is shown to the officer who has the case.');
+    const answer = await call('GetCase', { purpose, caseId });
+    for (const { view, field, name } of current === shown ? kept : []) {
+      if (answer[field])
+        showPicture(view, answer[field].data, name);
+      else
+        say(view, 'The picture is shown to the officer who has the case.');
+    }
   } catch (error) {
     if (current === shown)
-      say(view, explain(error));
+      kept.forEach(({ view }) => say(view, explain(error)));
   }
 }
 
@@ -295,7 +311,8 @@ async function showLive() {
 function showFacts() {
   const { found } = current;
   $('case-title').textContent = REASONS[found.reason] || 'Referred';
-  $('facts').replaceChildren(...[['Person', found.subjectId], ['Where', place(found.endpoint)], ['Purpose', found.openedFor],
+  $('facts').replaceChildren(...[['Person', person(found)], ...partners(found).map((id) => ['Second person', id]),
+    ['Where', place(found.endpoint)], ['Purpose', found.openedFor],
     ['Age', duration(Date.now() - ms(found.openedAt))], ['Time left', timeLeft(found)]]
     .map(([name, value]) => element('div', '', element('dt', '', name), element('dd', '', value))));
 }
@@ -331,13 +348,13 @@ async function claim(one) {
 const keys = () => KEYS[current.found.nobodyOnFile ? 1 : 0];
 
 // Whom the picture is compared with. The subject of a duplicate is not on file.
-const onFile = (found) => (found.reason ? [found.subjectId, ...found.candidates] : found.candidates);
+const onFile = (found) => (found.reason ? [found.subjectId, ...found.candidates].filter(Boolean) : found.candidates);
 
 function openCase() {
   const { found } = current, people = onFile(found);
   show('case');
   $('choices').replaceChildren(...Object.entries(keys()).map(([key, finding]) => {
-    const hint = element('kbd', '', key.toUpperCase()), button = element('button', '', hint, ` ${FINDINGS[finding]}`);
+    const hint = element('kbd', '', key.toUpperCase()), button = element('button', '', hint, ` ${findingText(found, finding)}`);
     hint.ariaHidden = 'true';
     button.type = 'button';
     button.dataset.finding = finding;
@@ -375,7 +392,7 @@ function choose(finding) {
     $('case-title').focus();
     return;
   }
-  $('chosen').textContent = `${FINDINGS[finding]}?`;
+  $('chosen').textContent = `${findingText(current.found, finding)}?`;
   $('decide').focus();
 }
 
@@ -412,7 +429,7 @@ async function decide() {
       notify(`${explain(error)} Your decision is still here: press Enter to send it again. It counts once.`);
     return;
   }
-  await leaveCase('', `Recorded: ${FINDINGS[finding].toLowerCase()}.`);
+  await leaveCase('', `Recorded: ${findingText(found, finding).toLowerCase()}.`);
 }
 
 // Whoever works keeps the case; an officer who has left it loses it, and the pictures leave the screen.

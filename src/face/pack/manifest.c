@@ -600,30 +600,71 @@ static int join_axes(struct pack_open *open, const struct yaml_value *map)
 	return 0;
 }
 
-static int read_points(struct pack_open *open, const struct yaml_value *list, void *to)
+/* key names the rate of a point. */
+static int manifest_read_curve(struct pack_open *open, const struct yaml_value *list,
+			       const char *key, struct pack_operating_point *at, size_t *n)
 {
-	static const struct field fields[] = {
-		{"fmr", manifest_read_rate, offsetof(struct pack_operating_point, fmr), false},
+	const struct field fields[] = {
+		{key, manifest_read_rate, offsetof(struct pack_operating_point, fmr), false},
 		{"score", read_score, offsetof(struct pack_operating_point, score), false},
 	};
-	struct pack *pack = to;
-	struct pack_operating_point *at = pack->calibration;
 
 	if (list->kind != YAML_LIST)
-		return FAIL(open, list, "points needs a list, as in [{fmr: 0.1, score: 0.2}]");
+		return FAIL(open, list, "points needs a list, as in [{%s: 0.1, score: 0.2}]", key);
 	for (const struct yaml_value *v = list->first; v; v = v->next, at++) {
 		int error;
 
-		if (pack->calibration_len == PACK_MAX_CALIBRATION)
+		if (*n == PACK_MAX_CALIBRATION)
 			return FAIL(open, v, "there may be %d points", PACK_MAX_CALIBRATION);
 		error = read_fields(open, v, FIELDS(fields), at);
 		if (error)
 			return error;
-		if (pack->calibration_len++ && (at->fmr >= at[-1].fmr || at->score <= at[-1].score))
-			return FAIL(open, v,
-				    "fmr must fall and score must rise from point to point");
+		if ((*n)++ && (at->fmr >= at[-1].fmr || at->score <= at[-1].score))
+			return FAIL(open, v, "%s must fall and score must rise from point to point",
+				    key);
 	}
-	return pack->calibration_len >= 2 ? 0 : FAIL(open, list, "points needs at least two");
+	return *n >= 2 ? 0 : FAIL(open, list, "points needs at least two");
+}
+
+static int read_points(struct pack_open *open, const struct yaml_value *list, void *to)
+{
+	struct pack *pack = to;
+
+	return manifest_read_curve(open, list, "fmr", pack->calibration, &pack->calibration_len);
+}
+
+static int manifest_read_shares(struct pack_open *open, const struct yaml_value *list, void *to)
+{
+	struct pack_remainders *remainders = to;
+
+	return manifest_read_curve(open, list, "share", remainders->points, &remainders->n);
+}
+
+static int manifest_read_remainders(struct pack_open *open, const struct yaml_value *map, void *to)
+{
+	static const struct field fields[] = {
+		{"source", read_prose, offsetof(struct pack_remainders, source), false},
+		{"comparisons", manifest_read_count, offsetof(struct pack_remainders, comparisons),
+		 false},
+		{"mean", read_score, offsetof(struct pack_remainders, mean), false},
+		{"deviation", read_score, offsetof(struct pack_remainders, deviation), false},
+		{"points", manifest_read_shares, 0, false},
+	};
+	const struct pack_remainders *remainders = to;
+	int error = read_fields(open, map, FIELDS(fields), to);
+	double smallest;
+
+	if (error)
+		return error;
+	if (remainders->deviation <= 0)
+		return FAIL(open, map, "deviation must be above 0");
+	smallest = remainders->points[remainders->n - 1].fmr;
+	if (smallest * (double)remainders->comparisons < MIN_FALSE_MATCHES * SLACK)
+		return FAIL(open, map,
+			    "%llu comparisons cannot support a share of %g: %g are needed",
+			    (unsigned long long)remainders->comparisons, smallest,
+			    MIN_FALSE_MATCHES / smallest);
+	return 0;
 }
 
 static int read_calibration(struct pack_open *open, const struct yaml_value *map, void *to)
@@ -683,6 +724,7 @@ int pack_load_manifest(struct pack_open *open)
 		{"mirror", read_mirror, 0, true},
 		{"overprints", read_overprints, 0, true},
 		{"crowds", read_crowds, 0, true},
+		{"remainders", manifest_read_remainders, offsetof(struct pack, remainders), true},
 		{"calibration", read_calibration, 0, true},
 	};
 	const struct yaml_value *root = yaml_tree_root(open->tree);

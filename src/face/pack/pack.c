@@ -88,13 +88,13 @@ void pack_close(struct pack *pack)
 	free(open);
 }
 
-int pack_threshold(const struct pack *pack, double fmr, float *score, double *smallest)
+static int pack_interpolate(const struct pack_operating_point *at, size_t n, double fmr,
+			    float *score, double *smallest)
 {
-	const struct pack_operating_point *at = pack->calibration;
-	size_t i = 1, last = pack->calibration_len - 1;
+	size_t i = 1, last = n - 1;
 	double part;
 
-	assert(pack->calibration_len >= 2);
+	assert(n >= 2);
 	*smallest = at[last].fmr;
 	/* Written so that not a number is refused too. */
 	if (!(fmr >= at[last].fmr))
@@ -109,6 +109,25 @@ int pack_threshold(const struct pack *pack, double fmr, float *score, double *sm
 	part = log(fmr / at[i - 1].fmr) / log(at[i].fmr / at[i - 1].fmr);
 	*score = (float)(at[i - 1].score + part * (at[i].score - at[i - 1].score));
 	return 0;
+}
+
+int pack_threshold(const struct pack *pack, double fmr, float *score, double *smallest)
+{
+	return pack_interpolate(pack->calibration, pack->calibration_len, fmr, score, smallest);
+}
+
+int pack_remainder_threshold(const struct pack *pack, double share, float *score, double *smallest)
+{
+	const struct pack_remainders *own = &pack->remainders;
+	double measured = 1;
+	int error =
+		own->n ? pack_interpolate(own->points, own->n, share, score, &measured) : BM_EINVAL;
+
+	*smallest = measured;
+	if (error)
+		error = pack_threshold(pack, share, score, smallest);
+	*smallest = fmin(*smallest, measured);
+	return error;
 }
 
 float pack_limit_recognisability(const struct pack *pack, const float *embedding)

@@ -182,6 +182,15 @@ struct pack {
 	size_t calibration_len;
 	/* Scores that 99 % of strangers stay below and 50 % of mates reach. */
 	float band_stranger, band_mate;
+
+	/* The same for the remainders of honest photographs; no points if nobody measured them. */
+	struct pack_remainders {
+		const char *source;
+		uint64_t comparisons;
+		float mean, deviation; /* of their cosines with strangers */
+		struct pack_operating_point points[PACK_MAX_CALIBRATION];
+		size_t n;
+	} remainders;
 };
 
 #ifdef __cplusplus
@@ -227,6 +236,24 @@ bool pack_is_crowded(const struct pack *pack, const struct pack_shares *place);
  */
 int pack_threshold(const struct pack *pack, double fmr, float *score,
 		   double *smallest) BM_MUST_CHECK;
+/*
+ * The remainder of a photograph: its template without most of what a live capture explains, at unit
+ * length. That of a morph resembles the other person in it. Needs score_init.
+ */
+void pack_remainder(const struct pack *pack, const float *photograph, const float *capture,
+		    float *out);
+/*
+ * Like pack_threshold, for the share of strangers that the remainder of an honest photograph
+ * reaches. If no remainders were measured as far, the calibration of faces applies, which is
+ * stricter.
+ */
+int pack_remainder_threshold(const struct pack *pack, double share, float *score,
+			     double *smallest) BM_MUST_CHECK;
+/*
+ * That threshold for one remainder, whose cosines with a gallery's strangers have this mean and
+ * deviation. It is unchanged for a pack without remainders.
+ */
+float pack_remainder_adapt(const struct pack *pack, float threshold, float mean, float deviation);
 /*
  * The most that the recognisability of a template of unit length can be, by what it has in common
  * with those of other people under a fault; 1 where that is nothing unusual.

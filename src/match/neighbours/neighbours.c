@@ -123,3 +123,29 @@ size_t neighbours_count(const struct neighbours *sample)
 		n += sample->people[i] != NEIGHBOURS_NOBODY;
 	return n;
 }
+
+bool neighbours_spread(const struct neighbours *sample, const float *template, float limit,
+		       float *mean, float *deviation)
+{
+	struct rounded faces = {0};
+	double sum = 0, squares = 0, n = 0;
+
+	for (size_t i = 0; i < sample->dim; i++)
+		faces.a[i] = (int16_t)lrintf(template[i] * NEIGHBOURS_ONE);
+	for (size_t at = 0; at < sample->n; at++) {
+		float cosine, unused;
+
+		neighbours_compare(sample, at, &faces, &cosine, &unused);
+		if (sample->people[at] == NEIGHBOURS_NOBODY || cosine >= limit)
+			continue;
+		sum += (double)cosine;
+		squares += (double)cosine * (double)cosine;
+		n++;
+	}
+	bytes_wipe(&faces, sizeof(faces));
+	if (n < 2)
+		return false;
+	*mean = (float)(sum / n);
+	*deviation = (float)sqrt(fmax(squares - sum * sum / n, 0) / (n - 1));
+	return true;
+}

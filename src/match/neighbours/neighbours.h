@@ -17,6 +17,7 @@
 #ifndef MATCH_NEIGHBOURS_NEIGHBOURS_H
 #define MATCH_NEIGHBOURS_NEIGHBOURS_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -54,6 +55,13 @@ struct neighbours_face {
 /* The corrected score. No template that shows one of the two people is a neighbour. */
 float neighbours_score(const struct neighbours *sample, const struct neighbours_face *a,
 		       const struct neighbours_face *b);
+
+/*
+ * The mean and the standard deviation of a template's cosines with the sample. Those from limit on
+ * are not of strangers, and are left out. False if fewer than two are left.
+ */
+bool neighbours_spread(const struct neighbours *sample, const float *template, float limit,
+		       float *mean, float *deviation);
 
 /* The cosines of all pairs of a sample: two bytes for each, twice. */
 struct neighbours_pairs;

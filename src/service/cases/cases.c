@@ -24,6 +24,8 @@
 #define DECIDED_PREFIX "case-decided/"
 #define IMAGE_PREFIX   "case-image/"
 #define TIME_LEN       12
+/* The photograph that an applicant brought is a further picture of its case. */
+#define PHOTO_PREFIX IMAGE_PREFIX "brought-"
 /* Subjects that a case names beside its own. */
 #define CASE_CANDIDATES 16
 #define CASE_MEMORY     ((size_t)1 << 20)
@@ -32,7 +34,7 @@
 struct opened_case {
 	struct outcome_change change;
 	Biomatch__V1__Case *message;
-	struct bytes image; /* of no length for none */
+	struct bytes image, photograph; /* of no length for none */
 };
 
 static int case_make_id(int64_t erase_ms, char out[CASE_ID_LEN + 1])
@@ -99,6 +101,15 @@ int case_read_image(const struct service *service, struct db_txn *txn, struct ar
 	return gallery_item(service->options.store, txn, name, arena, out);
 }
 
+int case_read_photograph(const struct service *service, struct db_txn *txn, struct arena *arena,
+			 const char *id, struct bytes *out)
+{
+	char name[GALLERY_ITEM_MAX + 1];
+
+	case_item_name(PHOTO_PREFIX, id, name);
+	return gallery_item(service->options.store, txn, name, arena, out);
+}
+
 /* The subjects that a case names: with each of them it is erased. */
 static int case_owners(const struct service *service, struct db_txn *txn, struct arena *arena,
 		       const Biomatch__V1__Case *message, uint8_t **out)
@@ -158,12 +169,46 @@ int case_write(const struct service *service, struct db_txn *txn, struct arena *
 	return error;
 }
 
+/* Sets an id to "" if its subject has been erased since a search found them. */
+static int case_forget_erased(const struct service *service, struct db_txn *txn,
+			      const char *gallery, char **subject)
+{
+	struct gallery_encounter none;
+	int error = gallery_encounter_in(service->options.store, txn, gallery, *subject, "", &none);
+
+	if (error == BM_ENOREFERENCE)
+		*subject = (char *)(uintptr_t) "";
+	return error == BM_ENOREFERENCE || error == BM_ENOENCOUNTER ? 0 : error;
+}
+
+/* The people of an application were found in an earlier snapshot. */
+static int case_check_found(const struct service_call *call, struct db_txn *txn,
+			    Biomatch__V1__Case *message)
+{
+	int error = 0;
+
+	if (*message->subject_id && message->subject_id != call->request.subject)
+		error = case_forget_erased(call->service, txn, message->gallery,
+					   &message->subject_id);
+	if (error || !message->n_candidates)
+		return error;
+	error = case_forget_erased(call->service, txn, message->gallery, message->candidates);
+	message->n_candidates = *message->candidates[0] != '\0';
+	return error;
+}
+
 static int case_write_opened(struct service_call *call, struct db_txn *txn,
 			     const struct outcome_change *change)
 {
 	const struct opened_case *opened = (const struct opened_case *)change;
-	int error = case_write(call->service, txn, &call->arena, opened->message);
+	int error =
+		opened->message->is_application ? case_check_found(call, txn, opened->message) : 0;
 
+	if (!error)
+		error = case_write(call->service, txn, &call->arena, opened->message);
+	if (!error && opened->photograph.len)
+		error = case_write_item(call->service, txn, &call->arena, PHOTO_PREFIX,
+					opened->message, opened->photograph);
 	if (!error && opened->image.len)
 		error = case_write_item(call->service, txn, &call->arena, IMAGE_PREFIX,
 					opened->message, opened->image);
@@ -190,7 +235,7 @@ int case_look(const struct service *service, struct db_txn *txn, Biomatch__V1__C
 	      int64_t now_ms)
 {
 	struct gallery_encounter none;
-	int error = message->n_candidates
+	int error = message->n_candidates || message->is_application
 			    ? 0
 			    : gallery_encounter_in(service->options.store, txn, message->gallery,
 						   message->subject_id, "", &none);
@@ -224,6 +269,18 @@ static int case_fill(struct service_call *call, const struct probe *probe,
 	if (!message->opened_at || !message->decide_by)
 		return BM_ENOMEM;
 	return case_make_id(now_ms + (int64_t)cases->keep_ms, message->case_id);
+}
+
+static void case_fill_application(const struct service_call *call, const struct referral *referral,
+				  struct opened_case *opened)
+{
+	Biomatch__V1__Case *message = opened->message;
+	const struct bytes photograph = referral->photograph->picture;
+
+	message->is_application = true;
+	if (call->purpose->cases.keep_image && photograph.len <= GALLERY_IMAGE_MAX)
+		opened->photograph = photograph;
+	message->has_photograph = opened->photograph.len != 0;
 }
 
 static int case_name_candidates(struct service_call *call, const struct referral *referral,
@@ -267,6 +324,8 @@ static int case_open_about(struct service_call *call, const struct referral *ref
 		error = case_name_candidates(call, referral, opened->message);
 	if (error)
 		return error;
+	if (referral->photograph)
+		case_fill_application(call, referral, opened);
 	opened->message->reason = report_reason(outcome->reason);
 	opened->message->face = (ProtobufCBinaryData){face.len, (uint8_t *)(uintptr_t)face.data};
 	if (referral->subject) {
@@ -403,6 +462,8 @@ static int cases_erase_one(struct service *service, struct db_txn *txn, const ch
 	error = case_read(service, txn, &arena, id, &message);
 	if (!error)
 		error = case_leave_entry(service, txn, message, "retention");
+	if (!error && message->has_photograph)
+		error = case_remove_item(service, txn, PHOTO_PREFIX, id);
 	if (!error && message->has_image)
 		error = case_remove_item(service, txn, IMAGE_PREFIX, id);
 	if (!error)

@@ -26,6 +26,9 @@ int case_read(const struct service *service, struct db_txn *txn, struct arena *a
 /* Its picture; of no length where none is kept. */
 int case_read_image(const struct service *service, struct db_txn *txn, struct arena *arena,
 		    const char *id, struct bytes *out) BM_MUST_CHECK;
+/* The same for the photograph that an applicant brought. */
+int case_read_photograph(const struct service *service, struct db_txn *txn, struct arena *arena,
+			 const char *id, struct bytes *out) BM_MUST_CHECK;
 /* The writer's thread: stores it again; needs some memory. */
 int case_write(const struct service *service, struct db_txn *txn, struct arena *arena,
 	       const Biomatch__V1__Case *message) BM_MUST_CHECK;

@@ -190,11 +190,22 @@ static bool case_shows_image(const struct service_call *call, const Biomatch__V1
 		message->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_DECIDED);
 }
 
+static int case_give_image(struct service_call *call, struct bytes image, Biomatch__V1__Image **out)
+{
+	if (!image.len)
+		return 0;
+	*out = call_message(call, &biomatch__v1__image__descriptor);
+	if (!*out)
+		return BM_ENOMEM;
+	(*out)->data = (ProtobufCBinaryData){image.len, (uint8_t *)(uintptr_t)image.data};
+	return 0;
+}
+
 static int get_case(struct service_call *call, struct outcome *outcome)
 {
 	Biomatch__V1__GetCaseResponse *out =
 		call_message(call, &biomatch__v1__get_case_response__descriptor);
-	struct bytes image = {0};
+	struct bytes image = {0}, photograph = {0};
 	struct db_txn txn;
 	int error = out ? db_begin_read(call->service->options.db, &txn) : BM_ENOMEM;
 
@@ -204,14 +215,14 @@ static int get_case(struct service_call *call, struct outcome *outcome)
 	if (!error && case_shows_image(call, out->found))
 		error = case_read_image(call->service, &txn, &call->arena, call->request.case_id,
 					&image);
+	if (!error && case_shows_image(call, out->found))
+		error = case_read_photograph(call->service, &txn, &call->arena,
+					     call->request.case_id, &photograph);
 	db_abort(&txn);
-	if (!error && image.len) {
-		out->image = call_message(call, &biomatch__v1__image__descriptor);
-		if (!out->image)
-			return BM_ENOMEM;
-		out->image->data =
-			(ProtobufCBinaryData){image.len, (uint8_t *)(uintptr_t)image.data};
-	}
+	if (!error)
+		error = case_give_image(call, image, &out->image);
+	if (!error)
+		error = case_give_image(call, photograph, &out->photograph);
 	outcome->response = &out->base;
 	return error;
 }

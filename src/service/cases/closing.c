@@ -16,7 +16,7 @@ int closing_open(struct service *service)
 /* Opened by a verification at the endpoint, and no officer is looking at it. */
 static bool closing_concerns(const Biomatch__V1__Case *message, const char *endpoint)
 {
-	return !message->n_candidates && !message->face.len &&
+	return !message->n_candidates && !message->face.len && !message->is_application &&
 	       !strcmp(message->endpoint, endpoint) &&
 	       case_state(message, clock_wall_ms()) == BIOMATCH__V1__CASE_STATE__CASE_STATE_OPEN;
 }

@@ -22,8 +22,9 @@ struct referral {
 	Biomatch__V1__Candidate *const *candidates; /* of a duplicate, or who fits better */
 	size_t n_candidates;
 	char **case_id; /* in the response */
-	/* Who is to get a further face; NULL for the subject of the request. */
+	/* Who is to get a further face, or has applied; NULL for the subject of the request. */
 	const char *gallery, *subject;
+	const struct probe *photograph; /* that an applicant has brought; NULL for none */
 };
 
 struct feature {

@@ -26,11 +26,18 @@ int compare_prepare_age(struct service_call *call, const Biomatch__V1__Age *age,
 	return error;
 }
 
+int compare_allow(struct service_call *call, const char *purpose)
+{
+	int error = call_allow(call, purpose, NULL);
+
+	return error || !call->purpose->morphs.gallery ? error : call_may_read(call);
+}
+
 static int compare_prepare(struct service_call *call)
 {
 	const Biomatch__V1__CompareRequest *request = (const void *)call->request.message;
 	struct compare *compare = call->state;
-	int error = call_allow(call, request->purpose, NULL);
+	int error = compare_allow(call, request->purpose);
 
 	if (!error)
 		error = probe_prepare(call, request->probe, "probe", PROBE_CAPTURE,
@@ -72,7 +79,11 @@ int compare_run(struct service_call *call, struct faceworker *worker, struct com
 	}
 	if (!error)
 		error = probe_run(call, worker, &compare->probe);
-	return error ? error : probe_run(call, worker, &compare->reference);
+	if (!error)
+		error = probe_run(call, worker, &compare->reference);
+	if (!error)
+		morph_plan(call, &compare->morph, &compare->probe, &compare->reference);
+	return error;
 }
 
 static int compare_face(struct service_call *call, struct faceworker *worker)
@@ -80,11 +91,9 @@ static int compare_face(struct service_call *call, struct faceworker *worker)
 	return compare_run(call, worker, call->state);
 }
 
-static struct judgement compare_judge(const struct compare *compare, const struct terms *terms,
-				      struct strictness *how)
+struct judgement compare_faces(const struct probe *probe, const struct probe *reference,
+			       const struct terms *terms, struct strictness *how)
 {
-	const struct probe *probe = &compare->probe, *reference = &compare->reference;
-	const int finding = age_finding(&compare->age, probe->finding);
 	const struct neighbours_face faces[] = {{.template = probe->embedding},
 						{.template = reference->embedding}};
 	const float margin =
@@ -92,18 +101,48 @@ static struct judgement compare_judge(const struct compare *compare, const struc
 	struct neighbourhoods neighbourhoods;
 	float score, deduction;
 
-	if (finding)
-		return match_refer(finding);
-	if (compare->is_reference_too_old)
-		return match_refer(BM_ETOOOLD);
-	if (reference->finding)
-		return match_refer(reference->finding);
 	score = pack_score(how->pack, probe->embedding, reference->embedding, margin);
 	neighbourhoods_open(&neighbourhoods, terms, NULL, how);
 	deduction = neighbourhoods_deduct(&neighbourhoods, score, &faces[0], &faces[1]);
 	neighbourhoods_close(&neighbourhoods);
 	return match_judge(how, score, deduction, probe->recognisability,
 			   reference->recognisability);
+}
+
+static struct judgement compare_judge(const struct compare *compare, const struct terms *terms,
+				      struct strictness *how)
+{
+	const struct probe *probe = &compare->probe, *reference = &compare->reference;
+	const int finding = age_finding(&compare->age, probe->finding);
+
+	if (finding)
+		return match_refer(finding);
+	if (compare->is_reference_too_old)
+		return match_refer(BM_ETOOOLD);
+	if (reference->finding)
+		return match_refer(reference->finding);
+	return compare_faces(probe, reference, terms, how);
+}
+
+static Biomatch__V1__HintKind compare_hint(const struct service_call *call,
+					   const struct compare *compare, bool is_reference,
+					   int finding)
+{
+	if (compare->morph.refers)
+		return HINT(SEE_OFFICER);
+	return hint_choose(call, is_reference ? &compare->reference : &compare->probe, finding);
+}
+
+static int compare_conclude(struct service_call *call, const struct compare *compare,
+			    const struct judgement *judged, struct outcome *outcome,
+			    Biomatch__V1__CompareResponse *out)
+{
+	int error = match_conclude(call, judged, outcome, &out->raw);
+
+	if (error || !compare->morph.refers)
+		return error;
+	out->raw = NULL;
+	return morph_refer(call, &compare->morph, outcome, &out->case_id);
 }
 
 int compare_decide(struct service_call *call, struct compare *compare, struct outcome *outcome,
@@ -121,6 +160,7 @@ int compare_decide(struct service_call *call, struct compare *compare, struct ou
 	if (strictness_of_comparison(&terms, call->pack, 1, &how))
 		return strictness_refuse(call, &how, how.attempts);
 	judged = compare_judge(compare, &terms, &how);
+	morph_judge(call, &compare->morph, &judged);
 	if (judged.band)
 		FEATURES_CALL(call->service, reference_compared, call, &compare->reference);
 	call->times.match_ns += clock_monotonic_ns() - began;
@@ -131,11 +171,8 @@ int compare_decide(struct service_call *call, struct compare *compare, struct ou
 	out->reason_is_reference = !age_finding(&compare->age, compare->probe.finding) &&
 				   (out->renew || compare->reference.finding);
 	if (judged.finding)
-		out->hint =
-			hint_make(call, hint_choose(call,
-						    out->reason_is_reference ? &compare->reference
-									     : &compare->probe,
-						    judged.finding));
+		out->hint = hint_make(call, compare_hint(call, compare, out->reason_is_reference,
+							 judged.finding));
 	out->retry_after_ms = call->attempts.wait_ms;
 	out->basis = match_basis(call, &how, out->band ? 1 : 0, outcome);
 	out->probe = probe_report(call, &compare->probe);
@@ -145,7 +182,7 @@ int compare_decide(struct service_call *call, struct compare *compare, struct ou
 	return !out->basis || !out->probe || !out->reference || !out->times ||
 			       (judged.finding && !out->hint)
 		       ? BM_ENOMEM
-		       : match_conclude(call, &judged, outcome, &out->raw);
+		       : compare_conclude(call, compare, &judged, outcome, out);
 }
 
 static int compare_answer(struct service_call *call, struct outcome *outcome)
@@ -166,5 +203,6 @@ const struct rpc compare_rpc = {
 	.state_size = sizeof(struct compare),
 	.prepare = compare_prepare,
 	.face = compare_face,
+	.scan = search_galleries,
 	.decide = compare_answer,
 };

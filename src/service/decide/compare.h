@@ -6,12 +6,13 @@
 
 #include "age.h"
 #include "biomatch/v1/matching_service.pb-c.h"
-#include "probe.h"
+#include "morph.h"
 
 struct compare {
 	struct probe probe, reference;
 	struct age_limits age;
 	bool is_reference_too_old;
+	struct morph_check morph;
 };
 
 /* Applies the purpose's rules about age. The request may lack the age and the time of the
@@ -19,7 +20,13 @@ struct compare {
 int compare_prepare_age(struct service_call *call, const Biomatch__V1__Age *age,
 			const Google__Protobuf__Timestamp *captured_at,
 			struct compare *compare) BM_MUST_CHECK;
+/* Asks policy; a purpose with morphs reads a gallery. */
+int compare_allow(struct service_call *call, const char *purpose) BM_MUST_CHECK;
+/* The face stage. The RPC's scan stage is search_galleries. */
 int compare_run(struct service_call *call, struct faceworker *worker, struct compare *compare);
+/* Whether two probes with templates show the same face. how is from strictness_of_comparison. */
+struct judgement compare_faces(const struct probe *probe, const struct probe *reference,
+			       const struct terms *terms, struct strictness *how);
 /* The answer, without a receipt, and what the audit log keeps of it. */
 int compare_decide(struct service_call *call, struct compare *compare, struct outcome *outcome,
 		   Biomatch__V1__CompareResponse **response);

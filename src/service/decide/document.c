@@ -50,7 +50,7 @@ static int document_prepare(struct service_call *call)
 	struct verify_document *document = call->state;
 	Biomatch__V1__Image dg2 = BIOMATCH__V1__IMAGE__INIT;
 	Biomatch__V1__Probe reference = BIOMATCH__V1__PROBE__INIT;
-	int error = call_allow(call, request->purpose, NULL);
+	int error = compare_allow(call, request->purpose);
 
 	if (!error)
 		error = probe_prepare(call, request->probe, "probe", PROBE_CAPTURE,
@@ -164,5 +164,6 @@ const struct rpc verify_document_rpc = {
 	.state_size = sizeof(struct verify_document),
 	.prepare = document_prepare,
 	.face = document_face,
+	.scan = search_galleries,
 	.decide = document_decide,
 };

@@ -13,6 +13,8 @@
  */
 #define HINT_RAISED  0.25f
 #define HINT_LOWERED 0.72f
+/* Above this share of the height, the hair around a face may leave too little of the wall. */
+#define HINT_HIDES_WALL 0.6f
 /* Below this pose yaw (39 degrees) a head is in profile. */
 #define HINT_PROFILE 60
 /* Below this under-exposure a picture is dark. */
@@ -143,6 +145,33 @@ static Biomatch__V1__HintKind hint_of_picture(const struct face_report *report, 
 	return is_referred ? hint_of_pitch(&report->faces[0]) : HINT(READY);
 }
 
+/*
+ * The worst broken rule that the person can do something about. A wall or the camera's colours are
+ * not up to them, but hair may hide the wall if they are close.
+ */
+static Biomatch__V1__HintKind hint_of_portrait(const struct face_report *report)
+{
+	Biomatch__V1__HintKind kind = HINT(SEE_OFFICER);
+	int most = 0;
+
+	if (report->quality.value[QUALITY_UNDER_EXPOSURE] < HINT_DARK)
+		return HINT(MORE_LIGHT);
+	if (quality_shortfall(&report->quality, &quality_portrait, QUALITY_BACKGROUND_UNIFORMITY) >
+		    0 &&
+	    report->faces[0].height > HINT_HIDES_WALL * (float)report->height)
+		kind = HINT(STEP_BACK);
+	for (enum quality_component component = 0; component < QUALITY_COMPONENTS; component++) {
+		const int shortfall =
+			quality_shortfall(&report->quality, &quality_portrait, component);
+
+		if (shortfall > most && hint_of_component(report, component)) {
+			kind = hint_of_component(report, component);
+			most = shortfall;
+		}
+	}
+	return kind;
+}
+
 static Biomatch__V1__HintKind hint_of_face(const struct service_call *call,
 					   const struct probe *probe, int finding)
 {
@@ -153,6 +182,10 @@ static Biomatch__V1__HintKind hint_of_face(const struct service_call *call,
 		return hint_of_component(report, QUALITY_POSE_YAW);
 	if (finding == BM_EFACECUT)
 		return hint_of_place(report);
+	if (requirements_asks_portrait(call, probe) && !finding)
+		return HINT(READY);
+	if (finding == BM_ENOPORTRAIT)
+		return hint_of_portrait(report);
 	if (finding == BM_ELOWQUALITY)
 		kind = hint_of_component(report, requirements_worst(call, probe));
 	return kind ? kind : hint_of_picture(report, finding != 0);
@@ -172,8 +205,12 @@ Biomatch__V1__HintKind hint_choose(const struct service_call *call, const struct
 		return HINT(COME_CLOSER);
 	case BM_ENOROOM:
 		return HINT(STEP_BACK);
-	case BM_ENOPORTRAIT:
+	case BM_EDIFFERS:
 		return HINT(OTHER_PHOTOGRAPH);
+	case BM_ENOPORTRAIT:
+		if (!probe->report)
+			return HINT(OTHER_PHOTOGRAPH);
+		break;
 	case BM_EUNCERTAIN:
 		if (pack_uncertainty(call->pack, probe->recognisability) <= 0 || !probe->report)
 			return HINT(SEE_OFFICER);

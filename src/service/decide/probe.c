@@ -19,11 +19,11 @@
 /* From this overlap on, boxes of two detectors are around one face. */
 #define PROBE_SAME_FACE 0.4f
 
-/* Whether the picture stays behind. */
+/* Whether the picture stays behind: that of the request's first probe. */
 static bool probe_is_kept(const struct service_call *call, const struct probe *probe)
 {
 	return call->purpose->keep_image && requirements_stores(call) &&
-	       probe->role == PROBE_CAPTURE;
+	       probe->role == call->request.probes->role;
 }
 
 static int probe_prepare_picture(struct service_call *call, const Biomatch__V1__Image *from,

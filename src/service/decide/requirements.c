@@ -5,19 +5,41 @@
 
 #include <stdlib.h>
 
-static const struct quality *requirements_quality(const struct service_call *call,
-						  const struct probe *probe)
+/* The purpose's own minima: of a capture, and of whatever is stored. */
+static const struct quality *requirements_minima(const struct service_call *call,
+						 const struct probe *probe)
 {
 	static const struct quality nothing;
 
-	if (probe->role == PROBE_CAPTURE)
-		return &call->purpose->min_quality;
-	return call->purpose->portrait ? &quality_portrait : &nothing;
+	return probe->role == PROBE_CAPTURE || requirements_stores(call)
+		       ? &call->purpose->min_quality
+		       : &nothing;
+}
+
+bool requirements_asks_portrait(const struct service_call *call, const struct probe *probe)
+{
+	return call->purpose->portrait &&
+	       (probe->role == PROBE_GIVEN || call->rpc->operation == POLICY_ANALYSE);
+}
+
+/* The least quality that the picture needs, by all that applies to it. */
+static struct quality requirements_quality(const struct service_call *call,
+					   const struct probe *probe)
+{
+	struct quality asked = *requirements_minima(call, probe);
+
+	for (int i = 0; requirements_asks_portrait(call, probe) && i < QUALITY_COMPONENTS; i++) {
+		if (asked.value[i] < quality_portrait.value[i])
+			asked.value[i] = quality_portrait.value[i];
+	}
+	return asked;
 }
 
 unsigned requirements_wanted(const struct service_call *call, const struct probe *probe)
 {
-	return (quality_is_asked(requirements_quality(call, probe)) ? FACE_QUALITY : 0) |
+	const struct quality asked = requirements_quality(call, probe);
+
+	return (quality_is_asked(&asked) ? FACE_QUALITY : 0) |
 	       (liveness_is_required(call, probe) ? FACE_LIVENESS : 0);
 }
 
@@ -31,7 +53,8 @@ bool requirements_alone(const struct service_call *call, const struct probe *pro
 	enum policy_operation operation = call->rpc->operation;
 
 	return probe->role == PROBE_GIVEN || requirements_stores(call) ||
-	       operation == POLICY_EXTRACT || call->purpose->one_face;
+	       operation == POLICY_EXTRACT || call->purpose->one_face ||
+	       requirements_asks_portrait(call, probe);
 }
 
 int requirements_recognise(const struct service_call *call, const struct probe *probe)
@@ -44,6 +67,18 @@ int requirements_recognise(const struct service_call *call, const struct probe *
 	return BM_EUNRECOGNISABLE;
 }
 
+static int requirements_judge_quality(const struct service_call *call, const struct probe *probe)
+{
+	const struct quality *has = &probe->report->quality;
+
+	if (quality_falls_short(has, requirements_minima(call, probe)))
+		return BM_ELOWQUALITY;
+	return requirements_asks_portrait(call, probe) &&
+			       quality_falls_short(has, &quality_portrait)
+		       ? BM_ENOPORTRAIT
+		       : 0;
+}
+
 int requirements_check(struct service_call *call, struct probe *probe)
 {
 	const struct face_report *report = probe->report;
@@ -54,9 +89,8 @@ int requirements_check(struct service_call *call, struct probe *probe)
 	error = liveness_check(call, probe);
 	if (!error && !probe->finding)
 		probe->finding = requirements_recognise(call, probe);
-	if (!error && !probe->finding && report->measured & FACE_QUALITY &&
-	    quality_falls_short(&report->quality, requirements_quality(call, probe)))
-		probe->finding = probe->role == PROBE_CAPTURE ? BM_ELOWQUALITY : BM_ENOPORTRAIT;
+	if (!error && !probe->finding && report->measured & FACE_QUALITY)
+		probe->finding = requirements_judge_quality(call, probe);
 	return error;
 }
 
@@ -103,11 +137,11 @@ static int requirements_report_checks(struct service_call *call, const struct qu
 int requirements_report(struct service_call *call, const struct probe *probe,
 			Biomatch__V1__ProbeReport *out)
 {
-	const struct quality *asked = requirements_quality(call, probe);
+	const struct quality asked = requirements_quality(call, probe);
 	int error = liveness_report(call, probe, &out->liveness);
 
-	if (!error && quality_is_asked(asked))
-		error = requirements_report_checks(call, &probe->report->quality, asked, out);
+	if (!error && quality_is_asked(&asked))
+		error = requirements_report_checks(call, &probe->report->quality, &asked, out);
 	return error;
 }
 
@@ -115,7 +149,7 @@ enum quality_component requirements_worst(const struct service_call *call,
 					  const struct probe *probe)
 {
 	const struct quality *has = &probe->report->quality,
-			     *asked = requirements_quality(call, probe);
+			     *asked = requirements_minima(call, probe);
 	int at = 0;
 
 	for (int i = 1; i < QUALITY_COMPONENTS; i++) {
@@ -128,7 +162,7 @@ enum quality_component requirements_worst(const struct service_call *call,
 
 int requirements_fail(struct service_call *call, const struct probe *probe)
 {
-	const struct quality *asked = requirements_quality(call, probe);
+	const struct quality *asked = requirements_minima(call, probe);
 	enum quality_component least;
 
 	if (probe->finding != BM_ELOWQUALITY)

@@ -2,7 +2,8 @@
  * What a purpose asks of a picture beyond a face that can be compared: that it
  * looks live, and is good enough. A capture is held to the purpose's own minima,
  * a photograph that it is compared with to the rules for portraits where the
- * purpose has them applied.
+ * purpose has them applied. Both apply to a picture for Analyse, and to a photograph
+ * that is stored.
  */
 #ifndef SERVICE_DECIDE_REQUIREMENTS_H
 #define SERVICE_DECIDE_REQUIREMENTS_H
@@ -11,6 +12,8 @@
 
 /* What has to be judged of this probe, FACE_*; 0 for what nothing is asked of. */
 unsigned requirements_wanted(const struct service_call *call, const struct probe *probe);
+/* Whether the rules for portraits apply to it. */
+bool requirements_asks_portrait(const struct service_call *call, const struct probe *probe);
 /* Whether the call stores its capture as a reference. */
 bool requirements_stores(const struct service_call *call);
 /* Whether the picture has to show one person alone: all that is enrolled or compared with. */
@@ -27,7 +30,7 @@ int requirements_report(struct service_call *call, const struct probe *probe,
 			Biomatch__V1__ProbeReport *out);
 /* Fails with the finding of a probe, for RPCs that have no decision to give. */
 int requirements_fail(struct service_call *call, const struct probe *probe);
-/* The component of a picture that is furthest below what is asked of it. */
+/* The component of a picture that is furthest below the purpose's minima. */
 enum quality_component requirements_worst(const struct service_call *call,
 					  const struct probe *probe);
 

@@ -296,7 +296,8 @@ static void search_pass(struct gallery_snapshot *snapshot, struct service_call *
 	const struct service *service = calls[0]->service;
 
 	for (size_t i = 0; i < n; i++)
-		errors[i] = search_find_galleries(calls[i], snapshot);
+		errors[i] =
+			calls[i]->search->n_names ? search_find_galleries(calls[i], snapshot) : 0;
 	for (size_t i = 0; i < calls[0]->search->n_names; i++) {
 		search_gallery(snapshot, calls, n, i, service->options.pack, errors);
 		search_gallery(snapshot, calls, n, i, service->options.staged, errors);
@@ -349,6 +350,13 @@ static int search_find_rivals(struct service_call *call, struct gallery_snapshot
 	return error;
 }
 
+static int search_further(struct service_call *call, struct gallery_snapshot *snapshot)
+{
+	const struct search *search = call->search;
+
+	return search->further ? search->further(call, snapshot, search->further_ctx) : 0;
+}
+
 void search_galleries(struct service *service, struct service_call *const *calls, size_t n,
 		      int *errors)
 {
@@ -360,6 +368,8 @@ void search_galleries(struct service *service, struct service_call *const *calls
 		search_pass(snapshot, calls, n, errors);
 		for (size_t i = 0; i < n; i++)
 			errors[i] = errors[i] ? errors[i] : search_find_rivals(calls[i], snapshot);
+		for (size_t i = 0; i < n; i++)
+			errors[i] = errors[i] ? errors[i] : search_further(calls[i], snapshot);
 		gallery_snapshot_close(snapshot);
 	}
 	for (size_t i = 0; i < n; i++)

@@ -34,6 +34,9 @@ struct search {
 	bool is_named;        /* among the call's subjects, or those of its expected_list */
 	bool is_for_rivals;   /* of other_than; they count by the pack's score */
 	bool gives_name;      /* its first candidate goes to naming_decide_found */
+	/* Searches something else afterwards, or NULL. With it there may be no names. */
+	int (*further)(struct service_call *call, struct gallery_snapshot *snapshot, void *ctx);
+	void *further_ctx;
 
 	struct strictness how;
 	struct gallery_info *galleries; /* of the names; all by their staged templates, or none */

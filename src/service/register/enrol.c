@@ -1,3 +1,4 @@
+#include "application.h"
 #include "base/clock.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "encounter_facts.h"
@@ -19,6 +20,7 @@ _Static_assert(POLICY_MAX_CANDIDATES <= REQUESTS_MAX_OWNERS, "each may own an an
 
 struct enrol {
 	struct probe reference;
+	struct application application;
 	struct search search; /* the duplicate check */
 	struct gallery_encounter encounter;
 	uint64_t row; /* of the new reference */
@@ -58,8 +60,12 @@ static int enrol_prepare(struct service_call *call)
 	if (!error)
 		error = enrol_prepare_encounter(call, request->encounter, &enrol->encounter);
 	if (!error)
-		error = probe_prepare(call, request->reference, "reference", PROBE_CAPTURE,
+		error = probe_prepare(call, request->reference, "reference",
+				      request->capture ? PROBE_GIVEN : PROBE_CAPTURE,
 				      &enrol->reference);
+	if (!error)
+		error = application_prepare(call, request->capture, &enrol->reference,
+					    &enrol->application);
 	if (error)
 		return error;
 	enrol->search = (struct search){
@@ -81,7 +87,13 @@ static int enrol_face(struct service_call *call, struct faceworker *worker)
 	enrol->search.probe = &enrol->reference;
 	if (enrol->reference.finding)
 		call->search = NULL;
-	return error;
+	return error ? error : application_face(call, worker, &enrol->application);
+}
+
+static int enrol_vet(struct service_call *call, struct outcome *outcome)
+{
+	(void)outcome;
+	return application_decide(call, &((struct enrol *)call->state)->application);
 }
 
 /*
@@ -280,7 +292,7 @@ static int enrol_apply(struct service_call *call, struct db_txn *txn, struct out
 	outcome->response = &out->base;
 	if (enrol->reference.finding) {
 		error = enrol_refer(call, enrol->reference.finding, outcome, out);
-	} else {
+	} else if (!enrol->application.judged.finding) {
 		if (call->search)
 			error = enrol_check_found(call, txn, search);
 		if (!error && call->search)
@@ -296,7 +308,9 @@ static int enrol_apply(struct service_call *call, struct db_txn *txn, struct out
 		out->basis = match_basis(call, &search->how, search->compared, outcome);
 	out->probe = probe_report(call, &enrol->reference);
 	out->times = report_times(call);
-	return !out->probe || !out->times || (search->compared && !out->basis) ? BM_ENOMEM : 0;
+	return !out->probe || !out->times || (search->compared && !out->basis)
+		       ? BM_ENOMEM
+		       : application_answer(call, &enrol->application, outcome, out);
 }
 
 static void enrol_settle(struct service_call *call)
@@ -318,6 +332,7 @@ const struct rpc enrol_rpc = {
 	.face = enrol_face,
 	.scan = search_galleries,
 	.scan_alike = search_alike,
+	.decide = enrol_vet,
 	.apply = enrol_apply,
 	.settle = enrol_settle,
 	.shared = true,

@@ -259,9 +259,13 @@ static void *script_answer(struct service_call *call, struct scene *scene)
 int script_play(struct service_call *call, const Biomatch__V1__Rehearsal *script,
 		ProtobufCMessage **response, int *fault)
 {
-	struct scene scene = {.script = script, .decision = script->decision};
+	Biomatch__V1__Rehearsal played = *script;
+	struct scene scene = {.script = &played, .decision = script->decision};
 	int error;
 
+	/* As in service, where no endpoint learns of a morph. */
+	if (report_finding(script->reason) == BM_EMORPH)
+		played.reason = report_reason(BM_EUNCERTAIN);
 	if (*script->fault)
 		return script_find_fault(call, script->fault, fault);
 	if (!scene.decision && script->reason)

@@ -42,6 +42,9 @@ static enum need populations_need_of(const struct population *one,
 {
 	if (one->kind != POPULATION_SEEN && populations_raise(purpose, one->gallery.name))
 		return NEED_AT_START;
+	if (one->kind == POPULATION_GALLERY && purpose->morphs.gallery &&
+	    !strcmp(purpose->morphs.gallery, one->gallery.name))
+		return NEED_SOON;
 	if (one->kind == POPULATION_CLASS ||
 	    (one->kind == POPULATION_SEEN && purpose->without_neighbours))
 		return NEED_NONE;

@@ -213,9 +213,11 @@ static int carry_put_owners(const struct gallery_store *store, struct db_txn *tx
 
 	item->n_owners = from->n_subjects ? from->n_subjects : 1;
 	for (size_t i = 0; !error && i < from->n_subjects; i++) {
+		/* The case of an applicant who is not on file has no id in the first place. */
+		const bool may_be_empty = !i && !strncmp(from->name, "case", strlen("case"));
 		const size_t len = strlen(from->subjects[i]);
 
-		error = len && len <= GALLERY_SUBJECT_MAX
+		error = (len || may_be_empty) && len <= GALLERY_SUBJECT_MAX
 				? gallery_owner(store, txn, gallery, from->subjects[i],
 						item->owners[i])
 				: BM_EINVAL;

@@ -202,6 +202,14 @@ int gate_make(const struct pack *pack, const struct look_how *how, const char *c
 int overprints_make(const struct pack *pack, struct look_how how, const char *plain,
 		    const char *printed, const char *source, bool write) BM_MUST_CHECK;
 
+/*
+ * Measures the morph check on honest pictures and on the directory of morphs, which may be NULL.
+ * Writes what honest remainders score into the manifest where asked to.
+ */
+int morphs_report(const struct pack *pack, const struct look_how *how,
+		  const struct pictures *pictures, const struct looks *looks, const char *morphs,
+		  const char *source, bool write) BM_MUST_CHECK;
+
 /* The default of a purpose's pad_room. */
 #define PAD_ROOM 1.6
 

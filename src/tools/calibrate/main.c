@@ -38,6 +38,7 @@ enum {
 	KEY_OVERPRINTS,
 	KEY_GROUPS,
 	KEY_CROWDS,
+	KEY_MORPHS,
 	KEY_NEW,
 	KEY_RECOGNISER,
 	KEY_DETECTOR,
@@ -50,7 +51,7 @@ enum {
 struct options {
 	const char *templates, *output, *id, *source, *worker, *groups;
 	unsigned jobs;
-	bool write, pad, gate, overprints, crowds;
+	bool write, pad, gate, overprints, crowds, morphs;
 	struct pad_options of_pad;
 	const char *args[3];
 	size_t n_args;
@@ -83,6 +84,8 @@ static const struct argp_option option_list[] = {
 	 "Learn what to take off the scores of people in these groups whose strangers match too "
 	 "often",
 	 0},
+	{"morphs", KEY_MORPHS, NULL, 0,
+	 "Report MMPMR, MACER and BPCER of the morph check: PACK PICTURES [MORPHS]", 0},
 	{"jobs", KEY_JOBS, "N", 0, "Face workers [one for each processor]", 0},
 	{"worker", KEY_WORKER, "FILE", 0, "The face worker [biomatch-face beside this program]", 0},
 	{0, 0, 0, 0, "A gallery instead, which the service measures:", 1},
@@ -139,14 +142,19 @@ static void arguments_check(struct argp_state *state, const struct options *o)
 	if (o->overprints && (o->is_new || o->pad || o->gate || o->groups))
 		argp_error(state,
 			   "--overprints cannot be combined with --new, --pad, --gate or --groups");
-	if (o->n_args != n_args)
+	if (o->morphs &&
+	    (o->is_new || o->pad || o->gate || o->overprints || o->groups || o->output))
+		argp_error(state, "--morphs cannot be combined with --new, --pad, --gate, "
+				  "--overprints, --groups or --output");
+	if (o->n_args != n_args && !(o->morphs && o->n_args == 3))
 		argp_error(state, "%s",
 			   o->n_args < n_args ? "an argument is missing" : "too many arguments");
 	if ((o->of_pad.bpcer || o->of_pad.room) && !o->pad)
 		argp_error(state, "--bpcer and --room need --pad");
 	if (o->crowds && !o->groups)
 		argp_error(state, "--crowds needs --groups");
-	if (o->write && (!o->source || (!o->id && !o->gate && !o->overprints && !o->crowds)))
+	if (o->write &&
+	    (!o->source || (!o->id && !o->gate && !o->overprints && !o->crowds && !o->morphs)))
 		argp_error(state, "--write needs --source, and a calibration --id");
 	if (!o->write && !o->is_new)
 		return;
@@ -240,6 +248,9 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 	case KEY_CROWDS:
 		o->crowds = true;
 		return 0;
+	case KEY_MORPHS:
+		o->morphs = true;
+		return 0;
 	case KEY_GROUPS:
 		o->groups = arg;
 		return 0;
@@ -308,8 +319,11 @@ static int calibrate(const struct options *o, const struct pack *pack, const str
 	calibration_print_losses(stdout, pack, &looks);
 	if (!error && o->groups)
 		error = calibrate_groups(o, pack, &pictures, &looks);
+	if (!error && o->morphs)
+		error = morphs_report(pack, how, &pictures, &looks, o->args[2], o->quoted,
+				      o->write);
 	/* Groups and new templates need no mates, as the rates of all pairs do. */
-	if (error || o->crowds ||
+	if (error || o->crowds || o->morphs ||
 	    ((o->groups || (o->templates && !kept)) && !o->output && !o->write &&
 	     looks.n == pictures.n_labels))
 		goto done;
@@ -331,9 +345,10 @@ static int calibrate_pack(const struct options *o, struct look_how how)
 {
 	char message[PACK_MESSAGE_LEN] = "";
 	struct pack *pack;
-	/* The gate and groups are measured at the thresholds of a calibration. */
-	int error = o->gate || o->groups ? pack_open(o->args[0], false, &pack, message)
-					 : pack_open_draft(o->args[0], false, &pack, message);
+	/* The gate, groups and morphs are measured at the thresholds of a calibration. */
+	int error = o->gate || o->groups || o->morphs
+			    ? pack_open(o->args[0], false, &pack, message)
+			    : pack_open_draft(o->args[0], false, &pack, message);
 
 	if (error)
 		return complain(BM_EPACK, "%s", message);

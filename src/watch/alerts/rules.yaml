@@ -274,6 +274,14 @@ BiomatchCasesWait:
   test: above 0.75
   nodes: max
 
+BiomatchMorphsUnchecked:
+  summary: Photographs pass without the morph check, because its gallery does not exist.
+  severity: warning
+  what: biomatch_morph_checks_total{result=NO_GALLERY}
+  by: [purpose]
+  window: 15m
+  test: above 0
+
 BiomatchCameraDiffers:
   summary: A camera's pictures are worse than those of its siblings.
   severity: warning

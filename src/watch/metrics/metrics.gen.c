@@ -21,6 +21,7 @@ const struct metrics_family metrics_families[METRICS_FAMILIES] = {
 	{"biomatch_supplier_decisions_total", "Decisions for the endpoints of a supplier that the estate names", METRICS_COUNTER, 1024, {"supplier", "class", "method", "decision"}},
 	{"biomatch_documents_total", "Passport chips checked, by the country that signed them", METRICS_COUNTER, 1024, {"country", "result"}},
 	{"biomatch_document_findings_total", "What was found about passport chips", METRICS_COUNTER, 2048, {"country", "finding"}},
+	{"biomatch_morph_checks_total", "Photographs that were checked for morphs: CLEAR, SUSPECTED, or NO_GALLERY if the gallery does not exist", METRICS_COUNTER, 256, {"purpose", "result"}},
 	{"biomatch_search_shares_total", "Parts of searches that another node was asked for; this one made those that were not answered", METRICS_COUNTER, 64, {"node", "result"}},
 	{"biomatch_hints_total", "Hints that answers carried", METRICS_COUNTER, 512, {"hint", "class"}},
 	{"biomatch_expected_searches_total", "Searches among expected travellers, by whether the list was known or unknown", METRICS_COUNTER, 4, {"list"}},

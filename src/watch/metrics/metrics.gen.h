@@ -22,6 +22,7 @@ enum metrics_id {
 	METRICS_SUPPLIERS /* supplier, class, method, decision */,
 	METRICS_DOCUMENTS /* country, result */,
 	METRICS_DOCUMENT_FINDINGS /* country, finding */,
+	METRICS_MORPH_CHECKS /* purpose, result */,
 	METRICS_SEARCH_SHARES /* node, result */,
 	METRICS_HINTS /* hint, class */,
 	METRICS_EXPECTED_SEARCHES /* list */,

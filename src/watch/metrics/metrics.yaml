@@ -112,6 +112,12 @@ biomatch_document_findings_total:
   labels: [country, finding]
   series: 2048
   help: What was found about passport chips.
+biomatch_morph_checks_total:
+  id: MORPH_CHECKS
+  kind: counter
+  labels: [purpose, result]
+  series: 256
+  help: "Photographs that were checked for morphs: CLEAR, SUSPECTED, or NO_GALLERY if the gallery does not exist."
 biomatch_search_shares_total:
   id: SEARCH_SHARES
   kind: counter

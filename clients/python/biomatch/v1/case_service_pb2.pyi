@@ -21,7 +21,7 @@ CASE_STATE_UNSPECIFIED: CaseState
 DESCRIPTOR: _descriptor.FileDescriptor
 
 class Case(_message.Message):
-    __slots__ = ["candidates", "case_id", "claimed_at", "claimed_until", "closed_at", "decide_by", "decided_at", "endpoint", "face", "finding", "gallery", "has_image", "min_rank", "nobody_on_file", "note", "officer", "opened_at", "opened_for", "rank", "reason", "state", "subject_id", "trial"]
+    __slots__ = ["candidates", "case_id", "claimed_at", "claimed_until", "closed_at", "decide_by", "decided_at", "endpoint", "face", "finding", "gallery", "has_image", "has_photograph", "is_application", "min_rank", "nobody_on_file", "note", "officer", "opened_at", "opened_for", "rank", "reason", "state", "subject_id", "trial"]
     CANDIDATES_FIELD_NUMBER: _ClassVar[int]
     CASE_ID_FIELD_NUMBER: _ClassVar[int]
     CLAIMED_AT_FIELD_NUMBER: _ClassVar[int]
@@ -34,6 +34,8 @@ class Case(_message.Message):
     FINDING_FIELD_NUMBER: _ClassVar[int]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     HAS_IMAGE_FIELD_NUMBER: _ClassVar[int]
+    HAS_PHOTOGRAPH_FIELD_NUMBER: _ClassVar[int]
+    IS_APPLICATION_FIELD_NUMBER: _ClassVar[int]
     MIN_RANK_FIELD_NUMBER: _ClassVar[int]
     NOBODY_ON_FILE_FIELD_NUMBER: _ClassVar[int]
     NOTE_FIELD_NUMBER: _ClassVar[int]
@@ -57,6 +59,8 @@ class Case(_message.Message):
     finding: CaseFinding
     gallery: str
     has_image: bool
+    has_photograph: bool
+    is_application: bool
     min_rank: int
     nobody_on_file: bool
     note: str
@@ -68,7 +72,7 @@ class Case(_message.Message):
     state: CaseState
     subject_id: str
     trial: bytes
-    def __init__(self, case_id: _Optional[str] = ..., state: _Optional[_Union[CaseState, str]] = ..., opened_for: _Optional[str] = ..., endpoint: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., candidates: _Optional[_Iterable[str]] = ..., opened_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., decide_by: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., min_rank: _Optional[int] = ..., has_image: bool = ..., officer: _Optional[str] = ..., rank: _Optional[int] = ..., claimed_at: _Optional[str] = ..., claimed_until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., finding: _Optional[_Union[CaseFinding, str]] = ..., note: _Optional[str] = ..., decided_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., trial: _Optional[bytes] = ..., closed_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., nobody_on_file: bool = ..., face: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, case_id: _Optional[str] = ..., state: _Optional[_Union[CaseState, str]] = ..., opened_for: _Optional[str] = ..., endpoint: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., candidates: _Optional[_Iterable[str]] = ..., opened_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., decide_by: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., min_rank: _Optional[int] = ..., has_image: bool = ..., officer: _Optional[str] = ..., rank: _Optional[int] = ..., claimed_at: _Optional[str] = ..., claimed_until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., finding: _Optional[_Union[CaseFinding, str]] = ..., note: _Optional[str] = ..., decided_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., trial: _Optional[bytes] = ..., closed_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., nobody_on_file: bool = ..., is_application: bool = ..., has_photograph: bool = ..., face: _Optional[bytes] = ...) -> None: ...
 
 class ClaimCaseRequest(_message.Message):
     __slots__ = ["case_id", "officer", "purpose", "rank", "request_id"]
@@ -127,14 +131,16 @@ class GetCaseRequest(_message.Message):
     def __init__(self, purpose: _Optional[str] = ..., case_id: _Optional[str] = ...) -> None: ...
 
 class GetCaseResponse(_message.Message):
-    __slots__ = ["found", "image", "receipt"]
+    __slots__ = ["found", "image", "photograph", "receipt"]
     FOUND_FIELD_NUMBER: _ClassVar[int]
     IMAGE_FIELD_NUMBER: _ClassVar[int]
+    PHOTOGRAPH_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
     found: Case
     image: _common_pb2.Image
+    photograph: _common_pb2.Image
     receipt: _common_pb2.Receipt
-    def __init__(self, found: _Optional[_Union[Case, _Mapping]] = ..., image: _Optional[_Union[_common_pb2.Image, _Mapping]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, found: _Optional[_Union[Case, _Mapping]] = ..., image: _Optional[_Union[_common_pb2.Image, _Mapping]] = ..., photograph: _Optional[_Union[_common_pb2.Image, _Mapping]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class ListCasesRequest(_message.Message):
     __slots__ = ["page_size", "page_token", "purpose", "state"]

@@ -31,7 +31,8 @@ class BulkEnrolError(_message.Message):
     def __init__(self, code: _Optional[int] = ..., reason: _Optional[str] = ..., message: _Optional[str] = ..., field: _Optional[str] = ..., retry_after_ms: _Optional[int] = ...) -> None: ...
 
 class BulkEnrolRequest(_message.Message):
-    __slots__ = ["encounter", "gallery", "purpose", "reference", "refuse_duplicates", "rehearsal", "request_id", "subject_id"]
+    __slots__ = ["capture", "encounter", "gallery", "purpose", "reference", "refuse_duplicates", "rehearsal", "request_id", "subject_id"]
+    CAPTURE_FIELD_NUMBER: _ClassVar[int]
     ENCOUNTER_FIELD_NUMBER: _ClassVar[int]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
@@ -40,6 +41,7 @@ class BulkEnrolRequest(_message.Message):
     REHEARSAL_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
+    capture: _common_pb2.Probe
     encounter: Encounter
     gallery: str
     purpose: str
@@ -48,7 +50,7 @@ class BulkEnrolRequest(_message.Message):
     rehearsal: _common_pb2.Rehearsal
     request_id: str
     subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter: _Optional[_Union[Encounter, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., refuse_duplicates: bool = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter: _Optional[_Union[Encounter, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., refuse_duplicates: bool = ..., capture: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
 
 class BulkEnrolResponse(_message.Message):
     __slots__ = ["error", "item", "request_id", "response", "window"]
@@ -167,7 +169,8 @@ class Encounter(_message.Message):
     def __init__(self, encounter_id: _Optional[str] = ..., encounter_type: _Optional[str] = ..., site: _Optional[str] = ..., captured_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., expires_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., enrolled_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., model: _Optional[str] = ..., has_image: bool = ..., recognisability: _Optional[float] = ..., status: _Optional[_Union[EncounterStatus, str]] = ...) -> None: ...
 
 class EnrolRequest(_message.Message):
-    __slots__ = ["encounter", "gallery", "purpose", "reference", "refuse_duplicates", "rehearsal", "request_id", "subject_id"]
+    __slots__ = ["capture", "encounter", "gallery", "purpose", "reference", "refuse_duplicates", "rehearsal", "request_id", "subject_id"]
+    CAPTURE_FIELD_NUMBER: _ClassVar[int]
     ENCOUNTER_FIELD_NUMBER: _ClassVar[int]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
@@ -176,6 +179,7 @@ class EnrolRequest(_message.Message):
     REHEARSAL_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
+    capture: _common_pb2.Probe
     encounter: Encounter
     gallery: str
     purpose: str
@@ -184,12 +188,13 @@ class EnrolRequest(_message.Message):
     rehearsal: _common_pb2.Rehearsal
     request_id: str
     subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter: _Optional[_Union[Encounter, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., refuse_duplicates: bool = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter: _Optional[_Union[Encounter, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., refuse_duplicates: bool = ..., capture: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
 
 class EnrolResponse(_message.Message):
-    __slots__ = ["basis", "candidates", "case_id", "encounter_id", "faces_differ", "hint", "image_kept", "outcome", "probe", "reason", "receipt", "rehearsed", "superseded", "times"]
+    __slots__ = ["basis", "candidates", "capture", "case_id", "encounter_id", "faces_differ", "hint", "image_kept", "outcome", "probe", "reason", "reason_is_capture", "receipt", "rehearsed", "superseded", "times"]
     BASIS_FIELD_NUMBER: _ClassVar[int]
     CANDIDATES_FIELD_NUMBER: _ClassVar[int]
+    CAPTURE_FIELD_NUMBER: _ClassVar[int]
     CASE_ID_FIELD_NUMBER: _ClassVar[int]
     ENCOUNTER_ID_FIELD_NUMBER: _ClassVar[int]
     FACES_DIFFER_FIELD_NUMBER: _ClassVar[int]
@@ -198,12 +203,14 @@ class EnrolResponse(_message.Message):
     OUTCOME_FIELD_NUMBER: _ClassVar[int]
     PROBE_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
+    REASON_IS_CAPTURE_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
     REHEARSED_FIELD_NUMBER: _ClassVar[int]
     SUPERSEDED_FIELD_NUMBER: _ClassVar[int]
     TIMES_FIELD_NUMBER: _ClassVar[int]
     basis: _common_pb2.MatchBasis
     candidates: _containers.RepeatedCompositeFieldContainer[_matching_service_pb2.Candidate]
+    capture: _common_pb2.ProbeReport
     case_id: str
     encounter_id: str
     faces_differ: bool
@@ -212,11 +219,12 @@ class EnrolResponse(_message.Message):
     outcome: EnrolOutcome
     probe: _common_pb2.ProbeReport
     reason: _common_pb2.Reason
+    reason_is_capture: bool
     receipt: _common_pb2.Receipt
     rehearsed: bool
     superseded: int
     times: _common_pb2.StageTimes
-    def __init__(self, outcome: _Optional[_Union[EnrolOutcome, str]] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., encounter_id: _Optional[str] = ..., candidates: _Optional[_Iterable[_Union[_matching_service_pb2.Candidate, _Mapping]]] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., superseded: _Optional[int] = ..., image_kept: bool = ..., case_id: _Optional[str] = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., faces_differ: bool = ..., rehearsed: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, outcome: _Optional[_Union[EnrolOutcome, str]] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., encounter_id: _Optional[str] = ..., candidates: _Optional[_Iterable[_Union[_matching_service_pb2.Candidate, _Mapping]]] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., superseded: _Optional[int] = ..., image_kept: bool = ..., case_id: _Optional[str] = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., faces_differ: bool = ..., capture: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., reason_is_capture: bool = ..., rehearsed: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class GetImageRequest(_message.Message):
     __slots__ = ["encounter_id", "gallery", "purpose", "subject_id"]

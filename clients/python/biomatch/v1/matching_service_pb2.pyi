@@ -83,9 +83,10 @@ class CompareRequest(_message.Message):
     def __init__(self, purpose: _Optional[str] = ..., probe: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., age: _Optional[_Union[Age, _Mapping]] = ..., reference_captured_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., rehearsal: _Optional[_Union[_common_pb2.Rehearsal, _Mapping]] = ...) -> None: ...
 
 class CompareResponse(_message.Message):
-    __slots__ = ["band", "basis", "decision", "hint", "probe", "raw", "reason", "reason_is_reference", "receipt", "reference", "rehearsed", "renew", "retry_after_ms", "times"]
+    __slots__ = ["band", "basis", "case_id", "decision", "hint", "probe", "raw", "reason", "reason_is_reference", "receipt", "reference", "rehearsed", "renew", "retry_after_ms", "times"]
     BAND_FIELD_NUMBER: _ClassVar[int]
     BASIS_FIELD_NUMBER: _ClassVar[int]
+    CASE_ID_FIELD_NUMBER: _ClassVar[int]
     DECISION_FIELD_NUMBER: _ClassVar[int]
     HINT_FIELD_NUMBER: _ClassVar[int]
     PROBE_FIELD_NUMBER: _ClassVar[int]
@@ -100,6 +101,7 @@ class CompareResponse(_message.Message):
     TIMES_FIELD_NUMBER: _ClassVar[int]
     band: _common_pb2.ScoreBand
     basis: _common_pb2.MatchBasis
+    case_id: str
     decision: _common_pb2.Decision
     hint: _common_pb2.Hint
     probe: _common_pb2.ProbeReport
@@ -112,7 +114,7 @@ class CompareResponse(_message.Message):
     renew: bool
     retry_after_ms: int
     times: _common_pb2.StageTimes
-    def __init__(self, decision: _Optional[_Union[_common_pb2.Decision, str]] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., reason_is_reference: bool = ..., band: _Optional[_Union[_common_pb2.ScoreBand, str]] = ..., raw: _Optional[_Union[_common_pb2.RawScore, _Mapping]] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., retry_after_ms: _Optional[int] = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., renew: bool = ..., rehearsed: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, decision: _Optional[_Union[_common_pb2.Decision, str]] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., reason_is_reference: bool = ..., band: _Optional[_Union[_common_pb2.ScoreBand, str]] = ..., raw: _Optional[_Union[_common_pb2.RawScore, _Mapping]] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., retry_after_ms: _Optional[int] = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., renew: bool = ..., case_id: _Optional[str] = ..., rehearsed: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class DocumentRemark(_message.Message):
     __slots__ = ["check", "finding"]
