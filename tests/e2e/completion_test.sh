@@ -40,7 +40,7 @@ expect() { # WANTED WORD...
 for shell in bash fish zsh; do
 	expect "verify verify-document version" ver
 	expect "verify verify-document" verify
-	expect "create delete list show" gallery ""
+	expect "check create delete ids list show" gallery ""
 	expect "delete delete-encounter" subject del
 	expect "--max=" identify --m
 	expect "--public-key=" audit verify --pub
