@@ -482,7 +482,7 @@ static const struct {
 	 GATE_WITH(BASICS "    operations: [read]\n    min_quality: {overall: 1}\n"
 			  "    galleries: [x]\n")},
 	{9, "portrait has no use",
-	 GATE_WITH(BASICS "    operations: [analyse]\n    portrait: true\n")},
+	 GATE_WITH(BASICS "    operations: [extract]\n    portrait: true\n")},
 	{9, "pad has no use",
 	 GATE_WITH(BASICS "    operations: [read]\n    pad: off\n    galleries: [x]\n")},
 	{5, "raw_scores needs", GATE_WITH("    raw_scores: yes\n")},
