@@ -162,7 +162,8 @@ int segment_empty(struct gallery_store *store, struct db_txn *txn, struct galler
 {
 	uint64_t rows[STEP_ROWS];
 	struct segment left;
-	int error = rows_move(store, txn, gallery, rows, move_list_live(segment, rows, move_step_rows(store)));
+	int error = rows_move(store, txn, gallery, rows,
+			      move_list_live(segment, rows, move_step_rows(store)));
 
 	if (error)
 		return error;
