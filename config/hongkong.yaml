@@ -31,8 +31,8 @@
 #
 # Morphs. At the kiosks that accept photographs and passports, and for drivers who apply in person, a gallery is searched for a
 # second person in the photograph (docs/pictures.md#morphs). A hit or an uncertain score opens a case. The default pack supports
-# 1 % of honest applicants referred among 5,000 references, or 4 % among 20,000; beyond that these calls are refused
-# (TARGET_UNSUPPORTED). Among millions the check finds little: let the passport kiosk take the photograph itself.
+# 1 % of honest applicants referred among 5,000 references, or 4 % among 20,000; beyond that the threshold is
+# extrapolated. Among millions the check finds little: let the passport kiosk take the photograph itself.
 #
 # Suppliers. The estate can say who supplied endpoints. A purpose with `suppliers: [supplier-c]` is for their endpoints alone, and
 # `biomatch_supplier_decisions_total` counts their decisions. To cut a supplier off, give its groups an `until`. To replace kiosks

@@ -157,7 +157,9 @@ class MorphsTest(Kiosk):
         self.register(ann=self.ann, bea=self.bea)
         self.assertEqual(self.morph("strict").decision, REFER)
         self.register(cat=self.cat)
-        self.refused(grpc.StatusCode.FAILED_PRECONDITION, "TARGET_UNSUPPORTED", "", self.morph, "strict")
+        # Three references are more than the calibration supports at this rate.
+        self.assertEqual(self.morph("strict").decision, REFER)
+        self.assertEqual(self.compare(self.shot(self.cat), self.shot(self.cat), "strict").decision, MATCH)
 
     def test_the_rate_holds_among_people_who_are_alike(self):
         """Their strangers score 0.25, not 0. By the pack alone, most honest applicants would be referred."""

@@ -21,6 +21,22 @@ struct morph_pass {
 	float names;           /* and from this one on so clearly that they are the applicant */
 };
 
+/*
+ * A gallery that has outgrown the calibration must not stop the kiosks. Its threshold continues the
+ * slope of the last two decades. The true curve flattens, so this errs towards missing a morph.
+ */
+static int morph_extrapolate(const struct pack *pack, double share, double smallest, float *out)
+{
+	float last, before;
+	double unused;
+
+	if (pack_remainder_threshold(pack, smallest, &last, &unused) ||
+	    pack_remainder_threshold(pack, 100 * smallest, &before, &unused))
+		return BM_ETARGET;
+	*out = last + (last - before) / 2 * (float)log10(smallest / share);
+	return 0;
+}
+
 static int morph_set_thresholds(struct morph_pass *pass)
 {
 	struct service_call *call = pass->call;
@@ -35,12 +51,9 @@ static int morph_set_thresholds(struct morph_pass *pass)
 	if (strictness_of_comparison(&terms, pack, 1, &comparison))
 		return strictness_refuse(call, &comparison, comparison.attempts);
 	pass->how = (struct strictness){.pack = pack, .rate = bpcer, .each_rate = each};
-	if (pack_remainder_threshold(pack, each, &pass->how.threshold, &smallest))
-		return call_failf(call, BM_ETARGET, NULL,
-				  "the purpose's bpcer needs a rate of %.3g for each reference of "
-				  "its gallery, the calibration supports %.3g; ask for a larger "
-				  "bpcer or a larger calibration",
-				  each, smallest);
+	if (pack_remainder_threshold(pack, each, &pass->how.threshold, &smallest) &&
+	    morph_extrapolate(pack, each, smallest, &pass->how.threshold))
+		return call_fail(call, BM_ETARGET, NULL, NULL);
 	pass->how.refer_threshold = pass->how.threshold;
 	if (pack_threshold(pack, each, &pass->names, &smallest))
 		pass->names = pack->calibration[pack->calibration_len - 1].score;
