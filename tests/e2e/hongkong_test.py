@@ -19,7 +19,7 @@ from harness import BUILD, ROOT, WAIT, Place, needs, run, wait_for
 from messages import admin, analysis, common, enrolment, matching
 from revocable import Revocable
 from served import ADMIN, ANALYSIS, ENROLMENT, GROUP, MATCHING, PEOPLE, Client, dg2, picture, read, refused
-from shots import anew, cut, moved, scaled
+from shots import anew, cut, moved, scaled, stamped
 
 PROFILE = os.path.join(ROOT, "config/hongkong.yaml")
 ENDPOINTS = os.path.join(os.environ.get("BIOMATCH_DATA", os.path.join(ROOT, "../shared/data")), "hk_endpoints.csv")
@@ -79,7 +79,7 @@ def from_afar(path, out):
 
 def capture(source):
     """Bytes as they are, or a new picture from a camera before the photograph in a file."""
-    return source if isinstance(source, bytes) else anew(read(source))
+    return source if isinstance(source, bytes) else stamped(read(source))
 
 
 class Endpoint(Client):

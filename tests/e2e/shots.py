@@ -25,6 +25,14 @@ def anew(data):
     return encoded(Image.fromarray((pixels + noise).clip(0, 255).astype(numpy.uint8)))
 
 
+def stamped(data):
+    """The same pixels but for a number in a corner. Noise would move the liveness of some samples across the threshold."""
+    image, out = decoded(data), io.BytesIO()
+    image.putpixel((0, 0), tuple(next(SEEDS).to_bytes(3, "big")))
+    image.save(out, "PNG", compress_level=1)
+    return out.getvalue()
+
+
 def moved(data):
     """Stands in for a second photograph of one sitting: the parts of the face have moved against each other."""
     pixels = numpy.asarray(decoded(data))
