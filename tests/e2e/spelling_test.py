@@ -72,9 +72,11 @@ class SpellingTest(Served):
     def test_frequent_traveller(self) -> None:
         """Under the shipped policy, also for a subject that was full before. ARRIVALS=10000 for a working life."""
         def arrive(n: int) -> int:
+            """How many captures are gone. Of two calls at once, the earlier one may come late."""
             request = enrolment.EnrolRequest(purpose="border-arrival", request_id=str(n), gallery="arrivals", subject_id="A",
                                              reference=self.face)
-            return int(counter.call(ENROLMENT + "Enrol", request, enrolment.EnrolResponse).superseded)
+            answer = counter.call(ENROLMENT + "Enrol", request, enrolment.EnrolResponse)
+            return int(answer.superseded + (answer.reason == common.REASON_NEWER_CAPTURE))
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/counter"), "biomatch://example/hall/arrival-counter/1")
         counter = Client(self, self.daemon.port, "counter")
         self.office.call(ADMIN + "CreateGallery", admin.CreateGalleryRequest(purpose="office", request_id="a", name="arrivals"),
