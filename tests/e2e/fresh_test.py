@@ -164,7 +164,7 @@ class FreshTest(Served):
         self.kiosk.purpose = "by-subject"
         self.assertEqual([self.kiosk.compares(self.live, other) for other in self.strangers[:3]], [NO_MATCH] * 3)
 
-    @needs("data", "release")
+    @needs("data")
     def test_one_sitting(self):
         """Studio portraits that were taken within a minute, neutral and smiling."""
         people = sorted(glob.glob(LONDON + "/*/*_neutral.jpg"))[:12]
