@@ -208,7 +208,7 @@ class HongKongTest(Revocable, Place):
             self.refers(other.verifies("ada", taken, gallery), common.REASON_CAPTURE_NOT_FRESH)
             self.refers(gate.verifies("ada", ADA[1], gallery), common.REASON_CAPTURE_NOT_FRESH)
             self.refers(gate.verifies("ada", shown, gallery), common.REASON_PRESENTATION_ATTACK)
-            self.refers(gate.verifies("ada", cut(capture(live), box, 1.4), gallery), common.REASON_LIVENESS_NOT_JUDGED)
+            self.refers(gate.verifies("ada", stamped(cut(read(live), box, 1.4)), gallery), common.REASON_LIVENESS_NOT_JUDGED)
         # An attack uses up attempts, even if it is referred as stale.
         gate.verifies("june", read(shown), gallery)
         for reason in [common.REASON_CAPTURE_NOT_FRESH] * 5 + [common.REASON_ATTEMPTS_EXCEEDED]:
@@ -219,7 +219,7 @@ class HongKongTest(Revocable, Place):
             self.refers(kiosk.compares(scaled(capture(FAY)), FAY), common.REASON_CAPTURE_NOT_FRESH)
             self.refers(kiosk.compares(shown, FAY), common.REASON_PRESENTATION_ATTACK)
             # The head of a portrait fills the picture.
-            close = kiosk.judges(cut(capture(live), box, 1.4)).report.liveness
+            close = kiosk.judges(stamped(cut(read(live), box, 1.4))).report.liveness
             self.assertEqual(close.too_close, kind == "registration-kiosk")
 
     def test_1b_arrival(self):
