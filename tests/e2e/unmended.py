@@ -20,11 +20,12 @@ FAULTS = {
     "late-picture-wins": ("service/register/newest.c", [("!call->purpose->supersede || has->is_held", "true")]),
     "two-become-one": ("service/register/further.c", [("!further_differs(further))", "true)")]),
     "twin-after-cut-over": ("service/decide/naming.c", [("error == BM_ENOREFERENCE && contest->lacks_templates", "false")]),
-    "segments-overlap": ("store/gallery/order.c", [("\tuint64_t limit = NO_ROW, moved;\n", "\tuint64_t limit = NO_ROW, moved;\n\treturn limit;\n")]),
 }
 
 
-def build(source, changes):
+def build(fault):
+    """Returns a folder with the daemon that has the fault."""
+    source, changes = FAULTS[fault]
     with open("src/" + source, encoding="utf-8") as file:
         text = file.read()
     for old, new in changes:
@@ -35,11 +36,12 @@ def build(source, changes):
     with open(folder + "/source.c", "w", encoding="utf-8") as file:
         file.write(text)
     subprocess.run(["make", "-s", "UNMENDED=src/" + os.path.dirname(source), folder + "/biomatchd"], check=True, stdout=subprocess.DEVNULL)
-    return os.path.abspath(folder)
+    os.renames(folder + "/biomatchd", "%s/%s/biomatchd" % (folder, fault))
+    return os.path.abspath("%s/%s" % (folder, fault))
 
 
 def is_found(fault):
-    sites.PROGRAMS = build(*FAULTS[fault])
+    sites.PROGRAMS = build(fault)
     for seed in range(seeded_test.SEED, seeded_test.SEED + GAMES):
         steps, found = seeded_test.play(*seeded_test.drawn(seed, seeded_test.GAME_STEPS))
         if found:

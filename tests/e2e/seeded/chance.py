@@ -65,7 +65,7 @@ class Chance(random.Random):
             "hold": (*whose, matter),
             "release": (gallery, holder, min(held.holds.get(holder, [matter]))),
             "expect": (self.choice(LISTS), self.sample(SUBJECTS[GALLERIES[0]], self.randint(0, 3)), self.randint(1, 4), self.random() < 0.3),
-            "expect_many": (self.choice((0, 2000)), self.choice((0, 1100, 2400, 2400)), self.choice((0, 300000, 450000))),
+            "expect_many": (self.choice((0, 2000)), self.choice((0, 1100, 2400, 2400)), self.choice((0, 700000, 1300000))),
             "look_alikes": (person, other, self.random() < 0.1),
             "decide": (gallery, self.choice(("SAME", "DIFFERENT", "DIFFERENT"))),
             "wear": (person,),

@@ -187,15 +187,18 @@ class Upkeep(Table):
         wait_for(lambda: self.pair.leader.call("GetModels").staged.references >= at_least, "templates of the second model")
 
     def cut_over(self):
-        pictures = any(one.face.has_picture for held in self.model.galleries.values() for subject in held.subjects
-                       for one in held.in_use(held.encounters(subject)))
-        if self.model.second_model == "staged" and pictures:
+        """A daemon needs a moment to load the second model. A subject of another gallery shows when it has."""
+        if self.model.second_model == "staged":
             self.before_several_writes()
+            witness = {"gallery": "clock", "subject_id": "T2"}
+            self.ask("Enrol", purpose="newest-kept", reference=self.faces.reference("P1"), **witness)
             self.await_templates(1)
             for who in ("admin", "second"):
                 answer = self.need("CutOverModel", model="turned/2.0", coverage=1, officer=who, who=who)
             self.assertTrue(answer.decides)
             self.model.second_model = "decides"
+            wait_for(lambda: self.pair.leader.call("Verify", probe=self.faces.reference("P1"), **witness).basis.model == "turned/2.0",
+                     "the second model to decide")
 
     def roll_back(self):
         if self.model.second_model == "decides":
