@@ -351,7 +351,7 @@ test-seeded: all $(SHIMS) ## play 100,000 seeded steps of all features against a
 	./scripts/setup tests
 	STEPS=$(or $(STEPS),100000) SEED=$(or $(SEED),$(shell date +%s)) tests/e2e/seeded_test.py $B
 
-test-unmended: all $(SHIMS) ## show that the seeded test finds former faults, with their mends taken out one by one (an hour)
+test-unmended: all $(SHIMS) ## show that the seeded test finds former faults, with their mends taken out one by one (ten minutes)
 	./scripts/setup tests
 	tests/e2e/unmended.py $B
 

@@ -3,6 +3,7 @@
 import os
 import subprocess
 import sys
+import unittest.mock
 
 import harness
 import seeded_test
@@ -41,12 +42,17 @@ def build(fault):
 
 
 def is_found(fault):
-    sites.PROGRAMS = build(fault)
+    """The steps that fail have to pass with the mend."""
+    programs = build(fault)
     for seed in range(seeded_test.SEED, seeded_test.SEED + GAMES):
-        steps, found = seeded_test.play(*seeded_test.drawn(seed, seeded_test.GAME_STEPS))
+        kind, steps_of = seeded_test.drawn(seed, seeded_test.GAME_STEPS)
+        with unittest.mock.patch.object(sites, "PROGRAMS", programs):
+            steps, found = seeded_test.play(kind, steps_of)
         if found:
-            print("%s: found by seed %d, step %d, %r\n    %s" % (fault, seed, len(steps), steps[-1:], found.splitlines()[-1][:200]), flush=True)
-            return True
+            _, also_with_mend = seeded_test.play(kind, lambda _: steps)
+            verdict, line = "NOT THE CAUSE of a failure" if also_with_mend else "found", found.strip().splitlines()[-1][:200]
+            print("%s: %s by seed %d, step %d, %r\n    %s" % (fault, verdict, seed, len(steps), steps[-1:], line), flush=True)
+            return not also_with_mend
     print("%s: NOT FOUND in %d games" % (fault, GAMES), flush=True)
     return False
 

@@ -18,6 +18,7 @@ class Chance(random.Random):
         # Each game favours other steps, so that rare ones also come in series.
         self.weights = [weight * self.choice((0.3, 1, 1, 3)) for weight in WEIGHTS.values()]
         self.scores = self.sample(range(750, 990), 240)
+        self.planned = []
 
     def gallery(self):
         return GALLERIES[self.random() < 0.15]
@@ -30,16 +31,34 @@ class Chance(random.Random):
         others = [one for one in SUBJECTS[GALLERIES[0]] if one != subject]
         return self.choice([one for one in others if one[0] == subject[0]] if self.random() < 0.8 else others)
 
+    def score(self):
+        self.scores.insert(0, self.scores.pop())
+        return self.scores[0]
+
     def face(self, subject):
         person = "AB".index(subject[0]) if self.random() < 0.88 else self.randrange(PERSONS)
         if self.random() < 0.25:
             name = self.choice([name for name, (shown, _) in PICTURES.items() if shown == person])
             # A tie of the captures would be broken by the recognisability, which the model does not know.
             return name, 10 * self.randrange(4) + 1 + int(name[1])
-        self.scores.insert(0, self.scores.pop())
-        return (person, self.scores[0]), 10 * self.randrange(4)
+        return (person, self.score()), 10 * self.randrange(4)
+
+    def series(self, model):
+        """Steps that single draws would hardly ever bring together, about a new pair of look-alikes."""
+        def arrive(subject, face, captured):
+            return "enrol", GALLERIES[0], subject, "e%d" % self.randrange(40), face, "arrival", captured, 0, "newest", False, "Enrol"
+        one, other = self.sample(("A1", "A2", "A3"), 2)
+        twins = [("erase", GALLERIES[0], one), arrive(one, "P3", 4), arrive(other, (0, self.score()), 30), ("look_alikes", one, other, False)]
+        if model.second_model != "alone" and self.random() < 0.5:
+            return [*twins, ("stage",), ("cut_over",)]
+        return [*twins, ("heal",), ("pause", "SIGTERM"), *(arrive(one, (0, self.score()), 10 * n) for n in (1, 2)), ("heal",)]
 
     def step(self, model):
+        if not self.planned and self.random() < 0.015:
+            self.planned = self.series(model)
+        return self.planned.pop(0) if self.planned else self.single(model)
+
+    def single(self, model):
         name, gallery = self.choices(list(WEIGHTS), self.weights)[0], self.gallery()
         held, people = model.galleries[gallery], model.galleries[GALLERIES[0]]
         anybody, subject, person = self.subject(gallery), self.subject(gallery, held.subjects), self.subject(GALLERIES[0], people.subjects)
