@@ -223,6 +223,11 @@ class Upkeep(Table):
             for subject, one in [(subject, one) for subject in gallery.subjects for one in gallery.encounters(subject)]:
                 if not (one.face.has_picture and one.active):
                     self.delete(name, subject, one.id)
+        # A kept picture that the last walk has missed waits for the next, a minute or an hour later. A start begins one at once.
+        self.pair.leader.stop()
+        self.pair.leader.start()
+        wait_for(lambda: self.pair.leader.daemon.page("/readyz")[0] == 200, "the leader")
+        self.heal()
         self.await_templates(self.pair.leader.call("GetModels").staged.all_references)
         self.need("DropModel", model="faceplugin/0.0.1")
         self.model.second_model = "alone"
