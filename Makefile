@@ -56,7 +56,8 @@ CXXFLAGS += -std=c++17 $(COMMON)
 # Sums by lanes are for vectors of any set, and the same to the bit on every one.
 CFLAGS_code_encode := -O3 -ffp-contract=off
 # Loops over elements, which -O2 leaves as they are.
-CFLAGS_elements := -O3
+CFLAGS_elementwise := -O3
+CFLAGS_pool     := -O3
 CFLAGS_area     := -O3
 CFLAGS_rotation := -O3
 CFLAGS_version  := -DBIOMATCH_VERSION='"$(VERSION)"'
@@ -170,7 +171,7 @@ $B/obj/base/version.c.o: $B/version
 # Instrumented, these kernels take most of the time of all tests. Sanitizers see their one template in the portable kernels and
 # in the emulated ones.
 ifneq ($(filter asan tsan,$(MODE)),)
-$B/obj/face/nn/avx%.c.o: CFLAGS += -O2 -DNDEBUG=1 -fno-sanitize=all
+$B/obj/face/nn/kernels/avx%.c.o: CFLAGS += -O2 -DNDEBUG=1 -fno-sanitize=all
 endif
 # A network has no threads. Products of floats would take most of ThreadSanitizer's time; it still sees how their callers get
 # the vectors. Codes change while they are scanned, and stay checked.

@@ -53,7 +53,7 @@ DEPS_document := base
 LIBS_document := -lexpat
 
 DEPS_nn    := base
-HEADERS_nn := nn.h onnx.h
+HEADERS_nn := nn.h onnx/onnx.h
 LIBS_nn    := -lm
 
 DEPS_pack := base conf score

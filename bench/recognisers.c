@@ -1,7 +1,7 @@
 /* The networks of src/face/nn as a shared library with plain arguments, for bench/recognisers. */
 #include <stdlib.h>
 
-#include "face/nn/kernel.h"
+#include "face/nn/kernels/kernel.h"
 
 const char *recognisers_kernel(size_t index, enum nn_precision precision);
 struct nn *recognisers_open(const uint8_t *file, size_t len, unsigned width, unsigned height,

@@ -2,7 +2,7 @@
 EMULATED_OBJ := $(addprefix $B/obj/emulated/,avx512.o avx512_bf16.o avx512_int16.o)
 # From -O2 on, gcc fuses products and sums. With this tuning it copies 32 bytes at a time, which is five times as fast here.
 CFLAGS_emulated := -O2 -UNDEBUG -Wno-psabi $(if $(CFLAGS_avx2),$(CFLAGS_avx2_int16) -mtune=skylake-avx512)
-$(EMULATED_OBJ): $B/obj/emulated/%.o: src/face/nn/%.c
+$(EMULATED_OBJ): $B/obj/emulated/%.o: src/face/nn/kernels/%.c
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(CPPFLAGS) -Itests/support/avx512 $(CFLAGS) $(CFLAGS_emulated) -c $< -o $@
 EMULATED_TESTS := $(patsubst %.c,$B/%,$(wildcard tests/unit/*/emulated_*_test.c))

@@ -14,7 +14,7 @@
 
 #include "base/file.h"
 #include "face/face.h"
-#include "face/nn/kernel.h"
+#include "face/nn/kernels/kernel.h"
 #include "match/score/score.h"
 
 /* How many kernels are tried, from the fastest on. */

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "face/nn/kernel.h"
+#include "face/nn/kernels/kernel.h"
 
 #define ROOM     65536
 #define CHANNELS 512
@@ -43,16 +43,16 @@ static int setup(void **state)
 }
 
 /* What a kernel should have made of a sum, within the error that its products may have. */
-static void check(const struct nn_finish *finish, size_t pixel, size_t channel, double sum,
+static void check(const struct nn_epilogue *epilogue, size_t pixel, size_t channel, double sum,
 		  double error)
 {
 	double want = sum + (double)bias[channel], got;
 
-	if (finish->add)
-		want += (double)add[pixel * finish->add_pitch + channel];
-	if (want < 0 && (finish->relu || finish->slope))
-		want *= finish->relu ? 0 : (double)slope[channel];
-	got = (double)out[pixel * finish->out_pitch + channel];
+	if (epilogue->add)
+		want += (double)add[pixel * epilogue->add_pitch + channel];
+	if (want < 0 && (epilogue->relu || epilogue->slope))
+		want *= epilogue->relu ? 0 : (double)slope[channel];
+	got = (double)out[pixel * epilogue->out_pitch + channel];
 	if (!(fabs(got - want) <= error + 1e-5))
 		fail_msg("pixel %zu channel %zu is %g, not %g", pixel, channel, got, want);
 }
@@ -60,7 +60,7 @@ static void check(const struct nn_finish *finish, size_t pixel, size_t channel, 
 static void check_matmul(const struct nn_kernel *kernel, size_t m, size_t k, size_t n,
 			 double precision)
 {
-	size_t filled = nn_fill(n);
+	size_t filled = nn_pad_to_lanes(n);
 	struct nn_matmul job = {
 		.in = in + draw(4),
 		.in_pitch = k + draw(9),
@@ -69,15 +69,15 @@ static void check_matmul(const struct nn_kernel *kernel, size_t m, size_t k, siz
 		.k = k,
 		.n = n,
 		.scratch = scratch,
-		.finish = {.bias = bias, .slope = draw(2) ? slope : NULL, .out = out},
+		.epilogue = {.bias = bias, .slope = draw(2) ? slope : NULL, .out = out},
 	};
 	float *guard;
 
-	job.finish.out_pitch = filled + draw(2) * NN_LANES;
-	job.finish.add_pitch = filled + draw(2) * NN_LANES;
-	job.finish.add = draw(2) ? add : NULL;
-	job.finish.relu = !job.finish.slope && draw(2);
-	guard = out + (m - 1) * job.finish.out_pitch + filled;
+	job.epilogue.out_pitch = filled + draw(2) * NN_LANES;
+	job.epilogue.add_pitch = filled + draw(2) * NN_LANES;
+	job.epilogue.add = draw(2) ? add : NULL;
+	job.epilogue.relu = !job.epilogue.slope && draw(2);
+	guard = out + (m - 1) * job.epilogue.out_pitch + filled;
 	*guard = GUARD;
 	kernel->pack(weights, n, k, packed);
 	kernel->matmul(&job);
@@ -92,7 +92,7 @@ static void check_matmul(const struct nn_kernel *kernel, size_t m, size_t k, siz
 				sum += product;
 				size += fabs(product);
 			}
-			check(&job.finish, pixel, c, sum, size * precision);
+			check(&job.epilogue, pixel, c, sum, size * precision);
 		}
 	}
 	assert_true(*guard == GUARD);
@@ -141,7 +141,7 @@ static double multiply_by_itself(const struct nn_kernel *kernel, const float *pi
 					   .k = k,
 					   .n = 1,
 					   .scratch = scratch,
-					   .finish = {.bias = zeros, .out = out}});
+					   .epilogue = {.bias = zeros, .out = out}});
 	return squares > 0 ? (double)out[0] / squares : 1 + (double)out[0];
 }
 
@@ -218,10 +218,10 @@ static void check_filter(const struct nn_kernel *kernel)
 {
 	struct nn_depthwise job = {
 		.in = in, .weights = weights, .channels = 1 + draw(3 * NN_LANES)};
-	size_t pitch = nn_fill(job.channels), end;
+	size_t pitch = nn_pad_to_lanes(job.channels), end;
 
 	job.in_pitch = job.weight_pitch = pitch;
-	job.finish = (struct nn_finish){
+	job.epilogue = (struct nn_epilogue){
 		.bias = bias,
 		.slope = draw(2) ? slope : NULL,
 		.add = draw(2) ? add : NULL,
@@ -229,14 +229,14 @@ static void check_filter(const struct nn_kernel *kernel)
 		.out = out,
 		.out_pitch = pitch,
 	};
-	job.finish.relu = !job.finish.slope && draw(2);
+	job.epilogue.relu = !job.epilogue.slope && draw(2);
 	draw_filter(&job);
 	end = job.width * job.height * pitch;
 	out[end] = GUARD;
 	kernel->depthwise(&job);
 	for (unsigned pixel = 0; pixel < job.width * job.height; pixel++)
 		for (size_t c = 0; c < job.channels; c++)
-			check(&job.finish, pixel, c, sum_taps(&job, pixel, c), 1e-5);
+			check(&job.epilogue, pixel, c, sum_taps(&job, pixel, c), 1e-5);
 	assert_true(out[end] == GUARD);
 }
 

@@ -9,7 +9,7 @@
 #include <math.h>
 
 #include "base/file.h"
-#include "face/nn/kernel.h"
+#include "face/nn/kernels/kernel.h"
 #include "onnx_writer.h"
 
 #define MAX_SIDE 64

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
-#include "face/nn/onnx.h"
+#include "face/nn/onnx/onnx.h"
 #include "new.h"
 
 /* Where the file leaves the size open: that of ArcFace and its successors. */

@@ -34,7 +34,7 @@ static inline float vec_sum(__m256 x)
 
 static bool avx2_int16_usable(void)
 {
-	return nn_avx2.usable();
+	return __builtin_cpu_supports("avx2") && __builtin_cpu_supports("fma");
 }
 
 const struct nn_kernel nn_avx2_int16 = {

@@ -101,7 +101,7 @@ static void int16_matmul(const struct nn_matmul *job)
 		int16_round_all(job->in + pixel * job->in_pitch, pairs.m, job->k, job->in_pitch,
 				rounded);
 		tile_matmul(&pairs);
-		nn_finish_skip(&pairs.finish, pairs.m);
+		nn_epilogue_skip(&pairs.epilogue, pairs.m);
 	}
 }
 

@@ -29,45 +29,46 @@
 #define TILE_INLINE static inline __attribute__((always_inline))
 
 /* What is done with the sum of a register's channels, which began with the bias. */
-TILE_INLINE void tile_finish(const struct nn_finish *finish, size_t pixel, size_t channel, VEC sum)
+TILE_INLINE void tile_epilogue(const struct nn_epilogue *epilogue, size_t pixel, size_t channel,
+			       VEC sum)
 {
-	if (finish->add)
-		sum = vec_add(sum, vec_load(finish->add + pixel * finish->add_pitch + channel));
-	if (finish->relu)
+	if (epilogue->add)
+		sum = vec_add(sum, vec_load(epilogue->add + pixel * epilogue->add_pitch + channel));
+	if (epilogue->relu)
 		sum = vec_relu(sum);
-	else if (finish->slope)
-		sum = vec_prelu(sum, vec_load(finish->slope + channel));
-	vec_store(finish->out + pixel * finish->out_pitch + channel, sum);
+	else if (epilogue->slope)
+		sum = vec_prelu(sum, vec_load(epilogue->slope + channel));
+	vec_store(epilogue->out + pixel * epilogue->out_pitch + channel, sum);
 }
 
 /* The same for all sums of a tile, with one decision for each step. */
-TILE_INLINE void tile_finish_all(const struct nn_finish *finish, size_t pixel, size_t channel,
-				 VEC sum[][4 * VECS], const unsigned pixels, const unsigned vecs)
+TILE_INLINE void tile_epilogue_all(const struct nn_epilogue *epilogue, size_t pixel, size_t channel,
+				   VEC sum[][4 * VECS], const unsigned pixels, const unsigned vecs)
 {
-	const size_t out_pitch = finish->out_pitch;
-	float *out = finish->out + pixel * out_pitch + channel;
+	const size_t out_pitch = epilogue->out_pitch;
+	float *out = epilogue->out + pixel * out_pitch + channel;
 
-	if (finish->add) {
-		const float *add = finish->add + pixel * finish->add_pitch + channel;
+	if (epilogue->add) {
+		const float *add = epilogue->add + pixel * epilogue->add_pitch + channel;
 
 		UNROLL
-		for (unsigned p = 0; p < pixels; p++, add += finish->add_pitch) {
+		for (unsigned p = 0; p < pixels; p++, add += epilogue->add_pitch) {
 			TILE_OPAQUE(add);
 			UNROLL
 			for (unsigned v = 0; v < vecs; v++)
 				sum[p][v] += vec_load(add + v * WIDTH);
 		}
 	}
-	if (finish->relu) {
+	if (epilogue->relu) {
 		UNROLL
 		for (unsigned i = 0; i < pixels * vecs; i++)
 			sum[i / vecs][i % vecs] = vec_relu(sum[i / vecs][i % vecs]);
-	} else if (finish->slope) {
+	} else if (epilogue->slope) {
 		UNROLL
 		for (unsigned i = 0; i < pixels * vecs; i++)
 			sum[i / vecs][i % vecs] =
 				vec_prelu(sum[i / vecs][i % vecs],
-					  vec_load(finish->slope + channel + i % vecs * WIDTH));
+					  vec_load(epilogue->slope + channel + i % vecs * WIDTH));
 	}
 	UNROLL
 	for (unsigned p = 0; p < pixels; p++, out += out_pitch) {
@@ -101,7 +102,7 @@ TILE_INLINE void tile_multiply(const struct nn_matmul *job, size_t pixel, size_t
 			       struct tile_ahead ahead, const unsigned pixels, const unsigned vecs)
 {
 	const float *weights = (const float *)job->weights + group * job->k * NN_LANES;
-	const float *bias = job->finish.bias + group * NN_LANES;
+	const float *bias = job->epilogue.bias + group * NN_LANES;
 	const size_t step = job->k * NN_LANES, depth = job->k - TILE_SCALES;
 	const size_t runs = job->runs ? job->n_runs : 1, len = job->runs ? job->run_len : depth;
 	const float *in[16];
@@ -146,7 +147,7 @@ TILE_INLINE void tile_multiply(const struct nn_matmul *job, size_t pixel, size_t
 		sum[p][v] = vec_fma(vec_of_integers(sum[p][v]), scale, vec_load(bias + v * WIDTH));
 	}
 #endif
-	tile_finish_all(&job->finish, pixel, group * NN_LANES, sum, pixels, vecs);
+	tile_epilogue_all(&job->epilogue, pixel, group * NN_LANES, sum, pixels, vecs);
 }
 
 typedef void tile_function(const struct nn_matmul *job, size_t pixel, size_t group,
@@ -283,7 +284,7 @@ static void tile_depthwise_one(const struct nn_depthwise *job, unsigned x, unsig
 
 		UNROLL
 		for (unsigned v = 0; v < VECS; v++)
-			sum[v] = vec_load(job->finish.bias + channel + v * WIDTH);
+			sum[v] = vec_load(job->epilogue.bias + channel + v * WIDTH);
 		for (size_t ty = down.first; ty < down.end; ty++) {
 			size_t row = y * job->stride_y + ty * job->dilation_y - job->top;
 			const float *in = job->in + row * job->in_width * job->in_pitch + channel;
@@ -305,8 +306,8 @@ static void tile_depthwise_one(const struct nn_depthwise *job, unsigned x, unsig
 		}
 		UNROLL
 		for (unsigned v = 0; v < VECS; v++)
-			tile_finish(&job->finish, (size_t)y * job->width + x, channel + v * WIDTH,
-				    sum[v]);
+			tile_epilogue(&job->epilogue, (size_t)y * job->width + x,
+				      channel + v * WIDTH, sum[v]);
 	}
 }
 
@@ -320,7 +321,7 @@ struct tile_row {
 	size_t channels;
 	unsigned width, left;
 	bool right; /* the last result reaches over the edge */
-	struct nn_finish finish;
+	struct nn_epilogue epilogue;
 };
 
 /* Results that are computed together; a row has as many at least. And registers of each. */
@@ -370,7 +371,7 @@ TILE_INLINE void tile_channels(const struct tile_row *row, size_t x, const unsig
 		UNROLL
 		for (unsigned i = 0; i < TILE_NEIGHBOURS * TILE_ABREAST; i++)
 			sum[i / TILE_ABREAST][i % TILE_ABREAST] =
-				vec_load(row->finish.bias + channel + i % TILE_ABREAST * WIDTH);
+				vec_load(row->epilogue.bias + channel + i % TILE_ABREAST * WIDTH);
 		UNROLL
 		for (unsigned ty = 0; ty < rows;
 		     ty++, in += row->row_pitch, weights += 3 * row->weight_pitch) {
@@ -378,7 +379,7 @@ TILE_INLINE void tile_channels(const struct tile_row *row, size_t x, const unsig
 			TILE_OPAQUE(weights);
 			tile_add_taps(row, in, weights, sum, stride, first, last);
 		}
-		tile_finish_all(&row->finish, x, channel, sum, TILE_NEIGHBOURS, TILE_ABREAST);
+		tile_epilogue_all(&row->epilogue, x, channel, sum, TILE_NEIGHBOURS, TILE_ABREAST);
 	}
 }
 
@@ -429,11 +430,11 @@ static void tile_depthwise_row(const struct nn_depthwise *job, size_t y)
 		.width = job->width,
 		.left = job->left,
 		.right = (job->width - 1) * job->stride_x + 3 > job->in_width + job->left,
-		.finish = job->finish,
+		.epilogue = job->epilogue,
 	};
 	bool all = down.end - down.first == 3;
 
-	nn_finish_skip(&row.finish, y * job->width);
+	nn_epilogue_skip(&row.epilogue, y * job->width);
 	if (job->stride_x == 1 && all)
 		tile_filter(row, 1, 3);
 	else if (job->stride_x == 1)
@@ -446,10 +447,10 @@ static void tile_depthwise_row(const struct nn_depthwise *job, size_t y)
 
 static inline void tile_depthwise(const struct nn_depthwise *job)
 {
-	bool usual = tile_is_usual(job);
+	bool nhwc = tile_is_usual(job);
 
 	for (unsigned y = 0; y < job->height; y++) {
-		if (usual)
+		if (nhwc)
 			tile_depthwise_row(job, y);
 		else
 			for (unsigned x = 0; x < job->width; x++)

@@ -24,7 +24,7 @@ void nn_pack_int16(const float *weights, size_t n, size_t k, void *to)
 {
 	const size_t pairs = (k + 1) / 2;
 
-	memset(to, 0, nn_fill(n) * (pairs + 1) * sizeof(float));
+	memset(to, 0, nn_pad_to_lanes(n) * (pairs + 1) * sizeof(float));
 	for (size_t c = 0; c < n; c++, weights += k) {
 		char *lane = (char *)to +
 			     (c / NN_LANES * (pairs + 1) * NN_LANES + c % NN_LANES) * sizeof(float);

@@ -6,7 +6,8 @@
 #ifndef FACE_NN_BUILD_H
 #define FACE_NN_BUILD_H
 
-#include "net.h"
+#include "face/nn/onnx/onnx.h"
+#include "face/nn/run/steps.h"
 
 #define BUILD_MAX_ELEMENTS (NN_MAX_MEMORY / sizeof(float))
 
@@ -32,7 +33,7 @@ struct build_node {
 	const struct onnx_node *onnx;
 	unsigned n;
 	struct nn_tensor **in; /* NULL where the file leaves one out */
-	bool *only;            /* no other node reads it */
+	bool *sole_reader;     /* no other node reads it */
 	struct nn_tensor *out; /* what the operator finds */
 	unsigned output;       /* which of the node's that is: only Split has several */
 };
@@ -40,23 +41,23 @@ struct build_node {
 typedef int build_operator(struct build *build, struct build_node *node);
 
 /* In layer.c: convolutions, and what becomes part of one. */
-build_operator build_conv, build_gemm, build_matmul, build_batch_normalization, build_relu,
-	build_prelu, build_leaky_relu, build_global_average_pool, build_average_pool;
+build_operator build_conv, build_gemm, build_matmul, build_batch_normalization, build_prelu,
+	build_leaky_relu, build_global_average_pool, build_average_pool;
 /* In elements.c: element by element. */
-build_operator build_add, build_sub, build_mul, build_div, build_sigmoid, build_hard_sigmoid,
-	build_hard_swish, build_clip, build_exp, build_erf, build_sqrt, build_tanh, build_pow,
-	build_expand, build_max_pool;
+build_operator build_relu, build_add, build_sub, build_mul, build_div, build_sigmoid,
+	build_hard_sigmoid, build_hard_swish, build_clip, build_exp, build_erf, build_sqrt,
+	build_tanh, build_pow, build_expand, build_max_pool;
 /* In rows.c: along the last dimension. */
 build_operator build_softmax, build_gelu, build_layer_normalization, build_reduce_mean,
 	build_reduce_l2;
-/* In product.c: MatMul where the second input is computed. */
+/* In matmul.c: MatMul where the second input is computed. */
 build_operator build_product;
 /* In integers.c: arithmetic on shapes. */
 build_operator build_equal, build_where, build_constant_of_shape, build_cast;
 /* In shape.c: other views and other shapes. */
-build_operator build_constant, build_shape, build_gather, build_unsqueeze, build_squeeze,
-	build_identity, build_reshape, build_flatten, build_transpose, build_slice, build_concat,
-	build_resize, build_split;
+build_operator build_shape, build_gather, build_unsqueeze, build_squeeze, build_identity,
+	build_reshape, build_flatten, build_transpose, build_slice, build_concat, build_resize,
+	build_split;
 
 /* Reads a file into an empty network. */
 int build_net(struct nn *net, struct bytes file, const struct nn_options *options,
@@ -78,15 +79,12 @@ int build_axes(struct build *build, const struct build_node *node, unsigned rank
 /* Counts multiplications, and refuses too many. */
 int build_add_work(struct build *build, uint64_t work) BM_MUST_CHECK;
 
-/* What slides over a picture: down, then across. */
-struct nn_window {
-	unsigned taps[2], stride[2], dilation[2], before[2];
-};
-
 /* Reads all but the taps, and sets the height and width of what comes out of the first input. */
 int build_window(struct build *build, const struct build_node *node, struct nn_window *window,
 		 size_t *dim) BM_MUST_CHECK;
 
+/* Sets the strides of a dense tensor, and returns the number of its elements. */
+size_t build_lay_densely(struct nn_tensor *tensor);
 /* A tensor of this shape that a step will fill. */
 int build_tensor(struct build *build, unsigned rank, const size_t *dim,
 		 struct nn_tensor **out) BM_MUST_CHECK;
@@ -100,15 +98,19 @@ int build_view(struct build *build, const struct nn_tensor *tensor,
 int build_ints(struct build *build, unsigned rank, size_t n, const int64_t *ints,
 	       struct nn_tensor **out) BM_MUST_CHECK;
 
-/* Appends a step. with may be NULL; constants are kept. */
+/* Appends a step. in2 may be NULL; constants are kept. */
 int build_step(struct build *build, void (*run)(const struct nn *, const struct nn_step *),
-	       struct nn_tensor *in, struct nn_tensor *with, struct nn_tensor *out,
-	       void *how) BM_MUST_CHECK;
+	       struct nn_tensor *in, struct nn_tensor *in2, struct nn_tensor *out,
+	       void *params) BM_MUST_CHECK;
+/* Appends an elementwise step. For a function of one tensor, in2 is the same as in. */
+int build_elementwise(struct build *build, enum elementwise_op op, float a, float b,
+		      struct nn_tensor *in, struct nn_tensor *in2,
+		      struct nn_tensor *out) BM_MUST_CHECK;
 /* Appends a step that copies from one tensor to another of the same shape. */
 int build_copy(struct build *build, struct nn_tensor *from, struct nn_tensor *to) BM_MUST_CHECK;
 /* The tensor as build_tensor lays it out, copied where it is not. */
-int build_usual(struct build *build, struct nn_tensor *tensor,
-		struct nn_tensor **out) BM_MUST_CHECK;
+int build_as_nhwc(struct build *build, struct nn_tensor *tensor,
+		  struct nn_tensor **out) BM_MUST_CHECK;
 /* The tensor as build_rows lays it out, copied where it is not. */
 int build_as_rows(struct build *build, struct nn_tensor *tensor,
 		  struct nn_tensor **out) BM_MUST_CHECK;
@@ -116,10 +118,13 @@ int build_as_rows(struct build *build, struct nn_tensor *tensor,
 int build_dense(struct build *build, struct nn_tensor *tensor,
 		struct nn_tensor **out) BM_MUST_CHECK;
 
-/* The node's result: of its integers; of its first input, limited; of each row of a tensor. */
+/* Computes the node's result from its integer inputs. */
 int build_of_integers(struct build *build, struct build_node *node,
 		      enum nn_operation operation) BM_MUST_CHECK;
-int build_clamp(struct build *build, struct build_node *node, float low, float high) BM_MUST_CHECK;
+/* Appends a step that makes a row of len results from each row of in. */
+int build_rowwise(struct build *build, struct build_node *node, struct nn_tensor *in,
+		  struct rowwise params, size_t len) BM_MUST_CHECK;
+/* The same for a function that keeps the length of a row. */
 int build_by_rows(struct build *build, struct build_node *node, struct nn_tensor *in,
 		  nn_row_function *function, float constant) BM_MUST_CHECK;
 
@@ -139,70 +144,20 @@ bool build_suits_layer(const struct build_node *node, unsigned in, bool scales);
  */
 int build_scale(struct build *build, struct build_node *node, unsigned in, const float *factor,
 		const float *summand) BM_MUST_CHECK;
+/* Fuses a rectifier into the layer of the first input. slope is NULL for ReLU. */
+int build_rectify(struct build *build, struct build_node *node, const float *slope,
+		  size_t stride) BM_MUST_CHECK;
 /* Whether a layer that fills one of the node's inputs now adds the other. */
 bool build_residual(struct build_node *node);
 /* One value for each channel, where a constant says no more than that. NULL where it says more. */
 const float *build_by_channel(struct build *build, const struct nn_tensor *constant,
 			      const struct nn_tensor *like);
-/* Lays out the weights of every layer for the kernel, and finds the room that layers need. */
-int build_finish_layers(struct build *build) BM_MUST_CHECK;
 
-static inline size_t nn_count(const struct nn_tensor *tensor)
-{
-	size_t n = 1;
-
-	for (unsigned i = 0; i < tensor->rank; i++)
-		n *= tensor->dim[i];
-	return n;
-}
-
-static inline bool nn_is_constant(const struct nn_tensor *tensor)
-{
-	return !tensor->buffer;
-}
-
-/* Whether four dimensions are matrices of rows, as in attention, and not a picture. */
-static inline bool nn_has_matrices(const struct nn_tensor *tensor)
-{
-	return !nn_is_constant(tensor) && tensor->rank == 4 && tensor->stride[1] != 1;
-}
-
-/* Gives a tensor this shape, laid out as rows; returns the floats that it needs. */
-static inline size_t nn_set_rows(struct nn_tensor *tensor, unsigned rank, const size_t *dim)
-{
-	size_t stride = 1;
-
-	tensor->rank = rank;
-	for (unsigned i = rank; i-- > 0;) {
-		tensor->dim[i] = dim[i];
-		tensor->stride[i] = stride;
-		stride = nn_fill(stride * dim[i]);
-	}
-	return stride;
-}
-
-static inline void nn_drop_axis(struct nn_tensor *tensor, unsigned axis)
-{
-	for (tensor->rank--; axis < tensor->rank; axis++) {
-		tensor->dim[axis] = tensor->dim[axis + 1];
-		tensor->stride[axis] = tensor->stride[axis + 1];
-	}
-}
-
-/* Where a part of a tensor begins, by its index through so many leading dimensions. */
-static inline float *nn_part(const struct nn_tensor *tensor, unsigned leading, size_t index)
-{
-	float *part = tensor->data;
-
-	for (unsigned i = leading; i-- > 0; index /= tensor->dim[i])
-		part += index % tensor->dim[i] * tensor->stride[i];
-	return part;
-}
-
-static inline void nn_reserve(size_t *room, size_t len)
-{
-	if (*room < len)
-		*room = len;
-}
+/* Chooses the algorithm and the kernel of every layer, and reserves the room that they need. */
+int build_plan_layers(struct nn *net) BM_MUST_CHECK;
+/* Packs the weights of every layer for its kernel. */
+int build_pack_weights(struct build *build) BM_MUST_CHECK;
+/* Places every tensor in the room. */
+int build_plan_memory(struct nn *net, const struct nn_room *room, char *message) BM_MUST_CHECK;
 
 #endif

@@ -17,7 +17,7 @@
 
 unsigned winograd_choose(const struct nn_step *step)
 {
-	const struct layer *layer = step->how;
+	const struct layer *layer = step->params;
 	const struct nn_window *window = &layer->window;
 	size_t pixels;
 
@@ -109,10 +109,10 @@ static void winograd_square(const struct nn_tensor *picture, size_t top, size_t 
 static void winograd_gather(const struct nn *net, const struct nn_step *step, size_t first,
 			    size_t n)
 {
-	const struct layer *layer = step->how;
+	const struct layer *layer = step->params;
 	const size_t across = winograd_tiles(layer, step->out->dim[3]), size = layer->tile;
 	const size_t pitch = winograd_point_pitch(layer, n), in_pitch = layer_pitch(step->in);
-	struct nn_winograd tile = {layer->tile, nn_fill(layer->inputs), net->patches + pitch,
+	struct nn_winograd tile = {layer->tile, nn_pad_to_lanes(layer->inputs), net->im2col + pitch,
 				   pitch};
 	size_t pixels[NN_MAX_SIDE * NN_MAX_SIDE] = {0};
 	const float *from[NN_MAX_SIDE * NN_MAX_SIDE];
@@ -131,19 +131,19 @@ static void winograd_multiply(const struct nn *net, const struct layer *layer, s
 {
 	const size_t pitch = winograd_point_pitch(layer, n);
 	struct nn_matmul job = {
-		.in_pitch = nn_fill(layer->inputs),
+		.in_pitch = nn_pad_to_lanes(layer->inputs),
 		.m = n,
 		.k = layer->inputs,
 		.n = layer->channels,
 		.scratch = net->scratch,
-		.finish = {.bias = layer->zeros, .out_pitch = nn_fill(layer->channels)},
+		.epilogue = {.bias = layer->zeros, .out_pitch = nn_pad_to_lanes(layer->channels)},
 	};
 
 	for (size_t point = 0; point < layer_matrices(layer); point++) {
-		job.in = net->patches + (point + 1) * pitch;
+		job.in = net->im2col + (point + 1) * pitch;
 		job.weights =
 			net->weights.start + layer->offset + point * layer_matrix_bytes(layer);
-		job.finish.out = net->patches + point * pitch;
+		job.epilogue.out = net->im2col + point * pitch;
 		layer->kernel->matmul(&job);
 	}
 }
@@ -151,22 +151,22 @@ static void winograd_multiply(const struct nn *net, const struct layer *layer, s
 static void winograd_scatter(const struct nn *net, const struct nn_step *step, size_t first,
 			     size_t n)
 {
-	const struct layer *layer = step->how;
+	const struct layer *layer = step->params;
 	const size_t across = winograd_tiles(layer, step->out->dim[3]), size = layer->tile;
-	const struct nn_finish finish = layer_finish(step, 0, step->out->data);
-	struct nn_winograd tile = {layer->tile, nn_fill(layer->channels), net->patches,
+	const struct nn_epilogue epilogue = layer_epilogue(step, 0, step->out->data);
+	struct nn_winograd tile = {layer->tile, nn_pad_to_lanes(layer->channels), net->im2col,
 				   winograd_point_pitch(layer, n)};
 	size_t pixels[NN_MAX_SIDE * NN_MAX_SIDE];
 
 	for (size_t t = first; t < first + n; t++, tile.points += tile.channels) {
 		winograd_square(step->out, t / across * size, t % across * size, size, pixels);
-		net->kernel->winograd_out(&tile, pixels, &finish);
+		net->kernel->winograd_out(&tile, pixels, &epilogue);
 	}
 }
 
 void winograd_run(const struct nn *net, const struct nn_step *step)
 {
-	const struct layer *layer = step->how;
+	const struct layer *layer = step->params;
 	size_t all =
 		winograd_tiles(layer, step->out->dim[2]) * winograd_tiles(layer, step->out->dim[3]);
 	size_t blocks = (all + winograd_block(layer) - 1) / winograd_block(layer);

@@ -1,22 +1,9 @@
 /* How layers run: as a filter for each channel, or as a matrix product of gathered pixels. */
 #include "layer.h"
 
-/* Gathered pixels that stay in the nearest cache, bytes; and what fills the kernels' tiles, pixels.
- */
-#define PATCHES_BYTES 32768
-#define MIN_PATCHES   24
-/* Below this many products for a sum, rounding to 16 bits costs more than it saves. */
-#define MIN_PAIRS 32
-/* Integers cost more for each input and each result. In longer sums, their steps are too coarse. */
-#define INT16_MIN_CHANNELS 48
-#define INT16_MIN_WEIGHTS  3000
-#define INT16_MAX_DEPTH    65536
-/* Narrow layers come first, where trained maps have offsets that leave little of eight bits. */
-#define BF16_MIN_INPUTS 65
-
 /* The inputs of one pixel that may reach over an edge. from has the rows, NULL for those outside.
  */
-static void convolve_gather_edge(const struct layer *layer, const struct nn_tensor *in,
+static void convolve_im2col_edge(const struct layer *layer, const struct nn_tensor *in,
 				 const float *const *from, size_t left, float *to)
 {
 	size_t channels = in->dim[1], pitch = layer_pitch(in);
@@ -36,10 +23,10 @@ static void convolve_gather_edge(const struct layer *layer, const struct nn_tens
 
 /* The inputs of a row of the result, pixel by pixel, of each one row of the filter after another.
  */
-static void convolve_gather(const struct nn_step *step, const struct layer_band *band, size_t y,
+static void convolve_im2col(const struct nn_step *step, const struct layer_band *band, size_t y,
 			    float *to)
 {
-	const struct layer *layer = step->how;
+	const struct layer *layer = step->params;
 	const struct nn_tensor *in = step->in;
 	const struct nn_window *window = &layer->window;
 	size_t pitch = layer_pitch(in), n = window->taps[1] * in->dim[1];
@@ -59,7 +46,7 @@ static void convolve_gather(const struct nn_step *step, const struct layer_band 
 
 		if (!together || !inside || left >= in->dim[3] ||
 		    left + window->taps[1] > in->dim[3]) {
-			convolve_gather_edge(layer, in, from, left, to);
+			convolve_im2col_edge(layer, in, from, left, to);
 			continue;
 		}
 		for (unsigned ty = 0; ty < window->taps[0]; ty++)
@@ -70,7 +57,7 @@ static void convolve_gather(const struct nn_step *step, const struct layer_band 
 static void convolve_multiply(const struct nn *net, const struct nn_step *step,
 			      const struct layer_band *band)
 {
-	const struct layer *layer = step->how;
+	const struct layer *layer = step->params;
 	struct nn_matmul job = layer_job(net, step, band);
 	const size_t width = layer_width(step->out);
 
@@ -78,30 +65,30 @@ static void convolve_multiply(const struct nn *net, const struct nn_step *step,
 		layer->kernel->matmul(&job);
 		return;
 	}
-	job.in = net->patches;
+	job.in = net->im2col;
 	job.in_pitch = job.k;
 	for (size_t y = band->first; y < band->end; y += layer->rows) {
 		size_t rows = band->end - y < layer->rows ? band->end - y : layer->rows;
 
 		job.m = rows * width;
 		for (size_t i = 0; i < rows; i++)
-			convolve_gather(step, band, y + i, net->patches + i * width * job.k);
+			convolve_im2col(step, band, y + i, net->im2col + i * width * job.k);
 		layer->kernel->matmul(&job);
-		nn_finish_skip(&job.finish, job.m);
+		nn_epilogue_skip(&job.epilogue, job.m);
 	}
 }
 
 static void convolve_filter(const struct nn *net, const struct nn_step *step,
 			    const struct layer_band *band)
 {
-	const struct layer *layer = step->how;
+	const struct layer *layer = step->params;
 	const struct nn_tensor *in = step->in, *out = step->out;
 	const struct layer_rows rows = layer_needs(step, band);
 	struct nn_depthwise job = {
 		.in = layer_row(step, band, rows.first),
 		.in_pitch = layer_pitch(in),
 		.weights = (const void *)(net->weights.start + layer->offset),
-		.weight_pitch = nn_fill(layer->channels),
+		.weight_pitch = nn_pad_to_lanes(layer->channels),
 		.in_width = (unsigned)layer_width(in),
 		.in_height = (unsigned)(rows.end - rows.first),
 		.width = (unsigned)layer_width(out),
@@ -116,78 +103,85 @@ static void convolve_filter(const struct nn *net, const struct nn_step *step,
 		.left = layer->window.before[1],
 		.top = (unsigned)(rows.first + layer->window.before[0] -
 				  band->first * layer->window.stride[0]),
-		.finish = layer_finish(step, band->first, band->out),
+		.epilogue = layer_epilogue(step, band->first, band->out),
 	};
 
 	layer->kernel->depthwise(&job);
 }
 
-void convolve_band(const struct nn *net, const struct nn_step *step, const struct layer_band *band)
+static void convolve_band(const struct nn *net, const struct nn_step *step,
+			  const struct layer_band *band)
 {
-	const struct layer *layer = step->how;
+	const struct layer *layer = step->params;
 
 	if (layer->depthwise)
 		convolve_filter(net, step, band);
 	else if (layer->runs)
-		framed_run(net, step, band);
+		conv_direct_run(net, step, band);
 	else
 		convolve_multiply(net, step, band);
 }
 
+/*
+ * Depth-first tiling: the first feature maps of a network do not fit the cache. If only the next
+ * layer reads such a map, the two layers form a chain. The second layer holds a few rows of the
+ * map, and has the first one compute more rows as it moves down.
+ */
+static void chain_compute(const struct nn *net, const struct nn_step *step, struct layer_rows rows,
+			  float *out, struct layer_rows *held);
+
+/* Rows that are held already move up, and the source computes the others. */
+static void chain_slide(const struct nn *net, const struct nn_step *step, struct layer_rows needed,
+			struct layer_rows *held)
+{
+	const struct layer *layer = step->params;
+	const size_t pitch = layer_row_pitch(step->in);
+	const size_t kept = held->end > needed.first ? held->end - needed.first : 0;
+	float *rows = step->in->data;
+
+	if (kept)
+		memmove(rows, rows + (needed.first - held->first) * pitch,
+			kept * pitch * sizeof(float));
+	*held = needed;
+	needed.first += kept;
+	chain_compute(net, layer->source, needed, rows + kept * pitch, held + 1);
+}
+
+/* held has the rows of this layer's input, then those of its source's, and so on. */
+static void chain_compute(const struct nn *net, const struct nn_step *step, struct layer_rows rows,
+			  float *out, struct layer_rows *held)
+{
+	const struct layer *layer = step->params;
+	struct layer_band band = {.end = rows.first, .in = step->in->data};
+
+	while (band.end < rows.end) {
+		band.first = band.end;
+		band.end = rows.end;
+		band.out = out + (band.first - rows.first) * layer_row_pitch(step->out);
+		if (layer->source) {
+			if (band.end > band.first + layer->band)
+				band.end = band.first + layer->band;
+			chain_slide(net, step, layer_needs(step, &band), held);
+			band.in_first = held->first;
+		}
+		convolve_band(net, step, &band);
+	}
+}
+
+static void chain_run(const struct nn *net, const struct nn_step *step)
+{
+	struct layer_rows held[CHAIN_MAX_LAYERS] = {0};
+
+	chain_compute(net, step, (struct layer_rows){0, layer_height(step->out)}, step->out->data,
+		      held);
+}
+
 void convolve_run(const struct nn *net, const struct nn_step *step)
 {
-	const struct layer *layer = step->how;
+	const struct layer *layer = step->params;
 
 	if (layer->tile)
 		winograd_run(net, step);
 	else if (!layer->chained)
 		chain_run(net, step);
-}
-
-/* Whether the input's pixels are what is multiplied, one after another. */
-static bool convolve_is_direct(const struct layer *layer)
-{
-	return layer_taps(layer) == 1 && layer->window.stride[0] == 1 &&
-	       layer->window.stride[1] == 1 && !layer->window.before[0] && !layer->window.before[1];
-}
-
-static bool convolve_gains(const struct nn_kernel *dense, size_t k, size_t channels)
-{
-	return k >= MIN_PAIRS &&
-	       (!dense->scaled || (k <= INT16_MAX_DEPTH && channels >= INT16_MIN_CHANNELS &&
-				   k * channels >= INT16_MIN_WEIGHTS));
-}
-
-int convolve_plan(struct nn *net, const struct nn_step *step)
-{
-	struct layer *layer = step->how;
-	const struct nn_kernel *dense = net->dense;
-	size_t k = layer->inputs * layer_taps(layer), width = layer_width(step->out);
-	size_t pixels = width * layer_height(step->out);
-
-	if (layer->depthwise)
-		return 0;
-	if (dense == net->kernel->bf16 && layer->inputs < BF16_MIN_INPUTS)
-		dense = nn_kernel_for(net->kernel, NN_INT16);
-	if (convolve_gains(dense, k, nn_fill(layer->channels)))
-		layer->kernel = dense;
-	if (framed_suits(step))
-		return framed_plan(net, step);
-	layer->tile = winograd_choose(step);
-	if (layer->tile) {
-		layer->zeros = nn_alloc(&net->space, layer_widest(layer) * sizeof(float));
-		if (!layer->zeros)
-			return BM_ENOMEM;
-		pixels = winograd_block(layer);
-		nn_reserve(&net->patches_len, winograd_room(layer));
-	} else if (!convolve_is_direct(layer)) {
-		layer->rows = PATCHES_BYTES / (width * k * sizeof(float)) + MIN_PATCHES / width + 1;
-		if (layer->rows > layer_height(step->out))
-			layer->rows = layer_height(step->out);
-		pixels = layer->rows * width;
-		nn_reserve(&net->patches_len, pixels * k + NN_LANES);
-	}
-	if (layer->kernel->pairs)
-		nn_reserve(&net->scratch_len, pixels * (layer_depth(layer) + 1) + NN_LANES);
-	return 0;
 }

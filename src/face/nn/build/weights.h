@@ -6,8 +6,8 @@
 #ifndef FACE_NN_WEIGHTS_H
 #define FACE_NN_WEIGHTS_H
 
-#include "nn.h"
-#include "space.h"
+#include "face/nn/nn.h"
+#include "face/nn/space.h"
 
 struct weights_source {
 	size_t len;

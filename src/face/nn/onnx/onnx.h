@@ -6,8 +6,8 @@
 #define FACE_NN_ONNX_H
 
 #include "base/bytes.h"
-#include "nn.h"
-#include "space.h"
+#include "face/nn/nn.h"
+#include "face/nn/space.h"
 
 #define ONNX_MAX_NODES   8192
 #define ONNX_MAX_TENSORS 4096

@@ -1,60 +1,5 @@
 /* Operators that work on whole rows: softmax, normalisation, GELU, and reductions along an axis. */
-#include <math.h>
-
 #include "build.h"
-
-struct rows {
-	nn_row_function *function;
-	float constant;
-};
-
-static void rows_run(const struct nn *net, const struct nn_step *step)
-{
-	const struct rows *rows = step->how;
-	const struct nn_tensor *in = step->in, *out = step->out;
-	const unsigned down = in->rank - 2;
-	const size_t m = in->dim[down], n = in->dim[down + 1], matrices = nn_count(in) / m / n;
-
-	(void)net;
-	for (size_t i = 0; i < matrices; i++) {
-		const float *from = nn_part(in, down, i);
-		float *to = nn_part(out, down, i);
-
-		for (size_t row = 0; row < m; row++)
-			rows->function(from + row * in->stride[down], n, rows->constant,
-				       to + row * out->stride[down]);
-	}
-}
-
-/* Appends a step that makes a row of len results from each row of in. */
-static int rows_step(struct build *build, struct build_node *node, struct nn_tensor *in,
-		     struct rows how, size_t len)
-{
-	struct rows *rows = nn_alloc(&build->net->space, sizeof(*rows));
-	size_t dim[NN_MAX_RANK];
-	int error = 0;
-
-	if (!rows)
-		return BM_ENOMEM;
-	*rows = how;
-	memcpy(dim, in->dim, sizeof(dim));
-	dim[in->rank - 1] = len;
-	if (in->stride[in->rank - 1] != 1)
-		error = build_as_rows(build, in, &in);
-	/* Only pictures do not have their last dimension side by side as a rule. */
-	if (!error)
-		error = (in->rank == 4 ? build_rows : build_tensor)(build, in->rank, dim,
-								    &node->out);
-	return error ? error : build_step(build, rows_run, in, NULL, node->out, rows);
-}
-
-int build_by_rows(struct build *build, struct build_node *node, struct nn_tensor *in,
-		  nn_row_function *function, float constant)
-{
-	if (nn_is_constant(in) || in->rank < 2)
-		return build_refuse(build, node, "is not of computed rows");
-	return rows_step(build, node, in, (struct rows){function, constant}, in->dim[in->rank - 1]);
-}
 
 static bool rows_is_last_axis(const struct build_node *node, int64_t missing)
 {
@@ -90,7 +35,7 @@ static int rows_then(struct build *build, struct build_node *node, build_operato
 	struct build_node next = {.onnx = node->onnx,
 				  .n = 2,
 				  .in = in,
-				  .only = (bool[]){true, false},
+				  .sole_reader = (bool[]){true, false},
 				  .out = node->out};
 	int error = in[1] ? apply(build, &next) : 0;
 
@@ -109,26 +54,6 @@ int build_layer_normalization(struct build *build, struct build_node *node)
 	if (!error)
 		error = rows_then(build, node, build_mul, 1);
 	return error ? error : rows_then(build, node, build_add, 2);
-}
-
-static void rows_mean(const float *in, size_t n, float unused, float *out)
-{
-	double sum = 0;
-
-	(void)unused;
-	for (size_t i = 0; i < n; i++)
-		sum += (double)in[i];
-	*out = (float)(sum / (double)n);
-}
-
-static void rows_length(const float *in, size_t n, float unused, float *out)
-{
-	double sum = 0;
-
-	(void)unused;
-	for (size_t i = 0; i < n; i++)
-		sum += (double)in[i] * (double)in[i];
-	*out = (float)sqrt(sum);
 }
 
 /* Replaces the node's result by a view in which an axis has changed places with the last one. */
@@ -153,7 +78,7 @@ static int rows_reduce_axis(struct build *build, struct build_node *node, nn_row
 	int error = rows_swap(build, node, axis);
 
 	if (!error)
-		error = rows_step(build, node, node->out, (struct rows){function, 0}, 1);
+		error = build_rowwise(build, node, node->out, (struct rowwise){function, 0}, 1);
 	return error ? error : rows_swap(build, node, axis);
 }
 
@@ -177,17 +102,17 @@ static int rows_reduce(struct build *build, struct build_node *node, nn_row_func
 	for (unsigned axis = in->rank; !error && !keeps && axis-- > 0;)
 		if (named[axis])
 			nn_drop_axis(node->out, axis);
-	if (!error && function == rows_mean && keeps && n == 1 && named[in->rank - 1])
+	if (!error && function == rowwise_mean && keeps && n == 1 && named[in->rank - 1])
 		node->out->origin = (struct nn_origin){NN_ROW_MEAN, {in, in}};
 	return error;
 }
 
 int build_reduce_mean(struct build *build, struct build_node *node)
 {
-	return rows_reduce(build, node, rows_mean);
+	return rows_reduce(build, node, rowwise_mean);
 }
 
 int build_reduce_l2(struct build *build, struct build_node *node)
 {
-	return rows_reduce(build, node, rows_length);
+	return rows_reduce(build, node, rowwise_length);
 }

@@ -5,7 +5,8 @@
  */
 #include <math.h>
 
-#include "layer.h"
+#include "build.h"
+#include "face/nn/run/layer.h"
 
 #define MAX_STRIDE   16
 #define MAX_DILATION 16
@@ -22,7 +23,7 @@ static int layer_new(struct build *build, size_t channels, size_t inputs, const 
 {
 	static const float one = 1;
 	struct layer *layer = nn_alloc(&build->net->space, sizeof(*layer));
-	size_t filled = nn_fill(channels);
+	size_t filled = nn_pad_to_lanes(channels);
 
 	if (!layer)
 		return BM_ENOMEM;
@@ -56,7 +57,7 @@ static int layer_add(struct build *build, struct build_node *node, struct layer 
 	if (!error)
 		error = build_step(build, convolve_run, in, NULL, node->out, layer);
 	if (!error)
-		node->out->open = build->last;
+		node->out->fusable_layer = build->last;
 	return error;
 }
 
@@ -114,7 +115,7 @@ static int layer_input(struct build *build, struct nn_tensor *in, bool lanes,
 	*out = in;
 	if (!lanes && !nn_is_constant(in) && rows && (in->dim[1] == 1 || in->stride[1] == 1))
 		return 0;
-	return build_usual(build, in, out);
+	return build_as_nhwc(build, in, out);
 }
 
 int build_conv(struct build *build, struct build_node *node)
@@ -173,7 +174,7 @@ static int layer_connect(struct build *build, struct build_node *node, struct nn
 	layer->stride[1] = weights->stride[turned];
 	error = layer_read_bias(build, node, layer);
 	if (!error)
-		error = build_usual(build, in, &in);
+		error = build_as_nhwc(build, in, &in);
 	return error ? error : layer_add(build, node, layer, in, (size_t[]){in->dim[0], channels});
 }
 
@@ -198,7 +199,7 @@ static int layer_connect_rows(struct build *build, struct build_node *node)
 	result->dim[last] = node->out->dim[1];
 	nn_set_rows(result, in->rank, result->dim);
 	if (layer_channel_axis(result) == last)
-		result->open = node->out->open;
+		result->fusable_layer = node->out->fusable_layer;
 	node->out = result;
 	return 0;
 }
@@ -222,12 +223,12 @@ int build_gemm(struct build *build, struct build_node *node)
 }
 
 /* Whether the layer that fills an input can still scale it, or rectify it. */
-static bool layer_is_open(const struct build_node *node, unsigned in, bool scales)
+static bool layer_is_fusable(const struct build_node *node, unsigned in, bool scales)
 {
-	const struct nn_step *step = node->in[in]->open;
+	const struct nn_step *step = node->in[in]->fusable_layer;
 
-	return step && node->only[in] && !((const struct layer *)step->how)->rectified &&
-	       !(scales && step->with);
+	return step && node->sole_reader[in] && !((const struct layer *)step->params)->rectified &&
+	       !(scales && step->in2);
 }
 
 /* Whether a new layer can work on the tensor's channels. */
@@ -239,7 +240,7 @@ static bool layer_accepts(const struct nn_tensor *tensor)
 
 bool build_suits_layer(const struct build_node *node, unsigned in, bool scales)
 {
-	return layer_is_open(node, in, scales) ||
+	return layer_is_fusable(node, in, scales) ||
 	       (layer_accepts(node->in[in]) && !nn_has_matrices(node->in[in]));
 }
 
@@ -247,15 +248,15 @@ bool build_suits_layer(const struct build_node *node, unsigned in, bool scales)
  * The layer that fills an input, with which the node's result is the input's; or, where none
  * can do more, a new one that so far changes nothing. NULL for an error.
  */
-static struct layer *layer_open(struct build *build, struct build_node *node, unsigned in,
-				bool scales, int *error)
+static struct layer *layer_for_fusion(struct build *build, struct build_node *node, unsigned in,
+				      bool scales, int *error)
 {
 	struct nn_tensor *tensor = node->in[in];
 	struct layer *layer;
 
-	if (layer_is_open(node, in, scales)) {
+	if (layer_is_fusable(node, in, scales)) {
 		node->out = tensor;
-		return tensor->open->how;
+		return tensor->fusable_layer->params;
 	}
 	if (!layer_accepts(tensor)) {
 		*error = build_refuse(build, node, "is not of a picture or a vector");
@@ -265,7 +266,7 @@ static struct layer *layer_open(struct build *build, struct build_node *node, un
 	if (*error)
 		return NULL;
 	layer->depthwise = true;
-	*error = build_usual(build, tensor, &tensor);
+	*error = build_as_nhwc(build, tensor, &tensor);
 	if (!*error)
 		*error = layer_add(build, node, layer, tensor, tensor->dim);
 	return *error ? NULL : layer;
@@ -275,7 +276,7 @@ int build_scale(struct build *build, struct build_node *node, unsigned in, const
 		const float *summand)
 {
 	int error = 0;
-	struct layer *layer = layer_open(build, node, in, true, &error);
+	struct layer *layer = layer_for_fusion(build, node, in, true, &error);
 
 	if (!layer)
 		return error;
@@ -336,19 +337,18 @@ int build_batch_normalization(struct build *build, struct build_node *node)
 	return build_scale(build, node, 0, factor, summand);
 }
 
-/* What falls below zero is multiplied by a slope: each channel's, or the same one everywhere. */
-static int layer_rectify(struct build *build, struct build_node *node, const float *slope,
-			 size_t stride)
+int build_rectify(struct build *build, struct build_node *node, const float *slope, size_t stride)
 {
 	int error = 0;
-	struct layer *layer = layer_open(build, node, 0, false, &error);
+	struct layer *layer = layer_for_fusion(build, node, 0, false, &error);
 
 	if (!layer)
 		return error;
 	layer->rectified = true;
 	if (!slope)
 		return 0;
-	layer->slope = nn_alloc(&build->net->space, nn_fill(layer->channels) * sizeof(float));
+	layer->slope =
+		nn_alloc(&build->net->space, nn_pad_to_lanes(layer->channels) * sizeof(float));
 	if (!layer->slope)
 		return BM_ENOMEM;
 	for (size_t i = 0; i < layer->channels; i++)
@@ -356,25 +356,18 @@ static int layer_rectify(struct build *build, struct build_node *node, const flo
 	return 0;
 }
 
-int build_relu(struct build *build, struct build_node *node)
-{
-	if (!build_suits_layer(node, 0, false))
-		return build_clamp(build, node, 0, INFINITY);
-	return layer_rectify(build, node, NULL, 0);
-}
-
 int build_leaky_relu(struct build *build, struct build_node *node)
 {
 	const float slope = build_float(node, "alpha", 0.01f);
 
-	return layer_rectify(build, node, &slope, 0);
+	return build_rectify(build, node, &slope, 0);
 }
 
 int build_prelu(struct build *build, struct build_node *node)
 {
 	const float *slope = build_by_channel(build, node->in[1], node->in[0]);
 
-	return slope ? layer_rectify(build, node, slope, 1)
+	return slope ? build_rectify(build, node, slope, 1)
 		     : build_refuse(build, node, "has no constant for each channel");
 }
 
@@ -382,7 +375,7 @@ int build_prelu(struct build *build, struct build_node *node)
 static bool layer_can_add(const struct nn_tensor *result, const struct nn_tensor *tensor)
 {
 	if (nn_is_constant(tensor) || tensor->rank != result->rank ||
-	    tensor->buffer->written >= result->open->number)
+	    tensor->buffer->written >= result->fusable_layer->number)
 		return false;
 	for (unsigned i = 0; i < tensor->rank; i++) {
 		if (tensor->dim[i] != result->dim[i] ||
@@ -396,11 +389,11 @@ bool build_residual(struct build_node *node)
 {
 	for (unsigned i = 0; i < 2; i++) {
 		struct nn_tensor *other = node->in[!i];
-		struct nn_step *step = node->in[i]->open;
+		struct nn_step *step = node->in[i]->fusable_layer;
 
-		if (!layer_is_open(node, i, true) || !layer_can_add(node->in[i], other))
+		if (!layer_is_fusable(node, i, true) || !layer_can_add(node->in[i], other))
 			continue;
-		step->with = other;
+		step->in2 = other;
 		if (other->buffer->last < step->number)
 			other->buffer->last = step->number;
 		node->out = node->in[i];
@@ -428,7 +421,7 @@ static int layer_average(struct build *build, struct build_node *node, const uns
 		layer->factor[i] = 1 / (float)layer_taps(layer);
 	error = build_window(build, node, &layer->window, dim);
 	if (!error)
-		error = build_usual(build, in, &in);
+		error = build_as_nhwc(build, in, &in);
 	return error ? error : layer_add(build, node, layer, in, dim);
 }
 

@@ -10,8 +10,9 @@
 #ifndef FACE_NN_NET_H
 #define FACE_NN_NET_H
 
-#include "kernel.h"
-#include "onnx.h"
+#include "base/bytes.h"
+#include "face/nn/kernels/kernel.h"
+#include "face/nn/space.h"
 
 #define NN_MAX_RANK 5
 
@@ -50,8 +51,14 @@ struct nn_tensor {
 	float *data;           /* of constants once they are read, of all others by the plan */
 	const uint8_t *stored; /* a constant of floats in the file, where it may be unaligned */
 	const int64_t *ints;   /* a constant of integers: shapes, and what they are made of */
-	struct nn_step *open;  /* the layer that fills it, while more can become part of it */
+	struct nn_step
+		*fusable_layer; /* the layer that fills it, while more can become part of it */
 	struct nn_origin origin;
+};
+
+/* The window of a convolution or of pooling. Each pair is vertical, then horizontal. */
+struct nn_window {
+	unsigned taps[2], stride[2], dilation[2], before[2];
 };
 
 struct nn;
@@ -61,8 +68,12 @@ struct nn_step {
 	struct nn_step *next, *previous;
 	unsigned number;
 	void (*run)(const struct nn *net, const struct nn_step *step);
-	struct nn_tensor *in, *with, *out; /* with: a second operand, or NULL */
-	void *how;                         /* of run's own kind */
+	struct nn_tensor *in, *in2, *out; /* in2: a second operand, or NULL */
+	void *params;                     /* of run's own kind */
+};
+
+struct nn_room {
+	struct nn_space space;
 };
 
 struct nn_result {
@@ -83,9 +94,67 @@ struct nn {
 	struct nn_result *results;
 	unsigned n_results;
 	/* Room for gathered pixels and for the kernel: the most that any step needs, floats. */
-	float *patches;
+	float *im2col;
 	void *scratch;
-	size_t patches_len, scratch_len;
+	size_t im2col_len, scratch_len;
 };
+
+static inline size_t nn_count(const struct nn_tensor *tensor)
+{
+	size_t n = 1;
+
+	for (unsigned i = 0; i < tensor->rank; i++)
+		n *= tensor->dim[i];
+	return n;
+}
+
+static inline bool nn_is_constant(const struct nn_tensor *tensor)
+{
+	return !tensor->buffer;
+}
+
+/* Whether four dimensions are matrices of rows, as in attention, and not a picture. */
+static inline bool nn_has_matrices(const struct nn_tensor *tensor)
+{
+	return !nn_is_constant(tensor) && tensor->rank == 4 && tensor->stride[1] != 1;
+}
+
+/* Gives a tensor this shape, laid out as rows; returns the floats that it needs. */
+static inline size_t nn_set_rows(struct nn_tensor *tensor, unsigned rank, const size_t *dim)
+{
+	size_t stride = 1;
+
+	tensor->rank = rank;
+	for (unsigned i = rank; i-- > 0;) {
+		tensor->dim[i] = dim[i];
+		tensor->stride[i] = stride;
+		stride = nn_pad_to_lanes(stride * dim[i]);
+	}
+	return stride;
+}
+
+static inline void nn_drop_axis(struct nn_tensor *tensor, unsigned axis)
+{
+	for (tensor->rank--; axis < tensor->rank; axis++) {
+		tensor->dim[axis] = tensor->dim[axis + 1];
+		tensor->stride[axis] = tensor->stride[axis + 1];
+	}
+}
+
+/* Where a part of a tensor begins, by its index through so many leading dimensions. */
+static inline float *nn_part(const struct nn_tensor *tensor, unsigned leading, size_t index)
+{
+	float *part = tensor->data;
+
+	for (unsigned i = leading; i-- > 0; index /= tensor->dim[i])
+		part += index % tensor->dim[i] * tensor->stride[i];
+	return part;
+}
+
+static inline void nn_reserve(size_t *room, size_t len)
+{
+	if (*room < len)
+		*room = len;
+}
 
 #endif

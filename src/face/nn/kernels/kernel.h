@@ -6,13 +6,13 @@
 #ifndef FACE_NN_KERNEL_H
 #define FACE_NN_KERNEL_H
 
-#include "nn.h"
+#include "face/nn/nn.h"
 
 /* Channels that are computed together. */
 #define NN_LANES 16
 
 /* What happens to each sum: out = prelu(sum + bias + add), or relu of it. */
-struct nn_finish {
+struct nn_epilogue {
 	const float *bias, *slope; /* one for each channel, filled up; slope is NULL for none */
 	const float *add;          /* NULL, or pixels like those of out */
 	size_t add_pitch;
@@ -22,11 +22,11 @@ struct nn_finish {
 };
 
 /* Goes on so many pixels later. */
-static inline void nn_finish_skip(struct nn_finish *finish, size_t pixels)
+static inline void nn_epilogue_skip(struct nn_epilogue *epilogue, size_t pixels)
 {
-	finish->out += pixels * finish->out_pitch;
-	if (finish->add)
-		finish->add += pixels * finish->add_pitch;
+	epilogue->out += pixels * epilogue->out_pitch;
+	if (epilogue->add)
+		epilogue->add += pixels * epilogue->add_pitch;
 }
 
 /* m pixels of k channels times a matrix: every dense convolution. */
@@ -40,7 +40,7 @@ struct nn_matmul {
 	const void *weights; /* as the kernel's pack laid them out */
 	size_t m, k, n;      /* n: channels of the result; those that fill them up may be written */
 	void *scratch;       /* nn_kernel.scratch bytes, for what the kernel needs */
-	struct nn_finish finish;
+	struct nn_epilogue epilogue;
 };
 
 /* One filter for each channel. */
@@ -51,7 +51,7 @@ struct nn_depthwise {
 	unsigned channels;
 	unsigned taps_x, taps_y, stride_x, stride_y, dilation_x, dilation_y;
 	unsigned left, top; /* pixels of zero around the picture */
-	struct nn_finish finish;
+	struct nn_epilogue epilogue;
 };
 
 /* The most inputs along one side of a Winograd tile, and the number of a pixel beyond the edge. */
@@ -83,7 +83,7 @@ struct nn_kernel {
 	 */
 	void (*winograd_in)(const struct nn_winograd *tile, const float *const *pixels);
 	void (*winograd_out)(const struct nn_winograd *tile, const size_t *pixels,
-			     const struct nn_finish *finish);
+			     const struct nn_epilogue *epilogue);
 	/* (sample - mean) * factor of n samples. */
 	void (*read)(const uint8_t *samples, size_t n, float mean, float factor, float *out);
 	nn_row_function *softmax;     /* of the row times a positive constant */
@@ -96,7 +96,7 @@ struct nn_kernel {
 /* The kernel for dense layers: of this precision, or the next finer one that runs here. */
 const struct nn_kernel *nn_kernel_for(const struct nn_kernel *kernel, enum nn_precision precision);
 
-static inline size_t nn_fill(size_t channels)
+static inline size_t nn_pad_to_lanes(size_t channels)
 {
 	return (channels + NN_LANES - 1) / NN_LANES * NN_LANES;
 }
@@ -104,7 +104,8 @@ static inline size_t nn_fill(size_t channels)
 /* Room for the packed weights of n channels. */
 static inline size_t nn_packed_bytes(const struct nn_kernel *kernel, size_t n, size_t k)
 {
-	return nn_fill(n) * ((kernel->pairs ? (k + 1) / 2 : k) + kernel->scaled) * sizeof(float);
+	return nn_pad_to_lanes(n) * ((kernel->pairs ? (k + 1) / 2 : k) + kernel->scaled) *
+	       sizeof(float);
 }
 
 /* Weights in groups: the lanes of the first input channel, then of the next. */

@@ -5,9 +5,12 @@
 #ifndef FACE_NN_LAYER_H
 #define FACE_NN_LAYER_H
 
-#include "build.h"
+#include <string.h>
 
-#define MAX_TAPS 64 /* to a side */
+#include "net.h"
+
+#define MAX_TAPS         64 /* to a side */
+#define CHAIN_MAX_LAYERS 16
 
 struct layer {
 	bool depthwise;
@@ -43,20 +46,13 @@ struct layer_band {
 	size_t in_first;
 };
 
-/* Chooses how a layer's step is computed, and reserves the room for that. */
-int convolve_plan(struct nn *net, const struct nn_step *step) BM_MUST_CHECK;
+/* The step of every layer. The last layer of a chain also computes those before it. */
 void convolve_run(const struct nn *net, const struct nn_step *step);
-/* Of any layer but one with Winograd's tiles. */
-void convolve_band(const struct nn *net, const struct nn_step *step, const struct layer_band *band);
 
-/* Needs the plans of all layers. */
-void chain_plan(struct nn *net);
-/* Computes the last layer of a chain, which may be the only one, and those before it. */
-void chain_run(const struct nn *net, const struct nn_step *step);
-
-bool framed_suits(const struct nn_step *step);
-int framed_plan(struct nn *net, const struct nn_step *step) BM_MUST_CHECK;
-void framed_run(const struct nn *net, const struct nn_step *step, const struct layer_band *band);
+bool conv_direct_suits(const struct nn_step *step);
+int conv_direct_plan(struct nn *net, const struct nn_step *step) BM_MUST_CHECK;
+void conv_direct_run(const struct nn *net, const struct nn_step *step,
+		     const struct layer_band *band);
 
 /* The size of tiles for a dense layer; 0 where Winograd's method does not apply or pay. */
 unsigned winograd_choose(const struct nn_step *step);
@@ -115,7 +111,7 @@ struct layer_rows {
 static inline struct layer_rows layer_needs(const struct nn_step *step,
 					    const struct layer_band *band)
 {
-	const struct layer *layer = step->how;
+	const struct layer *layer = step->params;
 	const size_t top = band->first * layer->window.stride[0], before = layer->window.before[0];
 	const size_t end = top + layer_reach(layer, 0, band->end - band->first) - before;
 
@@ -133,14 +129,14 @@ static inline const float *layer_row(const struct nn_step *step, const struct la
 }
 
 /* Of the results from this row on, which go to out. */
-static inline struct nn_finish layer_finish(const struct nn_step *step, size_t row, float *out)
+static inline struct nn_epilogue layer_epilogue(const struct nn_step *step, size_t row, float *out)
 {
-	const struct layer *layer = step->how;
+	const struct layer *layer = step->params;
 
-	return (struct nn_finish){
+	return (struct nn_epilogue){
 		.bias = layer->bias,
 		.slope = layer->slope,
-		.add = step->with ? step->with->data + row * layer_row_pitch(step->out) : NULL,
+		.add = step->in2 ? step->in2->data + row * layer_row_pitch(step->out) : NULL,
 		.add_pitch = layer_pitch(step->out),
 		.out = out,
 		.out_pitch = layer_pitch(step->out),
@@ -150,7 +146,7 @@ static inline struct nn_finish layer_finish(const struct nn_step *step, size_t r
 
 static inline size_t layer_widest(const struct layer *layer)
 {
-	return nn_fill(layer->inputs > layer->channels ? layer->inputs : layer->channels);
+	return nn_pad_to_lanes(layer->inputs > layer->channels ? layer->inputs : layer->channels);
 }
 
 /* Packed weights are one matrix, or one for each of Winograd's points. */
@@ -169,7 +165,7 @@ static inline size_t layer_depth(const struct layer *layer)
 static inline struct nn_matmul layer_job(const struct nn *net, const struct nn_step *step,
 					 const struct layer_band *band)
 {
-	const struct layer *layer = step->how;
+	const struct layer *layer = step->params;
 
 	return (struct nn_matmul){
 		.in = layer_row(step, band, layer_needs(step, band).first),
@@ -179,7 +175,7 @@ static inline struct nn_matmul layer_job(const struct nn *net, const struct nn_s
 		.k = layer_depth(layer),
 		.n = layer->channels,
 		.scratch = net->scratch,
-		.finish = layer_finish(step, band->first, band->out),
+		.epilogue = layer_epilogue(step, band->first, band->out),
 	};
 }
 

@@ -4,7 +4,8 @@
  */
 #include <stdlib.h>
 
-#include "layer.h"
+#include "build.h"
+#include "face/nn/run/layer.h"
 #include "weights.h"
 
 /* Weights of n channels in the order in which pixels are gathered: [channel][tap][input]. */
@@ -46,7 +47,8 @@ static void packing_group(const struct layer *layer, size_t first, float *read, 
 	packing_read(layer, first, n, read);
 	if (layer->depthwise) {
 		for (size_t i = 0; i < n * k; i++)
-			((float *)to)[i % k * nn_fill(layer->channels) + first + i / k] = read[i];
+			((float *)to)[i % k * nn_pad_to_lanes(layer->channels) + first + i / k] =
+				read[i];
 		return;
 	}
 	for (size_t c = 0; layer->tile && c < n; c++)
@@ -76,7 +78,7 @@ static int packing_fill(const struct nn *net, char *to)
 
 	for (const struct nn_step *step = net->steps; !error && step; step = step->next)
 		if (step->run == convolve_run)
-			error = packing_layer(step->how, to);
+			error = packing_layer(step->params, to);
 	return error;
 }
 
@@ -97,21 +99,13 @@ static void packing_place(struct layer *layer, struct weights_source *source)
 	source->layout = bytes_checksum(facts, sizeof(facts));
 }
 
-int build_finish_layers(struct build *build)
+int build_pack_weights(struct build *build)
 {
 	struct weights_source source = {.fill = packing_fill, .net = build->net};
 
-	for (struct nn_step *step = build->net->steps; step; step = step->next) {
-		int error;
-
-		if (step->run != convolve_run)
-			continue;
-		error = convolve_plan(build->net, step);
-		if (error)
-			return error;
-		packing_place(step->how, &source);
-	}
-	chain_plan(build->net);
+	for (const struct nn_step *step = build->net->steps; step; step = step->next)
+		if (step->run == convolve_run)
+			packing_place(step->params, &source);
 	if (source.len > NN_MAX_WEIGHTS)
 		return onnx_fail(&build->reader, BM_EINVAL, "its weights need more than %u MiB",
 				 NN_MAX_WEIGHTS >> 20);

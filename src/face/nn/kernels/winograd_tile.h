@@ -72,13 +72,13 @@ TILE_INLINE void winograd_in_tile(const struct nn_winograd tile, const float *co
 }
 
 TILE_INLINE void winograd_out_tile(const struct nn_winograd tile, const size_t *pixels,
-				   const struct nn_finish finish, const unsigned size)
+				   const struct nn_epilogue epilogue, const unsigned size)
 {
 	const unsigned side = size + 2;
 
 	for (size_t channel = 0; channel < tile.channels; channel += WIDTH) {
 		VEC rows[NN_MAX_SIDE][NN_MAX_SIDE], line[NN_MAX_SIDE], column[NN_MAX_SIDE];
-		const VEC bias = vec_load(finish.bias + channel);
+		const VEC bias = vec_load(epilogue.bias + channel);
 		const float *from = tile.points + channel;
 
 		UNROLL
@@ -97,8 +97,8 @@ TILE_INLINE void winograd_out_tile(const struct nn_winograd tile, const size_t *
 			UNROLL
 			for (unsigned y = 0; y < size; y++)
 				if (pixels[y * size + x] != NN_OUTSIDE)
-					tile_finish(&finish, pixels[y * size + x], channel,
-						    column[y] + bias);
+					tile_epilogue(&epilogue, pixels[y * size + x], channel,
+						      column[y] + bias);
 		}
 	}
 }
@@ -112,10 +112,10 @@ static inline void winograd_in(const struct nn_winograd *tile, const float *cons
 }
 
 static inline void winograd_out(const struct nn_winograd *tile, const size_t *pixels,
-				const struct nn_finish *finish)
+				const struct nn_epilogue *epilogue)
 {
 	if (tile->size == 2)
-		winograd_out_tile(*tile, pixels, *finish, 2);
+		winograd_out_tile(*tile, pixels, *epilogue, 2);
 	else
-		winograd_out_tile(*tile, pixels, *finish, 4);
+		winograd_out_tile(*tile, pixels, *epilogue, 4);
 }

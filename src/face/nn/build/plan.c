@@ -1,0 +1,138 @@
+/* Chooses how each layer is computed: its kernel, its algorithm, and the chain that it joins. */
+#include "build.h"
+#include "face/nn/run/layer.h"
+
+/* Gathered pixels that stay in the nearest cache, bytes; and what fills the kernels' tiles, pixels.
+ */
+#define IM2COL_BYTES      32768
+#define IM2COL_MIN_PIXELS 24
+/* Below this many products for a sum, rounding to 16 bits costs more than it saves. */
+#define MIN_PAIRS 32
+/* Integers cost more for each input and each result. In longer sums, their steps are too coarse. */
+#define INT16_MIN_CHANNELS 48
+#define INT16_MIN_WEIGHTS  3000
+#define INT16_MAX_DEPTH    65536
+/* Narrow layers come first, where trained maps have offsets that leave little of eight bits. */
+#define BF16_MIN_INPUTS 65
+
+/* Bytes: a map that is worth it, the rows that are held, and weights that run past each band. */
+#define CHAIN_MIN_MAP     (1 << 20)
+#define CHAIN_HELD        (192 << 10)
+#define CHAIN_MAX_WEIGHTS (64 << 10)
+
+/* Whether the input's pixels are what is multiplied, one after another. */
+static bool plan_is_pointwise(const struct layer *layer)
+{
+	return layer_taps(layer) == 1 && layer->window.stride[0] == 1 &&
+	       layer->window.stride[1] == 1 && !layer->window.before[0] && !layer->window.before[1];
+}
+
+static bool plan_gains(const struct nn_kernel *dense, size_t k, size_t channels)
+{
+	return k >= MIN_PAIRS &&
+	       (!dense->scaled || (k <= INT16_MAX_DEPTH && channels >= INT16_MIN_CHANNELS &&
+				   k * channels >= INT16_MIN_WEIGHTS));
+}
+
+static int plan_layer(struct nn *net, const struct nn_step *step)
+{
+	struct layer *layer = step->params;
+	const struct nn_kernel *dense = net->dense;
+	size_t k = layer->inputs * layer_taps(layer), width = layer_width(step->out);
+	size_t pixels = width * layer_height(step->out);
+
+	if (layer->depthwise)
+		return 0;
+	if (dense == net->kernel->bf16 && layer->inputs < BF16_MIN_INPUTS)
+		dense = nn_kernel_for(net->kernel, NN_INT16);
+	if (plan_gains(dense, k, nn_pad_to_lanes(layer->channels)))
+		layer->kernel = dense;
+	if (conv_direct_suits(step))
+		return conv_direct_plan(net, step);
+	layer->tile = winograd_choose(step);
+	if (layer->tile) {
+		layer->zeros = nn_alloc(&net->space, layer_widest(layer) * sizeof(float));
+		if (!layer->zeros)
+			return BM_ENOMEM;
+		pixels = winograd_block(layer);
+		nn_reserve(&net->im2col_len, winograd_room(layer));
+	} else if (!plan_is_pointwise(layer)) {
+		layer->rows =
+			IM2COL_BYTES / (width * k * sizeof(float)) + IM2COL_MIN_PIXELS / width + 1;
+		if (layer->rows > layer_height(step->out))
+			layer->rows = layer_height(step->out);
+		pixels = layer->rows * width;
+		nn_reserve(&net->im2col_len, pixels * k + NN_LANES);
+	}
+	if (layer->kernel->pairs)
+		nn_reserve(&net->scratch_len, pixels * (layer_depth(layer) + 1) + NN_LANES);
+	return 0;
+}
+
+static bool plan_chain_takes(const struct nn_step *step)
+{
+	const struct layer *layer = step->params;
+
+	return step->run == convolve_run && !layer->tile &&
+	       layer_matrix_bytes(layer) <= CHAIN_MAX_WEIGHTS;
+}
+
+/* Whether a step's result is large, and read by the next one alone, as it was written. */
+static bool plan_chain_joins(const struct nn_step *step, const struct nn_step *next)
+{
+	const struct nn_buffer *map = step->out->buffer;
+
+	return next && plan_chain_takes(step) && plan_chain_takes(next) && next->in == step->out &&
+	       map->last == next->number && (!next->in2 || next->in2->buffer != map) &&
+	       map->len * sizeof(float) >= CHAIN_MIN_MAP && layer_height(step->out) > 1;
+}
+
+static void plan_chain_keep(const struct nn_tensor *tensor, unsigned until)
+{
+	if (tensor && tensor->buffer->last < until)
+		tensor->buffer->last = until;
+}
+
+static void plan_chain_join(const struct nn_step *source, const struct nn_step *step)
+{
+	const size_t pitch = layer_row_pitch(step->in);
+	struct layer *layer = step->params;
+
+	layer->source = source;
+	((struct layer *)source->params)->chained = true;
+	for (layer->band = 1;
+	     layer_reach(layer, 0, layer->band + 1) * pitch * sizeof(float) <= CHAIN_HELD;)
+		layer->band++;
+	if (layer_reach(layer, 0, layer->band) < layer_height(step->in))
+		step->in->buffer->len = layer_reach(layer, 0, layer->band) * pitch;
+	/* All of the chain is computed in its last step. */
+	for (; source; source = ((const struct layer *)source->params)->source) {
+		plan_chain_keep(source->in, step->number);
+		plan_chain_keep(source->in2, step->number);
+	}
+}
+
+static void plan_chains(struct nn *net)
+{
+	unsigned layers = 1;
+
+	for (const struct nn_step *step = net->steps; step; step = step->next) {
+		layers = layers < CHAIN_MAX_LAYERS && plan_chain_joins(step, step->next)
+				 ? layers + 1
+				 : 1;
+		if (layers > 1)
+			plan_chain_join(step, step->next);
+	}
+}
+
+int build_plan_layers(struct nn *net)
+{
+	int error = 0;
+
+	for (const struct nn_step *step = net->steps; !error && step; step = step->next)
+		if (step->run == convolve_run)
+			error = plan_layer(net, step);
+	if (!error)
+		plan_chains(net);
+	return error;
+}

@@ -1,0 +1,31 @@
+/* Lists the kernels, and finds the one for a precision. */
+#include "kernel.h"
+
+/* Fastest first. */
+static const struct nn_kernel *const kernels[] = {
+#if defined(__x86_64__)
+	&nn_avx512,
+	&nn_avx2,
+#elif defined(__aarch64__)
+	&nn_neon,
+#endif
+	&nn_portable,
+};
+
+const struct nn_kernel *nn_kernel_at(size_t index)
+{
+	for (size_t i = 0; i < sizeof(kernels) / sizeof(kernels[0]); i++) {
+		if (kernels[i]->usable() && !index--)
+			return kernels[i];
+	}
+	return NULL;
+}
+
+const struct nn_kernel *nn_kernel_for(const struct nn_kernel *kernel, enum nn_precision precision)
+{
+	if (precision >= NN_BF16 && kernel->bf16 && kernel->bf16->usable())
+		return kernel->bf16;
+	if (precision >= NN_INT16 && kernel->int16 && kernel->int16->usable())
+		return kernel->int16;
+	return kernel;
+}

@@ -1,0 +1,208 @@
+/* Elementwise operators on one tensor, or on two with broadcasting. */
+#include <math.h>
+
+#include "steps.h"
+
+/* Below this length the innermost loop changes places with the longest. */
+#define MIN_INNER 8
+/* The innermost loop. */
+#define INNER (NN_MAX_RANK - 1)
+
+/* One row of a loop: n results, each so many floats after the last. */
+struct row {
+	size_t n;
+	float *out;
+	const float *in, *in2;
+	size_t out_by, in_by, in2_by;
+};
+
+typedef void row_function(const struct row *row, float a, float b);
+
+struct loops {
+	row_function *function;
+	float a, b; /* of functions that have constants */
+	size_t n[NN_MAX_RANK];
+	size_t out_by[NN_MAX_RANK], in_by[NN_MAX_RANK], in2_by[NN_MAX_RANK];
+};
+
+/* A function of x, y and the constants a and b; the compiler sees the loops that matter. */
+#define ROW_FUNCTION(name, expression)                                                             \
+	static void name(const struct row *row, float a, float b)                                  \
+	{                                                                                          \
+		const float *restrict in = row->in, *restrict in2 = row->in2;                      \
+		float *restrict out = row->out;                                                    \
+		bool side_by_side = row->out_by == 1 && row->in_by == 1;                           \
+                                                                                                   \
+		(void)a;                                                                           \
+		(void)b;                                                                           \
+		if (side_by_side && row->in2_by == 1) {                                            \
+			for (size_t i = 0; i < row->n; i++) {                                      \
+				float x = in[i], y = in2[i];                                       \
+				(void)y;                                                           \
+				out[i] = expression;                                               \
+			}                                                                          \
+			return;                                                                    \
+		}                                                                                  \
+		if (side_by_side && !row->in2_by) {                                                \
+			for (size_t i = 0; i < row->n; i++) {                                      \
+				float x = in[i], y = *in2;                                         \
+				(void)y;                                                           \
+				out[i] = expression;                                               \
+			}                                                                          \
+			return;                                                                    \
+		}                                                                                  \
+		for (size_t i = 0; i < row->n; i++) {                                              \
+			float x = in[i * row->in_by], y = in2[i * row->in2_by];                    \
+			(void)y;                                                                   \
+			out[i * row->out_by] = expression;                                         \
+		}                                                                                  \
+	}
+
+/* Unlike fminf and fmaxf, the compiler can do this in vectors. */
+static inline float elementwise_clamp(float x, float low, float high)
+{
+	x = x > low ? x : low;
+	return x < high ? x : high;
+}
+
+ROW_FUNCTION(row_copy, x)
+ROW_FUNCTION(row_add, x + y)
+ROW_FUNCTION(row_sub, x - y)
+ROW_FUNCTION(row_mul, x *y)
+ROW_FUNCTION(row_div, x / y)
+ROW_FUNCTION(row_pow, powf(x, y))
+ROW_FUNCTION(row_sqrt, sqrtf(x))
+ROW_FUNCTION(row_erf, erff(x))
+ROW_FUNCTION(row_tanh, tanhf(x))
+ROW_FUNCTION(row_exp, expf(x))
+ROW_FUNCTION(row_sigmoid, 1 / (1 + expf(-x)))
+ROW_FUNCTION(row_clip, elementwise_clamp(x, a, b))
+ROW_FUNCTION(row_hard_sigmoid, elementwise_clamp(x *a + b, 0, 1))
+ROW_FUNCTION(row_hard_swish, x *elementwise_clamp(x *a + b, 0, 1))
+
+static row_function *const functions[] = {
+	[ELEMENTWISE_COPY] = row_copy,
+	[ELEMENTWISE_ADD] = row_add,
+	[ELEMENTWISE_SUB] = row_sub,
+	[ELEMENTWISE_MUL] = row_mul,
+	[ELEMENTWISE_DIV] = row_div,
+	[ELEMENTWISE_POW] = row_pow,
+	[ELEMENTWISE_SQRT] = row_sqrt,
+	[ELEMENTWISE_ERF] = row_erf,
+	[ELEMENTWISE_TANH] = row_tanh,
+	[ELEMENTWISE_EXP] = row_exp,
+	[ELEMENTWISE_SIGMOID] = row_sigmoid,
+	[ELEMENTWISE_CLIP] = row_clip,
+	[ELEMENTWISE_HARD_SIGMOID] = row_hard_sigmoid,
+	[ELEMENTWISE_HARD_SWISH] = row_hard_swish,
+};
+
+/* Runs this loop and those inside it, from their first row on. */
+static void elementwise_loop(const struct loops *loops, unsigned loop, const struct row *first)
+{
+	struct row row = *first;
+
+	for (size_t i = 0; i < loops->n[loop]; i++) {
+		row.out = first->out + i * loops->out_by[loop];
+		row.in = first->in + i * loops->in_by[loop];
+		row.in2 = first->in2 + i * loops->in2_by[loop];
+		if (loop + 1 == INNER)
+			loops->function(&row, loops->a, loops->b);
+		else
+			elementwise_loop(loops, loop + 1, &row);
+	}
+}
+
+void elementwise_run(const struct nn *net, const struct nn_step *step)
+{
+	const struct loops *loops = step->params;
+	const struct row row = {
+		.n = loops->n[INNER],
+		.out = step->out->data,
+		.in = step->in->data,
+		.in2 = step->in2->data,
+		.out_by = loops->out_by[INNER],
+		.in_by = loops->in_by[INNER],
+		.in2_by = loops->in2_by[INNER],
+	};
+
+	(void)net;
+	elementwise_loop(loops, 0, &row);
+}
+
+static void elementwise_swap(struct loops *loops, unsigned i, unsigned j)
+{
+	size_t *arrays[] = {loops->n, loops->out_by, loops->in_by, loops->in2_by};
+
+	for (unsigned k = 0; k < 4; k++) {
+		size_t kept = arrays[k][i];
+
+		arrays[k][i] = arrays[k][j];
+		arrays[k][j] = kept;
+	}
+}
+
+/* A loop that only continues the innermost one becomes part of it. */
+static void elementwise_merge(struct loops *loops)
+{
+	for (unsigned i = INNER; i-- > 0;) {
+		const size_t n = loops->n[INNER];
+
+		if (loops->out_by[i] == n * loops->out_by[INNER] &&
+		    loops->in_by[i] == n * loops->in_by[INNER] &&
+		    loops->in2_by[i] == n * loops->in2_by[INNER]) {
+			loops->n[INNER] *= loops->n[i];
+			loops->n[i] = 1;
+		}
+	}
+}
+
+/* Side by side innermost, unless that is a row too short to be worth a call. */
+static void elementwise_order(struct loops *loops)
+{
+	unsigned longest = INNER;
+
+	for (unsigned i = 0; i < NN_MAX_RANK; i++)
+		for (unsigned j = i + 1; j < NN_MAX_RANK; j++)
+			if (loops->n[j] == 1 ||
+			    (loops->n[i] > 1 && loops->out_by[i] < loops->out_by[j]))
+				elementwise_swap(loops, i, j);
+	elementwise_merge(loops);
+	for (unsigned i = 0; i < INNER; i++)
+		longest = loops->n[i] > loops->n[longest] ? i : longest;
+	if (loops->n[INNER] < MIN_INNER)
+		elementwise_swap(loops, longest, INNER);
+}
+
+/* How far apart a tensor's elements are along the result's dimension, 0 where it is repeated. */
+static size_t elementwise_stride(const struct nn_tensor *tensor, const struct nn_tensor *out,
+				 unsigned dim)
+{
+	unsigned missing = out->rank - tensor->rank;
+
+	return dim < missing || tensor->dim[dim - missing] == 1 ? 0 : tensor->stride[dim - missing];
+}
+
+void *elementwise_plan(struct nn *net, enum elementwise_op op, float a, float b,
+		       const struct nn_tensor *in, const struct nn_tensor *in2,
+		       const struct nn_tensor *out)
+{
+	struct loops *loops = nn_alloc(&net->space, sizeof(*loops));
+
+	if (!loops)
+		return NULL;
+	loops->function = functions[op];
+	loops->a = a;
+	loops->b = b;
+	for (unsigned i = 0; i < NN_MAX_RANK; i++) {
+		loops->n[i] = 1;
+		if (i >= out->rank)
+			continue;
+		loops->n[i] = out->dim[i];
+		loops->out_by[i] = out->stride[i];
+		loops->in_by[i] = elementwise_stride(in, out, i);
+		loops->in2_by[i] = elementwise_stride(in2, out, i);
+	}
+	elementwise_order(loops);
+	return loops;
+}

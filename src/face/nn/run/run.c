@@ -1,0 +1,54 @@
+/* Runs the steps of a network in their order. */
+#if defined(__x86_64__)
+#include <immintrin.h>
+#endif
+
+#include "net.h"
+
+/*
+ * Training lets some channels die away, and what is left of them is smaller than an ordinary
+ * float: processors take many times as long for it, a quarter of an embedding. It counts as zero
+ * while a network runs.
+ */
+static uint64_t run_flush_denormals(void)
+{
+#if defined(__x86_64__)
+	unsigned before = _mm_getcsr();
+
+	/* What is read and what is written. */
+	_mm_setcsr(before | 0x0040 | 0x8000);
+	return before;
+#elif defined(__aarch64__)
+	uint64_t before;
+
+	__asm__ volatile("mrs %0, fpcr" : "=r"(before));
+	__asm__ volatile("msr fpcr, %0" : : "r"(before | UINT64_C(1) << 24));
+	return before;
+#else
+	return 0;
+#endif
+}
+
+static void run_restore_denormals(uint64_t before)
+{
+#if defined(__x86_64__)
+	_mm_setcsr((unsigned)before);
+#elif defined(__aarch64__)
+	__asm__ volatile("msr fpcr, %0" : : "r"(before));
+#else
+	(void)before;
+#endif
+}
+
+void nn_run(struct nn *net, const struct nn_picture *picture)
+{
+	size_t height = net->input->dim[2], row = net->input->dim[3] * net->input->dim[1];
+	uint64_t control = run_flush_denormals();
+
+	for (size_t y = 0; y < height; y++)
+		net->kernel->read(picture->samples + y * picture->pitch, row, picture->mean,
+				  1 / picture->scale, net->input->data + y * row);
+	for (const struct nn_step *step = net->steps; step; step = step->next)
+		step->run(net, step);
+	run_restore_denormals(control);
+}
