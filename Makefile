@@ -243,7 +243,7 @@ LIBS_openblas_test := -lopenblas
 # The cases of promtool, which it reads, are YAML.
 $B/tests/unit/alerts/rules_test: $B/lib/libconf.a
 LIBS_rules_test := $B/lib/libconf.a $B/lib/libbase.a -lyaml -lxxhash -lsystemd
-LIBS_order_test := $(addprefix -Wl$(comma)--wrap=,order_rows_due order_admit catalog_is_ordered db_commit)
+LIBS_order_test := $(addprefix -Wl$(comma)--wrap=,order_rows_due order_admit catalog_is_ordered db_commit blocks_write)
 LIBS_face_test := -lturbojpeg
 LIBS_assess_test := -lturbojpeg
 LIBS_quality_test := -lturbojpeg

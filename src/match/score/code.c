@@ -110,6 +110,50 @@ static void take_all(const struct code_segment *segment, struct code_query *quer
 		take_rows(query, live_rows(segment, b), b * SIGN_BLOCK);
 }
 
+/* The part of a plane that has a row. A whole plane is one part. */
+struct part {
+	const uint8_t *codes; /* NULL if its rows are left out */
+	size_t first, end;    /* rows */
+};
+
+static struct part part_cut(const struct code_segment *segment, const void *codes, size_t rows,
+			    size_t row)
+{
+	const size_t first = (uint32_t)row / (uint32_t)rows * rows;
+
+	return (struct part){codes, first,
+			     first + rows < segment->rows ? first + rows : segment->rows};
+}
+
+static struct part part_of_signs(const struct code_segment *segment, size_t row)
+{
+	const struct code_parts *parts = segment->parts;
+
+	if (segment->heads || !parts)
+		return (struct part){segment->heads ? segment->heads : segment->signs, 0,
+				     segment->rows};
+	return part_cut(segment, parts->signs(parts->ctx, row), parts->sign_rows, row);
+}
+
+static struct part part_of_nibbles(const struct code_segment *segment, size_t row)
+{
+	const struct code_parts *parts = segment->parts;
+
+	if (!parts)
+		return (struct part){segment->nibbles, 0, segment->rows};
+	return part_cut(segment, parts->nibbles(parts->ctx, row), parts->nibble_rows, row);
+}
+
+/*
+ * The hardware does not know where the next part is. So while a part is scanned, the same bytes of
+ * the next one are prefetched.
+ */
+static void part_prefetch(const struct part *next, size_t from, size_t len)
+{
+	for (size_t at = from; next->codes && at < from + len; at += CODE_ALIGN)
+		__builtin_prefetch(next->codes + at, 0, 2);
+}
+
 /* The codes of rows just found are wanted as soon as their segment's signs are through. */
 static void fetch_nibbles(const struct code_segment *segment, const struct code_query *query,
 			  size_t from)
@@ -117,10 +161,14 @@ static void fetch_nibbles(const struct code_segment *segment, const struct code_
 	size_t dim = query->probe->dim;
 
 	for (size_t i = from; i < query->n; i++) {
-		const char *block = (const char *)segment->nibbles +
-				    query->rows[i] / NIBBLE_BLOCK * nibble_block_bytes(dim);
-		const char *code = block + query->rows[i] % NIBBLE_BLOCK * dim / 2;
+		const struct part part = part_of_nibbles(segment, query->rows[i]);
+		const size_t row = query->rows[i] - part.first;
+		const uint8_t *block, *code;
 
+		if (!part.codes)
+			continue;
+		block = part.codes + row / NIBBLE_BLOCK * nibble_block_bytes(dim);
+		code = block + row % NIBBLE_BLOCK * dim / 2;
 		for (size_t k = 0; k < dim / 2; k += 64)
 			__builtin_prefetch(code + k, 0, 2);
 		__builtin_prefetch(block + NIBBLE_BLOCK * dim / 2, 0, 2);
@@ -152,13 +200,18 @@ static bool aim_first(const struct code_segment *segment, const struct code_quer
 	return true;
 }
 
-static void scan_signs(const struct code_segment *segment, size_t dim, const struct by_signs *stage)
+static void scan_signs_part(const struct code_segment *segment, size_t dim,
+			    const struct by_signs *stage, const struct part *part,
+			    const struct part *next)
 {
 	const struct code_kernel *kernel = score_kernel()->codes;
+	const size_t first = part->first / SIGN_BLOCK,
+		     end = (part->end + SIGN_BLOCK - 1) / SIGN_BLOCK;
 	uint64_t masks[CODE_MAX_PROBES * SIGN_BLOCKS_AT_ONCE], live[SIGN_BLOCKS_AT_ONCE];
 
-	for (size_t b = 0; b < blocks_of(segment); b += SIGN_BLOCKS_AT_ONCE) {
-		size_t blocks = blocks_of(segment) - b;
+	for (size_t b = first; b < end; b += SIGN_BLOCKS_AT_ONCE) {
+		const size_t at = (b - first) * sign_block_bytes(dim);
+		size_t blocks = end - b;
 		uint64_t any = 0;
 
 		blocks = blocks < SIGN_BLOCKS_AT_ONCE ? blocks : SIGN_BLOCKS_AT_ONCE;
@@ -166,13 +219,12 @@ static void scan_signs(const struct code_segment *segment, size_t dim, const str
 			any |= live[i] = live_rows(segment, b + i);
 		if (any == 0)
 			continue;
+		part_prefetch(next, at, blocks * sign_block_bytes(dim));
 		if (segment->heads)
-			kernel->heads((const uint8_t *)segment->heads +
-					      b * head_block_bytes(stage->heads->head->n),
+			kernel->heads(part->codes + b * head_block_bytes(stage->heads->head->n),
 				      blocks, stage->heads, stage->m, masks);
 		else
-			kernel->signs((const uint8_t *)segment->signs + b * sign_block_bytes(dim),
-				      blocks, dim, stage->aim, stage->m, masks);
+			kernel->signs(part->codes + at, blocks, dim, stage->aim, stage->m, masks);
 		for (size_t p = 0; p < stage->m; p++) {
 			size_t from = stage->query[p]->n;
 
@@ -182,6 +234,42 @@ static void scan_signs(const struct code_segment *segment, size_t dim, const str
 			fetch_nibbles(segment, stage->query[p], from);
 		}
 	}
+}
+
+static void scan_signs(const struct code_segment *segment, size_t dim, const struct by_signs *stage)
+{
+	struct part part, next = {0};
+
+	if (segment->rows)
+		next = part_of_signs(segment, 0);
+	while (next.end) {
+		part = next;
+		next = part.end < segment->rows ? part_of_signs(segment, part.end)
+						: (struct part){0};
+		if (part.codes)
+			scan_signs_part(segment, dim, stage, &part, &next);
+	}
+}
+
+/* Keeps the query's rows that pass by their nibbles. */
+static void pick_rows(const struct code_segment *segment, size_t dim,
+		      const struct nibble_query *aim, struct code_query *query)
+{
+	const struct code_kernel *kernel = score_kernel()->codes;
+	uint16_t *rows = query->rows;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < query->n;) {
+		const struct part part = part_of_nibbles(segment, rows[i]);
+		size_t n = 0;
+
+		while (i < query->n && rows[i] < part.end)
+			rows[kept + n++] = (uint16_t)(rows[i++] - part.first);
+		n = part.codes ? kernel->pick(part.codes, dim, aim, rows + kept, n) : 0;
+		for (; n; n--, kept++)
+			rows[kept] = (uint16_t)(rows[kept] + part.first);
+	}
+	query->n = kept;
 }
 
 /* Signs pay where what they leave costs less than the reading they save. */
@@ -194,35 +282,49 @@ static void pace(struct code_query *query, uint64_t live)
 static void settle_signs(const struct code_segment *segment, size_t dim,
 			 const struct by_signs *stage, uint64_t live)
 {
-	const struct code_kernel *kernel = score_kernel()->codes;
-
 	for (size_t p = 0; p < stage->m; p++) {
 		struct code_query *query = stage->query[p];
 
 		query->by_signs += query->n;
 		pace(query, live);
-		query->n =
-			kernel->pick(segment->nibbles, dim, &stage->next[p], query->rows, query->n);
+		pick_rows(segment, dim, &stage->next[p], query);
+	}
+}
+
+static void scan_nibbles_part(const struct code_segment *segment, size_t dim,
+			      const struct by_nibbles *stage, const struct part *part,
+			      const struct part *next)
+{
+	const struct code_kernel *kernel = score_kernel()->codes;
+	uint16_t masks[CODE_MAX_PROBES];
+
+	for (size_t first = part->first; first < part->end; first += NIBBLE_BLOCK) {
+		const size_t at = (first - part->first) / NIBBLE_BLOCK * nibble_block_bytes(dim);
+		uint16_t live =
+			(uint16_t)(live_rows(segment, first / SIGN_BLOCK) >> first % SIGN_BLOCK);
+
+		if (live == 0)
+			continue;
+		part_prefetch(next, at, nibble_block_bytes(dim));
+		kernel->nibbles(part->codes + at, dim, stage->aim, stage->m, masks);
+		for (size_t p = 0; p < stage->m; p++)
+			take_rows(stage->query[p], masks[p] & live, first);
 	}
 }
 
 static void scan_nibbles(const struct code_segment *segment, size_t dim,
 			 const struct by_nibbles *stage)
 {
-	const struct code_kernel *kernel = score_kernel()->codes;
-	uint16_t masks[CODE_MAX_PROBES];
+	struct part part, next = {0};
 
-	for (size_t first = 0; first < segment->rows; first += NIBBLE_BLOCK) {
-		const uint8_t *block = (const uint8_t *)segment->nibbles +
-				       first / NIBBLE_BLOCK * nibble_block_bytes(dim);
-		uint16_t live =
-			(uint16_t)(live_rows(segment, first / SIGN_BLOCK) >> first % SIGN_BLOCK);
-
-		if (live == 0)
-			continue;
-		kernel->nibbles(block, dim, stage->aim, stage->m, masks);
-		for (size_t p = 0; p < stage->m; p++)
-			take_rows(stage->query[p], masks[p] & live, first);
+	if (segment->rows)
+		next = part_of_nibbles(segment, 0);
+	while (next.end) {
+		part = next;
+		next = part.end < segment->rows ? part_of_nibbles(segment, part.end)
+						: (struct part){0};
+		if (part.codes)
+			scan_nibbles_part(segment, dim, stage, &part, &next);
 	}
 }
 

@@ -23,11 +23,13 @@
 
 #include "biomatch/error.h"
 
-#define CODE_MAX_DIM    1024
-#define CODE_MAX_ROWS   65536 /* of a segment */
-#define CODE_MAX_PROBES 16    /* of a pass */
-#define CODE_ALIGN      64    /* of planes and probes */
-#define CODE_MAX_HEAD   256   /* elements of a head */
+#define CODE_MAX_DIM     1024
+#define CODE_MAX_ROWS    65536 /* of a segment */
+#define CODE_MAX_PROBES  16    /* of a pass */
+#define CODE_ALIGN       64    /* of planes and probes */
+#define CODE_MAX_HEAD    256   /* elements of a head */
+#define CODE_SIGN_ROWS   64    /* rows whose signs, or heads, are stored together */
+#define CODE_NIBBLE_ROWS 16    /* rows whose nibbles are */
 
 /* Bytes of the planes of a segment; multiples of CODE_ALIGN. */
 size_t code_sign_bytes(size_t rows, size_t dim);
@@ -41,6 +43,8 @@ void code_encode(const float *templates, size_t first, size_t n, size_t dim, voi
 
 /* Forgets a row: its codes are zero again, as if it had never been encoded. */
 void code_erase(size_t row, size_t dim, void *signs, void *nibbles);
+void code_erase_signs(size_t row, size_t dim, void *signs);
+void code_erase_nibbles(size_t row, size_t dim, void *nibbles);
 
 enum code_mode {
 	CODE_CERTIFIED, /* four bits alone: a candidate is never left out */
@@ -95,12 +99,25 @@ struct code_head {
 
 void code_head_init(struct code_head *head, const struct code_axes *axes, const float *vector);
 
+/*
+ * Planes that are cut into parts, of a multiple of CODE_SIGN_ROWS and of CODE_NIBBLE_ROWS rows.
+ * Each function returns the beginning of the part that has a row. The rows of a part for which it
+ * returns NULL are left out. It may be asked for a part several times.
+ */
+struct code_parts {
+	size_t sign_rows, nibble_rows;
+	const void *(*signs)(void *ctx, size_t row);
+	const void *(*nibbles)(void *ctx, size_t row);
+	void *ctx;
+};
+
 /* The planes of one segment, borrowed for a scan. */
 struct code_segment {
 	const void *signs, *nibbles;
 	const uint64_t *live; /* a bit for each row, those to leave out 0; NULL for all rows */
 	size_t rows;
 	const void *heads; /* read in place of signs, and in both modes; NULL for none */
+	const struct code_parts *parts; /* in place of signs and nibbles; NULL for whole planes */
 };
 
 /* One probe on its way through the segments of a gallery. */

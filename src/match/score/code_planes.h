@@ -20,8 +20,8 @@
 
 #include "code.h"
 
-#define SIGN_BLOCK   64
-#define NIBBLE_BLOCK 16
+#define SIGN_BLOCK   CODE_SIGN_ROWS
+#define NIBBLE_BLOCK CODE_NIBBLE_ROWS
 /* Blocks of signs a kernel takes at once: they stay in the first cache. */
 #define SIGN_BLOCKS_AT_ONCE 4
 

@@ -235,23 +235,33 @@ static int erase_change(struct db_txn *txn, const struct keys *keys, uint64_t se
 	return error ? error : write_erased(txn, keys, &entry);
 }
 
+/* Finds the next change without a body by its length, so the pages of the others are not read. */
+static bool log_next_unproven(struct db_txn *txn, uint64_t *sequence)
+{
+	struct change_key key;
+	struct db_each each;
+	bool found = false;
+
+	db_each_open(txn, DB_CHANGES, change_key(*sequence + 1, &key), 0, &each);
+	while (!found && db_each_next(&each))
+		found = each.key.len == sizeof(key) &&
+			each.value.len == sizeof(struct change_record);
+	if (found)
+		*sequence = bytes_get_be64(each.key.data);
+	db_each_close(&each);
+	return found;
+}
+
 int changes_prove(struct db_txn *txn, const struct keys *keys)
 {
-	struct changes_place head;
 	struct state_record state;
+	uint64_t sequence = 0;
 	int error = state_read(txn, &state);
 
-	if (!error)
-		error = changes_head(txn, &head);
 	if (error || state.is_proven)
 		return error;
-	for (uint64_t i = state.base.sequence + 1; !error && i <= head.sequence; i++) {
-		struct changes_entry entry;
-
-		error = changes_get(txn, i, &entry);
-		if (!error && !entry.sealed.len)
-			error = write_erased(txn, keys, &entry);
-	}
+	while (!error && log_next_unproven(txn, &sequence))
+		error = erase_change(txn, keys, sequence);
 	state.is_proven = 1;
 	state_write(txn, &state);
 	return error ? error : txn->error;

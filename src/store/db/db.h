@@ -105,6 +105,9 @@ struct db_stat {
 };
 int db_stat(struct db *db, struct db_stat *out) BM_MUST_CHECK;
 
+/* Returns the same as oldest_reader, inside a write transaction. */
+uint64_t db_reader_lag(struct db_txn *txn);
+
 /*
  * Bytes that can still be written. What grows galleries stops at the reserve, an eighth of the
  * whole and 1 GiB at most, so that decisions, erasure and upkeep go on.

@@ -25,6 +25,16 @@ int env_list_readers(MDB_env *env, struct env_readers *out)
 	return mdb_reader_list(env, env_count_reader, out) < 0 ? EIO : 0;
 }
 
+uint64_t db_reader_lag(struct db_txn *txn)
+{
+	const size_t last = mdb_txn_id(txn->handle) - 1;
+	struct env_readers readers;
+
+	return !env_list_readers(txn->db->env, &readers) && readers.oldest < last
+		       ? last - readers.oldest
+		       : 0;
+}
+
 int env_error(int rc)
 {
 	switch (rc) {

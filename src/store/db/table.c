@@ -49,7 +49,11 @@ void *db_reserve(struct db_txn *txn, enum db_table table, struct bytes key, size
 
 	if (txn->error)
 		return NULL;
-	rc = mdb_put(txn->handle, txn->db->tables[table], &k, &v, MDB_RESERVE);
+	/* Appending leaves full pages. A usual split of three long changes leaves two. */
+	rc = mdb_put(txn->handle, txn->db->tables[table], &k, &v,
+		     MDB_RESERVE | (table == DB_CHANGES ? MDB_APPEND : 0));
+	if (rc == MDB_KEYEXIST)
+		rc = mdb_put(txn->handle, txn->db->tables[table], &k, &v, MDB_RESERVE);
 	if (rc) {
 		txn_fail(txn, rc, "reserve");
 		return NULL;

@@ -10,7 +10,7 @@
 #include "order.h"
 #include "record.h"
 #include "row.h"
-#include "segment.h"
+#include "segment_codes.h"
 #include "staged.h"
 #include "subjects.h"
 #include "tally.h"
@@ -191,18 +191,15 @@ static bool is_erased(const struct row_facts *facts, const float *floats, size_t
 static void encode_rows(struct check *check, const struct gallery_record *gallery,
 			const struct segment *segment, uint8_t *signs, uint8_t *nibbles)
 {
-	for (uint32_t at = 0; at < segment->head.rows; at++) {
-		const float *part = segment_part(check->txn, gallery, segment, at / PART_ROWS);
-		const float *floats;
+	struct segment_reader reader = segment_reader(check->txn, gallery, segment);
+	struct row row;
 
-		if (!part)
-			return;
-		floats = part + (size_t)(at % PART_ROWS) * gallery->dim;
-		if (segment->live[at / 64] >> (at % 64) & 1) {
+	for (uint32_t at = 0; at < segment->head.rows && segment_row(&reader, at, &row); at++) {
+		if (segment_is_live(segment, at)) {
 			/* Anything else has no codes, and so none that agree. */
-			if (row_is_unit(floats, gallery->dim))
-				code_encode(floats, at, 1, gallery->dim, signs, nibbles);
-		} else if (!is_erased(&segment->facts[at], floats, gallery->dim)) {
+			if (row_is_unit(row.floats, gallery->dim))
+				code_encode(row.floats, at, 1, gallery->dim, signs, nibbles);
+		} else if (!is_erased(&row.facts, row.floats, gallery->dim)) {
 			check_fault(check, gallery->name, "a deleted template is still there");
 		}
 	}
@@ -215,16 +212,13 @@ static void check_planes(struct check *check, const struct gallery_record *galle
 	size_t n_signs = code_sign_bytes(segment->head.rows, gallery->dim);
 	size_t n_nibbles = code_nibble_bytes(segment->head.rows, gallery->dim);
 	uint8_t *planes = calloc(1, n_signs + n_nibbles);
-	struct code_segment codes;
 
 	if (!planes) {
 		check->txn->error = BM_ENOMEM;
 		return;
 	}
 	encode_rows(check, gallery, segment, planes, planes + n_signs);
-	if (segment_codes(check->txn, gallery, segment, &codes) &&
-	    (memcmp(codes.signs, planes, n_signs) ||
-	     memcmp(codes.nibbles, planes + n_signs, n_nibbles)))
+	if (!segment_codes_agree(check->txn, gallery, segment, planes, planes + n_signs))
 		check_fault(check, gallery->name, "codes and templates do not agree");
 	note_damage(check, gallery->name, "a plane of a segment is missing or damaged");
 	bytes_wipe(planes, n_signs + n_nibbles);

@@ -9,6 +9,7 @@
 #include "expiry.h"
 #include "gather.h"
 #include "image.h"
+#include "narrow.h"
 #include "record.h"
 #include "rotation.h"
 #include "row.h"
@@ -90,6 +91,8 @@ static int encounter_add_template(struct gallery_store *store, struct db_txn *tx
 	else
 		error = rotation_apply(store, record->set, row_generation(record->next_row),
 				       change->embedding, change->dim, rotated);
+	if (!error && !change->replica)
+		narrow_round(rotated, 1, change->dim);
 	if (!error)
 		error = encounter_add_row(store, txn, record, subject, &change->encounter, rotated,
 					  encounter);
@@ -160,11 +163,15 @@ int encounter_template(struct gallery_store *store, struct db_txn *txn,
 	struct row found;
 	int error = row_read(txn, record, row, &found);
 
-	if (!error && from != to)
-		return rotation_turn(store, record->set, from, to, found.floats, 1, record->dim,
-				     out);
-	if (!error)
+	if (error)
+		return error;
+	if (from == to) {
 		memcpy(out, found.floats, record->dim * sizeof(float));
+		return 0;
+	}
+	error = rotation_turn(store, record->set, from, to, found.floats, 1, record->dim, out);
+	if (!error)
+		narrow_round(out, 1, record->dim);
 	return error;
 }
 

@@ -2,7 +2,9 @@
  * The order of expiry: a place for every encounter that expires, and for the mark
  * that is left of a subject whose last one was erased for that.
  *
- *   expiry  time, gallery, pseudonym, encounter id -> nothing; no id for a mark
+ *   expiry  time, gallery, 8 bytes of the pseudonym, checksum of the encounter's id -> nothing
+ *           time, gallery, pseudonym -> nothing: a mark
+ *           time, gallery, pseudonym, encounter id -> nothing: an encounter, before version 12
  */
 #include "expiry.h"
 
@@ -15,6 +17,9 @@
 #define MARKS_AT_ONCE 64
 #define TIME_LEN      8
 #define PLACE_MIN     (TIME_LEN + 4 + KEYS_PSEUDONYM_LEN)
+/* The bytes of a subject's key that a short place has, and the length of that place. */
+#define SHORT_SUBJECT (4 + 8)
+#define SHORT_LEN     (TIME_LEN + SHORT_SUBJECT + 8)
 
 struct place {
 	uint8_t data[PLACE_MIN + GALLERY_ENCOUNTER_MAX];
@@ -39,8 +44,8 @@ static struct place expiry_place(uint32_t gallery, const uint8_t pseudonym[KEYS_
 	return place;
 }
 
-static struct place expiry_place_of(uint32_t gallery, const struct subject *subject,
-				    const struct stored_encounter *encounter)
+static struct place expiry_long_place(uint32_t gallery, const struct subject *subject,
+				      const struct stored_encounter *encounter)
 {
 	char id[GALLERY_ENCOUNTER_MAX + 1];
 
@@ -48,24 +53,78 @@ static struct place expiry_place_of(uint32_t gallery, const struct subject *subj
 	return expiry_place(gallery, subject->pseudonym, encounter->expires_ms, id);
 }
 
+static struct place expiry_place_of(uint32_t gallery, const struct subject *subject,
+				    const struct stored_encounter *encounter)
+{
+	struct place place = expiry_place(gallery, subject->pseudonym, encounter->expires_ms, "");
+
+	bytes_put_be64(
+		place.data + TIME_LEN + SHORT_SUBJECT,
+		bytes_checksum(encounter->id, strnlen(encounter->id, sizeof(encounter->id))));
+	place.len = SHORT_LEN;
+	return place;
+}
+
 /* A place taken apart. */
 struct due {
 	int64_t expires_ms;
 	uint32_t gallery;
+	struct place place;
+	bool is_mark;
+	/* A short place has these after expiry_resolve. */
 	uint8_t pseudonym[KEYS_PSEUDONYM_LEN];
-	char encounter[GALLERY_ENCOUNTER_MAX + 1]; /* "" for a mark */
+	char encounter[GALLERY_ENCOUNTER_MAX + 1];
 };
 
 static int expiry_parse(struct bytes key, struct due *out)
 {
-	if (key.len < PLACE_MIN || key.len > PLACE_MIN + GALLERY_ENCOUNTER_MAX)
+	if (key.len != SHORT_LEN && (key.len < PLACE_MIN || key.len > sizeof(out->place.data)))
 		return BM_ECORRUPT;
 	out->expires_ms = (int64_t)(bytes_get_be64(key.data) ^ UINT64_C(1) << 63);
 	out->gallery = bytes_get_be32(key.data + TIME_LEN);
+	out->is_mark = key.len == PLACE_MIN;
+	out->place.len = key.len;
+	memcpy(out->place.data, key.data, key.len);
+	if (key.len == SHORT_LEN)
+		return 0;
 	memcpy(out->pseudonym, key.data + TIME_LEN + 4, KEYS_PSEUDONYM_LEN);
 	memcpy(out->encounter, key.data + PLACE_MIN, key.len - PLACE_MIN);
 	out->encounter[key.len - PLACE_MIN] = '\0';
 	return 0;
+}
+
+static bool expiry_resolve_in(const struct subject *subject, struct due *due)
+{
+	for (uint16_t i = 0; i < subject->n; i++) {
+		const struct place place =
+			expiry_place_of(due->gallery, subject, &subject->encounters[i]);
+
+		if (memcmp(place.data, due->place.data, SHORT_LEN) != 0)
+			continue;
+		memcpy(due->pseudonym, subject->pseudonym, sizeof(due->pseudonym));
+		text_load(due->encounter, subject->encounters[i].id, GALLERY_ENCOUNTER_MAX);
+		return true;
+	}
+	return false;
+}
+
+/* Finds the encounter of a short place, among the subjects whose pseudonyms begin alike. */
+static int expiry_resolve(struct db_txn *txn, struct due *due)
+{
+	struct subject subject;
+	struct db_each each;
+	bool found = false;
+
+	if (due->place.len != SHORT_LEN)
+		return 0;
+	db_each_open(txn, DB_SUBJECTS, (struct bytes){due->place.data + TIME_LEN, SHORT_SUBJECT},
+		     SHORT_SUBJECT, &each);
+	while (!found && db_each_next(&each))
+		found = each.key.len == 4 + KEYS_PSEUDONYM_LEN &&
+			!subject_read(txn, due->gallery, each.key.data + 4, &subject) &&
+			expiry_resolve_in(&subject, due);
+	db_each_close(&each);
+	return txn->error ? txn->error : found ? 0 : BM_ECORRUPT;
 }
 
 static void expiry_put_place(struct db_txn *txn, const struct place *place)
@@ -73,10 +132,10 @@ static void expiry_put_place(struct db_txn *txn, const struct place *place)
 	db_put(txn, DB_EXPIRY, place_bytes(place), (struct bytes){0});
 }
 
-static void expiry_drop_place(struct db_txn *txn, const struct place *place)
+static bool expiry_drop_place(struct db_txn *txn, const struct place *place)
 {
 	db_want_scrub(txn->db);
-	db_delete(txn, DB_EXPIRY, place_bytes(place));
+	return db_delete(txn, DB_EXPIRY, place_bytes(place));
 }
 
 void expiry_add(struct db_txn *txn, uint32_t gallery, const struct subject *subject,
@@ -93,8 +152,10 @@ void expiry_remove(struct db_txn *txn, uint32_t gallery, const struct subject *s
 {
 	struct place place = expiry_place_of(gallery, subject, encounter);
 
-	if (encounter->expires_ms != GALLERY_NEVER)
-		expiry_drop_place(txn, &place);
+	if (encounter->expires_ms == GALLERY_NEVER || expiry_drop_place(txn, &place))
+		return;
+	place = expiry_long_place(gallery, subject, encounter);
+	expiry_drop_place(txn, &place);
 }
 
 bool expiry_has(struct db_txn *txn, uint32_t gallery, const struct subject *subject,
@@ -103,6 +164,9 @@ bool expiry_has(struct db_txn *txn, uint32_t gallery, const struct subject *subj
 	struct place place = expiry_place_of(gallery, subject, encounter);
 	struct bytes nothing;
 
+	if (db_get(txn, DB_EXPIRY, place_bytes(&place), &nothing))
+		return true;
+	place = expiry_long_place(gallery, subject, encounter);
 	return db_get(txn, DB_EXPIRY, place_bytes(&place), &nothing);
 }
 
@@ -178,7 +242,7 @@ int gallery_next_expired(struct gallery_store *store, struct db_txn *txn, int64_
 	struct due due;
 	int error;
 
-	for (int i = 0; first_due(txn, now_ms, &due, &error) && !due.encounter[0]; i++) {
+	for (int i = 0; first_due(txn, now_ms, &due, &error) && due.is_mark; i++) {
 		if (i == MARKS_AT_ONCE)
 			return BM_EBUSY;
 		memcpy(marked.pseudonym, due.pseudonym, sizeof(marked.pseudonym));
@@ -189,6 +253,9 @@ int gallery_next_expired(struct gallery_store *store, struct db_txn *txn, int64_
 		return error ? error : txn->error;
 	if (due.expires_ms > now_ms)
 		return BM_ENOREFERENCE;
+	error = expiry_resolve(txn, &due);
+	if (error)
+		return error;
 	strcpy(out->encounter, due.encounter);
 	error = catalog_name(txn, due.gallery, out->gallery);
 	if (!error)
@@ -206,7 +273,7 @@ int expiry_check(struct db_txn *txn, uint64_t *places, uint64_t *faults)
 		if (expiry_parse(each.key, &due))
 			++*faults;
 		else
-			*places += due.encounter[0] != '\0';
+			*places += !due.is_mark;
 	}
 	db_each_close(&each);
 	return txn->error;

@@ -694,10 +694,14 @@ int gallery_next_expired(struct gallery_store *store, struct db_txn *txn, int64_
 void gallery_identify_in(struct gallery_store *store, struct db_txn *txn, const char *gallery,
 			 struct gallery_search *search);
 
+/* Counts the templates of both models that still have the layout of a store before version 12. */
+int gallery_rows_to_convert(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
+			    uint64_t *rows) BM_MUST_CHECK;
+
 /*
  * One bounded step of upkeep: seals a full run of tail rows, joins a sparse segment with a
- * neighbour, or moves rows to the generation of the key that their gallery was given. *more tells
- * that there is more to do.
+ * neighbour, moves rows to the generation of the key that their gallery was given, erases a part of
+ * a dropped gallery or model, or converts a segment. *more tells that there is more to do.
  */
 int gallery_maintain(struct gallery_store *store, struct db_txn *txn, bool *more) BM_MUST_CHECK;
 

@@ -18,6 +18,8 @@
 #define HEADS_GROWTH 4
 /* Parts of segments that stand for all templates when the axes are found. */
 #define SAMPLE_PARTS 32
+/* Rows of such a part, and rows that are encoded at once. */
+#define PART_ROWS 64
 
 void heads_release(struct heads_plane *plane)
 {
@@ -52,6 +54,21 @@ void heads_close(struct heads *heads)
 	free(heads);
 }
 
+/* Copies the templates of a part of a segment, and returns their number. */
+static uint32_t heads_read_part(struct segment_reader *reader, uint32_t first, float *out)
+{
+	const size_t dim = reader->gallery->dim;
+	struct row row;
+	uint32_t n = 0;
+
+	for (; n < PART_ROWS && first + n < reader->segment->head.rows &&
+	       segment_row(reader, first + n, &row);
+	     n++)
+		memcpy(out + n * dim, row.floats, dim * sizeof(float));
+	bytes_wipe(&row, sizeof(row));
+	return n;
+}
+
 /* Templates from all over the gallery; those of deleted rows are zero. */
 static size_t heads_sample(struct db_txn *txn, const struct gallery_record *gallery, float *out)
 {
@@ -60,20 +77,14 @@ static size_t heads_sample(struct db_txn *txn, const struct gallery_record *gall
 	size_t n = 0;
 
 	for (uint32_t i = 0; i < SAMPLE_PARTS; i++) {
-		uint32_t parts, part, some;
-		const float *floats;
+		struct segment_reader reader = segment_reader(txn, gallery, &segment);
+		uint32_t parts;
 
 		if (!segment_at_or_after(txn, gallery, first + rows * i / SAMPLE_PARTS, &segment))
 			break;
 		parts = (segment.head.rows + PART_ROWS - 1) / PART_ROWS;
-		part = i * parts / SAMPLE_PARTS;
-		some = segment.head.rows - part * PART_ROWS;
-		some = some < PART_ROWS ? some : PART_ROWS;
-		floats = segment_part(txn, gallery, &segment, part);
-		if (!floats)
-			break;
-		memcpy(out + n * gallery->dim, floats, some * gallery->dim * sizeof(float));
-		n += some;
+		n += heads_read_part(&reader, i * parts / SAMPLE_PARTS * PART_ROWS,
+				     out + n * gallery->dim);
 	}
 	return n;
 }
@@ -252,19 +263,21 @@ static int heads_encode(const struct heads *heads, struct db_txn *txn,
 			const struct gallery_record *gallery, const struct segment *segment,
 			uint8_t *out)
 {
-	for (uint32_t first = 0; first < segment->head.rows; first += PART_ROWS) {
-		uint32_t left = segment->head.rows - first;
-		const float *floats = segment_part(txn, gallery, segment, first / PART_ROWS);
+	const size_t len = (size_t)PART_ROWS * gallery->dim * sizeof(float);
+	struct segment_reader reader = segment_reader(txn, gallery, segment);
+	float *floats = malloc(len);
 
-		if (!floats)
-			return txn->error;
-		left = left < PART_ROWS ? left : PART_ROWS;
-		db_prefetch(
-			(struct bytes){(const void *)floats, left * gallery->dim * sizeof(float)});
-		code_head_encode(&heads->axes, floats, first, left, out);
+	if (!floats)
+		return BM_ENOMEM;
+	segment_prefetch_rows(txn, gallery, segment);
+	for (uint32_t first = 0; !txn->error && first < segment->head.rows; first += PART_ROWS) {
+		code_head_encode(&heads->axes, floats, first,
+				 heads_read_part(&reader, first, floats), out);
 		priority_offer();
 	}
-	return 0;
+	bytes_wipe(floats, len);
+	free(floats);
+	return txn->error;
 }
 
 /* Of the segment's live rows, from a plane that has more, or else from their floats. */

@@ -11,6 +11,7 @@
 #include <stdatomic.h>
 
 #include "handle.h"
+#include "match/score/code.h"
 #include "segment.h"
 
 #define HEADS_PLACES 1024

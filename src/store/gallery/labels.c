@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "blocks.h"
 #include "catalog.h"
 #include "handle.h"
 #include "row.h"
@@ -79,6 +80,39 @@ static int labels_add_row(struct labels *labels, struct gallery_snapshot *snapsh
 	return error;
 }
 
+/* Returns whether a segment may have a label that is not known yet. */
+static bool labels_lack_some(struct labels *labels, struct db_txn *txn,
+			     const struct gallery_record *gallery, const struct segment *segment)
+{
+	struct blocks_label list[BLOCKS_MAX_LABELS];
+	const size_t n = blocks_labels(txn, gallery, segment, list);
+
+	for (size_t i = 0; i < n; i++) {
+		if (labels_slot(&labels->kinds[GALLERY_LABEL_TYPE], list[i].type) ||
+		    labels_slot(&labels->kinds[GALLERY_LABEL_SITE], list[i].site))
+			return true;
+	}
+	return !n;
+}
+
+static int labels_add_segment(struct labels *labels, struct gallery_snapshot *snapshot,
+			      const struct gallery_record *gallery, const struct segment *segment)
+{
+	struct segment_reader reader = segment_reader(&snapshot->txn, gallery, segment);
+	struct row_facts facts;
+	int error = 0;
+
+	if (!labels_lack_some(labels, &snapshot->txn, gallery, segment))
+		return 0;
+	segment_prefetch(&snapshot->txn, gallery, segment,
+			 segment_has_blocks(segment) ? PLANE_ROWS : PLANE_FACTS);
+	for (uint32_t at = 0; !error && at < segment->head.rows; at++) {
+		if (segment_is_live(segment, at) && segment_facts(&reader, at, &facts))
+			error = labels_add_row(labels, snapshot, gallery, &facts);
+	}
+	return error;
+}
+
 static int labels_add_new_rows(struct labels *labels, struct gallery_snapshot *snapshot,
 			       const struct gallery_record *gallery)
 {
@@ -97,11 +131,7 @@ static int labels_add_new_rows(struct labels *labels, struct gallery_snapshot *s
 	}
 	db_each_close(&tail);
 	while (!error && segment_at_or_after(txn, gallery, next, &segment)) {
-		for (uint32_t at = 0; !error && at < segment.head.rows; at++) {
-			if (segment.live[at / 64] >> (at % 64) & 1)
-				error = labels_add_row(labels, snapshot, gallery,
-						       &segment.facts[at]);
-		}
+		error = labels_add_segment(labels, snapshot, gallery, &segment);
 		next = segment.head.last_row + 1;
 	}
 	if (!error && !txn->error)

@@ -1,4 +1,5 @@
 #include "catalog.h"
+#include "convert.h"
 #include "handle.h"
 #include "order.h"
 #include "record.h"
@@ -72,16 +73,20 @@ static int maintain_gallery(struct gallery_store *store, struct db_txn *txn,
 	return error ? error : txn->error;
 }
 
-/* The same for its staged templates, where the others need nothing. */
-static int maintain_sets(struct gallery_store *store, struct db_txn *txn,
+/* One step for one set of templates. */
+typedef int maintain_step(struct gallery_store *store, struct db_txn *txn,
+			  struct gallery_record *gallery, bool *did);
+
+/* The step for a gallery's templates, or for its staged ones if the others need nothing. */
+static int maintain_sets(struct gallery_store *store, struct db_txn *txn, maintain_step *step,
 			 struct gallery_record *gallery, bool *did)
 {
 	struct gallery_record view;
-	int error = maintain_gallery(store, txn, gallery, did);
+	int error = step(store, txn, gallery, did);
 
 	if (!error && !*did && gallery->staged.set) {
 		view = staged_view(gallery);
-		error = maintain_gallery(store, txn, &view, did);
+		error = step(store, txn, &view, did);
 		staged_save(gallery, &view);
 	}
 	if (!error && *did)
@@ -89,18 +94,32 @@ static int maintain_sets(struct gallery_store *store, struct db_txn *txn,
 	return error ? error : txn->error;
 }
 
-int gallery_maintain(struct gallery_store *store, struct db_txn *txn, bool *more)
+/* The step for the first gallery that needs it. */
+static int maintain_first(struct gallery_store *store, struct db_txn *txn, maintain_step *step,
+			  bool *did)
 {
 	char name[GALLERY_NAME_MAX + 1] = "";
 	struct gallery_record gallery;
 	int error;
 
-	*more = false;
 	while (!(error = catalog_next(txn, name, &gallery))) {
-		error = maintain_sets(store, txn, &gallery, more);
-		if (error || *more)
+		error = maintain_sets(store, txn, step, &gallery, did);
+		if (error || *did)
 			return error;
 		text_load(name, gallery.name, GALLERY_NAME_MAX);
 	}
-	return error == BM_ENOGALLERY ? staged_erase(txn, more) : error;
+	return error == BM_ENOGALLERY ? 0 : error;
+}
+
+int gallery_maintain(struct gallery_store *store, struct db_txn *txn, bool *more)
+{
+	int error;
+
+	*more = false;
+	error = maintain_first(store, txn, maintain_gallery, more);
+	if (!error && !*more)
+		error = staged_erase(txn, more);
+	if (!error && !*more)
+		error = maintain_first(store, txn, convert_step, more);
+	return error;
 }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "handle.h"
+#include "narrow.h"
 #include "order.h"
 #include "record.h"
 #include "rotation.h"
@@ -72,11 +73,14 @@ static int move_turn(struct gallery_store *store, const struct gallery_record *g
 
 		for (end = i + 1; end < moving->n && row_generation(moving->rows[end]) == old;)
 			end++;
-		if (old == new)
+		if (old == new) {
 			memcpy(moving->turned + i * dim, from, (end - i) * dim * sizeof(float));
-		else
-			error = rotation_turn(store, gallery->set, old, new, from, end - i, dim,
-					      moving->turned + i * dim);
+			continue;
+		}
+		error = rotation_turn(store, gallery->set, old, new, from, end - i, dim,
+				      moving->turned + i * dim);
+		if (!error)
+			narrow_round(moving->turned + i * dim, end - i, dim);
 	}
 	return error;
 }
@@ -133,13 +137,14 @@ int rows_move(struct gallery_store *store, struct db_txn *txn, struct gallery_re
 	return error;
 }
 
-static size_t move_list_live(const struct segment *segment, uint64_t rows[STEP_ROWS], size_t max)
+static size_t move_list_live(struct segment_reader reader, uint64_t rows[STEP_ROWS], size_t max)
 {
+	struct row_facts facts;
 	size_t n = 0;
 
-	for (uint32_t i = 0; i < segment->head.rows && n < max; i++) {
-		if (segment->live[i / 64] >> (i % 64) & 1)
-			rows[n++] = segment->facts[i].row;
+	for (uint32_t i = 0; i < reader.segment->head.rows && n < max; i++) {
+		if (segment_is_live(reader.segment, i) && segment_facts(&reader, i, &facts))
+			rows[n++] = facts.row;
 	}
 	return n;
 }
@@ -162,9 +167,12 @@ int segment_empty(struct gallery_store *store, struct db_txn *txn, struct galler
 {
 	uint64_t rows[STEP_ROWS];
 	struct segment left;
-	int error = rows_move(store, txn, gallery, rows,
-			      move_list_live(segment, rows, move_step_rows(store)));
+	size_t n;
+	int error;
 
+	segment_prefetch_rows(txn, gallery, segment);
+	n = move_list_live(segment_reader(txn, gallery, segment), rows, move_step_rows(store));
+	error = rows_move(store, txn, gallery, rows, n);
 	if (error)
 		return error;
 	/* Its values may have moved with the first write. */

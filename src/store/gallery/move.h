@@ -15,7 +15,7 @@
 /* The tiny segments of tests take several steps, too. */
 static inline size_t move_step_rows(const struct gallery_store *store)
 {
-	return store->segment_rows < PART_ROWS ? 1 : STEP_ROWS;
+	return store->segment_rows < 64 ? 1 : STEP_ROWS;
 }
 /* Moves rows to the tail, under the key that rows get there; they keep their numbers. */
 int rows_move(struct gallery_store *store, struct db_txn *txn, struct gallery_record *gallery,

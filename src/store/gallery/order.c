@@ -97,6 +97,7 @@ int order_admit(struct db_txn *txn, const struct gallery_record *gallery,
 static bool order_segment_intrudes(struct db_txn *txn, const struct gallery_record *gallery,
 				   uint64_t first, uint64_t last)
 {
+	struct row_facts facts;
 	struct segment other;
 	unsigned old;
 
@@ -107,13 +108,34 @@ static bool order_segment_intrudes(struct db_txn *txn, const struct gallery_reco
 	for (uint64_t from = first;
 	     segment_at_or_after(txn, gallery, from, &other) && other.head.first_row <= last;
 	     from = other.head.last_row + 1) {
+		struct segment_reader reader = segment_reader(txn, gallery, &other);
+
 		for (uint32_t i = 0; i < other.head.rows; i++) {
-			if (other.live[i / 64] >> (i % 64) & 1 && other.facts[i].row >= first &&
-			    other.facts[i].row <= last)
+			if (segment_is_live(&other, i) && segment_facts(&reader, i, &facts) &&
+			    facts.row >= first && facts.row <= last)
 				return true;
 		}
 	}
 	return false;
+}
+
+/* Every segment with blocks has passed order_admit, so its rows are not read. */
+static bool order_segment_ascends(struct db_txn *txn, const struct gallery_record *gallery,
+				  const struct segment *segment)
+{
+	struct segment_reader reader = segment_reader(txn, gallery, segment);
+	struct row_facts facts;
+	uint64_t before = 0;
+
+	if (segment_has_blocks(segment))
+		return true;
+	segment_prefetch(txn, gallery, segment, PLANE_FACTS);
+	for (uint32_t i = 0; i < segment->head.rows && segment_facts(&reader, i, &facts); i++) {
+		if (facts.row <= before)
+			return false;
+		before = facts.row;
+	}
+	return true;
 }
 
 static bool order_is_misplaced(struct db_txn *txn, const struct gallery_record *gallery,
@@ -121,9 +143,7 @@ static bool order_is_misplaced(struct db_txn *txn, const struct gallery_record *
 {
 	const uint64_t first = segment->head.first_row, last = segment->head.last_row;
 
-	db_prefetch((struct bytes){(const uint8_t *)segment->facts,
-				   segment->head.rows * sizeof(*segment->facts)});
-	if (first < from || !order_ascends(segment->facts, segment->head.rows))
+	if (first < from || !order_segment_ascends(txn, gallery, segment))
 		return true;
 	/* A segment that still has to move is sealed anew, together with the rows in its range. */
 	return row_generation(last) == row_generation(gallery->next_row) &&

@@ -91,9 +91,9 @@ static int apply_drop(struct gallery_store *store, struct db_txn *txn,
 	if (record.subjects)
 		return BM_ENOTEMPTY;
 	view = staged_view(&record);
-	segments_drop(txn, &record);
+	staged_give_up(txn, record.set);
 	if (view.set)
-		segments_drop(txn, &view);
+		staged_give_up(txn, view.set);
 	catalog_remove(txn, &record);
 	/* The change has no tally, and erases items from the log. An owner begins with its gallery.
 	 */

@@ -5,9 +5,10 @@
  *
  *   galleries  name                              -> struct gallery_record
  *   meta       "ordered-", gallery               -> generation, see catalog_is_ordered
+ *              "converting-", set                -> see convert.h
  *              "items"                           -> see tally.h
  *   subjects   gallery, pseudonym                -> struct subject_record, sealed id,
- *                                                   struct stored_encounter ...
+ *                                                   the encounters (packed.h)
  *                                                   or, of one expired, struct subject_mark
  *   holds      gallery, pseudonym                -> struct hold_record, struct stored_hold ...
  *   images     gallery, pseudonym, encounter id  -> struct image_record, sealed picture
@@ -40,19 +41,9 @@
 /* In front of vectors, so that in the map they begin on a 64-byte boundary. */
 #define VECTOR_OFFSET 48
 
-/* Rows of one F32 part: what the deletion of a row rewrites. */
-#define PART_ROWS 64
-/*
- * A value of this length or more has pages of its own, so that VECTOR_OFFSET
- * leads to a 64-byte boundary; shorter planes are filled up to it.
- */
-#define OWN_PAGES 4096
-
-/* The length at which a plane is stored. */
-static inline size_t plane_len(size_t len)
-{
-	return len < OWN_PAGES ? OWN_PAGES : len;
-}
+/* A value of more than half a page has pages of its own, and begins behind LMDB's header. */
+#define STORE_PAGE        ((size_t)4096)
+#define STORE_PAGE_HEADER 16
 
 /* Rows of a segment at most. */
 #define SEGMENT_ROWS 4096
@@ -143,9 +134,10 @@ struct models_record {
 
 struct subject_record {
 	uint64_t sum;
-	uint32_t version;
+	uint16_t version;
+	uint16_t is_packed; /* since version 12 */
 	uint16_t sealed_len, n;
-	/* sealed id, then n stored_encounter */
+	/* sealed id, then n encounters: packed (packed.h), or as struct stored_encounter */
 };
 
 /*
@@ -308,10 +300,23 @@ struct row_facts {
 
 /* What a segment's values hold. */
 enum plane {
-	PLANE_HEAD,  /* struct segment_head, live bits */
+	PLANE_HEAD, /* struct segment_head, live bits; with blocks, struct segment_shape */
+	/* Before version 12 (planes.h). */
 	PLANE_FACTS, /* struct row_facts for each row, in order of row */
-	PLANE_F32,   /* in parts of PART_ROWS rows: VECTOR_OFFSET zero bytes, floats */
-	PLANE_CODES, /* VECTOR_OFFSET zero bytes, sign bits, nibbles (biomatch/code.h) */
+	PLANE_F32,   /* in parts: VECTOR_OFFSET zero bytes, floats */
+	PLANE_CODES, /* VECTOR_OFFSET zero bytes, sign bits, nibbles (match/score/code.h) */
+	/* Since version 12, in blocks (blocks.h). */
+	PLANE_SIGNS,   /* VECTOR_OFFSET zero bytes, sign bits */
+	PLANE_NIBBLES, /* VECTOR_OFFSET zero bytes, nibbles */
+	PLANE_HEADS,   /* see heads_store.h; only once searches have asked for them */
+	PLANE_ROWS,    /* for each row: struct row_facts, its values */
+	PLANE_LABELS,  /* one value: a checksum, struct blocks_label ... */
+};
+
+/* How a segment is cut into blocks. */
+struct segment_shape {
+	uint16_t block_rows, sign_rows, nibble_rows; /* in a block of each plane */
+	uint16_t value_bits;                         /* 32 for floats, or NARROW_BITS */
 };
 
 struct segment_head {
@@ -333,6 +338,7 @@ _Static_assert(sizeof(struct hold_record) == 16, "no padding in stored structs")
 _Static_assert(sizeof(struct image_record) == 16, "no padding in stored structs");
 _Static_assert(sizeof(struct item_record) == 16, "no padding in stored structs");
 _Static_assert(sizeof(struct stored_hold) == 168, "no padding in stored structs");
+_Static_assert(sizeof(struct segment_shape) == 8, "no padding in stored structs");
 _Static_assert(sizeof(struct segment_head) == 40, "no padding in stored structs");
 
 /* A key in the caller's storage. */

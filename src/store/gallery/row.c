@@ -36,54 +36,78 @@ static size_t tail_len(size_t dim)
 	return VECTOR_OFFSET + dim * sizeof(float) + sizeof(struct row_facts);
 }
 
+void row_point_to(struct row *row, const uint8_t *floats, size_t dim)
+{
+	if ((uintptr_t)floats % _Alignof(float))
+		row->floats = memcpy(row->copy, floats, dim * sizeof(float));
+	else
+		row->floats = (const float *)(const void *)floats;
+}
+
+void row_erase_facts(uint8_t *facts)
+{
+	struct row_facts left = {0};
+
+	memcpy(&left.row, facts + offsetof(struct row_facts, row), sizeof(left.row));
+	memcpy(facts, &left, sizeof(left));
+}
+
 int tail_row_parse(struct bytes value, size_t dim, struct row *out)
 {
 	if (value.len != tail_len(dim))
 		return BM_ECORRUPT;
-	out->floats = (const float *)(const void *)(value.data + VECTOR_OFFSET);
-	if ((uintptr_t)out->floats % _Alignof(float)) {
-		memcpy(out->copy, out->floats, dim * sizeof(float));
-		out->floats = out->copy;
-	}
+	row_point_to(out, value.data + VECTOR_OFFSET, dim);
 	memcpy(&out->facts, value.data + VECTOR_OFFSET + dim * sizeof(float), sizeof(out->facts));
 	return 0;
 }
 
 /* The position of a row in a segment; false when it is not there. */
-static bool row_position(const struct segment *segment, uint64_t row, uint32_t *out)
+static bool row_position(struct segment_reader *reader, uint64_t row, uint32_t *out)
 {
-	uint32_t low = 0, high = segment->head.rows;
+	struct row_facts facts;
 
-	while (low < high) {
-		uint32_t middle = low + (high - low) / 2;
-
-		if (segment->facts[middle].row < row)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	*out = low;
-	return low < segment->head.rows && segment->facts[low].row == row;
+	*out = segment_position(reader, row);
+	return *out < reader->segment->head.rows && segment_facts(reader, *out, &facts) &&
+	       facts.row == row;
 }
 
 /* The same in a segment whose rows may not ascend. */
-static bool row_position_unsorted(const struct segment *segment, uint64_t row, uint32_t *out)
+static bool row_position_unsorted(struct segment_reader *reader, uint64_t row, uint32_t *out)
 {
-	for (*out = 0; *out < segment->head.rows; ++*out) {
-		if (segment->facts[*out].row == row)
+	struct row_facts facts;
+
+	if (segment_has_blocks(reader->segment))
+		return false;
+	for (*out = 0; *out < reader->segment->head.rows && segment_facts(reader, *out, &facts);
+	     ++*out) {
+		if (facts.row == row)
 			return true;
 	}
 	return false;
 }
 
+/* A row in its segment. */
+struct row_place {
+	struct segment segment;
+	struct segment_reader reader;
+	uint32_t at;
+};
+
+static bool row_next_segment(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row,
+			     struct row_place *place)
+{
+	place->reader = segment_reader(txn, gallery, &place->segment);
+	return segment_at_or_after(txn, gallery, row, &place->segment);
+}
+
 static bool row_search_segments(struct db_txn *txn, const struct gallery_record *gallery,
 				uint64_t row,
-				bool (*position)(const struct segment *, uint64_t, uint32_t *),
-				struct segment *segment, uint32_t *at)
+				bool (*position)(struct segment_reader *, uint64_t, uint32_t *),
+				struct row_place *place)
 {
-	for (uint64_t from = 0; segment_at_or_after(txn, gallery, from, segment);
-	     from = segment->head.last_row + 1) {
-		if (position(segment, row, at))
+	for (uint64_t from = 0; row_next_segment(txn, gallery, from, place);
+	     from = place->segment.head.last_row + 1) {
+		if (position(&place->reader, row, &place->at))
 			return true;
 	}
 	return false;
@@ -91,46 +115,39 @@ static bool row_search_segments(struct db_txn *txn, const struct gallery_record 
 
 /* This lets a store that awaits its repair (repair.h) be checked, backed up and dumped. */
 static bool row_find_misplaced(struct db_txn *txn, const struct gallery_record *gallery,
-			       uint64_t row, struct segment *segment, uint32_t *at)
+			       uint64_t row, struct row_place *place)
 {
 	return !catalog_is_ordered(txn, gallery) &&
-	       (row_search_segments(txn, gallery, row, row_position, segment, at) ||
-		row_search_segments(txn, gallery, row, row_position_unsorted, segment, at));
+	       (row_search_segments(txn, gallery, row, row_position, place) ||
+		row_search_segments(txn, gallery, row, row_position_unsorted, place));
 }
 
 static int row_find_sealed(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row,
-			   struct segment *segment, uint32_t *at)
+			   struct row_place *place)
 {
-	const bool found = (segment_at_or_after(txn, gallery, row, segment) &&
-			    row_position(segment, row, at)) ||
-			   row_find_misplaced(txn, gallery, row, segment, at);
+	const bool found = (row_next_segment(txn, gallery, row, place) &&
+			    row_position(&place->reader, row, &place->at)) ||
+			   row_find_misplaced(txn, gallery, row, place);
 
 	if (!found)
 		return txn->error ? txn->error : BM_ECORRUPT;
-	return segment->live[*at / 64] >> (*at % 64) & 1 ? 0 : BM_ECORRUPT;
+	return segment_is_live(&place->segment, place->at) ? 0 : BM_ECORRUPT;
 }
 
 int row_read(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row,
 	     struct row *out)
 {
 	struct record_key key = row_key(gallery->set, row);
-	struct segment segment;
+	struct row_place place;
 	struct bytes value;
-	uint32_t at;
 	int error;
 
 	if (db_get(txn, DB_TAIL, key_bytes(&key), &value)) {
 		error = tail_row_parse(value, gallery->dim, out);
 	} else {
-		error = row_find_sealed(txn, gallery, row, &segment, &at);
-		if (!error) {
-			const float *part = segment_part(txn, gallery, &segment, at / PART_ROWS);
-
-			if (!part)
-				return txn->error;
-			out->facts = segment.facts[at];
-			out->floats = part + (size_t)(at % PART_ROWS) * gallery->dim;
-		}
+		error = row_find_sealed(txn, gallery, row, &place);
+		if (!error && !segment_row(&place.reader, place.at, out))
+			return txn->error;
 	}
 	if (!error && out->facts.row != row)
 		error = BM_ECORRUPT;
@@ -185,9 +202,13 @@ int rows_sum(struct db_txn *txn, const struct gallery_record *gallery, uint64_t 
 	}
 	db_each_close(&tail);
 	while (!error && segment_at_or_after(txn, gallery, next, &segment)) {
+		struct segment_reader reader = segment_reader(txn, gallery, &segment);
+
+		segment_prefetch(txn, gallery, &segment,
+				 segment_has_blocks(&segment) ? PLANE_ROWS : PLANE_FACTS);
 		for (uint32_t at = 0; at < segment.head.rows; at++) {
-			if (segment.live[at / 64] >> (at % 64) & 1)
-				*out += row_mark(&segment.facts[at]);
+			if (segment_is_live(&segment, at) && segment_facts(&reader, at, &row.facts))
+				*out += row_mark(&row.facts);
 		}
 		next = segment.head.last_row + 1;
 	}
@@ -229,59 +250,16 @@ void row_append(struct db_txn *txn, struct gallery_record *gallery, struct row_f
 	row_add(txn, gallery, gallery->next_row++, facts, floats);
 }
 
-/* A copy of a value in its place, to be changed; NULL with the transaction's error set. */
-static uint8_t *row_rewrite_plane(struct db_txn *txn, struct record_key key, size_t min)
-{
-	struct bytes old;
-	uint8_t *value;
-
-	if (!db_get(txn, DB_SEGMENTS, key_bytes(&key), &old) || old.len < min) {
-		txn->error = txn->error ? txn->error : BM_ECORRUPT;
-		return NULL;
-	}
-	/* The old bytes stay readable: LMDB reuses no page within a transaction. */
-	value = db_reserve(txn, DB_SEGMENTS, key_bytes(&key), old.len);
-	return value && value != old.data ? memmove(value, old.data, old.len) : value;
-}
-
-/* No copy stays: neither the template nor its codes nor whose it was. */
-static void row_erase_sealed(struct db_txn *txn, const struct gallery_record *gallery,
-			     const struct segment *segment, uint32_t at)
-{
-	size_t vector = gallery->dim * sizeof(float);
-	size_t from = VECTOR_OFFSET + (at % PART_ROWS) * vector;
-	uint64_t last = segment->head.last_row, row = segment->facts[at].row;
-	size_t signs = code_sign_bytes(segment->head.rows, gallery->dim);
-	size_t codes = VECTOR_OFFSET + signs + code_nibble_bytes(segment->head.rows, gallery->dim);
-	struct row_facts *facts;
-	uint8_t *value;
-
-	value = row_rewrite_plane(txn, plane_key(gallery->set, last, PLANE_F32, at / PART_ROWS),
-				  from + vector);
-	if (value)
-		memset(value + from, 0, vector);
-	value = row_rewrite_plane(txn, plane_key(gallery->set, last, PLANE_CODES, 0), codes);
-	if (value)
-		code_erase(at, gallery->dim, value + VECTOR_OFFSET, value + VECTOR_OFFSET + signs);
-	facts = (void *)row_rewrite_plane(txn, plane_key(gallery->set, last, PLANE_FACTS, 0),
-					  (at + 1) * sizeof(*facts));
-	if (facts) /* the order of rows stays, for the search of others */
-		facts[at] = (struct row_facts){.row = row};
-}
-
 static int row_remove_sealed(struct db_txn *txn, struct gallery_record *gallery, uint64_t row)
 {
-	struct segment segment;
-	uint32_t at;
-	int error = row_find_sealed(txn, gallery, row, &segment, &at);
+	struct row_place place;
+	struct row_facts facts;
+	int error = row_find_sealed(txn, gallery, row, &place);
 
-	if (error)
-		return error;
-	gallery->rows_sum -= row_mark(&segment.facts[at]);
-	row_erase_sealed(txn, gallery, &segment, at);
-	segment.live[at / 64] &= ~(UINT64_C(1) << (at % 64));
-	segment.head.live--;
-	segment_write_head(txn, gallery->set, &segment);
+	if (error || !segment_facts(&place.reader, place.at, &facts))
+		return error ? error : txn->error;
+	gallery->rows_sum -= row_mark(&facts);
+	segment_erase(txn, gallery, &place.segment, place.at);
 	gallery->dead_rows++;
 	return txn->error;
 }

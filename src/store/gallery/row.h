@@ -10,13 +10,17 @@
 struct row {
 	struct row_facts facts;
 	const float *floats;
-	/* Where floats point when LMDB put a short row on an odd address. */
+	/* Where floats point if the stored values are packed, or on an odd address. */
 	float copy[PACK_MAX_DIM];
 };
 
 /* Finds a row in the tail or its segment, its checksums verified. BM_ECORRUPT when missing. */
 int row_read(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row,
 	     struct row *out) BM_MUST_CHECK;
+/* Points a row to stored floats, or to a copy of them. */
+void row_point_to(struct row *row, const uint8_t *floats, size_t dim);
+/* Zeroes stored facts, except for the row's number. */
+void row_erase_facts(uint8_t *facts);
 /* Takes a tail value apart; the checksums are for row_verify. */
 int tail_row_parse(struct bytes value, size_t dim, struct row *out) BM_MUST_CHECK;
 /* The checksum of a row's facts. */

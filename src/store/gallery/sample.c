@@ -38,20 +38,13 @@ static bool read_sealed(struct db_txn *txn, const struct gallery_record *gallery
 			uint64_t any, struct row *out)
 {
 	struct segment segment;
-	const float *part;
+	struct segment_reader reader = segment_reader(txn, gallery, &segment);
 	uint32_t at;
 
 	if (!segment_at_or_after(txn, gallery, row, &segment) || !segment.head.rows)
 		return false;
 	at = (uint32_t)(any % segment.head.rows);
-	if (!(segment.live[at / 64] >> (at % 64) & 1))
-		return false;
-	part = segment_part(txn, gallery, &segment, at / PART_ROWS);
-	if (!part)
-		return false;
-	out->facts = segment.facts[at];
-	out->floats = part + (size_t)(at % PART_ROWS) * gallery->dim;
-	return true;
+	return segment_is_live(&segment, at) && segment_row(&reader, at, out);
 }
 
 /* False where the draw met no row: it was deleted. */

@@ -2,21 +2,24 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 
 #include "base/priority.h"
 #include "match/score/score.h"
 #include "named.h"
 #include "row.h"
-#include "segment.h"
+#include "segment_codes.h"
 #include "tail_codes.h"
 
 _Static_assert(GALLERY_MAX_SEARCHES <= CODE_MAX_PROBES, "a scan takes every search of a pass");
 
-/* A plane in so many is looked for in memory, and after one that was not there so many on end. */
-#define LOOK_EVERY 32
+/* Segments between two looks at the page faults, and segments that are read ahead after one. */
+#define LOOK_EVERY 4
 #define COLD_FOR   64
 /* Segments that are asked for from disk ahead of the scan: 2 to 10 MB. */
 #define READ_AHEAD 8
+/* Reading the nibbles of this many rows in order takes as long as one page fault. */
+#define FAULT_ROWS 1024
 
 /*
  * Between two offers of the processor: some 0.1 to 0.3 ms, in rows times searches. A row that is
@@ -41,6 +44,7 @@ struct scan {
 	unsigned taken;     /* segments */
 	size_t work;        /* since the processor was last offered */
 	unsigned cold;      /* segments whose planes are still to be looked for in memory */
+	long faults;        /* the thread's major page faults at the last look */
 	uint64_t ahead_row; /* segments before it have been asked for from disk */
 };
 
@@ -129,24 +133,16 @@ static int scan_consider(struct scan *scan, size_t i, const struct row_facts *fa
 /* Scores from their floats the rows whose codes say that they may matter. */
 static int scan_rescore(struct scan *scan, size_t i)
 {
-	const struct gallery_record *gallery = scan->pass->gallery;
+	struct segment_reader reader =
+		segment_reader(scan->txn, scan->pass->gallery, &scan->segment);
 	const struct code_query *query = &scan->queries[i];
-	uint32_t part = UINT32_MAX;
-	const float *floats = NULL;
+	struct row row;
 	int error = 0;
 
-	for (size_t r = 0; !error && r < query->n; r++) {
-		uint32_t at = query->rows[r];
-
-		if (part != at / PART_ROWS) {
-			part = at / PART_ROWS;
-			floats = segment_part(scan->txn, gallery, &scan->segment, part);
-			if (!floats)
-				return scan->txn->error;
-		}
-		error = scan_consider(scan, i, &scan->segment.facts[at],
-				      floats + (size_t)(at % PART_ROWS) * gallery->dim);
-	}
+	for (size_t r = 0; !error && r < query->n; r++)
+		error = segment_row(&reader, query->rows[r], &row)
+				? scan_consider(scan, i, &row.facts, row.floats)
+				: scan->txn->error;
 	return error;
 }
 
@@ -154,34 +150,39 @@ static void take_all_rows(struct code_query *query, const struct segment *segmen
 {
 	query->n = 0;
 	for (uint32_t at = 0; at < segment->head.rows; at++) {
-		if (segment->live[at / 64] >> (at % 64) & 1)
+		if (segment_is_live(segment, at))
 			query->rows[query->n++] = (uint16_t)at;
+	}
+}
+
+static void scan_aim(struct scan *scan, const struct segment *segment)
+{
+	for (size_t i = 0; i < scan->m; i++) {
+		scan->queries[i].bar = hits_bar(&scan->best[i]);
+		scan->queries[i].head = scan->seeks[i]->head;
+		scan->queries[i].probe =
+			scan->seeks[i]->coded[scan_turn_of(scan->pass, segment->head.last_row)];
 	}
 }
 
 static int scan_segment(struct scan *scan, const struct heads_plane *plane)
 {
 	const struct segment *segment = &scan->segment;
-	struct code_segment codes;
-	bool coded;
-	int error = 0;
+	struct segment_codes codes;
+	int error;
 
 	if (!segment->head.live)
 		return 0;
-	coded = segment_codes(scan->txn, scan->pass->gallery, segment, &codes);
-	codes.heads = plane ? plane->data : NULL;
-	if (scan->txn->error)
-		return scan->txn->error;
-	for (size_t i = 0; i < scan->m; i++) {
-		scan->queries[i].bar = hits_bar(&scan->best[i]);
-		scan->queries[i].head = scan->seeks[i]->head;
-		scan->queries[i].probe =
-			scan->seeks[i]->coded[scan_turn_of(scan->pass, segment->head.last_row)];
-		if (!coded)
+	scan_aim(scan, segment);
+	if (segment_codes_open(scan->txn, scan->pass->gallery, segment, &codes)) {
+		codes.scan.heads = plane ? plane->data : NULL;
+		code_scan(&codes.scan, scan->queries, scan->m);
+	} else {
+		for (size_t i = 0; i < scan->m; i++)
 			take_all_rows(&scan->queries[i], segment);
 	}
-	if (coded)
-		code_scan(&codes, scan->queries, scan->m);
+	segment_codes_close(&codes);
+	error = scan->txn->error;
 	scan->compared += segment->head.live;
 	for (size_t i = 0; !error && i < scan->m; i++)
 		error = scan_rescore(scan, i);
@@ -224,15 +225,23 @@ static bool pass_next_segment(const struct gallery_pass *pass, struct db_txn *tx
 }
 
 /* Of a segment at the end of a part, only the rows that are in it. */
-static void trim_segment(const struct gallery_pass *pass, struct segment *segment)
+static void trim_segment(const struct gallery_pass *pass, struct db_txn *txn,
+			 struct segment *segment)
 {
-	if (pass_has_row(pass, segment->head.first_row) &&
-	    pass_has_row(pass, segment->head.last_row))
+	struct segment_reader reader = segment_reader(txn, pass->gallery, segment);
+	const unsigned generation = row_generation(segment->head.last_row);
+	uint32_t from = 0, end = segment->head.rows;
+
+	if (row_under(segment->head.first_row, 0) < pass->rows.from)
+		from = segment_position(&reader, row_under(pass->rows.from, generation));
+	if (row_under(segment->head.last_row, 0) >= pass->rows.before)
+		end = segment_position(&reader, row_under(pass->rows.before, generation));
+	if (!from && end == segment->head.rows)
 		return;
 	for (uint32_t at = 0; at < segment->head.rows; at++) {
 		const uint64_t bit = UINT64_C(1) << (at % 64);
 
-		if (!(segment->live[at / 64] & bit) || pass_has_row(pass, segment->facts[at].row))
+		if (!(segment->live[at / 64] & bit) || (at >= from && at < end))
 			continue;
 		segment->live[at / 64] &= ~bit;
 		segment->head.live--;
@@ -249,7 +258,7 @@ static bool take_segment(struct scan *scan)
 	ok = !pass->error && pass_next_segment(pass, scan->txn, &pass->next_row, &scan->segment);
 	pthread_mutex_unlock(&pass->lock);
 	if (ok)
-		trim_segment(pass, &scan->segment);
+		trim_segment(pass, scan->txn, &scan->segment);
 	return ok;
 }
 
@@ -274,45 +283,128 @@ static bool scan_is_asked(struct scan *scan)
 	return scan->m > 0;
 }
 
-/* The plane that is read from end to end: signs, where every search begins with them. */
-static struct bytes plane_read(const struct scan *scan, const struct segment *segment,
-			       const struct code_segment *codes)
+/* Prefetches the planes that a scan without heads reads. Returns whether they were on disk. */
+static bool scan_prefetch_planes(const struct scan *scan, const struct segment *segment)
 {
-	size_t dim = scan->pass->gallery->dim, rows = segment->head.rows;
-	size_t signs = code_sign_bytes(rows, dim), all = signs + code_nibble_bytes(rows, dim);
-	bool fast = true;
+	const struct gallery_record *gallery = scan->pass->gallery;
+	bool signs = false, nibbles = false;
 
-	for (size_t i = 0; i < scan->m; i++)
-		fast = fast && scan->queries[i].mode == CODE_FAST && !scan->queries[i].rest;
-	return (struct bytes){codes->signs, fast ? signs : all};
+	if (!segment_has_blocks(segment))
+		return segment_prefetch(scan->txn, gallery, segment, PLANE_CODES);
+	for (size_t i = 0; i < scan->m; i++) {
+		const struct code_query *query = &scan->queries[i];
+
+		signs = signs || query->mode == CODE_FAST;
+		nibbles = nibbles || query->mode != CODE_FAST || query->rest ||
+			  query->by_signs * FAULT_ROWS > query->seen;
+	}
+	signs = signs && segment_prefetch(scan->txn, gallery, segment, PLANE_SIGNS);
+	nibbles = nibbles && segment_prefetch(scan->txn, gallery, segment, PLANE_NIBBLES);
+	return signs || nibbles;
+}
+
+/* A trial scan by heads, which prefetches the nibbles that the real one will read. */
+struct scan_trial {
+	struct segment_codes codes;
+	size_t dim;
+	const uint8_t *last; /* the nibbles that were asked for last */
+	bool was_cold;
+};
+
+static const void *scan_trial_nibbles(void *ctx, size_t row)
+{
+	struct scan_trial *trial = ctx;
+	const struct code_parts *parts = &trial->codes.parts;
+	const uint8_t *part = parts->nibbles(parts->ctx, row);
+	const size_t before = row % parts->nibble_rows / CODE_NIBBLE_ROWS * CODE_NIBBLE_ROWS;
+	struct bytes nibbles;
+
+	if (!part)
+		return NULL;
+	nibbles = (struct bytes){part + code_nibble_bytes(before, trial->dim),
+				 code_nibble_bytes(1, trial->dim)};
+	if (nibbles.data != trial->last && !db_is_resident(nibbles)) {
+		db_prefetch(nibbles);
+		trial->was_cold = true;
+	}
+	trial->last = nibbles.data;
+	return NULL;
+}
+
+/* Prefetches the nibbles of the rows that the heads leave. Returns whether they were on disk. */
+static bool scan_prefetch_picks(struct scan *scan, const struct segment *segment,
+				const struct heads_plane *plane)
+{
+	struct code_query queries[GALLERY_MAX_SEARCHES];
+	struct scan_trial trial = {.dim = scan->pass->gallery->dim};
+	const struct code_parts parts = {
+		.nibble_rows = CODE_NIBBLE_ROWS, .nibbles = scan_trial_nibbles, .ctx = &trial};
+	const struct code_segment heads = {.live = segment->live,
+					   .rows = segment->head.rows,
+					   .heads = plane->data,
+					   .parts = &parts};
+
+	scan_aim(scan, segment);
+	memcpy(queries, scan->queries, scan->m * sizeof(*queries));
+	if (segment_codes_open(scan->txn, scan->pass->gallery, segment, &trial.codes))
+		code_scan(&heads, queries, scan->m);
+	segment_codes_close(&trial.codes);
+	return trial.was_cold;
+}
+
+/* Returns whether a search goes without heads for now, since they have left too many rows. */
+static bool scan_rests(const struct scan *scan)
+{
+	for (size_t i = 0; i < scan->m; i++) {
+		if (scan->queries[i].rest)
+			return true;
+	}
+	return false;
+}
+
+static bool scan_prefetch(struct scan *scan, const struct segment *segment)
+{
+	struct heads_plane *plane =
+		scan->pass->heads ? heads_find(scan->pass->heads, segment) : NULL;
+	const bool was_cold = plane && !scan_rests(scan) ? scan_prefetch_picks(scan, segment, plane)
+							 : scan_prefetch_planes(scan, segment);
+
+	heads_release(plane);
+	return was_cold;
+}
+
+/* Returns whether this thread has waited for the disk since the last call. */
+static bool scan_has_faulted(struct scan *scan)
+{
+	const long before = scan->faults;
+	struct rusage usage;
+
+	if (!getrusage(RUSAGE_THREAD, &usage))
+		scan->faults = usage.ru_majflt;
+	return scan->faults != before;
 }
 
 /*
- * Where planes are not in memory, those of the next segments are read from disk while this
- * one is scanned, so that a search runs at the speed of the disk. It is noticed
- * by a look at a segment now and then; for a while after that every one is looked at.
+ * If codes are not in memory, those of the next segments are read from disk while this one is
+ * scanned, so that a search runs at the speed of the disk. That begins after a page fault, and ends
+ * when the codes of many segments in a row were in memory.
  */
 static int read_ahead(struct scan *scan)
 {
+	const unsigned taken = scan->taken++;
 	uint64_t row = scan->segment.head.last_row + 1, next;
-	struct code_segment codes;
 	struct segment ahead;
-	struct bytes plane;
 
-	if (!scan->cold && scan->taken++ % LOOK_EVERY)
+	if (!scan->cold && ((taken > 1 && taken % LOOK_EVERY) || !scan_has_faulted(scan)))
 		return 0;
 	scan->cold -= scan->cold > 0;
 	if (scan->ahead_row < row)
 		scan->ahead_row = row;
 	next = scan->ahead_row;
 	while (scan->ahead_row - row < (uint64_t)READ_AHEAD * SEGMENT_ROWS &&
-	       pass_next_segment(scan->pass, scan->txn, &next, &ahead) &&
-	       segment_codes(scan->txn, scan->pass->gallery, &ahead, &codes)) {
-		plane = plane_read(scan, &ahead, &codes);
-		if (!db_is_resident(plane)) {
-			db_prefetch(plane);
+	       pass_next_segment(scan->pass, scan->txn, &next, &ahead)) {
+		if (scan_prefetch(scan, &ahead))
 			scan->cold = COLD_FOR;
-		}
 		if (!scan->cold)
 			break;
 		scan->ahead_row = next;
@@ -344,12 +436,11 @@ static int scan_segments(struct scan *scan)
 {
 	int error = 0;
 
+	(void)scan_has_faulted(scan);
 	while (!error && scan_is_asked(scan) && take_segment(scan)) {
 		struct heads_plane *plane = scan_find_heads(scan);
 
-		/* Heads are in memory. */
-		if (!plane)
-			error = read_ahead(scan);
+		error = read_ahead(scan);
 		if (!error)
 			error = scan_segment(scan, plane);
 		heads_release(plane);

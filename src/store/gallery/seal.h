@@ -11,7 +11,6 @@
 struct seal {
 	struct row_facts *facts;
 	float *floats;
-	uint8_t *codes; /* of all rows, from VECTOR_OFFSET on */
 	uint32_t n, room;
 };
 int seal_init(struct seal *seal, uint32_t rows, size_t dim) BM_MUST_CHECK;

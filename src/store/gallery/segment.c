@@ -1,43 +1,42 @@
 #include "segment.h"
 
-#include <stdlib.h>
+#include "blocks.h"
+#include "narrow.h"
+#include "planes.h"
 
-#include "record.h"
+/* Values with at most this many bytes between them are read from disk together. */
+#define PREFETCH_GAP (2 * STORE_PAGE)
 
-static bool segment_parse(struct db_txn *txn, const struct gallery_record *gallery,
-			  struct bytes value, struct segment *out)
+static bool segment_parse(struct bytes value, struct segment *out)
 {
-	struct record_key key;
-	struct bytes facts;
-	size_t words;
+	size_t live_len;
 
-	txn->error = db_record_check(value, sizeof(out->head));
-	if (txn->error)
+	if (db_record_check(value, sizeof(out->head)))
 		return false;
 	memcpy(&out->head, value.data, sizeof(out->head));
-	words = live_words(out->head.rows);
-	key = plane_key(gallery->set, out->head.last_row, PLANE_FACTS, 0);
+	value = (struct bytes){value.data + sizeof(out->head), value.len - sizeof(out->head)};
+	live_len = live_words(out->head.rows) * sizeof(uint64_t);
 	if (out->head.rows > SEGMENT_ROWS ||
-	    value.len != sizeof(out->head) + words * sizeof(uint64_t) ||
-	    !db_get(txn, DB_SEGMENTS, key_bytes(&key), &facts) ||
-	    facts.len != plane_len(out->head.rows * sizeof(*out->facts))) {
-		txn->error = txn->error ? txn->error : BM_ECORRUPT;
+	    (value.len != live_len && value.len != live_len + sizeof(out->shape)))
 		return false;
-	}
-	memcpy(out->live, value.data + sizeof(out->head), words * sizeof(uint64_t));
-	out->facts = (const struct row_facts *)(const void *)facts.data;
-	return true;
+	memcpy(out->live, value.data, live_len);
+	out->shape = (struct segment_shape){0};
+	memcpy(&out->shape, value.data + live_len, value.len - live_len);
+	return value.len == live_len || blocks_shape_is_valid(&out->shape);
 }
 
 void segment_write_head(struct db_txn *txn, uint32_t gallery, const struct segment *segment)
 {
 	struct record_key key = plane_key(gallery, segment->head.last_row, PLANE_HEAD, 0);
-	size_t live_len = live_words(segment->head.rows) * sizeof(uint64_t);
-	uint8_t value[sizeof(segment->head) + sizeof(segment->live)];
+	const size_t live_len = live_words(segment->head.rows) * sizeof(uint64_t);
+	const size_t shape_len = segment_has_blocks(segment) ? sizeof(segment->shape) : 0;
+	uint8_t value[sizeof(*segment)];
 
 	memcpy(value, &segment->head, sizeof(segment->head));
 	memcpy(value + sizeof(segment->head), segment->live, live_len);
-	db_put_record(txn, DB_SEGMENTS, key_bytes(&key), value, sizeof(segment->head) + live_len);
+	memcpy(value + sizeof(segment->head) + live_len, &segment->shape, shape_len);
+	db_put_record(txn, DB_SEGMENTS, key_bytes(&key), value,
+		      sizeof(segment->head) + live_len + shape_len);
 }
 
 bool segment_at_or_after(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row,
@@ -45,61 +44,102 @@ bool segment_at_or_after(struct db_txn *txn, const struct gallery_record *galler
 {
 	struct record_key key = plane_key(gallery->set, row, PLANE_HEAD, 0);
 	struct db_each each;
-	bool ok;
+	bool found;
 
 	db_each_open(txn, DB_SEGMENTS, key_bytes(&key), sizeof(gallery->set), &each);
-	ok = db_each_next(&each);
+	found = db_each_next(&each);
 	db_each_close(&each);
-	return ok && segment_parse(txn, gallery, each.value, out);
-}
-
-const float *segment_part(struct db_txn *txn, const struct gallery_record *gallery,
-			  const struct segment *segment, uint32_t part)
-{
-	struct record_key key = plane_key(gallery->set, segment->head.last_row, PLANE_F32, part);
-	uint32_t rows = segment->head.rows - part * PART_ROWS;
-	struct bytes value;
-
-	if (rows > PART_ROWS)
-		rows = PART_ROWS;
-	if (!db_get(txn, DB_SEGMENTS, key_bytes(&key), &value) ||
-	    value.len != plane_len(VECTOR_OFFSET + (size_t)rows * gallery->dim * sizeof(float))) {
-		txn->error = txn->error ? txn->error : BM_ECORRUPT;
-		return NULL;
-	}
-	return (const float *)(const void *)(value.data + VECTOR_OFFSET);
-}
-
-size_t segment_codes_len(uint32_t rows, size_t dim)
-{
-	return plane_len(VECTOR_OFFSET + code_sign_bytes(rows, dim) + code_nibble_bytes(rows, dim));
-}
-
-bool segment_codes(struct db_txn *txn, const struct gallery_record *gallery,
-		   const struct segment *segment, struct code_segment *out)
-{
-	struct record_key key = plane_key(gallery->set, segment->head.last_row, PLANE_CODES, 0);
-	struct bytes value;
-	bool aligned;
-
-	if (!db_get(txn, DB_SEGMENTS, key_bytes(&key), &value) ||
-	    value.len != segment_codes_len(segment->head.rows, gallery->dim)) {
-		txn->error = txn->error ? txn->error : BM_ECORRUPT;
-		return false;
-	}
-	aligned = (uintptr_t)(value.data + VECTOR_OFFSET) % CODE_ALIGN == 0;
-	if (!aligned && !txn->writes)
+	if (found && !segment_parse(each.value, out))
 		txn->error = BM_ECORRUPT;
-	if (!aligned)
+	return found && !txn->error;
+}
+
+const uint8_t *segment_value(struct db_txn *txn, struct record_key key, size_t len)
+{
+	struct bytes value;
+
+	if (db_get(txn, DB_SEGMENTS, key_bytes(&key), &value) && value.len == len)
+		return value.data;
+	txn->error = txn->error ? txn->error : BM_ECORRUPT;
+	return NULL;
+}
+
+uint8_t *segment_rewrite(struct db_txn *txn, struct record_key key, size_t len)
+{
+	const uint8_t *old = segment_value(txn, key, len);
+	/* The old bytes stay readable: LMDB reuses no page within a transaction. */
+	uint8_t *value = old ? db_reserve(txn, DB_SEGMENTS, key_bytes(&key), len) : NULL;
+
+	return value && value != old ? memmove(value, old, len) : value;
+}
+
+bool segment_facts(struct segment_reader *reader, uint32_t at, struct row_facts *out)
+{
+	const uint8_t *facts = segment_has_blocks(reader->segment) ? blocks_row(reader, at)
+								   : planes_facts(reader, at);
+
+	if (facts)
+		memcpy(out, facts, sizeof(*out));
+	return facts;
+}
+
+bool segment_row(struct segment_reader *reader, uint32_t at, struct row *out)
+{
+	const size_t dim = reader->gallery->dim;
+	const uint8_t *values;
+
+	if (!segment_facts(reader, at, &out->facts))
 		return false;
-	*out = (struct code_segment){
-		.signs = value.data + VECTOR_OFFSET,
-		.nibbles = value.data + VECTOR_OFFSET +
-			   code_sign_bytes(segment->head.rows, gallery->dim),
-		.live = segment->live,
-		.rows = segment->head.rows,
-	};
+	values = segment_has_blocks(reader->segment) ? blocks_row(reader, at) + sizeof(out->facts)
+						     : planes_floats(reader, at);
+	if (!values)
+		return false;
+	if (reader->segment->shape.value_bits == NARROW_BITS) {
+		narrow_unpack(values, dim, out->copy);
+		out->floats = out->copy;
+	} else {
+		row_point_to(out, values, dim);
+	}
 	return true;
+}
+
+static uint32_t segment_clamp(uint64_t n, uint32_t max)
+{
+	return n < max ? (uint32_t)n : max;
+}
+
+uint32_t segment_position(struct segment_reader *reader, uint64_t row)
+{
+	const struct segment_head *head = &reader->segment->head;
+	uint32_t low = 0, high = head->rows;
+	struct row_facts facts;
+
+	/* The numbers of blocks always ascend. If they have no gaps, no block has to be read. */
+	if (segment_has_blocks(reader->segment)) {
+		high = row <= head->first_row ? 0 : segment_clamp(row - head->first_row, high);
+		low = head->rows - (row > head->last_row
+					    ? 0
+					    : segment_clamp(head->last_row - row + 1, head->rows));
+	}
+	while (low < high && segment_facts(reader, low + (high - low) / 2, &facts)) {
+		if (facts.row < row)
+			low += (high - low) / 2 + 1;
+		else
+			high = low + (high - low) / 2;
+	}
+	return low;
+}
+
+void segment_erase(struct db_txn *txn, const struct gallery_record *gallery,
+		   struct segment *segment, uint32_t at)
+{
+	if (segment_has_blocks(segment))
+		blocks_erase(txn, gallery, segment, at);
+	else
+		planes_erase(txn, gallery, segment, at);
+	segment->live[at / 64] &= ~(UINT64_C(1) << (at % 64));
+	segment->head.live--;
+	segment_write_head(txn, gallery->set, segment);
 }
 
 void segment_drop(struct db_txn *txn, struct gallery_record *gallery, const struct segment *segment)
@@ -111,6 +151,9 @@ void segment_drop(struct db_txn *txn, struct gallery_record *gallery, const stru
 
 	gallery->segments--;
 	gallery->dead_rows -= segment->head.rows - segment->head.live;
+	/* LMDB reads the first page of each value that it frees. */
+	for (enum plane plane = PLANE_SIGNS; plane <= PLANE_ROWS; plane++)
+		segment_prefetch(txn, gallery, segment, plane);
 	db_cursor_open(txn, DB_SEGMENTS, &cursor);
 	while (db_cursor_seek(&cursor, key_bytes(&key), &found, &value) &&
 	       key_in_gallery(found, gallery->set) && key_row(found) == last_row)
@@ -118,10 +161,44 @@ void segment_drop(struct db_txn *txn, struct gallery_record *gallery, const stru
 	db_cursor_close(&cursor);
 }
 
-void segments_drop(struct db_txn *txn, struct gallery_record *gallery)
+static bool segment_prefetch_run(struct bytes run)
 {
-	struct segment segment;
+	if (!run.len || db_is_resident(run))
+		return false;
+	db_prefetch(run);
+	return true;
+}
 
-	while (segment_at_or_after(txn, gallery, 0, &segment))
-		segment_drop(txn, gallery, &segment);
+bool segment_prefetch(struct db_txn *txn, const struct gallery_record *gallery,
+		      const struct segment *segment, enum plane plane)
+{
+	const struct record_key key = plane_key(gallery->set, segment->head.last_row, plane, 0);
+	struct bytes run = {0};
+	struct db_each each;
+	bool was_cold = false;
+
+	db_each_open(txn, DB_SEGMENTS, key_bytes(&key), key.len - sizeof(uint32_t), &each);
+	while (db_each_next(&each)) {
+		const uintptr_t gap = (uintptr_t)each.value.data - ((uintptr_t)run.data + run.len);
+
+		if (run.len && gap <= PREFETCH_GAP) {
+			run.len += gap + each.value.len;
+		} else {
+			was_cold |= segment_prefetch_run(run);
+			run = each.value;
+		}
+	}
+	db_each_close(&each);
+	return segment_prefetch_run(run) || was_cold;
+}
+
+void segment_prefetch_rows(struct db_txn *txn, const struct gallery_record *gallery,
+			   const struct segment *segment)
+{
+	if (segment_has_blocks(segment)) {
+		segment_prefetch(txn, gallery, segment, PLANE_ROWS);
+	} else {
+		segment_prefetch(txn, gallery, segment, PLANE_FACTS);
+		segment_prefetch(txn, gallery, segment, PLANE_F32);
+	}
 }

@@ -1,42 +1,75 @@
 /*
- * Sealed segments of rows, as they are read.
+ * Segments: runs of rows that have left the tail. A segment has a head, and its rows and codes in
+ * small blocks (blocks.h) or, if a version before 12 made it, in whole planes (planes.h). The
+ * functions here serve both layouts. Errors stick to the transaction.
  */
 #ifndef STORE_GALLERY_SEGMENT_H
 #define STORE_GALLERY_SEGMENT_H
 
-#include "match/score/code.h"
 #include "record.h"
+#include "row.h"
 
-/* A segment: what is small copied, the rest borrowed from the map. */
+/* A copy of a segment's head. */
 struct segment {
 	struct segment_head head;
 	uint64_t live[SEGMENT_ROWS / 64];
-	const struct row_facts *facts;
+	struct segment_shape shape; /* all zero for planes */
 };
 
-/*
- * The first segment whose last row is at or above row. False at the end, or with
- * the transaction's error set.
- */
+static inline bool segment_has_blocks(const struct segment *segment)
+{
+	return segment->shape.block_rows != 0;
+}
+
+static inline bool segment_is_live(const struct segment *segment, uint32_t at)
+{
+	return segment->live[at / 64] >> (at % 64) & 1;
+}
+
+/* Finds the first segment whose last row is at or above row. Returns false at the end. */
 bool segment_at_or_after(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row,
 			 struct segment *out);
 /* Writes a segment's head and live bits with a fresh checksum. */
 void segment_write_head(struct db_txn *txn, uint32_t gallery, const struct segment *segment);
-/* Removes a segment, or every segment of a gallery that has no subjects. */
 void segment_drop(struct db_txn *txn, struct gallery_record *gallery,
 		  const struct segment *segment);
-void segments_drop(struct db_txn *txn, struct gallery_record *gallery);
-/*
- * The code planes of a segment; false with the transaction's error set, or where
- * this transaction has rewritten them: until its commit they are not in the map
- * and may be off the boundary that scans need.
- */
-bool segment_codes(struct db_txn *txn, const struct gallery_record *gallery,
-		   const struct segment *segment, struct code_segment *out);
-/* The length of a segment's codes as they are stored. */
-size_t segment_codes_len(uint32_t rows, size_t dim);
-/* The floats of one part of a segment; NULL with the transaction's error set. */
-const float *segment_part(struct db_txn *txn, const struct gallery_record *gallery,
-			  const struct segment *segment, uint32_t part);
+/* Deletes the row at a position. Only its number stays, so that other rows are still found. */
+void segment_erase(struct db_txn *txn, const struct gallery_record *gallery,
+		   struct segment *segment, uint32_t at);
+
+/* Reads the rows of a segment by position. It is valid until the transaction's next write. */
+struct segment_reader {
+	struct db_txn *txn;
+	const struct gallery_record *gallery;
+	const struct segment *segment;
+	const uint8_t *facts; /* their plane, once it was read */
+	const uint8_t *part;  /* the block or the floats that were read last; NULL at first */
+	uint32_t part_index;
+};
+
+static inline struct segment_reader segment_reader(struct db_txn *txn,
+						   const struct gallery_record *gallery,
+						   const struct segment *segment)
+{
+	return (struct segment_reader){.txn = txn, .gallery = gallery, .segment = segment};
+}
+
+/* Neither verifies the checksums. A deleted row is zero, except for its number. */
+bool segment_facts(struct segment_reader *reader, uint32_t at, struct row_facts *out);
+bool segment_row(struct segment_reader *reader, uint32_t at, struct row *out);
+/* Returns the position of the first row at or above a number; the segment's rows if it has none. */
+uint32_t segment_position(struct segment_reader *reader, uint64_t row);
+
+/* Returns a value of a segment that has this length; NULL with the transaction's error set. */
+const uint8_t *segment_value(struct db_txn *txn, struct record_key key, size_t len);
+/* Puts a copy of such a value in its place, and returns it to be changed. */
+uint8_t *segment_rewrite(struct db_txn *txn, struct record_key key, size_t len);
+
+/* Asks the kernel to read a plane from disk. Returns whether any of it was not in memory. */
+bool segment_prefetch(struct db_txn *txn, const struct gallery_record *gallery,
+		      const struct segment *segment, enum plane plane);
+/* The same for all templates and facts, before they are read in order. */
+void segment_prefetch_rows(struct db_txn *txn, const struct gallery_record *gallery,
+			   const struct segment *segment);
 
 #endif

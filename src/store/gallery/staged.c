@@ -11,8 +11,10 @@
 #include "base/log.h"
 #include "catalog.h"
 #include "change.h"
+#include "convert.h"
 #include "gather.h"
 #include "match/score/score.h"
+#include "narrow.h"
 #include "record.h"
 #include "rotation.h"
 #include "row.h"
@@ -281,6 +283,8 @@ static int staged_write(struct gallery_store *store, struct db_txn *txn,
 	else
 		error = rotation_apply(store, view.set, row_generation(view.next_row),
 				       change->embedding, change->dim, rotated);
+	if (!error && !change->replica)
+		narrow_round(rotated, 1, change->dim);
 	if (!error) {
 		staged_add_row(txn, &view, subject, change, rotated, encounter);
 		staged_save(gallery, &view);
@@ -356,8 +360,7 @@ int staged_take(struct gallery_store *store, struct db_txn *txn,
 	return 0;
 }
 
-/* The templates of a set are erased by and by. */
-static void staged_give_up(struct db_txn *txn, uint32_t set)
+void staged_give_up(struct db_txn *txn, uint32_t set)
 {
 	uint8_t key[DROPPED_PREFIX_LEN + sizeof(set)];
 
@@ -564,6 +567,7 @@ int staged_erase(struct db_txn *txn, bool *did)
 	if (!staged_erase_some(txn, DB_TAIL, set, &left) &&
 	    !staged_erase_some(txn, DB_SEGMENTS, set, &left) && !txn->error) {
 		db_delete(txn, DB_META, (struct bytes){key, sizeof(key)});
+		convert_forget(txn, set);
 		log_notice("templates_erased", "set=%u", set);
 	}
 	return txn->error;

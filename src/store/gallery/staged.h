@@ -47,5 +47,7 @@ int staged_apply(struct gallery_store *store, struct db_txn *txn,
 /* One bounded step of erasing the templates of a model that was dropped; *did for something to do.
  */
 int staged_erase(struct db_txn *txn, bool *did) BM_MUST_CHECK;
+/* The templates of a set are erased by and by. */
+void staged_give_up(struct db_txn *txn, uint32_t set);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "base/log.h"
 #include "catalog.h"
+#include "convert.h"
 #include "expiry.h"
 #include "handle.h"
 #include "heads.h"
@@ -12,6 +13,7 @@
 #include "repair.h"
 #include "rotation.h"
 #include "row.h"
+#include "staged.h"
 #include "tally.h"
 
 static int store_check(struct gallery_store *store, const struct store_record *record)
@@ -65,6 +67,22 @@ static int store_sum_rows(struct db_txn *txn)
 	return error == BM_ENOGALLERY ? 0 : error;
 }
 
+static int store_begin_conversion(struct db_txn *txn)
+{
+	char name[GALLERY_NAME_MAX + 1] = "";
+	struct gallery_record gallery;
+	int error;
+
+	while (!(error = catalog_next(txn, name, &gallery))) {
+		const struct gallery_record view = staged_view(&gallery);
+
+		convert_begin(txn, &gallery);
+		convert_begin(txn, &view);
+		text_load(name, gallery.name, GALLERY_NAME_MAX);
+	}
+	return error == BM_ENOGALLERY ? 0 : error;
+}
+
 /* What an older version wrote from here on would be missing in log and order, so it must refuse. */
 static int store_upgrade(struct gallery_store *store, struct store_record *record)
 {
@@ -83,6 +101,8 @@ static int store_upgrade(struct gallery_store *store, struct store_record *recor
 		error = store_sum_rows(&txn);
 	if (!error && store->version < 11)
 		tally_build(&txn);
+	if (!error && store->version < 12)
+		error = store_begin_conversion(&txn);
 	error = store_commit(&txn, error);
 	if (!error)
 		log_notice("store_upgraded", "from=%u to=%u", store->version, STORE_VERSION);

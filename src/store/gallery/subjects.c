@@ -1,13 +1,13 @@
 #include "subjects.h"
 
 #include "handle.h"
+#include "packed.h"
 #include "record.h"
 
 /* The sealed id and the longest record of a subject. */
 #define SEALED_MAX (GALLERY_SUBJECT_MAX + KEYS_SEAL_OVERHEAD)
 #define SUBJECT_MAX                                                                                \
-	(sizeof(struct subject_record) + SEALED_MAX +                                              \
-	 GALLERY_MAX_ENCOUNTERS * sizeof(struct stored_encounter))
+	(sizeof(struct subject_record) + SEALED_MAX + GALLERY_MAX_ENCOUNTERS * PACKED_MAX)
 
 int subject_pseudonym(const struct gallery_store *store, uint32_t gallery, const char *subject,
 		      uint8_t out[KEYS_PSEUDONYM_LEN])
@@ -22,10 +22,20 @@ int subject_pseudonym(const struct gallery_store *store, uint32_t gallery, const
 _Static_assert(REQUESTS_OWNER_LEN == 4 + KEYS_PSEUDONYM_LEN, "a subject's key is an owner");
 _Static_assert(GALLERY_ENCOUNTER_MAX <= REQUESTS_TAG_MAX, "an encounter's id is an answer's tag");
 
-/* The length of an encounter in a record of its version. */
-static size_t subject_stride(const struct subject_record *head)
+/* Reads the next encounter of a record of any version. */
+static bool subject_next(const struct subject_record *head, struct bytes *in,
+			 struct stored_encounter *out)
 {
-	return head->version < 10 ? STORED_ENCOUNTER_OLD : sizeof(struct stored_encounter);
+	const size_t len = head->version < 10 ? STORED_ENCOUNTER_OLD : sizeof(*out);
+
+	if (head->is_packed)
+		return packed_read(in, out);
+	if (in->len < len)
+		return false;
+	memset(out, 0, sizeof(*out));
+	memcpy(out, in->data, len);
+	*in = (struct bytes){in->data + len, in->len - len};
+	return true;
 }
 
 static int subject_find(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym,
@@ -42,8 +52,7 @@ static int subject_find(struct db_txn *txn, uint32_t gallery, const uint8_t *pse
 		return value->len == sizeof(struct subject_mark) && !head->sealed_len ? 0
 										      : BM_ECORRUPT;
 	if (head->n > GALLERY_MAX_ENCOUNTERS || head->sealed_len < KEYS_SEAL_OVERHEAD ||
-	    head->sealed_len > SEALED_MAX ||
-	    value->len != sizeof(*head) + head->sealed_len + head->n * subject_stride(head))
+	    head->sealed_len > SEALED_MAX || value->len < sizeof(*head) + head->sealed_len)
 		return BM_ECORRUPT;
 	return 0;
 }
@@ -78,11 +87,14 @@ int subject_read(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym,
 	if (!head.n)
 		memcpy(&out->forget_ms, value.data + offsetof(struct subject_mark, forget_ms),
 		       sizeof(out->forget_ms));
-	memset(out->encounters, 0, head.n * sizeof(out->encounters[0]));
-	for (uint16_t i = 0; i < head.n; i++)
-		memcpy(&out->encounters[i],
-		       value.data + sizeof(head) + head.sealed_len + i * subject_stride(&head),
-		       subject_stride(&head));
+	value = (struct bytes){value.data + sizeof(head) + head.sealed_len,
+			       value.len - sizeof(head) - head.sealed_len};
+	for (uint16_t i = 0; i < head.n; i++) {
+		if (!subject_next(&head, &value, &out->encounters[i]))
+			return BM_ECORRUPT;
+	}
+	if (head.n && value.len)
+		return BM_ECORRUPT;
 	subject_order(out);
 	out->is_held = db_get(txn, DB_HOLDS, key_bytes(&key), &value);
 	return txn->error;
@@ -161,7 +173,7 @@ int subject_write(const struct gallery_store *store, struct db_txn *txn, uint32_
 {
 	struct record_key key = subject_key(gallery, subject->pseudonym);
 	struct bytes value, context = {subject->pseudonym, KEYS_PSEUDONYM_LEN};
-	struct subject_record head = {.version = STORE_VERSION, .n = subject->n};
+	struct subject_record head = {.version = STORE_VERSION, .is_packed = 1, .n = subject->n};
 	uint8_t record[SUBJECT_MAX], *p = record + sizeof(head);
 	int error;
 
@@ -180,8 +192,8 @@ int subject_write(const struct gallery_store *store, struct db_txn *txn, uint32_
 		memcpy(p, value.data + sizeof(old), old.sealed_len);
 	}
 	p += head.sealed_len;
-	memcpy(p, subject->encounters, subject->n * sizeof(subject->encounters[0]));
-	p += subject->n * sizeof(subject->encounters[0]);
+	for (uint16_t i = 0; i < subject->n; i++)
+		p = packed_write(&subject->encounters[i], p);
 	memcpy(record, &head, sizeof(head));
 	db_put_record(txn, DB_SUBJECTS, key_bytes(&key), record, (size_t)(p - record));
 	return txn->error;

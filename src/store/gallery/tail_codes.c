@@ -7,6 +7,8 @@
 #include "row.h"
 
 #define TAIL_IDLE_NS (60 * CLOCK_NS_PER_SEC)
+/* Rows that are encoded at once. */
+#define FRESH_ROWS 64
 
 /* Codes of the tail's rows, in order. */
 struct tail_codes {
@@ -15,7 +17,7 @@ struct tail_codes {
 	uint32_t encoded; /* of them; the others' floats are in fresh */
 	uint64_t rows[SEGMENT_ROWS], live[SEGMENT_ROWS / 64];
 	struct bytes values[SEGMENT_ROWS];
-	float *fresh; /* of PART_ROWS rows */
+	float *fresh; /* of FRESH_ROWS rows */
 	uint8_t *signs, *nibbles, *heads;
 };
 
@@ -33,7 +35,7 @@ static void tail_free(struct heads *heads)
 	if (tail->signs)
 		bytes_wipe(tail->signs, tail_codes_len(heads));
 	if (tail->fresh)
-		bytes_wipe(tail->fresh, PART_ROWS * heads->axes.dim * sizeof(float));
+		bytes_wipe(tail->fresh, FRESH_ROWS * heads->axes.dim * sizeof(float));
 	free(tail->signs);
 	free(tail->fresh);
 	free(tail);
@@ -65,7 +67,7 @@ static int tail_make(struct heads *heads)
 	if (!tail)
 		return BM_ENOMEM;
 	tail->signs = aligned_alloc(CODE_ALIGN, tail_codes_len(heads));
-	tail->fresh = malloc(PART_ROWS * dim * sizeof(float));
+	tail->fresh = malloc(FRESH_ROWS * dim * sizeof(float));
 	if (!tail->signs || !tail->fresh) {
 		tail_free(heads);
 		return BM_ENOMEM;
@@ -99,7 +101,7 @@ static int tail_append(struct heads *heads, uint64_t row, struct bytes value)
 		return error;
 	memcpy(tail->fresh + (tail->n - tail->encoded) * dim, parsed.floats, dim * sizeof(float));
 	tail->rows[tail->n++] = row;
-	if (tail->n - tail->encoded == PART_ROWS)
+	if (tail->n - tail->encoded == FRESH_ROWS)
 		tail_encode(heads);
 	return 0;
 }
@@ -172,8 +174,8 @@ int tail_codes_lock(struct heads *heads, struct db_txn *txn, const struct galler
 		tail_restart(heads);
 		error = tail_read(heads, txn, gallery, from, &out->next_row);
 	}
-	out->codes =
-		(struct code_segment){tail->signs, tail->nibbles, tail->live, tail->n, tail->heads};
+	out->codes = (struct code_segment){tail->signs, tail->nibbles, tail->live,
+					   tail->n,     tail->heads,   NULL};
 	out->values = tail->values;
 	return error;
 }

@@ -26,11 +26,17 @@ static void walk_take(struct walk *walk, const struct row_facts *facts, int64_t 
 		walk->rows[walk->n++] = facts->row;
 }
 
-static void walk_segment(struct walk *walk, const struct segment *segment, int64_t now_ms)
+static void walk_segment(struct walk *walk, struct segment_reader reader, int64_t now_ms)
 {
-	for (uint32_t i = 0; i < segment->head.rows && walk->n < walk->max; i++) {
-		if (segment->facts[i].row >= walk->from && segment->live[i / 64] >> (i % 64) & 1)
-			walk_take(walk, &segment->facts[i], now_ms);
+	const struct segment *segment = reader.segment;
+	/* The planes of a store that awaits its repair may be out of order. */
+	uint32_t i = segment_has_blocks(segment) ? segment_position(&reader, walk->from) : 0;
+	struct row_facts facts;
+
+	for (; i < segment->head.rows && walk->n < walk->max; i++) {
+		if (segment_is_live(segment, i) && segment_facts(&reader, i, &facts) &&
+		    facts.row >= walk->from)
+			walk_take(walk, &facts, now_ms);
 	}
 	if (walk->n < walk->max)
 		walk->from = segment->head.last_row + 1;
@@ -67,7 +73,7 @@ static int walk_rows(struct db_txn *txn, const struct gallery_record *gallery, s
 	       segment_at_or_after(txn, gallery, walk->from, &segment)) {
 		error = walk_tail(txn, gallery, walk, segment.head.first_row, now_ms);
 		if (!error && walk->n < walk->max)
-			walk_segment(walk, &segment, now_ms);
+			walk_segment(walk, segment_reader(txn, gallery, &segment), now_ms);
 	}
 	if (!error)
 		error = walk_tail(txn, gallery, walk, UINT64_MAX, now_ms);

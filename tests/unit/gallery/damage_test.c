@@ -7,8 +7,10 @@
 #include <math.h>
 
 #include "store/gallery/handle.h"
+#include "store/gallery/narrow.h"
 #include "store/gallery/record.h"
 #include "store/gallery/rotation.h"
+#include "store/gallery/segment.h"
 #include "store/gallery/subjects.h"
 
 #define SUBJECTS 64
@@ -153,6 +155,24 @@ static struct record_key plane(enum plane which)
 	return plane_key(1, SUBJECTS, which, 0);
 }
 
+/* The bits of each value in the segment. */
+static size_t value_bits(struct test_store *s)
+{
+	struct segment segment;
+	struct db_txn txn;
+
+	assert_int_equal(db_begin_read(s->db, &txn), 0);
+	assert_true(segment_at_or_after(&txn, &(struct gallery_record){.set = 1}, 0, &segment));
+	db_abort(&txn);
+	return segment.shape.value_bits;
+}
+
+/* Where a row begins in the first block. */
+static size_t row_offset(struct test_store *s, size_t row)
+{
+	return row * (sizeof(struct row_facts) + STORE_DIM * value_bits(s) / 8);
+}
+
 static uint64_t count_faults(struct test_store *s)
 {
 	struct gallery_snapshot *snapshot;
@@ -170,7 +190,7 @@ static void test_damaged_template(void **state)
 	size_t row = 5, n;
 
 	/* The lowest bit of a number's fraction: no score tells. */
-	damage(s, DB_SEGMENTS, plane(PLANE_F32), VECTOR_OFFSET + row * STORE_DIM * sizeof(float));
+	damage(s, DB_SEGMENTS, plane(PLANE_ROWS), row_offset(s, row) + sizeof(struct row_facts));
 	assert_int_equal(verify(s, (int)row), BM_ECORRUPT);
 	assert_int_equal(identify(s, (int)row, &n), BM_ECORRUPT);
 	assert_int_equal(verify(s, 6), 0);
@@ -190,7 +210,7 @@ static void test_damaged_facts(void **state)
 	struct test_store *s = *state;
 	size_t expires = offsetof(struct row_facts, expires_ms) + 7, row = 5, n;
 
-	damage(s, DB_SEGMENTS, plane(PLANE_FACTS), row * sizeof(struct row_facts) + expires);
+	damage(s, DB_SEGMENTS, plane(PLANE_ROWS), row_offset(s, row) + expires);
 	assert_int_equal(verify(s, (int)row), BM_ECORRUPT);
 	assert_int_equal(identify(s, (int)row, &n), BM_ECORRUPT);
 	assert_int_equal(count_faults(s), 1);
@@ -205,10 +225,12 @@ static void test_damaged_segment(void **state)
 	struct test_store *s = *state;
 	size_t n;
 
-	damage(s, DB_SEGMENTS, plane(PLANE_CODES), VECTOR_OFFSET);
-	assert_int_equal(count_faults(s), 1);
-	damage(s, DB_SEGMENTS, plane(PLANE_CODES), VECTOR_OFFSET);
-	assert_int_equal(count_faults(s), 0);
+	for (enum plane codes = PLANE_SIGNS; codes <= PLANE_NIBBLES; codes++) {
+		damage(s, DB_SEGMENTS, plane(codes), VECTOR_OFFSET);
+		assert_int_equal(count_faults(s), 1);
+		damage(s, DB_SEGMENTS, plane(codes), VECTOR_OFFSET);
+		assert_int_equal(count_faults(s), 0);
+	}
 	/* A live bit that fell over would hide a face. */
 	damage(s, DB_SEGMENTS, plane(PLANE_HEAD), sizeof(struct segment_head));
 	assert_int_equal(verify(s, 5), BM_ECORRUPT);
@@ -278,17 +300,21 @@ static void test_deleted_is_gone(void **state)
 
 	for (size_t i = 0; i < sizeof(gone) / sizeof(gone[0]); i++) {
 		float v[STORE_DIM], rotated[STORE_DIM];
-		uint8_t pseudonym[KEYS_PSEUDONYM_LEN];
+		uint8_t pseudonym[KEYS_PSEUDONYM_LEN], stored[12];
 		char name[16];
 		size_t n;
 
 		subject_of(gone[i], name, v);
 		assert_int_equal(rotation_apply(s->store, 1, 0, v, STORE_DIM, rotated), 0);
 		assert_int_equal(subject_pseudonym(s->store, 1, name, pseudonym), 0);
-		assert_true(is_stored(s, rotated, 3 * sizeof(float)));
+		narrow_round(rotated, 1, STORE_DIM);
+		memcpy(stored, rotated, sizeof(stored));
+		if (gone[i] < SUBJECTS && value_bits(s) == NARROW_BITS)
+			narrow_pack(rotated, 4, stored);
+		assert_true(is_stored(s, stored, 10));
 		assert_true(is_stored(s, pseudonym, sizeof(pseudonym)));
 		delete_subject(s, gone[i]);
-		assert_false(is_stored(s, rotated, 3 * sizeof(float)));
+		assert_false(is_stored(s, stored, 10));
 		assert_false(is_stored(s, pseudonym, sizeof(pseudonym)));
 		assert_int_equal(verify(s, gone[i]), BM_ENOREFERENCE);
 		assert_int_equal(identify(s, gone[i], &n), 0);
@@ -430,12 +456,10 @@ static void test_length_of_a_sealed_id(void **state)
 	assert_int_equal(db_begin_write(s->db, &txn), 0);
 	assert_true(db_get(&txn, DB_SUBJECTS, key_bytes(&key), &value));
 	memcpy(&head, value.data, sizeof(head));
-	len = sizeof(head) + 60000 + head.n * sizeof(struct stored_encounter);
+	len = value.len - head.sealed_len + 60000;
 	forged = calloc(1, len);
 	assert_non_null(forged);
-	memcpy(forged + len - sizeof(struct stored_encounter),
-	       value.data + value.len - sizeof(struct stored_encounter),
-	       sizeof(struct stored_encounter));
+	memcpy(forged + len - value.len, value.data, value.len);
 	head.sealed_len = 60000;
 	memcpy(forged, &head, sizeof(head));
 	db_put_record(&txn, DB_SUBJECTS, key_bytes(&key), forged, len);

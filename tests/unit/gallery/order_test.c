@@ -2,7 +2,7 @@
  * A key rotation keeps the rows of a gallery in order, whichever of them are deleted. A gallery
  * that an earlier version left out of order can be read, and is repaired when the store is opened.
  *
- * The linker wraps four functions, so that the test can play the upkeep of version 1.0.0 and
+ * The linker wraps five functions, so that the test can play the upkeep of version 1.0.0 and
  * interrupt a repair. tests/e2e/released_rotation_test.py has a store that the release wrote
  * itself.
  */
@@ -10,6 +10,8 @@
 
 #include <limits.h>
 
+#include "planes.h"
+#include "store/gallery/blocks.h"
 #include "store/gallery/catalog.h"
 #include "store/gallery/order.h"
 #include "store/gallery/reencode.h"
@@ -41,6 +43,14 @@ WRAP(order_rows_due);
 WRAP(order_admit);
 WRAP(catalog_is_ordered);
 WRAP(db_commit);
+WRAP(blocks_write);
+
+int __wrap_blocks_write(struct db_txn *txn, const struct gallery_record *gallery,
+			struct segment *segment, const struct row_facts *facts, const float *floats)
+{
+	return (is_released ? former_write_planes : __real_blocks_write)(txn, gallery, segment,
+									 facts, floats);
+}
 
 uint32_t __wrap_order_rows_due(struct db_txn *txn, const struct gallery_record *gallery,
 			       uint32_t max)
@@ -537,8 +547,14 @@ static bool has_unsorted_segment(struct people *p)
 	assert_int_equal(catalog_find(&txn, "g", &gallery), 0);
 	for (uint64_t from = 0; segment_at_or_after(&txn, &gallery, from, &segment);
 	     from = segment.head.last_row + 1) {
-		for (uint32_t i = 1; i < segment.head.rows; i++)
-			found |= segment.facts[i].row < segment.facts[i - 1].row;
+		struct segment_reader reader = segment_reader(&txn, &gallery, &segment);
+		struct row_facts facts;
+		uint64_t before = 0;
+
+		for (uint32_t i = 0; i < segment.head.rows; i++, before = facts.row) {
+			assert_true(segment_facts(&reader, i, &facts));
+			found |= facts.row < before;
+		}
 	}
 	db_abort(&txn);
 	return found;

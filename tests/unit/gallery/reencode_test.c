@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "store/gallery/handle.h"
+#include "store/gallery/narrow.h"
 #include "store/gallery/rotation.h"
 
 /* Four segments of 64 rows, some of them deleted, and a tail. */
@@ -250,16 +251,20 @@ static void test_every_step(void **state)
 	assert_int_equal(rotate(p), BM_EKEYNEWEST);
 }
 
-static bool file_holds(const struct test_store *s, const float *template)
+/* Rounds a template as the store does, and looks for it in either form. */
+static bool file_holds(const struct test_store *s, float *template)
 {
-	uint8_t *data;
+	uint8_t *data, packed[STORE_DIM * NARROW_BITS / 8];
 	char path[128];
 	size_t len;
 	bool found;
 
 	test_store_path(s, "store/data.mdb", path);
 	assert_int_equal(file_read(path, 1 << 26, &data, &len), 0);
-	found = memmem(data, len, template, STORE_DIM * sizeof(float));
+	narrow_round(template, 1, STORE_DIM);
+	narrow_pack(template, STORE_DIM, packed);
+	found = memmem(data, len, template, STORE_DIM * sizeof(float)) ||
+		memmem(data, len, packed, sizeof(packed));
 	free(data);
 	return found;
 }
@@ -288,6 +293,7 @@ static void test_nothing_is_left(void **state)
 	for (int i = 1; i < PEOPLE; i += 50) {
 		assert_int_equal(rotation_apply(store, 1, 0, p->faces[i], STORE_DIM, old), 0);
 		assert_int_equal(rotation_apply(store, 1, 1, p->faces[i], STORE_DIM, new), 0);
+		narrow_round(old, 1, STORE_DIM);
 		assert_int_equal(rotation_turn(store, 1, 0, 1, old, 1, STORE_DIM, turned), 0);
 		assert_true(fabsf(score_dot(new, turned, STORE_DIM) - 1) < SAME);
 		assert_true(score_dot(new, old, STORE_DIM) < 0.9f);

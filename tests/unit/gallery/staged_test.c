@@ -4,6 +4,8 @@
  */
 #include "store.h"
 
+#include "store/gallery/subjects.h"
+
 #include "store/gallery/record.h"
 
 #define MAP       (64 << 20)
@@ -329,26 +331,20 @@ static void test_dropped(void **state)
 static void test_lost_is_found(void **state)
 {
 	struct pair *p = *state;
-	struct stored_encounter encounter;
-	uint8_t record[1024], name[64];
-	struct bytes key, value;
-	struct db_cursor cursor;
+	struct subject subject;
+	struct db_each each;
 	struct db_txn txn;
 
 	stage_all(p);
 	assert_int_equal(change(p, GALLERY_DELETE_SUBJECT, SUBJECTS - 1, NULL), 0);
 	assert_int_equal(db_begin_write(p->s.db, &txn), 0);
-	db_cursor_open(&txn, DB_SUBJECTS, &cursor);
-	assert_true(db_cursor_seek(&cursor, (struct bytes){(const uint8_t *)"", 1}, &key, &value));
-	memcpy(record, value.data, value.len);
-	memcpy(name, key.data, key.len);
-	key.data = name;
-	memcpy(&encounter, record + value.len - sizeof(encounter), sizeof(encounter));
-	assert_true(encounter.other_row);
-	encounter.other_row = encounter.other_set = 0;
-	memcpy(record + value.len - sizeof(encounter), &encounter, sizeof(encounter));
-	db_cursor_close(&cursor);
-	db_put_record(&txn, DB_SUBJECTS, key, record, value.len);
+	db_each_open_all(&txn, DB_SUBJECTS, &each);
+	assert_true(db_each_next(&each));
+	assert_int_equal(subject_read(&txn, 1, each.key.data + 4, &subject), 0);
+	db_each_close(&each);
+	assert_true(subject.encounters[0].other_row);
+	subject.encounters[0].other_row = subject.encounters[0].other_set = 0;
+	assert_int_equal(subject_write(p->s.store, &txn, 1, &subject, NULL), 0);
 	assert_int_equal(db_commit(&txn), 0);
 	test_check(&p->s, 1);
 }

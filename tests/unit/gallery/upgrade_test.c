@@ -4,6 +4,7 @@
  */
 #include "store.h"
 
+#include "planes.h"
 #include "store/changes/record.h"
 #include "store/gallery/record.h"
 
@@ -173,6 +174,8 @@ static void make_older(struct test_store *s, uint32_t version)
 	struct db_txn txn;
 
 	assert_int_equal(db_begin_write(s->db, &txn), 0);
+	if (version < 12)
+		former_store(&txn);
 	if (version < 11)
 		db_delete(&txn, DB_META, bytes_of_text("items"));
 	if (version < 10) {
@@ -284,6 +287,19 @@ static void succeed(struct test_store *s, const struct pack *next)
 	test_maintain(s);
 }
 
+static uint64_t rows_to_convert(struct test_store *s)
+{
+	struct gallery_snapshot *snapshot;
+	struct gallery_info info;
+	uint64_t rows;
+
+	assert_int_equal(gallery_snapshot_open(s->store, &snapshot), 0);
+	assert_int_equal(gallery_find(snapshot, "g", &info), 0);
+	assert_int_equal(gallery_rows_to_convert(snapshot, &info, &rows), 0);
+	gallery_snapshot_close(snapshot);
+	return rows;
+}
+
 static void upgrade(uint32_t version)
 {
 	const struct gallery_change item = {
@@ -326,6 +342,10 @@ static void upgrade(uint32_t version)
 	assert_int_equal(changes_head(&txn, &after), 0);
 	db_abort(&txn);
 	assert_int_equal(after.sequence, before.sequence + 1);
+	assert_int_equal(rows_to_convert(&s), version < 12 ? 64 : 0);
+	test_maintain(&s);
+	assert_int_equal(rows_to_convert(&s), 0);
+	assert_all_there(&s, SUBJECTS + 1);
 	next = s.pack;
 	next.digest[0]++;
 	succeed(&s, &next);

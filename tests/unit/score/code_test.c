@@ -286,7 +286,7 @@ static void never_loses_a_row(void **state)
 		size_t dim = dims[round % DIMS];
 		uint8_t *nibbles = plane + code_sign_bytes(1, dim);
 		uint16_t rows[64];
-		struct code_segment segment = {plane, nibbles, NULL, 1, NULL};
+		struct code_segment segment = {plane, nibbles, NULL, 1, NULL, NULL};
 		struct code_query query = {.probe = probe, .rows = rows};
 
 		memset(plane, 0, code_sign_bytes(1, dim) + code_nibble_bytes(1, dim));
@@ -334,8 +334,8 @@ static void never_loses_the_worst_row(void **state)
 		size_t dim = dims[round % DIMS];
 		double t = draw_between(300, 999) / 1000.0, rho;
 		uint16_t rows[64];
-		struct code_segment segment = {plane, plane + code_sign_bytes(1, dim), NULL, 1,
-					       NULL};
+		struct code_segment segment = {
+			plane, plane + code_sign_bytes(1, dim), NULL, 1, NULL, NULL};
 		struct code_query query = {.probe = probe, .rows = rows};
 
 		memset(plane, 0, code_sign_bytes(1, dim) + code_nibble_bytes(1, dim));
@@ -368,7 +368,7 @@ static struct code_query scan_strangers(size_t rows, size_t dim, float bar, size
 	uint8_t *signs = allocate(code_sign_bytes(rows, dim));
 	uint8_t *nibbles = allocate(code_nibble_bytes(rows, dim));
 	uint16_t *found = allocate(rows * sizeof(*found));
-	struct code_segment segment = {signs, nibbles, NULL, rows, NULL};
+	struct code_segment segment = {signs, nibbles, NULL, rows, NULL, NULL};
 	struct code_query query = {.probe = probe, .mode = CODE_FAST, .bar = bar, .rows = found};
 	float x[CODE_MAX_DIM];
 

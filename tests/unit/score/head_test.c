@@ -136,7 +136,7 @@ static double find_all(const struct code_axes *axes, const float *templates)
 	for (size_t first = 0; first < ROWS; first += 64)
 		code_head_encode(axes, templates + first * dim, first,
 				 ROWS - first < 64 ? ROWS - first : 64, heads);
-	s->segment = (struct code_segment){codes, codes + signs, NULL, ROWS, heads};
+	s->segment = (struct code_segment){codes, codes + signs, NULL, ROWS, heads, NULL};
 	for (size_t round = 0; round < 20; round++) {
 		struct code_query queries[PROBES];
 

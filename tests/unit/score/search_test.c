@@ -179,7 +179,7 @@ static void search_codes(enum code_mode mode)
 
 		n = n < gallery.segment_rows ? n : gallery.segment_rows;
 		nibbles = planes + code_sign_bytes(n, gallery.dim);
-		segment = (struct code_segment){planes, nibbles, live, n, NULL};
+		segment = (struct code_segment){planes, nibbles, live, n, NULL, NULL};
 		memset(planes, 0,
 		       code_sign_bytes(n, gallery.dim) + code_nibble_bytes(n, gallery.dim));
 		code_encode(gallery.rows_at + first * gallery.dim, 0, n, gallery.dim, planes,

@@ -7,6 +7,7 @@
 #include <semaphore.h>
 
 #include "base/clock.h"
+#include "store/gallery/narrow.h"
 #include "store/writer/writer.h"
 
 #define VICTIMS    3
@@ -163,6 +164,17 @@ static void take_traces(struct test_store *s, struct traces *traces)
 	db_abort(&txn);
 }
 
+/* A segment has the template in 20 bits a value. */
+static bool holds_packed(struct bytes file, const uint8_t template[TRACE])
+{
+	float values[TRACE / sizeof(float)];
+	uint8_t packed[TRACE * NARROW_BITS / 32];
+
+	memcpy(values, template, TRACE);
+	narrow_pack(values, TRACE / sizeof(float), packed);
+	return memmem(file.data, file.len, packed, sizeof(packed));
+}
+
 /* How many of the traces are anywhere in the raw file. */
 static unsigned count_traces(const struct test_store *s, const struct traces *traces)
 {
@@ -176,6 +188,9 @@ static unsigned count_traces(const struct test_store *s, const struct traces *tr
 	assert_int_equal(file_read(path, 64 << 20, &data, &len), 0);
 	for (size_t i = 0; i < sizeof(*traces) / TRACE; i++)
 		found += memmem(data, len, trace + i * TRACE, TRACE) != NULL;
+	for (size_t i = 0; i < VICTIMS; i++)
+		found += !memmem(data, len, traces->template[i], TRACE) &&
+			 holds_packed((struct bytes){data, len}, traces->template[i]);
 	free(data);
 	return found;
 }

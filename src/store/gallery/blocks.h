@@ -1,0 +1,35 @@
+/*
+ * The layout of segments since version 12. Each plane is cut into blocks of one page, or of a few
+ * if templates are long, so the deletion of a row rewrites three small values: its block of rows,
+ * of sign bits and of nibbles. Errors stick to the transaction.
+ */
+#ifndef STORE_GALLERY_BLOCKS_H
+#define STORE_GALLERY_BLOCKS_H
+
+#include "segment.h"
+
+/* The type and site of a row, as in struct row_facts. */
+struct blocks_label {
+	uint64_t type, site;
+};
+
+/* Returns how many units of len bytes a block has: few, but they fill its pages to the share. */
+uint32_t blocks_units(size_t offset, size_t len, double share);
+bool blocks_shape_is_valid(const struct segment_shape *shape);
+/* Returns the length of a block of PLANE_SIGNS or PLANE_NIBBLES. */
+size_t blocks_codes_len(const struct segment *segment, size_t dim, enum plane plane);
+
+/* Writes a new segment: its head, whose shape is set here, and the blocks of these rows. */
+int blocks_write(struct db_txn *txn, const struct gallery_record *gallery, struct segment *segment,
+		 const struct row_facts *facts, const float *floats) BM_MUST_CHECK;
+/* Returns a row in the map, which is its facts and then its values, or NULL. */
+const uint8_t *blocks_row(struct segment_reader *reader, uint32_t at);
+void blocks_erase(struct db_txn *txn, const struct gallery_record *gallery,
+		  const struct segment *segment, uint32_t at);
+
+#define BLOCKS_MAX_LABELS 120
+/* Returns the number of different labels that the segment began with; 0 if that is not known. */
+size_t blocks_labels(struct db_txn *txn, const struct gallery_record *gallery,
+		     const struct segment *segment, struct blocks_label out[BLOCKS_MAX_LABELS]);
+
+#endif

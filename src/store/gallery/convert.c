@@ -1,0 +1,156 @@
+#include "convert.h"
+
+#include "base/log.h"
+#include "catalog.h"
+#include "seal.h"
+#include "staged.h"
+
+/* The conversion waits for a reader that is this many commits behind, since it pins freed pages. */
+#define CONVERT_MAX_LAG 16
+/* The log reports the progress after this many segments. */
+#define CONVERT_LOG_EVERY 64
+
+static const char convert_prefix[] = "converting-";
+
+struct convert_record {
+	uint64_t sum;
+	uint64_t next_row; /* segments that end below it are done */
+	uint64_t steps;
+};
+
+static struct record_key convert_key(uint32_t set)
+{
+	struct record_key key = {.len = sizeof(convert_prefix) - 1 + sizeof(set)};
+
+	memcpy(key.data, convert_prefix, sizeof(convert_prefix) - 1);
+	bytes_put_be32(key.data + sizeof(convert_prefix) - 1, set);
+	return key;
+}
+
+/* A damaged record starts the walk again. That skips the segments that are done. */
+static bool convert_read(struct db_txn *txn, uint32_t set, struct convert_record *out)
+{
+	const struct record_key key = convert_key(set);
+	struct bytes value;
+
+	*out = (struct convert_record){0};
+	if (!db_get(txn, DB_META, key_bytes(&key), &value))
+		return false;
+	if (!db_record_check(value, sizeof(*out)))
+		memcpy(out, value.data, sizeof(*out));
+	return true;
+}
+
+static void convert_write(struct db_txn *txn, uint32_t set, struct convert_record *record)
+{
+	const struct record_key key = convert_key(set);
+
+	db_put_record(txn, DB_META, key_bytes(&key), record, sizeof(*record));
+}
+
+void convert_begin(struct db_txn *txn, const struct gallery_record *gallery)
+{
+	if (gallery->segments)
+		convert_write(txn, gallery->set, &(struct convert_record){0});
+}
+
+void convert_forget(struct db_txn *txn, uint32_t set)
+{
+	const struct record_key key = convert_key(set);
+
+	db_delete(txn, DB_META, key_bytes(&key));
+}
+
+/* Finds the next segment with planes, and moves *row behind it. */
+static bool convert_next(struct db_txn *txn, const struct gallery_record *gallery, uint64_t *row,
+			 struct segment *out)
+{
+	while (segment_at_or_after(txn, gallery, *row, out)) {
+		*row = out->head.last_row + 1;
+		if (!segment_has_blocks(out))
+			return true;
+	}
+	return false;
+}
+
+static uint64_t convert_count(struct db_txn *txn, const struct gallery_record *gallery)
+{
+	struct convert_record record;
+	struct segment segment;
+	uint64_t rows = 0;
+
+	if (!convert_read(txn, gallery->set, &record))
+		return 0;
+	while (convert_next(txn, gallery, &record.next_row, &segment))
+		rows += segment.head.live;
+	return rows;
+}
+
+int gallery_rows_to_convert(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
+			    uint64_t *rows)
+{
+	struct gallery_record record;
+	const int error = catalog_find(&snapshot->txn, gallery->name, &record);
+
+	if (error)
+		return error;
+	*rows = convert_count(&snapshot->txn, &record);
+	record = staged_view(&record);
+	*rows += convert_count(&snapshot->txn, &record);
+	return snapshot->txn.error;
+}
+
+/* A damaged segment stays as it is, so that it does not hold up the others. */
+static int convert_segment(struct db_txn *txn, struct gallery_record *gallery,
+			   const struct segment *segment)
+{
+	struct gallery_record changed = *gallery;
+	struct db_txn nested;
+	int error = db_begin_nested(txn, &nested);
+
+	if (!error)
+		error = segments_join(&nested, &changed, segment, 1);
+	if (!error)
+		error = db_commit(&nested);
+	db_abort(&nested);
+	if (!error)
+		*gallery = changed;
+	if (error != BM_ECORRUPT)
+		return error;
+	log_error("segment_not_converted", "gallery=%.*s reason=%s", GALLERY_NAME_MAX,
+		  gallery->name, bm_error_reason(error));
+	return txn->error;
+}
+
+static bool convert_has_room(struct gallery_store *store, struct db_txn *txn)
+{
+	struct db_room room;
+
+	db_room(store->db, &room);
+	return db_room_grows(&room) && db_reader_lag(txn) < CONVERT_MAX_LAG;
+}
+
+int convert_step(struct gallery_store *store, struct db_txn *txn, struct gallery_record *gallery,
+		 bool *did)
+{
+	struct convert_record record;
+	struct segment segment;
+
+	*did = convert_read(txn, gallery->set, &record) && convert_has_room(store, txn);
+	if (!*did)
+		return txn->error;
+	if (!convert_next(txn, gallery, &record.next_row, &segment)) {
+		convert_forget(txn, gallery->set);
+		if (!txn->error)
+			log_notice("gallery_converted", "gallery=%.*s", GALLERY_NAME_MAX,
+				   gallery->name);
+		return txn->error;
+	}
+	if (record.steps++ % CONVERT_LOG_EVERY == 0)
+		log_notice("gallery_converting", "gallery=%.*s templates_left=%llu templates=%llu",
+			   GALLERY_NAME_MAX, gallery->name,
+			   (unsigned long long)convert_count(txn, gallery),
+			   (unsigned long long)gallery->encounters);
+	convert_write(txn, gallery->set, &record);
+	return convert_segment(txn, gallery, &segment);
+}

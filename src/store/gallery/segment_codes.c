@@ -1,0 +1,162 @@
+#include "segment_codes.h"
+
+#include "blocks.h"
+#include "planes.h"
+
+/* The cursor steps over this many blocks at most. Beyond that, a seek is faster. */
+#define CODES_MAX_STEPS 8
+
+static bool codes_are_aligned(const uint8_t *codes)
+{
+	return (uintptr_t)codes % CODE_ALIGN == 0;
+}
+
+static bool codes_move(struct segment_codes *codes, struct codes_plane *plane, uint32_t block,
+		       struct bytes *value)
+{
+	const struct record_key key = plane_key(codes->set, codes->last_row, plane->plane, block);
+	const bool is_near = plane->next && block - plane->next < CODES_MAX_STEPS;
+	struct bytes found = {0};
+	bool ok = true;
+
+	if (!plane->cursor.txn)
+		db_cursor_open(codes->txn, DB_SEGMENTS, &plane->cursor);
+	if (!is_near)
+		ok = db_cursor_seek(&plane->cursor, key_bytes(&key), &found, value);
+	for (uint32_t at = plane->next; is_near && ok && at <= block; at++)
+		ok = db_cursor_next(&plane->cursor, &found, value);
+	plane->next = block + 1;
+	return ok && found.len == key.len && !memcmp(found.data, key.data, key.len);
+}
+
+static const uint8_t *codes_block(struct segment_codes *codes, struct codes_plane *plane,
+				  size_t row)
+{
+	const uint32_t block = (uint32_t)row / plane->rows;
+	struct db_txn *txn = codes->txn;
+	struct bytes value = {0};
+
+	if (plane->blocks[block])
+		return plane->blocks[block];
+	if (codes_move(codes, plane, block, &value) && value.len == plane->len &&
+	    (txn->writes || codes_are_aligned(value.data + VECTOR_OFFSET)))
+		plane->blocks[block] = value.data + VECTOR_OFFSET;
+	else if (!txn->error)
+		txn->error = BM_ECORRUPT;
+	return plane->blocks[block];
+}
+
+static const void *codes_signs(void *ctx, size_t row)
+{
+	struct segment_codes *codes = ctx;
+
+	return codes_block(codes, &codes->signs, row);
+}
+
+static const void *codes_nibbles(void *ctx, size_t row)
+{
+	struct segment_codes *codes = ctx;
+
+	return codes_block(codes, &codes->nibbles, row);
+}
+
+static void codes_init_plane(struct codes_plane *out, enum plane plane, uint32_t rows,
+			     const struct segment *segment, size_t dim)
+{
+	out->plane = plane;
+	out->rows = rows;
+	out->len = blocks_codes_len(segment, dim, plane);
+	out->next = 0;
+	memset(out->blocks, 0, (segment->head.rows + rows - 1) / rows * sizeof(*out->blocks));
+}
+
+/* Planes are treated as one block each. */
+static bool codes_init(struct db_txn *txn, const struct gallery_record *gallery,
+		       const struct segment *segment, struct segment_codes *out)
+{
+	const bool has_blocks = segment_has_blocks(segment);
+	const uint8_t *signs;
+
+	out->parts = (struct code_parts){
+		.sign_rows = has_blocks ? segment->shape.sign_rows : SEGMENT_ROWS,
+		.nibble_rows = has_blocks ? segment->shape.nibble_rows : SEGMENT_ROWS,
+		.signs = codes_signs,
+		.nibbles = codes_nibbles,
+		.ctx = out,
+	};
+	out->scan = (struct code_segment){
+		.live = segment->live, .rows = segment->head.rows, .parts = &out->parts};
+	out->txn = txn;
+	out->set = gallery->set;
+	out->last_row = segment->head.last_row;
+	out->signs.cursor = out->nibbles.cursor = (struct db_cursor){0};
+	codes_init_plane(&out->signs, PLANE_SIGNS, (uint32_t)out->parts.sign_rows, segment,
+			 gallery->dim);
+	codes_init_plane(&out->nibbles, PLANE_NIBBLES, (uint32_t)out->parts.nibble_rows, segment,
+			 gallery->dim);
+	if (has_blocks)
+		return true;
+	signs = planes_codes(txn, gallery, segment);
+	if (signs && !txn->writes && !codes_are_aligned(signs))
+		txn->error = BM_ECORRUPT;
+	if (!signs || txn->error)
+		return false;
+	out->signs.blocks[0] = signs;
+	out->nibbles.blocks[0] = signs + code_sign_bytes(segment->head.rows, gallery->dim);
+	return true;
+}
+
+static bool codes_plane_is_aligned(struct segment_codes *codes, struct codes_plane *plane)
+{
+	for (size_t row = 0; row < codes->scan.rows; row += plane->rows) {
+		const uint8_t *block = codes_block(codes, plane, row);
+
+		if (!block || !codes_are_aligned(block))
+			return false;
+	}
+	return true;
+}
+
+bool segment_codes_open(struct db_txn *txn, const struct gallery_record *gallery,
+			const struct segment *segment, struct segment_codes *out)
+{
+	return codes_init(txn, gallery, segment, out) &&
+	       (!txn->writes || (codes_plane_is_aligned(out, &out->signs) &&
+				 codes_plane_is_aligned(out, &out->nibbles)));
+}
+
+void segment_codes_close(struct segment_codes *codes)
+{
+	db_cursor_close(&codes->signs.cursor);
+	db_cursor_close(&codes->nibbles.cursor);
+}
+
+static bool codes_plane_agrees(struct segment_codes *codes, struct codes_plane *plane,
+			       size_t (*bytes_of)(size_t rows, size_t dim), size_t dim,
+			       const uint8_t *whole)
+{
+	for (size_t row = 0; row < codes->scan.rows; row += plane->rows) {
+		const uint8_t *block = codes_block(codes, plane, row);
+		const size_t left = codes->scan.rows - row;
+
+		if (block && memcmp(block, whole + bytes_of(row, dim),
+				    bytes_of(left < plane->rows ? left : plane->rows, dim)) != 0)
+			return false;
+	}
+	return true;
+}
+
+bool segment_codes_agree(struct db_txn *txn, const struct gallery_record *gallery,
+			 const struct segment *segment, const uint8_t *signs,
+			 const uint8_t *nibbles)
+{
+	struct segment_codes codes;
+	const bool agree =
+		!codes_init(txn, gallery, segment, &codes) ||
+		(codes_plane_agrees(&codes, &codes.signs, code_sign_bytes, gallery->dim, signs) &&
+		 codes_plane_agrees(&codes, &codes.nibbles, code_nibble_bytes, gallery->dim,
+				    nibbles));
+
+	segment_codes_close(&codes);
+	return agree;
+}

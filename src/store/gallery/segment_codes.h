@@ -1,0 +1,44 @@
+/*
+ * The codes of a segment, as a scan reads them. A block is looked up when the scan first asks for
+ * it, so a scan by heads touches few. Errors stick to the transaction.
+ */
+#ifndef STORE_GALLERY_SEGMENT_CODES_H
+#define STORE_GALLERY_SEGMENT_CODES_H
+
+#include "match/score/code.h"
+#include "segment.h"
+
+/* The blocks of one plane. */
+struct codes_plane {
+	enum plane plane;
+	uint32_t rows;           /* of a block */
+	size_t len;              /* of a block */
+	struct db_cursor cursor; /* stands on the block before `next`, once it is open */
+	uint32_t next;
+	const uint8_t *blocks[SEGMENT_ROWS / CODE_NIBBLE_ROWS]; /* NULL until they are asked for */
+};
+
+/* It points into itself, so it must not be copied. */
+struct segment_codes {
+	struct code_segment scan; /* for code_scan */
+	struct code_parts parts;
+	struct db_txn *txn;
+	uint32_t set;
+	uint64_t last_row;
+	struct codes_plane signs, nibbles;
+};
+
+/*
+ * Returns false after an error, or if this transaction has written some of the codes: until its
+ * commit they are not in the map, and may be off the boundary that scans need. The codes are to be
+ * closed in either case.
+ */
+bool segment_codes_open(struct db_txn *txn, const struct gallery_record *gallery,
+			const struct segment *segment, struct segment_codes *out);
+void segment_codes_close(struct segment_codes *codes);
+/* Returns false if the stored codes differ from these whole planes. */
+bool segment_codes_agree(struct db_txn *txn, const struct gallery_record *gallery,
+			 const struct segment *segment, const uint8_t *signs,
+			 const uint8_t *nibbles);
+
+#endif
