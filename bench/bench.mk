@@ -1,7 +1,8 @@
 # Programs for measurements, not installed: bench/x.c with further files OBJ_x, the modules USES_x and the libraries LIBS_bench_x.
 REMOTE  := serve corrected soak fleet honest strict
-BENCHES := embed face camera worker identify writer cluster audit siblings $(REMOTE)
+BENCHES := align embed face camera worker identify writer cluster audit siblings $(REMOTE)
 
+USES_align    := face
 USES_embed    := face
 USES_face     := face
 USES_camera   := base
@@ -56,7 +57,7 @@ bench-worker: $B/bench/worker all ## measure what a process for each picture cos
 PEERS ?= build/peers
 $(PEERS)/installed:
 	python3 -m venv $(@D)
-	$(@D)/bin/pip install --quiet faiss-cpu onnx onnxruntime pillow safetensors huggingface_hub
+	$(@D)/bin/pip install --quiet faiss-cpu onnx onnxruntime pillow pyyaml safetensors huggingface_hub
 	$(@D)/bin/pip install --quiet --no-deps openvino
 	@touch $@
 

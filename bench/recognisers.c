@@ -7,15 +7,15 @@ const char *recognisers_kernel(size_t index, enum nn_precision precision);
 struct nn *recognisers_open(const uint8_t *file, size_t len, unsigned width, unsigned height,
 			    size_t kernel, enum nn_precision precision,
 			    char message[NN_MESSAGE_LEN]);
-const float *recognisers_run(struct nn *net, const uint8_t *samples, size_t pitch, size_t *len);
+const float *recognisers_run(struct nn *net, const uint8_t *samples, size_t pitch, float mean,
+			     float scale, size_t *len);
 
 /* The name of a kernel, fastest first; NULL where this processor has no such. */
 const char *recognisers_kernel(size_t index, enum nn_precision precision)
 {
 	const struct nn_kernel *kernel = nn_kernel_at(index);
 
-	if (!kernel ||
-	    (precision && nn_kernel_for(kernel, precision) == nn_kernel_for(kernel, precision - 1)))
+	if (!kernel || nn_kernel_for(kernel, precision)->precision != precision)
 		return NULL;
 	return nn_kernel_for(kernel, precision)->name;
 }
@@ -38,11 +38,12 @@ struct nn *recognisers_open(const uint8_t *file, size_t len, unsigned width, uns
 	return nn_open(file, len, &options, &net, message) ? NULL : net;
 }
 
-/* Samples enter as -1 to 1. Returns the first output. */
-const float *recognisers_run(struct nn *net, const uint8_t *samples, size_t pitch, size_t *len)
+/* Returns the first output. */
+const float *recognisers_run(struct nn *net, const uint8_t *samples, size_t pitch, float mean,
+			     float scale, size_t *len)
 {
 	size_t channels;
 
-	nn_run(net, &(struct nn_picture){samples, pitch, 127.5f, 127.5f});
+	nn_run(net, &(struct nn_picture){samples, pitch, mean, scale});
 	return nn_output(net, NULL, len, &channels);
 }

@@ -6,5 +6,5 @@ $B/bench/recognisers.so $B/bench/recognisers-emulated.so: $B/obj/bench/recognise
 	$(Q)$(CC) -shared -o $@ $< $(LDFLAGS) $(filter %.a,$^) $(call liblibs,nn)
 
 .PHONY: bench-recognisers
-bench-recognisers: $B/bench/recognisers$(if $(EMULATED),-emulated).so $(PEERS)/installed ## measure networks beside ONNX Runtime and OpenVINO; BENCH_ARGS=--help; EMULATED=1 checks AVX-512's results with AVX2 alone
+bench-recognisers: $B/bench/recognisers$(if $(EMULATED),-emulated).so $B/bench/align $(PEERS)/installed ## measure networks beside ONNX Runtime and OpenVINO; BENCH_ARGS=--help; EMULATED=1 checks AVX-512's results with AVX2 alone
 	OPENBLAS_NUM_THREADS=1 $(PEERS)/bin/python -B bench/recognisers $< $(if $(EMULATED),--turns=0) $(BENCH_ARGS)

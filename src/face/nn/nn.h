@@ -45,6 +45,7 @@ enum nn_precision {
 	NN_F32,
 	NN_INT16, /* each pixel with its own scale: errors of some 1e-4 of its length */
 	NN_BF16,  /* errors of some 1e-3 */
+	NN_INT8,  /* errors of some 1e-2, in pointwise layers; the others use NN_INT16 */
 };
 
 struct nn_options {
@@ -98,7 +99,7 @@ const float *nn_output(const struct nn *net, const char *name, size_t *len, size
 unsigned nn_channels(const struct nn *net);
 /* Multiplications for a picture. */
 uint64_t nn_work(const struct nn *net);
-/* How it is computed: "avx512", "avx2", "neon" or "portable", and "+int16" or "+bf16". */
+/* How it is computed: "avx512", "avx2", "neon" or "portable", and a precision, as "+int8". */
 const char *nn_kernel_name(const struct nn *net);
 /* Every kernel built in that runs here, fastest first; NULL after the last. */
 const struct nn_kernel *nn_kernel_at(size_t index);

@@ -14,12 +14,14 @@ typedef float __m512 __attribute__((vector_size(64)));
 typedef uint32_t __m512bh __attribute__((vector_size(64)));
 typedef int32_t __m512i __attribute__((vector_size(64)));
 typedef uint16_t __m256i __attribute__((vector_size(32)));
+typedef uint8_t __m128i __attribute__((vector_size(16)));
 typedef uint16_t __mmask16;
 
 #define __builtin_cpu_supports(feature)                                                            \
 	(__builtin_cpu_supports("avx2") && __builtin_cpu_supports("fma"))
-#define _mm512_setzero_ps() ((__m512){0})
-#define _mm512_add_ps(a, b) ((a) + (b))
+#define __builtin_cpu_is(maker) 1
+#define _mm512_setzero_ps()     ((__m512){0})
+#define _mm512_add_ps(a, b)     ((a) + (b))
 /* Rounds once, because avx512.mk has the compiler fuse it. */
 #define _mm512_fmadd_ps(a, b, c)      ((a) * (b) + (c))
 #define _mm512_cmp_ps_mask(a, b, how) emulated##how(a, b)
@@ -112,7 +114,40 @@ static inline __m512i _mm512_dpwssd_epi32(__m512i sum, __m512i a, __m512i b)
 	return (__m512i)((__m512bh)sum + (__m512bh)low + (__m512bh)((a >> 16) * (b >> 16)));
 }
 
-#define _mm512_cvtepi32_ps(x) __builtin_convertvector(x, __m512)
+/* The bytes of a are unsigned, those of b signed. Sums wrap round. */
+static inline __m512i _mm512_dpbusd_epi32(__m512i sum, __m512i a, __m512i b)
+{
+	for (unsigned shift = 0; shift < 32; shift += 8)
+		sum = (__m512i)((__m512bh)sum +
+				(__m512bh)((a >> shift & 0xff) *
+					   ((__m512i)((__m512bh)b << (24 - shift)) >> 24)));
+	return sum;
+}
+
+/* The integers count as unsigned, so a negative one becomes 255. */
+static inline __m128i _mm512_cvtusepi32_epi8(__m512i x)
+{
+	__m128i narrow;
+
+	for (unsigned i = 0; i < 16; i++)
+		narrow[i] = (uint32_t)x[i] > UINT8_MAX ? UINT8_MAX : (uint8_t)x[i];
+	return narrow;
+}
+
+static inline void _mm_storeu_si128(void *p, __m128i x)
+{
+	memcpy(p, &x, sizeof(x));
+}
+
+#define _mm512_min_ps(a, b)     (-_mm512_max_ps(-(a), -(b)))
+#define _mm512_reduce_min_ps(x) (-_mm512_reduce_max_ps(-(x)))
+
+static inline float _mm512_reduce_max_ps(__m512 x)
+{
+	for (unsigned i = 1; i < 16; i++)
+		x[0] = x[0] > x[i] ? x[0] : x[i];
+	return x[0];
+}
 
 static inline __m512i _mm512_cvtps_epi32(__m512 x)
 {

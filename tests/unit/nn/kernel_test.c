@@ -16,7 +16,7 @@
 #define GUARD    12345.0f
 
 static float in[ROOM], weights[ROOM], add[ROOM], out[ROOM], bias[CHANNELS], slope[CHANNELS];
-static _Alignas(64) float packed[ROOM], scratch[ROOM];
+static _Alignas(64) float packed[8 * ROOM], scratch[ROOM];
 static uint64_t seed;
 
 static unsigned draw(unsigned n)
@@ -92,6 +92,10 @@ static void check_matmul(const struct nn_kernel *kernel, size_t m, size_t k, siz
 				sum += product;
 				size += fabs(product);
 			}
+			/* The errors of eight bits do not shrink with a product. They add up at
+			 * random. */
+			if (kernel->precision == NN_INT8)
+				size = sqrt((double)k);
 			check(&job.epilogue, pixel, c, sum, size * precision);
 		}
 	}
@@ -123,6 +127,22 @@ static void multiplies(void **state)
 				check_matmul(nn_kernel_for(kernel, NN_INT16), m, 16, n, 0x1p-12);
 			}
 		}
+	}
+}
+
+/* Depths that fill no block and no register, and every way in which pixels divide into tiles. */
+static void multiplies_bytes(void **state)
+{
+	static const size_t depths[] = {1, 15, 16, 17, 32, 63, 64, 65, 100, 257};
+	const struct nn_kernel *kernel;
+
+	(void)state;
+	for (size_t i = 0; (kernel = nn_kernel_at(i)); i++) {
+		kernel = nn_kernel_for(kernel, NN_INT8);
+		for (size_t m = 1; kernel->precision == NN_INT8 && m < 620; m += m < 40 ? 1 : 83)
+			for (size_t n = 8; n <= 5 * NN_LANES; n += n < NN_LANES ? 8 : NN_LANES)
+				check_matmul(kernel, m, m < 40 ? depths[draw(10)] : 17, n - draw(3),
+					     0.025);
 	}
 }
 
@@ -162,6 +182,28 @@ static void never_overflows(void **state)
 					multiply_by_itself(nn_kernel_for(kernel, NN_INT16), pixel,
 							   k),
 					1, 2e-3);
+			}
+		}
+	}
+}
+
+/* Bytes make the largest sums if all inputs are at the top of their range, and all weights equal.
+ */
+static void never_overflows_in_bytes(void **state)
+{
+	static const float sizes[] = {0, 1e-9f, -1, 3, 1e9f};
+	static float pixel[NN_MAX_INT_DEPTH];
+	const struct nn_kernel *kernel;
+
+	(void)state;
+	for (size_t i = 0; (kernel = nn_kernel_at(i)); i++) {
+		kernel = nn_kernel_for(kernel, NN_INT8);
+		for (size_t k = 1; kernel->precision == NN_INT8 && k <= NN_MAX_INT_DEPTH; k *= 4) {
+			/* Every element is set, or every second one, or every fourth. */
+			for (size_t shape = 0; shape < 3 * 5; shape++) {
+				for (size_t j = 0; j < k; j++)
+					pixel[j] = j % (1u << shape % 3) ? 0 : sizes[shape / 3];
+				assert_true(fabs(multiply_by_itself(kernel, pixel, k) - 1) < 0.04);
 			}
 		}
 	}
@@ -304,10 +346,9 @@ static void computes_rows(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(multiplies),
-		cmocka_unit_test(never_overflows),
-		cmocka_unit_test(filters),
-		cmocka_unit_test(computes_rows),
+		cmocka_unit_test(multiplies),       cmocka_unit_test(never_overflows),
+		cmocka_unit_test(multiplies_bytes), cmocka_unit_test(never_overflows_in_bytes),
+		cmocka_unit_test(filters),          cmocka_unit_test(computes_rows),
 	};
 
 	return cmocka_run_group_tests(tests, setup, NULL);

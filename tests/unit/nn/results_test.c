@@ -66,6 +66,8 @@ static void check_kernels(const struct expected *want, bool narrow)
 			check_kernel(want, kernel, NN_INT16, 3e-3f);
 		if (kernel->bf16 && kernel->bf16->usable())
 			check_kernel(want, kernel, NN_BF16, narrow ? 3e-3f : 2e-2f);
+		if (kernel->int8 && kernel->int8->usable())
+			check_kernel(want, kernel, NN_INT8, 4e-2f);
 	}
 }
 
@@ -219,6 +221,84 @@ static void convolves_in_a_chain(void **state)
 		check_block(&blocks[i]);
 }
 
+/* The file normalises its picture, as SFace does. With shared, the result also adds that picture.
+ */
+static void check_normalised(bool shared)
+{
+	static const float numbers[] = {0.25f, 3, -0.5f, 8};
+	static const char *const operators[] = {"Sub", "Mul", "Add", "Div"};
+	static const char *const names[] = {"x", "a", "b", "c", "normal"};
+	float output[3 * 5 * 4];
+	struct message graph, file;
+	FILE *out = message_begin(&graph);
+
+	for (size_t i = 0; i < 4; i++) {
+		put_constant(out, operators[i], 1, (int64_t[]){1}, &numbers[i], 1);
+		put_node(out, operators[i], INPUTS(names[i], operators[i]), names[i + 1], "");
+	}
+	put_node(out, "Add", INPUTS("normal", shared ? "a" : "normal"), "y", "");
+	model_end(&graph, (int64_t[]){1, 3, 4, 5}, &file);
+	for (size_t i = 0; i < 3 * 5 * 4; i++) {
+		const float a = samples[i % 20 * 3 + i / 20] / 128.0f - 1 - 0.25f;
+		const float normal = (a * 3 - 0.5f) / 8;
+
+		output[i] = normal + (shared ? a : normal);
+	}
+	check_kernels(&(struct expected){{(uint8_t *)file.data, file.len}, 5, 4, output, 3 * 5 * 4},
+		      true);
+	free(file.data);
+}
+
+static void normalises_its_picture(void **state)
+{
+	(void)state;
+	check_normalised(false);
+	check_normalised(true);
+}
+
+/* Two pointwise layers. The second is deep enough for eight bits. */
+static void check_pointwise(int width, int height, int inputs, int channels)
+{
+	static float output[MAX_SIDE * MAX_SIDE * 128];
+	struct message graph, file;
+	FILE *out = message_begin(&graph);
+	float *first = put_drawn(out, "first", 4, (int64_t[]){inputs, 3, 1, 1});
+	float *second = put_drawn(out, "second", 4, (int64_t[]){channels, inputs, 1, 1});
+
+	put_node(out, "Conv", INPUTS("x", "first"), "wide", "");
+	put_node(out, "Conv", INPUTS("wide", "second"), "y", "");
+	model_end(&graph, (int64_t[]){1, 3, height, width}, &file);
+	for (int c = 0; c < channels; c++) {
+		double by[3] = {0};
+
+		for (int i = 0; i < 3 * inputs; i++)
+			by[i % 3] += (double)second[c * inputs + i / 3] * first[i];
+		for (int i = 0; i < width * height; i++)
+			output[c * width * height + i] =
+				(float)(by[0] * (samples[3 * i] / 128.0 - 1) +
+					by[1] * (samples[3 * i + 1] / 128.0 - 1) +
+					by[2] * (samples[3 * i + 2] / 128.0 - 1));
+	}
+	check_kernels(&(struct expected){{(uint8_t *)file.data, file.len},
+					 width,
+					 height,
+					 output,
+					 width * height * channels},
+		      false);
+	free(file.data);
+	free(first);
+	free(second);
+}
+
+/* A single pixel, a small map, and a map that is computed in a chain. */
+static void convolves_pointwise(void **state)
+{
+	(void)state;
+	check_pointwise(1, 1, 1000, 128);
+	check_pointwise(7, 7, 515, 112);
+	check_pointwise(64, 41, 103, 50);
+}
+
 static void check_exported(const char *name)
 {
 	size_t len, output_len;
@@ -262,10 +342,9 @@ static int teardown(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(convolves_by_winograd),
-		cmocka_unit_test(convolves_in_a_frame),
-		cmocka_unit_test(convolves_in_a_chain),
-		cmocka_unit_test(runs_transformers),
+		cmocka_unit_test(convolves_by_winograd),  cmocka_unit_test(convolves_in_a_frame),
+		cmocka_unit_test(convolves_in_a_chain),   cmocka_unit_test(convolves_pointwise),
+		cmocka_unit_test(normalises_its_picture), cmocka_unit_test(runs_transformers),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);

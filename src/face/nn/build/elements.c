@@ -176,11 +176,37 @@ static int find_scaled(struct build *build, const struct build_node *node, const
 	return -1;
 }
 
+/* Fuses an operation of the picture with one number into its reading, if that is possible. */
+static bool elements_fuse_into_input(struct build *build, struct build_node *node,
+				     enum nn_operation operation)
+{
+	const struct nn_tensor *number = node->in[1];
+	struct nn *net = build->net;
+	float offset = net->input_offset, factor = net->input_factor;
+
+	if (node->in[0] != net->input || !node->sole_reader[0] || !number->data ||
+	    number->rank > net->input->rank || nn_count(number) != 1)
+		return false;
+	if (operation == NN_ADD || operation == NN_SUB)
+		offset += (operation == NN_SUB ? *number->data : -*number->data) / factor;
+	else
+		factor = operation == NN_MUL ? factor * *number->data : factor / *number->data;
+	if (!isfinite(offset) || !isnormal(factor))
+		return false;
+	net->input_offset = offset;
+	net->input_factor = factor;
+	node->out = net->input;
+	return true;
+}
+
 int build_add(struct build *build, struct build_node *node)
 {
 	const float *summand;
-	int scaled = find_scaled(build, node, &summand);
+	int scaled;
 
+	if (elements_fuse_into_input(build, node, NN_ADD))
+		return 0;
+	scaled = find_scaled(build, node, &summand);
 	if (scaled >= 0)
 		return build_scale(build, node, (unsigned)scaled, NULL, summand);
 	return build_residual(node) ? 0 : build_of_two(build, node, ELEMENTWISE_ADD, NN_ADD);
@@ -194,6 +220,8 @@ int build_mul(struct build *build, struct build_node *node)
 
 	if (x)
 		return build_by_rows(build, node, x, build->net->kernel->gelu, 0);
+	if (elements_fuse_into_input(build, node, NN_MUL))
+		return 0;
 	scaled = find_scaled(build, node, &factor);
 	if (scaled >= 0)
 		return build_scale(build, node, (unsigned)scaled, factor, NULL);
@@ -202,6 +230,8 @@ int build_mul(struct build *build, struct build_node *node)
 
 int build_sub(struct build *build, struct build_node *node)
 {
+	if (elements_fuse_into_input(build, node, NN_SUB))
+		return 0;
 	return build_of_two(build, node, ELEMENTWISE_SUB, NN_SUB);
 }
 
@@ -212,6 +242,8 @@ int build_div(struct build *build, struct build_node *node)
 
 	if (x)
 		return build_by_rows(build, node, x, build->net->kernel->standardise, epsilon);
+	if (elements_fuse_into_input(build, node, NN_DIV))
+		return 0;
 	return build_of_two(build, node, ELEMENTWISE_DIV, NN_DIV);
 }
 

@@ -172,6 +172,7 @@ static int graph_input(struct build *build)
 	build->net->input->stride[2] = (size_t)input->dim[1] * options->width;
 	build->net->input->buffer->len = build->net->input->stride[2] * options->height;
 	build->net->input->buffer->first = 0;
+	build->net->input_factor = 1;
 	return graph_name(build, input->name, build->net->input);
 }
 

@@ -89,8 +89,7 @@ static void packing_place(struct layer *layer, struct weights_source *source)
 		source->layout,
 		source->len,
 		layer->tile,
-		layer->kernel->pairs,
-		layer->kernel->scaled,
+		layer->kernel->precision,
 		bytes_checksum(layer->factor, layer->channels * sizeof(float)),
 	};
 

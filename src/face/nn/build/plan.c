@@ -11,10 +11,11 @@
 /* Integers cost more for each input and each result. In longer sums, their steps are too coarse. */
 #define INT16_MIN_CHANNELS 48
 #define INT16_MIN_WEIGHTS  3000
-#define INT16_MAX_DEPTH    65536
 /* Narrow layers come first, where trained maps have offsets that leave little of eight bits. */
 #define BF16_MIN_INPUTS 65
 
+/* In shallower sums, eight bits gain little time, and their errors are amplified most. */
+#define INT8_MIN_INPUTS 64
 /* Bytes: a map that is worth it, the rows that are held, and weights that run past each band. */
 #define CHAIN_MIN_MAP     (1 << 20)
 #define CHAIN_HELD        (192 << 10)
@@ -27,26 +28,42 @@ static bool plan_is_pointwise(const struct layer *layer)
 	       layer->window.stride[1] == 1 && !layer->window.before[0] && !layer->window.before[1];
 }
 
-static bool plan_gains(const struct nn_kernel *dense, size_t k, size_t channels)
+/* Whether the kernel is faster for this layer than float32, and accurate enough. */
+static bool plan_suits(const struct nn_kernel *kernel, const struct layer *layer)
 {
-	return k >= MIN_PAIRS &&
-	       (!dense->scaled || (k <= INT16_MAX_DEPTH && channels >= INT16_MIN_CHANNELS &&
-				   k * channels >= INT16_MIN_WEIGHTS));
+	const size_t k = layer->inputs * layer_taps(layer), n = nn_pad_to_lanes(layer->channels);
+	const bool integers = k >= MIN_PAIRS && k <= NN_MAX_INT_DEPTH && n >= INT16_MIN_CHANNELS &&
+			      k * n >= INT16_MIN_WEIGHTS;
+
+	switch (kernel->precision) {
+	case NN_INT8:
+		return integers && layer_taps(layer) == 1 && k >= INT8_MIN_INPUTS;
+	case NN_BF16:
+		return layer->inputs >= BF16_MIN_INPUTS;
+	default:
+		return integers;
+	}
+}
+
+/* Returns the network's kernel for dense layers if it suits, or else that in int16 or float32. */
+static const struct nn_kernel *plan_kernel(const struct nn *net, const struct layer *layer)
+{
+	const struct nn_kernel *int16 = nn_kernel_for(net->kernel, NN_INT16);
+
+	if (net->dense == net->kernel || plan_suits(net->dense, layer))
+		return net->dense;
+	return plan_suits(int16, layer) ? int16 : net->kernel;
 }
 
 static int plan_layer(struct nn *net, const struct nn_step *step)
 {
 	struct layer *layer = step->params;
-	const struct nn_kernel *dense = net->dense;
 	size_t k = layer->inputs * layer_taps(layer), width = layer_width(step->out);
 	size_t pixels = width * layer_height(step->out);
 
 	if (layer->depthwise)
 		return 0;
-	if (dense == net->kernel->bf16 && layer->inputs < BF16_MIN_INPUTS)
-		dense = nn_kernel_for(net->kernel, NN_INT16);
-	if (plan_gains(dense, k, nn_pad_to_lanes(layer->channels)))
-		layer->kernel = dense;
+	layer->kernel = plan_kernel(net, layer);
 	if (conv_direct_suits(step))
 		return conv_direct_plan(net, step);
 	layer->tile = winograd_choose(step);
@@ -64,7 +81,7 @@ static int plan_layer(struct nn *net, const struct nn_step *step)
 		pixels = layer->rows * width;
 		nn_reserve(&net->im2col_len, pixels * k + NN_LANES);
 	}
-	if (layer->kernel->pairs)
+	if (layer->kernel != net->kernel)
 		nn_reserve(&net->scratch_len, pixels * (layer_depth(layer) + 1) + NN_LANES);
 	return 0;
 }

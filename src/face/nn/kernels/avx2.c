@@ -6,15 +6,11 @@
 #define vec_multiply(a, b, c) vec_fma(a, b, c)
 #include "tile.h"
 
-static bool avx2_usable(void)
-{
-	return __builtin_cpu_supports("avx2") && __builtin_cpu_supports("fma");
-}
-
 const struct nn_kernel nn_avx2 = {
 	.name = "avx2",
-	.usable = avx2_usable,
+	.usable = avx2_runs,
 	TILE_KERNEL,
 	.int16 = &nn_avx2_int16,
+	.int8 = &nn_avx2_int8,
 };
 #endif

@@ -4,7 +4,7 @@
 #include "kernel.h"
 
 /* Given intrinsics, gcc multiplies for all sums first, and runs out of registers. */
-static inline __m256 vec_multiply(__m256 a, __m256 b, __m256 c)
+static inline __v8si vec_multiply(__m256 a, __m256 b, __v8si c)
 {
 	__m256 products;
 
@@ -13,8 +13,6 @@ static inline __m256 vec_multiply(__m256 a, __m256 b, __m256 c)
 		: "x"(a), "x"(b));
 	return c;
 }
-
-#define vec_of_integers(x) _mm256_cvtepi32_ps((__m256i)(x))
 
 static inline void vec_store_integers(void *to, __m256 first, __m256 second)
 {
@@ -32,9 +30,11 @@ static inline float vec_sum(__m256 x)
 }
 #include "int16_tile.h"
 
+/* Processors before Zen 3 and Skylake multiply integers in one unit, and floats in two. */
 static bool avx2_int16_usable(void)
 {
-	return __builtin_cpu_supports("avx2") && __builtin_cpu_supports("fma");
+	return avx2_runs() && !__builtin_cpu_is("amdfam15h") && !__builtin_cpu_is("amdfam17h") &&
+	       !__builtin_cpu_is("haswell") && !__builtin_cpu_is("broadwell");
 }
 
 const struct nn_kernel nn_avx2_int16 = {

@@ -3,6 +3,7 @@
 #define FACE_NN_AVX2_LANES_H
 
 #include <immintrin.h>
+#include <stdbool.h>
 
 #define VEC   __m256
 #define WIDTH 8
@@ -18,5 +19,10 @@
 
 /* 16 registers: 12 sums, the weights and an input. */
 #define TILES(X) X(2, 6) X(1, 8)
+
+static inline bool avx2_runs(void)
+{
+	return __builtin_cpu_supports("avx2") && __builtin_cpu_supports("fma");
+}
 
 #endif

@@ -17,5 +17,6 @@ const struct nn_kernel nn_avx512 = {
 	TILE_KERNEL,
 	.int16 = &nn_avx512_int16,
 	.bf16 = &nn_avx512_bf16,
+	.int8 = &nn_avx512_int8,
 };
 #endif

@@ -12,11 +12,21 @@ static inline __m512 vec_multiply(__m512 a, __m512 b, __m512 c)
 {
 	return _mm512_dpbf16_ps(c, (__m512bh)a, (__m512bh)b);
 }
-#include "tile.h"
+#include "epilogue_tile.h"
 
+#include "dot_tile.h"
+#include "matmul_tile.h"
+
+/* Intel's processors multiply bfloat16 at most half as fast as 16-bit integers. */
 static bool bf16_usable(void)
 {
-	return __builtin_cpu_supports("avx512f") && __builtin_cpu_supports("avx512bf16");
+	return __builtin_cpu_supports("avx512f") && __builtin_cpu_supports("avx512bf16") &&
+	       __builtin_cpu_is("amd");
+}
+
+static size_t bf16_words(size_t k)
+{
+	return (k + 1) / 2;
 }
 
 /* Nearest, ties to even; weights are finite. */
@@ -74,8 +84,9 @@ static void bf16_matmul(const struct nn_matmul *job)
 const struct nn_kernel nn_avx512_bf16 = {
 	.name = "avx512+bf16",
 	.usable = bf16_usable,
+	.precision = NN_BF16,
+	.words = bf16_words,
 	.pack = bf16_pack,
 	.matmul = bf16_matmul,
-	.pairs = true,
 };
 #endif

@@ -4,9 +4,8 @@
 #include "kernel.h"
 
 #define vec_multiply(a, b, c)                                                                      \
-	((__m512)_mm512_dpwssd_epi32((__m512i)(c), (__m512i)(a), (__m512i)(b)))
-#define vec_of_integers(x) _mm512_cvtepi32_ps((__m512i)(x))
-#define vec_sum(x)         _mm512_reduce_add_ps(x)
+	((lanes_ints)_mm512_dpwssd_epi32((__m512i)(c), (__m512i)(a), (__m512i)(b)))
+#define vec_sum(x) _mm512_reduce_add_ps(x)
 
 static inline void vec_store_integers(void *to, __m512 first, __m512 second)
 {
@@ -15,14 +14,9 @@ static inline void vec_store_integers(void *to, __m512 first, __m512 second)
 }
 #include "int16_tile.h"
 
-static bool avx512_int16_usable(void)
-{
-	return __builtin_cpu_supports("avx512f") && __builtin_cpu_supports("avx512vnni");
-}
-
 const struct nn_kernel nn_avx512_int16 = {
 	.name = "avx512+int16",
-	.usable = avx512_int16_usable,
+	.usable = avx512_has_vnni,
 	INT16_KERNEL,
 };
 #endif

@@ -3,6 +3,7 @@
 #define FACE_NN_AVX512_LANES_H
 
 #include <immintrin.h>
+#include <stdbool.h>
 
 #define VEC   __m512
 #define WIDTH 16
@@ -22,5 +23,10 @@ static inline __m512 vec_prelu(__m512 x, __m512 slope)
 
 /* 32 registers: 24 sums, the weights and an input. */
 #define TILES(X) X(4, 6) X(3, 8) X(2, 10) X(1, 12)
+
+static inline bool avx512_has_vnni(void)
+{
+	return __builtin_cpu_supports("avx512f") && __builtin_cpu_supports("avx512vnni");
+}
 
 #endif

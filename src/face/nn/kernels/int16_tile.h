@@ -1,12 +1,14 @@
 /*
- * Products in integers of 16 bits, summed in 32. A pair fills the place of a float, so the tiles
- * are those of tile.h with half the channels. An instruction set defines what that file needs, and:
- *   vec_of_integers      the floats of sums
+ * Products of 16-bit integers, summed in 32 bits. A pair fills the place of a float, so the tiles
+ * are those of float32 with half the depth. An instruction set also defines:
  *   vec_store_integers   two registers, rounded, as 16 bits each
  *   vec_sum              of a register's lanes
  */
 #define TILE_SCALED
-#include "tile.h"
+#include "epilogue_tile.h"
+
+#include "dot_tile.h"
+#include "matmul_tile.h"
 
 /* Floats that are rounded at once. */
 #define INT16_STEP (2 * WIDTH)
@@ -95,7 +97,7 @@ static void int16_matmul(const struct nn_matmul *job)
 	float *rounded = job->scratch;
 
 	pairs.in = rounded;
-	pairs.in_pitch = pairs.k = (job->k + 1) / 2 + 1;
+	pairs.in_pitch = pairs.k = nn_words_int16(job->k);
 	for (size_t pixel = 0; pixel < job->m; pixel += pairs.m) {
 		pairs.m = tile_block(job->m - pixel);
 		int16_round_all(job->in + pixel * job->in_pitch, pairs.m, job->k, job->in_pitch,
@@ -105,4 +107,6 @@ static void int16_matmul(const struct nn_matmul *job)
 	}
 }
 
-#define INT16_KERNEL .pack = nn_pack_int16, .matmul = int16_matmul, .pairs = true, .scaled = true
+#define INT16_KERNEL                                                                               \
+	.precision = NN_INT16, .words = nn_words_int16, .pack = nn_pack_int16,                     \
+	.matmul = int16_matmul

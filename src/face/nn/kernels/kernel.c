@@ -23,6 +23,8 @@ const struct nn_kernel *nn_kernel_at(size_t index)
 
 const struct nn_kernel *nn_kernel_for(const struct nn_kernel *kernel, enum nn_precision precision)
 {
+	if (precision >= NN_INT8 && kernel->int8 && kernel->int8->usable())
+		return kernel->int8;
 	if (precision >= NN_BF16 && kernel->bf16 && kernel->bf16->usable())
 		return kernel->bf16;
 	if (precision >= NN_INT16 && kernel->int16 && kernel->int16->usable())

@@ -70,14 +70,16 @@ typedef void nn_row_function(const float *in, size_t n, float constant, float *o
 
 struct nn_kernel {
 	const char *name;
+	/* Whether this processor runs the kernel, and runs it faster than the finer ones. */
 	bool (*usable)(void);
-	/* Lays out weights[channel * k + i] of n channels; to has nn_packed_bytes. */
+	enum nn_precision precision;
+	/* Returns the number of 32-bit words that k weights of a channel are packed into. */
+	size_t (*words)(size_t k);
+	/* Packs weights[channel * k + i] of n channels into nn_packed_bytes. */
 	void (*pack)(const float *weights, size_t n, size_t k, void *to);
 	void (*matmul)(const struct nn_matmul *job);
-	/* Two weights fill the place of a float. Such a kernel has nothing of what follows. */
-	bool pairs;
-	/* Each channel's pairs are followed by the float that they are multiples of. */
-	bool scaled;
+
+	/* Only the kernels in float32 have the fields below. */
 	void (*depthwise)(const struct nn_depthwise *job);
 	/* From a tile's input pixels to its points; from its points to the pixels of these numbers.
 	 */
@@ -89,8 +91,8 @@ struct nn_kernel {
 	nn_row_function *softmax;     /* of the row times a positive constant */
 	nn_row_function *standardise; /* (x - mean) / sqrt(variance + constant) */
 	nn_row_function *gelu;
-	/* The same with factors of 16 bits, integers or bfloat16; NULL where there is none. */
-	const struct nn_kernel *int16, *bf16;
+	/* The kernels for dense layers in coarser precisions. Each may be NULL. */
+	const struct nn_kernel *int16, *bf16, *int8;
 };
 
 /* The kernel for dense layers: of this precision, or the next finer one that runs here. */
@@ -104,12 +106,19 @@ static inline size_t nn_pad_to_lanes(size_t channels)
 /* Room for the packed weights of n channels. */
 static inline size_t nn_packed_bytes(const struct nn_kernel *kernel, size_t n, size_t k)
 {
-	return nn_pad_to_lanes(n) * ((kernel->pairs ? (k + 1) / 2 : k) + kernel->scaled) *
-	       sizeof(float);
+	return nn_pad_to_lanes(n) * kernel->words(k) * sizeof(float);
+}
+
+static inline size_t nn_words_f32(size_t k)
+{
+	return k;
 }
 
 /* Weights in groups: the lanes of the first input channel, then of the next. */
 void nn_pack_groups(const float *weights, size_t n, size_t k, void *to);
+
+/* The most products in a sum of integers. */
+#define NN_MAX_INT_DEPTH 65536
 
 /*
  * A pixel in integers is this long before it is rounded, so each of them fits 16 bits. Weights are
@@ -119,13 +128,21 @@ void nn_pack_groups(const float *weights, size_t n, size_t k, void *to);
 /* The same layout in pairs of such integers. */
 void nn_pack_int16(const float *weights, size_t n, size_t k, void *to);
 
+/* A channel's pairs are followed by its scale. */
+static inline size_t nn_words_int16(size_t k)
+{
+	return (k + 1) / 2 + 1;
+}
+
 extern const struct nn_kernel nn_portable;
 #if defined(__x86_64__)
 extern const struct nn_kernel nn_avx2;
 extern const struct nn_kernel nn_avx2_int16;
+extern const struct nn_kernel nn_avx2_int8;
 extern const struct nn_kernel nn_avx512;
 extern const struct nn_kernel nn_avx512_int16;
 extern const struct nn_kernel nn_avx512_bf16;
+extern const struct nn_kernel nn_avx512_int8;
 #elif defined(__aarch64__)
 extern const struct nn_kernel nn_neon;
 #endif

@@ -4,8 +4,6 @@
  */
 #include <math.h>
 
-typedef uint32_t lanes_bits __attribute__((vector_size(sizeof(VEC))));
-
 static inline void lanes_read(const uint8_t *restrict samples, size_t n, float mean, float factor,
 			      float *restrict out)
 {

@@ -29,7 +29,7 @@ bool conv_direct_suits(const struct nn_step *step)
 {
 	const struct layer *layer = step->params;
 
-	return !layer->kernel->pairs && layer_taps(layer) > 1 &&
+	return layer->kernel->precision == NN_F32 && layer_taps(layer) > 1 &&
 	       layer_depth(layer) * nn_pad_to_lanes(layer->channels) <= CONV_DIRECT_MAX_WEIGHTS &&
 	       step->out->dim[3] >= CONV_DIRECT_MIN_WIDTH;
 }

@@ -97,11 +97,59 @@ static row_function *const functions[] = {
 	[ELEMENTWISE_HARD_SWISH] = row_hard_swish,
 };
 
+typedef float quad __attribute__((vector_size(16), aligned(4), may_alias));
+
+/* Copies a square of four by four, and transposes it. */
+static inline void elementwise_transpose_square(const float *in, size_t in_by, float *out,
+						size_t out_by)
+{
+	const quad a = *(const quad *)in, b = *(const quad *)(in + in_by);
+	const quad c = *(const quad *)(in + 2 * in_by), d = *(const quad *)(in + 3 * in_by);
+	const quad ab01 = {a[0], b[0], a[1], b[1]}, ab23 = {a[2], b[2], a[3], b[3]};
+	const quad cd01 = {c[0], d[0], c[1], d[1]}, cd23 = {c[2], d[2], c[3], d[3]};
+
+	*(quad *)out = (quad){ab01[0], ab01[1], cd01[0], cd01[1]};
+	*(quad *)(out + out_by) = (quad){ab01[2], ab01[3], cd01[2], cd01[3]};
+	*(quad *)(out + 2 * out_by) = (quad){ab23[0], ab23[1], cd23[0], cd23[1]};
+	*(quad *)(out + 3 * out_by) = (quad){ab23[2], ab23[3], cd23[2], cd23[3]};
+}
+
+/* Whether a loop copies neighbours in the input to rows of the result, as from NHWC to NCHW. */
+static bool elementwise_transposes(const struct loops *loops, unsigned loop)
+{
+	for (unsigned i = loop + 1; i < INNER; i++)
+		if (loops->n[i] > 1)
+			return false;
+	return loops->function == row_copy && loops->in_by[loop] == 1 &&
+	       loops->out_by[INNER] == 1 && loops->n[loop] % NN_LANES == 0 && loops->n[INNER] >= 4;
+}
+
+/* Reads whole cache lines. The last square of a row may overlap the one before. */
+static void elementwise_transpose(const struct loops *loops, unsigned loop, const struct row *row)
+{
+	const size_t out_by = loops->out_by[loop];
+
+	for (size_t line = 0; line < loops->n[loop]; line += NN_LANES) {
+		for (size_t next = 0; next < row->n; next += 4) {
+			const size_t j = next + 4 <= row->n ? next : row->n - 4;
+
+			for (size_t i = line; i < line + NN_LANES; i += 4)
+				elementwise_transpose_square(row->in + j * row->in_by + i,
+							     row->in_by, row->out + i * out_by + j,
+							     out_by);
+		}
+	}
+}
+
 /* Runs this loop and those inside it, from their first row on. */
 static void elementwise_loop(const struct loops *loops, unsigned loop, const struct row *first)
 {
 	struct row row = *first;
 
+	if (elementwise_transposes(loops, loop)) {
+		elementwise_transpose(loops, loop, first);
+		return;
+	}
 	for (size_t i = 0; i < loops->n[loop]; i++) {
 		row.out = first->out + i * loops->out_by[loop];
 		row.in = first->in + i * loops->in_by[loop];

@@ -91,6 +91,8 @@ struct nn {
 	struct nn_step *steps;
 	struct nn_buffer *buffers;
 	struct nn_tensor *input;
+	/* The file's own normalisation, (x - offset) * factor, which is fused into the reading. */
+	float input_offset, input_factor;
 	struct nn_result *results;
 	unsigned n_results;
 	/* Room for gathered pixels and for the kernel: the most that any step needs, floats. */

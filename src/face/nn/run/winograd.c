@@ -29,10 +29,11 @@ unsigned winograd_choose(const struct nn_step *step)
 	if (layer->inputs < WINOGRAD_MIN_CHANNELS || layer->channels < WINOGRAD_MIN_CHANNELS)
 		return 0;
 	/* Large tiles amplify rounding errors too much for bfloat16. */
-	if (layer->kernel->pairs && !layer->kernel->scaled)
+	if (layer->kernel->precision == NN_BF16)
 		return 2;
 	/* In pairs, weights are half the bytes, and 14 by 14 pixels are enough. */
-	pixels = step->out->dim[2] * step->out->dim[3] * (layer->kernel->pairs ? 3 : 1);
+	pixels = step->out->dim[2] * step->out->dim[3] *
+		 (layer->kernel->precision == NN_INT16 ? 3 : 1);
 	return pixels < WINOGRAD_LARGE_PIXELS ? 2 : 4;
 }
 

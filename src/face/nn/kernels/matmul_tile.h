@@ -1,0 +1,111 @@
+/*
+ * Cuts a matrix product into tiles, for the micro-kernel tile_multiply. A tile's sums stay in
+ * registers: with r pixels and v registers of channels, it loads r + v times for r * v products.
+ *
+ * TILES lists the registers and the pixels of each tile, widest first. Tiles are whole groups of
+ * channels, except a last one that may follow a tile of one group. Here job->k is the number of
+ * 32-bit words of a channel's packed weights.
+ */
+typedef void tile_function(const struct nn_matmul *job, size_t pixel, size_t group,
+			   struct tile_ahead ahead);
+
+/* A tile's size, and the functions for it, for one pixel less, and for a single pixel. */
+struct tile {
+	unsigned vecs, pixels;
+	tile_function *full, *less, *one;
+};
+
+#define TILE_FUNCTION(name, vecs, pixels)                                                          \
+	static void name(const struct nn_matmul *job, size_t pixel, size_t group,                  \
+			 struct tile_ahead ahead)                                                  \
+	{                                                                                          \
+		tile_multiply(job, pixel, group, ahead, pixels, vecs);                             \
+	}
+#define TILE_FUNCTIONS(vecs, pixels)                                                               \
+	TILE_FUNCTION(tile_full_##vecs, vecs, pixels)                                              \
+	TILE_FUNCTION(tile_less_##vecs, vecs, (pixels)-1)                                          \
+	TILE_FUNCTION(tile_one_##vecs, vecs, 1)
+#define TILE_ENTRY(vecs, pixels)                                                                   \
+	{vecs, pixels, tile_full_##vecs, tile_less_##vecs, tile_one_##vecs},
+
+TILES(TILE_FUNCTIONS)
+
+static const struct tile tiles[] = {TILES(TILE_ENTRY)};
+
+static size_t tile_groups(const struct tile *tile)
+{
+	return (tile->vecs + VECS - 1) / VECS;
+}
+
+/* The widest that so many channels fill, or the narrowest. */
+static const struct tile *tile_choose(size_t channels)
+{
+	const struct tile *tile = tiles, *last = tiles + sizeof(tiles) / sizeof(*tiles) - 1;
+
+	while (tile < last && (size_t)(tile->vecs - 1) * WIDTH >= channels)
+		tile++;
+	return tile;
+}
+
+#define TILE_CACHE_LINE 64
+#define TILE_NEAR_AHEAD 2048
+
+/* Too few pixels for a tile. A panel may be larger than the cache here: it fetches from its own. */
+static void tile_singly(const struct nn_matmul *job, const struct tile *tile, size_t group)
+{
+	const float *panel = (const float *)job->weights + group * job->k * NN_LANES;
+	const struct tile_ahead ahead = {(uintptr_t)panel + TILE_NEAR_AHEAD, TILE_CACHE_LINE};
+
+	for (size_t pixel = 0; pixel < job->m; pixel++)
+		tile->one(job, pixel, group, ahead);
+}
+
+/*
+ * Pixels up to end, by tiles of both sizes. Where those do not add up, the last one reaches back
+ * over pixels that are done: they come out the same again.
+ */
+static void tile_columns(const struct nn_matmul *job, const struct tile *tile, size_t group,
+			 size_t pixel, size_t end)
+{
+	const size_t less = tile->pixels - 1, bytes = NN_LANES * sizeof(float);
+	size_t n = (end - pixel + less) / tile->pixels;
+	struct tile_ahead ahead = {(uintptr_t)job->weights +
+					   (group + tile_groups(tile)) * job->k * bytes,
+				   (tile_groups(tile) * bytes + n - 1) / n};
+
+	if (ahead.step > TILE_CACHE_LINE)
+		ahead.step = TILE_CACHE_LINE;
+	for (; n; n--, ahead.address += job->k * ahead.step) {
+		if (end - pixel > n * less) {
+			tile->full(job, pixel, group, ahead);
+			pixel += tile->pixels;
+		} else {
+			tile->less(job, n == 1 ? end - less : pixel, group, ahead);
+			pixel += less;
+		}
+	}
+}
+
+/* Pixels are multiplied in blocks that stay in the cache while all weights run past. */
+#define TILE_BLOCK 240
+
+static size_t tile_block(size_t left)
+{
+	return left < TILE_BLOCK * 3 / 2 ? left : TILE_BLOCK;
+}
+
+static void tile_matmul(const struct nn_matmul *job)
+{
+	for (size_t pixel = 0, end; pixel < job->m; pixel = end) {
+		const struct tile *tile;
+
+		end = pixel + tile_block(job->m - pixel);
+		for (size_t group = 0; group * NN_LANES < job->n; group += tile_groups(tile)) {
+			tile = tile_choose(job->n - group * NN_LANES);
+			if (job->m < tile->pixels - 1)
+				tile_singly(job, tile, group);
+			else
+				tile_columns(job, tile, group, pixel, end);
+		}
+	}
+}
