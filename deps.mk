@@ -70,7 +70,7 @@ LIBS_face    := -lopencv_dnn -lopencv_imgproc -lopencv_core -ljpeg -lpng16 -lz -
 DEPS_worker    := base pack face quality
 HEADERS_worker := faceworker.h
 
-DEPS_sandbox := base pack face worker score
+DEPS_sandbox := base pack face worker score nn
 LIBS_sandbox := -lseccomp
 
 DEPS_net := base

@@ -16,6 +16,7 @@
 #include "geometry.h"
 #include "judge.h"
 #include "liveness.h"
+#include "precision.h"
 #include "recognise.h"
 #include "view.h"
 
@@ -608,6 +609,28 @@ void warm_up(struct face_engine *engine)
 		judge_liveness(engine, black, &report);
 }
 
+/* The second copy, which is read for overprints, gets the precision of the first. */
+int open_recogniser(struct face_engine *engine, enum face_precision precision, int weights,
+		    struct network_how how)
+{
+	const struct pack *pack = engine->pack;
+	const struct nn_share share = {weights, pack->embedding.sha256};
+	int error;
+
+	how.share = weights >= 0 ? &share : nullptr;
+	if (precision >= FACE_ONLY) {
+		how.precision = static_cast<enum nn_precision>(precision - FACE_ONLY);
+		error = network_open(&pack->embedding, &how, &engine->embedding);
+	} else {
+		how.precision = precision == FACE_AUTO ? NN_BF16 : NN_F32;
+		error = precision_open_recogniser(pack, &how, &engine->embedding);
+	}
+	how.share = nullptr;
+	if (!error && pack->overprints.model.file)
+		error = network_open(&pack->overprints.model, &how, &engine->overprints);
+	return error;
+}
+
 int open_networks(struct face_engine *engine, enum face_precision precision, int weights)
 {
 	const struct pack *pack = engine->pack;
@@ -616,30 +639,26 @@ int open_networks(struct face_engine *engine, enum face_precision precision, int
 		struct network **network;
 		enum nn_precision automatic;
 	};
-	std::array<wanted_network, 4 + PACK_MAX_LIVENESS> all = {{
+	std::array<wanted_network, 2 + PACK_MAX_LIVENESS> all = {{
 		/*
 		 * These two decide which pixels the others get. Cutting out rounds to whole pixels,
 		 * so an error of a hundredth of a pixel can move a score by 0.01.
 		 */
 		{&pack->detector, &engine->detector, NN_F32},
 		{&pack->landmarks, &engine->landmarks, NN_F32},
-		{&pack->embedding, &engine->embedding, NN_BF16},
-		{&pack->overprints.model, &engine->overprints, NN_BF16},
 	}};
-	const struct nn_share share = {weights, pack->embedding.sha256};
 	int error = nn_room_open(&engine->room);
 
 	for (size_t i = 0; i < PACK_MAX_LIVENESS; i++)
-		all[4 + i] = {&pack->liveness[i].model, &engine->liveness[i], NN_INT16};
+		all[2 + i] = {&pack->liveness[i].model, &engine->liveness[i], NN_INT16};
 	struct network_how how = {precision == FACE_OPENCV ? NETWORK_OPENCV : NETWORK_AUTO, NN_F32,
 				  engine->room, nullptr};
 	for (const auto &one : all) {
 		how.precision = precision == FACE_AUTO ? one.automatic : NN_F32;
-		how.share = weights >= 0 && one.model == &pack->embedding ? &share : nullptr;
 		if (!error && one.model->file)
 			error = network_open(one.model, &how, one.network);
 	}
-	return error;
+	return error ? error : open_recogniser(engine, precision, weights, how);
 }
 } // namespace
 

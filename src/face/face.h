@@ -114,10 +114,16 @@ struct face_engine;
 
 /* How the networks multiply. Templates made either way compare alike. */
 enum face_precision {
-	FACE_AUTO,   /* templates and liveness in 16 bits, if the processor can */
+	FACE_AUTO,   /* templates as the pack allows, and liveness in 16 bits */
 	FACE_F32,    /* all in float32 */
 	FACE_OPENCV, /* all by OpenCV's dnn: the yardstick of tests and measurements */
+	/* Plus an enum nn_precision: the recogniser in that one, whatever the pack allows. */
+	FACE_ONLY,
+	FACE_ONLY_LAST = FACE_ONLY + PACK_MAX_PRECISIONS,
 };
+
+/* A worker's name for those is this and the precision's name. They are for measurements. */
+#define FACE_ONLY_PREFIX "only-"
 
 /*
  * Loads every model of the pack, which must outlive the engine. BM_EUNIMPL where one needs OpenCV's

@@ -13,9 +13,6 @@
 #include "face/nn/nn.h"
 #include "opencv.h"
 
-/* Multiplications for a picture: seconds of a core, and more than any face needs. */
-#define NETWORK_MAX_WORK UINT64_C(100000000000)
-
 #pragma weak opencv_open
 #pragma weak opencv_close
 #pragma weak opencv_run
@@ -53,7 +50,7 @@ static int network_open_nn(struct network *network, const struct network_how *ho
 		.precision = how->precision,
 		.width = model->width,
 		.height = model->height,
-		.max_work = NETWORK_MAX_WORK,
+		.max_work = NN_MAX_WORK,
 		.inner = model->inner,
 		.share = how->share,
 	};

@@ -81,7 +81,7 @@ def make_pack(to):
         file.write(after)
     with open(manifest, encoding="utf-8") as file:
         text = file.read().replace(hashlib.sha256(before).hexdigest(), hashlib.sha256(after).hexdigest())
-    # Its gate knows directions of the first one's templates.
-    text = re.sub(r"(?m)^recognisability:\n(^[ \t].*\n)+", "", text)
+    # Its gate knows directions of the first one's templates, and its precisions have one of them.
+    text = re.sub(r"(?m)^(?:recognisability|precisions):\n(^[ \t].*\n)+", "", text)
     with open(manifest, "w", encoding="utf-8") as file:
         file.write(text)

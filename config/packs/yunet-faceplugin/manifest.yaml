@@ -31,6 +31,20 @@ embedding:
 recognisability:
   layer: "PRelu_92"
 
+# The recogniser is the default pack's, and so is this section.
+precisions:
+  source: '300 pictures of Labeled Faces in the Wild'
+  recogniser: 88e75f4972436c7fa68026d3d3e82a6079fc2114b023cce64f0ac5c42cb9848c
+  allowed: [f32, int16, bf16]
+  template: >-
+    2dn2/Db4C/0ZyQr19Ncf2+jrCNLsNNjcFPQ0B98HPSk/FKoy9h/yTTIiKf4D5Qr3xxb/C+q5UCbcPc43GuEq/uYiYBIE2PE/3wG8LgMJ2fUE+CjT
+    400aGQUhIvIFLukmyCAAc+MIF/QgvRwgCCwnHh4V40EhIt7bCuXZ+Ao1vSgJ3hgt9Ka04ynz7xfk5ysd+LX3FRnT7f/sFvnLzuitAqnhdsZKI8fo
+    HRsaTcrd5PXLA+b1TPoE9U26FePr2/j8APwLtST78+8yYg7UPSrZ9dPnAwYhxRuvEi45I9wjxyelBvsozBwH5gkPwr1M3/0sZusUSvHzER/xIw63
+    EBj9GRr60B7ksPLdzi2/G/XuXuAM5fo4PuhBFd7nRw0U97wh/vfq9ig/ZDwb3ArrA+zg/BH57Srx+xL1JOjd2Sc8uOf58v9eBsLQM80P7yoaHhcM
+    GD3Ir00ULeXUSRrpZSbsRWUZAixN0gUv2eEoKvwQ+ALtMf1OPQEoE+fW6fRbChUFWNnMycYJSceSwhoc7fbfKazwrAlV/a0yNPXuxyPw1hAC1Qf1
+    5BEZK/AX99oIGSARHua4BQg/6OrGgRbXTfAr9vU4+uYd1tO22vz+tEMtBRDCDezbGFkzwgHe6hldWinyCxJJAFQ1zsry7vUaA+njNu8SBunsxcAf
+    syI+Bt7KJCA=
+
 # Web photographs of adults in the news: no ageing, no children, no gates. Measure again on pictures of the deployment with
 # `biomatch calibrate` before its rates are promised to anyone.
 calibration:

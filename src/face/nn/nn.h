@@ -29,6 +29,8 @@
 #define NN_MAX_WEIGHTS (3u << 30)
 #define NN_MAX_MEMORY  (1u << 30)
 #define NN_ROOM_BYTES  (64u << 20)
+/* Multiplications for a picture: seconds of a core, and more than any face needs. */
+#define NN_MAX_WORK UINT64_C(100000000000)
 
 struct nn;
 struct nn_kernel;
@@ -46,6 +48,7 @@ enum nn_precision {
 	NN_INT16, /* each pixel with its own scale: errors of some 1e-4 of its length */
 	NN_BF16,  /* errors of some 1e-3 */
 	NN_INT8,  /* errors of some 1e-2, in pointwise layers; the others use NN_INT16 */
+	NN_PRECISIONS
 };
 
 struct nn_options {
@@ -101,6 +104,10 @@ unsigned nn_channels(const struct nn *net);
 uint64_t nn_work(const struct nn *net);
 /* How it is computed: "avx512", "avx2", "neon" or "portable", and a precision, as "+int8". */
 const char *nn_kernel_name(const struct nn *net);
+/* The name of a precision in manifests, such as "f32". */
+const char *nn_precision_name(enum nn_precision precision);
+/* The precision that this processor uses if a network is opened with the given one. */
+enum nn_precision nn_precision_here(enum nn_precision precision);
 /* Every kernel built in that runs here, fastest first; NULL after the last. */
 const struct nn_kernel *nn_kernel_at(size_t index);
 

@@ -73,6 +73,17 @@ static int hash_model(EVP_MD_CTX *hash, const struct pack_model *model)
 		       : BM_ENOMEM;
 }
 
+int pack_digest_recogniser(struct pack *pack)
+{
+	EVP_MD_CTX *hash = EVP_MD_CTX_new();
+	const bool done = hash && EVP_DigestInit_ex(hash, EVP_sha256(), NULL) &&
+			  !hash_model(hash, &pack->embedding) &&
+			  EVP_DigestFinal_ex(hash, pack->embedding_digest, NULL);
+
+	EVP_MD_CTX_free(hash);
+	return done ? 0 : BM_ENOMEM;
+}
+
 int pack_check_models(struct pack_open *open, bool verify)
 {
 	struct pack *pack = &open->pack;

@@ -21,6 +21,8 @@ struct pack_open {
 
 /* Fills the pack from its tree. The message is written on failure. */
 int pack_load_manifest(struct pack_open *open) BM_MUST_CHECK;
+/* Computes embedding_digest. */
+int pack_digest_recogniser(struct pack *pack) BM_MUST_CHECK;
 /* Computes the pack's digest and, with verify, compares every model's file. */
 int pack_check_models(struct pack_open *open, bool verify) BM_MUST_CHECK;
 

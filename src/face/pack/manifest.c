@@ -484,6 +484,57 @@ static int read_recognisability(struct pack_open *open, const struct yaml_value 
 	return error;
 }
 
+/* A name that this version does not know is kept, and no worker asks for it. */
+static int manifest_read_allowed(struct pack_open *open, const struct yaml_value *list, void *to)
+{
+	struct pack_precisions *precisions = to;
+
+	for (const struct yaml_value *v = list->kind == YAML_LIST ? list->first : NULL; v;
+	     v = v->next) {
+		if (v->kind != YAML_SCALAR || precisions->n_allowed == PACK_MAX_PRECISIONS)
+			return FAIL(open, v, "allowed may have %d names", PACK_MAX_PRECISIONS);
+		precisions->allowed[precisions->n_allowed++] = v->text;
+	}
+	return precisions->n_allowed ? 0
+				     : FAIL(open, list, "allowed needs a list, as in [f32, int16]");
+}
+
+static int manifest_read_drawn(struct pack_open *open, const struct yaml_value *v, void *to)
+{
+	struct pack_precisions *precisions = to;
+
+	return read_vectors(open, v, 1, &precisions->drawn, &precisions->n_drawn);
+}
+
+static int manifest_read_precisions(struct pack_open *open, const struct yaml_value *map, void *to)
+{
+	static const struct field fields[] = {
+		{"source", read_prose, offsetof(struct pack_precisions, source), true},
+		{"recogniser", read_sha256, offsetof(struct pack_precisions, recogniser), false},
+		{"allowed", manifest_read_allowed, 0, false},
+		{"template", manifest_read_drawn, 0, true},
+	};
+
+	return read_fields(open, map, FIELDS(fields), to);
+}
+
+/* Precisions that were measured for another recogniser, or another feed, do not apply. */
+static int manifest_check_precisions(struct pack_open *open, const struct yaml_value *root)
+{
+	const struct yaml_value *map = manifest_find_key(root, "precisions");
+	struct pack *pack = &open->pack;
+	struct pack_precisions *precisions = &pack->precisions;
+
+	if (!map)
+		return 0;
+	if (memcmp(precisions->recogniser, pack->embedding_digest, PACK_SHA256_LEN) != 0)
+		*precisions = (struct pack_precisions){.outdated = true};
+	if (precisions->drawn && precisions->n_drawn != pack->dim)
+		return FAIL(open, map, "template has %zu numbers, and dimension is %u",
+			    precisions->n_drawn, pack->dim);
+	return scale_vectors(open, map, "template", precisions->drawn, &precisions->n_drawn);
+}
+
 static int read_mirror_zoom(struct pack_open *open, const struct yaml_value *v, void *to)
 {
 	return read_float(open, v, 0.8, 1.25, to);
@@ -721,6 +772,7 @@ int pack_load_manifest(struct pack_open *open)
 		{"liveness", read_liveness, 0, true},
 		{"recognisability", read_recognisability, offsetof(struct pack, recognisability),
 		 true},
+		{"precisions", manifest_read_precisions, offsetof(struct pack, precisions), true},
 		{"mirror", read_mirror, 0, true},
 		{"overprints", read_overprints, 0, true},
 		{"crowds", read_crowds, 0, true},
@@ -739,6 +791,8 @@ int pack_load_manifest(struct pack_open *open)
 				      &pack->recognisability.n_directions);
 	if (!error && pack->n_crowds)
 		error = join_axes(open, root);
+	if (!error)
+		error = pack_digest_recogniser(pack) ?: manifest_check_precisions(open, root);
 	pack->embedding.inner = pack->recognisability.layer;
 	if (pack->overprints.layer) {
 		pack->overprints.model = pack->embedding;

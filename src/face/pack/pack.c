@@ -206,3 +206,12 @@ bool pack_has_room(const struct pack *pack, float room, double least)
 	}
 	return true;
 }
+
+bool pack_allows_precision(const struct pack *pack, const char *name)
+{
+	for (size_t i = 0; i < pack->precisions.n_allowed; i++) {
+		if (!strcmp(pack->precisions.allowed[i], name))
+			return true;
+	}
+	return false;
+}

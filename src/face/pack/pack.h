@@ -35,6 +35,10 @@
 #define PACK_MAX_AXES   512
 /* Liveness networks of one pack. */
 #define PACK_MAX_LIVENESS 4
+/* Names in the list of allowed precisions. */
+#define PACK_MAX_PRECISIONS 8
+/* The least cosine between the stored template of the drawn face and a worker's. */
+#define PACK_MIN_DRAWN 0.995f
 
 enum pack_colour { PACK_BGR, PACK_RGB, PACK_GREY };
 
@@ -135,6 +139,17 @@ struct pack_crowd {
 	float margin;
 };
 
+/* The precisions in which the recogniser was measured to make the templates of float32. */
+struct pack_precisions {
+	const char *source;                  /* what they were measured on, for people */
+	uint8_t recogniser[PACK_SHA256_LEN]; /* the embedding_digest that was measured */
+	bool outdated; /* that is not the pack's, so the fields below are empty */
+	const char *allowed[PACK_MAX_PRECISIONS];
+	size_t n_allowed;   /* 0 if nobody measured them */
+	const float *drawn; /* the unit template of pack_draw_face's picture, or NULL */
+	size_t n_drawn;
+};
+
 /* A template's shares: worked out for a comparison, and never kept. */
 struct pack_shares {
 	float of[PACK_MAX_CROWDS];
@@ -159,6 +174,8 @@ struct pack {
 	float landmarks_margin; /* the crop is the box grown by this factor */
 
 	struct pack_model embedding; /* aligned to the ArcFace template, scaled to its side */
+	uint8_t embedding_digest[PACK_SHA256_LEN]; /* of that model alone, and how it is fed */
+	struct pack_precisions precisions;
 
 	/* The mean of their log odds counts. No part of what a template is made by. */
 	struct pack_liveness liveness[PACK_MAX_LIVENESS];
@@ -278,6 +295,12 @@ float pack_uncertainty(const struct pack *pack, float recognisability);
 float pack_margin(const struct pack *pack, float probe, float reference);
 /* The other way round: the share of non-mates that reach a score; beyond the points, theirs. */
 double pack_fmr(const struct pack *pack, float score);
+
+/* Whether the manifest lists this precision for the recogniser. */
+bool pack_allows_precision(const struct pack *pack, const char *name);
+/* Draws a face as the recogniser's input, pitch bytes a row. The caller frees it. NULL: no memory.
+ */
+uint8_t *pack_draw_face(const struct pack *pack, size_t *pitch);
 
 /* Whether a face has the least room around it, or all that the liveness networks look at. */
 bool pack_has_room(const struct pack *pack, float room, double least);

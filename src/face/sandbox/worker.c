@@ -18,6 +18,7 @@
 #include "base/parse.h"
 #include "base/priority.h"
 #include "face/face.h"
+#include "face/nn/nn.h"
 #include "face/pack/pack.h"
 #include "face/worker/faceworker.h"
 #include "match/score/score.h"
@@ -213,6 +214,13 @@ static enum face_precision read_precision(const char *text)
 	if (!strcmp(text, "f32"))
 		return FACE_F32;
 	/* For measurements alone. */
+	for (unsigned i = 0; i < NN_PRECISIONS; i++) {
+		const size_t len = strlen(FACE_ONLY_PREFIX);
+
+		if (!strncmp(text, FACE_ONLY_PREFIX, len) &&
+		    !strcmp(text + len, nn_precision_name(i)))
+			return FACE_ONLY + i;
+	}
 	return strcmp(text, "opencv") ? FACE_AUTO : FACE_OPENCV;
 }
 

@@ -80,6 +80,7 @@ struct looks {
 struct look_how {
 	const char *program, *pack_dir;
 	unsigned wanted, jobs;
+	const char *precision; /* as in struct faceworker_options */
 };
 
 /* Looks at every picture with workers of the daemon's kind; complains where it cannot. */

@@ -3,13 +3,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "calibrate.h"
 #include "face/worker/faceworker.h"
+#include "progress.h"
 
 #define START_MS   300000
 #define PICTURE_MS 30000
@@ -55,8 +55,6 @@ static int look(struct crew *crew, struct faceworker *worker, size_t at, struct 
 	size_t len;
 	int error = file_read(path, FACE_MAX_IMAGE_BYTES, &data, &len);
 
-	if (at % 20 == 0 && isatty(STDERR_FILENO))
-		fprintf(stderr, "%zu of %zu pictures\r", at, crew->pictures->n);
 	memset(report, 0, sizeof(*report));
 	if (error && error != BM_EINVAL)
 		return complain(error, "%s cannot be read", path);
@@ -86,8 +84,10 @@ static void *work(void *arg)
 		(void)complain(error, "%s does not start: %s", crew->options.program,
 			       bm_error_reason(error));
 	while (!error && !crew->error &&
-	       (at = atomic_fetch_add(&crew->next, 1)) < crew->pictures->n)
+	       (at = atomic_fetch_add(&crew->next, 1)) < crew->pictures->n) {
 		error = look(crew, worker, at, report);
+		progress_add();
+	}
 	if (error)
 		crew->error = error;
 	faceworker_close(worker);
@@ -102,14 +102,14 @@ static int start_and_join(struct crew *crew, unsigned jobs)
 	pthread_t threads[MAX_JOBS];
 	unsigned n = 0;
 
+	progress_count(crew->pictures->n);
 	while (n < jobs && n < MAX_JOBS && !pthread_create(&threads[n], NULL, work, crew))
 		n++;
 	if (!n)
 		crew->error = BM_ENOMEM;
 	for (unsigned i = 0; i < n; i++)
 		pthread_join(threads[i], NULL);
-	if (isatty(STDERR_FILENO))
-		fprintf(stderr, "%32s\r", "");
+	progress_erase();
 	return crew->error;
 }
 
@@ -122,7 +122,8 @@ int look_at(const struct pictures *pictures, const struct pack *pack, const stru
 					.dim = pack->dim,
 					.start_ms = START_MS,
 					.run_ms = PICTURE_MS,
-					.max_memory = MAX_MEMORY},
+					.max_memory = MAX_MEMORY,
+					.precision = how->precision},
 			    .wanted = how->wanted,
 			    .looks = out};
 	int error;

@@ -16,6 +16,7 @@
 #include "calibrate.h"
 #include "face/face.h"
 #include "match/score/score.h"
+#include "precisions.h"
 #include "tools/calibrate/new/new.h"
 
 /* As biomatch's own. */
@@ -39,6 +40,7 @@ enum {
 	KEY_GROUPS,
 	KEY_CROWDS,
 	KEY_MORPHS,
+	KEY_PRECISIONS,
 	KEY_NEW,
 	KEY_RECOGNISER,
 	KEY_DETECTOR,
@@ -51,7 +53,7 @@ enum {
 struct options {
 	const char *templates, *output, *id, *source, *worker, *groups;
 	unsigned jobs;
-	bool write, pad, gate, overprints, crowds, morphs;
+	bool write, pad, gate, overprints, crowds, morphs, precisions;
 	struct pad_options of_pad;
 	const char *args[3];
 	size_t n_args;
@@ -86,6 +88,8 @@ static const struct argp_option option_list[] = {
 	 0},
 	{"morphs", KEY_MORPHS, NULL, 0,
 	 "Report MMPMR, MACER and BPCER of the morph check: PACK PICTURES [MORPHS]", 0},
+	{"precisions", KEY_PRECISIONS, NULL, 0,
+	 "Measure which precisions are safe for the recogniser: PACK PICTURES", 0},
 	{"jobs", KEY_JOBS, "N", 0, "Face workers [one for each processor]", 0},
 	{"worker", KEY_WORKER, "FILE", 0, "The face worker [biomatch-face beside this program]", 0},
 	{0, 0, 0, 0, "A gallery instead, which the service measures:", 1},
@@ -146,6 +150,10 @@ static void arguments_check(struct argp_state *state, const struct options *o)
 	    (o->is_new || o->pad || o->gate || o->overprints || o->groups || o->output))
 		argp_error(state, "--morphs cannot be combined with --new, --pad, --gate, "
 				  "--overprints, --groups or --output");
+	if (o->precisions && (o->is_new || o->pad || o->gate || o->overprints || o->groups ||
+			      o->morphs || o->output || o->templates))
+		argp_error(state, "--precisions can be combined only with --write, --source, "
+				  "--jobs and --worker");
 	if (o->n_args != n_args && !(o->morphs && o->n_args == 3))
 		argp_error(state, "%s",
 			   o->n_args < n_args ? "an argument is missing" : "too many arguments");
@@ -153,8 +161,8 @@ static void arguments_check(struct argp_state *state, const struct options *o)
 		argp_error(state, "--bpcer and --room need --pad");
 	if (o->crowds && !o->groups)
 		argp_error(state, "--crowds needs --groups");
-	if (o->write &&
-	    (!o->source || (!o->id && !o->gate && !o->overprints && !o->crowds && !o->morphs)))
+	if (o->write && (!o->source || (!o->id && !o->gate && !o->overprints && !o->crowds &&
+					!o->morphs && !o->precisions)))
 		argp_error(state, "--write needs --source, and a calibration --id");
 	if (!o->write && !o->is_new)
 		return;
@@ -250,6 +258,9 @@ static error_t parse_option(int key, char *arg, struct argp_state *state)
 		return 0;
 	case KEY_MORPHS:
 		o->morphs = true;
+		return 0;
+	case KEY_PRECISIONS:
+		o->precisions = true;
 		return 0;
 	case KEY_GROUPS:
 		o->groups = arg;
@@ -358,6 +369,8 @@ static int calibrate_pack(const struct options *o, struct look_how how)
 		error = pad_report(pack, &how, &o->of_pad, o->args[1], o->args[2]);
 	else if (o->overprints)
 		error = overprints_make(pack, how, o->args[1], o->args[2], o->quoted, o->write);
+	else if (o->precisions)
+		error = precisions_make(pack, how, o->args[1], o->quoted, o->write);
 	else if (o->gate)
 		error = gate_make(pack, &how, o->args[1], o->args[2], o->quoted, o->write);
 	else

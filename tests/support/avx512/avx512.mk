@@ -10,3 +10,20 @@ $(EMULATED_TESTS): $(EMULATED_OBJ)
 $(EMULATED_TESTS): LDFLAGS += $(EMULATED_OBJ)
 # These tests choose the kernel of the engine's networks.
 $(addprefix $B/tests/unit/face/,precision_test emulated_precision_test): LDFLAGS += -Wl,--wrap=nn_open
+
+# These two measure every precision on a processor that lacks some.
+$B/emulated/biomatch-face: EMULATED_MAIN := sandbox
+$B/emulated/biomatch-calibrate: EMULATED_MAIN := calibrate
+$B/emulated/%: $B/% $(EMULATED_OBJ)
+	@mkdir -p $(@D)
+	$(Q)$(CC) -o $@ $(LDFLAGS) -pie $(call objects,$(EMULATED_MAIN)) $(EMULATED_OBJ) -Wl,--start-group \
+		$(foreach d,$(call linked,$(EMULATED_MAIN)),$B/lib/lib$d.a) -Wl,--end-group $(call liblibs,$(EMULATED_MAIN))
+
+PRECISIONS_PACK ?= build/packs/faceplugin-0.0.1
+PRECISIONS_SHIPPED = config/packs/$$(sed -n 's/^name: //p' $(PRECISIONS_PACK)/manifest.yaml)/manifest.yaml
+.PHONY: precisions
+precisions: $B/emulated/biomatch-face $B/emulated/biomatch-calibrate ## measure the safe precisions of PRECISIONS_PACK, and write them into its shipped manifest
+	cp $(PRECISIONS_SHIPPED) $(PRECISIONS_PACK)/
+	$B/emulated/biomatch-calibrate --precisions --write --source='300 pictures of Labeled Faces in the Wild' \
+		$(PRECISIONS_PACK) $(or $(BIOMATCH_DATA),../shared/data)/faces/lfw_dev
+	cp $(PRECISIONS_PACK)/manifest.yaml $(PRECISIONS_SHIPPED)

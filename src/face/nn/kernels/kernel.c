@@ -31,3 +31,22 @@ const struct nn_kernel *nn_kernel_for(const struct nn_kernel *kernel, enum nn_pr
 		return kernel->int16;
 	return kernel;
 }
+
+const char *nn_precision_name(enum nn_precision precision)
+{
+	static const char *const names[] = {
+		[NN_F32] = "f32", [NN_INT16] = "int16", [NN_BF16] = "bf16", [NN_INT8] = "int8"};
+
+	_Static_assert(sizeof(names) / sizeof(names[0]) == NN_PRECISIONS, "each has a name");
+	return names[precision];
+}
+
+enum nn_precision nn_precision_here(enum nn_precision precision)
+{
+	const struct nn_kernel *kernel = nn_kernel_at(0);
+	enum nn_precision finest = NN_F32;
+
+	while (nn_kernel_for(kernel, finest) != nn_kernel_for(kernel, precision))
+		finest++;
+	return finest;
+}
