@@ -27,7 +27,7 @@ MAIN_biomatch-calibrate   := calibrate
 MAIN_biomatch-annotate    := annotate
 
 HEADERS_base := *.h
-LIBS_base    := -lxxhash -lsystemd -lcrypto -pthread
+LIBS_base    := -lxxhash -lsystemd -lssl -lcrypto -pthread
 
 DEPS_batch := base
 

@@ -9,7 +9,7 @@ server:
   certificate: pki/server.pem
   private_key: pki/server.key
   client_ca: pki/ca.pem
-  # The revocation lists of those CAs. Without them, revocation is not checked.
+  # The revocation lists of your own CAs. The list of `biomatch cert revoke` is loaded without this.
   #crl: pki/crl.pem
 
 ops:

@@ -32,7 +32,8 @@ datashare:
   # The CA of those addresses, PEM. Without it, those of the system. No default.
   #ca: datashare-ca.pem
   # The private RSA key of the partner for whom MOSIP encrypts the data, PEM without a pass phrase. Without it, only
-  # data that is not encrypted can be read. During a renewal the file may hold up to four keys. No default.
+  # data that is not encrypted can be read. During a renewal the file may hold up to four keys. It may also be a
+  # credential or a PKCS#11 URI. No default.
   #key: partner.key
   # Where the gateway gets a token if the data share wants one: MOSIP's authmanager, on the same host as the data share.
   # Without it, no token is sent. No default.
@@ -53,7 +54,7 @@ service:
   target: localhost:8443
   # The gateway's own certificate as an endpoint, PEM.
   certificate: client.pem
-  # Its private key, PEM.
+  # Its private key: PEM, a credential or a PKCS#11 URI, as KEYS in biomatchd.yaml(5) says.
   private_key: client.key
   # The CA of the service's certificate, PEM.
   ca: ca.pem

@@ -11,8 +11,11 @@ server:
   listen: 0.0.0.0:8446
   # The gateway's certificate chain, PEM.
   certificate: server.pem
-  # Its private key, PEM.
+  # Its private key: PEM, a credential or a PKCS#11 URI, as KEYS in biomatchd.yaml(5) says.
   private_key: server.key
+  # The oldest version of TLS that is accepted. Clients on Windows 10 need 1.2, which is allowed with ECDHE and AEAD
+  # alone.
+  min_tls: 1.3
   # The CAs of the clients' certificates, PEM. With it, a client without such a certificate is refused before it can
   # send anything. Tokens are needed all the same. Without it, any client may connect. No default.
   #client_ca: client-ca.pem
@@ -41,7 +44,7 @@ service:
   target: localhost:8443
   # The gateway's own certificate as an endpoint, PEM.
   certificate: client.pem
-  # Its private key, PEM.
+  # Its private key: PEM, a credential or a PKCS#11 URI, as KEYS in biomatchd.yaml(5) says.
   private_key: client.key
   # The CA of the service's certificate, PEM.
   ca: ca.pem

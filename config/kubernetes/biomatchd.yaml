@@ -23,6 +23,7 @@ spec:
     matchLabels: {app.kubernetes.io/name: biomatchd}
   template:
     metadata:
+      # The alerts find the pod by this label, under any scrape job that copies the labels of pods.
       labels: {app.kubernetes.io/name: biomatchd}
       annotations:
         prometheus.io/scrape: "true"
@@ -71,6 +72,7 @@ spec:
             limits: {memory: 8Gi}
           volumeMounts:
             - {name: configuration, mountPath: /etc/biomatchd, readOnly: true}
+            # It belongs to root, so the daemon makes its own directory in it.
             - {name: store, mountPath: /var/lib/biomatchd}
       volumes:
         # One directory, as biomatch init lays it out.
@@ -88,6 +90,12 @@ spec:
                     - {key: server.pem, path: pki/server.pem}
                     - {key: server.key, path: pki/server.key}
                     - {key: ca.pem, path: pki/ca.pem}
+              # The list of biomatch cert revoke, once there is one.
+              - configMap:
+                  name: biomatchd-revoked
+                  optional: true
+                  items:
+                    - {key: ca.crl, path: pki/ca.crl}
   volumeClaimTemplates:
     - metadata:
         name: store
@@ -107,8 +115,26 @@ spec:
   podSelector:
     matchLabels: {app.kubernetes.io/name: biomatchd}
   policyTypes: [Ingress, Egress]
-  # The service calls nobody.
-  egress: []
+  # The service calls only its leader, other nodes, and PostgreSQL. Add an ipBlock for any of them outside the cluster.
+  egress:
+    - to:
+        - namespaceSelector:
+            matchLabels: {kubernetes.io/metadata.name: kube-system}
+      ports:
+        - {port: 53, protocol: UDP}
+        - {port: 53, protocol: TCP}
+    - to:
+        - namespaceSelector: {}
+          podSelector:
+            matchLabels: {app.kubernetes.io/name: biomatchd}
+      ports:
+        - {port: 8443}
+    - to:
+        - podSelector: {}
+        - namespaceSelector:
+            matchLabels: {biomatchd/log: "true"}
+      ports:
+        - {port: 5432}
   ingress:
     - ports:
         - {port: grpc}

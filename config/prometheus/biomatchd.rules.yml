@@ -1,5 +1,6 @@
 # Alerts for biomatchd, for Prometheus 2. The runbook explains each: what it means, where to look, what to do.
-# They expect a scrape job named "biomatchd". severity "critical" pages someone now, "warning" can wait for the working day.
+# They expect a scrape job named "biomatchd", or the labels of the shipped Kubernetes pod under any job.
+# severity "critical" pages someone now, "warning" can wait for the working day.
 #
 # Generated from src/watch/alerts/rules.yaml by `make generated`. Do not edit.
 
@@ -8,7 +9,7 @@ groups:
     rules:
 
       - alert: BiomatchDown
-        expr: up{job="biomatchd"} == 0 or absent(up{job="biomatchd"})
+        expr: up{job="biomatchd"} == 0 or up{app_kubernetes_io_name="biomatchd"} == 0 or (absent(up{job="biomatchd"}) unless on () up{app_kubernetes_io_name="biomatchd"})
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -16,7 +17,7 @@ groups:
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchdown
 
       - alert: BiomatchRestarts
-        expr: changes(process_start_time_seconds{job="biomatchd"}[30m]) > 2
+        expr: changes(process_start_time_seconds{job="biomatchd"}[30m]) > 2 or changes(process_start_time_seconds{app_kubernetes_io_name="biomatchd"}[30m]) > 2
         labels: {severity: critical}
         annotations:
           summary: "The daemon keeps restarting."
@@ -176,26 +177,26 @@ groups:
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstalled
 
       - alert: BiomatchCertificateExpires
-        expr: biomatch_certificate_expiry_seconds - time() < 1814400
+        expr: biomatch_certificate_expiry_seconds - time() < 1814400 unless biomatch_certificate_expiry_seconds - time() >= 0.2 * biomatch_certificate_lifetime_seconds
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A certificate ends within three weeks."
+          summary: "A certificate ends soon."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcertificateexpires
 
       - alert: BiomatchCertificateExpired
-        expr: biomatch_certificate_expiry_seconds - time() < 172800
+        expr: biomatch_certificate_expiry_seconds - time() < 172800 unless biomatch_certificate_expiry_seconds - time() >= 0.05 * biomatch_certificate_lifetime_seconds
         labels: {severity: critical}
         annotations:
-          summary: "A certificate has ended or ends within two days."
+          summary: "A certificate has ended or is about to end."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcertificateexpired
 
       - alert: BiomatchEndpointCertificateExpires
-        expr: biomatch_estate_certificate_expiry_seconds - time() < 1814400
+        expr: biomatch_estate_certificate_expiry_seconds - time() < 1814400 unless biomatch_estate_certificate_expiry_seconds - time() >= 0.2 * biomatch_estate_certificate_lifetime_seconds
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The certificate of an endpoint ends within three weeks."
+          summary: "The certificate of an endpoint ends soon."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchendpointcertificateexpires
 
       - alert: BiomatchEndpointCertificateExpired

@@ -12,7 +12,8 @@ TESTS = {"above": "{value} > {limit}", "at_least": "{value} >= {limit}", "below"
          "ends": "{value} - time() < {limit}", "p99_above": "histogram_quantile(0.99, {value}) > {limit}",
          "unexpected": "{what} > {per} + 3 * sqrt({per}) + 3"}
 HEAD = f"""# Alerts for biomatchd, for Prometheus 2. The runbook explains each: what it means, where to look, what to do.
-# They expect a scrape job named "biomatchd". severity "critical" pages someone now, "warning" can wait for the working day.
+# They expect a scrape job named "biomatchd", or the labels of the shipped Kubernetes pod under any job.
+# severity "critical" pages someone now, "warning" can wait for the working day.
 #
 # {notice(SOURCE)}
 
@@ -41,6 +42,8 @@ def table_row(name: str, rule: Row) -> str:
         if key in ("what", "per"):
             family, labels = selector(value)
             row[key] = f"{{{c_text(family)}, {c_texts(word for pair in labels.items() for word in pair)}}}"
+        elif key == "share":
+            row[key] = value
         elif key in ("for", "window"):
             row[key + "_s"] = seconds(value)
         elif key in ("reasons", "follows"):
@@ -69,6 +72,8 @@ def expression(rule: Row, known: Row) -> str:
     test, limit = test_of(rule)
     value = what = term(rule["what"], rule, known)
     per = term(rule["per"], rule, known) if "per" in rule else ""
+    if test == "ends" and per:
+        return f"{what} - time() < {limit} unless {what} - time() >= {rule['share']} * {per}"
     if per:
         value = f"{what} / {'on (instance, job) ' if per.endswith('}') else ''}{per}"
     least = f" and {what} > {rule['least']}" if "least" in rule else ""
@@ -90,7 +95,7 @@ def prometheus(rules: Row) -> Iterator[str]:
 def generate(files: Files) -> None:
     rules = load(SOURCE)
     own = {name: rule for name, rule in rules.items() if "expr" not in rule}
-    check(SOURCE, own, "summary severity what test", "per window by least for nodes reasons follows")
+    check(SOURCE, own, "summary severity what test", "per share window by least for nodes reasons follows")
     check(SOURCE, {name: rules[name] for name in rules if name not in own}, "summary severity expr", "for")
     for name, rule in rules.items():
         if rule["severity"] not in ("critical", "warning"):

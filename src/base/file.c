@@ -80,13 +80,13 @@ out:
 }
 
 /*
- * The bits by which others could read or change a secret. Root gives its files to a
+ * Root gives its files to a
  * service through the group's bits, and so do systemd's credentials (their ACL's
  * mask shows there).
  */
-static mode_t others_of(const struct stat *st)
+bool file_is_exposed(const struct stat *st)
 {
-	return st->st_uid == 0 && geteuid() != 0 ? 037 : 077;
+	return st->st_mode & (st->st_uid == 0 && geteuid() != 0 ? 037 : 077);
 }
 
 int file_check_secret(const char *path)
@@ -100,7 +100,7 @@ int file_check_secret(const char *path)
 	return st.st_mode & (st.st_uid ? 077 : 037) ? BM_EINVAL : 0;
 }
 
-int file_read_secrets(const char *path, uint8_t *out, size_t len, size_t max, size_t *n)
+int file_read_secret(const char *path, uint8_t *out, size_t len)
 {
 	struct stat st;
 	int error = BM_EIO, fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -109,24 +109,15 @@ int file_read_secrets(const char *path, uint8_t *out, size_t len, size_t max, si
 		return BM_EIO;
 	if (fstat(fd, &st))
 		goto out;
-	*n = (size_t)st.st_size / len;
-	if (!S_ISREG(st.st_mode) || !*n || *n > max || st.st_size != (off_t)(*n * len) ||
-	    (st.st_mode & others_of(&st))) {
-		errno = st.st_mode & others_of(&st) ? EPERM : EINVAL;
+	if (!S_ISREG(st.st_mode) || st.st_size != (off_t)len || file_is_exposed(&st)) {
+		errno = file_is_exposed(&st) ? EPERM : EINVAL;
 		error = BM_EINVAL;
 		goto out;
 	}
-	error = file_read_full(fd, out, *n * len);
+	error = file_read_full(fd, out, len);
 out:
 	close(fd);
 	return error;
-}
-
-int file_read_secret(const char *path, uint8_t *out, size_t len)
-{
-	size_t n;
-
-	return file_read_secrets(path, out, len, 1, &n);
 }
 
 int file_write_new(const char *path, const void *data, size_t len, unsigned mode)

@@ -7,9 +7,11 @@
 #ifndef BASE_FILE_H
 #define BASE_FILE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include "biomatch/error.h"
 
@@ -24,9 +26,8 @@ int file_read(const char *path, size_t max, uint8_t **data, size_t *len) BM_MUST
  * root's may be readable by the group through which a service gets it.
  */
 int file_read_secret(const char *path, uint8_t *out, size_t len) BM_MUST_CHECK;
-/* The same for one to max secrets of len bytes, one behind the other; *n tells how many. */
-int file_read_secrets(const char *path, uint8_t *out, size_t len, size_t max,
-		      size_t *n) BM_MUST_CHECK;
+/* Whether file_read_secret would refuse a file for its mode. */
+bool file_is_exposed(const struct stat *st);
 /*
  * BM_EINVAL with errno EPERM for a file that others than its owner may read or write, but for the
  * group that may read a file of root's; BM_EIO.

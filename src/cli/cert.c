@@ -1,4 +1,4 @@
-/* cert ca, server, endpoint, key, audit: what a test or a small deployment needs. */
+/* cert ca, server, endpoint, request, key, audit: new keys and certificates. */
 #include <errno.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
@@ -8,20 +8,51 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
 #include "base/file.h"
+#include "base/keysource.h"
 #include "base/parse.h"
 #include "base/pem.h"
+#include "base/pkcs11.h"
 #include "cert.h"
+#include "cert_record.h"
 
 #define PATH_MAX_LEN 4096
-#define CERT_MAX     ((size_t)64 << 10)
 #define SERIAL_LEN   16
-/* Clocks of endpoints differ. */
-#define BACKDATE_S (-300)
-#define URI_PREFIX "biomatch://"
+#define DEFAULT_DAYS 365
+#define SOON_S       (30 * 86400)
+#define URI_PREFIX   CERTNAME_SCHEME
+
+int cert_fail(const struct cli *cli, const char *file, const char *why, const char *hint)
+{
+	char message[PATH_MAX_LEN + 256];
+
+	snprintf(message, sizeof(message), "%s: %s", file, why);
+	ERR_clear_error();
+	return cli_fail(cli, EXIT_LOCAL, &(struct failure){.message = message, .hint = hint});
+}
+
+int cert_fail_key(const struct cli *cli, const char *name, int error)
+{
+	char shown[KEYSOURCE_SHOWN_MAX], what[KEYSOURCE_SHOWN_MAX + 16];
+
+	snprintf(what, sizeof(what), "cannot use %s", keysource_shown(name, shown));
+	return cert_fail(cli, what, error == BM_ENOMEM ? bm_error_text(error) : keyfile_fault(),
+			 NULL);
+}
+
+unsigned cert_days(const struct options *options)
+{
+	return options->days ? options->days : DEFAULT_DAYS;
+}
+
+bool cert_ends_soon(int64_t left_s, int64_t lifetime_s)
+{
+	return left_s < SOON_S && left_s < lifetime_s / 5;
+}
 
 int cert_fail_openssl(const struct cli *cli, const char *what)
 {
@@ -155,7 +186,7 @@ static bool cert_fill_in(X509 *cert, EVP_PKEY *key, const struct issuer *by,
 	X509_NAME *subject = X509_get_subject_name(cert);
 
 	return X509_set_version(cert, X509_VERSION_3) == 1 && cert_set_random_serial(cert) &&
-	       X509_gmtime_adj(X509_getm_notBefore(cert), BACKDATE_S) &&
+	       X509_gmtime_adj(X509_getm_notBefore(cert), CERT_BACKDATE_S) &&
 	       X509_time_adj_ex(X509_getm_notAfter(cert), (int)r->days, 0, NULL) &&
 	       X509_set_pubkey(cert, key) == 1 &&
 	       X509_NAME_add_entry_by_NID(subject, NID_commonName, MBSTRING_UTF8,
@@ -183,8 +214,8 @@ bool cert_sign_again(X509 *cert, const struct issuer *by, long seconds)
 	cert_drop_extension(cert, NID_subject_key_identifier);
 	cert_drop_extension(cert, NID_authority_key_identifier);
 	return cert_set_random_serial(cert) &&
-	       X509_gmtime_adj(X509_getm_notBefore(cert), BACKDATE_S) &&
-	       X509_gmtime_adj(X509_getm_notAfter(cert), seconds) &&
+	       X509_gmtime_adj(X509_getm_notBefore(cert), CERT_BACKDATE_S) &&
+	       (!seconds || X509_gmtime_adj(X509_getm_notAfter(cert), seconds)) &&
 	       X509_set_issuer_name(cert, X509_get_subject_name(by->cert)) == 1 &&
 	       cert_add_extension(cert, by->cert, NID_subject_key_identifier, "hash") &&
 	       cert_add_extension(cert, by->cert, NID_authority_key_identifier, "keyid:always") &&
@@ -195,7 +226,7 @@ bool cert_sign_again(X509 *cert, const struct issuer *by, long seconds)
 static X509 *cert_make_cert(EVP_PKEY *key, const struct issuer *by, const struct request *r)
 {
 	X509 *cert = X509_new();
-	struct issuer self = {cert, key};
+	struct issuer self = {.cert = cert, .key = key};
 	const struct issuer *issuer = by ? by : &self;
 
 	if (cert && cert_fill_in(cert, key, issuer, r) &&
@@ -245,94 +276,165 @@ int cert_fail_path(const struct cli *cli, const char *verb, const char *path, in
 	return cli_fail_file(cli, what, error);
 }
 
-/* Both files or none: neither is of use alone. */
-static int cert_write_files(const struct cli *cli, const char *base, const char *suffix, BIO *cert,
-			    BIO *key)
+int cert_replace(const struct cli *cli, const char *path, BIO *from)
 {
-	char cert_path[PATH_MAX_LEN], key_path[PATH_MAX_LEN];
-	int error;
+	char *data, target[PATH_MAX];
+	const long len = BIO_get_mem_data(from, &data);
+	struct stat st;
+	const bool is_there = realpath(path, target) && !stat(target, &st);
+	/* The service has to read the file, whatever the caller's umask is. */
+	const mode_t mask = umask(0);
+	int error = file_replace(is_there ? target : path, data, (size_t)len,
+				 is_there ? st.st_mode & 0777 : 0644);
 
-	if (snprintf(cert_path, sizeof(cert_path), "%s%s", base, suffix) >= PATH_MAX_LEN ||
-	    snprintf(key_path, sizeof(key_path), "%s.key", base) >= PATH_MAX_LEN) {
+	umask(mask);
+	if (!error && is_there && !geteuid() && chown(target, st.st_uid, st.st_gid))
+		error = BM_EIO;
+	return error ? cert_fail_path(cli, "write", path, error) : EXIT_DONE;
+}
+
+/* The files that a command makes: base + suffix, and base.key unless the secret is empty. */
+struct cert_files {
+	BIO *public, *secret;
+	char public_path[PATH_MAX_LEN], secret_path[PATH_MAX_LEN];
+};
+
+static int cert_files_init(const struct cli *cli, struct cert_files *files, const char *base,
+			   const char *suffix)
+{
+	*files = (struct cert_files){.public = BIO_new(BIO_s_mem()),
+				     .secret = BIO_new(BIO_s_secmem())};
+	if (snprintf(files->public_path, PATH_MAX_LEN, "%s%s", base, suffix) >= PATH_MAX_LEN ||
+	    snprintf(files->secret_path, PATH_MAX_LEN, "%s.key", base) >= PATH_MAX_LEN) {
 		errno = ENAMETOOLONG;
 		return cli_fail_file(cli, "write the key", BM_EIO);
 	}
-	error = cert_write_bio(key_path, key, 0600);
+	return files->public && files->secret ? EXIT_DONE : cert_fail_openssl(cli, "make the key");
+}
+
+static bool cert_files_have_secret(const struct cert_files *files)
+{
+	return BIO_pending(files->secret) > 0;
+}
+
+static void cert_files_remove_secret(const struct cert_files *files)
+{
+	if (cert_files_have_secret(files))
+		unlink(files->secret_path);
+}
+
+/* Both files or none: neither is of use alone. */
+static int cert_files_write(const struct cli *cli, const struct cert_files *files)
+{
+	int error = cert_files_have_secret(files)
+			    ? cert_write_bio(files->secret_path, files->secret, 0600)
+			    : 0;
+
 	if (error)
-		return cert_fail_path(cli, "write", key_path, error);
-	error = cert_write_bio(cert_path, cert, 0644);
+		return cert_fail_path(cli, "write", files->secret_path, error);
+	error = cert_write_bio(files->public_path, files->public, 0644);
 	if (!error)
 		return EXIT_DONE;
-	error = cert_fail_path(cli, "write", cert_path, error);
-	unlink(key_path);
+	error = cert_fail_path(cli, "write", files->public_path, error);
+	cert_files_remove_secret(files);
 	return error;
 }
 
-static int cert_write_pair(const struct cli *cli, const char *base, X509 *cert, EVP_PKEY *key)
+/* Says what was written if result is EXIT_DONE, frees the files' content, and returns result. */
+static int cert_files_finish(const struct cli *cli, struct cert_files *files, int result)
 {
-	BIO *key_bio = BIO_new(BIO_s_secmem()), *cert_bio = BIO_new(BIO_s_mem());
-	int result;
-
-	if (key_bio && cert_bio &&
-	    PEM_write_bio_PKCS8PrivateKey(key_bio, key, NULL, NULL, 0, NULL, NULL) == 1 &&
-	    PEM_write_bio_X509(cert_bio, cert) == 1)
-		result = cert_write_files(cli, base, ".pem", cert_bio, key_bio);
-	else
-		result = cert_fail_openssl(cli, "encode the certificate");
-	BIO_free(key_bio);
-	BIO_free(cert_bio);
+	if (!result && cli->options.json)
+		printf("{\n  \"written\": %d\n}\n", 1 + cert_files_have_secret(files));
+	else if (!result && cert_files_have_secret(files))
+		printf("wrote %s and %s\n", files->public_path, files->secret_path);
+	else if (!result)
+		printf("wrote %s\n", files->public_path);
+	BIO_free(files->public);
+	BIO_free(files->secret);
 	return result;
 }
 
-static int cert_tell(const struct cli *cli, const char *base, const char *suffix)
+/* The file of a key in a token holds its URI, so that it is named like any other key. */
+static int cert_refer_to_token(const struct cli *cli, const struct cert_files *files)
 {
-	if (cli->options.json)
-		printf("{\n  \"written\": 2\n}\n");
-	else
-		printf("wrote %s%s and %s.key\n", base, suffix, base);
+	const char *name = cli->options.use_key;
+
+	if (pkcs11_is_uri(name) && BIO_printf(files->secret, "%s\n", name) <= 0)
+		return cert_fail_openssl(cli, "encode the key");
 	return EXIT_DONE;
 }
 
-static int cert_make_pair(const struct cli *cli, const char *base, const struct issuer *by,
-			  const struct request *request)
+/* Loads the key of --use-key, or makes a new one. */
+static int cert_choose_key(const struct cli *cli, const struct cert_files *files, EVP_PKEY **out)
 {
-	EVP_PKEY *key = cert_make_key(cli->options.ed25519);
-	X509 *cert = key ? cert_make_cert(key, by, request) : NULL;
-	int result = cert ? cert_write_pair(cli, base, cert, key)
-			  : cert_fail_openssl(cli, "make the certificate");
+	const char *name = cli->options.use_key;
 
-	X509_free(cert);
-	EVP_PKEY_free(key);
-	return result ? result : cert_tell(cli, base, ".pem");
+	if (name) {
+		const int error = keysource_open_private(name, NULL, out);
+
+		return error ? cert_fail_key(cli, name, error) : cert_refer_to_token(cli, files);
+	}
+	*out = cert_make_key(cli->options.ed25519);
+	if (*out &&
+	    PEM_write_bio_PKCS8PrivateKey(files->secret, *out, NULL, NULL, 0, NULL, NULL) == 1)
+		return EXIT_DONE;
+	return cert_fail_openssl(cli, "make the key");
 }
 
-/* Reads base + suffix into a memory BIO, which copies it. */
-static BIO *cert_read_bio(const char *base, const char *suffix)
+/* A certificate is handed out only if the CA's record has it. */
+static int cert_write_recorded(const struct cli *cli, const struct cert_files *files,
+			       const X509 *cert, const struct issuer *by)
 {
-	char path[PATH_MAX_LEN];
-	uint8_t *data = NULL;
-	size_t len = 0;
-	BIO *bio = NULL;
+	struct cert_record record;
+	int result = cert_record_open(cli, by->base, true, &record);
 
-	if (snprintf(path, sizeof(path), "%s%s", base, suffix) >= (int)sizeof(path) ||
-	    file_read(path, CERT_MAX, &data, &len))
-		return NULL;
-	bio = BIO_new(BIO_s_secmem());
-	if (bio && BIO_write(bio, data, (int)len) != (int)len) {
-		BIO_free(bio);
-		bio = NULL;
+	if (!result && cert_record_revokes(&record, cert))
+		result = cert_fail(cli, files->public_path, "this key has been revoked",
+				   "make a new key on the device");
+	if (!result)
+		result = cert_files_write(cli, files);
+	if (!result) {
+		result = cert_record_add(cli, &record, cert, by->cert);
+		if (result) {
+			unlink(files->public_path);
+			cert_files_remove_secret(files);
+		}
 	}
-	bytes_wipe(data, len);
-	free(data);
-	return bio;
+	cert_record_close(&record);
+	return result;
+}
+
+/* Writes base.pem for a given key, or else for one that it chooses. by is NULL for a new CA. */
+static int cert_issue(const struct cli *cli, const char *base, const struct issuer *by,
+		      const struct request *request, EVP_PKEY *given)
+{
+	struct cert_files files;
+	EVP_PKEY *chosen = NULL;
+	X509 *cert = NULL;
+	int result = cert_files_init(cli, &files, base, ".pem");
+
+	if (!result && !given)
+		result = cert_choose_key(cli, &files, &chosen);
+	if (result)
+		goto out;
+	cert = cert_make_cert(given ? given : chosen, by, request);
+	if (!cert || PEM_write_bio_X509(files.public, cert) != 1)
+		result = cert_fail_openssl(cli, "make the certificate");
+	else
+		result = by ? cert_write_recorded(cli, &files, cert, by)
+			    : cert_files_write(cli, &files);
+out:
+	X509_free(cert);
+	EVP_PKEY_free(chosen);
+	return cert_files_finish(cli, &files, result);
 }
 
 /* The certificate of this key: the next CA may be in the same file. NULL where it is not there. */
-static X509 *cert_read_fitting(BIO *from, const EVP_PKEY *key)
+static X509 *cert_read_fitting(FILE *from, const EVP_PKEY *key)
 {
-	X509 *cert = NULL;
+	X509 *cert;
 
-	while (key && (cert = PEM_read_bio_X509(from, NULL, pem_no_pass_phrase, NULL)) &&
+	while ((cert = PEM_read_X509(from, NULL, pem_no_pass_phrase, NULL)) &&
 	       X509_check_private_key(cert, key) != 1)
 		X509_free(cert);
 	return cert;
@@ -340,35 +442,30 @@ static X509 *cert_read_fitting(BIO *from, const EVP_PKEY *key)
 
 int cert_open_issuer(const struct cli *cli, const char *base, struct issuer *out)
 {
-	BIO *cert = cert_read_bio(base, ".pem"), *key = cert ? cert_read_bio(base, ".key") : NULL;
-	char path[PATH_MAX_LEN];
-	bool encrypted = false;
-	int result = EXIT_DONE;
+	char path[PATH_MAX_LEN], key[PATH_MAX_LEN];
+	FILE *file;
+	int error;
 
-	*out = (struct issuer){NULL, NULL};
-	if (!cert || !key) {
-		snprintf(path, sizeof(path), "%s%s", base, cert ? ".key" : ".pem");
-		result = cert_fail_path(cli, "read", path, BM_EIO);
-		goto out;
-	}
-	out->key = PEM_read_bio_PrivateKey(key, NULL, pem_no_pass_phrase, &encrypted);
-	out->cert = cert_read_fitting(cert, out->key);
-	if (encrypted)
-		result = cli_fail(
-			cli, EXIT_LOCAL,
-			&(struct failure){.message = "cannot use the CA: its key is encrypted"});
-	else if (!out->cert)
-		result = cert_fail_openssl(cli, "use the CA");
-	else if (X509_check_ca(out->cert) != 1)
-		result =
-			cli_fail(cli, EXIT_LOCAL,
-				 &(struct failure){
-					 .message = "the first argument names no CA's certificate; "
-						    "make one with 'cert ca'"});
-out:
-	BIO_free(cert);
-	BIO_free(key);
-	return result;
+	*out = (struct issuer){.base = base};
+	snprintf(path, sizeof(path), "%.4000s.pem", base);
+	snprintf(key, sizeof(key), "%.4000s.key", base);
+	file = fopen(path, "re");
+	if (!file)
+		return cert_fail_path(cli, "read", path, BM_EIO);
+	error = keysource_open_private(key, NULL, &out->key);
+	out->cert = error ? NULL : cert_read_fitting(file, out->key);
+	fclose(file);
+	if (error)
+		return cert_fail_key(cli, key, error);
+	if (!out->cert)
+		return cert_fail(cli, "cannot use the CA", "its certificate and its key do not fit",
+				 NULL);
+	if (X509_check_ca(out->cert) == 1)
+		return EXIT_DONE;
+	return cli_fail(cli, EXIT_LOCAL,
+			&(struct failure){.message =
+						  "the first argument names no CA's certificate; "
+						  "make one with 'cert ca'"});
 }
 
 void cert_close_issuer(struct issuer *issuer)
@@ -397,37 +494,22 @@ static const char *cert_common_name(const char *name)
 	return len > COMMON_NAME_MAX ? last + len - COMMON_NAME_MAX : last;
 }
 
-/* The arguments are CA OUT NAME... */
-static int cert_make_signed(const struct cli *cli, const struct purpose *purpose)
-{
-	const struct options *o = &cli->options;
-	const struct request request = {
-		.purpose = purpose,
-		.common_name = cert_common_name(o->args[2]),
-		.names = o->args + 2,
-		.n_names = o->n_args - 2,
-		.days = o->days,
-	};
-	struct issuer issuer;
-	int result = cert_open_issuer(cli, o->args[0], &issuer);
-
-	if (!result)
-		result = cert_make_pair(cli, o->args[1], &issuer, &request);
-	cert_close_issuer(&issuer);
-	return result;
-}
-
 int run_cert_ca(struct cli *cli)
 {
-	const struct request request = {
-		.purpose = &ca_purpose, .common_name = "biomatch CA", .days = cli->options.days};
+	const struct request request = {.purpose = &ca_purpose,
+					.common_name = "biomatch CA",
+					.days = cert_days(&cli->options)};
 
-	return cert_make_pair(cli, cli->options.args[0], NULL, &request);
+	return cert_issue(cli, cli->options.args[0], NULL, &request, NULL);
 }
 
 static bool cert_request_fill(X509_REQ *request, EVP_PKEY *key, char *const *texts, size_t n)
 {
 	GENERAL_NAMES *names = sk_GENERAL_NAME_new_null();
+	const char *common_name =
+		certname_is_endpoint(texts[0]) || strlen(texts[0]) > COMMON_NAME_MAX
+			? cert_common_name(texts[0])
+			: texts[0];
 	STACK_OF(X509_EXTENSION) *extensions = NULL;
 	bool done = names != NULL;
 
@@ -438,7 +520,7 @@ static bool cert_request_fill(X509_REQ *request, EVP_PKEY *key, char *const *tex
 		       1 &&
 	       X509_REQ_add_extensions(request, extensions) == 1 &&
 	       X509_NAME_add_entry_by_NID(X509_REQ_get_subject_name(request), NID_commonName,
-					  MBSTRING_UTF8, (const unsigned char *)texts[0], -1, -1,
+					  MBSTRING_UTF8, (const unsigned char *)common_name, -1, -1,
 					  0) == 1 &&
 	       X509_REQ_set_pubkey(request, key) == 1 &&
 	       X509_REQ_sign(request, key, cert_digest(key)) > 0;
@@ -455,93 +537,119 @@ static bool cert_dns_name_valid(const char *s)
 	       !s[strspn(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-.*")];
 }
 
-/* Four parts of letters, digits, '-', '_' and '.', as the service reads them. */
-static bool cert_endpoint_uri_valid(const char *uri)
-{
-	static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-				      "0123456789-_.";
-	static const size_t longest[] = {63, 63, 63, 31};
-	const char *p = uri + strlen(URI_PREFIX);
-
-	if (strncmp(uri, URI_PREFIX, strlen(URI_PREFIX)))
-		return false;
-	for (int part = 0; part < 4; part++) {
-		size_t len = strspn(p, allowed);
-
-		if (!len || len > longest[part] || p[len] != (part < 3 ? '/' : '\0'))
-			return false;
-		p += len + 1;
-	}
-	return true;
-}
-
 /* The arguments from this one on are names of a server. */
 static int cert_check_server_names(const struct cli *cli, size_t first)
 {
 	const struct options *o = &cli->options;
 
 	for (size_t i = first; i < o->n_args; i++) {
-		char message[320];
+		char message[400];
 
 		if (cert_name_type(o->args[i]) == GEN_IPADD || cert_dns_name_valid(o->args[i]) ||
-		    cert_endpoint_uri_valid(o->args[i]))
+		    certname_is_endpoint(o->args[i]))
 			continue;
 		snprintf(message, sizeof(message),
-			 "\"%.250s\" is neither a DNS name nor an IP address", o->args[i]);
+			 "\"%.250s\" is neither a DNS name nor an IP address, nor an endpoint like "
+			 "biomatch://example/hall/lane/1",
+			 o->args[i]);
 		return cli_fail(cli, EXIT_USAGE, &(struct failure){.message = message});
 	}
 	return EXIT_DONE;
 }
 
+/* Has the CA certify a key, or a new one for NULL, for the arguments from first_name on. */
+static int cert_make_signed(const struct cli *cli, const char *ca, const char *base, EVP_PKEY *key,
+			    size_t first_name, const struct purpose *purpose)
+{
+	const struct options *o = &cli->options;
+	const struct request request = {
+		.purpose = purpose,
+		.common_name = cert_common_name(o->args[first_name]),
+		.names = o->args + first_name,
+		.n_names = o->n_args - first_name,
+		.days = cert_days(o),
+	};
+	struct issuer issuer;
+	int result = cert_open_issuer(cli, ca, &issuer);
+
+	if (!result)
+		result = cert_issue(cli, base, &issuer, &request, key);
+	cert_close_issuer(&issuer);
+	return result;
+}
+
+static size_t cert_count_endpoints(const struct options *o, size_t first)
+{
+	size_t n = 0;
+
+	for (size_t i = first; i < o->n_args; i++)
+		n += certname_is_endpoint(o->args[i]);
+	return n;
+}
+
+int cert_certify(const struct cli *cli, const char *ca, const char *base, EVP_PKEY *key,
+		 size_t first_name)
+{
+	const size_t endpoints = cert_count_endpoints(&cli->options, first_name);
+	const struct purpose *purpose = endpoints ? &node_purpose : &server_purpose;
+	int result = cert_check_server_names(cli, first_name);
+
+	if (!result && endpoints > 1)
+		result = cli_fail(
+			cli, EXIT_USAGE,
+			&(struct failure){.message = "a certificate names one endpoint at most"});
+	if (endpoints == cli->options.n_args - first_name)
+		purpose = &endpoint_purpose;
+	return result ? result : cert_make_signed(cli, ca, base, key, first_name, purpose);
+}
+
+/* The arguments are CA OUT NAME... */
 int run_cert_server(struct cli *cli)
 {
 	const struct options *o = &cli->options;
-	const struct purpose *purpose = &server_purpose;
+	const struct purpose *purpose =
+		cert_count_endpoints(o, 2) ? &node_purpose : &server_purpose;
 	int result = cert_check_server_names(cli, 2);
 
-	for (size_t i = 2; i < o->n_args; i++) {
-		if (cert_endpoint_uri_valid(o->args[i]))
-			purpose = &node_purpose;
-	}
-	return result ? result : cert_make_signed(cli, purpose);
+	return result ? result : cert_make_signed(cli, o->args[0], o->args[1], NULL, 2, purpose);
 }
 
 /* The arguments are OUT NAME... */
 int run_cert_request(struct cli *cli)
 {
 	const struct options *o = &cli->options;
-	BIO *key_bio = BIO_new(BIO_s_secmem()), *request_bio = BIO_new(BIO_s_mem());
 	X509_REQ *request = X509_REQ_new();
-	EVP_PKEY *key = cert_make_key(o->ed25519);
-	int result = cert_check_server_names(cli, 1);
+	struct cert_files files;
+	EVP_PKEY *key = NULL;
+	int result = cert_files_init(cli, &files, o->args[0], ".csr");
 
+	if (!result)
+		result = cert_check_server_names(cli, 1);
+	if (!result)
+		result = cert_choose_key(cli, &files, &key);
 	if (result)
 		goto out;
-	if (key && request && key_bio && request_bio &&
-	    cert_request_fill(request, key, o->args + 1, o->n_args - 1) &&
-	    PEM_write_bio_PKCS8PrivateKey(key_bio, key, NULL, NULL, 0, NULL, NULL) == 1 &&
-	    PEM_write_bio_X509_REQ(request_bio, request) == 1)
-		result = cert_write_files(cli, o->args[0], ".csr", request_bio, key_bio);
+	if (request && cert_request_fill(request, key, o->args + 1, o->n_args - 1) &&
+	    PEM_write_bio_X509_REQ(files.public, request) == 1)
+		result = cert_files_write(cli, &files);
 	else
 		result = cert_fail_openssl(cli, "make the request");
-	if (!result)
-		result = cert_tell(cli, o->args[0], ".csr");
 out:
 	EVP_PKEY_free(key);
 	X509_REQ_free(request);
-	BIO_free(request_bio);
-	BIO_free(key_bio);
-	return result;
+	return cert_files_finish(cli, &files, result);
 }
 
 int run_cert_endpoint(struct cli *cli)
 {
-	if (!cert_endpoint_uri_valid(cli->options.args[2]))
+	const struct options *o = &cli->options;
+
+	if (!certname_is_endpoint(o->args[2]))
 		return cli_fail(cli, EXIT_USAGE,
 				&(struct failure){.message = "the endpoint's name is not as in "
 							     "biomatch://example/hall/lane/1: "
 							     "deployment, site, class, number"});
-	return cert_make_signed(cli, &endpoint_purpose);
+	return cert_make_signed(cli, o->args[0], o->args[1], NULL, 2, &endpoint_purpose);
 }
 
 int run_cert_key(struct cli *cli)
@@ -561,31 +669,62 @@ int run_cert_key(struct cli *cli)
 	return EXIT_DONE;
 }
 
-/* Writes a seed's public half to a BIO as PEM; false where OpenSSL fails. */
-static bool cert_write_public(BIO *out, const uint8_t *seed, size_t len)
-{
-	EVP_PKEY *key = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, seed, len);
-	bool done = key && PEM_write_bio_PUBKEY(out, key) == 1;
+#define AUDIT_KEY_BYTES 32
 
-	EVP_PKEY_free(key);
-	return done;
+/* A token returns the point by itself, or at the end of an OCTET STRING. */
+static int cert_read_audit_token(const char *uri, EVP_PKEY **out)
+{
+	uint8_t point[2 * AUDIT_KEY_BYTES];
+	size_t len = sizeof(point);
+	struct pkcs11_key *key;
+	int error = pkcs11_is_uri(uri)
+			    ? pkcs11_open(uri, false, &key)
+			    : keyfile_fail("for an audit key, --use-key needs a PKCS#11 URI");
+
+	if (error)
+		return error;
+	if (pkcs11_type(key) != PKCS11_ED25519)
+		error = keyfile_fail("the audit key must be an Ed25519 key");
+	else
+		error = pkcs11_read_public(key, PKCS11_POINT, point, &len);
+	pkcs11_close(key);
+	if (!error && len >= AUDIT_KEY_BYTES)
+		*out = EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, NULL,
+						   point + len - AUDIT_KEY_BYTES, AUDIT_KEY_BYTES);
+	return error;
+}
+
+/* *out stays NULL if OpenSSL fails. */
+static int cert_choose_audit_key(const struct cli *cli, const struct cert_files *files,
+				 EVP_PKEY **out)
+{
+	const char *name = cli->options.use_key;
+	uint8_t seed[AUDIT_KEY_BYTES];
+
+	if (name) {
+		const int error = cert_read_audit_token(name, out);
+
+		return error ? cert_fail_key(cli, name, error) : cert_refer_to_token(cli, files);
+	}
+	if (getrandom(seed, sizeof(seed), 0) == (ssize_t)sizeof(seed) &&
+	    BIO_write(files->secret, seed, sizeof(seed)) == (int)sizeof(seed))
+		*out = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, seed, sizeof(seed));
+	bytes_wipe(seed, sizeof(seed));
+	return EXIT_DONE;
 }
 
 int run_cert_audit(struct cli *cli)
 {
-	BIO *secret = BIO_new(BIO_s_secmem()), *public = BIO_new(BIO_s_mem());
-	const char *base = cli->options.args[0];
-	uint8_t seed[32];
-	int result;
+	struct cert_files files;
+	EVP_PKEY *key = NULL;
+	int result = cert_files_init(cli, &files, cli->options.args[0], ".pem");
 
-	if (secret && public && getrandom(seed, sizeof(seed), 0) == (ssize_t)sizeof(seed) &&
-	    BIO_write(secret, seed, sizeof(seed)) == (int)sizeof(seed) &&
-	    cert_write_public(public, seed, sizeof(seed)))
-		result = cert_write_files(cli, base, ".pem", public, secret);
-	else
-		result = cert_fail_openssl(cli, "make the key");
-	bytes_wipe(seed, sizeof(seed));
-	BIO_free(secret);
-	BIO_free(public);
-	return result ? result : cert_tell(cli, base, ".pem");
+	if (!result)
+		result = cert_choose_audit_key(cli, &files, &key);
+	if (!result)
+		result = key && PEM_write_bio_PUBKEY(files.public, key) == 1
+				 ? cert_files_write(cli, &files)
+				 : cert_fail_openssl(cli, "make the key");
+	EVP_PKEY_free(key);
+	return cert_files_finish(cli, &files, result);
 }

@@ -63,6 +63,7 @@ struct options {
 	bool force;
 	bool refuse_duplicates, ed25519, request, dry_run, replace, withdraw;
 	const char *config; /* of the service on this machine */
+	const char *use_key;
 	struct list public_keys;
 	char *pattern, *letter_case, *ignore, *after;
 	uint64_t first;
@@ -282,6 +283,10 @@ int run_gallery_ids(struct cli *cli);
 int run_gallery_check(struct cli *cli);
 int run_gallery_list(struct cli *cli);
 int run_key_add(struct cli *cli);
+int run_key_wrap(struct cli *cli);
+int run_cert_sign(struct cli *cli);
+int run_cert_revoke(struct cli *cli);
+int run_cert_list(struct cli *cli);
 int run_cert_ca(struct cli *cli);
 int run_cert_server(struct cli *cli);
 int run_cert_request(struct cli *cli);

@@ -77,6 +77,7 @@ enum {
 	KEY_REQUEST,
 	KEY_DAYS,
 	KEY_SIGNER,
+	KEY_USE_KEY,
 	KEY_ED25519,
 	END_KEY,
 };
@@ -140,6 +141,7 @@ const struct option_field option_fields[] = {
 	{"request", OPTION_KIND_OF(request), offsetof(struct options, request), ~0u},
 	{"days", OPTION_KIND_OF(days), offsetof(struct options, days), 36500},
 	{"signer", OPTION_KIND_OF(signer), offsetof(struct options, signer), ~0u},
+	{"use-key", OPTION_KIND_OF(use_key), offsetof(struct options, use_key), ~0u},
 	{"ed25519", OPTION_KIND_OF(ed25519), offsetof(struct options, ed25519), ~0u},
 };
 
@@ -173,7 +175,7 @@ const struct command_group command_groups[] = {
 	{"key", "The store key and its generations"},
 	{"audit", "The audit log: export, check, prune"},
 	{"standby", "The standby daemon"},
-	{"cert", "Keys, and certificates for tests"},
+	{"cert", "Keys and certificates: make, sign, list, revoke"},
 	{"encounter", "One encounter of a subject: update, place, move"},
 	{"model", "A second model: stage, cut over, roll back, drop"},
 	{"retention", "Erasure of what has expired"},
@@ -446,6 +448,10 @@ const struct command commands[] = {
 	 1, 1, 0, (const struct argp_option[]){
 		{0}},
 	 run_key_add, NULL, "key add /etc/biomatchd/store.key"},
+	{"key wrap", "KEY URI OUT", "Encrypt a key with an AES key that stays in a PKCS#11 token",
+	 3, 3, 0, (const struct argp_option[]){
+		{0}},
+	 run_key_wrap, NULL, "key wrap store.key 'pkcs11:token=gate;object=wrap?pin-source=/etc/biomatchd/token.pin' wrapped.key"},
 	{"key rotate", "GALLERY", "Move a gallery to the newest generation of the store key",
 	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
@@ -608,10 +614,10 @@ const struct command commands[] = {
 		{0}},
 	 run_doctor, NULL, "doctor"},
 	{"renew", "[FILE...]", "Renew the certificate of the service on this machine, or these of endpoints",
-	 0, CLI_MAX_ARGS, 0, (const struct argp_option[]){
+	 0, CLI_MAX_EXPECTED, 0, (const struct argp_option[]){
 		{"config", KEY_CONFIG, "FILE", 0, "The service's configuration [/etc/biomatchd/biomatchd.yaml]", 0},
 		{"signer", KEY_SIGNER, "CA", 0, "The CA that signs, CA.pem and CA.key [pki/ca beside the configuration]", 0},
-		{"days", KEY_DAYS, "N", 0, "Days of validity [365]", 0},
+		{"days", KEY_DAYS, "N", 0, "Days of validity [365, and never less than it has]", 0},
 		{0}},
 	 run_renew, NULL, "renew\nrenew lane.pem --days=730"},
 	{"health", "", "Ask whether the service is ready for calls",
@@ -622,36 +628,55 @@ const struct command commands[] = {
 	 0, 1, 0, (const struct argp_option[]){
 		{0}},
 	 run_top, NULL, "top 127.0.0.1:8444"},
-	{"cert ca", "OUT", "Make a CA for tests: OUT.pem and OUT.key",
+	{"cert ca", "OUT", "Make a CA: OUT.pem and OUT.key",
 	 1, 1, 0, (const struct argp_option[]){
 		{"days", KEY_DAYS, "N", 0, "Days of validity [365]", 0},
 		{"ed25519", KEY_ED25519, NULL, 0, "Make an Ed25519 key instead of a P-256 one", 0},
+		{"use-key", KEY_USE_KEY, "KEY", 0, "Use this key instead of making one; for a PKCS#11 URI, OUT.key holds the URI", 0},
 		{0}},
 	 run_cert_ca, NULL, "cert ca test-ca"},
 	{"cert server", "CA OUT NAME...", "Make a server's certificate for these DNS names and IP addresses",
 	 3, CLI_MAX_ARGS, 0, (const struct argp_option[]){
 		{"days", KEY_DAYS, "N", 0, "Days of validity [365]", 0},
 		{"ed25519", KEY_ED25519, NULL, 0, "Make an Ed25519 key instead of a P-256 one", 0},
+		{"use-key", KEY_USE_KEY, "KEY", 0, "Use this key instead of making one; for a PKCS#11 URI, OUT.key holds the URI", 0},
 		{0}},
 	 run_cert_server, NULL, "cert server test-ca server localhost 127.0.0.1"},
-	{"cert request", "OUT NAME...", "Make a server's key and a request for its certificate: OUT.key and OUT.csr",
+	{"cert request", "OUT NAME...", "Make a key and a request for its certificate: OUT.key and OUT.csr",
 	 2, CLI_MAX_ARGS, 0, (const struct argp_option[]){
 		{"days", KEY_DAYS, "N", 0, "Days of validity [365]", 0},
 		{"ed25519", KEY_ED25519, NULL, 0, "Make an Ed25519 key instead of a P-256 one", 0},
+		{"use-key", KEY_USE_KEY, "KEY", 0, "Use this key instead of making one; for a PKCS#11 URI, OUT.key holds the URI", 0},
 		{0}},
 	 run_cert_request, NULL, "cert request server biomatch.example"},
 	{"cert endpoint", "CA OUT URI", "Make an endpoint's certificate; URI is biomatch://DEPLOYMENT/SITE/CLASS/NUMBER",
 	 3, 3, 0, (const struct argp_option[]){
 		{"days", KEY_DAYS, "N", 0, "Days of validity [365]", 0},
 		{"ed25519", KEY_ED25519, NULL, 0, "Make an Ed25519 key instead of a P-256 one", 0},
+		{"use-key", KEY_USE_KEY, "KEY", 0, "Use this key instead of making one; for a PKCS#11 URI, OUT.key holds the URI", 0},
 		{0}},
 	 run_cert_endpoint, NULL, "cert endpoint test-ca lane biomatch://example/hall/lane/1"},
+	{"cert sign", "CA REQUEST OUT NAME...", "Sign a device's own request for these names, and write OUT.pem",
+	 4, CLI_MAX_ARGS, 0, (const struct argp_option[]){
+		{"days", KEY_DAYS, "N", 0, "Days of validity [365]", 0},
+		{0}},
+	 run_cert_sign, NULL, "cert sign test-ca lane.csr lane biomatch://example/hall/lane/1"},
+	{"cert revoke", "CA ENDPOINT...", "Revoke an endpoint with all its certificates, and write the list CA.crl",
+	 2, CLI_MAX_ARGS, 0, (const struct argp_option[]){
+		{0}},
+	 run_cert_revoke, NULL, "cert revoke test-ca biomatch://example/hall/lane/1"},
+	{"cert list", "CA", "List what a CA has signed, by the time at which it ends",
+	 1, 1, 0, (const struct argp_option[]){
+		{"before", KEY_BEFORE, "TIME", 0, "Only certificates that end before this time, as in +30d", 0},
+		{0}},
+	 run_cert_list, NULL, "cert list test-ca --before=+30d"},
 	{"cert key", "FILE", "Make a store key",
 	 1, 1, 0, (const struct argp_option[]){
 		{0}},
 	 run_cert_key, NULL, "cert key store.key"},
 	{"cert audit", "OUT", "Make the key of an audit log, OUT.key, and its public key, OUT.pem",
 	 1, 1, 0, (const struct argp_option[]){
+		{"use-key", KEY_USE_KEY, "URI", 0, "Use this Ed25519 key of a PKCS#11 token; OUT.key holds the URI", 0},
 		{0}},
 	 run_cert_audit, NULL, "cert audit audit"},
 	{"csca import", "FILE...", "Write the CSCA certificates and revocation lists in these files to a directory",

@@ -31,6 +31,7 @@ options:
     value: FILE
     field: private_key
     help: Its private key, PEM (BIOMATCH_KEY)
+    manual: Like every key, it may also be `credential:NAME` or a PKCS#11 URI; see KEYS in biomatchd.yaml(5).
   ca:
     value: FILE
     help: The CA of the service's certificate, PEM (BIOMATCH_CA)
@@ -212,6 +213,9 @@ options:
   signer:
     value: CA
     help: The CA that signs, CA.pem and CA.key [pki/ca beside the configuration]
+  use-key:
+    value: KEY
+    help: Use this key instead of making one; for a PKCS#11 URI, OUT.key holds the URI
   ed25519:
     help: Make an Ed25519 key instead of a P-256 one
 
@@ -230,7 +234,7 @@ groups:
   key: The store key and its generations
   audit: "The audit log: export, check, prune"
   standby: The standby daemon
-  cert: Keys, and certificates for tests
+  cert: "Keys and certificates: make, sign, list, revoke"
   encounter: "One encounter of a subject: update, place, move"
   model: "A second model: stage, cut over, roll back, drop"
   retention: Erasure of what has expired
@@ -721,8 +725,18 @@ commands:
     needs: nothing
     examples: key add /etc/biomatchd/store.key
     manual: >-
-      Adds a generation to the file of a store key: 32 random bytes after the existing ones. Reload the daemon
-      afterwards.
+      Adds a generation to the file of a store key: 32 random bytes after the existing ones. A wrapped key stays
+      wrapped. Restart the daemon afterwards; without systemd, a reload is enough.
+
+  key wrap:
+    usage: KEY URI OUT
+    summary: Encrypt a key with an AES key that stays in a PKCS#11 token
+    run: run_key_wrap
+    needs: nothing
+    examples: key wrap store.key 'pkcs11:token=gate;object=wrap?pin-source=/etc/biomatchd/token.pin' wrapped.key
+    manual: >-
+      Encrypts a key, such as the store key, with an AES key that stays in a PKCS#11 token. The new file OUT is used in
+      the key's place. Its second line is the URI, which may be edited if the token's name, library or PIN moves.
 
   key rotate:
     usage: GALLERY
@@ -1016,7 +1030,11 @@ commands:
     summary: Renew the certificate of the service on this machine, or these of endpoints
     run: run_renew
     needs: nothing
-    options: [config, signer, days]
+    arguments: [0, CLI_MAX_EXPECTED]
+    options:
+      - config
+      - signer
+      - days: Days of validity [365, and never less than it has]
     examples:
       - renew
       - renew lane.pem --days=730
@@ -1025,6 +1043,9 @@ commands:
       connections stay. With FILE, renews these certificates of endpoints; the private key does not change and may be on
       another machine. The CA is `pki/ca` beside the configuration, or `--signer`. Where another CA has signed the
       certificate, a request for it is written beside it, with the suffix `.csr`, and the exit status is 3.
+
+      A CA, a revoked certificate and a certificate of a revoked key are refused; the other files are still renewed. A
+      symbolic link is followed. A private key that cannot be read is left as it is.
 
   health:
     summary: Ask whether the service is ready for calls
@@ -1048,19 +1069,19 @@ commands:
 
   cert ca:
     usage: OUT
-    summary: "Make a CA for tests: OUT.pem and OUT.key"
+    summary: "Make a CA: OUT.pem and OUT.key"
     run: run_cert_ca
     needs: nothing
-    options: [days, ed25519]
+    options: [days, ed25519, use-key]
     examples: cert ca test-ca
-    manual: "Makes a certification authority for tests: `OUT.pem` and `OUT.key`."
+    manual: "Makes a certification authority: `OUT.pem` and `OUT.key`. It records all that it signs in `OUT.issued`."
 
   cert server:
     usage: CA OUT NAME...
     summary: Make a server's certificate for these DNS names and IP addresses
     run: run_cert_server
     needs: nothing
-    options: [days, ed25519]
+    options: [days, ed25519, use-key]
     examples: cert server test-ca server localhost 127.0.0.1
     manual: >-
       Makes a server's key and certificate for DNS names and IP addresses, and for a daemon that asks others also its
@@ -1068,22 +1089,59 @@ commands:
 
   cert request:
     usage: OUT NAME...
-    summary: "Make a server's key and a request for its certificate: OUT.key and OUT.csr"
+    summary: "Make a key and a request for its certificate: OUT.key and OUT.csr"
     run: run_cert_request
     needs: nothing
-    options: [days, ed25519]
+    options: [days, ed25519, use-key]
     examples: cert request server biomatch.example
     manual: >-
-      Makes a server's key, `OUT.key`, and a request for its certificate, `OUT.csr`, for an authority of your own to
-      sign.
+      Makes the key of a server or an endpoint, `OUT.key`, and a request for its certificate, `OUT.csr`, for `cert sign`
+      or an authority of your own.
 
   cert endpoint:
     usage: CA OUT URI
     summary: Make an endpoint's certificate; URI is biomatch://DEPLOYMENT/SITE/CLASS/NUMBER
     run: run_cert_endpoint
     needs: nothing
-    options: [days, ed25519]
+    options: [days, ed25519, use-key]
     examples: cert endpoint test-ca lane biomatch://example/hall/lane/1
+
+  cert sign:
+    usage: CA REQUEST OUT NAME...
+    summary: Sign a device's own request for these names, and write OUT.pem
+    run: run_cert_sign
+    needs: nothing
+    options: [days]
+    examples: cert sign test-ca lane.csr lane biomatch://example/hall/lane/1
+    manual: >-
+      Certifies the key in a device's request (PKCS #10, PEM or DER), and writes `OUT.pem`. NAME is an endpoint's URI,
+      or a server's DNS name or IP address. The names and extensions in the request are ignored, so a device cannot
+      choose its own rights. A weak or revoked key is refused.
+
+  cert revoke:
+    usage: CA ENDPOINT...
+    summary: Revoke an endpoint with all its certificates, and write the list CA.crl
+    run: run_cert_revoke
+    needs: nothing
+    examples: cert revoke test-ca biomatch://example/hall/lane/1
+    manual: >-
+      Revokes every certificate that the CA has recorded for an endpoint, and all others with one of their keys. ENDPOINT
+      is a name that `cert list` shows, or the file of a certificate. A serial number revokes only the certificates with
+      that key. The command writes the revocation list `CA.crl`, which a service loads by itself if `CA.pem` is its
+      `server.client_ca`. A new key can be certified under the same name afterwards.
+
+  cert list:
+    usage: CA
+    summary: List what a CA has signed, by the time at which it ends
+    run: run_cert_list
+    needs: nothing
+    options:
+      - before: Only certificates that end before this time, as in +30d
+    examples: cert list test-ca --before=+30d
+    manual: >-
+      Lists the CA and the certificates in its record `CA.issued`, by the time at which they end. The state is `valid`,
+      `expiring` (in the last fifth of its lifetime, and its last 30 days), `replaced` (still accepted, but the name has a
+      later one), `expired` or `revoked`.
 
   cert key:
     usage: FILE
@@ -1098,6 +1156,8 @@ commands:
     summary: Make the key of an audit log, OUT.key, and its public key, OUT.pem
     run: run_cert_audit
     needs: nothing
+    options:
+      - use-key=URI: Use this Ed25519 key of a PKCS#11 token; OUT.key holds the URI
     examples: cert audit audit
 
   csca import:

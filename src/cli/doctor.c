@@ -22,17 +22,18 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/certname.h"
 #include "base/conf/conf.h"
 #include "base/conf/yaml.h"
 #include "base/file.h"
 #include "base/parse.h"
 #include "base/version.h"
-#include "cli.h"
+#include "cert.h"
 #include "fetch.h"
 #include "local.h"
 
 #define URI_PREFIX       "biomatch://"
-#define SOON_DAYS        30
+#define DAY_S            86400
 #define WAIT_MS          3000
 #define LEAST_SPACE      ((uint64_t)1 << 30)
 #define CONNECTION_FILES 64 /* what the daemon has open beside its connections */
@@ -126,7 +127,8 @@ static X509 *doctor_certificate(struct doctor *d, const char *part, const char *
 				const char *fix)
 {
 	X509 *cert = doctor_read_certificate(path);
-	int days = 0, seconds = 0;
+	int days = 0, seconds = 0, all_days = 0, all_seconds = 0;
+	bool is_soon;
 	struct tm end;
 	char text[32];
 
@@ -137,34 +139,19 @@ static X509 *doctor_certificate(struct doctor *d, const char *part, const char *
 	ASN1_TIME_to_tm(X509_get0_notAfter(cert), &end);
 	strftime(text, sizeof(text), "%Y-%m-%d", &end);
 	ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(cert));
+	ASN1_TIME_diff(&all_days, &all_seconds, X509_get0_notBefore(cert),
+		       X509_get0_notAfter(cert));
+	is_soon = cert_ends_soon((int64_t)days * DAY_S + seconds,
+				 (int64_t)all_days * DAY_S + all_seconds);
 	if (X509_cmp_current_time(X509_get0_notBefore(cert)) > 0)
 		doctor_say(d, DOCTOR_WRONG, part, "set this machine's clock, or wait",
 			   "%s is not valid yet", path);
 	else if (days < 0 || seconds < 0)
 		doctor_say(d, DOCTOR_WRONG, part, fix, "%s ended on %s", path, text);
 	else
-		doctor_say(d, days < SOON_DAYS ? DOCTOR_WARN : DOCTOR_GOOD, part, fix,
+		doctor_say(d, is_soon ? DOCTOR_WARN : DOCTOR_GOOD, part, fix,
 			   "%s ends on %s, in %d days", path, text, days);
 	return cert;
-}
-
-/* The URI by which the service knows an endpoint; false where the certificate has none. */
-static bool doctor_uri(X509 *cert, char out[256])
-{
-	GENERAL_NAMES *names = X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL);
-	bool found = false;
-
-	for (int i = 0; !found && i < sk_GENERAL_NAME_num(names); i++) {
-		const GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
-
-		if (name->type != GEN_URI)
-			continue;
-		snprintf(out, 256, "%.*s", ASN1_STRING_length(name->d.uniformResourceIdentifier),
-			 (const char *)ASN1_STRING_get0_data(name->d.uniformResourceIdentifier));
-		found = !strncmp(out, URI_PREFIX, strlen(URI_PREFIX));
-	}
-	sk_GENERAL_NAME_pop_free(names, GENERAL_NAME_free);
-	return found;
 }
 
 static const struct yaml_value *doctor_find(const struct yaml_value *map, const char *key)
@@ -236,10 +223,11 @@ static void doctor_identity(struct doctor *d, const char *directory)
 				   : fix);
 	if (!cert)
 		return;
-	if (!doctor_uri(cert, uri) ||
+	if (certname_endpoint(cert, d->conf ? d->conf->server.endpoint_names : NULL, uri) ||
 	    sscanf(uri, URI_PREFIX "%63[^/]/%*[^/]/%63[^/]/", deployment, class) != 2) {
 		doctor_say(d, DOCTOR_WRONG, "you",
-			   "biomatch cert endpoint CA OUT biomatch://DEPLOYMENT/SITE/CLASS/NUMBER",
+			   "biomatch cert endpoint CA OUT biomatch://DEPLOYMENT/SITE/CLASS/NUMBER, "
+			   "or add a rule to server.endpoint_names",
 			   "the certificate names no endpoint");
 	} else {
 		doctor_say(d, DOCTOR_GOOD, "you", NULL, "%s", uri);

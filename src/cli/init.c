@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/conf/yaml.h"
+#include "base/keyfile.h"
 #include "cli.h"
 #include "local.h"
 
@@ -30,6 +31,7 @@ static const struct made all_made[] = {
 	{"pki/server.csr", 0644, false, false, true}, {"pki/server.pem", 0644, false, true, false},
 	{"pki/ca.key", 0600, false, true, false},     {"pki/ca.pem", 0644, false, true, false},
 	{"pki/admin.key", 0600, false, true, false},  {"pki/admin.pem", 0644, false, true, false},
+	{"pki/ca.issued", 0644, false, true, false},
 };
 
 #define ALL_MADE (sizeof(all_made) / sizeof(all_made[0]))
@@ -51,7 +53,7 @@ static int init_fail(const struct cli *cli, const char *file, const char *why, c
 static int init_refuse_existing(const struct cli *cli)
 {
 	for (size_t i = 0; i < ALL_MADE; i++) {
-		if (init_makes(cli, &all_made[i]) && !access(all_made[i].name, F_OK))
+		if (init_makes(cli, &all_made[i]) && keyfile_exists(all_made[i].name))
 			return init_fail(cli, all_made[i].name, "exists; nothing was changed",
 					 "'biomatch doctor' says what a service lacks");
 	}

@@ -7,7 +7,6 @@
 #include "local.h"
 
 #define DEFAULT_TIMEOUT_MS 30000
-#define DEFAULT_DAYS       365
 
 static struct options default_options(void)
 {
@@ -20,7 +19,6 @@ static struct options default_options(void)
 		.server_name = getenv("BIOMATCH_SERVER_NAME"),
 		.purpose = getenv("BIOMATCH_PURPOSE"),
 		.timeout_ms = DEFAULT_TIMEOUT_MS,
-		.days = DEFAULT_DAYS,
 	};
 }
 

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/conf/yaml.h"
+#include "base/keysource.h"
 #include "command.h"
 
 #define PATH_LEN 4096
@@ -76,7 +77,7 @@ static int profile_apply(const struct yaml_tree *tree, const struct yaml_value *
 		if (*to)
 			continue;
 		*to = v->text;
-		if (fields[i].is_file && *v->text != '/') {
+		if (fields[i].is_file && *v->text != '/' && keysource_is_path(v->text)) {
 			snprintf(files[i], PATH_LEN, "%.*s/%s", dir, path, v->text);
 			*to = files[i];
 		}

@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/keysource.h"
 #include "base/log.h"
 #include "base/stamp.h"
 #include "base/version.h"
@@ -44,29 +45,16 @@ static int daemon_fail(char message[DAEMON_MESSAGE_LEN], int error, const char *
 	return error;
 }
 
-static int daemon_fail_key(char message[DAEMON_MESSAGE_LEN], int error, const char *path,
-			   const char *key)
-{
-	if (error == BM_EKEY)
-		snprintf(message, DAEMON_MESSAGE_LEN,
-			 "%s: the %s key must be a file of %d bytes%s that only its owner can read",
-			 path, key, KEYS_MASTER_LEN,
-			 strcmp(key, "store") ? "" : " for each generation");
-	return error && error != BM_EKEY ? daemon_fail(message, error, path) : error;
-}
-
 static int daemon_open_keys(const struct conf *conf, struct keys **out,
 			    char message[DAEMON_MESSAGE_LEN])
 {
 	int error = keys_open(conf->store.key, out);
 
 	if (error)
-		return daemon_fail_key(message, error, conf->store.key, "store");
-	return daemon_fail_key(message, keys_open_signing(*out, conf->audit.key), conf->audit.key,
-			       "audit");
+		return keysource_explain(conf->store.key, error, message, DAEMON_MESSAGE_LEN);
+	error = keys_open_signing(*out, conf->audit.key);
+	return error ? keysource_explain(conf->audit.key, error, message, DAEMON_MESSAGE_LEN) : 0;
 }
-
-_Static_assert(KEYS_MASTER_LEN == KEYS_SIGNING_LEN, "one message serves both keys");
 
 static int daemon_check_log(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 {
@@ -315,6 +303,9 @@ static struct net_options daemon_net_options_of(const struct conf *conf, const c
 		.private_key = conf->server.private_key,
 		.client_ca = conf->server.client_ca,
 		.crl = conf->server.crl,
+		.own_crl = conf->own_crl,
+		.endpoint_names = conf->server.endpoint_names,
+		.allows_tls_1_2 = !strcmp(conf->server.min_tls, "1.2"),
 		.threads = conf->server.threads,
 		.max_connections = conf->server.max_connections,
 		.max_streams = conf->server.max_streams,
@@ -337,7 +328,7 @@ static int daemon_open_net(struct daemon *d, const char *listen, char message[DA
 
 	d->transport = (struct transport){.service = d->service, .metrics = d->metrics};
 	d->net_options = daemon_net_options_of(d->conf, listen);
-	d->crl = stamp_of_path(d->conf->server.crl);
+	d->crl = daemon_stamp_lists(d->conf);
 	error = net_server_open(&d->net_options, &handler, &d->net, reason);
 	if (error)
 		snprintf(message, DAEMON_MESSAGE_LEN, "%s",

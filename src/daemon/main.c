@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/crypto.h"
 #include "base/file.h"
+#include "base/keysource.h"
 #include "base/log.h"
 #include "base/unfinished.h"
 #include "base/version.h"
@@ -222,6 +223,13 @@ static int main_check(const struct arguments *a, const struct conf *conf)
 	return EX_OK;
 }
 
+static int main_keep_key(const char **name, char room[32], char message[DAEMON_MESSAGE_LEN])
+{
+	const int error = keysource_keep(name, room);
+
+	return error ? keysource_explain(*name, error, message, DAEMON_MESSAGE_LEN) : 0;
+}
+
 static int main_work_offline(const struct arguments *a, const struct conf *conf)
 {
 	char message[DAEMON_MESSAGE_LEN] = "";
@@ -252,6 +260,24 @@ static int main_work_offline(const struct arguments *a, const struct conf *conf)
 	return error ? main_fail(error, message) : EX_OK;
 }
 
+/* Credentials and tokens are used before the command gives up root. */
+static int main_prepare_offline(const struct arguments *given, const struct conf *configured)
+{
+	char message[DAEMON_MESSAGE_LEN] = "", store_key[32], key[32];
+	const char *name = configured->store.key;
+	struct arguments a = *given;
+	struct conf conf = *configured;
+	int error = a.log_init || a.log_upgrade ? 0 : main_keep_key(&name, store_key, message);
+
+	if (!error && (a.restore || a.load) && access(a.key, F_OK) && keyfile_exists(a.key))
+		error = main_keep_key(&a.key, key, message);
+	if (error)
+		return main_fail(error, message);
+	if (name == store_key)
+		conf.store.key = store_key;
+	return main_work_offline(&a, &conf);
+}
+
 int main(int argc, char **argv)
 {
 	static const struct argp argp = {
@@ -276,7 +302,7 @@ int main(int argc, char **argv)
 		return main_fail(error, message);
 	log_set_level(conf->log.level);
 	if (a.fsck || a.key || a.log_init || a.log_seed || a.log_upgrade)
-		status = main_work_offline(&a, conf);
+		status = main_prepare_offline(&a, conf);
 	else
 		status = a.check ? main_check(&a, conf) : main_run(&a, conf);
 	conf_close(conf);

@@ -133,6 +133,10 @@ biomatch_estate_certificate_expiry_seconds:
   kind: gauge
   labels: [site, class]
   help: When the first certificate of a site and class that is connected expires, Unix time.
+biomatch_estate_certificate_lifetime_seconds:
+  kind: gauge
+  labels: [site, class]
+  help: For how long that certificate was issued.
 biomatch_connections:
   kind: gauge
   help: Open connections, including those in their handshake.
@@ -158,6 +162,10 @@ biomatch_certificate_expiry_seconds:
   kind: gauge
   labels: [certificate]
   help: When the certificate expires, Unix time; of several CAs, the first one.
+biomatch_certificate_lifetime_seconds:
+  kind: gauge
+  labels: [certificate]
+  help: For how long that certificate was issued.
 biomatch_connections_revoked_total:
   kind: counter
   help: Connections closed because their certificate was revoked or replaced.

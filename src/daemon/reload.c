@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/keysource.h"
 #include "base/log.h"
 #include "base/stamp.h"
 #include "policy/policy.h"
@@ -145,12 +146,17 @@ static int daemon_check_readable(const struct conf *conf, char message[DAEMON_ME
 	return 0;
 }
 
+uint64_t daemon_stamp_lists(const struct conf *conf)
+{
+	return stamp_of_path(conf->server.crl) + stamp_of_path(conf->own_crl);
+}
+
 static int daemon_reload_certificates(struct daemon *daemon, char message[DAEMON_MESSAGE_LEN])
 {
 	int error;
 
 	/* Before it is read: a change meanwhile is then seen by the next tick. */
-	daemon->crl = stamp_of_path(daemon->conf->server.crl);
+	daemon->crl = daemon_stamp_lists(daemon->conf);
 	error = daemon_check_readable(daemon->conf, message);
 	if (!error)
 		error = net_server_reload(daemon->net, &daemon->net_options, message);
@@ -160,7 +166,7 @@ static int daemon_reload_certificates(struct daemon *daemon, char message[DAEMON
 		log_error("certificates_refused", "message=%s", message);
 	else
 		log_notice("certificates_taken", NULL);
-	daemon->crl_retry = error && daemon->conf->server.crl ? CRL_RETRY : 0;
+	daemon->crl_retry = error && (daemon->conf->server.crl || daemon->crl) ? CRL_RETRY : 0;
 	atomic_store(&daemon->ops.certificates_refused, error != 0);
 	return error;
 }
@@ -193,7 +199,7 @@ void daemon_watch_documents(struct daemon *daemon)
 
 void daemon_watch_crl(struct daemon *daemon)
 {
-	uint64_t now = stamp_of_path(daemon->conf->server.crl);
+	uint64_t now = daemon_stamp_lists(daemon->conf);
 	char message[DAEMON_MESSAGE_LEN] = "";
 
 	if (now != daemon->crl || (daemon->crl_retry && !--daemon->crl_retry))
@@ -229,17 +235,36 @@ static void daemon_reload_configuration(struct daemon *daemon, const char *confi
 	daemon_tell_reloaded(daemon, "configuration", error, message);
 }
 
-/* Adds new generations of the key file; the present ones stay. */
-static void daemon_reload_keys(struct daemon *daemon)
+/* systemd copies a credential when the unit starts, so a reload cannot see a new generation. */
+static bool daemon_key_is_outdated(const struct conf *conf, const char *config)
 {
-	int error = keys_reload(daemon->keys, daemon->conf->store.key);
+	const char *slash = strrchr(config, '/');
+	char origin[PATH_MAX];
 
+	snprintf(origin, sizeof(origin), "%.*sstore.key", slash ? (int)(slash + 1 - config) : 0,
+		 config);
+	return keyfile_is_outdated(conf->store.key, origin);
+}
+
+/* Adds new generations of the key file; the present ones stay. */
+static void daemon_reload_keys(struct daemon *daemon, const char *config)
+{
+	const char *name = daemon->conf->store.key;
+	char message[DAEMON_MESSAGE_LEN] = "";
+	int error = keys_reload(daemon->keys, name);
+
+	if (!error && daemon_key_is_outdated(daemon->conf, config))
+		error = keyfile_fail(
+			"store.key has changed, but systemd loads it only at the start; "
+			"restart the service");
 	if (error)
-		log_error("keys_refused", "reason=%s generations=%u", bm_error_reason(error),
-			  keys_generations(daemon->keys));
+		keysource_explain(name, error, message, sizeof(message));
+	if (error)
+		log_error("keys_refused", "reason=%s generations=%u message=%s",
+			  bm_error_reason(error), keys_generations(daemon->keys), message);
 	else
 		log_notice("keys_taken", "generations=%u", keys_generations(daemon->keys));
-	daemon_tell_reloaded(daemon, "keys", error, "");
+	daemon_tell_reloaded(daemon, "keys", error, message);
 }
 
 void daemon_reload(struct daemon *daemon, const char *config)
@@ -252,7 +277,7 @@ void daemon_reload(struct daemon *daemon, const char *config)
 	pthread_mutex_lock(&reloads->lock);
 	met = reloads->asked;
 	reloads->n = 0;
-	daemon_reload_keys(daemon);
+	daemon_reload_keys(daemon, config);
 	daemon_reload_configuration(daemon, config);
 	if (daemon_has_two_persons(daemon->conf))
 		daemon_ignore_policy(daemon);

@@ -242,11 +242,16 @@ static void scrape_write_log(const struct ops *ops, FILE *out)
 	db_abort(&txn);
 }
 
-static void scrape_write_expiry(FILE *out, const char *which, int64_t ms)
+static void scrape_write_certificates(FILE *out, const struct metric *metric, int64_t server_ms,
+				      int64_t client_ca_ms)
 {
-	if (ms)
-		metrics_write_sample(out, &metric_certificate_expiry_seconds,
-				     (const char *[]){which}, (double)ms / 1000);
+	metrics_write_head(out, metric);
+	if (server_ms)
+		metrics_write_sample(out, metric, (const char *[]){"server"},
+				     (double)server_ms / 1000);
+	if (client_ca_ms)
+		metrics_write_sample(out, metric, (const char *[]){"client_ca"},
+				     (double)client_ca_ms / 1000);
 }
 
 /* Sites and classes with connections; those beyond are left out. */
@@ -254,7 +259,7 @@ static void scrape_write_expiry(FILE *out, const char *which, int64_t ms)
 
 struct scrape_group {
 	struct policy_endpoint endpoint; /* one of them */
-	int64_t ends_ms;
+	int64_t ends_ms, lifetime_ms;
 };
 
 struct scrape_groups {
@@ -275,10 +280,10 @@ static void scrape_add_peer(void *ctx, const struct net_peer *peer)
 		i++;
 	if (i == MAX_GROUPS)
 		return;
-	if (i == groups->n)
-		groups->list[groups->n++] = (struct scrape_group){endpoint, peer->not_after_ms};
-	else if (peer->not_after_ms < groups->list[i].ends_ms)
-		groups->list[i].ends_ms = peer->not_after_ms;
+	if (i == groups->n || peer->not_after_ms < groups->list[i].ends_ms)
+		groups->list[i] =
+			(struct scrape_group){endpoint, peer->not_after_ms, peer->lifetime_ms};
+	groups->n += i == groups->n;
 }
 
 /* Gates that were set up on one day lose their certificates on one day, too. */
@@ -297,6 +302,12 @@ static void scrape_write_peers(const struct ops *ops, FILE *out)
 				     (const char *[]){groups->list[i].endpoint.site,
 						      groups->list[i].endpoint.class},
 				     (double)groups->list[i].ends_ms / 1000);
+	metrics_write_head(out, &metric_estate_certificate_lifetime_seconds);
+	for (size_t i = 0; i < groups->n; i++)
+		metrics_write_sample(out, &metric_estate_certificate_lifetime_seconds,
+				     (const char *[]){groups->list[i].endpoint.site,
+						      groups->list[i].endpoint.class},
+				     (double)groups->list[i].lifetime_ms / 1000);
 	free(groups);
 }
 
@@ -313,9 +324,10 @@ static void scrape_write_net(const struct ops *ops, FILE *out)
 			    (double)net.handshake_failures);
 	metrics_write_value(out, &metric_tls_expired_total, (double)net.expired);
 	metrics_write_value(out, &metric_message_bytes_held, (double)net.bytes_held);
-	metrics_write_head(out, &metric_certificate_expiry_seconds);
-	scrape_write_expiry(out, "server", net.certificate_ends_ms);
-	scrape_write_expiry(out, "client_ca", net.client_ca_ends_ms);
+	scrape_write_certificates(out, &metric_certificate_expiry_seconds, net.certificate_ends_ms,
+				  net.client_ca_ends_ms);
+	scrape_write_certificates(out, &metric_certificate_lifetime_seconds,
+				  net.certificate_lifetime_ms, net.client_ca_lifetime_ms);
 	metrics_write_value(out, &metric_connections_revoked_total, (double)net.revoked);
 	metrics_write_value(out, &metric_connection_rests_total, (double)net.rests);
 	if (net.crl_ends_ms)

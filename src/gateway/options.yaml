@@ -12,9 +12,9 @@ service:
       default: client.pem
       text: The gateway's own certificate as an endpoint, PEM.
     private_key:
-      kind: file_path
+      kind: key
       default: client.key
-      text: Its private key, PEM.
+      text: "Its private key: PEM, a credential or a PKCS#11 URI, as KEYS in biomatchd.yaml(5) says."
     ca:
       kind: file_path
       default: ca.pem

@@ -11,6 +11,27 @@ int64_t tls_time_ms(const ASN1_TIME *time)
 	return ASN1_TIME_to_tm(time, &tm) == 1 ? (int64_t)timegm(&tm) * 1000 : 0;
 }
 
+int64_t tls_lifetime_ms(const X509 *certificate)
+{
+	return tls_time_ms(X509_get0_notAfter(certificate)) -
+	       tls_time_ms(X509_get0_notBefore(certificate));
+}
+
+int64_t tls_client_ca_lifetime_ms(SSL_CTX *tls)
+{
+	STACK_OF(X509_OBJECT) *objects = X509_STORE_get0_objects(SSL_CTX_get_cert_store(tls));
+	const X509 *first = NULL;
+
+	for (int i = 0; i < sk_X509_OBJECT_num(objects); i++) {
+		const X509 *ca = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(objects, i));
+
+		if (ca && (!first || ASN1_TIME_compare(X509_get0_notAfter(ca),
+						       X509_get0_notAfter(first)) < 0))
+			first = ca;
+	}
+	return first ? tls_lifetime_ms(first) : 0;
+}
+
 bool tls_is_current(SSL_CTX *tls)
 {
 	const X509 *own = SSL_CTX_get0_certificate(tls);

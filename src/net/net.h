@@ -1,5 +1,5 @@
 /*
- * The gRPC server transport: TCP, TLS 1.3 with required client certificates,
+ * The gRPC server transport: TCP, TLS with required client certificates,
  * HTTP/2, gRPC framing, deadlines, cancellation, flow control and drain. It
  * moves messages as bytes and knows nothing of what they say.
  *
@@ -37,8 +37,9 @@ struct net_call;
 
 /* Who is at the other end, fixed by the TLS handshake. */
 struct net_peer {
-	char uri[NET_PEER_MAX]; /* the certificate's SAN URI "biomatch://..."; "" if none */
+	char uri[NET_PEER_MAX]; /* the endpoint "biomatch://..." (certname.h); "" if none */
 	char serial[64];        /* certificate serial number, hexadecimal */
+	int64_t lifetime_ms;    /* from the beginning of its validity to the end */
 	int64_t not_after_ms;   /* end of the certificate's validity */
 };
 
@@ -109,9 +110,12 @@ struct net_web {
 
 struct net_options {
 	const char *listen; /* "host:port", port 0 for any; or "fd:N" for a listening socket */
-	const char *certificate, *private_key; /* PEM files */
+	const char *certificate, *private_key; /* PEM; the name of a key (keysource.h) */
 	const char *client_ca;                 /* PEM; revocation lists in it are honoured */
-	const char *crl;           /* PEM, revocation lists of those CAs; NULL for none */
+	const char *crl;     /* PEM, revocation lists of those CAs; NULL for none */
+	const char *own_crl; /* further lists, which need not exist or cover each CA; or NULL */
+	const char *endpoint_names; /* rules of certname.h, borrowed; NULL for none */
+	bool allows_tls_1_2;
 	const struct net_web *web; /* borrowed; NULL: the server speaks gRPC */
 	unsigned threads;
 	/*
@@ -196,6 +200,7 @@ struct net_stat {
 	/* Ends of validity, wall clock: the certificate's and, of the client CAs, the first and
 	 * last. */
 	int64_t certificate_ends_ms, client_ca_ends_ms, client_cas_end_ms;
+	int64_t certificate_lifetime_ms, client_ca_lifetime_ms; /* of the CAs, the first to end */
 	int64_t crl_ends_ms;   /* when the first revocation list ought to be replaced; 0 without */
 	unsigned cas_unlisted; /* client CAs without a revocation list, where others have one */
 	uint32_t late_ms;      /* of the slowest loop, behind its next sweep */

@@ -3,6 +3,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "base/log.h"
 #include "base/pem.h"
@@ -101,10 +102,10 @@ static int revocation_find(const STACK_OF(X509_OBJECT) * objects, X509 *issuer, 
 }
 
 /*
- * Every certificate of the chain. An endpoint's own is good only under a list of its issuer; of the
- * CAs above, those are checked of whose issuer there is a list.
+ * Every certificate of the chain. With needs_list, an endpoint's own is good only under a list of
+ * its issuer; of the CAs above, those are checked of whose issuer there is a list.
  */
-static int revocation_check(X509_STORE_CTX *at)
+static int revocation_check_chain(X509_STORE_CTX *at, bool needs_list)
 {
 	const STACK_OF(X509_OBJECT) *objects =
 		X509_STORE_get0_objects(X509_STORE_CTX_get0_store(at));
@@ -115,13 +116,49 @@ static int revocation_check(X509_STORE_CTX *at)
 		X509 *issuer = sk_X509_value(chain, i + 1 < n ? i + 1 : i);
 		int error = revocation_find(objects, issuer, sk_X509_value(chain, i));
 
-		if (error == X509_V_OK || (i && error == X509_V_ERR_UNABLE_TO_GET_CRL))
+		if (error == X509_V_OK ||
+		    ((i || !needs_list) && error == X509_V_ERR_UNABLE_TO_GET_CRL))
 			continue;
 		X509_STORE_CTX_set_error_depth(at, i);
 		X509_STORE_CTX_set_error(at, error);
 		return 0;
 	}
 	return 1;
+}
+
+static int revocation_check(X509_STORE_CTX *at)
+{
+	return revocation_check_chain(at, true);
+}
+
+static int revocation_check_listed(X509_STORE_CTX *at)
+{
+	return revocation_check_chain(at, false);
+}
+
+/*
+ * The lists of `biomatch cert revoke`, which no option names. They must not lock out the endpoints
+ * of other CAs, and the list of a CA that is no longer trusted is left out.
+ */
+static int revocation_add_own(X509_STORE *store, const char *file, char message[256])
+{
+	X509_STORE *own = X509_STORE_new();
+	int error = own ? revocation_add_lists(own, file, message) : BM_ENOMEM;
+	const STACK_OF(X509_OBJECT) *lists = own ? X509_STORE_get0_objects(own) : NULL;
+
+	for (int i = 0; !error && i < sk_X509_OBJECT_num(lists); i++) {
+		X509_CRL *list = X509_OBJECT_get0_X509_CRL(sk_X509_OBJECT_value(lists, i));
+
+		if (!revocation_is_signed(X509_STORE_get0_objects(store), list))
+			log_warning("revocation_list_ignored", "file=%s hint=%s", file,
+				    "none of the client CAs has signed one of its lists");
+		else if (X509_STORE_add_crl(store, list) != 1)
+			error = revocation_fail(message, file, "not usable as revocation list");
+	}
+	X509_STORE_free(own);
+	if (X509_STORE_get_check_revocation(store) != revocation_check)
+		X509_STORE_set_check_revocation(store, revocation_check_listed);
+	return error;
 }
 
 /* The next CA from *at on that has no list, where others have one; NULL for none. */
@@ -194,8 +231,6 @@ int revocation_load(X509_STORE *store, X509_STORE *before, const struct net_opti
 	if (error)
 		return error;
 	objects = X509_STORE_get0_objects(store);
-	/* By its first user otherwise, while others read it. */
-	sk_X509_OBJECT_sort(objects);
 	for (int i = 0; i < sk_X509_OBJECT_num(objects); i++) {
 		X509_CRL *list = X509_OBJECT_get0_X509_CRL(sk_X509_OBJECT_value(objects, i));
 
@@ -207,7 +242,11 @@ int revocation_load(X509_STORE *store, X509_STORE *before, const struct net_opti
 				"a revocation list that none of the client CAs has signed");
 		X509_STORE_set_check_revocation(store, revocation_check);
 	}
-	return revocation_check_complete(store, before, file, message);
+	if (options->own_crl && !access(options->own_crl, F_OK))
+		error = revocation_add_own(store, options->own_crl, message);
+	/* By its first user otherwise, while others read it. */
+	sk_X509_OBJECT_sort(objects);
+	return error ? error : revocation_check_complete(store, before, file, message);
 }
 
 bool revocation_trusts(X509_STORE *store, SSL *ssl)

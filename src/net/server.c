@@ -172,6 +172,8 @@ void net_server_stat(struct net_server *server, struct net_stat *out)
 		.calls_open = atomic_load(&core->calls_open),
 		.certificate_ends_ms =
 			tls_time_ms(X509_get0_notAfter(SSL_CTX_get0_certificate(tls))),
+		.certificate_lifetime_ms = tls_lifetime_ms(SSL_CTX_get0_certificate(tls)),
+		.client_ca_lifetime_ms = tls_client_ca_lifetime_ms(tls),
 		.crl_ends_ms = revocation_ends_ms(SSL_CTX_get_cert_store(tls)),
 		.cas_unlisted = revocation_count_unlisted(SSL_CTX_get_cert_store(tls)),
 		.late_ms = server_late_ms(server),

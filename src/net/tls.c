@@ -6,10 +6,13 @@
 
 #include "base/anchor.h"
 #include "base/certform.h"
+#include "base/certname.h"
 #include "base/file.h"
+#include "base/keysource.h"
 #include "base/log.h"
 #include "base/pem.h"
 #include "base/priority.h"
+#include "base/tlsconf.h"
 #include "tls.h"
 
 /* CAs between an endpoint's certificate and the root. */
@@ -82,34 +85,11 @@ static void tls_check_private(const char *file)
 			    "others than its owner can read it; give it mode 0600");
 }
 
-static bool tls_is_mismatch(unsigned long error)
+static int tls_load_key(SSL_CTX *tls, const char *name, char message[256])
 {
-	return ERR_GET_LIB(error) == ERR_LIB_X509 &&
-	       (ERR_GET_REASON(error) == X509_R_KEY_VALUES_MISMATCH ||
-		ERR_GET_REASON(error) == X509_R_KEY_TYPE_MISMATCH);
-}
+	const int error = tlsconf_use_key(tls, name);
 
-static int tls_load_key(SSL_CTX *tls, const char *file, char message[256])
-{
-	bool encrypted = false;
-	int loaded;
-
-	SSL_CTX_set_default_passwd_cb_userdata(tls, &encrypted);
-	loaded = SSL_CTX_use_PrivateKey_file(tls, file, SSL_FILETYPE_PEM);
-	SSL_CTX_set_default_passwd_cb_userdata(tls, NULL);
-	if (loaded != 1 && !encrypted)
-		return tls_fail(message, file,
-				tls_is_mismatch(ERR_peek_last_error())
-					? "does not fit the certificate"
-					: "not a usable private key");
-	if (loaded == 1)
-		return 0;
-	ERR_clear_error();
-	snprintf(message, 256,
-		 "%.120s: the private key is encrypted; 'openssl pkey -in KEY -out NEW' removes "
-		 "its pass phrase",
-		 file);
-	return BM_ETLS;
+	return error ? keysource_explain(name, error, message, 256) : 0;
 }
 
 static int tls_load_files(SSL_CTX *tls, SSL_CTX *before, const struct net_options *options,
@@ -124,8 +104,6 @@ static int tls_load_files(SSL_CTX *tls, SSL_CTX *before, const struct net_option
 	error = tls_load_key(tls, options->private_key, message);
 	if (error)
 		return error;
-	if (SSL_CTX_check_private_key(tls) != 1)
-		return tls_fail(message, options->private_key, "does not fit the certificate");
 	if (SSL_CTX_load_verify_locations(tls, options->client_ca, NULL) != 1)
 		return tls_fail(message, options->client_ca, "not usable as client CA");
 	X509_STORE_set_verify_cb(SSL_CTX_get_cert_store(tls), anchor_allow_issuing_ca);
@@ -187,7 +165,8 @@ static int tls_prove(SSL_CTX *tls, const struct net_options *options, char messa
 
 /*
  * Between two messages of a handshake who waits may have the processor. Afterwards the TLS
- * library changes keys by itself, as often as it is asked: a change is paid for as a frame is.
+ * library changes keys, or refuses to renegotiate, as often as it is asked: each request is paid
+ * for as a frame is.
  */
 static void tls_message_seen(int is_write, int version, int type, const void *data, size_t len,
 			     SSL *ssl, void *ctx)
@@ -195,12 +174,13 @@ static void tls_message_seen(int is_write, int version, int type, const void *da
 	struct net_meter *meter = SSL_get_app_data(ssl);
 
 	(void)version;
+	(void)data;
 	(void)ctx;
 	if (type != SSL3_RT_HANDSHAKE)
 		return;
 	if (!meter)
 		priority_offer();
-	else if (!is_write && len && *(const uint8_t *)data == SSL3_MT_KEY_UPDATE)
+	else if (!is_write && len)
 		(void)net_meter_take(meter, clock_monotonic_ns());
 }
 
@@ -218,8 +198,6 @@ int tls_context(const struct net_options *options, SSL_CTX *before, SSL_CTX **ou
 
 	if (!tls)
 		return BM_ENOMEM;
-	/* No tickets and no cache: a session never outlives what was checked for it. */
-	SSL_CTX_set_session_cache_mode(tls, SSL_SESS_CACHE_OFF);
 	/* Requests do not stay behind in the library's buffers. */
 	SSL_CTX_set_options(tls, SSL_OP_CLEANSE_PLAINTEXT);
 	SSL_CTX_set_verify(tls, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
@@ -229,9 +207,8 @@ int tls_context(const struct net_options *options, SSL_CTX *before, SSL_CTX **ou
 	/* Whatever is no data ends a read, so that no peer keeps one going. */
 	SSL_CTX_clear_mode(tls, SSL_MODE_AUTO_RETRY);
 	SSL_CTX_set_msg_callback(tls, tls_message_seen);
-	if (SSL_CTX_set_min_proto_version(tls, TLS1_3_VERSION) != 1 ||
-	    SSL_CTX_set1_groups_list(tls, "X25519:P-256:P-384") != 1 ||
-	    SSL_CTX_set_num_tickets(tls, 0) != 1)
+	if (!tlsconf_limit_server(tls, options->allows_tls_1_2) ||
+	    SSL_CTX_set_app_data(tls, (uintptr_t)options->endpoint_names) != 1)
 		error = tls_fail(message, options->certificate, "TLS 1.3 is not to be had");
 	else
 		error = tls_load_files(tls, before, options, message);
@@ -243,45 +220,6 @@ int tls_context(const struct net_options *options, SSL_CTX *before, SSL_CTX **ou
 	}
 	*out = tls;
 	return 0;
-}
-
-static bool tls_names_endpoint(const GENERAL_NAME *name)
-{
-	static const char scheme[] = "biomatch://";
-	const size_t len = sizeof(scheme) - 1;
-
-	return name->type == GEN_URI &&
-	       (size_t)ASN1_STRING_length(name->d.uniformResourceIdentifier) > len &&
-	       !memcmp(ASN1_STRING_get0_data(name->d.uniformResourceIdentifier), scheme, len);
-}
-
-/* Nothing where there are two names, or one that could be read as another. */
-static void tls_copy_uri(const GENERAL_NAMES *names, struct net_peer *out)
-{
-	const ASN1_IA5STRING *uri = NULL;
-	const unsigned char *text;
-	int len;
-
-	for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
-		const GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
-
-		if (!tls_names_endpoint(name))
-			continue;
-		if (uri)
-			return;
-		uri = name->d.uniformResourceIdentifier;
-	}
-	if (!uri)
-		return;
-	text = ASN1_STRING_get0_data(uri);
-	len = ASN1_STRING_length(uri);
-	if ((size_t)len >= sizeof(out->uri))
-		return;
-	for (int i = 0; i < len; i++) {
-		if (text[i] <= ' ' || text[i] > '~')
-			return;
-	}
-	memcpy(out->uri, text, (size_t)len);
 }
 
 static int tls_copy_serial(const X509 *certificate, struct net_peer *out)
@@ -298,18 +236,15 @@ static int tls_copy_serial(const X509 *certificate, struct net_peer *out)
 	return error;
 }
 
-static int tls_read_peer(const X509 *certificate, struct net_peer *out)
-{
-	int found, error;
-	GENERAL_NAMES *names = X509_get_ext_d2i(certificate, NID_subject_alt_name, &found, NULL);
+_Static_assert(NET_PEER_MAX == CERTNAME_MAX, "the endpoint is written in place");
 
-	*out = (struct net_peer){0};
-	/* A name that cannot be read must not count as no name. */
-	error = names || found < 0 ? 0 : BM_ETLS;
-	if (names) {
-		tls_copy_uri(names, out);
-		GENERAL_NAMES_free(names);
-	}
+static int tls_read_peer(const SSL *ssl, const X509 *certificate, struct net_peer *out)
+{
+	int error;
+
+	*out = (struct net_peer){.lifetime_ms = tls_lifetime_ms(certificate)};
+	error = certname_endpoint(certificate, SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)),
+				  out->uri);
 	if (!error)
 		error = tls_copy_serial(certificate, out);
 	out->not_after_ms = tls_time_ms(X509_get0_notAfter(certificate));
@@ -319,7 +254,7 @@ static int tls_read_peer(const X509 *certificate, struct net_peer *out)
 int tls_peer(SSL *ssl, struct net_peer *out)
 {
 	X509 *certificate = SSL_get1_peer_certificate(ssl);
-	int error = certificate ? tls_read_peer(certificate, out) : BM_ETLS;
+	int error = certificate ? tls_read_peer(ssl, certificate, out) : BM_ETLS;
 
 	X509_free(certificate);
 	return error;
@@ -331,10 +266,13 @@ const char *tls_refusal(SSL *ssl, struct net_peer *out)
 	long why = SSL_get_verify_result(ssl);
 
 	*out = (struct net_peer){0};
+	/* The thread's last error is this connection's only if it has just sent its alert. */
 	if (why == X509_V_OK)
-		return NULL;
+		return SSL_want_nothing(ssl) && BIO_number_written(SSL_get_wbio(ssl))
+			       ? tlsconf_refusal(ssl)
+			       : NULL;
 	/* A name that cannot be read is left out. */
 	if (sk_X509_num(chain) > 0)
-		(void)!tls_read_peer(sk_X509_value(chain, 0), out);
+		(void)!tls_read_peer(ssl, sk_X509_value(chain, 0), out);
 	return X509_verify_cert_error_string(why);
 }

@@ -55,7 +55,7 @@ class Machine(Outages):
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/kiosk"), "biomatch://example/hall/kiosk/1")
         self.kiosk = Client(self, self.ports[0], "kiosk")
         self.kiosk.channel.unary_unary("/grpc.health.v1.Health/Check")(b"", timeout=WAIT)
-        self.go(10 * DAY)
+        self.go(25 * DAY)
 
     def renew_kiosk(self) -> None:
         self.kiosk.channel.close()
@@ -140,7 +140,7 @@ class Machine(Outages):
 
 
 CASES = (
-    Case("An endpoint's certificate ends within three weeks", Machine.connect_kiosk,
+    Case("An endpoint's certificate ends soon", Machine.connect_kiosk,
          "", ("BiomatchEndpointCertificateExpires (site hall, class kiosk)",),
          "`biomatch renew` for it, and a new connection", Machine.renew_kiosk),
     Case("The server's certificate ends within three weeks", lambda m: m.go(340 * DAY),

@@ -67,7 +67,7 @@ class Renewal(Place):
         self.assertEqual(self.days("pki/server.pem"), 365)
         self.assertEqual(self.ask(daemon, "health"), 0)
         self.assertEqual(sorted(os.listdir(self.path("pki"))),
-                         ["admin.key", "admin.pem", "ca.key", "ca.pem", "server.key", "server.pem"])
+                         ["admin.key", "admin.pem", "ca.issued", "ca.key", "ca.pem", "server.key", "server.pem"])
 
     def test_expired_does_not_replace_valid(self):
         daemon = self.start()

@@ -205,11 +205,14 @@ static void load_lists(void)
 
 static void show(const uint8_t *data, size_t size)
 {
+	SSL *ssl = SSL_new(server);
 	struct net_peer peer;
 	int error;
 
+	REQUIRE(ssl);
 	shown = d2i_X509(NULL, &data, (long)size);
-	error = tls_peer(NULL, &peer);
+	error = tls_peer(ssl, &peer);
+	SSL_free(ssl);
 	REQUIRE(shown ? error <= 0 : error == BM_ETLS);
 	REQUIRE(!*peer.uri || !strncmp(peer.uri, "biomatch://", 11));
 	for (const char *p = peer.uri; *p; p++)

@@ -28,6 +28,23 @@ tests:
               summary: The daemon does not answer.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchdown
 
+  - name: BiomatchDown
+    interval: 1m
+    input_series:
+      - series: 'up{instance="a:8444",job="kubernetes-pods",app_kubernetes_io_name="biomatchd"}'
+        values: '1x9 0x9'
+      - series: 'up{instance="b:80",job="kubernetes-pods",app_kubernetes_io_name="other"}'
+        values: '0x19'
+    alert_rule_test:
+      - {eval_time: 9m, alertname: BiomatchDown, exp_alerts: []}
+      - eval_time: 12m
+        alertname: BiomatchDown
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: "a:8444", job: kubernetes-pods, app_kubernetes_io_name: biomatchd}
+            exp_annotations:
+              summary: The daemon does not answer.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchdown
+
   - name: BiomatchRestarts
     interval: 1m
     input_series:
@@ -394,7 +411,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: "a:8444", job: biomatchd, certificate: server}
             exp_annotations:
-              summary: A certificate ends within three weeks.
+              summary: A certificate ends soon.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcertificateexpires
 
   - name: BiomatchCertificateExpired
@@ -409,7 +426,26 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: "a:8444", job: biomatchd, certificate: client_ca}
             exp_annotations:
-              summary: A certificate has ended or ends within two days.
+              summary: A certificate has ended or is about to end.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcertificateexpired
+
+  # A certificate for an hour.
+  - name: BiomatchCertificateExpired
+    interval: 1m
+    input_series:
+      - series: 'biomatch_certificate_expiry_seconds{instance="a:8444",job="biomatchd",certificate="server"}'
+        values: '3600x60'
+      - series: 'biomatch_certificate_lifetime_seconds{instance="a:8444",job="biomatchd",certificate="server"}'
+        values: '3600x60'
+    alert_rule_test:
+      - {eval_time: 45m, alertname: BiomatchCertificateExpires, exp_alerts: []}
+      - {eval_time: 56m, alertname: BiomatchCertificateExpired, exp_alerts: []}
+      - eval_time: 58m
+        alertname: BiomatchCertificateExpired
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: "a:8444", job: biomatchd, certificate: server}
+            exp_annotations:
+              summary: A certificate has ended or is about to end.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcertificateexpired
 
   - name: BiomatchEndpointCertificateExpires
@@ -419,6 +455,10 @@ tests:
         values: '3000000x30 1000000x30'
       - series: 'biomatch_estate_certificate_expiry_seconds{instance="a:8444",job="biomatchd",site="hall",class="kiosk"}'
         values: '90000000x60'
+      - series: 'biomatch_estate_certificate_expiry_seconds{instance="a:8444",job="biomatchd",site="hall",class="daily"}'
+        values: '80000x60'
+      - series: 'biomatch_estate_certificate_lifetime_seconds{instance="a:8444",job="biomatchd",site="hall",class="daily"}'
+        values: '86400x60'
     alert_rule_test:
       - {eval_time: 33m, alertname: BiomatchEndpointCertificateExpires, exp_alerts: []}
       - eval_time: 40m
@@ -426,7 +466,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: "a:8444", job: biomatchd, site: hall, class: lane}
             exp_annotations:
-              summary: The certificate of an endpoint ends within three weeks.
+              summary: The certificate of an endpoint ends soon.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchendpointcertificateexpires
 
   - name: BiomatchEndpointCertificateExpired

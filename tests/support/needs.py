@@ -48,6 +48,7 @@ NEEDS = {
     "artemis": (lambda build: programs("java")(build) and files("build/artemis")(build), SETUP),
     "browser": (programs("chromium", "certutil", "curl"), SETUP),
     "data": (lambda _: os.path.isdir(DATA), "set BIOMATCH_DATA to the folder of labelled faces and other outside files"),
+    "fips": (files("/usr/lib/*/ossl-modules/fips.so"), "run make test-fips, or install openssl-provider-fips of Debian 13"),
     "former": (files("build/former/*/build/release/biomatchd"), "run: make former"),
     "grpc++": (files("/usr/bin/grpc_cpp_plugin", "/usr/include/grpcpp/grpcpp.h"), SETUP),
     "haproxy": (programs("haproxy"), SETUP),
@@ -62,6 +63,7 @@ NEEDS = {
     "release": (is_release, "use the build without sanitizers"),
     "root": (lambda _: os.geteuid() == 0, "run it with sudo"),
     "shells": (programs("fish", "zsh"), SETUP),
+    "softhsm": (programs("softhsm2-util"), SETUP),
     "user-namespaces": (has_user_namespaces, "allow them in the kernel"),
 }
 

@@ -1,8 +1,14 @@
 #include "conf.h"
 
+#include <errno.h>
 #include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
+#include "base/certname.h"
 #include "base/parse.h"
 #include "machine.h"
 #include "table.h"
@@ -103,6 +109,60 @@ static int conf_check_log(const struct conf_table *l)
 	return conf_check_peers(l);
 }
 
+static int conf_check_names(const struct conf_table *l)
+{
+	char wrong[CERTNAME_MAX];
+
+	if (!certname_check_rules(((const struct conf *)l->values)->server.endpoint_names, wrong))
+		return 0;
+	return conf_refuse(l, "server", "endpoint_names", "server.endpoint_names: %s", wrong);
+}
+
+/* "pki/ca.pem" has the list "pki/ca.crl". */
+static int conf_name_own_crl(struct conf *c)
+{
+	const char *ca = c->server.client_ca;
+	size_t len = strlen(ca);
+
+	if (len > 4 && !strcmp(ca + len - 4, ".pem"))
+		len -= 4;
+	return snprintf(c->own_crl, sizeof(c->own_crl), "%.*s.crl", (int)len, ca) < PATH_MAX
+		       ? 0
+		       : BM_ENOMEM;
+}
+
+/*
+ * Kubernetes leaves a volume with root, and lets the pod's group write there. The store needs a
+ * directory of its own user, so it is made one level below.
+ */
+static int conf_enter_volume(const struct conf_table *l)
+{
+	struct conf *c = l->values;
+	char inner[PATH_MAX], *path;
+	struct stat st;
+
+	if (stat(c->store.path, &st) || st.st_uid || !(st.st_mode & S_IWGRP) ||
+	    st.st_mode & S_ISVTX)
+		return 0;
+	snprintf(inner, sizeof(inner), "%.4000s/data.mdb", c->store.path);
+	if (!access(inner, F_OK))
+		return 0;
+	snprintf(inner, sizeof(inner), "%.4000s/store", c->store.path);
+	if (!geteuid() && access(inner, F_OK))
+		return 0;
+	/* Some storage drivers open it to the group again at each mount. */
+	if ((mkdir(inner, 0700) && errno != EEXIST) || chmod(inner, 0700))
+		return conf_refuse(l, "store", "path",
+				   "store.path: %.120s: %s; run as the user that owns it", inner,
+				   strerror(errno));
+	path = strdup(inner);
+	if (!path)
+		return BM_ENOMEM;
+	free(c->store.path);
+	c->store.path = path;
+	return 0;
+}
+
 static int conf_check(const struct conf_table *l)
 {
 	struct conf *c = l->values;
@@ -112,6 +172,12 @@ static int conf_check(const struct conf_table *l)
 
 	conf_machine_fit(&machine, c);
 	error = check_limits(l);
+	if (!error)
+		error = conf_check_names(l);
+	if (!error)
+		error = conf_name_own_crl(c);
+	if (!error)
+		error = conf_enter_volume(l);
 	if (!error)
 		error = conf_check_follow(l);
 	return error ? error : conf_check_log(l);

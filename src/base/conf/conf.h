@@ -8,6 +8,7 @@
 #ifndef BASE_CONF_CONF_H
 #define BASE_CONF_CONF_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -27,6 +28,8 @@ struct conf {
 	CONF_FIELDS;
 	/* server.max_connections, also in a process that may open fewer files than this one. */
 	unsigned least_connections;
+	/* Where `biomatch cert revoke` writes the list of server.client_ca; it need not exist. */
+	char own_crl[PATH_MAX];
 };
 
 /*

@@ -16,6 +16,8 @@
 		char *private_key; \
 		char *client_ca; \
 		char *crl; /* NULL if not set */ \
+		char *min_tls; \
+		char *endpoint_names; /* NULL if not set */ \
 		unsigned threads; \
 		unsigned max_connections; \
 		unsigned max_streams; \

@@ -27,12 +27,12 @@ server:
       shipped: The service's certificate, its key, and the CAs of its clients. `biomatch init` makes them.
       text: The service's certificate chain, PEM. Read again on SIGHUP.
     private_key:
-      kind: file_path
+      kind: key
       default: pki/server.key
       shipped: true
       text: >-
-        The private key of the certificate, PEM, not encrypted. Only its owner should be able to read it (mode 0600),
-        otherwise the log has a warning; a key that belongs to root may be readable by the daemon's group. Read again on
+        The private key of the certificate, PEM without a pass phrase; see KEYS. Only its owner should be able to read
+        it (mode 0600), otherwise the log has a warning; a key that belongs to root may be readable by the daemon's group. Read again on
         SIGHUP.
     client_ca:
       kind: file_path
@@ -43,13 +43,30 @@ server:
         root is trusted, at most three between an endpoint and the root. Read again on SIGHUP.
     crl:
       kind: file_maybe
-      shipped: The revocation lists of those CAs. Without them, revocation is not checked.
+      shipped: The revocation lists of your own CAs. The list of `biomatch cert revoke` is loaded without this.
       example: pki/crl.pem
       text: >-
         Revocation lists of the client CAs, PEM, or a single one in DER.
         Read again on SIGHUP, and within seconds of a change of the file. Every
-        one of the CAs, root and intermediate, needs a list in it; see REVOCATION in biomatchd(8). Without this option,
-        revocation is not checked.
+        one of the CAs, root and intermediate, needs a list in it; see REVOCATION in biomatchd(8). With or without this
+        option, the daemon also loads the list that `biomatch cert revoke` writes: the name of `server.client_ca` with
+        .crl in place of .pem.
+    min_tls:
+      kind: text
+      default: "1.3"
+      choices: ["1.3", "1.2"]
+      text: >-
+        The oldest version of TLS that is accepted, on the officers' port too. Clients on Windows 10 need 1.2. It is
+        allowed with ECDHE and AES-GCM or ChaCha20 alone, and shows the client's certificate to anyone on the network.
+    endpoint_names:
+      kind: pairs_maybe
+      text: >-
+        Rules that name the endpoint of a certificate without a biomatch:// URI. Each is a line "PATTERN": "ENDPOINT", as
+        in "spiffe://example.org/{site}/{class}/{n}": "biomatch://example/{site}/{class}/{n}". A pattern is a list of
+        conditions, separated by commas: a URI, `DNS:NAME`, a field of the subject as in `OU={class}`, or one of the
+        issuer as in `issuer.CN=Gates CA`. Exactly one name of the certificate has to fit each condition. A placeholder
+        takes letters, digits, dots, hyphens and underscores, up to the character that follows it. The first rule that
+        fits counts. `biomatch doctor --cert=FILE` shows the result.
     threads:
       kind: count
       default: auto
@@ -203,7 +220,8 @@ store:
       shipped: "On a local, encrypted disk. Keep a copy of store.key elsewhere: without it, the store is lost."
       text: >-
         Directory of the database; must exist and belong to the daemon's user. A local disk, never NFS; an encrypted
-        volume.
+        volume. If it belongs to root and its group may write there, as on a volume of Kubernetes, the daemon makes and
+        uses the directory `store` in it.
     map_size:
       kind: size
       default: auto
@@ -221,7 +239,7 @@ store:
         The store key: 32 random bytes, mode 0600 (`biomatch cert key FILE`), and up to 15 more of them, the generations
         that galleries may be moved to (`biomatch key add FILE`). Read again on SIGHUP, for generations that were added.
         Default: the systemd credential "store.key" if there is a credentials directory, otherwise store.key beside this
-        file. If you lose it, the store is lost.
+        file. A token can wrap it; see KEYS. If you lose it, the store is lost.
     queue:
       kind: count
       default: 1024
@@ -453,7 +471,7 @@ audit:
       text: >-
         The key that signs the audit log: 32 random bytes, mode 0600 (`biomatch cert audit OUT` makes it with its public
         key). Default: the systemd credential "audit.key" if there is a credentials directory, otherwise audit.key
-        beside this file.
+        beside this file. It may be an Ed25519 key in a token; see KEYS.
     checkpoint:
       kind: duration
       default: 10m
@@ -484,7 +502,7 @@ follow:
       kind: file_maybe
       text: This daemon's endpoint certificate, PEM. Needed with a leader.
     private_key:
-      kind: file_maybe
+      kind: key_maybe
       text: >-
         The private key of that certificate, PEM, under the same conditions as `server.private_key`. Needed with a
         leader.

@@ -8,8 +8,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/keysource.h"
 #include "base/log.h"
 #include "base/parse.h"
+#include "base/pkcs11_uri.h"
 
 /* What an option's value is, and where it stands. */
 struct value {
@@ -87,15 +89,12 @@ static int read_listen(const struct conf_table *l, const struct value *v)
 /* A path as the process reaches it; the caller frees it. NULL when memory is out. */
 static char *resolve(const struct conf_table *l, const struct value *v)
 {
-	const char *credentials = getenv("CREDENTIALS_DIRECTORY");
 	const char *slash = strrchr(l->path, '/');
 	char *path;
 	int n;
 
 	if (v->text[0] == '/')
 		n = asprintf(&path, "%s", v->text);
-	else if (v->option->kind == CONF_KEY_PATH && !v->at->key && credentials)
-		n = asprintf(&path, "%s/%s", credentials, v->text);
 	else if (slash)
 		n = asprintf(&path, "%.*s/%s", (int)(slash - l->path), l->path, v->text);
 	else
@@ -107,9 +106,14 @@ static char *resolve(const struct conf_table *l, const struct value *v)
 static int check_path(const char *path, enum conf_kind kind)
 {
 	static const int wanted[] = {
-		[CONF_FILE_PATH] = R_OK,       [CONF_FILE_MAYBE] = R_OK,
-		[CONF_PATH_MAYBE] = R_OK,      [CONF_KEY_PATH] = R_OK,
-		[CONF_DIR_READ] = R_OK | X_OK, [CONF_DIR_WRITE] = R_OK | W_OK | X_OK,
+		[CONF_FILE_PATH] = R_OK,
+		[CONF_FILE_MAYBE] = R_OK,
+		[CONF_PATH_MAYBE] = R_OK,
+		[CONF_KEY_PATH] = R_OK,
+		[CONF_KEY] = R_OK,
+		[CONF_KEY_MAYBE] = R_OK,
+		[CONF_DIR_READ] = R_OK | X_OK,
+		[CONF_DIR_WRITE] = R_OK | W_OK | X_OK,
 		[CONF_PROGRAM] = X_OK,
 	};
 	bool dir = kind == CONF_DIR_READ || kind == CONF_DIR_WRITE;
@@ -128,7 +132,7 @@ static int check_path(const char *path, enum conf_kind kind)
 
 static int read_path(const struct conf_table *l, const struct value *v)
 {
-	char *path;
+	char *path, shown[KEYSOURCE_SHOWN_MAX];
 	int error;
 
 	if (!*v->text)
@@ -138,11 +142,79 @@ static int read_path(const struct conf_table *l, const struct value *v)
 		return BM_ENOMEM;
 	error = check_path(path, v->option->kind);
 	if (error) {
-		error = fail_value(l, v, "%.160s: %s", path, strerror(error));
+		error = fail_value(l, v, "%.160s: %s", keysource_shown(path, shown),
+				   strerror(error));
 		free(path);
 		return error;
 	}
 	*(char **)field_of(l, v->option) = path;
+	return 0;
+}
+
+/* Only the packages' own configuration gets a key that is stored for their unit. */
+static bool conf_finds_stored(const struct conf_table *l, const struct value *v,
+			      char name[PATH_MAX])
+{
+	static const char folder[] = "/etc/biomatchd/";
+
+	snprintf(name, PATH_MAX, KEYFILE_CREDENTIAL "%s", v->text);
+	return !strncmp(l->path, folder, strlen(folder)) && keyfile_exists(name);
+}
+
+static int conf_read_uri(const struct conf_table *l, const struct value *v)
+{
+	struct pkcs11_uri uri;
+	const int error = pkcs11_uri_parse(v->text, &uri);
+
+	bytes_wipe(&uri, sizeof(uri));
+	return error ? fail_value(l, v, "%s", keyfile_fault()) : store_text(l, v, v->text);
+}
+
+/* Tokens and credentials are tried when a key is loaded, since not every command needs each key. */
+static int conf_read_key(const struct conf_table *l, const struct value *v)
+{
+	const bool is_usual = v->option->kind == CONF_KEY_PATH && !v->at->key;
+	char name[PATH_MAX], *path;
+	bool is_missing;
+
+	if (pkcs11_is_uri(v->text))
+		return conf_read_uri(l, v);
+	if (!keysource_is_path(v->text))
+		return store_text(l, v, v->text);
+	if (is_usual && keyfile_find_credential(v->text, name))
+		return store_text(l, v, name);
+	path = resolve(l, v);
+	if (!path)
+		return BM_ENOMEM;
+	is_missing = access(path, F_OK) && errno == ENOENT;
+	if (is_missing && keyfile_has_encrypted(path)) {
+		*(char **)field_of(l, v->option) = path;
+		return 0;
+	}
+	free(path);
+	if (is_missing && is_usual && conf_finds_stored(l, v, name))
+		return store_text(l, v, name);
+	return read_path(l, v);
+}
+
+static int conf_read_pairs(const struct conf_table *l, const struct value *v)
+{
+	char **field = field_of(l, v->option);
+
+	if (v->at->kind != YAML_MAP)
+		return fail_value(l, v, "needs lines like \"PATTERN\": \"TEXT\" below it");
+	for (const struct yaml_value *pair = v->at->first; pair; pair = pair->next) {
+		char *longer;
+
+		if (pair->kind != YAML_SCALAR || strpbrk(pair->key, "\t\n") ||
+		    strpbrk(pair->text, "\t\n"))
+			return fail_value(l, v, "\"%.64s\" needs one line of text", pair->key);
+		if (asprintf(&longer, "%s%s\t%s\n", *field ? *field : "", pair->key, pair->text) <
+		    0)
+			return BM_ENOMEM;
+		free(*field);
+		*field = longer;
+	}
 	return 0;
 }
 
@@ -232,6 +304,12 @@ static int conf_read_value(const struct conf_table *l, const struct value *v)
 		return store_text(l, v, v->text);
 	case CONF_RULES:
 		return read_rules(l, v);
+	case CONF_PAIRS_MAYBE:
+		return conf_read_pairs(l, v);
+	case CONF_KEY:
+	case CONF_KEY_MAYBE:
+	case CONF_KEY_PATH:
+		return conf_read_key(l, v);
 	case CONF_COUNT:
 		return conf_read_count(l, v);
 	case CONF_SIZE:
@@ -292,9 +370,10 @@ static int load_option(const struct conf_table *l, const struct conf_option *opt
 
 	if (!at->key && (option->kind == CONF_FILE_MAYBE || option->kind == CONF_PATH_MAYBE ||
 			 option->kind == CONF_TEXT_MAYBE || option->kind == CONF_LISTEN_MAYBE ||
+			 option->kind == CONF_KEY_MAYBE || option->kind == CONF_PAIRS_MAYBE ||
 			 option->kind == CONF_RULES))
 		return 0;
-	if (!is_single && option->kind != CONF_RULES)
+	if (!is_single && option->kind != CONF_RULES && option->kind != CONF_PAIRS_MAYBE)
 		return fail_value(l, &v, "needs a single value");
 	if (is_single && !v.text)
 		return fail_value(l, &v, "has no default and must be set");

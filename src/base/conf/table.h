@@ -22,18 +22,21 @@ enum conf_kind {
 	CONF_FILE_PATH,    /* char *: a file that can be read */
 	CONF_FILE_MAYBE,   /* as CONF_FILE_PATH; NULL where the file does not say it */
 	CONF_PATH_MAYBE,   /* as CONF_FILE_MAYBE; a directory will do as well */
-	CONF_KEY_PATH,  /* as CONF_FILE_PATH; by default a systemd credential where there are any */
-	CONF_DIR_READ,  /* char *: a directory */
-	CONF_DIR_WRITE, /* char *: a directory that can be written */
-	CONF_PROGRAM,   /* char *: an executable file */
-	CONF_TEXT,      /* char * */
-	CONF_TEXT_MAYBE, /* as CONF_TEXT; NULL where the file does not say it */
-	CONF_RULES,      /* char *: as CONF_TEXT_MAYBE, or a mapping as "KEY=WORD KEY=WORD" */
-	CONF_COUNT,      /* unsigned; 0 for "auto", if that is the default */
-	CONF_SIZE,       /* uint64_t, bytes; "auto" in the same way */
-	CONF_DURATION,   /* uint32_t, ms */
-	CONF_BOOL,       /* bool */
-	CONF_LEVEL,      /* enum log_level */
+	CONF_KEY,          /* char *: the name of a key (base/keysource.h) */
+	CONF_KEY_MAYBE,    /* as CONF_KEY; NULL if the file does not say it */
+	CONF_KEY_PATH,     /* as CONF_KEY; by default a systemd credential if there is one */
+	CONF_DIR_READ,     /* char *: a directory */
+	CONF_DIR_WRITE,    /* char *: a directory that can be written */
+	CONF_PROGRAM,      /* char *: an executable file */
+	CONF_TEXT,         /* char * */
+	CONF_TEXT_MAYBE,   /* as CONF_TEXT; NULL where the file does not say it */
+	CONF_RULES,        /* char *: as CONF_TEXT_MAYBE, or a mapping as "KEY=WORD KEY=WORD" */
+	CONF_PAIRS_MAYBE,  /* char *: a mapping as lines "KEY\tTEXT\n"; NULL as above */
+	CONF_COUNT,        /* unsigned; 0 for "auto", if that is the default */
+	CONF_SIZE,         /* uint64_t, bytes; "auto" in the same way */
+	CONF_DURATION,     /* uint32_t, ms */
+	CONF_BOOL,         /* bool */
+	CONF_LEVEL,        /* enum log_level */
 };
 
 struct conf_option {

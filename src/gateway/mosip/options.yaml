@@ -59,11 +59,11 @@ datashare:
       example: datashare-ca.pem
       text: The CA of those addresses, PEM. Without it, those of the system.
     key:
-      kind: file_maybe
+      kind: key_maybe
       example: partner.key
       text: >-
         The private RSA key of the partner for whom MOSIP encrypts the data, PEM without a pass phrase. Without it, only
-        data that is not encrypted can be read. During a renewal the file may hold up to four keys.
+        data that is not encrypted can be read. During a renewal the file may hold up to four keys. It may also be a credential or a PKCS#11 URI.
     login:
       kind: text_maybe
       example: https://mosip.example.org/v1/authmanager/authenticate/clientidsecretkey

@@ -7,7 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/keysource.h"
 #include "base/pem.h"
+#include "base/pkcs11.h"
 
 #define SPLITTER "#KEY_SPLITTER#"
 /* Since 1.2.0 a version stands before the thumbprint of the certificate and the key. */
@@ -25,40 +27,57 @@ void sealed_keys_deinit(struct sealed_keys *keys)
 		EVP_PKEY_free(keys->all[--keys->n]);
 }
 
-static bool sealed_read_file(FILE *file, struct sealed_keys *out)
+static int sealed_add_key(struct sealed_keys *keys, EVP_PKEY *key)
+{
+	if (key && keys->n < SEALED_MAX_KEYS && EVP_PKEY_is_a(key, "RSA") &&
+	    EVP_PKEY_get_size(key) <= (int)MAX_RSA) {
+		keys->all[keys->n++] = key;
+		return 0;
+	}
+	EVP_PKEY_free(key);
+	return keyfile_fail("must have 1 to %u private RSA keys in PEM without a pass phrase",
+			    SEALED_MAX_KEYS);
+}
+
+static int sealed_read_source(const struct keysource *source, struct sealed_keys *out)
 {
 	EVP_PKEY *key;
+	BIO *bio;
+	int error = 0;
 
-	while ((key = PEM_read_PrivateKey(file, NULL, pem_no_pass_phrase, NULL))) {
-		if (out->n == SEALED_MAX_KEYS || !EVP_PKEY_is_a(key, "RSA") ||
-		    EVP_PKEY_get_size(key) > (int)MAX_RSA) {
-			EVP_PKEY_free(key);
-			return false;
-		}
-		out->all[out->n++] = key;
+	if (source->in_token) {
+		error = pkcs11_open_pkey(source->uri, NULL, &key);
+		return error ? error : sealed_add_key(out, key);
 	}
-	return out->n > 0;
+	bio = BIO_new_mem_buf(source->file.data, (int)source->file.len);
+	if (!bio)
+		return BM_ENOMEM;
+	while (!error &&
+	       ((key = PEM_read_bio_PrivateKey(bio, NULL, pem_no_pass_phrase, NULL)) || !out->n))
+		error = sealed_add_key(out, key);
+	BIO_free(bio);
+	return error;
 }
 
 int sealed_keys_read(struct sealed_keys *keys, const char *path, char message[256])
 {
-	FILE *file = fopen(path, "re");
 	struct sealed_keys fresh = {0};
-	bool ok = file && sealed_read_file(file, &fresh);
+	struct keysource source;
+	char reason[240];
+	int error = keysource_init(&source, path);
 
-	if (file)
-		fclose(file);
+	if (!error)
+		error = sealed_read_source(&source, &fresh);
+	keysource_deinit(&source);
 	ERR_clear_error();
-	if (ok) {
+	if (!error) {
 		sealed_keys_deinit(keys);
 		*keys = fresh;
 		return 0;
 	}
 	sealed_keys_deinit(&fresh);
-	snprintf(message, 256,
-		 "datashare.key: %.150s must have 1 to %u private RSA keys in PEM without a pass "
-		 "phrase",
-		 path, SEALED_MAX_KEYS);
+	keysource_explain(path, error, reason, sizeof(reason));
+	snprintf(message, 256, "datashare.key: %s", reason);
 	return BM_ECONF;
 }
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/stamp.h"
+#include "base/keysource.h"
 #include "sealed.h"
 
 #define FIRST_ROOM ((size_t)64 << 10)
@@ -129,7 +129,7 @@ static size_t share_receive(const char *data, size_t size, size_t n, void *ctx)
 static void share_renew_keys(struct share *share)
 {
 	const char *path = share->access->options->datashare.key;
-	const uint64_t stamp = stamp_of_path(path);
+	const uint64_t stamp = path ? keysource_stamp(path) : 0;
 	char message[256];
 
 	if (stamp == share->keys_stamp)

@@ -310,6 +310,7 @@ static int gateway_start(struct gateway *gateway, char message[256])
 		.listen = o->server.listen,
 		.certificate = o->server.certificate,
 		.private_key = o->server.private_key,
+		.allows_tls_1_2 = !strcmp(o->server.min_tls, "1.2"),
 		.client_ca = o->server.client_ca,
 		.origins = o->server.origins,
 		.max_connections = o->server.max_connections,
@@ -401,7 +402,7 @@ int gateway_check(const struct osia_options *o, char message[256])
 		return error;
 	token_close(keys);
 	error = identity_open(o->server.certificate, o->server.private_key, o->server.client_ca,
-			      &tls, message);
+			      !strcmp(o->server.min_tls, "1.2"), &tls, message);
 	if (error)
 		return error;
 	SSL_CTX_free(tls);

@@ -530,7 +530,8 @@ static int http_read_identity(const struct http_server *server, SSL_CTX **out, c
 {
 	const struct http_options *o = &server->options;
 
-	return identity_open(o->certificate, o->private_key, o->client_ca, out, message);
+	return identity_open(o->certificate, o->private_key, o->client_ca, o->allows_tls_1_2, out,
+			     message);
 }
 
 int http_open(const struct http_options *options, struct http_server **out, char message[256])

@@ -13,6 +13,7 @@
 #ifndef GATEWAY_OSIA_HTTP_H
 #define GATEWAY_OSIA_HTTP_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"
@@ -39,6 +40,7 @@ struct http_reply {
 struct http_options {
 	const char *listen;
 	const char *certificate, *private_key, *client_ca; /* PEM files; no CA is NULL */
+	bool allows_tls_1_2;
 	/* Whose pages may ask and read answers, separated by commas or spaces; NULL for none. */
 	const char *origins;
 	unsigned max_connections;

@@ -1,12 +1,17 @@
 #include "identity.h"
 
 #include <openssl/err.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/anchor.h"
 #include "base/certform.h"
+#include "base/clock.h"
+#include "base/keysource.h"
+#include "base/log.h"
 #include "base/pem.h"
+#include "base/tlsconf.h"
 
 static int identity_fail(const char *what, const char *file, char message[256])
 {
@@ -25,14 +30,17 @@ static int identity_fail(const char *what, const char *file, char message[256])
 static int identity_load(SSL_CTX *tls, const char *certificate, const char *private_key,
 			 const char *client_ca, char message[256])
 {
+	char shown[KEYSOURCE_SHOWN_MAX];
 	STACK_OF(X509_NAME) * names;
 
 	SSL_CTX_set_default_passwd_cb(tls, pem_no_pass_phrase);
 	if (SSL_CTX_use_certificate_chain_file(tls, certificate) != 1)
 		return identity_fail("cannot read the certificate", certificate, message);
-	if (SSL_CTX_use_PrivateKey_file(tls, private_key, SSL_FILETYPE_PEM) != 1 ||
-	    SSL_CTX_check_private_key(tls) != 1)
-		return identity_fail("cannot use the private key", private_key, message);
+	if (tlsconf_use_key(tls, private_key)) {
+		snprintf(message, 256, "cannot use the private key %.90s: %.130s",
+			 keysource_shown(private_key, shown), keyfile_fault());
+		return BM_ETLS;
+	}
 	if (!client_ca)
 		return 0;
 	names = SSL_load_client_CA_file(client_ca);
@@ -46,6 +54,24 @@ static int identity_load(SSL_CTX *tls, const char *certificate, const char *priv
 	return 0;
 }
 
+/*
+ * The client gets only an alert, so the log names the option, once a second at most. OpenSSL has
+ * noted its error before it sends the alert.
+ */
+static void identity_note_refusal(const SSL *tls, int where, int alert)
+{
+	static _Atomic int64_t next_ns;
+	const char *refusal = (where & SSL_CB_WRITE_ALERT) == SSL_CB_WRITE_ALERT
+				      ? tlsconf_refusal((SSL *)(uintptr_t)tls)
+				      : NULL;
+
+	(void)alert;
+	if (!refusal || clock_monotonic_ns() < atomic_load(&next_ns))
+		return;
+	atomic_store(&next_ns, clock_monotonic_ns() + CLOCK_NS_PER_SEC);
+	log_info("handshake_failed", "reason=%s", refusal);
+}
+
 bool identity_is_current(const SSL_CTX *tls)
 {
 	const X509 *own = SSL_CTX_get0_certificate(tls);
@@ -54,7 +80,7 @@ bool identity_is_current(const SSL_CTX *tls)
 }
 
 int identity_open(const char *certificate, const char *private_key, const char *client_ca,
-		  SSL_CTX **out, char message[256])
+		  bool allows_tls_1_2, SSL_CTX **out, char message[256])
 {
 	SSL_CTX *tls;
 	int error;
@@ -63,11 +89,9 @@ int identity_open(const char *certificate, const char *private_key, const char *
 	tls = SSL_CTX_new(TLS_server_method());
 	if (!tls)
 		return identity_fail("cannot set up TLS for", certificate, message);
-	SSL_CTX_set_options(tls, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
-	SSL_CTX_set_session_cache_mode(tls, SSL_SESS_CACHE_OFF);
 	SSL_CTX_set_mode(tls, SSL_MODE_RELEASE_BUFFERS);
-	if (SSL_CTX_set_min_proto_version(tls, TLS1_3_VERSION) != 1 ||
-	    SSL_CTX_set_num_tickets(tls, 0) != 1)
+	SSL_CTX_set_info_callback(tls, identity_note_refusal);
+	if (!tlsconf_limit_server(tls, allows_tls_1_2))
 		error = identity_fail("cannot set up TLS for", certificate, message);
 	else
 		error = identity_load(tls, certificate, private_key, client_ca, message);

@@ -14,6 +14,7 @@
 		char *listen; \
 		char *certificate; \
 		char *private_key; \
+		char *min_tls; \
 		char *client_ca; /* NULL if not set */ \
 		char *origins; /* NULL if not set */ \
 		unsigned max_connections; \

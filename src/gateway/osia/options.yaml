@@ -13,9 +13,14 @@ server:
       default: server.pem
       text: The gateway's certificate chain, PEM.
     private_key:
-      kind: file_path
+      kind: key
       default: server.key
-      text: Its private key, PEM.
+      text: "Its private key: PEM, a credential or a PKCS#11 URI, as KEYS in biomatchd.yaml(5) says."
+    min_tls:
+      kind: text
+      default: "1.3"
+      choices: ["1.3", "1.2"]
+      text: The oldest version of TLS that is accepted. Clients on Windows 10 need 1.2, which is allowed with ECDHE and AEAD alone.
     client_ca:
       kind: file_maybe
       example: client-ca.pem
@@ -105,7 +110,7 @@ callbacks:
       example: /var/lib/biomatch-osia
       text: A directory of the gateway's own, where results wait for their callbacks. `allow` needs it.
     key:
-      kind: file_maybe
+      kind: key_maybe
       example: tasks.key
       text: "The key that seals them there: a file of 32 random bytes from `biomatch cert key`. `allow` needs it."
     ca:

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/keysource.h"
 #include "base/log.h"
 #include "store/db/db.h"
 #include "store/keys/keys.h"
@@ -223,8 +224,7 @@ int tasks_open(const struct tasks_options *options, struct tasks **out, char mes
 	pthread_mutex_init(&tasks->lock, NULL);
 	error = keys_open(options->key, &tasks->keys);
 	if (error)
-		snprintf(message, 256, "%.180s: %s", options->key,
-			 "not a key file that only its owner can read");
+		keysource_explain(options->key, error, message, 256);
 	if (!error)
 		error = db_open(options->path, &how, &tasks->db, message);
 	if (!error)

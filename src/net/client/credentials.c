@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/keysource.h"
 #include "base/stamp.h"
 
 #define RETRY_NS (1000 * CLOCK_NS_PER_MS)
@@ -11,7 +12,7 @@
 /* 0 where one cannot be read again: it is missing, or a pipe. */
 static uint64_t credentials_stamp(const char *certificate, const char *private_key, const char *ca)
 {
-	const uint64_t each[] = {stamp_of_path(certificate), stamp_of_path(private_key),
+	const uint64_t each[] = {stamp_of_path(certificate), keysource_stamp(private_key),
 				 stamp_of_path(ca)};
 
 	return each[0] && each[1] && each[2] ? each[0] + each[1] + each[2] : 0;

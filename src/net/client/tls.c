@@ -5,7 +5,9 @@
 
 #include "base/anchor.h"
 #include "base/certform.h"
+#include "base/keysource.h"
 #include "base/pem.h"
+#include "base/tlsconf.h"
 #include "connection.h"
 
 int fault_set_tls(struct fault *fault, const char *what)
@@ -31,9 +33,7 @@ static int tls_fail_file(struct fault *fault, const char *what, const char *file
 
 static int load_files(SSL_CTX *tls, const struct biomatch_options *options, struct fault *fault)
 {
-	char what[BIOMATCH_MESSAGE_MAX];
-	bool encrypted = false;
-	int loaded;
+	char what[BIOMATCH_MESSAGE_MAX], shown[KEYSOURCE_SHOWN_MAX];
 
 	SSL_CTX_set_default_passwd_cb(tls, pem_no_pass_phrase);
 	ERR_clear_error();
@@ -43,16 +43,10 @@ static int load_files(SSL_CTX *tls, const struct biomatch_options *options, stru
 	snprintf(what, sizeof(what), "cannot read the certificate %s", options->certificate);
 	if (SSL_CTX_use_certificate_chain_file(tls, options->certificate) != 1)
 		return tls_fail_file(fault, what, options->certificate);
-	snprintf(what, sizeof(what), "cannot use the private key %s", options->private_key);
-	SSL_CTX_set_default_passwd_cb_userdata(tls, &encrypted);
-	loaded = SSL_CTX_use_PrivateKey_file(tls, options->private_key, SSL_FILETYPE_PEM);
-	SSL_CTX_set_default_passwd_cb_userdata(tls, NULL);
-	if (loaded == 1 && SSL_CTX_check_private_key(tls) == 1)
+	if (!tlsconf_use_key(tls, options->private_key))
 		return 0;
-	if (!encrypted)
-		return tls_fail_file(fault, what, options->private_key);
-	ERR_clear_error();
-	return fault_set(fault, BM_ETLS, "%s: it is encrypted", what);
+	return fault_set(fault, BM_ETLS, "cannot use the private key %s: %s",
+			 keysource_shown(options->private_key, shown), keyfile_fault());
 }
 
 void tls_describe_validity(const X509 *certificate, char out[TLS_VALIDITY_MAX])

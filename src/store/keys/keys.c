@@ -12,8 +12,12 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "base/crypto.h"
 #include "base/file.h"
+#include "base/keysource.h"
 #include "base/log.h"
+#include "base/pkcs11.h"
+#include "chacha.h"
 
 #define KEY_LEN   32
 #define NONCE_LEN KEYS_SEAL_NONCE
@@ -41,6 +45,7 @@ struct keys {
 	struct generation generations[KEYS_GENERATIONS];
 	atomic_uint n_generations; /* grows behind what it counts */
 	uint8_t signing[KEYS_SIGNING_LEN];
+	struct pkcs11_key *token; /* signs in place of that key; or NULL */
 	bool can_sign;
 };
 
@@ -102,7 +107,8 @@ struct masters {
 static int take_generations(struct keys *keys, const struct masters *masters)
 {
 	unsigned known = keys_generations(keys);
-	int error = masters->n < known ? BM_EKEY : 0;
+	int error =
+		masters->n < known ? keyfile_fail("generations were removed; put them back") : 0;
 
 	for (unsigned i = 0; !error && i < masters->n; i++) {
 		struct generation made;
@@ -111,7 +117,7 @@ static int take_generations(struct keys *keys, const struct masters *masters)
 		if (!error && i >= known)
 			keys->generations[i] = made;
 		else if (!error && memcmp(&made, &keys->generations[i], sizeof(made)))
-			error = BM_EKEY;
+			error = keyfile_fail("it is another key; put the store's key back");
 		bytes_wipe(&made, sizeof(made));
 	}
 	if (!error)
@@ -121,9 +127,14 @@ static int take_generations(struct keys *keys, const struct masters *masters)
 
 static int read_masters(const char *path, struct masters *out)
 {
-	return file_read_secrets(path, out->keys[0], KEYS_MASTER_LEN, KEYS_GENERATIONS, &out->n)
-		       ? BM_EKEY
-		       : 0;
+	struct keysource source;
+	int error = keysource_init(&source, path);
+
+	if (!error)
+		error = keysource_get_secrets(&source, out->keys[0], KEYS_MASTER_LEN,
+					      KEYS_GENERATIONS, &out->n);
+	keysource_deinit(&source);
+	return error;
 }
 
 int keys_reload(struct keys *keys, const char *path)
@@ -176,16 +187,50 @@ void keys_close(struct keys *keys)
 {
 	if (!keys)
 		return;
+	pkcs11_close(keys->token);
 	bytes_wipe(keys, sizeof(*keys));
 	munmap(keys, mapped_len());
 }
 
+static int keys_open_token(struct keys *keys, const char *uri)
+{
+	int error = pkcs11_open(uri, false, &keys->token);
+
+	if (!error && pkcs11_type(keys->token) != PKCS11_ED25519)
+		return keyfile_fail("the audit key must be an Ed25519 key");
+	return error;
+}
+
+/* A key that cannot sign should stop the start, not the first checkpoint. */
+static int keys_try_signing(const struct keys *keys)
+{
+	uint8_t signature[KEYS_SIGNATURE_LEN];
+	int error;
+
+	(void)crypto_ran_out();
+	error = keys_sign(keys, (struct bytes){(const uint8_t *)"probe", 5}, signature);
+	if (error == BM_ENOMEM && !crypto_ran_out() && EVP_default_properties_is_fips_enabled(NULL))
+		return keyfile_fail(
+			"this FIPS provider has no Ed25519; use a later one, or keep the "
+			"audit key in a token");
+	return error;
+}
+
 int keys_open_signing(struct keys *keys, const char *path)
 {
-	if (file_read_secret(path, keys->signing, sizeof(keys->signing)))
-		return BM_EKEY;
-	keys->can_sign = true;
-	return 0;
+	struct keysource source;
+	size_t n;
+	int error = keysource_init(&source, path);
+
+	pkcs11_close(keys->token);
+	keys->token = NULL;
+	if (!error)
+		error = source.in_token ? keys_open_token(keys, source.uri)
+					: keysource_get_secrets(&source, keys->signing,
+								sizeof(keys->signing), 1, &n);
+	keysource_deinit(&source);
+	keys->can_sign = !error;
+	return error ? error : keys_try_signing(keys);
 }
 
 int keys_sign(const struct keys *keys, struct bytes in, uint8_t out[KEYS_SIGNATURE_LEN])
@@ -197,6 +242,13 @@ int keys_sign(const struct keys *keys, struct bytes in, uint8_t out[KEYS_SIGNATU
 
 	if (!keys->can_sign)
 		return BM_EKEY;
+	if (keys->token) {
+		const int error = pkcs11_run(keys->token, PKCS11_SIGN_ED25519, in, out, &len);
+
+		if (error)
+			log_error("token_failed", "message=%s", keyfile_fault());
+		return error;
+	}
 	key = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, keys->signing,
 					   sizeof(keys->signing));
 	ctx = EVP_MD_CTX_new();
@@ -389,23 +441,16 @@ int keys_unseal_dated(struct keys *keys, uint64_t number, struct bytes context, 
 int keys_stream(const struct keys *keys, unsigned generation, uint64_t label, uint8_t *out,
 		size_t len)
 {
-	uint8_t seed[KEYS_PSEUDONYM_LEN], input[8], iv[16] = {0};
+	uint8_t seed[KEYS_PSEUDONYM_LEN], input[8];
 	struct bytes part = {input, sizeof(input)};
-	EVP_CIPHER_CTX *ctx;
-	int n, ok, error = BM_ENOMEM;
+	int error;
 
 	if (generation >= keys_generations(keys))
 		return BM_EKEY;
-	ctx = EVP_CIPHER_CTX_new();
 	bytes_put_be64(input, label);
-	if (ctx && len <= INT32_MAX &&
-	    !hmac(keys->generations[generation].rotation, &part, 1, seed)) {
-		memset(out, 0, len);
-		ok = EVP_EncryptInit_ex(ctx, EVP_chacha20(), NULL, seed, iv) &&
-		     EVP_EncryptUpdate(ctx, out, &n, out, (int)len);
-		error = ok ? 0 : BM_ENOMEM;
-	}
+	error = hmac(keys->generations[generation].rotation, &part, 1, seed);
+	if (!error)
+		chacha_stream(seed, out, len);
 	bytes_wipe(seed, sizeof(seed));
-	EVP_CIPHER_CTX_free(ctx);
 	return error;
 }

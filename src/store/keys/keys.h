@@ -49,14 +49,17 @@ enum keys_use {
 
 struct keys;
 
-/* Reads one to KEYS_GENERATIONS keys from a file that only its owner can read. */
+/*
+ * Reads one to KEYS_GENERATIONS keys. Here and below, path is the name of a key, and
+ * keysource_explain has the cause of a failure (base/keysource.h).
+ */
 int keys_open(const char *path, struct keys **out) BM_MUST_CHECK;
 /* Takes the generations that were added to the file. BM_EKEY where others were changed. */
 int keys_reload(struct keys *keys, const char *path) BM_MUST_CHECK;
 /* How many there are; the newest is one less. */
 unsigned keys_generations(const struct keys *keys);
 void keys_close(struct keys *keys);
-/* Adds the signing key, an Ed25519 seed of 32 bytes, from a file as keys_open reads it. */
+/* Adds the signing key, an Ed25519 seed of 32 bytes or a key in a token, and tries it. */
 int keys_open_signing(struct keys *keys, const char *path) BM_MUST_CHECK;
 
 /* A value that changes with the key, to recognise what was made under another. */

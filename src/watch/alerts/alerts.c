@@ -135,6 +135,12 @@ static bool alerts_rule_holds(const struct rule *rule, const struct group *group
 {
 	double value = rule->per.family ? group->what / group->per : group->what;
 
+	if (rule->test == RULE_ENDS) {
+		const double left = group->what - (double)now_ms / 1000;
+
+		return group->has_what && left < rule->limit &&
+		       (!group->has_per || left < rule->share * group->per);
+	}
 	if (!group->has_what || (rule->per.family && !group->has_per))
 		return false;
 	switch (rule->test) {
@@ -144,8 +150,6 @@ static bool alerts_rule_holds(const struct rule *rule, const struct group *group
 		return value >= rule->limit;
 	case RULE_BELOW:
 		return value < rule->limit;
-	case RULE_ENDS:
-		return value - (double)now_ms / 1000 < rule->limit;
 	case RULE_UNEXPECTED:
 		return group->what > group->per + 3 * sqrt(group->per) + 3;
 	default:

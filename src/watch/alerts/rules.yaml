@@ -6,6 +6,7 @@
 #   by          labels that each have an alert of their own
 #   test        above N, at_least N, below N, p99_above N; ends TIME: a Unix time is less than that away; unexpected:
 #               three standard deviations and three above a Poisson count with the expectation `per`
+#   share       with ends: also less than this share of the lifetime `per`, if the daemon reports that
 #   least       `what` alone has to be above this, too
 #   for         how long the test must hold
 #   nodes       for Prometheus: max, where all nodes of a job report the same, or sum. Otherwise each has its own alert
@@ -16,13 +17,17 @@
 BiomatchDown:
   summary: The daemon does not answer.
   severity: critical
-  expr: up{job="biomatchd"} == 0 or absent(up{job="biomatchd"})
+  expr: >-
+    up{job="biomatchd"} == 0 or up{app_kubernetes_io_name="biomatchd"} == 0
+    or (absent(up{job="biomatchd"}) unless on () up{app_kubernetes_io_name="biomatchd"})
   for: 1m
 
 BiomatchRestarts:
   summary: The daemon keeps restarting.
   severity: critical
-  expr: changes(process_start_time_seconds{job="biomatchd"}[30m]) > 2
+  expr: >-
+    changes(process_start_time_seconds{job="biomatchd"}[30m]) > 2
+    or changes(process_start_time_seconds{app_kubernetes_io_name="biomatchd"}[30m]) > 2
 
 BiomatchNotReady:
   summary: The daemon cannot do all of its work.
@@ -184,28 +189,34 @@ BiomatchStalled:
   reasons: [NETWORK_STALLED, PREPARE_STALLED, FACE_STALLED, READ_STALLED, SCAN_STALLED, WRITER_STALLED, CHANGES_STALLED]
 
 BiomatchCertificateExpires:
-  summary: A certificate ends within three weeks.
+  summary: A certificate ends soon.
   severity: warning
   what: biomatch_certificate_expiry_seconds
+  per: biomatch_certificate_lifetime_seconds
   by: [certificate]
   test: ends 21d
+  share: 0.2
   for: 5m
   follows: [BiomatchCertificateExpired]
 
 BiomatchCertificateExpired:
-  summary: A certificate has ended or ends within two days.
+  summary: A certificate has ended or is about to end.
   severity: critical
   what: biomatch_certificate_expiry_seconds
+  per: biomatch_certificate_lifetime_seconds
   by: [certificate]
   test: ends 2d
+  share: 0.05
   reasons: [CERTIFICATE_EXPIRED]
 
 BiomatchEndpointCertificateExpires:
-  summary: The certificate of an endpoint ends within three weeks.
+  summary: The certificate of an endpoint ends soon.
   severity: warning
   what: biomatch_estate_certificate_expiry_seconds
+  per: biomatch_estate_certificate_lifetime_seconds
   by: [site, class]
   test: ends 21d
+  share: 0.2
   for: 5m
 
 BiomatchEndpointCertificateExpired:

@@ -1,0 +1,30 @@
+/*
+ * The endpoint that a certificate names: its own URI biomatch://..., or else the result of the
+ * first rule that fits its other names. Rules are lines of a pattern, a tab and an endpoint, as
+ * server.endpoint_names in biomatchd.yaml(5) describes them.
+ *
+ * Thread: any.  Owns: nothing.
+ */
+#ifndef BASE_CERTNAME_H
+#define BASE_CERTNAME_H
+
+#include <openssl/types.h>
+#include <stdbool.h>
+
+#include "biomatch/error.h"
+
+#define CERTNAME_SCHEME "biomatch://"
+#define CERTNAME_MAX    256
+
+/* Whether a URI has four parts of letters, digits, '-', '_' and '.', as the service reads them. */
+bool certname_is_endpoint(const char *uri);
+/* BM_EINVAL, with a message about the first wrong rule. */
+int certname_check_rules(const char *rules, char message[CERTNAME_MAX]) BM_MUST_CHECK;
+/*
+ * out is "" if the certificate names no endpoint, or several. rules may be NULL. BM_ETLS if its
+ * names cannot be read.
+ */
+int certname_endpoint(const X509 *certificate, const char *rules,
+		      char out[CERTNAME_MAX]) BM_MUST_CHECK;
+
+#endif

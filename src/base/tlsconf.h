@@ -1,0 +1,24 @@
+/*
+ * The versions, ciphers and key exchanges of all TLS servers, and the key of any TLS context.
+ *
+ * Thread: any.  Owns: nothing.
+ */
+#ifndef BASE_TLSCONF_H
+#define BASE_TLSCONF_H
+
+#include <openssl/ssl.h>
+#include <stdbool.h>
+
+#include "biomatch/error.h"
+
+/* Allows TLS 1.3, and on request TLS 1.2 with ECDHE and AEAD. Returns false if OpenSSL fails. */
+bool tlsconf_limit_server(SSL_CTX *tls, bool allows_1_2) BM_MUST_CHECK;
+/*
+ * Explains a handshake that has just failed on this thread, if the client offered no version or
+ * cipher that is allowed. Returns NULL otherwise.
+ */
+const char *tlsconf_refusal(SSL *ssl);
+/* Loads the key (keysource.h) of the context's certificate. BM_ETLS, with keyfile_fault. */
+int tlsconf_use_key(SSL_CTX *tls, const char *name) BM_MUST_CHECK;
+
+#endif
