@@ -47,6 +47,7 @@ static const char *const table_names[DB_TABLES] = {
 	[DB_ITEMS] = "items",
 	[DB_ITEM_OWNERS] = "item_owners",
 	[DB_RATES] = "rates",
+	[DB_AUDIT_INDEX] = "audit_index",
 };
 
 /* Whoever looks at the map, in a transaction or for its figures, is a user of it. */
@@ -150,7 +151,8 @@ int db_open_dir(const char *dir, int *fd, char message[256])
 	return 0;
 }
 
-/* The lock keeps out a second daemon, which LMDB itself would let in. */
+/* The lock keeps out a second daemon, which LMDB itself would let in. The scrub keeps its note
+ * there. */
 static int lock_dir(const char *dir, int *fd, char message[256])
 {
 	char path[512];
@@ -191,7 +193,6 @@ static struct db *new_db(bool writes)
 	db->room.can_write = true;
 	atomic_init(&db->read_only, !writes);
 	atomic_init(&db->scrub_wanted, false);
-	atomic_init(&db->scrubbing, false);
 	atomic_init(&db->erased, 0);
 	atomic_init(&db->awaiting, false);
 	pthread_mutex_init(&db->lock, NULL);
@@ -479,23 +480,22 @@ void db_want_scrub(struct db *db)
 	atomic_store(&db->scrub_wanted, true);
 }
 
-bool db_wants_scrub(const struct db *db)
+void db_want_full_scrub(struct db *db)
 {
-	return atomic_load(&db->scrub_wanted) || atomic_load(&db->scrubbing);
+	if (db->scrub)
+		scrub_want_all(db->scrub);
+	db_want_scrub(db);
 }
 
-/*
- * A round clears what was erased before it, once no reader sees that any more; what is
- * erased meanwhile asks for another.
- */
-static bool starts_round(struct db *db, size_t oldest)
+void db_end_scrub(struct db *db)
 {
-	if (atomic_load(&db->scrubbing))
-		return true;
-	if (oldest < atomic_load(&db->erased))
-		return false;
-	atomic_store(&db->scrub_wanted, false);
-	return true;
+	if (db->scrub && !db_is_read_only(db) && scrub_end(db->scrub))
+		db_want_scrub(db);
+}
+
+bool db_wants_scrub(const struct db *db)
+{
+	return atomic_load(&db->scrub_wanted);
 }
 
 int db_scrub(struct db *db, bool *more)
@@ -508,11 +508,10 @@ int db_scrub(struct db *db, bool *more)
 	if (error)
 		return error;
 	rc = env_list_readers(db->env, &readers);
-	if (!rc && starts_round(db, readers.oldest))
+	if (!rc && db->scrub)
 		rc = scrub_step(db->scrub, readers.oldest, more);
-	atomic_store(&db->scrubbing, *more);
-	if (rc)
-		atomic_store(&db->scrub_wanted, true);
+	/* It stays wanted while a reader may still see what was erased. */
+	atomic_store(&db->scrub_wanted, rc || *more || readers.oldest < atomic_load(&db->erased));
 	db_abort(&txn);
 	return rc ? scrub_failed(db, rc) : 0;
 }
@@ -544,6 +543,8 @@ int db_commit(struct db_txn *txn)
 	}
 	txn->handle = NULL;
 	id = mdb_txn_id(handle);
+	if (txn->writes && !txn->parent && txn->db->scrub)
+		scrub_expect_commit(txn->db->scrub);
 	rc = mdb_txn_commit(handle);
 	if (!rc && txn->writes && !txn->parent)
 		(void)clear_commit(txn->db, id);
@@ -698,6 +699,11 @@ static int mark_unscrubbed(struct db *db, bool unscrubbed)
 static int open_scrub(struct db *db, enum db_scrubbing scrubbing, bool was_unscrubbed,
 		      char message[256])
 {
+	/* An erasure removes nothing from these tables, and every decision frees pages of them. */
+	static const char *const spared[] = {"audit", "audit_index", NULL};
+	const struct scrub_options options = {.all = was_unscrubbed || scrubbing == DB_SCRUB_ALL,
+					      .note_fd = db->lock_fd,
+					      .spared = spared};
 	int rc;
 
 	if (scrubbing == DB_NO_SCRUB)
@@ -705,7 +711,7 @@ static int open_scrub(struct db *db, enum db_scrubbing scrubbing, bool was_unscr
 	if (was_unscrubbed)
 		log_notice("scrub_all", "reason=%s",
 			   "the store was written without a scrub, so every page is read once");
-	rc = scrub_open(db->env, was_unscrubbed || scrubbing == DB_SCRUB_ALL, &db->scrub);
+	rc = scrub_open(db->env, &options, &db->scrub);
 	if (rc == MDB_VERSION_MISMATCH)
 		snprintf(message, 256,
 			 "the store has a page format in which deleted data cannot be overwritten; "

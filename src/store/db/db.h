@@ -42,6 +42,7 @@ enum db_table {
 	DB_ITEMS,          /* name -> what the service keeps beside the galleries, sealed */
 	DB_ITEM_OWNERS,    /* subject, item -> nothing: the items that go with a subject */
 	DB_RATES,          /* month, kind of verification -> counts for its error rates */
+	DB_AUDIT_INDEX,    /* kind, stretch, posting -> a part of the audit log's index */
 	DB_TABLES
 };
 
@@ -152,6 +153,13 @@ int db_begin_beside(const struct db_txn *view, struct db_txn *txn) BM_MUST_CHECK
 int db_scrub(struct db *db, bool *more) BM_MUST_CHECK;
 /* To be called inside the transaction that deletes what must not remain. DB_NO_SCRUB ignores it. */
 void db_want_scrub(struct db *db);
+/*
+ * The same for the transaction that prunes the audit log. The pages of that log hold nothing that
+ * an erasure removes, so only this call has them overwritten. Erasures go first.
+ */
+void db_want_full_scrub(struct db *db);
+/* Before the last steps: they finish every erasure, and leave a long backlog to the next start. */
+void db_end_scrub(struct db *db);
 bool db_wants_scrub(const struct db *db);
 /* A transaction inside a write transaction: undone alone, committed into it. */
 int db_begin_nested(struct db_txn *parent, struct db_txn *txn) BM_MUST_CHECK;

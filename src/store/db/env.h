@@ -19,7 +19,7 @@ struct db {
 	atomic_bool read_only;
 	struct scrub *scrub; /* the writer's; NULL where deleted data stay in the file */
 	size_t unclean;      /* the last transaction, where scrub_commit has failed; or 0 */
-	atomic_bool scrub_wanted, scrubbing;
+	atomic_bool scrub_wanted;
 	atomic_size_t erased; /* the last transaction that asked for a scrub */
 
 	/* The map moves when it grows, and only while nobody looks at it. */

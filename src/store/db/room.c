@@ -11,6 +11,8 @@
 #define FREE_TABLE 0
 
 #define MOST_RESERVED ((uint64_t)1 << 30)
+/* Free pages are counted up to twice that, so that a long free list costs a commit nothing more. */
+#define MOST_COUNTED (2 * MOST_RESERVED / 4096)
 /* More than one commit of decisions adds to the file. */
 #define MOST_LAST ((uint64_t)4 << 20)
 
@@ -36,7 +38,7 @@ static int count_free_in(MDB_txn *txn, size_t oldest_reader, uint64_t *pages)
 
 	if (rc)
 		return rc;
-	while (!(rc = mdb_cursor_get(cursor, &key, &list, MDB_NEXT))) {
+	while (*pages < MOST_COUNTED && !(rc = mdb_cursor_get(cursor, &key, &list, MDB_NEXT))) {
 		size_t freed_by, n;
 
 		memcpy(&freed_by, key.mv_data, sizeof(freed_by));

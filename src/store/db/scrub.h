@@ -4,10 +4,12 @@
  * they are. This module reads and writes the data file itself, so it depends on LMDB's
  * page format, and refuses a file of another one.
  *
- * Two things are kept so that the work follows the changes and not the size of the file.
- * The unused part of every page in use is zero: scrub_commit clears it in the pages that
- * a transaction has written. Hence only free pages can hold deleted data; scrub_step
- * clears some of them at a time.
+ * The work follows the changes, not the size of the file or of its free space. The unused part
+ * of every page in use is zero: scrub_commit clears it in the pages that a transaction has
+ * written. Hence only free pages can hold deleted data. scrub_commit also records the pages that
+ * the transaction has freed, and scrub_step clears some of them at a time. A note beside the
+ * store passes that record on to the next start. Without a valid note, every free page is read
+ * once.
  *
  * Thread: the one that writes.
  * Errors: all functions return an errno or an MDB code.
@@ -20,25 +22,39 @@
 
 struct scrub;
 
+struct scrub_options {
+	bool all;    /* the file was written without this module, so every page is read */
+	int note_fd; /* the file of the note; -1 for none */
+	/* Tables whose freed pages wait for scrub_want_all; the list ends with NULL, or is NULL. */
+	const char *const *spared;
+};
 /*
  * Before anything is written to the environment. A daemon that ended at any moment has
  * left at most the pages of its last commit unclean: they are cleared here, and no others
- * are read. With all, every page is: for a file that was written without this module.
- * MDB_VERSION_MISMATCH where the page format is not known.
+ * are read. MDB_VERSION_MISMATCH where the page format is not known.
  */
-int scrub_open(MDB_env *env, bool all, struct scrub **out);
+int scrub_open(MDB_env *env, const struct scrub_options *options, struct scrub **out);
 void scrub_close(struct scrub *scrub);
 
+/* Before a commit, which may write to free pages and then fail. */
+void scrub_expect_commit(struct scrub *scrub);
 /*
  * After the commit of transaction txn. The next transaction must not begin before this
  * has succeeded; after a failure it can be called again.
  */
 int scrub_commit(struct scrub *scrub, size_t txn);
 
+/* Has the spared pages cleared, too, with those of the transaction under way. They come last. */
+void scrub_want_all(struct scrub *scrub);
 /*
- * While the caller holds a write transaction without changes: clears free pages
- * from where the last step ended, and syncs at the end of the file; *more is true
- * until then. Pages that a reader which began at oldest may still see are left.
+ * Limits the further steps for pages that come last. Returns whether so little is left to clear
+ * that a stop should do it.
+ */
+bool scrub_end(struct scrub *scrub);
+/*
+ * While the caller holds a write transaction without changes: clears some free pages, and syncs.
+ * *more is true while there are others. Pages that a reader which began at oldest may still see
+ * are left.
  */
 int scrub_step(struct scrub *scrub, size_t oldest, bool *more);
 

@@ -22,7 +22,7 @@
 	}
 #define MESSAGE(name) (&biomatch__v1__##name##__descriptor)
 
-_Static_assert(DB_TABLES == 17, "a new table of the store needs a row here");
+_Static_assert(DB_TABLES == 18, "a new table of the store needs a row here");
 
 /* clang-format off */
 static const struct kind kinds[] = {
@@ -75,7 +75,7 @@ static const struct kind kinds[] = {
 	       NOBODY,    STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      NO,       NO,    STAYS),
 	RECORD("logged change, remembered reply", "DB_CHANGES DB_CHANGE_OWNERS DB_REQUESTS DB_REQUEST_AGE DB_REQUEST_OWNERS",
 	       PERSON,    WITH_ENCOUNTER, WITH_ENCOUNTER, ENDS,    WITH_ENCOUNTER, NONE,  NO,      NO,       NO,    STAYS),
-	RECORD("audit entry", "DB_AUDIT",
+	RECORD("audit entry", "DB_AUDIT DB_AUDIT_INDEX",
 	       NOBODY,    STAYS,          STAYS,          STAYS,   STAYS,          NONE,  OTHER,   NO,       NO,    STAYS),
 };
 /* clang-format on */
