@@ -98,7 +98,8 @@ LIBS_db := -llmdb
 DEPS_keys    := base
 HEADERS_keys := keys.h envelope.h
 
-DEPS_audit := base wire db keys
+DEPS_audit    := base wire db keys
+HEADERS_audit := archive.h audit.h index.h search.h
 
 DEPS_changes    := base db keys
 HEADERS_changes := changes.h requests.h

@@ -74,6 +74,7 @@ export class Client {
   CreateAuditCheckpoint: Call;
   ExportAudit: Call;
   QueryAudit: Call;
+  FollowAudit: Call;
   PruneAudit: Call;
   GetErrorRates: Call;
   RunRetention: Call;

@@ -239,6 +239,12 @@ enum grpc_status {
 	  "the store was made under another key; configure the right store key")                   \
 	X(EAUDIT, "AUDIT_BROKEN", DATA_LOSS,                                                       \
 	  "the audit log is broken: an entry was changed or is missing")                           \
+	X(EAUDITINDEX, "AUDIT_INDEXING", UNAVAILABLE,                                              \
+	  "the audit log is still being indexed; retry later, or use a client that sets `paged`")  \
+	X(EAUDITPRUNED, "AUDIT_PRUNED", FAILED_PRECONDITION,                                       \
+	  "the next entries of the audit log were pruned; read them from the archive")             \
+	X(EAUDITOTHER, "AUDIT_REPLACED", FAILED_PRECONDITION,                                      \
+	  "the audit log was restored or replaced, or is another node's; begin with a new cursor") \
 	X(ELOCKED, "STORE_LOCKED", FAILED_PRECONDITION, "another daemon has the store open")       \
 	X(EBACKUP, "BACKUP_INVALID", DATA_LOSS,                                                    \
 	  "the backup is damaged, not whole, or sealed to another key")                            \

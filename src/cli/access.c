@@ -16,6 +16,8 @@
 
 #define KEY_MAX  1024
 #define PATH_LEN 4096
+/* More than the id of an encounter has. */
+#define ENCOUNTER_LEN 1024
 /* An export with all its entries in memory. */
 #define EXPORT_MEMORY ((size_t)64 << 20)
 
@@ -87,24 +89,36 @@ int run_subject_export(struct cli *cli)
 	Biomatch__V1__ExportSubjectRequest request = BIOMATCH__V1__EXPORT_SUBJECT_REQUEST__INIT;
 	const Biomatch__V1__ExportSubjectResponse *response;
 	ProtobufCMessage *reply;
+	char image[ENCOUNTER_LEN];
+	uint64_t moved = 0;
 	unsigned part = 0;
 	int result = access_read_key(cli, cli->options.args[2], &request.recipient_key);
 
 	request.purpose = (char *)cli->options.purpose;
 	request.gallery = cli->options.args[0];
 	request.subject_id = cli->options.args[1];
+	request.paged = true;
 	while (!result && (!part || request.first_entry || *request.first_image)) {
 		result = cli_call(cli, &export_method, &request.base, &reply);
 		if (result)
 			break;
 		response = (const Biomatch__V1__ExportSubjectResponse *)reply;
-		result = access_write_part(cli, cli->options.args[3], ++part, response);
+		if (response->sealed.len)
+			result = access_write_part(cli, cli->options.args[3], ++part, response);
+		moved = response->entries_moved;
 		request.first_entry = response->next_entry;
-		request.first_image = response->next_image;
+		snprintf(image, sizeof(image), "%s", response->next_image);
+		request.first_image = image;
+		arena_reset(&cli->arena);
 	}
 	free(request.recipient_key.data);
 	if (!result && cli->options.json)
-		printf("{\n  \"written\": %u\n}\n", part);
+		printf("{\n  \"written\": %u,\n  \"entries_moved\": %" PRIu64 "\n}\n", part, moved);
+	else if (!result && moved)
+		print_fact("moved",
+			   "the audit entries up to %" PRIu64 " were archived or pruned, and "
+			   "are not included; `biomatch audit find` searches archives",
+			   moved);
 	return result;
 }
 

@@ -28,6 +28,7 @@ const struct metric metric_store_disk_left_bytes = {"biomatch_store_disk_left_by
 const struct metric metric_store_readers = {"biomatch_store_readers", "gauge", "Open read transactions.", {NULL}};
 const struct metric metric_store_oldest_reader_commits = {"biomatch_store_oldest_reader_commits", "gauge", "Commits since the oldest open read transaction began; their pages cannot be reused.", {NULL}};
 const struct metric metric_audit_entries_total = {"biomatch_audit_entries_total", "counter", "Entries of the audit log.", {NULL}};
+const struct metric metric_audit_unindexed_entries = {"biomatch_audit_unindexed_entries", "gauge", "Entries of the audit log that a query has to read one by one. Up to 1,023 are normal.", {NULL}};
 const struct metric metric_changes_total = {"biomatch_changes_total", "counter", "Changes of the galleries since the store was made.", {NULL}};
 const struct metric metric_changes_kept = {"biomatch_changes_kept", "gauge", "Changes that the change log holds.", {NULL}};
 const struct metric metric_changes_epoch = {"biomatch_changes_epoch", "gauge", "Grows by one when another daemon becomes the leader.", {NULL}};

@@ -86,6 +86,9 @@ biomatch_store_oldest_reader_commits:
 biomatch_audit_entries_total:
   kind: counter
   help: Entries of the audit log.
+biomatch_audit_unindexed_entries:
+  kind: gauge
+  help: Entries of the audit log that a query has to read one by one. Up to 1,023 are normal.
 biomatch_changes_total:
   kind: counter
   help: Changes of the galleries since the store was made.

@@ -17,6 +17,7 @@
 #include "face/pack/pack.h"
 #include "process.h"
 #include "store/audit/audit.h"
+#include "store/audit/index.h"
 #include "store/changes/changes.h"
 #include "store/changes/requests.h"
 #include "store/db/db.h"
@@ -146,7 +147,8 @@ static int offline_take_entry(struct db_txn *txn, struct audit_chain *chain, str
 		return txn->error ? txn->error : BM_EAUDIT;
 	error = audit_chain_take(chain, packed, arena, &entry);
 	/* Pruning leaves a checkpoint at the front, and nothing else removes entries. */
-	if (!error && front && sequence > 1 && !chain->checkpoints) {
+	if (!error && front && sequence > 1 && !chain->checkpoints &&
+	    !audit_is_being_pruned(txn, sequence)) {
 		chain->next = sequence;
 		chain->fault = "is the first one left, and no checkpoint";
 		error = BM_EAUDIT;
@@ -154,16 +156,32 @@ static int offline_take_entry(struct db_txn *txn, struct audit_chain *chain, str
 	return error;
 }
 
+/* Checks the index up to an entry, and counts its faults. */
+static int offline_check_index(struct look *look, struct db_txn *txn,
+			       struct audit_index_check *index, uint64_t last)
+{
+	int error;
+
+	for (; (error = audit_index_check(txn, index, last)) == BM_EAUDIT; look->faults++)
+		printf("audit log: the index of the entries %" PRIu64 " to %" PRIu64 " is wrong\n",
+		       index->first, index->last);
+	return error;
+}
+
 static int offline_follow_chain(struct look *look, struct db_txn *txn, struct arena *arena)
 {
 	struct audit_chain chain = {.trust = look->trust};
+	struct audit_index_check index = {0};
 	struct audit_receipt head;
 	int error = audit_first(txn, &chain.next);
 
 	if (!error)
 		error = audit_head(txn, &head);
-	for (; !error && head.sequence && chain.next <= head.sequence; look->entries++)
+	for (; !error && head.sequence && chain.next <= head.sequence; look->entries++) {
 		error = offline_take_entry(txn, &chain, arena);
+		if (!error)
+			error = offline_check_index(look, txn, &index, chain.head.sequence);
+	}
 	if (error != BM_EAUDIT)
 		return error;
 	printf("audit log: entry %" PRIu64 " %s\n", chain.next,

@@ -12,6 +12,7 @@
 #include "ops.h"
 #include "passport/passive.h"
 #include "store/audit/audit.h"
+#include "store/audit/index.h"
 #include "store/changes/changes.h"
 #include "store/writer/writer.h"
 
@@ -172,12 +173,15 @@ static void scrape_write_store(const struct ops *ops, FILE *out)
 static void scrape_write_audit(const struct ops *ops, FILE *out)
 {
 	struct audit_receipt head;
+	uint64_t unindexed;
 	struct db_txn txn;
 
 	if (db_begin_read(ops->db, &txn))
 		return;
 	if (!audit_head(&txn, &head))
 		metrics_write_value(out, &metric_audit_entries_total, (double)head.sequence);
+	if (!audit_index_backlog(&txn, &unindexed))
+		metrics_write_value(out, &metric_audit_unindexed_entries, (double)unindexed);
 	db_abort(&txn);
 }
 

@@ -4,6 +4,7 @@
 #include <semaphore.h>
 
 #include "base/clock.h"
+#include "store/audit/index.h"
 #include "store/writer/writer.h"
 
 /* Operations of one wave, each on a subject of its own. */
@@ -40,6 +41,12 @@ void driver_request(uint32_t op, uint8_t out[KEYS_PSEUDONYM_LEN])
 	bytes_put_be32(out, op);
 }
 
+void driver_pseudonym(uint32_t subject, uint8_t out[KEYS_PSEUDONYM_LEN])
+{
+	memset(out, 0x5a, KEYS_PSEUDONYM_LEN);
+	bytes_put_be32(out, subject);
+}
+
 void driver_names(uint32_t subject, uint32_t op, char subject_id[16], char encounter[16])
 {
 	snprintf(subject_id, 16, "subject-%u", subject);
@@ -65,12 +72,15 @@ static int apply(struct writer_job *job, struct gallery_store *store, struct db_
 					.digest = store_digest,
 					.encounter = {.expires_ms = GALLERY_NEVER}};
 	Biomatch__V1__AuditEntry entry = BIOMATCH__V1__AUDIT_ENTRY__INIT;
+	uint8_t pseudonym[KEYS_PSEUDONYM_LEN];
 	struct gallery_outcome outcome;
 	int error;
 
 	strcpy(change.encounter.id, op->encounter);
 	job->reply = (struct bytes){(const uint8_t *)"done", 4};
 	error = gallery_apply(store, txn, &change, &outcome);
+	driver_pseudonym(op->note.subject, pseudonym);
+	entry.subject = (ProtobufCBinaryData){sizeof(pseudonym), pseudonym};
 	entry.outcome = op->encounter;
 	return error ? error : audit_append(txn, &entry, &op->note.receipt);
 }
@@ -137,6 +147,16 @@ static void run_wave(struct drive *drive)
 	}
 }
 
+/* Short stretches, merged in several steps, so that the power fails at every stage of the index. */
+static void begin_index(struct db *db)
+{
+	static const struct audit_index_shape shape = {.stretch = 16, .parts = 4, .step = 64};
+	struct db_txn txn;
+
+	if (db_begin_write(db, &txn) || audit_index_begin(&txn, &shape) || db_commit(&txn))
+		abort();
+}
+
 void driver_run(uint32_t waves, const char *notes)
 {
 	static const struct writer_options options = {
@@ -152,6 +172,7 @@ void driver_run(uint32_t waves, const char *notes)
 		abort();
 	test_store_init(&drive.store, 64 << 20);
 	test_create_gallery(&drive.store, "g");
+	begin_index(drive.store.db);
 	write_note(&drive, &ready);
 	if (writer_open(drive.store.db, drive.store.store, drive.store.keys, &options,
 			&drive.writer))

@@ -16,5 +16,7 @@ void driver_names(uint32_t subject, uint32_t op, char subject_id[16], char encou
 
 /* Runs so many waves of operations on a fresh store and writes the notes. */
 void driver_run(uint32_t waves, const char *notes);
+/* The name of a subject in the audit log. */
+void driver_pseudonym(uint32_t subject, uint8_t out[KEYS_PSEUDONYM_LEN]);
 
 #endif

@@ -9,6 +9,8 @@
 
 #include "disk.h"
 #include "driver.h"
+#include "store/audit/index.h"
+#include "store/audit/search.h"
 #include "store/db/scrub.h"
 #include "tempdir.h"
 
@@ -33,6 +35,7 @@ struct search {
 	uint32_t applied; /* operations in the image that were still under way */
 	uint32_t written; /* changes made to the image itself */
 	uint32_t unclean; /* images that had deleted data in them */
+	uint32_t indexed; /* images in which the audit log had an index */
 	char fault[256];
 };
 
@@ -157,6 +160,37 @@ static bool check_changes(struct search *s, struct db_txn *txn)
 	return true;
 }
 
+static int count_entry(void *ctx, struct bytes entry)
+{
+	(void)entry;
+	++*(uint32_t *)ctx;
+	return 0;
+}
+
+/* However far the index was built, it fits the entries and finds those of each subject. */
+static bool check_index(struct search *s, struct db_txn *txn)
+{
+	struct audit_filter filter = {
+		.from_ms = INT64_MIN, .before_ms = INT64_MAX, .n_pseudonyms = 1};
+	struct audit_index_check check = {0};
+	uint64_t first, last, backlog;
+	uint32_t found = 0;
+
+	if (audit_range(txn, &first, &last) || audit_index_check(txn, &check, last) ||
+	    audit_index_backlog(txn, &backlog))
+		return fault(s, "the index of the audit log is wrong");
+	s->indexed += backlog < last;
+	for (uint32_t i = 0; s->images % CONTINUED == 1 && i < HISTORY_SUBJECTS; i++) {
+		struct audit_search search = {&filter, count_entry, &found, .max_looks = UINT64_MAX,
+					      .until_ns = INT64_MAX};
+
+		driver_pseudonym(i, filter.pseudonyms[0]);
+		if (audit_search(txn, &search) || (i + 1 == HISTORY_SUBJECTS && found != last))
+			return fault(s, "the index does not find every entry");
+	}
+	return true;
+}
+
 static bool check_chain(struct search *s)
 {
 	struct arena arena;
@@ -166,7 +200,7 @@ static bool check_chain(struct search *s)
 	if (db_begin_read(s->place.db, &txn))
 		return fault(s, "no transaction");
 	arena_init(&arena, 1 << 20);
-	good = follow_chain(s, &txn, &arena) && check_changes(s, &txn);
+	good = follow_chain(s, &txn, &arena) && check_changes(s, &txn) && check_index(s, &txn);
 	arena_deinit(&arena);
 	db_abort(&txn);
 	return good;
@@ -228,9 +262,9 @@ static bool check_open_store(struct search *s)
 	struct gallery_snapshot *snapshot;
 	bool good;
 
+	s->written = 0;
 	if (!s->history.ready)
 		return true;
-	s->written = 0;
 	if (gallery_snapshot_open(s->place.store, &snapshot))
 		return fault(s, "no snapshot");
 	good = check_records(s, snapshot);
@@ -268,7 +302,7 @@ static bool clear_all(struct search *s, bool *had)
 		return fault(s, "no environment");
 	rc = mdb_env_open(env, dir, MDB_NOTLS, 0600);
 	if (!rc)
-		rc = scrub_open(env, true, &scrub);
+		rc = scrub_open(env, &(struct scrub_options){.all = true, .note_fd = -1}, &scrub);
 	while (!rc && more)
 		rc = scrub_step(scrub, SIZE_MAX, &more);
 	scrub_close(scrub);
@@ -282,7 +316,8 @@ static bool finish_erasure(struct search *s)
 {
 	bool more = true;
 
-	db_want_scrub(s->place.db);
+	/* After our own writes, also the pages that only a pruning has cleared. */
+	(s->written ? db_want_full_scrub : db_want_scrub)(s->place.db);
 	while (more) {
 		if (db_scrub(s->place.db, &more))
 			return fault(s, "free pages cannot be cleared");
@@ -418,6 +453,8 @@ static int search_images(const struct test_store *place, enum disk_lie lie, uint
 		good = pass_over_log(&s, lie, one_in ? one_in : 1);
 	if (good && !s.unclean)
 		good = fault(&s, "no power cut left deleted data, so that nothing was tested");
+	if (good && !s.indexed)
+		good = fault(&s, "no image had an index");
 	printf("%u different images of %u operations: %u written to again, %u with deleted data, "
 	       "%u refused before anything was acknowledged%s%s\n",
 	       s.images, operations, s.continued, s.unclean, s.refused, good ? "" : "; FAULT ",

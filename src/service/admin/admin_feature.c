@@ -2,7 +2,7 @@
  * What operators and auditors ask: health, reflection, backups and the audit log.
  *
  * Page: docs/audit.md
- * Tests: loopback/health_test e2e/audit_test e2e/backup_stream_test
+ * Tests: loopback/health_test e2e/audit_test e2e/audit_follow_test e2e/backup_stream_test
  */
 #include "audit.h"
 #include "backup.h"
@@ -11,13 +11,14 @@
 #include "reflection.h"
 #include "service/core/feature.h"
 
-extern const struct rpc create_audit_checkpoint_rpc, export_audit_rpc, prune_audit_rpc,
-	query_audit_rpc, backup_rpc, health_check_rpc, health_watch_rpc, reflection_rpc,
-	reflection_alpha_rpc;
+extern const struct rpc create_audit_checkpoint_rpc, export_audit_rpc, follow_audit_rpc,
+	prune_audit_rpc, query_audit_rpc, backup_rpc, health_check_rpc, health_watch_rpc,
+	reflection_rpc, reflection_alpha_rpc;
 
 static const struct rpc *const rpcs[] = {
 	&create_audit_checkpoint_rpc,
 	&export_audit_rpc,
+	&follow_audit_rpc,
 	&prune_audit_rpc,
 	&query_audit_rpc,
 	&backup_rpc,

@@ -70,27 +70,35 @@ static int export_audit_prepare(struct service_call *call)
 	return call_allow(call, request->purpose, NULL);
 }
 
-static int export_audit_page(struct service_call *call, struct db_txn *txn,
-			     Biomatch__V1__ExportAuditResponse *out)
+/* The entries from `first` on that fit into one response. */
+static int audit_read_page(struct service_call *call, struct db_txn *txn, uint64_t first,
+			   size_t max, ProtobufCBinaryData **entries, size_t *n)
 {
-	const Biomatch__V1__ExportAuditRequest *request = (const void *)call->request.message;
-	uint64_t first = request->first;
-	size_t bytes = 0, max = request->page_size ? request->page_size : PAGE_MAX;
 	struct bytes entry;
-	int error = first ? 0 : audit_first(txn, &first);
+	size_t bytes = 0;
 
-	if (error)
-		return error;
-	out->entries = call_alloc(call, max * sizeof(*out->entries));
-	if (!out->entries)
+	*entries = call_alloc(call, max * sizeof(**entries));
+	if (!*entries)
 		return BM_ENOMEM;
-	while (out->n_entries < max && bytes < PAGE_BYTES &&
-	       audit_get(txn, first + out->n_entries, &entry)) {
-		if (!audit_copy_entry(call, entry, &out->entries[out->n_entries++]))
+	while (*n < max && bytes < PAGE_BYTES && audit_get(txn, first + *n, &entry)) {
+		if (!audit_copy_entry(call, entry, &(*entries)[(*n)++]))
 			return BM_ENOMEM;
 		bytes += entry.len;
 	}
 	return txn->error;
+}
+
+static int export_audit_page(struct service_call *call, struct db_txn *txn,
+			     Biomatch__V1__ExportAuditResponse *out)
+{
+	const Biomatch__V1__ExportAuditRequest *request = (const void *)call->request.message;
+	int error = audit_first(txn, &out->oldest_entry);
+
+	if (error)
+		return error;
+	return audit_read_page(call, txn, request->first ? request->first : out->oldest_entry,
+			       request->page_size ? request->page_size : PAGE_MAX, &out->entries,
+			       &out->n_entries);
 }
 
 static int export_audit(struct service_call *call, struct outcome *outcome)
@@ -123,6 +131,100 @@ const struct rpc export_audit_rpc = {
 	.read = export_audit,
 };
 
+static int follow_audit_prepare(struct service_call *call)
+{
+	const Biomatch__V1__FollowAuditRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__Receipt *after = request->after;
+	int error = call_allow(call, request->purpose, NULL);
+
+	if (error || !after)
+		return error;
+	if (!after->sequence || after->hash.len != AUDIT_HASH_LEN)
+		return call_fail(call, BM_EINVAL, "after",
+				 "a cursor is an entry's number and hash");
+	return request->first ? call_fail(call, BM_EINVAL, "first", "not together with a cursor")
+			      : 0;
+}
+
+/* The first entry to return, if no entry is missing before it. */
+static int follow_audit_first(struct service_call *call, struct db_txn *txn, uint64_t *first,
+			      uint64_t *newest)
+{
+	const Biomatch__V1__FollowAuditRequest *request = (const void *)call->request.message;
+	const char *field = request->after ? "after" : "first";
+	struct audit_receipt after;
+	uint64_t oldest;
+	int error = audit_range(txn, &oldest, newest);
+
+	if (error)
+		return error;
+	if (request->after) {
+		after.sequence = request->after->sequence;
+		memcpy(after.hash, request->after->hash.data, AUDIT_HASH_LEN);
+		*first = after.sequence + 1;
+		error = audit_continues(txn, &after);
+	} else {
+		*first = request->first ? request->first : oldest;
+		error = *first < oldest ? BM_EAUDITPRUNED : *first > *newest + 1 ? BM_EINVAL : 0;
+	}
+	if (error != BM_EAUDITPRUNED && error != BM_EAUDITOTHER && error != BM_EINVAL)
+		return error;
+	return call_failf(call, error, field, "the log has the entries %llu to %llu",
+			  (unsigned long long)oldest, (unsigned long long)*newest);
+}
+
+/* Whether a page has nothing but the entries that followers have left by reading. */
+static bool follow_audit_is_echo(const struct service_call *call,
+				 const Biomatch__V1__FollowAuditResponse *page)
+{
+	const struct bytes own = bytes_of_text(call->rpc->path + 1);
+	struct audit_facts facts;
+
+	for (size_t i = 0; i < page->n_entries; i++) {
+		if (audit_read_facts((struct bytes){page->entries[i].data, page->entries[i].len},
+				     &facts) ||
+		    facts.operation.len != own.len ||
+		    memcmp(facts.operation.data, own.data, own.len) != 0)
+			return false;
+	}
+	return true;
+}
+
+static int follow_audit(struct service_call *call, struct outcome *outcome)
+{
+	Biomatch__V1__FollowAuditResponse *out =
+		call_message(call, &biomatch__v1__follow_audit_response__descriptor);
+	uint64_t first = 0;
+	struct db_txn txn;
+	int error = out ? db_begin_read(call->service->options.db, &txn) : BM_ENOMEM;
+
+	if (error)
+		return error;
+	error = follow_audit_first(call, &txn, &first, &out->newest_entry);
+	if (!error)
+		error = audit_read_page(call, &txn, first, PAGE_MAX, &out->entries,
+					&out->n_entries);
+	db_abort(&txn);
+	if (!error && !out->n_entries && first && first <= out->newest_entry)
+		error = BM_EAUDIT;
+	if (error)
+		return error;
+	outcome->response = &out->base;
+	outcome->listed = out->n_entries;
+	outcome->listed_from = first;
+	outcome->is_unlogged = follow_audit_is_echo(call, out);
+	return 0;
+}
+
+const struct rpc follow_audit_rpc = {
+	.path = "/biomatch.v1.AdminService/FollowAudit",
+	.operation = POLICY_AUDIT,
+	.request = &biomatch__v1__follow_audit_request__descriptor,
+	.audit = true,
+	.prepare = follow_audit_prepare,
+	.read = follow_audit,
+};
+
 static int prune_prepare(struct service_call *call)
 {
 	const Biomatch__V1__PruneAuditRequest *request = (const void *)call->request.message;
@@ -130,7 +232,38 @@ static int prune_prepare(struct service_call *call)
 
 	if (!error && (!request->checkpoint || request->checkpoint->hash.len != AUDIT_HASH_LEN))
 		error = call_fail(call, BM_EMISSING, "checkpoint", NULL);
+	if (!error && request->page_size > PRUNE_MAX)
+		error = call_failf(call, BM_EINVAL, "page_size", "at most %d entries a call",
+				   PRUNE_MAX);
 	return error ? error : call_check_request_id(call, request->request_id);
+}
+
+static uint64_t prune_max(const Biomatch__V1__PruneAuditRequest *request)
+{
+	return request->page_size ? request->page_size : PRUNE_MAX;
+}
+
+/* Brings the entries into memory, so that the writer, and every decision, does not wait for the
+ * disk. */
+static int prune_read(struct service_call *call, struct outcome *outcome)
+{
+	const Biomatch__V1__PruneAuditRequest *request = (const void *)call->request.message;
+	struct bytes entry;
+	struct db_txn txn;
+	uint64_t first;
+	int error = db_begin_read(call->service->options.db, &txn);
+
+	(void)outcome;
+	if (error)
+		return error;
+	error = audit_first(&txn, &first);
+	for (uint64_t i = 0; i < prune_max(request) && first + i < request->checkpoint->sequence;
+	     i++) {
+		if (!audit_get(&txn, first + i, &entry))
+			break;
+	}
+	db_abort(&txn);
+	return error;
 }
 
 static int prune_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
@@ -149,7 +282,7 @@ static int prune_apply(struct service_call *call, struct db_txn *txn, struct out
 	writer_log_stat(call->service->options.writer, &log);
 	if (log.is_shared && log.audit < checkpoint.sequence)
 		return call_fail(call, BM_ELOG, "checkpoint", NULL);
-	error = audit_prune(txn, &checkpoint, PRUNE_MAX, &out->pruned, &out->left);
+	error = audit_prune(txn, &checkpoint, prune_max(request), &out->pruned, &out->left);
 	if (error == BM_EINVAL)
 		return call_fail(call, error, "checkpoint",
 				 "the log has no checkpoint of this number and hash");
@@ -165,6 +298,7 @@ const struct rpc prune_audit_rpc = {
 	.request = &biomatch__v1__prune_audit_request__descriptor,
 	.audit = true,
 	.prepare = prune_prepare,
+	.read = prune_read,
 	.apply = prune_apply,
 };
 

@@ -1,6 +1,7 @@
 /* Entries of the audit log by time, operation, outcome, endpoint and subject. */
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/names.h"
 #include "base/text/spelling.h"
 #include "biomatch/v1/admin_service.pb-c.h"
@@ -9,7 +10,7 @@
 #include "service/core/feature.h"
 #include "service/core/names.h"
 #include "service/core/times.h"
-#include "store/audit/audit.h"
+#include "store/audit/search.h"
 #include "store/db/db.h"
 
 #define QUERY_PAGE_DEFAULT 100
@@ -18,17 +19,14 @@
 #define QUERY_NAME_MAX     96
 /* A page ends behind the entry that reaches this, far below what clients take at once. */
 #define QUERY_BYTES ((size_t)1 << 20)
-/* Entries that one call looks at: some tenths of a second. */
+/* One call looks at so many entries and records of the index, and ends early on a slow disk. */
 #define QUERY_LOOKS 50000
-/* Entries are in the order of their times but for clocks that were set back: by a day at most. */
-#define QUERY_CLOCK_MS (INT64_C(24) * 3600 * 1000)
+#define QUERY_NS    (500 * CLOCK_NS_PER_MS)
 
 struct query {
-	int64_t from_ms, before_ms;
-	uint8_t subject[KEYS_PSEUDONYM_LEN];
-	/* Entries from before the gallery's rule for ids name the subject as it was written. */
-	uint8_t as_written[KEYS_PSEUDONYM_LEN];
-	struct arena scratch; /* of the entry that is looked at */
+	struct audit_filter filter;
+	Biomatch__V1__QueryAuditResponse *page;
+	size_t max, bytes; /* entries that fit into the page, and the bytes that it has */
 };
 
 static int query_check_subject(struct service_call *call,
@@ -45,21 +43,17 @@ static int query_check_subject(struct service_call *call,
 	/* Whom an auditor asked about is in the log, too, also where policy denies it. */
 	call->request.subject = request->subject_id;
 	call->request.galleries[call->request.n_galleries++] = request->gallery;
-	error = audit_entry_pseudonym(call->service->options.keys, request->gallery,
-				      request->subject_id, NULL, query->subject);
-	return error ? error
-		     : audit_entry_pseudonym(call->service->options.keys, request->gallery,
-					     call->request.written_subject, NULL,
-					     query->as_written);
+	return audit_entry_filter_subject(call, request->gallery, request->subject_id,
+					  &query->filter);
 }
 
 /* Of entries that no call has left. */
-static const char *const query_events[] = {"checkpoint", "closing",   "denials",  "load",
-					   "policy",     "retention", "withdrawn"};
-static const char *const query_outcomes[] = {"MATCH",     "NO_MATCH",    "REFER",     "CREATED",
-					     "DUPLICATE", "SAME",        "DIFFERENT", "UNDECIDED",
-					     "ENROL",     "TURNED_AWAY", "ACTIVE",    "INACTIVE",
-					     "DENIED",    "REFUSED",     "DONE",      NULL};
+static const char *const query_events[] = {"camera", "checkpoint", "closing",   "denials",  "load",
+					   "policy", "renewal",    "retention", "withdrawn"};
+static const char *const query_outcomes[] = {
+	"MATCH",     "NO_MATCH",  "REFER",  "CREATED",     "DUPLICATE", "SAME",
+	"DIFFERENT", "UNDECIDED", "ENROL",  "TURNED_AWAY", "ACTIVE",    "INACTIVE",
+	"REHEARSED", "DRY_RUN",   "DENIED", "REFUSED",     "DONE",      NULL};
 
 /* Each method by its name and with its service's, and the events; ending with NULL. */
 static void query_list_operations(const struct service *service, const char *out[QUERY_MAX_NAMES])
@@ -147,121 +141,52 @@ static int query_prepare(struct service_call *call)
 		error = call_failf(call, BM_EINVAL, "page_size", "at most %d entries a page",
 				   QUERY_PAGE_MAX);
 	if (!error)
-		error = time_from_wire(call, "from", request->from, INT64_MIN, &query->from_ms);
+		error = time_from_wire(call, "from", request->from, INT64_MIN,
+				       &query->filter.from_ms);
 	if (!error)
 		error = time_from_wire(call, "before", request->before, INT64_MAX,
-				       &query->before_ms);
-	if (!error && query->from_ms > query->before_ms)
+				       &query->filter.before_ms);
+	if (!error && query->filter.from_ms > query->filter.before_ms)
 		error = call_fail(call, BM_EINVAL, "before", "the period ends before it begins");
 	return error;
 }
 
-static int query_unpack(struct query *query, struct bytes packed,
-			const Biomatch__V1__AuditEntry **out)
+static int query_take(void *ctx, struct bytes entry)
 {
-	ProtobufCMessage *message;
-	int error;
+	struct service_call *call = ctx;
+	struct query *query = call->state;
+	Biomatch__V1__QueryAuditResponse *page = query->page;
+	uint8_t *copy;
 
-	arena_reset(&query->scratch);
-	error = wire_unpack(&biomatch__v1__audit_entry__descriptor, &query->scratch, packed,
-			    &message);
-	*out = (const void *)message;
-	return error ? BM_EAUDIT : 0;
-}
-
-static int query_time(const Biomatch__V1__AuditEntry *entry, int64_t *ms)
-{
-	return entry->time && !wire_time_ms(entry->time, ms) ? 0 : BM_EAUDIT;
-}
-
-/* The first entry from here on that was made at this time or later, as far as they are in order. */
-static int query_find(struct query *query, struct db_txn *txn, uint64_t first, uint64_t last,
-		      int64_t ms, uint64_t *out)
-{
-	const Biomatch__V1__AuditEntry *entry;
-	struct bytes packed;
-	int64_t made_ms = 0;
-	int error = 0;
-
-	while (!error && first <= last) {
-		uint64_t middle = first + (last - first) / 2;
-
-		if (!audit_get(txn, middle, &packed))
-			return txn->error ? txn->error : BM_EAUDIT;
-		error = query_unpack(query, packed, &entry);
-		if (!error)
-			error = query_time(entry, &made_ms);
-		if (made_ms < ms)
-			first = middle + 1;
-		else
-			last = middle - 1;
-	}
-	*out = first;
-	return error;
-}
-
-static bool query_names(char *const *list, size_t n, const char *text)
-{
-	const char *method = strrchr(text, '/');
-
-	for (size_t i = 0; i < n; i++) {
-		if (!strcmp(list[i], text) || (method && !strcmp(list[i], method + 1)))
-			return true;
-	}
-	return !n;
-}
-
-static int query_matches(const Biomatch__V1__QueryAuditRequest *request, struct query *query,
-			 struct bytes packed, bool *matches)
-{
-	const Biomatch__V1__AuditEntry *entry;
-	int64_t made_ms;
-	int error;
-
-	/* A pseudonym is 32 bytes that only the subject's entries have, wherever in them. */
-	*matches = !*request->subject_id ||
-		   memmem(packed.data, packed.len, query->subject, sizeof(query->subject)) ||
-		   memmem(packed.data, packed.len, query->as_written, sizeof(query->as_written));
-	if (!*matches)
-		return 0;
-	error = query_unpack(query, packed, &entry);
-	if (!error)
-		error = query_time(entry, &made_ms);
-	if (error)
-		return error;
-	*matches = made_ms >= query->from_ms && made_ms < query->before_ms &&
-		   query_names(request->operations, request->n_operations, entry->operation) &&
-		   query_names(request->outcomes, request->n_outcomes, entry->outcome) &&
-		   (!*request->endpoint || !strcasecmp(request->endpoint, entry->endpoint));
+	if (page->n_entries == query->max || query->bytes >= QUERY_BYTES)
+		return AUDIT_PAGE_FULL;
+	copy = (uint8_t *)arena_strndup(&call->arena, (const char *)entry.data, entry.len);
+	if (!copy)
+		return BM_ENOMEM;
+	page->entries[page->n_entries++] = (ProtobufCBinaryData){entry.len, copy};
+	query->bytes += entry.len;
 	return 0;
 }
 
-/* The numbers between which all that match are. */
-static int query_bounds(const Biomatch__V1__QueryAuditRequest *request, struct query *query,
-			struct db_txn *txn, uint64_t *first, uint64_t *last)
+static int query_search(struct service_call *call, struct db_txn *txn)
 {
-	struct audit_receipt head;
-	uint64_t end;
-	int error = audit_first(txn, first);
+	const Biomatch__V1__QueryAuditRequest *request = (const void *)call->request.message;
+	struct query *query = call->state;
+	struct audit_search search = {.filter = &query->filter,
+				      .take = query_take,
+				      .ctx = call,
+				      .next = request->first,
+				      .max_looks = QUERY_LOOKS,
+				      .until_ns = clock_monotonic_ns() + QUERY_NS};
+	int error;
 
-	if (!error)
-		error = audit_head(txn, &head);
-	if (error)
-		return error;
-	*last = head.sequence;
-	if (!*first)
-		return 0;
-	if (query->before_ms < INT64_MAX - QUERY_CLOCK_MS) {
-		error = query_find(query, txn, *first, *last, query->before_ms + QUERY_CLOCK_MS,
-				   &end);
-		if (!error)
-			*last = end - 1;
-	}
-	if (!error && query->from_ms > INT64_MIN + QUERY_CLOCK_MS)
-		error = query_find(query, txn, *first, *last, query->from_ms - QUERY_CLOCK_MS,
-				   first);
-	if (*first < request->first)
-		*first = request->first;
+	query->filter.operations = request->operations;
+	query->filter.n_operations = request->n_operations;
+	query->filter.outcomes = request->outcomes;
+	query->filter.n_outcomes = request->n_outcomes;
+	query->filter.endpoint = *request->endpoint ? request->endpoint : NULL;
+	error = audit_search(txn, &search);
+	query->page->next = search.next;
 	return error;
 }
 
@@ -269,35 +194,25 @@ static int query_page(struct service_call *call, struct db_txn *txn,
 		      Biomatch__V1__QueryAuditResponse *out)
 {
 	const Biomatch__V1__QueryAuditRequest *request = (const void *)call->request.message;
-	size_t bytes = 0, max = request->page_size ? request->page_size : QUERY_PAGE_DEFAULT;
 	struct query *query = call->state;
-	uint64_t at = 0, last = 0, looks = 0;
-	struct bytes entry;
-	bool matches;
-	int error = query_bounds(request, query, txn, &at, &last);
+	struct audit_filter *filter = &query->filter;
+	int64_t moved_ms;
+	int error = audit_pruned(txn, &out->entries_moved, &moved_ms);
 
-	out->entries = call_alloc(call, max * sizeof(*out->entries));
-	if (!out->entries)
+	if (error)
+		return error;
+	if (filter->from_ms > moved_ms)
+		out->entries_moved = 0;
+	query->page = out;
+	query->max = request->page_size ? request->page_size : QUERY_PAGE_DEFAULT;
+	out->entries = call_alloc(call, query->max * sizeof(*out->entries));
+	out->pseudonyms = call_alloc(call, (filter->n_pseudonyms + 1) * sizeof(*out->pseudonyms));
+	if (!out->entries || !out->pseudonyms)
 		return BM_ENOMEM;
-	for (; !error && at && at <= last && out->n_entries < max && bytes < QUERY_BYTES &&
-	       looks < QUERY_LOOKS;
-	     at++, looks++) {
-		if (looks % 1024 == 1023 && call_should_stop(call))
-			return BM_ECANCELLED;
-		if (!audit_get(txn, at, &entry))
-			return txn->error ? txn->error : BM_EAUDIT;
-		error = query_matches(request, query, entry, &matches);
-		if (error || !matches)
-			continue;
-		out->entries[out->n_entries].data =
-			(uint8_t *)arena_strndup(&call->arena, (const char *)entry.data, entry.len);
-		if (!out->entries[out->n_entries].data)
-			return BM_ENOMEM;
-		out->entries[out->n_entries++].len = entry.len;
-		bytes += entry.len;
-	}
-	out->next = at <= last ? at : 0;
-	return error;
+	for (; out->n_pseudonyms < filter->n_pseudonyms; out->n_pseudonyms++)
+		out->pseudonyms[out->n_pseudonyms] = (ProtobufCBinaryData){
+			KEYS_PSEUDONYM_LEN, filter->pseudonyms[out->n_pseudonyms]};
+	return query_search(call, txn);
 }
 
 static int query_audit(struct service_call *call, struct outcome *outcome)
@@ -305,7 +220,6 @@ static int query_audit(struct service_call *call, struct outcome *outcome)
 	const Biomatch__V1__QueryAuditRequest *request = (const void *)call->request.message;
 	Biomatch__V1__QueryAuditResponse *out =
 		call_message(call, &biomatch__v1__query_audit_response__descriptor);
-	struct query *query = call->state;
 	struct db_txn txn;
 	int error;
 
@@ -314,11 +228,10 @@ static int query_audit(struct service_call *call, struct outcome *outcome)
 	error = db_begin_read(call->service->options.db, &txn);
 	if (error)
 		return error;
-	arena_init(&query->scratch, 16 * AUDIT_ENTRY_MAX);
 	error = query_page(call, &txn, out);
-	arena_deinit(&query->scratch);
 	db_abort(&txn);
-	if (!error && *request->gallery && !request->first && !out->next && !out->n_entries)
+	if (!error && *request->gallery && !request->first && !out->next && !out->n_entries &&
+	    !out->entries_moved)
 		error = query_check_gallery(call, request->gallery);
 	outcome->response = &out->base;
 	outcome->listed = out->n_entries;

@@ -3,15 +3,26 @@
 #include "base/clock.h"
 #include "biomatch/v1/common.pb-c.h"
 #include "face/pack/pack.h"
+#include "store/audit/search.h"
 #include "times.h"
 
 int audit_entry_pseudonym(const struct keys *keys, const char *gallery, const char *subject,
 			  const char *encounter, uint8_t out[KEYS_PSEUDONYM_LEN])
 {
-	const struct bytes parts[] = {bytes_of_text(gallery), bytes_of_text(subject),
-				      bytes_of_text(encounter ? encounter : "")};
+	return audit_pseudonym(keys, gallery, subject, encounter, out);
+}
 
-	return keys_pseudonym(keys, KEYS_AUDIT, parts, encounter ? 3 : 2, out);
+int audit_entry_filter_subject(const struct service_call *call, const char *gallery,
+			       const char *subject, struct audit_filter *filter)
+{
+	const char *const spellings[] = {subject, call->request.written_subject};
+	int error = 0;
+
+	filter->n_pseudonyms = spellings[1] && strcmp(spellings[0], spellings[1]) != 0 ? 2 : 1;
+	for (size_t i = 0; !error && i < filter->n_pseudonyms; i++)
+		error = audit_pseudonym(call->service->options.keys, gallery, spellings[i], NULL,
+					filter->pseudonyms[i]);
+	return error;
 }
 
 static int audit_entry_name(struct service_call *call, const char *gallery, const char *subject,

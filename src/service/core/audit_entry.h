@@ -21,4 +21,12 @@ int audit_entry_leave(const struct service *service, struct db_txn *txn, const c
 		      const char *gallery, const char *subject,
 		      Biomatch__V1__AuditEntry entry) BM_MUST_CHECK;
 
+struct audit_filter;
+/*
+ * Makes a filter ask for the subject of a request. Entries from before the gallery's rule for ids
+ * name the subject as it was written, so that spelling is added if it is another one.
+ */
+int audit_entry_filter_subject(const struct service_call *call, const char *gallery,
+			       const char *subject, struct audit_filter *filter) BM_MUST_CHECK;
+
 #endif

@@ -363,7 +363,7 @@ void call_conclude(struct service_call *call)
 {
 	int error;
 
-	if (!call->rpc->audit) {
+	if (!call->rpc->audit || call->outcome.is_unlogged) {
 		ending_go_on(call);
 		return;
 	}

@@ -10,7 +10,7 @@
 #include "service/core/audit_entry.h"
 #include "service/core/times.h"
 #include "service/decide/match.h"
-#include "store/audit/audit.h"
+#include "store/audit/search.h"
 #include "store/db/db.h"
 #include "store/keys/envelope.h"
 #include "subject.h"
@@ -26,6 +26,13 @@
 #define EXPORT_MAX ((size_t)3 << 20)
 #define IMAGES_MAX ((size_t)1 << 20)
 #define ENTRIES    4000
+/*
+ * The search of one part: looks at entries and at the index, and time. With a complete index it
+ * needs far less. A caller that may not ask for a further part gets more.
+ */
+#define PART_LOOKS 200000
+#define PART_NS    CLOCK_NS_PER_SEC
+#define ONLY_PART  8
 
 /* What is approved: a gallery, a subject and a recipient, which the two requests share. */
 struct wanted {
@@ -187,55 +194,89 @@ static int approval_find(struct service_call *call, struct db_txn *txn, struct g
 	return strcmp(out->text, call->client.uri) ? 0 : BM_EAPPROVALOWN;
 }
 
-static int export_add_entry(struct service_call *call, Biomatch__V1__SubjectExport *out,
-			    size_t *room, struct bytes entry)
-{
-	ProtobufCBinaryData *list = out->audit_entries;
+/* The audit entries of one part. */
+struct export_entries {
+	struct service_call *call;
+	Biomatch__V1__SubjectExport *out;
+	size_t room, bytes;
+};
 
-	if (out->n_audit_entries == *room) {
-		list = call_alloc(call, 2 * *room * sizeof(*list));
-		if (!list)
-			return BM_ENOMEM;
-		memcpy(list, out->audit_entries, *room * sizeof(*list));
-		*room *= 2;
-		out->audit_entries = list;
-	}
-	list += out->n_audit_entries++;
-	list->len = entry.len;
-	list->data = (uint8_t *)arena_strndup(&call->arena, (const char *)entry.data, entry.len);
-	return list->data ? 0 : BM_ENOMEM;
+static int export_grow_entries(struct export_entries *part)
+{
+	const size_t room = part->room ? 2 * part->room : 16;
+	ProtobufCBinaryData *list = call_alloc(part->call, room * sizeof(*list));
+
+	if (!list)
+		return BM_ENOMEM;
+	if (part->room)
+		memcpy(list, part->out->audit_entries, part->room * sizeof(*list));
+	part->room = room;
+	part->out->audit_entries = list;
+	return 0;
 }
 
-/*
- * The entries that hold the pseudonym, wherever in them: it is 32 bytes that only
- * the subject's entries have.
- */
+static int export_add_entry(void *ctx, struct bytes entry)
+{
+	struct export_entries *part = ctx;
+	Biomatch__V1__SubjectExport *out = part->out;
+	uint8_t *copy;
+
+	part->bytes += entry.len;
+	/* Every response brings the export on. */
+	if ((part->bytes > EXPORT_MAX && (out->n_audit_entries || out->n_images)) ||
+	    out->n_audit_entries == ENTRIES)
+		return AUDIT_PAGE_FULL;
+	if (out->n_audit_entries == part->room && export_grow_entries(part))
+		return BM_ENOMEM;
+	copy = (uint8_t *)arena_strndup(&part->call->arena, (const char *)entry.data, entry.len);
+	if (!copy)
+		return BM_ENOMEM;
+	out->audit_entries[out->n_audit_entries++] = (ProtobufCBinaryData){entry.len, copy};
+	return 0;
+}
+
+/* A client that does not ask for further parts must not take a part of the search for the whole. */
 static int export_add_entries(struct service_call *call, struct db_txn *txn,
 			      Biomatch__V1__SubjectExport *out, uint64_t *next)
 {
-	const ProtobufCBinaryData *name = &out->pseudonym;
-	size_t room = 16, bytes = protobuf_c_message_get_packed_size(&out->base);
-	uint64_t at = *next;
-	struct bytes entry;
-	int error = at ? 0 : audit_first(txn, &at);
+	const Biomatch__V1__ExportSubjectRequest *request = (const void *)call->request.message;
+	const bool pages = request->paged || request->first_entry || *request->first_image;
+	const int64_t factor = pages ? 1 : ONLY_PART;
+	struct export_entries part = {call, out, 0, protobuf_c_message_get_packed_size(&out->base)};
+	struct audit_search search = {.filter = call->state,
+				      .take = export_add_entry,
+				      .ctx = &part,
+				      .next = *next,
+				      .max_looks = (uint64_t)factor * PART_LOOKS,
+				      .until_ns = clock_monotonic_ns() + factor * PART_NS};
+	int error = audit_search(txn, &search);
 
-	out->audit_entries = call_alloc(call, room * sizeof(*out->audit_entries));
-	if (!out->audit_entries)
-		return BM_ENOMEM;
-	for (; !error && audit_get(txn, at, &entry); at++) {
-		if (at % 1024 == 0 && call_should_stop(call))
-			return BM_ECANCELLED;
-		if (!memmem(entry.data, entry.len, name->data, name->len))
-			continue;
-		bytes += entry.len;
-		/* Every response brings the export on. */
-		if ((bytes > EXPORT_MAX && (out->n_audit_entries || out->n_images)) ||
-		    out->n_audit_entries == ENTRIES)
-			break;
-		error = export_add_entry(call, out, &room, entry);
-	}
-	*next = !error && audit_get(txn, at, &entry) ? at : 0;
-	return error ? error : txn->error;
+	*next = search.next;
+	return !error && search.has_paused && !pages ? BM_EAUDITINDEX : error;
+}
+
+/* The subject's names in the audit log, and how much of that log is not here any more. */
+static int export_describe_log(struct service_call *call, struct db_txn *txn,
+			       Biomatch__V1__SubjectExport *out)
+{
+	struct audit_filter *filter = call->state;
+	int64_t moved_ms;
+	int error;
+
+	*filter = (struct audit_filter){.from_ms = INT64_MIN, .before_ms = INT64_MAX};
+	error = audit_entry_filter_subject(call, out->gallery, out->subject_id, filter);
+	if (!error)
+		error = audit_pruned(txn, &out->entries_moved, &moved_ms);
+	if (error)
+		return error;
+	out->pseudonym = (ProtobufCBinaryData){KEYS_PSEUDONYM_LEN, filter->pseudonyms[0]};
+	if (filter->n_pseudonyms > 1)
+		out->former_pseudonym =
+			(ProtobufCBinaryData){KEYS_PSEUDONYM_LEN, filter->pseudonyms[1]};
+	if (!out->entries_moved)
+		return 0;
+	out->entries_moved_before = time_to_wire(call, moved_ms);
+	return out->entries_moved_before ? 0 : BM_ENOMEM;
 }
 
 static int export_add_image(struct service_call *call, struct gallery_snapshot *snapshot,
@@ -331,13 +372,8 @@ static int export_fill(struct service_call *call, struct db_txn *txn,
 	out->made_at = time_to_wire(call, clock_wall_ms());
 	out->model = arena_strndup(&call->arena, model, strlen(model));
 	out->dimension = info.dim;
-	out->pseudonym.len = KEYS_PSEUDONYM_LEN;
-	out->pseudonym.data = call_alloc(call, KEYS_PSEUDONYM_LEN);
-	if (!out->made_at || !out->model || !out->pseudonym.data ||
-	    audit_entry_pseudonym(call->service->options.keys, request->gallery,
-				  request->subject_id, NULL, out->pseudonym.data))
-		return BM_ENOMEM;
-	return *next->image ? 0 : export_add_entries(call, txn, out, &next->entry);
+	error = out->made_at && out->model ? export_describe_log(call, txn, out) : BM_ENOMEM;
+	return error || *next->image ? error : export_add_entries(call, txn, out, &next->entry);
 }
 
 /* Packs and seals; what was packed is wiped. */
@@ -386,8 +422,9 @@ static int export_subject(struct service_call *call, struct outcome *outcome)
 	if (!error)
 		error = export_fill(call, &txn, held, &next);
 	db_abort(&txn);
-	if (!error)
+	if (!error && (!request->paged || !request->first_entry || held->n_audit_entries))
 		error = export_seal(call, held, &out->sealed);
+	out->entries_moved = held->entries_moved;
 	out->next_entry = next.entry;
 	out->next_image = (char *)(uintptr_t)next.image;
 	outcome->response = &out->base;
@@ -399,6 +436,7 @@ const struct rpc export_subject_rpc = {
 	.operation = POLICY_ADMIN,
 	.request = &biomatch__v1__export_subject_request__descriptor,
 	.audit = true,
+	.state_size = sizeof(struct audit_filter),
 	.prepare = export_subject_prepare,
 	.read = export_subject,
 };

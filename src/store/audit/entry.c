@@ -16,6 +16,15 @@ int audit_hash(struct bytes data, uint8_t out[AUDIT_HASH_LEN])
 	return SHA256(data.data, data.len, out) ? 0 : BM_ENOMEM;
 }
 
+int audit_pseudonym(const struct keys *keys, const char *gallery, const char *subject,
+		    const char *encounter, uint8_t out[KEYS_PSEUDONYM_LEN])
+{
+	const struct bytes parts[] = {bytes_of_text(gallery), bytes_of_text(subject),
+				      bytes_of_text(encounter ? encounter : "")};
+
+	return keys_pseudonym(keys, KEYS_AUDIT, parts, encounter ? 3 : 2, out);
+}
+
 int entry_unpack(struct bytes packed, struct arena *arena, Biomatch__V1__AuditEntry **out)
 {
 	ProtobufCMessage *message;

@@ -20,4 +20,17 @@ int entry_unpack(struct bytes packed, struct arena *arena,
 /* True when one of the keys signed the packed checkpoint. */
 bool entry_is_signed_by(struct bytes packed, const struct audit_trust *trust);
 
+/*
+ * Calls take for every value of the entry that can be a subject's pseudonym, also in fields that
+ * are newer than this code. Returns the first error of take, or BM_EAUDIT after the readable
+ * fields.
+ */
+int entry_each_pseudonym(struct bytes packed, int (*take)(void *ctx, const uint8_t *pseudonym),
+			 void *ctx) BM_MUST_CHECK;
+/* "Verify" of "biomatch.v1.MatchingService/Verify". An event such as "retention" is its own name.
+ */
+struct bytes entry_method(struct bytes operation);
+/* Lets the kernel read the entries that were probably stored after this one. */
+void entry_read_ahead(struct bytes packed);
+
 #endif

@@ -195,6 +195,60 @@ int audit_first(struct db_txn *txn, uint64_t *out)
 	return txn->error;
 }
 
+int audit_range(struct db_txn *txn, uint64_t *first, uint64_t *last)
+{
+	struct bytes packed;
+	int error = read_last(txn, last, &packed);
+
+	return error ? error : audit_first(txn, first);
+}
+
+int audit_pruned(struct db_txn *txn, uint64_t *last, int64_t *before_ms)
+{
+	struct audit_facts facts;
+	struct bytes packed;
+	uint64_t first;
+	int error = audit_first(txn, &first);
+
+	*last = 0;
+	*before_ms = 0;
+	if (error || first <= 1 || !audit_get(txn, first, &packed))
+		return txn->error;
+	error = audit_read_facts(packed, &facts);
+	*last = first - 1;
+	*before_ms = facts.time_ms;
+	return error;
+}
+
+int audit_continues(struct db_txn *txn, const struct audit_receipt *after)
+{
+	uint8_t hash[AUDIT_HASH_LEN];
+	struct audit_facts next;
+	uint64_t first, last;
+	struct bytes packed, known = {hash, sizeof(hash)};
+	int error = audit_range(txn, &first, &last);
+
+	if (error)
+		return error;
+	if (after->sequence > last)
+		return BM_EAUDITOTHER;
+	if (after->sequence + 1 < first)
+		return BM_EAUDITPRUNED;
+	if (!audit_get(txn, after->sequence < first ? first : after->sequence, &packed))
+		return txn->error ? txn->error : BM_EAUDIT;
+	if (after->sequence < first) {
+		error = audit_read_facts(packed, &next);
+		known = next.previous;
+	} else {
+		error = audit_hash(packed, hash);
+	}
+	if (error)
+		return error;
+	return known.len == AUDIT_HASH_LEN && !memcmp(known.data, after->hash, AUDIT_HASH_LEN)
+		       ? 0
+		       : BM_EAUDITOTHER;
+}
+
 /* Whoever knows the hash of a checkpoint has it, or what was proven to end with it. */
 static int find_checkpoint(struct db_txn *txn, const struct audit_receipt *wanted)
 {
@@ -213,6 +267,20 @@ static int find_checkpoint(struct db_txn *txn, const struct audit_receipt *wante
 	return is_signed && !memcmp(hash, wanted->hash, sizeof(hash)) ? 0 : BM_EINVAL;
 }
 
+/* In DB_META between two calls of one pruning: the number of the oldest entry. */
+static struct bytes pruning_key(void)
+{
+	return bytes_of_text("audit-pruning");
+}
+
+bool audit_is_being_pruned(struct db_txn *txn, uint64_t first)
+{
+	struct bytes value;
+
+	return db_get(txn, DB_META, pruning_key(), &value) && value.len == sizeof(struct log_key) &&
+	       bytes_get_be64(value.data) == first;
+}
+
 int audit_prune(struct db_txn *txn, const struct audit_receipt *checkpoint, uint64_t max,
 		uint64_t *pruned, uint64_t *left)
 {
@@ -229,5 +297,11 @@ int audit_prune(struct db_txn *txn, const struct audit_receipt *checkpoint, uint
 	*left = before - *pruned;
 	for (uint64_t i = 0; i < *pruned && !txn->error; i++)
 		db_delete(txn, DB_AUDIT, key_of(first + i, &key));
+	if (*left)
+		db_put(txn, DB_META, pruning_key(), key_of(first + *pruned, &key));
+	else
+		db_delete(txn, DB_META, pruning_key());
+	if (*pruned)
+		db_want_full_scrub(txn->db);
 	return txn->error;
 }

@@ -78,7 +78,9 @@ struct writer {
 
 	/* The thread's own. */
 	struct member *group;
-	unsigned upkeep_rest; /* groups to go without upkeep */
+	unsigned upkeep_rest;    /* groups to go without upkeep */
+	int64_t index_report_ns; /* the next report of the index's progress; 0 if it is not behind
+				  */
 };
 
 /* Has a task run on the writer's thread, and waits for its end. Any other thread. */

@@ -6,11 +6,18 @@
 #include "base/log.h"
 #include "base/priority.h"
 #include "store/audit/audit.h"
+#include "store/audit/index.h"
 
 /* Under steady load upkeep takes a step after so many commits. */
 #define UPKEEP_COMMITS 16
 /* After a step that failed, a full store for one, the next is this many groups away. */
 #define UPKEEP_REST 1024
+/* It also takes a step after so many jobs, so that the audit log's index keeps up with large
+ * groups. */
+#define UPKEEP_JOBS 512
+/* While the index lacks more entries than this, the log reports the progress at intervals. */
+#define INDEX_BEHIND    16384
+#define INDEX_REPORT_NS (10 * CLOCK_NS_PER_SEC)
 
 int writer_submit(struct writer *writer, struct writer_job *job)
 {
@@ -120,6 +127,35 @@ static int writer_write_group(struct writer *writer, unsigned n)
 	return writer_commit(writer, &txn, after.sequence);
 }
 
+static void writer_report_index(struct writer *writer, uint64_t left)
+{
+	const int64_t now_ns = clock_monotonic_ns();
+
+	if (left > INDEX_BEHIND && now_ns >= writer->index_report_ns) {
+		log_notice("audit_indexing", "left=%llu", (unsigned long long)left);
+		writer->index_report_ns = now_ns + INDEX_REPORT_NS;
+	} else if (left < AUDIT_INDEX_STRETCH && writer->index_report_ns) {
+		log_notice("audit_indexed", "left=%llu", (unsigned long long)left);
+		writer->index_report_ns = 0;
+	}
+}
+
+/* One step of the audit log's index; sets *more if the step has changed the store. */
+static int writer_index_audit(struct writer *writer, struct db_txn *txn, bool *more)
+{
+	bool changed;
+	uint64_t left;
+	int error = audit_index_step(txn, &changed);
+
+	if (error || !changed)
+		return error;
+	*more = true;
+	error = audit_index_backlog(txn, &left);
+	if (!error)
+		writer_report_index(writer, left);
+	return error;
+}
+
 /* One step of upkeep in a transaction of its own; true when there is more to do. */
 static bool writer_upkeep(struct writer *writer)
 {
@@ -131,6 +167,8 @@ static bool writer_upkeep(struct writer *writer)
 	if (writer->upkeep_rest || writer_begin(writer, &txn))
 		return false;
 	error = gallery_maintain(writer->store, &txn, &more);
+	if (!error)
+		error = writer_index_audit(writer, &txn, &more);
 	if (error || !more)
 		db_abort(&txn);
 	else
@@ -176,7 +214,7 @@ static void writer_scrub(struct writer *writer, bool whole)
 static void *writer_run(void *arg)
 {
 	struct writer *writer = arg;
-	unsigned n, since_upkeep = 0;
+	unsigned n, since_upkeep = 0, jobs = 0;
 
 	pthread_setname_np(pthread_self(), "writer");
 	priority_prompt();
@@ -196,13 +234,16 @@ static void *writer_run(void *arg)
 			;
 		writer_end_waits(writer);
 		writer->upkeep_rest -= writer->upkeep_rest > 0;
-		if (++since_upkeep >= UPKEEP_COMMITS || !writer_jobs_wait(writer)) {
-			since_upkeep = 0;
+		jobs += n;
+		if (++since_upkeep >= UPKEEP_COMMITS || jobs >= UPKEEP_JOBS ||
+		    !writer_jobs_wait(writer)) {
+			since_upkeep = jobs = 0;
 			while (writer_upkeep(writer) && !writer_jobs_wait(writer))
 				;
 			writer_scrub(writer, false);
 		}
 	}
+	db_end_scrub(writer->db);
 	writer_scrub(writer, true);
 	pulse_end(&writer->pulse);
 	return NULL;

@@ -1,6 +1,6 @@
 /*
- * Linked into the daemon, this makes its segments tiny, and adds to its wall clock the milliseconds
- * that the test keeps in the file SEEDED_CLOCK.
+ * Linked into the daemon, this makes its segments and the stretches of its audit log tiny, and adds
+ * to its wall clock the milliseconds that the test keeps in the file SEEDED_CLOCK.
  */
 #include <fcntl.h>
 #include <stdatomic.h>
@@ -9,11 +9,13 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "store/audit/index.h"
 #include "store/gallery/gallery.h"
 
 #define TINY_ROWS 3
 
 #define WRAP(name) __typeof__(name) __real_##name, __wrap_##name
+WRAP(audit_index_step);
 WRAP(clock_wall_ms);
 WRAP(gallery_store_open);
 
@@ -32,6 +34,14 @@ __attribute__((constructor)) static void tiny_map_clock(void)
 int64_t __wrap_clock_wall_ms(void)
 {
 	return __real_clock_wall_ms() + atomic_load(shift_ms);
+}
+
+int __wrap_audit_index_step(struct db_txn *txn, bool *changed)
+{
+	static const struct audit_index_shape shape = {.stretch = 16, .parts = 3, .step = 64};
+	const int error = audit_index_begin(txn, &shape);
+
+	return error ? error : __real_audit_index_step(txn, changed);
 }
 
 int __wrap_gallery_store_open(struct db *db, const struct keys *keys, const struct pack *pack,

@@ -221,40 +221,66 @@ class ExportAuditRequest(_message.Message):
     def __init__(self, purpose: _Optional[str] = ..., first: _Optional[int] = ..., page_size: _Optional[int] = ...) -> None: ...
 
 class ExportAuditResponse(_message.Message):
-    __slots__ = ["entries", "receipt"]
+    __slots__ = ["entries", "oldest_entry", "receipt"]
     ENTRIES_FIELD_NUMBER: _ClassVar[int]
+    OLDEST_ENTRY_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
     entries: _containers.RepeatedScalarFieldContainer[bytes]
+    oldest_entry: int
     receipt: _common_pb2.Receipt
-    def __init__(self, entries: _Optional[_Iterable[bytes]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, entries: _Optional[_Iterable[bytes]] = ..., oldest_entry: _Optional[int] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class ExportSubjectRequest(_message.Message):
-    __slots__ = ["first_entry", "first_image", "gallery", "purpose", "recipient_key", "subject_id"]
+    __slots__ = ["first_entry", "first_image", "gallery", "paged", "purpose", "recipient_key", "subject_id"]
     FIRST_ENTRY_FIELD_NUMBER: _ClassVar[int]
     FIRST_IMAGE_FIELD_NUMBER: _ClassVar[int]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
+    PAGED_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     RECIPIENT_KEY_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     first_entry: int
     first_image: str
     gallery: str
+    paged: bool
     purpose: str
     recipient_key: bytes
     subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., recipient_key: _Optional[bytes] = ..., first_entry: _Optional[int] = ..., first_image: _Optional[str] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., recipient_key: _Optional[bytes] = ..., first_entry: _Optional[int] = ..., first_image: _Optional[str] = ..., paged: bool = ...) -> None: ...
 
 class ExportSubjectResponse(_message.Message):
-    __slots__ = ["next_entry", "next_image", "receipt", "sealed"]
+    __slots__ = ["entries_moved", "next_entry", "next_image", "receipt", "sealed"]
+    ENTRIES_MOVED_FIELD_NUMBER: _ClassVar[int]
     NEXT_ENTRY_FIELD_NUMBER: _ClassVar[int]
     NEXT_IMAGE_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
     SEALED_FIELD_NUMBER: _ClassVar[int]
+    entries_moved: int
     next_entry: int
     next_image: str
     receipt: _common_pb2.Receipt
     sealed: bytes
-    def __init__(self, sealed: _Optional[bytes] = ..., next_entry: _Optional[int] = ..., next_image: _Optional[str] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, sealed: _Optional[bytes] = ..., next_entry: _Optional[int] = ..., next_image: _Optional[str] = ..., entries_moved: _Optional[int] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+
+class FollowAuditRequest(_message.Message):
+    __slots__ = ["after", "first", "purpose"]
+    AFTER_FIELD_NUMBER: _ClassVar[int]
+    FIRST_FIELD_NUMBER: _ClassVar[int]
+    PURPOSE_FIELD_NUMBER: _ClassVar[int]
+    after: _common_pb2.Receipt
+    first: int
+    purpose: str
+    def __init__(self, purpose: _Optional[str] = ..., after: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ..., first: _Optional[int] = ...) -> None: ...
+
+class FollowAuditResponse(_message.Message):
+    __slots__ = ["entries", "newest_entry", "receipt"]
+    ENTRIES_FIELD_NUMBER: _ClassVar[int]
+    NEWEST_ENTRY_FIELD_NUMBER: _ClassVar[int]
+    RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    entries: _containers.RepeatedScalarFieldContainer[bytes]
+    newest_entry: int
+    receipt: _common_pb2.Receipt
+    def __init__(self, entries: _Optional[_Iterable[bytes]] = ..., newest_entry: _Optional[int] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class Gallery(_message.Message):
     __slots__ = ["created_at", "dimension", "encounters", "held_subjects", "id_rule", "key_generation", "model", "name", "references_to_reencode", "segments", "subjects", "tail_rows"]
@@ -535,14 +561,16 @@ class PromoteStandbyResponse(_message.Message):
     def __init__(self, head: _Optional[_Union[ChangePlace, _Mapping]] = ..., in_step_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., missing_changes: _Optional[int] = ..., forced_despite: _Optional[str] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class PruneAuditRequest(_message.Message):
-    __slots__ = ["checkpoint", "purpose", "request_id"]
+    __slots__ = ["checkpoint", "page_size", "purpose", "request_id"]
     CHECKPOINT_FIELD_NUMBER: _ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
     checkpoint: _common_pb2.Receipt
+    page_size: int
     purpose: str
     request_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., checkpoint: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., checkpoint: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ..., page_size: _Optional[int] = ...) -> None: ...
 
 class PruneAuditResponse(_message.Message):
     __slots__ = ["left", "pruned", "receipt"]
@@ -578,14 +606,18 @@ class QueryAuditRequest(_message.Message):
     def __init__(self, purpose: _Optional[str] = ..., before: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., operations: _Optional[_Iterable[str]] = ..., outcomes: _Optional[_Iterable[str]] = ..., endpoint: _Optional[str] = ..., subject_id: _Optional[str] = ..., gallery: _Optional[str] = ..., first: _Optional[int] = ..., page_size: _Optional[int] = ..., **kwargs) -> None: ...
 
 class QueryAuditResponse(_message.Message):
-    __slots__ = ["entries", "next", "receipt"]
+    __slots__ = ["entries", "entries_moved", "next", "pseudonyms", "receipt"]
     ENTRIES_FIELD_NUMBER: _ClassVar[int]
+    ENTRIES_MOVED_FIELD_NUMBER: _ClassVar[int]
     NEXT_FIELD_NUMBER: _ClassVar[int]
+    PSEUDONYMS_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
     entries: _containers.RepeatedScalarFieldContainer[bytes]
+    entries_moved: int
     next: int
+    pseudonyms: _containers.RepeatedScalarFieldContainer[bytes]
     receipt: _common_pb2.Receipt
-    def __init__(self, entries: _Optional[_Iterable[bytes]] = ..., next: _Optional[int] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, entries: _Optional[_Iterable[bytes]] = ..., next: _Optional[int] = ..., entries_moved: _Optional[int] = ..., pseudonyms: _Optional[_Iterable[bytes]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class ReleaseLegalHoldRequest(_message.Message):
     __slots__ = ["gallery", "matter", "purpose", "request_id", "subject_id"]
@@ -796,15 +828,18 @@ class StreamChangesResponse(_message.Message):
     def __init__(self, changes: _Optional[_Iterable[_Union[Change, _Mapping]]] = ..., head: _Optional[_Union[ChangePlace, _Mapping]] = ..., tally: _Optional[int] = ..., leads_since: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
 
 class SubjectExport(_message.Message):
-    __slots__ = ["approved_by", "audit_entries", "cases", "dimension", "encounters", "expected", "exported_by", "format", "gallery", "images", "look_alikes", "made_at", "model", "pseudonym", "renewal", "subject_id"]
+    __slots__ = ["approved_by", "audit_entries", "cases", "dimension", "encounters", "entries_moved", "entries_moved_before", "expected", "exported_by", "format", "former_pseudonym", "gallery", "images", "look_alikes", "made_at", "model", "pseudonym", "renewal", "subject_id"]
     APPROVED_BY_FIELD_NUMBER: _ClassVar[int]
     AUDIT_ENTRIES_FIELD_NUMBER: _ClassVar[int]
     CASES_FIELD_NUMBER: _ClassVar[int]
     DIMENSION_FIELD_NUMBER: _ClassVar[int]
     ENCOUNTERS_FIELD_NUMBER: _ClassVar[int]
+    ENTRIES_MOVED_BEFORE_FIELD_NUMBER: _ClassVar[int]
+    ENTRIES_MOVED_FIELD_NUMBER: _ClassVar[int]
     EXPECTED_FIELD_NUMBER: _ClassVar[int]
     EXPORTED_BY_FIELD_NUMBER: _ClassVar[int]
     FORMAT_FIELD_NUMBER: _ClassVar[int]
+    FORMER_PSEUDONYM_FIELD_NUMBER: _ClassVar[int]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     IMAGES_FIELD_NUMBER: _ClassVar[int]
     LOOK_ALIKES_FIELD_NUMBER: _ClassVar[int]
@@ -818,9 +853,12 @@ class SubjectExport(_message.Message):
     cases: _containers.RepeatedCompositeFieldContainer[_case_service_pb2.Case]
     dimension: int
     encounters: _containers.RepeatedCompositeFieldContainer[_enrolment_service_pb2.Encounter]
+    entries_moved: int
+    entries_moved_before: _timestamp_pb2.Timestamp
     expected: _containers.RepeatedCompositeFieldContainer[_lane_service_pb2.ExpectedList]
     exported_by: str
     format: str
+    former_pseudonym: bytes
     gallery: str
     images: _containers.RepeatedCompositeFieldContainer[KeptImage]
     look_alikes: _containers.RepeatedCompositeFieldContainer[_case_service_pb2.LookAlikes]
@@ -829,7 +867,7 @@ class SubjectExport(_message.Message):
     pseudonym: bytes
     renewal: _enrolment_service_pb2.Renewal
     subject_id: str
-    def __init__(self, format: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., made_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., approved_by: _Optional[str] = ..., exported_by: _Optional[str] = ..., model: _Optional[str] = ..., dimension: _Optional[int] = ..., encounters: _Optional[_Iterable[_Union[_enrolment_service_pb2.Encounter, _Mapping]]] = ..., pseudonym: _Optional[bytes] = ..., audit_entries: _Optional[_Iterable[bytes]] = ..., images: _Optional[_Iterable[_Union[KeptImage, _Mapping]]] = ..., cases: _Optional[_Iterable[_Union[_case_service_pb2.Case, _Mapping]]] = ..., expected: _Optional[_Iterable[_Union[_lane_service_pb2.ExpectedList, _Mapping]]] = ..., look_alikes: _Optional[_Iterable[_Union[_case_service_pb2.LookAlikes, _Mapping]]] = ..., renewal: _Optional[_Union[_enrolment_service_pb2.Renewal, _Mapping]] = ...) -> None: ...
+    def __init__(self, format: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., made_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., approved_by: _Optional[str] = ..., exported_by: _Optional[str] = ..., model: _Optional[str] = ..., dimension: _Optional[int] = ..., encounters: _Optional[_Iterable[_Union[_enrolment_service_pb2.Encounter, _Mapping]]] = ..., pseudonym: _Optional[bytes] = ..., audit_entries: _Optional[_Iterable[bytes]] = ..., images: _Optional[_Iterable[_Union[KeptImage, _Mapping]]] = ..., cases: _Optional[_Iterable[_Union[_case_service_pb2.Case, _Mapping]]] = ..., expected: _Optional[_Iterable[_Union[_lane_service_pb2.ExpectedList, _Mapping]]] = ..., look_alikes: _Optional[_Iterable[_Union[_case_service_pb2.LookAlikes, _Mapping]]] = ..., renewal: _Optional[_Union[_enrolment_service_pb2.Renewal, _Mapping]] = ..., entries_moved: _Optional[int] = ..., entries_moved_before: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., former_pseudonym: _Optional[bytes] = ...) -> None: ...
 
 class LetterCase(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

@@ -6,6 +6,18 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
+class AuditArchive(_message.Message):
+    __slots__ = ["entries", "format", "index", "summary"]
+    ENTRIES_FIELD_NUMBER: _ClassVar[int]
+    FORMAT_FIELD_NUMBER: _ClassVar[int]
+    INDEX_FIELD_NUMBER: _ClassVar[int]
+    SUMMARY_FIELD_NUMBER: _ClassVar[int]
+    entries: _containers.RepeatedScalarFieldContainer[bytes]
+    format: str
+    index: _containers.RepeatedScalarFieldContainer[bytes]
+    summary: bytes
+    def __init__(self, format: _Optional[str] = ..., entries: _Optional[_Iterable[bytes]] = ..., index: _Optional[_Iterable[bytes]] = ..., summary: _Optional[bytes] = ...) -> None: ...
+
 class AuditEntry(_message.Message):
     __slots__ = ["calibration_id", "case_id", "compared", "denials", "document", "encounter", "endpoint", "erased", "expected_list", "final_at", "galleries", "inputs", "listed", "listed_after", "listed_from", "liveness", "model", "named_subjects", "officer", "operation", "outcome", "pictures", "policy_version", "previous", "purpose", "reasons", "salt", "sample_id", "scores", "sequence", "signature", "software", "subject", "target_rate", "threshold", "time"]
     CALIBRATION_ID_FIELD_NUMBER: _ClassVar[int]

@@ -1,0 +1,243 @@
+#include "search.h"
+
+#include <strings.h>
+
+#include "base/clock.h"
+#include "entry.h"
+#include "stretch.h"
+
+/* A condition with more different values is not looked up; the entries are still compared with it.
+ */
+#define SEARCH_MAX_TERMS 32
+/* After so many entries in a row the search is in a part of the log that has no index yet. */
+#define SEARCH_LONG_RUN (4 * AUDIT_INDEX_STRETCH)
+#define SEARCH_AHEAD    256
+
+struct search_terms {
+	uint64_t at[SEARCH_MAX_TERMS];
+	size_t n; /* above SEARCH_MAX_TERMS if there are too many */
+};
+
+struct searcher {
+	struct db_txn *txn;
+	struct audit_search *search;
+	struct audit_index_shape shape;
+	struct search_terms terms[TERM_KINDS];
+	uint64_t oldest, newest; /* of the log */
+	uint64_t began;          /* the first value of search->next */
+	uint64_t run;            /* entries that were read since the index was last used */
+};
+
+struct search_parts {
+	bool has[STRETCH_PARTS];
+};
+
+static void search_add_term(struct searcher *s, enum term_kind kind, struct bytes value)
+{
+	struct search_terms *terms = &s->terms[kind];
+	const uint64_t term = stretch_term(kind, value);
+
+	if (terms->n > SEARCH_MAX_TERMS)
+		return;
+	for (size_t i = 0; i < terms->n; i++) {
+		if (terms->at[i] == term)
+			return;
+	}
+	if (terms->n < SEARCH_MAX_TERMS)
+		terms->at[terms->n] = term;
+	terms->n++;
+}
+
+static void search_make_terms(struct searcher *s, const struct audit_filter *filter)
+{
+	for (size_t i = 0; i < filter->n_pseudonyms; i++)
+		search_add_term(s, TERM_PSEUDONYM,
+				(struct bytes){filter->pseudonyms[i], KEYS_PSEUDONYM_LEN});
+	for (size_t i = 0; i < filter->n_operations; i++)
+		search_add_term(s, TERM_OPERATION, bytes_of_text(filter->operations[i]));
+	for (size_t i = 0; i < filter->n_outcomes; i++)
+		search_add_term(s, TERM_OUTCOME, bytes_of_text(filter->outcomes[i]));
+	if (filter->endpoint)
+		search_add_term(s, TERM_ENDPOINT, bytes_of_text(filter->endpoint));
+}
+
+static bool search_is_text(struct bytes value, const char *text)
+{
+	return strlen(text) == value.len && !memcmp(text, value.data, value.len);
+}
+
+static bool search_is_listed(struct bytes value, char *const *list, size_t n)
+{
+	const struct bytes method = entry_method(value);
+
+	for (size_t i = 0; i < n; i++) {
+		if (search_is_text(value, list[i]) || search_is_text(method, list[i]))
+			return true;
+	}
+	return !n;
+}
+
+/* A pseudonym is 32 bytes that only the subject's entries have, in whichever field. */
+static bool search_names_subject(const struct audit_filter *filter, struct bytes packed)
+{
+	for (size_t i = 0; i < filter->n_pseudonyms; i++) {
+		if (memmem(packed.data, packed.len, filter->pseudonyms[i], KEYS_PSEUDONYM_LEN))
+			return true;
+	}
+	return !filter->n_pseudonyms;
+}
+
+static bool search_facts_match(const struct audit_filter *filter, const struct audit_facts *facts)
+{
+	const struct bytes endpoint = facts->endpoint;
+
+	return facts->time_ms >= filter->from_ms && facts->time_ms < filter->before_ms &&
+	       search_is_listed(facts->operation, filter->operations, filter->n_operations) &&
+	       search_is_listed(facts->outcome, filter->outcomes, filter->n_outcomes) &&
+	       (!filter->endpoint ||
+		(strlen(filter->endpoint) == endpoint.len &&
+		 !strncasecmp(filter->endpoint, (const char *)endpoint.data, endpoint.len)));
+}
+
+/* Counts a look; AUDIT_PAGE_FULL if the search has to pause before it. */
+static int search_look(struct searcher *s)
+{
+	struct audit_search *search = s->search;
+
+	search->has_paused = search->next > s->began && (search->looks >= search->max_looks ||
+							 clock_monotonic_ns() >= search->until_ns);
+	search->looks += !search->has_paused;
+	return search->has_paused ? AUDIT_PAGE_FULL : 0;
+}
+
+static int search_entry(struct searcher *s)
+{
+	struct audit_search *search = s->search;
+	struct audit_facts facts;
+	struct bytes packed;
+	int error = search_look(s);
+
+	if (error)
+		return error;
+	if (!audit_get(s->txn, search->next, &packed))
+		return s->txn->error ? s->txn->error : BM_EAUDIT;
+	if (++s->run >= SEARCH_LONG_RUN && s->run % SEARCH_AHEAD == 0)
+		entry_read_ahead(packed);
+	if (!search_names_subject(search->filter, packed))
+		return 0;
+	error = audit_read_facts(packed, &facts);
+	if (error || !search_facts_match(search->filter, &facts))
+		return error;
+	return search->take(search->ctx, packed);
+}
+
+static int search_entries_until(struct searcher *s, uint64_t last)
+{
+	for (; s->search->next <= last; s->search->next++) {
+		const int error = search_entry(s);
+
+		if (error)
+			return error;
+	}
+	return 0;
+}
+
+static int search_take_posting(void *ctx, uint64_t posting)
+{
+	struct search_parts *parts = ctx;
+
+	parts->has[posting & POSTING_PART] = true;
+	return 0;
+}
+
+/* Drops the parts that have none of the terms. A damaged record drops none. */
+static int search_narrow(struct searcher *s, struct stretch stretch,
+			 const struct search_terms *terms, struct search_parts *parts)
+{
+	struct search_parts found = {0};
+	int error = 0;
+
+	for (size_t i = 0; !error && i < terms->n; i++)
+		error = stretch_each_posting(s->txn, stretch, terms->at[i],
+					     terms->at[i] | POSTING_PART, search_take_posting,
+					     &found);
+	s->search->looks += terms->n;
+	for (size_t i = 0; !error && i < STRETCH_PARTS; i++)
+		parts->has[i] = parts->has[i] && found.has[i];
+	return s->txn->error;
+}
+
+static bool search_has_parts(const struct search_parts *parts)
+{
+	return memchr(parts->has, true, sizeof(parts->has));
+}
+
+/* The parts of a stretch that may have entries that match: all, if it has no index. */
+static int search_find_parts(struct searcher *s, struct stretch stretch, struct search_parts *parts)
+{
+	const struct audit_filter *filter = s->search->filter;
+	struct stretch_summary summary;
+	int error = search_look(s);
+
+	memset(parts, true, sizeof(*parts));
+	if (error || stretch.number < stretch_first_whole(&s->shape, stretch.level, s->oldest) ||
+	    !stretch_read_summary(s->txn, stretch, &summary))
+		return error ? error : s->txn->error;
+	s->run = 0;
+	if (summary.max_ms < filter->from_ms || summary.min_ms >= filter->before_ms)
+		memset(parts, false, sizeof(*parts));
+	for (size_t kind = 0; !error && kind < TERM_KINDS && search_has_parts(parts); kind++) {
+		if (s->terms[kind].n && s->terms[kind].n <= SEARCH_MAX_TERMS)
+			error = search_narrow(s, stretch, &s->terms[kind], parts);
+	}
+	return error;
+}
+
+/* Searches the stretch of a level that has the next entry, from that entry on. */
+static int search_stretch(struct searcher *s, unsigned level)
+{
+	const uint64_t span = stretch_span(&s->shape, level);
+	const uint64_t part_span = stretch_part_span(&s->shape, level);
+	uint64_t *const next = &s->search->next;
+	const struct stretch stretch = {level, (*next - 1) / span};
+	const uint64_t before = stretch.number * span;
+	const uint64_t last = before + span < s->newest ? before + span : s->newest;
+	struct search_parts parts;
+	int error = search_find_parts(s, stretch, &parts);
+
+	while (!error && *next <= last) {
+		const uint64_t part = (*next - 1 - before) / part_span;
+		const uint64_t part_end = before + (part + 1) * part_span;
+		const uint64_t end = part_end < last ? part_end : last;
+
+		if (!parts.has[part])
+			*next = end + 1;
+		else
+			error = level ? search_stretch(s, level - 1) : search_entries_until(s, end);
+	}
+	return error;
+}
+
+int audit_search(struct db_txn *txn, struct audit_search *search)
+{
+	struct searcher s = {.txn = txn, .search = search};
+	struct stretch_progress progress;
+	int error = audit_range(txn, &s.oldest, &s.newest);
+
+	if (!error)
+		error = stretch_read_progress(txn, &progress);
+	if (error)
+		return error;
+	s.shape = progress.shape;
+	search_make_terms(&s, search->filter);
+	if (search->next < s.oldest)
+		search->next = s.oldest;
+	s.began = search->next;
+	search->looks = 0;
+	search->has_paused = false;
+	while (!error && search->next && search->next <= s.newest)
+		error = search_stretch(&s, AUDIT_INDEX_LEVELS - 1);
+	if (!error)
+		search->next = 0;
+	return error == AUDIT_PAGE_FULL ? 0 : error;
+}

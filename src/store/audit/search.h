@@ -1,0 +1,44 @@
+/*
+ * Finds entries of the audit log through its index, a bounded amount of work at a time.
+ *
+ * Thread: any.
+ * Errors: BM_EAUDIT for a missing or damaged entry, those of take, and those of db.
+ * Owns: take borrows the entry from the transaction.
+ */
+#ifndef STORE_AUDIT_SEARCH_H
+#define STORE_AUDIT_SEARCH_H
+
+#include "audit.h"
+
+/* An entry matches if it meets every condition. An empty list, or NULL, is no condition. */
+struct audit_filter {
+	int64_t from_ms, before_ms; /* INT64_MIN and INT64_MAX for all times */
+	uint8_t pseudonyms[2][KEYS_PSEUDONYM_LEN];
+	char *const *operations; /* with or without their service */
+	char *const *outcomes;
+	size_t n_pseudonyms, n_operations, n_outcomes;
+	const char *endpoint; /* in any case */
+};
+
+/* What take returns if it has no room for the entry. The search ends before that entry. */
+#define AUDIT_PAGE_FULL 1
+
+struct audit_search {
+	const struct audit_filter *filter;
+	int (*take)(void *ctx, struct bytes entry);
+	void *ctx;
+	/* The first entry to look at, 0 for the oldest. Afterwards: where to continue, 0 at the
+	 * end. */
+	uint64_t next;
+	/* The search pauses after so many looks at an entry or the index, or at this monotonic
+	 * time. */
+	uint64_t max_looks;
+	int64_t until_ns;
+	/* Results. */
+	uint64_t looks;
+	bool has_paused;
+};
+/* Calls take for the entries that match, oldest first. Every search moves `next` forward. */
+int audit_search(struct db_txn *txn, struct audit_search *search) BM_MUST_CHECK;
+
+#endif
