@@ -458,7 +458,7 @@ commands:
         `--source` it replaces the gate in the pack's manifest. Calibrate again afterwards.
       --overprints PACK PLAIN PRINTED: >-
         Learns to notice stamps and watermarks, from pictures of the same people without and with random overprints, as
-        `share/biomatch/overprints` writes them. Use a thousand people or more. The manifest needs a gate, `mirror`, and
+        `share/biomatch/overprints` writes them. Use a thousand people or more. The manifest needs a gate, and
         a `layer` under `overprints`. With `--write` and `--source` it stores the result there.
       --morphs PACK PICTURES [MORPHS]: >-
         Measures the morph check (ISO/IEC 20059) in a gallery of all people of PICTURES: the share of honest applicants

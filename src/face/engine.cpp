@@ -326,10 +326,14 @@ float measure_map(const network_output &map, const float *weights, size_t n_feat
 	return weights ? recognise_measure(weights, features, n) : 0;
 }
 
-/* The unit template of what a transform aligns. Returns the model's inner map, where it has one. */
-network_output embed_view(struct network *network, const struct pack_model &model,
-			  const cv::Mat &picture, const cv::Matx23d &by, size_t dim,
-			  float *embedding)
+/* The maps of a model's inner and early node. Each is valid only if the model names that node. */
+struct view_maps {
+	network_output inner, early;
+};
+
+/* Makes the unit template of the face that a transform aligns. */
+view_maps embed_view(struct network *network, const struct pack_model &model,
+		     const cv::Mat &picture, const cv::Matx23d &by, size_t dim, float *embedding)
 {
 	/* A network with another side sees the same part; pixel centres stay pixel centres. */
 	const double zoom = static_cast<double>(model.width) / ALIGN_SIDE, shift = (zoom - 1) / 2;
@@ -337,6 +341,8 @@ network_output embed_view(struct network *network, const struct pack_model &mode
 
 	if (model.inner)
 		names.push_back(model.inner);
+	if (model.early)
+		names.push_back(model.early);
 	std::vector<network_output> out =
 		run(network, model, picture, by * zoom + cv::Matx23d(0, 0, shift, 0, 0, shift),
 		    cv::BORDER_CONSTANT, names);
@@ -344,17 +350,13 @@ network_output embed_view(struct network *network, const struct pack_model &mode
 	std::copy(out[0].data, out[0].data + dim, embedding);
 	/* Only a broken model gives a vector without a direction. */
 	CV_Assert(!score_normalise(embedding, dim));
-	return out.back();
+	return {out[model.inner ? 1 : 0], out.back()};
 }
 
-/* The gate judges the face as it is aligned. */
-void embed_first(struct face_engine *engine, const cv::Mat &picture, const cv::Matx23d &by,
-		 unsigned wanted, struct face_report *report)
+void judge_recognisability(const struct pack *pack, const network_output &map, unsigned wanted,
+			   struct face_report *report)
 {
-	const struct pack *pack = engine->pack;
 	const struct pack_recognisability &gate = pack->recognisability;
-	network_output map = embed_view(engine->embedding, pack->embedding, picture, by, pack->dim,
-					report->embedding);
 
 	report->recognisability = 1;
 	if (!gate.layer)
@@ -369,6 +371,30 @@ void embed_first(struct face_engine *engine, const cv::Mat &picture, const cv::M
 	if (report->measured & FACE_QUALITY)
 		report->quality.value[QUALITY_RECOGNISABILITY] =
 			static_cast<uint8_t>(std::lround(QUALITY_MAX * report->recognisability));
+}
+
+void judge_overprints(const struct pack *pack, const network_output &map, unsigned wanted,
+		      struct face_report *report)
+{
+	const struct pack_overprints &prints = pack->overprints;
+	float suspicion = measure_map(map, prints.weights, prints.n_features,
+				      wanted & FACE_OVERPRINTS ? report : nullptr);
+
+	report->recognisability =
+		std::min(report->recognisability, pack_limit_by_suspicion(pack, suspicion));
+}
+
+/* The face as it is aligned. A pack without a second view looks for overprints here. */
+void embed_first(struct face_engine *engine, const cv::Mat &picture, const cv::Matx23d &by,
+		 unsigned wanted, struct face_report *report)
+{
+	const struct pack *pack = engine->pack;
+	const view_maps maps = embed_view(engine->embedding, pack->embedding, picture, by,
+					  pack->dim, report->embedding);
+
+	judge_recognisability(pack, maps.inner, wanted, report);
+	if (pack->embedding.early)
+		judge_overprints(pack, maps.early, wanted, report);
 }
 
 cv::Matx23d mirror_transform(const struct pack_mirror &mirror, const cv::Matx23d &by)
@@ -387,19 +413,15 @@ void embed_mirrored(struct face_engine *engine, const cv::Mat &picture, const cv
 	const struct pack *pack = engine->pack;
 	const struct pack_overprints &prints = pack->overprints;
 	float second[PACK_MAX_DIM];
-	network_output map = embed_view(prints.layer ? engine->overprints : engine->embedding,
-					prints.layer ? prints.model : pack->embedding, picture,
-					mirror_transform(pack->mirror, by), pack->dim, second);
+	const view_maps maps = embed_view(prints.layer ? engine->overprints : engine->embedding,
+					  prints.layer ? prints.model : pack->embedding, picture,
+					  mirror_transform(pack->mirror, by), pack->dim, second);
 
 	for (size_t i = 0; i < pack->dim; i++)
 		report->embedding[i] += second[i];
 	CV_Assert(!score_normalise(report->embedding, pack->dim));
-	if (!prints.layer)
-		return;
-	float suspicion = measure_map(map, prints.weights, prints.n_features,
-				      wanted & FACE_OVERPRINTS ? report : nullptr);
-	report->recognisability =
-		std::min(report->recognisability, pack_limit_by_suspicion(pack, suspicion));
+	if (prints.layer)
+		judge_overprints(pack, maps.inner, wanted, report);
 }
 
 void draw_thumbnail(const cv::Mat &picture, const cv::Matx23d &by, struct face_report *report)

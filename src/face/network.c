@@ -52,6 +52,7 @@ static int network_open_nn(struct network *network, const struct network_how *ho
 		.height = model->height,
 		.max_work = NN_MAX_WORK,
 		.inner = model->inner,
+		.early = model->early,
 		.share = how->share,
 	};
 	void *file;

@@ -35,9 +35,11 @@ cv::String opencv_layer(struct opencv_net *net, const char *name)
 {
 	if (!name)
 		return net->net.getUnconnectedOutLayersNames().front();
-	return net->model->inner && !std::strcmp(name, net->model->inner)
-		       ? cv::String("onnx_node!") + name
-		       : cv::String(name);
+	for (const char *node : {net->model->inner, net->model->early}) {
+		if (node && !std::strcmp(name, node))
+			return cv::String("onnx_node!") + name;
+	}
+	return name;
 }
 } // namespace
 

@@ -98,7 +98,13 @@ class OverprintsTest(unittest.TestCase):
         self.assertGreater(doubts["large-letter"], 0.07)
 
     def test_learning(self):
-        pack, mark = self.pack("overprints", "overprints: {layer: PRelu_12}\n"), TRIED["void-faint"]
+        self.check_learning("overprints")
+
+    def test_learning_with_one_view(self):
+        self.check_learning("mirror|overprints")
+
+    def check_learning(self, without):
+        pack, mark = self.pack(without, "overprints: {layer: PRelu_12}\n"), TRIED["void-faint"]
         printed = self.pictures(mark)
         before = self.look(pack, printed)
         done = self.learn(pack, self.pictures(lambda image: image, 52), self.pictures(mark, 52))
@@ -108,7 +114,7 @@ class OverprintsTest(unittest.TestCase):
 
     def test_refusals(self):
         for pack, text in ((self.pack(), "too few usable faces"), (self.pack("overprints"), "names no map"),
-                           (self.pack("recognisability"), "has no gate"), (self.pack("mirror"), "mirror is missing"),
+                           (self.pack("recognisability"), "has no gate"),
                            (self.pack("mirror", "mirror: {zoom: 0}\n"), "zoom needs a number from 0.8"),
                            (self.pack("overprints", "overprints: {layer: x, weights: AAAA}\n"), "two floats a channel")):
             done = self.learn(pack, PEOPLE + "/ada", PEOPLE + "/ada")

@@ -64,6 +64,8 @@ struct nn_options {
 	/* A node, by its name in the file, whose output is read as well as the network's; or NULL.
 	 */
 	const char *inner;
+	/* A second such node, or NULL. */
+	const char *early;
 	/* NULL for weights of its own. */
 	const struct nn_share *share;
 };

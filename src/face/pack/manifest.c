@@ -575,9 +575,6 @@ static int read_overprints(struct pack_open *open, const struct yaml_value *map,
 		{"weights", read_overprint_weights, offsetof(struct pack, overprints), true},
 	};
 
-	if (!manifest_find_key(yaml_tree_root(open->tree), "mirror"))
-		return FAIL(open, map,
-			    "overprints are measured in the second view: mirror is missing");
 	return read_fields(open, map, FIELDS(fields), to);
 }
 
@@ -794,9 +791,11 @@ int pack_load_manifest(struct pack_open *open)
 	if (!error)
 		error = pack_digest_recogniser(pack) ?: manifest_check_precisions(open, root);
 	pack->embedding.inner = pack->recognisability.layer;
-	if (pack->overprints.layer) {
+	if (pack->overprints.layer && pack->mirror.zoom > 0) {
 		pack->overprints.model = pack->embedding;
 		pack->overprints.model.inner = pack->overprints.layer;
+	} else {
+		pack->embedding.early = pack->overprints.layer;
 	}
 	return error ? error : name_model(open);
 }

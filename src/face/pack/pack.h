@@ -66,6 +66,7 @@ struct pack_model {
 	enum pack_colour colour;
 	float mean, scale;
 	const char *inner; /* a node whose output is read, too, or NULL */
+	const char *early; /* a second such node, or NULL */
 };
 
 /* A network that tells live faces from presented ones. It returns two or more logits. */
@@ -117,14 +118,15 @@ struct pack_mirror {
 
 /*
  * Strangers under the same stamp or watermark look alike. The network's last map hardly shows one,
- * an early map does. The measure, 0 to 1, is a weighted sum over that map of the second view.
+ * an early map does. The measure, 0 to 1, is a weighted sum over that map of the second view,
+ * or of the only view if the pack has no mirror.
  */
 struct pack_overprints {
 	const char *layer;    /* NULL where nobody has named one */
 	const char *source;   /* how it was learnt, for people */
 	const float *weights; /* a constant, then one for each feature; NULL: not learnt yet */
 	size_t n_features;
-	struct pack_model model; /* the embedding network, read at that layer */
+	struct pack_model model; /* with a mirror: the embedding network, read at that layer */
 };
 
 /*

@@ -211,8 +211,8 @@ int overprints_make(const struct pack *pack, struct look_how how, const char *pl
 
 	if (!pack->overprints.layer)
 		return complain(BM_EINVAL,
-				"the manifest names no map: add \"mirror: {}\" and \"overprints: "
-				"{layer: NAME}\", a third of the way into the embedding network");
+				"the manifest names no map: add \"overprints: {layer: NAME}\", "
+				"a third of the way into the embedding network");
 	if (!pack->recognisability.weights)
 		return complain(BM_EINVAL, "the pack has no gate; make one with --gate first");
 	how.wanted = FACE_FEATURES | FACE_OVERPRINTS;

@@ -312,9 +312,8 @@ static int graph_one(struct build *build, const struct onnx_node *onnx, unsigned
 }
 
 /* Makes an inner node's output one of the network's, the last. */
-static int graph_inner(struct build *build)
+static int graph_inner(struct build *build, const char *name)
 {
-	const char *name = build->options->inner;
 	struct onnx_graph *graph = &build->graph;
 	struct onnx_end *outputs;
 
@@ -334,6 +333,14 @@ static int graph_inner(struct build *build)
 	return onnx_fail(&build->reader, BM_EINVAL, "it has no node \"%.64s\"", name);
 }
 
+/* Returns the inner node whose output is this far from the last output, or NULL. */
+static const char *graph_inner_name(const struct nn_options *options, unsigned from_last)
+{
+	if (options->inner && !from_last)
+		return options->inner;
+	return from_last == (options->inner ? 1 : 0) ? options->early : NULL;
+}
+
 static int graph_results(struct build *build)
 {
 	struct nn *net = build->net;
@@ -343,6 +350,7 @@ static int graph_results(struct build *build)
 	if (!net->results)
 		return BM_ENOMEM;
 	for (unsigned i = 0; i < net->n_results; i++) {
+		const char *node = graph_inner_name(build->options, net->n_results - 1 - i);
 		struct bytes name = build->graph.outputs[i].name;
 		struct nn_tensor *tensor = graph_find(build, name)->tensor;
 		char *copy;
@@ -352,9 +360,8 @@ static int graph_results(struct build *build)
 		if (!tensor || nn_is_constant(tensor))
 			return onnx_fail(&build->reader, BM_EINVAL,
 					 "an output is not computed from the picture");
-		if (build->options->inner && i + 1 == net->n_results)
-			name = (struct bytes){(const uint8_t *)build->options->inner,
-					      strlen(build->options->inner)};
+		if (node)
+			name = (struct bytes){(const uint8_t *)node, strlen(node)};
 		copy = nn_alloc(&net->space, name.len);
 		if (!copy)
 			return BM_ENOMEM;
@@ -405,7 +412,7 @@ int build_net(struct nn *net, struct bytes file, const struct nn_options *option
 	build.names = nn_alloc(&build.space, BUILD_SLOTS * sizeof(*build.names));
 	error = build.names ? onnx_read(&build.reader, file, &build.graph) : BM_ENOMEM;
 	if (!error)
-		error = graph_inner(&build);
+		error = graph_inner(&build, options->early) ?: graph_inner(&build, options->inner);
 	if (!error)
 		error = graph_names(&build);
 	if (!error)
