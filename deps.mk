@@ -11,7 +11,7 @@ LIBRARY_DIRS := base base/batch base/conf base/text \
                 net net/client net/wire \
                 watch/alerts watch/console watch/metrics \
                 store/audit store/changes store/db store/dump store/gallery store/keys store/sharedlog store/writer \
-                policy passport service gateway
+                policy passport service gateway tools/hub
 PROGRAM_DIRS := daemon cli face/sandbox gateway/mosip gateway/osia tools/annotate tools/calibrate
 
 # Each program, and the module that has its main().
@@ -142,5 +142,8 @@ LIBS_osia := -lcjose -levent_openssl -levent_extra
 DEPS_annotate := sandbox base face worker
 LIBS_annotate := -lcairo -lfontconfig
 
-DEPS_calibrate := base text accuracy pack face worker score conf nn
-LIBS_calibrate := -lcairo -ljansson -lopenblas -lcurl
+DEPS_hub := base pack
+LIBS_hub := -lcurl -ljansson
+
+DEPS_calibrate := base text accuracy pack face worker score conf nn hub
+LIBS_calibrate := -lcairo -ljansson -lopenblas

@@ -94,8 +94,7 @@ static bool origin_parse(const char *model, struct origin *o)
 	regex_t form;
 	bool good;
 
-	if (regcomp(&form, "^(" ORIGIN_WORD "/" ORIGIN_WORD ")(@(" ORIGIN_WORD "))?(:(.+))?$",
-		    REG_EXTENDED))
+	if (regcomp(&form, "^(" ORIGIN_WORD "/" ORIGIN_WORD ")(@([^:]+))?(:(.+))?$", REG_EXTENDED))
 		return false;
 	good = !regexec(&form, model, 6, parts, 0) &&
 	       origin_copy_part(model, parts[1], o->repository, sizeof(o->repository)) &&

@@ -1,0 +1,341 @@
+/* The requests of a download. Each is repeated while the hub is busy or its answer breaks. */
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/memstream.h"
+#include "session.h"
+
+/* Requests that bring a part of the file, and repeats of requests that bring nothing. */
+#define REQUEST_PARTS     4
+#define REQUEST_REPEATS   5
+#define REQUEST_LONGEST_S 8
+#define REQUEST_CONNECT_S 15L
+#define REQUEST_STALL_S   60L
+#define REQUEST_MAX_INFO  (16 << 20)
+#define REQUEST_MAX_TOKEN 4096
+#define REQUEST_PLAIN     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-~"
+
+static size_t request_on_body(char *data, size_t size, size_t n, void *arg)
+{
+	struct hub *hub = arg;
+
+	hub->len += (curl_off_t)n;
+	return hub->len > hub->max ? 0 : fwrite(data, size, n, hub->to);
+}
+
+static int request_on_progress(void *arg, curl_off_t total, curl_off_t now, curl_off_t up_total,
+			       curl_off_t up)
+{
+	struct hub *hub = arg;
+	const bool terminal = isatty(STDERR_FILENO);
+	int percent;
+
+	(void)now;
+	(void)up_total;
+	(void)up;
+	if (total <= 0 || hub->len == hub->resumed || (hub->options->quiet && !terminal))
+		return 0;
+	percent = (int)(100 * hub->len / (hub->resumed + total));
+	if (terminal ? percent == hub->shown : percent / 10 == hub->shown / 10)
+		return 0;
+	hub->shown = percent;
+	fprintf(stderr, "%s: %d %% of %.1f MB%c", hub->file->name, percent,
+		(double)(hub->resumed + total) / 1e6, terminal && percent < 100 ? '\r' : '\n');
+	return 0;
+}
+
+/* Returns the token of the environment, or that of `hf auth login`, or NULL. The caller frees it.
+ */
+static char *request_read_token(void)
+{
+	const char *given = hub_getenv("HF_TOKEN") ?: hub_getenv("HUGGING_FACE_HUB_TOKEN");
+	char path[PATH_MAX];
+	uint8_t *data;
+	size_t len;
+
+	if (given)
+		return strdup(given);
+	if (hub_is_set("HF_HUB_DISABLE_IMPLICIT_TOKEN") ||
+	    file_read(hub_getenv("HF_TOKEN_PATH") ?: hub_cache_of_tools(path, "token"),
+		      REQUEST_MAX_TOKEN, &data, &len))
+		return NULL;
+	return (char *)data;
+}
+
+/* libcurl sends the token to no other host or port. */
+static CURLcode request_set_token(CURL *curl)
+{
+	char *text = request_read_token(), *rest;
+	const char *token = text ? strtok_r(text, " \t\r\n", &rest) : NULL;
+	CURLcode code = CURLE_OK;
+
+	if (token)
+		code = curl_easy_setopt(curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER)
+			       ?: curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, token);
+	free(text);
+	return code;
+}
+
+/* libcurl reads the proxy variables itself. */
+int hub_request_open(struct hub *hub)
+{
+	const char *ca = hub_getenv("CURL_CA_BUNDLE") ?: hub_getenv("SSL_CERT_FILE");
+	const bool plain = !fnmatch("http://*", hub->endpoint, 0);
+	CURL *c = hub->curl = curl_easy_init();
+
+	if (!plain && fnmatch("https://*", hub->endpoint, 0))
+		return hub_fail(hub, BM_EINVAL, "HF_ENDPOINT has to begin with https://");
+	if (plain)
+		hub_note(hub,
+			 "warning: HF_ENDPOINT is not HTTPS, so the download is not protected");
+	if (!c || curl_easy_setopt(c, CURLOPT_PROTOCOLS_STR, plain ? "http,https" : "https") ||
+	    curl_easy_setopt(c, CURLOPT_FOLLOWLOCATION, 1L) ||
+	    curl_easy_setopt(c, CURLOPT_MAXREDIRS, 8L) ||
+	    curl_easy_setopt(c, CURLOPT_FAILONERROR, 1L) ||
+	    curl_easy_setopt(c, CURLOPT_ERRORBUFFER, hub->why) ||
+	    curl_easy_setopt(c, CURLOPT_USERAGENT, "biomatch") ||
+	    curl_easy_setopt(c, CURLOPT_CONNECTTIMEOUT, REQUEST_CONNECT_S) ||
+	    curl_easy_setopt(c, CURLOPT_LOW_SPEED_LIMIT, 1L) ||
+	    curl_easy_setopt(c, CURLOPT_LOW_SPEED_TIME, REQUEST_STALL_S) ||
+	    curl_easy_setopt(c, CURLOPT_MAXFILESIZE_LARGE, (curl_off_t)HUB_MAX_FILE) ||
+	    curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, request_on_body) ||
+	    curl_easy_setopt(c, CURLOPT_WRITEDATA, hub) ||
+	    curl_easy_setopt(c, CURLOPT_XFERINFOFUNCTION, request_on_progress) ||
+	    curl_easy_setopt(c, CURLOPT_XFERINFODATA, hub) ||
+	    (ca && curl_easy_setopt(c, CURLOPT_CAINFO, ca)) || request_set_token(c))
+		return BM_ENOMEM;
+	return 0;
+}
+
+/* Percent-encodes every character that is not plain. out has three bytes for each of text. */
+static const char *request_escape(const char *text, const char *plain, char *out)
+{
+	char *to = out;
+
+	for (; *text; text++) {
+		if (strchr(plain, *text))
+			*to++ = *text;
+		else
+			to += sprintf(to, "%%%02X", (unsigned)(unsigned char)*text);
+	}
+	*to = '\0';
+	return out;
+}
+
+void hub_request_url(const struct hub *hub, char url[HUB_MAX_URL])
+{
+	const struct hub_file *file = hub->file;
+	char name[3 * sizeof(file->name)];
+
+	snprintf(url, HUB_MAX_URL, "%s/%s/resolve/%s/%s", hub->endpoint, file->repository,
+		 file->revision, request_escape(file->name, REQUEST_PLAIN "/", name));
+}
+
+/* Returns the HTTP status with which a request failed, or 0. */
+static long request_status(const struct hub *hub, CURLcode code)
+{
+	long status = 0;
+
+	if (code == CURLE_HTTP_RETURNED_ERROR)
+		(void)curl_easy_getinfo(hub->curl, CURLINFO_RESPONSE_CODE, &status);
+	return status;
+}
+
+static bool request_is_busy(long status)
+{
+	return status == 408 || status == 429 || status >= 500;
+}
+
+/* Whether the same request may succeed soon. A proxy's refusal also looks like a broken answer. */
+static bool request_is_transient(const struct hub *hub, CURLcode code)
+{
+	long proxy = 0;
+
+	if (curl_easy_getinfo(hub->curl, CURLINFO_HTTP_CONNECTCODE, &proxy) || proxy >= 400)
+		return request_is_busy(proxy);
+	return request_is_busy(request_status(hub, code)) || code == CURLE_GOT_NOTHING ||
+	       code == CURLE_PARTIAL_FILE || code == CURLE_RECV_ERROR;
+}
+
+/* Returns the seconds that the hub asks for by Retry-After or RateLimit, or 0. */
+static curl_off_t request_asked_delay(const struct hub *hub, CURLcode code)
+{
+	struct curl_header *limit;
+	curl_off_t seconds = 0;
+	const char *reset;
+
+	if (!curl_easy_getinfo(hub->curl, CURLINFO_RETRY_AFTER, &seconds) && seconds > 0)
+		return seconds;
+	if (request_status(hub, code) != 429 ||
+	    curl_easy_header(hub->curl, "ratelimit", 0, CURLH_HEADER, -1, &limit))
+		return 0;
+	reset = strstr(limit->value, "t=");
+	seconds = reset ? strtoll(reset + 2, NULL, 10) : 0;
+	return seconds > 0 ? seconds : 0;
+}
+
+static int request_fail(struct hub *hub, CURLcode code)
+{
+	const struct hub_file *file = hub->file;
+	const char *why = *hub->why ? hub->why : curl_easy_strerror(code);
+	const long status = request_status(hub, code);
+	const curl_off_t delay = request_asked_delay(hub, code);
+
+	/* A hub answers 401 for a name that it lacks, too: it might be a private one. */
+	if (status == 401 || status == 403)
+		return hub_fail(hub, BM_ENET,
+				"the hub refuses %s (HTTP %ld); check the name, and for a private "
+				"or gated model accept its terms and set HF_TOKEN",
+				file->repository, status);
+	if (status == 404)
+		return hub_fail(hub, BM_ENET,
+				"the hub has no %s@%s (HTTP 404); check name and revision",
+				file->repository, file->revision);
+	if (code == CURLE_FILESIZE_EXCEEDED || hub->len > hub->max)
+		return hub_fail(hub, BM_EINVAL,
+				"the hub sends more than %ld MiB; choose a smaller model",
+				(long)(hub->max >> 20));
+	if (code == CURLE_WRITE_ERROR)
+		return hub_fail(hub, BM_EIO,
+				"the download cannot be written; make room, or set XDG_CACHE_HOME");
+	hub->is_down = true;
+	if (request_is_busy(status))
+		return hub_fail(hub, BM_ENET,
+				"the hub is busy or out of order (HTTP %ld); try again in %ld "
+				"seconds, or name a local file",
+				status, delay > 60 ? (long)delay : 60);
+	if (hub->len && *file->path)
+		return hub_fail(hub, BM_ENET,
+				"the download broke after %ld bytes: %s; run the command again to "
+				"resume it",
+				(long)hub->len, why);
+	return hub_fail(hub, BM_ENET,
+			"the hub does not deliver %s: %s; try again, check HF_ENDPOINT, "
+			"https_proxy and SSL_CERT_FILE, or name a local file",
+			file->repository, why);
+}
+
+/* Waits before a repeat. Returns false if there should be no repeat. */
+static bool request_wait(struct hub *hub, CURLcode code, unsigned repeats)
+{
+	const curl_off_t doubled = 1 << repeats;
+	const curl_off_t delay =
+		request_asked_delay(hub, code)
+			?: (doubled < REQUEST_LONGEST_S ? doubled : REQUEST_LONGEST_S);
+
+	if (repeats == REQUEST_REPEATS || !request_is_transient(hub, code) ||
+	    delay > hub->options->patience_s - hub->waited_s)
+		return false;
+	hub_note(hub, "%s: %s; trying again in %ld s", hub->file->repository,
+		 *hub->why ? hub->why : curl_easy_strerror(code), (long)delay);
+	hub->waited_s += (unsigned)delay;
+	for (unsigned left = (unsigned)delay; left;)
+		left = sleep(left);
+	return true;
+}
+
+/* A download continues at once if it got more bytes, or if the hub cannot resume it. */
+static int request_repeat(struct hub *hub, const char *url, CURLcode (*attempt)(struct hub *))
+{
+	unsigned parts = 0, repeats = 0;
+
+	if (curl_easy_setopt(hub->curl, CURLOPT_URL, url))
+		return BM_ENOMEM;
+	for (;;) {
+		const CURLcode code = attempt(hub);
+		const bool advanced = hub->len > hub->resumed || code == CURLE_RANGE_ERROR;
+
+		if (!code)
+			return 0;
+		if (code == CURLE_WRITE_ERROR ||
+		    (advanced ? ++parts == REQUEST_PARTS : !request_wait(hub, code, repeats++)))
+			return request_fail(hub, code);
+	}
+}
+
+static CURLcode request_from_start(struct hub *hub)
+{
+	hub->len = 0;
+	return fseeko(hub->to, 0, SEEK_SET) ? CURLE_WRITE_ERROR : curl_easy_perform(hub->curl);
+}
+
+int hub_request_info(struct hub *hub, json_t **out)
+{
+	char url[HUB_MAX_URL], revision[3 * sizeof(hub->file->revision)], *text = NULL;
+	size_t len = 0;
+	int error;
+
+	hub->max = REQUEST_MAX_INFO;
+	hub->to = memstream_open(&text, &len);
+	if (!hub->to)
+		return BM_ENOMEM;
+	snprintf(url, sizeof(url), "%s/api/models/%s/revision/%s?blobs=true", hub->endpoint,
+		 hub->file->repository,
+		 request_escape(hub->file->revision, REQUEST_PLAIN, revision));
+	error = request_repeat(hub, url, request_from_start);
+	if (fclose(hub->to))
+		error = BM_ENOMEM;
+	if (!error)
+		*out = json_loadb(text, len, 0, NULL);
+	free(text);
+	hub->to = NULL;
+	hub->len = 0;
+	hub->max = HUB_MAX_FILE;
+	return error;
+}
+
+static CURLcode request_head(struct hub *hub)
+{
+	return curl_easy_setopt(hub->curl, CURLOPT_NOBODY, 1L) ?: curl_easy_perform(hub->curl);
+}
+
+/* Mirrors state the digest only as an entity tag. That of a host they redirect to is another. */
+int hub_request_digest(struct hub *hub)
+{
+	char url[HUB_MAX_URL], tag[HUB_SHA256_LEN + 1];
+	CURL *c = hub->curl;
+	struct curl_header *h;
+	int error;
+
+	hub_request_url(hub, url);
+	error = request_repeat(hub, url, request_head);
+	if (error)
+		return error;
+	if ((!curl_easy_header(c, "x-linked-etag", 0, CURLH_HEADER, 0, &h) ||
+	     !curl_easy_header(c, "etag", 0, CURLH_HEADER, 0, &h)) &&
+	    sscanf(h->value, "\"%65[" HUB_HEX "]", tag) == 1 && strlen(tag) == HUB_SHA256_LEN - 1)
+		memcpy(hub->stated, tag, HUB_SHA256_LEN);
+	else
+		hub_note(hub, "warning: the hub states no SHA-256 for %s", hub->file->name);
+	return curl_easy_setopt(c, CURLOPT_HTTPGET, 1L) ? BM_ENOMEM : 0;
+}
+
+static CURLcode request_continue(struct hub *hub)
+{
+	CURLcode code;
+
+	if (fseeko(hub->to, 0, SEEK_END))
+		return CURLE_WRITE_ERROR;
+	hub->len = hub->resumed = ftello(hub->to);
+	if (hub->resumed)
+		hub_note(hub, "%s: resuming after %ld bytes", hub->file->name, (long)hub->resumed);
+	if (curl_easy_setopt(hub->curl, CURLOPT_NOPROGRESS, 0L) ||
+	    curl_easy_setopt(hub->curl, CURLOPT_RESUME_FROM_LARGE, hub->resumed))
+		return CURLE_OUT_OF_MEMORY;
+	code = curl_easy_perform(hub->curl);
+	if (fflush(hub->to) || fsync(fileno(hub->to)) ||
+	    (code == CURLE_RANGE_ERROR && ftruncate(fileno(hub->to), 0)))
+		return CURLE_WRITE_ERROR;
+	return code;
+}
+
+int hub_request_rest(struct hub *hub)
+{
+	char url[HUB_MAX_URL];
+
+	hub_request_url(hub, url);
+	return request_repeat(hub, url, request_continue);
+}
