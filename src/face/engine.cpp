@@ -332,9 +332,11 @@ struct view_maps {
 };
 
 /* Makes the unit template of the face that a transform aligns. */
-view_maps embed_view(struct network *network, const struct pack_model &model,
-		     const cv::Mat &picture, const cv::Matx23d &by, size_t dim, float *embedding)
+view_maps embed_view(const struct pack *pack, struct network *network,
+		     const struct pack_model &model, const cv::Mat &picture, const cv::Matx23d &by,
+		     float *embedding)
 {
+	const size_t dim = pack->dim;
 	/* A network with another side sees the same part; pixel centres stay pixel centres. */
 	const double zoom = static_cast<double>(model.width) / ALIGN_SIDE, shift = (zoom - 1) / 2;
 	std::vector<const char *> names = {nullptr};
@@ -348,6 +350,7 @@ view_maps embed_view(struct network *network, const struct pack_model &model,
 		    cv::BORDER_CONSTANT, names);
 	CV_Assert(out[0].len == dim);
 	std::copy(out[0].data, out[0].data + dim, embedding);
+	pack_centre_template(pack, embedding);
 	/* Only a broken model gives a vector without a direction. */
 	CV_Assert(!score_normalise(embedding, dim));
 	return {out[model.inner ? 1 : 0], out.back()};
@@ -389,8 +392,8 @@ void embed_first(struct face_engine *engine, const cv::Mat &picture, const cv::M
 		 unsigned wanted, struct face_report *report)
 {
 	const struct pack *pack = engine->pack;
-	const view_maps maps = embed_view(engine->embedding, pack->embedding, picture, by,
-					  pack->dim, report->embedding);
+	const view_maps maps = embed_view(pack, engine->embedding, pack->embedding, picture, by,
+					  report->embedding);
 
 	judge_recognisability(pack, maps.inner, wanted, report);
 	if (pack->embedding.early)
@@ -413,9 +416,10 @@ void embed_mirrored(struct face_engine *engine, const cv::Mat &picture, const cv
 	const struct pack *pack = engine->pack;
 	const struct pack_overprints &prints = pack->overprints;
 	float second[PACK_MAX_DIM];
-	const view_maps maps = embed_view(prints.layer ? engine->overprints : engine->embedding,
-					  prints.layer ? prints.model : pack->embedding, picture,
-					  mirror_transform(pack->mirror, by), pack->dim, second);
+	const view_maps maps =
+		embed_view(pack, prints.layer ? engine->overprints : engine->embedding,
+			   prints.layer ? prints.model : pack->embedding, picture,
+			   mirror_transform(pack->mirror, by), second);
 
 	for (size_t i = 0; i < pack->dim; i++)
 		report->embedding[i] += second[i];

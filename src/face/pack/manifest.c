@@ -535,6 +535,24 @@ static int manifest_check_precisions(struct pack_open *open, const struct yaml_v
 	return scale_vectors(open, map, "template", precisions->drawn, &precisions->n_drawn);
 }
 
+static int manifest_read_centre_axis(struct pack_open *open, const struct yaml_value *v, void *to)
+{
+	struct pack_centre *centre = to;
+
+	return read_vectors(open, v, 1, &centre->axis, &centre->dim);
+}
+
+static int manifest_read_centre(struct pack_open *open, const struct yaml_value *map, void *to)
+{
+	static const struct field fields[] = {
+		{"source", read_prose, offsetof(struct pack_centre, source), true},
+		{"share", read_share, offsetof(struct pack_centre, share), false},
+		{"axis", manifest_read_centre_axis, 0, false},
+	};
+
+	return read_fields(open, map, FIELDS(fields), to);
+}
+
 static int read_mirror_zoom(struct pack_open *open, const struct yaml_value *v, void *to)
 {
 	return read_float(open, v, 0.8, 1.25, to);
@@ -770,6 +788,7 @@ int pack_load_manifest(struct pack_open *open)
 		{"recognisability", read_recognisability, offsetof(struct pack, recognisability),
 		 true},
 		{"precisions", manifest_read_precisions, offsetof(struct pack, precisions), true},
+		{"centre", manifest_read_centre, offsetof(struct pack, centre), true},
 		{"mirror", read_mirror, 0, true},
 		{"overprints", read_overprints, 0, true},
 		{"crowds", read_crowds, 0, true},
@@ -786,6 +805,10 @@ int pack_load_manifest(struct pack_open *open)
 	if (!error)
 		error = scale_vectors(open, root, "directions", pack->recognisability.directions,
 				      &pack->recognisability.n_directions);
+	if (!error && pack->centre.axis && pack->centre.dim != pack->dim)
+		error = FAIL(open, manifest_find_key(root, "centre"),
+			     "axis has %zu numbers, and dimension is %u", pack->centre.dim,
+			     pack->dim);
 	if (!error && pack->n_crowds)
 		error = join_axes(open, root);
 	if (!error)

@@ -130,6 +130,19 @@ int pack_remainder_threshold(const struct pack *pack, double share, float *score
 	return error;
 }
 
+void pack_centre_template(const struct pack *pack, float *embedding)
+{
+	const struct pack_centre *centre = &pack->centre;
+	double along = 0, squares = 0;
+
+	for (size_t d = 0; d < centre->dim; d++) {
+		along += (double)centre->axis[d] * (double)embedding[d];
+		squares += (double)centre->axis[d] * (double)centre->axis[d];
+	}
+	for (size_t d = 0; squares > 0 && d < centre->dim; d++)
+		embedding[d] -= centre->share * (float)(along / squares) * centre->axis[d];
+}
+
 float pack_limit_recognisability(const struct pack *pack, const float *embedding)
 {
 	const struct pack_recognisability *gate = &pack->recognisability;

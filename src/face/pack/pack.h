@@ -108,6 +108,17 @@ struct pack_recognisability {
 };
 
 /*
+ * All templates of some networks lean to one side, each by another amount, which spreads the scores
+ * of strangers. A share of each template's part along that axis is removed.
+ */
+struct pack_centre {
+	const char *source; /* how it was learnt, for people */
+	float share;        /* 0..1 */
+	const float *axis;  /* whole numbers, so that the digest is exact; NULL for none */
+	size_t dim;
+};
+
+/*
  * A second view of each face, mirrored and framed a little differently, so that its chance errors
  * differ. The template is the mean of both views, and compares with templates of one.
  */
@@ -178,6 +189,7 @@ struct pack {
 	struct pack_model embedding; /* aligned to the ArcFace template, scaled to its side */
 	uint8_t embedding_digest[PACK_SHA256_LEN]; /* of that model alone, and how it is fed */
 	struct pack_precisions precisions;
+	struct pack_centre centre; /* part of the digest */
 
 	/* The mean of their log odds counts. No part of what a template is made by. */
 	struct pack_liveness liveness[PACK_MAX_LIVENESS];
@@ -229,6 +241,9 @@ int pack_open_draft(const char *dir, bool verify, struct pack **out,
 void pack_close(struct pack *pack);
 /* A file's SHA-256; BM_EIO with errno. */
 int pack_hash_file(const char *path, uint8_t out[PACK_SHA256_LEN]) BM_MUST_CHECK;
+
+/* Applies the pack's centre to the network's output, which then needs unit length again. */
+void pack_centre_template(const struct pack *pack, float *embedding);
 
 /*
  * The score of two templates: their cosine, less what both share of the pack's crowds, so never
