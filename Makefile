@@ -413,7 +413,7 @@ accuracy-liveness: all ## measure APCER and BPCER on the public sets in the fold
 accuracy-lanes: all $B/bench/serve $B/bench/siblings ## measure expected travellers, walk-through, cameras and hints on the labelled faces in BIOMATCH_DATA; PARTS="walk hints"
 	TMPDIR=/dev/shm tests/accuracy/facelanes.py $B $(FACES) $(PARTS)
 
-SHOWN := $(addprefix $B/,biomatchd biomatch biomatch-face)
+SHOWN := $(addprefix $B/,biomatchd biomatch biomatch-face biomatch-packs)
 demo: ## set up, build, start the daemon, enrol, verify, compare, identify
 	./scripts/setup demo
 	$(MAKE) --no-print-directory $(JOBS) $(SHOWN)
@@ -491,6 +491,8 @@ install-dev: $B/lib/libbiomatch.a ## install the client library with its headers
 		install -D -m 644 $(GEN)/$$f $(DESTDIR)$(PREFIX)/include/biomatch-1/$$f; done
 	for f in $(PROTOS); do install -D -m 644 proto/$$f $(DESTDIR)$(PREFIX)/share/biomatch/proto/$$f; done
 
+# What `biomatch packs` reads. Of build/packs, only the pack that scripts/setup has fetched is installed.
+KNOWN_PACKS := $(wildcard $(addprefix config/packs/,known.yaml */recipe.yaml sface/README.md sface/manifest.yaml faceplugin/manifest.yaml))
 # Empty where an earlier version is installed.
 NEW = $(if $(wildcard $(PREFIX)/lib/systemd/system/biomatchd.service),,new)
 install: all install-dev ## install under DESTDIR and PREFIX, and start at boot; configuration that is there stays
@@ -500,13 +502,13 @@ install: all install-dev ## install under DESTDIR and PREFIX, and start at boot;
 	install -D -m 755 $B/biomatch-annotate $(DESTDIR)$(PREFIX)/lib/biomatch/biomatch-annotate
 	install -D -m 755 $B/biomatch-calibrate $(DESTDIR)$(PREFIX)/libexec/biomatch-calibrate
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/share/biomatch scripts/faults scripts/overprints
-	for r in $(patsubst config/packs/%/recipe.yaml,%,$(wildcard config/packs/*/recipe.yaml)); do \
-		install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch/recipes/$$r config/packs/$$r/recipe.yaml; done
-	install -D -m 755 -t $(DESTDIR)$(PREFIX)/libexec $B/biomatch-face $B/biomatch-face-opencv
+	for f in $(KNOWN_PACKS:config/packs/%=%); do \
+		install -D -m 644 config/packs/$$f $(DESTDIR)$(PREFIX)/share/biomatch/recipes/$$f; done
+	install -D -m 755 -t $(DESTDIR)$(PREFIX)/libexec $B/biomatch-face $B/biomatch-face-opencv $B/biomatch-packs
 	install -D -m 755 scripts/fetch-models $(DESTDIR)$(PREFIX)/sbin/biomatch-fetch-models
 	sed -i 's|/usr/share/biomatch|$(PREFIX)/share/biomatch|' $(DESTDIR)$(PREFIX)/sbin/biomatch-fetch-models
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch/packs/faceplugin-0.0.1 config/packs/faceplugin/manifest.yaml
-	for f in $(shell cd build && find packs -type f 2>/dev/null); do \
+	for f in $(shell cd build && find packs/faceplugin-0.0.1 -type f 2>/dev/null); do \
 		install -D -m 644 build/$$f $(DESTDIR)$(PREFIX)/share/biomatch/$$f; done
 	for f in biomatchd policy; do test -e $(DESTDIR)/etc/biomatchd/$$f.yaml || \
 		{ install -D -m 644 config/$$f.yaml $(DESTDIR)/etc/biomatchd/$$f.yaml && \

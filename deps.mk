@@ -12,10 +12,11 @@ LIBRARY_DIRS := base base/batch base/conf base/text \
                 watch/alerts watch/console watch/metrics \
                 store/audit store/changes store/db store/dump store/gallery store/keys store/sharedlog store/writer \
                 policy passport service gateway tools/hub
-PROGRAM_DIRS := daemon cli face/sandbox gateway/mosip gateway/osia tools/annotate tools/calibrate
+PROGRAM_DIRS := daemon cli face/sandbox gateway/mosip gateway/osia tools/annotate tools/calibrate tools/packs
 
 # Each program, and the module that has its main().
-PROGRAMS := biomatchd biomatch biomatch-osia biomatch-mosip biomatch-face biomatch-face-opencv biomatch-calibrate biomatch-annotate
+PROGRAMS := biomatchd biomatch biomatch-osia biomatch-mosip biomatch-face biomatch-face-opencv biomatch-calibrate biomatch-annotate \
+            biomatch-packs
 MAIN_biomatchd            := daemon
 MAIN_biomatch             := cli
 MAIN_biomatch-osia        := osia
@@ -25,6 +26,7 @@ MAIN_biomatch-face        := sandbox
 MAIN_biomatch-face-opencv := sandbox
 MAIN_biomatch-calibrate   := calibrate
 MAIN_biomatch-annotate    := annotate
+MAIN_biomatch-packs       := packs
 
 HEADERS_base := *.h
 LIBS_base    := -lxxhash -lsystemd -lssl -lcrypto -pthread
@@ -144,6 +146,9 @@ LIBS_annotate := -lcairo -lfontconfig
 
 DEPS_hub := base pack
 LIBS_hub := -lcurl -ljansson
+
+DEPS_packs := base conf hub pack
+LIBS_packs := -ljansson
 
 DEPS_calibrate := base text accuracy pack face worker score conf nn hub
 LIBS_calibrate := -lcairo -ljansson -lopenblas

@@ -64,6 +64,8 @@ struct options {
 	bool refuse_duplicates, ed25519, request, dry_run, replace, withdraw;
 	const char *config; /* of the service on this machine */
 	const char *use_key;
+	const char *pack, *source, *into;
+	bool is_default;
 	struct list public_keys;
 	char *pattern, *letter_case, *ignore, *after;
 	uint64_t first;
@@ -302,6 +304,7 @@ int run_audit_prune(struct cli *cli);
 int run_audit_query(struct cli *cli);
 int run_csca_import(struct cli *cli);
 int run_init(struct cli *cli);
+int run_packs(struct cli *cli);
 int run_doctor(struct cli *cli);
 int run_health(struct cli *cli);
 int run_top(struct cli *cli);

@@ -204,6 +204,18 @@ options:
   config:
     value: FILE
     help: The service's configuration [/etc/biomatchd/biomatchd.yaml]
+  pack:
+    value: NAME
+    help: The model pack, as `biomatch packs` lists it [sface if it can be fetched]
+  source:
+    value: PATH
+    help: Read the models from this folder, file or offline bundle instead of the hub
+  into:
+    value: DIR
+    help: The directory of packs [share/biomatch/packs of the installation]
+  default:
+    field: is_default
+    help: Fetch the pack of new installations, or say in one line that this is not possible
   request:
     help: Make a certificate request for your own CA instead of a new CA
   days:
@@ -1003,6 +1015,7 @@ commands:
     options:
       - config
       - request
+      - pack
       - days: Days of validity of the certificates [365]
     examples: init biomatch.example
     manual: >-
@@ -1011,6 +1024,29 @@ commands:
       and `pki/admin.pem`, the certificate of an administrator. The daemon then checks the configuration. If one of
       these files exists, nothing is changed. `--request` makes a certificate request, `pki/server.csr`, for an
       authority of your own instead of a new one.
+
+      It also fetches the pack `sface` and writes its directory into `face.pack`. If the pack cannot be fetched, it says
+      so and keeps `faceplugin`. A service that has a store, or whose configuration names another pack, keeps its pack.
+      A user who may not write to the installation gets the pack in `packs`, beside the configuration. `--pack` names the
+      pack instead, and fails without it.
+
+  packs:
+    usage: "[NAME]"
+    summary: List the known model packs, or fetch one
+    run: run_packs
+    needs: nothing
+    options: [source, into, default]
+    examples:
+      - packs
+      - packs sface
+      - packs sface --source=/media/models
+    manual: >-
+      Lists the known model packs with licence, size and measured error rates. With NAME, installs that pack and prints
+      its directory, for `face.pack` or `face.staged`. It changes no configuration, and replaces only missing or damaged
+      models. Every model must have the SHA-256 that the pack's manifest states.
+
+      Downloads honour HF_ENDPOINT, HF_TOKEN, the token of `hf auth login`, HF_HUB_OFFLINE, https_proxy and
+      SSL_CERT_FILE. `--default` tries `--source` first and then the hub; its exit status is 1 without the pack.
 
   doctor:
     summary: Find faults of the service on this machine, with the command that fixes each

@@ -13,6 +13,7 @@
 #include "base/keyfile.h"
 #include "cli.h"
 #include "local.h"
+#include "packs.h"
 
 #define SERVICE_GROUP "biomatch"
 #define CA_DAYS       3650
@@ -182,6 +183,7 @@ int run_init(struct cli *cli)
 {
 	char config[PATH_MAX], place[PATH_MAX], deployment[64], message[LOCAL_MESSAGE];
 	const char *directory;
+	char *before = NULL;
 	int result;
 
 	umask(022);
@@ -207,6 +209,8 @@ int run_init(struct cli *cli)
 	result = init_make(cli, deployment);
 	if (!result)
 		result = init_hand_over(cli);
+	if (!result)
+		result = packs_choose(cli, config, &before);
 	if (!result && !cli->options.request && !local_check(config, message))
 		result = cli_fail(cli, EXIT_LOCAL, &(struct failure){.message = message});
 	/* All of it or nothing: none of these files was there before. */
@@ -214,7 +218,10 @@ int run_init(struct cli *cli)
 		if (init_makes(cli, &all_made[i]))
 			unlink(all_made[i].name);
 	}
-	if (!result)
+	if (result)
+		packs_undo(config, before);
+	else
 		init_tell_next(cli, config);
+	free(before);
 	return result;
 }

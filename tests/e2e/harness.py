@@ -21,10 +21,14 @@ from needs import missing  # noqa: E402
 
 BUILD = os.path.abspath(sys.argv.pop(1) if len(sys.argv) > 1 else "build/release")
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-PACK = os.path.join(os.path.dirname(BUILD), "packs/faceplugin-0.0.1")
+FACEPLUGIN, SFACE = (os.path.join(os.path.dirname(BUILD), path) for path in ("packs/faceplugin-0.0.1", "test-packs/sface-1.0.0"))
+PACK = {"faceplugin": FACEPLUGIN, "sface": SFACE}[os.environ.get("TEST_PACK") or "faceplugin"]
+MODEL = "/".join(os.path.basename(PACK).split("-"))
 WAIT = 180  # seconds; longer than anything takes on a loaded machine
 os.environ["PATH"] += ":" + os.path.join(ROOT, "build/prometheus/usr/bin")  # where scripts/setup unpacks it
 os.environ["PATH"] += ":/usr/sbin"  # haproxy, which ordinary users may run, too
+os.environ["HF_ENDPOINT"] = "none"  # no address, so a test without a hub of its own asks none
+os.environ.pop("HF_HUB_OFFLINE", None)
 
 
 def needs(*wanted):

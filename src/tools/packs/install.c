@@ -1,0 +1,198 @@
+/* Installs a known pack: collects all its models in memory, then writes them, and the manifest
+ * last. */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "packs.h"
+#include "tools/hub/hub.h"
+
+#define INSTALL_MAX_TEXT (4 << 20)
+
+struct install {
+	const struct known *known;
+	const struct install_options *options;
+	char recipe[PATH_MAX], target[PATH_MAX], base[PATH_MAX]; /* directories */
+	struct models models;
+};
+
+static void install_want(struct models *models, const struct pack_model *model)
+{
+	if (model->file)
+		models->list[models->n++] =
+			(struct model){.name = basename(model->file), .sha256 = model->sha256};
+}
+
+static void install_want_all(struct models *models, const struct pack *pack)
+{
+	install_want(models, &pack->embedding);
+	install_want(models, &pack->detector);
+	install_want(models, &pack->landmarks);
+	for (size_t i = 0; i < pack->n_liveness; i++)
+		install_want(models, &pack->liveness[i].model);
+}
+
+/* Downloads the recogniser, if the pack has a recipe and still lacks it. */
+static int install_download(struct install *in)
+{
+	const struct hub_options options = {in->options->patience_s, packs_quiet};
+	const char *path = PACKS_IN(in->recipe, "recipe.yaml");
+	char message[HUB_MESSAGE_LEN] = "out of memory";
+	struct hub_file file = {0};
+	const struct yaml_value *root;
+	struct yaml_tree *recipe;
+	int error;
+
+	if (in->models.list[0].data || access(path, F_OK))
+		return 0;
+	error = yaml_tree_open(path, &recipe, message);
+	if (error)
+		return packs_fail(error, "%s", message);
+	root = yaml_tree_root(recipe);
+	snprintf(file.repository, sizeof(file.repository), "%s", known_text(root, "repository"));
+	snprintf(file.name, sizeof(file.name), "%s", known_text(root, "file"));
+	snprintf(file.sha256, sizeof(file.sha256), "%s", known_text(root, "sha256"));
+	yaml_tree_close(recipe);
+	error = hub_download(&file, &options, message);
+	if (error)
+		return packs_fail(
+			error, "%s\nWithout the hub, get %s elsewhere, and name it with --source",
+			message, file.name);
+	models_collect(&in->models, file.path);
+	return 0;
+}
+
+/* Has biomatch-fetch-models complete the base pack. The caller reports models that are missing. */
+static void install_fetch_base(struct install *in)
+{
+	const char *const argv[] = {in->known->fetcher, NULL};
+	size_t len;
+
+	if (!models_missing(&in->models) || setenv("BIOMATCH_PACK", in->base, 1))
+		return;
+	free(models_run(argv, STDIN_FILENO, &len));
+	models_collect(&in->models, in->base);
+}
+
+static int install_collect(struct install *in)
+{
+	const struct install_options *o = in->options;
+	const struct model *missing;
+
+	models_collect(&in->models, in->target);
+	models_collect(&in->models, in->base);
+	models_collect(&in->models, in->known->models);
+	if (o->source)
+		models_collect(&in->models, o->source);
+	if (!o->source || o->may_use_hub) {
+		int error = install_download(in);
+
+		if (error)
+			return error;
+		install_fetch_base(in);
+	}
+	missing = models_missing(&in->models);
+	if (missing && o->source)
+		return packs_fail(BM_EINVAL,
+				  "%s does not have %s, or the file is damaged; nothing was "
+				  "installed. Name a folder, file or bundle that has it",
+				  o->source, missing->name);
+	if (missing)
+		return packs_fail(BM_EINVAL,
+				  "%s is missing; nothing was installed. Run "
+				  "biomatch-fetch-models, or name its archive with --source",
+				  missing->name);
+	return 0;
+}
+
+static int install_fail_to_write(const char *path)
+{
+	return packs_fail(BM_EIO, "%s cannot be written: %m; %s", path,
+			  errno == EACCES ? "run this with sudo, or name a directory with --into"
+					  : "name another directory with --into");
+}
+
+static int install_make_directories(char *path)
+{
+	for (char *at = path; *at && (at = strchr(at + 1, '/')); *at = '/') {
+		*at = '\0';
+		(void)mkdir(path, 0755); /* the last one reports the failure */
+	}
+	return mkdir(path, 0755) && errno != EEXIST ? install_fail_to_write(path) : 0;
+}
+
+/* Copies a text into the pack, unless the pack has that file or the text does not exist. */
+static int install_copy(const struct install *in, const char *from, const char *name)
+{
+	const char *to = PACKS_IN(in->target, name);
+	uint8_t *data;
+	size_t len;
+	int error;
+
+	if (!access(to, F_OK) || access(from, F_OK))
+		return 0;
+	error = file_read(from, INSTALL_MAX_TEXT, &data, &len);
+	if (error)
+		return packs_fail(error, "%s cannot be read: %m", from);
+	error = file_replace(to, data, len, 0644) ? install_fail_to_write(to) : 0;
+	free(data);
+	return error;
+}
+
+static int install_write(const struct install *in)
+{
+	char dir[PATH_MAX];
+	int error = install_make_directories(packs_join(dir, in->target, "model"));
+
+	for (size_t i = 0; !error && i < in->models.n; i++) {
+		const struct model *model = &in->models.list[i];
+		const char *path = PACKS_IN(dir, model->name);
+
+		if (file_replace(path, model->data, model->len, 0644))
+			error = install_fail_to_write(path);
+	}
+	if (!error)
+		error = install_copy(in, PACKS_IN(in->base, "LICENSE"), "LICENSE");
+	if (!error)
+		error = install_copy(in, PACKS_IN(in->recipe, "README.md"), "README.md");
+	return error ?: install_copy(in, PACKS_IN(in->recipe, "manifest.yaml"), "manifest.yaml");
+}
+
+/* A manifest that is there may have the operator's own calibration, so it is never replaced. */
+static int install_check(const struct install *in)
+{
+	char message[PACK_MESSAGE_LEN] = "out of memory";
+	struct pack *pack;
+	int error = pack_open(in->target, true, &pack, message);
+
+	if (error)
+		return packs_fail(error, "%s; move that manifest away, and run this again",
+				  message);
+	pack_close(pack);
+	return 0;
+}
+
+int install_pack(const struct known *known, const struct install_options *options)
+{
+	struct install in = {.known = known, .options = options};
+	char message[PACK_MESSAGE_LEN] = "out of memory";
+	struct pack *pack;
+	int error;
+
+	if (known_is_whole(known_place(known, options->name, options->into, in.target)))
+		return 0;
+	known_place(known, known->base, known->packs_dir, in.base);
+	error = pack_open(packs_join(in.recipe, known->recipes, options->name), false, &pack,
+			  message);
+	if (error)
+		return packs_fail(error, "%s; install the package biomatchd again", message);
+	install_want_all(&in.models, pack);
+	error = install_collect(&in) ?: install_write(&in) ?: install_check(&in);
+	for (size_t i = 0; i < in.models.n; i++)
+		free(in.models.list[i].data);
+	pack_close(pack);
+	return error;
+}

@@ -1,0 +1,162 @@
+/* The list of known packs. */
+#include <jansson.h>
+#include <libgen.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "packs.h"
+
+#define KNOWN_ROW "%-11s %-19s %5s  %-13s %-13s %-13s %s\n"
+
+const struct yaml_value *known_find(const struct yaml_value *map, const char *key)
+{
+	for (const struct yaml_value *v = map ? map->first : NULL; v; v = v->next) {
+		if (v->key && !strcmp(v->key, key))
+			return v;
+	}
+	return NULL;
+}
+
+const char *known_text(const struct yaml_value *map, const char *key)
+{
+	const struct yaml_value *value = known_find(map, key);
+
+	return value && value->text ? value->text : "";
+}
+
+/* The program is in PREFIX/libexec, or in build/MODE of a checkout. */
+static void known_locate(struct known *known)
+{
+	char self[PATH_MAX] = "";
+	const char *above = readlink("/proc/self/exe", self, sizeof(self) - 1) > 0
+				    ? dirname(dirname(self))
+				    : ".";
+
+	known->is_installed = !access(PACKS_IN(above, "share/biomatch/recipes"), F_OK);
+	if (known->is_installed) {
+		packs_join(known->recipes, above, "share/biomatch/recipes");
+		packs_join(known->packs_dir, above, "share/biomatch/packs");
+		packs_join(known->models, above, "share/biomatch/models");
+		packs_join(known->fetcher, above, "sbin/biomatch-fetch-models");
+	} else {
+		packs_join(known->recipes, above, "../config/packs");
+		packs_join(known->packs_dir, above, "packs");
+		packs_join(known->fetcher, above, "../scripts/fetch-models");
+	}
+}
+
+int known_open(struct known *known)
+{
+	char message[YAML_MESSAGE_LEN] = "out of memory";
+	const struct yaml_value *root;
+	int error;
+
+	*known = (struct known){0};
+	known_locate(known);
+	error = yaml_tree_open(PACKS_IN(known->recipes, "known.yaml"), &known->tree, message);
+	if (error)
+		return packs_fail(error, "%s; install the package biomatchd again", message);
+	root = yaml_tree_root(known->tree);
+	known->packs = known_find(root, "packs");
+	known->preferred = known_text(root, "default");
+	known->base = known_text(root, "base");
+	return 0;
+}
+
+void known_close(struct known *known)
+{
+	yaml_tree_close(known->tree);
+}
+
+char *known_place(const struct known *known, const char *name, const char *dir, char out[PATH_MAX])
+{
+	return packs_join(out, dir, known_text(known_find(known->packs, name), "directory"));
+}
+
+bool known_is_whole(const char *dir)
+{
+	char message[PACK_MESSAGE_LEN];
+	struct pack *pack;
+
+	if (pack_open(dir, true, &pack, message))
+		return false;
+	pack_close(pack);
+	return true;
+}
+
+static const char *known_state(const struct known *known, const struct yaml_value *pack,
+			       const char *dir)
+{
+	char path[PATH_MAX];
+
+	if (!known_find(pack, "directory"))
+		return "needs calibration";
+	return known_is_whole(known_place(known, pack->key, dir, path)) ? "installed"
+									: "not installed";
+}
+
+static void known_print(const struct known *known, const char *dir)
+{
+	printf(KNOWN_ROW, "pack", "licence", "MB", "missed, 1e-3", "missed, 1e-4", "women, 1e-4",
+	       "state");
+	for (const struct yaml_value *v = known->packs ? known->packs->first : NULL; v;
+	     v = v->next) {
+		const char *const keys[] = {"fnmr_1e-3", "fnmr_1e-4", "fnmr_1e-4_women"};
+		char rates[3][16] = {"-", "-", "-"};
+
+		for (size_t i = 0; i < 3; i++) {
+			if (known_find(v, keys[i]))
+				snprintf(rates[i], sizeof(rates[i]), "%.1f %%",
+					 100 * strtod(known_text(v, keys[i]), NULL));
+		}
+		printf(KNOWN_ROW, v->key, known_text(v, "licence"), known_text(v, "megabytes"),
+		       rates[0], rates[1], rates[2], known_state(known, v, dir));
+	}
+	printf("\n%s\nNew installations get %s. 'biomatch packs NAME' fetches a pack.\n",
+	       known_text(yaml_tree_root(known->tree), "measured"), known->preferred);
+}
+
+/* Returns NULL without memory. */
+static json_t *known_describe(const struct known *known, const struct yaml_value *pack,
+			      const char *dir)
+{
+	json_t *object = json_pack("{s:s,s:b,s:s}", "name", pack->key, "default",
+				   !strcmp(pack->key, known->preferred), "state",
+				   known_state(known, pack, dir));
+
+	for (const struct yaml_value *v = pack->first; object && v; v = v->next) {
+		const char *text = v->text ?: "";
+
+		if (json_object_set_new(object, v->key,
+					json_loads(text, JSON_DECODE_ANY, NULL)
+						?: json_string(text))) {
+			json_decref(object);
+			return NULL;
+		}
+	}
+	return object;
+}
+
+int known_list(const struct known *known, const char *dir, bool json)
+{
+	json_t *root;
+	bool failed;
+
+	if (!json) {
+		known_print(known, dir);
+		return 0;
+	}
+	root = json_pack("{s:[],s:s}", "packs", "measured",
+			 known_text(yaml_tree_root(known->tree), "measured"));
+	failed = !root;
+	for (const struct yaml_value *v = known->packs ? known->packs->first : NULL; !failed && v;
+	     v = v->next)
+		failed = json_array_append_new(json_object_get(root, "packs"),
+					       known_describe(known, v, dir));
+	failed = failed || json_dumpf(root, stdout, JSON_INDENT(2) | JSON_REAL_PRECISION(6)) ||
+		 putchar('\n') == EOF;
+	json_decref(root);
+	return failed ? packs_fail(BM_EIO, "the list cannot be printed") : 0;
+}

@@ -1,0 +1,158 @@
+/* biomatch-packs [--json] [--default] [--source=PATH] [--into=DIR] [NAME]: see `biomatch packs`. */
+#include <getopt.h>
+#include <jansson.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "packs.h"
+#include "tools/hub/hub.h"
+
+/* The exit statuses of biomatch(1). */
+#define PACKS_EXIT_NO    1
+#define PACKS_EXIT_USAGE 2
+#define PACKS_EXIT_LOCAL 6
+/* An installation that has another pack to use waits this long for a busy hub. */
+#define PACKS_PATIENCE_S 10
+
+bool packs_quiet;
+static bool packs_json;
+
+static bool packs_print_json(json_t *object)
+{
+	const bool printed =
+		object && !json_dumpf(object, stdout, JSON_INDENT(2)) && putchar('\n') != EOF;
+
+	json_decref(object);
+	return printed;
+}
+
+int packs_fail(int error, const char *format, ...)
+{
+	char message[2 * HUB_MESSAGE_LEN];
+	va_list args;
+
+	if (packs_quiet)
+		return error;
+	va_start(args, format);
+	vsnprintf(message, sizeof(message), format, args);
+	va_end(args);
+	if (!packs_json || !packs_print_json(json_pack("{s:{s:s}}", "error", "message", message)))
+		fprintf(stderr, "biomatch packs: %s\n", message);
+	return error;
+}
+
+char *packs_join(char out[PATH_MAX], const char *dir, const char *name)
+{
+	if (snprintf(out, PATH_MAX, "%s/%s", dir, name) >= PATH_MAX)
+		*out = '\0';
+	return out;
+}
+
+/* Prints the pack's directory alone, for the configuration or a script. */
+static int packs_report(const struct known *known, const char *name, const char *dir)
+{
+	char place[PATH_MAX], path[PATH_MAX];
+
+	if (!realpath(known_place(known, name, dir, place), path))
+		return packs_fail(PACKS_EXIT_LOCAL, "%s cannot be found: %m", place);
+	if (!packs_json ||
+	    !packs_print_json(json_pack("{s:s,s:s}", "name", name, "directory", path)))
+		puts(path);
+	return 0;
+}
+
+static int packs_fetch(const struct known *known, const struct install_options *o)
+{
+	const struct yaml_value *pack = known_find(known->packs, o->name);
+
+	if (!pack)
+		return packs_fail(PACKS_EXIT_USAGE,
+				  "no pack is called %s; 'biomatch packs' lists them", o->name);
+	if (!known_find(pack, "directory"))
+		return packs_fail(PACKS_EXIT_USAGE,
+				  "%s has no calibration; make one from your pictures: biomatch "
+				  "calibrate --new=%s --recogniser=%s PICTURES",
+				  o->name, o->name, known_text(pack, "recogniser"));
+	if (o->source && access(o->source, R_OK))
+		return packs_fail(PACKS_EXIT_LOCAL, "%s cannot be read: %m; correct --source",
+				  o->source);
+	return install_pack(known, o) ? PACKS_EXIT_LOCAL : packs_report(known, o->name, o->into);
+}
+
+/* Prints one line: the default pack's directory, or that the base pack has to be used. */
+static int packs_fetch_default(const struct known *known, struct install_options *o)
+{
+	char path[PATH_MAX], line[256];
+	int error;
+
+	o->name = known->preferred;
+	o->may_use_hub = true;
+	o->patience_s = PACKS_PATIENCE_S;
+	/* A checkout's build/ may have any copy of a model, so only installed packs count. */
+	if (known->is_installed &&
+	    known_is_whole(known_place(known, o->name, known->packs_dir, path)))
+		return packs_report(known, o->name, known->packs_dir);
+	packs_quiet = true;
+	error = install_pack(known, o);
+	packs_quiet = false;
+	if (!error)
+		return packs_report(known, o->name, o->into);
+	snprintf(line, sizeof(line),
+		 "%s could not be fetched, so the pack %s is used; 'biomatch packs %s' says why",
+		 known_text(known_find(known->packs, o->name), "title"), known->base, o->name);
+	if (!packs_json || !packs_print_json(json_pack("{s:{s:s}}", "error", "message", line)))
+		puts(line);
+	return PACKS_EXIT_NO;
+}
+
+static bool packs_parse(int argc, char **argv, struct install_options *o, bool *is_default)
+{
+	static const struct option options[] = {{"json", no_argument, NULL, 'j'},
+						{"default", no_argument, NULL, 'd'},
+						{"source", required_argument, NULL, 's'},
+						{"into", required_argument, NULL, 'i'},
+						{0}};
+	int key;
+
+	while ((key = getopt_long(argc, argv, "", options, NULL)) != -1) {
+		if (key == 's')
+			o->source = optarg;
+		else if (key == 'i')
+			o->into = optarg;
+		else if (key == '?')
+			return false;
+		packs_json |= key == 'j';
+		*is_default |= key == 'd';
+	}
+	o->name = argv[optind];
+	return argc - optind + *is_default <= 1 && (!o->source || o->name || *is_default) &&
+	       (!o->into || *o->into);
+}
+
+int main(int argc, char **argv)
+{
+	struct install_options options = {.patience_s = HUB_PATIENCE_S};
+	bool is_default = false;
+	struct known known;
+	int status;
+
+	if (!packs_parse(argc, argv, &options, &is_default))
+		return packs_fail(PACKS_EXIT_USAGE,
+				  "name one pack, or use --default; see 'biomatch packs --help'");
+	umask(022); /* the service's user reads the pack */
+	if (known_open(&known))
+		return PACKS_EXIT_LOCAL;
+	options.into = options.into ?: known.packs_dir;
+	if (is_default)
+		status = packs_fetch_default(&known, &options);
+	else if (options.name)
+		status = packs_fetch(&known, &options);
+	else
+		status = known_list(&known, options.into, packs_json) ? PACKS_EXIT_LOCAL : 0;
+	known_close(&known);
+	return fflush(stdout) ? PACKS_EXIT_LOCAL : status;
+}

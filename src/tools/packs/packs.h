@@ -1,0 +1,78 @@
+/*
+ * biomatch-packs: the program behind `biomatch packs`. It lists the known packs, and installs one
+ * from its manifest and the models that have the manifest's digests.
+ *
+ * Every function that fails has printed why, unless packs_quiet is set.
+ */
+#ifndef TOOLS_PACKS_PACKS_H
+#define TOOLS_PACKS_PACKS_H
+
+#include <limits.h>
+#include <stdbool.h>
+
+#include "base/conf/yaml.h"
+#include "face/pack/pack.h"
+
+#define PACKS_MAX_MODELS (3 + PACK_MAX_LIVENESS)
+#define PACKS_MAX_BYTES  (1u << 30)
+
+extern bool packs_quiet;
+
+int packs_fail(int error, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* Writes an empty path if the result is too long. */
+char *packs_join(char out[PATH_MAX], const char *dir, const char *name);
+#define PACKS_IN(dir, name) packs_join((char[PATH_MAX]){0}, dir, name)
+
+/* config/packs/known.yaml, and the directories of this installation or checkout. */
+struct known {
+	struct yaml_tree *tree;
+	const struct yaml_value *packs; /* a map by name */
+	const char *preferred, *base;   /* names; the base has the models that other packs share */
+	bool is_installed;
+	char recipes[PATH_MAX], packs_dir[PATH_MAX];
+	char models[PATH_MAX];  /* models that a package has brought; empty in a checkout */
+	char fetcher[PATH_MAX]; /* biomatch-fetch-models */
+};
+
+int known_open(struct known *known) BM_MUST_CHECK;
+void known_close(struct known *known);
+const struct yaml_value *known_find(const struct yaml_value *map, const char *key);
+/* Returns "" if the map has no such text. */
+const char *known_text(const struct yaml_value *map, const char *key);
+/* Writes the path that a pack has, or would have, in this directory. */
+char *known_place(const struct known *known, const char *name, const char *dir, char out[PATH_MAX]);
+/* Whether a directory has a pack whose models all have their digests. */
+bool known_is_whole(const char *dir);
+int known_list(const struct known *known, const char *dir, bool json) BM_MUST_CHECK;
+
+/* A model that a manifest names. */
+struct model {
+	const char *name; /* of its file, without a directory */
+	const uint8_t *sha256;
+	uint8_t *data; /* NULL until it is found */
+	size_t len;
+};
+
+struct models {
+	struct model list[PACKS_MAX_MODELS];
+	size_t n;
+};
+
+/* Returns the first model that has not been found, or NULL. */
+const struct model *models_missing(const struct models *models);
+/* Loads the missing models that a file, a tar archive or a folder has. Other files are ignored. */
+void models_collect(struct models *models, const char *path);
+/* Runs a program with this standard input, and returns its output; NULL if it fails. */
+uint8_t *models_run(const char *const argv[], int input, size_t *len);
+
+struct install_options {
+	const char *name, *into;
+	const char *source;  /* NULL: the hub */
+	bool may_use_hub;    /* also if there is a source */
+	unsigned patience_s; /* with a busy hub */
+};
+
+/* Makes the pack whole at known_place. Nothing is written unless all models have been found. */
+int install_pack(const struct known *known, const struct install_options *options) BM_MUST_CHECK;
+
+#endif
