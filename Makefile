@@ -246,6 +246,7 @@ LIBS_openblas_test := -lopenblas
 $B/tests/unit/alerts/rules_test: $B/lib/libconf.a
 LIBS_rules_test := $B/lib/libconf.a $B/lib/libbase.a -lyaml -lxxhash -lsystemd
 LIBS_order_test := $(addprefix -Wl$(comma)--wrap=,order_rows_due order_admit catalog_is_ordered db_commit blocks_write)
+LIBS_access_test := -Wl,--wrap=audit_search
 LIBS_face_test := -lturbojpeg
 LIBS_assess_test := -lturbojpeg
 LIBS_quality_test := -lturbojpeg
@@ -520,6 +521,7 @@ install: all install-dev ## install under DESTDIR and PREFIX, and start at boot;
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/biomatchd docs/runbook.md
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch config/postgresql/sharedlog.sql
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch/patroni $(wildcard config/patroni/*)
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch/siem $(wildcard config/siem/*)
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch/grafana config/grafana/biomatchd.json
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/libexec systemd/biomatchd-backup
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/lib/systemd/system $(UNITS)

@@ -1,6 +1,6 @@
 # Programs for measurements, not installed: bench/x.c with further files OBJ_x, the modules USES_x and the libraries LIBS_bench_x.
 REMOTE  := serve corrected soak fleet honest strict
-BENCHES := align embed face camera worker identify writer cluster audit siblings $(REMOTE)
+BENCHES := align embed face camera worker identify writer cluster audit audit_search siblings $(REMOTE)
 
 USES_align    := face
 USES_embed    := face
@@ -11,6 +11,7 @@ USES_identify := score
 USES_writer   := writer
 USES_cluster  := writer
 USES_audit    := writer
+USES_audit_search := audit
 USES_siblings := service
 OBJ_identify  := set.c peer.c
 OBJ_serve     := fill.c
@@ -95,9 +96,11 @@ soak: all $B/bench/serve $B/bench/soak ## enrol, delete and search at once, all 
 bench-fleet: all $B/bench/fleet $B/bench/embed ## every endpoint of config/hongkong.yaml at one daemon; BENCH_ARGS="N SECONDS LARGE"
 	bench/fleet $B $(BENCH_ARGS)
 
-bench-audit: $B/bench/audit ## measure entries of the audit log, and the check of an export; BENCH_ARGS=ENTRIES
+bench-audit: $B/bench/audit $B/bench/audit_search ## measure entries and queries of the audit log, and the check of an export; BENCH_ARGS=ENTRIES
 	rm -rf $B/bench/log
 	$< $B/bench/log $(BENCH_ARGS)
+	rm -rf $B/bench/log
+	$B/bench/audit_search $B/bench/log $(BENCH_ARGS)
 	rm -rf $B/bench/log
 
 bench-smoke: all $(BENCHES:%=$B/bench/%) ## run every benchmark for some seconds, to see that it still works

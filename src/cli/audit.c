@@ -1,24 +1,26 @@
 /* audit export, prune; verify, show, prove work on a file, with no service. */
+#include "audit.h"
+
 #include <errno.h>
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/parse.h"
-#include "cli.h"
 #include "net/wire/wire.h"
-#include "store/audit/audit.h"
 
 #define ENTRY_ARENA (64 * AUDIT_ENTRY_MAX)
+/* Entries that one call deletes: decisions wait for a millisecond or two. */
+#define PRUNED_AT_ONCE 2000
 
 static const struct method checkpoint_method = {
 	"/biomatch.v1.AdminService/CreateAuditCheckpoint",
 	&biomatch__v1__create_audit_checkpoint_response__descriptor, false};
-static const struct method export_method = {"/biomatch.v1.AdminService/ExportAudit",
-					    &biomatch__v1__export_audit_response__descriptor,
-					    false};
+const struct method audit_export_method = {"/biomatch.v1.AdminService/ExportAudit",
+					   &biomatch__v1__export_audit_response__descriptor, false};
 
 static const struct method prune_method = {"/biomatch.v1.AdminService/PruneAudit",
 					   &biomatch__v1__prune_audit_response__descriptor, false};
@@ -38,8 +40,20 @@ static uint64_t audit_first_of(const struct cli *cli)
 	return cli->options.first ? cli->options.first : 1;
 }
 
-/* Has the log signed; *last is the checkpoint's number, and the file begins with it. */
-static int audit_fetch_head(struct cli *cli, FILE *file, uint64_t *last)
+int audit_failf(const struct cli *cli, enum exit_code code, int reason, const char *format, ...)
+{
+	char message[1024];
+	va_list arguments;
+
+	va_start(arguments, format);
+	vsnprintf(message, sizeof(message), format, arguments);
+	va_end(arguments);
+	return cli_fail(cli, code,
+			&(struct failure){.reason = reason ? bm_error_reason(reason) : NULL,
+					  .message = message});
+}
+
+int audit_sign(struct cli *cli, struct bytes *checkpoint, uint64_t *sequence)
 {
 	Biomatch__V1__CreateAuditCheckpointRequest request =
 		BIOMATCH__V1__CREATE_AUDIT_CHECKPOINT_REQUEST__INIT;
@@ -55,12 +69,24 @@ static int audit_fetch_head(struct cli *cli, FILE *file, uint64_t *last)
 	if (result)
 		return result;
 	response = (const Biomatch__V1__CreateAuditCheckpointResponse *)reply;
-	error = wire_unpack(&biomatch__v1__audit_entry__descriptor, &cli->arena,
-			    audit_bytes_of(response->checkpoint), &head);
-	if (!error) {
-		*last = ((const Biomatch__V1__AuditEntry *)head)->sequence;
-		error = audit_export_begin(file, audit_bytes_of(response->checkpoint));
-	}
+	*checkpoint = audit_bytes_of(response->checkpoint);
+	error = wire_unpack(&biomatch__v1__audit_entry__descriptor, &cli->arena, *checkpoint,
+			    &head);
+	if (error)
+		return cli_fail_file(cli, "read the checkpoint", error);
+	*sequence = ((const Biomatch__V1__AuditEntry *)head)->sequence;
+	return EXIT_DONE;
+}
+
+/* Has the log signed; *last is the checkpoint's number, and the file begins with it. */
+static int audit_fetch_head(struct cli *cli, FILE *file, uint64_t *last)
+{
+	struct bytes checkpoint;
+	int error, result = audit_sign(cli, &checkpoint, last);
+
+	if (result)
+		return result;
+	error = audit_export_begin(file, checkpoint);
 	return error ? cli_fail_file(cli, "write the export's head", error) : EXIT_DONE;
 }
 
@@ -86,6 +112,10 @@ static int audit_add_page(struct cli *cli, FILE *file,
 	uint64_t sequence;
 	int error = audit_page_first(cli, page, &sequence);
 
+	if (range->next && range->next < page->oldest_entry)
+		return audit_failf(cli, EXIT_NO, BM_EAUDITPRUNED,
+				   "entry %" PRIu64 " was pruned; the log begins with %" PRIu64,
+				   range->next, page->oldest_entry);
 	if (!error && !range->next)
 		range->first = range->next = sequence;
 	for (size_t i = 0; !error && i < page->n_entries && range->next <= range->last; i++) {
@@ -108,7 +138,7 @@ static int audit_export_entries(struct cli *cli, FILE *file, struct range *range
 				&(struct failure){.message = "the log ends before --first"});
 	while (!result && range->next <= range->last) {
 		request.first = range->next;
-		result = cli_call(cli, &export_method, &request.base, &reply);
+		result = cli_call(cli, &audit_export_method, &request.base, &reply);
 		if (!result)
 			result = audit_add_page(
 				cli, file, (const Biomatch__V1__ExportAuditResponse *)reply, range);
@@ -149,18 +179,17 @@ int run_audit_export(struct cli *cli)
 	return result ? result : audit_tell_export(cli, &range);
 }
 
-static int audit_read_trust(const struct cli *cli, uint8_t keys[CLI_MAX_LIST][AUDIT_KEY_LEN],
-			    struct audit_trust *trust)
+int audit_read_trust(const struct cli *cli, struct audit_keys *out)
 {
 	const struct list *files = &cli->options.public_keys;
 
-	*trust = (struct audit_trust){(const uint8_t(*)[AUDIT_KEY_LEN])keys, files->n};
+	out->trust = (struct audit_trust){(const uint8_t(*)[AUDIT_KEY_LEN])out->keys, files->n};
 	if (!files->n)
 		return cli_fail(cli, EXIT_USAGE,
 				&(struct failure){
 					.message = "name the public key of the log: --public-key"});
 	for (size_t i = 0; i < files->n; i++) {
-		int error = audit_read_key(files->items[i], keys[i]);
+		int error = audit_read_key(files->items[i], out->keys[i]);
 
 		if (error == BM_EINVAL)
 			return cli_fail(cli, EXIT_LOCAL,
@@ -182,27 +211,29 @@ static int audit_fail_broken(const struct cli *cli, const struct audit_chain *ch
 		&(struct failure){.reason = bm_error_reason(BM_EAUDIT), .message = message});
 }
 
-/* Checks the whole file; prints what is wrong. */
-static int audit_verify(const struct cli *cli, const struct audit_receipt *receipt,
+/* Checks a whole export, or archives; prints what is wrong. *first is the first entry checked. */
+static int audit_verify(const struct cli *cli, const struct audit_receipt *receipt, uint64_t *first,
 			struct audit_verdict *verdict)
 {
-	uint8_t keys[CLI_MAX_LIST][AUDIT_KEY_LEN];
-	struct audit_trust trust;
-	int error, result = audit_read_trust(cli, keys, &trust);
+	struct audit_keys keys;
+	int error, result = audit_read_trust(cli, &keys);
 
+	*first = audit_first_of(cli);
 	if (result)
 		return result;
-	error = audit_export_verify(cli->options.args[0], &trust, audit_first_of(cli), receipt,
-				    verdict);
+	if (archives_are_at(cli->options.args[0]))
+		return archives_verify(cli, &keys.trust, receipt, first, verdict);
+	error = audit_export_verify(cli->options.args[0], &keys.trust, *first, receipt, verdict);
 	if (error == BM_EAUDIT)
 		return audit_fail_broken(cli, &verdict->chain);
 	return error ? cli_fail_file(cli, "read the export", error) : EXIT_DONE;
 }
 
-static int audit_print_verdict(const struct cli *cli, const struct audit_chain *chain)
+static int audit_print_verdict(const struct cli *cli, uint64_t first,
+			       const struct audit_chain *chain)
 {
 	char log[2 * AUDIT_HASH_LEN + 1], head[2 * AUDIT_HASH_LEN + 1];
-	uint64_t n = chain->head.sequence - audit_first_of(cli) + 1;
+	uint64_t n = chain->head.sequence - first + 1;
 
 	bytes_to_hex(chain->log, AUDIT_HASH_LEN, log);
 	bytes_to_hex(chain->head.hash, AUDIT_HASH_LEN, head);
@@ -222,13 +253,13 @@ static int audit_print_verdict(const struct cli *cli, const struct audit_chain *
 int run_audit_verify(struct cli *cli)
 {
 	struct audit_verdict verdict;
-	int result = audit_verify(cli, NULL, &verdict);
+	uint64_t first;
+	int result = audit_verify(cli, NULL, &first, &verdict);
 
-	return result ? result : audit_print_verdict(cli, &verdict.chain);
+	return result ? result : audit_print_verdict(cli, first, &verdict.chain);
 }
 
-/* SEQUENCE:HASH, as receipts are printed. */
-static int audit_parse_receipt(const char *text, struct audit_receipt *out)
+int audit_parse_receipt(const char *text, uint64_t min, struct audit_receipt *out)
 {
 	const char *colon = strchr(text, ':');
 	char number[24];
@@ -238,7 +269,7 @@ static int audit_parse_receipt(const char *text, struct audit_receipt *out)
 		return BM_EINVAL;
 	memcpy(number, text, (size_t)(colon - text));
 	number[colon - text] = '\0';
-	return parse_uint(number, 1, UINT64_MAX, &out->sequence) ||
+	return parse_uint(number, min, UINT64_MAX, &out->sequence) ||
 			       bytes_from_hex(colon + 1, out->hash, AUDIT_HASH_LEN)
 		       ? BM_EINVAL
 		       : 0;
@@ -254,11 +285,12 @@ int run_audit_prove(struct cli *cli)
 {
 	struct audit_verdict verdict;
 	struct audit_receipt receipt;
+	uint64_t first;
 	int result;
 
-	if (audit_parse_receipt(cli->options.args[1], &receipt))
+	if (audit_parse_receipt(cli->options.args[1], 1, &receipt))
 		return audit_fail_receipt(cli);
-	result = audit_verify(cli, &receipt, &verdict);
+	result = audit_verify(cli, &receipt, &first, &verdict);
 	if (result)
 		return result;
 	if (!verdict.receipt_found)
@@ -269,23 +301,27 @@ int run_audit_prove(struct cli *cli)
 							  "has this receipt"});
 	if (!cli->options.json)
 		print_fact("proven", "the receipt is of entry %" PRIu64, receipt.sequence);
-	return audit_print_verdict(cli, &verdict.chain);
+	return audit_print_verdict(cli, first, &verdict.chain);
 }
 
 /* Each call deletes a limited number, so that other writes do not wait long. */
-static int audit_prune_before(struct cli *cli, Biomatch__V1__Receipt *checkpoint, uint64_t *pruned)
+int audit_prune_before(struct cli *cli, const struct audit_receipt *head, uint64_t *pruned)
 {
+	Biomatch__V1__Receipt checkpoint = BIOMATCH__V1__RECEIPT__INIT;
 	const Biomatch__V1__PruneAuditResponse *response;
 	ProtobufCMessage *reply;
 	uint64_t left;
 
+	checkpoint.sequence = head->sequence;
+	checkpoint.hash = (ProtobufCBinaryData){AUDIT_HASH_LEN, (uint8_t *)(uintptr_t)head->hash};
 	do {
 		Biomatch__V1__PruneAuditRequest request = BIOMATCH__V1__PRUNE_AUDIT_REQUEST__INIT;
 		char id[REQUEST_ID_LEN + 1];
 		int result = cli_request_id(cli, id, &request.request_id);
 
 		request.purpose = (char *)cli->options.purpose;
-		request.checkpoint = checkpoint;
+		request.checkpoint = &checkpoint;
+		request.page_size = PRUNED_AT_ONCE;
 		if (!result)
 			result = cli_call(cli, &prune_method, &request.base, &reply);
 		if (result)
@@ -300,16 +336,13 @@ static int audit_prune_before(struct cli *cli, Biomatch__V1__Receipt *checkpoint
 
 int run_audit_prune(struct cli *cli)
 {
-	Biomatch__V1__Receipt checkpoint = BIOMATCH__V1__RECEIPT__INIT;
 	struct audit_receipt receipt;
 	uint64_t pruned = 0;
 	int result;
 
-	if (audit_parse_receipt(cli->options.args[0], &receipt))
+	if (audit_parse_receipt(cli->options.args[0], 1, &receipt))
 		return audit_fail_receipt(cli);
-	checkpoint.sequence = receipt.sequence;
-	checkpoint.hash = (ProtobufCBinaryData){AUDIT_HASH_LEN, receipt.hash};
-	result = audit_prune_before(cli, &checkpoint, &pruned);
+	result = audit_prune_before(cli, &receipt, &pruned);
 	if (result)
 		return result;
 	if (cli->options.json)
@@ -333,8 +366,7 @@ static void audit_print_line(const Biomatch__V1__AuditEntry *e)
 	printf("%-10" PRIu64 "%s\n", e->sequence, clean);
 }
 
-static int audit_show_entry(const struct cli *cli, struct bytes packed, uint64_t wanted,
-			    bool *shown)
+int audit_show_entry(const struct cli *cli, struct bytes packed, uint64_t wanted, bool *shown)
 {
 	ProtobufCMessage *message;
 	struct arena arena;
@@ -363,26 +395,54 @@ static int audit_show_entry(const struct cli *cli, struct bytes packed, uint64_t
 	return result;
 }
 
+static int audit_show_file(const struct cli *cli, const char *path, uint64_t wanted,
+			   bool skips_first, bool *shown)
+{
+	struct audit_export *file;
+	struct bytes entry = {0};
+	int result = EXIT_DONE, error = audit_export_open(path, &file);
+
+	if (error)
+		return cli_fail_file(cli, "read the export", error);
+	for (; !result && !(error = audit_export_next(file, &entry)) && entry.len;
+	     skips_first = false)
+		result = skips_first ? EXIT_DONE : audit_show_entry(cli, entry, wanted, shown);
+	audit_export_close(file);
+	return error ? cli_fail_file(cli, "read the export", error) : result;
+}
+
+/* A file begins with the entry that ends the file before it; that entry is shown once. */
+static int audit_show_archives(const struct cli *cli, uint64_t wanted, bool *shown)
+{
+	struct archives archives;
+	uint64_t last = 0;
+	int result = archives_list(cli, cli->options.args[0], &archives);
+
+	for (size_t i = 0; !result && i < archives.n; i++) {
+		const struct audit_archive_summary *file = &archives.at[i].summary;
+
+		if (!wanted || (file->first <= wanted && wanted <= file->head.sequence))
+			result = audit_show_file(cli, archives.at[i].path, wanted,
+						 file->first == last, shown);
+		last = file->head.sequence;
+	}
+	archives_free(&archives);
+	return result;
+}
+
 int run_audit_show(struct cli *cli)
 {
 	const struct options *o = &cli->options;
-	struct audit_export *file;
-	struct bytes entry = {0};
 	uint64_t wanted = 0;
 	bool shown = false;
-	int error, result = EXIT_DONE;
+	int result;
 
 	if (o->n_args > 1 && parse_uint(o->args[1], 1, UINT64_MAX, &wanted))
 		return cli_fail(cli, EXIT_USAGE,
 				&(struct failure){.message = "SEQUENCE is not a number from 1"});
-	error = audit_export_open(o->args[0], &file);
-	if (error)
-		return cli_fail_file(cli, "read the export", error);
-	while (!result && !(error = audit_export_next(file, &entry)) && entry.len)
-		result = audit_show_entry(cli, entry, wanted, &shown);
-	audit_export_close(file);
-	if (error)
-		return cli_fail_file(cli, "read the export", error);
+	result = archives_are_at(o->args[0])
+			 ? audit_show_archives(cli, wanted, &shown)
+			 : audit_show_file(cli, o->args[0], wanted, false, &shown);
 	if (!result && !shown)
 		return cli_fail(cli, EXIT_NO,
 				&(struct failure){.message = "the export has no such entry"});
@@ -413,6 +473,25 @@ static void audit_fill_query(struct options *o, Biomatch__V1__QueryAuditRequest 
 	request->page_size = 1000;
 }
 
+/* On standard error, so that the output has the entries alone. */
+static void audit_tell_moved(const Biomatch__V1__QueryAuditResponse *page)
+{
+	char hex[2 * KEYS_PSEUDONYM_LEN + 1];
+
+	if (!page->entries_moved)
+		return;
+	fprintf(stderr, "biomatch: the entries up to %" PRIu64 " were archived or pruned",
+		page->entries_moved);
+	if (page->n_pseudonyms)
+		fputs("; search archives with: biomatch audit find ARCHIVE", stderr);
+	for (size_t i = 0; i < page->n_pseudonyms && page->pseudonyms[i].len == KEYS_PSEUDONYM_LEN;
+	     i++) {
+		bytes_to_hex(page->pseudonyms[i].data, KEYS_PSEUDONYM_LEN, hex);
+		fprintf(stderr, " %s", hex);
+	}
+	fputc('\n', stderr);
+}
+
 int run_audit_query(struct cli *cli)
 {
 	Biomatch__V1__QueryAuditRequest request = BIOMATCH__V1__QUERY_AUDIT_REQUEST__INIT;
@@ -437,6 +516,8 @@ int run_audit_query(struct cli *cli)
 				cli, (struct bytes){page->entries[i].data, page->entries[i].len}, 0,
 				&shown);
 		request.first = page->next;
+		if (!page->next)
+			audit_tell_moved(page);
 		/* The page is done with: the next one gets its memory. */
 		arena_reset(&cli->arena);
 	} while (!result && request.first);

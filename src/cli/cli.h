@@ -68,7 +68,10 @@ struct options {
 	bool is_default;
 	struct list public_keys;
 	char *pattern, *letter_case, *ignore, *after;
-	uint64_t first;
+	uint64_t first, entries;
+	const char *cursor, *store_key, *prune_profile, *prune_purpose;
+	uint32_t interval_ms;
+	bool once, no_prune;
 	unsigned max_candidates, jobs, days, rank, probes;
 };
 
@@ -302,6 +305,9 @@ int run_audit_show(struct cli *cli);
 int run_audit_prove(struct cli *cli);
 int run_audit_prune(struct cli *cli);
 int run_audit_query(struct cli *cli);
+int run_audit_archive(struct cli *cli);
+int run_audit_find(struct cli *cli);
+int run_audit_follow(struct cli *cli);
 int run_csca_import(struct cli *cli);
 int run_init(struct cli *cli);
 int run_packs(struct cli *cli);

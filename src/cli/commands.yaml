@@ -192,6 +192,30 @@ options:
   endpoint:
     value: URI
     help: Only calls of this endpoint
+  entries:
+    value: N
+    help: End a file at the first checkpoint after so many entries [1000000]
+  no-prune:
+    help: Write the files, and leave the log as it is
+  prune-profile:
+    value: NAME
+    help: Prune with the certificate of this profile
+  prune-purpose:
+    value: NAME
+    help: Prune under this purpose [that of --prune-profile, or --purpose]
+  store-key:
+    value: FILE
+    help: The store key, by which GALLERY and SUBJECT become a pseudonym
+  cursor:
+    value: FILE
+    help: Keep the place in the log in this file, and continue from there
+  once:
+    help: Stop at the end of the log
+  interval:
+    value: TIME
+    field: interval_ms
+    kind: timeout
+    help: Time between two calls at the end of the log [1s]
   public-key:
     value: FILE
     field: public_keys
@@ -244,7 +268,7 @@ groups:
   cases: "Decisions that officers make: list, show, claim, decide"
   policy: "The policy: show, propose, approve"
   key: The store key and its generations
-  audit: "The audit log: export, check, prune"
+  audit: "The audit log: query, follow, export, archive, check, prune"
   standby: The standby daemon
   cert: "Keys and certificates: make, sign, list, revoke"
   encounter: "One encounter of a subject: update, place, move"
@@ -917,16 +941,70 @@ commands:
       Lists the entries of the service's audit log that match the options, of one subject or of all; with `--json` a
       JSON object for each. The exit status is 1 if none matches.
 
+  audit follow:
+    summary: Print each entry of the audit log as one line of JSON, as it is made
+    run: run_audit_follow
+    options:
+      - cursor
+      - first: The first entry, if there is no cursor yet [the oldest]
+      - out: Append the lines to this file
+      - interval
+      - once
+    examples:
+      - audit follow
+      - audit follow --cursor=audit.cursor --out=audit.jsonl
+    manual: >-
+      Prints each entry with its `hash` as one line of JSON, in order and without a gap, and waits for more. If the
+      service is away, it tries again. With `--cursor`, a restart continues after the last entry; after a crash, the last
+      lines on standard output may come twice, but not those in the file of `--out`. That file may be renamed at any time.
+      It ends with AUDIT_PRUNED if the next entry was pruned, and with AUDIT_REPLACED if the log is not the cursor's.
+
+  audit archive:
+    usage: FOLDER
+    summary: Move the audit log into signed, indexed files, and prune it
+    run: run_audit_archive
+    options:
+      - public-key
+      - before: Only entries up to the last checkpoint before this time [all]
+      - entries
+      - no-prune
+      - prune-profile
+      - prune-purpose
+    examples:
+      - audit archive /mnt/archive --public-key=audit.pem --before=-90d
+      - audit archive archive --public-key=audit.pem --prune-profile=default --prune-purpose=administration
+    manual: >-
+      Writes the entries that FOLDER lacks to new files, reads each file back and checks it, and then prunes these
+      entries. It can be interrupted and run again. Pruning needs the operation `admin`. Each node needs its own folder.
+      Files whose entries are pruned may be moved elsewhere.
+
+  audit find:
+    usage:
+      - ARCHIVE PSEUDONYM [PSEUDONYM]
+      - ARCHIVE GALLERY SUBJECT
+    summary: List the entries of a subject in an archive
+    run: run_audit_find
+    needs: nothing
+    options: [public-key, store-key]
+    examples:
+      - audit find /mnt/archive PSEUDONYM --public-key=audit.pem
+      - audit find /mnt/archive residents A123 --store-key=store.key --public-key=audit.pem
+    manual: >-
+      Lists a subject's entries in a folder or file of `audit archive`, without the service, and checks each up to the
+      next signature. `audit query GALLERY SUBJECT` prints the PSEUDONYM once entries were moved, and a subject's export
+      has it. With `--store-key`, spell SUBJECT as the gallery stores it. Only `audit verify` shows that an index hides no
+      entry. The exit status is 1 if none matches.
+
   audit verify:
     usage: FILE
-    summary: Check the hashes and signatures of an export
+    summary: Check the hashes and signatures of an export or an archive
     run: run_audit_verify
     needs: nothing
     options: [public-key, first]
     examples: audit verify audit.log --public-key=audit.pem
     manual: >-
       Checks an export without the service: its entries form one chain, none is missing, and it ends with a signature of
-      the log's key.
+      the log's key. FILE may also be a folder or file of `audit archive`, here and for `audit show` and `audit prove`.
 
   audit show:
     usage: FILE [SEQUENCE]

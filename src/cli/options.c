@@ -49,14 +49,15 @@ static void options_parse_list(struct argp_state *state, char *arg, struct list 
 		list->items[list->n++] = arg;
 }
 
-static void options_parse_timeout(struct argp_state *state, const char *arg, uint32_t *out)
+static void options_parse_timeout(struct argp_state *state, const char *option, const char *arg,
+				  uint32_t *out)
 {
 	uint64_t ms;
 
 	if (parse_duration_ms(arg, 1, 3600000, &ms))
 		argp_error(state,
-			   "--timeout: \"%s\" is not a duration from 1ms to 1h, as in 500ms or 30s",
-			   arg);
+			   "--%s: \"%s\" is not a duration from 1ms to 1h, as in 500ms or 30s",
+			   option, arg);
 	else
 		*out = (uint32_t)ms;
 }
@@ -91,7 +92,7 @@ static void options_parse_value(const struct option_field *option, char *arg,
 		options_parse_month(state, arg, field);
 		break;
 	case OPTION_KIND_TIMEOUT:
-		options_parse_timeout(state, arg, field);
+		options_parse_timeout(state, option->name, arg, field);
 		break;
 	}
 }

@@ -98,7 +98,7 @@ int profile_read(struct options *o, char message[YAML_MESSAGE_LEN])
 			 name, path);
 		return o->profile ? BM_ECONF : 0;
 	}
-	error = yaml_tree_open(path, &tree, message);
+	error = tree ? 0 : yaml_tree_open(path, &tree, message);
 	if (error)
 		return error;
 	profile = profile_value_of(yaml_tree_root(tree), name);

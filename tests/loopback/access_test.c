@@ -9,6 +9,7 @@
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "store/audit/audit.h"
+#include "store/audit/search.h"
 #include "store/keys/envelope.h"
 
 #define APPROVE "/biomatch.v1.AdminService/ApproveSubjectExport"
@@ -371,6 +372,71 @@ static void test_much_is_held(void **state)
 	arena_deinit(&arena);
 }
 
+/* Makes a short log as costly to search as a long one that has no index yet. */
+static _Atomic uint64_t most_looks = UINT64_MAX;
+__typeof__(audit_search) __real_audit_search, __wrap_audit_search;
+
+int __wrap_audit_search(struct db_txn *txn, struct audit_search *search)
+{
+	if (search->max_looks > most_looks)
+		search->max_looks = most_looks;
+	return __real_audit_search(txn, search);
+}
+
+static void put_others(struct loopback *l, struct db_txn *txn)
+{
+	const Biomatch__V1__AuditEntry entry = BIOMATCH__V1__AUDIT_ENTRY__INIT;
+	struct audit_receipt receipt;
+
+	(void)l;
+	for (int i = 0; i < MANY; i++)
+		assert_int_equal(audit_append(txn, &entry, &receipt), 0);
+}
+
+/* A client that pages gets all entries, and one that does not gets an error instead of some. */
+static void test_a_long_search_is_paged_or_refused(void **state)
+{
+	Biomatch__V1__ExportSubjectRequest request = BIOMATCH__V1__EXPORT_SUBJECT_REQUEST__INIT;
+	const Biomatch__V1__ExportSubjectResponse *response;
+	struct access *a = *state;
+	ProtobufCBinaryData key = {a->key_len, a->key};
+	size_t whole, entries = 0, calls = 0, empty = 0;
+	struct answer answer;
+	struct arena arena;
+
+	arena_init(&arena, 64 << 20);
+	write_store(a->l, put_others);
+	assert_string_equal(approve(a, LOOPBACK_ADMIN, "ada", "one"), "");
+	assert_string_equal(export(a, OTHER, "ada", key, &answer), "");
+	whole = open_export(a, &answer, "recipient", &arena, 0)->n_audit_entries;
+	exchange_close(&answer.x);
+	most_looks = 40;
+	assert_string_equal(export(a, OTHER, "ada", key, &answer), "AUDIT_INDEXING");
+	exchange_close(&answer.x);
+	request.purpose = (char *)"office";
+	request.gallery = (char *)"people";
+	request.subject_id = (char *)"ada";
+	request.recipient_key = key;
+	request.paged = true;
+	do {
+		response = answer.response =
+			exchange_call(a->l, &answer.x, EXPORT, OTHER, &request.base,
+				      &biomatch__v1__export_subject_response__descriptor);
+		assert_int_equal(answer.x.status, GRPC_OK);
+		if (response->sealed.len)
+			entries += open_export(a, &answer, "recipient", &arena, 0)->n_audit_entries;
+		empty += !response->sealed.len;
+		request.first_entry = response->next_entry;
+		exchange_close(&answer.x);
+		assert_in_range(++calls, 1, 9);
+	} while (request.first_entry);
+	most_looks = UINT64_MAX;
+	assert_true(empty > 0);
+	/* With the first export, and each call before the last one. */
+	assert_int_equal(entries, whole + calls);
+	arena_deinit(&arena);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -378,6 +444,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_refused, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_all_that_is_held, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_much_is_held, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_a_long_search_is_paged_or_refused, setup,
+						teardown),
 	};
 
 	if (score_init(NULL))

@@ -62,6 +62,7 @@ NEEDS = {
     # For tests of pages, packages, clients, whole machines and accuracy, in which a sanitizer has little to find.
     "release": (is_release, "use the build without sanitizers"),
     "root": (lambda _: os.geteuid() == 0, "run it with sudo"),
+    "rsyslog": (programs("rsyslogd"), SETUP),
     "sface": (files("build/test-packs/sface-1.0.0/manifest.yaml"), "run: scripts/setup sface"),
     "shells": (programs("fish", "zsh"), SETUP),
     "softhsm": (programs("softhsm2-util"), SETUP),

@@ -31,8 +31,8 @@
  * needs far less. A caller that may not ask for a further part gets more.
  */
 #define PART_LOOKS 200000
-#define PART_NS    CLOCK_NS_PER_SEC
-#define ONLY_PART  8
+#define PART_NS    (3 * CLOCK_NS_PER_SEC)
+#define ONLY_PART  4
 
 /* What is approved: a gallery, a subject and a recipient, which the two requests share. */
 struct wanted {

@@ -129,7 +129,7 @@ int audit_chain_take(struct audit_chain *chain, struct bytes packed, struct aren
 int audit_export_begin(FILE *file, struct bytes head) BM_MUST_CHECK;
 int audit_export_add(FILE *file, struct bytes entry) BM_MUST_CHECK;
 
-/* Reads an export, without trusting a byte of it. */
+/* Reads an export, or the entries of an archive, without trusting a byte of it. */
 struct audit_export;
 int audit_export_open(const char *path, struct audit_export **out) BM_MUST_CHECK;
 void audit_export_close(struct audit_export *file);

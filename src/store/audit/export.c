@@ -1,26 +1,16 @@
+#include "export.h"
+
 #include <errno.h>
 #include <stdlib.h>
 
 #include "entry.h"
 
-/*
- * An export is a packed AuditExport, field by field: every one has a length and a
- * number below 16, so that its tag is one byte.
- */
-enum tag { TAG_FORMAT = 0x0a, TAG_HEAD = 0x12, TAG_ENTRY = 0x1a };
-
 #define FORMAT         "biomatch-audit-1"
 #define LENGTH_MAX_LEN 3 /* bytes of a length up to AUDIT_ENTRY_MAX */
 
-struct audit_export {
-	FILE *file;
-	uint8_t *head, *entry;
-	size_t head_len;
-};
-
 _Static_assert(AUDIT_ENTRY_MAX < 1u << 7 * LENGTH_MAX_LEN, "its length fits");
 
-static int write_field(FILE *file, enum tag tag, struct bytes value)
+int export_write_field(FILE *file, enum tag tag, struct bytes value)
 {
 	size_t n = 0, left = value.len;
 	uint8_t front[1 + LENGTH_MAX_LEN];
@@ -39,15 +29,15 @@ static int write_field(FILE *file, enum tag tag, struct bytes value)
 
 int audit_export_begin(FILE *file, struct bytes head)
 {
-	int error = write_field(file, TAG_FORMAT,
-				(struct bytes){(const uint8_t *)FORMAT, strlen(FORMAT)});
+	int error = export_write_field(file, TAG_FORMAT,
+				       (struct bytes){(const uint8_t *)FORMAT, strlen(FORMAT)});
 
-	return error ? error : write_field(file, TAG_HEAD, head);
+	return error ? error : export_write_field(file, TAG_HEAD, head);
 }
 
 int audit_export_add(FILE *file, struct bytes entry)
 {
-	return write_field(file, TAG_ENTRY, entry);
+	return export_write_field(file, TAG_ENTRY, entry);
 }
 
 /* The shortest form alone: no two files say the same. */
@@ -69,8 +59,7 @@ static int read_length(FILE *file, size_t *out)
 	return BM_EAUDIT;
 }
 
-/* Reads a field into room for AUDIT_ENTRY_MAX bytes; *len is 0 at the file's end. */
-static int read_field(FILE *file, enum tag tag, uint8_t *value, size_t *len)
+int export_read_field(FILE *file, enum tag tag, uint8_t *value, size_t *len)
 {
 	int error, c = getc_unlocked(file);
 
@@ -88,12 +77,16 @@ static int read_field(FILE *file, enum tag tag, uint8_t *value, size_t *len)
 static int read_front(struct audit_export *x)
 {
 	size_t len;
-	int error = read_field(x->file, TAG_FORMAT, x->entry, &len);
+	int error = export_read_field(x->file, TAG_FORMAT, x->entry, &len);
 
+	x->is_archive =
+		!error && len == strlen(ARCHIVE_FORMAT) && !memcmp(x->entry, ARCHIVE_FORMAT, len);
+	if (x->is_archive)
+		return 0;
 	if (!error && (len != strlen(FORMAT) || memcmp(x->entry, FORMAT, len)))
 		error = BM_EAUDIT;
 	if (!error)
-		error = read_field(x->file, TAG_HEAD, x->head, &x->head_len);
+		error = export_read_field(x->file, TAG_HEAD, x->head, &x->head_len);
 	return !error && !x->head_len ? BM_EAUDIT : error;
 }
 
@@ -137,10 +130,18 @@ struct bytes audit_export_head(const struct audit_export *x)
 	return (struct bytes){x->head, x->head_len};
 }
 
+static bool export_is_at_index(const struct audit_export *x)
+{
+	const int tag = x->is_archive ? ungetc(getc_unlocked(x->file), x->file) : EOF;
+
+	return tag == TAG_INDEX || tag == TAG_SUMMARY;
+}
+
 int audit_export_next(struct audit_export *x, struct bytes *entry)
 {
-	size_t len;
-	int error = read_field(x->file, TAG_ENTRY, x->entry, &len);
+	size_t len = 0;
+	int error =
+		export_is_at_index(x) ? 0 : export_read_field(x->file, TAG_ENTRY, x->entry, &len);
 
 	*entry = len && !error ? (struct bytes){x->entry, len} : (struct bytes){0};
 	return error;

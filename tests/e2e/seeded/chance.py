@@ -9,6 +9,7 @@ WEIGHTS = {
     "hold": 2, "release": 3, "expect": 5, "expect_many": 1, "look_alikes": 6, "decide": 3, "wear": 2, "export": 2, "renew_gallery": 1,
     "pass_time": 3, "rotate": 2, "stage": 2, "cut_over": 3, "roll_back": 0.5, "drop_second": 0.5, "drop_first": 1,
     "pause": 2, "cut": 2, "heal": 2, "kill": 1.5, "restore": 1, "dump_and_load": 1, "promote": 2, "change_node": 2,
+    "search_audit": 2, "prune_audit": 0.7,
 }
 
 
@@ -89,6 +90,7 @@ class Chance(random.Random):
             "decide": (gallery, self.choice(("SAME", "DIFFERENT", "DIFFERENT"))),
             "wear": (person,),
             "export": (gallery, anybody),
+            "search_audit": (gallery, anybody),
             "renew_gallery": (GALLERIES[1],),
             "rotate": (gallery,),
             "pause": (self.choice(("SIGTERM", "SIGKILL")),),

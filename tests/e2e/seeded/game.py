@@ -2,12 +2,13 @@
 
 A new feature adds its steps here, their weights to chance.py, its rules to plain.py and its reads to reads.py.
 """
+import hashlib
 import os
 import signal
 
 from dump_test import unseal
 from harness import wait_for
-from messages import admin, enrolment
+from messages import admin, audit, enrolment
 from seeded.faces import PICTURES, Faces
 from seeded.plain import Encounter, Gallery, Refused
 from seeded.reads import FINDINGS, GALLERIES, decision
@@ -321,5 +322,34 @@ class Copies(Table):
         self.writes_at_follower = not self.writes_at_follower and not isinstance(self.pair, Standby)
 
 
-class Game(Writes, Upkeep, Copies):
+class Audits(Table):
+    def query(self, site, **question):
+        pages = [site.call("QueryAudit", page_size=40, **question)]
+        while pages[-1].next:
+            pages.append(site.call("QueryAudit", page_size=40, first=pages[-1].next, **question))
+        return [entry for page in pages for entry in page.entries], pages[0].pseudonyms
+
+    def search_audit(self, gallery, subject):
+        """Through the index, each daemon finds the same entries as a reader of its whole log."""
+        for site in self.pair.running():
+            page = site.call("ExportAudit")
+            log = list(page.entries)
+            while len(page.entries) > 100:
+                page = site.call("ExportAudit", first=page.oldest_entry + len(log))
+                log += page.entries
+            known = set(log)
+            found, names = self.query(site, gallery=gallery, subject_id=self.spell(subject))
+            self.assertEqual([entry for entry in found if entry in known], [entry for entry in log if any(name in entry for name in names)])
+            found, _ = self.query(site, outcomes=["CREATED"])
+            self.assertEqual([entry for entry in found if entry in known],
+                             [entry for entry in log if b"CREATED" in entry and audit.AuditEntry.FromString(entry).outcome == "CREATED"])
+
+    def prune_audit(self):
+        """One call, so that the pruning may stay unfinished."""
+        packed = self.need("CreateAuditCheckpoint").checkpoint
+        head = {"sequence": audit.AuditEntry.FromString(packed).sequence, "hash": hashlib.sha256(packed).digest()}
+        self.need("PruneAudit", checkpoint=head, page_size=300)
+
+
+class Game(Writes, Upkeep, Copies, Audits):
     pass

@@ -1,0 +1,64 @@
+/*
+ * What the commands about the audit log share. Functions that return an int return an exit code,
+ * and have printed what went wrong, unless their comment says otherwise.
+ */
+#ifndef CLI_AUDIT_H
+#define CLI_AUDIT_H
+
+#include <limits.h>
+
+#include "cli.h"
+#include "store/audit/archive.h"
+
+/* audit.c */
+extern const struct method audit_export_method;
+
+/* The keys of --public-key. */
+struct audit_keys {
+	uint8_t keys[CLI_MAX_LIST][AUDIT_KEY_LEN];
+	struct audit_trust trust;
+};
+int audit_read_trust(const struct cli *cli, struct audit_keys *out) BM_MUST_CHECK;
+/* Has the log signed. The packed checkpoint is in the arena of cli. */
+int audit_sign(struct cli *cli, struct bytes *checkpoint, uint64_t *sequence) BM_MUST_CHECK;
+/* Deletes the entries before a checkpoint, and adds their number to *pruned. */
+int audit_prune_before(struct cli *cli, const struct audit_receipt *head,
+		       uint64_t *pruned) BM_MUST_CHECK;
+/* Prints an entry if wanted is its number or 0, and then sets *shown. */
+int audit_show_entry(const struct cli *cli, struct bytes packed, uint64_t wanted, bool *shown);
+/* Reads SEQUENCE:HASH with a number from min on. Returns BM_EINVAL, and prints nothing. */
+int audit_parse_receipt(const char *text, uint64_t min, struct audit_receipt *out) BM_MUST_CHECK;
+/* Fails with a message; reason is a BM_E* code, or 0. */
+int audit_failf(const struct cli *cli, enum exit_code code, int reason, const char *format, ...)
+	__attribute__((format(printf, 4, 5)));
+
+/* audit_folder.c */
+#define ARCHIVE_SUFFIX ".archive"
+
+/* The archives in a folder, oldest first, or a single one. */
+struct archives {
+	struct archive {
+		char *path;
+		struct audit_archive_summary summary;
+	} * at;
+	size_t n;
+};
+/* Whether a path is a folder or an archive, and not an export. */
+bool archives_are_at(const char *path);
+/* The caller frees them in any case. */
+int archives_list(const struct cli *cli, const char *path, struct archives *out) BM_MUST_CHECK;
+void archives_free(struct archives *archives);
+/* Checks one file, in which it looks for the receipt. */
+int archives_verify_one(const struct cli *cli, const char *path, const struct audit_trust *trust,
+			const struct audit_receipt *receipt,
+			struct audit_verdict *out) BM_MUST_CHECK;
+/* Checks the files from this one on, and that each continues the one before. */
+int archives_verify_from(const struct cli *cli, const struct archives *archives, size_t from,
+			 const struct audit_trust *trust, struct audit_verdict *out) BM_MUST_CHECK;
+/* Checks all files, or with a receipt the one that has its entry. *first is the first entry
+ * checked. */
+int archives_verify(const struct cli *cli, const struct audit_trust *trust,
+		    const struct audit_receipt *receipt, uint64_t *first,
+		    struct audit_verdict *out) BM_MUST_CHECK;
+
+#endif

@@ -1,0 +1,309 @@
+/* A folder of archives, without the service: listing and checking it, and audit find. */
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "audit.h"
+
+static bool folder_is_at(const char *path)
+{
+	struct stat file;
+
+	return !stat(path, &file) && S_ISDIR(file.st_mode);
+}
+
+bool archives_are_at(const char *path)
+{
+	struct audit_archive_summary summary;
+	struct stat file;
+	int error;
+
+	if (stat(path, &file) || !S_ISREG(file.st_mode))
+		return folder_is_at(path);
+	error = audit_archive_describe(path, &summary);
+	return !error || error == BM_EAUDIT;
+}
+
+static int folder_fail_file(const struct cli *cli, const char *path, int error)
+{
+	return audit_failf(cli, EXIT_LOCAL, 0, "cannot read %s: %s", path,
+			   error == BM_EIO ? strerror(errno) : bm_error_text(error));
+}
+
+static int folder_fail_check(const struct cli *cli, const char *path, int error,
+			     const struct audit_chain *chain)
+{
+	if (error != BM_EAUDIT)
+		return folder_fail_file(cli, path, error);
+	return audit_failf(cli, EXIT_NO, error, "%s: entry %" PRIu64 " %s", path, chain->next,
+			   chain->fault);
+}
+
+/* name is NULL if the path is the file. The list has room for it. */
+static int folder_add(const struct cli *cli, const char *path, const char *name,
+		      struct archives *archives)
+{
+	struct archive *archive = &archives->at[archives->n];
+	int error;
+
+	if (asprintf(&archive->path, "%s%s%s", path, name ? "/" : "", name ? name : "") < 0)
+		return folder_fail_file(cli, path, BM_ENOMEM);
+	archives->n++;
+	error = audit_archive_describe(archive->path, &archive->summary);
+	if (error == BM_EINVAL || error == BM_EAUDIT)
+		return audit_failf(cli, EXIT_NO, BM_EAUDIT, "%s is %s", archive->path,
+				   error == BM_EINVAL
+					   ? "not an archive of an audit log"
+					   : "cut short or damaged; use another copy of it");
+	return error ? folder_fail_file(cli, archive->path, error) : EXIT_DONE;
+}
+
+static int folder_has_suffix(const struct dirent *entry)
+{
+	const char *dot = strrchr(entry->d_name, '.');
+
+	return dot && !strcmp(dot, ARCHIVE_SUFFIX);
+}
+
+static int folder_compare(const void *a, const void *b)
+{
+	const uint64_t x = ((const struct archive *)a)->summary.first;
+	const uint64_t y = ((const struct archive *)b)->summary.first;
+
+	return (x > y) - (x < y);
+}
+
+int archives_list(const struct cli *cli, const char *path, struct archives *out)
+{
+	struct dirent **names = NULL;
+	const bool is_folder = folder_is_at(path);
+	const int n = is_folder ? scandir(path, &names, folder_has_suffix, NULL) : 0;
+	int result = EXIT_DONE;
+
+	*out = (struct archives){0};
+	if (n < 0)
+		return folder_fail_file(cli, path, BM_EIO);
+	out->at = calloc((size_t)n + 1, sizeof(*out->at));
+	if (!out->at)
+		result = folder_fail_file(cli, path, BM_ENOMEM);
+	else if (!is_folder)
+		result = folder_add(cli, path, NULL, out);
+	for (int i = 0; i < n; i++) {
+		if (out->at && !result)
+			result = folder_add(cli, path, names[i]->d_name, out);
+		free(names[i]);
+	}
+	free(names);
+	if (out->at && !result)
+		qsort(out->at, out->n, sizeof(*out->at), folder_compare);
+	return result;
+}
+
+void archives_free(struct archives *archives)
+{
+	for (size_t i = 0; i < archives->n; i++)
+		free(archives->at[i].path);
+	free(archives->at);
+}
+
+/* The same for the commands that need a file. */
+static int folder_list_some(const struct cli *cli, struct archives *out)
+{
+	const char *path = cli->options.args[0];
+	const int result = archives_list(cli, path, out);
+
+	if (result || out->n)
+		return result;
+	return audit_failf(cli, EXIT_LOCAL, 0, "%s has no file whose name ends in %s", path,
+			   ARCHIVE_SUFFIX);
+}
+
+int archives_verify_one(const struct cli *cli, const char *path, const struct audit_trust *trust,
+			const struct audit_receipt *receipt, struct audit_verdict *out)
+{
+	const int error = audit_archive_verify(path, trust, receipt, out);
+
+	return error ? folder_fail_check(cli, path, error, &out->chain) : EXIT_DONE;
+}
+
+/* A file begins with the checkpoint that ends the file before it. */
+static int folder_check_join(const struct cli *cli, const struct archive *file)
+{
+	const uint64_t end = file[-1].summary.head.sequence;
+
+	if (file->summary.first > end)
+		return audit_failf(cli, EXIT_NO, BM_EAUDIT,
+				   "the file with the entries %" PRIu64 " to %" PRIu64
+				   " is missing before %s",
+				   end, file->summary.first, file->path);
+	if (file->summary.first < end)
+		return audit_failf(cli, EXIT_NO, BM_EAUDIT,
+				   "%s overlaps %s; keep each archive in a folder of its own",
+				   file->path, file[-1].path);
+	return EXIT_DONE;
+}
+
+static int folder_verify_next(const struct cli *cli, const struct archive *file,
+			      const struct audit_trust *trust, struct audit_chain *chain)
+{
+	struct audit_verdict next;
+	int result = folder_check_join(cli, file);
+
+	if (!result)
+		result = archives_verify_one(cli, file->path, trust, &chain->head, &next);
+	if (result)
+		return result;
+	if (!next.receipt_found)
+		return audit_failf(cli, EXIT_NO, BM_EAUDIT, "%s belongs to another log than %s",
+				   file->path, file[-1].path);
+	chain->head = next.chain.head;
+	chain->checkpoints += next.chain.checkpoints - 1;
+	return EXIT_DONE;
+}
+
+int archives_verify_from(const struct cli *cli, const struct archives *archives, size_t from,
+			 const struct audit_trust *trust, struct audit_verdict *out)
+{
+	int result = archives_verify_one(cli, archives->at[from].path, trust, NULL, out);
+
+	for (size_t i = from + 1; !result && i < archives->n; i++)
+		result = folder_verify_next(cli, &archives->at[i], trust, &out->chain);
+	return result;
+}
+
+static int folder_prove(const struct cli *cli, const struct archives *archives,
+			const struct audit_trust *trust, const struct audit_receipt *receipt,
+			uint64_t *first, struct audit_verdict *out)
+{
+	for (size_t i = 0; i < archives->n; i++) {
+		const struct archive *file = &archives->at[i];
+
+		*first = file->summary.first;
+		if (*first <= receipt->sequence && receipt->sequence <= file->summary.head.sequence)
+			return archives_verify_one(cli, file->path, trust, receipt, out);
+	}
+	return audit_failf(cli, EXIT_NO, 0,
+			   "no file has entry %" PRIu64 "; they range from %" PRIu64 " to %" PRIu64,
+			   receipt->sequence, archives->at[0].summary.first,
+			   archives->at[archives->n - 1].summary.head.sequence);
+}
+
+int archives_verify(const struct cli *cli, const struct audit_trust *trust,
+		    const struct audit_receipt *receipt, uint64_t *first, struct audit_verdict *out)
+{
+	struct archives archives;
+	int result = folder_list_some(cli, &archives);
+
+	if (!result)
+		*first = archives.at[0].summary.first;
+	if (!result && cli->options.first && cli->options.first != *first)
+		result = audit_failf(cli, EXIT_NO, BM_EAUDIT,
+				     "the archive begins with entry %" PRIu64 ", not with --first",
+				     *first);
+	if (!result)
+		result = receipt ? folder_prove(cli, &archives, trust, receipt, first, out)
+				 : archives_verify_from(cli, &archives, 0, trust, out);
+	archives_free(&archives);
+	return result;
+}
+
+static int folder_name_subject(const struct cli *cli, uint8_t out[KEYS_PSEUDONYM_LEN])
+{
+	const struct options *o = &cli->options;
+	struct keys *keys;
+	int error;
+
+	if (o->n_args != 3)
+		return audit_failf(cli, EXIT_USAGE, 0, "--store-key needs GALLERY and SUBJECT");
+	error = keys_open(o->store_key, &keys);
+	if (error)
+		return audit_failf(cli, EXIT_LOCAL, 0,
+				   "cannot read --store-key: it must be a key file that only its "
+				   "owner can read");
+	error = audit_pseudonym(keys, o->args[1], o->args[2], NULL, out);
+	keys_close(keys);
+	return error ? cli_fail_file(cli, "compute the pseudonym", error) : EXIT_DONE;
+}
+
+static int folder_read_pseudonyms(const struct cli *cli, uint8_t out[2][KEYS_PSEUDONYM_LEN],
+				  size_t *n)
+{
+	const struct options *o = &cli->options;
+
+	*n = o->store_key ? 1 : o->n_args - 1;
+	if (o->store_key)
+		return folder_name_subject(cli, out[0]);
+	for (size_t i = 0; i < *n; i++) {
+		if (strlen(o->args[1 + i]) != 2 * KEYS_PSEUDONYM_LEN ||
+		    bytes_from_hex(o->args[1 + i], out[i], KEYS_PSEUDONYM_LEN))
+			return audit_failf(
+				cli, EXIT_USAGE, 0,
+				"a PSEUDONYM has 64 hexadecimal digits, as `audit query "
+				"GALLERY SUBJECT` prints it; GALLERY SUBJECT needs --store-key");
+	}
+	return EXIT_DONE;
+}
+
+struct folder_found {
+	const struct cli *cli;
+	int result;
+	bool shown;
+};
+
+static int folder_show(void *ctx, struct bytes entry)
+{
+	struct folder_found *found = ctx;
+
+	found->result = audit_show_entry(found->cli, entry, 0, &found->shown);
+	return found->result ? BM_ECANCELLED : 0;
+}
+
+/* A missing file is an error, as the answer would look complete. The other files are still
+ * searched. */
+static int folder_find(const struct cli *cli, const struct archives *archives,
+		       struct audit_finder *finder)
+{
+	struct folder_found found = {.cli = cli};
+	int result = EXIT_DONE;
+
+	finder->take = folder_show;
+	finder->ctx = &found;
+	for (size_t i = 0; i < archives->n; i++) {
+		const char *path = archives->at[i].path;
+		const int error = audit_archive_find(path, finder);
+
+		if (error)
+			return found.result ? found.result
+					    : folder_fail_check(cli, path, error, &finder->chain);
+	}
+	for (size_t i = 1; !result && i < archives->n; i++)
+		result = folder_check_join(cli, &archives->at[i]);
+	if (result)
+		return result;
+	fprintf(stderr, "biomatch: searched the entries %" PRIu64 " to %" PRIu64 "%s\n",
+		archives->at[0].summary.first, archives->at[archives->n - 1].summary.head.sequence,
+		found.shown ? "" : "; no entry matches");
+	return found.shown ? EXIT_DONE : EXIT_NO;
+}
+
+int run_audit_find(struct cli *cli)
+{
+	uint8_t pseudonyms[2][KEYS_PSEUDONYM_LEN];
+	struct archives archives = {0};
+	struct audit_keys keys;
+	struct audit_finder finder = {.trust = &keys.trust,
+				      .pseudonyms =
+					      (const uint8_t(*)[KEYS_PSEUDONYM_LEN])pseudonyms};
+	int result = folder_read_pseudonyms(cli, pseudonyms, &finder.n_pseudonyms);
+
+	if (!result)
+		result = audit_read_trust(cli, &keys);
+	if (!result)
+		result = folder_list_some(cli, &archives);
+	if (!result)
+		result = folder_find(cli, &archives, &finder);
+	archives_free(&archives);
+	return result;
+}
