@@ -12,6 +12,10 @@
  * those that are served are served about as fast as ever.
  * Bulk work waits as long as its capacity and its deadlines let it.
  *
+ * Bulk work never gets the last thread of a pool with the option spare: once it occupies all
+ * threads, the pool starts one more. Neither bulk work nor other work ever has more than the
+ * configured threads, so bulk work keeps its throughput, also with one thread.
+ *
  * Thread: submit and stat from any; run, drop and ready on the pool's threads;
  * take and share only from inside run.
  * Errors: BM_EBUSY when the item's class or its owner's share is full or its wait too long,
@@ -57,6 +61,7 @@ struct batch_pool_options {
 	/* A thread that is longer at an item, or at getting ready, is late; see batch_stat. */
 	uint32_t item_ms, ready_ms;
 	bool prompt; /* items are short; see priority.h */
+	bool spare;  /* keeps a thread free of bulk work; its index is `threads` */
 	void *ctx;
 	/* Makes and ends one thread's own state; may be NULL. */
 	int (*start)(void *ctx, unsigned index, void **state);

@@ -33,11 +33,11 @@ void crew_end(struct crew *crew, struct crew_work *work)
 		pthread_cond_wait(&crew->alone, crew->lock);
 }
 
-struct crew_work *crew_find(const struct crew *crew)
+struct crew_work *crew_find(const struct crew *crew, bool with_bulk)
 {
 	struct crew_work *work = crew->works;
 
-	while (work && !work->is_open)
+	while (work && (!work->is_open || (work->is_bulk && !with_bulk)))
 		work = work->next;
 	return work;
 }

@@ -16,7 +16,8 @@ struct crew_work {
 	void (*part)(void *arg);
 	void *arg;
 	unsigned joined; /* threads inside, but for the first */
-	bool is_open;    /* for more to join */
+	bool is_bulk;
+	bool is_open; /* for more to join */
 	struct crew_work *next;
 };
 
@@ -34,7 +35,7 @@ void crew_begin(struct crew *crew, struct crew_work *work);
 void crew_end(struct crew *crew, struct crew_work *work);
 
 /* Work that can be joined; NULL where there is none. */
-struct crew_work *crew_find(const struct crew *crew);
+struct crew_work *crew_find(const struct crew *crew, bool with_bulk);
 void crew_join(struct crew *crew, struct crew_work *work);
 
 #endif

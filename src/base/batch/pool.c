@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -36,12 +37,61 @@ struct batch_pool {
 	struct crew crew;
 	struct queue queue;
 	unsigned starting, running, busy, unready;
+	unsigned bulk;     /* busy threads that do bulk work */
 	int64_t joined_ns; /* that threads gave to others' items since the last one ended */
 	int start_error;   /* the first */
 	bool closing;
 	unsigned n_threads; /* created */
 	struct batch_thread threads[];
 };
+
+/* Whether this thread runs an item of bulk work. */
+static _Thread_local bool thread_is_bulk;
+
+static void *thread_main(void *arg);
+
+/* Under the lock. */
+static int pool_add_thread(struct batch_pool *pool)
+{
+	struct batch_thread *thread = &pool->threads[pool->n_threads];
+
+	thread->pool = pool;
+	thread->index = pool->n_threads;
+	pulse_init(&thread->pulse);
+	if (pthread_create(&thread->id, NULL, thread_main, thread))
+		return BM_ENOMEM;
+	pool->n_threads++;
+	pool->starting++;
+	return 0;
+}
+
+/* Under the lock: counts a thread as busy, and starts the spare one if bulk work has all others. */
+static void pool_occupy(struct batch_pool *pool, bool is_bulk)
+{
+	pool->busy++;
+	pool->bulk += is_bulk;
+	if (!is_bulk || !pool->options.spare || pool->closing ||
+	    pool->n_threads > pool->options.threads || pool->bulk < pool->running - pool->unready)
+		return;
+	if (pool_add_thread(pool))
+		log_warning("pool_spare_not_started", "pool=%s", pool->options.name);
+}
+
+static void pool_release(struct batch_pool *pool, bool is_bulk)
+{
+	pool->busy--;
+	pool->bulk -= is_bulk;
+}
+
+static bool pool_admits_urgent(const struct batch_pool *pool)
+{
+	return pool->busy - pool->bulk < pool->options.threads;
+}
+
+static bool pool_admits_bulk(const struct batch_pool *pool)
+{
+	return pool->busy < pool->options.threads;
+}
 
 /* 0, or why the item must not run. */
 static int pool_given_up(const struct batch_pool *pool, const struct batch_item *item)
@@ -71,11 +121,13 @@ static void thread_run(struct batch_thread *thread, struct batch_item *item, int
 {
 	struct batch_pool *pool = thread->pool;
 	const struct batch_pool_options *options = &pool->options;
+	const bool is_bulk = item->priority == BATCH_BULK;
 	int64_t began = clock_monotonic_ns();
 
 	item->thread = thread;
 	thread->taken = 0;
-	pool->busy++;
+	thread_is_bulk = is_bulk;
+	pool_occupy(pool, is_bulk);
 	pthread_mutex_unlock(&pool->lock);
 	if (!error)
 		error = pool_given_up(pool, item);
@@ -86,8 +138,9 @@ static void thread_run(struct batch_thread *thread, struct batch_item *item, int
 	else
 		options->run(options->ctx, thread->state, item);
 	pthread_mutex_lock(&pool->lock);
-	pool->busy--;
-	if (!error)
+	pool_release(pool, is_bulk);
+	/* With a spare thread, no other item waits for bulk work, however long that takes. */
+	if (!error && !(is_bulk && options->spare))
 		pool_learn(pool, thread, clock_monotonic_ns() - began);
 }
 
@@ -174,13 +227,15 @@ static bool thread_make_ready(struct batch_thread *thread)
 static void thread_join_crew(struct batch_thread *thread, struct crew_work *work)
 {
 	struct batch_pool *pool = thread->pool;
+	const bool is_bulk = work->is_bulk;
 	int64_t began = clock_monotonic_ns();
 
 	pulse_expect(&thread->pulse, began + pool->options.item_ms * CLOCK_NS_PER_MS);
-	pool->busy++;
+	pool_occupy(pool, is_bulk);
 	crew_join(&pool->crew, work);
-	pool->busy--;
-	pool->joined_ns += clock_monotonic_ns() - began;
+	pool_release(pool, is_bulk);
+	if (!(is_bulk && pool->options.spare))
+		pool->joined_ns += clock_monotonic_ns() - began;
 }
 
 /* Under the lock: until there may be something to do, or it is time for a sign of life. */
@@ -191,6 +246,14 @@ static void thread_wait(struct batch_thread *thread)
 	pulse_wait(&thread->pulse, &pool->work, &pool->lock, PULSE_IDLE_NS);
 }
 
+/* Under the lock: the next item that may run now, or NULL. */
+static struct batch_item *pool_next_item(struct batch_pool *pool, int *error)
+{
+	if (queue_has_urgent(&pool->queue) ? !pool_admits_urgent(pool) : !pool_admits_bulk(pool))
+		return NULL;
+	return queue_pop(&pool->queue, clock_monotonic_ns(), error);
+}
+
 /* Under the lock, let go of while an item runs. */
 static void thread_work(struct batch_thread *thread)
 {
@@ -199,15 +262,17 @@ static void thread_work(struct batch_thread *thread)
 	for (;;) {
 		struct batch_item *item;
 		struct crew_work *shared;
-		int error;
+		int error = 0;
 
 		if (!thread_make_ready(thread)) {
 			if (pool->closing)
 				return;
 			continue;
 		}
-		item = queue_pop(&pool->queue, clock_monotonic_ns(), &error);
-		shared = item ? NULL : crew_find(&pool->crew);
+		item = pool_next_item(pool, &error);
+		shared = !item && pool_admits_urgent(pool)
+				 ? crew_find(&pool->crew, pool_admits_bulk(pool))
+				 : NULL;
 		if (shared) {
 			thread_join_crew(thread, shared);
 			continue;
@@ -275,7 +340,7 @@ static void batch_free(struct batch_pool *pool)
 static struct batch_pool *batch_new(const struct batch_pool_options *options)
 {
 	struct batch_pool *pool =
-		calloc(1, sizeof(*pool) + options->threads * sizeof(pool->threads[0]));
+		calloc(1, sizeof(*pool) + (options->threads + 1) * sizeof(pool->threads[0]));
 	pthread_condattr_t monotonic;
 
 	if (!pool)
@@ -303,18 +368,8 @@ int batch_pool_open(const struct batch_pool_options *options, struct batch_pool 
 	if (!pool)
 		return BM_ENOMEM;
 	pthread_mutex_lock(&pool->lock);
-	for (; pool->n_threads < options->threads; pool->n_threads++) {
-		struct batch_thread *thread = &pool->threads[pool->n_threads];
-
-		thread->pool = pool;
-		thread->index = pool->n_threads;
-		pulse_init(&thread->pulse);
-		if (pthread_create(&thread->id, NULL, thread_main, thread)) {
-			pool->start_error = BM_ENOMEM;
-			break;
-		}
-		pool->starting++;
-	}
+	while (!pool->start_error && pool->n_threads < options->threads)
+		pool->start_error = pool_add_thread(pool);
 	while (pool->starting)
 		pthread_cond_wait(&pool->begun, &pool->lock);
 	error = pool->start_error;
@@ -350,7 +405,8 @@ int batch_pool_submit(struct batch_pool *pool, struct batch_item *item)
 	else if (pool_is_unready(pool))
 		error = BM_ENOWORKER;
 	else
-		error = queue_push(&pool->queue, item, pool->running - pool->unready);
+		error = queue_push(&pool->queue, item,
+				   MIN(pool->running - pool->unready, pool->options.threads));
 	pthread_mutex_unlock(&pool->lock);
 	/* Under the lock, who wakes would run into it. */
 	if (!error)
@@ -394,7 +450,7 @@ size_t batch_pool_take(struct batch_pool *pool, const struct batch_item *leader,
 
 void batch_pool_share(struct batch_pool *pool, void (*part)(void *arg), void *arg)
 {
-	struct crew_work work = {.part = part, .arg = arg};
+	struct crew_work work = {.part = part, .arg = arg, .is_bulk = thread_is_bulk};
 
 	pthread_mutex_lock(&pool->lock);
 	crew_begin(&pool->crew, &work);

@@ -16,6 +16,11 @@ size_t queue_length(const struct queue *queue)
 	return n;
 }
 
+bool queue_has_urgent(const struct queue *queue)
+{
+	return queue_length(queue) > queue->classes[BATCH_BULK].n;
+}
+
 static void queue_insert(struct queue_class *class, struct batch_item **at, struct batch_item *item)
 {
 	item->next = *at;

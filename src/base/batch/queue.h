@@ -23,6 +23,8 @@ struct queue {
 
 void queue_init(struct queue *queue, size_t capacity, int64_t wait_ns);
 size_t queue_length(const struct queue *queue);
+/* Whether an item waits that is no bulk work. */
+bool queue_has_urgent(const struct queue *queue);
 
 /*
  * Puts an item in its place; its queued_ns is the time now. BM_EBUSY when its class or its

@@ -187,6 +187,16 @@ int call_deny(struct service_call *call, int error)
 	return call_fail(call, error, error == BM_EPURPOSE ? "purpose" : NULL, NULL);
 }
 
+/* Operations that go through a whole gallery or log are bulk work under any purpose. */
+static enum batch_priority call_priority(const struct service_call *call)
+{
+	const uint32_t long_ones = 1u << POLICY_LIST | 1u << POLICY_AUDIT | 1u << POLICY_REPORT |
+				   1u << POLICY_DUPLICATES | 1u << POLICY_CALIBRATE |
+				   1u << POLICY_BACKUP;
+
+	return long_ones >> call->rpc->operation & 1 ? BATCH_BULK : call->purpose->priority;
+}
+
 int call_allow(struct service_call *call, const char *purpose, const char *gallery)
 {
 	struct call_request *request = &call->request;
@@ -203,7 +213,7 @@ int call_allow(struct service_call *call, const char *purpose, const char *galle
 			      gallery, &call->purpose);
 	if (error)
 		return call_deny(call, error);
-	call->item.priority = call->purpose->priority;
+	call->item.priority = call_priority(call);
 	if (call->rpc->shared)
 		return call_may_change(call);
 	return gallery && !call->rpc->apply ? call_may_read(call) : 0;

@@ -103,7 +103,6 @@ static int measure_prepare(struct service_call *call)
 	m->suspects = call_alloc(call, MEASURE_PAGE * sizeof(*m->suspects));
 	m->scores = call_alloc(call, 2 * MEASURE_PAGE * sizeof(*m->scores));
 	call->search = &m->search;
-	call->item.priority = BATCH_BULK;
 	return m->suspects && m->scores ? 0 : BM_ENOMEM;
 }
 
