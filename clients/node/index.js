@@ -164,7 +164,7 @@ class Client {
         return await this.#once(service, method, request, Math.min(this.#oneTry, end - Date.now()));
       } catch (failure) {
         const error = new BiomatchError(failure);
-        pause = error.retryAfter ? Math.max(pause, error.retryAfter) : Math.min(pause * 2, 5000);
+        pause = Math.max(Math.min(pause * 2, 5000), error.retryAfter);
         let wait = pause * (1 + Math.random() / 2); // so that a hall full of kiosks does not come back as one
         if (elsewhere && !error.retryAfter) {
           wait = 0;

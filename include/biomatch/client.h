@@ -2,7 +2,8 @@
  * The C client: gRPC calls to a biomatchd over TLS 1.3 with a client
  * certificate. A client has one connection. It connects at the first call, and
  * again when the connection is lost. What it has seen of one node it waits for at the next
- * (biomatch-at-least).
+ * (biomatch-at-least). After a failure the next call pauses before it connects: 50 ms at first,
+ * doubled up to 2 s, plus random jitter, and never more than half of the call's time.
  *
  * Thread: one at a time. The process must ignore SIGPIPE.
  * Errors: BM_EINVAL (options), BM_ETLS, BM_ENET, BM_EDEADLINE, BM_EPROTO,

@@ -4,8 +4,8 @@
  *
  * 1. An address from which they come too often lets all others go first.
  * 2. Handshakes that were answered go before new ones, so that their work is not lost.
- * 3. The newest goes first. When more arrive than can be done within their time limit, the oldest
- *    is always about to reach it: served in the order of arrival, none would ever end.
+ * 3. The newest goes first. When more arrive than can be done before their clients give up, the
+ *    oldest is always about to leave: served in the order of arrival, none would ever end.
  *
  * Thread: one user at a time.
  */

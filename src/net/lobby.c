@@ -4,6 +4,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -19,8 +20,12 @@
 #define PEER_GONE_MS (60 * 1000)
 /* What the kernel takes of answers beyond what is on its way: the rest is counted here. */
 #define UNSENT_IN_KERNEL (128 * 1024)
-/* Work on handshakes between two looks at the sockets and the time limits. */
+/* Processor time for handshakes between two looks at the sockets and the time limits. */
 #define LOBBY_SLICE_NS CLOCK_NS_PER_MS
+/* The kernel's times of a socket are no more exact than this. */
+#define LOBBY_TICK_NS (10 * CLOCK_NS_PER_MS)
+/* A peer that has waited this long for its first answer may have given up. */
+#define LOBBY_PATIENCE_NS CLOCK_NS_PER_SEC
 
 /* A connection until its peer is known. */
 struct handshake {
@@ -30,6 +35,8 @@ struct handshake {
 	struct arrival *arrival;           /* what becomes of it */
 	struct event *readable, *writable; /* one is pending, unless the turn is queued */
 	int64_t accepted_ns;
+	/* Only the time in which the lobby waits for the peer counts against the time limit. */
+	int64_t peer_ns, waits_since_ns;
 	struct sockaddr_storage from; /* the kernel forgets it when the peer leaves */
 };
 
@@ -136,8 +143,38 @@ static bool handshake_waits(struct handshake *hand, int rc)
 {
 	int why = SSL_get_error(hand->arrival->ssl, rc);
 
+	hand->waits_since_ns = clock_monotonic_ns();
 	return (why == SSL_ERROR_WANT_READ && !event_add(hand->readable, NULL)) ||
 	       (why == SSL_ERROR_WANT_WRITE && !event_add(hand->writable, NULL));
+}
+
+static void handshake_give_up(struct handshake *hand, const char *reason)
+{
+	if (handshake_is_begun(hand))
+		handshake_note_failure(hand, reason);
+	handshake_close(hand);
+}
+
+static bool handshake_polls(const struct handshake *hand, short events)
+{
+	struct pollfd socket = {.fd = hand->arrival->fd, .events = events};
+
+	return poll(&socket, 1, 0) == 1;
+}
+
+/* The first message of a peer that has left is not worth a signature. */
+static bool handshake_is_abandoned(const struct handshake *hand)
+{
+	char byte;
+
+	return !handshake_is_begun(hand) &&
+	       clock_monotonic_ns() - hand->accepted_ns >= LOBBY_PATIENCE_NS &&
+	       handshake_polls(hand, POLLRDHUP) && recv(hand->arrival->fd, &byte, 1, MSG_PEEK) == 1;
+}
+
+static int64_t lobby_limit_ns(const struct lobby *lobby)
+{
+	return lobby->core->options.handshake_ms * CLOCK_NS_PER_MS;
 }
 
 static void handshake_go_on(struct handshake *hand)
@@ -146,27 +183,37 @@ static void handshake_go_on(struct handshake *hand)
 	const char *reason;
 	int rc;
 
+	if (handshake_is_abandoned(hand)) {
+		handshake_note_failure(hand, "the peer left before its turn");
+		handshake_close(hand);
+		return;
+	}
 	ERR_clear_error(); /* SSL_get_error looks at the thread's, of any connection */
 	rc = SSL_accept(arrival->ssl);
 	if (rc == 1 && !tls_peer(arrival->ssl, &arrival->peer)) {
 		handshake_let_in(hand);
 		return;
 	}
-	if (rc != 1 && handshake_waits(hand, rc))
+	if (rc != 1 && handshake_waits(hand, rc)) {
+		if (hand->peer_ns >= lobby_limit_ns(hand->lobby))
+			handshake_give_up(hand, "the peer is too slow");
 		return;
+	}
 	reason = ERR_reason_error_string(ERR_peek_last_error());
-	if (handshake_is_begun(hand))
-		handshake_note_failure(hand, reason ? reason : "connection closed");
-	handshake_close(hand);
+	handshake_give_up(hand, reason ? reason : "connection closed");
 }
 
-static void handshake_time_out(struct handshake *hand)
+/* The kernel knows when the peer's bytes arrived, however late the lobby sees them. */
+static void handshake_charge(struct handshake *hand, bool has_bytes)
 {
-	if (hand->turn.is_queued)
-		handshake_note_failure(hand, "the daemon is too busy");
-	else if (handshake_is_begun(hand))
-		handshake_note_failure(hand, "the peer is too slow");
-	handshake_close(hand);
+	int64_t until_ns = clock_monotonic_ns();
+	struct tcp_info info;
+	socklen_t len = sizeof(info);
+
+	if (has_bytes && until_ns - hand->waits_since_ns > LOBBY_TICK_NS &&
+	    !getsockopt(hand->arrival->fd, IPPROTO_TCP, TCP_INFO, &info, &len))
+		until_ns -= info.tcpi_last_data_recv * CLOCK_NS_PER_MS;
+	hand->peer_ns += MAX(until_ns - hand->waits_since_ns, 0);
 }
 
 static void handshake_ready(evutil_socket_t fd, short what, void *ctx)
@@ -175,7 +222,7 @@ static void handshake_ready(evutil_socket_t fd, short what, void *ctx)
 	const bool is_answered = BIO_number_written(SSL_get_wbio(hand->arrival->ssl));
 
 	(void)fd;
-	(void)what;
+	handshake_charge(hand, what & EV_READ);
 	net_turns_add(&hand->lobby->turns, &hand->turn, is_answered);
 	/* It runs after the other sockets that are ready have been queued. */
 	event_active(hand->lobby->work, EV_TIMEOUT, 0);
@@ -184,7 +231,7 @@ static void handshake_ready(evutil_socket_t fd, short what, void *ctx)
 static void lobby_work(evutil_socket_t fd, short what, void *ctx)
 {
 	struct lobby *lobby = ctx;
-	const int64_t until_ns = clock_monotonic_ns() + LOBBY_SLICE_NS;
+	const int64_t until_ns = clock_thread_ns() + LOBBY_SLICE_NS;
 	const struct timeval at_once = {0};
 	struct net_turn *turn;
 
@@ -192,7 +239,7 @@ static void lobby_work(evutil_socket_t fd, short what, void *ctx)
 	(void)what;
 	while ((turn = net_turns_next(&lobby->turns))) {
 		handshake_go_on((struct handshake *)turn);
-		if (clock_monotonic_ns() >= until_ns && !evtimer_add(lobby->work, &at_once))
+		if (clock_thread_ns() >= until_ns && !evtimer_add(lobby->work, &at_once))
 			return;
 	}
 }
@@ -240,7 +287,7 @@ static struct handshake *handshake_new(struct lobby *lobby, int fd)
 	arrival->fd = fd;
 	hand->arrival = arrival;
 	hand->lobby = lobby;
-	hand->accepted_ns = clock_monotonic_ns();
+	hand->accepted_ns = hand->waits_since_ns = clock_monotonic_ns();
 	LIST_INSERT_HEAD(&lobby->handshakes, hand, link);
 	return hand;
 }
@@ -272,16 +319,36 @@ static void lobby_accepted(void *ctx, int fd)
 	lobby_accept(ctx, fd);
 }
 
+/*
+ * A peer that is turned away comes back, which costs more than to let it wait. So the lobby's own
+ * delay ends a handshake only if places are running out.
+ */
+static void handshake_sweep(struct handshake *hand, int64_t now_ns, bool is_crowded)
+{
+	const int64_t limit_ns = lobby_limit_ns(hand->lobby);
+
+	if (now_ns - hand->accepted_ns < limit_ns)
+		return;
+	if (!hand->turn.is_queued && hand->peer_ns + now_ns - hand->waits_since_ns >= limit_ns &&
+	    !(event_pending(hand->readable, EV_READ, NULL) && handshake_polls(hand, POLLIN))) {
+		handshake_give_up(hand, "the peer is too slow");
+	} else if (is_crowded && hand->turn.is_queued) {
+		handshake_note_failure(hand, "the daemon is too busy");
+		handshake_close(hand);
+	}
+}
+
 static void lobby_sweep(void *ctx, int64_t now_ns)
 {
 	struct lobby *lobby = ctx;
-	const int64_t limit_ns = lobby->core->options.handshake_ms * CLOCK_NS_PER_MS;
+	/* The listener accepts no more at half of the places. */
+	const bool is_crowded = atomic_load(&lobby->core->handshaking) >=
+				(lobby->core->options.max_connections + 1) / 2;
 	struct handshake *next;
 
 	for (struct handshake *hand = LIST_FIRST(&lobby->handshakes); hand; hand = next) {
 		next = LIST_NEXT(hand, link);
-		if (now_ns - hand->accepted_ns >= limit_ns)
-			handshake_time_out(hand);
+		handshake_sweep(hand, now_ns, is_crowded);
 	}
 }
 

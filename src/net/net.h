@@ -130,7 +130,7 @@ struct net_options {
 	size_t max_connection_bytes;
 	size_t max_total_bytes;    /* the same, over all connections; one endpoint has a quarter */
 	unsigned connection_share; /* per cent of a loop's time for one connection, 1 to 100 */
-	uint32_t handshake_ms;     /* absolute limit from accept to TLS done */
+	uint32_t handshake_ms;     /* of the peer's own time, from accept to TLS done */
 	uint32_t idle_ms;          /* a connection without calls is closed after it */
 	uint32_t request_ms;       /* absolute limit for a request, or for a message of a stream */
 	uint32_t stall_ms;         /* a client that takes nothing for so long is gone */

@@ -5,6 +5,12 @@
 #include "lobby.h"
 #include "tls.h"
 
+/*
+ * The lobby runs at low priority, and connected peers do not need it. It counts as late only after
+ * this time, so that the watchdog still ends a daemon that nobody can connect to.
+ */
+#define SERVER_LOBBY_GRACE_NS (300 * CLOCK_NS_PER_SEC)
+
 struct net_server {
 	struct net_core core;
 	struct lobby *lobby;
@@ -137,7 +143,7 @@ void net_stopped_free(struct net_stopped *stopped)
 static uint32_t server_late_ms(struct net_server *server)
 {
 	int64_t now = clock_monotonic_ns();
-	uint32_t most = loop_late_ms(lobby_loop(server->lobby), now);
+	uint32_t most = loop_late_ms(lobby_loop(server->lobby), now - SERVER_LOBBY_GRACE_NS);
 
 	for (unsigned i = 0; i < server->core.options.threads; i++) {
 		uint32_t late = loop_late_ms(conns_loop(server->conns[i]), now);

@@ -66,7 +66,7 @@ class Client:
                 return self._once(path, request, response, min(self._one_try, end - time.monotonic()))
             except grpc.RpcError as failure:
                 error = error_of(failure)
-                pause = max(pause, error.retry_after) if error.retry_after else min(pause * 2, 5)
+                pause = max(min(pause * 2, 5), error.retry_after or 0)
                 wait = pause * random.uniform(1, 1.5)  # so that a hall full of kiosks does not come back as one
                 if elsewhere and not error.retry_after:
                     wait, elsewhere = 0, False

@@ -123,7 +123,7 @@ server:
       default: 5s
       range: [100ms, 1m]
       tuning: true
-      text: From the accepted connection to the end of the TLS handshake.
+      text: The time that a peer may take for its part of the TLS handshake. Time in which it waits for the daemon is free.
     idle:
       kind: duration
       default: 10m

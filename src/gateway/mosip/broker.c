@@ -9,6 +9,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "base/memstream.h"
 #include "stomp.h"
@@ -550,7 +551,7 @@ static void *broker_run(void *ctx)
 			log_warning("mosip_disconnected", "reason=%s", bm_error_reason(error));
 		broker_disconnect(broker);
 		if (error)
-			broker_pause(broker, pause);
+			broker_pause(broker, (int)backoff_jitter_ms((uint32_t)pause));
 		pause = 2 * pause < MAX_PAUSE ? 2 * pause : MAX_PAUSE;
 	}
 	broker_settle_answers(broker, false);

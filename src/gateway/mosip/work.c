@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <string.h>
 
+#include "base/backoff.h"
 #include "base/parse.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
@@ -109,11 +110,13 @@ static enum failure work_failure(const struct biomatch_status *status)
 }
 
 /* False once the gateway stops. */
-static bool work_pause(const struct worker *worker, uint32_t ms)
+static bool work_pause(const struct worker *worker, uint32_t asked_ms, unsigned failures)
 {
+	const uint32_t first_ms = asked_ms ? asked_ms : PAUSE_MS;
+	const uint32_t ms = backoff_ms(first_ms, 4 * first_ms, failures);
 	struct pollfd fd = {.fd = worker->stop, .events = POLLIN};
 
-	return poll(&fd, 1, (int)(ms ? ms : PAUSE_MS)) == 0;
+	return poll(&fd, 1, (int)ms) == 0;
 }
 
 /* The reply lives until the next call. */
@@ -131,7 +134,7 @@ static enum failure work_call(struct worker *worker, const struct job *job,
 	endpoint_set(request, "gallery", o->data.gallery);
 	endpoint_set(request, "request_id", job->request_id);
 	endpoint_set(request, "subject_id", job->reference_id);
-	for (;;) {
+	for (unsigned failures = 0;; failures++) {
 		arena_reset(&worker->arena);
 		error = biomatch_client_call(worker->client, method->path, request, method->reply,
 					     o->service.timeout, &worker->arena, &message, &status);
@@ -146,7 +149,7 @@ static enum failure work_call(struct worker *worker, const struct job *job,
 			break;
 		log_warning("mosip_waits", "operation=%s reason=%s", job_kind_name(job->kind),
 			    error ? bm_error_reason(error) : status.reason);
-		if (!work_pause(worker, error ? 0 : status.retry_ms))
+		if (!work_pause(worker, error ? 0 : status.retry_ms, failures))
 			return WORK_LEFT;
 	}
 	return error ? FAILURE_INTERNAL : work_failure(&status);

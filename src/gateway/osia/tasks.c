@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "base/keysource.h"
 #include "base/log.h"
@@ -387,7 +388,8 @@ static void tasks_postpone(const struct tasks *tasks, struct task *task)
 
 	for (unsigned i = 0; i < task->attempts && pause < MAX_PAUSE; i++)
 		pause *= 2;
-	task->due_ms = clock_wall_ms() + (pause < MAX_PAUSE ? pause : MAX_PAUSE);
+	task->due_ms = clock_wall_ms() +
+		       backoff_jitter_ms((uint32_t)(pause < MAX_PAUSE ? pause : MAX_PAUSE));
 	task->attempts++;
 	task->state = task->attempts < tasks->options.attempts ? TASK_RESPONSE_RETRY
 							       : TASK_RESPONSE_ERROR;

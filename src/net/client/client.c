@@ -1,15 +1,21 @@
 #include "biomatch/client.h"
 
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/backoff.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "call.h"
 #include "connection.h"
 #include "credentials.h"
 #include "net/wire/wire.h"
+
+/* The pause before a new connection, after one that failed. */
+#define CLIENT_PAUSE_FIRST_MS   50
+#define CLIENT_PAUSE_LONGEST_MS 2000
 
 struct biomatch_client {
 	struct target target;
@@ -19,7 +25,9 @@ struct biomatch_client {
 	struct connection connection;
 	uint64_t position; /* the last change that an answer may have shown */
 	bool has_wake;
-	int wake_fd; /* of every connection */
+	int wake_fd;       /* of every connection */
+	unsigned failures; /* since the last answer */
+	int64_t retry_ns;  /* when the next connection may begin */
 	struct fault fault;
 };
 
@@ -82,13 +90,47 @@ void biomatch_client_set_position(struct biomatch_client *client, uint64_t posit
 		client->position = position;
 }
 
+/* Waits out the pause, but leaves the call half of its time. */
+static int client_back_off(struct biomatch_client *client, int64_t deadline_ns)
+{
+	struct pollfd wake = {.fd = client->has_wake ? client->wake_fd : -1, .events = POLLIN};
+	const int64_t now_ns = clock_monotonic_ns(), half_ns = now_ns + (deadline_ns - now_ns) / 2;
+	const int64_t until_ns = client->retry_ns < half_ns ? client->retry_ns : half_ns;
+
+	while (clock_monotonic_ns() < until_ns) {
+		if (poll(&wake, 1, clock_poll_timeout(until_ns)) > 0)
+			return fault_set(&client->fault, BM_ECANCELLED, "the call was given up");
+	}
+	return 0;
+}
+
+/* Sets the pause before the next connection by how a call has ended. */
+static void client_note_end(struct biomatch_client *client, const struct call *call, int error)
+{
+	if (call->answered) {
+		client->failures = 0;
+		client->retry_ns = 0;
+	}
+	if (error != BM_ENET && error != BM_ETLS && error != BM_EDEADLINE)
+		return;
+	client->retry_ns =
+		clock_monotonic_ns() + CLOCK_NS_PER_MS * backoff_ms(CLIENT_PAUSE_FIRST_MS,
+								    CLIENT_PAUSE_LONGEST_MS,
+								    client->failures++);
+}
+
 static int connect_client(struct biomatch_client *client, int64_t deadline_ns)
 {
-	int64_t limit = clock_monotonic_ns() + client->connect_ms * CLOCK_NS_PER_MS;
+	int64_t limit;
+	int error;
 
 	if (!credentials_renew(&client->credentials) && connection_usable(&client->connection))
 		return 0;
 	connection_close(&client->connection);
+	error = client_back_off(client, deadline_ns);
+	if (error)
+		return error;
+	limit = clock_monotonic_ns() + client->connect_ms * CLOCK_NS_PER_MS;
 	client->connection.has_wake = client->has_wake;
 	client->connection.wake_fd = client->wake_fd;
 	return connection_open(&client->connection, client->credentials.tls, &client->target,
@@ -211,6 +253,7 @@ int biomatch_client_call(struct biomatch_client *client, const char *path,
 		}
 		call.position = client->position;
 		error = attempt(client, &call, path, deadline_ns);
+		client_note_end(client, &call, error);
 		client->position = call.position;
 		/* REFUSED_STREAM, also by GOAWAY: the service promises it did nothing. */
 		if (error || tries || call.answered || call.reset != NGHTTP2_REFUSED_STREAM)
@@ -281,6 +324,7 @@ int biomatch_client_stream(struct biomatch_client *client, const char *path,
 	if (!error)
 		error = read_status(client, &call, arena, status);
 out:
+	client_note_end(client, &call, error);
 	/* Nobody listens to what is left of the stream. */
 	connection_close(&client->connection);
 	call_deinit(&call);

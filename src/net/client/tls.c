@@ -90,6 +90,12 @@ int tls_context_new(const struct biomatch_options *options, struct fault *fault,
 		error = fault_set_tls(fault, "cannot set up TLS");
 		goto out;
 	}
+	/*
+	 * A system's first choice may be P-384, which more than doubles the service's time for a
+	 * handshake. If the system forbids one of these, its own list stays.
+	 */
+	if (SSL_CTX_set1_groups_list(tls, "X25519:P-256:P-384") != 1)
+		ERR_clear_error();
 	SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, tls_on_verify);
 	SSL_CTX_set_mode(tls, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
 	error = load_files(tls, options, fault);

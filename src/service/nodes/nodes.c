@@ -5,6 +5,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/priority.h"
@@ -45,6 +46,7 @@ struct node {
 	const Biomatch__Node__V1__SearchRowsResponse *answer; /* NULL for none */
 
 	/* The thread's own. */
+	unsigned failures;              /* greetings in a row without an answer */
 	struct biomatch_client *client; /* NULL while there is none */
 	struct arena arena;             /* of one request and its answer */
 };
@@ -134,7 +136,11 @@ static void node_greet(struct node *node)
 	if (!node->cluster->closing)
 		node_note(node, reply ? reply->node : NULL, why);
 	node->is_greeted = false;
-	node->greet_ns = clock_monotonic_ns() + CLOCK_NS_PER_SEC;
+	node->greet_ns = clock_monotonic_ns() +
+			 CLOCK_NS_PER_MS * (reply ? NODES_GREET_MS
+						  : backoff_ms(NODES_GREET_MS, 2 * NODES_GREET_MS,
+							       node->failures));
+	node->failures = reply ? 0 : node->failures + 1;
 	pthread_mutex_unlock(&node->cluster->lock);
 	arena_reset(&node->arena);
 }

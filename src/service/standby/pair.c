@@ -6,6 +6,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "service/core/ending.h"
@@ -218,7 +219,7 @@ static uint32_t pair_follow(struct pair *pair)
 	pair->retry_ms = was_connected ? PAIR_RETRY_MS : 2 * pair->retry_ms;
 	if (pair->retry_ms > longest)
 		pair->retry_ms = longest;
-	return pair->retry_ms;
+	return backoff_jitter_ms(pair->retry_ms);
 }
 
 /* The first message says all that a leader wants to know. */
@@ -274,7 +275,8 @@ static uint32_t pair_lead(struct pair *pair)
 		if (!link_ended_with(link, BM_ECANCELLED) && !link_ended_with(link, BM_EBUSY) &&
 		    !link_ended_with(link, BM_EDRAIN))
 			pair_confirm(pair);
-		return link->end.kind == LINK_REFUSED ? 4 * PAIR_ASK_MS : PAIR_ASK_MS;
+		return backoff_jitter_ms(link->end.kind == LINK_REFUSED ? 4 * PAIR_ASK_MS
+									: PAIR_ASK_MS);
 	}
 	pair->logged = (struct link_end){0};
 	if (pair_outranks(theirs, (struct pair_claim){here.epoch, atomic_load(&pair->since_ms)}))

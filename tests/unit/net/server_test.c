@@ -259,6 +259,60 @@ static void test_unwanted_and_silent(void **state)
 	bench_close(&b);
 }
 
+static atomic_bool lobby_is_held, lobby_may_go;
+
+static bool admit_slowly(void *ctx, const struct net_peer *peer)
+{
+	(void)ctx, (void)peer;
+	lobby_is_held = true;
+	while (!lobby_may_go)
+		poll(NULL, 0, 1);
+	return true;
+}
+
+/* The lobby stands still for longer than a handshake may take, with a peer's message unread. */
+static bool is_let_in_after_a_pause(struct bench *b)
+{
+	const uint64_t accepted = stat_of(b).accepted;
+	struct client *waiting =
+		client_new(net_server_port(b->server), dir, "kiosk", TLS1_3_VERSION);
+	struct client *first = client_new(net_server_port(b->server), dir, "kiosk", TLS1_3_VERSION);
+	const int64_t began_ns = clock_monotonic_ns(),
+		      limit_ns = b->options.handshake_ms * CLOCK_NS_PER_MS;
+	bool is_in;
+
+	lobby_is_held = lobby_may_go = false;
+	EVENTUALLY(stat_of(b).accepted == accepted + 2);
+	(void)client_handshake(first);
+	EVENTUALLY(lobby_is_held || !stat_of(b).handshaking);
+	(void)SSL_connect(waiting->ssl);
+	EVENTUALLY(clock_monotonic_ns() > began_ns + 2 * limit_ns);
+	EVENTUALLY(!stat_of(b).late_ms);
+	lobby_may_go = true;
+	is_in = client_handshake(waiting);
+	EVENTUALLY(!stat_of(b).handshaking);
+	is_in = is_in && stat_of(b).connections == 2;
+	client_free(first);
+	client_free(waiting);
+	EVENTUALLY(!stat_of(b).connections);
+	return is_in;
+}
+
+/* Neither a peer nor readiness pays for a slow lobby. On a busy machine the peer itself may be
+ * slow. */
+static void test_slow_lobby(void **state)
+{
+	struct bench b;
+
+	(void)state;
+	bench_init(&b);
+	b.options.handshake_ms = 500;
+	b.admit = admit_slowly;
+	bench_open(&b);
+	EVENTUALLY(is_let_in_after_a_pause(&b));
+	bench_close(&b);
+}
+
 static void see_peer(void *ctx, const struct net_peer *peer)
 {
 	*(struct net_peer *)ctx = *peer;
@@ -773,6 +827,7 @@ int main(void)
 		cmocka_unit_test(test_no_endpoint_takes_all_places),
 		cmocka_unit_test(test_handler_turns_away),
 		cmocka_unit_test(test_unwanted_and_silent),
+		cmocka_unit_test(test_slow_lobby),
 		cmocka_unit_test(test_peers_are_shown),
 		cmocka_unit_test(test_certificate_ends),
 		cmocka_unit_test(test_waiting_is_idle),
