@@ -60,6 +60,7 @@ CFLAGS_elementwise := -O3
 CFLAGS_pool     := -O3
 CFLAGS_area     := -O3
 CFLAGS_rotation := -O3
+CFLAGS_screen   := -O3
 CFLAGS_version  := -DBIOMATCH_VERSION='"$(VERSION)"'
 # Kernels are compiled for their instruction set and run only where it is found.
 ifneq ($(filter x86_64-%,$(shell $(CC) -dumpmachine 2>/dev/null)),)
@@ -71,6 +72,7 @@ CFLAGS_avx2_int8 := $(CFLAGS_avx2)
 CFLAGS_avx512_int8 := $(CFLAGS_avx512) -mavx512vnni
 CFLAGS_avx512_bf16 := $(CFLAGS_avx512) -mavx512bw -mavx512vl -mavx512bf16
 CFLAGS_avx2_code   := -mavx2
+CFLAGS_avx2_screen := -mavx2
 CFLAGS_avx512_code := -O3 -mavx2 -mavx512f -mavx512bw -mavx512vl -mavx512dq -mavx512vbmi -mavx512vnni
 endif
 LDFLAGS  += $(filter -fsanitize%,$(OPT_$(MODE))) -Wl,-z,relro,-z,now -Wl,--as-needed

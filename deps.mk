@@ -42,7 +42,7 @@ HEADERS_text := csv.h date.h spelling.h
 LIBS_text    := -lunistring
 
 DEPS_score    := base
-HEADERS_score := score.h code.h
+HEADERS_score := score.h code.h screen.h
 LIBS_score    := -lm
 
 DEPS_accuracy    := base score
@@ -107,7 +107,7 @@ DEPS_changes    := base db keys
 HEADERS_changes := changes.h requests.h
 
 DEPS_gallery    := base db changes score keys pack wire
-HEADERS_gallery := carry.h faces.h gallery.h kinds.h labels.h lookalikes.h models.h named.h
+HEADERS_gallery := alike.h carry.h faces.h gallery.h kinds.h labels.h lookalikes.h models.h named.h
 
 DEPS_sharedlog := base changes keys
 LIBS_sharedlog := -lpq

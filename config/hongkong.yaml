@@ -15,9 +15,18 @@
 #   biomatch gallery create residents --pattern='[A-Z]{1,2}[0-9]{6}[0-9A]' --case=upper --ignore='() '
 #
 # Rates. Gates accept one stranger in 2,000 (0.05 %, what the European Entry/Exit System asks for), the issue of a document one
-# in 10,000. Searches are designed for 20,000 references, which is what the default pack's calibration supports at one
-# wrong answer in twenty. The register has eight million. Raise gallery_size here with a pack that was calibrated on enough
-# people. Until then a search of a larger gallery is refused (TARGET_UNSUPPORTED); its target is never relaxed.
+# in 10,000. A search may return a stranger one time in twenty.
+#
+# Size. The register has eight million people, and a pack's calibration supports searches of some thousands. So measure each
+# gallery after its import, yearly, and before it doubles; `biomatch doctor` and the alert BiomatchGalleryOutgrows say when.
+# Until then a search of a large gallery is refused (TARGET_UNSUPPORTED); its target is never relaxed.
+#
+#   biomatch calibrate --gallery=residents --purpose=calibration
+#
+# docs/search.md states what a search of eight million misses with the shipped packs: it may need a licensed recogniser.
+# Residents, visitors and drivers keep their pictures, because a later model needs them to make its own templates.
+#
+# First applicants. The service searches for every face that gets a new subject id (duplicate_check), whatever the client asks.
 #
 # Gates may send three frames of a passage; the target rate holds for all of them together. At unattended gates, an officer takes
 # over after five verifications of one traveller without a match.
@@ -118,7 +127,9 @@ purposes:
     max_reference_age: {0: 2y, 11: 5y, 18: 10y}
     refer_fmr: 0.001
     target_fpir: 0.05
-    gallery_size: 20000
+    gallery_size: 5000000
+    calibration: gallery
+    duplicate_check: new_subjects
     max_candidates: 5
     morphs: {gallery: visitors, bpcer: 0.04, gallery_size: 20000}
     attempts: {limit: 5, window: 10m, operations: [compare, verify_document]}
@@ -127,6 +138,7 @@ purposes:
     fresh_captures: true
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
+    keep_image: true
     faces_differ: refer
     cases: {open: [uncertain, duplicate, faces_differ], keep: 30d, keep_image: true}
     priority: kiosk
@@ -160,10 +172,16 @@ purposes:
     max_reference_age: {0: 2y, 11: 5y, 18: 10y}
     references: fused
     refer_fmr: 0.001
+    target_fpir: 0.05
+    gallery_size: 30000000
+    calibration: gallery
+    duplicate_check: new_subjects
+    max_candidates: 10
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
+    keep_image: true
     faces_differ: refer
-    cases: {open: [faces_differ], keep: 30d}
+    cases: {open: [duplicate, faces_differ], keep: 30d, keep_image: true}
     priority: lane
 
   # 4a. A resident who applies for the first time: against the whole register, then enrolled.
@@ -176,12 +194,15 @@ purposes:
     galleries: [residents]
     target_fmr: 0.0001
     target_fpir: 0.05
-    gallery_size: 20000
+    gallery_size: 30000000
+    calibration: gallery
+    duplicate_check: always
     max_candidates: 10
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
+    keep_image: true
     faces_differ: refer
-    cases: {open: [faces_differ], keep: 30d}
+    cases: {open: [duplicate, faces_differ], keep: 30d, keep_image: true}
     priority: lane
 
   # 4b. A resident collects the card by self-service: against the applicant's record.
@@ -236,14 +257,56 @@ purposes:
     target_fmr: 0.0001
     refer_fmr: 0.001
     target_fpir: 0.05
-    gallery_size: 20000
+    gallery_size: 500000
+    calibration: gallery
+    duplicate_check: new_subjects
     max_candidates: 5
     morphs: {gallery: drivers, bpcer: 0.04, gallery_size: 20000}
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
+    keep_image: true
     faces_differ: refer
-    cases: {open: [uncertain, faces_differ], keep: 30d, keep_image: true}
+    cases: {open: [uncertain, duplicate, faces_differ], keep: 30d, keep_image: true}
     priority: kiosk
+
+  # The existing register is imported once, without a search for each person (docs/import.md). Remove this purpose afterwards,
+  # and look for duplicates.
+  - name: register-import
+    legal_basis: Registration of Persons Ordinance (Cap. 177) and Regulations (Cap. 177A)
+    classes: [admin]
+    operations: [enrol]
+    galleries: [residents]
+    keep_image: true
+    priority: bulk
+
+  # How strictly each gallery has to be searched is measured on its own people (docs/search.md).
+  - name: calibration
+    legal_basis: Personal Data (Privacy) Ordinance (Cap. 486), data protection principle 2, accuracy
+    classes: [admin]
+    operations: [calibrate]
+    galleries: ["*"]
+    priority: bulk
+
+  # Who is enrolled under two names? Among eight million, this rate lists some 40,000 pairs of strangers, too.
+  - name: duplicates
+    legal_basis: >-
+      Registration of Persons Ordinance (Cap. 177), use of the register to prevent fraud;
+      Personal Data (Privacy) Ordinance (Cap. 486); departmental guidelines on facial recognition
+    classes: [admin]
+    operations: [duplicates, image]
+    galleries: [residents, visitors, drivers]
+    target_fpir: 0.01
+    gallery_size: 30000000
+    calibration: gallery
+    max_candidates: 10
+    priority: bulk
+
+  # Backups from another machine, encrypted to a key that the caller names.
+  - name: backup
+    legal_basis: Personal Data (Privacy) Ordinance (Cap. 486), security of what is held
+    classes: [admin]
+    operations: [backup]
+    priority: bulk
 
   # The second daemon (docs/standby.md); it follows whichever of the two is the leader.
   - name: standby
@@ -300,7 +363,8 @@ purposes:
     galleries: ["*"]
     target_fmr: 0.0001
     target_fpir: 0.05
-    gallery_size: 20000
+    gallery_size: 50000000
+    calibration: gallery
     max_candidates: 50
     raw_scores: true
     priority: bulk

@@ -106,6 +106,10 @@
 #   supersede        true: a subject keeps only the newest capture of each encounter_type, and one that comes late is
 #                    not stored (NEWER_CAPTURE). Otherwise all stay, and max_references and reference_types select those
 #                    that count. See docs/data.md#retention. Default: false. For enrol and update.
+#   duplicate_check  When Enrol searches the gallery, and stores nothing if it finds another subject. on_request: if the
+#                    caller sets refuse_duplicates. new_subjects: also if the subject is not enrolled yet. always: for
+#                    every encounter. Needs target_fpir. One of on_request, new_subjects, always. Default: on_request.
+#                    For enrol.
 #   faces_differ     What happens to a further face of a subject that is clearly not the one that it has. store: the
 #                    answer says so. refer: nothing is stored (FACES_DIFFER). See
 #                    docs/integrate.md#one-subject-one-person. One of store, refer. Default: store. For enrol and
@@ -198,7 +202,9 @@
 #   rehearsal        true: callers choose the answer, and nothing is looked at, stored or counted. Give it a class of
 #                    its own: a gate would open for anyone. See docs/lanes.md#rehearsal. Default: false. For verify,
 #                    compare, identify, enrol, analyse, verify_document and walk.
-#   priority         Who is served first. One of lane, kiosk, bulk. Required.
+#   priority         Who is served first. bulk never gets the last thread of a pool, and its writes pause for the
+#                    decisions of lanes and kiosks. The operations list, audit, report, duplicates, calibrate and backup
+#                    are always bulk. One of lane, kiosk, bulk. Required.
 #
 # An estate can be listed beside the purposes: groups of a site, a class and a count, as in
 #

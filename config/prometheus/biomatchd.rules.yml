@@ -288,6 +288,13 @@ groups:
           summary: "Searches of a gallery will be refused, or already are: its calibration ends."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcalibrationends
 
+      - alert: BiomatchGalleryOutgrows
+        expr: max by (job, gallery, limit) (biomatch_gallery_size_used_ratio) > 0.8
+        labels: {severity: warning}
+        annotations:
+          summary: "A gallery is about to outgrow a purpose that searches it, or already has."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchgalleryoutgrows
+
       - alert: BiomatchStrangersMatch
         expr: max by (job, purpose, gallery) (biomatch_sample_fmr{bound="lower"}) / max by (job, purpose, gallery) (biomatch_sample_target_fmr) > 2
         labels: {severity: warning}

@@ -72,6 +72,8 @@ struct options {
 	const char *cursor, *store_key, *prune_profile, *prune_purpose;
 	uint32_t interval_ms;
 	bool once, no_prune;
+	uint64_t first_set; /* of "--first=SET.N" for duplicates; otherwise 0 */
+	char *resume;
 	unsigned max_candidates, jobs, days, rank, probes;
 };
 

@@ -18,6 +18,7 @@ enum option_kind {
 	OPTION_KIND_END, /* a time in the future */
 	OPTION_KIND_COUNT,
 	OPTION_KIND_NUMBER,
+	OPTION_KIND_PLACE,
 	OPTION_KIND_MONTH,
 	OPTION_KIND_TIMEOUT,
 };

@@ -160,7 +160,11 @@ options:
     help: Write the pictures that are kept of each pair to this directory
   first:
     value: N
+    kind: place
     help: The number that the export must begin with [1]
+  resume:
+    value: FILE
+    help: Keep the progress in this file, and go on from there if it exists
   gallery:
     value: NAME
     help: The gallery to measure
@@ -432,15 +436,20 @@ commands:
     run: run_duplicates
     options:
       - out
+      - resume
       - first: Go on where an interrupted search stopped
-    examples: duplicates residents >pairs.csv
+    examples: duplicates residents --resume=progress >pairs.csv
     manual: >-
       Who is in a gallery under two names? Compares all references with each other and prints, as CSV, each pair of
       encounters of different subjects that look alike. Subjects that hang together by their pairs have the same group.
       A purpose's `target_fpir` says how strictly, and its `max_candidates` limits the pairs of one encounter. With
       `--out=DIRECTORY` the pictures that are kept of the pair on line 12 behind the heading are written to the files
-      `12-1` and `12-2`. An interrupted search prints what it found, and the `--first=N` with which it goes on. The
-      purpose needs the operation `duplicates`, and for pictures `image`.
+      `12-1` and `12-2`. The purpose needs the operation `duplicates`, and for pictures `image`.
+
+      A search of millions takes hours, and reports its progress on standard error. It waits 30 seconds for a service that
+      has gone away. With `--resume=FILE`, repeat the same command after any interruption: it goes on, and prints all
+      pairs at the end. The file names subjects, and is removed then. Without it, an interrupted search prints what it
+      found, and the `--first=N` with which it goes on.
 
       An identifier that a spreadsheet would change, like 00123 or =1+1, gets an apostrophe in front, and a table that is
       not ASCII begins with a byte order mark. `--json` prints identifiers exactly.

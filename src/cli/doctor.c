@@ -34,6 +34,7 @@
 
 #define URI_PREFIX       "biomatch://"
 #define DAY_S            86400
+#define SIZE_USED        0.8 /* as in the alert BiomatchGalleryOutgrows */
 #define WAIT_MS          3000
 #define LEAST_SPACE      ((uint64_t)1 << 30)
 #define CONNECTION_FILES 64 /* what the daemon has open beside its connections */
@@ -386,6 +387,27 @@ static void doctor_sample(struct doctor *d, const char *line)
 		   *gallery ? "" : "people");
 }
 
+/* A line of the metrics that says how close a gallery is to a limit of a purpose. */
+static void doctor_size(struct doctor *d, const char *line)
+{
+	char gallery[65], purpose[65], limit[16], fix[256];
+	const char *value = strrchr(line, ' ');
+	const double used = value ? strtod(value, NULL) : 0;
+
+	if (used <= SIZE_USED || sscanf(line,
+					"biomatch_gallery_size_used_ratio{gallery=\"%64[^\"]\","
+					"purpose=\"%64[^\"]\",limit=\"%15[^\"]",
+					gallery, purpose, limit) != 3)
+		return;
+	snprintf(fix, sizeof(fix),
+		 "biomatch calibrate --gallery=%s; the purpose needs `calibration: gallery`",
+		 gallery);
+	doctor_say(d, DOCTOR_WARN, "size",
+		   strcmp(limit, "calibration") ? "raise the purpose's gallery_size" : fix,
+		   "gallery %s has %.0f %% of the references that the %s of purpose %s allows",
+		   gallery, 100 * used, limit, purpose);
+}
+
 static void doctor_samples(struct doctor *d, const char *host, uint16_t port)
 {
 	char *text, *rest;
@@ -397,6 +419,7 @@ static void doctor_samples(struct doctor *d, const char *host, uint16_t port)
 	     line = strtok_r(NULL, "\n", &rest)) {
 		if (strlen(line) > 2)
 			doctor_sample(d, line);
+		doctor_size(d, line);
 	}
 	free(text);
 }

@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "walk.h"
 
@@ -26,6 +27,14 @@ static void folder_on_interrupt(int signal)
 {
 	(void)signal;
 	atomic_store(&interrupted, true);
+}
+
+int folder_catch_signal(int signal)
+{
+	const struct sigaction once = {.sa_handler = folder_on_interrupt,
+				       .sa_flags = (int)SA_RESETHAND | SA_RESTART};
+
+	return sigaction(signal, &once, NULL) ? BM_EINTERNAL : 0;
 }
 
 bool folder_interrupted(void)
@@ -177,6 +186,7 @@ void folder_wait_before_retry(const struct folder_answer *a, unsigned tries)
 		ms = a->status.retry_ms;
 	if (ms > LONGEST_WAIT_S * 1000)
 		ms = LONGEST_WAIT_S * 1000;
+	ms = backoff_jitter_ms((uint32_t)ms);
 	for (uint64_t waited = 0; waited < ms && !folder_interrupted(); waited += GLANCE_MS)
 		nanosleep(&(struct timespec){0, GLANCE_MS * CLOCK_NS_PER_MS}, NULL);
 }
@@ -315,9 +325,6 @@ static void folder_watch(struct folder *folder)
 
 int folder_run(struct folder *folder)
 {
-	/* The second SIGINT ends the program at once. */
-	const struct sigaction once = {.sa_handler = folder_on_interrupt,
-				       .sa_flags = (int)SA_RESETHAND | SA_RESTART};
 	unsigned jobs = folder->cli->options.jobs, started = 0;
 
 	if (!jobs)
@@ -326,7 +333,7 @@ int folder_run(struct folder *folder)
 		jobs = 1;
 	struct folder_worker *workers = calloc(jobs, sizeof(*workers));
 
-	if (!workers || sigaction(SIGINT, &once, NULL)) {
+	if (!workers || folder_catch_signal(SIGINT)) {
 		free(workers);
 		return cli_fail_file(folder->cli, "start", BM_ENOMEM);
 	}

@@ -49,6 +49,8 @@ void folder_close(struct folder *folder);
 int folder_run(struct folder *folder);
 /* True once SIGINT came. */
 bool folder_interrupted(void);
+/* The signal sets folder_interrupted. The second one ends the program at once. */
+int folder_catch_signal(int signal) BM_MUST_CHECK;
 /* Ends the run; the first failure is the one that is reported. */
 void folder_stop(struct folder *folder, enum exit_code code, const struct failure *failure);
 /* The same as cli_fail_file reports it. */

@@ -41,6 +41,21 @@ static void options_parse_number(struct argp_state *state, const char *option, c
 		*out = (unsigned)number;
 }
 
+/* A number, or the place at which `duplicates` has stopped. */
+static void options_parse_place(struct argp_state *state, char *arg, struct options *o)
+{
+	char *dot = strchr(arg, '.');
+	int error = parse_uint(dot ? dot + 1 : arg, 1, UINT64_MAX, &o->first);
+
+	if (!error && dot) {
+		*dot = '\0';
+		error = parse_uint(arg, 1, UINT32_MAX, &o->first_set);
+		*dot = '.';
+	}
+	if (error)
+		argp_error(state, "--first: \"%s\" is not a number from 1", arg);
+}
+
 static void options_parse_list(struct argp_state *state, char *arg, struct list *list)
 {
 	if (list->n == CLI_MAX_LIST)
@@ -87,6 +102,9 @@ static void options_parse_value(const struct option_field *option, char *arg,
 	case OPTION_KIND_NUMBER:
 		if (parse_uint(arg, 1, UINT64_MAX, field))
 			argp_error(state, "--%s: \"%s\" is not a number from 1", option->name, arg);
+		break;
+	case OPTION_KIND_PLACE:
+		options_parse_place(state, arg, state->input);
 		break;
 	case OPTION_KIND_MONTH:
 		options_parse_month(state, arg, field);
@@ -138,6 +156,10 @@ static error_t options_parse_command(int key, char *arg, struct argp_state *stat
 /* What a command needs and was not given. */
 static const char *options_option_missing(const struct command *command, const struct options *o)
 {
+	if (o->first_set && command->run != run_duplicates)
+		return "--first needs a whole number";
+	if (o->first && o->resume)
+		return "give --first or --resume, not both";
 	if (command->needs & NEEDS_CONNECTION) {
 		if (!o->target)
 			return "where is the service? Give --target=HOST:PORT, BIOMATCH_TARGET or "

@@ -62,6 +62,7 @@ const struct metric metric_csca_end_seconds = {"biomatch_csca_end_seconds", "gau
 const struct metric metric_csca_list_end_seconds = {"biomatch_csca_list_end_seconds", "gauge", "End of a country's last CSCA revocation list, Unix time.", {"country"}};
 const struct metric metric_csca_first_end_seconds = {"biomatch_csca_first_end_seconds", "gauge", "When the next country has no valid CSCA certificate left, Unix time.", {NULL}};
 const struct metric metric_gallery_calibration_used_ratio = {"biomatch_gallery_calibration_used_ratio", "gauge", "How far a gallery's calibration is used up, by each of its limits; above 1 searches are refused.", {"gallery", "limit"}};
+const struct metric metric_gallery_size_used_ratio = {"biomatch_gallery_size_used_ratio", "gauge", "A gallery's references over the most that its tightest purpose allows, by gallery_size and by calibration.", {"gallery", "purpose", "limit"}};
 const struct metric metric_sample_people = {"biomatch_sample_people", "gauge", "People in the sample of a gallery that a purpose uses; without a gallery, of the faces that it has seen.", {"purpose", "gallery"}};
 const struct metric metric_sample_too_small = {"biomatch_sample_too_small", "gauge", "1 while a sample has too few people to correct the purpose's scores, so that the pack applies.", {"purpose", "gallery"}};
 const struct metric metric_sample_fmr = {"biomatch_sample_fmr", "gauge", "Share of the pairs of a sample's people that match under the purpose's calibration, with its 95 % interval.", {"purpose", "gallery", "bound"}};

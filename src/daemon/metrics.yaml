@@ -196,6 +196,10 @@ biomatch_gallery_calibration_used_ratio:
   kind: gauge
   labels: [gallery, limit]
   help: How far a gallery's calibration is used up, by each of its limits; above 1 searches are refused.
+biomatch_gallery_size_used_ratio:
+  kind: gauge
+  labels: [gallery, purpose, limit]
+  help: A gallery's references over the most that its tightest purpose allows, by gallery_size and by calibration.
 biomatch_sample_people:
   kind: gauge
   labels: [purpose, gallery]

@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/unfinished.h"
 #include "face/pack/pack.h"
+#include "outgrown.h"
 #include "process.h"
 #include "store/audit/audit.h"
 #include "store/audit/index.h"
@@ -294,6 +295,9 @@ int offline_check_models(const struct conf *conf, const struct policy *policy,
 		error = offline_open_store(&look, conf, conf->store.path);
 	if (!error && there)
 		error = offline_find_unfit(&look, conf->store.path);
+	if (!error && there)
+		error = offline_fail(&look, outgrown_print(policy, look.pack, look.store),
+				     conf->store.path);
 	if (!error && there && look.staged) {
 		error = offline_judge_policy(look.store, look.pack, look.staged, policy, message);
 		if (error != BM_ECONF)

@@ -10,6 +10,7 @@
 #include "match/score/score.h"
 #include "metrics.gen.h"
 #include "ops.h"
+#include "outgrown.h"
 #include "passport/passive.h"
 #include "store/audit/audit.h"
 #include "store/audit/index.h"
@@ -521,6 +522,9 @@ static void scrape_write_galleries(const struct ops *ops, FILE *out)
 	else
 		scrape_write_gallery_families(all, out);
 	free(all);
+	error = outgrown_scrape(ops, out);
+	if (error)
+		log_error("galleries_not_counted", "reason=%s", bm_error_reason(error));
 }
 
 static void scrape_write_case_families(const struct service_cases *rows, size_t n, FILE *out)
@@ -643,6 +647,7 @@ int ops_render_metrics(void *ctx, FILE *out)
 	scrape_write_cases(ops, out);
 	scrape_write_cameras(ops, out);
 	scrape_write_stale_endpoints(ops, out);
+	service_await_afterwork(ops->service);
 	metrics_write(ops->metrics, out);
 	return 200;
 }

@@ -45,6 +45,11 @@ static int check_options(struct policy_loader *l, const struct yaml_value *map,
 				   "purpose \"%s\" needs all of target_fpir, gallery_size and "
 				   "max_candidates, or none",
 				   p->name);
+	if (p->duplicate_check && !p->target_fpir)
+		return POLICY_FAIL(
+			l, policy_find_key(map, "duplicate_check"),
+			"duplicate_check needs target_fpir, gallery_size and max_candidates "
+			"for its search");
 	if (p->refer_fmr && p->refer_fmr <= p->target_fmr)
 		return POLICY_FAIL(
 			l, policy_find_key(map, "refer_fmr"),

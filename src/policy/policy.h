@@ -87,6 +87,13 @@ enum policy_calibration {
 	POLICY_CALIBRATION_EXTRAPOLATED, /* the same, also for rates that were not measured */
 };
 
+/* When Enrol searches for the same face under another name. */
+enum policy_duplicate_check {
+	POLICY_CHECK_ON_REQUEST,
+	POLICY_CHECK_NEW_SUBJECTS,
+	POLICY_CHECK_ALWAYS,
+};
+
 /* Who may see and change a list of expected travellers. */
 enum policy_list_owner {
 	POLICY_LIST_ANYONE,
@@ -148,6 +155,7 @@ struct policy_purpose {
 	bool supersede;         /* what it enrols replaces the subject's others of its type */
 	bool keep_image;        /* the picture is kept with what it enrols */
 	bool refers_other_face; /* a further face that is clearly another is not stored */
+	enum policy_duplicate_check duplicate_check;
 	struct policy_cases cases;
 	struct policy_morphs morphs;
 	bool raw_scores;

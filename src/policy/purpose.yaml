@@ -189,6 +189,16 @@ supersede:
     true: a subject keeps only the newest capture of each encounter_type, and one that comes late is not stored
     (NEWER_CAPTURE). Otherwise all stay, and max_references and reference_types select those that count. See
     docs/data.md#retention.
+duplicate_check:
+  words: duplicate check
+  quiet: true
+  kind: choice
+  choices: [on_request, new_subjects, always]
+  for: enrol
+  text: >-
+    When Enrol searches the gallery, and stores nothing if it finds another subject. on_request: if the caller sets
+    refuse_duplicates. new_subjects: also if the subject is not enrolled yet. always: for every encounter. Needs
+    target_fpir.
 faces_differ:
   words: another person's face
   quiet: true
@@ -434,4 +444,6 @@ priority:
   kind: choice
   choices: [lane, kiosk, bulk]
   required: all
-  text: Who is served first.
+  text: >-
+    Who is served first. bulk never gets the last thread of a pool, and its writes pause for the decisions of lanes and
+    kiosks. The operations list, audit, report, duplicates, calibrate and backup are always bulk.

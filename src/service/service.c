@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "features.h"
 #include "passport/passive.h"
+#include "service/core/afterwork.h"
 #include "service/core/denial_limits.h"
 #include "service/core/ending.h"
 #include "service/core/packs.h"
@@ -48,6 +49,7 @@ static int service_open_pools(struct service *service)
 		.wait_ms = options->wait_ms,
 		.item_ms = ITEM_MS,
 		.prompt = true,
+		.spare = true,
 		.ctx = service,
 		.drop = route_drop,
 		.cancelled = route_cancelled,
@@ -109,6 +111,8 @@ static int service_start(struct service *service)
 	if (!error)
 		error = timers_open(&service->timers);
 	if (!error)
+		error = afterwork_open(call_release, &service->afterwork);
+	if (!error)
 		error = service_open_pools(service);
 	while (!error && service->features[service->n_features]) {
 		const struct feature *feature = service->features[service->n_features++];
@@ -122,6 +126,7 @@ static int service_start(struct service *service)
 static void service_stop(struct service *service)
 {
 	service_close_pools(service);
+	afterwork_close(service->afterwork);
 	for (size_t i = service->n_features; i--;) {
 		if (service->features[i]->close)
 			service->features[i]->close(service);

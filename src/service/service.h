@@ -24,6 +24,7 @@
 
 struct db;
 struct gallery_info;
+struct gallery_snapshot;
 struct gallery_store;
 struct keys;
 struct metrics;
@@ -208,6 +209,9 @@ struct service_stale_endpoint {
 size_t service_stale_endpoints(struct service *service,
 			       struct service_stale_endpoint out[SERVICE_STALE_ENDPOINTS_MAX]);
 
+/* Returns once all verifications that were answered are counted, or after two seconds. */
+void service_await_afterwork(struct service *service);
+
 /* How far a gallery's calibration is used up: searches are refused where one of these exceeds 1. */
 struct service_calibration {
 	bool is_kept; /* else the gallery was never measured, and the rest is 0 */
@@ -216,6 +220,24 @@ struct service_calibration {
 };
 int service_calibration(struct service *service, const struct gallery_info *gallery,
 			struct service_calibration *out) BM_MUST_CHECK;
+
+/* The most references of a gallery, by the purpose that allows the fewest. */
+struct service_limit {
+	char purpose[65]; /* "" if none searches the gallery */
+	uint64_t references;
+	bool can_measure; /* the purpose goes by a measurement of the gallery, if there is one */
+};
+struct service_limits {
+	struct service_limit designed;   /* gallery_size */
+	struct service_limit calibrated; /* beyond it searches are refused */
+};
+int service_limits(struct service *service, struct gallery_snapshot *snapshot,
+		   const struct gallery_info *gallery, struct service_limits *out) BM_MUST_CHECK;
+/* The same without a service. */
+int service_limits_under(const struct policy *policy, const struct pack *pack,
+			 const struct gallery_store *store, struct gallery_snapshot *snapshot,
+			 const struct gallery_info *gallery,
+			 struct service_limits *out) BM_MUST_CHECK;
 
 /* Whether a purpose's target holds among the people of one sample. */
 struct service_promise {

@@ -348,6 +348,13 @@ class HongKongTest(Revocable, Place):
         self.assertEqual([c.subject_id for c in first.identifies(ADA[1], "residents").candidates], ["resident"])
         self.assertEqual(first.enrols("alias", ADA[1], "residents", "application", unique=True).outcome,
                          enrolment.ENROL_OUTCOME_DUPLICATE)
+        # The policy has it searched for, whatever the client asks, and under either purpose of the counter.
+        for purpose in ("id-first-application", "id-application"):
+            counter = self.endpoint(site, "id-registration-counter", 90, purpose)
+            answer = counter.enrols("under-" + purpose, ADA[1], "residents")
+            self.assertEqual((answer.outcome, bool(answer.case_id)), (enrolment.ENROL_OUTCOME_DUPLICATE, True))
+        known = counter.enrols("resident", ADA[1], "residents")
+        self.assertEqual((known.outcome, known.image_kept), (enrolment.ENROL_OUTCOME_CREATED, True))
         # Years later, for a new card: against the record held.
         again = self.endpoint("smart-id-card-replacement-centres", "id-registration-counter", 229, "id-application")
         self.passes(again.verifies("resident", ADA[1], "residents"))

@@ -684,6 +684,22 @@ tests:
               summary: "Searches of a gallery will be refused, or already are: its calibration ends."
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchcalibrationends
 
+  - name: BiomatchGalleryOutgrows
+    interval: 1m
+    input_series:
+      - series: 'biomatch_gallery_size_used_ratio{instance="a:8444",job="biomatchd",gallery="people",purpose="desk",limit="calibration"}'
+        values: '0.75+0.01x9 0.5x5'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BiomatchGalleryOutgrows, exp_alerts: []}
+      - eval_time: 7m
+        alertname: BiomatchGalleryOutgrows
+        exp_alerts:
+          - exp_labels: {severity: warning, job: biomatchd, gallery: people, limit: calibration}
+            exp_annotations:
+              summary: A gallery is about to outgrow a purpose that searches it, or already has.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchgalleryoutgrows
+      - {eval_time: 12m, alertname: BiomatchGalleryOutgrows, exp_alerts: []}
+
   - name: BiomatchStrangersMatch
     interval: 1m
     input_series:

@@ -73,7 +73,6 @@ struct attempts {
 
 struct call_times {
 	int64_t queue_ns, match_ns;
-	int64_t strangers_ns;            /* comparisons for the error rates alone */
 	int64_t submitted_ns, commit_ns; /* into the writer's queue; from there to the disk */
 	uint32_t decode_us, detect_us, align_us, embed_us, quality_us, liveness_us;
 };
@@ -104,6 +103,10 @@ struct service_call {
 	const struct pack *pack;    /* of the model in use when it began */
 	const struct pack *decider; /* of the model that has decided; NULL before */
 	struct rate_sample *sample; /* of a verification, for the error rates */
+
+	/* Follows the answer (afterwork.h); or NULL. Under overload it has no time to read the
+	 * store. */
+	void (*afterwork)(struct service_call *call, bool has_time);
 
 	struct call_questions questions;
 	struct call_subcalls subcalls;

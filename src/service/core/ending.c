@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "afterwork.h"
 #include "audit_entry.h"
 #include "base/clock.h"
 #include "base/log.h"
@@ -56,13 +57,10 @@ static void ending_wipe(uint8_t **data, size_t len)
 	*data = NULL;
 }
 
-/* Answers, and gives back what the call holds; what is secret in it is wiped. */
-static void ending_answer(struct service_call *call, enum grpc_status status, const char *message,
-			  struct bytes details)
+void call_release(struct service_call *call)
 {
 	struct service *service = call->service;
 
-	call->client.sink.finish(call->client.sink.ctx, status, message, details);
 	ending_wipe(&call->request.body, call->request.body_len);
 	ending_wipe(&call->reply, call->reply_len);
 	arena_deinit(&call->arena);
@@ -73,6 +71,18 @@ static void ending_answer(struct service_call *call, enum grpc_status status, co
 	if (--service->open == 0)
 		pthread_cond_broadcast(&service->idle);
 	pthread_mutex_unlock(&service->lock);
+}
+
+static void ending_answer(struct service_call *call, enum grpc_status status, const char *message,
+			  struct bytes details)
+{
+	if (call->afterwork)
+		afterwork_announce(call);
+	call->client.sink.finish(call->client.sink.ctx, status, message, details);
+	if (call->afterwork)
+		afterwork_submit(call);
+	else
+		call_release(call);
 }
 
 /* Adds the cause to errors of the store that many methods pass on. */
@@ -376,6 +386,9 @@ void call_conclude(struct service_call *call)
 		return;
 	}
 	call->job.shared = call->rpc->shared || call->outcome.change;
+	call->job.kind = call->item.priority != BATCH_BULK ? WRITER_URGENT
+			 : call->rpc->apply                ? WRITER_BULK
+							   : WRITER_PLAIN;
 	call->job.apply = ending_apply;
 	call->job.done = ending_done;
 	call->job.deadline_ns = call->rpc->apply ? call->client.deadline_ns : CLOCK_FOREVER;

@@ -58,11 +58,15 @@ struct feature {
 	int (*face_refers)(struct service_call *call, struct db_txn *txn,
 			   const struct referral *referral, struct bytes face, bool *is_same);
 
-	/* A verification: policy allows it; it is decided; its entry is on disk. */
+	/*
+	 * A verification: policy allows it; it is decided; its entry is on disk; its answer has
+	 * left. Under overload the last one has no snapshot.
+	 */
 	int (*claim_allowed)(struct service_call *call, const Biomatch__V1__VerifyRequest *request);
-	void (*claim_decided)(struct service_call *call, struct gallery_snapshot *snapshot,
-			      const struct claim *claim);
+	void (*claim_decided)(struct service_call *call, const struct claim *claim);
 	void (*claim_settled)(struct service_call *call, const struct claim *claim);
+	void (*claim_answered)(struct service_call *call, struct gallery_snapshot *snapshot,
+			       const struct claim *claim);
 
 	/* Thresholds, for a purpose that does not go by the pack's calibration alone. */
 	void (*comparison_calibrate)(const struct terms *terms, struct strictness *how);

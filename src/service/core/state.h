@@ -54,6 +54,7 @@ struct service {
 	struct denial_limits *denial_limits;
 	struct upkeep upkeep;
 	struct timers *timers;
+	struct afterwork *afterwork;
 	struct chore heads; /* that searches have asked for */
 
 	const struct feature *const *features;

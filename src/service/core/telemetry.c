@@ -139,7 +139,6 @@ static void telemetry_stages(struct service_call *call, struct metrics *metrics)
 		{"quality", times->quality_us * CLOCK_NS_PER_US},
 		{"liveness", times->liveness_us * CLOCK_NS_PER_US},
 		{"scan", times->match_ns},
-		{"strangers", times->strangers_ns},
 		{"commit", times->commit_ns},
 	};
 

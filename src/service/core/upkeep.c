@@ -82,6 +82,7 @@ void upkeep_tick(struct service *service)
 		.apply = upkeep_apply,
 		.done = upkeep_done,
 		.deadline_ns = CLOCK_FOREVER,
+		.kind = WRITER_BULK,
 		.shared = true,
 	};
 	upkeep_submit(service);

@@ -1,13 +1,15 @@
 /*
  * Who is in a gallery under two names? Each reference is searched for among those behind it, so
- * that every pair is compared once. One call does as much as fits into a slice of time, and makes
- * way for other searches after every pass.
+ * that every pair is compared once. One call does as much as fits into a slice of time.
  */
+#include <sys/param.h>
+
 #include "base/clock.h"
 #include "base/parse.h"
 #include "report.h"
 #include "search.h"
 #include "sieve.h"
+#include "store/gallery/alike.h"
 
 /* A call's work where nobody else searches. */
 #define DUPLICATES_SLICE_NS ((int64_t)1000000000)
@@ -15,26 +17,23 @@
 #define DUPLICATES_PAGE 1000
 /* Of one pass: its probes with their codes, and what it finds. */
 #define DUPLICATES_ARENA ((size_t)16 << 20)
+/* A screened pass compares about so many pairs, within these bounds of its references. */
+#define DUPLICATES_PASS_PAIRS 1000000000
+#define DUPLICATES_PASS_LEAST 256
+#define DUPLICATES_PASS_MOST  2048
 
 struct duplicates {
 	struct search search;   /* how strictly; it is shared with no other call */
 	uint64_t next_row, set; /* of whose templates it is a row */
 	struct sieve sieve;
 	uint64_t searched;
+	int64_t until_ns;
 	bool at_end, is_full;
 	/* What was found, with room for a page. */
 	Biomatch__V1__DuplicatePair **pairs;
 	struct outcome_score *scores; /* two for each pair */
 	char **crowded;
 	size_t n_pairs, n_crowded;
-};
-
-/* One pass: references and the searches for what looks like them. */
-struct duplicates_pass {
-	struct arena arena;
-	struct gallery_reference references[GALLERY_MAX_SEARCHES];
-	struct gallery_search searches[GALLERY_MAX_SEARCHES];
-	size_t n;
 };
 
 /* "set.row", as the response before gave it. */
@@ -68,7 +67,6 @@ static int duplicates_prepare(struct service_call *call)
 	all->scores = call_alloc(call, 2 * DUPLICATES_PAGE * sizeof(*all->scores));
 	all->crowded = call_alloc(call, DUPLICATES_PAGE * sizeof(*all->crowded));
 	call->search = &all->search;
-	call->item.priority = BATCH_BULK;
 	return all->pairs && all->scores && all->crowded ? 0 : BM_ENOMEM;
 }
 
@@ -116,37 +114,29 @@ static int duplicates_keep_result(struct service_call *call,
 	return error;
 }
 
-/* What no longer fits the page is searched for again with the next one. */
+/* A reference whose pairs no longer fit the page is searched for again with the next one. */
 static int duplicates_keep(struct service_call *call, struct gallery_snapshot *snapshot,
-			   struct duplicates_pass *pass)
+			   const struct gallery_reference *reference, struct gallery_search *search)
 {
 	struct duplicates *all = call->state;
-	int error = 0;
+	int error = sieve_apply(&all->sieve, snapshot, search, call->purpose->max_candidates);
 
-	for (size_t i = 0; !error && !all->is_full && i < pass->n; i++) {
-		struct gallery_search *search = &pass->searches[i];
-
-		error = sieve_apply(&all->sieve, snapshot, search, call->purpose->max_candidates);
-		if (error)
-			return error;
-		all->is_full = all->n_pairs + search->result.n > DUPLICATES_PAGE;
-		if (!all->is_full)
-			error = duplicates_keep_result(call, &pass->references[i], &search->result);
-	}
-	all->at_end = !all->is_full && pass->n < GALLERY_MAX_SEARCHES;
-	return error;
+	if (error)
+		return error;
+	all->is_full = all->n_pairs + search->result.n > DUPLICATES_PAGE;
+	return all->is_full ? 0 : duplicates_keep_result(call, reference, &search->result);
 }
 
 static struct gallery_search duplicates_search(struct service_call *call,
-					       struct duplicates_pass *pass, size_t i, size_t dim)
+					       const struct gallery_reference *reference,
+					       struct arena *arena)
 {
 	const struct duplicates *all = call->state;
-	const struct gallery_reference *reference = &pass->references[i];
 
 	return (struct gallery_search){
 		.probe = reference->embedding,
 		.from_reference = reference->row,
-		.dim = dim,
+		.dim = all->search.galleries->dim,
 		.recognisability = reference->recognisability,
 		.threshold = all->search.how.threshold,
 		.max_candidates = sieve_room(&all->sieve, call->purpose->max_candidates),
@@ -154,43 +144,125 @@ static struct gallery_search duplicates_search(struct service_call *call,
 		.other_than = reference->subject,
 		.from_row = reference->row + 1,
 		.fast = call->purpose->fast_search,
-		.bulk = true,
 		.stop = call_should_stop,
 		.stop_ctx = call,
-		.arena = &pass->arena,
+		.arena = arena,
 	};
 }
 
-/* Searches for as many references as share a pass. */
-static int duplicates_pass(struct service_call *call, struct gallery_snapshot *snapshot,
-			   const struct gallery_info *gallery, struct duplicates_pass *pass)
+/* Searches for the references in one pass over the gallery. */
+static int duplicates_search_together(struct service_call *call, struct gallery_snapshot *snapshot,
+				      const struct gallery_reference *references, size_t n,
+				      struct arena *arena)
 {
 	const struct gallery_crew crew = {search_share, call->service->scan};
-	struct gallery_search *list[GALLERY_MAX_SEARCHES];
+	struct gallery_search searches[GALLERY_MAX_SEARCHES], *list[GALLERY_MAX_SEARCHES];
 	struct duplicates *all = call->state;
-	int error = gallery_references_from(snapshot, gallery, all->next_row, clock_wall_ms(),
-					    &pass->arena, pass->references, GALLERY_MAX_SEARCHES,
-					    &pass->n);
+	int error = 0;
 
-	if (error || !pass->n) {
-		all->at_end = !pass->n;
-		return error;
+	for (size_t i = 0; i < n; i++) {
+		searches[i] = duplicates_search(call, &references[i], arena);
+		searches[i].bulk = true;
+		list[i] = &searches[i];
 	}
-	for (size_t i = 0; i < pass->n; i++) {
-		pass->searches[i] = duplicates_search(call, pass, i, gallery->dim);
-		list[i] = &pass->searches[i];
-	}
-	gallery_identify(snapshot, gallery, list, pass->n, &crew);
-	return duplicates_keep(call, snapshot, pass);
+	gallery_identify(snapshot, all->search.galleries, list, n, &crew);
+	for (size_t i = 0; !error && !all->is_full && i < n; i++)
+		error = duplicates_keep(call, snapshot, &references[i], &searches[i]);
+	return error;
 }
 
-/* Whether there is time for another pass. */
-static bool duplicates_go_on(const struct service_call *call, int64_t until_ns)
+/* Searches for one reference among the rows that are alike, or among all if those are too many. */
+static int duplicates_search_alike(struct service_call *call, struct gallery_snapshot *snapshot,
+				   const struct gallery_alike *alike, size_t i)
+{
+	struct duplicates *all = call->state;
+	struct arena arena;
+	struct gallery_search search = duplicates_search(call, &alike->references[i], &arena);
+	int error;
+
+	arena_init(&arena, DUPLICATES_ARENA);
+	search.named = alike->found[i].n <= GALLERY_MAX_ALIKE ? &alike->found[i] : NULL;
+	search.fast = false;
+	if (alike->found[i].n)
+		gallery_identify(snapshot, all->search.galleries,
+				 (struct gallery_search *[]){&search}, 1, alike->crew);
+	search.result.compared = alike->later - i;
+	error = duplicates_keep(call, snapshot, &alike->references[i], &search);
+	arena_deinit(&arena);
+	/* A search of all rows takes long, and many of them may follow. */
+	if (!search.named && clock_monotonic_ns() >= all->until_ns)
+		all->is_full = true;
+	return error;
+}
+
+/* Finds the few rows that are like each reference first, for all references at once. */
+static int duplicates_search_screened(struct service_call *call, struct gallery_snapshot *snapshot,
+				      const struct gallery_reference *references, size_t n,
+				      struct arena *arena)
+{
+	const struct gallery_crew crew = {search_share, call->service->scan};
+	const struct duplicates *all = call->state;
+	struct gallery_alike alike = {.references = references,
+				      .n = n,
+				      .threshold = all->search.how.threshold,
+				      .crew = &crew,
+				      .stop = call_should_stop,
+				      .stop_ctx = call};
+	int error = gallery_alike_find(snapshot, all->search.galleries, &alike, arena);
+
+	for (size_t i = 0; !error && !all->is_full && i < n; i++)
+		error = duplicates_search_alike(call, snapshot, &alike, i);
+	return error;
+}
+
+/* The next references, up to max, which is a multiple of GALLERY_MAX_SEARCHES. */
+static int duplicates_load(const struct duplicates *all, struct gallery_snapshot *snapshot,
+			   struct arena *arena, struct gallery_reference *out, size_t max,
+			   size_t *n)
+{
+	size_t more = GALLERY_MAX_SEARCHES;
+	int error = 0;
+
+	for (*n = 0; !error && *n < max && more == GALLERY_MAX_SEARCHES; *n += more)
+		error = gallery_references_from(
+			snapshot, all->search.galleries, *n ? out[*n - 1].row + 1 : all->next_row,
+			clock_wall_ms(), arena, out + *n, GALLERY_MAX_SEARCHES, &more);
+	return error;
+}
+
+static size_t duplicates_screened_at_once(const struct gallery_info *gallery)
+{
+	const size_t n = DUPLICATES_PASS_PAIRS / (gallery->encounters + 1);
+
+	return MAX(MIN(n, DUPLICATES_PASS_MOST) / DUPLICATES_PASS_LEAST, 1) * DUPLICATES_PASS_LEAST;
+}
+
+static int duplicates_pass(struct service_call *call, struct gallery_snapshot *snapshot,
+			   struct arena *arena)
+{
+	struct duplicates *all = call->state;
+	const bool screens = gallery_alike_suits(snapshot, all->search.galleries);
+	const size_t max =
+		screens ? duplicates_screened_at_once(all->search.galleries) : GALLERY_MAX_SEARCHES;
+	struct gallery_reference *references = arena_alloc(arena, max * sizeof(*references));
+	size_t n = 0;
+	int error =
+		references ? duplicates_load(all, snapshot, arena, references, max, &n) : BM_ENOMEM;
+
+	if (!error && n)
+		error = screens ? duplicates_search_screened(call, snapshot, references, n, arena)
+				: duplicates_search_together(call, snapshot, references, n, arena);
+	all->at_end = !all->is_full && n < max;
+	return error;
+}
+
+/* Whether there is time for another pass. Other bulk work may be waiting for this thread. */
+static bool duplicates_go_on(const struct service_call *call)
 {
 	const struct duplicates *all = call->state;
 	struct batch_stat others;
 
-	if (all->at_end || all->is_full || clock_monotonic_ns() >= until_ns)
+	if (all->at_end || all->is_full || clock_monotonic_ns() >= all->until_ns)
 		return false;
 	batch_pool_stat(call->service->scan, &others);
 	return !others.waiting;
@@ -198,14 +270,14 @@ static bool duplicates_go_on(const struct service_call *call, int64_t until_ns)
 
 static int duplicates_find(struct service_call *call, struct gallery_snapshot *snapshot)
 {
-	int64_t until_ns = clock_monotonic_ns() + DUPLICATES_SLICE_NS;
-	struct duplicates_pass *pass = call_alloc(call, sizeof(*pass));
 	struct duplicates *all = call->state;
 	struct gallery_info *gallery = call_alloc(call, sizeof(*gallery));
+	struct arena arena;
 	int error;
 
-	if (!pass || !gallery)
+	if (!gallery)
 		return BM_ENOMEM;
+	all->until_ns = clock_monotonic_ns() + DUPLICATES_SLICE_NS;
 	error = find_gallery(call, snapshot, call->request.galleries[0], "gallery", gallery);
 	if (!error)
 		error = strictness_of_search(call, gallery, 1, &all->search.how);
@@ -216,11 +288,11 @@ static int duplicates_find(struct service_call *call, struct gallery_snapshot *s
 	if (!error && all->set != gallery->set)
 		all->next_row = 0;
 	do {
-		arena_init(&pass->arena, DUPLICATES_ARENA);
+		arena_init(&arena, DUPLICATES_ARENA);
 		if (!error)
-			error = duplicates_pass(call, snapshot, gallery, pass);
-		arena_deinit(&pass->arena);
-	} while (!error && duplicates_go_on(call, until_ns));
+			error = duplicates_pass(call, snapshot, &arena);
+		arena_deinit(&arena);
+	} while (!error && duplicates_go_on(call));
 	sieve_close(&all->sieve);
 	return error;
 }

@@ -116,7 +116,7 @@ static int verify_judge(struct service_call *call, struct gallery_snapshot *snap
 		return error;
 	call->decider = claim->how.pack;
 	call->times.match_ns += clock_monotonic_ns() - began_ns;
-	FEATURES_CALL(call->service, claim_decided, call, snapshot, claim);
+	FEATURES_CALL(call->service, claim_decided, call, claim);
 	return 0;
 }
 
@@ -185,12 +185,39 @@ static int verify_decide(struct service_call *call, struct outcome *outcome)
 	return error ? error : verify_refer(call, call->state, &out->case_id);
 }
 
+/* The gallery may have changed since the decision. Returns false if its templates are gone. */
+static bool verify_find_again(struct gallery_snapshot *snapshot, struct claim *claim)
+{
+	struct gallery_info gallery, templates;
+
+	if (gallery_find(snapshot, claim->gallery.name, &gallery) ||
+	    match_templates_of(claim->view.pack, snapshot, &gallery, &templates) ||
+	    templates.set != claim->gallery.set)
+		return false;
+	claim->gallery = templates;
+	return true;
+}
+
+static void verify_afterwork(struct service_call *call, bool has_time)
+{
+	struct claim *claim = &((struct verify *)call->state)->claim;
+	struct gallery_snapshot *snapshot = NULL;
+	const bool is_open = has_time && claim->compared &&
+			     !gallery_snapshot_open(call->service->options.store, &snapshot);
+	const bool is_there = is_open && verify_find_again(snapshot, claim);
+
+	FEATURES_CALL(call->service, claim_answered, call, is_there ? snapshot : NULL, claim);
+	if (is_open)
+		gallery_snapshot_close(snapshot);
+}
+
 /* Nothing may show what was decided before its entry is on disk. */
 static void verify_settle(struct service_call *call)
 {
 	const struct verify *verify = call->state;
 
 	FEATURES_CALL(call->service, claim_settled, call, &verify->claim);
+	call->afterwork = verify_afterwork;
 }
 
 const struct rpc verify_rpc = {

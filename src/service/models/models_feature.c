@@ -35,7 +35,7 @@ const struct feature models_feature = {
 	.open = models_open,
 	.tick = models_tick,
 	.close = models_close,
-	.claim_settled = staging_offer_claim,
+	.claim_answered = staging_offer_claim,
 	.reference_stored = staging_put,
 	.reference_settled = staging_offer_reference,
 };

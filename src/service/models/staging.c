@@ -311,7 +311,8 @@ static int staging_compare(const struct staging_job *job, struct gallery_snapsho
 	if (error || claim.compared != job->compared)
 		return error;
 	strcpy(second.month, job->trial.month);
-	rate_sample_take(snapshot, &claim, &second);
+	rate_sample_take(&claim, &second);
+	rate_sample_meet(snapshot, &claim, &second);
 	staging_report(job, &second);
 	staging_count(job, &second);
 	return 0;
@@ -504,7 +505,8 @@ static bool staging_is_certain(const struct service_call *call, const struct cla
 	return claim_matched(claim) && call->sample->claim.place > rates_point(target);
 }
 
-void staging_offer_claim(struct service_call *call, const struct claim *claim)
+void staging_offer_claim(struct service_call *call, struct gallery_snapshot *snapshot,
+			 const struct claim *claim)
 {
 	struct staging_offer offer = {.row = claim->best.row,
 				      .probe = call->request.probes,
@@ -513,7 +515,7 @@ void staging_offer_claim(struct service_call *call, const struct claim *claim)
 				      .trial = call->sample};
 
 	/* Where the second model has decided, it has the template. */
-	if (!call->service->staging || !claim->compared || offer.probe->n_frames ||
+	if (!call->service->staging || !snapshot || !claim->compared || offer.probe->n_frames ||
 	    claim->view.pack != call->pack)
 		return;
 	if (staging_is_certain(call, claim))

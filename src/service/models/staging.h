@@ -21,7 +21,8 @@ void staging_tick(struct staging *staging);
 /* Once StageModel is on disk: whoever is enrolled before the next tick gets both templates, too. */
 void staging_begin(struct service_call *call);
 /* Once a call is on disk, the second model gets a copy of its picture; under load it may not. */
-void staging_offer_claim(struct service_call *call, const struct claim *claim);
+void staging_offer_claim(struct service_call *call, struct gallery_snapshot *snapshot,
+			 const struct claim *claim);
 void staging_offer_reference(struct service_call *call, const struct probe *probe, uint64_t row);
 
 /*

@@ -86,6 +86,13 @@ static int error_rates_part_ages(struct service_call *call,
 	return 0;
 }
 
+static int error_rates_await(struct service_call *call, struct outcome *outcome)
+{
+	(void)outcome;
+	service_await_afterwork(call->service);
+	return 0;
+}
+
 /* On the writer's thread, since what is counted reaches the store there. */
 static int error_rates_read(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
@@ -115,5 +122,6 @@ const struct rpc get_error_rates_rpc = {
 	.request = &biomatch__v1__get_error_rates_request__descriptor,
 	.audit = true,
 	.prepare = error_rates_prepare,
+	.read = error_rates_await,
 	.apply = error_rates_read,
 };

@@ -139,8 +139,8 @@ static void rate_sample_decide(struct rate_sample *trial, Biomatch__V1__Decision
 		rate_sample_month(clock_wall_ms(), trial->month);
 }
 
-static void rate_sample_meet(struct gallery_snapshot *snapshot, const struct claim *claim,
-			     struct rate_sample *trial)
+void rate_sample_meet(struct gallery_snapshot *snapshot, const struct claim *claim,
+		      struct rate_sample *trial)
 {
 	struct gallery_stranger met[RATE_SAMPLE_STRANGERS];
 	size_t n;
@@ -177,8 +177,7 @@ static void rate_sample_age(const struct claim *claim, struct rate_sample_group 
 	memcpy(group->group, ages[at].name, sizeof(group->group));
 }
 
-void rate_sample_take(struct gallery_snapshot *snapshot, const struct claim *claim,
-		      struct rate_sample *trial)
+void rate_sample_take(const struct claim *claim, struct rate_sample *trial)
 {
 	const struct keys *keys = claim->terms.service->options.keys;
 	float margin;
@@ -195,5 +194,4 @@ void rate_sample_take(struct gallery_snapshot *snapshot, const struct claim *cla
 	trial->claim.place = rate_sample_place_of(
 		claim, claim->best.score - fmaxf(margin, claim->best.deduction), claim->compared);
 	rate_sample_age(claim, &trial->groups[RATE_SAMPLE_STATED]);
-	rate_sample_meet(snapshot, claim, trial);
 }

@@ -48,11 +48,13 @@ struct rate_sample {
 
 /* The month of a time, UTC. */
 void rate_sample_month(int64_t ms, char out[RATE_SAMPLE_MONTH_LEN + 1]);
+/* Notes a claim that is decided. It is of this month, unless the sample has one. */
+void rate_sample_take(const struct claim *claim, struct rate_sample *trial);
 /*
- * Notes a claim that is decided, and compares its probe with strangers: some tens of microseconds.
- * What fails is not counted. It is of this month, unless the sample has one.
+ * Compares the probe of a claim that was compared with strangers, whose rows may have to be read
+ * from disk. A comparison that fails is not counted.
  */
-void rate_sample_take(struct gallery_snapshot *snapshot, const struct claim *claim,
+void rate_sample_meet(struct gallery_snapshot *snapshot, const struct claim *claim,
 		      struct rate_sample *trial);
 /* Corrects and places the scores with strangers, RATE_SAMPLE_STRANGERS at most; returns how many.
  */

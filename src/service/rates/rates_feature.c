@@ -11,6 +11,7 @@
 #include "live_fmr.h"
 #include "rate_counts.h"
 #include "service/core/feature.h"
+#include "watch/metrics/metrics.h"
 
 extern const struct rpc get_error_rates_rpc;
 
@@ -48,21 +49,28 @@ static int rates_claim_allowed(struct service_call *call,
 	return call->sample ? groups_take(call, request->groups, call->sample) : BM_ENOMEM;
 }
 
-static void rates_claim_decided(struct service_call *call, struct gallery_snapshot *snapshot,
-				const struct claim *claim)
+static void rates_claim_decided(struct service_call *call, const struct claim *claim)
+{
+	rate_sample_take(claim, call->sample);
+}
+
+static void rates_meet_strangers(struct service_call *call, struct gallery_snapshot *snapshot,
+				 const struct claim *claim)
 {
 	const int64_t began_ns = clock_monotonic_ns();
 
-	rate_sample_take(snapshot, claim, call->sample);
-	if (!claim->compared)
-		return;
+	rate_sample_meet(snapshot, claim, call->sample);
 	groups_compare(call, snapshot, claim, call->sample);
 	live_choose(call, claim);
-	call->times.strangers_ns = clock_monotonic_ns() - began_ns;
+	metrics_observe(call->service->options.metrics, METRICS_STAGE_TIME,
+			(const char *[]){"strangers"}, clock_monotonic_ns() - began_ns);
 }
 
-static void rates_claim_settled(struct service_call *call, const struct claim *claim)
+static void rates_claim_answered(struct service_call *call, struct gallery_snapshot *snapshot,
+				 const struct claim *claim)
 {
+	if (snapshot)
+		rates_meet_strangers(call, snapshot, claim);
 	live_count(call, claim);
 	rate_counts_count(call, call->sample);
 	groups_note(call, call->sample);
@@ -75,5 +83,5 @@ const struct feature rates_feature = {
 	.close = rates_close,
 	.claim_allowed = rates_claim_allowed,
 	.claim_decided = rates_claim_decided,
-	.claim_settled = rates_claim_settled,
+	.claim_answered = rates_claim_answered,
 };

@@ -75,8 +75,31 @@ static int enrol_prepare(struct service_call *call)
 		.max_candidates = call->purpose->max_candidates,
 		.other_than = request->subject_id,
 	};
-	call->search = request->refuse_duplicates ? &enrol->search : NULL;
+	call->search = request->refuse_duplicates || call->purpose->duplicate_check ? &enrol->search
+										    : NULL;
 	return 0;
+}
+
+/* Leaves out the search for a known subject, if only the purpose asks for it, and only for new
+ * ones. */
+static int enrol_spare_known(struct service_call *call)
+{
+	const Biomatch__V1__EnrolRequest *request = (const void *)call->request.message;
+	struct gallery_faces has;
+	struct db_txn txn;
+	int error;
+
+	if (request->refuse_duplicates ||
+	    call->purpose->duplicate_check != POLICY_CHECK_NEW_SUBJECTS)
+		return 0;
+	error = db_begin_read(call->service->options.db, &txn);
+	if (error)
+		return error;
+	error = further_load(call, &txn, request->gallery, call->request.subject, &has);
+	db_abort(&txn);
+	if (!error && has.n)
+		call->search = NULL;
+	return error;
 }
 
 static int enrol_face(struct service_call *call, struct faceworker *worker)
@@ -87,6 +110,8 @@ static int enrol_face(struct service_call *call, struct faceworker *worker)
 	enrol->search.probe = &enrol->reference;
 	if (enrol->reference.finding)
 		call->search = NULL;
+	else if (!error)
+		error = enrol_spare_known(call);
 	return error ? error : application_face(call, worker, &enrol->application);
 }
 
@@ -252,6 +277,10 @@ static int enrol_check_subject(struct service_call *call, struct db_txn *txn,
 	int error =
 		further_load(call, txn, call->request.galleries[0], call->request.subject, &has);
 
+	if (!error && !has.n && call->purpose->duplicate_check && !call->search)
+		error = call_fail(call, BM_EBUSY, NULL,
+				  "the subject was deleted meanwhile, and needs the duplicate "
+				  "check; try again");
 	if (!error && gallery_faces_find(&has, enrol->encounter.id))
 		error = BM_EEXISTS;
 	if (!error)

@@ -80,8 +80,10 @@ static int retention_erase_due(struct service *service, struct db_txn *txn, unsi
 
 int retention_apply(struct service *service, struct db_txn *txn, bool *more)
 {
+	/* One at a time while decisions wait for the writer. */
+	const unsigned max = writer_is_gentle(service->options.writer) ? 1 : ERASED_AT_ONCE;
 	bool left;
-	int error = retention_erase_due(service, txn, ERASED_AT_ONCE, &service->expired, &left);
+	int error = retention_erase_due(service, txn, max, &service->expired, &left);
 
 	*more |= left;
 	return error;

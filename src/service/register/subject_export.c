@@ -172,8 +172,10 @@ static int export_subject_prepare(struct service_call *call)
 {
 	const Biomatch__V1__ExportSubjectRequest *request = (const void *)call->request.message;
 	const struct wanted wanted = export_wanted(call);
+	const int error = access_check(call, request->purpose, &wanted);
 
-	return access_check(call, request->purpose, &wanted);
+	call->item.priority = BATCH_BULK; /* it searches the audit log */
+	return error;
 }
 
 /* The approval; an endpoint cannot approve its own export. */

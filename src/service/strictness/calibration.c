@@ -9,8 +9,6 @@
 #include "measurement.h"
 #include "service/core/times.h"
 
-/* References that a gallery may grow to, in those that were there when it was measured. */
-#define CALIBRATION_GROWTH 2
 #define CALIBRATION_DAY_MS (INT64_C(24) * 3600 * 1000)
 #define CALIBRATION_AGE_MS (366 * CALIBRATION_DAY_MS)
 /* With so much of its time or of its references used up, the log says so, as the alert does. */

@@ -7,6 +7,9 @@
 #include "service/decide/match.h"
 #include "store/gallery/gallery.h"
 
+/* References that a gallery may grow to, in those that were there when it was measured. */
+#define CALIBRATION_GROWTH 2
+
 /*
  * Sets the threshold of a search of galleries. One that was never measured is searched by the
  * pack's calibration, as far as that goes. BM_ETARGET, with the command to run, where the gallery

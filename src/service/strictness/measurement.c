@@ -56,26 +56,37 @@ static void measurement_name(uint32_t gallery, char out[NAME_LEN])
 	snprintf(out, NAME_LEN, "calibration/%" PRIu32, gallery);
 }
 
-int measurement_read(const struct service *service, const struct gallery_info *gallery,
-		     struct arena *arena, Biomatch__Node__V1__Measurement **out)
+int measurement_read_in(const struct gallery_store *store, struct db_txn *txn,
+			const struct gallery_info *gallery, struct arena *arena,
+			Biomatch__Node__V1__Measurement **out)
 {
 	ProtobufCMessage *message = NULL;
 	char name[NAME_LEN];
 	struct bytes packed;
+	int error;
+
+	*out = NULL;
+	measurement_name(gallery->id, name);
+	error = gallery_item(store, txn, name, arena, &packed);
+	if (error || !packed.data)
+		return error;
+	error = wire_unpack(&biomatch__node__v1__measurement__descriptor, arena, packed, &message);
+	*out = (Biomatch__Node__V1__Measurement *)message;
+	return error == BM_ENOMEM || !error ? error : BM_ECORRUPT;
+}
+
+int measurement_read(const struct service *service, const struct gallery_info *gallery,
+		     struct arena *arena, Biomatch__Node__V1__Measurement **out)
+{
 	struct db_txn txn;
 	int error = db_begin_read(service->options.db, &txn);
 
 	*out = NULL;
 	if (error)
 		return error;
-	measurement_name(gallery->id, name);
-	error = gallery_item(service->options.store, &txn, name, arena, &packed);
+	error = measurement_read_in(service->options.store, &txn, gallery, arena, out);
 	db_abort(&txn);
-	if (error || !packed.data)
-		return error;
-	error = wire_unpack(&biomatch__node__v1__measurement__descriptor, arena, packed, &message);
-	*out = (Biomatch__Node__V1__Measurement *)message;
-	return error == BM_ENOMEM || !error ? error : BM_ECORRUPT;
+	return error;
 }
 
 int measurement_write(const struct service *service, struct db_txn *txn, uint32_t gallery,

@@ -705,6 +705,9 @@ int gallery_rows_to_convert(struct gallery_snapshot *snapshot, const struct gall
  */
 int gallery_maintain(struct gallery_store *store, struct db_txn *txn, bool *more) BM_MUST_CHECK;
 
+/* The writer's thread: whether gallery_maintain takes smaller steps, because decisions wait. */
+void gallery_store_set_gentle(struct gallery_store *store, bool gentle);
+
 /*
  * Checks every record, row and count; calls report for each fault found. It also reports a gallery
  * that gallery_store_open would repair, but does not count that as a fault.

@@ -111,6 +111,11 @@ static int maintain_first(struct gallery_store *store, struct db_txn *txn, maint
 	return error == BM_ENOGALLERY ? 0 : error;
 }
 
+void gallery_store_set_gentle(struct gallery_store *store, bool gentle)
+{
+	store->is_gentle = gentle;
+}
+
 int gallery_maintain(struct gallery_store *store, struct db_txn *txn, bool *more)
 {
 	int error;

@@ -12,10 +12,14 @@
  * on the pages that LMDB holds, as it keeps those of its largest transaction for good.
  */
 #define STEP_ROWS 256
+/* While decisions wait, a step takes about as long as one of their commits. */
+#define STEP_ROWS_GENTLE 8
 /* The tiny segments of tests take several steps, too. */
 static inline size_t move_step_rows(const struct gallery_store *store)
 {
-	return store->segment_rows < 64 ? 1 : STEP_ROWS;
+	if (store->segment_rows < 64)
+		return 1;
+	return store->is_gentle ? STEP_ROWS_GENTLE : STEP_ROWS;
 }
 /* Moves rows to the tail, under the key that rows get there; they keep their numbers. */
 int rows_move(struct gallery_store *store, struct db_txn *txn, struct gallery_record *gallery,

@@ -83,15 +83,14 @@ bool reencode_wanted(struct db_txn *txn, const struct gallery_record *gallery)
 
 /* The oldest rows of the tail, as far as they are of another generation. */
 static size_t old_tail_rows(struct db_txn *txn, const struct gallery_record *gallery,
-			    uint64_t rows[STEP_ROWS])
+			    uint64_t rows[STEP_ROWS], size_t max)
 {
 	unsigned generation = row_generation(gallery->next_row);
 	struct db_each tail;
 	size_t n = 0;
 
 	tail_from(txn, gallery->set, 0, &tail);
-	while (n < STEP_ROWS && db_each_next(&tail) &&
-	       row_generation(key_row(tail.key)) != generation)
+	while (n < max && db_each_next(&tail) && row_generation(key_row(tail.key)) != generation)
 		rows[n++] = key_row(tail.key);
 	db_each_close(&tail);
 	return n;
@@ -112,7 +111,8 @@ int reencode_step(struct gallery_store *store, struct db_txn *txn, struct galler
 	unsigned generation = row_generation(gallery->next_row);
 	uint64_t rows[STEP_ROWS];
 	char name[GALLERY_NAME_MAX + 1];
-	size_t n = old_tail_rows(txn, gallery, rows);
+	size_t n =
+		old_tail_rows(txn, gallery, rows, store->is_gentle ? STEP_ROWS_GENTLE : STEP_ROWS);
 	int error = n ? rows_move(store, txn, gallery, rows, n) : move_segment(store, txn, gallery);
 
 	if (!error && !reencode_wanted(txn, gallery)) {

@@ -212,23 +212,41 @@ void writer_tell_group(struct member *group, unsigned n, int error)
 
 int job_queue_add(struct job_queue *queue, struct writer_job *job, unsigned capacity)
 {
-	if (queue->n == capacity)
+	const bool is_bulk = job->kind == WRITER_BULK;
+
+	if (queue->n == capacity || (is_bulk && queue->bulk >= capacity - capacity / 4))
 		return BM_EBUSY;
 	if (queue->n++)
 		queue->last->next = job;
 	else
 		queue->head = job;
 	queue->last = job;
+	queue->bulk += is_bulk;
 	return 0;
 }
 
-unsigned job_queue_take(struct job_queue *queue, struct member *group, unsigned max)
+unsigned job_queue_take(struct job_queue *queue, struct member *group, unsigned max,
+			unsigned max_bulk)
 {
-	unsigned n = 0;
+	struct writer_job **link = &queue->head, *kept = NULL;
+	unsigned n = 0, left = queue->n;
 
-	for (; queue->n && n < max; queue->n--) {
-		group[n++] = (struct member){.job = queue->head};
-		queue->head = queue->head->next;
+	for (; left && n < max; left--) {
+		struct writer_job *job = *link;
+		const bool is_bulk = job->kind == WRITER_BULK;
+
+		if (is_bulk && !max_bulk) {
+			kept = job;
+			link = &job->next;
+			continue;
+		}
+		*link = job->next;
+		group[n++] = (struct member){.job = job};
+		max_bulk -= is_bulk;
+		queue->bulk -= is_bulk;
 	}
+	if (!left)
+		queue->last = kept;
+	queue->n -= n;
 	return n;
 }

@@ -8,6 +8,7 @@
 #include <stdatomic.h>
 
 #include "base/pulse.h"
+#include "pace.h"
 #include "writer.h"
 
 /* A job of the group being written. */
@@ -25,13 +26,14 @@ struct member {
 /* Jobs that wait, the oldest first, under their owner's lock. Empty when all zeros. */
 struct job_queue {
 	struct writer_job *head, *last;
-	unsigned n;
+	unsigned n, bulk; /* all, and those of them that are WRITER_BULK */
 };
 
-/* BM_EBUSY where it has so many. */
+/* BM_EBUSY if it has so many jobs. Bulk jobs leave a quarter of the places to others. */
 int job_queue_add(struct job_queue *queue, struct writer_job *job, unsigned capacity) BM_MUST_CHECK;
-/* Moves up to max jobs into a group; returns how many. */
-unsigned job_queue_take(struct job_queue *queue, struct member *group, unsigned max);
+/* Moves up to max jobs into a group, max_bulk of them bulk jobs; returns how many. */
+unsigned job_queue_take(struct job_queue *queue, struct member *group, unsigned max,
+			unsigned max_bulk);
 
 /* Work between two groups that has the write transaction for itself. */
 struct writer_task {
@@ -53,6 +55,9 @@ struct writer {
 	const struct keys *keys;
 	struct writer_options options;
 	pthread_t thread;
+	/* The thread's own. */
+	struct pace pace;
+	bool upkeep_is_left;
 
 	pthread_mutex_t lock; /* all below but the thread's own */
 	pthread_cond_t work, task_done;

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "log_thread.h"
@@ -150,7 +151,8 @@ static void log_thread_take(struct log_thread *sharing)
 	if (sharing->n)
 		return;
 	pthread_mutex_lock(&sharing->lock);
-	sharing->n = job_queue_take(&sharing->queue, sharing->group, sharing->options.max_group);
+	sharing->n = job_queue_take(&sharing->queue, sharing->group, sharing->options.max_group,
+				    sharing->options.max_group);
 	pthread_mutex_unlock(&sharing->lock);
 }
 
@@ -634,17 +636,19 @@ static bool log_thread_is_closing(struct log_thread *sharing)
 static void *log_thread_run(void *arg)
 {
 	struct log_thread *sharing = arg;
+	unsigned failures = 0;
 	bool reached = true;
 
 	pthread_setname_np(pthread_self(), "sharedlog");
 	while (log_thread_wait(sharing,
-			       !reached             ? RETRY_MS
+			       !reached ? backoff_ms(RETRY_MS, 2 * RETRY_MS, failures - 1)
 			       : sharing->is_behind ? 0
 						    : LOOK_MS,
 			       reached)) {
 		int fault = atomic_load(&sharing->fault);
 
 		reached = !fault && log_thread_step(sharing);
+		failures = reached ? 0 : failures + 1;
 		if (!reached)
 			log_thread_refuse_queue(sharing, fault ? fault : BM_ELOG,
 						fault || log_thread_is_closing(sharing));

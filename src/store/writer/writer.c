@@ -1,6 +1,7 @@
 #include "group.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/log.h"
@@ -8,7 +9,7 @@
 #include "store/audit/audit.h"
 #include "store/audit/index.h"
 
-/* Under steady load upkeep takes a step after so many commits. */
+/* Under steady load upkeep takes a step after so many commits, unless it rests. */
 #define UPKEEP_COMMITS 16
 /* After a step that failed, a full store for one, the next is this many groups away. */
 #define UPKEEP_REST 1024
@@ -64,21 +65,50 @@ static bool writer_run_task(struct writer *writer)
 	return true;
 }
 
-/* Waits for jobs or a task; false when there are none and there will be no more. */
+bool writer_is_gentle(const struct writer *writer)
+{
+	return pace_is_gentle(&writer->pace, clock_monotonic_ns());
+}
+
+static bool writer_rests(const struct writer *writer)
+{
+	return pace_rests(&writer->pace, clock_monotonic_ns());
+}
+
+/* Under the lock: the bulk jobs that the next group may have. */
+static unsigned writer_bulk_allowed(const struct writer *writer)
+{
+	if (writer->closing || !writer_is_gentle(writer))
+		return writer->options.max_group;
+	return writer_rests(writer) ? 0 : PACE_BULK_JOBS;
+}
+
+/* Under the lock. */
+static bool writer_is_wanted(const struct writer *writer)
+{
+	return writer->queue.n > writer->queue.bulk || writer->task || writer->closing ||
+	       (writer->queue.bulk && writer_bulk_allowed(writer));
+}
+
+/* Waits for jobs, a task or the end of a rest; false when there will be no more. */
 static bool writer_take_group(struct writer *writer, unsigned *taken)
 {
 	bool goes_on;
 
 	pthread_mutex_lock(&writer->lock);
-	while (!writer->queue.n && !writer->task && !writer->closing) {
-		int64_t wait_ns = writer_next_wait_ns(writer) - clock_monotonic_ns();
+	while (!writer_is_wanted(writer)) {
+		int64_t until_ns = writer_next_wait_ns(writer), wait_ns;
 
+		if (writer->queue.bulk || writer->upkeep_is_left)
+			until_ns = MIN(until_ns, writer->pace.rest_until_ns);
+		wait_ns = until_ns - clock_monotonic_ns();
 		if (wait_ns <= 0)
 			break;
 		pulse_wait(&writer->pulse, &writer->work, &writer->lock, wait_ns);
 	}
 	goes_on = writer->queue.n || writer->task || !writer->closing;
-	*taken = job_queue_take(&writer->queue, writer->group, writer->options.max_group);
+	*taken = job_queue_take(&writer->queue, writer->group, writer->options.max_group,
+				writer_bulk_allowed(writer));
 	pthread_mutex_unlock(&writer->lock);
 	return goes_on;
 }
@@ -187,7 +217,7 @@ static bool writer_jobs_wait(struct writer *writer)
 	bool waiting;
 
 	pthread_mutex_lock(&writer->lock);
-	waiting = writer->queue.n || writer->task || writer->closing;
+	waiting = writer_is_wanted(writer);
 	pthread_mutex_unlock(&writer->lock);
 	return waiting;
 }
@@ -211,6 +241,43 @@ static void writer_scrub(struct writer *writer, bool whole)
 	}
 }
 
+static bool writer_group_has(const struct writer *writer, unsigned n, enum writer_job_kind kind)
+{
+	while (n && writer->group[n - 1].job->kind != kind)
+		n--;
+	return n;
+}
+
+static void writer_serve_group(struct writer *writer, unsigned n)
+{
+	const int64_t began_ns = clock_monotonic_ns();
+	int error;
+
+	if (writer_group_has(writer, n, WRITER_URGENT))
+		pace_note_urgent(&writer->pace, began_ns);
+	error = writer_write_group(writer, n);
+	if (writer_group_has(writer, n, WRITER_BULK))
+		pace_note_step(&writer->pace, began_ns, clock_monotonic_ns());
+	writer_note_group(writer, writer->group, n, error);
+	writer_tell_group(writer->group, n, error);
+}
+
+/* Steps of upkeep until a job waits or the writer has to rest, and then the scrub. */
+static void writer_keep_up(struct writer *writer)
+{
+	const int64_t began_ns = clock_monotonic_ns();
+	bool did = false;
+
+	do {
+		gallery_store_set_gentle(writer->store, writer_is_gentle(writer));
+		writer->upkeep_is_left = writer_upkeep(writer);
+		did |= writer->upkeep_is_left;
+	} while (writer->upkeep_is_left && !writer_is_gentle(writer) && !writer_jobs_wait(writer));
+	writer_scrub(writer, false);
+	if (did)
+		pace_note_step(&writer->pace, began_ns, clock_monotonic_ns());
+}
+
 static void *writer_run(void *arg)
 {
 	struct writer *writer = arg;
@@ -219,28 +286,27 @@ static void *writer_run(void *arg)
 	pthread_setname_np(pthread_self(), "writer");
 	priority_prompt();
 	/* What an earlier daemon left undone, a move to another key or an erasure, continues. */
-	while (writer_upkeep(writer) && !writer_jobs_wait(writer))
-		;
-	writer_scrub(writer, false);
+	writer_keep_up(writer);
 	while (writer_take_group(writer, &n)) {
-		if (n) {
-			int error = writer_write_group(writer, n);
+		/* Bulk jobs begin the next rest, so upkeep gets its turn by this. */
+		const bool has_rested = !writer_rests(writer);
 
-			writer_note_group(writer, writer->group, n, error);
-			writer_tell_group(writer->group, n, error);
-		}
+		if (n)
+			writer_serve_group(writer, n);
 		/* It may wait for the log, and looks whether jobs have come meanwhile. */
 		while (writer_run_task(writer))
 			;
 		writer_end_waits(writer);
 		writer->upkeep_rest -= writer->upkeep_rest > 0;
 		jobs += n;
-		if (++since_upkeep >= UPKEEP_COMMITS || jobs >= UPKEEP_JOBS ||
-		    !writer_jobs_wait(writer)) {
+		if (++since_upkeep < UPKEEP_COMMITS && jobs < UPKEEP_JOBS &&
+		    writer_jobs_wait(writer))
+			continue;
+		if (has_rested) {
 			since_upkeep = jobs = 0;
-			while (writer_upkeep(writer) && !writer_jobs_wait(writer))
-				;
-			writer_scrub(writer, false);
+			writer_keep_up(writer);
+		} else {
+			writer->upkeep_is_left = true; /* it may be: the end of the rest shows */
 		}
 	}
 	db_end_scrub(writer->db);

@@ -35,6 +35,13 @@ struct writer;
 struct sharedlog;
 struct sharedlog_node;
 
+/* How a job takes part in the writer's pace (pace.h). */
+enum writer_job_kind {
+	WRITER_PLAIN,  /* never waits for others, and makes none wait */
+	WRITER_URGENT, /* a person waits for it */
+	WRITER_BULK,   /* makes way for urgent ones */
+};
+
 struct writer_job {
 	struct writer_job *next; /* the writer's */
 
@@ -43,6 +50,7 @@ struct writer_job {
 	/* Told the outcome: 0 once durable. The job is the caller's again. */
 	void (*done)(struct writer_job *job, int error);
 
+	enum writer_job_kind kind;
 	bool shared; /* changes galleries */
 	bool has_request;
 	struct requests_id id;
@@ -74,6 +82,10 @@ int writer_open(struct db *db, struct gallery_store *store, const struct keys *k
  * returned: who submits has ended before.
  */
 void writer_close(struct writer *writer);
+
+/* The writer's thread: whether urgent jobs are coming, so that long work should take small steps.
+ */
+bool writer_is_gentle(const struct writer *writer);
 
 #define WRITER_MESSAGE_MAX 256
 struct writer_sharing {

@@ -317,6 +317,14 @@ BiomatchCalibrationEnds:
   test: above 0.9
   nodes: max
 
+BiomatchGalleryOutgrows:
+  summary: A gallery is about to outgrow a purpose that searches it, or already has.
+  severity: warning
+  what: biomatch_gallery_size_used_ratio
+  by: [gallery, limit]
+  test: above 0.8
+  nodes: max
+
 BiomatchStrangersMatch:
   summary: The people of a gallery match each other more often than a purpose's target allows.
   severity: warning

@@ -37,8 +37,9 @@ class Writes(Table):
             return
         new = Encounter(encounter, self.faces.face(face), kind, captured, periods and self.period + periods)
         expiry = {"expires_at": {"seconds": self.end(new.expires)}} if periods else {}
-        answer = self.to_subject(rpc, gallery, subject, refuse_duplicates=unique,
-                                 **self.facts(encounter, face, purpose, captured, encounter_type=kind, **expiry))
+        by_policy = unique and purpose == "plain"  # the purpose asks for the search, in place of the caller
+        answer = self.to_subject(rpc, gallery, subject, refuse_duplicates=unique and not by_policy,
+                                 **self.facts(encounter, face, "searched" if by_policy else purpose, captured, encounter_type=kind, **expiry))
         self.agree(answer, lambda model: model.galleries[gallery].enrol(getattr(answer, "case_id", ""), subject, new, purpose, unique))
 
     def replace(self, gallery, subject, encounter, face, captured, purpose):

@@ -24,6 +24,7 @@ PURPOSES = {
     "newest": "supersede: true",
     "strict": "faces_differ: refer",
     "careful": "faces_differ: refer, cases: {open: [duplicate, faces_differ], keep: %ds}" % ((CASE_PERIODS - 0.5) * PERIOD),
+    "searched": "duplicate_check: always",
     "worn": "renewals: true",
 }
 POLICY = "version: test\ndeployment: example\npurposes:\n" + "".join(

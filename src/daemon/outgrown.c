@@ -1,0 +1,103 @@
+#include "outgrown.h"
+
+#include <inttypes.h>
+#include <math.h>
+
+#include "metrics.gen.h"
+#include "store/gallery/gallery.h"
+
+/* As in the alert BiomatchGalleryOutgrows. */
+#define OUTGROWN_WARN 0.8
+/* Galleries beyond so many have series only while they are near a limit, up to twice as many. */
+#define OUTGROWN_GALLERIES 32
+
+static double outgrown_used(const struct gallery_info *gallery, const struct service_limit *limit)
+{
+	return *limit->purpose ? (double)gallery->encounters / fmax((double)limit->references, 1)
+			       : 0;
+}
+
+/* Replaces a gallery by the next one; a zeroed one by the first. Returns false at the end. */
+static bool outgrown_next(struct gallery_snapshot *snapshot, struct gallery_info *gallery,
+			  int *error)
+{
+	const struct gallery_info last = *gallery;
+	size_t n = 0;
+
+	if (!*error)
+		*error = gallery_list(snapshot, last.name, gallery, 1, &n);
+	return !*error && n;
+}
+
+static void outgrown_print_gallery(const struct gallery_info *gallery,
+				   const struct service_limits *limits)
+{
+	const struct service_limit *designed = &limits->designed, *calibrated = &limits->calibrated;
+
+	if (outgrown_used(gallery, designed) > OUTGROWN_WARN)
+		printf("warning: gallery %s has %" PRIu64
+		       " references, and purpose %s is designed for %" PRIu64
+		       "; raise its gallery_size\n",
+		       gallery->name, gallery->encounters, designed->purpose, designed->references);
+	if (outgrown_used(gallery, calibrated) > OUTGROWN_WARN)
+		printf("warning: gallery %s has %" PRIu64
+		       " references, and purpose %s cannot search more than %" PRIu64
+		       "; %srun `biomatch calibrate --gallery=%s`\n",
+		       gallery->name, gallery->encounters, calibrated->purpose,
+		       calibrated->references,
+		       calibrated->can_measure ? "" : "give it `calibration: gallery`, and ",
+		       gallery->name);
+}
+
+int outgrown_print(const struct policy *policy, const struct pack *pack,
+		   struct gallery_store *store)
+{
+	struct gallery_snapshot *snapshot;
+	struct gallery_info gallery = {0};
+	struct service_limits limits;
+	int error = gallery_snapshot_open(store, &snapshot);
+
+	if (error)
+		return error;
+	while (outgrown_next(snapshot, &gallery, &error)) {
+		error = service_limits_under(policy, pack, store, snapshot, &gallery, &limits);
+		if (!error)
+			outgrown_print_gallery(&gallery, &limits);
+	}
+	gallery_snapshot_close(snapshot);
+	return error;
+}
+
+static void outgrown_write(const struct gallery_info *gallery, const struct service_limit *limit,
+			   const char *name, FILE *out)
+{
+	metrics_write_sample(out, &metric_gallery_size_used_ratio,
+			     (const char *[]){gallery->name, limit->purpose, name},
+			     outgrown_used(gallery, limit));
+}
+
+int outgrown_scrape(const struct ops *ops, FILE *out)
+{
+	struct gallery_snapshot *snapshot;
+	struct gallery_info gallery = {0};
+	struct service_limits limits;
+	int error = gallery_snapshot_open(ops->store, &snapshot);
+	size_t n = 0;
+
+	if (error)
+		return error;
+	metrics_write_head(out, &metric_gallery_size_used_ratio);
+	while (n < 2 * OUTGROWN_GALLERIES && outgrown_next(snapshot, &gallery, &error)) {
+		error = service_limits(ops->service, snapshot, &gallery, &limits);
+		if (error || !*limits.designed.purpose ||
+		    (n >= OUTGROWN_GALLERIES &&
+		     fmax(outgrown_used(&gallery, &limits.designed),
+			  outgrown_used(&gallery, &limits.calibrated)) <= OUTGROWN_WARN))
+			continue;
+		outgrown_write(&gallery, &limits.designed, "gallery_size", out);
+		outgrown_write(&gallery, &limits.calibrated, "calibration", out);
+		n++;
+	}
+	gallery_snapshot_close(snapshot);
+	return error;
+}
