@@ -247,6 +247,8 @@ LIBS_openblas_test := -lopenblas
 # The cases of promtool, which it reads, are YAML.
 $B/tests/unit/alerts/rules_test: $B/lib/libconf.a
 LIBS_rules_test := $B/lib/libconf.a $B/lib/libbase.a -lyaml -lxxhash -lsystemd
+$B/tests/unit/dump/long_reads_test: $B/lib/libbackup.a
+LIBS_long_reads_test := $(foreach d,backup db keys base,$B/lib/lib$d.a) $(LIBS_db) $(LIBS_base)
 LIBS_order_test := $(addprefix -Wl$(comma)--wrap=,order_rows_due order_admit catalog_is_ordered db_commit blocks_write)
 LIBS_access_test := -Wl,--wrap=audit_search
 LIBS_face_test := -lturbojpeg
@@ -298,7 +300,7 @@ $B/unmended/source.o: $B/unmended/source.c
 
 SHIMS         := $B/tests/crash/shim.so $B/tests/crash/alloc.so $B/tests/e2e/deaf.so $B/tests/e2e/slow.so \
                  $B/tests/e2e/seeded/biomatchd
-CRASH_MODULES := $(call uniq,writer $(call linked,writer) audit $(call linked,audit))
+CRASH_MODULES := backup $(call uniq,writer $(call linked,writer) audit $(call linked,audit))
 CRASH_LIBS    := $(foreach d,$(CRASH_MODULES),$B/lib/lib$d.a)
 CRASH_SRC     := $(addprefix tests/crash/,powercut_test.c driver.c disk.c)
 $B/tests/crash/powercut_test: $(CRASH_SRC) $(wildcard tests/crash/*.h tests/support/*.h) \

@@ -10,7 +10,7 @@ LIBRARY_DIRS := base base/batch base/conf base/text \
                 face face/document face/nn face/pack face/quality face/worker \
                 net net/client net/wire \
                 watch/alerts watch/console watch/metrics \
-                store/audit store/changes store/db store/dump store/gallery store/keys store/sharedlog store/writer \
+                store/audit store/backup store/changes store/db store/dump store/gallery store/keys store/sharedlog store/writer \
                 policy passport service gateway tools/hub
 PROGRAM_DIRS := daemon cli face/sandbox gateway/mosip gateway/osia tools/annotate tools/calibrate tools/packs
 
@@ -103,6 +103,8 @@ HEADERS_keys := keys.h envelope.h
 DEPS_audit    := base wire db keys
 HEADERS_audit := archive.h audit.h index.h search.h
 
+DEPS_backup := base db keys
+
 DEPS_changes    := base db keys
 HEADERS_changes := changes.h requests.h
 
@@ -123,10 +125,10 @@ DEPS_passport    := base
 HEADERS_passport := passive.h csca.h
 
 DEPS_service := base text accuracy passport wire audit changes score gallery keys pack policy writer batch worker face db \
-                metrics quality client neighbours
+                metrics quality client neighbours backup
 
 DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog policy batch worker \
-               service net score metrics alerts console audit dump client
+               service net score metrics alerts console audit backup dump client
 
 DEPS_cli := text alerts passport accuracy base conf client wire audit keys
 LIBS_cli := -ljansson -lncurses

@@ -176,6 +176,22 @@ groups:
           summary: "A part of the daemon hangs."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstalled
 
+      - alert: BiomatchBackupOld
+        expr: biomatch_backup_age_seconds > 129600
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The store has no good backup from the last 36 hours."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchbackupold
+
+      - alert: BiomatchBackupFailed
+        expr: biomatch_backup_failed > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last backup has failed."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchbackupfailed
+
       - alert: BiomatchCertificateExpires
         expr: biomatch_certificate_expiry_seconds - time() < 1814400 unless biomatch_certificate_expiry_seconds - time() >= 0.2 * biomatch_certificate_lifetime_seconds
         for: 5m

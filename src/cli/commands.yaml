@@ -639,7 +639,7 @@ commands:
     options: [request-id]
     examples: subject approve-export residents A123 officer.pub
     manual: >-
-      Approves that another endpoint exports a subject's data within 15 minutes, sealed to the X25519 public key in KEY.
+      Approves that another endpoint exports a subject's data within 15 minutes, sealed to the public key in KEY.
 
   subject export:
     usage: GALLERY SUBJECT KEY FILE

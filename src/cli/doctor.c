@@ -32,12 +32,14 @@
 #include "fetch.h"
 #include "local.h"
 
-#define URI_PREFIX       "biomatch://"
-#define DAY_S            86400
-#define SIZE_USED        0.8 /* as in the alert BiomatchGalleryOutgrows */
-#define WAIT_MS          3000
-#define LEAST_SPACE      ((uint64_t)1 << 30)
-#define CONNECTION_FILES 64 /* what the daemon has open beside its connections */
+#define URI_PREFIX         "biomatch://"
+#define DAY_S              86400
+#define SIZE_USED          0.8 /* as in the alert BiomatchGalleryOutgrows */
+#define WAIT_MS            3000
+#define LEAST_SPACE        ((uint64_t)1 << 30)
+#define CONNECTION_FILES   64 /* what the daemon has open beside its connections */
+#define BACKUP_KEY         "/etc/biomatchd/backup.pub"
+#define BACKUP_OLD_SECONDS (36 * 3600) /* as for the alert BiomatchBackupOld */
 
 enum verdict { DOCTOR_GOOD, DOCTOR_WARN, DOCTOR_WRONG };
 
@@ -408,6 +410,54 @@ static void doctor_size(struct doctor *d, const char *line)
 		   gallery, 100 * used, limit, purpose);
 }
 
+/* Whether the packages' units are this configuration's. */
+static bool doctor_has_units(const struct doctor *d)
+{
+	return !d->cli->options.config && !access("/run/systemd/system", F_OK);
+}
+
+/* Returns the value of a metric without labels, or -1. */
+static double doctor_metric(const char *metrics, const char *name)
+{
+	char start[80];
+	const int len = snprintf(start, sizeof(start), "\n%s ", name);
+	const char *line = strstr(metrics, start);
+
+	return line ? strtod(line + len, NULL) : -1;
+}
+
+static void doctor_backup(struct doctor *d, const char *metrics)
+{
+	static const char *const is_failed[] = {"systemctl", "--quiet", "is-failed",
+						"biomatchd-backup.service", NULL};
+	static const char *const has_timer[] = {"systemctl", "--quiet", "is-enabled",
+						"biomatchd-backup.timer", NULL};
+	const double age = doctor_metric(metrics, "biomatch_backup_age_seconds");
+	char last[64] = "there is no good one yet";
+
+	/* A service of an earlier version does not say. */
+	if (age < 0)
+		return;
+	/* Without any, the age counts from 1970. */
+	if (age < (double)time(NULL) / 2)
+		snprintf(last, sizeof(last), "the last good one is %.0f hours old",
+			 floor(age / 3600));
+	if (doctor_has_units(d) && access(BACKUP_KEY, F_OK) && local_run(has_timer))
+		doctor_say(d, DOCTOR_WARN, "backup",
+			   "make that key (install.md, Back it up); if another machine takes the "
+			   "backups, systemctl disable --now biomatchd-backup.timer",
+			   "the timer makes none without " BACKUP_KEY "; %s", last);
+	else if (doctor_metric(metrics, "biomatch_backup_failed") > 0 ||
+		 (doctor_has_units(d) && local_run(is_failed)))
+		doctor_say(d, DOCTOR_WARN, "backup",
+			   "journalctl -u biomatchd-backup says why; then systemctl start "
+			   "biomatchd-backup",
+			   "the last one has failed; %s", last);
+	else
+		doctor_say(d, age > BACKUP_OLD_SECONDS ? DOCTOR_WARN : DOCTOR_GOOD, "backup",
+			   "systemctl start biomatchd-backup, or biomatchd --backup", "%s", last);
+}
+
 static void doctor_samples(struct doctor *d, const char *host, uint16_t port)
 {
 	char *text, *rest;
@@ -415,6 +465,7 @@ static void doctor_samples(struct doctor *d, const char *host, uint16_t port)
 
 	if (fetch_page(host, port, "/metrics", WAIT_MS, &text, &ok))
 		return;
+	doctor_backup(d, text);
 	for (const char *line = strtok_r(text, "\n", &rest); ok && line;
 	     line = strtok_r(NULL, "\n", &rest)) {
 		if (strlen(line) > 2)
@@ -454,7 +505,7 @@ static void doctor_boot(struct doctor *d)
 	char missing[128] = "", fix[160];
 	size_t len = 0;
 
-	if (d->cli->options.config || access("/run/systemd/system", F_OK))
+	if (!doctor_has_units(d))
 		return;
 	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
 		if (!local_run(
@@ -467,7 +518,7 @@ static void doctor_boot(struct doctor *d)
 		doctor_say(d, DOCTOR_WARN, "boot", fix, "after a reboot this does not start:%s",
 			   missing);
 	else
-		doctor_say(d, DOCTOR_GOOD, "boot", NULL, "the service and its backups start");
+		doctor_say(d, DOCTOR_GOOD, "boot", NULL, "the service and its timer start");
 }
 
 /* The service's user: whoever owns the store. */

@@ -16,13 +16,14 @@
 #include "base/unfinished.h"
 #include "base/version.h"
 #include "daemon.h"
+#include "match/score/score.h"
 #include "offline.h"
 #include "process.h"
 
 #define DEFAULT_CONFIG "/etc/biomatchd/biomatchd.yaml"
 
 struct arguments {
-	const char *config, *port_file, *backup, *restore, *dump, *load, *key;
+	const char *config, *port_file, *backup, *index, *restore, *dump, *load, *key;
 	struct offline_trust trust;
 	bool check, fsck, digest, log_init, log_seed, log_upgrade;
 };
@@ -33,6 +34,7 @@ enum {
 	KEY_FSCK,
 	KEY_DIGEST,
 	KEY_BACKUP,
+	KEY_INCREMENTAL,
 	KEY_RESTORE,
 	KEY_DUMP,
 	KEY_LOAD,
@@ -51,6 +53,9 @@ static const struct argp_option option_list[] = {
 	{"digest", KEY_DIGEST, NULL, 0,
 	 "Let --fsck end with a digest of what the store holds, to compare it with another", 0},
 	{"backup", KEY_BACKUP, "FILE", 0, "Back the store up to a new file sealed to --key", 0},
+	{"incremental", KEY_INCREMENTAL, "INDEX", 0,
+	 "Let --backup hold only the changes since the backup that wrote INDEX, and replace INDEX",
+	 0},
 	{"restore", KEY_RESTORE, "FILE", 0, "Make the store from a backup opened with --key", 0},
 	{"dump", KEY_DUMP, "FILE", 0,
 	 "Write what the store holds to a new file, readable without the store key, sealed to "
@@ -58,7 +63,8 @@ static const struct argp_option option_list[] = {
 	 0},
 	{"load", KEY_LOAD, "FILE", 0, "Make the store from a dump opened with --key", 0},
 	{"key", KEY_KEY, "FILE", 0,
-	 "An X25519 key in PEM: public to back up and dump, private to restore and load", 0},
+	 "A P-256 or X25519 key in PEM: public to back up and dump, private to restore and load",
+	 0},
 	{"public-key", KEY_PUBLIC_KEY, "FILE", 0,
 	 "A key, PEM, that may have signed the audit log: --fsck judges signatures; repeatable", 0},
 	{"log-init", KEY_LOG_INIT, NULL, 0,
@@ -101,6 +107,9 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 	case KEY_BACKUP:
 		a->backup = value;
 		return 0;
+	case KEY_INCREMENTAL:
+		a->index = value;
+		return 0;
 	case KEY_RESTORE:
 		a->restore = value;
 		return 0;
@@ -135,6 +144,8 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 				   "nothing else");
 		if (a->trust.n && !a->fsck)
 			argp_error(state, "--public-key is for --fsck");
+		if (a->index && (!a->backup || !*a->index || !strcmp(a->index, a->backup)))
+			argp_error(state, "--incremental is for --backup, and names another file");
 		if (a->digest && !a->fsck)
 			argp_error(state, "--digest is for --fsck");
 		return 0;
@@ -241,6 +252,10 @@ static int main_work_offline(const struct arguments *a, const struct conf *conf)
 		snprintf(message, sizeof(message), "%.300s: %s", conf->store.path, strerror(errno));
 		return main_fail(BM_EIO, message);
 	}
+	/* All kernels compute the same bits, so match.kernel need not suit this machine. */
+	error = score_init(NULL);
+	if (error)
+		return main_fail(error, message);
 	if (a->fsck)
 		error = offline_fsck(conf, &a->trust, a->digest, message);
 	else if (a->log_init)
@@ -250,7 +265,7 @@ static int main_work_offline(const struct arguments *a, const struct conf *conf)
 	else if (a->log_upgrade)
 		error = offline_log_upgrade(conf, message);
 	else if (a->backup)
-		error = offline_backup(conf, a->backup, a->key, message);
+		error = offline_backup(conf, a->backup, a->index, a->key, message);
 	else if (a->restore)
 		error = offline_restore(conf, a->restore, a->key, message);
 	else if (a->dump)

@@ -83,6 +83,12 @@ biomatch_store_readers:
 biomatch_store_oldest_reader_commits:
   kind: gauge
   help: Commits since the oldest open read transaction began; their pages cannot be reused.
+biomatch_backup_age_seconds:
+  kind: gauge
+  help: Seconds since the last good backup of this store ended; since 1970 if there was none.
+biomatch_backup_failed:
+  kind: gauge
+  help: 1 if a backup has failed or was killed, and none has succeeded since.
 biomatch_audit_entries_total:
   kind: counter
   help: Entries of the audit log.

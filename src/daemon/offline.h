@@ -36,9 +36,13 @@ int offline_judge_policy(struct gallery_store *store, const struct pack *pack,
  */
 int offline_check_models(const struct conf *conf, const struct policy *policy,
 			 char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
-/* Checks the store, then copies it as of one moment into a new file, sealed to a public key. */
-int offline_backup(const struct conf *conf, const char *file, const char *public_key,
-		   char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
+/*
+ * Checks the store, then copies it as of one moment into a new file, sealed to a public key. If the
+ * file `index` exists, only the changes since the backup that wrote it are copied. It is then
+ * replaced. NULL for a backup that no other follows.
+ */
+int offline_backup(const struct conf *conf, const char *file, const char *index,
+		   const char *public_key, char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 /* Makes the store of a configuration that has none yet from a backup, once that is checked. */
 int offline_restore(const struct conf *conf, const char *file, const char *private_key,
 		    char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;

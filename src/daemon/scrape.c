@@ -14,6 +14,7 @@
 #include "passport/passive.h"
 #include "store/audit/audit.h"
 #include "store/audit/index.h"
+#include "store/backup/backup.h"
 #include "store/changes/changes.h"
 #include "store/writer/writer.h"
 
@@ -168,6 +169,16 @@ static void scrape_write_store(const struct ops *ops, FILE *out)
 	metrics_write_value(out, &metric_store_disk_left_bytes, (double)room.disk.left);
 	metrics_write_value(out, &metric_store_readers, db.readers);
 	metrics_write_value(out, &metric_store_oldest_reader_commits, (double)db.oldest_reader);
+}
+
+static void scrape_write_backup(const struct ops *ops, FILE *out)
+{
+	const struct backup_status status = backup_status_read(db_path(ops->db));
+	const int64_t age_ms = clock_wall_ms() - status.good_ms;
+
+	metrics_write_value(out, &metric_backup_age_seconds,
+			    age_ms > 0 ? (double)age_ms / 1000 : 0);
+	metrics_write_value(out, &metric_backup_failed, status.failed);
 }
 
 /* The head of the audit log; it stops when nothing is decided, or nothing can be. */
@@ -636,6 +647,7 @@ int ops_render_metrics(void *ctx, FILE *out)
 	scrape_write_reloads(ops, out);
 	scrape_write_service(ops, out);
 	scrape_write_store(ops, out);
+	scrape_write_backup(ops, out);
 	scrape_write_audit(ops, out);
 	scrape_write_changes(ops, out);
 	scrape_write_standby(ops, out);

@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <sys/wait.h>
 
+#include "backups.h"
 #include "disk.h"
 #include "driver.h"
 #include "store/audit/index.h"
@@ -20,13 +21,18 @@
 /* Every so many images are written to, too, after they were checked. */
 #define CONTINUED 16
 /* And so many have every page of theirs read for deleted data. */
-#define ERASED   4
-#define SEEN_MAX (1u << 22)
+#define ERASED 4
+/* And so many are backed up, as the next link of a chain of this length. */
+#define BACKED_UP 40
+#define CHAIN     5
+#define SEEN_MAX  (1u << 22)
 
 static char log_path[96], log_dir[64];
 
 struct search {
 	struct test_store place; /* where images are opened */
+	struct backups backups;
+	unsigned links;
 	struct disk disk;
 	struct history history;
 	uint64_t random;
@@ -257,6 +263,20 @@ static bool check_writing(struct search *s)
 	return good;
 }
 
+/* The former link is of another image, so it may have writes that this power cut has undone. */
+static bool check_backup(struct search *s)
+{
+	const unsigned number = s->links++ % CHAIN;
+	const char name[] = {(char)('a' + number), 0}, former[] = {(char)('a' + number - 1), 0};
+	uint64_t sum;
+
+	if (backups_make(&s->backups, s->place.db, name, number ? former : NULL))
+		return fault(s, "the store cannot be backed up");
+	if (backups_restore(&s->backups, name, &sum) || sum != backups_sum(s->place.db))
+		return fault(s, "a chain of backups does not restore the store");
+	return true;
+}
+
 static bool check_open_store(struct search *s)
 {
 	struct gallery_snapshot *snapshot;
@@ -269,7 +289,8 @@ static bool check_open_store(struct search *s)
 		return fault(s, "no snapshot");
 	good = check_records(s, snapshot);
 	gallery_snapshot_close(snapshot);
-	return good && (s->images % CONTINUED || check_writing(s));
+	return good && (s->images % BACKED_UP || check_backup(s)) &&
+	       (s->images % CONTINUED || check_writing(s));
 }
 
 static uint64_t sum_of_file(const char *path)
@@ -446,7 +467,7 @@ static int search_images(const struct test_store *place, enum disk_lie lie, uint
 {
 	struct search s = {.place = *place, .random = 1, .seen = calloc(SEEN_MAX, sizeof(*s.seen))};
 	uint32_t operations = count_operations(), one_in = operations * DRAWS / wanted;
-	bool good = s.seen != NULL;
+	bool good = s.seen && !backups_init(&s.backups, place->dir, place->keys);
 
 	log_set_level(LOG_LEVEL_ERROR - 1);
 	while (good && s.images < wanted)
@@ -461,6 +482,7 @@ static int search_images(const struct test_store *place, enum disk_lie lie, uint
 	       s.fault);
 	fflush(stdout);
 	free(s.seen);
+	envelope_key_close(s.backups.key);
 	return good ? 0 : 1;
 }
 

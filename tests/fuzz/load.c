@@ -51,7 +51,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	fuzz_file_set(&file, data, size);
 	REQUIRE(lseek(file.fd, 0, SEEK_SET) == 0);
-	if (!dump_load(empty.store, empty.db, 1000, file.fd, &counts)) {
+	if (!dump_load(empty.store, empty.db, 1000, 1000, file.fd, &counts)) {
 		test_check(&empty, 0);
 		renew();
 	} else if (counts.galleries && !is_empty()) {

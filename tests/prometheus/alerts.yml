@@ -396,6 +396,38 @@ tests:
               summary: A part of the daemon hangs.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstalled
 
+  - name: BiomatchBackupOld
+    interval: 1m
+    input_series:
+      - series: 'biomatch_backup_age_seconds{instance="a:8444",job="biomatchd"}'
+        values: '129000+60x79 0+60x9'
+    alert_rule_test:
+      - {eval_time: 65m, alertname: BiomatchBackupOld, exp_alerts: []}
+      - eval_time: 75m
+        alertname: BiomatchBackupOld
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "a:8444", job: biomatchd}
+            exp_annotations:
+              summary: The store has no good backup from the last 36 hours.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchbackupold
+      - {eval_time: 85m, alertname: BiomatchBackupOld, exp_alerts: []}
+
+  - name: BiomatchBackupFailed
+    interval: 1m
+    input_series:
+      - series: 'biomatch_backup_failed{instance="a:8444",job="biomatchd"}'
+        values: '0x4 1x9 0x9'
+    alert_rule_test:
+      - {eval_time: 8m, alertname: BiomatchBackupFailed, exp_alerts: []}
+      - eval_time: 12m
+        alertname: BiomatchBackupFailed
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "a:8444", job: biomatchd}
+            exp_annotations:
+              summary: The last backup has failed.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchbackupfailed
+      - {eval_time: 20m, alertname: BiomatchBackupFailed, exp_alerts: []}
+
   - name: BiomatchCertificateExpires
     interval: 1m
     input_series:

@@ -1,22 +1,20 @@
 /*
- * The store as a stream, sealed to a public key. A thread of its own seals what LMDB writes into a
- * pipe, and sends it as fast as the client reads; nothing else waits for it.
+ * The Backup RPC. A thread of its own writes a snapshot of the store, and sends it as fast as the
+ * client reads; nothing else waits for it.
  *
- * Until the copy is made LMDB cannot use the pages again that it has still to read, and the store
- * grows with every write. So there is one backup at a time, and it ends where the client is too
- * slow or the store runs short of room.
+ * The snapshot keeps a copy of every page that changes meanwhile. So there is one backup at a time,
+ * and it ends if the client is too slow or the store runs short of room.
  */
 #include "backup.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/priority.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "service/core/ending.h"
+#include "store/backup/backup.h"
 #include "store/db/db.h"
 #include "store/keys/envelope.h"
 
@@ -40,22 +38,6 @@ struct backup {
 	size_t len;
 	uint8_t message[BACKUP_MESSAGE];
 };
-
-/* The thread that has LMDB write the store. */
-struct backup_copy {
-	struct db *db;
-	int to, error;
-};
-
-static void *backup_copy(void *arg)
-{
-	struct backup_copy *copy = arg;
-
-	priority_behind();
-	copy->error = db_copy(copy->db, copy->to);
-	close(copy->to);
-	return NULL;
-}
 
 /* Under the lock: 0 while the client may have more. */
 static int backup_stopped(const struct backup *backup)
@@ -124,29 +106,26 @@ static int backup_take(void *ctx, const void *data, size_t len)
 static int backup_make(struct backup *backup)
 {
 	const Biomatch__V1__BackupRequest *request = (const void *)backup->call->request.message;
-	struct backup_copy copy = {.db = backup->service->options.db};
-	pthread_t thread;
-	int ends[2], error;
+	const struct bytes pem = {request->recipient_key.data, request->recipient_key.len};
+	struct db *live = backup->service->options.db, *snapshot = NULL;
+	struct backup_plan plan = {.put = backup_take, .ctx = backup};
+	const int begun = backup_status_begin(db_path(live));
+	struct envelope_key *recipient = NULL;
+	int error = envelope_key_parse_public(pem, &recipient);
 
-	if (pipe2(ends, O_CLOEXEC))
-		return BM_ENOMEM;
-	copy.to = ends[1];
-	if (pthread_create(&thread, NULL, backup_copy, &copy)) {
-		close(ends[0]);
-		close(ends[1]);
-		return BM_ENOMEM;
-	}
 	backup->len = 0;
 	backup->had_room = backup_has_room(backup);
-	error = envelope_seal_to(
-		ends[0], (struct bytes){request->recipient_key.data, request->recipient_key.len},
-		backup_take, backup);
-	/* A copy that nobody reads any more ends with EPIPE. */
-	close(ends[0]);
-	pthread_join(thread, NULL);
+	plan.recipient = recipient;
 	if (!error)
-		error = copy.error;
-	return error ? error : backup_send(backup);
+		error = db_snapshot_open(live, &snapshot);
+	if (!error)
+		error = backup_write(snapshot, &plan);
+	db_close(snapshot);
+	envelope_key_close(recipient);
+	if (!error)
+		error = backup_send(backup);
+	backup_status_end(db_path(live), begun, !error);
+	return error;
 }
 
 static void *backup_run(void *arg)
@@ -239,7 +218,7 @@ static int backup_prepare(struct service_call *call)
 	if (!error)
 		free(sealed);
 	return error == BM_EKEY ? call_fail(call, BM_EINVAL, "recipient_key",
-					    "it is no X25519 public key in PEM")
+					    "it is no X25519 public key in PEM, and no P-256 key")
 				: error;
 }
 

@@ -74,9 +74,10 @@ static int access_check_recipient(struct service_call *call, struct bytes recipi
 
 	if (!error)
 		free(sealed);
-	return error == BM_EKEY ? call_fail(call, BM_EINVAL, "recipient_key",
-					    "the key is not an X25519 public key in PEM")
-				: error;
+	return error == BM_EKEY
+		       ? call_fail(call, BM_EINVAL, "recipient_key",
+				   "the key is not an X25519 public key in PEM, nor a P-256 key")
+		       : error;
 }
 
 static struct wanted approve_wanted(const struct service_call *call)

@@ -36,18 +36,20 @@ static bool follows(struct db_txn *txn, const struct keys *keys, const struct ch
 	       !(raised && len) && has_its_hash(txn, keys, before, entry, len);
 }
 
-/* A body that can be erased is found by its owner. */
-static bool is_owned(struct db_txn *txn, const struct change_record *record, uint64_t sequence)
+/*
+ * A body that can be erased is found by its owner. The log and the table of owners are in different
+ * orders, so each is read by itself, and the checksums of these keys are added up.
+ */
+static uint64_t check_owner_sum(const struct change_record *record, uint64_t sequence)
 {
 	struct owner_key key;
-	struct bytes tag;
+	const struct bytes owner = owner_key(record->owner, sequence, &key);
 
-	return !record->has_owner ||
-	       db_get(txn, DB_CHANGE_OWNERS, owner_key(record->owner, sequence, &key), &tag);
+	return record->has_owner ? bytes_checksum(owner.data, owner.len) : 0;
 }
 
 static uint64_t check_log(struct db_txn *txn, const struct keys *keys,
-			  const struct state_record *state, uint64_t *entries)
+			  const struct state_record *state, uint64_t *entries, uint64_t *owners)
 {
 	struct changes_place place = state->base;
 	struct db_each each;
@@ -63,35 +65,30 @@ static uint64_t check_log(struct db_txn *txn, const struct keys *keys,
 			place.sequence++;
 			continue;
 		}
-		faults += !follows(txn, keys, &place, &entry, state->is_proven) ||
-			  !is_owned(txn, &record, entry.place.sequence);
+		faults += !follows(txn, keys, &place, &entry, state->is_proven);
+		*owners += check_owner_sum(&record, entry.place.sequence);
 		place = entry.place;
 	}
 	db_each_close(&each);
 	return faults;
 }
 
-/* Nobody is remembered as the owner of a change that is not there. */
-static uint64_t check_owners(struct db_txn *txn)
+static uint64_t check_sum_of_owners(struct db_txn *txn)
 {
-	struct changes_entry entry;
 	struct db_each each;
-	uint64_t faults = 0;
+	uint64_t sum = 0;
 
 	db_each_open_all(txn, DB_CHANGE_OWNERS, &each);
-	while (db_each_next(&each)) {
-		faults += each.key.len != CHANGES_OWNER_LEN + 8 ||
-			  changes_get(txn, bytes_get_be64(each.key.data + CHANGES_OWNER_LEN),
-				      &entry) ||
-			  !entry.sealed.len;
-	}
+	while (db_each_next(&each))
+		sum += bytes_checksum(each.key.data, each.key.len);
 	db_each_close(&each);
-	return faults;
+	return sum;
 }
 
 int changes_check(struct db_txn *txn, const struct keys *keys, uint64_t *entries, uint64_t *faults)
 {
 	struct state_record state;
+	uint64_t owners = 0;
 	int error;
 
 	/* A store of the version before, which is only read. */
@@ -101,6 +98,8 @@ int changes_check(struct db_txn *txn, const struct keys *keys, uint64_t *entries
 	if (error == BM_ECORRUPT)
 		++*faults;
 	else if (!error)
-		*faults += check_log(txn, keys, &state, entries) + check_owners(txn);
+		*faults += check_log(txn, keys, &state, entries, &owners);
+	if (!error)
+		*faults += owners != check_sum_of_owners(txn);
 	return error == BM_ECORRUPT ? 0 : error ? error : txn->error;
 }

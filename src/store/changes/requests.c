@@ -315,38 +315,52 @@ int requests_each(struct db_txn *txn,
 	return error ? error : txn->error;
 }
 
-/* A request and its places in the orders stand for each other. */
-static bool is_whole(struct db_txn *txn, struct bytes request, struct bytes value, uint64_t *places)
+static uint64_t requests_key_sum(struct bytes key)
 {
-	uint8_t age[AGE_KEY_LEN], key[OWNER_KEY_LEN];
-	struct request_record record;
-	struct bytes owners, tag;
-
-	if (request.len != KEYS_PSEUDONYM_LEN || request_parse(value, &record) ||
-	    !db_get(txn, DB_REQUEST_AGE, age_key(record.answered_ms, request.data, age), &owners) ||
-	    owners.len % REQUESTS_OWNER_LEN)
-		return false;
-	for (size_t at = 0; at < owners.len; at += REQUESTS_OWNER_LEN) {
-		if (!db_get(txn, DB_REQUEST_OWNERS, owner_key(owners.data + at, request.data, key),
-			    &tag))
-			return false;
-		++*places;
-	}
-	return true;
+	return bytes_checksum(key.data, key.len);
 }
 
-int requests_check(struct db_txn *txn, uint64_t *faults)
+/* Subtracts the keys of the order of age from *ages, and adds those that it names to *owners. */
+static void requests_sum_ages(struct db_txn *txn, uint64_t *ages, uint64_t *owners)
 {
-	uint64_t n = 0, places = 0, damaged = 0;
+	uint8_t key[OWNER_KEY_LEN];
 	struct db_each each;
 
-	for (db_each_open_all(txn, DB_REQUESTS, &each); db_each_next(&each); n++)
-		damaged += !is_whole(txn, each.key, each.value, &places);
+	for (db_each_open_all(txn, DB_REQUEST_AGE, &each); db_each_next(&each);) {
+		if (each.key.len != AGE_KEY_LEN || each.value.len % REQUESTS_OWNER_LEN) {
+			++*ages;
+			continue;
+		}
+		*ages -= requests_key_sum(each.key);
+		for (size_t at = 0; at < each.value.len; at += REQUESTS_OWNER_LEN)
+			*owners += requests_key_sum(
+				owner_key(each.value.data + at, each.key.data + 8, key));
+	}
 	db_each_close(&each);
-	/* And nothing else has one. */
-	if (!damaged)
-		damaged = db_count(txn, DB_REQUEST_AGE) != n ||
-			  db_count(txn, DB_REQUEST_OWNERS) != places;
-	*faults += damaged;
+}
+
+/*
+ * A request and its places in the orders stand for each other. Each table is read in its own order,
+ * and the checksums of the keys that one names and the next one has must cancel.
+ */
+int requests_check(struct db_txn *txn, uint64_t *faults)
+{
+	uint64_t ages = 0, owners = 0, damaged = 0;
+	struct request_record record;
+	uint8_t age[AGE_KEY_LEN];
+	struct db_each each;
+
+	for (db_each_open_all(txn, DB_REQUESTS, &each); db_each_next(&each);) {
+		if (each.key.len != KEYS_PSEUDONYM_LEN || request_parse(each.value, &record))
+			damaged++;
+		else
+			ages += requests_key_sum(age_key(record.answered_ms, each.key.data, age));
+	}
+	db_each_close(&each);
+	requests_sum_ages(txn, &ages, &owners);
+	for (db_each_open_all(txn, DB_REQUEST_OWNERS, &each); db_each_next(&each);)
+		owners -= requests_key_sum(each.key);
+	db_each_close(&each);
+	*faults += damaged ? damaged : ages || owners;
 	return txn->error;
 }

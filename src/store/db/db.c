@@ -17,12 +17,14 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "env.h"
+#include "keeper.h"
 #include "room.h"
 
 /* How long new transactions wait for the old ones to end, so that the map can grow. */
 #define GROW_WAIT_MS 1000
 /* How long a write waits for a reader that keeps the last of the room. */
 #define READER_WAIT_MS 3000
+#define READER_POLL_MS 5
 /*
  * Read transactions at once. Whichever program opens the store first decides it for all, so it is
  * the same everywhere: more than the largest machine needs, 64 bytes of a sparse file for each.
@@ -200,20 +202,28 @@ static struct db *new_db(bool writes)
 	return db;
 }
 
-int db_copy(struct db *db, int fd)
+const char *db_path(const struct db *db)
 {
-	int rc;
+	const char *path = "";
 
-	db_enter(db);
-	rc = mdb_env_copyfd(db->env, fd);
-	db_leave(db);
-	return env_error(rc);
+	(void)mdb_env_get_path(db->env, &path);
+	return path;
+}
+
+const char *db_table_name(enum db_table table)
+{
+	return table_names[table];
 }
 
 void db_close(struct db *db)
 {
 	if (!db)
 		return;
+	keeper_close(db->keeper);
+	if (db->frozen)
+		mdb_txn_abort(db->frozen);
+	if (db->live)
+		db_leave(db->live);
 	scrub_close(db->scrub);
 	if (db->env)
 		mdb_env_close(db->env);
@@ -344,17 +354,20 @@ static size_t db_oldest_keeper(struct db *db)
 	return readers.oldest < info.me_last_txnid ? readers.oldest : 0;
 }
 
-/* A reader that outlasts the wait, such as a backup, is not waited for again. */
+/* A reader that outlasts the wait is not waited for again. A snapshot moves on without a signal. */
 static void db_await_readers(struct db *db)
 {
 	const int64_t end = clock_monotonic_ns() + READER_WAIT_MS * CLOCK_NS_PER_MS;
-	const struct timespec until = {end / CLOCK_NS_PER_SEC, end % CLOCK_NS_PER_SEC};
 	size_t keeper;
 
 	pthread_mutex_lock(&db->lock);
 	while ((keeper = db_oldest_keeper(db)) && keeper != db->outlasted) {
+		const int64_t next = clock_monotonic_ns() + READER_POLL_MS * CLOCK_NS_PER_MS;
+		const struct timespec until = {next / CLOCK_NS_PER_SEC, next % CLOCK_NS_PER_SEC};
+
 		atomic_store(&db->awaiting, true);
-		if (pthread_cond_clockwait(&db->changed, &db->lock, CLOCK_MONOTONIC, &until))
+		(void)pthread_cond_clockwait(&db->changed, &db->lock, CLOCK_MONOTONIC, &until);
+		if (next >= end)
 			db->outlasted = keeper;
 	}
 	atomic_store(&db->awaiting, false);
@@ -408,6 +421,10 @@ static int txn_begin(struct db *db, MDB_txn *parent, unsigned flags, struct db_t
 
 int db_begin_read(struct db *db, struct db_txn *txn)
 {
+	if (db->frozen) {
+		*txn = (struct db_txn){.db = db, .handle = db->frozen};
+		return 0;
+	}
 	db_enter(db);
 	return txn_begin(db, NULL, MDB_RDONLY, txn);
 }
@@ -417,6 +434,8 @@ int db_begin_beside(const struct db_txn *view, struct db_txn *txn)
 	struct db *db = view->db;
 	int error;
 
+	if (db->frozen)
+		return BM_EBUSY;
 	/* While the other is open the map stays where it is, so this need not wait as others do. */
 	pthread_mutex_lock(&db->lock);
 	db->users++;
@@ -537,7 +556,7 @@ int db_commit(struct db_txn *txn)
 	size_t id;
 	int rc;
 
-	if (txn->error || !handle) {
+	if (txn->error || !handle || txn->db->frozen) {
 		db_abort(txn);
 		return txn->error;
 	}
@@ -570,6 +589,8 @@ int db_commit(struct db_txn *txn)
 
 void db_abort(struct db_txn *txn)
 {
+	if (txn->handle && txn->db->frozen)
+		txn->handle = NULL;
 	if (!txn->handle)
 		return;
 	mdb_txn_abort(txn->handle);
@@ -616,8 +637,8 @@ void db_prefetch(struct bytes part)
 }
 
 /*
- * Who serves a store reads single pages here and there, and says what it wants of long runs
- * (db_prefetch); who reads it for a copy or a check reads it all.
+ * Pages that follow each other in a table are anywhere in the file, so the kernel reads nothing
+ * ahead. Readers of long values call db_prefetch.
  */
 static int open_env(struct db *db, const char *dir, const struct db_options *options, bool writes)
 {
@@ -630,8 +651,8 @@ static int open_env(struct db *db, const char *dir, const struct db_options *opt
 	if (!rc)
 		rc = mdb_env_set_maxreaders(db->env, MAX_READERS);
 	if (!rc)
-		rc = mdb_env_open(db->env, dir, MDB_NOTLS | (writes ? MDB_NORDAHEAD : MDB_RDONLY),
-				  0600);
+		rc = mdb_env_open(db->env, dir,
+				  MDB_NOTLS | MDB_NORDAHEAD | (writes ? 0 : MDB_RDONLY), 0600);
 	if (!rc)
 		rc = keep_to_ourselves(db->env);
 	if (!rc)
@@ -787,4 +808,43 @@ int db_open_reader(const char *dir, uint64_t map_size, struct db **out, char mes
 	const struct db_options options = {.map_size = map_size};
 
 	return new_open_db(dir, &options, false, out, message);
+}
+
+/* The snapshot's environment leaves the lock file alone, so a process may have it beside live. */
+static int db_open_view(struct db *db)
+{
+	const unsigned flags = MDB_RDONLY | MDB_NOLOCK | MDB_NOTLS | MDB_NORDAHEAD;
+	MDB_envinfo info;
+	int rc = mdb_env_info(db->live->env, &info);
+
+	if (!rc)
+		rc = mdb_env_create(&db->env);
+	if (!rc)
+		rc = mdb_env_set_mapsize(db->env, info.me_mapsize);
+	if (!rc)
+		rc = mdb_env_set_maxdbs(db->env, DB_TABLES);
+	if (!rc)
+		rc = mdb_env_open(db->env, db_path(db->live), flags, 0600);
+	if (!rc)
+		rc = keep_to_ourselves(db->env);
+	return rc ? rc : keeper_open(db->live, db->env, &db->frozen, &db->keeper);
+}
+
+int db_snapshot_open(struct db *live, struct db **out)
+{
+	struct db *db = new_db(false);
+	int error;
+
+	if (!db)
+		return BM_ENOMEM;
+	db_enter(live);
+	db->live = live;
+	error = env_error(db_open_view(db));
+	if (!error)
+		error = open_tables(db, false);
+	if (error)
+		db_close(db);
+	else
+		*out = db;
+	return error;
 }

@@ -87,8 +87,16 @@ int db_open(const char *dir, const struct db_options *options, struct db **out,
 int db_open_reader(const char *dir, uint64_t map_size, struct db **out,
 		   char message[256]) BM_MUST_CHECK;
 void db_close(struct db *db);
-/* Writes the data file as of one commit to a descriptor, while others read and write. */
-int db_copy(struct db *db, int fd) BM_MUST_CHECK;
+/*
+ * Opens the store as of its last commit, for one thread that reads for a long time. All read
+ * transactions of *out see that state, and the store does not grow beside them (keeper.h). Nothing
+ * is read ahead, so walk each table in its own order. Close *out before live.
+ */
+int db_snapshot_open(struct db *live, struct db **out) BM_MUST_CHECK;
+/* The directory that the store was opened in. */
+const char *db_path(const struct db *db);
+/* The name of a table in the file. */
+const char *db_table_name(enum db_table table);
 
 /*
  * Makes the map larger, if it is not so large already, between transactions: new
@@ -182,6 +190,9 @@ bool db_is_resident(struct bytes part);
 void db_prefetch(struct bytes part);
 /* Adds or replaces. */
 void db_put(struct db_txn *txn, enum db_table table, struct bytes key, struct bytes value);
+/* The same for keys that come in ascending order; it leaves full pages. */
+void db_put_ascending(struct db_txn *txn, enum db_table table, struct bytes key,
+		      struct bytes value);
 /* Adds or replaces a value of len bytes that the caller fills in place; NULL on error. */
 void *db_reserve(struct db_txn *txn, enum db_table table, struct bytes key, size_t len);
 /* True when there was such a key. */

@@ -30,6 +30,12 @@ struct db {
 	atomic_bool awaiting; /* the writer waits for readers to end */
 	size_t outlasted;     /* the writer's: the last reader that it has waited for in vain */
 	struct db_room room;  /* as last measured */
+
+	/* Of a snapshot: the store that it shows, and the one transaction that all its readers
+	 * share. */
+	struct db *live;
+	struct keeper *keeper;
+	MDB_txn *frozen;
 };
 
 /* A table that came with a later version than the store that is only read. */

@@ -42,6 +42,20 @@ void db_put(struct db_txn *txn, enum db_table table, struct bytes key, struct by
 		txn_fail(txn, rc, "put");
 }
 
+void db_put_ascending(struct db_txn *txn, enum db_table table, struct bytes key, struct bytes value)
+{
+	MDB_val k = table_val(key), v = table_val(value);
+	int rc;
+
+	if (txn->error)
+		return;
+	rc = mdb_put(txn->handle, txn->db->tables[table], &k, &v, MDB_APPEND);
+	if (rc == MDB_KEYEXIST)
+		db_put(txn, table, key, value);
+	else if (rc)
+		txn_fail(txn, rc, "append");
+}
+
 void *db_reserve(struct db_txn *txn, enum db_table table, struct bytes key, size_t len)
 {
 	MDB_val k = table_val(key), v = {len, NULL};

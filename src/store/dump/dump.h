@@ -6,7 +6,7 @@
  * Thread: any; a load is the store's only writer.
  * Errors: BM_EDUMP for what is damaged, cut or of another format, BM_EMODEL where the
  * store's pack is not the model of a gallery, BM_EIO with errno where it cannot be
- * written, and those of gallery.
+ * written, and those of gallery and of base/sorter.h.
  * Owns: nothing; buffers are wiped.
  */
 #ifndef STORE_DUMP_DUMP_H
@@ -36,9 +36,10 @@ int dump_digest(struct gallery_store *store, uint8_t out[DUMP_SHA256_LEN],
 /*
  * Adds what a dump holds to a store that has no gallery of these names, in many
  * transactions: after an error the store holds a part of it, and is to be thrown away. The
- * last one leaves an entry in the audit log, "load", with the dump's SHA-256.
+ * last one leaves an entry in the audit log, "load", with the dump's SHA-256. The change log stays
+ * empty if the dump has more encounters and pictures than changes_kept.
  */
-int dump_load(struct gallery_store *store, struct db *db, int64_t now_ms, int fd,
-	      struct dump_counts *counts) BM_MUST_CHECK;
+int dump_load(struct gallery_store *store, struct db *db, int64_t now_ms, uint64_t changes_kept,
+	      int fd, struct dump_counts *counts) BM_MUST_CHECK;
 
 #endif

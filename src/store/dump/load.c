@@ -1,21 +1,32 @@
+/*
+ * A dump has its subjects in the order of the pseudonyms of the store that it came from. Under
+ * another key that order is random, and each subject would cost a page of the store. So the records
+ * of a gallery's subjects and pictures are sorted by their new pseudonyms before they are applied.
+ */
 #include <stdlib.h>
 
-#include "base/file.h"
+#include "base/sorter.h"
 #include "net/wire/wire.h"
 #include "store/audit/audit.h"
 #include "store/gallery/carry.h"
 #include "stream.h"
 
 /* Encounters that one transaction takes. */
-#define AT_ONCE 512
+#define AT_ONCE 2048
 /* A picture counts like so many. */
-#define PICTURE_COUNTS 32
+#define PICTURE_COUNTS 256
+/* Templates that are rotated together, which is several times as fast as one by one. */
+#define ROTATED_AT_ONCE 64
+#define ROTATED_MAX     (ROTATED_AT_ONCE + GALLERY_MAX_ENCOUNTERS)
+
+_Static_assert(SORTER_KEY_LEN == KEYS_PSEUDONYM_LEN, "records are sorted by pseudonym");
 
 struct loader {
 	struct gallery_store *store;
 	struct db *db;
 	struct dump_stream stream;
 	struct arena arena;
+	struct bytes packed; /* the record at hand */
 	int64_t now_ms;
 	struct gallery_info gallery; /* that subjects are added to; no name before the first */
 	char subject[GALLERY_SUBJECT_MAX + 1]; /* that pictures are added to; "" for none */
@@ -24,26 +35,38 @@ struct loader {
 	unsigned in_batch;
 	uint8_t digest[DUMP_DIGEST_LEN]; /* of what came before the record at hand */
 	bool began, ended;
-	float template[PACK_MAX_DIM];
+	uint64_t changes_kept;
+
+	struct sorter *sorter; /* the records of the gallery; NULL before its first subject */
+	uint8_t owner[REQUESTS_OWNER_LEN]; /* of the last subject that was read */
+
+	/* Subjects that wait for the rotation of their templates. */
+	const Biomatch__V1__DumpSubject *waiting[ROTATED_AT_ONCE];
+	size_t n_waiting, n_templates;
+	struct arena sorted; /* has them, or a picture */
+	float templates[ROTATED_MAX * PACK_MAX_DIM], rotated[ROTATED_MAX * PACK_MAX_DIM];
 };
 
-static int read_bytes(struct loader *loader, void *out, size_t len)
+static int load_unpack(struct arena *arena, struct bytes packed,
+		       const Biomatch__V1__DumpRecord **out)
 {
-	/* Whoever feeds the stream knows why it ended early. */
-	if (file_read_full(loader->stream.fd, out, len))
-		return BM_EDUMP;
-	return stream_take(&loader->stream, out, len);
+	ProtobufCMessage *message;
+	int error = wire_unpack(&biomatch__v1__dump_record__descriptor, arena, packed, &message);
+
+	if (error)
+		return error == BM_ENOMEM ? error : BM_EDUMP;
+	*out = (const Biomatch__V1__DumpRecord *)message;
+	return 0;
 }
 
 static int read_record(struct loader *loader, const Biomatch__V1__DumpRecord **out)
 {
-	ProtobufCMessage *message;
 	uint8_t head[4], *packed;
 	uint32_t len;
 	int error = stream_digest(&loader->stream, loader->digest);
 
 	if (!error)
-		error = read_bytes(loader, head, sizeof(head));
+		error = stream_read(&loader->stream, head, sizeof(head));
 	if (error)
 		return error;
 	len = bytes_get_be32(head);
@@ -51,15 +74,9 @@ static int read_record(struct loader *loader, const Biomatch__V1__DumpRecord **o
 		return BM_EDUMP;
 	arena_reset(&loader->arena);
 	packed = arena_alloc(&loader->arena, len);
-	error = packed ? read_bytes(loader, packed, len) : BM_ENOMEM;
-	if (error)
-		return error;
-	error = wire_unpack(&biomatch__v1__dump_record__descriptor, &loader->arena,
-			    (struct bytes){packed, len}, &message);
-	if (error)
-		return error == BM_ENOMEM ? error : BM_EDUMP;
-	*out = (const Biomatch__V1__DumpRecord *)message;
-	return 0;
+	error = packed ? stream_read(&loader->stream, packed, len) : BM_ENOMEM;
+	loader->packed = (struct bytes){packed, len};
+	return error ? error : load_unpack(&loader->arena, loader->packed, out);
 }
 
 static int take_time(const Google__Protobuf__Timestamp *from, int64_t absent, int64_t *out)
@@ -83,15 +100,14 @@ static int take_text(const char *from, size_t min, size_t max, char *to)
 /* Before each change. */
 static int load_begin(struct loader *loader)
 {
-	int error = 0;
+	int error;
 
-	if (!loader->in_txn)
-		error = db_begin_write(loader->db, &loader->txn);
-	if (error)
-		return error;
-	loader->in_txn = true;
 	loader->in_batch++;
-	return 0;
+	if (loader->in_txn)
+		return 0;
+	error = db_begin_write(loader->db, &loader->txn);
+	loader->in_txn = !error;
+	return error ? error : gallery_gather(loader->store);
 }
 
 static int load_apply(struct loader *loader, const struct gallery_change *change,
@@ -102,13 +118,20 @@ static int load_apply(struct loader *loader, const struct gallery_change *change
 	return error ? error : gallery_apply(loader->store, &loader->txn, change, outcome);
 }
 
-static int commit(struct loader *loader)
+/* Ends the transaction, and keeps it unless there was an error. */
+static int load_commit(struct loader *loader, int error)
 {
+	int gathered;
+
 	if (!loader->in_txn)
-		return 0;
+		return error;
 	loader->in_txn = false;
 	loader->in_batch = 0;
-	return db_commit(&loader->txn);
+	gathered = gallery_gathered(loader->store, &loader->txn);
+	if (!error && !gathered)
+		return db_commit(&loader->txn);
+	db_abort(&loader->txn);
+	return error ? error : gathered;
 }
 
 /* Seals what is full, as a daemon would between its writes. */
@@ -138,7 +161,7 @@ static int end_batch(struct loader *loader)
 
 	if (loader->in_batch < AT_ONCE)
 		return 0;
-	error = commit(loader);
+	error = load_commit(loader, 0);
 	return error ? error : maintain(loader);
 }
 
@@ -186,7 +209,6 @@ static int load_gallery(struct loader *loader, const Biomatch__V1__DumpGallery *
 	if (error)
 		return error;
 	loader->gallery = outcome.gallery;
-	loader->subject[0] = '\0';
 	loader->stream.counts.galleries++;
 	return from->dimension == outcome.gallery.dim ? 0 : BM_EMODEL;
 }
@@ -214,26 +236,24 @@ static int take_encounter(const Biomatch__V1__Encounter *from, int64_t now_ms,
 }
 
 static int load_encounter(struct loader *loader, const char *subject,
-			  const Biomatch__V1__DumpEncounter *from)
+			  const Biomatch__V1__DumpEncounter *from, size_t place)
 {
 	struct gallery_change change = {.kind = GALLERY_PUT,
 					.gallery = loader->gallery.name,
 					.subject = subject,
-					.embedding = loader->template,
+					.embedding =
+						loader->templates + place * loader->gallery.dim,
+					.stored = loader->rotated + place * loader->gallery.dim,
 					.dim = loader->gallery.dim,
 					.digest = loader->gallery.digest,
 					.now_ms = loader->now_ms};
 	struct gallery_outcome outcome;
 	int error = take_encounter(from->facts, loader->now_ms, &change.encounter);
 
-	if (!error && from->template_.len != change.dim * sizeof(float))
-		error = BM_EDUMP;
 	if (error)
 		return error;
-	memcpy(loader->template, from->template_.data, from->template_.len);
-	loader->stream.counts.encounters++;
 	error = load_apply(loader, &change, &outcome);
-	/* Not of unit length, twice the same name, or too many. */
+	/* Twice the same name, or too many. */
 	return error == BM_EINVAL || error == BM_EEXISTS || error == BM_ELIMIT ? BM_EDUMP : error;
 }
 
@@ -256,18 +276,53 @@ static int load_hold(struct loader *loader, const char *subject,
 	return error == BM_EEXISTS || error == BM_ELIMIT ? BM_EDUMP : error;
 }
 
-static int load_subject(struct loader *loader, const Biomatch__V1__DumpSubject *from)
+/* Its templates begin at *place, which is moved behind them. */
+static int load_subject(struct loader *loader, const Biomatch__V1__DumpSubject *from, size_t *place)
 {
 	int error = take_text(from->subject_id, 1, GALLERY_SUBJECT_MAX, loader->subject);
 
-	if (!*loader->gallery.name || !from->n_encounters)
-		return BM_EDUMP;
 	for (size_t i = 0; !error && i < from->n_encounters; i++)
-		error = load_encounter(loader, loader->subject, from->encounters[i]);
+		error = load_encounter(loader, loader->subject, from->encounters[i], (*place)++);
 	for (size_t i = 0; !error && i < from->n_holds; i++)
 		error = load_hold(loader, loader->subject, from->holds[i]);
-	loader->stream.counts.subjects++;
+	return error;
+}
+
+static int load_waiting(struct loader *loader)
+{
+	size_t place = 0;
+	int error;
+
+	if (!loader->n_waiting)
+		return 0;
+	error = load_begin(loader);
+	if (!error)
+		error = gallery_rotate_templates(loader->store, &loader->txn, loader->gallery.name,
+						 loader->templates, loader->n_templates,
+						 loader->rotated);
+	/* A template is not of unit length. */
+	if (error == BM_EINVAL)
+		return BM_EDUMP;
+	for (size_t i = 0; !error && i < loader->n_waiting; i++)
+		error = load_subject(loader, loader->waiting[i], &place);
+	loader->n_waiting = loader->n_templates = 0;
 	return error ? error : end_batch(loader);
+}
+
+static int load_add_waiting(struct loader *loader, const Biomatch__V1__DumpSubject *from)
+{
+	const size_t dim = loader->gallery.dim;
+
+	for (size_t i = 0; i < from->n_encounters; i++) {
+		const ProtobufCBinaryData *template = &from->encounters[i]->template_;
+
+		if (template->len != dim * sizeof(float))
+			return BM_EDUMP;
+		memcpy(loader->templates + loader->n_templates++ * dim, template->data,
+		       template->len);
+	}
+	loader->waiting[loader->n_waiting++] = from;
+	return loader->n_templates < ROTATED_AT_ONCE ? 0 : load_waiting(loader);
 }
 
 static int load_image(struct loader *loader, const Biomatch__V1__DumpImage *from)
@@ -282,16 +337,77 @@ static int load_image(struct loader *loader, const Biomatch__V1__DumpImage *from
 	struct gallery_outcome outcome;
 	int error = take_text(from->encounter_id, 1, GALLERY_ENCOUNTER_MAX, change.encounter.id);
 
-	if (!*loader->subject)
-		error = BM_EDUMP;
 	if (error)
 		return error;
-	loader->stream.counts.images++;
 	loader->in_batch += PICTURE_COUNTS;
 	error = load_apply(loader, &change, &outcome);
 	if (error == BM_ENOENCOUNTER || error == BM_EEXISTS || error == BM_EIMGSIZE)
 		error = BM_EDUMP;
 	return error ? error : end_batch(loader);
+}
+
+/* A long record is unpacked alone, so that the arena has room for it. */
+static int load_sorted_record(struct loader *loader, struct bytes packed)
+{
+	const Biomatch__V1__DumpRecord *record;
+	int error = packed.len > DUMP_MEMORY / ROTATED_AT_ONCE / 16 ? load_waiting(loader) : 0;
+
+	if (!loader->n_waiting)
+		arena_reset(&loader->sorted);
+	if (!error)
+		error = load_unpack(&loader->sorted, packed, &record);
+	if (error)
+		return error;
+	if (record->kind_case == BIOMATCH__V1__DUMP_RECORD__KIND_SUBJECT)
+		return load_add_waiting(loader, record->subject);
+	error = load_waiting(loader);
+	return error ? error : load_image(loader, record->image);
+}
+
+/* Applies the records that were put aside, at the end of their gallery. */
+static int load_sorted(struct loader *loader)
+{
+	const struct dump_counts *counts = &loader->stream.counts;
+	const uint8_t *key;
+	struct bytes packed;
+	int error;
+
+	if (!loader->sorter)
+		return 0;
+	/* The daemon would prune such a log at once. */
+	if (counts->encounters + counts->images > loader->changes_kept)
+		gallery_store_keep_changes(loader->store, false);
+	while (!(error = sorter_next(loader->sorter, &key, &packed)) && key &&
+	       !(error = load_sorted_record(loader, packed)))
+		continue;
+	sorter_close(loader->sorter);
+	loader->sorter = NULL;
+	return error ? error : load_waiting(loader);
+}
+
+/* Puts the record at hand aside. A picture stays behind its subject, whose key it has. */
+static int load_put_aside(struct loader *loader)
+{
+	return sorter_add(loader->sorter, loader->owner + sizeof(uint32_t), &loader->packed, 1);
+}
+
+static int load_put_subject_aside(struct loader *loader, const Biomatch__V1__DumpSubject *from)
+{
+	int error = take_text(from->subject_id, 1, GALLERY_SUBJECT_MAX, loader->subject);
+
+	if (error || !*loader->gallery.name || !from->n_encounters ||
+	    from->n_encounters > GALLERY_MAX_ENCOUNTERS)
+		return BM_EDUMP;
+	loader->stream.counts.subjects++;
+	loader->stream.counts.encounters += from->n_encounters;
+	if (!loader->sorter)
+		error = sorter_open(db_path(loader->db), &loader->sorter);
+	if (!error && !loader->in_txn)
+		error = load_begin(loader);
+	if (!error)
+		error = gallery_owner(loader->store, &loader->txn, loader->gallery.name,
+				      loader->subject, loader->owner);
+	return error ? error : load_put_aside(loader);
 }
 
 static int load_item(struct loader *loader, const Biomatch__V1__DumpItem *from)
@@ -318,14 +434,10 @@ static int load_leave_entry(struct loader *loader)
 	Google__Protobuf__Timestamp time = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
 	ProtobufCBinaryData input = {sizeof(loader->digest), loader->digest};
 	struct audit_receipt receipt;
+	int error = load_begin(loader);
 
-	if (!loader->in_txn) {
-		int error = db_begin_write(loader->db, &loader->txn);
-
-		if (error)
-			return error;
-		loader->in_txn = true;
-	}
+	if (error)
+		return error;
 	wire_set_time(&time, loader->now_ms);
 	entry.time = &time;
 	entry.operation = (char *)(uintptr_t) "load";
@@ -347,28 +459,34 @@ static int load_end(struct loader *loader, const Biomatch__V1__DumpEnd *end)
 	    memcmp(end->sha256.data, loader->digest, DUMP_DIGEST_LEN) != 0)
 		return BM_EDUMP;
 	/* Nothing follows the end. */
-	if (!file_read_full(loader->stream.fd, &more, 1))
+	if (!stream_read(&loader->stream, &more, 1))
 		return BM_EDUMP;
 	loader->ended = true;
-	error = load_leave_entry(loader);
+	error = load_sorted(loader);
 	if (!error)
-		error = commit(loader);
+		error = load_leave_entry(loader);
+	if (!error)
+		error = load_commit(loader, 0);
 	return error ? error : maintain(loader);
 }
 
 static int load_record(struct loader *loader, const Biomatch__V1__DumpRecord *record)
 {
+	int error;
+
 	if (!loader->began && record->kind_case != BIOMATCH__V1__DUMP_RECORD__KIND_HEADER)
 		return BM_EDUMP;
 	switch (record->kind_case) {
 	case BIOMATCH__V1__DUMP_RECORD__KIND_HEADER:
 		return load_header(loader, record->header);
 	case BIOMATCH__V1__DUMP_RECORD__KIND_GALLERY:
-		return load_gallery(loader, record->gallery);
+		error = load_sorted(loader);
+		return error ? error : load_gallery(loader, record->gallery);
 	case BIOMATCH__V1__DUMP_RECORD__KIND_SUBJECT:
-		return load_subject(loader, record->subject);
+		return load_put_subject_aside(loader, record->subject);
 	case BIOMATCH__V1__DUMP_RECORD__KIND_IMAGE:
-		return load_image(loader, record->image);
+		loader->stream.counts.images++;
+		return loader->sorter ? load_put_aside(loader) : BM_EDUMP;
 	case BIOMATCH__V1__DUMP_RECORD__KIND_END:
 		return load_end(loader, record->end);
 	default:
@@ -376,8 +494,8 @@ static int load_record(struct loader *loader, const Biomatch__V1__DumpRecord *re
 	}
 }
 
-int dump_load(struct gallery_store *store, struct db *db, int64_t now_ms, int fd,
-	      struct dump_counts *counts)
+int dump_load(struct gallery_store *store, struct db *db, int64_t now_ms, uint64_t changes_kept,
+	      int fd, struct dump_counts *counts)
 {
 	struct loader *loader = calloc(1, sizeof(*loader));
 	const Biomatch__V1__DumpRecord *record;
@@ -389,6 +507,8 @@ int dump_load(struct gallery_store *store, struct db *db, int64_t now_ms, int fd
 	loader->store = store;
 	loader->db = db;
 	loader->now_ms = now_ms;
+	loader->changes_kept = changes_kept;
+	arena_init(&loader->sorted, DUMP_RECORD_MAX + 2 * DUMP_MEMORY);
 	arena_init(&loader->arena, DUMP_RECORD_MAX + DUMP_MEMORY);
 	error = stream_open(&loader->stream, fd);
 	while (!error && !loader->ended) {
@@ -398,8 +518,10 @@ int dump_load(struct gallery_store *store, struct db *db, int64_t now_ms, int fd
 		for (size_t i = 0; !error && i < record->n_items; i++)
 			error = load_item(loader, record->items[i]);
 	}
-	if (loader->in_txn)
-		db_abort(&loader->txn);
+	error = load_commit(loader, error);
+	gallery_store_keep_changes(store, true);
+	sorter_close(loader->sorter);
+	arena_deinit(&loader->sorted);
 	*counts = loader->stream.counts;
 	stream_close(&loader->stream);
 	arena_deinit(&loader->arena);

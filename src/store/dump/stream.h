@@ -26,12 +26,18 @@ struct dump_stream {
 	int fd; /* negative for the digest alone */
 	EVP_MD_CTX *digest;
 	struct dump_counts counts;
+	size_t at, len; /* of the buffer: what is read next, and what it holds */
+	uint8_t buffer[32768];
 };
 
 int stream_open(struct dump_stream *stream, int fd) BM_MUST_CHECK;
 void stream_close(struct dump_stream *stream);
 /* Takes bytes that were read or are to be written into the digest. */
 int stream_take(struct dump_stream *stream, const void *data, size_t len) BM_MUST_CHECK;
+/* These pass the bytes through the buffer and the digest. The input's end is BM_EDUMP. */
+int stream_write(struct dump_stream *stream, const void *data, size_t len) BM_MUST_CHECK;
+int stream_flush(struct dump_stream *stream) BM_MUST_CHECK;
+int stream_read(struct dump_stream *stream, void *data, size_t len) BM_MUST_CHECK;
 /* The digest of what has passed by now. */
 int stream_digest(const struct dump_stream *stream, uint8_t out[DUMP_DIGEST_LEN]) BM_MUST_CHECK;
 

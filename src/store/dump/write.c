@@ -1,6 +1,5 @@
 #include <stdlib.h>
 
-#include "base/file.h"
 #include "base/version.h"
 #include "net/wire/wire.h"
 #include "store/gallery/carry.h"
@@ -22,13 +21,6 @@ struct writer {
 	struct arena item, record; /* one item; those of one record */
 };
 
-static int write_bytes(struct dump_stream *stream, const void *data, size_t len)
-{
-	int error = stream_take(stream, data, len);
-
-	return error || stream->fd < 0 ? error : file_write_full(stream->fd, data, len);
-}
-
 static int write_record(struct dump_stream *stream, const Biomatch__V1__DumpRecord *record)
 {
 	uint8_t *packed, head[4];
@@ -39,9 +31,9 @@ static int write_record(struct dump_stream *stream, const Biomatch__V1__DumpReco
 		return error;
 	assert(len <= DUMP_RECORD_MAX);
 	bytes_put_be32(head, (uint32_t)len);
-	error = write_bytes(stream, head, sizeof(head));
+	error = stream_write(stream, head, sizeof(head));
 	if (!error)
-		error = write_bytes(stream, packed, len);
+		error = stream_write(stream, packed, len);
 	bytes_wipe(packed, len);
 	free(packed);
 	return error;
@@ -338,6 +330,8 @@ int dump_write(struct gallery_store *store, int64_t now_ms, int fd, struct dump_
 		error = dump_galleries(&writer);
 	if (!error)
 		error = write_end(&writer.stream);
+	if (!error)
+		error = stream_flush(&writer.stream);
 	*counts = writer.stream.counts;
 	stream_close(&writer.stream);
 	arena_deinit(&writer.arena);

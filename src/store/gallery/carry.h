@@ -34,4 +34,11 @@ int carry_put(struct gallery_store *store, struct db_txn *txn, const char *galle
 int carry_digest(struct gallery_snapshot *snapshot, int (*visit)(void *ctx, struct bytes part),
 		 void *ctx) BM_MUST_CHECK;
 
+/*
+ * Rotates n templates as a gallery stores its new ones, for gallery_change.stored. BM_EINVAL if one
+ * is not of unit length.
+ */
+int gallery_rotate_templates(struct gallery_store *store, struct db_txn *txn, const char *gallery,
+			     const float *in, size_t n, float *out) BM_MUST_CHECK;
+
 #endif

@@ -1,3 +1,9 @@
+/*
+ * The check of the galleries. Subjects, rows and the order of expiry refer to each other, but are
+ * stored in different orders, and a store may be far larger than the memory. So each is read once
+ * in its own order, and the checksums of the references are added up on both sides. Only if the
+ * sums of a gallery differ are its templates looked up one by one, to report each fault.
+ */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -24,8 +30,24 @@ struct check {
 	void *ctx;
 	uint64_t faults;
 	bool has_expiry;   /* the store is of a version that has the order */
-	uint64_t expiring; /* encounters that have a place in it */
+	uint64_t expiring; /* the sum of the places that encounters should have in it */
 };
+
+/* Of the rows of one set. */
+struct check_sums {
+	uint64_t wanted,
+		found;  /* check_reference of those that subjects name, and that are whole */
+	uint64_t marks; /* for gallery_record.rows_sum */
+};
+
+static uint64_t check_reference(const uint8_t pseudonym[KEYS_PSEUDONYM_LEN], uint64_t row)
+{
+	uint8_t both[KEYS_PSEUDONYM_LEN + sizeof(row)];
+
+	memcpy(both, pseudonym, KEYS_PSEUDONYM_LEN);
+	bytes_put_be64(both + KEYS_PSEUDONYM_LEN, row);
+	return bytes_checksum(both, sizeof(both));
+}
 
 static void check_report(struct check *check, const char *gallery, const char *what)
 {
@@ -55,12 +77,9 @@ static void check_expiry_of(struct check *check, const struct gallery_record *ga
 			    const struct subject *subject)
 {
 	for (uint16_t i = 0; check->has_expiry && !subject->is_held && i < subject->n; i++) {
-		if (subject->encounters[i].expires_ms == GALLERY_NEVER)
-			continue;
-		check->expiring++;
-		if (!expiry_has(check->txn, gallery->id, subject, &subject->encounters[i]))
-			check_fault(check, gallery->name,
-				    "an encounter is not in the order of expiry");
+		if (subject->encounters[i].expires_ms != GALLERY_NEVER)
+			check->expiring +=
+				expiry_sum_of(gallery->id, subject, &subject->encounters[i]);
 	}
 }
 
@@ -87,11 +106,27 @@ static void check_images(struct check *check, const struct gallery_record *galle
 	}
 }
 
-/* Every encounter's row is there, whole, and the subject's. Returns how many have one. */
-static unsigned check_templates(struct check *check, const struct gallery_record *gallery,
-				const struct subject *subject)
+/* Adds up the rows that a subject names in a set, and returns their number. */
+static unsigned check_want_rows(const struct gallery_record *gallery, const struct subject *subject,
+				struct check_sums *sums)
 {
 	unsigned n = 0;
+
+	for (uint16_t i = 0; i < subject->n; i++) {
+		const uint64_t row = encounter_row(gallery, &subject->encounters[i]);
+
+		if (!row && gallery->is_staged)
+			continue;
+		sums->wanted += check_reference(subject->pseudonym, row);
+		n++;
+	}
+	return n;
+}
+
+/* Every encounter's row is there, whole, and the subject's. */
+static void check_templates(struct check *check, const struct gallery_record *gallery,
+			    const struct subject *subject)
+{
 	struct row row;
 
 	for (uint16_t i = 0; i < subject->n; i++) {
@@ -100,7 +135,6 @@ static unsigned check_templates(struct check *check, const struct gallery_record
 
 		if (!at && gallery->is_staged)
 			continue;
-		n++;
 		error = row_read(check->txn, gallery, at, &row);
 		if (error == BM_ECORRUPT) {
 			check->txn->error = 0;
@@ -110,11 +144,24 @@ static unsigned check_templates(struct check *check, const struct gallery_record
 			check_fault(check, gallery->name, "a template belongs to another subject");
 		}
 	}
-	return n;
+}
+
+static void check_look_up_templates(struct check *check, const struct gallery_record *gallery)
+{
+	struct db_each subjects;
+	struct subject subject;
+
+	subject_each(check->txn, gallery->id, &subjects);
+	while (db_each_next(&subjects)) {
+		if (!subject_read(check->txn, gallery->id, subjects.key.data + 4, &subject))
+			check_templates(check, gallery, &subject);
+	}
+	db_each_close(&subjects);
 }
 
 static void check_subject(struct check *check, const struct gallery_record *gallery,
-			  const uint8_t *pseudonym, struct counts *counts)
+			  const uint8_t *pseudonym, struct counts *counts,
+			  struct check_sums sums[2])
 {
 	const struct gallery_record view = staged_view(gallery);
 	struct subject subject;
@@ -131,9 +178,9 @@ static void check_subject(struct check *check, const struct gallery_record *gall
 		check_fault(check, gallery->name, "a record of legal holds is damaged");
 	check_expiry_of(check, gallery, &subject);
 	check_images(check, gallery, &subject, counts);
-	(void)check_templates(check, gallery, &subject);
+	(void)check_want_rows(gallery, &subject, &sums[0]);
 	if (view.set)
-		counts->staged += check_templates(check, &view, &subject);
+		counts->staged += check_want_rows(&view, &subject, &sums[1]);
 }
 
 static uint64_t count_records(struct check *check, enum db_table table, uint32_t gallery)
@@ -149,14 +196,16 @@ static uint64_t count_records(struct check *check, enum db_table table, uint32_t
 	return n;
 }
 
-static void check_subjects(struct check *check, const struct gallery_record *gallery)
+/* The second sums are those of the staged templates. */
+static void check_subjects(struct check *check, const struct gallery_record *gallery,
+			   struct check_sums sums[2])
 {
 	struct counts counts = {0};
 	struct db_each subjects;
 
 	subject_each(check->txn, gallery->id, &subjects);
 	while (db_each_next(&subjects))
-		check_subject(check, gallery, subjects.key.data + 4, &counts);
+		check_subject(check, gallery, subjects.key.data + 4, &counts, sums);
 	db_each_close(&subjects);
 	if (counts.subjects != gallery->subjects)
 		check_fault(check, gallery->name, "the number of subjects is wrong");
@@ -187,15 +236,48 @@ static bool is_erased(const struct row_facts *facts, const float *floats, size_t
 	return !memcmp(facts, &left, sizeof(left)) && all_zero(floats, dim * sizeof(*floats));
 }
 
+/* Adds a live row to the sums, if it is whole and where a look-up would find it. */
+static void check_find_row(const struct gallery_record *gallery, const struct row *row,
+			   bool is_in_place, struct check_sums *sums)
+{
+	sums->marks += row_mark(&row->facts);
+	if (is_in_place && !row_verify(&row->facts, row->floats, gallery->dim))
+		sums->found += check_reference(row->facts.subject, row->facts.row);
+}
+
+/* Returns the number of its rows. */
+static uint64_t check_tail(struct check *check, const struct gallery_record *gallery,
+			   struct check_sums *sums)
+{
+	struct db_each tail;
+	struct row row;
+	uint64_t n = 0;
+
+	for (tail_from(check->txn, gallery->set, 0, &tail); db_each_next(&tail); n++) {
+		if (key_in_gallery(tail.key, gallery->set) &&
+		    !tail_row_parse(tail.value, gallery->dim, &row))
+			check_find_row(gallery, &row, row.facts.row == key_row(tail.key), sums);
+	}
+	db_each_close(&tail);
+	return n;
+}
+
 /* Writes the codes that the rows should have, and looks at the deleted ones. */
 static void encode_rows(struct check *check, const struct gallery_record *gallery,
-			const struct segment *segment, uint8_t *signs, uint8_t *nibbles)
+			const struct segment *segment, uint8_t *signs, uint8_t *nibbles,
+			struct check_sums *sums)
 {
 	struct segment_reader reader = segment_reader(check->txn, gallery, segment);
+	uint64_t least = segment->head.first_row;
 	struct row row;
 
 	for (uint32_t at = 0; at < segment->head.rows && segment_row(&reader, at, &row); at++) {
+		const bool is_in_place =
+			row.facts.row >= least && row.facts.row <= segment->head.last_row;
+
+		least = row.facts.row + 1;
 		if (segment_is_live(segment, at)) {
+			check_find_row(gallery, &row, is_in_place, sums);
 			/* Anything else has no codes, and so none that agree. */
 			if (row_is_unit(row.floats, gallery->dim))
 				code_encode(row.floats, at, 1, gallery->dim, signs, nibbles);
@@ -207,7 +289,7 @@ static void encode_rows(struct check *check, const struct gallery_record *galler
 
 /* Codes have no checksum: they follow from the rows, and so do the damaged ones. */
 static void check_planes(struct check *check, const struct gallery_record *gallery,
-			 const struct segment *segment)
+			 const struct segment *segment, struct check_sums *sums)
 {
 	size_t n_signs = code_sign_bytes(segment->head.rows, gallery->dim);
 	size_t n_nibbles = code_nibble_bytes(segment->head.rows, gallery->dim);
@@ -217,7 +299,8 @@ static void check_planes(struct check *check, const struct gallery_record *galle
 		check->txn->error = BM_ENOMEM;
 		return;
 	}
-	encode_rows(check, gallery, segment, planes, planes + n_signs);
+	segment_prefetch_rows(check->txn, gallery, segment);
+	encode_rows(check, gallery, segment, planes, planes + n_signs, sums);
 	if (!segment_codes_agree(check->txn, gallery, segment, planes, planes + n_signs))
 		check_fault(check, gallery->name, "codes and templates do not agree");
 	note_damage(check, gallery->name, "a plane of a segment is missing or damaged");
@@ -225,14 +308,13 @@ static void check_planes(struct check *check, const struct gallery_record *galle
 	free(planes);
 }
 
-/* A damaged row changes it, too, and has been reported. */
-static void check_sum(struct check *check, const struct gallery_record *gallery)
+/* A damaged row changes the sum of the marks, too, and has been reported. */
+static void check_sum(struct check *check, const struct gallery_record *gallery,
+		      const struct check_sums *sums)
 {
-	uint64_t sum = 0;
-
-	if (check->store->version < 9 || check->faults || rows_sum(check->txn, gallery, &sum))
-		return;
-	if (sum != gallery->rows_sum)
+	if (sums->wanted != sums->found)
+		check_look_up_templates(check, gallery);
+	if (check->store->version >= 9 && !check->faults && sums->marks != gallery->rows_sum)
 		check_fault(check, gallery->name, "the sum of its rows is wrong");
 }
 
@@ -253,10 +335,10 @@ static void check_order(struct check *check, const struct gallery_record *galler
 }
 
 /* The rows of tail and segments are as many as the encounters. */
-static void check_rows(struct check *check, const struct gallery_record *gallery)
+static void check_rows(struct check *check, const struct gallery_record *gallery,
+		       struct check_sums *sums)
 {
-	uint64_t row = 0, live = 0, dead = 0, segments = 0,
-		 tail = count_records(check, DB_TAIL, gallery->set);
+	uint64_t row = 0, live = 0, dead = 0, segments = 0, tail = check_tail(check, gallery, sums);
 	struct segment segment;
 
 	while (segment_at_or_after(check->txn, gallery, row, &segment)) {
@@ -267,7 +349,7 @@ static void check_rows(struct check *check, const struct gallery_record *gallery
 		if (bits != segment.head.live)
 			check_fault(check, gallery->name,
 				    "a segment's count of live rows is wrong");
-		check_planes(check, gallery, &segment);
+		check_planes(check, gallery, &segment, sums);
 		live += bits;
 		dead += segment.head.rows - bits;
 		segments++;
@@ -280,16 +362,17 @@ static void check_rows(struct check *check, const struct gallery_record *gallery
 		check_fault(check, gallery->name, "the gallery's counters are wrong");
 	if (tail + live != gallery->encounters)
 		check_fault(check, gallery->name, "templates and encounters do not agree");
+	check_sum(check, gallery, sums);
 }
 
 /* And no other has one. */
 static void check_expiry(struct check *check)
 {
-	uint64_t places = 0, faults = 0;
+	uint64_t sum = 0, faults = 0;
 
-	if (!check->has_expiry || expiry_check(check->txn, &places, &faults))
+	if (!check->has_expiry || expiry_check(check->txn, &sum, &faults))
 		return;
-	if (faults || places != check->expiring)
+	if (faults || sum != check->expiring)
 		check_fault(check, "", "the order of expiry is damaged");
 }
 
@@ -316,20 +399,18 @@ int gallery_check(struct gallery_snapshot *snapshot,
 	arena_init(&check.arena, GALLERY_IMAGE_MAX + 64);
 	db_each_open_all(&snapshot->txn, DB_GALLERIES, &galleries);
 	while (db_each_next(&galleries)) {
+		struct check_sums sums[2] = {0};
 		struct gallery_record gallery;
 
 		if (gallery_record_load(galleries.key, galleries.value, &gallery)) {
 			check_fault(&check, "", "a gallery record is damaged");
 			continue;
 		}
-		check_subjects(&check, &gallery);
-		check_rows(&check, &gallery);
-		check_sum(&check, &gallery);
+		check_subjects(&check, &gallery, sums);
+		check_rows(&check, &gallery, &sums[0]);
 		gallery = staged_view(&gallery);
-		if (gallery.set) {
-			check_rows(&check, &gallery);
-			check_sum(&check, &gallery);
-		}
+		if (gallery.set)
+			check_rows(&check, &gallery, &sums[1]);
 	}
 	db_each_close(&galleries);
 	check_expiry(&check);

@@ -1,8 +1,14 @@
 /*
  * Galleries as they can be read without the store's key.
+ *
+ * Subjects are shown in the order of their pseudonyms, and their rows are anywhere. A look-up of
+ * each would read a large store many times over. So the rows are read in their own order, and
+ * sorted by pseudonym.
  */
 #include <stdlib.h>
 
+#include "base/sorter.h"
+#include "carry.h"
 #include "catalog.h"
 #include "handle.h"
 #include "image.h"
@@ -10,7 +16,13 @@
 #include "record.h"
 #include "rotation.h"
 #include "row.h"
+#include "segment.h"
 #include "subjects.h"
+
+/* Templates whose rotation is undone together. */
+#define DUMP_BATCH 32
+
+_Static_assert(2 * DUMP_BATCH <= GALLERY_MAX_ENCOUNTERS, "a batch fits in show.templates twice");
 
 /* A subject as it is shown. */
 struct show {
@@ -20,26 +32,128 @@ struct show {
 	struct subject subject;
 	struct gallery_dumped dumped;
 	struct gallery_encounter encounters[GALLERY_MAX_ENCOUNTERS];
+
+	/* The rows, by pseudonym: each value is a row's number and its template. */
+	struct sorter *rows;
+	const uint8_t *next_key;
+	struct bytes next_row;
+	struct row_facts batch[DUMP_BATCH]; /* of the rows whose templates wait for the sorter */
+	size_t in_batch;
+
 	_Alignas(64) float templates[];
 };
+
+static int dump_sort_batch(struct show *show)
+{
+	const size_t dim = show->record.dim, n = show->in_batch;
+	float *plain = show->templates + DUMP_BATCH * dim;
+	int error = n ? rotation_undo_many(show->snapshot->store, show->record.set,
+					   row_generation(show->batch[0].row), show->templates, n,
+					   dim, plain)
+		      : 0;
+
+	for (size_t i = 0; !error && i < n; i++) {
+		const struct bytes parts[] = {
+			{(const uint8_t *)&show->batch[i].row, sizeof(uint64_t)},
+			{(const uint8_t *)(plain + i * dim), dim * sizeof(float)},
+		};
+
+		error = sorter_add(show->rows, show->batch[i].subject, parts, 2);
+	}
+	show->in_batch = 0;
+	return error;
+}
+
+static int dump_sort_row(struct show *show, const struct row *row)
+{
+	const size_t dim = show->record.dim;
+	int error = row_verify(&row->facts, row->floats, dim);
+
+	if (!error && (show->in_batch == DUMP_BATCH ||
+		       row_generation(row->facts.row) != row_generation(show->batch[0].row)))
+		error = dump_sort_batch(show);
+	if (error)
+		return error;
+	memcpy(show->templates + show->in_batch * dim, row->floats, dim * sizeof(float));
+	show->batch[show->in_batch++] = row->facts;
+	return 0;
+}
+
+static int dump_sort_segment(struct show *show, const struct segment *segment)
+{
+	struct db_txn *txn = &show->snapshot->txn;
+	struct segment_reader reader = segment_reader(txn, &show->record, segment);
+	struct row row;
+	int error = 0;
+
+	segment_prefetch_rows(txn, &show->record, segment);
+	for (uint32_t at = 0; !error && at < segment->head.rows; at++) {
+		if (segment_is_live(segment, at))
+			error = segment_row(&reader, at, &row) ? dump_sort_row(show, &row)
+							       : txn->error;
+	}
+	return error;
+}
+
+static int dump_sort_rows(struct show *show)
+{
+	struct db_txn *txn = &show->snapshot->txn;
+	struct segment segment;
+	struct db_each tail;
+	struct row row;
+	int error = 0;
+
+	for (uint64_t from = 0; !error && segment_at_or_after(txn, &show->record, from, &segment);
+	     from = segment.head.last_row + 1)
+		error = dump_sort_segment(show, &segment);
+	for (tail_from(txn, show->record.set, 0, &tail); !error && db_each_next(&tail);) {
+		error = tail_row_parse(tail.value, show->record.dim, &row);
+		if (!error)
+			error = dump_sort_row(show, &row);
+	}
+	db_each_close(&tail);
+	if (!error)
+		error = txn->error ? txn->error : dump_sort_batch(show);
+	return error ? error : sorter_next(show->rows, &show->next_key, &show->next_row);
+}
+
+/* Copies the sorter's next template to its encounter. Returns whether the subject has that. */
+static bool dump_place_template(struct show *show)
+{
+	const size_t dim = show->record.dim;
+	uint64_t row;
+
+	memcpy(&row, show->next_row.data, sizeof(row));
+	for (uint16_t i = 0; i < show->subject.n; i++) {
+		if (encounter_row(&show->record, &show->subject.encounters[i]) != row)
+			continue;
+		memcpy(show->templates + i * dim, show->next_row.data + sizeof(row),
+		       dim * sizeof(float));
+		return true;
+	}
+	return false;
+}
+
+static int dump_take_templates(struct show *show)
+{
+	unsigned found = 0;
+	int order, error = 0;
+
+	while (!error && show->next_key &&
+	       (order = memcmp(show->next_key, show->subject.pseudonym, KEYS_PSEUDONYM_LEN)) <= 0) {
+		found += !order && dump_place_template(show);
+		error = sorter_next(show->rows, &show->next_key, &show->next_row);
+	}
+	return error || found == show->subject.n ? error : BM_ECORRUPT;
+}
 
 static int dump_take_encounter(struct show *show, uint16_t i)
 {
 	const struct stored_encounter *encounter = &show->subject.encounters[i];
-	size_t dim = show->record.dim;
-	float *to = show->templates + i * dim;
-	struct row row;
-	const uint64_t at = encounter_row(&show->record, encounter);
-	int error = row_read(&show->snapshot->txn, &show->record, at, &row);
-
-	if (!error && memcmp(row.facts.subject, show->subject.pseudonym, KEYS_PSEUDONYM_LEN))
-		error = BM_ECORRUPT;
-	if (!error)
-		error = rotation_undo(show->snapshot->store, show->record.set, row_generation(at),
-				      row.floats, dim, to);
+	const size_t dim = show->record.dim;
 	/* What turning there and back has taken or added. */
-	if (!error)
-		error = score_normalise(to, dim);
+	const int error = score_normalise(show->templates + i * dim, dim);
+
 	encounter_load(&show->record, encounter, &show->encounters[i]);
 	show->encounters[i].has_image = image_exists(&show->snapshot->txn, show->record.id,
 						     show->subject.pseudonym, encounter);
@@ -57,6 +171,9 @@ static int dump_take_subject(struct show *show, const uint8_t *pseudonym)
 	error = subject_name(show->snapshot->store, &show->snapshot->txn, show->record.id,
 			     pseudonym, out->id);
 	if (!error)
+		error = dump_take_templates(show);
+	out->n_holds = 0;
+	if (!error && show->subject.is_held)
 		error = gallery_holds(show->snapshot, show->gallery, out->id, out->holds,
 				      &out->n_holds);
 	for (uint16_t i = 0; !error && i < show->subject.n; i++)
@@ -97,8 +214,24 @@ int gallery_dump(struct gallery_snapshot *snapshot, const struct gallery_info *g
 	show->record = catalog_record(gallery);
 	show->dumped.encounters = show->encounters;
 	show->dumped.templates = show->templates;
-	error = dump_show_all(show, visit, ctx);
+	error = sorter_open(db_path(snapshot->store->db), &show->rows);
+	if (!error)
+		error = dump_sort_rows(show);
+	if (!error)
+		error = dump_show_all(show, visit, ctx);
+	sorter_close(show->rows);
 	bytes_wipe(show, len);
 	free(show);
 	return error;
+}
+
+int gallery_rotate_templates(struct gallery_store *store, struct db_txn *txn, const char *gallery,
+			     const float *in, size_t n, float *out)
+{
+	struct gallery_record record;
+	int error = catalog_find(txn, gallery, &record);
+
+	return error ? error
+		     : rotation_apply_many(store, record.set, row_generation(record.next_row), in,
+					   n, record.dim, out);
 }

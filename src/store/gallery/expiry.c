@@ -263,7 +263,24 @@ int gallery_next_expired(struct gallery_store *store, struct db_txn *txn, int64_
 	return error == BM_ENOREFERENCE ? BM_ECORRUPT : error;
 }
 
-int expiry_check(struct db_txn *txn, uint64_t *places, uint64_t *faults)
+uint64_t expiry_sum_of(uint32_t gallery, const struct subject *subject,
+		       const struct stored_encounter *encounter)
+{
+	const struct place place = expiry_place_of(gallery, subject, encounter);
+
+	return bytes_checksum(place.data, place.len);
+}
+
+/* A place from before version 12 counts like the short one of its encounter. */
+static uint64_t expiry_sum_of_due(struct due *due)
+{
+	if (due->place.len != SHORT_LEN)
+		bytes_put_be64(due->place.data + TIME_LEN + SHORT_SUBJECT,
+			       bytes_checksum(due->encounter, strlen(due->encounter)));
+	return bytes_checksum(due->place.data, SHORT_LEN);
+}
+
+int expiry_check(struct db_txn *txn, uint64_t *sum, uint64_t *faults)
 {
 	struct db_each each;
 	struct due due;
@@ -272,8 +289,8 @@ int expiry_check(struct db_txn *txn, uint64_t *places, uint64_t *faults)
 	while (db_each_next(&each)) {
 		if (expiry_parse(each.key, &due))
 			++*faults;
-		else
-			*places += !due.is_mark;
+		else if (!due.is_mark)
+			*sum += expiry_sum_of_due(&due);
 	}
 	db_each_close(&each);
 	return txn->error;

@@ -21,7 +21,10 @@ void expiry_mark(struct db_txn *txn, uint32_t gallery, const struct subject *sub
 void expiry_unmark(struct db_txn *txn, uint32_t gallery, const struct subject *subject);
 /* Makes the order for a store that has none. */
 int expiry_build(struct db_txn *txn) BM_MUST_CHECK;
-/* Counts the places of encounters; *faults is raised by those that are damaged. */
-int expiry_check(struct db_txn *txn, uint64_t *places, uint64_t *faults) BM_MUST_CHECK;
+/* Returns the checksum of an encounter's place. */
+uint64_t expiry_sum_of(uint32_t gallery, const struct subject *subject,
+		       const struct stored_encounter *encounter);
+/* Adds up those of all places of encounters; *faults is raised by those that are damaged. */
+int expiry_check(struct db_txn *txn, uint64_t *sum, uint64_t *faults) BM_MUST_CHECK;
 
 #endif

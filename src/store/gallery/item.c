@@ -378,17 +378,17 @@ bool gallery_next_item_of(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER
 }
 
 /* Each owner leads to the item. */
-static bool item_is_owned(struct db_txn *txn, struct bytes name, const struct item *item)
+/* Adds up the checksums of an item's keys in the table of owners. */
+static uint64_t item_owners_sum(struct bytes name, const struct item *item)
 {
-	struct bytes value;
+	uint64_t sum = 0;
 
 	for (uint32_t i = 0; i < item->n_owners; i++) {
 		struct record_key key = item_owner_key(item->owners + i * (size_t)OWNER_LEN, name);
 
-		if (!db_get(txn, DB_ITEM_OWNERS, key_bytes(&key), &value))
-			return false;
+		sum += bytes_checksum(key.data, key.len);
 	}
-	return true;
+	return sum;
 }
 
 int item_check(const struct gallery_store *store, struct db_txn *txn, struct arena *arena,
@@ -403,12 +403,14 @@ int item_check(const struct gallery_store *store, struct db_txn *txn, struct are
 	while (error != BM_ENOMEM && db_each_next(&items)) {
 		error = item_read(store, items.key, items.value, arena, &item);
 		if (!error)
-			owners += item.n_owners;
-		*faults +=
-			error == BM_ECORRUPT || (!error && !item_is_owned(txn, items.key, &item));
+			owners += item_owners_sum(items.key, &item);
+		*faults += error == BM_ECORRUPT;
 		arena_reset(arena);
 	}
 	db_each_close(&items);
-	*faults += !*faults && owners != db_count(txn, DB_ITEM_OWNERS);
+	for (db_each_open_all(txn, DB_ITEM_OWNERS, &items); db_each_next(&items);)
+		owners -= bytes_checksum(items.key.data, items.key.len);
+	db_each_close(&items);
+	*faults += !*faults && owners;
 	return error == BM_ENOMEM ? error : txn->error;
 }

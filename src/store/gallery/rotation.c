@@ -226,15 +226,21 @@ int rotation_prepare(struct gallery_store *store, uint32_t gallery, unsigned gen
 	return rotation_find(store, gallery, generation, dim, &rotation);
 }
 
-int rotation_undo(struct gallery_store *store, uint32_t gallery, unsigned generation,
-		  const float *in, size_t dim, float *out)
+int rotation_undo_many(struct gallery_store *store, uint32_t gallery, unsigned generation,
+		       const float *in, size_t n, size_t dim, float *out)
 {
 	const struct rotation *inverse;
 	int error = rotation_find_inverse(store, gallery, generation, dim, &inverse);
 
 	if (!error)
-		rotation_multiply(inverse, in, 1, out);
+		rotation_multiply(inverse, in, n, out);
 	return error;
+}
+
+int rotation_undo(struct gallery_store *store, uint32_t gallery, unsigned generation,
+		  const float *in, size_t dim, float *out)
+{
+	return rotation_undo_many(store, gallery, generation, in, 1, dim, out);
 }
 
 int rotation_turn(struct gallery_store *store, uint32_t gallery, unsigned from, unsigned to,
@@ -311,18 +317,26 @@ float turned_score(const struct turned *turned, const float *row, float cosine, 
 	return pack_correct(turned->pack, cosine, &turned->place, &place, margin);
 }
 
-int rotation_apply(struct gallery_store *store, uint32_t gallery, unsigned generation,
-		   const float *in, size_t dim, float *out)
+int rotation_apply_many(struct gallery_store *store, uint32_t gallery, unsigned generation,
+			const float *in, size_t n, size_t dim, float *out)
 {
 	const struct rotation *rotation;
 	int error;
 
-	if (!(fabsf(score_dot(in, in, dim) - 1) < 1e-5f))
-		return BM_EINVAL;
+	for (const float *one = in; one < in + n * dim; one += dim) {
+		if (!(fabsf(score_dot(one, one, dim) - 1) < 1e-5f))
+			return BM_EINVAL;
+	}
 	error = rotation_find(store, gallery, generation, dim, &rotation);
 	if (!error)
-		rotation_multiply(rotation, in, 1, out);
+		rotation_multiply(rotation, in, n, out);
 	return error;
+}
+
+int rotation_apply(struct gallery_store *store, uint32_t gallery, unsigned generation,
+		   const float *in, size_t dim, float *out)
+{
+	return rotation_apply_many(store, gallery, generation, in, 1, dim, out);
 }
 
 void rotations_free(struct gallery_store *store)

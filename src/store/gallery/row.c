@@ -176,8 +176,7 @@ uint64_t rows_first(struct db_txn *txn, const struct gallery_record *gallery)
 	return first;
 }
 
-/* Of a row's number and facts, the same under every generation of the key. */
-static uint64_t row_mark(const struct row_facts *facts)
+uint64_t row_mark(const struct row_facts *facts)
 {
 	struct row_facts mark = *facts;
 

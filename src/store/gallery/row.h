@@ -46,6 +46,8 @@ void row_add(struct db_txn *txn, struct gallery_record *gallery, uint64_t row,
 /* The same under the gallery's next number. */
 void row_append(struct db_txn *txn, struct gallery_record *gallery, struct row_facts *facts,
 		const float *floats);
+/* A checksum of a row's number and facts, the same under every generation of the key. */
+uint64_t row_mark(const struct row_facts *facts);
 /* What gallery_record.rows_sum has to be. */
 int rows_sum(struct db_txn *txn, const struct gallery_record *gallery, uint64_t *out) BM_MUST_CHECK;
 /* Removes a row and its bytes from the tail or its segment. */

@@ -44,6 +44,7 @@ enum keys_use {
 	KEYS_CHANGE,   /* bodies of the change log */
 	KEYS_IMAGE,    /* kept pictures */
 	KEYS_ITEM,     /* what the service keeps beside the galleries */
+	KEYS_BACKUP,   /* the index of a chain of backups */
 	KEYS_USES
 };
 

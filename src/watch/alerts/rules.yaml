@@ -188,6 +188,20 @@ BiomatchStalled:
   test: at_least 5
   reasons: [NETWORK_STALLED, PREPARE_STALLED, FACE_STALLED, READ_STALLED, SCAN_STALLED, WRITER_STALLED, CHANGES_STALLED]
 
+BiomatchBackupOld:
+  summary: The store has no good backup from the last 36 hours.
+  severity: warning
+  what: biomatch_backup_age_seconds
+  test: above 129600
+  for: 1h
+
+BiomatchBackupFailed:
+  summary: The last backup has failed.
+  severity: warning
+  what: biomatch_backup_failed
+  test: above 0
+  for: 5m
+
 BiomatchCertificateExpires:
   summary: A certificate ends soon.
   severity: warning

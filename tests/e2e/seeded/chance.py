@@ -8,7 +8,7 @@ WEIGHTS = {
     "enrol": 30, "replace": 3, "set_expiry": 2, "set_status": 3, "delete": 4, "erase": 4, "move": 4, "merge": 4, "refer_merge": 2, "spread": 3,
     "hold": 2, "release": 3, "expect": 5, "expect_many": 1, "look_alikes": 6, "decide": 3, "wear": 2, "export": 2, "renew_gallery": 1,
     "pass_time": 3, "rotate": 2, "stage": 2, "cut_over": 3, "roll_back": 0.5, "drop_second": 0.5, "drop_first": 1,
-    "pause": 2, "cut": 2, "heal": 2, "kill": 1.5, "restore": 1, "dump_and_load": 1, "promote": 2, "change_node": 2,
+    "pause": 2, "cut": 2, "heal": 2, "kill": 1.5, "back_up": 1.5, "restore": 1, "dump_and_load": 1, "promote": 2, "change_node": 2,
     "search_audit": 2, "prune_audit": 0.7,
 }
 

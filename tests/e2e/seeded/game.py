@@ -252,6 +252,10 @@ class Copies(Table):
         """The daemon that gets the next write is killed over it."""
         self.interrupts = True
 
+    def back_up(self):
+        """Adds a link to the chain that the next restore reads."""
+        self.pair.leader.back_up()
+
     def restore(self):
         self.pair.cut(float("inf"))
         self.pair.copy()

@@ -18,6 +18,7 @@ from postgres import PORTS, Postgres
 from served import read, told
 
 METHODS = methods()
+LINKS = itertools.count(1)
 PROGRAMS = BUILD + "/tests/e2e/seeded"
 
 
@@ -131,11 +132,21 @@ class Site:
         shutil.rmtree(self.path("store"))
         os.mkdir(self.path("store"), 0o700)
         self.offline("--%s=%s" % (how, file), "--key=" + self.place.path("seal.key"))
-        os.unlink(file)
+        if how == "load":
+            os.unlink(file)
 
     def save(self, how):
         self.offline("--%s=%s" % (how, self.path(how)), "--key=" + self.place.path("seal.pub"))
         return self.path(how)
+
+    def back_up(self):
+        """Returns the next link of the game's one chain, whichever store the former link was of."""
+        index, number = self.place.path("backups.index"), next(LINKS)
+        if number % 50 == 0 and os.path.exists(index):
+            os.unlink(index)
+        file = self.place.path("%d.backup" % number)
+        self.offline("--backup=" + file, "--incremental=" + index, "--key=" + self.place.path("seal.pub"))
+        return file
 
     def fsck(self):
         """The number of the store's last change, and the digest of what it holds. The same daemon is checked once at each change."""
@@ -213,7 +224,7 @@ class Pair:
 
     def copy(self):
         """The follower begins anew, from a backup of the leader."""
-        self.follower.fill("restore", self.leader.save("backup"))
+        self.follower.fill("restore", self.leader.back_up())
         self.heal()
 
     def exchange(self):

@@ -98,7 +98,7 @@ static int load(struct test_store *s, const uint8_t *dump, size_t len)
 
 	assert_int_equal(write(fd, dump, len), len);
 	assert_int_equal(lseek(fd, 0, SEEK_SET), 0);
-	error = dump_load(s->store, s->db, NOW_MS, fd, &counts);
+	error = dump_load(s->store, s->db, NOW_MS, 1000, fd, &counts);
 	close(fd);
 	return error;
 }
@@ -195,10 +195,10 @@ static void test_loaded_with_either_pack(void **state)
 	test_create_gallery(&s, "h");
 	assert_int_equal(dump_write(s.store, NOW_MS, fd, &counts), 0);
 	assert_int_equal(lseek(fd, 0, SEEK_SET), 0);
-	assert_int_equal(dump_load(loaded.store, loaded.db, NOW_MS, fd, &counts), BM_EMODEL);
+	assert_int_equal(dump_load(loaded.store, loaded.db, NOW_MS, 1000, fd, &counts), BM_EMODEL);
 	gallery_store_set_staged(loaded.store, &next);
 	assert_int_equal(lseek(fd, 0, SEEK_SET), 0);
-	assert_int_equal(dump_load(loaded.store, loaded.db, NOW_MS, fd, &counts), 0);
+	assert_int_equal(dump_load(loaded.store, loaded.db, NOW_MS, 1000, fd, &counts), 0);
 	assert_int_equal(counts.galleries, 2);
 	assert_int_equal(gallery_snapshot_open(loaded.store, &snapshot), 0);
 	assert_int_equal(gallery_find(snapshot, "h", &gallery), 0);

@@ -1,0 +1,237 @@
+/* --backup and --restore. */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/unfinished.h"
+#include "offline_store.h"
+#include "store/backup/backup.h"
+#include "store/changes/changes.h"
+
+_Static_assert(BACKUP_MESSAGE_LEN == DAEMON_MESSAGE_LEN, "one buffer serves both");
+
+/* A backup that is being made. */
+struct backup_job {
+	struct look look;
+	const char *file, *index; /* the latter NULL if no link is to follow */
+	char new_index[PATH_MAX];
+	int fd;
+	struct envelope_key *recipient;
+	struct backup_plan plan;
+};
+
+static int offline_fail_index(struct backup_job *job, const char *why)
+{
+	snprintf(job->look.message, DAEMON_MESSAGE_LEN,
+		 "%.300s: %s; remove it, and the next backup begins a new chain", job->index, why);
+	return BM_EBACKUP;
+}
+
+/* Without an index, the backup is a whole one. */
+static int offline_open_index(struct backup_job *job)
+{
+	const int fd = open(job->index, O_RDONLY | O_CLOEXEC);
+	const char *why;
+	int error;
+
+	job->plan.keys = job->look.keys;
+	if (fd < 0)
+		return errno == ENOENT ? 0 : offline_fail_file(&job->look, BM_EIO, job->index);
+	error = backup_index_open(fd, job->look.keys, job->recipient, &job->plan.former, &why);
+	return error == BM_EBACKUP ? offline_fail_index(job, why)
+				   : offline_fail(&job->look, error, job->index);
+}
+
+/* The backup is opened last, since it is kept first. */
+static int offline_open_outputs(struct backup_job *job)
+{
+	int error = 0;
+
+	if (job->index) {
+		snprintf(job->new_index, sizeof(job->new_index), "%s.new", job->index);
+		/* A backup that was killed may have left it. */
+		(void)unlink(job->new_index);
+		error = unfinished_open(job->new_index, &job->plan.index_fd);
+	}
+	if (error)
+		return offline_fail_file(&job->look, error, job->index);
+	return offline_fail_file(&job->look, unfinished_open(job->file, &job->fd), job->file);
+}
+
+/* If the power fails between the two, the next link follows the former one, which is still valid.
+ */
+static int offline_keep_outputs(struct backup_job *job)
+{
+	int error = offline_fail_file(&job->look, unfinished_keep(job->file, job->fd), job->file);
+
+	if (error || !job->index)
+		return error;
+	if (unfinished_keep(job->new_index, job->plan.index_fd) ||
+	    rename(job->new_index, job->index) || file_sync_directory(job->index))
+		return offline_fail_file(&job->look, BM_EIO, job->index);
+	return 0;
+}
+
+static int offline_write_backup(struct backup_job *job)
+{
+	const char *slash = strrchr(job->file, '/');
+	int error;
+
+	job->plan.recipient = job->recipient;
+	job->plan.put = envelope_put_file;
+	job->plan.ctx = &job->fd;
+	job->plan.name = slash ? slash + 1 : job->file;
+	error = backup_write(job->look.db, &job->plan);
+	return error == BM_EBACKUP ? offline_fail_index(job, "is damaged")
+				   : offline_fail_file(&job->look, error, job->file);
+}
+
+static int offline_make_backup(struct backup_job *job, const struct conf *conf,
+			       const char *public_key)
+{
+	struct look *look = &job->look;
+	int error = offline_open_outputs(job);
+
+	if (!error)
+		error = offline_open_recipient(look, public_key, false, &job->recipient);
+	if (!error)
+		error = offline_open_look(look, conf, conf->store.path);
+	if (!error && job->index)
+		error = offline_open_index(job);
+	if (!error)
+		error = offline_check(look, conf->store.path);
+	if (!error)
+		error = offline_write_backup(job);
+	return error ? error : offline_keep_outputs(job);
+}
+
+int offline_backup(const struct conf *conf, const char *file, const char *index,
+		   const char *public_key, char message[DAEMON_MESSAGE_LEN])
+{
+	struct backup_job job = {.look = {.message = message},
+				 .file = file,
+				 .index = index,
+				 .fd = -1,
+				 .plan = {.index_fd = -1}};
+	const int begun = backup_status_begin(conf->store.path);
+	const int error = offline_make_backup(&job, conf, public_key);
+
+	backup_status_end(conf->store.path, begun, !error);
+	if (!error)
+		printf("%s: backup of a store that was checked, %" PRIu64 " audit entries%s%s\n",
+		       file, job.look.entries, job.plan.former ? "; only the changes since " : "",
+		       job.plan.former ? backup_index_name(job.plan.former) : "");
+	unfinished_remove();
+	if (job.fd >= 0)
+		close(job.fd);
+	if (job.plan.index_fd >= 0)
+		close(job.plan.index_fd);
+	backup_index_close(job.plan.former);
+	envelope_key_close(job.recipient);
+	offline_close_look(&job.look);
+	return error;
+}
+
+/* The chain has filled the message if one of its files is at fault. */
+static int offline_fail_restoring(struct look *look, int error, const struct site *site)
+{
+	return *look->message ? error : offline_fail_file(look, error, site->data);
+}
+
+static int offline_copy_data_file(struct backup_chain *chain, const struct site *site)
+{
+	const int fd = open(site->data, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	int error = fd < 0 ? BM_EIO : backup_chain_copy_data_file(chain, fd);
+
+	if (!error && fsync(fd))
+		error = BM_EIO;
+	if (fd >= 0)
+		close(fd);
+	return error;
+}
+
+static int offline_restore_records(struct look *look, const struct conf *conf,
+				   const struct site *site, struct backup_chain *chain)
+{
+	int error = offline_open_site(look, conf, site, DB_SCRUB);
+
+	if (!error)
+		error = backup_chain_restore(chain, look->db);
+	db_close(look->db);
+	look->db = NULL;
+	return error;
+}
+
+/* *scrubbing says how much of the new file may hold deleted data. */
+static int offline_restore_site(struct look *look, const struct conf *conf, const struct site *site,
+				const char *file, const struct envelope_key *key,
+				enum db_scrubbing *scrubbing)
+{
+	struct backup_chain *chain;
+	int error = backup_chain_open(file, key, look->message, &chain);
+
+	*scrubbing = !error && backup_chain_is_data_file(chain) ? DB_SCRUB_ALL : DB_SCRUB;
+	if (!error)
+		error = backup_chain_is_data_file(chain)
+				? offline_copy_data_file(chain, site)
+				: offline_restore_records(look, conf, site, chain);
+	error = offline_fail_restoring(look, error, site);
+	backup_chain_close(chain);
+	return error;
+}
+
+/* The role that a store had among others is not its copy's: that has what its configuration says.
+ */
+static int offline_forget_role(struct look *look, const struct conf *conf, const struct site *site,
+			       enum db_scrubbing scrubbing)
+{
+	struct db_txn txn;
+	int error = offline_open_site(look, conf, site, scrubbing);
+
+	if (error)
+		return error;
+	error = db_begin_write(look->db, &txn);
+	if (!error) {
+		/* A store of the version before has no role; it is upgraded when it is served. */
+		if (changes_exist(&txn))
+			changes_set_role(&txn, CHANGES_AS_CONFIGURED);
+		changes_forget_standing(&txn);
+		error = db_commit(&txn);
+	}
+	db_close(look->db);
+	return offline_fail(look, error, site->dir);
+}
+
+int offline_restore(const struct conf *conf, const char *file, const char *private_key,
+		    char message[DAEMON_MESSAGE_LEN])
+{
+	struct look look = {.message = message};
+	struct envelope_key *key = NULL;
+	enum db_scrubbing scrubbing = DB_SCRUB_ALL;
+	struct site site;
+	uint64_t entries = 0;
+	int error = offline_make_site(&look, conf, &site);
+
+	if (error)
+		return error;
+	error = offline_open_recipient(&look, private_key, true, &key);
+	if (!error)
+		error = offline_restore_site(&look, conf, &site, file, key, &scrubbing);
+	envelope_key_close(key);
+	if (!error)
+		error = offline_check_dir(conf, site.dir, message, &entries);
+	if (!error)
+		error = offline_forget_role(&look, conf, &site, scrubbing);
+	if (!error)
+		error = offline_move_in(&look, conf, &site);
+	unfinished_remove();
+	if (!error)
+		printf("%s: restored and checked, %" PRIu64 " audit entries\n", conf->store.path,
+		       entries);
+	return error;
+}

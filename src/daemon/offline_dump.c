@@ -1,0 +1,170 @@
+/* --dump and --load. A second thread encrypts or decrypts, behind a pipe. */
+#include <fcntl.h>
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/unfinished.h"
+#include "offline_store.h"
+#include "store/dump/dump.h"
+
+/* The work of the second thread, which closes its end of the pipe. */
+struct feed {
+	struct look *look;
+	struct dump_counts counts;
+	const struct envelope_key *key;
+	int in, to, error;
+};
+
+static int offline_start_feed(struct feed *feed, void *(*run)(void *), pthread_t *thread, int *from)
+{
+	int ends[2];
+
+	if (pipe2(ends, O_CLOEXEC))
+		return BM_EIO;
+	*from = ends[0];
+	feed->to = ends[1];
+	if (!pthread_create(thread, NULL, run, feed))
+		return 0;
+	close(ends[0]);
+	close(ends[1]);
+	return BM_ENOMEM;
+}
+
+static void *offline_feed_dump(void *arg)
+{
+	struct feed *feed = arg;
+
+	feed->error = dump_write(feed->look->store, clock_wall_ms(), feed->to, &feed->counts);
+	close(feed->to);
+	return NULL;
+}
+
+static int offline_write_dump(struct feed *feed, int out, const char *file)
+{
+	pthread_t thread;
+	int from, error = offline_start_feed(feed, offline_feed_dump, &thread, &from);
+
+	if (error)
+		return offline_fail(feed->look, error, file);
+	error = offline_fail_file(feed->look, envelope_seal_file(from, out, feed->key), file);
+	/* A thread whose reader is gone ends with EPIPE. */
+	close(from);
+	pthread_join(thread, NULL);
+	return error ? error : offline_fail_sorting(feed->look, feed->error, file);
+}
+
+static void offline_tell_counts(const char *path, const char *what,
+				const struct dump_counts *counts)
+{
+	printf("%s: %s %" PRIu64 " galleries, %" PRIu64 " subjects, %" PRIu64
+	       " encounters, %" PRIu64 " pictures\n",
+	       path, what, counts->galleries, counts->subjects, counts->encounters, counts->images);
+}
+
+int offline_dump(const struct conf *conf, const char *file, const char *public_key,
+		 char message[DAEMON_MESSAGE_LEN])
+{
+	struct look look = {.message = message};
+	struct feed feed = {.look = &look};
+	struct envelope_key *key = NULL;
+	int fd = -1, error = offline_fail_file(&look, unfinished_open(file, &fd), file);
+
+	if (!error)
+		error = offline_open_recipient(&look, public_key, false, &key);
+	feed.key = key;
+	if (!error)
+		error = offline_open_look(&look, conf, conf->store.path);
+	if (!error)
+		error = offline_check(&look, conf->store.path);
+	if (!error)
+		error = offline_write_dump(&feed, fd, file);
+	if (!error)
+		error = offline_fail_file(&look, unfinished_keep(file, fd), file);
+	if (!error)
+		offline_tell_counts(file, "dump of", &feed.counts);
+	unfinished_remove();
+	if (fd >= 0)
+		close(fd);
+	envelope_key_close(key);
+	offline_close_look(&look);
+	return error;
+}
+
+static void *offline_feed_load(void *arg)
+{
+	struct feed *feed = arg;
+
+	feed->error = envelope_open_file(feed->in, feed->to, feed->key);
+	close(feed->to);
+	return NULL;
+}
+
+static int offline_read_dump(struct feed *feed, const struct conf *conf, const char *file)
+{
+	struct look *look = feed->look;
+	pthread_t thread;
+	int from, error = offline_start_feed(feed, offline_feed_load, &thread, &from);
+
+	if (error)
+		return offline_fail(look, error, file);
+	error = dump_load(look->store, look->db, clock_wall_ms(), conf->changes.entries, from,
+			  &feed->counts);
+	close(from);
+	pthread_join(thread, NULL);
+	/* A seal that is wrong ends the dump early; a pipe that nobody reads any more, the seal. */
+	if ((!error || error == BM_EDUMP) && feed->error && feed->error != BM_EIO)
+		error = feed->error;
+	return offline_fail_sorting(look, error, file);
+}
+
+/* Makes a new store beside the place that it is for. */
+static int offline_load_site(struct feed *feed, const struct conf *conf, const struct site *site,
+			     const char *file)
+{
+	struct look *look = feed->look;
+	int error = offline_open_inputs(look, conf);
+
+	if (!error)
+		error = offline_open_site(look, conf, site, DB_SCRUB);
+	if (!error)
+		error = offline_open_galleries(look, site->dir);
+	if (error)
+		return error;
+	feed->in = open(file, O_RDONLY | O_CLOEXEC);
+	if (feed->in < 0)
+		return offline_fail_file(look, BM_EIO, file);
+	error = offline_read_dump(feed, conf, file);
+	close(feed->in);
+	return error;
+}
+
+int offline_load(const struct conf *conf, const char *file, const char *private_key,
+		 char message[DAEMON_MESSAGE_LEN])
+{
+	struct look look = {.message = message};
+	struct feed feed = {.look = &look};
+	struct envelope_key *key = NULL;
+	struct site site;
+	uint64_t entries;
+	int error = offline_make_site(&look, conf, &site);
+
+	if (error)
+		return error;
+	error = offline_open_recipient(&look, private_key, true, &key);
+	feed.key = key;
+	if (!error)
+		error = offline_load_site(&feed, conf, &site, file);
+	envelope_key_close(key);
+	offline_close_look(&look);
+	if (!error)
+		error = offline_check_dir(conf, site.dir, message, &entries);
+	if (!error)
+		error = offline_move_in(&look, conf, &site);
+	unfinished_remove();
+	if (!error)
+		offline_tell_counts(conf->store.path, "loaded and checked,", &feed.counts);
+	return error;
+}

@@ -1,0 +1,82 @@
+/*
+ * Backups: the records of all tables as of one commit, in an envelope (keys/envelope.h). This
+ * module knows nothing of what the records mean; format.h has the format.
+ *
+ * A chain begins with a whole backup. Each later link holds only what differs from the link before.
+ * The writer finds that out from an index of checksums, which the former link has left. The index
+ * is encrypted under the store key and is not needed to restore.
+ *
+ * Thread: any.
+ * Errors: BM_EBACKUP, BM_EIO with errno, BM_ENOMEM, and those of db.
+ * Owns: nothing of the caller's; buffers are wiped.
+ */
+#ifndef STORE_BACKUP_BACKUP_H
+#define STORE_BACKUP_BACKUP_H
+
+#include "store/db/db.h"
+#include "store/keys/envelope.h"
+#include "store/keys/keys.h"
+
+#define BACKUP_MESSAGE_LEN 512
+/* The links of a chain after its whole backup. A restore has them all open. */
+#define BACKUP_MOST_LINKS 400
+
+/* The index that a former backup left. */
+struct backup_index;
+
+/*
+ * Takes the descriptor. BM_EBACKUP, with the cause in *why, if no link for this recipient can
+ * follow from the index.
+ */
+int backup_index_open(int fd, const struct keys *keys, const struct envelope_key *recipient,
+		      struct backup_index **out, const char **why) BM_MUST_CHECK;
+/* The file name of the backup that left it. */
+const char *backup_index_name(const struct backup_index *index);
+void backup_index_close(struct backup_index *index);
+
+struct backup_plan {
+	const struct envelope_key *recipient;
+	int (*put)(void *ctx, const void *data, size_t len); /* gets the encrypted backup */
+	void *ctx;
+	struct backup_index *former; /* NULL for a whole backup */
+
+	/* If a link may follow this backup; otherwise keys is NULL. */
+	const struct keys *keys;
+	int index_fd;     /* gets the new index */
+	const char *name; /* of the backup's file, without a directory */
+};
+
+/* Writes a backup of a snapshot (db_snapshot_open). BM_EBACKUP if the former index is damaged. */
+int backup_write(struct db *snapshot, const struct backup_plan *plan) BM_MUST_CHECK;
+
+/* A backup that is being restored, with the links before it. */
+struct backup_chain;
+
+/*
+ * Opens a backup and the earlier links of its chain, which are in the same directory. On failure
+ * message names the file and the cause, also in the calls below. Close *out in any case.
+ */
+int backup_chain_open(const char *file, const struct envelope_key *key,
+		      char message[BACKUP_MESSAGE_LEN], struct backup_chain **out) BM_MUST_CHECK;
+/* True for a backup of 1.0.0 or earlier, which is a copy of the data file. */
+bool backup_chain_is_data_file(const struct backup_chain *chain);
+int backup_chain_copy_data_file(struct backup_chain *chain, int fd) BM_MUST_CHECK;
+/* Fills an empty store from any other backup. After an error, throw the store away. */
+int backup_chain_restore(struct backup_chain *chain, struct db *db) BM_MUST_CHECK;
+void backup_chain_close(struct backup_chain *chain);
+
+/*
+ * How the backups of a store went. Two small files in its directory say so, since the program that
+ * makes a backup cannot write to the store.
+ */
+struct backup_status {
+	int64_t good_ms; /* when the last good one ended; 0 if there was none */
+	bool failed;     /* a later one has failed or was killed */
+};
+
+/* Returns a descriptor for backup_status_end. Failures to write the files are logged. */
+int backup_status_begin(const char *dir);
+void backup_status_end(const char *dir, int begun, bool is_good);
+struct backup_status backup_status_read(const char *dir);
+
+#endif
