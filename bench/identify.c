@@ -17,25 +17,33 @@
 #define BATCH    16
 #define K        10
 #define MAX_RUNS 101
+/* An index of faiss is tuned until it finds this share of so many planted mates. */
+#define RECALL       0.99
+#define RECALL_MATES 400
 /* Templates from here on are probes. */
 #define FIRST_PROBE (UINT64_C(1) << 40)
 
 struct options {
 	size_t n[8], sizes;
 	size_t dim, runs, mates, approximate;
-	float threshold, spread;
+	float threshold, spread, mean;
 	const char *seeds, *kernel, *python; /* that has faiss; NULL to go without */
 	bool growth;
 };
 
 /* One way to search, ready to run. */
 struct way {
-	const char *name;
+	char name[64];
 	bool approximate;  /* or quantised: may miss */
 	bool single;       /* gains nothing by batches, or loses */
 	double bytes;      /* a vector, of what is always read; 0 where that has no meaning */
 	bool small;        /* takes too long to build for a large gallery */
 	const char *index; /* of faiss; NULL for a method of ours */
+	char settings[48];
+	/* The last setting is tuned: it grows from least to most, until the recall is reached. */
+	unsigned least, most;
+	size_t dim;  /* it is for templates of about this size; 0 for any */
+	size_t rows; /* that the gallery must have at least */
 	bool sgemm;
 	enum method method;
 };
@@ -60,6 +68,18 @@ static double now(void)
 
 	clock_gettime(CLOCK_MONOTONIC, &t);
 	return (double)t.tv_sec + (double)t.tv_nsec * 1e-9;
+}
+
+/* One thread is timed by the processor time of both processes, which other load hardly changes. */
+static double bench_clock(const struct bench *bench)
+{
+	struct timespec t;
+
+	if (bench->threads > 1)
+		return now();
+	clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &t);
+	return (double)t.tv_sec + (double)t.tv_nsec * 1e-9 +
+	       (bench->peer ? peer_seconds(bench->peer) : 0);
 }
 
 static int compare(const void *a, const void *b)
@@ -93,7 +113,8 @@ static void run(struct bench *bench, const struct way *way, const float *probes,
 		return;
 	}
 	peer_search(bench->peer,
-		    &(struct peer_question){way->index, bench->threads, way->sgemm, m, k, probes},
+		    &(struct peer_question){way->index, way->settings, bench->threads, way->sgemm,
+					    m, k, probes},
 		    scores, ids);
 	for (size_t p = 0; p < m; p++) {
 		found[p].n = 0;
@@ -114,10 +135,10 @@ static double measure(struct bench *bench, const struct way *way, size_t m, stru
 
 	run(bench, way, bench->probes, m, K, search, found);
 	while (n < runs && (n < 3 || now() - from < 8)) {
-		double start = now();
+		double start = bench_clock(bench);
 
 		run(bench, way, bench->probes, m, K, search, found);
-		times[n++] = (now() - start) / (double)m;
+		times[n++] = (bench_clock(bench) - start) / (double)m;
 	}
 	return median(times, n);
 }
@@ -141,8 +162,8 @@ static size_t count_missed(struct bench *bench, const struct way *way, size_t ma
 	for (size_t first = 0; first < mates; first += BATCH) {
 		size_t m = mates - first < BATCH ? mates - first : BATCH;
 
-		run(bench, way, bench->mates + first * bench->set->dim, m, SET_MAX_FOUND, &search,
-		    found);
+		run(bench, way, bench->mates + first * bench->set->dim, m,
+		    way->most ? K : SET_MAX_FOUND, &search, found);
 		for (size_t p = 0; p < m; p++) {
 			bool hit = false;
 
@@ -154,12 +175,33 @@ static size_t count_missed(struct bench *bench, const struct way *way, size_t ma
 	return missed;
 }
 
+/* Finds the least value of the last setting, to a fifth, at which the index has its recall. */
+static void tune(struct bench *bench, struct way *way)
+{
+	const size_t mates =
+		bench->options->mates < RECALL_MATES ? bench->options->mates : RECALL_MATES;
+	const size_t at = strlen(way->settings);
+	double low = way->least, high = way->most;
+
+	while (high > 1.2 * low) {
+		const double value = sqrt(low * high);
+
+		snprintf(way->settings + at, sizeof(way->settings) - at, "%.0f", ceil(value));
+		if ((double)count_missed(bench, way, mates) <= (1 - RECALL) * (double)mates)
+			high = value;
+		else
+			low = value;
+	}
+	snprintf(way->settings + at, sizeof(way->settings) - at, "%.0f", ceil(high));
+	snprintf(way->name, sizeof(way->name), "faiss %.24s %.32s", way->index, way->settings);
+}
+
 static void print_head(const struct bench *bench)
 {
 	printf("\nN = %zu, d = %zu, %u thread%s, %s kernels; memory reads %.1f GB/s\n\n",
 	       bench->set->n, bench->set->dim, bench->threads, bench->threads > 1 ? "s" : "",
 	       score_kernel()->name, bench->memory * 1e-9);
-	printf("| %-33s | batch | ms/query | x faiss | x scan | bytes | GB/s        | rows left   "
+	printf("| %-54s | batch | ms/query | x faiss | x scan | bytes | GB/s        | rows left   "
 	       "| same "
 	       "|\n",
 	       "method");
@@ -191,7 +233,7 @@ static void print_row(const struct bench *bench, const struct way *way, size_t m
 		snprintf(share, sizeof(share), "%.1f (%.0f%%)", read * 1e-9,
 			 100 * read / bench->memory);
 	}
-	printf("| %-33s | %5zu | %8.3f | %7s | %6s | %5s | %11s | %11s | %-4s |\n", way->name, m,
+	printf("| %-54s | %5zu | %8.3f | %7s | %6s | %5s | %11s | %11s | %-4s |\n", way->name, m,
 	       seconds * 1e3, ratio(bench->faiss[batch], seconds, faiss),
 	       ratio(bench->scan[batch], seconds, scan), bytes, share, left, equal);
 	fflush(stdout);
@@ -201,10 +243,13 @@ static void print_row(const struct bench *bench, const struct way *way, size_t m
 static void run_ways(struct bench *bench, const struct way *ways, size_t n)
 {
 	bench->memory = 0;
-	for (int i = 0; i < 5; i++)
-		bench->memory = fmax(bench->memory,
-				     team_read(bench->team, bench->set->rows,
-					       bench->set->n * bench->set->dim * sizeof(float)));
+	for (int i = 0; i < 5; i++) {
+		const size_t bytes = bench->set->n * bench->set->dim * sizeof(float);
+		const double start = bench_clock(bench);
+
+		team_read(bench->team, bench->set->rows, bytes);
+		bench->memory = fmax(bench->memory, (double)bytes / (bench_clock(bench) - start));
+	}
 	print_head(bench);
 	for (size_t m = 1; m <= BATCH; m += BATCH - 1) {
 		double seconds[16];
@@ -243,7 +288,7 @@ static void report_missed(struct bench *bench, const struct way *ways, size_t n)
 			mates = mates < 1000 ? mates : 1000;
 		if (ways[i].single)
 			mates = mates < 96 ? mates : 96;
-		printf("| %-33s | %6zu | %4zu |\n", ways[i].name, mates,
+		printf("| %-54s | %6zu | %4zu |\n", ways[i].name, mates,
 		       count_missed(bench, &ways[i], mates));
 		fflush(stdout);
 	}
@@ -328,20 +373,32 @@ static const struct way faiss_ways[] = {
 	{.name = "faiss Flat, its own loops", .index = "Flat", .single = true, .bytes = 4},
 	{.name = "faiss Flat, sgemm", .index = "Flat", .sgemm = true, .bytes = 4},
 	{.name = "faiss SQ8", .index = "SQ8", .approximate = true, .single = true, .bytes = 1},
-	{.name = "faiss PQ128x4fs,RFlat, 10 times k",
-	 .index = "PQ128x4fs,RFlat",
-	 .approximate = true},
-	{.name = "faiss PQ256x4fs,RFlat, 10 times k",
-	 .index = "PQ256x4fs,RFlat",
-	 .approximate = true},
 	{.name = "faiss IVF256,Flat, nprobe 16",
 	 .index = "IVF256,Flat",
+	 .settings = "nprobe=16",
 	 .approximate = true,
 	 .small = true},
 	{.name = "faiss HNSW32, efSearch 128",
 	 .index = "HNSW32",
+	 .settings = "efSearch=128",
 	 .approximate = true,
 	 .small = true},
+#define TUNED(for_dim, name, setting, from, to)                                                    \
+	{                                                                                          \
+		.dim = for_dim, .index = name, .settings = setting, .least = from, .most = to,     \
+		.approximate = true                                                                \
+	}
+	TUNED(512, "PQ128x4fs,RFlat", "k_factor_rf=", 1, 100),
+	TUNED(512, "PQ256x4fs,RFlat", "k_factor_rf=", 1, 100),
+	TUNED(128, "PQ32x4fs,RFlat", "k_factor_rf=", 20, 2000),
+	TUNED(128, "PQ64x4fs,RFlat", "k_factor_rf=", 2, 200),
+	{.dim = 128,
+	 .rows = 100000,
+	 .index = "IVF1024,PQ64x4fs,RFlat",
+	 .settings = "k_factor_rf=50,nprobe=",
+	 .least = 64,
+	 .most = 1024,
+	 .approximate = true},
 };
 
 static size_t list_ways(const struct bench *bench, struct way *ways)
@@ -352,7 +409,8 @@ static size_t list_ways(const struct bench *bench, struct way *ways)
 
 	for (size_t i = 0; bench->peer && i < sizeof(faiss_ways) / sizeof(faiss_ways[0]); i++) {
 		if ((faiss_ways[i].small && set->n > bench->options->approximate) ||
-		    (faiss_ways[i].index[0] == 'P' && set->dim < 256))
+		    (faiss_ways[i].dim && (faiss_ways[i].dim < 256) != (set->dim < 256)) ||
+		    (faiss_ways[i].dim && set->dim < 64) || set->n < faiss_ways[i].rows)
 			continue;
 		ways[count] = faiss_ways[i];
 		ways[count++].bytes *= dim;
@@ -362,8 +420,12 @@ static size_t list_ways(const struct bench *bench, struct way *ways)
 	ways[count++] = (struct way){.name = "certified, before it has heads",
 				     .bytes = (double)set_bytes_nibbles(set) / n,
 				     .method = METHOD_CERTIFIED};
-	ways[count++] = (struct way){
+	ways[count] = (struct way){
 		.name = "fast", .bytes = (double)set_bytes_signs(set) / n, .method = METHOD_FAST};
+	/* With full heads, a fast search is the certified one. */
+	if (code_has_full_heads(set->dim))
+		strcpy(ways[count].name, "fast, before it has heads");
+	count++;
 	if (set->heads)
 		ways[count++] = (struct way){.name = "certified",
 					     .bytes = (double)set_bytes_heads(set) / n,
@@ -373,7 +435,10 @@ static size_t list_ways(const struct bench *bench, struct way *ways)
 
 static void bench_size(const struct options *options, const struct seeds *seeds, size_t n)
 {
-	struct set set = {.dim = options->dim, .seeds = seeds, .spread = options->spread};
+	struct set set = {.dim = options->dim,
+			  .seeds = seeds,
+			  .spread = options->spread,
+			  .mean = options->mean};
 	struct bench bench = {.options = options, .set = &set};
 	struct way ways[16];
 	size_t count;
@@ -384,7 +449,11 @@ static void bench_size(const struct options *options, const struct seeds *seeds,
 	if (options->python)
 		bench.peer = peer_new(options->python, set.rows, n, set.dim);
 	count = list_ways(&bench, ways);
-	for (bench.threads = 1; bench.threads <= 2; bench.threads++) {
+	bench.threads = 1;
+	for (size_t i = 0; i < count; i++)
+		if (ways[i].most)
+			tune(&bench, &ways[i]);
+	for (; bench.threads <= 2; bench.threads++) {
 		bench.team = team_new(bench.threads);
 		run_ways(&bench, ways, count);
 		if (bench.threads == 2)
@@ -402,8 +471,11 @@ static void grow(const struct options *options, const struct seeds *seeds, size_
 {
 	static const struct way ways[2] = {{.name = "certified", .method = METHOD_HEADS},
 					   {.name = "fast", .method = METHOD_FAST}};
-	struct set set = {
-		.dim = options->dim, .seeds = seeds, .spread = options->spread, .lean = true};
+	struct set set = {.dim = options->dim,
+			  .seeds = seeds,
+			  .spread = options->spread,
+			  .mean = options->mean,
+			  .lean = true};
 	struct bench bench = {.options = options, .set = &set};
 	struct search search = {.m = BATCH, .threshold = options->threshold, .k = K};
 
@@ -458,7 +530,7 @@ static void usage(void)
 {
 	fputs("usage: identify [-n rows,...] [-d dim] [-t threshold] [-s spread] [-e embeddings]\n"
 	      "                [-r runs] [-m mates] [-a rows] [-k kernel] [-p python] [-g] [-x]\n"
-	      "  -d  a power of two, 16..1024\n"
+	      "  -d  a power of two, 16..1024; templates of 128 are drawn like those of SFace\n"
 	      "  -e  file of float32 embeddings to draw from, dim each\n"
 	      "  -a  largest gallery that IVF and HNSW are built for\n"
 	      "  -g  only how the cost of a query grows with the gallery\n"
@@ -533,6 +605,7 @@ int main(int argc, char **argv)
 	struct seeds seeds = {0};
 
 	parse(&options, argc, argv);
+	options.mean = options.dim == 128 ? SET_SFACE_MEAN : 0;
 	if (score_init(options.kernel) != 0) {
 		fputs("bench: that kernel does not run here\n", stderr);
 		return 1;

@@ -11,6 +11,7 @@ struct peer {
 	FILE *to, *from;
 	size_t dim;
 	pid_t pid;
+	double seconds;
 };
 
 static void peer_check(bool ok)
@@ -55,13 +56,20 @@ void peer_free(struct peer *peer)
 	free(peer);
 }
 
+double peer_seconds(const struct peer *peer)
+{
+	return peer->seconds;
+}
+
 void peer_search(struct peer *peer, const struct peer_question *q, float *scores, int64_t *ids)
 {
 	const size_t n = q->m * q->k;
 
-	peer_check(fprintf(peer->to, "%s %u %d %zu %zu\n", q->index, q->threads, q->sgemm, q->m,
+	peer_check(fprintf(peer->to, "%s %s %u %d %zu %zu\n", q->index,
+			   *q->settings ? q->settings : "-", q->threads, q->sgemm, q->m,
 			   q->k) > 0 &&
 		   fwrite(q->probes, peer->dim * sizeof(float), q->m, peer->to) == q->m &&
 		   !fflush(peer->to) && fread(scores, sizeof(*scores), n, peer->from) == n &&
-		   fread(ids, sizeof(*ids), n, peer->from) == n);
+		   fread(ids, sizeof(*ids), n, peer->from) == n &&
+		   fread(&peer->seconds, sizeof(peer->seconds), 1, peer->from) == 1);
 }

@@ -14,9 +14,12 @@ struct peer;
 /* Starts it with this Python. It copies the rows. */
 struct peer *peer_new(const char *python, const float *rows, size_t n, size_t dim);
 void peer_free(struct peer *peer);
+/* Returns the seconds of processor time that its searches have taken so far. */
+double peer_seconds(const struct peer *peer);
 
 struct peer_question {
-	const char *index; /* for faiss's index_factory; built when it is first asked for */
+	const char *index;    /* for faiss's index_factory; built when it is first asked for */
+	const char *settings; /* of its searches, such as "nprobe=16" */
 	unsigned threads;
 	bool sgemm; /* distances come from it whatever the number of probes, or never */
 	size_t m, k;

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <time.h>
 
 #include "match/score/score.h"
 
@@ -148,6 +147,9 @@ static void draw_from_spread(const struct set *set, uint64_t *state, float *out)
 	if (axes < (float)set->dim)
 		for (size_t i = 0; i < set->dim; i++)
 			out[i] *= sqrtf(fmaxf(0, 1 - (float)i / axes));
+	/* All templates share one direction. */
+	if (set->mean > 0)
+		out[0] += sqrtf(set->mean / (1 - set->mean) * score_dot(out, out, set->dim));
 }
 
 void set_draw(const struct set *set, uint64_t index, float *out)
@@ -457,16 +459,10 @@ void team_search(struct team *team, const struct set *set, struct search *search
 	merge(team, search);
 }
 
-double team_read(struct team *team, const void *memory, size_t bytes)
+void team_read(struct team *team, const void *memory, size_t bytes)
 {
-	struct timespec from, to;
-
 	team->job = (struct job){.memory = memory, .bytes = bytes};
-	clock_gettime(CLOCK_MONOTONIC, &from);
 	team_work(team);
-	clock_gettime(CLOCK_MONOTONIC, &to);
-	return (double)bytes /
-	       ((double)(to.tv_sec - from.tv_sec) + (double)(to.tv_nsec - from.tv_nsec) * 1e-9);
 }
 
 /* One thread's part of making a set. */

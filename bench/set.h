@@ -15,6 +15,8 @@
 #define SET_MAX_FOUND    64
 /* The standard deviation of the scores of strangers that the default pack gives. */
 #define SET_SPREAD 0.096f
+/* The mean score of strangers under SFace. Its templates have 128 values, and use them all. */
+#define SET_SFACE_MEAN 0.095f
 
 /* Embeddings of real faces to draw from; the mean is taken off. */
 struct seeds {
@@ -30,6 +32,7 @@ struct set {
 	struct code_axes *axes;
 	uint8_t *signs, *nibbles, *heads; /* segment after segment; heads are NULL without axes */
 	float spread;                     /* standard deviation of strangers' scores */
+	float mean;                       /* their mean, from 0 to below 1 */
 };
 
 /* What a search found: best first, equal scores in order of row. */
@@ -82,7 +85,7 @@ struct team *team_new(unsigned threads);
 void team_free(struct team *team);
 /* Runs the search over all segments. */
 void team_search(struct team *team, const struct set *set, struct search *search);
-/* Bytes a second that the team reads from memory of this size. */
-double team_read(struct team *team, const void *memory, size_t bytes);
+/* Reads memory of this size in one stream for each thread. */
+void team_read(struct team *team, const void *memory, size_t bytes);
 
 #endif

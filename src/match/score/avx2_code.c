@@ -8,6 +8,8 @@
 
 /* Probes whose sums stay in registers, for 32 rows each. */
 #define HEADS_AT_ONCE 4
+/* Bytes by which a single probe prefetches each stream of heads. */
+#define HEADS_AHEAD 512
 
 /*
  * Half a block of signs: sums of 16 even rows and 16 odd ones, in 16 bits each. While they grow,
@@ -94,20 +96,24 @@ static void avx2_signs(const uint8_t *plane, size_t blocks, size_t dim,
 								dim, &queries[p]);
 }
 
-/* Adds two elements of 16 rows in each vector to the sums of n probes. */
-static inline __attribute__((always_inline)) void
-avx2_head_pair(const __m256i *steps, size_t vectors, const struct head_query *queries, size_t n,
-	       size_t i, __m256i sums[][4])
+static inline __m256i avx2_pair(const struct head_query *query, size_t i)
+{
+	int32_t twice;
+
+	memcpy(&twice, query->head->pairs[i], sizeof(twice));
+	return _mm256_set1_epi32(twice);
+}
+
+/* Adds two elements of 32 rows to the sums of HEADS_AT_ONCE probes. */
+static inline void avx2_head_pair(const __m256i steps[2], const struct head_query *queries,
+				  size_t i, __m256i sums[][2])
 {
 #pragma GCC unroll 4
-	for (size_t p = 0; p < n; p++) {
-		int32_t twice;
-		__m256i pair;
+	for (size_t p = 0; p < HEADS_AT_ONCE; p++) {
+		const __m256i pair = avx2_pair(&queries[p], i);
 
-		memcpy(&twice, queries[p].head->pairs[i], sizeof(twice));
-		pair = _mm256_set1_epi32(twice);
-#pragma GCC unroll 4
-		for (size_t v = 0; v < vectors; v++) {
+#pragma GCC unroll 2
+		for (size_t v = 0; v < 2; v++) {
 			sums[p][v] =
 				_mm256_add_epi16(sums[p][v], _mm256_maddubs_epi16(steps[v], pair));
 			/* gcc would multiply for all probes first, and run out of registers. */
@@ -128,63 +134,115 @@ static inline __m256i avx2_head_fails(__m256i sums, const uint8_t *misses,
 				   _mm256_sub_epi16(sums, _mm256_set1_epi16((short)query->cut)));
 }
 
-/* 32 or 64 rows of a block from the first on, against n probes; both are known when this is
- * compiled. */
-static inline __attribute__((always_inline)) void
-avx2_head_rows(const uint8_t *block, size_t first, size_t rows, const struct head_query *queries,
-	       size_t n, size_t blocks, uint64_t *masks)
+/* Returns a bit for each of 32 rows that passes. */
+static inline uint32_t avx2_head_passes(const __m256i sums[2], const uint8_t *misses,
+					const struct head_query *query)
 {
-	const size_t pairs = queries->head->n / 2, ahead = head_block_bytes(2 * pairs),
-		     vectors = rows / 16;
-	const uint8_t *misses = block + 2 * first, *at = misses + 2 * SIGN_BLOCK;
-	const __m256i mask = _mm256_set1_epi8(15);
-	__m256i sums[HEADS_AT_ONCE][4] = {{{0}}}, low[4], high[4];
+	const __m256i both = _mm256_packs_epi16(avx2_head_fails(sums[0], misses, query),
+						avx2_head_fails(sums[1], misses + 32, query));
 
-	/* The same rows of the next block, piece by piece. */
-	for (size_t v = 0; v < vectors; v += 2)
-		__builtin_prefetch(misses + 32 * v + ahead);
-	for (size_t i = 0; i < pairs; i += 2, at += 2 * SIGN_BLOCK) {
-#pragma GCC unroll 4
-		for (size_t v = 0; v < vectors; v++) {
-			low[v] = _mm256_and_si256(avx2_load(at + 32 * v), mask);
-			high[v] = _mm256_and_si256(_mm256_srli_epi16(avx2_load(at + 32 * v), 4),
-						   mask);
-			if (v % 2 == 0)
-				__builtin_prefetch(at + 32 * v + ahead);
-		}
-		avx2_head_pair(low, vectors, queries, n, i, sums);
-		avx2_head_pair(high, vectors, queries, n, i + 1, sums);
-	}
-#pragma GCC unroll 4
-	for (size_t i = 0; i < n * vectors; i += 2) {
-		const size_t p = i / vectors, v = i % vectors;
-		__m256i both = _mm256_packs_epi16(
-			avx2_head_fails(sums[p][v], misses + 32 * v, &queries[p]),
-			avx2_head_fails(sums[p][v + 1], misses + 32 * v + 32, &queries[p]));
-		uint32_t passing =
-			~(uint32_t)_mm256_movemask_epi8(_mm256_permute4x64_epi64(both, 0xd8));
-
-		masks[p * blocks] |= (uint64_t)passing << (first + 16 * v);
-	}
+	return ~(uint32_t)_mm256_movemask_epi8(_mm256_permute4x64_epi64(both, 0xd8));
 }
 
-void avx2_heads(const uint8_t *plane, size_t blocks, const struct head_query *queries, size_t m,
-		uint64_t *masks)
+/* Compares 32 rows of a block with HEADS_AT_ONCE probes, whose masks are pitch apart. */
+static void avx2_head_batch(const uint8_t *block, size_t first, const struct head_query *queries,
+			    size_t pitch, uint64_t *masks)
 {
-	memset(masks, 0, m * blocks * sizeof(*masks));
-	for (size_t b = 0; b < blocks; b++) {
-		const uint8_t *block = plane + b * head_block_bytes(queries->head->n);
-		size_t p = 0;
+	const size_t pairs = queries->head->n / 2, ahead = head_block_bytes(2 * pairs);
+	const uint8_t *misses = block + 2 * first, *at = misses + 2 * SIGN_BLOCK;
+	const __m256i mask = _mm256_set1_epi8(15);
+	__m256i sums[HEADS_AT_ONCE][2] = {{{0}}};
 
-		for (; p + HEADS_AT_ONCE <= m; p += HEADS_AT_ONCE) {
-			for (size_t first = 0; first < SIGN_BLOCK; first += 32)
-				avx2_head_rows(block, first, 32, queries + p, HEADS_AT_ONCE, blocks,
-					       masks + p * blocks + b);
-		}
-		for (; p < m; p++)
-			avx2_head_rows(block, 0, SIGN_BLOCK, queries + p, 1, blocks,
-				       masks + p * blocks + b);
+	/* The same rows of the next block are prefetched piece by piece. */
+	__builtin_prefetch(misses + ahead);
+	for (size_t i = 0; i < pairs; i += 2, at += 2 * SIGN_BLOCK) {
+		const __m256i a = avx2_load(at), b = avx2_load(at + 32);
+		const __m256i low[] = {a & mask, b & mask};
+		const __m256i high[] = {_mm256_srli_epi16(a, 4) & mask,
+					_mm256_srli_epi16(b, 4) & mask};
+
+		__builtin_prefetch(at + ahead);
+		avx2_head_pair(low, queries, i, sums);
+		avx2_head_pair(high, queries, i + 1, sums);
 	}
+#pragma GCC unroll 4
+	for (size_t p = 0; p < HEADS_AT_ONCE; p++)
+		masks[p * pitch] |= (uint64_t)avx2_head_passes(sums[p], misses, &queries[p])
+				    << first;
+}
+
+/* Adds this many groups of four elements, from pair i on, to the sums of a block. */
+static inline __attribute__((always_inline)) void avx2_head_piece(const uint8_t *at,
+								  const struct head_query *query,
+								  size_t i, size_t quads,
+								  __m256i sums[4])
+{
+	const __m256i mask = _mm256_set1_epi8(15);
+	__m256i held[4] = {sums[0], sums[1], sums[2], sums[3]};
+
+#pragma GCC unroll 2
+	for (size_t q = 0; q < quads; q++, i += 2, at += 2 * SIGN_BLOCK) {
+		const __m256i low = avx2_pair(query, i), high = avx2_pair(query, i + 1);
+
+		__builtin_prefetch(at + HEADS_AHEAD);
+		__builtin_prefetch(at + HEADS_AHEAD + SIGN_BLOCK);
+#pragma GCC unroll 4
+		for (size_t v = 0; v < 4; v++) {
+			__m256i steps = avx2_load(at + 32 * v);
+
+			/* gcc would load the steps twice. */
+			__asm__("" : "+x"(steps));
+			held[v] = _mm256_add_epi16(
+				held[v],
+				_mm256_add_epi16(
+					_mm256_maddubs_epi16(_mm256_and_si256(steps, mask), low),
+					_mm256_maddubs_epi16(
+						_mm256_and_si256(_mm256_srli_epi16(steps, 4), mask),
+						high)));
+		}
+	}
+#pragma GCC unroll 4
+	for (size_t v = 0; v < 4; v++)
+		sums[v] = held[v];
+}
+
+/* Compares all blocks with one probe. That waits for memory, so the blocks are read in turns. */
+static void avx2_head_single(const uint8_t *plane, size_t blocks, size_t stride,
+			     const struct head_query *query, uint64_t *masks)
+{
+	const size_t pairs = query->head->n / 2;
+	const uint8_t *at = plane + 2 * SIGN_BLOCK;
+	__m256i sums[SIGN_BLOCKS_AT_ONCE][4];
+	size_t i = 0;
+
+	for (size_t b = 0; b < blocks; b++) {
+		__builtin_prefetch(plane + b * stride + HEADS_AHEAD);
+		__builtin_prefetch(plane + b * stride + HEADS_AHEAD + SIGN_BLOCK);
+		sums[b][0] = sums[b][1] = sums[b][2] = sums[b][3] = _mm256_setzero_si256();
+	}
+	for (; i + 4 <= pairs; i += 4, at += 4 * SIGN_BLOCK)
+		for (size_t b = 0; b < blocks; b++)
+			avx2_head_piece(at + b * stride, query, i, 2, sums[b]);
+	for (size_t b = 0; i < pairs && b < blocks; b++)
+		avx2_head_piece(at + b * stride, query, i, 1, sums[b]);
+	for (size_t b = 0; b < blocks; b++, plane += stride)
+		masks[b] = avx2_head_passes(sums[b], plane, query) |
+			   (uint64_t)avx2_head_passes(sums[b] + 2, plane + SIGN_BLOCK, query) << 32;
+}
+
+void avx2_heads(const uint8_t *plane, size_t blocks, size_t stride,
+		const struct head_query *queries, size_t m, uint64_t *masks)
+{
+	const size_t batched = m / HEADS_AT_ONCE * HEADS_AT_ONCE;
+
+	memset(masks, 0, batched * blocks * sizeof(*masks));
+	for (size_t p = batched; p < m; p++)
+		avx2_head_single(plane, blocks, stride, &queries[p], masks + p * blocks);
+	for (size_t b = 0; b < blocks; b++)
+		for (size_t p = 0; p < batched; p += HEADS_AT_ONCE)
+			for (size_t first = 0; first < SIGN_BLOCK; first += 32)
+				avx2_head_batch(plane + b * stride, first, queries + p, blocks,
+						masks + p * blocks + b);
 }
 
 static inline int32_t avx2_add_across(__m256i v)
@@ -199,21 +257,25 @@ static inline int32_t avx2_add_across(__m256i v)
  * Pairs of products fit 16 bits: 2 * 15 * 127. The last load of a row may reach
  * into what follows it in the block; the probe is zero there.
  */
+static inline __m256i avx2_add_steps(__m256i sum, const uint8_t *code, size_t j,
+				     const struct code_probe *probe)
+{
+	const __m256i low = _mm256_set1_epi8(15), v = avx2_load(code + j);
+	const __m256i v0 = _mm256_and_si256(v, low),
+		      v1 = _mm256_and_si256(_mm256_srli_epi16(v, 4), low);
+	const __m256i pairs =
+		_mm256_add_epi16(_mm256_maddubs_epi16(v0, avx2_load(probe->halves[0] + j)),
+				 _mm256_maddubs_epi16(v1, avx2_load(probe->halves[1] + j)));
+
+	return _mm256_add_epi32(sum, _mm256_madd_epi16(pairs, _mm256_set1_epi16(1)));
+}
+
 static inline int32_t row_sum(const uint8_t *code, size_t dim, const struct code_probe *probe)
 {
-	const __m256i low = _mm256_set1_epi8(15), ones = _mm256_set1_epi16(1);
 	__m256i sum = _mm256_setzero_si256();
 
-	for (size_t j = 0; j < dim / 2; j += 32) {
-		__m256i v = avx2_load(code + j);
-		__m256i v0 = _mm256_and_si256(v, low);
-		__m256i v1 = _mm256_and_si256(_mm256_srli_epi16(v, 4), low);
-		__m256i pairs =
-			_mm256_add_epi16(_mm256_maddubs_epi16(v0, avx2_load(probe->halves[0] + j)),
-					 _mm256_maddubs_epi16(v1, avx2_load(probe->halves[1] + j)));
-
-		sum = _mm256_add_epi32(sum, _mm256_madd_epi16(pairs, ones));
-	}
+	for (size_t j = 0; j < dim / 2; j += 32)
+		sum = avx2_add_steps(sum, code, j, probe);
 	return avx2_add_across(sum);
 }
 
@@ -282,20 +344,41 @@ static inline __m128i avx2_products(const uint8_t *steps, size_t pieces,
 	return avx2_add_across_four(sums);
 }
 
-/* A bit for each of eight rows that pass. */
-static inline unsigned avx2_passing(const uint8_t *fits, const uint8_t *steps, size_t pieces,
+/* The same from the codes themselves, for a single probe. It prefetches these rows of the next
+ * block. */
+static inline __m128i avx2_products_of_codes(const uint8_t *codes, size_t dim,
+					     const struct code_probe *probe)
+{
+	__m256i sums[ROWS_AT_ONCE] = {{0}};
+
+	for (size_t j = 0; j < dim / 2; j += 32) {
+		__builtin_prefetch(codes + nibble_block_bytes(dim) + ROWS_AT_ONCE * j);
+		__builtin_prefetch(codes + nibble_block_bytes(dim) + ROWS_AT_ONCE * j + CODE_ALIGN);
+#pragma GCC unroll 4
+		for (size_t row = 0; row < ROWS_AT_ONCE; row++)
+			sums[row] = avx2_add_steps(sums[row], codes + row * dim / 2, j, probe);
+	}
+	return avx2_add_across_four(sums);
+}
+
+/* Returns a bit for each row of a block that passes. sums has their products, four in each. */
+static inline uint16_t avx2_passing(const uint8_t *fits, const __m128i *sums,
 				    const struct nibble_query *query)
 {
 	const __m256i by = _mm256_set1_epi32(
 		(int32_t)((uint32_t)(uint16_t)query->by_beside << 16 | (uint16_t)query->by_along));
-	__m256i cut = _mm256_srai_epi32(_mm256_madd_epi16(avx2_load(fits), by), NIBBLE_CUT_SHIFT);
-	__m256i sums = _mm256_set_m128i(
-		avx2_products(steps + ROWS_AT_ONCE * pieces * PIECE, pieces, query->probe),
-		avx2_products(steps, pieces, query->probe));
-	__m256i fails =
-		_mm256_cmpgt_epi32(_mm256_add_epi32(cut, _mm256_set1_epi32(query->base)), sums);
+	unsigned failing = 0;
 
-	return ~(unsigned)_mm256_movemask_ps(_mm256_castsi256_ps(fails)) & 0xff;
+	for (size_t half = 0; half < 2; half++) {
+		const __m256i cut = _mm256_srai_epi32(
+			_mm256_madd_epi16(avx2_load(fits + 32 * half), by), NIBBLE_CUT_SHIFT);
+		const __m256i fails =
+			_mm256_cmpgt_epi32(_mm256_add_epi32(cut, _mm256_set1_epi32(query->base)),
+					   _mm256_set_m128i(sums[2 * half + 1], sums[2 * half]));
+
+		failing |= (unsigned)_mm256_movemask_ps(_mm256_castsi256_ps(fails)) << 8 * half;
+	}
+	return (uint16_t)~failing;
 }
 
 static void avx2_nibbles(const uint8_t *block, size_t dim, const struct nibble_query *queries,
@@ -303,19 +386,20 @@ static void avx2_nibbles(const uint8_t *block, size_t dim, const struct nibble_q
 {
 	const uint8_t *fits = block + NIBBLE_BLOCK * dim / 2;
 	_Alignas(32) uint8_t steps[NIBBLE_BLOCK * CODE_MAX_DIM];
-	size_t pieces = (dim + PIECE - 1) / PIECE;
+	const size_t pieces = (dim + PIECE - 1) / PIECE;
+	__m128i sums[NIBBLE_BLOCK / ROWS_AT_ONCE];
 
-	if (m == 1) {
-		masks[0] = passing_rows(block, dim, &queries[0]);
-		return;
-	}
-	avx2_unpack(block, dim, pieces, steps);
+	__builtin_prefetch(fits + nibble_block_bytes(dim));
+	if (m > 1)
+		avx2_unpack(block, dim, pieces, steps);
 	for (size_t p = 0; p < m; p++) {
-		unsigned low = avx2_passing(fits, steps, pieces, &queries[p]);
-		unsigned high =
-			avx2_passing(fits + 32, steps + 8 * pieces * PIECE, pieces, &queries[p]);
-
-		masks[p] = (uint16_t)(low | high << 8);
+		for (size_t row = 0; row < NIBBLE_BLOCK; row += ROWS_AT_ONCE)
+			sums[row / ROWS_AT_ONCE] =
+				m > 1 ? avx2_products(steps + row * pieces * PIECE, pieces,
+						      queries[p].probe)
+				      : avx2_products_of_codes(block + row * dim / 2, dim,
+							       queries[p].probe);
+		masks[p] = avx2_passing(fits, sums, &queries[p]);
 	}
 }
 

@@ -18,6 +18,11 @@
 #define SIGN_RHO 0.79788456
 /* Scans without signs, after they left too many rows to be worth their reading. */
 #define REST 16
+/* Picking a row from the nibbles takes as long as scanning this many bytes, beside the row's own.
+ */
+#define PICK_BYTES 512
+/* Blocks of heads whose masks are collected before their rows are taken. */
+#define HEAD_SPAN 64
 
 /*
  * The least cosine that a probe can have with a code whose cosine with its
@@ -98,6 +103,19 @@ static size_t blocks_of(const struct code_segment *segment)
 	return (segment->rows + SIGN_BLOCK - 1) / SIGN_BLOCK;
 }
 
+/* Most blocks are full, and counting bits is a library call on plain x86-64. */
+static uint64_t count_live(const struct code_segment *segment)
+{
+	uint64_t count = 0;
+
+	for (size_t b = 0; b < blocks_of(segment); b++) {
+		const uint64_t live = live_rows(segment, b);
+
+		count += live == UINT64_MAX ? SIGN_BLOCK : (uint64_t)__builtin_popcountll(live);
+	}
+	return count;
+}
+
 static void take_rows(struct code_query *query, uint64_t mask, size_t first)
 {
 	for (; mask != 0; mask &= mask - 1)
@@ -129,9 +147,8 @@ static struct part part_of_signs(const struct code_segment *segment, size_t row)
 {
 	const struct code_parts *parts = segment->parts;
 
-	if (segment->heads || !parts)
-		return (struct part){segment->heads ? segment->heads : segment->signs, 0,
-				     segment->rows};
+	if (!parts)
+		return (struct part){segment->signs, 0, segment->rows};
 	return part_cut(segment, parts->signs(parts->ctx, row), parts->sign_rows, row);
 }
 
@@ -220,11 +237,7 @@ static void scan_signs_part(const struct code_segment *segment, size_t dim,
 		if (any == 0)
 			continue;
 		part_prefetch(next, at, blocks * sign_block_bytes(dim));
-		if (segment->heads)
-			kernel->heads(part->codes + b * head_block_bytes(stage->heads->head->n),
-				      blocks, stage->heads, stage->m, masks);
-		else
-			kernel->signs(part->codes + at, blocks, dim, stage->aim, stage->m, masks);
+		kernel->signs(part->codes + at, blocks, dim, stage->aim, stage->m, masks);
 		for (size_t p = 0; p < stage->m; p++) {
 			size_t from = stage->query[p]->n;
 
@@ -248,6 +261,51 @@ static void scan_signs(const struct code_segment *segment, size_t dim, const str
 						: (struct part){0};
 		if (part.codes)
 			scan_signs_part(segment, dim, stage, &part, &next);
+	}
+}
+
+/*
+ * Fills masks[p][b] for n blocks of heads. A core reads several distant streams up to twice as fast
+ * as one, so the kernel gets one block from each quarter of the span at a time.
+ */
+static void scan_heads_span(const uint8_t *plane, size_t n, const struct by_signs *stage,
+			    uint64_t masks[][HEAD_SPAN])
+{
+	const size_t bytes = head_block_bytes(stage->heads->head->n);
+	const size_t apart = (n + SIGN_BLOCKS_AT_ONCE - 1) / SIGN_BLOCKS_AT_ONCE;
+	uint64_t found[CODE_MAX_PROBES * SIGN_BLOCKS_AT_ONCE];
+	size_t blocks = SIGN_BLOCKS_AT_ONCE;
+
+	for (size_t b = 0; b < apart; b++) {
+		while (b + (blocks - 1) * apart >= n)
+			blocks--;
+		score_kernel()->codes->heads(plane + b * bytes, blocks, apart * bytes, stage->heads,
+					     stage->m, found);
+		for (size_t p = 0; p < stage->m; p++)
+			for (size_t i = 0; i < blocks; i++)
+				masks[p][b + i * apart] = found[p * blocks + i];
+	}
+}
+
+static void scan_heads(const struct code_segment *segment, const struct by_signs *stage)
+{
+	const size_t bytes = head_block_bytes(stage->heads->head->n), blocks = blocks_of(segment);
+	uint64_t masks[CODE_MAX_PROBES][HEAD_SPAN];
+
+	for (size_t first = 0; first < blocks; first += HEAD_SPAN) {
+		const size_t n = blocks - first < HEAD_SPAN ? blocks - first : HEAD_SPAN;
+
+		scan_heads_span((const uint8_t *)segment->heads + first * bytes, n, stage, masks);
+		for (size_t p = 0; p < stage->m; p++) {
+			const size_t from = stage->query[p]->n;
+
+			for (size_t b = first; b < first + n; b++)
+				if (masks[p][b - first])
+					take_rows(stage->query[p],
+						  masks[p][b - first] & live_rows(segment, b),
+						  b * SIGN_BLOCK);
+			fetch_nibbles(segment, stage->query[p], from);
+		}
 	}
 }
 
@@ -275,7 +333,9 @@ static void pick_rows(const struct code_segment *segment, size_t dim,
 /* Signs pay where what they leave costs less than the reading they save. */
 static void pace(struct code_query *query, uint64_t live)
 {
-	if (query->n * 4 > live)
+	const size_t dim = query->probe->dim;
+
+	if (query->n * (dim / 2 + PICK_BYTES) > live * (dim / 2 - dim / 8))
 		query->rest = REST;
 }
 
@@ -332,13 +392,11 @@ void code_scan(const struct code_segment *segment, struct code_query *queries, s
 {
 	struct by_signs signs = {.m = 0};
 	struct by_nibbles nibbles = {.m = 0};
-	uint64_t live = 0;
+	const uint64_t live = count_live(segment);
 	size_t dim;
 
 	assert(m > 0 && m <= CODE_MAX_PROBES && segment->rows <= CODE_MAX_ROWS);
 	dim = queries[0].probe->dim;
-	for (size_t b = 0; b < blocks_of(segment); b++)
-		live += (uint64_t)__builtin_popcountll(live_rows(segment, b));
 	for (size_t p = 0; p < m; p++) {
 		struct code_query *query = &queries[p];
 		double t = fmin((double)query->bar - SCORE_SLACK, 1);
@@ -358,7 +416,9 @@ void code_scan(const struct code_segment *segment, struct code_query *queries, s
 			nibbles.query[nibbles.m++] = query;
 		}
 	}
-	if (signs.m > 0)
+	if (signs.m > 0 && segment->heads)
+		scan_heads(segment, &signs);
+	else if (signs.m > 0)
 		scan_signs(segment, dim, &signs);
 	settle_signs(segment, dim, &signs, live);
 	if (nibbles.m > 0)

@@ -18,6 +18,7 @@
 #ifndef MATCH_SCORE_CODE_H
 #define MATCH_SCORE_CODE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -77,7 +78,9 @@ struct code_axes {
 	_Alignas(CODE_ALIGN) float axes[(CODE_MAX_HEAD - 1) * CODE_MAX_DIM];
 };
 
-/* Finds them for n templates that stand for all; some thousand do. BM_ENOMEM. */
+/* Whether templates of this size always get heads, which are then faster than signs, too. */
+bool code_has_full_heads(size_t dim);
+/* Finds the axes for n templates that stand for all; some thousand do. BM_ENOMEM. */
 int code_axes_find(struct code_axes *out, const float *templates, size_t n,
 		   size_t dim) BM_MUST_CHECK;
 /* Bytes of the heads of so many rows; a multiple of CODE_ALIGN. */

@@ -96,9 +96,9 @@ struct code_kernel {
 	 */
 	void (*signs)(const uint8_t *plane, size_t blocks, size_t dim,
 		      const struct sign_query *queries, size_t m, uint64_t *masks);
-	/* The same for heads; all queries have as many elements. */
-	void (*heads)(const uint8_t *plane, size_t blocks, const struct head_query *queries,
-		      size_t m, uint64_t *masks);
+	/* The same for heads, whose blocks are stride bytes apart. All queries have the same n. */
+	void (*heads)(const uint8_t *plane, size_t blocks, size_t stride,
+		      const struct head_query *queries, size_t m, uint64_t *masks);
 	/* One block: masks[p] gets a bit for each of its rows that passes. */
 	void (*nibbles)(const uint8_t *block, size_t dim, const struct nibble_query *queries,
 			size_t m, uint16_t *masks);
@@ -107,12 +107,12 @@ struct code_kernel {
 		       uint16_t *rows, size_t n);
 };
 
-void portable_heads(const uint8_t *plane, size_t blocks, const struct head_query *queries, size_t m,
-		    uint64_t *masks);
+void portable_heads(const uint8_t *plane, size_t blocks, size_t stride,
+		    const struct head_query *queries, size_t m, uint64_t *masks);
 extern const struct code_kernel code_portable;
 #if defined(__x86_64__)
-void avx2_heads(const uint8_t *plane, size_t blocks, const struct head_query *queries, size_t m,
-		uint64_t *masks);
+void avx2_heads(const uint8_t *plane, size_t blocks, size_t stride,
+		const struct head_query *queries, size_t m, uint64_t *masks);
 extern const struct code_kernel code_avx2;
 extern const struct code_kernel code_avx512;
 #elif defined(__aarch64__)

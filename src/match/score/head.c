@@ -34,6 +34,9 @@
 /* The bar for which the number of axes is chosen, less what rounding to integers takes. */
 #define USUAL_BAR 0.275
 
+/* In fewer dimensions, four bits leave too many rows for a second pass to pay. */
+#define FULL_HEAD_MIN 128
+
 /* The step that rounds a normal distribution to 16 values best, in deviations (Max 1960). */
 #define HEAD_STEP     0.335
 #define HEAD_MIN_STEP 1e-4
@@ -150,6 +153,16 @@ static size_t axes_choose(const float *axes, const float *moved, size_t n, size_
 	return best;
 }
 
+/*
+ * Short templates get heads even if every axis is needed. These have as many bytes as the nibbles,
+ * but a kernel for heads scans them about twice as fast.
+ */
+bool code_has_full_heads(size_t dim)
+{
+	return dim >= FULL_HEAD_MIN && dim < CODE_MAX_HEAD &&
+	       score_kernel()->codes->heads != portable_heads;
+}
+
 /* What a template has on the axes, and the length of what is beside them. */
 static void head_of(const struct code_axes *axes, const float *on_axes, double *out)
 {
@@ -218,6 +231,8 @@ int code_axes_find(struct code_axes *out, const float *templates, size_t n, size
 	axes_products(moments, dim, out->axes, axes, dim, moved);
 	out->dim = dim;
 	out->n = all > 0 ? axes_choose(out->axes, moved, axes, dim, all) : 0;
+	if (all > 0 && !out->n && code_has_full_heads(dim))
+		out->n = dim - 1;
 	if (out->n) {
 		axes_shrink(out->axes, out->n, dim, moved);
 		axes_measure_steps(out, templates, n);

@@ -64,13 +64,13 @@ static uint64_t portable_head_block(const uint8_t *block, const struct head_quer
 	return mask;
 }
 
-void portable_heads(const uint8_t *plane, size_t blocks, const struct head_query *queries, size_t m,
-		    uint64_t *masks)
+void portable_heads(const uint8_t *plane, size_t blocks, size_t stride,
+		    const struct head_query *queries, size_t m, uint64_t *masks)
 {
 	for (size_t p = 0; p < m; p++)
 		for (size_t b = 0; b < blocks; b++)
-			masks[p * blocks + b] = portable_head_block(
-				plane + b * head_block_bytes(queries[p].head->n), &queries[p]);
+			masks[p * blocks + b] =
+				portable_head_block(plane + b * stride, &queries[p]);
 }
 
 static int32_t row_sum(const uint8_t *code, size_t dim, const struct code_probe *probe)

@@ -174,11 +174,12 @@ static void search_add(struct gallery_pass *pass, size_t i, struct gallery_searc
 		pass->first_row = search->from_row;
 }
 
-/* Signs are no longer than heads, and need no memory beside the map. */
-static bool search_wants_heads(struct gallery_search *const *searches, size_t m)
+/* A fast search reads signs, which need no memory beside the map, unless they are too few to pay.
+ */
+static bool search_wants_heads(struct gallery_search *const *searches, size_t m, size_t dim)
 {
 	for (size_t i = 0; i < m && !searches[0]->named; i++) {
-		if (searches[i]->bulk || !searches[i]->fast)
+		if (searches[i]->bulk || !searches[i]->fast || code_has_full_heads(dim))
 			return true;
 	}
 	return false;
@@ -199,7 +200,7 @@ static void pass_init(struct gallery_pass *pass, struct gallery_store *store, st
 	pass->generations[0] = row_generation(gallery->next_row);
 	pass->generations[1] = row_generation(rows_first(txn, gallery));
 	pass->bulk = searches[0]->bulk;
-	if (search_wants_heads(searches, m))
+	if (search_wants_heads(searches, m, gallery->dim))
 		pass->heads = heads_open(store, txn, gallery, pass->bulk);
 	for (size_t i = 0; i < m; i++)
 		search_add(pass, i, searches[i]);

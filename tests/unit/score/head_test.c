@@ -52,8 +52,8 @@ static void compare_kernel(const struct code_kernel *kernel, size_t n, size_t bl
 	}
 	memset(want, 0x33, sizeof(want));
 	memset(got, 0x33, sizeof(got));
-	portable_heads(plane, blocks, queries, m, want);
-	kernel->heads(plane, blocks, queries, m, got);
+	portable_heads(plane, blocks, head_block_bytes(n), queries, m, want);
+	kernel->heads(plane, blocks, head_block_bytes(n), queries, m, got);
 	assert_memory_equal(got, want, sizeof(want));
 	free(plane);
 	free(heads);
@@ -173,15 +173,15 @@ static double find_all(const struct code_axes *axes, const float *templates)
 static void no_row_is_lost(void **state)
 {
 	static const double spreads[] = {1.5, 6, 40, 150, 225, 400, 1e9};
-	static const size_t dims[] = {16, 64, 256, 512};
+	static const size_t dims[] = {16, 64, 128, 256, 512};
 	struct code_axes *axes = allocate(sizeof(*axes));
 	float *templates = allocate(ROWS * 512 * sizeof(float));
 
 	(void)state;
-	for (size_t i = 0; i < sizeof(spreads) / sizeof(spreads[0]) * 4; i++) {
-		size_t dim = dims[i % 4];
+	for (size_t i = 0; i < sizeof(spreads) / sizeof(spreads[0]) * 5; i++) {
+		size_t dim = dims[i % 5];
 
-		draw_templates(templates, ROWS, dim, spreads[i / 4]);
+		draw_templates(templates, ROWS, dim, spreads[i / 5]);
 		plant_mates(templates, dim);
 		assert_int_equal(code_axes_find(axes, templates, ROWS, dim), 0);
 		if (axes->n)
@@ -221,6 +221,22 @@ static void axes_are_found_where_they_pay(void **state)
 	free(axes);
 }
 
+/* SFace's templates use all of their 128 dimensions. */
+static void short_templates_get_all_axes(void **state)
+{
+	struct code_axes *axes = allocate(sizeof(*axes));
+	float *templates = allocate(4 * ROWS * 128 * sizeof(float));
+
+	(void)state;
+	draw_templates(templates, 4 * ROWS, 128, 1e9);
+	assert_int_equal(code_axes_find(axes, templates, 4 * ROWS, 128), 0);
+	assert_int_equal(axes->n, code_has_full_heads(128) ? 127 : 0);
+	if (axes->n)
+		assert_true(find_all(axes, templates) < 0.05);
+	free(templates);
+	free(axes);
+}
+
 /* The worst probe for a row points to where its steps miss it: the bound has no room to spare. */
 static void never_loses_the_worst_row(void **state)
 {
@@ -255,7 +271,7 @@ static void never_loses_the_worst_row(void **state)
 			query.cut = (uint16_t)(int32_t)floor(
 				head.base +
 				head.scale * (score_dot(probe, row, 512) + 0.1 * above));
-			score_kernel()->codes->heads(plane, 1, &query, 1, &mask);
+			score_kernel()->codes->heads(plane, 1, 0, &query, 1, &mask);
 			assert_int_equal(mask & 1, !above);
 		}
 	}
@@ -289,7 +305,7 @@ static void odd_rows_are_kept(void **state)
 			code_head_init(&head, axes, probe);
 			query.cut = (uint16_t)(int32_t)(head.base + 0.9 * head.scale);
 			code_head_encode(axes, rows[0], 0, 3, plane);
-			score_kernel_at(k)->codes->heads(plane, 1, &query, 1, &mask);
+			score_kernel_at(k)->codes->heads(plane, 1, 0, &query, 1, &mask);
 			assert_int_equal(mask & 7, 7);
 		}
 		free(plane);
@@ -303,6 +319,7 @@ int main(void)
 		cmocka_unit_test(kernels_equal_portable),
 		cmocka_unit_test(no_row_is_lost),
 		cmocka_unit_test(axes_are_found_where_they_pay),
+		cmocka_unit_test(short_templates_get_all_axes),
 		cmocka_unit_test(never_loses_the_worst_row),
 		cmocka_unit_test(odd_rows_are_kept),
 	};

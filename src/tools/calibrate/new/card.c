@@ -61,7 +61,7 @@ static int card_print_search(FILE *to, const struct draft *d)
 	}
 	axes = aligned_alloc(CODE_ALIGN, sizeof(*axes));
 	error = axes ? code_axes_find(axes, d->looks.templates, n, dim) : BM_ENOMEM;
-	if (!error && axes->n)
+	if (!error && axes->n && axes->n + 1 < dim)
 		fprintf(to,
 			"The templates lie mostly in %zu of %zu dimensions. A certified search "
 			"reads %zu bytes of each, not %zu.\n",
