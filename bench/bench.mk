@@ -34,7 +34,7 @@ $B/bench/$1: $(patsubst %,$B/obj/bench/%.o,$1.c $(OBJ_$1)) $(patsubst %,$B/lib/l
 endef
 $(foreach p,$(BENCHES),$(eval $(call bench_rule,$p)))
 
-.PHONY: bench soak $(addprefix bench-,attack audit beside cluster face fleet serve smoke start strict worker writer)
+.PHONY: bench soak $(addprefix bench-,attack audit beside cluster face fleet packs serve smoke start strict worker writer)
 
 $B/bench/camera.jpg: $B/bench/camera build/samples/people/ada/01.jpg
 	$^ $@
@@ -48,6 +48,11 @@ BENCH_PICTURES ?= build/samples/people/ada/01.jpg build/samples/group.jpg $B/ben
 $B/bench/face: LDFLAGS += -Wl,-u,opencv_open
 bench-face: $B/bench/face $B/bench/camera.jpg ## measure the face networks and whole pictures beside OpenCV; BENCH_PICTURES="FILE..."
 	OPENBLAS_NUM_THREADS=1 $(BENCH_MALLOC) $< build/packs/faceplugin-0.0.1 $(BENCH_PICTURES)
+
+BENCH_PACK ?= $(firstword $(wildcard build/*packs/sface-*))
+bench-packs: $B/bench/face $B/bench/camera.jpg ## measure whole pictures under SFace and under the first pack, in turns; BENCH_PACK=FOLDER
+	$(if $(BENCH_PACK),,$(error the SFace pack is not under build/; name its folder in BENCH_PACK))
+	OPENBLAS_NUM_THREADS=1 $(BENCH_MALLOC) $< --beside=$(BENCH_PACK) build/packs/faceplugin-0.0.1 $(BENCH_PICTURES)
 
 # A process for each picture beside one for all.
 bench-worker: $B/bench/worker all ## measure what a process for each picture costs; BENCH_ARGS=TIMES, FACE=bench/face-opencv
@@ -64,8 +69,8 @@ $(PEERS)/installed:
 
 BENCH_ARGS   ?=
 # Idle threads of OpenMP must not spin beside ours.
-bench: $B/bench/identify $(PEERS)/installed ## measure searches beside faiss; BENCH_ARGS="-n 100000" for less
-	OMP_WAIT_POLICY=passive $< -p $(PEERS)/bin/python $(BENCH_ARGS)
+bench: $B/bench/identify $(PEERS)/installed ## measure searches of 128 and 512 values beside faiss; BENCH_ARGS="-n 100000" for less
+	$(foreach d,$(if $(filter -d% -e% -h,$(BENCH_ARGS)),512,128 512),OMP_WAIT_POLICY=passive $< -p $(PEERS)/bin/python -d $d $(BENCH_ARGS) &&) true
 
 bench-writer: $B/bench/writer ## measure durable writes on this disk, in groups and one by one; BENCH_ARGS=ENROLMENTS
 	rm -rf $B/bench/store

@@ -1,6 +1,7 @@
 /*
  * What the face networks and whole pictures cost, beside OpenCV's dnn in the same run:
- * build/<mode>/bench/face PACK PICTURE... Processor time, the best of turns that the ways take one
+ * build/<mode>/bench/face PACK PICTURE... With --beside=OTHER before PACK, it compares only the
+ * whole pictures under the two packs. Processor time, the best of turns that the ways take one
  * after another, each with warm caches: the work is always the same, all else is the machine's.
  * Prints Markdown.
  */
@@ -175,7 +176,7 @@ static void print_network(const char *name, const struct way *ways, size_t n, do
 	}
 }
 
-/* By OpenCV, by every kernel that runs here, and by the best in 16 bits. */
+/* By OpenCV, by every kernel that runs here, and by the best in each other precision. */
 static void measure_network(const char *name, const struct pack_model *model)
 {
 	const struct network_how how = {.engine = NETWORK_OPENCV, .room = room};
@@ -190,12 +191,9 @@ static void measure_network(const char *name, const struct pack_model *model)
 		die("OpenCV cannot open a model");
 	for (; nn_kernel_at(n - 1); n++)
 		open_nn(model, nn_kernel_at(n - 1), NN_F32, &ways[n]);
-	for (enum nn_precision precision = NN_INT16; precision <= NN_BF16; precision++) {
-		open_nn(model, NULL, precision, &ways[n]);
-		if (strcmp(ways[n].name, ways[1].name) && strcmp(ways[n].name, ways[n - 1].name))
-			n++;
-		else
-			nn_close(ways[n].nn);
+	for (enum nn_precision precision = NN_INT16; precision < NN_PRECISIONS; precision++) {
+		if (nn_precision_here(precision) == precision)
+			open_nn(model, NULL, precision, &ways[n++]);
 	}
 	fill_picture(model);
 	peak = measure(ways, n);
@@ -249,17 +247,53 @@ static void measure_pictures(const struct pack *pack, char *const *paths, size_t
 		face_engine_close(ways[i].engine);
 }
 
-int main(int argc, char **argv)
+static struct pack *open_pack(const char *path)
 {
 	char message[PACK_MESSAGE_LEN];
 	struct pack *pack;
 
-	if (argc < 2)
-		die("usage: face PACK PICTURE...");
-	if (score_init(NULL) || nn_room_open(&room))
-		die("out of memory");
-	if (pack_open(argv[1], true, &pack, message))
+	if (pack_open(path, true, &pack, message))
 		die(message);
+	return pack;
+}
+
+/* Both packs run as a worker runs them by default. */
+static void compare_packs(const char *first, const char *second, char *const *paths, size_t n)
+{
+	struct pack *packs[] = {open_pack(first), open_pack(second)};
+	static struct way ways[2];
+
+	for (size_t i = 0; i < 2; i++) {
+		ways[i].run = run_engine;
+		if (face_engine_open(packs[i], FACE_AUTO, &ways[i].engine))
+			die("the models cannot be loaded");
+	}
+	printf("| picture | %s, ms | %s | a second and core |\n|---|--:|--:|--:|\n",
+	       packs[0]->model, packs[1]->model);
+	for (size_t i = 0; i < n; i++)
+		measure_picture(paths[i], ways, 2);
+	for (size_t i = 0; i < 2; i++) {
+		face_engine_close(ways[i].engine);
+		pack_close(packs[i]);
+	}
+}
+
+int main(int argc, char **argv)
+{
+	static const char beside[] = "--beside=";
+	struct pack *pack;
+
+	if (argc < 2)
+		die("usage: face [--beside=OTHER] PACK PICTURE...");
+	if (score_init(NULL))
+		die("no kernel runs here");
+	if (argc > 2 && !strncmp(argv[1], beside, strlen(beside))) {
+		compare_packs(argv[2], argv[1] + strlen(beside), argv + 3, (size_t)argc - 3);
+		return 0;
+	}
+	if (nn_room_open(&room))
+		die("out of memory");
+	pack = open_pack(argv[1]);
 	printf("One core multiplies and adds at %.0f GFLOP/s in float32.\n\n"
 	       "| network | by | ms | x OpenCV | of the peak |\n|---|---|--:|--:|--:|\n",
 	       measure(NULL, 0));

@@ -635,6 +635,23 @@ void warm_up(struct face_engine *engine)
 		judge_liveness(engine, black, &report);
 }
 
+/* Unless the operator asks for it, int8 needs a pack that was measured with it. */
+enum nn_precision coarsest_precision(const struct pack *pack, enum face_precision precision)
+{
+	const bool measured = pack->precisions.n_allowed;
+
+	if (precision == FACE_INT8 && measured &&
+	    !pack_allows_precision(pack, nn_precision_name(NN_INT8)))
+		log_notice("model_precision_not_allowed", "pack=%s hint=%s", pack->model,
+			   "face.precision is int8, but the manifest does not list it; using a "
+			   "finer one");
+	if (precision == FACE_INT8 || (precision == FACE_AUTO && measured))
+		return NN_INT8;
+	if (precision == FACE_AUTO)
+		return NN_BF16;
+	return precision == FACE_INT16 ? NN_INT16 : NN_F32;
+}
+
 /* The second copy, which is read for overprints, gets the precision of the first. */
 int open_recogniser(struct face_engine *engine, enum face_precision precision, int weights,
 		    struct network_how how)
@@ -648,7 +665,7 @@ int open_recogniser(struct face_engine *engine, enum face_precision precision, i
 		how.precision = static_cast<enum nn_precision>(precision - FACE_ONLY);
 		error = network_open(&pack->embedding, &how, &engine->embedding);
 	} else {
-		how.precision = precision == FACE_AUTO ? NN_BF16 : NN_F32;
+		how.precision = coarsest_precision(pack, precision);
 		error = precision_open_recogniser(pack, &how, &engine->embedding);
 	}
 	how.share = nullptr;
@@ -680,7 +697,8 @@ int open_networks(struct face_engine *engine, enum face_precision precision, int
 	struct network_how how = {precision == FACE_OPENCV ? NETWORK_OPENCV : NETWORK_AUTO, NN_F32,
 				  engine->room, nullptr};
 	for (const auto &one : all) {
-		how.precision = precision == FACE_AUTO ? one.automatic : NN_F32;
+		how.precision =
+			precision == FACE_F32 || precision >= FACE_ONLY ? NN_F32 : one.automatic;
 		if (!error && one.model->file)
 			error = network_open(one.model, &how, one.network);
 	}

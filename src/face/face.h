@@ -117,6 +117,8 @@ enum face_precision {
 	FACE_AUTO,   /* templates as the pack allows, and liveness in 16 bits */
 	FACE_F32,    /* all in float32 */
 	FACE_OPENCV, /* all by OpenCV's dnn: the yardstick of tests and measurements */
+	FACE_INT16,  /* as FACE_AUTO, but never coarser than 16-bit integers */
+	FACE_INT8,   /* as FACE_AUTO, and int8 also if the pack lists no precisions */
 	/* Plus an enum nn_precision: the recogniser in that one, whatever the pack allows. */
 	FACE_ONLY,
 	FACE_ONLY_LAST = FACE_ONLY + PACK_MAX_PRECISIONS,

@@ -77,7 +77,7 @@ int precision_open_recogniser(const struct pack *pack, struct network_how *how,
 	}
 	if (!pack->precisions.n_allowed)
 		return network_open(&pack->embedding, how, out);
-	for (int i = how->precision == NN_F32 ? NN_F32 : NN_PRECISIONS - 1; i >= NN_F32; i--) {
+	for (int i = (int)how->precision; i >= NN_F32; i--) {
 		int error;
 
 		how->precision = (enum nn_precision)i;

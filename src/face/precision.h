@@ -18,8 +18,7 @@ extern "C" {
 
 /*
  * Opens the recogniser in the coarsest precision that the pack allows and that passes the check,
- * and leaves that precision in how. how->precision is the limit for a pack that lists none.
- * NN_F32 there asks for float32, whatever the pack allows.
+ * and leaves that precision in how. It is never coarser than how->precision was.
  */
 int precision_open_recogniser(const struct pack *pack, struct network_how *how,
 			      struct network **out) BM_MUST_CHECK;

@@ -386,11 +386,12 @@ face:
     precision:
       kind: text
       default: auto
-      choices: [auto, f32]
+      choices: [auto, int8, int16, f32]
       tuning: true
       text: >-
-        auto computes templates and liveness in 16 bits if the processor can, as integers or bfloat16, which is faster;
-        f32 never does. Faces are always found in float32. Templates of both can be compared.
+        auto computes templates in the fastest precision that the pack allows, and liveness in 16 bits. int16 never
+        uses int8 or bfloat16, and f32 computes everything in float32. int8 is like auto, but also uses int8 for a pack
+        that lists no precisions. Faces are always found in float32. Templates of all settings can be compared.
 
 match:
   title: scoring

@@ -14,7 +14,7 @@ int nn_room_open(struct nn_room **out)
 		free(room);
 		return error;
 	}
-	/* Where it fails, forked processes copy what is in it, which costs them time alone. */
+	/* If this fails, forked processes copy the room's pages, which only costs time. */
 	(void)madvise(room->space.start, NN_ROOM_BYTES, MADV_WIPEONFORK);
 	*out = room;
 	return 0;

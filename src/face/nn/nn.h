@@ -42,7 +42,10 @@ struct nn_share {
 	const uint8_t *digest; /* of the network's file, NN_DIGEST_LEN bytes */
 };
 
-/* Of the factors in dense layers. A processor without one uses the one before. */
+/*
+ * The precision of the factors in dense layers. A processor that lacks one, or is slower in it,
+ * uses the one before.
+ */
 enum nn_precision {
 	NN_F32,
 	NN_INT16, /* each pixel with its own scale: errors of some 1e-4 of its length */
@@ -52,9 +55,9 @@ enum nn_precision {
 };
 
 struct nn_options {
-	/* Where the network computes. Networks that never run at the same time share one. */
+	/* The network's working memory. Networks that never run at the same time share one. */
 	struct nn_room *room;
-	/* The size of the pictures, which must be what the file says where it says one. */
+	/* The size of the pictures. It must match the file's, if the file states one. */
 	unsigned width, height;
 	/* The most multiplications for a picture: more are refused. */
 	uint64_t max_work;
@@ -82,8 +85,8 @@ extern "C" {
 #endif
 
 /*
- * Memory for pictures on their way through networks. A forked process finds it empty: it
- * neither pays for a copy nor sees what was computed before.
+ * Opens working memory for networks. A forked process finds it empty, so it neither pays for a copy
+ * nor sees earlier pictures.
  */
 int nn_room_open(struct nn_room **out) BM_MUST_CHECK;
 void nn_room_close(struct nn_room *room);
@@ -94,9 +97,9 @@ void nn_close(struct nn *net);
 
 void nn_run(struct nn *net, const struct nn_picture *picture);
 /*
- * An output of the last run in ONNX's order, until the next run in the same room: the one
- * named, or the first for NULL; an inner node's has the node's name. NULL where the network has
- * none of that name. channels is the output's second dimension.
+ * Returns the named output of the last run, or the first output for NULL. It is in ONNX's order,
+ * and valid until the next run in the same room. An inner node's output has the node's name.
+ * Returns NULL for an unknown name. channels is the output's second dimension.
  */
 const float *nn_output(const struct nn *net, const char *name, size_t *len, size_t *channels);
 

@@ -21,7 +21,7 @@ struct nn_space {
 int nn_space_open(struct nn_space *space, size_t len) BM_MUST_CHECK;
 /* size bytes, zeroed, aligned to 64; NULL when the space is full. */
 void *nn_alloc(struct nn_space *space, size_t size);
-/* Gives back what is not used; nothing is written any more. */
+/* Unmaps the unused part, and makes the rest read-only. */
 int nn_space_seal(struct nn_space *space) BM_MUST_CHECK;
 void nn_space_close(struct nn_space *space);
 

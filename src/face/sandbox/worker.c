@@ -213,6 +213,10 @@ static enum face_precision read_precision(const char *text)
 {
 	if (!strcmp(text, "f32"))
 		return FACE_F32;
+	if (!strcmp(text, "int16"))
+		return FACE_INT16;
+	if (!strcmp(text, "int8"))
+		return FACE_INT8;
 	/* For measurements alone. */
 	for (unsigned i = 0; i < NN_PRECISIONS; i++) {
 		const size_t len = strlen(FACE_ONLY_PREFIX);

@@ -31,7 +31,7 @@ struct faceworker_options {
 	uint32_t start_ms;     /* time allowed for loading the models */
 	uint32_t run_ms;       /* time allowed for one picture */
 	uint64_t max_memory;   /* address space each process may use, bytes */
-	const char *precision; /* "auto" or "f32"; NULL for the first */
+	const char *precision; /* a value of face.precision; NULL for "auto" */
 	bool is_behind;        /* gets the processor when hardly anybody else wants it */
 };
 

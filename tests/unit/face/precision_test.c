@@ -11,6 +11,7 @@
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/file.h"
 #include "face/face.h"
@@ -127,6 +128,35 @@ static void check_auto(const struct nn_kernel *kernel, const struct run *f32)
 		compare_findings(&f32->reports[i], &any.reports[i]);
 }
 
+/* The recogniser's kernel under a setting, for a pack that lists this many of these precisions. */
+static const char *kernel_under(enum face_precision precision, size_t listed)
+{
+	const struct pack_precisions before = pack->precisions;
+	struct face_engine *engine;
+
+	memcpy(pack->precisions.allowed, (const char *[]){"f32", "int16", "int8"},
+	       3 * sizeof(char *));
+	pack->precisions.n_allowed = listed;
+	assert_int_equal(face_engine_open(pack, precision, &engine), 0);
+	face_engine_close(engine);
+	pack->precisions = before;
+	return recogniser_kernel;
+}
+
+/* int8 runs only if the pack lists it, or if the pack lists nothing and the operator asks. */
+static void check_settings(void)
+{
+	const struct nn_kernel *kernel = nn_kernel_at(0);
+	const char *int16 = nn_kernel_for(kernel, NN_INT16)->name;
+
+	processor = NULL;
+	assert_string_equal(kernel_under(FACE_AUTO, 0), nn_kernel_for(kernel, NN_BF16)->name);
+	assert_string_equal(kernel_under(FACE_INT8, 0), nn_kernel_for(kernel, NN_INT8)->name);
+	assert_string_equal(kernel_under(FACE_INT8, 2), int16);
+	assert_string_equal(kernel_under(FACE_AUTO, 3), nn_kernel_for(kernel, NN_INT8)->name);
+	assert_string_equal(kernel_under(FACE_INT16, 3), int16);
+}
+
 /* A processor without any kernel of 16 bits runs "auto" in float32. */
 static void check_kernel(const struct nn_kernel *kernel, const struct run *opencv)
 {
@@ -154,6 +184,7 @@ static void compares_alike(void **state)
 	look_at_all(NULL, FACE_OPENCV, &opencv);
 	for (size_t i = 0; i < KERNELS && nn_kernel_at(i); i++)
 		check_kernel(nn_kernel_at(i), &opencv);
+	check_settings();
 	pack_close(pack);
 }
 

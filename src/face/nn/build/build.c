@@ -139,7 +139,7 @@ int build_ints(struct build *build, unsigned rank, size_t n, const int64_t *ints
 	return 0;
 }
 
-/* Whether two tensors of one shape lie in memory alike. */
+/* Whether two tensors of one shape have the same layout. */
 static bool build_same_layout(const struct nn_tensor *a, const struct nn_tensor *b)
 {
 	for (unsigned i = 0; i < a->rank; i++) {
@@ -149,7 +149,7 @@ static bool build_same_layout(const struct nn_tensor *a, const struct nn_tensor 
 	return true;
 }
 
-/* Constants are kept with the network only where a step reads them. */
+/* A constant is kept with the network only if a step reads it. */
 static int build_keep(struct build *build, struct nn_tensor *tensor, struct nn_tensor **out)
 {
 	struct nn_tensor *kept;
@@ -270,7 +270,7 @@ int build_rowwise(struct build *build, struct build_node *node, struct nn_tensor
 	dim[in->rank - 1] = len;
 	if (in->stride[in->rank - 1] != 1)
 		error = build_as_rows(build, in, &in);
-	/* Only pictures do not have their last dimension side by side as a rule. */
+	/* All other tensors already have their last dimension contiguous. */
 	if (!error)
 		error = (in->rank == 4 ? build_rows : build_tensor)(build, in->rank, dim,
 								    &node->out);

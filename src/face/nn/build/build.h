@@ -1,7 +1,7 @@
 /*
- * From ONNX's nodes to steps. Each operator is a function that looks at the tensors that go
- * into a node and says what comes out: a constant, another view of what is there, the result
- * of a new step, or that of a layer that now does more.
+ * Turns ONNX's nodes into steps. Each operator has a builder, which reads the node's inputs and
+ * sets its output. The output is a constant, a view of an input, the result of a new step, or the
+ * result of a layer into which the node was fused.
  */
 #ifndef FACE_NN_BUILD_H
 #define FACE_NN_BUILD_H
@@ -11,7 +11,7 @@
 
 #define BUILD_MAX_ELEMENTS (NN_MAX_MEMORY / sizeof(float))
 
-/* What the file calls a tensor, and how often it is read. */
+/* A tensor's name in the file, and the number of its readers. */
 struct build_name {
 	struct bytes name;
 	struct nn_tensor *tensor; /* NULL before its node is built */
@@ -21,7 +21,7 @@ struct build_name {
 struct build {
 	struct nn *net;
 	const struct nn_options *options;
-	struct nn_space space; /* what only building needs */
+	struct nn_space space; /* is freed once the network is built */
 	struct onnx_reader reader;
 	struct onnx_graph graph;
 	struct build_name *names;
@@ -32,15 +32,15 @@ struct build {
 struct build_node {
 	const struct onnx_node *onnx;
 	unsigned n;
-	struct nn_tensor **in; /* NULL where the file leaves one out */
+	struct nn_tensor **in; /* NULL for an input that the file leaves out */
 	bool *sole_reader;     /* no other node reads it */
-	struct nn_tensor *out; /* what the operator finds */
+	struct nn_tensor *out; /* is set by the builder */
 	unsigned output;       /* which of the node's that is: only Split has several */
 };
 
 typedef int build_operator(struct build *build, struct build_node *node);
 
-/* In layer.c: convolutions, and what becomes part of one. */
+/* In layer.c: convolutions, and the operators that are fused into them. */
 build_operator build_conv, build_gemm, build_matmul, build_batch_normalization, build_prelu,
 	build_leaky_relu, build_global_average_pool, build_average_pool;
 /* In elements.c: element by element. */
@@ -50,7 +50,7 @@ build_operator build_relu, build_add, build_sub, build_mul, build_div, build_sig
 /* In rows.c: along the last dimension. */
 build_operator build_softmax, build_gelu, build_layer_normalization, build_reduce_mean,
 	build_reduce_l2;
-/* In matmul.c: MatMul where the second input is computed. */
+/* In matmul.c: MatMul with a computed second input. */
 build_operator build_product;
 /* In integers.c: arithmetic on shapes. */
 build_operator build_equal, build_where, build_constant_of_shape, build_cast;
@@ -63,23 +63,23 @@ build_operator build_shape, build_gather, build_unsqueeze, build_squeeze, build_
 int build_net(struct nn *net, struct bytes file, const struct nn_options *options,
 	      char *message) BM_MUST_CHECK;
 
-/* Says that the node needs what is not built in. */
+/* Writes why the node is not supported, and returns BM_EINVAL. */
 int build_refuse(struct build *build, const struct build_node *node, const char *why);
 
-/* A number of an attribute, or what the standard says where it is left out. */
+/* These return an attribute's number, or missing if the node has no such attribute. */
 int64_t build_int(const struct build_node *node, const char *name, int64_t missing);
 float build_float(const struct build_node *node, const char *name, float missing);
-/* n numbers from 0 to max of an attribute, all missing where it is left out. */
+/* Reads n numbers from 0 to max. Each is set to missing if the node has no such attribute. */
 int build_sizes(struct build *build, const struct build_node *node, const char *name, unsigned n,
 		unsigned max, unsigned missing, unsigned *out) BM_MUST_CHECK;
 
-/* Which of so many dimensions the node names as its axes, and how many. */
+/* Marks the dimensions that the node names as its axes, and counts them in n. */
 int build_axes(struct build *build, const struct build_node *node, unsigned rank,
 	       bool named[NN_MAX_RANK + 1], size_t *n) BM_MUST_CHECK;
 /* Counts multiplications, and refuses too many. */
 int build_add_work(struct build *build, uint64_t work) BM_MUST_CHECK;
 
-/* Reads all but the taps, and sets the height and width of what comes out of the first input. */
+/* Reads a window except its taps, and sets the height and width of the result in dim. */
 int build_window(struct build *build, const struct build_node *node, struct nn_window *window,
 		 size_t *dim) BM_MUST_CHECK;
 
@@ -108,13 +108,13 @@ int build_elementwise(struct build *build, enum elementwise_op op, float a, floa
 		      struct nn_tensor *out) BM_MUST_CHECK;
 /* Appends a step that copies from one tensor to another of the same shape. */
 int build_copy(struct build *build, struct nn_tensor *from, struct nn_tensor *to) BM_MUST_CHECK;
-/* The tensor as build_tensor lays it out, copied where it is not. */
+/* Returns the tensor in the layout of build_tensor, and copies it if necessary. */
 int build_as_nhwc(struct build *build, struct nn_tensor *tensor,
 		  struct nn_tensor **out) BM_MUST_CHECK;
-/* The tensor as build_rows lays it out, copied where it is not. */
+/* The same for the layout of build_rows. */
 int build_as_rows(struct build *build, struct nn_tensor *tensor,
 		  struct nn_tensor **out) BM_MUST_CHECK;
-/* The tensor with its elements one after another in ONNX's order, copied where they are not. */
+/* The same for a dense tensor in ONNX's order. */
 int build_dense(struct build *build, struct nn_tensor *tensor,
 		struct nn_tensor **out) BM_MUST_CHECK;
 
@@ -128,19 +128,19 @@ int build_rowwise(struct build *build, struct build_node *node, struct nn_tensor
 int build_by_rows(struct build *build, struct build_node *node, struct nn_tensor *in,
 		  nn_row_function *function, float constant) BM_MUST_CHECK;
 
-/* x where the tensor is x times a positive factor; otherwise the tensor itself, times 1. */
+/* Returns x if the tensor is x times a positive factor. Otherwise returns the tensor, and 1. */
 struct nn_tensor *pattern_scaled(struct nn_tensor *tensor, float *factor);
-/* x where the product is GELU(x); otherwise NULL. */
+/* Returns x if the product is GELU(x), and otherwise NULL. */
 struct nn_tensor *pattern_gelu(struct nn_tensor *const factors[2]);
-/* x where the two are x - mean(x) and sqrt(variance(x) + epsilon), by rows; otherwise NULL. */
+/* Returns x if the two are x - mean(x) and sqrt(variance(x) + epsilon) by rows, or NULL. */
 struct nn_tensor *pattern_standardised(const struct nn_tensor *centred,
 				       const struct nn_tensor *deviation, float *epsilon);
 
 /* Whether a layer is the way to scale the node's input of this index, or to rectify it. */
 bool build_suits_layer(const struct build_node *node, unsigned in, bool scales);
 /*
- * Multiplies the node's input of this index by a number for each channel and adds one, in the
- * layer that fills it where there is one. Either may be NULL.
+ * Multiplies each channel of the node's input by a factor, and adds a summand. Either may be NULL.
+ * This is fused into the layer that computes the input, if there is one.
  */
 int build_scale(struct build *build, struct build_node *node, unsigned in, const float *factor,
 		const float *summand) BM_MUST_CHECK;
@@ -149,7 +149,7 @@ int build_rectify(struct build *build, struct build_node *node, const float *slo
 		  size_t stride) BM_MUST_CHECK;
 /* Whether a layer that fills one of the node's inputs now adds the other. */
 bool build_residual(struct build_node *node);
-/* One value for each channel, where a constant says no more than that. NULL where it says more. */
+/* Returns a constant as one value for each channel, or NULL if it also varies otherwise. */
 const float *build_by_channel(struct build *build, const struct nn_tensor *constant,
 			      const struct nn_tensor *like);
 

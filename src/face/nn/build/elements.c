@@ -3,7 +3,7 @@
 
 #include <math.h>
 
-/* The node's result, laid out as rows where an input is. */
+/* Creates the node's result. It is laid out as rows if an input is. */
 static int elements_result(struct build *build, struct build_node *node, unsigned rank,
 			   const size_t *dim)
 {
@@ -109,7 +109,7 @@ int build_clip(struct build *build, struct build_node *node)
 	return error ? error : elements_clamp(build, node, low, high);
 }
 
-/* The shape of two tensors together: the larger of each dimension, where the other is 1. */
+/* Finds the shape to which two tensors are broadcast. */
 static int find_shape(struct build *build, const struct build_node *node, const struct nn_tensor *b,
 		      unsigned *rank, size_t *dim)
 {
@@ -163,7 +163,7 @@ static int build_of_two(struct build *build, struct build_node *node, enum eleme
 	return build_elementwise(build, op, 0, 0, node->in[0], node->in[1], node->out);
 }
 
-/* The index of the input that a constant for each channel goes with; -1 where there is none. */
+/* Returns the index of the input whose channels the other one scales, or -1. */
 static int find_scaled(struct build *build, const struct build_node *node, const float **values)
 {
 	for (unsigned i = 0; i < 2; i++) {

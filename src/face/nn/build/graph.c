@@ -3,7 +3,7 @@
 
 #include "build.h"
 
-/* Slots for names: a power of two, at least twice what a file may have. */
+/* Slots for names: a power of two, and at least twice the most names of a file. */
 #define BUILD_SLOTS 32768
 static_assert(BUILD_SLOTS >= 2 * (ONNX_MAX_TENSORS + ONNX_MAX_NODES + 1), "room for every name");
 
@@ -65,7 +65,7 @@ static int graph_constant(struct build *build, struct build_node *node)
 	return graph_read_constant(build, value->t, &node->out);
 }
 
-/* The place of a name, or the free one where it would be. */
+/* Returns the slot of a name, or the free slot for it. */
 static struct build_name *graph_find(struct build *build, struct bytes name)
 {
 	size_t slot = bytes_checksum(name.data, name.len) % BUILD_SLOTS;
@@ -99,7 +99,7 @@ static int graph_use(struct build *build, struct bytes name)
 	return 0;
 }
 
-/* Every name that the file gives, then every use of one. */
+/* Enters every name that the file defines. */
 static int graph_names(struct build *build)
 {
 	const struct onnx_graph *graph = &build->graph;
@@ -210,7 +210,7 @@ static bool graph_lists(const char *list, struct bytes name)
 	return false;
 }
 
-/* What an attribute says may change the result: one that nobody reads is never passed over. */
+/* Any attribute may change the result, so an unknown one is refused. */
 static int graph_check_attributes(struct build *build, const struct build_node *node,
 				  const char *known)
 {

@@ -1,10 +1,10 @@
 /*
- * Arithmetic on shapes, done while the network is built: short lists of integers, where a list of
- * one is repeated. Truth values are the integers 0 and 1.
+ * Arithmetic on shapes, done while the network is built. Operands are short lists of integers, and
+ * a list of one is broadcast. Truth values are the integers 0 and 1.
  */
 #include "build.h"
 
-/* False where there is no result. */
+/* Returns false if the result is not defined. */
 static bool integers_apply(enum nn_operation operation, const int64_t x[3], int64_t *out)
 {
 	switch (operation) {

@@ -1,7 +1,6 @@
 /*
- * Convolutions of every kind, and what becomes part of one: batch normalisation, sums with
- * constants, residual sums and rectifiers that follow it. Fully connected layers are
- * convolutions of one pixel.
+ * Builds convolutions, and fuses the operators that follow: batch normalisation, constants,
+ * residual sums and activations. A fully connected layer is a convolution of one pixel.
  */
 #include <math.h>
 
@@ -17,7 +16,7 @@ static unsigned layer_channel_axis(const struct nn_tensor *tensor)
 	return tensor->rank == 3 ? 2 : 1;
 }
 
-/* A layer of so many weights, all 1, without a rectifier. */
+/* Creates a layer whose weights are all 1, without an activation. */
 static int layer_new(struct build *build, size_t channels, size_t inputs, const unsigned taps[2],
 		     struct layer **out)
 {
@@ -45,7 +44,7 @@ static int layer_new(struct build *build, size_t channels, size_t inputs, const 
 	return 0;
 }
 
-/* Appends the step of a layer; what follows may become part of it. */
+/* Appends the step of a layer. Later nodes may be fused into it. */
 static int layer_add(struct build *build, struct build_node *node, struct layer *layer,
 		     struct nn_tensor *in, const size_t *dim)
 {
@@ -90,7 +89,7 @@ int build_window(struct build *build, const struct build_node *node, struct nn_w
 	return 0;
 }
 
-/* The bias, a constant for each channel where there is one. */
+/* Reads the bias, if the node has one. It must be a constant for each channel. */
 static int layer_read_bias(struct build *build, const struct build_node *node, struct layer *layer)
 {
 	const struct nn_tensor *bias = node->n > 2 ? node->in[2] : NULL;
@@ -105,7 +104,7 @@ static int layer_read_bias(struct build *build, const struct build_node *node, s
 	return 0;
 }
 
-/* Pixels with their channels side by side, and filled up where a step works in lanes. */
+/* Returns the input as NHWC. With lanes, its channels are also padded. */
 static int layer_input(struct build *build, struct nn_tensor *in, bool lanes,
 		       struct nn_tensor **out)
 {
@@ -152,7 +151,7 @@ int build_conv(struct build *build, struct build_node *node)
 	return error ? error : layer_add(build, node, layer, in, dim);
 }
 
-/* A matrix [inputs][channels], or the other way round where it is turned. */
+/* The weights are [inputs][channels], or [channels][inputs] if turned is set. */
 static int layer_connect(struct build *build, struct build_node *node, struct nn_tensor *in,
 			 bool turned)
 {
@@ -245,8 +244,8 @@ bool build_suits_layer(const struct build_node *node, unsigned in, bool scales)
 }
 
 /*
- * The layer that fills an input, with which the node's result is the input's; or, where none
- * can do more, a new one that so far changes nothing. NULL for an error.
+ * Returns the layer that computes an input, and makes its result the node's. If that layer cannot
+ * fuse more, appends an identity layer and returns that. Returns NULL after an error.
  */
 static struct layer *layer_for_fusion(struct build *build, struct build_node *node, unsigned in,
 				      bool scales, int *error)
@@ -371,7 +370,7 @@ int build_prelu(struct build *build, struct build_node *node)
 		     : build_refuse(build, node, "has no constant for each channel");
 }
 
-/* Whether a layer's step can read the tensor: it is there by then, and lies as the result does. */
+/* Whether a layer can add the tensor: it is computed earlier, and has the result's layout. */
 static bool layer_can_add(const struct nn_tensor *result, const struct nn_tensor *tensor)
 {
 	if (nn_is_constant(tensor) || tensor->rank != result->rank ||

@@ -7,8 +7,8 @@ static size_t memory_max(size_t a, size_t b)
 }
 
 /*
- * Gives a buffer the lowest place where nothing lies that is in use at the same time, and puts
- * it among those that have one, which are in the order of their places. Returns its end.
+ * Places a buffer at the lowest offset that is free during its lifetime, and inserts it into the
+ * list of placed buffers, which is sorted by offset. Returns its end.
  */
 static size_t memory_place(struct nn_buffer **placed, struct nn_buffer *buffer)
 {
@@ -35,7 +35,7 @@ static void memory_point(struct nn_tensor *tensor, float *memory)
 		tensor->data = memory + tensor->buffer->offset + tensor->offset;
 }
 
-/* Tensors first, then what single steps need: gathered pixels, and what the kernel converts. */
+/* The room holds the tensors, then the im2col buffer, then the kernels' scratch space. */
 int build_plan_memory(struct nn *net, const struct nn_room *room, char *message)
 {
 	struct nn_buffer *placed = NULL, *next;
@@ -51,7 +51,7 @@ int build_plan_memory(struct nn *net, const struct nn_room *room, char *message)
 		len = memory_max(len, memory_place(&placed, buffer));
 	}
 	net->buffers = placed;
-	/* Registers are read to their end, which may lie behind the last tensor. */
+	/* Kernels load whole registers, so they may read beyond the last tensor. */
 	len += NN_LANES;
 	if ((len + im2col + scratch) * sizeof(float) > NN_ROOM_BYTES) {
 		strcpy(message, "its pictures need too much memory");

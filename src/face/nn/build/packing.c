@@ -1,6 +1,6 @@
 /*
- * From the weights in the file to those that the kernels read. They are packed a group of channels
- * at a time, so a network is never held twice; and not at all where another process has done it.
+ * Packs the file's weights for the kernels, one group of channels at a time, so a network is never
+ * held twice. Nothing is packed if another process has already done it.
  */
 #include <stdlib.h>
 
@@ -8,7 +8,7 @@
 #include "face/nn/run/layer.h"
 #include "weights.h"
 
-/* Weights of n channels in the order in which pixels are gathered: [channel][tap][input]. */
+/* Reads the weights of n channels in the order of im2col: [channel][tap][input]. */
 static void packing_read(const struct layer *layer, size_t first, size_t n, float *to)
 {
 	const size_t taps = layer_taps(layer), across = layer->window.taps[1], *by = layer->stride;
@@ -82,7 +82,7 @@ static int packing_fill(const struct nn *net, char *to)
 	return error;
 }
 
-/* Gives a layer the next place among the weights. */
+/* Assigns a layer the next offset among the weights. */
 static void packing_place(struct layer *layer, struct weights_source *source)
 {
 	const uint64_t facts[] = {

@@ -2,8 +2,7 @@
 #include "build.h"
 #include "face/nn/run/layer.h"
 
-/* Gathered pixels that stay in the nearest cache, bytes; and what fills the kernels' tiles, pixels.
- */
+/* An im2col buffer should fit the L1 cache, and have enough pixels to fill the tiles. */
 #define IM2COL_BYTES      32768
 #define IM2COL_MIN_PIXELS 24
 /* Below this many products for a sum, rounding to 16 bits costs more than it saves. */
@@ -21,7 +20,7 @@
 #define CHAIN_HELD        (192 << 10)
 #define CHAIN_MAX_WEIGHTS (64 << 10)
 
-/* Whether the input's pixels are what is multiplied, one after another. */
+/* Whether the layer is a 1x1 convolution that needs no im2col. */
 static bool plan_is_pointwise(const struct layer *layer)
 {
 	return layer_taps(layer) == 1 && layer->window.stride[0] == 1 &&

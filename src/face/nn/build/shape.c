@@ -6,7 +6,7 @@
 
 #include <math.h>
 
-/* An axis as the standard has it, negative ones counted from the end; rank where it is neither. */
+/* Returns an axis, counted from the end if it is negative. Returns rank for an invalid one. */
 static unsigned read_axis(int64_t axis, unsigned rank)
 {
 	axis += axis < 0 ? rank : 0;
@@ -372,7 +372,7 @@ static bool resize_is(const struct build_node *node, const char *name, const cha
 	return attribute ? onnx_is(attribute->s, value) : !strcmp(value, missing);
 }
 
-/* Where one of `by` times as many pixels lies among the `size` there were. NAN for other ways. */
+/* Returns the position in the input of an enlarged pixel, or NAN for an unsupported mode. */
 static double resize_place(const struct build_node *node, size_t size, unsigned by, size_t at,
 			   const char *missing)
 {

@@ -17,8 +17,8 @@ struct weights_source {
 };
 
 /*
- * The weights begin at out->start; the caller closes out, also after an error. They are private
- * where share is NULL, and where its file cannot be used, which is logged.
+ * The weights begin at out->start. The caller closes out, also after an error. The weights are
+ * private if share is NULL. They are also private if its file cannot be used, which is logged.
  */
 int weights_open(const struct weights_source *source, const struct nn_share *share,
 		 struct nn_space *out) BM_MUST_CHECK;

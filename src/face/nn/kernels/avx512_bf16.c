@@ -51,7 +51,7 @@ static void bf16_pack(const float *weights, size_t n, size_t k, void *to)
 							 : 0;
 }
 
-/* The input as pairs, the last one filled up with zero. */
+/* Converts the input to pairs, and pads the last pair with zero. */
 static void bf16_convert(const struct nn_matmul *job, uint16_t *to)
 {
 	size_t pairs = (job->k + 1) / 2;

@@ -24,7 +24,7 @@
 typedef uint32_t lanes_bits __attribute__((vector_size(sizeof(VEC))));
 typedef int32_t lanes_ints __attribute__((vector_size(sizeof(VEC))));
 
-/* What is done with the sum of a register's channels, which began with the bias. */
+/* Applies the epilogue to one register of sums, which already include the bias. */
 TILE_INLINE void tile_epilogue(const struct nn_epilogue *epilogue, size_t pixel, size_t channel,
 			       VEC sum)
 {
@@ -76,8 +76,8 @@ TILE_INLINE void tile_epilogue_all(const struct nn_epilogue *epilogue, size_t pi
 }
 
 /*
- * Large networks read their weights from memory. So the tiles that use one panel of weights fetch
- * the next one, each its share, so many bytes for each input. That may be beyond the last panel.
+ * Large networks read their weights from memory. So each tile that uses a panel of weights
+ * prefetches its share of the next panel, step bytes for each word. The address may be invalid.
  */
 struct tile_ahead {
 	uintptr_t address;

@@ -4,7 +4,7 @@
 
 #include "kernel.h"
 
-/* What one step of a channel's integers stands for. Rounding lengthens k of them by sqrt(k) / 2. */
+/* Returns the scale of a channel's integers. Rounding lengthens k of them by sqrt(k) / 2. */
 static float int16_scale(const float *weights, size_t k)
 {
 	const double rounding = sqrt((double)k) / 2;

@@ -15,7 +15,9 @@
 /* The square of a length that counts as none. */
 #define INT16_NOTHING 1e-30f
 
-/* The floats of a pixel that do not fill a step: where two registers begin, and what counts. */
+/*
+ * The last floats of a pixel, which do not fill a step: two offsets, and the masks of valid lanes.
+ */
 struct int16_rest {
 	size_t at, second;
 	lanes_bits counts[2];

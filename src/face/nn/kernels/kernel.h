@@ -1,7 +1,6 @@
 /*
- * The loops in which a network spends its time, one file for each instruction set.
- * Pictures inside a network lie pixel by pixel, the channels of one side by side and
- * filled up to a multiple of NN_LANES.
+ * The inner loops of a network, with one file for each instruction set and precision. Tensors are
+ * NHWC, with the channels padded to a multiple of NN_LANES.
  */
 #ifndef FACE_NN_KERNEL_H
 #define FACE_NN_KERNEL_H
@@ -11,9 +10,9 @@
 /* Channels that are computed together. */
 #define NN_LANES 16
 
-/* What happens to each sum: out = prelu(sum + bias + add), or relu of it. */
+/* The operations that are fused after a sum: out = prelu(sum + bias + add), or its relu. */
 struct nn_epilogue {
-	const float *bias, *slope; /* one for each channel, filled up; slope is NULL for none */
+	const float *bias, *slope; /* one for each padded channel; slope may be NULL */
 	const float *add;          /* NULL, or pixels like those of out */
 	size_t add_pitch;
 	float *out;
@@ -21,7 +20,7 @@ struct nn_epilogue {
 	bool relu;
 };
 
-/* Goes on so many pixels later. */
+/* Advances the output and the residual by some pixels. */
 static inline void nn_epilogue_skip(struct nn_epilogue *epilogue, size_t pixels)
 {
 	epilogue->out += pixels * epilogue->out_pitch;
@@ -33,13 +32,12 @@ static inline void nn_epilogue_skip(struct nn_epilogue *epilogue, size_t pixels)
 struct nn_matmul {
 	const float *in;
 	size_t in_pitch;
-	/* Where a pixel's inputs are not side by side: the starts of equal runs. In float32 only.
-	 */
+	/* For a direct convolution: the offsets of equal runs of inputs. In float32 only. */
 	const size_t *runs;
 	size_t n_runs, run_len;
 	const void *weights; /* as the kernel's pack laid them out */
-	size_t m, k, n;      /* n: channels of the result; those that fill them up may be written */
-	void *scratch;       /* nn_kernel.scratch bytes, for what the kernel needs */
+	size_t m, k, n;      /* n: channels of the result; their padding may be written */
+	void *scratch;       /* for the input in the kernel's precision */
 	struct nn_epilogue epilogue;
 };
 
@@ -61,7 +59,7 @@ struct nn_depthwise {
 /* The (size + 2)^2 points of a Winograd tile of size^2 results, row by row. */
 struct nn_winograd {
 	unsigned size;   /* 2 or 4 */
-	size_t channels; /* filled up */
+	size_t channels; /* padded */
 	float *points;
 	size_t point_pitch;
 };

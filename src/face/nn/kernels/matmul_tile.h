@@ -37,7 +37,7 @@ static size_t tile_groups(const struct tile *tile)
 	return (tile->vecs + VECS - 1) / VECS;
 }
 
-/* The widest that so many channels fill, or the narrowest. */
+/* Returns the widest tile that the channels fill, or else the narrowest. */
 static const struct tile *tile_choose(size_t channels)
 {
 	const struct tile *tile = tiles, *last = tiles + sizeof(tiles) / sizeof(*tiles) - 1;
@@ -61,8 +61,8 @@ static void tile_singly(const struct nn_matmul *job, const struct tile *tile, si
 }
 
 /*
- * Pixels up to end, by tiles of both sizes. Where those do not add up, the last one reaches back
- * over pixels that are done: they come out the same again.
+ * Computes the pixels up to end with tiles of both sizes. If these do not add up, the last tile
+ * overlaps the one before, and computes the same results again.
  */
 static void tile_columns(const struct nn_matmul *job, const struct tile *tile, size_t group,
 			 size_t pixel, size_t end)

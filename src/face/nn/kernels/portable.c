@@ -1,4 +1,4 @@
-/* Any processor, in vectors that the compiler lays on what registers there are. */
+/* Any processor. The compiler maps generic vectors to its registers. */
 #include <string.h>
 
 #include "kernel.h"

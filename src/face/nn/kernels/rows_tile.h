@@ -1,6 +1,6 @@
 /*
- * Part of tile.h: what is computed along a row of n floats. Elements that do not fill a
- * register are computed one by one, so nothing beyond the row is read or written.
+ * Part of tile.h: functions of a row of n floats. Elements that do not fill a register are computed
+ * one by one, so nothing beyond the row is read or written.
  */
 #include <math.h>
 
@@ -22,7 +22,7 @@ TILE_INLINE VEC lanes_of(float x)
 	return x - (VEC){0};
 }
 
-/* b where either is not a number. */
+/* Returns b if either is not a number. */
 TILE_INLINE VEC lanes_max(VEC a, VEC b)
 {
 	lanes_bits first = (lanes_bits)(a > b);

@@ -1,7 +1,7 @@
 /*
- * Dense layers with few channels, where gathering a pixel's inputs takes as long as multiplying
- * them. Rows of the input are copied once, into a frame of zeros, and the kernel reads each tap
- * from its place there.
+ * Direct convolution, for dense layers with so few channels that im2col would take as long as the
+ * products. Rows of the input are copied once into a zero-padded frame, and the kernel reads each
+ * tap from there.
  */
 #include "layer.h"
 
@@ -19,7 +19,7 @@ static size_t conv_direct_pitch(const struct nn_step *step)
 	return layer_reach(layer, 1, step->out->dim[3]) * layer->inputs;
 }
 
-/* Taps side by side are one run. */
+/* Adjacent taps are one run. */
 static size_t conv_direct_runs_across(const struct layer *layer)
 {
 	return layer->window.dilation[1] == 1 ? 1 : layer->window.taps[1];

@@ -1,4 +1,4 @@
-/* How layers run: as a filter for each channel, or as a matrix product of gathered pixels. */
+/* Runs layers: depthwise, or as a matrix product after im2col. */
 #include "layer.h"
 
 /* The inputs of one pixel that may reach over an edge. from has the rows, NULL for those outside.
@@ -12,7 +12,7 @@ static void convolve_im2col_edge(const struct layer *layer, const struct nn_tens
 		for (unsigned tx = 0; tx < layer->window.taps[1]; tx++, to += channels) {
 			size_t column = left + tx * layer->window.dilation[1];
 
-			/* What lies before the first column has wrapped round. */
+			/* A column before the first has wrapped round. */
 			if (from[ty] && column < in->dim[3])
 				layer_copy(to, from[ty] + column * pitch, channels);
 			else
@@ -30,7 +30,7 @@ static void convolve_im2col(const struct nn_step *step, const struct layer_band 
 	const struct nn_tensor *in = step->in;
 	const struct nn_window *window = &layer->window;
 	size_t pitch = layer_pitch(in), n = window->taps[1] * in->dim[1];
-	/* Taps side by side are copied as one. */
+	/* Adjacent taps are copied together. */
 	bool together = pitch == in->dim[1] && window->dilation[1] == 1;
 	const float *from[MAX_TAPS];
 	bool inside = true;

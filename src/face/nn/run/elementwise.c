@@ -8,7 +8,7 @@
 /* The innermost loop. */
 #define INNER (NN_MAX_RANK - 1)
 
-/* One row of a loop: n results, each so many floats after the last. */
+/* One row of a loop: n results, and the strides of the three tensors in floats. */
 struct row {
 	size_t n;
 	float *out;
@@ -190,7 +190,7 @@ static void elementwise_swap(struct loops *loops, unsigned i, unsigned j)
 	}
 }
 
-/* A loop that only continues the innermost one becomes part of it. */
+/* Merges the loops that only continue the innermost one. */
 static void elementwise_merge(struct loops *loops)
 {
 	for (unsigned i = INNER; i-- > 0;) {
@@ -222,7 +222,7 @@ static void elementwise_order(struct loops *loops)
 		elementwise_swap(loops, longest, INNER);
 }
 
-/* How far apart a tensor's elements are along the result's dimension, 0 where it is repeated. */
+/* Returns a tensor's stride along a dimension of the result, or 0 if it is broadcast. */
 static size_t elementwise_stride(const struct nn_tensor *tensor, const struct nn_tensor *out,
 				 unsigned dim)
 {

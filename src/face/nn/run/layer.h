@@ -1,6 +1,6 @@
 /*
- * A layer: a convolution with all that has become part of it. layer.c builds it, packing.c lays
- * out its weights, convolve.c, framed.c and winograd.c run it, chain.c together with others.
+ * A layer is a convolution with its fused batch norm, residual add and activation. convolve.c,
+ * conv_direct.c and winograd.c run it.
  */
 #ifndef FACE_NN_LAYER_H
 #define FACE_NN_LAYER_H
@@ -14,12 +14,12 @@
 
 struct layer {
 	bool depthwise;
-	bool rectified;  /* nothing more can become part of it */
+	bool rectified;  /* it has its activation, so nothing more can be fused */
 	size_t channels; /* of the result */
 	size_t inputs;   /* of which each result is a sum */
 	struct nn_window window;
 	float *bias;
-	float *slope; /* NULL where what is rectified becomes 0 */
+	float *slope; /* NULL for ReLU */
 
 	/* Until they are packed, weights are floats of the file times a factor for each channel. */
 	const uint8_t *stored;
@@ -27,9 +27,9 @@ struct layer {
 	float *factor;
 
 	const struct nn_kernel *kernel;
-	size_t offset; /* of its packed weights in the network's, bytes */
-	size_t rows; /* of the result, whose pixels are gathered at once; 0 where none need to be */
-	size_t *runs;       /* where a pixel's inputs begin in the frame; NULL without one */
+	size_t offset;      /* of its packed weights in the network's, bytes */
+	size_t rows;        /* of the result in one im2col or frame; 0 without either */
+	size_t *runs;       /* offsets of a pixel's inputs in the frame; NULL without one */
 	unsigned tile;      /* the size of Winograd's tiles, or 0 */
 	const float *zeros; /* for those: layer_widest of them */
 
@@ -38,7 +38,7 @@ struct layer {
 	bool chained;                 /* it is a source */
 };
 
-/* Some rows of a layer's result, first to end, and where those of its input are. */
+/* The rows first to end of a layer's result, and the input that they are computed from. */
 struct layer_band {
 	size_t first, end;
 	float *out;
@@ -69,7 +69,7 @@ static inline size_t layer_taps(const struct layer *layer)
 	return (size_t)layer->window.taps[0] * layer->window.taps[1];
 }
 
-/* Floats from one pixel to the next, of a tensor whose channels are side by side. */
+/* Returns the floats from one pixel of an NHWC tensor to the next. */
 static inline size_t layer_pitch(const struct nn_tensor *tensor)
 {
 	if (tensor->rank == 2)
@@ -94,7 +94,7 @@ static inline size_t layer_row_pitch(const struct nn_tensor *tensor)
 	return layer_width(tensor) * layer_pitch(tensor);
 }
 
-/* Pixels of the input, padding included, that so many results need along an axis. */
+/* Returns the input pixels, with padding, that some results need along an axis. */
 static inline size_t layer_reach(const struct layer *layer, unsigned axis, size_t results)
 {
 	const struct nn_window *window = &layer->window;
@@ -119,7 +119,7 @@ static inline struct layer_rows layer_needs(const struct nn_step *step,
 				   end < layer_height(step->in) ? end : layer_height(step->in)};
 }
 
-/* A row of the input; NULL outside the picture. What lies before the first has wrapped round. */
+/* Returns a row of the input, or NULL outside the picture. Rows before the first wrap round. */
 static inline const float *layer_row(const struct nn_step *step, const struct layer_band *band,
 				     size_t y)
 {
@@ -128,7 +128,7 @@ static inline const float *layer_row(const struct nn_step *step, const struct la
 		       : NULL;
 }
 
-/* Of the results from this row on, which go to out. */
+/* Returns the epilogue for the results from this row on, which are written to out. */
 static inline struct nn_epilogue layer_epilogue(const struct nn_step *step, size_t row, float *out)
 {
 	const struct layer *layer = step->params;
@@ -161,7 +161,7 @@ static inline size_t layer_depth(const struct layer *layer)
 	return layer->inputs * (layer->tile ? 1 : layer_taps(layer));
 }
 
-/* The product of a dense layer whose input's pixels are what is multiplied. */
+/* Returns the matrix product of a pointwise layer. Other dense layers adapt it. */
 static inline struct nn_matmul layer_job(const struct nn *net, const struct nn_step *step,
 					 const struct layer_band *band)
 {
@@ -180,8 +180,8 @@ static inline struct nn_matmul layer_job(const struct nn *net, const struct nn_s
 }
 
 /*
- * Copies n floats in whole fours: the next copy writes over what is too much, and behind the
- * last one there is room.
+ * Copies n floats, four at a time. The next copy overwrites the excess, and the last one has room
+ * behind it.
  */
 static inline void layer_copy(float *to, const float *from, size_t n)
 {

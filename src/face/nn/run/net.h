@@ -1,11 +1,10 @@
 /*
- * A network as it runs: tensors, and the steps that fill them one after another.
+ * A network as it runs: tensors, and the steps that compute them in order.
  *
- * Dimensions are ONNX's (a picture is [1, channels, height, width]); strides say where the
- * elements are. Tensors of rank 4 and 2 have their channels side by side, filled up to
- * NN_LANES; all others are dense. Transposing, slicing and most reshaping only make another
- * view of the same memory. Matrix products yield rows instead, whatever their rank: the last
- * dimension is side by side and filled up.
+ * Dimensions are ONNX's, so a picture is [1, channels, height, width]. Strides give the layout.
+ * Tensors of rank 4 and 2 are NHWC, with the channels padded to NN_LANES. All others are dense.
+ * Transposing, slicing and most reshaping only make a view of the same memory. Matrix products of
+ * any rank yield rows instead: their last dimension is contiguous and padded.
  */
 #ifndef FACE_NN_NET_H
 #define FACE_NN_NET_H
@@ -16,7 +15,7 @@
 
 #define NN_MAX_RANK 5
 
-/* Memory of what is computed, in use from one step to another. */
+/* The memory of a computed tensor, and the steps between which it is in use. */
 struct nn_buffer {
 	struct nn_buffer *next;
 	size_t len, offset;            /* floats */
@@ -37,7 +36,7 @@ enum nn_operation {
 	NN_WHERE
 };
 
-/* What a tensor is computed from. Valid only while the network is built. */
+/* The operation that computes a tensor, and its operands. Valid only during the build. */
 struct nn_origin {
 	enum nn_operation operation;
 	struct nn_tensor *of[2];
@@ -49,10 +48,9 @@ struct nn_tensor {
 	struct nn_buffer *buffer;                     /* NULL for constants */
 	size_t offset;                                /* into the buffer */
 	float *data;           /* of constants once they are read, of all others by the plan */
-	const uint8_t *stored; /* a constant of floats in the file, where it may be unaligned */
-	const int64_t *ints;   /* a constant of integers: shapes, and what they are made of */
-	struct nn_step
-		*fusable_layer; /* the layer that fills it, while more can become part of it */
+	const uint8_t *stored; /* a constant of floats in the file; may be unaligned */
+	const int64_t *ints;   /* a constant of integers, such as a shape */
+	struct nn_step *fusable_layer; /* the layer that computes it, while that can fuse more */
 	struct nn_origin origin;
 };
 
@@ -95,7 +93,7 @@ struct nn {
 	float input_offset, input_factor;
 	struct nn_result *results;
 	unsigned n_results;
-	/* Room for gathered pixels and for the kernel: the most that any step needs, floats. */
+	/* The im2col buffer and the kernels' scratch space. Their lengths are in floats. */
 	float *im2col;
 	void *scratch;
 	size_t im2col_len, scratch_len;
@@ -121,7 +119,7 @@ static inline bool nn_has_matrices(const struct nn_tensor *tensor)
 	return !nn_is_constant(tensor) && tensor->rank == 4 && tensor->stride[1] != 1;
 }
 
-/* Gives a tensor this shape, laid out as rows; returns the floats that it needs. */
+/* Sets a tensor's shape, laid out as rows. Returns the number of floats that it needs. */
 static inline size_t nn_set_rows(struct nn_tensor *tensor, unsigned rank, const size_t *dim)
 {
 	size_t stride = 1;
@@ -143,7 +141,7 @@ static inline void nn_drop_axis(struct nn_tensor *tensor, unsigned axis)
 	}
 }
 
-/* Where a part of a tensor begins, by its index through so many leading dimensions. */
+/* Returns the start of a part of a tensor, by its flat index over the leading dimensions. */
 static inline float *nn_part(const struct nn_tensor *tensor, unsigned leading, size_t index)
 {
 	float *part = tensor->data;

@@ -6,16 +6,15 @@
 #include "net.h"
 
 /*
- * Training lets some channels die away, and what is left of them is smaller than an ordinary
- * float: processors take many times as long for it, a quarter of an embedding. It counts as zero
- * while a network runs.
+ * Training lets some channels die away to denormal floats, which processors multiply many times
+ * more slowly. So denormals are flushed to zero while a network runs.
  */
 static uint64_t run_flush_denormals(void)
 {
 #if defined(__x86_64__)
 	unsigned before = _mm_getcsr();
 
-	/* What is read and what is written. */
+	/* These bits flush denormal inputs and denormal results. */
 	_mm_setcsr(before | 0x0040 | 0x8000);
 	return before;
 #elif defined(__aarch64__)

@@ -95,7 +95,7 @@ static size_t winograd_tiles(const struct layer *layer, size_t pixels)
 	return (pixels + layer->tile - 1) / layer->tile;
 }
 
-/* The pixels of a square, by their numbers. What is before the first row or column wraps round. */
+/* Lists the numbers of a square's pixels. A row or column before the first wraps round. */
 static void winograd_square(const struct nn_tensor *picture, size_t top, size_t left, size_t side,
 			    size_t *pixels)
 {
