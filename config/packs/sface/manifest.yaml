@@ -357,6 +357,14 @@ crowds:
 
 # Web photographs of adults in the news: no ageing, no children, no gates. Measure again on pictures of the deployment with
 # `biomatch calibrate` before its rates are promised to anyone.
+precisions:
+  source: '300 pictures of Labeled Faces in the Wild'
+  recogniser: dbc5a92b327ee10abd143b28a24a995048e40ba5d034cdb80766bd8ec4b9834b
+  allowed: [f32, int16, int8]
+  template: >-
+    J/s2yBInPA4bHfh/ANwPB/clA2zG6zIiyEIktKUuTcv5Hy62QeY2C3MgQe/UviMwFtlCKQH3LAso2sdRxWfo+TS2pu78jePeVBTM9/Tgot1K7Pff
+    DPIG9Mjx+U9h90YJAd7+FRQZ7d/ALhcUK+0+zbwPB9W4sKse6trQ+DlVyvc=
+
 calibration:
   id: sface-lfw-half-1
   source: 'all pairs that the recognisability check lets be compared, of one half of Labeled Faces in the Wild'
