@@ -291,7 +291,7 @@ SEEDED_LIBS := $(foreach d,$(call linked,daemon),$B/lib/lib$d.a)
 $B/tests/e2e/seeded/biomatchd $B/unmended/biomatchd: $B/obj/tests/e2e/seeded/tiny.c.o $(call objects,daemon) $(SEEDED_LIBS)
 	@mkdir -p $(@D)
 	@echo '  LINK    $@'
-	$(Q)$(CC) -o $@ $(LDFLAGS) -pie -Wl,--wrap=gallery_store_open,--wrap=audit_index_step,--wrap=clock_wall_ms $(filter %.o,$^) \
+	$(Q)$(CC) -o $@ $(LDFLAGS) -pie -Wl,--wrap=gallery_store_open,--wrap=audit_index_step,--wrap=clock_wall_ms,--wrap=convert_step $(filter %.o,$^) \
 		-Wl,--start-group $(SEEDED_LIBS) -Wl,--end-group $(call liblibs,daemon)
 # The same with one source of the folder UNMENDED in another form.
 $B/unmended/biomatchd: $B/unmended/source.o

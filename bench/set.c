@@ -177,7 +177,7 @@ size_t set_bytes_nibbles(const struct set *set)
 
 size_t set_bytes_heads(const struct set *set)
 {
-	return code_head_bytes(set->n, set->axes);
+	return code_head_bytes(set->n, set->axes->n);
 }
 
 /* Blocks divide segments, so a plane of all rows is the planes of all segments in order. */
@@ -190,7 +190,7 @@ static struct code_segment segment_at(const struct set *set, size_t index)
 		.signs = set->signs + code_sign_bytes(first, set->dim),
 		.nibbles = set->nibbles + code_nibble_bytes(first, set->dim),
 		.rows = rows,
-		.heads = set->heads ? set->heads + code_head_bytes(first, set->axes) : NULL,
+		.heads = set->heads ? set->heads + code_head_bytes(first, set->axes->n) : NULL,
 	};
 }
 

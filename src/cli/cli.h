@@ -68,7 +68,7 @@ struct options {
 	bool is_default;
 	struct list public_keys;
 	char *pattern, *letter_case, *ignore, *after;
-	uint64_t first, entries;
+	uint64_t first, entries, with_subjects;
 	const char *cursor, *store_key, *prune_profile, *prune_purpose;
 	uint32_t interval_ms;
 	bool once, no_prune;
@@ -286,6 +286,7 @@ int run_report(struct cli *cli);
 int run_reload(struct cli *cli);
 int run_backup(struct cli *cli);
 int run_gallery_create(struct cli *cli);
+int run_gallery_delete(struct cli *cli);
 int run_gallery_ids(struct cli *cli);
 int run_gallery_check(struct cli *cli);
 int run_gallery_list(struct cli *cli);

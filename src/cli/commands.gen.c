@@ -11,7 +11,6 @@ extern const struct call subject_release;
 extern const struct call subject_holds;
 extern const struct call encounter_move;
 extern const struct call gallery_show;
-extern const struct call gallery_delete;
 extern const struct call key_rotate;
 extern const struct call model_stage;
 extern const struct call model_status;
@@ -32,6 +31,7 @@ enum {
 	KEY_TYPE,
 	KEY_SITE,
 	KEY_CAPTURED,
+	KEY_SUBJECTS,
 	KEY_EXPIRES,
 	KEY_UNTIL,
 	KEY_REPLACE,
@@ -109,6 +109,7 @@ const struct option_field option_fields[] = {
 	{"type", OPTION_KIND_OF(types), offsetof(struct options, types), ~0u},
 	{"site", OPTION_KIND_OF(sites), offsetof(struct options, sites), ~0u},
 	{"captured", OPTION_KIND_OF(captured_s), offsetof(struct options, captured_s), ~0u},
+	{"subjects", OPTION_KIND_OF(with_subjects), offsetof(struct options, with_subjects), 4000000000},
 	{"expires", OPTION_KIND_END, offsetof(struct options, expires_s), ~0u},
 	{"until", OPTION_KIND_END, offsetof(struct options, until_s), ~0u},
 	{"replace", OPTION_KIND_OF(replace), offsetof(struct options, replace), ~0u},
@@ -467,11 +468,12 @@ const struct command commands[] = {
 	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
 		{0}},
 	 run_call, &gallery_show, "gallery show residents"},
-	{"gallery delete", "NAME", "Delete an empty gallery",
+	{"gallery delete", "NAME", "Delete a gallery",
 	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
+		{"subjects", KEY_SUBJECTS, "N", 0, "Delete its subjects, too; N is their number in `gallery show`, within 1 %", 0},
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
 		{0}},
-	 run_call, &gallery_delete, "gallery delete residents"},
+	 run_gallery_delete, NULL, "gallery delete residents\ngallery delete visitors --subjects=27000000"},
 	{"key add", "FILE", "Add a generation to the file of a store key",
 	 1, 1, 0, (const struct argp_option[]){
 		{0}},

@@ -57,6 +57,11 @@ options:
     value: TIME
     field: captured_s
     help: When the picture was taken [now]
+  subjects:
+    value: N
+    field: with_subjects
+    max: 4000000000
+    help: Delete its subjects, too; N is their number in `gallery show`, within 1 %
   expires:
     value: TIME
     field: expires_s
@@ -758,10 +763,15 @@ commands:
 
   gallery delete:
     usage: NAME
-    summary: Delete an empty gallery
-    call: gallery_delete
-    options: [request-id]
-    examples: gallery delete residents
+    summary: Delete a gallery
+    run: run_gallery_delete
+    options: [subjects, request-id]
+    examples:
+      - gallery delete residents
+      - gallery delete visitors --subjects=27000000
+    manual: >-
+      Deletes a gallery with its cases and lists. A gallery that has subjects is deleted only with `--subjects`, and
+      never under a legal hold. It is gone at once, and its records are erased in the background.
 
   key add:
     usage: FILE

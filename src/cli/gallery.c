@@ -48,6 +48,10 @@ static void gallery_print_one(Biomatch__V1__Gallery *gallery)
 	if (rule && (size_t)rule->letter_case < GALLERY_CASES)
 		print_fact("ids", "pattern '%s', case %s, ignored '%s'", rule->pattern,
 			   gallery_cases[rule->letter_case], rule->ignored);
+	if (gallery && gallery->templates_to_convert)
+		print_fact("upgrade",
+			   "%" PRIu64 " templates are left to convert, in the background",
+			   gallery->templates_to_convert);
 }
 
 /* The rule that the options give; *out is NULL where they give none. An exit code. */
@@ -184,19 +188,35 @@ const struct call gallery_show = {
 	.print = gallery_print,
 };
 
-static void gallery_print_deleted(const ProtobufCMessage *reply)
+int run_gallery_delete(struct cli *cli)
 {
-	print_fact("deleted", "the gallery");
-	print_receipt(((const Biomatch__V1__DeleteGalleryResponse *)reply)->receipt);
-}
+	static const struct method method = {"/biomatch.v1.AdminService/DeleteGallery",
+					     &biomatch__v1__delete_gallery_response__descriptor,
+					     true};
+	Biomatch__V1__DeleteGalleryRequest request = BIOMATCH__V1__DELETE_GALLERY_REQUEST__INIT;
+	const Biomatch__V1__DeleteGalleryResponse *r;
+	char id[REQUEST_ID_LEN + 1];
+	ProtobufCMessage *reply;
+	int result = cli_request_id(cli, id, &request.request_id);
 
-const struct call gallery_delete = {
-	.method = {"/biomatch.v1.AdminService/DeleteGallery",
-		   &biomatch__v1__delete_gallery_response__descriptor, true},
-	.request = &biomatch__v1__delete_gallery_request__descriptor,
-	.arguments = {"name"},
-	.print = gallery_print_deleted,
-};
+	request.purpose = (char *)cli->options.purpose;
+	request.name = cli->options.args[0];
+	request.subjects = cli->options.with_subjects;
+	if (!result)
+		result = cli_call(cli, &method, &request.base, &reply);
+	if (result || cli->options.json)
+		return result ? result : print_json(reply);
+	r = (const void *)reply;
+	if (r->subjects)
+		print_fact("deleted",
+			   "the gallery with %" PRIu64 " subjects and %" PRIu64
+			   " encounters; they are erased in the background",
+			   r->subjects, r->encounters);
+	else
+		print_fact("deleted", "the gallery");
+	print_receipt(r->receipt);
+	return EXIT_DONE;
+}
 
 /* Adds a page's galleries to all; both live in the arena but for all's array. */
 static int gallery_add_page(Biomatch__V1__ListGalleriesResponse *all,

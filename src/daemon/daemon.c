@@ -208,8 +208,10 @@ static int daemon_open_store(struct daemon *d, char message[DAEMON_MESSAGE_LEN])
 	/* A daemon that was killed may have erased without getting to it. */
 	db_want_scrub(d->db);
 	error = gallery_store_open(d->db, d->keys, d->pack, &d->store);
-	if (!error)
+	if (!error) {
 		gallery_store_set_staged(d->store, d->staged);
+		gallery_store_set_shared(d->store, !strcmp(conf->store.log, "postgresql"));
+	}
 	if (!error && d->staged)
 		daemon_judge_policy(d);
 	if (!error)

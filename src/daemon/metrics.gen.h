@@ -79,6 +79,8 @@ extern const struct metric metric_gallery_segments;
 extern const struct metric metric_gallery_tail_rows;
 extern const struct metric metric_galleries;
 extern const struct metric metric_references_to_reencode;
+extern const struct metric metric_templates_to_convert;
+extern const struct metric metric_galleries_to_erase;
 extern const struct metric metric_cases;
 extern const struct metric metric_cases_time_used_ratio;
 extern const struct metric metric_endpoint_stale_captures;

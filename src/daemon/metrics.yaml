@@ -248,6 +248,12 @@ biomatch_galleries:
 biomatch_references_to_reencode:
   kind: gauge
   help: References that still have to be moved to another key.
+biomatch_templates_to_convert:
+  kind: gauge
+  help: Templates that still have the layout of an earlier version of the store.
+biomatch_galleries_to_erase:
+  kind: gauge
+  help: Deleted galleries whose subjects are still being erased.
 biomatch_cases:
   kind: gauge
   labels: [purpose, state]

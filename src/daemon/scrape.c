@@ -388,7 +388,9 @@ struct galleries {
 	struct gallery_info list[MAX_GALLERIES + 1]; /* the last: all the others */
 	struct service_calibration calibrations[MAX_GALLERIES + 1];
 	size_t n, total;
-	uint64_t old_rows; /* of all galleries, under a key that is to be left */
+	uint64_t old_rows;   /* of all galleries, under a key that is to be left */
+	uint64_t to_convert; /* templates */
+	size_t to_erase;     /* deleted galleries */
 };
 
 /* Of several galleries, the one that ends first counts. */
@@ -429,7 +431,7 @@ static int scrape_list_galleries(const struct ops *ops, struct galleries *all)
 	struct gallery_info page[PAGE];
 	struct gallery_snapshot *snapshot;
 	char after[GALLERY_NAME_MAX + 1] = "";
-	uint64_t old_rows;
+	uint64_t old_rows, to_convert = 0;
 	size_t n = 0;
 	int error = gallery_snapshot_open(ops->store, &snapshot);
 
@@ -440,6 +442,9 @@ static int scrape_list_galleries(const struct ops *ops, struct galleries *all)
 		for (size_t i = 0; !error && i < n; i++) {
 			error = gallery_rows_to_reencode(snapshot, &page[i], &old_rows);
 			if (!error)
+				error = gallery_rows_to_convert(snapshot, &page[i], &to_convert);
+			all->to_convert += to_convert;
+			if (!error)
 				error = service_calibration(ops->service, &page[i], &calibration);
 			if (!error)
 				scrape_add_gallery(all, &page[i], &calibration, old_rows);
@@ -447,6 +452,7 @@ static int scrape_list_galleries(const struct ops *ops, struct galleries *all)
 		if (n)
 			strcpy(after, page[n - 1].name);
 	} while (!error && n == PAGE);
+	all->to_erase = gallery_count_deleted(snapshot);
 	gallery_snapshot_close(snapshot);
 	return error;
 }
@@ -520,6 +526,8 @@ static void scrape_write_gallery_families(const struct galleries *all, FILE *out
 	}
 	metrics_write_value(out, &metric_galleries, (double)all->total);
 	metrics_write_value(out, &metric_references_to_reencode, (double)all->old_rows);
+	metrics_write_value(out, &metric_templates_to_convert, (double)all->to_convert);
+	metrics_write_value(out, &metric_galleries_to_erase, (double)all->to_erase);
 	scrape_write_calibrations(all, out);
 }
 

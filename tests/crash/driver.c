@@ -4,6 +4,7 @@
 #include <semaphore.h>
 
 #include "base/clock.h"
+#include "planes.h"
 #include "store/audit/index.h"
 #include "store/writer/writer.h"
 
@@ -157,6 +158,44 @@ static void begin_index(struct db *db)
 		abort();
 }
 
+static void driver_fill(struct test_store *s, const char *gallery, uint32_t n)
+{
+	char subject[16];
+	float vector[STORE_DIM];
+	struct gallery_change change = {.kind = GALLERY_PUT,
+					.gallery = gallery,
+					.subject = subject,
+					.embedding = vector,
+					.dim = STORE_DIM,
+					.digest = store_digest,
+					.encounter = {.expires_ms = 1000}};
+	struct gallery_outcome outcome;
+	struct db_txn txn;
+
+	test_create_gallery(s, gallery);
+	assert_int_equal(db_begin_write(s->db, &txn), 0);
+	assert_int_equal(gallery_gather(s->store), 0);
+	for (uint32_t i = 0; i < n; i++) {
+		driver_names(i, 0, subject, change.encounter.id);
+		driver_vector(i, vector);
+		assert_int_equal(gallery_apply(s->store, &txn, &change, &outcome), 0);
+	}
+	assert_int_equal(gallery_gathered(s->store, &txn), 0);
+	former_store(&txn);
+	assert_int_equal(db_commit(&txn), 0);
+}
+
+static void driver_upgrade(struct test_store *s)
+{
+	const struct gallery_change drop = {.kind = GALLERY_DROP_ALL, .gallery = "gone"};
+	struct gallery_outcome outcome;
+
+	gallery_store_close(s->store);
+	assert_int_equal(gallery_store_open(s->db, s->keys, &s->pack, &s->store), 0);
+	gallery_store_set_segment_rows(s->store, 64);
+	assert_int_equal(test_apply(s, &drop, &outcome), 0);
+}
+
 void driver_run(uint32_t waves, const char *notes)
 {
 	static const struct writer_options options = {
@@ -173,7 +212,10 @@ void driver_run(uint32_t waves, const char *notes)
 	test_store_init(&drive.store, 64 << 20);
 	test_create_gallery(&drive.store, "g");
 	begin_index(drive.store.db);
+	driver_fill(&drive.store, "old", DRIVER_OLD);
+	driver_fill(&drive.store, "gone", DRIVER_GONE);
 	write_note(&drive, &ready);
+	driver_upgrade(&drive.store);
 	if (writer_open(drive.store.db, drive.store.store, drive.store.keys, &options,
 			&drive.writer))
 		abort();

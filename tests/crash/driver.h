@@ -8,6 +8,15 @@
 #include "history.h"
 #include "store.h"
 
+/*
+ * The store begins as one of version 11 with two more galleries. "old" is converted, and "gone" is
+ * deleted with its subjects, beside the first operations.
+ */
+#define DRIVER_OLD  130
+#define DRIVER_GONE 70
+/* The changes before that deletion. */
+#define DRIVER_CHANGES (3 + DRIVER_OLD + DRIVER_GONE)
+
 /* The template of the encounter that an operation makes. */
 void driver_vector(uint32_t op, float out[STORE_DIM]);
 /* The request key under which an operation is remembered. */

@@ -38,10 +38,12 @@ struct search {
 	uint64_t random;
 	uint64_t *seen; /* checksums, open addressing */
 	uint32_t images, refused, continued;
-	uint32_t applied; /* operations in the image that were still under way */
-	uint32_t written; /* changes made to the image itself */
-	uint32_t unclean; /* images that had deleted data in them */
-	uint32_t indexed; /* images in which the audit log had an index */
+	uint32_t applied;             /* operations in the image that were still under way */
+	uint32_t written;             /* changes made to the image itself */
+	uint32_t unclean;             /* images that had deleted data in them */
+	uint32_t indexed;             /* images in which the audit log had an index */
+	uint32_t converting, erasing; /* images from the middle of either */
+	bool is_deleted;              /* the image lacks the gallery "gone" */
 	char fault[256];
 };
 
@@ -151,7 +153,7 @@ static bool follow_chain(struct search *s, struct db_txn *txn, struct arena *are
 		       : fault(s, "entries and operations do not agree");
 }
 
-/* A change for each audit entry, the one that made the gallery, and our own; none damaged. */
+/* A change for each audit entry, those that made the galleries, and our own; none damaged. */
 static bool check_changes(struct search *s, struct db_txn *txn)
 {
 	uint64_t entries = 0, faults = 0;
@@ -161,7 +163,7 @@ static bool check_changes(struct search *s, struct db_txn *txn)
 	if (changes_check(txn, s->place.keys, &entries, &faults) || faults)
 		return fault(s, "the change log is damaged");
 	if (changes_head(txn, &end) || audit_head(txn, &head) ||
-	    end.sequence != head.sequence + 1 + s->written)
+	    end.sequence != head.sequence + DRIVER_CHANGES + s->is_deleted + s->written)
 		return fault(s, "changes and audit entries do not agree");
 	return true;
 }
@@ -212,6 +214,24 @@ static bool check_chain(struct search *s)
 	return good;
 }
 
+/* A gallery is deleted whole or not at all, and the conversion loses nobody. */
+static bool check_upgrade(struct search *s, struct gallery_snapshot *snapshot)
+{
+	struct gallery_info gallery;
+	uint64_t left;
+
+	s->is_deleted = gallery_find(snapshot, "gone", &gallery) == BM_ENOGALLERY;
+	if (!s->is_deleted && (s->history.ops || gallery.subjects != DRIVER_GONE))
+		return fault(s, "the deletion of a gallery is undone");
+	if (gallery_find(snapshot, "old", &gallery) || gallery.subjects != DRIVER_OLD ||
+	    gallery_rows_to_convert(snapshot, &gallery, &left) ||
+	    !verifies(snapshot, &gallery, "subject-70", 70))
+		return fault(s, "the conversion has lost somebody");
+	s->converting += left == 64;
+	s->erasing += gallery_count_deleted(snapshot) > 0;
+	return true;
+}
+
 static bool check_records(struct search *s, struct gallery_snapshot *snapshot)
 {
 	struct gallery_info gallery;
@@ -232,7 +252,7 @@ static bool check_records(struct search *s, struct gallery_snapshot *snapshot)
 		if (s->history.acked[op] && !request_is_remembered(s, op))
 			good = fault(s, "the reply to an acknowledged write is forgotten");
 	}
-	return good && check_chain(s);
+	return good && check_upgrade(s, snapshot) && check_chain(s);
 }
 
 /* The store can be written again: what is free is free, what is used is used. */
@@ -434,7 +454,8 @@ static bool pass_over_log(struct search *s, enum disk_lie lie, uint32_t one_in)
 		if (record.kind == SHIM_NOTE) {
 			memcpy(&note, data, sizeof(note));
 			history_take(&s->history, &note);
-		} else if (test_random(&s->random) % one_in == 0) {
+		} else if (test_random(&s->random) % one_in == 0 ||
+			   (s->history.ready && record.kind == SHIM_SYNC && s->history.acks < 40)) {
 			good = cut_here(s);
 		}
 		disk_finish(&s->disk, &record);
@@ -476,6 +497,9 @@ static int search_images(const struct test_store *place, enum disk_lie lie, uint
 		good = fault(&s, "no power cut left deleted data, so that nothing was tested");
 	if (good && !s.indexed)
 		good = fault(&s, "no image had an index");
+	if (good && (!s.converting || !s.erasing))
+		good = fault(
+			&s, "no power cut came during the conversion, or the erasure of a gallery");
 	printf("%u different images of %u operations: %u written to again, %u with deleted data, "
 	       "%u refused before anything was acknowledged%s%s\n",
 	       s.images, operations, s.continued, s.unclean, s.refused, good ? "" : "; FAULT ",

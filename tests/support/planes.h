@@ -67,6 +67,9 @@ static inline void former_segments(struct db_txn *txn, const struct gallery_reco
 
 	for (uint64_t from = 0; segment_at_or_after(txn, gallery, from, &segment);
 	     from = segment.head.last_row + 1) {
+		if (!segment_has_blocks(&segment))
+			continue;
+
 		struct segment_reader reader = segment_reader(txn, gallery, &segment);
 		struct row_facts *facts = former_alloc(segment.head.rows * sizeof(*facts));
 		float *floats = former_alloc(segment.head.rows * gallery->dim * sizeof(float));

@@ -84,12 +84,12 @@ bool code_has_full_heads(size_t dim);
 int code_axes_find(struct code_axes *out, const float *templates, size_t n,
 		   size_t dim) BM_MUST_CHECK;
 /* Bytes of the heads of so many rows; a multiple of CODE_ALIGN. */
-size_t code_head_bytes(size_t rows, const struct code_axes *axes);
+size_t code_head_bytes(size_t rows, size_t n_axes);
 /* Writes the heads of templates, dim floats apart, into rows first..first + n - 1 of a plane. */
 void code_head_encode(const struct code_axes *axes, const float *templates, size_t first, size_t n,
 		      void *plane);
 /* Forgets a row's head. */
-void code_head_erase(const struct code_axes *axes, size_t row, void *plane);
+void code_head_erase(size_t n_axes, size_t row, void *plane);
 
 /* The head of a probe. The fields are the module's. */
 struct code_head {

@@ -242,9 +242,9 @@ int code_axes_find(struct code_axes *out, const float *templates, size_t n, size
 	return 0;
 }
 
-size_t code_head_bytes(size_t rows, const struct code_axes *axes)
+size_t code_head_bytes(size_t rows, size_t n_axes)
 {
-	return (rows + SIGN_BLOCK - 1) / SIGN_BLOCK * head_block_bytes(axes->n + 1);
+	return (rows + SIGN_BLOCK - 1) / SIGN_BLOCK * head_block_bytes(n_axes + 1);
 }
 
 static void head_store(const uint8_t *steps, size_t n, uint16_t miss, size_t row, uint8_t *plane)
@@ -283,11 +283,11 @@ static uint16_t head_round(const struct code_axes *axes, const double *head, uin
 	return HEAD_UNFIT;
 }
 
-void code_head_erase(const struct code_axes *axes, size_t row, void *plane)
+void code_head_erase(size_t n_axes, size_t row, void *plane)
 {
 	static const uint8_t none[CODE_MAX_HEAD];
 
-	head_store(none, axes->n + 1, 0, row, plane);
+	head_store(none, n_axes + 1, 0, row, plane);
 }
 
 void code_head_encode(const struct code_axes *axes, const float *templates, size_t first, size_t n,

@@ -1,3 +1,5 @@
+#include <inttypes.h>
+
 #include "base/clock.h"
 #include "base/names.h"
 #include "biomatch/v1/admin_service.pb-c.h"
@@ -64,13 +66,18 @@ static Biomatch__V1__Gallery *galleries_to_wire(struct service_call *call,
 	return to->name && to->model && to->created_at ? to : NULL;
 }
 
-/* The same, with how far it is on its way to another key. */
+/* The same, with how far it is on its way to another key or layout. */
 static int galleries_report(struct service_call *call, struct gallery_snapshot *snapshot,
 			    const struct gallery_info *from, Biomatch__V1__Gallery **out)
 {
+	int error;
+
 	*out = galleries_to_wire(call, from);
-	return *out ? gallery_rows_to_reencode(snapshot, from, &(*out)->references_to_reencode)
-		    : BM_ENOMEM;
+	if (!*out)
+		return BM_ENOMEM;
+	error = gallery_rows_to_reencode(snapshot, from, &(*out)->references_to_reencode);
+	return error ? error
+		     : gallery_rows_to_convert(snapshot, from, &(*out)->templates_to_convert);
 }
 
 /* The prepare stage of an RPC about one gallery. */
@@ -180,12 +187,64 @@ const struct rpc create_gallery_rpc = {
 	.shared = true,
 };
 
+/* Deleting subjects with the gallery needs the operation for deleting subjects, too. */
+static int delete_gallery_prepare(struct service_call *call)
+{
+	const Biomatch__V1__DeleteGalleryRequest *request = (const void *)call->request.message;
+	const struct policy_purpose *purpose;
+	int error = gallery_prepare(call);
+
+	if (error || !request->subjects)
+		return error;
+	error = policy_decide(call->policy->policy, call->client.uri, request->purpose,
+			      POLICY_DELETE, request->name, &purpose);
+	return error ? call_deny(call, error) : 0;
+}
+
+/* The stated number may be off by 1 %, since enrolments and expiry go on. */
+static int delete_gallery_with_subjects(struct service_call *call, struct db_txn *txn,
+					uint64_t stated, struct gallery_info *gallery)
+{
+	const uint64_t n = gallery->subjects;
+	int error;
+
+	if ((stated > n ? stated - n : n - stated) > n / 100)
+		return call_failf(
+			call, BM_ENOTEMPTY, stated ? "subjects" : NULL,
+			"to delete them with it, confirm their number: --subjects=%" PRIu64, n);
+	error = galleries_change(call, txn, GALLERY_DROP_ALL, gallery);
+	if (error == BM_EHELD)
+		return call_fail(call, error, NULL,
+				 "a subject of this gallery, or of one of its cases, is held");
+	if (error == BM_ENOTEMPTY)
+		return call_fail(call, error, NULL,
+				 "a node of the shared log is too old to delete them with it; "
+				 "upgrade or remove that node");
+	return error;
+}
+
 static int delete_gallery(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
-	struct gallery_info gone;
+	const Biomatch__V1__DeleteGalleryRequest *request = (const void *)call->request.message;
+	Biomatch__V1__DeleteGalleryResponse *out =
+		call_message(call, &biomatch__v1__delete_gallery_response__descriptor);
+	struct gallery_info gallery;
+	int error = out ? gallery_find_in(txn, request->name, &gallery) : BM_ENOMEM;
 
-	outcome->response = call_message(call, &biomatch__v1__delete_gallery_response__descriptor);
-	return outcome->response ? galleries_change(call, txn, GALLERY_DROP, &gone) : BM_ENOMEM;
+	if (error)
+		return error;
+	/* Every version can follow the deletion of an empty gallery. */
+	error = gallery.subjects
+			? delete_gallery_with_subjects(call, txn, request->subjects, &gallery)
+			: galleries_change(call, txn, GALLERY_DROP, &gallery);
+	if (error)
+		return error;
+	out->subjects = gallery.subjects;
+	out->encounters = gallery.encounters;
+	outcome->erased =
+		gallery.encounters < UINT32_MAX ? (uint32_t)gallery.encounters : UINT32_MAX;
+	outcome->response = &out->base;
+	return 0;
 }
 
 const struct rpc delete_gallery_rpc = {
@@ -193,7 +252,7 @@ const struct rpc delete_gallery_rpc = {
 	.operation = POLICY_ADMIN,
 	.request = &biomatch__v1__delete_gallery_request__descriptor,
 	.audit = true,
-	.prepare = gallery_prepare,
+	.prepare = delete_gallery_prepare,
 	.apply = delete_gallery,
 	.shared = true,
 };

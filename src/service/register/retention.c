@@ -5,7 +5,7 @@
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "service/core/audit_entry.h"
 
-/* A template in a segment takes a rewrite of its codes, a megabyte or so. */
+/* Each rewrites some pages, while decisions wait for the writer. */
 #define ERASED_AT_ONCE 8
 /* The same where somebody asks for it, and waits. */
 #define ERASED_BY_CALL 64
@@ -86,6 +86,10 @@ int retention_apply(struct service *service, struct db_txn *txn, bool *more)
 	int error = retention_erase_due(service, txn, max, &service->expired, &left);
 
 	*more |= left;
+	if (error || !gallery_store_is_shared(service->options.store))
+		return error;
+	error = gallery_erase_deleted(service->options.store, txn, &left);
+	*more |= left;
 	return error;
 }
 
@@ -102,7 +106,8 @@ bool retention_is_due(struct service *service)
 
 	if (gallery_snapshot_open(service->options.store, &snapshot))
 		return false;
-	due = gallery_has_expired(snapshot, clock_wall_ms());
+	due = gallery_has_expired(snapshot, clock_wall_ms()) ||
+	      (gallery_store_is_shared(service->options.store) && gallery_count_deleted(snapshot));
 	gallery_snapshot_close(snapshot);
 	return due;
 }

@@ -192,8 +192,13 @@ int catalog_name(struct db_txn *txn, uint32_t id, char out[GALLERY_NAME_MAX + 1]
 
 int gallery_find(struct gallery_snapshot *snapshot, const char *name, struct gallery_info *out)
 {
+	return gallery_find_in(&snapshot->txn, name, out);
+}
+
+int gallery_find_in(struct db_txn *txn, const char *name, struct gallery_info *out)
+{
 	struct gallery_record record;
-	int error = catalog_find(&snapshot->txn, name, &record);
+	int error = catalog_find(txn, name, &record);
 
 	if (!error)
 		catalog_to_info(&record, out);

@@ -5,8 +5,6 @@
 #include "seal.h"
 #include "staged.h"
 
-/* The conversion waits for a reader that is this many commits behind, since it pins freed pages. */
-#define CONVERT_MAX_LAG 16
 /* The log reports the progress after this many segments. */
 #define CONVERT_LOG_EVERY 64
 
@@ -122,21 +120,14 @@ static int convert_segment(struct db_txn *txn, struct gallery_record *gallery,
 	return txn->error;
 }
 
-static bool convert_has_room(struct gallery_store *store, struct db_txn *txn)
-{
-	struct db_room room;
-
-	db_room(store->db, &room);
-	return db_room_grows(&room) && db_reader_lag(txn) < CONVERT_MAX_LAG;
-}
-
 int convert_step(struct gallery_store *store, struct db_txn *txn, struct gallery_record *gallery,
 		 bool *did)
 {
 	struct convert_record record;
 	struct segment segment;
 
-	*did = convert_read(txn, gallery->set, &record) && convert_has_room(store, txn);
+	(void)store;
+	*did = convert_read(txn, gallery->set, &record);
 	if (!*did)
 		return txn->error;
 	if (!convert_next(txn, gallery, &record.next_row, &segment)) {

@@ -12,7 +12,7 @@
 
 /* Notes that the segments of a set have to be converted. Errors stick to the transaction. */
 void convert_begin(struct db_txn *txn, const struct gallery_record *gallery);
-/* Converts the set's next segment. *did is false if there is none, or if it has to wait. */
+/* Converts the set's next segment. *did is false if there is none. */
 int convert_step(struct gallery_store *store, struct db_txn *txn, struct gallery_record *gallery,
 		 bool *did) BM_MUST_CHECK;
 /* Removes the note of a set that was dropped. */

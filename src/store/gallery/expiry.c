@@ -9,12 +9,15 @@
 #include "expiry.h"
 
 #include "catalog.h"
+#include "drop.h"
 #include "handle.h"
 #include "record.h"
 #include "subjects.h"
 
 /* Marks removed on one look for what has expired, so that none takes long. */
 #define MARKS_AT_ONCE 64
+/* Places that one step of a sweep looks at. */
+#define SWEPT_AT_ONCE 4096
 #define TIME_LEN      8
 #define PLACE_MIN     (TIME_LEN + 4 + KEYS_PSEUDONYM_LEN)
 /* The bytes of a subject's key that a short place has, and the length of that place. */
@@ -242,9 +245,15 @@ int gallery_next_expired(struct gallery_store *store, struct db_txn *txn, int64_
 	struct due due;
 	int error;
 
-	for (int i = 0; first_due(txn, now_ms, &due, &error) && due.is_mark; i++) {
+	for (int i = 0; first_due(txn, now_ms, &due, &error) &&
+			(due.is_mark || drop_is_pending(txn, due.gallery));
+	     i++) {
 		if (i == MARKS_AT_ONCE)
 			return BM_EBUSY;
+		if (!due.is_mark || drop_is_pending(txn, due.gallery)) {
+			expiry_drop_place(txn, &due.place);
+			continue;
+		}
 		memcpy(marked.pseudonym, due.pseudonym, sizeof(marked.pseudonym));
 		marked.forget_ms = due.expires_ms;
 		expiry_unmark(txn, due.gallery, &marked);
@@ -261,6 +270,36 @@ int gallery_next_expired(struct gallery_store *store, struct db_txn *txn, int64_
 	if (!error)
 		error = subject_name(store, txn, due.gallery, due.pseudonym, out->subject);
 	return error == BM_ENOREFERENCE ? BM_ECORRUPT : error;
+}
+
+/* In the order of the table, each of its pages is written once. */
+bool expiry_sweep(struct db_txn *txn, uint32_t gallery, struct expiry_sweep *sweep)
+{
+	struct bytes key, nothing;
+	struct db_cursor cursor;
+	struct due due;
+	bool more;
+
+	if (sweep->is_done)
+		return false;
+	db_cursor_open(txn, DB_EXPIRY, &cursor);
+	more = db_cursor_seek(&cursor, (struct bytes){sweep->next, sizeof(sweep->next)}, &key,
+			      &nothing);
+	for (unsigned i = 0; more && i < SWEPT_AT_ONCE; i++) {
+		if (expiry_parse(key, &due) || due.gallery != gallery) {
+			more = db_cursor_next(&cursor, &key, &nothing);
+			continue;
+		}
+		db_want_scrub(txn->db);
+		db_cursor_delete(&cursor);
+		more = db_cursor_seek(&cursor, place_bytes(&due.place), &key, &nothing);
+	}
+	if (more)
+		memcpy(sweep->next, key.data,
+		       key.len < sizeof(sweep->next) ? key.len : sizeof(sweep->next));
+	sweep->is_done = !more;
+	db_cursor_close(&cursor);
+	return true;
 }
 
 uint64_t expiry_sum_of(uint32_t gallery, const struct subject *subject,
@@ -289,7 +328,7 @@ int expiry_check(struct db_txn *txn, uint64_t *sum, uint64_t *faults)
 	while (db_each_next(&each)) {
 		if (expiry_parse(each.key, &due))
 			++*faults;
-		else if (!due.is_mark)
+		else if (!due.is_mark && !drop_is_pending(txn, due.gallery))
 			*sum += expiry_sum_of_due(&due);
 	}
 	db_each_close(&each);

@@ -19,12 +19,23 @@ bool expiry_has(struct db_txn *txn, uint32_t gallery, const struct subject *subj
 /* Leaves a mark in the place of a subject, until its forget_ms; and takes it away. */
 void expiry_mark(struct db_txn *txn, uint32_t gallery, const struct subject *subject);
 void expiry_unmark(struct db_txn *txn, uint32_t gallery, const struct subject *subject);
+/* Where a walk through the order stands; zeroed at its beginning. It is stored. */
+struct expiry_sweep {
+	uint64_t is_done;
+	uint8_t next[8 + 4 + 8]; /* the beginning of a place */
+	uint32_t reserved;
+};
+/* Deletes a gallery's places among the next few thousand. Returns false once the walk was done. */
+bool expiry_sweep(struct db_txn *txn, uint32_t gallery, struct expiry_sweep *sweep);
 /* Makes the order for a store that has none. */
 int expiry_build(struct db_txn *txn) BM_MUST_CHECK;
 /* Returns the checksum of an encounter's place. */
 uint64_t expiry_sum_of(uint32_t gallery, const struct subject *subject,
 		       const struct stored_encounter *encounter);
-/* Adds up those of all places of encounters; *faults is raised by those that are damaged. */
+/*
+ * Adds up those of all places of encounters, except in deleted galleries. *faults is raised by
+ * those that are damaged.
+ */
 int expiry_check(struct db_txn *txn, uint64_t *sum, uint64_t *faults) BM_MUST_CHECK;
 
 #endif

@@ -185,9 +185,10 @@ bool gallery_store_was_upgraded(const struct gallery_store *store);
 void gallery_store_set_staged(struct gallery_store *store, const struct pack *pack);
 void gallery_store_close(struct gallery_store *store);
 /*
- * Makes the heads that searches have asked for, wipes those of deleted templates, and frees those
- * of galleries that nobody has searched for an hour. It takes seconds for a million new templates,
- * and ends early at stop. One thread calls it every second while gallery_heads_bytes is not 0.
+ * Loads or computes the heads that searches have asked for, wipes those of deleted templates, and
+ * frees those of galleries that nobody has searched for an hour. It takes seconds for a million new
+ * templates, and ends early at stop. One thread calls it every second while gallery_heads_bytes is
+ * not 0.
  */
 void gallery_keep_heads(struct gallery_store *store, const atomic_bool *stop);
 size_t gallery_heads_bytes(struct gallery_store *store);
@@ -208,6 +209,14 @@ void gallery_store_set_erased(struct gallery_store *store,
 			      int (*erased)(void *ctx, const uint8_t owner[REQUESTS_OWNER_LEN],
 					    struct bytes tag),
 			      void *ctx);
+/*
+ * Says, before the writer starts, that the store follows a shared log. gallery_maintain then leaves
+ * gallery_erase_deleted to a job of a round, so that the log's copies are erased, too.
+ */
+void gallery_store_set_shared(struct gallery_store *store, bool shares_log);
+bool gallery_store_is_shared(const struct gallery_store *store);
+/* Says whether a node of the shared log does not know GALLERY_DROP_ALL. The writer's thread. */
+void gallery_store_set_older_nodes(struct gallery_store *store, bool has_older_nodes);
 /* Rows of the segments sealed from here on, 2 to 4096; for tests. */
 void gallery_store_set_segment_rows(struct gallery_store *store, uint32_t rows);
 
@@ -542,7 +551,12 @@ enum gallery_change_kind {
 	GALLERY_CUT_OVER,
 	/* The first one decides again. BM_ENOTSERVES */
 	GALLERY_ROLL_BACK,
-	GALLERY_SET_ID_RULE,  /* gallery, image: a struct id_rule */
+	GALLERY_SET_ID_RULE, /* gallery, image: a struct id_rule */
+	/*
+	 * gallery, with all its subjects. BM_EHELD under a legal hold; BM_ENOTEMPTY while the
+	 * shared log has an older node.
+	 */
+	GALLERY_DROP_ALL,
 	GALLERY_CHANGE_KINDS, /* that the change log has */
 
 	/*
@@ -593,7 +607,7 @@ struct gallery_outcome {
 	/* Deleted; left after DELETE_ENCOUNTER and MOVE; superseded by PUT; moved by MERGE. */
 	uint32_t encounters;
 	uint32_t holds;                            /* that stand after HOLD and RELEASE */
-	struct gallery_info gallery;               /* after CREATE and ROTATE */
+	struct gallery_info gallery;               /* after CREATE and ROTATE; before DROP */
 	char encounter[GALLERY_ENCOUNTER_MAX + 1]; /* after PUT: the id given or made */
 	uint64_t row;                              /* after PUT: of the new reference */
 };
@@ -607,6 +621,8 @@ int gallery_apply(struct gallery_store *store, struct db_txn *txn,
 		  struct gallery_outcome *outcome) BM_MUST_CHECK;
 /* The rule for a gallery's subject ids, as the transaction has it. */
 int gallery_id_rule(struct db_txn *txn, const char *gallery, struct id_rule *out) BM_MUST_CHECK;
+/* A gallery as the transaction has it. */
+int gallery_find_in(struct db_txn *txn, const char *name, struct gallery_info *out) BM_MUST_CHECK;
 /* One encounter as the transaction has it. BM_ENOREFERENCE, BM_ENOENCOUNTER. */
 int gallery_encounter_in(struct gallery_store *store, struct db_txn *txn, const char *gallery,
 			 const char *subject, const char *encounter,
@@ -694,6 +710,12 @@ int gallery_next_expired(struct gallery_store *store, struct db_txn *txn, int64_
 void gallery_identify_in(struct gallery_store *store, struct db_txn *txn, const char *gallery,
 			 struct gallery_search *search);
 
+/* Counts the deleted galleries whose subjects are not erased yet. */
+size_t gallery_count_deleted(struct gallery_snapshot *snapshot);
+/* Erases some records of such a gallery. *more is false if there is none. */
+int gallery_erase_deleted(struct gallery_store *store, struct db_txn *txn,
+			  bool *more) BM_MUST_CHECK;
+
 /* Counts the templates of both models that still have the layout of a store before version 12. */
 int gallery_rows_to_convert(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 			    uint64_t *rows) BM_MUST_CHECK;
@@ -701,7 +723,8 @@ int gallery_rows_to_convert(struct gallery_snapshot *snapshot, const struct gall
 /*
  * One bounded step of upkeep: seals a full run of tail rows, joins a sparse segment with a
  * neighbour, moves rows to the generation of the key that their gallery was given, erases a part of
- * a dropped gallery or model, or converts a segment. *more tells that there is more to do.
+ * a dropped gallery or model, converts a segment, or stores heads. *more tells that there is more
+ * to do.
  */
 int gallery_maintain(struct gallery_store *store, struct db_txn *txn, bool *more) BM_MUST_CHECK;
 

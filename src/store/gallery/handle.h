@@ -23,6 +23,7 @@ struct gallery_store {
 	bool was_upgraded;
 	int (*erased)(void *ctx, const uint8_t owner[REQUESTS_OWNER_LEN], struct bytes tag);
 	void *erased_ctx;
+	bool shares_log, has_older_nodes;
 	bool is_gentle;        /* upkeep takes small steps */
 	bool passes_changes;   /* the change log keeps none */
 	struct gather *gather; /* new rows that are not in the tail yet; NULL for none */

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/priority.h"
 #include "catalog.h"
+#include "heads_store.h"
 #include "row.h"
 #include "staged.h"
 #include "tail_codes.h"
@@ -16,6 +17,8 @@
 #define HEADS_MIN_SEGMENTS 8
 /* Axes are found again once a gallery is so many times as large. */
 #define HEADS_GROWTH 4
+/* Planes that the writer stores in one transaction. */
+#define HEADS_SAVED_AT_ONCE 4
 /* Parts of segments that stand for all templates when the axes are found. */
 #define SAMPLE_PARTS 32
 /* Rows of such a part, and rows that are encoded at once. */
@@ -102,12 +105,17 @@ static int heads_find_axes(struct heads *heads, struct db_txn *txn,
 	error = n ? txn->error : BM_ENOREFERENCE;
 	if (!error)
 		error = code_axes_find(&heads->axes, sample, n, gallery->dim);
+	if (!error) {
+		heads->encounters = gallery->encounters + 1;
+		heads->axes_sum = heads_store_axes_sum(heads);
+	}
 	bytes_wipe(sample, len);
 	free(sample);
 	return error;
 }
 
-static struct heads *heads_new(const struct gallery_record *gallery)
+/* Returns heads without planes, with the stored axes if there are any. */
+static struct heads *heads_new(struct db_txn *txn, const struct gallery_record *gallery)
 {
 	struct heads *heads = aligned_alloc(CODE_ALIGN, sizeof(*heads));
 
@@ -121,6 +129,7 @@ static struct heads *heads_new(const struct gallery_record *gallery)
 	heads->at = clock_monotonic_ns();
 	pthread_mutex_init(&heads->lock, NULL);
 	pthread_mutex_init(&heads->tail_lock, NULL);
+	(void)heads_store_read_axes(txn, gallery, heads);
 	return heads;
 }
 
@@ -177,14 +186,12 @@ static bool heads_are_possible(struct db_txn *txn, const struct gallery_record *
 static struct heads *heads_renew(struct gallery_store *store, struct db_txn *txn,
 				 const struct gallery_record *gallery, struct heads *old)
 {
-	struct heads *heads = heads_new(gallery);
+	struct heads *heads = heads_new(txn, gallery);
 
-	if (heads && heads_find_axes(heads, txn, gallery)) {
+	if (heads && !heads_suit(heads, gallery) && heads_find_axes(heads, txn, gallery)) {
 		heads_close(heads);
 		heads = NULL;
 	}
-	if (heads)
-		heads->encounters = gallery->encounters + 1;
 	heads_replace(store, gallery->set, old, heads);
 	heads_close(old);
 	return heads;
@@ -204,7 +211,7 @@ struct heads *heads_open(struct gallery_store *store, struct db_txn *txn,
 	}
 	if (make && (!heads || !heads_suit(heads, gallery)))
 		heads = heads_renew(store, txn, gallery, heads);
-	else if (!heads && (heads = heads_new(gallery)))
+	else if (!heads && (heads = heads_new(txn, gallery)))
 		heads_replace(store, gallery->set, NULL, heads);
 	if (heads)
 		heads->at = clock_monotonic_ns();
@@ -280,13 +287,11 @@ static int heads_encode(const struct heads *heads, struct db_txn *txn,
 	return txn->error;
 }
 
-/* Of the segment's live rows, from a plane that has more, or else from their floats. */
-static struct heads_plane *heads_make(struct heads *heads, struct db_txn *txn,
-				      const struct gallery_record *gallery,
-				      const struct segment *segment, const struct heads_plane *from)
+/* Returns an empty plane for the segment's live rows. */
+static struct heads_plane *heads_plane_new(const struct heads *heads, const struct segment *segment)
 {
-	const size_t len = code_head_bytes(segment->head.rows, &heads->axes);
-	struct heads_plane *plane = aligned_alloc(CODE_ALIGN, sizeof(*plane) + len), **at;
+	const size_t len = code_head_bytes(segment->head.rows, heads->axes.n);
+	struct heads_plane *plane = aligned_alloc(CODE_ALIGN, sizeof(*plane) + len);
 
 	if (!plane)
 		return NULL;
@@ -296,38 +301,119 @@ static struct heads_plane *heads_make(struct heads *heads, struct db_txn *txn,
 				      .rows = segment->head.rows,
 				      .len = len};
 	memcpy(plane->live, segment->live, live_words(plane->rows) * sizeof(*plane->live));
-	if (from) {
-		memcpy(plane->data, from->data, len);
-	} else if (heads_encode(heads, txn, gallery, segment, memset(plane->data, 0, len))) {
-		heads_release(plane);
-		return NULL;
-	}
+	return plane;
+}
+
+/* Erases the heads of deleted rows in a new plane, and puts it in the place of the segment's. */
+static struct heads_plane *heads_add(struct heads *heads, const struct segment *segment,
+				     struct heads_plane *plane)
+{
+	struct heads_plane **at;
+
 	for (uint32_t row = 0; row < plane->rows; row++) {
-		if (!(plane->live[row / 64] >> row % 64 & 1))
-			code_head_erase(&heads->axes, row, plane->data);
+		if (!segment_is_live(segment, row))
+			code_head_erase(heads->axes.n, row, plane->data);
 	}
 	pthread_mutex_lock(&heads->lock);
 	at = heads_place(heads, segment);
-	if (*at)
+	if (*at) {
+		plane->is_saved |= (*at)->is_saved;
 		heads_unlink(heads, at);
+	}
+	if (!plane->is_saved)
+		heads->has_unsaved = true;
 	plane->users++;
 	plane->round = heads->round;
 	plane->next = *at;
 	*at = plane;
-	heads->bytes += len;
+	heads->bytes += plane->len;
 	pthread_mutex_unlock(&heads->lock);
 	return plane;
 }
 
+/* Replaces a plane by one without the rows that were deleted since. */
+static struct heads_plane *heads_reduce(struct heads *heads, const struct segment *segment,
+					const struct heads_plane *from)
+{
+	struct heads_plane *plane = heads_plane_new(heads, segment);
+
+	if (!plane)
+		return NULL;
+	memcpy(plane->data, from->data, plane->len);
+	return heads_add(heads, segment, plane);
+}
+
 struct heads_plane *heads_provide(struct gallery_store *store, struct heads *heads,
 				  struct db_txn *txn, const struct gallery_record *gallery,
-				  const struct segment *segment)
+				  const struct segment *segment, bool compute)
 {
 	struct heads_plane *plane = heads_find(heads, segment);
 
-	return plane || gallery_heads_bytes(store) >= HEADS_MAX_BYTES
-		       ? plane
-		       : heads_make(heads, txn, gallery, segment, NULL);
+	if (plane || gallery_heads_bytes(store) >= HEADS_MAX_BYTES ||
+	    (!compute && !heads_store_has(txn, gallery, segment)))
+		return plane;
+	plane = heads_plane_new(heads, segment);
+	if (!plane)
+		return NULL;
+	plane->is_saved = heads_store_read(txn, heads, gallery, segment, plane->data);
+	if (plane->is_saved || (compute && !heads_encode(heads, txn, gallery, segment,
+							 memset(plane->data, 0, plane->len))))
+		return heads_add(heads, segment, plane);
+	heads_release(plane);
+	return NULL;
+}
+
+/* Takes a plane that is not stored yet, until heads_release; NULL if there is none. */
+static struct heads_plane *heads_take_unsaved(struct heads *heads)
+{
+	struct heads_plane *plane = NULL;
+
+	pthread_mutex_lock(&heads->lock);
+	for (size_t i = 0; !plane && i < HEADS_PLACES; i++) {
+		for (plane = heads->planes[i]; plane && plane->is_saved;)
+			plane = plane->next;
+	}
+	if (plane) {
+		plane->is_saved = true;
+		plane->users++;
+	}
+	heads->has_unsaved = plane != NULL;
+	pthread_mutex_unlock(&heads->lock);
+	return plane;
+}
+
+/* A plane whose segment is gone by now is left out. */
+static void heads_save_plane(const struct heads *heads, struct db_txn *txn,
+			     const struct gallery_record *gallery, const struct heads_plane *plane)
+{
+	struct segment segment;
+
+	if (segment_at_or_after(txn, gallery, plane->last_row, &segment) &&
+	    segment.head.first_row == plane->first_row &&
+	    segment.head.last_row == plane->last_row && segment.head.rows == plane->rows &&
+	    heads_are_among(segment.live, plane->live, plane->rows))
+		heads_store_write(txn, heads, gallery, &segment, plane->data);
+}
+
+int heads_save(struct gallery_store *store, struct db_txn *txn, struct gallery_record *gallery,
+	       bool *did)
+{
+	struct heads *heads = heads_from(store, gallery->set);
+	struct heads_plane *plane;
+	int error = 0;
+
+	*did = heads && heads->set == gallery->set && heads->has_unsaved &&
+	       heads_suit(heads, gallery) && gallery->segments >= HEADS_MIN_SEGMENTS;
+	if (*did)
+		error = heads_store_write_axes(txn, heads);
+	for (int i = 0;
+	     *did && !error && i < HEADS_SAVED_AT_ONCE && (plane = heads_take_unsaved(heads));
+	     i++) {
+		heads_save_plane(heads, txn, gallery, plane);
+		heads_release(plane);
+	}
+	heads_close(heads);
+	return error ? error : txn->error;
 }
 
 /* The record of the heads' set; false where that is gone, or moves to another generation. */
@@ -353,9 +439,9 @@ static int heads_keep_segment(struct gallery_store *store, struct heads *heads, 
 		return txn->error;
 	}
 	*row = segment.head.last_row + 1;
-	plane = heads_provide(store, heads, txn, gallery, &segment);
+	plane = heads_provide(store, heads, txn, gallery, &segment, true);
 	less = plane && !heads_are_among(plane->live, segment.live, plane->rows)
-		       ? heads_make(heads, txn, gallery, &segment, plane)
+		       ? heads_reduce(heads, &segment, plane)
 		       : plane;
 	if (less != plane)
 		heads_release(less);

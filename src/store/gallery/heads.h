@@ -1,7 +1,8 @@
 /*
  * Heads of a gallery's templates (match/score/code.h): the shortest codes that are certain. They
- * are in memory alone, a plane for each segment. Bulk searches make what they lack. Others ask for
- * them, and go without until gallery_keep_heads has made them.
+ * are scanned in memory, a plane for each segment. A search loads those that the store has
+ * (heads_store.h). Bulk searches compute the rest. Others go without until gallery_keep_heads has
+ * computed them.
  *
  * Thread: any.
  */
@@ -23,6 +24,7 @@ struct heads_plane {
 	uint64_t first_row, last_row, live[SEGMENT_ROWS / 64];
 	uint32_t rows;
 	unsigned round; /* of the keeper, in which its segment was last seen */
+	bool is_saved;  /* it needs no heads_save; under the lock */
 	size_t len;
 	_Alignas(CODE_ALIGN) uint8_t data[];
 };
@@ -32,11 +34,13 @@ struct heads {
 	char name[GALLERY_NAME_MAX + 1];
 	uint32_t set; /* of the gallery's templates */
 	unsigned generation;
-	uint64_t encounters;    /* when the axes were found; 0 while they are only asked for */
-	atomic_uint users;      /* one of them the store */
-	atomic_int_fast64_t at; /* when they were last opened */
-	atomic_size_t bytes;    /* of all planes */
-	pthread_mutex_t lock;   /* planes and round */
+	uint64_t encounters;     /* when the axes were found; 0 while they are only asked for */
+	uint64_t axes_sum;       /* heads_store_axes_sum */
+	atomic_bool has_unsaved; /* a plane may need heads_save */
+	atomic_uint users;       /* one of them the store */
+	atomic_int_fast64_t at;  /* when they were last opened */
+	atomic_size_t bytes;     /* of all planes */
+	pthread_mutex_t lock;    /* planes and round */
 	struct heads_plane *planes[HEADS_PLACES];
 	unsigned round;
 	pthread_mutex_t tail_lock;
@@ -53,10 +57,16 @@ struct heads *heads_open(struct gallery_store *store, struct db_txn *txn,
 void heads_close(struct heads *heads);
 /* The plane with all live rows of a segment, until heads_release; NULL for none. */
 struct heads_plane *heads_find(struct heads *heads, const struct segment *segment);
-/* The same, made if it is missing; NULL without memory, or with the transaction's error set. */
+/*
+ * The same, but a missing one is loaded from the store or, with compute, computed. NULL also
+ * without memory, or with the transaction's error set.
+ */
 struct heads_plane *heads_provide(struct gallery_store *store, struct heads *heads,
 				  struct db_txn *txn, const struct gallery_record *gallery,
-				  const struct segment *segment);
+				  const struct segment *segment, bool compute);
+/* A step of the writer's upkeep: stores some planes of a set that were computed. */
+int heads_save(struct gallery_store *store, struct db_txn *txn, struct gallery_record *gallery,
+	       bool *did) BM_MUST_CHECK;
 void heads_release(struct heads_plane *plane);
 void heads_forget_all(struct gallery_store *store);
 

@@ -1,12 +1,17 @@
 #include "catalog.h"
 #include "convert.h"
+#include "drop.h"
 #include "handle.h"
+#include "heads.h"
 #include "order.h"
 #include "record.h"
 #include "reencode.h"
 #include "seal.h"
 #include "segment.h"
 #include "staged.h"
+
+/* A reader that is this many commits behind pins freed pages, so rewriting grows the file. */
+#define MAINTAIN_MAX_LAG 16
 
 /* A segment with fewer live rows than this share of its rows is made anew. */
 #define SPARSE(segment) ((segment)->head.live * 2 < (segment)->head.rows)
@@ -116,6 +121,15 @@ void gallery_store_set_gentle(struct gallery_store *store, bool gentle)
 	store->is_gentle = gentle;
 }
 
+/* Returns whether work that can wait should run now. */
+static bool maintain_has_room(struct gallery_store *store, struct db_txn *txn)
+{
+	struct db_room room;
+
+	db_room(store->db, &room);
+	return db_room_grows(&room) && db_reader_lag(txn) < MAINTAIN_MAX_LAG;
+}
+
 int gallery_maintain(struct gallery_store *store, struct db_txn *txn, bool *more)
 {
 	int error;
@@ -123,8 +137,13 @@ int gallery_maintain(struct gallery_store *store, struct db_txn *txn, bool *more
 	*more = false;
 	error = maintain_first(store, txn, maintain_gallery, more);
 	if (!error && !*more)
-		error = staged_erase(txn, more);
+		error = drop_erase_templates(txn, more);
+	if (!error && !*more && !store->shares_log)
+		error = gallery_erase_deleted(store, txn, more);
+	if (error || *more || !maintain_has_room(store, txn))
+		return error;
+	error = maintain_first(store, txn, convert_step, more);
 	if (!error && !*more)
-		error = maintain_first(store, txn, convert_step, more);
+		error = maintain_first(store, txn, heads_save, more);
 	return error;
 }

@@ -2,6 +2,7 @@
 
 #include "catalog.h"
 #include "change.h"
+#include "drop.h"
 #include "encounter.h"
 #include "expiry.h"
 #include "gather.h"
@@ -77,30 +78,6 @@ static int apply_id_rule(struct gallery_store *store, struct db_txn *txn,
 	catalog_write(txn, &record);
 	catalog_to_info(&record, &outcome->gallery);
 	return log_gallery(store, txn, change, &record);
-}
-
-static int apply_drop(struct gallery_store *store, struct db_txn *txn,
-		      const struct gallery_change *change)
-{
-	struct gallery_record record, view;
-	uint8_t owners[4];
-	int error = catalog_find(txn, change->gallery, &record);
-
-	if (error)
-		return error;
-	if (record.subjects)
-		return BM_ENOTEMPTY;
-	view = staged_view(&record);
-	staged_give_up(txn, record.set);
-	if (view.set)
-		staged_give_up(txn, view.set);
-	catalog_remove(txn, &record);
-	/* The change has no tally, and erases items from the log. An owner begins with its gallery.
-	 */
-	tally_compare(txn, 0);
-	bytes_put_be32(owners, record.id);
-	error = item_erase_owned(store, txn, (struct bytes){owners, sizeof(owners)});
-	return error ? error : log_gallery(store, txn, change, &record);
 }
 
 /* Its record and its encounters. */
@@ -632,7 +609,8 @@ int primitive_apply(struct gallery_store *store, struct db_txn *txn,
 	case GALLERY_CREATE:
 		return apply_create(store, txn, change, outcome);
 	case GALLERY_DROP:
-		return apply_drop(store, txn, change);
+	case GALLERY_DROP_ALL:
+		return drop_apply(store, txn, change, outcome);
 	case GALLERY_SET_ID_RULE:
 		return apply_id_rule(store, txn, change, outcome);
 	case GALLERY_ROTATE:

@@ -6,6 +6,8 @@
  *   galleries  name                              -> struct gallery_record
  *   meta       "ordered-", gallery               -> generation, see catalog_is_ordered
  *              "converting-", set                -> see convert.h
+ *              "deleted-", "dropped-", a number  -> see drop.h
+ *              "axes-", set                      -> see heads_store.h
  *              "items"                           -> see tally.h
  *   subjects   gallery, pseudonym                -> struct subject_record, sealed id,
  *                                                   the encounters (packed.h)

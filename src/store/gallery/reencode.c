@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "catalog.h"
 #include "handle.h"
+#include "heads_store.h"
 #include "move.h"
 #include "record.h"
 #include "rotation.h"
@@ -68,6 +69,7 @@ int reencode_begin(struct gallery_store *store, struct db_txn *txn, struct galle
 	keys_fingerprint(store->keys, generation, fingerprint);
 	db_put(txn, DB_META, note_key(generation, &key),
 	       (struct bytes){fingerprint, sizeof(fingerprint)});
+	heads_store_forget(txn, gallery->set);
 	gallery->next_row = row_under(gallery->next_row, generation);
 	gallery->version = STORE_VERSION;
 	catalog_write(txn, gallery);

@@ -5,6 +5,7 @@
 #include <sys/resource.h>
 
 #include "base/priority.h"
+#include "heads_store.h"
 #include "match/score/score.h"
 #include "named.h"
 #include "row.h"
@@ -364,11 +365,16 @@ static bool scan_rests(const struct scan *scan)
 
 static bool scan_prefetch(struct scan *scan, const struct segment *segment)
 {
-	struct heads_plane *plane =
-		scan->pass->heads ? heads_find(scan->pass->heads, segment) : NULL;
-	const bool was_cold = plane && !scan_rests(scan) ? scan_prefetch_picks(scan, segment, plane)
-							 : scan_prefetch_planes(scan, segment);
+	const struct gallery_pass *pass = scan->pass;
+	struct heads_plane *plane = pass->heads ? heads_find(pass->heads, segment) : NULL;
+	bool was_cold;
 
+	if (plane && !scan_rests(scan))
+		was_cold = scan_prefetch_picks(scan, segment, plane);
+	else if (!plane && pass->heads && heads_store_has(scan->txn, pass->gallery, segment))
+		was_cold = segment_prefetch(scan->txn, pass->gallery, segment, PLANE_HEADS);
+	else
+		was_cold = scan_prefetch_planes(scan, segment);
 	heads_release(plane);
 	return was_cold;
 }
@@ -426,10 +432,10 @@ static struct heads_plane *scan_find_heads(const struct scan *scan)
 {
 	const struct gallery_pass *pass = scan->pass;
 
-	if (pass->heads && pass->bulk)
-		return heads_provide(pass->store, pass->heads, scan->txn, pass->gallery,
-				     &scan->segment);
-	return pass->heads ? heads_find(pass->heads, &scan->segment) : NULL;
+	if (!pass->heads)
+		return NULL;
+	return heads_provide(pass->store, pass->heads, scan->txn, pass->gallery, &scan->segment,
+			     pass->bulk);
 }
 
 static int scan_segments(struct scan *scan)

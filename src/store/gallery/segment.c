@@ -1,6 +1,7 @@
 #include "segment.h"
 
 #include "blocks.h"
+#include "heads_store.h"
 #include "narrow.h"
 #include "planes.h"
 
@@ -137,6 +138,7 @@ void segment_erase(struct db_txn *txn, const struct gallery_record *gallery,
 		blocks_erase(txn, gallery, segment, at);
 	else
 		planes_erase(txn, gallery, segment, at);
+	heads_store_erase(txn, gallery, segment, at);
 	segment->live[at / 64] &= ~(UINT64_C(1) << (at % 64));
 	segment->head.live--;
 	segment_write_head(txn, gallery->set, segment);

@@ -4,14 +4,12 @@
  * When the first model ends, they take the place of the galleries' own.
  *
  *   meta  "models"              -> struct models_record
- *   meta  "dropped-", a set     -> nothing: its templates are still to be erased
  */
 #include "staged.h"
 
-#include "base/log.h"
 #include "catalog.h"
 #include "change.h"
-#include "convert.h"
+#include "drop.h"
 #include "gather.h"
 #include "match/score/score.h"
 #include "narrow.h"
@@ -19,12 +17,7 @@
 #include "rotation.h"
 #include "row.h"
 
-/* Entries of a dropped set that are erased in one transaction. */
-#define ERASED_AT_ONCE 512
-
 static const char models_key[] = "models";
-static const char dropped_prefix[] = "dropped-";
-#define DROPPED_PREFIX_LEN (sizeof(dropped_prefix) - 1)
 
 struct gallery_record staged_view(const struct gallery_record *gallery)
 {
@@ -360,15 +353,6 @@ int staged_take(struct gallery_store *store, struct db_txn *txn,
 	return 0;
 }
 
-void staged_give_up(struct db_txn *txn, uint32_t set)
-{
-	uint8_t key[DROPPED_PREFIX_LEN + sizeof(set)];
-
-	memcpy(key, dropped_prefix, DROPPED_PREFIX_LEN);
-	bytes_put_be32(key + DROPPED_PREFIX_LEN, set);
-	db_put(txn, DB_META, (struct bytes){key, sizeof(key)}, (struct bytes){0});
-}
-
 /*
  * Ends one of the gallery's two models. Where it is the first, the second set becomes the gallery's
  * own. Encounters still name its rows as those of another set: see encounter_row.
@@ -381,7 +365,7 @@ static int staged_end(struct db_txn *txn, struct gallery_record *gallery, const 
 		return BM_EMODEL;
 	if (!is_second && gallery->staged.encounters != gallery->encounters)
 		return BM_ECOVERAGE;
-	staged_give_up(txn, is_second ? gallery->staged.set : gallery->set);
+	drop_set(txn, is_second ? gallery->staged.set : gallery->set);
 	if (!is_second)
 		*gallery = staged_view(gallery);
 	gallery->is_staged = 0;
@@ -527,48 +511,4 @@ int staged_apply(struct gallery_store *store, struct db_txn *txn,
 	memcpy(about.digest, model.digest, sizeof(about.digest));
 	memcpy(about.model, model.model, sizeof(about.model));
 	return change_log(store, txn, &logged);
-}
-
-/* Removes entries of a table that belong to a set; false where none is left. */
-static bool staged_erase_some(struct db_txn *txn, enum db_table table, uint32_t set, unsigned *left)
-{
-	const struct record_key first = row_key(set, 0);
-	struct bytes key, value;
-	struct db_cursor cursor;
-	bool more = false;
-
-	db_cursor_open(txn, table, &cursor);
-	while ((more = db_cursor_seek(&cursor, key_bytes(&first), &key, &value) &&
-		       key_in_gallery(key, set)) &&
-	       *left) {
-		db_cursor_delete(&cursor);
-		--*left;
-	}
-	db_cursor_close(&cursor);
-	return more;
-}
-
-int staged_erase(struct db_txn *txn, bool *did)
-{
-	uint8_t key[DROPPED_PREFIX_LEN + sizeof(uint32_t)];
-	unsigned left = ERASED_AT_ONCE;
-	struct db_each each;
-	uint32_t set;
-
-	db_each_open(txn, DB_META, bytes_of_text(dropped_prefix), DROPPED_PREFIX_LEN, &each);
-	*did = db_each_next(&each) && each.key.len == sizeof(key);
-	if (*did)
-		memcpy(key, each.key.data, sizeof(key));
-	db_each_close(&each);
-	if (!*did)
-		return txn->error;
-	set = bytes_get_be32(key + DROPPED_PREFIX_LEN);
-	db_want_scrub(txn->db);
-	if (!staged_erase_some(txn, DB_TAIL, set, &left) &&
-	    !staged_erase_some(txn, DB_SEGMENTS, set, &left) && !txn->error) {
-		db_delete(txn, DB_META, (struct bytes){key, sizeof(key)});
-		convert_forget(txn, set);
-		log_notice("templates_erased", "set=%u", set);
-	}
-	return txn->error;
 }

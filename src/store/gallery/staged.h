@@ -44,10 +44,5 @@ int staged_take(struct gallery_store *store, struct db_txn *txn,
 /* GALLERY_STAGE_MODEL, GALLERY_DROP_MODEL, GALLERY_CUT_OVER and GALLERY_ROLL_BACK. */
 int staged_apply(struct gallery_store *store, struct db_txn *txn,
 		 const struct gallery_change *change) BM_MUST_CHECK;
-/* One bounded step of erasing the templates of a model that was dropped; *did for something to do.
- */
-int staged_erase(struct db_txn *txn, bool *did) BM_MUST_CHECK;
-/* The templates of a set are erased by and by. */
-void staged_give_up(struct db_txn *txn, uint32_t set);
 
 #endif

@@ -218,6 +218,21 @@ void gallery_store_keep_changes(struct gallery_store *store, bool keep)
 	store->passes_changes = !keep;
 }
 
+void gallery_store_set_shared(struct gallery_store *store, bool shares_log)
+{
+	store->shares_log = shares_log;
+}
+
+bool gallery_store_is_shared(const struct gallery_store *store)
+{
+	return store->shares_log;
+}
+
+void gallery_store_set_older_nodes(struct gallery_store *store, bool has_older_nodes)
+{
+	store->has_older_nodes = has_older_nodes;
+}
+
 void gallery_store_set_erased(struct gallery_store *store,
 			      int (*erased)(void *ctx, const uint8_t owner[REQUESTS_OWNER_LEN],
 					    struct bytes tag),

@@ -25,7 +25,7 @@ static size_t tail_codes_len(const struct heads *heads)
 {
 	return code_sign_bytes(SEGMENT_ROWS, heads->axes.dim) +
 	       code_nibble_bytes(SEGMENT_ROWS, heads->axes.dim) +
-	       code_head_bytes(SEGMENT_ROWS, &heads->axes);
+	       code_head_bytes(SEGMENT_ROWS, heads->axes.n);
 }
 
 static void tail_free(struct heads *heads)

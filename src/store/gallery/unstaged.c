@@ -2,6 +2,7 @@
  * Encounters that have no template of a staged model yet.
  */
 #include "catalog.h"
+#include "drop.h"
 #include "handle.h"
 #include "image.h"
 #include "record.h"
@@ -38,7 +39,9 @@ static int image_unstaged(struct gallery_snapshot *snapshot,
 	struct gallery_record record;
 	struct stored_encounter *encounter;
 	struct subject subject;
-	int error = catalog_name(&snapshot->txn, gallery, out->gallery);
+	int error = drop_is_pending(&snapshot->txn, gallery)
+			    ? BM_EEXISTS
+			    : catalog_name(&snapshot->txn, gallery, out->gallery);
 
 	if (!error)
 		error = catalog_find(&snapshot->txn, out->gallery, &record);

@@ -260,6 +260,7 @@ static int sharedlog_take_head(struct sharedlog *log)
 	view->audit.hash = pg_bytes(log->reading->head, 0, 1);
 	log->attempts_next = pg_int(log->reading->head, 0, 8);
 	log->configured = pg_int(log->reading->head, 0, 20);
+	view->common_feature = pg_int(log->reading->head, 0, 21);
 	view->is_begun = !PQgetisnull(log->reading->head, 0, 2);
 	if (!view->is_begun)
 		return 0;
@@ -317,7 +318,8 @@ static void sharedlog_ask(struct sharedlog *log, uint64_t after, size_t max)
 		"(extract(epoch FROM clock_timestamp() - n.seen) * 1000)::bigint, "
 		"(SELECT dated FROM biomatch.meta), (SELECT dated_oldest FROM biomatch.meta), "
 		"(SELECT extract(epoch FROM now() - dated_since) * 1000 FROM "
-		"biomatch.meta)::bigint, pg_conf_load_time() "
+		"biomatch.meta)::bigint, pg_conf_load_time(), "
+		"(SELECT min(feature) FROM biomatch.node) "
 		"FROM biomatch.node n LEFT JOIN biomatch.head h ON true "
 		"ORDER BY n.node <> $1::bigint, n.name LIMIT $2::bigint",
 		&node);

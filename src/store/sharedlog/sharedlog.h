@@ -34,7 +34,9 @@
  * write them once the log has that number. sharedlog_upgrade gives it to the log when every node
  * knows it. A node that does not know the log's feature refuses to take part.
  */
-#define SHAREDLOG_FEATURE 1
+#define SHAREDLOG_FEATURE 2
+/* The feature that has the deletion of a gallery with its subjects. */
+#define SHAREDLOG_DROP_ALL 2
 
 struct sharedlog;
 
@@ -105,6 +107,7 @@ struct sharedlog_view {
 	size_t n;
 	struct sharedlog_node nodes[SHAREDLOG_MAX_NODES]; /* this one first, the others by name */
 	size_t n_nodes;
+	uint64_t common_feature; /* the last one that every node knows */
 };
 /* Reads what follows a place, at most max. It is durable once a commit after this has succeeded. */
 int sharedlog_read(struct sharedlog *log, uint64_t after, size_t max, int64_t deadline_ns,

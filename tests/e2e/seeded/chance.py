@@ -10,6 +10,7 @@ WEIGHTS = {
     "pass_time": 3, "rotate": 2, "stage": 2, "cut_over": 3, "roll_back": 0.5, "drop_second": 0.5, "drop_first": 1,
     "pause": 2, "cut": 2, "heal": 2, "kill": 1.5, "back_up": 1.5, "restore": 1, "dump_and_load": 1, "promote": 2, "change_node": 2,
     "search_audit": 2, "prune_audit": 0.7,
+    "drop_gallery": 1, "upgrade": 1.5,
 }
 
 
@@ -92,6 +93,8 @@ class Chance(random.Random):
             "export": (gallery, anybody),
             "search_audit": (gallery, anybody),
             "renew_gallery": (GALLERIES[1],),
+            "drop_gallery": (self.choice(GALLERIES),),
+            "upgrade": (self.random() < 0.6,),
             "rotate": (gallery,),
             "pause": (self.choice(("SIGTERM", "SIGKILL")),),
             "cut": (self.choice((0, 0, 1500, 6000, 20000)),),

@@ -166,6 +166,19 @@ class Writes(Table):
         if not isinstance(answer, str):
             self.need("CreateGallery", name=gallery, id_rule=ID_RULE)
 
+    def drop_gallery(self, gallery):
+        """Deletes it with its subjects, and makes a new one while they are erased."""
+        def delete(model):
+            if any(model.galleries[gallery].holds.values()):
+                raise Refused("LEGAL_HOLD")
+            model.galleries[gallery] = Gallery()
+            model.galleries[gallery].now = self.period
+        self.before_several_writes()
+        answer = self.ask("DeleteGallery", name=gallery, subjects=len(self.model.galleries[gallery].subjects))
+        self.agree(answer, delete)
+        if not isinstance(answer, str):
+            self.need("CreateGallery", name=gallery, id_rule=ID_RULE)
+
 
 class Upkeep(Table):
     def pass_time(self):
@@ -242,6 +255,17 @@ class Copies(Table):
     def pause(self, how):
         self.pair.follower.stop(getattr(signal, how))
         self.behind = None
+
+    def upgrade(self, of_leader):
+        """One daemon starts with the layout of version 11."""
+        self.heal()
+        site = self.pair.leader if of_leader else self.pair.follower
+        site.stop()
+        self.write("former", "")
+        site.start()
+        self.assertTrue(site.has_logged("store_upgraded"))
+        wait_for(lambda: self.pair.leader.daemon.page("/readyz")[0] == 200, "the leader")
+        self.heal()
 
     def cut(self, after):
         """The line is cut once it has brought so many more bytes."""

@@ -58,6 +58,7 @@ class Table(Place):
         with open(self.path("clock"), "r+b") as file:
             self.clock = self.enterContext(mmap.mmap(file.fileno(), 8))
         os.environ["SEEDED_CLOCK"] = self.path("clock")
+        os.environ["SEEDED_FORMER"] = self.path("former")
         self.pair = kind(self)
         self.faces = Faces(self.pair.leader, self.path("pack"))
         for name in (*GALLERIES, "clock"):

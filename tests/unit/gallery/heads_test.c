@@ -11,7 +11,8 @@
 
 #include "base/clock.h"
 #include "store.h"
-#include "store/gallery/heads.h"
+#include "store/gallery/catalog.h"
+#include "store/gallery/heads_store.h"
 
 #define PEOPLE 1000
 /* Of the dimensions, as of faces. */
@@ -108,23 +109,29 @@ static void check(const char *gallery, size_t person, bool bulk)
 }
 
 /* Rows that have anything in a plane. */
+static size_t count_in_plane(const uint8_t *plane, size_t len)
+{
+	size_t n = 0;
+
+	for (size_t row = 0; row < 64; row++) {
+		unsigned any = 0;
+
+		for (size_t at = 2 * row; at < len; at += 128)
+			any |= plane[at] | plane[at + 1];
+		n += any != 0;
+	}
+	return n;
+}
+
 static size_t count_heads(void)
 {
 	const struct heads *heads = s.store->heads;
-	const size_t len = code_head_bytes(64, &heads->axes);
+	const size_t len = code_head_bytes(64, heads->axes.n);
 	size_t n = 0;
 
 	for (size_t i = 0; i < HEADS_PLACES; i++) {
-		for (const struct heads_plane *plane = heads->planes[i]; plane;
-		     plane = plane->next) {
-			for (size_t row = 0; row < 64; row++) {
-				unsigned any = 0;
-
-				for (size_t at = 2 * row; at < len; at += 128)
-					any |= plane->data[at] | plane->data[at + 1];
-				n += any != 0;
-			}
-		}
+		for (const struct heads_plane *plane = heads->planes[i]; plane; plane = plane->next)
+			n += count_in_plane(plane->data, len);
 	}
 	return n;
 }
@@ -191,6 +198,74 @@ static void leave_with_their_gallery(void **state)
 	assert_null(s.store->heads->next);
 }
 
+/* Returns the rows that have anything in the stored heads. Each segment has to have these. */
+static size_t count_stored_heads(void)
+{
+	_Alignas(CODE_ALIGN) uint8_t plane[64 * CODE_MAX_HEAD];
+	const struct heads *heads = s.store->heads;
+	struct gallery_record gallery;
+	struct segment segment;
+	struct db_txn txn;
+	size_t n = 0;
+
+	assert_int_equal(db_begin_read(s.db, &txn), 0);
+	assert_int_equal(catalog_find(&txn, "g", &gallery), 0);
+	for (uint64_t row = 0; segment_at_or_after(&txn, &gallery, row, &segment);
+	     row = segment.head.last_row + 1) {
+		assert_true(heads_store_read(&txn, heads, &gallery, &segment, plane));
+		n += count_in_plane(plane, code_head_bytes(64, heads->axes.n));
+	}
+	db_abort(&txn);
+	return n;
+}
+
+static void restart(void)
+{
+	test_store_close(&s);
+	test_store_open(&s, 64 << 20);
+}
+
+/* The first search after a start has all heads, although it computes none. */
+static void are_stored(void **state)
+{
+	(void)state;
+	check("g", 0, true);
+	change("g", 3, false);
+	test_maintain(&s);
+	assert_int_equal(count_stored_heads(), PEOPLE / 64 * 64 - 1);
+	change("g", 70, false);
+	assert_int_equal(count_stored_heads(), PEOPLE / 64 * 64 - 2);
+	restart();
+	check("g", 0, false);
+	assert_int_equal(count_heads(), PEOPLE / 64 * 64 - 2);
+	assert_false(s.store->heads->has_unsaved);
+	for (size_t i = 0; i < 200; i++)
+		check("g", i, false);
+	test_check(&s, 0);
+}
+
+static void damaged_ones_are_replaced(void **state)
+{
+	const struct record_key key = plane_key(1, 64, PLANE_HEADS, 63);
+	struct bytes value;
+	struct db_txn txn;
+
+	(void)state;
+	check("g", 0, true);
+	test_maintain(&s);
+	assert_int_equal(db_begin_write(s.db, &txn), 0);
+	assert_true(db_get(&txn, DB_SEGMENTS, key_bytes(&key), &value));
+	memset(segment_rewrite(&txn, key, value.len) + 100, 0, value.len - 100);
+	assert_int_equal(db_commit(&txn), 0);
+	restart();
+	for (size_t i = 0; i < 64; i += 2)
+		check("g", i, false);
+	assert_int_equal(count_heads(), PEOPLE / 64 * 64 - 64);
+	gallery_keep_heads(s.store, &never);
+	test_maintain(&s);
+	assert_int_equal(count_stored_heads(), PEOPLE / 64 * 64);
+}
+
 static void *keep(void *stop)
 {
 	while (!atomic_load((atomic_bool *)stop))
@@ -224,6 +299,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(are_made_when_asked_for, setup, teardown),
 		cmocka_unit_test_setup_teardown(leave_with_their_templates, setup, teardown),
 		cmocka_unit_test_setup_teardown(leave_with_their_gallery, setup, teardown),
+		cmocka_unit_test_setup_teardown(are_stored, setup, teardown),
+		cmocka_unit_test_setup_teardown(damaged_ones_are_replaced, setup, teardown),
 		cmocka_unit_test_setup_teardown(are_kept_beside_changes, setup, teardown),
 	};
 

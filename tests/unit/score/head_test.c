@@ -128,7 +128,7 @@ static double find_all(const struct code_axes *axes, const float *templates)
 {
 	size_t dim = axes->dim, signs = code_sign_bytes(ROWS, dim);
 	uint8_t *codes = allocate(signs + code_nibble_bytes(ROWS, dim));
-	uint8_t *heads = allocate(code_head_bytes(ROWS, axes));
+	uint8_t *heads = allocate(code_head_bytes(ROWS, axes->n));
 	struct scanned *s = allocate(sizeof(*s));
 	uint64_t seen = 0, left = 0;
 
@@ -249,7 +249,7 @@ static void never_loses_the_worst_row(void **state)
 	(void)state;
 	draw_templates(templates, ROWS, 512, 150);
 	assert_int_equal(code_axes_find(axes, templates, ROWS, 512), 0);
-	plane = allocate(code_head_bytes(1, axes));
+	plane = allocate(code_head_bytes(1, axes->n));
 	for (const float *row = templates; row < templates + ROWS * 512; row += 512) {
 		struct head_query query = {&head, 0};
 
@@ -298,7 +298,7 @@ static void odd_rows_are_kept(void **state)
 	for (size_t i = 0; i < 64; i++)
 		probe[i] = 0.125f;
 	for (size_t k = 0; score_kernel_at(k); k++) {
-		uint8_t *plane = allocate(code_head_bytes(3, axes));
+		uint8_t *plane = allocate(code_head_bytes(3, axes->n));
 		struct head_query query = {&head, 0};
 
 		if (score_kernel_at(k)->usable()) {

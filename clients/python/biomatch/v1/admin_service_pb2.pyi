@@ -149,20 +149,26 @@ class CutOverModelResponse(_message.Message):
     def __init__(self, decides: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class DeleteGalleryRequest(_message.Message):
-    __slots__ = ["name", "purpose", "request_id"]
+    __slots__ = ["name", "purpose", "request_id", "subjects"]
     NAME_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    SUBJECTS_FIELD_NUMBER: _ClassVar[int]
     name: str
     purpose: str
     request_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., name: _Optional[str] = ...) -> None: ...
+    subjects: int
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., name: _Optional[str] = ..., subjects: _Optional[int] = ...) -> None: ...
 
 class DeleteGalleryResponse(_message.Message):
-    __slots__ = ["receipt"]
+    __slots__ = ["encounters", "receipt", "subjects"]
+    ENCOUNTERS_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    SUBJECTS_FIELD_NUMBER: _ClassVar[int]
+    encounters: int
     receipt: _common_pb2.Receipt
-    def __init__(self, receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    subjects: int
+    def __init__(self, subjects: _Optional[int] = ..., encounters: _Optional[int] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class DropModelRequest(_message.Message):
     __slots__ = ["model", "purpose", "request_id"]
@@ -283,7 +289,7 @@ class FollowAuditResponse(_message.Message):
     def __init__(self, entries: _Optional[_Iterable[bytes]] = ..., newest_entry: _Optional[int] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class Gallery(_message.Message):
-    __slots__ = ["created_at", "dimension", "encounters", "held_subjects", "id_rule", "key_generation", "model", "name", "references_to_reencode", "segments", "subjects", "tail_rows"]
+    __slots__ = ["created_at", "dimension", "encounters", "held_subjects", "id_rule", "key_generation", "model", "name", "references_to_reencode", "segments", "subjects", "tail_rows", "templates_to_convert"]
     CREATED_AT_FIELD_NUMBER: _ClassVar[int]
     DIMENSION_FIELD_NUMBER: _ClassVar[int]
     ENCOUNTERS_FIELD_NUMBER: _ClassVar[int]
@@ -296,6 +302,7 @@ class Gallery(_message.Message):
     SEGMENTS_FIELD_NUMBER: _ClassVar[int]
     SUBJECTS_FIELD_NUMBER: _ClassVar[int]
     TAIL_ROWS_FIELD_NUMBER: _ClassVar[int]
+    TEMPLATES_TO_CONVERT_FIELD_NUMBER: _ClassVar[int]
     created_at: _timestamp_pb2.Timestamp
     dimension: int
     encounters: int
@@ -308,7 +315,8 @@ class Gallery(_message.Message):
     segments: int
     subjects: int
     tail_rows: int
-    def __init__(self, name: _Optional[str] = ..., model: _Optional[str] = ..., dimension: _Optional[int] = ..., created_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., subjects: _Optional[int] = ..., encounters: _Optional[int] = ..., segments: _Optional[int] = ..., tail_rows: _Optional[int] = ..., key_generation: _Optional[int] = ..., references_to_reencode: _Optional[int] = ..., held_subjects: _Optional[int] = ..., id_rule: _Optional[_Union[IdRule, _Mapping]] = ...) -> None: ...
+    templates_to_convert: int
+    def __init__(self, name: _Optional[str] = ..., model: _Optional[str] = ..., dimension: _Optional[int] = ..., created_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., subjects: _Optional[int] = ..., encounters: _Optional[int] = ..., segments: _Optional[int] = ..., tail_rows: _Optional[int] = ..., key_generation: _Optional[int] = ..., references_to_reencode: _Optional[int] = ..., held_subjects: _Optional[int] = ..., id_rule: _Optional[_Union[IdRule, _Mapping]] = ..., templates_to_convert: _Optional[int] = ...) -> None: ...
 
 class GalleryCalibration(_message.Message):
     __slots__ = ["calibration_id", "least_fpir", "max_references", "valid_until"]

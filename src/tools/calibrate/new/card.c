@@ -65,7 +65,7 @@ static int card_print_search(FILE *to, const struct draft *d)
 		fprintf(to,
 			"The templates lie mostly in %zu of %zu dimensions. A certified search "
 			"reads %zu bytes of each, not %zu.\n",
-			axes->n, dim, code_head_bytes(64, axes) / 64,
+			axes->n, dim, code_head_bytes(64, axes->n) / 64,
 			code_nibble_bytes(64, dim) / 64);
 	else if (!error)
 		fprintf(to,

@@ -1,0 +1,115 @@
+#!/usr/bin/python3 -B
+"""A gallery is deleted with its subjects by one command: alone, with a standby, and on a shared log."""
+import os
+import signal
+import unittest
+
+from harness import BUILD, ROOT, needs, run, wait_for
+from messages import common
+from persons import RECORDS_POLICY, make_keys
+from postgres import Postgres
+from records_former_test import FOLLOW, RELEASED, SHARED, Machine
+from served import Served
+
+ERASER = '  - {name: eraser, legal_basis: test, classes: [admin], galleries: ["*"], priority: bulk, operations: [admin, delete]}\n'
+PEOPLE = 300  # more than one step erases
+
+
+class GalleryDeleteTest(Served):
+    policy = RECORDS_POLICY + ERASER
+
+    def setUp(self):
+        super().setUp()
+        self.ann, self.eve = (common.Probe(template=self.lane.extract(data)) for data in (self.ada[0], self.strangers[0]))
+        self.daemon.stop()
+
+    def fill(self, desk, people):
+        desk.does("Admin.CreateGallery", purpose="office", name="people")
+        desk.enrol("ann", self.ann)
+        self.case = desk.duplicate("applicant", self.ada[1])
+        desk.expect("ann")
+        for n in range(people - 1):
+            desk.enrol("p%d" % n, self.eve)
+
+    def delete(self, machine, *words, purpose="eraser"):
+        done = run(BUILD + "/biomatch", "gallery", "delete", "people", *words, "--purpose=" + purpose, "--target=127.0.0.1:%d" % machine.port,
+                   "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key"))
+        return done.returncode, " ".join((done.stdout + done.stderr).split())
+
+    def assert_refused(self, text, machine, *words, **more):
+        status, said = self.delete(machine, *words, **more)
+        self.assertTrue(status, said)
+        self.assertIn(text, said)
+
+    def assert_erased(self, *machines):
+        wait_for(lambda: len({one.daemon.metrics()["biomatch_changes_total"] for one in machines}) == 1, "one place in the log")
+        for one in machines:
+            wait_for(lambda: not one.daemon.metrics()["biomatch_galleries_to_erase"], "the erasure")
+            self.assertEqual(one.desk("Enrolment.GetSubject", subject_id="ann"), "GALLERY_UNKNOWN")
+            self.assertEqual(one.desk.case(self.case), "CASE_UNKNOWN")
+            one.offline(BUILD, "--fsck")
+
+    def test_guards_and_a_kill(self):
+        alone = Machine(self, "alone")
+        alone.start(BUILD)
+        self.fill(alone.desk, PEOPLE)
+        self.assert_refused("--subjects=300", alone)
+        for wrong in (PEOPLE - 4, PEOPLE + 4):
+            self.assert_refused("GALLERY_NOT_EMPTY", alone, "--subjects=%d" % wrong)
+        self.assert_refused("PURPOSE_DENIED", alone, "--subjects=300", purpose="office")
+        alone.desk.does("Admin.PlaceLegalHold", subject_id="p7", matter="order")
+        self.assert_refused("LEGAL_HOLD", alone, "--subjects=300")
+        alone.desk.does("Admin.ReleaseLegalHold", subject_id="p7", matter="order")
+        first = self.delete(alone, "--subjects=297", "--request-id=once")
+        self.assertIn("with 300 subjects and 300 encounters", first[1])
+        alone.daemon.stop(signal.SIGKILL)
+        alone.daemon = None
+        alone.start(BUILD)
+        self.assert_erased(alone)
+        # The name is free. A late repetition does not delete the new gallery.
+        alone.desk.does("Admin.CreateGallery", purpose="office", name="people")
+        alone.desk.enrol("ann", self.ann)
+        self.assertEqual(self.delete(alone, "--subjects=297", "--request-id=once"), first)
+        self.assertEqual(alone.desk.does("Admin.GetGallery", purpose="office", name="people").gallery.subjects, 1)
+        entries = alone.desk.does("Admin.QueryAudit", purpose="office", gallery="", operations=["DeleteGallery"]).entries
+        self.assertEqual([entry.erased for entry in entries if entry.erased], [PEOPLE])
+
+    @needs("former")
+    def test_standbys(self):
+        """The release stops at the deletion, and continues once it is upgraded."""
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/standby"), "biomatch://example/hall/standby/1")
+        make_keys(self)
+        leader = Machine(self, "leader")
+        standby = Machine(self, "standby", FOLLOW % leader.port)
+        leader.start(RELEASED)
+        self.fill(leader.desk, 3)
+        leader.offline(RELEASED, "--backup=" + self.path("copy"), "--key=" + self.path("seal.pub"))
+        standby.offline(RELEASED, "--restore=" + self.path("copy"), "--key=" + self.path("seal.key"))
+        leader.start(BUILD)
+        standby.start(RELEASED)
+        self.assertEqual(self.delete(leader, "--subjects=3")[0], 0)
+        wait_for(lambda: "STORE_NEWER" in standby.daemon.log(), "the release to stop following")
+        standby.start(BUILD)
+        self.assert_erased(leader, standby)
+
+    @needs("postgres", "former")
+    def test_shared_log(self):
+        postgres = Postgres(self)
+        with open(self.path("dated.key"), "wb", opener=lambda path, flags: os.open(path, flags, 0o600)) as file:
+            file.write(os.urandom(32))
+        one, other = (Machine(self, name, store=SHARED % (postgres.conninfo(), name)) for name in ("one", "other"))
+        one.offline(RELEASED, "--log-init")
+        one.start(BUILD)
+        other.start(RELEASED)
+        self.fill(one.desk, PEOPLE)
+        self.assert_refused("upgrade or remove that node", one, "--subjects=300")
+        other.start(BUILD)
+        self.assertEqual(self.delete(one, "--subjects=300")[0], 0)
+        self.assert_erased(one, other)
+        self.assertEqual(one.digest(), other.digest())
+        self.assertEqual(postgres.ask("SELECT count(*) FROM biomatch.entry WHERE owner IS NOT NULL AND sealed IS NOT NULL"), "0")
+
+
+if __name__ == "__main__":
+    os.chdir(ROOT)
+    unittest.main(verbosity=2)
