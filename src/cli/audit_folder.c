@@ -42,8 +42,8 @@ static int folder_fail_check(const struct cli *cli, const char *path, int error,
 }
 
 /* name is NULL if the path is the file. The list has room for it. */
-static int folder_add(const struct cli *cli, const char *path, const char *name,
-		      struct archives *archives)
+static int folder_add_archive(const struct cli *cli, const char *path, const char *name,
+			      struct archives *archives)
 {
 	struct archive *archive = &archives->at[archives->n];
 	int error;
@@ -89,10 +89,10 @@ int archives_list(const struct cli *cli, const char *path, struct archives *out)
 	if (!out->at)
 		result = folder_fail_file(cli, path, BM_ENOMEM);
 	else if (!is_folder)
-		result = folder_add(cli, path, NULL, out);
+		result = folder_add_archive(cli, path, NULL, out);
 	for (int i = 0; i < n; i++) {
 		if (out->at && !result)
-			result = folder_add(cli, path, names[i]->d_name, out);
+			result = folder_add_archive(cli, path, names[i]->d_name, out);
 		free(names[i]);
 	}
 	free(names);

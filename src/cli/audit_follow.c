@@ -188,7 +188,7 @@ static int follow_write_lines(struct follower *f, int fd, const char *text, size
 }
 
 /* The file is opened for each page, so that it can be rotated by renaming it. */
-static int follow_write(struct follower *f, const char *text, size_t len)
+static int follow_write_page(struct follower *f, const char *text, size_t len)
 {
 	const char *path = f->cli->options.output;
 	const bool is_new = path && access(path, F_OK);
@@ -270,7 +270,7 @@ static int follow_take_page(struct follower *f, const Biomatch__V1__FollowAuditR
 	if (!result)
 		result = follow_print_page(f, page, &chain, &text, &len);
 	if (!result)
-		result = follow_write(f, text, len);
+		result = follow_write_page(f, text, len);
 	free(text);
 	return result ? result : follow_move_cursor(f, &chain.head);
 }

@@ -83,6 +83,8 @@ static int audit_read_page(struct service_call *call, struct db_txn *txn, uint64
 	while (*n < max && bytes < PAGE_BYTES && audit_get(txn, first + *n, &entry)) {
 		if (!audit_copy_entry(call, entry, &(*entries)[(*n)++]))
 			return BM_ENOMEM;
+		if (*n % AUDIT_READ_AHEAD == 0)
+			audit_read_ahead(entry);
 		bytes += entry.len;
 	}
 	return txn->error;
@@ -261,6 +263,8 @@ static int prune_read(struct service_call *call, struct outcome *outcome)
 	     i++) {
 		if (!audit_get(&txn, first + i, &entry))
 			break;
+		if (i % AUDIT_READ_AHEAD == 0)
+			audit_read_ahead(entry);
 	}
 	db_abort(&txn);
 	return error;

@@ -230,8 +230,7 @@ static int query_audit(struct service_call *call, struct outcome *outcome)
 		return error;
 	error = query_page(call, &txn, out);
 	db_abort(&txn);
-	if (!error && *request->gallery && !request->first && !out->next && !out->n_entries &&
-	    !out->entries_moved)
+	if (!error && *request->gallery && !request->first && !out->next && !out->n_entries)
 		error = query_check_gallery(call, request->gallery);
 	outcome->response = &out->base;
 	outcome->listed = out->n_entries;

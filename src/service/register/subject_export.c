@@ -30,7 +30,7 @@
  * The search of one part: looks at entries and at the index, and time. With a complete index it
  * needs far less. A caller that may not ask for a further part gets more.
  */
-#define PART_LOOKS 200000
+#define PART_LOOKS 2000000
 #define PART_NS    (3 * CLOCK_NS_PER_SEC)
 #define ONLY_PART  4
 

@@ -92,6 +92,12 @@ int audit_prune(struct db_txn *txn, const struct audit_receipt *checkpoint, uint
 bool audit_is_being_pruned(struct db_txn *txn, uint64_t first);
 /* The packed entry of this number; false when there is none. */
 bool audit_get(struct db_txn *txn, uint64_t sequence, struct bytes *entry);
+/*
+ * Lets the kernel read the entries that were probably stored after this one. A long walk calls it
+ * once in so many entries.
+ */
+#define AUDIT_READ_AHEAD 256
+void audit_read_ahead(struct bytes packed);
 
 /* What queries ask of an entry. The texts point into the packed entry. */
 struct audit_facts {

@@ -30,7 +30,5 @@ int entry_each_pseudonym(struct bytes packed, int (*take)(void *ctx, const uint8
 /* "Verify" of "biomatch.v1.MatchingService/Verify". An event such as "retention" is its own name.
  */
 struct bytes entry_method(struct bytes operation);
-/* Lets the kernel read the entries that were probably stored after this one. */
-void entry_read_ahead(struct bytes packed);
 
 #endif

@@ -161,7 +161,7 @@ struct bytes entry_method(struct bytes operation)
 	return (struct bytes){slash + 1, operation.len - (size_t)(slash + 1 - operation.data)};
 }
 
-void entry_read_ahead(struct bytes packed)
+void audit_read_ahead(struct bytes packed)
 {
 	db_prefetch((struct bytes){packed.data, READ_AHEAD});
 }

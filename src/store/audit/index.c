@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "base/log.h"
-#include "entry.h"
 #include "stretch.h"
 
 /* Records of a level that one step deletes. */
@@ -80,7 +79,7 @@ static int index_build_lowest(struct index_step *step)
 	/* In a backlog the next step should not wait for the disk page by page. */
 	if (index_is_due(step, 0) &&
 	    audit_get(step->txn, (stretch.number + 1) * shape->stretch + 1, &ahead))
-		entry_read_ahead(ahead);
+		audit_read_ahead(ahead);
 	return 0;
 }
 

@@ -11,7 +11,6 @@
 #define SEARCH_MAX_TERMS 32
 /* After so many entries in a row the search is in a part of the log that has no index yet. */
 #define SEARCH_LONG_RUN (4 * AUDIT_INDEX_STRETCH)
-#define SEARCH_AHEAD    256
 
 struct search_terms {
 	uint64_t at[SEARCH_MAX_TERMS];
@@ -121,8 +120,8 @@ static int search_entry(struct searcher *s)
 		return error;
 	if (!audit_get(s->txn, search->next, &packed))
 		return s->txn->error ? s->txn->error : BM_EAUDIT;
-	if (++s->run >= SEARCH_LONG_RUN && s->run % SEARCH_AHEAD == 0)
-		entry_read_ahead(packed);
+	if (++s->run >= SEARCH_LONG_RUN && s->run % AUDIT_READ_AHEAD == 0)
+		audit_read_ahead(packed);
 	if (!search_names_subject(search->filter, packed))
 		return 0;
 	error = audit_read_facts(packed, &facts);

@@ -16,6 +16,8 @@
 /* It also takes a step after so many jobs, so that the audit log's index keeps up with large
  * groups. */
 #define UPKEEP_JOBS 512
+/* Upkeep and scrub take turns, so that a long backlog of one does not hold up the other. */
+#define TURN_NS CLOCK_NS_PER_SEC
 /* While the index lacks more entries than this, the log reports the progress at intervals. */
 #define INDEX_BEHIND    16384
 #define INDEX_REPORT_NS (10 * CLOCK_NS_PER_SEC)
@@ -222,23 +224,19 @@ static bool writer_jobs_wait(struct writer *writer)
 	return waiting;
 }
 
-/* What was erased leaves the disk, too, a step at a time while jobs wait. */
-static void writer_scrub(struct writer *writer, bool whole)
+/* What was erased leaves the disk, too. One step; true when there is more to do. */
+static bool writer_scrub(struct writer *writer)
 {
-	bool more = db_wants_scrub(writer->db);
+	bool more = false;
+	int error;
 
-	while (more) {
-		int error;
-
-		writer_beat(writer);
-		error = db_scrub(writer->db, &more);
-		if (error) {
-			writer_note_group(writer, NULL, 0, error);
-			return;
-		}
-		if (!whole && writer_jobs_wait(writer))
-			return;
-	}
+	if (!db_wants_scrub(writer->db))
+		return false;
+	writer_beat(writer);
+	error = db_scrub(writer->db, &more);
+	if (error)
+		writer_note_group(writer, NULL, 0, error);
+	return more && !error;
 }
 
 static bool writer_group_has(const struct writer *writer, unsigned n, enum writer_job_kind kind)
@@ -262,19 +260,30 @@ static void writer_serve_group(struct writer *writer, unsigned n)
 	writer_tell_group(writer->group, n, error);
 }
 
-/* Steps of upkeep until a job waits or the writer has to rest, and then the scrub. */
+static bool writer_may_go_on(struct writer *writer, int64_t began_ns)
+{
+	return !writer_is_gentle(writer) && !writer_jobs_wait(writer) &&
+	       clock_monotonic_ns() - began_ns < TURN_NS;
+}
+
+/* Steps of upkeep until a job waits, the writer has to rest or the turn is over; then the scrub's.
+ */
 static void writer_keep_up(struct writer *writer)
 {
 	const int64_t began_ns = clock_monotonic_ns();
-	bool did = false;
+	bool did = false, scrub_is_left;
+	int64_t scrub_began_ns;
 
 	do {
 		gallery_store_set_gentle(writer->store, writer_is_gentle(writer));
 		writer->upkeep_is_left = writer_upkeep(writer);
 		did |= writer->upkeep_is_left;
-	} while (writer->upkeep_is_left && !writer_is_gentle(writer) && !writer_jobs_wait(writer));
-	writer_scrub(writer, false);
-	if (did)
+	} while (writer->upkeep_is_left && writer_may_go_on(writer, began_ns));
+	scrub_began_ns = clock_monotonic_ns();
+	while ((scrub_is_left = writer_scrub(writer)) && writer_may_go_on(writer, scrub_began_ns))
+		;
+	writer->upkeep_is_left |= scrub_is_left;
+	if (did || scrub_is_left)
 		pace_note_step(&writer->pace, began_ns, clock_monotonic_ns());
 }
 
@@ -310,7 +319,8 @@ static void *writer_run(void *arg)
 		}
 	}
 	db_end_scrub(writer->db);
-	writer_scrub(writer, true);
+	while (writer_scrub(writer))
+		;
 	pulse_end(&writer->pulse);
 	return NULL;
 }
