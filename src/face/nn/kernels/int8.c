@@ -14,6 +14,8 @@
 #define INT8_MAX_MULTIPLIER 64
 /* Rounding is biased by at most this part of a step, so it moves a weight by less than one step. */
 #define INT8_MAX_BIAS 0.25f
+/* A larger weight counts as not a number, so that no sum of weights overflows a float. */
+#define INT8_MAX_WEIGHT 1e30f
 
 /* A channel while it is quantised. */
 struct int8_channel {
@@ -70,7 +72,7 @@ static float int8_find_scale(const struct int8_channel *channel)
 	float half[INT8_HALF], step = 0;
 
 	for (size_t i = 0; i < channel->k; i++)
-		if (!isfinite(channel->weights[i]))
+		if (!(fabsf(channel->weights[i]) < INT8_MAX_WEIGHT))
 			return NAN;
 	for (size_t i = 0; i < halves; i++) {
 		int8_read_half(channel, i, half);
