@@ -571,7 +571,7 @@ test-operate: deb ## follow docs/install.md, upgrade.md and gateways.md in a bar
 	tests/booted osia
 	tests/booted mosip
 
-.PHONY: bundle test-offline test-readme
+.PHONY: bundle test-offline test-readme test-fips
 bundle: $(if $(KEY),deb) ## one archive for machines without a network, signed by KEY: build/bundle/
 	$(if $(KEY),,$(error say which key of gpg signs, as in "make bundle KEY=releases@example.org"))
 	./scripts/setup
@@ -584,6 +584,9 @@ test-offline: deb ## install such an archive in a bare Debian 12 without a netwo
 test-readme: ## run "Run it" of the README as a user with sudo in bare Debians 12 and 13 (root)
 	tests/booted readme bookworm
 	tests/booted readme trixie
+
+test-fips: ## build in a bare Debian 13, and run the service under its FIPS provider and with ML-KEM (root)
+	tests/fresh-root --suite trixie "scripts/setup quick" "make all" tests/fips
 
 test-arm64: ## build for arm64 in a bare Debian and run the kernels' tests under qemu (root; needs debootstrap)
 	tests/fresh-root --with build/uplot tests/arm64

@@ -222,14 +222,14 @@ int keysource_open_private(const char *name, const X509 *certificate, EVP_PKEY *
 	return error;
 }
 
-/* The descriptor stays open until the process ends. */
-static int keysource_copy(const struct keyfile *file, char path[32])
+static int keysource_write_copy(const struct keyfile *file, struct keysource_copy *out)
 {
 	const int fd = memfd_create("key", MFD_CLOEXEC);
 	int error;
 
 	if (fd >= 0 && !fchmod(fd, 0600) && !file_write_full(fd, file->data, file->len)) {
-		snprintf(path, 32, "/proc/self/fd/%d", fd);
+		out->fd = fd;
+		snprintf(out->path, sizeof(out->path), "/proc/self/fd/%d", fd);
 		return 0;
 	}
 	error = keyfile_fail("%s", strerror(errno));
@@ -238,16 +238,14 @@ static int keysource_copy(const struct keyfile *file, char path[32])
 	return error;
 }
 
-int keysource_keep(const char **name, char room[32])
+int keysource_copy(const char *name, struct keysource_copy *out)
 {
 	struct keysource source;
-	int error = keysource_init(&source, *name);
+	int error = keysource_init(&source, name);
 
-	if (!error && !source.in_token && (source.file.is_credential || *source.uri)) {
-		error = keysource_copy(&source.file, room);
-		if (!error)
-			*name = room;
-	}
+	out->fd = -1;
+	if (!error && !source.in_token && (source.file.is_credential || *source.uri))
+		error = keysource_write_copy(&source.file, out);
 	keysource_deinit(&source);
 	return error;
 }

@@ -45,10 +45,14 @@ int keysource_get_secrets(const struct keysource *source, uint8_t *out, size_t l
 int keysource_open_private(const char *name, const X509 *certificate, EVP_PKEY **out) BM_MUST_CHECK;
 /* Makes the content of a file that holds the key wrapped by the token's key of this URI. */
 int keysource_wrap(const char *uri, struct bytes key, struct keyfile *out) BM_MUST_CHECK;
-/*
- * For a process that is about to give up root, which it needs to decrypt credentials. If the key
- * is more than a plain file, *name is replaced by room, which names a copy in memory.
- */
-int keysource_keep(const char **name, char room[32]) BM_MUST_CHECK;
+
+/* A key as a file in memory, for a reader that needs a path, or that is about to give up root. */
+struct keysource_copy {
+	int fd; /* the caller closes it; -1 if the key is a plain file or in a token, and has no
+		   copy */
+	char path[32];
+};
+
+int keysource_copy(const char *name, struct keysource_copy *out) BM_MUST_CHECK;
 
 #endif

@@ -1,3 +1,4 @@
+#include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,9 +8,10 @@
 #include "base/text/spelling.h"
 #include "cli.h"
 
-#define CELL_MAX   160
-#define FACT_WIDTH 13
-#define SHA256_LEN 32
+#define TABLE_COLUMNS_MAX 32
+#define CELL_MAX          160
+#define FACT_WIDTH        13
+#define SHA256_LEN        32
 
 struct table {
 	size_t columns, cells, room;
@@ -87,6 +89,7 @@ struct table *table_new(size_t columns)
 {
 	struct table *table = calloc(1, sizeof(*table));
 
+	assert(columns <= TABLE_COLUMNS_MAX);
 	if (table)
 		table->columns = columns;
 	return table;
@@ -143,12 +146,14 @@ static size_t print_column_width(const struct table *table, size_t column)
 
 void table_print(struct table *table)
 {
+	size_t widths[TABLE_COLUMNS_MAX] = {0};
+
+	for (size_t column = 0; table && column < table->columns; column++)
+		widths[column] = print_column_width(table, column);
 	for (size_t i = 0; table && i < table->cells; i++) {
 		size_t column = i % table->columns;
 		bool last = column + 1 == table->columns;
-		size_t pad = last ? 0
-				  : print_column_width(table, column) -
-					     print_text_width(table->cell[i]) + 2;
+		size_t pad = last ? 0 : widths[column] - print_text_width(table->cell[i]) + 2;
 
 		printf("%s%*s%s", table->cell[i], (int)pad, "", last ? "\n" : "");
 	}

@@ -234,13 +234,6 @@ static int main_check(const struct arguments *a, const struct conf *conf)
 	return EX_OK;
 }
 
-static int main_keep_key(const char **name, char room[32], char message[DAEMON_MESSAGE_LEN])
-{
-	const int error = keysource_keep(name, room);
-
-	return error ? keysource_explain(*name, error, message, DAEMON_MESSAGE_LEN) : 0;
-}
-
 static int main_work_offline(const struct arguments *a, const struct conf *conf)
 {
 	char message[DAEMON_MESSAGE_LEN] = "";
@@ -275,21 +268,30 @@ static int main_work_offline(const struct arguments *a, const struct conf *conf)
 	return error ? main_fail(error, message) : EX_OK;
 }
 
-/* Credentials and tokens are used before the command gives up root. */
+/*
+ * Only root can decrypt a credential, so keys are copied before the command gives up root. The
+ * copies last until the process ends.
+ */
 static int main_prepare_offline(const struct arguments *given, const struct conf *configured)
 {
-	char message[DAEMON_MESSAGE_LEN] = "", store_key[32], key[32];
+	struct keysource_copy store = {.fd = -1}, own = {.fd = -1};
 	const char *name = configured->store.key;
+	char message[DAEMON_MESSAGE_LEN];
 	struct arguments a = *given;
 	struct conf conf = *configured;
-	int error = a.log_init || a.log_upgrade ? 0 : main_keep_key(&name, store_key, message);
+	int error = a.log_init || a.log_upgrade ? 0 : keysource_copy(name, &store);
 
-	if (!error && (a.restore || a.load) && access(a.key, F_OK) && keyfile_exists(a.key))
-		error = main_keep_key(&a.key, key, message);
+	if (!error && (a.restore || a.load) &&
+	    (!keysource_is_path(a.key) || keyfile_exists(a.key))) {
+		name = a.key;
+		error = keysource_copy(name, &own);
+	}
 	if (error)
-		return main_fail(error, message);
-	if (name == store_key)
-		conf.store.key = store_key;
+		return main_fail(keysource_explain(name, error, message, sizeof(message)), message);
+	if (store.fd >= 0)
+		conf.store.key = store.path;
+	if (own.fd >= 0)
+		a.key = own.path;
 	return main_work_offline(&a, &conf);
 }
 

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <openssl/evp.h>
 #include <pwd.h>
 #include <signal.h>
 #include <stdio.h>
@@ -52,6 +53,11 @@ int daemon_open_trust(struct daemon *d, struct passive_trust **out,
 	d->documents[1] = stamp_of_path(conf->documents.crl);
 	if (!conf->documents.csca)
 		return 0;
+	if (EVP_default_properties_is_fips_enabled(NULL))
+		log_warning(
+			"documents_under_fips", "hint=%s",
+			"the FIPS provider lacks the Brainpool curves, with which many states sign "
+			"passports; verify those on a node without it");
 	error = passive_open(&options, out, message);
 	/* One bad file costs nobody the rest, and must not go unnoticed. */
 	if (!error && *message)

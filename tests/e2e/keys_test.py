@@ -2,11 +2,15 @@
 """Keys as credentials and in a token, and the service under OpenSSL's FIPS provider and with a post-quantum key exchange."""
 import os
 import shutil
+import socket
+import ssl
+import subprocess
 import unittest
 from unittest import mock
 
 from certified import Office
-from harness import BUILD, ROOT, needs, run, wait_for
+from harness import BUILD, ROOT, WAIT, needs, run
+from softhsm import Token
 
 PEOPLE = ROOT + "/build/samples/people/"
 
@@ -53,26 +57,31 @@ class Credentials(Keys):
         self.assertIn("restart the service", self.admin(daemon, "reload", status=4))
         self.assertIn("it is a credential", self.biomatch("key", "add", "audit.key", status=6))
 
+    def test_key_for_postgresql(self):
+        """The server here only shakes hands."""
+        self.set_variables(CREDENTIALS_DIRECTORY=self.dir)
+        shutil.move(self.path("pki/admin.key"), self.path("log.key"))
+        context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=self.path("pki/ca.pem"))
+        context.verify_mode = ssl.CERT_REQUIRED
+        context.load_cert_chain(self.path("pki/server.pem"), self.path("pki/server.key"))
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            server.settimeout(WAIT)
+            conninfo = "host=127.0.0.1 port=%d sslmode=require gssencmode=disable sslcert=pki/admin.pem sslkey=credential:log.key"
+            self.write("biomatchd.yaml", self.configuration().replace(
+                "store:\n", "store:\n  log: postgresql\n  postgresql: {node: a, conninfo: '%s'}\n" % conninfo % server.getsockname()[1]))
+            command = [BUILD + "/biomatchd", "--config=biomatchd.yaml", "--log-init"]
+            with subprocess.Popen(command, cwd=self.dir, stderr=subprocess.DEVNULL), server.accept()[0] as plain:
+                plain.recv(8)
+                plain.send(b"S")
+                with context.wrap_socket(plain, server_side=True) as tls:
+                    self.assertIn(("URI", "biomatch://example/test/admin/1"), tls.getpeercert()["subjectAltName"])
+
 
 @needs("softhsm", "release")
 class Tokens(Keys):
     def setUp(self):
         super().setUp()
-        os.mkdir(self.path("tokens"))
-        self.write("softhsm.conf", "directories.tokendir = %s\n" % self.path("tokens"))
-        self.write("pin", "s3cret\n")
-        self.set_variables(SOFTHSM2_CONF=self.path("softhsm.conf"))
-        self.softhsm("--init-token", "--free", "--label=the gate", "--so-pin=other")
-
-    def softhsm(self, *words):
-        done = run("softhsm2-util", *words, "--pin=s3cret", cwd=self.dir)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-
-    def move_in(self, file, label, *more):
-        """Moves a key into the token, and returns its URI."""
-        self.softhsm("--import", file, "--token=the gate", "--label=" + label, "--id=" + label.encode().hex(), *more)
-        os.remove(self.path(file))
-        return "pkcs11:token=the%%20gate;object=%s?pin-source=%s" % (label, self.path("pin"))
+        self.move_in = Token(self).move_in
 
     def new_key(self, algorithm):
         self.openssl("genpkey", "-algorithm", algorithm, "-out", "new.key")
@@ -163,7 +172,7 @@ class Providers(Keys):
         self.assertRegex(self.admin(daemon, "verify", "residents", "ada", PEOPLE + "ada/02.jpg", purpose="investigation"), "decision +MATCH")
         self.assertIn("MLKEM768", self.group(daemon))
         self.revoke(daemon, "lane.pem")
-        wait_for(lambda: not self.gets_in(daemon, "lane"), "the refusal")
+        self.assertFalse(self.gets_in(daemon, "lane"))
         self.assertEqual(daemon.stop(), 0)
         self.assertIn("good", self.offline("--fsck", "--public-key=audit.pem"))
 

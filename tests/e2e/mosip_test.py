@@ -8,10 +8,11 @@ import unittest
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
 
-from harness import WAIT, own_port, wait_for
+from harness import WAIT, needs, own_port, wait_for
 from messages import admin
 from mosip import FROM, TO, Artemis, Mosip, Processor, bir, cbeff, face, person, seal
 from served import ADMIN, png
+from softhsm import Token
 
 GOOD = {"returnValue": "1"}
 
@@ -334,6 +335,19 @@ class PartnerTest(Mosip):
             self.share.token = token
             self.assertEqual(self.ask("insert", referenceId=token, referenceURL=url), GOOD)
         self.assertNotIn("abc123", self.mosip_log())
+
+
+@needs("softhsm", "release")
+class TokenTest(Mosip):
+    def mosip_configuration(self):
+        self.key = rsa.generate_private_key(65537, 2048)
+        self.write("partner.key", self.key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8,
+                                                         serialization.NoEncryption()).decode())
+        return super().mosip_configuration().replace("datashare:\n", 'datashare:\n  key: "%s"\n' % Token(self).move_in("partner.key", "partner"))
+
+    def test_the_partners_key_stays_in_a_token(self):
+        document = seal(self.key, person(self.ada[0]), True)
+        self.assertEqual(self.ask("insert", referenceId="ada", referenceURL=self.share.put(document)), GOOD)
 
 
 if __name__ == "__main__":

@@ -7,6 +7,7 @@ import json
 import os
 import signal
 import socket
+import ssl
 import threading
 import time
 import unittest
@@ -237,6 +238,21 @@ class PeersTest(Osia):
             self.assertIn("integrity is not checked", self.ask("POST", path, body).json["message"])
         listed = self.ask("GET", "galleries/people", headers={"Accept": "application/json;q=0.5, text/csv"})
         self.assertEqual(listed.headers.get_content_type(), "text/csv")
+
+
+class OlderClientsTest(Osia):
+    def test_tls_1_2(self):
+        self.tls.maximum_version = ssl.TLSVersion.TLSv1_2
+        with self.assertRaises(OSError):
+            self.ask("GET", "galleries")
+        wait_for(lambda: "set server.min_tls to 1.2" in self.osia_log(), "the option's name in the log")
+        self.end_gateway(self.gateway)
+        self.write("osia.yaml", self.osia_configuration().replace("server:\n", "server:\n  min_tls: 1.2\n", 1))
+        self.start_gateway()
+        self.assertEqual(self.ask("GET", "galleries").status, 200)
+        self.tls.set_ciphers("ALL:!AESGCM:!CHACHA20")
+        with self.assertRaises(OSError):
+            self.ask("GET", "galleries")
 
 
 class CallbackTest(Osia):

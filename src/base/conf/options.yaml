@@ -274,7 +274,7 @@ store.postgresql:
       kind: text_maybe
       text: >-
         How to reach the database, as libpq reads it. Name all servers, with `target_session_attrs=read-write`, and keep
-        a password in a `passfile`. Needed for `store.log: postgresql`.
+        a password in a `passfile`. `sslkey` may be a credential or a wrapped key; see KEYS. Needed for `store.log: postgresql`.
     node:
       kind: text_maybe
       text: "This daemon's name among them. No other has it, and it stays. Needed for `store.log: postgresql`."

@@ -174,6 +174,7 @@ static int conf_read_uri(const struct conf_table *l, const struct value *v)
 static int conf_read_key(const struct conf_table *l, const struct value *v)
 {
 	const bool is_usual = v->option->kind == CONF_KEY_PATH && !v->at->key;
+	const char *credentials = getenv("CREDENTIALS_DIRECTORY");
 	char name[PATH_MAX], *path;
 	bool is_missing;
 
@@ -183,6 +184,9 @@ static int conf_read_key(const struct conf_table *l, const struct value *v)
 		return store_text(l, v, v->text);
 	if (is_usual && keyfile_find_credential(v->text, name))
 		return store_text(l, v, name);
+	if (is_usual && credentials)
+		return fail_value(l, v, "%.100s/%s: %s; the unit loads it from %s or %s.cred",
+				  credentials, v->text, strerror(ENOENT), v->text, v->text);
 	path = resolve(l, v);
 	if (!path)
 		return BM_ENOMEM;

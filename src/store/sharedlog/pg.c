@@ -5,8 +5,10 @@
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/clock.h"
+#include "base/keysource.h"
 #include "base/log.h"
 
 /* From one warning of the server in the log to the next: it may repeat them with every write. */
@@ -236,6 +238,34 @@ static int pg_dial_any(struct pg *pg, const PQconninfoOption *options, int64_t d
 	return error;
 }
 
+/* libpq reads a key from a file alone, so it gets a copy of a credential or of a wrapped key. */
+static int pg_dial_with_key(struct pg *pg, PQconninfoOption *options, int64_t deadline_ns)
+{
+	PQconninfoOption *key = options;
+	struct keysource_copy copy;
+	char reason[256], *name;
+	int error;
+
+	while (key->keyword && strcmp(key->keyword, "sslkey") != 0)
+		key++;
+	name = key->val;
+	/* All else is libpq's to judge, such as the key of an engine. */
+	if (!name || (strncmp(name, KEYFILE_CREDENTIAL, strlen(KEYFILE_CREDENTIAL)) != 0 &&
+		      !keyfile_exists(name)))
+		return pg_dial_any(pg, options, deadline_ns);
+	error = keysource_copy(name, &copy);
+	if (error) {
+		keysource_explain(name, error, reason, sizeof(reason));
+		return pg_fail(pg, reason);
+	}
+	key->val = copy.fd < 0 ? name : copy.path;
+	error = pg_dial_any(pg, options, deadline_ns);
+	key->val = name;
+	if (copy.fd >= 0)
+		close(copy.fd);
+	return error;
+}
+
 int pg_open(struct pg *pg, const char *conninfo, int64_t deadline_ns)
 {
 	PQconninfoOption *options;
@@ -246,7 +276,7 @@ int pg_open(struct pg *pg, const char *conninfo, int64_t deadline_ns)
 	pg->doubted = pg->is_read = false;
 	pg->error[0] = '\0';
 	options = PQconninfoParse(conninfo, &reason);
-	error = options ? pg_dial_any(pg, options, deadline_ns) : pg_fail(pg, reason);
+	error = options ? pg_dial_with_key(pg, options, deadline_ns) : pg_fail(pg, reason);
 	PQconninfoFree(options);
 	PQfreemem(reason);
 	if (error)

@@ -8,8 +8,10 @@
 #include <unistd.h>
 
 #include <cmocka.h>
+#include <openssl/evp.h>
 
 #include "base/file.h"
+#include "store/keys/chacha.h"
 #include "store/keys/keys.h"
 #include "tempdir.h"
 
@@ -250,9 +252,26 @@ static void test_signatures(void **state)
 	keys_close(keys);
 }
 
+/* Stores were made with the library's cipher. */
+static void test_chacha_is_that_of_openssl(void **state)
+{
+	static uint8_t ours[20001], theirs[sizeof(ours)];
+	const uint8_t key[] = "thirty-two bytes \xff\x80 that differ", iv[16] = {0};
+	EVP_CIPHER_CTX *ctx = EVP_CIPHER_CTX_new();
+	int n;
+
+	(void)state;
+	assert_int_equal(EVP_EncryptInit_ex(ctx, EVP_chacha20(), NULL, key, iv), 1);
+	assert_int_equal(EVP_EncryptUpdate(ctx, theirs, &n, theirs, sizeof(theirs)), 1);
+	EVP_CIPHER_CTX_free(ctx);
+	chacha_stream(key, ours, sizeof(ours));
+	assert_memory_equal(ours, theirs, sizeof(ours));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_chacha_is_that_of_openssl),
 		cmocka_unit_test_setup_teardown(test_files_refused, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_values_follow_key_use_and_input, setup,
 						teardown),
