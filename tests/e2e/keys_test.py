@@ -113,6 +113,8 @@ class Tokens(Keys):
         self.admin(daemon, "gallery", "list", key=client, status=5)
         self.assertEqual(daemon.stop(), 0)
         self.assertIn("good", self.offline("--fsck", "--public-key=audit.pem"))
+        self.make_backup_key()
+        self.restore(self.move_in("backup.key", "backup"))
 
     def test_rsa(self):
         uri = self.new_key("RSA").replace("pin-source=" + self.path("pin"), "pin-value=s3cret&module-path=/usr/lib/softhsm/libsofthsm2.so")
