@@ -157,6 +157,7 @@ class SiemTest(Following):
             os.rename(self.path("pki/auditor" + ending), self.path("pki/siem" + ending))
         unit = read(ROOT + "/systemd/biomatchd-audit.service").decode().replace("\\\n", " ")
         command = re.search(r"^ExecStart=/usr/local/bin/(.*)", unit, re.M)[1].replace("%d", self.path("pki"))
+        command = command.replace("credential:", self.path("pki/"))
         self.spawn(*shlex.split(BUILD + "/" + re.sub("%[SL]", self.dir, command)), "--target=127.0.0.1:%d" % self.port, "--purpose=audit",
                    "--interval=20ms")
 

@@ -85,16 +85,19 @@ static bool envelope_is_on(const EVP_PKEY *key, const struct curve *curve)
 static int envelope_key_wrap(EVP_PKEY *key, struct envelope_key **out)
 {
 	struct envelope_key found = {.key = key};
-	size_t len = 0;
+	unsigned char *point = NULL;
+	size_t len;
 
 	for (size_t i = 0; key && i < CURVES; i++) {
 		if (envelope_is_on(key, &curves[i]))
 			found.curve = &curves[i];
 	}
-	if (!found.curve ||
-	    EVP_PKEY_get_octet_string_param(key, OSSL_PKEY_PARAM_ENCODED_PUBLIC_KEY, found.point,
-					    sizeof(found.point), &len) != 1 ||
-	    len != found.curve->point_len) {
+	/* Unlike the parameter of this name, this function also reads a token's key. */
+	len = found.curve ? EVP_PKEY_get1_encoded_public_key(key, &point) : 0;
+	if (len && len <= sizeof(found.point))
+		memcpy(found.point, point, len);
+	OPENSSL_free(point);
+	if (!found.curve || len != found.curve->point_len) {
 		EVP_PKEY_free(key);
 		return envelope_bad_key();
 	}

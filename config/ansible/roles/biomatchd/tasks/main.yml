@@ -25,7 +25,7 @@
 - name: Make keys and certificates, once
   ansible.builtin.command:
     argv: "{{ ['biomatch', 'init'] + (['--request'] if biomatchd_own_ca else []) + biomatchd_names }}"
-    creates: /etc/biomatchd/store.key
+    creates: /etc/biomatchd/store.key*
 
 - name: Install the configuration
   ansible.builtin.copy:
