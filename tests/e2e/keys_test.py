@@ -10,7 +10,7 @@ from unittest import mock
 
 from certified import Office
 from harness import BUILD, ROOT, WAIT, needs, run
-from softhsm import Token
+from softhsm import LIBRARY, Token
 
 PEOPLE = ROOT + "/build/samples/people/"
 
@@ -81,7 +81,8 @@ class Credentials(Keys):
 class Tokens(Keys):
     def setUp(self):
         super().setUp()
-        self.move_in = Token(self).move_in
+        self.token = Token(self)
+        self.move_in = self.token.move_in
 
     def new_key(self, algorithm):
         self.openssl("genpkey", "-algorithm", algorithm, "-out", "new.key")
@@ -114,10 +115,12 @@ class Tokens(Keys):
         self.assertEqual(daemon.stop(), 0)
         self.assertIn("good", self.offline("--fsck", "--public-key=audit.pem"))
         self.make_backup_key()
-        self.restore(self.move_in("backup.key", "backup"))
+        uri = self.move_in("backup.key", "backup")
+        self.token.allow_key_agreement("backup")
+        self.restore(uri)
 
     def test_rsa(self):
-        uri = self.new_key("RSA").replace("pin-source=" + self.path("pin"), "pin-value=s3cret&module-path=/usr/lib/softhsm/libsofthsm2.so")
+        uri = self.new_key("RSA").replace("pin-source=" + self.path("pin"), "pin-value=s3cret&module-path=" + LIBRARY)
         self.biomatch("cert", "request", "rsa", "localhost", "--use-key=" + uri)
         self.biomatch("cert", "sign", "pki/ca", "rsa.csr", "rsa", "127.0.0.1")
         self.configure("  certificate: rsa.pem\n  private_key: rsa.key\n")
