@@ -611,6 +611,59 @@ static int daemon_check_workers(const struct daemon *d, char message[DAEMON_MESS
 	return 0;
 }
 
+/* Warns of each purpose that a pack cannot hold, and returns their number. */
+static size_t daemon_judge_pack(const struct daemon *d, const char *option, const struct pack *pack)
+{
+	char reason[POLICY_MESSAGE_LEN];
+	size_t n, failed = 0;
+	const struct policy_purpose *purposes = policy_purposes(d->policy, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		if (!policy_check_purpose(d->policy, i, pack, reason))
+			continue;
+		fprintf(stderr, "warning: %s: %s cannot hold the purpose %s: %s\n", option,
+			pack->model, purposes[i].name, reason);
+		failed++;
+	}
+	return failed;
+}
+
+/* The daemon starts if the pack in use holds the policy, so the other one only gets warnings. */
+static void daemon_judge_packs(const struct daemon *d, char remark[DAEMON_MESSAGE_LEN])
+{
+	size_t failed;
+
+	*remark = '\0';
+	if (!d->staged)
+		return;
+	(void)fflush(stdout);
+	(void)daemon_judge_pack(d, "face.pack", d->pack);
+	failed = daemon_judge_pack(d, "face.staged", d->staged);
+	if (failed)
+		snprintf(remark, DAEMON_MESSAGE_LEN,
+			 "the staged pack %s cannot hold %zu of the policy's purposes, so a "
+			 "cut-over would "
+			 "be refused",
+			 d->staged->model, failed);
+}
+
+/* A new store of a daemon that follows nobody begins with face.pack. */
+static int daemon_check_first_pack(const struct daemon *d, char message[DAEMON_MESSAGE_LEN])
+{
+	char path[PATH_MAX];
+	size_t n;
+	int error = 0;
+
+	snprintf(path, sizeof(path), "%s/data.mdb", d->conf->store.path);
+	if (!d->staged || d->conf->follow.leader || d->conf->store.postgresql.conninfo ||
+	    !access(path, F_OK))
+		return 0;
+	(void)policy_purposes(d->policy, &n);
+	for (size_t i = 0; !error && i < n; i++)
+		error = policy_check_purpose(d->policy, i, d->pack, message);
+	return error;
+}
+
 int daemon_check(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 {
 	struct daemon *d = daemon_new_daemon(conf);
@@ -626,7 +679,9 @@ int daemon_check(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 	if (!error)
 		error = offline_check_models(conf, d->policy, message);
 	if (!error)
-		error = daemon_check_workers(d, message);
+		error = daemon_check_first_pack(d, message) ?: daemon_check_workers(d, message);
+	if (!error)
+		daemon_judge_packs(d, message);
 	daemon_close_parts(d, 0);
 	return error;
 }

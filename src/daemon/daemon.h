@@ -35,7 +35,10 @@ void daemon_reload(struct daemon *daemon, const char *config);
 /* Every second. False while a part hangs: do not notify the watchdog then. */
 bool daemon_tick(struct daemon *daemon);
 
-/* Checks what daemon_open would read, without opening the store or the address. */
+/*
+ * Checks what daemon_open would read, without opening the store or the address. After a success,
+ * the message is empty, or has a reservation about the staged pack.
+ */
 int daemon_check(const struct conf *conf, char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 
 /* What the transport's callbacks need; the service until its last call, the metrics until the end.

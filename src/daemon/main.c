@@ -230,7 +230,10 @@ static int main_check(const struct arguments *a, const struct conf *conf)
 	error = daemon_check(conf, message);
 	if (error)
 		return main_fail(error, message);
-	printf("%s: good\n", a->config);
+	if (*message)
+		printf("%s: usable, but %s\n", a->config, message);
+	else
+		printf("%s: good\n", a->config);
 	return EX_OK;
 }
 

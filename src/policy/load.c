@@ -1,3 +1,4 @@
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -353,6 +354,38 @@ int policy_parse(struct bytes text, const struct pack *pack, struct policy **out
 	int error = yaml_tree_parse("policy", text, &tree, message);
 
 	return error ? error : load_tree(tree, pack, out, message);
+}
+
+int policy_check_purpose(const struct policy *policy, size_t index, const struct pack *pack,
+			 char message[POLICY_MESSAGE_LEN])
+{
+	const struct yaml_value *map =
+		policy_find_key(yaml_tree_root(policy->tree), "purposes")->first;
+	/* The purpose is read again, into an arena of its own: the policy stays immutable. */
+	struct policy scratch = *policy;
+	struct policy_loader l = {.policy = &scratch, .pack = pack, .message = message};
+	struct policy_purpose purpose;
+	int error;
+
+	for (; index; index--)
+		map = map->next;
+	snprintf(message, POLICY_MESSAGE_LEN, "policy: %s", bm_error_text(BM_ENOMEM));
+	arena_init(&scratch.arena, MAX_MEMORY);
+	error = load_purpose(&l, map, &purpose);
+	arena_deinit(&scratch.arena);
+	return error;
+}
+
+double policy_least_fmr(const struct policy_purpose *p)
+{
+	double least = p->target_fmr ? policy_search_fmr(p->target_fmr, most_attempts(p)) : 1;
+
+	if (p->target_fpir && !policy_goes_by_gallery(p))
+		least = fmin(least,
+			     policy_search_fmr(p->target_fpir, p->gallery_size * p->max_frames));
+	if (p->morphs.gallery)
+		least = fmin(least, policy_search_fmr(p->morphs.bpcer, p->morphs.gallery_size));
+	return least;
 }
 
 _Static_assert(POLICY_MESSAGE_LEN == YAML_MESSAGE_LEN, "the message is handed through");

@@ -211,6 +211,15 @@ int policy_parse(struct bytes text, const struct pack *pack, struct policy **out
 		 char message[POLICY_MESSAGE_LEN]) BM_MUST_CHECK;
 void policy_close(struct policy *policy);
 
+/*
+ * Checks the purpose of this index against another pack, as policy_open would. BM_ECONF if that
+ * pack cannot hold it.
+ */
+int policy_check_purpose(const struct policy *policy, size_t index, const struct pack *pack,
+			 char message[POLICY_MESSAGE_LEN]) BM_MUST_CHECK;
+/* The least FMR of one comparison that a pack's calibration has to support for it; 1 for none. */
+double policy_least_fmr(const struct policy_purpose *purpose);
+
 /* The version the file gives itself. */
 const char *policy_version(const struct policy *policy);
 /* The whole text. */
