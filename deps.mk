@@ -152,5 +152,5 @@ LIBS_hub := -lcurl -ljansson
 DEPS_packs := base conf hub pack
 LIBS_packs := -ljansson
 
-DEPS_calibrate := base text accuracy pack face worker score conf nn hub
+DEPS_calibrate := base text accuracy pack face worker score conf nn hub policy
 LIBS_calibrate := -lcairo -ljansson -lopenblas

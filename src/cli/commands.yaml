@@ -493,8 +493,15 @@ commands:
         for `--groups` and the calibration from PICTURES, and writes a DET chart and a model card. If it fails, nothing
         of the pack is left. The gate needs python3-numpy and python3-pil.
 
+        The recogniser may be in float16 or int8, and have its weights in other files, its channels last, or several
+        outputs. The command first says how many pictures the policy takes. It ends with a verdict: the new pack beside
+        the one in use, the protections that it lacks, its safe precisions, and the purposes that it can hold.
+
         A download from a model hub honours `HF_ENDPOINT`, `HF_TOKEN`, `https_proxy` and `SSL_CERT_FILE`. It is kept in
         `~/.cache/biomatch`, or below `XDG_CACHE_HOME`, and the next run resumes one that broke.
+      --precisions PACK PICTURES: >-
+        Compares the templates of up to 300 pictures in float32 and in each other precision that this processor has.
+        With `--write` and `--source` it lists the safe ones in the pack's manifest, and workers then use no other.
       --pad PACK BONA_FIDE ATTACKS: >-
         Measures the pack's liveness model on pictures of people below BONA_FIDE and of attacks, in a directory below
         ATTACKS for each species of instrument: APCER of each and BPCER (ISO/IEC 30107-3) at thresholds from 0.1 to 0.9,

@@ -159,6 +159,9 @@ class NewPackTest(Place):
         self.assertRegex(files["manifest.yaml"], rb'(?s)layer: "PRelu_92".*weights:')
         self.assertIn(b"Measured on: hall 2: it's #1", files["README.md"])
         self.assertIn(b"| blur-1 | 0 |", files["gate.md"])
+        for text in (said, files["gate.md"].decode(), files["README.md"].decode()):
+            self.assertRegex(text, "Too few pairs show whether the recognisability check met its target.*\n.* match in 0 of 0 pairs")
+        self.assertIn("step 5 of 8, drawing faults: 0 of 2 people", said)
         self.assertEqual(os.listdir(self.path("out")), ["pack"])
         self.write("biomatchd.yaml", self.configuration().replace(PACK, self.path("out/pack")))
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/lane"), "biomatch://example/hall/lane/1")

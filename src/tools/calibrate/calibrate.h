@@ -81,11 +81,15 @@ struct look_how {
 	const char *program, *pack_dir;
 	unsigned wanted, jobs;
 	const char *precision; /* as in struct faceworker_options */
+	const bool *skipped;   /* by picture: those that are not looked at; NULL for none */
+	bool quiet; /* a pack that workers cannot run returns BM_EPACK without a message */
 };
 
 /* Looks at every picture with workers of the daemon's kind; complains where it cannot. */
 int look_at(const struct pictures *pictures, const struct pack *pack, const struct look_how *how,
 	    struct looks *out) BM_MUST_CHECK;
+/* Copies one picture's look between two lists that were made with the same options. */
+void looks_copy(struct looks *to, size_t at, const struct looks *from, size_t source);
 void looks_free(struct looks *looks);
 
 /*
@@ -170,6 +174,12 @@ int manifest_begin(struct manifest_section *section) BM_MUST_CHECK;
 int manifest_end(struct manifest_section *section, int error, const char *pack_dir,
 		 const char *name) BM_MUST_CHECK;
 
+/* The first line of a manifest whose version is derived, and that version before it is. */
+#define VERSION_HEAD "# Made by `biomatch calibrate --new`."
+#define VERSION_NONE "00000000"
+/* Derives the version in the text of such a manifest again. Any other is left as it is. */
+int version_renew(char *text) BM_MUST_CHECK;
+
 /* A line of at most MAX_TEXT bytes as a YAML scalar. Returns out. */
 char *manifest_quote(const char *text, char out[MAX_QUOTED]);
 
@@ -195,6 +205,34 @@ int crowds_make(const struct pack *pack, const char *pack_dir, const struct pict
  */
 int gate_make(const struct pack *pack, const struct look_how *how, const char *clean,
 	      const char *faulty, const char *source, bool write) BM_MUST_CHECK;
+
+#define GATE_NAME  256
+#define GATE_WORST 5
+
+/* Pairs of strangers whose pictures have the same fault, among people who were not learnt from. */
+struct gate_total {
+	double target; /* the FMR of the threshold */
+	uint64_t matches, pairs;
+	struct {
+		char name[GATE_NAME];
+		uint64_t matches, pairs;
+	} worst[GATE_WORST];
+};
+
+/* Clean pictures that were already looked at, with FACE_FEATURES. */
+struct gate_clean {
+	const struct pictures *pictures;
+	struct looks *looks; /* their recognisability is overwritten */
+};
+
+/* The same as gate_make, for such pictures. */
+int gate_make_from(const struct pack *pack, const struct look_how *how, struct gate_clean clean,
+		   const char *faulty, const char *source, bool write,
+		   struct gate_total *out) BM_MUST_CHECK;
+/* Sets the recognisability of looks with features, as workers do for a pack without a mirror. */
+void gate_judge(const struct pack *pack, struct looks *looks);
+bool gate_missed_target(const struct gate_total *total);
+void gate_print_total(FILE *to, const struct gate_total *total);
 
 /*
  * Learns the pack's measure of overprints from pictures of the same people without and with them,

@@ -2,11 +2,13 @@
 #include <stdio.h>
 
 #include "calibrate.h"
+#include "progress.h"
 
 int complain(int error, const char *format, ...)
 {
 	va_list args;
 
+	progress_erase();
 	fputs("biomatch calibrate: ", stderr);
 	va_start(args, format);
 	vfprintf(stderr, format, args);

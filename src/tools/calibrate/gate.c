@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "progress.h"
+
 #define GATE_TARGET_FMR 1e-4
 
 static const char *gate_tail(const char *path, unsigned parts)
@@ -34,8 +36,8 @@ static int gate_number(struct gate_name *names, size_t *n, size_t max, const cha
 
 static int gate_by_tail(const void *a, const void *b)
 {
-	return strcmp(gate_tail(((const struct picture *)a)->path, 2),
-		      gate_tail(((const struct picture *)b)->path, 2));
+	return strcmp(gate_tail((*(const struct picture *const *)a)->path, 2),
+		      gate_tail((*(const struct picture *const *)b)->path, 2));
 }
 
 /* FAMILY/FAULT/PERSON/FILE, of which PERSON/FILE is the clean picture's. */
@@ -43,10 +45,10 @@ static int gate_place(struct gate *gate, size_t at)
 {
 	const char *path = gate->faulty.list[at].path, *end = gate_tail(path, 2);
 	const char *fault = gate_tail(path, 3), *family = gate_tail(path, 4);
-	const struct picture *found = bsearch(&gate->faulty.list[at], gate->clean.list,
-					      gate->clean.n, sizeof(*found), gate_by_tail);
+	const struct picture *key = &gate->faulty.list[at], **found;
 	int error;
 
+	found = bsearch(&key, gate->by_tail, gate->clean.n, sizeof(*found), gate_by_tail);
 	if (!found) {
 		(void)complain(0, "%s has no clean picture of that name", path);
 		return BM_EINVAL;
@@ -59,31 +61,30 @@ static int gate_place(struct gate *gate, size_t at)
 				    (size_t)(fault - family - 1), &gate->family[at]);
 	if (error)
 		return error;
-	gate->source[at] = (size_t)(found - gate->clean.list);
-	gate->faulty.list[at].label = found->label;
+	gate->source[at] = (size_t)(*found - gate->clean.list);
+	gate->faulty.list[at].label = (*found)->label;
 	if (!gate->clean_looks.list[gate->source[at]].made)
 		gate->source[at] = SIZE_MAX;
 	return 0;
 }
 
-static int gate_look(struct gate *gate, const struct look_how *how, const char *clean,
-		     const char *faulty)
+static int gate_look(struct gate *gate, const struct look_how *how, const char *faulty)
 {
-	int error = pictures_list(clean, &gate->clean);
+	int error = pictures_list(faulty, &gate->faulty);
 
-	if (!error)
-		error = pictures_list(faulty, &gate->faulty);
 	if (error)
 		return error;
-	qsort(gate->clean.list, gate->clean.n, sizeof(*gate->clean.list), gate_by_tail);
+	gate->by_tail = calloc(gate->clean.n, sizeof(*gate->by_tail));
 	gate->source = calloc(gate->faulty.n, sizeof(*gate->source));
 	gate->fault = calloc(gate->faulty.n, sizeof(*gate->fault));
 	gate->family = calloc(gate->faulty.n, sizeof(*gate->family));
-	if (!gate->source || !gate->fault || !gate->family)
+	if (!gate->by_tail || !gate->source || !gate->fault || !gate->family)
 		return BM_ENOMEM;
-	error = look_at(&gate->clean, gate->pack, how, &gate->clean_looks);
-	if (!error)
-		error = look_at(&gate->faulty, gate->pack, how, &gate->faulty_looks);
+	for (size_t i = 0; i < gate->clean.n; i++)
+		gate->by_tail[i] = &gate->clean.list[i];
+	qsort(gate->by_tail, gate->clean.n, sizeof(*gate->by_tail), gate_by_tail);
+	progress_step("looking at the pictures with faults", gate->faulty.n, NULL);
+	error = look_at(&gate->faulty, gate->pack, how, &gate->faulty_looks);
 	for (size_t i = 0; !error && i < gate->faulty.n; i++)
 		error = gate_place(gate, i);
 	return error;
@@ -117,10 +118,9 @@ static int gate_write(const struct pack *pack, const char *pack_dir, const char 
 
 static void gate_free(struct gate *gate)
 {
-	looks_free(&gate->clean_looks);
 	looks_free(&gate->faulty_looks);
-	pictures_free(&gate->clean);
 	pictures_free(&gate->faulty);
+	free(gate->by_tail);
 	free(gate->source);
 	free(gate->fault);
 	free(gate->family);
@@ -137,15 +137,17 @@ static int gate_find_threshold(struct gate *gate)
 {
 	double smallest;
 
+	gate->total.target = GATE_TARGET_FMR;
 	if (!pack_threshold(gate->pack, GATE_TARGET_FMR, &gate->threshold, &smallest))
 		return 0;
 	printf("Measured at an FMR of %g: the calibration does not support %g.\n\n", smallest,
 	       GATE_TARGET_FMR);
+	gate->total.target = smallest;
 	return pack_threshold(gate->pack, smallest, &gate->threshold, &smallest);
 }
 
-int gate_make(const struct pack *pack, const struct look_how *how, const char *clean,
-	      const char *faulty, const char *source, bool write)
+int gate_make_from(const struct pack *pack, const struct look_how *how, struct gate_clean clean,
+		   const char *faulty, const char *source, bool write, struct gate_total *out)
 {
 	struct gate *gate = calloc(1, sizeof(*gate));
 	struct pack made = *pack;
@@ -155,24 +157,49 @@ int gate_make(const struct pack *pack, const struct look_how *how, const char *c
 	if (!gate)
 		return BM_ENOMEM;
 	gate->pack = pack;
-	if (!pack->recognisability.layer)
-		error = complain(
-			BM_EINVAL,
-			"the manifest names no map: add \"recognisability: {layer: "
-			"NAME}\", the embedding network's last that has more than a pixel");
-	else
-		error = gate_find_threshold(gate);
-	if (!error)
-		error = gate_look(gate, how, clean, faulty);
+	gate->clean = *clean.pictures;
+	gate->clean_looks = *clean.looks;
+	error = gate_find_threshold(gate) ?: gate_look(gate, how, faulty);
 	gate->dim = gate->clean_looks.n_features + 1;
 	weights = calloc(gate->dim, sizeof(*weights));
-	if (!error)
+	if (!error) {
+		progress_step("learning the recognisability check", gate->n_families + 1, "rounds");
 		error = weights ? gate_prepare(gate) : BM_ENOMEM;
+	}
 	if (!error)
 		error = gate_report(gate, weights, &made, write);
 	if (!error && write)
 		error = gate_write(&made, how->pack_dir, source);
+	*out = gate->total;
 	free(weights);
 	gate_free(gate);
+	return error;
+}
+
+int gate_make(const struct pack *pack, const struct look_how *how, const char *clean,
+	      const char *faulty, const char *source, bool write)
+{
+	struct gate_total total;
+	struct pictures pictures;
+	struct looks looks;
+	int error;
+
+	if (!pack->recognisability.layer)
+		return complain(BM_EINVAL,
+				"the manifest names no map: add \"recognisability: {layer: "
+				"NAME}\", the embedding network's last that has more than a pixel");
+	/* A mistyped directory shows before the clean pictures are looked at. */
+	error = pictures_list(faulty, &pictures);
+	pictures_free(&pictures);
+	if (!error)
+		error = pictures_list(clean, &pictures);
+	if (error)
+		return error;
+	error = look_at(&pictures, pack, how, &looks);
+	if (!error)
+		error = gate_make_from(pack, how, (struct gate_clean){&pictures, &looks}, faulty,
+				       source, write, &total);
+	looks_free(&looks);
+	pictures_free(&pictures);
 	return error;
 }

@@ -6,7 +6,6 @@
 #include "calibrate.h"
 
 #define GATE_MAX_FAMILIES 64
-#define GATE_NAME         256
 
 struct gate_name {
 	char name[GATE_NAME];
@@ -15,8 +14,9 @@ struct gate_name {
 /* Pictures with faults, and where each came from. */
 struct gate {
 	const struct pack *pack;
-	struct pictures clean, faulty;
+	struct pictures clean, faulty; /* the clean ones and their looks are borrowed */
 	struct looks clean_looks, faulty_looks;
+	const struct picture **by_tail; /* the clean ones, by PERSON/FILE */
 	size_t *source; /* of each faulty picture the clean one; SIZE_MAX where that has no face */
 	uint32_t *fault, *family;
 	struct gate_name faults[4 * GATE_MAX_FAMILIES], families[GATE_MAX_FAMILIES];
@@ -26,6 +26,7 @@ struct gate {
 	float *directions;      /* unit vectors */
 	size_t n_directions;
 	float threshold;
+	struct gate_total total;
 };
 
 /* People by halves: each second one is measured, not learnt from. */
@@ -43,5 +44,7 @@ int gate_prepare(struct gate *gate) BM_MUST_CHECK;
 int gate_learn(struct gate *gate, size_t without, float *weights, struct pack *pack) BM_MUST_CHECK;
 /* Prints what each fault costs under the pack's gate; with replace, the pack gets a new one. */
 int gate_report(struct gate *gate, float *weights, struct pack *pack, bool replace) BM_MUST_CHECK;
+void gate_add_to_total(struct gate_total *total, const char *fault, uint64_t matches,
+		       uint64_t pairs);
 
 #endif

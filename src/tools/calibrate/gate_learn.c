@@ -18,6 +18,8 @@
 /* Shares of faultless pictures that are refused as probes and as references. */
 #define GATE_PROBE     0.008
 #define GATE_REFERENCE 0.009
+/* The least limit of a manifest. With few people, some faultless pictures measure 0. */
+#define GATE_LEAST 0.001f
 /*
  * A threshold is raised by this between the two least recognisable pictures, and by nothing where
  * one of them is eight tenths of the way to the median picture. Chosen so that no fault but warps
@@ -276,11 +278,11 @@ static int gate_find_directions(struct gate *gate, float reference, size_t witho
 	return error;
 }
 
-static float gate_measure(const struct gate *gate, const float *weights, const float *features)
+static float gate_measure(size_t dim, const float *weights, const float *features)
 {
 	double sum = (double)weights[0];
 
-	for (size_t i = 1; i < gate->dim; i++)
+	for (size_t i = 1; i < dim; i++)
 		sum += (double)weights[i] * (double)features[i - 1];
 	return (float)fmin(fmax(sum, 0), 1);
 }
@@ -322,7 +324,7 @@ static void gate_measure_all(const struct gate *gate, const float *weights, stru
 {
 	for (size_t i = 0; i < looks->n; i++)
 		looks->list[i].recognisability =
-			gate_measure(gate, weights, gate_features(looks, i));
+			gate_measure(gate->dim, weights, gate_features(looks, i));
 }
 
 static void gate_limit_all(const struct pack *pack, struct looks *looks)
@@ -331,6 +333,16 @@ static void gate_limit_all(const struct pack *pack, struct looks *looks)
 		looks->list[i].recognisability =
 			fminf(looks->list[i].recognisability,
 			      pack_limit_recognisability(pack, looks->templates + i * looks->dim));
+}
+
+void gate_judge(const struct pack *pack, struct looks *looks)
+{
+	const struct pack_recognisability *gate = &pack->recognisability;
+
+	for (size_t i = 0; i < looks->n; i++)
+		looks->list[i].recognisability =
+			gate_measure(gate->n_features + 1, gate->weights, gate_features(looks, i));
+	gate_limit_all(pack, looks);
 }
 
 /* Measures every picture anew, and sets the thresholds by the clean ones that were held back. */
@@ -348,8 +360,8 @@ static int gate_apply(struct gate *gate, const float *weights, size_t without, s
 	n = gate_collect(gate, false, values);
 	to->weights = weights;
 	to->n_features = gate->dim - 1;
-	to->probe = values[(size_t)(GATE_PROBE * (double)n)];
-	to->reference = values[(size_t)(GATE_REFERENCE * (double)n)];
+	to->probe = fmaxf(values[(size_t)(GATE_PROBE * (double)n)], GATE_LEAST);
+	to->reference = fmaxf(values[(size_t)(GATE_REFERENCE * (double)n)], GATE_LEAST);
 	to->certain = (float)(GATE_CERTAIN * (double)values[n / 2] +
 			      (1 - GATE_CERTAIN) * (double)to->probe);
 	to->margin = (float)GATE_MARGIN;

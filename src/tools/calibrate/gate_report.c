@@ -1,15 +1,18 @@
 /* What each fault costs under a gate, measured on the people whom it was not learnt from. */
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "gate.h"
 #include "match/score/score.h"
+#include "progress.h"
 
 /* One fault, on the people who were held back. */
 struct gate_row {
 	size_t n, found, probes, references;
 	struct accuracy_rate fmr;
 	double fmr_clean, fnmr;
+	uint64_t pairs; /* of strangers who both have the fault */
 };
 
 static bool gate_matches(const struct gate *gate, const struct pack *pack, size_t faulty,
@@ -67,6 +70,19 @@ static void gate_choose(const struct gate *gate, const struct pack *pack, uint32
 	row->fnmr = row->probes ? lost / (double)row->probes : 0;
 }
 
+/* Counts the pairs of strangers that accuracy_measure_at compares. */
+static uint64_t gate_count_pairs(const struct accuracy_set *set)
+{
+	uint64_t pairs = 0;
+
+	for (size_t a = 0; a < set->n; a++) {
+		for (size_t b = 0; b < a; b++)
+			pairs += set->people[a] != set->people[b] &&
+				 !(set->probe_only[a] && set->probe_only[b]);
+	}
+	return pairs;
+}
+
 static int gate_rate(const struct gate *gate, const struct pack *pack, uint32_t fault,
 		     struct gate_row *row)
 {
@@ -82,6 +98,8 @@ static int gate_rate(const struct gate *gate, const struct pack *pack, uint32_t 
 	error = gated_open(pack, &gate->faulty, &gate->faulty_looks, chosen, &gated);
 	if (!error)
 		error = accuracy_measure_at(&gated.set, &gate->threshold, 1, &point);
+	if (!error)
+		row->pairs = gate_count_pairs(&gated.set);
 	gated_close(&gated);
 	free(chosen);
 	/* Where no two are left, nothing is known of their rate. */
@@ -115,7 +133,10 @@ static int gate_rate_without(struct gate *gate, size_t without, float *weights, 
 {
 	int error = gate_learn(gate, without, weights, pack);
 
-	return error ? error : gate_rate_family(gate, without, pack, rows);
+	if (!error)
+		error = gate_rate_family(gate, without, pack, rows);
+	progress_add();
+	return error;
 }
 
 static void gate_print_fault(const char *name, const struct gate_row *row,
@@ -144,13 +165,21 @@ int gate_report(struct gate *gate, float *weights, struct pack *pack, bool repla
 		error = gate_rate_without(gate, i, weights, pack, left_out);
 	if (!error && replace)
 		error = gate_rate_without(gate, SIZE_MAX, weights, pack, rows);
+	progress_erase();
 	if (!error) {
 		puts("| fault | no face used, % | refused as probe, % | as reference, % | FMR, "
 		     "same "
 		     "fault (95 %) | FMR, clean | FNMR, % | refused, left out, % | FMR, left out "
 		     "|\n|---|--:|--:|--:|--:|--:|--:|--:|--:|");
-		for (size_t i = 0; i < gate->n_faults; i++)
+		for (size_t i = 0; i < gate->n_faults; i++) {
 			gate_print_fault(gate->faults[i].name, &rows[i], &left_out[i]);
+			gate_add_to_total(
+				&gate->total, gate->faults[i].name,
+				(uint64_t)llround(rows[i].fmr.rate * (double)rows[i].pairs),
+				rows[i].pairs);
+		}
+		putchar('\n');
+		gate_print_total(stdout, &gate->total);
 	}
 	free(rows);
 	free(left_out);

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/log.h"
 #include "calibrate.h"
 #include "face/worker/faceworker.h"
 #include "progress.h"
@@ -20,7 +21,7 @@
 struct crew {
 	const struct pictures *pictures;
 	struct faceworker_options options;
-	unsigned wanted;
+	const struct look_how *how;
 	struct looks *looks;
 	atomic_size_t next;
 	atomic_int error; /* the first that concerns more than one picture */
@@ -65,7 +66,7 @@ static int look(struct crew *crew, struct faceworker *worker, size_t at, struct 
 	error = faceworker_ready(worker);
 	if (!error)
 		note(crew, at,
-		     faceworker_run(worker, data, len, crew->wanted, CLOCK_FOREVER, report)
+		     faceworker_run(worker, data, len, crew->how->wanted, CLOCK_FOREVER, report)
 			     ?: report->finding,
 		     report);
 	free(data);
@@ -80,11 +81,13 @@ static void *work(void *arg)
 	int error = report ? faceworker_open(&crew->options, &worker) : BM_ENOMEM;
 	size_t at;
 
-	if (error)
+	if (error && !(error == BM_EPACK && crew->how->quiet))
 		(void)complain(error, "%s does not start: %s", crew->options.program,
 			       bm_error_reason(error));
 	while (!error && !crew->error &&
 	       (at = atomic_fetch_add(&crew->next, 1)) < crew->pictures->n) {
+		if (crew->how->skipped && crew->how->skipped[at])
+			continue;
 		error = look(crew, worker, at, report);
 		progress_add();
 	}
@@ -100,8 +103,11 @@ static void *work(void *arg)
 static int start_and_join(struct crew *crew, unsigned jobs)
 {
 	pthread_t threads[MAX_JOBS];
+	const enum log_level level = log_get_level();
 	unsigned n = 0;
 
+	if (crew->how->quiet)
+		log_set_level(LOG_LEVEL_ERROR - 1);
 	progress_count(crew->pictures->n);
 	while (n < jobs && n < MAX_JOBS && !pthread_create(&threads[n], NULL, work, crew))
 		n++;
@@ -109,6 +115,7 @@ static int start_and_join(struct crew *crew, unsigned jobs)
 		crew->error = BM_ENOMEM;
 	for (unsigned i = 0; i < n; i++)
 		pthread_join(threads[i], NULL);
+	log_set_level(level);
 	progress_erase();
 	return crew->error;
 }
@@ -124,7 +131,7 @@ int look_at(const struct pictures *pictures, const struct pack *pack, const stru
 					.run_ms = PICTURE_MS,
 					.max_memory = MAX_MEMORY,
 					.precision = how->precision},
-			    .wanted = how->wanted,
+			    .how = how,
 			    .looks = out};
 	int error;
 
@@ -139,6 +146,18 @@ int look_at(const struct pictures *pictures, const struct pack *pack, const stru
 	if (error)
 		looks_free(out);
 	return error;
+}
+
+void looks_copy(struct looks *to, size_t at, const struct looks *from, size_t source)
+{
+	to->list[at] = from->list[source];
+	memcpy(to->templates + at * to->dim, from->templates + source * to->dim,
+	       to->dim * sizeof(float));
+	if (!to->features)
+		return;
+	memcpy(to->features + at * PACK_MAX_FEATURES, from->features + source * PACK_MAX_FEATURES,
+	       from->n_features * sizeof(float));
+	to->n_features = from->n_features;
 }
 
 void looks_free(struct looks *looks)

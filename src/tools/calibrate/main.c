@@ -47,6 +47,9 @@ enum {
 	KEY_NAME,
 	KEY_LICENCE,
 	KEY_FEED,
+	KEY_EMBEDDING,
+	KEY_IN_USE,
+	KEY_POLICY,
 	KEY_FAULTS
 };
 
@@ -108,6 +111,12 @@ static const struct argp_option option_list[] = {
 	 "The recogniser's licence [as its recipe or the hub says]", 2},
 	{"feed", KEY_FEED, "HOW", 0,
 	 "Colours, mean and scale, as in rgb,127.5,128 [the best of eight]", 2},
+	{"embedding", KEY_EMBEDDING, "NAME", 0,
+	 "The recogniser's output that is the template [the likeliest]", 2},
+	{"in-use", KEY_IN_USE, "PACK", 0,
+	 "Compare with this pack [the installed daemon's, or that of --detector]", 2},
+	{"policy", KEY_POLICY, "FILE", 0, "Judge the pack by this policy [the installed daemon's]",
+	 2},
 	{"faults", KEY_FAULTS, "N", 0,
 	 "People on whose picture faults are drawn for the gate; 0 for no gate [150]", 2},
 	{0},
@@ -192,6 +201,15 @@ static error_t arguments_parse_new(int key, const char *arg, struct argp_state *
 		break;
 	case KEY_LICENCE:
 		o->fresh.licence = arg;
+		break;
+	case KEY_EMBEDDING:
+		o->fresh.output = arg;
+		break;
+	case KEY_IN_USE:
+		o->fresh.in_use = arg;
+		break;
+	case KEY_POLICY:
+		o->fresh.policy = arg;
 		break;
 	case KEY_FEED:
 		if (trials_parse(arg, &o->fresh.feed))

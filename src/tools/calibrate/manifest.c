@@ -59,7 +59,9 @@ static int manifest_replace(const char *pack_dir, const char *section, const cha
 		fwrite(text, 1, len, memory);
 		fputs(end, memory);
 	}
-	error = memory && !fclose(memory) ? manifest_write(path, joined, size) : BM_ENOMEM;
+	error = memory && !fclose(memory) ? version_renew(joined) : BM_ENOMEM;
+	if (!error)
+		error = manifest_write(path, joined, size);
 	free(joined);
 	free(old);
 	return error;

@@ -126,6 +126,7 @@ static int precisions_try(const struct pack *pack, struct look_how how,
 	snprintf(name, sizeof(name), FACE_ONLY_PREFIX "%s", nn_precision_name(precision));
 	how.precision = name;
 	how.wanted = 0;
+	how.quiet = true;
 	error = look_at(sample, pack, &how, &looks);
 	/* A worker does not start if its first template is not a number. */
 	if (error)
@@ -186,7 +187,7 @@ void precisions_print(FILE *to, const struct precisions *all)
 		else
 			fprintf(to, " | | | %s |\n",
 				p->allowed ? "safe, as measured on another processor"
-					   : "not measured: this processor lacks it");
+					   : "not measured: not used on this processor");
 	}
 }
 

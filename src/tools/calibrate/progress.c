@@ -56,11 +56,12 @@ static void progress_show(bool stays)
 {
 	progress_erase();
 	if (progress.steps)
-		fprintf(stderr, "step %u of %u, %s: ", progress.step, progress.steps,
-			progress.name);
-	fprintf(stderr, "%zu of %zu %s", progress.done, progress.total,
-		progress.unit ?: "pictures");
-	if (progress.seen >= PROGRESS_MIN_PICTURES) {
+		fprintf(stderr, "step %u of %u, %s%s", progress.step, progress.steps, progress.name,
+			progress.total ? ": " : "");
+	if (progress.total)
+		fprintf(stderr, "%zu of %zu %s", progress.done, progress.total,
+			progress.unit ?: "pictures");
+	if (progress.seen >= PROGRESS_MIN_PICTURES && progress_left() > 0) {
 		fputs(", about ", stderr);
 		progress_print_time(progress_left());
 		fputs(" left", stderr);
@@ -85,8 +86,10 @@ void progress_plan(unsigned steps, size_t pictures)
 
 void progress_step(const char *name, size_t total, const char *unit)
 {
-	if (!progress.steps)
+	if (!progress.steps) {
+		progress_begin(total, unit);
 		return;
+	}
 	progress.step++;
 	progress.name = name;
 	progress_begin(total, unit);

@@ -11,7 +11,7 @@
 
 /* Announces the steps of a run, and the pictures that all of them pass to face workers. */
 void progress_plan(unsigned steps, size_t pictures);
-/* Begins the next step, of total units. A NULL unit stands for pictures. Needs a plan. */
+/* Begins the next step, of total units. A NULL unit stands for pictures. */
 void progress_step(const char *name, size_t total, const char *unit);
 /* Begins to count pictures, unless a planned step does that. */
 void progress_count(size_t pictures);

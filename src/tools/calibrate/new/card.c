@@ -1,5 +1,6 @@
 /* The model card. It has no date, path or person's name: the same inputs give the same bytes. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/bytes.h"
 #include "match/score/code.h"
@@ -18,12 +19,17 @@ static void card_print_origin(FILE *to, const struct draft *d)
 			o->revision);
 	fprintf(to, "| recogniser | `%s` |\n| SHA-256 | `%s` |\n| licence | %s |\n", o->file,
 		o->sha256, o->licence);
-	fprintf(to, "| input | %u by %u pixels |\n| template | %u values |\n", r->side, r->side,
-		r->dim);
+	fprintf(to, "| input | %u by %u pixels |\n| template | %u values |\n", r->imported.width,
+		r->imported.side, r->dim);
+	if (strcmp(o->sha256, r->sha256) != 0)
+		fprintf(to, "| SHA-256 after the import | `%s` |\n", r->sha256);
 	if (r->work)
 		fprintf(to, "| multiplications a face | %.3g G |\n", (double)r->work / 1e9);
 	fprintf(to, "| other networks | those of %s, licence %s |\n| digest of the pack | `%s` |\n",
 		d->base->model, d->base->licence, digest);
+	if (r->imported.changes || r->imported.n_outputs > 1)
+		fputc('\n', to);
+	import_print_changes(to, &r->imported);
 	if (*o->note)
 		fprintf(to, "\n%s\n", o->note);
 }
@@ -92,7 +98,7 @@ static void card_print_limits(FILE *to, const struct draft *d)
 		fputs("- The pack has no gate: strangers may match if their pictures share a "
 		      "fault.\n",
 		      to);
-	if (d->groups.n)
+	if (d->groups.n && d->accuracy.targets[d->accuracy.n_points - 1] <= NEW_GROUPS_FMR)
 		fputs("- The rates within groups, [groups.md](groups.md), are those of the people "
 		      "that the corrections were\n  learnt from. Expect higher ones for others.\n",
 		      to);
@@ -115,6 +121,9 @@ int card_write(const struct draft *d)
 		"# Model card: %s\n\nFor whoever approves this pack: where it comes from, and what "
 		"was measured.\n\n",
 		d->pack->model);
+	fputs("## Verdict\n\n", to);
+	verdict_print(to, d);
+	fputc('\n', to);
 	card_print_origin(to, d);
 	fputs("\n## Colours, mean and scale\n\nA sample enters as (sample - mean) / scale. d' is "
 	      "the distance of the two mean scores in standard deviations.\n\n",

@@ -8,9 +8,6 @@
 #include "face/nn/nn.h"
 #include "new.h"
 
-/* Bytes of the pack's digest that are its version. */
-#define DRAFT_VERSION 4
-
 const char *const draft_colours[] = {[PACK_BGR] = "bgr", [PACK_RGB] = "rgb", [PACK_GREY] = "grey"};
 
 static int draft_copy(const struct draft *d, const char *from, const char *name)
@@ -36,7 +33,6 @@ int draft_copy_models(const struct draft *d)
 	const char *const files[][2] = {
 		{d->base->detector.file, "model/detector.onnx"},
 		{d->base->landmarks.file, "model/landmarks.onnx"},
-		{d->origin.path, "model/embedding.onnx"},
 		{access(licence, F_OK) ? NULL : licence, "LICENSE.detector"},
 	};
 	int error = 0;
@@ -96,46 +92,43 @@ static void draft_print_base(FILE *to, const struct pack *base)
 		draft_print_liveness(to, base);
 }
 
-static int draft_write_version(struct draft *d, const struct pack_model *embedding,
-			       const char *version)
+static void draft_print(FILE *to, const struct draft *d, const struct pack_model *embedding)
 {
-	const char *path = PATH_IN(d->dir, "manifest.yaml");
 	char both[MAX_TEXT + 1], licence[MAX_QUOTED];
-	FILE *to = fopen(path, "we");
 
-	if (!to)
-		return complain(BM_EIO, "%s cannot be written: %m", path);
 	snprintf(both, sizeof(both), "%s AND %s", d->origin.licence, d->base->licence);
 	manifest_quote(strcasecmp(d->origin.licence, d->base->licence) ? both : d->base->licence,
 		       licence);
-	fputs("# Made by `biomatch calibrate --new`. README.md is the model card.\n", to);
-	fprintf(to, "name: \"%s\"\nversion: \"%s\"\nlicence: %s\ndimension: %u\n",
-		d->options->name ?: d->origin.name, version, licence, d->recogniser.dim);
+	fputs(VERSION_HEAD " README.md is the model card.\n", to);
+	fprintf(to, "name: \"%s\"\nversion: \"" VERSION_NONE "\"\nlicence: %s\ndimension: %u\n",
+		d->options->name ?: d->origin.name, licence, d->recogniser.dim);
 	draft_print_base(to, d->base);
 	draft_print_model(to, "embedding", embedding);
 	if (*d->recogniser.layer)
 		fprintf(to, "\nrecognisability:\n  layer: \"%s\"\n", d->recogniser.layer);
 	fputc('\n', to);
-	return fclose(to) ? complain(BM_EIO, "%s cannot be written: %m", path) : draft_reload(d);
 }
 
-/* The version follows from the digest, so packs with different templates have different names. */
+/* The version is derived when the first section is added. */
 int draft_write(struct draft *d, const struct trial *feed)
 {
-	struct pack_model embedding = {.width = d->recogniser.side,
-				       .height = d->recogniser.side,
+	const char *path = PATH_IN(d->dir, "manifest.yaml");
+	struct pack_model embedding = {.width = d->recogniser.imported.side,
+				       .height = d->recogniser.imported.side,
 				       .colour = feed->colour,
 				       .mean = feed->mean,
 				       .scale = feed->scale};
-	char version[2 * DRAFT_VERSION + 1];
-	int error = bytes_from_hex(d->origin.sha256, embedding.sha256, PACK_SHA256_LEN);
+	int error = bytes_from_hex(d->recogniser.sha256, embedding.sha256, PACK_SHA256_LEN);
+	FILE *to;
 
-	if (!error)
-		error = draft_write_version(d, &embedding, "0");
 	if (error)
 		return error;
-	bytes_to_hex(d->pack->digest, DRAFT_VERSION, version);
-	return draft_write_version(d, &embedding, version);
+	to = fopen(path, "we");
+	if (to)
+		draft_print(to, d, &embedding);
+	if (!to || fclose(to))
+		return complain(BM_EIO, "%s cannot be written: %m", path);
+	return draft_reload(d);
 }
 
 int draft_reload(struct draft *d)

@@ -1,6 +1,8 @@
 /* The pictures with faults that a gate is learnt from; scripts/faults draws them. */
+#include <fcntl.h>
 #include <fnmatch.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -8,6 +10,7 @@
 
 #include "base/file.h"
 #include "new.h"
+#include "tools/calibrate/progress.h"
 
 /* The script has no decoder for HEIF and AVIF. */
 static bool faulty_can_use(const struct draft *d, size_t at)
@@ -41,19 +44,40 @@ static void faulty_list(struct draft *d, FILE *to)
 	}
 }
 
-static int faulty_draw(const char *list, const char *out)
+/* The script prints the number of faults, and then a line for each person. Closes fd. */
+static void faulty_follow(struct draft *d, int fd)
+{
+	FILE *from = fdopen(fd, "r");
+	char line[32];
+
+	if (!from) {
+		close(fd);
+		return;
+	}
+	if (fgets(line, sizeof(line), from))
+		d->n_faults = strtoul(line, NULL, 10);
+	while (fgets(line, sizeof(line), from))
+		progress_add();
+	fclose(from);
+}
+
+static int faulty_draw(struct draft *d, const char *list, const char *out)
 {
 	char script[PATH_MAX];
-	int status = -1;
+	int status = -1, ends[2];
 	pid_t child;
 
 	path_of_own(script, "../share/biomatch/faults", "../../scripts/faults");
+	if (pipe2(ends, O_CLOEXEC))
+		return complain(BM_EIO, "%s cannot be started: %m", script);
 	child = fork();
 	if (!child) {
-		if (!prctl(PR_SET_PDEATHSIG, SIGKILL))
+		if (!prctl(PR_SET_PDEATHSIG, SIGKILL) && dup2(ends[1], STDOUT_FILENO) >= 0)
 			execl(script, script, "--eyes", list, out, NULL);
 		_exit(127);
 	}
+	close(ends[1]);
+	faulty_follow(d, ends[0]);
 	if (child > 0 && waitpid(child, &status, 0) == child && !status)
 		return 0;
 	return complain(BM_EIO,
@@ -75,5 +99,7 @@ int faulty_make(struct draft *d, const char *scratch)
 		return complain(
 			BM_EINVAL,
 			"faults cannot be drawn on HEIF or AVIF; convert the pictures to PNG");
-	return faulty_draw(list, PATH_IN(scratch, "faulty"));
+	if (d->n_faulty)
+		progress_step("drawing faults", d->n_faulty, "people");
+	return faulty_draw(d, list, PATH_IN(scratch, "faulty"));
 }

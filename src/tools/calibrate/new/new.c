@@ -6,13 +6,26 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "tools/calibrate/progress.h"
+
 #define NEW_DEFAULT_PACK "packs/faceplugin-0.0.1"
 
 struct making {
 	struct draft draft;
 	const char *scratch;
-	char id[MAX_NAME + 1], plain[MAX_TEXT + 1], source[MAX_QUOTED];
+	char plain[MAX_TEXT + 1], source[MAX_QUOTED];
 };
+
+static int new_check_groups(const struct draft *d, double pairs)
+{
+	if (!d->groups.n || pairs * NEW_GROUPS_FMR >= ACCURACY_MIN_FALSE_MATCHES)
+		return 0;
+	return complain(
+		BM_EINVAL,
+		"groups are compared at an FMR of 1e-3, which takes at least %zu pictures with a "
+		"usable face; add more people, or leave out --groups",
+		needs_pictures(NEW_GROUPS_FMR));
+}
 
 static int new_read_pictures(struct making *m)
 {
@@ -23,12 +36,16 @@ static int new_read_pictures(struct making *m)
 
 	if (!realpath(o->pictures, d->root))
 		return complain(BM_EIO, "%s cannot be read: %m", o->pictures);
-	error = pictures_list(d->root, &d->pictures) ?: trials_check(&d->pictures);
+	error = pictures_list(d->root, &d->pictures) ?: trials_choose(d);
+	if (error)
+		return error;
+	needs_print(d);
+	error = trials_check(d);
 	if (!error && o->groups)
-		error = groups_read(o->groups, &d->pictures, &d->groups);
+		error = groups_read(o->groups, &d->pictures, &d->groups)
+				?: new_check_groups(d, (double)d->n_pairs);
 	if (!error)
 		error = digest_pictures(&d->pictures, d->pictures_sha256);
-	snprintf(m->id, sizeof(m->id), "pictures-%.8s", d->pictures_sha256);
 	snprintf(text, sizeof(text), "%zu pictures of %zu people, origin not stated", d->pictures.n,
 		 d->pictures.n_labels);
 	snprintf(m->plain, sizeof(m->plain), "%s", o->source ?: text);
@@ -47,11 +64,12 @@ static int new_open_base(struct making *m)
 		path_of_own(d->base_dir, "../share/biomatch/" NEW_DEFAULT_PACK,
 			    "../" NEW_DEFAULT_PACK);
 	if (pack_open_draft(d->base_dir, true, &d->base, message))
-		return complain(
-			BM_EPACK,
-			"%s; --detector=PACK names the directory of a pack whose detector is used",
-			message);
-	return 0;
+		return complain(BM_EPACK,
+				"%s; --detector=PACK names the directory of a pack whose detector "
+				"is used, and "
+				"neither a network's file nor a model on a hub",
+				message);
+	return needs_open(d);
 }
 
 /* Without looks nothing is drawn, but a missing library shows now and not after an hour. */
@@ -65,50 +83,122 @@ static int new_get_recogniser(struct making *m)
 	struct draft *d = &m->draft;
 	const struct recogniser *r = &d->recogniser;
 	struct origin *origin = &d->origin;
-	int error = origin_find(d->options->recogniser, origin);
+	int error = origin_find(d->options->recogniser, origin) ?: draft_copy_models(d);
 
 	if (!error)
-		error = recogniser_inspect(origin, &d->recogniser);
+		error = recogniser_import(origin, d->options->output,
+					  PATH_IN(d->dir, "model/embedding.onnx"), &d->recogniser);
 	if (error)
 		return error;
 	if (d->options->licence || !*origin->licence)
 		snprintf(origin->licence, sizeof(origin->licence), "%s",
 			 d->options->licence ?: "NOASSERTION");
-	printf("%s: %u by %u pixels to %u values, licence %s\n\n", origin->file, r->side, r->side,
-	       r->dim, origin->licence);
-	if (d->options->faults && !*r->layer)
-		return complain(BM_EINVAL,
-				"%s has no named feature map that a gate could read; --faults=0 "
-				"makes a pack without a gate",
-				origin->file);
-	return draft_copy_models(d);
+	printf("%s: %u by %u pixels to %u values, licence %s\n", origin->file, r->imported.width,
+	       r->imported.side, r->dim, origin->licence);
+	import_print_changes(stdout, &r->imported);
+	putchar('\n');
+	if (!d->options->faults || *r->layer)
+		return 0;
+	if (!r->work)
+		return complain(
+			BM_EINVAL,
+			"the built-in kernels cannot run %s (%s), and the recognisability check "
+			"needs them; --faults=0 tries OpenCV, for a pack without that check",
+			origin->file, r->not_built_in);
+	return complain(
+		BM_EINVAL,
+		"%s has no feature map of up to %d channels that the recognisability check could "
+		"read; --faults=0 makes a pack without that check",
+		origin->file, PACK_MAX_FEATURES / 2);
+}
+
+/* Counts the steps below that show their progress, and the pictures that they look at. */
+static int new_plan(struct making *m)
+{
+	struct draft *d = &m->draft;
+	const size_t faults = d->options->faults;
+	const size_t people = faults < d->pictures.n_labels ? faults : d->pictures.n_labels;
+	const size_t precisions = d->recogniser.work ? precisions_count() : 0;
+
+	progress_plan(5 + (faults ? 3 : 0) + (d->groups.n ? 1 : 0),
+		      (trials_count(d) + precisions - 1) * d->n_tried + 2 * d->pictures.n +
+			      people * d->n_faults);
+	/* The pack is calibrated in float32. Each picture is looked at once, for every step. */
+	d->how.precision = PRECISIONS_EXACT;
+	d->how.wanted = faults ? FACE_FEATURES : 0;
+	return 0;
 }
 
 static int new_choose_feed(struct making *m)
 {
-	int error = trials_run(&m->draft);
+	struct draft *d = &m->draft;
+	int error;
 
-	if (!error)
-		trials_print(stdout, &m->draft);
-	return error;
+	progress_step("trying colours, mean and scale", trials_count(d) * d->n_tried, NULL);
+	error = trials_run(d);
+	if (error)
+		return error;
+	trials_print(stdout, d);
+	putchar('\n');
+	if (!d->recogniser.work)
+		complain(0, "warning: OpenCV has to run this network, which is slower: %s",
+			 d->recogniser.not_built_in);
+	return 0;
 }
 
+static int new_choose_precisions(struct making *m)
+{
+	struct draft *d = &m->draft;
+	const struct pictures sample = {.list = d->tried, .n = d->n_tried};
+
+	progress_step("comparing precisions",
+		      d->recogniser.work ? precisions_count() * sample.n : 0, NULL);
+	return precisions_measure(d->pack, d->how, &sample, &d->tried_looks, &d->precisions)
+		       ?: precisions_write(d->pack, d->dir, &d->precisions, m->source) ?: draft_reload(d);
+}
+
+/* An id that ends in the version changes with it. */
 static int new_calibrate(struct making *m)
 {
 	struct draft *d = &m->draft;
-	const struct calibration c = {d->options->id ?: m->id, m->source, &d->accuracy};
+	char id[MAX_NAME + 1];
+	const struct calibration c = {d->options->id ?: id, m->source, &d->accuracy};
 	int error = calibration_measure(d->pack, &d->pictures, &d->looks, &d->accuracy);
 
+	snprintf(id, sizeof(id), "pictures-%.8s-%s", d->pictures_sha256, d->pack->version);
 	return error ?: calibration_write(d->dir, &c) ?: draft_reload(d);
 }
 
 static int new_measure(struct making *m)
 {
 	struct draft *d = &m->draft;
+	struct look_how how = d->how;
+	bool *tried = calloc(d->pictures.n, sizeof(*tried));
+	int error;
 
-	printf("Calibrating on %zu pictures of %zu people.\n", d->pictures.n, d->pictures.n_labels);
-	looks_free(&d->looks);
-	return look_at(&d->pictures, d->pack, &d->how, &d->looks) ?: new_calibrate(m);
+	if (!tried)
+		return BM_ENOMEM;
+	for (size_t i = 0; i < d->n_tried; i++)
+		tried[d->tried_at[i]] = true;
+	how.skipped = tried;
+	progress_step("calibrating", d->pictures.n - d->n_tried, NULL);
+	error = look_at(&d->pictures, d->pack, &how, &d->looks);
+	free(tried);
+	for (size_t i = 0; !error && i < d->n_tried; i++)
+		looks_copy(&d->looks, d->tried_at[i], &d->tried_looks, i);
+	return error ?: new_calibrate(m) ?: new_check_groups(d, (double)d->accuracy.non_mates);
+}
+
+static int new_measure_in_use(struct making *m)
+{
+	struct draft *d = &m->draft;
+	struct look_how how = d->options->how;
+
+	how.pack_dir = d->in_use_dir;
+	progress_step("measuring the pack in use", d->pictures.n, NULL);
+	return look_at(&d->pictures, d->in_use, &how, &d->in_use_looks)
+		       ?: calibration_measure(d->in_use, &d->pictures, &d->in_use_looks,
+					      &d->in_use_accuracy);
 }
 
 /* What a step prints becomes a page of the card. The GNU C library lets stdout be assigned. */
@@ -131,19 +221,27 @@ static int new_learn_gate(struct making *m)
 	struct draft *d = &m->draft;
 	struct look_how how = d->how;
 
-	how.wanted = FACE_FEATURES;
+	/* The many pictures with faults are looked at as the service would. */
+	how.precision = NULL;
 	puts("# Error rates under faults\n");
-	return gate_make(d->pack, &how, d->root, PATH_IN(m->scratch, "faulty"), m->source, true)
+	return gate_make_from(d->pack, &how, (struct gate_clean){&d->pictures, &d->looks},
+			      PATH_IN(m->scratch, "faulty"), m->source, true, &d->gate)
 		       ?: draft_reload(d);
 }
 
 /* The gate needs a calibration, and changes which pairs the calibration has. */
 static int new_add_gate(struct making *m)
 {
-	if (!m->draft.options->faults)
+	struct draft *d = &m->draft;
+	int error;
+
+	if (!d->options->faults)
 		return 0;
-	puts("Learning the gate for recognisable faces; this is the longest step.");
-	return faulty_make(&m->draft, m->scratch) ?: new_record(m, "gate.md", new_learn_gate) ?: new_measure(m);
+	error = faulty_make(d, m->scratch) ?: new_record(m, "gate.md", new_learn_gate);
+	if (error)
+		return error;
+	gate_judge(d->pack, &d->looks);
+	return new_calibrate(m);
 }
 
 static int new_learn_groups(struct making *m)
@@ -159,6 +257,7 @@ static int new_learn_groups(struct making *m)
 	return error ? error : groups_report(d->pack, &d->pictures, &d->looks, &d->groups);
 }
 
+/* If the gate has refused the few pairs that were to spare, the run is not lost for that. */
 static int new_add_groups(struct making *m)
 {
 	const struct draft *d = &m->draft;
@@ -167,33 +266,52 @@ static int new_add_groups(struct making *m)
 
 	if (!d->groups.n)
 		return 0;
-	if (pack_threshold(d->pack, 1e-3, &score, &smallest))
-		return complain(BM_EINVAL,
-				"groups are compared at an FMR of 1e-3, and these pictures support "
-				"%g; add more people, or leave out --groups",
-				smallest);
-	puts("Learning the corrections for groups.");
+	progress_step("learning the corrections for groups", 0, "groups");
+	if (pack_threshold(d->pack, NEW_GROUPS_FMR, &score, &smallest))
+		return complain(
+			0, "warning: too few pictures are recognisable to learn corrections for "
+			   "groups; add more people");
 	return new_record(m, "groups.md", new_learn_groups);
 }
 
 static int new_report(struct making *m)
 {
-	const struct draft *d = &m->draft;
+	struct draft *d = &m->draft;
+	int error;
 
+	progress_step("comparing the packs", 0, "groups");
+	error = compare_packs(d, &d->comparison) ?: figure_write(d->dir, d->pack, &d->accuracy) ?: card_write(d);
+	if (error)
+		return error;
 	putchar('\n');
 	calibration_print_losses(stdout, d->pack, &d->looks);
 	calibration_print_rates(stdout, &d->accuracy);
-	printf("\n%s supports an FMR down to %.0e for one comparison.\n", d->pack->model,
-	       d->accuracy.targets[d->accuracy.n_points - 1]);
-	return figure_write(d->dir, d->pack, &d->accuracy) ?: card_write(d);
+	putchar('\n');
+	verdict_print(stdout, d);
+	return 0;
+}
+
+static void new_free(struct draft *d)
+{
+	free(d->comparison.rows);
+	looks_free(&d->looks);
+	looks_free(&d->tried_looks);
+	looks_free(&d->in_use_looks);
+	groups_free(&d->groups);
+	pictures_free(&d->pictures);
+	if (d->policy)
+		policy_close(d->policy);
+	pack_close(d->in_use);
+	pack_close(d->pack);
+	pack_close(d->base);
 }
 
 static int new_run_steps(const char *scratch, const void *arg)
 {
 	static int (*const steps[])(struct making *) = {
-		new_read_pictures,  new_open_base,   new_check_script,
-		new_get_recogniser, new_choose_feed, new_measure,
-		new_add_gate,       new_add_groups,  new_report,
+		new_open_base,      new_read_pictures, new_check_script,      new_get_recogniser,
+		new_plan,           new_choose_feed,   new_choose_precisions, new_measure,
+		new_measure_in_use, new_add_gate,      new_add_groups,        new_report,
 	};
 	struct making m = {.draft.options = arg, .scratch = scratch};
 	struct draft *d = &m.draft;
@@ -208,11 +326,7 @@ static int new_run_steps(const char *scratch, const void *arg)
 	d->how.pack_dir = path_join(d->dir, scratch, "pack");
 	for (size_t i = 0; !error && i < sizeof(steps) / sizeof(steps[0]); i++)
 		error = steps[i](&m);
-	looks_free(&d->looks);
-	groups_free(&d->groups);
-	pictures_free(&d->pictures);
-	pack_close(d->pack);
-	pack_close(d->base);
+	new_free(d);
 	return error == BM_ENOMEM ? complain(error, "out of memory") : error;
 }
 
@@ -221,8 +335,6 @@ int new_make(const struct new_options *options)
 	int error = scratch_run(options->pack, new_run_steps, options);
 
 	if (!error)
-		printf("The pack is in %s. Read its README.md, then name it as face.staged or "
-		       "face.pack.\n",
-		       options->pack);
+		printf("\nThe pack is in %s. Its README.md has this verdict.\n", options->pack);
 	return error;
 }

@@ -5,11 +5,16 @@
 #ifndef TOOLS_CALIBRATE_NEW_NEW_H
 #define TOOLS_CALIBRATE_NEW_NEW_H
 
+#include "policy/policy.h"
 #include "tools/calibrate/calibrate.h"
+#include "tools/calibrate/import/import.h"
+#include "tools/calibrate/precisions.h"
 
 #define NEW_HEX_LEN     (2 * PACK_SHA256_LEN + 1)
 #define NEW_MAX_LICENCE 127
 #define NEW_FAULTS      150
+/* The FMR at which groups are corrected. */
+#define NEW_GROUPS_FMR 1e-3
 
 /* How pixels are fed to a recogniser, and how well it then separates people. */
 struct trial {
@@ -22,6 +27,7 @@ struct trial {
 struct new_options {
 	const char *pack, *recogniser, *pictures;
 	const char *detector, *name, *licence, *groups, *id, *source; /* NULL: not given */
+	const char *output, *in_use, *policy;                         /* the same */
 	unsigned faults;   /* people whose picture is copied with faults; 0 for no gate */
 	struct trial feed; /* without a scale, all usual ones are tried */
 	struct look_how how;
@@ -54,16 +60,37 @@ int digest_file(const char *path, char out[NEW_HEX_LEN]) BM_MUST_CHECK;
 /* Of the contents, and of which pictures show the same person; not of any name. */
 int digest_pictures(const struct pictures *pictures, char out[NEW_HEX_LEN]) BM_MUST_CHECK;
 
-/* What a recogniser's file says about it. */
+/* A recogniser as it is in the pack. */
 struct recogniser {
-	unsigned side, channels, dim;
-	uint64_t work;   /* multiplications a face; 0 where only OpenCV can run it */
-	char layer[256]; /* its last feature map; empty where none can be read */
+	struct import_result imported; /* without its file */
+	unsigned dim;
+	uint64_t work;                     /* multiplications a face; 0 if only OpenCV can run it */
+	char not_built_in[NN_MESSAGE_LEN]; /* the reason for that */
+	char layer[IMPORT_NAME_LEN];       /* its last feature map; empty if none can be read */
+	char sha256[NEW_HEX_LEN];
 };
 
-int recogniser_inspect(const struct origin *origin, struct recogniser *out) BM_MUST_CHECK;
+/* Writes the plain file to path. output names the template among several; NULL to guess. */
+int recogniser_import(const struct origin *origin, const char *output, const char *path,
+		      struct recogniser *out) BM_MUST_CHECK;
 
-#define MAX_TRIALS 8
+#define MAX_TRIALS      8
+#define TRIALS_PICTURES 300
+
+/* The new pack beside the one in use. Each pair of numbers has them in that order. */
+struct comparison {
+	double target; /* the FMR that both thresholds are set for */
+	struct comparison_row {
+		const char *name;
+		size_t people;
+		bool has_mates, has_strangers;
+		double refused[2], fnmr[2];
+		struct accuracy_rate fmr[2], difference; /* of the FNMR: new less in use */
+	} * rows;                                        /* everybody, then each group */
+	size_t n;
+	bool has_own;
+	struct accuracy_point own; /* of the pack in use, at its own threshold */
+};
 
 /* A pack while it is made. */
 struct draft {
@@ -76,17 +103,31 @@ struct draft {
 	struct origin origin;
 	struct recogniser recogniser;
 	struct trial trials[MAX_TRIALS]; /* the best first */
-	size_t n_trials, n_tried;        /* n_tried: pictures */
+	size_t n_trials;
+	/* The pictures of the trials, their places among all, and their looks in the best trial. */
+	struct picture tried[TRIALS_PICTURES];
+	size_t tried_at[TRIALS_PICTURES], n_tried;
+	struct looks tried_looks;
+	struct precisions precisions;
 	struct pictures pictures;
+	size_t n_pairs, n_mated; /* pairs of strangers, and people with several pictures */
 	char pictures_sha256[NEW_HEX_LEN];
 	struct groups groups;
 	struct looks looks;
 	struct accuracy accuracy;
-	size_t n_faulty; /* people */
+	size_t n_faults, n_faulty; /* kinds of faults, and people */
+	struct gate_total gate;
+	char in_use_dir[PATH_MAX], policy_path[PATH_MAX];
+	struct policy *policy; /* NULL if none was found */
+	struct pack *in_use;
+	struct looks in_use_looks;
+	struct accuracy in_use_accuracy;
+	struct comparison comparison;
 };
 
 extern const char *const draft_colours[];
 
+/* Makes the pack's directory, with the networks of the base. */
 int draft_copy_models(const struct draft *draft) BM_MUST_CHECK;
 /* Writes a manifest that has the networks alone, and loads it. */
 int draft_write(struct draft *draft, const struct trial *feed) BM_MUST_CHECK;
@@ -94,14 +135,32 @@ int draft_reload(struct draft *draft) BM_MUST_CHECK;
 
 /* Reads COLOURS,MEAN,SCALE; BM_EINVAL, without a message. */
 int trials_parse(const char *text, struct trial *out) BM_MUST_CHECK;
+/* Counts the pairs, and chooses the pictures of the trials. */
+int trials_choose(struct draft *draft) BM_MUST_CHECK;
 /* Refuses pictures that are too few for the trials or for a calibration. */
-int trials_check(const struct pictures *pictures) BM_MUST_CHECK;
+int trials_check(const struct draft *draft) BM_MUST_CHECK;
+/* Returns how many ways to feed pixels are tried. */
+size_t trials_count(const struct draft *draft);
 /* Tries the usual ways to feed pixels, and leaves the best one in the manifest. */
 int trials_run(struct draft *draft) BM_MUST_CHECK;
 void trials_print(FILE *to, const struct draft *draft);
 
 /* Writes copies of some pictures with faults to SCRATCH/faulty; none before there are looks. */
 int faulty_make(struct draft *draft, const char *scratch) BM_MUST_CHECK;
+
+/* Opens the pack in use and the policy. */
+int needs_open(struct draft *draft) BM_MUST_CHECK;
+/* Returns the least pictures whose calibration supports this FMR. */
+size_t needs_pictures(double fmr);
+/* Returns those for the whole policy, or 0. */
+size_t needs_most(const struct draft *draft);
+/* Prints which rate the pictures support, and how many each purpose takes. */
+void needs_print(const struct draft *draft);
+
+/* The caller frees the rows, also after a failure. */
+int compare_packs(const struct draft *draft, struct comparison *out) BM_MUST_CHECK;
+void compare_print(FILE *to, const struct draft *draft);
+void verdict_print(FILE *to, const struct draft *draft);
 
 /* Writes the model card, README.md. */
 int card_write(const struct draft *draft) BM_MUST_CHECK;

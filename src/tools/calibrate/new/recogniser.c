@@ -1,154 +1,204 @@
-/* Reads from an ONNX file what a manifest has to say about a recogniser. */
+/* Imports a recogniser into the pack, and finds what a manifest has to say about it. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/file.h"
-#include "face/nn/onnx/onnx.h"
 #include "new.h"
 
-/* Where the file leaves the size open: that of ArcFace and its successors. */
-#define RECOGNISER_SIDE 112
-/* Nodes before the end among which the last feature map is looked for. */
-#define RECOGNISER_TAIL 24
+/* Room for weights that are read, dequantised and transposed. */
+#define RECOGNISER_MAX_MEMORY ((size_t)4 * NN_MAX_BYTES)
 
 struct inspection {
-	struct bytes file;
-	struct onnx_graph graph;
+	const struct origin *origin;
+	struct recogniser *recogniser;
+	struct bytes published;
 	struct nn_room *room;
 	char message[NN_MESSAGE_LEN];
 };
 
-/* Older files list their constants as inputs, too. */
-static const struct onnx_end *recogniser_find_input(const struct onnx_graph *graph)
+/* What the built-in kernels make of a file. */
+struct inspected {
+	size_t dim;
+	uint64_t work;
+	bool has_map; /* the layer is one that the recognisability check can read */
+};
+
+/* Reads a file beside the network, on this machine or on its hub. */
+static int recogniser_read_weights(void *ctx, const char *location, uint8_t **data, size_t *len)
 {
-	const struct onnx_end *input = NULL;
+	const struct origin *network = ((const struct inspection *)ctx)->origin;
+	const char *from = *network->repository ? network->file : network->path;
+	const int folder = (int)(strrchr(from, '/') ? strrchr(from, '/') + 1 - from : 0);
+	struct origin beside = *network;
+	int error = 0;
 
-	for (unsigned i = 0; i < graph->n_inputs; i++) {
-		unsigned t = 0;
-
-		while (t < graph->n_tensors &&
-		       !onnx_same(graph->tensors[t].name, graph->inputs[i].name))
-			t++;
-		if (t < graph->n_tensors)
-			continue;
-		if (input)
-			return NULL;
-		input = &graph->inputs[i];
+	if (*network->repository) {
+		snprintf(beside.file, sizeof(beside.file), "%.*s%s", folder, from, location);
+		*beside.sha256 = '\0';
+		error = hub_fetch(&beside);
+	} else {
+		snprintf(beside.path, sizeof(beside.path), "%.*s%s", folder, from, location);
 	}
-	return input;
-}
-
-static int recogniser_read_ends(struct onnx_reader *reader, const struct onnx_graph *graph,
-				struct recogniser *out)
-{
-	const struct onnx_end *in = recogniser_find_input(graph);
-
-	if (!in || in->rank != 4 || (in->dim[1] != 1 && in->dim[1] != 3) || !graph->n_outputs)
-		return onnx_fail(reader, BM_EINVAL,
-				 "its input is not one picture with the channels first");
-	out->channels = in->dim[1];
-	out->side = in->dim[2] ?: RECOGNISER_SIDE;
-	if (in->dim[2] != in->dim[3] || out->side < 16 || out->side > 2048)
-		return onnx_fail(reader, BM_EINVAL, "its input has %u by %u pixels", in->dim[3],
-				 in->dim[2]);
-	out->dim = graph->outputs->rank > 1 ? graph->outputs->dim[1] : 0;
-	return 0;
-}
-
-static int recogniser_open(struct inspection *in, const struct recogniser *r, struct nn **out)
-{
-	const struct nn_options options = {.room = in->room,
-					   .width = r->side,
-					   .height = r->side,
-					   .max_work = UINT64_MAX / 2,
-					   .inner = *r->layer ? r->layer : NULL};
-
-	return nn_open(in->file.data, in->file.len, &options, out, in->message);
-}
-
-/* The last node whose output has more than one pixel. Loading the network is what gives shapes. */
-static int recogniser_find_layer(struct inspection *in, struct recogniser *r)
-{
-	for (unsigned back = 2; back <= RECOGNISER_TAIL && back <= in->graph.n_nodes; back++) {
-		const struct bytes name = in->graph.nodes[in->graph.n_nodes - back].name;
-		size_t len = 0, channels = 0;
-		struct nn *net;
-		int error;
-
-		if (!name.len || name.len >= sizeof(r->layer))
-			continue;
-		snprintf(r->layer, sizeof(r->layer), "%.*s", (int)name.len, name.data);
-		error = strpbrk(r->layer, "\"\\\n") ? BM_EINVAL : recogniser_open(in, r, &net);
-		if (error == BM_ENOMEM)
-			return error;
-		if (error)
-			continue;
-		(void)nn_output(net, r->layer, &len, &channels);
-		nn_close(net);
-		if (channels > 1 && len > channels && 2 * channels <= PACK_MAX_FEATURES)
-			return 0;
-	}
-	*r->layer = '\0';
-	return 0;
-}
-
-/* A network that needs what is not built in is left to the workers' OpenCV. */
-static int recogniser_load(struct inspection *in, struct recogniser *r)
-{
-	size_t len = 0, channels = 0;
-	struct nn *net;
-	int error = recogniser_open(in, r, &net);
-
-	if (error == BM_EINVAL)
-		return complain(0, "warning: OpenCV has to run this network, which is slower: %s",
-				in->message);
 	if (error)
 		return error;
-	(void)nn_output(net, NULL, &len, &channels);
-	r->dim = (unsigned)len;
-	r->work = nn_work(net);
+	error = file_read(beside.path, 2 * (size_t)NN_MAX_BYTES, data, len);
+	if (error == BM_EINVAL)
+		return complain(error, "%s is too large: a recogniser may have %u MiB in float32",
+				beside.path, NN_MAX_BYTES >> 20);
+	if (error)
+		return complain(error,
+				"the weights of %s are in %s, which cannot be read: %m; put that "
+				"file beside it",
+				network->file, beside.path);
+	return 0;
+}
+
+static int recogniser_load(struct inspection *in, struct bytes file, const char *layer,
+			   struct inspected *out)
+{
+	const unsigned side = in->recogniser->imported.side;
+	const struct nn_options options = {.room = in->room,
+					   .width = side,
+					   .height = side,
+					   .max_work = NN_MAX_WORK,
+					   .inner = *layer ? layer : NULL};
+	size_t len = 0, channels = 0;
+	struct nn *net;
+	int error = nn_open(file.data, file.len, &options, &net, in->message);
+
+	*out = (struct inspected){0};
+	if (error)
+		return error;
+	(void)nn_output(net, NULL, &out->dim, &channels);
+	out->work = nn_work(net);
+	out->has_map = *layer && nn_output(net, layer, &len, &channels) && channels > 1 &&
+		       len > channels && 2 * channels <= PACK_MAX_FEATURES;
 	nn_close(net);
 	return 0;
 }
 
-static int recogniser_read(struct inspection *in, struct recogniser *out)
+/* Finds the last node whose output has more than one pixel. Loading the network gives the shapes.
+ */
+static int recogniser_find_layer(struct inspection *in, struct bytes plain)
 {
-	struct nn_space space;
-	struct onnx_reader reader = {&space, in->message};
-	int error = nn_space_open(&space, NN_MAX_MEMORY);
+	struct recogniser *r = in->recogniser;
+	struct inspected found;
 
-	if (error)
-		return error;
-	error = onnx_read(&reader, in->file, &in->graph);
-	if (!error)
-		error = recogniser_read_ends(&reader, &in->graph, out) ?: recogniser_load(in, out);
-	if (!error && (!out->dim || out->dim % 16 || out->dim > PACK_MAX_DIM))
-		error = onnx_fail(&reader, BM_EINVAL, "its output has %u values", out->dim);
-	if (!error && out->work)
-		error = recogniser_find_layer(in, out);
-	nn_space_close(&space);
+	for (unsigned i = 0; i < r->imported.n_layers; i++) {
+		if (recogniser_load(in, plain, r->imported.layers[i], &found) == BM_ENOMEM)
+			return BM_ENOMEM;
+		if (!found.has_map)
+			continue;
+		strcpy(r->layer, r->imported.layers[i]);
+		break;
+	}
+	return 0;
+}
+
+/* A network that needs what is not built in is left to the workers' OpenCV. */
+static int recogniser_measure(struct inspection *in)
+{
+	struct recogniser *r = in->recogniser;
+	struct inspected found;
+	int error =
+		recogniser_load(in, (struct bytes){r->imported.file, r->imported.len}, "", &found);
+
+	r->dim = error ? r->imported.dim : (unsigned)found.dim;
+	r->work = found.work;
+	snprintf(r->not_built_in, sizeof(r->not_built_in), "%s", error ? in->message : "");
+	if (error == BM_EINVAL && r->dim)
+		return 0;
+	if (error && error != BM_ENOMEM)
+		snprintf(r->imported.message, IMPORT_MESSAGE_LEN, "%s", in->message);
 	return error;
 }
 
-int recogniser_inspect(const struct origin *origin, struct recogniser *out)
+static bool recogniser_fits(const struct recogniser *r)
+{
+	return r->dim && r->dim % 16 == 0 && r->dim <= PACK_MAX_DIM;
+}
+
+/* Tries the outputs, the likeliest first, until one has the size of a template. */
+static int recogniser_convert(struct inspection *in, const char *output)
+{
+	struct import_source source = {.file = in->published,
+				       .read = recogniser_read_weights,
+				       .ctx = in,
+				       .max_memory = RECOGNISER_MAX_MEMORY,
+				       .output = output};
+	struct recogniser *r = in->recogniser;
+	unsigned first = 0;
+
+	do {
+		int error;
+
+		free(r->imported.file);
+		error = import_convert(&source, &r->imported) ?: recogniser_measure(in);
+		if (error || recogniser_fits(r))
+			return error;
+		first = first ?: r->dim;
+	} while (!output && ++source.rank < r->imported.n_outputs);
+	snprintf(r->imported.message, IMPORT_MESSAGE_LEN,
+		 "its output has %u values%s; name a network that returns 16 to %d, a multiple of "
+		 "16",
+		 first, source.rank > 1 ? ", and no other output is a template" : "", PACK_MAX_DIM);
+	return BM_EINVAL;
+}
+
+/* A file that workers run as it is stays as it is, so that its SHA-256 is the publisher's. */
+static bool recogniser_is_plain(struct inspection *in)
+{
+	const struct recogniser *r = in->recogniser;
+	struct inspected found;
+
+	return r->work && r->imported.is_first &&
+	       !recogniser_load(in, in->published, r->layer, &found) && found.dim == r->dim &&
+	       found.has_map == !!*r->layer &&
+	       (r->imported.n_outputs == 1 || found.work <= r->work);
+}
+
+static int recogniser_write(struct inspection *in, const char *path)
+{
+	struct recogniser *r = in->recogniser;
+	struct bytes file = {r->imported.file, r->imported.len};
+	int error = r->work ? recogniser_find_layer(in, file) : 0;
+
+	if (error)
+		return error;
+	if (recogniser_is_plain(in)) {
+		file = in->published;
+		r->imported.changes = 0;
+	}
+	return digest_bytes(file.data, file.len, r->sha256)
+		       ?: manifest_write(path, (const char *)file.data, file.len);
+}
+
+int recogniser_import(const struct origin *origin, const char *output, const char *path,
+		      struct recogniser *out)
 {
 	static const char pointer[] = "version https://git-lfs";
-	struct inspection in = {0};
+	struct inspection in = {.origin = origin, .recogniser = out};
 	uint8_t *data;
-	int error = file_read(origin->path, NN_MAX_BYTES, &data, &in.file.len);
+	int error = file_read(origin->path, NN_MAX_BYTES, &data, &in.published.len);
 
-	*out = (struct recogniser){0};
+	memset(out, 0, sizeof(*out));
 	if (error)
 		return complain(error, "%s cannot be read: %m; a recogniser may have %u MiB",
 				origin->path, NN_MAX_BYTES >> 20);
-	in.file.data = data;
-	error = nn_room_open(&in.room) ?: recogniser_read(&in, out);
-	if (error && !strncmp((char *)data, pointer, strlen(pointer)))
+	in.published.data = data;
+	error = nn_room_open(&in.room) ?: recogniser_convert(&in, output);
+	if (!error)
+		error = recogniser_write(&in, path);
+	else if (!strncmp((char *)data, pointer, strlen(pointer)))
 		complain(0, "%s is a pointer of Git LFS; run git lfs pull", origin->file);
-	else if (error && error != BM_ENOMEM)
-		complain(0,
-			 "%s is not a usable recogniser: %s; name a float32 ONNX network that "
-			 "turns one square picture into 16 to %d values, a multiple of 16",
-			 origin->file, in.message, PACK_MAX_DIM);
+	else if (*out->imported.message && out->imported.width != out->imported.side)
+		complain(0, "%s, for %u by %u pixels, is not a usable recogniser: %s", origin->file,
+			 out->imported.width, out->imported.side, out->imported.message);
+	else if (*out->imported.message)
+		complain(0, "%s is not a usable recogniser: %s", origin->file,
+			 out->imported.message);
+	free(out->imported.file);
+	out->imported.file = NULL;
 	nn_room_close(in.room);
 	free(data);
 	return error;

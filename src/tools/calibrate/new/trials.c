@@ -12,7 +12,6 @@
 #include "new.h"
 
 #define TRIALS_MIN_PEOPLE 8
-#define TRIALS_PICTURES   300
 #define TRIALS_PER_PERSON 3
 /* What the two laxest points of a calibration need. */
 #define TRIALS_MIN_PAIRS (20 * ACCURACY_MIN_FALSE_MATCHES)
@@ -26,53 +25,52 @@ static const struct trial trials_ranges[MAX_TRIALS / 2] = {
 	{.mean = 127.5f, .scale = 1},
 };
 
-/* The number of pictures of each person. */
-static size_t *trials_count(const struct pictures *pictures)
+/* The sample has the first pictures of people who have several. The paths are borrowed. */
+int trials_choose(struct draft *d)
 {
-	size_t *counts = calloc(pictures->n_labels, sizeof(*counts));
+	const struct pictures *all = &d->pictures;
+	size_t *left = calloc(all->n_labels, sizeof(*left));
 
-	for (size_t i = 0; counts && i < pictures->n; i++)
-		counts[pictures->list[i].label]++;
-	return counts;
+	if (!left)
+		return BM_ENOMEM;
+	for (size_t i = 0; i < all->n; i++)
+		left[all->list[i].label]++;
+	for (size_t i = 0; i < all->n_labels; i++) {
+		d->n_mated += left[i] > 1;
+		d->n_pairs += left[i] * (all->n - left[i]);
+		left[i] = left[i] < 2 ? 0 : TRIALS_PER_PERSON;
+	}
+	d->n_pairs /= 2;
+	for (size_t i = 0; i < all->n && d->n_tried < TRIALS_PICTURES; i++) {
+		if (!left[all->list[i].label])
+			continue;
+		left[all->list[i].label]--;
+		d->tried_at[d->n_tried] = i;
+		d->tried[d->n_tried++] = all->list[i];
+	}
+	free(left);
+	return 0;
 }
 
-int trials_check(const struct pictures *pictures)
+int trials_check(const struct draft *d)
 {
-	size_t *counts = trials_count(pictures), people = 0, pairs = 0;
+	const size_t most = needs_most(d);
 
-	if (!counts)
-		return BM_ENOMEM;
-	for (size_t i = 0; i < pictures->n_labels; i++) {
-		people += counts[i] > 1;
-		pairs += counts[i] * (pictures->n - counts[i]);
-	}
-	free(counts);
-	if (people >= TRIALS_MIN_PEOPLE && pairs / 2 >= TRIALS_MIN_PAIRS)
+	if (d->n_mated >= TRIALS_MIN_PEOPLE && d->n_pairs >= TRIALS_MIN_PAIRS)
 		return 0;
 	return complain(BM_EINVAL,
 			"too few people to calibrate: %zu with several pictures (%d are needed), "
 			"and %zu non-mate pairs (%d); add a directory of pictures for each person, "
-			"some 800 pictures in all for an FMR of 1e-4",
-			people, TRIALS_MIN_PEOPLE, pairs / 2, TRIALS_MIN_PAIRS);
+			"at least %zu pictures in all for %s",
+			d->n_mated, TRIALS_MIN_PEOPLE, d->n_pairs, TRIALS_MIN_PAIRS,
+			most ?: needs_pictures(1e-4), most ? "the policy" : "an FMR of 1e-4");
 }
 
-/* The first pictures of people who have several. The paths are borrowed. */
-static int trials_choose(const struct pictures *all, struct pictures *out)
+size_t trials_count(const struct draft *d)
 {
-	size_t *left = trials_count(all);
-
-	if (!left)
-		return BM_ENOMEM;
-	for (size_t i = 0; i < all->n_labels; i++)
-		left[i] = left[i] < 2 ? 0 : TRIALS_PER_PERSON;
-	for (size_t i = 0; i < all->n && out->n < TRIALS_PICTURES; i++) {
-		if (!left[all->list[i].label])
-			continue;
-		left[all->list[i].label]--;
-		out->list[out->n++] = all->list[i];
-	}
-	free(left);
-	return 0;
+	if (d->options->feed.scale > 0)
+		return 1;
+	return d->recogniser.imported.channels == 1 ? MAX_TRIALS / 2 : MAX_TRIALS;
 }
 
 /* Returns the number of mate pairs. */
@@ -105,40 +103,65 @@ static double trials_score(const struct pictures *sample, const struct looks *lo
 	return n[1];
 }
 
-/* Ranks one more trial. After the first, a network may fail on values that it is not made for. */
+static int trials_refuse(const struct draft *d, int error)
+{
+	const struct recogniser *r = &d->recogniser;
+
+	if (error != BM_EPACK || r->work)
+		return complain(error, "the face worker cannot run %s; the lines above say why",
+				d->origin.file);
+	return complain(
+		error,
+		"%s, for %u by %u pixels, is not a usable recogniser: %s, and OpenCV cannot "
+		"run it either; export it without that node",
+		d->origin.file, r->imported.width, r->imported.side, r->not_built_in);
+}
+
+/* Keeps the looks of the best trial, so that its pictures need not be looked at again. */
+static void trials_rank(struct draft *d, const struct trial *t, struct looks *looks)
+{
+	size_t at = d->n_trials++;
+
+	for (; at && d->trials[at - 1].separation < t->separation; at--)
+		d->trials[at] = d->trials[at - 1];
+	d->trials[at] = *t;
+	looks_free(at ? looks : &d->tried_looks);
+	if (!at)
+		d->tried_looks = *looks;
+}
+
+/* After the first trial, a network may fail on values that it is not made for. */
 static int trials_try(struct draft *d, const struct pictures *sample, struct trial feed,
 		      enum pack_colour colour)
 {
 	struct trial t = {.colour = colour, .mean = feed.mean, .scale = feed.scale};
-	size_t at = d->n_trials++;
+	const bool first = !d->n_trials;
+	struct look_how how = d->how;
 	struct looks looks;
 	int error = draft_write(d, &t);
 
 	if (error)
 		return error;
-	error = look_at(sample, d->pack, &d->how, &looks);
-	if (error && !at)
-		return complain(error, "the face worker cannot run %s; the lines above say why",
-				d->origin.file);
+	how.quiet = !first || !d->recogniser.work;
+	error = look_at(sample, d->pack, &how, &looks);
+	if (error && first)
+		return trials_refuse(d, error);
 	if (error && error != BM_EPACK)
 		return error;
 	error = 0;
-	if (trials_score(sample, &looks, &t) < TRIALS_MIN_PEOPLE && !at) {
+	if (trials_score(sample, &looks, &t) < TRIALS_MIN_PEOPLE && first) {
 		calibration_print_losses(stderr, d->pack, &looks);
 		error = complain(BM_EINVAL, "too few pictures have a usable face; use pictures "
 					    "that show one face each");
 	}
-	looks_free(&looks);
-	for (; at && d->trials[at - 1].separation < t.separation; at--)
-		d->trials[at] = d->trials[at - 1];
-	d->trials[at] = t;
+	trials_rank(d, &t, &looks);
 	return error;
 }
 
 static int trials_try_all(struct draft *d, const struct pictures *sample)
 {
 	const struct trial *stated = &d->options->feed;
-	const bool grey = d->recogniser.channels == 1;
+	const bool grey = d->recogniser.imported.channels == 1;
 	int error = 0;
 
 	if (stated->scale > 0 && grey != (stated->colour == PACK_GREY))
@@ -170,13 +193,9 @@ int trials_parse(const char *text, struct trial *out)
 
 int trials_run(struct draft *d)
 {
-	struct picture list[TRIALS_PICTURES];
-	struct pictures sample = {.list = list};
-	int error = trials_choose(&d->pictures, &sample);
+	const struct pictures sample = {.list = d->tried, .n = d->n_tried};
+	int error = trials_try_all(d, &sample);
 
-	d->n_tried = sample.n;
-	if (!error)
-		error = trials_try_all(d, &sample);
 	if (!error && d->trials[0].separation < TRIALS_MIN_SEPARATION)
 		error = complain(BM_EINVAL,
 				 "%s does not tell these people apart (d' is %.2f at best, %.1f is "

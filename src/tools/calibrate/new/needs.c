@@ -1,0 +1,167 @@
+/* The pack and the policy that are in use, and how many pictures that policy takes. */
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/conf/yaml.h"
+#include "new.h"
+
+#define NEEDS_ETC "/etc/biomatchd"
+
+/* Copies a path from the installed configuration. Leaves out as it is if that names none. */
+static void needs_read_path(const struct yaml_tree *conf, const char *section, const char *key,
+			    char out[PATH_MAX])
+{
+	const struct yaml_value *v = yaml_tree_root(conf)->first;
+
+	while (v && strcmp(v->key, section) != 0)
+		v = v->next;
+	for (v = v && v->kind == YAML_MAP ? v->first : NULL; v; v = v->next) {
+		if (v->text && !strcmp(v->key, key))
+			snprintf(out, PATH_MAX, "%s%s", *v->text == '/' ? "" : NEEDS_ETC "/",
+				 v->text);
+	}
+}
+
+/* A program in a build tree goes by that tree, and an installed one by the daemon's configuration.
+ */
+static void needs_find(struct draft *d)
+{
+	static const char shipped[] = "../../config/policy.yaml";
+	char message[YAML_MESSAGE_LEN];
+	struct yaml_tree *conf;
+
+	strcpy(d->in_use_dir, d->base_dir);
+	if (access(path_of_own(d->policy_path, shipped, shipped), R_OK)) {
+		strcpy(d->policy_path, NEEDS_ETC "/policy.yaml");
+		if (!yaml_tree_open(NEEDS_ETC "/biomatchd.yaml", &conf, message)) {
+			needs_read_path(conf, "face", "pack", d->in_use_dir);
+			needs_read_path(conf, "policy", "file", d->policy_path);
+			yaml_tree_close(conf);
+		}
+	}
+	if (d->options->in_use)
+		snprintf(d->in_use_dir, PATH_MAX, "%s", d->options->in_use);
+	if (d->options->policy)
+		snprintf(d->policy_path, PATH_MAX, "%s", d->options->policy);
+}
+
+int needs_open(struct draft *d)
+{
+	/* The policy is read for a pack that supports everything, and judged by the new one later.
+	 */
+	static const struct pack any = {.landmarks_kind = PACK_LANDMARKS_68,
+					.n_liveness = 1,
+					.calibration = {{1, 0}, {1e-300, 1}},
+					.calibration_len = 2};
+	char message[PACK_MESSAGE_LEN], given[PATH_MAX];
+
+	needs_find(d);
+	if (pack_open_draft(d->in_use_dir, true, &d->in_use, message))
+		return complain(BM_EPACK, "%s; --in-use=PACK names the pack to compare with",
+				message);
+	if (!d->options->policy && !realpath(strcpy(given, d->policy_path), d->policy_path))
+		return 0;
+	if (!d->options->policy && access(d->policy_path, R_OK))
+		return 0;
+	if (policy_open(d->policy_path, &any, &d->policy, message))
+		return complain(BM_ECONF, "%s; --policy=FILE names the policy to judge by",
+				message);
+	return 0;
+}
+
+/* Returns a calibration's target of this index: 1, 0.5 and 0.2 times each power of ten. */
+static double needs_target(unsigned index)
+{
+	return (double[]){1, 0.5, 0.2}[index % 3] / pow(10, (double)(index / 3) + 1);
+}
+
+size_t needs_pictures(double fmr)
+{
+	unsigned index = 1;
+	double n, unit;
+
+	while (index + 1 < 2 * ACCURACY_MAX_POINTS && needs_target(index) > fmr)
+		index++;
+	n = sqrt(2 * ACCURACY_MIN_FALSE_MATCHES / needs_target(index)) + 1;
+	/* Two digits, rounded up. */
+	unit = pow(10, floor(log10(n)) - 1);
+	return (size_t)(ceil(n / unit) * unit);
+}
+
+static size_t needs_of_purpose(const struct policy_purpose *purpose)
+{
+	const double fmr = policy_least_fmr(purpose);
+
+	return fmr < 1 ? needs_pictures(fmr) : 0;
+}
+
+/* Returns the least number of pictures above this one that a purpose takes, or 0. */
+static size_t needs_next(const struct policy *policy, size_t above)
+{
+	size_t n, least = 0;
+	const struct policy_purpose *purposes = policy_purposes(policy, &n);
+
+	for (size_t i = 0; i < n; i++) {
+		const size_t pictures = needs_of_purpose(&purposes[i]);
+
+		if (pictures > above && (!least || pictures < least))
+			least = pictures;
+	}
+	return least;
+}
+
+size_t needs_most(const struct draft *d)
+{
+	size_t most = 0;
+
+	for (size_t next; d->policy && (next = needs_next(d->policy, most));)
+		most = next;
+	return most;
+}
+
+static void needs_print_purposes(const struct draft *d, size_t pictures)
+{
+	size_t n;
+	const struct policy_purpose *purposes = policy_purposes(d->policy, &n);
+	const char *before = ":";
+
+	printf("- %zu pictures", pictures);
+	if (pictures > d->pictures.n)
+		printf(", %zu more", pictures - d->pictures.n);
+	for (size_t i = 0; i < n; i++) {
+		if (needs_of_purpose(&purposes[i]) != pictures)
+			continue;
+		printf("%s %s (FMR %.1e)", before, purposes[i].name,
+		       policy_least_fmr(&purposes[i]));
+		before = ",";
+	}
+	putchar('\n');
+}
+
+void needs_print(const struct draft *d)
+{
+	unsigned n = 0;
+
+	while (n < ACCURACY_MAX_POINTS &&
+	       needs_target(n) * (double)d->n_pairs >= ACCURACY_MIN_FALSE_MATCHES)
+		n++;
+	printf("%zu pictures of %zu people make %zu pairs of strangers. ", d->pictures.n,
+	       d->pictures.n_labels, d->n_pairs);
+	if (n)
+		printf("At best they support an FMR of %.0e.\n", needs_target(n - 1));
+	else
+		puts("They support no FMR.");
+	if (!d->policy)
+		printf("No policy was found; --policy=FILE names one. An FMR of 1e-04 takes at "
+		       "least "
+		       "%zu pictures, and 2e-06 takes %zu.\n",
+		       needs_pictures(1e-4), needs_pictures(2e-6));
+	else if (needs_most(d))
+		printf("The policy %s takes at least %zu pictures with a usable face:\n",
+		       d->policy_path, needs_most(d));
+	for (size_t pictures = 0; d->policy && (pictures = needs_next(d->policy, pictures));)
+		needs_print_purposes(d, pictures);
+	putchar('\n');
+}

@@ -1,0 +1,190 @@
+/* What `--new` ends with, and the card begins with: whether the new pack should replace the one in
+ * use. */
+#include <string.h>
+
+#include "new.h"
+
+/* A protection, and how a pack gets it. */
+struct verdict_protection {
+	bool (*has)(const struct pack *pack);
+	const char *text;
+};
+
+static bool verdict_has_check(const struct pack *pack)
+{
+	return pack->recognisability.weights;
+}
+
+static bool verdict_has_crowds(const struct pack *pack)
+{
+	return pack->n_crowds;
+}
+
+static bool verdict_has_mirror(const struct pack *pack)
+{
+	return pack->mirror.zoom > 0;
+}
+
+static bool verdict_has_overprints(const struct pack *pack)
+{
+	return pack->overprints.weights;
+}
+
+static bool verdict_has_remainders(const struct pack *pack)
+{
+	return pack->remainders.n;
+}
+
+static bool verdict_has_liveness(const struct pack *pack)
+{
+	return pack->n_liveness;
+}
+
+static const struct verdict_protection verdict_protections[] = {
+	{verdict_has_check,
+	 "the recognisability check: strangers may match if their pictures share "
+	 "a fault. `--faults` learns it"},
+	{verdict_has_crowds, "crowds: strangers of one origin, sex or age may match far more often "
+			     "than promised. `--groups` learns them"},
+	{verdict_has_overprints,
+	 "overprints: strangers under the same stamp or watermark may match. "
+	 "`biomatch calibrate --overprints` learns them"},
+	{verdict_has_mirror, "mirror: a second view of each face, for fewer false non-matches. Add "
+			     "`mirror: {}`, and calibrate again"},
+	{verdict_has_remainders, "remainders: the morph check finds fewer morphs. `biomatch "
+				 "calibrate --morphs` measures them"},
+	{verdict_has_liveness,
+	 "liveness: presentation attacks are not noticed. `--detector` names a "
+	 "pack that has it"},
+};
+
+/* Returns how many protections the pack in use has and the new one lacks. */
+static unsigned verdict_print_protections(FILE *to, const struct draft *d)
+{
+	unsigned lacking = 0, lost = 0;
+
+	for (size_t i = 0; i < sizeof(verdict_protections) / sizeof(verdict_protections[0]); i++) {
+		const struct verdict_protection *p = &verdict_protections[i];
+
+		if (p->has(d->pack))
+			continue;
+		fprintf(to, "%s- %s.%s\n",
+			lacking++ ? "" : "The new pack lacks these protections:\n\n", p->text,
+			p->has(d->in_use) ? " The pack in use has this." : "");
+		lost += p->has(d->in_use);
+	}
+	if (d->pack->n_crowds && d->pack->n_crowds < d->in_use->n_crowds)
+		fprintf(to,
+			"- It has %zu crowds, for the groups above alone. The pack in use has "
+			"%zu.\n",
+			d->pack->n_crowds, d->in_use->n_crowds);
+	return lost;
+}
+
+/* Prints the purposes that the pack can hold, and returns how many it cannot. */
+static size_t verdict_print_held(FILE *to, const struct draft *d, size_t n,
+				 const struct policy_purpose *purposes)
+{
+	char message[POLICY_MESSAGE_LEN];
+	size_t held = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		if (!policy_check_purpose(d->policy, i, d->pack, message))
+			fprintf(to, "%s %s",
+				held++ ? "," : "It can hold these purposes:", purposes[i].name);
+	}
+	fputs(held ? ".\n" : "It can hold no purpose.\n", to);
+	return n - held;
+}
+
+/* Returns how many purposes the pack cannot hold. The card names no path. */
+static size_t verdict_print_policy(FILE *to, const struct draft *d)
+{
+	const double least = d->accuracy.targets[d->accuracy.n_points - 1];
+	const struct policy_purpose *purposes;
+	char message[POLICY_MESSAGE_LEN];
+	size_t n, failed;
+
+	fprintf(to, "%s supports an FMR down to %.0e for one comparison.\n", d->pack->model, least);
+	if (!d->policy) {
+		fputs("It was judged by no policy; `biomatchd --check-config` does that.\n", to);
+		return 0;
+	}
+	purposes = policy_purposes(d->policy, &n);
+	fprintf(to, "It was judged by version %s of the policy of %s.\n", policy_version(d->policy),
+		policy_deployment(d->policy));
+	failed = verdict_print_held(to, d, n, purposes);
+	fputs(failed ? "It cannot hold these:\n\n" : "", to);
+	for (size_t i = 0; i < n; i++) {
+		const double fmr = policy_least_fmr(&purposes[i]);
+		const char *reason;
+
+		if (!policy_check_purpose(d->policy, i, d->pack, message))
+			continue;
+		reason = strstr(message, ": ");
+		if (fmr < least)
+			fprintf(to, "- %s needs an FMR of %.1e, and so at least %zu pictures.\n",
+				purposes[i].name, fmr, needs_pictures(fmr));
+		else
+			fprintf(to, "- %s%s.\n", purposes[i].name, reason ?: "");
+	}
+	return failed;
+}
+
+static const char *verdict_of_accuracy(const struct comparison_row *all)
+{
+	if (all->has_mates && all->difference.high < 0)
+		return "It misses fewer people than the pack in use";
+	if (all->has_mates && all->difference.low > 0)
+		return "It is worse than the pack in use: it misses more people";
+	return "These pictures do not show that it is better or worse than the pack in use";
+}
+
+/* Prints the groups for which it is worse, and returns how many rows of the comparison are. */
+static size_t verdict_print_groups(FILE *to, const struct comparison *c)
+{
+	size_t worse = c->rows[0].difference.low > 0;
+
+	for (const struct comparison_row *row = c->rows + 1; row < c->rows + c->n; row++) {
+		const bool misses = row->has_mates && row->difference.low > 0;
+		const bool matches = row->has_strangers && row->fmr[0].low > row->fmr[1].high;
+
+		if (misses || matches)
+			fprintf(to, "- In the group %s it %s.\n", row->name,
+				misses ? "misses more people" : "matches more strangers");
+		worse += misses || matches;
+	}
+	return worse;
+}
+
+void verdict_print(FILE *to, const struct draft *d)
+{
+	const bool missed = d->n_faulty && gate_missed_target(&d->gate);
+	size_t failed, worse;
+	unsigned lost;
+
+	compare_print(to, d);
+	fputc('\n', to);
+	lost = verdict_print_protections(to, d);
+	fputc('\n', to);
+	precisions_print(to, &d->precisions);
+	fputc('\n', to);
+	if (d->n_faulty) {
+		gate_print_total(to, &d->gate);
+		fputc('\n', to);
+	}
+	failed = verdict_print_policy(to, d);
+	fprintf(to, "\nVerdict on %s:\n\n- %s.\n", d->pack->model,
+		verdict_of_accuracy(d->comparison.rows));
+	worse = verdict_print_groups(to, &d->comparison);
+	if (lost)
+		fprintf(to, "- It lacks %u of the protections of the pack in use.\n", lost);
+	if (missed)
+		fputs("- Its recognisability check missed its target.\n", to);
+	if (failed)
+		fprintf(to, "- It cannot hold %zu of the policy's purposes.\n", failed);
+	fputs(failed || worse || missed
+		      ? "- Do not put it in the place of the pack in use as it is.\n"
+		      : "- Try it on your own traffic as face.staged, before it decides.\n",
+	      to);
+}
