@@ -20,6 +20,8 @@
  * back without listing them as freed by that transaction.
  */
 #define SPILL_PAGES 65536
+/* After a commit, so many of LMDB's buffers are zeroed at most. */
+#define BUFFERS_MAX 128
 /* What a function that takes free pages returns once it has all that it looks for. */
 #define TAKEN_ALL MDB_NOTFOUND
 
@@ -179,6 +181,28 @@ static void scrub_include_spared(struct scrub *s)
 	s->wants_all = false;
 }
 
+/*
+ * LMDB uses the buffers of a commit's pages again as they are, so the unused parts of the next
+ * pages would have to be cleared with a second write. A transaction that is aborted takes these
+ * buffers for values of one page, and fills them with zeros. If that fails, the second write does
+ * the work.
+ */
+static void scrub_zero_buffers(struct scrub *s)
+{
+	const size_t n = s->written + 4 < BUFFERS_MAX ? s->written + 4 : BUFFERS_MAX;
+	MDB_val zeros = {s->page_size - PAGE_HEADER, s->zeros};
+	MDB_dbi tables;
+	MDB_txn *txn;
+	int rc;
+
+	if (mdb_txn_begin(s->env, NULL, 0, &txn))
+		return;
+	rc = mdb_dbi_open(txn, NULL, 0, &tables);
+	for (uint8_t key = 0; !rc && key < n; key++)
+		rc = mdb_put(txn, tables, &(MDB_val){sizeof(key), &key}, &zeros, MDB_NOOVERWRITE);
+	mdb_txn_abort(txn);
+}
+
 static int scrub_follow_commit(struct scrub *s, size_t txn)
 {
 	int rc = txn == s->txn + 1 ? scrub_sort_freed(s, txn) : MDB_CORRUPTED;
@@ -194,6 +218,7 @@ static int scrub_follow_commit(struct scrub *s, size_t txn)
 		return rc;
 	s->txn = txn;
 	scrub_include_spared(s);
+	scrub_zero_buffers(s);
 	return 0;
 }
 

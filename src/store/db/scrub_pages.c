@@ -22,7 +22,6 @@
  */
 _Static_assert(MDB_VERSION_MAJOR == 0 && MDB_VERSION_MINOR == 9, "the page format of LMDB 0.9");
 
-#define HEADER      16
 #define NODE_HEADER 8
 #define IS_BRANCH   0x01
 #define IS_LEAF     0x02
@@ -33,7 +32,7 @@ _Static_assert(MDB_VERSION_MAJOR == 0 && MDB_VERSION_MINOR == 9, "the page forma
 #define TABLE_ROOT  40
 #define MAGIC       0xBEEFC0DE
 #define FORMAT      1
-#define META_TABLES (HEADER + 24)
+#define META_TABLES (PAGE_HEADER + 24)
 #define META_LAST   (META_TABLES + 2 * TABLE_LEN)
 #define META_TXN    (META_LAST + 8)
 #define NO_ROOT     SIZE_MAX
@@ -62,6 +61,10 @@ static int scrub_zero(struct scrub *s, size_t number, const uint8_t *page, size_
 {
 	if (!memcmp(page + from, s->zeros, to - from))
 		return 0;
+	while (!page[from])
+		from++;
+	while (!page[to - 1])
+		to--;
 	s->wrote = true;
 	if (pwrite(s->fd, s->zeros, to - from, (off_t)(number * s->page_size + from)) !=
 	    (ssize_t)(to - from))
@@ -86,7 +89,7 @@ static int read_run(struct scrub *s, size_t first, size_t len, size_t *run)
 	*run = page_get(s->value + 12, 4);
 	return page_get(s->value, sizeof(size_t)) != first ||
 			       page_get(s->value + 10, 2) != IS_OVERFLOW ||
-			       *run > s->pages - first || HEADER + len > *run * s->page_size
+			       *run > s->pages - first || PAGE_HEADER + len > *run * s->page_size
 		       ? MDB_CORRUPTED
 		       : 0;
 }
@@ -116,7 +119,7 @@ static int read_node_page(struct scrub *s, size_t number, unsigned depth, struct
 	*out = (struct node_page){page, page_get(page + 12, 2), page_get(page + 14, 2),
 				  flags == IS_BRANCH};
 	if (page_get(page, sizeof(size_t)) != number || (flags != IS_LEAF && flags != IS_BRANCH) ||
-	    out->lower < HEADER || out->lower > out->upper || out->upper > s->page_size)
+	    out->lower < PAGE_HEADER || out->lower > out->upper || out->upper > s->page_size)
 		return MDB_CORRUPTED;
 	return 0;
 }
@@ -180,7 +183,7 @@ static void note_written(struct scrub *s, size_t first, size_t run)
  */
 static int clear_run(struct scrub *s, size_t first, size_t len)
 {
-	const size_t end = HEADER + len;
+	const size_t end = PAGE_HEADER + len;
 	size_t run = 0;
 	int rc = read_run(s, first, len, &run);
 
@@ -213,7 +216,7 @@ static int walk_written(struct scrub *s, struct node_link link, unsigned depth)
 	rc = read_node_page(s, link.page, depth, &page);
 	if (!rc)
 		rc = scrub_zero(s, link.page, page.bytes, page.lower, page.upper);
-	for (size_t at = HEADER; !rc && at < page.lower; at += 2) {
+	for (size_t at = PAGE_HEADER; !rc && at < page.lower; at += 2) {
 		rc = read_link(s, &page, at, &below);
 		if (!rc)
 			rc = walk_written(s, below, depth + 1);
@@ -266,7 +269,7 @@ static int walk_freed(struct scrub *s, struct node_link link, enum scrub_set set
 		return rc ? rc : note_freed(s, link.page, run, set);
 	}
 	rc = read_node_page(s, link.page, depth, &page);
-	for (size_t at = HEADER; !rc && at < page.lower; at += 2) {
+	for (size_t at = PAGE_HEADER; !rc && at < page.lower; at += 2) {
 		rc = read_link(s, &page, at, &below);
 		if (!rc)
 			rc = walk_freed(s, below, set, depth + 1);
@@ -289,7 +292,8 @@ static int read_meta(struct scrub *s, size_t txn, struct meta *out)
 
 		if (rc)
 			return rc;
-		if (page_get(meta + HEADER, 4) != MAGIC || page_get(meta + HEADER + 4, 4) != FORMAT)
+		if (page_get(meta + PAGE_HEADER, 4) != MAGIC ||
+		    page_get(meta + PAGE_HEADER + 4, 4) != FORMAT)
 			return MDB_VERSION_MISMATCH;
 		if (page_get(meta + META_TXN, sizeof(size_t)) != txn)
 			continue;

@@ -10,8 +10,9 @@
 #include "page_set.h"
 #include "scrub.h"
 
-#define META_PAGES 2
-#define MAX_DEPTH  32
+#define PAGE_HEADER 16
+#define META_PAGES  2
+#define MAX_DEPTH   32
 
 enum scrub_set {
 	/* In use, and clean with everything below. It is filled as the commits pass the pages. */

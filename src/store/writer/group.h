@@ -83,7 +83,8 @@ struct writer {
 
 	/* The thread's own. */
 	struct member *group;
-	unsigned upkeep_rest;    /* groups to go without upkeep */
+	unsigned upkeep_rest;              /* groups to go without upkeep */
+	int64_t scrub_due_ns, scrubbed_ns; /* the next turn of the scrub, or 0, and its last one */
 	int64_t index_report_ns; /* the next report of the index's progress; 0 if it is not behind
 				  */
 };

@@ -18,6 +18,8 @@
 #define UPKEEP_JOBS 512
 /* Upkeep and scrub take turns, so that a long backlog of one does not hold up the other. */
 #define TURN_NS CLOCK_NS_PER_SEC
+/* While commits keep coming, they overwrite most freed pages within this time. */
+#define SCRUB_DELAY_NS (500 * CLOCK_NS_PER_MS)
 /* While the index lacks more entries than this, the log reports the progress at intervals. */
 #define INDEX_BEHIND    16384
 #define INDEX_REPORT_NS (10 * CLOCK_NS_PER_SEC)
@@ -103,6 +105,9 @@ static bool writer_take_group(struct writer *writer, unsigned *taken)
 
 		if (writer->queue.bulk || writer->upkeep_is_left)
 			until_ns = MIN(until_ns, writer->pace.rest_until_ns);
+		if (writer->scrub_due_ns)
+			until_ns = MIN(until_ns,
+				       MAX(writer->scrub_due_ns, writer->pace.rest_until_ns));
 		wait_ns = until_ns - clock_monotonic_ns();
 		if (wait_ns <= 0)
 			break;
@@ -266,23 +271,43 @@ static bool writer_may_go_on(struct writer *writer, int64_t began_ns)
 	       clock_monotonic_ns() - began_ns < TURN_NS;
 }
 
+/* Steps of the scrub, once it is due; true when there is more to do. A quiet writer begins at once.
+ */
+static bool writer_scrub_turn(struct writer *writer)
+{
+	const int64_t began_ns = clock_monotonic_ns();
+	bool more;
+
+	if (!writer->scrub_due_ns && !db_wants_scrub(writer->db))
+		return false;
+	if (!writer->scrub_due_ns)
+		writer->scrub_due_ns =
+			writer_is_gentle(writer)
+				? began_ns + SCRUB_DELAY_NS
+				: MAX(began_ns, writer->scrubbed_ns + SCRUB_DELAY_NS);
+	if (began_ns < writer->scrub_due_ns)
+		return false;
+	while ((more = writer_scrub(writer)) && writer_may_go_on(writer, began_ns))
+		;
+	writer->scrubbed_ns = clock_monotonic_ns();
+	if (!more)
+		writer->scrub_due_ns = 0;
+	return more;
+}
+
 /* Steps of upkeep until a job waits, the writer has to rest or the turn is over; then the scrub's.
  */
 static void writer_keep_up(struct writer *writer)
 {
 	const int64_t began_ns = clock_monotonic_ns();
 	bool did = false, scrub_is_left;
-	int64_t scrub_began_ns;
 
 	do {
 		gallery_store_set_gentle(writer->store, writer_is_gentle(writer));
 		writer->upkeep_is_left = writer_upkeep(writer);
 		did |= writer->upkeep_is_left;
 	} while (writer->upkeep_is_left && writer_may_go_on(writer, began_ns));
-	scrub_began_ns = clock_monotonic_ns();
-	while ((scrub_is_left = writer_scrub(writer)) && writer_may_go_on(writer, scrub_began_ns))
-		;
-	writer->upkeep_is_left |= scrub_is_left;
+	scrub_is_left = writer_scrub_turn(writer);
 	if (did || scrub_is_left)
 		pace_note_step(&writer->pace, began_ns, clock_monotonic_ns());
 }
