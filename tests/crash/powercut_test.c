@@ -357,8 +357,7 @@ static bool finish_erasure(struct search *s)
 {
 	bool more = true;
 
-	/* After our own writes, also the pages that only a pruning has cleared. */
-	(s->written ? db_want_full_scrub : db_want_scrub)(s->place.db);
+	db_want_scrub(s->place.db);
 	while (more) {
 		if (db_scrub(s->place.db, &more))
 			return fault(s, "free pages cannot be cleared");

@@ -720,8 +720,13 @@ static int mark_unscrubbed(struct db *db, bool unscrubbed)
 static int open_scrub(struct db *db, enum db_scrubbing scrubbing, bool was_unscrubbed,
 		      char message[256])
 {
-	/* An erasure removes nothing from these tables, and every decision frees pages of them. */
-	static const char *const spared[] = {"audit", "audit_index", NULL};
+	/* The keys of these tables name no subject, and an erasure removes no value of the first
+	 * three. */
+	static const struct scrub_spared spared[] = {
+		{"audit", true},     {"audit_index", true},  {"galleries", true},
+		{"tail", false},     {"segments", false},    {"changes", false},
+		{"requests", false}, {"request_age", false}, {NULL, false},
+	};
 	const struct scrub_options options = {.all = was_unscrubbed || scrubbing == DB_SCRUB_ALL,
 					      .note_fd = db->lock_fd,
 					      .spared = spared};

@@ -324,6 +324,8 @@ int scrub_step(struct scrub *s, size_t oldest, bool *more)
 	if (!rc)
 		rc = info.me_last_txnid == s->txn ? scrub_hold(s, oldest < s->txn ? oldest : s->txn)
 						  : MDB_CORRUPTED;
+	s->wants_all |= s->is_unknown;
+	s->is_unknown = false;
 	scrub_include_spared(s);
 	if (rc || !scrub_has_work(s))
 		return rc;
@@ -371,18 +373,17 @@ static int scrub_begin(struct scrub *s)
 {
 	struct scrub_unclean unclean;
 	MDB_envinfo info;
-	bool is_known;
 	int rc = scrub_measure(s, &info);
 
 	if (rc)
 		return rc;
 	s->txn = info.me_last_txnid;
-	is_known = !s->options.all && scrub_note_read(s, &unclean);
+	s->is_unknown = s->options.all || !scrub_note_read(s, &unclean);
 	rc = scrub_note_withdraw(s, true);
-	if (!rc && !is_known)
+	if (!rc && s->is_unknown)
 		rc = scrub_clear_last_commit(s);
 	if (!rc)
-		rc = is_known ? scrub_find_unclean(s, &unclean) : scrub_sweep_all(s);
+		rc = s->is_unknown ? scrub_sweep_all(s) : scrub_find_unclean(s, &unclean);
 	if (!rc)
 		scrub_note_write(s, NOTE_IDLE);
 	return rc;

@@ -22,11 +22,16 @@
 
 struct scrub;
 
+/* Pages that hold nothing that is erased. Once freed, they wait for scrub_want_all. */
+struct scrub_spared {
+	const char *table;
+	bool values_too; /* else only the branch pages, which have nothing but keys */
+};
+
 struct scrub_options {
 	bool all;    /* the file was written without this module, so every page is read */
 	int note_fd; /* the file of the note; -1 for none */
-	/* Tables whose freed pages wait for scrub_want_all; the list ends with NULL, or is NULL. */
-	const char *const *spared;
+	const struct scrub_spared *spared; /* ends with a table of NULL; or is NULL */
 };
 /*
  * Before anything is written to the environment. A daemon that ended at any moment has

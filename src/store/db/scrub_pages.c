@@ -227,13 +227,19 @@ static int walk_written(struct scrub *s, struct node_link link, unsigned depth)
 	return rc;
 }
 
-static enum scrub_set set_of_table(const struct scrub *s, struct bytes table)
+/* The sets for the freed pages of a tree. */
+struct freed_sets {
+	enum scrub_set keys, values;
+};
+
+static struct freed_sets sets_of_table(const struct scrub *s, struct bytes table)
 {
-	for (const char *const *name = s->options.spared; name && *name; name++) {
-		if (strlen(*name) == table.len && !memcmp(*name, table.data, table.len))
-			return SET_SPARED;
+	for (const struct scrub_spared *one = s->options.spared; one && one->table; one++) {
+		if (strlen(one->table) == table.len && !memcmp(one->table, table.data, table.len))
+			return (struct freed_sets){SET_SPARED,
+						   one->values_too ? SET_SPARED : SET_DIRTY};
 	}
-	return SET_DIRTY;
+	return (struct freed_sets){SET_DIRTY, SET_DIRTY};
 }
 
 /* Only a page that LMDB lists as freed is ever cleared. */
@@ -249,7 +255,8 @@ static int note_freed(struct scrub *s, size_t first, size_t run, enum scrub_set 
 	return 0;
 }
 
-static int walk_freed(struct scrub *s, struct node_link link, enum scrub_set set, unsigned depth)
+static int walk_freed(struct scrub *s, struct node_link link, struct freed_sets sets,
+		      unsigned depth)
 {
 	struct node_link below;
 	struct node_page page;
@@ -263,18 +270,18 @@ static int walk_freed(struct scrub *s, struct node_link link, enum scrub_set set
 		return 0;
 	}
 	if (link.table.len)
-		set = set_of_table(s, link.table);
+		sets = sets_of_table(s, link.table);
 	if (link.is_run) {
 		rc = read_run(s, link.page, link.len, &run);
-		return rc ? rc : note_freed(s, link.page, run, set);
+		return rc ? rc : note_freed(s, link.page, run, sets.values);
 	}
 	rc = read_node_page(s, link.page, depth, &page);
 	for (size_t at = PAGE_HEADER; !rc && at < page.lower; at += 2) {
 		rc = read_link(s, &page, at, &below);
 		if (!rc)
-			rc = walk_freed(s, below, set, depth + 1);
+			rc = walk_freed(s, below, sets, depth + 1);
 	}
-	return rc ? rc : note_freed(s, link.page, 1, set);
+	return rc ? rc : note_freed(s, link.page, 1, page.branch ? sets.keys : sets.values);
 }
 
 /* The roots that a transaction left. */
@@ -316,12 +323,13 @@ int scrub_has_state(struct scrub *s, size_t txn, bool *out)
 
 int scrub_walk_freed(struct scrub *s, size_t txn_before)
 {
+	const struct freed_sets lmdb = {SET_SPARED, SET_SPARED};
 	struct meta meta;
 	int rc = read_meta(s, txn_before, &meta);
 
 	if (!rc)
-		rc = meta.found ? walk_freed(s, meta.free, SET_SPARED, 0) : MDB_CORRUPTED;
-	return rc ? rc : walk_freed(s, meta.tables, SET_SPARED, 0);
+		rc = meta.found ? walk_freed(s, meta.free, lmdb, 0) : MDB_CORRUPTED;
+	return rc ? rc : walk_freed(s, meta.tables, lmdb, 0);
 }
 
 int scrub_walk_written(struct scrub *s, size_t txn)

@@ -19,7 +19,7 @@ enum scrub_set {
 	SET_KNOWN,
 	/* Free, and not zero. Every page that comes into use again leaves these three. */
 	SET_DIRTY,  /* may hold erased data */
-	SET_SPARED, /* of a spared table, or of LMDB's own */
+	SET_SPARED, /* struct scrub_spared, and the pages of LMDB's own trees */
 	SET_SWEEP,  /* spared pages that are wanted, and pages of which nothing is known */
 	SET_HELD,   /* freed after the transaction held_after, so a reader may still see them */
 	SET_FREED,  /* by the commit that is looked at */
@@ -39,8 +39,9 @@ struct scrub {
 	size_t pace;       /* pages that were added to the sweep since the last step */
 	size_t sweep_left; /* pages that the sweep may still clear */
 	bool wants_all;
-	bool wrote;    /* since the last sync */
-	bool is_noted; /* the note describes the file */
+	bool is_unknown; /* there was no note, and the first step is yet to take all free pages */
+	bool wrote;      /* since the last sync */
+	bool is_noted;   /* the note describes the file */
 
 	uint8_t *level[MAX_DEPTH]; /* a page on each level of a walk */
 	uint8_t *value, *zeros;

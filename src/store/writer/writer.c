@@ -18,7 +18,7 @@
 #define UPKEEP_JOBS 512
 /* Upkeep and scrub take turns, so that a long backlog of one does not hold up the other. */
 #define TURN_NS CLOCK_NS_PER_SEC
-/* While commits keep coming, they overwrite most freed pages within this time. */
+/* A busy writer scrubs this seldom: erasures share the syncs, and commits overwrite some pages. */
 #define SCRUB_DELAY_NS (500 * CLOCK_NS_PER_MS)
 /* While the index lacks more entries than this, the log reports the progress at intervals. */
 #define INDEX_BEHIND    16384
