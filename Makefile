@@ -393,7 +393,7 @@ accuracy: all ## measure the pack on the labelled faces in BIOMATCH_DATA: rates,
 
 FACES := $(or $(BIOMATCH_DATA),../shared/data)/faces/lfw_dev
 FAIRFACE ?= $(dir $(FACES))fairface
-crowds: all ## learn and measure the default pack's crowds on the labelled faces in BIOMATCH_DATA and FAIRFACE
+crowds: all ## learn and measure the crowds of the pack faceplugin on the labelled faces in BIOMATCH_DATA and FAIRFACE
 	tests/accuracy/learn $@ $B $(FACES) $(FAIRFACE)
 
 overprints: all ## the same for its measure of overprints
@@ -401,6 +401,18 @@ overprints: all ## the same for its measure of overprints
 
 remainders: all ## the same for the thresholds of its morph check
 	tests/accuracy/learn $@ $B $(FACES)
+
+.PHONY: sface accuracy-packs test-sface
+sface: all ## learn the pack sface from the labelled faces in BIOMATCH_DATA
+	tests/accuracy/learn-sface $B $(FACES) centre recognisability overprints rates
+
+# The main end-to-end tests, which do not depend on the pack.
+BOTH_PACKS := $(patsubst %,e2e/%_test,service cli daemon ops backup refer references passport)
+test-sface: all ## run the main end-to-end tests with the pack sface; needs `scripts/setup sface`
+	TEST_PACK=sface TEST_RECORD= tests/run $B $(BOTH_PACKS)
+
+accuracy-packs: all ## compare the packs sface and faceplugin on those faces
+	tests/accuracy/learn-sface $B $(FACES) compare
 
 accuracy-morphs: all ## measure the morph check through a daemon, on BIOMATCH_DATA; MORE=DIR adds people to its gallery
 	rm -f build/accuracy/morphs.shelf*

@@ -582,12 +582,13 @@ static void doctor_configuration(struct doctor *d)
 	X509 *cert;
 
 	if (conf_open(d->path, &d->conf, message)) {
-		doctor_say(d, DOCTOR_WRONG, "configuration",
-			   geteuid() && strstr(message, strerror(EACCES))
-				   ? "run this with sudo"
-				   : "correct the file; new keys and certificates: biomatch init; "
-				     "missing models: biomatch-fetch-models",
-			   "%s", message);
+		doctor_say(
+			d, DOCTOR_WRONG, "configuration",
+			geteuid() && strstr(message, strerror(EACCES))
+				? "run this with sudo"
+				: "correct the file; new keys and certificates: biomatch init; "
+				  "missing models: biomatch packs NAME, or biomatch-fetch-models",
+			"%s", message);
 		return;
 	}
 	if (!doctor_service_reads(d, message))
@@ -599,8 +600,9 @@ static void doctor_configuration(struct doctor *d)
 		doctor_say(d, DOCTOR_GOOD, "configuration", NULL, "%s", said);
 	else
 		doctor_say(d, DOCTOR_WRONG, "configuration",
-			   "correct what is named; missing models: biomatch-fetch-models", "%s",
-			   said);
+			   "correct what is named; missing models: biomatch packs NAME, or "
+			   "biomatch-fetch-models",
+			   "%s", said);
 	cert = doctor_certificate(d, "server", d->conf->server.certificate, "biomatch renew");
 	X509_free(cert);
 	cert = doctor_certificate(d, "CA", d->conf->server.client_ca,

@@ -10,7 +10,7 @@ import signal
 import socket
 import unittest
 
-from harness import BUILD, ROOT, WAIT, Place, needs, run, wait_for
+from harness import BUILD, MODEL, ROOT, WAIT, Place, needs, run, wait_for
 
 POLICY = """version: {version}
 deployment: example
@@ -42,7 +42,7 @@ class DaemonTest(Place):
     def test_check_config_reports_capacity(self):
         self.write("biomatchd.yaml", self.configuration().replace("wait: 1m", "wait: 10m\n  queue: 9"))
         speed, verdict = run(BUILD + "/biomatchd", "--check-config", "--config", self.path("biomatchd.yaml")).stdout.splitlines()
-        self.assertRegex(speed, r"^faceplugin/\S+: about \S+ faces a second \(1 at a time, \S+ ms each\), 9 can wait$")
+        self.assertRegex(speed, "^" + MODEL + r": about \S+ faces a second \(1 at a time, \S+ ms each\), 9 can wait$")
         rate, ms = float(speed.split()[2]), float(speed.split()[10])
         self.assertAlmostEqual(rate * ms, 1000, delta=0.06 * (rate + ms))
         self.assertEqual(verdict, self.path("biomatchd.yaml") + ": good")

@@ -9,11 +9,11 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 
-from harness import PACK
+from harness import PACK, dimension
 from messages import common
 from served import read
 
-DIM = 512
+DIM = dimension()
 
 
 class Seal:

@@ -37,6 +37,12 @@ def needs(*wanted):
     return unittest.skipIf(reason, reason)
 
 
+def dimension():
+    """The number of values in a template of the pack."""
+    with open(PACK + "/manifest.yaml", encoding="utf-8") as file:
+        return int(re.search(r"^dimension: (\d+)", file.read(), re.M).group(1))
+
+
 def require(*wanted):
     """The same for the rest of a subtest."""
     if reason := missing(wanted, BUILD):

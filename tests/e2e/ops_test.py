@@ -10,7 +10,7 @@ import unittest
 
 import grpc
 
-from harness import BUILD, ROOT, needs, run, wait_for
+from harness import BUILD, MODEL, ROOT, needs, run, wait_for
 from served import Client, Served, picture
 
 WORK = '{method="%s",status="%s",class="lane"}'
@@ -67,7 +67,7 @@ class OpsTest(Served):
         wait_for(lambda: self.daemon.metrics()['biomatch_estate_connections{site="hall",class="lane"}'] == 0, "the lane to leave")
         self.assertGreater(found['biomatch_certificate_expiry_seconds{certificate="server"}'], time.time())
         self.assertGreater(found['biomatch_certificate_expiry_seconds{certificate="client_ca"}'], time.time())
-        self.assertIn('model="faceplugin/0.0.1"', next(name for name in found if name.startswith("biomatch_build_info")))
+        self.assertIn('model="%s"' % MODEL, next(name for name in found if name.startswith("biomatch_build_info")))
         for secret in ("ada-subject", "nobody-subject", "example/hall"):
             self.assertNotIn(secret, text)
 

@@ -1,6 +1,7 @@
 #!/usr/bin/python3 -B
 # Needs: modules
 """The second view of a face, and the measure of overprints: what the default pack does with them, and learning it anew."""
+import base64
 import glob
 import json
 import os
@@ -66,6 +67,14 @@ class OverprintsTest(unittest.TestCase):
         self.assertGreater(alike.min(), 0.96)
         self.assertLess(alike.max(), 0.999)
 
+    def test_a_centre_takes_its_share_off_the_axis(self):
+        axis = np.round(127 * self.look(PACK, PEOPLE + "/ada", "template")[0]).astype(np.int8)
+        centre = "centre: {share: 0.25, axis: %s}\n" % base64.b64encode(axis.tobytes()).decode()
+        plain, centred = (self.look(self.pack("mirror|overprints", more), PEOPLE, "template") for more in ("", centre))
+        axis = axis / np.linalg.norm(axis)
+        wanted = plain - 0.25 * np.outer(plain @ axis, axis)
+        np.testing.assert_allclose(centred, wanted / np.linalg.norm(wanted, axis=1, keepdims=True), atol=1e-5)
+
     def doubts(self, marks):
         """For each mark, the mean recognisability that the measure takes off pictures that can be enrolled; None without any."""
         folder, doubts = tempfile.mkdtemp(dir=self.dir), {}
@@ -116,6 +125,7 @@ class OverprintsTest(unittest.TestCase):
         for pack, text in ((self.pack(), "too few usable faces"), (self.pack("overprints"), "names no map"),
                            (self.pack("recognisability"), "has no gate"),
                            (self.pack("mirror", "mirror: {zoom: 0}\n"), "zoom needs a number from 0.8"),
+                           (self.pack(more="centre: {share: 0.5, axis: AQID}\n"), "axis has 3 numbers"),
                            (self.pack("overprints", "overprints: {layer: x, weights: AAAA}\n"), "two floats a channel")):
             done = self.learn(pack, PEOPLE + "/ada", PEOPLE + "/ada")
             self.assertEqual(done.returncode, 6, text)

@@ -1,4 +1,4 @@
-# The default face pipeline: the models of the npm package faceplugin-face-recognition-js, run on OpenCV.
+# The first face pipeline: the models of the npm package faceplugin-face-recognition-js, run on OpenCV.
 #
 # A picture is scaled to the detector's size; each box is made a square around its middle with the box's height for the
 # landmarks; five points of the 68 align the face to the ArcFace template by a similarity transform.

@@ -239,9 +239,9 @@ crowds:
   - source: 'one half of Labeled Faces in the Wild, by model-labelled groups'
     margin: 0.042
     weights: >-
-      tqwzvt+ggz8AAAAAAAAAAD3F00AAAAAAgRzEQAAAAACjVbRAAAAAAAH2rUAAAAAAa5ulQAAAAAA4O6HAAAAAADL7n0AAAAAA8YKbQAAAAABJ15jA
-      AAAAAHh7lkAAAAAAbqyUwAAAAAB1BI/AAAAAABHsjcAAAAAAQ9yHQAAAAAAkfobAAAAAANBfhcAAAAAAtteDQAAAAACOZ4HAAAAAAIGqgMAAAAAA
-      BXt+QAAAAADGm3pAAAAAAMY6dsAAAAAAkaVywAAAAACikW3AAAAAAPRTbEAAAAAAAf9qwAAAAACqNmVAAAAAAIWNY8AAAAAAXC1gwAAAAAC6d19A
+      tqwzvt6ggz8AAAAAAAAAAD3F00AAAAAAgRzEQAAAAACjVbRAAAAAAAH2rUAAAAAAa5ulQAAAAAA4O6HAAAAAADH7n0AAAAAA8YKbQAAAAABJ15jA
+      AAAAAHh7lkAAAAAAbqyUwAAAAAB1BI/AAAAAABDsjcAAAAAAQ9yHQAAAAAAjfobAAAAAANBfhcAAAAAAtteDQAAAAACOZ4HAAAAAAIGqgMAAAAAA
+      BXt+QAAAAADFm3pAAAAAAMY6dsAAAAAAkKVywAAAAACikW3AAAAAAPNTbEAAAAAAAf9qwAAAAACqNmVAAAAAAISNY8AAAAAAXC1gwAAAAAC6d19A
       AAAAAGEgWsAAAAAANchYQA==
     axes: >-
       D9fw8NGx3KpT/eT4Sh8K8oV/0cAGAPYUKxUNFt9Hb43rBUgEEMf7+wa/5VYNHtIB/yZh7keO5vIO8a4bO8nBrOQqZtye512jFIjqyiD8Ibsk/hsN
@@ -292,16 +292,16 @@ crowds:
       kQc26Q7o5dcYCVB/6ZjlBtL7EpCOAs7u1x656/0D88O5xZ7hCV8ICRvryNdIHw8GoQUjKa4W/QfYFuHsFhQXWFHUlv4BBQf2zzPevOWqHfTl8U3i
       yQ1D9wM3Quk9+PAHuq3O9Aj9VBD8Ab7QGEkLAJzdBeIxB+fsCVbd7SAjF/ztIvntJEUK/RhEKLMH8D8WuwIKzzjb4wzYKv7399cnOBTu0Of3udV/
       zfL5ByN0IygYBRG74Gv77b5ErwDiye7q+QZDHgYZ/SfyF93qJv8G+L+1ERUBFxXw9gAHERUJABom9/TkBSn/D9oDFs7iFyMb4xAj+rL6+e7wBNLo
-      7OMnHA4Zwj4A8wT41O/n6de2BSgE+/q1CNUk7xkK7TkGCH/aDcbQ7jTkIBkHJe/zF8zrHA/2LRAJ1w7nANP/+8UNuTvb+eVE2G4o8OkoGygYQ90g
+      7OMnHA4Zwj4A8wT41O/n6de2BSgE+/q1CNUk7xkK7TkGCH/aDcbQ7jTkIBkHJe/zF8zrHA/2LRAJ1w7nANL/+8UNuTvb+eVE2G4o8OkoGygYQ90g
       /xAs9tL1W+MI3RzxGvixs71KyBUgBQktBPHj64EkAt8lJO/W57E99CPz19HWCiUFtLbupQAXD+Yx6vH1/ftCDkQF3/XyyNzaCNkeGvpH6QEB/jEg
       5QsGCyHvw101+/QLuAMJCf78FgoDHEPz
   - source: 'one half of Labeled Faces in the Wild, by model-labelled groups'
     margin: 0.104
     weights: >-
-      Jtn4vHqHrz8AAAAAAAAAACkj/kAAAAAAcq3QQAAAAACmj8xAAAAAAFGqtEAAAAAAIWCpQAAAAADyFqdAAAAAABgCmkAAAAAAqzSWwAAAAAAedZPA
-      AAAAADZok0AAAAAA/8GMwAAAAADNTotAAAAAADcri8AAAAAARyCKwAAAAADB9obAAAAAAF9lhUAAAAAAY46DwAAAAABSL3/AAAAAAILSfMAAAAAA
-      EDh4wAAAAADt53LAAAAAANrLckAAAAAAnk5xQAAAAAA7+2zAAAAAACYeaMAAAAAApiBmQAAAAADSrmTAAAAAAEmDXsAAAAAASiFdQAAAAADuzVrA
-      AAAAAEsxWUAAAAAA7/NXwA==
+      INn4vHuHrz8AAAAAAAAAACkj/kAAAAAAcq3QQAAAAACmj8xAAAAAAFGqtEAAAAAAIWCpQAAAAADyFqdAAAAAABkCmkAAAAAAqzSWwAAAAAAfdZPA
+      AAAAADZok0AAAAAA/8GMwAAAAADNTotAAAAAADcri8AAAAAARyCKwAAAAADB9obAAAAAAF9lhUAAAAAAY46DwAAAAABSL3/AAAAAAIPSfMAAAAAA
+      ETh4wAAAAADt53LAAAAAANvLckAAAAAAnk5xQAAAAAA8+2zAAAAAACceaMAAAAAApiBmQAAAAADSrmTAAAAAAEmDXsAAAAAASyFdQAAAAADuzVrA
+      AAAAAEwxWUAAAAAA7/NXwA==
     axes: >-
       Lh2B/7ilu/BQ+wXA8v4T2VYMbijKM+YCJjxY5c8yJvAeBvLPIIMcFAno7NTfFkTsQ/fo19P7FfexNh88Coxu5aP8oRrX6Rn06hECYgvxVe0P5vfG
       8+we+OkX/9AgBdFH/+AEQfI9Rz0tExgd8kYI9brTxFQZut760MuTHM5OCeTz+74SMA7KK/+t4PbcFA3qCTg/DR9wW9z8+grOBRT5fzOpHgcrqCXK
@@ -355,6 +355,25 @@ crowds:
       w0beUhIcO/UNAvnc09x/ANLF5KDpXTTdMUrZsAomKPwFLisR0rQtQyT4DgQG0CJlBSsi6Q4n9PVmuZG/9fFE5enn+SH7ECXQ8R0EDmLiXK/XwDmw
       3r1zJwaDZvvRZPw+NPEV+jj2DQ0I+agU
 
+remainders:
+  source: '65 % of the people in one half of Labeled Faces in the Wild'
+  comparisons: 21419783
+  mean: 0.0265
+  deviation: 0.0888
+  points:
+    - {share: 1e-02, score: 0.2298}
+    - {share: 5e-03, score: 0.2519}
+    - {share: 2e-03, score: 0.2787}
+    - {share: 1e-03, score: 0.2975}
+    - {share: 5e-04, score: 0.3149}
+    - {share: 2e-04, score: 0.3372}
+    - {share: 1e-04, score: 0.3529}
+    - {share: 5e-05, score: 0.3680}
+    - {share: 2e-05, score: 0.3875}
+    - {share: 1e-05, score: 0.4011}
+    - {share: 5e-06, score: 0.4125}
+    - {share: 2e-06, score: 0.4304}
+
 # Web photographs of adults in the news: no ageing, no children, no gates. Measure again on pictures of the deployment with
 # `biomatch calibrate` before its rates are promised to anyone.
 precisions:
@@ -372,20 +391,20 @@ calibration:
   non_mates: 19196879
   # After each point: the FMR measured at its score, and the FNMR, with 95 % intervals.
   points:
-    - {fmr: 1e-01, score: 0.1493} # FMR 9.99e-02 (9.73e-02 to 1.02e-01), FNMR 0.0006 (0.0002 to 0.0020)
-    - {fmr: 5e-02, score: 0.1822} # FMR 5.00e-02 (4.83e-02 to 5.17e-02), FNMR 0.0008 (0.0002 to 0.0027)
-    - {fmr: 2e-02, score: 0.2195} # FMR 2.00e-02 (1.91e-02 to 2.10e-02), FNMR 0.0010 (0.0003 to 0.0033)
-    - {fmr: 1e-02, score: 0.2442} # FMR 1.00e-02 (9.41e-03 to 1.06e-02), FNMR 0.0013 (0.0004 to 0.0040)
-    - {fmr: 5e-03, score: 0.2671} # FMR 4.99e-03 (4.63e-03 to 5.37e-03), FNMR 0.0016 (0.0005 to 0.0049)
-    - {fmr: 2e-03, score: 0.2947} # FMR 2.00e-03 (1.82e-03 to 2.20e-03), FNMR 0.0020 (0.0007 to 0.0060)
-    - {fmr: 1e-03, score: 0.3140} # FMR 9.98e-04 (8.92e-04 to 1.12e-03), FNMR 0.0024 (0.0008 to 0.0070)
-    - {fmr: 5e-04, score: 0.3321} # FMR 4.99e-04 (4.38e-04 to 5.70e-04), FNMR 0.0030 (0.0011 to 0.0084)
-    - {fmr: 2e-04, score: 0.3554} # FMR 2.00e-04 (1.70e-04 to 2.35e-04), FNMR 0.0038 (0.0014 to 0.0105)
-    - {fmr: 1e-04, score: 0.3718} # FMR 9.98e-05 (8.21e-05 to 1.21e-04), FNMR 0.0050 (0.0019 to 0.0134)
-    - {fmr: 5e-05, score: 0.3879} # FMR 4.98e-05 (4.03e-05 to 6.16e-05), FNMR 0.0063 (0.0024 to 0.0164)
-    - {fmr: 2e-05, score: 0.4082} # FMR 1.99e-05 (1.54e-05 to 2.58e-05), FNMR 0.0082 (0.0031 to 0.0213)
-    - {fmr: 1e-05, score: 0.4248} # FMR 9.95e-06 (6.93e-06 to 1.43e-05), FNMR 0.0104 (0.0040 to 0.0265)
-    - {fmr: 5e-06, score: 0.4449} # FMR 4.95e-06 (2.79e-06 to 8.76e-06), FNMR 0.0140 (0.0056 to 0.0349)
-    - {fmr: 2e-06, score: 0.4883} # FMR 1.98e-06 (6.24e-07 to 6.28e-06), FNMR 0.0290 (0.0124 to 0.0663)
-  band_stranger: 0.2442
-  band_mate: 0.7058
+    - {fmr: 1e-01, score: 0.1487} # FMR 9.99e-02 (9.73e-02 to 1.03e-01), FNMR 0.0006 (0.0002 to 0.0020)
+    - {fmr: 5e-02, score: 0.1817} # FMR 4.99e-02 (4.82e-02 to 5.17e-02), FNMR 0.0008 (0.0002 to 0.0028)
+    - {fmr: 2e-02, score: 0.2190} # FMR 2.00e-02 (1.90e-02 to 2.10e-02), FNMR 0.0010 (0.0003 to 0.0033)
+    - {fmr: 1e-02, score: 0.2438} # FMR 9.97e-03 (9.38e-03 to 1.06e-02), FNMR 0.0013 (0.0004 to 0.0040)
+    - {fmr: 5e-03, score: 0.2666} # FMR 5.00e-03 (4.63e-03 to 5.39e-03), FNMR 0.0017 (0.0006 to 0.0051)
+    - {fmr: 2e-03, score: 0.2943} # FMR 2.00e-03 (1.81e-03 to 2.20e-03), FNMR 0.0021 (0.0007 to 0.0063)
+    - {fmr: 1e-03, score: 0.3136} # FMR 9.98e-04 (8.90e-04 to 1.12e-03), FNMR 0.0026 (0.0009 to 0.0073)
+    - {fmr: 5e-04, score: 0.3317} # FMR 4.99e-04 (4.36e-04 to 5.71e-04), FNMR 0.0031 (0.0011 to 0.0086)
+    - {fmr: 2e-04, score: 0.3550} # FMR 1.99e-04 (1.69e-04 to 2.34e-04), FNMR 0.0039 (0.0014 to 0.0108)
+    - {fmr: 1e-04, score: 0.3714} # FMR 9.94e-05 (8.19e-05 to 1.21e-04), FNMR 0.0052 (0.0019 to 0.0138)
+    - {fmr: 5e-05, score: 0.3873} # FMR 4.98e-05 (4.02e-05 to 6.17e-05), FNMR 0.0065 (0.0025 to 0.0169)
+    - {fmr: 2e-05, score: 0.4077} # FMR 1.99e-05 (1.54e-05 to 2.58e-05), FNMR 0.0084 (0.0032 to 0.0218)
+    - {fmr: 1e-05, score: 0.4244} # FMR 9.95e-06 (6.94e-06 to 1.43e-05), FNMR 0.0106 (0.0041 to 0.0271)
+    - {fmr: 5e-06, score: 0.4446} # FMR 4.95e-06 (2.79e-06 to 8.78e-06), FNMR 0.0144 (0.0057 to 0.0359)
+    - {fmr: 2e-06, score: 0.4883} # FMR 1.98e-06 (6.24e-07 to 6.28e-06), FNMR 0.0296 (0.0127 to 0.0676)
+  band_stranger: 0.2438
+  band_mate: 0.7054

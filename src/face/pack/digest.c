@@ -73,14 +73,6 @@ static int hash_model(EVP_MD_CTX *hash, const struct pack_model *model)
 		       : BM_ENOMEM;
 }
 
-static int digest_add_centre(EVP_MD_CTX *hash, const struct pack_centre *centre)
-{
-	return EVP_DigestUpdate(hash, &centre->share, sizeof(centre->share)) &&
-			       EVP_DigestUpdate(hash, centre->axis, centre->dim * sizeof(float))
-		       ? 0
-		       : BM_ENOMEM;
-}
-
 int pack_digest_recogniser(struct pack *pack)
 {
 	EVP_MD_CTX *hash = EVP_MD_CTX_new();
@@ -106,8 +98,6 @@ int pack_check_models(struct pack_open *open, bool verify)
 		if (!error && verify)
 			error = verify_file(open, models[i]);
 	}
-	if (!error && pack->centre.axis)
-		error = digest_add_centre(hash, &pack->centre);
 	/* No template depends on them: they may be exchanged under a store. */
 	for (size_t i = 0; !error && verify && i < pack->n_liveness; i++)
 		error = verify_file(open, &pack->liveness[i].model);

@@ -109,12 +109,13 @@ struct pack_recognisability {
 
 /*
  * All templates of some networks lean to one side, each by another amount, which spreads the scores
- * of strangers. A share of each template's part along that axis is removed.
+ * of strangers. A share of each template's part along that axis is removed. The template
+ * changes little, and still compares with templates that were not centred.
  */
 struct pack_centre {
 	const char *source; /* how it was learnt, for people */
 	float share;        /* 0..1 */
-	const float *axis;  /* whole numbers, so that the digest is exact; NULL for none */
+	const float *axis;  /* of any length; NULL for none */
 	size_t dim;
 };
 
@@ -189,7 +190,6 @@ struct pack {
 	struct pack_model embedding; /* aligned to the ArcFace template, scaled to its side */
 	uint8_t embedding_digest[PACK_SHA256_LEN]; /* of that model alone, and how it is fed */
 	struct pack_precisions precisions;
-	struct pack_centre centre; /* part of the digest */
 
 	/* The mean of their log odds counts. No part of what a template is made by. */
 	struct pack_liveness liveness[PACK_MAX_LIVENESS];
@@ -197,6 +197,7 @@ struct pack {
 
 	/* No part of what a template is made by either. */
 	struct pack_recognisability recognisability;
+	struct pack_centre centre;
 	struct pack_mirror mirror;
 	struct pack_overprints overprints;
 
