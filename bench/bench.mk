@@ -1,5 +1,5 @@
 # Programs for measurements, not installed: bench/x.c with further files OBJ_x, the modules USES_x and the libraries LIBS_bench_x.
-REMOTE  := serve corrected soak fleet honest strict
+REMOTE  := serve corrected soak fleet honest strict nation
 BENCHES := align embed face camera worker identify writer cluster audit audit_search siblings $(REMOTE)
 
 USES_align    := face
@@ -15,9 +15,11 @@ USES_audit_search := audit
 USES_siblings := service
 OBJ_identify  := set.c peer.c
 OBJ_serve     := fill.c
+OBJ_nation    := nation_store.c nation_calls.c
 OBJ_soak      := process.c
 OBJ_fleet     := fill.c process.c transact.c tally.c line.c timeline.c plot.c
 $(foreach p,$(REMOTE),$(eval USES_$p := gallery client accuracy)$(eval OBJ_$p += remote.c set.c))
+USES_nation += audit
 LIBS_bench_camera   := -lturbojpeg
 LIBS_bench_fleet    := -lcairo
 
@@ -34,7 +36,7 @@ $B/bench/$1: $(patsubst %,$B/obj/bench/%.o,$1.c $(OBJ_$1)) $(patsubst %,$B/lib/l
 endef
 $(foreach p,$(BENCHES),$(eval $(call bench_rule,$p)))
 
-.PHONY: bench soak $(addprefix bench-,attack audit beside cluster face fleet packs serve smoke start strict worker writer)
+.PHONY: bench soak $(addprefix bench-,attack audit beside cluster face fleet packs misses nation serve smoke start strict worker writer)
 
 $B/bench/camera.jpg: $B/bench/camera build/samples/people/ada/01.jpg
 	$^ $@
@@ -102,6 +104,17 @@ bench-fleet: all $B/bench/fleet $B/bench/embed ## every endpoint of config/hongk
 	bench/fleet $B $(BENCH_ARGS)
 
 bench-audit: $B/bench/audit $B/bench/audit_search ## measure entries and queries of the audit log, and the check of an export; BENCH_ARGS=ENTRIES
+NATION_PACK ?= $(firstword $(wildcard build/packs/sface-* build/test-packs/sface-*) build/test-packs/sface-1.0.0)
+build/test-packs/sface-1.0.0:
+	scripts/setup sface
+
+bench-nation: all $B/bench/nation $(NATION_PACK) ## a register of 8 million and a day of its endpoints; BENCH_ARGS="--people=N --entries=N --seconds=S"
+	bench/nation $B $(NATION_PACK) $(BENCH_ARGS)
+
+bench-misses: all $(NATION_PACK) ## estimate what a search of 8 million misses with each pack; BIOMATCH_DATA has the pictures
+	bench/misses $B $(BIOMATCH_DATA)/faces/lfw_dev build/packs/faceplugin-0.0.1 $(NATION_PACK) $(BENCH_ARGS)
+
+bench-audit: $B/bench/audit ## measure entries of the audit log, and the check of an export; BENCH_ARGS=ENTRIES
 	rm -rf $B/bench/log
 	$< $B/bench/log $(BENCH_ARGS)
 	rm -rf $B/bench/log

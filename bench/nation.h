@@ -1,0 +1,34 @@
+/* What the parts of the program `nation` share. All work in the directory that bench/nation has
+ * made. */
+#ifndef BENCH_NATION_H
+#define BENCH_NATION_H
+
+#include <inttypes.h>
+
+#include "remote.h"
+
+#define NATION_SUBJECT "P%09" PRIu64
+
+/* The template of a person of a gallery. */
+void nation_face(const char *gallery, uint64_t person, size_t dim, float *out);
+/* Enrols n people from a number on. With an expires_ms of 0 they never expire. */
+void nation_fill(const char *gallery, uint64_t first, uint64_t n, int64_t expires_ms);
+/* Appends n crossings of so many travellers to the audit log. */
+void nation_log(uint64_t n, uint64_t travellers);
+
+enum nation_call {
+	NATION_VERIFY,
+	NATION_COMPARE,
+	NATION_IDENTIFY,
+	NATION_RETURN, /* Enrol of a visitor who was here before */
+	NATION_ENROL,  /* of a new person */
+	NATION_EXTEND, /* a new time of expiry */
+	NATION_ERASE,
+	NATION_CALLS
+};
+
+/* Makes one call about a person. Returns its gRPC status, or -1 without an answer. */
+int nation_call(const struct remote *remote, struct biomatch_client *client, enum nation_call call,
+		const char *purpose, const char *gallery, uint64_t person);
+
+#endif
