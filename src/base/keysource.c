@@ -129,7 +129,7 @@ int keysource_wrap(const char *uri, struct bytes key, struct keyfile *out)
 
 int keysource_init(struct keysource *source, const char *name)
 {
-	const char *text = (const char *)source->file.data;
+	const char *text;
 	int error;
 
 	memset(source, 0, sizeof(*source));
@@ -140,6 +140,7 @@ int keysource_init(struct keysource *source, const char *name)
 	error = keyfile_read(name, &source->file);
 	if (error)
 		return error;
+	text = (const char *)source->file.data;
 	if (pkcs11_is_uri(text)) {
 		source->in_token = true;
 		source->file.len = 0;
