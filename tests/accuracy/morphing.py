@@ -1,4 +1,4 @@
-"""Morphs of two portraits by two methods, and an imitated print and scan.
+"""Morphs of two portraits by three methods, and an imitated print and scan.
 
 Pictures are float arrays of one size, with the eyes at about the same place. Points are rows of x and y.
 """
@@ -80,6 +80,40 @@ def by_flow(own: Array, other: Array, points: tuple[Array, Array], weight: float
         flow = step / len(a)
     flow = resized(flow, height, width) * height
     return (1 - weight) * sample(own, grid(own) - weight * flow) + weight * sample(other, grid(own) + (1 - weight) * flow)
+
+
+def matched(own: Array, other: Array, at: Array, guess: Array, reach: int) -> Array:
+    """Returns the shift near the guess at which a patch of the other picture correlates best with the patch around the point."""
+    patch = np.stack(np.meshgrid(*[np.arange(-3 * reach, 3 * reach + 1, 2, dtype=np.float32)] * 2), -1).reshape(-1, 2)
+    tries = np.stack(np.meshgrid(*[np.arange(-reach, reach + 1, dtype=np.float32)] * 2), -1).reshape(-1, 2)
+    one, others = sample(own, at + patch)[..., 0], sample(other, at + guess + tries[:, None] + patch)[..., 0]
+    one, others = one - one.mean(), others - others.mean(-1, keepdims=True)
+    fit = others @ one / (np.linalg.norm(others, axis=-1) * np.linalg.norm(one) + 1e3) - 0.1 * (tries ** 2).sum(-1) / reach ** 2
+    best: Array = guess + tries[fit.argmax()]
+    return best
+
+
+def by_triangles(own: Array, other: Array, points: tuple[Array, Array], weight: float) -> Array:
+    """A mesh of triangles, with corners found by matching patches. The face is spliced in band by band, and keeps its fine detail."""
+    eyes = float(np.linalg.norm(points[0][1] - points[0][0]))
+    cell, guess = int(eyes / 4), spline(own, points[0], points[1] - points[0])
+    distance = np.linalg.norm((grid(own) - points[0][:5].mean(0) + (0, 0.1 * eyes)) / (1.1 * eyes, 1.5 * eyes), axis=-1, keepdims=True)
+    greys, mesh = (own.mean(-1, keepdims=True), other.mean(-1, keepdims=True)), guess[::cell, ::cell].copy()
+    for row, column in np.argwhere(distance[::cell, ::cell, 0] < 1.1):
+        mesh[row, column] = matched(*greys, np.array([column, row], np.float32) * cell, mesh[row, column], cell // 4)
+    # Each cell has two triangles. A pixel's shift is linear between the three corners of its triangle.
+    at = np.minimum(grid(own) / cell, np.array(mesh.shape[1::-1], np.float32) - 1.001)
+    x, y, right, down = at[..., 0].astype(int), at[..., 1].astype(int), at[..., :1] % 1, at[..., 1:] % 1
+    third = np.where(right > down, mesh[y, x + 1], mesh[y + 1, x])
+    shift = mesh[y, x] * (1 - np.maximum(right, down)) + third * abs(right - down) + mesh[y + 1, x + 1] * np.minimum(right, down)
+    own, other = sample(own, grid(own) - weight * shift), sample(other, grid(own) + (1 - weight) * shift)
+    mask, change, mixed = (distance < 0.97).astype(np.float32), weight * (other - own), own
+    for sigma in (eyes / 60, eyes / 15, eyes / 4):
+        coarse = blurred(change, sigma)
+        mixed, change = mixed + blurred(mask, sigma) * (change - coarse), coarse
+    mixed = mixed + blurred(mask, eyes / 4) * (change - (change * mask).sum((0, 1)) / mask.sum())
+    sharpened: Array = mixed + 0.4 * mask * (mixed - blurred(mixed, eyes / 60))
+    return sharpened
 
 
 def image(picture: Array) -> Image.Image:

@@ -45,7 +45,9 @@ PURPOSE = "  - {name: %s, legal_basis: test, classes: [lane], priority: lane, op
 CHECKED = "refer_fmr: 0.001, cases: {open: [uncertain], keep: 1d}, morphs: {gallery: people, bpcer: 0.01, gallery_size: 3000}"
 DESK = "  - {name: desk, legal_basis: test, classes: [admin], operations: [cases], galleries: [people], priority: bulk}\n"
 PICTURES = 4  # of an honest applicant
-KINDS = (("landmarks", morphing.by_landmarks, 0.5), ("optical flow", morphing.by_flow, 0.5), ("landmarks", morphing.by_landmarks, 0.3))
+# Nothing was tuned on the triangles. Keep it so: choose settings by the other methods alone.
+KINDS = (("triangles", morphing.by_triangles, 0.5), ("landmarks", morphing.by_landmarks, 0.5), ("optical flow", morphing.by_flow, 0.5),
+         ("landmarks", morphing.by_landmarks, 0.3))
 
 
 def share(results):

@@ -866,22 +866,22 @@ crowds:
 
 remainders:
   source: '65 % of the people in one half of Labeled Faces in the Wild'
-  comparisons: 20949367
+  comparisons: 20938871
   mean: 0.0046
   deviation: 0.0944
   points:
-    - {share: 1e-02, score: 0.2265}
-    - {share: 5e-03, score: 0.2531}
-    - {share: 2e-03, score: 0.2859}
-    - {share: 1e-03, score: 0.3089}
-    - {share: 5e-04, score: 0.3307}
-    - {share: 2e-04, score: 0.3578}
-    - {share: 1e-04, score: 0.3770}
-    - {share: 5e-05, score: 0.3948}
-    - {share: 2e-05, score: 0.4172}
-    - {share: 1e-05, score: 0.4325}
-    - {share: 5e-06, score: 0.4500}
-    - {share: 2e-06, score: 0.4687}
+    - {share: 1e-02, score: 0.2298}
+    - {share: 5e-03, score: 0.2566}
+    - {share: 2e-03, score: 0.2898}
+    - {share: 1e-03, score: 0.3131}
+    - {share: 5e-04, score: 0.3351}
+    - {share: 2e-04, score: 0.3625}
+    - {share: 1e-04, score: 0.3817}
+    - {share: 5e-05, score: 0.4000}
+    - {share: 2e-05, score: 0.4239}
+    - {share: 1e-05, score: 0.4403}
+    - {share: 5e-06, score: 0.4583}
+    - {share: 2e-06, score: 0.4831}
 
 precisions:
   source: '300 pictures of Labeled Faces in the Wild'

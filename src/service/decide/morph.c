@@ -3,12 +3,19 @@
 #include <math.h>
 
 #include "base/clock.h"
+#include "neighbourhood.h"
 #include "service/core/feature.h"
-#include "sieve.h"
 #include "watch/metrics/metrics.h"
 
 /* Hits that are looked at; some may be the applicant under other ids. */
 #define MORPH_HITS 16
+/*
+ * The hit behind so many others shows whether the remainder lies in a small crowd. The threshold
+ * follows this share of its distance from the usual score, which is searched to this depth.
+ */
+#define MORPH_CROWD         8
+#define MORPH_CROWD_FOLLOWS 0.5f
+#define MORPH_CROWD_DEPTH   0.05f
 
 /* What the steps of one check share. */
 struct morph_pass {
@@ -18,7 +25,8 @@ struct morph_pass {
 	struct gallery_info gallery;
 	struct strictness how; /* for the remainder */
 	float matches;         /* the capture matches a subject from this score on */
-	float names;           /* and from this one on so clearly that they are the applicant */
+	float usual; /* the hit behind MORPH_CROWD others; NAN if that is not calibrated */
+	float names; /* and from this one on so clearly that they are the applicant */
 };
 
 /*
@@ -45,6 +53,7 @@ static int morph_set_thresholds(struct morph_pass *pass)
 	const double bpcer = call->purpose->morphs.bpcer;
 	const double each =
 		fmin(policy_search_fmr(bpcer, pass->gallery.encounters), call->purpose->target_fmr);
+	const double crowd = MORPH_CROWD / fmax((double)pass->gallery.encounters, 1);
 	struct strictness comparison;
 	double smallest;
 
@@ -54,7 +63,9 @@ static int morph_set_thresholds(struct morph_pass *pass)
 	if (pack_remainder_threshold(pack, each, &pass->how.threshold, &smallest) &&
 	    morph_extrapolate(pack, each, smallest, &pass->how.threshold))
 		return call_fail(call, BM_ETARGET, NULL, NULL);
-	pass->how.refer_threshold = pass->how.threshold;
+	if (!pack->remainders.n || crowd > pack->remainders.points[0].fmr ||
+	    pack_remainder_threshold(pack, crowd, &pass->usual, &smallest))
+		pass->usual = NAN;
 	if (pack_threshold(pack, each, &pass->names, &smallest))
 		pass->names = pack->calibration[pack->calibration_len - 1].score;
 	pass->matches = comparison.threshold;
@@ -74,8 +85,9 @@ static void morph_scan(const struct morph_pass *pass, struct gallery_search *sea
 	search->stop = call_should_stop;
 	search->stop_ctx = call;
 	search->arena = &call->arena;
-	if (!FEATURES_ASK(call->service, search, call->service, pass->snapshot, &pass->gallery,
-			  &search, 1, &crew))
+	/* Other nodes search by the pack's score alone. */
+	if (search->by_cosine || !FEATURES_ASK(call->service, search, call->service, pass->snapshot,
+					       &pass->gallery, &search, 1, &crew))
 		gallery_identify(pass->snapshot, &pass->gallery, &search, 1, &crew);
 }
 
@@ -127,21 +139,40 @@ static int morph_find_applicant(struct morph_pass *pass)
 }
 
 /*
- * Some remainders resemble many people of the gallery, and others few. Its sample shows which, also
- * where its people are more alike than those of the pack's calibration.
+ * Some remainders resemble many people of the gallery, and others few. The gallery's sample shows
+ * which, also if its people are more alike than those of the pack's calibration. Neither crowds nor
+ * neighbours then lower the scores: they would correct the same twice, and hide the partner, who is
+ * chosen from the applicant's own group.
  */
-static void morph_adapt(struct strictness *how, const struct neighbourhoods *samples,
-			const float *remainder)
+static void morph_adapt(struct morph_pass *pass, struct gallery_search *search)
 {
-	const float usual = how->threshold;
+	const struct terms terms = terms_of_call(pass->call);
+	const struct pack *pack = pass->how.pack;
+	struct neighbourhoods samples;
 	float mean, deviation;
 
-	if (!samples->n || !neighbours_spread(&samples->of[0]->sample, remainder,
-					      samples->of[0]->sample.alike, &mean, &deviation))
-		return;
-	how->threshold = pack_remainder_adapt(how->pack, usual, mean, deviation);
-	how->refer_threshold = how->threshold;
-	how->raised = fmaxf(how->threshold - usual, 0);
+	neighbourhoods_open(&samples, &terms, pass->gallery.name, &pass->how);
+	search->by_cosine =
+		samples.n && neighbours_spread(&samples.of[0]->sample, search->probe,
+					       samples.of[0]->sample.alike, &mean, &deviation);
+	neighbourhoods_close(&samples);
+	if (search->by_cosine) {
+		pass->how.threshold =
+			pack_remainder_adapt(pack, pass->how.threshold, mean, deviation);
+		pass->usual = pack_remainder_adapt(pack, pass->usual, mean, deviation);
+	}
+	search->threshold = fminf(pass->how.threshold, pass->usual - MORPH_CROWD_DEPTH);
+}
+
+/* Returns the score that a partner has to reach, given the hits of the search. */
+static float morph_threshold(const struct morph_pass *pass, const struct gallery_search *search)
+{
+	const struct gallery_result *hits = &search->result;
+	const float crowd =
+		hits->n > MORPH_CROWD ? hits->candidates[MORPH_CROWD].score : search->threshold;
+
+	return pass->how.threshold +
+	       (isnan(pass->usual) ? 0 : MORPH_CROWD_FOLLOWS * (crowd - pass->usual));
 }
 
 static int morph_find_partner(struct morph_pass *pass)
@@ -150,27 +181,27 @@ static int morph_find_partner(struct morph_pass *pass)
 	float remainder[PACK_MAX_DIM];
 	struct gallery_search search = {.probe = remainder,
 					.recognisability = check->photograph->recognisability,
-					.other_than = check->applicant};
-	struct sieve sieve;
+					.other_than = check->applicant,
+					.max_candidates = MORPH_HITS};
 	int error;
 
 	pack_remainder(pass->how.pack, check->photograph->embedding, check->capture->embedding,
 		       remainder);
-	sieve_open(&sieve, pass->call, &pass->gallery, &pass->how);
-	morph_adapt(&pass->how, &sieve.neighbourhoods, remainder);
-	search.threshold = pass->how.threshold;
-	search.max_candidates = sieve_room(&sieve, MORPH_HITS);
+	morph_adapt(pass, &search);
 	morph_scan(pass, &search);
-	error = sieve_apply(&sieve, pass->snapshot, &search, MORPH_HITS);
-	sieve_close(&sieve);
+	error = search.error;
 	bytes_wipe(remainder, sizeof(remainder));
 	/* A hit whom the capture matches, too, is the applicant under that id. */
 	for (size_t i = 0; !error && !check->partner && i < search.result.n; i++) {
-		bool is_other;
+		struct gallery_candidate *hit = &search.result.candidates[i];
+		const float margin =
+			pack_margin(pass->how.pack, search.recognisability, hit->recognisability);
+		bool is_other = false;
 
-		error = morph_is_other(pass, search.result.candidates[i].subject, &is_other);
+		if (hit->score >= morph_threshold(pass, &search) + margin)
+			error = morph_is_other(pass, hit->subject, &is_other);
 		if (is_other)
-			check->partner = &search.result.candidates[i];
+			check->partner = hit;
 	}
 	return error;
 }

@@ -112,6 +112,8 @@ static int search_turn_probe(const struct gallery_pass *pass, struct seek *seek,
 	if (!error)
 		error = turned_init(pass->store, pass->gallery->set, pass->generations[i],
 				    pass->pack, seek->probes[i], &seek->turned[i]);
+	if (search->by_cosine)
+		seek->turned[i].place = (struct pack_shares){0};
 	if (!error)
 		code_probe_init(seek->coded[i], seek->probes[i], dim);
 	return error;
