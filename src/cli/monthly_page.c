@@ -52,10 +52,14 @@ static const char page_style[] =
 	"figure{margin:8px 0 0}figcaption{font-size:13px;font-weight:600}"
 	".whisker{stroke:#9db9d3;stroke-width:5;stroke-linecap:round}"
 	"footer{margin-top:36px;border-top:1px solid #d8dfe6;padding-top:12px}"
-	"code{font-size:11px;word-break:break-all}"
+	"code{font-size:11px;overflow-wrap:anywhere}"
 	"@media print{main{max-width:none;padding:0}}"
-	"@media(max-width:640px){.figures{grid-template-columns:1fr 1fr}.trends{grid-template-"
-	"columns:1fr}}";
+	"@media(max-width:640px){main{padding:20px 12px}h1{font-size:23px}"
+	".figures{grid-template-columns:1fr 1fr}.trends{grid-template-columns:1fr}"
+	"table{font-size:12px}th.n,td small{white-space:normal}"
+	".views th:first-child{width:24%}.views th:nth-child(2){width:28%}"
+	".views .scale,.views td:nth-child(4),.views td:nth-child(6){display:none}"
+	".legend{margin-left:0}.det text{font-size:17px}}";
 
 /* "November 2026" */
 static void page_month(const char *month, char out[32])
@@ -106,15 +110,14 @@ static void page_figure(FILE *out, const char *name, const char *value, const ch
 static void page_figures(FILE *out, const struct view *all)
 {
 	const double n = (double)view_verifications(all);
-	char value[32], more[128], people[32], share[32];
+	char value[32], more[128], compared[32], share[32];
 	struct rates_figure fnmr, fmr;
 
 	view_rates(all, RATES_AS_DECIDED, &fnmr, &fmr);
 	fputs("<dl class=figures>\n", out);
 	page_count(view_verifications(all), value);
-	page_count((uint64_t)(fnmr.people + 0.5), people);
-	snprintf(more, sizeof(more), "effective sample: %s %s", people,
-		 strcmp(people, "1") ? "people" : "person");
+	page_count((uint64_t)fnmr.trials, compared);
+	snprintf(more, sizeof(more), "%s compared with a reference", compared);
 	page_figure(out, "Verifications", value, more);
 	page_rate(&fnmr, value, more);
 	page_figure(out, "False non-match rate (FNMR)", value, more);

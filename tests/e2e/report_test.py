@@ -7,7 +7,7 @@ import unittest
 
 import grpc
 
-from harness import BUILD, run
+from harness import BUILD, ROOT, needs, run
 from messages import admin, cases, common
 from served import ADMIN, PEOPLE, POLICY, Served, picture, png, read
 
@@ -110,6 +110,13 @@ class ReportTest(Served):
         self.assertEqual((report["month"], len(report["nodes"])), (MONTH, 1))
         self.assertRegex(report["nodes"][0]["receipt"], "^[0-9]+:[0-9a-f]{64}$")
         self.assertNotIn("ada", json.dumps(report))
+
+    @needs("browser", "node", "release")
+    def test_page_fits_a_phone(self):
+        self.plant()
+        self.report("--out=" + self.path("."))
+        done = run("node", ROOT + "/tests/e2e/fits.mjs", self.path("report-%s.html" % MONTH), BUILD + "/report-390.png")
+        self.assertEqual(done.stdout, "[0,[]]\n", done.stderr)
 
     def test_rights(self):
         request = admin.GetErrorRatesRequest(purpose="office", month=MONTH)

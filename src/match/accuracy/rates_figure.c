@@ -91,7 +91,7 @@ static void figure_fill(const struct spread *spread, double variance, double gro
 	};
 }
 
-void rates_fnmr(const struct rates_cell *cell, size_t point, struct rates_figure *out)
+static void figure_fnmr(const struct rates_cell *cell, size_t point, struct rates_figure *out)
 {
 	struct spread spread = figure_spread(cell, RATES_GENUINE, point);
 
@@ -102,7 +102,7 @@ void rates_fnmr(const struct rates_cell *cell, size_t point, struct rates_figure
  * A comparison depends on two people. Both variances have its own chance in them, so that is taken
  * out once (Cameron, Gelbach and Miller, Journal of Business & Economic Statistics 29, 2011).
  */
-void rates_fmr(const struct rates_cell *cell, size_t point, struct rates_figure *out)
+static void figure_fmr(const struct rates_cell *cell, size_t point, struct rates_figure *out)
 {
 	struct spread probes = figure_spread(cell, RATES_STRANGERS, point);
 	struct spread references = figure_spread(cell, RATES_REFERENCES, point);
@@ -113,4 +113,36 @@ void rates_fmr(const struct rates_cell *cell, size_t point, struct rates_figure 
 
 	figure_fill(&probes, variance, fmin(probes.groups, references.groups),
 		    fmin(probes.people, references.people), out);
+}
+
+/*
+ * Of two thresholds, the one with fewer errors in a sample cannot have the higher true rate, and
+ * equal errors say the same. So no interval may end above that of a point with more errors, nor
+ * begin below that of a point with fewer. This matters most without any error: such a point alone
+ * has to assume that all comparisons of a person fail together, and its neighbour shows otherwise.
+ */
+static void figure_in_order(const struct rates_cell *cell, size_t point, struct rates_figure *out,
+			    void (*measure)(const struct rates_cell *, size_t,
+					    struct rates_figure *))
+{
+	measure(cell, point, out);
+	for (size_t i = 0; i <= RATES_AS_DECIDED; i++) {
+		struct rates_figure other;
+
+		measure(cell, i, &other);
+		if (other.errors >= out->errors)
+			out->rate.high = fmin(out->rate.high, other.rate.high);
+		if (other.errors <= out->errors)
+			out->rate.low = fmax(out->rate.low, other.rate.low);
+	}
+}
+
+void rates_fnmr(const struct rates_cell *cell, size_t point, struct rates_figure *out)
+{
+	figure_in_order(cell, point, out, figure_fnmr);
+}
+
+void rates_fmr(const struct rates_cell *cell, size_t point, struct rates_figure *out)
+{
+	figure_in_order(cell, point, out, figure_fmr);
 }

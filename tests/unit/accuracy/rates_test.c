@@ -128,6 +128,28 @@ static void test_a_reference_that_matches_all(void **state)
 	assert_true(accuracy_share(64, 6400).high < 0.013);
 }
 
+/* One false match among 1,300 comparisons of 94 people. A stricter target has none. */
+static void test_intervals_of_neighbours_agree(void **state)
+{
+	static struct rates_cell cell;
+	struct rates_figure before, f;
+
+	(void)state;
+	for (uint64_t i = 0; i < 1300; i++) {
+		rates_count(&cell, RATES_STRANGERS, i % 94, i ? 0 : POINT, false, 1);
+		rates_count(&cell, RATES_REFERENCES, i / 14, i ? 0 : POINT, false, 1);
+	}
+	rates_fmr(&cell, 0, &before);
+	assert_float_equal(before.errors, 1, 0);
+	for (size_t point = 1; point <= RATES_AS_DECIDED; point++, before = f) {
+		rates_fmr(&cell, point, &f);
+		assert_true(f.rate.high <= before.rate.high && f.rate.low <= before.rate.low);
+		assert_true(f.rate.low <= f.rate.rate && f.rate.rate <= f.rate.high);
+	}
+	assert_float_equal(f.errors, 0, 0);
+	assert_true(f.rate.high < 0.01);
+}
+
 /* A number from 0 to 1. */
 static double uniform(uint64_t *seed)
 {
@@ -225,6 +247,7 @@ int main(void)
 		cmocka_unit_test(test_people_who_come_often),
 		cmocka_unit_test(test_one_person),
 		cmocka_unit_test(test_a_reference_that_matches_all),
+		cmocka_unit_test(test_intervals_of_neighbours_agree),
 		cmocka_unit_test(test_intervals_hold_the_truth),
 		cmocka_unit_test(test_sums_and_corrections),
 	};
