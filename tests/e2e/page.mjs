@@ -45,7 +45,7 @@ async function look(browser, { name, ...options }) {
     figures: Object.fromEntries(await page.$$eval('.figure', (all) => all.map((one) => [...one.children].slice(0, 2).map((part) => part.textContent)))),
     stored: await page.$eval('#store', (list) => list.innerText),
   };
-  for (const id of ['nodes', 'estate', 'decisions', 'reasons', 'fmr', 'stages', 'galleries', 'workers'])
+  for (const id of ['nodes', 'cases', 'estate', 'decisions', 'reasons', 'fmr', 'stages', 'galleries', 'workers'])
     found[id] = await rows(page, id);
   found.injected = await page.evaluate(() => {
     const script = document.createElement('script');

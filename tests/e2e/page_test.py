@@ -11,7 +11,7 @@ import unittest
 import grpc
 
 from harness import BUILD, ROOT, WAIT, run
-from served import Client, Served, picture
+from served import POLICY, Client, Served, picture
 
 LOOKS = BUILD + "/page"
 
@@ -26,6 +26,8 @@ def look_at(daemon, verdict, *only, looks=LOOKS):
 
 
 class PageTest(Served):
+    policy = POLICY.replace("    priority: lane\n", "    priority: lane\n    cases: {open: [refer], keep: 1h}\n")
+
     def work(self):
         """Enrolments, decisions of each kind, refusals, from two sites."""
         for number, data in enumerate([self.ada[0], *self.strangers]):
@@ -81,6 +83,7 @@ class PageTest(Served):
             self.assertGreater(os.path.getsize("%s/%s.png" % (LOOKS, name)), 10000)
 
     def figures(self, look):
+        self.assertEqual([row[:4] for row in look["cases"]], [["gate", "1", "0", "0"]])
         self.assertRegex(look["about"], r"(?s)deployment example\s+policy \S+\s.*\d\d:\d\d UTC")
         for figure in ("Verify p50", "Verify p99"):
             self.assertRegex(look["figures"][figure], r"^[\d.]+\sm?s$")

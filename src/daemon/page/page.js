@@ -238,12 +238,25 @@ function drawSamples(status, now) {
     ['People', 'number roomy']], rows, 'Nobody has been enrolled or compared yet.'));
 }
 
+// Cases by the purpose that opened them. The bar shows how much of its time the most urgent one has used.
+function drawCases(now) {
+  const samples = now.all('biomatch_cases');
+  const rows = tally(samples, 'purpose').filter(([, n]) => n).map(([purpose]) => {
+    const of = (state) => now.one('biomatch_cases', { purpose, state }) ?? 0;
+    const used = Math.min(1, now.one('biomatch_cases_time_used_ratio', { purpose }) ?? 0);
+    return [purpose, [count(of('open')), of('open') ? 'warn' : ''], count(of('claimed')), [count(of('expired')), of('expired') ? 'bad' : ''],
+      [bar([0, used, used > 0.75 ? 'bad' : '']), 'range'], `${count(100 * used)} %`];
+  });
+  $('cases').replaceChildren(table([['Opened for', ''], ['Waiting', 'number'], ['Claimed', 'number'], ['Expired', 'number'],
+    ['Most urgent', 'roomy'], ['Time used', 'number']], rows, 'No case waits for an officer.'));
+}
+
 function drawGalleries(now) {
   const rows = now.all('biomatch_gallery_subjects').map(({ labels, value }) => [labels.gallery, count(value),
     count(now.one('biomatch_gallery_references', labels)), count(now.one('biomatch_gallery_segments', labels)),
     count(now.one('biomatch_gallery_tail_rows', labels))]);
   $('galleries').replaceChildren(table([['Gallery', ''], ['Subjects', 'number'], ['References', 'number'], ['Segments', 'number roomy'],
-    ['Not sealed', 'number roomy']], rows, 'There is no gallery.'));
+    ['Fresh rows', 'number roomy']], rows, 'There is no gallery.'));
 }
 
 function drawWorkers(now) {
@@ -363,6 +376,7 @@ async function turn() {
     drawFigures(status, readings[0], now);
     drawNodes(status);
     drawEstate(readings[0], now);
+    drawCases(now);
     drawCharts();
     drawDecisions(now);
     drawReasons(readings[0], now);
