@@ -126,6 +126,7 @@ HEADERS_passport := passive.h csca.h
 
 DEPS_service := base text accuracy passport wire audit changes score gallery keys pack policy writer batch worker face db \
                 metrics quality client neighbours backup
+LIBS_service := -lcurl -ljansson
 
 DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog policy batch worker \
                service net score metrics alerts console audit backup dump client

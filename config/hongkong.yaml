@@ -321,14 +321,17 @@ purposes:
     classes: [admin]
     operations: [admin, read, delete]
     galleries: ["*"]
+    officers: authenticated
     priority: bulk
 
   # Officers decide what the service refers to them: faces that are not the subject's, and applications (option `cases`).
   - name: casework
     legal_basis: Immigration Ordinance (Cap. 115), examination by an officer
-    classes: [admin]
-    operations: [cases, image]
+    classes: [officer]
+    operations: [cases]
     galleries: ["*"]
+    officers: authenticated
+    pictures_on_file: true
     priority: bulk
 
   # The policy itself: shown, and changed by two persons where policy.activation is two_persons (docs/operate.md#policy).
@@ -336,6 +339,7 @@ purposes:
     legal_basis: Personal Data (Privacy) Ordinance (Cap. 486), data protection principles 4 and 5
     classes: [admin]
     operations: [read_policy, propose_policy, approve_policy]
+    officers: authenticated
     priority: bulk
 
   # The audit log: auditors sign and export it, and prove from an export what was decided. They see no galleries.
@@ -429,5 +433,6 @@ estate:
 
   # Administration
   - {site: immigration-headquarters, class: admin, count: 4}
+  - {site: immigration-headquarters, class: officer, count: 500}
   - {site: immigration-headquarters, class: auditor, count: 2}
   - {site: immigration-headquarters, class: standby, count: 2}

@@ -188,6 +188,11 @@
 #                    docs/lanes.md#walk-through. From 1s to 10m. Default: 3s. For walk.
 #   look_alikes      Whether an officer's finding that two subjects are different people is stored with both. See
 #                    docs/lanes.md#look-alikes. One of remembered, forgotten. Default: remembered. For cases.
+#   officers         authenticated: cases, stored pictures, changes of the policy and a model's cut-over need a personal
+#                    certificate or a sign-in, and typed names are refused. See docs/operate.md#officers. One of stated,
+#                    authenticated. Default: stated. For admin, image, propose_policy, approve_policy and cases.
+#   pictures_on_file  true: officers see the stored pictures of the people whom a case names. The operation image gives
+#                    those of everybody. Default: false. For cases.
 #   better_fit       true: after a narrow match of a claim or among a list, the gallery is searched. A subject who fits
 #                    clearly better makes it REFER (OTHER_FITS_BETTER). Needs target_fpir and, with verify, cases that
 #                    open for refer. See docs/lanes.md#a-better-fit. Default: false. For verify, identify and walk.
@@ -227,6 +232,10 @@
 #
 # Without an estate, every site, class and number of the
 # deployment is accepted. hongkong.yaml is a whole deployment with its estate.
+#
+# Officers' certificates and the provider give a rank from 0 to 99, or a title that the policy translates:
+#
+#     ranks: {Immigration Officer: 2, Senior Immigration Officer: 3}
 #
 # The calibration of the model pack limits the targets. A target that its sample cannot support is refused, with the smallest
 # one that it can. The default pack's calibration, 18 million comparisons of strangers, reaches a false match rate of 2e-6: one
@@ -357,14 +366,17 @@ purposes:
     classes: [admin]
     operations: [admin, read, delete, calibrate]
     galleries: ["*"]
+    officers: authenticated
     priority: bulk
 
   # Officers decide what the service refers to them. Here that is a face which is not the subject's (option `cases`).
   - name: casework
     legal_basis: Immigration Ordinance, examination by an officer
-    classes: [admin]
-    operations: [cases, image]
+    classes: [officer]
+    operations: [cases]
     galleries: ["*"]
+    officers: authenticated
+    pictures_on_file: true
     priority: bulk
 
   # The policy itself: shown, and changed by two persons where policy.activation is two_persons (docs/operate.md#policy).
@@ -372,6 +384,7 @@ purposes:
     legal_basis: Personal Data (Privacy) Ordinance, accountability
     classes: [admin]
     operations: [read_policy, propose_policy, approve_policy]
+    officers: authenticated
     priority: bulk
 
   # Auditors: what the service decided, for whom, and whether the record is intact.

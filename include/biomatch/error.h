@@ -189,6 +189,15 @@ enum grpc_status {
 	  "another version was approved meanwhile; propose this one again")                        \
 	X(EPOLICYLOCK, "POLICY_LOCKOUT", FAILED_PRECONDITION,                                      \
 	  "the version would take from its proposer or approver the right to change it again")     \
+	X(EOFFICER, "OFFICER_UNKNOWN", UNAUTHENTICATED,                                            \
+	  "an officer has to sign in, or to use a personal certificate")                           \
+	X(EOFFICERSTATED, "OFFICER_STATED", PERMISSION_DENIED,                                     \
+	  "name and rank come from the certificate or the sign-in; leave them out")                \
+	X(ESIGNIN, "SIGN_IN_FAILED", UNAUTHENTICATED, "the sign-in has failed; begin it again")    \
+	X(ESIGNINPENDING, "SIGN_IN_PENDING", UNAVAILABLE,                                          \
+	  "the officer has not signed in yet; ask again after the interval")                       \
+	X(EPROVIDER, "SIGN_IN_PROVIDER", UNAVAILABLE,                                              \
+	  "the provider for signing in cannot be used; check officers.oidc")                       \
 	X(ECASE, "CASE_UNKNOWN", NOT_FOUND, "no case has this id; it may be erased")               \
 	X(ECASECLAIMED, "CASE_CLAIMED", FAILED_PRECONDITION, "another officer has this case")      \
 	X(ECASEOPEN, "CASE_NOT_CLAIMED", FAILED_PRECONDITION, "claim the case before deciding it") \

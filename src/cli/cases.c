@@ -219,10 +219,8 @@ int run_cases_show(struct cli *cli)
 static int cases_officer(struct cli *cli, char **officer, char id[REQUEST_ID_LEN + 1],
 			 char **request_id)
 {
-	*officer = cli->options.officer;
-	if (!*officer)
-		return cli_fail(cli, EXIT_USAGE,
-				&(struct failure){.message = "who decides? Give --officer=NAME"});
+	if (cli->options.officer)
+		*officer = cli->options.officer;
 	return cli_request_id(cli, id, request_id);
 }
 

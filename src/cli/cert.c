@@ -175,6 +175,7 @@ static bool cert_add_names(X509 *cert, char *const *texts, size_t n)
 struct request {
 	const struct purpose *purpose;
 	const char *common_name;
+	const char *title; /* the rank of a person; NULL for a machine */
 	char *const *names;
 	size_t n_names;
 	unsigned days;
@@ -191,6 +192,9 @@ static bool cert_fill_in(X509 *cert, EVP_PKEY *key, const struct issuer *by,
 	       X509_set_pubkey(cert, key) == 1 &&
 	       X509_NAME_add_entry_by_NID(subject, NID_commonName, MBSTRING_UTF8,
 					  (const unsigned char *)r->common_name, -1, -1, 0) == 1 &&
+	       (!r->title ||
+		X509_NAME_add_entry_by_NID(subject, NID_title, MBSTRING_UTF8,
+					   (const unsigned char *)r->title, -1, -1, 0) == 1) &&
 	       X509_set_issuer_name(cert, X509_get_subject_name(by->cert)) == 1 &&
 	       cert_add_extensions(cert, by->cert, r->purpose) &&
 	       (!r->n_names || cert_add_names(cert, r->names, r->n_names));
@@ -562,16 +566,24 @@ static int cert_make_signed(const struct cli *cli, const char *ca, const char *b
 			    size_t first_name, const struct purpose *purpose)
 {
 	const struct options *o = &cli->options;
+	char rank[16];
 	const struct request request = {
 		.purpose = purpose,
-		.common_name = cert_common_name(o->args[first_name]),
+		.common_name = o->officer ? o->officer : cert_common_name(o->args[first_name]),
+		.title = o->officer ? rank : NULL,
 		.names = o->args + first_name,
 		.n_names = o->n_args - first_name,
 		.days = cert_days(o),
 	};
 	struct issuer issuer;
-	int result = cert_open_issuer(cli, ca, &issuer);
+	int result;
 
+	if (o->officer ? !*o->officer || strlen(o->officer) > ub_common_name : o->rank)
+		return cli_fail(cli, EXIT_USAGE,
+				&(struct failure){.message = "a personal certificate needs "
+							     "--officer=NAME, of 1 to 64 bytes"});
+	snprintf(rank, sizeof(rank), "%u", o->rank);
+	result = cert_open_issuer(cli, ca, &issuer);
 	if (!result)
 		result = cert_issue(cli, base, &issuer, &request, key);
 	cert_close_issuer(&issuer);

@@ -50,6 +50,7 @@ struct list {
 struct options {
 	const char *profile; /* the name of one */
 	const char *target, *certificate, *private_key, *ca, *server_name, *purpose;
+	const char *session; /* of an officer who has signed in */
 	uint32_t timeout_ms;
 	bool json;
 	char *args[1 + CLI_MAX_EXPECTED];
@@ -273,6 +274,7 @@ int run_policy_rollback(struct cli *cli);
 int run_policy_approve(struct cli *cli);
 int run_policy_show(struct cli *cli);
 int run_policy_list(struct cli *cli);
+int run_sign_in(struct cli *cli);
 int run_cases_list(struct cli *cli);
 int run_cases_show(struct cli *cli);
 int run_cases_claim(struct cli *cli);

@@ -182,7 +182,7 @@ options:
   officer:
     value: NAME
     help: Who decides, by name or staff number
-    manual: Required.
+    manual: A call needs it unless a personal certificate or BIOMATCH_SESSION names the officer.
   rank:
     value: N
     max: 99
@@ -830,7 +830,7 @@ commands:
     summary: Have the second model decide, if PERCENT of all references have a template of it
     run: run_model_cut_over
     options: [officer, request-id]
-    examples: model cut-over next/2.0 95 --officer="Chan Tai Man"
+    examples: model cut-over next/2.0 95
     manual: >-
       Has the second model decide verifications, if this share of all references has a template of it. Another person
       has to ask for the same at another endpoint within 15 minutes.
@@ -847,6 +847,16 @@ commands:
     call: model_drop
     options: [request-id]
     examples: model drop next/2.0
+
+  sign-in:
+    summary: Sign in as an officer with the office's provider, and print the session
+    run: run_sign_in
+    needs: connection
+    examples: sign-in
+    manual: >-
+      Names a page of the office's OpenID provider and a code, and waits until the officer has signed in there, on any
+      device. Then it prints the session. Put it into BIOMATCH_SESSION: cases and approvals then have the officer's name
+      and rank. The session works with this certificate alone.
 
   cases list:
     summary: List the cases that officers decide
@@ -871,14 +881,14 @@ commands:
     summary: Claim a case for an officer, for 15 minutes
     run: run_cases_claim
     options: [officer, rank, request-id]
-    examples: cases claim CASE --officer="Chan Tai Man" --rank=3
+    examples: cases claim CASE
 
   cases decide:
     usage: CASE FINDING
     summary: "Decide a case that was claimed: same, different or undecided"
     run: run_cases_decide
     options: [officer, rank, note, request-id]
-    examples: cases decide CASE different --officer="Chan Tai Man" --rank=3
+    examples: cases decide CASE different
     manual: >-
       Decides a case that was claimed before; the finding is `same`, `different` or `undecided`; if nobody is on file,
       `enrol`, `turned-away` or `undecided`.
@@ -888,7 +898,7 @@ commands:
     summary: Remember that two subjects who look alike are different people
     run: run_cases_look_alikes
     options: [officer, withdraw, request-id]
-    examples: cases look-alikes residents A123 A124 --officer="Chan Tai Man"
+    examples: cases look-alikes residents A123 A124
     manual: >-
       Remembers that two subjects who look alike are different people. They are no longer reported as duplicates, and a
       verification of one is referred if the other fits better.
@@ -918,7 +928,7 @@ commands:
       - officer
       - from: When it comes into force [once it is approved]
       - request-id
-    examples: policy propose policy.yaml --officer="Chan Tai Man"
+    examples: policy propose policy.yaml
     manual: >-
       Proposes a version of the policy and shows what it changes. Another person has to approve it at another endpoint.
 
@@ -930,14 +940,14 @@ commands:
       - officer
       - from: When it comes into force [once it is approved]
       - request-id
-    examples: policy rollback 7 --officer="Chan Tai Man"
+    examples: policy rollback 7
 
   policy approve:
     usage: NUMBER
     summary: Approve a version that another person has proposed
     run: run_policy_approve
     options: [officer, request-id]
-    examples: policy approve 8 --officer="Wong Siu Ming"
+    examples: policy approve 8
     manual: Approves a version that another person has proposed; it then comes into force by itself.
 
   audit export:
@@ -1243,7 +1253,7 @@ commands:
     summary: Make an endpoint's certificate; URI is biomatch://DEPLOYMENT/SITE/CLASS/NUMBER
     run: run_cert_endpoint
     needs: nothing
-    options: [days, ed25519, use-key]
+    options: [days, ed25519, use-key, officer: Make it the personal certificate of this officer, rank]
     examples: cert endpoint test-ca lane biomatch://example/hall/lane/1
 
   cert sign:
@@ -1251,7 +1261,7 @@ commands:
     summary: Sign a device's own request for these names, and write OUT.pem
     run: run_cert_sign
     needs: nothing
-    options: [days]
+    options: [days, officer: Make it the personal certificate of this officer, rank]
     examples: cert sign test-ca lane.csr lane biomatch://example/hall/lane/1
     manual: >-
       Certifies the key in a device's request (PKCS #10, PEM or DER), and writes `OUT.pem`. NAME is an endpoint's URI,

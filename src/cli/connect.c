@@ -132,6 +132,11 @@ int cli_fail_status(const struct cli *cli, const struct method *method,
 	};
 	enum exit_code code = EXIT_SERVICE;
 
+	/* Only the service knows whether the certificate names a person. */
+	if (!strcmp(status->reason, bm_error_reason(BM_EMISSING)) &&
+	    !strcmp(status->field, "officer"))
+		return cli_fail(cli, EXIT_USAGE,
+				&(struct failure){.message = "who decides? Give --officer=NAME"});
 	if (method->missing_is_no && status->code == GRPC_NOT_FOUND)
 		code = EXIT_NO;
 	else if (reason_is_finding(status->reason) ||
@@ -141,13 +146,34 @@ int cli_fail_status(const struct cli *cli, const struct method *method,
 	return cli_fail(cli, code, &failure);
 }
 
+/* Returns the request, or a copy that has the officer's session; NULL if memory is out. */
+static const ProtobufCMessage *connect_add_session(struct cli *cli, const ProtobufCMessage *request)
+{
+	const ProtobufCFieldDescriptor *field =
+		protobuf_c_message_descriptor_get_field_by_name(request->descriptor, "session");
+	char *copy;
+
+	if (!field || !cli->options.session)
+		return request;
+	copy = arena_alloc(&cli->arena, request->descriptor->sizeof_message);
+	if (!copy)
+		return NULL;
+	memcpy(copy, request, request->descriptor->sizeof_message);
+	memcpy(copy + field->offset, &cli->options.session, sizeof(cli->options.session));
+	return (const void *)copy;
+}
+
 int cli_try(struct cli *cli, const struct method *method, const ProtobufCMessage *request,
 	    ProtobufCMessage **reply, struct biomatch_status *status)
 {
 	int64_t start = clock_monotonic_ns();
-	int error = biomatch_client_call(cli->client, method->path, request, method->reply,
-					 cli->options.timeout_ms, &cli->arena, reply, status);
+	const ProtobufCMessage *sent = connect_add_session(cli, request);
+	int error;
 
+	if (!sent)
+		return cli_fail_file(cli, "make the request", BM_ENOMEM);
+	error = biomatch_client_call(cli->client, method->path, sent, method->reply,
+				     cli->options.timeout_ms, &cli->arena, reply, status);
 	cli->elapsed_us = (clock_monotonic_ns() - start) / CLOCK_NS_PER_US;
 	if (error)
 		return cli_fail(cli, EXIT_CONNECTION,

@@ -18,6 +18,7 @@ static struct options default_options(void)
 		.ca = getenv("BIOMATCH_CA"),
 		.server_name = getenv("BIOMATCH_SERVER_NAME"),
 		.purpose = getenv("BIOMATCH_PURPOSE"),
+		.session = getenv("BIOMATCH_SESSION"),
 		.timeout_ms = DEFAULT_TIMEOUT_MS,
 	};
 }

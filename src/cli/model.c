@@ -34,15 +34,13 @@ int run_model_cut_over(struct cli *cli)
 	uint64_t percent;
 	int result;
 
-	if (!o->officer)
-		return cli_fail(cli, EXIT_USAGE,
-				&(struct failure){.message = "who decides? Give --officer=NAME"});
 	if (parse_uint(o->args[1], 1, 100, &percent))
 		return cli_fail(
 			cli, EXIT_USAGE,
 			&(struct failure){.message = "PERCENT is not a number from 1 to 100"});
 	request.purpose = (char *)(uintptr_t)o->purpose;
-	request.officer = o->officer;
+	if (o->officer)
+		request.officer = o->officer;
 	request.model = o->args[0];
 	request.coverage = (uint32_t)percent;
 	result = cli_request_id(cli, id, &request.request_id);

@@ -35,15 +35,6 @@ static int policy_number(const struct cli *cli, const char *text, uint64_t *out)
 		       : EXIT_DONE;
 }
 
-/* Both endpoints name the person who decides. */
-static int policy_officer(const struct cli *cli, char **out)
-{
-	*out = cli->options.officer;
-	return *out ? EXIT_DONE
-		    : cli_fail(cli, EXIT_USAGE,
-			       &(struct failure){.message = "who decides? Give --officer=NAME"});
-}
-
 /* Text of several lines, each clean for a terminal. */
 static void policy_print_lines(const char *text, const char *before)
 {
@@ -98,10 +89,10 @@ static int policy_propose(struct cli *cli, Biomatch__V1__ProposePolicyRequest re
 	const Biomatch__V1__ProposePolicyResponse *response;
 	char id[REQUEST_ID_LEN + 1];
 	ProtobufCMessage *reply;
-	int result = policy_officer(cli, &request.officer);
+	int result = cli_request_id(cli, id, &request.request_id);
 
-	if (!result)
-		result = cli_request_id(cli, id, &request.request_id);
+	if (cli->options.officer)
+		request.officer = cli->options.officer;
 	request.purpose = (char *)(uintptr_t)cli->options.purpose;
 	from.seconds = cli->options.from_s;
 	if (from.seconds)
@@ -160,8 +151,8 @@ int run_policy_approve(struct cli *cli)
 	ProtobufCMessage *reply;
 	int result = policy_number(cli, cli->options.args[0], &request.number);
 
-	if (!result)
-		result = policy_officer(cli, &request.officer);
+	if (cli->options.officer)
+		request.officer = cli->options.officer;
 	if (!result)
 		result = cli_request_id(cli, id, &request.request_id);
 	request.purpose = (char *)(uintptr_t)cli->options.purpose;

@@ -68,6 +68,27 @@ static int daemon_check_log(const struct conf *conf, char message[DAEMON_MESSAGE
 	return error;
 }
 
+static struct service_provider daemon_provider_of(const struct conf *conf)
+{
+	return (struct service_provider){
+		.issuer = conf->officers.oidc.issuer,
+		.client_id = conf->officers.oidc.client_id,
+		.scope = conf->officers.oidc.scope,
+		.name_claim = conf->officers.oidc.name_claim,
+		.rank_claim = conf->officers.oidc.rank_claim,
+		.client_secret = conf->officers.oidc.client_secret,
+		.ca = conf->officers.oidc.ca,
+		.session_ms = conf->officers.oidc.session,
+	};
+}
+
+static int daemon_check_provider(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
+{
+	const struct service_provider provider = daemon_provider_of(conf);
+
+	return service_check_provider(&provider, message);
+}
+
 /* The leader may be away now; this daemon's own files must be in order. */
 static int daemon_check_leader(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 {
@@ -133,6 +154,8 @@ static int daemon_open_inputs(struct daemon *d, bool verify_pack, char message[D
 		error = daemon_check_leader(conf, message);
 	if (!error)
 		error = daemon_check_log(conf, message);
+	if (!error)
+		error = daemon_check_provider(conf, message);
 	return error;
 }
 
@@ -283,6 +306,7 @@ static int daemon_open_service(struct daemon *d, char message[DAEMON_MESSAGE_LEN
 			   .private_key = conf->follow.private_key,
 			   .ca = conf->follow.ca,
 			   .purpose = conf->follow.purpose},
+		.provider = daemon_provider_of(conf),
 		.version = bm_version,
 		.reload = daemon_ask_reload,
 		.reload_ctx = d,
@@ -311,6 +335,8 @@ static struct net_options daemon_net_options_of(const struct conf *conf, const c
 		.threads = conf->server.threads,
 		.max_connections = conf->server.max_connections,
 		.max_streams = conf->server.max_streams,
+		.person_field = conf->officers.name_field,
+		.title_field = conf->officers.rank_field,
 		.max_message = conf->server.max_message,
 		.max_connection_bytes = conf->server.max_connection_bytes,
 		.max_total_bytes = conf->server.max_total_bytes,

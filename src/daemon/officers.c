@@ -6,6 +6,8 @@ EMBED(officers_html, "officers.html");
 EMBED(officers_css, "officers.css");
 EMBED(officers_js, "officers.js");
 EMBED(calls_js, "calls.js");
+EMBED(texts_js, "texts.js");
+EMBED(pictures_js, "pictures.js");
 EMBED(officers_icon, "icon.svg");
 
 static const struct {
@@ -16,6 +18,8 @@ static const struct {
 	{"/officers.css", STYLE, officers_css_begin, officers_css_end},
 	{"/officers.js", SCRIPT, officers_js_begin, officers_js_end},
 	{"/calls.js", SCRIPT, calls_js_begin, calls_js_end},
+	{"/texts.js", SCRIPT, texts_js_begin, texts_js_end},
+	{"/pictures.js", SCRIPT, pictures_js_begin, pictures_js_end},
 	{"/icon.svg", SVG, officers_icon_begin, officers_icon_end},
 };
 #define EMBEDDED (sizeof(files) / sizeof(files[0]))

@@ -7,7 +7,7 @@
 
 #include "net/net.h"
 
-#define OFFICERS_FILES 6
+#define OFFICERS_FILES 8
 
 struct officers {
 	struct net_file files[OFFICERS_FILES];

@@ -59,8 +59,12 @@ static int transport_open_call(void *ctx, struct net_call *net, const char *path
 	struct joint *joint = malloc(sizeof(*joint));
 	const struct service_sink sink = {joint, transport_send_message, transport_finish,
 					  transport_cancelled};
+	const struct net_peer *from = net_call_peer(net);
 	const struct service_peer peer = {
-		.uri = net_call_peer(net)->uri,
+		.uri = from->uri,
+		.person = *from->person ? from->person : NULL,
+		.title = from->title,
+		.serial = from->serial,
 		.traceparent = net_call_traceparent(net),
 		.deadline_ns = net_call_deadline(net),
 		.at_least = net_call_at_least(net),
@@ -91,8 +95,10 @@ static int transport_open_officers_call(void *ctx, struct net_call *net, const c
 					size_t *max_message, void **state)
 {
 	static const char cases[] = "/biomatch.v1.CaseService/";
+	static const char officers[] = "/biomatch.v1.OfficerService/";
 
 	return strncmp(path, cases, sizeof(cases) - 1) &&
+			       strncmp(path, officers, sizeof(officers) - 1) &&
 			       strcmp(path, "/biomatch.v1.EnrolmentService/GetImage")
 		       ? BM_EUNIMPL
 		       : transport_open_call(ctx, net, path, max_message, state);

@@ -191,6 +191,7 @@ static void handshake_go_on(struct handshake *hand)
 	ERR_clear_error(); /* SSL_get_error looks at the thread's, of any connection */
 	rc = SSL_accept(arrival->ssl);
 	if (rc == 1 && !tls_peer(arrival->ssl, &arrival->peer)) {
+		tls_read_person(arrival->ssl, &hand->lobby->core->options, &arrival->peer);
 		handshake_let_in(hand);
 		return;
 	}

@@ -41,6 +41,7 @@ struct net_peer {
 	char serial[64];        /* certificate serial number, hexadecimal */
 	int64_t lifetime_ms;    /* from the beginning of its validity to the end */
 	int64_t not_after_ms;   /* end of the certificate's validity */
+	char person[NET_PEER_MAX], title[NET_PEER_MAX]; /* person is "" unless it is personal */
 };
 
 #define NET_STATUS_MESSAGE_MAX 1024
@@ -118,6 +119,7 @@ struct net_options {
 	bool allows_tls_1_2;
 	const struct net_web *web; /* borrowed; NULL: the server speaks gRPC */
 	unsigned threads;
+	const char *person_field, *title_field; /* of a subject, borrowed; NULL for none */
 	/*
 	 * Further ones wait; half may be without a certificate yet. An endpoint that has a quarter
 	 * gets more only while a quarter of all is free.

@@ -88,8 +88,12 @@ static int stream_take_known_header(struct net_call *call, struct bytes name, st
 	const char *text = (const char *)value.data;
 
 	if (stream_header_is(name, ":path")) {
+		/* The query of a page is for its script alone. */
+		const char *query = call->core->options.web ? memchr(text, '?', value.len) : NULL;
+		const size_t len = query ? (size_t)(query - text) : value.len;
+
 		/* A longer one is no method's, like the empty one. */
-		call->path = strndup(text, value.len <= STREAM_MAX_PATH ? value.len : 0);
+		call->path = strndup(text, len <= STREAM_MAX_PATH ? len : 0);
 		return call->path ? 0 : BM_ENOMEM;
 	}
 	if (stream_header_is(name, ":method"))

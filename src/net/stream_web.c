@@ -27,11 +27,9 @@ void stream_take_web_header(struct net_call *call, struct bytes name, struct byt
 static const struct net_file *web_find_file(const struct net_call *call)
 {
 	const struct net_web *web = call->core->options.web;
-	size_t len = strcspn(call->path, "?");
 
 	for (size_t i = 0; i < web->n_files; i++) {
-		if (strlen(web->files[i].path) == len &&
-		    !memcmp(web->files[i].path, call->path, len))
+		if (!strcmp(web->files[i].path, call->path))
 			return &web->files[i];
 	}
 	return NULL;

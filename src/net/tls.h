@@ -41,6 +41,9 @@ unsigned revocation_count_unlisted(X509_STORE *store);
 /* True when the peer's certificate is good under these CAs and lists, now. */
 bool revocation_trusts(X509_STORE *store, SSL *ssl);
 
+/* tls_person.c: adds name and title to the peer that tls_peer has read, if it has both. */
+void tls_read_person(const SSL *ssl, const struct net_options *options, struct net_peer *peer);
+
 /* ends.c */
 /* Milliseconds since 1970; 0 for an invalid time. */
 int64_t tls_time_ms(const ASN1_TIME *time);

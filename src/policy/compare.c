@@ -144,6 +144,7 @@ int policy_compare(const struct policy *from, const struct policy *to, FILE *out
 		fprintf(out, "estate: %s\n",
 			to->n_groups ? "only listed endpoints are accepted"
 				     : "every endpoint of the deployment is accepted");
+	ranks_compare(from, to, out);
 	compare_groups(from, to, "removed", out);
 	compare_groups(to, from, "added", out);
 	return compare_purposes(from, to, out);

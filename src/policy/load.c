@@ -298,6 +298,8 @@ static int load_root(struct policy_loader *l)
 			error = policy_read_name(l, v, &policy->deployment);
 		else if (!strcmp(v->key, "purposes"))
 			error = load_purposes(l, v);
+		else if (!strcmp(v->key, "ranks"))
+			error = ranks_load(policy, v, l->message);
 		else if (!strcmp(v->key, "estate"))
 			error = estate_load(policy, v, l->message);
 		else

@@ -4,6 +4,8 @@
 #ifndef POLICY_LOADED_H
 #define POLICY_LOADED_H
 
+#include <stdio.h>
+
 #include "base/conf/yaml.h"
 #include "biomatch/arena.h"
 #include "policy.h"
@@ -26,6 +28,7 @@ struct policy {
 	size_t n_purposes;
 	struct estate_group *groups; /* none: every site, class and number */
 	size_t n_groups;
+	const struct yaml_value *ranks; /* the first entry of that mapping; NULL for none */
 };
 
 /* As policies write them. */
@@ -46,5 +49,9 @@ int estate_check(const struct policy *policy, const struct yaml_value *at,
 /* The group of an endpoint that is in service now; NULL where there is none. */
 const struct estate_group *estate_find(const struct policy *policy,
 				       const struct policy_endpoint *peer);
+
+int ranks_load(struct policy *policy, const struct yaml_value *map, char *message) BM_MUST_CHECK;
+/* Writes a line for each title whose rank differs. */
+void ranks_compare(const struct policy *from, const struct policy *to, FILE *out);
 
 #endif

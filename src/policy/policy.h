@@ -179,8 +179,10 @@ struct policy_purpose {
 	bool hides_not_enrolled;   /* Expect does not say who is enrolled */
 	uint64_t decide_within_ms; /* from a passage's first frame */
 	bool forgets_lookalikes;   /* what its officers find about two subjects is not stored */
-	bool better_fit;           /* a narrow match is followed by a search */
-	bool renewals;             /* subjects who need a new reference are listed */
+	bool authenticates_officers;
+	bool pictures_on_file; /* of the people whom a case names */
+	bool better_fit;       /* a narrow match is followed by a search */
+	bool renewals;         /* subjects who need a new reference are listed */
 	bool compare_cameras;
 	const char *const *languages; /* of hints, among policy_languages; none for the default */
 	size_t n_languages;
@@ -279,5 +281,11 @@ void policy_describe(const struct policy_purpose *purpose, FILE *out);
  * differs: "departure: FMR 0.0005 -> 0.001". Nothing where there is no difference.
  */
 int policy_compare(const struct policy *from, const struct policy *to, FILE *out) BM_MUST_CHECK;
+
+#define POLICY_MAX_RANK 99
+/* Looks up the rank that the policy's `ranks` give a title, role or group. */
+bool policy_find_rank(const struct policy *policy, const char *title, uint32_t *out);
+/* The same, but a title may also be the number of the rank. */
+bool policy_read_rank(const struct policy *policy, const char *title, uint32_t *out);
 
 #endif

@@ -397,6 +397,23 @@ look_alikes:
   text: >-
     Whether an officer's finding that two subjects are different people is stored with both. See
     docs/lanes.md#look-alikes.
+officers:
+  words: officers are
+  quiet: true
+  kind: choice
+  choices: [stated, authenticated]
+  field: authenticates_officers
+  for: [cases, image, propose_policy, approve_policy, admin]
+  text: >-
+    authenticated: cases, stored pictures, changes of the policy and a model's cut-over need a personal certificate or a
+    sign-in, and typed names are refused. See docs/operate.md#officers.
+pictures_on_file:
+  words: shows pictures on file with cases
+  quiet: true
+  kind: flag
+  for: cases
+  text: >-
+    true: officers see the stored pictures of the people whom a case names. The operation image gives those of everybody.
 better_fit:
   words: searches after a narrow match
   quiet: true

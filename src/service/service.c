@@ -319,9 +319,15 @@ static struct service_call *service_new_call(const struct service_peer *peer,
 		.opened_ns = clock_monotonic_ns(),
 		.deadline_ns = peer->deadline_ns,
 	};
+	if (peer->person) {
+		call->client.person = strdup(peer->person);
+		call->client.title = strdup(peer->title);
+		call->client.serial = strdup(peer->serial);
+	}
 	call->wait.position = peer->at_least;
 	atomic_init(&call->owners, 1);
-	if (call->client.uri && call->client.traceparent)
+	if (call->client.uri && call->client.traceparent &&
+	    (!peer->person || (call->client.person && call->client.title && call->client.serial)))
 		return call;
 	call_unref(call);
 	return NULL;

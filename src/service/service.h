@@ -62,6 +62,14 @@ struct service_leader {
 	const char *purpose; /* under which it is asked */
 };
 
+/* The OpenID provider with which officers sign in (docs/operate.md#officers). */
+struct service_provider {
+	const char *issuer; /* NULL for none */
+	const char *client_id, *scope, *name_claim, *rank_claim;
+	const char *client_secret, *ca; /* files; NULL for none */
+	uint32_t session_ms;
+};
+
 struct service_options {
 	struct db *db;
 	struct gallery_store *store;
@@ -85,6 +93,7 @@ struct service_options {
 	bool reflection;
 	struct service_cluster cluster;
 	struct service_leader leader;
+	struct service_provider provider;
 	const char *version;
 	/*
 	 * Has everything read again by whoever may, and waits until that is done or nobody
@@ -110,11 +119,15 @@ struct service_sink {
 /* Facts of a call, copied by open. */
 struct service_peer {
 	const char *uri;
+	const char *person, *title, *serial; /* of a personal certificate; else person is NULL */
 	const char *traceparent;
 	int64_t deadline_ns; /* monotonic, CLOCK_FOREVER for none */
 	uint64_t at_least;   /* a position that the caller has seen: it reads nothing older */
 };
 
+/* Checks the provider's files, without calling it. BM_ECONF, with the cause and the next step. */
+int service_check_provider(const struct service_provider *provider,
+			   char message[256]) BM_MUST_CHECK;
 int service_open(const struct service_options *options, struct service **out) BM_MUST_CHECK;
 /* Health reports NOT_SERVING from here on, also to its streams, which end. */
 void service_drain(struct service *service);

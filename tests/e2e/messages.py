@@ -9,7 +9,7 @@ _FILES = ["biomatch/v1/common.proto", "biomatch/v1/matching_service.proto", "bio
           "biomatch/v1/analysis_service.proto", "biomatch/v1/admin_service.proto", "grpc/health/v1/health.proto",
           "grpc/reflection/v1/reflection.proto", "google/rpc/status.proto", "google/rpc/error_details.proto",
           "biomatch/v1/audit.proto", "biomatch/v1/dump.proto", "biomatch/v1/policy_service.proto",
-          "biomatch/v1/case_service.proto"]
+          "biomatch/v1/case_service.proto", "biomatch/v1/officer_service.proto"]
 _pool = descriptor_pool.DescriptorPool()
 with open(os.path.join(ROOT, "build/gen/descriptor_set.pb"), "rb") as _file:
     for _proto in descriptor_pb2.FileDescriptorSet.FromString(_file.read()).file:
@@ -34,6 +34,7 @@ audit = _Module(_FILES[9])
 dump = _Module(_FILES[10])
 policy = _Module(_FILES[11])
 cases = _Module(_FILES[12])
+officers = _Module(_FILES[13])
 lanes = _Module("biomatch/v1/lane_service.proto")
 node = _Module("biomatch/node/v1/node_service.proto")
 

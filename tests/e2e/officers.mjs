@@ -38,7 +38,8 @@ async function open(home, options = {}) {
 
 async function signIn(page, officer, rank) {
   await page.goto(url);
-  await page.waitForFunction(() => document.activeElement.id === 'officer');
+  await page.waitForFunction(() => document.activeElement.id === 'by-provider');
+  await page.keyboard.press('Tab');
   await page.keyboard.type(officer);
   await page.keyboard.press('Tab');
   await page.keyboard.type(String(rank));
@@ -48,12 +49,13 @@ async function signIn(page, officer, rank) {
 const text = (page, selector) => page.$eval(selector, (found) => found.innerText);
 const says = (page, id, words) => page.waitForFunction(([where, what]) => document.getElementById(where).innerText.includes(what), [id, words]);
 const rows = (page) => page.$$eval('#cases tbody tr', (all) => all.map((row) => [...row.cells].map((cell) => cell.innerText)));
+const faces = (page) => page.$$eval('.face img', (all) => all.length);
 const picture = (page, name) => page.screenshot({ path: path.join(directory, `${name}.png`), fullPage: true });
 
 // Claims the case on whose button the focus is, and waits for what is shown of it.
 async function claim(page, pictures) {
   await page.keyboard.press('Enter');
-  await page.waitForFunction((n) => [...document.querySelectorAll('.view img')].filter((img) => img.naturalWidth).length === n
+  await page.waitForFunction((n) => [...document.querySelectorAll('.view img')].filter((img) => !img.hidden).length === n
     && !document.getElementById('case').innerText.includes('Loading'), pictures);
 }
 
@@ -82,12 +84,21 @@ function typeAtOnce(page, ...keys) {
   }), keys);
 }
 
+// How each picture lies in its view, and where its eyes have come to be.
+const placed = (page) => page.$$eval('.view img', (all) => all.map((img) => {
+  const matrix = new DOMMatrix(getComputedStyle(img).transform);
+  return {
+    scale: Math.hypot(matrix.a, matrix.b), turn: Math.atan2(matrix.b, matrix.a) * 180 / Math.PI, caption: img.closest('figure').innerText,
+    eyes: img.report.faces[0].landmarks.slice(0, 2).map((eye) => matrix.transformPoint(eye)).flatMap(({ x, y }) => [x, y]),
+  };
+}));
+
 async function work() {
   const [chan, wong] = await Promise.all([open('desk'), open('second', { colorScheme: 'dark' })]);
   await Promise.all([signIn(chan, 'Chan', 3), signIn(wong, 'Wong', 3)]);
   await Promise.all([chan, wong].map((page) => page.waitForSelector('#cases tbody tr:nth-child(3)')));
-  await chan.waitForSelector('.face img');
-  tell('list', { rows: await rows(chan) });
+  await chan.evaluate(() => looks);
+  tell('list', { rows: await rows(chan), faces: await faces(chan) });
   await picture(chan, 'list');
   await chan.waitForFunction(() => document.activeElement.closest('#cases'));
   await claim(chan, 2);
@@ -105,8 +116,9 @@ async function work() {
   tell('typed', { asked: await text(chan, '#chosen') });
   await want('state');
   await chan.keyboard.press('Escape');
+  const before = await placed(chan);
   await chan.keyboard.press('+');
-  tell('zoomed', { scales: await chan.$$eval('.view img', (all) => all.map((img) => img.getBoundingClientRect().width / img.clientWidth)) });
+  tell('zoomed', { scales: (await placed(chan)).map(({ scale }, i) => scale / before[i].scale) });
   await choose(chan, 'd', 'scar');
   await picture(chan, 'confirm');
   await confirm(chan);
@@ -156,7 +168,7 @@ async function phone() {
   await page.click('#change');
   await signIn(page, 'Lam', 3);
   await page.waitForFunction(() => document.activeElement.closest('#cases'));
-  tell('phone', { beyond: await beyond(page), rows: await rows(page), faces: await page.$$eval('.face img', (all) => all.length) });
+  tell('phone', { beyond: await beyond(page), rows: await rows(page), faces: await faces(page) });
   await picture(page, 'phone-list');
   await claim(page, 1);
   tell('nobody', { beyond: await beyond(page), choices: await text(page, '#choices') });
@@ -173,18 +185,73 @@ async function morph() {
   const page = pages[0];
   await page.keyboard.press('r');
   await says(page, 'cases', 'morph');
+  await page.waitForSelector('.face img');
   const row = (await rows(page))[0][1];
   await page.focus('#cases button');
   await claim(page, 3);
   await page.keyboard.press('2');
   await says(page, 'kept', 'On file: fay');
+  await page.waitForSelector('#kept img');
   await picture(page, 'morph');
-  tell('morph', { row, facts: await text(page, '#facts'), choices: await text(page, '#choices'), complaints: page.complaints });
+  tell('morph', { row, faces: await faces(page), facts: await text(page, '#facts'), choices: await text(page, '#choices'), complaints: page.complaints });
+}
+
+async function signInWithProvider(page, login) {
+  await page.click('#by-provider');
+  await page.fill('[name=login]', login);
+  await page.fill('[name=password]', 'any');
+  await page.click('[type=submit]');
+  await page.click('text=Continue');
+}
+
+// Texts that the scripts show or the HTML file has, and that the table of languages lacks.
+const untranslated = (page) => page.evaluate(async () => {
+  const scripts = await Promise.all(['officers.js', 'pictures.js'].map(async (name) => (await fetch(name)).text()));
+  const used = [...scripts.join().matchAll(/\bt\('((?:[^'\\]|\\.)+)'/g)].map((found) => found[1].replace('\\', ''));
+  const shown = [...document.querySelectorAll('main :not(kbd, td, td *, #ranks *)')].flatMap((one) => [...one.childNodes])
+    .filter((node) => node.data?.match(/[a-z]{3}/)).map((node) => node.data);
+  return [...used, ...[FINDINGS, OF_APPLICATION, REASONS, REFUSALS].flatMap(Object.values)].filter((one) => !TEXTS[one]).concat(shown);
+});
+
+// The purpose refuses typed names: officers sign in with the provider, or have a personal certificate.
+async function authenticated() {
+  await want('insist');
+  const page = await open('desk', { locale: 'zh-HK' });
+  await page.goto(url);
+  await page.selectOption('#language', 'en');
+  await page.waitForSelector('text=Sign in with');
+  const offered = await page.$$eval('#sign-in button', (all) => all.filter((one) => one.checkVisibility()).map((one) => one.innerText));
+  await picture(page, 'sign-in');
+  await signInWithProvider(page, 'cook');
+  await page.waitForSelector('#notice:not(:empty)');
+  tell('provider', { offered, cook: await text(page, '#notice') });
+  await page.context().clearCookies();
+  await page.evaluate(() => localStorage.clear());
+  await signInWithProvider(page, 'chan');
+  await page.waitForSelector('#cases tbody tr');
+  tell('signed in', { who: await text(page, '#officer-name'), address: page.url(), untranslated: await untranslated(page) });
+  await picture(page, 'chinese-list');
+  await page.focus('#cases tr:has-text("askew") button');
+  await claim(page, 2);
+  const pictures = await placed(page);
+  await picture(page, 'chinese-case');
+  await page.setViewportSize({ width: 390, height: 844 });
+  await choose(page, 's', '');
+  await picture(page, 'chinese-phone');
+  const wide = await beyond(page);
+  await confirm(page);
+  await page.waitForSelector('#done:not(:empty)');
+  tell('aligned', { pictures, beyond: wide, done: await text(page, '#done'), complaints: page.complaints });
+
+  const card = await open('card', { locale: 'zh-CN' });
+  await card.goto(url);
+  await card.waitForSelector('#list');
+  tell('card', { who: await text(card, '#officer-name') });
 }
 
 async function refusals() {
   const lane = await open('lane'), stranger = await open('nobody');
-  await signIn(lane, 'Chan', 3);
+  await lane.goto(url);
   await says(lane, 'notice', 'right');
   tell('without rights', { notice: await text(lane, '#notice') });
   tell('without certificate', { error: await stranger.goto(url).then(() => '', String) });
@@ -194,6 +261,7 @@ try {
   await work();
   await phone();
   await morph();
+  await authenticated();
   await refusals();
 } catch (error) {
   await Promise.all(pages.map((page, i) => picture(page, `failed-${i}`)));

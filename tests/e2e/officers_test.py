@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 """The officers' page: two of them in Chromium with client certificates, and what its port refuses."""
+import io
 import json
 import os
 import re
@@ -8,7 +9,10 @@ import signal
 import subprocess
 import unittest
 
+from PIL import Image
+
 import cases_test
+import provider
 from applications import KIOSK, MORPHS, blend
 from cases_test import FAY, GWEN, NOBODY, SERVICE
 from harness import BUILD, ROOT, WAIT, needs, own_port, run
@@ -28,13 +32,15 @@ HEADERS = ("sec-fetch-site: same-origin", "x-grpc-web: 1", "content-type: applic
 class OfficersTest(Served):
     """The cases of cases_test, with a page for them."""
     policy = cases_test.CasesTest.policy.replace("operations: [cases, hold]", "operations: [cases, hold, image]").replace(
-        "  - name: watched\n", "  - name: watched\n    keep_image: true\n") + KIOSK % ("kiosk", MORPHS)
+        "  - name: watched\n", "  - name: watched\n    keep_image: true\n") + KIOSK % ("kiosk", MORPHS) + provider.RANKS
     refer, get = cases_test.CasesTest.refer, cases_test.CasesTest.get
 
     def configuration(self, more=""):
         self.port = own_port(self)
         self.grpc_port = own_port(self)
-        return super().configuration(more + "officers:\n  listen: 127.0.0.1:%d\n  purpose: desk\n" % self.port).replace(
+        self.provider_port = own_port(self)
+        more += "officers:\n  listen: 127.0.0.1:%d\n  purpose: desk\n" % self.port + provider.configure(self, self.provider_port)
+        return super().configuration(more).replace(
             "server:\n  listen: 127.0.0.1:0", "server:\n  listen: 127.0.0.1:%d" % self.grpc_port)
 
     def setUp(self):
@@ -65,6 +71,9 @@ class PageTest(OfficersTest):
         self.home("second", "second")
         self.home("lane", "lane")
         self.home("nobody")
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/card"), "biomatch://example/test/admin/3", "--officer=Ho Mei Ling", "--rank=4")
+        self.home("card", "card")
+        provider.start(self, self.provider_port, "https://localhost:%d/" % self.port)
         self.write("policy.json", json.dumps({"AutoSelectCertificateForUrls": ['{"pattern": "https://localhost", "filter": {}}']}))
         self.write("chromium", CHROMIUM % self.path("policy.json"))
         os.chmod(self.path("chromium"), 0o755)
@@ -92,9 +101,23 @@ class PageTest(OfficersTest):
         self.lane.call(MATCHING + "Compare", matching.CompareRequest(
             purpose="kiosk", probe=ada, reference=picture(blend(self.lane, self.ada[0], FAY))), matching.CompareResponse)
 
+    def insist(self):
+        """From now on names cannot be typed. The new case has a small picture, taken askew."""
+        self.turned_away = self.get(self.unknown).found
+        self.write("policy.yaml", self.policy.replace("  - name: desk\n", "  - name: desk\n    officers: authenticated\n"))
+        self.assertEqual(self.ask(self.daemon, "reload", "--purpose=office"), 0)
+        face, askew = Image.open(io.BytesIO(FAY)), io.BytesIO()
+        wall = Image.new("RGB", (2 * face.width, 2 * face.height), "silver")
+        wall.paste(face, (face.width // 2, face.height // 2))
+        wall.rotate(-17, Image.Resampling.BICUBIC, fillcolor="silver").resize(face.size).save(askew, "JPEG", quality=92)
+        self.askew = self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
+            purpose="watched", request_id="askew", gallery="people", subject_id="askew", reference=picture(askew.getvalue()),
+            refuse_duplicates=True), enrolment.EnrolResponse).case_id
+
     def serve(self, wants):
         {"state": lambda: self.assertEqual(self.get(self.twin).found.state, cases.CASE_STATE_CLAIMED),
-         "gone": self.kill, "back": self.restart, "erased": self.erase, "unknown": self.meet, "morph": self.bring_morph}[wants]()
+         "gone": self.kill, "back": self.restart, "erased": self.erase, "unknown": self.meet, "morph": self.bring_morph,
+         "insist": self.insist}[wants]()
 
     def browse(self):
         """What the browsers found, by scene."""
@@ -130,6 +153,7 @@ class PageTest(OfficersTest):
         self.assertEqual(found["taken"]["notice"], "Another officer has this case.")
         self.assertEqual(found["taken"]["rows"], 2)
         self.assertEqual(found["typed"]["asked"], "Same person?")
+        self.assertEqual(found["list"]["faces"], 0, "no row shows the face of somebody whom it does not name")
         self.assertTrue(all(scale > 1.2 for scale in found["zoomed"]["scales"]) and len(found["zoomed"]["scales"]) == 2)
         self.assertEqual((found["decided"]["done"], found["decided"]["pictures"]), ("Recorded: different people.", 0))
         self.assertEqual(found["came back"]["done"], "Recorded: same person.")
@@ -140,10 +164,24 @@ class PageTest(OfficersTest):
         self.assertEqual((found["nobody"]["beyond"], re.sub(r"\s+", " ", found["nobody"]["choices"])),
                          (0, "E Enrol at the counter T Turned away U Undecided"))
         self.assertEqual((found["turned away"]["done"], found["turned away"]["complaints"]), ("Recorded: turned away.", []))
-        self.assertEqual(self.get(self.unknown).found.finding, cases.CASE_FINDING_TURNED_AWAY)
+        self.assertEqual(self.turned_away.finding, cases.CASE_FINDING_TURNED_AWAY)
         self.assertEqual(found["morph"]["row"], "ada and fay\nPhotograph may be a morph of two people")
         self.assertRegex(found["morph"]["facts"], r"Person\s+ada\s+Second person\s+fay")
         self.assertEqual(re.sub(r"\s+", " ", found["morph"]["choices"]), "S Shows the applicant alone D Shows somebody else U Undecided")
+        self.assertEqual(found["morph"]["faces"], 1)
+        self.assertEqual(found["provider"]["offered"], ["Sign in with your office account"])
+        self.assertIn("gives this person no rank", found["provider"]["cook"])
+        self.assertEqual((found["signed in"]["who"], found["signed in"]["address"]), ("陳大文，職級 3", "https://localhost:%d/" % self.port))
+        self.assertEqual(found["signed in"]["untranslated"], [])
+        live, kept = found["aligned"]["pictures"]
+        for one, other in zip(live["eyes"], kept["eyes"]):
+            self.assertAlmostEqual(one, other, delta=1)
+        self.assertAlmostEqual(live["turn"] - kept["turn"], -17, delta=4)
+        self.assertAlmostEqual(live["scale"] / kept["scale"], 2, delta=0.25)
+        self.assertRegex(live["caption"] + kept["caption"], r"現場拍攝\s+20\d\d-\d\d-\d\d .*檔案相片：fay\s+20\d\d-")
+        self.assertEqual((found["aligned"]["beyond"], found["aligned"]["complaints"]), (0, []))
+        self.assertEqual(found["aligned"]["done"], "已記錄：同一人。")
+        self.assertEqual(found["card"]["who"], "Ho Mei Ling，职级 4")
         self.assertEqual(found["without rights"]["notice"], "This workplace has no right to work on cases. Ask your administrator.")
         self.assertIn("net::ERR_", found["without certificate"]["error"])
         self.assertEqual(found["complaints"]["complaints"], [])
@@ -154,6 +192,8 @@ class PageTest(OfficersTest):
 
     def check_entries(self):
         page = self.office.call(ADMIN + "ExportAudit", admin.ExportAuditRequest(purpose="office"), admin.ExportAuditResponse).entries
+        entries = [entry for entry in map(audit.AuditEntry.FromString, page) if entry.case_id == self.askew]
+        self.assertEqual((entries[-1].outcome, entries[-1].officer, entries[-1].officer_authenticated_by), ("SAME", "陳大文", "oidc"))
         entries = [entry for entry in map(audit.AuditEntry.FromString, page) if entry.case_id == self.twin]
         self.assertEqual([(entry.operation.rsplit("/", 1)[1], entry.outcome, entry.officer, entry.endpoint) for entry in entries
                           if entry.officer and entry.outcome != "REFUSED"],
@@ -181,7 +221,7 @@ class PortTest(OfficersTest):
         self.assertTrue(page.startswith("HTTP/2 200"), page)
         self.assertIn("cache-control: no-store", page)
         self.assertIn("default-src 'none'; script-src 'self';", page)
-        self.assertTrue(self.curl("/?a=b").stdout.startswith("HTTP/2 200"))
+        self.assertTrue(self.curl("/?code=" + 2000 * "a").stdout.startswith("HTTP/2 200"))
         self.assertTrue(self.curl("/metrics").stdout.startswith("HTTP/2 404"))
         self.assertNotEqual(self.curl("/", who=None).returncode, 0)
         self.assertNotEqual(self.curl("/", "--tls-max", "1.2").returncode, 0)

@@ -1,6 +1,7 @@
 #include "conf.h"
 
 #include <errno.h>
+#include <openssl/objects.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -163,6 +164,46 @@ static int conf_enter_volume(const struct conf_table *l)
 	return 0;
 }
 
+static int conf_check_field(const struct conf_table *l, const char *key, const char *field)
+{
+	ASN1_OBJECT *object = OBJ_txt2obj(field, 0);
+	const bool is_known = object != NULL;
+
+	ASN1_OBJECT_free(object);
+	return is_known
+		       ? 0
+		       : conf_refuse(
+				 l, "officers", key,
+				 "officers.%s: \"%.64s\" is no field of a certificate; write it as "
+				 "'openssl x509 -subject' prints it, or as an OID",
+				 key, field);
+}
+
+static int conf_check_oidc(const struct conf_table *l)
+{
+	const struct conf *c = l->values;
+	const char *issuer = c->officers.oidc.issuer;
+
+	if (!issuer && (c->officers.oidc.client_id || c->officers.oidc.client_secret))
+		return conf_refuse(l, "officers.oidc", "client_id",
+				   "officers.oidc needs issuer, the provider's https address");
+	if (!issuer)
+		return 0;
+	if (strncmp(issuer, "https://", 8) != 0 || strpbrk(issuer, " ?#") ||
+	    strstr(issuer, "/.well-known/"))
+		return conf_refuse(l, "officers.oidc", "issuer",
+				   "officers.oidc.issuer must be an https address, exactly as the "
+				   "\"issuer\" in the provider's openid-configuration");
+	if (!c->officers.oidc.client_id)
+		return conf_refuse(l, "officers.oidc", "issuer",
+				   "officers.oidc.issuer needs officers.oidc.client_id; register a "
+				   "client with the provider");
+	if (!strstr(c->officers.oidc.scope, "openid"))
+		return conf_refuse(l, "officers.oidc", "scope",
+				   "officers.oidc.scope must contain openid");
+	return 0;
+}
+
 static int conf_check(const struct conf_table *l)
 {
 	struct conf *c = l->values;
@@ -180,6 +221,12 @@ static int conf_check(const struct conf_table *l)
 		error = conf_enter_volume(l);
 	if (!error)
 		error = conf_check_follow(l);
+	if (!error)
+		error = conf_check_field(l, "name_field", c->officers.name_field);
+	if (!error)
+		error = conf_check_field(l, "rank_field", c->officers.rank_field);
+	if (!error)
+		error = conf_check_oidc(l);
 	return error ? error : conf_check_log(l);
 }
 

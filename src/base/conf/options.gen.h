@@ -41,6 +41,18 @@
 	struct { \
 		char *listen; /* NULL if not set */ \
 		char *purpose; \
+		char *name_field; \
+		char *rank_field; \
+		struct { \
+			char *issuer; /* NULL if not set */ \
+			char *client_id; /* NULL if not set */ \
+			char *client_secret; /* NULL if not set */ \
+			char *ca; /* NULL if not set */ \
+			char *scope; \
+			char *name_claim; \
+			char *rank_claim; \
+			uint32_t session; /* ms */ \
+		} oidc; \
 	} officers; \
 	struct { \
 		char *path; \

@@ -209,7 +209,54 @@ officers:
       default: casework
       text: >-
         The purpose under which the page calls. The policy must give its operation `cases` to the officers' endpoints,
-        and `image` if they are to see the pictures on file.
+        and `pictures_on_file` if they are to see stored pictures.
+    name_field:
+      kind: text
+      default: CN
+      text: The field of a personal certificate's subject that has the officer's name, by OpenSSL's name or as an OID.
+    rank_field:
+      kind: text
+      default: title
+      text: >-
+        The field that has the rank: a number from 0 to 99, or a title in the policy's `ranks`. Only a certificate with
+        both fields is personal.
+
+officers.oidc:
+  title: signing in with OpenID Connect
+  options:
+    issuer:
+      kind: text_maybe
+      text: >-
+        The provider's issuer, an https address. The daemon calls it when an officer signs in. Without this option,
+        only certificates authenticate officers.
+    client_id:
+      kind: text_maybe
+      text: The client that the provider has for this service. Its redirect URI is the address of the officers' page.
+    client_secret:
+      kind: file_maybe
+      text: A file with that client's secret. A public client has none.
+    ca:
+      kind: file_maybe
+      text: The CAs of the provider's certificate, PEM. Without this option, those of the system.
+    scope:
+      kind: text
+      default: openid profile
+      text: The scopes to ask for. They must bring both claims, in the ID token or from the UserInfo endpoint.
+    name_claim:
+      kind: text
+      default: name
+      text: The claim with the officer's name. Users must not be able to edit it.
+    rank_claim:
+      kind: text
+      default: rank
+      text: >-
+        The claim with the rank: a number from 0 to 99, a title in the policy's `ranks`, or a list of roles, of which the
+        highest in `ranks` counts. Dots lead into objects, as in `realm_access.roles`. Nobody signs in without a rank.
+    session:
+      kind: duration
+      default: 4h
+      range: [1s, 24h]
+      text: How long a sign-in lasts.
 
 store:
   title: the database

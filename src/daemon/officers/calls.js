@@ -10,18 +10,22 @@ const CASE = {
   16: ['claimedUntil', TIME], 17: ['finding', 'number'], 18: ['note', 'text'], 19: ['decidedAt', TIME], 22: ['nobodyOnFile', 'number'],
   24: ['isApplication', 'number'], 25: ['hasPhotograph', 'number'],
 };
-const CASES = '/biomatch.v1.CaseService/';
+const OFFICER = { 1: ['name', 'text'], 2: ['rank', 'number'], 3: ['authenticatedBy', 'text'], 5: ['title', 'text'] };
+const REPORT = { 1: ['width', 'number'], 3: ['faces', [{ 3: ['landmarks', [{ 1: ['x', 'float'], 2: ['y', 'float'] }]] }]] };
+const WHO = { 1: ['purpose', 'text'], 14: ['session', 'text'] };
+const CLAIM = { ...WHO, 2: ['requestId', 'text'], 3: ['caseId', 'text'], 4: ['officer', 'text'], 5: ['rank', 'number'] };
+const CASES = '/biomatch.v1.CaseService/', OFFICERS = '/biomatch.v1.OfficerService/';
 const METHODS = {
-  ListCases: [CASES, { 1: ['purpose', 'text'], 2: ['state', 'number'], 3: ['pageSize', 'number'], 4: ['pageToken', 'text'] },
+  ListCases: [CASES, { ...WHO, 2: ['state', 'number'], 3: ['pageSize', 'number'], 4: ['pageToken', 'text'] },
     { 1: ['cases', [CASE]], 2: ['nextPageToken', 'text'], 3: ['ranks', ['number']] }],
-  GetCase: [CASES, { 1: ['purpose', 'text'], 2: ['caseId', 'text'] },
-    { 1: ['found', CASE], 2: ['image', { 1: ['data', 'bytes'] }], 4: ['photograph', { 1: ['data', 'bytes'] }] }],
-  ClaimCase: [CASES, { 1: ['purpose', 'text'], 2: ['requestId', 'text'], 3: ['caseId', 'text'], 4: ['officer', 'text'], 5: ['rank', 'number'] },
-    { 1: ['found', CASE] }],
-  DecideCase: [CASES, { 1: ['purpose', 'text'], 2: ['requestId', 'text'], 3: ['caseId', 'text'], 4: ['officer', 'text'], 5: ['rank', 'number'],
-    6: ['finding', 'number'], 7: ['note', 'text'] }, { 1: ['found', CASE] }],
-  GetImage: ['/biomatch.v1.EnrolmentService/', { 1: ['purpose', 'text'], 2: ['gallery', 'text'], 3: ['subjectId', 'text'] },
-    { 1: ['data', 'bytes'] }],
+  GetCasePicture: [CASES, { ...WHO, 2: ['caseId', 'text'], 3: ['picture', 'number'], 4: ['subjectId', 'text'], 5: ['findFace', 'number'] },
+    { 1: ['data', 'bytes'], 2: ['takenAt', TIME], 3: ['report', REPORT] }],
+  ClaimCase: [CASES, CLAIM, { 1: ['found', CASE] }],
+  DecideCase: [CASES, { ...CLAIM, 6: ['finding', 'number'], 7: ['note', 'text'] }, { 1: ['found', CASE] }],
+  GetOfficer: [OFFICERS, WHO,
+    { 1: ['officer', OFFICER], 2: ['refusal', 'text'], 3: ['acceptsStated', 'number'], 4: ['hasProvider', 'number'] }],
+  BeginSignIn: [OFFICERS, { 1: ['redirectUri', 'text'] }, { 1: ['url', 'text'], 2: ['ticket', 'text'] }],
+  FinishSignIn: [OFFICERS, { 1: ['ticket', 'text'], 2: ['code', 'text'], 3: ['state', 'text'] }, { 1: ['session', 'text'] }],
 };
 // google.rpc.Status, with the details that have a reason.
 const STATUS = { 3: ['details', [{ 1: ['type', 'text'], 2: ['value', 'bytes'] }]] };
@@ -91,6 +95,8 @@ class Reader {
 function decodeValue(kind, value) {
   if (kind === 'text')
     return new TextDecoder().decode(value);
+  if (kind === 'float')
+    return new DataView(value.buffer, value.byteOffset).getFloat32(0, true);
   return typeof kind === 'object' ? decode(kind, value) : value;
 }
 
@@ -107,7 +113,7 @@ function decodeItems(kind, value) {
 function decode(fields, bytes) {
   const reader = new Reader(bytes), message = {};
   for (const [name, kind] of Object.values(fields))
-    message[name] = Array.isArray(kind) ? [] : { text: '', number: 0 }[kind];
+    message[name] = Array.isArray(kind) ? [] : { text: '', number: 0, float: 0 }[kind];
   while (reader.at < bytes.length) {
     const tag = reader.number(), value = reader.value(tag % 8), [name, kind] = fields[Math.floor(tag / 8)] || [];
     if (Array.isArray(kind))

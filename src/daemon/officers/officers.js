@@ -2,6 +2,7 @@
 'use strict';
 
 const OPEN = 1, CLAIMED = 2;
+const CAPTURE = 1, PHOTOGRAPH = 2, ON_FILE = 3;
 const FINDINGS = { 1: 'Same person', 2: 'Different people', 3: 'Undecided', 4: 'Enrol at the counter', 5: 'Turned away' };
 // The same of an application, where the question is whether the photograph shows the applicant and nobody else.
 const OF_APPLICATION = { 1: 'Shows the applicant alone', 2: 'Shows somebody else', 3: 'Undecided' };
@@ -21,6 +22,7 @@ const REFUSALS = {
   CASE_EXPIRED: 'The time to decide this case is over.',
   CASE_UNKNOWN: 'This case has been erased.',
   CASE_RANK: 'This case needs an officer of a higher rank.',
+  OFFICER_UNKNOWN: 'Your session has ended. Sign in again.',
   PURPOSE_DENIED: 'This workplace has no right to work on cases. Ask your administrator.',
 };
 const REFRESH_MS = 20000, RETRY_MS = 3000, PAGE = 1000;
@@ -50,11 +52,15 @@ function notify(text, done = '') {
 }
 
 function explain(error) {
-  return REFUSALS[error.reason] || (error.reason ? `The service refused: ${error.message}.` : 'The service does not answer.');
+  if (error.reason in REFUSALS)
+    return t(REFUSALS[error.reason]);
+  return error.reason ? t('The service refused: {0}.', error.message) : t('The service does not answer.');
 }
 
-const findingText = (found, finding) => (found.isApplication ? OF_APPLICATION : FINDINGS)[finding];
-const person = (found) => found.subjectId || 'Applicant who is not on file';
+const findingText = (found, finding) => t((found.isApplication ? OF_APPLICATION : FINDINGS)[finding]);
+const reasonText = (found) => t(REASONS[found.reason] || 'Referred');
+const caller = () => ({ purpose, ...officer.asks });
+const person = (found) => found.subjectId || t('Applicant who is not on file');
 // Whom the photograph of a suspected morph shows beside the applicant.
 const partners = (found) => (found.isApplication ? found.candidates : []);
 
@@ -63,8 +69,10 @@ const ms = (time) => (time ? 1000 * time.seconds : 0);
 function duration(span) {
   const minutes = Math.floor(Math.abs(span) / 60000);
   if (minutes >= 2880)
-    return `${Math.floor(minutes / 1440)} days`;
-  return minutes >= 120 ? `${Math.floor(minutes / 60)} h` : minutes >= 1 ? `${minutes} min` : `${Math.floor(Math.abs(span) / 1000)} s`;
+    return t('{0} days', Math.floor(minutes / 1440));
+  if (minutes >= 120)
+    return t('{0} h', Math.floor(minutes / 60));
+  return minutes >= 1 ? t('{0} min', minutes) : t('{0} s', Math.floor(Math.abs(span) / 1000));
 }
 
 // "hall, lane 1" of biomatch://example/hall/lane/1
@@ -75,20 +83,20 @@ function place(endpoint) {
 
 function timeLeft(one) {
   const now = Date.now(), left = ms(one.decideBy) - now, share = left / (ms(one.decideBy) - ms(one.openedAt));
-  return element('span', `left ${left <= 0 ? 'late' : share < 0.25 ? 'soon' : ''}`, left > 0 ? duration(left) : 'expired');
+  return element('span', `left ${left <= 0 ? 'late' : share < 0.25 ? 'soon' : ''}`, left > 0 ? duration(left) : t('expired'));
 }
 
 // The list.
 
 // Names differ by more than how they are written, as for the service.
 const plain = (name) => name.toLowerCase().replace(/[^\p{L}\p{N}]/gu, '');
-const isMine = (one) => one.state === CLAIMED && plain(one.officer) === plain(officer.officer);
+const isMine = (one) => one.state === CLAIMED && plain(one.officer) === plain(officer.name);
 
 async function listAll(state) {
   const found = [];
   let pageToken = '';
   do {
-    const page = await call('ListCases', { purpose, state, pageSize: PAGE, pageToken });
+    const page = await call('ListCases', { ...caller(), state, pageSize: PAGE, pageToken });
     found.push(...page.cases);
     pageToken = page.nextPageToken;
   } while (pageToken);
@@ -98,7 +106,7 @@ async function listAll(state) {
 // The picture on file; '' where there is none to be shown.
 async function fetchFace(key, request) {
   try {
-    return mayLook ? URL.createObjectURL(new Blob([(await call('GetImage', { purpose, ...request })).data])) : '';
+    return mayLook ? URL.createObjectURL(new Blob([(await call('GetCasePicture', { ...caller(), picture: ON_FILE, ...request })).data])) : '';
   } catch (error) {
     mayLook = error.reason !== 'PURPOSE_DENIED';
     if (!error.reason)
@@ -108,10 +116,10 @@ async function fetchFace(key, request) {
 }
 
 // One after the other, and once for each person: each look has its entry in the audit log.
-function askForFace(gallery, subjectId) {
+function askForFace({ gallery, subjectId, caseId }) {
   const key = `${gallery}/${subjectId}`;
   if (!faces.has(key)) {
-    looks = looks.then(() => fetchFace(key, { gallery, subjectId }));
+    looks = looks.then(() => fetchFace(key, { caseId, subjectId }));
     faces.set(key, looks);
   }
   return faces.get(key);
@@ -120,7 +128,7 @@ function askForFace(gallery, subjectId) {
 // Only rows that are seen ask for a picture.
 const seen = new IntersectionObserver((entries) => entries.filter(({ isIntersecting }) => isIntersecting).forEach(async ({ target }) => {
   seen.unobserve(target);
-  const address = await askForFace(target.dataset.gallery, target.dataset.subject);
+  const address = await askForFace(target.dataset);
   if (!address)
     return;
   const img = element('img', '');
@@ -137,31 +145,31 @@ function forgetFaces() {
     face.replaceChildren();
 }
 
+// A row shows the face of the person whom it names, or none: the subject of a duplicate is not on file.
 function caseFace(one) {
-  const face = element('span', 'face');
-  if (one.nobodyOnFile || !onFile(one).length)
+  const face = element('span', 'face'), { gallery, subjectId, caseId } = one;
+  if (one.nobodyOnFile || !onFile(one).includes(subjectId))
     return face;
-  face.dataset.gallery = one.gallery;
-  face.dataset.subject = onFile(one)[0];
+  Object.assign(face.dataset, { gallery, subjectId, caseId });
   seen.observe(face);
   return face;
 }
 
 function caseButton(one) {
   if (one.minRank > officer.rank)
-    return element('span', 'needs', `needs rank ${one.minRank}`);
-  const button = element('button', '', isMine(one) ? 'Continue' : 'Claim');
+    return element('span', 'needs', t('needs rank {0}', one.minRank));
+  const button = element('button', '', t(isMine(one) ? 'Continue' : 'Claim'));
   button.type = 'button';
   button.dataset.id = one.caseId;
-  button.setAttribute('aria-label', `${button.textContent}: ${person(one)}, ${REASONS[one.reason]}, ${place(one.endpoint)}`);
+  button.setAttribute('aria-label', `${button.textContent}: ${person(one)}, ${reasonText(one)}, ${place(one.endpoint)}`);
   button.addEventListener('click', () => claim(one));
   return button;
 }
 
 function caseRow(one) {
   return element('tr', '', element('td', 'picture', caseFace(one)),
-    element('td', 'who', element('strong', '', [person(one), ...partners(one)].join(' and ')),
-      element('small', '', REASONS[one.reason] || 'Referred')),
+    element('td', 'who', element('strong', '', [person(one), ...partners(one)].join(t(' and '))),
+      element('small', '', reasonText(one))),
     element('td', 'where', place(one.endpoint), element('small', '', one.openedFor)),
     element('td', 'roomy', duration(Date.now() - ms(one.openedAt))), element('td', 'until', timeLeft(one)),
     element('td', 'do', caseButton(one)));
@@ -175,12 +183,12 @@ function focusCase(id) {
 
 function showList() {
   const focused = document.activeElement.dataset.id;
-  const heads = [['', ''], ['Person', ''], ['Where', ''], ['Age', 'roomy'], ['Time left', ''], ['', '']];
+  const heads = [['', ''], ['Person', ''], ['Where', ''], ['Waiting for', 'roomy'], ['Time left', ''], ['', '']];
   $('count').textContent = cases.length || '';
   $('cases').replaceChildren(cases.length
-    ? element('table', '', element('thead', '', element('tr', '', ...heads.map(([text, name]) => element('th', name, text)))),
+    ? element('table', '', element('thead', '', element('tr', '', ...heads.map(([text, name]) => element('th', name, t(text))))),
       element('tbody', '', ...cases.map(caseRow)))
-    : element('p', 'none', 'No case waits for an officer.'));
+    : element('p', 'none', t('No case waits for an officer.')));
   if (focused || document.activeElement === $('list-title'))
     focusCase(focused);
 }
@@ -200,10 +208,14 @@ async function refresh() {
   } catch (error) {
     if (current || !officer)
       return;
+    if (error.reason === 'OFFICER_UNKNOWN') {
+      forgetOfficer(explain(error));
+      return;
+    }
     if (!error.reason)
       wait = RETRY_MS;
     $('notice').dataset.lost = 'yes';
-    notify(`${explain(error)}${error.reason ? '' : ' The list may be old; the page keeps trying.'}`);
+    notify(`${explain(error)}${error.reason ? '' : ` ${t('The list may be old; the page keeps trying.')}`}`);
   }
   clearTimeout(refreshing); // of another refresh that ended meanwhile
   refreshing = setTimeout(() => (document.hidden ? document.addEventListener('visibilitychange', refresh, { once: true }) : refresh()), wait);
@@ -212,7 +224,7 @@ async function refresh() {
 function show(section) {
   for (const id of ['sign-in', 'list', 'case'])
     $(id).hidden = id !== section;
-  $('who').hidden = section === 'sign-in';
+  $('who').hidden = !officer;
 }
 
 function openList() {
@@ -224,85 +236,47 @@ function openList() {
 
 // Pictures.
 
-function say(view, text) {
-  view.replaceChildren(element('p', '', text));
-}
-
-function setView(img, change) {
-  const view = img.view = { scale: 1, x: 0, y: 0, ...img.view, ...change };
-  view.scale = Math.min(12, Math.max(1, view.scale));
-  for (const axis of ['x', 'y']) {
-    const room = (view.scale - 1) / 2 * (axis === 'x' ? img.clientWidth : img.clientHeight);
-    view[axis] = Math.min(room, Math.max(-room, view[axis]));
-    img.style.setProperty(`--${axis}`, `${view[axis]}px`);
+// Shows a picture of the case in a figure, unless the officer has turned to another meanwhile.
+async function showPicture(id, request, name, refusals = {}) {
+  const shown = current, figure = $(id), asked = figure.asked = { ...caller(), caseId: shown.found.caseId, ...request };
+  const isWanted = () => current === shown && figure.asked === asked;
+  sayInFigure(figure, t('Loading the picture…'));
+  try {
+    // If no face worker is free, the picture is shown whole.
+    const answer = await call('GetCasePicture', { ...asked, findFace: 1 })
+      .catch((error) => (error.reason in refusals ? Promise.reject(error) : call('GetCasePicture', asked)));
+    if (isWanted())
+      shown.addresses.push(putInFigure(figure, answer, name));
+  } catch (error) {
+    if (isWanted())
+      sayInFigure(figure, error.reason in refusals ? t(refusals[error.reason]) : explain(error));
   }
-  img.style.setProperty('--scale', view.scale);
 }
 
-const zoom = (img, by) => setView(img, { scale: (img.view?.scale || 1) * by });
-const move = (img, x, y) => setView(img, { x: (img.view?.x || 0) + x, y: (img.view?.y || 0) + y });
-
-function showPicture(view, data, name) {
-  const img = element('img', ''), address = URL.createObjectURL(new Blob([data]));
-  current.addresses.push(address);
-  img.alt = name;
-  img.draggable = false;
-  img.addEventListener('error', () => view.contains(img) && say(view, 'This browser cannot show the picture\'s format.'));
-  img.addEventListener('wheel', (event) => {
-    event.preventDefault();
-    zoom(img, event.deltaY < 0 ? 1.2 : 1 / 1.2);
-  });
-  img.addEventListener('pointerdown', (event) => img.setPointerCapture(event.pointerId));
-  img.addEventListener('pointermove', (event) => event.buttons && move(img, event.movementX, event.movementY));
-  img.src = address;
-  view.replaceChildren(img);
-}
-
-async function showKept(subjectId) {
-  const shown = current, view = $('kept').querySelector('.view');
-  $('kept').querySelector('figcaption').textContent = shown.found.candidates.length ? `On file: ${subjectId}` : 'On file';
+function showKept(subjectId) {
+  const { found } = current;
+  $('kept').querySelector('span').textContent = found.candidates.length ? t('On file: {0}', subjectId) : t('On file');
   for (const button of $('candidates').children)
     button.setAttribute('aria-pressed', button.dataset.subject === subjectId);
-  shown.subject = subjectId;
-  if (shown.found.nobodyOnFile || !subjectId) {
-    say(view, subjectId ? 'Nobody of this name is on file.' : 'The applicant was not found on file.');
+  if (found.nobodyOnFile || !subjectId) {
+    sayInFigure($('kept'), t(subjectId ? 'Nobody of this name is on file.' : 'The applicant was not found on file.'));
     return;
   }
-  say(view, 'Loading the picture…');
-  const wanted = () => current === shown && shown.subject === subjectId;
-  try {
-    const { data } = await call('GetImage', { purpose, gallery: shown.found.gallery, subjectId });
-    if (wanted())
-      showPicture(view, data, `Picture on file of ${subjectId}`);
-  } catch (error) {
-    const texts = { IMAGE_NOT_KEPT: 'No picture of this person is kept.', NO_REFERENCE: 'This person is not on file.',
-      PURPOSE_DENIED: 'This workplace has no right to stored pictures.' };
-    if (wanted())
-      say(view, texts[error.reason] || explain(error));
-  }
+  showPicture('kept', { picture: ON_FILE, subjectId }, t('Picture on file of {0}', subjectId), {
+    IMAGE_NOT_KEPT: 'No picture of this person is kept.', NO_REFERENCE: 'This person is not on file.',
+    PURPOSE_DENIED: 'This workplace has no right to stored pictures.',
+  });
 }
 
-// The pictures of the call. Each is kept or not, and has its place on the page and in the answer.
-async function showLive() {
-  const shown = current, { hasImage, hasPhotograph, isApplication, caseId } = shown.found;
-  const all = [[hasImage, 'live', 'image', 'Picture taken at the endpoint'], [hasPhotograph, 'brought', 'photograph', 'Photograph that was brought']]
-    .map(([isKept, id, field, name]) => ({ isKept, view: $(id).querySelector('.view'), field, name }));
-  const kept = all.filter(({ isKept }) => isKept);
+function showLive() {
+  const { hasImage, hasPhotograph, isApplication } = current.found;
   $('brought').hidden = !isApplication;
-  all.forEach(({ isKept, view }) => say(view, isKept ? 'Loading the picture…' : 'No picture of this call is kept.'));
-  if (!kept.length)
-    return;
-  try {
-    const answer = await call('GetCase', { purpose, caseId });
-    for (const { view, field, name } of current === shown ? kept : []) {
-      if (answer[field])
-        showPicture(view, answer[field].data, name);
-      else
-        say(view, 'The picture is shown to the officer who has the case.');
-    }
-  } catch (error) {
-    if (current === shown)
-      kept.forEach(({ view }) => say(view, explain(error)));
+  for (const [isKept, id, picture, name] of [[hasImage, 'live', CAPTURE, 'Taken at the endpoint'],
+    [hasPhotograph, 'brought', PHOTOGRAPH, 'Photograph that was brought']]) {
+    if (isKept)
+      showPicture(id, { picture }, t(name), { CASE_NOT_CLAIMED: 'The picture is shown to the officer who has the case.' });
+    else
+      sayInFigure($(id), t('No picture of this call is kept.'));
   }
 }
 
@@ -310,24 +284,23 @@ async function showLive() {
 
 function showFacts() {
   const { found } = current;
-  $('case-title').textContent = REASONS[found.reason] || 'Referred';
+  $('case-title').textContent = reasonText(found);
   $('facts').replaceChildren(...[['Person', person(found)], ...partners(found).map((id) => ['Second person', id]),
     ['Where', place(found.endpoint)], ['Purpose', found.openedFor],
-    ['Age', duration(Date.now() - ms(found.openedAt))], ['Time left', timeLeft(found)]]
-    .map(([name, value]) => element('div', '', element('dt', '', name), element('dd', '', value))));
+    ['Waiting for', duration(Date.now() - ms(found.openedAt))], ['Time left', timeLeft(found)]]
+    .map(([name, value]) => element('div', '', element('dt', '', t(name)), element('dd', '', value))));
 }
 
 function forgetCase() {
   current?.addresses.forEach((address) => URL.revokeObjectURL(address));
   current = undefined;
-  for (const view of document.querySelectorAll('.view'))
-    view.replaceChildren();
+  clearFigures();
   for (const id of ['facts', 'candidates', 'case-title'])
     $(id).replaceChildren();
   $('note').value = '';
 }
 
-const askForClaim = (caseId) => call('ClaimCase', { purpose, requestId: crypto.randomUUID(), caseId, ...officer });
+const askForClaim = (caseId) => call('ClaimCase', { ...caller(), requestId: crypto.randomUUID(), caseId });
 
 async function claim(one) {
   notify('');
@@ -392,7 +365,7 @@ function choose(finding) {
     $('case-title').focus();
     return;
   }
-  $('chosen').textContent = `${findingText(current.found, finding)}?`;
+  $('chosen').textContent = t('{0}?', findingText(current.found, finding));
   $('decide').focus();
 }
 
@@ -400,9 +373,9 @@ function choose(finding) {
 async function claimAgain() {
   try {
     current.found = (await askForClaim(current.found.caseId)).found;
-    notify('Your time with this case was over. It is yours again: confirm once more.');
+    notify(t('Your time with this case was over. It is yours again: confirm once more.'));
   } catch (error) {
-    await leaveCase(`${explain(error)} Your decision was not stored.`);
+    await leaveCase(`${explain(error)} ${t('Your decision was not stored.')}`);
   }
 }
 
@@ -412,28 +385,33 @@ async function decide() {
   if (current.sending)
     return;
   if (new TextEncoder().encode(note).length > 500) {
-    notify('The note is too long.');
+    notify(t('The note is too long.'));
     return;
   }
   current.sending = true;
   notify('');
   try {
-    await call('DecideCase', { purpose, requestId, caseId: found.caseId, ...officer, finding, note });
+    await call('DecideCase', { ...caller(), requestId, caseId: found.caseId, finding, note });
   } catch (error) {
     current.sending = false;
     if (error.reason === 'CASE_NOT_CLAIMED')
       await claimAgain();
+    else if (error.reason === 'OFFICER_UNKNOWN')
+      await forgetOfficer(`${explain(error)} ${t('Your decision was not stored.')}`);
     else if (error.reason in REFUSALS)
-      await leaveCase(`${explain(error)} Your decision was not stored.`);
+      await leaveCase(`${explain(error)} ${t('Your decision was not stored.')}`);
     else
-      notify(`${explain(error)} Your decision is still here: press Enter to send it again. It counts once.`);
+      notify(`${explain(error)} ${t('Your decision is still here: press Enter to send it again. It counts once.')}`);
     return;
   }
-  await leaveCase('', `Recorded: ${findingText(found, finding).toLowerCase()}.`);
+  await leaveCase('', t('Recorded: {0}.', findingText(found, finding).toLowerCase()));
 }
 
 // Whoever works keeps the case; an officer who has left it loses it, and the pictures leave the screen.
 async function tick() {
+  // A desk that was left must not stay signed in.
+  if (officer?.asks.session && Date.now() - lastActed > IDLE_MS)
+    await forgetOfficer(t(REFUSALS.OFFICER_UNKNOWN));
   if (faces.size && Date.now() - lastActed > IDLE_MS)
     forgetFaces();
   if (!current?.found.claimedUntil || $('case').hidden)
@@ -441,7 +419,7 @@ async function tick() {
   showFacts();
   const left = ms(current.found.claimedUntil) - Date.now(), shown = current;
   if (left <= 0 && !current.sending) {
-    await leaveCase('Your time with this case is over, and others can claim it.');
+    await leaveCase(t('Your time with this case is over, and others can claim it.'));
   } else if (left < RENEW_MS && current.acted && !current.sending) {
     current.acted = false;
     try {
@@ -456,7 +434,7 @@ async function tick() {
 // Keys.
 
 function keyInCase(key) {
-  const images = document.querySelectorAll('.view img'), step = 60;
+  const step = 60;
   const moves = { ArrowLeft: [step, 0], ArrowRight: [-step, 0], ArrowUp: [0, step], ArrowDown: [0, -step] };
   const candidate = $('candidates').children[key - 1];
   if (keys()[key.toLowerCase()])
@@ -464,11 +442,11 @@ function keyInCase(key) {
   else if (key === 'Escape')
     leaveCase('');
   else if (key === '+' || key === '=' || key === '-')
-    images.forEach((img) => zoom(img, key === '-' ? 1 / 1.25 : 1.25));
+    zoom(key === '-' ? 1 / 1.25 : 1.25);
   else if (key === '0')
-    images.forEach((img) => setView(img, { scale: 1 }));
+    toggleWhole();
   else if (moves[key])
-    images.forEach((img) => move(img, ...moves[key]));
+    move(...moves[key]);
   else if (candidate)
     candidate.click();
   else
@@ -510,7 +488,7 @@ function keyInChoice(event) {
 }
 
 function onKey(event) {
-  if (event.ctrlKey || event.altKey || event.metaKey || !$('sign-in').hidden)
+  if (event.ctrlKey || event.altKey || event.metaKey || !officer || event.target === $('language'))
     return false;
   // A key that is held down acts once, but for those that move something.
   if (event.repeat && event.target !== $('note') && !/^Arrow|^[-+=]$/.test(event.key))
@@ -549,48 +527,111 @@ $('confirm').addEventListener('submit', (event) => {
 });
 $('cancel').addEventListener('click', () => choose(0));
 $('back').addEventListener('click', () => leaveCase(''));
-$('change').addEventListener('click', () => {
+$('whole').addEventListener('click', toggleWhole);
+
+// Who decides.
+
+function forgetOfficer(notice) {
   forgetCase();
   forgetFaces();
   clearTimeout(refreshing);
   officer = undefined;
+  cases = [];
   sessionStorage.clear();
-  notify('');
-  show('sign-in');
-  $('officer').focus();
-});
+  notify(notice);
+  return identify();
+}
 
+// `who` has name and rank, and what each request says of the officer.
 function begin(who) {
   officer = who;
-  $('officer-name').textContent = `${who.officer}, rank ${who.rank}`;
+  $('officer-name').textContent = t('{0}, rank {1}', who.name, who.rank);
+  $('change').hidden = who.authenticatedBy === 'certificate';
+  $('change').textContent = t(who.authenticatedBy ? 'Sign out' : 'Change officer');
   return openList();
 }
 
+// Which ranks there are, by what the policy asks for.
+async function explainRanks() {
+  const { ranks } = await call('ListCases', { purpose, state: OPEN, pageSize: 1 });
+  $('ranks').lastElementChild.textContent = ranks.length ? t('Some cases need at least {0}.', ranks.join(t(' or ')))
+    : t('No case needs one here: leave 0.');
+}
+
+// The service says whether certificate or session name an officer. If not, the page offers what the purpose accepts.
+async function identify() {
+  const session = sessionStorage.getItem('session') || '', stated = JSON.parse(sessionStorage.getItem('officer'));
+  let known;
+  try {
+    known = await call('GetOfficer', { purpose, session });
+  } catch (error) {
+    show('');
+    notify(explain(error));
+    if (!error.reason)
+      setTimeout(() => { notify(''); identify(); }, RETRY_MS);
+    return;
+  }
+  if (known.officer || (stated && known.acceptsStated)) {
+    begin(known.officer ? { ...known.officer, asks: { session } } : stated);
+    return;
+  }
+  sessionStorage.clear();
+  if (known.refusal)
+    notify(session ? t(REFUSALS.OFFICER_UNKNOWN) : t('The service refused: {0}.', known.refusal));
+  show('sign-in');
+  $('officer-form').hidden = !known.acceptsStated;
+  $('by-provider').hidden = !known.hasProvider;
+  $('by-card').hidden = known.acceptsStated || known.hasProvider;
+  $(known.hasProvider ? 'by-provider' : 'officer').focus();
+  if (known.acceptsStated)
+    explainRanks().catch((error) => error.reason && notify(explain(error)));
+}
+
+async function leaveForProvider() {
+  try {
+    const { url, ticket } = await call('BeginSignIn', { redirectUri: `${location.origin}/` });
+    sessionStorage.setItem('ticket', ticket);
+    location.assign(url);
+  } catch (error) {
+    notify(explain(error));
+  }
+}
+
+// The provider has sent the browser back with a code, or with an error.
+async function returnFromProvider() {
+  const query = new URLSearchParams(location.search), ticket = sessionStorage.getItem('ticket');
+  history.replaceState(null, '', '/');
+  sessionStorage.removeItem('ticket');
+  if (!ticket || !query.has('state'))
+    return;
+  if (!query.has('code')) {
+    notify(t('You are not signed in: {0}.', query.get('error')));
+    return;
+  }
+  try {
+    sessionStorage.setItem('session', (await call('FinishSignIn', { ticket, code: query.get('code'), state: query.get('state') })).session);
+  } catch (error) {
+    notify(explain(error));
+  }
+}
+
+$('change').addEventListener('click', () => forgetOfficer(''));
+$('by-provider').addEventListener('click', leaveForProvider);
 $('officer-form').addEventListener('submit', (event) => {
   event.preventDefault();
-  const who = { officer: $('officer').value.trim(), rank: Number($('rank').value) };
-  if (!who.officer)
+  const name = $('officer').value.trim(), rank = Number($('rank').value), who = { name, rank, asks: { officer: name, rank } };
+  if (!name)
     return;
   sessionStorage.setItem('officer', JSON.stringify(who));
   begin(who);
 });
 
-// Which ranks there are, by what the policy asks for.
-async function explainRanks() {
-  const { ranks } = await call('ListCases', { purpose, state: OPEN, pageSize: 1 });
-  $('ranks').textContent += ranks.length ? ` Some cases need at least ${ranks.join(' or ')}.` : ' No case needs one here: leave 0.';
-}
-
 async function start() {
-  const known = sessionStorage.getItem('officer');
+  translatePage();
   lastActed = Date.now();
   purpose = await (await fetch('purpose')).text();
   setInterval(tick, 1000);
-  if (known) {
-    begin(JSON.parse(known));
-    return;
-  }
-  $('officer').focus();
-  explainRanks().catch((error) => error.reason && notify(explain(error)));
+  await returnFromProvider();
+  identify();
 }
 start();

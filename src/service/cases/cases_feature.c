@@ -10,12 +10,17 @@
 #include "service/core/backlog.h"
 #include "service/core/feature.h"
 
-extern const struct rpc list_cases_rpc, get_case_rpc, claim_case_rpc, decide_case_rpc,
-	set_look_alikes_rpc;
+extern const struct rpc list_cases_rpc, get_case_rpc, get_case_picture_rpc, claim_case_rpc,
+	decide_case_rpc, set_look_alikes_rpc;
 
 static const struct rpc *const rpcs[] = {
-	&list_cases_rpc,  &get_case_rpc,        &claim_case_rpc,
-	&decide_case_rpc, &set_look_alikes_rpc, NULL,
+	&list_cases_rpc,
+	&get_case_rpc,
+	&get_case_picture_rpc,
+	&claim_case_rpc,
+	&decide_case_rpc,
+	&set_look_alikes_rpc,
+	NULL,
 };
 
 #define ERASED_AT_ONCE 8

@@ -2,7 +2,7 @@
 #include <limits.h>
 
 #include "base/clock.h"
-#include "cases.h"
+#include "casework.h"
 #include "pairs.h"
 #include "service/core/officer.h"
 #include "service/core/times.h"
@@ -131,14 +131,14 @@ static int list_cases(struct service_call *call, struct outcome *outcome)
 const struct rpc list_cases_rpc = {
 	.path = "/biomatch.v1.CaseService/ListCases",
 	.operation = POLICY_CASES,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__list_cases_request__descriptor,
 	.audit = true,
 	.prepare = list_cases_prepare,
 	.read = list_cases,
 };
 
-/* The purpose must allow the case's gallery, which only the store knows. */
-static int case_find(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case **out)
+int case_find(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case **out)
 {
 	int error = case_read(call->service, txn, &call->arena, call->request.case_id, out);
 
@@ -150,15 +150,11 @@ static int case_find(struct service_call *call, struct db_txn *txn, Biomatch__V1
 	return error ? error : case_look(call->service, txn, *out, clock_wall_ms());
 }
 
-/* What the three calls about one case have in common. */
-static int case_prepare(struct service_call *call)
+int case_prepare(struct service_call *call)
 {
 	const char *request_id = call_text(call, "request_id");
-	const char *officer = call_text(call, "officer");
-	int error = officer ? officer_take(call, officer) : 0;
+	int error = call_allow(call, call_text(call, "purpose"), NULL);
 
-	if (!error)
-		error = call_allow(call, call_text(call, "purpose"), NULL);
 	if (!error)
 		error = call_check_text(call, "case_id", call_text(call, "case_id"), 1,
 					CASE_ID_LEN);
@@ -182,10 +178,18 @@ static int case_find_first(struct service_call *call, struct outcome *outcome)
 	return error;
 }
 
-/* Whoever looks at a picture has claimed its case first, at this endpoint, and still has it. */
-static bool case_shows_image(const struct service_call *call, const Biomatch__V1__Case *message)
+/* The same officer at the same endpoint. */
+static bool case_is_mine(const struct service_call *call, const Biomatch__V1__Case *message)
 {
 	return !strcmp(message->claimed_at, call->client.uri) &&
+	       officer_is(call, message->officer, "");
+}
+
+bool case_shows_image(const struct service_call *call, const Biomatch__V1__Case *message)
+{
+	return (call->purpose->authenticates_officers
+			? case_is_mine(call, message)
+			: !strcmp(message->claimed_at, call->client.uri)) &&
 	       (message->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_CLAIMED ||
 		message->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_DECIDED);
 }
@@ -230,29 +234,22 @@ static int get_case(struct service_call *call, struct outcome *outcome)
 const struct rpc get_case_rpc = {
 	.path = "/biomatch.v1.CaseService/GetCase",
 	.operation = POLICY_CASES,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__get_case_request__descriptor,
 	.audit = true,
 	.prepare = case_prepare,
 	.read = get_case,
 };
 
-/* The same officer at the same endpoint. */
-static bool case_is_mine(const struct service_call *call, const Biomatch__V1__Case *message)
-{
-	return !strcmp(message->claimed_at, call->client.uri) &&
-	       officer_is_same(message->officer, call->request.officer);
-}
-
 /* Whether the officer may work on a case that is not decided yet. */
-static int case_check_work(const struct service_call *call, const Biomatch__V1__Case *message,
-			   uint32_t rank)
+static int case_check_work(const struct service_call *call, const Biomatch__V1__Case *message)
 {
 	if (message->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_DECIDED ||
 	    message->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_CLOSED)
 		return BM_ECASEDECIDED;
 	if (message->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_EXPIRED)
 		return BM_ECASELATE;
-	if (rank < message->min_rank)
+	if (call->request.officer->rank < message->min_rank)
 		return BM_ECASERANK;
 	return message->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_CLAIMED &&
 			       !case_is_mine(call, message)
@@ -261,14 +258,13 @@ static int case_check_work(const struct service_call *call, const Biomatch__V1__
 }
 
 /* The case as the writer has it: whoever was first is seen here. */
-static int case_find_in(struct service_call *call, struct db_txn *txn, uint32_t rank,
-			Biomatch__V1__Case **out)
+static int case_find_in(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case **out)
 {
 	int error = case_read(call->service, txn, &call->arena, call->request.case_id, out);
 
 	if (!error)
 		error = case_look(call->service, txn, *out, clock_wall_ms());
-	return error ? error : case_check_work(call, *out, rank);
+	return error ? error : case_check_work(call, *out);
 }
 
 /* Stores the case. The answer kept for its request id is erased with the subject, too. */
@@ -287,16 +283,15 @@ static int case_store(struct service_call *call, struct db_txn *txn, Biomatch__V
 
 static int claim_case(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
-	const Biomatch__V1__ClaimCaseRequest *request = (const void *)call->request.message;
 	Biomatch__V1__ClaimCaseResponse *out =
 		call_message(call, &biomatch__v1__claim_case_response__descriptor);
 	Biomatch__V1__Case *message;
-	int error = out ? case_find_in(call, txn, request->rank, &message) : BM_ENOMEM;
+	int error = out ? case_find_in(call, txn, &message) : BM_ENOMEM;
 
 	if (error)
 		return error;
-	message->officer = request->officer;
-	message->rank = request->rank;
+	message->officer = call->request.officer->name;
+	message->rank = call->request.officer->rank;
 	message->claimed_at = call->client.uri;
 	message->claimed_until = time_to_wire(call, clock_wall_ms() + CLAIM_MS);
 	message->state = BIOMATCH__V1__CASE_STATE__CASE_STATE_CLAIMED;
@@ -308,6 +303,7 @@ static int claim_case(struct service_call *call, struct db_txn *txn, struct outc
 const struct rpc claim_case_rpc = {
 	.path = "/biomatch.v1.CaseService/ClaimCase",
 	.operation = POLICY_CASES,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__claim_case_request__descriptor,
 	.audit = true,
 	.shared = true,
@@ -375,7 +371,7 @@ static int decide_case(struct service_call *call, struct db_txn *txn, struct out
 	Biomatch__V1__DecideCaseResponse *out =
 		call_message(call, &biomatch__v1__decide_case_response__descriptor);
 	Biomatch__V1__Case *message;
-	int error = out ? case_find_in(call, txn, request->rank, &message) : BM_ENOMEM;
+	int error = out ? case_find_in(call, txn, &message) : BM_ENOMEM;
 
 	if (!error && message->state != BIOMATCH__V1__CASE_STATE__CASE_STATE_CLAIMED)
 		error = BM_ECASEOPEN;
@@ -383,7 +379,7 @@ static int decide_case(struct service_call *call, struct db_txn *txn, struct out
 		error = decide_case_check(call, message, request->finding);
 	if (error)
 		return error;
-	message->rank = request->rank;
+	message->rank = call->request.officer->rank;
 	message->finding = request->finding;
 	message->note = request->note;
 	message->decided_at = time_to_wire(call, clock_wall_ms());
@@ -408,6 +404,7 @@ static void decide_case_settle(struct service_call *call)
 const struct rpc decide_case_rpc = {
 	.path = "/biomatch.v1.CaseService/DecideCase",
 	.operation = POLICY_CASES,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__decide_case_request__descriptor,
 	.audit = true,
 	.shared = true,

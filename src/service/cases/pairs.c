@@ -3,7 +3,6 @@
 #include "base/clock.h"
 #include "service/core/items.h"
 #include "service/core/names.h"
-#include "service/core/officer.h"
 #include "service/core/times.h"
 #include "store/gallery/lookalikes.h"
 
@@ -35,7 +34,7 @@ static int pairs_put(struct service_call *call, struct db_txn *txn, const struct
 	    (lookalikes_count(txn, pair->owners[0]) >= LOOKALIKES_MAX ||
 	     lookalikes_count(txn, pair->owners[1]) >= LOOKALIKES_MAX))
 		return BM_ELIMIT;
-	finding.officer = (char *)(uintptr_t)call->request.officer;
+	finding.officer = call->request.officer->name;
 	finding.case_id = (char *)(uintptr_t)case_id;
 	finding.decided_at = time_to_wire(call, clock_wall_ms());
 	if (!finding.decided_at)
@@ -82,8 +81,6 @@ static int set_look_alikes_prepare(struct service_call *call)
 					GALLERY_SUBJECT_MAX);
 	if (!error && !strcmp(request->subject_id, request->other_id))
 		error = call_fail(call, BM_EINVAL, "other_id", "name two different subjects");
-	if (!error)
-		error = officer_take(call, request->officer);
 	if (error)
 		return error;
 	call->request.subjects = (const char *const *)&request->other_id;
@@ -130,6 +127,7 @@ static int set_look_alikes(struct service_call *call, struct db_txn *txn, struct
 const struct rpc set_look_alikes_rpc = {
 	.path = "/biomatch.v1.CaseService/SetLookAlikes",
 	.operation = POLICY_CASES,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__set_look_alikes_request__descriptor,
 	.audit = true,
 	.shared = true,

@@ -232,7 +232,12 @@ int audit_entry_make(struct service_call *call)
 	entry->endpoint = call->client.uri;
 	entry->purpose = (char *)(uintptr_t)request->purpose;
 	entry->operation = (char *)(uintptr_t)(call->rpc->path + 1);
-	entry->officer = (char *)(uintptr_t)(request->officer ? request->officer : "");
+	if (request->officer) {
+		entry->officer = request->officer->name;
+		entry->officer_authenticated_by = request->officer->authenticated_by;
+		entry->officer_id = request->officer->id;
+		entry->officer_rank = request->officer->rank;
+	}
 	if (request->case_id || call->outcome.case_id)
 		entry->case_id = (char *)(uintptr_t)(request->case_id ? request->case_id
 								      : call->outcome.case_id);

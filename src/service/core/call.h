@@ -8,6 +8,7 @@
 #define SERVICE_CORE_CALL_H
 
 #include "biomatch/arena.h"
+#include "biomatch/v1/officer_service.pb-c.h"
 #include "input.h"
 #include "net/wire/wire.h"
 #include "rpc.h"
@@ -18,6 +19,7 @@
 struct call_client {
 	struct service_sink sink;
 	char *uri, *traceparent;
+	char *person, *title, *serial; /* of a personal certificate; else NULL */
 	int64_t opened_ns, deadline_ns;
 };
 
@@ -37,11 +39,11 @@ struct call_request {
 	struct wire_error bad_id;        /* an id that breaks that rule, until policy was asked */
 	const char *const *subjects;     /* that a search is narrowed to */
 	size_t n_subjects;
-	const char *expected_list; /* NULL for none */
-	const char *case_id;       /* NULL for none */
-	const char *officer;       /* who decides, as the endpoint states; NULL for none */
-	struct bytes input;        /* beside the probes: the log keeps its hash */
-	struct probe *probes;      /* in the order of the request */
+	const char *expected_list;      /* NULL for none */
+	const char *case_id;            /* NULL for none */
+	Biomatch__V1__Officer *officer; /* who acts (officer.h); NULL for nobody */
+	struct bytes input;             /* beside the probes: the log keeps its hash */
+	struct probe *probes;           /* in the order of the request */
 };
 
 /* What has come on a stream of questions; under the service's lock. */

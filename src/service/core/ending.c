@@ -23,6 +23,9 @@ void call_unref(struct service_call *call)
 {
 	if (atomic_fetch_sub(&call->owners, 1) == 1) {
 		free(call->client.uri);
+		free(call->client.person);
+		free(call->client.title);
+		free(call->client.serial);
 		free(call->client.traceparent);
 		free(call);
 	}

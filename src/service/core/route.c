@@ -6,6 +6,7 @@
 #include "ending.h"
 #include "feature.h"
 #include "ids.h"
+#include "officer.h"
 #include "packs.h"
 #include "questions.h"
 
@@ -38,6 +39,8 @@ static struct batch_pool *route_pool(const struct service_call *call)
 	case ROUTE_PREPARE:
 		return service->prepare;
 	case ROUTE_READ:
+		if (rpc->read_pool)
+			return rpc->read_pool(service);
 		return rpc->read ? service->read : NULL;
 	case ROUTE_FACE:
 		if (!rpc->face)
@@ -64,7 +67,7 @@ static int route_pass(struct service_call *call, struct faceworker *worker)
 		if (!error)
 			error = ids_normalise(call);
 		if (!error && rpc->prepare)
-			error = rpc->prepare(call);
+			error = officer_conclude(call, rpc->prepare(call));
 		return error ? error : ids_conclude(call);
 	case ROUTE_READ:
 		return rpc->read ? rpc->read(call, &call->outcome) : 0;
@@ -165,8 +168,11 @@ void route_prepare(void *service, void *state, struct batch_item *item)
 
 void route_read(void *service, void *state, struct batch_item *item)
 {
+	struct service_call *call = route_take(item);
+
+	(void)service;
 	(void)state;
-	route_follow(route_take(item), ((struct service *)service)->read, NULL);
+	route_follow(call, route_pool(call), NULL);
 }
 
 void route_face(void *service, void *state, struct batch_item *item)

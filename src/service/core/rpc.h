@@ -17,6 +17,13 @@ enum rpc_access {
 	ACCESS_REFLECTION /* every endpoint, where the configuration offers reflection */
 };
 
+/* Whether a person acts in an RPC. Its request then has a field `session` (officer.h). */
+enum rpc_officer {
+	OFFICER_NONE,
+	OFFICER_NOTED,  /* if the caller is authenticated as a person */
+	OFFICER_NEEDED, /* the purpose may insist on that */
+};
+
 /* What a streaming RPC does once the stages are passed. Its calls stay until they are ended. */
 struct rpc_stream {
 	bool only_waits; /* for news: its connection may be closed as idle */
@@ -43,6 +50,7 @@ struct rpc {
 	const char *path;
 	enum rpc_access access;
 	enum policy_operation operation; /* that policy is asked for */
+	enum rpc_officer officer;
 	const ProtobufCMessageDescriptor *request;
 	size_t state_size; /* of call->state */
 
@@ -55,6 +63,8 @@ struct rpc {
 	int (*prepare)(struct service_call *call);
 	/* A read thread: answers from the store, or looks whether a change makes sense. */
 	int (*read)(struct service_call *call, struct outcome *outcome);
+	/* Returns the pool for a read that waits for another server. It runs route_read. */
+	struct batch_pool *(*read_pool)(const struct service *service);
 	/*
 	 * Makes templates of the probes: a face thread, with its worker, where one of them is a
 	 * picture (needs_worker), else a read thread, without.

@@ -76,6 +76,7 @@ struct service {
 	struct rate_counts *rate_counts;
 	struct recent *recent; /* captures */
 	struct reflection *reflection;
+	struct sign_in *sign_in; /* NULL without a provider */
 	struct stale_endpoints *stale_endpoints;
 	struct staging *staging;            /* NULL where there is no second model */
 	_Atomic int64_t calibration_due_ns; /* when the log may say again that one ends */

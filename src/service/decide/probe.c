@@ -452,14 +452,12 @@ static int probe_report_face(struct service_call *call, const struct face_found 
 	return 0;
 }
 
-Biomatch__V1__ProbeReport *probe_report(struct service_call *call, const struct probe *probe)
+Biomatch__V1__ProbeReport *probe_report_faces(struct service_call *call,
+					      const struct face_report *report)
 {
 	Biomatch__V1__ProbeReport *out =
 		call_message(call, &biomatch__v1__probe_report__descriptor);
-	const struct face_report *report = probe->report;
 
-	if (out && frames_report(call, probe, out))
-		return NULL;
 	if (!out || !report)
 		return out;
 	out->width = report->width;
@@ -467,8 +465,6 @@ Biomatch__V1__ProbeReport *probe_report(struct service_call *call, const struct 
 	out->turned = report->turned;
 	if (!report->n_faces)
 		return out;
-	if (requirements_report(call, probe, out))
-		return NULL;
 	out->faces = call_alloc(call, report->n_faces * sizeof(*out->faces));
 	if (!out->faces)
 		return NULL;
@@ -480,4 +476,13 @@ Biomatch__V1__ProbeReport *probe_report(struct service_call *call, const struct 
 		out->faces[out->n_faces] = face;
 	}
 	return out;
+}
+
+Biomatch__V1__ProbeReport *probe_report(struct service_call *call, const struct probe *probe)
+{
+	Biomatch__V1__ProbeReport *out = probe_report_faces(call, probe->report);
+
+	if (!out || frames_report(call, probe, out))
+		return NULL;
+	return out->n_faces && requirements_report(call, probe, out) ? NULL : out;
 }

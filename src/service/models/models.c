@@ -354,11 +354,10 @@ struct cut_over {
 static int cut_over_prepare(struct service_call *call)
 {
 	const Biomatch__V1__CutOverModelRequest *request = (const void *)call->request.message;
-	int error = officer_take(call, request->officer);
 
-	if (!error && (!request->coverage || request->coverage > 100))
-		error = call_fail(call, BM_EINVAL, "coverage", "a share in percent, 1 to 100");
-	return error ? error : models_prepare(call);
+	if (!request->coverage || request->coverage > 100)
+		return call_fail(call, BM_EINVAL, "coverage", "a share in percent, 1 to 100");
+	return models_prepare(call);
 }
 
 /* Whether the model could decide: its pack is here, and the policy can be used with it. */
@@ -425,7 +424,8 @@ static int cut_over_propose(struct service_call *call, struct db_txn *txn)
 	Biomatch__V1__ModelProposal proposal = BIOMATCH__V1__MODEL_PROPOSAL__INIT;
 
 	proposal.endpoint = call->client.uri;
-	proposal.officer = request->officer;
+	proposal.officer = call->request.officer->name;
+	proposal.officer_id = call->request.officer->id;
 	proposal.model = request->model;
 	proposal.coverage = request->coverage;
 	proposal.time = time_to_wire(call, clock_wall_ms());
@@ -436,11 +436,10 @@ static int cut_over_propose(struct service_call *call, struct db_txn *txn)
 static bool cut_over_is_approved(const struct service_call *call,
 				 const Biomatch__V1__ModelProposal *proposal)
 {
-	const Biomatch__V1__CutOverModelRequest *request = (const void *)call->request.message;
 	const struct cut_over *cut_over = call->state;
 
 	return proposal && strcmp(proposal->endpoint, call->client.uri) != 0 &&
-	       !officer_is_same(proposal->officer, request->officer) &&
+	       !officer_is(call, proposal->officer, proposal->officer_id) &&
 	       cut_over->coverage >= proposal->coverage;
 }
 
@@ -469,6 +468,7 @@ static int cut_over_apply(struct service_call *call, struct db_txn *txn, struct 
 const struct rpc cut_over_model_rpc = {
 	.path = "/biomatch.v1.AdminService/CutOverModel",
 	.operation = POLICY_ADMIN,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__cut_over_model_request__descriptor,
 	.state_size = sizeof(struct cut_over),
 	.audit = true,

@@ -23,12 +23,10 @@ struct decision {
 };
 
 static int policy_prepare_change(struct service_call *call, const char *purpose,
-				 const char *request_id, const char *officer)
+				 const char *request_id)
 {
-	int error = officer_take(call, officer);
+	int error = call_allow(call, purpose, NULL);
 
-	if (!error)
-		error = call_allow(call, purpose, NULL);
 	if (!error && !call->service->options.two_persons)
 		error = BM_EPOLICYFILE;
 	return error ? error : call_check_request_id(call, request_id);
@@ -60,8 +58,7 @@ static int policy_prepare_proposal(struct service_call *call)
 {
 	const Biomatch__V1__ProposePolicyRequest *request = (const void *)call->request.message;
 	struct decision *decision = call->state;
-	int error = policy_prepare_change(call, request->purpose, request->request_id,
-					  request->officer);
+	int error = policy_prepare_change(call, request->purpose, request->request_id);
 
 	if (!error && !*request->policy == !request->earlier)
 		error = call_fail(call, BM_EINVAL, "policy", "give either policy or earlier");
@@ -238,7 +235,8 @@ static int policy_apply_proposal(struct service_call *call, struct db_txn *txn,
 		return error;
 	version->version = (char *)(uintptr_t)decision->version;
 	version->proposed_by = call->client.uri;
-	version->proposer = (char *)(uintptr_t)call->request.officer;
+	version->proposer = call->request.officer->name;
+	version->proposer_id = call->request.officer->id;
 	version->proposed_at = time_to_wire(call, clock_wall_ms());
 	version->compared_with = decision->base;
 	if (decision->active_ms)
@@ -256,6 +254,7 @@ static int policy_apply_proposal(struct service_call *call, struct db_txn *txn,
 const struct rpc propose_policy_rpc = {
 	.path = "/biomatch.v1.PolicyService/ProposePolicy",
 	.operation = POLICY_PROPOSE_POLICY,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__propose_policy_request__descriptor,
 	.state_size = sizeof(struct decision),
 	.audit = true,
@@ -269,7 +268,7 @@ static int policy_prepare_approval(struct service_call *call)
 {
 	const Biomatch__V1__ApprovePolicyRequest *request = (const void *)call->request.message;
 
-	return policy_prepare_change(call, request->purpose, request->request_id, request->officer);
+	return policy_prepare_change(call, request->purpose, request->request_id);
 }
 
 /* Two who can still change the policy under the new version: its proposer and its approver. */
@@ -303,7 +302,7 @@ static int policy_check_approval(struct service_call *call, struct db_txn *txn,
 	if (version->approved_at || !last || last->number != version->compared_with)
 		return BM_EPOLICYOVER;
 	if (!strcmp(version->proposed_by, call->client.uri) ||
-	    officer_is_same(version->proposer, request->officer))
+	    officer_is(call, version->proposer, version->proposer_id))
 		return BM_EPOLICYOWN;
 	decision->base = version->compared_with;
 	error = versions_read_text(call->service, txn, &call->arena, version->number, &text);
@@ -348,7 +347,7 @@ static int policy_apply_approval(struct service_call *call, struct db_txn *txn,
 	if (active_ms < now_ms + VERSIONS_LEAD_MS)
 		active_ms = now_ms + VERSIONS_LEAD_MS;
 	version->approved_by = call->client.uri;
-	version->approver = request->officer;
+	version->approver = call->request.officer->name;
 	version->approved_at = time_to_wire(call, now_ms);
 	version->active_from = time_to_wire(call, active_ms);
 	if (!version->approved_at || !version->active_from)
@@ -363,6 +362,7 @@ static int policy_apply_approval(struct service_call *call, struct db_txn *txn,
 const struct rpc approve_policy_rpc = {
 	.path = "/biomatch.v1.PolicyService/ApprovePolicy",
 	.operation = POLICY_APPROVE_POLICY,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__approve_policy_request__descriptor,
 	.state_size = sizeof(struct decision),
 	.audit = true,

@@ -1,5 +1,5 @@
-/* Pictures that were kept with their encounters. */
-#include "biomatch/v1/enrolment_service.pb-c.h"
+#include "image.h"
+
 #include "service/decide/match.h"
 #include "subject.h"
 
@@ -14,7 +14,7 @@ static int image_prepare(struct service_call *call)
 }
 
 static int image_find_latest(struct service_call *call, struct gallery_snapshot *snapshot,
-			     const struct gallery_info *gallery)
+			     const struct gallery_info *gallery, int64_t *captured_ms)
 {
 	const struct gallery_encounter *latest = NULL;
 	struct gallery_subject subject;
@@ -32,7 +32,27 @@ static int image_find_latest(struct service_call *call, struct gallery_snapshot 
 	if (!latest)
 		return subject.n ? BM_ENOIMAGE : BM_ENOREFERENCE;
 	call->request.encounter = latest->id;
+	*captured_ms = latest->captured_ms;
 	return 0;
+}
+
+int image_of_subject(struct service_call *call, const char *name, struct bytes *out,
+		     int64_t *captured_ms)
+{
+	struct gallery_snapshot *snapshot;
+	struct gallery_info gallery;
+	int error = gallery_snapshot_open(call->service->options.store, &snapshot);
+
+	if (error)
+		return error;
+	error = find_gallery(call, snapshot, name, "gallery", &gallery);
+	if (!error && !call->request.encounter)
+		error = image_find_latest(call, snapshot, &gallery, captured_ms);
+	if (!error)
+		error = gallery_image(snapshot, &gallery, call->request.subject,
+				      call->request.encounter, &call->arena, out);
+	gallery_snapshot_close(snapshot);
+	return error;
 }
 
 static int get_image(struct service_call *call, struct outcome *outcome)
@@ -40,23 +60,10 @@ static int get_image(struct service_call *call, struct outcome *outcome)
 	const Biomatch__V1__GetImageRequest *request = (const void *)call->request.message;
 	Biomatch__V1__GetImageResponse *out =
 		call_message(call, &biomatch__v1__get_image_response__descriptor);
-	struct gallery_snapshot *snapshot;
-	struct gallery_info gallery;
 	struct bytes picture = {0};
-	int error;
+	int64_t unused;
+	int error = out ? image_of_subject(call, request->gallery, &picture, &unused) : BM_ENOMEM;
 
-	if (!out)
-		return BM_ENOMEM;
-	error = gallery_snapshot_open(call->service->options.store, &snapshot);
-	if (error)
-		return error;
-	error = find_gallery(call, snapshot, request->gallery, "gallery", &gallery);
-	if (!error && !call->request.encounter)
-		error = image_find_latest(call, snapshot, &gallery);
-	if (!error)
-		error = gallery_image(snapshot, &gallery, request->subject_id,
-				      call->request.encounter, &call->arena, &picture);
-	gallery_snapshot_close(snapshot);
 	if (error)
 		return error;
 	out->data = (ProtobufCBinaryData){picture.len, (uint8_t *)(uintptr_t)picture.data};
@@ -67,6 +74,7 @@ static int get_image(struct service_call *call, struct outcome *outcome)
 const struct rpc get_image_rpc = {
 	.path = "/biomatch.v1.EnrolmentService/GetImage",
 	.operation = POLICY_IMAGE,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__get_image_request__descriptor,
 	.audit = true,
 	.prepare = image_prepare,

@@ -8,6 +8,7 @@
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "export_items.h"
 #include "service/core/audit_entry.h"
+#include "service/core/officer.h"
 #include "service/core/times.h"
 #include "service/decide/match.h"
 #include "store/audit/search.h"
@@ -129,7 +130,8 @@ static int approve_apply(struct service_call *call, struct db_txn *txn, struct o
 	Biomatch__V1__ApproveSubjectExportResponse *out =
 		call_message(call, &biomatch__v1__approve_subject_export_response__descriptor);
 	const struct wanted wanted = approve_wanted(call);
-	const size_t len = strlen(call->client.uri);
+	char approver[OFFICER_APPROVER_LEN];
+	const size_t len = officer_name_approver(call, approver);
 	uint8_t *note = call_alloc(call, KEYS_PSEUDONYM_LEN + len);
 	struct gallery_change change = {.kind = GALLERY_NOTE,
 					.gallery = wanted.gallery,
@@ -141,7 +143,7 @@ static int approve_apply(struct service_call *call, struct db_txn *txn, struct o
 
 	if (error)
 		return error;
-	memcpy(note + KEYS_PSEUDONYM_LEN, call->client.uri, len);
+	memcpy(note + KEYS_PSEUDONYM_LEN, approver, len);
 	error = gallery_apply(call->service->options.store, txn, &change, &ignored);
 	if (error)
 		return error;
@@ -153,6 +155,7 @@ static int approve_apply(struct service_call *call, struct db_txn *txn, struct o
 const struct rpc approve_subject_export_rpc = {
 	.path = "/biomatch.v1.AdminService/ApproveSubjectExport",
 	.operation = POLICY_ADMIN,
+	.officer = OFFICER_NOTED,
 	.request = &biomatch__v1__approve_subject_export_request__descriptor,
 	.audit = true,
 	.prepare = approve_prepare,
@@ -179,7 +182,7 @@ static int export_subject_prepare(struct service_call *call)
 	return error;
 }
 
-/* The approval; an endpoint cannot approve its own export. */
+/* The approval; neither an endpoint nor a person can approve their own export. */
 static int approval_find(struct service_call *call, struct db_txn *txn, struct gallery_note *out)
 {
 	const struct wanted wanted = export_wanted(call);
@@ -194,7 +197,7 @@ static int approval_find(struct service_call *call, struct db_txn *txn, struct g
 	age_ms = clock_wall_ms() - out->at_ms;
 	if (age_ms < 0 || age_ms >= WINDOW_MS)
 		return BM_EAPPROVALLATE;
-	return strcmp(out->text, call->client.uri) ? 0 : BM_EAPPROVALOWN;
+	return officer_is_approver(call, out->text) ? BM_EAPPROVALOWN : 0;
 }
 
 /* The audit entries of one part. */
@@ -437,6 +440,7 @@ static int export_subject(struct service_call *call, struct outcome *outcome)
 const struct rpc export_subject_rpc = {
 	.path = "/biomatch.v1.AdminService/ExportSubject",
 	.operation = POLICY_ADMIN,
+	.officer = OFFICER_NOTED,
 	.request = &biomatch__v1__export_subject_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct audit_filter),

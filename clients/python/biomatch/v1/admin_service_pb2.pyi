@@ -15,18 +15,20 @@ LETTER_CASE_UNSPECIFIED: LetterCase
 LETTER_CASE_UPPER: LetterCase
 
 class ApproveSubjectExportRequest(_message.Message):
-    __slots__ = ["gallery", "purpose", "recipient_key", "request_id", "subject_id"]
+    __slots__ = ["gallery", "purpose", "recipient_key", "request_id", "session", "subject_id"]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     RECIPIENT_KEY_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    SESSION_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     gallery: str
     purpose: str
     recipient_key: bytes
     request_id: str
+    session: str
     subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., recipient_key: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., recipient_key: _Optional[bytes] = ..., session: _Optional[str] = ...) -> None: ...
 
 class ApproveSubjectExportResponse(_message.Message):
     __slots__ = ["expires_at", "receipt"]
@@ -127,18 +129,20 @@ class CreateGalleryResponse(_message.Message):
     def __init__(self, gallery: _Optional[_Union[Gallery, _Mapping]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class CutOverModelRequest(_message.Message):
-    __slots__ = ["coverage", "model", "officer", "purpose", "request_id"]
+    __slots__ = ["coverage", "model", "officer", "purpose", "request_id", "session"]
     COVERAGE_FIELD_NUMBER: _ClassVar[int]
     MODEL_FIELD_NUMBER: _ClassVar[int]
     OFFICER_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    SESSION_FIELD_NUMBER: _ClassVar[int]
     coverage: int
     model: str
     officer: str
     purpose: str
     request_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., officer: _Optional[str] = ..., model: _Optional[str] = ..., coverage: _Optional[int] = ...) -> None: ...
+    session: str
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., officer: _Optional[str] = ..., model: _Optional[str] = ..., coverage: _Optional[int] = ..., session: _Optional[str] = ...) -> None: ...
 
 class CutOverModelResponse(_message.Message):
     __slots__ = ["decides", "receipt"]
@@ -237,13 +241,14 @@ class ExportAuditResponse(_message.Message):
     def __init__(self, entries: _Optional[_Iterable[bytes]] = ..., oldest_entry: _Optional[int] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class ExportSubjectRequest(_message.Message):
-    __slots__ = ["first_entry", "first_image", "gallery", "paged", "purpose", "recipient_key", "subject_id"]
+    __slots__ = ["first_entry", "first_image", "gallery", "paged", "purpose", "recipient_key", "session", "subject_id"]
     FIRST_ENTRY_FIELD_NUMBER: _ClassVar[int]
     FIRST_IMAGE_FIELD_NUMBER: _ClassVar[int]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     PAGED_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     RECIPIENT_KEY_FIELD_NUMBER: _ClassVar[int]
+    SESSION_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     first_entry: int
     first_image: str
@@ -251,8 +256,9 @@ class ExportSubjectRequest(_message.Message):
     paged: bool
     purpose: str
     recipient_key: bytes
+    session: str
     subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., recipient_key: _Optional[bytes] = ..., first_entry: _Optional[int] = ..., first_image: _Optional[str] = ..., paged: bool = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., recipient_key: _Optional[bytes] = ..., first_entry: _Optional[int] = ..., first_image: _Optional[str] = ..., paged: bool = ..., session: _Optional[str] = ...) -> None: ...
 
 class ExportSubjectResponse(_message.Message):
     __slots__ = ["entries_moved", "next_entry", "next_image", "receipt", "sealed"]
@@ -487,18 +493,20 @@ class ModelForecast(_message.Message):
     def __init__(self, purpose: _Optional[str] = ..., target_fmr: _Optional[float] = ..., verifications: _Optional[int] = ..., missed_by_serving: _Optional[_Union[_common_pb2.MeasuredShare, _Mapping]] = ..., missed_by_staged: _Optional[_Union[_common_pb2.MeasuredShare, _Mapping]] = ...) -> None: ...
 
 class ModelProposal(_message.Message):
-    __slots__ = ["coverage", "endpoint", "model", "officer", "time"]
+    __slots__ = ["coverage", "endpoint", "model", "officer", "officer_id", "time"]
     COVERAGE_FIELD_NUMBER: _ClassVar[int]
     ENDPOINT_FIELD_NUMBER: _ClassVar[int]
     MODEL_FIELD_NUMBER: _ClassVar[int]
     OFFICER_FIELD_NUMBER: _ClassVar[int]
+    OFFICER_ID_FIELD_NUMBER: _ClassVar[int]
     TIME_FIELD_NUMBER: _ClassVar[int]
     coverage: int
     endpoint: str
     model: str
     officer: str
+    officer_id: str
     time: _timestamp_pb2.Timestamp
-    def __init__(self, endpoint: _Optional[str] = ..., officer: _Optional[str] = ..., model: _Optional[str] = ..., coverage: _Optional[int] = ..., time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    def __init__(self, endpoint: _Optional[str] = ..., officer: _Optional[str] = ..., model: _Optional[str] = ..., coverage: _Optional[int] = ..., time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., officer_id: _Optional[str] = ...) -> None: ...
 
 class ModelTrial(_message.Message):
     __slots__ = ["endpoint_class", "false_matches_serving", "false_matches_staged", "matched_by_both", "matched_by_neither", "matched_by_serving", "matched_by_staged", "strangers_serving", "strangers_staged"]

@@ -19,7 +19,7 @@ class AuditArchive(_message.Message):
     def __init__(self, format: _Optional[str] = ..., entries: _Optional[_Iterable[bytes]] = ..., index: _Optional[_Iterable[bytes]] = ..., summary: _Optional[bytes] = ...) -> None: ...
 
 class AuditEntry(_message.Message):
-    __slots__ = ["calibration_id", "case_id", "compared", "denials", "document", "encounter", "endpoint", "erased", "expected_list", "final_at", "galleries", "inputs", "listed", "listed_after", "listed_from", "liveness", "model", "named_subjects", "officer", "operation", "outcome", "pictures", "policy_version", "previous", "purpose", "reasons", "salt", "sample_id", "scores", "sequence", "signature", "software", "subject", "target_rate", "threshold", "time"]
+    __slots__ = ["calibration_id", "case_id", "compared", "denials", "document", "encounter", "endpoint", "erased", "expected_list", "final_at", "galleries", "inputs", "listed", "listed_after", "listed_from", "liveness", "model", "named_subjects", "officer", "officer_authenticated_by", "officer_id", "officer_rank", "operation", "outcome", "pictures", "policy_version", "previous", "purpose", "reasons", "salt", "sample_id", "scores", "sequence", "signature", "software", "subject", "target_rate", "threshold", "time"]
     CALIBRATION_ID_FIELD_NUMBER: _ClassVar[int]
     CASE_ID_FIELD_NUMBER: _ClassVar[int]
     COMPARED_FIELD_NUMBER: _ClassVar[int]
@@ -38,7 +38,10 @@ class AuditEntry(_message.Message):
     LIVENESS_FIELD_NUMBER: _ClassVar[int]
     MODEL_FIELD_NUMBER: _ClassVar[int]
     NAMED_SUBJECTS_FIELD_NUMBER: _ClassVar[int]
+    OFFICER_AUTHENTICATED_BY_FIELD_NUMBER: _ClassVar[int]
     OFFICER_FIELD_NUMBER: _ClassVar[int]
+    OFFICER_ID_FIELD_NUMBER: _ClassVar[int]
+    OFFICER_RANK_FIELD_NUMBER: _ClassVar[int]
     OPERATION_FIELD_NUMBER: _ClassVar[int]
     OUTCOME_FIELD_NUMBER: _ClassVar[int]
     PICTURES_FIELD_NUMBER: _ClassVar[int]
@@ -75,6 +78,9 @@ class AuditEntry(_message.Message):
     model: str
     named_subjects: _containers.RepeatedScalarFieldContainer[bytes]
     officer: str
+    officer_authenticated_by: str
+    officer_id: str
+    officer_rank: int
     operation: str
     outcome: str
     pictures: _containers.RepeatedCompositeFieldContainer[AuditPicture]
@@ -92,7 +98,7 @@ class AuditEntry(_message.Message):
     target_rate: float
     threshold: float
     time: _timestamp_pb2.Timestamp
-    def __init__(self, sequence: _Optional[int] = ..., previous: _Optional[bytes] = ..., time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., endpoint: _Optional[str] = ..., purpose: _Optional[str] = ..., operation: _Optional[str] = ..., policy_version: _Optional[str] = ..., galleries: _Optional[_Iterable[str]] = ..., subject: _Optional[bytes] = ..., encounter: _Optional[bytes] = ..., inputs: _Optional[_Iterable[bytes]] = ..., outcome: _Optional[str] = ..., reasons: _Optional[_Iterable[str]] = ..., model: _Optional[str] = ..., calibration_id: _Optional[str] = ..., target_rate: _Optional[float] = ..., threshold: _Optional[float] = ..., compared: _Optional[int] = ..., scores: _Optional[_Iterable[_Union[AuditScore, _Mapping]]] = ..., erased: _Optional[int] = ..., signature: _Optional[bytes] = ..., liveness: _Optional[_Union[AuditLiveness, _Mapping]] = ..., document: _Optional[str] = ..., salt: _Optional[bytes] = ..., named_subjects: _Optional[_Iterable[bytes]] = ..., denials: _Optional[int] = ..., pictures: _Optional[_Iterable[_Union[AuditPicture, _Mapping]]] = ..., officer: _Optional[str] = ..., listed: _Optional[int] = ..., listed_after: _Optional[bytes] = ..., listed_from: _Optional[int] = ..., case_id: _Optional[str] = ..., final_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., software: _Optional[str] = ..., expected_list: _Optional[str] = ..., sample_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, sequence: _Optional[int] = ..., previous: _Optional[bytes] = ..., time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., endpoint: _Optional[str] = ..., purpose: _Optional[str] = ..., operation: _Optional[str] = ..., policy_version: _Optional[str] = ..., galleries: _Optional[_Iterable[str]] = ..., subject: _Optional[bytes] = ..., encounter: _Optional[bytes] = ..., inputs: _Optional[_Iterable[bytes]] = ..., outcome: _Optional[str] = ..., reasons: _Optional[_Iterable[str]] = ..., model: _Optional[str] = ..., calibration_id: _Optional[str] = ..., target_rate: _Optional[float] = ..., threshold: _Optional[float] = ..., compared: _Optional[int] = ..., scores: _Optional[_Iterable[_Union[AuditScore, _Mapping]]] = ..., erased: _Optional[int] = ..., signature: _Optional[bytes] = ..., liveness: _Optional[_Union[AuditLiveness, _Mapping]] = ..., document: _Optional[str] = ..., salt: _Optional[bytes] = ..., named_subjects: _Optional[_Iterable[bytes]] = ..., denials: _Optional[int] = ..., pictures: _Optional[_Iterable[_Union[AuditPicture, _Mapping]]] = ..., officer: _Optional[str] = ..., officer_authenticated_by: _Optional[str] = ..., officer_id: _Optional[str] = ..., officer_rank: _Optional[int] = ..., listed: _Optional[int] = ..., listed_after: _Optional[bytes] = ..., listed_from: _Optional[int] = ..., case_id: _Optional[str] = ..., final_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., software: _Optional[str] = ..., expected_list: _Optional[str] = ..., sample_id: _Optional[str] = ...) -> None: ...
 
 class AuditExport(_message.Message):
     __slots__ = ["entries", "format", "head"]

@@ -15,41 +15,47 @@ from biomatch.v1 import common_pb2 as biomatch_dot_v1_dot_common__pb2
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1e\x62iomatch/v1/case_service.proto\x12\x0b\x62iomatch.v1\x1a\x18\x62iomatch/v1/common.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa8\x05\n\x04\x43\x61se\x12\x0f\n\x07\x63\x61se_id\x18\x01 \x01(\t\x12%\n\x05state\x18\x02 \x01(\x0e\x32\x16.biomatch.v1.CaseState\x12\x12\n\nopened_for\x18\x03 \x01(\t\x12\x10\n\x08\x65ndpoint\x18\x04 \x01(\t\x12\x0f\n\x07gallery\x18\x05 \x01(\t\x12\x12\n\nsubject_id\x18\x06 \x01(\t\x12#\n\x06reason\x18\x07 \x01(\x0e\x32\x13.biomatch.v1.Reason\x12\x12\n\ncandidates\x18\x08 \x03(\t\x12-\n\topened_at\x18\t \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12-\n\tdecide_by\x18\n \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x10\n\x08min_rank\x18\x0b \x01(\r\x12\x11\n\thas_image\x18\x0c \x01(\x08\x12\x0f\n\x07officer\x18\r \x01(\t\x12\x0c\n\x04rank\x18\x0e \x01(\r\x12\x12\n\nclaimed_at\x18\x0f \x01(\t\x12\x31\n\rclaimed_until\x18\x10 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12)\n\x07\x66inding\x18\x11 \x01(\x0e\x32\x18.biomatch.v1.CaseFinding\x12\x0c\n\x04note\x18\x12 \x01(\t\x12.\n\ndecided_at\x18\x13 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\r\n\x05trial\x18\x14 \x01(\x0c\x12-\n\tclosed_at\x18\x15 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x16\n\x0enobody_on_file\x18\x16 \x01(\x08\x12\x16\n\x0eis_application\x18\x18 \x01(\x08\x12\x16\n\x0ehas_photograph\x18\x19 \x01(\x08\x12\x0c\n\x04\x66\x61\x63\x65\x18\x1e \x01(\x0c\"q\n\x10ListCasesRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12%\n\x05state\x18\x02 \x01(\x0e\x32\x16.biomatch.v1.CaseState\x12\x11\n\tpage_size\x18\x03 \x01(\r\x12\x12\n\npage_token\x18\x04 \x01(\t\"\x84\x01\n\x11ListCasesResponse\x12 \n\x05\x63\x61ses\x18\x01 \x03(\x0b\x32\x11.biomatch.v1.Case\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\x12\r\n\x05ranks\x18\x03 \x03(\r\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"2\n\x0eGetCaseRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x0f\n\x07\x63\x61se_id\x18\x02 \x01(\t\"\xa5\x01\n\x0fGetCaseResponse\x12 \n\x05\x66ound\x18\x01 \x01(\x0b\x32\x11.biomatch.v1.Case\x12!\n\x05image\x18\x02 \x01(\x0b\x32\x12.biomatch.v1.Image\x12&\n\nphotograph\x18\x04 \x01(\x0b\x32\x12.biomatch.v1.Image\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"g\n\x10\x43laimCaseRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\x12\x0f\n\x07\x63\x61se_id\x18\x03 \x01(\t\x12\x0f\n\x07officer\x18\x04 \x01(\t\x12\x0c\n\x04rank\x18\x05 \x01(\r\"^\n\x11\x43laimCaseResponse\x12\"\n\x07\x63laimed\x18\x01 \x01(\x0b\x32\x11.biomatch.v1.Case\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"\xa1\x01\n\x11\x44\x65\x63ideCaseRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\x12\x0f\n\x07\x63\x61se_id\x18\x03 \x01(\t\x12\x0f\n\x07officer\x18\x04 \x01(\t\x12\x0c\n\x04rank\x18\x05 \x01(\r\x12)\n\x07\x66inding\x18\x06 \x01(\x0e\x32\x18.biomatch.v1.CaseFinding\x12\x0c\n\x04note\x18\x07 \x01(\t\"_\n\x12\x44\x65\x63ideCaseResponse\x12\"\n\x07\x64\x65\x63ided\x18\x01 \x01(\x0b\x32\x11.biomatch.v1.Case\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"^\n\nLookAlikes\x12\x0f\n\x07officer\x18\x01 \x01(\t\x12.\n\ndecided_at\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0f\n\x07\x63\x61se_id\x18\x03 \x01(\t\"\x95\x01\n\x14SetLookAlikesRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\x12\x0f\n\x07gallery\x18\x03 \x01(\t\x12\x12\n\nsubject_id\x18\x04 \x01(\t\x12\x10\n\x08other_id\x18\x05 \x01(\t\x12\x0f\n\x07officer\x18\x06 \x01(\t\x12\x10\n\x08withdraw\x18\x07 \x01(\x08\">\n\x15SetLookAlikesResponse\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt*\x9b\x01\n\tCaseState\x12\x1a\n\x16\x43\x41SE_STATE_UNSPECIFIED\x10\x00\x12\x13\n\x0f\x43\x41SE_STATE_OPEN\x10\x01\x12\x16\n\x12\x43\x41SE_STATE_CLAIMED\x10\x02\x12\x16\n\x12\x43\x41SE_STATE_DECIDED\x10\x03\x12\x16\n\x12\x43\x41SE_STATE_EXPIRED\x10\x04\x12\x15\n\x11\x43\x41SE_STATE_CLOSED\x10\x05*\xb0\x01\n\x0b\x43\x61seFinding\x12\x1c\n\x18\x43\x41SE_FINDING_UNSPECIFIED\x10\x00\x12\x15\n\x11\x43\x41SE_FINDING_SAME\x10\x01\x12\x1a\n\x16\x43\x41SE_FINDING_DIFFERENT\x10\x02\x12\x1a\n\x16\x43\x41SE_FINDING_UNDECIDED\x10\x03\x12\x16\n\x12\x43\x41SE_FINDING_ENROL\x10\x04\x12\x1c\n\x18\x43\x41SE_FINDING_TURNED_AWAY\x10\x05\x32\x92\x03\n\x0b\x43\x61seService\x12J\n\tListCases\x12\x1d.biomatch.v1.ListCasesRequest\x1a\x1e.biomatch.v1.ListCasesResponse\x12\x44\n\x07GetCase\x12\x1b.biomatch.v1.GetCaseRequest\x1a\x1c.biomatch.v1.GetCaseResponse\x12J\n\tClaimCase\x12\x1d.biomatch.v1.ClaimCaseRequest\x1a\x1e.biomatch.v1.ClaimCaseResponse\x12M\n\nDecideCase\x12\x1e.biomatch.v1.DecideCaseRequest\x1a\x1f.biomatch.v1.DecideCaseResponse\x12V\n\rSetLookAlikes\x12!.biomatch.v1.SetLookAlikesRequest\x1a\".biomatch.v1.SetLookAlikesResponseb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1e\x62iomatch/v1/case_service.proto\x12\x0b\x62iomatch.v1\x1a\x18\x62iomatch/v1/common.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa8\x05\n\x04\x43\x61se\x12\x0f\n\x07\x63\x61se_id\x18\x01 \x01(\t\x12%\n\x05state\x18\x02 \x01(\x0e\x32\x16.biomatch.v1.CaseState\x12\x12\n\nopened_for\x18\x03 \x01(\t\x12\x10\n\x08\x65ndpoint\x18\x04 \x01(\t\x12\x0f\n\x07gallery\x18\x05 \x01(\t\x12\x12\n\nsubject_id\x18\x06 \x01(\t\x12#\n\x06reason\x18\x07 \x01(\x0e\x32\x13.biomatch.v1.Reason\x12\x12\n\ncandidates\x18\x08 \x03(\t\x12-\n\topened_at\x18\t \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12-\n\tdecide_by\x18\n \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x10\n\x08min_rank\x18\x0b \x01(\r\x12\x11\n\thas_image\x18\x0c \x01(\x08\x12\x0f\n\x07officer\x18\r \x01(\t\x12\x0c\n\x04rank\x18\x0e \x01(\r\x12\x12\n\nclaimed_at\x18\x0f \x01(\t\x12\x31\n\rclaimed_until\x18\x10 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12)\n\x07\x66inding\x18\x11 \x01(\x0e\x32\x18.biomatch.v1.CaseFinding\x12\x0c\n\x04note\x18\x12 \x01(\t\x12.\n\ndecided_at\x18\x13 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\r\n\x05trial\x18\x14 \x01(\x0c\x12-\n\tclosed_at\x18\x15 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x16\n\x0enobody_on_file\x18\x16 \x01(\x08\x12\x16\n\x0eis_application\x18\x18 \x01(\x08\x12\x16\n\x0ehas_photograph\x18\x19 \x01(\x08\x12\x0c\n\x04\x66\x61\x63\x65\x18\x1e \x01(\x0c\"\x82\x01\n\x10ListCasesRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12%\n\x05state\x18\x02 \x01(\x0e\x32\x16.biomatch.v1.CaseState\x12\x11\n\tpage_size\x18\x03 \x01(\r\x12\x12\n\npage_token\x18\x04 \x01(\t\x12\x0f\n\x07session\x18\x0e \x01(\t\"\x84\x01\n\x11ListCasesResponse\x12 \n\x05\x63\x61ses\x18\x01 \x03(\x0b\x32\x11.biomatch.v1.Case\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\x12\r\n\x05ranks\x18\x03 \x03(\r\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"C\n\x0eGetCaseRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x0f\n\x07\x63\x61se_id\x18\x02 \x01(\t\x12\x0f\n\x07session\x18\x0e \x01(\t\"\xa5\x01\n\x0fGetCaseResponse\x12 \n\x05\x66ound\x18\x01 \x01(\x0b\x32\x11.biomatch.v1.Case\x12!\n\x05image\x18\x02 \x01(\x0b\x32\x12.biomatch.v1.Image\x12&\n\nphotograph\x18\x04 \x01(\x0b\x32\x12.biomatch.v1.Image\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"\x9c\x01\n\x15GetCasePictureRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x0f\n\x07\x63\x61se_id\x18\x02 \x01(\t\x12)\n\x07picture\x18\x03 \x01(\x0e\x32\x18.biomatch.v1.CasePicture\x12\x12\n\nsubject_id\x18\x04 \x01(\t\x12\x11\n\tfind_face\x18\x05 \x01(\x08\x12\x0f\n\x07session\x18\x0e \x01(\t\"\xa5\x01\n\x16GetCasePictureResponse\x12\x0c\n\x04\x64\x61ta\x18\x01 \x01(\x0c\x12,\n\x08taken_at\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12(\n\x06report\x18\x03 \x01(\x0b\x32\x18.biomatch.v1.ProbeReport\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"x\n\x10\x43laimCaseRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\x12\x0f\n\x07\x63\x61se_id\x18\x03 \x01(\t\x12\x0f\n\x07officer\x18\x04 \x01(\t\x12\x0c\n\x04rank\x18\x05 \x01(\r\x12\x0f\n\x07session\x18\x0e \x01(\t\"^\n\x11\x43laimCaseResponse\x12\"\n\x07\x63laimed\x18\x01 \x01(\x0b\x32\x11.biomatch.v1.Case\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"\xb2\x01\n\x11\x44\x65\x63ideCaseRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\x12\x0f\n\x07\x63\x61se_id\x18\x03 \x01(\t\x12\x0f\n\x07officer\x18\x04 \x01(\t\x12\x0c\n\x04rank\x18\x05 \x01(\r\x12)\n\x07\x66inding\x18\x06 \x01(\x0e\x32\x18.biomatch.v1.CaseFinding\x12\x0c\n\x04note\x18\x07 \x01(\t\x12\x0f\n\x07session\x18\x0e \x01(\t\"_\n\x12\x44\x65\x63ideCaseResponse\x12\"\n\x07\x64\x65\x63ided\x18\x01 \x01(\x0b\x32\x11.biomatch.v1.Case\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"^\n\nLookAlikes\x12\x0f\n\x07officer\x18\x01 \x01(\t\x12.\n\ndecided_at\x18\x02 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0f\n\x07\x63\x61se_id\x18\x03 \x01(\t\"\xa6\x01\n\x14SetLookAlikesRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\x12\x0f\n\x07gallery\x18\x03 \x01(\t\x12\x12\n\nsubject_id\x18\x04 \x01(\t\x12\x10\n\x08other_id\x18\x05 \x01(\t\x12\x0f\n\x07officer\x18\x06 \x01(\t\x12\x10\n\x08withdraw\x18\x07 \x01(\x08\x12\x0f\n\x07session\x18\x0e \x01(\t\">\n\x15SetLookAlikesResponse\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt*\x9b\x01\n\tCaseState\x12\x1a\n\x16\x43\x41SE_STATE_UNSPECIFIED\x10\x00\x12\x13\n\x0f\x43\x41SE_STATE_OPEN\x10\x01\x12\x16\n\x12\x43\x41SE_STATE_CLAIMED\x10\x02\x12\x16\n\x12\x43\x41SE_STATE_DECIDED\x10\x03\x12\x16\n\x12\x43\x41SE_STATE_EXPIRED\x10\x04\x12\x15\n\x11\x43\x41SE_STATE_CLOSED\x10\x05*\xb0\x01\n\x0b\x43\x61seFinding\x12\x1c\n\x18\x43\x41SE_FINDING_UNSPECIFIED\x10\x00\x12\x15\n\x11\x43\x41SE_FINDING_SAME\x10\x01\x12\x1a\n\x16\x43\x41SE_FINDING_DIFFERENT\x10\x02\x12\x1a\n\x16\x43\x41SE_FINDING_UNDECIDED\x10\x03\x12\x16\n\x12\x43\x41SE_FINDING_ENROL\x10\x04\x12\x1c\n\x18\x43\x41SE_FINDING_TURNED_AWAY\x10\x05*|\n\x0b\x43\x61sePicture\x12\x1c\n\x18\x43\x41SE_PICTURE_UNSPECIFIED\x10\x00\x12\x18\n\x14\x43\x41SE_PICTURE_CAPTURE\x10\x01\x12\x1b\n\x17\x43\x41SE_PICTURE_PHOTOGRAPH\x10\x02\x12\x18\n\x14\x43\x41SE_PICTURE_ON_FILE\x10\x03\x32\xed\x03\n\x0b\x43\x61seService\x12J\n\tListCases\x12\x1d.biomatch.v1.ListCasesRequest\x1a\x1e.biomatch.v1.ListCasesResponse\x12\x44\n\x07GetCase\x12\x1b.biomatch.v1.GetCaseRequest\x1a\x1c.biomatch.v1.GetCaseResponse\x12Y\n\x0eGetCasePicture\x12\".biomatch.v1.GetCasePictureRequest\x1a#.biomatch.v1.GetCasePictureResponse\x12J\n\tClaimCase\x12\x1d.biomatch.v1.ClaimCaseRequest\x1a\x1e.biomatch.v1.ClaimCaseResponse\x12M\n\nDecideCase\x12\x1e.biomatch.v1.DecideCaseRequest\x1a\x1f.biomatch.v1.DecideCaseResponse\x12V\n\rSetLookAlikes\x12!.biomatch.v1.SetLookAlikesRequest\x1a\".biomatch.v1.SetLookAlikesResponseb\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'biomatch.v1.case_service_pb2', globals())
 if _descriptor._USE_C_DESCRIPTORS == False:
 
   DESCRIPTOR._options = None
-  _CASESTATE._serialized_start=2034
-  _CASESTATE._serialized_end=2189
-  _CASEFINDING._serialized_start=2192
-  _CASEFINDING._serialized_end=2368
+  _CASESTATE._serialized_start=2447
+  _CASESTATE._serialized_end=2602
+  _CASEFINDING._serialized_start=2605
+  _CASEFINDING._serialized_end=2781
+  _CASEPICTURE._serialized_start=2783
+  _CASEPICTURE._serialized_end=2907
   _CASE._serialized_start=107
   _CASE._serialized_end=787
-  _LISTCASESREQUEST._serialized_start=789
-  _LISTCASESREQUEST._serialized_end=902
-  _LISTCASESRESPONSE._serialized_start=905
-  _LISTCASESRESPONSE._serialized_end=1037
-  _GETCASEREQUEST._serialized_start=1039
-  _GETCASEREQUEST._serialized_end=1089
-  _GETCASERESPONSE._serialized_start=1092
-  _GETCASERESPONSE._serialized_end=1257
-  _CLAIMCASEREQUEST._serialized_start=1259
-  _CLAIMCASEREQUEST._serialized_end=1362
-  _CLAIMCASERESPONSE._serialized_start=1364
-  _CLAIMCASERESPONSE._serialized_end=1458
-  _DECIDECASEREQUEST._serialized_start=1461
-  _DECIDECASEREQUEST._serialized_end=1622
-  _DECIDECASERESPONSE._serialized_start=1624
-  _DECIDECASERESPONSE._serialized_end=1719
-  _LOOKALIKES._serialized_start=1721
-  _LOOKALIKES._serialized_end=1815
-  _SETLOOKALIKESREQUEST._serialized_start=1818
-  _SETLOOKALIKESREQUEST._serialized_end=1967
-  _SETLOOKALIKESRESPONSE._serialized_start=1969
-  _SETLOOKALIKESRESPONSE._serialized_end=2031
-  _CASESERVICE._serialized_start=2371
-  _CASESERVICE._serialized_end=2773
+  _LISTCASESREQUEST._serialized_start=790
+  _LISTCASESREQUEST._serialized_end=920
+  _LISTCASESRESPONSE._serialized_start=923
+  _LISTCASESRESPONSE._serialized_end=1055
+  _GETCASEREQUEST._serialized_start=1057
+  _GETCASEREQUEST._serialized_end=1124
+  _GETCASERESPONSE._serialized_start=1127
+  _GETCASERESPONSE._serialized_end=1292
+  _GETCASEPICTUREREQUEST._serialized_start=1295
+  _GETCASEPICTUREREQUEST._serialized_end=1451
+  _GETCASEPICTURERESPONSE._serialized_start=1454
+  _GETCASEPICTURERESPONSE._serialized_end=1619
+  _CLAIMCASEREQUEST._serialized_start=1621
+  _CLAIMCASEREQUEST._serialized_end=1741
+  _CLAIMCASERESPONSE._serialized_start=1743
+  _CLAIMCASERESPONSE._serialized_end=1837
+  _DECIDECASEREQUEST._serialized_start=1840
+  _DECIDECASEREQUEST._serialized_end=2018
+  _DECIDECASERESPONSE._serialized_start=2020
+  _DECIDECASERESPONSE._serialized_end=2115
+  _LOOKALIKES._serialized_start=2117
+  _LOOKALIKES._serialized_end=2211
+  _SETLOOKALIKESREQUEST._serialized_start=2214
+  _SETLOOKALIKESREQUEST._serialized_end=2380
+  _SETLOOKALIKESRESPONSE._serialized_start=2382
+  _SETLOOKALIKESRESPONSE._serialized_end=2444
+  _CASESERVICE._serialized_start=2910
+  _CASESERVICE._serialized_end=3403
 # @@protoc_insertion_point(module_scope)

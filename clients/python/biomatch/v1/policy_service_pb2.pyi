@@ -15,16 +15,18 @@ POLICY_STATE_SCHEDULED: PolicyState
 POLICY_STATE_UNSPECIFIED: PolicyState
 
 class ApprovePolicyRequest(_message.Message):
-    __slots__ = ["number", "officer", "purpose", "request_id"]
+    __slots__ = ["number", "officer", "purpose", "request_id", "session"]
     NUMBER_FIELD_NUMBER: _ClassVar[int]
     OFFICER_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    SESSION_FIELD_NUMBER: _ClassVar[int]
     number: int
     officer: str
     purpose: str
     request_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., officer: _Optional[str] = ..., number: _Optional[int] = ...) -> None: ...
+    session: str
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., officer: _Optional[str] = ..., number: _Optional[int] = ..., session: _Optional[str] = ...) -> None: ...
 
 class ApprovePolicyResponse(_message.Message):
     __slots__ = ["receipt", "version"]
@@ -81,7 +83,7 @@ class PolicyPurpose(_message.Message):
     def __init__(self, name: _Optional[str] = ..., legal_basis: _Optional[str] = ..., settings: _Optional[str] = ...) -> None: ...
 
 class PolicyVersion(_message.Message):
-    __slots__ = ["active_from", "approved_at", "approved_by", "approver", "compared_with", "number", "proposed_at", "proposed_by", "proposer", "state", "version"]
+    __slots__ = ["active_from", "approved_at", "approved_by", "approver", "compared_with", "number", "proposed_at", "proposed_by", "proposer", "proposer_id", "state", "version"]
     ACTIVE_FROM_FIELD_NUMBER: _ClassVar[int]
     APPROVED_AT_FIELD_NUMBER: _ClassVar[int]
     APPROVED_BY_FIELD_NUMBER: _ClassVar[int]
@@ -91,6 +93,7 @@ class PolicyVersion(_message.Message):
     PROPOSED_AT_FIELD_NUMBER: _ClassVar[int]
     PROPOSED_BY_FIELD_NUMBER: _ClassVar[int]
     PROPOSER_FIELD_NUMBER: _ClassVar[int]
+    PROPOSER_ID_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
     active_from: _timestamp_pb2.Timestamp
@@ -102,25 +105,28 @@ class PolicyVersion(_message.Message):
     proposed_at: _timestamp_pb2.Timestamp
     proposed_by: str
     proposer: str
+    proposer_id: str
     state: PolicyState
     version: str
-    def __init__(self, number: _Optional[int] = ..., version: _Optional[str] = ..., state: _Optional[_Union[PolicyState, str]] = ..., proposed_by: _Optional[str] = ..., proposer: _Optional[str] = ..., proposed_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., approved_by: _Optional[str] = ..., approver: _Optional[str] = ..., approved_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., active_from: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., compared_with: _Optional[int] = ...) -> None: ...
+    def __init__(self, number: _Optional[int] = ..., version: _Optional[str] = ..., state: _Optional[_Union[PolicyState, str]] = ..., proposed_by: _Optional[str] = ..., proposer: _Optional[str] = ..., proposed_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., approved_by: _Optional[str] = ..., approver: _Optional[str] = ..., approved_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., active_from: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., compared_with: _Optional[int] = ..., proposer_id: _Optional[str] = ...) -> None: ...
 
 class ProposePolicyRequest(_message.Message):
-    __slots__ = ["active_from", "earlier", "officer", "policy", "purpose", "request_id"]
+    __slots__ = ["active_from", "earlier", "officer", "policy", "purpose", "request_id", "session"]
     ACTIVE_FROM_FIELD_NUMBER: _ClassVar[int]
     EARLIER_FIELD_NUMBER: _ClassVar[int]
     OFFICER_FIELD_NUMBER: _ClassVar[int]
     POLICY_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    SESSION_FIELD_NUMBER: _ClassVar[int]
     active_from: _timestamp_pb2.Timestamp
     earlier: int
     officer: str
     policy: str
     purpose: str
     request_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., officer: _Optional[str] = ..., policy: _Optional[str] = ..., earlier: _Optional[int] = ..., active_from: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    session: str
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., officer: _Optional[str] = ..., policy: _Optional[str] = ..., earlier: _Optional[int] = ..., active_from: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., session: _Optional[str] = ...) -> None: ...
 
 class ProposePolicyResponse(_message.Message):
     __slots__ = ["difference", "receipt", "version"]

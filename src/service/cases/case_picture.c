@@ -1,0 +1,122 @@
+/* GetCasePicture: a picture that an officer compares, with its date and the position of the face.
+ */
+#include "casework.h"
+#include "service/core/times.h"
+#include "service/decide/probe.h"
+#include "service/register/image.h"
+#include "store/db/db.h"
+
+#define PICTURE(name) BIOMATCH__V1__CASE_PICTURE__CASE_PICTURE_##name
+
+static int case_picture_prepare(struct service_call *call)
+{
+	const Biomatch__V1__GetCasePictureRequest *request = (const void *)call->request.message;
+	int error = case_prepare(call);
+
+	if (error || request->picture == PICTURE(CAPTURE) ||
+	    request->picture == PICTURE(PHOTOGRAPH))
+		return error;
+	if (request->picture != PICTURE(ON_FILE))
+		return call_fail(call, BM_EINVAL, "picture",
+				 "it is CAPTURE, PHOTOGRAPH or ON_FILE");
+	if (!call->purpose->pictures_on_file && !(call->purpose->operations & 1u << POLICY_IMAGE))
+		return call_fail(call, call_deny(call, BM_EDENIED), NULL,
+				 "the purpose lacks pictures_on_file: true");
+	return call_check_text(call, "subject_id", request->subject_id, 1, GALLERY_SUBJECT_MAX);
+}
+
+static bool case_picture_names(const Biomatch__V1__Case *found, const char *subject)
+{
+	for (size_t i = 0; i < found->n_candidates; i++) {
+		if (!strcmp(found->candidates[i], subject))
+			return true;
+	}
+	return !strcmp(found->subject_id, subject);
+}
+
+static int case_picture_on_file(struct service_call *call, const Biomatch__V1__Case *found,
+				struct bytes *picture, Google__Protobuf__Timestamp **taken)
+{
+	const Biomatch__V1__GetCasePictureRequest *request = (const void *)call->request.message;
+	int64_t captured_ms = 0;
+	int error;
+
+	call->request.subject = request->subject_id;
+	if (!case_picture_names(found, request->subject_id))
+		return call_fail(call, call_deny(call, BM_EDENIED), "subject_id",
+				 "the case does not name this person");
+	error = image_of_subject(call, found->gallery, picture, &captured_ms);
+	if (error)
+		return error;
+	*taken = time_to_wire(call, captured_ms);
+	return *taken ? 0 : BM_ENOMEM;
+}
+
+static int case_picture_of_call(struct service_call *call, struct db_txn *txn,
+				const Biomatch__V1__Case *found, struct bytes *picture)
+{
+	const Biomatch__V1__GetCasePictureRequest *request = (const void *)call->request.message;
+	int error;
+
+	if (!case_shows_image(call, found))
+		return call_fail(call, BM_ECASEOPEN, NULL, "its pictures are for whoever has it");
+	error = (request->picture == PICTURE(CAPTURE) ? case_read_image : case_read_photograph)(
+		call->service, txn, &call->arena, found->case_id, picture);
+	return error || picture->len ? error : BM_ENOIMAGE;
+}
+
+static int case_picture_read(struct service_call *call, struct outcome *outcome)
+{
+	const Biomatch__V1__GetCasePictureRequest *request = (const void *)call->request.message;
+	Biomatch__V1__GetCasePictureResponse *out =
+		call_message(call, &biomatch__v1__get_case_picture_response__descriptor);
+	Biomatch__V1__Case *found;
+	struct bytes picture = {0};
+	struct db_txn txn;
+	int error = out ? db_begin_read(call->service->options.db, &txn) : BM_ENOMEM;
+
+	if (error)
+		return error;
+	error = case_find(call, &txn, &found);
+	if (!error && request->picture != PICTURE(ON_FILE))
+		error = case_picture_of_call(call, &txn, found, &picture);
+	db_abort(&txn);
+	if (error)
+		return error;
+	out->taken_at = found->opened_at;
+	if (request->picture == PICTURE(ON_FILE))
+		error = case_picture_on_file(call, found, &picture, &out->taken_at);
+	out->data = (ProtobufCBinaryData){picture.len, (uint8_t *)(uintptr_t)picture.data};
+	outcome->response = &out->base;
+	call->needs_worker = request->find_face;
+	return error;
+}
+
+/* The officer gets the picture also if the worker cannot read it. */
+static int case_picture_find_face(struct service_call *call, struct faceworker *worker)
+{
+	Biomatch__V1__GetCasePictureResponse *out = (void *)call->outcome.response;
+	struct face_report *report;
+
+	if (!call->needs_worker)
+		return 0;
+	report = call_alloc(call, sizeof(*report));
+	if (!report)
+		return BM_ENOMEM;
+	if (faceworker_run(worker, out->data.data, out->data.len, 0, call->client.deadline_ns,
+			   report))
+		return 0;
+	out->report = probe_report_faces(call, report);
+	return out->report ? 0 : BM_ENOMEM;
+}
+
+const struct rpc get_case_picture_rpc = {
+	.path = "/biomatch.v1.CaseService/GetCasePicture",
+	.operation = POLICY_CASES,
+	.officer = OFFICER_NEEDED,
+	.request = &biomatch__v1__get_case_picture_request__descriptor,
+	.audit = true,
+	.prepare = case_picture_prepare,
+	.read = case_picture_read,
+	.face = case_picture_find_face,
+};

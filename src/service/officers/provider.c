@@ -1,0 +1,278 @@
+#include "provider.h"
+
+#include <curl/curl.h>
+#include <openssl/err.h>
+#include <openssl/x509_vfy.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/file.h"
+#include "base/log.h"
+
+#define PROVIDER_TIMEOUT_MS 10000L
+#define PROVIDER_ANSWER_MAX ((size_t)256 << 10)
+#define PROVIDER_URL_MAX    8192
+#define PROVIDER_SECRET_MAX 1024
+
+int provider_init(void)
+{
+	return curl_global_init(CURL_GLOBAL_DEFAULT) ? BM_ENOMEM : 0;
+}
+
+void provider_deinit(void)
+{
+	curl_global_cleanup();
+}
+
+/* The file is read for each request, so that a new secret needs no reload. It may end in a newline.
+ */
+static int provider_read_secret(const char *file, char out[PROVIDER_SECRET_MAX + 1])
+{
+	uint8_t *data;
+	size_t len;
+	int error = file_read(file, PROVIDER_SECRET_MAX, &data, &len);
+
+	if (error)
+		return error;
+	memcpy(out, data, len);
+	out[len] = '\0';
+	out[strcspn(out, "\r\n")] = '\0';
+	bytes_wipe(data, len);
+	free(data);
+	return *out ? 0 : BM_EINVAL;
+}
+
+static bool provider_has_certificates(const char *file)
+{
+	X509_STORE *store = X509_STORE_new();
+	const bool has = store && X509_STORE_load_file(store, file) == 1;
+
+	X509_STORE_free(store);
+	ERR_clear_error();
+	return has;
+}
+
+int service_check_provider(const struct service_provider *provider, char message[256])
+{
+	char secret[PROVIDER_SECRET_MAX + 1];
+	int error =
+		provider->client_secret ? provider_read_secret(provider->client_secret, secret) : 0;
+
+	bytes_wipe(secret, sizeof(secret));
+	if (error)
+		snprintf(message, 256,
+			 "officers.oidc.client_secret: put the secret alone into the first line of "
+			 "%.160s",
+			 provider->client_secret);
+	else if (provider->ca && !provider_has_certificates(provider->ca))
+		snprintf(message, 256,
+			 "officers.oidc.ca: %.140s has no certificate in PEM; name the provider's "
+			 "CA",
+			 provider->ca);
+	else
+		return 0;
+	return BM_ECONF;
+}
+
+static int provider_fail(struct service_call *call, const char *step, const char *cause)
+{
+	log_warning("sign_in_provider_failed", "step=%s cause=%s", step, cause);
+	return call_failf(call, BM_EPROVIDER, NULL, "%s: %s", step, cause);
+}
+
+/* An answer while it arrives. */
+struct provider_answer {
+	char *data;
+	size_t len;
+};
+
+static size_t provider_take(char *data, size_t size, size_t n, void *ctx)
+{
+	struct provider_answer *answer = ctx;
+
+	if (size * n > PROVIDER_ANSWER_MAX - answer->len)
+		return 0;
+	memcpy(answer->data + answer->len, data, size * n);
+	answer->len += size * n;
+	return size * n;
+}
+
+static int provider_should_stop(void *call, curl_off_t expected, curl_off_t received,
+				curl_off_t to_send, curl_off_t sent)
+{
+	(void)expected;
+	(void)received;
+	(void)to_send;
+	(void)sent;
+	return call_should_stop(call);
+}
+
+/* The answers are believed because TLS has authenticated the provider, so nothing else may be used.
+ */
+static bool provider_set_options(CURL *easy, struct service_call *call, const char *url,
+				 struct provider_answer *answer, char why[CURL_ERROR_SIZE])
+{
+	const char *ca = call->service->options.provider.ca;
+
+	return !curl_easy_setopt(easy, CURLOPT_URL, url) &&
+	       !curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "https") &&
+	       (!ca || (!curl_easy_setopt(easy, CURLOPT_CAINFO, ca) &&
+			!curl_easy_setopt(easy, CURLOPT_CAPATH, NULL))) &&
+	       !curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) &&
+	       !curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, PROVIDER_TIMEOUT_MS) &&
+	       !curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 0L) &&
+	       !curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, provider_should_stop) &&
+	       !curl_easy_setopt(easy, CURLOPT_XFERINFODATA, call) &&
+	       !curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, provider_take) &&
+	       !curl_easy_setopt(easy, CURLOPT_WRITEDATA, answer) &&
+	       !curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, why);
+}
+
+/* Sends the request and frees `easy`. The answer is in the call's memory, which is wiped. */
+static int provider_ask(struct service_call *call, CURL *easy, const char *step, const char *url,
+			json_t **out)
+{
+	struct provider_answer answer = {.data = call_alloc(call, PROVIDER_ANSWER_MAX)};
+	char why[CURL_ERROR_SIZE] = "";
+	CURLcode code = CURLE_OUT_OF_MEMORY;
+	long status = 0;
+
+	if (easy && answer.data && provider_set_options(easy, call, url, &answer, why))
+		code = curl_easy_perform(easy);
+	if (!code)
+		code = curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
+	curl_easy_cleanup(easy);
+	if (code)
+		return provider_fail(call, step, *why ? why : curl_easy_strerror(code));
+	*out = json_loadb(answer.data, answer.len, JSON_REJECT_DUPLICATES, NULL);
+	if (json_is_object(*out) && (status == 200 || *provider_text(*out, "error")))
+		return 0;
+	json_decref(*out);
+	*out = NULL;
+	snprintf(why, sizeof(why), "the answer has the status %ld and is not of OpenID Connect",
+		 status);
+	return provider_fail(call, step, why);
+}
+
+int provider_discover(struct service_call *call, json_t **out)
+{
+	const char *issuer = call->service->options.provider.issuer;
+	const int len = (int)strlen(issuer);
+	char url[PROVIDER_URL_MAX];
+	int error;
+
+	snprintf(url, sizeof(url), "%.*s/.well-known/openid-configuration",
+		 len - (issuer[len - 1] == '/'), issuer);
+	error = provider_ask(call, curl_easy_init(), "discovery", url, out);
+	if (error || !strcmp(provider_text(*out, "issuer"), issuer))
+		return error;
+	snprintf(url, sizeof(url), "set officers.oidc.issuer to the provider's own, \"%.128s\"",
+		 provider_text(*out, "issuer"));
+	json_decref(*out);
+	*out = NULL;
+	return provider_fail(call, "discovery", url);
+}
+
+static int provider_find(struct service_call *call, const json_t *metadata, const char *endpoint,
+			 const char **url)
+{
+	*url = provider_text(metadata, endpoint);
+	return strncmp(*url, "https://", 8) != 0
+		       ? provider_fail(call, endpoint,
+				       "the provider offers none by https; switch it on there")
+		       : 0;
+}
+
+/* Appends a text, percent-encoded, between a separator and an ending. */
+static bool provider_append(char *to, const char *before, const char *text, const char *after)
+{
+	char *encoded = curl_easy_escape(NULL, text, 0);
+	const size_t len = strlen(to), room = PROVIDER_URL_MAX - len;
+	const bool fits = encoded &&
+			  (size_t)snprintf(to + len, room, "%s%s%s", before, encoded, after) < room;
+
+	if (encoded)
+		bytes_wipe(encoded, strlen(encoded));
+	curl_free(encoded);
+	return fits;
+}
+
+/* Returns the client's id and the form behind a prefix, in the call's memory; NULL if too long. */
+static char *provider_encode(struct service_call *call, const char *prefix, const char *separator,
+			     const char *const *form)
+{
+	char *out = call_alloc(call, PROVIDER_URL_MAX);
+	bool fits =
+		out &&
+		snprintf(out, PROVIDER_URL_MAX, "%s%s", prefix, separator) < PROVIDER_URL_MAX &&
+		provider_append(out, "client_id=", call->service->options.provider.client_id, "");
+
+	for (; fits && *form; form += 2)
+		fits = provider_append(out, "&", form[0], "=") &&
+		       provider_append(out, "", form[1], "");
+	return fits ? out : NULL;
+}
+
+int provider_page(struct service_call *call, const json_t *metadata, const char *const *form,
+		  char **out)
+{
+	const char *url;
+	int error = provider_find(call, metadata, "authorization_endpoint", &url);
+
+	if (error)
+		return error;
+	*out = provider_encode(call, url, strchr(url, '?') ? "&" : "?", form);
+	return *out ? 0 : BM_ENOMEM;
+}
+
+/* HTTP Basic, with both parts encoded as in a form (RFC 6749, 2.3.1). */
+static int provider_authenticate(struct service_call *call, CURL *easy)
+{
+	const struct service_provider *provider = &call->service->options.provider;
+	char *secret = call_alloc(call, PROVIDER_SECRET_MAX + 1),
+	     *both = call_alloc(call, PROVIDER_URL_MAX);
+
+	if (!secret || !both)
+		return BM_ENOMEM;
+	if (provider_read_secret(provider->client_secret, secret))
+		return provider_fail(call, "officers.oidc.client_secret",
+				     "the file cannot be read");
+	return provider_append(both, "", provider->client_id, ":") &&
+			       provider_append(both, "", secret, "") &&
+			       !curl_easy_setopt(easy, CURLOPT_USERPWD, both)
+		       ? 0
+		       : BM_ENOMEM;
+}
+
+int provider_post(struct service_call *call, const json_t *metadata, const char *endpoint,
+		  const char *const *form, json_t **out)
+{
+	const char *body = provider_encode(call, "", "", form), *url;
+	CURL *easy = curl_easy_init();
+	int error = provider_find(call, metadata, endpoint, &url);
+
+	if (!error && (!easy || !body || curl_easy_setopt(easy, CURLOPT_POSTFIELDS, body)))
+		error = BM_ENOMEM;
+	if (!error && call->service->options.provider.client_secret)
+		error = provider_authenticate(call, easy);
+	if (!error)
+		return provider_ask(call, easy, endpoint, url, out);
+	curl_easy_cleanup(easy);
+	return error;
+}
+
+int provider_user_info(struct service_call *call, const json_t *metadata, const char *access_token,
+		       json_t **out)
+{
+	const char *url;
+	CURL *easy = curl_easy_init();
+	int error = provider_find(call, metadata, "userinfo_endpoint", &url);
+
+	if (!error && (!easy || curl_easy_setopt(easy, CURLOPT_HTTPAUTH, CURLAUTH_BEARER) ||
+		       curl_easy_setopt(easy, CURLOPT_XOAUTH2_BEARER, access_token)))
+		error = BM_ENOMEM;
+	if (!error)
+		return provider_ask(call, easy, "userinfo_endpoint", url, out);
+	curl_easy_cleanup(easy);
+	return error;
+}

@@ -1,0 +1,318 @@
+#include "sign_in.h"
+
+#include <openssl/evp.h>
+#include <openssl/rand.h>
+#include <openssl/sha.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "claims.h"
+#include "service/core/officer.h"
+#include "service/core/route.h"
+#include "service/core/times.h"
+
+#define SIGN_IN_THREADS  2
+#define SIGN_IN_QUEUE    64
+#define SIGN_IN_TICKET   "ticket"
+#define SIGN_IN_TICKET_S 600
+#define SIGN_IN_TEXT_MAX 2048
+/* The default of RFC 8628. */
+#define SIGN_IN_INTERVAL_S 5
+#define SIGN_IN_RANDOM_LEN 32
+
+/* A provider that hangs holds these threads, and none that a gate needs. */
+struct sign_in {
+	struct batch_pool *pool;
+};
+
+int sign_in_open(struct service *service)
+{
+	const struct batch_pool_options options = {
+		.name = "sign-in",
+		.threads = SIGN_IN_THREADS,
+		.capacity = SIGN_IN_QUEUE,
+		.ctx = service,
+		.run = route_read,
+		.drop = route_drop,
+		.cancelled = route_cancelled,
+	};
+	int error;
+
+	if (!service->options.provider.issuer)
+		return 0;
+	error = provider_init();
+	if (error)
+		return error;
+	service->sign_in = calloc(1, sizeof(*service->sign_in));
+	if (service->sign_in)
+		return batch_pool_open(&options, &service->sign_in->pool);
+	provider_deinit();
+	return BM_ENOMEM;
+}
+
+void sign_in_close(struct service *service)
+{
+	if (!service->sign_in)
+		return;
+	if (service->sign_in->pool)
+		batch_pool_close(service->sign_in->pool);
+	free(service->sign_in);
+	provider_deinit();
+}
+
+static struct batch_pool *sign_in_pool(const struct service *service)
+{
+	return service->sign_in->pool;
+}
+
+/* Only endpoints at which a person may act can make the service call the provider. */
+static int sign_in_prepare(struct service_call *call)
+{
+	static const enum policy_operation acts[] = {POLICY_CASES, POLICY_IMAGE, POLICY_ADMIN,
+						     POLICY_PROPOSE_POLICY, POLICY_APPROVE_POLICY};
+	bool may_act = false;
+
+	call->request.purpose = "";
+	call->item.priority = BATCH_BULK;
+	for (size_t i = 0; i < sizeof(acts) / sizeof(acts[0]); i++)
+		may_act |= policy_lets(call->policy->policy, call->client.uri, acts[i]);
+	if (!may_act)
+		return call_deny(call, BM_EDENIED);
+	return call->service->sign_in
+		       ? 0
+		       : call_fail(call, BM_EPROVIDER, NULL, "none is configured; set its issuer");
+}
+
+/* Turns an error of OAuth into one of the call. */
+static int sign_in_check_answer(struct service_call *call, const json_t *answer)
+{
+	const char *error = provider_text(answer, "error");
+
+	if (!*error)
+		return 0;
+	if (!strcmp(error, "authorization_pending") || !strcmp(error, "slow_down"))
+		return BM_ESIGNINPENDING;
+	if (!strcmp(error, "invalid_client") || !strcmp(error, "unauthorized_client"))
+		return call_failf(
+			call, BM_EPROVIDER, NULL,
+			"the provider says %s; check client_id, client_secret and the flows "
+			"that the client may use",
+			error);
+	return call_failf(call, BM_ESIGNIN, NULL, "the provider says %.40s", error);
+}
+
+static char *sign_in_random(struct service_call *call)
+{
+	char *text = call_alloc(call, 2 * SIGN_IN_RANDOM_LEN + 1);
+	uint8_t bytes[SIGN_IN_RANDOM_LEN];
+
+	if (!text || RAND_bytes(bytes, sizeof(bytes)) != 1)
+		return NULL;
+	bytes_to_hex(bytes, sizeof(bytes), text);
+	return text;
+}
+
+/* The code challenge of RFC 7636: SHA-256, in Base64 for URLs. */
+static bool sign_in_challenge(const char *verifier, char out[48])
+{
+	uint8_t digest[SHA256_DIGEST_LENGTH];
+
+	if (EVP_Digest(verifier, strlen(verifier), digest, NULL, EVP_sha256(), NULL) != 1)
+		return false;
+	EVP_EncodeBlock((uint8_t *)out, digest, sizeof(digest));
+	for (char *c = out; *c; c++)
+		*c = (char)(*c == '+' ? '-' : *c == '/' ? '_' : *c);
+	out[strcspn(out, "=")] = '\0';
+	return true;
+}
+
+/* Desks are shared, so the provider has to ask each time who the officer is. */
+static int sign_in_begin_browser(struct service_call *call, const json_t *metadata,
+				 Biomatch__V1__SignInTicket *ticket,
+				 Biomatch__V1__BeginSignInResponse *out)
+{
+	char challenge[48];
+
+	ticket->state = sign_in_random(call);
+	ticket->nonce = sign_in_random(call);
+	ticket->secret = sign_in_random(call);
+	if (!ticket->state || !ticket->nonce || !ticket->secret ||
+	    !sign_in_challenge(ticket->secret, challenge))
+		return BM_ENOMEM;
+	return provider_page(call, metadata,
+			     (const char *[]){"response_type", "code", "redirect_uri",
+					      ticket->redirect_uri, "scope",
+					      call->service->options.provider.scope, "state",
+					      ticket->state, "nonce", ticket->nonce,
+					      "code_challenge", challenge, "code_challenge_method",
+					      "S256", "prompt", "login", "max_age", "60", NULL},
+			     &out->url);
+}
+
+static char *sign_in_copy(struct service_call *call, const json_t *object, const char *name)
+{
+	const char *text = provider_text(object, name);
+
+	return arena_strndup(&call->arena, text, strlen(text));
+}
+
+static int sign_in_begin_device(struct service_call *call, const json_t *metadata,
+				Biomatch__V1__SignInTicket *ticket,
+				Biomatch__V1__BeginSignInResponse *out)
+{
+	const char *const form[] = {"scope", call->service->options.provider.scope, NULL};
+	json_t *answer = NULL;
+	int error = provider_post(call, metadata, "device_authorization_endpoint", form, &answer);
+	json_int_t interval = json_integer_value(json_object_get(answer, "interval"));
+
+	if (!error)
+		error = sign_in_check_answer(call, answer);
+	ticket->secret = sign_in_copy(call, answer, "device_code");
+	out->url = sign_in_copy(call, answer, "verification_uri");
+	out->user_code = sign_in_copy(call, answer, "user_code");
+	out->interval_s = interval > 0 && interval <= 60 ? (uint32_t)interval : SIGN_IN_INTERVAL_S;
+	json_decref(answer);
+	return error || (ticket->secret && out->url && out->user_code) ? error : BM_ENOMEM;
+}
+
+static int begin_sign_in(struct service_call *call, struct outcome *outcome)
+{
+	const Biomatch__V1__BeginSignInRequest *request = (const void *)call->request.message;
+	Biomatch__V1__BeginSignInResponse *out =
+		call_message(call, &biomatch__v1__begin_sign_in_response__descriptor);
+	Biomatch__V1__SignInTicket ticket = BIOMATCH__V1__SIGN_IN_TICKET__INIT;
+	json_t *metadata = NULL;
+	int error = call_check_text(call, "redirect_uri", request->redirect_uri, 0,
+				    SIGN_IN_TEXT_MAX / 4);
+
+	if (!out)
+		return BM_ENOMEM;
+	ticket.began_s = clock_wall_ms() / 1000;
+	ticket.redirect_uri = request->redirect_uri;
+	if (!error)
+		error = provider_discover(call, &metadata);
+	if (!error)
+		error = *ticket.redirect_uri ? sign_in_begin_browser(call, metadata, &ticket, out)
+					     : sign_in_begin_device(call, metadata, &ticket, out);
+	json_decref(metadata);
+	outcome->response = &out->base;
+	return error ? error : officer_seal(call, SIGN_IN_TICKET, &ticket.base, &out->ticket);
+}
+
+const struct rpc begin_sign_in_rpc = {
+	.path = "/biomatch.v1.OfficerService/BeginSignIn",
+	.operation = POLICY_CASES,
+	.request = &biomatch__v1__begin_sign_in_request__descriptor,
+	.prepare = sign_in_prepare,
+	.read = begin_sign_in,
+	.read_pool = sign_in_pool,
+};
+
+static int sign_in_read_ticket(struct service_call *call, const Biomatch__V1__SignInTicket **out)
+{
+	const Biomatch__V1__FinishSignInRequest *request = (const void *)call->request.message;
+	ProtobufCMessage *message;
+	int error = officer_unseal(call, SIGN_IN_TICKET, request->ticket,
+				   &biomatch__v1__sign_in_ticket__descriptor, &message);
+
+	if (error)
+		return error == BM_ENOMEM ? error
+					  : call_fail(call, BM_ESIGNIN, "ticket",
+						      "it is not one of this endpoint");
+	*out = (const void *)message;
+	if (clock_wall_ms() / 1000 - (*out)->began_s > SIGN_IN_TICKET_S)
+		return call_fail(call, BM_ESIGNIN, "ticket", "it took more than ten minutes");
+	if (strcmp((*out)->state, request->state) != 0)
+		return call_fail(call, BM_ESIGNIN, "state", "it is of another sign-in");
+	return call_check_text(call, "code", request->code, !!*(*out)->redirect_uri,
+			       SIGN_IN_TEXT_MAX);
+}
+
+static int sign_in_redeem(struct service_call *call, const Biomatch__V1__SignInTicket *ticket,
+			  Biomatch__V1__Officer **out)
+{
+	const char *const browser[] = {"grant_type",
+				       "authorization_code",
+				       "code",
+				       call_text(call, "code"),
+				       "redirect_uri",
+				       ticket->redirect_uri,
+				       "code_verifier",
+				       ticket->secret,
+				       NULL};
+	const char *const device[] = {"grant_type", "urn:ietf:params:oauth:grant-type:device_code",
+				      "device_code", ticket->secret, NULL};
+	json_t *metadata = NULL, *tokens = NULL;
+	int error = provider_discover(call, &metadata);
+
+	if (!error)
+		error = provider_post(call, metadata, "token_endpoint",
+				      *ticket->redirect_uri ? browser : device, &tokens);
+	if (!error)
+		error = sign_in_check_answer(call, tokens);
+	if (!error)
+		error = claims_read_officer(call, metadata, tokens, ticket, out);
+	json_decref(tokens);
+	json_decref(metadata);
+	return error;
+}
+
+static int finish_sign_in(struct service_call *call, struct outcome *outcome)
+{
+	Biomatch__V1__FinishSignInResponse *out =
+		call_message(call, &biomatch__v1__finish_sign_in_response__descriptor);
+	Biomatch__V1__OfficerSession session = BIOMATCH__V1__OFFICER_SESSION__INIT;
+	const Biomatch__V1__SignInTicket *ticket = NULL;
+	int error = out ? sign_in_read_ticket(call, &ticket) : BM_ENOMEM;
+
+	if (!error)
+		error = sign_in_redeem(call, ticket, &session.officer);
+	if (error)
+		return error;
+	session.ends_ms = clock_wall_ms() + call->service->options.provider.session_ms;
+	out->officer = session.officer;
+	out->ends_at = time_to_wire(call, session.ends_ms);
+	outcome->response = &out->base;
+	return out->ends_at ? officer_seal(call, OFFICER_SESSION, &session.base, &out->session)
+			    : BM_ENOMEM;
+}
+
+const struct rpc finish_sign_in_rpc = {
+	.path = "/biomatch.v1.OfficerService/FinishSignIn",
+	.operation = POLICY_CASES,
+	.request = &biomatch__v1__finish_sign_in_request__descriptor,
+	.audit = true,
+	.prepare = sign_in_prepare,
+	.read = finish_sign_in,
+	.read_pool = sign_in_pool,
+};
+
+static int get_officer_prepare(struct service_call *call)
+{
+	return call_allow(call, call_text(call, "purpose"), NULL);
+}
+
+static int get_officer(struct service_call *call, struct outcome *outcome)
+{
+	Biomatch__V1__GetOfficerResponse *out =
+		call_message(call, &biomatch__v1__get_officer_response__descriptor);
+	const char *refusal;
+	int error = out ? officer_authenticate(call, &out->officer, &refusal) : BM_ENOMEM;
+
+	if (error)
+		return error;
+	if (refusal)
+		out->refusal = (char *)(uintptr_t)refusal;
+	out->accepts_stated = !call->purpose->authenticates_officers;
+	out->has_provider = call->service->sign_in != NULL;
+	outcome->response = &out->base;
+	return 0;
+}
+
+const struct rpc get_officer_rpc = {
+	.path = "/biomatch.v1.OfficerService/GetOfficer",
+	.operation = POLICY_CASES,
+	.request = &biomatch__v1__get_officer_request__descriptor,
+	.prepare = get_officer_prepare,
+	.decide = get_officer,
+};

@@ -1,0 +1,264 @@
+#!/usr/bin/python3 -B
+"""Officers are who the office says they are: by a personal certificate, or by its OpenID provider."""
+import itertools
+import json
+import os
+import re
+import subprocess
+import unittest
+import urllib.parse
+
+import grpc
+
+import provider
+from cases_test import DENIED, FAY, GWEN, NOBODY, REFUSED, SERVICE, UNKNOWN, opening
+from harness import BUILD, ROOT, WAIT, needs, own_port, run, wait_for
+from messages import admin, audit, cases, enrolment, officers, policy
+from served import ADMIN, ENROLMENT, POLICY, Client, Served, picture, read
+
+OFFICERS, POLICIES = "/biomatch.v1.OfficerService/", "/biomatch.v1.PolicyService/"
+NOBODY_KNOWN, UNAVAILABLE = grpc.StatusCode.UNAUTHENTICATED, grpc.StatusCode.UNAVAILABLE
+PAGE = "https://localhost:1/"
+SHIPPED = read(os.path.join(ROOT, "config/policy.yaml")).decode()
+OLDER = "  - {name: older, legal_basis: test, classes: [officer], operations: [cases], galleries: [people], priority: bulk}\n"
+
+
+def shipped(name):
+    return re.search(r"  - name: %s\n(    .*\n)+" % name, SHIPPED)[0]
+
+
+class Office(Served):
+    policy = (POLICY + shipped("casework") + shipped("policy") + OLDER
+              + opening("watched", "open: [refer], keep: 1h, min_rank: 2, keep_image: true") + "    keep_image: true\n" + provider.RANKS)
+
+    def configuration(self, more=""):
+        return super().configuration(more + "policy:\n  activation: two_persons\n")
+
+    def setUp(self):
+        super().setUp()
+        self.requests = itertools.count()
+        self.desk = self.endpoint("desk", "officer/1")
+        for subject, data in (("fay", FAY), ("gwen", GWEN)):
+            self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
+                purpose="watched", request_id=subject, gallery="people", subject_id=subject, reference=picture(data)), enrolment.EnrolResponse)
+        self.case = self.lane.verify("fay", picture(NOBODY), purpose="watched").case_id
+
+    def endpoint(self, name, uri, *person):
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/" + name), "biomatch://example/test/" + uri, *person)
+        return Client(self, self.daemon.port, name)
+
+    def work(self, client, method, purpose="casework", **more):
+        request = getattr(cases, method + "Request")(purpose=purpose, **more)
+        for field, value in (("request_id", "r%d" % next(self.requests)), ("case_id", self.case)):
+            if hasattr(request, field):
+                setattr(request, field, value)
+        return client.call(SERVICE + method, request, getattr(cases, method + "Response"))
+
+    def entries(self, method):
+        page = self.office.call(ADMIN + "ExportAudit", admin.ExportAuditRequest(purpose="office"), admin.ExportAuditResponse).entries
+        return [entry for entry in map(audit.AuditEntry.FromString, page) if entry.operation.endswith(method)]
+
+    def acts(self, method):
+        return [(entry.outcome, entry.officer, entry.officer_rank, entry.officer_authenticated_by) for entry in self.entries(method)]
+
+    def propose(self, client, **more):
+        wait_for(lambda: self.entries("policy"), "the first version")
+        text = self.policy.replace("version: test", "version: next").replace("Immigration Officer: 1", "Immigration Officer: 2")
+        return client.call(POLICIES + "ProposePolicy", policy.ProposePolicyRequest(
+            purpose="policy", request_id="r%d" % next(self.requests), policy=text, **more), policy.ProposePolicyResponse)
+
+    def approve(self, client, number, **more):
+        return client.call(POLICIES + "ApprovePolicy", policy.ApprovePolicyRequest(
+            purpose="policy", request_id="r%d" % next(self.requests), number=number, **more), policy.ApprovePolicyResponse).version
+
+    def command(self, name, *words):
+        return [BUILD + "/biomatch", *words, "--target=127.0.0.1:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),
+                "--cert=" + self.path("pki/%s.pem" % name), "--key=" + self.path("pki/%s.key" % name)]
+
+    def complaint(self, old, new, name="biomatchd.yaml"):
+        """What --check-config says of one change."""
+        good = read(self.path(name)).decode()
+        self.assertIn(old, good)
+        self.write(name, good.replace(old, new))
+        done = run(BUILD + "/biomatchd", "--check-config", "--config", self.path("biomatchd.yaml"))
+        self.write(name, good)
+        self.assertNotEqual(done.returncode, 0, done.stdout)
+        return done.stderr
+
+
+class CertificateTest(Office):
+    def card(self, name, number, subject):
+        """As the office's own CA would write it."""
+        key, request = self.path("pki/%s.key" % name), self.path("request")
+        self.write("extensions", "subjectAltName=URI:biomatch://example/test/officer/%d\nextendedKeyUsage=clientAuth\n" % number)
+        for command in (["req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-utf8", "-subj", subject,
+                         "-keyout", key, "-out", request],
+                        ["x509", "-req", "-in", request, "-CA", self.path("pki/ca.pem"), "-CAkey", self.path("pki/ca.key"),
+                         "-set_serial", str(number), "-extfile", self.path("extensions"), "-out", self.path("pki/%s.pem" % name)]):
+            self.assertEqual(run("openssl", *command).returncode, 0)
+        return Client(self, self.daemon.port, name)
+
+    def test_cases(self):
+        chan = self.card("chan", 17, "/O=Immigration/title=Senior Immigration Officer/CN=陳大文")
+        wong = self.endpoint("wong", "officer/2", "--officer=Wong Siu Ming", "--rank=1")
+        director = {"officer": "Director", "rank": 99}
+        self.refused(NOBODY_KNOWN, "OFFICER_UNKNOWN", "", self.work, self.desk, "ClaimCase", **director)
+        self.refused(NOBODY_KNOWN, "OFFICER_UNKNOWN", "", self.work, self.desk, "ListCases")
+        self.refused(DENIED, "OFFICER_STATED", "", self.work, wong, "ClaimCase", **director)
+        self.refused(DENIED, "OFFICER_STATED", "", self.work, wong, "ClaimCase", rank=99)
+        self.refused(REFUSED, "CASE_RANK", "", self.work, wong, "ClaimCase")
+        with self.assertRaisesRegex(grpc.RpcError, "policy's ranks"):
+            self.work(self.card("cook", 18, "/title=Cook/CN=Lee"), "ClaimCase")
+        self.refused(NOBODY_KNOWN, "OFFICER_UNKNOWN", "", self.work, self.card("two", 19, "/title=3/CN=Lee/CN=Chan"), "ListCases")
+        self.assertEqual(run(*self.command("chan", "cases", "claim", self.case, "--purpose=casework")).returncode, 0)
+        decided = self.work(chan, "DecideCase", finding=cases.CASE_FINDING_SAME).decided
+        self.assertEqual((decided.officer, decided.rank), ("陳大文", 3))
+        self.assertEqual(self.acts("ClaimCase"), [
+            ("DENIED", "Director", 99, "stated"), *[(outcome, "Wong Siu Ming", 1, "certificate") for outcome in ("DENIED", "DENIED", "REFUSED")],
+            ("DENIED", "", 0, ""), ("DONE", "陳大文", 3, "certificate")])
+        self.assertEqual(self.entries("DecideCase")[0].officer_id, "11")
+
+    def test_an_officer_sees_the_people_of_a_case_and_does_nothing_else(self):
+        chan = self.endpoint("chan", "officer/2", "--officer=Chan", "--rank=3")
+        found = self.work(chan, "GetCasePicture", picture=cases.CASE_PICTURE_ON_FILE, subject_id="fay", find_face=True)
+        self.assertEqual((found.data, len(found.report.faces[0].landmarks)), (FAY, 5))
+        self.assertAlmostEqual(found.taken_at.seconds, self.entries("/Enrol")[0].time.seconds, delta=WAIT)
+        self.refused(DENIED, "PURPOSE_DENIED", "subject_id", self.work, chan, "GetCasePicture", picture=cases.CASE_PICTURE_ON_FILE, subject_id="gwen")
+        self.refused(DENIED, "PURPOSE_DENIED", "", self.work, chan, "GetCasePicture", "older", picture=cases.CASE_PICTURE_ON_FILE, subject_id="fay")
+        self.refused(REFUSED, "CASE_NOT_CLAIMED", "", self.work, chan, "GetCasePicture", picture=cases.CASE_PICTURE_CAPTURE)
+        self.work(chan, "ClaimCase")
+        found = self.work(chan, "GetCasePicture", picture=cases.CASE_PICTURE_CAPTURE, find_face=True)
+        self.assertEqual((found.data, len(found.report.faces)), (NOBODY, 0))
+        self.refused(UNKNOWN, "IMAGE_NOT_KEPT", "", self.work, chan, "GetCasePicture", picture=cases.CASE_PICTURE_PHOTOGRAPH)
+        for name in ("policy.yaml", "hongkong.yaml"):
+            purposes = re.findall(r"classes: \[(.*)\]\n(?:    .*\n)*?    operations: \[(.*)\]", read(os.path.join(ROOT, "config", name)).decode())
+            self.assertEqual([operations for classes, operations in purposes if re.search(r"officer|\*", classes)], ["cases"])
+
+    def test_older_policies_take_stated_names(self):
+        chan = self.endpoint("chan", "officer/2", "--officer=Chan", "--rank=1")
+        self.assertEqual(run(*self.command("desk", "cases", "claim", self.case, "--purpose=older")).returncode, 2)
+        self.assertEqual(self.work(chan, "ClaimCase", "older", officer="Director", rank=99).claimed.officer, "Director")
+        self.assertEqual(self.acts("ClaimCase"), [("DONE", "Director", 99, "stated")])
+
+    def test_one_person_with_two_certificates_is_not_two(self):
+        chan, again, wong = (self.endpoint("a%d" % i, "admin/%d" % i, "--officer=" + name, "--rank=3")
+                             for i, name in enumerate(("Chan Tai Man", "CHAN, Tai-man", "Wong"), 2))
+        self.refused(NOBODY_KNOWN, "OFFICER_UNKNOWN", "", self.propose, self.office, officer="Chan")
+        proposed = self.propose(chan)
+        self.assertIn("ranks: Immigration Officer 1 -> 2", proposed.difference)
+        self.refused(REFUSED, "POLICY_OWN", "", self.approve, again, proposed.version.number)
+        self.refused(DENIED, "OFFICER_STATED", "", self.approve, again, proposed.version.number, officer="Wong")
+        approved = self.approve(wong, proposed.version.number)
+        self.assertEqual((approved.proposer, approved.approver), ("Chan Tai Man", "Wong"))
+
+        run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path("to.key"))
+        wanted = {"purpose": "office", "gallery": "people", "subject_id": "fay",
+                  "recipient_key": run("openssl", "pkey", "-in", self.path("to.key"), "-pubout").stdout.encode()}
+        chan.call(ADMIN + "ApproveSubjectExport", admin.ApproveSubjectExportRequest(request_id="x", **wanted), admin.ApproveSubjectExportResponse)
+        export = (ADMIN + "ExportSubject", admin.ExportSubjectRequest(**wanted), admin.ExportSubjectResponse)
+        with self.assertRaisesRegex(grpc.RpcError, "approv"):
+            again.call(*export)
+        self.assertTrue(wong.call(*export).sealed)
+        self.assertEqual(self.acts("/ExportSubject")[-1], ("DONE", "Wong", 3, "certificate"))
+
+    def test_mistakes(self):
+        self.assertIn("needs a number from 0 to 99", self.complaint("Officer: 1", "Officer: high", "policy.yaml"))
+        self.assertRegex(self.complaint("policy:\n", "officers: {rank_field: grade}\npolicy:\n"), "officers.rank_field.*grade.*OID")
+        with self.assertRaisesRegex(grpc.RpcError, "none is configured"):
+            self.desk.call(OFFICERS + "BeginSignIn", officers.BeginSignInRequest(), officers.BeginSignInResponse)
+
+
+@needs("node")
+class ProviderTest(Office):
+    def configuration(self, more=""):
+        self.provider_port = own_port(self)
+        return super().configuration(more + "officers:\n" + provider.configure(self, self.provider_port))
+
+    def setUp(self):
+        super().setUp()
+        self.provider = provider.start(self, self.provider_port, PAGE)
+
+    def begin(self, client):
+        return client.call(OFFICERS + "BeginSignIn", officers.BeginSignInRequest(redirect_uri=PAGE), officers.BeginSignInResponse)
+
+    def finish(self, client, ticket, back):
+        return client.call(OFFICERS + "FinishSignIn", officers.FinishSignInRequest(ticket=ticket, code=back["code"], state=back["state"]),
+                           officers.FinishSignInResponse)
+
+    def sign_in(self, client, login):
+        begun = self.begin(client)
+        return self.finish(client, begun.ticket, provider.visit(self, begun.url, login)).session
+
+    def restart(self, old, new):
+        self.assertEqual(self.daemon.stop(), 0)
+        self.write("biomatchd.yaml", read(self.path("biomatchd.yaml")).decode().replace(old, new))
+        self.daemon = self.start()
+        self.desk = Client(self, self.daemon.port, "desk")
+
+    def test_sessions(self):
+        chan, wong = self.sign_in(self.desk, "chan"), self.sign_in(self.desk, "wong")
+        self.refused(REFUSED, "CASE_RANK", "", self.work, self.desk, "ClaimCase", session=wong)
+        self.refused(DENIED, "OFFICER_STATED", "", self.work, self.desk, "ClaimCase", "older", session=wong, officer="Director", rank=99)
+        for client, session in ((self.endpoint("other", "officer/2"), chan), (self.desk, chan[:-2]), (self.desk, "é"), (self.desk, self.begin(self.desk).ticket)):
+            self.refused(NOBODY_KNOWN, "OFFICER_UNKNOWN", "", self.work, client, "ListCases", session=session)
+        self.work(self.desk, "ClaimCase", session=chan)
+        self.assertFalse(self.work(self.desk, "GetCase", session=wong).HasField("image"))
+        self.assertTrue(self.work(self.desk, "GetCase", session=chan).HasField("image"))
+        with self.assertRaisesRegex(grpc.RpcError, "gives this person no rank"):
+            self.sign_in(self.desk, "cook")
+        self.assertEqual(self.acts("FinishSignIn"), [("DONE", "陳大文", 3, "oidc"), ("DONE", "Wong Siu Ming", 1, "oidc"), ("REFUSED", "Lee the cook", 0, "oidc")])
+        self.assertEqual(self.entries("ClaimCase")[-1].officer_id, "https://localhost:%d#chan" % self.provider_port)
+
+        # A session outlives the daemon, but not its time.
+        self.restart("    client_id:", "    session: 1s\n    client_id:")
+        self.assertEqual(self.work(self.desk, "DecideCase", session=chan, finding=cases.CASE_FINDING_SAME).decided.officer, "陳大文")
+        asked = officers.GetOfficerRequest(purpose="casework", session=self.sign_in(self.desk, "chan"))
+        wait_for(lambda: "has ended" in self.desk.call(OFFICERS + "GetOfficer", asked, officers.GetOfficerResponse).refusal, "the session's end")
+
+    def test_a_code_serves_its_own_sign_in_once(self):
+        one, other = self.begin(self.desk), self.begin(self.desk)
+        back = provider.visit(self, one.url, "chan")
+        others_state = dict(urllib.parse.parse_qsl(urllib.parse.urlsplit(other.url).query))["state"]
+        self.refused(NOBODY_KNOWN, "SIGN_IN_FAILED", "state", self.finish, self.desk, other.ticket, back)
+        self.refused(NOBODY_KNOWN, "SIGN_IN_FAILED", "", self.finish, self.desk, other.ticket, {**back, "state": others_state})
+        self.refused(NOBODY_KNOWN, "SIGN_IN_FAILED", "ticket", self.finish, self.office, one.ticket, back)
+        self.assertEqual(self.finish(self.desk, one.ticket, back).officer.rank, 3)
+        self.refused(NOBODY_KNOWN, "SIGN_IN_FAILED", "", self.finish, self.desk, one.ticket, back)
+        self.refused(DENIED, "PURPOSE_DENIED", "", self.begin, self.lane)
+
+    def test_two_persons_at_the_command_line(self):
+        second = self.endpoint("second", "admin/2")
+        with subprocess.Popen(self.command("admin", "sign-in"), stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as signing_in:
+            url, code = re.fullmatch(r"Open (\S+) and enter the code (\S+)\n", signing_in.stderr.readline()).groups()
+            provider.visit(self, url, "chan", user_code=code)
+            session, told = signing_in.communicate(timeout=WAIT)
+        self.assertEqual(told, "Signed in as 陳大文, rank 3\n")
+        self.write("next.yaml", self.policy.replace("version: test", "version: next"))
+        done = run(*self.command("admin", "policy", "propose", self.path("next.yaml"), "--purpose=policy", "--json"),
+                   env={**os.environ, "BIOMATCH_SESSION": session.strip()})
+        number = json.loads(done.stdout)["version"]["number"]
+        # Another name does not make another person.
+        self.write("accounts.json", json.dumps({**provider.ACCOUNTS, "chan": provider.account("Somebody Else", "Immigration Officer")}))
+        self.refused(REFUSED, "POLICY_OWN", "", self.approve, second, number, session=self.sign_in(second, "chan"))
+        self.assertEqual(self.approve(second, number, session=self.sign_in(second, "wong")).approver, "Wong Siu Ming")
+
+    def test_mistakes(self):
+        self.assertIn("must be an https address", self.complaint("https://", "http://"))
+        self.assertIn("register a client", self.complaint("    client_id: biomatch\n", ""))
+        self.assertIn("has no certificate", self.complaint("ca: pki/ca.pem", "ca: secret"))
+        self.write("secret", "another")
+        with self.assertRaisesRegex(grpc.RpcError, "invalid_client; check client_id"):
+            self.sign_in(self.desk, "chan")
+        self.restart("https://localhost", "https://127.0.0.1")
+        with self.assertRaisesRegex(grpc.RpcError, "set officers.oidc.issuer to the provider's own"):
+            self.begin(self.desk)
+        self.restart("    ca: pki/ca.pem\n", "")
+        with self.assertRaisesRegex(grpc.RpcError, "certificate"):
+            self.begin(self.desk)
+        self.provider.kill()
+        self.refused(UNAVAILABLE, "SIGN_IN_PROVIDER", "", self.begin, self.desk)
+        self.assertEqual(self.daemon.stop(), 0)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
