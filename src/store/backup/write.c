@@ -5,9 +5,6 @@
 
 #include "index.h"
 
-/* The kernel is asked to read a longer value at once, and not page by page. */
-#define PREFETCH_FROM 8192
-
 struct link_writer {
 	const struct backup_plan *plan;
 	struct index_head head;
@@ -132,8 +129,6 @@ static int link_take_record(struct link_writer *w)
 	const struct backup_plan *plan = w->plan;
 	int error = w->value.len > RECORD_VALUE_MAX ? BM_ECORRUPT : 0;
 
-	if (!error && w->value.len >= PREFETCH_FROM)
-		db_prefetch(w->value);
 	if (!error && (plan->keys || plan->former))
 		error = link_sum_pieces(w);
 	if (error)
@@ -163,6 +158,7 @@ static int link_take_table(struct link_writer *w, struct db_txn *txn, enum db_ta
 		memcpy(w->key.data + prefix, each.key.data, each.key.len);
 		w->key.len = prefix + each.key.len;
 		w->value = each.value;
+		db_read_ahead(txn, each.value);
 		error = link_take_record(w);
 	}
 	db_each_close(&each);

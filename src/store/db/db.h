@@ -89,8 +89,8 @@ int db_open_reader(const char *dir, uint64_t map_size, struct db **out,
 void db_close(struct db *db);
 /*
  * Opens the store as of its last commit, for one thread that reads for a long time. All read
- * transactions of *out see that state, and the store does not grow beside them (keeper.h). Nothing
- * is read ahead, so walk each table in its own order. Close *out before live.
+ * transactions of *out see that state, and the store does not grow beside them (keeper.h). A look-up
+ * costs a page, so walk each table in its own order. Close *out before live.
  */
 int db_snapshot_open(struct db *live, struct db **out) BM_MUST_CHECK;
 /* The directory that the store was opened in. */
@@ -188,6 +188,11 @@ bool db_get(struct db_txn *txn, enum db_table table, struct bytes key, struct by
  */
 bool db_is_resident(struct bytes part);
 void db_prefetch(struct bytes part);
+/*
+ * In a snapshot, prefetches a value and, if the last ones followed each other in the file, what is
+ * behind it. db_get does so itself, and a cursor for short values.
+ */
+void db_read_ahead(struct db_txn *txn, struct bytes value);
 /* Adds or replaces. */
 void db_put(struct db_txn *txn, enum db_table table, struct bytes key, struct bytes value);
 /* The same for keys that come in ascending order; it leaves full pages. */

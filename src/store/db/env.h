@@ -36,6 +36,9 @@ struct db {
 	struct db *live;
 	struct keeper *keeper;
 	MDB_txn *frozen;
+	struct {
+		uintptr_t start, end, fetched;
+	} run; /* of values that were read one after the other, and follow each other in the file */
 };
 
 /* A table that came with a later version than the store that is only read. */

@@ -3,6 +3,13 @@
 #include <assert.h>
 #include <string.h>
 
+/* Values with so many bytes between them still make a run. */
+#define RUN_GAP    (8 << 10)
+#define RUN_LEAST  (64 << 10)
+#define AHEAD_MOST (128 << 10)
+/* A longer value has pages of its own, which a walk through the keys does not touch. */
+#define INLINE_MOST 2000
+
 static MDB_val table_val(struct bytes b)
 {
 	return (MDB_val){b.len, (void *)(uintptr_t)b.data};
@@ -11,6 +18,35 @@ static MDB_val table_val(struct bytes b)
 static struct bytes table_bytes(MDB_val v)
 {
 	return (struct bytes){v.mv_data, v.mv_size};
+}
+
+/* A quarter of a run's length is read ahead, so little is wasted when the run ends. */
+void db_read_ahead(struct db_txn *txn, struct bytes value)
+{
+	const uintptr_t at = (uintptr_t)value.data, end = at + value.len;
+	struct db *db = txn->db;
+	size_t ahead;
+
+	if (!db->frozen)
+		return;
+	if (at < db->run.start || at > db->run.end + RUN_GAP) {
+		db->run.start = db->run.fetched = at - at % RUN_GAP;
+		db->run.end = end;
+	}
+	db->run.end = end > db->run.end ? end : db->run.end;
+	ahead = end - db->run.start < RUN_LEAST ? 0 : (end - db->run.start) / 4;
+	ahead = ahead < AHEAD_MOST ? ahead : AHEAD_MOST;
+	if (end + ahead / 2 <= db->run.fetched || (!ahead && value.len < RUN_GAP))
+		return;
+	/* One hint covers no more than the disk's own readahead. */
+	for (uintptr_t from = at > db->run.fetched ? at : db->run.fetched; from < end + ahead;
+	     from += AHEAD_MOST) {
+		const size_t left = end + ahead - from;
+
+		db_prefetch((struct bytes){value.data + (from - at),
+					   left < AHEAD_MOST ? left : AHEAD_MOST});
+	}
+	db->run.fetched = end + ahead;
 }
 
 bool db_get(struct db_txn *txn, enum db_table table, struct bytes key, struct bytes *value)
@@ -27,6 +63,7 @@ bool db_get(struct db_txn *txn, enum db_table table, struct bytes key, struct by
 		return false;
 	}
 	*value = table_bytes(v);
+	db_read_ahead(txn, *value);
 	return true;
 }
 
@@ -126,6 +163,8 @@ static bool cursor_move(struct db_cursor *cursor, MDB_val k, MDB_cursor_op op, s
 	}
 	*found = table_bytes(k);
 	*value = table_bytes(v);
+	if (value->len <= INLINE_MOST)
+		db_read_ahead(cursor->txn, *value);
 	return true;
 }
 

@@ -299,7 +299,6 @@ static void check_planes(struct check *check, const struct gallery_record *galle
 		check->txn->error = BM_ENOMEM;
 		return;
 	}
-	segment_prefetch_rows(check->txn, gallery, segment);
 	encode_rows(check, gallery, segment, planes, planes + n_signs, sums);
 	if (!segment_codes_agree(check->txn, gallery, segment, planes, planes + n_signs))
 		check_fault(check, gallery->name, "codes and templates do not agree");

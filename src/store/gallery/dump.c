@@ -86,7 +86,6 @@ static int dump_sort_segment(struct show *show, const struct segment *segment)
 	struct row row;
 	int error = 0;
 
-	segment_prefetch_rows(txn, &show->record, segment);
 	for (uint32_t at = 0; !error && at < segment->head.rows; at++) {
 		if (segment_is_live(segment, at))
 			error = segment_row(&reader, at, &row) ? dump_sort_row(show, &row)
