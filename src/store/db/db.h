@@ -89,8 +89,8 @@ int db_open_reader(const char *dir, uint64_t map_size, struct db **out,
 void db_close(struct db *db);
 /*
  * Opens the store as of its last commit, for one thread that reads for a long time. All read
- * transactions of *out see that state, and the store does not grow beside them (keeper.h). A look-up
- * costs a page, so walk each table in its own order. Close *out before live.
+ * transactions of *out see that state, and the store does not grow beside them (keeper.h). A
+ * look-up costs a page, so walk each table in its own order. Close *out before live.
  */
 int db_snapshot_open(struct db *live, struct db **out) BM_MUST_CHECK;
 /* The directory that the store was opened in. */

@@ -462,7 +462,9 @@ static int load_end(struct loader *loader, const Biomatch__V1__DumpEnd *end)
 	if (!stream_read(&loader->stream, &more, 1))
 		return BM_EDUMP;
 	loader->ended = true;
-	error = load_sorted(loader);
+	error = load_commit(loader, load_sorted(loader));
+	if (!error)
+		error = gallery_make_up_expiry(loader->store);
 	if (!error)
 		error = load_leave_entry(loader);
 	if (!error)
@@ -510,6 +512,7 @@ int dump_load(struct gallery_store *store, struct db *db, int64_t now_ms, uint64
 	loader->changes_kept = changes_kept;
 	arena_init(&loader->sorted, DUMP_RECORD_MAX + 2 * DUMP_MEMORY);
 	arena_init(&loader->arena, DUMP_RECORD_MAX + DUMP_MEMORY);
+	gallery_defer_expiry(store);
 	error = stream_open(&loader->stream, fd);
 	while (!error && !loader->ended) {
 		error = read_record(loader, &record);

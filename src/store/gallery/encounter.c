@@ -137,7 +137,7 @@ int encounter_put(struct gallery_store *store, struct db_txn *txn, struct galler
 	if (!error)
 		error = subject_write(store, txn, record->id, subject,
 				      is_new ? change->subject : NULL);
-	if (!error && !subject->is_held)
+	if (!error && !subject->is_held && !store->defers_expiry)
 		expiry_add(txn, record->id, subject, &subject->encounters[subject->n - 1]);
 	if (!error)
 		outcome->row = subject->encounters[subject->n - 1].row;

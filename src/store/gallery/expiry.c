@@ -8,6 +8,8 @@
  */
 #include "expiry.h"
 
+#include "base/sorter.h"
+#include "carry.h"
 #include "catalog.h"
 #include "drop.h"
 #include "handle.h"
@@ -212,6 +214,83 @@ int expiry_build(struct db_txn *txn)
 				: BM_ECORRUPT;
 	db_each_close(&each);
 	return error ? error : txn->error;
+}
+
+_Static_assert(SHORT_LEN <= SORTER_KEY_LEN, "a place is a key of the sorter");
+
+static int expiry_sort_subject(struct db_txn *txn, struct bytes key, struct sorter *sorter)
+{
+	const uint32_t gallery = bytes_get_be32(key.data);
+	struct subject subject;
+	int error = subject_read(txn, gallery, key.data + 4, &subject);
+
+	for (uint16_t i = 0; !error && !subject.is_held && i < subject.n; i++) {
+		const struct place place =
+			expiry_place_of(gallery, &subject, &subject.encounters[i]);
+
+		if (subject.encounters[i].expires_ms != GALLERY_NEVER)
+			error = sorter_add(sorter, place.data, NULL, 0);
+	}
+	return error;
+}
+
+static int expiry_sort_places(struct db *db, struct sorter *sorter)
+{
+	struct db_each each;
+	struct db_txn txn;
+	int error = db_begin_read(db, &txn);
+
+	if (error)
+		return error;
+	for (db_each_open_all(&txn, DB_SUBJECTS, &each); !error && db_each_next(&each);)
+		error = each.key.len == 4 + KEYS_PSEUDONYM_LEN
+				? expiry_sort_subject(&txn, each.key, sorter)
+				: BM_ECORRUPT;
+	db_each_close(&each);
+	db_abort(&txn);
+	return error ? error : txn.error;
+}
+
+/* Writes the sorter's next places in one transaction; *key is NULL after the last one. */
+static int expiry_put_sorted(struct db *db, struct sorter *sorter, const uint8_t **key)
+{
+	const unsigned at_once = 32768;
+	struct bytes nothing;
+	struct db_txn txn;
+	int error = db_begin_write(db, &txn);
+
+	for (unsigned i = 0; !error && *key && i < at_once; i++) {
+		db_put_ascending(&txn, DB_EXPIRY, (struct bytes){*key, SHORT_LEN},
+				 (struct bytes){0});
+		error = sorter_next(sorter, key, &nothing);
+	}
+	if (!error)
+		return db_commit(&txn);
+	db_abort(&txn);
+	return error;
+}
+
+void gallery_defer_expiry(struct gallery_store *store)
+{
+	store->defers_expiry = true;
+}
+
+int gallery_make_up_expiry(struct gallery_store *store)
+{
+	const uint8_t *key = NULL;
+	struct sorter *sorter;
+	struct bytes nothing;
+	int error = sorter_open(db_path(store->db), &sorter);
+
+	store->defers_expiry = false;
+	if (!error)
+		error = expiry_sort_places(store->db, sorter);
+	if (!error)
+		error = sorter_next(sorter, &key, &nothing);
+	while (!error && key)
+		error = expiry_put_sorted(store->db, sorter, &key);
+	sorter_close(sorter);
+	return error;
 }
 
 /* The place that comes first, where its time has come; false where there is none. */
