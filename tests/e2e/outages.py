@@ -146,7 +146,8 @@ class Outages(Revocable):
     def operators_see(self) -> tuple[str, ...]:
         """The reasons of readiness and the alerts, of which every page has the same."""
         status = json.loads(run(BUILD + "/biomatch", "top", "--json", "127.0.0.1:%d" % self.ports[1]).stdout)
-        return (*status["reasons"], *("%(alert)s (%(about)s)" % alert if alert["about"] else alert["alert"] for alert in status["alerts"]))
+        alerts = [alert for alert in status["alerts"] if alert["alert"] != "BiomatchBackupOld"]  # no timer runs in these years
+        return (*status["reasons"], *("%(alert)s (%(about)s)" % alert if alert["about"] else alert["alert"] for alert in alerts))
 
     def expect(self, see: Callable[[], object], expected: object, steps: Iterator[int]) -> None:
         """Moves the clock by these steps, one for each look, until this is seen."""

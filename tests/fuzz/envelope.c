@@ -17,8 +17,11 @@ static uint8_t text[ROOM];
 
 /* The key is one's own. It is read from a file each time, which takes longer than all the rest;
  * what a hostile file of keys does is the matter of `certificates`. */
-EVP_PKEY *PEM_read_PrivateKey(FILE *file, EVP_PKEY **to, pem_password_cb *ask, void *arg)
+EVP_PKEY *PEM_read_bio_PrivateKey_ex(BIO *file, EVP_PKEY **to, pem_password_cb *ask, void *arg,
+				     OSSL_LIB_CTX *library, const char *properties)
 {
+	(void)library;
+	(void)properties;
 	(void)file;
 	(void)to;
 	(void)ask;

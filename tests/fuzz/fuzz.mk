@@ -1,6 +1,7 @@
 # Fuzz targets: tests/fuzz/<name>.c and the modules it may use (their closures come
 # along). Every MODE builds them with a main that replays the corpus; MODE=fuzz
 # CC=clang builds them with libFuzzer.
+FUZZ_backup       := backup
 FUZZ_bmp          := face
 FUZZ_certificates := net audit
 FUZZ_conf         := conf
