@@ -14,7 +14,7 @@ import urllib.request
 import grpc
 import yaml
 
-from harness import ROOT, WAIT, run, wait_for
+from harness import BUILD, ROOT, WAIT, run, wait_for
 from served import POLICY, Served, picture
 
 RULES = os.path.join(ROOT, "config/prometheus/biomatchd.rules.yml")
@@ -175,6 +175,11 @@ class PrometheusTest(Served):
                 self.assertTrue([entry for entry in found if math.isfinite(float(entry["value"][1]))], found)
 
     def test_alerts(self):
+        run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path("backup.key"))
+        run("openssl", "pkey", "-in", self.path("backup.key"), "-pubout", "-out", self.path("backup.pub"))
+        done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), "--backup=" + self.path("backup"),
+                   "--key=" + self.path("backup.pub"))
+        self.assertEqual(done.returncode, 0, done.stderr)
         prometheus = Prometheus(self, self.daemon.ops_port())
         wait_for(lambda: prometheus.value('up{job="biomatchd"}') == 1, "the scrape")
         wait_for(lambda: all(rule["health"] == "ok" for rule in prometheus.alerts().values()), "every rule's first round")
