@@ -2,9 +2,12 @@
 # Needs: release
 """biomatch calibrate --new: recognisers as they are published, the verdict on them, and what checks their packs."""
 import base64
+import http.server
+import json
 import os
 import re
 import subprocess
+import threading
 import unittest
 
 import numpy as np
@@ -33,6 +36,23 @@ def manifest_of(pack: str) -> dict:
 def drawn_template(pack: str) -> np.ndarray:
     template = np.frombuffer(base64.b64decode(manifest_of(pack)["precisions"]["template"]), "int8").astype(float)
     return template / np.linalg.norm(template)
+
+
+class Hub(http.server.BaseHTTPRequestHandler):
+    """Has one model, whose network and weights are in a folder."""
+
+    def log_message(self, *_: object) -> None:
+        pass
+
+    def do_GET(self) -> None:
+        info = {"sha": 40 * "a", "siblings": [{"rfilename": "onnx/" + name} for name in ("a.onnx", "a.onnx.data")]}
+        body = json.dumps(info).encode() if "/api/" in self.path else read(self.server.case.path(self.path.split("/onnx/")[1]))
+        self.send_response(200)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body if self.command == "GET" else b"")
+
+    do_HEAD = do_GET
 
 
 class PublishedTest(Place):
@@ -64,9 +84,10 @@ class PublishedTest(Place):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done
 
-    def imported(self, network: published.Network, least: float, external: str = "") -> str:
+    def imported(self, network: published.Network, least: float, on_hub: bool = False) -> str:
         """The built-in kernels must run it, and make the default recogniser's template of the drawn face."""
-        done = self.make(network.save(self.path("a.onnx"), external))
+        path = network.save(self.path("a.onnx"), "a.onnx.data")
+        done = self.make("maker/faces" if on_hub else path)
         self.assertNotIn("OpenCV", done.stdout + done.stderr)
         self.assertGreater(drawn_template(self.path("pack")) @ drawn_template(PACK), least)
         self.assertIn("layer", manifest_of(self.path("pack"))["recognisability"])
@@ -84,7 +105,13 @@ class PublishedTest(Place):
         return run(BUILD + "/biomatchd", "--check-config", "--config", self.path("biomatchd.yaml"))
 
     def test_from_tensorflow(self) -> None:
-        said = self.imported(published.from_tensorflow(), 0.9995, external="a.onnx.data")
+        hub = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Hub)
+        hub.case = self
+        threading.Thread(target=hub.serve_forever, args=(0.02,), daemon=True).start()
+        self.addCleanup(hub.server_close)
+        self.addCleanup(hub.shutdown)
+        self.env.update(HF_ENDPOINT="http://127.0.0.1:%d" % hub.server_port, XDG_CACHE_HOME=self.path("cache"), HOME=self.dir)
+        said = self.imported(published.from_tensorflow(), 0.9995, on_hub=True)
         for change in ("were joined", "converted to float32", "channels first", "cut off", '"unit" is the template'):
             self.assertIn(change, said)
         self.assertIn(b"SHA-256 after the import", read(self.path("pack/README.md")))

@@ -159,7 +159,7 @@ static unsigned ends_find_output(const struct graph *g)
 		unsigned rank = 0;
 
 		for (unsigned j = 0; j < g->n_outputs; j++)
-			rank += judged[j] > judged[i] || (judged[j] == judged[i] && j < i);
+			rank += j < i ? judged[j] >= judged[i] : judged[j] > judged[i];
 		if (g->source->output ? !strcmp(g->outputs[i]->name, g->source->output)
 				      : rank == g->source->rank)
 			return i;

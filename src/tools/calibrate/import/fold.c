@@ -81,7 +81,7 @@ static struct graph_tensor *fold_squeeze(struct graph *g, const struct graph_nod
 		if (axes ? !fold_lists_axis(axes, i, in->shape.rank) : in->shape.dim[i] != 1)
 			shape.dim[shape.rank++] = in->shape.dim[i];
 	}
-	return axes || !graph_input(node, 1) ? fold_view(g, in, shape) : NULL;
+	return axes || !graph_operand(node, 1) ? fold_view(g, in, shape) : NULL;
 }
 
 /* Finds the strides of a shape within rank dimensions: 0 along those in which it is repeated. */

@@ -5,6 +5,8 @@
 #ifndef TOOLS_CALIBRATE_IMPORT_GRAPH_H
 #define TOOLS_CALIBRATE_IMPORT_GRAPH_H
 
+#include <assert.h>
+
 #include "biomatch/arena.h"
 #include "import.h"
 
@@ -155,18 +157,19 @@ bool graph_is(const struct graph_node *node, const char *ops);
 /* Whether the value is a constant of one number. */
 bool graph_is_scalar(const struct graph_value *value, float *out);
 
-static inline struct graph_value *graph_input(const struct graph_node *node, unsigned i)
+static inline struct graph_value *graph_operand(const struct graph_node *node, unsigned i)
 {
-	return i < node->n_in ? node->in[i] : NULL;
+	return node && i < node->n_in ? node->in[i] : NULL;
 }
 
 static inline struct graph_tensor *graph_constant_input(const struct graph_node *node, unsigned i)
 {
-	return graph_input(node, i) ? node->in[i]->constant : NULL;
+	return graph_operand(node, i) ? node->in[i]->constant : NULL;
 }
 
 static inline float graph_element(const struct graph_tensor *tensor, size_t i)
 {
+	assert(tensor->ints || tensor->floats);
 	return tensor->ints ? (float)tensor->ints[i] : tensor->floats[i];
 }
 

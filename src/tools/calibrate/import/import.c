@@ -105,7 +105,7 @@ static void import_list_layers(struct graph *g)
 		const struct graph_value *out = node->n_out ? node->out[0] : NULL;
 
 		/* A map that was turned to NHWC has its rows where the check expects channels. */
-		if (out && graph_is(node, "Transpose") && graph_input(node, 0) &&
+		if (out && graph_is(node, "Transpose") && graph_operand(node, 0) &&
 		    out->shape.rank == 4)
 			continue;
 		if (out && out->is_reshaped && !out->is_integer &&
@@ -154,8 +154,7 @@ void import_print_changes(FILE *to, const struct import_result *result)
 	static const char *const texts[IMPORT_CHANGES] = {
 		[IMPORT_JOINED] = "The weights in other files were joined with it.",
 		[IMPORT_WIDENED] = "Its floats were converted to float32.",
-		[IMPORT_DEQUANTISED] = "Its quantised weights were converted to float32. The "
-				       "publisher's float32 file may be faster and more accurate.",
+		[IMPORT_DEQUANTISED] = "Its quantised weights were converted to float32.",
 		[IMPORT_TURNED] = "Its input now has the channels first.",
 		[IMPORT_NARROWED] = "It reads the middle columns of the aligned face.",
 		[IMPORT_CUT] = "Its last normalisation was cut off; the workers normalise.",

@@ -43,8 +43,8 @@ static struct graph_value *lower_limit(struct graph *g, const struct graph_node 
 	for (unsigned i = 0; node->n_in == 2 && i < 2; i++) {
 		struct graph_node *clip;
 
-		if (!graph_is_scalar(node->in[i], &limit) || node->in[i]->constant->ints ||
-		    !node->in[!i])
+		if (!node->in[0] || !node->in[1] || node->in[!i]->is_integer ||
+		    !graph_is_scalar(node->in[i], &limit))
 			continue;
 		clip = lower_new_clip(g, node->in[!i], is_max ? limit : -FLT_MAX,
 				      is_max ? FLT_MAX : limit);
@@ -93,14 +93,14 @@ static struct graph_value *lower_transpose(const struct graph_node *node)
 		    first->ints[second->ints[i]] != (int64_t)i)
 			return NULL;
 	}
-	return graph_input(before, 0);
+	return graph_operand(before, 0);
 }
 
 /* Returns the value that replaces the node's result, or NULL if the node stays. */
 static struct graph_value *lower_replace(struct graph *g, struct graph_node *node)
 {
 	struct graph_tensor *constant = fold_node(g, node);
-	struct graph_value *in = graph_input(node, 0);
+	struct graph_value *in = graph_operand(node, 0);
 
 	if (constant)
 		return graph_constant(g, constant);
@@ -125,7 +125,7 @@ static struct graph_value *lower_replace(struct graph *g, struct graph_node *nod
 
 static void lower_describe_result(const struct graph_node *node)
 {
-	const struct graph_value *in = graph_input(node, graph_is(node, "Where"));
+	const struct graph_value *in = graph_operand(node, graph_is(node, "Where"));
 	struct graph_value *out = node->out[0];
 
 	if (graph_is(node, "Cast"))
@@ -144,7 +144,7 @@ void lower_node(struct graph *g, struct graph_node *node)
 
 	if (g->error)
 		return;
-	if (graph_is(node, "Cast") && graph_input(node, 0) && node->in[0]->is_quantised &&
+	if (graph_is(node, "Cast") && graph_operand(node, 0) && node->in[0]->is_quantised &&
 	    !graph_resolve(node->in[0])->constant)
 		node->refusal =
 			"reads quantised numbers without their scale; use the float32 export";

@@ -58,7 +58,7 @@ static bool quantised_read_grid(const struct graph_node *node, unsigned input, i
 	*out = (struct quantised_grid){graph_constant_input(node, input),
 				       graph_constant_input(node, input + 1), axis,
 				       graph_int(node, "block_size", 0)};
-	return out->scale && (out->zero || !graph_input(node, input + 1));
+	return out->scale && (out->zero || !graph_operand(node, input + 1));
 }
 
 /* How the elements of a tensor find their place among the numbers of a grid. */
@@ -134,7 +134,7 @@ static struct graph_value *quantised_convert(struct graph *g, const struct graph
 static struct graph_value *quantised_read(struct graph *g, const struct graph_node *node,
 					  unsigned input, int64_t axis)
 {
-	struct graph_value *in = graph_input(node, input), *zero = graph_input(node, input + 2);
+	struct graph_value *in = graph_operand(node, input), *zero = graph_operand(node, input + 2);
 	struct quantised_grid grid;
 	float number = 0;
 
@@ -204,7 +204,7 @@ static struct graph_value *quantised_replace_operator(struct graph *g,
 						      const struct graph_node *node,
 						      const struct quantised_operator *op)
 {
-	const bool has_bias = op->bias && graph_input(node, op->bias);
+	const bool has_bias = op->bias && graph_operand(node, op->bias);
 	const bool by_rows = !strcmp(op->plain, "Conv") || graph_int(node, "transB", 0);
 	struct graph_node *plain;
 
@@ -219,7 +219,7 @@ static struct graph_value *quantised_replace_operator(struct graph *g,
 			return NULL;
 	}
 	lower_node(g, plain);
-	if (!graph_input(node, op->scale))
+	if (!graph_operand(node, op->scale))
 		return plain->out[0];
 	return quantised_write(g, node, graph_resolve(plain->out[0]), op->scale);
 }
@@ -244,7 +244,7 @@ static struct graph_value *quantised_replace_concat(struct graph *g, const struc
 /* The scale becomes 1, so that the nodes which multiply by it later apply the weights' alone. */
 static struct graph_value *quantised_replace_dynamic(struct graph *g, const struct graph_node *node)
 {
-	if (node->n_out != 3 || !node->out[1] || !node->out[2] || !graph_input(node, 0))
+	if (node->n_out != 3 || !node->out[1] || !node->out[2] || !graph_operand(node, 0))
 		return NULL;
 	node->out[1]->constant = graph_scalar(g, 1)->constant;
 	node->out[2]->constant = graph_scalar(g, 0)->constant;
@@ -260,8 +260,8 @@ static struct graph_value *quantised_replace_integer(struct graph *g, const stru
 					    .axis = is_conv ? 0 : -1};
 	struct graph_node *plain;
 
-	if (!graph_input(node, 2) || !node->in[2]->is_dynamic || !node->in[0] || !node->in[1] ||
-	    (graph_input(node, 3) && !grid.zero))
+	if (!graph_operand(node, 2) || !node->in[2]->is_dynamic || !node->in[0] || !node->in[1] ||
+	    (graph_operand(node, 3) && !grid.zero))
 		return NULL;
 	plain = quantised_new_plain(g, node, is_conv ? "Conv" : "MatMul", 2);
 	plain->in[0] = node->in[0];
@@ -293,7 +293,7 @@ static bool quantised_replace(struct graph *g, const struct graph_node *node,
 	if (quantised_is(node, "DequantizeLinear"))
 		*out = quantised_read(g, node, 0, graph_int(node, "axis", 1));
 	else if (quantised_is(node, "QuantizeLinear"))
-		*out = quantised_write(g, node, graph_input(node, 0), 1);
+		*out = quantised_write(g, node, graph_operand(node, 0), 1);
 	else if (quantised_is(node, "QLinearConcat"))
 		*out = quantised_replace_concat(g, node);
 	else if (graph_is(node, "DynamicQuantizeLinear"))

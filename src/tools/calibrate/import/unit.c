@@ -16,7 +16,7 @@ static struct graph_value *unit_unclip(struct graph_value *value)
 
 static struct graph_value *unit_operand(const struct graph_node *node, unsigned i)
 {
-	return node ? unit_unclip(graph_input(node, i)) : NULL;
+	return unit_unclip(graph_operand(node, i));
 }
 
 /* Whether the value holds the squares or the magnitudes of x. */
@@ -30,7 +30,7 @@ static bool unit_is_magnitude(const struct graph_value *value, const struct grap
 		return base == x;
 	if (graph_is(node, "Mul"))
 		return base == x && unit_operand(node, 1) == x;
-	return graph_is(node, "Pow") && graph_is_scalar(graph_input(node, 1), &power) &&
+	return graph_is(node, "Pow") && graph_is_scalar(graph_operand(node, 1), &power) &&
 	       power == 2 &&
 	       (base == x ||
 		(base && graph_is(base->producer, "Abs") && unit_operand(base->producer, 0) == x));
@@ -45,7 +45,7 @@ static bool unit_is_along_values(const struct graph_node *node)
 		if (axes->ints[i] == 1 || axes->ints[i] == -1)
 			return true;
 	}
-	return !axes && !graph_input(node, 1);
+	return !axes && !graph_operand(node, 1);
 }
 
 /* Returns the operand that the node multiplies, divides or shifts by a number above least. */
@@ -54,7 +54,7 @@ static struct graph_value *unit_beside_number(const struct graph_node *node, flo
 	float number;
 
 	for (unsigned i = 0; i < 2; i++) {
-		if (graph_is_scalar(graph_input(node, i), &number) && number > least)
+		if (graph_is_scalar(graph_operand(node, i), &number) && number > least)
 			return unit_operand(node, !i);
 	}
 	return NULL;

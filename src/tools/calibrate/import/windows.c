@@ -34,7 +34,7 @@ static bool windows_read(const struct graph_node *node, struct window *out)
 	const struct graph_tensor *weights = graph_constant_input(node, 1);
 	int64_t taps[2], dilations[2];
 
-	if (!graph_input(node, 0) || !windows_read_list(node, "kernel_shape", 2, 1, taps) ||
+	if (!graph_operand(node, 0) || !windows_read_list(node, "kernel_shape", 2, 1, taps) ||
 	    !windows_read_list(node, "dilations", 2, 1, dilations) ||
 	    !windows_read_list(node, "strides", 2, 1, out->stride) ||
 	    !windows_read_list(node, "pads", 4, 0, out->pads) ||
@@ -143,9 +143,9 @@ static bool windows_adds_zeros(const struct graph_node *pad, const struct graph_
 	const struct graph_attribute *old = graph_attribute(pad, "value");
 	float value = old ? old->f : 0;
 
-	if (!pads || pads->count != 8 || pad->in[0]->shape.rank != 4 || graph_input(pad, 3) ||
+	if (!pads || pads->count != 8 || pad->in[0]->shape.rank != 4 || graph_operand(pad, 3) ||
 	    (mode && strcmp(mode->s, "constant") != 0) ||
-	    (graph_input(pad, 2) && !graph_is_scalar(pad->in[2], &value)))
+	    (graph_operand(pad, 2) && !graph_is_scalar(pad->in[2], &value)))
 		return false;
 	for (unsigned i = 0; i < 8; i++) {
 		if ((uint64_t)pads->ints[i] > WINDOWS_MAX)
@@ -244,7 +244,7 @@ static bool windows_infer_transpose(const struct graph_node *node, struct graph_
 
 void windows_infer_shape(const struct graph_node *node)
 {
-	struct graph_shape shape = windows_shape_of(graph_input(node, 0));
+	struct graph_shape shape = windows_shape_of(graph_operand(node, 0));
 	bool known = false;
 
 	if (graph_is(node, GRAPH_ELEMENTWISE)) {
