@@ -4,6 +4,7 @@
 #include <linux/sched.h>
 #include <linux/sched/types.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -40,6 +41,39 @@ void priority_behind(void)
 	(void)setpriority(PRIO_PROCESS, 0, BEHIND_NICE);
 }
 
+/* A thread that defers sleeps after this much work, and for this long at most. */
+#define DEFER_WORK_NS  (CLOCK_NS_PER_MS / 2)
+#define DEFER_SLEEP_NS (250 * CLOCK_NS_PER_MS)
+/* It sleeps this many times as long as it has computed. A small quota of the processor needs many.
+ */
+#define DEFER_TIMES 100
+
+static _Thread_local bool defers;
+static _Atomic int64_t claimed_until_ns;
+
+void priority_defer(void)
+{
+	defers = true;
+}
+
+void priority_claim(int64_t until_ns)
+{
+	atomic_store(&claimed_until_ns, until_ns);
+}
+
+static void priority_make_way(int64_t used_ns)
+{
+	static _Thread_local int64_t since_ns;
+
+	if (used_ns - since_ns < DEFER_WORK_NS)
+		return;
+	if (clock_monotonic_ns() < atomic_load(&claimed_until_ns))
+		(void)thrd_sleep(&(struct timespec){0, MIN(DEFER_TIMES * (used_ns - since_ns),
+							   DEFER_SLEEP_NS)},
+				 NULL);
+	since_ns = used_ns;
+}
+
 /*
  * An offer that is accepted costs the rest of the slice. Unlimited, offers would leave a thread a
  * fraction of its share beside a program that makes none. So it first makes up for the last one.
@@ -50,6 +84,8 @@ void priority_offer(void)
 	const int64_t used_ns = clock_thread_ns(); /* enters the kernel, too */
 	int64_t away_ns;
 
+	if (defers)
+		priority_make_way(used_ns);
 	if (used_ns < due_ns)
 		return;
 	away_ns = -clock_monotonic_ns();

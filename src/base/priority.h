@@ -10,6 +10,7 @@
 #define BASE_PRIORITY_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "biomatch/error.h"
 
@@ -27,6 +28,13 @@ void priority_behind(void);
  * computes for as long before it offers again.
  */
 void priority_offer(void);
+/* Marks this thread's work as such that can wait for priority_claim. For good. */
+void priority_defer(void);
+/*
+ * Until this monotonic time, threads that defer sleep in priority_offer, and so compute for
+ * about a hundredth of the time. Any thread.
+ */
+void priority_claim(int64_t until_ns);
 /*
  * Offers every half a millisecond, by SIGALRM, while on: for a process that computes in code
  * of others. The first call sets the signal up. A process with one thread.

@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/priority.h"
 #include "handshake_turns.h"
 #include "listener.h"
 #include "tls.h"
@@ -26,6 +27,14 @@
 #define LOBBY_TICK_NS (10 * CLOCK_NS_PER_MS)
 /* A peer that has waited this long for its first answer may have given up. */
 #define LOBBY_PATIENCE_NS CLOCK_NS_PER_SEC
+
+/*
+ * If so many handshakes wait soon after the start, the endpoints are coming back, and background
+ * work makes way for them. Later it does not, so that a flood of handshakes cannot hold it up.
+ */
+#define LOBBY_STORM    32
+#define LOBBY_STORM_NS (120 * CLOCK_NS_PER_SEC)
+#define LOBBY_CLAIM_NS (2 * CLOCK_NS_PER_SEC)
 
 /* A connection until its peer is known. */
 struct handshake {
@@ -50,6 +59,7 @@ struct lobby {
 	struct net_turns turns;
 	struct event *work;
 	struct loop_post drain;
+	int64_t opened_ns;
 };
 
 static void handshake_log_failure(const struct handshake *hand, const char *reason)
@@ -347,6 +357,9 @@ static void lobby_sweep(void *ctx, int64_t now_ns)
 				(lobby->core->options.max_connections + 1) / 2;
 	struct handshake *next;
 
+	if (now_ns - lobby->opened_ns < LOBBY_STORM_NS &&
+	    atomic_load(&lobby->core->handshaking) >= LOBBY_STORM)
+		priority_claim(now_ns + LOBBY_CLAIM_NS);
 	for (struct handshake *hand = LIST_FIRST(&lobby->handshakes); hand; hand = next) {
 		next = LIST_NEXT(hand, link);
 		handshake_sweep(hand, now_ns, is_crowded);
@@ -393,6 +406,7 @@ int lobby_open(struct net_core *core, struct conns *const *conns, unsigned n, st
 	lobby->core = core;
 	lobby->conns = conns;
 	lobby->n = n;
+	lobby->opened_ns = clock_monotonic_ns();
 	lobby->drain.run = lobby_run_drain;
 	error = listener_open(core, &lobby->listener, message);
 	if (!error)

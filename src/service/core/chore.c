@@ -9,6 +9,7 @@ static int chore_begin(void *ctx, unsigned index, void **state)
 	(void)index;
 	*state = NULL;
 	priority_behind();
+	priority_defer();
 	return 0;
 }
 
