@@ -263,20 +263,20 @@ static int folder_show(void *ctx, struct bytes entry)
 /* A missing file is an error, as the answer would look complete. The other files are still
  * searched. */
 static int folder_find(const struct cli *cli, const struct archives *archives,
-		       struct audit_finder *finder)
+		       struct audit_finder finder)
 {
 	struct folder_found found = {.cli = cli};
 	int result = EXIT_DONE;
 
-	finder->take = folder_show;
-	finder->ctx = &found;
+	finder.take = folder_show;
+	finder.ctx = &found;
 	for (size_t i = 0; i < archives->n; i++) {
 		const char *path = archives->at[i].path;
-		const int error = audit_archive_find(path, finder);
+		const int error = audit_archive_find(path, &finder);
 
 		if (error)
 			return found.result ? found.result
-					    : folder_fail_check(cli, path, error, &finder->chain);
+					    : folder_fail_check(cli, path, error, &finder.chain);
 	}
 	for (size_t i = 1; !result && i < archives->n; i++)
 		result = folder_check_join(cli, &archives->at[i]);
@@ -303,7 +303,7 @@ int run_audit_find(struct cli *cli)
 	if (!result)
 		result = folder_list_some(cli, &archives);
 	if (!result)
-		result = folder_find(cli, &archives, &finder);
+		result = folder_find(cli, &archives, finder);
 	archives_free(&archives);
 	return result;
 }

@@ -34,6 +34,7 @@ class ArchiveTest(AuditPlace):
                                 admin.ExportAuditResponse).oldest_entry
 
     def test_receipts_and_entries_are_found_without_the_service(self):
+        self.good(self.online("gallery", "create", "people"))
         receipts = self.fill()
         entries = numbers(self.good(self.online("audit", "query", "people", "ada", "--operation=GetSubject")))
         told = json.loads(self.good(self.archive("--entries=10", "--json")))

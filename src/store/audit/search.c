@@ -168,7 +168,7 @@ static int search_narrow(struct searcher *s, struct stretch stretch,
 
 static bool search_has_parts(const struct search_parts *parts)
 {
-	return memchr(parts->has, true, sizeof(parts->has));
+	return memchr(parts->has, 1, sizeof(parts->has));
 }
 
 /* The parts of a stretch that may have entries that match: all, if it has no index. */

@@ -371,7 +371,7 @@ static int scrub_clear_last_commit(struct scrub *s)
 
 static int scrub_begin(struct scrub *s)
 {
-	struct scrub_unclean unclean;
+	struct scrub_unclean unclean = {0};
 	MDB_envinfo info;
 	int rc = scrub_measure(s, &info);
 
