@@ -268,6 +268,7 @@ static int folder_find(const struct cli *cli, const struct archives *archives,
 	struct folder_found found = {.cli = cli};
 	int result = EXIT_DONE;
 
+	assert(archives->n);
 	finder.take = folder_show;
 	finder.ctx = &found;
 	for (size_t i = 0; i < archives->n; i++) {
