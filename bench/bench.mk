@@ -36,7 +36,7 @@ $B/bench/$1: $(patsubst %,$B/obj/bench/%.o,$1.c $(OBJ_$1)) $(patsubst %,$B/lib/l
 endef
 $(foreach p,$(BENCHES),$(eval $(call bench_rule,$p)))
 
-.PHONY: bench soak $(addprefix bench-,attack audit beside cluster face fleet packs misses nation serve smoke start strict worker writer)
+.PHONY: bench soak $(addprefix bench-,attack audit beside cluster face fleet packs misses nation serve smoke start store strict worker writer)
 
 $B/bench/camera.jpg: $B/bench/camera build/samples/people/ada/01.jpg
 	$^ $@
@@ -73,6 +73,9 @@ BENCH_ARGS   ?=
 # Idle threads of OpenMP must not spin beside ours.
 bench: $B/bench/identify $(PEERS)/installed ## measure searches of 128 and 512 values beside faiss; BENCH_ARGS="-n 100000" for less
 	$(foreach d,$(if $(filter -d% -e% -h,$(BENCH_ARGS)),512,128 512),OMP_WAIT_POLICY=passive $< -p $(PEERS)/bin/python -d $d $(BENCH_ARGS) &&) true
+
+bench-store: $B/tests/unit/writer/cost_test ## count the bytes that a person takes and a change writes; BENCH_ARGS=PEOPLE
+	COST_PEOPLE=$(or $(BENCH_ARGS),1000000) $<
 
 bench-writer: $B/bench/writer ## measure durable writes on this disk, in groups and one by one; BENCH_ARGS=ENROLMENTS
 	rm -rf $B/bench/store

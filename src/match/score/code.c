@@ -211,7 +211,7 @@ static bool aim_first(const struct code_segment *segment, const struct code_quer
 		      struct by_signs *stage)
 {
 	if (!segment->heads)
-		return query->mode == CODE_FAST &&
+		return query->mode == CODE_FAST && (!segment->parts || segment->parts->sign_rows) &&
 		       aim_signs(query->probe, t, &stage->aim[stage->m]);
 	aim_head(query->head, t, &stage->heads[stage->m]);
 	return true;

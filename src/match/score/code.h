@@ -105,7 +105,8 @@ void code_head_init(struct code_head *head, const struct code_axes *axes, const 
 /*
  * Planes that are cut into parts, of a multiple of CODE_SIGN_ROWS and of CODE_NIBBLE_ROWS rows.
  * Each function returns the beginning of the part that has a row. The rows of a part for which it
- * returns NULL are left out. It may be asked for a part several times.
+ * returns NULL are left out. It may be asked for a part several times. sign_rows is 0 if there are
+ * no signs.
  */
 struct code_parts {
 	size_t sign_rows, nibble_rows;

@@ -562,8 +562,10 @@ int db_commit(struct db_txn *txn)
 	}
 	txn->handle = NULL;
 	id = mdb_txn_id(handle);
-	if (txn->writes && !txn->parent && txn->db->scrub)
+	if (txn->writes && !txn->parent && txn->db->scrub) {
+		scrub_dirty_pages(txn->db->scrub, handle);
 		scrub_expect_commit(txn->db->scrub);
+	}
 	rc = mdb_txn_commit(handle);
 	if (!rc && txn->writes && !txn->parent)
 		(void)clear_commit(txn->db, id);

@@ -41,6 +41,8 @@ static struct segment_shape blocks_shape(const float *floats, uint32_t rows, siz
 									  CODES_SHARE)),
 	};
 
+	if (dim <= NARROW_MAX_DIM)
+		shape.sign_rows = 0;
 	shape.block_rows = (uint16_t)blocks_units(0, blocks_row_len(&shape, dim), ROWS_SHARE);
 	return shape;
 }
@@ -48,7 +50,7 @@ static struct segment_shape blocks_shape(const float *floats, uint32_t rows, siz
 bool blocks_shape_is_valid(const struct segment_shape *shape)
 {
 	return (shape->value_bits == NARROW_BITS || shape->value_bits == 32) && shape->block_rows &&
-	       shape->sign_rows && shape->sign_rows % CODE_SIGN_ROWS == 0 && shape->nibble_rows &&
+	       shape->sign_rows % CODE_SIGN_ROWS == 0 && shape->nibble_rows &&
 	       shape->nibble_rows % CODE_NIBBLE_ROWS == 0;
 }
 
@@ -100,7 +102,9 @@ static int blocks_write_codes(struct db_txn *txn, const struct gallery_record *g
 	if (!codes)
 		return BM_ENOMEM;
 	code_encode(floats, 0, segment->head.rows, gallery->dim, codes, codes + signs);
-	blocks_write_plane(txn, gallery, segment, PLANE_SIGNS, (struct bytes){codes, signs});
+	if (segment->shape.sign_rows)
+		blocks_write_plane(txn, gallery, segment, PLANE_SIGNS,
+				   (struct bytes){codes, signs});
 	blocks_write_plane(txn, gallery, segment, PLANE_NIBBLES,
 			   (struct bytes){codes + signs, nibbles});
 	bytes_wipe(codes, signs + nibbles);
@@ -218,14 +222,16 @@ void blocks_erase(struct db_txn *txn, const struct gallery_record *gallery,
 		row_erase_facts(block);
 		memset(block + sizeof(struct row_facts), 0, len - sizeof(struct row_facts));
 	}
-	block = segment_rewrite(txn,
-				plane_key(gallery->set, last, PLANE_SIGNS, at / shape->sign_rows),
-				blocks_codes_len(segment, dim, PLANE_SIGNS));
-	if (block)
-		code_erase_signs(at % shape->sign_rows, dim, block + VECTOR_OFFSET);
 	block = segment_rewrite(
 		txn, plane_key(gallery->set, last, PLANE_NIBBLES, at / shape->nibble_rows),
 		blocks_codes_len(segment, dim, PLANE_NIBBLES));
 	if (block)
 		code_erase_nibbles(at % shape->nibble_rows, dim, block + VECTOR_OFFSET);
+	if (!shape->sign_rows)
+		return;
+	block = segment_rewrite(txn,
+				plane_key(gallery->set, last, PLANE_SIGNS, at / shape->sign_rows),
+				blocks_codes_len(segment, dim, PLANE_SIGNS));
+	if (block)
+		code_erase_signs(at % shape->sign_rows, dim, block + VECTOR_OFFSET);
 }

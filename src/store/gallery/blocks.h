@@ -1,7 +1,8 @@
 /*
  * The layout of segments since version 12. Each plane is cut into blocks of one page, or of a few
  * if templates are long, so the deletion of a row rewrites three small values: its block of rows,
- * of sign bits and of nibbles. Errors stick to the transaction.
+ * of nibbles and of sign bits. Short templates have no sign bits, since these would exclude few
+ * rows. Errors stick to the transaction.
  */
 #ifndef STORE_GALLERY_BLOCKS_H
 #define STORE_GALLERY_BLOCKS_H

@@ -15,6 +15,9 @@
 #define DROP_VALUES   512
 #define DROP_BYTES    ((size_t)8 << 20)
 #define DROP_SUBJECTS 256
+#define DROP_PLACES   4096
+/* While decisions wait for the writer, the limits are this many times smaller. */
+#define DROP_GENTLE 16
 
 static const char drop_gallery_prefix[] = "deleted-";
 static const char drop_set_prefix[] = "dropped-";
@@ -146,6 +149,11 @@ int drop_apply(struct gallery_store *store, struct db_txn *txn, const struct gal
 	return error ? error : change_log(store, txn, &logged);
 }
 
+static size_t drop_limit(const struct gallery_store *store, size_t limit)
+{
+	return store->is_gentle ? limit / DROP_GENTLE : limit;
+}
+
 /* The entries of a table whose keys begin with the number of a gallery or a set. */
 static void drop_entries(struct db_txn *txn, enum db_table table, uint32_t number,
 			 struct db_each *out)
@@ -157,14 +165,17 @@ static void drop_entries(struct db_txn *txn, enum db_table table, uint32_t numbe
 }
 
 /* Deletes the first of these entries. Returns whether there were any. */
-static bool drop_erase_some(struct db_txn *txn, enum db_table table, uint32_t number)
+static bool drop_erase_some(const struct gallery_store *store, struct db_txn *txn,
+			    enum db_table table, uint32_t number)
 {
 	struct db_each each;
 	size_t n = 0, bytes = 0;
 
 	/* LMDB reads the first page of each value that it frees. */
 	drop_entries(txn, table, number, &each);
-	for (; n < DROP_VALUES && bytes < DROP_BYTES && db_each_next(&each); n++) {
+	for (; n < drop_limit(store, DROP_VALUES) && bytes < drop_limit(store, DROP_BYTES) &&
+	       db_each_next(&each);
+	     n++) {
 		db_prefetch((struct bytes){each.value.data, 1});
 		bytes += each.value.len;
 	}
@@ -180,14 +191,15 @@ static bool drop_erase_some(struct db_txn *txn, enum db_table table, uint32_t nu
 	return n;
 }
 
-int drop_erase_templates(struct db_txn *txn, bool *did)
+int drop_erase_templates(const struct gallery_store *store, struct db_txn *txn, bool *did)
 {
 	struct record_key key;
 	struct bytes nothing;
 	uint32_t set;
 
 	*did = drop_first(txn, drop_set_prefix, &set, &nothing);
-	if (!*did || drop_erase_some(txn, DB_TAIL, set) || drop_erase_some(txn, DB_SEGMENTS, set))
+	if (!*did || drop_erase_some(store, txn, DB_TAIL, set) ||
+	    drop_erase_some(store, txn, DB_SEGMENTS, set))
 		return txn->error;
 	key = drop_key(drop_set_prefix, set);
 	if (db_delete(txn, DB_META, key_bytes(&key)))
@@ -220,14 +232,15 @@ static int drop_erase_step(struct gallery_store *store, struct db_txn *txn, uint
 	int error = 0;
 
 	*is_done = false;
-	if (drop_erase_some(txn, DB_IMAGES, gallery) || drop_erase_some(txn, DB_HOLDS, gallery))
+	if (drop_erase_some(store, txn, DB_IMAGES, gallery) ||
+	    drop_erase_some(store, txn, DB_HOLDS, gallery))
 		return txn->error;
-	if (expiry_sweep(txn, gallery, &record->sweep)) {
+	if (expiry_sweep(txn, gallery, drop_limit(store, DROP_PLACES), &record->sweep)) {
 		drop_write(txn, gallery, record);
 		return txn->error;
 	}
 	db_want_scrub(txn->db);
-	for (unsigned i = 0; !error && more && i < DROP_SUBJECTS; i++)
+	for (size_t i = 0; !error && more && i < drop_limit(store, DROP_SUBJECTS); i++)
 		error = drop_erase_subject(store, txn, gallery, &more);
 	*is_done = !error && !more;
 	return error;

@@ -20,6 +20,7 @@ bool drop_is_pending(struct db_txn *txn, uint32_t gallery);
 /* Notes that the templates of a set have to be erased. Errors stick to the transaction. */
 void drop_set(struct db_txn *txn, uint32_t set);
 /* Erases some templates of such a set. *did is false if there is none. */
-int drop_erase_templates(struct db_txn *txn, bool *did) BM_MUST_CHECK;
+int drop_erase_templates(const struct gallery_store *store, struct db_txn *txn,
+			 bool *did) BM_MUST_CHECK;
 
 #endif

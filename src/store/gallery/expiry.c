@@ -18,8 +18,6 @@
 
 /* Marks removed on one look for what has expired, so that none takes long. */
 #define MARKS_AT_ONCE 64
-/* Places that one step of a sweep looks at. */
-#define SWEPT_AT_ONCE 4096
 #define TIME_LEN      8
 #define PLACE_MIN     (TIME_LEN + 4 + KEYS_PSEUDONYM_LEN)
 /* The bytes of a subject's key that a short place has, and the length of that place. */
@@ -352,7 +350,7 @@ int gallery_next_expired(struct gallery_store *store, struct db_txn *txn, int64_
 }
 
 /* In the order of the table, each of its pages is written once. */
-bool expiry_sweep(struct db_txn *txn, uint32_t gallery, struct expiry_sweep *sweep)
+bool expiry_sweep(struct db_txn *txn, uint32_t gallery, size_t max, struct expiry_sweep *sweep)
 {
 	struct bytes key, nothing;
 	struct db_cursor cursor;
@@ -364,7 +362,7 @@ bool expiry_sweep(struct db_txn *txn, uint32_t gallery, struct expiry_sweep *swe
 	db_cursor_open(txn, DB_EXPIRY, &cursor);
 	more = db_cursor_seek(&cursor, (struct bytes){sweep->next, sizeof(sweep->next)}, &key,
 			      &nothing);
-	for (unsigned i = 0; more && i < SWEPT_AT_ONCE; i++) {
+	for (size_t i = 0; more && i < max; i++) {
 		if (expiry_parse(key, &due) || due.gallery != gallery) {
 			more = db_cursor_next(&cursor, &key, &nothing);
 			continue;

@@ -25,8 +25,8 @@ struct expiry_sweep {
 	uint8_t next[8 + 4 + 8]; /* the beginning of a place */
 	uint32_t reserved;
 };
-/* Deletes a gallery's places among the next few thousand. Returns false once the walk was done. */
-bool expiry_sweep(struct db_txn *txn, uint32_t gallery, struct expiry_sweep *sweep);
+/* Deletes a gallery's places among the next max. Returns false once the walk was done. */
+bool expiry_sweep(struct db_txn *txn, uint32_t gallery, size_t max, struct expiry_sweep *sweep);
 /* Makes the order for a store that has none. */
 int expiry_build(struct db_txn *txn) BM_MUST_CHECK;
 /* Returns the checksum of an encounter's place. */

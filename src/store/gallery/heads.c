@@ -6,6 +6,7 @@
 #include "base/priority.h"
 #include "catalog.h"
 #include "heads_store.h"
+#include "narrow.h"
 #include "row.h"
 #include "staged.h"
 #include "tail_codes.h"
@@ -168,6 +169,15 @@ static void heads_replace(struct gallery_store *store, uint32_t set, const struc
 	}
 	pthread_mutex_unlock(&store->lock);
 	heads_close(old);
+}
+
+/*
+ * The heads of short templates are as long as their nibbles, and would make the store a twelfth
+ * larger. They are computed once after a start, and stay in memory.
+ */
+static bool heads_are_stored(const struct heads *heads)
+{
+	return heads->axes.dim > NARROW_MAX_DIM;
 }
 
 static bool heads_suit(const struct heads *heads, const struct gallery_record *gallery)
@@ -403,11 +413,12 @@ int heads_save(struct gallery_store *store, struct db_txn *txn, struct gallery_r
 	int error = 0;
 
 	*did = heads && heads->set == gallery->set && heads->has_unsaved &&
-	       heads_suit(heads, gallery) && gallery->segments >= HEADS_MIN_SEGMENTS;
+	       heads_are_stored(heads) && heads_suit(heads, gallery) &&
+	       gallery->segments >= HEADS_MIN_SEGMENTS;
 	if (*did)
 		error = heads_store_write_axes(txn, heads);
-	for (int i = 0;
-	     *did && !error && i < HEADS_SAVED_AT_ONCE && (plane = heads_take_unsaved(heads));
+	for (int i = 0; *did && !error && i < (store->is_gentle ? 1 : HEADS_SAVED_AT_ONCE) &&
+			(plane = heads_take_unsaved(heads));
 	     i++) {
 		heads_save_plane(heads, txn, gallery, plane);
 		heads_release(plane);
@@ -493,7 +504,8 @@ void gallery_keep_heads(struct gallery_store *store, const atomic_bool *stop)
 	struct heads *heads;
 
 	for (uint64_t set = 0; !*stop && (heads = heads_from(store, set)); set++) {
-		bool keep = clock_monotonic_ns() - heads->at < HEADS_IDLE_NS;
+		bool keep = clock_monotonic_ns() - heads->at < HEADS_IDLE_NS ||
+			    (heads->axes.n && !heads_are_stored(heads));
 		uint64_t row = 1;
 
 		set = heads->set;

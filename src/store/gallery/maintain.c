@@ -137,7 +137,7 @@ int gallery_maintain(struct gallery_store *store, struct db_txn *txn, bool *more
 	*more = false;
 	error = maintain_first(store, txn, maintain_gallery, more);
 	if (!error && !*more)
-		error = drop_erase_templates(txn, more);
+		error = drop_erase_templates(store, txn, more);
 	if (!error && !*more && !store->shares_log)
 		error = gallery_erase_deleted(store, txn, more);
 	if (error || *more || !maintain_has_room(store, txn))

@@ -294,9 +294,10 @@ static bool scan_prefetch_planes(const struct scan *scan, const struct segment *
 		return segment_prefetch(scan->txn, gallery, segment, PLANE_CODES);
 	for (size_t i = 0; i < scan->m; i++) {
 		const struct code_query *query = &scan->queries[i];
+		const bool by_signs = query->mode == CODE_FAST && segment->shape.sign_rows;
 
-		signs = signs || query->mode == CODE_FAST;
-		nibbles = nibbles || query->mode != CODE_FAST || query->rest ||
+		signs = signs || by_signs;
+		nibbles = nibbles || !by_signs || query->rest ||
 			  query->by_signs * FAULT_ROWS > query->seen;
 	}
 	signs = signs && segment_prefetch(scan->txn, gallery, segment, PLANE_SIGNS);

@@ -67,7 +67,9 @@ static void codes_init_plane(struct codes_plane *out, enum plane plane, uint32_t
 	out->rows = rows;
 	out->len = blocks_codes_len(segment, dim, plane);
 	out->next = 0;
-	memset(out->blocks, 0, (segment->head.rows + rows - 1) / rows * sizeof(*out->blocks));
+	if (rows)
+		memset(out->blocks, 0,
+		       (segment->head.rows + rows - 1) / rows * sizeof(*out->blocks));
 }
 
 /* Planes are treated as one block each. */
@@ -108,7 +110,7 @@ static bool codes_init(struct db_txn *txn, const struct gallery_record *gallery,
 
 static bool codes_plane_is_aligned(struct segment_codes *codes, struct codes_plane *plane)
 {
-	for (size_t row = 0; row < codes->scan.rows; row += plane->rows) {
+	for (size_t row = 0; plane->rows && row < codes->scan.rows; row += plane->rows) {
 		const uint8_t *block = codes_block(codes, plane, row);
 
 		if (!block || !codes_are_aligned(block))
@@ -135,7 +137,7 @@ static bool codes_plane_agrees(struct segment_codes *codes, struct codes_plane *
 			       size_t (*bytes_of)(size_t rows, size_t dim), size_t dim,
 			       const uint8_t *whole)
 {
-	for (size_t row = 0; row < codes->scan.rows; row += plane->rows) {
+	for (size_t row = 0; plane->rows && row < codes->scan.rows; row += plane->rows) {
 		const uint8_t *block = codes_block(codes, plane, row);
 		const size_t left = codes->scan.rows - row;
 

@@ -11,7 +11,7 @@
 /* The blocks of one plane. */
 struct codes_plane {
 	enum plane plane;
-	uint32_t rows;           /* of a block */
+	uint32_t rows;           /* of a block; 0 if the segment lacks the plane */
 	size_t len;              /* of a block */
 	struct db_cursor cursor; /* stands on the block before `next`, once it is open */
 	uint32_t next;

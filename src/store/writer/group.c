@@ -11,6 +11,12 @@
  * page or two elsewhere. */
 #define PRUNED_AT_ONCE   4
 #define PRUNED_FOR_A_JOB 2
+/*
+ * A store with more changes than this removes old changes and replies once for this many jobs. They
+ * then share the upper pages of five trees, a quarter of what a single commit would write.
+ */
+#define FORGET_LARGE 4096
+#define FORGET_JOBS  16
 
 /* What follows is short, however long it takes where the disk hangs. */
 void writer_beat(struct writer *writer)
@@ -175,8 +181,14 @@ int writer_begin(struct writer *writer, struct db_txn *txn)
 
 int writer_forget(struct writer *writer, struct db_txn *txn, unsigned jobs)
 {
-	int error = requests_forget_old(txn, clock_wall_ms());
+	int error;
 
+	writer->unforgotten += jobs;
+	if (jobs && writer->unforgotten < FORGET_JOBS && db_count(txn, DB_CHANGES) > FORGET_LARGE)
+		return txn->error;
+	jobs = writer->unforgotten;
+	writer->unforgotten = 0;
+	error = requests_forget_old(txn, clock_wall_ms());
 	return error ? error
 		     : changes_prune(txn, &writer->options.changes, clock_wall_ms(),
 				     PRUNED_AT_ONCE + PRUNED_FOR_A_JOB * jobs);

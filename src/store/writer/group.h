@@ -58,6 +58,7 @@ struct writer {
 	/* The thread's own. */
 	struct pace pace;
 	bool upkeep_is_left;
+	unsigned unforgotten; /* jobs since old changes and replies were last removed */
 
 	pthread_mutex_t lock; /* all below but the thread's own */
 	pthread_cond_t work, task_done;

@@ -6,6 +6,7 @@
 #include "store.h"
 
 #include "planes.h"
+#include "store/gallery/blocks.h"
 #include "store/gallery/packed.h"
 
 #define MAP     (256 << 20)
@@ -199,7 +200,7 @@ static void test_damaged_segment_stays(void **state)
 	struct gallery_record gallery;
 	struct segment segment;
 	struct db_txn txn;
-	uint8_t *facts;
+	uint8_t *facts, *signs;
 
 	assert_int_equal(db_begin_write(s->db, &txn), 0);
 	facts = segment_rewrite(&txn, plane_key(1, SEGMENT, PLANE_FACTS, 0),
@@ -216,6 +217,14 @@ static void test_damaged_segment_stays(void **state)
 	}
 	db_abort(&txn);
 	test_check(s, 1);
+	/* The check reads the sign bits of a converted segment, too. */
+	assert_int_equal(db_begin_write(s->db, &txn), 0);
+	signs = segment_rewrite(&txn, plane_key(1, PEOPLE, PLANE_SIGNS, 1),
+				blocks_codes_len(&segment, STORE_DIM, PLANE_SIGNS));
+	assert_non_null(signs);
+	signs[VECTOR_OFFSET] ^= 1;
+	assert_int_equal(db_commit(&txn), 0);
+	test_check(s, 2);
 }
 
 static void assert_packs(const struct stored_encounter *encounter)
