@@ -75,7 +75,7 @@ bench: $B/bench/identify $(PEERS)/installed ## measure searches of 128 and 512 v
 	$(foreach d,$(if $(filter -d% -e% -h,$(BENCH_ARGS)),512,128 512),OMP_WAIT_POLICY=passive $< -p $(PEERS)/bin/python -d $d $(BENCH_ARGS) &&) true
 
 bench-store: $B/tests/unit/writer/cost_test ## count the bytes that a person takes and a change writes; BENCH_ARGS=PEOPLE
-	COST_PEOPLE=$(or $(BENCH_ARGS),1000000) $<
+	COST_PEOPLE=$(or $(BENCH_ARGS),400000) $<
 
 bench-writer: $B/bench/writer ## measure durable writes on this disk, in groups and one by one; BENCH_ARGS=ENROLMENTS
 	rm -rf $B/bench/store

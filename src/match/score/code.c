@@ -18,6 +18,8 @@
 #define SIGN_RHO 0.79788456
 /* Scans without signs, after they left too many rows to be worth their reading. */
 #define REST 16
+/* Bytes of a part that are prefetched. The hardware follows from there. */
+#define PREFETCH_LEN 1024
 /* Picking a row from the nibbles takes as long as scanning this many bytes, beside the row's own.
  */
 #define PICK_BYTES 512
@@ -162,12 +164,12 @@ static struct part part_of_nibbles(const struct code_segment *segment, size_t ro
 }
 
 /*
- * The hardware does not know where the next part is. So while a part is scanned, the same bytes of
- * the next one are prefetched.
+ * The hardware does not know where the next part is. So while a part is scanned, the beginning of
+ * the next one is prefetched.
  */
 static void part_prefetch(const struct part *next, size_t from, size_t len)
 {
-	for (size_t at = from; next->codes && at < from + len; at += CODE_ALIGN)
+	for (size_t at = from; next->codes && at < from + len && at < PREFETCH_LEN; at += CODE_ALIGN)
 		__builtin_prefetch(next->codes + at, 0, 2);
 }
 

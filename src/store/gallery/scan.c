@@ -402,8 +402,10 @@ static int read_ahead(struct scan *scan)
 	uint64_t row = scan->segment.head.last_row + 1, next;
 	struct segment ahead;
 
+	if (!taken && scan_prefetch(scan, &scan->segment))
+		scan->cold = COLD_FOR;
 	if (!scan->cold && ((taken > 1 && taken % LOOK_EVERY) || !scan_has_faulted(scan)))
-		return 0;
+		return scan->txn->error;
 	scan->cold -= scan->cold > 0;
 	if (scan->ahead_row < row)
 		scan->ahead_row = row;
