@@ -194,6 +194,7 @@ static void driver_upgrade(struct test_store *s)
 	assert_int_equal(gallery_store_open(s->db, s->keys, &s->pack, &s->store), 0);
 	gallery_store_set_segment_rows(s->store, 64);
 	assert_int_equal(test_apply(s, &drop, &outcome), 0);
+	test_maintain(s);
 }
 
 void driver_run(uint32_t waves, const char *notes)

@@ -10,7 +10,7 @@
 
 /*
  * The store begins as one of version 11 with two more galleries. "old" is converted, and "gone" is
- * deleted with its subjects, beside the first operations.
+ * deleted with its subjects, before the first operation.
  */
 #define DRIVER_OLD  130
 #define DRIVER_GONE 70

@@ -454,7 +454,7 @@ static bool pass_over_log(struct search *s, enum disk_lie lie, uint32_t one_in)
 			memcpy(&note, data, sizeof(note));
 			history_take(&s->history, &note);
 		} else if (test_random(&s->random) % one_in == 0 ||
-			   (s->history.ready && record.kind == SHIM_SYNC && s->history.acks < 40)) {
+			   (s->history.ready && record.kind == SHIM_SYNC && !s->history.ops)) {
 			good = cut_here(s);
 		}
 		disk_finish(&s->disk, &record);

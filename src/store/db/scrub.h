@@ -41,8 +41,7 @@ struct scrub_options {
 int scrub_open(MDB_env *env, const struct scrub_options *options, struct scrub **out);
 void scrub_close(struct scrub *scrub);
 
-/* Before the commit of a write transaction: clears its pages in memory, as far as that is possible.
- */
+/* Before a commit: clears the pages of the write transaction in memory, if that is possible. */
 void scrub_dirty_pages(const struct scrub *scrub, MDB_txn *txn);
 /* Before a commit, which may write to free pages and then fail. */
 void scrub_expect_commit(struct scrub *scrub);
