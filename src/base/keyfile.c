@@ -54,7 +54,8 @@ bool keyfile_find_credential(const char *name, char path[PATH_MAX])
 	const char *folder = getenv("CREDENTIALS_DIRECTORY");
 
 	return folder && (keyfile_is_at(folder, name, "", path) ||
-			  keyfile_is_at(folder, name, ".plain", path));
+			  keyfile_is_at(folder, name, ".plain", path) ||
+			  keyfile_is_at(folder, name, KEYFILE_ENCRYPTED, path));
 }
 
 /* A command that root runs beside the service looks in the places that systemd loads from. */
@@ -212,9 +213,8 @@ static int keyfile_decrypt(const struct keyfile_place *place, struct keyfile *ou
 		return error;
 	if (geteuid())
 		return keyfile_fail("it is an encrypted credential; run this with sudo");
-	return keyfile_fail("systemd-creds cannot decrypt it; encrypt it on this machine, with "
-			    "--name=%.60s",
-			    place->credential);
+	return keyfile_fail("systemd-creds cannot decrypt it; encrypt it on this machine, with an "
+			    "empty --name=");
 }
 
 int keyfile_read(const char *name, struct keyfile *out)

@@ -482,7 +482,7 @@ const struct command commands[] = {
 	{"key wrap", "KEY URI OUT", "Encrypt a key with an AES key that stays in a PKCS#11 token",
 	 3, 3, 0, (const struct argp_option[]){
 		{0}},
-	 run_key_wrap, NULL, "key wrap store.key pkcs11:token=gate?pin-source=/etc/biomatchd/token.pin wrapped.key"},
+	 run_key_wrap, NULL, "key wrap store.key URI wrapped.key"},
 	{"key rotate", "GALLERY", "Move a gallery to the newest generation of the store key",
 	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
 		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},

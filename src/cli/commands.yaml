@@ -795,7 +795,7 @@ commands:
     summary: Encrypt a key with an AES key that stays in a PKCS#11 token
     run: run_key_wrap
     needs: nothing
-    examples: key wrap store.key pkcs11:token=gate?pin-source=/etc/biomatchd/token.pin wrapped.key
+    examples: key wrap store.key URI wrapped.key
     manual: >-
       Encrypts a key, such as the store key, with an AES key that stays in a PKCS#11 token. The new file OUT is used in
       the key's place. Its second line is the URI, which may be edited if the token's name, library or PIN moves.
