@@ -209,7 +209,7 @@ static int sorter_new_run(struct sorter *s, struct sorter_run **out)
 
 static int sorter_write_run(struct sorter *s)
 {
-	struct sorter_run *run;
+	struct sorter_run *run = NULL;
 	int error = s->fd < 0 ? sorter_make_file(s) : 0;
 
 	if (!error)

@@ -1,4 +1,4 @@
-/* The steps of a backup inside a valid envelope, read as a whole backup and as the link after it. */
+/* The steps of a backup in a valid envelope, read as a whole backup and as the link after it. */
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 

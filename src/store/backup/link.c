@@ -126,7 +126,7 @@ static bool link_read_step(struct link *link)
 		for (uint64_t n = decode_number(in, UINT64_MAX); n && link_next_former(link);)
 			n--;
 	} else if (step == STEP_PUT || link_next_former(link)) {
-		const struct bytes nothing = {0};
+		const struct bytes nothing = bytes_of_text("");
 
 		decode_key(in);
 		link_read_value(link, step == STEP_PUT ? nothing : link->former->value);
