@@ -16,7 +16,7 @@ static bool codes_move(struct segment_codes *codes, struct codes_plane *plane, u
 {
 	const struct record_key key = plane_key(codes->set, codes->last_row, plane->plane, block);
 	const bool is_near = plane->next && block - plane->next < CODES_MAX_STEPS;
-	struct bytes found = {0};
+	struct bytes found = {key.data, 0};
 	bool ok = true;
 
 	if (!plane->cursor.txn)
