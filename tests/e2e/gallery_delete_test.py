@@ -5,7 +5,7 @@ import signal
 import unittest
 
 from harness import BUILD, ROOT, needs, run, wait_for
-from messages import common
+from messages import audit, common
 from persons import RECORDS_POLICY, make_keys
 from postgres import Postgres
 from records_former_test import FOLLOW, RELEASED, SHARED, Machine
@@ -64,6 +64,7 @@ class GalleryDeleteTest(Served):
         self.assertIn("with 300 subjects and 300 encounters", first[1])
         alone.daemon.stop(signal.SIGKILL)
         alone.daemon = None
+        os.unlink(alone.path("port"))
         alone.start(BUILD)
         self.assert_erased(alone)
         # The name is free. A late repetition does not delete the new gallery.
@@ -72,7 +73,7 @@ class GalleryDeleteTest(Served):
         self.assertEqual(self.delete(alone, "--subjects=297", "--request-id=once"), first)
         self.assertEqual(alone.desk.does("Admin.GetGallery", purpose="office", name="people").gallery.subjects, 1)
         entries = alone.desk.does("Admin.QueryAudit", purpose="office", gallery="", operations=["DeleteGallery"]).entries
-        self.assertEqual([entry.erased for entry in entries if entry.erased], [PEOPLE])
+        self.assertEqual([entry.erased for entry in map(audit.AuditEntry.FromString, entries) if entry.erased], [PEOPLE])
 
     @needs("former")
     def test_standbys(self):

@@ -169,7 +169,8 @@ static struct part part_of_nibbles(const struct code_segment *segment, size_t ro
  */
 static void part_prefetch(const struct part *next, size_t from, size_t len)
 {
-	for (size_t at = from; next->codes && at < from + len && at < PREFETCH_LEN; at += CODE_ALIGN)
+	for (size_t at = from; next->codes && at < from + len && at < PREFETCH_LEN;
+	     at += CODE_ALIGN)
 		__builtin_prefetch(next->codes + at, 0, 2);
 }
 
