@@ -113,11 +113,11 @@ class Measure(Served):
         return created
 
     def honest(self, people):
-        """The reference is each person's first picture, which is never the capture."""
+        """Each applicant with the partner that a case names. The reference is their first picture, which is never the capture."""
         results = []
         for person, paths in people.items():
             faces = [self.face(path) for path in paths[:PICTURES]] if len(paths) > 1 and not is_learnt(person) else []
-            results += [(person, self.partner(faces[i], faces[j]) is not None) for i, j in itertools.permutations(range(len(faces)), 2)
+            results += [(person, self.partner(faces[i], faces[j])) for i, j in itertools.permutations(range(len(faces)), 2)
                         if i and faces[i] and self.matches(faces[i], faces[j])]
         return results
 
@@ -150,7 +150,9 @@ class Measure(Served):
         others |= {os.path.basename(path): path for folder in MORE for path in sorted(glob.glob(glob.escape(folder) + "/*"))}
         enrolled = self.fill({**{person: paths[0] for person, paths in press.items()}, **smiling, **others})
         print("\n%d people in the gallery; BPCER wanted: 1 %%" % len(enrolled))
-        print("honest press photographs referred: " + share(self.honest(press)))
+        honest = self.honest(press)
+        print("honest press photographs referred: " + share([(person, named is not None) for person, named in honest]))
+        print("the same, if the case names another person: " + share([(person, named not in (None, person)) for person, named in honest]))
         captures = {person: self.face(path) for person, path in smiling.items()}
         portraits = {person: self.extract(saved(photo)) for person, photo in sitters.items()}
         print("honest studio portraits referred: " + share([(person, self.partner(captures[person], face) is not None)

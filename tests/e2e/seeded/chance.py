@@ -10,7 +10,7 @@ WEIGHTS = {
     "pass_time": 3, "rotate": 2, "stage": 2, "cut_over": 3, "roll_back": 0.5, "drop_second": 0.5, "drop_first": 1,
     "pause": 2, "cut": 2, "heal": 2, "kill": 1.5, "back_up": 1.5, "restore": 1, "dump_and_load": 1, "promote": 2, "change_node": 2,
     "search_audit": 2, "prune_audit": 0.7,
-    "drop_gallery": 1, "upgrade": 1.5,
+    "drop_gallery": 1, "upgrade": 1.5, "intrude": 3, "bring_morph": 4,
 }
 
 
@@ -87,6 +87,8 @@ class Chance(random.Random):
             "release": (gallery, holder, min(held.holds.get(holder, [matter]))),
             "expect": (self.choice(LISTS), self.sample(SUBJECTS[GALLERIES[0]], self.randint(0, 3)), self.randint(1, 4), self.random() < 0.3),
             "expect_many": (self.choice((0, 2000)), self.choice((0, 1100, 2400, 2400)), self.choice((0, 700000, 1300000))),
+            "intrude": (self.choice(LISTS),),
+            "bring_morph": self.sample(range(2), 2),
             "look_alikes": (person, other, self.random() < 0.1),
             "decide": (gallery, self.choice(("SAME", "DIFFERENT", "DIFFERENT"))),
             "wear": (person,),

@@ -35,6 +35,9 @@ class Faces:
     def reference(self, name):
         return picture(self.pictures[name]) if name in PICTURES else self.seal.probe(self.vector(name))
 
+    def morph(self, one, other):
+        return self.seal.probe(unit(self.vectors["P%d" % one] + self.vectors["P%d" % other]))
+
     def faint(self, name, score):
         """A probe that has this score against the face."""
         return self.seal.probe(self.near(self.vector(name), score, 0))

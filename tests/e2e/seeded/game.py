@@ -104,6 +104,24 @@ class Writes(Table):
                             until={"seconds": self.end(ends)}),
                    lambda model: model.galleries[PEOPLE].expect(name, subjects, ends, replace))
 
+    def intrude(self, name):
+        """A list stays its writer's, whatever has happened to the store since."""
+        if self.model.galleries[PEOPLE].lists.get(name, (0,))[0] > self.period:
+            self.assertEqual(self.ask("Expect", gallery=PEOPLE, name=name, replace=True, purpose="owned", who="second"), "PURPOSE_DENIED")
+
+    def bring_morph(self, person, partner):
+        """Opens a case that names two people. The model knows the scores of the first recogniser alone."""
+        held = self.model.galleries[PEOPLE]
+        applicants, partners = (held.search(one, held.subjects) for one in (person, partner))
+        left_out = {other for one in applicants for other in (one, *held.look_alikes(one))}
+        if self.model.second_model or not applicants or not partners or left_out & set(partners):
+            return
+        self.before_several_writes()
+        answer = self.pair.leader.call("Compare", purpose="application", probe=self.faces.probes[person], reference=self.faces.morph(person, partner))
+        case = self.pair.leader.call("GetCase", case_id=answer.case_id).found
+        self.assertTrue(case.subject_id in applicants and case.candidates[0] in partners, case)
+        held.open_case(case.case_id, case.subject_id, case.candidates, about="morph")
+
     def expect_many(self, first, count, cut_after):
         """One write of more changes than a message to a standby holds. The line may be cut in the middle of it."""
         if cut_after:

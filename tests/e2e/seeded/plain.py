@@ -40,7 +40,7 @@ class Case:
     subject: str
     candidates: set
     ends: int
-    about: object = None  # the face that differs from the subject's, or "merge"
+    about: object = None  # the face that differs from the subject's, "merge" or "morph"
     is_duplicate: bool = False
     finding: str = ""
 

@@ -18,18 +18,21 @@ from seeded.reads import GALLERIES, WORDS, differences
 from served import pack_with
 
 PERIOD = 4 * 3600  # seconds; far longer than a game takes
+KEPT = (CASE_PERIODS - 0.5) * PERIOD
 PASSING = ("LOG_UNAVAILABLE", "LOG_STALE", "OVERLOADED", "REENCODING", "UNAVAILABLE")
 PURPOSES = {
     "plain": "",
     "newest": "supersede: true",
     "strict": "faces_differ: refer",
-    "careful": "faces_differ: refer, cases: {open: [duplicate, faces_differ], keep: %ds}" % ((CASE_PERIODS - 0.5) * PERIOD),
+    "careful": "faces_differ: refer, cases: {open: [duplicate, faces_differ], keep: %ds}" % KEPT,
     "searched": "duplicate_check: always",
     "worn": "renewals: true",
+    "owned": "list_owner: endpoint",
+    "application": "refer_fmr: 0.01, cases: {open: [uncertain], keep: %ds}, morphs: {gallery: people, bpcer: 0.01, gallery_size: 20}" % KEPT,
 }
 POLICY = "version: test\ndeployment: example\npurposes:\n" + "".join(
     "  - {name: %s, legal_basis: test, classes: [admin], galleries: ['*'], priority: lane, target_fmr: 0.001, target_fpir: 0.01,\n"
-    "     operations: [verify, identify, enrol, update, read, list, delete, extract, admin, hold, cases, expect, image, audit],\n"
+    "     operations: [verify, compare, identify, enrol, update, read, list, delete, extract, admin, hold, cases, expect, image, audit],\n"
     "     gallery_size: 20, max_candidates: 8, max_references: 16, list_retention: 366d, keep_image: %s, %s}\n"
     % (name + kept, str(bool(kept)).lower(), more) for name, more in PURPOSES.items() for kept in ("", "-kept")
 ) + "  - {name: standby, legal_basis: test, classes: [standby], operations: [follow], priority: bulk}\n"
