@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +11,6 @@
 #include "base/parse.h"
 #include "net/wire/wire.h"
 
-#define ENTRY_ARENA (64 * AUDIT_ENTRY_MAX)
 /* Entries that one call deletes: decisions wait for a millisecond or two. */
 #define PRUNED_AT_ONCE 2000
 
@@ -38,19 +36,6 @@ static struct bytes audit_bytes_of(ProtobufCBinaryData data)
 static uint64_t audit_first_of(const struct cli *cli)
 {
 	return cli->options.first ? cli->options.first : 1;
-}
-
-int audit_failf(const struct cli *cli, enum exit_code code, int reason, const char *format, ...)
-{
-	char message[1024];
-	va_list arguments;
-
-	va_start(arguments, format);
-	vsnprintf(message, sizeof(message), format, arguments);
-	va_end(arguments);
-	return cli_fail(cli, code,
-			&(struct failure){.reason = reason ? bm_error_reason(reason) : NULL,
-					  .message = message});
 }
 
 int audit_sign(struct cli *cli, struct bytes *checkpoint, uint64_t *sequence)
@@ -177,28 +162,6 @@ int run_audit_export(struct cli *cli)
 	if (result)
 		unlink(path);
 	return result ? result : audit_tell_export(cli, &range);
-}
-
-int audit_read_trust(const struct cli *cli, struct audit_keys *out)
-{
-	const struct list *files = &cli->options.public_keys;
-
-	out->trust = (struct audit_trust){(const uint8_t(*)[AUDIT_KEY_LEN])out->keys, files->n};
-	if (!files->n)
-		return cli_fail(cli, EXIT_USAGE,
-				&(struct failure){
-					.message = "name the public key of the log: --public-key"});
-	for (size_t i = 0; i < files->n; i++) {
-		int error = audit_read_key(files->items[i], out->keys[i]);
-
-		if (error == BM_EINVAL)
-			return cli_fail(cli, EXIT_LOCAL,
-					&(struct failure){.message = "--public-key is no Ed25519 "
-								     "public key in PEM"});
-		if (error)
-			return cli_fail_file(cli, "read the public key", error);
-	}
-	return EXIT_DONE;
 }
 
 static int audit_fail_broken(const struct cli *cli, const struct audit_chain *chain)
@@ -351,48 +314,6 @@ int run_audit_prune(struct cli *cli)
 		print_fact("pruned", "%" PRIu64 " entries; the log begins with %" PRIu64, pruned,
 			   receipt.sequence);
 	return EXIT_DONE;
-}
-
-static void audit_print_line(const Biomatch__V1__AuditEntry *e)
-{
-	char line[512], clean[512], time[32];
-	const char *reason = e->n_reasons ? e->reasons[0] : "";
-
-	time_format(e->time, time);
-	snprintf(line, sizeof(line), "%s  %s  %s  %s  %s %s", time, e->operation,
-		 *e->endpoint ? e->endpoint : "-", *e->purpose ? e->purpose : "-", e->outcome,
-		 reason);
-	text_clean(line, clean, sizeof(clean));
-	printf("%-10" PRIu64 "%s\n", e->sequence, clean);
-}
-
-int audit_show_entry(const struct cli *cli, struct bytes packed, uint64_t wanted, bool *shown)
-{
-	ProtobufCMessage *message;
-	struct arena arena;
-	int error, result = EXIT_DONE;
-
-	arena_init(&arena, ENTRY_ARENA);
-	error = wire_unpack(&biomatch__v1__audit_entry__descriptor, &arena, packed, &message);
-	if (error) {
-		result = cli_fail(
-			cli, EXIT_NO,
-			&(struct failure){.reason = bm_error_reason(BM_EAUDIT),
-					  .message =
-						  "the file holds something that is not an entry"});
-	} else {
-		const Biomatch__V1__AuditEntry *entry = (const void *)message;
-
-		if (!wanted || entry->sequence == wanted) {
-			*shown = true;
-			if (cli->options.json || wanted)
-				result = print_json(message);
-			else
-				audit_print_line(entry);
-		}
-	}
-	arena_deinit(&arena);
-	return result;
 }
 
 static int audit_show_file(const struct cli *cli, const char *path, uint64_t wanted,

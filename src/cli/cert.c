@@ -26,24 +26,6 @@
 #define SOON_S       (30 * 86400)
 #define URI_PREFIX   CERTNAME_SCHEME
 
-int cert_fail(const struct cli *cli, const char *file, const char *why, const char *hint)
-{
-	char message[PATH_MAX_LEN + 256];
-
-	snprintf(message, sizeof(message), "%s: %s", file, why);
-	ERR_clear_error();
-	return cli_fail(cli, EXIT_LOCAL, &(struct failure){.message = message, .hint = hint});
-}
-
-int cert_fail_key(const struct cli *cli, const char *name, int error)
-{
-	char shown[KEYSOURCE_SHOWN_MAX], what[KEYSOURCE_SHOWN_MAX + 16];
-
-	snprintf(what, sizeof(what), "cannot use %s", keysource_shown(name, shown));
-	return cert_fail(cli, what, error == BM_ENOMEM ? bm_error_text(error) : keyfile_fault(),
-			 NULL);
-}
-
 unsigned cert_days(const struct options *options)
 {
 	return options->days ? options->days : DEFAULT_DAYS;
@@ -52,16 +34,6 @@ unsigned cert_days(const struct options *options)
 bool cert_ends_soon(int64_t left_s, int64_t lifetime_s)
 {
 	return left_s < SOON_S && left_s < lifetime_s / 5;
-}
-
-int cert_fail_openssl(const struct cli *cli, const char *what)
-{
-	const char *why = ERR_reason_error_string(ERR_peek_last_error());
-	char message[256];
-
-	snprintf(message, sizeof(message), "cannot %s: %s", what, why ? why : "OpenSSL failed");
-	ERR_clear_error();
-	return cli_fail(cli, EXIT_LOCAL, &(struct failure){.message = message});
 }
 
 EVP_PKEY *cert_make_key(bool ed25519)
@@ -270,14 +242,6 @@ static int cert_write_bio(const char *path, BIO *bio, unsigned mode)
 		return file_write_new(path, data, len, mode);
 	errno = reason;
 	return error;
-}
-
-int cert_fail_path(const struct cli *cli, const char *verb, const char *path, int error)
-{
-	char what[PATH_MAX_LEN + 16];
-
-	snprintf(what, sizeof(what), "%s %s", verb, path);
-	return cli_fail_file(cli, what, error);
 }
 
 int cert_replace(const struct cli *cli, const char *path, BIO *from)

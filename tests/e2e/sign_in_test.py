@@ -199,7 +199,8 @@ class ProviderTest(Office):
         chan, wong = self.sign_in(self.desk, "chan"), self.sign_in(self.desk, "wong")
         self.refused(REFUSED, "CASE_RANK", "", self.work, self.desk, "ClaimCase", session=wong)
         self.refused(DENIED, "OFFICER_STATED", "", self.work, self.desk, "ClaimCase", "older", session=wong, officer="Director", rank=99)
-        for client, session in ((self.endpoint("other", "officer/2"), chan), (self.desk, chan[:-2]), (self.desk, "é"), (self.desk, self.begin(self.desk).ticket)):
+        other, ticket = self.endpoint("other", "officer/2"), self.begin(self.desk).ticket
+        for client, session in ((other, chan), (self.desk, chan[:-2]), (self.desk, "é"), (self.desk, ticket)):
             self.refused(NOBODY_KNOWN, "OFFICER_UNKNOWN", "", self.work, client, "ListCases", session=session)
         self.work(self.desk, "ClaimCase", session=chan)
         self.assertFalse(self.work(self.desk, "GetCase", session=wong).HasField("image"))

@@ -1,5 +1,6 @@
 // The pictures of a case. Each face is turned and scaled so that its eyes are level and at the same place as in the
 // other pictures. Zooming and moving act on all pictures together.
+/* oxlint-disable no-unused-vars -- officers.js uses these names */
 'use strict';
 
 // Shares of a view's height: where the eyes are, and how far apart.

@@ -1,4 +1,5 @@
 // The page's languages. A text is named by its English wording, and {0} and {1} stand for values.
+/* oxlint-disable no-unused-vars -- officers.js uses these names */
 'use strict';
 
 // Traditional Chinese as written in Hong Kong, then simplified Chinese.

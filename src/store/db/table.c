@@ -227,14 +227,14 @@ void db_each_close(struct db_each *each)
 	db_cursor_close(&each->cursor);
 }
 
-static uint64_t record_sum(const void *record, size_t len)
+static uint64_t table_record_sum(const void *record, size_t len)
 {
 	return bytes_checksum((const uint8_t *)record + sizeof(uint64_t), len - sizeof(uint64_t));
 }
 
 void db_record_stamp(void *record, size_t len)
 {
-	uint64_t sum = record_sum(record, len);
+	uint64_t sum = table_record_sum(record, len);
 
 	memcpy(record, &sum, sizeof(sum));
 }
@@ -246,7 +246,7 @@ int db_record_check(struct bytes value, size_t min)
 	if (value.len < min || value.len < sizeof(sum))
 		return BM_ECORRUPT;
 	memcpy(&sum, value.data, sizeof(sum));
-	return sum == record_sum(value.data, value.len) ? 0 : BM_ECORRUPT;
+	return sum == table_record_sum(value.data, value.len) ? 0 : BM_ECORRUPT;
 }
 
 void db_put_record(struct db_txn *txn, enum db_table table, struct bytes key, void *record,

@@ -8,22 +8,11 @@
 /* The log reports the progress after this many segments. */
 #define CONVERT_LOG_EVERY 64
 
-static const char convert_prefix[] = "converting-";
-
 struct convert_record {
 	uint64_t sum;
 	uint64_t next_row; /* segments that end below it are done */
 	uint64_t steps;
 };
-
-static struct record_key convert_key(uint32_t set)
-{
-	struct record_key key = {.len = sizeof(convert_prefix) - 1 + sizeof(set)};
-
-	memcpy(key.data, convert_prefix, sizeof(convert_prefix) - 1);
-	bytes_put_be32(key.data + sizeof(convert_prefix) - 1, set);
-	return key;
-}
 
 /* A damaged record starts the walk again. That skips the segments that are done. */
 static bool convert_read(struct db_txn *txn, uint32_t set, struct convert_record *out)
@@ -50,13 +39,6 @@ void convert_begin(struct db_txn *txn, const struct gallery_record *gallery)
 {
 	if (gallery->segments)
 		convert_write(txn, gallery->set, &(struct convert_record){0});
-}
-
-void convert_forget(struct db_txn *txn, uint32_t set)
-{
-	const struct record_key key = convert_key(set);
-
-	db_delete(txn, DB_META, key_bytes(&key));
 }
 
 /* Finds the next segment with planes, and moves *row behind it. */

@@ -15,7 +15,22 @@ void convert_begin(struct db_txn *txn, const struct gallery_record *gallery);
 /* Converts the set's next segment. *did is false if there is none. */
 int convert_step(struct gallery_store *store, struct db_txn *txn, struct gallery_record *gallery,
 		 bool *did) BM_MUST_CHECK;
+static inline struct record_key convert_key(uint32_t set)
+{
+	static const char prefix[] = "converting-";
+	struct record_key key = {.len = sizeof(prefix) - 1 + sizeof(set)};
+
+	memcpy(key.data, prefix, sizeof(prefix) - 1);
+	bytes_put_be32(key.data + sizeof(prefix) - 1, set);
+	return key;
+}
+
 /* Removes the note of a set that was dropped. */
-void convert_forget(struct db_txn *txn, uint32_t set);
+static inline void convert_forget(struct db_txn *txn, uint32_t set)
+{
+	const struct record_key key = convert_key(set);
+
+	db_delete(txn, DB_META, key_bytes(&key));
+}
 
 #endif

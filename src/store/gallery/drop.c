@@ -19,24 +19,11 @@
 /* While decisions wait for the writer, the limits are this many times smaller. */
 #define DROP_GENTLE 16
 
-static const char drop_gallery_prefix[] = "deleted-";
-static const char drop_set_prefix[] = "dropped-";
-#define DROP_PREFIX_LEN (sizeof(drop_set_prefix) - 1)
-
 struct drop_record {
 	uint64_t sum;
 	char name[GALLERY_NAME_MAX];
 	struct expiry_sweep sweep;
 };
-
-static struct record_key drop_key(const char *prefix, uint32_t number)
-{
-	struct record_key key = {.len = DROP_PREFIX_LEN + sizeof(number)};
-
-	memcpy(key.data, prefix, DROP_PREFIX_LEN);
-	bytes_put_be32(key.data + DROP_PREFIX_LEN, number);
-	return key;
-}
 
 static void drop_notes(struct db_txn *txn, const char *prefix, struct db_each *out)
 {
@@ -60,26 +47,9 @@ static bool drop_first(struct db_txn *txn, const char *prefix, uint32_t *number,
 	return found;
 }
 
-void drop_set(struct db_txn *txn, uint32_t set)
-{
-	const struct record_key key = drop_key(drop_set_prefix, set);
-
-	db_put(txn, DB_META, key_bytes(&key), (struct bytes){0});
-	convert_forget(txn, set);
-	heads_store_forget(txn, set);
-}
-
-bool drop_is_pending(struct db_txn *txn, uint32_t gallery)
-{
-	const struct record_key key = drop_key(drop_gallery_prefix, gallery);
-	struct bytes value;
-
-	return db_get(txn, DB_META, key_bytes(&key), &value);
-}
-
 static void drop_write(struct db_txn *txn, uint32_t gallery, struct drop_record *record)
 {
-	const struct record_key key = drop_key(drop_gallery_prefix, gallery);
+	const struct record_key key = drop_key(DROP_GALLERY, gallery);
 
 	db_put_record(txn, DB_META, key_bytes(&key), record, sizeof(*record));
 }
@@ -197,11 +167,11 @@ int drop_erase_templates(const struct gallery_store *store, struct db_txn *txn, 
 	struct bytes nothing;
 	uint32_t set;
 
-	*did = drop_first(txn, drop_set_prefix, &set, &nothing);
+	*did = drop_first(txn, DROP_SET, &set, &nothing);
 	if (!*did || drop_erase_some(store, txn, DB_TAIL, set) ||
 	    drop_erase_some(store, txn, DB_SEGMENTS, set))
 		return txn->error;
-	key = drop_key(drop_set_prefix, set);
+	key = drop_key(DROP_SET, set);
 	if (db_delete(txn, DB_META, key_bytes(&key)))
 		log_notice("templates_erased", "set=%u", set);
 	return txn->error;
@@ -255,14 +225,14 @@ int gallery_erase_deleted(struct gallery_store *store, struct db_txn *txn, bool 
 	bool is_done;
 	int error;
 
-	*more = drop_first(txn, drop_gallery_prefix, &gallery, &value);
+	*more = drop_first(txn, DROP_GALLERY, &gallery, &value);
 	if (!*more)
 		return txn->error;
 	/* A damaged record starts the sweep again. */
 	if (!db_record_check(value, sizeof(record)))
 		memcpy(&record, value.data, sizeof(record));
 	error = drop_erase_step(store, txn, gallery, &record, &is_done);
-	key = drop_key(drop_gallery_prefix, gallery);
+	key = drop_key(DROP_GALLERY, gallery);
 	if (is_done && db_delete(txn, DB_META, key_bytes(&key)))
 		log_notice("gallery_erased", "gallery=%.*s", GALLERY_NAME_MAX, record.name);
 	return error ? error : txn->error;
@@ -273,7 +243,7 @@ size_t gallery_count_deleted(struct gallery_snapshot *snapshot)
 	struct db_each each;
 	size_t n = 0;
 
-	for (drop_notes(&snapshot->txn, drop_gallery_prefix, &each); db_each_next(&each);)
+	for (drop_notes(&snapshot->txn, DROP_GALLERY, &each); db_each_next(&each);)
 		n++;
 	db_each_close(&each);
 	return n;

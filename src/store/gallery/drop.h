@@ -23,4 +23,18 @@ void drop_set(struct db_txn *txn, uint32_t set);
 int drop_erase_templates(const struct gallery_store *store, struct db_txn *txn,
 			 bool *did) BM_MUST_CHECK;
 
+/* The keys of the notes in DB_META. */
+#define DROP_GALLERY    "deleted-"
+#define DROP_SET        "dropped-"
+#define DROP_PREFIX_LEN (sizeof(DROP_SET) - 1)
+
+static inline struct record_key drop_key(const char *prefix, uint32_t number)
+{
+	struct record_key key = {.len = DROP_PREFIX_LEN + sizeof(number)};
+
+	memcpy(key.data, prefix, DROP_PREFIX_LEN);
+	bytes_put_be32(key.data + DROP_PREFIX_LEN, number);
+	return key;
+}
+
 #endif

@@ -36,22 +36,6 @@ static size_t tail_len(size_t dim)
 	return VECTOR_OFFSET + dim * sizeof(float) + sizeof(struct row_facts);
 }
 
-void row_point_to(struct row *row, const uint8_t *floats, size_t dim)
-{
-	if ((uintptr_t)floats % _Alignof(float))
-		row->floats = memcpy(row->copy, floats, dim * sizeof(float));
-	else
-		row->floats = (const float *)(const void *)floats;
-}
-
-void row_erase_facts(uint8_t *facts)
-{
-	struct row_facts left = {0};
-
-	memcpy(&left.row, facts + offsetof(struct row_facts, row), sizeof(left.row));
-	memcpy(facts, &left, sizeof(left));
-}
-
 int tail_row_parse(struct bytes value, size_t dim, struct row *out)
 {
 	if (value.len != tail_len(dim))

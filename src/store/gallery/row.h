@@ -18,9 +18,22 @@ struct row {
 int row_read(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row,
 	     struct row *out) BM_MUST_CHECK;
 /* Points a row to stored floats, or to a copy of them. */
-void row_point_to(struct row *row, const uint8_t *floats, size_t dim);
+static inline void row_point_to(struct row *row, const uint8_t *floats, size_t dim)
+{
+	if ((uintptr_t)floats % _Alignof(float))
+		row->floats = memcpy(row->copy, floats, dim * sizeof(float));
+	else
+		row->floats = (const float *)(const void *)floats;
+}
+
 /* Zeroes stored facts, except for the row's number. */
-void row_erase_facts(uint8_t *facts);
+static inline void row_erase_facts(uint8_t *facts)
+{
+	struct row_facts left = {0};
+
+	memcpy(&left.row, facts + offsetof(struct row_facts, row), sizeof(left.row));
+	memcpy(facts, &left, sizeof(left));
+}
 /* Takes a tail value apart; the checksums are for row_verify. */
 int tail_row_parse(struct bytes value, size_t dim, struct row *out) BM_MUST_CHECK;
 /* The checksum of a row's facts. */

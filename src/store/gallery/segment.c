@@ -5,9 +5,6 @@
 #include "narrow.h"
 #include "planes.h"
 
-/* Values with at most this many bytes between them are read from disk together. */
-#define PREFETCH_GAP (2 * STORE_PAGE)
-
 static bool segment_parse(struct bytes value, struct segment *out)
 {
 	size_t live_len;
@@ -26,20 +23,6 @@ static bool segment_parse(struct bytes value, struct segment *out)
 	return value.len == live_len || blocks_shape_is_valid(&out->shape);
 }
 
-void segment_write_head(struct db_txn *txn, uint32_t gallery, const struct segment *segment)
-{
-	struct record_key key = plane_key(gallery, segment->head.last_row, PLANE_HEAD, 0);
-	const size_t live_len = live_words(segment->head.rows) * sizeof(uint64_t);
-	const size_t shape_len = segment_has_blocks(segment) ? sizeof(segment->shape) : 0;
-	uint8_t value[sizeof(*segment)];
-
-	memcpy(value, &segment->head, sizeof(segment->head));
-	memcpy(value + sizeof(segment->head), segment->live, live_len);
-	memcpy(value + sizeof(segment->head) + live_len, &segment->shape, shape_len);
-	db_put_record(txn, DB_SEGMENTS, key_bytes(&key), value,
-		      sizeof(segment->head) + live_len + shape_len);
-}
-
 bool segment_at_or_after(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row,
 			 struct segment *out)
 {
@@ -53,25 +36,6 @@ bool segment_at_or_after(struct db_txn *txn, const struct gallery_record *galler
 	if (found && !segment_parse(each.value, out))
 		txn->error = BM_ECORRUPT;
 	return found && !txn->error;
-}
-
-const uint8_t *segment_value(struct db_txn *txn, struct record_key key, size_t len)
-{
-	struct bytes value;
-
-	if (db_get(txn, DB_SEGMENTS, key_bytes(&key), &value) && value.len == len)
-		return value.data;
-	txn->error = txn->error ? txn->error : BM_ECORRUPT;
-	return NULL;
-}
-
-uint8_t *segment_rewrite(struct db_txn *txn, struct record_key key, size_t len)
-{
-	const uint8_t *old = segment_value(txn, key, len);
-	/* The old bytes stay readable: LMDB reuses no page within a transaction. */
-	uint8_t *value = old ? db_reserve(txn, DB_SEGMENTS, key_bytes(&key), len) : NULL;
-
-	return value && value != old ? memmove(value, old, len) : value;
 }
 
 bool segment_facts(struct segment_reader *reader, uint32_t at, struct row_facts *out)
@@ -161,37 +125,6 @@ void segment_drop(struct db_txn *txn, struct gallery_record *gallery, const stru
 	       key_in_gallery(found, gallery->set) && key_row(found) == last_row)
 		db_cursor_delete(&cursor);
 	db_cursor_close(&cursor);
-}
-
-static bool segment_prefetch_run(struct bytes run)
-{
-	if (!run.len || db_is_resident(run))
-		return false;
-	db_prefetch(run);
-	return true;
-}
-
-bool segment_prefetch(struct db_txn *txn, const struct gallery_record *gallery,
-		      const struct segment *segment, enum plane plane)
-{
-	const struct record_key key = plane_key(gallery->set, segment->head.last_row, plane, 0);
-	struct bytes run = {0};
-	struct db_each each;
-	bool was_cold = false;
-
-	db_each_open(txn, DB_SEGMENTS, key_bytes(&key), key.len - sizeof(uint32_t), &each);
-	while (db_each_next(&each)) {
-		const uintptr_t gap = (uintptr_t)each.value.data - ((uintptr_t)run.data + run.len);
-
-		if (run.len && gap <= PREFETCH_GAP) {
-			run.len += gap + each.value.len;
-		} else {
-			was_cold |= segment_prefetch_run(run);
-			run = each.value;
-		}
-	}
-	db_each_close(&each);
-	return segment_prefetch_run(run) || was_cold;
 }
 
 void segment_prefetch_rows(struct db_txn *txn, const struct gallery_record *gallery,

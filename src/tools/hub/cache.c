@@ -4,7 +4,6 @@
  */
 #include <glob.h>
 #include <openssl/evp.h>
-#include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -16,37 +15,6 @@
 #include "face/pack/pack.h"
 #include "session.h"
 
-/* Writes an empty path if the result is too long. */
-static char *cache_join(char out[PATH_MAX], const char *dir, const char *name)
-{
-	if (snprintf(out, PATH_MAX, "%s/%s", dir, name) >= PATH_MAX)
-		*out = '\0';
-	return out;
-}
-
-/* Programs that set up a machine often run without HOME. */
-static const char *cache_root(char out[PATH_MAX])
-{
-	const char *home = hub_getenv("HOME");
-	const struct passwd *user = home ? NULL : getpwuid(geteuid());
-
-	return hub_getenv("XDG_CACHE_HOME")
-		       ?: cache_join(out,
-				     home
-					     ?: user ? user->pw_dir
-						     : "/nonexistent",
-				     ".cache");
-}
-
-char *hub_cache_of_tools(char out[PATH_MAX], const char *name)
-{
-	char root[PATH_MAX], dir[PATH_MAX];
-
-	return cache_join(out,
-			  hub_getenv("HF_HOME") ?: cache_join(dir, cache_root(root), "huggingface"),
-			  name);
-}
-
 /* A file in the cache is named by the SHA-256 of its key. */
 static char *cache_path(char out[PATH_MAX], const char *key)
 {
@@ -57,7 +25,7 @@ static char *cache_path(char out[PATH_MAX], const char *key)
 	if (!EVP_Digest(key, strlen(key), sum, NULL, EVP_sha256(), NULL))
 		return out;
 	bytes_to_hex(sum, sizeof(sum), name);
-	return cache_join(out, cache_join(dir, cache_root(root), "biomatch"), name);
+	return hub_cache_join(out, hub_cache_join(dir, hub_cache_root(root), "biomatch"), name);
 }
 
 static char *cache_locate_file(const struct hub *hub)
@@ -169,7 +137,7 @@ static void cache_follow_reference(const char *repository, struct hub_file *file
 	uint8_t *text;
 	size_t len;
 
-	cache_join(path, cache_join(refs, repository, "refs"), file->revision);
+	hub_cache_join(path, hub_cache_join(refs, repository, "refs"), file->revision);
 	if (file_read(path, sizeof(file->revision), &text, &len))
 		return;
 	text[strcspn((char *)text, "\n")] = '\0';
@@ -188,7 +156,8 @@ static bool cache_choose(const char *snapshot, struct hub_file *file)
 		if (strchr("*?[{},\\", *from))
 			*to++ = '\\';
 	}
-	chosen = !glob(cache_join(pattern, plain, "{,*/,*/*/}*.onnx"), GLOB_BRACE, NULL, &found) &&
+	chosen = !glob(hub_cache_join(pattern, plain, "{,*/,*/*/}*.onnx"), GLOB_BRACE, NULL,
+		       &found) &&
 		 found.gl_pathc == 1;
 	if (chosen)
 		snprintf(file->name, sizeof(file->name), "%s",
@@ -208,11 +177,11 @@ static bool cache_find_of_tools(struct hub_file *file)
 
 	snprintf(name, sizeof(name), "models--%.*s--%s", owner, file->repository,
 		 basename(file->repository));
-	cache_join(repository, root ?: hub_cache_of_tools(dir, "hub"), name);
+	hub_cache_join(repository, root ?: hub_cache_of_tools(dir, "hub"), name);
 	cache_follow_reference(repository, file);
-	cache_join(snapshot, cache_join(dir, repository, "snapshots"), file->revision);
+	hub_cache_join(snapshot, hub_cache_join(dir, repository, "snapshots"), file->revision);
 	if ((!*file->name && !cache_choose(snapshot, file)) ||
-	    !realpath(cache_join(file->path, snapshot, file->name), name))
+	    !realpath(hub_cache_join(file->path, snapshot, file->name), name))
 		return false;
 	if (strlen(basename(name)) == HUB_SHA256_LEN - 1)
 		(void)hub_copy(basename(name), HUB_HEX, expected, sizeof(expected));

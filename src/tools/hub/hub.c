@@ -3,7 +3,6 @@
  * resumed later continues the same file.
  */
 #include <fnmatch.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -12,69 +11,6 @@
 
 #define HUB_DEFAULT "https://huggingface.co"
 #define HUB_WORD    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-+"
-
-int hub_fail(const struct hub *hub, int error, const char *format, ...)
-{
-	va_list args;
-
-	va_start(args, format);
-	vsnprintf(hub->message, HUB_MESSAGE_LEN, format, args);
-	va_end(args);
-	return error;
-}
-
-void hub_note(const struct hub *hub, const char *format, ...)
-{
-	va_list args;
-
-	if (hub->options->quiet)
-		return;
-	va_start(args, format);
-	vfprintf(stderr, format, args);
-	va_end(args);
-	fputc('\n', stderr);
-}
-
-const char *hub_getenv(const char *name)
-{
-	const char *value = getenv(name);
-
-	return value && *value ? value : NULL;
-}
-
-bool hub_is_set(const char *variable)
-{
-	const char *value = hub_getenv(variable) ?: "";
-
-	return !strcmp(value, "1") || !strcasecmp(value, "on") || !strcasecmp(value, "yes") ||
-	       !strcasecmp(value, "true");
-}
-
-bool hub_copy(const char *text, const char *allowed, char *to, size_t size)
-{
-	if (!text || !*text || text[strspn(text, allowed)] || strlen(text) >= size)
-		return false;
-	memcpy(to, text, strlen(text) + 1);
-	return true;
-}
-
-bool hub_is_name(const char *text)
-{
-	for (const unsigned char *at = (const unsigned char *)text; *at; at++) {
-		/* U+0080 to U+009F control a terminal, too. */
-		if (*at < ' ' || *at == 0x7f || (*at == 0xc2 && at[1] < 0xa0))
-			return false;
-	}
-	for (;; text++) {
-		const size_t len = strcspn(text, "/");
-
-		if (len <= 2 && strspn(text, ".") == len)
-			return false;
-		text += len;
-		if (!*text)
-			return true;
-	}
-}
 
 static const char *hub_text(const json_t *object, const char *key)
 {

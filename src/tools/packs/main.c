@@ -1,7 +1,6 @@
 /* biomatch-packs [--json] [--default] [--source=PATH] [--into=DIR] [NAME]: see `biomatch packs`. */
 #include <getopt.h>
 #include <jansson.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,40 +17,6 @@
 /* An installation that has another pack to use waits this long for a busy hub. */
 #define PACKS_PATIENCE_S 10
 
-bool packs_quiet;
-static bool packs_json;
-
-static bool packs_print_json(json_t *object)
-{
-	const bool printed =
-		object && !json_dumpf(object, stdout, JSON_INDENT(2)) && putchar('\n') != EOF;
-
-	json_decref(object);
-	return printed;
-}
-
-int packs_fail(int error, const char *format, ...)
-{
-	char message[2 * HUB_MESSAGE_LEN];
-	va_list args;
-
-	if (packs_quiet)
-		return error;
-	va_start(args, format);
-	vsnprintf(message, sizeof(message), format, args);
-	va_end(args);
-	if (!packs_json || !packs_print_json(json_pack("{s:{s:s}}", "error", "message", message)))
-		fprintf(stderr, "biomatch packs: %s\n", message);
-	return error;
-}
-
-char *packs_join(char out[PATH_MAX], const char *dir, const char *name)
-{
-	if (snprintf(out, PATH_MAX, "%s/%s", dir, name) >= PATH_MAX)
-		*out = '\0';
-	return out;
-}
-
 /* Prints the pack's directory alone, for the configuration or a script. */
 static int packs_report(const struct known *known, const char *name, const char *dir)
 {
@@ -65,7 +30,7 @@ static int packs_report(const struct known *known, const char *name, const char 
 	return 0;
 }
 
-static int packs_fetch(const struct known *known, const struct install_options *o)
+static int packs_install_named(const struct known *known, const struct install_options *o)
 {
 	const struct yaml_value *pack = known_find(known->packs, o->name);
 
@@ -150,7 +115,7 @@ int main(int argc, char **argv)
 	if (is_default)
 		status = packs_fetch_default(&known, &options);
 	else if (options.name)
-		status = packs_fetch(&known, &options);
+		status = packs_install_named(&known, &options);
 	else
 		status = known_list(&known, options.into, packs_json) ? PACKS_EXIT_LOCAL : 0;
 	known_close(&known);

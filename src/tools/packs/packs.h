@@ -7,6 +7,7 @@
 #ifndef TOOLS_PACKS_PACKS_H
 #define TOOLS_PACKS_PACKS_H
 
+#include <jansson.h>
 #include <limits.h>
 #include <stdbool.h>
 
@@ -16,8 +17,10 @@
 #define PACKS_MAX_MODELS (3 + PACK_MAX_LIVENESS)
 #define PACKS_MAX_BYTES  (1u << 30)
 
-extern bool packs_quiet;
+extern bool packs_quiet, packs_json;
 
+/* Prints the object and releases it. */
+bool packs_print_json(json_t *object);
 int packs_fail(int error, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Writes an empty path if the result is too long. */
 char *packs_join(char out[PATH_MAX], const char *dir, const char *name);

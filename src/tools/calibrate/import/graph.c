@@ -313,3 +313,33 @@ bool graph_is_scalar(const struct graph_value *value, float *out)
 	*out = graph_element(value->constant, 0);
 	return true;
 }
+
+struct graph_value *graph_emit(struct graph *g, const char *op, struct graph_value *a,
+			       struct graph_value *b)
+{
+	struct graph_node *node = graph_node_new(g, op, b ? 2 : 1, 1);
+
+	node->in[0] = a;
+	if (b)
+		node->in[1] = b;
+	node->out[0] = graph_value_new(g);
+	g->lower(g, node);
+	return graph_resolve(node->out[0]);
+}
+
+struct graph_node *graph_new_clip(struct graph *g, struct graph_value *in, float low, float high)
+{
+	const bool has_inputs = g->opset >= 11;
+	struct graph_node *node = graph_node_new(g, "Clip", has_inputs ? 3 : 1, 1);
+
+	node->in[0] = in;
+	node->out[0] = graph_value_new(g);
+	if (has_inputs) {
+		node->in[1] = graph_scalar(g, low);
+		node->in[2] = graph_scalar(g, high);
+	} else {
+		graph_set(g, node, "min", GRAPH_A_FLOAT)->f = low;
+		graph_set(g, node, "max", GRAPH_A_FLOAT)->f = high;
+	}
+	return node;
+}

@@ -99,6 +99,9 @@ struct graph_node {
 };
 
 struct graph {
+	/* lower_node, for the replacements that it calls: they make nodes which are lowered in
+	 * turn. */
+	void (*lower)(struct graph *g, struct graph_node *node);
 	struct arena arena;
 	const struct import_source *source;
 	struct import_result *result;
@@ -197,10 +200,10 @@ void ends_choose_output(struct graph *g);
 /* lower.c: appends what replaces the node: nothing, the node itself, or simpler ones. */
 void lower_node(struct graph *g, struct graph_node *node);
 /* Lowers a new node of one or two inputs, and returns its result. */
-struct graph_value *lower_emit(struct graph *g, const char *op, struct graph_value *a,
+struct graph_value *graph_emit(struct graph *g, const char *op, struct graph_value *a,
 			       struct graph_value *b);
 /* Returns a new Clip that is not yet lowered. */
-struct graph_node *lower_new_clip(struct graph *g, struct graph_value *in, float low, float high);
+struct graph_node *graph_new_clip(struct graph *g, struct graph_value *in, float low, float high);
 /* fold.c: returns the result of a node whose inputs are constant, or NULL. */
 struct graph_tensor *fold_node(struct graph *g, const struct graph_node *node);
 /* quantised.c: replaces a quantised operator; returns false for any other. */

@@ -139,7 +139,7 @@ static void import_run_passes(struct graph *g)
 
 int import_convert(const struct import_source *source, struct import_result *out)
 {
-	struct graph g = {.source = source, .result = out, .end = &g.nodes};
+	struct graph g = {.lower = lower_node, .source = source, .result = out, .end = &g.nodes};
 
 	memset(out, 0, sizeof(*out));
 	arena_init(&g.arena, source->max_memory);

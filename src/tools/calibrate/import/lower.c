@@ -4,36 +4,6 @@
 
 #include "graph.h"
 
-struct graph_value *lower_emit(struct graph *g, const char *op, struct graph_value *a,
-			       struct graph_value *b)
-{
-	struct graph_node *node = graph_node_new(g, op, b ? 2 : 1, 1);
-
-	node->in[0] = a;
-	if (b)
-		node->in[1] = b;
-	node->out[0] = graph_value_new(g);
-	lower_node(g, node);
-	return graph_resolve(node->out[0]);
-}
-
-struct graph_node *lower_new_clip(struct graph *g, struct graph_value *in, float low, float high)
-{
-	const bool has_inputs = g->opset >= 11;
-	struct graph_node *node = graph_node_new(g, "Clip", has_inputs ? 3 : 1, 1);
-
-	node->in[0] = in;
-	node->out[0] = graph_value_new(g);
-	if (has_inputs) {
-		node->in[1] = graph_scalar(g, low);
-		node->in[2] = graph_scalar(g, high);
-	} else {
-		graph_set(g, node, "min", GRAPH_A_FLOAT)->f = low;
-		graph_set(g, node, "max", GRAPH_A_FLOAT)->f = high;
-	}
-	return node;
-}
-
 /* Max or Min of a tensor and one number. */
 static struct graph_value *lower_limit(struct graph *g, const struct graph_node *node)
 {
@@ -46,7 +16,7 @@ static struct graph_value *lower_limit(struct graph *g, const struct graph_node 
 		if (!node->in[0] || !node->in[1] || node->in[!i]->is_integer ||
 		    !graph_is_scalar(node->in[i], &limit))
 			continue;
-		clip = lower_new_clip(g, node->in[!i], is_max ? limit : -FLT_MAX,
+		clip = graph_new_clip(g, node->in[!i], is_max ? limit : -FLT_MAX,
 				      is_max ? FLT_MAX : limit);
 		clip->name = node->name;
 		lower_node(g, clip);
@@ -60,7 +30,7 @@ static struct graph_value *lower_sum(struct graph *g, const struct graph_node *n
 	struct graph_value *sum = node->in[0];
 
 	for (unsigned i = 1; i < node->n_in; i++)
-		sum = lower_emit(g, "Add", sum, node->in[i]);
+		sum = graph_emit(g, "Add", sum, node->in[i]);
 	return sum;
 }
 
@@ -113,9 +83,9 @@ static struct graph_value *lower_replace(struct graph *g, struct graph_node *nod
 	if (graph_is(node, "Transpose"))
 		return lower_transpose(node);
 	if (graph_is(node, "Reciprocal"))
-		return lower_emit(g, "Div", graph_scalar(g, 1), in);
+		return graph_emit(g, "Div", graph_scalar(g, 1), in);
 	if (graph_is(node, "Neg") && !in->is_integer)
-		return lower_emit(g, "Mul", in, graph_scalar(g, -1));
+		return graph_emit(g, "Mul", in, graph_scalar(g, -1));
 	if (graph_is(node, "Max Min"))
 		return lower_limit(g, node);
 	if (graph_is(node, "Sum"))

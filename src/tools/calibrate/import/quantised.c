@@ -146,7 +146,7 @@ static struct graph_value *quantised_read(struct graph *g, const struct graph_no
 		return in;
 	if (zero && !graph_is_scalar(zero, &number))
 		return NULL;
-	return lower_emit(g, "Mul", lower_emit(g, "Sub", in, graph_scalar(g, number)),
+	return graph_emit(g, "Mul", graph_emit(g, "Sub", in, graph_scalar(g, number)),
 			  node->in[input + 1]);
 }
 
@@ -170,9 +170,9 @@ static struct graph_value *quantised_write(struct graph *g, const struct graph_n
 		return NULL;
 	scale = graph_element(grid.scale, 0);
 	zero = grid.zero ? graph_element(grid.zero, 0) : 0;
-	clip = lower_new_clip(g, value, (low - zero) * scale, (high - zero) * scale);
+	clip = graph_new_clip(g, value, (low - zero) * scale, (high - zero) * scale);
 	clip->saturates = true;
-	lower_node(g, clip);
+	g->lower(g, clip);
 	return clip->out[0];
 }
 
@@ -195,7 +195,7 @@ static struct graph_value *quantised_read_bias(struct graph *g, const struct gra
 					       const struct graph_tensor *bias)
 {
 	const struct quantised_grid grid = {
-		.scale = lower_emit(g, "Mul", node->in[1], node->in[4])->constant, .axis = -1};
+		.scale = graph_emit(g, "Mul", node->in[1], node->in[4])->constant, .axis = -1};
 
 	return bias && grid.scale ? quantised_convert(g, bias, &grid, GRAPH_FLOAT) : NULL;
 }
@@ -218,7 +218,7 @@ static struct graph_value *quantised_replace_operator(struct graph *g,
 		if (!plain->in[i] || g->error)
 			return NULL;
 	}
-	lower_node(g, plain);
+	g->lower(g, plain);
 	if (!graph_operand(node, op->scale))
 		return plain->out[0];
 	return quantised_write(g, node, graph_resolve(plain->out[0]), op->scale);
@@ -237,7 +237,7 @@ static struct graph_value *quantised_replace_concat(struct graph *g, const struc
 		if (!plain->in[i])
 			return NULL;
 	}
-	lower_node(g, plain);
+	g->lower(g, plain);
 	return quantised_write(g, node, plain->out[0], 0);
 }
 
@@ -270,7 +270,7 @@ static struct graph_value *quantised_replace_integer(struct graph *g, const stru
 			       : node->in[1];
 	if (!plain->in[1])
 		return NULL;
-	lower_node(g, plain);
+	g->lower(g, plain);
 	return plain->out[0];
 }
 

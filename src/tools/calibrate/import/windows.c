@@ -133,7 +133,7 @@ static struct graph_value *windows_add_zeros(struct graph *g, struct graph_value
 	}
 	graph_set(g, concat, "axis", GRAPH_A_INT)->i = axis;
 	concat->out[0] = graph_value_new(g);
-	lower_node(g, concat);
+	g->lower(g, concat);
 	return concat->out[0];
 }
 

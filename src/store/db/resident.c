@@ -1,0 +1,44 @@
+/* Which pages of the map are in memory, and hints to read them. */
+#include <errno.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "db.h"
+
+/* The pages that bytes in the map are on. */
+static struct bytes pages_of(struct bytes part)
+{
+	size_t page = (size_t)sysconf(_SC_PAGESIZE);
+	size_t before = (uintptr_t)part.data % page;
+
+	return (struct bytes){part.data - before, (before + part.len + page - 1) / page * page};
+}
+
+bool db_is_resident(struct bytes part)
+{
+	struct bytes pages = pages_of(part);
+	size_t page = (size_t)sysconf(_SC_PAGESIZE), step = 1024;
+	unsigned char there[1024];
+
+	for (size_t at = 0; at < pages.len; at += step * page) {
+		size_t len = pages.len - at < step * page ? pages.len - at : step * page;
+
+		if (mincore((void *)(uintptr_t)(pages.data + at), len, there))
+			return true;
+		for (size_t i = 0; i < len / page; i++) {
+			if (!(there[i] & 1))
+				return false;
+		}
+	}
+	return true;
+}
+
+void db_prefetch(struct bytes part)
+{
+	struct bytes pages = pages_of(part);
+
+	/* Where the hint is refused the bytes are read when they are looked at. */
+	if (madvise((void *)(uintptr_t)pages.data, pages.len, MADV_WILLNEED))
+		log_debug("prefetch_failed", "error=%s", strerror(errno));
+}
