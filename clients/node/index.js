@@ -19,7 +19,7 @@ const OPTIONS = {
 };
 
 const api = grpc.loadPackageDefinition(loader.loadSync(
-  ['matching', 'enrolment', 'analysis', 'admin', 'policy', 'case', 'lane'].map((name) => `biomatch/v1/${name}_service.proto`)
+  ['matching', 'enrolment', 'analysis', 'admin', 'policy', 'case', 'lane', 'officer'].map((name) => `biomatch/v1/${name}_service.proto`)
     .concat('grpc/health/v1/health.proto', 'google/rpc/status.proto', 'google/rpc/error_details.proto'),
   { includeDirs: [path.join(__dirname, 'proto')], keepCase: true, enums: String, longs: String, defaults: true }));
 const SERVICES = ['MatchingService', 'EnrolmentService', 'AnalysisService', 'AdminService', 'PolicyService', 'CaseService', 'LaneService',

@@ -217,7 +217,7 @@ class Upkeep(Table):
             self.model.second_model = "staged"
 
     def await_templates(self, at_least):
-        wait_for(lambda: self.pair.leader.call("GetModels").staged.references >= at_least, "templates of the second model")
+        wait_for(lambda: self.site().call("GetModels").staged.references >= at_least, "templates of the second model")
 
     def cut_over(self):
         """A daemon needs a moment to load the second model. A subject of another gallery shows when it has."""
