@@ -86,9 +86,13 @@ export class Client {
   ListPolicies: Call;
   ListCases: Call;
   GetCase: Call;
+  GetCasePicture: Call;
   ClaimCase: Call;
   DecideCase: Call;
   SetLookAlikes: Call;
+  GetOfficer: Call;
+  BeginSignIn: Call;
+  FinishSignIn: Call;
   Expect: Call;
   ListExpected: Call;
   /** Sends frames and yields every response as it comes. It is not repeated after an error. */
