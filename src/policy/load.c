@@ -361,16 +361,18 @@ int policy_parse(struct bytes text, const struct pack *pack, struct policy **out
 int policy_check_purpose(const struct policy *policy, size_t index, const struct pack *pack,
 			 char message[POLICY_MESSAGE_LEN])
 {
-	const struct yaml_value *map =
-		policy_find_key(yaml_tree_root(policy->tree), "purposes")->first;
+	const struct yaml_value *list = policy_find_key(yaml_tree_root(policy->tree), "purposes");
+	const struct yaml_value *map = list ? list->first : NULL;
 	/* The purpose is read again, into an arena of its own: the policy stays immutable. */
 	struct policy scratch = *policy;
 	struct policy_loader l = {.policy = &scratch, .pack = pack, .message = message};
 	struct policy_purpose purpose;
 	int error;
 
-	for (; index; index--)
+	for (; map && index; index--)
 		map = map->next;
+	if (!map)
+		return BM_EINVAL;
 	snprintf(message, POLICY_MESSAGE_LEN, "policy: %s", bm_error_text(BM_ENOMEM));
 	arena_init(&scratch.arena, MAX_MEMORY);
 	error = load_purpose(&l, map, &purpose);

@@ -156,7 +156,7 @@ static int duplicates_search_together(struct service_call *call, struct gallery_
 				      struct arena *arena)
 {
 	const struct gallery_crew crew = {search_share, call->service->scan};
-	struct gallery_search searches[GALLERY_MAX_SEARCHES], *list[GALLERY_MAX_SEARCHES];
+	struct gallery_search searches[GALLERY_MAX_SEARCHES], *list[GALLERY_MAX_SEARCHES] = {0};
 	struct duplicates *all = call->state;
 	int error = 0;
 
