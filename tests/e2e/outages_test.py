@@ -143,7 +143,7 @@ CASES = (
     Case("An endpoint's certificate ends soon", Machine.connect_kiosk,
          "", ("BiomatchEndpointCertificateExpires (site hall, class kiosk)",),
          "`biomatch renew` for it, and a new connection", Machine.renew_kiosk),
-    Case("The server's certificate ends within three weeks", lambda m: m.go(340 * DAY),
+    Case("The server's certificate ends within three weeks", lambda m: m.go(325 * DAY),
          "", ("BiomatchCertificateExpires (certificate server)",), "`biomatch renew`", Machine.renew),
     Case("The server's certificate has ended", lambda m: m.go(366 * DAY),
          "TLS", ("CERTIFICATE_EXPIRED", "BiomatchCertificateExpired (certificate server)"), "`biomatch renew`", Machine.renew),

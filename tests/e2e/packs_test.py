@@ -193,9 +193,10 @@ class PacksTest(unittest.TestCase):
     def test_a_service_moves_to_sface(self):
         """The steps of docs/models.md."""
         self.init("--pack=faceplugin")
-        for name, place in (("counter", "airport/arrival-counter/1"), ("gate", "airport/echannel-departure/1"),
-                            ("wong", "head-office/admin/2")):
+        for name, place in (("counter", "airport/arrival-counter/1"), ("gate", "airport/echannel-departure/1")):
             self.biomatch("cert", "endpoint", "pki/ca", "pki/" + name, "biomatch://example/" + place)
+        for number, name in enumerate(("chan", "wong"), 2):
+            self.biomatch("cert", "endpoint", "pki/ca", "pki/" + name, "biomatch://example/head-office/admin/%d" % number, "--officer=" + name)
         self.start()
         self.ask("admin", "gallery", "create", "arrivals", "--purpose=administration")
         self.ask("counter", "enrol", "arrivals", "ada", PEOPLE + "/ada/01.jpg", "--purpose=border-arrival")
@@ -206,8 +207,8 @@ class PacksTest(unittest.TestCase):
         self.start()
         self.model("stage")
         wait_for(lambda: self.verify() == "faceplugin/0.0.1" and self.model("status")["staged"].get("references"), "a template of SFace")
-        self.model("cut-over", "sface/1.0.0", "100", "--officer=Chan Tai Man")
-        self.model("cut-over", "sface/1.0.0", "100", "--officer=Wong Siu Ming", endpoint="wong")
+        self.model("cut-over", "sface/1.0.0", "100", endpoint="chan")
+        self.model("cut-over", "sface/1.0.0", "100", endpoint="wong")
         wait_for(lambda: self.verify() == "sface/1.0.0", "SFace to decide")
         self.model("drop", "faceplugin/0.0.1")
         self.assertEqual(self.daemon.stop(), 0)
