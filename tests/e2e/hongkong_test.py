@@ -492,7 +492,7 @@ class EstateTest(unittest.TestCase):
         classes = collections.Counter()
         for _, kind, count in self.groups:
             classes[kind] += int(count)
-        self.assertEqual((classes.pop("admin"), classes.pop("standby"), classes.pop("auditor")), (4, 2, 2))
+        self.assertEqual([classes.pop(kind) for kind in ("admin", "standby", "auditor", "officer")], [4, 2, 2, 500])
         self.assertEqual(classes, {
             "echannel-departure": 376, "arrival-counter": 495, "registration-kiosk": 22, "vehicle-echannel": 124,
             "id-registration-counter": 320, "id-collection-kiosk": 25, "passport-application-kiosk": 33})
@@ -503,7 +503,7 @@ class EstateTest(unittest.TestCase):
         with open(ENDPOINTS, encoding="utf-8") as file:
             table = {(re.sub("[^a-z0-9]+", "-", row["site"].lower()), row["endpoint_class"], row["count"])
                      for row in csv.DictReader(file) if row["count"] != "0"}
-        self.assertEqual({group for group in self.groups if group[1] not in ("admin", "auditor", "standby")}, table)
+        self.assertEqual({group for group in self.groups if group[1] not in ("admin", "auditor", "standby", "officer")}, table)
 
 
 if __name__ == "__main__":

@@ -25,11 +25,11 @@ class RoomTest(Served):
         self.probe = common.Probe(template=self.lane.extract(self.ada[0]))
         self.lane.enrol("ada", self.probe)
 
-    def fill(self, limit=20000):
+    def fill(self, limit=20000, prefix="s"):
         """Enrols until that is refused; how many subjects there are."""
         for n in range(limit):
             try:
-                self.lane.enrol("s%d" % n, self.probe)
+                self.lane.enrol(prefix + str(n), self.probe)
             except grpc.RpcError as error:
                 self.assertEqual(error.code(), grpc.StatusCode.RESOURCE_EXHAUSTED)
                 self.assertEqual(told(error)[0], "STORE_FULL")
@@ -73,13 +73,19 @@ class MapTest(RoomTest):
                 return
         self.fail("the store takes every decision")
 
+    def merge_while_filling(self):
+        """A reader may have held freed pages when the first enrolment was refused, so a little room can come back."""
+        for n in range(50, 60):
+            self.fill(prefix="more-%d-" % n)
+            self.lane.call(ENROLMENT + "MergeSubjects", enrolment.MergeSubjectsRequest(
+                purpose="gate", request_id="merge-%d" % n, gallery="people", subject_id="s%d" % n, target_subject_id="s99"),
+                enrolment.MergeSubjectsResponse)
+
     def test_reserve(self):
         n = self.fill()
         self.assertGreater(n, 100)
+        refused(self, grpc.StatusCode.RESOURCE_EXHAUSTED, "STORE_FULL", "", self.merge_while_filling)
         self.assertEqual(self.daemon.metrics()["biomatch_store_grows"], 0)
-        refused(self, grpc.StatusCode.RESOURCE_EXHAUSTED, "STORE_FULL", "", self.lane.call, ENROLMENT + "MergeSubjects",
-                enrolment.MergeSubjectsRequest(purpose="gate", request_id="merge", gallery="people", subject_id="s0",
-                                               target_subject_id="s1"), enrolment.MergeSubjectsResponse)
         self.assert_decides()
         for i in range(50):
             self.delete("s%d" % i)

@@ -821,7 +821,7 @@ static void test_feature_behind(void **state)
 	struct job job;
 
 	assert_int_equal(job_run(&f->a, &job, GALLERY_PUT, "ada", 1), 0);
-	postgres_run(f->database, "UPDATE biomatch.meta SET feature = feature + 1");
+	postgres_run(f->database, "UPDATE biomatch.meta SET feature = feature + 100");
 	test_store_init(&late.store, 64 << 20);
 	options.keys = late.store.keys;
 	assert_int_equal(sharedlog_open(&options, &log), 0);
@@ -832,7 +832,7 @@ static void test_feature_behind(void **state)
 	assert_int_equal(writer_may_read(late.writer), BM_ELOGSTALE);
 	assert_int_equal(writer_submit(late.writer, &job.job), BM_ELOG);
 	/* As if it had been upgraded. */
-	postgres_run(f->database, "UPDATE biomatch.meta SET feature = feature - 1");
+	postgres_run(f->database, "UPDATE biomatch.meta SET feature = feature - 100");
 	while (writer_may_read(late.writer))
 		usleep(10000);
 	assert_int_equal(subjects_of(&late), 1);
