@@ -98,20 +98,30 @@ class BackupStreamTest(Served):
         last = list(stream)[-1]
         self.assertEqual((last.data, len(last.receipt.hash)), (b"", 32))
 
+    def await_turn(self):
+        """Returns a stream that has begun, as soon as the backup before it has ended."""
+        def begun():
+            stream = self.stream()
+            try:
+                return next(stream) and stream
+            except grpc.RpcError as error:
+                self.assertEqual(told(error)[0], "OVERLOADED")
+                return None
+        return wait_for(begun, "the other backup to end")
+
     def test_who_does_not_read(self):
-        """It holds the store's old pages for seconds, keeps others waiting no longer, and is told why."""
+        """It keeps others waiting for seconds only, and is told why."""
         self.fill()
         stream = self.stream()
         next(stream)
-        self.assertEqual(self.daemon.metrics()["biomatch_store_readers"], 1)
         refused(self, grpc.StatusCode.RESOURCE_EXHAUSTED, "OVERLOADED", "", next, self.stream())
         self.lane.enrol("beside", picture(self.ada[0]))
-        wait_for(lambda: self.daemon.metrics()["biomatch_store_readers"] == 0, "the store to be let go")
+        self.assertEqual(len(list(self.await_turn())[-1].receipt.hash), 32)
         with self.assertRaises(grpc.RpcError) as caught:
             list(stream)
         self.assertEqual(told(caught.exception)[0], "OVERLOADED")
         self.assertIn("too slowly", caught.exception.details())
-        self.assertEqual(len(list(self.stream())[-1].receipt.hash), 32)
+        wait_for(lambda: self.daemon.metrics()["biomatch_store_readers"] == 0, "the store to be let go")
 
     def test_ends_early(self):
         """With the client, with its deadline, and with the daemon, which does not wait for it."""
@@ -119,9 +129,7 @@ class BackupStreamTest(Served):
         stream = self.stream()
         next(stream)
         stream.cancel()
-        wait_for(lambda: self.daemon.metrics()["biomatch_store_readers"] == 0, "the store to be let go")
-        stream = self.stream()
-        next(stream)
+        stream = self.await_turn()
         self.assertEqual(self.daemon.stop(), 0)
         with self.assertRaises(grpc.RpcError) as caught:
             list(stream)

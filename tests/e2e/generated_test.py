@@ -31,7 +31,7 @@ class GeneratedTest(unittest.TestCase):
             ("src/base/conf/options", "0.0.0.0:8443", "0.0.0.0:9443", ["docs/man/biomatchd.yaml.5", "config/biomatchd.yaml"]),
             ("src/gateway/osia/options", "0.0.0.0:8446", "0.0.0.0:9446", ["docs/man/biomatch-osia.8", "config/osia.yaml"]),
             ("src/policy/purpose", "36525d", "36524d", ["config/policy.yaml"]),
-            ("src/policy/operations", "approve_policy", "accept_policy", ["config/policy.yaml"]),
+            ("src/policy/operations", "read_policy", "view_policy", ["config/policy.yaml"]),
             ("src/daemon/metrics", "Calls in progress", "Calls under way", ["docs/man/biomatchd.8"]),
             ("src/watch/alerts/rules", "0.85", "0.8125", ["config/prometheus/biomatchd.rules.yml"]),
         )
