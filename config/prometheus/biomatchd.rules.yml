@@ -178,7 +178,7 @@ groups:
 
       - alert: BiomatchBackupOld
         expr: biomatch_backup_age_seconds > 129600
-        for: 1h
+        for: 60m
         labels: {severity: warning}
         annotations:
           summary: "The store has no good backup from the last 36 hours."

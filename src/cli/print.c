@@ -148,9 +148,11 @@ void table_print(struct table *table)
 {
 	size_t widths[TABLE_COLUMNS_MAX] = {0};
 
-	for (size_t column = 0; table && column < table->columns; column++)
+	if (!table || !table->columns)
+		return;
+	for (size_t column = 0; column < table->columns; column++)
 		widths[column] = print_column_width(table, column);
-	for (size_t i = 0; table && i < table->cells; i++) {
+	for (size_t i = 0; i < table->cells; i++) {
 		size_t column = i % table->columns;
 		bool last = column + 1 == table->columns;
 		size_t pad = last ? 0 : widths[column] - print_text_width(table->cell[i]) + 2;

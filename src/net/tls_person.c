@@ -28,8 +28,11 @@ static bool person_copy_field(const X509_NAME *subject, const char *field, char 
 
 void tls_read_person(const SSL *ssl, const struct net_options *options, struct net_peer *peer)
 {
-	const X509_NAME *subject = X509_get_subject_name(SSL_get0_peer_certificate(ssl));
+	const X509_NAME *subject;
 
-	if (options->title_field && person_copy_field(subject, options->title_field, peer->title))
+	if (!options->title_field)
+		return;
+	subject = X509_get_subject_name(SSL_get0_peer_certificate(ssl));
+	if (person_copy_field(subject, options->title_field, peer->title))
 		person_copy_field(subject, options->person_field, peer->person);
 }

@@ -104,22 +104,6 @@ static bool may_hold_key(BIO *file)
 	return may;
 }
 
-int SSL_CTX_use_PrivateKey_file(SSL_CTX *tls, const char *path, int type)
-{
-	static int (*use)(SSL_CTX *, const char *, int);
-	BIO *file;
-	bool may;
-
-	if (!use)
-		use = (int (*)(SSL_CTX *, const char *, int))dlsym(RTLD_NEXT, __func__);
-	if (path != hostile.path)
-		return SSL_CTX_use_PrivateKey(tls, ca.key);
-	file = BIO_new_file(path, "r");
-	may = file && may_hold_key(file);
-	BIO_free(file);
-	return may ? use(tls, path, type) : 0;
-}
-
 EVP_PKEY *PEM_read_bio_PUBKEY(BIO *file, EVP_PKEY **key, pem_password_cb *password, void *ctx)
 {
 	static EVP_PKEY *(*get)(BIO *, EVP_PKEY **, pem_password_cb *, void *);
@@ -148,6 +132,8 @@ static void prove(void)
 
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {
+	BIO *key;
+
 	(void)argc;
 	(void)argv;
 	ca.key = EVP_EC_gen("P-256");
@@ -157,6 +143,9 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 	fuzz_file_open(&hostile);
 	certs_write(honest[CERTIFICATE].path, ca.certificate);
 	certs_write(honest[CLIENT_CA].path, ca.certificate);
+	key = BIO_new_file(honest[PRIVATE_KEY].path, "w");
+	REQUIRE(key && PEM_write_bio_PrivateKey(key, ca.key, NULL, NULL, 0, NULL, NULL) == 1);
+	BIO_free(key);
 	server = SSL_CTX_new(TLS_server_method());
 	client = SSL_CTX_new(TLS_client_method());
 	REQUIRE(server && client);

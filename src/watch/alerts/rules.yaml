@@ -193,7 +193,7 @@ BiomatchBackupOld:
   severity: warning
   what: biomatch_backup_age_seconds
   test: above 129600
-  for: 1h
+  for: 60m
 
 BiomatchBackupFailed:
   summary: The last backup has failed.

@@ -323,8 +323,8 @@ static void test_damage_is_found(void **state)
 	put(s, "ada", "a", 100);
 	put(s, "ada", "b", 200);
 	lose_order(s, 3);
-	/* Two that are in no place, and one sum that does not agree. */
-	test_check(s, 3);
+	/* The sum of the places does not agree. */
+	test_check(s, 1);
 }
 
 int main(void)

@@ -269,7 +269,7 @@ static void test_costs(void **state)
 {
 	const char *wanted = getenv("COST_PEOPLE");
 	const unsigned large = wanted ? (unsigned)atoi(wanted) : 81920;
-	uint64_t at_first[KINDS], at_last[KINDS], bytes;
+	uint64_t at_first[KINDS], at_last[KINDS], bytes, whole;
 	unsigned small;
 
 	(void)state;
@@ -281,9 +281,10 @@ static void test_costs(void **state)
 	measure(at_first);
 	bytes = grow(large / 5);
 	small = people;
-	bytes = (grow(large) - bytes) / (people - small);
+	whole = grow(large);
+	bytes = (whole - bytes) / (people - small);
 	printf("%8u people: each further one takes %llu bytes, and the file has %llu for each\n",
-	       people, (unsigned long long)bytes, (unsigned long long)(grow(large) / people));
+	       people, (unsigned long long)bytes, (unsigned long long)(whole / people));
 	measure(at_last);
 	assert_in_range(bytes, 1, 1000);
 	/* Each tree is one level deeper at most. */
