@@ -132,8 +132,6 @@ static void prove(void)
 
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {
-	BIO *key;
-
 	(void)argc;
 	(void)argv;
 	ca.key = EVP_EC_gen("P-256");
@@ -143,9 +141,7 @@ int LLVMFuzzerInitialize(int *argc, char ***argv)
 	fuzz_file_open(&hostile);
 	certs_write(honest[CERTIFICATE].path, ca.certificate);
 	certs_write(honest[CLIENT_CA].path, ca.certificate);
-	key = BIO_new_file(honest[PRIVATE_KEY].path, "w");
-	REQUIRE(key && PEM_write_bio_PrivateKey(key, ca.key, NULL, NULL, 0, NULL, NULL) == 1);
-	BIO_free(key);
+	certs_write_key(honest[PRIVATE_KEY].path, ca.key);
 	server = SSL_CTX_new(TLS_server_method());
 	client = SSL_CTX_new(TLS_client_method());
 	REQUIRE(server && client);
