@@ -42,7 +42,7 @@ struct test_store {
 
 static inline void test_store_path(const struct test_store *s, const char *name, char out[128])
 {
-	snprintf(out, 128, "%s/%s", s->dir, name);
+	snprintf(out, 128, "%.63s/%s", s->dir, name);
 }
 
 static inline void test_store_key(struct test_store *s, const char *name, uint8_t fill)
@@ -165,7 +165,8 @@ static inline void test_store_copy(const struct test_store *s, struct test_store
 
 	*copy = *s;
 	assert_int_equal(tempdir_make(TEMPDIR_MEMORY, copy->dir), 0);
-	snprintf(command, sizeof(command), "cp -r %s/store %s/key %s/", s->dir, s->dir, copy->dir);
+	snprintf(command, sizeof(command), "cp -r %.63s/store %.63s/key %.63s/", s->dir, s->dir,
+		 copy->dir);
 	assert_int_equal(system(command), 0);
 	test_store_path(copy, "key", path);
 	assert_int_equal(keys_open(path, &copy->keys), 0);

@@ -16,10 +16,11 @@ int audit_entry_filter_subject(const struct service_call *call, const char *gall
 			       const char *subject, struct audit_filter *filter)
 {
 	const char *const spellings[] = {subject, call->request.written_subject};
+	const size_t n = spellings[1] && strcmp(spellings[0], spellings[1]) != 0 ? 2 : 1;
 	int error = 0;
 
-	filter->n_pseudonyms = spellings[1] && strcmp(spellings[0], spellings[1]) != 0 ? 2 : 1;
-	for (size_t i = 0; !error && i < filter->n_pseudonyms; i++)
+	filter->n_pseudonyms = n;
+	for (size_t i = 0; !error && i < n; i++)
 		error = audit_pseudonym(call->service->options.keys, gallery, spellings[i], NULL,
 					filter->pseudonyms[i]);
 	return error;

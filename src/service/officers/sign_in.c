@@ -215,10 +215,12 @@ static int sign_in_read_ticket(struct service_call *call, const Biomatch__V1__Si
 	int error = officer_unseal(call, SIGN_IN_TICKET, request->ticket,
 				   &biomatch__v1__sign_in_ticket__descriptor, &message);
 
-	if (error)
-		return error == BM_ENOMEM ? error
-					  : call_fail(call, BM_ESIGNIN, "ticket",
-						      "it is not one of this endpoint");
+	if (error == BM_ENOMEM)
+		return error;
+	if (error) {
+		call_fail(call, BM_ESIGNIN, "ticket", "it is not one of this endpoint");
+		return BM_ESIGNIN;
+	}
 	*out = (const void *)message;
 	if (clock_wall_ms() / 1000 - (*out)->began_s > SIGN_IN_TICKET_S)
 		return call_fail(call, BM_ESIGNIN, "ticket", "it took more than ten minutes");

@@ -447,7 +447,7 @@ int envelope_begin_reading(int in, const struct envelope_key *recipient, struct 
 	(*out)->in = in;
 	error = envelope_key_of_point(curve, header + MAGIC_LEN, &ephemeral);
 	if (!error)
-		error = make_key(ephemeral, recipient, false, (*out)->key);
+		error = ephemeral ? make_key(ephemeral, recipient, false, (*out)->key) : BM_EKEY;
 	envelope_key_close(ephemeral);
 	return error == BM_EKEY ? BM_EBACKUP : error;
 }
