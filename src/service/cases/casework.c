@@ -153,8 +153,10 @@ int case_find(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case 
 int case_prepare(struct service_call *call)
 {
 	const char *request_id = call_text(call, "request_id");
-	int error = call_allow(call, call_text(call, "purpose"), NULL);
+	int error = officer_check_named(call);
 
+	if (!error)
+		error = call_allow(call, call_text(call, "purpose"), NULL);
 	if (!error)
 		error = call_check_text(call, "case_id", call_text(call, "case_id"), 1,
 					CASE_ID_LEN);

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "service/core/items.h"
 #include "service/core/names.h"
+#include "service/core/officer.h"
 #include "service/core/times.h"
 #include "store/gallery/lookalikes.h"
 
@@ -81,6 +82,8 @@ static int set_look_alikes_prepare(struct service_call *call)
 					GALLERY_SUBJECT_MAX);
 	if (!error && !strcmp(request->subject_id, request->other_id))
 		error = call_fail(call, BM_EINVAL, "other_id", "name two different subjects");
+	if (!error)
+		error = officer_check_named(call);
 	if (error)
 		return error;
 	call->request.subjects = (const char *const *)&request->other_id;

@@ -179,6 +179,20 @@ static int officer_deny(struct service_call *call, int error, const char *detail
 	return call_fail(call, call_deny(call, error), NULL, detail);
 }
 
+int officer_check_named(struct service_call *call)
+{
+	const char *name = call_text(call, "officer");
+	const struct policy_purpose *purpose;
+
+	if (!name || *name || *call_text(call, "session") || call->client.person)
+		return 0;
+	if (!policy_decide(call->policy->policy, call->client.uri, call_text(call, "purpose"),
+			   call->rpc->operation, NULL, &purpose) &&
+	    purpose->authenticates_officers)
+		return 0;
+	return call_fail(call, BM_EMISSING, "officer", NULL);
+}
+
 int officer_conclude(struct service_call *call, int error)
 {
 	const char *name, *refusal;

@@ -10,6 +10,8 @@
 /* The longest name of an authenticated officer, and the longest title and id, in bytes. */
 #define OFFICER_TEXT_MAX 255
 
+/* For the prepare stage: refuses a request that has to state a name and does not. */
+int officer_check_named(struct service_call *call) BM_MUST_CHECK;
 /*
  * Follows the prepare stage, which has returned `error`. Sets call->request.officer, also for the
  * entry of a call that was denied. Returns that error, or why the officer is refused.

@@ -354,10 +354,11 @@ struct cut_over {
 static int cut_over_prepare(struct service_call *call)
 {
 	const Biomatch__V1__CutOverModelRequest *request = (const void *)call->request.message;
+	int error = officer_check_named(call);
 
-	if (!request->coverage || request->coverage > 100)
-		return call_fail(call, BM_EINVAL, "coverage", "a share in percent, 1 to 100");
-	return models_prepare(call);
+	if (!error && (!request->coverage || request->coverage > 100))
+		error = call_fail(call, BM_EINVAL, "coverage", "a share in percent, 1 to 100");
+	return error ? error : models_prepare(call);
 }
 
 /* Whether the model could decide: its pack is here, and the policy can be used with it. */

@@ -25,8 +25,10 @@ struct decision {
 static int policy_prepare_change(struct service_call *call, const char *purpose,
 				 const char *request_id)
 {
-	int error = call_allow(call, purpose, NULL);
+	int error = officer_check_named(call);
 
+	if (!error)
+		error = call_allow(call, purpose, NULL);
 	if (!error && !call->service->options.two_persons)
 		error = BM_EPOLICYFILE;
 	return error ? error : call_check_request_id(call, request_id);
