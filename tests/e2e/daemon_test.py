@@ -48,11 +48,12 @@ class DaemonTest(Place):
         self.assertEqual(verdict, self.path("biomatchd.yaml") + ": good")
 
     def test_check_config_runs_every_precision(self):
-        """The first pack does not allow int8, and the log says so."""
+        """faceplugin does not allow int8, and the log says so. sface allows it."""
         for precision in ("int8", "int16", "f32"):
             self.write("biomatchd.yaml", self.configuration().replace("face:\n", "face:\n  precision: %s\n" % precision))
             done = run(BUILD + "/biomatchd", "--check-config", "--config", self.path("biomatchd.yaml"))
-            self.assertEqual((done.returncode, "model_precision_not_allowed" in done.stderr), (0, precision == "int8"), done.stderr)
+            is_refused = precision == "int8" and MODEL.startswith("faceplugin")
+            self.assertEqual((done.returncode, "model_precision_not_allowed" in done.stderr), (0, is_refused), done.stderr)
 
     def test_check_config(self):
         self.assertEqual(self.check(), (0, ""))
