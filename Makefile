@@ -404,7 +404,7 @@ remainders: all ## the same for the thresholds of its morph check
 
 .PHONY: sface accuracy-packs test-sface
 sface: all ## learn the pack sface from the labelled faces in BIOMATCH_DATA
-	tests/accuracy/learn-sface $B $(FACES) centre recognisability overprints rates
+	tests/accuracy/learn-sface $B $(FACES) centre recognisability overprints rates remainders
 
 # The main end-to-end tests, which do not depend on the pack.
 BOTH_PACKS := $(patsubst %,e2e/%_test,service cli daemon ops backup refer references passport)

@@ -357,22 +357,22 @@ crowds:
 
 remainders:
   source: '65 % of the people in one half of Labeled Faces in the Wild'
-  comparisons: 21419783
-  mean: 0.0265
+  comparisons: 21424852
+  mean: 0.0266
   deviation: 0.0888
   points:
-    - {share: 1e-02, score: 0.2298}
-    - {share: 5e-03, score: 0.2519}
-    - {share: 2e-03, score: 0.2787}
-    - {share: 1e-03, score: 0.2975}
-    - {share: 5e-04, score: 0.3149}
-    - {share: 2e-04, score: 0.3372}
-    - {share: 1e-04, score: 0.3529}
-    - {share: 5e-05, score: 0.3680}
-    - {share: 2e-05, score: 0.3875}
-    - {share: 1e-05, score: 0.4011}
-    - {share: 5e-06, score: 0.4125}
-    - {share: 2e-06, score: 0.4304}
+    - {share: 1e-02, score: 0.2314}
+    - {share: 5e-03, score: 0.2537}
+    - {share: 2e-03, score: 0.2807}
+    - {share: 1e-03, score: 0.2993}
+    - {share: 5e-04, score: 0.3169}
+    - {share: 2e-04, score: 0.3393}
+    - {share: 1e-04, score: 0.3546}
+    - {share: 5e-05, score: 0.3699}
+    - {share: 2e-05, score: 0.3890}
+    - {share: 1e-05, score: 0.4019}
+    - {share: 5e-06, score: 0.4142}
+    - {share: 2e-06, score: 0.4345}
 
 # Web photographs of adults in the news: no ageing, no children, no gates. Measure again on pictures of the deployment with
 # `biomatch calibrate` before its rates are promised to anyone.
