@@ -3,26 +3,16 @@
 
 #include "command.h"
 
-/* Sets a text field of the request, where it has one of this name. */
-static void call_set(ProtobufCMessage *request, const char *name, const char *text)
-{
-	const ProtobufCFieldDescriptor *field =
-		protobuf_c_message_descriptor_get_field_by_name(request->descriptor, name);
-
-	if (field)
-		*(const char **)(void *)((char *)request + field->offset) = text;
-}
-
 static int call_fill(const struct cli *cli, ProtobufCMessage *request,
 		     char room[REQUEST_ID_LEN + 1])
 {
 	char *id;
 	int result = cli_request_id(cli, room, &id);
 
-	call_set(request, "request_id", id);
-	call_set(request, "purpose", cli->options.purpose);
+	cli_set_text(request, "request_id", id);
+	cli_set_text(request, "purpose", cli->options.purpose);
 	for (size_t i = 0; cli->call->arguments[i]; i++)
-		call_set(request, cli->call->arguments[i], cli->options.args[i]);
+		cli_set_text(request, cli->call->arguments[i], cli->options.args[i]);
 	return result;
 }
 

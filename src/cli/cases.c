@@ -216,21 +216,13 @@ int run_cases_show(struct cli *cli)
 	return EXIT_DONE;
 }
 
-static int cases_officer(struct cli *cli, char **officer, char id[REQUEST_ID_LEN + 1],
-			 char **request_id)
-{
-	if (cli->options.officer)
-		*officer = cli->options.officer;
-	return cli_request_id(cli, id, request_id);
-}
-
 int run_cases_claim(struct cli *cli)
 {
 	Biomatch__V1__ClaimCaseRequest request = BIOMATCH__V1__CLAIM_CASE_REQUEST__INIT;
 	const Biomatch__V1__ClaimCaseResponse *response;
 	char id[REQUEST_ID_LEN + 1];
 	ProtobufCMessage *reply;
-	int result = cases_officer(cli, &request.officer, id, &request.request_id);
+	int result = cli_request_id(cli, id, &request.request_id);
 
 	request.purpose = (char *)(uintptr_t)cli->options.purpose;
 	request.case_id = cli->options.args[0];
@@ -275,7 +267,7 @@ int run_cases_decide(struct cli *cli)
 			&(struct failure){.message = "FINDING is same, different or undecided; "
 						     "with nobody on file enrol, turned-away or "
 						     "undecided"});
-	result = cases_officer(cli, &request.officer, id, &request.request_id);
+	result = cli_request_id(cli, id, &request.request_id);
 	request.purpose = (char *)(uintptr_t)cli->options.purpose;
 	request.case_id = cli->options.args[0];
 	request.rank = cli->options.rank;
@@ -302,7 +294,7 @@ int run_cases_look_alikes(struct cli *cli)
 	const struct options *o = &cli->options;
 	char id[REQUEST_ID_LEN + 1];
 	ProtobufCMessage *reply;
-	int result = cases_officer(cli, &request.officer, id, &request.request_id);
+	int result = cli_request_id(cli, id, &request.request_id);
 
 	request.purpose = (char *)(uintptr_t)o->purpose;
 	request.gallery = o->args[0];

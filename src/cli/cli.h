@@ -100,6 +100,8 @@ struct method {
 	const ProtobufCMessageDescriptor *reply;
 	bool missing_is_no; /* NOT_FOUND is an answer: EXIT_NO */
 };
+/* Sets a text field of a request, if it has one of this name. */
+void cli_set_text(ProtobufCMessage *request, const char *name, const char *text);
 /* Calls; on failure prints why and gives its exit code, else EXIT_DONE. */
 int cli_call(struct cli *cli, const struct method *method, const ProtobufCMessage *request,
 	     ProtobufCMessage **reply) BM_MUST_CHECK;

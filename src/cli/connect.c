@@ -146,28 +146,39 @@ int cli_fail_status(const struct cli *cli, const struct method *method,
 	return cli_fail(cli, code, &failure);
 }
 
-/* Returns the request, or a copy that has the officer's session; NULL if memory is out. */
-static const ProtobufCMessage *connect_add_session(struct cli *cli, const ProtobufCMessage *request)
+void cli_set_text(ProtobufCMessage *request, const char *name, const char *text)
 {
 	const ProtobufCFieldDescriptor *field =
-		protobuf_c_message_descriptor_get_field_by_name(request->descriptor, "session");
-	char *copy;
+		protobuf_c_message_descriptor_get_field_by_name(request->descriptor, name);
 
-	if (!field || !cli->options.session)
+	if (field)
+		*(const char **)(void *)((char *)request + field->offset) = text;
+}
+
+/* Returns a copy of the request that says who acts, if it has such fields; NULL without memory. */
+static const ProtobufCMessage *connect_add_officer(struct cli *cli, const ProtobufCMessage *request)
+{
+	const struct options *o = &cli->options;
+	ProtobufCMessage *copy;
+
+	if (!o->officer && !o->session)
 		return request;
 	copy = arena_alloc(&cli->arena, request->descriptor->sizeof_message);
 	if (!copy)
 		return NULL;
 	memcpy(copy, request, request->descriptor->sizeof_message);
-	memcpy(copy + field->offset, &cli->options.session, sizeof(cli->options.session));
-	return (const void *)copy;
+	if (o->officer)
+		cli_set_text(copy, "officer", o->officer);
+	if (o->session)
+		cli_set_text(copy, "session", o->session);
+	return copy;
 }
 
 int cli_try(struct cli *cli, const struct method *method, const ProtobufCMessage *request,
 	    ProtobufCMessage **reply, struct biomatch_status *status)
 {
 	int64_t start = clock_monotonic_ns();
-	const ProtobufCMessage *sent = connect_add_session(cli, request);
+	const ProtobufCMessage *sent = connect_add_officer(cli, request);
 	int error;
 
 	if (!sent)

@@ -39,8 +39,6 @@ int run_model_cut_over(struct cli *cli)
 			cli, EXIT_USAGE,
 			&(struct failure){.message = "PERCENT is not a number from 1 to 100"});
 	request.purpose = (char *)(uintptr_t)o->purpose;
-	if (o->officer)
-		request.officer = o->officer;
 	request.model = o->args[0];
 	request.coverage = (uint32_t)percent;
 	result = cli_request_id(cli, id, &request.request_id);

@@ -91,8 +91,6 @@ static int policy_propose(struct cli *cli, Biomatch__V1__ProposePolicyRequest re
 	ProtobufCMessage *reply;
 	int result = cli_request_id(cli, id, &request.request_id);
 
-	if (cli->options.officer)
-		request.officer = cli->options.officer;
 	request.purpose = (char *)(uintptr_t)cli->options.purpose;
 	from.seconds = cli->options.from_s;
 	if (from.seconds)
@@ -151,8 +149,6 @@ int run_policy_approve(struct cli *cli)
 	ProtobufCMessage *reply;
 	int result = policy_number(cli, cli->options.args[0], &request.number);
 
-	if (cli->options.officer)
-		request.officer = cli->options.officer;
 	if (!result)
 		result = cli_request_id(cli, id, &request.request_id);
 	request.purpose = (char *)(uintptr_t)cli->options.purpose;
