@@ -39,7 +39,7 @@
 # it lets pass. Measure each kind of camera with `pad: record`, and give it its own threshold in `pad_thresholds`.
 #
 # Morphs. At the kiosks that accept photographs and passports, and for drivers who apply in person, a gallery is searched for a
-# second person in the photograph (docs/pictures.md#morphs). A hit or an uncertain score opens a case. The default pack supports
+# second person in the photograph (docs/pictures.md#morphs). A hit or an uncertain score opens a case. faceplugin supports
 # 1 % of honest applicants referred among 5,000 references, or 4 % among 20,000; beyond that the threshold is
 # extrapolated. Among millions the check finds little: let the passport kiosk take the photograph itself.
 #

@@ -238,7 +238,7 @@
 #     ranks: {Immigration Officer: 2, Senior Immigration Officer: 3}
 #
 # The calibration of the model pack limits the targets. A target that its sample cannot support is refused, with the smallest
-# one that it can. The default pack's calibration, 18 million comparisons of strangers, reaches a false match rate of 2e-6: one
+# one that it can. The calibration of faceplugin, 18 million comparisons of strangers, reaches a false match rate of 2e-6: one
 # wrong answer in twenty searches over 20,000 references. A national gallery needs a pack that was calibrated on more.
 
 # The version of this text; written to the log when it comes into force.

@@ -146,8 +146,8 @@ int gallery_encounter_in(struct gallery_store *store, struct db_txn *txn, const 
 			 const char *subject, const char *encounter,
 			 struct gallery_encounter *out) BM_MUST_CHECK;
 /*
- * The name by which what tells of a subject goes with it: for requests_remember, whose
- * tag is then an encounter's id. Without a subject, the gallery's own.
+ * Returns the key that links cached replies to a subject, so that they are erased with it. The tag
+ * in requests_remember is then an encounter's id. Without a subject, returns the gallery's own key.
  */
 int gallery_owner(const struct gallery_store *store, struct db_txn *txn, const char *gallery,
 		  const char *subject, uint8_t out[REQUESTS_OWNER_LEN]) BM_MUST_CHECK;
