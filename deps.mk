@@ -133,7 +133,7 @@ DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog 
                service net score metrics alerts console audit backup dump client
 
 DEPS_cli := text alerts passport accuracy base conf client wire audit keys
-LIBS_cli := -ljansson -lncurses
+LIBS_cli := -ljansson -lncurses -lcurl
 
 DEPS_gateway    := base client conf wire
 HEADERS_gateway := endpoint.h
