@@ -662,6 +662,15 @@ static void verify_ada(struct loopback *l, struct exchange *x)
 	picture_free(&p);
 }
 
+/* The service's threads read the pack at any time, so it changes only while they are stopped. */
+static void restart_with_model(struct loopback *l, const char *name, bool is_other)
+{
+	service_close(l->service);
+	l->pack->model = name;
+	l->pack->digest[0] ^= is_other;
+	loopback_service_open(l, 64);
+}
+
 /* A new name for the same models changes nothing; other models under the same name do. */
 static void test_model_is_told_by_its_digest(void **state)
 {
@@ -676,7 +685,8 @@ static void test_model_is_told_by_its_digest(void **state)
 		Biomatch__V1__EnrolRequest request =
 			enrol_request(&p, i ? "ada" : "ada before", i ? "new" : "old");
 
-		l->pack->model = i ? "faceplugin/next" : name;
+		if (i)
+			restart_with_model(l, "faceplugin/next", false);
 		exchange_call(l, &x, ENROLMENT "Enrol", LOOPBACK_LANE, &request.base,
 			      &biomatch__v1__enrol_response__descriptor);
 		assert_int_equal(x.status, GRPC_OK);
@@ -688,13 +698,11 @@ static void test_model_is_told_by_its_digest(void **state)
 	exchange_close(&x);
 	assert_int_equal(matching_status(l), SERVING);
 
-	l->pack->model = name;
-	l->pack->digest[0] ^= 1;
+	restart_with_model(l, name, true);
 	verify_ada(l, &x);
 	assert_string_equal(x.reason, "TEMPLATE_MODEL");
 	exchange_close(&x);
 	assert_int_equal(matching_status(l), NOT_SERVING);
-	l->pack->digest[0] ^= 1;
 }
 
 /* What is sent in place of a picture is named; the reason stays. */
