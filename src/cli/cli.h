@@ -66,7 +66,8 @@ struct options {
 	const char *config; /* of the service on this machine */
 	const char *use_key;
 	const char *pack, *source, *into;
-	bool is_default;
+	bool is_default, no_browser;
+	unsigned port;
 	struct list public_keys;
 	char *pattern, *letter_case, *ignore, *after;
 	uint64_t first, entries, with_subjects;
@@ -318,6 +319,7 @@ int run_audit_follow(struct cli *cli);
 int run_csca_import(struct cli *cli);
 int run_init(struct cli *cli);
 int run_packs(struct cli *cli);
+int run_try(struct cli *cli);
 int run_doctor(struct cli *cli);
 int run_health(struct cli *cli);
 int run_top(struct cli *cli);

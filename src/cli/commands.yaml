@@ -240,6 +240,12 @@ options:
   pack:
     value: NAME
     help: The model pack, as `biomatch packs` lists it [sface if it can be fetched]
+  port:
+    value: N
+    max: 65535
+    help: The port of the page [8440, or a free one]
+  no-browser:
+    help: Print the page's address, and open no browser
   source:
     value: PATH
     help: Read the models from this folder, file or offline bundle instead of the hub
@@ -1119,6 +1125,24 @@ commands:
     manual: >-
       Makes the service read its keys, configuration, policy, certificates and lists again, like SIGHUP, and reports
       which were loaded, which were refused, and why.
+
+  try:
+    usage: "[FOLDER]"
+    summary: Start a private service, and open a page for your own photographs and camera
+    run: run_try
+    needs: nothing
+    options: [port, no-browser, pack]
+    examples:
+      - try
+      - try my-trial --no-browser --port=9000
+    manual: >-
+      Starts a service for you alone, without root or configuration, on 127.0.0.1. It opens a page on which you compare
+      two pictures, search a folder, and use your camera as a gate and as a lane. It also prints lines for the command
+      line and for each client library. Ctrl-C ends it.
+
+      Keys and templates are stored in FOLDER, by default `~/.local/share/biomatch/try` (XDG_DATA_HOME), and are used
+      again at the next start. Delete the folder to erase them. A folder keeps the pack of its first start. If the trial
+      is running already, the command opens its page. The browser is started by BROWSER, or else by `xdg-open`.
 
   init:
     usage: "[NAME...]"
