@@ -22,6 +22,11 @@ class Office(unittest.TestCase):
             with self.subTest(page=page):
                 self.assertEqual(service.follow("docs/" + page), "")
 
+    def test_first_policy(self) -> None:
+        """This page replaces the shipped policy, so it gets a service of its own."""
+        service = Shipped(self.addCleanup, port=own_port(self))
+        self.assertEqual(service.follow("docs/policy.md"), "")
+
     @staticmethod
     def bring(service: Shipped) -> None:
         """A second model, which the pages call next/2.0."""
