@@ -122,6 +122,13 @@ struct biomatch_stream {
 };
 
 /*
+ * For requests that come at their own pace, such as a camera's frames. From here on, a stream's
+ * give is also asked whenever this descriptor can be read, and has to drain it; -1 for none. The
+ * source may then pause: idle_ms counts only while a request is unanswered, and after the last.
+ */
+void biomatch_client_set_ready(struct biomatch_client *client, int fd);
+
+/*
  * One call that is answered with any number of messages, without a deadline. BM_ECANCELLED
  * when it was woken; else as biomatch_client_call, or what take returned.
  */

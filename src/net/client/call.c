@@ -15,7 +15,8 @@ int call_init(struct call *call, const ProtobufCMessage *request)
 {
 	int error;
 
-	*call = (struct call){.http_status = -1, .grpc_status = -1};
+	*call = (struct call){
+		.http_status = -1, .grpc_status = -1, .ready_fd = -1, .unanswered = 1};
 	error = wire_pack(request, &call->request, &call->request_len);
 	if (!error)
 		bytes_put_be32(call->prefix + 1, (uint32_t)call->request_len);
@@ -40,8 +41,11 @@ static void renew_request(struct call *call, bool *end)
 
 	call->error = call->give(call->ctx, &next, &len, end);
 	call->stirred |= call->error != 0;
+	if (!call->unanswered)
+		call->silent_ns = clock_monotonic_ns();
 	if (!next)
 		return;
+	call->unanswered++;
 	bytes_wipe(call->request, call->request_len);
 	free(call->request);
 	call->request = next;
@@ -170,7 +174,7 @@ static void hand_message(struct call *call)
 	free(call->reply);
 	call->reply = NULL;
 	call->prefix_got = call->reply_got = call->reply_len = 0;
-	call->stirred = true;
+	call->silent_ns = clock_monotonic_ns();
 }
 
 /* Takes some bytes of the prefix, or of the message behind it. */
@@ -199,6 +203,13 @@ static void take_bytes(struct call *call, const uint8_t **data, size_t *len)
 		hand_message(call);
 }
 
+static void call_ask_again(struct call *call, nghttp2_session *session)
+{
+	call->waits = false;
+	/* Fails for a stream that has ended alone. */
+	(void)nghttp2_session_resume_data(session, call->stream);
+}
+
 static int on_data(nghttp2_session *session, uint8_t flags, int32_t stream, const uint8_t *data,
 		   size_t len, void *user)
 {
@@ -211,11 +222,8 @@ static int on_data(nghttp2_session *session, uint8_t flags, int32_t stream, cons
 	while (len && !call->error)
 		take_bytes(call, &data, &len);
 	call->stirred |= call->error != 0;
-	if (call->waits && !call->error) {
-		call->waits = false;
-		/* Fails for a stream that has ended alone. */
-		(void)nghttp2_session_resume_data(session, stream);
-	}
+	if (call->waits && !call->error)
+		call_ask_again(call, session);
 	return 0;
 }
 
@@ -311,15 +319,31 @@ static int submit(struct call *call, struct connection *c, const struct target *
 	return 0;
 }
 
+/* Waits for the service, or for the source of further requests. */
+static int call_wait(struct call *call, struct connection *c, uint32_t idle_ms, struct fault *fault)
+{
+	struct pollfd source = {.fd = call->waits ? call->ready_fd : -1, .events = POLLIN};
+	const bool owed = source.fd < 0 || call->unanswered;
+	const int64_t deadline_ns = call->silent_ns + idle_ms * CLOCK_NS_PER_MS;
+	int error = connection_wait(c, &source, owed ? deadline_ns : CLOCK_FOREVER, fault);
+
+	if (source.revents & POLLNVAL)
+		return fault_set(fault, BM_EINVAL, "the descriptor of the requests is not open");
+	if (source.revents)
+		call_ask_again(call, c->session);
+	return error;
+}
+
 int call_run_stream(struct call *call, struct connection *c, const struct target *target,
 		    const char *path, uint32_t idle_ms, struct fault *fault)
 {
 	int error = submit(call, c, target, path, CLOCK_FOREVER, fault);
 
-	while (!error && !call->error && !call->ended) {
-		call->stirred = false;
-		error = connection_run(c, &call->stirred,
-				       clock_monotonic_ns() + idle_ms * CLOCK_NS_PER_MS, fault);
+	call->silent_ns = clock_monotonic_ns();
+	while (!error && !call->stirred) {
+		error = connection_exchange(c, &call->stirred, fault);
+		if (!error && !call->stirred)
+			error = call_wait(call, c, idle_ms, fault);
 	}
 	return error;
 }

@@ -41,8 +41,11 @@ struct call {
 	/* Of a stream of requests: the next one, packed, as biomatch_stream.give; else NULL. */
 	int (*give)(void *ctx, uint8_t **next, size_t *len, bool *end);
 	void *ctx;
-	bool waits;   /* for a further request */
-	bool stirred; /* a message came, or the end */
+	bool waits;          /* for a further request */
+	bool stirred;        /* an error came, or the end */
+	int ready_fd;        /* give is asked again when it can be read; -1 for none */
+	uint64_t unanswered; /* requests of a stream; take counts them down */
+	int64_t silent_ns;   /* when the service's silence began */
 
 	int error;            /* BM_* of a reply that cannot be taken; 0 for none */
 	uint32_t reset;       /* HTTP/2 error the stream was closed with */

@@ -8,6 +8,7 @@
 #include "base/backoff.h"
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "biomatch/v1/lane_service.pb-c.h"
 #include "call.h"
 #include "connection.h"
 #include "credentials.h"
@@ -26,6 +27,7 @@ struct biomatch_client {
 	uint64_t position; /* the last change that an answer may have shown */
 	bool has_wake;
 	int wake_fd;       /* of every connection */
+	int ready_fd;      /* of every stream of requests; -1 for none */
 	unsigned failures; /* since the last answer */
 	int64_t retry_ns;  /* when the next connection may begin */
 	struct fault fault;
@@ -42,6 +44,7 @@ int biomatch_client_open(const struct biomatch_options *options, struct biomatch
 		return BM_ENOMEM;
 	}
 	client->connection.fd = -1;
+	client->ready_fd = -1;
 	client->connect_ms = options->connect_ms;
 	error = target_parse(options->target, options->server_name, &client->target);
 	if (error)
@@ -82,6 +85,11 @@ void biomatch_client_set_wake(struct biomatch_client *client, int fd)
 {
 	client->has_wake = true;
 	client->wake_fd = fd;
+}
+
+void biomatch_client_set_ready(struct biomatch_client *client, int fd)
+{
+	client->ready_fd = fd;
 }
 
 void biomatch_client_set_position(struct biomatch_client *client, uint64_t position)
@@ -274,7 +282,16 @@ struct unpacking {
 	const struct biomatch_stream *stream;
 	const ProtobufCMessageDescriptor *type;
 	struct arena *arena;
+	struct call *call;
 };
+
+/* Each request of a stream gets one answer. Walk sends its passages in addition. */
+static bool client_is_answer(const ProtobufCMessage *message)
+{
+	return message->descriptor != &biomatch__v1__walk_response__descriptor ||
+	       ((const Biomatch__V1__WalkResponse *)message)->news_case ==
+		       BIOMATCH__V1__WALK_RESPONSE__NEWS_FRAME;
+}
 
 static int take_message(void *ctx, struct bytes packed)
 {
@@ -284,6 +301,8 @@ static int take_message(void *ctx, struct bytes packed)
 
 	arena_reset(u->arena);
 	error = wire_unpack(u->type, u->arena, packed, &message);
+	if (!error && u->call->unanswered && client_is_answer(message))
+		u->call->unanswered--;
 	return error ? error : u->stream->take(u->stream->ctx, message);
 }
 
@@ -302,8 +321,8 @@ int biomatch_client_stream(struct biomatch_client *client, const char *path,
 			   const struct biomatch_stream *stream, struct arena *arena,
 			   struct biomatch_status *status)
 {
-	struct unpacking unpacking = {stream, message_type, arena};
 	struct call call;
+	struct unpacking unpacking = {stream, message_type, arena, &call};
 	int error = call_init(&call, request);
 
 	if (error)
@@ -311,6 +330,7 @@ int biomatch_client_stream(struct biomatch_client *client, const char *path,
 	call.take = take_message;
 	call.give = stream->give ? give_message : NULL;
 	call.ctx = &unpacking;
+	call.ready_fd = client->ready_fd;
 	error = connect_client(client, CLOCK_FOREVER);
 	if (error)
 		goto out;

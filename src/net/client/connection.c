@@ -16,16 +16,17 @@
 #define READ_SIZE     (16 * 1024)
 
 /* Waits for the socket to be ready as TLS asked. */
-static int wait_ready(const struct connection *c, short events, int64_t deadline_ns,
-		      struct fault *fault)
+static int wait_ready(const struct connection *c, short events, struct pollfd *other,
+		      int64_t deadline_ns, struct fault *fault)
 {
-	struct pollfd p[2] = {{.fd = c->fd, .events = events},
-			      {.fd = c->has_wake ? c->wake_fd : -1, .events = POLLIN}};
+	struct pollfd p[3] = {{.fd = c->fd, .events = events},
+			      {.fd = c->has_wake ? c->wake_fd : -1, .events = POLLIN},
+			      other ? *other : (struct pollfd){.fd = -1}};
 	int n, timeout;
 
 	do {
 		timeout = clock_poll_timeout(deadline_ns);
-		n = poll(p, 2, timeout);
+		n = poll(p, 3, timeout);
 	} while (n < 0 && errno == EINTR);
 	if (n < 0)
 		return fault_set(fault, BM_ENET, "cannot wait for the network: %s",
@@ -35,6 +36,8 @@ static int wait_ready(const struct connection *c, short events, int64_t deadline
 	/* A service that trickles bytes is late all the same. */
 	if (!n || !timeout)
 		return fault_set(fault, BM_EDEADLINE, "the service did not answer in time");
+	if (other)
+		*other = p[2];
 	return 0;
 }
 
@@ -110,7 +113,7 @@ static int handshake(struct connection *c, int64_t deadline_ns, struct fault *fa
 		ssl_error = SSL_get_error(c->ssl, result);
 		if (ssl_error != SSL_ERROR_WANT_READ && ssl_error != SSL_ERROR_WANT_WRITE)
 			return tls_lost(c, ssl_error, fault);
-		error = wait_ready(c, ssl_error == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT,
+		error = wait_ready(c, ssl_error == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT, NULL,
 				   deadline_ns, fault);
 		if (error)
 			return error;
@@ -237,7 +240,7 @@ bool connection_usable(struct connection *c)
 	       nghttp2_session_check_request_allowed(c->session);
 }
 
-int connection_run(struct connection *c, const bool *done, int64_t deadline_ns, struct fault *fault)
+int connection_exchange(struct connection *c, const bool *done, struct fault *fault)
 {
 	for (;;) {
 		struct fault sending;
@@ -255,10 +258,24 @@ int connection_run(struct connection *c, const bool *done, int64_t deadline_ns, 
 		/* nghttp2 has said goodbye by itself. */
 		if (!error && !nghttp2_session_want_read(c->session))
 			error = fault_set(fault, BM_EPROTO, "the service broke HTTP/2");
-		if (!error)
-			error = wait_ready(c, c->want_write ? POLLIN | POLLOUT : POLLIN,
-					   deadline_ns, fault);
-		if (error)
-			return error;
+		return error;
 	}
+}
+
+int connection_wait(const struct connection *c, struct pollfd *other, int64_t deadline_ns,
+		    struct fault *fault)
+{
+	return wait_ready(c, c->want_write ? POLLIN | POLLOUT : POLLIN, other, deadline_ns, fault);
+}
+
+int connection_run(struct connection *c, const bool *done, int64_t deadline_ns, struct fault *fault)
+{
+	int error = connection_exchange(c, done, fault);
+
+	while (!error && !*done) {
+		error = connection_wait(c, NULL, deadline_ns, fault);
+		if (!error)
+			error = connection_exchange(c, done, fault);
+	}
+	return error;
 }

@@ -10,6 +10,7 @@
 
 #include <nghttp2/nghttp2.h>
 #include <openssl/ssl.h>
+#include <poll.h>
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -65,6 +66,11 @@ int connection_open(struct connection *c, SSL_CTX *tls, const struct target *tar
 void connection_close(struct connection *c);
 /* Takes in what arrived meanwhile; true where a new call may still be sent. */
 bool connection_usable(struct connection *c);
+/* Sends and receives all that is possible without waiting, or until *done. */
+int connection_exchange(struct connection *c, const bool *done, struct fault *fault) BM_MUST_CHECK;
+/* Waits until there is more to exchange, or until other has an event. other may be NULL. */
+int connection_wait(const struct connection *c, struct pollfd *other, int64_t deadline_ns,
+		    struct fault *fault) BM_MUST_CHECK;
 /* Sends and receives until *done. */
 int connection_run(struct connection *c, const bool *done, int64_t deadline_ns,
 		   struct fault *fault) BM_MUST_CHECK;

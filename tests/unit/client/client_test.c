@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -495,6 +496,7 @@ struct chat {
 	Biomatch__V1__VerifyRequest request;
 	char text[32];
 	unsigned given, taken;
+	int timer;
 };
 
 #define CHAT 50
@@ -546,6 +548,36 @@ static void streams_requests(void **state)
 	close_client(&f);
 }
 
+/* A source that has a request at each tick of a timer. */
+static int chat_give_at_tick(void *ctx, const ProtobufCMessage **next, bool *end)
+{
+	struct chat *c = ctx;
+	uint64_t ticks;
+
+	return read(c->timer, &ticks, sizeof(ticks)) < 0 ? 0 : chat_give(ctx, next, end);
+}
+
+static void asks_a_source_that_is_ready(void **state)
+{
+	const struct itimerspec ticks = {{0, 10 * CLOCK_NS_PER_MS}, {0, 1}};
+	struct chat c = {.request = BIOMATCH__V1__VERIFY_REQUEST__INIT,
+			 .timer = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK)};
+	const struct biomatch_stream stream = {chat_take, &c, 60000, -1, chat_give_at_tick};
+	struct fixture f;
+
+	(void)state;
+	assert_int_equal(timerfd_settime(c.timer, 0, &ticks, NULL), 0);
+	open_client(&f, grpc.port);
+	biomatch_client_set_ready(f.client, c.timer);
+	chat_say(&c);
+	assert_int_equal(biomatch_client_stream(f.client, "/test/Chat", &c.request.base, TYPE,
+						&stream, &f.arena, &f.status),
+			 0);
+	assert_int_equal(c.taken, CHAT);
+	close_client(&f);
+	close(c.timer);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -567,6 +599,7 @@ int main(void)
 		cmocka_unit_test(connects_again),
 		cmocka_unit_test(stops_an_upload_that_is_refused),
 		cmocka_unit_test(streams_requests),
+		cmocka_unit_test(asks_a_source_that_is_ready),
 	};
 
 	return cmocka_run_group_tests(tests, start_all, stop_all);
