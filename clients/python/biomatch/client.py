@@ -1,15 +1,19 @@
 """One service at several addresses."""
+import functools
+import math
+import numbers
 import random
 import threading
 import time
-import uuid
 
 import grpc
-from google.protobuf import message_factory
+from google.protobuf.message import Message
 
 from .channels import Channels
 from .details_pb2 import HealthRequest, HealthResponse
-from .errors import error_of
+from .errors import Error, error_of
+from .requests import build, class_of, pack
+from .streams import Stream
 from .v1 import (
     admin_service_pb2, analysis_service_pb2, case_service_pb2, enrolment_service_pb2, lane_service_pb2, matching_service_pb2,
     officer_service_pb2,
@@ -21,6 +25,7 @@ SERVICES = [module.DESCRIPTOR.services_by_name[name] for module, name in (
     (analysis_service_pb2, "AnalysisService"), (admin_service_pb2, "AdminService"),
     (policy_service_pb2, "PolicyService"), (case_service_pb2, "CaseService"), (lane_service_pb2, "LaneService"),
     (officer_service_pb2, "OfficerService"))]
+METHODS = {method.name: method for service in SERVICES for method in service.methods}
 HEALTH = "/grpc.health.v1.Health/Check"
 SERVING = 1
 
@@ -32,22 +37,29 @@ class Client:
     ca        path of the CAs that sign the service's certificates, PEM
     cert, key paths of this endpoint's certificate and private key, PEM
     one_try   seconds until one try is given up
-    all_tries seconds until the call is given up
+    all_tries seconds until the call is given up, or a stream whose service owes a response
+    return_after seconds at a later address, until the earlier ones are asked again
 
     A method takes the fields of its request, or the request itself, and returns the response. It raises
-    biomatch.Error when nothing was decided. Threads may share a client; make one for the whole process.
+    biomatch.Error when nothing was decided, and TypeError or ValueError for a request that it cannot send as it is.
+    Threads may share a client; make one for the whole process.
     The three files are read again when they change.
     """
 
-    def __init__(self, targets, ca, cert, key, one_try=5.0, all_tries=15.0):
-        self._targets = targets.split(",") if isinstance(targets, str) else list(targets)
+    def __init__(self, targets, ca, cert, key, one_try=5.0, all_tries=15.0, return_after=10.0):
+        self._targets = [target.strip() for target in (targets.split(",") if isinstance(targets, str) else targets) if target.strip()]
+        if not self._targets:
+            raise ValueError('targets has no address; name one as "host:port"')
+        for name, seconds in ("one_try", one_try), ("all_tries", all_tries), ("return_after", return_after):
+            if not (isinstance(seconds, numbers.Real) and seconds > 0):
+                raise ValueError("%s must be a number of seconds above 0, not %r" % (name, seconds))
         self._channels = Channels(self._targets, (ca, key, cert))
-        self._chosen = {}  # the address that serves, by gRPC service
-        self._one_try, self._all_tries = one_try, all_tries
+        self._chosen = {}  # the address that serves, and until when it is used, by gRPC service
+        self._one_try, self._all_tries, self._return_after = one_try, all_tries, return_after
         self._lock, self._position = threading.Lock(), 0  # the last change that an answer may have shown
         for service in SERVICES:
             for method in service.methods:
-                if method.name != "Walk":
+                if method.name not in vars(Client):
                     setattr(self, method.name, _Method(self, method))
 
     def close(self):
@@ -61,21 +73,21 @@ class Client:
 
     def call(self, path, request, response):
         """Repeats the request until it is answered, cannot be answered, or the time is over."""
-        end, pause = time.monotonic() + self._all_tries, 0.2
+        end, pause, packed = time.monotonic() + self._all_tries, 0.1, pack(request)
         elsewhere = len(self._targets) > 1  # another address may answer at once
         while True:
             try:
-                return self._once(path, request, response, min(self._one_try, end - time.monotonic()))
+                return self._once(path, packed, response, end)
             except grpc.RpcError as failure:
                 error = error_of(failure)
+                self._note_position(failure)
+                self._note_error(path, error)
                 pause = max(min(pause * 2, 5), error.retry_after or 0)
                 wait = pause * random.uniform(1, 1.5)  # so that a hall full of kiosks does not come back as one
                 if elsewhere and not error.retry_after:
                     wait, elsewhere = 0, False
                 if not error.retryable or time.monotonic() + wait > end:
-                    if error.reason == "POSITION_NOT_REACHED":
-                        self._position = 0  # the service may have been restored from before it
-                    raise error from None  # whose text says all that gRPC's does
+                    raise self._give_up(error) from None  # whose text says all that gRPC's does
                 time.sleep(wait)
 
     def Walk(self, frames):
@@ -84,43 +96,83 @@ class Client:
         The stream ends once frames does and all passages are answered. It is not repeated: after a biomatch.Error,
         passages without an answer get none, and the lane calls Walk again.
         """
-        service, request = "biomatch.v1.LaneService", lane_service_pb2.WalkRequest
-        self._channels.renew(self._all_tries)
-        walk = self._channels[self._choose(service)].stream_stream(
-            "/%s/Walk" % service, request_serializer=request.SerializeToString,
-            response_deserializer=lane_service_pb2.WalkResponse.FromString)
-        news = walk((request(**frame) if isinstance(frame, dict) else frame for frame in frames))
-        try:
-            yield from news
-        except grpc.RpcError as failure:
-            raise error_of(failure) from None
-        finally:
-            news.cancel()
+        return _Method(self, METHODS["Walk"]).stream(frames, {})
 
-    def _once(self, path, request, response, timeout):
-        service = path.split("/")[1]
-        self._channels.renew(self._all_tries)
-        target = self._chosen.get(service) or self._choose(service)
-        try:
-            # Another node answers once it has what this client has seen.
-            seen = [("biomatch-at-least", str(self._position))]
-            answer, call = _unary(self._channels[target], path, request, response, timeout, seen)
-            self._note_position(dict(call.trailing_metadata() or ()).get("biomatch-position", 0))
-            self._chosen[service] = target
-            return answer
-        except grpc.RpcError:
-            self._chosen.pop(service, None)  # ask for health again before the next call
-            raise
+    def BulkEnrol(self, request=None, **fields):
+        """Sends an iterable of BulkEnrolRequest or dicts, as fast as the service allows, and yields every response.
 
-    def _note_position(self, position):
+        fields apply to each request. After a biomatch.Error, send again what was not answered, under ids of your own.
+        One request in place of the iterable is an ordinary call, which returns one response.
+        """
+        method = _Method(self, METHODS["BulkEnrol"])
+        return method(request, **fields) if request is None or isinstance(request, (Message, dict)) else method.stream(request, fields)
+
+    def Backup(self, request=None, **fields):
+        """Yields every BackupResponse. The backup is whole only if the loop ends without an error."""
+        return _Method(self, METHODS["Backup"]).stream([request or {}], fields)
+
+    def StreamChanges(self, request=None, **fields):
+        """Yields every StreamChangesResponse, until the caller stops."""
+        return _Method(self, METHODS["StreamChanges"]).stream([request or {}], fields)
+
+    def _stream(self, path, source, response):
+        with self._channels.use() as channels:
+            call = channels[self._choose(channels, path, self._all_tries)].stream_stream(path, response_deserializer=response.FromString)
+            with Stream(path.split("/")[2], functools.partial(call, metadata=self._seen()), source, self._all_tries) as stream:
+                try:
+                    while (news := stream.read()) is not None:
+                        yield news
+                except (grpc.RpcError, Error) as failure:
+                    error = failure if isinstance(failure, Error) else error_of(failure)
+                    if stream.call.done():
+                        self._note_position(stream.call)
+                    self._note_error(path, error)
+                    raise self._give_up(error) from None
+                if stream.source_error is not None:
+                    raise stream.source_error
+                self._note_position(stream.call)
+
+    def _once(self, path, packed, response, end):
+        with self._channels.use() as channels:
+            channel = channels[self._choose(channels, path, end - time.monotonic())]
+            answer, call = _unary(channel, path, packed, response, min(self._one_try, end - time.monotonic()), self._seen())
+        self._note_position(call)
+        return answer
+
+    def _seen(self):
+        """Another node answers once it has what this client has seen."""
+        return [("biomatch-at-least", str(self._position))]
+
+    def _note_position(self, call):
+        position = dict(call.trailing_metadata() or ()).get("biomatch-position", 0)
         with self._lock:
             self._position = max(self._position, int(position))
 
-    def _choose(self, service):
+    def _note_error(self, path, error):
+        if error.retryable:
+            self._chosen.pop(path.split("/")[1], None)  # ask for health again before the next call
+
+    def _give_up(self, error):
+        if error.reason == "POSITION_NOT_REACHED":
+            self._position = 0  # the service may have been restored from before it
+        return error
+
+    def _choose(self, channels, path, left):
+        """The address for a call that has so many seconds left."""
+        service = path.split("/")[1]
+        target, until = self._chosen.get(service, (None, -math.inf))
+        if time.monotonic() >= until:
+            if target:  # other calls stay there, and need not wait for an address that is still silent
+                self._chosen[service] = target, time.monotonic() + self._return_after
+            target = self._first_serving(channels, service, min(1, left / len(self._targets)))
+            self._chosen[service] = target, math.inf if target == self._targets[0] else time.monotonic() + self._return_after
+        return target
+
+    def _first_serving(self, channels, service, timeout):
         """The first address whose health says that it serves."""
         for target in self._targets if len(self._targets) > 1 else ():
             try:
-                if _unary(self._channels[target], HEALTH, HealthRequest(service=service), HealthResponse, 1)[0].status == SERVING:
+                if _unary(channels[target], HEALTH, pack(HealthRequest(service=service)), HealthResponse, timeout)[0].status == SERVING:
                     return target
             except grpc.RpcError:
                 continue
@@ -132,32 +184,25 @@ class _Method:
 
     def __init__(self, client, method):
         self._client, self._path = client, "/%s/%s" % (method.containing_service.full_name, method.name)
-        self._request, self._response = _class_of(method.input_type), _class_of(method.output_type)
+        self._request, self._response = method.input_type, class_of(method.output_type)
         self.__doc__ = "%s: takes the fields of %s, returns %s." % (
             method.name, method.input_type.name, method.output_type.name)
 
     def __call__(self, request=None, **fields):
-        request = request or self._request(**fields)
-        # A write without a name gets one here, so that its repeats cannot write twice.
-        if "request_id" in request.DESCRIPTOR.fields_by_name and not request.request_id:
-            request.request_id = str(uuid.uuid4())
-        return self._client.call(self._path, request, self._response)
+        return self._client.call(self._path, build(self._request, request or {}, fields), self._response)
+
+    def stream(self, requests, fields):
+        source = (pack(build(self._request, request, fields)) for request in requests)
+        return self._client._stream(self._path, source, self._response)  # pylint: disable=protected-access
 
 
 def picture(source):
     """The probe or reference of one picture: a path, or the bytes of a file."""
-    return Probe(image=Image(data=source if isinstance(source, bytes) else _read(source)))
+    return Probe(image=Image(data=bytes(source) if isinstance(source, (bytes, bytearray, memoryview)) else _read(source)))
 
 
-def _class_of(descriptor):
-    # Where protobuf is older than 4.22, the class is the descriptor's own.
-    factory = getattr(message_factory, "GetMessageClass", None)
-    return factory(descriptor) if factory else descriptor._concrete_class  # pylint: disable=protected-access
-
-
-def _unary(channel, path, request, response, timeout, metadata=None):
-    return channel.unary_unary(path, request_serializer=type(request).SerializeToString,
-                               response_deserializer=response.FromString).with_call(request, timeout, metadata)
+def _unary(channel, path, packed, response, timeout, metadata=None):
+    return channel.unary_unary(path, response_deserializer=response.FromString).with_call(packed, timeout, metadata)
 
 
 def _read(path):

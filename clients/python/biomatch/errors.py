@@ -1,5 +1,8 @@
 """What a call raises when nothing was decided."""
+import contextlib
+
 import grpc
+from google.protobuf.message import DecodeError
 
 from .details_pb2 import BadRequest, ErrorInfo, RetryInfo, Status
 
@@ -64,7 +67,8 @@ def error_of(failure):
     known = {}
     for key, value in failure.trailing_metadata() or ():
         if key == DETAILS:
-            known = read_details(Status.FromString(value))
+            with contextlib.suppress(DecodeError):  # the status still says what happened
+                known = read_details(Status.FromString(value))
     return KINDS.get(failure.code(), Refused)(failure.details(), failure.code(), **known)
 
 
@@ -78,5 +82,5 @@ def read_details(status):
         elif kind == "RetryInfo":
             known["retry_after"] = RetryInfo.FromString(detail.value).retry_delay.ToMilliseconds() / 1000
         elif kind == "BadRequest":
-            known["field"] = BadRequest.FromString(detail.value).field_violations[0].field
+            known["field"] = next((one.field for one in BadRequest.FromString(detail.value).field_violations), "")
     return known
