@@ -12,6 +12,8 @@
 
 #include "bytes.h"
 
+#define FILE_BEHIND_BYTES (256 << 10)
+
 int file_read_full(int fd, void *data, size_t len)
 {
 	uint8_t *p = data;
@@ -44,6 +46,24 @@ int file_write_full(int fd, const void *data, size_t len)
 		len -= (size_t)n;
 	}
 	return 0;
+}
+
+int file_write_behind(int fd)
+{
+	if (!sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE))
+		return 0;
+	/* The kernel reports a failed write only once, so a later fsync would not see it. */
+	return errno == ESPIPE || errno == ENOSYS || errno == EPERM ? 0 : BM_EIO;
+}
+
+int file_write_part(int fd, const void *data, size_t len)
+{
+	const off_t from = lseek(fd, 0, SEEK_CUR);
+	const int error = file_write_full(fd, data, len);
+
+	if (error || from < 0 || (size_t)from % FILE_BEHIND_BYTES + len < FILE_BEHIND_BYTES)
+		return error;
+	return file_write_behind(fd);
 }
 
 int file_read(const char *path, size_t max, uint8_t **data, size_t *len)

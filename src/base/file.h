@@ -47,6 +47,14 @@ int file_replace_secret(const char *path, const void *data, size_t len) BM_MUST_
 /* Reads or writes all of len bytes on a descriptor; end of file is BM_EIO. */
 int file_read_full(int fd, void *data, size_t len) BM_MUST_CHECK;
 int file_write_full(int fd, const void *data, size_t len) BM_MUST_CHECK;
+/*
+ * Sends a file's new pages to the disk, after waiting for those of the call before. Otherwise the
+ * kernel writes a long file in bursts, and the daemon's commits wait behind each burst. This makes
+ * nothing durable. Pipes and devices are left alone.
+ */
+int file_write_behind(int fd) BM_MUST_CHECK;
+/* file_write_full for a part of a long file, with file_write_behind after every 256 KiB. */
+int file_write_part(int fd, const void *data, size_t len) BM_MUST_CHECK;
 /* Writes a field of CSV (RFC 4180), and end behind it. A formula gets an apostrophe in front. */
 void file_write_csv(FILE *out, const char *field, char end);
 

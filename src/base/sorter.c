@@ -160,7 +160,7 @@ static int sorter_write_block(struct sorter *s, struct sorter_run *run)
 	int error = sorter_crypt(s, s->file_len, run->block);
 
 	s->file_len += BLOCK;
-	return error ? error : file_write_full(s->fd, run->block, BLOCK);
+	return error ? error : file_write_part(s->fd, run->block, BLOCK);
 }
 
 static int sorter_write(struct sorter *s, struct sorter_run *run, const uint8_t *data, size_t len)

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/parse.h"
 #include "net/wire/wire.h"
 
@@ -107,6 +108,8 @@ static int audit_add_page(struct cli *cli, FILE *file,
 		error = audit_export_add(file, audit_bytes_of(page->entries[i]));
 		range->next++;
 	}
+	if (!error)
+		error = file_write_behind(fileno(file));
 	return error ? cli_fail_file(cli, "write the entries", error) : EXIT_DONE;
 }
 

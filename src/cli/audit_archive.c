@@ -169,6 +169,8 @@ static int archiving_write(struct archiving *a, FILE *file, bool *is_whole)
 		result = archiving_fetch(a->cli, next, 0, &page);
 		if (!result)
 			result = archiving_add_page(a, archiver, page, &next);
+		if (!result)
+			error = file_write_behind(fileno(file));
 	}
 	*is_whole = !error && !result && audit_archiver_head(archiver)->sequence > a->at.sequence;
 	if (*is_whole)

@@ -28,7 +28,7 @@ static int saving_take(void *ctx, const ProtobufCMessage *message)
 	struct saving *saving = ctx;
 	const Biomatch__V1__Receipt *receipt = part->receipt;
 
-	if (file_write_full(saving->fd, part->data.data, part->data.len)) {
+	if (file_write_part(saving->fd, part->data.data, part->data.len)) {
 		saving->failed = errno;
 		return BM_EIO;
 	}

@@ -19,7 +19,7 @@ static int index_put_chunk(void *ctx, struct bytes chunk)
 
 	file->context.chunk++;
 	bytes_put_be32(file->sealed, (uint32_t)len);
-	return error ? error : file_write_full(file->fd, file->sealed, 4 + len);
+	return error ? error : file_write_part(file->fd, file->sealed, 4 + len);
 }
 
 int index_begin(struct index_writer *writer, int fd, const struct keys *keys,

@@ -29,7 +29,7 @@ int stream_flush(struct dump_stream *stream)
 	const size_t len = stream->len;
 
 	stream->len = 0;
-	return file_write_full(stream->fd, stream->buffer, len);
+	return file_write_part(stream->fd, stream->buffer, len);
 }
 
 int stream_write(struct dump_stream *stream, const void *data, size_t len)

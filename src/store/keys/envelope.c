@@ -328,7 +328,7 @@ static int read_chunk(int fd, uint8_t *data, size_t max, size_t *len)
 
 int envelope_put_file(void *ctx, const void *data, size_t len)
 {
-	return file_write_full(*(const int *)ctx, data, len);
+	return file_write_part(*(const int *)ctx, data, len);
 }
 
 static int put_memory(void *ctx, const void *data, size_t len)

@@ -234,6 +234,30 @@ static void test_nobody_reads(void **state)
 	close(fds[1]);
 }
 
+static void test_parts_of_a_long_file(void **state)
+{
+	const struct place *place = *state;
+	static uint8_t part[100000];
+	const int fd = open(place->path, O_WRONLY | O_CREAT, 0600);
+	const int device = open("/dev/null", O_WRONLY);
+	uint8_t *whole;
+	size_t len;
+
+	for (int i = 0; i < 10; i++) {
+		memset(part, i, sizeof(part));
+		assert_int_equal(file_write_part(fd, part, sizeof(part)), 0);
+	}
+	assert_int_equal(file_read(place->path, 1 << 20, &whole, &len), 0);
+	assert_int_equal(len, 10 * sizeof(part));
+	for (size_t i = 0; i < len; i++)
+		assert_int_equal(whole[i], i / sizeof(part));
+	assert_int_equal(file_write_part(device, whole, len), 0);
+	free(whole);
+	close(device);
+	close(fd);
+	assert_int_equal(file_write_behind(fd), BM_EIO);
+}
+
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
@@ -244,6 +268,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_replace_secret, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_secret, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_secret_of_root, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_parts_of_a_long_file, setup, teardown),
 		cmocka_unit_test(test_full_reads_and_writes),
 		cmocka_unit_test(test_nobody_reads),
 	};
