@@ -70,3 +70,12 @@ int tlsconf_use_key(SSL_CTX *tls, const char *name)
 	EVP_PKEY_free(key);
 	return error;
 }
+
+void tlsconf_build_chain(SSL_CTX *tls, bool sends_root)
+{
+	STACK_OF(X509) *given = NULL;
+
+	if (SSL_CTX_get0_chain_certs(tls, &given) == 1 && !given &&
+	    SSL_CTX_build_cert_chain(tls, sends_root ? 0 : SSL_BUILD_CHAIN_FLAG_NO_ROOT) != 1)
+		ERR_clear_error();
+}

@@ -20,5 +20,10 @@ bool tlsconf_limit_server(SSL_CTX *tls, bool allows_1_2) BM_MUST_CHECK;
 const char *tlsconf_refusal(SSL *ssl);
 /* Loads the key (keysource.h) of the context's certificate. BM_ETLS, with keyfile_fault. */
 int tlsconf_use_key(SSL_CTX *tls, const char *name) BM_MUST_CHECK;
+/*
+ * Finds the issuers of the context's certificate among its CAs now, unless its file had them.
+ * OpenSSL would search and verify them in each handshake, and still does if this fails.
+ */
+void tlsconf_build_chain(SSL_CTX *tls, bool sends_root);
 
 #endif

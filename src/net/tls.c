@@ -109,10 +109,11 @@ static int tls_load_files(SSL_CTX *tls, SSL_CTX *before, const struct net_option
 	X509_STORE_set_verify_cb(SSL_CTX_get_cert_store(tls), anchor_allow_issuing_ca);
 	X509_STORE_set_depth(SSL_CTX_get_cert_store(tls), MAX_INTERMEDIATES);
 	error = tls_read_client_cas(tls, options->client_ca, message);
-	return error ? error
-		     : revocation_load(SSL_CTX_get_cert_store(tls),
-				       before ? SSL_CTX_get_cert_store(before) : NULL, options,
-				       message);
+	if (error)
+		return error;
+	tlsconf_build_chain(tls, true);
+	return revocation_load(SSL_CTX_get_cert_store(tls),
+			       before ? SSL_CTX_get_cert_store(before) : NULL, options, message);
 }
 
 static int tls_offer_h2(SSL *client)
