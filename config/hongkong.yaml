@@ -37,6 +37,7 @@
 # Liveness. Unattended endpoints refer a capture that does not look live, or that the camera has not just taken. They must send the
 # camera's whole picture, not a cut-out face or a template. The threshold of 0.5 is a start: docs/pictures.md#liveness says what
 # it lets pass. Measure each kind of camera with `pad: record`, and give it its own threshold in `pad_thresholds`.
+# A gate's referral opens a case, so that an officer elsewhere sees the picture. Case and picture are erased after a day.
 #
 # Morphs. At the kiosks that accept photographs and passports, and for drivers who apply in person, a gallery is searched for a
 # second person in the photograph (docs/pictures.md#morphs). A hit or an uncertain score opens a case. faceplugin supports
@@ -72,6 +73,7 @@ purposes:
     pad_threshold: 0.5
     fresh_captures: true
     min_quality: {inter_eye_distance: 30, sharpness: 20, under_exposure: 20, over_exposure: 20, pose_yaw: 30}
+    cases: {open: [refer], within: 10m, keep: 1d, keep_image: true}
     priority: lane
 
   # 1a and 1c. A visitor who signed up for e-Channel leaves by self-service: against the photograph of the registration.
@@ -92,6 +94,7 @@ purposes:
     pad_threshold: 0.5
     fresh_captures: true
     min_quality: {inter_eye_distance: 30, sharpness: 20, under_exposure: 20, over_exposure: 20, pose_yaw: 30}
+    cases: {open: [refer], within: 10m, keep: 1d, keep_image: true}
     priority: lane
 
   # 1b. A visitor arrives at a counter: the camera's picture against the document's (the chip's DG2 as it was read, docs/pictures.md#passports),
@@ -158,6 +161,7 @@ purposes:
     pad_threshold: 0.5
     fresh_captures: true
     min_quality: {inter_eye_distance: 30, sharpness: 20, under_exposure: 20, over_exposure: 20, pose_yaw: 30}
+    cases: {open: [refer], within: 10m, keep: 1d, keep_image: true}
     priority: lane
 
   # 4a. A resident applies for a card: against the stored record; the new photograph is stored, too.
@@ -222,6 +226,7 @@ purposes:
     pad_threshold: 0.5
     fresh_captures: true
     min_quality: {inter_eye_distance: 30, sharpness: 20, under_exposure: 20, over_exposure: 20, pose_yaw: 30}
+    cases: {open: [refer], within: 10m, keep: 1d, keep_image: true}
     priority: kiosk
 
   # 5. An applicant brings a photograph: the live picture against it, its quality judged, the register searched for a morph. Or
@@ -324,7 +329,7 @@ purposes:
     officers: authenticated
     priority: bulk
 
-  # Officers decide what the service refers to them: faces that are not the subject's, and applications (option `cases`).
+  # Officers decide the cases: travellers whom a gate has referred, faces that are not the subject's, and applications.
   - name: casework
     legal_basis: Immigration Ordinance (Cap. 115), examination by an officer
     classes: [officer]

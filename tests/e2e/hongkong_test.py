@@ -207,7 +207,9 @@ class HongKongTest(Revocable, Place):
             self.passes(gate.verifies("ada", taken, gallery))
             self.refers(other.verifies("ada", taken, gallery), common.REASON_CAPTURE_NOT_FRESH)
             self.refers(gate.verifies("ada", ADA[1], gallery), common.REASON_CAPTURE_NOT_FRESH)
-            self.refers(gate.verifies("ada", shown, gallery), common.REASON_PRESENTATION_ATTACK)
+            attack = gate.verifies("ada", shown, gallery)
+            self.refers(attack, common.REASON_PRESENTATION_ATTACK)
+            self.assertTrue(attack.case_id)
             self.refers(gate.verifies("ada", stamped(cut(read(live), box, 1.4)), gallery), common.REASON_LIVENESS_NOT_JUDGED)
         # An attack uses up attempts, even if it is referred as stale.
         gate.verifies("june", read(shown), gallery)
