@@ -106,7 +106,6 @@ soak: all $B/bench/serve $B/bench/soak ## enrol, delete and search at once, all 
 bench-fleet: all $B/bench/fleet $B/bench/embed ## every endpoint of config/hongkong.yaml at one daemon; BENCH_ARGS="N SECONDS LARGE"
 	bench/fleet $B $(BENCH_ARGS)
 
-bench-audit: $B/bench/audit $B/bench/audit_search ## measure entries and queries of the audit log, and the check of an export; BENCH_ARGS=ENTRIES
 NATION_PACK ?= $(firstword $(wildcard build/packs/sface-* build/test-packs/sface-*) build/test-packs/sface-1.0.0)
 build/test-packs/sface-1.0.0:
 	scripts/setup sface
@@ -117,7 +116,7 @@ bench-nation: all $B/bench/nation $(NATION_PACK) ## a register of 8 million and 
 bench-misses: all $(NATION_PACK) ## estimate what a search of 8 million misses with each pack; BIOMATCH_DATA has the pictures
 	bench/misses $B $(BIOMATCH_DATA)/faces/lfw_dev build/packs/faceplugin-0.0.1 $(NATION_PACK) $(BENCH_ARGS)
 
-bench-audit: $B/bench/audit ## measure entries of the audit log, and the check of an export; BENCH_ARGS=ENTRIES
+bench-audit: $B/bench/audit $B/bench/audit_search ## measure entries and queries of the audit log, and the check of an export; BENCH_ARGS=ENTRIES
 	rm -rf $B/bench/log
 	$< $B/bench/log $(BENCH_ARGS)
 	rm -rf $B/bench/log

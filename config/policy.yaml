@@ -117,9 +117,10 @@
 #   keep_image       true: the picture is stored with its encounter, encrypted, and erased with it; at most 2 MiB, and
 #                    templates are refused. The operation image returns it. See docs/data.md#privacy. Default: false.
 #                    For enrol and update.
-#   search           certified: never misses a reference that reaches the threshold. fast: about three times as fast,
-#                    with a chance below 1e-8 to miss one. One of certified, fast. Default: certified. For verify,
-#                    identify, enrol, identify_stored, duplicates and walk.
+#   search           certified: never misses a reference that reaches the threshold. fast: has a chance below 1e-8 to
+#                    miss one, and is faster only while a gallery has no short codes. See docs/search.md. One of
+#                    certified, fast. Default: certified. For verify, identify, enrol, identify_stored, duplicates and
+#                    walk.
 #   raw_scores       true: exact scores are returned, not only the decision and a coarse band. Keep it false for
 #                    endpoints: with exact scores a caller can approach an enrolled face step by step. Default: false.
 #                    For verify, compare, identify, enrol, verify_document, identify_stored, duplicates and walk.

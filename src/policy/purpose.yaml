@@ -223,8 +223,8 @@ search:
   field: fast_search
   for: [searches, verify]
   text: >-
-    certified: never misses a reference that reaches the threshold. fast: about three times as fast, with a chance below
-    1e-8 to miss one.
+    certified: never misses a reference that reaches the threshold. fast: has a chance below 1e-8 to miss one, and is
+    faster only while a gallery has no short codes. See docs/search.md.
 raw_scores:
   words: exact scores
   kind: flag

@@ -105,7 +105,7 @@ static const struct argp_option option_list[] = {
 	{"recogniser", KEY_RECOGNISER, "MODEL", 0,
 	 "An ONNX file, a folder with one, or OWNER/NAME[@REVISION][:FILE] on a model hub", 2},
 	{"detector", KEY_DETECTOR, "PACK", 0,
-	 "Use the detector, landmarks and liveness of this pack [the default pack]", 2},
+	 "Use the detector, landmarks and liveness of this pack [faceplugin]", 2},
 	{"name", KEY_NAME, "NAME", 0, "The pack's name [the recogniser's]", 2},
 	{"licence", KEY_LICENCE, "SPDX", 0,
 	 "The recogniser's licence [as its recipe or the hub says]", 2},
