@@ -411,6 +411,8 @@ static int daemon_open_console(struct daemon *d, char message[DAEMON_MESSAGE_LEN
 	error = status_open(&d->ops, &d->ops.status);
 	if (error)
 		return daemon_fail(message, error, "biomatchd");
+	if (!d->conf->ops.enabled)
+		return 0;
 	error = ops_open(&d->ops, d->conf->ops.listen, d->conf->ops.names, &d->console, reason);
 	if (error)
 		snprintf(message, DAEMON_MESSAGE_LEN, "ops.listen: %s",
@@ -522,7 +524,7 @@ int daemon_open(const struct conf *conf, const char *listen, struct daemon **out
 		return error;
 	}
 	log_notice("daemon_ready", "version=%s port=%u ops_port=%u model=%s kernel=%s workers=%u",
-		   bm_version, net_server_port(d->net), console_port(d->console),
+		   bm_version, net_server_port(d->net), d->console ? console_port(d->console) : 0,
 		   service_pack(d->service)->model, score_kernel()->name, conf->face.workers);
 	*out = d;
 	return 0;

@@ -27,6 +27,7 @@ const struct conf_option conf_rows[] = {
 	{"server", "reflection", CONF_BOOL, offsetof(struct conf, server.reflection), "true", NULL, NULL, NULL},
 	{"ops", "listen", CONF_LISTEN, offsetof(struct conf, ops.listen), "127.0.0.1:8444", NULL, NULL, NULL},
 	{"ops", "names", CONF_TEXT_MAYBE, offsetof(struct conf, ops.names), NULL, NULL, NULL, NULL},
+	{"ops", "enabled", CONF_BOOL, offsetof(struct conf, ops.enabled), "true", NULL, NULL, NULL},
 	{"officers", "listen", CONF_LISTEN_MAYBE, offsetof(struct conf, officers.listen), NULL, NULL, NULL, NULL},
 	{"officers", "purpose", CONF_TEXT, offsetof(struct conf, officers.purpose), "casework", NULL, NULL, NULL},
 	{"officers", "name_field", CONF_TEXT, offsetof(struct conf, officers.name_field), "CN", NULL, NULL, NULL},

@@ -37,6 +37,7 @@
 	struct { \
 		char *listen; \
 		char *names; /* NULL if not set */ \
+		bool enabled; \
 	} ops; \
 	struct { \
 		char *listen; /* NULL if not set */ \

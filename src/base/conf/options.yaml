@@ -192,6 +192,10 @@ ops:
         Host header gets 421, so that a foreign web page cannot read them through an operator's browser. IP addresses,
         localhost and the machine's own name, short and fully qualified, are always accepted. `/metrics`, `/healthz` and
         `/readyz` are answered under any name.
+    enabled:
+      kind: bool
+      default: true
+      text: With false, this port is not opened. `biomatch top`, `doctor` and `renew` need it.
 
 officers:
   title: the officers' page
