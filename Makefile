@@ -83,7 +83,7 @@ closure = $(or $(CLOSURE_$1),$(eval CLOSURE_$1 := $(call uniq,$(foreach d,$(DEPS
 uniq    = $(if $1,$(firstword $1) $(call uniq,$(filter-out $(firstword $1),$1)))
 syslibs = $(call uniq,$(LIBS_$1) $(foreach d,$(call closure,$1),$(LIBS_$d)))
 # Only sandboxed programs link src/face; all others have only its report's shape.
-linked  = $(filter-out $(if $(filter sandbox face annotate,$1),,face),$(call closure,$1))
+linked  = $(filter-out $(if $(filter sandbox face annotate preview,$1),,face),$(call closure,$1))
 liblibs = $(LIBS_$1) $(foreach d,$(call linked,$1),$(LIBS_$d))
 
 MODULES := $(notdir $(LIBRARY_DIRS))
@@ -203,6 +203,10 @@ endif
 
 $B/obj/daemon/officers.c.o: CFLAGS += -Wa,-Isrc/daemon/officers -Wa,-Isrc/daemon/page
 $B/obj/daemon/officers.c.o: $(wildcard src/daemon/officers/*) src/daemon/page/icon.svg
+
+TRY_EMBEDDING := $(addprefix $B/obj/tools/try/,assets.c.o rates.c.o samples.c.o)
+$(TRY_EMBEDDING): CFLAGS += -Wa,-Isrc/tools/try -Wa,-Isrc/daemon
+$(TRY_EMBEDDING): $(wildcard src/tools/try/*/*) src/tools/try/policy.yaml src/daemon/officers/calls.js src/daemon/page/icon.svg
 
 # One archive a module; wire carries the generated messages.
 define module_rule
@@ -433,8 +437,13 @@ accuracy-lanes: all $B/bench/serve $B/bench/siblings ## measure expected travell
 SHOWN := $(addprefix $B/,biomatchd biomatch biomatch-face biomatch-packs)
 demo: ## set up, build, start the daemon, enrol, verify, compare, identify
 	./scripts/setup demo
-	$(MAKE) --no-print-directory $(JOBS) $(SHOWN)
+	$(MAKE) --no-print-directory $(JOBS) $(SHOWN) $B/biomatch-try $B/biomatch-preview
 	scripts/demo $B
+
+.PHONY: screenshot
+screenshot: all ## show two drawn faces to `biomatch try` in Chromium: docs/images/try.png
+	./scripts/setup tests
+	node tests/e2e/try_screenshot.mjs $B docs/images/try.png
 
 demo-walk: ## set up, build, and show a walk-through lane with three cameras, in build/demo-walk.png
 	./scripts/setup walk
@@ -521,7 +530,8 @@ install: all install-dev ## install under DESTDIR and PREFIX, and start at boot;
 	install -D -m 755 -t $(DESTDIR)$(PREFIX)/share/biomatch scripts/faults scripts/overprints
 	for f in $(KNOWN_PACKS:config/packs/%=%); do \
 		install -D -m 644 config/packs/$$f $(DESTDIR)$(PREFIX)/share/biomatch/recipes/$$f; done
-	install -D -m 755 -t $(DESTDIR)$(PREFIX)/libexec $B/biomatch-face $B/biomatch-face-opencv $B/biomatch-packs
+	install -D -m 755 -t $(DESTDIR)$(PREFIX)/libexec $B/biomatch-face $B/biomatch-face-opencv $B/biomatch-packs \
+		$B/biomatch-preview $B/biomatch-try
 	install -D -m 755 scripts/fetch-models $(DESTDIR)$(PREFIX)/sbin/biomatch-fetch-models
 	sed -i 's|/usr/share/biomatch|$(PREFIX)/share/biomatch|' $(DESTDIR)$(PREFIX)/sbin/biomatch-fetch-models
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch/packs/faceplugin-0.0.1 config/packs/faceplugin/manifest.yaml

@@ -12,11 +12,12 @@ LIBRARY_DIRS := base base/batch base/conf base/text \
                 watch/alerts watch/console watch/metrics \
                 store/audit store/backup store/changes store/db store/dump store/gallery store/keys store/sharedlog store/writer \
                 policy passport service gateway tools/hub
-PROGRAM_DIRS := daemon cli face/sandbox gateway/mosip gateway/osia tools/annotate tools/calibrate tools/packs
+PROGRAM_DIRS := daemon cli face/sandbox gateway/mosip gateway/osia tools/annotate tools/calibrate tools/packs \
+                tools/preview tools/try
 
 # Each program, and the module that has its main().
 PROGRAMS := biomatchd biomatch biomatch-osia biomatch-mosip biomatch-face biomatch-face-opencv biomatch-calibrate biomatch-annotate \
-            biomatch-packs
+            biomatch-packs biomatch-preview biomatch-try
 MAIN_biomatchd            := daemon
 MAIN_biomatch             := cli
 MAIN_biomatch-osia        := osia
@@ -27,6 +28,8 @@ MAIN_biomatch-face-opencv := sandbox
 MAIN_biomatch-calibrate   := calibrate
 MAIN_biomatch-annotate    := annotate
 MAIN_biomatch-packs       := packs
+MAIN_biomatch-preview     := preview
+MAIN_biomatch-try         := try
 
 HEADERS_base := *.h
 LIBS_base    := -lxxhash -lsystemd -lssl -lcrypto -pthread
@@ -147,6 +150,11 @@ LIBS_osia := -lcjose -levent_openssl -levent_extra
 
 DEPS_annotate := sandbox base face worker
 LIBS_annotate := -lcairo -lfontconfig
+
+DEPS_preview := sandbox base face
+
+DEPS_try := base client wire
+LIBS_try := -ljansson -levent_extra -levent_core
 
 DEPS_hub := base pack
 LIBS_hub := -lcurl -ljansson

@@ -5,6 +5,7 @@ import json
 import os
 import shutil
 import tarfile
+import subprocess
 import tempfile
 import unittest
 from pathlib import Path
@@ -166,12 +167,19 @@ class PacksTest(unittest.TestCase):
     def demo(self):
         done = run(ROOT + "/scripts/demo", BUILD, env=self.environment)
         self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
+        self.assertTrue(done.stdout.endswith(": %s/biomatch try\n" % BUILD), done.stdout)
         return done.stdout
 
     def test_demo_with_and_without_the_hub(self):
         self.assertRegex(self.demo(), r"\nbiomatchd .* the pack sface-1.0.0\n")
         self.refuse()
         self.assertRegex(self.demo(), r"\n%s\nbiomatchd .* the pack faceplugin-0.0.1\n" % FALLBACK)
+
+    def test_try_with_the_hub(self):
+        with subprocess.Popen([self.program, "try", "--json"], env=self.environment, stdout=subprocess.PIPE) as trial:
+            printed = trial.stdout.readline()
+            trial.terminate()
+        self.assertEqual((json.loads(printed).get("pack"), trial.returncode), ("sface-1.0.0", 0), printed)
 
     def start(self):
         self.daemon = Daemon(self)

@@ -1,0 +1,207 @@
+/* The trial's private folder, with its keys and its model pack. */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "try.h"
+
+/* This file also marks the folder as a trial's. */
+#define FOLDER_LOCK "try.lock"
+#define FOLDER_DAYS "--days=3650"
+#define FOLDER_HINT "name another folder, as in 'biomatch try my-trial'"
+
+static int folder_name(const char *given, char path[PATH_MAX])
+{
+	const char *data = getenv("XDG_DATA_HOME"), *home = getenv("HOME");
+	int len;
+
+	if (given)
+		len = snprintf(path, PATH_MAX, "%s", given);
+	else if (data && *data == '/')
+		len = snprintf(path, PATH_MAX, "%s/biomatch/try", data);
+	else if (home && *home)
+		len = snprintf(path, PATH_MAX, "%s/.local/share/biomatch/try", home);
+	else
+		return try_fail("HOME is not set; " FOLDER_HINT);
+	if (len <= 0 || len >= PATH_MAX)
+		return try_fail("the folder's name is empty or too long; " FOLDER_HINT);
+	return 0;
+}
+
+static int folder_make(char *path)
+{
+	char *slash = path;
+
+	do {
+		slash = strchr(slash + 1, '/');
+		if (slash)
+			*slash = '\0';
+		if (mkdir(path, 0700) && errno != EEXIST)
+			return try_fail("%s cannot be made: %m; " FOLDER_HINT, path);
+		if (slash)
+			*slash = '/';
+	} while (slash);
+	return 0;
+}
+
+static bool folder_is_empty(void)
+{
+	DIR *dir = opendir(".");
+	const struct dirent *entry;
+	bool empty = true;
+
+	if (!dir)
+		return false;
+	while (empty && (entry = readdir(dir)))
+		empty = !strcmp(entry->d_name, ".") || !strcmp(entry->d_name, "..");
+	closedir(dir);
+	return empty;
+}
+
+/* The path is printed in programs and in JSON, so it has to be one line of UTF-8. */
+static bool folder_is_printable(const char *path)
+{
+	json_t *text = json_string(path);
+	const bool printable = text && !strpbrk(path, "\n\r\033");
+
+	json_decref(text);
+	return printable;
+}
+
+static int folder_check(const char *path)
+{
+	struct stat st;
+
+	if (!folder_is_printable(path))
+		return try_fail("the folder's path is not one line of UTF-8; " FOLDER_HINT);
+	if (stat(".", &st) || st.st_uid != geteuid())
+		return try_fail("%s belongs to another user; " FOLDER_HINT, path);
+	if ((lstat(FOLDER_LOCK, &st) || st.st_uid != geteuid()) && !folder_is_empty())
+		return try_fail("%s has other files in it; name a new folder for the trial's data, "
+				"and drop your photographs on the page",
+				path);
+	if (chmod(".", 0700) || stat(".", &st) || st.st_mode & 077)
+		return try_fail("%s cannot be made private; " FOLDER_HINT, path);
+	return 0;
+}
+
+/* The descriptor stays open, so the lock ends with the process. */
+static int folder_lock(const char *path, bool *is_running)
+{
+	const int fd = open(FOLDER_LOCK, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+	*is_running = fd >= 0 && flock(fd, LOCK_EX | LOCK_NB);
+	if (fd < 0 || (*is_running && errno != EWOULDBLOCK))
+		return try_fail("%s cannot be locked: %m; " FOLDER_HINT, path);
+	return 0;
+}
+
+int folder_enter(struct trial *trial, const char *path, bool *is_running)
+{
+	char named[PATH_MAX] = "";
+	int error = folder_name(path, named) ?: folder_make(named);
+
+	if (error)
+		return error;
+	if (chdir(named) || !getcwd(trial->folder, sizeof(trial->folder)))
+		return try_fail("%s cannot be entered: %m; " FOLDER_HINT, named);
+	return folder_check(trial->folder) ?: folder_lock(trial->folder, is_running);
+}
+
+int folder_make_keys(void)
+{
+	static const struct {
+		const char *file, *argv[9];
+	} keys[] = {
+		{"ca.pem", {"biomatch", "cert", "ca", "ca", FOLDER_DAYS}},
+		{"server.pem",
+		 {"biomatch", "cert", "server", "ca", "server", "localhost", TRY_HOST,
+		  FOLDER_DAYS}},
+		{"lane.pem",
+		 {"biomatch", "cert", "endpoint", "ca", "lane", "biomatch://trial/desk/trial/1",
+		  FOLDER_DAYS}},
+		{"audit.pem", {"biomatch", "cert", "audit", "audit"}},
+		{"store.key", {"biomatch", "cert", "key", "store.key"}},
+	};
+	char line[PATH_MAX];
+
+	for (size_t i = 0; i < TRY_COUNT(keys); i++) {
+		if (access(keys[i].file, F_OK) && !child_ask(keys[i].argv, line))
+			return try_fail("%s cannot be made; " FOLDER_HINT, keys[i].file);
+	}
+	return 0;
+}
+
+/* line gets the pack's directory, or why the default pack is not available. */
+static bool folder_fetch(const char *name, const char *source, char line[PATH_MAX])
+{
+	const char *argv[7] = {"biomatch-packs", "--into=packs"};
+	size_t n = 2;
+
+	if (source) {
+		argv[n++] = "--source";
+		argv[n++] = source;
+	}
+	argv[n++] = name ? "--" : "--default";
+	argv[n] = name;
+	return child_ask(argv, line);
+}
+
+static int folder_link_pack(const char *folder, const char *name, const char *source)
+{
+	const size_t len = strlen(folder);
+	char line[PATH_MAX];
+	bool fetched;
+
+	try_say("Getting the face models, for this first start only ...");
+	fetched = folder_fetch(name, name ? NULL : source, line);
+	if (!fetched && !name) {
+		try_say("%s", line);
+		fetched = folder_fetch("faceplugin", NULL, line);
+	}
+	if (!fetched)
+		return try_fail("there is no model pack to use; 'biomatch packs' lists them");
+	/* A relative link lets the folder be moved. */
+	if (symlink(!strncmp(line, folder, len) && line[len] == '/' ? line + len + 1 : line,
+		    "pack"))
+		return try_fail("%s/pack cannot be made: %m; " FOLDER_HINT, folder);
+	return 0;
+}
+
+int folder_choose_pack(struct trial *trial, const char *name, const char *source)
+{
+	char path[PATH_MAX];
+	struct stat st;
+	int error = lstat("pack", &st) ? folder_link_pack(trial->folder, name, source) : 0;
+
+	if (error)
+		return error;
+	if (!realpath("pack", path))
+		return try_fail("the pack of %s is gone; " FOLDER_HINT, trial->folder);
+	snprintf(trial->pack, sizeof(trial->pack), "%s", basename(path));
+	if (name && (strncmp(trial->pack, name, strlen(name)) || trial->pack[strlen(name)] != '-'))
+		return try_fail("%s keeps its pack, %s; " FOLDER_HINT, trial->folder, trial->pack);
+	return 0;
+}
+
+int folder_write(const char *name, const char *format, ...)
+{
+	va_list arguments;
+	int len, error = 0;
+	char *text;
+
+	va_start(arguments, format);
+	len = vasprintf(&text, format, arguments);
+	va_end(arguments);
+	if (len < 0)
+		return try_fail("out of memory");
+	if (file_replace(name, text, (size_t)len, 0600))
+		error = try_fail("%s cannot be written: %m; " FOLDER_HINT, name);
+	free(text);
+	return error;
+}

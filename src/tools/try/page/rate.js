@@ -1,0 +1,26 @@
+// The slider of the target rate. Each position is a purpose of the daemon's policy.
+import { byId, field } from './view.js';
+import { number } from './words.js';
+
+const slider = field('rate');
+/** @type {Rate[]} */
+let rates = [];
+
+export const rate = () => rates[slider.valueAsNumber];
+
+/** @type {(action: () => unknown) => void} */
+export const onRate = (action) => slider.addEventListener('input', action);
+
+function describe() {
+  slider.ariaValueText = byId('rate-value').textContent = `1 in ${number(rate().comparisons)}`;
+  byId('search-rate').textContent = `Among many faces it gets stricter, with a target of one stranger in ${rate().searches} searches.`;
+}
+
+/** @param {Rate[]} offered */
+export function offerRates(offered) {
+  rates = offered;
+  slider.max = String(rates.length - 1);
+  slider.valueAsNumber = Math.floor(rates.length / 2);
+  describe();
+  onRate(describe);
+}

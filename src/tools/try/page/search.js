@@ -1,0 +1,156 @@
+// The tab Search: it reads a folder, and looks for a face in it.
+import { add, erase, locate, refresh, subjects, thumbnail } from './album.js';
+import { onFiles } from './files.js';
+import { onRate, rate } from './rate.js';
+import { NO_MATCH, identify } from './service.js';
+import { Slot } from './slot.js';
+import { Verdict, button, byId, field, make } from './view.js';
+import { count, explain, number, reason } from './words.js';
+
+const READERS = 3, FACES_AT_ONCE = 24, MAX_FOUND = 60, MAX_REMARKS = 500;
+const verdict = new Verdict('searched'), wanted = new Slot('wanted', search);
+/** @type {Set<string>} */
+const offered = new Set();
+/** @type {{entries: Entry[], begun: number, done: number, remarks: number, since: number, stopped: boolean} | undefined} */
+let reading;
+let mostOffered = FACES_AT_ONCE;
+
+/** @param {Candidate} candidate */
+function hit({ subject, raw }) {
+  const { path } = locate(subject), name = path.slice(path.lastIndexOf('/') + 1);
+  return Object.assign(make('div', '', thumbnail(subject), make('p', 'name', name), make('p', 'note name', path.slice(0, -name.length - 1)),
+    make('p', 'note', `Score ${raw.score.toFixed(3)}`)), { title: path });
+}
+
+async function search() {
+  byId('found').replaceChildren();
+  if (!wanted.face || !subjects.size) {
+    verdict.show('Where is this person?', subjects.size ? 'Drop a picture of the person, or click a face of your folder.'
+      : 'Drop a folder of photographs, then a picture of the person.');
+    return;
+  }
+  const answer = await verdict.awaits(identify(rate(), wanted.face, MAX_FOUND));
+  if (!answer)
+    return;
+  const found = answer.candidates, among = `Searched ${count(subjects.size, 'face')}.`;
+  byId('found').replaceChildren(...found.map(hit));
+  if (found.length)
+    verdict.show(found.length < MAX_FOUND ? `${count(found.length, 'face')} found` : `The best ${MAX_FOUND} faces`,
+      `${among} The best one:`, { ...answer, raw: found[0].raw });
+  else if (answer.decision === NO_MATCH)
+    verdict.show('Not found', `${among} None is alike enough.`, answer);
+  else
+    verdict.show('Not searched', `${reason(answer)} Replace the picture.`, answer);
+}
+
+function offerFaces() {
+  for (const subject of subjects) {
+    if (offered.size >= mostOffered)
+      break;
+    const { file, index, path } = locate(subject);
+    if (!file || offered.has(subject))
+      continue;
+    offered.add(subject);
+    byId('folder-faces').append(Object.assign(button('', () => wanted.open(file.entry, index), thumbnail(subject)), { ariaLabel: path }));
+  }
+  byId('more-faces').hidden = offered.size < mostOffered || offered.size >= subjects.size;
+}
+
+function describe() {
+  const faces = count(subjects.size, 'face');
+  if (reading) {
+    const { entries, done, since } = reading, seconds = Math.ceil((performance.now() - since) / 1000 / done * (entries.length - done));
+    const left = seconds > 90 ? count(Math.round(seconds / 60), 'minute') : count(seconds, 'second');
+    return `${number(done)} of ${count(entries.length, 'file')} read, ${faces}.${done >= 10 ? ` About ${left} left.` : ''}`;
+  }
+  if (!subjects.size)
+    return 'Every face in it is enrolled, also in subfolders and in groups.';
+  return `${faces} enrolled. ${offered.size ? 'Click one to search for it.' : 'Pictures are not stored; drop the folder again to see them.'}`;
+}
+
+function showFolder() {
+  offerFaces();
+  byId('reading').hidden = !reading;
+  byId('forget-folder').hidden = Boolean(reading) || !subjects.size;
+  byId('folder-state').textContent = describe();
+  if (reading)
+    Object.assign(byId('progress'), { max: reading.entries.length, value: reading.done });
+}
+
+/** @type {(n: number, path: string, text: string) => void} */
+function remark(n, path, text) {
+  byId('left-out').hidden = false;
+  byId('left-out-count').textContent = `${count(n, 'file')} not used, or only in part`;
+  if (n <= MAX_REMARKS)
+    byId('left-out-list').append(make('li', '', make('bdi', '', path), `: ${text}`));
+  else if (n === MAX_REMARKS + 1)
+    byId('left-out-list').append(make('li', '', `Only the first ${MAX_REMARKS} are listed.`));
+}
+
+/**
+ * A bad file is left out, but a fault of the service stops the reading.
+ * @param {NonNullable<typeof reading>} run
+ */
+async function readOn(run) {
+  while (!run.stopped && run.begun < run.entries.length) {
+    const entry = run.entries[run.begun++], text = await add(entry).catch((error) => {
+      if (error instanceof CallError && !/^(IMAGE|DOCUMENT|FACE_WORKER)/.test(error.reason)) {
+        run.stopped = true;
+        byId('notice').textContent = `The folder was not read to its end. ${explain(error)}`;
+      }
+      return explain(error);
+    });
+    if (text)
+      remark(++run.remarks, entry.path, text);
+    run.done++;
+    showFolder();
+  }
+}
+
+/** @param {Entry[]} entries */
+async function read(entries) {
+  // Hidden files, such as a file manager's thumbnails, are not the user's photographs.
+  const visible = entries.filter(({ path }) => !path.includes('/.')).sort((a, b) => a.path.localeCompare(b.path));
+  if (reading) {
+    reading.entries = reading.entries.concat(visible);
+    return;
+  }
+  const run = reading = { entries: visible, begun: 0, done: 0, remarks: 0, since: performance.now(), stopped: false };
+  byId('left-out').hidden = true;
+  byId('left-out-list').replaceChildren();
+  showFolder();
+  await Promise.all(Array.from({ length: READERS }, () => readOn(run)));
+  reading = undefined;
+  showFolder();
+  if (run.done < run.entries.length)
+    byId('folder-state').prepend(`Stopped after ${number(run.done)} of ${count(run.entries.length, 'file')}; drop the folder again to continue. `);
+  await search();
+}
+
+export async function openFolder() {
+  await refresh();
+  showFolder();
+  await search();
+}
+
+onFiles(byId('folder'), field('folder-input'), read);
+onRate(search);
+byId('choose-folder').onclick = () => byId('folder-input').click();
+byId('stop-reading').onclick = () => {
+  if (reading)
+    reading.stopped = true;
+};
+byId('more-faces').onclick = () => {
+  mostOffered += FACES_AT_ONCE;
+  offerFaces();
+};
+byId('forget-folder').onclick = async () => {
+  if (!confirm(`Erase the templates of ${count(subjects.size, 'face')}? Your photographs stay as they are.`))
+    return;
+  await erase();
+  offered.clear();
+  byId('folder-faces').replaceChildren();
+  byId('left-out').hidden = true;
+  showFolder();
+  await search();
+};

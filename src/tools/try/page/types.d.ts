@@ -1,0 +1,36 @@
+// What calls.js offers, and the messages as service.js reads them.
+type Kind = 'text' | 'number' | 'float' | 'bytes' | Fields;
+interface Fields { [number: number]: [string, Kind | [Kind]] }
+declare function decode<T>(fields: Fields, bytes: Uint8Array): T;
+declare function binary(base64: string): BlobPart;
+declare function writeNumber(to: number[], n: number): void;
+declare class CallError extends Error {
+  constructor(message: string, reason?: string);
+  reason: string;
+}
+
+/** A request, by the numbers of its fields. */
+interface Message { [number: number]: string | number | Blob | Message }
+
+interface Rate { comparisons: number; searches: number; pictures: string; camera: string }
+interface About { folder: string; pack: string; rates: Rate[]; clients: { name: string; program: string }[] }
+
+interface Size { width: number; height: number }
+interface Box extends Size { x: number; y: number }
+interface ProbeReport extends Size { faces: { box: Box }[]; liveness?: { live: number; tooClose: number } }
+interface Score { score: number; threshold: number }
+interface Candidate { subject: string; raw: Score }
+interface Finding { reason: number; hint?: { texts: { text: string }[] } }
+interface Analysis extends Finding { usable: number; report: ProbeReport; quality: { component: number; value: number }[] }
+interface Decision extends Finding { decision: number; raw?: Score; times?: Record<string, number> }
+interface Comparison extends Decision { isReference: number }
+interface Verification extends Decision { report?: ProbeReport }
+interface Identification extends Decision { candidates: Candidate[] }
+interface Enrolment extends Finding { outcome: number; candidates: Candidate[]; report: ProbeReport; facesDiffer: number }
+interface WalkError { message: string }
+interface Sighting { passage: number; box: Box; byPlace: number }
+interface Passage extends Finding { passage: number; decision: number; known?: Candidate; elapsedMs: number; error?: WalkError }
+interface News { frame?: { number: number; faces: Sighting[]; error?: WalkError }; passage?: Passage }
+
+/** A dropped or chosen file, with its path below the folder. */
+interface Entry { path: string; open(): Promise<File> }

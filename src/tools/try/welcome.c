@@ -1,0 +1,99 @@
+/* What the user gets once the trial runs: lines in the terminal, and the page in a browser. */
+#include <fcntl.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "try.h"
+
+#define WELCOME_FILE "open.html"
+
+static const char *welcome_text(const json_t *object, const char *key)
+{
+	return json_string_value(json_object_get(object, key)) ?: "";
+}
+
+static bool welcome_is_set(const char *variable)
+{
+	const char *value = getenv(variable);
+
+	return value && *value;
+}
+
+/* The browser is detached, so that it outlives the trial and prints nothing into its terminal. */
+static bool welcome_launch(const char *path)
+{
+	static const char script[] = "cd / && set -- ${BROWSER:-xdg-open} \"$1\" && "
+				     "command -v \"$1\" && { \"$@\" & }";
+	int status = -1;
+	const pid_t pid = fork();
+
+	if (!pid) {
+		const int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
+
+		if (null >= 0 && dup2(null, STDOUT_FILENO) >= 0 && dup2(null, STDERR_FILENO) >= 0 &&
+		    setsid() > 0 && signal(SIGPIPE, SIG_DFL) != SIG_ERR)
+			execl("/bin/sh", "sh", "-c", script, "sh", path, (char *)NULL);
+		_exit(127);
+	}
+	return pid > 0 && waitpid(pid, &status, 0) == pid && !status;
+}
+
+/* All users can read a process's arguments, so the browser gets the secret in a private file. */
+static bool welcome_open_page(const json_t *about)
+{
+	char path[PATH_MAX + sizeof(WELCOME_FILE)];
+
+	if (!welcome_is_set("BROWSER") && !welcome_is_set("DISPLAY") &&
+	    !welcome_is_set("WAYLAND_DISPLAY"))
+		return false;
+	if (folder_write(WELCOME_FILE,
+			 "<!doctype html>\n<title>biomatch</title>\n"
+			 "<meta http-equiv=\"refresh\" content=\"0; url=%s\">\n",
+			 welcome_text(about, "url")))
+		return false;
+	snprintf(path, sizeof(path), "%s/" WELCOME_FILE, welcome_text(about, "folder"));
+	return welcome_launch(path);
+}
+
+static void welcome_print(const json_t *about, bool is_running, bool is_open)
+{
+	const json_t *clients = json_object_get(about, "clients");
+	const int port = (int)json_integer_value(json_object_get(about, "port"));
+
+	for (size_t i = 0; i < json_array_size(clients); i++) {
+		const json_t *client = json_array_get(clients, i);
+
+		printf("\n%s:\n%s", welcome_text(client, "name"), welcome_text(client, "lines"));
+	}
+	printf("\nThese lines connect to your service; the page has whole programs.\n"
+	       "Its purpose and its gallery are called trial. It uses the pack %s.\n"
+	       "Its data is in %s; delete that folder to erase it.\n\n",
+	       welcome_text(about, "pack"), welcome_text(about, "folder"));
+	if (!is_open && welcome_is_set("SSH_CONNECTION"))
+		printf("On your own computer, first run: ssh -N -L %d:" TRY_HOST
+		       ":%d THIS-MACHINE\n",
+		       port, port);
+	printf("%s\n\n    %s\n\n",
+	       is_open ? "Your browser opens the page. If it does not, use this private address:"
+		       : "Open this private address in your browser:",
+	       welcome_text(about, "url"));
+	if (is_running)
+		printf("The trial was running already. Ctrl-C in its terminal ends it, or: kill "
+		       "%d\n",
+		       (int)json_integer_value(json_object_get(about, "pid")));
+	else
+		puts("Ctrl-C ends the trial.");
+}
+
+int welcome_show(const json_t *about, bool is_running, bool wants_browser)
+{
+	const bool is_open = wants_browser && welcome_open_page(about);
+
+	if (!try_json)
+		welcome_print(about, is_running, is_open);
+	else if (!json_dumpf(about, stdout, 0))
+		putchar('\n');
+	return fflush(stdout) || ferror(stdout) ? try_fail("the output cannot be written: %m") : 0;
+}

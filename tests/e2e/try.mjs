@@ -1,0 +1,203 @@
+// The scenes of try_page_test.py, in the folder of its pictures: try.mjs OPEN.HTML PID WAIT. The last one ends the trial.
+import assert from 'node:assert/strict';
+import { renameSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import path from 'node:path';
+import { pathToFileURL } from 'node:url';
+
+const { chromium } = createRequire(new URL('../../build/node/node_modules/any.js', import.meta.url))('playwright-core');
+const [opener, pid, wait] = process.argv.slice(2), complaints = [];
+const browser = await chromium.launch({
+  executablePath: '/usr/bin/chromium',
+  args: ['--no-sandbox', '--disable-dev-shm-usage', '--deny-permission-prompts', '--use-fake-device-for-media-stream',
+    `--use-file-for-fake-video-capture=${path.resolve('camera.y4m')}`],
+});
+const context = await browser.newContext({ viewport: { width: 1400, height: 900 } });
+context.setDefaultTimeout(1000 * wait);
+const page = await context.newPage(), devtools = await context.newCDPSession(page);
+page.on('pageerror', (error) => complaints.push(String(error)));
+page.on('console', (message) => /Content Security Policy/.test(message.text()) && complaints.push(message.text()));
+page.on('request', (request) => /^(file:|http:\/\/127.0.0.1:)/.test(request.url()) || complaints.push(request.url()));
+
+const says = (selector, text) => page.locator(`${selector}:not([aria-busy=true])`, { hasText: text }).first().waitFor();
+const texts = (selector) => page.locator(selector).allTextContents();
+const tab = (name) => page.click(`nav [value=${name}]`);
+
+// Drops files or folders as a file manager does.
+async function drop(selector, ...names) {
+  const { x, y } = await page.locator(selector).boundingBox();
+  const data = { items: [], files: names.map((name) => path.resolve(name)), dragOperationsMask: 1 };
+  for (const type of ['dragEnter', 'dragOver', 'drop'])
+    await devtools.send('Input.dispatchDragEvent', { type, x: x + 30, y: y + 30, data });
+}
+
+async function choose(slot, name) {
+  await page.setInputFiles(`${slot} input`, name);
+  await says(slot, path.basename(name));
+}
+
+async function look(name) {
+  for (const width of [390, 1400]) {
+    await page.setViewportSize({ width, height: 900 });
+    assert.ok(await page.evaluate(() => document.documentElement.scrollWidth) <= width, `${name} is wider than ${width}`);
+    for (const colorScheme of process.env.LOOKS ? ['dark', 'light'] : []) {
+      await page.emulateMedia({ colorScheme });
+      await page.screenshot({ path: `${process.env.LOOKS}/${name}-${width}-${colorScheme}.png`, fullPage: true });
+    }
+  }
+}
+
+async function comparing() {
+  await says('#compared', 'The same person?');
+  assert.equal(new URL(page.url()).hash, '');
+  await look('empty');
+  await drop('#first', 'ada.jpg', 'turned.jpg');
+  await says('#compared', /^Match/);
+  await look('compare');
+  for (const name of ['phone.heic', 'large.jpg', 'turned.jpg']) {
+    await choose('#second', name);
+    await says('#compared', /^Match/);
+    assert.equal(await page.getAttribute('#second canvas', 'width'), '416', `${name} is upright`);
+  }
+  await choose('#second', 'My photos/notes.txt');
+  await says('#second', 'This file is not a picture.');
+  await choose('#second', 'sky.png');
+  await says('#compared', 'No face was found. Replace the second picture.');
+  await choose('#second', 'two.jpg');
+  await says('#compared', /^Match/);
+  await page.click('#second button.box');
+  await says('#compared', /^No match/);
+  await look('group');
+}
+
+// These two strangers are alike enough for the most lenient rate alone.
+async function movingTheRate() {
+  let before = 0;
+  await choose('#first', 'My photos/iris/01.jpg');
+  await choose('#second', 'My photos/fay/01.jpg');
+  for (const position of '01234') {
+    await page.fill('#rate', position);
+    await says('#compared', 'Needed');
+    const [, threshold] = (await texts('#compared dd')).map(Number);
+    assert.ok(threshold > before, `${threshold} is stricter than ${before}`);
+    assert.deepEqual(await texts('#compared h2'), [position === '0' ? 'Match' : 'No match']);
+    before = threshold;
+  }
+  await page.fill('#rate', '2');
+}
+
+async function searching() {
+  let release;
+  const held = new Promise((resolve) => { release = resolve; });
+  await tab('search');
+  await page.route('**/Enrol', (route) => held.then(() => route.continue()));
+  await drop('#folder', 'My photos');
+  await says('#folder-state', '0 of 127 files read');
+  await look('reading');
+  await page.click('#stop-reading');
+  release();
+  await says('#folder-state', 'Stopped after 3 of 127 files');
+  await page.unroute('**/Enrol');
+  await drop('#folder', 'My photos');
+  await says('#folder-state', '15 faces enrolled. Click one');
+  await says('#left-out-count', '113 files not used');
+  assert.match((await texts('#left-out li')).sort().join(), /half.jpg: The file is incomplete.*notes.txt: This file is not a picture.*sky.png: No face/);
+  await page.click('#folder-faces [aria-label="My photos/lena/01.jpg"]');
+  await says('#searched', '2 faces found');
+  await choose('#wanted', 'turned.jpg');
+  await says('#searched', '6 faces found');
+  await says('#found', '<img src=x onerror=alert(1)>');
+  await page.waitForFunction(() => [...document.querySelectorAll('.face')].every((face) => face.getContext('2d').getImageData(9, 9, 1, 1).data[3]));
+  await look('search');
+}
+
+async function comingBack() {
+  await page.reload();
+  await tab('search');
+  await says('#folder-state', '15 faces enrolled. Pictures are not stored');
+  page.once('dialog', (dialog) => dialog.accept());
+  await page.click('#forget-folder');
+  await says('#folder-state', 'Every face in it');
+  await page.setInputFiles('#folder-input', 'My photos/bea');
+  await says('#folder-state', '1 face enrolled');
+  await choose('#wanted', 'ada.jpg');
+  await says('#searched', 'Not found');
+}
+
+async function atTheGate() {
+  await tab('gate');
+  await page.click('#start-camera');
+  await says('#camera-state', 'The browser may not use the camera.');
+  await look('refused');
+  for (const name of ['ada', 'bea']) {
+    await page.setInputFiles('#enrol-input', `${name}.jpg`);
+    await says('#enrolled', `${name} is enrolled.`);
+  }
+  await page.setInputFiles('#enrol-input', 'turned.jpg');
+  await says('#enrolled', 'enrolled already, as ada.');
+  await context.grantPermissions(['camera']);
+  await page.fill('#name', 'ada');
+  await page.click('#enrol-camera');
+  await says('#enrolled', 'ada is enrolled.');
+  await page.selectOption('#claim', 'bea');
+  await page.click('#check');
+  await says('#checked', 'The gate stays shut');
+  await page.selectOption('#claim', 'ada');
+  await page.click('#check');
+  await says('#checked', 'The gate opens');
+  await says('#advice', /\w/);
+  await look('gate');
+}
+
+async function inTheLane() {
+  await page.click('#stop-camera');
+  renameSync('two.y4m', 'camera.y4m');
+  await page.reload();
+  await tab('lane');
+  await page.click('#start-camera');
+  await says('#passages li', /^ada.*1 in 10,000Open/);
+  // The film repeats, and after a long stall a repeated frame gets no name. A new stream has not seen it.
+  for (let streams = 1; ; streams++) {
+    await page.locator('#sightings span').nth(1).waitFor();
+    if (/^Not \w+,ada$/.test((await texts('#sightings span')).sort().join()))
+      break;
+    assert.ok(streams < 10, 'the faces have their labels');
+    await tab('lane');
+    await page.waitForResponse((response) => response.url().includes('/lane/'));
+  }
+  await look('lane');
+  await page.fill('#rate', '1');
+  await says('#passages li', /^ada.*1 in 1,000Open/);
+  await page.click('#people li:first-child button');
+  await says('#enrolled', 'ada is erased.');
+  await page.waitForFunction(() => document.querySelectorAll('#sightings :is(.bad, .warn)').length === 2);
+  await tab('code');
+  assert.equal(await page.$eval('video', (video) => video.srcObject.active), false, 'the camera is off');
+  await page.click('#languages >> text=Python');
+  await says('#program', 'biomatch.Client("127.0.0.1:');
+  await look('code');
+}
+
+async function withoutTheTrial() {
+  const other = await context.newPage();
+  await other.goto(page.url());
+  await other.getByText('Open the whole address').waitFor();
+  await other.close();
+  await tab('lane');
+  await page.click('#start-camera');
+  await says('#pace', 'frames a second');
+  process.kill(Number(pid), 'SIGTERM');
+  await says('#camera-state', 'biomatch try');
+}
+
+try {
+  await page.goto(pathToFileURL(opener).href, { waitUntil: 'commit' });
+  for (const scene of [comparing, movingTheRate, searching, comingBack, atTheGate, inTheLane, withoutTheTrial])
+    await scene();
+  assert.deepEqual(complaints, []);
+} catch (error) {
+  console.error(complaints, await page.innerText('body'));
+  throw error;
+} finally {
+  await browser.close();
+}

@@ -1,0 +1,97 @@
+#!/usr/bin/python3 -B
+# Needs: browser, node, release
+"""The page of `biomatch try` in Chromium with a fake camera. This makes the pictures; try.mjs has the scenes.
+
+With LOOKS=FOLDER, it saves a screenshot of each scene at 390 and 1,400 pixels, light and dark.
+"""
+import ctypes
+import shutil
+import subprocess
+import unittest
+
+from PIL import Image
+
+from harness import ROOT, WAIT, run
+from tried import SAMPLES, TRY, Tried
+
+
+class HeifError(ctypes.Structure):
+    _fields_ = [("code", ctypes.c_int), ("subcode", ctypes.c_int), ("message", ctypes.c_char_p)]
+
+
+def save_heic(picture, path):
+    """Pillow cannot write HEIC, so libheif is called."""
+    def call(name, *arguments, returns=HeifError):
+        function = getattr(ctypes.CDLL("libheif.so.1"), "heif_" + name)
+        function.restype = returns
+        result = function(*arguments)
+        assert returns is not HeifError or not result.code, result.message
+        return result
+
+    hevc, rgb, interleaved = 1, 1, 10
+    context = ctypes.c_void_p(call("context_alloc", returns=ctypes.c_void_p))
+    encoder, image, stride = ctypes.c_void_p(), ctypes.c_void_p(), ctypes.c_int()
+    call("context_get_encoder_for_format", context, hevc, ctypes.byref(encoder))
+    call("image_create", *picture.size, rgb, interleaved, ctypes.byref(image))
+    call("image_add_plane", image, interleaved, *picture.size, 8)
+    plane = call("image_get_plane", image, interleaved, ctypes.byref(stride), returns=ctypes.c_void_p)
+    pixels = picture.tobytes("raw", "RGB", stride.value)
+    ctypes.memmove(plane, pixels, len(pixels))
+    call("context_encode_image", context, image, encoder, None, None)
+    call("context_write_to_file", context, bytes(path))
+
+
+def person(name):
+    return Image.open(SAMPLES / f"people/{name}.jpg")
+
+
+class TryPageTest(Tried):
+    def make_pictures(self):
+        ada, exif = person("ada/02"), Image.Exif()
+        exif[0x112] = 6  # the orientation of a phone that is held upright
+        ada.rotate(90, expand=True).save(self.dir / "turned.jpg", exif=exif, quality=95)
+        save_heic(ada.crop((0, 0, 416, 592)), self.dir / "phone.heic")
+        (self.dir / "large.jpg").write_bytes((self.dir / "turned.jpg").read_bytes() + bytes(21 << 20))
+        for name in ("ada", "bea"):
+            shutil.copy(SAMPLES / f"people/{name}/01.jpg", self.dir / f"{name}.jpg")
+        Image.new("RGB", (400, 300), "skyblue").save(self.dir / "sky.png")
+
+    def make_film(self, name, with_stranger):
+        """Ada is at the camera, and a stranger may be behind her. Returns the last frame."""
+        with open(self.dir / name, "wb") as film:
+            film.write(b"YUV4MPEG2 W800 H450 F4:1 Ip A1:1 C420jpeg\n")
+            for step in range(20):
+                frame = Image.new("RGB", (800, 450), "slategray")
+                frame.paste(person("ada/02").resize((312, 448)), (220 + step, 0))
+                if with_stranger:
+                    frame.paste(person("lena/01").resize((180, 238)), (620 - step, 60))
+                luma, blue, red = frame.convert("YCbCr").split()
+                film.write(b"FRAME\n" + luma.tobytes() + blue.reduce(2).tobytes() + red.reduce(2).tobytes())
+        return frame
+
+    def make_folder(self):
+        folder = self.dir / "My photos"
+        shutil.copytree(SAMPLES / "people", folder)
+        shutil.copy(self.dir / "ada.jpg", folder / "<img src=x onerror=alert(1)>\n\u202e'\".jpg")
+        shutil.copy(self.dir / "ada.jpg", folder / ("長" * 80 + ".jpg"))
+        shutil.copy(self.dir / "ada.jpg", folder / ".hidden.jpg")
+        for name in ("phone.heic", "two.jpg", "sky.png"):
+            shutil.copy(self.dir / name, folder)
+        (folder / "notes.txt").write_text("no picture " * 20)
+        (folder / "half.jpg").write_bytes((self.dir / "ada.jpg").read_bytes()[:5000])
+        for number in range(110):  # more than a browser lists at once
+            (folder / f"zero-{number}").touch()
+
+    def test_the_page(self):
+        self.make_pictures()
+        self.make_film("camera.y4m", False)
+        self.make_film("two.y4m", True).save(self.dir / "two.jpg", quality=95)
+        self.make_folder()
+        self.assertEqual(run(*TRY, env=self.environment | {"BROWSER": "true"}).returncode, 0)
+        subprocess.run(["node", ROOT + "/tests/e2e/try.mjs", self.about["folder"] + "/open.html", str(self.process.pid), str(WAIT)],
+                       cwd=self.dir, check=True, timeout=5 * WAIT)
+        self.assertEqual(self.process.wait(WAIT), 0)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
