@@ -23,6 +23,10 @@ final class Backoff {
     this.elsewhere = elsewhere;
   }
 
+  Duration left() {
+    return allTries.minusNanos(System.nanoTime() - begun);
+  }
+
   Duration nextTry() {
     Duration left = left();
     return left.compareTo(oneTry) < 0 ? left : oneTry;
@@ -51,9 +55,5 @@ final class Backoff {
     pauseMs = Math.min(2 * pauseMs, LONGEST_MS);
     // The jitter keeps a hall full of kiosks from coming back at the same moment.
     return (long) (least * ThreadLocalRandom.current().nextDouble(1, 1.5));
-  }
-
-  private Duration left() {
-    return allTries.minusNanos(System.nanoTime() - begun);
   }
 }

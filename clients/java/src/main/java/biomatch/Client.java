@@ -52,7 +52,7 @@ public final class Client extends Calls implements AutoCloseable {
     BiomatchException notConnected = null;
     while (true) {
       try {
-        return start(method, backoff::nextTry).ask(named);
+        return start(method, backoff.left(), backoff::nextTry).ask(named);
       } catch (BiomatchException error) {
         if (!backoff.pause(error)) {
           position.failed(error);
@@ -68,8 +68,7 @@ public final class Client extends Calls implements AutoCloseable {
   @Override
   <R extends Message> Responses<R> stream(String name, Message request, R response) {
     Message named = RequestIds.named(request);
-    var stream =
-        start(Exchange.method(MethodType.SERVER_STREAMING, name, response), () -> allTries);
+    var stream = open(Exchange.method(MethodType.SERVER_STREAMING, name, response));
     stream.sendOnly(named);
     return new Responses<>(stream, () -> {});
   }
@@ -77,16 +76,20 @@ public final class Client extends Calls implements AutoCloseable {
   @Override
   <Q extends Message, B extends Message.Builder, R extends Message> Responses<R> stream(
       String name, Source<Q, B> source, Supplier<B> builders, R response) {
-    var stream = start(Exchange.method(MethodType.BIDI_STREAMING, name, response), () -> allTries);
+    var stream = open(Exchange.method(MethodType.BIDI_STREAMING, name, response));
     var sender = new Thread(() -> new Requests<Q, B>(stream, builders).sendAll(source), name);
     sender.setDaemon(true);
     sender.start();
     return new Responses<>(stream, sender::interrupt);
   }
 
+  private <R extends Message> Exchange<R> open(MethodDescriptor<Message, R> method) {
+    return start(method, allTries, () -> allTries);
+  }
+
   /** Starts a try or a stream. The limit is asked for last, because health checks take time. */
   private <R extends Message> Exchange<R> start(
-      MethodDescriptor<Message, R> method, Supplier<Duration> limit) {
+      MethodDescriptor<Message, R> method, Duration left, Supplier<Duration> limit) {
     Exchange.Observer observer = (trailers, error) -> {
       position.note(trailers);
       if (error != null && error.isRetryable()) {
@@ -96,7 +99,7 @@ public final class Client extends Calls implements AutoCloseable {
         position.failed(error);
       }
     };
-    return channels.start(failover.choose(method.getServiceName()),
+    return channels.start(failover.choose(method.getServiceName(), left),
         channel -> new Exchange<>(channel, method, limit.get(), position.headers(), observer));
   }
 

@@ -5,6 +5,7 @@ import grpc.health.v1.HealthOuterClass.HealthCheckResponse;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor.MethodType;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -31,7 +32,7 @@ final class Failover {
   }
 
   /** Returns the address to call. If none serves it is the first, whose error then says why. */
-  String choose(String service) {
+  String choose(String service, Duration left) {
     String first = addresses.get(0);
     if (!hasSeveral()) {
       return first;
@@ -41,7 +42,10 @@ final class Failover {
         && (choice.address().equals(first) || System.nanoTime() - choice.madeAt() < returnAfter)) {
       return choice.address();
     }
-    String address = addresses.stream().filter(a -> serves(a, service)).findFirst().orElse(first);
+    // A frozen address must not use up all the time of a short call.
+    Duration limit = Collections.min(List.of(HEALTH_DEADLINE, left.dividedBy(addresses.size())));
+    String address =
+        addresses.stream().filter(a -> serves(a, service, limit)).findFirst().orElse(first);
     chosen.put(service, new Choice(address, System.nanoTime()));
     return address;
   }
@@ -50,13 +54,13 @@ final class Failover {
     chosen.remove(service);
   }
 
-  private boolean serves(String address, String service) {
+  private boolean serves(String address, String service, Duration limit) {
     var request = HealthCheckRequest.newBuilder().setService(service).build();
     var method = Exchange.method(
         MethodType.UNARY, "grpc.health.v1.Health/Check", HealthCheckResponse.getDefaultInstance());
     try {
       var check = channels.start(address, channel ->
-          new Exchange<>(channel, method, HEALTH_DEADLINE, new Metadata(), (trailers, e) -> {}));
+          new Exchange<>(channel, method, limit, new Metadata(), (trailers, e) -> {}));
       return check.ask(request).getStatus() == HealthCheckResponse.ServingStatus.SERVING;
     } catch (BiomatchException e) {
       if (Thread.currentThread().isInterrupted()) {
