@@ -5,6 +5,9 @@
  * (biomatch-at-least). After a failure the next call pauses before it connects: 50 ms at first,
  * doubled up to 2 s, plus random jitter, and never more than half of the call's time.
  *
+ * A gate or kiosk uses struct biomatch_service, at the end of this file. It adds several
+ * addresses, repeats and request ids.
+ *
  * Thread: one at a time. The process must ignore SIGPIPE.
  * Errors: BM_EINVAL (options), BM_ETLS, BM_ENET, BM_EDEADLINE, BM_EPROTO,
  * BM_ETOOBIG (the reply), BM_ENOMEM; if the service answers with a gRPC error
@@ -137,5 +140,60 @@ int biomatch_client_stream(struct biomatch_client *client, const char *path,
 			   const ProtobufCMessageDescriptor *message_type,
 			   const struct biomatch_stream *stream, struct arena *arena,
 			   struct biomatch_status *status) BM_MUST_CHECK;
+
+/*
+ * The service at one or more addresses, as clients/conformance/README.md describes it. Calls go to
+ * the first address whose health says that it serves. A request whose request_id is empty is sent
+ * with a random one, unless it is a dry run; the caller's message stays unchanged. Renewed
+ * certificates are used from the next call on. Replies may have 32 MiB.
+ *
+ * Every failure is reported in the status. A connection that fails is GRPC_UNAVAILABLE, and a
+ * timeout is GRPC_DEADLINE_EXCEEDED, both without a reason.
+ */
+struct biomatch_service;
+
+#define BIOMATCH_ADDRESSES_MAX 16
+
+/* 0 selects the default. */
+struct biomatch_times {
+	uint32_t one_try_ms;      /* the deadline of one try: 5 s */
+	uint32_t all_tries_ms;    /* the time for a call with its repeats: 15 s */
+	uint32_t return_after_ms; /* until earlier addresses are asked again: 10 s */
+};
+
+/*
+ * As biomatch_client_open, but options->target lists addresses with commas, the nearest first, and
+ * a connect_ms of 0 means one_try_ms. times may be NULL.
+ */
+int biomatch_service_open(const struct biomatch_options *options,
+			  const struct biomatch_times *times, struct biomatch_service **out,
+			  char message[BIOMATCH_MESSAGE_MAX]) BM_MUST_CHECK;
+void biomatch_service_close(struct biomatch_service *service);
+/* As biomatch_client_set_ready. */
+void biomatch_service_set_ready(struct biomatch_service *service, int fd);
+
+/* Returns true if the same request may succeed a moment later, or at another address. */
+bool biomatch_status_is_retryable(const struct biomatch_status *status);
+
+/*
+ * Makes a unary call, and repeats it after retryable failures, with growing pauses, for at most
+ * all_tries_ms. Returns the reply, or NULL with the last failure in status.
+ */
+ProtobufCMessage *biomatch_service_call(struct biomatch_service *service, const char *path,
+					const ProtobufCMessage *request,
+					const ProtobufCMessageDescriptor *reply_type,
+					struct arena *arena,
+					struct biomatch_status *status) BM_MUST_CHECK;
+
+/*
+ * Runs a stream, which is never repeated. An idle_ms of 0 means all_tries_ms. For BulkEnrol, give
+ * is asked only while the service's window has room. take and give must not use this service.
+ * Returns the error of take or give, which cancels the stream, or else 0. status is always set.
+ */
+int biomatch_service_stream(struct biomatch_service *service, const char *path,
+			    const ProtobufCMessage *request,
+			    const ProtobufCMessageDescriptor *message_type,
+			    const struct biomatch_stream *stream, struct arena *arena,
+			    struct biomatch_status *status) BM_MUST_CHECK;
 
 #endif

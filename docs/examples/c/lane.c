@@ -4,7 +4,7 @@
  *
  *     lane TARGET CA ENDPOINT PURPOSE GALLERY LIST CAMERA=FRAME...
  *
- * TARGET    the service's address; traveller.c shows how to choose among several
+ * TARGET    addresses separated by commas, the nearest first
  * CA        the CAs that sign the service's certificates, PEM
  * ENDPOINT  ENDPOINT.pem and ENDPOINT.key are this endpoint's certificate and its key
  * LIST      the list of expected travellers; - for the whole gallery
@@ -21,11 +21,10 @@
 #include "biomatch/client.h"
 #include "biomatch/v1/lane_service.pb-c.h"
 
-#define FRAME_MAX  (2u << 20)
-#define REPLY_MAX  (1u << 20)
-#define CONNECT_MS 15000
-#define IDLE_MS    60000
-#define PASSAGES   256 /* that a stream has at one time */
+#define FRAME_MAX (2u << 20)
+#define REPLY_MAX (1u << 20)
+#define IDLE_MS   60000
+#define PASSAGES  256 /* that a stream has at one time */
 /* Every other face has at most this share of the nearest one's width. */
 #define NEAREST 0.8f
 
@@ -145,7 +144,7 @@ static int take(void *ctx, const ProtobufCMessage *message)
 }
 
 /* Where it breaks, the gate stays shut for all who have no answer. */
-static int walk(struct biomatch_client *client, struct lane *lane)
+static int walk(struct biomatch_service *client, struct lane *lane)
 {
 	const struct biomatch_stream stream = {
 		.take = take, .give = give, .ctx = lane, .idle_ms = IDLE_MS, .wake_fd = -1};
@@ -156,12 +155,10 @@ static int walk(struct biomatch_client *client, struct lane *lane)
 	if (read_frame(lane))
 		return BROKEN;
 	arena_init(&arena, REPLY_MAX);
-	error = biomatch_client_stream(client, "/biomatch.v1.LaneService/Walk", &lane->request.base,
-				       &biomatch__v1__walk_response__descriptor, &stream, &arena,
-				       &status);
-	if (error)
-		fprintf(stderr, "fault %s\n", biomatch_client_error(client));
-	else if (status.code)
+	error = biomatch_service_stream(
+		client, "/biomatch.v1.LaneService/Walk", &lane->request.base,
+		&biomatch__v1__walk_response__descriptor, &stream, &arena, &status);
+	if (status.code)
 		fprintf(stderr, "fault %s %s %s\n", grpc_status_name((int)status.code),
 			*status.reason ? status.reason : "-", status.message);
 	arena_deinit(&arena);
@@ -171,11 +168,10 @@ static int walk(struct biomatch_client *client, struct lane *lane)
 int main(int argc, char **argv)
 {
 	char message[BIOMATCH_MESSAGE_MAX], certificate[4096], key[4096];
-	struct biomatch_options options = {
-		.certificate = certificate, .private_key = key, .connect_ms = CONNECT_MS};
+	struct biomatch_options options = {.certificate = certificate, .private_key = key};
 	struct lane lane = {.request = BIOMATCH__V1__WALK_REQUEST__INIT,
 			    .image = BIOMATCH__V1__IMAGE__INIT};
-	struct biomatch_client *client;
+	struct biomatch_service *client;
 	int result;
 
 	if (argc < 8) {
@@ -194,11 +190,11 @@ int main(int argc, char **argv)
 	lane.request.image = &lane.image;
 	lane.files = argv + 7;
 	lane.gate.camera = argv[argc - 1];
-	if (biomatch_client_open(&options, &client, message)) {
+	if (biomatch_service_open(&options, NULL, &client, message)) {
 		fprintf(stderr, "fault %s\n", message);
 		return BROKEN;
 	}
 	result = walk(client, &lane);
-	biomatch_client_close(client);
+	biomatch_service_close(client);
 	return result;
 }

@@ -19,42 +19,20 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
-#include <time.h>
 
 #include "biomatch/client.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
-#include "grpc/health/v1/health.pb-c.h"
 
-#define ONE_TRY_MS   5000  /* until a try is given up */
-#define ALL_TRIES_MS 15000 /* until the call is */
-#define HEALTH_MS    1000
-#define PAUSE_MAX_MS 5000
-#define ADDRESSES    8
-#define ID_SIZE      33
-#define REPLY_MAX    (4u << 20)
+#define ID_SIZE   33
+#define REPLY_MAX (4u << 20)
 
 enum exit_status { MATCH = 0, NO_MATCH = 2, OFFICER = 3, NOTHING_DECIDED = 4, USAGE = 64 };
 
 struct service {
-	struct biomatch_client *clients[ADDRESSES];
-	size_t n;
+	struct biomatch_service *client;
 	struct arena arena; /* of the last answer */
 };
-
-/* A method, and the address that its gRPC service was last found at. */
-struct method {
-	const char *service, *path;
-	const ProtobufCMessageDescriptor *reply;
-	struct biomatch_client *chosen;
-};
-
-static struct method enrol_method = {"biomatch.v1.EnrolmentService",
-				     "/biomatch.v1.EnrolmentService/Enrol",
-				     &biomatch__v1__enrol_response__descriptor, NULL};
-static struct method verify_method = {"biomatch.v1.MatchingService",
-				      "/biomatch.v1.MatchingService/Verify",
-				      &biomatch__v1__verify_response__descriptor, NULL};
 
 /* What the person at the camera can correct; NULL for every other reason: for an officer. */
 static const char *retake(Biomatch__V1__Reason reason)
@@ -83,14 +61,6 @@ static const char *reason_name(Biomatch__V1__Reason reason)
 		&biomatch__v1__reason__descriptor, (int)reason);
 
 	return value ? value->name + strlen("REASON_") : "UNKNOWN";
-}
-
-static int64_t now_ms(void)
-{
-	struct timespec t;
-
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
 }
 
 static bool read_file(const char *path, ProtobufCBinaryData *out)
@@ -124,112 +94,19 @@ static bool new_id(char out[ID_SIZE])
 	return true;
 }
 
-/* One client for each address, none connected yet. */
-static bool open_clients(struct service *service, char *targets, const char *ca,
+static bool open_service(struct service *service, const char *targets, const char *ca,
 			 const char *endpoint)
 {
-	char message[BIOMATCH_MESSAGE_MAX], certificate[4096], key[4096], *rest = NULL;
-	struct biomatch_options options = {
-		.ca = ca, .certificate = certificate, .private_key = key, .connect_ms = HEALTH_MS};
+	char message[BIOMATCH_MESSAGE_MAX], certificate[4096], key[4096];
+	const struct biomatch_options options = {
+		.target = targets, .ca = ca, .certificate = certificate, .private_key = key};
 
 	snprintf(certificate, sizeof(certificate), "%s.pem", endpoint);
 	snprintf(key, sizeof(key), "%s.key", endpoint);
-	for (options.target = strtok_r(targets, ",", &rest);
-	     options.target && service->n < ADDRESSES;
-	     options.target = strtok_r(NULL, ",", &rest)) {
-		if (biomatch_client_open(&options, &service->clients[service->n], message)) {
-			fprintf(stderr, "fault %s\n", message);
-			return false;
-		}
-		service->n++;
-	}
-	return service->n > 0;
-}
-
-/* The first address whose health says that it serves. */
-static struct biomatch_client *serving(struct service *service, const struct method *method)
-{
-	Grpc__Health__V1__HealthCheckRequest request = GRPC__HEALTH__V1__HEALTH_CHECK_REQUEST__INIT;
-
-	request.service = (char *)method->service;
-	for (size_t i = 0; i < service->n; i++) {
-		struct biomatch_status status;
-		ProtobufCMessage *reply = NULL;
-
-		arena_reset(&service->arena);
-		if (!biomatch_client_call(service->clients[i], "/grpc.health.v1.Health/Check",
-					  &request.base,
-					  &grpc__health__v1__health_check_response__descriptor,
-					  HEALTH_MS, &service->arena, &reply, &status) &&
-		    reply &&
-		    ((Grpc__Health__V1__HealthCheckResponse *)reply)->status ==
-			    GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING)
-			return service->clients[i];
-	}
-	return service->clients[0]; /* whose own error then says what is wrong */
-}
-
-/* Whether the same request may succeed a moment later, or at another address. */
-static bool is_passing(const struct biomatch_status *status)
-{
-	if (status->code == GRPC_RESOURCE_EXHAUSTED)
-		return !*status->reason || !strcmp(status->reason, "OVERLOADED") ||
-		       !strcmp(status->reason, "OUT_OF_MEMORY");
-	return status->code == GRPC_UNAVAILABLE || status->code == GRPC_DEADLINE_EXCEEDED ||
-	       !strcmp(status->reason, "FOLLOWS_ANOTHER");
-}
-
-static ProtobufCMessage *once(struct service *service, struct method *method,
-			      const ProtobufCMessage *request, uint32_t timeout_ms,
-			      struct biomatch_status *status)
-{
-	ProtobufCMessage *reply = NULL;
-	int error;
-
-	if (!method->chosen)
-		method->chosen = serving(service, method);
-	arena_reset(&service->arena);
-	error = biomatch_client_call(method->chosen, method->path, request, method->reply,
-				     timeout_ms, &service->arena, &reply, status);
-	if (error)
-		*status = (struct biomatch_status){.code = bm_error_grpc(error),
-						   .message = biomatch_client_error(method->chosen),
-						   .reason = "",
-						   .field = ""};
-	if (!reply)
-		method->chosen = NULL;
-	return reply;
-}
-
-/*
- * Calls until there is an answer; NULL where there is none, and status says why. The request has to
- * bear repetition: a write its request_id.
- */
-static ProtobufCMessage *call(struct service *service, struct method *method,
-			      const ProtobufCMessage *request, struct biomatch_status *status)
-{
-	const int64_t end = now_ms() + ALL_TRIES_MS;
-
-	for (int64_t pause = 200;;) {
-		const int64_t left = end - now_ms();
-		ProtobufCMessage *reply = once(service, method, request,
-					       (uint32_t)(left < 1            ? 1
-							  : left < ONE_TRY_MS ? left
-									      : ONE_TRY_MS),
-					       status);
-		int64_t wait;
-
-		if (reply || !is_passing(status))
-			return reply;
-		pause = pause * 2 > PAUSE_MAX_MS ? PAUSE_MAX_MS : pause * 2;
-		if (status->retry_ms > pause)
-			pause = status->retry_ms;
-		wait = pause +
-		       random() % (pause / 2); /* or a hall full of kiosks comes back as one */
-		if (now_ms() + wait > end)
-			return NULL;
-		nanosleep(&(struct timespec){wait / 1000, wait % 1000 * 1000000}, NULL);
-	}
+	if (!biomatch_service_open(&options, NULL, &service->client, message))
+		return true;
+	fprintf(stderr, "fault %s\n", message);
+	return false;
 }
 
 static int fault(const struct biomatch_status *status)
@@ -293,7 +170,9 @@ static int enrol(struct service *service, char *const who[3], const char *path)
 	request.subject_id = who[2];
 	request.encounter = &encounter;
 	request.reference = &probe;
-	reply = call(service, &enrol_method, &request.base, &status);
+	reply = biomatch_service_call(service->client, "/biomatch.v1.EnrolmentService/Enrol",
+				      &request.base, &biomatch__v1__enrol_response__descriptor,
+				      &service->arena, &status);
 	free(image.data.data);
 	if (reply)
 		return print_enrolled((const Biomatch__V1__EnrolResponse *)reply);
@@ -322,7 +201,10 @@ static const Biomatch__V1__VerifyResponse *ask(struct service *service, char *co
 	request.gallery = who[1];
 	request.subject_id = who[2];
 	request.probe = &probe;
-	reply = call(service, &verify_method, &request.base, status);
+	arena_reset(&service->arena);
+	reply = biomatch_service_call(service->client, "/biomatch.v1.MatchingService/Verify",
+				      &request.base, &biomatch__v1__verify_response__descriptor,
+				      &service->arena, status);
 	free(image.data.data);
 	return (const Biomatch__V1__VerifyResponse *)reply;
 }
@@ -363,7 +245,7 @@ static int verify(struct service *service, char *const who[3], char *const captu
 
 int main(int argc, char **argv)
 {
-	struct service service = {.n = 0};
+	struct service service = {0};
 	int result = NOTHING_DECIDED;
 
 	if (argc < 9) {
@@ -373,14 +255,12 @@ int main(int argc, char **argv)
 		return USAGE;
 	}
 	signal(SIGPIPE, SIG_IGN);
-	srandom((unsigned)now_ms());
 	arena_init(&service.arena, REPLY_MAX);
-	if (open_clients(&service, argv[1], argv[2], argv[3]))
+	if (open_service(&service, argv[1], argv[2], argv[3]))
 		result = enrol(&service, argv + 4, argv[7]);
 	if (!result)
 		result = verify(&service, argv + 4, argv + 8);
 	arena_deinit(&service.arena);
-	while (service.n)
-		biomatch_client_close(service.clients[--service.n]);
+	biomatch_service_close(service.client);
 	return result;
 }

@@ -33,6 +33,11 @@ void call_deinit(struct call *call)
 	free(call->reply);
 }
 
+static bool call_has_room(const struct call *call)
+{
+	return !call->window || call->unanswered < call->window;
+}
+
 /* Goes on with the next request of a stream, where there is one. */
 static void renew_request(struct call *call, bool *end)
 {
@@ -65,7 +70,7 @@ static ssize_t read_request(nghttp2_session *session, int32_t stream, uint8_t *o
 	(void)user;
 	if (!call)
 		return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
-	if (call->sent == GRPC_PREFIX + call->request_len)
+	if (call->sent == GRPC_PREFIX + call->request_len && call_has_room(call))
 		renew_request(call, &end);
 	if (call->error)
 		return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
@@ -114,7 +119,7 @@ static void header_position(struct call *call, const uint8_t *value, size_t len)
 	if (len >= sizeof(text))
 		return;
 	memcpy(text, value, len);
-	if (!parse_uint(text, 0, INT64_MAX, &position) && position > call->position)
+	if (!parse_uint(text, 0, UINT64_MAX, &position) && position > call->position)
 		call->position = position;
 }
 
@@ -160,7 +165,7 @@ static void begin_reply(struct call *call)
 	call->reply_len = bytes_get_be32(call->reply_prefix + 1);
 	if (call->reply_prefix[0])
 		call->error = BM_EPROTO;
-	else if (call->reply_len > CALL_MAX_REPLY)
+	else if (call->reply_len > (call->large ? CALL_MAX_LARGE_REPLY : CALL_MAX_REPLY))
 		call->error = BM_ETOOBIG;
 	else if (!(call->reply = malloc(call->reply_len + 1)))
 		call->error = BM_ENOMEM;
@@ -322,7 +327,8 @@ static int submit(struct call *call, struct connection *c, const struct target *
 /* Waits for the service, or for the source of further requests. */
 static int call_wait(struct call *call, struct connection *c, uint32_t idle_ms, struct fault *fault)
 {
-	struct pollfd source = {.fd = call->waits ? call->ready_fd : -1, .events = POLLIN};
+	struct pollfd source = {.fd = call->waits && call_has_room(call) ? call->ready_fd : -1,
+				.events = POLLIN};
 	const bool owed = source.fd < 0 || call->unanswered;
 	const int64_t deadline_ns = call->silent_ns + idle_ms * CLOCK_NS_PER_MS;
 	int error = connection_wait(c, &source, owed ? deadline_ns : CLOCK_FOREVER, fault);

@@ -17,7 +17,8 @@
 
 #define GRPC_PREFIX 5
 /* Bytes of one reply message. */
-#define CALL_MAX_REPLY (4 << 20)
+#define CALL_MAX_REPLY       (4 << 20)
+#define CALL_MAX_LARGE_REPLY (32 << 20)
 /* Bytes of grpc-message and of grpc-status-details-bin as they are sent. */
 #define CALL_MAX_MESSAGE 2048
 #define CALL_MAX_DETAILS 8192
@@ -35,6 +36,7 @@ struct call {
 	uint8_t reply_prefix[GRPC_PREFIX];
 	uint8_t *reply; /* NULL until its prefix is whole */
 	size_t prefix_got, reply_len, reply_got;
+	bool large; /* CALL_MAX_LARGE_REPLY applies */
 
 	/* Of a stream: takes each message when it is whole; 0 or BM_E*. */
 	int (*take)(void *ctx, struct bytes message);
@@ -45,6 +47,7 @@ struct call {
 	bool stirred;        /* an error came, or the end */
 	int ready_fd;        /* give is asked again when it can be read; -1 for none */
 	uint64_t unanswered; /* requests of a stream; take counts them down */
+	uint32_t window;     /* the limit of unanswered; 0 for none */
 	int64_t silent_ns;   /* when the service's silence began */
 
 	int error;            /* BM_* of a reply that cannot be taken; 0 for none */

@@ -8,30 +8,17 @@
 #include "base/backoff.h"
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/lane_service.pb-c.h"
 #include "call.h"
-#include "connection.h"
-#include "credentials.h"
+#include "handle.h"
 #include "net/wire/wire.h"
 
 /* The pause before a new connection, after one that failed. */
 #define CLIENT_PAUSE_FIRST_MS   50
 #define CLIENT_PAUSE_LONGEST_MS 2000
-
-struct biomatch_client {
-	struct target target;
-	uint32_t connect_ms;
-	struct credentials credentials;
-	nghttp2_session_callbacks *callbacks;
-	struct connection connection;
-	uint64_t position; /* the last change that an answer may have shown */
-	bool has_wake;
-	int wake_fd;       /* of every connection */
-	int ready_fd;      /* of every stream of requests; -1 for none */
-	unsigned failures; /* since the last answer */
-	int64_t retry_ns;  /* when the next connection may begin */
-	struct fault fault;
-};
+/* Requests of BulkEnrol that may be unanswered before its first response. */
+#define CLIENT_FIRST_WINDOW 8
 
 int biomatch_client_open(const struct biomatch_options *options, struct biomatch_client **out,
 			 char message[BIOMATCH_MESSAGE_MAX])
@@ -260,6 +247,7 @@ int biomatch_client_call(struct biomatch_client *client, const char *path,
 			goto out;
 		}
 		call.position = client->position;
+		call.large = client->in_service;
 		error = attempt(client, &call, path, deadline_ns);
 		client_note_end(client, &call, error);
 		client->position = call.position;
@@ -303,6 +291,9 @@ static int take_message(void *ctx, struct bytes packed)
 	error = wire_unpack(u->type, u->arena, packed, &message);
 	if (!error && u->call->unanswered && client_is_answer(message))
 		u->call->unanswered--;
+	if (!error && u->call->window)
+		u->call->window =
+			((Biomatch__V1__BulkEnrolResponse *)message)->window ?: u->call->window;
 	return error ? error : u->stream->take(u->stream->ctx, message);
 }
 
@@ -331,6 +322,12 @@ int biomatch_client_stream(struct biomatch_client *client, const char *path,
 	call.give = stream->give ? give_message : NULL;
 	call.ctx = &unpacking;
 	call.ready_fd = client->ready_fd;
+	if (client->in_service) {
+		call.large = true;
+		call.position = client->position;
+		if (message_type == &biomatch__v1__bulk_enrol_response__descriptor)
+			call.window = CLIENT_FIRST_WINDOW;
+	}
 	error = connect_client(client, CLOCK_FOREVER);
 	if (error)
 		goto out;
@@ -345,6 +342,8 @@ int biomatch_client_stream(struct biomatch_client *client, const char *path,
 		error = read_status(client, &call, arena, status);
 out:
 	client_note_end(client, &call, error);
+	if (client->in_service)
+		client->position = call.position;
 	/* Nobody listens to what is left of the stream. */
 	connection_close(&client->connection);
 	call_deinit(&call);

@@ -1,0 +1,126 @@
+#include "addresses.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/clock.h"
+#include "grpc/health/v1/health.pb-c.h"
+#include "handle.h"
+
+#define HEALTH_MS 1000
+
+static int addresses_add(struct addresses *a, const struct biomatch_options *options,
+			 char message[BIOMATCH_MESSAGE_MAX])
+{
+	int error;
+
+	if (a->n == BIOMATCH_ADDRESSES_MAX) {
+		snprintf(message, BIOMATCH_MESSAGE_MAX, "the target has more than %d addresses",
+			 BIOMATCH_ADDRESSES_MAX);
+		return BM_EINVAL;
+	}
+	error = biomatch_client_open(options, &a->clients[a->n], message);
+	if (!error)
+		a->clients[a->n++]->in_service = true;
+	return error;
+}
+
+int addresses_init(struct addresses *a, const struct biomatch_options *options,
+		   uint32_t return_after_ms, char message[BIOMATCH_MESSAGE_MAX])
+{
+	struct biomatch_options one = *options;
+	char *list = strdup(options->target), *rest = NULL;
+	int error;
+
+	*a = (struct addresses){.return_after_ms = return_after_ms};
+	if (!list) {
+		snprintf(message, BIOMATCH_MESSAGE_MAX, "out of memory");
+		return BM_ENOMEM;
+	}
+	one.target = strtok_r(list, ", ", &rest) ?: options->target;
+	do {
+		error = addresses_add(a, &one, message);
+		one.target = strtok_r(NULL, ", ", &rest);
+	} while (!error && one.target);
+	free(list);
+	return error;
+}
+
+void addresses_deinit(struct addresses *a)
+{
+	while (a->n)
+		biomatch_client_close(a->clients[--a->n]);
+}
+
+static bool addresses_is_serving(struct biomatch_client *client, char *service, int64_t deadline_ns)
+{
+	const int64_t left_ms = (deadline_ns - clock_monotonic_ns()) / CLOCK_NS_PER_MS;
+	Grpc__Health__V1__HealthCheckRequest request = GRPC__HEALTH__V1__HEALTH_CHECK_REQUEST__INIT;
+	struct biomatch_status status;
+	struct arena arena = {0};
+	ProtobufCMessage *reply;
+	bool serving;
+
+	if (left_ms <= 0)
+		return false;
+	request.service = service;
+	/* A health check waits neither for a position nor for the pause after a failure. */
+	client->position = 0;
+	client->retry_ns = 0;
+	serving =
+		!biomatch_client_call(client, "/grpc.health.v1.Health/Check", &request.base,
+				      &grpc__health__v1__health_check_response__descriptor,
+				      (uint32_t)MIN(left_ms, HEALTH_MS), &arena, &reply, &status) &&
+		reply &&
+		((Grpc__Health__V1__HealthCheckResponse *)reply)->status ==
+			GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING;
+	arena_deinit(&arena);
+	return serving;
+}
+
+/* Returns the entry for the service of "/service/method". A full table reuses its last entry. */
+static struct address_choice *addresses_find_choice(struct addresses *a, const char *path)
+{
+	struct address_choice fresh = {0}, *choice = a->choices;
+
+	path += *path == '/';
+	snprintf(fresh.service, sizeof(fresh.service), "%.*s", (int)strcspn(path, "/"), path);
+	for (size_t i = 0; i < ADDRESSES_CHOICES && choice->client; i++) {
+		choice = &a->choices[i];
+		if (!strcmp(choice->service, fresh.service))
+			return choice;
+	}
+	*choice = fresh;
+	return choice;
+}
+
+/* Closes the connections of a former certificate, also at addresses that are not in use. */
+static void addresses_renew(struct addresses *a)
+{
+	for (size_t i = 0; i < a->n; i++) {
+		if (credentials_renew(&a->clients[i]->credentials))
+			connection_close(&a->clients[i]->connection);
+	}
+}
+
+struct address_choice *addresses_choose(struct addresses *a, const char *path, int64_t deadline_ns)
+{
+	struct address_choice *choice = addresses_find_choice(a, path);
+	size_t chosen = 0;
+
+	addresses_renew(a);
+	if (clock_monotonic_ns() < choice->until_ns)
+		return choice;
+	for (size_t i = 0; a->n > 1 && i < a->n; i++) {
+		if (addresses_is_serving(a->clients[i], choice->service, deadline_ns)) {
+			chosen = i;
+			break;
+		}
+	}
+	choice->client = a->clients[chosen];
+	choice->until_ns = chosen ? clock_monotonic_ns() + a->return_after_ms * CLOCK_NS_PER_MS
+				  : CLOCK_FOREVER;
+	return choice;
+}

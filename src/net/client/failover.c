@@ -1,0 +1,237 @@
+/* struct biomatch_service: calls and streams at the address that serves, and repeats of calls. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "addresses.h"
+#include "base/backoff.h"
+#include "base/clock.h"
+#include "handle.h"
+#include "request_id.h"
+
+#define ONE_TRY_MS       5000
+#define ALL_TRIES_MS     15000
+#define RETURN_AFTER_MS  10000
+#define PAUSE_FIRST_MS   200
+#define PAUSE_LONGEST_MS 5000
+
+struct biomatch_service {
+	struct addresses addresses;
+	uint32_t one_try_ms, all_tries_ms;
+	uint64_t position; /* the highest that any address has reported */
+	struct arena copy; /* holds the current request if it was given an id */
+};
+
+int biomatch_service_open(const struct biomatch_options *options,
+			  const struct biomatch_times *times, struct biomatch_service **out,
+			  char message[BIOMATCH_MESSAGE_MAX])
+{
+	const struct biomatch_times given = times ? *times : (struct biomatch_times){0};
+	struct biomatch_service *service = calloc(1, sizeof(*service));
+	struct biomatch_options each = *options;
+	int error;
+
+	if (!service) {
+		snprintf(message, BIOMATCH_MESSAGE_MAX, "out of memory");
+		return BM_ENOMEM;
+	}
+	service->one_try_ms = given.one_try_ms ?: ONE_TRY_MS;
+	service->all_tries_ms = given.all_tries_ms ?: ALL_TRIES_MS;
+	each.connect_ms = options->connect_ms ?: service->one_try_ms;
+	error = addresses_init(&service->addresses, &each, given.return_after_ms ?: RETURN_AFTER_MS,
+			       message);
+	if (error)
+		biomatch_service_close(service);
+	else
+		*out = service;
+	return error;
+}
+
+void biomatch_service_close(struct biomatch_service *service)
+{
+	if (!service)
+		return;
+	addresses_deinit(&service->addresses);
+	arena_deinit(&service->copy);
+	free(service);
+}
+
+void biomatch_service_set_ready(struct biomatch_service *service, int fd)
+{
+	for (size_t i = 0; i < service->addresses.n; i++)
+		biomatch_client_set_ready(service->addresses.clients[i], fd);
+}
+
+static bool failover_has_reason(const struct biomatch_status *status, int error)
+{
+	return !strcmp(status->reason, bm_error_reason(error));
+}
+
+bool biomatch_status_is_retryable(const struct biomatch_status *status)
+{
+	if (status->code == GRPC_RESOURCE_EXHAUSTED)
+		return !*status->reason || failover_has_reason(status, BM_EBUSY) ||
+		       failover_has_reason(status, BM_ENOMEM);
+	return status->code == GRPC_UNAVAILABLE || status->code == GRPC_DEADLINE_EXCEEDED ||
+	       failover_has_reason(status, BM_EFOLLOWER);
+}
+
+/* Returns the status for a failure on the caller's side. */
+static struct biomatch_status failover_status_of(int error)
+{
+	return (struct biomatch_status){
+		/* A broken reply is not the fault of the request. */
+		.code = error == BM_EPROTO ? GRPC_INTERNAL : bm_error_grpc(error),
+		.message = bm_error_text(error),
+		/* Without its reason, this one would look retryable. */
+		.reason = error == BM_ETOOBIG ? bm_error_reason(error) : "",
+		.field = "",
+	};
+}
+
+static int failover_add_id(struct biomatch_service *service, const ProtobufCMessage **request)
+{
+	arena_reset(&service->copy);
+	return request_id_add(&service->copy, request);
+}
+
+static struct address_choice *failover_begin_try(struct biomatch_service *service, const char *path,
+						 int64_t end_ns)
+{
+	struct address_choice *choice = addresses_choose(&service->addresses, path, end_ns);
+
+	choice->client->position = service->position;
+	return choice;
+}
+
+static void failover_end_try(struct biomatch_service *service, struct address_choice *choice,
+			     int error, struct arena *arena, struct biomatch_status *status)
+{
+	const char *text = biomatch_client_error(choice->client);
+
+	service->position = choice->client->position;
+	if (error) {
+		*status = failover_status_of(error);
+		status->message = arena_strndup(arena, text, strlen(text)) ?: status->message;
+	}
+	if (biomatch_status_is_retryable(status))
+		choice->until_ns = 0;
+}
+
+/* A service that does not reach the position may have been restored from before it. */
+static void failover_end_call(struct biomatch_service *service,
+			      const struct biomatch_status *status)
+{
+	if (failover_has_reason(status, BM_EPOSITION))
+		service->position = 0;
+}
+
+/* The schedule of one call's tries. */
+struct tries {
+	int64_t end_ns;
+	uint32_t pause_ms;
+	bool elsewhere; /* one repeat needs no pause, since another address may answer */
+};
+
+/* Waits until the next try is due. Returns false if there is none. */
+static bool failover_await_repeat(struct tries *tries, const struct biomatch_status *status)
+{
+	int64_t due_ns = clock_monotonic_ns();
+
+	if (!biomatch_status_is_retryable(status))
+		return false;
+	if (tries->elsewhere && !status->retry_ms) {
+		tries->elsewhere = false;
+	} else {
+		due_ns +=
+			backoff_jitter_ms(MAX(tries->pause_ms, status->retry_ms)) * CLOCK_NS_PER_MS;
+		tries->pause_ms = MIN(2 * tries->pause_ms, PAUSE_LONGEST_MS);
+	}
+	if (due_ns >= tries->end_ns)
+		return false;
+	while (clock_monotonic_ns() < due_ns)
+		(void)poll(NULL, 0, clock_poll_timeout(due_ns));
+	return true;
+}
+
+ProtobufCMessage *biomatch_service_call(struct biomatch_service *service, const char *path,
+					const ProtobufCMessage *request,
+					const ProtobufCMessageDescriptor *reply_type,
+					struct arena *arena, struct biomatch_status *status)
+{
+	struct tries tries = {clock_monotonic_ns() + service->all_tries_ms * CLOCK_NS_PER_MS,
+			      PAUSE_FIRST_MS, service->addresses.n > 1};
+	ProtobufCMessage *reply;
+	int error = failover_add_id(service, &request);
+
+	if (error) {
+		*status = failover_status_of(error);
+		return NULL;
+	}
+	do {
+		struct address_choice *choice = failover_begin_try(service, path, tries.end_ns);
+		const uint32_t left_ms = (uint32_t)clock_poll_timeout(tries.end_ns) ?: 1;
+
+		/* The pauses of this loop replace those of the client. */
+		choice->client->retry_ns = 0;
+		error = biomatch_client_call(choice->client, path, request, reply_type,
+					     MIN(left_ms, service->one_try_ms), arena, &reply,
+					     status);
+		failover_end_try(service, choice, error, arena, status);
+	} while (failover_await_repeat(&tries, status));
+	failover_end_call(service, status);
+	return reply;
+}
+
+/* Wraps the caller's stream, to add ids and to tell the caller's errors from the client's. */
+struct relay {
+	struct biomatch_service *service;
+	const struct biomatch_stream *stream;
+	int error;
+};
+
+static int failover_take(void *ctx, const ProtobufCMessage *message)
+{
+	struct relay *relay = ctx;
+
+	relay->error = relay->stream->take(relay->stream->ctx, message);
+	return relay->error ? BM_ECANCELLED : 0;
+}
+
+static int failover_give(void *ctx, const ProtobufCMessage **next, bool *end)
+{
+	struct relay *relay = ctx;
+
+	relay->error = relay->stream->give(relay->stream->ctx, next, end);
+	if (relay->error)
+		return BM_ECANCELLED;
+	return *next ? failover_add_id(relay->service, next) : 0;
+}
+
+int biomatch_service_stream(struct biomatch_service *service, const char *path,
+			    const ProtobufCMessage *request,
+			    const ProtobufCMessageDescriptor *message_type,
+			    const struct biomatch_stream *stream, struct arena *arena,
+			    struct biomatch_status *status)
+{
+	struct relay relay = {service, stream, 0};
+	const struct biomatch_stream relayed = {.take = failover_take,
+						.give = stream->give ? failover_give : NULL,
+						.ctx = &relay,
+						.idle_ms = stream->idle_ms ?: service->all_tries_ms,
+						.wake_fd = stream->wake_fd};
+	struct address_choice *choice;
+	int error = failover_add_id(service, &request);
+
+	if (error) {
+		*status = failover_status_of(error);
+		return 0;
+	}
+	choice = failover_begin_try(service, path, CLOCK_FOREVER);
+	error = biomatch_client_stream(choice->client, path, request, message_type, &relayed, arena,
+				       status);
+	failover_end_try(service, choice, error, arena, status);
+	failover_end_call(service, status);
+	return relay.error;
+}

@@ -1,0 +1,25 @@
+/* The state of the client of one address. A biomatch_service has one for each of its addresses. */
+#ifndef NET_CLIENT_HANDLE_H
+#define NET_CLIENT_HANDLE_H
+
+#include "connection.h"
+#include "credentials.h"
+
+struct biomatch_client {
+	struct target target;
+	uint32_t connect_ms;
+	struct credentials credentials;
+	nghttp2_session_callbacks *callbacks;
+	struct connection connection;
+	uint64_t position; /* the last change that an answer may have shown */
+	bool has_wake;
+	int wake_fd;       /* of every connection */
+	int ready_fd;      /* of every stream of requests; -1 for none */
+	unsigned failures; /* since the last answer */
+	int64_t retry_ns;  /* when the next connection may begin */
+	struct fault fault;
+	/* If true, replies may be large, and streams keep the position and BulkEnrol's window. */
+	bool in_service;
+};
+
+#endif
