@@ -54,28 +54,32 @@ void addresses_deinit(struct addresses *a)
 		biomatch_client_close(a->clients[--a->n]);
 }
 
-static bool addresses_is_serving(struct biomatch_client *client, char *service, int64_t deadline_ns)
+/* Frozen addresses must leave time for the call itself. */
+static uint32_t addresses_health_ms(const struct addresses *a, int64_t deadline_ns)
 {
-	const int64_t left_ms = (deadline_ns - clock_monotonic_ns()) / CLOCK_NS_PER_MS;
+	const int64_t ms = (deadline_ns - clock_monotonic_ns()) / CLOCK_NS_PER_MS / (int64_t)a->n;
+
+	return ms < 1 ? 1 : (uint32_t)MIN(ms, HEALTH_MS);
+}
+
+static bool addresses_is_serving(struct biomatch_client *client, char *service, uint32_t timeout_ms)
+{
 	Grpc__Health__V1__HealthCheckRequest request = GRPC__HEALTH__V1__HEALTH_CHECK_REQUEST__INIT;
 	struct biomatch_status status;
 	struct arena arena = {0};
 	ProtobufCMessage *reply;
 	bool serving;
 
-	if (left_ms <= 0)
-		return false;
 	request.service = service;
 	/* A health check waits neither for a position nor for the pause after a failure. */
 	client->position = 0;
 	client->retry_ns = 0;
-	serving =
-		!biomatch_client_call(client, "/grpc.health.v1.Health/Check", &request.base,
-				      &grpc__health__v1__health_check_response__descriptor,
-				      (uint32_t)MIN(left_ms, HEALTH_MS), &arena, &reply, &status) &&
-		reply &&
-		((Grpc__Health__V1__HealthCheckResponse *)reply)->status ==
-			GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING;
+	serving = !biomatch_client_call(client, "/grpc.health.v1.Health/Check", &request.base,
+					&grpc__health__v1__health_check_response__descriptor,
+					timeout_ms, &arena, &reply, &status) &&
+		  reply &&
+		  ((Grpc__Health__V1__HealthCheckResponse *)reply)->status ==
+			  GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING;
 	arena_deinit(&arena);
 	return serving;
 }
@@ -114,7 +118,8 @@ struct address_choice *addresses_choose(struct addresses *a, const char *path, i
 	if (clock_monotonic_ns() < choice->until_ns)
 		return choice;
 	for (size_t i = 0; a->n > 1 && i < a->n; i++) {
-		if (addresses_is_serving(a->clients[i], choice->service, deadline_ns)) {
+		if (addresses_is_serving(a->clients[i], choice->service,
+					 addresses_health_ms(a, deadline_ns))) {
 			chosen = i;
 			break;
 		}
