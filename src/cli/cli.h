@@ -76,6 +76,11 @@ struct options {
 	bool once, no_prune;
 	uint64_t first_set; /* of "--first=SET.N" for duplicates; otherwise 0 */
 	char *resume;
+	struct list zones;
+	const char *camera_ca;
+	unsigned fps;
+	bool sightings;
+	bool fails_over; /* the command accepts several addresses, and uses cli.service */
 	unsigned max_candidates, jobs, days, rank, probes;
 };
 
@@ -86,8 +91,9 @@ struct cli {
 	struct options options;
 	const struct call *call; /* where the command is one; see command.h */
 	struct biomatch_client *client;
-	struct arena arena; /* the replies */
-	int64_t elapsed_us; /* of the last call, as seen from here */
+	struct biomatch_service *service; /* in place of client, with options.fails_over */
+	struct arena arena;               /* the replies */
+	int64_t elapsed_us;               /* of the last call, as seen from here */
 };
 
 /* connect.c */
@@ -285,6 +291,7 @@ int run_cases_decide(struct cli *cli);
 int run_cases_look_alikes(struct cli *cli);
 int run_expect(struct cli *cli);
 int run_expected(struct cli *cli);
+int run_walk(struct cli *cli);
 int run_standby_promote(struct cli *cli);
 int run_renewals(struct cli *cli);
 int run_report(struct cli *cli);

@@ -77,6 +77,21 @@ options:
   expected:
     value: LIST
     help: Only the subjects on this list of expected travellers
+  zone:
+    value: CAMERA=AREA
+    field: zones
+    help: Follow only faces whose middle is in X,Y,WIDTH,HEIGHT, in pixels; a fifth number is their least width
+  fps:
+    value: N
+    max: 1000
+    help: Frames a second at which files were recorded [25]
+  camera-ca:
+    value: FILE
+    field: camera_ca
+    help: The CA of the cameras' HTTPS certificates, PEM [the system's CAs]
+  sightings:
+    help: Also print a line for each frame, with its faces and their passages
+    manual: A gate needs these lines to open only for the nearest face. They have the key `faces`.
   withdraw:
     help: Forget the finding
   pattern:
@@ -431,6 +446,40 @@ commands:
     options:
       - gallery: The gallery [the purpose's only one]
     examples: expected --gallery=residents
+
+  walk:
+    usage: CAMERA=SOURCE...
+    summary: Who walks past these cameras?
+    run: run_walk
+    options:
+      - gallery: The gallery to search (required)
+      - expected
+      - zone
+      - sightings
+      - fps
+      - camera-ca
+    examples:
+      - walk front=http://camera.example/video.mjpg --gallery=residents
+      - walk front=lane.mjpeg --gallery=residents --fps=10
+      - walk front=- --gallery=residents --zone=front=320,0,640,720
+    manual: >-
+      Feeds a walk-through lane from up to 16 cameras, and prints each passage at once as one line of JSON. The purpose
+      needs the operation `walk`. A source is MJPEG, as plain JPEG frames of up to 2 MiB or as multipart: a file, a
+      FIFO, `-` for standard input, or an HTTP or HTTPS URL. Convert anything else, such as RTSP, with
+      `ffmpeg -i URL -q:v 3 -f mjpeg -`; for a video file, put `-re` first. A camera's password (Basic or Digest) goes
+      into `~/.netrc`, or into the URL, where other users of the machine can see it. No proxy is used.
+
+      A file plays at `--fps`, or slower if the service is behind, and loses no frame. All other sources are live: the
+      newest frame is sent when the one before is answered, and the others are dropped. A FIFO waits for its next
+      writer. The command connects again to an HTTP camera and, while a live source lasts, to the service, if the
+      connection breaks or is silent for `--timeout`. `--target` may list several addresses with commas, the nearest
+      first. Passages that are open when a stream breaks get no answer. Their numbers then begin at 1 again, and
+      `stream` in each line counts up.
+
+      The command ends with its sources, or at SIGTERM or Ctrl-C, once the open passages are answered. It then counts
+      each camera's frames on standard error. The exit status does not depend on decisions. It is 4 if the service
+      refused all frames of a camera, or if the sources have ended and a passage had an error. It is 5 if a camera
+      refuses the first connection's URL or password, and 6 if a source cannot be read or is not MJPEG.
 
   renewals:
     usage: GALLERY

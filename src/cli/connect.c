@@ -27,7 +27,10 @@ int cli_open(struct cli *cli)
 	int error;
 
 	arena_init(&cli->arena, REPLY_LIMIT);
-	error = biomatch_client_open(&options, &cli->client, message);
+	if (cli->options.fails_over)
+		error = biomatch_service_open(&options, NULL, &cli->service, message);
+	else
+		error = biomatch_client_open(&options, &cli->client, message);
 	if (!error)
 		return EXIT_DONE;
 	return cli_fail(cli, error == BM_EINVAL ? EXIT_USAGE : EXIT_LOCAL,
@@ -37,7 +40,8 @@ int cli_open(struct cli *cli)
 void cli_close(struct cli *cli)
 {
 	biomatch_client_close(cli->client);
-	if (cli->client)
+	biomatch_service_close(cli->service);
+	if (cli->client || cli->service)
 		arena_deinit(&cli->arena);
 }
 

@@ -301,6 +301,7 @@ void options_parse(const struct command *command, int argc, char **argv, struct 
 	argv[0] = name;
 	argp_parse(&argp, argc, argv, 0, NULL, o);
 	free(doc);
+	o->fails_over = command->run == run_walk;
 	if (o->n_args < command->min_args)
 		options_fail_arguments(command, name, "an argument is missing");
 	if (o->n_args > command->max_args)

@@ -23,6 +23,7 @@ FUZZ_manifest     := pack
 FUZZ_masterlist   := passport
 FUZZ_messages     := service
 FUZZ_metrics      := alerts
+FUZZ_mjpeg        := base
 FUZZ_mosip        := $(DEPS_mosip)
 FUZZ_mrz          := passport
 FUZZ_nn           := nn
@@ -48,6 +49,7 @@ FUZZ_MAIN    := $(if $(filter fuzz,$(MODE)),-fsanitize=fuzzer,$B/obj/tests/fuzz/
 
 # Files of a program that a target needs.
 FUZZ_OBJ_subject := $(filter-out %/main.c.o,$(call objects,cli))
+FUZZ_OBJ_mjpeg   := $B/obj/cli/lane/mjpeg.c.o
 # What turns requests into messages; the target is the service.
 FUZZ_OBJ_osia    := $(filter-out $(addprefix %/,main.c.o gateway.c.o http.c.o callback.c.o tally.c.o),$(call objects,osia))
 

@@ -1,0 +1,226 @@
+#include "camera.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "base/backoff.h"
+#include "base/clock.h"
+
+/* MJPEG has no clock. ffmpeg assumes the same rate. */
+#define DEFAULT_FPS 25
+
+#define RECONNECT_FIRST_MS   200
+#define RECONNECT_LONGEST_MS 5000
+
+int64_t camera_reconnect_ns(unsigned earlier_failures)
+{
+	return clock_monotonic_ns() +
+	       backoff_ms(RECONNECT_FIRST_MS, RECONNECT_LONGEST_MS, earlier_failures) *
+		       CLOCK_NS_PER_MS;
+}
+
+void camera_warn(const struct camera *c, const char *format, ...)
+{
+	char text[sizeof(c->failure)];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	fprintf(stderr, "biomatch: camera %s: %s\n", c->name, text);
+}
+
+void camera_fail(struct camera *c, enum exit_code code, const char *format, ...)
+{
+	const int n = snprintf(c->failure, sizeof(c->failure), "camera %s: ", c->name);
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(c->failure + n, sizeof(c->failure) - (size_t)n, format, args);
+	va_end(args);
+	c->result = code;
+}
+
+void camera_advise_ffmpeg(struct camera *c, enum exit_code code, const char *input)
+{
+	camera_fail(c, code,
+		    "the source is not MJPEG; convert it: "
+		    "ffmpeg -loglevel error %s -q:v 3 -f mjpeg - | biomatch walk %s=- --gallery=%s",
+		    input, c->name, c->options->gallery);
+}
+
+static void camera_fail_format(struct camera *c)
+{
+	camera_advise_ffmpeg(c, EXIT_LOCAL, c->is_recording ? "-re -i FILE" : "-i SOURCE");
+}
+
+bool camera_wait(const struct camera *c, int fd, int64_t deadline_ns)
+{
+	struct pollfd p[] = {{.fd = c->stop_fd, .events = POLLIN}, {.fd = fd, .events = POLLIN}};
+
+	while (poll(p, 2, clock_poll_timeout(deadline_ns)) < 0 && errno == EINTR)
+		;
+	return !p[0].revents;
+}
+
+bool camera_has_frame(struct camera *c)
+{
+	bool has;
+
+	pthread_mutex_lock(&c->lock);
+	has = c->newest.len;
+	pthread_mutex_unlock(&c->lock);
+	return has;
+}
+
+bool camera_take(struct camera *c, size_t room, struct camera_frame *out)
+{
+	uint8_t *spare = out->data;
+	bool taken;
+
+	pthread_mutex_lock(&c->lock);
+	taken = c->newest.len && c->newest.len <= room;
+	if (taken) {
+		*out = c->newest;
+		c->newest.data = spare;
+		c->newest.len = 0;
+		(void)eventfd_write(c->taken_fd, 1);
+	}
+	pthread_mutex_unlock(&c->lock);
+	return taken;
+}
+
+/* Makes the splitter's frame the newest. Times advance even if the wall clock is set back. */
+static void camera_publish(struct camera *c, int64_t at_ns)
+{
+	const int64_t at_ms = c->first_wall_ms + (at_ns - c->first_ns) / CLOCK_NS_PER_MS;
+	uint8_t *spare;
+
+	pthread_mutex_lock(&c->lock);
+	spare = c->newest.data;
+	c->newest = (struct camera_frame){c->splitter.frame, c->splitter.len,
+					  MAX(at_ms, c->newest.captured_ms + 1)};
+	pthread_mutex_unlock(&c->lock);
+	c->splitter.frame = spare;
+	c->frames++;
+	(void)eventfd_write(c->ready_fd, 1);
+}
+
+/* A recording plays in real time, because the service ends passages by its own clock. */
+static bool camera_play(struct camera *c)
+{
+	const int64_t number = (int64_t)(c->frames + c->damaged + c->too_large);
+	const int64_t due_ns =
+		c->first_ns + number * CLOCK_NS_PER_SEC / (c->options->fps ?: DEFAULT_FPS);
+	eventfd_t count;
+
+	if (!camera_wait(c, -1, due_ns))
+		return false;
+	camera_publish(c, due_ns);
+	return camera_wait(c, c->taken_fd, CLOCK_FOREVER) && !eventfd_read(c->taken_fd, &count);
+}
+
+static bool camera_has_jpeg(const struct camera *c)
+{
+	return c->frames || c->too_large;
+}
+
+/* A live source may be joined in the middle of a frame, so unknown bytes get some patience. */
+static bool camera_is_other_format(const struct camera *c, struct bytes input)
+{
+	if (camera_has_jpeg(c))
+		return false;
+	if (!c->received)
+		return mjpeg_is_other_video(input);
+	return c->received > CAMERA_FRAME_MAX && c->splitter.state == MJPEG_OUTSIDE;
+}
+
+bool camera_feed(struct camera *c, struct bytes input)
+{
+	if (camera_is_other_format(c, input)) {
+		camera_fail_format(c);
+		return false;
+	}
+	c->received += input.len;
+	while (input.len) {
+		const enum mjpeg_event event = mjpeg_next(&c->splitter, &input);
+
+		c->damaged += event == MJPEG_DAMAGED;
+		if (event == MJPEG_TOO_LARGE && !c->too_large++)
+			camera_warn(c,
+				    "frames above 2 MiB are left out; lower their size or quality");
+		if (event == MJPEG_FRAME && !c->is_recording)
+			camera_publish(c, clock_monotonic_ns());
+		else if (event == MJPEG_FRAME && !camera_play(c))
+			return false;
+	}
+	return true;
+}
+
+void camera_end_input(struct camera *c)
+{
+	c->damaged += mjpeg_end(&c->splitter);
+}
+
+/* Explains why a source has ended by itself without a frame. */
+static void camera_fail_frameless(struct camera *c)
+{
+	if (!c->received)
+		camera_fail(c, EXIT_LOCAL, "the source is empty; check the program that writes it");
+	else if (c->too_large)
+		camera_fail(c, EXIT_LOCAL, "every frame was too large");
+	else
+		camera_fail_format(c);
+}
+
+static void *camera_run(void *camera)
+{
+	struct camera *c = camera;
+
+	c->first_ns = clock_monotonic_ns();
+	c->first_wall_ms = clock_wall_ms();
+	c->read(c);
+	if (!c->result && !c->frames && camera_wait(c, -1, 0))
+		camera_fail_frameless(c);
+	if (c->result)
+		(void)eventfd_write(c->stop_fd, 1);
+	c->ended = true;
+	(void)eventfd_write(c->ready_fd, 1);
+	return NULL;
+}
+
+static void camera_release(struct camera *c)
+{
+	free(c->splitter.frame);
+	free(c->newest.data);
+	if (c->taken_fd >= 0)
+		close(c->taken_fd);
+}
+
+int camera_start(struct camera *c, int ready_fd, int stop_fd)
+{
+	c->ready_fd = ready_fd;
+	c->stop_fd = stop_fd;
+	c->taken_fd = eventfd(0, EFD_CLOEXEC);
+	c->lock = (pthread_mutex_t)PTHREAD_MUTEX_INITIALIZER;
+	c->splitter = (struct mjpeg){.frame = malloc(CAMERA_FRAME_MAX), .room = CAMERA_FRAME_MAX};
+	c->newest.data = malloc(CAMERA_FRAME_MAX);
+	if (c->taken_fd >= 0 && c->splitter.frame && c->newest.data &&
+	    !pthread_create(&c->thread, NULL, camera_run, c))
+		return 0;
+	camera_release(c);
+	return BM_ENOMEM;
+}
+
+void camera_stop(struct camera *c)
+{
+	(void)eventfd_write(c->stop_fd, 1);
+	pthread_join(c->thread, NULL);
+	camera_release(c);
+}

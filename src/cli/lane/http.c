@@ -1,0 +1,168 @@
+/* A camera that sends MJPEG over HTTP or HTTPS. */
+#include <curl/curl.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "camera.h"
+
+struct transfer {
+	struct camera *camera;
+	CURL *curl;
+	int64_t frame_ns;   /* when the last frame came, or the transfer began */
+	unsigned failures;  /* since the last frame */
+	char reported[256]; /* the last failure in the log, until frames come again */
+};
+
+static long camera_http_status(const struct transfer *t)
+{
+	long status;
+
+	return curl_easy_getinfo(t->curl, CURLINFO_RESPONSE_CODE, &status) ? 0 : status;
+}
+
+/* A page, a snapshot or a recording would be played again with every connection. */
+static bool camera_http_is_document(const struct transfer *t)
+{
+	const char *type = NULL;
+	curl_off_t length;
+
+	if (!curl_easy_getinfo(t->curl, CURLINFO_CONTENT_TYPE, &type) && type) {
+		if (strcasestr(type, "multipart/") == type)
+			return false;
+		if (strcasestr(type, "text/html") == type)
+			return true;
+	}
+	return !curl_easy_getinfo(t->curl, CURLINFO_CONTENT_LENGTH_DOWNLOAD_T, &length) &&
+	       length >= 0;
+}
+
+static size_t camera_http_on_body(char *data, size_t size, size_t n, void *transfer)
+{
+	struct transfer *t = transfer;
+	struct camera *c = t->camera;
+	const uint64_t before = c->frames + c->too_large;
+
+	if (camera_http_is_document(t) ||
+	    !camera_feed(c, (struct bytes){(const uint8_t *)data, size * n}))
+		return 0;
+	if (c->frames + c->too_large > before) {
+		if (*t->reported)
+			camera_warn(c, "connected");
+		*t->reported = '\0';
+		t->failures = 0;
+		t->frame_ns = clock_monotonic_ns();
+	}
+	return size * n;
+}
+
+/* libcurl calls this at least once a second. */
+static int camera_http_on_progress(void *transfer, curl_off_t to_get, curl_off_t got,
+				   curl_off_t to_send, curl_off_t sent)
+{
+	const struct transfer *t = transfer;
+
+	(void)to_get;
+	(void)got;
+	(void)to_send;
+	(void)sent;
+	return !camera_wait(t->camera, -1, 0) ||
+	       clock_monotonic_ns() - t->frame_ns >
+		       t->camera->options->timeout_ms * CLOCK_NS_PER_MS;
+}
+
+static bool camera_http_set_up(struct transfer *t)
+{
+	const char *url = t->camera->source, *ca = t->camera->options->camera_ca;
+	CURL *c = t->curl;
+
+	return !(curl_easy_setopt(c, CURLOPT_URL, url) ||
+		 curl_easy_setopt(c, CURLOPT_PROTOCOLS_STR,
+				  strncasecmp(url, "https", 5) ? "http,https" : "https") ||
+		 curl_easy_setopt(c, CURLOPT_FOLLOWLOCATION, 1L) ||
+		 curl_easy_setopt(c, CURLOPT_MAXREDIRS, 4L) ||
+		 /* Faces must not pass through a proxy that was set for downloads. */
+		 curl_easy_setopt(c, CURLOPT_PROXY, "") ||
+		 curl_easy_setopt(c, CURLOPT_HTTPAUTH, CURLAUTH_BASIC | CURLAUTH_DIGEST) ||
+		 curl_easy_setopt(c, CURLOPT_NETRC, (long)CURL_NETRC_OPTIONAL) ||
+		 curl_easy_setopt(c, CURLOPT_USERAGENT, "biomatch") ||
+		 curl_easy_setopt(c, CURLOPT_FAILONERROR, 1L) ||
+		 curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L) ||
+		 curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, camera_http_on_body) ||
+		 curl_easy_setopt(c, CURLOPT_WRITEDATA, t) ||
+		 curl_easy_setopt(c, CURLOPT_NOPROGRESS, 0L) ||
+		 curl_easy_setopt(c, CURLOPT_XFERINFOFUNCTION, camera_http_on_progress) ||
+		 curl_easy_setopt(c, CURLOPT_XFERINFODATA, t) ||
+		 (ca && (curl_easy_setopt(c, CURLOPT_CAINFO, ca) ||
+			 curl_easy_setopt(c, CURLOPT_CAPATH, NULL))));
+}
+
+/* Returns the next step if the command line is the likely cause, otherwise NULL. */
+static const char *camera_http_advice(CURLcode code, long status)
+{
+	if (status == 401 || status == 403)
+		return "check the user and the password, in the URL or in ~/.netrc";
+	if (status == 400 || status == 404 || code == CURLE_WRITE_ERROR)
+		return "look up the URL of the MJPEG stream in the camera's manual";
+	if (code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE)
+		return "give its CA with --camera-ca=FILE, and use the name in its certificate";
+	if (code == CURLE_URL_MALFORMAT)
+		return "percent-encode special characters of a password, as %40 for @";
+	return NULL;
+}
+
+/* libcurl's detailed messages are not used, because they can quote the URL. */
+static const char *camera_http_cause(CURLcode code)
+{
+	switch (code) {
+	case CURLE_OK:
+	case CURLE_PARTIAL_FILE:
+		return "the stream has ended";
+	case CURLE_ABORTED_BY_CALLBACK:
+		return "no frame came within --timeout";
+	case CURLE_WRITE_ERROR:
+		return "the URL returns a page or a file, not a stream";
+	default:
+		return curl_easy_strerror(code);
+	}
+}
+
+/* A camera that has worked is never given up: it may answer anything while it restarts. */
+static void camera_http_report(struct transfer *t, CURLcode code)
+{
+	/* After a lost connection, the status may still be that of the request for a password. */
+	const long status = code == CURLE_HTTP_RETURNED_ERROR ? camera_http_status(t) : 0;
+	const char *advice = camera_http_advice(code, status);
+	char cause[sizeof(t->reported)] = "";
+
+	if (status)
+		snprintf(cause, sizeof(cause), "HTTP status %ld", status);
+	else
+		snprintf(cause, sizeof(cause), "%s", camera_http_cause(code));
+	if (advice && !t->camera->frames)
+		camera_fail(t->camera, EXIT_CONNECTION, "%s; %s", cause, advice);
+	else if (strcmp(cause, t->reported))
+		camera_warn(t->camera, "%s; connecting again", cause);
+	memcpy(t->reported, cause, sizeof(cause));
+}
+
+void camera_read_http(struct camera *c)
+{
+	struct transfer t = {.camera = c, .curl = curl_easy_init()};
+	int64_t due_ns = 0;
+
+	if (!t.curl || !camera_http_set_up(&t))
+		camera_fail(c, EXIT_LOCAL, "cannot set up libcurl");
+	while (!c->result && camera_wait(c, -1, due_ns)) {
+		CURLcode code;
+
+		t.frame_ns = clock_monotonic_ns();
+		code = curl_easy_perform(t.curl);
+		if (c->result || !camera_wait(c, -1, 0))
+			break;
+		camera_end_input(c);
+		camera_http_report(&t, code);
+		due_ns = camera_reconnect_ns(t.failures++);
+	}
+	curl_easy_cleanup(t.curl);
+}

@@ -1,0 +1,37 @@
+/* What a camera sends to `biomatch walk`. The first byte is the size of the pieces, less one. */
+#include "cli/lane/mjpeg.h"
+#include "fuzz.h"
+
+#define ROOM 512
+
+/* A frame is the bytes that were read last, and by itself it is exactly one frame again. */
+static void require_frame(const struct mjpeg *m, const uint8_t *end)
+{
+	uint8_t frame[ROOM];
+	struct mjpeg again = {.frame = frame, .room = m->len};
+	struct bytes alone = {m->frame, m->len};
+
+	REQUIRE(m->len >= 4 && m->len <= ROOM && !memcmp(m->frame, end - m->len, m->len));
+	REQUIRE(!memcmp(m->frame, "\xff\xd8", 2) && !memcmp(end - 2, "\xff\xd9", 2));
+	REQUIRE(mjpeg_next(&again, &alone) == MJPEG_FRAME && !alone.len && !mjpeg_end(&again));
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	struct fuzz_input in = {data, data + size};
+	const size_t step = fuzz_byte(&in) + 1u;
+	uint8_t frame[ROOM];
+	struct mjpeg m = {.frame = frame, .room = ROOM};
+
+	while (in.p < in.end) {
+		struct bytes piece = {.len = step};
+
+		piece.data = fuzz_take(&in, &piece.len);
+		(void)mjpeg_is_other_video(piece);
+		while (piece.len) {
+			if (mjpeg_next(&m, &piece) == MJPEG_FRAME)
+				require_frame(&m, piece.data);
+		}
+	}
+	return 0;
+}
