@@ -99,6 +99,8 @@ int tls_context_new(const struct biomatch_options *options, struct fault *fault,
 	SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, tls_on_verify);
 	SSL_CTX_set_mode(tls, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
 	error = load_files(tls, options, fault);
+	if (!error)
+		tlsconf_build_chain(tls, false);
 out:
 	if (error)
 		SSL_CTX_free(tls);
