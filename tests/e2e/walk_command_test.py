@@ -115,6 +115,8 @@ class WalkCommand(Served):
         advice = self.log().split("ffmpeg ")[1].split("|")[0].replace("FILE", "lane.mp4")
         self.ends(self.walk("front=-", stdin=self.ffmpeg(advice).stdout))
         self.assertEqual(self.names(), ["", "ada"])
+        # A pipe that has a path, as a shell's <(command), ends the command too.
+        self.ends(self.walk("front=/dev/stdin", stdin=self.ffmpeg("-i 0.jpg -f mpjpeg -").stdout), 0, "1 used")
         # A file loses no frame, however fast it plays. Zones leave out the stranger, and faces that are small.
         self.ends(self.walk("a=lane.mjpeg", "b=lane.mjpeg", "--fps=1000", "--sightings",
                             "--zone=a=0,0,400,320", "--zone=b=0,0,800,320,500"), 0, "b: frames: 4 used, 0 dropped")
@@ -146,6 +148,9 @@ class WalkCommand(Served):
                 ("a=ada --expected=none", 4, "LIST_UNKNOWN"), ("a=ada --target=" + self.nowhere, 5, "cannot connect")):
             with self.subTest(words):
                 self.ends(self.walk(*words.split()), status, text)
+        os.unlink(self.path("out"))
+        os.symlink("/dev/full", self.path("out"))
+        self.ends(self.walk("a=ada"), 6, "the output could not be written")
 
     def test_http(self):
         # The first connection breaks inside a segment.

@@ -29,7 +29,7 @@ static const char *cameras_split(const char *text, char name[CAMERA_NAME_MAX + 1
 	return text + len + 1;
 }
 
-static struct camera *cameras_find(struct camera *cameras, size_t n, const char *name)
+static struct camera *cameras_named(struct camera *cameras, size_t n, const char *name)
 {
 	for (size_t i = 0; i < n; i++) {
 		if (!strcmp(cameras[i].name, name))
@@ -74,7 +74,7 @@ static int cameras_add(const struct options *o, struct camera *cameras, size_t n
 		return cameras_refuse("write each camera as CAMERA=SOURCE, as in front=lane.mjpeg; "
 				      "a name has 1 to 32 letters, digits, '-', '_' and '.'");
 	cameras_choose_reader(c);
-	if (cameras_find(cameras, n, c->name))
+	if (cameras_named(cameras, n, c->name))
 		camera_fail(c, EXIT_USAGE, "the name is used twice; give each camera its own");
 	for (size_t i = 0; i < n; i++) {
 		if (!strcmp(c->source, "-") && !strcmp(o->args[i] + strlen(cameras[i].name), "=-"))
@@ -109,7 +109,7 @@ static int cameras_add_zone(struct camera *cameras, size_t n, const char *text)
 	if (!value || !cameras_read_zone(value, numbers))
 		return cameras_refuse("write --zone=CAMERA=X,Y,WIDTH,HEIGHT[,FACE] in whole "
 				      "pixels, as in --zone=front=320,0,640,720");
-	c = cameras_find(cameras, n, name);
+	c = cameras_named(cameras, n, name);
 	if (!c)
 		return cameras_refuse("--zone names a camera that has no source; check its name");
 	if (c->zone.box)

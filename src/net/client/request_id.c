@@ -1,8 +1,8 @@
 #include "request_id.h"
 
+#include <openssl/rand.h>
 #include <stdio.h>
 #include <string.h>
-#include <systemd/sd-id128.h>
 
 #define UUID_SIZE 37
 
@@ -29,23 +29,33 @@ static bool request_id_is_needed(const ProtobufCMessage *request, size_t offset)
 	return !is_dry && (!id || !*id);
 }
 
+/* Writes a UUID of version 4. */
+static bool request_id_draw(char out[UUID_SIZE])
+{
+	uint16_t r[8];
+
+	if (RAND_bytes((unsigned char *)r, sizeof(r)) != 1)
+		return false;
+	snprintf(out, UUID_SIZE, "%04x%04x-%04x-4%03x-%04x-%04x%04x%04x", r[0], r[1], r[2],
+		 r[3] & 0xfff, 0x8000 | (r[4] & 0x3fff), r[5], r[6], r[7]);
+	return true;
+}
+
 int request_id_add(struct arena *arena, const ProtobufCMessage **request)
 {
 	const size_t offset = request_id_find_field(*request, "request_id", PROTOBUF_C_TYPE_STRING);
 	const size_t size = (*request)->descriptor->sizeof_message;
 	ProtobufCMessage *copy;
-	sd_id128_t uuid;
 	char *id;
 
 	if (!offset || !request_id_is_needed(*request, offset))
 		return 0;
-	if (sd_id128_randomize(&uuid) < 0)
-		return BM_EINTERNAL;
 	copy = arena_alloc(arena, size);
 	id = arena_alloc(arena, UUID_SIZE);
 	if (!copy || !id)
 		return BM_ENOMEM;
-	snprintf(id, UUID_SIZE, SD_ID128_UUID_FORMAT_STR, SD_ID128_FORMAT_VAL(uuid));
+	if (!request_id_draw(id))
+		return BM_EINTERNAL;
 	memcpy(copy, *request, size);
 	memcpy((char *)copy + offset, &id, sizeof(id));
 	*request = copy;
