@@ -14,7 +14,7 @@ import (
 	health "google.golang.org/grpc/health/grpc_health_v1"
 )
 
-const healthTimeout = time.Second
+const longestHealthCheck = time.Second
 
 // router chooses an address for each gRPC service, because a node may serve some services and not others.
 type router struct {
@@ -37,8 +37,9 @@ func (r *router) choose(ctx context.Context, service string, conns []*grpc.Clien
 	if address, ok := r.recall(service); ok {
 		return address
 	}
+	timeout := healthTimeout(ctx, len(conns))
 	for address, conn := range conns {
-		if serves(ctx, conn, service) {
+		if serves(ctx, conn, service, timeout) {
 			r.remember(service, address)
 			return address
 		}
@@ -71,8 +72,18 @@ func (r *router) forget(service string, address int) {
 	}
 }
 
-func serves(ctx context.Context, conn *grpc.ClientConn, service string) bool {
-	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
+// healthTimeout shares a short deadline among the addresses, so that a frozen one cannot use it up.
+func healthTimeout(ctx context.Context, addresses int) time.Duration {
+	if deadline, ok := ctx.Deadline(); ok {
+		if share := time.Until(deadline) / time.Duration(addresses); share < longestHealthCheck {
+			return share
+		}
+	}
+	return longestHealthCheck
+}
+
+func serves(ctx context.Context, conn *grpc.ClientConn, service string, timeout time.Duration) bool {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	answer, err := health.NewHealthClient(conn).Check(ctx, &health.HealthCheckRequest{Service: service})
 	return err == nil && answer.Status == health.HealthCheckResponse_SERVING
