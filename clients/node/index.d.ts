@@ -20,9 +20,13 @@ export interface ClientOptions {
   key: string;
   /** Milliseconds for one try, 5000 by default, and for the whole call, 15000. */
   oneTry?: number;
+  /** It is also the longest silence of a stream whose service owes a response. */
   allTries?: number;
+  /** Milliseconds at a later address, until the earlier ones are asked again; 10000 by default. */
+  returnAfter?: number;
 }
 
+/** Rejects with a BiomatchError, or with a TypeError for a request that cannot be sent as it is. */
 type Call = (request: object) => Promise<any>;
 
 export class Client {
@@ -97,6 +101,12 @@ export class Client {
   ListExpected: Call;
   /** Sends frames and yields every response as it comes. It is not repeated after an error. */
   Walk(frames: Iterable<object> | AsyncIterable<object>): AsyncGenerator<any>;
+  /** Sends enrolments as fast as the service allows, and yields every response as it comes. */
+  BulkEnrol(requests: Iterable<object> | AsyncIterable<object>): AsyncGenerator<any>;
+  /** Yields the parts of a backup. It is whole only if the loop ends without an error. */
+  Backup(request: object): AsyncGenerator<any>;
+  /** Yields changes until the caller stops. */
+  StreamChanges(request: object): AsyncGenerator<any>;
 }
 
 /** The probe or reference of one picture: a path, or the bytes of a file. */

@@ -1,55 +1,29 @@
 // Client of biomatchd: typed errors, repeats by reason, failover by health.
 'use strict';
 
-const { X509Certificate, createPrivateKey, randomUUID } = require('node:crypto');
-const { readFileSync, statSync } = require('node:fs');
-const path = require('node:path');
-const { Readable } = require('node:stream');
+const { readFileSync } = require('node:fs');
 const { setTimeout: sleep } = require('node:timers/promises');
-const { grpc, loader } = packages();
+const { definitions, grpc, services } = require('./api');
+const { Channels } = require('./channels');
+const { pack } = require('./requests');
+const { SourceError, Stream } = require('./streams');
 
-const OPTIONS = {
-  'grpc.enable_retries': 0, // gRPC's own know nothing of reasons
-  'grpc.max_receive_message_length': 32 << 20,
-  'grpc.keepalive_time_ms': 20000, // finds a dead connection before the next traveller does
-  'grpc.keepalive_timeout_ms': 5000,
-  'grpc.keepalive_permit_without_calls': 1,
-  'grpc.initial_reconnect_backoff_ms': 200,
-  'grpc.max_reconnect_backoff_ms': 2000,
-};
-
-const api = grpc.loadPackageDefinition(loader.loadSync(
-  ['matching', 'enrolment', 'analysis', 'admin', 'policy', 'case', 'lane', 'officer'].map((name) => `biomatch/v1/${name}_service.proto`)
-    .concat('grpc/health/v1/health.proto', 'google/rpc/status.proto', 'google/rpc/error_details.proto'),
-  { includeDirs: [path.join(__dirname, 'proto')], keepCase: true, enums: String, longs: String, defaults: true }));
-const SERVICES = ['MatchingService', 'EnrolmentService', 'AnalysisService', 'AdminService', 'PolicyService', 'CaseService', 'LaneService',
-  'OfficerService'];
-
-// npm may link a folder outside the project instead of installing it, and then leaves out what the folder needs.
-function packages() {
-  try {
-    return { grpc: require('@grpc/grpc-js'), loader: require('@grpc/proto-loader') };
-  } catch (error) {
-    if (error.code !== 'MODULE_NOT_FOUND')
-      throw error;
-    throw new Error(`biomatch needs @grpc/grpc-js and @grpc/proto-loader; run: npm install --install-links ${__dirname}`);
-  }
-}
+const Health = definitions['grpc.health.v1.Health'];
 
 // What the service says of an error beside its text.
 function readDetails(failure) {
   const known = {};
   const [status] = failure.metadata?.get('grpc-status-details-bin') ?? [];
-  for (const { type_url: url, value } of status ? api.google.rpc.Status.deserialize(status).details : []) {
+  for (const { type_url: url, value } of status ? definitions['google.rpc.Status'].deserialize(status).details : []) {
     const kind = url.split('.').at(-1);
     if (kind === 'ErrorInfo') {
-      const { reason, metadata } = api.google.rpc.ErrorInfo.deserialize(value);
+      const { reason, metadata } = definitions['google.rpc.ErrorInfo'].deserialize(value);
       Object.assign(known, { reason, metadata });
     } else if (kind === 'RetryInfo') {
-      const { seconds, nanos } = api.google.rpc.RetryInfo.deserialize(value).retry_delay;
+      const { seconds, nanos } = definitions['google.rpc.RetryInfo'].deserialize(value).retry_delay;
       known.retryAfter = Number(seconds) * 1000 + nanos / 1e6;
     } else if (kind === 'BadRequest') {
-      known.field = api.google.rpc.BadRequest.deserialize(value).field_violations[0].field;
+      known.field = definitions['google.rpc.BadRequest'].deserialize(value).field_violations[0]?.field ?? '';
     }
   }
   return known;
@@ -58,7 +32,12 @@ function readDetails(failure) {
 // Nothing was decided. Never take it for NO_MATCH: the gate stays shut and an officer comes.
 class BiomatchError extends Error {
   constructor(failure) {
-    const known = readDetails(failure);
+    let known = {};
+    try {
+      known = readDetails(failure);
+    } catch {
+      // The details cannot be read, but the status still says what happened.
+    }
     super(known.reason ? `${failure.details} (${known.reason})` : failure.details);
     this.name = 'BiomatchError';
     this.code = grpc.status[failure.code]; // 'UNAVAILABLE'
@@ -77,161 +56,183 @@ class BiomatchError extends Error {
   }
 }
 
-// seen: the last change that an answer may have shown. Another node answers once it has that, too.
-function unary(client, method, request, timeout, seen = { position: 0 }) {
-  const metadata = new grpc.Metadata();
-  metadata.set('biomatch-at-least', String(seen.position));
+// The last change that an answer may have shown. Another node answers once it has that, too.
+class Seen {
+  position = 0n;
+
+  headers() {
+    const metadata = new grpc.Metadata();
+    if (this.position)
+      metadata.set('biomatch-at-least', String(this.position));
+    return metadata;
+  }
+
+  note = (status) => {
+    const [position] = status.metadata.get('biomatch-position');
+    if (/^\d+$/.test(position) && BigInt(position) > this.position)
+      this.position = BigInt(position);
+  };
+}
+
+const asPacked = (bytes) => bytes;
+
+function unary(channel, { path, responseDeserialize }, packed, timeout, seen = new Seen()) {
   return new Promise((resolve, reject) => {
-    client[method](request, metadata, { deadline: Date.now() + timeout }, (error, answer) => (error ? reject(error) : resolve(answer)))
-      .on('status', (status) => {
-        seen.position = Math.max(seen.position, Number(status.metadata.get('biomatch-position')[0] ?? 0));
-      });
+    channel.makeUnaryRequest(path, asPacked, responseDeserialize, packed, seen.headers(), { deadline: Date.now() + timeout },
+      (error, answer) => (error ? reject(error) : resolve(answer))).on('status', seen.note);
   });
 }
 
-// files: the paths of the CA, the private key and the certificate.
-function connect(targets, files) {
-  const credentials = grpc.credentials.createSsl(...files.map((file) => readFileSync(file)));
-  // An office's http_proxy and https_proxy are for the web. Only grpc_proxy is meant for these calls.
-  const options = { ...OPTIONS, 'grpc.enable_http_proxy': process.env.grpc_proxy ? 1 : 0 };
-  return new Map(targets.map((target) => [target, new Map([
-    ...SERVICES.map((name) => [name, new api.biomatch.v1[name](target, credentials, options)]),
-    ['Health', new api.grpc.health.v1.Health(target, credentials, options)]])]));
+function checkOptions(files, times, others) {
+  for (const name of Object.keys(others).filter((other) => others[other] !== undefined))
+    throw new TypeError(`a client has no option ${name}; its options are ${Object.keys({ ...files, ...times }).join(', ')}`);
+  for (const [name, file] of Object.entries(files)) {
+    if (!file || String(file).includes('-----BEGIN')) // the error of opening it would show the key
+      throw new TypeError(`the option ${name} must be the path of a PEM file`);
+  }
+  for (const [name, time] of Object.entries(times)) {
+    if (!['number', 'string'].includes(typeof time) || !(time > 0))
+      throw new TypeError(`the option ${name} must be a number of milliseconds above 0`);
+  }
 }
 
-function disconnect(servers) {
-  for (const server of servers.values())
-    for (const client of server.values())
-      client.close();
-}
-
-const stampOf = (files) => files.map((file) => statSync(file)).map(({ ino, size, ctimeMs }) => [ino, size, ctimeMs]).join();
-
-// Whether the key is the certificate's. Throws where a file cannot be read.
-function fit(files) {
-  const [ca, key, cert] = files.map((file) => readFileSync(file));
-  return new X509Certificate(ca) && new X509Certificate(cert).checkPrivateKey(createPrivateKey(key));
+// gRPC's own methods have options and a callback there. The index that Array.map passes does no harm.
+function checkNoMore(method, more) {
+  if (Object(more) === more)
+    throw new TypeError(`${method} has no options and no callback; put fields into the request, and times into the client's options`);
 }
 
 // One service at several addresses. Every call of the service is a method: await client.Verify({ ... }).
 class Client {
   #targets;
-  #files;
-  #stamp;
-  #servers; // by address
-  #closed = false;
-  #chosen = new Map(); // the address that serves, by gRPC service
-  #seen = { position: 0 };
+  #channels;
+  #chosen = new Map(); // the address that serves, and until when it is used, by gRPC service
+  #seen = new Seen();
   #oneTry;
   #allTries;
+  #returnAfter;
 
   // targets: "host:port", the nearest first, as a list or with commas; ca, cert, key: paths of PEM files, which are
   // read again when they change.
-  constructor(targets, { ca, cert, key, oneTry = 5000, allTries = 15000 }) {
-    this.#oneTry = oneTry;
-    this.#allTries = allTries;
-    this.#targets = [targets].flat().join().split(',');
-    this.#files = [ca, key, cert];
-    this.#stamp = stampOf(this.#files);
-    this.#servers = connect(this.#targets, this.#files);
+  constructor(targets, { ca, cert, key, oneTry = 5000, allTries = 15000, returnAfter = 10000, ...others } = {}) {
+    checkOptions({ ca, cert, key }, { oneTry, allTries, returnAfter }, others);
+    this.#oneTry = Number(oneTry);
+    this.#allTries = Number(allTries);
+    this.#returnAfter = Number(returnAfter);
+    this.#targets = [targets].flat().join().split(',').map((target) => target.trim()).filter(Boolean);
+    if (!this.#targets.length)
+      throw new TypeError('targets has no address; name one as "host:port"');
+    this.#channels = new Channels(this.#targets, [ca, key, cert]);
   }
 
   close() {
-    this.#closed = true;
-    disconnect(this.#servers);
-  }
-
-  // Uses changed files once they fit each other. Running calls keep their connections.
-  #renew() {
-    const former = this.#servers;
-    try {
-      const stamp = stampOf(this.#files);
-      if (this.#closed || stamp === this.#stamp || !fit(this.#files))
-        return;
-      this.#servers = connect(this.#targets, this.#files);
-      this.#stamp = stamp;
-    } catch {
-      return; // a renewal is half done
-    }
-    setTimeout(disconnect, this.#allTries, former).unref();
+    this.#channels.close();
   }
 
   // Repeats the request until it is answered, cannot be answered, or the time is over.
-  async call(service, method, request) {
-    const end = Date.now() + this.#allTries;
+  async call(service, name, request, more) {
+    const methods = { ...services, Health }[service] ?? {};
+    const method = methods[name] ?? Object.values(methods).find(({ originalName }) => originalName === name);
+    if (method?.responseStream !== false)
+      throw new TypeError(`${service} has no call ${name} with one response; use the client's methods, as client.Verify`);
+    checkNoMore(name, more);
+    const packed = pack(method.requestType, request ?? {});
+    const end = performance.now() + this.#allTries;
     let elsewhere = this.#targets.length > 1; // another address may answer at once
-    for (let pause = 200; ;) {
+    for (let pause = 100; ;) {
       try {
-        return await this.#once(service, method, request, Math.min(this.#oneTry, end - Date.now()));
+        return await this.#once(service, method, packed, end);
       } catch (failure) {
-        const error = new BiomatchError(failure);
+        const error = this.#noteError(service, failure);
         pause = Math.max(Math.min(pause * 2, 5000), error.retryAfter);
         let wait = pause * (1 + Math.random() / 2); // so that a hall full of kiosks does not come back as one
         if (elsewhere && !error.retryAfter) {
           wait = 0;
           elsewhere = false;
         }
-        if (!error.retryable || Date.now() + wait > end) {
-          if (error.reason === 'POSITION_NOT_REACHED')
-            this.#seen.position = 0; // the service may have been restored from before it
-          throw error;
-        }
+        if (!error.retryable || performance.now() + wait > end)
+          throw this.#giveUp(error);
         await sleep(wait);
       }
     }
   }
 
-  // Sends the frames of an iterable, which may be asynchronous, and yields every response as it comes. It is not
-  // repeated: after an error, passages without an answer get none, and the lane calls Walk again.
-  async* Walk(frames) {
-    this.#renew();
-    const stream = this.#servers.get(await this.#choose('LaneService')).get('LaneService').Walk();
-    const source = Readable.from(frames).on('error', (error) => stream.destroy(error));
-    source.pipe(stream);
+  // Sends the requests of an iterable, which may be asynchronous, and yields every response as it comes. It is not
+  // repeated: after an error, requests without an answer get none, and the caller opens another stream.
+  async* #stream(service, name, argument, more) {
+    const { path, requestStream, requestType, responseDeserialize } = services[service][name];
+    checkNoMore(name, more);
+    const requests = requestStream ? argument : [argument ?? {}];
+    const source = requests?.[Symbol.asyncIterator]?.() ?? requests?.[Symbol.iterator]?.();
+    if (!source)
+      throw new TypeError(`${name} needs an iterable of requests, such as an array or a generator`);
+    let used;
     try {
-      yield* stream;
+      used = this.#channels.use();
+      const channel = await this.#choose(used.channels, service, this.#allTries);
+      const call = channel.makeBidiStreamRequest(path, asPacked, responseDeserialize, this.#seen.headers()).on('status', this.#seen.note);
+      yield* new Stream(name, call, this.#allTries).run(source, (request) => pack(requestType, request));
     } catch (failure) {
-      throw failure.metadata ? new BiomatchError(failure) : failure;
+      throw failure instanceof SourceError ? failure.cause : this.#giveUp(this.#noteError(service, failure));
     } finally {
-      source.destroy();
-      stream.on('error', () => {}).cancel();
+      used?.release();
     }
   }
 
-  async #once(service, method, request, timeout) {
-    this.#renew();
-    const target = this.#chosen.get(service) ?? await this.#choose(service);
+  async #once(service, method, packed, end) {
+    const used = this.#channels.use();
     try {
-      const answer = await unary(this.#servers.get(target).get(service), method, request, timeout, this.#seen);
-      this.#chosen.set(service, target);
-      return answer;
-    } catch (failure) {
-      this.#chosen.delete(service); // ask for health again before the next call
-      throw failure;
+      const channel = await this.#choose(used.channels, service, end - performance.now());
+      return await unary(channel, method, packed, Math.min(this.#oneTry, end - performance.now()), this.#seen);
+    } finally {
+      used.release();
     }
+  }
+
+  #noteError(service, failure) {
+    const error = failure.details === undefined ? failure : new BiomatchError(failure);
+    if (error.retryable)
+      this.#chosen.delete(service); // ask for health again before the next call
+    return error;
+  }
+
+  #giveUp(error) {
+    if (error.reason === 'POSITION_NOT_REACHED')
+      this.#seen.position = 0n; // the service may have been restored from before it
+    return error;
+  }
+
+  // The channel for a call that has so many milliseconds left.
+  async #choose(channels, service, left) {
+    const chosen = this.#chosen.get(service);
+    if (performance.now() < chosen?.until)
+      return channels.get(chosen.target);
+    if (chosen) // other calls stay there, and need not wait for an address that is still silent
+      chosen.until = performance.now() + this.#returnAfter;
+    const target = await this.#firstServing(channels, service, Math.min(1000, left / channels.size));
+    this.#chosen.set(service, { target, until: target === this.#targets[0] ? Infinity : performance.now() + this.#returnAfter });
+    return channels.get(target);
   }
 
   // The first address whose health says that it serves.
-  async #choose(service) {
+  async #firstServing(channels, service, timeout) {
+    const question = pack(Health.Check.requestType, { service: `biomatch.v1.${service}` });
     for (const target of this.#targets.length > 1 ? this.#targets : []) {
-      const server = this.#servers.get(target);
-      const health = await unary(server.get('Health'), 'Check', { service: `biomatch.v1.${service}` }, 1000).catch(() => null);
+      const health = await unary(channels.get(target), Health.Check, question, timeout).catch(() => null);
       if (health?.status === 'SERVING')
         return target;
     }
     return this.#targets[0]; // whose own error then says what is wrong
   }
-}
 
-for (const service of SERVICES) {
-  for (const [method, { requestType, responseStream }] of Object.entries(api.biomatch.v1[service].service)) {
-    if (responseStream)
-      continue;
-    const isWrite = requestType.type.field.some(({ name }) => name === 'request_id');
-    // A write without a name gets one here, so that its repeats cannot write twice.
-    Client.prototype[method] = function call(request) {
-      return this.call(service, method, isWrite && !request.request_id ? { ...request, request_id: randomUUID() } : request);
-    };
+  static {
+    for (const [service, methods] of Object.entries(services)) {
+      for (const [name, { responseStream }] of Object.entries(methods)) {
+        this.prototype[name] = function call(argument, more) {
+          return responseStream ? this.#stream(service, name, argument, more) : this.call(service, name, argument, more);
+        };
+      }
+    }
   }
 }
 
