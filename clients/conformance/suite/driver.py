@@ -68,8 +68,9 @@ class Driver:
         self._process, self.busy = None, False
 
     def _start(self) -> None:
+        direct = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
         self._process = subprocess.Popen(self._command, cwd=self._folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                         text=True, errors="replace", start_new_session=True)
+                                         env=direct, text=True, errors="replace", start_new_session=True)
         self._input, self._output = queue.Queue(), queue.Queue()
         threading.Thread(target=_write, args=(self._input, self._process.stdin), daemon=True).start()
         threading.Thread(target=_read, args=(self._process.stdout, self._output), daemon=True).start()

@@ -50,8 +50,8 @@ def verify(**rehearsal: Any) -> Message:
 
 
 def enrol(**fields: Any) -> Message:
-    return enrolment_service_pb2.EnrolRequest(**REHEARSAL, subject_id="K1", reference={"image": IMAGE},
-                                              **{"rehearsal": {"decision": "DECISION_NO_MATCH"}, **fields})
+    fields.setdefault("rehearsal", {"decision": "DECISION_NO_MATCH"})
+    return enrolment_service_pb2.EnrolRequest(**REHEARSAL, subject_id="K1", reference={"image": IMAGE}, **fields)
 
 
 def item(**fields: Any) -> Message:
@@ -60,7 +60,8 @@ def item(**fields: Any) -> Message:
 
 def frame(**fields: Any) -> Message:
     """It gets two responses: one for the frame, and one for its passage."""
-    return lane_service_pb2.WalkRequest(**{**REHEARSAL, "rehearsal": {"decision": "DECISION_MATCH"}, **fields}, camera="front", image=IMAGE)
+    fields.setdefault("rehearsal", {"decision": "DECISION_MATCH"})
+    return lane_service_pb2.WalkRequest(**REHEARSAL, camera="front", image=IMAGE, **fields)
 
 
 def expect(**fields: Any) -> Message:

@@ -14,7 +14,7 @@ from .messages import Fault, path_of, verify
 from .office import SETUP_SECONDS, Daemon, Office, SetupError
 from .tap import Plan, Tap
 
-LONG = 3600  # seconds that no case reaches
+LONG = 1200  # seconds that no case reaches
 SILENT, UNREACHABLE = "error 4 - - 0 1", "error 14 - - 0 1"
 Play = Callable[["Scene"], None]
 

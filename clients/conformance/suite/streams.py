@@ -1,4 +1,5 @@
 """Cases of Walk, BulkEnrol, Backup and StreamChanges."""
+import os
 import signal
 import subprocess
 import time
@@ -17,6 +18,7 @@ CHANGES = StreamChangesRequest(purpose="office")
 def freeze(scene: Scene) -> None:
     scene.callback(scene.daemon.process.send_signal, signal.SIGCONT)
     scene.daemon.process.send_signal(signal.SIGSTOP)
+    os.waitid(os.P_PID, scene.daemon.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
 
 @case()

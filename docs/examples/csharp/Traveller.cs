@@ -86,7 +86,7 @@ public sealed class Service : IDisposable
         trust.CustomTrustStore.ImportFromPemFile(ca);
         var tls = new SslClientAuthenticationOptions
         {
-            EnabledSslProtocols = SslProtocols.Tls13,
+            EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13, // Windows 10 has no TLS 1.3
             ClientCertificates = new X509CertificateCollection { own },
             CertificateChainPolicy = trust,
         };

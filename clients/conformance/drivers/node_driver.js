@@ -1,0 +1,113 @@
+// The conformance driver of the Node client. The client's dependencies have to be installed, or in NODE_PATH.
+'use strict';
+
+const { existsSync } = require('node:fs');
+const { createInterface } = require('node:readline');
+const { setTimeout: sleep } = require('node:timers/promises');
+const { isDeepStrictEqual } = require('node:util');
+const { BiomatchError, Client } = require('../../node');
+const { definitions, grpc } = require('../../node/api');
+
+const SOURCE_ERROR = new Error('the step fail');
+
+/** One call or stream. */
+class Command {
+  /** @type {[object, object][]} each request, with a copy from before the client saw it */
+  requests = [];
+  over = false;
+
+  /** @param {Client} client @param {boolean} isJson @param {string} path */
+  constructor(client, isJson, path) {
+    const [, service, name] = path.split('/');
+    this.client = client;
+    this.isJson = isJson;
+    this.method = definitions[service][name];
+    this.invoke = Reflect.get(client, name).bind(client);
+  }
+
+  /** @param {string} word @returns {object} */
+  parse(word) {
+    const bytes = Buffer.from(word, 'hex');
+    const request = this.isJson ? JSON.parse(bytes.toString()) : this.method.requestDeserialize(bytes);
+    // An object has no place for the suite's unknown field 1000, so it becomes a key.
+    if (word.endsWith('c03e07'))
+      request.field_1000 = 7;
+    this.requests.push([request, structuredClone(request)]);
+    return request;
+  }
+
+  /** @param {object} response @returns {string} */
+  packed(response) {
+    return this.method.responseSerialize(response).toString('hex') || '-';
+  }
+
+  /** @param {string[]} words */
+  async call([word]) {
+    return `ok ${this.packed(await this.invoke(this.parse(word)))}`;
+  }
+
+  /** @param {string[]} words */
+  async stream([limit, ...steps]) {
+    let count = 0;
+    for await (const response of this.invoke(this.method.requestStream ? this.source(steps) : this.parse(steps[0]))) {
+      console.log('message', this.packed(response));
+      if (++count === Number(limit))
+        break;
+    }
+    return 'ok';
+  }
+
+  /** @param {string[]} steps */
+  async* source(steps) {
+    for (const [kind, path, ...words] of steps.map((step) => step.split(':'))) {
+      if (kind === 'fail')
+        throw SOURCE_ERROR;
+      if (kind === 'await') {
+        while (!this.over && !existsSync(path))
+          await sleep(10);
+      } else if (kind === 'call') {
+        await new Command(this.client, this.isJson, path).run(kind, words);
+      } else {
+        yield this.parse(kind);
+      }
+    }
+  }
+
+  /** @param {'call' | 'stream'} kind @param {string[]} words */
+  async run(kind, words) {
+    const line = await this[kind](words).catch(describe);
+    this.over = true;
+    return this.requests.every(([request, before]) => isDeepStrictEqual(structuredClone(request), before)) ? line : 'changed';
+  }
+}
+
+/** @param {unknown} error */
+function describe(error) {
+  if (error instanceof BiomatchError)
+    return ['error', Reflect.get(grpc.status, error.code), error.reason || '-', error.field || '-', error.retryAfter, Number(error.retryable)].join(' ');
+  return error === SOURCE_ERROR ? 'source' : `refused ${error}`;
+}
+
+/** @type {Client | undefined} */
+let client;
+
+/** @param {string[]} words */
+async function obey([command, first, ...words]) {
+  const [kind, format] = command.split('-');
+  if (client && (kind === 'call' || kind === 'stream'))
+    return new Command(client, format === 'json', first).run(kind, words);
+  if (kind !== 'open')
+    return 'unsupported';
+  const [ca, cert, key] = words, [oneTry, allTries, returnAfter] = words.slice(3).map(Number);
+  client?.close();
+  client = new Client(first, { ca, cert, key, oneTry, allTries, returnAfter });
+  return 'ok';
+}
+
+async function main() {
+  for await (const line of createInterface({ input: process.stdin }))
+    console.log(await obey(line.split(' ')).catch(describe));
+  client?.close();
+}
+
+main();

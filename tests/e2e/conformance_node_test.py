@@ -1,0 +1,17 @@
+#!/usr/bin/python3 -B
+# Needs: node, release
+"""The Node client in the conformance suite."""
+import unittest
+
+from conforming import SUITE, conforms
+from harness import ROOT
+
+
+class Conformance(unittest.TestCase):
+    def test_conforms(self):
+        report = conforms(self, ["node", SUITE + "/drivers/node_driver.js"], {"NODE_PATH": ROOT + "/build/node/node_modules"})
+        self.assertNotIn("n/a", report)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
