@@ -69,7 +69,7 @@ class Channels {
       if (stamp === this.#stamp)
         return;
       const [ca, key, cert] = this.#files.map((file) => readFileSync(file));
-      if (!(new X509Certificate(ca) && new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))))
+      if (!(new X509Certificate(ca).raw.length && new X509Certificate(cert).checkPrivateKey(createPrivateKey(key))))
         return;
       this.#open = new Generation(this.#targets, [ca, key, cert]);
       this.#stamp = stamp;
