@@ -1,5 +1,5 @@
 /*
- * Queries of the audit log with nothing of it in memory, at a tenth of the entries and at all of
+ * Measures queries of the audit log with a cold cache, at a tenth of the entries and at all of
  * them: the pages that each reads from the disk, and what the index costs.
  *
  *   audit_search DIR [ENTRIES]      DIR is new, on the disk that is to be measured
@@ -17,7 +17,10 @@
 
 #define FILL_STEP 20000
 #define ENDPOINTS 1395
-/* Ten crossings a second. One person crosses, and is denied, so often in the first tenth. */
+/*
+ * Ten crossings a second. One person crosses, and is denied, CROSSINGS times in the first tenth of
+ * the log.
+ */
 #define ENTRY_MS  100
 #define CROSSINGS 20
 

@@ -176,7 +176,10 @@ static void print_network(const char *name, const struct way *ways, size_t n, do
 	}
 }
 
-/* By OpenCV, by every kernel that runs here, and by the best in each other precision. */
+/*
+ * Times a network with OpenCV, with every usable kernel, and with the best kernel in each other
+ * precision.
+ */
 static void measure_network(const char *name, const struct pack_model *model)
 {
 	const struct network_how how = {.engine = NETWORK_OPENCV, .room = room};

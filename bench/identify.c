@@ -17,7 +17,7 @@
 #define BATCH    16
 #define K        10
 #define MAX_RUNS 101
-/* An index of faiss is tuned until it finds this share of so many planted mates. */
+/* An index of faiss is tuned until it finds this share of RECALL_MATES planted mates. */
 #define RECALL       0.99
 #define RECALL_MATES 400
 /* Templates from here on are probes. */
@@ -43,7 +43,7 @@ struct way {
 	/* The last setting is tuned: it grows from least to most, until the recall is reached. */
 	unsigned least, most;
 	size_t dim;  /* it is for templates of about this size; 0 for any */
-	size_t rows; /* that the gallery must have at least */
+	size_t rows; /* the smallest gallery that it is tried on */
 	bool sgemm;
 	enum method method;
 };

@@ -38,7 +38,7 @@
 
 /*
  * A day of the deployment in thousands of calls: 820,000 crossings, of them 150,000 arrivals. A
- * gallery has the register's people divided by its `smaller`, as bench/nation fills it.
+ * gallery's size is the register's size divided by `smaller`, as bench/nation fills it.
  */
 static const struct work {
 	const char *class, *purpose, *gallery;
@@ -173,8 +173,7 @@ static void call_once(unsigned short seed[3])
 	pthread_mutex_unlock(&taken.lock);
 }
 
-/* People come at moments of their own. The wait has no memory, so it can be drawn anew at any time.
- */
+/* Calls arrive as a Poisson process, so the wait can be drawn again at any time. */
 static void *call_at_random(void *arg)
 {
 	unsigned short seed[3] = {1, 2, (unsigned short)(uintptr_t)arg};

@@ -1,5 +1,4 @@
-/* What the parts of the program `nation` share. All work in the directory that bench/nation has
- * made. */
+/* Shared parts of the program `nation`. They work in the directory that bench/nation made. */
 #ifndef BENCH_NATION_H
 #define BENCH_NATION_H
 
@@ -9,11 +8,11 @@
 
 #define NATION_SUBJECT "P%09" PRIu64
 
-/* The template of a person of a gallery. */
+/* Returns the template of a person of a gallery. */
 void nation_face(const char *gallery, uint64_t person, size_t dim, float *out);
-/* Enrols n people from a number on. With an expires_ms of 0 they never expire. */
+/* Enrols n people, numbered from `first`. With an expires_ms of 0 they never expire. */
 void nation_fill(const char *gallery, uint64_t first, uint64_t n, int64_t expires_ms);
-/* Appends n crossings of so many travellers to the audit log. */
+/* Appends n crossings to the audit log, by people drawn from `travellers`. */
 void nation_log(uint64_t n, uint64_t travellers);
 
 enum nation_call {
@@ -21,7 +20,7 @@ enum nation_call {
 	NATION_COMPARE,
 	NATION_IDENTIFY,
 	NATION_RETURN, /* Enrol of a visitor who was here before */
-	NATION_ENROL,  /* of a new person */
+	NATION_ENROL,  /* Enrol of a new person */
 	NATION_EXTEND, /* a new time of expiry */
 	NATION_ERASE,
 	NATION_CALLS

@@ -137,7 +137,7 @@ void nation_fill(const char *gallery, uint64_t first, uint64_t n, int64_t expire
 	close_store(&o);
 }
 
-/* The entry of a departure, about a traveller who is drawn from so many. */
+/* Logs the departure of one person, drawn at random from `travellers`. */
 static void log_crossing(const struct opened *o, struct db_txn *txn, uint64_t travellers)
 {
 	static char gallery[] = "arrivals", *galleries[] = {gallery};

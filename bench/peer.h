@@ -19,7 +19,7 @@ double peer_seconds(const struct peer *peer);
 
 struct peer_question {
 	const char *index;    /* for faiss's index_factory; built when it is first asked for */
-	const char *settings; /* of its searches, such as "nprobe=16" */
+	const char *settings; /* search parameters, such as "nprobe=16" */
 	unsigned threads;
 	bool sgemm; /* distances come from it whatever the number of probes, or never */
 	size_t m, k;

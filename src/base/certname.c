@@ -137,7 +137,7 @@ static bool certname_text(const ASN1_STRING *string, char out[CERTNAME_MAX])
 	return is_whole;
 }
 
-/* Of several values, exactly one has to fit. */
+/* A search among a certificate's values. Exactly one of them has to match. */
 struct certname_search {
 	const char *pattern;
 	struct certname_parts before, found;

@@ -16,13 +16,16 @@
 #define CERTNAME_SCHEME "biomatch://"
 #define CERTNAME_MAX    256
 
-/* Whether a URI has four parts of letters, digits, '-', '_' and '.', as the service reads them. */
+/*
+ * Returns whether a URI has four parts of letters, digits, '-', '_' and '.', as the service reads
+ * them.
+ */
 bool certname_is_endpoint(const char *uri);
-/* BM_EINVAL, with a message about the first wrong rule. */
+/* Returns BM_EINVAL if a rule is wrong. The message describes the first such rule. */
 int certname_check_rules(const char *rules, char message[CERTNAME_MAX]) BM_MUST_CHECK;
 /*
- * out is "" if the certificate names no endpoint, or several. rules may be NULL. BM_ETLS if its
- * names cannot be read.
+ * out is "" if the certificate names no endpoint, or several. rules may be NULL. Returns BM_ETLS if
+ * its names cannot be read.
  */
 int certname_endpoint(const X509 *certificate, const char *rules,
 		      char out[CERTNAME_MAX]) BM_MUST_CHECK;

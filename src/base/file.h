@@ -26,7 +26,7 @@ int file_read(const char *path, size_t max, uint8_t **data, size_t *len) BM_MUST
  * root's may be readable by the group through which a service gets it.
  */
 int file_read_secret(const char *path, uint8_t *out, size_t len) BM_MUST_CHECK;
-/* Whether file_read_secret would refuse a file for its mode. */
+/* Returns whether file_read_secret would refuse a file for its mode. */
 bool file_is_exposed(const struct stat *st);
 /*
  * BM_EINVAL with errno EPERM for a file that others than its owner may read or write, but for the

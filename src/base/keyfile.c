@@ -15,7 +15,7 @@
 
 struct keyfile_place {
 	char path[PATH_MAX];
-	const char *credential; /* its name; NULL for an ordinary file */
+	const char *credential; /* the credential's name; NULL for an ordinary file */
 	bool is_encrypted;
 };
 

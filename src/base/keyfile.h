@@ -33,16 +33,21 @@ struct keyfile {
 int keyfile_read(const char *name, struct keyfile *out) BM_MUST_CHECK;
 /* Finds a credential of this process's unit. Returns false if there is none. */
 bool keyfile_find_credential(const char *name, char path[PATH_MAX]);
-/* Whether the name leads to a key, which this process may still be unable to read. */
+/* Returns whether the name leads to a key, which this process may still be unable to read. */
 bool keyfile_exists(const char *name);
-/* Whether PATH.cred exists. */
+/* Returns whether PATH.cred exists. */
 bool keyfile_has_encrypted(const char *path);
-/* Whether the key is a credential, and its origin was replaced after systemd had copied it. */
+/*
+ * Returns whether the key is a credential, and its origin was replaced after systemd had copied it.
+ */
 bool keyfile_is_outdated(const char *name, const char *origin);
 
-/* Why the last use of a key failed on this thread, without the key's name. Never holds a PIN. */
+/*
+ * Returns why the last use of a key failed on this thread, without the key's name. Never holds a
+ * PIN.
+ */
 const char *keyfile_fault(void);
-/* Sets that text. */
+/* Sets the text that keyfile_fault returns. */
 __attribute__((format(printf, 1, 2))) void keyfile_set_fault(const char *format, ...);
 #define keyfile_fail(...) (keyfile_set_fault(__VA_ARGS__), BM_EKEY)
 

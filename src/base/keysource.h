@@ -21,7 +21,7 @@
 
 struct keysource {
 	struct keyfile file;         /* the key, unwrapped; empty if it stays in a token */
-	char uri[KEYSOURCE_URI_MAX]; /* of the key in a token, or of the wrapping key; else "" */
+	char uri[KEYSOURCE_URI_MAX]; /* names the token's key or the wrapping key; or "" */
 	bool in_token;
 };
 
@@ -29,7 +29,7 @@ struct keysource {
 int keysource_init(struct keysource *source, const char *name) BM_MUST_CHECK;
 void keysource_deinit(struct keysource *source);
 
-/* Whether a name is a path, which may be relative to some directory. */
+/* Returns whether a name is a path, which may be relative to some directory. */
 bool keysource_is_path(const char *name);
 /* Returns the name for a message, without a PIN. */
 const char *keysource_shown(const char *name, char out[KEYSOURCE_SHOWN_MAX]);
@@ -38,10 +38,13 @@ int keysource_explain(const char *name, int error, char *message, size_t room);
 /* As stamp_of_path, but a key that has no file of its own has a stamp, too. */
 uint64_t keysource_stamp(const char *name);
 
-/* Copies one to max secrets of len bytes each, which only the file's owner may be able to read. */
+/* Copies 1 to max secrets of len bytes each. Only its owner may have access to the file. */
 int keysource_get_secrets(const struct keysource *source, uint8_t *out, size_t len, size_t max,
 			  size_t *n) BM_MUST_CHECK;
-/* Loads a private key. BM_ETLS if a certificate is given and the key belongs to another one. */
+/*
+ * Loads a private key. Returns BM_ETLS if a certificate is given and the key belongs to another
+ * one.
+ */
 int keysource_open_private(const char *name, const X509 *certificate, EVP_PKEY **out) BM_MUST_CHECK;
 /* Makes the content of a file that holds the key wrapped by the token's key of this URI. */
 int keysource_wrap(const char *uri, struct bytes key, struct keyfile *out) BM_MUST_CHECK;

@@ -39,7 +39,7 @@ struct pkcs11_key;
 int pkcs11_open(const char *uri, bool is_secret, struct pkcs11_key **out) BM_MUST_CHECK;
 void pkcs11_close(struct pkcs11_key *key);
 enum pkcs11_type pkcs11_type(const struct pkcs11_key *key);
-/* *len is the room of out, and becomes the length of the result. */
+/* *len is the capacity of out, and becomes the length of the result. */
 int pkcs11_run(struct pkcs11_key *key, enum pkcs11_operation operation, struct bytes in,
 	       uint8_t *out, size_t *len) BM_MUST_CHECK;
 /* Reads a part of the public key that belongs to a private key; *len as above. */
@@ -48,8 +48,8 @@ int pkcs11_read_public(struct pkcs11_key *key, enum pkcs11_part part, uint8_t *o
 
 /* pkcs11_pkey.c */
 /*
- * An EC or RSA key for OpenSSL, whose private operations run in the token. If public is NULL, the
- * token must have the public key, too.
+ * Returns an EC or RSA key for OpenSSL, whose private operations run in the token. If public is
+ * NULL, the token must have the public key, too.
  */
 int pkcs11_open_pkey(const char *uri, EVP_PKEY *public, EVP_PKEY **out) BM_MUST_CHECK;
 

@@ -44,7 +44,9 @@ void priority_behind(void)
 /* A thread that defers sleeps after this much work, and for this long at most. */
 #define DEFER_WORK_NS  (CLOCK_NS_PER_MS / 2)
 #define DEFER_SLEEP_NS (250 * CLOCK_NS_PER_MS)
-/* It sleeps this many times as long as it has computed. A small quota of the processor needs many.
+/*
+ * It sleeps this many times as long as it has computed. The factor is large, so that it also works
+ * under a small CPU quota.
  */
 #define DEFER_TIMES 100
 

@@ -28,7 +28,7 @@ void priority_behind(void);
  * computes for as long before it offers again.
  */
 void priority_offer(void);
-/* Marks this thread's work as such that can wait for priority_claim. For good. */
+/* Marks this thread permanently as background work, which yields after priority_claim. */
 void priority_defer(void);
 /*
  * Until this monotonic time, threads that defer sleep in priority_offer, and so compute for

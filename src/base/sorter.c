@@ -18,7 +18,7 @@
 #define BLOCK      ((size_t)32 << 10)
 #define MOST_LEFT  ((uint64_t)2 << 30)
 
-/* In front of each value, in memory and in the file. */
+/* The header of each value, in memory and in the file. */
 struct sorter_head {
 	uint8_t key[SORTER_KEY_LEN];
 	uint8_t len[4];
@@ -27,8 +27,8 @@ struct sorter_head {
 /* A run in the file. It begins at a multiple of BLOCK. */
 struct sorter_run {
 	uint64_t next, end;
-	struct sorter_head head; /* of the value that comes next */
-	uint8_t block[BLOCK];    /* that `next` is in */
+	struct sorter_head head; /* the header of the next value */
+	uint8_t block[BLOCK];    /* the block that contains `next` */
 };
 
 struct sorter {
@@ -86,7 +86,7 @@ void sorter_close(struct sorter *s)
 	errno = before;
 }
 
-/* The content is lost. */
+/* Resizes the buffer, and discards its content. */
 static int sorter_resize(struct sorter *s, size_t room)
 {
 	sorter_wipe_and_free(s->memory, s->room);
@@ -179,7 +179,7 @@ static int sorter_write(struct sorter *s, struct sorter_run *run, const uint8_t 
 	return error;
 }
 
-/* The disk may be that of a store in use. */
+/* Checks the free space, because a running store may share the disk. */
 static int sorter_check_disk(const struct sorter *s)
 {
 	struct statvfs fs;

@@ -7,8 +7,9 @@
 #include "keysource.h"
 
 /*
- * Offers each of these that OpenSSL has: ML-KEM needs 3.5, and the FIPS provider lacks X25519.
- * OpenSSL's own list also has finite fields, with which a stranger could cause much work.
+ * Offers each of these key exchange groups that OpenSSL has: ML-KEM needs 3.5, and the FIPS
+ * provider lacks X25519. OpenSSL's own list also has finite fields, with which a stranger could
+ * cause much work.
  */
 static bool tlsconf_set_groups(SSL_CTX *tls)
 {

@@ -16,7 +16,7 @@
 
 #define KEY_MAX  1024
 #define PATH_LEN 4096
-/* More than the id of an encounter has. */
+/* Upper limit of the length of an encounter's id. */
 #define ENCOUNTER_LEN 1024
 /* An export with all its entries in memory. */
 #define EXPORT_MEMORY ((size_t)64 << 20)

@@ -397,7 +397,7 @@ static void audit_fill_query(struct options *o, Biomatch__V1__QueryAuditRequest 
 	request->page_size = 1000;
 }
 
-/* On standard error, so that the output has the entries alone. */
+/* Prints to standard error, so that standard output has only the entries. */
 static void audit_tell_moved(const Biomatch__V1__QueryAuditResponse *page)
 {
 	char hex[2 * KEYS_PSEUDONYM_LEN + 1];

@@ -1,6 +1,6 @@
 /*
- * What the commands about the audit log share. Functions that return an int return an exit code,
- * and have printed what went wrong, unless their comment says otherwise.
+ * Shared parts of the audit commands. Functions that return an int return an exit code, and have
+ * printed what went wrong, unless their comment says otherwise.
  */
 #ifndef CLI_AUDIT_H
 #define CLI_AUDIT_H
@@ -19,7 +19,7 @@ struct audit_keys {
 	struct audit_trust trust;
 };
 int audit_read_trust(const struct cli *cli, struct audit_keys *out) BM_MUST_CHECK;
-/* Has the log signed. The packed checkpoint is in the arena of cli. */
+/* Asks the service to sign the log. The packed checkpoint is in the arena of cli. */
 int audit_sign(struct cli *cli, struct bytes *checkpoint, uint64_t *sequence) BM_MUST_CHECK;
 /* Deletes the entries before a checkpoint, and adds their number to *pruned. */
 int audit_prune_before(struct cli *cli, const struct audit_receipt *head,
@@ -43,9 +43,9 @@ struct archives {
 	} * at;
 	size_t n;
 };
-/* Whether a path is a folder or an archive, and not an export. */
+/* Returns whether a path is a folder or an archive, and not an export. */
 bool archives_are_at(const char *path);
-/* The caller frees them in any case. */
+/* Lists the archives. The caller frees the list, also after a failure. */
 int archives_list(const struct cli *cli, const char *path, struct archives *out) BM_MUST_CHECK;
 void archives_free(struct archives *archives);
 /* Checks one file, in which it looks for the receipt. */

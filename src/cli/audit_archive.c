@@ -21,14 +21,14 @@ struct archiving {
 	struct audit_keys keys;
 	/* The next file begins with this entry of the service's log. */
 	struct audit_receipt at;
-	uint64_t oldest, last; /* of that log; the last one is this run's checkpoint */
+	uint64_t oldest, last; /* that log's range; last is this run's checkpoint */
 	bool has_head;         /* `at` is the checkpoint that ends a file */
 	bool is_over;          /* --before is reached */
-	uint64_t first;        /* of the files that this run has written */
+	uint64_t first;        /* the first entry that this run has archived */
 	unsigned files;
 };
 
-/* A page of the log that begins with this entry, or with the oldest one for 0. */
+/* Fetches a page of the log from entry `first` on, or from the oldest entry if that is 0. */
 static int archiving_fetch(struct cli *cli, uint64_t first, uint32_t size,
 			   const Biomatch__V1__ExportAuditResponse **page)
 {
@@ -105,7 +105,7 @@ static int archiving_continue(struct archiving *a, const struct archives *archiv
 		       : archiving_check_unpruned(a, archives);
 }
 
-/* Has the log signed, and finds the entry at which the folder ends. */
+/* Asks the service to sign the log, and finds the last entry in the folder. */
 static int archiving_begin(struct archiving *a)
 {
 	const char *folder = a->cli->options.args[0];
@@ -233,7 +233,7 @@ static int archiving_make_file(struct archiving *a)
 	return result;
 }
 
-/* The same service, with the certificate and the purpose of whoever may prune. */
+/* Opens a client of the same service, with the certificate and the purpose for pruning. */
 static int archiving_open_pruner(const struct cli *cli, struct cli *pruner)
 {
 	struct options *o = &pruner->options;

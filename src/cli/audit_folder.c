@@ -108,7 +108,7 @@ void archives_free(struct archives *archives)
 	free(archives->at);
 }
 
-/* The same for the commands that need a file. */
+/* Lists the archives, and fails if there are none. */
 static int folder_list_some(const struct cli *cli, struct archives *out)
 {
 	const char *path = cli->options.args[0];

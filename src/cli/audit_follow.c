@@ -22,7 +22,7 @@
 #define DEFAULT_INTERVAL_MS 1000
 #define RETRY_FIRST_MS      250
 #define RETRY_MOST_MS       8000
-/* Two of the longest lines are shorter. */
+/* Bytes read from the end of the file: more than two of the longest lines. */
 #define TAIL_MAX ((size_t)16 * AUDIT_ENTRY_MAX)
 /* Not an exit code: the call is worth another try. */
 #define FOLLOW_AGAIN (-1)
@@ -37,14 +37,14 @@ struct follower {
 	struct audit_receipt cursor;
 	bool has_cursor;
 	int cursor_fd;
-	/* The beginning of a line, with which a follower that was killed has left the file. */
+	/* The incomplete last line that a killed follower has left in the file. */
 	char *begun;
 	size_t begun_len;
 	unsigned retry_ms; /* 0 while the service answers */
 	struct arena entry;
 };
 
-/* Can be read once a signal has asked for the end. */
+/* This descriptor becomes readable when a signal asks the program to stop. */
 static int follow_stop_fd = -1;
 
 static void follow_on_signal(int number)
@@ -56,7 +56,7 @@ static void follow_on_signal(int number)
 	errno = before;
 }
 
-/* Waits so long; false if the program is to end. */
+/* Waits for ms milliseconds. Returns false if the program has to stop. */
 static bool follow_wait(unsigned ms)
 {
 	struct pollfd stop = {.fd = follow_stop_fd, .events = POLLIN};
@@ -105,7 +105,7 @@ static int follow_open_cursor(struct follower *f, const char *path)
 	return EXIT_DONE;
 }
 
-/* The text is far shorter than a sector, so the disk has the old one or the new one. */
+/* The cursor is far shorter than a sector, so the disk writes it atomically. */
 static int follow_move_cursor(struct follower *f, const struct audit_receipt *to)
 {
 	char hash[2 * AUDIT_HASH_LEN + 1], text[RECEIPT_LEN + 8];
@@ -361,7 +361,10 @@ static int follow_run(struct follower *f)
 		int result = follow_ask(f, &reply);
 
 		if (result == FOLLOW_AGAIN) {
-			/* The clock's last digits keep several followers apart. */
+			/*
+			 * The clock's last digits add jitter, so that followers do not retry
+			 * together.
+			 */
 			wait_ms = f->retry_ms / 2 +
 				  (unsigned)(clock_monotonic_ns() % (f->retry_ms / 2 + 1));
 			continue;

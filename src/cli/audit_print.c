@@ -1,4 +1,4 @@
-/* What the commands about the audit log share: their failures, the public keys, and entries. */
+/* Shared parts of the audit commands: error messages, public keys and the printing of entries. */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -322,7 +322,7 @@ static int cert_files_finish(const struct cli *cli, struct cert_files *files, in
 	return result;
 }
 
-/* The file of a key in a token holds its URI, so that it is named like any other key. */
+/* If the key is in a token, the key file holds its URI, and is used like any other key file. */
 static int cert_refer_to_token(const struct cli *cli, const struct cert_files *files)
 {
 	const char *name = cli->options.use_key;
@@ -372,7 +372,7 @@ static int cert_write_recorded(const struct cli *cli, const struct cert_files *f
 	return result;
 }
 
-/* Writes base.pem for a given key, or else for one that it chooses. by is NULL for a new CA. */
+/* Writes base.pem for `given`, or for the key of cert_choose_key. by is NULL for a new CA. */
 static int cert_issue(const struct cli *cli, const char *base, const struct issuer *by,
 		      const struct request *request, EVP_PKEY *given)
 {
@@ -525,7 +525,7 @@ static int cert_check_server_names(const struct cli *cli, size_t first)
 	return EXIT_DONE;
 }
 
-/* Has the CA certify a key, or a new one for NULL, for the arguments from first_name on. */
+/* Issues a certificate for the names from argument first_name on. key is NULL for a new key. */
 static int cert_make_signed(const struct cli *cli, const char *ca, const char *base, EVP_PKEY *key,
 			    size_t first_name, const struct purpose *purpose)
 {

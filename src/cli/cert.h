@@ -25,21 +25,24 @@ void cert_close_issuer(struct issuer *issuer);
  */
 int cert_certify(const struct cli *cli, const char *ca, const char *base, EVP_PKEY *key,
 		 size_t first_name) BM_MUST_CHECK;
-/* The days of validity that the options ask for, or the default. */
+/* Returns the days of validity that the options ask for, or the default. */
 unsigned cert_days(const struct options *options);
-/* Whether it is time to renew: in the last fifth of the lifetime, and the last 30 days at most. */
+/*
+ * Returns whether it is time to renew: in the last fifth of the lifetime, and the last 30 days at
+ * most.
+ */
 bool cert_ends_soon(int64_t left_s, int64_t lifetime_s);
 /* Replaces a file, or the target of a link, and keeps its owner and mode. Returns an exit code. */
 int cert_replace(const struct cli *cli, const char *path, BIO *from) BM_MUST_CHECK;
 /* A new key pair; NULL where OpenSSL fails. */
 EVP_PKEY *cert_make_key(bool ed25519);
-/* Has the issuer sign a certificate anew: for this many seconds, or with 0 until the same end. */
+/* Signs a certificate again, valid for `seconds`. With 0 it keeps its end date. */
 bool cert_sign_again(X509 *cert, const struct issuer *by, long seconds);
 /* The hash to sign with; Ed25519 hashes by itself. */
 const EVP_MD *cert_digest(const EVP_PKEY *key);
 /* Print what failed: "cannot read lane.key: No such file or directory". They give the exit code. */
 int cert_fail(const struct cli *cli, const char *file, const char *why, const char *hint);
-/* For a key that keysource.h has refused. */
+/* Reports a key that keysource.h has refused. */
 int cert_fail_key(const struct cli *cli, const char *name, int error);
 int cert_fail_openssl(const struct cli *cli, const char *what);
 int cert_fail_path(const struct cli *cli, const char *verb, const char *path, int error);

@@ -1,4 +1,4 @@
-/* cert list: which of a CA's certificates ends when. */
+/* cert list: shows when each certificate of a CA expires. */
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <stdlib.h>
@@ -93,7 +93,7 @@ static int list_print(const struct cli *cli, const struct listed *rows, size_t n
 	return result;
 }
 
-/* The CA is listed, too: all that it has signed ends with it. */
+/* The CA is listed, too, because all its certificates expire with it. */
 static int list_all(const struct cli *cli, const struct cert_record *record, const X509 *ca)
 {
 	struct listed *rows = calloc(record->n + 1, sizeof(*rows));

@@ -33,7 +33,9 @@ static bool record_hash_key(const X509 *cert, char out[CERT_HEX_MAX])
 	       OPENSSL_buf2hexstr_ex(out, CERT_HEX_MAX, NULL, hash, len, '\0') == 1;
 }
 
-/* The first alternative name of a certificate that names no endpoint, or else its subject. */
+/*
+ * Returns the first alternative name of a certificate that names no endpoint, or else its subject.
+ */
 static void record_other_name(const X509 *cert, char out[CERTNAME_MAX])
 {
 	GENERAL_NAMES *names = X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL);

@@ -20,14 +20,14 @@ struct cert_entry {
 	char serial[CERT_HEX_MAX];
 	char name[CERTNAME_MAX];                  /* its endpoint, else its first other name */
 	char key[CERT_HEX_MAX], ca[CERT_HEX_MAX]; /* SHA-256 of its public key and of the CA's */
-	int64_t from_s, until_s, revoked_s;       /* Unix time; revoked_s is 0 if it is not */
+	int64_t from_s, until_s, revoked_s;       /* Unix time; revoked_s is 0 unless revoked */
 	size_t line;
 };
 
 struct cert_record {
 	char path[PATH_MAX], list_path[PATH_MAX];
 	FILE *file;                 /* locked; NULL if the record is only read */
-	struct cert_entry *entries; /* as they were when it was opened, by serial number */
+	struct cert_entry *entries; /* read at opening, sorted by serial number */
 	size_t n;
 	STACK_OF(X509_CRL) * lists;
 };
@@ -45,14 +45,14 @@ bool cert_entry_init(struct cert_entry *entry, const X509 *cert, const X509 *ca)
 /* Appends a line, and returns when it is on disk. */
 int cert_record_append(const struct cli *cli, struct cert_record *record,
 		       const struct cert_entry *entry) BM_MUST_CHECK;
-/* The same for a certificate, unless the record has it. */
+/* Appends a line for a certificate, unless the record already has it. */
 int cert_record_add(const struct cli *cli, struct cert_record *record, const X509 *cert,
 		    const X509 *ca) BM_MUST_CHECK;
 
-/* Whether a revocation list of this issuer has the entry. */
+/* Returns whether a revocation list of this issuer has the entry. */
 bool cert_record_lists(const struct cert_record *record, const X509_NAME *issuer,
 		       const struct cert_entry *entry);
-/* Whether the certificate is revoked, or another one with the same key. */
+/* Returns whether the certificate is revoked, or another one with the same key. */
 bool cert_record_revokes(const struct cert_record *record, const X509 *cert);
 /* Returns NULL if memory is out. */
 ASN1_INTEGER *cert_entry_serial(const struct cert_entry *entry);

@@ -14,7 +14,7 @@
 struct revoking {
 	const struct cli *cli;
 	struct issuer ca;
-	struct cert_entry own; /* of the CA's certificate */
+	struct cert_entry own; /* describes the CA's certificate */
 	struct cert_record record;
 	struct cert_entry named[CLI_MAX_ARGS]; /* a certificate for each argument */
 	bool by_serial[CLI_MAX_ARGS];          /* the endpoint's other keys stay valid */
@@ -22,7 +22,7 @@ struct revoking {
 	bool *chosen; /* for each entry of the record */
 };
 
-/* A certificate from before the record is added to it. */
+/* A certificate that is older than the record is added to the record. */
 static int revoke_name_file(struct revoking *r, const char *path, struct cert_entry *out)
 {
 	FILE *file = fopen(path, "re");

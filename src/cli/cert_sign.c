@@ -5,7 +5,7 @@
 #include "base/pem.h"
 #include "cert.h"
 
-/* RSA with 2048 bits has that many. */
+/* The minimum security strength, which is that of RSA with 2048 bits. */
 #define SIGN_LEAST_BITS 112
 
 static int sign_read_request(const struct cli *cli, const char *path, X509_REQ **out)

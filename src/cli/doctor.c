@@ -389,7 +389,7 @@ static void doctor_sample(struct doctor *d, const char *line)
 		   *gallery ? "" : "people");
 }
 
-/* A line of the metrics that says how close a gallery is to a limit of a purpose. */
+/* Checks a line of the metrics that says how close a gallery is to a purpose's limit. */
 static void doctor_size(struct doctor *d, const char *line)
 {
 	char gallery[65], purpose[65], limit[16], fix[256];
@@ -410,7 +410,7 @@ static void doctor_size(struct doctor *d, const char *line)
 		   gallery, 100 * used, limit, purpose);
 }
 
-/* Whether the packages' units are this configuration's. */
+/* Returns whether the packaged systemd units use this configuration. */
 static bool doctor_has_units(const struct doctor *d)
 {
 	return !d->cli->options.config && !access("/run/systemd/system", F_OK);
@@ -435,10 +435,10 @@ static void doctor_backup(struct doctor *d, const char *metrics)
 	const double age = doctor_metric(metrics, "biomatch_backup_age_seconds");
 	char last[64] = "there is no good one yet";
 
-	/* A service of an earlier version does not say. */
+	/* Earlier versions of the service do not have this metric. */
 	if (age < 0)
 		return;
-	/* Without any, the age counts from 1970. */
+	/* If there has never been a backup, the age counts from 1970. */
 	if (age < (double)time(NULL) / 2)
 		snprintf(last, sizeof(last), "the last good one is %.0f hours old",
 			 floor(age / 3600));

@@ -16,7 +16,7 @@
 #define TOKEN_LEN 32
 /* Tries of one page once the search is under way: their pauses add up to half a minute. */
 #define PAGE_TRIES 8
-/* Between two lines of progress, if standard error is no terminal. */
+/* The interval between progress lines, if standard error is not a terminal. */
 #define PROGRESS_NS (10 * CLOCK_NS_PER_SEC)
 
 static const struct method find_method = {"/biomatch.v1.MatchingService/FindDuplicates",
@@ -113,13 +113,13 @@ static void twins_draw_progress(struct duplicates *all, uint64_t references)
 	all->told_ns = clock_monotonic_ns();
 	fprintf(stderr, "%s%llu of %llu references searched", is_terminal ? "\r" : "",
 		(unsigned long long)all->searched, (unsigned long long)references);
-	/* Nobody knows how many came before --first. */
+	/* The number of references before --first is unknown. */
 	if (!all->cli->options.first)
 		fprintf(stderr, ", %.1f %% of the work", 100 * (1 - left * left));
 	fprintf(stderr, ", %zu pairs%s", all->n, is_terminal ? "" : "\n");
 }
 
-/* A page as the journal keeps it; NULL without memory. */
+/* Returns a page as a step of the journal, or NULL if memory runs out. */
 static json_t *twins_make_step(const Biomatch__V1__FindDuplicatesResponse *page)
 {
 	json_t *pairs = json_array(), *crowded = json_array();

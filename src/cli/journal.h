@@ -13,7 +13,7 @@
 
 #include "biomatch/error.h"
 
-/* Makes the file, or shows take each of its steps; take's error is returned. */
+/* Creates the file, or calls take for each step in an existing file. Returns take's error. */
 int journal_open(const char *path, const char *work, int (*take)(void *ctx, const json_t *step),
 		 void *ctx, FILE **out) BM_MUST_CHECK;
 /* Returns when the step is on disk. */

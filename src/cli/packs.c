@@ -73,7 +73,7 @@ static bool packs_is_shipped(const struct yaml_value *pack)
 	return !strcmp(basename(path), PACKS_SHIPPED);
 }
 
-/* Whether this program is installed, and may add a pack to the installation. */
+/* Returns whether this program is installed, and may add a pack to the installation. */
 static bool packs_may_install(void)
 {
 	char self[PATH_MAX] = "", path[PATH_MAX + 32];

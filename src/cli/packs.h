@@ -11,7 +11,7 @@
  * *before is the former text of a changed configuration, or NULL; the caller frees it.
  */
 int packs_choose(const struct cli *cli, const char *path, char **before) BM_MUST_CHECK;
-/* Writes that text back. */
+/* Restores the configuration from the text that packs_choose returned in *before. */
 void packs_undo(const char *path, const char *before);
 
 #endif

@@ -1,3 +1,4 @@
+/* Prints results for people: safe texts, tables, reasons, reports and receipts. */
 #include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>

@@ -29,10 +29,10 @@
 #define LOADED_NS (10 * CLOCK_NS_PER_SEC)
 #define LOOK_US   100000
 
-/* What all certificates of one command have in common. */
+/* State that all renewals of one command share. */
 struct renewals {
 	char ca[PATH_MAX];         /* without .pem and .key */
-	struct cert_record known;  /* of the service's own CA, with the service's lists */
+	struct cert_record known;  /* the record of the service's CA, with its CRLs */
 	struct cert_record signer; /* opened for the first signature */
 };
 
@@ -46,7 +46,7 @@ struct renewal {
 	STACK_OF(X509_INFO) * chain; /* the file: the certificate and CAs above it */
 	X509 *cert;                  /* the first of them, and renewed */
 	EVP_PKEY *key;               /* its private key; NULL where that is not here */
-	char key_fault[256];         /* why not */
+	char key_fault[256];         /* why the key cannot be used */
 	bool key_is_other, new_key;
 };
 
@@ -101,7 +101,9 @@ static int renew_refuse_revoked(const struct renewal *r, const struct cert_recor
 			  "server'");
 }
 
-/* Whether a file holds the key itself: no credential, and nothing that refers to a token. */
+/*
+ * Returns whether a file holds the key itself: no credential, and nothing that refers to a token.
+ */
 static bool renew_is_plain_key(const char *name)
 {
 	struct keysource source;
@@ -254,7 +256,10 @@ static int renew_open_record(const struct renewal *r, const struct issuer *ca)
 	return result;
 }
 
-/* Signs it again: not beyond the CA's end, but to an earlier day only if --days asks for it. */
+/*
+ * Signs the certificate again. It never outlasts the CA, and ends earlier than before only if
+ * --days asks for that.
+ */
 static int renew_sign(struct renewal *r, const struct issuer *ca)
 {
 	const int64_t left = renew_end_s(ca->cert), had = renew_end_s(r->cert);

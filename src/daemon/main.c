@@ -1,3 +1,4 @@
+/* The entry of biomatchd: reads the arguments, then runs the daemon or an offline command. */
 #include <argp.h>
 #include <errno.h>
 #include <stdio.h>

@@ -15,31 +15,31 @@
 #include "store/gallery/gallery.h"
 #include "store/keys/keys.h"
 
-int offline_fail(struct look *look, int error, const char *what)
+int offline_fail(struct offline_store *offline, int error, const char *what)
 {
 	if (error)
-		snprintf(look->message, DAEMON_MESSAGE_LEN, "%.300s: %s", what,
+		snprintf(offline->message, DAEMON_MESSAGE_LEN, "%.300s: %s", what,
 			 bm_error_text(error));
 	return error;
 }
 
 /* Of a file: errno says more than the code. */
-int offline_fail_file(struct look *look, int error, const char *path)
+int offline_fail_file(struct offline_store *offline, int error, const char *path)
 {
 	if (error != BM_EIO)
-		return offline_fail(look, error, path);
-	snprintf(look->message, DAEMON_MESSAGE_LEN, "%.300s: %s", path,
+		return offline_fail(offline, error, path);
+	snprintf(offline->message, DAEMON_MESSAGE_LEN, "%.300s: %s", path,
 		 errno == EWOULDBLOCK || errno == EBUSY
 			 ? "another program is making it; wait for its end"
 			 : strerror(errno));
 	return error;
 }
 
-int offline_fail_sorting(struct look *look, int error, const char *what)
+int offline_fail_sorting(struct offline_store *offline, int error, const char *what)
 {
 	if (error != BM_EFULL && error != BM_EIO)
-		return offline_fail(look, error, what);
-	snprintf(look->message, DAEMON_MESSAGE_LEN,
+		return offline_fail(offline, error, what);
+	snprintf(offline->message, DAEMON_MESSAGE_LEN,
 		 "%.200s: %s; a copy of the templates is sorted in TMPDIR, by default in the "
 		 "store's "
 		 "directory, so name a directory with room for that",
@@ -47,59 +47,59 @@ int offline_fail_sorting(struct look *look, int error, const char *what)
 	return error;
 }
 
-void offline_close_look(struct look *look)
+void offline_close_store(struct offline_store *offline)
 {
-	gallery_store_close(look->store);
-	db_close(look->db);
-	db_close(look->live);
-	if (look->staged)
-		pack_close(look->staged);
-	if (look->pack)
-		pack_close(look->pack);
-	keys_close(look->keys);
+	gallery_store_close(offline->store);
+	db_close(offline->db);
+	db_close(offline->live);
+	if (offline->staged)
+		pack_close(offline->staged);
+	if (offline->pack)
+		pack_close(offline->pack);
+	keys_close(offline->keys);
 }
 
-int offline_open_inputs(struct look *look, const struct conf *conf)
+int offline_open_inputs(struct offline_store *offline, const struct conf *conf)
 {
-	int error = keys_open(conf->store.key, &look->keys);
+	int error = keys_open(conf->store.key, &offline->keys);
 
 	if (error)
-		return offline_fail(look, error, conf->store.key);
-	error = pack_open(conf->face.pack, false, &look->pack, look->message);
+		return offline_fail(offline, error, conf->store.key);
+	error = pack_open(conf->face.pack, false, &offline->pack, offline->message);
 	if (!error && conf->face.staged)
-		error = pack_open(conf->face.staged, false, &look->staged, look->message);
+		error = pack_open(conf->face.staged, false, &offline->staged, offline->message);
 	return error;
 }
 
-int offline_open_galleries(struct look *look, const char *dir)
+int offline_open_galleries(struct offline_store *offline, const char *dir)
 {
-	int error = gallery_store_open(look->db, look->keys, look->pack, &look->store);
+	int error = gallery_store_open(offline->db, offline->keys, offline->pack, &offline->store);
 
 	if (error)
-		return offline_fail(look, error, dir);
-	gallery_store_set_staged(look->store, look->staged);
+		return offline_fail(offline, error, dir);
+	gallery_store_set_staged(offline->store, offline->staged);
 	return 0;
 }
 
-int offline_open_store(struct look *look, const struct conf *conf, const char *dir)
+int offline_open_store(struct offline_store *offline, const struct conf *conf, const char *dir)
 {
-	int error = db_open_reader(dir, conf->store.map_size, &look->db, look->message);
+	int error = db_open_reader(dir, conf->store.map_size, &offline->db, offline->message);
 
-	return error ? error : offline_open_galleries(look, dir);
+	return error ? error : offline_open_galleries(offline, dir);
 }
 
-int offline_open_look(struct look *look, const struct conf *conf, const char *dir)
+int offline_open_snapshot(struct offline_store *offline, const struct conf *conf, const char *dir)
 {
-	int error = offline_open_inputs(look, conf);
+	int error = offline_open_inputs(offline, conf);
 
 	if (!error)
-		error = db_open_reader(dir, conf->store.map_size, &look->live, look->message);
+		error = db_open_reader(dir, conf->store.map_size, &offline->live, offline->message);
 	if (!error)
-		error = offline_fail(look, db_snapshot_open(look->live, &look->db), dir);
-	return error ? error : offline_open_galleries(look, dir);
+		error = offline_fail(offline, db_snapshot_open(offline->live, &offline->db), dir);
+	return error ? error : offline_open_galleries(offline, dir);
 }
 
-int offline_open_recipient(struct look *look, const char *path, bool is_private,
+int offline_open_recipient(struct offline_store *offline, const char *path, bool is_private,
 			   struct envelope_key **out)
 {
 	char shown[KEYSOURCE_SHOWN_MAX];
@@ -110,62 +110,65 @@ int offline_open_recipient(struct look *look, const char *path, bool is_private,
 		log_warning("key_not_approved", "reason=%s",
 			    "FIPS 140 does not approve X25519; encrypt for a P-256 key instead");
 	if (error != BM_EKEY)
-		return offline_fail_file(look, error, keysource_shown(path, shown));
-	snprintf(look->message, DAEMON_MESSAGE_LEN, "%.200s: %.300s", keysource_shown(path, shown),
+		return offline_fail_file(offline, error, keysource_shown(path, shown));
+	snprintf(offline->message, DAEMON_MESSAGE_LEN, "%.200s: %.300s",
+		 keysource_shown(path, shown),
 		 is_private ? keyfile_fault()
 			    : "is no X25519 public key in PEM" ENVELOPE_KEY_ADVICE);
 	return error;
 }
 
 /* A link is made only where there is nothing: whatever came meanwhile stays. */
-int offline_move_in(struct look *look, const struct conf *conf, const struct site *site)
+int offline_move_in(struct offline_store *offline, const struct conf *conf,
+		    const struct staging_dir *staging)
 {
-	int fd, error = link(site->data, site->target) ? BM_EIO : 0;
+	int fd, error = link(staging->data, staging->target) ? BM_EIO : 0;
 
 	if (error)
-		return offline_fail_file(look, error, site->target);
+		return offline_fail_file(offline, error, staging->target);
 	fd = open(conf->store.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd < 0 || fsync(fd))
-		error = offline_fail_file(look, BM_EIO, conf->store.path);
+		error = offline_fail_file(offline, BM_EIO, conf->store.path);
 	if (fd >= 0)
 		close(fd);
 	return error;
 }
 
-int offline_open_site(struct look *look, const struct conf *conf, const struct site *site,
-		      enum db_scrubbing scrubbing)
+int offline_open_staging(struct offline_store *offline, const struct conf *conf,
+			 const struct staging_dir *staging, enum db_scrubbing scrubbing)
 {
 	const struct db_options options = {
 		.map_size = conf->store.map_size,
 		.scrubbing = conf->store.scrub ? scrubbing : DB_NO_SCRUB,
 	};
 
-	return db_open(site->dir, &options, &look->db, look->message);
+	return db_open(staging->dir, &options, &offline->db, offline->message);
 }
 
-int offline_make_site(struct look *look, const struct conf *conf, struct site *site)
+int offline_make_staging(struct offline_store *offline, const struct conf *conf,
+			 struct staging_dir *staging)
 {
-	const char *const made[] = {site->dir, site->owner, site->lock, site->data};
+	const char *const made[] = {staging->dir, staging->owner, staging->lock, staging->data};
 	int fd, error;
 
-	snprintf(site->dir, sizeof(site->dir), "%s/restore.new", conf->store.path);
-	snprintf(site->data, sizeof(site->data), "%s/data.mdb", site->dir);
-	snprintf(site->lock, sizeof(site->lock), "%s/lock.mdb", site->dir);
-	snprintf(site->owner, sizeof(site->owner), "%s/daemon.lock", site->dir);
-	snprintf(site->target, sizeof(site->target), "%s/data.mdb", conf->store.path);
-	if (!access(site->target, F_OK)) {
+	snprintf(staging->dir, sizeof(staging->dir), "%s/restore.new", conf->store.path);
+	snprintf(staging->data, sizeof(staging->data), "%s/data.mdb", staging->dir);
+	snprintf(staging->lock, sizeof(staging->lock), "%s/lock.mdb", staging->dir);
+	snprintf(staging->owner, sizeof(staging->owner), "%s/daemon.lock", staging->dir);
+	snprintf(staging->target, sizeof(staging->target), "%s/data.mdb", conf->store.path);
+	if (!access(staging->target, F_OK)) {
 		errno = EEXIST;
-		return offline_fail_file(look, BM_EIO, site->target);
+		return offline_fail_file(offline, BM_EIO, staging->target);
 	}
 	/* Until the end of the program. */
-	error = db_open_dir(conf->store.path, &fd, look->message);
+	error = db_open_dir(conf->store.path, &fd, offline->message);
 	if (error)
 		return error;
 	if (flock(fd, LOCK_EX | LOCK_NB))
-		return offline_fail_file(look, BM_EIO, conf->store.path);
+		return offline_fail_file(offline, BM_EIO, conf->store.path);
 	for (size_t i = 0; i < 4; i++)
 		unfinished_add(made[i]);
 	/* Of one that was killed. */
 	unfinished_remove();
-	return mkdir(site->dir, 0700) ? offline_fail_file(look, BM_EIO, site->dir) : 0;
+	return mkdir(staging->dir, 0700) ? offline_fail_file(offline, BM_EIO, staging->dir) : 0;
 }

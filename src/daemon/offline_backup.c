@@ -17,8 +17,8 @@ _Static_assert(BACKUP_MESSAGE_LEN == DAEMON_MESSAGE_LEN, "one buffer serves both
 
 /* A backup that is being made. */
 struct backup_job {
-	struct look look;
-	const char *file, *index; /* the latter NULL if no link is to follow */
+	struct offline_store offline;
+	const char *file, *index; /* index is NULL if no incremental backup will follow */
 	char new_index[PATH_MAX];
 	int fd;
 	struct envelope_key *recipient;
@@ -27,7 +27,7 @@ struct backup_job {
 
 static int offline_fail_index(struct backup_job *job, const char *why)
 {
-	snprintf(job->look.message, DAEMON_MESSAGE_LEN,
+	snprintf(job->offline.message, DAEMON_MESSAGE_LEN,
 		 "%.300s: %s; remove it, and the next backup begins a new chain", job->index, why);
 	return BM_EBACKUP;
 }
@@ -39,41 +39,44 @@ static int offline_open_index(struct backup_job *job)
 	const char *why;
 	int error;
 
-	job->plan.keys = job->look.keys;
+	job->plan.keys = job->offline.keys;
 	if (fd < 0)
-		return errno == ENOENT ? 0 : offline_fail_file(&job->look, BM_EIO, job->index);
-	error = backup_index_open(fd, job->look.keys, job->recipient, &job->plan.former, &why);
+		return errno == ENOENT ? 0 : offline_fail_file(&job->offline, BM_EIO, job->index);
+	error = backup_index_open(fd, job->offline.keys, job->recipient, &job->plan.former, &why);
 	return error == BM_EBACKUP ? offline_fail_index(job, why)
-				   : offline_fail(&job->look, error, job->index);
+				   : offline_fail(&job->offline, error, job->index);
 }
 
-/* The backup is opened last, since it is kept first. */
+/* The backup file is opened last, because it is committed first. */
 static int offline_open_outputs(struct backup_job *job)
 {
 	int error = 0;
 
 	if (job->index) {
 		snprintf(job->new_index, sizeof(job->new_index), "%s.new", job->index);
-		/* A backup that was killed may have left it. */
+		/* A killed backup may have left this file. */
 		(void)unlink(job->new_index);
 		error = unfinished_open(job->new_index, &job->plan.index_fd);
 	}
 	if (error)
-		return offline_fail_file(&job->look, error, job->index);
-	return offline_fail_file(&job->look, unfinished_open(job->file, &job->fd), job->file);
+		return offline_fail_file(&job->offline, error, job->index);
+	return offline_fail_file(&job->offline, unfinished_open(job->file, &job->fd), job->file);
 }
 
-/* If the power fails between the two, the next link follows the former one, which is still valid.
+/*
+ * Commits the backup, then the index. After a power failure in between, the next backup builds on
+ * the previous one, which is still valid.
  */
 static int offline_keep_outputs(struct backup_job *job)
 {
-	int error = offline_fail_file(&job->look, unfinished_keep(job->file, job->fd), job->file);
+	int error =
+		offline_fail_file(&job->offline, unfinished_keep(job->file, job->fd), job->file);
 
 	if (error || !job->index)
 		return error;
 	if (unfinished_keep(job->new_index, job->plan.index_fd) ||
 	    rename(job->new_index, job->index) || file_sync_directory(job->index))
-		return offline_fail_file(&job->look, BM_EIO, job->index);
+		return offline_fail_file(&job->offline, BM_EIO, job->index);
 	return 0;
 }
 
@@ -86,25 +89,25 @@ static int offline_write_backup(struct backup_job *job)
 	job->plan.put = envelope_put_file;
 	job->plan.ctx = &job->fd;
 	job->plan.name = slash ? slash + 1 : job->file;
-	error = backup_write(job->look.db, &job->plan);
+	error = backup_write(job->offline.db, &job->plan);
 	return error == BM_EBACKUP ? offline_fail_index(job, "is damaged")
-				   : offline_fail_file(&job->look, error, job->file);
+				   : offline_fail_file(&job->offline, error, job->file);
 }
 
 static int offline_make_backup(struct backup_job *job, const struct conf *conf,
 			       const char *public_key)
 {
-	struct look *look = &job->look;
+	struct offline_store *offline = &job->offline;
 	int error = offline_open_outputs(job);
 
 	if (!error)
-		error = offline_open_recipient(look, public_key, false, &job->recipient);
+		error = offline_open_recipient(offline, public_key, false, &job->recipient);
 	if (!error)
-		error = offline_open_look(look, conf, conf->store.path);
+		error = offline_open_snapshot(offline, conf, conf->store.path);
 	if (!error && job->index)
 		error = offline_open_index(job);
 	if (!error)
-		error = offline_check(look, conf->store.path);
+		error = offline_check(offline, conf->store.path);
 	if (!error)
 		error = offline_write_backup(job);
 	return error ? error : offline_keep_outputs(job);
@@ -113,7 +116,7 @@ static int offline_make_backup(struct backup_job *job, const struct conf *conf,
 int offline_backup(const struct conf *conf, const char *file, const char *index,
 		   const char *public_key, char message[DAEMON_MESSAGE_LEN])
 {
-	struct backup_job job = {.look = {.message = message},
+	struct backup_job job = {.offline = {.message = message},
 				 .file = file,
 				 .index = index,
 				 .fd = -1,
@@ -124,7 +127,8 @@ int offline_backup(const struct conf *conf, const char *file, const char *index,
 	backup_status_end(conf->store.path, begun, !error);
 	if (!error)
 		printf("%s: backup of a store that was checked, %" PRIu64 " audit entries%s%s\n",
-		       file, job.look.entries, job.plan.former ? "; only the changes since " : "",
+		       file, job.offline.entries,
+		       job.plan.former ? "; only the changes since " : "",
 		       job.plan.former ? backup_index_name(job.plan.former) : "");
 	unfinished_remove();
 	if (job.fd >= 0)
@@ -133,19 +137,20 @@ int offline_backup(const struct conf *conf, const char *file, const char *index,
 		close(job.plan.index_fd);
 	backup_index_close(job.plan.former);
 	envelope_key_close(job.recipient);
-	offline_close_look(&job.look);
+	offline_close_store(&job.offline);
 	return error;
 }
 
 /* The chain has filled the message if one of its files is at fault. */
-static int offline_fail_restoring(struct look *look, int error, const struct site *site)
+static int offline_fail_restoring(struct offline_store *offline, int error,
+				  const struct staging_dir *staging)
 {
-	return *look->message ? error : offline_fail_file(look, error, site->data);
+	return *offline->message ? error : offline_fail_file(offline, error, staging->data);
 }
 
-static int offline_copy_data_file(struct backup_chain *chain, const struct site *site)
+static int offline_copy_data_file(struct backup_chain *chain, const struct staging_dir *staging)
 {
-	const int fd = open(site->data, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	const int fd = open(staging->data, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	int error = fd < 0 ? BM_EIO : backup_chain_copy_data_file(chain, fd);
 
 	if (!error && fsync(fd))
@@ -155,47 +160,47 @@ static int offline_copy_data_file(struct backup_chain *chain, const struct site 
 	return error;
 }
 
-static int offline_restore_records(struct look *look, const struct conf *conf,
-				   const struct site *site, struct backup_chain *chain)
+static int offline_restore_records(struct offline_store *offline, const struct conf *conf,
+				   const struct staging_dir *staging, struct backup_chain *chain)
 {
-	int error = offline_open_site(look, conf, site, DB_SCRUB);
+	int error = offline_open_staging(offline, conf, staging, DB_SCRUB);
 
 	if (!error)
-		error = backup_chain_restore(chain, look->db);
-	db_close(look->db);
-	look->db = NULL;
+		error = backup_chain_restore(chain, offline->db);
+	db_close(offline->db);
+	offline->db = NULL;
 	return error;
 }
 
 /* *scrubbing says how much of the new file may hold deleted data. */
-static int offline_restore_site(struct look *look, const struct conf *conf, const struct site *site,
-				const char *file, const struct envelope_key *key,
-				enum db_scrubbing *scrubbing)
+static int offline_restore_staging(struct offline_store *offline, const struct conf *conf,
+				   const struct staging_dir *staging, const char *file,
+				   const struct envelope_key *key, enum db_scrubbing *scrubbing)
 {
 	struct backup_chain *chain;
-	int error = backup_chain_open(file, key, look->message, &chain);
+	int error = backup_chain_open(file, key, offline->message, &chain);
 
 	*scrubbing = !error && backup_chain_is_data_file(chain) ? DB_SCRUB_ALL : DB_SCRUB;
 	if (!error)
 		error = backup_chain_is_data_file(chain)
-				? offline_copy_data_file(chain, site)
-				: offline_restore_records(look, conf, site, chain);
-	error = offline_fail_restoring(look, error, site);
+				? offline_copy_data_file(chain, staging)
+				: offline_restore_records(offline, conf, staging, chain);
+	error = offline_fail_restoring(offline, error, staging);
 	backup_chain_close(chain);
 	return error;
 }
 
 /* The role that a store had among others is not its copy's: that has what its configuration says.
  */
-static int offline_forget_role(struct look *look, const struct conf *conf, const struct site *site,
-			       enum db_scrubbing scrubbing)
+static int offline_forget_role(struct offline_store *offline, const struct conf *conf,
+			       const struct staging_dir *staging, enum db_scrubbing scrubbing)
 {
 	struct db_txn txn;
-	int error = offline_open_site(look, conf, site, scrubbing);
+	int error = offline_open_staging(offline, conf, staging, scrubbing);
 
 	if (error)
 		return error;
-	error = db_begin_write(look->db, &txn);
+	error = db_begin_write(offline->db, &txn);
 	if (!error) {
 		/* A store of the version before has no role; it is upgraded when it is served. */
 		if (changes_exist(&txn))
@@ -203,32 +208,32 @@ static int offline_forget_role(struct look *look, const struct conf *conf, const
 		changes_forget_standing(&txn);
 		error = db_commit(&txn);
 	}
-	db_close(look->db);
-	return offline_fail(look, error, site->dir);
+	db_close(offline->db);
+	return offline_fail(offline, error, staging->dir);
 }
 
 int offline_restore(const struct conf *conf, const char *file, const char *private_key,
 		    char message[DAEMON_MESSAGE_LEN])
 {
-	struct look look = {.message = message};
+	struct offline_store offline = {.message = message};
 	struct envelope_key *key = NULL;
 	enum db_scrubbing scrubbing = DB_SCRUB_ALL;
-	struct site site;
+	struct staging_dir staging;
 	uint64_t entries = 0;
-	int error = offline_make_site(&look, conf, &site);
+	int error = offline_make_staging(&offline, conf, &staging);
 
 	if (error)
 		return error;
-	error = offline_open_recipient(&look, private_key, true, &key);
+	error = offline_open_recipient(&offline, private_key, true, &key);
 	if (!error)
-		error = offline_restore_site(&look, conf, &site, file, key, &scrubbing);
+		error = offline_restore_staging(&offline, conf, &staging, file, key, &scrubbing);
 	envelope_key_close(key);
 	if (!error)
-		error = offline_check_dir(conf, site.dir, message, &entries);
+		error = offline_check_dir(conf, staging.dir, message, &entries);
 	if (!error)
-		error = offline_forget_role(&look, conf, &site, scrubbing);
+		error = offline_forget_role(&offline, conf, &staging, scrubbing);
 	if (!error)
-		error = offline_move_in(&look, conf, &site);
+		error = offline_move_in(&offline, conf, &staging);
 	unfinished_remove();
 	if (!error)
 		printf("%s: restored and checked, %" PRIu64 " audit entries\n", conf->store.path,

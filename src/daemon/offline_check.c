@@ -1,4 +1,4 @@
-/* --fsck, and what --check-config asks of a store. */
+/* --fsck, and the checks of the store for --check-config. */
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
@@ -24,14 +24,14 @@ static void offline_tell_fault(void *ctx, const char *text)
 	printf("%s\n", text);
 }
 
-static int offline_check_galleries(struct look *look)
+static int offline_check_galleries(struct offline_store *offline)
 {
 	struct gallery_snapshot *snapshot;
-	int error = gallery_snapshot_open(look->store, &snapshot);
+	int error = gallery_snapshot_open(offline->store, &snapshot);
 
 	if (error)
 		return error;
-	error = gallery_check(snapshot, offline_tell_fault, NULL, &look->faults);
+	error = gallery_check(snapshot, offline_tell_fault, NULL, &offline->faults);
 	gallery_snapshot_close(snapshot);
 	return error;
 }
@@ -59,99 +59,100 @@ static int offline_take_entry(struct db_txn *txn, struct audit_chain *chain, str
 }
 
 /* Checks the index up to an entry, and counts its faults. */
-static int offline_check_index(struct look *look, struct db_txn *txn,
+static int offline_check_index(struct offline_store *offline, struct db_txn *txn,
 			       struct audit_index_check *index, uint64_t last)
 {
 	int error;
 
-	for (; (error = audit_index_check(txn, index, last)) == BM_EAUDIT; look->faults++)
+	for (; (error = audit_index_check(txn, index, last)) == BM_EAUDIT; offline->faults++)
 		printf("audit log: the index of the entries %" PRIu64 " to %" PRIu64 " is wrong\n",
 		       index->first, index->last);
 	return error;
 }
 
-static int offline_follow_chain(struct look *look, struct db_txn *txn, struct arena *arena)
+static int offline_follow_chain(struct offline_store *offline, struct db_txn *txn,
+				struct arena *arena)
 {
-	struct audit_chain chain = {.trust = look->trust};
+	struct audit_chain chain = {.trust = offline->trust};
 	struct audit_index_check index = {0};
 	struct audit_receipt head;
 	int error = audit_first(txn, &chain.next);
 
 	if (!error)
 		error = audit_head(txn, &head);
-	for (; !error && head.sequence && chain.next <= head.sequence; look->entries++) {
+	for (; !error && head.sequence && chain.next <= head.sequence; offline->entries++) {
 		error = offline_take_entry(txn, &chain, arena);
 		if (!error)
-			error = offline_check_index(look, txn, &index, chain.head.sequence);
+			error = offline_check_index(offline, txn, &index, chain.head.sequence);
 	}
 	if (error != BM_EAUDIT)
 		return error;
 	printf("audit log: entry %" PRIu64 " %s\n", chain.next,
 	       chain.fault ? chain.fault : "is missing");
-	look->faults++;
+	offline->faults++;
 	return 0;
 }
 
-static int offline_check_rest(struct look *look)
+static int offline_check_rest(struct offline_store *offline)
 {
 	uint64_t requests = 0, changes = 0, damaged = 0;
 	struct arena arena;
 	struct db_txn txn;
-	int error = db_begin_read(look->db, &txn);
+	int error = db_begin_read(offline->db, &txn);
 
 	if (error)
 		return error;
 	arena_init(&arena, ENTRY_ARENA);
-	error = offline_follow_chain(look, &txn, &arena);
+	error = offline_follow_chain(offline, &txn, &arena);
 	if (!error)
 		error = requests_check(&txn, &requests);
 	if (!error)
-		error = changes_check(&txn, look->keys, &changes, &damaged);
+		error = changes_check(&txn, offline->keys, &changes, &damaged);
 	if (damaged)
 		printf("%" PRIu64 " changes of the change log are damaged\n", damaged);
-	look->faults += damaged;
+	offline->faults += damaged;
 	if (requests)
 		printf("%" PRIu64 " remembered requests are damaged\n", requests);
-	look->faults += requests;
+	offline->faults += requests;
 	arena_deinit(&arena);
 	db_abort(&txn);
 	return error;
 }
 
-int offline_check(struct look *look, const char *dir)
+int offline_check(struct offline_store *offline, const char *dir)
 {
-	int error = offline_check_galleries(look);
+	int error = offline_check_galleries(offline);
 
 	if (!error)
-		error = offline_check_rest(look);
-	if (!error && look->faults)
+		error = offline_check_rest(offline);
+	if (!error && offline->faults)
 		error = BM_ECORRUPT;
-	return offline_fail(look, error, dir);
+	return offline_fail(offline, error, dir);
 }
 
 int offline_check_dir(const struct conf *conf, const char *dir, char *message, uint64_t *entries)
 {
-	struct look look = {.message = message};
-	int error = offline_open_look(&look, conf, dir);
+	struct offline_store offline = {.message = message};
+	int error = offline_open_snapshot(&offline, conf, dir);
 
 	if (!error)
-		error = offline_check(&look, dir);
-	*entries = look.entries;
-	offline_close_look(&look);
+		error = offline_check(&offline, dir);
+	*entries = offline.entries;
+	offline_close_store(&offline);
 	return error;
 }
 
-static int offline_find_unfit(struct look *look, const char *dir)
+static int offline_find_unfit(struct offline_store *offline, const char *dir)
 {
 	struct gallery_info info;
-	int error = models_find_unfit(look->store, &info);
+	int error = models_find_unfit(offline->store, &info);
 
 	if (error)
-		return error == BM_ENOGALLERY ? 0 : offline_fail(look, error, dir);
-	snprintf(look->message, DAEMON_MESSAGE_LEN,
+		return error == BM_ENOGALLERY ? 0 : offline_fail(offline, error, dir);
+	snprintf(offline->message, DAEMON_MESSAGE_LEN,
 		 "face.pack: gallery %s holds templates of model %s, which %s cannot read; use the "
 		 "pack that made them, or enrol anew",
-		 info.name, info.model, look->pack->model);
+		 info.name, info.model, offline->pack->model);
 	return BM_EMODEL;
 }
 
@@ -181,29 +182,30 @@ int offline_judge_policy(struct gallery_store *store, const struct pack *pack,
 int offline_check_models(const struct conf *conf, const struct policy *policy,
 			 char message[DAEMON_MESSAGE_LEN])
 {
-	struct look look = {.message = message};
+	struct offline_store offline = {.message = message};
 	char path[PATH_MAX];
 	bool there;
 	int error;
 
 	snprintf(path, sizeof(path), "%s/data.mdb", conf->store.path);
 	there = !access(path, F_OK);
-	error = there ? offline_open_inputs(&look, conf) : 0;
+	error = there ? offline_open_inputs(&offline, conf) : 0;
 	if (!error && process_become_owner(conf->store.path))
-		error = offline_fail_file(&look, BM_EIO, conf->store.path);
+		error = offline_fail_file(&offline, BM_EIO, conf->store.path);
 	if (!error && there)
-		error = offline_open_store(&look, conf, conf->store.path);
+		error = offline_open_store(&offline, conf, conf->store.path);
 	if (!error && there)
-		error = offline_find_unfit(&look, conf->store.path);
+		error = offline_find_unfit(&offline, conf->store.path);
 	if (!error && there)
-		error = offline_fail(&look, outgrown_print(policy, look.pack, look.store),
+		error = offline_fail(&offline, outgrown_print(policy, offline.pack, offline.store),
 				     conf->store.path);
-	if (!error && there && look.staged) {
-		error = offline_judge_policy(look.store, look.pack, look.staged, policy, message);
+	if (!error && there && offline.staged) {
+		error = offline_judge_policy(offline.store, offline.pack, offline.staged, policy,
+					     message);
 		if (error != BM_ECONF)
-			error = offline_fail(&look, error, conf->store.path);
+			error = offline_fail(&offline, error, conf->store.path);
 	}
-	offline_close_look(&look);
+	offline_close_store(&offline);
 	return error;
 }
 
@@ -223,15 +225,15 @@ static int offline_read_trust(const struct offline_trust *files, uint8_t keys[][
 }
 
 /* What other nodes at the same place print, too. */
-static int offline_tell_digest(struct look *look, const char *dir)
+static int offline_tell_digest(struct offline_store *offline, const char *dir)
 {
 	struct changes_place place;
 	uint8_t digest[DUMP_SHA256_LEN];
 	char text[2 * DUMP_SHA256_LEN + 1];
-	int error = dump_digest(look->store, digest, &place);
+	int error = dump_digest(offline->store, digest, &place);
 
 	if (error)
-		return offline_fail_sorting(look, error, dir);
+		return offline_fail_sorting(offline, error, dir);
 	bytes_to_hex(digest, sizeof(digest), text);
 	printf("change %" PRIu64 ": %s\n", place.sequence, text);
 	return 0;
@@ -242,18 +244,18 @@ int offline_fsck(const struct conf *conf, const struct offline_trust *files, boo
 {
 	uint8_t keys[OFFLINE_MAX_KEYS][AUDIT_KEY_LEN];
 	const struct audit_trust trust = {(const uint8_t(*)[AUDIT_KEY_LEN])keys, files->n};
-	struct look look = {.message = message, .trust = files->n ? &trust : NULL};
+	struct offline_store offline = {.message = message, .trust = files->n ? &trust : NULL};
 	int error = offline_read_trust(files, keys, message);
 
 	if (!error)
-		error = offline_open_look(&look, conf, conf->store.path);
+		error = offline_open_snapshot(&offline, conf, conf->store.path);
 	if (!error)
-		error = offline_check(&look, conf->store.path);
+		error = offline_check(&offline, conf->store.path);
 	if (!error)
-		printf("%s: good, %" PRIu64 " audit entries%s\n", conf->store.path, look.entries,
+		printf("%s: good, %" PRIu64 " audit entries%s\n", conf->store.path, offline.entries,
 		       files->n ? ", signatures judged" : "");
 	if (!error && (with_digest || !strcmp(conf->store.log, "postgresql")))
-		error = offline_tell_digest(&look, conf->store.path);
-	offline_close_look(&look);
+		error = offline_tell_digest(&offline, conf->store.path);
+	offline_close_store(&offline);
 	return error;
 }

@@ -12,7 +12,7 @@
 
 /* The work of the second thread, which closes its end of the pipe. */
 struct feed {
-	struct look *look;
+	struct offline_store *offline;
 	struct dump_counts counts;
 	const struct envelope_key *key;
 	int in, to, error;
@@ -37,7 +37,7 @@ static void *offline_feed_dump(void *arg)
 {
 	struct feed *feed = arg;
 
-	feed->error = dump_write(feed->look->store, clock_wall_ms(), feed->to, &feed->counts);
+	feed->error = dump_write(feed->offline->store, clock_wall_ms(), feed->to, &feed->counts);
 	close(feed->to);
 	return NULL;
 }
@@ -48,12 +48,12 @@ static int offline_write_dump(struct feed *feed, int out, const char *file)
 	int from, error = offline_start_feed(feed, offline_feed_dump, &thread, &from);
 
 	if (error)
-		return offline_fail(feed->look, error, file);
-	error = offline_fail_file(feed->look, envelope_seal_file(from, out, feed->key), file);
+		return offline_fail(feed->offline, error, file);
+	error = offline_fail_file(feed->offline, envelope_seal_file(from, out, feed->key), file);
 	/* A thread whose reader is gone ends with EPIPE. */
 	close(from);
 	pthread_join(thread, NULL);
-	return error ? error : offline_fail_sorting(feed->look, feed->error, file);
+	return error ? error : offline_fail_sorting(feed->offline, feed->error, file);
 }
 
 static void offline_tell_counts(const char *path, const char *what,
@@ -67,29 +67,29 @@ static void offline_tell_counts(const char *path, const char *what,
 int offline_dump(const struct conf *conf, const char *file, const char *public_key,
 		 char message[DAEMON_MESSAGE_LEN])
 {
-	struct look look = {.message = message};
-	struct feed feed = {.look = &look};
+	struct offline_store offline = {.message = message};
+	struct feed feed = {.offline = &offline};
 	struct envelope_key *key = NULL;
-	int fd = -1, error = offline_fail_file(&look, unfinished_open(file, &fd), file);
+	int fd = -1, error = offline_fail_file(&offline, unfinished_open(file, &fd), file);
 
 	if (!error)
-		error = offline_open_recipient(&look, public_key, false, &key);
+		error = offline_open_recipient(&offline, public_key, false, &key);
 	feed.key = key;
 	if (!error)
-		error = offline_open_look(&look, conf, conf->store.path);
+		error = offline_open_snapshot(&offline, conf, conf->store.path);
 	if (!error)
-		error = offline_check(&look, conf->store.path);
+		error = offline_check(&offline, conf->store.path);
 	if (!error)
 		error = offline_write_dump(&feed, fd, file);
 	if (!error)
-		error = offline_fail_file(&look, unfinished_keep(file, fd), file);
+		error = offline_fail_file(&offline, unfinished_keep(file, fd), file);
 	if (!error)
 		offline_tell_counts(file, "dump of", &feed.counts);
 	unfinished_remove();
 	if (fd >= 0)
 		close(fd);
 	envelope_key_close(key);
-	offline_close_look(&look);
+	offline_close_store(&offline);
 	return error;
 }
 
@@ -104,38 +104,38 @@ static void *offline_feed_load(void *arg)
 
 static int offline_read_dump(struct feed *feed, const struct conf *conf, const char *file)
 {
-	struct look *look = feed->look;
+	struct offline_store *offline = feed->offline;
 	pthread_t thread;
 	int from, error = offline_start_feed(feed, offline_feed_load, &thread, &from);
 
 	if (error)
-		return offline_fail(look, error, file);
-	error = dump_load(look->store, look->db, clock_wall_ms(), conf->changes.entries, from,
+		return offline_fail(offline, error, file);
+	error = dump_load(offline->store, offline->db, clock_wall_ms(), conf->changes.entries, from,
 			  &feed->counts);
 	close(from);
 	pthread_join(thread, NULL);
 	/* A seal that is wrong ends the dump early; a pipe that nobody reads any more, the seal. */
 	if ((!error || error == BM_EDUMP) && feed->error && feed->error != BM_EIO)
 		error = feed->error;
-	return offline_fail_sorting(look, error, file);
+	return offline_fail_sorting(offline, error, file);
 }
 
-/* Makes a new store beside the place that it is for. */
-static int offline_load_site(struct feed *feed, const struct conf *conf, const struct site *site,
-			     const char *file)
+/* Loads the dump into a new store in the staging directory. */
+static int offline_load_staging(struct feed *feed, const struct conf *conf,
+				const struct staging_dir *staging, const char *file)
 {
-	struct look *look = feed->look;
-	int error = offline_open_inputs(look, conf);
+	struct offline_store *offline = feed->offline;
+	int error = offline_open_inputs(offline, conf);
 
 	if (!error)
-		error = offline_open_site(look, conf, site, DB_SCRUB);
+		error = offline_open_staging(offline, conf, staging, DB_SCRUB);
 	if (!error)
-		error = offline_open_galleries(look, site->dir);
+		error = offline_open_galleries(offline, staging->dir);
 	if (error)
 		return error;
 	feed->in = open(file, O_RDONLY | O_CLOEXEC);
 	if (feed->in < 0)
-		return offline_fail_file(look, BM_EIO, file);
+		return offline_fail_file(offline, BM_EIO, file);
 	error = offline_read_dump(feed, conf, file);
 	close(feed->in);
 	return error;
@@ -144,25 +144,25 @@ static int offline_load_site(struct feed *feed, const struct conf *conf, const s
 int offline_load(const struct conf *conf, const char *file, const char *private_key,
 		 char message[DAEMON_MESSAGE_LEN])
 {
-	struct look look = {.message = message};
-	struct feed feed = {.look = &look};
+	struct offline_store offline = {.message = message};
+	struct feed feed = {.offline = &offline};
 	struct envelope_key *key = NULL;
-	struct site site;
+	struct staging_dir staging;
 	uint64_t entries;
-	int error = offline_make_site(&look, conf, &site);
+	int error = offline_make_staging(&offline, conf, &staging);
 
 	if (error)
 		return error;
-	error = offline_open_recipient(&look, private_key, true, &key);
+	error = offline_open_recipient(&offline, private_key, true, &key);
 	feed.key = key;
 	if (!error)
-		error = offline_load_site(&feed, conf, &site, file);
+		error = offline_load_staging(&feed, conf, &staging, file);
 	envelope_key_close(key);
-	offline_close_look(&look);
+	offline_close_store(&offline);
 	if (!error)
-		error = offline_check_dir(conf, site.dir, message, &entries);
+		error = offline_check_dir(conf, staging.dir, message, &entries);
 	if (!error)
-		error = offline_move_in(&look, conf, &site);
+		error = offline_move_in(&offline, conf, &staging);
 	unfinished_remove();
 	if (!error)
 		offline_tell_counts(conf->store.path, "loaded and checked,", &feed.counts);

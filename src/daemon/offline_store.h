@@ -1,6 +1,6 @@
 /*
- * What the files of the offline commands share: a store that is read, a store that is made, and
- * their messages. A function that fails has filled the message.
+ * Shared parts of the offline commands: reading a store, creating a store, and error messages. A
+ * function that fails has filled the message.
  */
 #ifndef DAEMON_OFFLINE_STORE_H
 #define DAEMON_OFFLINE_STORE_H
@@ -10,51 +10,55 @@
 #include "store/db/db.h"
 #include "store/keys/envelope.h"
 
-/* A store that is looked at. */
-struct look {
+/* A store that an offline command has opened. */
+struct offline_store {
 	struct keys *keys;
-	struct pack *pack, *staged; /* the latter of a second model; NULL for none */
+	struct pack *pack, *staged; /* staged is a second model's pack, or NULL */
 	struct db *live, *db;       /* if db is a snapshot, live is its store */
 	struct gallery_store *store;
 	uint64_t faults, entries;
 	char *message;
-	const struct audit_trust *trust; /* NULL where signatures are not judged */
+	const struct audit_trust *trust; /* NULL if signatures are not checked */
 };
 
 /* Both return the error, and fill the message unless it is 0. The second adds errno's text. */
-int offline_fail(struct look *look, int error, const char *what);
-int offline_fail_file(struct look *look, int error, const char *path);
-/* The same as the first, for work that sorts in a file (base/sorter.h). */
-int offline_fail_sorting(struct look *look, int error, const char *what);
+int offline_fail(struct offline_store *offline, int error, const char *what);
+int offline_fail_file(struct offline_store *offline, int error, const char *path);
+/* Like offline_fail, for work that sorts in a file (base/sorter.h). */
+int offline_fail_sorting(struct offline_store *offline, int error, const char *what);
 
 /* Opens the keys and the packs. */
-int offline_open_inputs(struct look *look, const struct conf *conf) BM_MUST_CHECK;
-int offline_open_galleries(struct look *look, const char *dir) BM_MUST_CHECK;
+int offline_open_inputs(struct offline_store *offline, const struct conf *conf) BM_MUST_CHECK;
+int offline_open_galleries(struct offline_store *offline, const char *dir) BM_MUST_CHECK;
 /* Opens the store in dir for short reads, after the inputs. */
-int offline_open_store(struct look *look, const struct conf *conf, const char *dir) BM_MUST_CHECK;
+int offline_open_store(struct offline_store *offline, const struct conf *conf,
+		       const char *dir) BM_MUST_CHECK;
 /* Opens the inputs and a snapshot of the store. */
-int offline_open_look(struct look *look, const struct conf *conf, const char *dir) BM_MUST_CHECK;
-void offline_close_look(struct look *look);
-int offline_open_recipient(struct look *look, const char *path, bool is_private,
+int offline_open_snapshot(struct offline_store *offline, const struct conf *conf,
+			  const char *dir) BM_MUST_CHECK;
+void offline_close_store(struct offline_store *offline);
+int offline_open_recipient(struct offline_store *offline, const char *path, bool is_private,
 			   struct envelope_key **out) BM_MUST_CHECK;
 
-/* Prints every fault. BM_ECORRUPT if there was one. */
-int offline_check(struct look *look, const char *dir) BM_MUST_CHECK;
-/* The same for a store that is not open. Returns the number of its audit entries. */
+/* Prints every fault. Returns BM_ECORRUPT if there was one. */
+int offline_check(struct offline_store *offline, const char *dir) BM_MUST_CHECK;
+/* Like offline_check, for a store that is not open. Counts its audit entries in *entries. */
 int offline_check_dir(const struct conf *conf, const char *dir, char *message,
 		      uint64_t *entries) BM_MUST_CHECK;
 
-/* Where a store is made and checked, beside the place that it is for. */
-struct site {
+/* A new store is built and checked in this directory, beside its final place. */
+struct staging_dir {
 	char dir[4096], data[4200], lock[4200], owner[4200], target[4200];
 };
 
-/* Fails if the configuration has a store. unfinished_remove removes the site. */
-int offline_make_site(struct look *look, const struct conf *conf, struct site *site) BM_MUST_CHECK;
-/* Opens look->db there, for writing. */
-int offline_open_site(struct look *look, const struct conf *conf, const struct site *site,
-		      enum db_scrubbing scrubbing) BM_MUST_CHECK;
-int offline_move_in(struct look *look, const struct conf *conf,
-		    const struct site *site) BM_MUST_CHECK;
+/* Fails if the configured store already exists. unfinished_remove removes the directory. */
+int offline_make_staging(struct offline_store *offline, const struct conf *conf,
+			 struct staging_dir *staging) BM_MUST_CHECK;
+/* Opens offline->db in the staging directory, for writing. */
+int offline_open_staging(struct offline_store *offline, const struct conf *conf,
+			 const struct staging_dir *staging,
+			 enum db_scrubbing scrubbing) BM_MUST_CHECK;
+int offline_move_in(struct offline_store *offline, const struct conf *conf,
+		    const struct staging_dir *staging) BM_MUST_CHECK;
 
 #endif

@@ -8,7 +8,7 @@
 
 /* As in the alert BiomatchGalleryOutgrows. */
 #define OUTGROWN_WARN 0.8
-/* Galleries beyond so many have series only while they are near a limit, up to twice as many. */
+/* This many galleries always have metrics. As many again have them only while near a limit. */
 #define OUTGROWN_GALLERIES 32
 
 static double outgrown_used(const struct gallery_info *gallery, const struct service_limit *limit)
@@ -17,7 +17,7 @@ static double outgrown_used(const struct gallery_info *gallery, const struct ser
 			       : 0;
 }
 
-/* Replaces a gallery by the next one; a zeroed one by the first. Returns false at the end. */
+/* Advances to the next gallery, or to the first if *gallery is zeroed. Returns false at the end. */
 static bool outgrown_next(struct gallery_snapshot *snapshot, struct gallery_info *gallery,
 			  int *error)
 {

@@ -67,7 +67,7 @@ int daemon_ask_reload(void *ctx, bool (*stop)(void *), void *stop_ctx,
 void daemon_watch_documents(struct daemon *daemon);
 /* A revocation must take effect without a signal. */
 void daemon_watch_crl(struct daemon *daemon);
-/* Changes with any file of revocation lists. */
+/* Returns a stamp that changes whenever a file of revocation lists changes. */
 uint64_t daemon_stamp_lists(const struct conf *conf);
 
 #endif

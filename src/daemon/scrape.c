@@ -1,3 +1,4 @@
+/* Collects the daemon's metrics, and writes them for a Prometheus scrape. */
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>

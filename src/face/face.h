@@ -119,12 +119,12 @@ enum face_precision {
 	FACE_OPENCV, /* all by OpenCV's dnn: the yardstick of tests and measurements */
 	FACE_INT16,  /* as FACE_AUTO, but never coarser than 16-bit integers */
 	FACE_INT8,   /* as FACE_AUTO, and int8 also if the pack lists no precisions */
-	/* Plus an enum nn_precision: the recogniser in that one, whatever the pack allows. */
+	/* FACE_ONLY plus an enum nn_precision forces the recogniser to that precision. */
 	FACE_ONLY,
 	FACE_ONLY_LAST = FACE_ONLY + PACK_MAX_PRECISIONS,
 };
 
-/* A worker's name for those is this and the precision's name. They are for measurements. */
+/* Workers name a forced precision by this prefix and its name. It is for measurements. */
 #define FACE_ONLY_PREFIX "only-"
 
 /*

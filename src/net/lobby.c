@@ -21,7 +21,7 @@
 #define PEER_GONE_MS (60 * 1000)
 /* What the kernel takes of answers beyond what is on its way: the rest is counted here. */
 #define UNSENT_IN_KERNEL (128 * 1024)
-/* Processor time for handshakes between two looks at the sockets and the time limits. */
+/* Processor time for handshakes between two polls of the sockets and the timeouts. */
 #define LOBBY_SLICE_NS CLOCK_NS_PER_MS
 /* The kernel's times of a socket are no more exact than this. */
 #define LOBBY_TICK_NS (10 * CLOCK_NS_PER_MS)
@@ -29,7 +29,7 @@
 #define LOBBY_PATIENCE_NS CLOCK_NS_PER_SEC
 
 /*
- * If so many handshakes wait soon after the start, the endpoints are coming back, and background
+ * If this many handshakes wait soon after the start, the endpoints are coming back, and background
  * work makes way for them. Later it does not, so that a flood of handshakes cannot hold it up.
  */
 #define LOBBY_STORM    32
@@ -172,7 +172,7 @@ static bool handshake_polls(const struct handshake *hand, short events)
 	return poll(&socket, 1, 0) == 1;
 }
 
-/* The first message of a peer that has left is not worth a signature. */
+/* Returns whether the peer has already left, so that no signature is wasted on it. */
 static bool handshake_is_abandoned(const struct handshake *hand)
 {
 	char byte;
@@ -352,7 +352,7 @@ static void handshake_sweep(struct handshake *hand, int64_t now_ns, bool is_crow
 static void lobby_sweep(void *ctx, int64_t now_ns)
 {
 	struct lobby *lobby = ctx;
-	/* The listener accepts no more at half of the places. */
+	/* The listener stops accepting when handshakes take half of max_connections. */
 	const bool is_crowded = atomic_load(&lobby->core->handshaking) >=
 				(lobby->core->options.max_connections + 1) / 2;
 	struct handshake *next;

@@ -39,9 +39,10 @@ struct net_call;
 struct net_peer {
 	char uri[NET_PEER_MAX]; /* the endpoint "biomatch://..." (certname.h); "" if none */
 	char serial[64];        /* certificate serial number, hexadecimal */
-	int64_t lifetime_ms;    /* from the beginning of its validity to the end */
+	int64_t lifetime_ms;    /* the length of the certificate's validity */
 	int64_t not_after_ms;   /* end of the certificate's validity */
-	char person[NET_PEER_MAX], title[NET_PEER_MAX]; /* person is "" unless it is personal */
+	/* person is "" unless the certificate is personal. */
+	char person[NET_PEER_MAX], title[NET_PEER_MAX];
 };
 
 #define NET_STATUS_MESSAGE_MAX 1024
@@ -119,7 +120,7 @@ struct net_options {
 	bool allows_tls_1_2;
 	const struct net_web *web; /* borrowed; NULL: the server speaks gRPC */
 	unsigned threads;
-	const char *person_field, *title_field; /* of a subject, borrowed; NULL for none */
+	const char *person_field, *title_field; /* fields of the subject, borrowed; or NULL */
 	/*
 	 * Further ones wait; half may be without a certificate yet. An endpoint that has a quarter
 	 * gets more only while a quarter of all is free.
@@ -132,7 +133,7 @@ struct net_options {
 	size_t max_connection_bytes;
 	size_t max_total_bytes;    /* the same, over all connections; one endpoint has a quarter */
 	unsigned connection_share; /* per cent of a loop's time for one connection, 1 to 100 */
-	uint32_t handshake_ms;     /* of the peer's own time, from accept to TLS done */
+	uint32_t handshake_ms;     /* limits the wait for the peer, from accept to TLS done */
 	uint32_t idle_ms;          /* a connection without calls is closed after it */
 	uint32_t request_ms;       /* absolute limit for a request, or for a message of a stream */
 	uint32_t stall_ms;         /* a client that takes nothing for so long is gone */
@@ -202,7 +203,8 @@ struct net_stat {
 	/* Ends of validity, wall clock: the certificate's and, of the client CAs, the first and
 	 * last. */
 	int64_t certificate_ends_ms, client_ca_ends_ms, client_cas_end_ms;
-	int64_t certificate_lifetime_ms, client_ca_lifetime_ms; /* of the CAs, the first to end */
+	/* The second lifetime is that of the client CA that expires first. */
+	int64_t certificate_lifetime_ms, client_ca_lifetime_ms;
 	int64_t crl_ends_ms;   /* when the first revocation list ought to be replaced; 0 without */
 	unsigned cas_unlisted; /* client CAs without a revocation list, where others have one */
 	uint32_t late_ms;      /* of the slowest loop, behind its next sweep */

@@ -102,8 +102,8 @@ static int revocation_find(const STACK_OF(X509_OBJECT) * objects, X509 *issuer, 
 }
 
 /*
- * Every certificate of the chain. With needs_list, an endpoint's own is good only under a list of
- * its issuer; of the CAs above, those are checked of whose issuer there is a list.
+ * Checks every certificate of the chain. With needs_list, the endpoint's certificate is valid only
+ * if its issuer has a revocation list. A CA is checked only if its issuer has a list.
  */
 static int revocation_check_chain(X509_STORE_CTX *at, bool needs_list)
 {

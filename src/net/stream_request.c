@@ -88,7 +88,7 @@ static int stream_take_known_header(struct net_call *call, struct bytes name, st
 	const char *text = (const char *)value.data;
 
 	if (stream_header_is(name, ":path")) {
-		/* The query of a page is for its script alone. */
+		/* Only a page's script reads the query string. */
 		const char *query = call->core->options.web ? memchr(text, '?', value.len) : NULL;
 		const size_t len = query ? (size_t)(query - text) : value.len;
 

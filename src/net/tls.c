@@ -165,9 +165,8 @@ static int tls_prove(SSL_CTX *tls, const struct net_options *options, char messa
 }
 
 /*
- * Between two messages of a handshake who waits may have the processor. Afterwards the TLS
- * library changes keys, or refuses to renegotiate, as often as it is asked: each request is paid
- * for as a frame is.
+ * Yields the processor between two messages of a handshake. After the handshake, a peer can ask for
+ * key updates or renegotiation without limit, so each request is charged like a frame.
  */
 static void tls_message_seen(int is_write, int version, int type, const void *data, size_t len,
 			     SSL *ssl, void *ctx)

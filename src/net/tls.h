@@ -17,8 +17,8 @@ int tls_context(const struct net_options *options, SSL_CTX *before, SSL_CTX **ou
 /* Reads who is at the other end. */
 int tls_peer(SSL *ssl, struct net_peer *out) BM_MUST_CHECK;
 /*
- * Why the peer's certificate or version of TLS was refused, and what that certificate claims, as
- * far as it can be read. NULL if neither was refused.
+ * Returns why the peer's certificate or version of TLS was refused, and what that certificate
+ * claims, as far as it can be read. NULL if neither was refused.
  */
 const char *tls_refusal(SSL *ssl, struct net_peer *out);
 /*
@@ -48,7 +48,7 @@ void tls_read_person(const SSL *ssl, const struct net_options *options, struct n
 /* Milliseconds since 1970; 0 for an invalid time. */
 int64_t tls_time_ms(const ASN1_TIME *time);
 int64_t tls_lifetime_ms(const X509 *certificate);
-/* The lifetime of the client CA that ends first. */
+/* Returns the lifetime of the client CA that ends first. */
 int64_t tls_client_ca_lifetime_ms(SSL_CTX *tls);
 /* Whether the server's certificate is valid now. */
 bool tls_is_current(SSL_CTX *tls);

@@ -1,3 +1,4 @@
+/* Reads and checks the endpoints that a policy lists, and looks them up. */
 #include <string.h>
 #include <time.h>
 

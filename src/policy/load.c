@@ -1,3 +1,4 @@
+/* Reads a policy, and checks each of its purposes against the model pack. */
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>

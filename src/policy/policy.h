@@ -180,7 +180,7 @@ struct policy_purpose {
 	uint64_t decide_within_ms; /* from a passage's first frame */
 	bool forgets_lookalikes;   /* what its officers find about two subjects is not stored */
 	bool authenticates_officers;
-	bool pictures_on_file; /* of the people whom a case names */
+	bool pictures_on_file; /* pictures of the people whom a case names */
 	bool better_fit;       /* a narrow match is followed by a search */
 	bool renewals;         /* subjects who need a new reference are listed */
 	bool compare_cameras;
@@ -214,12 +214,12 @@ int policy_parse(struct bytes text, const struct pack *pack, struct policy **out
 void policy_close(struct policy *policy);
 
 /*
- * Checks the purpose of this index against another pack, as policy_open would. BM_ECONF if that
- * pack cannot hold it.
+ * Checks the purpose of this index against another pack, as policy_open would. Returns BM_ECONF if
+ * that pack cannot hold it.
  */
 int policy_check_purpose(const struct policy *policy, size_t index, const struct pack *pack,
 			 char message[POLICY_MESSAGE_LEN]) BM_MUST_CHECK;
-/* The least FMR of one comparison that a pack's calibration has to support for it; 1 for none. */
+/* Returns the lowest FMR of one comparison that the purpose needs calibrated, or 1 for none. */
 double policy_least_fmr(const struct policy_purpose *purpose);
 
 /* The version the file gives itself. */

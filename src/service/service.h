@@ -119,13 +119,16 @@ struct service_sink {
 /* Facts of a call, copied by open. */
 struct service_peer {
 	const char *uri;
-	const char *person, *title, *serial; /* of a personal certificate; else person is NULL */
+	const char *person, *title, *serial; /* from a personal certificate; else person is NULL */
 	const char *traceparent;
 	int64_t deadline_ns; /* monotonic, CLOCK_FOREVER for none */
 	uint64_t at_least;   /* a position that the caller has seen: it reads nothing older */
 };
 
-/* Checks the provider's files, without calling it. BM_ECONF, with the cause and the next step. */
+/*
+ * Checks the provider's files, without calling it. Returns BM_ECONF, with the cause and the next
+ * step.
+ */
 int service_check_provider(const struct service_provider *provider,
 			   char message[256]) BM_MUST_CHECK;
 int service_open(const struct service_options *options, struct service **out) BM_MUST_CHECK;
@@ -234,19 +237,19 @@ struct service_calibration {
 int service_calibration(struct service *service, const struct gallery_info *gallery,
 			struct service_calibration *out) BM_MUST_CHECK;
 
-/* The most references of a gallery, by the purpose that allows the fewest. */
+/* A gallery's maximum number of references, under the strictest purpose. */
 struct service_limit {
-	char purpose[65]; /* "" if none searches the gallery */
+	char purpose[65]; /* "" if no purpose searches the gallery */
 	uint64_t references;
 	bool can_measure; /* the purpose goes by a measurement of the gallery, if there is one */
 };
 struct service_limits {
 	struct service_limit designed;   /* gallery_size */
-	struct service_limit calibrated; /* beyond it searches are refused */
+	struct service_limit calibrated; /* searches of a larger gallery are refused */
 };
 int service_limits(struct service *service, struct gallery_snapshot *snapshot,
 		   const struct gallery_info *gallery, struct service_limits *out) BM_MUST_CHECK;
-/* The same without a service. */
+/* Finds a gallery's limits without a running service. */
 int service_limits_under(const struct policy *policy, const struct pack *pack,
 			 const struct gallery_store *store, struct gallery_snapshot *snapshot,
 			 const struct gallery_info *gallery,

@@ -1,3 +1,4 @@
+/* The thread pool of batch.h: it admits items, and runs or drops them in the queue's order. */
 #include "batch.h"
 
 #include <assert.h>
@@ -65,7 +66,10 @@ static int pool_add_thread(struct batch_pool *pool)
 	return 0;
 }
 
-/* Under the lock: counts a thread as busy, and starts the spare one if bulk work has all others. */
+/*
+ * Counts a thread as busy. Starts the spare thread if bulk work occupies all others. The caller
+ * holds the lock.
+ */
 static void pool_occupy(struct batch_pool *pool, bool is_bulk)
 {
 	pool->busy++;
@@ -246,7 +250,7 @@ static void thread_wait(struct batch_thread *thread)
 	pulse_wait(&thread->pulse, &pool->work, &pool->lock, PULSE_IDLE_NS);
 }
 
-/* Under the lock: the next item that may run now, or NULL. */
+/* Returns the next item that may run now, or NULL. The caller holds the lock. */
 static struct batch_item *pool_next_item(struct batch_pool *pool, int *error)
 {
 	if (queue_has_urgent(&pool->queue) ? !pool_admits_urgent(pool) : !pool_admits_bulk(pool))

@@ -23,7 +23,7 @@ struct queue {
 
 void queue_init(struct queue *queue, size_t capacity, int64_t wait_ns);
 size_t queue_length(const struct queue *queue);
-/* Whether an item waits that is no bulk work. */
+/* Returns whether any waiting item is not bulk work. */
 bool queue_has_urgent(const struct queue *queue);
 
 /*

@@ -1,3 +1,4 @@
+/* Decodes JPEG 2000 pictures. */
 #include <math.h>
 #include <openjpeg-2.5/openjpeg.h>
 #include <stdbool.h>

@@ -1,3 +1,4 @@
+/* Decodes JPEG pictures. */
 #include <math.h>
 #include <setjmp.h>
 #include <stdio.h>

@@ -43,8 +43,8 @@ struct nn_share {
 };
 
 /*
- * The precision of the factors in dense layers. A processor that lacks one, or is slower in it,
- * uses the one before.
+ * The precision of the factors in dense layers. If a processor lacks a precision, or is slower in
+ * it, the previous one in this list is used.
  */
 enum nn_precision {
 	NN_F32,
@@ -107,11 +107,13 @@ const float *nn_output(const struct nn *net, const char *name, size_t *len, size
 unsigned nn_channels(const struct nn *net);
 /* Multiplications for a picture. */
 uint64_t nn_work(const struct nn *net);
-/* How it is computed: "avx512", "avx2", "neon" or "portable", and a precision, as "+int8". */
+/*
+ * Returns the kernel's name: "avx512", "avx2", "neon" or "portable", and a precision, as "+int8".
+ */
 const char *nn_kernel_name(const struct nn *net);
-/* The name of a precision in manifests, such as "f32". */
+/* Returns the name of a precision in manifests, such as "f32". */
 const char *nn_precision_name(enum nn_precision precision);
-/* The precision that this processor uses if a network is opened with the given one. */
+/* Returns the precision that this processor uses if a network is opened with the given one. */
 enum nn_precision nn_precision_here(enum nn_precision precision);
 /* Every kernel built in that runs here, fastest first; NULL after the last. */
 const struct nn_kernel *nn_kernel_at(size_t index);

@@ -1,3 +1,4 @@
+/* Reads and validates a pack's manifest. Each section has a table of its fields. */
 #include <endian.h>
 #include <math.h>
 #include <openssl/evp.h>
@@ -518,7 +519,7 @@ static int manifest_read_precisions(struct pack_open *open, const struct yaml_va
 	return read_fields(open, map, FIELDS(fields), to);
 }
 
-/* Precisions that were measured for another recogniser, or another feed, do not apply. */
+/* Precisions that were measured for another recogniser or other preprocessing do not apply. */
 static int manifest_check_precisions(struct pack_open *open, const struct yaml_value *root)
 {
 	const struct yaml_value *map = manifest_find_key(root, "precisions");

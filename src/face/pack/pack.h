@@ -35,7 +35,7 @@
 #define PACK_MAX_AXES   512
 /* Liveness networks of one pack. */
 #define PACK_MAX_LIVENESS 4
-/* Names in the list of allowed precisions. */
+/* The maximum number of allowed precisions. */
 #define PACK_MAX_PRECISIONS 8
 /* The least cosine between the stored template of the drawn face and a worker's. */
 #define PACK_MIN_DRAWN 0.995f
@@ -108,14 +108,14 @@ struct pack_recognisability {
 };
 
 /*
- * All templates of some networks lean to one side, each by another amount, which spreads the scores
- * of strangers. A share of each template's part along that axis is removed. The template
+ * In some networks, all templates share one direction, each by a different amount. This spreads the
+ * scores of strangers. A share of each template's part along that axis is removed. The template
  * changes little, and still compares with templates that were not centred.
  */
 struct pack_centre {
 	const char *source; /* how it was learnt, for people */
 	float share;        /* 0..1 */
-	const float *axis;  /* of any length; NULL for none */
+	const float *axis;  /* need not have unit length; NULL for none */
 	size_t dim;
 };
 
@@ -129,9 +129,9 @@ struct pack_mirror {
 };
 
 /*
- * Strangers under the same stamp or watermark look alike. The network's last map hardly shows one,
- * an early map does. The measure, 0 to 1, is a weighted sum over that map of the second view,
- * or of the only view if the pack has no mirror.
+ * Strangers under the same stamp or watermark look alike. The network's last feature map hardly
+ * shows an overprint, but an early map does. The measure, 0 to 1, is a weighted sum over that map
+ * of the second view, or of the only view if the pack has no mirror.
  */
 struct pack_overprints {
 	const char *layer;    /* NULL where nobody has named one */
@@ -153,11 +153,11 @@ struct pack_crowd {
 	float margin;
 };
 
-/* The precisions in which the recogniser was measured to make the templates of float32. */
+/* The precisions in which the recogniser's templates were measured to agree with float32. */
 struct pack_precisions {
-	const char *source;                  /* what they were measured on, for people */
+	const char *source;                  /* describes the pictures that were measured */
 	uint8_t recogniser[PACK_SHA256_LEN]; /* the embedding_digest that was measured */
-	bool outdated; /* that is not the pack's, so the fields below are empty */
+	bool outdated; /* the pack has another digest, so the fields below are empty */
 	const char *allowed[PACK_MAX_PRECISIONS];
 	size_t n_allowed;   /* 0 if nobody measured them */
 	const float *drawn; /* the unit template of pack_draw_face's picture, or NULL */
@@ -188,7 +188,7 @@ struct pack {
 	float landmarks_margin; /* the crop is the box grown by this factor */
 
 	struct pack_model embedding; /* aligned to the ArcFace template, scaled to its side */
-	uint8_t embedding_digest[PACK_SHA256_LEN]; /* of that model alone, and how it is fed */
+	uint8_t embedding_digest[PACK_SHA256_LEN]; /* covers that model and its preprocessing */
 	struct pack_precisions precisions;
 
 	/* The mean of their log odds counts. No part of what a template is made by. */
@@ -314,9 +314,11 @@ float pack_margin(const struct pack *pack, float probe, float reference);
 /* The other way round: the share of non-mates that reach a score; beyond the points, theirs. */
 double pack_fmr(const struct pack *pack, float score);
 
-/* Whether the manifest lists this precision for the recogniser. */
+/* Returns whether the manifest lists this precision for the recogniser. */
 bool pack_allows_precision(const struct pack *pack, const char *name);
-/* Draws a face as the recogniser's input, pitch bytes a row. The caller frees it. NULL: no memory.
+/*
+ * Returns a drawn face as the recogniser's input, or NULL if memory runs out. A row has *pitch
+ * bytes. The caller frees the picture.
  */
 uint8_t *pack_draw_face(const struct pack *pack, size_t *pitch);
 

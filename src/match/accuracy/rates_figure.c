@@ -116,10 +116,10 @@ static void figure_fmr(const struct rates_cell *cell, size_t point, struct rates
 }
 
 /*
- * Of two thresholds, the one with fewer errors in a sample cannot have the higher true rate, and
- * equal errors say the same. So no interval may end above that of a point with more errors, nor
- * begin below that of a point with fewer. This matters most without any error: such a point alone
- * has to assume that all comparisons of a person fail together, and its neighbour shows otherwise.
+ * Keeps the confidence intervals monotonic. A threshold with fewer errors in a sample cannot have a
+ * higher true rate. So no interval may end above that of a point with at least as many errors, or
+ * begin below that of a point with at most as many. This matters most for a point without errors:
+ * alone, it has to assume that all comparisons of a person fail together.
  */
 static void figure_in_order(const struct rates_cell *cell, size_t point, struct rates_figure *out,
 			    void (*measure)(const struct rates_cell *, size_t,

@@ -206,7 +206,7 @@ static inline __attribute__((always_inline)) void avx2_head_piece(const uint8_t 
 		sums[v] = held[v];
 }
 
-/* Compares all blocks with one probe. That waits for memory, so the blocks are read in turns. */
+/* Compares all blocks with one probe. Memory limits the speed, so the reads are interleaved. */
 static void avx2_head_single(const uint8_t *plane, size_t blocks, size_t stride,
 			     const struct head_query *query, uint64_t *masks)
 {
@@ -344,8 +344,10 @@ static inline __m128i avx2_products(const uint8_t *steps, size_t pieces,
 	return avx2_add_across_four(sums);
 }
 
-/* The same from the codes themselves, for a single probe. It prefetches these rows of the next
- * block. */
+/*
+ * Computes a single probe's products straight from the codes, and prefetches the same rows of the
+ * next block.
+ */
 static inline __m128i avx2_products_of_codes(const uint8_t *codes, size_t dim,
 					     const struct code_probe *probe)
 {

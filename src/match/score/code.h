@@ -30,7 +30,7 @@
 #define CODE_ALIGN       64    /* of planes and probes */
 #define CODE_MAX_HEAD    256   /* elements of a head */
 #define CODE_SIGN_ROWS   64    /* rows whose signs, or heads, are stored together */
-#define CODE_NIBBLE_ROWS 16    /* rows whose nibbles are */
+#define CODE_NIBBLE_ROWS 16    /* rows whose nibbles are stored together */
 
 /* Bytes of the planes of a segment; multiples of CODE_ALIGN. */
 size_t code_sign_bytes(size_t rows, size_t dim);
@@ -78,9 +78,11 @@ struct code_axes {
 	_Alignas(CODE_ALIGN) float axes[(CODE_MAX_HEAD - 1) * CODE_MAX_DIM];
 };
 
-/* Whether templates of this size always get heads, which are then faster than signs, too. */
+/*
+ * Returns whether templates of this size always get heads, which are then faster than signs, too.
+ */
 bool code_has_full_heads(size_t dim);
-/* Finds the axes for n templates that stand for all; some thousand do. BM_ENOMEM. */
+/* Finds the axes from a sample of n templates; a few thousand suffice. May return BM_ENOMEM. */
 int code_axes_find(struct code_axes *out, const float *templates, size_t n,
 		   size_t dim) BM_MUST_CHECK;
 /* Bytes of the heads of so many rows; a multiple of CODE_ALIGN. */

@@ -34,7 +34,7 @@
 /* The bar for which the number of axes is chosen, less what rounding to integers takes. */
 #define USUAL_BAR 0.275
 
-/* In fewer dimensions, four bits leave too many rows for a second pass to pay. */
+/* Below this dimension, four-bit heads pass too many rows to make a second pass worthwhile. */
 #define FULL_HEAD_MIN 128
 
 /* The step that rounds a normal distribution to 16 values best, in deviations (Max 1960). */

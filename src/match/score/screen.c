@@ -22,7 +22,7 @@
 #define SCREEN_SLACK 3e-5
 /* The standard deviation of a probe's integers. Few then exceed 127, and those count in e. */
 #define SCREEN_DEVIATION 24
-/* Products of a block and a group between two offers of the processor: some 0.1 ms. */
+/* The scan calls priority_offer after this many products of a block and a group: about 0.1 ms. */
 #define SCREEN_OFFER 256
 
 struct screen {
@@ -83,7 +83,7 @@ static const struct screen_kernel *screen_kernel(void)
 	return &portable;
 }
 
-/* Where the group of a probe begins; for the end of the last group, the bytes of all. */
+/* Returns the offset of a probe's group. For the end of the last group, that is the total size. */
 static size_t screen_offset(size_t probe, size_t dim)
 {
 	return probe / SCREEN_GROUP * (sizeof(struct screen_group) + SCREEN_GROUP * dim);

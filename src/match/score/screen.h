@@ -16,7 +16,7 @@
 
 struct screen;
 
-/* For m probes, dim floats apart. Returns NULL without memory. */
+/* Creates a screen for m probes, dim floats apart. Returns NULL if memory runs out. */
 struct screen *screen_new(const float *probes, size_t m, size_t dim, float bar);
 /* NULL for none. */
 void screen_free(struct screen *screen);

@@ -13,7 +13,7 @@
 #define SCREEN_GROUP 32
 
 struct screen_group {
-	_Alignas(CODE_ALIGN) int16_t start[SCREEN_GROUP]; /* of each probe's sum */
+	_Alignas(CODE_ALIGN) int16_t start[SCREEN_GROUP]; /* each probe's initial sum */
 	/* Elements j and j + dim / 2 of each probe, as a byte of a row's code has them. */
 	int8_t pairs[][SCREEN_GROUP][2];
 };

@@ -70,7 +70,7 @@ static int export_audit_prepare(struct service_call *call)
 	return call_allow(call, request->purpose, NULL);
 }
 
-/* The entries from `first` on that fit into one response. */
+/* Reads the entries from `first` on that fit into one response. */
 static int audit_read_page(struct service_call *call, struct db_txn *txn, uint64_t first,
 			   size_t max, ProtobufCBinaryData **entries, size_t *n)
 {
@@ -148,7 +148,7 @@ static int follow_audit_prepare(struct service_call *call)
 			      : 0;
 }
 
-/* The first entry to return, if no entry is missing before it. */
+/* Finds the first entry to return. Fails if entries before it are missing. */
 static int follow_audit_first(struct service_call *call, struct db_txn *txn, uint64_t *first,
 			      uint64_t *newest)
 {
@@ -175,7 +175,7 @@ static int follow_audit_first(struct service_call *call, struct db_txn *txn, uin
 			  (unsigned long long)oldest, (unsigned long long)*newest);
 }
 
-/* Whether a page has nothing but the entries that followers have left by reading. */
+/* Returns whether a page has only entries that record the reads of followers. */
 static bool follow_audit_is_echo(const struct service_call *call,
 				 const Biomatch__V1__FollowAuditResponse *page)
 {

@@ -19,14 +19,14 @@
 #define QUERY_NAME_MAX     96
 /* A page ends behind the entry that reaches this, far below what clients take at once. */
 #define QUERY_BYTES ((size_t)1 << 20)
-/* One call looks at so many entries and records of the index, and ends early on a slow disk. */
+/* One call reads at most this many entries and index records, and ends early on a slow disk. */
 #define QUERY_LOOKS 50000
 #define QUERY_NS    (500 * CLOCK_NS_PER_MS)
 
 struct query {
 	struct audit_filter filter;
 	Biomatch__V1__QueryAuditResponse *page;
-	size_t max, bytes; /* entries that fit into the page, and the bytes that it has */
+	size_t max, bytes; /* the page's limit of entries, and its bytes so far */
 };
 
 static int query_check_subject(struct service_call *call,

@@ -4,9 +4,9 @@
 
 #include "base/clock.h"
 
-/* Calls that may wait, each with its pictures. Further ones do without the slow part. */
+/* This many calls may wait, each with its pictures. Further calls skip the slow part. */
 #define AFTERWORK_CALLS 64
-/* The longest that a reader of the results waits for it. */
+/* A reader of the results waits at most this long for pending work. */
 #define AFTERWORK_WAIT_NS (2 * CLOCK_NS_PER_SEC)
 
 struct afterwork {

@@ -9,15 +9,15 @@
 
 #include "call.h"
 
-/* afterwork_close also follows a failure. */
+/* Call afterwork_close after a failure, too. */
 int afterwork_open(void (*release)(struct service_call *call),
 		   struct afterwork **out) BM_MUST_CHECK;
-/* No call may be left. NULL for none. */
+/* All calls must have ended. afterwork may be NULL. */
 void afterwork_close(struct afterwork *afterwork);
 
-/* Before the answer leaves: service_await_afterwork waits for this call from here on. */
+/* Call this before the answer is sent. service_await_afterwork then waits for the call. */
 void afterwork_announce(struct service_call *call);
-/* After it: has the work done, and then releases the call. */
+/* Call this after the answer is sent. It queues the work, after which the call is released. */
 void afterwork_submit(struct service_call *call);
 
 #endif

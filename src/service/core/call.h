@@ -19,7 +19,7 @@
 struct call_client {
 	struct service_sink sink;
 	char *uri, *traceparent;
-	char *person, *title, *serial; /* of a personal certificate; else NULL */
+	char *person, *title, *serial; /* from a personal certificate; else NULL */
 	int64_t opened_ns, deadline_ns;
 };
 
@@ -106,8 +106,10 @@ struct service_call {
 	const struct pack *decider; /* of the model that has decided; NULL before */
 	struct rate_sample *sample; /* of a verification, for the error rates */
 
-	/* Follows the answer (afterwork.h); or NULL. Under overload it has no time to read the
-	 * store. */
+	/*
+	 * Runs after the answer (afterwork.h); may be NULL. Under overload, has_time is false and
+	 * it must not read the store.
+	 */
 	void (*afterwork)(struct service_call *call, bool has_time);
 
 	struct call_questions questions;

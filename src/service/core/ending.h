@@ -25,7 +25,7 @@ void call_list(struct service_call *call);
 void call_unlist(struct service_call *call);
 /* Lets go of the call for the service or the transport; the second one frees it. */
 void call_unref(struct service_call *call);
-/* Gives back what an answered call holds, and wipes its secrets. */
+/* Frees the resources of an answered call, and wipes its secrets. */
 void call_release(struct service_call *call);
 
 #endif

@@ -59,8 +59,8 @@ struct feature {
 			   const struct referral *referral, struct bytes face, bool *is_same);
 
 	/*
-	 * A verification: policy allows it; it is decided; its entry is on disk; its answer has
-	 * left. Under overload the last one has no snapshot.
+	 * Hooks of a verification, in order: policy has allowed it, it is decided, its entry is on
+	 * disk, its answer is sent. Under overload the last hook gets no snapshot.
 	 */
 	int (*claim_allowed)(struct service_call *call, const Biomatch__V1__VerifyRequest *request);
 	void (*claim_decided)(struct service_call *call, const struct claim *claim);

@@ -20,8 +20,8 @@ enum rpc_access {
 /* Whether a person acts in an RPC. Its request then has a field `session` (officer.h). */
 enum rpc_officer {
 	OFFICER_NONE,
-	OFFICER_NOTED,  /* if the caller is authenticated as a person */
-	OFFICER_NEEDED, /* the purpose may insist on that */
+	OFFICER_NOTED,  /* recorded if the caller is authenticated as a person */
+	OFFICER_NEEDED, /* the purpose may require an authenticated person */
 };
 
 /* What a streaming RPC does once the stages are passed. Its calls stay until they are ended. */

@@ -1,6 +1,7 @@
 /*
- * Who is in a gallery under two names? Each reference is searched for among those behind it, so
- * that every pair is compared once. One call does as much as fits into a slice of time.
+ * Finds people who are in a gallery under two names. Each reference is searched for among the later
+ * references, so that every pair is compared once. One call does as much as fits into a slice of
+ * time.
  */
 #include <sys/param.h>
 
@@ -17,7 +18,7 @@
 #define DUPLICATES_PAGE 1000
 /* Of one pass: its probes with their codes, and what it finds. */
 #define DUPLICATES_ARENA ((size_t)16 << 20)
-/* A screened pass compares about so many pairs, within these bounds of its references. */
+/* A screened pass compares about this many pairs. The next two limit its number of references. */
 #define DUPLICATES_PASS_PAIRS 1000000000
 #define DUPLICATES_PASS_LEAST 256
 #define DUPLICATES_PASS_MOST  2048
@@ -114,7 +115,7 @@ static int duplicates_keep_result(struct service_call *call,
 	return error;
 }
 
-/* A reference whose pairs no longer fit the page is searched for again with the next one. */
+/* If a reference's pairs do not fit into the page, the next page searches for it again. */
 static int duplicates_keep(struct service_call *call, struct gallery_snapshot *snapshot,
 			   const struct gallery_reference *reference, struct gallery_search *search)
 {
@@ -215,7 +216,7 @@ static int duplicates_search_screened(struct service_call *call, struct gallery_
 	return error;
 }
 
-/* The next references, up to max, which is a multiple of GALLERY_MAX_SEARCHES. */
+/* Loads the next references, up to max, which is a multiple of GALLERY_MAX_SEARCHES. */
 static int duplicates_load(const struct duplicates *all, struct gallery_snapshot *snapshot,
 			   struct arena *arena, struct gallery_reference *out, size_t max,
 			   size_t *n)
@@ -256,7 +257,9 @@ static int duplicates_pass(struct service_call *call, struct gallery_snapshot *s
 	return error;
 }
 
-/* Whether there is time for another pass. Other bulk work may be waiting for this thread. */
+/*
+ * Returns whether there is time for another pass. Other bulk work may be waiting for this thread.
+ */
 static bool duplicates_go_on(const struct service_call *call)
 {
 	const struct duplicates *all = call->state;

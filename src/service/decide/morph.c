@@ -10,8 +10,9 @@
 /* Hits that are looked at; some may be the applicant under other ids. */
 #define MORPH_HITS 16
 /*
- * The hit behind so many others shows whether the remainder lies in a small crowd. The threshold
- * follows this share of its distance from the usual score, which is searched to this depth.
+ * The hit at rank MORPH_CROWD + 1 shows whether many people resemble the remainder. The threshold
+ * moves by MORPH_CROWD_FOLLOWS times that hit's distance from its usual score. The search reaches
+ * MORPH_CROWD_DEPTH below the usual score.
  */
 #define MORPH_CROWD         8
 #define MORPH_CROWD_FOLLOWS 0.5f
@@ -25,8 +26,8 @@ struct morph_pass {
 	struct gallery_info gallery;
 	struct strictness how; /* for the remainder */
 	float matches;         /* the capture matches a subject from this score on */
-	float usual; /* the hit behind MORPH_CROWD others; NAN if that is not calibrated */
-	float names; /* and from this one on so clearly that they are the applicant */
+	float usual;           /* the usual score at rank MORPH_CROWD + 1; NAN if not calibrated */
+	float names;           /* and from this one on so clearly that they are the applicant */
 };
 
 /*

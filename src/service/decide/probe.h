@@ -44,7 +44,7 @@ unsigned probe_attempts(const struct service_call *call);
 
 /* What was seen; NULL when memory is out. */
 Biomatch__V1__ProbeReport *probe_report(struct service_call *call, const struct probe *probe);
-/* The same with size and faces alone. The report may be NULL. */
+/* Returns a report with only the picture's size and faces. `report` may be NULL. */
 Biomatch__V1__ProbeReport *probe_report_faces(struct service_call *call,
 					      const struct face_report *report);
 /* Seals the probe's embedding for the caller. */

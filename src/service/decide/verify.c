@@ -1,3 +1,4 @@
+/* The Verify RPC: compares a probe with the claimed identity (1:1). */
 #include "age.h"
 #include "attempts.h"
 #include "base/clock.h"

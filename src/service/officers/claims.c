@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "service/core/officer.h"
 
-/* By how much the provider's clock may differ from this one. */
+/* The allowed difference between the provider's clock and the local clock. */
 #define CLAIMS_SKEW_S 120
 
 /* Returns the second part of a JWT; NULL if that is no JSON. */

@@ -83,7 +83,7 @@ static int sign_in_prepare(struct service_call *call)
 		       : call_fail(call, BM_EPROVIDER, NULL, "none is configured; set its issuer");
 }
 
-/* Turns an error of OAuth into one of the call. */
+/* Turns an OAuth error into the call's error. */
 static int sign_in_check_answer(struct service_call *call, const json_t *answer)
 {
 	const char *error = provider_text(answer, "error");

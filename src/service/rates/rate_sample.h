@@ -48,10 +48,10 @@ struct rate_sample {
 
 /* The month of a time, UTC. */
 void rate_sample_month(int64_t ms, char out[RATE_SAMPLE_MONTH_LEN + 1]);
-/* Notes a claim that is decided. It is of this month, unless the sample has one. */
+/* Records a decided claim. It counts for the current month, unless the sample names a month. */
 void rate_sample_take(const struct claim *claim, struct rate_sample *trial);
 /*
- * Compares the probe of a claim that was compared with strangers, whose rows may have to be read
+ * If the claim was compared, compares its probe with strangers, too. Their rows may have to be read
  * from disk. A comparison that fails is not counted.
  */
 void rate_sample_meet(struct gallery_snapshot *snapshot, const struct claim *claim,

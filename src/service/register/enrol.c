@@ -1,3 +1,4 @@
+/* The Enrol RPC: checks a face, and adds it to a gallery as an encounter of a subject. */
 #include "application.h"
 #include "base/clock.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
@@ -80,8 +81,10 @@ static int enrol_prepare(struct service_call *call)
 	return 0;
 }
 
-/* Leaves out the search for a known subject, if only the purpose asks for it, and only for new
- * ones. */
+/*
+ * Skips the duplicate search for a known subject, if the request does not ask for the search and
+ * the purpose requires it only for new subjects.
+ */
 static int enrol_spare_known(struct service_call *call)
 {
 	const Biomatch__V1__EnrolRequest *request = (const void *)call->request.message;

@@ -1,3 +1,4 @@
+/* The RPCs that create, describe, list and delete galleries, rotate keys and set rules for ids. */
 #include <inttypes.h>
 
 #include "base/clock.h"
@@ -66,7 +67,7 @@ static Biomatch__V1__Gallery *galleries_to_wire(struct service_call *call,
 	return to->name && to->model && to->created_at ? to : NULL;
 }
 
-/* The same, with how far it is on its way to another key or layout. */
+/* Describes a gallery, with the progress of its move to another key or layout. */
 static int galleries_report(struct service_call *call, struct gallery_snapshot *snapshot,
 			    const struct gallery_info *from, Biomatch__V1__Gallery **out)
 {

@@ -5,7 +5,7 @@
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "service/core/audit_entry.h"
 
-/* Each rewrites some pages, while decisions wait for the writer. */
+/* Each erasure rewrites some pages, while decisions wait for the writer. */
 #define ERASED_AT_ONCE 8
 /* The same where somebody asks for it, and waits. */
 #define ERASED_BY_CALL 64

@@ -28,8 +28,8 @@
 #define IMAGES_MAX ((size_t)1 << 20)
 #define ENTRIES    4000
 /*
- * The search of one part: looks at entries and at the index, and time. With a complete index it
- * needs far less. A caller that may not ask for a further part gets more.
+ * Limits of the search for one part: reads of entries and index records, and time. A complete index
+ * needs far less. A caller that may not ask for a further part gets higher limits.
  */
 #define PART_LOOKS 2000000
 #define PART_NS    (3 * CLOCK_NS_PER_SEC)
@@ -182,7 +182,7 @@ static int export_subject_prepare(struct service_call *call)
 	return error;
 }
 
-/* The approval; neither an endpoint nor a person can approve their own export. */
+/* Finds the approval. Neither an endpoint nor a person can approve their own export. */
 static int approval_find(struct service_call *call, struct db_txn *txn, struct gallery_note *out)
 {
 	const struct wanted wanted = export_wanted(call);
@@ -241,7 +241,7 @@ static int export_add_entry(void *ctx, struct bytes entry)
 	return 0;
 }
 
-/* A client that does not ask for further parts must not take a part of the search for the whole. */
+/* A client that does not ask for further parts must not mistake a partial result for a full one. */
 static int export_add_entries(struct service_call *call, struct db_txn *txn,
 			      Biomatch__V1__SubjectExport *out, uint64_t *next)
 {
@@ -261,7 +261,7 @@ static int export_add_entries(struct service_call *call, struct db_txn *txn,
 	return !error && search.has_paused && !pages ? BM_EAUDITINDEX : error;
 }
 
-/* The subject's names in the audit log, and how much of that log is not here any more. */
+/* Adds the subject's pseudonyms in the audit log, and how much of the log was pruned. */
 static int export_describe_log(struct service_call *call, struct db_txn *txn,
 			       Biomatch__V1__SubjectExport *out)
 {

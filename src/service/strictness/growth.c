@@ -8,7 +8,10 @@
 
 #define GROWTH_MEMORY ((size_t)1 << 20)
 
-/* The most references that a purpose can search; measurement is NULL if the gallery has none. */
+/*
+ * Returns the most references that a purpose can search; measurement is NULL if the gallery has
+ * none.
+ */
 static uint64_t growth_calibrated(const struct policy_purpose *purpose, const struct pack *pack,
 				  const Biomatch__Node__V1__Measurement *measurement)
 {

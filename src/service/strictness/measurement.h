@@ -35,7 +35,7 @@ int measurement_check(struct service_call *call, const Biomatch__Node__V1__Measu
 /* The one that is kept of a gallery, in the arena; NULL for none. */
 int measurement_read(const struct service *service, const struct gallery_info *gallery,
 		     struct arena *arena, Biomatch__Node__V1__Measurement **out) BM_MUST_CHECK;
-/* The same in a transaction. */
+/* Reads a gallery's measurement inside a transaction. */
 int measurement_read_in(const struct gallery_store *store, struct db_txn *txn,
 			const struct gallery_info *gallery, struct arena *arena,
 			Biomatch__Node__V1__Measurement **out) BM_MUST_CHECK;

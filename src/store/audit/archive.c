@@ -10,7 +10,7 @@ struct audit_archiver {
 	FILE *file;
 	struct archive_rows rows;
 	uint64_t first, next;
-	/* As of the last checkpoint. */
+	/* The state at the last checkpoint. */
 	struct audit_receipt head;
 	size_t signed_rows;
 	off_t signed_end;

@@ -12,13 +12,13 @@
 
 #include "audit.h"
 
-/* What a file says of itself. Only audit_archive_verify shows that it is true. */
+/* The summary that an archive stores. It is unchecked until audit_archive_verify has run. */
 struct audit_archive_summary {
 	uint64_t first;
 	struct audit_receipt head;
-	uint64_t blocks; /* of the index */
+	uint64_t blocks; /* the number of index blocks */
 };
-/* Reads the beginning and the end of a file. BM_EINVAL if it is not an archive. */
+/* Reads the beginning and the end of a file. Returns BM_EINVAL if it is not an archive. */
 int audit_archive_describe(const char *path, struct audit_archive_summary *out) BM_MUST_CHECK;
 
 struct audit_archiver;
@@ -27,7 +27,7 @@ int audit_archiver_open(FILE *file, uint64_t first, struct audit_archiver **out)
 void audit_archiver_close(struct audit_archiver *archiver);
 /* Adds the next entry. */
 int audit_archiver_add(struct audit_archiver *archiver, struct bytes packed) BM_MUST_CHECK;
-/* The last checkpoint that was added; its number is 0 if there is none. */
+/* Returns the last checkpoint that was added; its number is 0 if there is none. */
 const struct audit_receipt *audit_archiver_head(const struct audit_archiver *archiver);
 /* Drops the entries after that checkpoint, and writes the index and the summary. */
 int audit_archiver_finish(struct audit_archiver *archiver) BM_MUST_CHECK;

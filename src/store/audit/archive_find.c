@@ -35,7 +35,7 @@ static int find_compare(const struct archive_row *row, const uint8_t *pseudonym)
 	return memcmp(row->pseudonym, pseudonym, sizeof(row->pseudonym));
 }
 
-/* The first block that does not end before the pseudonym. */
+/* Finds the first block that does not end before the pseudonym. */
 static int find_first_block(struct find *f, const uint8_t *pseudonym, uint64_t *out)
 {
 	uint64_t low = 0, high = f->summary.blocks;

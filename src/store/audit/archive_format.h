@@ -23,11 +23,14 @@ struct archive_end {
 	uint8_t checksum[8], first[8], last[8], blocks[8], hash[AUDIT_HASH_LEN];
 };
 
-/* With tag and length. */
+/* These sizes include the field's tag and length. */
 #define BLOCK_FIELD_LEN (3 + sizeof(struct archive_block))
 #define END_FIELD_LEN   (2 + sizeof(struct archive_end))
 
-/* Opens an archive at its first entry, and reads its summary. BM_EINVAL for another file. */
+/*
+ * Opens an archive at its first entry, and reads its summary. Returns BM_EINVAL if the file is not
+ * an archive.
+ */
 int archive_open(const char *path, struct audit_export **file,
 		 struct audit_archive_summary *summary) BM_MUST_CHECK;
 /* Keeps errno. */

@@ -42,7 +42,7 @@
 /* SHA-256, as of entries and of what they name. BM_ENOMEM. */
 int audit_hash(struct bytes data, uint8_t out[AUDIT_HASH_LEN]) BM_MUST_CHECK;
 
-/* The name of a subject in the log, or of one of its encounters; encounter may be NULL. */
+/* Computes the pseudonym of a subject, or of one of its encounters. encounter may be NULL. */
 int audit_pseudonym(const struct keys *keys, const char *gallery, const char *subject,
 		    const char *encounter, uint8_t out[KEYS_PSEUDONYM_LEN]) BM_MUST_CHECK;
 
@@ -71,14 +71,16 @@ int audit_withdraw(struct db_txn *txn, uint64_t first, uint64_t last, int64_t no
 int audit_head(struct db_txn *txn, struct audit_receipt *out) BM_MUST_CHECK;
 /* The oldest entry's number; 0 for an empty log. */
 int audit_first(struct db_txn *txn, uint64_t *out) BM_MUST_CHECK;
-/* The numbers of the oldest and the newest entry; both are 0 for an empty log. */
+/* Returns the numbers of the oldest and the newest entry; both are 0 for an empty log. */
 int audit_range(struct db_txn *txn, uint64_t *first, uint64_t *last) BM_MUST_CHECK;
-/* The last entry that was pruned, and the time of the entry after it; both are 0 for a whole log.
+/*
+ * Returns the last entry that was pruned, and the time of the entry after it; both are 0 for a
+ * whole log.
  */
 int audit_pruned(struct db_txn *txn, uint64_t *last, int64_t *before_ms) BM_MUST_CHECK;
 /*
- * Whether the log continues after an entry that somebody has. BM_EAUDITPRUNED if the next entry was
- * pruned, BM_EAUDITOTHER if the entry does not belong to this log.
+ * Returns 0 if the log continues after the given entry. Returns BM_EAUDITPRUNED if the next entry
+ * was pruned, BM_EAUDITOTHER if the entry does not belong to this log.
  */
 int audit_continues(struct db_txn *txn, const struct audit_receipt *after) BM_MUST_CHECK;
 /*
@@ -87,24 +89,26 @@ int audit_continues(struct db_txn *txn, const struct audit_receipt *after) BM_MU
  */
 int audit_prune(struct db_txn *txn, const struct audit_receipt *checkpoint, uint64_t max,
 		uint64_t *pruned, uint64_t *left) BM_MUST_CHECK;
-/* Whether a pruning has paused at this entry, so that the log may begin with it and not a
- * checkpoint. */
+/*
+ * Returns whether a pruning has paused at this entry, so that the log may begin with it and not a
+ * checkpoint.
+ */
 bool audit_is_being_pruned(struct db_txn *txn, uint64_t first);
 /* The packed entry of this number; false when there is none. */
 bool audit_get(struct db_txn *txn, uint64_t sequence, struct bytes *entry);
 /*
- * Lets the kernel read the entries that were probably stored after this one. A long walk calls it
- * once in so many entries.
+ * Prefetches the entries that probably follow this one in the file. A long scan calls it once every
+ * AUDIT_READ_AHEAD entries.
  */
 #define AUDIT_READ_AHEAD 256
 void audit_read_ahead(struct bytes packed);
 
-/* What queries ask of an entry. The texts point into the packed entry. */
+/* The fields of an entry that queries filter by. The texts point into the packed entry. */
 struct audit_facts {
 	int64_t time_ms; /* 0 if the entry has no time */
 	struct bytes previous, endpoint, operation, outcome;
 };
-/* Reads them without unpacking the entry. BM_EAUDIT for bytes that are not an entry. */
+/* Reads those fields without unpacking the entry. Returns BM_EAUDIT if the entry is malformed. */
 int audit_read_facts(struct bytes packed, struct audit_facts *out) BM_MUST_CHECK;
 
 /* Whose signatures count. */

@@ -27,7 +27,9 @@ bool entry_is_signed_by(struct bytes packed, const struct audit_trust *trust);
  */
 int entry_each_pseudonym(struct bytes packed, int (*take)(void *ctx, const uint8_t *pseudonym),
 			 void *ctx) BM_MUST_CHECK;
-/* "Verify" of "biomatch.v1.MatchingService/Verify". An event such as "retention" is its own name.
+/*
+ * Returns "Verify" for "biomatch.v1.MatchingService/Verify". An event such as "retention" is
+ * returned unchanged.
  */
 struct bytes entry_method(struct bytes operation);
 

@@ -25,8 +25,8 @@ enum { WIRE_VARINT = 0, WIRE_FIXED64 = 1, WIRE_BYTES = 2, WIRE_FIXED32 = 5 };
 
 struct facts_field {
 	uint64_t number;
-	uint64_t integer;   /* of a varint, else 0 */
-	struct bytes bytes; /* of a field with a length, else empty */
+	uint64_t integer;   /* the value of a varint, else 0 */
+	struct bytes bytes; /* the value of a length-delimited field, else empty */
 };
 
 static bool facts_varint(struct bytes *rest, uint64_t *out)
@@ -43,7 +43,7 @@ static bool facts_varint(struct bytes *rest, uint64_t *out)
 	return false;
 }
 
-/* Removes the next field from the bytes; false if they do not begin with one. */
+/* Removes the next field from the bytes. Returns false if they do not begin with one. */
 static bool facts_next(struct bytes *rest, struct facts_field *out)
 {
 	uint64_t tag, len;

@@ -12,7 +12,7 @@
 struct index_step {
 	struct db_txn *txn;
 	struct stretch_progress progress;
-	uint64_t first, last; /* of the log */
+	uint64_t first, last; /* the log's oldest and newest entry */
 	struct postings postings;
 };
 
@@ -99,7 +99,7 @@ static int index_take_posting(void *ctx, uint64_t posting)
 	return postings_add(postings, merged);
 }
 
-/* The times of all parts of a stretch, and the sum of their postings. */
+/* Computes the time range of all parts of a stretch, and the sum of their postings. */
 static int index_sum_parts(struct index_step *step, struct stretch stretch,
 			   struct stretch_summary *out)
 {

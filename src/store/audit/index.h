@@ -21,7 +21,7 @@
 /* Builds or deletes a part of the index, in a few milliseconds. *changed is false if nothing is
  * due. */
 int audit_index_step(struct db_txn *txn, bool *changed) BM_MUST_CHECK;
-/* The entries that are not indexed yet. */
+/* Counts the entries that are not indexed yet. */
 int audit_index_backlog(struct db_txn *txn, uint64_t *out) BM_MUST_CHECK;
 
 struct audit_index_shape {
@@ -38,7 +38,7 @@ int audit_index_begin(struct db_txn *txn, const struct audit_index_shape *shape)
 struct audit_index_check {
 	uint64_t next;        /* the stretch of the lowest level that is checked next */
 	uint64_t first, last; /* after BM_EAUDIT: the entries whose index is wrong */
-	/* For each level: what the parts that were checked expect of their stretch. */
+	/* For each level: the sums that a stretch must have, computed from its checked parts. */
 	struct audit_index_sum {
 		uint64_t stretch, parts, sum;
 		int64_t min_ms, max_ms;
@@ -48,7 +48,8 @@ struct audit_index_check {
  * Checks the stretches that end at or before entry `last` and were not checked yet. Call it while
  * walking along the log, so that it reads entries that are in memory. Each call may have another
  * transaction, and the log may grow or be pruned in between. The index is read once, in order.
- * BM_EAUDIT if the index of a stretch is wrong; a further call continues after that stretch.
+ * Returns BM_EAUDIT if the index of a stretch is wrong; a further call continues after that
+ * stretch.
  */
 int audit_index_check(struct db_txn *txn, struct audit_index_check *check,
 		      uint64_t last) BM_MUST_CHECK;

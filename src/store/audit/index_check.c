@@ -7,7 +7,7 @@
 
 #include "stretch.h"
 
-/* What the stored postings of a stretch add up to. */
+/* The sums over the stored postings of a stretch. */
 struct check_sums {
 	uint64_t n, last;
 	uint64_t own;
@@ -59,7 +59,7 @@ static void check_expect_part(struct audit_index_sum *above, uint64_t number, ui
 	above->max_ms = part->max_ms > above->max_ms ? part->max_ms : above->max_ms;
 }
 
-/* BM_ECORRUPT if the stretch is wrong. */
+/* Returns BM_ECORRUPT if the stretch is wrong. */
 static int check_stretch(struct db_txn *txn, const struct audit_index_shape *shape,
 			 struct stretch stretch, struct audit_index_check *check)
 {
@@ -86,7 +86,7 @@ static int check_stretch(struct db_txn *txn, const struct audit_index_shape *sha
 	return 0;
 }
 
-/* The stretches of all levels that end with this entry, if they are built and whole. */
+/* Checks the stretches of all levels that end with this entry, if they are built and complete. */
 static int check_ending_at(struct db_txn *txn, const struct stretch_progress *progress,
 			   uint64_t first, uint64_t end, struct audit_index_check *check)
 {

@@ -1,3 +1,4 @@
+/* The audit log in the store: appends, reads, signs and prunes its chain of entries. */
 #include <openssl/rand.h>
 #include <stdlib.h>
 
@@ -267,7 +268,7 @@ static int find_checkpoint(struct db_txn *txn, const struct audit_receipt *wante
 	return is_signed && !memcmp(hash, wanted->hash, sizeof(hash)) ? 0 : BM_EINVAL;
 }
 
-/* In DB_META between two calls of one pruning: the number of the oldest entry. */
+/* Returns the DB_META key that holds the oldest entry's number between two calls of one pruning. */
 static struct bytes pruning_key(void)
 {
 	return bytes_of_text("audit-pruning");

@@ -9,7 +9,7 @@
 /* A condition with more different values is not looked up; the entries are still compared with it.
  */
 #define SEARCH_MAX_TERMS 32
-/* After so many entries in a row the search is in a part of the log that has no index yet. */
+/* After this many entries in a row the search is in a part of the log that has no index yet. */
 #define SEARCH_LONG_RUN (4 * AUDIT_INDEX_STRETCH)
 
 struct search_terms {
@@ -22,7 +22,7 @@ struct searcher {
 	struct audit_search *search;
 	struct audit_index_shape shape;
 	struct search_terms terms[TERM_KINDS];
-	uint64_t oldest, newest; /* of the log */
+	uint64_t oldest, newest; /* the log's range of entries */
 	uint64_t began;          /* the first value of search->next */
 	uint64_t run;            /* entries that were read since the index was last used */
 };
@@ -98,7 +98,7 @@ static bool search_facts_match(const struct audit_filter *filter, const struct a
 		 !strncasecmp(filter->endpoint, (const char *)endpoint.data, endpoint.len)));
 }
 
-/* Counts a look; AUDIT_PAGE_FULL if the search has to pause before it. */
+/* Counts one read. Returns AUDIT_PAGE_FULL if the search has to pause before it. */
 static int search_look(struct searcher *s)
 {
 	struct audit_search *search = s->search;
@@ -171,7 +171,7 @@ static bool search_has_parts(const struct search_parts *parts)
 	return memchr(parts->has, 1, sizeof(parts->has));
 }
 
-/* The parts of a stretch that may have entries that match: all, if it has no index. */
+/* Finds the parts of a stretch that may have matching entries: all parts if it has no index. */
 static int search_find_parts(struct searcher *s, struct stretch stretch, struct search_parts *parts)
 {
 	const struct audit_filter *filter = s->search->filter;

@@ -17,10 +17,10 @@ struct audit_filter {
 	char *const *operations; /* with or without their service */
 	char *const *outcomes;
 	size_t n_pseudonyms, n_operations, n_outcomes;
-	const char *endpoint; /* in any case */
+	const char *endpoint; /* compared without regard to case */
 };
 
-/* What take returns if it has no room for the entry. The search ends before that entry. */
+/* take returns this if it has no room for the entry. The search ends before that entry. */
 #define AUDIT_PAGE_FULL 1
 
 struct audit_search {
@@ -30,8 +30,10 @@ struct audit_search {
 	/* The first entry to look at, 0 for the oldest. Afterwards: where to continue, 0 at the
 	 * end. */
 	uint64_t next;
-	/* The search pauses after so many looks at an entry or the index, or at this monotonic
-	 * time. */
+	/*
+	 * The search pauses after this many reads of entries or the index, or at this monotonic
+	 * time.
+	 */
 	uint64_t max_looks;
 	int64_t until_ns;
 	/* Results. */

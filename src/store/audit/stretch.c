@@ -4,9 +4,9 @@
 
 #include "entry.h"
 
-/* With its checksum and LMDB's header, a record of so many postings fills a page of 4 KiB. */
+/* With its checksum and LMDB's header, a record of this many postings fills a page of 4 KiB. */
 #define RECORD_POSTINGS 509
-/* Longer texts have the term of their beginning. */
+/* Only this many bytes of a text are hashed into its term. */
 #define TERM_MAX 255
 
 /* The first byte of a key. Summaries and postings add their level. */

@@ -15,7 +15,7 @@
 #define POSTING_PART  ((uint64_t)STRETCH_PARTS - 1)
 
 enum term_kind { TERM_PSEUDONYM, TERM_OPERATION, TERM_OUTCOME, TERM_ENDPOINT, TERM_KINDS };
-/* The term of a value, as a posting of part 0. */
+/* Returns the term of a value, as a posting of part 0. */
 uint64_t stretch_term(enum term_kind kind, struct bytes value);
 
 struct stretch {
@@ -29,26 +29,29 @@ struct stretch_progress {
 	struct audit_index_shape shape;
 	struct stretch_level {
 		uint64_t next;     /* the stretch that is built next */
-		uint64_t steps;    /* that were taken for it */
-		uint64_t postings; /* that these have written */
+		uint64_t steps;    /* the steps taken for that stretch so far */
+		uint64_t postings; /* the postings that those steps have written */
 	} levels[AUDIT_INDEX_LEVELS];
 };
-/* A store without the record has the usual shape and no progress. BM_ECORRUPT. */
+/*
+ * A store without the record has the usual shape and no progress. Returns BM_ECORRUPT if the record
+ * is damaged.
+ */
 int stretch_read_progress(struct db_txn *txn, struct stretch_progress *out) BM_MUST_CHECK;
 void stretch_write_progress(struct db_txn *txn, struct stretch_progress *progress);
 
-/* The entries in a stretch of a level, and in a part of it. */
+/* These return the number of entries in a stretch of a level, and in one of its parts. */
 uint64_t stretch_span(const struct audit_index_shape *shape, unsigned level);
 uint64_t stretch_part_span(const struct audit_index_shape *shape, unsigned level);
-/* The first stretch of a level that has lost no entry, if the log begins with this one. */
+/* Returns a level's first stretch that has lost no entry, if the log begins with entry `first`. */
 uint64_t stretch_first_whole(const struct audit_index_shape *shape, unsigned level, uint64_t first);
 
 struct stretch_summary {
 	uint64_t checksum;
 	uint64_t postings;
-	int64_t min_ms, max_ms; /* of its entries; a clock may have been set back */
+	int64_t min_ms, max_ms; /* the entries' time range; a clock may have been set back */
 };
-/* False if the stretch has no summary, or a damaged one. */
+/* Returns false if the stretch has no summary, or a damaged one. */
 bool stretch_read_summary(struct db_txn *txn, struct stretch stretch, struct stretch_summary *out);
 void stretch_write_summary(struct db_txn *txn, struct stretch stretch,
 			   struct stretch_summary *summary);
@@ -59,19 +62,22 @@ struct postings {
 	size_t n, room;
 };
 int postings_add(struct postings *postings, uint64_t posting) BM_MUST_CHECK;
-/* Sorts them, and drops repetitions. */
+/* Sorts the postings, and removes duplicates. */
 void postings_sort(struct postings *postings);
 
 /*
- * The sorted postings and the summary of a stretch of the lowest level, from its entries. A missing
- * or damaged entry adds the terms that can be read: the check of the chain reports it.
+ * Computes the sorted postings and the summary of a stretch of the lowest level, from its entries.
+ * A missing or damaged entry adds the terms that can be read: the check of the chain reports it.
  */
 int stretch_from_entries(struct db_txn *txn, const struct audit_index_shape *shape, uint64_t number,
 			 struct postings *postings, struct stretch_summary *summary) BM_MUST_CHECK;
 /* Adds sorted postings after those that the stretch has. */
 void stretch_write_postings(struct db_txn *txn, struct stretch stretch,
 			    const struct postings *postings);
-/* Calls take for the postings from `low` to `high`, in order. BM_ECORRUPT for a damaged record. */
+/*
+ * Calls take for the postings from `low` to `high`, in order. Returns BM_ECORRUPT for a damaged
+ * record.
+ */
 int stretch_each_posting(struct db_txn *txn, struct stretch stretch, uint64_t low, uint64_t high,
 			 int (*take)(void *ctx, uint64_t posting), void *ctx) BM_MUST_CHECK;
 /* Deletes records of the stretches before this one, at most max; returns how many. */

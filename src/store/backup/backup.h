@@ -18,19 +18,19 @@
 #include "store/keys/keys.h"
 
 #define BACKUP_MESSAGE_LEN 512
-/* The links of a chain after its whole backup. A restore has them all open. */
+/* The maximum number of incremental backups in a chain. A restore opens them all at once. */
 #define BACKUP_MOST_LINKS 400
 
 /* The index that a former backup left. */
 struct backup_index;
 
 /*
- * Takes the descriptor. BM_EBACKUP, with the cause in *why, if no link for this recipient can
- * follow from the index.
+ * Takes ownership of fd. Returns BM_EBACKUP, with the cause in *why, if no incremental backup for
+ * this recipient can build on the index.
  */
 int backup_index_open(int fd, const struct keys *keys, const struct envelope_key *recipient,
 		      struct backup_index **out, const char **why) BM_MUST_CHECK;
-/* The file name of the backup that left it. */
+/* Returns the file name of the backup that wrote the index. */
 const char *backup_index_name(const struct backup_index *index);
 void backup_index_close(struct backup_index *index);
 
@@ -40,13 +40,16 @@ struct backup_plan {
 	void *ctx;
 	struct backup_index *former; /* NULL for a whole backup */
 
-	/* If a link may follow this backup; otherwise keys is NULL. */
+	/* Set these if an incremental backup may follow this one. Otherwise keys is NULL. */
 	const struct keys *keys;
 	int index_fd;     /* gets the new index */
-	const char *name; /* of the backup's file, without a directory */
+	const char *name; /* the backup's file name, without a directory */
 };
 
-/* Writes a backup of a snapshot (db_snapshot_open). BM_EBACKUP if the former index is damaged. */
+/*
+ * Writes a backup of a snapshot (db_snapshot_open). Returns BM_EBACKUP if the former index is
+ * damaged.
+ */
 int backup_write(struct db *snapshot, const struct backup_plan *plan) BM_MUST_CHECK;
 
 /* A backup that is being restored, with the links before it. */
@@ -58,7 +61,7 @@ struct backup_chain;
  */
 int backup_chain_open(const char *file, const struct envelope_key *key,
 		      char message[BACKUP_MESSAGE_LEN], struct backup_chain **out) BM_MUST_CHECK;
-/* True for a backup of 1.0.0 or earlier, which is a copy of the data file. */
+/* Returns true for a backup of 1.0.0 or earlier, which is a copy of the data file. */
 bool backup_chain_is_data_file(const struct backup_chain *chain);
 int backup_chain_copy_data_file(struct backup_chain *chain, int fd) BM_MUST_CHECK;
 /* Fills an empty store from any other backup. After an error, throw the store away. */
@@ -66,12 +69,12 @@ int backup_chain_restore(struct backup_chain *chain, struct db *db) BM_MUST_CHEC
 void backup_chain_close(struct backup_chain *chain);
 
 /*
- * How the backups of a store went. Two small files in its directory say so, since the program that
- * makes a backup cannot write to the store.
+ * The outcome of a store's backups. Two small files in its directory record it, since the program
+ * that makes a backup cannot write to the store.
  */
 struct backup_status {
-	int64_t good_ms; /* when the last good one ended; 0 if there was none */
-	bool failed;     /* a later one has failed or was killed */
+	int64_t good_ms; /* when the last good backup ended; 0 if there was none */
+	bool failed;     /* a later backup has failed or was killed */
 };
 
 /* Returns a descriptor for backup_status_end. Failures to write the files are logged. */

@@ -1,6 +1,6 @@
 /*
- * Bytes, numbers and keys in a stream of chunks. The first error sticks, and what is read after it
- * is zero.
+ * Encodes and decodes bytes, numbers and keys in a stream of chunks. The first error is kept, and
+ * all later reads return zero.
  */
 #ifndef STORE_BACKUP_CODEC_H
 #define STORE_BACKUP_CODEC_H
@@ -22,7 +22,7 @@ void encode_bytes(struct encoder *out, const void *data, size_t len);
 void encode_number(struct encoder *out, uint64_t number);
 /* Writes the first len bytes of a key. */
 void encode_key(struct encoder *out, const struct full_key *key, size_t len);
-/* Passes on the rest, and returns the first error. */
+/* Flushes the buffer, and returns the first error. */
 int encode_end(struct encoder *out) BM_MUST_CHECK;
 
 struct decoder {
@@ -30,7 +30,7 @@ struct decoder {
 	void *ctx;
 	int error; /* BM_EBACKUP if the stream ends early or is invalid */
 	struct bytes left;
-	struct full_key key; /* the last one */
+	struct full_key key; /* the key that was read last */
 };
 
 void decode_bytes(struct decoder *in, void *data, size_t len);

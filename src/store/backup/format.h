@@ -25,14 +25,14 @@
 #define LINK_MAGIC  "biomatch-link-1\n"
 #define LINK_ID_LEN 16
 #define PIECE_LEN   256
-/* A table's name and LMDB's longest key. */
+/* Room for a table's name and LMDB's longest key. */
 #define RECORD_KEY_MAX   576
 #define RECORD_VALUE_MAX ((size_t)1 << 28)
 
 enum step { STEP_END, STEP_KEEP, STEP_DROP, STEP_PUT, STEP_PATCH };
 enum run_kind { RUN_BYTES, RUN_ZEROS, RUN_FORMER, RUN_KINDS = 4 };
 
-/* Which backup this is. The ids are random. */
+/* Identifies a backup within its chain. The ids are random. */
 struct link_place {
 	uint8_t chain[LINK_ID_LEN], id[LINK_ID_LEN];
 	uint64_t number; /* 0 for a whole backup */

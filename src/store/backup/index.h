@@ -14,7 +14,7 @@
 struct index_head {
 	struct link_place place;
 	uint64_t recipient; /* envelope_key_sum */
-	uint64_t seed;      /* of the checksums; secret, so that nobody can make two agree */
+	uint64_t seed;      /* seeds the checksums; secret, so nobody can craft a collision */
 };
 
 struct index_file {
@@ -31,14 +31,14 @@ struct backup_index {
 	struct index_head head;
 	struct index_file file;
 	struct decoder in;  /* its key is that of the next entry */
-	struct buffer sums; /* of the entry that was read last */
+	struct buffer sums; /* the checksums of the entry that was read last */
 	size_t pieces;
 	uint8_t chunk[CODEC_CHUNK];
 };
 
 /*
- * Reads the next entry, unless its record sorts after the key. The last entry that is read this
- * way is the only one that can be of that key.
+ * Reads the next entry, unless its record sorts after the key. The last entry that is read this way
+ * is the only one that can belong to that key.
  */
 bool index_advance(struct backup_index *index, const struct full_key *key);
 

@@ -30,7 +30,9 @@ int link_reader_open(const char *path, const struct envelope_key *key,
 		     struct link **out) BM_MUST_CHECK;
 /* Closes the former links, too. */
 void link_reader_close(struct link *link);
-/* Reads the next record. False at the end, or after an error in this link or a former one. */
+/*
+ * Reads the next record. Returns false at the end, or after an error in this link or a former one.
+ */
 bool link_reader_next(struct link *link);
 
 #endif

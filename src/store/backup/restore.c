@@ -33,7 +33,7 @@ static int chain_path(const struct backup_chain *chain, const char *name, char o
 	return snprintf(out, PATH_MAX, "%s%s", chain->dir, name) < PATH_MAX ? 0 : BM_EIO;
 }
 
-/* Returns NULL if a link is the one that another follows, and otherwise what it is. */
+/* Returns NULL if `later` directly follows `link`, and otherwise describes the mismatch. */
 static const char *chain_mismatch(const struct link *link, const struct link *later)
 {
 	const struct link_place *is = &link->head.own, *wanted = &later->head.former;
@@ -60,7 +60,7 @@ static bool chain_try(const struct backup_chain *chain, const char *name, struct
 	return later->former;
 }
 
-/* Looks for a former link under every name: it may have been renamed on its way here. */
+/* Looks for the previous link in all files of the directory, because it may have been renamed. */
 static bool chain_search(const struct backup_chain *chain, struct link *later)
 {
 	DIR *dir = opendir(*chain->dir ? chain->dir : ".");
@@ -153,7 +153,7 @@ int backup_chain_copy_data_file(struct backup_chain *chain, int fd)
 	return error;
 }
 
-/* An error makes every later link fail, too. So the earliest link with one is at fault. */
+/* An error makes every later link fail, too. So the earliest failed link is at fault. */
 static int chain_find_fault(const struct backup_chain *chain)
 {
 	const struct link *faulty = NULL;
@@ -163,7 +163,7 @@ static int chain_find_fault(const struct backup_chain *chain)
 	return faulty ? chain_fail(chain, faulty->in.error, faulty->path) : 0;
 }
 
-/* *table is that of the record before. Returns the key in the table. */
+/* Splits a full key into table and key. On entry, *table is the previous record's table. */
 static int chain_split_key(const struct full_key *key, enum db_table *table, struct bytes *out)
 {
 	const size_t prefix = strnlen((const char *)key->data, key->len) + 1;

@@ -55,7 +55,7 @@ struct backup_status backup_status_read(const char *dir)
 	int fd = open(status_path(dir, BEGUN_FILE, path), O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
 
 	if (fd >= 0) {
-		/* One that has just succeeded has removed the file. */
+		/* A backup that has just succeeded has removed the file. */
 		status.failed = !flock(fd, LOCK_EX | LOCK_NB) && !access(path, F_OK);
 		close(fd);
 	}

@@ -1,4 +1,4 @@
-/* Writes a backup: one walk through the store, beside one through the former index. */
+/* Writes a backup by scanning the store and the previous index side by side. */
 #include <openssl/rand.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,7 +12,7 @@ struct link_writer {
 	struct index_writer index;
 	uint64_t sum;
 
-	/* The record at hand. */
+	/* The current record. */
 	struct full_key key;
 	struct bytes value;
 	struct buffer sums;
@@ -101,7 +101,7 @@ static void link_put_record(struct link_writer *w, enum step step)
 	}
 }
 
-/* A candidate that shares no piece with the record may be that of a later one, and waits. */
+/* A candidate that shares no piece with the record is kept: it may belong to a later record. */
 static void link_compare(struct link_writer *w)
 {
 	struct backup_index *former = w->plan->former;

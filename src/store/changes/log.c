@@ -1,3 +1,4 @@
+/* The change log in the store: appends, reads, erases and prunes changes. */
 #include <limits.h>
 #include <openssl/rand.h>
 

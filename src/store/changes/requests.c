@@ -320,7 +320,7 @@ static uint64_t requests_key_sum(struct bytes key)
 	return bytes_checksum(key.data, key.len);
 }
 
-/* Subtracts the keys of the order of age from *ages, and adds those that it names to *owners. */
+/* Subtracts the age index's keys from *ages, and adds the owner keys that it names to *owners. */
 static void requests_sum_ages(struct db_txn *txn, uint64_t *ages, uint64_t *owners)
 {
 	uint8_t key[OWNER_KEY_LEN];
@@ -340,8 +340,8 @@ static void requests_sum_ages(struct db_txn *txn, uint64_t *ages, uint64_t *owne
 }
 
 /*
- * A request and its places in the orders stand for each other. Each table is read in its own order,
- * and the checksums of the keys that one names and the next one has must cancel.
+ * Checks that requests and their index entries match. Each table is read in its own order. The
+ * checksums of the keys that one table refers to must cancel those that the next table has.
  */
 int requests_check(struct db_txn *txn, uint64_t *faults)
 {

@@ -529,7 +529,7 @@ int db_scrub(struct db *db, bool *more)
 	rc = env_list_readers(db->env, &readers);
 	if (!rc && db->scrub)
 		rc = scrub_step(db->scrub, readers.oldest, more);
-	/* It stays wanted while a reader may still see what was erased. */
+	/* The scrub stays wanted while a reader may still see erased data. */
 	atomic_store(&db->scrub_wanted, rc || *more || readers.oldest < atomic_load(&db->erased));
 	db_abort(&txn);
 	return rc ? scrub_failed(db, rc) : 0;

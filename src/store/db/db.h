@@ -93,9 +93,9 @@ void db_close(struct db *db);
  * look-up costs a page, so walk each table in its own order. Close *out before live.
  */
 int db_snapshot_open(struct db *live, struct db **out) BM_MUST_CHECK;
-/* The directory that the store was opened in. */
+/* Returns the directory that the store was opened in. */
 const char *db_path(const struct db *db);
-/* The name of a table in the file. */
+/* Returns the name of a table in the file. */
 const char *db_table_name(enum db_table table);
 
 /*
@@ -162,11 +162,14 @@ int db_scrub(struct db *db, bool *more) BM_MUST_CHECK;
 /* To be called inside the transaction that deletes what must not remain. DB_NO_SCRUB ignores it. */
 void db_want_scrub(struct db *db);
 /*
- * The same for the transaction that prunes the audit log. The pages of that log hold nothing that
- * an erasure removes, so only this call has them overwritten. Erasures go first.
+ * Like db_want_scrub, for the transaction that prunes the audit log. That log's pages hold no
+ * erasable data, so they are overwritten only after this call. Erasures go first.
  */
 void db_want_full_scrub(struct db *db);
-/* Before the last steps: they finish every erasure, and leave a long backlog to the next start. */
+/*
+ * Call this before the last scrub steps. They then finish every erasure, but leave a long backlog
+ * to the next start.
+ */
 void db_end_scrub(struct db *db);
 bool db_wants_scrub(const struct db *db);
 /* A transaction inside a write transaction: undone alone, committed into it. */
@@ -189,13 +192,13 @@ bool db_get(struct db_txn *txn, enum db_table table, struct bytes key, struct by
 bool db_is_resident(struct bytes part);
 void db_prefetch(struct bytes part);
 /*
- * In a snapshot, prefetches a value and, if the last ones followed each other in the file, what is
- * behind it. db_get does so itself, and a cursor for short values.
+ * In a snapshot, prefetches a value. If the last reads were sequential, it also prefetches the
+ * following pages. db_get calls it, and so does a cursor for short values.
  */
 void db_read_ahead(struct db_txn *txn, struct bytes value);
 /* Adds or replaces. */
 void db_put(struct db_txn *txn, enum db_table table, struct bytes key, struct bytes value);
-/* The same for keys that come in ascending order; it leaves full pages. */
+/* Like db_put, for keys that come in ascending order. It fills pages completely. */
 void db_put_ascending(struct db_txn *txn, enum db_table table, struct bytes key,
 		      struct bytes value);
 /* Adds or replaces a value of len bytes that the caller fills in place; NULL on error. */

@@ -31,14 +31,13 @@ struct db {
 	size_t outlasted;     /* the writer's: the last reader that it has waited for in vain */
 	struct db_room room;  /* as last measured */
 
-	/* Of a snapshot: the store that it shows, and the one transaction that all its readers
-	 * share. */
+	/* Snapshots only: the live store, and the one transaction that all readers share. */
 	struct db *live;
 	struct keeper *keeper;
 	MDB_txn *frozen;
 	struct {
 		uintptr_t start, end, fetched;
-	} run; /* of values that were read one after the other, and follow each other in the file */
+	} run; /* the range of the file that was last read sequentially */
 };
 
 /* A table that came with a later version than the store that is only read. */

@@ -18,7 +18,7 @@
 /* LMDB's table of free pages: transaction -> count, page numbers. */
 #define FREE_TABLE 0
 #define STEP_NS    2000000
-/* The map moves to the file in parts. Each is a mapping, of which Linux allows 65,530. */
+/* The map spills to the file in parts. Each part is a mapping, and Linux allows 65,530 of them. */
 #define MOST_PARTS       8192
 #define LEAST_PART_PAGES 256
 #define MEMORY_SHARE     32
@@ -118,7 +118,7 @@ static int keeper_copy(struct keeper *k, size_t page)
 	return ++k->all_copies > k->most_copies ? keeper_spill(k) : 0;
 }
 
-/* Makes the pages safe that the transactions from `first` on have freed. */
+/* Protects the pages that were freed by transaction `first` or a later one. */
 static int keeper_secure(struct keeper *k, MDB_cursor *cursor, size_t first, bool copy)
 {
 	MDB_val key = {sizeof(first), &first}, list;

@@ -10,7 +10,7 @@ static uint64_t page_set_bit(size_t number)
 	return UINT64_C(1) << number % BITS;
 }
 
-/* The bits of a word from this number on. */
+/* Returns a mask of a word's bits from this number on. */
 static uint64_t page_set_from(size_t number)
 {
 	return UINT64_MAX << number % BITS;
@@ -70,7 +70,7 @@ void page_set_remove(struct page_set *set, size_t page)
 		page_set_store(set, page / BITS, set->words[page / BITS] & ~page_set_bit(page));
 }
 
-/* The lowest word from `from` on that is not zero, or PAGE_NONE. */
+/* Returns the lowest word from `from` on that is not zero, or PAGE_NONE. */
 static size_t page_set_next_word(const struct page_set *set, size_t from)
 {
 	uint64_t mask = page_set_from(from);

@@ -26,9 +26,11 @@ void page_set_deinit(struct page_set *set);
 bool page_set_has(const struct page_set *set, size_t page);
 void page_set_add(struct page_set *set, size_t page);
 void page_set_remove(struct page_set *set, size_t page);
-/* The lowest page from `from` on that is not in `except`, which may be NULL; or PAGE_NONE. */
+/*
+ * Returns the lowest page from `from` on that is not in `except`, which may be NULL; or PAGE_NONE.
+ */
 size_t page_set_next(const struct page_set *set, const struct page_set *except, size_t from);
-/* Empties the set into another one, or into none. */
+/* Moves all pages to the set `to`, or discards them if that is NULL. */
 void page_set_move(struct page_set *set, struct page_set *to);
 
 #endif

@@ -11,7 +11,7 @@
 #define FREE_TABLE 0
 
 #define MOST_RESERVED ((uint64_t)1 << 30)
-/* Free pages are counted up to twice that, so that a long free list costs a commit nothing more. */
+/* Free pages are counted up to twice MOST_RESERVED, so a long free list does not slow a commit. */
 #define MOST_COUNTED (2 * MOST_RESERVED / 4096)
 /* More than one commit of decisions adds to the file. */
 #define MOST_LAST ((uint64_t)4 << 20)

@@ -13,16 +13,16 @@
 #define STEP_PAGES 256
 /* A step also clears as many pages as a pruning has just freed, up to this many. */
 #define PACE_PAGES 2048
-/* A stop waits for so many pages of the sweep. */
+/* A shutdown waits for at most this many pages of the sweep. */
 #define END_PAGES 8192
 /*
  * LMDB writes pages before the commit once a transaction has 131,072 of them. It may then give some
  * back without listing them as freed by that transaction.
  */
 #define SPILL_PAGES 65536
-/* After a commit, so many of LMDB's buffers are zeroed at most. */
+/* After a commit, this many of LMDB's buffers are zeroed at most. */
 #define BUFFERS_MAX 128
-/* What a function that takes free pages returns once it has all that it looks for. */
+/* A scrub_taker returns this once it has found all the pages that it looks for. */
 #define TAKEN_ALL MDB_NOTFOUND
 
 /* Measures the file, and makes room for its pages in the sets. */
@@ -43,7 +43,7 @@ static int scrub_measure(struct scrub *s, MDB_envinfo *info)
 		rc = page_set_reserve(&s->sets[i], pages);
 	if (rc)
 		return rc;
-	/* Behind the last page is what a transaction wrote that was undone. */
+	/* Pages after the last one in use hold data of an aborted transaction. */
 	for (size_t page = s->pages > info->me_last_pgno ? s->pages : info->me_last_pgno + 1;
 	     page < pages; page++)
 		page_set_add(&s->sets[SET_SWEEP], page);
@@ -71,8 +71,8 @@ static int scrub_each_listed(struct scrub *s, MDB_val list, scrub_taker *take, v
 }
 
 /*
- * The pages that are free since transaction `first` or a later one, the newest first. LMDB shows
- * its free list to read transactions alone; this one is of the state after the last write.
+ * Calls take for the pages freed by transaction `first` or later, newest first. LMDB shows its free
+ * list only to read transactions, so this uses one that sees the last commit.
  */
 static int scrub_each_free(struct scrub *s, size_t first, scrub_taker *take, void *ctx)
 {
@@ -159,8 +159,8 @@ static int scrub_sort_freed(struct scrub *s, size_t txn)
 }
 
 /*
- * A freed page that the state before did not use was taken and given back in between, by nested
- * transactions, and was written all the same. Nobody has ever seen it.
+ * Clears the pages that nested transactions allocated and freed again within one commit. LMDB has
+ * written them, although no reader has ever seen them.
  */
 static int scrub_clear_given_back(struct scrub *s)
 {
@@ -224,7 +224,7 @@ static int scrub_follow_commit(struct scrub *s, size_t txn)
 
 void scrub_expect_commit(struct scrub *s)
 {
-	/* If even that fails, the file's time of modification still gives the note away. */
+	/* If this fails too, the file's modification time still shows that the note is stale. */
 	(void)scrub_note_withdraw(s, false);
 }
 
@@ -262,7 +262,7 @@ static int scrub_sync(struct scrub *s)
 	return 0;
 }
 
-/* Beside a long reader the same pages stay held, and each commit adds its own. */
+/* While a long reader runs, the same pages stay held, and each commit adds those that it frees. */
 static int scrub_hold(struct scrub *s, size_t after)
 {
 	int rc;
@@ -286,7 +286,7 @@ static bool scrub_has_work(const struct scrub *s)
 	       (s->sweep_left && scrub_next(s, SET_SWEEP, 0) != PAGE_NONE);
 }
 
-/* Clears at most *left pages of a set, and counts them off. */
+/* Clears at most *left pages of a set, and subtracts their number from *left. */
 static int scrub_clear_set(struct scrub *s, enum scrub_set set, size_t *left)
 {
 	for (size_t page = 0; *left && (page = scrub_next(s, set, page)) != PAGE_NONE; --*left) {
@@ -353,8 +353,9 @@ int scrub_step(struct scrub *s, size_t oldest, bool *more)
 }
 
 /*
- * The commit before the last one was clean: the last one began only after that was so. Its pages
- * are on disk until a step clears them, and by then the last commit is clean, too.
+ * Only the last commit can be unclean, because a commit begins only after the previous one is
+ * clean. The previous commit's pages stay on disk until a step clears them, and by then the last
+ * commit is clean, too.
  */
 static int scrub_clear_last_commit(struct scrub *s)
 {

@@ -22,7 +22,7 @@
 
 struct scrub;
 
-/* Pages that hold nothing that is erased. Once freed, they wait for scrub_want_all. */
+/* Pages that never hold erasable data. Once freed, they are cleared only after scrub_want_all. */
 struct scrub_spared {
 	const char *table;
 	bool values_too; /* else only the branch pages, which have nothing but keys */
@@ -34,16 +34,16 @@ struct scrub_options {
 	const struct scrub_spared *spared; /* ends with a table of NULL; or is NULL */
 };
 /*
- * Before anything is written to the environment. A daemon that ended at any moment has
- * left at most the pages of its last commit unclean: they are cleared here, and no others
- * are read. MDB_VERSION_MISMATCH where the page format is not known.
+ * Call this before anything is written to the environment. A daemon that ended at any moment has
+ * left at most the pages of its last commit unclean: they are cleared here, and no others are read.
+ * Returns MDB_VERSION_MISMATCH if the page format is not known.
  */
 int scrub_open(MDB_env *env, const struct scrub_options *options, struct scrub **out);
 void scrub_close(struct scrub *scrub);
 
 /* Before a commit: clears the pages of the write transaction in memory, if that is possible. */
 void scrub_dirty_pages(const struct scrub *scrub, MDB_txn *txn);
-/* Before a commit, which may write to free pages and then fail. */
+/* Call this before each commit, because a commit may write to free pages and then fail. */
 void scrub_expect_commit(struct scrub *scrub);
 /*
  * After the commit of transaction txn. The next transaction must not begin before this
@@ -51,11 +51,14 @@ void scrub_expect_commit(struct scrub *scrub);
  */
 int scrub_commit(struct scrub *scrub, size_t txn);
 
-/* Has the spared pages cleared, too, with those of the transaction under way. They come last. */
+/*
+ * Schedules the spared pages for clearing, too, including those of the current transaction. They
+ * have the lowest priority.
+ */
 void scrub_want_all(struct scrub *scrub);
 /*
- * Limits the further steps for pages that come last. Returns whether so little is left to clear
- * that a stop should do it.
+ * Limits further steps for the pages of lowest priority. Returns whether the remaining work is
+ * small enough to finish during shutdown.
  */
 bool scrub_end(struct scrub *scrub);
 /*

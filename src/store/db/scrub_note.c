@@ -15,11 +15,11 @@
 #include "base/clock.h"
 #include "scrub_state.h"
 
-/* Two readings of the time of one boot differ by less. */
+/* Two readings of the same boot time differ by less than this. */
 #define BOOT_SLACK_S 2
 
 struct note {
-	uint64_t checksum; /* of the rest, up to the last page of the list */
+	uint64_t checksum; /* covers the rest, up to the last page of the list */
 	uint64_t kind;
 	struct note_file {
 		uint64_t inode, heads;

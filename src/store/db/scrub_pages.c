@@ -79,7 +79,7 @@ int scrub_clear_page(struct scrub *s, size_t number)
 	return rc ? rc : scrub_zero(s, number, s->value, 0, s->page_size);
 }
 
-/* The number of pages that a value of len bytes has for itself. */
+/* Finds the number of overflow pages of a value of len bytes. */
 static int read_run(struct scrub *s, size_t first, size_t len, size_t *run)
 {
 	const int rc = scrub_read(s, first, s->value);
@@ -124,11 +124,11 @@ static int read_node_page(struct scrub *s, size_t number, unsigned depth, struct
 	return 0;
 }
 
-/* What a node refers to. */
+/* The page that a node points to. */
 struct node_link {
 	size_t page;        /* NO_ROOT for nothing */
-	bool is_run;        /* else a page of a tree */
-	size_t len;         /* of the value in a run */
+	bool is_run;        /* overflow pages, and not a page of a tree */
+	size_t len;         /* the length of the value in a run */
 	struct bytes table; /* the name, if the page is the root of a table */
 };
 
@@ -199,8 +199,7 @@ static int clear_run(struct scrub *s, size_t first, size_t len)
 	return rc;
 }
 
-/* A tree from a link down, as far as it is new: a known page has not changed, nor has any below it.
- */
+/* Walks the new pages of a tree from a link down. A known page and all below it are unchanged. */
 static int walk_written(struct scrub *s, struct node_link link, unsigned depth)
 {
 	struct node_link below;

@@ -1,5 +1,5 @@
 /*
- * What the files of the scrub share. scrub_pages.c knows LMDB's page format, scrub_note.c keeps the
+ * The shared state of the scrub. scrub_pages.c knows LMDB's page format, scrub_note.c keeps the
  * note for the next start, and scrub.c decides what is cleared when.
  */
 #ifndef STORE_DB_SCRUB_STATE_H
@@ -15,14 +15,14 @@
 #define MAX_DEPTH   32
 
 enum scrub_set {
-	/* In use, and clean with everything below. It is filled as the commits pass the pages. */
+	/* Pages in use that are clean, as are all pages below them. Commits add to this set. */
 	SET_KNOWN,
-	/* Free, and not zero. Every page that comes into use again leaves these three. */
+	/* The next three sets hold free pages that are not zero. A reused page leaves them. */
 	SET_DIRTY,  /* may hold erased data */
 	SET_SPARED, /* struct scrub_spared, and the pages of LMDB's own trees */
 	SET_SWEEP,  /* spared pages that are wanted, and pages of which nothing is known */
 	SET_HELD,   /* freed after the transaction held_after, so a reader may still see them */
-	SET_FREED,  /* by the commit that is looked at */
+	SET_FREED,  /* freed by the commit that is being examined */
 	SCRUB_SETS
 };
 
@@ -32,7 +32,7 @@ struct scrub {
 	int fd;
 	size_t page_size;
 	struct page_set sets[SCRUB_SETS];
-	size_t pages;      /* of the file, whether LMDB counts them or not */
+	size_t pages;      /* all pages of the file, even those that LMDB does not count */
 	size_t txn;        /* the last commit that the sets know of */
 	size_t held_after; /* SIZE_MAX until a step has filled SET_HELD */
 	size_t written;    /* pages and runs of pages of that commit */
@@ -50,7 +50,7 @@ struct scrub {
 /* scrub_pages.c */
 /* Zeroes a page, unless it is zero. */
 int scrub_clear_page(struct scrub *s, size_t number);
-/* Whether the file still has the head that a transaction wrote. */
+/* Sets *out to whether the file still has the meta page that a transaction wrote. */
 int scrub_has_state(struct scrub *s, size_t txn, bool *out);
 /*
  * Walks the trees before a commit, as far as the commit has freed them. Those pages move from
@@ -59,7 +59,7 @@ int scrub_has_state(struct scrub *s, size_t txn, bool *out);
 int scrub_walk_freed(struct scrub *s, size_t txn_before);
 /* Clears the unused parts of all pages of a commit's trees that are not known. */
 int scrub_walk_written(struct scrub *s, size_t txn);
-/* A checksum of both heads of the file. */
+/* Computes a checksum of both meta pages of the file. */
 int scrub_sum_heads(struct scrub *s, uint64_t *out);
 
 /* scrub_note.c */
@@ -68,7 +68,7 @@ int scrub_sum_heads(struct scrub *s, uint64_t *out);
 struct scrub_unclean {
 	uint64_t from, n, pages[NOTE_PAGES];
 };
-/* False if there is no note, or if it is not about the file as it is now. */
+/* Returns false if there is no note, or if it is not about the file as it is now. */
 bool scrub_note_read(struct scrub *s, struct scrub_unclean *out);
 enum note_kind {
 	NOTE_IDLE,     /* holds while nobody writes the file, until the machine restarts */

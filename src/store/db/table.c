@@ -1,9 +1,10 @@
+/* Reads and writes the store's tables: single values, cursors and records with checksums. */
 #include "env.h"
 
 #include <assert.h>
 #include <string.h>
 
-/* Values with so many bytes between them still make a run. */
+/* Reads count as sequential if the gap between values is at most this many bytes. */
 #define RUN_GAP    (8 << 10)
 #define RUN_LEAST  (64 << 10)
 #define AHEAD_MOST (128 << 10)
@@ -100,7 +101,9 @@ void *db_reserve(struct db_txn *txn, enum db_table table, struct bytes key, size
 
 	if (txn->error)
 		return NULL;
-	/* Appending leaves full pages. A usual split of three long changes leaves two. */
+	/*
+	 * Appending fills pages. A normal split of a page with three long changes leaves only two.
+	 */
 	rc = mdb_put(txn->handle, txn->db->tables[table], &k, &v,
 		     MDB_RESERVE | (table == DB_CHANGES ? MDB_APPEND : 0));
 	if (rc == MDB_KEYEXIST)

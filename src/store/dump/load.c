@@ -26,7 +26,7 @@ struct loader {
 	struct db *db;
 	struct dump_stream stream;
 	struct arena arena;
-	struct bytes packed; /* the record at hand */
+	struct bytes packed; /* the current record */
 	int64_t now_ms;
 	struct gallery_info gallery; /* that subjects are added to; no name before the first */
 	char subject[GALLERY_SUBJECT_MAX + 1]; /* that pictures are added to; "" for none */
@@ -38,12 +38,12 @@ struct loader {
 	uint64_t changes_kept;
 
 	struct sorter *sorter; /* the records of the gallery; NULL before its first subject */
-	uint8_t owner[REQUESTS_OWNER_LEN]; /* of the last subject that was read */
+	uint8_t owner[REQUESTS_OWNER_LEN]; /* the owner key of the last subject read */
 
 	/* Subjects that wait for the rotation of their templates. */
 	const Biomatch__V1__DumpSubject *waiting[ROTATED_AT_ONCE];
 	size_t n_waiting, n_templates;
-	struct arena sorted; /* has them, or a picture */
+	struct arena sorted; /* holds the waiting subjects, or a picture */
 	float templates[ROTATED_MAX * PACK_MAX_DIM], rotated[ROTATED_MAX * PACK_MAX_DIM];
 };
 
@@ -118,7 +118,7 @@ static int load_apply(struct loader *loader, const struct gallery_change *change
 	return error ? error : gallery_apply(loader->store, &loader->txn, change, outcome);
 }
 
-/* Ends the transaction, and keeps it unless there was an error. */
+/* Commits the transaction, or aborts it after an error. */
 static int load_commit(struct loader *loader, int error)
 {
 	int gathered;
@@ -253,7 +253,7 @@ static int load_encounter(struct loader *loader, const char *subject,
 	if (error)
 		return error;
 	error = load_apply(loader, &change, &outcome);
-	/* Twice the same name, or too many. */
+	/* The dump has a duplicate name, or exceeds a limit. */
 	return error == BM_EINVAL || error == BM_EEXISTS || error == BM_ELIMIT ? BM_EDUMP : error;
 }
 
@@ -276,7 +276,7 @@ static int load_hold(struct loader *loader, const char *subject,
 	return error == BM_EEXISTS || error == BM_ELIMIT ? BM_EDUMP : error;
 }
 
-/* Its templates begin at *place, which is moved behind them. */
+/* Loads a subject whose templates begin at *place, and advances *place past them. */
 static int load_subject(struct loader *loader, const Biomatch__V1__DumpSubject *from, size_t *place)
 {
 	int error = take_text(from->subject_id, 1, GALLERY_SUBJECT_MAX, loader->subject);
@@ -364,7 +364,7 @@ static int load_sorted_record(struct loader *loader, struct bytes packed)
 	return error ? error : load_image(loader, record->image);
 }
 
-/* Applies the records that were put aside, at the end of their gallery. */
+/* Applies the sorted records, at the end of their gallery. */
 static int load_sorted(struct loader *loader)
 {
 	const struct dump_counts *counts = &loader->stream.counts;
@@ -385,7 +385,7 @@ static int load_sorted(struct loader *loader)
 	return error ? error : load_waiting(loader);
 }
 
-/* Puts the record at hand aside. A picture stays behind its subject, whose key it has. */
+/* Adds the current record to the sorter. A picture has its subject's key, and so stays after it. */
 static int load_put_aside(struct loader *loader)
 {
 	return sorter_add(loader->sorter, loader->owner + sizeof(uint32_t), &loader->packed, 1);

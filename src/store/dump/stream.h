@@ -26,7 +26,7 @@ struct dump_stream {
 	int fd; /* negative for the digest alone */
 	EVP_MD_CTX *digest;
 	struct dump_counts counts;
-	size_t at, len; /* of the buffer: what is read next, and what it holds */
+	size_t at, len; /* the buffer's read position and filled length */
 	uint8_t buffer[32768];
 };
 

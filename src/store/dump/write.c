@@ -1,3 +1,4 @@
+/* Writes the galleries of a store as a dump (dump.h). */
 #include <stdlib.h>
 
 #include "base/version.h"

@@ -19,9 +19,9 @@ struct alike_pass {
 	struct screen *screen;
 	struct db_txn *view; /* the state of the store that all threads read */
 
-	pthread_mutex_t lock; /* all below, and the results */
+	pthread_mutex_t lock; /* guards the fields below, and the results */
 	struct arena *arena;
-	struct db_txn *txn; /* view, for the thread that comes first; that one reads the tail */
+	struct db_txn *txn; /* the first thread takes view from here, and reads the tail */
 	uint64_t next_row;  /* segments from here on are still to be compared */
 	int error;
 };

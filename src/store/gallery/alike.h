@@ -11,7 +11,7 @@
 
 #include "named.h"
 
-/* Rows that are listed for one reference. */
+/* At most this many rows are listed for one reference. */
 #define GALLERY_MAX_ALIKE 128
 
 struct gallery_alike {
@@ -19,15 +19,18 @@ struct gallery_alike {
 	size_t n;
 	float threshold;
 	const struct gallery_crew *crew; /* NULL for this thread alone */
-	bool (*stop)(void *ctx);         /* as of a search; may be NULL */
+	bool (*stop)(void *ctx);         /* as in struct gallery_search; may be NULL */
 	void *stop_ctx;
 
 	/* For each reference. With n above GALLERY_MAX_ALIKE, the list is not complete. */
 	struct gallery_named *found;
-	uint64_t later; /* rows behind the first reference */
+	uint64_t later; /* rows after the first reference */
 };
 
-/* False for long templates, whose heads are faster, and while a gallery moves to another key. */
+/*
+ * Returns false for long templates, whose heads are faster, and while a gallery moves to another
+ * key.
+ */
 bool gallery_alike_suits(struct gallery_snapshot *snapshot, const struct gallery_info *gallery);
 int gallery_alike_find(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 		       struct gallery_alike *alike, struct arena *arena) BM_MUST_CHECK;

@@ -14,7 +14,7 @@ struct blocks_label {
 	uint64_t type, site;
 };
 
-/* Returns how many units of len bytes a block has: few, but they fill its pages to the share. */
+/* Returns the units of len bytes in a block: few, but enough to fill `share` of its pages. */
 uint32_t blocks_units(size_t offset, size_t len, double share);
 bool blocks_shape_is_valid(const struct segment_shape *shape);
 /* Returns the length of a block of PLANE_SIGNS or PLANE_NIBBLES. */

@@ -35,16 +35,16 @@ int carry_digest(struct gallery_snapshot *snapshot, int (*visit)(void *ctx, stru
 		 void *ctx) BM_MUST_CHECK;
 
 /*
- * Rotates n templates as a gallery stores its new ones, for gallery_change.stored. BM_EINVAL if one
- * is not of unit length.
+ * Rotates n templates as a gallery stores its new ones, for gallery_change.stored. Returns
+ * BM_EINVAL if one is not of unit length.
  */
 int gallery_rotate_templates(struct gallery_store *store, struct db_txn *txn, const char *gallery,
 			     const float *in, size_t n, float *out) BM_MUST_CHECK;
 
 /*
- * Between these two, new encounters get no place in the order of expiry, since each would cost a
- * page. The second call sorts the places of all encounters and writes them, in transactions of its
- * own. They are for a store that nobody serves, and that is thrown away after an error.
+ * Between these two calls, new encounters are not added to the expiry index, since each would cost
+ * a page write. The second call sorts and writes the entries of all encounters, in transactions of
+ * its own. Use them only on an offline store that is discarded after an error.
  */
 void gallery_defer_expiry(struct gallery_store *store);
 int gallery_make_up_expiry(struct gallery_store *store) BM_MUST_CHECK;

@@ -30,13 +30,13 @@ struct check {
 	void *ctx;
 	uint64_t faults;
 	bool has_expiry;   /* the store is of a version that has the order */
-	uint64_t expiring; /* the sum of the places that encounters should have in it */
+	uint64_t expiring; /* the checksum that the expiry index should have */
 };
 
-/* Of the rows of one set. */
+/* Checksums over the rows of one set. */
 struct check_sums {
-	uint64_t wanted,
-		found;  /* check_reference of those that subjects name, and that are whole */
+	/* Sums of check_reference over the rows that subjects name, and over the intact rows. */
+	uint64_t wanted, found;
 	uint64_t marks; /* for gallery_record.rows_sum */
 };
 
@@ -123,7 +123,7 @@ static unsigned check_want_rows(const struct gallery_record *gallery, const stru
 	return n;
 }
 
-/* Every encounter's row is there, whole, and the subject's. */
+/* Checks that every encounter's row exists, is intact, and belongs to the subject. */
 static void check_templates(struct check *check, const struct gallery_record *gallery,
 			    const struct subject *subject)
 {
@@ -245,7 +245,7 @@ static void check_find_row(const struct gallery_record *gallery, const struct ro
 		sums->found += check_reference(row->facts.subject, row->facts.row);
 }
 
-/* Returns the number of its rows. */
+/* Checks the tail, and returns the number of its rows. */
 static uint64_t check_tail(struct check *check, const struct gallery_record *gallery,
 			   struct check_sums *sums)
 {

@@ -41,7 +41,7 @@ void convert_begin(struct db_txn *txn, const struct gallery_record *gallery)
 		convert_write(txn, gallery->set, &(struct convert_record){0});
 }
 
-/* Finds the next segment with planes, and moves *row behind it. */
+/* Finds the next segment with planes, and advances *row past it. */
 static bool convert_next(struct db_txn *txn, const struct gallery_record *gallery, uint64_t *row,
 			 struct segment *out)
 {

@@ -124,7 +124,7 @@ static size_t drop_limit(const struct gallery_store *store, size_t limit)
 	return store->is_gentle ? limit / DROP_GENTLE : limit;
 }
 
-/* The entries of a table whose keys begin with the number of a gallery or a set. */
+/* Opens an iterator over a table's entries whose keys begin with a gallery's or a set's number. */
 static void drop_entries(struct db_txn *txn, enum db_table table, uint32_t number,
 			 struct db_each *out)
 {

@@ -37,7 +37,7 @@ struct show {
 	struct sorter *rows;
 	const uint8_t *next_key;
 	struct bytes next_row;
-	struct row_facts batch[DUMP_BATCH]; /* of the rows whose templates wait for the sorter */
+	struct row_facts batch[DUMP_BATCH]; /* the rows that wait for the sorter */
 	size_t in_batch;
 
 	_Alignas(64) float templates[];
@@ -116,7 +116,10 @@ static int dump_sort_rows(struct show *show)
 	return error ? error : sorter_next(show->rows, &show->next_key, &show->next_row);
 }
 
-/* Copies the sorter's next template to its encounter. Returns whether the subject has that. */
+/*
+ * Copies the sorter's next template to its encounter. Returns whether the subject has that
+ * encounter.
+ */
 static bool dump_place_template(struct show *show)
 {
 	const size_t dim = show->record.dim;

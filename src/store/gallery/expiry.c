@@ -20,7 +20,7 @@
 #define MARKS_AT_ONCE 64
 #define TIME_LEN      8
 #define PLACE_MIN     (TIME_LEN + 4 + KEYS_PSEUDONYM_LEN)
-/* The bytes of a subject's key that a short place has, and the length of that place. */
+/* A short place has this many bytes of the subject's key, and this total length. */
 #define SHORT_SUBJECT (4 + 8)
 #define SHORT_LEN     (TIME_LEN + SHORT_SUBJECT + 8)
 
@@ -74,7 +74,7 @@ struct due {
 	uint32_t gallery;
 	struct place place;
 	bool is_mark;
-	/* A short place has these after expiry_resolve. */
+	/* For a short place, expiry_resolve fills these fields. */
 	uint8_t pseudonym[KEYS_PSEUDONYM_LEN];
 	char encounter[GALLERY_ENCOUNTER_MAX + 1];
 };
@@ -349,7 +349,7 @@ int gallery_next_expired(struct gallery_store *store, struct db_txn *txn, int64_
 	return error == BM_ENOREFERENCE ? BM_ECORRUPT : error;
 }
 
-/* In the order of the table, each of its pages is written once. */
+/* The sweep follows the table's order, so each page is written once. */
 bool expiry_sweep(struct db_txn *txn, uint32_t gallery, size_t max, struct expiry_sweep *sweep)
 {
 	struct bytes key, nothing;

@@ -19,13 +19,13 @@ bool expiry_has(struct db_txn *txn, uint32_t gallery, const struct subject *subj
 /* Leaves a mark in the place of a subject, until its forget_ms; and takes it away. */
 void expiry_mark(struct db_txn *txn, uint32_t gallery, const struct subject *subject);
 void expiry_unmark(struct db_txn *txn, uint32_t gallery, const struct subject *subject);
-/* Where a walk through the order stands; zeroed at its beginning. It is stored. */
+/* The stored position of a sweep through the expiry index. It starts as all zeros. */
 struct expiry_sweep {
 	uint64_t is_done;
 	uint8_t next[8 + 4 + 8]; /* the beginning of a place */
 	uint32_t reserved;
 };
-/* Deletes a gallery's places among the next max. Returns false once the walk was done. */
+/* Deletes a gallery's entries among the next max. Returns false once the sweep is complete. */
 bool expiry_sweep(struct db_txn *txn, uint32_t gallery, size_t max, struct expiry_sweep *sweep);
 /* Makes the order for a store that has none. */
 int expiry_build(struct db_txn *txn) BM_MUST_CHECK;
@@ -33,8 +33,8 @@ int expiry_build(struct db_txn *txn) BM_MUST_CHECK;
 uint64_t expiry_sum_of(uint32_t gallery, const struct subject *subject,
 		       const struct stored_encounter *encounter);
 /*
- * Adds up those of all places of encounters, except in deleted galleries. *faults is raised by
- * those that are damaged.
+ * Adds up the checksums of all encounters' places, except in deleted galleries. Adds the number of
+ * damaged places to *faults.
  */
 int expiry_check(struct db_txn *txn, uint64_t *sum, uint64_t *faults) BM_MUST_CHECK;
 

@@ -139,7 +139,7 @@ int gallery_apply(struct gallery_store *store, struct db_txn *txn,
 		  struct gallery_outcome *outcome) BM_MUST_CHECK;
 /* The rule for a gallery's subject ids, as the transaction has it. */
 int gallery_id_rule(struct db_txn *txn, const char *gallery, struct id_rule *out) BM_MUST_CHECK;
-/* A gallery as the transaction has it. */
+/* Finds a gallery inside a transaction. */
 int gallery_find_in(struct db_txn *txn, const char *name, struct gallery_info *out) BM_MUST_CHECK;
 /* One encounter as the transaction has it. BM_ENOREFERENCE, BM_ENOENCOUNTER. */
 int gallery_encounter_in(struct gallery_store *store, struct db_txn *txn, const char *gallery,

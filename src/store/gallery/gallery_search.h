@@ -51,7 +51,7 @@ struct gallery_search {
 	/* Only these rows (named.h); NULL for all. Such a search has a pass of its own. */
 	const struct gallery_named *named;
 	uint64_t from_row; /* only rows at or above it; 0 for all */
-	bool by_cosine;    /* nothing is taken off for the pack's crowds */
+	bool by_cosine;    /* scores are not lowered for the pack's crowds */
 	bool fast;         /* CODE_FAST instead of CODE_CERTIFIED */
 	/*
 	 * One of so many searches of this gallery that it pays to make its heads first, and codes

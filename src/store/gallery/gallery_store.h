@@ -106,7 +106,7 @@ void gallery_store_set_erased(struct gallery_store *store,
  */
 void gallery_store_set_shared(struct gallery_store *store, bool shares_log);
 bool gallery_store_is_shared(const struct gallery_store *store);
-/* Says whether a node of the shared log does not know GALLERY_DROP_ALL. The writer's thread. */
+/* Sets whether any node of the shared log lacks GALLERY_DROP_ALL. Writer's thread only. */
 void gallery_store_set_older_nodes(struct gallery_store *store, bool has_older_nodes);
 /* Rows of the segments sealed from here on, 2 to 4096; for tests. */
 void gallery_store_set_segment_rows(struct gallery_store *store, uint32_t rows);
@@ -157,7 +157,7 @@ int gallery_rows_to_reencode(struct gallery_snapshot *snapshot, const struct gal
 
 /* Counts the deleted galleries whose subjects are not erased yet. */
 size_t gallery_count_deleted(struct gallery_snapshot *snapshot);
-/* Erases some records of such a gallery. *more is false if there is none. */
+/* Erases some records of a deleted gallery. *more is false if there is none. */
 int gallery_erase_deleted(struct gallery_store *store, struct db_txn *txn,
 			  bool *more) BM_MUST_CHECK;
 
@@ -173,7 +173,7 @@ int gallery_rows_to_convert(struct gallery_snapshot *snapshot, const struct gall
  */
 int gallery_maintain(struct gallery_store *store, struct db_txn *txn, bool *more) BM_MUST_CHECK;
 
-/* The writer's thread: whether gallery_maintain takes smaller steps, because decisions wait. */
+/* Sets whether gallery_maintain takes smaller steps for waiting decisions. Writer's thread only. */
 void gallery_store_set_gentle(struct gallery_store *store, bool gentle);
 
 /*

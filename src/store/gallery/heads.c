@@ -314,7 +314,7 @@ static struct heads_plane *heads_plane_new(const struct heads *heads, const stru
 	return plane;
 }
 
-/* Erases the heads of deleted rows in a new plane, and puts it in the place of the segment's. */
+/* Erases the heads of deleted rows in a new plane, which then replaces the segment's plane. */
 static struct heads_plane *heads_add(struct heads *heads, const struct segment *segment,
 				     struct heads_plane *plane)
 {
@@ -373,7 +373,7 @@ struct heads_plane *heads_provide(struct gallery_store *store, struct heads *hea
 	return NULL;
 }
 
-/* Takes a plane that is not stored yet, until heads_release; NULL if there is none. */
+/* Returns a plane that is not stored yet, or NULL. The caller calls heads_release. */
 static struct heads_plane *heads_take_unsaved(struct heads *heads)
 {
 	struct heads_plane *plane = NULL;

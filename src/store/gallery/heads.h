@@ -1,8 +1,8 @@
 /*
- * Heads of a gallery's templates (match/score/code.h): the shortest codes that are certain. They
- * are scanned in memory, a plane for each segment. A search loads those that the store has
- * (heads_store.h). Bulk searches compute the rest. Others go without until gallery_keep_heads has
- * computed them.
+ * Heads of a gallery's templates (match/score/code.h): short PCA codes with which a search misses
+ * no match. They are scanned in memory, a plane for each segment. A search loads those that the
+ * store has (heads_store.h). Bulk searches compute the rest. Other searches run without heads until
+ * gallery_keep_heads has computed them.
  *
  * Thread: any.
  */
@@ -58,8 +58,8 @@ void heads_close(struct heads *heads);
 /* The plane with all live rows of a segment, until heads_release; NULL for none. */
 struct heads_plane *heads_find(struct heads *heads, const struct segment *segment);
 /*
- * The same, but a missing one is loaded from the store or, with compute, computed. NULL also
- * without memory, or with the transaction's error set.
+ * Like heads_find, but loads a missing plane from the store or, with `compute`, computes it. Also
+ * returns NULL if memory runs out or the transaction has an error.
  */
 struct heads_plane *heads_provide(struct gallery_store *store, struct heads *heads,
 				  struct db_txn *txn, const struct gallery_record *gallery,

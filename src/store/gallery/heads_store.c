@@ -104,7 +104,7 @@ void heads_store_forget(struct db_txn *txn, uint32_t set)
 		db_want_scrub(txn->db);
 }
 
-/* The segment's blocks of heads, from the one that has a position on. */
+/* Opens an iterator over the segment's blocks of heads, from the block with position `at` on. */
 static void heads_store_from(struct db_txn *txn, const struct gallery_record *gallery,
 			     const struct segment *segment, uint32_t at, struct db_each *out)
 {
@@ -126,7 +126,10 @@ bool heads_store_has(struct db_txn *txn, const struct gallery_record *gallery,
 	return found;
 }
 
-/* Reads the header of a block, and the position behind its last row. False if it is damaged. */
+/*
+ * Reads the header of a block, and the position behind its last row. Returns false if it is
+ * damaged.
+ */
 static bool heads_store_parse(const struct db_each *block, struct stored_heads *out, uint32_t *end)
 {
 	if (db_record_check(block->value, sizeof(*out)))

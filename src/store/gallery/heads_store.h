@@ -14,7 +14,7 @@
 /* Fills in the axes of new heads. Returns false if none are stored for their generation. */
 bool heads_store_read_axes(struct db_txn *txn, const struct gallery_record *gallery,
 			   struct heads *heads);
-/* Returns what tells the axes of these heads from others. */
+/* Returns a checksum that identifies the axes of these heads. */
 uint64_t heads_store_axes_sum(const struct heads *heads);
 /* Stores the axes, unless they are there. */
 int heads_store_write_axes(struct db_txn *txn, const struct heads *heads) BM_MUST_CHECK;

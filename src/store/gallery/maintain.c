@@ -82,7 +82,7 @@ static int maintain_gallery(struct gallery_store *store, struct db_txn *txn,
 typedef int maintain_step(struct gallery_store *store, struct db_txn *txn,
 			  struct gallery_record *gallery, bool *did);
 
-/* The step for a gallery's templates, or for its staged ones if the others need nothing. */
+/* Runs the step on a gallery's templates or, if those need nothing, on its staged templates. */
 static int maintain_sets(struct gallery_store *store, struct db_txn *txn, maintain_step *step,
 			 struct gallery_record *gallery, bool *did)
 {
@@ -99,7 +99,7 @@ static int maintain_sets(struct gallery_store *store, struct db_txn *txn, mainta
 	return error ? error : txn->error;
 }
 
-/* The step for the first gallery that needs it. */
+/* Runs the step on the first gallery that needs it. */
 static int maintain_first(struct gallery_store *store, struct db_txn *txn, maintain_step *step,
 			  bool *did)
 {

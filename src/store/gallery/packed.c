@@ -104,7 +104,7 @@ uint8_t *packed_write(const struct stored_encounter *encounter, uint8_t *out)
 	return packed_put(out, &encounter->other_recognisability, sizeof(float));
 }
 
-/* A reader whose first failure sticks. */
+/* A reader that remembers its first failure. */
 struct packed_reader {
 	struct bytes left;
 	bool failed;

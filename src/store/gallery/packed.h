@@ -7,12 +7,15 @@
 
 #include "record.h"
 
-/* No packed encounter is longer. */
+/* The maximum length of a packed encounter. */
 #define PACKED_MAX (sizeof(struct stored_encounter) + 32)
 
 /* Returns the end of the bytes that it has written. */
 uint8_t *packed_write(const struct stored_encounter *encounter, uint8_t *out);
-/* Reads the encounter that *in begins with, and moves *in behind it. False if it is damaged. */
+/*
+ * Reads the encounter that *in begins with, and advances *in past it. Returns false if it is
+ * damaged.
+ */
 bool packed_read(struct bytes *in, struct stored_encounter *out);
 
 #endif

@@ -317,7 +317,7 @@ enum plane {
 
 /* How a segment is cut into blocks. */
 struct segment_shape {
-	uint16_t block_rows, sign_rows, nibble_rows; /* in a block of each plane; 0 for no signs */
+	uint16_t block_rows, sign_rows, nibble_rows; /* rows in a block, by plane; 0 for no signs */
 	uint16_t value_bits;                         /* 32 for floats, or NARROW_BITS */
 };
 

@@ -17,7 +17,10 @@ int rotation_apply(struct gallery_store *store, uint32_t gallery, unsigned gener
 /* The reverse: what rotation_apply made this of. */
 int rotation_undo(struct gallery_store *store, uint32_t gallery, unsigned generation,
 		  const float *in, size_t dim, float *out) BM_MUST_CHECK;
-/* The same two for n vectors, dim floats apart: several times as fast, and the same to the bit. */
+/*
+ * These two rotate n vectors, dim floats apart, or undo the rotation. They are several times as
+ * fast as single calls, with identical results.
+ */
 int rotation_apply_many(struct gallery_store *store, uint32_t gallery, unsigned generation,
 			const float *in, size_t n, size_t dim, float *out) BM_MUST_CHECK;
 int rotation_undo_many(struct gallery_store *store, uint32_t gallery, unsigned generation,

@@ -10,7 +10,7 @@
 struct row {
 	struct row_facts facts;
 	const float *floats;
-	/* Where floats point if the stored values are packed, or on an odd address. */
+	/* `floats` points here if the stored values are packed or misaligned. */
 	float copy[PACK_MAX_DIM];
 };
 
@@ -59,7 +59,7 @@ void row_add(struct db_txn *txn, struct gallery_record *gallery, uint64_t row,
 /* The same under the gallery's next number. */
 void row_append(struct db_txn *txn, struct gallery_record *gallery, struct row_facts *facts,
 		const float *floats);
-/* A checksum of a row's number and facts, the same under every generation of the key. */
+/* Returns a checksum of a row's number and facts, the same under every generation of the key. */
 uint64_t row_mark(const struct row_facts *facts);
 /* What gallery_record.rows_sum has to be. */
 int rows_sum(struct db_txn *txn, const struct gallery_record *gallery, uint64_t *out) BM_MUST_CHECK;

@@ -1,3 +1,4 @@
+/* Draws samples of a gallery's templates, and compares probes with them. */
 #include <assert.h>
 
 #include "catalog.h"

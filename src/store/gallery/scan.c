@@ -14,7 +14,10 @@
 
 _Static_assert(GALLERY_MAX_SEARCHES <= CODE_MAX_PROBES, "a scan takes every search of a pass");
 
-/* Segments between two looks at the page faults, and segments that are read ahead after one. */
+/*
+ * The scan checks for page faults every LOOK_EVERY segments. After a fault, it reads ahead for
+ * COLD_FOR segments.
+ */
 #define LOOK_EVERY 4
 #define COLD_FOR   64
 /* Segments that are asked for from disk ahead of the scan: 2 to 10 MB. */
@@ -45,7 +48,7 @@ struct scan {
 	unsigned taken;     /* segments */
 	size_t work;        /* since the processor was last offered */
 	unsigned cold;      /* segments whose planes are still to be looked for in memory */
-	long faults;        /* the thread's major page faults at the last look */
+	long faults;        /* the thread's major page faults at the last check */
 	uint64_t ahead_row; /* segments before it have been asked for from disk */
 };
 
@@ -354,7 +357,7 @@ static bool scan_prefetch_picks(struct scan *scan, const struct segment *segment
 	return trial.was_cold;
 }
 
-/* Returns whether a search goes without heads for now, since they have left too many rows. */
+/* Returns whether a search skips the heads for now, because too many rows have passed them. */
 static bool scan_rests(const struct scan *scan)
 {
 	for (size_t i = 0; i < scan->m; i++) {

@@ -1,3 +1,4 @@
+/* Searches a gallery (1:N): runs a pass over its rows, and collects each probe's best hits. */
 #include <assert.h>
 #include <stdlib.h>
 
@@ -176,8 +177,7 @@ static void search_add(struct gallery_pass *pass, size_t i, struct gallery_searc
 		pass->first_row = search->from_row;
 }
 
-/* A fast search reads signs, which need no memory beside the map, unless they are too few to pay.
- */
+/* A fast search uses signs, which need no extra memory, unless a template has too few of them. */
 static bool search_wants_heads(struct gallery_search *const *searches, size_t m, size_t dim)
 {
 	for (size_t i = 0; i < m && !searches[0]->named; i++) {

@@ -79,7 +79,7 @@ uint32_t segment_position(struct segment_reader *reader, uint64_t row)
 	uint32_t low = 0, high = head->rows;
 	struct row_facts facts;
 
-	/* The numbers of blocks always ascend. If they have no gaps, no block has to be read. */
+	/* Row numbers in blocks always ascend. If they have no gaps, no block has to be read. */
 	if (segment_has_blocks(reader->segment)) {
 		high = row <= head->first_row ? 0 : segment_clamp(row - head->first_row, high);
 		low = head->rows - (row > head->last_row

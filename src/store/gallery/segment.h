@@ -42,7 +42,7 @@ struct segment_reader {
 	struct db_txn *txn;
 	const struct gallery_record *gallery;
 	const struct segment *segment;
-	const uint8_t *facts; /* their plane, once it was read */
+	const uint8_t *facts; /* the plane of facts, once it was read */
 	const uint8_t *part;  /* the block or the floats that were read last; NULL at first */
 	uint32_t part_index;
 };
@@ -62,13 +62,13 @@ uint32_t segment_position(struct segment_reader *reader, uint64_t row);
 
 /* Returns a value of a segment that has this length; NULL with the transaction's error set. */
 const uint8_t *segment_value(struct db_txn *txn, struct record_key key, size_t len);
-/* Puts a copy of such a value in its place, and returns it to be changed. */
+/* Replaces a segment's value with a copy, and returns the copy for writing. */
 uint8_t *segment_rewrite(struct db_txn *txn, struct record_key key, size_t len);
 
 /* Asks the kernel to read a plane from disk. Returns whether any of it was not in memory. */
 bool segment_prefetch(struct db_txn *txn, const struct gallery_record *gallery,
 		      const struct segment *segment, enum plane plane);
-/* The same for all templates and facts, before they are read in order. */
+/* Prefetches all templates and facts, before they are read in order. */
 void segment_prefetch_rows(struct db_txn *txn, const struct gallery_record *gallery,
 			   const struct segment *segment);
 

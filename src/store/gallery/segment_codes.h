@@ -11,8 +11,8 @@
 /* The blocks of one plane. */
 struct codes_plane {
 	enum plane plane;
-	uint32_t rows;           /* of a block; 0 if the segment lacks the plane */
-	size_t len;              /* of a block */
+	uint32_t rows;           /* rows in a block; 0 if the segment lacks the plane */
+	size_t len;              /* bytes in a block */
 	struct db_cursor cursor; /* stands on the block before `next`, once it is open */
 	uint32_t next;
 	const uint8_t *blocks[SEGMENT_ROWS / CODE_NIBBLE_ROWS]; /* NULL until they are asked for */
@@ -30,8 +30,7 @@ struct segment_codes {
 
 /*
  * Returns false after an error, or if this transaction has written some of the codes: until its
- * commit they are not in the map, and may be off the boundary that scans need. The codes are to be
- * closed in either case.
+ * commit they are not in the map, and may be misaligned for a scan. Close the codes in either case.
  */
 bool segment_codes_open(struct db_txn *txn, const struct gallery_record *gallery,
 			const struct segment *segment, struct segment_codes *out);

@@ -1,3 +1,4 @@
+/* Opens, configures and closes the gallery store and its snapshots. */
 #include <assert.h>
 #include <stdlib.h>
 

@@ -17,7 +17,7 @@ struct tail_codes {
 	uint32_t encoded; /* of them; the others' floats are in fresh */
 	uint64_t rows[SEGMENT_ROWS], live[SEGMENT_ROWS / 64];
 	struct bytes values[SEGMENT_ROWS];
-	float *fresh; /* of FRESH_ROWS rows */
+	float *fresh; /* room for FRESH_ROWS rows */
 	uint8_t *signs, *nibbles, *heads;
 };
 

@@ -62,7 +62,7 @@ struct envelope {
 	EVP_CIPHER_CTX *cipher;
 	uint8_t key[KEY_LEN];
 	uint64_t chunk;
-	size_t len; /* in plain */
+	size_t len; /* the bytes in `plain` */
 	bool has_ended;
 	uint8_t plain[CHUNK], sealed[CHUNK + TAG_LEN];
 };
@@ -81,7 +81,7 @@ static bool envelope_is_on(const EVP_PKEY *key, const struct curve *curve)
 				  !strcmp(group, curve->group)));
 }
 
-/* Takes a key of the library, which may be NULL, and frees it on failure. */
+/* Takes ownership of an OpenSSL key, which may be NULL. Frees it on failure. */
 static int envelope_key_wrap(EVP_PKEY *key, struct envelope_key **out)
 {
 	struct envelope_key found = {.key = key};
@@ -237,7 +237,7 @@ int envelope_key_open_private(const char *name, struct envelope_key **out)
 		       : error;
 }
 
-/* Apart from memory, this fails for a peer that is off the curve or of low order. */
+/* Fails only if memory runs out, or the peer's point is off the curve or of low order. */
 static int agree(const struct envelope_key *ours, const struct envelope_key *theirs,
 		 uint8_t out[KEY_LEN])
 {
@@ -274,7 +274,7 @@ static int derive(const uint8_t secret[KEY_LEN], struct bytes salt, uint8_t out[
 	return ok ? 0 : BM_ENOMEM;
 }
 
-/* The stream's key. The salt is the ephemeral public key, then the recipient's. */
+/* Derives the stream's key. The salt is the ephemeral public key, then the recipient's. */
 static int make_key(const struct envelope_key *ephemeral, const struct envelope_key *recipient,
 		    bool is_sender, uint8_t out[KEY_LEN])
 {

@@ -27,7 +27,7 @@
 #include "base/bytes.h"
 #include "biomatch/error.h"
 
-/* How the message about an unfit key ends. */
+/* The end of the error message for an unsuitable key. */
 #define ENVELOPE_KEY_ADVICE ", and no P-256 key; biomatchd(8) says how to make one"
 
 /* A recipient's key, from PEM. */
@@ -38,9 +38,9 @@ int envelope_key_parse_public(struct bytes pem, struct envelope_key **out) BM_MU
 /* Accepts every name of base/keysource.h. With BM_EKEY, keyfile_fault has the cause. */
 int envelope_key_open_private(const char *name, struct envelope_key **out) BM_MUST_CHECK;
 void envelope_key_close(struct envelope_key *key);
-/* A checksum of the public half. */
+/* Returns a checksum of the public key. */
 uint64_t envelope_key_sum(const struct envelope_key *key);
-/* True for an X25519 key while OpenSSL is configured to use approved algorithms only. */
+/* Returns true for an X25519 key while OpenSSL is configured to use approved algorithms only. */
 bool envelope_key_breaks_fips(const struct envelope_key *key);
 
 /* A stream that is written or read. Free it after a failure to begin, too. */
@@ -50,7 +50,7 @@ struct envelope;
 int envelope_begin_writing(const struct envelope_key *recipient,
 			   int (*put)(void *ctx, const void *data, size_t len), void *ctx,
 			   struct envelope **out) BM_MUST_CHECK;
-/* A put whose ctx points to a descriptor. */
+/* A `put` callback that writes to the file descriptor that ctx points to. */
 int envelope_put_file(void *ctx, const void *data, size_t len) BM_MUST_CHECK;
 int envelope_write(struct envelope *envelope, const void *data, size_t len) BM_MUST_CHECK;
 int envelope_end_writing(struct envelope *envelope) BM_MUST_CHECK;

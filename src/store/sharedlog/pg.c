@@ -249,7 +249,7 @@ static int pg_dial_with_key(struct pg *pg, PQconninfoOption *options, int64_t de
 	while (key->keyword && strcmp(key->keyword, "sslkey") != 0)
 		key++;
 	name = key->val;
-	/* All else is libpq's to judge, such as the key of an engine. */
+	/* libpq handles all other names, such as the key of an engine. */
 	if (!name || (strncmp(name, KEYFILE_CREDENTIAL, strlen(KEYFILE_CREDENTIAL)) != 0 &&
 		      !keyfile_exists(name)))
 		return pg_dial_any(pg, options, deadline_ns);

@@ -35,7 +35,7 @@
  * knows it. A node that does not know the log's feature refuses to take part.
  */
 #define SHAREDLOG_FEATURE 2
-/* The feature that has the deletion of a gallery with its subjects. */
+/* The feature level that adds the deletion of a gallery with its subjects. */
 #define SHAREDLOG_DROP_ALL 2
 
 struct sharedlog;
@@ -107,7 +107,7 @@ struct sharedlog_view {
 	size_t n;
 	struct sharedlog_node nodes[SHAREDLOG_MAX_NODES]; /* this one first, the others by name */
 	size_t n_nodes;
-	uint64_t common_feature; /* the last one that every node knows */
+	uint64_t common_feature; /* the highest feature level that every node knows */
 };
 /* Reads what follows a place, at most max. It is durable once a commit after this has succeeded. */
 int sharedlog_read(struct sharedlog *log, uint64_t after, size_t max, int64_t deadline_ns,

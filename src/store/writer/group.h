@@ -26,10 +26,10 @@ struct member {
 /* Jobs that wait, the oldest first, under their owner's lock. Empty when all zeros. */
 struct job_queue {
 	struct writer_job *head, *last;
-	unsigned n, bulk; /* all, and those of them that are WRITER_BULK */
+	unsigned n, bulk; /* all jobs, and the WRITER_BULK jobs among them */
 };
 
-/* BM_EBUSY if it has so many jobs. Bulk jobs leave a quarter of the places to others. */
+/* Returns BM_EBUSY if the queue is full. Bulk jobs leave a quarter of the capacity to others. */
 int job_queue_add(struct job_queue *queue, struct writer_job *job, unsigned capacity) BM_MUST_CHECK;
 /* Moves up to max jobs into a group, max_bulk of them bulk jobs; returns how many. */
 unsigned job_queue_take(struct job_queue *queue, struct member *group, unsigned max,

@@ -2,7 +2,7 @@
  * Every decision waits for the writer. So while urgent jobs are coming, the writer is gentle: bulk
  * jobs and upkeep take small steps, and a quarter of its time. Otherwise they run at full speed.
  *
- * Knows no threads or clocks: the caller says what time it is. Not gentle when zeroed.
+ * This code uses no threads or clocks: the caller passes the time. A zeroed pace is not gentle.
  */
 #ifndef STORE_WRITER_PACE_H
 #define STORE_WRITER_PACE_H

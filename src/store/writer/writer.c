@@ -9,16 +9,21 @@
 #include "store/audit/audit.h"
 #include "store/audit/index.h"
 
-/* Under steady load upkeep takes a step after so many commits, unless it rests. */
+/* Under steady load upkeep takes a step after this many commits, unless it rests. */
 #define UPKEEP_COMMITS 16
 /* After a step that failed, a full store for one, the next is this many groups away. */
 #define UPKEEP_REST 1024
-/* It also takes a step after so many jobs, so that the audit log's index keeps up with large
- * groups. */
+/*
+ * It also takes a step after this many jobs, so that the audit log's index keeps up with large
+ * groups.
+ */
 #define UPKEEP_JOBS 512
 /* Upkeep and scrub take turns, so that a long backlog of one does not hold up the other. */
 #define TURN_NS CLOCK_NS_PER_SEC
-/* A busy writer scrubs this seldom: erasures share the syncs, and commits overwrite some pages. */
+/*
+ * A busy writer delays the scrub this long, so that erasures share syncs and commits overwrite some
+ * of the pages.
+ */
 #define SCRUB_DELAY_NS (500 * CLOCK_NS_PER_MS)
 /* While the index lacks more entries than this, the log reports the progress at intervals. */
 #define INDEX_BEHIND    16384
@@ -79,7 +84,7 @@ static bool writer_rests(const struct writer *writer)
 	return pace_rests(&writer->pace, clock_monotonic_ns());
 }
 
-/* Under the lock: the bulk jobs that the next group may have. */
+/* Returns how many bulk jobs the next group may have. The caller holds the lock. */
 static unsigned writer_bulk_allowed(const struct writer *writer)
 {
 	if (writer->closing || !writer_is_gentle(writer))
@@ -94,7 +99,7 @@ static bool writer_is_wanted(const struct writer *writer)
 	       (writer->queue.bulk && writer_bulk_allowed(writer));
 }
 
-/* Waits for jobs, a task or the end of a rest; false when there will be no more. */
+/* Waits for jobs, a task or the end of a rest. Returns false if no more work will come. */
 static bool writer_take_group(struct writer *writer, unsigned *taken)
 {
 	bool goes_on;
@@ -229,7 +234,7 @@ static bool writer_jobs_wait(struct writer *writer)
 	return waiting;
 }
 
-/* What was erased leaves the disk, too. One step; true when there is more to do. */
+/* Runs one step of overwriting erased data on disk. Returns true if there is more to do. */
 static bool writer_scrub(struct writer *writer)
 {
 	bool more = false;
@@ -271,7 +276,9 @@ static bool writer_may_go_on(struct writer *writer, int64_t began_ns)
 	       clock_monotonic_ns() - began_ns < TURN_NS;
 }
 
-/* Steps of the scrub, once it is due; true when there is more to do. A quiet writer begins at once.
+/*
+ * Runs scrub steps once they are due, or at once if the writer is idle. Returns true if there is
+ * more to do.
  */
 static bool writer_scrub_turn(struct writer *writer)
 {
@@ -295,7 +302,9 @@ static bool writer_scrub_turn(struct writer *writer)
 	return more;
 }
 
-/* Steps of upkeep until a job waits, the writer has to rest or the turn is over; then the scrub's.
+/*
+ * Runs upkeep steps until a job waits, the writer has to rest or the turn is over. Then runs the
+ * scrub's steps.
  */
 static void writer_keep_up(struct writer *writer)
 {
@@ -322,7 +331,7 @@ static void *writer_run(void *arg)
 	/* What an earlier daemon left undone, a move to another key or an erasure, continues. */
 	writer_keep_up(writer);
 	while (writer_take_group(writer, &n)) {
-		/* Bulk jobs begin the next rest, so upkeep gets its turn by this. */
+		/* Bulk jobs start the next rest, so check now whether upkeep may run. */
 		const bool has_rested = !writer_rests(writer);
 
 		if (n)
@@ -340,7 +349,7 @@ static void *writer_run(void *arg)
 			since_upkeep = jobs = 0;
 			writer_keep_up(writer);
 		} else {
-			writer->upkeep_is_left = true; /* it may be: the end of the rest shows */
+			writer->upkeep_is_left = true; /* checked again when the rest ends */
 		}
 	}
 	db_end_scrub(writer->db);

@@ -39,7 +39,7 @@ struct sharedlog_node;
 enum writer_job_kind {
 	WRITER_PLAIN,  /* never waits for others, and makes none wait */
 	WRITER_URGENT, /* a person waits for it */
-	WRITER_BULK,   /* makes way for urgent ones */
+	WRITER_BULK,   /* yields to urgent jobs */
 };
 
 struct writer_job {
@@ -83,7 +83,9 @@ int writer_open(struct db *db, struct gallery_store *store, const struct keys *k
  */
 void writer_close(struct writer *writer);
 
-/* The writer's thread: whether urgent jobs are coming, so that long work should take small steps.
+/*
+ * Returns whether urgent jobs are coming, so that long work should take small steps. Writer's
+ * thread only.
  */
 bool writer_is_gentle(const struct writer *writer);
 

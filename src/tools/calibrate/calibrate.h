@@ -81,7 +81,7 @@ struct look_how {
 	const char *program, *pack_dir;
 	unsigned wanted, jobs;
 	const char *precision; /* as in struct faceworker_options */
-	const bool *skipped;   /* by picture: those that are not looked at; NULL for none */
+	const bool *skipped;   /* true for each picture to skip; may be NULL */
 	bool quiet; /* a pack that workers cannot run returns BM_EPACK without a message */
 };
 
@@ -174,10 +174,10 @@ int manifest_begin(struct manifest_section *section) BM_MUST_CHECK;
 int manifest_end(struct manifest_section *section, int error, const char *pack_dir,
 		 const char *name) BM_MUST_CHECK;
 
-/* The first line of a manifest whose version is derived, and that version before it is. */
+/* The first line of a manifest with a derived version, and the placeholder for that version. */
 #define VERSION_HEAD "# Made by `biomatch calibrate --new`."
 #define VERSION_NONE "00000000"
-/* Derives the version in the text of such a manifest again. Any other is left as it is. */
+/* Derives the version again in a manifest that begins with VERSION_HEAD. Others stay unchanged. */
 int version_renew(char *text) BM_MUST_CHECK;
 
 /* A line of at most MAX_TEXT bytes as a YAML scalar. Returns out. */
@@ -209,7 +209,7 @@ int gate_make(const struct pack *pack, const struct look_how *how, const char *c
 #define GATE_NAME  256
 #define GATE_WORST 5
 
-/* Pairs of strangers whose pictures have the same fault, among people who were not learnt from. */
+/* Pairs of strangers whose pictures have the same fault, among people held out from training. */
 struct gate_total {
 	double target; /* the FMR of the threshold */
 	uint64_t matches, pairs;
@@ -225,7 +225,7 @@ struct gate_clean {
 	struct looks *looks; /* their recognisability is overwritten */
 };
 
-/* The same as gate_make, for such pictures. */
+/* Like gate_make, for clean pictures that were already analysed. */
 int gate_make_from(const struct pack *pack, const struct look_how *how, struct gate_clean clean,
 		   const char *faulty, const char *source, bool write,
 		   struct gate_total *out) BM_MUST_CHECK;

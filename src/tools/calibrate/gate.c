@@ -188,7 +188,7 @@ int gate_make(const struct pack *pack, const struct look_how *how, const char *c
 		return complain(BM_EINVAL,
 				"the manifest names no map: add \"recognisability: {layer: "
 				"NAME}\", the embedding network's last that has more than a pixel");
-	/* A mistyped directory shows before the clean pictures are looked at. */
+	/* Report a mistyped directory before the clean pictures are analysed. */
 	error = pictures_list(faulty, &pictures);
 	pictures_free(&pictures);
 	if (!error)

@@ -14,9 +14,9 @@ struct gate_name {
 /* Pictures with faults, and where each came from. */
 struct gate {
 	const struct pack *pack;
-	struct pictures clean, faulty; /* the clean ones and their looks are borrowed */
+	struct pictures clean, faulty; /* the clean pictures and their looks are borrowed */
 	struct looks clean_looks, faulty_looks;
-	const struct picture **by_tail; /* the clean ones, by PERSON/FILE */
+	const struct picture **by_tail; /* the clean pictures, sorted by PERSON/FILE */
 	size_t *source; /* of each faulty picture the clean one; SIZE_MAX where that has no face */
 	uint32_t *fault, *family;
 	struct gate_name faults[4 * GATE_MAX_FAMILIES], families[GATE_MAX_FAMILIES];

@@ -18,7 +18,7 @@
 /* Shares of faultless pictures that are refused as probes and as references. */
 #define GATE_PROBE     0.008
 #define GATE_REFERENCE 0.009
-/* The least limit of a manifest. With few people, some faultless pictures measure 0. */
+/* The lowest limit that a manifest may have. With few people, some faultless pictures measure 0. */
 #define GATE_LEAST 0.001f
 /*
  * A threshold is raised by this between the two least recognisable pictures, and by nothing where

@@ -12,7 +12,7 @@ struct gate_row {
 	size_t n, found, probes, references;
 	struct accuracy_rate fmr;
 	double fmr_clean, fnmr;
-	uint64_t pairs; /* of strangers who both have the fault */
+	uint64_t pairs; /* pairs of strangers who both have the fault */
 };
 
 static bool gate_matches(const struct gate *gate, const struct pack *pack, size_t faulty,

@@ -1,4 +1,4 @@
-/* Whether the recognisability check holds its target, over all faults together. */
+/* Reports whether the recognisability check holds its target, over all faults together. */
 #include <string.h>
 
 #include "gate.h"

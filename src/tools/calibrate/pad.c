@@ -1,3 +1,4 @@
+/* Measures and reports the error rates of presentation attack detection (liveness). */
 #include <dirent.h>
 #include <errno.h>
 #include <math.h>

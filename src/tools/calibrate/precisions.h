@@ -12,9 +12,9 @@ struct precisions {
 	/* Each is compared with float32. */
 	struct precision {
 		bool measured, allowed;
-		double cosine; /* the least between the two templates of a face */
-		double drawn;  /* that of the drawn picture */
-		double change; /* of the scores of pairs: the root of the mean square */
+		double cosine; /* the lowest cosine between the two templates of a face */
+		double drawn;  /* that cosine for the drawn picture */
+		double change; /* the root mean square change of the pairs' scores */
 	} of[NN_PRECISIONS];
 	size_t faces;
 	double spread; /* the standard deviation of those scores */

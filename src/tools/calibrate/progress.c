@@ -38,7 +38,7 @@ static void progress_print_time(double seconds)
 		fprintf(stderr, "%.1f h", seconds / 3600);
 }
 
-/* The time of the pictures that are left, and of the rest of a step that counts something else. */
+/* Estimates the time for the remaining pictures, plus the rest of a step with other units. */
 static double progress_left(void)
 {
 	double left = 0;

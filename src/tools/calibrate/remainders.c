@@ -73,7 +73,7 @@ bool remainders_apply(const struct remainders *all, const struct remainders_face
 	if (remainders_score(all->pack, photograph, capture) < all->matches)
 		return false;
 	out->capture = capture;
-	/* It has no shares of the crowds, since the service searches for it by the cosine. */
+	/* A remainder has no crowd shares, since the service searches for it by the cosine. */
 	out->remainder = (struct remainders_face){.template = out->template,
 						  .recognisability = photograph->recognisability};
 	pack_remainder(all->pack, photograph->template, capture->template, out->template);

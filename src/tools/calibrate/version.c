@@ -56,7 +56,7 @@ int version_renew(char *text)
 	error = version_derive(text, now);
 	if (error)
 		return error;
-	/* An id that ends in the version follows it. */
+	/* An id that ends in the version changes with the version. */
 	id = id ? strchrnul(id + 1, '\n') - VERSION_LEN : NULL;
 	if (id && id[-1] == '-' && !memcmp(id, version, VERSION_LEN))
 		memcpy(id, now, VERSION_LEN);

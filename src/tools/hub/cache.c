@@ -86,7 +86,7 @@ void hub_cache_remember(const struct hub *hub, const char *revision)
 	char *text = json_dumps(record, 0), path[PATH_MAX];
 	bool failed = !text;
 
-	/* The only network also answers a request without a name. */
+	/* If a repository has one network, it also answers a request without a file name. */
 	for (size_t i = 0; !failed && i < (hub->is_only ? 4 : 2); i++) {
 		cache_locate_record(hub, revisions[i % 2], i < 2 ? file->name : "", path);
 		failed = file_replace(path, text, strlen(text), 0600) != 0;
@@ -97,7 +97,7 @@ void hub_cache_remember(const struct hub *hub, const char *revision)
 	json_decref(record);
 }
 
-/* Whether the file has the digest that the caller and the cache expect. */
+/* Returns whether the file has the digest that the caller and the cache expect. */
 static bool cache_is_whole(struct hub_file *file, const char *expected)
 {
 	char found[HUB_SHA256_LEN];

@@ -29,7 +29,7 @@ struct hub_file {
 };
 
 struct hub_options {
-	unsigned patience_s; /* all waits before repeated requests together */
+	unsigned patience_s; /* limits the total wait between retries */
 	bool quiet;          /* no warnings; progress only on a terminal */
 };
 

@@ -8,7 +8,7 @@
 #include "base/memstream.h"
 #include "session.h"
 
-/* Requests that bring a part of the file, and repeats of requests that bring nothing. */
+/* Limits: requests that bring a part of the file, and retries of requests that bring nothing. */
 #define REQUEST_PARTS     4
 #define REQUEST_REPEATS   5
 #define REQUEST_LONGEST_S 8
@@ -149,7 +149,10 @@ static bool request_is_busy(long status)
 	return status == 408 || status == 429 || status >= 500;
 }
 
-/* Whether the same request may succeed soon. A proxy's refusal also looks like a broken answer. */
+/*
+ * Returns whether the same request may succeed soon. A proxy's refusal also looks like a broken
+ * answer.
+ */
 static bool request_is_transient(const struct hub *hub, CURLcode code)
 {
 	long proxy = 0;

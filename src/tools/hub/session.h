@@ -10,7 +10,7 @@
 
 #define HUB_HEX      "0123456789abcdef"
 #define HUB_MAX_FILE (1 << 30)
-/* Each byte of a name or a revision may become three. */
+/* Percent-encoding may turn each byte of a name or a revision into three. */
 #define HUB_MAX_URL 4096
 
 struct hub {
@@ -39,7 +39,7 @@ const char *hub_getenv(const char *name);
 bool hub_is_set(const char *variable);
 /* Copies a text that has only the allowed characters and fits. */
 bool hub_copy(const char *text, const char *allowed, char *to, size_t size);
-/* Whether a file's name or a revision stays below its directory, and is safe to print. */
+/* Returns whether a file's name or a revision stays below its directory, and is safe to print. */
 bool hub_is_name(const char *text);
 
 int hub_request_open(struct hub *hub) BM_MUST_CHECK;

@@ -119,7 +119,7 @@ static int install_make_directories(char *path)
 {
 	for (char *at = path; *at && (at = strchr(at + 1, '/')); *at = '/') {
 		*at = '\0';
-		(void)mkdir(path, 0755); /* the last one reports the failure */
+		(void)mkdir(path, 0755); /* only the last mkdir reports a failure */
 	}
 	return mkdir(path, 0755) && errno != EEXIST ? install_fail_to_write(path) : 0;
 }

@@ -118,7 +118,7 @@ static void known_print(const struct known *known, const char *dir)
 	       known_text(yaml_tree_root(known->tree), "measured"), known->preferred);
 }
 
-/* Returns NULL without memory. */
+/* Returns NULL if memory runs out. */
 static json_t *known_describe(const struct known *known, const struct yaml_value *pack,
 			      const char *dir)
 {

@@ -44,13 +44,13 @@ const struct yaml_value *known_find(const struct yaml_value *map, const char *ke
 const char *known_text(const struct yaml_value *map, const char *key);
 /* Writes the path that a pack has, or would have, in this directory. */
 char *known_place(const struct known *known, const char *name, const char *dir, char out[PATH_MAX]);
-/* Whether a directory has a pack whose models all have their digests. */
+/* Returns whether a directory has a pack whose models all have their digests. */
 bool known_is_whole(const char *dir);
 int known_list(const struct known *known, const char *dir, bool json) BM_MUST_CHECK;
 
 /* A model that a manifest names. */
 struct model {
-	const char *name; /* of its file, without a directory */
+	const char *name; /* the file name, without a directory */
 	const uint8_t *sha256;
 	uint8_t *data; /* NULL until it is found */
 	size_t len;
@@ -72,10 +72,10 @@ struct install_options {
 	const char *name, *into;
 	const char *source;  /* NULL: the hub */
 	bool may_use_hub;    /* also if there is a source */
-	unsigned patience_s; /* with a busy hub */
+	unsigned patience_s; /* how long to wait for a busy hub */
 };
 
-/* Makes the pack whole at known_place. Nothing is written unless all models have been found. */
+/* Completes the pack at known_place. Nothing is written unless all models have been found. */
 int install_pack(const struct known *known, const struct install_options *options) BM_MUST_CHECK;
 
 #endif

@@ -24,7 +24,7 @@ struct rule {
 	unsigned window_s;         /* counters: their growth in it; 0 for the newest value */
 	enum rule_test test;
 	double limit, least; /* least: what alone has to be above this, too */
-	double share; /* RULE_ENDS: the limit is at most this share of per, if there is per */
+	double share;        /* RULE_ENDS: if `per` is set, the limit is at most this share of it */
 	/* Lists "one|another": the reasons of /readyz whose cause it names, and the alerts that it
 	 * follows from. */
 	const char *reasons, *follows;

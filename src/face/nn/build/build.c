@@ -139,7 +139,7 @@ int build_ints(struct build *build, unsigned rank, size_t n, const int64_t *ints
 	return 0;
 }
 
-/* Whether two tensors of one shape have the same layout. */
+/* Returns whether two tensors of one shape have the same layout. */
 static bool build_same_layout(const struct nn_tensor *a, const struct nn_tensor *b)
 {
 	for (unsigned i = 0; i < a->rank; i++) {

@@ -157,7 +157,7 @@ const float *build_by_channel(struct build *build, const struct nn_tensor *const
 int build_plan_layers(struct nn *net) BM_MUST_CHECK;
 /* Packs the weights of every layer for its kernel. */
 int build_pack_weights(struct build *build) BM_MUST_CHECK;
-/* Places every tensor in the room. */
+/* Places every tensor in the network's working memory. */
 int build_plan_memory(struct nn *net, const struct nn_room *room, char *message) BM_MUST_CHECK;
 
 #endif

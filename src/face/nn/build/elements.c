@@ -176,7 +176,7 @@ static int find_scaled(struct build *build, const struct build_node *node, const
 	return -1;
 }
 
-/* Fuses an operation of the picture with one number into its reading, if that is possible. */
+/* Fuses an operation of the picture with a scalar into the input step, if possible. */
 static bool elements_fuse_into_input(struct build *build, struct build_node *node,
 				     enum nn_operation operation)
 {

@@ -151,7 +151,7 @@ int build_conv(struct build *build, struct build_node *node)
 	return error ? error : layer_add(build, node, layer, in, dim);
 }
 
-/* The weights are [inputs][channels], or [channels][inputs] if turned is set. */
+/* The weights are [inputs][channels], or [channels][inputs] if they are transposed (`turned`). */
 static int layer_connect(struct build *build, struct build_node *node, struct nn_tensor *in,
 			 bool turned)
 {
@@ -370,7 +370,9 @@ int build_prelu(struct build *build, struct build_node *node)
 		     : build_refuse(build, node, "has no constant for each channel");
 }
 
-/* Whether a layer can add the tensor: it is computed earlier, and has the result's layout. */
+/*
+ * Returns whether a layer can add the tensor: it is computed earlier, and has the result's layout.
+ */
 static bool layer_can_add(const struct nn_tensor *result, const struct nn_tensor *tensor)
 {
 	if (nn_is_constant(tensor) || tensor->rank != result->rank ||

@@ -1,4 +1,4 @@
-/* The memory plan: tensors that are never in use at the same time share a part of the room. */
+/* The memory plan: tensors that are never in use at the same time share working memory. */
 #include "build.h"
 
 static size_t memory_max(size_t a, size_t b)

@@ -20,14 +20,14 @@
 #define CHAIN_HELD        (192 << 10)
 #define CHAIN_MAX_WEIGHTS (64 << 10)
 
-/* Whether the layer is a 1x1 convolution that needs no im2col. */
+/* Returns whether the layer is a 1x1 convolution that needs no im2col. */
 static bool plan_is_pointwise(const struct layer *layer)
 {
 	return layer_taps(layer) == 1 && layer->window.stride[0] == 1 &&
 	       layer->window.stride[1] == 1 && !layer->window.before[0] && !layer->window.before[1];
 }
 
-/* Whether the kernel is faster for this layer than float32, and accurate enough. */
+/* Returns whether the kernel is faster for this layer than float32, and accurate enough. */
 static bool plan_suits(const struct nn_kernel *kernel, const struct layer *layer)
 {
 	const size_t k = layer->inputs * layer_taps(layer), n = nn_pad_to_lanes(layer->channels);
@@ -44,7 +44,7 @@ static bool plan_suits(const struct nn_kernel *kernel, const struct layer *layer
 	}
 }
 
-/* Returns the network's kernel for dense layers if it suits, or else that in int16 or float32. */
+/* Returns the network's dense kernel if it suits the layer, or else the int16 or float32 kernel. */
 static const struct nn_kernel *plan_kernel(const struct nn *net, const struct layer *layer)
 {
 	const struct nn_kernel *int16 = nn_kernel_for(net->kernel, NN_INT16);

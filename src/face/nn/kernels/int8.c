@@ -8,7 +8,9 @@
 
 /* The weights of one 16-bit sum: the same half of each word of a block. */
 #define INT8_HALF (INT8_BLOCK / 2)
-/* In the narrow format, neither their positive nor their negative ones add up to more. */
+/*
+ * In the narrow format, this limits the sum of a half's positive weights, and of its negative ones.
+ */
 #define INT8_MAX_SUM (INT16_MAX / INT8_LEVELS)
 /* A larger range of multipliers gains no accuracy. */
 #define INT8_MAX_MULTIPLIER 64
@@ -28,7 +30,7 @@ struct int8_channel {
 	 * positive, so errors with a common sign would add up in every result.
 	 */
 	float drift;
-	int64_t sum; /* of the rounded weights, in units of scale */
+	int64_t sum; /* the sum of the rounded weights, in units of scale */
 };
 
 /* Returns the place in its block of a half's i-th weight. */

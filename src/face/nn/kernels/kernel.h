@@ -37,7 +37,7 @@ struct nn_matmul {
 	size_t n_runs, run_len;
 	const void *weights; /* as the kernel's pack laid them out */
 	size_t m, k, n;      /* n: channels of the result; their padding may be written */
-	void *scratch;       /* for the input in the kernel's precision */
+	void *scratch;       /* holds the input in the kernel's precision */
 	struct nn_epilogue epilogue;
 };
 
@@ -68,7 +68,9 @@ typedef void nn_row_function(const float *in, size_t n, float constant, float *o
 
 struct nn_kernel {
 	const char *name;
-	/* Whether this processor runs the kernel, and runs it faster than the finer ones. */
+	/*
+	 * Returns whether this processor runs the kernel, and faster than the more precise kernels.
+	 */
 	bool (*usable)(void);
 	enum nn_precision precision;
 	/* Returns the number of 32-bit words that k weights of a channel are packed into. */

@@ -12,7 +12,7 @@ static void convolve_im2col_edge(const struct layer *layer, const struct nn_tens
 		for (unsigned tx = 0; tx < layer->window.taps[1]; tx++, to += channels) {
 			size_t column = left + tx * layer->window.dilation[1];
 
-			/* A column before the first has wrapped round. */
+			/* A negative column has wrapped to a large unsigned number. */
 			if (from[ty] && column < in->dim[3])
 				layer_copy(to, from[ty] + column * pitch, channels);
 			else

@@ -114,7 +114,10 @@ static inline void elementwise_transpose_square(const float *in, size_t in_by, f
 	*(quad *)(out + 3 * out_by) = (quad){ab23[2], ab23[3], cd23[2], cd23[3]};
 }
 
-/* Whether a loop copies neighbours in the input to rows of the result, as from NHWC to NCHW. */
+/*
+ * Returns whether a loop copies neighbours in the input to rows of the result, as from NHWC to
+ * NCHW.
+ */
 static bool elementwise_transposes(const struct loops *loops, unsigned loop)
 {
 	for (unsigned i = loop + 1; i < INNER; i++)

@@ -28,7 +28,7 @@ struct layer {
 
 	const struct nn_kernel *kernel;
 	size_t offset;      /* of its packed weights in the network's, bytes */
-	size_t rows;        /* of the result in one im2col or frame; 0 without either */
+	size_t rows;        /* result rows in one im2col or frame; 0 without either */
 	size_t *runs;       /* offsets of a pixel's inputs in the frame; NULL without one */
 	unsigned tile;      /* the size of Winograd's tiles, or 0 */
 	const float *zeros; /* for those: layer_widest of them */

@@ -12,7 +12,7 @@ static void pool_pixel(const struct nn_window *window, const struct nn_tensor *i
 	for (size_t c = 0; c < n; c++)
 		out[c] = -INFINITY;
 	for (unsigned tap = 0; tap < window->taps[0] * window->taps[1]; tap++) {
-		/* A row or column before the first has wrapped round. */
+		/* A negative row or column has wrapped to a large unsigned number. */
 		size_t row = y * window->stride[0] + tap / window->taps[1] * window->dilation[0] -
 			     window->before[0];
 		size_t column = x * window->stride[1] +

@@ -1,10 +1,10 @@
-/* The ends of the plain file: one square picture with the channels first, and one template. */
+/* The plain file's input and output: one square picture, channels first, and one template. */
 #include <string.h>
 
 #include "face/pack/pack.h"
 #include "graph.h"
 
-/* For a file that leaves the size open: that of ArcFace and its successors. */
+/* The input size if the file states none. ArcFace and its successors use it. */
 #define ENDS_SIDE     112
 #define ENDS_MIN_SIDE 16
 #define ENDS_MAX_SIDE 2048

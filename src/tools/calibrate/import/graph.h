@@ -51,7 +51,7 @@ struct graph_shape {
 /* A constant. Integers of 32 and 64 bits are in ints; all else, quantised weights too, in floats.
  */
 struct graph_tensor {
-	int64_t type; /* in the published file */
+	int64_t type; /* the data type in the published file */
 	struct graph_shape shape;
 	size_t count;
 	float *floats;
@@ -65,17 +65,17 @@ struct graph_value {
 	struct graph_value *same;    /* replaces this value; see graph_resolve */
 	const char *unreadable;      /* why the constant could not be read, or NULL */
 	int64_t type;                /* as declared, for an input of the graph */
-	struct graph_shape declared; /* of an input or output of the graph */
+	struct graph_shape declared; /* the declared shape of a graph input or output */
 	struct graph_shape shape;    /* inferred, of a feature map; rank 0 if unknown */
-	bool is_defined;             /* by the file */
+	bool is_defined;             /* the file defines this value */
 	bool is_input, is_integer;   /* integers are shapes and indices */
-	bool is_quantised; /* integers in the published file, whose real numbers same holds */
+	bool is_quantised; /* integers in the published file; `same` holds the real numbers */
 	bool is_picture;   /* the input's samples, in any order */
 	bool is_dynamic;   /* the zero point of a DynamicQuantizeLinear */
 	bool is_reshaped;  /* an operator that may change its shape reads it */
 	struct graph_value **last_read; /* the input of a node that names it last */
 	struct graph_value *unpadded;   /* the map that this one surrounds with zeros, or NULL */
-	int64_t pads[4];                /* those, as a convolution has them */
+	int64_t pads[4];                /* that padding, in a convolution's order */
 	unsigned readers;
 };
 
@@ -90,7 +90,7 @@ struct graph_attribute {
 struct graph_node {
 	struct graph_node *next;
 	const char *name, *op, *domain;
-	struct graph_value **in, **out; /* NULL for one that is left out */
+	struct graph_value **in, **out; /* an omitted input or output is NULL */
 	unsigned n_in, n_out;
 	struct graph_attribute *attributes;
 	const char *refusal; /* why no worker can run it, or NULL */
@@ -99,8 +99,7 @@ struct graph_node {
 };
 
 struct graph {
-	/* lower_node, for the replacements that it calls: they make nodes which are lowered in
-	 * turn. */
+	/* Points to lower_node, so that replacements can lower the nodes that they create. */
 	void (*lower)(struct graph *g, struct graph_node *node);
 	struct arena arena;
 	const struct import_source *source;
@@ -112,7 +111,7 @@ struct graph {
 	struct graph_value *inputs[GRAPH_MAX_ENDS], *outputs[GRAPH_MAX_ENDS];
 	unsigned n_nodes, n_inputs, n_outputs, n_names;
 	struct graph_value *picture; /* the input of the plain file */
-	struct graph_shape declared; /* of the template */
+	struct graph_shape declared; /* the template's declared shape */
 	struct graph_file *files;
 	struct {
 		struct graph_value value, *ends[GRAPH_MAX_ENDS];
@@ -155,9 +154,12 @@ void graph_set_ints(struct graph *g, struct graph_node *node, const char *name, 
  */
 const struct graph_tensor *graph_numbers(const struct graph_node *node, const char *name,
 					 unsigned input);
-/* Whether the node is ONNX's, and its operator is in this list with spaces. node may be NULL. */
+/*
+ * Returns whether the node is a standard ONNX operator in the space-separated list ops. node may be
+ * NULL.
+ */
 bool graph_is(const struct graph_node *node, const char *ops);
-/* Whether the value is a constant of one number. */
+/* Returns whether the value is a constant of one number. */
 bool graph_is_scalar(const struct graph_value *value, float *out);
 
 static inline struct graph_value *graph_operand(const struct graph_node *node, unsigned i)

@@ -1,4 +1,4 @@
-/* The order of the import's passes, and what is checked before the file is written. */
+/* Runs the import's passes in order, and checks the graph before the file is written. */
 #include <search.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,7 +34,7 @@ static void import_check_input(struct graph *g, const struct graph_value *in)
 		graph_fail(g, "no node computes \"%.64s\"; export it again", in->name);
 }
 
-/* Only what the template depends on is refused. */
+/* Refuses an unsupported part only if the template depends on it. */
 static void import_check(struct graph *g)
 {
 	for (const struct graph_node *node = g->nodes; node; node = node->next) {
@@ -63,7 +63,7 @@ static void import_keep(void *memory)
 	(void)memory;
 }
 
-/* Whether the name can be written in a manifest, between quotes. */
+/* Returns whether the name can be written in a manifest, between quotes. */
 static bool import_is_plain(const char *name)
 {
 	for (const char *at = name; *at; at++) {

@@ -20,7 +20,7 @@
 #define IMPORT_NAME_LEN    256
 #define IMPORT_MAX_LAYERS  48
 
-/* What the import has changed, as far as its user cares. */
+/* The changes of an import that are reported to the user. */
 enum import_change {
 	IMPORT_JOINED,
 	IMPORT_WIDENED,
@@ -45,9 +45,9 @@ struct import_result {
 	uint8_t *file;
 	size_t len;
 	unsigned side, channels;
-	unsigned width;     /* of the published input; its height is side */
-	unsigned dim;       /* of the template, as the file declares it; 0 if it does not */
-	unsigned n_outputs; /* of the published file */
+	unsigned width;     /* the published input's width; its height is `side` */
+	unsigned dim;       /* the template's declared length; 0 if undeclared */
+	unsigned n_outputs; /* outputs of the published file */
 	bool is_first;      /* the template is its first output */
 	char output[IMPORT_NAME_LEN];
 	/* Nodes that may compute the last feature map, from the end backwards. */

@@ -1,4 +1,7 @@
-/* Reads the nodes and ends of an ONNX file. The numbers of fields are those of onnx.proto. */
+/*
+ * Reads the nodes, inputs and outputs of an ONNX file. The numbers of fields are those of
+ * onnx.proto.
+ */
 #include "parse.h"
 
 #include <string.h>
@@ -20,7 +23,7 @@ static unsigned parse_count_ends(struct graph *g, struct bytes message, uint64_t
 	return g->error ? 0 : n;
 }
 
-/* The oldest files do not state the kind of an attribute, so its field does. */
+/* The oldest files do not state an attribute's kind, so it is inferred from the field in use. */
 static int64_t parse_kind(struct graph *g, struct bytes message)
 {
 	static const int64_t by_field[] = {
@@ -112,7 +115,7 @@ static void parse_initialiser(struct graph *g, struct bytes message, bool sparse
 		value->constant = tensor_parse(g, message, &value->unreadable);
 }
 
-/* A size that is a name, negative or missing is open. */
+/* A size that is symbolic, negative or missing counts as unknown. */
 static void parse_shape(struct graph *g, struct bytes message, struct graph_shape *out)
 {
 	struct parse_field field;

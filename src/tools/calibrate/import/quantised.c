@@ -14,7 +14,7 @@
 /* A scale and a zero point: for the whole tensor, for each index of an axis, or for blocks of it.
  */
 struct quantised_grid {
-	const struct graph_tensor *scale, *zero; /* NULL stands for 1 and for 0 */
+	const struct graph_tensor *scale, *zero; /* NULL means a scale of 1, or a zero point of 0 */
 	int64_t axis, block;
 };
 
@@ -61,7 +61,7 @@ static bool quantised_read_grid(const struct graph_node *node, unsigned input, i
 	return out->scale && (out->zero || !graph_operand(node, input + 1));
 }
 
-/* How the elements of a tensor find their place among the numbers of a grid. */
+/* Maps each element of a tensor to its scale and zero point. */
 struct quantised_walk {
 	size_t inner, along, block, blocks; /* block is 0 without blocks */
 	size_t places;
@@ -150,7 +150,7 @@ static struct graph_value *quantised_read(struct graph *g, const struct graph_no
 			  node->in[input + 1]);
 }
 
-/* Returns what stands for the value, quantised by the scale at this input; or NULL. */
+/* Returns the replacement for the value when quantised by the scale at this input, or NULL. */
 static struct graph_value *quantised_write(struct graph *g, const struct graph_node *node,
 					   struct graph_value *value, unsigned input)
 {
@@ -241,7 +241,7 @@ static struct graph_value *quantised_replace_concat(struct graph *g, const struc
 	return quantised_write(g, node, plain->out[0], 0);
 }
 
-/* The scale becomes 1, so that the nodes which multiply by it later apply the weights' alone. */
+/* The scale becomes 1, so that later nodes apply only the scale of the weights. */
 static struct graph_value *quantised_replace_dynamic(struct graph *g, const struct graph_node *node)
 {
 	if (node->n_out != 3 || !node->out[1] || !node->out[2] || !graph_operand(node, 0))

@@ -5,7 +5,7 @@
 #include "face/nn/nn.h"
 #include "graph.h"
 
-/* With data NULL, it only counts. */
+/* If data is NULL, the serialiser only counts bytes. */
 struct serialiser {
 	uint8_t *data;
 	size_t len;

@@ -15,8 +15,8 @@ struct graph_file {
 
 static const struct tensor_format {
 	unsigned bits;
-	unsigned field,
-		width; /* that holds the elements if raw_data does not; as in parse_numbers */
+	/* The field with the elements if there is no raw_data, and its width (parse_numbers). */
+	unsigned field, width;
 } tensor_formats[] = {
 	[GRAPH_FLOAT] = {32, 4, 4},   [GRAPH_UINT8] = {8, 5, 0},     [GRAPH_INT8] = {8, 5, 0},
 	[GRAPH_UINT16] = {16, 5, 0},  [GRAPH_INT16] = {16, 5, 0},    [GRAPH_INT32] = {32, 5, 0},

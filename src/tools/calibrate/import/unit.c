@@ -6,7 +6,7 @@
 
 #define UNIT_VIEWS "Reshape Flatten Squeeze Unsqueeze"
 
-/* Looks through what quantisation has left. */
+/* Skips the Clip nodes that remain from quantisation. */
 static struct graph_value *unit_unclip(struct graph_value *value)
 {
 	while (value && value->producer && value->producer->saturates)
@@ -19,7 +19,7 @@ static struct graph_value *unit_operand(const struct graph_node *node, unsigned 
 	return unit_unclip(graph_operand(node, i));
 }
 
-/* Whether the value holds the squares or the magnitudes of x. */
+/* Returns whether the value holds the squares or the magnitudes of x. */
 static bool unit_is_magnitude(const struct graph_value *value, const struct graph_value *x)
 {
 	const struct graph_node *node = value ? value->producer : NULL;
@@ -36,7 +36,7 @@ static bool unit_is_magnitude(const struct graph_value *value, const struct grap
 		(base && graph_is(base->producer, "Abs") && unit_operand(base->producer, 0) == x));
 }
 
-/* Whether a reduction is along the values of the vector, and not along the batch. */
+/* Returns whether a reduction is along the values of the vector, and not along the batch. */
 static bool unit_is_along_values(const struct graph_node *node)
 {
 	const struct graph_tensor *axes = graph_numbers(node, "axes", 1);
@@ -60,7 +60,7 @@ static struct graph_value *unit_beside_number(const struct graph_node *node, flo
 	return NULL;
 }
 
-/* Whether the value is one positive number that follows from a norm of x. */
+/* Returns whether the value is one positive number that follows from a norm of x. */
 static bool unit_is_factor(const struct graph_value *value, const struct graph_value *x)
 {
 	while (value) {

@@ -1,6 +1,7 @@
 /*
- * The new pack beside the one in use, on the same pictures. Each gets the threshold at which it has
- * the same FMR on them. Only pairs that both packs accept are counted, and people weigh alike.
+ * Compares the new pack with the pack in use, on the same pictures. Each gets the threshold at
+ * which it has the same FMR on them. Only pairs that both packs accept are counted, and each person
+ * has the same weight.
  */
 #include <math.h>
 #include <stdlib.h>
@@ -154,7 +155,7 @@ static int compare_group(struct compare *c, const struct group *group, struct co
 	return error == BM_EINVAL ? 0 : error;
 }
 
-/* The pack in use as it decides today, at the threshold of its own calibration. */
+/* Measures the pack in use at the threshold of its own calibration. */
 static int compare_own_threshold(const struct compare *c, struct comparison *out)
 {
 	struct compare_side side = c->sides[1];

@@ -1,4 +1,4 @@
-/* The pack and the policy that are in use, and how many pictures that policy takes. */
+/* Finds the pack and the policy in use, and how many pictures that policy needs. */
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 
 #define NEEDS_ETC "/etc/biomatchd"
 
-/* Copies a path from the installed configuration. Leaves out as it is if that names none. */
+/* Copies a path from the installed configuration. `out` stays unchanged if the key is missing. */
 static void needs_read_path(const struct yaml_tree *conf, const char *section, const char *key,
 			    char out[PATH_MAX])
 {
@@ -24,8 +24,7 @@ static void needs_read_path(const struct yaml_tree *conf, const char *section, c
 	}
 }
 
-/* A program in a build tree goes by that tree, and an installed one by the daemon's configuration.
- */
+/* A program in a build tree uses that tree. An installed one uses the daemon's configuration. */
 static void needs_find(struct draft *d)
 {
 	static const char shipped[] = "../../config/policy.yaml";
@@ -97,7 +96,7 @@ static size_t needs_of_purpose(const struct policy_purpose *purpose)
 	return fmr < 1 ? needs_pictures(fmr) : 0;
 }
 
-/* Returns the least number of pictures above this one that a purpose takes, or 0. */
+/* Returns the smallest number of pictures above `above` that any purpose needs, or 0. */
 static size_t needs_next(const struct policy *policy, size_t above)
 {
 	size_t n, least = 0;

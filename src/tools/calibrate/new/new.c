@@ -221,7 +221,7 @@ static int new_learn_gate(struct making *m)
 	struct draft *d = &m->draft;
 	struct look_how how = d->how;
 
-	/* The many pictures with faults are looked at as the service would. */
+	/* The many pictures with faults are analysed in the service's default precision. */
 	how.precision = NULL;
 	puts("# Error rates under faults\n");
 	return gate_make_from(d->pack, &how, (struct gate_clean){&d->pictures, &d->looks},
@@ -257,7 +257,7 @@ static int new_learn_groups(struct making *m)
 	return error ? error : groups_report(d->pack, &d->pictures, &d->looks, &d->groups);
 }
 
-/* If the gate has refused the few pairs that were to spare, the run is not lost for that. */
+/* The run continues even if the recognisability check has left too few pairs for this step. */
 static int new_add_groups(struct making *m)
 {
 	const struct draft *d = &m->draft;

@@ -65,7 +65,7 @@ struct recogniser {
 	struct import_result imported; /* without its file */
 	unsigned dim;
 	uint64_t work;                     /* multiplications a face; 0 if only OpenCV can run it */
-	char not_built_in[NN_MESSAGE_LEN]; /* the reason for that */
+	char not_built_in[NN_MESSAGE_LEN]; /* why the built-in kernels cannot run it */
 	char layer[IMPORT_NAME_LEN];       /* its last feature map; empty if none can be read */
 	char sha256[NEW_HEX_LEN];
 };
@@ -85,11 +85,12 @@ struct comparison {
 		size_t people;
 		bool has_mates, has_strangers;
 		double refused[2], fnmr[2];
-		struct accuracy_rate fmr[2], difference; /* of the FNMR: new less in use */
-	} * rows;                                        /* everybody, then each group */
+		/* The difference is the new pack's FNMR minus that of the pack in use. */
+		struct accuracy_rate fmr[2], difference;
+	} * rows; /* everybody, then each group */
 	size_t n;
 	bool has_own;
-	struct accuracy_point own; /* of the pack in use, at its own threshold */
+	struct accuracy_point own; /* the rates of the pack in use, at its own threshold */
 };
 
 /* A pack while it is made. */
@@ -150,11 +151,11 @@ int faulty_make(struct draft *draft, const char *scratch) BM_MUST_CHECK;
 
 /* Opens the pack in use and the policy. */
 int needs_open(struct draft *draft) BM_MUST_CHECK;
-/* Returns the least pictures whose calibration supports this FMR. */
+/* Returns the minimum number of pictures for a calibration that supports this FMR. */
 size_t needs_pictures(double fmr);
-/* Returns those for the whole policy, or 0. */
+/* Returns the number of pictures that the whole policy needs, or 0. */
 size_t needs_most(const struct draft *draft);
-/* Prints which rate the pictures support, and how many each purpose takes. */
+/* Prints which rate the pictures support, and how many pictures each purpose needs. */
 void needs_print(const struct draft *draft);
 
 /* The caller frees the rows, also after a failure. */

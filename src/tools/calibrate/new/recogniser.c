@@ -16,7 +16,7 @@ struct inspection {
 	char message[NN_MESSAGE_LEN];
 };
 
-/* What the built-in kernels make of a file. */
+/* The result of loading a file with the built-in kernels. */
 struct inspected {
 	size_t dim;
 	uint64_t work;
@@ -145,7 +145,7 @@ static int recogniser_convert(struct inspection *in, const char *output)
 	return BM_EINVAL;
 }
 
-/* A file that workers run as it is stays as it is, so that its SHA-256 is the publisher's. */
+/* A file that workers can already run is not changed, so its SHA-256 stays the publisher's. */
 static bool recogniser_is_plain(struct inspection *in)
 {
 	const struct recogniser *r = in->recogniser;

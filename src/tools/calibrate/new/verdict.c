@@ -1,5 +1,7 @@
-/* What `--new` ends with, and the card begins with: whether the new pack should replace the one in
- * use. */
+/*
+ * Says whether the new pack should replace the pack in use. This verdict ends the output of `--new`
+ * and begins the model card.
+ */
 #include <string.h>
 
 #include "new.h"
@@ -140,7 +142,7 @@ static const char *verdict_of_accuracy(const struct comparison_row *all)
 	return "These pictures do not show that it is better or worse than the pack in use";
 }
 
-/* Prints the groups for which it is worse, and returns how many rows of the comparison are. */
+/* Prints the groups for which the new pack is worse. Returns the number of worse rows. */
 static size_t verdict_print_groups(FILE *to, const struct comparison *c)
 {
 	size_t worse = c->rows[0].difference.low > 0;
