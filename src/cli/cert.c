@@ -1,4 +1,4 @@
-/* cert ca, server, endpoint, request, key, audit: new keys and certificates. */
+/* cert ca, server, endpoint, request: new certificates and their keys. */
 #include <errno.h>
 #include <openssl/err.h>
 #include <openssl/evp.h>
@@ -8,19 +8,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/bytes.h"
-#include "base/file.h"
 #include "base/keysource.h"
-#include "base/parse.h"
 #include "base/pem.h"
-#include "base/pkcs11.h"
 #include "cert.h"
+#include "cert_files.h"
 #include "cert_record.h"
 
-#define PATH_MAX_LEN 4096
 #define SERIAL_LEN   16
 #define DEFAULT_DAYS 365
 #define SOON_S       (30 * 86400)
@@ -212,126 +207,6 @@ static X509 *cert_make_cert(EVP_PKEY *key, const struct issuer *by, const struct
 	return NULL;
 }
 
-/* Takes the rights of whoever called sudo, who is in its variables; false where nobody did. */
-static bool cert_become_caller(void)
-{
-	const char *user = getenv("SUDO_UID"), *group = getenv("SUDO_GID");
-	uint64_t uid, gid;
-
-	return !geteuid() && user && group && !parse_uint(user, 1, UINT32_MAX - 1, &uid) &&
-	       !parse_uint(group, 0, UINT32_MAX - 1, &gid) && !setegid((gid_t)gid) &&
-	       !seteuid((uid_t)uid);
-}
-
-/*
- * Writes what a memory BIO holds to a new file. Under sudo it belongs to whoever called it, as an
- * integrator who has to read their key, unless they may not write there: a service's own files
- * are root's.
- */
-static int cert_write_bio(const char *path, BIO *bio, unsigned mode)
-{
-	char *data;
-	const size_t len = (size_t)BIO_get_mem_data(bio, &data);
-	const bool is_caller = cert_become_caller();
-	int error = file_write_new(path, data, len, mode);
-	const int reason = errno;
-
-	if (is_caller && (seteuid(0) || setegid(0)))
-		abort();
-	if (error && is_caller && reason == EACCES)
-		return file_write_new(path, data, len, mode);
-	errno = reason;
-	return error;
-}
-
-int cert_replace(const struct cli *cli, const char *path, BIO *from)
-{
-	char *data, target[PATH_MAX];
-	const long len = BIO_get_mem_data(from, &data);
-	struct stat st;
-	const bool is_there = realpath(path, target) && !stat(target, &st);
-	/* The service has to read the file, whatever the caller's umask is. */
-	const mode_t mask = umask(0);
-	int error = file_replace(is_there ? target : path, data, (size_t)len,
-				 is_there ? st.st_mode & 0777 : 0644);
-
-	umask(mask);
-	if (!error && is_there && !geteuid() && chown(target, st.st_uid, st.st_gid))
-		error = BM_EIO;
-	return error ? cert_fail_path(cli, "write", path, error) : EXIT_DONE;
-}
-
-/* The files that a command makes: base + suffix, and base.key unless the secret is empty. */
-struct cert_files {
-	BIO *public, *secret;
-	char public_path[PATH_MAX_LEN], secret_path[PATH_MAX_LEN];
-};
-
-static int cert_files_init(const struct cli *cli, struct cert_files *files, const char *base,
-			   const char *suffix)
-{
-	*files = (struct cert_files){.public = BIO_new(BIO_s_mem()),
-				     .secret = BIO_new(BIO_s_secmem())};
-	if (snprintf(files->public_path, PATH_MAX_LEN, "%s%s", base, suffix) >= PATH_MAX_LEN ||
-	    snprintf(files->secret_path, PATH_MAX_LEN, "%s.key", base) >= PATH_MAX_LEN) {
-		errno = ENAMETOOLONG;
-		return cli_fail_file(cli, "write the key", BM_EIO);
-	}
-	return files->public && files->secret ? EXIT_DONE : cert_fail_openssl(cli, "make the key");
-}
-
-static bool cert_files_have_secret(const struct cert_files *files)
-{
-	return BIO_pending(files->secret) > 0;
-}
-
-static void cert_files_remove_secret(const struct cert_files *files)
-{
-	if (cert_files_have_secret(files))
-		unlink(files->secret_path);
-}
-
-/* Both files or none: neither is of use alone. */
-static int cert_files_write(const struct cli *cli, const struct cert_files *files)
-{
-	int error = cert_files_have_secret(files)
-			    ? cert_write_bio(files->secret_path, files->secret, 0600)
-			    : 0;
-
-	if (error)
-		return cert_fail_path(cli, "write", files->secret_path, error);
-	error = cert_write_bio(files->public_path, files->public, 0644);
-	if (!error)
-		return EXIT_DONE;
-	error = cert_fail_path(cli, "write", files->public_path, error);
-	cert_files_remove_secret(files);
-	return error;
-}
-
-/* Says what was written if result is EXIT_DONE, frees the files' content, and returns result. */
-static int cert_files_finish(const struct cli *cli, struct cert_files *files, int result)
-{
-	if (!result && cli->options.json)
-		printf("{\n  \"written\": %d\n}\n", 1 + cert_files_have_secret(files));
-	else if (!result && cert_files_have_secret(files))
-		printf("wrote %s and %s\n", files->public_path, files->secret_path);
-	else if (!result)
-		printf("wrote %s\n", files->public_path);
-	BIO_free(files->public);
-	BIO_free(files->secret);
-	return result;
-}
-
-/* If the key is in a token, the key file holds its URI, and is used like any other key file. */
-static int cert_refer_to_token(const struct cli *cli, const struct cert_files *files)
-{
-	const char *name = cli->options.use_key;
-
-	if (pkcs11_is_uri(name) && BIO_printf(files->secret, "%s\n", name) <= 0)
-		return cert_fail_openssl(cli, "encode the key");
-	return EXIT_DONE;
-}
-
 /* Loads the key of --use-key, or makes a new one. */
 static int cert_choose_key(const struct cli *cli, const struct cert_files *files, EVP_PKEY **out)
 {
@@ -410,7 +285,7 @@ static X509 *cert_read_fitting(FILE *from, const EVP_PKEY *key)
 
 int cert_open_issuer(const struct cli *cli, const char *base, struct issuer *out)
 {
-	char path[PATH_MAX_LEN], key[PATH_MAX_LEN];
+	char path[PATH_MAX], key[PATH_MAX];
 	FILE *file;
 	int error;
 
@@ -626,81 +501,4 @@ int run_cert_endpoint(struct cli *cli)
 							     "biomatch://example/hall/lane/1: "
 							     "deployment, site, class, number"});
 	return cert_make_signed(cli, o->args[0], o->args[1], NULL, 2, &endpoint_purpose);
-}
-
-int run_cert_key(struct cli *cli)
-{
-	uint8_t key[32];
-	int error = BM_EIO;
-
-	if (getrandom(key, sizeof(key), 0) == (ssize_t)sizeof(key))
-		error = file_write_new(cli->options.args[0], key, sizeof(key), 0600);
-	bytes_wipe(key, sizeof(key));
-	if (error)
-		return cli_fail_file(cli, "write the store key", error);
-	if (cli->options.json)
-		printf("{\n  \"written\": 1\n}\n");
-	else
-		printf("wrote %s; keep a copy in a safe place\n", cli->options.args[0]);
-	return EXIT_DONE;
-}
-
-#define AUDIT_KEY_BYTES 32
-
-/* A token returns the point by itself, or at the end of an OCTET STRING. */
-static int cert_read_audit_token(const char *uri, EVP_PKEY **out)
-{
-	uint8_t point[2 * AUDIT_KEY_BYTES];
-	size_t len = sizeof(point);
-	struct pkcs11_key *key;
-	int error = pkcs11_is_uri(uri)
-			    ? pkcs11_open(uri, false, &key)
-			    : keyfile_fail("for an audit key, --use-key needs a PKCS#11 URI");
-
-	if (error)
-		return error;
-	if (pkcs11_type(key) != PKCS11_ED25519)
-		error = keyfile_fail("the audit key must be an Ed25519 key");
-	else
-		error = pkcs11_read_public(key, PKCS11_POINT, point, &len);
-	pkcs11_close(key);
-	if (!error && len >= AUDIT_KEY_BYTES)
-		*out = EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, NULL,
-						   point + len - AUDIT_KEY_BYTES, AUDIT_KEY_BYTES);
-	return error;
-}
-
-/* *out stays NULL if OpenSSL fails. */
-static int cert_choose_audit_key(const struct cli *cli, const struct cert_files *files,
-				 EVP_PKEY **out)
-{
-	const char *name = cli->options.use_key;
-	uint8_t seed[AUDIT_KEY_BYTES];
-
-	if (name) {
-		const int error = cert_read_audit_token(name, out);
-
-		return error ? cert_fail_key(cli, name, error) : cert_refer_to_token(cli, files);
-	}
-	if (getrandom(seed, sizeof(seed), 0) == (ssize_t)sizeof(seed) &&
-	    BIO_write(files->secret, seed, sizeof(seed)) == (int)sizeof(seed))
-		*out = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, seed, sizeof(seed));
-	bytes_wipe(seed, sizeof(seed));
-	return EXIT_DONE;
-}
-
-int run_cert_audit(struct cli *cli)
-{
-	struct cert_files files;
-	EVP_PKEY *key = NULL;
-	int result = cert_files_init(cli, &files, cli->options.args[0], ".pem");
-
-	if (!result)
-		result = cert_choose_audit_key(cli, &files, &key);
-	if (!result)
-		result = key && PEM_write_bio_PUBKEY(files.public, key) == 1
-				 ? cert_files_write(cli, &files)
-				 : cert_fail_openssl(cli, "make the key");
-	EVP_PKEY_free(key);
-	return cert_files_finish(cli, &files, result);
 }
