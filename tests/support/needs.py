@@ -54,7 +54,6 @@ NEEDS = {
     "go": (lambda build: programs("go")(build) and files("build/go")(build), SETUP),
     "grpc++": (files("/usr/bin/grpc_cpp_plugin", "/usr/include/grpcpp/grpcpp.h"), SETUP),
     "haproxy": (programs("haproxy"), SETUP),
-    "jdk": (files("/usr/bin/javac", "/usr/bin/grpc_java_plugin", "/usr/share/java/grpc-netty.jar"), SETUP),
     "maven": (lambda build: programs("mvn", "javac")(build) and files("build/maven")(build), SETUP),
     "modules": (files(*("/usr/lib/python3/dist-packages/" + name for name in ("hpack", "numpy"))), SETUP),
     "mono": (programs("mcs"), SETUP),
