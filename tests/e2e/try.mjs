@@ -9,6 +9,7 @@ const { chromium } = createRequire(new URL('../../build/node/node_modules/any.js
 const [opener, pid, wait] = process.argv.slice(2), complaints = [];
 const browser = await chromium.launch({
   executablePath: '/usr/bin/chromium',
+  env: { ...process.env, LC_ALL: 'C.UTF-8' },
   args: ['--no-sandbox', '--disable-dev-shm-usage', '--deny-permission-prompts', '--use-fake-device-for-media-stream',
     `--use-file-for-fake-video-capture=${path.resolve('camera.y4m')}`],
 });
@@ -92,11 +93,11 @@ async function searching() {
   await tab('search');
   await page.route('**/Enrol', (route) => held.then(() => route.continue()));
   await drop('#folder', 'My photos');
-  await says('#folder-state', '0 of 127 files read');
+  await says('#folder-state', /^[01] of 127 files read/);
   await look('reading');
   await page.click('#stop-reading');
   release();
-  await says('#folder-state', 'Stopped after 3 of 127 files');
+  await says('#folder-state', /Stopped after [34] of 127 files/);
   await page.unroute('**/Enrol');
   await drop('#folder', 'My photos');
   await says('#folder-state', '15 faces enrolled. Click one');

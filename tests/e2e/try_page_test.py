@@ -79,7 +79,8 @@ class TryPageTest(Tried):
             shutil.copy(self.dir / name, folder)
         (folder / "notes.txt").write_text("no picture " * 20)
         (folder / "half.jpg").write_bytes((self.dir / "ada.jpg").read_bytes()[:5000])
-        for number in range(110):  # more than a browser lists at once
+        (folder / "z\udcfc").mkdir()  # a name in Latin-1
+        for number in range(109):  # more than a browser lists at once
             (folder / f"zero-{number}").touch()
 
     def test_the_page(self):

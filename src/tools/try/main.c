@@ -109,10 +109,10 @@ static int try_run(struct trial *trial, const struct try_options *o)
 	if (!error)
 		error = biomatchd_start(trial) ?: try_serve(trial, &web, o);
 	web_deinit(&web);
-	error = biomatchd_stop(trial) ?: error;
-	if (!error)
-		try_say("\nThe trial has ended. Its data stays in %s.", trial->folder);
-	return error;
+	if (biomatchd_stop(trial) || error)
+		return BM_EIO;
+	try_say("\nThe trial has ended. Its data stays in %s.", trial->folder);
+	return 0;
 }
 
 int main(int argc, char **argv)

@@ -9,6 +9,9 @@ const entryOf = (file) => ({ path: file.webkitRelativePath || file.name, open: a
  */
 async function descend(entry) {
   const path = entry.fullPath.slice(1), found = [];
+  // Chromium gives such an entry the path of its parent, which would be read again without end.
+  if (path.endsWith('/'))
+    return [{ path, open: () => Promise.reject(new Error('A name in this folder is not UTF-8, so the browser cannot open it. Rename it.')) }];
   if (entry.isFile)
     return [{ path, open: () => new Promise((resolve, reject) => /** @type {FileSystemFileEntry} */ (entry).file(resolve, reject)) }];
   const reader = /** @type {FileSystemDirectoryEntry} */ (entry).createReader();
