@@ -138,8 +138,11 @@ static int read_retry_info(struct bytes data, struct arena *arena, struct wire_t
 	if (error)
 		return error;
 	delay = ((const Google__Rpc__RetryInfo *)message)->retry_delay;
-	if (delay && delay->seconds >= 0 && delay->seconds <= WIRE_RETRY_MAX_S &&
-	    delay->nanos >= 0 && delay->nanos < 1000000000)
+	if (!delay || delay->seconds < 0 || delay->nanos < 0 || delay->nanos >= 1000000000)
+		return 0;
+	if (delay->seconds >= WIRE_RETRY_MAX_S)
+		out->retry_ms = WIRE_RETRY_MAX_S * 1000;
+	else
 		out->retry_ms = (uint32_t)delay->seconds * 1000 + (uint32_t)delay->nanos / 1000000;
 	return 0;
 }

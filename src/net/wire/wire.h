@@ -57,7 +57,7 @@ void wire_error_message(const struct wire_error *error, char out[WIRE_MESSAGE_MA
 /* google.rpc.Status in malloc'ed memory. */
 int wire_pack_error(const struct wire_error *error, uint8_t **data, size_t *len) BM_MUST_CHECK;
 
-/* Longer RetryInfo delays are ignored. */
+/* A longer delay in a RetryInfo counts as this many seconds. */
 #define WIRE_RETRY_MAX_S 3600
 /* An error as a client hears it; "" and 0 where the status does not say. */
 struct wire_told {

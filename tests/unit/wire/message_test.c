@@ -87,6 +87,23 @@ static void ends_when_the_arena_does(void **state)
 	assert_in_range(refused, 4, 40);
 }
 
+static void keeps_a_long_wait_long(void **state)
+{
+	const struct wire_error error = {.code = BM_EBUSY, .retry_ms = 2 * 3600 * 1000};
+	struct wire_told told;
+	struct arena arena;
+	uint8_t *data;
+	size_t len;
+
+	(void)state;
+	assert_int_equal(wire_pack_error(&error, &data, &len), 0);
+	arena_init(&arena, 1 << 16);
+	assert_int_equal(wire_unpack_error((struct bytes){data, len}, &arena, &told), 0);
+	free(data);
+	assert_int_equal(told.retry_ms, 3600 * 1000);
+	arena_deinit(&arena);
+}
+
 static void tells_an_error_whole(void **state)
 {
 	const struct wire_error error = {.code = BM_EINVAL,
@@ -254,6 +271,7 @@ int main(void)
 		cmocka_unit_test(packs_what_it_unpacks),
 		cmocka_unit_test(packs_an_empty_message),
 		cmocka_unit_test(ends_when_the_arena_does),
+		cmocka_unit_test(keeps_a_long_wait_long),
 		cmocka_unit_test(tells_an_error_whole),
 		cmocka_unit_test(tells_a_bare_error),
 		cmocka_unit_test(names_its_details),
