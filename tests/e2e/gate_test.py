@@ -27,7 +27,7 @@ class GateTest(Lanes):
 
     def setUp(self):
         super().setUp()
-        self.stranger = self.strangers[4]
+        self.stranger = self.strangers[0]
         self.lane.enrol("ada", picture(self.ada[0]))
 
     def walk(self, purpose="walk", **more):
