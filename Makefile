@@ -411,7 +411,7 @@ sface: all ## learn the pack sface from the labelled faces in BIOMATCH_DATA
 	tests/accuracy/learn-sface $B $(FACES) centre recognisability overprints rates remainders
 
 # The main end-to-end tests, which do not depend on the pack.
-BOTH_PACKS := $(patsubst %,e2e/%_test,service cli daemon ops backup refer references passport)
+BOTH_PACKS := $(patsubst %,e2e/%_test,service cli daemon ops backup refer references passport gate fresh)
 test-sface: all ## run the main end-to-end tests with the pack sface; needs `scripts/setup sface`
 	TEST_PACK=sface TEST_RECORD= tests/run $B $(BOTH_PACKS)
 
@@ -497,9 +497,11 @@ lint-c: layers $(OWN:%=$B/lib/lib%.a) check-format ## layer, circle, format, len
 	tests/lint/lengths
 	tests/lint/statics
 
-lint: lint-c $(GEN)/descriptor_set.pb ## those, and the checks of generated files, scripts, protos and units
+lint: lint-c $(GEN)/descriptor_set.pb ## those, and the checks of generated files, scripts, clients, protos and units
 	$(GENERATE) --check
 	tests/lint/scripts
+	scripts/client-go lint
+	scripts/client-java lint
 	tests/lint/protos
 	tests/lint/units
 
@@ -572,8 +574,14 @@ uninstall: ## remove what install has put there; configuration, keys, stores and
 	rm -f $(DESTDIR)$(LIBDIR)/libbiomatch.a $(DESTDIR)$(LIBDIR)/pkgconfig/biomatch.pc
 	$(if $(DESTDIR),,systemctl daemon-reload)
 
-clients: ## build the client packages for Python and Node: build/clients/
+clients: ## build the client packages for Python, Node and Go: build/clients/
 	scripts/clients build/clients
+	scripts/client-go package build/clients
+
+.PHONY: client-java
+client-java: ## build the one for Java there, too; Maven fetches what it needs
+	scripts/client-java setup
+	scripts/client-java package build/clients
 
 deb: ## set up, build the Debian packages of what is committed, and check them: build/deb/
 	./scripts/setup deb
@@ -628,6 +636,7 @@ generated: api ## write all that is generated: tables, manual pages, shipped fil
 api: $(GEN)/descriptor_set.pb ## write what is kept of the protos: the API reference, docs/api.md, and the clients' messages
 	scripts/api-reference $< >docs/api.md
 	scripts/client-messages
+	scripts/client-java-sources
 
 released: all ## with a release: keep what it offers in tests/released, for all later versions to be held against
 	tests/lint/protos
