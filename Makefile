@@ -574,14 +574,9 @@ uninstall: ## remove what install has put there; configuration, keys, stores and
 	rm -f $(DESTDIR)$(LIBDIR)/libbiomatch.a $(DESTDIR)$(LIBDIR)/pkgconfig/biomatch.pc
 	$(if $(DESTDIR),,systemctl daemon-reload)
 
-clients: ## build the client packages for Python, Node and Go: build/clients/
+clients: ## build the client packages for Python, Node and Go: build/clients/; for Java, see clients/java
 	scripts/clients build/clients
 	scripts/client-go package build/clients
-
-.PHONY: client-java
-client-java: ## build the one for Java there, too; Maven fetches what it needs
-	scripts/client-java setup
-	scripts/client-java package build/clients
 
 deb: ## set up, build the Debian packages of what is committed, and check them: build/deb/
 	./scripts/setup deb
