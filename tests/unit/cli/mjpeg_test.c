@@ -13,7 +13,7 @@
 
 #define SEEDS  2000
 #define FRAMES 12
-#define ROOM 600
+#define ROOM   600
 
 struct film {
 	unsigned random;
