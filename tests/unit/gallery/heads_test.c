@@ -32,7 +32,7 @@ static void change(const char *gallery, size_t person, bool put)
 				      .embedding = templates[person],
 				      .encounter = {.id = "e", .expires_ms = GALLERY_NEVER}};
 	struct gallery_outcome outcome;
-	char subject[16];
+	char subject[24];
 
 	snprintf(subject, sizeof(subject), "%zu", person);
 	made.subject = subject;
