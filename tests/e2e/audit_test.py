@@ -63,20 +63,20 @@ class Audited(Served):
 
 class AuditTest(Audited):
     def test_every_reply_can_be_proven(self):
-        self.lane.enrol("ada", picture(self.ada[0]), "e1", encounter_id="first")
+        self.lane.enrol("ada-lovelace", picture(self.ada[0]), "e1", encounter_id="first")
         replies = {
-            "MatchingService/Verify": self.lane.verify("ada", picture(self.ada[1])),
+            "MatchingService/Verify": self.lane.verify("ada-lovelace", picture(self.ada[1])),
             "MatchingService/Compare": self.lane.call(MATCHING + "Compare", matching.CompareRequest(
                 purpose="gate", probe=picture(self.ada[0]), reference=picture(read(GROUP))), matching.CompareResponse),
             "MatchingService/Identify": self.lane.identify(picture(self.ada[1])),
-            "EnrolmentService/Enrol": self.lane.enrol("eve", picture(self.ada[1]), "e2", unique=True),
+            "EnrolmentService/Enrol": self.lane.enrol("eve-curie", picture(self.ada[1]), "e2", unique=True),
             "EnrolmentService/GetSubject": self.lane.call(ENROLMENT + "GetSubject", enrolment.GetSubjectRequest(
-                purpose="gate", gallery="people", subject_id="ada"), enrolment.GetSubjectResponse),
+                purpose="gate", gallery="people", subject_id="ada-lovelace"), enrolment.GetSubjectResponse),
             "AnalysisService/Extract": self.lane.call("/biomatch.v1.AnalysisService/Extract", analysis.ExtractRequest(
                 purpose="gate", image=common.Image(data=self.ada[0])), analysis.ExtractResponse),
             "EnrolmentService/DeleteSubject": self.lane.call(
                 ENROLMENT + "DeleteSubject", enrolment.DeleteSubjectRequest(
-                    purpose="gate", request_id="d", gallery="people", subject_id="ada"),
+                    purpose="gate", request_id="d", gallery="people", subject_id="ada-lovelace"),
                 enrolment.DeleteSubjectResponse),
             "AdminService/ListGalleries": self.office.call(
                 ADMIN + "ListGalleries", admin.ListGalleriesRequest(purpose="office"), admin.ListGalleriesResponse),
@@ -111,7 +111,7 @@ class AuditTest(Audited):
         self.assertNotEqual(logged["Enrol"].subject, ada)
         gone = logged["DeleteSubject"]
         self.assertEqual((gone.outcome, gone.subject, gone.erased), ("DONE", ada, 1))
-        for name in (b"ada", b"eve"):
+        for name in (b"ada-lovelace", b"eve-curie"):
             self.assertNotIn(name, read(self.path("export")))
 
     def test_denials(self):

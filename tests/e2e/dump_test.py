@@ -155,7 +155,7 @@ class DumpTest(Served):
         self.dump()
         with open(self.path("dump"), "rb") as file:
             sealed = file.read()
-        for secret in (b"ada", b"case 1", b"people"):
+        for secret in (b"stranger-0", b"case 1", b"people"):
             self.assertNotIn(secret, sealed)
         with open(self.path("archive.key"), "rb") as key:
             stream = unseal(sealed, key.read())

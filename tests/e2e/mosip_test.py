@@ -105,7 +105,8 @@ class MosipTest(Mosip):
             self.refused(7, "insert", referenceId="ada", referenceURL=url)
         self.assertEqual(len(self.share.asked), asked)
         self.refused(18, "identify", referenceURL=self.share.put(person(png(640, 480))))
-        for secret in ("ada", "/v1/datashare", *self.share.documents):
+        self.assertNotRegex(self.mosip_log(), r"\bada\b")  # an id may have these letters
+        for secret in ("/v1/datashare", *self.share.documents):
             self.assertNotIn(secret, self.mosip_log())
 
     def test_refusals_of_the_service(self):

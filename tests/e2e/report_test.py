@@ -109,7 +109,7 @@ class ReportTest(Served):
         report = json.loads(read(self.path("report-%s.json" % MONTH)))
         self.assertEqual((report["month"], len(report["nodes"])), (MONTH, 1))
         self.assertRegex(report["nodes"][0]["receipt"], "^[0-9]+:[0-9a-f]{64}$")
-        self.assertNotIn("ada", json.dumps(report))
+        self.assertNotRegex(json.dumps(report), r"\bada\b")  # a hash may have these letters
 
     @needs("browser", "node", "release")
     def test_page_fits_a_phone(self):
