@@ -14,15 +14,15 @@ packs:
     licence: Apache-2.0 AND MIT
     megabytes: 43
     fnmr_1e-3: 0.010
-    fnmr_1e-4: 0.021
+    fnmr_1e-4: 0.020
     fnmr_1e-4_women: 0.033
   faceplugin:
     directory: faceplugin-0.0.1
     licence: MIT
     megabytes: 9
     fnmr_1e-3: 0.016
-    fnmr_1e-4: 0.027
-    fnmr_1e-4_women: 0.045
+    fnmr_1e-4: 0.025
+    fnmr_1e-4_women: 0.044
   auraface:
     recogniser: fal/AuraFace-v1
     licence: Apache-2.0
