@@ -112,7 +112,7 @@ DEPS_changes    := base db keys
 HEADERS_changes := changes.h requests.h
 
 DEPS_gallery    := base db changes score keys pack wire
-HEADERS_gallery := alike.h carry.h faces.h gallery.h kinds.h labels.h lookalikes.h models.h named.h \
+HEADERS_gallery := alike.h carry.h faces.h gallery.h kinds.h labels.h lookalikes.h models.h named.h surveyed.h \
                    gallery_changes.h gallery_items.h gallery_search.h gallery_store.h gallery_subjects.h
 
 DEPS_sharedlog := base changes keys

@@ -455,6 +455,31 @@ class SampleTest(Register):
         self.assertNotIn(self.sample(199), ("", name))
         self.assert_refuses(self.verify("p0", impostor))
 
+    def test_a_start_takes_the_saved_survey(self):
+        people = self.crowd.people(1000)
+        people[2] = people[3]  # one of the two is left out of the sample
+        self.fill(people)
+        impostors = [self.impostor(face) for face in people[:20]]
+
+        def answers():
+            return [(one.raw, one.basis) for one in (self.verify("p%d" % i, face) for i, face in enumerate(impostors))]
+
+        survey, before = self.survey(), answers()
+        self.restart()
+        self.assertEqual((self.survey(), answers()), (survey, before))
+
+        self.change("DeleteSubject", subject_id="p999")
+        self.restart()
+        self.assertEqual(self.survey().people, 999)
+        self.assertNotEqual(self.survey().sample_id, survey.sample_id)
+        self.assert_refuses(self.verify("p0", impostors[0]))
+        wait_for(lambda: self.survey().measured_at != survey.measured_at, "a survey of the changed sample")
+
+        before = self.survey().measured_at
+        self.write("pack/manifest.yaml", read(self.path("pack/manifest.yaml")).decode().replace("score: %s" % THRESHOLD, "score: 0.3342"))
+        self.restart()
+        self.assertGreater(self.survey().measured_at.ToMilliseconds(), before.ToMilliseconds())
+
     def test_a_standby_decides_alike(self):
         self.daemon.stop()
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/standby"), "biomatch://example/hall/standby/1")

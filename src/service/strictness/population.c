@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "saved_survey.h"
 
 /* After this time a class is surveyed again if any of it has changed, and a gallery is checked. */
 #define POPULATION_AGE_MS 3600000
@@ -102,10 +103,23 @@ struct population_draft {
 	uint64_t sum;
 };
 
+static void population_adopt(struct populations *all, struct population *one,
+			     struct population_draft *draft, const struct survey *survey,
+			     struct neighbourhood *neighbourhood)
+{
+	struct gallery_member *former = one->members;
+
+	population_log(one, survey);
+	population_publish(all, one, &draft->gallery, survey, neighbourhood, draft->sum);
+	one->members = draft->members;
+	one->n_members = draft->n_members;
+	one->members_sum = draft->sum;
+	draft->members = former;
+}
+
 static int population_survey(struct populations *all, struct population *one,
 			     struct population_draft *draft)
 {
-	struct gallery_member *former = one->members;
 	struct neighbourhood *neighbourhood = NULL;
 	struct survey survey;
 	int error = survey_measure(draft->sample, &survey,
@@ -113,12 +127,8 @@ static int population_survey(struct populations *all, struct population *one,
 
 	if (error)
 		return error;
-	population_log(one, &survey);
-	population_publish(all, one, &draft->gallery, &survey, neighbourhood, draft->sum);
-	one->members = draft->members;
-	one->n_members = draft->n_members;
-	one->members_sum = draft->sum;
-	draft->members = former;
+	population_adopt(all, one, draft, &survey, neighbourhood);
+	saved_survey_write(all->service, one);
 	return 0;
 }
 
@@ -131,14 +141,22 @@ static bool population_has_rested(const struct population *one, int64_t since_ms
 	return llabs(clock_wall_ms() - since_ms) >= people * people / 2 / POPULATION_REST_PAIRS;
 }
 
+/* Returns whether a tenth of a gallery has changed since it had this next row and these encounters.
+ */
+static bool population_differs(const struct gallery_info *now, uint64_t next_row,
+			       uint64_t encounters)
+{
+	const uint64_t added = now->next_row - next_row;
+	const uint64_t removed = encounters + added - now->encounters;
+
+	return added + removed > encounters / 10;
+}
+
 static bool population_has_changed_much(const struct population *one,
 					const struct gallery_info *now)
 {
-	const struct gallery_info *then = &one->gallery;
-	const uint64_t added = now->next_row - then->next_row;
-	const uint64_t removed = then->encounters + added - now->encounters;
-
-	return !one->survey.measured_ms || added + removed > then->encounters / 10;
+	return !one->survey.measured_ms ||
+	       population_differs(now, one->gallery.next_row, one->gallery.encounters);
 }
 
 static int population_draft_seen(struct population *one, struct population_draft *draft)
@@ -331,6 +349,47 @@ static int population_draft_stored(struct populations *all, struct population *o
 				: population_draft_gallery(all, one, snapshot, draft);
 	gallery_snapshot_close(snapshot);
 	return error;
+}
+
+/*
+ * If some members have changed, the saved scale serves them until the next survey. The sample has a
+ * name of its own meanwhile.
+ */
+static void population_adopt_saved(struct populations *all, struct population *one,
+				   struct population_draft *draft, struct saved_survey *saved)
+{
+	struct neighbourhood *neighbourhood;
+
+	if (draft->sum != saved->members_sum) {
+		if (population_differs(&draft->gallery, saved->next_row, saved->encounters))
+			return;
+		draft->sum += saved->members_sum;
+	}
+	neighbourhood = survey_sample_faces(draft->sample);
+	saved_survey_apply(saved, draft->members, neighbourhood);
+	saved->survey.people = draft->n_members;
+	population_adopt(all, one, draft, &saved->survey, neighbourhood);
+	one->rows_sum = draft->gallery.rows_sum;
+	one->listed_ms = clock_wall_ms();
+}
+
+/* A failure is left to the survey, which reports it. */
+void population_resume(struct populations *all, struct population *one)
+{
+	struct population_draft draft = {.gallery = one->gallery};
+	struct gallery_snapshot *snapshot;
+	struct saved_survey *saved;
+
+	if (gallery_snapshot_open(all->service->options.store, &snapshot))
+		return;
+	saved = saved_survey_read(snapshot, one);
+	if (saved && !population_draft_members(all, one, snapshot, &draft) &&
+	    draft.n_members >= saved->survey.people / 10 * 9)
+		population_adopt_saved(all, one, &draft, saved);
+	gallery_snapshot_close(snapshot);
+	survey_sample_free(draft.sample);
+	free(draft.members);
+	free(saved);
 }
 
 int population_refresh(struct populations *all, struct population *one)

@@ -55,6 +55,8 @@ bool population_concerns(const struct population *one, const struct policy_purpo
 /* The policy in force, for policy_unref. */
 struct policy_ref *populations_policy(struct service *service);
 
+/* At a start: takes the saved survey of a gallery, if it has one that still applies. */
+void population_resume(struct populations *all, struct population *one);
 /* Surveys it if that is due. BM_ENOGALLERY if its gallery or its model is gone. */
 int population_refresh(struct populations *all, struct population *one) BM_MUST_CHECK;
 

@@ -220,6 +220,10 @@ int populations_open(struct service *service)
 		return BM_ENOMEM;
 	all->service = service;
 	pthread_mutex_init(&all->lock, NULL);
+	if (!populations_add_galleries(all)) {
+		for (struct population *one = all->first; one; one = one->next)
+			population_resume(all, one);
+	}
 	populations_refresh(all, clock_monotonic_ns() + POPULATIONS_START_NS);
 	return 0;
 }

@@ -1,7 +1,7 @@
 /*
  * The people on whom purposes hold their false match rates: those of each gallery, those who
  * matched lately at each class of endpoints, and the faces that a purpose without galleries has
- * seen. A thread surveys a population again when it has changed. All of it is in memory alone.
+ * seen. A thread surveys a population again when it has changed. Its faces are in memory alone.
  */
 #ifndef SERVICE_STRICTNESS_POPULATIONS_H
 #define SERVICE_STRICTNESS_POPULATIONS_H

@@ -77,6 +77,12 @@ int survey_sample_add_row(struct survey_sample *sample, struct gallery_store *st
 	return error;
 }
 
+struct neighbourhood *survey_sample_faces(struct survey_sample *sample)
+{
+	atomic_fetch_add(&sample->neighbourhood->refs, 1);
+	return sample->neighbourhood;
+}
+
 /*
  * As it is held against a threshold. Two who score like mates are one person under two names, and
  * known look-alikes are no random strangers.
@@ -175,8 +181,7 @@ static int survey_correct(struct survey_sample *sample, struct accuracy_set set,
 		return error;
 	for (size_t i = 0; i < out->n_points; i++)
 		out->points[i].corrected = corrected[i].fmr;
-	atomic_fetch_add(&sample->neighbourhood->refs, 1);
-	*neighbourhood = sample->neighbourhood;
+	*neighbourhood = survey_sample_faces(sample);
 	return 0;
 }
 

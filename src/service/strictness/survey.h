@@ -39,6 +39,8 @@ void survey_sample_add(struct survey_sample *sample, const float *template, floa
 int survey_sample_add_row(struct survey_sample *sample, struct gallery_store *store,
 			  struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 			  uint64_t row, int64_t now_ms) BM_MUST_CHECK;
+/* Returns a reference to the sample's faces, as a neighbourhood. Only a survey gives it a scale. */
+struct neighbourhood *survey_sample_faces(struct survey_sample *sample);
 
 /*
  * Once for a sample. *neighbourhood has the faces in their order, and no id yet; it is NULL with

@@ -17,12 +17,7 @@ int convert_step(struct gallery_store *store, struct db_txn *txn, struct gallery
 		 bool *did) BM_MUST_CHECK;
 static inline struct record_key convert_key(uint32_t set)
 {
-	static const char prefix[] = "converting-";
-	struct record_key key = {.len = sizeof(prefix) - 1 + sizeof(set)};
-
-	memcpy(key.data, prefix, sizeof(prefix) - 1);
-	bytes_put_be32(key.data + sizeof(prefix) - 1, set);
-	return key;
+	return meta_key("converting-", set);
 }
 
 /* Removes the note of a set that was dropped. */

@@ -49,7 +49,7 @@ static bool drop_first(struct db_txn *txn, const char *prefix, uint32_t *number,
 
 static void drop_write(struct db_txn *txn, uint32_t gallery, struct drop_record *record)
 {
-	const struct record_key key = drop_key(DROP_GALLERY, gallery);
+	const struct record_key key = meta_key(DROP_GALLERY, gallery);
 
 	db_put_record(txn, DB_META, key_bytes(&key), record, sizeof(*record));
 }
@@ -171,7 +171,7 @@ int drop_erase_templates(const struct gallery_store *store, struct db_txn *txn, 
 	if (!*did || drop_erase_some(store, txn, DB_TAIL, set) ||
 	    drop_erase_some(store, txn, DB_SEGMENTS, set))
 		return txn->error;
-	key = drop_key(DROP_SET, set);
+	key = meta_key(DROP_SET, set);
 	if (db_delete(txn, DB_META, key_bytes(&key)))
 		log_notice("templates_erased", "set=%u", set);
 	return txn->error;
@@ -232,7 +232,7 @@ int gallery_erase_deleted(struct gallery_store *store, struct db_txn *txn, bool 
 	if (!db_record_check(value, sizeof(record)))
 		memcpy(&record, value.data, sizeof(record));
 	error = drop_erase_step(store, txn, gallery, &record, &is_done);
-	key = drop_key(DROP_GALLERY, gallery);
+	key = meta_key(DROP_GALLERY, gallery);
 	if (is_done && db_delete(txn, DB_META, key_bytes(&key)))
 		log_notice("gallery_erased", "gallery=%.*s", GALLERY_NAME_MAX, record.name);
 	return error ? error : txn->error;

@@ -28,13 +28,4 @@ int drop_erase_templates(const struct gallery_store *store, struct db_txn *txn,
 #define DROP_SET        "dropped-"
 #define DROP_PREFIX_LEN (sizeof(DROP_SET) - 1)
 
-static inline struct record_key drop_key(const char *prefix, uint32_t number)
-{
-	struct record_key key = {.len = DROP_PREFIX_LEN + sizeof(number)};
-
-	memcpy(key.data, prefix, DROP_PREFIX_LEN);
-	bytes_put_be32(key.data + DROP_PREFIX_LEN, number);
-	return key;
-}
-
 #endif

@@ -7,8 +7,6 @@
 /* The share of its pages that a block of heads fills at least. */
 #define HEADS_SHARE 0.7
 
-static const char axes_prefix[] = "axes-";
-
 struct stored_axes {
 	uint64_t sum;
 	uint64_t encounters;
@@ -24,11 +22,7 @@ struct stored_heads {
 
 static struct record_key axes_key(uint32_t set)
 {
-	struct record_key key = {.len = sizeof(axes_prefix) - 1 + sizeof(set)};
-
-	memcpy(key.data, axes_prefix, sizeof(axes_prefix) - 1);
-	bytes_put_be32(key.data + sizeof(axes_prefix) - 1, set);
-	return key;
+	return meta_key("axes-", set);
 }
 
 static size_t axes_len(const struct code_axes *axes)

@@ -36,6 +36,16 @@ struct record_key plane_key(uint32_t gallery, uint64_t last_row, enum plane plan
 	return key;
 }
 
+struct record_key meta_key(const char *prefix, uint32_t number)
+{
+	const struct bytes text = bytes_of_text(prefix);
+	struct record_key key = {.len = text.len + sizeof(number)};
+
+	memcpy(key.data, text.data, text.len);
+	bytes_put_be32(key.data + text.len, number);
+	return key;
+}
+
 bool key_in_gallery(struct bytes key, uint32_t gallery)
 {
 	return key.len >= 12 && bytes_get_be32(key.data) == gallery;

@@ -357,6 +357,8 @@ static inline struct bytes key_bytes(const struct record_key *key)
 struct record_key subject_key(uint32_t gallery, const uint8_t pseudonym[KEYS_PSEUDONYM_LEN]);
 struct record_key row_key(uint32_t gallery, uint64_t row);
 struct record_key plane_key(uint32_t gallery, uint64_t last_row, enum plane plane, uint32_t part);
+/* The key in DB_META of a gallery's or a set's record. */
+struct record_key meta_key(const char *prefix, uint32_t number);
 /* True when a tail or segment key belongs to this gallery. */
 bool key_in_gallery(struct bytes key, uint32_t gallery);
 /* The row, or a segment's last row, in a tail or segment key. */

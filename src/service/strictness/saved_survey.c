@@ -1,0 +1,135 @@
+#include "saved_survey.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/version.h"
+#include "store/gallery/surveyed.h"
+
+/* A survey of fewer people takes less than a tenth of a second. */
+#define SAVED_MIN_PEOPLE 1000
+
+struct saved_job {
+	struct writer_job job;
+	struct gallery_info gallery;
+	struct saved_survey saved;
+};
+
+static uint64_t saved_add(uint64_t sum, const void *data, size_t len)
+{
+	const uint64_t parts[] = {sum, len ? bytes_checksum(data, len) : 0};
+
+	return bytes_checksum(parts, sizeof(parts));
+}
+
+/* Covers all that survey_measure reads of a pack. */
+static uint64_t saved_method(const struct pack *pack)
+{
+	const struct pack_recognisability *check = &pack->recognisability;
+	const float limits[] = {pack->band_mate, check->probe, check->reference, check->certain,
+				check->margin};
+	uint64_t sum = saved_add(0, bm_version, strlen(bm_version));
+
+	sum = saved_add(sum, limits, sizeof(limits));
+	for (size_t i = 0; i < pack->calibration_len; i++) {
+		const double point[] = {pack->calibration[i].fmr, pack->calibration[i].score};
+
+		sum = saved_add(sum, point, sizeof(point));
+	}
+	for (size_t i = 0; i < pack->n_crowds; i++) {
+		const struct pack_crowd *crowd = &pack->crowds[i];
+
+		sum = saved_add(sum, &crowd->margin, sizeof(crowd->margin));
+		sum = saved_add(sum, crowd->weights, (1 + 2 * crowd->n_axes) * sizeof(float));
+	}
+	return saved_add(sum, pack->axes, pack->n_axes * pack->dim * sizeof(float));
+}
+
+static size_t saved_len(const struct saved_survey *saved)
+{
+	return offsetof(struct saved_survey, copies) + saved->n_copies * sizeof(saved->copies[0]);
+}
+
+static int saved_job_apply(struct writer_job *head, struct gallery_store *store, struct db_txn *txn)
+{
+	struct saved_job *job = (struct saved_job *)head;
+
+	(void)store;
+	surveyed_write(txn, &job->gallery, &job->saved, saved_len(&job->saved));
+	return txn->error;
+}
+
+static void saved_job_done(struct writer_job *job, int error)
+{
+	(void)error;
+	free(job);
+}
+
+static void saved_fill(const struct population *one, struct saved_survey *out)
+{
+	out->method = saved_method(one->pack);
+	out->members_sum = one->members_sum;
+	out->next_row = one->gallery.next_row;
+	out->encounters = one->gallery.encounters;
+	out->survey = one->survey;
+	out->scale = one->neighbourhood->scale;
+	for (size_t i = 0; i < one->n_members; i++) {
+		if (one->neighbourhood->sample.people[i] == NEIGHBOURS_NOBODY)
+			out->copies[out->n_copies++] = one->members[i].number;
+	}
+}
+
+void saved_survey_write(struct service *service, const struct population *one)
+{
+	struct saved_job *job;
+
+	if (!one->neighbourhood || one->n_members < SAVED_MIN_PEOPLE)
+		return;
+	job = calloc(1, sizeof(*job));
+	if (!job)
+		return;
+	job->job = (struct writer_job){
+		.apply = saved_job_apply, .done = saved_job_done, .deadline_ns = CLOCK_FOREVER};
+	job->gallery = one->gallery;
+	saved_fill(one, &job->saved);
+	if (writer_submit(service->options.writer, &job->job))
+		free(job);
+}
+
+static bool saved_is_whole(const struct saved_survey *saved, size_t len)
+{
+	return saved->n_copies <= SURVEY_MAX && len == saved_len(saved) &&
+	       saved->survey.n_points <= ACCURACY_MAX_POINTS && saved->scale.n > 1 &&
+	       saved->scale.n <= NEIGHBOURS_MAX_POINTS;
+}
+
+struct saved_survey *saved_survey_read(struct gallery_snapshot *snapshot,
+				       const struct population *one)
+{
+	struct saved_survey *saved;
+	struct bytes record;
+
+	if (!surveyed_read(gallery_snapshot_txn(snapshot), one->gallery.set, &record) ||
+	    record.len > sizeof(*saved))
+		return NULL;
+	saved = calloc(1, sizeof(*saved));
+	if (!saved)
+		return NULL;
+	memcpy(saved, record.data, record.len);
+	if (saved->method == saved_method(one->pack) && saved_is_whole(saved, record.len))
+		return saved;
+	free(saved);
+	return NULL;
+}
+
+void saved_survey_apply(const struct saved_survey *saved, const struct gallery_member *members,
+			struct neighbourhood *neighbourhood)
+{
+	neighbourhood->scale = saved->scale;
+	for (size_t copy = 0; copy < saved->n_copies; copy++) {
+		for (size_t i = 0; i < neighbourhood->sample.n; i++) {
+			if (members[i].number == saved->copies[copy])
+				neighbourhood->sample.people[i] = NEIGHBOURS_NOBODY;
+		}
+	}
+}
