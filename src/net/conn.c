@@ -596,6 +596,9 @@ static void conn_sweep(struct conn *conn, int64_t now_ns)
 				      nghttp2_session_get_last_proc_stream_id(streams->session),
 				      NGHTTP2_NO_ERROR, NULL, 0);
 	}
+	/* Most connections are quiet, and a flush would fetch each one's session from memory. */
+	if (!streams->first && !conn->drained_ns && !conn->pending)
+		return;
 	streams_sweep(streams, now_ns);
 	conn_flush(conn);
 }

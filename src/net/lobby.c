@@ -64,14 +64,14 @@ struct lobby {
 
 static void handshake_log_failure(const struct handshake *hand, const char *reason)
 {
-	struct net_peer peer;
+	struct net_peer peer = {0};
 	const char *refusal;
 	unsigned long unlogged;
 	char from[ADDRESS_LEN];
 
 	if (!loop_may_log(hand->lobby->loop, &unlogged))
 		return;
-	refusal = tls_refusal(hand->arrival->ssl, &peer);
+	refusal = hand->arrival->ssl ? tls_refusal(hand->arrival->ssl, &peer) : NULL;
 	if (getnameinfo((const struct sockaddr *)&hand->from, sizeof(hand->from), from,
 			sizeof(from), NULL, 0, NI_NUMERICHOST))
 		strcpy(from, "unknown");
@@ -82,13 +82,14 @@ static void handshake_log_failure(const struct handshake *hand, const char *reas
 /* A load balancer's probe connects and closes without a byte: no handshake has failed. */
 static bool handshake_is_begun(const struct handshake *hand)
 {
-	return BIO_number_read(SSL_get_rbio(hand->arrival->ssl));
+	return hand->arrival->ssl && BIO_number_read(SSL_get_rbio(hand->arrival->ssl));
 }
 
 static void handshake_note_failure(const struct handshake *hand, const char *reason)
 {
 	atomic_fetch_add(&hand->lobby->core->handshake_failures, 1);
-	if (SSL_get_verify_result(hand->arrival->ssl) == X509_V_ERR_CERT_HAS_EXPIRED)
+	if (hand->arrival->ssl &&
+	    SSL_get_verify_result(hand->arrival->ssl) == X509_V_ERR_CERT_HAS_EXPIRED)
 		atomic_fetch_add(&hand->lobby->core->expired, 1);
 	handshake_log_failure(hand, reason);
 }
@@ -187,6 +188,20 @@ static int64_t lobby_limit_ns(const struct lobby *lobby)
 	return lobby->core->options.handshake_ms * CLOCK_NS_PER_MS;
 }
 
+/* Not before its first turn: in a storm, many peers leave while they wait for that. */
+static int handshake_open_tls(struct handshake *hand)
+{
+	SSL_CTX *tls = core_tls(hand->lobby->core);
+	SSL *ssl = SSL_new(tls);
+
+	SSL_CTX_free(tls);
+	hand->arrival->ssl = ssl;
+	/* Nobody's meter yet, but its place is made. */
+	return ssl && SSL_set_fd(ssl, hand->arrival->fd) == 1 && SSL_set_app_data(ssl, NULL) == 1
+		       ? 0
+		       : BM_ENOMEM;
+}
+
 static void handshake_go_on(struct handshake *hand)
 {
 	struct arrival *arrival = hand->arrival;
@@ -195,6 +210,10 @@ static void handshake_go_on(struct handshake *hand)
 
 	if (handshake_is_abandoned(hand)) {
 		handshake_note_failure(hand, "the peer left before its turn");
+		handshake_close(hand);
+		return;
+	}
+	if (!arrival->ssl && handshake_open_tls(hand)) {
 		handshake_close(hand);
 		return;
 	}
@@ -230,7 +249,8 @@ static void handshake_charge(struct handshake *hand, bool has_bytes)
 static void handshake_ready(evutil_socket_t fd, short what, void *ctx)
 {
 	struct handshake *hand = ctx;
-	const bool is_answered = BIO_number_written(SSL_get_wbio(hand->arrival->ssl));
+	const bool is_answered =
+		hand->arrival->ssl && BIO_number_written(SSL_get_wbio(hand->arrival->ssl));
 
 	(void)fd;
 	handshake_charge(hand, what & EV_READ);
@@ -272,19 +292,6 @@ static void lobby_set_options(int fd, uint32_t stall_ms)
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent));
 }
 
-static int handshake_open_tls(struct handshake *hand)
-{
-	SSL_CTX *tls = core_tls(hand->lobby->core);
-	SSL *ssl = SSL_new(tls);
-
-	SSL_CTX_free(tls);
-	hand->arrival->ssl = ssl;
-	/* Nobody's meter yet, but its place is made. */
-	return ssl && SSL_set_fd(ssl, hand->arrival->fd) == 1 && SSL_set_app_data(ssl, NULL) == 1
-		       ? 0
-		       : BM_ENOMEM;
-}
-
 static struct handshake *handshake_new(struct lobby *lobby, int fd)
 {
 	struct handshake *hand = calloc(1, sizeof(*hand));
@@ -320,8 +327,7 @@ void lobby_accept(struct lobby *lobby, int fd)
 		!net_turns_take(&lobby->turns, net_turns_address(&hand->from), hand->accepted_ns);
 	hand->readable = event_new(base, fd, EV_READ, handshake_ready, hand);
 	hand->writable = event_new(base, fd, EV_WRITE, handshake_ready, hand);
-	if (!hand->readable || !hand->writable || handshake_open_tls(hand) ||
-	    event_add(hand->readable, NULL))
+	if (!hand->readable || !hand->writable || event_add(hand->readable, NULL))
 		handshake_close(hand);
 }
 
