@@ -41,8 +41,16 @@ static size_t int8_place(size_t half, size_t i)
 
 static void int8_read_half(const struct int8_channel *channel, size_t half, float *out)
 {
+	const size_t first = half / 2 * INT8_BLOCK;
+
+	if (first + INT8_BLOCK <= channel->k) {
+		for (size_t i = 0; i < INT8_HALF; i += 2)
+			memcpy(out + i, channel->weights + first + int8_place(half, i),
+			       2 * sizeof(*out));
+		return;
+	}
 	for (size_t i = 0; i < INT8_HALF; i++) {
-		const size_t at = half / 2 * INT8_BLOCK + int8_place(half, i);
+		const size_t at = first + int8_place(half, i);
 
 		out[i] = at < channel->k ? channel->weights[at] : 0;
 	}
@@ -93,13 +101,13 @@ static bool int8_round(const struct int8_channel *channel, const float *half, in
 	const float pull = channel->drift * factor / (2 * INT8_HALF);
 	const float bias = int8_max(-INT8_MAX_BIAS, -int8_max(-INT8_MAX_BIAS, -pull));
 	int positive = 0, negative = 0;
-	bool fits = true;
+	int fits = 1; /* a bool would keep the loop from being vectorised */
 
 	for (size_t i = 0; i < INT8_HALF; i++) {
 		const float steps = half[i] * factor + bias;
 
 		out[i] = (int)(steps + copysignf(0.5f, steps));
-		fits &= out[i] >= -INT8_MAX && out[i] <= INT8_MAX;
+		fits &= (out[i] >= -INT8_MAX) & (out[i] <= INT8_MAX);
 		positive += out[i] > 0 ? out[i] : 0;
 		negative -= out[i] < 0 ? out[i] : 0;
 	}
