@@ -1,10 +1,15 @@
 /* Which pages of the map are in memory, and hints to read them. */
 #include <errno.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/log.h"
 #include "db.h"
+
+/* Linux cuts a hint to the size of the disk's requests or of its readahead, which may be so small.
+ */
+#define PREFETCH_BYTES ((size_t)128 << 10)
 
 /* The pages that bytes in the map are on. */
 static struct bytes pages_of(struct bytes part)
@@ -39,6 +44,9 @@ void db_prefetch(struct bytes part)
 	struct bytes pages = pages_of(part);
 
 	/* Where the hint is refused the bytes are read when they are looked at. */
-	if (madvise((void *)(uintptr_t)pages.data, pages.len, MADV_WILLNEED))
-		log_debug("prefetch_failed", "error=%s", strerror(errno));
+	for (size_t at = 0; at < pages.len; at += PREFETCH_BYTES) {
+		if (madvise((void *)(uintptr_t)(pages.data + at),
+			    MIN(pages.len - at, PREFETCH_BYTES), MADV_WILLNEED))
+			log_debug("prefetch_failed", "error=%s", strerror(errno));
+	}
 }

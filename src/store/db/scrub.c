@@ -3,14 +3,21 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "scrub_state.h"
 
 /* The free list is LMDB's table of this number: transaction -> count, page numbers. */
 #define FREE_TABLE 0
-/* Free pages that one step clears: a millisecond or two. */
+/* Free pages that one step clears at most. */
 #define STEP_PAGES 256
+/*
+ * Decisions wait for a step, and the pages of erasures are scattered. So a step takes this many,
+ * and a share of those that are left.
+ */
+#define STEP_FEW_PAGES 32
+#define STEP_SHARE     64
 /* A step also clears as many pages as a pruning has just freed, up to this many. */
 #define PACE_PAGES 2048
 /* A shutdown waits for at most this many pages of the sweep. */
@@ -301,7 +308,9 @@ static int scrub_clear_set(struct scrub *s, enum scrub_set set, size_t *left)
 
 static int scrub_clear_some(struct scrub *s)
 {
-	size_t left = STEP_PAGES + (s->pace < PACE_PAGES ? s->pace : PACE_PAGES);
+	const size_t due =
+		STEP_FEW_PAGES + (s->sets[SET_DIRTY].count + s->sets[SET_SWEEP].count) / STEP_SHARE;
+	size_t left = MIN(due, STEP_PAGES) + MIN(s->pace, PACE_PAGES);
 	int rc = scrub_clear_set(s, SET_DIRTY, &left);
 
 	s->pace = 0;

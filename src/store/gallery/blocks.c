@@ -29,10 +29,10 @@ static size_t blocks_row_len(const struct segment_shape *shape, size_t dim)
 	return sizeof(struct row_facts) + dim * shape->value_bits / 8;
 }
 
-static struct segment_shape blocks_shape(const float *floats, uint32_t rows, size_t dim)
+struct segment_shape blocks_shape(size_t dim, uint16_t value_bits)
 {
 	struct segment_shape shape = {
-		.value_bits = narrow_fits(floats, rows * dim) ? NARROW_BITS : 32,
+		.value_bits = value_bits,
 		.sign_rows = (uint16_t)(CODE_SIGN_ROWS * blocks_units(VECTOR_OFFSET,
 								      code_sign_bytes(1, dim),
 								      CODES_SHARE)),
@@ -62,13 +62,12 @@ size_t blocks_codes_len(const struct segment *segment, size_t dim, enum plane pl
 					: code_nibble_bytes(segment->shape.nibble_rows, dim));
 }
 
-static size_t blocks_rows_len(const struct segment *segment, size_t dim)
+size_t blocks_rows_len(const struct segment *segment, size_t dim)
 {
 	return segment->shape.block_rows * blocks_row_len(&segment->shape, dim);
 }
 
-/* Returns a new block of zeros, or NULL. */
-static uint8_t *blocks_add(struct db_txn *txn, struct record_key key, size_t len)
+uint8_t *blocks_add(struct db_txn *txn, struct record_key key, size_t len)
 {
 	uint8_t *block = db_reserve(txn, DB_SEGMENTS, key_bytes(&key), len);
 
@@ -137,9 +136,8 @@ static void blocks_write_rows(struct db_txn *txn, const struct gallery_record *g
 	}
 }
 
-/* A segment with too many labels gets no list. */
-static void blocks_write_labels(struct db_txn *txn, const struct gallery_record *gallery,
-				const struct segment *segment, const struct row_facts *facts)
+void blocks_write_labels(struct db_txn *txn, const struct gallery_record *gallery,
+			 const struct segment *segment, const struct row_facts *facts)
 {
 	const struct record_key key =
 		plane_key(gallery->set, segment->head.last_row, PLANE_LABELS, 0);
@@ -149,6 +147,8 @@ static void blocks_write_labels(struct db_txn *txn, const struct gallery_record 
 	for (const struct row_facts *row = facts; row < facts + segment->head.rows; row++) {
 		size_t i = 0;
 
+		if (!segment_is_live(segment, (uint32_t)(row - facts)))
+			continue;
 		while (i < n &&
 		       (labels.list[i].type != row->type || labels.list[i].site != row->site))
 			i++;
@@ -179,9 +179,10 @@ size_t blocks_labels(struct db_txn *txn, const struct gallery_record *gallery,
 int blocks_write(struct db_txn *txn, const struct gallery_record *gallery, struct segment *segment,
 		 const struct row_facts *facts, const float *floats)
 {
+	const bool is_narrow = narrow_fits(floats, (size_t)segment->head.rows * gallery->dim);
 	int error;
 
-	segment->shape = blocks_shape(floats, segment->head.rows, gallery->dim);
+	segment->shape = blocks_shape(gallery->dim, is_narrow ? NARROW_BITS : 32);
 	segment_write_head(txn, gallery->set, segment);
 	error = blocks_write_codes(txn, gallery, segment, floats);
 	if (error)

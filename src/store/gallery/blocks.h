@@ -16,9 +16,13 @@ struct blocks_label {
 
 /* Returns the units of len bytes in a block: few, but enough to fill `share` of its pages. */
 uint32_t blocks_units(size_t offset, size_t len, double share);
+struct segment_shape blocks_shape(size_t dim, uint16_t value_bits);
 bool blocks_shape_is_valid(const struct segment_shape *shape);
 /* Returns the length of a block of PLANE_SIGNS or PLANE_NIBBLES. */
 size_t blocks_codes_len(const struct segment *segment, size_t dim, enum plane plane);
+size_t blocks_rows_len(const struct segment *segment, size_t dim);
+/* Returns a new block of zeros, or NULL. */
+uint8_t *blocks_add(struct db_txn *txn, struct record_key key, size_t len);
 
 /* Writes a new segment: its head, whose shape is set here, and the blocks of these rows. */
 int blocks_write(struct db_txn *txn, const struct gallery_record *gallery, struct segment *segment,
@@ -29,6 +33,9 @@ void blocks_erase(struct db_txn *txn, const struct gallery_record *gallery,
 		  const struct segment *segment, uint32_t at);
 
 #define BLOCKS_MAX_LABELS 120
+/* Lists the labels of the live rows. A segment with too many gets no list. */
+void blocks_write_labels(struct db_txn *txn, const struct gallery_record *gallery,
+			 const struct segment *segment, const struct row_facts *facts);
 /* Returns the number of different labels that the segment began with; 0 if that is not known. */
 size_t blocks_labels(struct db_txn *txn, const struct gallery_record *gallery,
 		     const struct segment *segment, struct blocks_label out[BLOCKS_MAX_LABELS]);

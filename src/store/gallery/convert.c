@@ -2,16 +2,18 @@
 
 #include "base/log.h"
 #include "catalog.h"
-#include "seal.h"
+#include "recut.h"
 #include "staged.h"
 
 /* The log reports the progress after this many segments. */
 #define CONVERT_LOG_EVERY 64
+/* While decisions wait, a step takes about as long as one of their commits. */
+#define CONVERT_GENTLE_BYTES ((size_t)128 << 10)
 
 struct convert_record {
 	uint64_t sum;
 	uint64_t next_row; /* segments that end below it are done */
-	uint64_t steps;
+	uint64_t segments; /* that are done */
 };
 
 /* A damaged record starts the walk again. That skips the segments that are done. */
@@ -80,23 +82,32 @@ int gallery_rows_to_convert(struct gallery_snapshot *snapshot, const struct gall
 	return snapshot->txn.error;
 }
 
-/* A damaged segment stays as it is, so that it does not hold up the others. */
-static int convert_segment(struct db_txn *txn, struct gallery_record *gallery,
-			   const struct segment *segment)
+/* The tiny segments of tests take several steps, too. */
+static size_t convert_step_bytes(const struct gallery_store *store)
 {
-	struct gallery_record changed = *gallery;
+	if (store->segment_rows < 64)
+		return STORE_PAGE;
+	return store->is_gentle ? CONVERT_GENTLE_BYTES : SIZE_MAX;
+}
+
+/* A damaged segment stays as it is, so that it does not hold up the others. */
+static int convert_segment(const struct gallery_store *store, struct db_txn *txn,
+			   const struct gallery_record *gallery, const struct segment *segment,
+			   bool *is_over)
+{
 	struct db_txn nested;
 	int error = db_begin_nested(txn, &nested);
 
+	if (!error && !store->is_gentle)
+		segment_prefetch_rows(&nested, gallery, segment);
 	if (!error)
-		error = segments_join(&nested, &changed, segment, 1);
+		error = recut_step(&nested, gallery, segment, convert_step_bytes(store), is_over);
 	if (!error)
 		error = db_commit(&nested);
 	db_abort(&nested);
-	if (!error)
-		*gallery = changed;
 	if (error != BM_ECORRUPT)
 		return error;
+	*is_over = true;
 	log_error("segment_not_converted", "gallery=%.*s reason=%s", GALLERY_NAME_MAX,
 		  gallery->name, bm_error_reason(error));
 	return txn->error;
@@ -107,8 +118,9 @@ int convert_step(struct gallery_store *store, struct db_txn *txn, struct gallery
 {
 	struct convert_record record;
 	struct segment segment;
+	bool is_over = false;
+	int error;
 
-	(void)store;
 	*did = convert_read(txn, gallery->set, &record);
 	if (!*did)
 		return txn->error;
@@ -119,11 +131,14 @@ int convert_step(struct gallery_store *store, struct db_txn *txn, struct gallery
 				   gallery->name);
 		return txn->error;
 	}
-	if (record.steps++ % CONVERT_LOG_EVERY == 0)
+	error = convert_segment(store, txn, gallery, &segment, &is_over);
+	if (error || !is_over)
+		return error;
+	if (record.segments++ % CONVERT_LOG_EVERY == 0)
 		log_notice("gallery_converting", "gallery=%.*s templates_left=%llu templates=%llu",
 			   GALLERY_NAME_MAX, gallery->name,
 			   (unsigned long long)convert_count(txn, gallery),
 			   (unsigned long long)gallery->encounters);
 	convert_write(txn, gallery->set, &record);
-	return convert_segment(txn, gallery, &segment);
+	return txn->error;
 }

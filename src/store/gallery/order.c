@@ -119,9 +119,9 @@ static bool order_segment_intrudes(struct db_txn *txn, const struct gallery_reco
 	return false;
 }
 
-/* Every segment with blocks has passed order_admit, so its rows are not read. */
-static bool order_segment_ascends(struct db_txn *txn, const struct gallery_record *gallery,
-				  const struct segment *segment)
+/* Every segment with blocks was checked when it was written, so its rows are not read. */
+bool order_segment_ascends(struct db_txn *txn, const struct gallery_record *gallery,
+			   const struct segment *segment)
 {
 	struct segment_reader reader = segment_reader(txn, gallery, segment);
 	struct row_facts facts;

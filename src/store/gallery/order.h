@@ -20,6 +20,8 @@ uint32_t order_rows_due(struct db_txn *txn, const struct gallery_record *gallery
 /* Returns BM_ECORRUPT if a new segment of these rows would break the order. */
 int order_admit(struct db_txn *txn, const struct gallery_record *gallery,
 		const struct row_facts *facts, uint32_t n) BM_MUST_CHECK;
+bool order_segment_ascends(struct db_txn *txn, const struct gallery_record *gallery,
+			   const struct segment *segment);
 /*
  * Finds the next segment that breaks the order. *from is 0 at first, and is then kept above the
  * segments that were in order. Returns false at the end, or with the transaction's error set.

@@ -1,5 +1,6 @@
 #include "planes.h"
 
+#include "blocks.h"
 #include "match/score/code.h"
 
 static size_t planes_facts_len(const struct segment *segment)
@@ -60,6 +61,34 @@ const uint8_t *planes_codes(struct db_txn *txn, const struct gallery_record *gal
 	return value ? value + VECTOR_OFFSET : NULL;
 }
 
+static void planes_delete(struct db_txn *txn, struct record_key key)
+{
+	db_delete(txn, DB_SEGMENTS, key_bytes(&key));
+}
+
+void planes_drop(struct db_txn *txn, const struct gallery_record *gallery,
+		 const struct segment *segment)
+{
+	const uint64_t last = segment->head.last_row;
+
+	planes_delete(txn, plane_key(gallery->set, last, PLANE_FACTS, 0));
+	planes_delete(txn, plane_key(gallery->set, last, PLANE_CODES, 0));
+	for (uint32_t part = 0; part * PLANES_PART_ROWS < segment->head.rows; part++)
+		planes_delete(txn, plane_key(gallery->set, last, PLANE_F32, part));
+}
+
+static void planes_drop_copies(struct db_txn *txn, const struct gallery_record *gallery,
+			       uint64_t last, uint32_t at)
+{
+	const struct segment_shape shape = blocks_shape(gallery->dim, PLANES_VALUE_BITS);
+
+	planes_delete(txn, plane_key(gallery->set, last, PLANE_ROWS, at / shape.block_rows));
+	planes_delete(txn, plane_key(gallery->set, last, PLANE_NIBBLES, at / shape.nibble_rows));
+	if (shape.sign_rows)
+		planes_delete(txn,
+			      plane_key(gallery->set, last, PLANE_SIGNS, at / shape.sign_rows));
+}
+
 void planes_erase(struct db_txn *txn, const struct gallery_record *gallery,
 		  const struct segment *segment, uint32_t at)
 {
@@ -80,4 +109,5 @@ void planes_erase(struct db_txn *txn, const struct gallery_record *gallery,
 				planes_facts_len(segment));
 	if (value)
 		row_erase_facts(value + at * sizeof(struct row_facts));
+	planes_drop_copies(txn, gallery, last, at);
 }

@@ -31,9 +31,14 @@ const uint8_t *segment_value(struct db_txn *txn, struct record_key key, size_t l
 uint8_t *segment_rewrite(struct db_txn *txn, struct record_key key, size_t len)
 {
 	const uint8_t *old = segment_value(txn, key, len);
-	/* The old bytes stay readable: LMDB reuses no page within a transaction. */
-	uint8_t *value = old ? db_reserve(txn, DB_SEGMENTS, key_bytes(&key), len) : NULL;
+	uint8_t *value;
 
+	if (!old)
+		return NULL;
+	if (len > STORE_PAGE)
+		db_prefetch((struct bytes){old, len});
+	/* The old bytes stay readable: LMDB reuses no page within a transaction. */
+	value = db_reserve(txn, DB_SEGMENTS, key_bytes(&key), len);
 	return value && value != old ? memmove(value, old, len) : value;
 }
 

@@ -1,3 +1,4 @@
+#include <fcntl.h>
 #include <pthread.h>
 #include <sched.h>
 #include <setjmp.h>
@@ -7,12 +8,14 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "fault.h"
@@ -61,6 +64,31 @@ static void test_directory_refused(void **state)
 	assert_non_null(strstr(message, "/nonexistent/store: No such file or directory; create"));
 	assert_int_equal(db_open("/dev/null", &options, &db, message), BM_EIO);
 	assert_non_null(strstr(message, "/dev/null: Not a directory"));
+}
+
+/* The hint is repeated, because a kernel that is short of memory may drop it. */
+static void test_prefetch_reaches_the_end(void **state)
+{
+	const size_t len = 40 << 20;
+	const int64_t end_ns = clock_monotonic_ns() + 120 * CLOCK_NS_PER_SEC;
+	char path[128];
+	uint8_t *map;
+	int fd;
+
+	(void)state;
+	snprintf(path, sizeof(path), "%s/long", dir);
+	fd = open(path, O_RDWR | O_CREAT, 0600);
+	assert_int_equal(pwrite(fd, "x", 1, (off_t)len - 1), 1);
+	assert_int_equal(fsync(fd), 0);
+	assert_int_equal(posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED), 0);
+	map = mmap(NULL, len, PROT_READ, MAP_SHARED, fd, 0);
+	assert_ptr_not_equal(map, MAP_FAILED);
+	while (!db_is_resident((struct bytes){map + len - 1, 1})) {
+		assert_true(clock_monotonic_ns() < end_ns);
+		db_prefetch((struct bytes){map, len});
+	}
+	assert_int_equal(munmap(map, len), 0);
+	assert_int_equal(close(fd), 0);
 }
 
 static void test_directory_of_another_user(void **state)
@@ -509,6 +537,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_directory_refused, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_directory_of_another_user, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_prefetch_reaches_the_end, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_directory_that_others_may_write, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(test_second_daemon_refused, setup, teardown),

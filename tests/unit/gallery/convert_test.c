@@ -181,6 +181,26 @@ static void test_changes_in_both_layouts(void **state)
 	test_check(s, 0);
 }
 
+/* The check finds an erased row that a block still has. */
+static void test_erasure_in_a_segment_that_is_half_copied(void **state)
+{
+	struct test_store *s = *state;
+	struct state before;
+
+	gallery_store_set_gentle(s->store, true);
+	assert_true(step(s));
+	change(s, GALLERY_DELETE_SUBJECT, 0, 1);
+	change(s, GALLERY_DELETE_SUBJECT, SEGMENT - 1, 1);
+	before = look(s);
+	assert_int_equal(before.left, PEOPLE - 2);
+	test_check(s, 0);
+	restart(s);
+	test_maintain(s);
+	assert_int_equal(look(s).left, 0);
+	assert_int_equal(look(s).answer, before.answer);
+	test_check(s, 0);
+}
+
 static void test_waits_for_a_long_reader(void **state)
 {
 	struct test_store *s = *state;
@@ -284,6 +304,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_answers_stay),
 		TEST(test_changes_in_both_layouts),
+		TEST(test_erasure_in_a_segment_that_is_half_copied),
 		TEST(test_waits_for_a_long_reader),
 		TEST(test_damaged_segment_stays),
 		cmocka_unit_test(test_packed_encounters),
