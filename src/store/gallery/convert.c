@@ -85,7 +85,7 @@ int gallery_rows_to_convert(struct gallery_snapshot *snapshot, const struct gall
 /* The tiny segments of tests take several steps, too. */
 static size_t convert_step_bytes(const struct gallery_store *store)
 {
-	if (store->segment_rows < 64)
+	if (store->segment_rows <= 64)
 		return STORE_PAGE;
 	return store->is_gentle ? CONVERT_GENTLE_BYTES : SIZE_MAX;
 }

@@ -55,7 +55,7 @@ int __wrap_convert_step(struct gallery_store *store, struct db_txn *txn,
 	static unsigned calls;
 
 	*did = false;
-	return ++calls % 29 ? 0 : __real_convert_step(store, txn, gallery, did);
+	return ++calls % 7 ? 0 : __real_convert_step(store, txn, gallery, did);
 }
 
 static void tiny_make_former(struct db *db)

@@ -142,22 +142,27 @@ static int deinit(void **state)
 	return 0;
 }
 
+static void make_former(struct test_store *s)
+{
+	struct db_txn txn;
+
+	assert_int_equal(db_begin_write(s->db, &txn), 0);
+	former_store(&txn);
+	assert_int_equal(db_commit(&txn), 0);
+	test_store_close(s);
+	test_store_open(s, MAP);
+}
+
 /* The store is opened again after each step, as after a kill. */
 static void erase_with_restarts(struct test_store *s, bool is_former)
 {
 	uint64_t before[TABLES], after[TABLES];
-	struct db_txn txn;
 
 	count(s, before);
 	fill(s, "goes", PEOPLE);
 	open_case(s, "goes", "stays");
-	if (is_former) {
-		assert_int_equal(db_begin_write(s->db, &txn), 0);
-		former_store(&txn);
-		assert_int_equal(db_commit(&txn), 0);
-		test_store_close(s);
-		test_store_open(s, MAP);
-	}
+	if (is_former)
+		make_former(s);
 	assert_int_equal(change(s, GALLERY_DROP, "goes"), BM_ENOTEMPTY);
 	assert_int_equal(change(s, GALLERY_DROP_ALL, "goes"), 0);
 	assert_int_equal(change(s, GALLERY_DROP_ALL, "goes"), BM_ENOGALLERY);
@@ -179,6 +184,9 @@ static void test_nothing_is_left(void **state)
 
 static void test_nothing_is_left_of_an_earlier_version(void **state)
 {
+	/* Converted rows keep their 32 bits, so the gallery that stays is counted in that form. */
+	make_former(*state);
+	test_maintain(*state);
 	erase_with_restarts(*state, true);
 }
 
