@@ -1,5 +1,5 @@
 # Programs for measurements, not installed: bench/x.c with further files OBJ_x, the modules USES_x and the libraries LIBS_bench_x.
-REMOTE  := serve corrected soak fleet honest strict nation
+REMOTE  := serve corrected soak fleet honest strict nation nation_fill
 BENCHES := align embed face camera worker identify writer cluster audit audit_search siblings $(REMOTE)
 
 USES_align    := face
@@ -15,7 +15,8 @@ USES_audit_search := audit
 USES_siblings := service
 OBJ_identify  := set.c peer.c
 OBJ_serve     := fill.c
-OBJ_nation    := nation_store.c nation_calls.c
+OBJ_nation    := nation_store.c nation_log.c nation_calls.c
+OBJ_nation_fill := nation_store.c
 OBJ_soak      := process.c
 OBJ_fleet     := fill.c process.c transact.c tally.c line.c timeline.c plot.c
 $(foreach p,$(REMOTE),$(eval USES_$p := gallery client accuracy)$(eval OBJ_$p += remote.c set.c))
@@ -36,7 +37,7 @@ $B/bench/$1: $(patsubst %,$B/obj/bench/%.o,$1.c $(OBJ_$1)) $(patsubst %,$B/lib/l
 endef
 $(foreach p,$(BENCHES),$(eval $(call bench_rule,$p)))
 
-.PHONY: bench soak $(addprefix bench-,attack audit beside cluster face fleet packs misses nation serve smoke start store strict worker writer)
+.PHONY: bench soak $(addprefix bench-,attack audit beside cluster face fleet packs misses nation serve smoke start store strict upgrade worker writer)
 
 $B/bench/camera.jpg: $B/bench/camera build/samples/people/ada/01.jpg
 	$^ $@
@@ -110,8 +111,20 @@ NATION_PACK ?= $(firstword $(wildcard build/packs/sface-* build/test-packs/sface
 build/test-packs/sface-1.0.0:
 	scripts/setup sface
 
-bench-nation: all $B/bench/nation $(NATION_PACK) ## a register of 8 million and a day of its endpoints; BENCH_ARGS="--people=N --entries=N --seconds=S"
+bench-nation: all $B/bench/nation $B/bench/nation_fill $(NATION_PACK) ## a register of 8 million and a day of its endpoints; BENCH_ARGS="--people=N --entries=N --seconds=S"
 	bench/nation $B $(NATION_PACK) $(BENCH_ARGS)
+
+# The filler, built from the sources of a released commit.
+$B/bench/nation_fill-%: $(addprefix bench/,nation_fill.c nation_store.c nation.h)
+	rm -rf $@.tree && mkdir -p $@.tree
+	git archive $* | tar -x -C $@.tree
+	cp $^ $@.tree/bench/
+	$(MAKE) -s -C $@.tree MODE=release REMOTE=nation_fill OBJ_nation_fill='nation_store.c remote.c set.c' build/release/bench/nation_fill
+	mv $@.tree/build/release/bench/nation_fill $@
+	rm -rf $@.tree
+
+bench-upgrade: all $B/bench/nation $B/bench/nation_fill-0a13809 ## upgrade a released store of 8 million; BENCH_ARGS="--people=N --seconds=S"
+	bench/upgrade $B build/packs/faceplugin-0.0.1 0a13809 $(BENCH_ARGS)
 
 bench-misses: all $(NATION_PACK) ## estimate what a search of 8 million misses with each pack; BIOMATCH_DATA has the pictures
 	bench/misses $B $(BIOMATCH_DATA)/faces/lfw_dev build/packs/faceplugin-0.0.1 $(NATION_PACK) $(BENCH_ARGS)

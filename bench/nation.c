@@ -1,7 +1,6 @@
 /*
- * The store and the endpoints of bench/nation, which runs this in the deployment's directory.
+ * The log and the endpoints of bench/nation, which runs this in the deployment's directory.
  *
- *   nation fill GALLERY FIRST N EXPIRES_MS
  *   nation log N TRAVELLERS
  *   nation play TARGET PEOPLE
  *
@@ -10,6 +9,7 @@
  *
  *   join                             every endpoint asks for health until it is answered
  *   rate N                           from now on N calls a second, of endpoints that are drawn
+ *   crossings                        from now on only crossings, which search no gallery
  *   take                             since the last take: calls, failures, and each Verify's ms
  *   each CALL PURPOSE GALLERY FIRST N   the first endpoint makes N calls; CALL is a nation_call
  */
@@ -59,6 +59,8 @@ static const struct work {
 	{"passport-application-kiosk", "passport-photo", "residents", 1, NATION_COMPARE, 3},
 };
 #define DAY_SHARES 1000
+/* The crossings come first. */
+#define CROSSING_SHARES 970
 
 static struct endpoint {
 	char class[64];
@@ -69,7 +71,7 @@ static struct endpoint {
 static size_t n_endpoints;
 static struct remote remote;
 static uint64_t people;
-static atomic_uint rate, under_way;
+static atomic_uint rate, under_way, shares = DAY_SHARES;
 static atomic_bool is_over;
 static _Atomic uint64_t newcomer = NEWCOMERS;
 
@@ -142,7 +144,7 @@ static const struct work *draw_work(unsigned short seed[3])
 {
 	const struct work *work = day;
 
-	for (unsigned at = (unsigned)nrand48(seed) % DAY_SHARES; at >= work->share; work++)
+	for (unsigned at = (unsigned)nrand48(seed) % shares; at >= work->share; work++)
 		at -= work->share;
 	return work;
 }
@@ -209,6 +211,8 @@ static void obey(const char *line)
 
 	if (!strcmp(line, "join\n")) {
 		join_all();
+	} else if (!strcmp(line, "crossings\n")) {
+		shares = CROSSING_SHARES;
 	} else if (!strcmp(line, "take\n")) {
 		take();
 	} else if (sscanf(line, "rate %u", &number) == 1) {
@@ -259,10 +263,7 @@ static uint64_t number_of(const char *text)
 int main(int argc, char **argv)
 {
 	must(score_init(NULL), "score");
-	if (argc == 6 && !strcmp(argv[1], "fill")) {
-		nation_fill(argv[2], number_of(argv[3]), number_of(argv[4]),
-			    (int64_t)number_of(argv[5]));
-	} else if (argc == 4 && !strcmp(argv[1], "log")) {
+	if (argc == 4 && !strcmp(argv[1], "log")) {
 		nation_log(number_of(argv[2]), number_of(argv[3]));
 	} else if (argc == 4 && !strcmp(argv[1], "play")) {
 		people = number_of(argv[3]);

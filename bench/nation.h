@@ -6,12 +6,23 @@
 
 #include "remote.h"
 
-#define NATION_SUBJECT "P%09" PRIu64
+#define NATION_SUBJECT    "P%09" PRIu64
+#define NATION_IN_ONE_TXN 32768
+
+struct nation_store {
+	struct pack *pack;
+	struct keys *keys;
+	struct db *db;
+	struct gallery_store *store;
+};
+
+struct nation_store nation_store_open(void);
+void nation_store_close(struct nation_store *o);
 
 /* Returns the template of a person of a gallery. */
 void nation_face(const char *gallery, uint64_t person, size_t dim, float *out);
-/* Enrols n people, numbered from `first`. With an expires_ms of 0 they never expire. */
-void nation_fill(const char *gallery, uint64_t first, uint64_t n, int64_t expires_ms);
+/* Enrols n people, numbered from 0. With an expires_ms of 0 they never expire. */
+void nation_fill(const char *gallery, uint64_t n, int64_t expires_ms);
 /* Appends n crossings to the audit log, by people drawn from `travellers`. */
 void nation_log(uint64_t n, uint64_t travellers);
 

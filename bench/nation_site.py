@@ -3,17 +3,24 @@ import concurrent.futures
 import contextlib
 import dataclasses
 import glob
+import json
 import os
+import resource
 import signal
 import socket
 import subprocess
 import sys
+import tempfile
 import threading
 import time
-from typing import Iterator
+from typing import Callable, Iterator
 
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 OFFICE = "immigration-headquarters"
+SMALLER = {"residents": 1, "arrivals": 8, "visitors": 16, "drivers": 64}  # than the register, as in bench/nation.c
+STALL_SECONDS = 0.05
+# Bytes, and microseconds in each tenth of a second, as the first version of control groups names them.
+LIMITS = {"memory": "memory.limit_in_bytes", "cpu": "cpu.cfs_quota_us"}
 # The calls of the table that no purpose of the deployment gives to one endpoint.
 PURPOSES = """  - {name: bench, legal_basis: measurement, classes: [admin], operations: [verify, update, delete, list], galleries: ["*"],
      target_fmr: 0.0001, priority: lane}
@@ -79,6 +86,18 @@ def forget_store() -> None:
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
+def settle_disk(seconds: float) -> None:
+    """A disk may stall for a while after gigabytes were written or deleted. Waits, for so long at most, until it has stopped."""
+    began = stalled = time.monotonic()
+    with tempfile.TemporaryFile(dir=".", buffering=0) as file:
+        while (now := time.monotonic()) < min(stalled + seconds / 30, began + seconds):
+            file.write(bytes(4096))
+            os.fsync(file.fileno())
+            if time.monotonic() - now > STALL_SECONDS:
+                stalled = now
+            time.sleep(0.01)
+
+
 @contextlib.contextmanager
 def throttled(process: "subprocess.Popen[bytes]", share: float) -> Iterator[None]:
     """Stops a child whenever it has had more than a share of a core."""
@@ -103,11 +122,11 @@ def throttled(process: "subprocess.Popen[bytes]", share: float) -> Iterator[None
 
 
 @contextlib.contextmanager
-def memory_group(limit: int) -> Iterator[list[str]]:
-    """Yields words that run a command with so many bytes of memory; none without the right to make a control group."""
-    root, name = "/sys/fs/cgroup/memory", "memory.limit_in_bytes"
+def limited(controller: str, limit: int) -> Iterator[list[str]]:
+    """Yields words that run a command under one of LIMITS; none without the right to make a control group."""
+    root, name = "/sys/fs/cgroup/" + controller, LIMITS[controller]
     if not os.path.isdir(root):
-        root, name = "/sys/fs/cgroup", "memory.max"
+        root, name = "/sys/fs/cgroup", controller + ".max"
     group = "%s/biomatch-bench.%d" % (root, os.getpid())
     with contextlib.ExitStack() as stack:
         words = []
@@ -181,8 +200,8 @@ class Site:
         self.stack.callback(process.kill)
         return process
 
-    def start(self) -> None:
-        self.daemons.append(self.spawn(self.offline("--port-file=port")))
+    def start(self, *limit: str) -> None:
+        self.daemons.append(self.spawn([*limit, *self.offline("--port-file=port")]))
         while not os.path.exists("port"):
             if self.daemon.poll() is not None:
                 sys.exit("the daemon did not start")
@@ -207,8 +226,30 @@ class Site:
         return [self.build + "/biomatch", *words, "--purpose=" + purpose, "--target=localhost:%d" % self.port, "--ca=pki/ca.pem",
                 "--cert=%s.pem" % name, "--key=%s.key" % name]
 
-    def fill(self, *words: object) -> None:
-        output(self.build + "/bench/nation", *map(str, words))
+    def show(self, gallery: str, field: str) -> int:
+        shown = json.loads(output(*self.command("administration", "gallery", "show", gallery, "--json")))
+        return int(shown["gallery"].get(field, 0))
+
+    def until_none(self, gallery: str, field: str) -> Callable[[], bool]:
+        """Returns a test of whether a count is above 0, which asks twice a second."""
+        def goes_on() -> bool:
+            time.sleep(0.45)
+            return self.show(gallery, field) > 0
+        return goes_on
+
+    def enrol(self, gallery: str, people: int, expires_ms: int = 0, program: str = "nation_fill") -> None:
+        output(self.build + "/bench/" + program, gallery, str(people), str(expires_ms))
+
+    def fill(self, people: int, program: str = "nation_fill") -> int:
+        """Fills the galleries of the day's calls. Returns the bytes of the register."""
+        self.enrol("residents", people, 0, program)
+        register = store_bytes()
+        for gallery, smaller in list(SMALLER.items())[1:]:
+            self.enrol(gallery, people // smaller, int(time.time() + 180 * 86400) * 1000 if gallery == "arrivals" else 0, program)
+        return register
+
+    def log(self, entries: int, travellers: int) -> None:
+        output(self.build + "/bench/nation", "log", str(entries), str(travellers))
 
     def play(self, *words: object) -> list[float]:
         """Gives the endpoints a command of bench/nation.c, and returns their answer."""
@@ -218,3 +259,14 @@ class Site:
         if not answer:
             sys.exit("the endpoints have failed")
         return [float(word) for word in answer.split()]
+
+
+@contextlib.contextmanager
+def open_site(build: str, pack: str, people: int, every: int) -> Iterator[Site]:
+    """Yields a deployment in a temporary directory, which is the current one meanwhile."""
+    most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    with contextlib.ExitStack() as stack:
+        stack.enter_context(contextlib.chdir(stack.enter_context(tempfile.TemporaryDirectory())))
+        yield Site(stack, build, pack, people, every)

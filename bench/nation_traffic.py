@@ -1,0 +1,56 @@
+"""The calls of a deployment's endpoints, and the time that Verify takes among them."""
+import math
+import time
+from typing import Callable
+
+from nation_report import Row
+from nation_site import Site, settle_disk
+
+VERIFY, _, IDENTIFY, RETURN, ENROL, EXTEND, ERASE = range(7)  # enum nation_call
+PEAK = 200  # calls a second
+
+
+def p99(times: list[float]) -> float:
+    return sorted(times)[len(times) * 99 // 100] if times else math.nan
+
+
+def compare_p99(what: str, times: list[float], alone: list[float]) -> Row:
+    return Row("Verify's p99 beside " + what, p99(times) / p99(alone), "times", 2,
+               "%.1f ms of %d calls, %.1f ms alone" % (p99(times), len(times), p99(alone)))
+
+
+class Traffic:
+    def __init__(self, site: Site, seconds: float) -> None:
+        self.site, self.seconds = site, seconds
+        self.calls = self.failed = 0
+
+    def take(self) -> list[float]:
+        calls, failed, *times = self.site.play("take")
+        self.calls, self.failed = self.calls + int(calls), self.failed + int(failed)
+        return times
+
+    def play_calls(self, calls: float, rate: float) -> None:
+        self.take()
+        end = self.calls + calls
+        self.site.play("rate", math.ceil(rate))
+        while self.calls < end:
+            time.sleep(0.05)
+            self.take()
+        self.site.play("rate", 0)
+
+    def time_verify(self, goes_on: Callable[[], bool] = lambda: True, seconds: float = 0) -> list[float]:
+        """Plays the peak load while something goes on, for `seconds` or the usual time at most. Returns each Verify's milliseconds."""
+        self.take()
+        self.site.play("rate", PEAK)
+        end = time.monotonic() + (seconds or self.seconds)
+        while goes_on() and time.monotonic() < end:
+            time.sleep(0.05)
+        self.site.play("rate", 0)
+        return self.take()
+
+    def time_alone(self) -> list[float]:
+        settle_disk(8 * self.seconds)
+        return self.time_verify()
+
+    def failures(self) -> Row:
+        return Row("calls that failed", self.failed, "", 0, "of {:,}".format(self.calls))
