@@ -4,7 +4,7 @@ import time
 from typing import Callable
 
 from nation_report import Row
-from nation_site import Site, settle_disk
+from nation_site import STALL_SECONDS, Site, settle_disk
 
 VERIFY, _, IDENTIFY, RETURN, ENROL, EXTEND, ERASE = range(7)  # enum nation_call
 PEAK = 200  # calls a second
@@ -15,7 +15,9 @@ def p99(times: list[float]) -> float:
 
 
 def compare_p99(what: str, times: list[float], alone: list[float]) -> Row:
-    return Row("Verify's p99 beside " + what, p99(times) / p99(alone), "times", 2,
+    """If the disk stalled while Verify ran alone, any operation would look harmless. Then there is no ratio."""
+    has_stalled = p99(alone) > STALL_SECONDS * 1e3
+    return Row("Verify's p99 beside " + what, math.nan if has_stalled else p99(times) / p99(alone), "times", 2,
                "%.1f ms of %d calls, %.1f ms alone" % (p99(times), len(times), p99(alone)))
 
 
