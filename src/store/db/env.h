@@ -56,4 +56,7 @@ int env_error(int rc) BM_MUST_CHECK;
 /* Logs a failure and makes it the transaction's error, unless it has one. */
 void txn_fail(struct db_txn *txn, int rc, const char *what);
 
+/* db_prefetch without a log line, for a caller that may take no lock. Returns an errno. */
+int resident_prefetch(struct bytes part);
+
 #endif

@@ -91,7 +91,7 @@ static int keeper_spill(struct keeper *k)
 	len = pages * k->page_size;
 	if (!keeper_has_disk(k, len))
 		return ENOSPC;
-	db_prefetch((struct bytes){k->map + at, len});
+	(void)resident_prefetch((struct bytes){k->map + at, len});
 	if (pwrite(k->spill_fd, k->map + at, len, (off_t)at) != (ssize_t)len)
 		return EIO;
 	/* Sanitizers would take the C library's mmap for a write beside the readers. */

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "db.h"
+#include "env.h"
 
 /* Linux cuts a hint to the size of the disk's requests or of its readahead, which may be so small.
  */
@@ -39,14 +39,23 @@ bool db_is_resident(struct bytes part)
 	return true;
 }
 
-void db_prefetch(struct bytes part)
+int resident_prefetch(struct bytes part)
 {
-	struct bytes pages = pages_of(part);
+	const struct bytes pages = pages_of(part);
 
-	/* Where the hint is refused the bytes are read when they are looked at. */
 	for (size_t at = 0; at < pages.len; at += PREFETCH_BYTES) {
 		if (madvise((void *)(uintptr_t)(pages.data + at),
 			    MIN(pages.len - at, PREFETCH_BYTES), MADV_WILLNEED))
-			log_debug("prefetch_failed", "error=%s", strerror(errno));
+			return errno;
 	}
+	return 0;
+}
+
+void db_prefetch(struct bytes part)
+{
+	const int rc = resident_prefetch(part);
+
+	/* Where the hint is refused the bytes are read when they are looked at. */
+	if (rc)
+		log_debug("prefetch_failed", "error=%s", strerror(rc));
 }
