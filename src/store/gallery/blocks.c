@@ -24,7 +24,7 @@ uint32_t blocks_units(size_t offset, size_t len, double share)
 	}
 }
 
-static size_t blocks_row_len(const struct segment_shape *shape, size_t dim)
+size_t blocks_row_len(const struct segment_shape *shape, size_t dim)
 {
 	return sizeof(struct row_facts) + dim * shape->value_bits / 8;
 }

@@ -20,6 +20,8 @@ struct segment_shape blocks_shape(size_t dim, uint16_t value_bits);
 bool blocks_shape_is_valid(const struct segment_shape *shape);
 /* Returns the length of a block of PLANE_SIGNS or PLANE_NIBBLES. */
 size_t blocks_codes_len(const struct segment *segment, size_t dim, enum plane plane);
+/* They return the length of one row, and of a block of PLANE_ROWS. */
+size_t blocks_row_len(const struct segment_shape *shape, size_t dim);
 size_t blocks_rows_len(const struct segment *segment, size_t dim);
 /* Returns a new block of zeros, or NULL. */
 uint8_t *blocks_add(struct db_txn *txn, struct record_key key, size_t len);

@@ -49,7 +49,7 @@ static int recut_copy_row(struct segment_reader *reader, uint32_t at, uint8_t *t
 static int recut_copy_rows(const struct recut *recut, uint32_t first, uint32_t n, uint8_t *block)
 {
 	struct segment_reader reader = segment_reader(recut->txn, recut->gallery, recut->from);
-	const size_t len = sizeof(struct row_facts) + recut->gallery->dim * sizeof(float);
+	const size_t len = blocks_row_len(&recut->to.shape, recut->gallery->dim);
 	int error = 0;
 
 	for (uint32_t i = 0; !error && i < n; i++)
