@@ -213,4 +213,19 @@ static inline void test_check(struct test_store *s, uint64_t expected)
 	gallery_snapshot_close(snapshot);
 }
 
+/* Returns whether these bytes are anywhere in the data file. */
+static inline bool test_file_has(struct db *db, struct bytes secret)
+{
+	char path[128];
+	uint8_t *data;
+	size_t len;
+	bool has;
+
+	snprintf(path, sizeof(path), "%s/data.mdb", db_path(db));
+	assert_int_equal(file_read(path, 64 << 20, &data, &len), 0);
+	has = memmem(data, len, secret.data, secret.len);
+	free(data);
+	return has;
+}
+
 #endif

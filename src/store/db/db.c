@@ -612,7 +612,7 @@ static int open_env(struct db *db, const char *dir, const struct db_options *opt
 	if (!rc)
 		rc = mdb_env_set_mapsize(db->env, options->map_size);
 	if (!rc)
-		rc = mdb_env_set_maxdbs(db->env, DB_TABLES);
+		rc = mdb_env_set_maxdbs(db->env, DB_TABLES + FRONTS);
 	if (!rc)
 		rc = mdb_env_set_maxreaders(db->env, MAX_READERS);
 	if (!rc)
@@ -628,6 +628,16 @@ static int open_env(struct db *db, const char *dir, const struct db_options *opt
 	return rc;
 }
 
+static MDB_dbi open_table(struct db_txn *txn, const char *name)
+{
+	MDB_dbi dbi;
+	const int rc = mdb_dbi_open(txn->handle, name, txn->writes ? MDB_CREATE : 0, &dbi);
+
+	if (rc && rc != MDB_NOTFOUND)
+		txn_fail(txn, rc, "open_table");
+	return rc ? DB_NO_TABLE : dbi;
+}
+
 /* With create, those that are not there yet, too. */
 static int open_tables(struct db *db, bool create)
 {
@@ -636,15 +646,10 @@ static int open_tables(struct db *db, bool create)
 
 	if (error)
 		return error;
-	for (int i = 0; !txn.error && i < DB_TABLES; i++) {
-		int rc = mdb_dbi_open(txn.handle, table_names[i], create ? MDB_CREATE : 0,
-				      &db->tables[i]);
-
-		if (rc == MDB_NOTFOUND)
-			db->tables[i] = DB_NO_TABLE;
-		else if (rc)
-			txn_fail(&txn, rc, "open_table");
-	}
+	for (int i = 0; i < DB_TABLES; i++)
+		db->tables[i] = open_table(&txn, table_names[i]);
+	for (int i = 0; i < FRONTS; i++)
+		db->fronts[i] = open_table(&txn, front_names[i]);
 	return db_commit(&txn);
 }
 
@@ -685,12 +690,21 @@ static int mark_unscrubbed(struct db *db, bool unscrubbed)
 static int open_scrub(struct db *db, enum db_scrubbing scrubbing, bool was_unscrubbed,
 		      char message[256])
 {
-	/* The keys of these tables name no subject, and an erasure removes no value of the first
-	 * three. */
+	/*
+	 * The keys of these tables name no subject, and an erasure removes no value of the first
+	 * four. In a segment, every value with a person's data has 2 KiB or more.
+	 */
 	static const struct scrub_spared spared[] = {
-		{"audit", true},     {"audit_index", true},  {"galleries", true},
-		{"tail", false},     {"segments", false},    {"changes", false},
-		{"requests", false}, {"request_age", false}, {NULL, false},
+		{"audit", SPARED_ALL},
+		{"front_audit", SPARED_ALL},
+		{"audit_index", SPARED_ALL},
+		{"galleries", SPARED_ALL},
+		{"segments", SPARED_TREE},
+		{"tail", SPARED_BRANCHES},
+		{"changes", SPARED_BRANCHES},
+		{"requests", SPARED_BRANCHES},
+		{"request_age", SPARED_BRANCHES},
+		{0},
 	};
 	const struct scrub_options options = {.all = was_unscrubbed || scrubbing == DB_SCRUB_ALL,
 					      .note_fd = db->lock_fd,
@@ -792,7 +806,7 @@ static int db_open_view(struct db *db)
 	if (!rc)
 		rc = mdb_env_set_mapsize(db->env, info.me_mapsize);
 	if (!rc)
-		rc = mdb_env_set_maxdbs(db->env, DB_TABLES);
+		rc = mdb_env_set_maxdbs(db->env, DB_TABLES + FRONTS);
 	if (!rc)
 		rc = mdb_env_open(db->env, db_path(db->live), flags, 0600);
 	if (!rc)

@@ -23,7 +23,9 @@
 
 struct db;
 
-/* The tables are fixed: a stored format is one list, in db.c. */
+#define DB_KEY_MAX 511
+
+/* The tables are fixed: their names, in db.c, and their numbers are part of the stored format. */
 enum db_table {
 	DB_META,          /* store version, identity, counters */
 	DB_GALLERIES,     /* gallery name -> gallery record */
@@ -52,12 +54,18 @@ struct db_txn {
 	int error;    /* first failure, sticky; 0 while all went well */
 	bool writes;
 	bool has_changes; /* it has added to the change log, which marks what belongs together */
+	unsigned open_fronts;  /* a bit for each front that accepts entries */
 	struct db_txn *parent; /* of a nested one */
 };
 
 struct db_cursor {
 	struct db_txn *txn;
 	void *handle; /* MDB_cursor */
+	enum db_table table;
+	bool is_in_front;
+	struct bytes front_key, front_value; /* the front's next entry; no key if it has none */
+	size_t key_len;
+	uint8_t key[DB_KEY_MAX]; /* of the current entry */
 };
 
 /* What happens to deleted data in the file, which LMDB itself leaves there. */
@@ -147,6 +155,9 @@ int db_has_room(struct db *db) BM_MUST_CHECK;
 
 int db_begin_read(struct db *db, struct db_txn *txn) BM_MUST_CHECK;
 int db_begin_write(struct db *db, struct db_txn *txn) BM_MUST_CHECK;
+/* Lets a write transaction collect new entries in fronts, so a small commit writes less (front.h).
+ */
+void db_use_fronts(struct db_txn *txn);
 /*
  * A second read transaction on the state that an open one sees, for a thread that
  * helps the other's and ends first; never waits. BM_EBUSY when there is a newer state.
@@ -212,6 +223,7 @@ void db_cursor_close(struct db_cursor *cursor);
 /* The first entry at or after key; false at the end. */
 bool db_cursor_seek(struct db_cursor *cursor, struct bytes key, struct bytes *found,
 		    struct bytes *value);
+/* The entry after the one that the last move has found; false if that move found none. */
 bool db_cursor_next(struct db_cursor *cursor, struct bytes *found, struct bytes *value);
 /* The last entry of the table; false when it is empty. */
 bool db_cursor_last(struct db_cursor *cursor, struct bytes *found, struct bytes *value);

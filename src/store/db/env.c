@@ -35,6 +35,36 @@ uint64_t db_reader_lag(struct db_txn *txn)
 		       : 0;
 }
 
+MDB_stat env_stat_table(struct db_txn *txn, MDB_dbi dbi)
+{
+	MDB_stat stat = {0};
+	const int rc = txn->error || dbi == DB_NO_TABLE ? 0 : mdb_stat(txn->handle, dbi, &stat);
+
+	if (rc)
+		txn_fail(txn, rc, "count");
+	return stat;
+}
+
+int env_put(struct db_txn *txn, MDB_dbi dbi, MDB_val *key, MDB_val *value, unsigned flags)
+{
+	const int rc = mdb_put(txn->handle, dbi, key, value, flags);
+
+	return rc == MDB_KEYEXIST
+		       ? mdb_put(txn->handle, dbi, key, value, flags & ~(unsigned)MDB_APPEND)
+		       : rc;
+}
+
+int env_seek(MDB_cursor *cursor, MDB_cursor_op op, MDB_val *key, MDB_val *value)
+{
+	const MDB_val from = *key;
+	const int rc = mdb_cursor_get(cursor, key, value, op == MDB_NEXT ? MDB_SET_RANGE : op);
+
+	if (rc || op != MDB_NEXT ||
+	    mdb_cmp(mdb_cursor_txn(cursor), mdb_cursor_dbi(cursor), key, &from))
+		return rc;
+	return mdb_cursor_get(cursor, key, value, MDB_NEXT);
+}
+
 int env_error(int rc)
 {
 	switch (rc) {

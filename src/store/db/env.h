@@ -10,11 +10,12 @@
 #include <stdatomic.h>
 
 #include "db.h"
+#include "front.h"
 #include "scrub.h"
 
 struct db {
 	MDB_env *env;
-	MDB_dbi tables[DB_TABLES];
+	MDB_dbi tables[DB_TABLES], fronts[FRONTS];
 	int lock_fd, dir_fd;
 	atomic_bool read_only;
 	struct scrub *scrub; /* the writer's; NULL where deleted data stay in the file */
@@ -50,6 +51,24 @@ struct env_readers {
 };
 /* errno's value on failure. */
 int env_list_readers(MDB_env *env, struct env_readers *out) BM_MUST_CHECK;
+
+static inline MDB_val env_val(struct bytes b)
+{
+	return (MDB_val){b.len, (void *)(uintptr_t)b.data};
+}
+
+static inline struct bytes env_bytes(MDB_val v)
+{
+	return (struct bytes){v.mv_data, v.mv_size};
+}
+
+/* Returns zeros for DB_NO_TABLE, and after an error, which sticks to the transaction. */
+MDB_stat env_stat_table(struct db_txn *txn, MDB_dbi dbi);
+/* Like mdb_put, but MDB_APPEND is a hint: a key that is not the greatest is stored, too. */
+int env_put(struct db_txn *txn, MDB_dbi dbi, MDB_val *key, MDB_val *value,
+	    unsigned flags) BM_MUST_CHECK;
+/* Like mdb_cursor_get, but MDB_NEXT finds the entry after *key, wherever the cursor is. */
+int env_seek(MDB_cursor *cursor, MDB_cursor_op op, MDB_val *key, MDB_val *value) BM_MUST_CHECK;
 
 /* The error for an errno or an MDB code. */
 int env_error(int rc) BM_MUST_CHECK;

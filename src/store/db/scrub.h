@@ -25,7 +25,11 @@ struct scrub;
 /* Pages that never hold erasable data. Once freed, they are cleared only after scrub_want_all. */
 struct scrub_spared {
 	const char *table;
-	bool values_too; /* else only the branch pages, which have nothing but keys */
+	enum {
+		SPARED_BRANCHES, /* which have nothing but keys */
+		SPARED_TREE,     /* the leaves, too, but no page with a value of 2 KiB or more */
+		SPARED_ALL,
+	} pages;
 };
 
 struct scrub_options {

@@ -228,17 +228,21 @@ static int walk_written(struct scrub *s, struct node_link link, unsigned depth)
 
 /* The sets for the freed pages of a tree. */
 struct freed_sets {
-	enum scrub_set keys, values;
+	enum scrub_set branches, leaves, runs;
 };
 
 static struct freed_sets sets_of_table(const struct scrub *s, struct bytes table)
 {
+	/* Larger leaves hold long values, too. */
+	const unsigned for_leaves = s->page_size <= 4096 ? SPARED_TREE : SPARED_ALL;
+
 	for (const struct scrub_spared *one = s->options.spared; one && one->table; one++) {
 		if (strlen(one->table) == table.len && !memcmp(one->table, table.data, table.len))
-			return (struct freed_sets){SET_SPARED,
-						   one->values_too ? SET_SPARED : SET_DIRTY};
+			return (struct freed_sets){
+				SET_SPARED, one->pages >= for_leaves ? SET_SPARED : SET_DIRTY,
+				one->pages == SPARED_ALL ? SET_SPARED : SET_DIRTY};
 	}
-	return (struct freed_sets){SET_DIRTY, SET_DIRTY};
+	return (struct freed_sets){SET_DIRTY, SET_DIRTY, SET_DIRTY};
 }
 
 /* Only a page that LMDB lists as freed is ever cleared. */
@@ -272,7 +276,7 @@ static int walk_freed(struct scrub *s, struct node_link link, struct freed_sets 
 		sets = sets_of_table(s, link.table);
 	if (link.is_run) {
 		rc = read_run(s, link.page, link.len, &run);
-		return rc ? rc : note_freed(s, link.page, run, sets.values);
+		return rc ? rc : note_freed(s, link.page, run, sets.runs);
 	}
 	rc = read_node_page(s, link.page, depth, &page);
 	for (size_t at = PAGE_HEADER; !rc && at < page.lower; at += 2) {
@@ -280,7 +284,7 @@ static int walk_freed(struct scrub *s, struct node_link link, struct freed_sets 
 		if (!rc)
 			rc = walk_freed(s, below, sets, depth + 1);
 	}
-	return rc ? rc : note_freed(s, link.page, 1, page.branch ? sets.keys : sets.values);
+	return rc ? rc : note_freed(s, link.page, 1, page.branch ? sets.branches : sets.leaves);
 }
 
 /* The roots that a transaction left. */
@@ -322,7 +326,7 @@ int scrub_has_state(struct scrub *s, size_t txn, bool *out)
 
 int scrub_walk_freed(struct scrub *s, size_t txn_before)
 {
-	const struct freed_sets lmdb = {SET_SPARED, SET_SPARED};
+	const struct freed_sets lmdb = {SET_SPARED, SET_SPARED, SET_SPARED};
 	struct meta meta;
 	int rc = read_meta(s, txn_before, &meta);
 

@@ -1,6 +1,7 @@
 #include "heads_store.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "blocks.h"
 
@@ -120,6 +121,12 @@ bool heads_store_has(struct db_txn *txn, const struct gallery_record *gallery,
 	return found;
 }
 
+/* A short block is padded to get a page of its own: the scrub spares the leaves of this table. */
+static size_t heads_store_len(uint32_t rows, uint32_t n_axes)
+{
+	return MAX(sizeof(struct stored_heads) + code_head_bytes(rows, n_axes), STORE_PAGE / 2);
+}
+
 /*
  * Reads the header of a block, and the position behind its last row. Returns false if it is
  * damaged.
@@ -132,7 +139,7 @@ static bool heads_store_parse(const struct db_each *block, struct stored_heads *
 	*end = bytes_get_be32(block->key.data + block->key.len - sizeof(*end)) + 1;
 	return out->first < *end && out->first % CODE_SIGN_ROWS == 0 &&
 	       out->n_axes < CODE_MAX_HEAD && out->n_axes % 4 == 3 &&
-	       block->value.len == sizeof(*out) + code_head_bytes(*end - out->first, out->n_axes);
+	       block->value.len == heads_store_len(*end - out->first, out->n_axes);
 }
 
 bool heads_store_read(struct db_txn *txn, const struct heads *heads,
@@ -149,7 +156,8 @@ bool heads_store_read(struct db_txn *txn, const struct heads *heads,
 	       stored.axes_sum == heads->axes_sum && stored.n_axes == heads->axes.n &&
 	       stored.first == done && end <= segment->head.rows) {
 		memcpy(plane + code_head_bytes(done, stored.n_axes),
-		       each.value.data + sizeof(stored), each.value.len - sizeof(stored));
+		       each.value.data + sizeof(stored),
+		       code_head_bytes(end - done, stored.n_axes));
 		done = end;
 	}
 	db_each_close(&each);
@@ -186,14 +194,14 @@ void heads_store_write(struct db_txn *txn, const struct heads *heads,
 			.axes_sum = heads->axes_sum, .first = first, .n_axes = n};
 		const struct record_key key =
 			plane_key(gallery->set, segment->head.last_row, PLANE_HEADS, end - 1);
-		const size_t len = sizeof(stored) + code_head_bytes(end - first, n);
-		uint8_t *block = db_reserve(txn, DB_SEGMENTS, key_bytes(&key), len);
+		const size_t len = heads_store_len(end - first, n);
+		uint8_t *block = blocks_add(txn, key, len);
 
 		if (!block)
 			return;
 		memcpy(block, &stored, sizeof(stored));
 		memcpy(block + sizeof(stored), plane + code_head_bytes(first, n),
-		       len - sizeof(stored));
+		       code_head_bytes(end - first, n));
 		for (uint32_t at = first; at < end; at++) {
 			if (!segment_is_live(segment, at))
 				code_head_erase(n, at - first, block + sizeof(stored));

@@ -171,12 +171,15 @@ int writer_commit(struct writer *writer, struct db_txn *txn, uint64_t position)
 int writer_begin(struct writer *writer, struct db_txn *txn)
 {
 	struct db_room room;
+	int error;
 
 	db_make_room(writer->db);
 	db_room(writer->db, &room);
 	if (!room.can_write && !db_is_read_only(writer->db))
 		return BM_EFULL;
-	return db_begin_write(writer->db, txn);
+	error = db_begin_write(writer->db, txn);
+	db_use_fronts(txn);
+	return error;
 }
 
 int writer_forget(struct writer *writer, struct db_txn *txn, unsigned jobs)

@@ -17,6 +17,7 @@
 #define PEOPLE 1000
 /* Of the dimensions, as of faces. */
 #define USED 110
+#define FEW_USED 40
 
 static const atomic_bool never;
 static struct test_store s;
@@ -266,6 +267,42 @@ static void damaged_ones_are_replaced(void **state)
 	assert_int_equal(count_stored_heads(), PEOPLE / 64 * 64);
 }
 
+static void scrub(void)
+{
+	for (bool more = true; more;)
+		assert_int_equal(db_scrub(s.db, &more), 0);
+}
+
+/* With few axes, a block is short enough for a leaf, which the scrub would spare. */
+static void erased_ones_leave_the_file(void **state)
+{
+	const struct record_key key = plane_key(2, 64, PLANE_HEADS, 63);
+	uint8_t before[128];
+	struct bytes value;
+	struct db_txn txn;
+
+	(void)state;
+	for (size_t i = 0; i < PEOPLE; i++) {
+		memset(templates[i] + FEW_USED, 0, (USED - FEW_USED) * sizeof(float));
+		assert_int_equal(score_normalise(templates[i], STORE_DIM), 0);
+	}
+	memset(templates[0], 0, sizeof(templates[0]));
+	templates[0][USED] = 1;
+	fill("h", PEOPLE);
+	check("h", 0, true);
+	test_maintain(&s);
+	scrub();
+	assert_in_range(code_head_bytes(64, s.store->heads->axes.n), 1, 1900);
+	assert_int_equal(db_begin_read(s.db, &txn), 0);
+	assert_true(db_get(&txn, DB_SEGMENTS, key_bytes(&key), &value));
+	memcpy(before, value.data + 100, sizeof(before));
+	db_abort(&txn);
+	assert_true(test_file_has(s.db, (struct bytes){before, sizeof(before)}));
+	change("h", 7, false);
+	scrub();
+	assert_false(test_file_has(s.db, (struct bytes){before, sizeof(before)}));
+}
+
 static void *keep(void *stop)
 {
 	while (!atomic_load((atomic_bool *)stop))
@@ -301,6 +338,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(leave_with_their_gallery, setup, teardown),
 		cmocka_unit_test_setup_teardown(are_stored, setup, teardown),
 		cmocka_unit_test_setup_teardown(damaged_ones_are_replaced, setup, teardown),
+		cmocka_unit_test_setup_teardown(erased_ones_leave_the_file, setup, teardown),
 		cmocka_unit_test_setup_teardown(are_kept_beside_changes, setup, teardown),
 	};
 

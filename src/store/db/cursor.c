@@ -1,0 +1,155 @@
+/* Walks a table, together with its entries in a front. */
+#include "env.h"
+
+#include <assert.h>
+#include <string.h>
+
+/* A longer value has pages of its own, which a walk through the keys does not touch. */
+#define INLINE_MOST 2000
+
+void db_cursor_open(struct db_txn *txn, enum db_table table, struct db_cursor *cursor)
+{
+	MDB_cursor *handle;
+	int rc;
+
+	*cursor = (struct db_cursor){.txn = txn, .table = table};
+	if (txn->error || txn->db->tables[table] == DB_NO_TABLE)
+		return;
+	rc = mdb_cursor_open(txn->handle, txn->db->tables[table], &handle);
+	if (rc)
+		txn_fail(txn, rc, "cursor");
+	else
+		cursor->handle = handle;
+}
+
+void db_cursor_close(struct db_cursor *cursor)
+{
+	if (cursor->handle)
+		mdb_cursor_close(cursor->handle);
+	cursor->handle = NULL;
+}
+
+/* Finds the front's entry for a move. */
+static int cursor_move_front(struct db_cursor *cursor, MDB_cursor_op op, MDB_val key)
+{
+	MDB_val value;
+	int rc = MDB_NOTFOUND;
+
+	if (front_is_used(cursor->txn, cursor->table))
+		rc = front_seek(cursor->txn, cursor->table, op, &key, &value);
+	cursor->front_key = rc ? (struct bytes){0} : env_bytes(key);
+	cursor->front_value = rc ? (struct bytes){0} : env_bytes(value);
+	return rc == MDB_NOTFOUND ? 0 : rc;
+}
+
+static bool cursor_front_is_nearer(const struct db_cursor *cursor, MDB_cursor_op op, MDB_val key)
+{
+	const MDB_val front = env_val(cursor->front_key);
+	const int order =
+		mdb_cmp(cursor->txn->handle, mdb_cursor_dbi(cursor->handle), &front, &key);
+
+	return op == MDB_LAST ? order > 0 : order < 0;
+}
+
+/*
+ * Moves in the table and in its front, and takes the nearer entry. A write may move entries from
+ * one to the other, so a writer finds its place again by the key.
+ */
+static int cursor_move_both(struct db_cursor *cursor, MDB_cursor_op op, MDB_val *key,
+			    MDB_val *value)
+{
+	const bool is_in_place = op == MDB_NEXT && !cursor->is_in_front && !cursor->txn->writes;
+	int rc = is_in_place ? 0 : cursor_move_front(cursor, op, *key);
+
+	if (!rc)
+		rc = is_in_place ? mdb_cursor_get(cursor->handle, key, value, op)
+				 : env_seek(cursor->handle, op, key, value);
+	if (rc && (rc != MDB_NOTFOUND || !cursor->front_key.len))
+		return rc;
+	cursor->is_in_front =
+		cursor->front_key.len && (rc || cursor_front_is_nearer(cursor, op, *key));
+	if (cursor->is_in_front) {
+		*key = env_val(cursor->front_key);
+		*value = env_val(cursor->front_value);
+	}
+	if (op == MDB_LAST)
+		cursor->front_key.len = 0;
+	return key->mv_size > DB_KEY_MAX ? MDB_CORRUPTED : 0;
+}
+
+static bool cursor_move(struct db_cursor *cursor, MDB_val k, MDB_cursor_op op, struct bytes *found,
+			struct bytes *value)
+{
+	MDB_val v;
+	int rc;
+
+	if (!cursor->handle || cursor->txn->error)
+		return false;
+	rc = cursor_move_both(cursor, op, &k, &v);
+	cursor->key_len = rc ? 0 : k.mv_size;
+	if (rc) {
+		if (rc != MDB_NOTFOUND)
+			txn_fail(cursor->txn, rc, "cursor_get");
+		return false;
+	}
+	memcpy(cursor->key, k.mv_data, k.mv_size);
+	*found = env_bytes(k);
+	*value = env_bytes(v);
+	if (value->len <= INLINE_MOST)
+		db_read_ahead(cursor->txn, *value);
+	return true;
+}
+
+bool db_cursor_seek(struct db_cursor *cursor, struct bytes key, struct bytes *found,
+		    struct bytes *value)
+{
+	return cursor_move(cursor, env_val(key), MDB_SET_RANGE, found, value);
+}
+
+bool db_cursor_next(struct db_cursor *cursor, struct bytes *found, struct bytes *value)
+{
+	return cursor->key_len &&
+	       cursor_move(cursor, (MDB_val){cursor->key_len, cursor->key}, MDB_NEXT, found, value);
+}
+
+bool db_cursor_last(struct db_cursor *cursor, struct bytes *found, struct bytes *value)
+{
+	return cursor_move(cursor, (MDB_val){0, NULL}, MDB_LAST, found, value);
+}
+
+void db_cursor_delete(struct db_cursor *cursor)
+{
+	db_delete(cursor->txn, cursor->table, (struct bytes){cursor->key, cursor->key_len});
+}
+
+void db_each_open(struct db_txn *txn, enum db_table table, struct bytes from, size_t prefix,
+		  struct db_each *each)
+{
+	assert(prefix <= from.len && prefix <= sizeof(each->prefix));
+	memcpy(each->prefix, from.data, prefix);
+	each->prefix_len = prefix;
+	db_cursor_open(txn, table, &each->cursor);
+	each->is_ahead = true;
+	each->more =
+		cursor_move(&each->cursor, env_val(from), MDB_SET_RANGE, &each->key, &each->value);
+}
+
+void db_each_open_all(struct db_txn *txn, enum db_table table, struct db_each *each)
+{
+	/* No key sorts before a zero. */
+	db_each_open(txn, table, (struct bytes){(const uint8_t *)"", 1}, 0, each);
+}
+
+bool db_each_next(struct db_each *each)
+{
+	if (!each->is_ahead)
+		each->more = db_cursor_next(&each->cursor, &each->key, &each->value);
+	each->is_ahead = false;
+	return each->more && each->key.len >= each->prefix_len &&
+	       !memcmp(each->key.data, each->prefix, each->prefix_len);
+}
+
+void db_each_close(struct db_each *each)
+{
+	db_cursor_close(&each->cursor);
+}
