@@ -13,9 +13,6 @@
 /* A reader that is this many commits behind pins freed pages, so rewriting grows the file. */
 #define MAINTAIN_MAX_LAG 16
 
-/* A segment with fewer live rows than this share of its rows is made anew. */
-#define SPARSE(segment) ((segment)->head.live * 2 < (segment)->head.rows)
-
 /* Whether two neighbours fit into one segment; rows of a generation stay among themselves. */
 static bool maintain_fits(const struct gallery_store *store, const struct segment *a,
 			  const struct segment *b)
@@ -37,7 +34,7 @@ static size_t maintain_find_sparse(const struct gallery_store *store, struct db_
 
 	while (segment_at_or_after(txn, gallery, row, &at)) {
 		row = at.head.last_row + 1;
-		if (!SPARSE(&at)) {
+		if (!segment_is_sparse(&at)) {
 			before = at;
 			has_before = true;
 			continue;
@@ -59,8 +56,6 @@ static int maintain_gallery(struct gallery_store *store, struct db_txn *txn,
 			    struct gallery_record *gallery, bool *did)
 {
 	const uint32_t due = order_rows_due(txn, gallery, store->segment_rows);
-	struct segment sparse[2];
-	size_t n = 0;
 	int error = 0;
 
 	*did = true;
@@ -68,9 +63,6 @@ static int maintain_gallery(struct gallery_store *store, struct db_txn *txn,
 		error = segment_seal(txn, gallery, due);
 	} else if (reencode_wanted(txn, gallery)) {
 		error = reencode_step(store, txn, gallery);
-	} else if (gallery->dead_rows * 2 > store->segment_rows &&
-		   (n = maintain_find_sparse(store, txn, gallery, sparse))) {
-		error = segments_join(txn, gallery, sparse, n);
 	} else {
 		*did = false;
 		return txn->error;
@@ -116,6 +108,32 @@ static int maintain_first(struct gallery_store *store, struct db_txn *txn, maint
 	return error == BM_ENOGALLERY ? 0 : error;
 }
 
+static int maintain_join(struct gallery_store *store, struct db_txn *txn,
+			 struct gallery_record *gallery, bool *did)
+{
+	struct segment sparse[2];
+	const size_t n = gallery->dead_rows ? maintain_find_sparse(store, txn, gallery, sparse) : 0;
+
+	*did = n > 0;
+	return n ? segments_join(txn, gallery, sparse, n) : txn->error;
+}
+
+/* Upkeep follows every commit, so it reads the segments only after one has become sparse. */
+static int maintain_sparse(struct gallery_store *store, struct db_txn *txn, bool *did)
+{
+	bool joined = false;
+	struct bytes nothing;
+	int error;
+
+	*did = db_get(txn, DB_META, segment_sparse_key(), &nothing);
+	if (!*did)
+		return txn->error;
+	error = maintain_first(store, txn, maintain_join, &joined);
+	if (!error && !joined)
+		db_delete(txn, DB_META, segment_sparse_key());
+	return error ? error : txn->error;
+}
+
 void gallery_store_set_gentle(struct gallery_store *store, bool gentle)
 {
 	store->is_gentle = gentle;
@@ -136,6 +154,8 @@ int gallery_maintain(struct gallery_store *store, struct db_txn *txn, bool *more
 
 	*more = false;
 	error = maintain_first(store, txn, maintain_gallery, more);
+	if (!error && !*more)
+		error = maintain_sparse(store, txn, more);
 	if (!error && !*more)
 		error = drop_erase_templates(store, txn, more);
 	if (!error && !*more && !store->shares_log)

@@ -9,6 +9,7 @@
  *              "deleted-", "dropped-", a number  -> see drop.h
  *              "axes-", set                      -> see heads_store.h
  *              "items"                           -> see tally.h
+ *              "sparse"                          -> see segment.h
  *   subjects   gallery, pseudonym                -> struct subject_record, sealed id,
  *                                                   the encounters (packed.h)
  *                                                   or, of one expired, struct subject_mark

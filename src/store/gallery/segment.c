@@ -106,6 +106,8 @@ void segment_erase(struct db_txn *txn, const struct gallery_record *gallery,
 	segment->live[at / 64] &= ~(UINT64_C(1) << (at % 64));
 	segment->head.live--;
 	segment_write_head(txn, gallery->set, segment);
+	if (segment_is_sparse(segment))
+		db_put(txn, DB_META, segment_sparse_key(), (struct bytes){0});
 }
 
 void segment_drop(struct db_txn *txn, struct gallery_record *gallery, const struct segment *segment)

@@ -72,4 +72,15 @@ bool segment_prefetch(struct db_txn *txn, const struct gallery_record *gallery,
 void segment_prefetch_rows(struct db_txn *txn, const struct gallery_record *gallery,
 			   const struct segment *segment);
 
+/* Upkeep makes a sparse segment anew. DB_META has the key while there may be one. */
+static inline bool segment_is_sparse(const struct segment *segment)
+{
+	return segment->head.live * 2 < segment->head.rows;
+}
+
+static inline struct bytes segment_sparse_key(void)
+{
+	return bytes_of_text("sparse");
+}
+
 #endif

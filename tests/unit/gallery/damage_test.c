@@ -354,6 +354,27 @@ static void test_sparse_segment_is_made_anew(void **state)
 	gallery_snapshot_close(before);
 }
 
+/* Upkeep follows every commit. If it read the segments each time, it would meet this damage. */
+static void test_idle_upkeep_skips_segments(void **state)
+{
+	const struct record_key head = plane_key(1, SUBJECTS + 16, PLANE_HEAD, 0);
+	struct test_store *s = *state;
+	struct db_txn txn;
+	bool more;
+
+	gallery_store_set_segment_rows(s->store, 16);
+	for (int i = 0; i < 20; i++) {
+		delete_subject(s, i);
+		put(s, i);
+	}
+	test_maintain(s);
+	assert_int_equal(db_begin_write(s->db, &txn), 0);
+	assert_true(db_delete(&txn, DB_SEGMENTS, key_bytes(&head)));
+	assert_int_equal(gallery_maintain(s->store, &txn, &more), 0);
+	assert_false(more);
+	db_abort(&txn);
+}
+
 /* The same name of a model may hide other files: the digest decides. */
 static void test_other_model_is_refused(void **state)
 {
@@ -500,6 +521,7 @@ int main(void)
 		TEST(test_damaged_subject),
 		TEST(test_deleted_is_gone),
 		TEST(test_sparse_segment_is_made_anew),
+		TEST(test_idle_upkeep_skips_segments),
 		TEST(test_other_model_is_refused),
 		TEST(test_search_is_stopped),
 		TEST(test_other_version_is_refused),
