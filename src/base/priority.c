@@ -38,7 +38,8 @@ void priority_prompt(void)
 void priority_behind(void)
 {
 	/* Of the thread alone: Linux takes 0 for it, whatever POSIX says of processes. */
-	(void)setpriority(PRIO_PROCESS, 0, BEHIND_NICE);
+	if (getpriority(PRIO_PROCESS, 0) < BEHIND_NICE)
+		(void)setpriority(PRIO_PROCESS, 0, BEHIND_NICE);
 }
 
 /* A thread that defers sleeps after this much work, and for this long at most. */
@@ -94,6 +95,22 @@ void priority_offer(void)
 	thrd_yield();
 	away_ns += clock_monotonic_ns();
 	due_ns = used_ns + MIN(away_ns, OFFER_MAX_NS);
+}
+
+/* A short record is counted as longer, since handling it takes some time, too. */
+#define WORK_BYTES  (32 << 10)
+#define WORK_RECORD 128
+
+bool priority_work(size_t len)
+{
+	static _Thread_local size_t done;
+
+	done += len + WORK_RECORD;
+	if (done < WORK_BYTES)
+		return false;
+	done = 0;
+	priority_offer();
+	return true;
 }
 
 static volatile sig_atomic_t offering;

@@ -10,6 +10,7 @@
 #define BASE_PRIORITY_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "biomatch/error.h"
@@ -28,6 +29,8 @@ void priority_behind(void);
  * computes for as long before it offers again.
  */
 void priority_offer(void);
+/* Counts a record in a loop over many. After every 32 KiB or so it offers, and returns true. */
+bool priority_work(size_t len);
 /* Marks this thread permanently as background work, which yields after priority_claim. */
 void priority_defer(void);
 /*

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "file.h"
+#include "priority.h"
 
 /* Each run is longer than the one before, so that their number grows with the square root. */
 #define FIRST_RUN  ((size_t)1 << 20)
@@ -106,6 +107,7 @@ static int sorter_compare(const void *a, const void *b)
 	const struct sorter_head *y = *(const struct sorter_head *const *)b;
 	const int order = memcmp(x->key, y->key, SORTER_KEY_LEN);
 
+	priority_work(0);
 	return order ? order : (x > y) - (x < y);
 }
 

@@ -13,7 +13,7 @@
 #include "net/wire/wire.h"
 
 /* Entries that one call deletes: decisions wait for a millisecond or two. */
-#define PRUNED_AT_ONCE 500
+#define PRUNED_AT_ONCE 250
 
 static const struct method checkpoint_method = {
 	"/biomatch.v1.AdminService/CreateAuditCheckpoint",

@@ -10,6 +10,7 @@
 
 #include "base/keysource.h"
 #include "base/log.h"
+#include "base/priority.h"
 #include "base/unfinished.h"
 #include "face/pack/pack.h"
 #include "store/gallery/gallery.h"
@@ -96,6 +97,8 @@ int offline_open_snapshot(struct offline_store *offline, const struct conf *conf
 		error = db_open_reader(dir, conf->store.map_size, &offline->live, offline->message);
 	if (!error)
 		error = offline_fail(offline, db_snapshot_open(offline->live, &offline->db), dir);
+	/* The keeper has started by now, and keeps its priority: the store grows while it waits. */
+	priority_behind();
 	return error ? error : offline_open_galleries(offline, dir);
 }
 

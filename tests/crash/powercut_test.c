@@ -12,6 +12,7 @@
 #include "driver.h"
 #include "store/audit/index.h"
 #include "store/audit/search.h"
+#include "store/db/front.h"
 #include "store/db/scrub.h"
 #include "tempdir.h"
 
@@ -43,7 +44,8 @@ struct search {
 	uint32_t unclean;             /* images that had deleted data in them */
 	uint32_t indexed;             /* images in which the audit log had an index */
 	uint32_t converting, erasing; /* images from the middle of either */
-	bool is_deleted;              /* the image lacks the gallery "gone" */
+	uint32_t in_fronts; /* images with entries in the fronts of both logs and of the indexes */
+	bool is_deleted;    /* the image lacks the gallery "gone" */
 	char fault[256];
 };
 
@@ -135,6 +137,8 @@ static bool follow_chain(struct search *s, struct db_txn *txn, struct arena *are
 	struct audit_receipt head;
 	struct bytes packed;
 
+	s->in_fronts += front_is_used(txn, DB_AUDIT) && front_is_used(txn, DB_CHANGES) &&
+			front_is_used(txn, DB_REQUESTS);
 	while (audit_get(txn, chain.next, &packed)) {
 		arena_reset(arena);
 		if (audit_chain_take(&chain, packed, arena, &entry))
@@ -345,7 +349,7 @@ static bool clear_all(struct search *s, bool *had)
 	if (!rc)
 		rc = scrub_open(env, &(struct scrub_options){.all = true, .note_fd = -1}, &scrub);
 	while (!rc && more)
-		rc = scrub_step(scrub, SIZE_MAX, &more);
+		rc = scrub_step(scrub, SIZE_MAX, false, &more);
 	scrub_close(scrub);
 	mdb_env_close(env);
 	*had = sum_of_file(data) != before;
@@ -496,6 +500,8 @@ static int search_images(const struct test_store *place, enum disk_lie lie, uint
 		good = fault(&s, "no power cut left deleted data, so that nothing was tested");
 	if (good && !s.indexed)
 		good = fault(&s, "no image had an index");
+	if (good && !s.in_fronts)
+		good = fault(&s, "no image has entries in its fronts");
 	if (good && (!s.converting || !s.erasing))
 		good = fault(
 			&s, "no power cut came during the conversion, or the erasure of a gallery");

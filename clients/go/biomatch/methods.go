@@ -145,7 +145,7 @@ func (c *Client) GetErrorRates(ctx context.Context, request *v1.GetErrorRatesReq
 }
 
 // Backup is a call of AdminService. Returns the whole store, sealed to a public key, as `biomatchd --backup` writes
-// it. Ends with OVERLOADED if another backup is being made, the caller reads less than 1 MiB in ten seconds, or the
+// it. Ends with OVERLOADED if another backup is being made, the caller reads no response for ten seconds, or the
 // store runs short of room meanwhile.
 func (c *Client) Backup(ctx context.Context, request *v1.BackupRequest, handle func(*v1.BackupResponse) error) error {
 	return stream(ctx, c, method{"biomatch.v1.AdminService", "Backup"}, noWindow, FromSlice(request), handle)

@@ -18,9 +18,9 @@
 #include "store/db/db.h"
 #include "store/keys/envelope.h"
 
-/* Of a message; clients accept four times as much. */
-#define BACKUP_MESSAGE ((size_t)1 << 20)
-/* The longest that a client may take for one: 100 KB a second. */
+/* The most bytes in a message. Gates on the same network thread wait while it is encrypted. */
+#define BACKUP_MESSAGE ((size_t)256 << 10)
+/* The longest that a client may take for one. */
 #define BACKUP_PATIENCE_NS (10 * CLOCK_NS_PER_SEC)
 #define BACKUP_KEY_MAX     1024
 

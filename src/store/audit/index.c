@@ -6,8 +6,8 @@
 #include "base/log.h"
 #include "stretch.h"
 
-/* Records of a level that one step deletes. */
-#define DELETED_AT_ONCE 64
+/* Records of a level that one step deletes. Each may cost a read from the disk. */
+#define DELETED_AT_ONCE 16
 
 struct index_step {
 	struct db_txn *txn;

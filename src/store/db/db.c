@@ -512,6 +512,11 @@ void db_end_scrub(struct db *db)
 		db_want_scrub(db);
 }
 
+void db_set_gentle(struct db *db, bool gentle)
+{
+	db->scrubs_gently = gentle;
+}
+
 bool db_wants_scrub(const struct db *db)
 {
 	return atomic_load(&db->scrub_wanted);
@@ -528,7 +533,7 @@ int db_scrub(struct db *db, bool *more)
 		return error;
 	rc = env_list_readers(db->env, &readers);
 	if (!rc && db->scrub)
-		rc = scrub_step(db->scrub, readers.oldest, more);
+		rc = scrub_step(db->scrub, readers.oldest, db->scrubs_gently, more);
 	/* The scrub stays wanted while a reader may still see erased data. */
 	atomic_store(&db->scrub_wanted, rc || *more || readers.oldest < atomic_load(&db->erased));
 	db_abort(&txn);

@@ -170,6 +170,8 @@ int db_begin_beside(const struct db_txn *view, struct db_txn *txn) BM_MUST_CHECK
  * the store read-only.
  */
 int db_scrub(struct db *db, bool *more) BM_MUST_CHECK;
+/* While decisions wait, the scrub keeps pace with erasures, but not with a pruning. */
+void db_set_gentle(struct db *db, bool gentle);
 /* To be called inside the transaction that deletes what must not remain. DB_NO_SCRUB ignores it. */
 void db_want_scrub(struct db *db);
 /*
@@ -204,7 +206,8 @@ bool db_is_resident(struct bytes part);
 void db_prefetch(struct bytes part);
 /*
  * In a snapshot, prefetches a value. If the last reads were sequential, it also prefetches the
- * following pages. db_get calls it, and so does a cursor for short values.
+ * following pages. It may also rest (rest.h). db_get calls it, and so does a cursor for short
+ * values.
  */
 void db_read_ahead(struct db_txn *txn, struct bytes value);
 /* Adds or replaces. */

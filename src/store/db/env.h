@@ -11,6 +11,7 @@
 
 #include "db.h"
 #include "front.h"
+#include "rest.h"
 #include "scrub.h"
 
 struct db {
@@ -20,6 +21,7 @@ struct db {
 	atomic_bool read_only;
 	struct scrub *scrub; /* the writer's; NULL where deleted data stay in the file */
 	size_t unclean;      /* the last transaction, where scrub_commit has failed; or 0 */
+	bool scrubs_gently;
 	atomic_bool scrub_wanted;
 	atomic_size_t erased; /* the last transaction that asked for a scrub */
 
@@ -36,6 +38,7 @@ struct db {
 	struct db *live;
 	struct keeper *keeper;
 	MDB_txn *frozen;
+	struct rest rest;
 	struct {
 		uintptr_t start, end, fetched;
 	} run; /* the range of the file that was last read sequentially */

@@ -306,11 +306,11 @@ static int scrub_clear_set(struct scrub *s, enum scrub_set set, size_t *left)
 	return 0;
 }
 
-static int scrub_clear_some(struct scrub *s)
+static int scrub_clear_some(struct scrub *s, bool gently)
 {
-	const size_t due =
-		STEP_FEW_PAGES + (s->sets[SET_DIRTY].count + s->sets[SET_SWEEP].count) / STEP_SHARE;
-	size_t left = MIN(due, STEP_PAGES) + MIN(s->pace, PACE_PAGES);
+	const size_t backlog = s->sets[SET_DIRTY].count + (gently ? 0 : s->sets[SET_SWEEP].count);
+	size_t left = MIN(STEP_FEW_PAGES + backlog / STEP_SHARE, STEP_PAGES) +
+		      (gently ? 0 : MIN(s->pace, PACE_PAGES));
 	int rc = scrub_clear_set(s, SET_DIRTY, &left);
 
 	s->pace = 0;
@@ -323,7 +323,7 @@ static int scrub_clear_some(struct scrub *s)
 	return rc;
 }
 
-int scrub_step(struct scrub *s, size_t oldest, bool *more)
+int scrub_step(struct scrub *s, size_t oldest, bool gently, bool *more)
 {
 	MDB_envinfo info;
 	int rc = scrub_measure(s, &info);
@@ -347,7 +347,7 @@ int scrub_step(struct scrub *s, size_t oldest, bool *more)
 		rc = scrub_sync(s);
 	scrub_note_write(s, NOTE_CLEARING);
 	if (!rc)
-		rc = scrub_clear_some(s);
+		rc = scrub_clear_some(s, gently);
 	/* Otherwise the zeros of many steps would pile up, and the next commit would wait for all.
 	 */
 	if (!rc)

@@ -68,8 +68,8 @@ bool scrub_end(struct scrub *scrub);
 /*
  * While the caller holds a write transaction without changes: clears some free pages, and syncs.
  * *more is true while there are others. Pages that a reader which began at oldest may still see
- * are left.
+ * are left. A gentle step does not grow with the pages of lowest priority.
  */
-int scrub_step(struct scrub *scrub, size_t oldest, bool *more);
+int scrub_step(struct scrub *scrub, size_t oldest, bool gently, bool *more);
 
 #endif

@@ -2,11 +2,26 @@
 #include "env.h"
 
 #include <string.h>
+#include <time.h>
+
+#include "base/priority.h"
 
 /* Reads count as sequential if the gap between values is at most this many bytes. */
 #define RUN_GAP    (8 << 10)
 #define RUN_LEAST  (64 << 10)
 #define AHEAD_MOST (128 << 10)
+
+static void table_rest(struct db *snapshot)
+{
+	struct timespec rest = {0};
+	MDB_envinfo live;
+
+	if (!mdb_env_info(snapshot->live->env, &live))
+		rest.tv_nsec =
+			rest_due_ns(&snapshot->rest, live.me_last_txnid, clock_monotonic_ns());
+	if (rest.tv_nsec)
+		(void)nanosleep(&rest, NULL);
+}
 
 /* A quarter of a run's length is read ahead, so little is wasted when the run ends. */
 void db_read_ahead(struct db_txn *txn, struct bytes value)
@@ -17,6 +32,8 @@ void db_read_ahead(struct db_txn *txn, struct bytes value)
 
 	if (!db->frozen)
 		return;
+	if (priority_work(value.len))
+		table_rest(db);
 	if (at < db->run.start || at > db->run.end + RUN_GAP) {
 		db->run.start = db->run.fetched = at - at % RUN_GAP;
 		db->run.end = end;

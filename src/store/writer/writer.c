@@ -243,6 +243,7 @@ static bool writer_scrub(struct writer *writer)
 	if (!db_wants_scrub(writer->db))
 		return false;
 	writer_beat(writer);
+	db_set_gentle(writer->db, writer_is_gentle(writer));
 	error = db_scrub(writer->db, &more);
 	if (error)
 		writer_note_group(writer, NULL, 0, error);

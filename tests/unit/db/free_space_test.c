@@ -273,12 +273,33 @@ static void test_the_note_of_another_state_is_ignored(void **state)
 	stop(db);
 }
 
+static void test_a_gentle_step_stays_small(void **state)
+{
+	struct db *db = start();
+	uint64_t before;
+	bool more;
+
+	(void)state;
+	scrub(db);
+	db_set_gentle(db, true);
+	fill_and_prune(db, 4000);
+	enrol_and_erase(db);
+	before = bytes_moved();
+	assert_int_equal(db_scrub(db, &more), 0);
+	assert_in_range((bytes_moved() - before) / PAGE, 1, 70);
+	assert_false(file_has(SECRET));
+	scrub(db);
+	assert_false(file_has(PRUNED));
+	stop(db);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_ten_times_the_free_space_costs_the_same, setup,
 						teardown),
 		cmocka_unit_test_setup_teardown(test_free_space_is_used_again, setup, teardown),
+		cmocka_unit_test_setup_teardown(test_a_gentle_step_stays_small, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_a_sweep_comes_last, setup, teardown),
 		cmocka_unit_test_setup_teardown(test_a_commit_that_is_cut_short_is_cleared, setup,
 						teardown),

@@ -919,8 +919,8 @@ public abstract sealed class Calls permits Client {
 
   /**
    * Returns the whole store, sealed to a public key, as <code>biomatchd --backup</code> writes
-   * it. Ends with OVERLOADED if another backup is being made, the caller reads less than 1 MiB
-   * in ten seconds, or the store runs short of room meanwhile.
+   * it. Ends with OVERLOADED if another backup is being made, the caller reads no response for
+   * ten seconds, or the store runs short of room meanwhile.
    */
   public Responses<BackupResponse> backup(BackupRequest request) {
     return stream("biomatch.v1.AdminService/Backup", request, BackupResponse.getDefaultInstance());
