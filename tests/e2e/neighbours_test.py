@@ -434,6 +434,13 @@ class SampleTest(Register):
         self.sample(120)
         wait_for(lambda: abs(deduction() - alone) < 0.03, "the merged person to count once")
 
+    def rotate(self):
+        self.assertEqual(run(BUILD + "/biomatch", "key", "add", self.path("store.key")).returncode, 0)
+        self.daemon.process.send_signal(signal.SIGHUP)
+        wait_for(lambda: self.daemon.events("keys_taken"), "the new key")
+        self.biomatch("key", "rotate", "people", "--purpose=office")
+        wait_for(lambda: not self.daemon.metrics()["biomatch_references_to_reencode"], "the gallery to move")
+
     def test_restart_and_another_key(self):
         people = self.crowd.people(200)
         name = self.fill(people)
@@ -444,11 +451,7 @@ class SampleTest(Register):
         first = self.verify("p0", impostor)
         self.assertEqual((first.raw, first.basis), (before.raw, before.basis))
 
-        self.assertEqual(run(BUILD + "/biomatch", "key", "add", self.path("store.key")).returncode, 0)
-        self.daemon.process.send_signal(signal.SIGHUP)
-        wait_for(lambda: self.daemon.events("keys_taken"), "the new key")
-        self.biomatch("key", "rotate", "people", "--purpose=office")
-        wait_for(lambda: not self.daemon.metrics()["biomatch_references_to_reencode"], "the gallery to move")
+        self.rotate()
         self.assertAlmostEqual(self.verify("p0", impostor).raw.deduction, before.raw.deduction, 3)
         self.assertEqual((self.identify(impostor).decision, self.identify(self.crowd.like(people[0], 0.65)).decision), (NO_MATCH, MATCH))
         self.change("DeleteSubject", subject_id="p1")
@@ -468,12 +471,25 @@ class SampleTest(Register):
         self.restart()
         self.assertEqual((self.survey(), answers()), (survey, before))
 
+        self.rotate()
+        self.restart()
+        for (raw, _), (former, _) in zip(answers(), before):
+            self.assertAlmostEqual(raw.deduction, former.deduction, 3)
+
+        survey = self.survey()
         self.change("DeleteSubject", subject_id="p999")
         self.restart()
         self.assertEqual(self.survey().people, 999)
         self.assertNotEqual(self.survey().sample_id, survey.sample_id)
         self.assert_refuses(self.verify("p0", impostors[0]))
         wait_for(lambda: self.survey().measured_at != survey.measured_at, "a survey of the changed sample")
+
+        survey = self.survey()
+        self.change("MergeSubjects", subject_id="p2", target_subject_id="p3")
+        self.restart()
+        self.assertEqual(self.survey().people, 998)
+        self.assert_refuses(self.verify("p0", impostors[0]))
+        wait_for(lambda: self.survey().measured_at != survey.measured_at, "a survey without the merged subject")
 
         before = self.survey().measured_at
         self.write("pack/manifest.yaml", read(self.path("pack/manifest.yaml")).decode().replace("score: %s" % THRESHOLD, "score: 0.3342"))
