@@ -10,8 +10,9 @@
  *   join                             every endpoint asks for health until it is answered
  *   rate N                           from now on N calls a second, of endpoints that are drawn
  *   crossings                        from now on only crossings, which search no gallery
- *   take                             since the last take: calls, failures, and each Verify's ms
- *   each CALL PURPOSE GALLERY FIRST N   the first endpoint makes N calls; CALL is a nation_call
+ *   take                             since the last take: calls, failures, refusals for overload,
+ * and each Verify's ms each CALL PURPOSE GALLERY FIRST N   the first endpoint makes N calls; CALL
+ * is a nation_call
  */
 #include <math.h>
 #include <pthread.h>
@@ -77,7 +78,7 @@ static _Atomic uint64_t newcomer = NEWCOMERS;
 
 static struct {
 	pthread_mutex_t lock;
-	size_t calls, failed, n;
+	size_t calls, failed, shed, n;
 	float ms[MAX_SAMPLES];
 } taken = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
@@ -169,7 +170,8 @@ static void call_once(unsigned short seed[3])
 	pthread_mutex_unlock(&e->lock);
 	pthread_mutex_lock(&taken.lock);
 	taken.calls++;
-	taken.failed += status != GRPC_OK;
+	taken.shed += status == GRPC_RESOURCE_EXHAUSTED;
+	taken.failed += status != GRPC_OK && status != GRPC_RESOURCE_EXHAUSTED;
 	if (work->call == NATION_VERIFY && taken.n < MAX_SAMPLES)
 		taken.ms[taken.n++] = (float)ns / CLOCK_NS_PER_MS;
 	pthread_mutex_unlock(&taken.lock);
@@ -196,10 +198,10 @@ static void *call_at_random(void *arg)
 static void take(void)
 {
 	pthread_mutex_lock(&taken.lock);
-	printf("%zu %zu", taken.calls, taken.failed);
+	printf("%zu %zu %zu", taken.calls, taken.failed, taken.shed);
 	for (size_t i = 0; i < taken.n; i++)
 		printf(" %.3f", (double)taken.ms[i]);
-	taken.calls = taken.failed = taken.n = 0;
+	taken.calls = taken.failed = taken.shed = taken.n = 0;
 	pthread_mutex_unlock(&taken.lock);
 }
 

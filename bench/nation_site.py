@@ -18,6 +18,7 @@ from typing import Callable, Iterator
 ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 OFFICE = "immigration-headquarters"
 SMALLER = {"residents": 1, "arrivals": 8, "visitors": 16, "drivers": 64}  # than the register, as in bench/nation.c
+UNCALLED = 600  # further arrivals, whom the day's calls leave alone
 STALL_SECONDS = 0.05
 # Bytes, and microseconds in each tenth of a second, as the first version of control groups names them.
 LIMITS = {"memory": "memory.limit_in_bytes", "cpu": "cpu.cfs_quota_us"}
@@ -212,11 +213,11 @@ class Site:
         self.daemon.wait()
 
     def settle(self) -> None:
-        """Waits until the daemon has nothing left to do."""
+        """Waits until the daemon has nothing left to do. The scrub may begin half a second after a change."""
         before = -1.0
-        while (now := processor_seconds(self.daemon.pid)) - before > 0.005:
+        while (now := processor_seconds(self.daemon.pid)) - before > 0.01:
             before = now
-            time.sleep(0.25)
+            time.sleep(0.6)
 
     def offline(self, *options: str, config: str = "biomatchd.yaml") -> list[str]:
         return [self.build + "/biomatchd", "--config=" + config, *options]
@@ -245,7 +246,8 @@ class Site:
         self.enrol("residents", people, 0, program)
         register = store_bytes()
         for gallery, smaller in list(SMALLER.items())[1:]:
-            self.enrol(gallery, people // smaller, int(time.time() + 180 * 86400) * 1000 if gallery == "arrivals" else 0, program)
+            more, expires = (UNCALLED, int(time.time() + 180 * 86400)) if gallery == "arrivals" else (0, 0)
+            self.enrol(gallery, people // smaller + more, expires * 1000, program)
         return register
 
     def log(self, entries: int, travellers: int) -> None:

@@ -24,21 +24,24 @@ def compare_p99(what: str, times: list[float], alone: list[float]) -> Row:
 class Traffic:
     def __init__(self, site: Site, seconds: float) -> None:
         self.site, self.seconds = site, seconds
-        self.calls = self.failed = 0
+        self.calls = self.failed = self.shed = self.shed_in_hurry = 0
 
     def take(self) -> list[float]:
-        calls, failed, *times = self.site.play("take")
-        self.calls, self.failed = self.calls + int(calls), self.failed + int(failed)
+        calls, failed, shed, *times = self.site.play("take")
+        self.calls, self.failed, self.shed = self.calls + int(calls), self.failed + int(failed), self.shed + int(shed)
         return times
 
     def play_calls(self, calls: float, rate: float) -> None:
+        """The rate may be more than the daemon can serve. Then it is right to refuse some calls."""
         self.take()
-        end = self.calls + calls
+        end, shed = self.calls + calls, self.shed
         self.site.play("rate", math.ceil(rate))
         while self.calls < end:
             time.sleep(0.05)
             self.take()
         self.site.play("rate", 0)
+        self.take()
+        self.shed_in_hurry += self.shed - shed
 
     def time_verify(self, goes_on: Callable[[], bool] = lambda: True, seconds: float = 0) -> list[float]:
         """Plays the peak load while something goes on, for `seconds` or the usual time at most. Returns each Verify's milliseconds."""
@@ -55,4 +58,6 @@ class Traffic:
         return self.time_verify()
 
     def failures(self) -> Row:
-        return Row("calls that failed", self.failed, "", 0, "of {:,}".format(self.calls))
+        return Row("calls that failed", self.failed + self.shed - self.shed_in_hurry, "", 0,
+                   "of {:,}; refused for overload: {} of them, and {} more above the peak rate".format(
+                       self.calls, self.shed - self.shed_in_hurry, self.shed_in_hurry))
