@@ -10,9 +10,8 @@
  *   join                             every endpoint asks for health until it is answered
  *   rate N                           from now on N calls a second, of endpoints that are drawn
  *   crossings                        from now on only crossings, which search no gallery
- *   take                             since the last take: calls, failures, refusals for overload,
- * and each Verify's ms each CALL PURPOSE GALLERY FIRST N   the first endpoint makes N calls; CALL
- * is a nation_call
+ *   take                             since the last take: calls, failed, shed, each Verify's ms
+ *   each CALL PURPOSE GALLERY FIRST N   the first endpoint makes N calls; CALL is a nation_call
  */
 #include <math.h>
 #include <pthread.h>

@@ -37,8 +37,11 @@ static int cursor_move_front(struct db_cursor *cursor, MDB_cursor_op op, MDB_val
 
 	if (front_is_used(cursor->txn, cursor->table))
 		rc = front_seek(cursor->txn, cursor->table, op, &key, &value);
-	cursor->front_key = rc ? (struct bytes){0} : env_bytes(key);
-	cursor->front_value = rc ? (struct bytes){0} : env_bytes(value);
+	cursor->front_key.len = 0;
+	if (!rc) {
+		cursor->front_key = env_bytes(key);
+		cursor->front_value = env_bytes(value);
+	}
 	return rc == MDB_NOTFOUND ? 0 : rc;
 }
 

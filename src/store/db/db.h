@@ -155,8 +155,7 @@ int db_has_room(struct db *db) BM_MUST_CHECK;
 
 int db_begin_read(struct db *db, struct db_txn *txn) BM_MUST_CHECK;
 int db_begin_write(struct db *db, struct db_txn *txn) BM_MUST_CHECK;
-/* Lets a write transaction collect new entries in fronts, so a small commit writes less (front.h).
- */
+/* Lets a write transaction collect new entries in fronts, which saves pages (front.h). */
 void db_use_fronts(struct db_txn *txn);
 /*
  * A second read transaction on the state that an open one sees, for a thread that

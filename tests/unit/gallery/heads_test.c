@@ -16,7 +16,7 @@
 
 #define PEOPLE 1000
 /* Of the dimensions, as of faces. */
-#define USED 110
+#define USED     110
 #define FEW_USED 40
 
 static const atomic_bool never;
