@@ -114,17 +114,21 @@ build/test-packs/sface-1.0.0:
 bench-nation: all $B/bench/nation $B/bench/nation_fill $(NATION_PACK) ## a register of 8 million and a day of its endpoints; BENCH_ARGS="--people=N --entries=N --seconds=S"
 	bench/nation $B $(NATION_PACK) $(BENCH_ARGS)
 
-# The filler, built from the sources of a released commit.
+# The filler, built from the sources of a released commit, in place of a program that each of them has.
 $B/bench/nation_fill-%: $(addprefix bench/,nation_fill.c nation_store.c nation.h)
 	rm -rf $@.tree && mkdir -p $@.tree
 	git archive $* | tar -x -C $@.tree
 	cp $^ $@.tree/bench/
-	$(MAKE) -s -C $@.tree MODE=release REMOTE=nation_fill OBJ_nation_fill='nation_store.c remote.c set.c' build/release/bench/nation_fill
-	mv $@.tree/build/release/bench/nation_fill $@
+	[ ! -e bench/$(@F).sed ] || sed -i -f bench/$(@F).sed $@.tree/bench/nation*
+	cat $(addprefix $@.tree/,$(filter %.c,$^)) >$@.tree/bench/serve.c
+	$(MAKE) -s -C $@.tree MODE=release build/gen/stamp
+	$(MAKE) -s -C $@.tree MODE=release build/release/bench/serve
+	mv $@.tree/build/release/bench/serve $@
 	rm -rf $@.tree
 
-bench-upgrade: all $B/bench/nation $B/bench/nation_fill-0a13809 ## upgrade a released store of 8 million; BENCH_ARGS="--people=N --seconds=S"
-	bench/upgrade $B build/packs/faceplugin-0.0.1 0a13809 $(BENCH_ARGS)
+FROM ?= 0a13809
+bench-upgrade: all $B/bench/nation $B/bench/nation_fill-$(FROM) ## upgrade a released store of 8 million; FROM=bee9207 BENCH_ARGS="--people=N --seconds=S"
+	bench/upgrade $B build/packs/faceplugin-0.0.1 $(FROM) $(BENCH_ARGS)
 
 bench-misses: all $(NATION_PACK) ## estimate what a search of 8 million misses with each pack; BIOMATCH_DATA has the pictures
 	bench/misses $B $(BIOMATCH_DATA)/faces/lfw_dev build/packs/faceplugin-0.0.1 $(NATION_PACK) $(BENCH_ARGS)

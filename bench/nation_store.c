@@ -65,7 +65,7 @@ static void order_people(struct nation_store *o, const char *gallery, uint64_t f
 	char subject[32];
 
 	must(db_begin_write(o->db, &txn), "begin");
-	if (gallery_owner(o->store, &txn, gallery, NULL, out->owner))
+	if (gallery_owner(o->store, &txn, gallery, "anybody", out->owner))
 		must(gallery_apply(o->store, &txn, &create, &outcome), "create");
 	for (size_t i = 0; i < n; i++) {
 		out[i].number = first + i;
