@@ -259,7 +259,7 @@ static void measure(uint64_t out[KINDS])
 		       "of %d\n",
 		       people, kind_names[kind], (double)alone / 1000, (double)out[kind] / 1000,
 		       GROUP);
-		assert_in_range(alone, 1, 400000);
+		assert_in_range(alone, 1, 240000);
 		/* A merge erases one subject and enrols another. */
 		assert_in_range(out[kind], 1, (kind == MERGE ? 2 : 1) * 150000);
 	}
