@@ -13,7 +13,7 @@
  */
 #define STEP_ROWS 256
 /* While decisions wait, a step takes about as long as one of their commits. */
-#define STEP_ROWS_GENTLE 8
+#define STEP_ROWS_GENTLE 4
 /* The tiny segments of tests take several steps, too. */
 static inline size_t move_step_rows(const struct gallery_store *store)
 {
