@@ -64,13 +64,18 @@ void priority_claim(int64_t until_ns)
 	atomic_store(&claimed_until_ns, until_ns);
 }
 
+bool priority_is_claimed(void)
+{
+	return clock_monotonic_ns() < atomic_load(&claimed_until_ns);
+}
+
 static void priority_make_way(int64_t used_ns)
 {
 	static _Thread_local int64_t since_ns;
 
 	if (used_ns - since_ns < DEFER_WORK_NS)
 		return;
-	if (clock_monotonic_ns() < atomic_load(&claimed_until_ns))
+	if (priority_is_claimed())
 		(void)thrd_sleep(&(struct timespec){0, MIN(DEFER_TIMES * (used_ns - since_ns),
 							   DEFER_SLEEP_NS)},
 				 NULL);

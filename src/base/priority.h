@@ -38,6 +38,8 @@ void priority_defer(void);
  * about a hundredth of the time. Any thread.
  */
 void priority_claim(int64_t until_ns);
+/* For background work on a thread that must not sleep. */
+bool priority_is_claimed(void);
 /*
  * Offers every half a millisecond, by SIGALRM, while on: for a process that computes in code
  * of others. The first call sets the signal up. A process with one thread.

@@ -12,6 +12,7 @@
 #include "base/file.h"
 #include "base/keysource.h"
 #include "base/log.h"
+#include "base/priority.h"
 #include "base/stamp.h"
 #include "base/version.h"
 #include "biomatch/client.h"
@@ -507,10 +508,13 @@ int daemon_open(const struct conf *conf, const char *listen, struct daemon **out
 		(void)daemon_fail(message, error, "biomatchd");
 	if (!error)
 		error = daemon_open_inputs(d, false, message);
+	/* Background work that the last run has left waits for the start, a minute at most. */
+	priority_claim(clock_monotonic_ns() + 60 * CLOCK_NS_PER_SEC);
 	if (!error)
 		error = daemon_open_store(d, message);
 	if (!error)
 		error = daemon_open_service(d, message);
+	priority_claim(0);
 	if (!error)
 		error = daemon_open_net(d, listen, message);
 	if (!error)

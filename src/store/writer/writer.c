@@ -25,6 +25,8 @@
  * of the pages.
  */
 #define SCRUB_DELAY_NS (500 * CLOCK_NS_PER_MS)
+/* Upkeep looks this often whether a priority_claim has ended. */
+#define CLAIMED_REST_NS (100 * CLOCK_NS_PER_MS)
 /* While the index lacks more entries than this, the log reports the progress at intervals. */
 #define INDEX_BEHIND    16384
 #define INDEX_REPORT_NS (10 * CLOCK_NS_PER_SEC)
@@ -273,7 +275,7 @@ static void writer_serve_group(struct writer *writer, unsigned n)
 
 static bool writer_may_go_on(struct writer *writer, int64_t began_ns)
 {
-	return !writer_is_gentle(writer) && !writer_jobs_wait(writer) &&
+	return !writer_is_gentle(writer) && !writer_jobs_wait(writer) && !priority_is_claimed() &&
 	       clock_monotonic_ns() - began_ns < TURN_NS;
 }
 
@@ -305,13 +307,18 @@ static bool writer_scrub_turn(struct writer *writer)
 
 /*
  * Runs upkeep steps until a job waits, the writer has to rest or the turn is over. Then runs the
- * scrub's steps.
+ * scrub's steps. Both wait while the daemon starts and the endpoints return.
  */
 static void writer_keep_up(struct writer *writer)
 {
 	const int64_t began_ns = clock_monotonic_ns();
 	bool did = false, scrub_is_left;
 
+	if (priority_is_claimed()) {
+		writer->upkeep_is_left = true;
+		writer->pace.rest_until_ns = began_ns + CLAIMED_REST_NS;
+		return;
+	}
 	do {
 		gallery_store_set_gentle(writer->store, writer_is_gentle(writer));
 		writer->upkeep_is_left = writer_upkeep(writer);

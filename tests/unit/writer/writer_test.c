@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 
 #include "base/clock.h"
+#include "base/priority.h"
 #include "fault.h"
 #include "store/writer/writer.h"
 
@@ -87,7 +88,7 @@ static int put_run(struct writer *writer, struct put_job *put)
 	return put->error;
 }
 
-static uint64_t count_subjects(struct test_store *s)
+static struct gallery_info read_gallery(struct test_store *s)
 {
 	struct gallery_snapshot *snapshot;
 	struct gallery_info info;
@@ -95,7 +96,12 @@ static uint64_t count_subjects(struct test_store *s)
 	assert_int_equal(gallery_snapshot_open(s->store, &snapshot), 0);
 	assert_int_equal(gallery_find(snapshot, "g", &info), 0);
 	gallery_snapshot_close(snapshot);
-	return info.subjects;
+	return info;
+}
+
+static uint64_t count_subjects(struct test_store *s)
+{
+	return read_gallery(s).subjects;
 }
 
 static void test_groups(void **state)
@@ -283,18 +289,15 @@ static void test_clock_jumps(void **state)
 	test_store_deinit(&s);
 }
 
-static void test_upkeep_seals(void **state)
+/* Puts 130 subjects into a new store, which are enough for two segments. */
+static struct writer *open_and_fill(struct test_store *s)
 {
-	struct gallery_snapshot *snapshot;
-	struct gallery_info info;
 	struct writer *writer;
-	struct test_store s;
 	char name[16];
 
-	(void)state;
-	test_store_init(&s, 64 << 20);
-	test_create_gallery(&s, "g");
-	assert_int_equal(writer_open(s.db, s.store, s.keys, &options, &writer), 0);
+	test_store_init(s, 64 << 20);
+	test_create_gallery(s, "g");
+	assert_int_equal(writer_open(s->db, s->store, s->keys, &options, &writer), 0);
 	for (int i = 0; i < 130; i++) {
 		struct put_job put;
 
@@ -302,13 +305,42 @@ static void test_upkeep_seals(void **state)
 		put_init(&put, name);
 		assert_int_equal(put_run(writer, &put), 0);
 	}
-	writer_close(writer);
-	assert_int_equal(gallery_snapshot_open(s.store, &snapshot), 0);
-	assert_int_equal(gallery_find(snapshot, "g", &info), 0);
+	return writer;
+}
+
+static void test_upkeep_seals(void **state)
+{
+	struct gallery_info info;
+	struct test_store s;
+
+	(void)state;
+	writer_close(open_and_fill(&s));
+	info = read_gallery(&s);
 	assert_true(info.segments >= 1);
 	assert_int_equal(info.segments * 64 + info.tail_rows, 130);
-	gallery_snapshot_close(snapshot);
 	test_check(&s, 0);
+	test_store_deinit(&s);
+}
+
+/* Jobs go on during a claim. After it, upkeep resumes without a further job. */
+static void test_upkeep_waits_for_a_claim(void **state)
+{
+	const int64_t limit_ns = clock_monotonic_ns() + 120 * CLOCK_NS_PER_SEC;
+	struct writer *writer;
+	struct test_store s;
+	uint64_t segments;
+
+	(void)state;
+	priority_claim(limit_ns);
+	writer = open_and_fill(&s);
+	segments = read_gallery(&s).segments;
+	priority_claim(0);
+	assert_int_equal(segments, 0);
+	while (read_gallery(&s).segments < 2) {
+		assert_true(clock_monotonic_ns() < limit_ns);
+		priority_offer();
+	}
+	writer_close(writer);
 	test_store_deinit(&s);
 }
 
@@ -576,6 +608,7 @@ int main(void)
 		cmocka_unit_test(test_requests_are_remembered),
 		cmocka_unit_test(test_clock_jumps),
 		cmocka_unit_test(test_upkeep_seals),
+		cmocka_unit_test(test_upkeep_waits_for_a_claim),
 		cmocka_unit_test(test_full_store_fails_the_group),
 		cmocka_unit_test(test_searches_beside_writes),
 		cmocka_unit_test(test_failed_commit_ends_writing),
