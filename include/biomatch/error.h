@@ -146,7 +146,9 @@ enum grpc_status {
 	X(EPRUNED, "CHANGES_PRUNED", OUT_OF_RANGE,                                                 \
 	  "the change log does not reach back so far; make a new copy from a backup")              \
 	X(EDIVERGED, "CHANGES_DIVERGED", FAILED_PRECONDITION,                                      \
-	  "the two change logs have diverged; make a new copy from a backup")                      \
+	  "the two change logs have diverged; keep both stores, and see docs/recovery.md")         \
+	X(EWENTBACK, "STORE_WENT_BACK", UNAVAILABLE,                                               \
+	  "this store lacks changes that its peer has; ask the peer, and see docs/recovery.md")    \
 	X(EFOLLOWER, "FOLLOWS_ANOTHER", FAILED_PRECONDITION,                                       \
 	  "this daemon is a standby and accepts no changes; ask its leader")                       \
 	X(ESUPERSEDED, "SUPERSEDED", UNAVAILABLE,                                                  \
@@ -239,7 +241,8 @@ enum grpc_status {
 	  "the store has reached store.map_size; raise it and reload the daemon")                  \
 	X(EREADONLY, "STORE_READ_ONLY", UNAVAILABLE,                                               \
 	  "a write to the store failed and it is read-only until the daemon is restarted")         \
-	X(ECORRUPT, "STORE_CORRUPT", DATA_LOSS, "a stored record fails its checksum")              \
+	X(ECORRUPT, "STORE_CORRUPT", DATA_LOSS,                                                    \
+	  "a stored record fails its checksum; biomatchd --fsck names it")                         \
 	X(ESTOREVER, "STORE_VERSION", FAILED_PRECONDITION,                                         \
 	  "this software does not know the version of the store")                                  \
 	X(ESTORENEW, "STORE_NEWER", FAILED_PRECONDITION,                                           \

@@ -28,7 +28,7 @@ struct arguments {
 	const char *config, *port_file, *backup, *index, *restore, *dump, *load, *key;
 	struct offline_trust trust;
 	struct repeats repeats;
-	bool check, fsck, digest, log_init, log_seed, log_upgrade;
+	bool check, fsck, digest, salvage, log_init, log_seed, log_upgrade;
 };
 
 enum {
@@ -41,6 +41,7 @@ enum {
 	KEY_RESTORE,
 	KEY_DUMP,
 	KEY_LOAD,
+	KEY_SALVAGE,
 	KEY_KEY,
 	KEY_PUBLIC_KEY,
 	KEY_LOG_INIT,
@@ -65,6 +66,8 @@ static const struct argp_option option_list[] = {
 	 "--key",
 	 0},
 	{"load", KEY_LOAD, "FILE", 0, "Make the store from a dump opened with --key", 0},
+	{"salvage", KEY_SALVAGE, NULL, 0,
+	 "Let --backup, --restore or --dump carry what is intact, and list the damaged records", 0},
 	{"key", KEY_KEY, "FILE", 0,
 	 "A P-256 or X25519 key in PEM: public to back up and dump, private to restore and load",
 	 0},
@@ -100,6 +103,9 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 		return 0;
 	case KEY_DIGEST:
 		a->digest = true;
+		return 0;
+	case KEY_SALVAGE:
+		a->salvage = true;
 		return 0;
 	case KEY_LOG_INIT:
 		a->log_init = true;
@@ -152,6 +158,8 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 			argp_error(state, "--public-key is for --fsck");
 		if (a->index && (!a->backup || !*a->index || !strcmp(a->index, a->backup)))
 			argp_error(state, "--incremental is for --backup, and names another file");
+		if (a->salvage && !a->backup && !a->restore && !a->dump)
+			argp_error(state, "--salvage is for --backup, --restore and --dump");
 		if (a->digest && !a->fsck)
 			argp_error(state, "--digest is for --fsck");
 		return 0;
@@ -267,11 +275,11 @@ static int main_work_offline(const struct arguments *a, const struct conf *conf)
 	else if (a->log_upgrade)
 		error = offline_log_upgrade(conf, message);
 	else if (a->backup)
-		error = offline_backup(conf, a->backup, a->index, a->key, message);
+		error = offline_backup(conf, a->backup, a->index, a->key, a->salvage, message);
 	else if (a->restore)
-		error = offline_restore(conf, a->restore, a->key, message);
+		error = offline_restore(conf, a->restore, a->key, a->salvage, message);
 	else if (a->dump)
-		error = offline_dump(conf, a->dump, a->key, message);
+		error = offline_dump(conf, a->dump, a->key, a->salvage, message);
 	else
 		error = offline_load(conf, a->load, a->key, message);
 	return error ? main_fail(error, message) : EX_OK;

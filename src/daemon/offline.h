@@ -1,6 +1,7 @@
 /*
  * What the daemon's program does with a store instead of serving it. All but the
- * restoring and loading work beside a daemon that serves the same store.
+ * restoring and loading work beside a daemon that serves the same store. With `salvage`, a command
+ * carries all that is intact of a damaged store, and lists the rest.
  *
  * Errors: BM_E* with one line for people in the message.
  */
@@ -42,15 +43,16 @@ int offline_check_models(const struct conf *conf, const struct policy *policy,
  * replaced. NULL for a backup that no other follows.
  */
 int offline_backup(const struct conf *conf, const char *file, const char *index,
-		   const char *public_key, char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
+		   const char *public_key, bool salvage,
+		   char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 /* Makes the store of a configuration that has none yet from a backup, once that is checked. */
 int offline_restore(const struct conf *conf, const char *file, const char *private_key,
-		    char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
+		    bool salvage, char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 /*
  * The same with a dump, docs/data.md#dump, that another key, a later version or other software can
  * read: written from a store, and loaded where there is none yet, under the configuration's key.
  */
-int offline_dump(const struct conf *conf, const char *file, const char *public_key,
+int offline_dump(const struct conf *conf, const char *file, const char *public_key, bool salvage,
 		 char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 int offline_load(const struct conf *conf, const char *file, const char *private_key,
 		 char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;

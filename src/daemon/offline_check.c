@@ -125,14 +125,15 @@ int offline_check(struct offline_store *offline, const char *dir)
 
 	if (!error)
 		error = offline_check_rest(offline);
-	if (!error && offline->faults)
+	if (!error && offline->faults && !offline->salvage)
 		error = BM_ECORRUPT;
 	return offline_fail(offline, error, dir);
 }
 
-int offline_check_dir(const struct conf *conf, const char *dir, char *message, uint64_t *entries)
+int offline_check_dir(const struct conf *conf, const char *dir, bool salvage, char *message,
+		      uint64_t *entries)
 {
-	struct offline_store offline = {.message = message};
+	struct offline_store offline = {.message = message, .salvage = salvage};
 	int error = offline_open_snapshot(&offline, conf, dir);
 
 	if (!error)

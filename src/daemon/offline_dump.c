@@ -64,10 +64,10 @@ static void offline_tell_counts(const char *path, const char *what,
 	       path, what, counts->galleries, counts->subjects, counts->encounters, counts->images);
 }
 
-int offline_dump(const struct conf *conf, const char *file, const char *public_key,
+int offline_dump(const struct conf *conf, const char *file, const char *public_key, bool salvage,
 		 char message[DAEMON_MESSAGE_LEN])
 {
-	struct offline_store offline = {.message = message};
+	struct offline_store offline = {.message = message, .salvage = salvage};
 	struct feed feed = {.offline = &offline};
 	struct envelope_key *key = NULL;
 	int fd = -1, error = offline_fail_file(&offline, unfinished_open(file, &fd), file);
@@ -160,7 +160,7 @@ int offline_load(const struct conf *conf, const char *file, const char *private_
 	envelope_key_close(key);
 	offline_close_store(&offline);
 	if (!error)
-		error = offline_check_dir(conf, staging.dir, message, &entries);
+		error = offline_check_dir(conf, staging.dir, false, message, &entries);
 	if (!error)
 		error = offline_move_in(&offline, conf, &staging);
 	unfinished_remove();

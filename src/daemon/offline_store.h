@@ -17,6 +17,7 @@ struct offline_store {
 	struct db *live, *db;       /* if db is a snapshot, live is its store */
 	struct gallery_store *store;
 	uint64_t faults, entries;
+	bool salvage; /* faults are listed, and do not stop the command */
 	char *message;
 	const struct audit_trust *trust; /* NULL if signatures are not checked */
 };
@@ -40,10 +41,10 @@ void offline_close_store(struct offline_store *offline);
 int offline_open_recipient(struct offline_store *offline, const char *path, bool is_private,
 			   struct envelope_key **out) BM_MUST_CHECK;
 
-/* Prints every fault. Returns BM_ECORRUPT if there was one. */
+/* Prints every fault. Returns BM_ECORRUPT if there was one, unless the command salvages. */
 int offline_check(struct offline_store *offline, const char *dir) BM_MUST_CHECK;
 /* Like offline_check, for a store that is not open. Counts its audit entries in *entries. */
-int offline_check_dir(const struct conf *conf, const char *dir, char *message,
+int offline_check_dir(const struct conf *conf, const char *dir, bool salvage, char *message,
 		      uint64_t *entries) BM_MUST_CHECK;
 
 /* A new store is built and checked in this directory, beside its final place. */

@@ -124,8 +124,12 @@ const (
 	ReasonGalleryNotEmpty Reason = "GALLERY_NOT_EMPTY"
 	// ReasonChangesPruned (OUT_OF_RANGE): the change log does not reach back so far; make a new copy from a backup.
 	ReasonChangesPruned Reason = "CHANGES_PRUNED"
-	// ReasonChangesDiverged (FAILED_PRECONDITION): the two change logs have diverged; make a new copy from a backup.
+	// ReasonChangesDiverged (FAILED_PRECONDITION): the two change logs have diverged; keep both stores, and see
+	// docs/recovery.md.
 	ReasonChangesDiverged Reason = "CHANGES_DIVERGED"
+	// ReasonStoreWentBack (UNAVAILABLE): this store lacks changes that its peer has; ask the peer, and see
+	// docs/recovery.md.
+	ReasonStoreWentBack Reason = "STORE_WENT_BACK"
 	// ReasonFollowsAnother (FAILED_PRECONDITION): this daemon is a standby and accepts no changes; ask its leader.
 	ReasonFollowsAnother Reason = "FOLLOWS_ANOTHER"
 	// ReasonSuperseded (UNAVAILABLE): another daemon is the leader now; make this one its standby.
@@ -244,7 +248,7 @@ const (
 	ReasonStoreMapFull Reason = "STORE_MAP_FULL"
 	// ReasonStoreReadOnly (UNAVAILABLE): a write to the store failed and it is read-only until the daemon is restarted.
 	ReasonStoreReadOnly Reason = "STORE_READ_ONLY"
-	// ReasonStoreCorrupt (DATA_LOSS): a stored record fails its checksum.
+	// ReasonStoreCorrupt (DATA_LOSS): a stored record fails its checksum; biomatchd --fsck names it.
 	ReasonStoreCorrupt Reason = "STORE_CORRUPT"
 	// ReasonStoreVersion (FAILED_PRECONDITION): this software does not know the version of the store.
 	ReasonStoreVersion Reason = "STORE_VERSION"

@@ -221,7 +221,7 @@ type MeasureLivenessRequest struct {
 	Cameras string `protobuf:"bytes,2,opt,name=cameras,proto3" json:"cameras,omitempty"`
 	// When the supervised period began. Unset: nothing is learnt.
 	From *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`
-	// When it ended. Unset for now.
+	// When it ended. If unset, until now.
 	Before *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=before,proto3" json:"before,omitempty"`
 }
 
@@ -355,7 +355,7 @@ type AcceptLivenessRequest struct {
 	Cameras string `protobuf:"bytes,2,opt,name=cameras,proto3" json:"cameras,omitempty"`
 	// When the supervised period began. Required.
 	From *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`
-	// When it ended. Unset for now.
+	// When it ended. If unset, until now.
 	Before *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=before,proto3" json:"before,omitempty"`
 	// Names this write, 1 to 64 bytes.
 	RequestId string `protobuf:"bytes,5,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`

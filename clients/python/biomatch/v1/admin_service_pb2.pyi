@@ -39,20 +39,26 @@ class ApproveSubjectExportResponse(_message.Message):
     def __init__(self, expires_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class BackupRequest(_message.Message):
-    __slots__ = ["purpose", "recipient_key"]
+    __slots__ = ["purpose", "recipient_key", "salvage"]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     RECIPIENT_KEY_FIELD_NUMBER: _ClassVar[int]
+    SALVAGE_FIELD_NUMBER: _ClassVar[int]
     purpose: str
     recipient_key: bytes
-    def __init__(self, purpose: _Optional[str] = ..., recipient_key: _Optional[bytes] = ...) -> None: ...
+    salvage: bool
+    def __init__(self, purpose: _Optional[str] = ..., recipient_key: _Optional[bytes] = ..., salvage: bool = ...) -> None: ...
 
 class BackupResponse(_message.Message):
-    __slots__ = ["data", "receipt"]
+    __slots__ = ["data", "fault_count", "faults", "receipt"]
     DATA_FIELD_NUMBER: _ClassVar[int]
+    FAULTS_FIELD_NUMBER: _ClassVar[int]
+    FAULT_COUNT_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
     data: bytes
+    fault_count: int
+    faults: _containers.RepeatedScalarFieldContainer[str]
     receipt: _common_pb2.Receipt
-    def __init__(self, data: _Optional[bytes] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, data: _Optional[bytes] = ..., faults: _Optional[_Iterable[str]] = ..., fault_count: _Optional[int] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class CameraFinding(_message.Message):
     __slots__ = ["camera", "found_at", "measure", "siblings", "value"]

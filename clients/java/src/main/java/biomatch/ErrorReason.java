@@ -160,8 +160,16 @@ public enum ErrorReason {
   GALLERY_NOT_EMPTY,
   /** OUT_OF_RANGE: the change log does not reach back so far; make a new copy from a backup. */
   CHANGES_PRUNED,
-  /** FAILED_PRECONDITION: the two change logs have diverged; make a new copy from a backup. */
+  /**
+   * FAILED_PRECONDITION: the two change logs have diverged; keep both stores, and see
+   * docs/recovery.md.
+   */
   CHANGES_DIVERGED,
+  /**
+   * UNAVAILABLE: this store lacks changes that its peer has; ask the peer, and see
+   * docs/recovery.md.
+   */
+  STORE_WENT_BACK,
   /** FAILED_PRECONDITION: this daemon is a standby and accepts no changes; ask its leader. */
   FOLLOWS_ANOTHER,
   /** UNAVAILABLE: another daemon is the leader now; make this one its standby. */
@@ -304,7 +312,7 @@ public enum ErrorReason {
   STORE_MAP_FULL,
   /** UNAVAILABLE: a write to the store failed and it is read-only until the daemon is restarted. */
   STORE_READ_ONLY,
-  /** DATA_LOSS: a stored record fails its checksum. */
+  /** DATA_LOSS: a stored record fails its checksum; biomatchd --fsck names it. */
   STORE_CORRUPT,
   /** FAILED_PRECONDITION: this software does not know the version of the store. */
   STORE_VERSION,
