@@ -4,9 +4,9 @@
  * Page: docs/audit.md
  * Tests: loopback/health_test e2e/audit_test e2e/audit_follow_test e2e/backup_stream_test
  */
-#include "audit.h"
 #include "backup.h"
 #include "base/clock.h"
+#include "checkpoints.h"
 #include "health.h"
 #include "reflection.h"
 #include "service/core/feature.h"

@@ -1,8 +1,8 @@
 /*
  * The audit log's own RPCs are in the table; this is what the clock does.
  */
-#ifndef SERVICE_ADMIN_AUDIT_H
-#define SERVICE_ADMIN_AUDIT_H
+#ifndef SERVICE_ADMIN_CHECKPOINTS_H
+#define SERVICE_ADMIN_CHECKPOINTS_H
 
 #include "service/core/call.h"
 
