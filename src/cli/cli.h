@@ -74,7 +74,7 @@ struct options {
 	uint64_t first, entries, with_subjects;
 	const char *cursor, *store_key, *prune_profile, *prune_purpose;
 	uint32_t interval_ms;
-	bool once, no_prune;
+	bool once, no_prune, salvage;
 	uint64_t first_set; /* of "--first=SET.N" for duplicates; otherwise 0 */
 	char *resume;
 	struct list zones;
@@ -326,6 +326,7 @@ int run_audit_query(struct cli *cli);
 int run_audit_archive(struct cli *cli);
 int run_audit_find(struct cli *cli);
 int run_audit_follow(struct cli *cli);
+int run_audit_replay(struct cli *cli);
 int run_csca_import(struct cli *cli);
 int run_init(struct cli *cli);
 int run_packs(struct cli *cli);

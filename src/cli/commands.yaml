@@ -222,6 +222,8 @@ options:
     help: End a file at the first checkpoint after so many entries [1000000]
   no-prune:
     help: Write the files, and leave the log as it is
+  salvage:
+    help: Go on past damaged records, and list them
   prune-profile:
     value: NAME
     help: Prune with the certificate of this profile
@@ -1101,6 +1103,7 @@ commands:
       - before: Only entries up to the last checkpoint before this time [all]
       - entries
       - no-prune
+      - salvage
       - prune-profile
       - prune-purpose
     examples:
@@ -1203,6 +1206,7 @@ commands:
     usage: KEY [FILE]
     summary: Write the whole store, sealed to a public KEY, to a new file or to the output
     run: run_backup
+    options: [salvage]
     examples:
       - backup backup.pub node.backup
       - backup backup.pub >node.backup
