@@ -1,0 +1,37 @@
+/*
+ * The check of a whole store: galleries, items, audit log, remembered requests and change log. It
+ * reads everything in one transaction, so open a store that is being written on a snapshot of its
+ * db (db_snapshot_open).
+ *
+ * Thread: any.
+ * Errors: BM_ENOMEM, and those of db. A fault of the store is reported, and is no error.
+ * Owns: nothing.
+ */
+#ifndef STORE_FSCK_FSCK_H
+#define STORE_FSCK_FSCK_H
+
+#include <stdint.h>
+
+#include "biomatch/error.h"
+
+struct audit_trust;
+struct gallery_store;
+struct keys;
+
+struct fsck {
+	const struct audit_trust *trust; /* NULL if signatures are not checked */
+	/* Gets a line for each fault, without a subject id, and rarely a remark that is no fault.
+	 */
+	void (*report)(void *ctx, const char *line);
+	void *ctx;
+
+	uint64_t faults;
+	uint64_t gallery_faults; /* the faults in galleries and items, which a dump holds */
+	uint64_t entries;        /* of the audit log */
+};
+
+/* Fills the counts of *fsck. */
+int fsck_store(struct gallery_store *store, const struct keys *keys,
+	       struct fsck *fsck) BM_MUST_CHECK;
+
+#endif
