@@ -3,7 +3,7 @@
 
 const path = require('node:path');
 
-const SERVICES = ['Matching', 'Enrolment', 'Analysis', 'Admin', 'Policy', 'Case', 'Lane', 'Officer', 'Liveness'];
+const SERVICES = ['Matching', 'Enrolment', 'Analysis', 'Admin', 'Policy', 'Case', 'Lane', 'Officer', 'Liveness', 'Recovery'];
 
 /** npm may link a folder outside the project instead of installing it, and then leaves out what the folder needs. */
 function packages() {

@@ -100,6 +100,9 @@ export class Client {
   MeasureLiveness: Call;
   AcceptLiveness: Call;
   WithdrawLiveness: Call;
+  ListRestores: Call;
+  FindPseudonyms: Call;
+  RepeatErasures: Call;
   Expect: Call;
   ListExpected: Call;
   /** Sends frames and yields every response as it comes. It is not repeated after an error. */

@@ -37,6 +37,7 @@ cases = _Module(_FILES[12])
 officers = _Module(_FILES[13])
 lanes = _Module("biomatch/v1/lane_service.proto")
 liveness = _Module("biomatch/v1/liveness_service.proto")
+recovery = _Module("biomatch/v1/recovery_service.proto")
 node = _Module("biomatch/node/v1/node_service.proto")
 
 

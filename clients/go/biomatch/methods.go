@@ -414,3 +414,19 @@ func (c *Client) GetPolicy(ctx context.Context, request *v1.GetPolicyRequest) (*
 func (c *Client) ListPolicies(ctx context.Context, request *v1.ListPoliciesRequest) (*v1.ListPoliciesResponse, error) {
 	return unary[v1.ListPoliciesResponse](ctx, c, method{"biomatch.v1.PolicyService", "ListPolicies"}, request)
 }
+
+// ListRestores is a call of RecoveryService. Returns the restores in this node's audit log.
+func (c *Client) ListRestores(ctx context.Context, request *v1.ListRestoresRequest) (*v1.ListRestoresResponse, error) {
+	return unary[v1.ListRestoresResponse](ctx, c, method{"biomatch.v1.RecoveryService", "ListRestores"}, request)
+}
+
+// FindPseudonyms is a call of RecoveryService. Reads a part of a gallery, and returns a handle for each subject
+// with a wanted pseudonym.
+func (c *Client) FindPseudonyms(ctx context.Context, request *v1.FindPseudonymsRequest) (*v1.FindPseudonymsResponse, error) {
+	return unary[v1.FindPseudonymsResponse](ctx, c, method{"biomatch.v1.RecoveryService", "FindPseudonyms"}, request)
+}
+
+// RepeatErasures is a call of RecoveryService. Erases what lost entries had erased, and reports their legal holds.
+func (c *Client) RepeatErasures(ctx context.Context, request *v1.RepeatErasuresRequest) (*v1.RepeatErasuresResponse, error) {
+	return unary[v1.RepeatErasuresResponse](ctx, c, method{"biomatch.v1.RecoveryService", "RepeatErasures"}, request)
+}

@@ -17,14 +17,14 @@ from .streams import Stream
 from .v1 import (
     admin_service_pb2, analysis_service_pb2, case_service_pb2, enrolment_service_pb2, lane_service_pb2, matching_service_pb2,
     liveness_service_pb2, officer_service_pb2,
-    policy_service_pb2)
+    policy_service_pb2, recovery_service_pb2)
 from .v1.common_pb2 import Image, Probe
 
 SERVICES = [module.DESCRIPTOR.services_by_name[name] for module, name in (
     (matching_service_pb2, "MatchingService"), (enrolment_service_pb2, "EnrolmentService"),
     (analysis_service_pb2, "AnalysisService"), (admin_service_pb2, "AdminService"),
     (policy_service_pb2, "PolicyService"), (case_service_pb2, "CaseService"), (lane_service_pb2, "LaneService"),
-    (officer_service_pb2, "OfficerService"), (liveness_service_pb2, "LivenessService"))]
+    (officer_service_pb2, "OfficerService"), (liveness_service_pb2, "LivenessService"), (recovery_service_pb2, "RecoveryService"))]
 METHODS = {method.name: method for service in SERVICES for method in service.methods}
 HEALTH = "/grpc.health.v1.Health/Check"
 SERVING = 1

@@ -215,6 +215,8 @@ static int audit_entry_add_outcome(struct service_call *call, Biomatch__V1__Audi
 	entry->threshold = outcome->threshold;
 	entry->compared = outcome->compared;
 	entry->erased = outcome->erased;
+	entry->left_galleries = outcome->left_galleries;
+	entry->n_left_galleries = outcome->n_left_galleries;
 	entry->listed = outcome->listed;
 	entry->listed_from = outcome->listed_from;
 	if (outcome->listed_after &&

@@ -39,6 +39,8 @@ struct outcome {
 	size_t n_scores;
 	const char *encounter; /* that was made; NULL for the one that the request names */
 	uint32_t erased;       /* encounters, or entries of the audit log */
+	char **left_galleries; /* that an encounter has left */
+	size_t n_left_galleries;
 	/* The extent of a list: how much, after which subject or NULL, from which entry on. */
 	uint64_t listed, listed_from;
 	const char *listed_after;

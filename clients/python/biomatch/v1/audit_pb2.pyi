@@ -19,7 +19,7 @@ class AuditArchive(_message.Message):
     def __init__(self, format: _Optional[str] = ..., entries: _Optional[_Iterable[bytes]] = ..., index: _Optional[_Iterable[bytes]] = ..., summary: _Optional[bytes] = ...) -> None: ...
 
 class AuditEntry(_message.Message):
-    __slots__ = ["calibration_id", "case_id", "compared", "denials", "document", "encounter", "endpoint", "erased", "expected_list", "final_at", "galleries", "inputs", "listed", "listed_after", "listed_from", "liveness", "model", "named_subjects", "officer", "officer_authenticated_by", "officer_id", "officer_rank", "operation", "outcome", "pictures", "policy_version", "previous", "purpose", "reasons", "salt", "sample_id", "scores", "sequence", "signature", "software", "subject", "target_rate", "threshold", "time"]
+    __slots__ = ["calibration_id", "case_id", "compared", "denials", "document", "encounter", "endpoint", "erased", "expected_list", "final_at", "galleries", "inputs", "last_change", "left_galleries", "listed", "listed_after", "listed_from", "liveness", "model", "named_subjects", "officer", "officer_authenticated_by", "officer_id", "officer_rank", "operation", "outcome", "pictures", "policy_version", "previous", "purpose", "reasons", "remains", "returned_to", "salt", "sample_id", "scores", "sequence", "signature", "software", "stands_for", "subject", "target_rate", "threshold", "time"]
     CALIBRATION_ID_FIELD_NUMBER: _ClassVar[int]
     CASE_ID_FIELD_NUMBER: _ClassVar[int]
     COMPARED_FIELD_NUMBER: _ClassVar[int]
@@ -32,6 +32,8 @@ class AuditEntry(_message.Message):
     FINAL_AT_FIELD_NUMBER: _ClassVar[int]
     GALLERIES_FIELD_NUMBER: _ClassVar[int]
     INPUTS_FIELD_NUMBER: _ClassVar[int]
+    LAST_CHANGE_FIELD_NUMBER: _ClassVar[int]
+    LEFT_GALLERIES_FIELD_NUMBER: _ClassVar[int]
     LISTED_AFTER_FIELD_NUMBER: _ClassVar[int]
     LISTED_FIELD_NUMBER: _ClassVar[int]
     LISTED_FROM_FIELD_NUMBER: _ClassVar[int]
@@ -49,12 +51,15 @@ class AuditEntry(_message.Message):
     PREVIOUS_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REASONS_FIELD_NUMBER: _ClassVar[int]
+    REMAINS_FIELD_NUMBER: _ClassVar[int]
+    RETURNED_TO_FIELD_NUMBER: _ClassVar[int]
     SALT_FIELD_NUMBER: _ClassVar[int]
     SAMPLE_ID_FIELD_NUMBER: _ClassVar[int]
     SCORES_FIELD_NUMBER: _ClassVar[int]
     SEQUENCE_FIELD_NUMBER: _ClassVar[int]
     SIGNATURE_FIELD_NUMBER: _ClassVar[int]
     SOFTWARE_FIELD_NUMBER: _ClassVar[int]
+    STANDS_FOR_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_FIELD_NUMBER: _ClassVar[int]
     TARGET_RATE_FIELD_NUMBER: _ClassVar[int]
     THRESHOLD_FIELD_NUMBER: _ClassVar[int]
@@ -71,6 +76,8 @@ class AuditEntry(_message.Message):
     final_at: _timestamp_pb2.Timestamp
     galleries: _containers.RepeatedScalarFieldContainer[str]
     inputs: _containers.RepeatedScalarFieldContainer[bytes]
+    last_change: _timestamp_pb2.Timestamp
+    left_galleries: _containers.RepeatedScalarFieldContainer[str]
     listed: int
     listed_after: bytes
     listed_from: int
@@ -88,17 +95,20 @@ class AuditEntry(_message.Message):
     previous: bytes
     purpose: str
     reasons: _containers.RepeatedScalarFieldContainer[str]
+    remains: bytes
+    returned_to: _timestamp_pb2.Timestamp
     salt: bytes
     sample_id: str
     scores: _containers.RepeatedCompositeFieldContainer[AuditScore]
     sequence: int
     signature: bytes
     software: str
+    stands_for: bytes
     subject: bytes
     target_rate: float
     threshold: float
     time: _timestamp_pb2.Timestamp
-    def __init__(self, sequence: _Optional[int] = ..., previous: _Optional[bytes] = ..., time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., endpoint: _Optional[str] = ..., purpose: _Optional[str] = ..., operation: _Optional[str] = ..., policy_version: _Optional[str] = ..., galleries: _Optional[_Iterable[str]] = ..., subject: _Optional[bytes] = ..., encounter: _Optional[bytes] = ..., inputs: _Optional[_Iterable[bytes]] = ..., outcome: _Optional[str] = ..., reasons: _Optional[_Iterable[str]] = ..., model: _Optional[str] = ..., calibration_id: _Optional[str] = ..., target_rate: _Optional[float] = ..., threshold: _Optional[float] = ..., compared: _Optional[int] = ..., scores: _Optional[_Iterable[_Union[AuditScore, _Mapping]]] = ..., erased: _Optional[int] = ..., signature: _Optional[bytes] = ..., liveness: _Optional[_Union[AuditLiveness, _Mapping]] = ..., document: _Optional[str] = ..., salt: _Optional[bytes] = ..., named_subjects: _Optional[_Iterable[bytes]] = ..., denials: _Optional[int] = ..., pictures: _Optional[_Iterable[_Union[AuditPicture, _Mapping]]] = ..., officer: _Optional[str] = ..., officer_authenticated_by: _Optional[str] = ..., officer_id: _Optional[str] = ..., officer_rank: _Optional[int] = ..., listed: _Optional[int] = ..., listed_after: _Optional[bytes] = ..., listed_from: _Optional[int] = ..., case_id: _Optional[str] = ..., final_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., software: _Optional[str] = ..., expected_list: _Optional[str] = ..., sample_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, sequence: _Optional[int] = ..., previous: _Optional[bytes] = ..., time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., endpoint: _Optional[str] = ..., purpose: _Optional[str] = ..., operation: _Optional[str] = ..., policy_version: _Optional[str] = ..., galleries: _Optional[_Iterable[str]] = ..., subject: _Optional[bytes] = ..., encounter: _Optional[bytes] = ..., inputs: _Optional[_Iterable[bytes]] = ..., outcome: _Optional[str] = ..., reasons: _Optional[_Iterable[str]] = ..., model: _Optional[str] = ..., calibration_id: _Optional[str] = ..., target_rate: _Optional[float] = ..., threshold: _Optional[float] = ..., compared: _Optional[int] = ..., scores: _Optional[_Iterable[_Union[AuditScore, _Mapping]]] = ..., erased: _Optional[int] = ..., signature: _Optional[bytes] = ..., liveness: _Optional[_Union[AuditLiveness, _Mapping]] = ..., document: _Optional[str] = ..., salt: _Optional[bytes] = ..., named_subjects: _Optional[_Iterable[bytes]] = ..., denials: _Optional[int] = ..., pictures: _Optional[_Iterable[_Union[AuditPicture, _Mapping]]] = ..., officer: _Optional[str] = ..., officer_authenticated_by: _Optional[str] = ..., officer_id: _Optional[str] = ..., officer_rank: _Optional[int] = ..., listed: _Optional[int] = ..., listed_after: _Optional[bytes] = ..., listed_from: _Optional[int] = ..., case_id: _Optional[str] = ..., final_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., software: _Optional[str] = ..., expected_list: _Optional[str] = ..., sample_id: _Optional[str] = ..., returned_to: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., last_change: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., stands_for: _Optional[bytes] = ..., remains: _Optional[bytes] = ..., left_galleries: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class AuditExport(_message.Message):
     __slots__ = ["entries", "format", "head"]

@@ -146,6 +146,12 @@ import biomatch.v1.PolicyServiceOuterClass.ListPoliciesRequest;
 import biomatch.v1.PolicyServiceOuterClass.ListPoliciesResponse;
 import biomatch.v1.PolicyServiceOuterClass.ProposePolicyRequest;
 import biomatch.v1.PolicyServiceOuterClass.ProposePolicyResponse;
+import biomatch.v1.RecoveryServiceOuterClass.FindPseudonymsRequest;
+import biomatch.v1.RecoveryServiceOuterClass.FindPseudonymsResponse;
+import biomatch.v1.RecoveryServiceOuterClass.ListRestoresRequest;
+import biomatch.v1.RecoveryServiceOuterClass.ListRestoresResponse;
+import biomatch.v1.RecoveryServiceOuterClass.RepeatErasuresRequest;
+import biomatch.v1.RecoveryServiceOuterClass.RepeatErasuresResponse;
 import com.google.protobuf.Message;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -1133,5 +1139,41 @@ public abstract sealed class Calls permits Client {
     var request = ListPoliciesRequest.newBuilder();
     fields.accept(request);
     return listPolicies(request.build());
+  }
+
+  /** Returns the restores in this node's audit log. */
+  public ListRestoresResponse listRestores(ListRestoresRequest request) {
+    return call("biomatch.v1.RecoveryService/ListRestores", request, ListRestoresResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #listRestores(ListRestoresRequest)} with the fields that a lambda sets. */
+  public ListRestoresResponse listRestores(Consumer<ListRestoresRequest.Builder> fields) {
+    var request = ListRestoresRequest.newBuilder();
+    fields.accept(request);
+    return listRestores(request.build());
+  }
+
+  /** Reads a part of a gallery, and returns a handle for each subject with a wanted pseudonym. */
+  public FindPseudonymsResponse findPseudonyms(FindPseudonymsRequest request) {
+    return call("biomatch.v1.RecoveryService/FindPseudonyms", request, FindPseudonymsResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #findPseudonyms(FindPseudonymsRequest)} with the fields that a lambda sets. */
+  public FindPseudonymsResponse findPseudonyms(Consumer<FindPseudonymsRequest.Builder> fields) {
+    var request = FindPseudonymsRequest.newBuilder();
+    fields.accept(request);
+    return findPseudonyms(request.build());
+  }
+
+  /** Erases what lost entries had erased, and reports their legal holds. */
+  public RepeatErasuresResponse repeatErasures(RepeatErasuresRequest request) {
+    return call("biomatch.v1.RecoveryService/RepeatErasures", request, RepeatErasuresResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #repeatErasures(RepeatErasuresRequest)} with the fields that a lambda sets. */
+  public RepeatErasuresResponse repeatErasures(Consumer<RepeatErasuresRequest.Builder> fields) {
+    var request = RepeatErasuresRequest.newBuilder();
+    fields.accept(request);
+    return repeatErasures(request.build());
   }
 }

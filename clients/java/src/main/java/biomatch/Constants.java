@@ -528,6 +528,42 @@ public final class Constants {
   /** Can no longer be approved, since another version was approved after it was proposed. */
   public static final biomatch.v1.PolicyServiceOuterClass.PolicyState POLICY_STATE_OVERTAKEN =
       biomatch.v1.PolicyServiceOuterClass.PolicyState.POLICY_STATE_OVERTAKEN;
+  /** Invalid. */
+  public static final biomatch.v1.RecoveryServiceOuterClass.LostAction LOST_ACTION_UNSPECIFIED =
+      biomatch.v1.RecoveryServiceOuterClass.LostAction.LOST_ACTION_UNSPECIFIED;
+  /** It erased its encounter, or else its subject, or else its gallery. */
+  public static final biomatch.v1.RecoveryServiceOuterClass.LostAction LOST_ACTION_ERASE =
+      biomatch.v1.RecoveryServiceOuterClass.LostAction.LOST_ACTION_ERASE;
+  /** It moved its encounter, or else all encounters, to the named subject. */
+  public static final biomatch.v1.RecoveryServiceOuterClass.LostAction LOST_ACTION_MOVE =
+      biomatch.v1.RecoveryServiceOuterClass.LostAction.LOST_ACTION_MOVE;
+  /** It changed the galleries of its encounter. */
+  public static final biomatch.v1.RecoveryServiceOuterClass.LostAction LOST_ACTION_PLACE =
+      biomatch.v1.RecoveryServiceOuterClass.LostAction.LOST_ACTION_PLACE;
+  /** It placed a legal hold. */
+  public static final biomatch.v1.RecoveryServiceOuterClass.LostAction LOST_ACTION_HOLD =
+      biomatch.v1.RecoveryServiceOuterClass.LostAction.LOST_ACTION_HOLD;
+  /** It released a legal hold. */
+  public static final biomatch.v1.RecoveryServiceOuterClass.LostAction LOST_ACTION_RELEASE =
+      biomatch.v1.RecoveryServiceOuterClass.LostAction.LOST_ACTION_RELEASE;
+  /** Never sent. */
+  public static final biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind RECOVERY_TASK_KIND_UNSPECIFIED =
+      biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind.RECOVERY_TASK_KIND_UNSPECIFIED;
+  /** Place the lost hold again. */
+  public static final biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind RECOVERY_TASK_KIND_HOLD_LOST =
+      biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind.RECOVERY_TASK_KIND_HOLD_LOST;
+  /** A hold that was released may stand again. */
+  public static final biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind RECOVERY_TASK_KIND_RELEASE_LOST =
+      biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind.RECOVERY_TASK_KIND_RELEASE_LOST;
+  /** A hold prevents the erasure. */
+  public static final biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind RECOVERY_TASK_KIND_HELD =
+      biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind.RECOVERY_TASK_KIND_HELD;
+  /** The log does not show which encounters the erasure means, so they stay. */
+  public static final biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind RECOVERY_TASK_KIND_UNCLEAR =
+      biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind.RECOVERY_TASK_KIND_UNCLEAR;
+  /** The subject's record is damaged. */
+  public static final biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind RECOVERY_TASK_KIND_DAMAGED =
+      biomatch.v1.RecoveryServiceOuterClass.RecoveryTaskKind.RECOVERY_TASK_KIND_DAMAGED;
 
   private Constants() {}
 }
