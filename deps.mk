@@ -10,7 +10,7 @@ LIBRARY_DIRS := base base/batch base/conf base/text \
                 face face/document face/nn face/pack face/quality face/worker \
                 net net/client net/wire \
                 watch/alerts watch/console watch/metrics \
-                store/audit store/backup store/changes store/db store/dump store/gallery store/keys store/sharedlog store/writer \
+                store/audit store/backup store/changes store/db store/dump store/fsck store/gallery store/keys store/sharedlog store/writer \
                 policy passport service gateway tools/hub tools/calibrate/import
 PROGRAM_DIRS := daemon cli face/sandbox gateway/mosip gateway/osia tools/annotate tools/calibrate tools/packs \
                 tools/preview tools/try
@@ -97,28 +97,32 @@ LIBS_console := -levent_core
 DEPS_metrics := base
 LIBS_metrics := -lm
 
-DEPS_db := base
-LIBS_db := -llmdb
+DEPS_db    := base
+HEADERS_db := db.h damage.h dirty.h job.h reorder.h
+LIBS_db    := -llmdb
 
 DEPS_keys    := base
 HEADERS_keys := keys.h envelope.h
 
 DEPS_audit    := base wire db keys
-HEADERS_audit := archive.h audit.h index.h search.h
+HEADERS_audit := archive.h audit.h check.h damage.h fork.h index.h search.h
 
 DEPS_backup := base db keys
 
 DEPS_changes    := base db keys
-HEADERS_changes := changes.h requests.h
+HEADERS_changes := changes.h mend.h requests.h
 
 DEPS_gallery    := base db changes score keys pack wire
-HEADERS_gallery := alike.h carry.h faces.h gallery.h kinds.h labels.h lookalikes.h models.h named.h surveyed.h \
+HEADERS_gallery := alike.h carry.h faces.h gallery.h kinds.h labels.h lookalikes.h maintain.h mend.h models.h named.h patrol.h surveyed.h \
                    gallery_changes.h gallery_items.h gallery_search.h gallery_store.h gallery_subjects.h
 
 DEPS_sharedlog := base changes keys
 LIBS_sharedlog := -lpq
 
-DEPS_writer := base audit db changes gallery keys sharedlog
+DEPS_writer    := base audit batch db changes gallery keys sharedlog
+HEADERS_writer := writer.h budget.h jobs.h
+
+DEPS_fsck := base audit changes db gallery wire
 
 DEPS_dump := base audit changes db gallery wire
 
@@ -129,14 +133,15 @@ DEPS_passport    := base
 HEADERS_passport := passive.h csca.h
 
 DEPS_service := base text accuracy passport wire audit changes score gallery keys pack policy writer batch worker face db \
-                metrics quality client neighbours backup
+                metrics quality client neighbours backup fsck
+HEADERS_service := service.h peer_state.h
 LIBS_service := -lcurl -ljansson
 
 DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog policy batch worker \
-               service net score metrics alerts console audit backup dump client
+               service net score metrics alerts console audit backup dump fsck client
 
 DEPS_cli := text alerts passport accuracy base conf client wire audit keys
-LIBS_cli := -ljansson -lncurses -lcurl
+LIBS_cli := -ljansson -lncurses -lcurl -lz
 
 DEPS_gateway    := base client conf wire
 HEADERS_gateway := endpoint.h
