@@ -39,6 +39,8 @@ struct db {
 	struct keeper *keeper;
 	MDB_txn *frozen;
 	struct rest rest;
+	int (*watch)(void *ctx); /* watch.h */
+	void *watch_ctx;
 	struct {
 		uintptr_t start, end, fetched;
 	} run; /* the range of the file that was last read sequentially */
