@@ -98,7 +98,7 @@ DEPS_metrics := base
 LIBS_metrics := -lm
 
 DEPS_db    := base
-HEADERS_db := db.h damage.h dirty.h job.h reorder.h
+HEADERS_db := db.h damage.h dirty.h job.h reorder.h watch.h
 LIBS_db    := -llmdb
 
 DEPS_keys    := base
@@ -107,7 +107,8 @@ HEADERS_keys := keys.h envelope.h
 DEPS_audit    := base wire db keys
 HEADERS_audit := archive.h audit.h check.h damage.h fork.h index.h search.h
 
-DEPS_backup := base db keys
+DEPS_backup    := base db keys
+HEADERS_backup := backup.h nightly.h
 
 DEPS_changes    := base db keys
 HEADERS_changes := changes.h mend.h requests.h

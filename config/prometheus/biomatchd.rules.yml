@@ -76,6 +76,14 @@ groups:
           summary: "A stored record fails its checksum."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstorecorrupt
 
+      - alert: BiomatchJobFails
+        expr: biomatch_job_failing > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A background job keeps failing."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchjobfails
+
       - alert: BiomatchStoreFillsUp
         expr: biomatch_store_used_bytes / biomatch_store_map_bytes > 0.85
         for: 5m
@@ -136,7 +144,7 @@ groups:
         expr: biomatch_role{role="superseded"} > 0
         labels: {severity: critical}
         annotations:
-          summary: "A leader was superseded and must be made a standby."
+          summary: "A leader was superseded, or its store went back."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchsuperseded
 
       - alert: BiomatchRecordsDiffer

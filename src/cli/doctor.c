@@ -31,6 +31,7 @@
 #include "cert.h"
 #include "fetch.h"
 #include "local.h"
+#include "watch/alerts/reading.h"
 
 #define URI_PREFIX         "biomatch://"
 #define DAY_S              86400
@@ -458,6 +459,53 @@ static void doctor_backup(struct doctor *d, const char *metrics)
 			   "systemctl start biomatchd-backup, or biomatchd --backup", "%s", last);
 }
 
+static void doctor_failing_job(struct doctor *d, const struct reading *all,
+			       const struct sample *sample)
+{
+	char job[READING_LABEL_MAX], gallery[READING_LABEL_MAX], reason[READING_LABEL_MAX];
+	const char *const labels[] = {"name", job, NULL};
+	char last[48] = "none since the start";
+	double succeeded;
+
+	reading_label(sample, "name", job);
+	reading_label(sample, "gallery", gallery);
+	reading_label(sample, "reason", reason);
+	succeeded = reading_sum(all, "biomatch_job_last_success_seconds", labels);
+	if (succeeded > 0)
+		snprintf(last, sizeof(last), "%.0f s ago", fmax((double)time(NULL) - succeeded, 0));
+	doctor_say(d, DOCTOR_WARN, "jobs", "see BiomatchJobFails in the runbook",
+		   "%s fails with %s%s%s; failures: %.0f, backlog: %.0f, last success: %s", job,
+		   reason, *gallery ? " in gallery " : "", gallery,
+		   reading_sum(all, "biomatch_job_failures_total", labels),
+		   reading_sum(all, "biomatch_job_backlog", labels), last);
+}
+
+static void doctor_jobs(struct doctor *d, const char *metrics)
+{
+	char *text = strdup(metrics), job[READING_LABEL_MAX], backlog[512] = "";
+	struct reading all = {0};
+	size_t len = 0, jobs = 0;
+
+	if (text && reading_parse(text, &all))
+		all.n = 0;
+	for (size_t i = 0; i < all.n; i++) {
+		const struct sample *sample = &all.samples[i];
+
+		if (!strcmp(sample->name, "biomatch_job_failing"))
+			doctor_failing_job(d, &all, sample);
+		if (strcmp(sample->name, "biomatch_job_backlog") != 0)
+			continue;
+		jobs++;
+		reading_label(sample, "name", job);
+		if (sample->value > 0 && len < sizeof(backlog))
+			len += (size_t)snprintf(backlog + len, sizeof(backlog) - len, "%s %s %.0f",
+						len ? "," : "; backlog:", job, sample->value);
+	}
+	if (jobs && reading_sum(&all, "biomatch_job_failing", NULL) < 1)
+		doctor_say(d, DOCTOR_GOOD, "jobs", NULL, "no background job fails%s", backlog);
+	reading_deinit(&all);
+}
+
 static void doctor_samples(struct doctor *d, const char *host, uint16_t port)
 {
 	char *text, *rest;
@@ -466,6 +514,7 @@ static void doctor_samples(struct doctor *d, const char *host, uint16_t port)
 	if (fetch_page(host, port, "/metrics", WAIT_MS, &text, &ok))
 		return;
 	doctor_backup(d, text);
+	doctor_jobs(d, text);
 	for (const char *line = strtok_r(text, "\n", &rest); ok && line;
 	     line = strtok_r(NULL, "\n", &rest)) {
 		if (strlen(line) > 2)

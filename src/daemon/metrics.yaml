@@ -53,6 +53,25 @@ biomatch_writer_jobs_total:
 biomatch_writer_commits_total:
   kind: counter
   help: Transactions committed.
+biomatch_writer_largest_commit_pages:
+  kind: gauge
+  help: The most pages that one transaction has written since the start. The budget is 16,384.
+biomatch_job_backlog:
+  kind: gauge
+  labels: [name]
+  help: The records that wait for a background job, or 1 if it has work that it does not count.
+biomatch_job_failures_total:
+  kind: counter
+  labels: [name]
+  help: Steps of a background job that have failed.
+biomatch_job_failing:
+  kind: gauge
+  labels: [name, gallery, reason]
+  help: 1 while a background job fails. The gallery is empty if it fails as a whole.
+biomatch_job_last_success_seconds:
+  kind: gauge
+  labels: [name]
+  help: When a background job last worked or had nothing to do, while it failed nowhere. Unix time.
 biomatch_writer_repeats_total:
   kind: counter
   help: Repeated writes that were answered from memory.

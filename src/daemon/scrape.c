@@ -13,6 +13,7 @@
 #include "ops.h"
 #include "outgrown.h"
 #include "passport/passive.h"
+#include "scrape_jobs.h"
 #include "store/audit/audit.h"
 #include "store/audit/index.h"
 #include "store/backup/backup.h"
@@ -82,9 +83,9 @@ static void scrape_write_reason(FILE *out, const char *reason, const char *const
 /* Every reason, so that a series is there before it says 1. */
 static void scrape_write_ready(const struct ops *ops, FILE *out)
 {
-	static const int errors[] = {BM_EDRAIN,    BM_ENOWORKER,   BM_EREADONLY, BM_EFULL,
-				     BM_EMAPFULL,  BM_EMODEL,      BM_ESTALE,    BM_ESUPERSEDED,
-				     BM_ELOGSTALE, BM_ELOGDIVERGED};
+	static const int errors[] = {BM_EDRAIN,    BM_ENOWORKER,    BM_EREADONLY, BM_EFULL,
+				     BM_EMAPFULL,  BM_EMODEL,       BM_ESTALE,    BM_ESUPERSEDED,
+				     BM_ELOGSTALE, BM_ELOGDIVERGED, BM_EWENTBACK};
 	const char *given[OPS_REASONS];
 	const size_t n = ops_not_ready(ops, given);
 	struct ops_part parts[OPS_PARTS];
@@ -695,6 +696,7 @@ int ops_render_metrics(void *ctx, FILE *out)
 	scrape_write_reloads(ops, out);
 	scrape_write_service(ops, out);
 	scrape_write_store(ops, out);
+	scrape_write_jobs(ops, out);
 	scrape_write_backup(ops, out);
 	scrape_write_audit(ops, out);
 	scrape_write_changes(ops, out);

@@ -103,10 +103,18 @@ static void service_close_pools(struct service *service)
 	}
 }
 
+static int service_open_feature(struct service *service, const struct feature *feature)
+{
+	for (const struct job *const *job = feature->jobs; job && *job; job++)
+		jobs_add(service->jobs, *job, service);
+	return feature->open ? feature->open(service) : 0;
+}
+
 static int service_start(struct service *service)
 {
 	int error = denial_limits_open(&service->denial_limits);
 
+	jobs_add(service->jobs, &denial_limits_job, service);
 	packs_turn(service);
 	if (!error)
 		error = timers_open(&service->timers);
@@ -114,11 +122,8 @@ static int service_start(struct service *service)
 		error = afterwork_open(call_release, &service->afterwork);
 	if (!error)
 		error = service_open_pools(service);
-	while (!error && service->features[service->n_features]) {
-		const struct feature *feature = service->features[service->n_features++];
-
-		error = feature->open ? feature->open(service) : 0;
-	}
+	while (!error && service->features[service->n_features])
+		error = service_open_feature(service, service->features[service->n_features++]);
 	return error;
 }
 
@@ -131,6 +136,7 @@ static void service_stop(struct service *service)
 		if (service->features[i]->close)
 			service->features[i]->close(service);
 	}
+	jobs_remove(service->jobs);
 	timers_close(service->timers);
 	denial_limits_close(service->denial_limits);
 	pthread_cond_destroy(&service->idle);
@@ -150,6 +156,7 @@ int service_open(const struct service_options *options, struct service **out)
 	if (!service || !policy)
 		goto out;
 	service->options = *options;
+	service->jobs = writer_jobs(options->writer);
 	service->features = service_features;
 	service->open_call = service_open_call;
 	atomic_init(&service->packs.in_use, options->pack);
@@ -231,7 +238,7 @@ void service_tick(struct service *service)
 	denial_limits_sum_up(service, false);
 	packs_turn(service);
 	FEATURES_CALL(service, tick, service);
-	upkeep_tick(service);
+	jobs_tick(service->jobs);
 	service_end_idle_streams(service);
 }
 
@@ -283,9 +290,10 @@ void service_close(struct service *service)
 	while (service->open)
 		pthread_cond_wait(&service->idle, &service->lock);
 	pthread_mutex_unlock(&service->lock);
-	upkeep_wait(service);
+	jobs_stop(service->jobs);
 	/* The writer is still running, and writes these, too. */
 	denial_limits_sum_up(service, true);
+	jobs_flush(service->jobs, &denial_limits_job);
 	service_stop(service);
 	passive_close(service->trust);
 	policy_unref(service->policy);

@@ -221,7 +221,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: "a:8444", job: biomatchd, role: superseded}
             exp_annotations:
-              summary: A leader was superseded and must be made a standby.
+              summary: A leader was superseded, or its store went back.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchsuperseded
 
   - name: BiomatchRecordsDiffer
@@ -411,6 +411,22 @@ tests:
               summary: The store has no good backup from the last 36 hours.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchbackupold
       - {eval_time: 85m, alertname: BiomatchBackupOld, exp_alerts: []}
+
+  - name: BiomatchJobFails
+    interval: 1m
+    input_series:
+      - series: 'biomatch_job_failing{instance="a:8444",job="biomatchd",name="rotation",gallery="people",reason="STORE_KEY"}'
+        values: '0x4 1x9 0x9'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BiomatchJobFails, exp_alerts: []}
+      - eval_time: 8m
+        alertname: BiomatchJobFails
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "a:8444", job: biomatchd, name: rotation, gallery: people, reason: STORE_KEY}
+            exp_annotations:
+              summary: A background job keeps failing.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchjobfails
+      - {eval_time: 20m, alertname: BiomatchJobFails, exp_alerts: []}
 
   - name: BiomatchBackupFailed
     interval: 1m

@@ -5,7 +5,6 @@
  * Tests: loopback/health_test e2e/audit_test e2e/audit_follow_test e2e/backup_stream_test
  */
 #include "backup.h"
-#include "base/clock.h"
 #include "checkpoints.h"
 #include "health.h"
 #include "reflection.h"
@@ -33,15 +32,13 @@ static int admin_open(struct service *service)
 {
 	int error = reflection_open(&service->reflection);
 
-	service->checkpoint_due_ns =
-		clock_monotonic_ns() + service->options.checkpoint_ms * CLOCK_NS_PER_MS;
+	jobs_set_interval(service->jobs, &checkpoints_job, service->options.checkpoint_ms);
 	return error ? error : backup_open(service, &service->backup);
 }
 
 static void admin_tick(struct service *service)
 {
 	health_notify(service, false);
-	audit_tick(service);
 }
 
 static void admin_stat(struct service *service, struct service_stat *out)
@@ -64,6 +61,7 @@ static void admin_close(struct service *service)
 
 const struct feature admin_feature = {
 	.rpcs = rpcs,
+	.jobs = FEATURE_JOBS(&checkpoints_job),
 	.open = admin_open,
 	.tick = admin_tick,
 	.stat = admin_stat,

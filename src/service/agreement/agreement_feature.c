@@ -23,7 +23,7 @@ struct agreement {
 	atomic_bool differs;
 	bool has_caught_up;         /* since the start; the tick's thread */
 	atomic_uint wanted, stated; /* statements of the tally */
-	unsigned stating;           /* by the upkeep under way; the writer's thread */
+	unsigned stating;           /* by the step under way; the writer's thread */
 };
 
 static const struct rpc *const rpcs[] = {NULL};
@@ -53,7 +53,7 @@ bool agreement_compare(struct service *service, uint64_t sequence, uint64_t tall
 		agreement_note(
 			service, differs,
 			"this standby has diverged: its cases, lists or look-alikes are not "
-			"the leader's; stop it, empty its store, and restore a backup of the "
+			"the leader's; stop it, move its store aside, and restore a backup of the "
 			"leader");
 	db_abort(&txn);
 	return atomic_load(&service->agreement->differs);
@@ -95,38 +95,47 @@ static void agreement_tick(struct service *service)
 		states |=
 			agreement_note(service, found == GALLERY_DIFFERS,
 				       "this node and another have diverged in their cases, lists "
-				       "or look-alikes; stop the one that was away, empty its "
-				       "store, and start it again");
+				       "or look-alikes; stop the one that was away, move its "
+				       "store aside, and start it again");
 	if (states)
 		atomic_fetch_add(&agreement->wanted, 1);
 }
 
-static bool agreement_is_due(struct service *service)
+static bool agreement_is_due(void *ctx, struct db_txn *txn)
 {
+	struct service *service = ctx;
 	const struct agreement *agreement = service->agreement;
 	struct writer_log_stat log;
 
+	(void)txn;
 	writer_log_stat(service->options.writer, &log);
 	return log.is_shared && log.connected &&
 	       atomic_load(&agreement->wanted) != atomic_load(&agreement->stated);
 }
 
-static int agreement_state(struct service *service, struct db_txn *txn, bool *more)
+static int agreement_state(struct job_step *step)
 {
-	struct agreement *agreement = service->agreement;
+	struct service *service = step->ctx;
 
-	(void)more;
-	agreement->stating = atomic_load(&agreement->stated);
-	if (!agreement_is_due(service))
-		return 0;
-	agreement->stating = atomic_load(&agreement->wanted);
-	return gallery_state_tally(service->options.store, txn, clock_wall_ms());
+	service->agreement->stating = atomic_load(&service->agreement->wanted);
+	return gallery_state_tally(service->options.store, step->txn, clock_wall_ms());
 }
 
-static void agreement_settled(struct service *service)
+static void agreement_stated(void *ctx, int error)
 {
-	atomic_store(&service->agreement->stated, service->agreement->stating);
+	struct agreement *agreement = ((struct service *)ctx)->agreement;
+
+	if (!error)
+		atomic_store(&agreement->stated, agreement->stating);
 }
+
+static const struct job agreement_job = {
+	.name = "agreement",
+	.place = JOB_SHARED,
+	.is_due = agreement_is_due,
+	.step = agreement_state,
+	.done = agreement_stated,
+};
 
 static int agreement_open(struct service *service)
 {
@@ -146,11 +155,9 @@ static void agreement_close(struct service *service)
 
 const struct feature agreement_feature = {
 	.rpcs = rpcs,
+	.jobs = FEATURE_JOBS(&agreement_job),
 	.open = agreement_open,
 	.tick = agreement_tick,
 	.stat = agreement_stat,
 	.close = agreement_close,
-	.upkeep_is_due = agreement_is_due,
-	.upkeep = agreement_state,
-	.upkeep_settled = agreement_settled,
 };

@@ -84,21 +84,29 @@ static int finding_write(struct service *service, struct db_txn *txn, const void
 	return error ? error : finding_leave_entry(service, txn, &finding);
 }
 
-static bool findings_are_due(struct service *service)
+static uint64_t findings_count_notes(void *ctx, struct db_txn *txn)
 {
-	return backlog_is_due(service->camera_findings);
+	(void)txn;
+	return backlog_count(((struct service *)ctx)->camera_findings);
 }
 
-static int findings_write(struct service *service, struct db_txn *txn, bool *more)
+static int findings_write_notes(struct job_step *step)
 {
-	(void)more;
-	return backlog_write(service->camera_findings, service, txn, finding_write);
+	return backlog_write(((struct service *)step->ctx)->camera_findings, step, finding_write);
 }
 
-static void findings_settled(struct service *service)
+static void findings_notes_written(void *ctx, int error)
 {
-	backlog_settled(service->camera_findings);
+	backlog_written(((struct service *)ctx)->camera_findings, error);
 }
+
+static const struct job cameras_job = {
+	.name = "cameras",
+	.place = JOB_SHARED,
+	.backlog = findings_count_notes,
+	.step = findings_write_notes,
+	.done = findings_notes_written,
+};
 
 static int findings_report(struct service_call *call, struct db_txn *txn, const char *month,
 			   ProtobufCMessage *report)
@@ -124,12 +132,10 @@ static int findings_report(struct service_call *call, struct db_txn *txn, const 
 
 const struct feature cameras_feature = {
 	.rpcs = rpcs,
+	.jobs = FEATURE_JOBS(&cameras_job),
 	.open = cameras_open,
 	.tick = cameras_tick,
 	.close = cameras_close,
-	.upkeep_is_due = findings_are_due,
-	.upkeep = findings_write,
-	.upkeep_settled = findings_settled,
 	.call_settled = cameras_note_call,
 	.month_report = findings_report,
 };

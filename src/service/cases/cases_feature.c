@@ -25,31 +25,52 @@ static const struct rpc *const rpcs[] = {
 
 #define ERASED_AT_ONCE 8
 
-static bool cases_upkeep_is_due(struct service *service)
+static bool cases_have_old(void *ctx, struct db_txn *txn)
 {
-	bool due = backlog_is_due(service->closing);
-	struct db_txn txn;
-
-	if (due || db_begin_read(service->options.db, &txn))
-		return due;
-	due = cases_are_due(&txn, clock_wall_ms());
-	db_abort(&txn);
-	return due;
+	(void)ctx;
+	return cases_are_due(txn, clock_wall_ms());
 }
 
-static int cases_upkeep(struct service *service, struct db_txn *txn, bool *more)
+static int cases_erase_old(struct job_step *step)
 {
 	unsigned erased = 0;
-	int error = cases_erase_due(service, txn, clock_wall_ms(), ERASED_AT_ONCE, &erased);
+	const int error =
+		cases_erase_due(step->ctx, step->txn, clock_wall_ms(), ERASED_AT_ONCE, &erased);
 
-	*more |= erased == ERASED_AT_ONCE;
-	return error ? error : backlog_write(service->closing, service, txn, closing_close);
+	step->more = erased == ERASED_AT_ONCE;
+	return error;
 }
 
-static void cases_upkeep_settled(struct service *service)
+static const struct job old_cases_job = {
+	.name = "old_cases",
+	.place = JOB_SHARED,
+	.is_due = cases_have_old,
+	.step = cases_erase_old,
+};
+
+static uint64_t cases_count_notes(void *ctx, struct db_txn *txn)
 {
-	backlog_settled(service->closing);
+	(void)txn;
+	return backlog_count(((struct service *)ctx)->closing);
 }
+
+static int cases_write_notes(struct job_step *step)
+{
+	return backlog_write(((struct service *)step->ctx)->closing, step, closing_close);
+}
+
+static void cases_notes_written(void *ctx, int error)
+{
+	backlog_written(((struct service *)ctx)->closing, error);
+}
+
+static const struct job closed_cases_job = {
+	.name = "closed_cases",
+	.place = JOB_SHARED,
+	.backlog = cases_count_notes,
+	.step = cases_write_notes,
+	.done = cases_notes_written,
+};
 
 static void cases_close(struct service *service)
 {
@@ -58,11 +79,9 @@ static void cases_close(struct service *service)
 
 const struct feature cases_feature = {
 	.rpcs = rpcs,
+	.jobs = FEATURE_JOBS(&old_cases_job, &closed_cases_job),
 	.open = closing_open,
 	.close = cases_close,
-	.upkeep_is_due = cases_upkeep_is_due,
-	.upkeep = cases_upkeep,
-	.upkeep_settled = cases_upkeep_settled,
 	.call_refers = case_open,
 	.face_refers = case_open_face,
 	.claim_settled = closing_note,

@@ -45,7 +45,7 @@ bool backlog_add(struct backlog *backlog, const void *note)
 	return fits;
 }
 
-static size_t backlog_count(struct backlog *backlog)
+size_t backlog_count(struct backlog *backlog)
 {
 	size_t n;
 
@@ -55,30 +55,34 @@ static size_t backlog_count(struct backlog *backlog)
 	return n;
 }
 
-bool backlog_is_due(struct backlog *backlog)
+static void backlog_remove(struct backlog *backlog, size_t first, size_t n)
 {
-	return backlog_count(backlog);
+	const size_t size = backlog->note_size;
+	uint8_t *gap = backlog->notes + first * size;
+
+	pthread_mutex_lock(&backlog->lock);
+	backlog->n -= n;
+	memmove(gap, gap + n * size, (backlog->n - first) * size);
+	bytes_wipe(backlog->notes + backlog->n * size, n * size);
+	pthread_mutex_unlock(&backlog->lock);
 }
 
-int backlog_write(struct backlog *backlog, struct service *service, struct db_txn *txn,
+int backlog_write(struct backlog *backlog, struct job_step *step,
 		  int (*write)(struct service *service, struct db_txn *txn, const void *note))
 {
 	int error = 0;
 
 	backlog->n_written = backlog_count(backlog);
-	for (size_t i = 0; !error && i < backlog->n_written; i++)
-		error = write(service, txn, backlog->notes + i * backlog->note_size);
+	for (size_t i = 0; !error && i < backlog->n_written; i++) {
+		error = write(step->ctx, step->txn, backlog->notes + i * backlog->note_size);
+		if (error == BM_ECORRUPT)
+			backlog_remove(backlog, i, 1);
+	}
 	return error;
 }
 
-void backlog_settled(struct backlog *backlog)
+void backlog_written(struct backlog *backlog, int error)
 {
-	const size_t size = backlog->note_size, written = backlog->n_written * size;
-
-	pthread_mutex_lock(&backlog->lock);
-	backlog->n -= backlog->n_written;
-	memmove(backlog->notes, backlog->notes + written, backlog->n * size);
-	bytes_wipe(backlog->notes + backlog->n * size, written);
+	backlog_remove(backlog, 0, error ? 0 : backlog->n_written);
 	backlog->n_written = 0;
-	pthread_mutex_unlock(&backlog->lock);
 }

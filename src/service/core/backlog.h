@@ -1,5 +1,5 @@
 /*
- * A backlog: notes of one size that upkeep writes to the store later, so that no decision waits for
+ * A backlog: notes of one size that a job writes to the store later, so that no decision waits for
  * a shared log on their account. A full backlog, or a crash, loses notes.
  */
 #ifndef SERVICE_CORE_BACKLOG_H
@@ -14,11 +14,11 @@ struct backlog *backlog_new(size_t note_size);
 void backlog_free(struct backlog *backlog);
 /* Any thread. False where it is full. */
 bool backlog_add(struct backlog *backlog, const void *note);
-bool backlog_is_due(struct backlog *backlog);
-/* The writer's thread: writes what is there; forgets it once that is on disk. */
-int backlog_write(struct backlog *backlog, struct service *service, struct db_txn *txn,
+size_t backlog_count(struct backlog *backlog);
+/* The step of the job, and its end. A note that meets a damaged record is dropped. */
+int backlog_write(struct backlog *backlog, struct job_step *step,
 		  int (*write)(struct service *service, struct db_txn *txn,
 			       const void *note)) BM_MUST_CHECK;
-void backlog_settled(struct backlog *backlog);
+void backlog_written(struct backlog *backlog, int error);
 
 #endif

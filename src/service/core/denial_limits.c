@@ -15,7 +15,6 @@
 
 /* One endpoint's minute. Its certificate is from a CA of ours, so that there are only so many. */
 struct peer {
-	struct writer_job job; /* of the entry that sums it up */
 	struct peer *next;
 	int64_t began_ms;
 	uint64_t denied;   /* beyond those told one by one */
@@ -29,6 +28,7 @@ struct peer {
 struct denial_limits {
 	pthread_mutex_t lock;
 	struct peer *buckets[BUCKETS];
+	struct peer *unwritten, *writing; /* whose minute is over, and gets an entry */
 };
 
 int denial_limits_open(struct denial_limits **out)
@@ -42,18 +42,21 @@ int denial_limits_open(struct denial_limits **out)
 	return 0;
 }
 
+static void denial_limits_free_peers(struct peer *peer)
+{
+	for (struct peer *next; peer; peer = next) {
+		next = peer->next;
+		free(peer);
+	}
+}
+
 void denial_limits_close(struct denial_limits *limits)
 {
 	if (!limits)
 		return;
-	for (size_t i = 0; i < BUCKETS; i++) {
-		while (limits->buckets[i]) {
-			struct peer *peer = limits->buckets[i];
-
-			limits->buckets[i] = peer->next;
-			free(peer);
-		}
-	}
+	for (size_t i = 0; i < BUCKETS; i++)
+		denial_limits_free_peers(limits->buckets[i]);
+	denial_limits_free_peers(limits->unwritten);
 	pthread_mutex_destroy(&limits->lock);
 	free(limits);
 }
@@ -120,16 +123,13 @@ bool denial_limits_may_log(struct denial_limits *limits, const char *uri)
 	return may;
 }
 
-static int denial_limits_apply_sum(struct writer_job *job, struct gallery_store *store,
-				   struct db_txn *txn)
+static int denial_limits_append(struct db_txn *txn, const struct peer *peer)
 {
-	const struct peer *peer = (void *)job;
 	Google__Protobuf__Timestamp time = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
 	Biomatch__V1__AuditEntry entry = BIOMATCH__V1__AUDIT_ENTRY__INIT;
 	struct audit_receipt receipt;
 	char *reasons[REASONS];
 
-	(void)store;
 	for (size_t i = 0; i < peer->n_reasons; i++)
 		reasons[i] = (char *)(uintptr_t)bm_error_reason(peer->reasons[i]);
 	wire_set_time(&time, clock_wall_ms());
@@ -143,15 +143,60 @@ static int denial_limits_apply_sum(struct writer_job *job, struct gallery_store 
 	return audit_append(txn, &entry, &receipt);
 }
 
-static void denial_limits_done_sum(struct writer_job *job, int error)
+static bool denial_limits_are_due(void *ctx, struct db_txn *txn)
 {
-	struct peer *peer = (void *)job;
+	struct denial_limits *limits = ((struct service *)ctx)->denial_limits;
+	bool is_due;
+
+	(void)txn;
+	pthread_mutex_lock(&limits->lock);
+	is_due = limits->unwritten;
+	pthread_mutex_unlock(&limits->lock);
+	return is_due;
+}
+
+static void denial_limits_begin_writing(struct denial_limits *limits)
+{
+	if (limits->writing)
+		return;
+	pthread_mutex_lock(&limits->lock);
+	limits->writing = limits->unwritten;
+	limits->unwritten = NULL;
+	pthread_mutex_unlock(&limits->lock);
+}
+
+static int denial_limits_write(struct job_step *step)
+{
+	struct denial_limits *limits = ((struct service *)step->ctx)->denial_limits;
+	int error = 0;
+
+	denial_limits_begin_writing(limits);
+	for (const struct peer *peer = limits->writing; peer && !error; peer = peer->next)
+		error = denial_limits_append(step->txn, peer);
+	return error;
+}
+
+/* Sums that cannot be written go to the daemon's log, so that they do not pile up. */
+static void denial_limits_written(void *ctx, int error)
+{
+	struct denial_limits *limits = ((struct service *)ctx)->denial_limits;
 
 	if (error)
+		denial_limits_begin_writing(limits);
+	for (const struct peer *peer = limits->writing; peer && error; peer = peer->next)
 		log_error("denials_not_recorded", "reason=%s peer=%s denials=%llu",
 			  bm_error_reason(error), peer->uri, (unsigned long long)peer->denied);
-	free(peer);
+	denial_limits_free_peers(limits->writing);
+	limits->writing = NULL;
 }
+
+const struct job denial_limits_job = {
+	.name = "denials",
+	.place = JOB_WRITE,
+	.is_due = denial_limits_are_due,
+	.step = denial_limits_write,
+	.done = denial_limits_written,
+};
 
 /* Takes out the endpoints whose minute is over. */
 static struct peer *denial_limits_take_over(struct denial_limits *limits, bool all)
@@ -177,10 +222,8 @@ static struct peer *denial_limits_take_over(struct denial_limits *limits, bool a
 	return over;
 }
 
-static void denial_limits_sum_up_one(struct service *service, struct peer *peer)
+static void denial_limits_sum_up_one(struct denial_limits *limits, struct peer *peer)
 {
-	int error;
-
 	if (peer->denied || peer->unlogged)
 		log_notice("peer_limited", "peer=%s denials=%llu unlogged=%llu", peer->uri,
 			   (unsigned long long)peer->denied, (unsigned long long)peer->unlogged);
@@ -188,12 +231,10 @@ static void denial_limits_sum_up_one(struct service *service, struct peer *peer)
 		free(peer);
 		return;
 	}
-	peer->job = (struct writer_job){.apply = denial_limits_apply_sum,
-					.done = denial_limits_done_sum,
-					.deadline_ns = CLOCK_FOREVER};
-	error = writer_submit(service->options.writer, &peer->job);
-	if (error)
-		denial_limits_done_sum(&peer->job, error);
+	pthread_mutex_lock(&limits->lock);
+	peer->next = limits->unwritten;
+	limits->unwritten = peer;
+	pthread_mutex_unlock(&limits->lock);
 }
 
 void denial_limits_sum_up(struct service *service, bool all)
@@ -204,6 +245,6 @@ void denial_limits_sum_up(struct service *service, bool all)
 		struct peer *peer = over;
 
 		over = peer->next;
-		denial_limits_sum_up_one(service, peer);
+		denial_limits_sum_up_one(service->denial_limits, peer);
 	}
 }

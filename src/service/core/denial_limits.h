@@ -19,7 +19,8 @@ void denial_limits_close(struct denial_limits *limits);
 bool denial_limits_deny(struct denial_limits *limits, const char *uri, int reason);
 /* Whether there may be a line about a call of the endpoint that failed. */
 bool denial_limits_may_log(struct denial_limits *limits, const char *uri);
-/* Writes down what was counted in minutes that are over; with all in this one, too. */
+/* Ends the minutes that are over, or all. The job then writes their entries. */
 void denial_limits_sum_up(struct service *service, bool all);
+extern const struct job denial_limits_job;
 
 #endif

@@ -29,6 +29,7 @@ struct referral {
 
 struct feature {
 	const struct rpc *const *rpcs; /* NULL after the last */
+	const struct job *const *jobs; /* the same, or NULL; their context is the service */
 
 	/* The service's life. close also follows an open that has failed; the writer still runs. */
 	int (*open)(struct service *service);
@@ -37,11 +38,6 @@ struct feature {
 	void (*stat)(struct service *service, struct service_stat *out);
 	void (*drain)(struct service *service);
 	void (*close)(struct service *service);
-
-	/* Changes that time brings about (upkeep.h). upkeep sets *more if it has left some. */
-	bool (*upkeep_is_due)(struct service *service);
-	int (*upkeep)(struct service *service, struct db_txn *txn, bool *more);
-	void (*upkeep_settled)(struct service *service);
 
 	/* Any call that has passed prepare. Returns true if it ends the call in place of the RPC.
 	 */
@@ -99,6 +95,8 @@ struct feature {
 				const struct probe *probe);
 	void (*reference_settled)(struct service_call *call, const struct probe *probe,
 				  uint64_t row);
+	/* Encounters are moved, copied or merged in a transaction that may still fail. */
+	void (*references_move)(struct service_call *call, const struct gallery_change *change);
 	/* Adds to a SubjectExport what the feature's items of the kind EXPORT_OTHER say. */
 	int (*subject_export)(struct service_call *call, struct db_txn *txn, const char *gallery,
 			      const char *subject, ProtobufCMessage *export);
@@ -106,6 +104,8 @@ struct feature {
 	int (*month_report)(struct service_call *call, struct db_txn *txn, const char *month,
 			    ProtobufCMessage *report);
 };
+
+#define FEATURE_JOBS(...) ((const struct job *const[]){__VA_ARGS__, NULL})
 
 /* Calls a hook of every feature that has it. */
 #define FEATURES_CALL(service, hook, ...)                                                          \

@@ -8,10 +8,10 @@
 #include <stdatomic.h>
 
 #include "base/batch/batch.h"
-#include "chore.h"
 #include "policy/policy.h"
 #include "service/service.h"
-#include "upkeep.h"
+#include "store/audit/audit.h"
+#include "store/writer/jobs.h"
 
 struct rpc;
 
@@ -52,10 +52,9 @@ struct service {
 			 const struct service_peer *peer, const struct service_sink *sink,
 			 struct service_call **out);
 	struct denial_limits *denial_limits;
-	struct upkeep upkeep;
+	struct jobs *jobs; /* the writer's table */
 	struct timers *timers;
 	struct afterwork *afterwork;
-	struct chore heads; /* that searches have asked for */
 
 	const struct feature *const *features;
 	size_t n_features; /* that were opened */
@@ -82,9 +81,9 @@ struct service {
 	struct travellers *travellers;
 	struct staging *staging;            /* NULL where there is no second model */
 	_Atomic int64_t calibration_due_ns; /* when the log may say again that one ends */
-	int64_t checkpoint_due_ns;          /* service_tick's thread only */
 	_Atomic int64_t yielded_ns;         /* when the daemon last lost the lead; 0 for never */
-	unsigned expired; /* encounters that the upkeep under way has erased; the writer's thread */
+	struct audit_receipt checkpoint;    /* that the step under way has made */
+	unsigned expired; /* encounters that the step under way has erased; the writer's thread */
 };
 
 /* Returns the policy in force, for policy_unref. */

@@ -39,23 +39,28 @@ static int decide_open(struct service *service)
 	return error;
 }
 
-static void decide_keep_heads(void *ctx)
+static int decide_keep_heads(struct job_step *step)
 {
-	struct service *service = ctx;
+	struct gallery_store *store = ((struct service *)step->ctx)->options.store;
 
-	gallery_keep_heads(service->options.store, &service->heads.closing);
+	if (gallery_heads_bytes(store))
+		gallery_keep_heads(store, step->stop);
+	return 0;
 }
+
+static const struct job heads_job = {
+	.name = "heads",
+	.place = JOB_THREAD,
+	.step = decide_keep_heads,
+};
 
 static void decide_tick(struct service *service)
 {
 	face_counts_expire(service->face_counts, clock_monotonic_ns());
-	if (gallery_heads_bytes(service->options.store))
-		chore_start(&service->heads, "heads", decide_keep_heads, service);
 }
 
 static void decide_close(struct service *service)
 {
-	chore_close(&service->heads);
 	writer_listen_attempts(service->options.writer, NULL, NULL);
 	attempt_counts_close(service->attempts);
 	face_counts_close(service->face_counts);
@@ -72,6 +77,7 @@ static void decide_settle(struct service_call *call)
 
 const struct feature decide_feature = {
 	.rpcs = rpcs,
+	.jobs = FEATURE_JOBS(&heads_job),
 	.open = decide_open,
 	.tick = decide_tick,
 	.close = decide_close,

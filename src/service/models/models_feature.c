@@ -32,10 +32,12 @@ static void models_close(struct service *service)
 
 const struct feature models_feature = {
 	.rpcs = rpcs,
+	.jobs = FEATURE_JOBS(&staging_walk_job),
 	.open = models_open,
 	.tick = models_tick,
 	.close = models_close,
 	.claim_answered = staging_offer_claim,
 	.reference_stored = staging_put,
 	.reference_settled = staging_offer_reference,
+	.references_move = staging_follow,
 };

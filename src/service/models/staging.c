@@ -3,18 +3,19 @@
 
 #include <pthread.h>
 #include <stdlib.h>
+#include <sys/queue.h>
 
 #include "base/clock.h"
 #include "base/log.h"
 #include "service/core/ending.h"
 #include "service/rates/rate_counts.h"
-#include "store/db/db.h"
+#include "store/gallery/faces.h"
 
 /* Bytes of pictures that wait at most: of verifications, which are a sample, and of enrolments. */
 #define STAGING_SAMPLE_BYTES ((size_t)16 << 20)
 #define STAGING_BYTES        ((size_t)64 << 20)
 /*
- * From one walk through the kept pictures to the next, and after a failure. Each walk looks again
+ * From one walk through the kept pictures to the next. Each walk looks again
  * at those that the second model cannot use, so after a long one there is more time to the next.
  */
 #define STAGING_REST_MS      60000
@@ -23,23 +24,27 @@
 #define STAGING_ARENA (GALLERY_IMAGE_MAX + ((size_t)1 << 20))
 /* A picture may wait for long; looking at it may not take so long. */
 #define STAGING_ITEM_MS 120000
+/* A job follows its encounter to this many subjects. The walk finds a kept picture beyond that. */
+#define STAGING_OWNERS 8
+/* Storing rounds a template, but its product with the original stays above this. */
+#define STAGING_SAME 0.9999f
 
 struct staging {
 	struct service *service;
 	struct batch_pool *pool;
 	atomic_bool is_staged; /* a model of the configured pack */
 
-	/* Held while kept pictures are looked up, so that calls never wait for it. */
-	pthread_mutex_t walk;
+	/* These belong to the walk's thread. */
 	struct gallery_place_in_images place;
+	int64_t walk_began_ns;
 
 	pthread_mutex_t lock; /* all below */
 	pthread_cond_t idle;
-	unsigned under_way; /* jobs */
-	size_t bytes;       /* of their pictures */
+	LIST_HEAD(, staging_job) under_way;
+	size_t bytes; /* of their pictures */
 	bool ends;
-	unsigned walkers; /* jobs that go through the kept pictures, together */
-	int64_t walk_began_ns, rest_until_ns;
+	unsigned walkers; /* the jobs of the walk */
+	int walk_error;   /* of one of them */
 	struct staging_trial trials[STAGING_CLASSES];
 	size_t n_trials;
 	struct rates_cell claims[2]; /* by the first model and by the second */
@@ -48,7 +53,7 @@ struct staging {
 /* What a call has shown of an encounter, for the second model to see, too. */
 struct staging_offer {
 	const char *encounter; /* to be staged; NULL for none */
-	uint64_t row;          /* of its reference */
+	uint64_t row;          /* of the reference that was verified; 0 for a new one */
 	const struct probe *probe;
 	const struct rate_sample *trial; /* of a verification, by the first model; else NULL */
 	uint64_t compared;               /* references in it */
@@ -60,7 +65,19 @@ struct staging_job {
 	struct batch_item item;
 	struct writer_job write;
 	struct staging *staging;
-	bool is_walker;            /* takes one kept picture after the other */
+	LIST_ENTRY(staging_job) link;
+	/*
+	 * A new reference may get another row or subject while it waits. So the job has the
+	 * subjects that it may have moved to, and knows it by the first model's template. Other
+	 * jobs have none.
+	 */
+	struct staging_owner {
+		char gallery[GALLERY_NAME_MAX + 1], subject[GALLERY_SUBJECT_MAX + 1];
+	} owners[STAGING_OWNERS];
+	unsigned n_owners; /* under the lock */
+	const struct pack *first_pack;
+	float first[PACK_MAX_DIM];
+	bool is_walker;            /* has a kept picture */
 	struct policy_ref *policy; /* keeps the purpose; of a verification, else NULL */
 	const struct policy_purpose *purpose;
 	uint64_t compared;
@@ -103,20 +120,33 @@ static void staging_free(struct staging_job *job)
 	free(job);
 }
 
+/* A reference has not got its template. If its picture is kept, the next walk finds it. */
+static void staging_miss(struct staging *staging)
+{
+	jobs_wake(staging->service->jobs, &staging_walk_job);
+}
+
+static bool staging_is_gone(int error)
+{
+	return error == BM_ENOREFERENCE || error == BM_ENOENCOUNTER || error == BM_ENOGALLERY;
+}
+
 /* The last touch of a job. */
-static void staging_finish(struct staging_job *job)
+static void staging_finish(struct staging_job *job, int error)
 {
 	struct staging *staging = job->staging;
-	const size_t bytes = job->data ? job->about.picture.len : 0;
-	const bool is_walker = job->is_walker;
 
-	staging_free(job);
+	if (error && (job->is_walker || job->first_pack))
+		staging_miss(staging);
 	pthread_mutex_lock(&staging->lock);
-	staging->bytes -= bytes;
-	staging->walkers -= is_walker;
-	if (!--staging->under_way)
-		pthread_cond_broadcast(&staging->idle);
+	staging->bytes -= job->is_walker ? 0 : job->about.picture.len;
+	staging->walkers -= job->is_walker;
+	if (job->is_walker && error && !staging_is_gone(error))
+		staging->walk_error = error;
+	LIST_REMOVE(job, link);
+	pthread_cond_broadcast(&staging->idle);
 	pthread_mutex_unlock(&staging->lock);
+	staging_free(job);
 }
 
 /* Once the staging ends, nothing may come to the pool any more. */
@@ -131,82 +161,82 @@ static void staging_submit(struct staging_job *job)
 		error = batch_pool_submit(staging->pool, &job->item);
 	pthread_mutex_unlock(&staging->lock);
 	if (error)
-		staging_finish(job);
+		staging_finish(job, error);
 }
 
-/* Under the lock: whether the walkers rest, as one of them has met the end or a failure. */
-static bool staging_rests(struct staging *staging, int error)
+/* row is that of the reference, or 0 if the caller has checked the reference. */
+static int staging_store(const struct staging_job *job, struct db_txn *txn, const char *gallery,
+			 const char *subject, uint64_t row)
 {
-	const int64_t now_ns = clock_monotonic_ns();
-	bool is_long;
-
-	if (now_ns < staging->rest_until_ns)
-		return true;
-	if (!error || error == BM_EEXISTS || error == BM_EBUSY)
-		return false;
-	is_long = error == BM_ENOIMAGE &&
-		  now_ns - staging->walk_began_ns > STAGING_REST_MS * CLOCK_NS_PER_MS;
-	staging->rest_until_ns =
-		now_ns + (is_long ? STAGING_LONG_REST_MS : STAGING_REST_MS) * CLOCK_NS_PER_MS;
-	return true;
-}
-
-/* A walker goes on with the next picture, or rests with all others. */
-static void staging_go_on(struct staging_job *job, int error)
-{
-	struct staging *staging = job->staging;
-	bool rests;
-
-	if (!job->is_walker) {
-		staging_finish(job);
-		return;
-	}
-	bytes_wipe(&job->about, sizeof(job->about));
-	bytes_wipe(&job->report, sizeof(job->report));
-	bytes_wipe(&job->fusion, sizeof(job->fusion));
-	arena_reset(&job->arena);
-	pthread_mutex_lock(&staging->lock);
-	rests = staging_rests(staging, error);
-	pthread_mutex_unlock(&staging->lock);
-	if (rests)
-		staging_finish(job);
-	else
-		staging_submit(job);
-}
-
-static int staging_apply(struct writer_job *write, struct gallery_store *store, struct db_txn *txn)
-{
-	const struct staging_job *job = staging_writing(write);
-	const struct pack *pack = job->staging->service->options.staged;
+	const struct service_options *options = &job->staging->service->options;
 	struct gallery_change change = {
 		.kind = GALLERY_STAGE,
-		.gallery = job->about.gallery,
-		.subject = job->about.subject,
+		.gallery = gallery,
+		.subject = subject,
 		.encounter = {.recognisability = job->view.recognisability},
 		.embedding = job->view.embedding,
-		.dim = pack->dim,
-		.digest = pack->digest,
-		.row = job->about.row,
+		.dim = options->staged->dim,
+		.digest = options->staged->digest,
+		.row = row,
 		.now_ms = clock_wall_ms(),
 	};
 	struct gallery_outcome outcome;
+	int error;
 
 	strcpy(change.encounter.id, job->about.encounter);
-	return gallery_apply(store, txn, &change, &outcome);
+	error = gallery_apply(options->store, txn, &change, &outcome);
+	/* The walk or another node may have been faster. */
+	return error == BM_EEXISTS ? 0 : error;
 }
 
-/* What has been deleted meanwhile, or staged by another node, is nothing to rest for. */
-static bool staging_is_settled(int error)
+/* Stores the template if this subject has the job's reference, and not another of the same id. */
+static int staging_store_for(struct staging_job *job, struct db_txn *txn,
+			     const struct staging_owner *owner)
 {
-	return !error || error == BM_EEXISTS || error == BM_ENOREFERENCE ||
-	       error == BM_ENOENCOUNTER || error == BM_ENOGALLERY;
+	const struct gallery_encounter *encounter;
+	const size_t dim = job->first_pack->dim;
+	struct gallery_faces has;
+	float product = 0;
+	int error;
+
+	arena_reset(&job->arena);
+	error = gallery_faces(job->staging->service->options.store, txn, owner->gallery,
+			      owner->subject, &job->arena, &has);
+	if (error)
+		return error == BM_ENOGALLERY ? 0 : error;
+	encounter = gallery_faces_find(&has, job->about.encounter);
+	if (!encounter || has.pack != job->first_pack)
+		return 0;
+	for (size_t i = 0; i < dim; i++)
+		product += job->first[i] *
+			   has.templates[(size_t)(encounter - has.encounters) * dim + i];
+	return product > STAGING_SAME ? staging_store(job, txn, owner->gallery, owner->subject, 0)
+				      : 0;
+}
+
+/* Only the writer's thread adds owners to a job that was submitted, so this needs no lock. */
+static int staging_apply(struct writer_job *write, struct gallery_store *store, struct db_txn *txn)
+{
+	struct staging_job *job = staging_writing(write);
+	int error = 0;
+
+	(void)store;
+	if (!job->n_owners)
+		return staging_store(job, txn, job->about.gallery, job->about.subject,
+				     job->about.row);
+	for (unsigned i = 0; !error && i < job->n_owners; i++)
+		error = staging_store_for(job, txn, &job->owners[i]);
+	return error;
 }
 
 static void staging_done(struct writer_job *write, int error)
 {
-	if (!staging_is_settled(error) && error != BM_EDRAIN)
+	/* The model may have been dropped meanwhile. */
+	if (error == BM_ENOTSTAGED)
+		error = 0;
+	if (error && !staging_is_gone(error) && error != BM_EDRAIN)
 		log_warning("template_not_staged", "reason=%s", bm_error_reason(error));
-	staging_go_on(staging_writing(write), staging_is_settled(error) ? 0 : error);
+	staging_finish(staging_writing(write), error);
 }
 
 static int staging_write(struct staging_job *job)
@@ -223,24 +253,6 @@ static int staging_write(struct staging_job *job)
 					 .deadline_ns = CLOCK_FOREVER,
 					 .shared = true};
 	return writer_submit(service->options.writer, &job->write);
-}
-
-/* The next kept picture that has no template yet. BM_EBUSY where others were passed over. */
-static int staging_find_picture(struct staging_job *job)
-{
-	struct staging *staging = job->staging;
-	struct gallery_snapshot *snapshot;
-	int error = gallery_snapshot_open(staging->service->options.store, &snapshot);
-
-	if (error)
-		return error;
-	pthread_mutex_lock(&staging->walk);
-	error = gallery_next_unstaged(snapshot, &staging->place, &job->arena, &job->about);
-	if (error == BM_ENOIMAGE)
-		staging->place = (struct gallery_place_in_images){0};
-	pthread_mutex_unlock(&staging->walk);
-	gallery_snapshot_close(snapshot);
-	return error;
 }
 
 /* Under the lock; NULL where there is no room for another class. */
@@ -400,8 +412,6 @@ static void staging_run(void *ctx, void *worker, struct batch_item *item)
 	bool writes = false;
 	int error = staging_ends(ctx) ? BM_ECANCELLED : 0;
 
-	if (!error && job->is_walker)
-		error = staging_find_picture(job);
 	if (!error && staging_look(job, worker)) {
 		if (job->purpose)
 			staging_judge(job);
@@ -413,14 +423,13 @@ static void staging_run(void *ctx, void *worker, struct batch_item *item)
 		error = staging_write(job);
 	/* What is written goes on from there. */
 	if (!writes || error)
-		staging_go_on(job, error);
+		staging_finish(job, error);
 }
 
 static void staging_drop(void *ctx, struct batch_item *item, int error)
 {
 	(void)ctx;
-	(void)error;
-	staging_finish(staging_job_of(item));
+	staging_finish(staging_job_of(item), error);
 }
 
 static int staging_start_worker(void *ctx, unsigned index, void **state)
@@ -457,8 +466,10 @@ static struct staging_job *staging_new(struct staging *staging, size_t bytes, si
 	arena_init(&job->arena, STAGING_ARENA);
 	pthread_mutex_lock(&staging->lock);
 	begins = !staging->ends && staging->bytes + bytes <= limit;
-	staging->under_way += begins;
-	staging->bytes += begins ? bytes : 0;
+	if (begins) {
+		LIST_INSERT_HEAD(&staging->under_way, job, link);
+		staging->bytes += bytes;
+	}
 	pthread_mutex_unlock(&staging->lock);
 	if (begins)
 		return job;
@@ -509,6 +520,56 @@ static void staging_copy(const struct probe *probe, struct staging_job *job)
 	}
 }
 
+static bool staging_has_owner(const struct staging_job *job, const char *gallery,
+			      const char *subject)
+{
+	for (unsigned i = 0; i < job->n_owners; i++) {
+		if (!strcmp(job->owners[i].gallery, gallery) &&
+		    !strcmp(job->owners[i].subject, subject))
+			return true;
+	}
+	return false;
+}
+
+/* The caller holds the lock. */
+static void staging_add_owner(struct staging_job *job, const char *gallery, const char *subject)
+{
+	struct staging_owner *owner;
+
+	if (job->n_owners == STAGING_OWNERS || staging_has_owner(job, gallery, subject))
+		return;
+	owner = &job->owners[job->n_owners++];
+	snprintf(owner->gallery, sizeof(owner->gallery), "%s", gallery);
+	snprintf(owner->subject, sizeof(owner->subject), "%s", subject);
+}
+
+static void staging_note_reference(const struct service_call *call, const struct probe *probe,
+				   struct staging_job *job)
+{
+	job->first_pack = call->pack;
+	memcpy(job->first, probe->embedding, call->pack->dim * sizeof(float));
+	pthread_mutex_lock(&job->staging->lock);
+	staging_add_owner(job, job->about.gallery, job->about.subject);
+	pthread_mutex_unlock(&job->staging->lock);
+}
+
+void staging_follow(struct service_call *call, const struct gallery_change *change)
+{
+	struct staging *staging = call->service->staging;
+
+	if (!staging || !change->to.gallery)
+		return;
+	pthread_mutex_lock(&staging->lock);
+	for (struct staging_job *job = LIST_FIRST(&staging->under_way); job;
+	     job = LIST_NEXT(job, link)) {
+		if (staging_has_owner(job, change->gallery, change->subject))
+			staging_add_owner(job, change->to.gallery, change->to.subject);
+	}
+	pthread_mutex_unlock(&staging->lock);
+	/* A kept picture may move to a place that the walk has passed. */
+	staging_miss(staging);
+}
+
 static void staging_offer(struct service_call *call, const struct staging_offer *offer)
 {
 	struct staging *staging = call->service->staging;
@@ -518,15 +579,14 @@ static void staging_offer(struct service_call *call, const struct staging_offer 
 	if (!staging || !atomic_load(&staging->is_staged) || !len)
 		return;
 	job = staging_new(staging, len, offer->trial ? STAGING_SAMPLE_BYTES : STAGING_BYTES);
+	if (!job && !offer->trial)
+		staging_miss(staging);
 	if (!job)
 		return;
 	job->data = malloc(len);
 	job->about.picture = (struct bytes){job->data, len};
 	if (!job->data) {
-		pthread_mutex_lock(&staging->lock);
-		staging->bytes -= len;
-		pthread_mutex_unlock(&staging->lock);
-		staging_finish(job);
+		staging_finish(job, BM_ENOMEM);
 		return;
 	}
 	staging_copy(offer->probe, job);
@@ -538,6 +598,8 @@ static void staging_offer(struct service_call *call, const struct staging_offer 
 	job->about.row = offer->row;
 	if (offer->trial)
 		staging_note_verification(call, offer, job);
+	else if (!offer->row)
+		staging_note_reference(call, offer->probe, job);
 	staging_submit(job);
 }
 
@@ -579,8 +641,9 @@ void staging_offer_claim(struct service_call *call, struct gallery_snapshot *sna
 void staging_offer_reference(struct service_call *call, const struct probe *probe, uint64_t row)
 {
 	const struct staging_offer offer = {
-		.encounter = call->outcome.encounter, .row = row, .probe = probe};
+		.encounter = call->outcome.encounter ?: call->request.encounter, .probe = probe};
 
+	(void)row;
 	if (!probe->second.pack)
 		staging_offer(call, &offer);
 }
@@ -628,40 +691,109 @@ static bool staging_looks(struct staging *staging)
 	       !memcmp(models.digest, options->staged->digest, sizeof(models.digest));
 }
 
-void staging_begin(struct service_call *call)
+/* A standby gets the templates from its leader. */
+static bool staging_walks(void *ctx, struct db_txn *txn)
 {
-	struct staging *staging = call->service->staging;
+	const struct service *service = ctx;
 
-	if (staging)
-		atomic_store(&staging->is_staged, staging_looks(staging));
+	(void)txn;
+	return service->staging && atomic_load(&service->staging->is_staged) &&
+	       !writer_may_change(service->options.writer);
 }
 
 void staging_tick(struct staging *staging)
 {
-	struct staging_job *job;
-	bool begins;
-
 	if (!staging)
 		return;
+	/* A walk begins at once if a model is staged again, or the daemon leads again. */
+	if (!staging_walks(staging->service, NULL))
+		staging_miss(staging);
 	atomic_store(&staging->is_staged, staging_looks(staging));
-	/* A standby gets the templates from its leader. */
-	if (!atomic_load(&staging->is_staged) ||
-	    writer_may_change(staging->service->options.writer))
-		return;
-	pthread_mutex_lock(&staging->lock);
-	begins = staging->walkers < staging->service->options.staged_threads &&
-		 clock_monotonic_ns() >= staging->rest_until_ns;
-	pthread_mutex_unlock(&staging->lock);
-	job = begins ? staging_new(staging, 0, SIZE_MAX) : NULL;
+}
+
+void staging_begin(struct service_call *call)
+{
+	staging_tick(call->service->staging);
+}
+
+/* Submits the next kept picture that has no template yet. Its errors are gallery_next_unstaged's.
+ */
+static int staging_submit_kept(struct staging *staging)
+{
+	struct staging_job *job = staging_new(staging, 0, SIZE_MAX);
+	struct gallery_snapshot *snapshot;
+	int error;
+
 	if (!job)
-		return;
+		return BM_ENOMEM;
 	job->is_walker = true;
 	pthread_mutex_lock(&staging->lock);
-	if (!staging->walkers++)
-		staging->walk_began_ns = clock_monotonic_ns();
+	staging->walkers++;
 	pthread_mutex_unlock(&staging->lock);
-	staging_submit(job);
+	error = gallery_snapshot_open(staging->service->options.store, &snapshot);
+	if (!error) {
+		error = gallery_next_unstaged(snapshot, &staging->place, &job->arena, &job->about);
+		gallery_snapshot_close(snapshot);
+	}
+	if (error)
+		staging_finish(job, 0);
+	else
+		staging_submit(job);
+	return error;
 }
+
+/* Waits until fewer than this many jobs of the walk are under way. Returns the error of one that
+ * has failed. */
+static int staging_await_walkers(struct staging *staging, unsigned limit)
+{
+	int error;
+
+	pthread_mutex_lock(&staging->lock);
+	while (staging->walkers >= limit)
+		pthread_cond_wait(&staging->idle, &staging->lock);
+	error = staging->walk_error;
+	staging->walk_error = 0;
+	pthread_mutex_unlock(&staging->lock);
+	return error;
+}
+
+/* A step submits one picture. After a failure, the walk continues with the next one. */
+static int staging_walk(struct job_step *step)
+{
+	struct service *service = step->ctx;
+	struct staging *staging = service->staging;
+	int error;
+
+	if (!staging->place.len)
+		staging->walk_began_ns = clock_monotonic_ns();
+	error = staging_submit_kept(staging);
+	step->more = !error || error == BM_EBUSY;
+	if (step->more)
+		return staging_await_walkers(staging,
+					     step->is_retry ? 1 : service->options.staged_threads);
+	if (error != BM_ENOIMAGE)
+		return error;
+	staging->place = (struct gallery_place_in_images){0};
+	step->rest_ms =
+		clock_monotonic_ns() - staging->walk_began_ns > STAGING_REST_MS * CLOCK_NS_PER_MS
+			? STAGING_LONG_REST_MS
+			: STAGING_REST_MS;
+	return staging_await_walkers(staging, 1);
+}
+
+static uint64_t staging_backlog(void *ctx, struct db_txn *txn)
+{
+	(void)ctx;
+	return gallery_count_unstaged(txn);
+}
+
+const struct job staging_walk_job = {
+	.name = "second_model",
+	.place = JOB_THREAD,
+	.is_due = staging_walks,
+	.backlog = staging_backlog,
+	.step = staging_walk,
+};
 
 size_t staging_trials(struct staging *staging, struct staging_trial out[STAGING_CLASSES])
 {
@@ -693,7 +825,6 @@ static void staging_free_parts(struct staging *staging)
 {
 	pthread_cond_destroy(&staging->idle);
 	pthread_mutex_destroy(&staging->lock);
-	pthread_mutex_destroy(&staging->walk);
 	free(staging);
 }
 
@@ -723,7 +854,6 @@ int staging_open(struct service *service, struct staging **out)
 	if (!staging)
 		return BM_ENOMEM;
 	staging->service = service;
-	pthread_mutex_init(&staging->walk, NULL);
 	pthread_mutex_init(&staging->lock, NULL);
 	pthread_cond_init(&staging->idle, NULL);
 	pool.ctx = staging;
@@ -748,7 +878,7 @@ void staging_close(struct staging *staging)
 	batch_pool_close(staging->pool);
 	/* The rest is the writer's. */
 	pthread_mutex_lock(&staging->lock);
-	while (staging->under_way)
+	while (!LIST_EMPTY(&staging->under_way))
 		pthread_cond_wait(&staging->idle, &staging->lock);
 	pthread_mutex_unlock(&staging->lock);
 	staging_free_parts(staging);

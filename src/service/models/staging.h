@@ -15,8 +15,10 @@ struct staging;
 int staging_open(struct service *service, struct staging **out) BM_MUST_CHECK;
 /* Ends what is under way. The writer must be running, and no call may be left. */
 void staging_close(struct staging *staging);
-/* Has kept pictures looked at, where a model is staged; on the thread of service_tick alone. */
+/* Notes whether a model is staged. */
 void staging_tick(struct staging *staging);
+/* The job that goes through the kept pictures. */
+extern const struct job staging_walk_job;
 
 /* Once StageModel is on disk: whoever is enrolled before the next tick gets both templates, too. */
 void staging_begin(struct service_call *call);
@@ -24,6 +26,8 @@ void staging_begin(struct service_call *call);
 void staging_offer_claim(struct service_call *call, struct gallery_snapshot *snapshot,
 			 const struct claim *claim);
 void staging_offer_reference(struct service_call *call, const struct probe *probe, uint64_t row);
+/* A picture that still waits for the second model follows its encounter. */
+void staging_follow(struct service_call *call, const struct gallery_change *change);
 
 /*
  * Gives an encounter that this transaction has made its template of the second model, where the

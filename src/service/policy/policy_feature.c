@@ -17,6 +17,7 @@ static const struct rpc *const rpcs[] = {
 
 const struct feature policy_feature = {
 	.rpcs = rpcs,
+	.jobs = FEATURE_JOBS(&first_policy_job, &policy_entry_job),
 	.open = versions_open,
 	.tick = versions_tick,
 	.close = versions_close,

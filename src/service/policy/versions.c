@@ -17,38 +17,23 @@
 #define HISTORY       "policies"
 #define NAME_LEN      32
 #define MAX_MEMORY    ((size_t)16 << 20)
-#define VERSION_LEN   64
 #define FIRST_VERSION 1
-/* After a job that failed. */
-#define REST_MS 10000
 
-/* What the tick does about versions; its thread's own but for what the lock guards. */
 struct policies {
-	struct writer_job job;
-	struct service *service;
-	bool under_way;        /* under the service's lock */
-	int64_t rest_until_ns; /* the same */
-	uint64_t refused;      /* cannot be used here; 0 for none; written under the lock */
-	uint64_t told;         /* the version whose entry the audit log has */
-	uint64_t telling;      /* the same of the job under way */
-	char version[VERSION_LEN];
+	uint64_t refused; /* cannot be used here; 0 for none; written under the service's lock */
+	atomic_bool lacks_first; /* the last tick has found no version in the store */
+	_Atomic uint64_t told;   /* the version whose entry the audit log has */
+	uint64_t telling;        /* the same of the step under way */
 };
 
 int versions_open(struct service *service)
 {
 	service->policies = calloc(1, sizeof(*service->policies));
-	if (!service->policies)
-		return BM_ENOMEM;
-	service->policies->service = service;
-	return 0;
+	return service->policies ? 0 : BM_ENOMEM;
 }
 
 void versions_close(struct service *service)
 {
-	pthread_mutex_lock(&service->lock);
-	while (service->policies && service->policies->under_way)
-		pthread_cond_wait(&service->idle, &service->lock);
-	pthread_mutex_unlock(&service->lock);
 	free(service->policies);
 }
 
@@ -328,10 +313,10 @@ static void versions_follow(struct service *service, struct db_txn *txn, struct 
 }
 
 /* The policy that the daemon began with becomes the first version, unless there is one by now. */
-static int versions_apply_first(struct writer_job *job, struct gallery_store *store,
-				struct db_txn *txn)
+static int versions_write_first(struct job_step *step)
 {
-	struct service *service = ((struct policies *)(void *)job)->service;
+	struct service *service = step->ctx;
+	struct db_txn *txn = step->txn;
 	Google__Protobuf__Timestamp now = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
 	Biomatch__V1__GetPolicyResponse text = BIOMATCH__V1__GET_POLICY_RESPONSE__INIT;
 	Biomatch__V1__PolicyVersion version = BIOMATCH__V1__POLICY_VERSION__INIT, *list = &version;
@@ -339,7 +324,6 @@ static int versions_apply_first(struct writer_job *job, struct gallery_store *st
 	struct arena arena;
 	int error;
 
-	(void)store;
 	arena_init(&arena, MAX_MEMORY);
 	error = versions_read(service, txn, &arena, &history);
 	if (!error && !history->n_versions) {
@@ -361,74 +345,70 @@ static int versions_apply_first(struct writer_job *job, struct gallery_store *st
 	return error;
 }
 
-/* The audit log says from when on a daemon decides by a version. */
-static int versions_apply_entry(struct writer_job *job, struct gallery_store *store,
-				struct db_txn *txn)
+static bool versions_lack_first(void *ctx, struct db_txn *txn)
 {
-	struct policies *policies = (void *)job;
+	(void)txn;
+	return atomic_load(&((struct service *)ctx)->policies->lacks_first);
+}
+
+const struct job first_policy_job = {
+	.name = "first_policy",
+	.place = JOB_SHARED,
+	.is_due = versions_lack_first,
+	.step = versions_write_first,
+};
+
+static bool versions_lack_entry(void *ctx, struct db_txn *txn)
+{
+	struct service *service = ctx;
+	struct policy_ref *ref = service_ref_policy(service);
+	const bool lacks = service->options.two_persons &&
+			   ref->number != atomic_load(&service->policies->told);
+
+	(void)txn;
+	policy_unref(ref);
+	return lacks;
+}
+
+/* The audit log says from when on a daemon decides by a version. */
+static int versions_write_entry(struct job_step *step)
+{
+	struct service *service = step->ctx;
+	struct policy_ref *ref = service_ref_policy(service);
 	Google__Protobuf__Timestamp now = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
 	Biomatch__V1__AuditEntry entry = BIOMATCH__V1__AUDIT_ENTRY__INIT;
 	struct audit_receipt receipt;
+	int error;
 
-	(void)store;
 	wire_set_time(&now, clock_wall_ms());
 	entry.time = &now;
 	entry.operation = (char *)(uintptr_t) "policy";
 	entry.outcome = (char *)(uintptr_t) "DONE";
-	entry.policy_version = policies->version;
-	return audit_append(txn, &entry, &receipt);
+	entry.policy_version = (char *)(uintptr_t)policy_version(ref->policy);
+	log_notice("policy_taken", "version=%s number=%" PRIu64, entry.policy_version, ref->number);
+	service->policies->telling = ref->number;
+	error = audit_append(step->txn, &entry, &receipt);
+	policy_unref(ref);
+	return error;
 }
 
-static void versions_done(struct writer_job *job, int error)
+static void versions_entry_written(void *ctx, int error)
 {
-	struct policies *policies = (void *)job;
-	struct service *service = policies->service;
+	struct policies *policies = ((struct service *)ctx)->policies;
 
 	if (error)
 		log_warning("policy_not_recorded", "reason=%s", bm_error_reason(error));
-	pthread_mutex_lock(&service->lock);
-	if (error)
-		policies->rest_until_ns = clock_monotonic_ns() + REST_MS * CLOCK_NS_PER_MS;
-	if (!error && policies->telling)
-		policies->told = policies->telling;
-	policies->under_way = false;
-	pthread_cond_signal(&service->idle);
-	pthread_mutex_unlock(&service->lock);
+	else
+		atomic_store(&policies->told, policies->telling);
 }
 
-/* One job at a time: the first version, where there is none, else the entry of the present one. */
-static void versions_submit(struct service *service, bool has_versions)
-{
-	struct policies *policies = service->policies;
-	bool begins;
-	int error;
-
-	pthread_mutex_lock(&service->lock);
-	begins = !policies->under_way && !service->draining &&
-		 clock_monotonic_ns() >= policies->rest_until_ns &&
-		 (!has_versions || service->policy->number != policies->told);
-	if (begins) {
-		policies->under_way = true;
-		policies->telling = has_versions ? service->policy->number : 0;
-		snprintf(policies->version, sizeof(policies->version), "%s",
-			 policy_version(service->policy->policy));
-	}
-	pthread_mutex_unlock(&service->lock);
-	if (!begins)
-		return;
-	if (has_versions)
-		log_notice("policy_taken", "version=%s number=%" PRIu64, policies->version,
-			   policies->telling);
-	policies->job = (struct writer_job){
-		.apply = has_versions ? versions_apply_entry : versions_apply_first,
-		.done = versions_done,
-		.deadline_ns = CLOCK_FOREVER,
-		.shared = !has_versions,
-	};
-	error = writer_submit(service->options.writer, &policies->job);
-	if (error)
-		versions_done(&policies->job, error);
-}
+const struct job policy_entry_job = {
+	.name = "policy_entry",
+	.place = JOB_WRITE,
+	.is_due = versions_lack_entry,
+	.step = versions_write_entry,
+	.done = versions_entry_written,
+};
 
 void versions_tick(struct service *service)
 {
@@ -445,7 +425,7 @@ void versions_tick(struct service *service)
 		versions_follow(service, &txn, &arena, history);
 	db_abort(&txn);
 	if (!error)
-		versions_submit(service, history->n_versions);
+		atomic_store(&service->policies->lacks_first, !history->n_versions);
 	arena_deinit(&arena);
 }
 

@@ -12,10 +12,11 @@
 #define VERSIONS_LEAD_MS 2000
 
 int versions_open(struct service *service) BM_MUST_CHECK;
-/* Waits for the job under way; there must be no tick any more. */
 void versions_close(struct service *service);
 /* Makes ready what comes into force next; on the thread of service_tick alone. */
 void versions_tick(struct service *service);
+/* These store the first version, and enter in the audit log when a version has come into force. */
+extern const struct job first_policy_job, policy_entry_job;
 
 /* The history as it is stored, oldest first; empty where there is none yet. */
 int versions_read(const struct service *service, struct db_txn *txn, struct arena *arena,

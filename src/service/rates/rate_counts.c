@@ -3,30 +3,18 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/clock.h"
 #include "base/log.h"
 
 #define RATE_COUNTS_REST_MS 10000
 /* Kinds of verifications between two writes; more are not counted. */
 #define RATE_COUNTS_CELLS 1000
 
-/* Cells that the writer has, until they are on disk. */
-struct rate_counts_load {
-	struct writer_job job;
-	struct rate_counts *pending; /* NULL for the last load, which frees itself */
-	struct rate_store_cell *cells;
-	bool is_written; /* in the transaction under way; the writer's thread */
-};
-
 struct rate_counts {
 	struct service *service;
-	pthread_mutex_t lock; /* what follows */
-	pthread_cond_t idle;
+	struct rate_store_cell *writing; /* in the transaction under way */
+	pthread_mutex_t lock;            /* what follows */
 	struct rate_store_cell *cells;
 	size_t n;
-	bool under_way; /* the writer has the load */
-	struct rate_counts_load load;
-	int64_t due_ns; /* the ticking thread's */
 };
 
 int rate_counts_open(struct service *service, struct rate_counts **out)
@@ -36,9 +24,7 @@ int rate_counts_open(struct service *service, struct rate_counts **out)
 	if (!pending)
 		return BM_ENOMEM;
 	pending->service = service;
-	pending->due_ns = clock_monotonic_ns() + RATE_COUNTS_REST_MS * CLOCK_NS_PER_MS;
 	pthread_mutex_init(&pending->lock, NULL);
-	pthread_cond_init(&pending->idle, NULL);
 	*out = pending;
 	return 0;
 }
@@ -142,22 +128,13 @@ void rate_counts_add(struct rate_counts *pending, const struct rate_store_kind *
 	pthread_mutex_unlock(&pending->lock);
 }
 
-static int rate_counts_apply(struct writer_job *job, struct gallery_store *store,
-			     struct db_txn *txn)
-{
-	struct rate_counts_load *load = (void *)job;
-	int error = 0;
-
-	(void)store;
-	for (const struct rate_store_cell *cell = load->cells; cell && !error; cell = cell->next)
-		error = rate_store_add(txn, cell);
-	load->is_written = !error;
-	return error;
-}
-
 /* What could not be written is counted on, and written with the rest. */
-static void rate_counts_take_back(struct rate_counts *pending, struct rate_store_cell *cells)
+static void rate_counts_take_back(struct rate_counts *pending)
 {
+	struct rate_store_cell *cells = pending->writing;
+
+	pending->writing = NULL;
+	pthread_mutex_lock(&pending->lock);
 	while (cells) {
 		struct rate_store_cell *next = cells->next,
 				       *same = rate_counts_find(pending->cells, &cells->kind);
@@ -172,89 +149,67 @@ static void rate_counts_take_back(struct rate_counts *pending, struct rate_store
 		}
 		cells = next;
 	}
-}
-
-static void rate_counts_done(struct writer_job *job, int error)
-{
-	struct rate_counts_load *load = (void *)job;
-	struct rate_counts *pending = load->pending;
-
-	if (error)
-		log_error("rates_not_written", "reason=%s", bm_error_reason(error));
-	if (!pending) {
-		rate_counts_free_cells(load->cells);
-		free(load);
-		return;
-	}
-	pthread_mutex_lock(&pending->lock);
-	if (error)
-		rate_counts_take_back(pending, load->cells);
-	else
-		rate_counts_free_cells(load->cells);
-	load->cells = NULL;
-	pending->under_way = false;
-	pthread_cond_signal(&pending->idle);
 	pthread_mutex_unlock(&pending->lock);
 }
 
-/* Under the lock: all cells go to a load. */
-static void rate_counts_fill(struct rate_counts *pending, struct rate_counts_load *load)
+static uint64_t rate_counts_backlog(void *ctx, struct db_txn *txn)
 {
-	*load = (struct rate_counts_load){
-		.job = {.apply = rate_counts_apply,
-			.done = rate_counts_done,
-			.deadline_ns = CLOCK_FOREVER},
-		.pending = load == &pending->load ? pending : NULL,
-		.cells = pending->cells,
-	};
+	struct rate_counts *pending = ((struct service *)ctx)->rate_counts;
+	size_t n;
+
+	(void)txn;
+	pthread_mutex_lock(&pending->lock);
+	n = pending->n;
+	pthread_mutex_unlock(&pending->lock);
+	return n;
+}
+
+static int rate_counts_write(struct job_step *step)
+{
+	struct rate_counts *pending = ((struct service *)step->ctx)->rate_counts;
+	int error = 0;
+
+	pthread_mutex_lock(&pending->lock);
+	pending->writing = pending->cells;
 	pending->cells = NULL;
 	pending->n = 0;
-}
-
-static void rate_counts_submit(struct writer *writer, struct rate_counts_load *load)
-{
-	int error = writer_submit(writer, &load->job);
-
-	if (error)
-		rate_counts_done(&load->job, error);
-}
-
-void rate_counts_tick(struct rate_counts *pending)
-{
-	int64_t now = clock_monotonic_ns();
-	bool begins;
-
-	if (now < pending->due_ns)
-		return;
-	pending->due_ns = now + RATE_COUNTS_REST_MS * CLOCK_NS_PER_MS;
-	pthread_mutex_lock(&pending->lock);
-	begins = pending->cells && !pending->under_way;
-	if (begins) {
-		rate_counts_fill(pending, &pending->load);
-		pending->under_way = true;
-	}
 	pthread_mutex_unlock(&pending->lock);
-	if (begins)
-		rate_counts_submit(pending->service->options.writer, &pending->load);
+	for (const struct rate_store_cell *cell = pending->writing; cell && !error;
+	     cell = cell->next)
+		error = rate_store_add(step->txn, cell);
+	/* A report in the same group must find the counts. */
+	if (error)
+		rate_counts_take_back(pending);
+	return error;
 }
+
+static void rate_counts_written(void *ctx, int error)
+{
+	struct rate_counts *pending = ((struct service *)ctx)->rate_counts;
+
+	if (error) {
+		log_error("rates_not_written", "reason=%s", bm_error_reason(error));
+		rate_counts_take_back(pending);
+	}
+	rate_counts_free_cells(pending->writing);
+	pending->writing = NULL;
+}
+
+const struct job rate_counts_job = {
+	.name = "error_rates",
+	.place = JOB_WRITE,
+	.interval_ms = RATE_COUNTS_REST_MS,
+	.backlog = rate_counts_backlog,
+	.step = rate_counts_write,
+	.done = rate_counts_written,
+};
 
 void rate_counts_close(struct rate_counts *pending)
 {
-	struct rate_counts_load *last;
-
 	if (!pending)
 		return;
-	pthread_mutex_lock(&pending->lock);
-	while (pending->under_way)
-		pthread_cond_wait(&pending->idle, &pending->lock);
-	last = pending->cells ? calloc(1, sizeof(*last)) : NULL;
-	if (last)
-		rate_counts_fill(pending, last);
-	pthread_mutex_unlock(&pending->lock);
-	if (last)
-		rate_counts_submit(pending->service->options.writer, last);
+	jobs_flush(pending->service->jobs, &rate_counts_job);
 	rate_counts_free_cells(pending->cells);
-	pthread_cond_destroy(&pending->idle);
 	pthread_mutex_destroy(&pending->lock);
 	free(pending);
 }
@@ -263,20 +218,14 @@ int rate_counts_read(struct service_call *call, struct db_txn *txn, const char *
 		     Biomatch__V1__GetErrorRatesResponse *out)
 {
 	struct rate_counts *pending = call->service->rate_counts;
-	const struct rate_store_cell *lists[2] = {0};
 	int error;
 
 	pthread_mutex_lock(&pending->lock);
-	lists[0] = pending->cells;
-	if (pending->under_way && !pending->load.is_written)
-		lists[1] = pending->load.cells;
 	error = rate_store_list(call, txn, month, 2 * RATE_COUNTS_CELLS, out);
-	for (int i = 0; i < 2; i++) {
-		for (const struct rate_store_cell *cell = lists[i]; cell && !error;
-		     cell = cell->next) {
-			if (!strcmp(cell->kind.month, month))
-				error = rate_store_list_more(call, cell, out);
-		}
+	for (const struct rate_store_cell *cell = pending->cells; cell && !error;
+	     cell = cell->next) {
+		if (!strcmp(cell->kind.month, month))
+			error = rate_store_list_more(call, cell, out);
 	}
 	pthread_mutex_unlock(&pending->lock);
 	return error;

@@ -14,8 +14,7 @@
 int rate_counts_open(struct service *service, struct rate_counts **out) BM_MUST_CHECK;
 /* Once there are no calls and ticks any more: has the writer write what is left. */
 void rate_counts_close(struct rate_counts *pending);
-/* Has the writer write what was counted, where that is due; service_tick's thread. */
-void rate_counts_tick(struct rate_counts *pending);
+extern const struct job rate_counts_job;
 
 /* The writer's thread, once the entry of the call is on disk. What fails is not counted. */
 void rate_counts_count(struct service_call *call, const struct rate_sample *trial);

@@ -30,11 +30,6 @@ static int rates_open(struct service *service)
 	return service->live_people ? groups_open(&service->groups) : BM_ENOMEM;
 }
 
-static void rates_tick(struct service *service)
-{
-	rate_counts_tick(service->rate_counts);
-}
-
 static void rates_close(struct service *service)
 {
 	groups_close(service->groups);
@@ -78,8 +73,8 @@ static void rates_claim_answered(struct service_call *call, struct gallery_snaps
 
 const struct feature rates_feature = {
 	.rpcs = rpcs,
+	.jobs = FEATURE_JOBS(&rate_counts_job),
 	.open = rates_open,
-	.tick = rates_tick,
 	.close = rates_close,
 	.claim_allowed = rates_claim_allowed,
 	.claim_decided = rates_claim_decided,

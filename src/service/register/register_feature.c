@@ -47,9 +47,32 @@ static const struct rpc *const rpcs[] = {
 	NULL,
 };
 
+static bool register_has_expired(void *ctx, struct db_txn *txn)
+{
+	(void)txn;
+	return retention_is_due(ctx);
+}
+
+static int register_erase(struct job_step *step)
+{
+	return retention_apply(step->ctx, step->txn, &step->more);
+}
+
+static void register_erased(void *ctx, int error)
+{
+	if (!error)
+		retention_settled(ctx);
+}
+
+static const struct job retention_job = {
+	.name = "retention",
+	.place = JOB_SHARED,
+	.is_due = register_has_expired,
+	.step = register_erase,
+	.done = register_erased,
+};
+
 const struct feature register_feature = {
 	.rpcs = rpcs,
-	.upkeep_is_due = retention_is_due,
-	.upkeep = retention_apply,
-	.upkeep_settled = retention_settled,
+	.jobs = FEATURE_JOBS(&retention_job),
 };

@@ -196,29 +196,35 @@ static void renewals_close(struct service *service)
 	backlog_free(service->renewals);
 }
 
-static bool renewals_are_due(struct service *service)
+static uint64_t renewals_count_notes(void *ctx, struct db_txn *txn)
 {
-	return backlog_is_due(service->renewals);
+	(void)txn;
+	return backlog_count(((struct service *)ctx)->renewals);
 }
 
-static int renewals_upkeep(struct service *service, struct db_txn *txn, bool *more)
+static int renewals_write_notes(struct job_step *step)
 {
-	(void)more;
-	return backlog_write(service->renewals, service, txn, renewal_write);
+	return backlog_write(((struct service *)step->ctx)->renewals, step, renewal_write);
 }
 
-static void renewals_settled(struct service *service)
+static void renewals_notes_written(void *ctx, int error)
 {
-	backlog_settled(service->renewals);
+	backlog_written(((struct service *)ctx)->renewals, error);
 }
+
+static const struct job renewals_job = {
+	.name = "renewals",
+	.place = JOB_SHARED,
+	.backlog = renewals_count_notes,
+	.step = renewals_write_notes,
+	.done = renewals_notes_written,
+};
 
 const struct feature renewals_feature = {
 	.rpcs = rpcs,
+	.jobs = FEATURE_JOBS(&renewals_job),
 	.open = renewals_open,
 	.close = renewals_close,
-	.upkeep_is_due = renewals_are_due,
-	.upkeep = renewals_upkeep,
-	.upkeep_settled = renewals_settled,
 	.claim_settled = renewals_note,
 	.reference_stored = renewals_forget,
 };

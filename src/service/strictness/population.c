@@ -40,6 +40,7 @@ void population_free(struct population *one)
 {
 	neighbourhood_unref(one->neighbourhood);
 	seen_free(one->seen);
+	free(one->unsaved);
 	free(one->members);
 	free(one);
 }
@@ -128,7 +129,7 @@ static int population_survey(struct populations *all, struct population *one,
 	if (error)
 		return error;
 	population_adopt(all, one, draft, &survey, neighbourhood);
-	saved_survey_write(all->service, one);
+	saved_survey_write(all, one);
 	return 0;
 }
 

@@ -26,6 +26,9 @@ struct population {
 	uint64_t members_sum, rows_sum, sequence;
 	int64_t listed_ms;
 
+	struct saved_survey
+		*unsaved; /* NULL, or the survey that the store is to get; under the lock */
+
 	struct seen *seen;
 
 	/* Of a class; calls write these under the lock. */
@@ -36,8 +39,6 @@ struct population {
 
 struct populations {
 	struct service *service;
-	struct chore chore;
-	int failed; /* what the log has of the last surveys */
 	/* Any thread adds at the front. Only the one that surveys removes. */
 	pthread_mutex_t lock;
 	struct population *first;

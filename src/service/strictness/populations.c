@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "calibration.h"
-#include "population.h"
+#include "saved_survey.h"
 
 /* After so long, a start leaves the remaining galleries to the thread. */
 #define POPULATIONS_START_NS (2 * CLOCK_NS_PER_SEC)
@@ -165,40 +165,65 @@ static int populations_add_galleries(struct populations *all)
 	return error;
 }
 
-/* A survey that fails leaves the last one in force. */
-static void populations_refresh(struct populations *all, int64_t until_ns)
+static struct population *populations_first(struct populations *all)
 {
-	struct population *one, *next;
-	int failed = populations_add_galleries(all);
+	struct population *one;
 
 	pthread_mutex_lock(&all->lock);
 	one = all->first;
 	pthread_mutex_unlock(&all->lock);
-	for (; one && !atomic_load(&all->chore.closing); one = next) {
-		const enum need need = populations_need(all->service, one);
-		int error = need ? 0 : BM_ENOGALLERY;
+	return one;
+}
 
-		if (need == NEED_AT_START || (need && clock_monotonic_ns() < until_ns))
-			error = population_refresh(all, one);
-		next = one->next;
-		if (error == BM_ENOGALLERY)
-			populations_remove(all, one);
-		else if (error)
-			failed = error;
+/* Surveys a population, or removes it. A survey that fails leaves the last one in force. */
+static int populations_refresh(struct populations *all, struct population *one, int64_t until_ns)
+{
+	const enum need need = populations_need(all->service, one);
+	int error = need ? 0 : BM_ENOGALLERY;
+
+	if (need == NEED_AT_START || (need && clock_monotonic_ns() < until_ns))
+		error = population_refresh(all, one);
+	if (error == BM_ENOGALLERY) {
+		populations_remove(all, one);
+		return 0;
 	}
-	if (failed && failed != all->failed)
-		log_warning("strangers_not_measured", "reason=%s", bm_error_reason(failed));
-	all->failed = failed;
+	if (error)
+		log_warning("strangers_not_measured", "reason=%s", bm_error_reason(error));
+	return error;
 }
 
-static void populations_run(void *ctx)
+static int populations_step(struct job_step *step)
 {
-	populations_refresh(ctx, CLOCK_FOREVER);
+	struct populations *all = ((struct service *)step->ctx)->populations;
+	const int unlisted = populations_add_galleries(all);
+	struct population *next;
+
+	for (struct population *one = populations_first(all); one && !atomic_load(step->stop);
+	     one = next) {
+		int error = 0;
+
+		next = one->next;
+		if (job_enter(step, one->gallery.name))
+			error = populations_refresh(all, one, CLOCK_FOREVER);
+		if (error)
+			return error;
+	}
+	return job_enter(step, "") ? unlisted : 0;
 }
 
-void populations_tick(struct service *service)
+const struct job populations_job = {
+	.name = "survey", .place = JOB_THREAD, .step = populations_step};
+
+/* The job repeats the surveys that fail here. */
+static void populations_start(struct populations *all)
 {
-	chore_start(&service->populations->chore, "survey", populations_run, service->populations);
+	const int64_t until_ns = clock_monotonic_ns() + POPULATIONS_START_NS;
+	struct population *next;
+
+	for (struct population *one = all->first; one; one = next) {
+		next = one->next;
+		(void)populations_refresh(all, one, until_ns);
+	}
 }
 
 int populations_open(struct service *service)
@@ -213,7 +238,7 @@ int populations_open(struct service *service)
 		for (struct population *one = all->first; one; one = one->next)
 			population_resume(all, one);
 	}
-	populations_refresh(all, clock_monotonic_ns() + POPULATIONS_START_NS);
+	populations_start(all);
 	return 0;
 }
 
@@ -223,7 +248,7 @@ void populations_close(struct service *service)
 
 	if (!all)
 		return;
-	chore_close(&all->chore);
+	jobs_flush(service->jobs, &saved_survey_job);
 	while (all->first)
 		populations_remove(all, all->first);
 	pthread_mutex_destroy(&all->lock);

@@ -12,8 +12,8 @@
 
 /* Surveys the galleries that the policy asks for, so that the first call finds them measured. */
 int populations_open(struct service *service) BM_MUST_CHECK;
-void populations_tick(struct service *service);
 void populations_close(struct service *service);
+extern const struct job populations_job;
 
 /* A person who has matched belongs to the endpoint's class from then on. */
 void populations_note(struct service_call *call, const struct claim *claim);

@@ -2,18 +2,11 @@
 
 #include <stdlib.h>
 
-#include "base/clock.h"
 #include "base/version.h"
 #include "store/gallery/surveyed.h"
 
 /* A survey of fewer people takes less than a tenth of a second. */
 #define SAVED_MIN_PEOPLE 1000
-
-struct saved_job {
-	struct writer_job job;
-	struct gallery_info gallery;
-	struct saved_survey saved;
-};
 
 static uint64_t saved_add(uint64_t sum, const void *data, size_t len)
 {
@@ -52,20 +45,51 @@ static size_t saved_len(const struct saved_survey *saved)
 	return offsetof(struct saved_survey, copies) + saved->n_copies * sizeof(saved->copies[0]);
 }
 
-static int saved_job_apply(struct writer_job *head, struct gallery_store *store, struct db_txn *txn)
+static uint64_t saved_backlog(void *ctx, struct db_txn *txn)
 {
-	struct saved_job *job = (struct saved_job *)head;
+	struct populations *all = ((struct service *)ctx)->populations;
+	uint64_t n = 0;
 
-	(void)store;
-	surveyed_write(txn, &job->gallery, &job->saved, saved_len(&job->saved));
-	return txn->error;
+	(void)txn;
+	pthread_mutex_lock(&all->lock);
+	for (const struct population *one = all->first; one; one = one->next)
+		n += one->unsaved != NULL;
+	pthread_mutex_unlock(&all->lock);
+	return n;
 }
 
-static void saved_job_done(struct writer_job *job, int error)
+/* Returns an unsaved survey for free, or NULL. Decisions need the lock, so it is not held for
+ * writes. */
+static struct saved_survey *saved_take(struct populations *all, struct gallery_info *gallery)
 {
-	(void)error;
-	free(job);
+	struct saved_survey *saved = NULL;
+
+	pthread_mutex_lock(&all->lock);
+	for (struct population *one = all->first; one && !saved; one = one->next) {
+		saved = one->unsaved;
+		one->unsaved = NULL;
+		*gallery = one->gallery;
+	}
+	pthread_mutex_unlock(&all->lock);
+	return saved;
 }
+
+static int saved_write_all(struct job_step *step)
+{
+	struct populations *all = ((struct service *)step->ctx)->populations;
+	struct gallery_info gallery;
+
+	for (struct saved_survey *saved; (saved = saved_take(all, &gallery)); free(saved))
+		surveyed_write(step->txn, &gallery, saved, saved_len(saved));
+	return step->txn->error;
+}
+
+const struct job saved_survey_job = {
+	.name = "saved_surveys",
+	.place = JOB_WRITE,
+	.backlog = saved_backlog,
+	.step = saved_write_all,
+};
 
 static void saved_fill(const struct population *one, struct saved_survey *out)
 {
@@ -81,21 +105,20 @@ static void saved_fill(const struct population *one, struct saved_survey *out)
 	}
 }
 
-void saved_survey_write(struct service *service, const struct population *one)
+void saved_survey_write(struct populations *all, struct population *one)
 {
-	struct saved_job *job;
+	struct saved_survey *saved;
 
 	if (!one->neighbourhood || one->n_members < SAVED_MIN_PEOPLE)
 		return;
-	job = calloc(1, sizeof(*job));
-	if (!job)
+	saved = calloc(1, sizeof(*saved));
+	if (!saved)
 		return;
-	job->job = (struct writer_job){
-		.apply = saved_job_apply, .done = saved_job_done, .deadline_ns = CLOCK_FOREVER};
-	job->gallery = one->gallery;
-	saved_fill(one, &job->saved);
-	if (writer_submit(service->options.writer, &job->job))
-		free(job);
+	saved_fill(one, saved);
+	pthread_mutex_lock(&all->lock);
+	free(one->unsaved);
+	one->unsaved = saved;
+	pthread_mutex_unlock(&all->lock);
 }
 
 static bool saved_is_whole(const struct saved_survey *saved, size_t len)

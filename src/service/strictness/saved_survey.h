@@ -19,7 +19,8 @@ struct saved_survey {
 };
 
 /* Saves the survey of a gallery in the background. A failure only makes the next start slower. */
-void saved_survey_write(struct service *service, const struct population *one);
+void saved_survey_write(struct populations *all, struct population *one);
+extern const struct job saved_survey_job;
 /* Returns the saved survey for free, or NULL if there is none by this program and pack. */
 struct saved_survey *saved_survey_read(struct gallery_snapshot *snapshot,
 				       const struct population *one);

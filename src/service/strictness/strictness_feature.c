@@ -6,6 +6,7 @@
  */
 #include "calibration.h"
 #include "populations.h"
+#include "saved_survey.h"
 #include "service/core/feature.h"
 
 extern const struct rpc keep_calibration_rpc, measure_gallery_rpc;
@@ -18,8 +19,8 @@ static const struct rpc *const rpcs[] = {
 
 const struct feature strictness_feature = {
 	.rpcs = rpcs,
+	.jobs = FEATURE_JOBS(&populations_job, &saved_survey_job),
 	.open = populations_open,
-	.tick = populations_tick,
 	.close = populations_close,
 	.claim_settled = populations_note,
 	.comparison_calibrate = populations_calibrate,

@@ -14,7 +14,7 @@
 #include "store/db/db.h"
 
 #define TALLY_PREFIX  "travellers/"
-#define TALLY_REST_NS (10 * CLOCK_NS_PER_SEC)
+#define TALLY_REST_MS 10000
 /* The most keys in memory, and in the store for one month. Further ones are not counted. */
 #define TALLY_ROWS    2048
 #define TALLY_RECORDS 8192
@@ -37,13 +37,9 @@ struct tally_row {
 };
 
 struct tally {
-	struct writer_job job; /* first */
 	struct service *service;
-	int64_t due_ns;       /* service_tick's thread */
 	pthread_mutex_t lock; /* what follows */
-	pthread_cond_t idle;
-	bool under_way; /* the writer has the job */
-	uint64_t lost;  /* travellers who found no room, until the log has said so */
+	uint64_t lost;        /* travellers who found no room, until the log has said so */
 	size_t n;
 	struct tally_row rows[TALLY_ROWS];
 };
@@ -161,15 +157,14 @@ static int tally_write_row(struct tally *tally, struct db_txn *txn, const struct
 	return txn->error;
 }
 
-static int tally_apply(struct writer_job *job, struct gallery_store *store, struct db_txn *txn)
+static int tally_write(struct job_step *step)
 {
-	struct tally *tally = (struct tally *)job;
+	struct tally *tally = step->ctx;
 	int error = 0;
 
-	(void)store;
 	pthread_mutex_lock(&tally->lock);
 	for (size_t i = 0; i < tally->n && !error; i++)
-		error = tally_write_row(tally, txn, &tally->rows[i]);
+		error = tally_write_row(tally, step->txn, &tally->rows[i]);
 	for (size_t i = 0; i < tally->n; i++)
 		tally->rows[i].written = error ? 0 : tally->rows[i].travellers;
 	pthread_mutex_unlock(&tally->lock);
@@ -177,9 +172,9 @@ static int tally_apply(struct writer_job *job, struct gallery_store *store, stru
 }
 
 /* Counts that could not be written stay in memory for the next time. */
-static void tally_done(struct writer_job *job, int error)
+static void tally_written(void *ctx, int error)
 {
-	struct tally *tally = (struct tally *)job;
+	struct tally *tally = ctx;
 	size_t left = 0;
 
 	if (error)
@@ -198,36 +193,29 @@ static void tally_done(struct writer_job *job, int error)
 		log_warning("travellers_not_counted", "travellers=%llu",
 			    (unsigned long long)tally->lost);
 	tally->lost = 0;
-	tally->under_way = false;
-	pthread_cond_signal(&tally->idle);
 	pthread_mutex_unlock(&tally->lock);
 }
 
-static void tally_submit(struct tally *tally)
+static uint64_t tally_backlog(void *ctx, struct db_txn *txn)
 {
-	bool begins;
-	int error;
+	struct tally *tally = ctx;
+	size_t n;
 
+	(void)txn;
 	pthread_mutex_lock(&tally->lock);
-	begins = tally->n && !tally->under_way;
-	tally->under_way |= begins;
+	n = tally->n;
 	pthread_mutex_unlock(&tally->lock);
-	if (!begins)
-		return;
-	tally->job = (struct writer_job){
-		.apply = tally_apply, .done = tally_done, .deadline_ns = CLOCK_FOREVER};
-	error = writer_submit(tally->service->options.writer, &tally->job);
-	if (error)
-		tally_done(&tally->job, error);
+	return n;
 }
 
-static void tally_await(struct tally *tally)
-{
-	pthread_mutex_lock(&tally->lock);
-	while (tally->under_way)
-		pthread_cond_wait(&tally->idle, &tally->lock);
-	pthread_mutex_unlock(&tally->lock);
-}
+static const struct job tally_job = {
+	.name = "travellers",
+	.place = JOB_WRITE,
+	.interval_ms = TALLY_REST_MS,
+	.backlog = tally_backlog,
+	.step = tally_write,
+	.done = tally_written,
+};
 
 int tally_open(struct service *service, struct tally **out)
 {
@@ -236,31 +224,17 @@ int tally_open(struct service *service, struct tally **out)
 	if (!tally)
 		return BM_ENOMEM;
 	tally->service = service;
-	tally->due_ns = clock_monotonic_ns() + TALLY_REST_NS;
 	pthread_mutex_init(&tally->lock, NULL);
-	pthread_cond_init(&tally->idle, NULL);
+	jobs_add(service->jobs, &tally_job, tally);
 	*out = tally;
 	return 0;
-}
-
-void tally_tick(struct tally *tally)
-{
-	const int64_t now_ns = clock_monotonic_ns();
-
-	if (now_ns < tally->due_ns)
-		return;
-	tally->due_ns = now_ns + TALLY_REST_NS;
-	tally_submit(tally);
 }
 
 void tally_close(struct tally *tally)
 {
 	if (!tally)
 		return;
-	tally_await(tally);
-	tally_submit(tally);
-	tally_await(tally);
-	pthread_cond_destroy(&tally->idle);
+	jobs_flush(tally->service->jobs, &tally_job);
 	pthread_mutex_destroy(&tally->lock);
 	free(tally);
 }

@@ -13,11 +13,10 @@
 
 struct tally;
 
+/* Adds the job that writes the counts. */
 int tally_open(struct service *service, struct tally **out) BM_MUST_CHECK;
 /* Writes the remaining counts, and waits for that. Nothing may be added any more. */
 void tally_close(struct tally *tally);
-/* Hands the counts to the writer if that is due; service_tick's thread. */
-void tally_tick(struct tally *tally);
 
 void tally_add(struct tally *tally, const struct traveller_place *place, const char *result);
 /* The writer's thread: this daemon's counts of a month, written or not, in the call's memory. */

@@ -65,7 +65,6 @@ static void travellers_expire(struct travellers *travellers, int64_t now_ns)
 static void travellers_tick(struct service *service)
 {
 	travellers_expire(service->travellers, clock_monotonic_ns());
-	tally_tick(service->travellers->tally);
 }
 
 static void travellers_close(struct service *service)

@@ -101,7 +101,7 @@ void gallery_store_set_erased(struct gallery_store *store,
 					    struct bytes tag),
 			      void *ctx);
 /*
- * Says, before the writer starts, that the store follows a shared log. gallery_maintain then leaves
+ * Says, before the writer starts, that the store follows a shared log. Upkeep then leaves
  * gallery_erase_deleted to a job of a round, so that the log's copies are erased, too.
  */
 void gallery_store_set_shared(struct gallery_store *store, bool shares_log);
@@ -165,17 +165,16 @@ int gallery_erase_deleted(struct gallery_store *store, struct db_txn *txn,
 int gallery_rows_to_convert(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 			    uint64_t *rows) BM_MUST_CHECK;
 
+/* Counts the references, with a picture or without, that lack a template of the staged model. */
+uint64_t gallery_count_unstaged(struct db_txn *txn);
+
 /*
- * One bounded step of upkeep: seals a full run of tail rows, joins a sparse segment with a
- * neighbour, moves rows to the generation of the key that their gallery was given, erases a part of
- * a dropped gallery or model, converts a segment, or stores heads. *more tells that there is more
- * to do.
+ * For a store without a writer: one step of the first job that has work (maintain.h). *more is
+ * false if none has.
  */
 int gallery_maintain(struct gallery_store *store, struct db_txn *txn, bool *more) BM_MUST_CHECK;
-/* The same, but it only seals. That work grows with the new rows, not with the store. */
-int gallery_seal(struct gallery_store *store, struct db_txn *txn, bool *more) BM_MUST_CHECK;
 
-/* Sets whether gallery_maintain takes smaller steps for waiting decisions. Writer's thread only. */
+/* Sets whether upkeep takes smaller steps for waiting decisions. Writer's thread only. */
 void gallery_store_set_gentle(struct gallery_store *store, bool gentle);
 
 /*

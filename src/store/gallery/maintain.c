@@ -1,3 +1,5 @@
+#include "maintain.h"
+
 #include "catalog.h"
 #include "convert.h"
 #include "drop.h"
@@ -61,24 +63,38 @@ static int maintain_seal(struct gallery_store *store, struct db_txn *txn,
 	return due ? segment_seal(txn, gallery, due) : txn->error;
 }
 
-/* One step for one gallery; *did tells whether there was anything to do. */
-static int maintain_gallery(struct gallery_store *store, struct db_txn *txn,
-			    struct gallery_record *gallery, bool *did)
+static int maintain_spell(struct gallery_store *store, struct db_txn *txn,
+			  struct gallery_record *gallery, bool *did)
 {
-	int error = maintain_seal(store, txn, gallery, did);
+	*did = spellings_wanted(txn, gallery);
+	return *did ? spellings_step(store, txn, gallery) : txn->error;
+}
 
-	if (error || *did)
-		return error;
-	*did = true;
-	if (spellings_wanted(txn, gallery)) {
-		error = spellings_step(store, txn, gallery);
-	} else if (reencode_wanted(txn, gallery)) {
-		error = reencode_step(store, txn, gallery);
-	} else {
-		*did = false;
+/* The rows that have moved become segments before further ones move. */
+static int maintain_rotate(struct gallery_store *store, struct db_txn *txn,
+			   struct gallery_record *gallery, bool *did)
+{
+	bool has_sealed = false;
+	int error;
+
+	*did = reencode_wanted(txn, gallery);
+	if (!*did)
 		return txn->error;
-	}
-	return error ? error : txn->error;
+	error = maintain_seal(store, txn, gallery, &has_sealed);
+	return error || has_sealed ? error : reencode_step(store, txn, gallery);
+}
+
+/* A rotation rewrites every segment anyway. */
+static int maintain_join(struct gallery_store *store, struct db_txn *txn,
+			 struct gallery_record *gallery, bool *did)
+{
+	struct segment sparse[2];
+	const size_t n = gallery->dead_rows && !reencode_wanted(txn, gallery)
+				 ? maintain_find_sparse(store, txn, gallery, sparse)
+				 : 0;
+
+	*did = n > 0;
+	return n ? segments_join(txn, gallery, sparse, n) : txn->error;
 }
 
 /* One step for one set of templates. */
@@ -102,85 +118,206 @@ static int maintain_sets(struct gallery_store *store, struct db_txn *txn, mainta
 	return error ? error : txn->error;
 }
 
-/* Runs the step on the first gallery that needs it. */
-static int maintain_first(struct gallery_store *store, struct db_txn *txn, maintain_step *step,
-			  bool *did)
+/* Replaces the name by that of the next gallery. It reads only keys, so damage does not stop it. */
+static bool maintain_next_name(struct db_txn *txn, char name[GALLERY_NAME_MAX + 1])
+{
+	struct db_each each;
+	bool found;
+
+	db_each_open(txn, DB_GALLERIES, (struct bytes){(const uint8_t *)name, strlen(name) + 1}, 0,
+		     &each);
+	/* A damaged key could lead back to a name that was visited. */
+	while ((found = db_each_next(&each)) &&
+	       (each.key.len > GALLERY_NAME_MAX || memchr(each.key.data, 0, each.key.len)))
+		;
+	if (found)
+		text_load(name, (const char *)each.key.data, each.key.len);
+	db_each_close(&each);
+	return found;
+}
+
+/* Works in the first gallery that needs it. */
+static int maintain_first(struct job_step *step, maintain_step *work)
 {
 	char name[GALLERY_NAME_MAX + 1] = "";
 	struct gallery_record gallery;
-	int error;
+	int error = 0;
 
-	while (!(error = catalog_next(txn, name, &gallery))) {
-		error = maintain_sets(store, txn, step, &gallery, did);
-		if (error || *did)
-			return error;
-		text_load(name, gallery.name, GALLERY_NAME_MAX);
+	while (!error && !step->more && maintain_next_name(step->txn, name)) {
+		if (!job_enter(step, name))
+			continue;
+		error = catalog_find(step->txn, name, &gallery);
+		if (!error)
+			error = maintain_sets(step->ctx, step->txn, work, &gallery, &step->more);
 	}
-	return error == BM_ENOGALLERY ? 0 : error;
+	return error ? error : step->txn->error;
 }
 
-static int maintain_join(struct gallery_store *store, struct db_txn *txn,
-			 struct gallery_record *gallery, bool *did)
+static int maintain_sealing(struct job_step *step)
 {
-	struct segment sparse[2];
-	const size_t n = gallery->dead_rows ? maintain_find_sparse(store, txn, gallery, sparse) : 0;
+	return maintain_first(step, maintain_seal);
+}
 
-	*did = n > 0;
-	return n ? segments_join(txn, gallery, sparse, n) : txn->error;
+static int maintain_spellings(struct job_step *step)
+{
+	return maintain_first(step, maintain_spell);
+}
+
+static int maintain_erasure(struct job_step *step)
+{
+	struct gallery_store *store = step->ctx;
+	const int error = drop_erase_templates(store, step->txn, &step->more);
+
+	if (error || step->more || store->shares_log)
+		return error;
+	return gallery_erase_deleted(store, step->txn, &step->more);
+}
+
+static int maintain_rotation(struct job_step *step)
+{
+	return maintain_first(step, maintain_rotate);
+}
+
+static bool maintain_has_sparse(void *ctx, struct db_txn *txn)
+{
+	struct bytes nothing;
+
+	(void)ctx;
+	return db_get(txn, DB_META, segment_sparse_key(), &nothing);
 }
 
 /* Upkeep follows every commit, so it reads the segments only after one has become sparse. */
-static int maintain_sparse(struct gallery_store *store, struct db_txn *txn, bool *did)
+static int maintain_compaction(struct job_step *step)
 {
-	bool joined = false;
-	struct bytes nothing;
-	int error;
+	const bool is_noted = maintain_has_sparse(NULL, step->txn);
+	const int error = is_noted || step->is_retry ? maintain_first(step, maintain_join) : 0;
 
-	*did = db_get(txn, DB_META, segment_sparse_key(), &nothing);
-	if (!*did)
-		return txn->error;
-	error = maintain_first(store, txn, maintain_join, &joined);
-	if (!error && !joined)
-		db_delete(txn, DB_META, segment_sparse_key());
-	return error ? error : txn->error;
+	if (error)
+		return error;
+	if (step->more && !is_noted)
+		db_put(step->txn, DB_META, segment_sparse_key(), (struct bytes){0});
+	else if (!step->more && is_noted)
+		step->more = db_delete(step->txn, DB_META, segment_sparse_key());
+	return step->txn->error;
 }
+
+/* Returns whether work that can wait should run now. */
+static bool maintain_has_room(struct db_txn *txn)
+{
+	struct db_room room;
+
+	db_room(txn->db, &room);
+	return db_room_grows(&room) && db_reader_lag(txn) < MAINTAIN_MAX_LAG;
+}
+
+static int maintain_conversion(struct job_step *step)
+{
+	return maintain_has_room(step->txn) ? maintain_first(step, convert_step) : 0;
+}
+
+static int maintain_heads(struct job_step *step)
+{
+	return maintain_has_room(step->txn) ? maintain_first(step, heads_save) : 0;
+}
+
+/* Adds up a count over all galleries that can be read. */
+static uint64_t maintain_count(struct gallery_store *store, struct db_txn *txn,
+			       int (*count)(struct gallery_snapshot *snapshot,
+					    const struct gallery_info *gallery, uint64_t *n))
+{
+	char name[GALLERY_NAME_MAX + 1] = "";
+	struct gallery_info gallery;
+	uint64_t sum = 0, n;
+
+	while (maintain_next_name(txn, name)) {
+		struct gallery_snapshot view = {store, *txn};
+
+		if (!gallery_find(&view, name, &gallery) && !count(&view, &gallery, &n))
+			sum += n;
+	}
+	return sum;
+}
+
+static int maintain_rows_to_seal(struct gallery_snapshot *snapshot,
+				 const struct gallery_info *gallery, uint64_t *n)
+{
+	*n = gallery->tail_rows - gallery->tail_rows % snapshot->store->segment_rows;
+	return 0;
+}
+
+static int maintain_ids_to_read(struct gallery_snapshot *snapshot,
+				const struct gallery_info *gallery, uint64_t *n)
+{
+	struct gallery_record record;
+	const int error = catalog_find(&snapshot->txn, gallery->name, &record);
+
+	*n = !error && spellings_wanted(&snapshot->txn, &record) ? gallery->subjects : 0;
+	return error;
+}
+
+static uint64_t maintain_count_unsealed(void *ctx, struct db_txn *txn)
+{
+	return maintain_count(ctx, txn, maintain_rows_to_seal);
+}
+
+static uint64_t maintain_count_unread(void *ctx, struct db_txn *txn)
+{
+	return maintain_count(ctx, txn, maintain_ids_to_read);
+}
+
+static uint64_t maintain_count_deleted(void *ctx, struct db_txn *txn)
+{
+	return gallery_count_deleted(&(struct gallery_snapshot){ctx, *txn});
+}
+
+static uint64_t maintain_count_unrotated(void *ctx, struct db_txn *txn)
+{
+	return maintain_count(ctx, txn, gallery_rows_to_reencode);
+}
+
+static uint64_t maintain_count_unconverted(void *ctx, struct db_txn *txn)
+{
+	return maintain_count(ctx, txn, gallery_rows_to_convert);
+}
+
+const struct job gallery_jobs[] = {
+	{.name = "segments", .backlog = maintain_count_unsealed, .step = maintain_sealing},
+	{.name = "spellings",
+	 .yields = true,
+	 .backlog = maintain_count_unread,
+	 .step = maintain_spellings},
+	{.name = "erasure",
+	 .yields = true,
+	 .backlog = maintain_count_deleted,
+	 .step = maintain_erasure},
+	{.name = "rotation",
+	 .yields = true,
+	 .backlog = maintain_count_unrotated,
+	 .step = maintain_rotation},
+	{.name = "compaction",
+	 .yields = true,
+	 .is_due = maintain_has_sparse,
+	 .step = maintain_compaction},
+	{.name = "conversion",
+	 .yields = true,
+	 .backlog = maintain_count_unconverted,
+	 .step = maintain_conversion},
+	{.name = "saved_heads", .yields = true, .step = maintain_heads},
+	{0},
+};
 
 void gallery_store_set_gentle(struct gallery_store *store, bool gentle)
 {
 	store->is_gentle = gentle;
 }
 
-/* Returns whether work that can wait should run now. */
-static bool maintain_has_room(struct gallery_store *store, struct db_txn *txn)
-{
-	struct db_room room;
-
-	db_room(store->db, &room);
-	return db_room_grows(&room) && db_reader_lag(txn) < MAINTAIN_MAX_LAG;
-}
-
-int gallery_seal(struct gallery_store *store, struct db_txn *txn, bool *more)
-{
-	*more = false;
-	return maintain_first(store, txn, maintain_seal, more);
-}
-
 int gallery_maintain(struct gallery_store *store, struct db_txn *txn, bool *more)
 {
-	int error;
+	struct job_step step = {.ctx = store, .txn = txn};
+	int error = 0;
 
-	*more = false;
-	error = maintain_first(store, txn, maintain_gallery, more);
-	if (!error && !*more)
-		error = maintain_sparse(store, txn, more);
-	if (!error && !*more)
-		error = drop_erase_templates(store, txn, more);
-	if (!error && !*more && !store->shares_log)
-		error = gallery_erase_deleted(store, txn, more);
-	if (error || *more || !maintain_has_room(store, txn))
-		return error;
-	error = maintain_first(store, txn, convert_step, more);
-	if (!error && !*more)
-		error = maintain_first(store, txn, heads_save, more);
+	for (const struct job *job = gallery_jobs; !error && !step.more && job->name; job++)
+		error = job->step(&step);
+	*more = step.more;
 	return error;
 }

@@ -64,17 +64,19 @@ static int image_unstaged(struct gallery_snapshot *snapshot,
 				  arena, &out->picture);
 }
 
-/* Whether any encounter has no staged template, with a picture or without; galleries are few. */
-static bool unstaged_are_there(struct db_txn *txn)
+uint64_t gallery_count_unstaged(struct db_txn *txn)
 {
 	char name[GALLERY_NAME_MAX + 1] = "";
 	struct gallery_record gallery;
+	uint64_t n = 0;
 	int error;
 
-	while (!(error = catalog_next(txn, name, &gallery)) &&
-	       (!gallery.staged.set || gallery.staged.encounters == gallery.encounters))
+	while (!(error = catalog_next(txn, name, &gallery))) {
+		n += gallery.staged.set ? gallery.encounters - gallery.staged.encounters : 0;
 		text_load(name, gallery.name, GALLERY_NAME_MAX);
-	return error != BM_ENOGALLERY;
+	}
+	/* A gallery that cannot be read must not hide those after it. */
+	return n + (error != BM_ENOGALLERY);
 }
 
 int gallery_next_unstaged(struct gallery_snapshot *snapshot, struct gallery_place_in_images *place,
@@ -85,7 +87,7 @@ int gallery_next_unstaged(struct gallery_snapshot *snapshot, struct gallery_plac
 	int error = BM_EEXISTS;
 
 	/* Else each walk would look up the subject of every picture for nothing. */
-	if (!unstaged_are_there(&snapshot->txn))
+	if (!gallery_count_unstaged(&snapshot->txn))
 		return BM_ENOIMAGE;
 	if (place->len)
 		db_each_open(&snapshot->txn, DB_IMAGES, (struct bytes){place->key, place->len}, 0,
@@ -97,14 +99,15 @@ int gallery_next_unstaged(struct gallery_snapshot *snapshot, struct gallery_plac
 		    !memcmp(images.key.data, place->key, place->len))
 			continue;
 		if (images.key.len <= sizeof(uint32_t) + KEYS_PSEUDONYM_LEN ||
-		    images.key.len > sizeof(place->key)) {
-			error = BM_ECORRUPT;
-			break;
-		}
+		    images.key.len > sizeof(place->key))
+			continue;
 		memcpy(place->key, images.key.data, images.key.len);
 		place->len = images.key.len;
 		looked++;
 		error = image_unstaged(snapshot, place, arena, out);
+		/* A damaged record is counted where it is read. */
+		if (error == BM_ECORRUPT || error == BM_ENOREFERENCE)
+			error = BM_EEXISTS;
 	}
 	db_each_close(&images);
 	if (error == BM_EEXISTS)

@@ -9,7 +9,7 @@ int writer_follow(struct writer *writer, struct db_txn *txn, const struct change
 {
 	uint64_t kept = writer->options.changes.entries;
 	struct gallery_store *store = writer->store;
-	bool many = n > FOLLOW_MANY, more = many;
+	const bool many = n > FOLLOW_MANY;
 	int ended, error = many ? gallery_gather(store) : 0;
 
 	for (size_t i = 0; !error && i < n; i++) {
@@ -21,10 +21,5 @@ int writer_follow(struct writer *writer, struct db_txn *txn, const struct change
 	gallery_store_keep_changes(store, true);
 	ended = many ? gallery_gathered(store, txn) : 0;
 	error = error ? error : ended;
-	/* Nor the rows that make a whole segment already. */
-	while (!error && more) {
-		writer_beat(writer);
-		error = gallery_seal(store, txn, &more);
-	}
 	return error ? error : txn->error;
 }

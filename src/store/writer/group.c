@@ -155,7 +155,7 @@ int writer_commit(struct writer *writer, struct db_txn *txn, uint64_t position)
 	}
 	/* Readers can see it before the call returns. */
 	atomic_store(&writer->visible, position);
-	error = db_commit(txn);
+	error = budget_commit(writer, txn);
 	if (error)
 		return error;
 	atomic_store(&writer->audited, audit.sequence);

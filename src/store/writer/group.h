@@ -8,6 +8,8 @@
 #include <stdatomic.h>
 
 #include "base/pulse.h"
+#include "budget.h"
+#include "job_slot.h"
 #include "pace.h"
 #include "writer.h"
 
@@ -57,7 +59,7 @@ struct writer {
 	pthread_t thread;
 	/* The thread's own. */
 	struct pace pace;
-	bool upkeep_is_left;
+	int64_t upkeep_due_ns;
 	unsigned unforgotten; /* jobs since old changes and replies were last removed */
 
 	pthread_mutex_t lock; /* all below but the thread's own */
@@ -80,12 +82,12 @@ struct writer {
 	atomic_int role;
 	_Atomic int64_t fresh_ns; /* when a standby had all that its leader had; 0 for never */
 	struct pulse pulse;
-	struct log_thread *sharing; /* NULL where the store is this daemon's alone */
+	struct jobs jobs;
+	_Atomic uint64_t budget, largest_commit; /* in pages */
+	struct log_thread *sharing;              /* NULL where the store is this daemon's alone */
 
 	/* The thread's own. */
 	struct member *group;
-	unsigned upkeep_rest;              /* groups to go without upkeep */
-	int64_t scrub_due_ns, scrubbed_ns; /* the next turn of the scrub, or 0, and its last one */
 	int64_t index_report_ns; /* the next report of the index's progress; 0 if it is not behind
 				  */
 };
@@ -102,6 +104,8 @@ void writer_end_hold(struct hold *hold);
 /* The rest is for the writer's thread. */
 void writer_beat(struct writer *writer);
 bool writer_has_jobs(struct writer *writer);
+/* Returns whether a job that may run now, a task or the end waits for the thread. */
+bool writer_is_called(struct writer *writer);
 int writer_begin(struct writer *writer, struct db_txn *txn) BM_MUST_CHECK;
 /* Runs a job inside a group's transaction; its error is the member's. */
 void writer_run_member(struct writer *writer, struct member *member, struct db_txn *group);
@@ -111,6 +115,18 @@ int writer_forget(struct writer *writer, struct db_txn *txn, unsigned jobs) BM_M
 int writer_commit(struct writer *writer, struct db_txn *txn, uint64_t position) BM_MUST_CHECK;
 void writer_note_group(struct writer *writer, const struct member *group, unsigned n, int error);
 void writer_tell_group(struct member *group, unsigned n, int error);
+
+/* Returns whether the transaction should take no further write. */
+bool budget_is_spent(const struct writer *writer, const struct db_txn *txn);
+/* Commits, and notes the size of the transaction. */
+int budget_commit(struct writer *writer, struct db_txn *txn) BM_MUST_CHECK;
+
+/* Adds the store's own jobs, before the thread starts. */
+void upkeep_add_jobs(struct writer *writer);
+/* Gives each of them a turn, unless the daemon starts and the endpoints return. */
+void upkeep_run(struct writer *writer);
+/* Finishes the erasures before the store is closed. */
+void upkeep_end(struct writer *writer);
 
 /* When the first wait ends at the latest, or a second from now; under the lock. */
 int64_t writer_next_wait_ns(const struct writer *writer);

@@ -4,32 +4,16 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
-#include "base/log.h"
 #include "base/priority.h"
 #include "store/audit/audit.h"
-#include "store/audit/index.h"
 
 /* Under steady load upkeep takes a step after this many commits, unless it rests. */
 #define UPKEEP_COMMITS 16
-/* After a step that failed, a full store for one, the next is this many groups away. */
-#define UPKEEP_REST 1024
 /*
  * It also takes a step after this many jobs, so that the audit log's index keeps up with large
  * groups.
  */
 #define UPKEEP_JOBS 512
-/* Upkeep and scrub take turns, so that a long backlog of one does not hold up the other. */
-#define TURN_NS CLOCK_NS_PER_SEC
-/*
- * A busy writer delays the scrub this long, so that erasures share syncs and commits overwrite some
- * of the pages.
- */
-#define SCRUB_DELAY_NS (500 * CLOCK_NS_PER_MS)
-/* Upkeep looks this often whether a priority_claim has ended. */
-#define CLAIMED_REST_NS (100 * CLOCK_NS_PER_MS)
-/* While the index lacks more entries than this, the log reports the progress at intervals. */
-#define INDEX_BEHIND    16384
-#define INDEX_REPORT_NS (10 * CLOCK_NS_PER_SEC)
 
 int writer_submit(struct writer *writer, struct writer_job *job)
 {
@@ -110,11 +94,9 @@ static bool writer_take_group(struct writer *writer, unsigned *taken)
 	while (!writer_is_wanted(writer)) {
 		int64_t until_ns = writer_next_wait_ns(writer), wait_ns;
 
-		if (writer->queue.bulk || writer->upkeep_is_left)
+		if (writer->queue.bulk)
 			until_ns = MIN(until_ns, writer->pace.rest_until_ns);
-		if (writer->scrub_due_ns)
-			until_ns = MIN(until_ns,
-				       MAX(writer->scrub_due_ns, writer->pace.rest_until_ns));
+		until_ns = MIN(until_ns, MAX(writer->upkeep_due_ns, writer->pace.rest_until_ns));
 		wait_ns = until_ns - clock_monotonic_ns();
 		if (wait_ns <= 0)
 			break;
@@ -145,7 +127,8 @@ static int writer_check_place(const struct writer *writer, struct db_txn *txn, u
 	return error || !writer->sharing || after->sequence == before ? error : BM_EINTERNAL;
 }
 
-static int writer_write_group(struct writer *writer, unsigned n)
+/* Lowers *n if the budget of pages leaves some of the jobs to the next transaction. */
+static int writer_write_group(struct writer *writer, struct member *group, unsigned *n)
 {
 	struct changes_place before, after = {0};
 	struct db_txn txn;
@@ -156,14 +139,17 @@ static int writer_write_group(struct writer *writer, unsigned n)
 	if (error)
 		return error;
 	error = changes_head(&txn, &before);
-	for (unsigned i = 0; i < n; i++)
-		writer_run_member(writer, &writer->group[i], &txn);
+	for (unsigned i = 0; i < *n; i++) {
+		writer_run_member(writer, &group[i], &txn);
+		if (i + 1 < *n && budget_is_spent(writer, &txn))
+			*n = i + 1;
+	}
 	writer_beat(writer);
 	if (!error)
 		error = writer_check_place(writer, &txn, before.sequence, &after);
 	if (!error)
 		error = writer_forget(writer, &txn,
-				      n + (unsigned)(after.sequence - before.sequence));
+				      *n + (unsigned)(after.sequence - before.sequence));
 	if (error) {
 		db_abort(&txn);
 		return error;
@@ -171,62 +157,7 @@ static int writer_write_group(struct writer *writer, unsigned n)
 	return writer_commit(writer, &txn, after.sequence);
 }
 
-static void writer_report_index(struct writer *writer, uint64_t left)
-{
-	const int64_t now_ns = clock_monotonic_ns();
-
-	if (left > INDEX_BEHIND && now_ns >= writer->index_report_ns) {
-		log_notice("audit_indexing", "left=%llu", (unsigned long long)left);
-		writer->index_report_ns = now_ns + INDEX_REPORT_NS;
-	} else if (left < AUDIT_INDEX_STRETCH && writer->index_report_ns) {
-		log_notice("audit_indexed", "left=%llu", (unsigned long long)left);
-		writer->index_report_ns = 0;
-	}
-}
-
-/* One step of the audit log's index; sets *more if the step has changed the store. */
-static int writer_index_audit(struct writer *writer, struct db_txn *txn, bool *more)
-{
-	bool changed;
-	uint64_t left;
-	int error = audit_index_step(txn, &changed);
-
-	if (error || !changed)
-		return error;
-	*more = true;
-	error = audit_index_backlog(txn, &left);
-	if (!error)
-		writer_report_index(writer, left);
-	return error;
-}
-
-/* One step of upkeep in a transaction of its own; true when there is more to do. */
-static bool writer_upkeep(struct writer *writer)
-{
-	struct db_txn txn;
-	bool more = false;
-	int error;
-
-	writer_beat(writer);
-	if (writer->upkeep_rest || writer_begin(writer, &txn))
-		return false;
-	error = gallery_maintain(writer->store, &txn, &more);
-	if (!error)
-		error = writer_index_audit(writer, &txn, &more);
-	if (error || !more)
-		db_abort(&txn);
-	else
-		error = db_commit(&txn);
-	if (error) {
-		/* The data are as they were; searches go on, a little slower. */
-		log_error("upkeep_failed", "reason=%s", bm_error_reason(error));
-		writer->upkeep_rest = UPKEEP_REST;
-		writer_note_group(writer, NULL, 0, error);
-	}
-	return more && !error;
-}
-
-static bool writer_jobs_wait(struct writer *writer)
+bool writer_is_called(struct writer *writer)
 {
 	bool waiting;
 
@@ -236,97 +167,27 @@ static bool writer_jobs_wait(struct writer *writer)
 	return waiting;
 }
 
-/* Runs one step of overwriting erased data on disk. Returns true if there is more to do. */
-static bool writer_scrub(struct writer *writer)
+static bool writer_group_has(const struct member *group, unsigned n, enum writer_job_kind kind)
 {
-	bool more = false;
-	int error;
-
-	if (!db_wants_scrub(writer->db))
-		return false;
-	writer_beat(writer);
-	db_set_gentle(writer->db, writer_is_gentle(writer));
-	error = db_scrub(writer->db, &more);
-	if (error)
-		writer_note_group(writer, NULL, 0, error);
-	return more && !error;
-}
-
-static bool writer_group_has(const struct writer *writer, unsigned n, enum writer_job_kind kind)
-{
-	while (n && writer->group[n - 1].job->kind != kind)
+	while (n && group[n - 1].job->kind != kind)
 		n--;
 	return n;
 }
 
-static void writer_serve_group(struct writer *writer, unsigned n)
+/* Returns how many of the jobs are done. */
+static unsigned writer_serve_group(struct writer *writer, struct member *group, unsigned n)
 {
 	const int64_t began_ns = clock_monotonic_ns();
 	int error;
 
-	if (writer_group_has(writer, n, WRITER_URGENT))
+	if (writer_group_has(group, n, WRITER_URGENT))
 		pace_note_urgent(&writer->pace, began_ns);
-	error = writer_write_group(writer, n);
-	if (writer_group_has(writer, n, WRITER_BULK))
+	error = writer_write_group(writer, group, &n);
+	if (writer_group_has(group, n, WRITER_BULK))
 		pace_note_step(&writer->pace, began_ns, clock_monotonic_ns());
-	writer_note_group(writer, writer->group, n, error);
-	writer_tell_group(writer->group, n, error);
-}
-
-static bool writer_may_go_on(struct writer *writer, int64_t began_ns)
-{
-	return !writer_is_gentle(writer) && !writer_jobs_wait(writer) && !priority_is_claimed() &&
-	       clock_monotonic_ns() - began_ns < TURN_NS;
-}
-
-/*
- * Runs scrub steps once they are due, or at once if the writer is idle. Returns true if there is
- * more to do.
- */
-static bool writer_scrub_turn(struct writer *writer)
-{
-	const int64_t began_ns = clock_monotonic_ns();
-	bool more;
-
-	if (!writer->scrub_due_ns && !db_wants_scrub(writer->db))
-		return false;
-	if (!writer->scrub_due_ns)
-		writer->scrub_due_ns =
-			writer_is_gentle(writer)
-				? began_ns + SCRUB_DELAY_NS
-				: MAX(began_ns, writer->scrubbed_ns + SCRUB_DELAY_NS);
-	if (began_ns < writer->scrub_due_ns)
-		return false;
-	while ((more = writer_scrub(writer)) && writer_may_go_on(writer, began_ns))
-		;
-	writer->scrubbed_ns = clock_monotonic_ns();
-	if (!more)
-		writer->scrub_due_ns = 0;
-	return more;
-}
-
-/*
- * Runs upkeep steps until a job waits, the writer has to rest or the turn is over. Then runs the
- * scrub's steps. Both wait while the daemon starts and the endpoints return.
- */
-static void writer_keep_up(struct writer *writer)
-{
-	const int64_t began_ns = clock_monotonic_ns();
-	bool did = false, scrub_is_left;
-
-	if (priority_is_claimed()) {
-		writer->upkeep_is_left = true;
-		writer->pace.rest_until_ns = began_ns + CLAIMED_REST_NS;
-		return;
-	}
-	do {
-		gallery_store_set_gentle(writer->store, writer_is_gentle(writer));
-		writer->upkeep_is_left = writer_upkeep(writer);
-		did |= writer->upkeep_is_left;
-	} while (writer->upkeep_is_left && writer_may_go_on(writer, began_ns));
-	scrub_is_left = writer_scrub_turn(writer);
-	if (did || scrub_is_left)
-		pace_note_step(&writer->pace, began_ns, clock_monotonic_ns());
+	writer_note_group(writer, group, n, error);
+	writer_tell_group(group, n, error);
+	return n;
 }
 
 static void *writer_run(void *arg)
@@ -337,32 +198,29 @@ static void *writer_run(void *arg)
 	pthread_setname_np(pthread_self(), "writer");
 	priority_prompt();
 	/* What an earlier daemon left undone, a move to another key or an erasure, continues. */
-	writer_keep_up(writer);
+	upkeep_run(writer);
 	while (writer_take_group(writer, &n)) {
 		/* Bulk jobs start the next rest, so check now whether upkeep may run. */
 		const bool has_rested = !writer_rests(writer);
 
-		if (n)
-			writer_serve_group(writer, n);
+		for (unsigned done = 0; done < n;)
+			done += writer_serve_group(writer, writer->group + done, n - done);
 		/* It may wait for the log, and looks whether jobs have come meanwhile. */
 		while (writer_run_task(writer))
 			;
 		writer_end_waits(writer);
-		writer->upkeep_rest -= writer->upkeep_rest > 0;
 		jobs += n;
 		if (++since_upkeep < UPKEEP_COMMITS && jobs < UPKEEP_JOBS &&
-		    writer_jobs_wait(writer))
+		    writer_is_called(writer))
 			continue;
 		if (has_rested) {
 			since_upkeep = jobs = 0;
-			writer_keep_up(writer);
+			upkeep_run(writer);
 		} else {
-			writer->upkeep_is_left = true; /* checked again when the rest ends */
+			writer->upkeep_due_ns = 0; /* checked again when the rest ends */
 		}
 	}
-	db_end_scrub(writer->db);
-	while (writer_scrub(writer))
-		;
+	upkeep_end(writer);
 	pulse_end(&writer->pulse);
 	return NULL;
 }
@@ -389,6 +247,17 @@ static int writer_read_position(struct writer *writer)
 	return error;
 }
 
+static void writer_free(struct writer *writer)
+{
+	jobs_deinit(&writer->jobs);
+	pthread_cond_destroy(&writer->task_done);
+	pthread_cond_destroy(&writer->work);
+	pthread_mutex_destroy(&writer->listener_lock);
+	pthread_mutex_destroy(&writer->lock);
+	free(writer->group);
+	free(writer);
+}
+
 int writer_open(struct db *db, struct gallery_store *store, const struct keys *keys,
 		const struct writer_options *options, struct writer **out)
 {
@@ -407,18 +276,16 @@ int writer_open(struct db *db, struct gallery_store *store, const struct keys *k
 		return error;
 	}
 	pulse_init(&writer->pulse);
+	atomic_init(&writer->budget, BUDGET_PAGES);
+	jobs_init(&writer->jobs, writer);
+	upkeep_add_jobs(writer);
 	writer->group = calloc(options->max_group, sizeof(*writer->group));
 	pthread_mutex_init(&writer->lock, NULL);
 	pthread_mutex_init(&writer->listener_lock, NULL);
 	pthread_cond_init(&writer->work, NULL);
 	pthread_cond_init(&writer->task_done, NULL);
 	if (!writer->group || pthread_create(&writer->thread, NULL, writer_run, writer)) {
-		pthread_cond_destroy(&writer->task_done);
-		pthread_cond_destroy(&writer->work);
-		pthread_mutex_destroy(&writer->listener_lock);
-		pthread_mutex_destroy(&writer->lock);
-		free(writer->group);
-		free(writer);
+		writer_free(writer);
 		return BM_ENOMEM;
 	}
 	*out = writer;
@@ -436,12 +303,7 @@ void writer_close(struct writer *writer)
 	pthread_mutex_unlock(&writer->lock);
 	pthread_join(writer->thread, NULL);
 	assert(!writer->waits);
-	pthread_cond_destroy(&writer->task_done);
-	pthread_cond_destroy(&writer->work);
-	pthread_mutex_destroy(&writer->listener_lock);
-	pthread_mutex_destroy(&writer->lock);
-	free(writer->group);
-	free(writer);
+	writer_free(writer);
 }
 
 void writer_stat(struct writer *writer, struct writer_stat *out)

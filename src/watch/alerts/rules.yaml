@@ -84,6 +84,15 @@ BiomatchStoreCorrupt:
   window: 15m
   test: above 0
 
+BiomatchJobFails:
+  summary: A background job keeps failing.
+  severity: warning
+  what: biomatch_job_failing
+  by: [name, gallery]
+  test: above 0
+  for: 1m
+  follows: [BiomatchStoreFull, BiomatchStoreReadOnly]
+
 BiomatchStoreFillsUp:
   summary: The database is close to its largest size.
   severity: warning
@@ -145,11 +154,11 @@ BiomatchStandbyBehind:
   reasons: [STANDBY_STALE]
 
 BiomatchSuperseded:
-  summary: A leader was superseded and must be made a standby.
+  summary: A leader was superseded, or its store went back.
   severity: critical
   what: biomatch_role{role=superseded}
   test: above 0
-  reasons: [SUPERSEDED]
+  reasons: [SUPERSEDED, STORE_WENT_BACK]
 
 BiomatchRecordsDiffer:
   summary: A follower has diverged in its cases, lists or look-alikes, and needs a new copy of the store.

@@ -1,0 +1,17 @@
+/*
+ * The size of a write transaction.
+ *
+ * Thread: that of the transaction.
+ */
+#ifndef STORE_DB_DIRTY_H
+#define STORE_DB_DIRTY_H
+
+#include "db.h"
+
+/*
+ * Counts the pages that the transaction and its parents have changed. Returns 0 with a version of
+ * LMDB that dirty.c does not know.
+ */
+uint64_t db_dirty_pages(const struct db_txn *txn);
+
+#endif
