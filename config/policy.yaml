@@ -115,9 +115,9 @@
 #                    answer says so. refer: nothing is stored (FACES_DIFFER). See
 #                    docs/integrate.md#one-subject-one-person. One of store, refer. Default: store. For enrol and
 #                    update.
-#   keep_image       true: the picture is stored with its encounter, encrypted, and erased with it; at most 2 MiB, and
-#                    templates are refused. The operation image returns it. See docs/data.md#privacy. Default: false.
-#                    For enrol and update.
+#   keep_image       true: the picture is stored as sent, up to 2 MiB. portrait: only the head is, in about 25 KB.
+#                    Either is encrypted, and erased with its encounter; templates are refused. The operation image
+#                    returns it. See docs/pictures.md#stored-portraits. Default: false. For enrol and update.
 #   search           certified: never misses a reference that reaches the threshold. fast: has a chance below 1e-8 to
 #                    miss one, and is faster only while a gallery has no short codes. See docs/search.md. One of
 #                    certified, fast. Default: certified. For verify, identify, enrol, identify_stored, duplicates and
@@ -171,9 +171,11 @@
 #                    docs/pictures.md#which-face-is-used. Default: false. For verify, compare, identify, enrol, analyse,
 #                    extract, verify_document, update and walk.
 #   cases            {open: [refer, uncertain, duplicate, faces_differ], keep: 30d, within: 10m, min_rank: 1 to 99,
-#                    keep_image: true}: the decisions for which a case is opened, so that an officer makes them later or
-#                    elsewhere. Compare and VerifyDocument open cases only with morphs. See docs/operate.md#cases.
-#                    Default: none. For verify, compare, enrol, verify_document and update.
+#                    keep_image: true or portrait, refer_for: 7d, second_officer: [duplicate]}: the decisions for which
+#                    a case is opened, so that an officer makes them later or elsewhere. Compare and VerifyDocument open
+#                    cases only with morphs. After an adverse finding in a case of Verify, the subject is referred at
+#                    every gate for refer_for. See docs/cases.md. Default: none. For verify, compare, enrol,
+#                    verify_document and update.
 #   morphs           {gallery: residents, bpcer: 0.01, gallery_size: 5000}: this gallery is searched for a second person
 #                    in a photograph that an applicant brings, also one for Enrol with a capture. A hit is REFER
 #                    (UNCERTAIN) and opens a case (MORPH_SUSPECTED). bpcer is the share of honest applicants who are
@@ -201,6 +203,9 @@
 #   officers         authenticated: cases, stored pictures, changes of the policy and a model's cut-over need a personal
 #                    certificate or a sign-in, and typed names are refused. See docs/operate.md#officers. One of stated,
 #                    authenticated. Default: stated. For admin, image, propose_policy, approve_policy and cases.
+#   senior_rank      The least rank that takes over a case, settles a disagreement, reviews a decision or lifts a
+#                    referral. Without it, that takes a higher rank than that of the officers concerned. See
+#                    docs/cases.md#seniors. From 1 to 99. Default: none. For cases.
 #   pictures_on_file  true: officers see the stored pictures of the people whom a case names. The operation image gives
 #                    those of everybody. Default: false. For cases.
 #   better_fit       true: after a narrow match of a claim or among a list, the gallery is searched. A subject who fits

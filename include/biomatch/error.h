@@ -84,6 +84,8 @@ enum grpc_status {
 	  "the photograph may be a blend of two people's faces; an officer decides")               \
 	X(EDIFFERS, "PHOTOGRAPH_DIFFERS", FAILED_PRECONDITION,                                     \
 	  "the photograph does not show the person of the live capture; ask for another one")      \
+	X(EEARLIER, "EARLIER_FINDING", FAILED_PRECONDITION,                                        \
+	  "a finding in an earlier case refers this subject; an officer decides")                  \
 	X(ENOREFERENCE, "NO_REFERENCE", NOT_FOUND, "the subject is not in the gallery")            \
 	X(EEXPIRED, "REFERENCE_EXPIRED", FAILED_PRECONDITION,                                      \
 	  "every reference of the subject has expired; enrol a new one")                           \
@@ -144,11 +146,12 @@ enum grpc_status {
 	X(ENOTEMPTY, "GALLERY_NOT_EMPTY", FAILED_PRECONDITION,                                     \
 	  "the gallery still holds subjects; delete them first")                                   \
 	X(EPRUNED, "CHANGES_PRUNED", OUT_OF_RANGE,                                                 \
-	  "the change log does not reach back so far; make a new copy from a backup")              \
+	  "the change log does not reach back so far; keep this store aside, and copy the "        \
+	  "leader's")                                                                              \
 	X(EDIVERGED, "CHANGES_DIVERGED", FAILED_PRECONDITION,                                      \
 	  "the two change logs have diverged; keep both stores, and see docs/recovery.md")         \
 	X(EWENTBACK, "STORE_WENT_BACK", UNAVAILABLE,                                               \
-	  "this store lacks changes that its peer has; ask the peer, and see docs/recovery.md")    \
+	  "this store may lack changes that its peer has; ask the peer, and see docs/recovery.md") \
 	X(EFOLLOWER, "FOLLOWS_ANOTHER", FAILED_PRECONDITION,                                       \
 	  "this daemon is a standby and accepts no changes; ask its leader")                       \
 	X(ESUPERSEDED, "SUPERSEDED", UNAVAILABLE,                                                  \
@@ -207,6 +210,14 @@ enum grpc_status {
 	  "the case needs an officer of a higher rank")                                            \
 	X(ECASELATE, "CASE_EXPIRED", FAILED_PRECONDITION, "the time to decide the case is over")   \
 	X(ECASEDECIDED, "CASE_DECIDED", FAILED_PRECONDITION, "the case is decided already")        \
+	X(ECASEOFFICER, "CASE_SAME_OFFICER", FAILED_PRECONDITION,                                  \
+	  "this officer has given a finding in the case; it needs another officer")                \
+	X(ECASECHANGED, "CASE_CHANGED", FAILED_PRECONDITION,                                       \
+	  "a graver capture has joined the case; claim it again, and look at its picture")         \
+	X(ECASEUNDECIDED, "CASE_NOT_DECIDED", FAILED_PRECONDITION,                                 \
+	  "only a decided case can be reviewed")                                                   \
+	X(ENOREFERRAL, "REFERRAL_UNKNOWN", NOT_FOUND,                                              \
+	  "no finding refers this subject; the referral may have ended")                           \
 	X(ENOPACK, "MODEL_NOT_CONFIGURED", FAILED_PRECONDITION,                                    \
 	  "this daemon has no second model pack; set face.staged and restart it")                  \
 	X(ESTAGED, "MODEL_STAGED", FAILED_PRECONDITION, "a second model is staged; drop it first") \

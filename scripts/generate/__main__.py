@@ -6,6 +6,7 @@ import sys
 import yaml
 
 import alerts
+import cases
 import commands
 import configuration
 import metrics
@@ -20,7 +21,7 @@ def main() -> None:
     check = parser.parse_args().check
     files = Files()
     try:
-        for part in (commands, configuration, policy, metrics, alerts, records):
+        for part in (commands, configuration, policy, metrics, alerts, records, cases):
             part.generate(files)
     except (SourceError, OSError, yaml.YAMLError) as error:
         sys.exit(str(error))

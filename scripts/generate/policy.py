@@ -60,7 +60,7 @@ def facts(option: Row, operations: Row) -> Iterator[str]:
     if "choices" in option:
         yield f"One of {', '.join(option['choices'])}."
     if not required:
-        unset = "false" if option["kind"] == "flag" else option.get("unset", "none")
+        unset = "false" if option["kind"] in ("flag", "keep") else option.get("unset", "none")
         yield f"Default: {option.get('default', option.get('choices', [unset])[0])}."
     if option.get("for", required) != required:
         yield f"For {series(select(option['for'], operations), 'and')}."

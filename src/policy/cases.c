@@ -36,14 +36,18 @@ static int cases_load_value(const struct yaml_value *v, struct policy_cases *out
 
 	if (!strcmp(v->key, "open"))
 		return cases_load_open(v, &out->open);
+	if (!strcmp(v->key, "second_officer"))
+		return cases_load_open(v, &out->second_officer);
 	if (v->kind != YAML_SCALAR)
 		return BM_EINVAL;
 	if (!strcmp(v->key, "within"))
 		return parse_duration_ms(v->text, 1000, POLICY_MAX_CASE_MS, &out->within_ms);
 	if (!strcmp(v->key, "keep"))
 		return parse_duration_ms(v->text, 1000, POLICY_MAX_CASE_MS, &out->keep_ms);
+	if (!strcmp(v->key, "refer_for"))
+		return parse_duration_ms(v->text, 1000, POLICY_MAX_CASE_MS, &out->refer_ms);
 	if (!strcmp(v->key, "keep_image"))
-		return parse_bool(v->text, &out->keep_image);
+		return policy_parse_keep(v->text, &out->keep_image);
 	if (!strcmp(v->key, "min_rank"))
 		error = parse_uint(v->text, 1, CASES_MAX_RANK, &rank);
 	out->min_rank = (unsigned)rank;
@@ -62,13 +66,16 @@ static int cases_load(struct policy_loader *l, const struct policy_option *o,
 			return POLICY_FAIL(
 				l, v,
 				"cases has open (a list of refer, uncertain, duplicate and "
-				"faces_differ), keep and within (times, as in 30d), min_rank "
-				"(1 to %d) and keep_image (true or false), no such %s",
+				"faces_differ), second_officer (some of these), keep, within and "
+				"refer_for (times, as in 30d), min_rank "
+				"(1 to %d) and keep_image (true, false or portrait), no such %s",
 				CASES_MAX_RANK, v->key);
 	}
 	if (!out->open || !out->keep_ms)
 		return POLICY_FAIL(
 			l, map, "cases needs open and keep, as in {open: [uncertain], keep: 30d}");
+	if (out->second_officer & ~out->open)
+		return POLICY_FAIL(l, map, "second_officer names a kind of case that open lacks");
 	if (!out->within_ms)
 		out->within_ms = out->keep_ms;
 	if (out->within_ms > out->keep_ms)
@@ -93,7 +100,17 @@ static bool cases_put_option(const struct policy_option *o, const struct policy_
 	if (cases->min_rank)
 		fprintf(out, ", least rank %u", cases->min_rank);
 	if (cases->keep_image)
-		fputs(", with pictures", out);
+		fputs(cases->keep_image == POLICY_KEEP_FILE ? ", with pictures"
+							    : ", with portraits",
+		      out);
+	if (cases->second_officer) {
+		fputs(", a second officer for ", out);
+		policy_put_set(cases->second_officer, policy_case_names, out);
+	}
+	if (cases->refer_ms) {
+		fputs(", an adverse finding refers for ", out);
+		policy_put_ms(cases->refer_ms, out);
+	}
 	return true;
 }
 

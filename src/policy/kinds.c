@@ -232,6 +232,35 @@ static bool kinds_put_flag(const struct policy_option *o, const struct policy_pu
 	return true;
 }
 
+int policy_parse_keep(const char *text, enum policy_keep *out)
+{
+	bool keeps;
+
+	if (!strcmp(text, "portrait"))
+		*out = POLICY_KEEP_PORTRAIT;
+	else if (parse_bool(text, &keeps))
+		return BM_EINVAL;
+	else
+		*out = keeps ? POLICY_KEEP_FILE : POLICY_KEEP_NOTHING;
+	return 0;
+}
+
+static int kinds_load_keep(struct policy_loader *l, const struct policy_option *o,
+			   const struct yaml_value *v, struct policy_purpose *p)
+{
+	if (v->kind != YAML_SCALAR || policy_parse_keep(v->text, kinds_field(p, o->at)))
+		return POLICY_FAIL(l, v, "%s needs true or false, or portrait", o->key);
+	return 0;
+}
+
+static bool kinds_put_keep(const struct policy_option *o, const struct policy_purpose *p, FILE *out)
+{
+	static const char *const words[] = {"no", "yes", "portraits"};
+
+	fputs(words[kinds_whole(o, p)], out);
+	return true;
+}
+
 static int kinds_load_choice(struct policy_loader *l, const struct policy_option *o,
 			     const struct yaml_value *v, struct policy_purpose *p)
 {
@@ -258,4 +287,5 @@ const struct policy_kind policy_kind_number = {kinds_load_number, kinds_put_numb
 const struct policy_kind policy_kind_count = {kinds_load_count, kinds_put_count};
 const struct policy_kind policy_kind_time = {kinds_load_time, kinds_put_time};
 const struct policy_kind policy_kind_flag = {kinds_load_flag, kinds_put_flag};
+const struct policy_kind policy_kind_keep = {kinds_load_keep, kinds_put_keep};
 const struct policy_kind policy_kind_choice = {kinds_load_choice, policy_put_choice};

@@ -44,7 +44,7 @@ extern const struct policy_purpose policy_purpose_default;
 /* kinds.c: for any field of their type. */
 extern const struct policy_kind policy_kind_name, policy_kind_text, policy_kind_names,
 	policy_kind_rate, policy_kind_number, policy_kind_count, policy_kind_time, policy_kind_flag,
-	policy_kind_choice;
+	policy_kind_keep, policy_kind_choice;
 /* special.c, cases.c, pad_thresholds.c and reference_ages.c: for one option each. */
 extern const struct policy_kind policy_kind_operations, policy_kind_types, policy_kind_attempts,
 	policy_kind_pad, policy_kind_quality, policy_kind_cases, policy_kind_languages,
@@ -65,5 +65,8 @@ bool policy_put_choice(const struct policy_option *o, const struct policy_purpos
 void policy_put_ms(uint64_t ms, FILE *out);
 /* The names of the bits that are set, with commas. */
 void policy_put_set(uint32_t set, const char *const *names, FILE *out);
+
+/* Reads true, false or portrait. */
+int policy_parse_keep(const char *text, enum policy_keep *out) BM_MUST_CHECK;
 
 #endif

@@ -59,10 +59,13 @@ struct policy_pad_thresholds {
 	size_t n;
 };
 
+/* What is stored of a picture. */
+enum policy_keep { POLICY_KEEP_NOTHING, POLICY_KEEP_FILE, POLICY_KEEP_PORTRAIT };
+
 /* What opens a case for an officer. */
 enum policy_case {
-	POLICY_CASE_REFER,        /* Verify is referred, but for a score */
-	POLICY_CASE_UNCERTAIN,    /* for its score; so is an application under morphs */
+	POLICY_CASE_REFER,        /* Verify is referred, for any reason */
+	POLICY_CASE_UNCERTAIN,    /* only for its score; or an application under morphs */
 	POLICY_CASE_DUPLICATE,    /* Enrol finds somebody */
 	POLICY_CASE_FACES_DIFFER, /* a subject is to get the face of another person */
 	POLICY_CASE_KINDS
@@ -71,7 +74,9 @@ struct policy_cases {
 	uint32_t open;               /* 1 << enum policy_case; 0 for none */
 	uint64_t within_ms, keep_ms; /* to decide it; until it is erased */
 	unsigned min_rank;           /* of the officer; 0 for any */
-	bool keep_image;
+	uint32_t second_officer;     /* as open: the kinds on which two officers have to agree */
+	uint64_t refer_ms; /* how long an adverse finding refers the subject; 0 for not at all */
+	enum policy_keep keep_image;
 };
 
 /* The search for a second person in photographs that applicants bring. */
@@ -152,10 +157,10 @@ struct policy_purpose {
 		uint64_t window_ms;
 		uint32_t operations; /* see policy_limits_attempts */
 	} attempts;
-	uint64_t retention_ms;  /* what it enrols expires so long after capture; 0 for never */
-	bool supersede;         /* what it enrols replaces the subject's others of its type */
-	bool keep_image;        /* the picture is kept with what it enrols */
-	bool refers_other_face; /* a further face that is clearly another is not stored */
+	uint64_t retention_ms;       /* what it enrols expires so long after capture; 0 for never */
+	bool supersede;              /* what it enrols replaces the subject's others of its type */
+	enum policy_keep keep_image; /* the picture is kept with what it enrols */
+	bool refers_other_face;      /* a further face that is clearly another is not stored */
 	enum policy_duplicate_check duplicate_check;
 	struct policy_cases cases;
 	struct policy_morphs morphs;
@@ -182,6 +187,7 @@ struct policy_purpose {
 	bool hides_not_enrolled;   /* Expect does not say who is enrolled */
 	uint64_t decide_within_ms; /* from a passage's first frame */
 	bool forgets_lookalikes;   /* what its officers find about two subjects is not stored */
+	unsigned senior_rank;      /* 0 if a senior is whoever outranks the officers concerned */
 	bool authenticates_officers;
 	bool pictures_on_file; /* pictures of the people whom a case names */
 	bool better_fit;       /* a narrow match is followed by a search */

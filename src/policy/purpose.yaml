@@ -211,11 +211,12 @@ faces_differ:
     refer: nothing is stored (FACES_DIFFER). See docs/integrate.md#one-subject-one-person.
 keep_image:
   words: stores pictures
-  kind: flag
+  kind: keep
   for: stores
   text: >-
-    true: the picture is stored with its encounter, encrypted, and erased with it; at most 2 MiB, and templates are
-    refused. The operation image returns it. See docs/data.md#privacy.
+    true: the picture is stored as sent, up to 2 MiB. portrait: only the head is, in about 25 KB. Either is encrypted,
+    and erased with its encounter; templates are refused. The operation image returns it. See
+    docs/pictures.md#stored-portraits.
 search:
   words: search
   kind: choice
@@ -337,9 +338,11 @@ cases:
   kind: cases
   for: [compares, stores]
   text: >-
-    {open: [refer, uncertain, duplicate, faces_differ], keep: 30d, within: 10m, min_rank: 1 to 99, keep_image: true}:
+    {open: [refer, uncertain, duplicate, faces_differ], keep: 30d, within: 10m, min_rank: 1 to 99, keep_image: true or
+    portrait, refer_for: 7d, second_officer: [duplicate]}:
     the decisions for which a case is opened, so that an officer makes them later or elsewhere. Compare and
-    VerifyDocument open cases only with morphs. See docs/operate.md#cases.
+    VerifyDocument open cases only with morphs. After an adverse finding in a case of Verify, the subject is referred at
+    every gate for refer_for. See docs/cases.md.
 morphs:
   words: searches for morphs in
   quiet: true
@@ -429,6 +432,15 @@ officers:
   text: >-
     authenticated: cases, stored pictures, changes of the policy and a model's cut-over need a personal certificate or a
     sign-in, and typed names are refused. See docs/operate.md#officers.
+senior_rank:
+  words: seniors from rank
+  quiet: true
+  kind: count
+  range: [1, 99]
+  for: cases
+  text: >-
+    The least rank that takes over a case, settles a disagreement, reviews a decision or lifts a referral. Without it,
+    that takes a higher rank than that of the officers concerned. See docs/cases.md#seniors.
 pictures_on_file:
   words: shows pictures on file with cases
   quiet: true

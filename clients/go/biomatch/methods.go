@@ -180,7 +180,13 @@ func (c *Client) Extract(ctx context.Context, request *v1.ExtractRequest) (*v1.E
 	return unary[v1.ExtractResponse](ctx, c, method{"biomatch.v1.AnalysisService", "Extract"}, request)
 }
 
-// ListCases is a call of CaseService. Lists cases, the oldest first.
+// AwaitCase is a call of CaseService. Waits for a case that this endpoint has opened, and returns only its state
+// and finding. Call it again while the state is OPEN or CLAIMED, and after UNAVAILABLE. Any node answers.
+func (c *Client) AwaitCase(ctx context.Context, request *v1.AwaitCaseRequest) (*v1.AwaitCaseResponse, error) {
+	return unary[v1.AwaitCaseResponse](ctx, c, method{"biomatch.v1.CaseService", "AwaitCase"}, request)
+}
+
+// ListCases is a call of CaseService. Lists cases.
 func (c *Client) ListCases(ctx context.Context, request *v1.ListCasesRequest) (*v1.ListCasesResponse, error) {
 	return unary[v1.ListCasesResponse](ctx, c, method{"biomatch.v1.CaseService", "ListCases"}, request)
 }
@@ -202,9 +208,43 @@ func (c *Client) ClaimCase(ctx context.Context, request *v1.ClaimCaseRequest) (*
 	return unary[v1.ClaimCaseResponse](ctx, c, method{"biomatch.v1.CaseService", "ClaimCase"}, request)
 }
 
+// NextCase is a call of CaseService. Claims the most urgent case that the officer may decide. Officers who ask at
+// once get different cases. An officer who still has such a case at this endpoint gets it again.
+func (c *Client) NextCase(ctx context.Context, request *v1.NextCaseRequest) (*v1.NextCaseResponse, error) {
+	return unary[v1.NextCaseResponse](ctx, c, method{"biomatch.v1.CaseService", "NextCase"}, request)
+}
+
+// RenewClaim is a call of CaseService. Extends the officer's claim, also one that has run out if nobody has claimed
+// the case since.
+func (c *Client) RenewClaim(ctx context.Context, request *v1.RenewClaimRequest) (*v1.RenewClaimResponse, error) {
+	return unary[v1.RenewClaimResponse](ctx, c, method{"biomatch.v1.CaseService", "RenewClaim"}, request)
+}
+
+// ReleaseCase is a call of CaseService. Returns a claimed case to the queue. A senior can do so with another
+// officer's case.
+func (c *Client) ReleaseCase(ctx context.Context, request *v1.ReleaseCaseRequest) (*v1.ReleaseCaseResponse, error) {
+	return unary[v1.ReleaseCaseResponse](ctx, c, method{"biomatch.v1.CaseService", "ReleaseCase"}, request)
+}
+
 // DecideCase is a call of CaseService. Stores what the officer who claimed the case decided.
 func (c *Client) DecideCase(ctx context.Context, request *v1.DecideCaseRequest) (*v1.DecideCaseResponse, error) {
 	return unary[v1.DecideCaseResponse](ctx, c, method{"biomatch.v1.CaseService", "DecideCase"}, request)
+}
+
+// ReviewCase is a call of CaseService. Confirms or reverses a decision, for a senior who had no part in it.
+// Look-alikes, the standing referral and the error rates follow the new finding.
+func (c *Client) ReviewCase(ctx context.Context, request *v1.ReviewCaseRequest) (*v1.ReviewCaseResponse, error) {
+	return unary[v1.ReviewCaseResponse](ctx, c, method{"biomatch.v1.CaseService", "ReviewCase"}, request)
+}
+
+// ListReferrals is a call of CaseService. Lists the subjects whom a finding refers at every gate.
+func (c *Client) ListReferrals(ctx context.Context, request *v1.ListReferralsRequest) (*v1.ListReferralsResponse, error) {
+	return unary[v1.ListReferralsResponse](ctx, c, method{"biomatch.v1.CaseService", "ListReferrals"}, request)
+}
+
+// LiftReferral is a call of CaseService. Ends a subject's standing referrals, for a senior. The findings stay.
+func (c *Client) LiftReferral(ctx context.Context, request *v1.LiftReferralRequest) (*v1.LiftReferralResponse, error) {
+	return unary[v1.LiftReferralResponse](ctx, c, method{"biomatch.v1.CaseService", "LiftReferral"}, request)
 }
 
 // SetLookAlikes is a call of CaseService. Stores that two subjects look alike and are different people, or

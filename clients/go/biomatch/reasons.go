@@ -57,6 +57,8 @@ const (
 	// ReasonPhotographDiffers (FAILED_PRECONDITION): the photograph does not show the person of the live capture; ask
 	// for another one.
 	ReasonPhotographDiffers Reason = "PHOTOGRAPH_DIFFERS"
+	// ReasonEarlierFinding (FAILED_PRECONDITION): a finding in an earlier case refers this subject; an officer decides.
+	ReasonEarlierFinding Reason = "EARLIER_FINDING"
 	// ReasonNoReference (NOT_FOUND): the subject is not in the gallery.
 	ReasonNoReference Reason = "NO_REFERENCE"
 	// ReasonReferenceExpired (FAILED_PRECONDITION): every reference of the subject has expired; enrol a new one.
@@ -122,12 +124,13 @@ const (
 	ReasonHoldUnknown Reason = "HOLD_UNKNOWN"
 	// ReasonGalleryNotEmpty (FAILED_PRECONDITION): the gallery still holds subjects; delete them first.
 	ReasonGalleryNotEmpty Reason = "GALLERY_NOT_EMPTY"
-	// ReasonChangesPruned (OUT_OF_RANGE): the change log does not reach back so far; make a new copy from a backup.
+	// ReasonChangesPruned (OUT_OF_RANGE): the change log does not reach back so far; keep this store aside, and copy
+	// the leader's.
 	ReasonChangesPruned Reason = "CHANGES_PRUNED"
 	// ReasonChangesDiverged (FAILED_PRECONDITION): the two change logs have diverged; keep both stores, and see
 	// docs/recovery.md.
 	ReasonChangesDiverged Reason = "CHANGES_DIVERGED"
-	// ReasonStoreWentBack (UNAVAILABLE): this store lacks changes that its peer has; ask the peer, and see
+	// ReasonStoreWentBack (UNAVAILABLE): this store may lack changes that its peer has; ask the peer, and see
 	// docs/recovery.md.
 	ReasonStoreWentBack Reason = "STORE_WENT_BACK"
 	// ReasonFollowsAnother (FAILED_PRECONDITION): this daemon is a standby and accepts no changes; ask its leader.
@@ -203,6 +206,16 @@ const (
 	ReasonCaseExpired Reason = "CASE_EXPIRED"
 	// ReasonCaseDecided (FAILED_PRECONDITION): the case is decided already.
 	ReasonCaseDecided Reason = "CASE_DECIDED"
+	// ReasonCaseSameOfficer (FAILED_PRECONDITION): this officer has given a finding in the case; it needs another
+	// officer.
+	ReasonCaseSameOfficer Reason = "CASE_SAME_OFFICER"
+	// ReasonCaseChanged (FAILED_PRECONDITION): a graver capture has joined the case; claim it again, and look at its
+	// picture.
+	ReasonCaseChanged Reason = "CASE_CHANGED"
+	// ReasonCaseNotDecided (FAILED_PRECONDITION): only a decided case can be reviewed.
+	ReasonCaseNotDecided Reason = "CASE_NOT_DECIDED"
+	// ReasonReferralUnknown (NOT_FOUND): no finding refers this subject; the referral may have ended.
+	ReasonReferralUnknown Reason = "REFERRAL_UNKNOWN"
 	// ReasonModelNotConfigured (FAILED_PRECONDITION): this daemon has no second model pack; set face.staged and restart
 	// it.
 	ReasonModelNotConfigured Reason = "MODEL_NOT_CONFIGURED"

@@ -658,7 +658,8 @@ type VerifyResponse struct {
 	// How long the endpoint has no further attempt on the subject, milliseconds;
 	// set with ATTEMPTS_EXCEEDED.
 	RetryAfterMs uint32 `protobuf:"varint,9,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
-	// The case that was opened for an officer; empty for none.
+	// The case for an officer that this call opened or joined; empty for none. AwaitCase returns the
+	// finding.
 	CaseId string `protobuf:"bytes,10,opt,name=case_id,json=caseId,proto3" json:"case_id,omitempty"`
 	// What to tell the person, when decision is REFER.
 	Hint *Hint `protobuf:"bytes,11,opt,name=hint,proto3" json:"hint,omitempty"`

@@ -62,6 +62,8 @@ import biomatch.v1.AnalysisServiceOuterClass.AnalyseRequest;
 import biomatch.v1.AnalysisServiceOuterClass.AnalyseResponse;
 import biomatch.v1.AnalysisServiceOuterClass.ExtractRequest;
 import biomatch.v1.AnalysisServiceOuterClass.ExtractResponse;
+import biomatch.v1.CaseServiceOuterClass.AwaitCaseRequest;
+import biomatch.v1.CaseServiceOuterClass.AwaitCaseResponse;
 import biomatch.v1.CaseServiceOuterClass.ClaimCaseRequest;
 import biomatch.v1.CaseServiceOuterClass.ClaimCaseResponse;
 import biomatch.v1.CaseServiceOuterClass.DecideCaseRequest;
@@ -70,8 +72,20 @@ import biomatch.v1.CaseServiceOuterClass.GetCasePictureRequest;
 import biomatch.v1.CaseServiceOuterClass.GetCasePictureResponse;
 import biomatch.v1.CaseServiceOuterClass.GetCaseRequest;
 import biomatch.v1.CaseServiceOuterClass.GetCaseResponse;
+import biomatch.v1.CaseServiceOuterClass.LiftReferralRequest;
+import biomatch.v1.CaseServiceOuterClass.LiftReferralResponse;
 import biomatch.v1.CaseServiceOuterClass.ListCasesRequest;
 import biomatch.v1.CaseServiceOuterClass.ListCasesResponse;
+import biomatch.v1.CaseServiceOuterClass.ListReferralsRequest;
+import biomatch.v1.CaseServiceOuterClass.ListReferralsResponse;
+import biomatch.v1.CaseServiceOuterClass.NextCaseRequest;
+import biomatch.v1.CaseServiceOuterClass.NextCaseResponse;
+import biomatch.v1.CaseServiceOuterClass.ReleaseCaseRequest;
+import biomatch.v1.CaseServiceOuterClass.ReleaseCaseResponse;
+import biomatch.v1.CaseServiceOuterClass.RenewClaimRequest;
+import biomatch.v1.CaseServiceOuterClass.RenewClaimResponse;
+import biomatch.v1.CaseServiceOuterClass.ReviewCaseRequest;
+import biomatch.v1.CaseServiceOuterClass.ReviewCaseResponse;
 import biomatch.v1.CaseServiceOuterClass.SetLookAlikesRequest;
 import biomatch.v1.CaseServiceOuterClass.SetLookAlikesResponse;
 import biomatch.v1.EnrolmentServiceOuterClass.BulkEnrolRequest;
@@ -167,7 +181,22 @@ public abstract sealed class Calls permits Client {
   abstract <Q extends Message, B extends Message.Builder, R extends Message> Responses<R> stream(
       String method, Source<Q, B> source, Supplier<B> builders, R response);
 
-  /** Lists cases, the oldest first. */
+  /**
+   * Waits for a case that this endpoint has opened, and returns only its state and finding.
+   * Call it again while the state is OPEN or CLAIMED, and after UNAVAILABLE. Any node answers.
+   */
+  public AwaitCaseResponse awaitCase(AwaitCaseRequest request) {
+    return call("biomatch.v1.CaseService/AwaitCase", request, AwaitCaseResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #awaitCase(AwaitCaseRequest)} with the fields that a lambda sets. */
+  public AwaitCaseResponse awaitCase(Consumer<AwaitCaseRequest.Builder> fields) {
+    var request = AwaitCaseRequest.newBuilder();
+    fields.accept(request);
+    return awaitCase(request.build());
+  }
+
+  /** Lists cases. */
   public ListCasesResponse listCases(ListCasesRequest request) {
     return call("biomatch.v1.CaseService/ListCases", request, ListCasesResponse.getDefaultInstance());
   }
@@ -215,6 +244,48 @@ public abstract sealed class Calls permits Client {
     return claimCase(request.build());
   }
 
+  /**
+   * Claims the most urgent case that the officer may decide. Officers who ask at once get
+   * different cases. An officer who still has such a case at this endpoint gets it again.
+   */
+  public NextCaseResponse nextCase(NextCaseRequest request) {
+    return call("biomatch.v1.CaseService/NextCase", request, NextCaseResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #nextCase(NextCaseRequest)} with the fields that a lambda sets. */
+  public NextCaseResponse nextCase(Consumer<NextCaseRequest.Builder> fields) {
+    var request = NextCaseRequest.newBuilder();
+    fields.accept(request);
+    return nextCase(request.build());
+  }
+
+  /**
+   * Extends the officer's claim, also one that has run out if nobody has claimed the case
+   * since.
+   */
+  public RenewClaimResponse renewClaim(RenewClaimRequest request) {
+    return call("biomatch.v1.CaseService/RenewClaim", request, RenewClaimResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #renewClaim(RenewClaimRequest)} with the fields that a lambda sets. */
+  public RenewClaimResponse renewClaim(Consumer<RenewClaimRequest.Builder> fields) {
+    var request = RenewClaimRequest.newBuilder();
+    fields.accept(request);
+    return renewClaim(request.build());
+  }
+
+  /** Returns a claimed case to the queue. A senior can do so with another officer's case. */
+  public ReleaseCaseResponse releaseCase(ReleaseCaseRequest request) {
+    return call("biomatch.v1.CaseService/ReleaseCase", request, ReleaseCaseResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #releaseCase(ReleaseCaseRequest)} with the fields that a lambda sets. */
+  public ReleaseCaseResponse releaseCase(Consumer<ReleaseCaseRequest.Builder> fields) {
+    var request = ReleaseCaseRequest.newBuilder();
+    fields.accept(request);
+    return releaseCase(request.build());
+  }
+
   /** Stores what the officer who claimed the case decided. */
   public DecideCaseResponse decideCase(DecideCaseRequest request) {
     return call("biomatch.v1.CaseService/DecideCase", request, DecideCaseResponse.getDefaultInstance());
@@ -225,6 +296,45 @@ public abstract sealed class Calls permits Client {
     var request = DecideCaseRequest.newBuilder();
     fields.accept(request);
     return decideCase(request.build());
+  }
+
+  /**
+   * Confirms or reverses a decision, for a senior who had no part in it. Look-alikes, the
+   * standing referral and the error rates follow the new finding.
+   */
+  public ReviewCaseResponse reviewCase(ReviewCaseRequest request) {
+    return call("biomatch.v1.CaseService/ReviewCase", request, ReviewCaseResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #reviewCase(ReviewCaseRequest)} with the fields that a lambda sets. */
+  public ReviewCaseResponse reviewCase(Consumer<ReviewCaseRequest.Builder> fields) {
+    var request = ReviewCaseRequest.newBuilder();
+    fields.accept(request);
+    return reviewCase(request.build());
+  }
+
+  /** Lists the subjects whom a finding refers at every gate. */
+  public ListReferralsResponse listReferrals(ListReferralsRequest request) {
+    return call("biomatch.v1.CaseService/ListReferrals", request, ListReferralsResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #listReferrals(ListReferralsRequest)} with the fields that a lambda sets. */
+  public ListReferralsResponse listReferrals(Consumer<ListReferralsRequest.Builder> fields) {
+    var request = ListReferralsRequest.newBuilder();
+    fields.accept(request);
+    return listReferrals(request.build());
+  }
+
+  /** Ends a subject's standing referrals, for a senior. The findings stay. */
+  public LiftReferralResponse liftReferral(LiftReferralRequest request) {
+    return call("biomatch.v1.CaseService/LiftReferral", request, LiftReferralResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #liftReferral(LiftReferralRequest)} with the fields that a lambda sets. */
+  public LiftReferralResponse liftReferral(Consumer<LiftReferralRequest.Builder> fields) {
+    var request = LiftReferralRequest.newBuilder();
+    fields.accept(request);
+    return liftReferral(request.build());
   }
 
   /**

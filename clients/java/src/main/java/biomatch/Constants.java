@@ -129,6 +129,12 @@ public final class Constants {
   public static final biomatch.v1.Common.Reason REASON_PHOTOGRAPH_DIFFERS =
       biomatch.v1.Common.Reason.REASON_PHOTOGRAPH_DIFFERS;
   /**
+   * An officer's finding in an earlier case refers this subject at every gate, for a time.
+   * Another capture will not help. In Verify, the band says how the faces compare.
+   */
+  public static final biomatch.v1.Common.Reason REASON_EARLIER_FINDING =
+      biomatch.v1.Common.Reason.REASON_EARLIER_FINDING;
+  /**
    */
   public static final biomatch.v1.Common.ScoreBand SCORE_BAND_UNSPECIFIED =
       biomatch.v1.Common.ScoreBand.SCORE_BAND_UNSPECIFIED;
@@ -319,7 +325,10 @@ public final class Constants {
   /** Nobody decided it in time. */
   public static final biomatch.v1.CaseServiceOuterClass.CaseState CASE_STATE_EXPIRED =
       biomatch.v1.CaseServiceOuterClass.CaseState.CASE_STATE_EXPIRED;
-  /** Nobody has to decide it any more: the subject has since matched at the same endpoint. */
+  /**
+   * Nobody has to decide it any more: its pictures were only poor, and the subject has since
+   * matched at the same endpoint.
+   */
   public static final biomatch.v1.CaseServiceOuterClass.CaseState CASE_STATE_CLOSED =
       biomatch.v1.CaseServiceOuterClass.CaseState.CASE_STATE_CLOSED;
   /**
@@ -341,6 +350,34 @@ public final class Constants {
   /** Nobody was on file to compare with, and the person was turned away. */
   public static final biomatch.v1.CaseServiceOuterClass.CaseFinding CASE_FINDING_TURNED_AWAY =
       biomatch.v1.CaseServiceOuterClass.CaseFinding.CASE_FINDING_TURNED_AWAY;
+  /** The capture shows a print, a screen or a mask, or was replayed. Only for cases of Verify. */
+  public static final biomatch.v1.CaseServiceOuterClass.CaseFinding CASE_FINDING_ATTACK =
+      biomatch.v1.CaseServiceOuterClass.CaseFinding.CASE_FINDING_ATTACK;
+  /**
+   */
+  public static final biomatch.v1.CaseServiceOuterClass.CaseQuestion CASE_QUESTION_UNSPECIFIED =
+      biomatch.v1.CaseServiceOuterClass.CaseQuestion.CASE_QUESTION_UNSPECIFIED;
+  /** Is this the person on file? */
+  public static final biomatch.v1.CaseServiceOuterClass.CaseQuestion CASE_QUESTION_SAME_PERSON =
+      biomatch.v1.CaseServiceOuterClass.CaseQuestion.CASE_QUESTION_SAME_PERSON;
+  /** Is this a live person, and the one on file? */
+  public static final biomatch.v1.CaseServiceOuterClass.CaseQuestion CASE_QUESTION_LIVE =
+      biomatch.v1.CaseServiceOuterClass.CaseQuestion.CASE_QUESTION_LIVE;
+  /** Nobody is on file. What happens to this person? */
+  public static final biomatch.v1.CaseServiceOuterClass.CaseQuestion CASE_QUESTION_NOBODY_ON_FILE =
+      biomatch.v1.CaseServiceOuterClass.CaseQuestion.CASE_QUESTION_NOBODY_ON_FILE;
+  /** Is the applicant this candidate? It is asked for each candidate. */
+  public static final biomatch.v1.CaseServiceOuterClass.CaseQuestion CASE_QUESTION_DUPLICATE =
+      biomatch.v1.CaseServiceOuterClass.CaseQuestion.CASE_QUESTION_DUPLICATE;
+  /**
+   * Does the new face belong to the person on file? In a move or a merge there is no capture,
+   * and the new face is the candidate's.
+   */
+  public static final biomatch.v1.CaseServiceOuterClass.CaseQuestion CASE_QUESTION_FURTHER_FACE =
+      biomatch.v1.CaseServiceOuterClass.CaseQuestion.CASE_QUESTION_FURTHER_FACE;
+  /** Does the photograph show the applicant and nobody else? */
+  public static final biomatch.v1.CaseServiceOuterClass.CaseQuestion CASE_QUESTION_APPLICATION =
+      biomatch.v1.CaseServiceOuterClass.CaseQuestion.CASE_QUESTION_APPLICATION;
   /**
    */
   public static final biomatch.v1.CaseServiceOuterClass.CasePicture CASE_PICTURE_UNSPECIFIED =

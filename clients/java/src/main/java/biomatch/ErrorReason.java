@@ -83,6 +83,8 @@ public enum ErrorReason {
    * another one.
    */
   PHOTOGRAPH_DIFFERS,
+  /** FAILED_PRECONDITION: a finding in an earlier case refers this subject; an officer decides. */
+  EARLIER_FINDING,
   /** NOT_FOUND: the subject is not in the gallery. */
   NO_REFERENCE,
   /** FAILED_PRECONDITION: every reference of the subject has expired; enrol a new one. */
@@ -158,7 +160,10 @@ public enum ErrorReason {
   HOLD_UNKNOWN,
   /** FAILED_PRECONDITION: the gallery still holds subjects; delete them first. */
   GALLERY_NOT_EMPTY,
-  /** OUT_OF_RANGE: the change log does not reach back so far; make a new copy from a backup. */
+  /**
+   * OUT_OF_RANGE: the change log does not reach back so far; keep this store aside, and copy
+   * the leader's.
+   */
   CHANGES_PRUNED,
   /**
    * FAILED_PRECONDITION: the two change logs have diverged; keep both stores, and see
@@ -166,7 +171,7 @@ public enum ErrorReason {
    */
   CHANGES_DIVERGED,
   /**
-   * UNAVAILABLE: this store lacks changes that its peer has; ask the peer, and see
+   * UNAVAILABLE: this store may lack changes that its peer has; ask the peer, and see
    * docs/recovery.md.
    */
   STORE_WENT_BACK,
@@ -264,6 +269,20 @@ public enum ErrorReason {
   CASE_EXPIRED,
   /** FAILED_PRECONDITION: the case is decided already. */
   CASE_DECIDED,
+  /**
+   * FAILED_PRECONDITION: this officer has given a finding in the case; it needs another
+   * officer.
+   */
+  CASE_SAME_OFFICER,
+  /**
+   * FAILED_PRECONDITION: a graver capture has joined the case; claim it again, and look at its
+   * picture.
+   */
+  CASE_CHANGED,
+  /** FAILED_PRECONDITION: only a decided case can be reviewed. */
+  CASE_NOT_DECIDED,
+  /** NOT_FOUND: no finding refers this subject; the referral may have ended. */
+  REFERRAL_UNKNOWN,
   /** FAILED_PRECONDITION: this daemon has no second model pack; set face.staged and restart it. */
   MODEL_NOT_CONFIGURED,
   /** FAILED_PRECONDITION: a second model is staged; drop it first. */

@@ -1,0 +1,39 @@
+// Generated from src/service/cases/reasons.yaml by `make generated`. Do not edit.
+/* oxlint-disable no-unused-vars -- the page's other scripts use these names */
+'use strict';
+
+const REASONS = {
+  0: {"name": "UNSPECIFIED", "text": ["Enrolled under another name?", "是否曾以其他姓名登記？", "是否曾以其他姓名登记？"]},
+  1: {"name": "NO_FACE", "text": ["No face found", "偵測不到人臉", "未检测到人脸"]},
+  2: {"name": "SEVERAL_FACES", "text": ["Several faces", "有多張人臉", "有多张人脸"]},
+  3: {"name": "FACE_TOO_SMALL", "text": ["Face too small", "人臉太小", "人脸太小"]},
+  4: {"name": "NO_REFERENCE", "text": ["Nothing on file to compare with", "沒有可供比對的檔案", "没有可供比对的档案"]},
+  5: {"name": "REFERENCE_EXPIRED", "text": ["What is on file has expired", "檔案已過期", "档案已过期"]},
+  6: {"name": "FACE_INCOMPLETE", "text": ["Part of the face is missing", "人臉不完整", "人脸不完整"]},
+  7: {"name": "PRESENTATION_ATTACK", "text": ["Face may not be live", "可能並非真人", "可能并非真人"]},
+  8: {"name": "FRAMES_DIFFER", "text": ["Pictures of several people", "相片屬於不同的人", "照片属于不同的人"]},
+  9: {"name": "ATTEMPTS_EXCEEDED", "text": ["Too many failed attempts", "嘗試失敗次數過多", "尝试失败次数过多"]},
+  10: {"name": "LOW_QUALITY", "text": ["Picture too poor", "相片質素太差", "照片质量太差"]},
+  11: {"name": "NOT_A_PORTRAIT", "text": ["Not a portrait", "不符合證件相片規格", "不符合证件照规格"]},
+  12: {"name": "UNCERTAIN", "text": ["Similar, but not clearly the same", "相似，但未能確定為同一人", "相似，但不能确定为同一人"]},
+  13: {"name": "FACE_NOT_RECOGNISABLE", "text": ["Face not recognisable", "人臉無法辨認", "人脸无法辨认"]},
+  14: {"name": "OTHER_FITS_BETTER", "text": ["Somebody else fits better", "與另一人更吻合", "与另一人更吻合"]},
+  15: {"name": "UNDER_AGE", "text": ["Too young for an automatic decision", "年齡太小，不能自動核實", "年龄太小，不能自动核验"]},
+  16: {"name": "REFERENCE_TOO_OLD", "text": ["The picture on file is too old", "檔案相片太舊", "档案照片太旧"]},
+  17: {"name": "FACES_DIFFER", "text": ["Not the face that is on file", "與檔案中的人臉不符", "与档案中的人脸不符"]},
+  18: {"name": "NEWER_CAPTURE", "text": ["A newer picture is on file", "檔案中已有較新的相片", "档案中已有较新的照片"]},
+  19: {"name": "CAPTURE_NOT_FRESH", "text": ["Not a new picture from the camera", "並非鏡頭剛拍攝的相片", "并非摄像头刚拍摄的照片"]},
+  20: {"name": "LIVENESS_NOT_JUDGED", "text": ["Too close to tell whether live", "距離太近，無法判斷是否真人", "距离太近，无法判断是否真人"]},
+  21: {"name": "MORPH_SUSPECTED", "text": ["Photograph may be a morph of two people", "相片可能由兩人的容貌合成", "照片可能由两人的面容合成"]},
+  22: {"name": "PHOTOGRAPH_DIFFERS", "text": ["Photograph shows another person", "相片並非申請人", "照片并非申请人"]},
+  23: {"name": "EARLIER_FINDING", "text": ["Referred because of an earlier finding", "因先前的裁定而轉交人員處理", "因此前的裁定而转交人工处理"]},
+};
+
+const QUESTIONS = {
+  1: {"name": "SAME_PERSON", "text": ["Is this the person on file?", "此人是否檔案中的人？", "此人是否为档案中的人？"], "pictures": [1, 3], "findings": [{"finding": 1, "key": "s", "text": ["Same person", "同一人", "同一人"]}, {"finding": 2, "key": "d", "text": ["Different people", "並非同一人", "并非同一人"]}, {"finding": 6, "key": "a", "text": ["Print, screen or mask", "相片、屏幕或面具", "照片、屏幕或面具"]}, {"finding": 3, "key": "u", "text": ["Undecided", "未能判斷", "无法判断"]}]},
+  2: {"name": "LIVE", "text": ["Is this a live person, and the one on file?", "是否真人，而且是檔案中的人？", "是否为真人，并且是档案中的人？"], "pictures": [1, 3], "findings": [{"finding": 1, "key": "s", "text": ["Live, and the same person", "真人，且為同一人", "真人，且为同一人"]}, {"finding": 2, "key": "d", "text": ["Live, but somebody else", "真人，但並非同一人", "真人，但并非同一人"]}, {"finding": 6, "key": "a", "text": ["Print, screen or mask", "相片、屏幕或面具", "照片、屏幕或面具"]}, {"finding": 3, "key": "u", "text": ["Undecided", "未能判斷", "无法判断"]}]},
+  3: {"name": "NOBODY_ON_FILE", "text": ["Nobody is on file. What happens to this person?", "沒有檔案，應如何處理此人？", "没有档案，应如何处理此人？"], "pictures": [1], "findings": [{"finding": 4, "key": "e", "text": ["Enrol at the counter", "到櫃位登記", "到柜台登记"]}, {"finding": 5, "key": "t", "text": ["Turned away", "不予通過", "不予通过"]}, {"finding": 6, "key": "a", "text": ["Print, screen or mask", "相片、屏幕或面具", "照片、屏幕或面具"]}, {"finding": 3, "key": "u", "text": ["Undecided", "未能判斷", "无法判断"]}]},
+  4: {"name": "DUPLICATE", "text": ["Is the applicant this person on file?", "申請人是否這份檔案中的人？", "申请人是否为这份档案中的人？"], "pictures": [1, 3], "findings": [{"finding": 1, "key": "s", "text": ["Same person", "同一人", "同一人"]}, {"finding": 2, "key": "d", "text": ["Different people", "並非同一人", "并非同一人"]}, {"finding": 3, "key": "u", "text": ["Undecided", "未能判斷", "无法判断"]}]},
+  5: {"name": "FURTHER_FACE", "text": ["Does the new face belong to the person on file?", "新的人臉是否屬於檔案中的人？", "新的人脸是否属于档案中的人？"], "pictures": [1, 3], "findings": [{"finding": 1, "key": "s", "text": ["Same person", "同一人", "同一人"]}, {"finding": 2, "key": "d", "text": ["Different people", "並非同一人", "并非同一人"]}, {"finding": 3, "key": "u", "text": ["Undecided", "未能判斷", "无法判断"]}]},
+  6: {"name": "APPLICATION", "text": ["Does the photograph show the applicant and nobody else?", "相片是否只有申請人的容貌？", "照片是否只有申请人的面容？"], "pictures": [1, 2, 3], "findings": [{"finding": 1, "key": "s", "text": ["Shows the applicant alone", "只有申請人的容貌", "只有申请人的面容"]}, {"finding": 2, "key": "d", "text": ["Shows somebody else", "有他人的容貌", "有他人的面容"]}, {"finding": 3, "key": "u", "text": ["Undecided", "未能判斷", "无法判断"]}]},
+};

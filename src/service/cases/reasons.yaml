@@ -1,0 +1,148 @@
+# What an officer is asked in a case. `make generated` writes reasons.gen.c and the page's reasons.gen.js from this file.
+# A text is [English, traditional Chinese as written in Hong Kong, simplified Chinese].
+
+# A row for each CaseQuestion. pictures are values of CasePicture. findings are values of CaseFinding, each with its key
+# on the page and its text.
+questions:
+  SAME_PERSON:
+    text: ["Is this the person on file?", 此人是否檔案中的人？, 此人是否为档案中的人？]
+    pictures: [CAPTURE, ON_FILE]
+    findings:
+      SAME: &same {key: s, text: [Same person, 同一人, 同一人]}
+      DIFFERENT: &different {key: d, text: [Different people, 並非同一人, 并非同一人]}
+      ATTACK: &attack {key: a, text: ["Print, screen or mask", 相片、屏幕或面具, 照片、屏幕或面具]}
+      UNDECIDED: &undecided {key: u, text: [Undecided, 未能判斷, 无法判断]}
+  LIVE:
+    text: ["Is this a live person, and the one on file?", 是否真人，而且是檔案中的人？, 是否为真人，并且是档案中的人？]
+    pictures: [CAPTURE, ON_FILE]
+    findings:
+      SAME: {key: s, text: ["Live, and the same person", 真人，且為同一人, 真人，且为同一人]}
+      DIFFERENT: {key: d, text: ["Live, but somebody else", 真人，但並非同一人, 真人，但并非同一人]}
+      ATTACK: *attack
+      UNDECIDED: *undecided
+  NOBODY_ON_FILE:
+    text: ["Nobody is on file. What happens to this person?", 沒有檔案，應如何處理此人？, 没有档案，应如何处理此人？]
+    pictures: [CAPTURE]
+    findings:
+      ENROL: {key: e, text: [Enrol at the counter, 到櫃位登記, 到柜台登记]}
+      TURNED_AWAY: {key: t, text: [Turned away, 不予通過, 不予通过]}
+      ATTACK: *attack
+      UNDECIDED: *undecided
+  DUPLICATE:
+    text: ["Is the applicant this person on file?", 申請人是否這份檔案中的人？, 申请人是否为这份档案中的人？]
+    pictures: [CAPTURE, ON_FILE]
+    findings: {SAME: *same, DIFFERENT: *different, UNDECIDED: *undecided}
+  FURTHER_FACE:
+    text: ["Does the new face belong to the person on file?", 新的人臉是否屬於檔案中的人？, 新的人脸是否属于档案中的人？]
+    pictures: [CAPTURE, ON_FILE]
+    findings: {SAME: *same, DIFFERENT: *different, UNDECIDED: *undecided}
+  APPLICATION:
+    text: ["Does the photograph show the applicant and nobody else?", 相片是否只有申請人的容貌？, 照片是否只有申请人的面容？]
+    pictures: [CAPTURE, PHOTOGRAPH, ON_FILE]
+    findings:
+      SAME: {key: s, text: [Shows the applicant alone, 只有申請人的容貌, 只有申请人的面容]}
+      DIFFERENT: {key: d, text: [Shows somebody else, 有他人的容貌, 有他人的面容]}
+      UNDECIDED: *undecided
+
+# A row for each Reason; a duplicate has UNSPECIFIED. Whatever the row says, an application has the question APPLICATION,
+# and a case without anybody on file has NOBODY_ON_FILE.
+#
+# A case shows its gravest capture. In rising order, gravity is: empty and poor (such a case closes when its subject
+# matches), unseen (nothing was compared), doubt, attack.
+reasons:
+  UNSPECIFIED:
+    text: ["Enrolled under another name?", 是否曾以其他姓名登記？, 是否曾以其他姓名登记？]
+    question: DUPLICATE
+    gravity: doubt
+  NO_FACE:
+    text: [No face found, 偵測不到人臉, 未检测到人脸]
+    question: SAME_PERSON
+    gravity: empty
+  SEVERAL_FACES:
+    text: [Several faces, 有多張人臉, 有多张人脸]
+    question: SAME_PERSON
+    gravity: poor
+  FACE_TOO_SMALL:
+    text: [Face too small, 人臉太小, 人脸太小]
+    question: SAME_PERSON
+    gravity: poor
+  NO_REFERENCE:
+    text: [Nothing on file to compare with, 沒有可供比對的檔案, 没有可供比对的档案]
+    question: SAME_PERSON
+    gravity: doubt
+  REFERENCE_EXPIRED:
+    text: [What is on file has expired, 檔案已過期, 档案已过期]
+    question: SAME_PERSON
+    gravity: doubt
+  FACE_INCOMPLETE:
+    text: [Part of the face is missing, 人臉不完整, 人脸不完整]
+    question: SAME_PERSON
+    gravity: poor
+  PRESENTATION_ATTACK:
+    text: [Face may not be live, 可能並非真人, 可能并非真人]
+    question: LIVE
+    gravity: attack
+  FRAMES_DIFFER:
+    text: [Pictures of several people, 相片屬於不同的人, 照片属于不同的人]
+    question: SAME_PERSON
+    gravity: doubt
+  ATTEMPTS_EXCEEDED:
+    text: [Too many failed attempts, 嘗試失敗次數過多, 尝试失败次数过多]
+    question: SAME_PERSON
+    gravity: unseen
+  LOW_QUALITY:
+    text: [Picture too poor, 相片質素太差, 照片质量太差]
+    question: SAME_PERSON
+    gravity: poor
+  NOT_A_PORTRAIT:
+    text: [Not a portrait, 不符合證件相片規格, 不符合证件照规格]
+    question: SAME_PERSON
+    gravity: poor
+  UNCERTAIN:
+    text: ["Similar, but not clearly the same", 相似，但未能確定為同一人, 相似，但不能确定为同一人]
+    question: SAME_PERSON
+    gravity: doubt
+  FACE_NOT_RECOGNISABLE:
+    text: [Face not recognisable, 人臉無法辨認, 人脸无法辨认]
+    question: SAME_PERSON
+    gravity: poor
+  OTHER_FITS_BETTER:
+    text: [Somebody else fits better, 與另一人更吻合, 与另一人更吻合]
+    question: SAME_PERSON
+    gravity: doubt
+  UNDER_AGE:
+    text: [Too young for an automatic decision, 年齡太小，不能自動核實, 年龄太小，不能自动核验]
+    question: SAME_PERSON
+    gravity: doubt
+  REFERENCE_TOO_OLD:
+    text: [The picture on file is too old, 檔案相片太舊, 档案照片太旧]
+    question: SAME_PERSON
+    gravity: doubt
+  FACES_DIFFER:
+    text: [Not the face that is on file, 與檔案中的人臉不符, 与档案中的人脸不符]
+    question: FURTHER_FACE
+    gravity: doubt
+  NEWER_CAPTURE:
+    text: [A newer picture is on file, 檔案中已有較新的相片, 档案中已有较新的照片]
+    question: FURTHER_FACE
+    gravity: doubt
+  CAPTURE_NOT_FRESH:
+    text: [Not a new picture from the camera, 並非鏡頭剛拍攝的相片, 并非摄像头刚拍摄的照片]
+    question: LIVE
+    gravity: attack
+  LIVENESS_NOT_JUDGED:
+    text: [Too close to tell whether live, 距離太近，無法判斷是否真人, 距离太近，无法判断是否真人]
+    question: LIVE
+    gravity: poor
+  MORPH_SUSPECTED:
+    text: [Photograph may be a morph of two people, 相片可能由兩人的容貌合成, 照片可能由两人的面容合成]
+    question: APPLICATION
+    gravity: attack
+  PHOTOGRAPH_DIFFERS:
+    text: [Photograph shows another person, 相片並非申請人, 照片并非申请人]
+    question: APPLICATION
+    gravity: doubt
+  EARLIER_FINDING:
+    text: [Referred because of an earlier finding, 因先前的裁定而轉交人員處理, 因此前的裁定而转交人工处理]
+    question: SAME_PERSON
+    gravity: doubt
