@@ -19,6 +19,8 @@ static void standby_print_promoted(const Biomatch__V1__PromoteStandbyResponse *r
 		print_fact("missing", "at least %" PRIu64 " changes", r->missing_changes);
 	if (*r->forced_despite)
 		print_fact("forced", "despite %s", r->forced_despite);
+	if (*r->history)
+		print_fact("history", "%s", r->history);
 	print_receipt(r->receipt);
 }
 

@@ -368,6 +368,8 @@ static void top_draw_identity(const struct screen *screen)
 		       top_status_text(screen->status, "host"),
 		       top_status_text(screen->status, "deployment"), role, *role ? "  " : "",
 		       top_status_text(screen->status, "policy"), time + 11);
+	if (*top_status_text(screen->status, "history"))
+		printw("%s\n", top_status_text(screen->status, "history"));
 }
 
 /* The daemons that share a log, this one first. */

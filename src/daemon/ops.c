@@ -11,7 +11,7 @@ static int ops_render_ready(void *ctx, FILE *out)
 	size_t n = ops_not_ready(ctx, reasons);
 
 	fputs("{", out);
-	ops_write_ready(reasons, n, out);
+	ops_write_ready(ops, reasons, n, out);
 	/* The daemon works, but with less protection. */
 	if (!service_pack(ops->service)->recognisability.weights)
 		fputs(",\"warnings\":[\"NO_RECOGNISABILITY_GATE\"]", out);

@@ -61,8 +61,8 @@ size_t ops_not_ready(const struct ops *ops, const char *reasons[OPS_REASONS]);
 bool ops_is_ready(const struct ops *ops);
 /* No client can connect: the server's certificate has ended, or every client CA. */
 #define OPS_CERTIFICATE_EXPIRED "CERTIFICATE_EXPIRED"
-/* As fields of a JSON object. */
-void ops_write_ready(const char *const *reasons, size_t n, FILE *out);
+/* Writes them as fields of a JSON object, and which store of a pair has more. */
+void ops_write_ready(const struct ops *ops, const char *const *reasons, size_t n, FILE *out);
 
 /* ops.c */
 int ops_open(struct ops *ops, const char *listen, const char *names, struct console **out,

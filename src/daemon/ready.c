@@ -1,5 +1,6 @@
 #include "base/clock.h"
 #include "ops.h"
+#include "service/peer_state.h"
 #include "store/gallery/models.h"
 #include "store/writer/writer.h"
 
@@ -33,7 +34,7 @@ size_t ops_not_ready(const struct ops *ops, const char *reasons[OPS_REASONS])
 			bm_error_reason(full && !db_is_read_only(ops->db) ? full : BM_EREADONLY);
 	if (!models_find_unfit(ops->store, &unfit))
 		reasons[n++] = bm_error_reason(BM_EMODEL);
-	/* STANDBY_STALE, SUPERSEDED, LOG_STALE or LOG_DIVERGED. */
+	/* STANDBY_STALE, SUPERSEDED, STORE_WENT_BACK, LOG_STALE or LOG_DIVERGED. */
 	if (stale)
 		reasons[n++] = bm_error_reason(stale);
 	for (size_t i = 0; i < OPS_PARTS; i++) {
@@ -50,10 +51,14 @@ bool ops_is_ready(const struct ops *ops)
 	return !ops_not_ready(ops, reasons);
 }
 
-void ops_write_ready(const char *const *reasons, size_t n, FILE *out)
+void ops_write_ready(const struct ops *ops, const char *const *reasons, size_t n, FILE *out)
 {
+	const struct peer_state peer = service_peer_state(ops->service);
+
 	fprintf(out, "\"ready\":%s,\"reasons\":[", n ? "false" : "true");
 	for (size_t i = 0; i < n; i++)
 		fprintf(out, "%s\"%s\"", i ? "," : "", reasons[i]);
 	fputs("]", out);
+	if (*peer.history)
+		fprintf(out, ",\"history\":\"%s\"", peer.history);
 }

@@ -172,7 +172,7 @@ static void status_put_verdict(const struct status *status, FILE *out)
 	size_t n_reasons = ops_not_ready(status->ops, reasons);
 	size_t n = list ? alerts_list(status->alerts, reasons, n_reasons, list) : 0;
 
-	ops_write_ready(reasons, n_reasons, out);
+	ops_write_ready(status->ops, reasons, n_reasons, out);
 	fputs(",\"alerts\":[", out);
 	for (size_t i = 0; i < n; i++) {
 		/* What an alert is about is escaped already. */

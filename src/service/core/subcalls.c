@@ -64,8 +64,8 @@ static void subcalls_note_failure(struct service_call *stream, int error)
 	if ((error == BM_EFOLLOWER || error == BM_ESTALE) &&
 	    stream->client.opened_ns < atomic_load(&stream->service->yielded_ns))
 		error = BM_ESUPERSEDED;
-	if (error == BM_ESUPERSEDED || error == BM_ESTALE || error == BM_ELOGSTALE ||
-	    error == BM_ELOGDIVERGED)
+	if (error == BM_ESUPERSEDED || error == BM_EWENTBACK || error == BM_ESTALE ||
+	    error == BM_ELOGSTALE || error == BM_ELOGDIVERGED)
 		subcalls_stop(stream, error);
 }
 

@@ -148,7 +148,7 @@ static int feeder_ends(const struct feeder *feeder, const struct feed_stream *st
 	if (stream->cancelled)
 		return BM_ECANCELLED;
 	if (writer_role(feeder->service->options.writer) == WRITER_SUPERSEDED)
-		return BM_ESUPERSEDED;
+		return writer_may_change(feeder->service->options.writer);
 	return feeder->draining && stream->received && stream->next > feeder->head &&
 			       feeder_is_last(feeder)
 		       ? BM_EDRAIN
@@ -292,39 +292,41 @@ unsigned feeder_streams(struct feeder *feeder)
 	return n;
 }
 
+struct changes_call {
+	uint64_t next;    /* the first change to send */
+	struct rank rank; /* if the caller has named its place */
+};
+
 static int changes_prepare(struct service_call *call)
 {
 	const Biomatch__V1__StreamChangesRequest *request = (const void *)call->request.message;
 	struct changes_place place;
+	int64_t since_ms;
 	int error = call_allow(call, request->purpose, NULL);
 
 	if (!error && request->after && place_from_wire(request->after, &place))
 		error = call_fail(call, BM_EINVAL, "after.hash", NULL);
+	if (!error && request->compare && place_from_wire(request->compare, &place))
+		error = call_fail(call, BM_EINVAL, "compare.hash", NULL);
+	if (!error && request->leads_since && wire_time_ms(request->leads_since, &since_ms))
+		error = call_fail(call, BM_EINVAL, "leads_since", NULL);
 	return error;
 }
 
 /* A caller that names its place is the peer, and may show that this daemon has lost the lead. */
-static int changes_check_caller(struct service_call *call, struct db_txn *txn,
-				const Biomatch__V1__StreamChangesRequest *request)
+static int changes_hear_peer(struct service_call *call, struct db_txn *txn, struct rank *rank)
 {
-	const struct writer *writer = call->service->options.writer;
+	const Biomatch__V1__StreamChangesRequest *request = (const void *)call->request.message;
 	struct writer_log_stat log;
-	struct changes_place head;
-	int64_t since_ms = 0;
-	int error = changes_head(txn, &head);
+	int error = place_rank_from_wire(txn, request->after, request->leads_since,
+					 request->history, rank);
 
-	if (error)
-		return error;
-	if (request->leads_since && wire_time_ms(request->leads_since, &since_ms))
-		return call_fail(call, BM_EINVAL, "leads_since", NULL);
 	/* Nobody takes the lead of daemons that share a log. */
-	writer_log_stat(writer, &log);
-	if (log.is_shared)
-		return request->after && request->after->epoch > head.epoch ? BM_EDIVERGED : 0;
-	if (request->after)
-		error = pair_hear(call, txn, request->after->epoch, since_ms);
-	/* What it wrote after its epoch ended belongs to no history. */
-	return !error && writer_role(writer) == WRITER_SUPERSEDED ? BM_ESUPERSEDED : error;
+	writer_log_stat(call->service->options.writer, &log);
+	if (error || log.is_shared)
+		return error;
+	error = pair_hear(call, txn, rank);
+	return !error && rank->order == RANK_BEHIND && !rank->peer.since_ms ? BM_EWENTBACK : error;
 }
 
 /* The first change to send. */
@@ -353,11 +355,20 @@ static int changes_find_next(struct db_txn *txn, const Biomatch__V1__StreamChang
 static int changes_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
 	const Biomatch__V1__StreamChangesRequest *request = (const void *)call->request.message;
-	int error = changes_check_caller(call, txn, request);
+	const struct writer *writer = call->service->options.writer;
+	struct changes_call *state = call->state;
+	int error;
 
+	if (request->compare)
+		return place_rank_from_wire(txn, request->compare, NULL, NULL, &state->rank);
+	error = request->after ? changes_hear_peer(call, txn, &state->rank) : 0;
+	/* What it wrote after its epoch ended belongs to no history. */
+	if (!error && writer_role(writer) == WRITER_SUPERSEDED)
+		error = writer_may_change(writer);
 	if (!error)
-		error = changes_find_next(txn, request, call->state);
-	if (error != BM_ESUPERSEDED && error != BM_EPRUNED && error != BM_EDIVERGED)
+		error = changes_find_next(txn, request, &state->next);
+	if (error != BM_ESUPERSEDED && error != BM_EWENTBACK && error != BM_EPRUNED &&
+	    error != BM_EDIVERGED)
 		return error;
 	outcome->verdict = "REFUSED";
 	outcome->reason = error;
@@ -365,8 +376,9 @@ static int changes_apply(struct service_call *call, struct db_txn *txn, struct o
 }
 
 /* From here on the feeder's thread ends the call. */
-static int changes_open(struct service_call *call)
+static int changes_open_stream(struct service_call *call)
 {
+	const struct changes_call *state = call->state;
 	struct feeder *feeder = call->service->feeder;
 	struct feed_stream *stream = feeder->streams;
 	int error = BM_EBUSY;
@@ -382,12 +394,40 @@ static int changes_open(struct service_call *call)
 	else if (stream < feeder->streams + FEED_STREAMS)
 		error = 0;
 	if (!error) {
-		*stream = (struct feed_stream){
-			.call = call, .next = *(uint64_t *)call->state, .received = true};
+		*stream = (struct feed_stream){.call = call, .next = state->next, .received = true};
 		pthread_cond_signal(&feeder->changed);
 	}
 	pthread_mutex_unlock(&feeder->lock);
 	return error;
+}
+
+static void changes_send_comparison(struct service_call *call, const struct rank *rank)
+{
+	Biomatch__V1__StreamChangesResponse out = BIOMATCH__V1__STREAM_CHANGES_RESPONSE__INIT;
+	Google__Protobuf__Timestamp since = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
+	Biomatch__V1__PeerHistory history;
+	Biomatch__V1__ChangePlace head;
+
+	place_to_wire(&rank->own.head, &head);
+	out.head = &head;
+	place_history_to_wire(rank, &history);
+	out.history = &history;
+	wire_set_time(&since, rank->own.since_ms);
+	out.leads_since = rank->own.since_ms ? &since : NULL;
+	call_send(call, &out.base);
+}
+
+static int changes_open(struct service_call *call)
+{
+	const Biomatch__V1__StreamChangesRequest *request = (const void *)call->request.message;
+	struct changes_call *state = call->state;
+
+	if (!request->compare)
+		return changes_open_stream(call);
+	state->rank.own.since_ms = pair_leads_since_ms(call->service->pair);
+	changes_send_comparison(call, &state->rank);
+	call_end(call, 0);
+	return 0;
 }
 
 /* The client has all that was sent, or has gone. A stream that was ended is not there any more. */
@@ -420,7 +460,7 @@ const struct rpc stream_changes_rpc = {
 	.path = "/biomatch.v1.AdminService/StreamChanges",
 	.operation = POLICY_FOLLOW,
 	.request = &biomatch__v1__stream_changes_request__descriptor,
-	.state_size = sizeof(uint64_t), /* the first change to send */
+	.state_size = sizeof(struct changes_call),
 	.prepare = changes_prepare,
 	.apply = changes_apply,
 	.audit = true,

@@ -11,9 +11,8 @@
 /* A standby that answers nothing collects so many changes, or bytes, before it writes them. */
 #define FOLLOW_CHANGES 6144
 #define FOLLOW_BYTES   ((size_t)32 << 20)
-/* The leader sends something twice a second. Without that the lag is unknown, then it is lost. */
+/* The leader sends something twice a second. Without that the lag is unknown. */
 #define FOLLOW_HEARD_NS (3 * CLOCK_NS_PER_SEC)
-#define FOLLOW_IDLE_MS  10000
 /* How often a standby without new changes stores that it is in step. */
 #define FOLLOW_SAVE_NS (5 * CLOCK_NS_PER_SEC)
 
@@ -26,7 +25,8 @@ struct follow {
 
 	/* The thread's own. */
 	struct follow_state state;
-	uint64_t here; /* the last change in the store */
+	bool peer_compares; /* it is of a version that always says whether it leads */
+	uint64_t here;      /* the last change in the store */
 	struct changes_batch held;
 	size_t whole;     /* so many of them end with the end of a write */
 	int64_t saved_ns; /* when the state was last stored; 0 if that is due */
@@ -37,6 +37,7 @@ struct follow_job {
 	struct writer_job job;
 	const struct follow *follow;
 	const struct follow_state *state;
+	bool is_in_step; /* the leader has no more */
 	sem_t done;
 	int error;
 };
@@ -53,6 +54,21 @@ static int follow_refusal_from_store(enum changes_refusal refusal)
 	return refusal == CHANGES_NOT_REFUSED ? 0
 	       : refusal == CHANGES_PRUNED    ? BM_EPRUNED
 					      : BM_EDIVERGED;
+}
+
+/* The log will end at a change of the leader. A store that is in step lacks nothing any more. */
+static void follow_store_origin(const struct follow_job *own, struct db_txn *txn)
+{
+	struct changes_origin origin = changes_origin(txn);
+
+	if (!own->follow->whole && !own->is_in_step)
+		return;
+	origin.followed = own->follow->here + own->follow->whole;
+	if (own->is_in_step)
+		origin.doubt = CHANGES_NO_DOUBT;
+	else if (origin.doubt == CHANGES_RESTORED_ALONE)
+		origin.doubt = CHANGES_RESTORED_PAIRED;
+	changes_set_origin(txn, &origin);
 }
 
 static int follow_apply(struct writer_job *job, struct gallery_store *store, struct db_txn *txn)
@@ -76,6 +92,7 @@ static int follow_apply(struct writer_job *job, struct gallery_store *store, str
 	standing.in_step_ms = own->state->in_step_ms;
 	standing.refusal = follow_refusal_to_store(own->state->refusal);
 	changes_set_standing(txn, &standing);
+	follow_store_origin(own, txn);
 	return writer_follow(writer, txn, follow->held.entries, follow->whole);
 }
 
@@ -91,12 +108,13 @@ static void follow_done(struct writer_job *job, int error)
  * Waits until the whole writes and the state are on disk; meanwhile the leader sends no more. If
  * the state alone cannot be stored, the store keeps an older one, and the standby goes on.
  */
-static int follow_write(struct follow *follow, const struct follow_state *state)
+static int follow_write(struct follow *follow, const struct follow_state *state, bool is_in_step)
 {
 	struct follow_job own = {
 		.job = {.apply = follow_apply, .done = follow_done, .deadline_ns = CLOCK_FOREVER},
 		.follow = follow,
 		.state = state,
+		.is_in_step = is_in_step,
 	};
 	const size_t n = follow->whole;
 	int error;
@@ -160,7 +178,7 @@ static int follow_hold(struct follow *follow, const Biomatch__V1__Change *from, 
 static bool follow_write_is_due(const struct follow *follow, bool reaches_head)
 {
 	if (!follow->whole)
-		return reaches_head && (!follow->saved_ns ||
+		return reaches_head && (!follow->saved_ns || !follow->state.is_connected ||
 					clock_monotonic_ns() - follow->saved_ns >= FOLLOW_SAVE_NS);
 	return reaches_head || !writer_may_read(follow->service->options.writer) ||
 	       follow->held.n > FOLLOW_CHANGES || follow->held.bytes >= FOLLOW_BYTES;
@@ -176,7 +194,7 @@ static int follow_advance(struct follow *follow, uint64_t head, uint64_t tally)
 	if (reaches_head)
 		next.in_step_ms = clock_wall_ms();
 	if (follow_write_is_due(follow, reaches_head))
-		error = follow_write(follow, &next);
+		error = follow_write(follow, &next, reaches_head);
 	next.lag = follow->state.lag = head > follow->here ? head - follow->here : 0;
 	if (error)
 		return error;
@@ -205,27 +223,38 @@ static int follow_take(void *ctx, const ProtobufCMessage *message)
 		return BM_ECANCELLED;
 	if (!from->head)
 		return BM_EPROTO;
+	follow->state.is_leaderless = follow->peer_compares && !from->leads_since;
 	for (size_t i = 0; !error && i < from->n_changes; i++)
 		error = follow_hold(follow, from->changes[i], from->head->sequence);
 	return error ? error : follow_advance(follow, from->head->sequence, from->tally);
 }
 
+/* A peer that merely lacks changes of this standby is no reason against its promotion. */
+static int follow_refusal(const struct follow *follow, const struct link *link,
+			  const struct rank *rank)
+{
+	if (rank->order == RANK_DIVERGED)
+		return BM_EDIVERGED;
+	if (rank->order == RANK_AHEAD)
+		return follow->state.refusal;
+	return link_ended_with(link, BM_EPRUNED)     ? BM_EPRUNED
+	       : link_ended_with(link, BM_EDIVERGED) ? BM_EDIVERGED
+						     : follow->state.refusal;
+}
+
 /* The whole writes that have arrived are not lost with the leader. A part of a write is dropped. */
-static void follow_finish(struct follow *follow, struct link *link)
+static void follow_finish(struct follow *follow, struct link *link, int refusal)
 {
 	struct follow_state *state = &follow->state;
-	const int refusal = link_ended_with(link, BM_EPRUNED)     ? BM_EPRUNED
-			    : link_ended_with(link, BM_EDIVERGED) ? BM_EDIVERGED
-								  : state->refusal;
 	const uint64_t head = follow->here + state->lag;
 	int error = 0;
 
 	if (state->is_connected || refusal != state->refusal)
 		follow->saved_ns = 0;
-	state->is_connected = false;
+	state->is_connected = state->is_leaderless = false;
 	state->refusal = refusal;
 	if (follow->whole || !follow->saved_ns)
-		error = follow_write(follow, state);
+		error = follow_write(follow, state, false);
 	if (error)
 		link_fail(link, error);
 	changes_batch_drop(&follow->held, follow->held.n);
@@ -233,21 +262,27 @@ static void follow_finish(struct follow *follow, struct link *link)
 	follow_show(follow, false);
 }
 
-bool follow_once(struct follow *follow, struct link *link)
+bool follow_once(struct follow *follow, struct link *link, const struct rank *rank)
 {
-	struct changes_place here;
 	const struct link_question question = {
-		.after = &here, .idle_ms = FOLLOW_IDLE_MS, .take = follow_take, .ctx = follow};
+		.rank = rank, .idle_ms = FOLLOW_IDLE_MS, .take = follow_take, .ctx = follow};
 	bool was_connected;
 
-	if (link_open(link, &here))
-		return false;
-	follow->here = here.sequence;
+	follow->here = rank->own.head.sequence;
+	follow->peer_compares = rank->peer_compares;
 	link_stream(link, &question);
-	link_close(link);
 	was_connected = follow->state.is_connected;
-	follow_finish(follow, link);
+	follow_finish(follow, link, follow_refusal(follow, link, rank));
 	return was_connected;
+}
+
+void follow_save(struct follow *follow)
+{
+	if (follow->saved_ns)
+		return;
+	follow->here = writer_position(follow->service->options.writer);
+	/* After a failure, the state is still due. */
+	(void)follow_write(follow, &follow->state, false);
 }
 
 void follow_forget(struct follow *follow)

@@ -9,20 +9,29 @@
 
 #include "link.h"
 
+/* The leader sends something twice a second. After so long without that, it is lost. */
+#define FOLLOW_IDLE_MS 10000
+
 struct follow;
 
 int follow_new(struct service *service, const struct changes_standing *stored,
 	       struct follow **out) BM_MUST_CHECK;
 void follow_free(struct follow *follow);
-/* One stream, from where this log ends until something ends it. True if it has brought anything. */
-bool follow_once(struct follow *follow, struct link *link);
+/*
+ * One stream over an open link, from where this log ends until something ends it. True if it has
+ * brought anything.
+ */
+bool follow_once(struct follow *follow, struct link *link, const struct rank *rank);
+/* Stores the role and the state of a standby, if that is due. */
+void follow_save(struct follow *follow);
 /* The daemon leads, so what it knew as a standby does not hold any more. */
 void follow_forget(struct follow *follow);
 
 struct follow_state {
 	bool is_connected;
-	bool knows_lag; /* the leader was heard just now */
-	uint64_t lag;   /* changes that the leader had beyond those here, when it was last heard */
+	bool is_leaderless; /* the daemon that it follows does not lead */
+	bool knows_lag;     /* the leader was heard just now */
+	uint64_t lag; /* changes that the leader had beyond those here, when it was last heard */
 	int64_t in_step_ms; /* 0 for never */
 	int refusal;        /* 0, BM_EPRUNED, or BM_EDIVERGED also if its items differ */
 };

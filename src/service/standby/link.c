@@ -27,19 +27,7 @@ bool link_ended_with(const struct link *link, int error)
 	return !strcmp(link->end.reason, bm_error_reason(error));
 }
 
-static int link_find_place(const struct link *link, struct changes_place *out)
-{
-	struct db_txn txn;
-	int error = db_begin_read(link->service->options.db, &txn);
-
-	if (error)
-		return error;
-	error = changes_head(&txn, out);
-	db_abort(&txn);
-	return error;
-}
-
-int link_open(struct link *link, struct changes_place *here)
+int link_open(struct link *link)
 {
 	const struct service_leader *peer = &link->service->options.leader;
 	const struct biomatch_options options = {.target = peer->target,
@@ -49,10 +37,8 @@ int link_open(struct link *link, struct changes_place *here)
 						 .server_name = peer->server_name,
 						 .connect_ms = LINK_WAIT_MS};
 	char message[BIOMATCH_MESSAGE_MAX] = "";
-	int error = link_find_place(link, here);
+	const int error = biomatch_client_open(&options, &link->client, message);
 
-	if (!error)
-		error = biomatch_client_open(&options, &link->client, message);
 	if (error) {
 		link->client = NULL;
 		link->end.kind = LINK_FAILED;
@@ -84,27 +70,19 @@ static void link_note_status(struct link *link, const struct biomatch_status *st
 			 status->message);
 }
 
-void link_stream(struct link *link, const struct link_question *question)
+static void link_call(struct link *link, Biomatch__V1__StreamChangesRequest *request,
+		      const struct link_question *question)
 {
 	const struct biomatch_stream stream = {.take = question->take,
 					       .ctx = question->ctx,
 					       .idle_ms = question->idle_ms,
 					       .wake_fd = link->wake_fd};
-	Biomatch__V1__StreamChangesRequest request = BIOMATCH__V1__STREAM_CHANGES_REQUEST__INIT;
-	Google__Protobuf__Timestamp since = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
-	Biomatch__V1__ChangePlace after;
 	struct biomatch_status status = {0};
 	int error;
 
-	request.purpose = (char *)(uintptr_t)link->service->options.leader.purpose;
-	if (question->after) {
-		place_to_wire(question->after, &after);
-		request.after = &after;
-	}
-	wire_set_time(&since, question->leads_since_ms);
-	request.leads_since = question->leads_since_ms ? &since : NULL;
+	request->purpose = (char *)(uintptr_t)link->service->options.leader.purpose;
 	error = biomatch_client_stream(
-		link->client, "/biomatch.v1.AdminService/StreamChanges", &request.base,
+		link->client, "/biomatch.v1.AdminService/StreamChanges", &request->base,
 		&biomatch__v1__stream_changes_response__descriptor, &stream, &link->arena, &status);
 	link->end.kind = LINK_FAILED;
 	if (error)
@@ -112,6 +90,77 @@ void link_stream(struct link *link, const struct link_question *question)
 	else
 		link_note_status(link, &status);
 	arena_reset(&link->arena);
+}
+
+void link_stream(struct link *link, const struct link_question *question)
+{
+	const struct rank_side *own = &question->rank->own;
+	Biomatch__V1__StreamChangesRequest request = BIOMATCH__V1__STREAM_CHANGES_REQUEST__INIT;
+	Google__Protobuf__Timestamp since = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
+	Biomatch__V1__PeerHistory history;
+	Biomatch__V1__ChangePlace after;
+
+	place_to_wire(&own->head, &after);
+	request.after = &after;
+	place_history_to_wire(question->rank, &history);
+	request.history = &history;
+	wire_set_time(&since, own->since_ms);
+	request.leads_since = own->since_ms ? &since : NULL;
+	link_call(link, &request, question);
+}
+
+struct link_comparison {
+	struct db *db;
+	struct rank *rank;
+	bool is_done;
+};
+
+/* Compares the own log with the peer's answer. Without an answer, it reads the own side. */
+static int link_read_rank(const struct link_comparison *comparison,
+			  const Biomatch__V1__StreamChangesResponse *from)
+{
+	struct db_txn txn;
+	int error = db_begin_read(comparison->db, &txn);
+
+	if (error)
+		return error;
+	error = from ? place_rank_from_wire(&txn, from->head, from->leads_since, from->history,
+					    comparison->rank)
+		     : rank_read_own(&txn, &comparison->rank->own);
+	db_abort(&txn);
+	return error;
+}
+
+/* An earlier version streams its log instead. The first message has the end of that log. */
+static int link_take_comparison(void *ctx, const ProtobufCMessage *message)
+{
+	struct link_comparison *comparison = ctx;
+	const int error = link_read_rank(comparison, (const void *)message);
+
+	comparison->is_done = !error;
+	return error || comparison->rank->peer_compares ? error : BM_ECANCELLED;
+}
+
+bool link_compare(struct link *link, uint32_t idle_ms, struct rank *out)
+{
+	Biomatch__V1__StreamChangesRequest request = BIOMATCH__V1__STREAM_CHANGES_REQUEST__INIT;
+	struct link_comparison comparison = {.db = link->service->options.db, .rank = out};
+	Biomatch__V1__ChangePlace here;
+	int error;
+
+	*out = (struct rank){0};
+	error = link_read_rank(&comparison, NULL);
+	if (error) {
+		link_fail(link, error);
+		return false;
+	}
+	place_to_wire(&out->own.head, &here);
+	request.compare = &here;
+	link_call(link, &request,
+		  &(struct link_question){
+			  .idle_ms = idle_ms, .take = link_take_comparison, .ctx = &comparison});
+	/* An earlier version may prune its oldest change before it has sent it. */
+	return comparison.is_done || link_ended_with(link, BM_EPRUNED);
 }
 
 bool link_peer_is_passive(struct link *link)

@@ -6,8 +6,8 @@
 
 #include "biomatch/client.h"
 #include "biomatch/v1/admin_service.pb-c.h"
+#include "rank.h"
 #include "service/core/call.h"
-#include "store/changes/changes.h"
 
 /* Why the last call ended. */
 struct link_end {
@@ -26,19 +26,20 @@ struct link {
 
 /* What StreamChanges is asked, and who gets its messages. */
 struct link_question {
-	const struct changes_place *after; /* NULL for the oldest change */
-	int64_t leads_since_ms;            /* 0 for a standby */
+	const struct rank *rank; /* the own place and claim, and what link_compare has found */
 	uint32_t idle_ms;
 	int (*take)(void *ctx, const ProtobufCMessage *message);
 	void *ctx;
 };
 
-/*
- * Reads the certificate again, so a renewed one is used, and finds the end of the own log. If it
- * fails, link->end says why.
- */
-int link_open(struct link *link, struct changes_place *here) BM_MUST_CHECK;
+/* Reads the certificate again, so a renewed one is used. If it fails, link->end says why. */
+int link_open(struct link *link) BM_MUST_CHECK;
 void link_close(struct link *link);
+/*
+ * Compares the two logs, which changes no role. Returns false if the peer has not answered;
+ * link->end says why. The peer's epoch is 0 if it has answered without the end of its log.
+ */
+bool link_compare(struct link *link, uint32_t idle_ms, struct rank *out);
 /* One stream of changes; link->end says how it ended. */
 void link_stream(struct link *link, const struct link_question *question);
 /* True if the peer answers that it accepts no changes. This leaves no entry in its audit log. */

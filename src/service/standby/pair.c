@@ -1,6 +1,7 @@
 #include "pair.h"
 
 #include <poll.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <sys/random.h>
@@ -32,6 +33,8 @@ static const uint32_t pair_longest_retry_ms[] = {
 #define PAIR_SETTLE_MS 12000
 /* How often a daemon that starts looks whether its role is settled. */
 #define PAIR_GLANCE_MS 10
+/* The time of a claim that loses against every promotion. */
+#define PAIR_WEAKEST_MS 1
 /* What lasts is logged again. */
 #define PAIR_LOG_NS (60 * CLOCK_NS_PER_SEC)
 
@@ -46,24 +49,15 @@ struct pair {
 	_Atomic int64_t settle_by_ns;           /* when an unsettled daemon leads unconfirmed */
 	struct service_call *_Atomic promotion; /* the call that waits for the role */
 
+	pthread_mutex_t lock; /* of the comparison */
+	struct rank compared; /* the last one; the peer's epoch is 0 if there is nothing to show */
+
 	/* The thread's own, but for the descriptor that wakes it. */
 	struct link link;
 	uint32_t retry_ms;
 	struct link_end logged;
 	int64_t logged_ns;
 };
-
-/* A claim to the lead. The time is 0 for a daemon that only knows the epoch. */
-struct pair_claim {
-	uint64_t epoch;
-	int64_t since_ms;
-};
-
-static bool pair_outranks(struct pair_claim theirs, struct pair_claim own)
-{
-	return theirs.epoch != own.epoch ? theirs.epoch > own.epoch
-					 : own.since_ms && theirs.since_ms > own.since_ms;
-}
 
 int64_t pair_leads_since_ms(struct pair *pair)
 {
@@ -89,8 +83,10 @@ static void pair_answer_promotion(struct pair *pair)
 	if (call->job.repeated || writer_claims_lead(pair->writer))
 		call_end(call, 0);
 	else
-		call_end(call, call_fail(call, BM_ESUPERSEDED, NULL,
-					 "the peer leads in a later epoch; copy its store"));
+		call_end(call,
+			 call_fail(call, BM_ESUPERSEDED, NULL,
+				   "the peer leads in a later epoch; keep this store, and see "
+				   "docs/recovery.md"));
 }
 
 int pair_await(struct service_call *call)
@@ -104,21 +100,90 @@ int pair_await(struct service_call *call)
 	return 0;
 }
 
+/* A standby is normally behind its leader. Operators have to know every other difference. */
+static bool pair_is_usual(const struct rank *rank)
+{
+	return !rank->peer.head.epoch || rank->order == RANK_SAME ||
+	       (rank->own.since_ms ? rank->order == RANK_AHEAD
+				   : rank->order == RANK_BEHIND || rank->order == RANK_UNKNOWN);
+}
+
+static void pair_note(struct pair *pair, const struct rank *rank)
+{
+	char text[PEER_HISTORY_LEN];
+	bool is_news;
+
+	pthread_mutex_lock(&pair->lock);
+	is_news = !pair->compared.peer.head.epoch || pair->compared.order != rank->order;
+	pair->compared = *rank;
+	pthread_mutex_unlock(&pair->lock);
+	if (!is_news || pair_is_usual(rank))
+		return;
+	rank_describe(rank, text);
+	log_warning("histories_compared", "message=%s", text);
+}
+
+/* A comparison is out of date once one daemon follows the other. */
+struct peer_state service_peer_state(struct service *service)
+{
+	struct pair *pair = service->pair;
+	const struct follow_state follow = follow_look(pair->follow);
+	struct peer_state state = {.is_leaderless = follow.is_leaderless};
+	struct rank rank;
+
+	pthread_mutex_lock(&pair->lock);
+	rank = pair->compared;
+	pthread_mutex_unlock(&pair->lock);
+	if (follow.is_leaderless)
+		snprintf(state.history, sizeof(state.history),
+			 "both daemons are standbys; promote one");
+	else if (!follow.is_connected &&
+		 (writer_role(pair->writer) == WRITER_SUPERSEDED ? rank.peer.head.epoch != 0
+								 : !pair_is_usual(&rank)))
+		rank_describe(&rank, state.history);
+	else if (writer_may_change(pair->writer) == BM_EWENTBACK)
+		snprintf(state.history, sizeof(state.history),
+			 "the peer may have more changes, and has not called; start it, "
+			 "or promote this daemon if it is lost");
+	return state;
+}
+
 static void pair_confirm(struct pair *pair)
 {
+	const bool was_unsettled = writer_is_unsettled(pair->writer);
+
 	writer_change_role(pair->writer, WRITER_CONFIRM);
+	if (was_unsettled && writer_may_change(pair->writer) == BM_EWENTBACK)
+		log_error("store_went_back", "message=%s",
+			  service_peer_state(pair->service).history);
 	pair_answer_promotion(pair);
 }
 
-static void pair_yield(struct pair *pair, const char *to, uint64_t epoch)
+static void pair_yield(struct pair *pair, const char *to, const struct rank *rank)
 {
-	if (!writer_claims_lead(pair->writer))
-		return;
-	log_error("superseded", "by=%s epoch=%llu", to, (unsigned long long)epoch);
-	atomic_store(&pair->service->yielded_ns, clock_monotonic_ns());
-	writer_change_role(pair->writer, WRITER_YIELD);
+	const bool has_led = writer_claims_lead(pair->writer);
+	char text[PEER_HISTORY_LEN];
+
+	if (has_led) {
+		rank_describe(rank, text);
+		log_error("superseded", "by=%s epoch=%llu message=%s", to,
+			  (unsigned long long)rank->peer.head.epoch, text);
+		atomic_store(&pair->service->yielded_ns, clock_monotonic_ns());
+	}
+	writer_change_role(pair->writer, rank_went_back(rank) ? WRITER_FALL_BACK : WRITER_YIELD);
 	pair_answer_promotion(pair);
-	pair_wake(pair);
+	if (has_led)
+		pair_wake(pair);
+}
+
+/* Adds this daemon's claim. One whose store is in doubt is ranked as if it led. */
+static void pair_rank(struct pair *pair, struct rank *rank)
+{
+	const bool is_doubted = writer_may_change(pair->writer) == BM_EWENTBACK;
+
+	rank->own.since_ms = is_doubted ? atomic_load(&pair->since_ms) : pair_leads_since_ms(pair);
+	rank->is_starting = is_doubted || writer_role(pair->writer) == WRITER_STARTING;
+	pair_note(pair, rank);
 }
 
 static void pair_settle_within(struct pair *pair, int64_t ms)
@@ -129,6 +194,7 @@ static void pair_settle_within(struct pair *pair, int64_t ms)
 void pair_promote(struct pair *pair, int64_t at_ms)
 {
 	atomic_store(&pair->since_ms, at_ms);
+	pair_note(pair, &(struct rank){0});
 	pair_settle_within(pair, PAIR_SETTLE_MS);
 	writer_change_role(pair->writer, WRITER_PROMOTE);
 	pair_wake(pair);
@@ -155,28 +221,45 @@ void pair_listening(struct pair *pair)
 	}
 }
 
-int pair_hear(struct service_call *call, struct db_txn *txn, uint64_t epoch, int64_t leads_since_ms)
+static void pair_store_doubt(struct db_txn *txn, enum changes_doubt doubt)
+{
+	struct changes_origin origin = changes_origin(txn);
+
+	if (origin.doubt == doubt)
+		return;
+	origin.doubt = doubt;
+	changes_set_origin(txn, &origin);
+}
+
+static int pair_give_way(struct service_call *call, struct db_txn *txn, const struct rank *rank)
+{
+	const bool went_back = rank_went_back(rank);
+
+	changes_set_role(txn, CHANGES_SUPERSEDED);
+	pair_store_doubt(txn, went_back ? CHANGES_WENT_BACK : CHANGES_NO_DOUBT);
+	pair_yield(call->service->pair, call->client.uri, rank);
+	return txn->error ? txn->error : went_back ? BM_EWENTBACK : BM_ESUPERSEDED;
+}
+
+int pair_hear(struct service_call *call, struct db_txn *txn, struct rank *rank)
 {
 	struct pair *pair = call->service->pair;
 	struct changes_standing standing = changes_standing(txn);
-	struct changes_place head;
-	int error = changes_head(txn, &head);
 
-	if (error)
-		return error;
 	if (!standing.was_followed) {
 		standing.was_followed = true;
 		changes_set_standing(txn, &standing);
 	}
-	if (pair_outranks((struct pair_claim){epoch, leads_since_ms},
-			  (struct pair_claim){head.epoch, pair_leads_since_ms(pair)})) {
-		changes_set_role(txn, CHANGES_SUPERSEDED);
-		pair_yield(pair, call->client.uri, epoch);
-		return txn->error ? txn->error : BM_ESUPERSEDED;
-	}
+	pair_rank(pair, rank);
+	if (rank_yields(rank))
+		return pair_give_way(call, txn, rank);
+	if (rank_vouches(rank))
+		writer_change_role(pair->writer, WRITER_VOUCH);
 	/* A caller that leads has yet to read the answer; it calls again as a standby. */
-	if (!pair->has_thread && !leads_since_ms)
+	if (!pair->has_thread && !rank->peer.since_ms)
 		pair_confirm(pair);
+	if (writer_role(pair->writer) == WRITER_LEADS)
+		pair_store_doubt(txn, CHANGES_NO_DOUBT);
 	return txn->error;
 }
 
@@ -206,11 +289,33 @@ static bool pair_has_news(struct pair *pair, int64_t again_ns)
 	return true;
 }
 
+/* Returns whether the stream has brought anything. */
+static bool pair_stream(struct pair *pair)
+{
+	struct link *link = &pair->link;
+	bool was_connected = false;
+	struct rank rank;
+
+	follow_save(pair->follow);
+	if (!link_open(link) && link_compare(link, FOLLOW_IDLE_MS, &rank)) {
+		pair_note(pair, &rank);
+		was_connected = follow_once(pair->follow, link, &rank);
+		/* The peer's own words are from its side, and an earlier version's advice is wrong.
+		 */
+		if (!was_connected && link->end.kind != LINK_FAILED && !pair_is_usual(&rank))
+			rank_describe(&rank, link->end.message);
+	}
+	link_close(link);
+	if (was_connected)
+		pair_note(pair, &(struct rank){0});
+	return was_connected;
+}
+
 /* A standby's turn. Returns the pause before the next. */
 static uint32_t pair_follow(struct pair *pair)
 {
 	const struct link_end *end = &pair->link.end;
-	const bool was_connected = follow_once(pair->follow, &pair->link);
+	const bool was_connected = pair_stream(pair);
 	const uint32_t longest = pair_longest_retry_ms[end->kind];
 
 	if (pair_has_news(pair, was_connected ? 0 : PAIR_LOG_NS))
@@ -222,38 +327,45 @@ static uint32_t pair_follow(struct pair *pair)
 	return backoff_jitter_ms(pair->retry_ms);
 }
 
-/* The first message says all that a leader wants to know. */
-static int pair_take_claim(void *ctx, const ProtobufCMessage *message)
+/* The first message shows that the peer has heard the claim. */
+static int pair_take_answer(void *ctx, const ProtobufCMessage *message)
 {
-	const Biomatch__V1__StreamChangesResponse *from = (const void *)message;
-	struct pair_claim *claim = ctx;
-
-	if (!from->head || (from->leads_since && wire_time_ms(from->leads_since, &claim->since_ms)))
-		return BM_EPROTO;
-	claim->epoch = from->head->epoch;
+	(void)message;
+	*(bool *)ctx = true;
 	return BM_ECANCELLED;
 }
 
-/*
- * Shows the peer this daemon's claim. True if it has answered: with its own claim, or that it was
- * superseded, which leaves that claim empty.
- */
-static bool pair_ask(struct pair *pair, const struct changes_place *here, struct pair_claim *theirs)
+/* Shows this daemon's claim to a peer that it outranks. Returns whether the peer has heard it. */
+static bool pair_claim(struct link *link, struct rank *rank)
+{
+	bool is_heard = false;
+
+	/* Within an epoch, an earlier version yields only to a later claim. */
+	if (rank->own.since_ms <= rank->peer.since_ms)
+		rank->own.since_ms = rank->peer.since_ms + 1;
+	link_stream(link, &(struct link_question){.rank = rank,
+						  .idle_ms = PAIR_ANSWER_MS,
+						  .take = pair_take_answer,
+						  .ctx = &is_heard});
+	return is_heard || link_ended_with(link, BM_ESUPERSEDED) ||
+	       link_ended_with(link, BM_EWENTBACK) || link_ended_with(link, BM_EDIVERGED) ||
+	       link_ended_with(link, BM_EPRUNED);
+}
+
+/* Yields to the peer, or shows it this daemon's claim. Returns false if it has not answered. */
+static bool pair_ask(struct pair *pair)
 {
 	struct link *link = &pair->link;
-	struct link_question question = {.after = here,
-					 .leads_since_ms = atomic_load(&pair->since_ms),
-					 .idle_ms = PAIR_ANSWER_MS,
-					 .take = pair_take_claim,
-					 .ctx = theirs};
+	struct rank rank;
 
-	link_stream(link, &question);
-	/* Such a refusal does not name the peer's epoch. A stream from its oldest change does. */
-	if (link_ended_with(link, BM_EDIVERGED) || link_ended_with(link, BM_EPRUNED)) {
-		question.after = NULL;
-		link_stream(link, &question);
-	}
-	return theirs->epoch || link_ended_with(link, BM_ESUPERSEDED);
+	/* An earlier version does not show its log once it is superseded. */
+	if (!link_compare(link, PAIR_ANSWER_MS, &rank))
+		return link_ended_with(link, BM_ESUPERSEDED);
+	pair_rank(pair, &rank);
+	if (rank.own.since_ms && !rank_yields(&rank))
+		return pair_claim(link, &rank);
+	pair_yield(pair, pair->service->options.leader.target, &rank);
+	return true;
 }
 
 /* A leader's turn. It lasts while the peer is there and accepts no changes. Returns the pause. */
@@ -261,12 +373,10 @@ static uint32_t pair_lead(struct pair *pair)
 {
 	const char *peer = pair->service->options.leader.target;
 	struct link *link = &pair->link;
-	struct pair_claim theirs = {0};
-	struct changes_place here;
 
 	follow_forget(pair->follow);
 	pair->retry_ms = PAIR_RETRY_MS;
-	if (link_open(link, &here) || !pair_ask(pair, &here, &theirs)) {
+	if (link_open(link) || !pair_ask(pair)) {
 		link_close(link);
 		if (pair_has_news(pair, INT64_MAX))
 			log_warning("peer_unreachable", "peer=%s reason=%s message=%s", peer,
@@ -279,10 +389,7 @@ static uint32_t pair_lead(struct pair *pair)
 									: PAIR_ASK_MS);
 	}
 	pair->logged = (struct link_end){0};
-	if (pair_outranks(theirs, (struct pair_claim){here.epoch, atomic_load(&pair->since_ms)}))
-		pair_yield(pair, peer, theirs.epoch);
-	else
-		pair_confirm(pair);
+	pair_confirm(pair);
 	while (pair_wait(pair, PAIR_WATCH_MS) && link_peer_is_passive(link))
 		;
 	link_close(link);
@@ -315,24 +422,62 @@ struct follow_state pair_look(struct pair *pair)
 	return follow_look(pair->follow);
 }
 
+uint64_t pair_identity(const struct pair *pair)
+{
+	const char *peer = pair->service->options.leader.target;
+
+	return peer ? bytes_checksum((const uint8_t *)peer, strlen(peer)) : 1;
+}
+
 /*
- * A daemon that leads by its configuration claims the lead from its start. Earlier versions did not
- * store the time of a promotion.
+ * In the first epoch a daemon leads by its configuration, from its start. A later epoch belongs to
+ * the daemon that was promoted, and a copy of its store has the weakest claim. Earlier versions did
+ * not store who was promoted, and some not when.
  */
+static int64_t pair_first_claim(const struct pair *pair, struct db_txn *txn, uint64_t epoch)
+{
+	const int64_t promoted_ms = changes_standing(txn).promoted_ms;
+	const uint64_t promoter = changes_origin(txn).promoter;
+	const bool is_own = promoter ? promoter == pair_identity(pair)
+				     : pair->service->options.leader.target != NULL;
+
+	if (epoch == 1)
+		return clock_wall_ms();
+	if (changes_role(txn) != CHANGES_PROMOTED || !is_own)
+		return PAIR_WEAKEST_MS;
+	return promoted_ms ? promoted_ms : PAIR_WEAKEST_MS + 1;
+}
+
+/* A backup that knows no peer may be older than the standby, if the policy allows one. */
+static bool pair_is_alone(const struct pair *pair, struct db_txn *txn)
+{
+	struct policy_ref *policy = service_ref_policy(pair->service);
+	const bool may_be_followed = policy_find_purpose(policy->policy, POLICY_FOLLOW) != NULL;
+	struct writer_log_stat log;
+
+	policy_unref(policy);
+	writer_log_stat(pair->writer, &log);
+	return log.is_shared ||
+	       !(may_be_followed || pair->service->options.leader.target || changes_had_peer(txn));
+}
+
 static int pair_recall(struct pair *pair)
 {
 	struct changes_standing standing;
+	struct changes_place head = {0};
 	struct db_txn txn;
 	int error = db_begin_read(pair->service->options.db, &txn);
 
 	if (error)
 		return error;
 	standing = changes_standing(&txn);
-	if (changes_role(&txn) == CHANGES_PROMOTED)
-		atomic_init(&pair->since_ms, standing.promoted_ms ? standing.promoted_ms : 1);
-	else
-		atomic_init(&pair->since_ms, clock_wall_ms());
-	error = txn.error;
+	error = changes_head(&txn, &head);
+	atomic_init(&pair->since_ms, pair_first_claim(pair, &txn, head.epoch));
+	if (pair_is_alone(pair, &txn)) {
+		writer_change_role(pair->writer, WRITER_VOUCH);
+		writer_change_role(pair->writer, WRITER_CONFIRM);
+	}
+	error = error ? error : txn.error;
 	db_abort(&txn);
 	return error ? error : follow_new(pair->service, &standing, &pair->follow);
 }
@@ -344,6 +489,7 @@ int pair_open(struct service *service, struct pair **out)
 
 	if (!pair)
 		return BM_ENOMEM;
+	pthread_mutex_init(&pair->lock, NULL);
 	pair->service = service;
 	pair->writer = service->options.writer;
 	pair->retry_ms = PAIR_RETRY_MS;
@@ -373,5 +519,6 @@ void pair_close(struct pair *pair)
 	if (pair->link.wake_fd >= 0)
 		close(pair->link.wake_fd);
 	follow_free(pair->follow);
+	pthread_mutex_destroy(&pair->lock);
 	free(pair);
 }

@@ -1,9 +1,9 @@
 /*
  * A daemon and its peer: the source of all events that change the role (store/writer/role.c).
  *
- * If the configuration names a peer, a thread calls it. A standby follows it. A leader shows it its
- * claim to the lead, and learns the peer's. The claim of the higher epoch wins, and within an epoch
- * the later one. A daemon without a configured peer learns the same from the calls that it gets.
+ * If the configuration names a peer, a thread calls it, and first compares their logs. Then a
+ * standby follows it, and a leader yields or shows its claim to the lead (rank.h). A daemon without
+ * a configured peer learns the same from the calls that it gets.
  *
  * Thread: any, unless a function says otherwise.
  */
@@ -23,11 +23,12 @@ struct follow_state pair_look(struct pair *pair);
 int64_t pair_leads_since_ms(struct pair *pair);
 
 /*
- * The peer has called, from this epoch, and leads since then or not at all (0). BM_ESUPERSEDED if
- * it outranks this daemon; the transaction has to be committed all the same. The writer's thread.
+ * The peer has called. Returns BM_ESUPERSEDED or BM_EWENTBACK if it outranks this daemon; the
+ * transaction has to be committed all the same. The writer's thread.
  */
-int pair_hear(struct service_call *call, struct db_txn *txn, uint64_t epoch,
-	      int64_t leads_since_ms) BM_MUST_CHECK;
+int pair_hear(struct service_call *call, struct db_txn *txn, struct rank *rank) BM_MUST_CHECK;
+/* Distinguishes this daemon from its peer, also if one has a copy of the other's store. */
+uint64_t pair_identity(const struct pair *pair);
 /* A promotion at this time is on disk. */
 void pair_promote(struct pair *pair, int64_t at_ms);
 /* Ends the call of a promotion once the role is settled. BM_EUNSETTLED if another one waits. */

@@ -12,6 +12,7 @@
 struct promotion {
 	struct changes_place head;
 	struct follow_state before;
+	struct peer_state peer;
 	int doubt; /* why it needs force; else 0 */
 	int64_t at_ms;
 	Biomatch__V1__ChangePlace place;
@@ -42,13 +43,15 @@ static int promote_refuse(struct service_call *call, const struct promotion *pro
 {
 	const char *cause = promotion->doubt == BM_EPRUNED ? "its leader has pruned what it lacks"
 			    : promotion->doubt == BM_EDIVERGED ? "it has diverged from its leader"
+			    : promotion->doubt == BM_EWENTBACK ? "its store went back"
 							       : "it is stale";
 	char room[PROMOTE_TIME_LEN];
 
 	return call_failf(call, BM_EBEHIND, NULL,
-			  "%s (%s); last in step: %s; --force accepts the loss", cause,
+			  "%s (%s); last in step: %s; --force accepts the loss%s%s", cause,
 			  bm_error_reason(promotion->doubt),
-			  promote_time(promotion->before.in_step_ms, room));
+			  promote_time(promotion->before.in_step_ms, room),
+			  *promotion->peer.history ? "; " : "", promotion->peer.history);
 }
 
 static int promote_store(struct service_call *call, struct db_txn *txn, struct promotion *promotion)
@@ -60,6 +63,8 @@ static int promote_store(struct service_call *call, struct db_txn *txn, struct p
 
 	changes_set_role(txn, CHANGES_PROMOTED);
 	changes_set_standing(txn, &standing);
+	changes_set_origin(
+		txn, &(struct changes_origin){.promoter = pair_identity(call->service->pair)});
 	error = changes_raise_epoch(txn, call->service->options.keys, promotion->at_ms);
 	return error ? error : changes_head(txn, &promotion->head);
 }
@@ -77,6 +82,8 @@ static int promote_answer(struct service_call *call, struct promotion *promotion
 	google__protobuf__timestamp__init(&promotion->in_step);
 	wire_set_time(&promotion->in_step, promotion->before.in_step_ms);
 	out->in_step_at = promotion->before.in_step_ms ? &promotion->in_step : NULL;
+	if (!promotion->peer.is_leaderless)
+		out->history = promotion->peer.history;
 	out->missing_changes = promotion->before.lag;
 	if (promotion->doubt)
 		out->forced_despite = (char *)(uintptr_t)bm_error_reason(promotion->doubt);
@@ -91,12 +98,15 @@ static int promote_apply(struct service_call *call, struct db_txn *txn, struct o
 	struct promotion *promotion = call->state;
 	int error;
 
+	if (writer_role(writer) == WRITER_STARTING)
+		return BM_EUNSETTLED;
 	if (writer_claims_lead(writer))
 		return call_fail(call, BM_EEXISTS, NULL, "this daemon leads already");
-	if (writer_role(writer) == WRITER_SUPERSEDED)
+	if (writer_may_change(writer) == BM_ESUPERSEDED)
 		return BM_ESUPERSEDED;
 	promotion->at_ms = clock_wall_ms();
 	promotion->before = pair_look(call->service->pair);
+	promotion->peer = service_peer_state(call->service);
 	promotion->doubt =
 		promotion->before.refusal ? promotion->before.refusal : writer_may_read(writer);
 	if (promotion->doubt && !request->force)

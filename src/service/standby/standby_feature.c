@@ -2,7 +2,7 @@
  * The warm standby: a daemon that follows another one's change log.
  *
  * Page: docs/standby.md
- * Tests: unit/writer/role_test e2e/standby_test e2e/role_test
+ * Tests: unit/writer/role_test e2e/standby_test e2e/role_test e2e/went_back_test
  */
 #include <math.h>
 

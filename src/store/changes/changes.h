@@ -91,6 +91,21 @@ struct changes_standing {
 	bool was_followed; /* a standby has called it */
 };
 
+/* Why a store may lack changes that were acknowledged. */
+enum changes_doubt {
+	CHANGES_NO_DOUBT,
+	CHANGES_RESTORED_ALONE,  /* from a backup that knew no peer */
+	CHANGES_RESTORED_PAIRED, /* from a backup of one of a pair */
+	CHANGES_WENT_BACK,       /* its peer has shown changes that it lacks */
+};
+
+/* Where the end of a store's log came from. All zeros in the stores of earlier versions. */
+struct changes_origin {
+	uint64_t followed; /* the last change that is known to be a leader's */
+	uint64_t promoter; /* identifies the daemon that promoted this store */
+	enum changes_doubt doubt;
+};
+
 /* False in a store of the version that had no log. */
 bool changes_exist(struct db_txn *txn);
 /* Makes an empty log in a store that has none. */
@@ -151,6 +166,12 @@ void changes_set_role(struct db_txn *txn, enum changes_role role);
 struct changes_standing changes_standing(struct db_txn *txn);
 void changes_set_standing(struct db_txn *txn, const struct changes_standing *standing);
 void changes_forget_standing(struct db_txn *txn);
+struct changes_origin changes_origin(struct db_txn *txn);
+void changes_set_origin(struct db_txn *txn, const struct changes_origin *origin);
+/* Returns whether this store, or the one that it is a copy of, was ever one of a pair. */
+bool changes_had_peer(struct db_txn *txn);
+/* A restored store forgets its role, and remembers that it may have gone back. */
+void changes_mark_restored(struct db_txn *txn);
 
 /* Checks every change: number, hash, seal or proof, index; *faults is raised by those that are
  * damaged. */

@@ -1,6 +1,31 @@
 /* What a store remembers of the other daemon of its pair. */
 #include "record.h"
 
+/* It is stored apart from the standing, whose length earlier versions check. */
+struct origin_record {
+	uint64_t sum;
+	uint64_t followed, promoter;
+	uint64_t doubt; /* enum changes_doubt */
+};
+
+static struct bytes standing_origin_key(void)
+{
+	return bytes_of_text("log_origin");
+}
+
+/* Leaves the record as it is if the store has none. */
+static void standing_read(struct db_txn *txn, struct bytes key, void *record, size_t len)
+{
+	struct bytes value;
+
+	if (!db_get(txn, DB_META, key, &value))
+		return;
+	if (value.len != len || db_record_check(value, len))
+		txn->error = BM_ECORRUPT;
+	else
+		memcpy(record, value.data, len);
+}
+
 static struct bytes standing_key(void)
 {
 	return bytes_of_text("standing");
@@ -9,14 +34,8 @@ static struct bytes standing_key(void)
 struct changes_standing changes_standing(struct db_txn *txn)
 {
 	struct standing_record record = {0};
-	struct bytes value;
 
-	if (!db_get(txn, DB_META, standing_key(), &value))
-		return (struct changes_standing){0};
-	if (value.len != sizeof(record) || db_record_check(value, sizeof(record)))
-		txn->error = BM_ECORRUPT;
-	else
-		memcpy(&record, value.data, sizeof(record));
+	standing_read(txn, standing_key(), &record, sizeof(record));
 	return (struct changes_standing){.in_step_ms = record.in_step_ms,
 					 .promoted_ms = record.promoted_ms,
 					 .refusal = (enum changes_refusal)record.refusal,
@@ -35,5 +54,53 @@ void changes_set_standing(struct db_txn *txn, const struct changes_standing *sta
 
 void changes_forget_standing(struct db_txn *txn)
 {
+	db_delete(txn, DB_META, standing_key());
+}
+
+struct changes_origin changes_origin(struct db_txn *txn)
+{
+	struct origin_record record = {0};
+
+	standing_read(txn, standing_origin_key(), &record, sizeof(record));
+	return (struct changes_origin){.followed = record.followed,
+				       .promoter = record.promoter,
+				       .doubt = (enum changes_doubt)record.doubt};
+}
+
+void changes_set_origin(struct db_txn *txn, const struct changes_origin *origin)
+{
+	struct origin_record record = {
+		.followed = origin->followed, .promoter = origin->promoter, .doubt = origin->doubt};
+
+	db_put_record(txn, DB_META, standing_origin_key(), &record, sizeof(record));
+}
+
+bool changes_had_peer(struct db_txn *txn)
+{
+	const struct changes_standing standing = changes_standing(txn);
+	const struct changes_origin origin = changes_origin(txn);
+
+	return standing.was_followed || standing.in_step_ms || standing.promoted_ms ||
+	       origin.followed || origin.doubt == CHANGES_RESTORED_PAIRED ||
+	       origin.doubt == CHANGES_WENT_BACK;
+}
+
+void changes_mark_restored(struct db_txn *txn)
+{
+	struct changes_origin origin = {0};
+	bool is_paired;
+
+	/* A store of the version before the log has no role; it is upgraded when it is served. */
+	if (!changes_exist(txn) || txn->error)
+		return;
+	is_paired = changes_had_peer(txn) || changes_role(txn) != CHANGES_AS_CONFIGURED;
+	/* A damaged record may have named a peer. It is replaced here. */
+	if (txn->error == BM_ECORRUPT) {
+		txn->error = 0;
+		is_paired = true;
+	}
+	origin.doubt = is_paired ? CHANGES_RESTORED_PAIRED : CHANGES_RESTORED_ALONE;
+	changes_set_role(txn, CHANGES_AS_CONFIGURED);
+	changes_set_origin(txn, &origin);
 	db_delete(txn, DB_META, standing_key());
 }

@@ -145,7 +145,7 @@ static int join_place(struct joining *joining, char message[WRITER_MESSAGE_MAX])
 		return join_from_base(joining, view, message);
 	return join_fail(message, BM_ELOGDIVERGED,
 			 "this store holds change %llu, which the shared log does not have there; "
-			 "restore a backup of another node",
+			 "keep this store, and see docs/cluster.md#when-something-fails",
 			 (unsigned long long)place.sequence);
 }
 

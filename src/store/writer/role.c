@@ -6,15 +6,22 @@
 #include "base/log.h"
 #include "group.h"
 
-/* What a role answers to a change and to a read. A standby's reads also depend on its age. */
-static const struct {
+/*
+ * What a role answers to a change and to a read, and how it is reported. A standby's reads also
+ * depend on its age.
+ */
+static const struct role_answer {
 	int change, read;
+	enum writer_role shown;
 } role_answers[] = {
-	[WRITER_LEADS] = {0, 0},
-	[WRITER_FOLLOWS] = {BM_EFOLLOWER, 0},
-	[WRITER_SUPERSEDED] = {BM_ESUPERSEDED, BM_ESUPERSEDED},
-	[WRITER_STARTING] = {BM_EUNSETTLED, BM_EUNSETTLED},
-	[WRITER_PROMOTED] = {BM_EUNSETTLED, 0},
+	[WRITER_LEADS] = {0, 0, WRITER_LEADS},
+	[WRITER_FOLLOWS] = {BM_EFOLLOWER, 0, WRITER_FOLLOWS},
+	[WRITER_SUPERSEDED] = {BM_ESUPERSEDED, BM_ESUPERSEDED, WRITER_SUPERSEDED},
+	[WRITER_STARTING] = {BM_EUNSETTLED, BM_EUNSETTLED, WRITER_STARTING},
+	[WRITER_PROMOTED] = {BM_EUNSETTLED, 0, WRITER_PROMOTED},
+	[WRITER_RESTORED] = {BM_EUNSETTLED, BM_EUNSETTLED, WRITER_STARTING},
+	[WRITER_DOUBTED] = {BM_EWENTBACK, BM_EWENTBACK, WRITER_SUPERSEDED},
+	[WRITER_WENT_BACK] = {BM_EWENTBACK, BM_EWENTBACK, WRITER_SUPERSEDED},
 };
 
 /* The next role depends on whether the configuration names a peer. */
@@ -29,17 +36,40 @@ static const struct role_transition {
 	{WRITER_PROMOTED, WRITER_YIELD, WRITER_FOLLOWS, WRITER_SUPERSEDED},
 	{WRITER_STARTING, WRITER_YIELD, WRITER_FOLLOWS, WRITER_SUPERSEDED},
 	{WRITER_LEADS, WRITER_YIELD, WRITER_FOLLOWS, WRITER_SUPERSEDED},
+	{WRITER_PROMOTED, WRITER_FALL_BACK, WRITER_FOLLOWS, WRITER_WENT_BACK},
+	{WRITER_STARTING, WRITER_FALL_BACK, WRITER_FOLLOWS, WRITER_WENT_BACK},
+	{WRITER_LEADS, WRITER_FALL_BACK, WRITER_FOLLOWS, WRITER_WENT_BACK},
+	/* Only a daemon without a configured peer has the following roles. */
+	{WRITER_RESTORED, WRITER_CONFIRM, .without_peer = WRITER_DOUBTED},
+	{WRITER_RESTORED, WRITER_VOUCH, .without_peer = WRITER_LEADS},
+	{WRITER_RESTORED, WRITER_YIELD, .without_peer = WRITER_SUPERSEDED},
+	{WRITER_RESTORED, WRITER_FALL_BACK, .without_peer = WRITER_WENT_BACK},
+	{WRITER_DOUBTED, WRITER_VOUCH, .without_peer = WRITER_LEADS},
+	{WRITER_DOUBTED, WRITER_PROMOTE, .without_peer = WRITER_LEADS},
+	{WRITER_DOUBTED, WRITER_YIELD, .without_peer = WRITER_SUPERSEDED},
+	{WRITER_DOUBTED, WRITER_FALL_BACK, .without_peer = WRITER_WENT_BACK},
+	{WRITER_WENT_BACK, WRITER_PROMOTE, .without_peer = WRITER_LEADS},
+	{WRITER_WENT_BACK, WRITER_YIELD, .without_peer = WRITER_SUPERSEDED},
 };
 
 enum writer_role role_at_start(const struct writer *writer, struct db_txn *txn)
 {
-	enum changes_role stored = changes_role(txn);
+	const enum changes_doubt doubt = changes_origin(txn).doubt;
+	const enum changes_role stored = changes_role(txn);
 
 	if (writer->options.follows)
 		return stored == CHANGES_PROMOTED ? WRITER_STARTING : WRITER_FOLLOWS;
 	if (stored == CHANGES_SUPERSEDED)
-		return WRITER_SUPERSEDED;
-	return changes_standing(txn).was_followed ? WRITER_STARTING : WRITER_LEADS;
+		return doubt == CHANGES_WENT_BACK ? WRITER_WENT_BACK : WRITER_SUPERSEDED;
+	if (doubt == CHANGES_RESTORED_PAIRED)
+		return WRITER_RESTORED;
+	return doubt == CHANGES_RESTORED_ALONE || changes_had_peer(txn) ? WRITER_STARTING
+									: WRITER_LEADS;
+}
+
+static const struct role_answer *role_now(const struct writer *writer)
+{
+	return &role_answers[atomic_load(&writer->role)];
 }
 
 static enum writer_role role_next(const struct writer *writer, enum writer_role from,
@@ -60,20 +90,20 @@ void writer_change_role(struct writer *writer, enum writer_event event)
 	enum writer_role from, to;
 
 	pthread_mutex_lock(&writer->lock);
-	from = writer_role(writer);
+	from = (enum writer_role)atomic_load(&writer->role);
 	to = role_next(writer, from, event);
 	/* A leader that becomes a standby has yet to learn what it has missed. */
 	if (to != from && to == WRITER_FOLLOWS)
 		atomic_store(&writer->fresh_ns, 0);
 	atomic_store(&writer->role, (int)to);
 	pthread_mutex_unlock(&writer->lock);
-	if (to != from)
-		log_notice("role_changed", "role=%s", names[to]);
+	if (role_answers[to].shown != role_answers[from].shown)
+		log_notice("role_changed", "role=%s", names[role_answers[to].shown]);
 }
 
 enum writer_role writer_role(const struct writer *writer)
 {
-	return (enum writer_role)atomic_load(&writer->role);
+	return role_now(writer)->shown;
 }
 
 bool writer_claims_lead(const struct writer *writer)
@@ -90,16 +120,16 @@ bool writer_is_unsettled(const struct writer *writer)
 
 int writer_may_change(const struct writer *writer)
 {
-	return role_answers[writer_role(writer)].change;
+	return role_now(writer)->change;
 }
 
 int role_may_read(const struct writer *writer)
 {
-	enum writer_role role = writer_role(writer);
+	const struct role_answer *role = role_now(writer);
 	int64_t age_ms;
 
-	if (role != WRITER_FOLLOWS)
-		return role_answers[role].read;
+	if (role->shown != WRITER_FOLLOWS)
+		return role->read;
 	age_ms = writer_age_ms(writer);
 	return age_ms < 0 || age_ms > writer->options.max_age_ms ? BM_ESTALE : 0;
 }

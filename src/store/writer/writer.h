@@ -114,13 +114,19 @@ enum writer_role {
 	WRITER_SUPERSEDED, /* has lost the lead, and has no peer configured that it could follow */
 	WRITER_STARTING, /* led before its start, and does not know yet whether its peer does now */
 	WRITER_PROMOTED, /* leads as soon as the old leader knows, or cannot be reached */
+	/* writer_role reports the first of these as starting, and the others as superseded. */
+	WRITER_RESTORED,  /* starts with a restored store that had a peer */
+	WRITER_DOUBTED,   /* the same, and no standby has vouched for the store */
+	WRITER_WENT_BACK, /* lacks changes of its own epoch */
 };
 #define WRITER_ROLES "leader", "standby", "superseded", "starting", "promoted"
 /* What changes the role; role.c has the table. The caller stores what has to outlive a restart. */
 enum writer_event {
-	WRITER_PROMOTE, /* a promotion is on disk */
-	WRITER_CONFIRM, /* the peer does not lead, or cannot be reached */
-	WRITER_YIELD,   /* the peer has taken the lead after this daemon */
+	WRITER_PROMOTE,   /* a promotion is on disk */
+	WRITER_CONFIRM,   /* the peer does not lead, or cannot be reached */
+	WRITER_YIELD,     /* the peer has taken the lead after this daemon */
+	WRITER_FALL_BACK, /* the peer has changes of this epoch that this store lacks */
+	WRITER_VOUCH,     /* the standby has nothing that this store lacks */
 };
 enum writer_role writer_role(const struct writer *writer);
 /* Any thread. An event for which the role has no transition changes nothing. */
@@ -129,12 +135,14 @@ void writer_change_role(struct writer *writer, enum writer_event event);
 bool writer_claims_lead(const struct writer *writer);
 /* Whether it still has to hear from its peer before it leads. */
 bool writer_is_unsettled(const struct writer *writer);
-/* 0, or why this daemon may not change the galleries: BM_EFOLLOWER, BM_ESUPERSEDED, BM_EUNSETTLED.
+/*
+ * 0, or why this daemon may not change the galleries: BM_EFOLLOWER, BM_ESUPERSEDED, BM_EWENTBACK,
+ * BM_EUNSETTLED.
  */
 int writer_may_change(const struct writer *writer);
 /*
  * 0, or why this daemon may not answer from its galleries: BM_ESTALE, BM_ESUPERSEDED,
- * BM_EUNSETTLED, BM_ELOGSTALE, BM_ELOGDIVERGED.
+ * BM_EWENTBACK, BM_EUNSETTLED, BM_ELOGSTALE, BM_ELOGDIVERGED.
  */
 int writer_may_read(const struct writer *writer);
 /*

@@ -10,6 +10,13 @@ from google.protobuf import message as _message
 from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
+HISTORY_ORDER_AHEAD: HistoryOrder
+HISTORY_ORDER_BEHIND: HistoryOrder
+HISTORY_ORDER_DIVERGED: HistoryOrder
+HISTORY_ORDER_FAR_AHEAD: HistoryOrder
+HISTORY_ORDER_FAR_BEHIND: HistoryOrder
+HISTORY_ORDER_SAME: HistoryOrder
+HISTORY_ORDER_UNSPECIFIED: HistoryOrder
 LETTER_CASE_LOWER: LetterCase
 LETTER_CASE_UNSPECIFIED: LetterCase
 LETTER_CASE_UPPER: LetterCase
@@ -554,6 +561,16 @@ class ModelTrial(_message.Message):
     strangers_staged: int
     def __init__(self, endpoint_class: _Optional[str] = ..., matched_by_both: _Optional[int] = ..., matched_by_serving: _Optional[int] = ..., matched_by_staged: _Optional[int] = ..., matched_by_neither: _Optional[int] = ..., strangers_serving: _Optional[int] = ..., false_matches_serving: _Optional[int] = ..., strangers_staged: _Optional[int] = ..., false_matches_staged: _Optional[int] = ...) -> None: ...
 
+class PeerHistory(_message.Message):
+    __slots__ = ["compared_at", "followed", "order"]
+    COMPARED_AT_FIELD_NUMBER: _ClassVar[int]
+    FOLLOWED_FIELD_NUMBER: _ClassVar[int]
+    ORDER_FIELD_NUMBER: _ClassVar[int]
+    compared_at: int
+    followed: bool
+    order: HistoryOrder
+    def __init__(self, order: _Optional[_Union[HistoryOrder, str]] = ..., compared_at: _Optional[int] = ..., followed: bool = ...) -> None: ...
+
 class PlaceLegalHoldRequest(_message.Message):
     __slots__ = ["gallery", "matter", "purpose", "request_id", "subject_id"]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
@@ -587,18 +604,20 @@ class PromoteStandbyRequest(_message.Message):
     def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., force: bool = ...) -> None: ...
 
 class PromoteStandbyResponse(_message.Message):
-    __slots__ = ["forced_despite", "head", "in_step_at", "missing_changes", "receipt"]
+    __slots__ = ["forced_despite", "head", "history", "in_step_at", "missing_changes", "receipt"]
     FORCED_DESPITE_FIELD_NUMBER: _ClassVar[int]
     HEAD_FIELD_NUMBER: _ClassVar[int]
+    HISTORY_FIELD_NUMBER: _ClassVar[int]
     IN_STEP_AT_FIELD_NUMBER: _ClassVar[int]
     MISSING_CHANGES_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
     forced_despite: str
     head: ChangePlace
+    history: str
     in_step_at: _timestamp_pb2.Timestamp
     missing_changes: int
     receipt: _common_pb2.Receipt
-    def __init__(self, head: _Optional[_Union[ChangePlace, _Mapping]] = ..., in_step_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., missing_changes: _Optional[int] = ..., forced_despite: _Optional[str] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, head: _Optional[_Union[ChangePlace, _Mapping]] = ..., in_step_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., missing_changes: _Optional[int] = ..., forced_despite: _Optional[str] = ..., history: _Optional[str] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class PruneAuditRequest(_message.Message):
     __slots__ = ["checkpoint", "page_size", "purpose", "request_id"]
@@ -844,28 +863,34 @@ class StrangerSurvey(_message.Message):
     def __init__(self, endpoint_class: _Optional[str] = ..., people: _Optional[int] = ..., measured_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., rates: _Optional[_Iterable[_Union[StrangerRate, _Mapping]]] = ..., sample_id: _Optional[str] = ...) -> None: ...
 
 class StreamChangesRequest(_message.Message):
-    __slots__ = ["after", "first", "leads_since", "purpose"]
+    __slots__ = ["after", "compare", "first", "history", "leads_since", "purpose"]
     AFTER_FIELD_NUMBER: _ClassVar[int]
+    COMPARE_FIELD_NUMBER: _ClassVar[int]
     FIRST_FIELD_NUMBER: _ClassVar[int]
+    HISTORY_FIELD_NUMBER: _ClassVar[int]
     LEADS_SINCE_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     after: ChangePlace
+    compare: ChangePlace
     first: int
+    history: PeerHistory
     leads_since: _timestamp_pb2.Timestamp
     purpose: str
-    def __init__(self, purpose: _Optional[str] = ..., first: _Optional[int] = ..., after: _Optional[_Union[ChangePlace, _Mapping]] = ..., leads_since: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., first: _Optional[int] = ..., after: _Optional[_Union[ChangePlace, _Mapping]] = ..., leads_since: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., history: _Optional[_Union[PeerHistory, _Mapping]] = ..., compare: _Optional[_Union[ChangePlace, _Mapping]] = ...) -> None: ...
 
 class StreamChangesResponse(_message.Message):
-    __slots__ = ["changes", "head", "leads_since", "tally"]
+    __slots__ = ["changes", "head", "history", "leads_since", "tally"]
     CHANGES_FIELD_NUMBER: _ClassVar[int]
     HEAD_FIELD_NUMBER: _ClassVar[int]
+    HISTORY_FIELD_NUMBER: _ClassVar[int]
     LEADS_SINCE_FIELD_NUMBER: _ClassVar[int]
     TALLY_FIELD_NUMBER: _ClassVar[int]
     changes: _containers.RepeatedCompositeFieldContainer[Change]
     head: ChangePlace
+    history: PeerHistory
     leads_since: _timestamp_pb2.Timestamp
     tally: int
-    def __init__(self, changes: _Optional[_Iterable[_Union[Change, _Mapping]]] = ..., head: _Optional[_Union[ChangePlace, _Mapping]] = ..., tally: _Optional[int] = ..., leads_since: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    def __init__(self, changes: _Optional[_Iterable[_Union[Change, _Mapping]]] = ..., head: _Optional[_Union[ChangePlace, _Mapping]] = ..., tally: _Optional[int] = ..., leads_since: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., history: _Optional[_Union[PeerHistory, _Mapping]] = ...) -> None: ...
 
 class SubjectExport(_message.Message):
     __slots__ = ["approved_by", "audit_entries", "cases", "dimension", "encounters", "entries_moved", "entries_moved_before", "expected", "exported_by", "format", "former_pseudonym", "gallery", "images", "look_alikes", "made_at", "model", "pseudonym", "renewal", "subject_id"]
@@ -922,4 +947,7 @@ class TravellerCount(_message.Message):
     def __init__(self, site: _Optional[str] = ..., endpoint_class: _Optional[str] = ..., result: _Optional[str] = ..., travellers: _Optional[int] = ...) -> None: ...
 
 class LetterCase(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class HistoryOrder(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

@@ -509,6 +509,27 @@ public final class Constants {
   /** A to Z become a to z. */
   public static final biomatch.v1.AdminServiceOuterClass.LetterCase LETTER_CASE_LOWER =
       biomatch.v1.AdminServiceOuterClass.LetterCase.LETTER_CASE_LOWER;
+  /** It is not known. */
+  public static final biomatch.v1.AdminServiceOuterClass.HistoryOrder HISTORY_ORDER_UNSPECIFIED =
+      biomatch.v1.AdminServiceOuterClass.HistoryOrder.HISTORY_ORDER_UNSPECIFIED;
+  /** Both end at the same place. */
+  public static final biomatch.v1.AdminServiceOuterClass.HistoryOrder HISTORY_ORDER_SAME =
+      biomatch.v1.AdminServiceOuterClass.HistoryOrder.HISTORY_ORDER_SAME;
+  /** It has all of the other's changes, and more. */
+  public static final biomatch.v1.AdminServiceOuterClass.HistoryOrder HISTORY_ORDER_AHEAD =
+      biomatch.v1.AdminServiceOuterClass.HistoryOrder.HISTORY_ORDER_AHEAD;
+  /** The other has all of its changes, and more. */
+  public static final biomatch.v1.AdminServiceOuterClass.HistoryOrder HISTORY_ORDER_BEHIND =
+      biomatch.v1.AdminServiceOuterClass.HistoryOrder.HISTORY_ORDER_BEHIND;
+  /** Each has changes that the other lacks. */
+  public static final biomatch.v1.AdminServiceOuterClass.HistoryOrder HISTORY_ORDER_DIVERGED =
+      biomatch.v1.AdminServiceOuterClass.HistoryOrder.HISTORY_ORDER_DIVERGED;
+  /** It is longer, and has pruned the place where the other ends. */
+  public static final biomatch.v1.AdminServiceOuterClass.HistoryOrder HISTORY_ORDER_FAR_AHEAD =
+      biomatch.v1.AdminServiceOuterClass.HistoryOrder.HISTORY_ORDER_FAR_AHEAD;
+  /** The other is longer, and has pruned the place where it ends. */
+  public static final biomatch.v1.AdminServiceOuterClass.HistoryOrder HISTORY_ORDER_FAR_BEHIND =
+      biomatch.v1.AdminServiceOuterClass.HistoryOrder.HISTORY_ORDER_FAR_BEHIND;
   /**
    */
   public static final biomatch.v1.PolicyServiceOuterClass.PolicyState POLICY_STATE_UNSPECIFIED =

@@ -1,0 +1,26 @@
+/*
+ * What operators have to know about the other daemon of a pair (docs/standby.md).
+ *
+ * Thread: any.
+ * Errors: none.
+ * Owns: nothing; the state is a copy.
+ */
+#ifndef SERVICE_PEER_STATE_H
+#define SERVICE_PEER_STATE_H
+
+#include <stdbool.h>
+
+#define PEER_HISTORY_LEN 224
+
+struct service;
+
+struct peer_state {
+	/* Says which store has more, and is empty while all is well. JSON needs no escape for it.
+	 */
+	char history[PEER_HISTORY_LEN];
+	bool is_leaderless; /* this standby follows a daemon that does not lead */
+};
+
+struct peer_state service_peer_state(struct service *service);
+
+#endif
