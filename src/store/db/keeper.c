@@ -17,6 +17,7 @@
 
 /* LMDB's table of free pages: transaction -> count, page numbers. */
 #define FREE_TABLE 0
+#define PAGE_HEAD  16
 #define STEP_NS    2000000
 /* The map spills to the file in parts. Each part is a mapping, and Linux allows 65,530 of them. */
 #define MOST_PARTS       8192
@@ -255,7 +256,7 @@ static int keeper_pin(struct keeper *k, MDB_env *live, MDB_env *view, MDB_txn **
 	return rc;
 }
 
-/* Compares a page's first entry with the file. A damaged number would lead out of the map. */
+/* Compares bytes of the map with the file. A damaged number would lead out of the map. */
 static bool keeper_is_at(int fd, size_t offset, const MDB_val *name)
 {
 	uint8_t stored[512];
@@ -265,13 +266,35 @@ static bool keeper_is_at(int fd, size_t offset, const MDB_val *name)
 	       !memcmp(stored, name->mv_data, name->mv_size);
 }
 
-/* LMDB does not say where its map is. Each page begins with its own number. */
+/*
+ * Each page begins with its own number. The map is aligned to the kernel's pages, which may be
+ * smaller than those of a file from another machine.
+ */
+static int keeper_find_page(struct keeper *k, int fd, const MDB_val *name)
+{
+	const size_t kernel = (size_t)getpagesize(),
+		     step = kernel < k->page_size ? kernel : k->page_size;
+
+	for (size_t into = (uintptr_t)name->mv_data % step; into < k->page_size; into += step) {
+		uint8_t *page = (uint8_t *)name->mv_data - into;
+		size_t number;
+
+		memcpy(&number, page, sizeof(number));
+		if (number < k->pages &&
+		    keeper_is_at(fd, number * k->page_size, &(MDB_val){PAGE_HEAD, page}) &&
+		    keeper_is_at(fd, number * k->page_size + into, name)) {
+			k->map = page - number * k->page_size;
+			return 0;
+		}
+	}
+	return MDB_CORRUPTED;
+}
+
+/* LMDB does not say where its map is. */
 static int keeper_find_map(struct keeper *k, int fd, MDB_txn *frozen)
 {
 	MDB_cursor *cursor;
 	MDB_val name, table;
-	size_t number;
-	uint8_t *page;
 	MDB_dbi tables;
 	int rc = mdb_dbi_open(frozen, NULL, 0, &tables);
 
@@ -281,15 +304,7 @@ static int keeper_find_map(struct keeper *k, int fd, MDB_txn *frozen)
 		return rc;
 	rc = mdb_cursor_get(cursor, &name, &table, MDB_FIRST);
 	mdb_cursor_close(cursor);
-	if (rc)
-		return rc;
-	page = (uint8_t *)name.mv_data - (uintptr_t)name.mv_data % k->page_size;
-	memcpy(&number, page, sizeof(number));
-	if (number >= k->pages)
-		return MDB_CORRUPTED;
-	k->map = page - number * k->page_size;
-	return keeper_is_at(fd, (size_t)((uint8_t *)name.mv_data - k->map), &name) ? 0
-										   : MDB_CORRUPTED;
+	return rc ? rc : keeper_find_page(k, fd, &name);
 }
 
 /* Replaces LMDB's shared map by a private one of the same file. */

@@ -137,25 +137,27 @@ static void blocks_write_rows(struct db_txn *txn, const struct gallery_record *g
 }
 
 void blocks_write_labels(struct db_txn *txn, const struct gallery_record *gallery,
-			 const struct segment *segment, const struct row_facts *facts)
+			 const struct segment *segment, const void *facts)
 {
 	const struct record_key key =
 		plane_key(gallery->set, segment->head.last_row, PLANE_LABELS, 0);
 	struct blocks_labels labels;
 	size_t n = 0;
 
-	for (const struct row_facts *row = facts; row < facts + segment->head.rows; row++) {
+	for (uint32_t at = 0; at < segment->head.rows; at++) {
+		struct row_facts row;
 		size_t i = 0;
 
-		if (!segment_is_live(segment, (uint32_t)(row - facts)))
+		if (!segment_is_live(segment, at))
 			continue;
+		memcpy(&row, (const uint8_t *)facts + at * sizeof(row), sizeof(row));
 		while (i < n &&
-		       (labels.list[i].type != row->type || labels.list[i].site != row->site))
+		       (labels.list[i].type != row.type || labels.list[i].site != row.site))
 			i++;
 		if (i == BLOCKS_MAX_LABELS)
 			return;
 		if (i == n)
-			labels.list[n++] = (struct blocks_label){row->type, row->site};
+			labels.list[n++] = (struct blocks_label){row.type, row.site};
 	}
 	db_put_record(txn, DB_SEGMENTS, key_bytes(&key), &labels,
 		      sizeof(labels.sum) + n * sizeof(*labels.list));

@@ -35,9 +35,12 @@ void blocks_erase(struct db_txn *txn, const struct gallery_record *gallery,
 		  const struct segment *segment, uint32_t at);
 
 #define BLOCKS_MAX_LABELS 120
-/* Lists the labels of the live rows. A segment with too many gets no list. */
+/*
+ * Lists the labels of the live rows, whose struct row_facts may be misaligned. A segment with too
+ * many gets no list.
+ */
 void blocks_write_labels(struct db_txn *txn, const struct gallery_record *gallery,
-			 const struct segment *segment, const struct row_facts *facts);
+			 const struct segment *segment, const void *facts);
 /* Returns the number of different labels that the segment began with; 0 if that is not known. */
 size_t blocks_labels(struct db_txn *txn, const struct gallery_record *gallery,
 		     const struct segment *segment, struct blocks_label out[BLOCKS_MAX_LABELS]);

@@ -6,11 +6,6 @@
 /* The cursor steps over this many blocks at most. Beyond that, a seek is faster. */
 #define CODES_MAX_STEPS 8
 
-static bool codes_are_aligned(const uint8_t *codes)
-{
-	return (uintptr_t)codes % CODE_ALIGN == 0;
-}
-
 static bool codes_move(struct segment_codes *codes, struct codes_plane *plane, uint32_t block,
 		       struct bytes *value)
 {
@@ -38,8 +33,7 @@ static const uint8_t *codes_block(struct segment_codes *codes, struct codes_plan
 
 	if (plane->blocks[block])
 		return plane->blocks[block];
-	if (codes_move(codes, plane, block, &value) && value.len == plane->len &&
-	    (txn->writes || codes_are_aligned(value.data + VECTOR_OFFSET)))
+	if (codes_move(codes, plane, block, &value) && value.len == plane->len)
 		plane->blocks[block] = value.data + VECTOR_OFFSET;
 	else if (!txn->error)
 		txn->error = BM_ECORRUPT;
@@ -73,8 +67,8 @@ static void codes_init_plane(struct codes_plane *out, enum plane plane, uint32_t
 }
 
 /* Planes are treated as one block each. */
-static bool codes_init(struct db_txn *txn, const struct gallery_record *gallery,
-		       const struct segment *segment, struct segment_codes *out)
+bool segment_codes_open(struct db_txn *txn, const struct gallery_record *gallery,
+			const struct segment *segment, struct segment_codes *out)
 {
 	const bool has_blocks = segment_has_blocks(segment);
 	const uint8_t *signs;
@@ -99,32 +93,11 @@ static bool codes_init(struct db_txn *txn, const struct gallery_record *gallery,
 	if (has_blocks)
 		return true;
 	signs = planes_codes(txn, gallery, segment);
-	if (signs && !txn->writes && !codes_are_aligned(signs))
-		txn->error = BM_ECORRUPT;
 	if (!signs || txn->error)
 		return false;
 	out->signs.blocks[0] = signs;
 	out->nibbles.blocks[0] = signs + code_sign_bytes(segment->head.rows, gallery->dim);
 	return true;
-}
-
-static bool codes_plane_is_aligned(struct segment_codes *codes, struct codes_plane *plane)
-{
-	for (size_t row = 0; plane->rows && row < codes->scan.rows; row += plane->rows) {
-		const uint8_t *block = codes_block(codes, plane, row);
-
-		if (!block || !codes_are_aligned(block))
-			return false;
-	}
-	return true;
-}
-
-bool segment_codes_open(struct db_txn *txn, const struct gallery_record *gallery,
-			const struct segment *segment, struct segment_codes *out)
-{
-	return codes_init(txn, gallery, segment, out) &&
-	       (!txn->writes || (codes_plane_is_aligned(out, &out->signs) &&
-				 codes_plane_is_aligned(out, &out->nibbles)));
 }
 
 void segment_codes_close(struct segment_codes *codes)
@@ -154,7 +127,7 @@ bool segment_codes_agree(struct db_txn *txn, const struct gallery_record *galler
 {
 	struct segment_codes codes;
 	const bool agree =
-		!codes_init(txn, gallery, segment, &codes) ||
+		!segment_codes_open(txn, gallery, segment, &codes) ||
 		(codes_plane_agrees(&codes, &codes.signs, code_sign_bytes, gallery->dim, signs) &&
 		 codes_plane_agrees(&codes, &codes.nibbles, code_nibble_bytes, gallery->dim,
 				    nibbles));

@@ -29,8 +29,8 @@ struct segment_codes {
 };
 
 /*
- * Returns false after an error, or if this transaction has written some of the codes: until its
- * commit they are not in the map, and may be misaligned for a scan. Close the codes in either case.
+ * Returns false after an error; close the codes in either case. They may have any address, since
+ * pages above 4 KiB hold blocks in their leaves. A write to the segments invalidates them.
  */
 bool segment_codes_open(struct db_txn *txn, const struct gallery_record *gallery,
 			const struct segment *segment, struct segment_codes *out);
