@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "bytes.h"
+#include "disk.h"
 
 #define FILE_BEHIND_BYTES (256 << 10)
 
@@ -59,11 +60,13 @@ int file_write_behind(int fd)
 int file_write_part(int fd, const void *data, size_t len)
 {
 	const off_t from = lseek(fd, 0, SEEK_CUR);
-	const int error = file_write_full(fd, data, len);
+	const bool is_due =
+		from >= 0 && (size_t)from % FILE_BEHIND_BYTES + len >= FILE_BEHIND_BYTES;
+	int error = is_due || !from ? disk_check_room(fd, len + FILE_BEHIND_BYTES) : 0;
 
-	if (error || from < 0 || (size_t)from % FILE_BEHIND_BYTES + len < FILE_BEHIND_BYTES)
-		return error;
-	return file_write_behind(fd);
+	if (!error)
+		error = file_write_full(fd, data, len);
+	return error || !is_due ? error : file_write_behind(fd);
 }
 
 int file_read(const char *path, size_t max, uint8_t **data, size_t *len)

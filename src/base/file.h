@@ -55,7 +55,10 @@ int file_write_full(int fd, const void *data, size_t len) BM_MUST_CHECK;
  * nothing durable. Pipes and devices are left alone.
  */
 int file_write_behind(int fd) BM_MUST_CHECK;
-/* file_write_full for a part of a long file, with file_write_behind after every 256 KiB. */
+/*
+ * file_write_full for a part of a long file, with file_write_behind after every 256 KiB. It fails
+ * with ENOSPC before the file reaches a store's reserve (disk.h).
+ */
 int file_write_part(int fd, const void *data, size_t len) BM_MUST_CHECK;
 /* Writes a field of CSV (RFC 4180), and end behind it. A formula gets an apostrophe in front. */
 void file_write_csv(FILE *out, const char *field, char end);

@@ -5,14 +5,14 @@
 #include <sys/resource.h>
 #include <sys/statvfs.h>
 
+#include "base/disk.h"
 #include "env.h"
 
 /* LMDB's table of free pages: transaction -> count, page numbers. */
 #define FREE_TABLE 0
 
-#define MOST_RESERVED ((uint64_t)1 << 30)
-/* Free pages are counted up to twice MOST_RESERVED, so a long free list does not slow a commit. */
-#define MOST_COUNTED (2 * MOST_RESERVED / 4096)
+/* Free pages are counted up to twice the reserve, so a long free list does not slow a commit. */
+#define MOST_COUNTED (2 * DISK_MOST_RESERVED / 4096)
 /* More than one commit of decisions adds to the file. */
 #define MOST_LAST ((uint64_t)4 << 20)
 
@@ -23,14 +23,37 @@ static uint64_t least(uint64_t a, uint64_t b)
 
 static struct db_space space_of(uint64_t size, uint64_t left)
 {
-	uint64_t reserve = least(size / 8, MOST_RESERVED);
+	uint64_t reserve = disk_reserve(size);
 
 	return (struct db_space){
 		.left = left, .reserve = reserve, .last = least(reserve / 2, MOST_LAST)};
 }
 
 /* Pages that were in use and can be again: no reader still sees what was on them. */
-static int count_free_in(MDB_txn *txn, size_t oldest_reader, uint64_t *pages)
+struct free_pages {
+	uint64_t n;
+	size_t missing_run; /* the length of a run of pages that is looked for; 0 once it is found
+			     */
+};
+
+/* A list has its length, and then page numbers in descending order. */
+static void room_count_list(const MDB_val *list, struct free_pages *pages)
+{
+	const uint8_t *numbers = list->mv_data;
+	size_t n, high, low;
+
+	memcpy(&n, numbers, sizeof(n));
+	n = least(n, list->mv_size / sizeof(n) - 1);
+	pages->n += n;
+	for (size_t i = 0; pages->missing_run && i + pages->missing_run <= n; i++) {
+		memcpy(&high, numbers + (i + 1) * sizeof(n), sizeof(n));
+		memcpy(&low, numbers + (i + pages->missing_run) * sizeof(n), sizeof(n));
+		if (high - low + 1 == pages->missing_run)
+			pages->missing_run = 0;
+	}
+}
+
+static int count_free_in(MDB_txn *txn, size_t oldest_reader, struct free_pages *pages)
 {
 	MDB_cursor *cursor;
 	MDB_val key, list;
@@ -38,26 +61,24 @@ static int count_free_in(MDB_txn *txn, size_t oldest_reader, uint64_t *pages)
 
 	if (rc)
 		return rc;
-	while (*pages < MOST_COUNTED && !(rc = mdb_cursor_get(cursor, &key, &list, MDB_NEXT))) {
-		size_t freed_by, n;
+	while (pages->n < MOST_COUNTED && !(rc = mdb_cursor_get(cursor, &key, &list, MDB_NEXT))) {
+		size_t freed_by;
 
 		memcpy(&freed_by, key.mv_data, sizeof(freed_by));
 		if (freed_by >= oldest_reader)
 			break;
-		memcpy(&n, list.mv_data, sizeof(n));
-		*pages += n;
+		room_count_list(&list, pages);
 	}
 	mdb_cursor_close(cursor);
 	return rc == MDB_NOTFOUND ? 0 : rc;
 }
 
-static int count_free(MDB_env *env, uint64_t *pages)
+static int count_free(MDB_env *env, struct free_pages *pages)
 {
 	struct env_readers readers;
 	MDB_txn *txn;
 	int rc = mdb_txn_begin(env, NULL, MDB_RDONLY, &txn);
 
-	*pages = 0;
 	if (rc)
 		return rc;
 	rc = env_list_readers(env, &readers);
@@ -84,9 +105,36 @@ static int measure_disk(int dir_fd, uint64_t used, uint64_t *size, uint64_t *lef
 	return 0;
 }
 
+/*
+ * Free pages may be scattered, and a picture needs a run of them.
+ *
+ * So they never count as space on the disk. Galleries stop growing a margin before its reserve, and
+ * free pages replace only that margin, so that enrolments continue after deletions.
+ *
+ * In the map they count, because decisions can use them. But all are reserved once no long run is
+ * left, either among them or at the map's end.
+ */
+static int room_add_free_pages(MDB_env *env, size_t page_size, struct db_room *room)
+{
+	const uint64_t margin = room->disk.reserve / 8;
+	struct free_pages pages = {0};
+	int rc;
+
+	if (room->map.left >= room->map.reserve && room->disk.left >= room->disk.reserve + margin)
+		return 0;
+	if (room->map.left < room->map.last)
+		pages.missing_run = room->map.last / page_size;
+	rc = count_free(env, &pages);
+	room->disk.reserve += margin - least(margin, pages.n * page_size);
+	room->map.left += pages.n * page_size;
+	if (pages.missing_run && room->map.left >= room->map.reserve)
+		room->map.reserve = room->map.left + 1;
+	return rc;
+}
+
 int room_measure(MDB_env *env, int dir_fd, struct db_room *out)
 {
-	uint64_t used, disk = 0, left = 0, pages = 0;
+	uint64_t used, disk = 0, left = 0;
 	MDB_envinfo info;
 	MDB_stat stat;
 	int rc = mdb_env_info(env, &info);
@@ -103,11 +151,5 @@ int room_measure(MDB_env *env, int dir_fd, struct db_room *out)
 	out->disk = space_of(disk, left);
 	/* A file as large as the map needs no more of its disk. */
 	out->can_write = left >= out->disk.last || info.me_mapsize <= used;
-	if (out->map.left >= out->map.reserve && out->disk.left >= out->disk.reserve)
-		return 0;
-	/* Only now is it worth the while to count them. */
-	rc = count_free(env, &pages);
-	out->map.left += pages * stat.ms_psize;
-	out->disk.left += pages * stat.ms_psize;
-	return rc;
+	return room_add_free_pages(env, stat.ms_psize, out);
 }
