@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/disk.h"
 #include "base/file.h"
 #include "base/unfinished.h"
 #include "cli.h"
@@ -16,11 +17,30 @@
 
 struct saving {
 	int fd, failed; /* errno of a write */
-	uint64_t bytes;
+	uint64_t bytes, faults;
 	bool is_whole;
 	uint8_t hash[32];
 	Biomatch__V1__Receipt receipt;
 };
+
+/* Standard output may carry the backup itself. */
+static void saving_print_faults(const Biomatch__V1__BackupResponse *last)
+{
+	for (size_t i = 0; i < last->n_faults; i++)
+		fprintf(stderr, "%s\n", last->faults[i]);
+	fprintf(stderr,
+		"biomatch: backup of a DAMAGED store, for --restore --salvage: %" PRIu64
+		" faults\n",
+		last->fault_count);
+}
+
+static int saving_fail(const struct cli *cli)
+{
+	if (errno != ENOSPC)
+		return cli_fail_file(cli, "write the backup", BM_EIO);
+	return cli_fail(cli, EXIT_LOCAL,
+			&(struct failure){.message = "cannot write the backup: " DISK_FULL_TEXT});
+}
 
 static int saving_take(void *ctx, const ProtobufCMessage *message)
 {
@@ -33,6 +53,9 @@ static int saving_take(void *ctx, const ProtobufCMessage *message)
 		return BM_EIO;
 	}
 	saving->bytes += part->data.len;
+	saving->faults += part->fault_count;
+	if (part->fault_count)
+		saving_print_faults(part);
 	if (receipt && receipt->hash.len == sizeof(saving->hash)) {
 		saving->is_whole = true;
 		memcpy(saving->hash, receipt->hash.data, sizeof(saving->hash));
@@ -55,7 +78,7 @@ static int saving_receive(struct cli *cli, const Biomatch__V1__BackupRequest *re
 
 	errno = saving->failed;
 	if (saving->failed)
-		return cli_fail_file(cli, "write the backup", BM_EIO);
+		return saving_fail(cli);
 	if (error)
 		return cli_fail(cli, EXIT_CONNECTION,
 				&(struct failure){.reason = bm_error_reason(error),
@@ -76,7 +99,9 @@ static int saving_to_file(struct cli *cli, const Biomatch__V1__BackupRequest *re
 	unfinished_end_on_signals();
 	if (unfinished_open(path, &saving->fd))
 		return cli_fail_file(cli, "write the backup", BM_EIO);
-	result = saving_receive(cli, request, saving);
+	/* The service would count a short backup as good before it learns that the disk is full. */
+	result = disk_check_room(saving->fd, 0) ? saving_fail(cli)
+						: saving_receive(cli, request, saving);
 	if (!result && unfinished_keep(path, saving->fd))
 		result = cli_fail_file(cli, "write the backup", BM_EIO);
 	if (result)
@@ -85,7 +110,8 @@ static int saving_to_file(struct cli *cli, const Biomatch__V1__BackupRequest *re
 	if (result)
 		return result;
 	if (cli->options.json) {
-		printf("{\n  \"written\": %" PRIu64 "\n}\n", saving->bytes);
+		printf("{\n  \"written\": %" PRIu64 ",\n  \"fault_count\": %" PRIu64 "\n}\n",
+		       saving->bytes, saving->faults);
 	} else {
 		print_fact("wrote", "%s, %" PRIu64 " bytes", path, saving->bytes);
 		print_receipt(&saving->receipt);
@@ -109,6 +135,7 @@ int run_backup(struct cli *cli)
 	if (error)
 		return cli_fail_file(cli, "read the public key", error);
 	request.purpose = (char *)(uintptr_t)cli->options.purpose;
+	request.salvage = cli->options.salvage;
 	result = path ? saving_to_file(cli, &request, &saving, path)
 		      : saving_receive(cli, &request, &saving);
 	free(request.recipient_key.data);

@@ -11,9 +11,11 @@
 
 #include "base/clock.h"
 #include "base/crypto.h"
+#include "base/disk.h"
 #include "base/file.h"
 #include "base/keysource.h"
 #include "base/log.h"
+#include "base/parse.h"
 #include "base/repeats.h"
 #include "base/unfinished.h"
 #include "base/version.h"
@@ -21,12 +23,14 @@
 #include "match/score/score.h"
 #include "offline.h"
 #include "process.h"
+#include "store/backup/nightly.h"
 
 #define DEFAULT_CONFIG "/etc/biomatchd/biomatchd.yaml"
 
 struct arguments {
 	const char *config, *port_file, *backup, *index, *restore, *dump, *load, *key;
 	struct offline_trust trust;
+	struct nightly_rules nightly;
 	struct repeats repeats;
 	bool check, fsck, digest, salvage, log_init, log_seed, log_upgrade;
 };
@@ -38,6 +42,9 @@ enum {
 	KEY_DIGEST,
 	KEY_BACKUP,
 	KEY_INCREMENTAL,
+	KEY_NIGHTLY,
+	KEY_NIGHTS,
+	KEY_WHOLE_EVERY,
 	KEY_RESTORE,
 	KEY_DUMP,
 	KEY_LOAD,
@@ -60,6 +67,12 @@ static const struct argp_option option_list[] = {
 	{"incremental", KEY_INCREMENTAL, "INDEX", 0,
 	 "Let --backup hold only the changes since the backup that wrote INDEX, and replace INDEX",
 	 0},
+	{"nightly", KEY_NIGHTLY, "DIR", 0,
+	 "Back the store up to a new file in DIR, sealed to --key, and remove old backups there",
+	 0},
+	{"nights", KEY_NIGHTS, "N", 0, "The number of backups that --nightly keeps", 0},
+	{"whole-every", KEY_WHOLE_EVERY, "N", 0,
+	 "Let --nightly write only the changes, except in every Nth backup", 0},
 	{"restore", KEY_RESTORE, "FILE", 0, "Make the store from a backup opened with --key", 0},
 	{"dump", KEY_DUMP, "FILE", 0,
 	 "Write what the store holds to a new file, readable without the store key, sealed to "
@@ -82,6 +95,12 @@ static const struct argp_option option_list[] = {
 	{"port-file", KEY_PORT_FILE, "FILE", 0, "Write the port to a new file once ready", 0},
 	{0},
 };
+
+static void main_parse_count(const struct argp_state *state, const char *value, uint64_t *out)
+{
+	if (parse_uint(value, 1, UINT64_MAX, out))
+		argp_error(state, "\"%s\" is no number above 0", value);
+}
 
 static error_t main_parse_option(int key, char *value, struct argp_state *state)
 {
@@ -122,6 +141,15 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 	case KEY_INCREMENTAL:
 		a->index = value;
 		return 0;
+	case KEY_NIGHTLY:
+		a->nightly.dir = value;
+		return 0;
+	case KEY_NIGHTS:
+		main_parse_count(state, value, &a->nightly.keep);
+		return 0;
+	case KEY_WHOLE_EVERY:
+		main_parse_count(state, value, &a->nightly.chain);
+		return 0;
 	case KEY_RESTORE:
 		a->restore = value;
 		return 0;
@@ -147,19 +175,23 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 		argp_error(state, "there is nothing to do with \"%s\"", value);
 		return EINVAL;
 	case ARGP_KEY_END:
-		sealed = !!a->backup + !!a->restore + !!a->dump + !!a->load;
+		sealed = !!a->backup + !!a->nightly.dir + !!a->restore + !!a->dump + !!a->load;
 		if (a->check + a->fsck + a->log_init + a->log_seed + a->log_upgrade + sealed > 1)
 			argp_error(state, "one thing at a time");
 		if (sealed != (a->key != NULL))
-			argp_error(state,
-				   "--backup, --restore, --dump and --load need a --key, and "
-				   "nothing else");
+			argp_error(state, "--backup, --nightly, --restore, --dump and --load need "
+					  "a --key, and "
+					  "nothing else");
 		if (a->trust.n && !a->fsck)
 			argp_error(state, "--public-key is for --fsck");
 		if (a->index && (!a->backup || !*a->index || !strcmp(a->index, a->backup)))
 			argp_error(state, "--incremental is for --backup, and names another file");
-		if (a->salvage && !a->backup && !a->restore && !a->dump)
-			argp_error(state, "--salvage is for --backup, --restore and --dump");
+		if (a->nightly.dir ? !a->nightly.keep : a->nightly.keep || a->nightly.chain)
+			argp_error(state, "--nightly needs --nights; that and --whole-every are "
+					  "for nothing else");
+		if (a->salvage && (!sealed || a->load))
+			argp_error(state,
+				   "--salvage is for --backup, --nightly, --restore and --dump");
 		if (a->digest && !a->fsck)
 			argp_error(state, "--digest is for --fsck");
 		return 0;
@@ -253,6 +285,8 @@ static int main_check(const struct arguments *a, const struct conf *conf)
 
 static int main_work_offline(const struct arguments *a, const struct conf *conf)
 {
+	const struct offline_target target = {a->nightly.dir ? &a->nightly : NULL, a->backup,
+					      a->index};
 	char message[DAEMON_MESSAGE_LEN] = "";
 	int error;
 
@@ -262,6 +296,7 @@ static int main_work_offline(const struct arguments *a, const struct conf *conf)
 		snprintf(message, sizeof(message), "%.300s: %s", conf->store.path, strerror(errno));
 		return main_fail(BM_EIO, message);
 	}
+	disk_name_store(conf->store.path);
 	/* All kernels compute the same bits, so match.kernel need not suit this machine. */
 	error = score_init(NULL);
 	if (error)
@@ -274,8 +309,8 @@ static int main_work_offline(const struct arguments *a, const struct conf *conf)
 		error = offline_log_seed(conf, message);
 	else if (a->log_upgrade)
 		error = offline_log_upgrade(conf, message);
-	else if (a->backup)
-		error = offline_backup(conf, a->backup, a->index, a->key, a->salvage, message);
+	else if (a->backup || a->nightly.dir)
+		error = offline_backup(conf, &target, a->key, a->salvage, message);
 	else if (a->restore)
 		error = offline_restore(conf, a->restore, a->key, a->salvage, message);
 	else if (a->dump)

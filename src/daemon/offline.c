@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/disk.h"
 #include "base/keysource.h"
 #include "base/log.h"
 #include "base/priority.h"
@@ -27,12 +28,15 @@ int offline_fail(struct offline_store *offline, int error, const char *what)
 /* Of a file: errno says more than the code. */
 int offline_fail_file(struct offline_store *offline, int error, const char *path)
 {
+	const char *why;
+
 	if (error != BM_EIO)
 		return offline_fail(offline, error, path);
+	why = errno == ENOSPC ? DISK_FULL_TEXT : strerror(errno);
 	snprintf(offline->message, DAEMON_MESSAGE_LEN, "%.300s: %s", path,
 		 errno == EWOULDBLOCK || errno == EBUSY
 			 ? "another program is making it; wait for its end"
-			 : strerror(errno));
+			 : why);
 	return error;
 }
 

@@ -37,12 +37,22 @@ int offline_judge_policy(struct gallery_store *store, const struct pack *pack,
  */
 int offline_check_models(const struct conf *conf, const struct policy *policy,
 			 char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
-/*
- * Checks the store, then copies it as of one moment into a new file, sealed to a public key. If the
- * file `index` exists, only the changes since the backup that wrote it are copied. It is then
- * replaced. NULL for a backup that no other follows.
- */
-int offline_backup(const struct conf *conf, const char *file, const char *index,
+
+struct nightly_rules;
+
+/* The place of a backup: the timer's directory, or else a new file. */
+struct offline_target {
+	const struct nightly_rules *nightly;
+	const char *file;
+	/*
+	 * If this file exists and its chain is intact, only the changes since the backup that wrote
+	 * it are copied. It is then replaced. NULL for a backup that no other follows.
+	 */
+	const char *index;
+};
+
+/* Checks the store, then copies it as of one moment into a new file, sealed to a public key. */
+int offline_backup(const struct conf *conf, const struct offline_target *target,
 		   const char *public_key, bool salvage,
 		   char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 /* Makes the store of a configuration that has none yet from a backup, once that is checked. */

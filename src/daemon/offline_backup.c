@@ -1,65 +1,134 @@
-/* --backup. */
+/* --backup and --nightly. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/log.h"
 #include "base/unfinished.h"
 #include "offline_store.h"
-#include "store/backup/backup.h"
+#include "store/backup/nightly.h"
 
 _Static_assert(BACKUP_MESSAGE_LEN == DAEMON_MESSAGE_LEN, "one buffer serves both");
 
 /* A backup that is being made. */
 struct backup_job {
 	struct offline_store offline;
-	const char *file, *index; /* index is NULL if no incremental backup will follow */
-	char new_index[PATH_MAX];
+	struct nightly *nightly; /* chooses the paths; NULL if the operator has named them */
+	struct nightly_paths paths;
+	char dir[PATH_MAX], new_index[PATH_MAX + 8];
 	int fd;
 	struct envelope_key *recipient;
 	struct backup_plan plan;
 };
 
-static int offline_fail_index(struct backup_job *job, const char *why)
+/* The backup file is opened last, because it is committed first. */
+static int offline_open_outputs(struct backup_job *job)
 {
+	const struct nightly_paths *paths = &job->paths;
+
+	if (*paths->index) {
+		snprintf(job->new_index, sizeof(job->new_index), "%s.new", paths->index);
+		/* A killed backup may have left this file. */
+		(void)unlink(job->new_index);
+		if (unfinished_open(job->new_index, &job->plan.index_fd))
+			return offline_fail_file(&job->offline, BM_EIO, paths->index);
+	}
+	return offline_fail_file(&job->offline, unfinished_open(paths->file, &job->fd),
+				 paths->file);
+}
+
+static void offline_close_files(struct backup_job *job)
+{
+	unfinished_remove();
+	if (job->fd >= 0)
+		close(job->fd);
+	if (job->plan.index_fd >= 0)
+		close(job->plan.index_fd);
+	backup_index_close(job->plan.former);
+	job->fd = job->plan.index_fd = -1;
+	job->plan.former = NULL;
+}
+
+/* Drops the link that was begun, and prepares a whole backup instead. */
+static int offline_begin_anew(struct backup_job *job, const char *why)
+{
+	printf("%s; a new chain begins\n", why);
+	log_warning("backup_chain_broken", "reason=%s", why);
+	offline_close_files(job);
+	if (job->nightly && nightly_name(job->nightly, false, &job->paths))
+		return offline_fail_file(&job->offline, BM_EIO, job->paths.file);
+	return offline_open_outputs(job);
+}
+
+/* A file that the operator has named may be no index at all, so it is not replaced. */
+static int offline_refuse_index(struct backup_job *job, const char *fault)
+{
+	char why[400];
+
+	snprintf(why, sizeof(why), "%.300s: %s", job->paths.former_index, fault);
+	if (job->nightly)
+		return offline_begin_anew(job, why);
 	snprintf(job->offline.message, DAEMON_MESSAGE_LEN,
-		 "%.300s: %s; remove it, and the next backup begins a new chain", job->index, why);
+		 "%s; remove it, and the next backup begins a new chain", why);
 	return BM_EBACKUP;
 }
 
 /* Without an index, the backup is a whole one. */
 static int offline_open_index(struct backup_job *job)
 {
-	const int fd = open(job->index, O_RDONLY | O_CLOEXEC);
+	const int fd = open(job->paths.former_index, O_RDONLY | O_CLOEXEC);
 	const char *why;
 	int error;
 
-	job->plan.keys = job->offline.keys;
 	if (fd < 0)
-		return errno == ENOENT ? 0 : offline_fail_file(&job->offline, BM_EIO, job->index);
+		return errno == ENOENT && !job->nightly
+			       ? 0
+			       : offline_refuse_index(job, strerror(errno));
 	error = backup_index_open(fd, job->offline.keys, job->recipient, &job->plan.former, &why);
-	return error == BM_EBACKUP ? offline_fail_index(job, why)
-				   : offline_fail(&job->offline, error, job->index);
+	return error == BM_EBACKUP ? offline_refuse_index(job, why)
+				   : offline_fail(&job->offline, error, job->paths.former_index);
 }
 
-/* The backup file is opened last, because it is committed first. */
-static int offline_open_outputs(struct backup_job *job)
+static int offline_write_link(struct backup_job *job)
 {
-	int error = 0;
+	const char *slash = strrchr(job->paths.file, '/');
 
-	if (job->index) {
-		snprintf(job->new_index, sizeof(job->new_index), "%s.new", job->index);
-		/* A killed backup may have left this file. */
-		(void)unlink(job->new_index);
-		error = unfinished_open(job->new_index, &job->plan.index_fd);
-	}
-	if (error)
-		return offline_fail_file(&job->offline, error, job->index);
-	return offline_fail_file(&job->offline, unfinished_open(job->file, &job->fd), job->file);
+	memcpy(job->dir, job->paths.file, sizeof(job->dir));
+	job->plan.dir = dirname(job->dir);
+	job->plan.name = slash ? slash + 1 : job->paths.file;
+	job->plan.keys = *job->paths.index ? job->offline.keys : NULL;
+	job->plan.recipient = job->recipient;
+	job->plan.put = envelope_put_file;
+	job->plan.ctx = &job->fd;
+	return offline_fail_file(&job->offline, backup_write(job->offline.db, &job->plan),
+				 job->paths.file);
+}
+
+static int offline_write_backup(struct backup_job *job)
+{
+	int error = offline_write_link(job);
+
+	if (error == BM_EBACKUP)
+		error = offline_begin_anew(job, job->plan.broken);
+	else if (!error && job->nightly && job->plan.has_unchecked_links)
+		error = offline_begin_anew(job,
+					   "the chain of an earlier version cannot be checked");
+	else
+		return error;
+	return error ? error : offline_write_link(job);
+}
+
+static int offline_read_back(const struct backup_job *job)
+{
+	char part[PATH_MAX + 8];
+
+	snprintf(part, sizeof(part), "%s.part", job->paths.file);
+	return fsync(job->fd) ? BM_EIO : backup_file_check(part, &job->plan.written);
 }
 
 /*
@@ -68,29 +137,34 @@ static int offline_open_outputs(struct backup_job *job)
  */
 static int offline_keep_outputs(struct backup_job *job)
 {
-	int error =
-		offline_fail_file(&job->offline, unfinished_keep(job->file, job->fd), job->file);
+	const struct nightly_paths *paths = &job->paths;
+	int error = offline_read_back(job);
 
-	if (error || !job->index)
-		return error;
+	if (!error)
+		error = unfinished_keep(paths->file, job->fd);
+	if (error || !*paths->index)
+		return offline_fail_file(&job->offline, error, paths->file);
 	if (unfinished_keep(job->new_index, job->plan.index_fd) ||
-	    rename(job->new_index, job->index) || file_sync_directory(job->index))
-		return offline_fail_file(&job->offline, BM_EIO, job->index);
+	    rename(job->new_index, paths->index) || file_sync_directory(paths->index))
+		return offline_fail_file(&job->offline, BM_EIO, paths->index);
 	return 0;
 }
 
-static int offline_write_backup(struct backup_job *job)
+static void offline_print_backup(const struct backup_job *job)
 {
-	const char *slash = strrchr(job->file, '/');
-	int error;
+	const struct backup_index *former = job->plan.former;
 
-	job->plan.recipient = job->recipient;
-	job->plan.put = envelope_put_file;
-	job->plan.ctx = &job->fd;
-	job->plan.name = slash ? slash + 1 : job->file;
-	error = backup_write(job->offline.db, &job->plan);
-	return error == BM_EBACKUP ? offline_fail_index(job, "is damaged")
-				   : offline_fail_file(&job->offline, error, job->file);
+	if (job->offline.faults)
+		printf("%s: backup of a DAMAGED store, for --restore --salvage: %" PRIu64 " faults",
+		       job->paths.file, job->offline.faults);
+	else
+		printf("%s: backup of a store that was checked", job->paths.file);
+	printf(", %" PRIu64 " audit entries%s%s\n", job->offline.entries,
+	       former ? "; only the changes since " : "", former ? backup_index_name(former) : "");
+	if (job->plan.has_unchecked_links)
+		log_warning("backup_chain_unchecked", "reason=%s",
+			    "links of an earlier version cannot be checked; test a restore, or "
+			    "remove the index to begin a new chain");
 }
 
 static int offline_make_backup(struct backup_job *job, const struct conf *conf,
@@ -103,39 +177,58 @@ static int offline_make_backup(struct backup_job *job, const struct conf *conf,
 		error = offline_open_recipient(offline, public_key, false, &job->recipient);
 	if (!error)
 		error = offline_open_snapshot(offline, conf, conf->store.path);
-	if (!error && job->index)
+	if (!error && *job->paths.former_index)
 		error = offline_open_index(job);
 	if (!error)
 		error = offline_check(offline, conf->store.path);
 	if (!error)
 		error = offline_write_backup(job);
-	return error ? error : offline_keep_outputs(job);
+	offline_close_store(offline);
+	if (!error)
+		error = offline_keep_outputs(job);
+	if (!error)
+		offline_print_backup(job);
+	offline_close_files(job);
+	envelope_key_close(job->recipient);
+	return error;
 }
 
-int offline_backup(const struct conf *conf, const char *file, const char *index,
+static int offline_name_backup(struct backup_job *job, const struct conf *conf,
+			       const struct offline_target *target)
+{
+	struct nightly_paths *paths = &job->paths;
+	int error;
+
+	if (target->nightly) {
+		error = nightly_open(target->nightly, conf->store.path, &job->nightly);
+		if (!error)
+			error = nightly_name(job->nightly, true, paths);
+		return offline_fail_file(&job->offline, error, target->nightly->dir);
+	}
+	/* unfinished_open refuses a path that was cut here. */
+	snprintf(paths->file, PATH_MAX, "%s", target->file);
+	snprintf(paths->index, PATH_MAX, "%s", target->index ? target->index : "");
+	memcpy(paths->former_index, paths->index, PATH_MAX);
+	return 0;
+}
+
+int offline_backup(const struct conf *conf, const struct offline_target *target,
 		   const char *public_key, bool salvage, char message[DAEMON_MESSAGE_LEN])
 {
 	struct backup_job job = {.offline = {.message = message, .salvage = salvage},
-				 .file = file,
-				 .index = index,
 				 .fd = -1,
 				 .plan = {.index_fd = -1}};
 	const int begun = backup_status_begin(conf->store.path);
-	const int error = offline_make_backup(&job, conf, public_key);
+	int error = offline_name_backup(&job, conf, target);
 
-	backup_status_end(conf->store.path, begun, !error);
 	if (!error)
-		printf("%s: backup of a store that was checked, %" PRIu64 " audit entries%s%s\n",
-		       file, job.offline.entries,
-		       job.plan.former ? "; only the changes since " : "",
-		       job.plan.former ? backup_index_name(job.plan.former) : "");
-	unfinished_remove();
-	if (job.fd >= 0)
-		close(job.fd);
-	if (job.plan.index_fd >= 0)
-		close(job.plan.index_fd);
-	backup_index_close(job.plan.former);
-	envelope_key_close(job.recipient);
-	offline_close_store(&job.offline);
+		error = offline_make_backup(&job, conf, public_key);
+	backup_status_end(conf->store.path, begun, !error && !job.offline.faults);
+	if (!error && target->nightly) {
+		error = nightly_add(job.nightly, &job.plan.written, job.offline.faults > 0);
+		error = offline_fail_file(&job.offline, error,
+					  "the backup is made, but older ones cannot be pruned");
+	}
+	nightly_close(job.nightly);
 	return error;
 }

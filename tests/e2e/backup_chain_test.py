@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 """Chains of backups by the command line and by the timer's script, a backup that is stopped, and who learns of failures."""
+import fcntl
 import json
 import os
 import shutil
@@ -73,10 +74,11 @@ class BackupChainTest(Served):
     def backups(self):
         return sorted(name for name in os.listdir(self.path("backups")) if not name.startswith("."))
 
-    def night(self, *options, key="backup.pub"):
+    def night(self, *options, key="backup.pub", says="", more=()):
         """Returns the newest backup after the timer's script, which keeps two."""
         done = run(self.path("libexec/biomatchd-backup"), *options, self.path("backups"), self.path(key), "2",
-                   "--config", self.path("biomatchd.yaml"))
+                   "--config", self.path("biomatchd.yaml"), *more)
+        self.assertIn(says, done.stdout)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertLessEqual(len(os.listdir(self.path("backups"))), len(self.backups()) + 1, "more than one index")
         return self.backups()[-1]
@@ -98,6 +100,51 @@ class BackupChainTest(Served):
         self.assert_fails(self.restore("c"), "backups/b: is missing")
         self.assertEqual((os.listdir(self.path("drill")), self.backups()), ([], ["a", "c"]))
 
+    def flip(self, name):
+        with open(self.path(name), "r+b") as file:
+            at = os.path.getsize(file.name) - 1
+            os.pwrite(file.fileno(), bytes([os.pread(file.fileno(), 1, at)[0] ^ 1]), at)
+
+    def test_broken_chain_is_begun_anew(self):
+        digest = self.digest()
+        self.back_up("a")
+        for damaged, name, why in (("backups/a", "b", "backups/a: is damaged"), ("index", "c", "index is damaged")):
+            self.assertIn("only the changes since", self.back_up("before-" + name).stdout)
+            self.flip(damaged)
+            self.assertRegex(self.back_up(name).stdout, why + ".*a new chain begins")
+            self.assert_restores(name, digest)
+
+    def test_broken_backups_replace_no_good_ones(self):
+        made = [self.night("--chain=2") for _ in range(3)]
+        self.flip("backups/" + made[2])
+        made.append(self.night("--chain=2", says=made[2] + ": is damaged"))
+        self.assertEqual(self.backups(), made)
+        self.assert_restores(made[3], self.digest())
+        made.append(self.night("--chain=2"))
+        self.assertEqual(self.backups(), made[3:])
+
+    def test_salvaged_backups_replace_no_good_ones(self):
+        good = self.night()
+        self.assertEqual(self.daemon.stop(), 0)
+        with open(self.path("store/data.mdb"), "r+b") as file:
+            os.pwrite(file.fileno(), file.read().replace(b"Service/CreateGallery", b"Service/CreateGallerx"), 0)
+        made = [self.night(says="DAMAGED", more=["--salvage"]) for _ in range(3)]
+        self.assertEqual(self.backups(), [good] + made[1:])
+        self.assertEqual(self.start().metrics()["biomatch_backup_failed"], 1)
+
+    def test_timer_with_a_clock_set_back_and_beside_another(self):
+        for year in (2998, 2999):
+            os.rename(self.path("backups/" + self.night()), self.path("%d0101T000000.000000000Z.backup" % year))
+        for year in (2998, 2999):
+            shutil.move(self.path("%d0101T000000.000000000Z.backup" % year), self.path("backups"))
+        self.night()
+        self.assertEqual([name < "2998" for name in self.backups()], [True, False])
+        other = os.open(self.path("backups"), os.O_RDONLY)
+        self.addCleanup(os.close, other)
+        fcntl.flock(other, fcntl.LOCK_EX)
+        self.assert_fails(run(*self.command("--nightly=" + self.path("backups"), "--nights=1", "--key=" + self.path("backup.pub"))),
+                          "another program is making it")
+
     def test_timer_keeps_what_is_needed(self):
         made = []
         for n, first_kept in enumerate((0, 0, 0, 0, 3, 3)):
@@ -114,7 +161,7 @@ class BackupChainTest(Served):
             chain = [self.backups()[-1] if gone else self.night("--chain=9"), self.night("--chain=9"), self.night("--chain=9")]
             self.assertIn(".2-of-" + chain[0], chain[2])
             os.unlink(self.path("backups/" + chain[gone]))
-            self.assertNotIn("-of-", self.night("--chain=9"))
+            self.assertNotIn("-of-", self.night("--chain=9", says=chain[gone] + ": is missing"))
         self.assertNotIn("-of-", self.night("--chain=9", key="other.pub"))
         whole = [self.night(), self.night()]
         self.assertEqual(sorted(os.listdir(self.path("backups"))), whole)

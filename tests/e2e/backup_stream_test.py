@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 """Backups that clients take as a stream: who may, what comes of them, and what a client that does not read holds up."""
+import os
 import re
 import unittest
 
@@ -79,6 +80,22 @@ class BackupStreamTest(Served):
         run("rm", self.path("store/data.mdb"))
         self.biomatchd("--restore=" + self.path("store.backup"), "--key=" + self.path("backup.key"))
         self.assertEqual(self.digest(), before)
+
+    def test_damaged_store(self):
+        """Its backup is refused, or lists the faults. Neither counts as good."""
+        self.lane.enrol("ada", picture(self.ada[0]))
+        self.assertEqual(self.daemon.stop(), 0)
+        with open(self.path("store/data.mdb"), "r+b") as file:
+            os.pwrite(file.fileno(), file.read().replace(b"Service/CreateGallery", b"Service/CreateGallerx"), 0)
+        self.daemon = self.start()
+        for options, text in (([], "STORE_CORRUPT"), (["--salvage"], "(?s)audit log: .*DAMAGED")):
+            done = self.ask(self.path("backup.pub"), self.path("store.backup"), *options)
+            self.assertRegex(done.stderr, text)
+            self.assertEqual([done.returncode == 0, os.path.exists(self.path("store.backup"))], [bool(options)] * 2)
+            self.assertEqual(self.daemon.metrics()["biomatch_backup_failed"], 1)
+        self.assertEqual(self.daemon.stop(), 0)
+        os.unlink(self.path("store/data.mdb"))
+        self.assertIn("audit log: ", self.biomatchd("--restore=" + self.path("store.backup"), "--key=" + self.path("backup.key"), "--salvage"))
 
     def test_refused(self):
         """A right of its own; each refusal and each backup is in the audit log before a byte goes out."""

@@ -3,19 +3,24 @@
 import json
 import os
 import resource
+import shutil
 import signal
 import unittest
 
 import grpc
 
-from harness import ROOT, WAIT, run, wait_for
+from harness import BUILD, ROOT, WAIT, run, wait_for
 from messages import common, enrolment, matching
-from served import ENROLMENT, MATCHING, POLICY, Served, refused, told
+from served import ENROLMENT, MATCHING, POLICY, Served, picture, refused, told
+
+MORE = """  - {name: keeper, legal_basis: test, classes: [admin], operations: [backup], priority: bulk}
+  - {name: portraits, legal_basis: test, classes: [lane], operations: [enrol], galleries: [people], keep_image: true, priority: bulk}
+"""
 
 
 class RoomTest(Served):
     size = "16MiB"
-    policy = POLICY.replace("enrol, read", "enrol, update, read")
+    policy = POLICY.replace("enrol, read", "enrol, update, read") + MORE
 
     def configuration(self, more=""):
         return super().configuration(more).replace("map_size: 64MiB", "map_size: " + self.size).replace("1GiB", self.size)
@@ -36,6 +41,26 @@ class RoomTest(Served):
                 self.assertRegex(error.details(), r"takes nothing new: \d+ MiB of store.map_size are left and \d+ MiB are reserved")
                 return n
         return self.fail("the store takes everything")
+
+    def keep_pictures(self, prefix, n, size):
+        for i in range(n):
+            self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
+                purpose="portraits", request_id=prefix + str(i), gallery="people", subject_id=prefix + str(i),
+                reference=picture(self.ada[0].ljust(size, b"\1"))), enrolment.EnrolResponse)
+
+    def scatter_free_pages(self):
+        """They are more than the reserve, and no run of them holds a larger picture."""
+        self.keep_pictures("small", 48, 120000)
+        for i in range(0, 48, 2):
+            self.delete("small%d" % i)
+
+    def assert_large_pictures_stop_first(self):
+        self.refused(grpc.StatusCode.RESOURCE_EXHAUSTED, "STORE_FULL", "", self.keep_pictures, "large", 40, 400000)
+        self.assertEqual(self.daemon.metrics()["biomatch_store_grows"], 0)
+        wait_for(lambda: self.daemon.events("store_room"), "the warning")
+        self.assert_decides(times=10)
+        self.delete("small1")
+        self.assertEqual(self.ready(), (200, []))
 
     def delete(self, subject):
         self.lane.call(ENROLMENT + "DeleteSubject", enrolment.DeleteSubjectRequest(
@@ -81,6 +106,10 @@ class MapTest(RoomTest):
                 purpose="gate", request_id="merge-%d" % n, gallery="people", subject_id="s%d" % n, target_subject_id="s99"),
                 enrolment.MergeSubjectsResponse)
 
+    def test_pictures_of_mixed_sizes(self):
+        self.scatter_free_pages()
+        self.assert_large_pictures_stop_first()
+
     def test_reserve(self):
         n = self.fill()
         self.assertGreater(n, 100)
@@ -118,6 +147,43 @@ class DiskTest(RoomTest):
         disk = os.statvfs(self.path("store"))
         with open(self.path("store/ballast"), "ab", buffering=0) as ballast:
             ballast.write(bytes(disk.f_bavail * disk.f_frsize - left))
+
+    def test_pictures_of_mixed_sizes(self):
+        self.scatter_free_pages()
+        self.leave(6 << 20)
+        self.assert_large_pictures_stop_first()
+        left = shutil.disk_usage(self.path("store")).free
+        self.assertGreater(left, 3 << 20)
+        self.assertAlmostEqual(self.daemon.metrics()["biomatch_store_disk_left_bytes"], left, delta=1 << 19)
+
+    def test_deletions_make_room(self):
+        self.keep_pictures("large", 2, 400000)
+        self.leave(4600 << 10)
+        self.fill()
+        self.delete("large0")
+        self.delete("large1")
+        self.assert_enrols("later")
+
+    def test_long_files_leave_the_reserve(self):
+        """Each of them would fit if it took a part of the reserve."""
+        def biomatchd(option, file, key, config="biomatchd.yaml"):
+            return run(BUILD + "/biomatchd", "--config", self.path(config), option, self.path(file), "--key", self.path(key))
+
+        self.assertEqual(run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path("backup.key")).returncode, 0)
+        self.write("backup.pub", run("openssl", "pkey", "-in", self.path("backup.key"), "-pubout").stdout)
+        self.write("drill.yaml", self.configuration().replace("path: store", "path: store/drill"))
+        os.mkdir(self.path("store/drill"), 0o700)
+        self.keep_pictures("large", 2, 1100000)
+        self.leave(6 << 20)
+        self.assertEqual(biomatchd("--backup", "elsewhere", "backup.pub").returncode, 0)
+        for done in (biomatchd("--backup", "store/drill/file", "backup.pub"), biomatchd("--dump", "store/drill/file", "backup.pub"),
+                     biomatchd("--restore", "elsewhere", "backup.key", "drill.yaml"),
+                     run(BUILD + "/biomatch", "backup", self.path("backup.pub"), self.path("store/drill/file"), "--purpose=keeper",
+                         "--target=127.0.0.1:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),
+                         "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key"))):
+            self.assertNotEqual(done.returncode, 0, done.args)
+            self.assertIn("reserve for decisions", done.stderr)
+        self.assertEqual((os.listdir(self.path("store/drill")), self.daemon.events("store_room")), ([], 0))
 
     def test_reserve(self):
         self.leave(3 << 20)  # of 4 MiB that are reserved

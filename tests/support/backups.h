@@ -56,8 +56,11 @@ static inline int backups_create(const struct backups *b, const char *name)
 static inline int backups_write(struct backups *b, struct db *snapshot, const char *name,
 				const char *former)
 {
-	struct backup_plan plan = {
-		.recipient = b->key, .put = envelope_put_file, .keys = b->keys, .name = name};
+	struct backup_plan plan = {.recipient = b->key,
+				   .put = envelope_put_file,
+				   .keys = b->keys,
+				   .name = name,
+				   .dir = b->dir};
 	char index[64], path[256];
 	int fd = backups_create(b, name), error = 0;
 	const char *why;
@@ -71,6 +74,7 @@ static inline int backups_write(struct backups *b, struct db *snapshot, const ch
 					  b->keys, b->key, &plan.former, &why);
 	if (!error)
 		error = backup_write(snapshot, &plan);
+	memcpy(b->message, plan.broken, sizeof(b->message));
 	backup_index_close(plan.former);
 	close(plan.index_fd);
 	close(fd);

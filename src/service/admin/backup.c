@@ -1,5 +1,5 @@
 /*
- * The Backup RPC. A thread of its own writes a snapshot of the store, and sends it as fast as the
+ * The Backup RPC. A thread of its own checks a snapshot of the store, and sends it as fast as the
  * client reads; nothing else waits for it.
  *
  * The snapshot keeps a copy of every page that changes meanwhile. So there is one backup at a time,
@@ -7,6 +7,7 @@
  */
 #include "backup.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,6 +17,9 @@
 #include "service/core/ending.h"
 #include "store/backup/backup.h"
 #include "store/db/db.h"
+#include "store/db/watch.h"
+#include "store/fsck/fsck.h"
+#include "store/gallery/gallery.h"
 #include "store/keys/envelope.h"
 
 /* The most bytes in a message. Gates on the same network thread wait while it is encrypted. */
@@ -23,6 +27,9 @@
 /* The longest that a client may take for one. */
 #define BACKUP_PATIENCE_NS (10 * CLOCK_NS_PER_SEC)
 #define BACKUP_KEY_MAX     1024
+/* Clients give a silent stream up, so they get an empty message this often during the check. */
+#define BACKUP_SILENCE_NS (10 * CLOCK_NS_PER_SEC)
+#define BACKUP_FAULTS_MAX 1000
 
 struct backup {
 	struct service *service;
@@ -35,6 +42,7 @@ struct backup {
 
 	/* The thread's own. */
 	bool had_room;
+	int64_t sent_ns;
 	size_t len;
 	uint8_t message[BACKUP_MESSAGE];
 };
@@ -76,12 +84,16 @@ static bool backup_has_room(const struct backup *backup)
 static int backup_send(struct backup *backup)
 {
 	Biomatch__V1__BackupResponse out = BIOMATCH__V1__BACKUP_RESPONSE__INIT;
+	int error;
 
 	out.data = (ProtobufCBinaryData){backup->len, backup->message};
 	pthread_mutex_lock(&backup->lock);
 	backup->received = false;
 	pthread_mutex_unlock(&backup->lock);
-	call_send(backup->call, &out.base);
+	error = call_send(backup->call, &out.base);
+	if (error)
+		return error;
+	backup->sent_ns = clock_monotonic_ns();
 	backup->len = 0;
 	if (backup->had_room && !backup_has_room(backup))
 		return call_fail(backup->call, BM_EBUSY, NULL,
@@ -102,6 +114,77 @@ static int backup_take(void *ctx, const void *data, size_t len)
 	return 0;
 }
 
+static int backup_watch_check(void *ctx)
+{
+	struct backup *backup = ctx;
+	int error;
+
+	pthread_mutex_lock(&backup->lock);
+	error = backup_stopped(backup);
+	pthread_mutex_unlock(&backup->lock);
+	if (error || clock_monotonic_ns() - backup->sent_ns < BACKUP_SILENCE_NS)
+		return error;
+	return backup_send(backup);
+}
+
+static Biomatch__V1__BackupResponse *backup_last_response(struct service_call *call)
+{
+	return (void *)call->outcome.response;
+}
+
+/* A fault that finds no room in the list is still counted. */
+static void backup_list_fault(void *ctx, const char *line)
+{
+	struct service_call *call = ctx;
+	Biomatch__V1__BackupResponse *out = backup_last_response(call);
+
+	if (!out->faults)
+		out->faults = call_alloc(call, BACKUP_FAULTS_MAX * sizeof(*out->faults));
+	if (!out->faults || out->n_faults == BACKUP_FAULTS_MAX)
+		return;
+	out->faults[out->n_faults] = arena_strndup(&call->arena, line, strlen(line));
+	out->n_faults += out->faults[out->n_faults] != NULL;
+}
+
+static int backup_find_faults(struct backup *backup, struct db *snapshot, struct fsck *fsck)
+{
+	const struct service_options *options = &backup->service->options;
+	struct gallery_store *store;
+	int error = gallery_store_open(snapshot, options->keys, options->pack, &store);
+
+	if (error)
+		return error;
+	gallery_store_set_staged(store, options->staged);
+	db_watch(snapshot, backup_watch_check, backup);
+	error = fsck_store(store, options->keys, fsck);
+	db_watch(snapshot, NULL, NULL);
+	gallery_store_close(store);
+	return error;
+}
+
+/* This is the check that a restore will make. */
+static int backup_check(struct backup *backup, struct db *snapshot, bool salvage)
+{
+	Biomatch__V1__BackupResponse *out = backup_last_response(backup->call);
+	struct fsck fsck = {.report = backup_list_fault, .ctx = backup->call};
+	const int error = backup_find_faults(backup, snapshot, &fsck);
+
+	/* The writer has packed this response with its receipt, and call_end packs it anew. */
+	free(backup->call->reply);
+	backup->call->reply = NULL;
+	backup->call->reply_len = 0;
+	out->fault_count = fsck.faults;
+	if (!fsck.faults)
+		out->n_faults = 0;
+	if (error || !fsck.faults || salvage)
+		return error;
+	return call_failf(
+		backup->call, BM_ECORRUPT, NULL,
+		"the store has %" PRIu64
+		" faults, which biomatchd --fsck lists; --salvage backs it up all the same",
+		fsck.faults);
+}
+
 /* The last message goes out only once the copy is known to be whole. */
 static int backup_make(struct backup *backup)
 {
@@ -115,16 +198,20 @@ static int backup_make(struct backup *backup)
 
 	backup->len = 0;
 	backup->had_room = backup_has_room(backup);
+	backup->sent_ns = clock_monotonic_ns();
 	plan.recipient = recipient;
 	if (!error)
 		error = db_snapshot_open(live, &snapshot);
+	if (!error)
+		error = backup_check(backup, snapshot, request->salvage);
 	if (!error)
 		error = backup_write(snapshot, &plan);
 	db_close(snapshot);
 	envelope_key_close(recipient);
 	if (!error)
 		error = backup_send(backup);
-	backup_status_end(db_path(live), begun, !error);
+	backup_status_end(db_path(live), begun,
+			  !error && !backup_last_response(backup->call)->fault_count);
 	return error;
 }
 

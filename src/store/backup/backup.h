@@ -4,7 +4,8 @@
  *
  * A chain begins with a whole backup. Each later link holds only what differs from the link before.
  * The writer finds that out from an index of checksums, which the former link has left. The index
- * is encrypted under the store key and is not needed to restore.
+ * is encrypted under the store key and is not needed to restore. It also has a checksum of each
+ * file of the chain, so the files can be checked without the private key.
  *
  * Thread: any.
  * Errors: BM_EBACKUP, BM_EIO with errno, BM_ENOMEM, and those of db.
@@ -13,6 +14,8 @@
 #ifndef STORE_BACKUP_BACKUP_H
 #define STORE_BACKUP_BACKUP_H
 
+#include <limits.h>
+
 #include "store/db/db.h"
 #include "store/keys/envelope.h"
 #include "store/keys/keys.h"
@@ -20,6 +23,15 @@
 #define BACKUP_MESSAGE_LEN 512
 /* The maximum number of incremental backups in a chain. A restore opens them all at once. */
 #define BACKUP_MOST_LINKS 400
+
+/* A backup's file as it was written. */
+struct backup_file {
+	char name[NAME_MAX + 1];
+	uint64_t size, sum[2]; /* XXH3 of 128 bits */
+};
+
+/* Reads the file from the disk. Returns BM_EBACKUP if it has other bytes. */
+int backup_file_check(const char *path, const struct backup_file *file) BM_MUST_CHECK;
 
 /* The index that a former backup left. */
 struct backup_index;
@@ -44,13 +56,19 @@ struct backup_plan {
 	const struct keys *keys;
 	int index_fd;     /* gets the new index */
 	const char *name; /* the backup's file name, without a directory */
+	const char *dir;  /* has the former links */
+
+	/* Results. */
+	struct backup_file written;
+	bool has_unchecked_links; /* an earlier version began the chain, and left no checksums */
+	char broken[BACKUP_MESSAGE_LEN]; /* the cause of BM_EBACKUP */
 };
 
 /*
- * Writes a backup of a snapshot (db_snapshot_open). Returns BM_EBACKUP if the former index is
- * damaged.
+ * Writes a backup of a snapshot (db_snapshot_open). Returns BM_EBACKUP if the former index or a
+ * former link is missing or damaged. Throw the output away then, and write a whole backup.
  */
-int backup_write(struct db *snapshot, const struct backup_plan *plan) BM_MUST_CHECK;
+int backup_write(struct db *snapshot, struct backup_plan *plan) BM_MUST_CHECK;
 
 /* A backup that is being restored, with the links before it. */
 struct backup_chain;
@@ -61,6 +79,8 @@ struct backup_chain;
  */
 int backup_chain_open(const char *file, const struct envelope_key *key,
 		      char message[BACKUP_MESSAGE_LEN], struct backup_chain **out) BM_MUST_CHECK;
+/* Returns when the last link was written, or 0 if its version did not record that. */
+int64_t backup_chain_time_ms(const struct backup_chain *chain);
 /* Returns true for a backup of 1.0.0 or earlier, which is a copy of the data file. */
 bool backup_chain_is_data_file(const struct backup_chain *chain);
 int backup_chain_copy_data_file(struct backup_chain *chain, int fd) BM_MUST_CHECK;
@@ -74,7 +94,7 @@ void backup_chain_close(struct backup_chain *chain);
  */
 struct backup_status {
 	int64_t good_ms; /* when the last good backup ended; 0 if there was none */
-	bool failed;     /* a later backup has failed or was killed */
+	bool failed;     /* a later backup has failed, was killed, or holds damage */
 };
 
 /* Returns a descriptor for backup_status_end. Failures to write the files are logged. */

@@ -42,7 +42,8 @@ struct link_place {
 struct link_head {
 	char magic[sizeof(LINK_MAGIC) - 1];
 	struct link_place own, former;
-	uint8_t reserved[3488]; /* zeros, for later versions */
+	int64_t time_ms;        /* 0 in earlier versions */
+	uint8_t reserved[3480]; /* zeros, for later versions */
 };
 
 _Static_assert(sizeof(struct link_head) == 4096, "no padding in stored structs");

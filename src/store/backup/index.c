@@ -45,9 +45,16 @@ void index_add(struct index_writer *writer, const struct full_key *key, const ui
 	full_key_copy(&writer->last, key, key->len);
 }
 
-int index_end(struct index_writer *writer)
+int index_end(struct index_writer *writer, const struct index_links *links)
 {
+	const int error = encode_end(&writer->out);
+
+	if (error)
+		return error;
 	encode_key(&writer->out, &writer->last, 0);
+	encode_number(&writer->out, links->has_unchecked);
+	encode_number(&writer->out, links->n);
+	encode_bytes(&writer->out, links->files, links->n * sizeof(*links->files));
 	return encode_end(&writer->out);
 }
 
@@ -142,4 +149,22 @@ bool index_advance(struct backup_index *index, const struct full_key *key)
 		decode_bytes(in, index->sums.data, index->pieces * sizeof(uint64_t));
 	decode_key(in);
 	return !in->error;
+}
+
+int index_read_links(struct backup_index *index, struct index_links *links)
+{
+	struct decoder *in = &index->in;
+
+	while (index_advance(index, &in->key))
+		continue;
+	if (in->left.len) {
+		links->has_unchecked = decode_number(in, 1);
+		links->n = decode_number(in, BACKUP_MOST_LINKS);
+		decode_bytes(in, links->files, links->n * sizeof(*links->files));
+	} else {
+		links->has_unchecked = true;
+		links->n = 1;
+		memcpy(links->files[0].name, index->head.place.name, NAME_MAX);
+	}
+	return in->error;
 }

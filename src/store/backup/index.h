@@ -5,6 +5,9 @@
  * the chunk, with the id and the chunk's number as its context. The chunks hold a struct index_head
  * and the entries. An entry has the shortest start of its key that sorts after the key before, the
  * number of its pieces, and their checksums. An empty key ends the entries.
+ *
+ * The chain's files follow, beginning in the chunk of that key: has_unchecked, their number, and a
+ * struct backup_file for each. Earlier versions neither write nor read this part.
  */
 #ifndef STORE_BACKUP_INDEX_H
 #define STORE_BACKUP_INDEX_H
@@ -15,6 +18,12 @@ struct index_head {
 	struct link_place place;
 	uint64_t recipient; /* envelope_key_sum */
 	uint64_t seed;      /* seeds the checksums; secret, so nobody can craft a collision */
+};
+
+struct index_links {
+	bool has_unchecked; /* the first links got no checksum when they were written */
+	size_t n;
+	struct backup_file files[BACKUP_MOST_LINKS + 1];
 };
 
 struct index_file {
@@ -41,6 +50,8 @@ struct backup_index {
  * is the only one that can belong to that key.
  */
 bool index_advance(struct backup_index *index, const struct full_key *key);
+/* Skips the remaining entries. *links begins zeroed, and keeps room for one more file. */
+int index_read_links(struct backup_index *index, struct index_links *links) BM_MUST_CHECK;
 
 struct index_writer {
 	struct index_file file;
@@ -52,6 +63,6 @@ int index_begin(struct index_writer *writer, int fd, const struct keys *keys,
 		const struct index_head *head) BM_MUST_CHECK;
 void index_add(struct index_writer *writer, const struct full_key *key, const uint64_t *sums,
 	       size_t pieces);
-int index_end(struct index_writer *writer) BM_MUST_CHECK;
+int index_end(struct index_writer *writer, const struct index_links *links) BM_MUST_CHECK;
 
 #endif

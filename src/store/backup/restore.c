@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "base/disk.h"
 #include "base/file.h"
 #include "link.h"
 
@@ -134,6 +135,11 @@ void backup_chain_close(struct backup_chain *chain)
 	free(chain);
 }
 
+int64_t backup_chain_time_ms(const struct backup_chain *chain)
+{
+	return chain->last->head.time_ms;
+}
+
 bool backup_chain_is_data_file(const struct backup_chain *chain)
 {
 	return chain->last->is_data_file;
@@ -145,7 +151,7 @@ int backup_chain_copy_data_file(struct backup_chain *chain, int fd)
 	int error = 0;
 
 	while (!error && chunk.len) {
-		error = file_write_full(fd, chunk.data, chunk.len);
+		error = file_write_part(fd, chunk.data, chunk.len);
 		if (!error)
 			error = chain_fail(chain, envelope_read(chain->last->envelope, &chunk),
 					   chain->last->path);
@@ -205,6 +211,9 @@ int backup_chain_restore(struct backup_chain *chain, struct db *db)
 		error = db_begin_write(db, &txn);
 		if (!error)
 			error = chain_restore_some(chain, &txn);
+		/* A drill may share its disk with the store that is in service. */
+		if (!error)
+			error = disk_check_room_in(db_path(db), RESTORED_AT_ONCE);
 		if (!error)
 			error = db_commit(&txn);
 		db_abort(&txn);

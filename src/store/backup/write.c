@@ -3,14 +3,18 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/clock.h"
+#include "files.h"
 #include "index.h"
 
 struct link_writer {
-	const struct backup_plan *plan;
+	struct backup_plan *plan;
 	struct index_head head;
 	struct encoder out;
 	struct index_writer index;
+	struct index_links links;
 	uint64_t sum;
+	XXH3_state_t *file_sum;
 
 	/* The current record. */
 	struct full_key key;
@@ -190,7 +194,7 @@ static int link_begin(struct link_writer *w)
 {
 	const struct backup_plan *plan = w->plan;
 	struct link_place *own = &w->head.place;
-	struct link_head head = {0};
+	struct link_head head = {.time_ms = clock_wall_ms()};
 
 	if (plan->former) {
 		w->head = plan->former->head;
@@ -211,15 +215,32 @@ static int link_begin(struct link_writer *w)
 	return plan->keys ? index_begin(&w->index, plan->index_fd, plan->keys, &w->head) : 0;
 }
 
-static int link_end(struct link_writer *w)
+/* This comes last, because the files' checksums are at the end of the former index. */
+static int link_check_former(struct link_writer *w)
 {
+	struct backup_plan *plan = w->plan;
+	int error = index_read_links(plan->former, &w->links);
+
+	for (size_t i = 0; !error && i < w->links.n; i++)
+		error = files_check_link(plan->dir, &w->links.files[i], plan->broken);
+	plan->has_unchecked_links = w->links.has_unchecked;
+	return error;
+}
+
+static int link_end(struct link_writer *w, struct envelope *envelope)
+{
+	struct backup_file *written = &w->plan->written;
 	int error;
 
 	link_flush_count(w);
 	encode_number(&w->out, STEP_END);
 	encode_number(&w->out, w->sum);
 	error = encode_end(&w->out);
-	return error || !w->plan->keys ? error : index_end(&w->index);
+	if (!error)
+		error = envelope_end_writing(envelope);
+	files_sum_end(w->file_sum, written);
+	w->links.files[w->links.n++] = *written;
+	return error || !w->plan->keys ? error : index_end(&w->index, &w->links);
 }
 
 static int link_put_chunk(void *envelope, struct bytes chunk)
@@ -227,27 +248,51 @@ static int link_put_chunk(void *envelope, struct bytes chunk)
 	return envelope_write(envelope, chunk.data, chunk.len);
 }
 
-int backup_write(struct db *snapshot, const struct backup_plan *plan)
+static int link_put_sealed(void *ctx, const void *data, size_t len)
 {
-	struct link_writer *w = calloc(1, sizeof(*w));
-	struct envelope *envelope;
-	int error;
+	struct link_writer *w = ctx;
 
-	if (!w)
-		return BM_ENOMEM;
-	error = envelope_begin_writing(plan->recipient, plan->put, plan->ctx, &envelope);
-	w->plan = plan;
+	(void)XXH3_128bits_update(w->file_sum, data, len);
+	w->plan->written.size += len;
+	return w->plan->put(w->plan->ctx, data, len);
+}
+
+static int link_write(struct link_writer *w, struct db *snapshot)
+{
+	struct envelope *envelope;
+	int error = envelope_begin_writing(w->plan->recipient, link_put_sealed, w, &envelope);
+
 	w->out.put = link_put_chunk;
 	w->out.ctx = envelope;
 	if (!error)
 		error = link_begin(w);
 	if (!error)
 		error = link_take_tables(w, snapshot);
+	if (!error && w->plan->former)
+		error = link_check_former(w);
 	if (!error)
-		error = link_end(w);
-	if (!error)
-		error = envelope_end_writing(envelope);
+		error = link_end(w, envelope);
 	envelope_free(envelope);
+	return error;
+}
+
+int backup_write(struct db *snapshot, struct backup_plan *plan)
+{
+	struct link_writer *w = calloc(1, sizeof(*w));
+	int error;
+
+	if (!w)
+		return BM_ENOMEM;
+	plan->has_unchecked_links = false;
+	plan->written = (struct backup_file){0};
+	snprintf(plan->written.name, sizeof(plan->written.name), "%s",
+		 plan->name ? plan->name : "");
+	w->plan = plan;
+	w->file_sum = files_sum_new();
+	error = w->file_sum ? link_write(w, snapshot) : BM_ENOMEM;
+	if (plan->former && plan->former->in.error)
+		snprintf(plan->broken, sizeof(plan->broken), "the chain's index is damaged");
+	(void)XXH3_freeState(w->file_sum);
 	buffer_deinit(&w->sums);
 	bytes_wipe(w, sizeof(*w));
 	free(w);

@@ -5,14 +5,22 @@
 #include <time.h>
 
 #include "base/priority.h"
+#include "watch.h"
 
 /* Reads count as sequential if the gap between values is at most this many bytes. */
 #define RUN_GAP    (8 << 10)
 #define RUN_LEAST  (64 << 10)
 #define AHEAD_MOST (128 << 10)
 
-static void table_rest(struct db *snapshot)
+void db_watch(struct db *snapshot, int (*watch)(void *ctx), void *ctx)
 {
+	snapshot->watch = watch;
+	snapshot->watch_ctx = ctx;
+}
+
+static void table_rest(struct db_txn *txn)
+{
+	struct db *snapshot = txn->db;
 	struct timespec rest = {0};
 	MDB_envinfo live;
 
@@ -21,6 +29,8 @@ static void table_rest(struct db *snapshot)
 			rest_due_ns(&snapshot->rest, live.me_last_txnid, clock_monotonic_ns());
 	if (rest.tv_nsec)
 		(void)nanosleep(&rest, NULL);
+	if (snapshot->watch && !txn->error)
+		txn->error = snapshot->watch(snapshot->watch_ctx);
 }
 
 /* A quarter of a run's length is read ahead, so little is wasted when the run ends. */
@@ -33,7 +43,7 @@ void db_read_ahead(struct db_txn *txn, struct bytes value)
 	if (!db->frozen)
 		return;
 	if (priority_work(value.len))
-		table_rest(db);
+		table_rest(txn);
 	if (at < db->run.start || at > db->run.end + RUN_GAP) {
 		db->run.start = db->run.fetched = at - at % RUN_GAP;
 		db->run.end = end;

@@ -9,6 +9,7 @@
 
 #include "base/file.h"
 #include "base/log.h"
+#include "store/db/watch.h"
 #include "tempdir.h"
 
 #define LONGEST 20000
@@ -207,6 +208,59 @@ static void test_faulty_links_are_named(void **state)
 	refused("d", "/a: is missing");
 }
 
+static void not_extended(const char *text)
+{
+	assert_int_equal(backups_make(&t.backups, t.db, "d", "c"), BM_EBACKUP);
+	if (!strstr(t.backups.message, text))
+		fail_msg("%s", t.backups.message);
+}
+
+static void test_a_broken_chain_is_not_extended(void **state)
+{
+	static const char *const links[] = {NULL, "a", "b", "c"};
+	char text[32];
+
+	(void)state;
+	for (size_t i = 1; i < 4; i++) {
+		change(300, 800);
+		assert_int_equal(backups_make(&t.backups, t.db, links[i], links[i - 1]), 0);
+	}
+	restores_to("c", backups_sum(t.db));
+	for (size_t i = 1; i < 4; i++) {
+		move(links[i], "restored/good");
+		snprintf(text, sizeof(text), "/%s: is missing", links[i]);
+		not_extended(text);
+		snprintf(text, sizeof(text), "/%s: is damaged", links[i]);
+		for (size_t k = 0; k < 6; k++) {
+			damage("restored/good", links[i], k / 2 * 4, k % 2);
+			not_extended(text);
+		}
+		move("restored/good", links[i]);
+	}
+	move("b", "renamed");
+	assert_int_equal(backups_make(&t.backups, t.db, "d", "c"), 0);
+	restores_to("d", backups_sum(t.db));
+}
+
+static int cancel_second_call(void *calls)
+{
+	return ++*(int *)calls == 2 ? BM_ECANCELLED : 0;
+}
+
+static void test_a_watcher_ends_a_long_read(void **state)
+{
+	struct db *snapshot;
+	int calls = 0;
+
+	(void)state;
+	change(8000, 8000);
+	assert_int_equal(db_snapshot_open(t.db, &snapshot), 0);
+	db_watch(snapshot, cancel_second_call, &calls);
+	assert_int_equal(backups_write(&t.backups, snapshot, "a", NULL), BM_ECANCELLED);
+	assert_int_equal(calls, 2);
+	db_close(snapshot);
+}
+
 static void test_an_unfit_index_is_refused(void **state)
 {
 	(void)state;
@@ -299,6 +353,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(test_every_link_restores_its_state),
 		TEST(test_faulty_links_are_named),
+		TEST(test_a_broken_chain_is_not_extended),
+		TEST(test_a_watcher_ends_a_long_read),
 		TEST(test_an_unfit_index_is_refused),
 		TEST(test_a_snapshot_stays_while_the_store_reuses_its_pages),
 		TEST(test_status),

@@ -1,0 +1,45 @@
+/*
+ * The directory of the timer's backups: their names, and which of them stay.
+ *
+ * A whole backup is named TIME.backup, and a link TIME.NUMBER-of-WHOLE. The index for the next link
+ * is .NEWEST.index. A file in the store's directory has the checksums of all these backups, because
+ * pruning must also judge those that have no index any more.
+ *
+ * Thread: one at a time.
+ * Errors: BM_ENOMEM, and BM_EIO with errno, which is EWOULDBLOCK if the directory is in use.
+ * Owns: a lock on the directory, until nightly_close. The directories' names are borrowed.
+ */
+#ifndef STORE_BACKUP_NIGHTLY_H
+#define STORE_BACKUP_NIGHTLY_H
+
+#include "backup.h"
+
+struct nightly_rules {
+	const char *dir;
+	uint64_t chain; /* the most backups in a chain, with its whole one */
+	uint64_t keep;  /* at least 1 */
+};
+
+/* The files of one backup. An index that is not wanted has an empty path. */
+struct nightly_paths {
+	char file[PATH_MAX], former_index[PATH_MAX], index[PATH_MAX];
+};
+
+struct nightly;
+
+/* Removes what a killed run has left. Close *out in any case. */
+int nightly_open(const struct nightly_rules *rules, const char *store_dir,
+		 struct nightly **out) BM_MUST_CHECK;
+void nightly_close(struct nightly *nightly);
+/* Names the next backup. It is a link if may_link is set and the rules allow one. */
+int nightly_name(const struct nightly *nightly, bool may_link,
+		 struct nightly_paths *out) BM_MUST_CHECK;
+/*
+ * Records the new backup, once, and prunes. These stay: the newest `keep` backups, the newest
+ * `keep` that restore without --salvage, and the links that they need. A backup without a recorded
+ * checksum counts as intact.
+ */
+int nightly_add(struct nightly *nightly, const struct backup_file *file,
+		bool is_salvaged) BM_MUST_CHECK;
+
+#endif
