@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "service/core/call.h"
+#include "store/audit/damage.h"
 #include "store/db/db.h"
 
 #define PAGE_MAX 1000
@@ -76,11 +77,19 @@ static int audit_read_page(struct service_call *call, struct db_txn *txn, uint64
 {
 	struct bytes entry;
 	size_t bytes = 0;
+	uint64_t oldest, newest;
+	int error = audit_range(txn, &oldest, &newest);
 
+	if (error || !first || first < oldest)
+		return error;
 	*entries = call_alloc(call, max * sizeof(**entries));
 	if (!*entries)
 		return BM_ENOMEM;
-	while (*n < max && bytes < PAGE_BYTES && audit_get(txn, first + *n, &entry)) {
+	while (*n < max && bytes < PAGE_BYTES && first + *n <= newest) {
+		error = audit_read_entry(txn, call->service->options.keys, first + *n, &call->arena,
+					 &entry);
+		if (error)
+			return error;
 		if (!audit_copy_entry(call, entry, &(*entries)[(*n)++]))
 			return BM_ENOMEM;
 		if (*n % AUDIT_READ_AHEAD == 0)
@@ -254,8 +263,6 @@ static int follow_audit(struct service_call *call, struct outcome *outcome)
 		error = audit_read_page(call, &txn, first, PAGE_MAX, &out->entries,
 					&out->n_entries);
 	db_abort(&txn);
-	if (!error && !out->n_entries && first && first <= out->newest_entry)
-		error = BM_EAUDIT;
 	if (error)
 		return error;
 	outcome->response = &out->base;

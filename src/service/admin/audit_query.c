@@ -48,9 +48,9 @@ static int query_check_subject(struct service_call *call,
 }
 
 /* Of entries that no call has left. */
-static const char *const query_events[] = {"camera",    "checkpoint", "closing", "denials",
-					   "liveness",  "load",       "policy",  "renewal",
-					   "retention", "withdrawn",  "restore", "erasure"};
+static const char *const query_events[] = {
+	"camera",  "checkpoint", "closing",   "denials", "liveness", "load",   "policy",
+	"renewal", "retention",  "withdrawn", "restore", "damaged",  "erasure"};
 static const char *const query_outcomes[] = {
 	"MATCH",     "NO_MATCH",  "REFER",  "CREATED",     "DUPLICATE", "SAME",
 	"DIFFERENT", "UNDECIDED", "ENROL",  "TURNED_AWAY", "ACTIVE",    "INACTIVE",
@@ -176,6 +176,8 @@ static int query_search(struct service_call *call, struct db_txn *txn)
 	struct audit_search search = {.filter = &query->filter,
 				      .take = query_take,
 				      .ctx = call,
+				      .keys = call->service->options.keys,
+				      .arena = &call->arena,
 				      .next = request->first,
 				      .max_looks = QUERY_LOOKS,
 				      .until_ns = clock_monotonic_ns() + QUERY_NS};

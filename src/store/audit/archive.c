@@ -241,7 +241,7 @@ static int archive_walk(struct audit_export *x, const struct audit_receipt *rece
 			error = archive_index_entry(rows, packed, offset);
 		if (error)
 			break;
-		if (entry->signature.len)
+		if (entry->signature.len && !audit_is_substitute(packed))
 			signed_at = entry->sequence;
 		if (receipt && receipt->sequence == entry->sequence)
 			out->receipt_found =

@@ -38,9 +38,18 @@
 #define AUDIT_ENTRY_MAX ((size_t)256 << 10)
 /* The operation of a signed entry. */
 #define AUDIT_CHECKPOINT "checkpoint"
+/* The operations of a substitute (damage.h), a restore (fork.h) and a repeated erasure. */
+#define AUDIT_DAMAGED "damaged"
+#define AUDIT_RESTORE "restore"
+#define AUDIT_ERASURE "erasure"
 
 /* SHA-256, as of entries and of what they name. BM_ENOMEM. */
 int audit_hash(struct bytes data, uint8_t out[AUDIT_HASH_LEN]) BM_MUST_CHECK;
+
+/* Returns whether a packed entry is the substitute of a damaged one. */
+bool audit_is_substitute(struct bytes packed);
+/* Computes the hash that the next entry names: a substitute states it, and others are hashed. */
+int audit_link(struct bytes packed, uint8_t out[AUDIT_HASH_LEN]) BM_MUST_CHECK;
 
 /* Computes the pseudonym of a subject, or of one of its encounters. encounter may be NULL. */
 int audit_pseudonym(const struct keys *keys, const char *gallery, const char *subject,
@@ -106,7 +115,7 @@ void audit_read_ahead(struct bytes packed);
 /* The fields of an entry that queries filter by. The texts point into the packed entry. */
 struct audit_facts {
 	int64_t time_ms; /* 0 if the entry has no time */
-	struct bytes previous, endpoint, operation, outcome;
+	struct bytes previous, endpoint, operation, outcome, stands_for;
 };
 /* Reads those fields without unpacking the entry. Returns BM_EAUDIT if the entry is malformed. */
 int audit_read_facts(struct bytes packed, struct audit_facts *out) BM_MUST_CHECK;
@@ -125,7 +134,7 @@ struct audit_chain {
 	uint64_t next;                   /* the number that must come; set it before the first */
 	uint8_t log[AUDIT_HASH_LEN];     /* what the first entry names as its previous */
 	struct audit_receipt head;       /* the last entry taken */
-	uint64_t checkpoints;
+	uint64_t checkpoints, substitutes, restores;
 	const char *fault; /* what is wrong, after BM_EAUDIT */
 };
 /*

@@ -25,6 +25,12 @@ static int check_place(struct audit_chain *chain, const Biomatch__V1__AuditEntry
 static int check_signature(struct audit_chain *chain, struct bytes packed,
 			   const Biomatch__V1__AuditEntry *entry)
 {
+	if (audit_is_substitute(packed)) {
+		if (chain->trust && !entry_is_signed_by(packed, chain->trust))
+			return fault(chain, "is a substitute that no trusted key has signed");
+		chain->substitutes++;
+		return 0;
+	}
 	if (!entry->signature.len && strcmp(entry->operation, AUDIT_CHECKPOINT))
 		return 0;
 	if (chain->trust && !entry_is_signed_by(packed, chain->trust))
@@ -45,11 +51,12 @@ int audit_chain_take(struct audit_chain *chain, struct bytes packed, struct aren
 	if (!error)
 		error = check_signature(chain, packed, entry);
 	if (!error)
-		error = audit_hash(packed, chain->head.hash);
+		error = audit_link(packed, chain->head.hash);
 	if (error)
 		return error;
 	chain->head.sequence = entry->sequence;
 	chain->next++;
+	chain->restores += !strcmp(entry->operation, AUDIT_RESTORE);
 	*out = entry;
 	return 0;
 }

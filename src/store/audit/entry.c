@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/log.h"
 #include "base/pem.h"
 #include "net/wire/wire.h"
 
@@ -34,6 +35,65 @@ int entry_unpack(struct bytes packed, struct arena *arena, Biomatch__V1__AuditEn
 	return error && error != BM_ENOMEM ? BM_EAUDIT : error;
 }
 
+int entry_pack_signed(const struct keys *keys, const Biomatch__V1__AuditEntry *entry, uint8_t **out,
+		      size_t *len)
+{
+	size_t text = protobuf_c_message_get_packed_size(&entry->base);
+	uint8_t *packed = malloc(text + ENTRY_SIGNATURE_LEN);
+	int error;
+
+	if (!packed)
+		return BM_ENOMEM;
+	protobuf_c_message_pack(&entry->base, packed);
+	memcpy(packed + text, ENTRY_SIGNATURE_TAG, ENTRY_SIGNATURE_TAG_LEN);
+	error = keys_sign(keys, (struct bytes){packed, text},
+			  packed + text + ENTRY_SIGNATURE_TAG_LEN);
+	if (error) {
+		free(packed);
+		return error;
+	}
+	*out = packed;
+	*len = text + ENTRY_SIGNATURE_LEN;
+	return 0;
+}
+
+static bool entry_has_signature(struct bytes packed)
+{
+	return packed.len >= ENTRY_SIGNATURE_LEN &&
+	       !memcmp(packed.data + packed.len - ENTRY_SIGNATURE_LEN, ENTRY_SIGNATURE_TAG,
+		       ENTRY_SIGNATURE_TAG_LEN);
+}
+
+/* Returns the hash that a substitute states, or NULL for any other entry. */
+static const uint8_t *entry_stands_for(struct bytes packed)
+{
+	struct audit_facts facts;
+
+	if (!entry_has_signature(packed) || audit_read_facts(packed, &facts))
+		return NULL;
+	return facts.stands_for.len == AUDIT_HASH_LEN ? facts.stands_for.data : NULL;
+}
+
+bool audit_is_substitute(struct bytes packed)
+{
+	return entry_stands_for(packed);
+}
+
+int audit_link(struct bytes packed, uint8_t out[AUDIT_HASH_LEN])
+{
+	const uint8_t *stated = entry_stands_for(packed);
+
+	if (!stated)
+		return audit_hash(packed, out);
+	memcpy(out, stated, AUDIT_HASH_LEN);
+	return 0;
+}
+
+void entry_log_damage(uint64_t sequence)
+{
+	log_error("audit_entry_damaged", "entry=%llu", (unsigned long long)sequence);
+}
+
 static bool signature_holds(const uint8_t public[AUDIT_KEY_LEN], const uint8_t *signature,
 			    struct bytes text)
 {
@@ -52,8 +112,7 @@ bool entry_is_signed_by(struct bytes packed, const struct audit_trust *trust)
 	struct bytes text = {packed.data, packed.len - ENTRY_SIGNATURE_LEN};
 	const uint8_t *trailer = packed.data + text.len;
 
-	if (packed.len < ENTRY_SIGNATURE_LEN ||
-	    memcmp(trailer, ENTRY_SIGNATURE_TAG, ENTRY_SIGNATURE_TAG_LEN))
+	if (!entry_has_signature(packed))
 		return false;
 	for (size_t i = 0; i < trust->n; i++) {
 		if (signature_holds(trust->keys[i], trailer + ENTRY_SIGNATURE_TAG_LEN, text))

@@ -33,7 +33,7 @@ static int index_open(struct db_txn *txn, struct index_step *step)
 	*step = (struct index_step){.txn = txn};
 	error = audit_range(txn, &step->first, &step->last);
 	if (!error)
-		error = stretch_read_progress(txn, &step->progress);
+		error = stretch_use_progress(txn, &step->progress);
 	for (unsigned level = 0; !error && level < AUDIT_INDEX_LEVELS; level++) {
 		const uint64_t whole =
 			stretch_first_whole(&step->progress.shape, level, step->first);

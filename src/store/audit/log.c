@@ -44,7 +44,7 @@ int audit_head(struct db_txn *txn, struct audit_receipt *out)
 	struct bytes packed;
 	int error = read_last(txn, &out->sequence, &packed);
 
-	return error || !out->sequence ? error : audit_hash(packed, out->hash);
+	return error || !out->sequence ? error : audit_link(packed, out->hash);
 }
 
 bool audit_get(struct db_txn *txn, uint64_t sequence, struct bytes *entry)
@@ -100,29 +100,6 @@ int audit_append(struct db_txn *txn, const Biomatch__V1__AuditEntry *from,
 	return audit_hash((struct bytes){place, len}, out->hash);
 }
 
-/* Packs an entry with its signature behind it, into malloc'ed memory. */
-static int pack_signed(const struct keys *keys, const Biomatch__V1__AuditEntry *entry,
-		       uint8_t **out, size_t *len)
-{
-	size_t text = protobuf_c_message_get_packed_size(&entry->base);
-	uint8_t *packed = malloc(text + ENTRY_SIGNATURE_LEN);
-	int error;
-
-	if (!packed)
-		return BM_ENOMEM;
-	protobuf_c_message_pack(&entry->base, packed);
-	memcpy(packed + text, ENTRY_SIGNATURE_TAG, ENTRY_SIGNATURE_TAG_LEN);
-	error = keys_sign(keys, (struct bytes){packed, text},
-			  packed + text + ENTRY_SIGNATURE_TAG_LEN);
-	if (error) {
-		free(packed);
-		return error;
-	}
-	*out = packed;
-	*len = text + ENTRY_SIGNATURE_LEN;
-	return 0;
-}
-
 static int append_checkpoint(struct db_txn *txn, const struct keys *keys, int64_t now_ms,
 			     struct audit_receipt *out)
 {
@@ -140,7 +117,7 @@ static int append_checkpoint(struct db_txn *txn, const struct keys *keys, int64_
 	entry.time = &time;
 	entry.operation = (char *)(uintptr_t)AUDIT_CHECKPOINT;
 	entry.software = (char *)(uintptr_t)bm_version;
-	error = pack_signed(keys, &entry, &packed, &len);
+	error = entry_pack_signed(keys, &entry, &packed, &len);
 	if (error)
 		return error;
 	db_put(txn, DB_AUDIT, key_of(entry.sequence, &key), (struct bytes){packed, len});
@@ -158,9 +135,9 @@ static int is_checkpoint(struct bytes packed, bool *out)
 
 	arena_init(&arena, ENTRY_ARENA);
 	error = entry_unpack(packed, &arena, &entry);
-	*out = !error && entry->signature.len;
+	*out = !error && entry->signature.len && !audit_is_substitute(packed);
 	arena_deinit(&arena);
-	return error;
+	return error == BM_EAUDIT ? 0 : error;
 }
 
 int audit_checkpoint(struct db_txn *txn, const struct keys *keys, int64_t now_ms,
@@ -215,10 +192,12 @@ int audit_pruned(struct db_txn *txn, uint64_t *last, int64_t *before_ms)
 	*before_ms = 0;
 	if (error || first <= 1 || !audit_get(txn, first, &packed))
 		return txn->error;
-	error = audit_read_facts(packed, &facts);
 	*last = first - 1;
-	*before_ms = facts.time_ms;
-	return error;
+	/* If the oldest entry is damaged, the next one has the time. */
+	do
+		*before_ms = audit_read_facts(packed, &facts) ? 0 : facts.time_ms;
+	while (!*before_ms && audit_get(txn, ++first, &packed));
+	return txn->error;
 }
 
 int audit_continues(struct db_txn *txn, const struct audit_receipt *after)
@@ -226,7 +205,7 @@ int audit_continues(struct db_txn *txn, const struct audit_receipt *after)
 	uint8_t hash[AUDIT_HASH_LEN];
 	struct audit_facts next;
 	uint64_t first, last;
-	struct bytes packed, known = {hash, sizeof(hash)};
+	struct bytes packed;
 	int error = audit_range(txn, &first, &last);
 
 	if (error)
@@ -235,19 +214,17 @@ int audit_continues(struct db_txn *txn, const struct audit_receipt *after)
 		return BM_EAUDITOTHER;
 	if (after->sequence + 1 < first)
 		return BM_EAUDITPRUNED;
-	if (!audit_get(txn, after->sequence < first ? first : after->sequence, &packed))
-		return txn->error ? txn->error : BM_EAUDIT;
-	if (after->sequence < first) {
-		error = audit_read_facts(packed, &next);
-		known = next.previous;
-	} else {
-		error = audit_hash(packed, hash);
-	}
+	/* The entry and the next one both know the hash, and one of them may be damaged. */
+	if (audit_get(txn, after->sequence + 1, &packed) && !audit_read_facts(packed, &next) &&
+	    next.previous.len == AUDIT_HASH_LEN &&
+	    !memcmp(next.previous.data, after->hash, AUDIT_HASH_LEN))
+		return 0;
+	if (!audit_get(txn, after->sequence, &packed))
+		return txn->error ? txn->error : BM_EAUDITOTHER;
+	error = audit_link(packed, hash);
 	if (error)
 		return error;
-	return known.len == AUDIT_HASH_LEN && !memcmp(known.data, after->hash, AUDIT_HASH_LEN)
-		       ? 0
-		       : BM_EAUDITOTHER;
+	return memcmp(hash, after->hash, AUDIT_HASH_LEN) != 0 ? BM_EAUDITOTHER : 0;
 }
 
 /* Whoever knows the hash of a checkpoint has it, or what was proven to end with it. */

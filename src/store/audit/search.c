@@ -3,6 +3,7 @@
 #include <strings.h>
 
 #include "base/clock.h"
+#include "damage.h"
 #include "entry.h"
 #include "stretch.h"
 
@@ -109,6 +110,23 @@ static int search_look(struct searcher *s)
 	return search->has_paused ? AUDIT_PAGE_FULL : 0;
 }
 
+static int search_take_entry(struct searcher *s, struct bytes packed)
+{
+	const struct audit_search *search = s->search;
+	bool is_damaged = false;
+	const int error = search->keys ? audit_read_entry(s->txn, search->keys, search->next,
+							  search->arena, &packed)
+				       : audit_is_damaged(s->txn, search->next, &is_damaged);
+
+	if (error)
+		return error;
+	if (search->keys || (!is_damaged && !audit_is_substitute(packed)))
+		return search->take(search->ctx, packed);
+	entry_log_damage(search->next);
+	return 0;
+}
+
+/* An entry that cannot be read may match any filter. */
 static int search_entry(struct searcher *s)
 {
 	struct audit_search *search = s->search;
@@ -119,15 +137,14 @@ static int search_entry(struct searcher *s)
 	if (error)
 		return error;
 	if (!audit_get(s->txn, search->next, &packed))
-		return s->txn->error ? s->txn->error : BM_EAUDIT;
+		return search_take_entry(s, (struct bytes){0});
 	if (++s->run >= SEARCH_LONG_RUN && s->run % AUDIT_READ_AHEAD == 0)
 		audit_read_ahead(packed);
 	if (!search_names_subject(search->filter, packed))
 		return 0;
-	error = audit_read_facts(packed, &facts);
-	if (error || !search_facts_match(search->filter, &facts))
-		return error;
-	return search->take(search->ctx, packed);
+	if (!audit_read_facts(packed, &facts) && !search_facts_match(search->filter, &facts))
+		return 0;
+	return search_take_entry(s, packed);
 }
 
 static int search_entries_until(struct searcher *s, uint64_t last)
@@ -224,7 +241,7 @@ int audit_search(struct db_txn *txn, struct audit_search *search)
 	int error = audit_range(txn, &s.oldest, &s.newest);
 
 	if (!error)
-		error = stretch_read_progress(txn, &progress);
+		error = stretch_use_progress(txn, &progress);
 	if (error)
 		return error;
 	s.shape = progress.shape;

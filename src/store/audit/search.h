@@ -2,7 +2,7 @@
  * Finds entries of the audit log through its index, a bounded amount of work at a time.
  *
  * Thread: any.
- * Errors: BM_EAUDIT for a missing or damaged entry, those of take, and those of db.
+ * Errors: those of take, of damage.h and those of db.
  * Owns: take borrows the entry from the transaction.
  */
 #ifndef STORE_AUDIT_SEARCH_H
@@ -27,6 +27,9 @@ struct audit_search {
 	const struct audit_filter *filter;
 	int (*take)(void *ctx, struct bytes entry);
 	void *ctx;
+	/* With these, take gets the substitute of a damaged entry. Without, that is only logged. */
+	const struct keys *keys;
+	struct arena *arena;
 	/* The first entry to look at, 0 for the oldest. Afterwards: where to continue, 0 at the
 	 * end. */
 	uint64_t next;

@@ -41,13 +41,16 @@ uint64_t stretch_term(enum term_kind kind, struct bytes value)
 	return bytes_checksum(text, 1 + len) & ~POSTING_PART;
 }
 
+static const struct stretch_progress stretch_no_progress = {
+	.shape = {AUDIT_INDEX_STRETCH, 64, 8192}};
+
 int stretch_read_progress(struct db_txn *txn, struct stretch_progress *out)
 {
 	const struct audit_index_shape *shape = &out->shape;
 	struct stretch_key key;
 	struct bytes value;
 
-	*out = (struct stretch_progress){.shape = {AUDIT_INDEX_STRETCH, 64, 8192}};
+	*out = stretch_no_progress;
 	if (!db_get(txn, DB_AUDIT_INDEX, stretch_key(KIND_PROGRESS, (struct stretch){0}, 0, &key),
 		    &value))
 		return txn->error;
@@ -58,6 +61,13 @@ int stretch_read_progress(struct db_txn *txn, struct stretch_progress *out)
 			       shape->parts <= STRETCH_PARTS && shape->step
 		       ? 0
 		       : BM_ECORRUPT;
+}
+
+int stretch_use_progress(struct db_txn *txn, struct stretch_progress *out)
+{
+	if (stretch_read_progress(txn, out))
+		*out = stretch_no_progress;
+	return txn->error;
 }
 
 void stretch_write_progress(struct db_txn *txn, struct stretch_progress *progress)

@@ -38,6 +38,8 @@ struct stretch_progress {
  * is damaged.
  */
 int stretch_read_progress(struct db_txn *txn, struct stretch_progress *out) BM_MUST_CHECK;
+/* The same, but a damaged record counts as none, so that the index is built again. */
+int stretch_use_progress(struct db_txn *txn, struct stretch_progress *out) BM_MUST_CHECK;
 void stretch_write_progress(struct db_txn *txn, struct stretch_progress *progress);
 
 /* These return the number of entries in a stretch of a level, and in one of its parts. */

@@ -1,0 +1,52 @@
+#include "fork.h"
+
+#include "base/clock.h"
+#include "net/wire/wire.h"
+
+#define FORK_KEY "audit-restore"
+
+int audit_last_time(struct db_txn *txn, int64_t *out)
+{
+	struct audit_facts facts;
+	struct bytes packed;
+	uint64_t first, last = 0;
+	const int error = audit_range(txn, &first, &last);
+
+	for (*out = 0; !error && !*out && audit_get(txn, last, &packed); last--)
+		*out = audit_read_facts(packed, &facts) ? 0 : facts.time_ms;
+	return error ? error : txn->error;
+}
+
+void audit_fork_note(struct db_txn *txn, struct audit_fork *fork)
+{
+	db_put_record(txn, DB_META, bytes_of_text(FORK_KEY), fork, sizeof(*fork));
+}
+
+static Google__Protobuf__Timestamp *fork_time(int64_t ms, Google__Protobuf__Timestamp *room)
+{
+	google__protobuf__timestamp__init(room);
+	wire_set_time(room, ms);
+	return ms ? room : NULL;
+}
+
+int audit_fork_enter(struct db_txn *txn)
+{
+	Biomatch__V1__AuditEntry entry = BIOMATCH__V1__AUDIT_ENTRY__INIT;
+	struct audit_fork fork = {.now_ms = clock_wall_ms()};
+	Google__Protobuf__Timestamp times[3];
+	struct audit_receipt receipt;
+	struct bytes noted;
+
+	if (!db_get(txn, DB_META, bytes_of_text(FORK_KEY), &noted))
+		return txn->error;
+	/* A damaged note still says that there was a restore. */
+	if (!db_record_check(noted, sizeof(fork)))
+		memcpy(&fork, noted.data, sizeof(fork));
+	db_delete(txn, DB_META, bytes_of_text(FORK_KEY));
+	entry.operation = (char *)(uintptr_t)AUDIT_RESTORE;
+	entry.outcome = (char *)(uintptr_t) "DONE";
+	entry.time = fork_time(fork.now_ms, &times[0]);
+	entry.returned_to = fork_time(fork.returned_to_ms, &times[1]);
+	entry.last_change = fork_time(fork.last_change_ms, &times[2]);
+	return audit_append(txn, &entry, &receipt);
+}

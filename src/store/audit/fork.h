@@ -1,0 +1,29 @@
+/*
+ * The entry of a restore. The log forks there: entries that were made after the backup have the
+ * same numbers as those that follow the restore.
+ *
+ * Thread: that of the write transaction.
+ * Errors: BM_ENOMEM, and those of db.
+ */
+#ifndef STORE_AUDIT_FORK_H
+#define STORE_AUDIT_FORK_H
+
+#include "audit.h"
+
+struct audit_fork {
+	uint64_t checksum;
+	int64_t now_ms;
+	int64_t returned_to_ms, last_change_ms; /* 0 if the time is not known */
+};
+
+/* Returns the time of the last entry that can be read; 0 if there is none. */
+int audit_last_time(struct db_txn *txn, int64_t *out) BM_MUST_CHECK;
+/* Keeps the facts of a restore until audit_fork_enter is called. */
+void audit_fork_note(struct db_txn *txn, struct audit_fork *fork);
+/*
+ * Appends the entry of the noted restore, if there is one. A node of a shared log calls this after
+ * it has got its later entries back from there.
+ */
+int audit_fork_enter(struct db_txn *txn) BM_MUST_CHECK;
+
+#endif
