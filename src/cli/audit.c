@@ -1,4 +1,4 @@
-/* audit export, prune; verify, show, prove work on a file, with no service. */
+/* audit export, prune and query; show works on a file, with no service. */
 #include "audit.h"
 
 #include <errno.h>
@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/disk.h"
 #include "base/file.h"
 #include "base/parse.h"
 #include "net/wire/wire.h"
@@ -32,11 +33,6 @@ struct range {
 static struct bytes audit_bytes_of(ProtobufCBinaryData data)
 {
 	return (struct bytes){data.data, data.len};
-}
-
-static uint64_t audit_first_of(const struct cli *cli)
-{
-	return cli->options.first ? cli->options.first : 1;
 }
 
 int audit_sign(struct cli *cli, struct bytes *checkpoint, uint64_t *sequence)
@@ -102,10 +98,18 @@ static int audit_add_page(struct cli *cli, FILE *file,
 		return audit_failf(cli, EXIT_NO, BM_EAUDITPRUNED,
 				   "entry %" PRIu64 " was pruned; the log begins with %" PRIu64,
 				   range->next, page->oldest_entry);
+	if (!error)
+		error = disk_check_room(fileno(file),
+					protobuf_c_message_get_packed_size(&page->base));
 	if (!error && !range->next)
 		range->first = range->next = sequence;
 	for (size_t i = 0; !error && i < page->n_entries && range->next <= range->last; i++) {
 		error = audit_export_add(file, audit_bytes_of(page->entries[i]));
+		if (audit_is_substitute(audit_bytes_of(page->entries[i])))
+			fprintf(stderr,
+				"biomatch: entry %" PRIu64
+				" is damaged; the export has a signed substitute\n",
+				range->next);
 		range->next++;
 	}
 	if (!error)
@@ -167,64 +171,6 @@ int run_audit_export(struct cli *cli)
 	return result ? result : audit_tell_export(cli, &range);
 }
 
-static int audit_fail_broken(const struct cli *cli, const struct audit_chain *chain)
-{
-	char message[160];
-
-	snprintf(message, sizeof(message), "entry %" PRIu64 " %s", chain->next, chain->fault);
-	return cli_fail(
-		cli, EXIT_NO,
-		&(struct failure){.reason = bm_error_reason(BM_EAUDIT), .message = message});
-}
-
-/* Checks a whole export, or archives; prints what is wrong. *first is the first entry checked. */
-static int audit_verify(const struct cli *cli, const struct audit_receipt *receipt, uint64_t *first,
-			struct audit_verdict *verdict)
-{
-	struct audit_keys keys;
-	int error, result = audit_read_trust(cli, &keys);
-
-	*first = audit_first_of(cli);
-	if (result)
-		return result;
-	if (archives_are_at(cli->options.args[0]))
-		return archives_verify(cli, &keys.trust, receipt, first, verdict);
-	error = audit_export_verify(cli->options.args[0], &keys.trust, *first, receipt, verdict);
-	if (error == BM_EAUDIT)
-		return audit_fail_broken(cli, &verdict->chain);
-	return error ? cli_fail_file(cli, "read the export", error) : EXIT_DONE;
-}
-
-static int audit_print_verdict(const struct cli *cli, uint64_t first,
-			       const struct audit_chain *chain)
-{
-	char log[2 * AUDIT_HASH_LEN + 1], head[2 * AUDIT_HASH_LEN + 1];
-	uint64_t n = chain->head.sequence - first + 1;
-
-	bytes_to_hex(chain->log, AUDIT_HASH_LEN, log);
-	bytes_to_hex(chain->head.hash, AUDIT_HASH_LEN, head);
-	if (cli->options.json) {
-		printf("{\n  \"entries\": %" PRIu64 ",\n  \"checkpoints\": %" PRIu64
-		       ",\n  \"before\": \"%s\",\n  \"head\": \"%" PRIu64 ":%s\"\n}\n",
-		       n, chain->checkpoints, log, chain->head.sequence, head);
-		return EXIT_DONE;
-	}
-	print_fact("holds", "%" PRIu64 " entries in one chain, %" PRIu64 " of them signed", n,
-		   chain->checkpoints);
-	print_fact("before", "%s", log);
-	print_fact("head", "%" PRIu64 ":%s", chain->head.sequence, head);
-	return EXIT_DONE;
-}
-
-int run_audit_verify(struct cli *cli)
-{
-	struct audit_verdict verdict;
-	uint64_t first;
-	int result = audit_verify(cli, NULL, &first, &verdict);
-
-	return result ? result : audit_print_verdict(cli, first, &verdict.chain);
-}
-
 int audit_parse_receipt(const char *text, uint64_t min, struct audit_receipt *out)
 {
 	const char *colon = strchr(text, ':');
@@ -241,33 +187,10 @@ int audit_parse_receipt(const char *text, uint64_t min, struct audit_receipt *ou
 		       : 0;
 }
 
-static int audit_fail_receipt(const struct cli *cli)
+int audit_fail_receipt(const struct cli *cli)
 {
 	return cli_fail(cli, EXIT_USAGE,
 			&(struct failure){.message = "RECEIPT is not SEQUENCE:HASH"});
-}
-
-int run_audit_prove(struct cli *cli)
-{
-	struct audit_verdict verdict;
-	struct audit_receipt receipt;
-	uint64_t first;
-	int result;
-
-	if (audit_parse_receipt(cli->options.args[1], 1, &receipt))
-		return audit_fail_receipt(cli);
-	result = audit_verify(cli, &receipt, &first, &verdict);
-	if (result)
-		return result;
-	if (!verdict.receipt_found)
-		return cli_fail(cli, EXIT_NO,
-				&(struct failure){.reason = bm_error_reason(BM_EAUDIT),
-						  .message =
-							  "the log is intact, and no entry of it "
-							  "has this receipt"});
-	if (!cli->options.json)
-		print_fact("proven", "the receipt is of entry %" PRIu64, receipt.sequence);
-	return audit_print_verdict(cli, first, &verdict.chain);
 }
 
 /* Each call deletes a limited number, so that other writes do not wait long. */
@@ -373,8 +296,8 @@ int run_audit_show(struct cli *cli)
 	return result;
 }
 
-static const struct method query_method = {"/biomatch.v1.AdminService/QueryAudit",
-					   &biomatch__v1__query_audit_response__descriptor, false};
+const struct method audit_query_method = {"/biomatch.v1.AdminService/QueryAudit",
+					  &biomatch__v1__query_audit_response__descriptor, false};
 
 static void audit_fill_query(struct options *o, Biomatch__V1__QueryAuditRequest *request,
 			     Google__Protobuf__Timestamp times[2])
@@ -431,7 +354,7 @@ int run_audit_query(struct cli *cli)
 				&(struct failure){.message = "a gallery needs its SUBJECT"});
 	audit_fill_query(&cli->options, &request, times);
 	do {
-		result = cli_call(cli, &query_method, &request.base, &reply);
+		result = cli_call(cli, &audit_query_method, &request.base, &reply);
 		if (result)
 			return result;
 		page = (const Biomatch__V1__QueryAuditResponse *)reply;

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "audit.h"
+#include "base/disk.h"
 #include "base/file.h"
 #include "base/unfinished.h"
 #include "command.h"
@@ -67,7 +68,7 @@ static int archiving_fetch_receipt(struct archiving *a, uint64_t sequence)
 			"the service is too old for archives; upgrade it, or use audit export");
 	a->oldest = page->oldest_entry;
 	a->at.sequence = sequence ? sequence : a->oldest;
-	if (audit_hash((struct bytes){page->entries[0].data, page->entries[0].len}, a->at.hash))
+	if (audit_link((struct bytes){page->entries[0].data, page->entries[0].len}, a->at.hash))
 		return cli_fail_file(a->cli, "hash an entry", BM_ENOMEM);
 	a->first_page = page;
 	return EXIT_DONE;
@@ -90,6 +91,30 @@ static int archiving_check_unpruned(const struct archiving *a, const struct arch
 	return archives_verify_from(a->cli, archives, from, &a->keys.trust, &verdict);
 }
 
+static int archiving_fail_other(struct cli *cli, const struct archive *newest)
+{
+	struct audit_restores restores = {0};
+	struct biomatch_status status;
+	char text[AUDIT_RESTORE_TEXT];
+	int result = audit_restores_query(cli, &restores, &status);
+
+	while (restores.n &&
+	       restores.at[restores.n - 1].at.sequence > newest->summary.head.sequence)
+		restores.n--;
+	if (!result && restores.n)
+		result = audit_failf(
+			cli, EXIT_NO, BM_EAUDITOTHER,
+			"the service's log does not continue %s, and forks at %s. Keep this folder "
+			"for `audit replay` and its receipts; use a new folder",
+			newest->path, audit_restore_text(restores.at[restores.n - 1], text));
+	free(restores.at);
+	return result ? result
+		      : audit_failf(cli, EXIT_NO, BM_EAUDITOTHER,
+				    "the service's log does not continue %s: it is another node's, "
+				    "or was restored or replaced; use a new folder",
+				    newest->path);
+}
+
 static int archiving_continue(struct archiving *a, const struct archives *archives)
 {
 	const struct archive *newest = &archives->at[archives->n - 1];
@@ -100,11 +125,7 @@ static int archiving_continue(struct archiving *a, const struct archives *archiv
 	if (result)
 		return result;
 	if (head->sequence > a->last || memcmp(head->hash, a->at.hash, AUDIT_HASH_LEN) != 0)
-		return audit_failf(
-			a->cli, EXIT_NO, BM_EAUDITOTHER,
-			"the service's log does not continue %s: it is another node's, or "
-			"was restored or replaced; use a new folder",
-			newest->path);
+		return archiving_fail_other(a->cli, newest);
 	a->has_head = true;
 	return a->cli->options.no_prune || a->oldest == head->sequence
 		       ? EXIT_DONE
@@ -145,6 +166,21 @@ static bool archiving_is_too_new(const struct archiving *a, struct bytes packed)
 	return before_s && !audit_read_facts(packed, &facts) && facts.time_ms >= before_s * 1000;
 }
 
+/* With --json, standard output has the result alone. */
+static int archiving_note_damage(const struct cli *cli, uint64_t sequence)
+{
+	if (!cli->options.salvage)
+		return audit_failf(cli, EXIT_NO, BM_EAUDIT,
+				   "entry %" PRIu64 " is damaged; --salvage archives all others, "
+						    "and a signed substitute for it",
+				   sequence);
+	if (cli->options.json)
+		fprintf(stderr, "biomatch: entry %" PRIu64 " is damaged\n", sequence);
+	else
+		print_fact("damaged", "entry %" PRIu64, sequence);
+	return EXIT_DONE;
+}
+
 /* Adds entries from *next on; *next becomes 0 once the file has enough of them. */
 static int archiving_add_page(struct archiving *a, struct audit_archiver *archiver,
 			      const Biomatch__V1__ExportAuditResponse *page, uint64_t *next)
@@ -156,6 +192,8 @@ static int archiving_add_page(struct archiving *a, struct audit_archiver *archiv
 	for (size_t i = 0; !error && *next && i < page->n_entries; i++) {
 		const struct bytes packed = {page->entries[i].data, page->entries[i].len};
 
+		if (audit_is_substitute(packed) && archiving_note_damage(a->cli, *next))
+			return EXIT_NO;
 		a->is_over = archiving_is_too_new(a, packed);
 		error = a->is_over ? 0 : audit_archiver_add(archiver, packed);
 		if (a->is_over || (*next)++ == a->last ||
@@ -176,8 +214,11 @@ static int archiving_write(struct archiving *a, FILE *file, bool *is_whole)
 	while (!error && !result && next) {
 		result = archiving_fetch(a->cli, next, false, &page);
 		if (!result)
+			error = disk_check_room(fileno(file),
+						protobuf_c_message_get_packed_size(&page->base));
+		if (!result && !error)
 			result = archiving_add_page(a, archiver, page, &next);
-		if (!result)
+		if (!result && !error)
 			error = file_write_behind(fileno(file));
 	}
 	*is_whole = !error && !result && audit_archiver_head(archiver)->sequence > a->at.sequence;

@@ -7,7 +7,7 @@
 
 #include "audit.h"
 
-static bool folder_is_at(const char *path)
+bool archives_is_folder(const char *path)
 {
 	struct stat file;
 
@@ -21,7 +21,7 @@ bool archives_are_at(const char *path)
 	int error;
 
 	if (stat(path, &file) || !S_ISREG(file.st_mode))
-		return folder_is_at(path);
+		return archives_is_folder(path);
 	error = audit_archive_describe(path, &summary);
 	return !error || error == BM_EAUDIT;
 }
@@ -78,7 +78,7 @@ static int folder_compare(const void *a, const void *b)
 int archives_list(const struct cli *cli, const char *path, struct archives *out)
 {
 	struct dirent **names = NULL;
-	const bool is_folder = folder_is_at(path);
+	const bool is_folder = archives_is_folder(path);
 	const int n = is_folder ? scandir(path, &names, folder_has_suffix, NULL) : 0;
 	int result = EXIT_DONE;
 
@@ -109,9 +109,8 @@ void archives_free(struct archives *archives)
 }
 
 /* Lists the archives, and fails if there are none. */
-static int folder_list_some(const struct cli *cli, struct archives *out)
+static int folder_list_some(const struct cli *cli, const char *path, struct archives *out)
 {
-	const char *path = cli->options.args[0];
 	const int result = archives_list(cli, path, out);
 
 	if (result || out->n)
@@ -132,7 +131,13 @@ int archives_verify_one(const struct cli *cli, const char *path, const struct au
 static int folder_check_join(const struct cli *cli, const struct archive *file)
 {
 	const uint64_t end = file[-1].summary.head.sequence;
+	uint64_t common;
+	const int result = file->summary.first < end
+				   ? audit_compare(cli, file[-1].path, file->path, &common)
+				   : EXIT_DONE;
 
+	if (result)
+		return result;
 	if (file->summary.first > end)
 		return audit_failf(cli, EXIT_NO, BM_EAUDIT,
 				   "the file with the entries %" PRIu64 " to %" PRIu64
@@ -160,6 +165,8 @@ static int folder_verify_next(const struct cli *cli, const struct archive *file,
 				   file->path, file[-1].path);
 	chain->head = next.chain.head;
 	chain->checkpoints += next.chain.checkpoints - 1;
+	chain->substitutes += next.chain.substitutes;
+	chain->restores += next.chain.restores;
 	return EXIT_DONE;
 }
 
@@ -184,17 +191,19 @@ static int folder_prove(const struct cli *cli, const struct archives *archives,
 		if (*first <= receipt->sequence && receipt->sequence <= file->summary.head.sequence)
 			return archives_verify_one(cli, file->path, trust, receipt, out);
 	}
+	if (audit_explain_receipt(cli, receipt, false))
+		return EXIT_NO;
 	return audit_failf(cli, EXIT_NO, 0,
 			   "no file has entry %" PRIu64 "; they range from %" PRIu64 " to %" PRIu64,
 			   receipt->sequence, archives->at[0].summary.first,
 			   archives->at[archives->n - 1].summary.head.sequence);
 }
 
-int archives_verify(const struct cli *cli, const struct audit_trust *trust,
+int archives_verify(const struct cli *cli, const char *path, const struct audit_trust *trust,
 		    const struct audit_receipt *receipt, uint64_t *first, struct audit_verdict *out)
 {
 	struct archives archives;
-	int result = folder_list_some(cli, &archives);
+	int result = folder_list_some(cli, path, &archives);
 
 	if (!result)
 		*first = archives.at[0].summary.first;
@@ -310,7 +319,7 @@ int run_audit_find(struct cli *cli)
 	if (!result)
 		result = audit_read_trust(cli, &keys);
 	if (!result)
-		result = folder_list_some(cli, &archives);
+		result = folder_list_some(cli, cli->options.args[0], &archives);
 	if (!result)
 		result = folder_find(cli, &archives, &keys.trust, &names);
 	archives_free(&archives);

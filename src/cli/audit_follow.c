@@ -24,6 +24,9 @@
 #define RETRY_MOST_MS       8000
 /* Bytes read from the end of the file: more than two of the longest lines. */
 #define TAIL_MAX ((size_t)16 * AUDIT_ENTRY_MAX)
+/* The cursor's file has SEQUENCE:HASH. After a restore, a second line has its number and time. */
+#define CURSOR_MAX     (RECEIPT_LEN + 64)
+#define CURSOR_RESTORE "\nrestore "
 /* Not an exit code: the call is worth another try. */
 #define FOLLOW_AGAIN (-1)
 
@@ -37,6 +40,10 @@ struct follower {
 	struct audit_receipt cursor;
 	bool has_cursor;
 	int cursor_fd;
+	uint64_t first; /* the entry to begin with if there is no cursor; 0 for the oldest */
+	/* The last restore that was written; 0 if there was none. */
+	uint64_t restore;
+	int64_t restore_ms;
 	/* The incomplete last line that a killed follower has left in the file. */
 	char *begun;
 	size_t begun_len;
@@ -80,9 +87,20 @@ static int follow_catch_signals(struct cli *cli)
 	return EXIT_DONE;
 }
 
+static void follow_parse_restore(struct follower *f, const char *text)
+{
+	const char *line = strstr(text, CURSOR_RESTORE);
+	char *rest;
+
+	if (!line)
+		return;
+	f->restore = strtoull(line + strlen(CURSOR_RESTORE), &rest, 10);
+	f->restore_ms = strtoll(rest, NULL, 10);
+}
+
 static int follow_open_cursor(struct follower *f, const char *path)
 {
-	char text[RECEIPT_LEN + 8];
+	char text[CURSOR_MAX];
 	ssize_t len;
 
 	f->cursor_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -95,6 +113,7 @@ static int follow_open_cursor(struct follower *f, const char *path)
 	if (len < 0)
 		return cli_fail_file(f->cli, "read the cursor's file", BM_EIO);
 	text[len] = '\0';
+	follow_parse_restore(f, text);
 	text[strcspn(text, "\r\n")] = '\0';
 	f->has_cursor = len > 0;
 	if (f->has_cursor && audit_parse_receipt(text, 0, &f->cursor))
@@ -108,7 +127,7 @@ static int follow_open_cursor(struct follower *f, const char *path)
 /* The cursor is far shorter than a sector, so the disk writes it atomically. */
 static int follow_move_cursor(struct follower *f, const struct audit_receipt *to)
 {
-	char hash[2 * AUDIT_HASH_LEN + 1], text[RECEIPT_LEN + 8];
+	char hash[2 * AUDIT_HASH_LEN + 1], text[CURSOR_MAX];
 	int len;
 
 	f->cursor = *to;
@@ -116,8 +135,14 @@ static int follow_move_cursor(struct follower *f, const struct audit_receipt *to
 	if (f->cursor_fd < 0)
 		return EXIT_DONE;
 	bytes_to_hex(to->hash, AUDIT_HASH_LEN, hash);
-	len = snprintf(text, sizeof(text), "%" PRIu64 ":%s\n", to->sequence, hash);
-	if (pwrite(f->cursor_fd, text, (size_t)len, 0) != len || fdatasync(f->cursor_fd))
+	if (f->restore)
+		len = snprintf(text, sizeof(text),
+			       "%" PRIu64 ":%s" CURSOR_RESTORE "%" PRIu64 " %" PRId64 "\n",
+			       to->sequence, hash, f->restore, f->restore_ms);
+	else
+		len = snprintf(text, sizeof(text), "%" PRIu64 ":%s\n", to->sequence, hash);
+	if (pwrite(f->cursor_fd, text, (size_t)len, 0) != len || ftruncate(f->cursor_fd, len) ||
+	    fdatasync(f->cursor_fd))
 		return cli_fail_file(f->cli, "write the cursor's file", BM_EIO);
 	return EXIT_DONE;
 }
@@ -218,6 +243,23 @@ static int follow_print_entry(FILE *out, const Biomatch__V1__AuditEntry *entry,
 	return failed ? BM_ENOMEM : 0;
 }
 
+static void follow_note_entry(struct follower *f, const Biomatch__V1__AuditEntry *entry,
+			      const uint8_t *hash)
+{
+	char text[AUDIT_RESTORE_TEXT];
+
+	if (entry->stands_for.len)
+		fprintf(stderr,
+			"biomatch: entry %" PRIu64 " is damaged; its substitute is written\n",
+			entry->sequence);
+	if (strcmp(entry->operation, AUDIT_RESTORE) != 0)
+		return;
+	f->restore = entry->sequence;
+	f->restore_ms = audit_time_ms(entry->time);
+	fprintf(stderr, "biomatch: the log forks at %s\n",
+		audit_restore_text(audit_restore_of(entry, hash), text));
+}
+
 /* Makes the lines of a page, and checks that they continue the chain. */
 static int follow_print_page(struct follower *f, const Biomatch__V1__FollowAuditResponse *page,
 			     struct audit_chain *chain, char **text, size_t *len)
@@ -233,6 +275,8 @@ static int follow_print_page(struct follower *f, const Biomatch__V1__FollowAudit
 			&f->entry, &entry);
 		if (!error)
 			error = follow_print_entry(out, entry, chain->head.hash);
+		if (!error)
+			follow_note_entry(f, entry, chain->head.hash);
 	}
 	if (out && fclose(out) && !error)
 		error = BM_ENOMEM;
@@ -316,6 +360,51 @@ static int follow_fail(const struct cli *cli, int error, const struct biomatch_s
 					  .hint = connection_hint(error)});
 }
 
+/*
+ * Returns the first entry of the log's new branch, or 0 if no restore explains the lost cursor. If
+ * the last restore that was written is gone, the branches part there at the latest.
+ */
+static uint64_t follow_find_fork(const struct follower *f, const struct audit_restores *restores)
+{
+	for (size_t i = 0; i < restores->n; i++) {
+		if (restores->at[i].at.sequence == f->restore &&
+		    restores->at[i].time_ms == f->restore_ms)
+			return i + 1 < restores->n ? restores->at[i + 1].at.sequence : 0;
+	}
+	for (size_t i = 0; i < restores->n; i++) {
+		const uint64_t sequence = restores->at[i].at.sequence;
+
+		if (restores->at[i].time_ms > f->restore_ms)
+			return f->restore > restores->pruned && f->restore < sequence ? f->restore
+										      : sequence;
+	}
+	return 0;
+}
+
+/* The log lacks the cursor's entry. Continues with the new branch if the store was restored. */
+static int follow_change_branch(struct follower *f, const struct biomatch_status *refusal)
+{
+	struct audit_restores restores = {0};
+	struct biomatch_status status = {0};
+	const int result = audit_restores_query(f->cli, &restores, &status);
+
+	f->first = follow_find_fork(f, &restores);
+	free(restores.at);
+	if (!f->cli->options.once && (result == EXIT_CONNECTION || follow_is_passing(0, &status)))
+		return follow_note_outage(f, "the restores cannot be listed");
+	if (result)
+		return result;
+	if (status.code != GRPC_OK || !f->first || f->first > f->cursor.sequence)
+		return follow_fail(f->cli, 0, refusal);
+	fprintf(stderr,
+		"biomatch: the store was restored, and has lost the entries %" PRIu64 " to %" PRIu64
+		"; keep their lines for `audit replay`. Continuing with the new branch\n",
+		f->first, f->cursor.sequence);
+	f->cursor = (struct audit_receipt){0};
+	f->has_cursor = false;
+	return FOLLOW_AGAIN;
+}
+
 /* Returns an exit code or FOLLOW_AGAIN. */
 static int follow_ask(struct follower *f, ProtobufCMessage **reply)
 {
@@ -330,7 +419,7 @@ static int follow_ask(struct follower *f, ProtobufCMessage **reply)
 	request.purpose = (char *)cli->options.purpose;
 	request.after = after.sequence ? &after : NULL;
 	if (!request.after)
-		request.first = f->has_cursor ? 1 : cli->options.first;
+		request.first = f->has_cursor ? 1 : f->first;
 	arena_reset(&cli->arena);
 	biomatch_client_set_wake(cli->client, follow_stop_fd);
 	error = biomatch_client_call(cli->client, follow_method.path, &request.base,
@@ -344,6 +433,8 @@ static int follow_ask(struct follower *f, ProtobufCMessage **reply)
 	}
 	if (error == BM_ECANCELLED)
 		return FOLLOW_AGAIN;
+	if (!error && !strcmp(status.reason, bm_error_reason(BM_EAUDITOTHER)))
+		return follow_change_branch(f, &status);
 	if (cli->options.once || !follow_is_passing(error, &status))
 		return follow_fail(cli, error, &status);
 	return follow_note_outage(f, error ? biomatch_client_error(cli->client) : status.message);
@@ -386,7 +477,7 @@ static int follow_run(struct follower *f)
 
 int run_audit_follow(struct cli *cli)
 {
-	struct follower f = {.cli = cli, .cursor_fd = -1};
+	struct follower f = {.cli = cli, .cursor_fd = -1, .first = cli->options.first};
 	int result = follow_catch_signals(cli);
 
 	/* Standard output has the entries alone, so errors are text on standard error. */

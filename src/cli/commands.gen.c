@@ -666,12 +666,21 @@ const struct command commands[] = {
 		{"store-key", KEY_STORE_KEY, "FILE", 0, "The store key, by which GALLERY and SUBJECT become a pseudonym", 0},
 		{0}},
 	 run_audit_find, NULL, "audit find /mnt/archive PSEUDONYM --public-key=audit.pem\naudit find /mnt/archive residents A123 --store-key=store.key --public-key=audit.pem"},
-	{"audit verify", "FILE", "Check the hashes and signatures of an export or an archive",
-	 1, 1, 0, (const struct argp_option[]){
+	{"audit verify", "FILE [OTHER]", "Check the hashes and signatures of an export or an archive",
+	 1, 2, 0, (const struct argp_option[]){
 		{"public-key", KEY_PUBLIC_KEY, "FILE", 0, "Public key of the log, PEM; repeatable if the key was changed", 0},
 		{"first", KEY_FIRST, "N", 0, "The number that the export must begin with [1]", 0},
+		{"salvage", KEY_SALVAGE, NULL, 0, "Go on past damaged records, and list them", 0},
 		{0}},
 	 run_audit_verify, NULL, "audit verify audit.log --public-key=audit.pem"},
+	{"audit replay", "FILE...", "Repeat the erasures that a restore has undone, and name the lost holds",
+	 1, CLI_MAX_EXPECTED, NEEDS_BOTH, (const struct argp_option[]){
+		{"public-key", KEY_PUBLIC_KEY, "FILE", 0, "Public key of the log, PEM; repeatable if the key was changed", 0},
+		{"dry-run", KEY_DRY_RUN, NULL, 0, "Print the result and keep nothing", 0},
+		{"from", KEY_FROM, "TIME", 0, "The time that the store went back to, if not by --restore", 0},
+		{"force", KEY_FORCE, NULL, 0, "Also delete galleries if the files are not from the restored log", 0},
+		{0}},
+	 run_audit_replay, NULL, "audit replay audit.jsonl audit.jsonl.1 audit.jsonl.2.gz --dry-run\naudit replay /mnt/archive audit.log --public-key=audit.pem"},
 	{"audit show", "FILE [SEQUENCE]", "List the entries of an export, or show one",
 	 1, 2, 0, (const struct argp_option[]){
 		{0}},

@@ -1092,7 +1092,9 @@ commands:
       Prints each entry with its `hash` as one line of JSON, in order and without a gap, and waits for more. If the
       service is away, it tries again. With `--cursor`, a restart continues after the last entry; after a crash, the last
       lines on standard output may come twice, but not those in the file of `--out`. That file may be renamed at any time.
-      It ends with AUDIT_PRUNED if the next entry was pruned, and with AUDIT_REPLACED if the log is not the cursor's.
+      After `biomatchd --restore` it reports the fork, and continues with the entry of the restore; numbers then come a
+      second time. It ends with AUDIT_PRUNED if the next entry was pruned, and with AUDIT_REPLACED if the log is not the
+      cursor's for another reason.
 
   audit archive:
     usage: FOLDER
@@ -1112,7 +1114,8 @@ commands:
     manual: >-
       Writes the entries that FOLDER lacks to new files, reads each file back and checks it, and then prunes these
       entries. It can be interrupted and run again. Pruning needs the operation `admin`. Each node needs its own folder.
-      Files whose entries are pruned may be moved elsewhere.
+      Files whose entries are pruned may be moved elsewhere. A damaged entry stops it; with `--salvage` it is listed, and
+      archived as a signed substitute.
 
   audit find:
     usage:
@@ -1132,15 +1135,45 @@ commands:
       `audit verify` shows that an index hides no entry. The exit status is 1 if none matches.
 
   audit verify:
-    usage: FILE
+    usage: FILE [OTHER]
     summary: Check the hashes and signatures of an export or an archive
     run: run_audit_verify
     needs: nothing
-    options: [public-key, first]
+    options: [public-key, first, salvage]
     examples: audit verify audit.log --public-key=audit.pem
     manual: >-
       Checks an export without the service: its entries form one chain, none is missing, and it ends with a signature of
       the log's key. FILE may also be a folder or file of `audit archive`, here and for `audit show` and `audit prove`.
+      It lists each restore as a fork. The substitute of a damaged entry is a fault, unless `--salvage` is given. With
+      OTHER it checks the signatures of both, compares them, and fails if they fork.
+
+  audit replay:
+    usage: FILE...
+    arguments: [1, CLI_MAX_EXPECTED]
+    summary: Repeat the erasures that a restore has undone, and name the lost holds
+    run: run_audit_replay
+    options:
+      - public-key
+      - dry-run
+      - from: The time that the store went back to, if not by --restore
+      - force: Also delete galleries if the files are not from the restored log
+    examples:
+      - audit replay audit.jsonl audit.jsonl.1 audit.jsonl.2.gz --dry-run
+      - audit replay /mnt/archive audit.log --public-key=audit.pem
+    manual: >-
+      Reads the audit entries that were made after the backup, and erases the same subjects, encounters and galleries
+      again. It follows encounters through lost merges and moves. Encounters that were enrolled later stay, so the
+      command can be repeated. The purpose needs `admin` and `delete` for all these galleries. Subjects are named by
+      their ids if it also has `read` or `hold`, and otherwise by their pseudonyms.
+
+      A FILE is an export, or a folder or file of `audit archive`; these are checked against `--public-key`. Or it has
+      the lines of `audit follow`, which are not signed: plain or compressed by gzip, behind a syslog header, inside
+      other JSON, or in a cell of CSV. Files may overlap, and may come in any order and from several nodes.
+
+      The exit status is 3 if something is left to a person. That is a hold to place or to release, a subject whose
+      erasure is held or unclear, or entries that the files lack. An erasure is unclear if the subject was merged or
+      moved after the restore, for example. Nothing else is repeated: an encounter that a lost enrolment had superseded
+      stays until that enrolment is sent again.
 
   audit show:
     usage: FILE [SEQUENCE]
@@ -1212,7 +1245,8 @@ commands:
       - backup backup.pub >node.backup
     manual: >-
       Writes the whole store of the service, sealed to the public KEY, to a new FILE or to standard output. `biomatchd
-      --restore` accepts it. It is whole only if the command succeeds.
+      --restore` accepts it. It is whole only if the command succeeds. The service checks the store, and refuses a
+      damaged one. With `--salvage` it is copied all the same, and the faults are listed.
 
   reload:
     summary: Make the service read its policy, certificates and lists again

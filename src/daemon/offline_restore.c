@@ -2,10 +2,14 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <time.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/unfinished.h"
 #include "offline_store.h"
+#include "store/audit/damage.h"
+#include "store/audit/fork.h"
 #include "store/backup/backup.h"
 #include "store/changes/changes.h"
 
@@ -40,71 +44,150 @@ static int offline_restore_records(struct offline_store *offline, const struct c
 	return error;
 }
 
-/* *scrubbing says how much of the new file may hold deleted data. */
-static int offline_restore_staging(struct offline_store *offline, const struct conf *conf,
-				   const struct staging_dir *staging, const char *file,
-				   const struct envelope_key *key, enum db_scrubbing *scrubbing)
+struct restoring {
+	struct offline_store offline;
+	const struct conf *conf;
+	struct staging_dir staging;
+	enum db_scrubbing scrubbing; /* how much of the new file may hold deleted data */
+	struct audit_fork fork;
+	uint64_t entries, mended;
+	bool had_peer;
+};
+
+static int offline_restore_staging(struct restoring *r, const char *file,
+				   const struct envelope_key *key)
 {
 	struct backup_chain *chain;
-	int error = backup_chain_open(file, key, offline->message, &chain);
+	int error = backup_chain_open(file, key, r->offline.message, &chain);
 
-	*scrubbing = !error && backup_chain_is_data_file(chain) ? DB_SCRUB_ALL : DB_SCRUB;
-	if (!error)
+	if (!error) {
+		r->fork.returned_to_ms = backup_chain_time_ms(chain);
+		r->scrubbing = backup_chain_is_data_file(chain) ? DB_SCRUB_ALL : DB_SCRUB;
 		error = backup_chain_is_data_file(chain)
-				? offline_copy_data_file(chain, staging)
-				: offline_restore_records(offline, conf, staging, chain);
-	error = offline_fail_restoring(offline, error, staging);
+				? offline_copy_data_file(chain, &r->staging)
+				: offline_restore_records(&r->offline, r->conf, &r->staging, chain);
+	}
+	error = offline_fail_restoring(&r->offline, error, &r->staging);
 	backup_chain_close(chain);
 	return error;
 }
 
-/* The role that a store had among others is not its copy's: that has what its configuration says.
- */
-static int offline_forget_role(struct offline_store *offline, const struct conf *conf,
-			       const struct staging_dir *staging, enum db_scrubbing scrubbing)
+/* The audit key is needed only if an entry is damaged. */
+static int offline_mend_audit(struct restoring *r)
+{
+	struct keys *keys;
+	int key_error, error = keys_open(r->conf->store.key, &keys);
+
+	if (error)
+		return offline_fail(&r->offline, error, r->conf->store.key);
+	key_error = keys_open_signing(keys, r->conf->audit.key);
+	error = audit_mend(r->offline.db, keys, &r->mended);
+	keys_close(keys);
+	if (error == BM_EKEY && key_error)
+		return offline_fail(&r->offline, key_error, r->conf->audit.key);
+	return offline_fail(&r->offline, error, r->staging.dir);
+}
+
+/* A backup of 1.0.0 does not have its own time. It returns to its last write. */
+static int offline_date_fork(struct db_txn *txn, struct audit_fork *fork)
+{
+	struct changes_entry change;
+	struct changes_place head;
+	int64_t last_ms;
+	const int error = audit_last_time(txn, &last_ms);
+
+	fork->now_ms = clock_wall_ms();
+	if (changes_exist(txn) && !changes_head(txn, &head) &&
+	    !changes_get(txn, head.sequence, &change))
+		fork->last_change_ms = change.time_ms;
+	if (last_ms < fork->last_change_ms)
+		last_ms = fork->last_change_ms;
+	if (fork->returned_to_ms < last_ms)
+		fork->returned_to_ms = last_ms;
+	return error;
+}
+
+static bool offline_shares_log(const struct conf *conf)
+{
+	return !strcmp(conf->store.log, "postgresql");
+}
+
+static int offline_mark_restored(struct restoring *r)
 {
 	struct db_txn txn;
-	int error = offline_open_staging(offline, conf, staging, scrubbing);
+	int error = db_begin_write(r->offline.db, &txn);
 
 	if (error)
 		return error;
-	error = db_begin_write(offline->db, &txn);
-	if (!error) {
-		/* A store of the version before has no role; it is upgraded when it is served. */
-		if (changes_exist(&txn))
-			changes_set_role(&txn, CHANGES_AS_CONFIGURED);
-		changes_forget_standing(&txn);
+	error = offline_date_fork(&txn, &r->fork);
+	changes_mark_restored(&txn);
+	r->had_peer = changes_origin(&txn).doubt == CHANGES_RESTORED_PAIRED;
+	audit_fork_note(&txn, &r->fork);
+	if (!error && !offline_shares_log(r->conf))
+		error = audit_fork_enter(&txn);
+	if (!error)
 		error = db_commit(&txn);
-	}
-	db_close(offline->db);
-	return offline_fail(offline, error, staging->dir);
+	db_abort(&txn);
+	return error;
+}
+
+static int offline_finish_staging(struct restoring *r)
+{
+	int error = offline_open_staging(&r->offline, r->conf, &r->staging, r->scrubbing);
+
+	if (error)
+		return error;
+	if (r->offline.salvage)
+		error = offline_mend_audit(r);
+	if (!error)
+		error = offline_fail(&r->offline, offline_mark_restored(r), r->staging.dir);
+	db_close(r->offline.db);
+	return error;
+}
+
+static void offline_print_restored(const struct restoring *r)
+{
+	const time_t seconds = (time_t)(r->fork.returned_to_ms / 1000);
+	const bool stands_alone = !offline_shares_log(r->conf) && !r->conf->follow.leader;
+	char time[32] = "its beginning";
+	struct tm utc;
+
+	if (seconds && gmtime_r(&seconds, &utc))
+		(void)strftime(time, sizeof(time), "%Y-%m-%dT%H:%M:%SZ", &utc);
+	if (r->mended)
+		printf("damaged audit entries that now have a signed substitute: %" PRIu64 "\n",
+		       r->mended);
+	printf("%s: restored and checked, %" PRIu64 " audit entries\n", r->conf->store.path,
+	       r->entries);
+	printf("the store returns to %s%s\n", time,
+	       stands_alone ? "; repeat later erasures with `biomatch audit replay`" : "");
+	if (stands_alone && r->had_peer)
+		puts("this store had a peer: it answers nothing until its standby shows that it "
+		     "has no more, "
+		     "or until `biomatch standby promote --force`");
 }
 
 int offline_restore(const struct conf *conf, const char *file, const char *private_key,
 		    bool salvage, char message[DAEMON_MESSAGE_LEN])
 {
-	struct offline_store offline = {.message = message, .salvage = salvage};
+	struct restoring r = {.offline = {.message = message, .salvage = salvage}, .conf = conf};
 	struct envelope_key *key = NULL;
-	enum db_scrubbing scrubbing = DB_SCRUB_ALL;
-	struct staging_dir staging;
-	uint64_t entries = 0;
-	int error = offline_make_staging(&offline, conf, &staging);
+	int error = offline_make_staging(&r.offline, conf, &r.staging);
 
 	if (error)
 		return error;
-	error = offline_open_recipient(&offline, private_key, true, &key);
+	error = offline_open_recipient(&r.offline, private_key, true, &key);
 	if (!error)
-		error = offline_restore_staging(&offline, conf, &staging, file, key, &scrubbing);
+		error = offline_restore_staging(&r, file, key);
 	envelope_key_close(key);
 	if (!error)
-		error = offline_check_dir(conf, staging.dir, salvage, message, &entries);
+		error = offline_check_dir(conf, r.staging.dir, salvage, message, &r.entries);
 	if (!error)
-		error = offline_forget_role(&offline, conf, &staging, scrubbing);
+		error = offline_finish_staging(&r);
 	if (!error)
-		error = offline_move_in(&offline, conf, &staging);
+		error = offline_move_in(&r.offline, conf, &r.staging);
 	unfinished_remove();
 	if (!error)
-		printf("%s: restored and checked, %" PRIu64 " audit entries\n", conf->store.path,
-		       entries);
+		offline_print_restored(&r);
 	return error;
 }

@@ -1,0 +1,56 @@
+/* The two halves of `audit replay`. Functions that return an int return an exit code. */
+#ifndef CLI_AUDIT_REPLAY_H
+#define CLI_AUDIT_REPLAY_H
+
+#include "audit.h"
+#include "biomatch/v1/recovery_service.pb-c.h"
+
+/* An entry that erased, moved or held. Its message points into it and into the arena. */
+struct replay_event {
+	Biomatch__V1__LostEntry message;
+	Biomatch__V1__Receipt receipt;
+	Google__Protobuf__Timestamp earliest, latest;
+	uint8_t hash[AUDIT_HASH_LEN];
+	int64_t time_ms;
+	bool has_whole_seconds;
+	const struct audit_restored *restore; /* that has undone it; NULL if none is known */
+	size_t group;                         /* subjects that moves have joined share one */
+};
+
+/* A growing array. Begin with all zeros, and free `at`. */
+struct replay_array {
+	void *at;
+	size_t n, room;
+};
+
+struct replay {
+	struct cli *cli;
+	struct audit_restores restores;
+	struct arena arena;
+	/* Pointers to events, oldest first: those of subjects, and those of whole galleries. */
+	struct replay_array events, gallery_events;
+	bool is_same_log;   /* the files join the service's log where it was last restored */
+	int64_t reaches_ms; /* the last lost entry of the files; 0 if they have none */
+	json_t *warnings, *tasks;
+	uint64_t encounters, subjects, galleries;
+};
+
+/* Copies an element to the end of an array. */
+int replay_push(const struct replay *replay, struct replay_array *array, const void *element,
+		size_t size) BM_MUST_CHECK;
+void replay_sort(struct replay_array *array, size_t size,
+		 int (*compare)(const void *a, const void *b));
+/* Compares two pointers to events by the order in which they happened. */
+int replay_compare_times(const void *a, const void *b);
+int replay_warn(struct replay *replay, const char *format, ...)
+	__attribute__((format(printf, 2, 3))) BM_MUST_CHECK;
+/* Adds a response to the result. */
+int replay_count(struct replay *replay,
+		 const Biomatch__V1__RepeatErasuresResponse *response) BM_MUST_CHECK;
+
+/* audit_replay_read.c: collects the events of the files that the arguments name. */
+int replay_read(struct replay *replay) BM_MUST_CHECK;
+/* audit_replay_send.c: has the service find their subjects and repeat them. */
+int replay_send(struct replay *replay) BM_MUST_CHECK;
+
+#endif

@@ -1,0 +1,223 @@
+/* audit verify and audit prove: they work on files, with no service. */
+#include <inttypes.h>
+#include <sys/stat.h>
+
+#include "audit.h"
+
+/* *first is the number that an export must begin with, and afterwards the first entry checked. */
+static int audit_verify(const struct cli *cli, const char *path,
+			const struct audit_receipt *receipt, uint64_t *first,
+			struct audit_verdict *verdict)
+{
+	struct audit_keys keys;
+	int error, result = audit_read_trust(cli, &keys);
+
+	if (result)
+		return result;
+	if (archives_are_at(path))
+		return archives_verify(cli, path, &keys.trust, receipt, first, verdict);
+	error = audit_export_verify(path, &keys.trust, *first, receipt, verdict);
+	if (error == BM_EAUDIT)
+		return audit_failf(cli, EXIT_NO, error, "entry %" PRIu64 " %s", verdict->chain.next,
+				   verdict->chain.fault);
+	return error ? cli_fail_file(cli, "read the export", error) : EXIT_DONE;
+}
+
+int audit_verify_any(const struct cli *cli, const char *path)
+{
+	struct audit_verdict verdict;
+	struct audit_reader reader;
+	uint64_t first;
+	int result = audit_reader_open(cli, path, &reader);
+
+	if (!result)
+		result = audit_reader_next(&reader);
+	first = reader.entry ? reader.entry->sequence : 1;
+	audit_reader_close(&reader);
+	return result ? result : audit_verify(cli, path, NULL, &first, &verdict);
+}
+
+/* The restores and substitutes of a log that was checked. */
+struct audit_marks {
+	const struct cli *cli;
+	json_t *restores, *damaged;
+};
+
+static int audit_take_mark(void *ctx, const Biomatch__V1__AuditEntry *entry, const uint8_t *hash)
+{
+	const struct audit_marks *marks = ctx;
+	const struct options *o = &marks->cli->options;
+	const bool is_damaged = entry->stands_for.len;
+	char text[AUDIT_RESTORE_TEXT];
+
+	if (!is_damaged && strcmp(entry->operation, AUDIT_RESTORE) != 0)
+		return EXIT_DONE;
+	if (is_damaged && !o->salvage)
+		return audit_failf(marks->cli, EXIT_NO, BM_EAUDIT,
+				   "entry %" PRIu64 " was damaged in the store, and has a signed "
+						    "substitute; --salvage accepts and lists these",
+				   entry->sequence);
+	if (!o->json && is_damaged)
+		print_fact("damaged", "entry %" PRIu64, entry->sequence);
+	else if (!o->json)
+		print_fact("fork", "%s", audit_restore_text(audit_restore_of(entry, hash), text));
+	if (json_array_append_new(is_damaged ? marks->damaged : marks->restores,
+				  json_integer((json_int_t)entry->sequence)))
+		return cli_fail_file(marks->cli, "list the entries", BM_ENOMEM);
+	return EXIT_DONE;
+}
+
+/* A pipe cannot be read a second time. */
+static bool audit_is_stream(const char *path)
+{
+	struct stat file;
+
+	return !stat(path, &file) && !S_ISREG(file.st_mode) && !S_ISDIR(file.st_mode);
+}
+
+static int audit_list_marks(struct audit_marks *marks, const struct audit_chain *chain)
+{
+	const struct cli *cli = marks->cli;
+
+	if (!audit_is_stream(cli->options.args[0])) {
+		marks->restores = json_array();
+		marks->damaged = json_array();
+		return audit_each(cli, cli->options.args[0], audit_take_mark, marks);
+	}
+	if (chain->substitutes)
+		return audit_failf(cli, EXIT_NO, BM_EAUDIT,
+				   "entries were damaged in the store; check a file, not a pipe, "
+				   "to list them");
+	fputs("biomatch: the log forks at a restore; check a file, not a pipe, to see where\n",
+	      stderr);
+	return EXIT_DONE;
+}
+
+static int audit_print_verdict(const struct audit_marks *marks, uint64_t first,
+			       const struct audit_chain *chain)
+{
+	char log[2 * AUDIT_HASH_LEN + 1], hash[2 * AUDIT_HASH_LEN + 1], head[RECEIPT_LEN + 1];
+	const uint64_t n = chain->head.sequence - first + 1;
+	json_t *root;
+	int result;
+
+	bytes_to_hex(chain->log, AUDIT_HASH_LEN, log);
+	bytes_to_hex(chain->head.hash, AUDIT_HASH_LEN, hash);
+	snprintf(head, sizeof(head), "%" PRIu64 ":%s", chain->head.sequence, hash);
+	if (!marks->cli->options.json) {
+		print_fact("holds", "%" PRIu64 " entries in one chain, %" PRIu64 " of them signed",
+			   n, chain->checkpoints);
+		print_fact("before", "%s", log);
+		print_fact("head", "%s", head);
+		return EXIT_DONE;
+	}
+	root = json_pack("{s:I,s:I,s:s,s:s,s:O*,s:O*}", "entries", (json_int_t)n, "checkpoints",
+			 (json_int_t)chain->checkpoints, "before", log, "head", head, "restores",
+			 marks->restores, "damaged", marks->damaged);
+	result = json_print(root, 0);
+	json_decref(root);
+	return result;
+}
+
+static int audit_verify_two(const struct cli *cli)
+{
+	char *const *paths = cli->options.args;
+	uint64_t common = 0;
+	int result = audit_verify_any(cli, paths[0]);
+
+	if (!result)
+		result = audit_verify_any(cli, paths[1]);
+	if (!result)
+		result = audit_compare(cli, paths[0], paths[1], &common);
+	if (result)
+		return result;
+	if (!common)
+		return audit_failf(cli, EXIT_NO, 0,
+				   "the two cannot be compared: no number of an entry is in both");
+	if (cli->options.json)
+		printf("{\n  \"common\": %" PRIu64 "\n}\n", common);
+	else
+		print_fact("agree", "on all %" PRIu64 " entries that both have", common);
+	return EXIT_DONE;
+}
+
+int run_audit_verify(struct cli *cli)
+{
+	const char *path = cli->options.args[0];
+	uint64_t first = cli->options.first ? cli->options.first : 1;
+	struct audit_marks marks = {.cli = cli};
+	struct audit_verdict verdict;
+	int result;
+
+	if (cli->options.n_args == 2)
+		return audit_verify_two(cli);
+	result = audit_verify(cli, path, NULL, &first, &verdict);
+	if (!result && (verdict.chain.restores || verdict.chain.substitutes))
+		result = audit_list_marks(&marks, &verdict.chain);
+	if (!result)
+		result = audit_print_verdict(&marks, first, &verdict.chain);
+	json_decref(marks.restores);
+	json_decref(marks.damaged);
+	return result;
+}
+
+struct audit_doubt {
+	const struct audit_receipt *receipt;
+	struct audit_restored restore; /* the last one up to the receipt's number */
+	bool is_damaged;
+};
+
+static int audit_take_doubt(void *ctx, const Biomatch__V1__AuditEntry *entry, const uint8_t *hash)
+{
+	struct audit_doubt *doubt = ctx;
+
+	if (entry->sequence <= doubt->receipt->sequence && !strcmp(entry->operation, AUDIT_RESTORE))
+		doubt->restore = audit_restore_of(entry, hash);
+	doubt->is_damaged |= entry->sequence == doubt->receipt->sequence && entry->stands_for.len;
+	return EXIT_DONE;
+}
+
+int audit_explain_receipt(const struct cli *cli, const struct audit_receipt *receipt,
+			  bool was_found)
+{
+	const char *path = cli->options.args[0];
+	struct audit_doubt doubt = {.receipt = receipt};
+	char text[AUDIT_RESTORE_TEXT];
+	const int result =
+		audit_is_stream(path) ? EXIT_DONE : audit_each(cli, path, audit_take_doubt, &doubt);
+
+	if (result)
+		return result;
+	if (doubt.is_damaged)
+		return audit_failf(cli, EXIT_NO, BM_EAUDIT,
+				   "entry %" PRIu64 " was damaged in the store%s",
+				   receipt->sequence, was_found ? "; it had this receipt" : "");
+	if (was_found || !doubt.restore.at.sequence)
+		return EXIT_DONE;
+	return audit_failf(cli, EXIT_NO, BM_EAUDIT,
+			   "the log forks at %s. This branch lacks the receipt; prove it with an "
+			   "export or archive of the lost branch",
+			   audit_restore_text(doubt.restore, text));
+}
+
+int run_audit_prove(struct cli *cli)
+{
+	uint64_t first = cli->options.first ? cli->options.first : 1;
+	struct audit_verdict verdict;
+	struct audit_receipt receipt;
+	int result;
+
+	if (audit_parse_receipt(cli->options.args[1], 1, &receipt))
+		return audit_fail_receipt(cli);
+	result = audit_verify(cli, cli->options.args[0], &receipt, &first, &verdict);
+	if (!result && (!verdict.receipt_found || verdict.chain.substitutes))
+		result = audit_explain_receipt(cli, &receipt, verdict.receipt_found);
+	if (result)
+		return result;
+	if (!verdict.receipt_found)
+		return audit_failf(cli, EXIT_NO, BM_EAUDIT,
+				   "the log is intact, and no entry of it has this receipt");
+	if (!cli->options.json)
+		print_fact("proven", "the receipt is of entry %" PRIu64, receipt.sequence);
+	return audit_print_verdict(&(struct audit_marks){.cli = cli}, first, &verdict.chain);
+}

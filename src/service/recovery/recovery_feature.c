@@ -1,0 +1,15 @@
+/*
+ * Recovery: repeats the erasures that a restore has undone. The caller brings the lost entries of
+ * the audit log, which name subjects only by pseudonyms.
+ *
+ * Page: docs/recovery.md
+ * Tests: e2e/recovery_test
+ */
+#include "service/core/feature.h"
+
+extern const struct rpc list_restores_rpc, find_pseudonyms_rpc, repeat_erasures_rpc;
+
+static const struct rpc *const rpcs[] = {&list_restores_rpc, &find_pseudonyms_rpc,
+					 &repeat_erasures_rpc, NULL};
+
+const struct feature recovery_feature = {.rpcs = rpcs};

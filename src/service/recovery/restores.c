@@ -1,0 +1,69 @@
+/* ListRestores: for an administrator, who may not query the audit log. */
+#include "base/clock.h"
+#include "recovery.h"
+#include "store/audit/search.h"
+
+#define RESTORES_PAGE 100
+#define RESTORES_NS   (500 * CLOCK_NS_PER_MS)
+
+static int restores_prepare(struct service_call *call)
+{
+	const int error = call_allow(call, call_text(call, "purpose"), NULL);
+
+	return error ? error : recovery_allow(call, NULL);
+}
+
+static int restores_take(void *ctx, struct bytes entry)
+{
+	struct service_call *call = ctx;
+	Biomatch__V1__ListRestoresResponse *out = call->state;
+	uint8_t *copy;
+
+	if (out->n_entries == RESTORES_PAGE)
+		return AUDIT_PAGE_FULL;
+	copy = (uint8_t *)arena_strndup(&call->arena, (const char *)entry.data, entry.len);
+	out->entries[out->n_entries++] = (ProtobufCBinaryData){entry.len, copy};
+	return copy ? 0 : BM_ENOMEM;
+}
+
+static int restores_read(struct service_call *call, struct outcome *outcome)
+{
+	const Biomatch__V1__ListRestoresRequest *request = (const void *)call->request.message;
+	Biomatch__V1__ListRestoresResponse *out = call->state;
+	char *operation = (char *)(uintptr_t)AUDIT_RESTORE;
+	const struct audit_filter filter = {.from_ms = INT64_MIN,
+					    .before_ms = INT64_MAX,
+					    .operations = &operation,
+					    .n_operations = 1};
+	struct audit_search search = {.filter = &filter,
+				      .take = restores_take,
+				      .ctx = call,
+				      .next = request->first,
+				      .max_looks = UINT64_MAX,
+				      .until_ns = clock_monotonic_ns() + RESTORES_NS};
+	struct db_txn txn;
+	int error;
+
+	biomatch__v1__list_restores_response__init(out);
+	out->entries = call_alloc(call, RESTORES_PAGE * sizeof(*out->entries));
+	error = out->entries ? db_begin_read(call->service->options.db, &txn) : BM_ENOMEM;
+	if (error)
+		return error;
+	error = audit_search(&txn, &search);
+	db_abort(&txn);
+	out->next = search.next;
+	outcome->response = &out->base;
+	outcome->listed = out->n_entries;
+	outcome->listed_from = request->first;
+	return error;
+}
+
+const struct rpc list_restores_rpc = {
+	.path = "/biomatch.v1.RecoveryService/ListRestores",
+	.operation = POLICY_ADMIN,
+	.request = &biomatch__v1__list_restores_request__descriptor,
+	.audit = true,
+	.state_size = sizeof(Biomatch__V1__ListRestoresResponse),
+	.prepare = restores_prepare,
+	.read = restores_read,
+};
