@@ -15,7 +15,7 @@ import grpc
 from facefirst import tableau
 from harness import BUILD, MODEL, PACK, ROOT, run, wait_for
 from messages import admin, common, enrolment
-from served import ADMIN, ENROLMENT, POLICY, Client, Served, picture
+from served import ADMIN, ENROLMENT, POLICY, Client, Served, picture, read
 from turned import NAME, VERSION, copy_pack, make_pack
 
 REGISTRATION = """  - name: registration
@@ -24,6 +24,12 @@ REGISTRATION = """  - name: registration
     operations: [enrol, delete]
     galleries: [people]
     keep_image: true
+    priority: kiosk
+  - name: corrections
+    legal_basis: test
+    classes: [lane]
+    operations: [enrol, update, delete]
+    galleries: [people, others]
     priority: kiosk
   - name: capture
     legal_basis: test
@@ -235,6 +241,43 @@ class StagedTest(Models):
         wait_for(lambda: self.daemon.events("templates_erased"), "the staged templates to be erased")
         self.assertEqual(self.daemon.stop(), 0)
         self.fsck()
+
+    @contextlib.contextmanager
+    def second_model_stopped(self):
+        workers = [pid for pid in self.daemon.workers() if self.path("next").encode() in read("/proc/%d/cmdline" % pid)]
+        self.assertTrue(workers)
+        for pid in workers:
+            os.killpg(pid, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            for pid in workers:
+                os.killpg(pid, signal.SIGCONT)
+
+    def test_a_job_follows_its_encounter(self):
+        """No picture is kept, so no walk could make up for a job that has lost its encounter."""
+        def change(method, subject, **fields):
+            request = getattr(enrolment, method + "Request")(
+                purpose="corrections", request_id=method + subject, gallery="people", subject_id=subject, **fields)
+            self.lane.call(ENROLMENT + method, request, getattr(enrolment, method + "Response"))
+        self.office.call(ADMIN + "CreateGallery", admin.CreateGalleryRequest(
+            purpose="office", request_id="others", name="others"), admin.CreateGalleryResponse)
+        self.lane.enrol("renewed", picture(self.ada[0]), encounter_id="e")
+        self.assertEqual(self.model("stage").returncode, 0)
+        with self.second_model_stopped():
+            for subject, data in zip(("replaced", "revised", "merged", "copied"), self.strangers):
+                self.lane.enrol(subject, picture(data), encounter_id="e")
+            change("DeleteSubject", "replaced")
+            self.lane.enrol("replaced", common.Probe(template=self.lane.extract(self.strangers[5])), "again", encounter_id="e")
+            change("UpdateEncounter", "revised", encounter={"encounter_id": "e", "site": "hall"})
+            change("MergeSubjects", "merged", target_subject_id="target")
+            change("MoveEncounter", "target", encounter_id="e", target_subject_id="further")
+            change("UpdateEncounterGalleries", "copied", encounter_id="e", galleries=["people", "others"])
+            change("UpdateEncounter", "renewed", encounter={"encounter_id": "e"}, reference=picture(self.ada[1]))
+        self.assertEqual(self.staged(5).all_references, 6)
+        self.lane.call(ENROLMENT + "DeleteSubject", enrolment.DeleteSubjectRequest(
+            purpose="gate", request_id="end", gallery="people", subject_id="replaced"), enrolment.DeleteSubjectResponse)
+        self.assertEqual(self.status().staged.references, 5, "another face got the template")
 
     def test_frames_and_company(self):
         """The second model gets the face that the first one has chosen: in a kept picture, in frames and in a region."""

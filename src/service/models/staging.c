@@ -557,7 +557,7 @@ void staging_follow(struct service_call *call, const struct gallery_change *chan
 {
 	struct staging *staging = call->service->staging;
 
-	if (!staging || !change->to.gallery)
+	if (!staging)
 		return;
 	pthread_mutex_lock(&staging->lock);
 	for (struct staging_job *job = LIST_FIRST(&staging->under_way); job;

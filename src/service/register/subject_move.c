@@ -3,6 +3,7 @@
 #include "encounter_facts.h"
 #include "further.h"
 #include "newest.h"
+#include "service/core/feature.h"
 #include "service/core/ids.h"
 #include "service/core/names.h"
 #include "service/decide/match.h"
@@ -57,6 +58,16 @@ static int move_check(struct service_call *call, struct db_txn *txn,
 	return moved ? newest_check(call, &has, moved) : 0;
 }
 
+static int move_make(struct service_call *call, struct db_txn *txn,
+		     const struct gallery_change *change, struct gallery_outcome *made)
+{
+	const int error = gallery_apply(call->service->options.store, txn, change, made);
+
+	if (!error && change->to.gallery)
+		FEATURES_CALL(call->service, references_move, call, change);
+	return error;
+}
+
 static int move_apply(struct service_call *call, struct db_txn *txn, struct gallery_change *change,
 		      uint32_t *encounters, protobuf_c_boolean *differs, uint32_t *superseded)
 {
@@ -72,7 +83,7 @@ static int move_apply(struct service_call *call, struct db_txn *txn, struct gall
 	if (!error)
 		error = move_check(call, txn, change, &from, differs);
 	if (!error)
-		error = gallery_apply(call->service->options.store, txn, change, &made);
+		error = move_make(call, txn, change, &made);
 	if (!error)
 		error = newest_keep(call, txn, change->to.subject,
 				    is_merge ? from.encounters
@@ -284,7 +295,7 @@ static int spread_change(struct service_call *call, struct db_txn *txn,
 	int error;
 
 	strcpy(change.encounter.id, request->encounter_id);
-	error = gallery_apply(call->service->options.store, txn, &change, &made);
+	error = move_make(call, txn, &change, &made);
 	if (error == BM_EMODEL)
 		return call_failf(call, error, "galleries",
 				  "gallery %.64s holds templates of another model", to);
@@ -397,6 +408,8 @@ static int spread_apply(struct service_call *call, struct db_txn *txn, struct ou
 	if (!error)
 		error = spread_remove(call, txn, moved, out);
 	outcome->erased = (uint32_t)out->n_removed;
+	outcome->left_galleries = out->removed;
+	outcome->n_left_galleries = out->n_removed;
 	return error;
 }
 

@@ -186,6 +186,14 @@ static int update_apply(struct service_call *call, struct db_txn *txn, struct ou
 	return out->times ? 0 : BM_ENOMEM;
 }
 
+static void update_settle(struct service_call *call)
+{
+	const struct update *update = call->state;
+
+	if (update->is_new && !call->outcome.reason && !call->job.repeated)
+		FEATURES_CALL(call->service, reference_settled, call, &update->reference, 0);
+}
+
 const struct rpc update_encounter_rpc = {
 	.path = "/biomatch.v1.EnrolmentService/UpdateEncounter",
 	.operation = POLICY_UPDATE,
@@ -196,6 +204,7 @@ const struct rpc update_encounter_rpc = {
 	.prepare = update_prepare,
 	.face = update_face,
 	.apply = update_apply,
+	.settle = update_settle,
 };
 
 static int update_status_prepare(struct service_call *call)
