@@ -433,6 +433,18 @@ func (c *Client) FinishSignIn(ctx context.Context, request *v1.FinishSignInReque
 	return unary[v1.FinishSignInResponse](ctx, c, method{"biomatch.v1.OfficerService", "FinishSignIn"}, request)
 }
 
+// SignOut is a call of OfficerService. Ends the caller's session on all nodes, and returns the provider's page for
+// signing out there.
+func (c *Client) SignOut(ctx context.Context, request *v1.SignOutRequest) (*v1.SignOutResponse, error) {
+	return unary[v1.SignOutResponse](ctx, c, method{"biomatch.v1.OfficerService", "SignOut"}, request)
+}
+
+// EndSignIn is a call of OfficerService. Ends all sessions that an officer has, on all nodes. The officer can sign
+// in again, unless the provider has disabled the account.
+func (c *Client) EndSignIn(ctx context.Context, request *v1.EndSignInRequest) (*v1.EndSignInResponse, error) {
+	return unary[v1.EndSignInResponse](ctx, c, method{"biomatch.v1.OfficerService", "EndSignIn"}, request)
+}
+
 // ProposePolicy is a call of PolicyService. Proposes a version of the policy. It is checked whole, and nothing
 // changes yet.
 func (c *Client) ProposePolicy(ctx context.Context, request *v1.ProposePolicyRequest) (*v1.ProposePolicyResponse, error) {

@@ -44,6 +44,7 @@
 		char *purpose; \
 		char *name_field; \
 		char *rank_field; \
+		char *id_field; \
 		struct { \
 			char *issuer; /* NULL if not set */ \
 			char *client_id; /* NULL if not set */ \
@@ -51,6 +52,7 @@
 			char *ca; /* NULL if not set */ \
 			char *scope; \
 			char *name_claim; \
+			char *id_claim; /* NULL if not set */ \
 			char *rank_claim; \
 			uint32_t session; /* ms */ \
 		} oidc; \

@@ -63,10 +63,11 @@ server:
       text: >-
         Rules that name the endpoint of a certificate without a biomatch:// URI. Each is a line "PATTERN": "ENDPOINT", as
         in "spiffe://example.org/{site}/{class}/{n}": "biomatch://example/{site}/{class}/{n}". A pattern is a list of
-        conditions, separated by commas: a URI, `DNS:NAME`, a field of the subject as in `OU={class}`, or one of the
+        conditions, separated by commas: a URI, `DNS:NAME`, `UPN:NAME`, a field of the subject as in `OU={class}`, or one of the
         issuer as in `issuer.CN=Gates CA`. Exactly one name of the certificate has to fit each condition. A placeholder
         takes letters, digits, dots, hyphens and underscores, up to the character that follows it. The first rule that
-        fits counts. `biomatch doctor --cert=FILE` shows the result.
+        fits counts. If none fits, `CN={n}` takes any name for an endpoint that ends in `/{n}`: spaces become underscores,
+        and a name that still does not fit becomes a checksum. `biomatch doctor --cert=FILE` shows the result.
     threads:
       kind: count
       default: auto
@@ -222,8 +223,16 @@ officers:
       kind: text
       default: title
       text: >-
-        The field that has the rank: a number from 0 to 99, or a title in the policy's `ranks`. Only a certificate with
-        both fields is personal.
+        The field that has the rank: a number from 0 to 99, or a title in the policy's `ranks`. A certificate is personal
+        if it has a name, and this field or a staff id. With a staff id alone the rank is 0, unless `ranks` has `staff/ID`.
+    id_field:
+      kind: text
+      default: UPN
+      text: >-
+        The field that has the staff id, by which officers are told apart: a field of the subject such as `serialNumber`,
+        or `UPN`, the user principal name among the alternative names. `biomatch cert` writes --staff-id as a UPN. With
+        several fields, as in `serialNumber, UPN`, the first that the certificate has counts. Case is ignored. The UPN of
+        a machine, which has `$` or `/`, is no staff id.
 
 officers.oidc:
   title: signing in with OpenID Connect
@@ -235,7 +244,9 @@ officers.oidc:
         only certificates authenticate officers.
     client_id:
       kind: text_maybe
-      text: The client that the provider has for this service. Its redirect URI is the address of the officers' page.
+      text: >-
+        The client that the provider has for this service. Its redirect URI, also after signing out, is the address of the
+        officers' page.
     client_secret:
       kind: file_maybe
       text: A file with that client's secret. A public client has none.
@@ -245,17 +256,24 @@ officers.oidc:
     scope:
       kind: text
       default: openid profile
-      text: The scopes to ask for. They must bring both claims, in the ID token or from the UserInfo endpoint.
+      text: The scopes to ask for. They must bring the claims, in the ID token, from UserInfo or in the access token.
     name_claim:
       kind: text
       default: name
-      text: The claim with the officer's name. Users must not be able to edit it.
+      text: The claim with the officer's name, which is shown and recorded. Many providers let users edit `name`.
+    id_claim:
+      kind: text_maybe
+      text: >-
+        The claim with the staff id. It must equal the id in that person's certificates (officers.id_field), and users
+        must not be able to edit it. Nobody signs in without it. Without this option, two persons who decide together must
+        both sign in, or both use certificates.
     rank_claim:
       kind: text
       default: rank
       text: >-
         The claim with the rank: a number from 0 to 99, a title in the policy's `ranks`, or a list of roles, of which the
-        highest in `ranks` counts. Dots lead into objects, as in `realm_access.roles`. Nobody signs in without a rank.
+        highest in `ranks` counts. Dots lead into objects, as in `realm_access.roles`. Nobody signs in without a rank,
+        which `ranks` may also give as `staff/ID`.
     session:
       kind: duration
       default: 4h

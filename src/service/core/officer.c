@@ -1,74 +1,10 @@
 #include "officer.h"
 
-#include <ctype.h>
-#include <inttypes.h>
 #include <stdio.h>
 
 #include "base/clock.h"
 
 #define OFFICER_STATED_MAX 64
-#define OFFICER_SUM_LEN    16
-
-/* Names are compared by their letters and digits alone, without case. */
-static struct bytes officer_plain_name(const char *name, uint8_t out[OFFICER_TEXT_MAX])
-{
-	size_t len = 0;
-
-	for (const uint8_t *c = (const uint8_t *)name; *c && len < OFFICER_TEXT_MAX; c++) {
-		if (!isascii(*c) || isalnum(*c))
-			out[len++] = (uint8_t)tolower(*c);
-	}
-	return (struct bytes){out, len};
-}
-
-static bool officer_same_name(const char *one, const char *other)
-{
-	uint8_t rooms[2][OFFICER_TEXT_MAX];
-	const struct bytes a = officer_plain_name(one, rooms[0]);
-	const struct bytes b = officer_plain_name(other, rooms[1]);
-
-	return a.len == b.len && !memcmp(a.data, b.data, a.len);
-}
-
-bool officer_is(const struct service_call *call, const char *name, const char *id)
-{
-	const Biomatch__V1__Officer *officer = call->request.officer;
-
-	return officer_same_name(officer->name, name) || (*id && !strcmp(officer->id, id));
-}
-
-size_t officer_name_approver(const struct service_call *call, char out[OFFICER_APPROVER_LEN])
-{
-	const Biomatch__V1__Officer *officer = call->request.officer;
-	uint8_t room[OFFICER_TEXT_MAX];
-	struct bytes name;
-
-	if (!officer) {
-		snprintf(out, OFFICER_APPROVER_LEN, "%s", call->client.uri);
-		return strlen(out);
-	}
-	name = officer_plain_name(officer->name, room);
-	snprintf(out, OFFICER_APPROVER_LEN, "%s %016" PRIx64 "%016" PRIx64, call->client.uri,
-		 bytes_checksum(name.data, name.len),
-		 bytes_checksum(officer->id, strlen(officer->id)));
-	return strlen(out);
-}
-
-bool officer_is_approver(const struct service_call *call, char *approver)
-{
-	char caller[OFFICER_APPROVER_LEN], *theirs = strchr(approver, ' ');
-	const char *ours;
-
-	officer_name_approver(call, caller);
-	ours = strchr(caller, ' ');
-	if (theirs)
-		*theirs++ = '\0';
-	if (!strcmp(approver, call->client.uri))
-		return true;
-	return ours++ && theirs && strlen(theirs) == strlen(ours) &&
-	       (!strncmp(ours, theirs, OFFICER_SUM_LEN) ||
-		!strcmp(ours + OFFICER_SUM_LEN, theirs + OFFICER_SUM_LEN));
-}
 
 static void officer_context(const struct service_call *call, const char *use,
 			    char out[OFFICER_APPROVER_LEN])

@@ -6,6 +6,7 @@
 #define SERVICE_CORE_OFFICER_H
 
 #include "call.h"
+#include "store/gallery/gallery.h"
 
 /* The longest name of an authenticated officer, and the longest title and id, in bytes. */
 #define OFFICER_TEXT_MAX 255
@@ -22,18 +23,29 @@ int officer_authenticate(struct service_call *call, Biomatch__V1__Officer **out,
 			 const char **refusal) BM_MUST_CHECK;
 
 /*
- * Returns whether the call's officer has this id, or this name in any spelling. The id may be "".
+ * Returns the ids of the call's officer as one text, in the call's memory; NULL without memory.
+ * Store it beside the name, and compare it only with the functions below. An officer's id is a key,
+ * too. With the key "", as of a stated name, the name decides.
  */
-bool officer_is(const struct service_call *call, const char *name, const char *id);
+char *officer_key(struct service_call *call);
+/* Returns whether the call's officer is this person. */
+bool officer_is(const struct service_call *call, const char *name, const char *key);
+/* Returns whether the call's officer is another person. Both are false if nobody can tell. */
+bool officer_is_other(const struct service_call *call, const char *name, const char *key);
+/* Returns 0 for another person, else `refusal` with the cause. */
+int officer_check_other(struct service_call *call, const char *name, const char *key,
+			int refusal) BM_MUST_CHECK;
+/* Compares names by their letters and digits alone, without case. */
+bool officer_same_name(const char *one, const char *other);
 
-/* Writes the caller's endpoint, and checksums of its officer's name and id. Returns the length. */
+/* Writes the caller's endpoint, and checksums of its officer. Returns the length. */
 #define OFFICER_APPROVER_LEN 320
 size_t officer_name_approver(const struct service_call *call, char out[OFFICER_APPROVER_LEN]);
 /*
- * Returns whether a text of officer_name_approver names the caller's endpoint or officer. Cuts the
- * text to the endpoint.
+ * Returns whether a note of officer_name_approver may name the caller's endpoint or officer, and
+ * notes the cause for BM_EAPPROVALOWN. Cuts the note to the endpoint.
  */
-bool officer_is_approver(const struct service_call *call, char *approver);
+bool officer_is_approver(struct service_call *call, char approver[GALLERY_NOTE_MAX]);
 
 /* Encrypts a message as text that only this endpoint can bring back, and only for this use. */
 int officer_seal(struct service_call *call, const char *use, const ProtobufCMessage *message,

@@ -20,7 +20,7 @@ enum rpc_access {
 /* Whether a person acts in an RPC. Its request then has a field `session` (officer.h). */
 enum rpc_officer {
 	OFFICER_NONE,
-	OFFICER_NOTED,  /* recorded if the caller is authenticated as a person */
+	OFFICER_NOTED,  /* only recorded; never for a call that approves, exports or erases */
 	OFFICER_NEEDED, /* the purpose may require an authenticated person */
 };
 

@@ -239,6 +239,9 @@ static int policy_apply_proposal(struct service_call *call, struct db_txn *txn,
 	version->proposed_by = call->client.uri;
 	version->proposer = call->request.officer->name;
 	version->proposer_id = call->request.officer->id;
+	version->proposer_key = officer_key(call);
+	if (!version->proposer_key)
+		return BM_ENOMEM;
 	version->proposed_at = time_to_wire(call, clock_wall_ms());
 	version->compared_with = decision->base;
 	if (decision->active_ms)
@@ -303,9 +306,14 @@ static int policy_check_approval(struct service_call *call, struct db_txn *txn,
 		return call_fail(call, BM_EPOLICYUNKNOWN, "number", NULL);
 	if (version->approved_at || !last || last->number != version->compared_with)
 		return BM_EPOLICYOVER;
-	if (!strcmp(version->proposed_by, call->client.uri) ||
-	    officer_is(call, version->proposer, version->proposer_id))
+	if (!strcmp(version->proposed_by, call->client.uri))
 		return BM_EPOLICYOWN;
+	error = officer_check_other(call, version->proposer,
+				    *version->proposer_key ? version->proposer_key
+							   : version->proposer_id,
+				    BM_EPOLICYOWN);
+	if (error)
+		return error;
 	decision->base = version->compared_with;
 	error = versions_read_text(call->service, txn, &call->arena, version->number, &text);
 	if (error)

@@ -103,18 +103,20 @@ class CheckedSubject(_message.Message):
     def __init__(self, subject_id: _Optional[str] = ..., differing_encounter_ids: _Optional[_Iterable[str]] = ..., breaks_id_rule: bool = ..., normal_id: _Optional[str] = ...) -> None: ...
 
 class DeleteEncounterRequest(_message.Message):
-    __slots__ = ["encounter_id", "gallery", "purpose", "request_id", "subject_id"]
+    __slots__ = ["encounter_id", "gallery", "purpose", "request_id", "session", "subject_id"]
     ENCOUNTER_ID_FIELD_NUMBER: _ClassVar[int]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    SESSION_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     encounter_id: str
     gallery: str
     purpose: str
     request_id: str
+    session: str
     subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter_id: _Optional[str] = ..., session: _Optional[str] = ...) -> None: ...
 
 class DeleteEncounterResponse(_message.Message):
     __slots__ = ["encounters_left", "receipt"]
@@ -125,16 +127,18 @@ class DeleteEncounterResponse(_message.Message):
     def __init__(self, encounters_left: _Optional[int] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class DeleteSubjectRequest(_message.Message):
-    __slots__ = ["gallery", "purpose", "request_id", "subject_id"]
+    __slots__ = ["gallery", "purpose", "request_id", "session", "subject_id"]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    SESSION_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     gallery: str
     purpose: str
     request_id: str
+    session: str
     subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., session: _Optional[str] = ...) -> None: ...
 
 class DeleteSubjectResponse(_message.Message):
     __slots__ = ["encounters_deleted", "receipt"]
@@ -251,14 +255,16 @@ class GetImageResponse(_message.Message):
     def __init__(self, data: _Optional[bytes] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class GetSubjectRequest(_message.Message):
-    __slots__ = ["gallery", "purpose", "subject_id"]
+    __slots__ = ["gallery", "purpose", "session", "subject_id"]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
+    SESSION_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     gallery: str
     purpose: str
+    session: str
     subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., session: _Optional[str] = ...) -> None: ...
 
 class GetSubjectResponse(_message.Message):
     __slots__ = ["encounters", "faces_differ", "legal_hold", "receipt", "subject_id"]
@@ -325,18 +331,20 @@ class ListedSubject(_message.Message):
     def __init__(self, subject_id: _Optional[str] = ..., encounter_ids: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class MergeSubjectsRequest(_message.Message):
-    __slots__ = ["gallery", "purpose", "request_id", "subject_id", "target_subject_id"]
+    __slots__ = ["gallery", "purpose", "request_id", "session", "subject_id", "target_subject_id"]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    SESSION_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     TARGET_SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     gallery: str
     purpose: str
     request_id: str
+    session: str
     subject_id: str
     target_subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., target_subject_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., target_subject_id: _Optional[str] = ..., session: _Optional[str] = ...) -> None: ...
 
 class MergeSubjectsResponse(_message.Message):
     __slots__ = ["encounters_moved", "faces_differ", "receipt", "superseded"]
@@ -351,20 +359,22 @@ class MergeSubjectsResponse(_message.Message):
     def __init__(self, encounters_moved: _Optional[int] = ..., faces_differ: bool = ..., superseded: _Optional[int] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class MoveEncounterRequest(_message.Message):
-    __slots__ = ["encounter_id", "gallery", "purpose", "request_id", "subject_id", "target_subject_id"]
+    __slots__ = ["encounter_id", "gallery", "purpose", "request_id", "session", "subject_id", "target_subject_id"]
     ENCOUNTER_ID_FIELD_NUMBER: _ClassVar[int]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    SESSION_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     TARGET_SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     encounter_id: str
     gallery: str
     purpose: str
     request_id: str
+    session: str
     subject_id: str
     target_subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter_id: _Optional[str] = ..., target_subject_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter_id: _Optional[str] = ..., target_subject_id: _Optional[str] = ..., session: _Optional[str] = ...) -> None: ...
 
 class MoveEncounterResponse(_message.Message):
     __slots__ = ["encounters_left", "faces_differ", "receipt", "superseded"]
@@ -411,20 +421,22 @@ class Renewal(_message.Message):
     def __init__(self, subject_id: _Optional[str] = ..., encounter_id: _Optional[str] = ..., captured_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., noted_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
 
 class UpdateEncounterGalleriesRequest(_message.Message):
-    __slots__ = ["encounter_id", "galleries", "gallery", "purpose", "request_id", "subject_id"]
+    __slots__ = ["encounter_id", "galleries", "gallery", "purpose", "request_id", "session", "subject_id"]
     ENCOUNTER_ID_FIELD_NUMBER: _ClassVar[int]
     GALLERIES_FIELD_NUMBER: _ClassVar[int]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    SESSION_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     encounter_id: str
     galleries: _containers.RepeatedScalarFieldContainer[str]
     gallery: str
     purpose: str
     request_id: str
+    session: str
     subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter_id: _Optional[str] = ..., galleries: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter_id: _Optional[str] = ..., galleries: _Optional[_Iterable[str]] = ..., session: _Optional[str] = ...) -> None: ...
 
 class UpdateEncounterGalleriesResponse(_message.Message):
     __slots__ = ["added", "faces_differ", "receipt", "removed"]
@@ -439,20 +451,22 @@ class UpdateEncounterGalleriesResponse(_message.Message):
     def __init__(self, added: _Optional[_Iterable[str]] = ..., removed: _Optional[_Iterable[str]] = ..., faces_differ: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class UpdateEncounterRequest(_message.Message):
-    __slots__ = ["encounter", "gallery", "purpose", "reference", "request_id", "subject_id"]
+    __slots__ = ["encounter", "gallery", "purpose", "reference", "request_id", "session", "subject_id"]
     ENCOUNTER_FIELD_NUMBER: _ClassVar[int]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REFERENCE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    SESSION_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     encounter: Encounter
     gallery: str
     purpose: str
     reference: _common_pb2.Probe
     request_id: str
+    session: str
     subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter: _Optional[_Union[Encounter, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter: _Optional[_Union[Encounter, _Mapping]] = ..., reference: _Optional[_Union[_common_pb2.Probe, _Mapping]] = ..., session: _Optional[str] = ...) -> None: ...
 
 class UpdateEncounterResponse(_message.Message):
     __slots__ = ["case_id", "faces_differ", "hint", "image_kept", "probe", "reason", "receipt", "renew", "superseded", "times"]
@@ -479,20 +493,22 @@ class UpdateEncounterResponse(_message.Message):
     def __init__(self, reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., image_kept: bool = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., faces_differ: bool = ..., superseded: _Optional[int] = ..., case_id: _Optional[str] = ..., renew: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class UpdateEncounterStatusRequest(_message.Message):
-    __slots__ = ["encounter_id", "gallery", "purpose", "request_id", "status", "subject_id"]
+    __slots__ = ["encounter_id", "gallery", "purpose", "request_id", "session", "status", "subject_id"]
     ENCOUNTER_ID_FIELD_NUMBER: _ClassVar[int]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    SESSION_FIELD_NUMBER: _ClassVar[int]
     STATUS_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     encounter_id: str
     gallery: str
     purpose: str
     request_id: str
+    session: str
     status: EncounterStatus
     subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter_id: _Optional[str] = ..., status: _Optional[_Union[EncounterStatus, str]] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter_id: _Optional[str] = ..., status: _Optional[_Union[EncounterStatus, str]] = ..., session: _Optional[str] = ...) -> None: ...
 
 class UpdateEncounterStatusResponse(_message.Message):
     __slots__ = ["faces_differ", "receipt"]

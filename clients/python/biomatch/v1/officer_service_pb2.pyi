@@ -24,6 +24,24 @@ class BeginSignInResponse(_message.Message):
     user_code: str
     def __init__(self, url: _Optional[str] = ..., ticket: _Optional[str] = ..., user_code: _Optional[str] = ..., interval_s: _Optional[int] = ...) -> None: ...
 
+class EndSignInRequest(_message.Message):
+    __slots__ = ["purpose", "request_id", "session", "signed_out"]
+    PURPOSE_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    SESSION_FIELD_NUMBER: _ClassVar[int]
+    SIGNED_OUT_FIELD_NUMBER: _ClassVar[int]
+    purpose: str
+    request_id: str
+    session: str
+    signed_out: str
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., signed_out: _Optional[str] = ..., session: _Optional[str] = ...) -> None: ...
+
+class EndSignInResponse(_message.Message):
+    __slots__ = ["receipt"]
+    RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    receipt: _common_pb2.Receipt
+    def __init__(self, receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+
 class FinishSignInRequest(_message.Message):
     __slots__ = ["code", "state", "ticket"]
     CODE_FIELD_NUMBER: _ClassVar[int]
@@ -67,37 +85,63 @@ class GetOfficerResponse(_message.Message):
     def __init__(self, officer: _Optional[_Union[Officer, _Mapping]] = ..., refusal: _Optional[str] = ..., accepts_stated: bool = ..., has_provider: bool = ...) -> None: ...
 
 class Officer(_message.Message):
-    __slots__ = ["authenticated_by", "id", "name", "rank", "title"]
+    __slots__ = ["authenticated_by", "id", "name", "rank", "staff_id", "title"]
     AUTHENTICATED_BY_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     RANK_FIELD_NUMBER: _ClassVar[int]
+    STAFF_ID_FIELD_NUMBER: _ClassVar[int]
     TITLE_FIELD_NUMBER: _ClassVar[int]
     authenticated_by: str
     id: str
     name: str
     rank: int
+    staff_id: str
     title: str
-    def __init__(self, name: _Optional[str] = ..., rank: _Optional[int] = ..., authenticated_by: _Optional[str] = ..., id: _Optional[str] = ..., title: _Optional[str] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., rank: _Optional[int] = ..., authenticated_by: _Optional[str] = ..., id: _Optional[str] = ..., title: _Optional[str] = ..., staff_id: _Optional[str] = ...) -> None: ...
 
 class OfficerSession(_message.Message):
-    __slots__ = ["ends_ms", "officer"]
+    __slots__ = ["endings", "ends_ms", "id_token", "officer", "redirect_uri"]
+    ENDINGS_FIELD_NUMBER: _ClassVar[int]
     ENDS_MS_FIELD_NUMBER: _ClassVar[int]
+    ID_TOKEN_FIELD_NUMBER: _ClassVar[int]
     OFFICER_FIELD_NUMBER: _ClassVar[int]
+    REDIRECT_URI_FIELD_NUMBER: _ClassVar[int]
+    endings: int
     ends_ms: int
+    id_token: str
     officer: Officer
-    def __init__(self, officer: _Optional[_Union[Officer, _Mapping]] = ..., ends_ms: _Optional[int] = ...) -> None: ...
+    redirect_uri: str
+    def __init__(self, officer: _Optional[_Union[Officer, _Mapping]] = ..., ends_ms: _Optional[int] = ..., endings: _Optional[int] = ..., id_token: _Optional[str] = ..., redirect_uri: _Optional[str] = ...) -> None: ...
 
 class SignInTicket(_message.Message):
-    __slots__ = ["began_s", "nonce", "redirect_uri", "secret", "state"]
+    __slots__ = ["began_s", "device_verifier", "nonce", "redirect_uri", "secret", "state"]
     BEGAN_S_FIELD_NUMBER: _ClassVar[int]
+    DEVICE_VERIFIER_FIELD_NUMBER: _ClassVar[int]
     NONCE_FIELD_NUMBER: _ClassVar[int]
     REDIRECT_URI_FIELD_NUMBER: _ClassVar[int]
     SECRET_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     began_s: int
+    device_verifier: str
     nonce: str
     redirect_uri: str
     secret: str
     state: str
-    def __init__(self, began_s: _Optional[int] = ..., redirect_uri: _Optional[str] = ..., state: _Optional[str] = ..., nonce: _Optional[str] = ..., secret: _Optional[str] = ...) -> None: ...
+    def __init__(self, began_s: _Optional[int] = ..., redirect_uri: _Optional[str] = ..., state: _Optional[str] = ..., nonce: _Optional[str] = ..., secret: _Optional[str] = ..., device_verifier: _Optional[str] = ...) -> None: ...
+
+class SignOutRequest(_message.Message):
+    __slots__ = ["session"]
+    SESSION_FIELD_NUMBER: _ClassVar[int]
+    session: str
+    def __init__(self, session: _Optional[str] = ...) -> None: ...
+
+class SignOutResponse(_message.Message):
+    __slots__ = ["receipt", "url", "warning"]
+    RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    URL_FIELD_NUMBER: _ClassVar[int]
+    WARNING_FIELD_NUMBER: _ClassVar[int]
+    receipt: _common_pb2.Receipt
+    url: str
+    warning: str
+    def __init__(self, url: _Optional[str] = ..., warning: _Optional[str] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...

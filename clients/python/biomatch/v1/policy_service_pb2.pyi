@@ -83,7 +83,7 @@ class PolicyPurpose(_message.Message):
     def __init__(self, name: _Optional[str] = ..., legal_basis: _Optional[str] = ..., settings: _Optional[str] = ...) -> None: ...
 
 class PolicyVersion(_message.Message):
-    __slots__ = ["active_from", "approved_at", "approved_by", "approver", "compared_with", "number", "proposed_at", "proposed_by", "proposer", "proposer_id", "state", "version"]
+    __slots__ = ["active_from", "approved_at", "approved_by", "approver", "compared_with", "number", "proposed_at", "proposed_by", "proposer", "proposer_id", "proposer_key", "state", "version"]
     ACTIVE_FROM_FIELD_NUMBER: _ClassVar[int]
     APPROVED_AT_FIELD_NUMBER: _ClassVar[int]
     APPROVED_BY_FIELD_NUMBER: _ClassVar[int]
@@ -94,6 +94,7 @@ class PolicyVersion(_message.Message):
     PROPOSED_BY_FIELD_NUMBER: _ClassVar[int]
     PROPOSER_FIELD_NUMBER: _ClassVar[int]
     PROPOSER_ID_FIELD_NUMBER: _ClassVar[int]
+    PROPOSER_KEY_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
     active_from: _timestamp_pb2.Timestamp
@@ -106,9 +107,10 @@ class PolicyVersion(_message.Message):
     proposed_by: str
     proposer: str
     proposer_id: str
+    proposer_key: str
     state: PolicyState
     version: str
-    def __init__(self, number: _Optional[int] = ..., version: _Optional[str] = ..., state: _Optional[_Union[PolicyState, str]] = ..., proposed_by: _Optional[str] = ..., proposer: _Optional[str] = ..., proposed_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., approved_by: _Optional[str] = ..., approver: _Optional[str] = ..., approved_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., active_from: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., compared_with: _Optional[int] = ..., proposer_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, number: _Optional[int] = ..., version: _Optional[str] = ..., state: _Optional[_Union[PolicyState, str]] = ..., proposed_by: _Optional[str] = ..., proposer: _Optional[str] = ..., proposed_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., approved_by: _Optional[str] = ..., approver: _Optional[str] = ..., approved_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., active_from: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., compared_with: _Optional[int] = ..., proposer_id: _Optional[str] = ..., proposer_key: _Optional[str] = ...) -> None: ...
 
 class ProposePolicyRequest(_message.Message):
     __slots__ = ["active_from", "earlier", "officer", "policy", "purpose", "request_id", "session"]

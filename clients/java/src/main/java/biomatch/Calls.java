@@ -148,10 +148,14 @@ import biomatch.v1.MatchingServiceOuterClass.VerifyRequest;
 import biomatch.v1.MatchingServiceOuterClass.VerifyResponse;
 import biomatch.v1.OfficerServiceOuterClass.BeginSignInRequest;
 import biomatch.v1.OfficerServiceOuterClass.BeginSignInResponse;
+import biomatch.v1.OfficerServiceOuterClass.EndSignInRequest;
+import biomatch.v1.OfficerServiceOuterClass.EndSignInResponse;
 import biomatch.v1.OfficerServiceOuterClass.FinishSignInRequest;
 import biomatch.v1.OfficerServiceOuterClass.FinishSignInResponse;
 import biomatch.v1.OfficerServiceOuterClass.GetOfficerRequest;
 import biomatch.v1.OfficerServiceOuterClass.GetOfficerResponse;
+import biomatch.v1.OfficerServiceOuterClass.SignOutRequest;
+import biomatch.v1.OfficerServiceOuterClass.SignOutResponse;
 import biomatch.v1.PolicyServiceOuterClass.ApprovePolicyRequest;
 import biomatch.v1.PolicyServiceOuterClass.ApprovePolicyResponse;
 import biomatch.v1.PolicyServiceOuterClass.GetPolicyRequest;
@@ -1201,6 +1205,36 @@ public abstract sealed class Calls permits Client {
     var request = FinishSignInRequest.newBuilder();
     fields.accept(request);
     return finishSignIn(request.build());
+  }
+
+  /**
+   * Ends the caller's session on all nodes, and returns the provider's page for signing out
+   * there.
+   */
+  public SignOutResponse signOut(SignOutRequest request) {
+    return call("biomatch.v1.OfficerService/SignOut", request, SignOutResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #signOut(SignOutRequest)} with the fields that a lambda sets. */
+  public SignOutResponse signOut(Consumer<SignOutRequest.Builder> fields) {
+    var request = SignOutRequest.newBuilder();
+    fields.accept(request);
+    return signOut(request.build());
+  }
+
+  /**
+   * Ends all sessions that an officer has, on all nodes. The officer can sign in again, unless
+   * the provider has disabled the account.
+   */
+  public EndSignInResponse endSignIn(EndSignInRequest request) {
+    return call("biomatch.v1.OfficerService/EndSignIn", request, EndSignInResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #endSignIn(EndSignInRequest)} with the fields that a lambda sets. */
+  public EndSignInResponse endSignIn(Consumer<EndSignInRequest.Builder> fields) {
+    var request = EndSignInRequest.newBuilder();
+    fields.accept(request);
+    return endSignIn(request.build());
   }
 
   /** Proposes a version of the policy. It is checked whole, and nothing changes yet. */
