@@ -287,12 +287,12 @@ static int ending_apply(struct writer_job *job, struct gallery_store *store, str
 	 */
 	if (call->rpc->apply) {
 		error = call_given_up(call) ? BM_ECANCELLED : call->rpc->apply(call, txn, outcome);
-		if (!error)
+		if (!error && !outcome->is_unlogged)
 			error = audit_entry_make(call);
 	}
 	if (!error && outcome->change)
 		error = outcome->change->apply(call, txn, outcome->change);
-	if (!error)
+	if (!error && !outcome->is_unlogged)
 		error = audit_entry_append(call, txn);
 	if (error || !outcome->response)
 		return error;

@@ -233,18 +233,20 @@ class EnrolResponse(_message.Message):
     def __init__(self, outcome: _Optional[_Union[EnrolOutcome, str]] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., encounter_id: _Optional[str] = ..., candidates: _Optional[_Iterable[_Union[_matching_service_pb2.Candidate, _Mapping]]] = ..., basis: _Optional[_Union[_common_pb2.MatchBasis, _Mapping]] = ..., probe: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., times: _Optional[_Union[_common_pb2.StageTimes, _Mapping]] = ..., superseded: _Optional[int] = ..., image_kept: bool = ..., case_id: _Optional[str] = ..., hint: _Optional[_Union[_common_pb2.Hint, _Mapping]] = ..., faces_differ: bool = ..., capture: _Optional[_Union[_common_pb2.ProbeReport, _Mapping]] = ..., reason_is_capture: bool = ..., renew: bool = ..., rehearsed: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class GetImageRequest(_message.Message):
-    __slots__ = ["encounter_id", "gallery", "purpose", "session", "subject_id"]
+    __slots__ = ["encounter_id", "for_display", "gallery", "purpose", "session", "subject_id"]
     ENCOUNTER_ID_FIELD_NUMBER: _ClassVar[int]
+    FOR_DISPLAY_FIELD_NUMBER: _ClassVar[int]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     SESSION_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     encounter_id: str
+    for_display: bool
     gallery: str
     purpose: str
     session: str
     subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter_id: _Optional[str] = ..., session: _Optional[str] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., encounter_id: _Optional[str] = ..., for_display: bool = ..., session: _Optional[str] = ...) -> None: ...
 
 class GetImageResponse(_message.Message):
     __slots__ = ["data", "receipt"]

@@ -101,18 +101,16 @@ class Officer(_message.Message):
     def __init__(self, name: _Optional[str] = ..., rank: _Optional[int] = ..., authenticated_by: _Optional[str] = ..., id: _Optional[str] = ..., title: _Optional[str] = ..., staff_id: _Optional[str] = ...) -> None: ...
 
 class OfficerSession(_message.Message):
-    __slots__ = ["endings", "ends_ms", "id_token", "officer", "redirect_uri"]
+    __slots__ = ["endings", "ends_ms", "officer", "sign_out_url"]
     ENDINGS_FIELD_NUMBER: _ClassVar[int]
     ENDS_MS_FIELD_NUMBER: _ClassVar[int]
-    ID_TOKEN_FIELD_NUMBER: _ClassVar[int]
     OFFICER_FIELD_NUMBER: _ClassVar[int]
-    REDIRECT_URI_FIELD_NUMBER: _ClassVar[int]
+    SIGN_OUT_URL_FIELD_NUMBER: _ClassVar[int]
     endings: int
     ends_ms: int
-    id_token: str
     officer: Officer
-    redirect_uri: str
-    def __init__(self, officer: _Optional[_Union[Officer, _Mapping]] = ..., ends_ms: _Optional[int] = ..., endings: _Optional[int] = ..., id_token: _Optional[str] = ..., redirect_uri: _Optional[str] = ...) -> None: ...
+    sign_out_url: str
+    def __init__(self, officer: _Optional[_Union[Officer, _Mapping]] = ..., ends_ms: _Optional[int] = ..., endings: _Optional[int] = ..., sign_out_url: _Optional[str] = ...) -> None: ...
 
 class SignInTicket(_message.Message):
     __slots__ = ["began_s", "device_verifier", "nonce", "redirect_uri", "secret", "state"]
