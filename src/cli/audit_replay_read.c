@@ -184,7 +184,7 @@ static int replay_note_number(struct replay_reading *r, uint64_t sequence, int64
 {
 	struct replay_run *last =
 		r->runs.n ? (struct replay_run *)r->runs.at + r->runs.n - 1 : NULL;
-	const struct replay_run run = {sequence, sequence, ms};
+	const struct replay_run run = {sequence, sequence, ms + (r->has_whole_seconds ? 999 : 0)};
 
 	if (replay_is_before(r, ms, r->newest)) {
 		r->has_older = true;
@@ -192,7 +192,7 @@ static int replay_note_number(struct replay_reading *r, uint64_t sequence, int64
 	}
 	if (!last || last->last + 1 != sequence)
 		return replay_push(r->replay, &r->runs, &run, sizeof(run));
-	*last = (struct replay_run){last->first, sequence, ms};
+	*last = (struct replay_run){last->first, sequence, run.last_ms};
 	return EXIT_DONE;
 }
 
@@ -299,6 +299,8 @@ static int replay_check_runs(struct replay_reading *r)
 		next = runs[i].last + 1;
 		replay->reaches_ms = runs[i].last_ms;
 	}
+	if (r->newest && !replay->is_same_log && replay->reaches_ms <= r->newest->returned_to_ms)
+		replay->reaches_ms = 0;
 	if (!replay->reaches_ms)
 		return replay_warn(replay, "the files have no lost entry; the store returned to %s",
 				   since);

@@ -41,10 +41,10 @@ exec $daemon "$@"
 SYSTEMCTL = """#!/bin/sh
 set -eu
 cd "$(dirname "$0")/.."
-kill "$(cat pid)"
+[ "$1" = start ] || kill "$(cat pid)"
 while grep -q '^State:.[^Z]' "/proc/$(cat pid)/status" 2>/dev/null; do sleep 0.1; done
 [ "$*" != "stop biomatchd" ] || exit 0
-[ "$*" = "restart biomatchd" ]
+[ "$*" = "restart biomatchd" ] || [ "$*" = "start biomatchd" ]
 rm -f port
 bin/biomatchd --port-file port 2>>log &
 echo $! >pid
