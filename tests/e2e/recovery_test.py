@@ -223,7 +223,7 @@ class Recovery(AuditPlace):
 
     def test_a_copied_file_and_a_subject_with_only_a_case(self):
         self.enrol("ada/1 bea/1")
-        self.write("policy.yaml", self.policy.replace("    priority: lane\n", "    priority: lane\n    cases: [duplicate]\n"))
+        self.write("policy.yaml", self.policy.replace("    priority: lane\n", "    priority: lane\n    cases: {open: [duplicate], keep: 1d}\n"))
         self.do("Reload")
         self.assertTrue(self.lane.enrol("double", picture(read(PEOPLE + "/ada/01.jpg")), unique=True).case_id)
         self.end()

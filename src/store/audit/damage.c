@@ -30,7 +30,8 @@ enum damage_side { DAMAGE_NEITHER, DAMAGE_EARLIER, DAMAGE_LATER };
 
 /*
  * Compares an entry's hash with its copy in the next entry. A changed entry has a wholly different
- * hash, so if half of the bytes agree, the copy was changed.
+ * hash, so if half of the bytes agree, the copy was changed. If the hash is elsewhere in the next
+ * entry, a damaged tag has made another field look like the copy.
  */
 static int damage_blame(struct bytes earlier, struct bytes later, enum damage_side *out)
 {
@@ -46,7 +47,7 @@ static int damage_blame(struct bytes earlier, struct bytes later, enum damage_si
 		equal += hash[i] == copy[i];
 	if (equal == AUDIT_HASH_LEN)
 		*out = DAMAGE_NEITHER;
-	else if (equal < AUDIT_HASH_LEN / 2)
+	else if (equal < AUDIT_HASH_LEN / 2 && !memmem(later.data, later.len, hash, sizeof(hash)))
 		*out = DAMAGE_EARLIER;
 	return 0;
 }
