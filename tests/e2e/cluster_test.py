@@ -743,6 +743,16 @@ class ClusterTest(Served):
         self.nodes.append(late.start())
         wait_for(late.ready, "the new node to have followed")
         self.assertTrue(self.holds(late, "hall-2-9"))
+        # A node that goes back to its own backup catches up before it answers.
+        self.enrol(a, "later")
+        a.daemon.stop()
+        shutil.rmtree(a.path("store"))
+        os.mkdir(a.path("store"))
+        restored = a.biomatchd("--restore=" + self.path("a.backup"), "--key=" + self.path("backup.key"))
+        self.assertEqual(restored.returncode, 0, restored.stderr)
+        wait_for(a.start().ready, "the restored node to have followed")
+        self.assertTrue(self.holds(a, "later"))
+        self.enrol(a, "last")
         self.assert_same_stores()
 
     def test_an_endpoint_finds_who_serves(self):

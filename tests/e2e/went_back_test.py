@@ -5,10 +5,11 @@ import os
 import shutil
 import unittest
 
-from harness import ROOT, wait_for
+from harness import BUILD, ROOT, needs, wait_for
 from served import told
 from standby_test import FOLLOW_POLICY, Pair, Site
 
+RELEASED = ROOT + "/build/former/f59ed65/build/release"
 DIVERGED = "each store has changes that the other lacks"
 
 
@@ -49,6 +50,11 @@ class WentBackTest(Pair):
         site.kill()
         site.configure(self.follow(leader))
         site.start()
+
+    def run_builds(self, a: str, b: str) -> None:
+        self.a.build, self.b.build = a, b
+        self.a.configure("")
+        self.b.configure(self.follow(self.a))
 
     def fail_over(self) -> None:
         self.in_step()
@@ -136,6 +142,28 @@ class WentBackTest(Pair):
             self.enrol(self.b, role)
         wait_for(lambda: '"reason":"CHANGES_DIVERGED"' in self.a.daemon.log(), "the copy to be refused")
         self.assertFalse(self.holds(self.b, "first"))
+
+    @needs("former")
+    def test_with_a_released_peer(self) -> None:
+        """The copy yields, whichever of the two daemons is the released one."""
+        self.lose(self.a)
+        self.lose(self.b)
+        self.run_builds(RELEASED, RELEASED)
+        self.create(self.a.start(), "people")
+        self.back_up(self.a)
+        self.restore(self.b)
+        self.b.start()
+        self.fail_over()
+        self.snapshot(self.b)
+        self.enrol(self.b, "later")
+        for n, builds in enumerate(((BUILD, RELEASED), (RELEASED, BUILD))):
+            self.revert(self.a)
+            self.b.kill()
+            self.run_builds(*builds)
+            self.b.start()
+            self.a.start()
+            wait_for(lambda: self.a.role() == "superseded", "the copy to yield")
+            self.enrol(self.b, "s%d" % n)
 
     def test_a_promoted_leader_is_reverted(self) -> None:
         self.fail_over()

@@ -342,7 +342,8 @@ function drawStore(now) {
 function drawAbout(status, now) {
   const build = now.all('biomatch_build_info')[0].labels;
   $('about').replaceChildren(...[status.host, `deployment ${status.deployment}`,
-    ...(status.role === 'leader' ? [] : [status.role]), `policy ${status.policy}`,
+    ...(status.role === 'leader' ? [] : [status.role]), ...(status.history ? [status.history] : []),
+    `policy ${status.policy}`,
     `version ${build.version}`, build.model, `up ${duration(now.time / 1000 - now.one('process_start_time_seconds'))}`,
     `${status.time.slice(11, 16)} UTC`].map((text) => element('span', '', text)));
 }

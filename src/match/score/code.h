@@ -27,7 +27,7 @@
 #define CODE_MAX_DIM     1024
 #define CODE_MAX_ROWS    65536 /* of a segment */
 #define CODE_MAX_PROBES  16    /* of a pass */
-#define CODE_ALIGN       64    /* of planes and probes */
+#define CODE_ALIGN       64    /* of probes; planes may have any address */
 #define CODE_MAX_HEAD    256   /* elements of a head */
 #define CODE_SIGN_ROWS   64    /* rows whose signs, or heads, are stored together */
 #define CODE_NIBBLE_ROWS 16    /* rows whose nibbles are stored together */

@@ -5276,7 +5276,8 @@ type BackupResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The next bytes of the file that `biomatchd --restore` accepts; empty in the last response.
+	// The next bytes of the file that `biomatchd --restore` accepts. It is empty in the last
+	// response, and every ten seconds while the store is checked.
 	Data []byte `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
 	// In the last response, with `salvage`: a line for each damaged record, 1,000 at most.
 	Faults []string `protobuf:"bytes,2,rep,name=faults,proto3" json:"faults,omitempty"`
