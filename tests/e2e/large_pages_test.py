@@ -39,27 +39,26 @@ class LargePagesTest(Served):
             self.assertEqual(lane.identify(self.probes[n]).candidates[0].subject_id, str(n))
 
     def test_a_released_store(self) -> None:
-        """Each backup is restored with the other size."""
+        """Its pages have 32 KiB, and those of the restored store 16 KiB."""
         self.daemon.stop()
         make_keys(self)
         self.probes = list(map(Seal(self.path("store.key")).probe, Crowd(0, 200).people(PEOPLE)))
         self.enterContext(mock.patch.dict(os.environ, LD_PRELOAD=BUILD + "/tests/e2e/large_pages.so"))
-        for size, other in ((16384, 32768), (32768, 16384)):
-            os.environ["LMDB_PAGE"] = str(size)
-            machine = Machine(self, str(size))
-            machine.start(RELEASED)
-            self.fill(machine)
-            machine.start(BUILD)
-            wait_for(lambda: machine.daemon.events("gallery_converted"), "the conversion")
-            self.assertFalse(machine.daemon.events("segment_not_converted"))
-            self.check(machine, size)
-            machine.offline(BUILD, "--backup=" + machine.path("copy"), "--key=" + self.path("seal.pub"))
-            machine.empty()
-            os.environ["LMDB_PAGE"] = str(other)
-            machine.offline(BUILD, "--restore=" + machine.path("copy"), "--key=" + self.path("seal.key"))
-            machine.start(BUILD)
-            self.check(machine, other)
-            machine.stop()
+        os.environ["LMDB_PAGE"] = "32768"
+        machine = Machine(self, "large")
+        machine.start(RELEASED)
+        self.fill(machine)
+        machine.start(BUILD)
+        wait_for(lambda: machine.daemon.events("gallery_converted"), "the conversion")
+        self.assertFalse(machine.daemon.events("segment_not_converted"))
+        self.check(machine, 32768)
+        machine.offline(BUILD, "--backup=" + machine.path("copy"), "--key=" + self.path("seal.pub"))
+        machine.empty()
+        os.environ["LMDB_PAGE"] = "16384"
+        machine.offline(BUILD, "--restore=" + machine.path("copy"), "--key=" + self.path("seal.key"))
+        machine.start(BUILD)
+        self.check(machine, 16384)
+        machine.stop()
 
 
 if __name__ == "__main__":

@@ -165,7 +165,6 @@ enum changes_role changes_role(struct db_txn *txn);
 void changes_set_role(struct db_txn *txn, enum changes_role role);
 struct changes_standing changes_standing(struct db_txn *txn);
 void changes_set_standing(struct db_txn *txn, const struct changes_standing *standing);
-void changes_forget_standing(struct db_txn *txn);
 struct changes_origin changes_origin(struct db_txn *txn);
 void changes_set_origin(struct db_txn *txn, const struct changes_origin *origin);
 /* Returns whether this store, or the one that it is a copy of, was ever one of a pair. */

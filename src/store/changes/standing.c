@@ -52,11 +52,6 @@ void changes_set_standing(struct db_txn *txn, const struct changes_standing *sta
 	db_put_record(txn, DB_META, standing_key(), &record, sizeof(record));
 }
 
-void changes_forget_standing(struct db_txn *txn)
-{
-	db_delete(txn, DB_META, standing_key());
-}
-
 struct changes_origin changes_origin(struct db_txn *txn)
 {
 	struct origin_record record = {0};

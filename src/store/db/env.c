@@ -107,12 +107,13 @@ int env_put(struct db_txn *txn, MDB_dbi dbi, MDB_val *key, MDB_val *value, unsig
 int env_seek(MDB_cursor *cursor, MDB_cursor_op op, MDB_val *key, MDB_val *value)
 {
 	const MDB_val from = *key;
-	const int rc = mdb_cursor_get(cursor, key, value, op == MDB_NEXT ? MDB_SET_RANGE : op);
+	int rc = mdb_cursor_get(cursor, key, value, op == MDB_NEXT ? MDB_SET_RANGE : op);
 
-	if (rc || op != MDB_NEXT ||
-	    mdb_cmp(mdb_cursor_txn(cursor), mdb_cursor_dbi(cursor), key, &from))
-		return rc;
-	return mdb_cursor_get(cursor, key, value, MDB_NEXT);
+	/* A damaged key may be out of order, and must not lead a walk in circles. */
+	while (!rc && op == MDB_NEXT &&
+	       mdb_cmp(mdb_cursor_txn(cursor), mdb_cursor_dbi(cursor), key, &from) <= 0)
+		rc = mdb_cursor_get(cursor, key, value, MDB_NEXT);
+	return rc;
 }
 
 int env_error(int rc)

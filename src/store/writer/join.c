@@ -10,6 +10,7 @@
 #include "log_thread.h"
 #include "round.h"
 #include "store/audit/audit.h"
+#include "store/audit/fork.h"
 
 /* Steps on the writer's thread that need the log and a write transaction. */
 struct joining {
@@ -76,6 +77,20 @@ static void join_restore_audit(struct writer_task *task)
 		db_abort(&joining->txn);
 	else
 		joining->error = db_commit(&joining->txn);
+}
+
+/* A restore gets its entry only now, after the entries that the shared log has kept. */
+static void join_enter_restore(struct writer_task *task)
+{
+	struct joining *joining = (struct joining *)task;
+
+	joining->error = db_begin_write(joining->writer->db, &joining->txn);
+	if (joining->error)
+		return;
+	joining->error = audit_fork_enter(&joining->txn);
+	if (!joining->error)
+		joining->error = db_commit(&joining->txn);
+	db_abort(&joining->txn);
 }
 
 /* The log's view of the place that this node is at, if it has been there. */
@@ -198,6 +213,11 @@ int log_thread_join(struct log_thread *sharing, char message[WRITER_MESSAGE_MAX]
 		error = join_place(&joining, message);
 	if (!error)
 		error = join_audit(&joining, message);
+	if (!error) {
+		joining.task = (struct writer_task){.run = join_enter_restore};
+		writer_send(joining.writer, &joining.task);
+		error = joining.error;
+	}
 	if (!error)
 		atomic_store(&sharing->joined, true);
 	return error;
