@@ -89,3 +89,12 @@ cv::Mat crop_part(const cv::Mat &picture, cv::Matx23d by, const cv::Size &size, 
 	cv::warpAffine(from, part, by, size, cv::INTER_LINEAR, border);
 	return part;
 }
+
+cv::Mat crop_part_on(const cv::Mat &picture, cv::Matx23d by, const cv::Size &size, int filter,
+		     const cv::Scalar &ground)
+{
+	cv::Mat from = shrink(picture, size, by), part;
+
+	cv::warpAffine(from, part, by, size, filter, cv::BORDER_CONSTANT, ground);
+	return part;
+}

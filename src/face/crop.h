@@ -10,6 +10,9 @@
  * outside the picture. Throws.
  */
 cv::Mat crop_part(const cv::Mat &picture, cv::Matx23d by, const cv::Size &size, int border);
+/* The same with one of OpenCV's interpolations, on a ground of one colour. Throws. */
+cv::Mat crop_part_on(const cv::Mat &picture, cv::Matx23d by, const cv::Size &size, int filter,
+		     const cv::Scalar &ground);
 
 /*
  * At another size, each pixel a mean of those it stands for. Fills to, which may be part of another

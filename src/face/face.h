@@ -120,6 +120,30 @@ struct face_report {
 	uint8_t thumbnail[FACE_THUMBNAIL_SIDE * FACE_THUMBNAIL_SIDE]; /* the aligned face, grey */
 };
 
+/* With its encryption, a portrait fits into six pages of the store. */
+#define FACE_PORTRAIT_BYTES 24400u
+#define FACE_DISPLAY_BYTES  (1u << 20)
+
+enum face_drawing_kind {
+	FACE_DRAW_PORTRAIT, /* the head of the main face, without bystanders */
+	FACE_DRAW_DISPLAY,  /* the whole picture, upright, at a size for a screen */
+};
+
+/* What is to be drawn. The struct is flat, since it crosses the process boundary. */
+struct face_drawing {
+	enum face_drawing_kind kind;
+	/* The faces of the picture's report. Without any, the region's main face is searched. */
+	uint32_t n_faces;
+	struct face_found faces[FACE_MAX_FACES];
+	struct face_region region;
+};
+
+/* Returns the most bytes that the JPEG can have. */
+static inline size_t face_drawing_limit(const struct face_drawing *drawing)
+{
+	return drawing->kind == FACE_DRAW_PORTRAIT ? FACE_PORTRAIT_BYTES : FACE_DISPLAY_BYTES;
+}
+
 #ifdef __cplusplus
 extern "C" {
 #endif
@@ -163,6 +187,13 @@ int face_engine_run(struct face_engine *engine, const uint8_t *data, size_t len,
 /* The same for the main face of a region. If the region has no face, the report lists none. */
 int face_engine_run_in(struct face_engine *engine, const uint8_t *data, size_t len, unsigned wanted,
 		       struct face_region region, struct face_report *report) BM_MUST_CHECK;
+/*
+ * Draws a new JPEG of a picture, without metadata. `jpeg` has room for face_drawing_limit bytes.
+ * Fails as face_engine_run does, and with BM_ENOFACE if a portrait would show no face.
+ */
+int face_engine_draw(struct face_engine *engine, const uint8_t *data, size_t len,
+		     const struct face_drawing *drawing, uint8_t *jpeg,
+		     size_t *jpeg_len) BM_MUST_CHECK;
 
 #ifdef __cplusplus
 }

@@ -64,6 +64,26 @@ static bool worker_look_at_each(struct face_engine *engine, const uint8_t *pictu
 	return sent;
 }
 
+static bool worker_draw(struct face_engine *engine, const uint8_t *picture, size_t len)
+{
+	struct faceworker_drawn drawn;
+	struct face_drawing drawing;
+	size_t jpeg_len = 0;
+	uint8_t *jpeg;
+	bool sent;
+
+	if (file_read_full(FACEWORKER_SOCKET_FD, &drawing, sizeof(drawing)) ||
+	    drawing.n_faces > FACE_MAX_FACES)
+		return false;
+	jpeg = malloc(face_drawing_limit(&drawing));
+	drawn.result = jpeg ? face_engine_draw(engine, picture, len, &drawing, jpeg, &jpeg_len)
+			    : BM_ENOMEM;
+	drawn.len = (uint32_t)jpeg_len;
+	sent = worker_send_all(&drawn, sizeof(drawn)) && worker_send_all(jpeg, jpeg_len);
+	free(jpeg);
+	return sent;
+}
+
 /* The only picture that this process sees. */
 static int worker_look(struct face_engine *engine, struct faceworker_answer *answer)
 {
@@ -81,6 +101,8 @@ static int worker_look(struct face_engine *engine, struct faceworker_answer *ans
 		return 1;
 	else
 		answer->result = priority_offer_always(true);
+	if (!answer->result && order.wanted & FACEWORKER_DRAW)
+		return !worker_draw(engine, picture, order.len);
 	if (!answer->result && order.wanted & FACE_EACH)
 		return !worker_look_at_each(engine, picture, &order, answer);
 	if (!answer->result)

@@ -37,6 +37,14 @@ struct looker {
 	int socket; /* -1 for none */
 };
 
+/* The time that such a process spends on its picture. */
+struct visit {
+	struct looker looker;
+	int64_t until_ns;
+	int late; /* the error after that time: the caller's deadline, or the worker's limit */
+	const char *why; /* for the log, if the process is lost */
+};
+
 struct faceworker {
 	struct faceworker_options options;
 	struct sharing_file *weights;
@@ -541,23 +549,61 @@ static int receive_reports(struct faceworker *worker, const struct looker *looke
 	return BM_EWORKER;
 }
 
-/* late: what BM_EDEADLINE stands for, the caller's time or the worker's. */
-static int faceworker_look(struct faceworker *worker, struct looker *looker, const uint8_t *data,
-			   struct faceworker_order order, int64_t until_ns, int late,
-			   struct face_report *report)
+/* The length comes from a process that the picture may have taken over. */
+static int faceworker_receive_jpeg(struct visit *visit, size_t limit, struct arena *arena,
+				   struct bytes *out)
 {
-	int error = send_order(looker, data, order, until_ns);
-	const char *why = "died";
+	struct faceworker_drawn drawn;
+	uint8_t *jpeg;
+	int error = receive_all(visit->looker.socket, &drawn, sizeof(drawn), visit->until_ns);
 
-	if (!error)
-		error = receive_reports(worker, looker, order.wanted, until_ns, report, &why);
+	if (error)
+		return error;
+	visit->why = "answered nonsense";
+	if (drawn.result)
+		return drawn.result == BM_ENOFACE || report_result_valid(drawn.result)
+			       ? drawn.result
+			       : BM_EWORKER;
+	if (!drawn.len || drawn.len > limit)
+		return BM_EWORKER;
+	jpeg = arena_alloc(arena, drawn.len);
+	error = jpeg ? receive_all(visit->looker.socket, jpeg, drawn.len, visit->until_ns)
+		     : BM_ENOMEM;
+	if (error)
+		return error;
+	if (!report_jpeg_valid(jpeg, drawn.len))
+		return BM_EWORKER;
+	*out = (struct bytes){jpeg, drawn.len};
+	return 0;
+}
+
+/* Takes a process for a picture of `len` bytes. If that succeeds, faceworker_end_visit follows. */
+static int faceworker_begin_visit(struct faceworker *worker, size_t len, int64_t deadline_ns,
+				  struct visit *visit)
+{
+	const int64_t limit_ns = clock_monotonic_ns() + worker->options.run_ms * CLOCK_NS_PER_MS;
+	int error;
+
+	if (len > FACE_MAX_IMAGE_BYTES)
+		return BM_EIMGSIZE;
+	*visit = (struct visit){.until_ns = limit_ns, .late = BM_EWORKERTIME, .why = "died"};
+	if (deadline_ns < limit_ns) {
+		visit->until_ns = deadline_ns;
+		visit->late = BM_EDEADLINE;
+	}
+	error = take_looker(worker, visit->until_ns, &visit->looker);
+	return error == BM_EDEADLINE ? visit->late : error;
+}
+
+/* Ends the process, and returns the error for the caller. */
+static int faceworker_end_visit(struct faceworker *worker, struct visit *visit, int error)
+{
 	if (error == BM_EDEADLINE)
-		error = late;
-	bytes_wipe(&worker->answer, sizeof(worker->answer));
+		error = visit->late;
 	if (error == BM_EWORKER || error == BM_EWORKERTIME)
-		lose_looker(worker, looker, error == BM_EWORKERTIME ? "stuck" : why);
+		lose_looker(worker, &visit->looker, error == BM_EWORKERTIME ? "stuck" : visit->why);
 	else
-		end_looker(worker, looker);
+		end_looker(worker, &visit->looker);
 	said_read(&worker->said, worker->template);
 	return error;
 }
@@ -573,18 +619,34 @@ int faceworker_run_in(struct faceworker *worker, const uint8_t *data, size_t len
 		      struct face_region region, int64_t deadline_ns, struct face_report *report)
 {
 	struct faceworker_order order = {.len = (uint32_t)len, .wanted = wanted, .region = region};
-	int64_t limit_ns = clock_monotonic_ns() + worker->options.run_ms * CLOCK_NS_PER_MS;
-	int error, late = BM_EWORKERTIME;
-	struct looker looker;
+	struct visit visit;
+	int error = faceworker_begin_visit(worker, len, deadline_ns, &visit);
 
-	if (len > FACE_MAX_IMAGE_BYTES)
-		return BM_EIMGSIZE;
-	if (deadline_ns < limit_ns) {
-		limit_ns = deadline_ns;
-		late = BM_EDEADLINE;
-	}
-	error = take_looker(worker, limit_ns, &looker);
 	if (error)
-		return error == BM_EDEADLINE ? late : error;
-	return faceworker_look(worker, &looker, data, order, limit_ns, late, report);
+		return error;
+	error = send_order(&visit.looker, data, order, visit.until_ns);
+	if (!error)
+		error = receive_reports(worker, &visit.looker, wanted, visit.until_ns, report,
+					&visit.why);
+	bytes_wipe(&worker->answer, sizeof(worker->answer));
+	return faceworker_end_visit(worker, &visit, error);
+}
+
+int faceworker_draw(struct faceworker *worker, struct bytes picture,
+		    const struct face_drawing *drawing, int64_t deadline_ns, struct arena *arena,
+		    struct bytes *out)
+{
+	struct faceworker_order order = {.len = (uint32_t)picture.len, .wanted = FACEWORKER_DRAW};
+	struct visit visit;
+	int error = faceworker_begin_visit(worker, picture.len, deadline_ns, &visit);
+
+	if (error)
+		return error;
+	error = send_order(&visit.looker, picture.data, order, visit.until_ns);
+	if (!error)
+		error = faceworker_send_all(visit.looker.socket, drawing, sizeof(*drawing),
+					    visit.until_ns);
+	if (!error)
+		error = faceworker_receive_jpeg(&visit, face_drawing_limit(drawing), arena, out);
+	return faceworker_end_visit(worker, &visit, error);
 }

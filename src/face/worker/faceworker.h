@@ -19,6 +19,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "base/bytes.h"
+#include "biomatch/arena.h"
 #include "biomatch/error.h"
 #include "face/face.h"
 
@@ -54,6 +56,13 @@ int faceworker_run(struct faceworker *worker, const uint8_t *data, size_t len, u
 int faceworker_run_in(struct faceworker *worker, const uint8_t *data, size_t len, unsigned wanted,
 		      struct face_region region, int64_t deadline_ns,
 		      struct face_report *report) BM_MUST_CHECK;
+/*
+ * Draws a JPEG of a picture, into the arena. Only its length and its first and last marker are
+ * checked, so its content deserves no more trust than the picture's.
+ */
+int faceworker_draw(struct faceworker *worker, struct bytes picture,
+		    const struct face_drawing *drawing, int64_t deadline_ns, struct arena *arena,
+		    struct bytes *out) BM_MUST_CHECK;
 
 /* Process ids, -1 while there is none: the template's, and that of who gets the next picture. */
 pid_t faceworker_template(const struct faceworker *worker);
@@ -84,6 +93,15 @@ struct faceworker_order {
 	uint32_t len; /* of the picture that follows */
 	uint32_t wanted;
 	struct face_region region;
+};
+
+/* If an order wants this, a struct face_drawing follows the picture, and faceworker_drawn answers.
+ */
+#define FACEWORKER_DRAW (1u << 31)
+
+struct faceworker_drawn {
+	int32_t result; /* of face_engine_draw */
+	uint32_t len;   /* of the JPEG that follows */
 };
 
 struct faceworker_answer {

@@ -4,6 +4,7 @@
 #include "face/quality/quality.h"
 
 #include <math.h>
+#include <string.h>
 
 /* Further than any picture reaches, pixels. */
 #define FARTHEST 1e7f
@@ -111,6 +112,12 @@ bool report_valid(const struct face_report *report, uint32_t dim, unsigned wante
 	default:
 		return false;
 	}
+}
+
+bool report_jpeg_valid(const uint8_t *data, size_t len)
+{
+	return len >= 5 && !memcmp(data, "\xff\xd8\xff", 3) &&
+	       !memcmp(data + len - 2, "\xff\xd9", 2);
 }
 
 bool report_result_valid(int result)

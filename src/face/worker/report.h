@@ -16,5 +16,7 @@ bool report_result_valid(int result);
  * was wanted of a face; dim is the pack's.
  */
 bool report_valid(const struct face_report *report, uint32_t dim, unsigned wanted);
+/* True if the bytes begin and end as a JPEG does, so that no browser takes them for a page. */
+bool report_jpeg_valid(const uint8_t *data, size_t len);
 
 #endif

@@ -448,6 +448,33 @@ int face_engine_run_in(struct face_engine *engine, const uint8_t *data, size_t l
 	return 0;
 }
 
+/* A picture that says what to answer to an order to draw. */
+struct forgery {
+	struct faceworker_drawn drawn;
+	uint32_t sent;
+	char start[4], end[4];
+	int expected;
+};
+
+int face_engine_draw(struct face_engine *engine, const uint8_t *data, size_t len,
+		     const struct face_drawing *drawing, uint8_t *jpeg, size_t *jpeg_len)
+{
+	static uint8_t file[FACE_PORTRAIT_BYTES + 1];
+	struct forgery forgery;
+
+	(void)engine;
+	(void)len;
+	(void)drawing;
+	(void)jpeg;
+	(void)jpeg_len;
+	memcpy(&forgery, data, sizeof(forgery));
+	memcpy(file, forgery.start, 3);
+	memcpy(file + forgery.sent - 2, forgery.end, 2);
+	send(FACEWORKER_SOCKET_FD, &forgery.drawn, sizeof(forgery.drawn), MSG_NOSIGNAL);
+	send(FACEWORKER_SOCKET_FD, file, forgery.sent, MSG_NOSIGNAL);
+	_exit(0);
+}
+
 /* The daemon's side. */
 
 static struct faceworker *open_worker(void)
@@ -506,6 +533,38 @@ static void test_believes_no_lie(void **state)
 		assert_int_equal(faceworker_ready(*state), 0);
 		assert_honest(*state, "honest");
 	}
+}
+
+static void test_checks_what_is_drawn(void **state)
+{
+	enum { MOST = FACE_PORTRAIT_BYTES };
+	static const struct forgery forgeries[] = {
+		{{0, MOST}, MOST, "\xff\xd8\xff", "\xff\xd9", 0},
+		{{0, MOST + 1}, MOST + 1, "\xff\xd8\xff", "\xff\xd9", BM_EWORKER},
+		{{0, UINT32_MAX}, 100, "\xff\xd8\xff", "\xff\xd9", BM_EWORKER},
+		{{0, 101}, 100, "\xff\xd8\xff", "\xff\xd9", BM_EWORKER},
+		{{0, 0}, 100, "\xff\xd8\xff", "\xff\xd9", BM_EWORKER},
+		{{0, 1}, 100, "\xff\xd8\xff", "\xff\xd9", BM_EWORKER},
+		{{0, 100}, 100, "<p>", "\xff\xd9", BM_EWORKER},
+		{{0, 100}, 100, "\xff\xd8\xff", "", BM_EWORKER},
+		{{BM_EDENIED, 100}, 100, "\xff\xd8\xff", "\xff\xd9", BM_EWORKER},
+		{{BM_ENOFACE, 100}, 100, "\xff\xd8\xff", "\xff\xd9", BM_ENOFACE},
+	};
+	const struct face_drawing drawing = {.kind = FACE_DRAW_PORTRAIT};
+	struct arena arena;
+
+	arena_init(&arena, FACE_DISPLAY_BYTES);
+	for (size_t i = 0; i < sizeof(forgeries) / sizeof(forgeries[0]); i++) {
+		const struct bytes picture = {(const uint8_t *)&forgeries[i], sizeof(forgeries[i])};
+		struct bytes jpeg = {0};
+
+		assert_int_equal(
+			faceworker_draw(*state, picture, &drawing, CLOCK_FOREVER, &arena, &jpeg),
+			forgeries[i].expected);
+		assert_int_equal(jpeg.len, forgeries[i].expected ? 0 : MOST);
+		assert_int_equal(faceworker_ready(*state), 0);
+	}
+	arena_deinit(&arena);
 }
 
 /* A judgement that was asked for cannot be left out, or an attack would pass unseen. */
@@ -724,6 +783,7 @@ int main(int argc, char **argv)
 	const struct CMUnitTest tests[] = {
 		WITH_WORKER(test_believes_the_truth),
 		WITH_WORKER(test_believes_no_lie),
+		WITH_WORKER(test_checks_what_is_drawn),
 		WITH_WORKER(test_misses_what_is_left_out),
 		WITH_WORKER(test_keeps_nothing_of_the_former_picture),
 		WITH_WORKER(test_leaves_no_trace_in_memory),
