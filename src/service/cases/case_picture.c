@@ -2,6 +2,7 @@
  */
 #include "casework.h"
 #include "service/core/times.h"
+#include "service/decide/kept.h"
 #include "service/decide/probe.h"
 #include "service/register/image.h"
 #include "store/db/db.h"
@@ -88,7 +89,7 @@ static int case_picture_read(struct service_call *call, struct outcome *outcome)
 		error = case_picture_on_file(call, found, &picture, &out->taken_at);
 	out->data = (ProtobufCBinaryData){picture.len, (uint8_t *)(uintptr_t)picture.data};
 	outcome->response = &out->base;
-	call->needs_worker = request->find_face;
+	call->needs_worker = request->find_face || request->for_display;
 	return error;
 }
 
@@ -96,11 +97,8 @@ static int case_picture_read(struct service_call *call, struct outcome *outcome)
 static int case_picture_find_face(struct service_call *call, struct faceworker *worker)
 {
 	Biomatch__V1__GetCasePictureResponse *out = (void *)call->outcome.response;
-	struct face_report *report;
+	struct face_report *report = call_alloc(call, sizeof(*report));
 
-	if (!call->needs_worker)
-		return 0;
-	report = call_alloc(call, sizeof(*report));
 	if (!report)
 		return BM_ENOMEM;
 	if (faceworker_run(worker, out->data.data, out->data.len, 0, call->client.deadline_ns,
@@ -108,6 +106,15 @@ static int case_picture_find_face(struct service_call *call, struct faceworker *
 		return 0;
 	out->report = probe_report_faces(call, report);
 	return out->report ? 0 : BM_ENOMEM;
+}
+
+static int case_picture_face(struct service_call *call, struct faceworker *worker)
+{
+	const Biomatch__V1__GetCasePictureRequest *request = (const void *)call->request.message;
+	Biomatch__V1__GetCasePictureResponse *out = (void *)call->outcome.response;
+	int error = request->for_display ? kept_display(call, worker, &out->data) : 0;
+
+	return error || !request->find_face ? error : case_picture_find_face(call, worker);
 }
 
 const struct rpc get_case_picture_rpc = {
@@ -118,5 +125,5 @@ const struct rpc get_case_picture_rpc = {
 	.audit = true,
 	.prepare = case_picture_prepare,
 	.read = case_picture_read,
-	.face = case_picture_find_face,
+	.face = case_picture_face,
 };

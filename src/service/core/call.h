@@ -20,6 +20,8 @@ struct call_client {
 	struct service_sink sink;
 	char *uri, *traceparent;
 	char *person, *title, *serial; /* from a personal certificate; else NULL */
+	char *staff_id;                /* the same; "" if it has none */
+	const char *impersonal;        /* static: why the certificate is not personal; or NULL */
 	int64_t opened_ns, deadline_ns;
 };
 
@@ -106,6 +108,11 @@ struct service_call {
 	const struct pack *decider; /* of the model that has decided; NULL before */
 	struct rate_sample *sample; /* of a verification, for the error rates */
 
+	/*
+	 * Runs on a face thread between the decision and the writer; may be NULL. It is left out if
+	 * no worker is free in time, and the decision stands.
+	 */
+	void (*draw)(struct service_call *call, struct faceworker *worker);
 	/*
 	 * Runs after the answer (afterwork.h); may be NULL. Under overload, has_time is false and
 	 * it must not read the store.

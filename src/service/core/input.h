@@ -67,6 +67,7 @@ struct probe {
 	const char *field;  /* its path in the request */
 	enum probe_role role;
 	struct bytes picture;      /* of several frames the best one's, once they were looked at */
+	struct bytes portrait;     /* of that picture, if one was drawn to be stored */
 	unsigned wanted;           /* of a picture beside its template: FACE_* */
 	struct face_region region; /* of a picture, in which the main face is chosen */
 	int64_t age_ms; /* of an enrolment that was sent late, by its time of capture; else 0 */

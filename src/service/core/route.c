@@ -18,6 +18,7 @@ enum route_stage {
 	ROUTE_FACE,
 	ROUTE_SCAN,
 	ROUTE_DECIDE,
+	ROUTE_DRAW,
 	ROUTE_END
 };
 
@@ -50,6 +51,8 @@ static struct batch_pool *route_pool(const struct service_call *call)
 		if (!rpc->scan || !call->search)
 			return NULL;
 		return rpc->for_node ? service->share : service->scan;
+	case ROUTE_DRAW:
+		return call->draw ? service->face : NULL;
 	default:
 		return NULL;
 	}
@@ -75,6 +78,10 @@ static int route_pass(struct service_call *call, struct faceworker *worker)
 		return rpc->face ? rpc->face(call, worker) : 0;
 	case ROUTE_DECIDE:
 		return rpc->decide ? rpc->decide(call, &call->outcome) : 0;
+	case ROUTE_DRAW:
+		if (call->draw)
+			call->draw(call, worker);
+		return 0;
 	default:
 		return 0;
 	}
@@ -108,6 +115,15 @@ static bool route_awaits(struct service_call *call)
 	return !writer_await(call->service->options.writer, &call->wait);
 }
 
+/* Ends a call that a pool does not serve. A call that is decided is recorded all the same. */
+static void route_give_up(struct service_call *call, int error)
+{
+	if (call->stage == ROUTE_DRAW)
+		call_conclude(call);
+	else
+		call_end(call, error);
+}
+
 /* Goes on from the call's stage on a thread of the pool here, until another is needed. */
 static void route_follow(struct service_call *call, const struct batch_pool *here,
 			 struct faceworker *worker)
@@ -121,11 +137,11 @@ static void route_follow(struct service_call *call, const struct batch_pool *her
 			return;
 		if (pool && pool != here) {
 			error = call_submit(call, pool);
-			if (!error)
-				return;
-		} else {
-			error = route_pass(call, worker);
+			if (error)
+				route_give_up(call, error);
+			return;
 		}
+		error = route_pass(call, worker);
 		if (!error && call->stage == ROUTE_PREPARE &&
 		    FEATURES_ASK(call->service, call_diverted, call))
 			return;
@@ -192,7 +208,7 @@ void route_face(void *service, void *state, struct batch_item *item)
 	if (call->pack == service_pack(service))
 		error = call_submit(call, ((struct service *)service)->face);
 	if (error)
-		call_end(call, error);
+		route_give_up(call, error);
 }
 
 static bool route_alike(const struct batch_item *a, const struct batch_item *b)
@@ -249,7 +265,7 @@ void route_drop(void *service, struct batch_item *item, int error)
 	if (route_has_questions(call))
 		questions_drop(call, error);
 	else
-		call_end(call, error);
+		route_give_up(call, error);
 }
 
 bool route_cancelled(void *service, const struct batch_item *item)

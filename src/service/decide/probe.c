@@ -7,6 +7,7 @@
 #include "face/pack/pack.h"
 #include "frames.h"
 #include "fresh.h"
+#include "kept.h"
 #include "liveness.h"
 #include "report.h"
 #include "requirements.h"
@@ -16,13 +17,6 @@
 /* What the second model sees, too, once it decides. */
 #define PROBE_BY_BOTH                                                                              \
 	(1u << POLICY_VERIFY | 1u << POLICY_IDENTIFY | 1u << POLICY_ENROL | 1u << POLICY_UPDATE)
-
-/* Whether the picture stays behind: that of the request's first probe. */
-static bool probe_is_kept(const struct service_call *call, const struct probe *probe)
-{
-	return call->purpose->keep_image && requirements_stores(call) &&
-	       probe->role == call->request.probes->role;
-}
 
 /* The cameras of a lane have different views, so each frame of Walk names its own zone. */
 static int probe_prepare_region(struct service_call *call, const Biomatch__V1__Region *from,
@@ -49,7 +43,8 @@ static int probe_prepare_picture(struct service_call *call, const Biomatch__V1__
 		return call_fail(call, BM_EMISSING, field, NULL);
 	if (from->data.len > FACE_MAX_IMAGE_BYTES)
 		return call_fail(call, BM_EIMGSIZE, field, NULL);
-	if (probe_is_kept(call, probe) && from->data.len > GALLERY_IMAGE_MAX)
+	if (kept_with_encounter(call, probe) == POLICY_KEEP_FILE &&
+	    from->data.len > GALLERY_IMAGE_MAX)
 		return call_failf(call, BM_EIMGSIZE, field,
 				  "the purpose keeps the picture, of %zu bytes at most",
 				  GALLERY_IMAGE_MAX);
@@ -112,7 +107,7 @@ static int probe_prepare_one(struct service_call *call, const Biomatch__V1__Prob
 		return call_fail(
 			call, BM_EDENIED, field,
 			"the purpose judges what a template cannot show; send the picture");
-	if (probe_is_kept(call, probe))
+	if (kept_with_encounter(call, probe))
 		return call_fail(call, BM_EDENIED, field, "the purpose keeps the picture; send it");
 	probe->model = from->template_->model;
 	if (!probe_is_template(pack, from->template_->data.len))
@@ -412,6 +407,8 @@ int probe_run(struct service_call *call, struct faceworker *worker, struct probe
 		error = fresh_check(call, probe);
 	if (!error && probe->role == PROBE_CAPTURE)
 		error = attempts_take_face(call, probe);
+	if (!error)
+		error = kept_draw_for_write(call, worker, probe);
 	return error ? error : probe_look_again(call, probe);
 }
 

@@ -67,7 +67,9 @@ unsigned requirements_rules(const struct service_call *call, const struct probe 
 
 	return (purpose->one_face || requirements_asks_portrait(call, probe) ? FACE_ALONE : 0) |
 	       (purpose->one_face && probe->role == PROBE_CAPTURE ? FACE_NO_COPIES : 0) |
-	       (purpose->keep_image && requirements_may_store(call) ? FACE_STORED : 0);
+	       (purpose->keep_image == POLICY_KEEP_FILE && requirements_may_store(call)
+			? FACE_STORED
+			: 0);
 }
 
 /* What is enrolled or compared with has a higher limit than what is verified. */

@@ -1,0 +1,120 @@
+#include "kept.h"
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "requirements.h"
+
+enum policy_keep kept_with_encounter(const struct service_call *call, const struct probe *probe)
+{
+	return requirements_stores(call) && probe->role == call->request.probes->role
+		       ? call->purpose->keep_image
+		       : POLICY_KEEP_NOTHING;
+}
+
+/* Frames that were not looked at have no best one, so the first picture stands for them. */
+static const struct probe *kept_source(const struct probe *probe)
+{
+	for (size_t i = 0; !probe->picture.len && i < probe->n_frames; i++) {
+		if (probe->frames[i].picture.len)
+			return &probe->frames[i];
+	}
+	return probe;
+}
+
+/* If a file is too large for the store, the officer still gets its portrait. */
+static enum policy_keep kept_with_case(const struct service_call *call, const struct probe *probe)
+{
+	const enum policy_keep asked = call->purpose->cases.keep_image;
+	const size_t len = kept_source(probe)->picture.len;
+
+	if (!asked || !len)
+		return POLICY_KEEP_NOTHING;
+	return len > GALLERY_IMAGE_MAX ? POLICY_KEEP_PORTRAIT : asked;
+}
+
+static int kept_draw(struct service_call *call, struct faceworker *worker, int64_t until_ns,
+		     struct probe *probe)
+{
+	const struct probe *source = kept_source(probe);
+	struct face_drawing drawing = {.kind = FACE_DRAW_PORTRAIT, .region = source->region};
+
+	if (source->report) {
+		if (!source->report->n_faces)
+			return BM_ENOFACE;
+		drawing.n_faces = source->report->n_faces;
+		memcpy(drawing.faces, source->report->faces,
+		       drawing.n_faces * sizeof(*drawing.faces));
+	}
+	return faceworker_draw(worker, source->picture, &drawing, until_ns, &call->arena,
+			       &probe->portrait);
+}
+
+/* The answer matters more than the case's picture, which gets half of the time that is left. */
+static void kept_draw_for_case(struct service_call *call, struct faceworker *worker,
+			       struct probe *probe)
+{
+	const int64_t now_ns = clock_monotonic_ns();
+	int error;
+
+	if (kept_with_case(call, probe) != POLICY_KEEP_PORTRAIT)
+		return;
+	error = kept_draw(call, worker, now_ns + (call->client.deadline_ns - now_ns) / 2, probe);
+	if (error && error != BM_ENOFACE)
+		log_warning("case_without_portrait", "reason=%s", bm_error_text(error));
+}
+
+/* A write opens its case in the writer, where it is too late to draw. */
+int kept_draw_for_write(struct service_call *call, struct faceworker *worker, struct probe *probe)
+{
+	if (!requirements_stores(call) || probe->finding)
+		return 0;
+	if (kept_with_encounter(call, probe) == POLICY_KEEP_PORTRAIT)
+		return kept_draw(call, worker, call->client.deadline_ns, probe);
+	kept_draw_for_case(call, worker, probe);
+	return 0;
+}
+
+static void kept_draw_all_for_case(struct service_call *call, struct faceworker *worker)
+{
+	for (struct probe *probe = call->request.probes; probe; probe = probe->next)
+		kept_draw_for_case(call, worker, probe);
+}
+
+void kept_ask_for_case(struct service_call *call)
+{
+	if (requirements_stores(call))
+		return;
+	for (const struct probe *probe = call->request.probes; probe; probe = probe->next) {
+		if (kept_with_case(call, probe) == POLICY_KEEP_PORTRAIT)
+			call->draw = kept_draw_all_for_case;
+	}
+}
+
+static struct bytes kept_bytes(const struct probe *probe, enum policy_keep keep)
+{
+	if (keep == POLICY_KEEP_NOTHING)
+		return (struct bytes){0};
+	return keep == POLICY_KEEP_PORTRAIT ? probe->portrait : kept_source(probe)->picture;
+}
+
+struct bytes kept_for_encounter(const struct service_call *call, const struct probe *probe)
+{
+	return kept_bytes(probe, kept_with_encounter(call, probe));
+}
+
+struct bytes kept_for_case(const struct service_call *call, const struct probe *probe)
+{
+	return probe ? kept_bytes(probe, kept_with_case(call, probe)) : (struct bytes){0};
+}
+
+int kept_display(struct service_call *call, struct faceworker *worker, ProtobufCBinaryData *picture)
+{
+	const struct face_drawing drawing = {.kind = FACE_DRAW_DISPLAY};
+	struct bytes jpeg;
+	int error = faceworker_draw(worker, (struct bytes){picture->data, picture->len}, &drawing,
+				    call->client.deadline_ns, &call->arena, &jpeg);
+
+	if (!error)
+		*picture = (ProtobufCBinaryData){jpeg.len, (uint8_t *)(uintptr_t)jpeg.data};
+	return error;
+}

@@ -1,0 +1,26 @@
+/*
+ * What is stored of a call's pictures: the file, a portrait, or nothing. A portrait takes a second
+ * pass through the worker, so calls that store none do not pay for it.
+ */
+#ifndef SERVICE_DECIDE_KEPT_H
+#define SERVICE_DECIDE_KEPT_H
+
+#include "service/core/call.h"
+
+/* Returns what the probe's encounter keeps. Only a request's first probe becomes an encounter. */
+enum policy_keep kept_with_encounter(const struct service_call *call, const struct probe *probe);
+/* The face stage: draws the portrait that Enrol or UpdateEncounter may store. */
+int kept_draw_for_write(struct service_call *call, struct faceworker *worker,
+			struct probe *probe) BM_MUST_CHECK;
+/* Has the portraits drawn that the call's case keeps, before the writer gets the call. */
+void kept_ask_for_case(struct service_call *call);
+
+/* The writer: these two return the bytes to store. A case may have no probe, and get no bytes. */
+struct bytes kept_for_encounter(const struct service_call *call, const struct probe *probe);
+struct bytes kept_for_case(const struct service_call *call, const struct probe *probe);
+
+/* Replaces a stored picture by a JPEG that every browser shows. */
+int kept_display(struct service_call *call, struct faceworker *worker,
+		 ProtobufCBinaryData *picture) BM_MUST_CHECK;
+
+#endif
