@@ -366,7 +366,7 @@ static int daemon_open_net(struct daemon *d, const char *listen, char message[DA
 }
 
 /* A person sends small calls, one at a time. */
-#define OFFICERS_CONNECTIONS 256
+#define OFFICERS_CONNECTIONS 1024
 #define OFFICERS_STREAMS     16
 #define OFFICERS_MESSAGE     ((size_t)64 << 10)
 
@@ -378,7 +378,8 @@ static int daemon_open_officers(struct daemon *d, char message[DAEMON_MESSAGE_LE
 
 	if (!d->conf->officers.listen)
 		return 0;
-	officers_init(&d->officers_page, d->conf->officers.purpose);
+	officers_init(&d->officers_page, d->conf->officers.purpose,
+		      d->conf->officers.registrar_purpose);
 	d->officers_options = daemon_net_options_of(d->conf, d->conf->officers.listen);
 	d->officers_options.web = &d->officers_page.web;
 	d->officers_options.threads = 1;

@@ -1,5 +1,7 @@
 #include "officers.h"
 
+#include <string.h>
+
 #include "embed.h"
 
 EMBED(officers_html, "officers.html");
@@ -23,9 +25,9 @@ static const struct {
 	{"/icon.svg", SVG, officers_icon_begin, officers_icon_end},
 };
 #define EMBEDDED (sizeof(files) / sizeof(files[0]))
-_Static_assert(EMBEDDED + 1 == OFFICERS_FILES, "the header says how many");
+_Static_assert(EMBEDDED + 2 == OFFICERS_FILES, "the header says how many");
 
-void officers_init(struct officers *page, const char *purpose)
+void officers_init(struct officers *page, const char *casework, const char *registrar)
 {
 	for (size_t i = 0; i < EMBEDDED; i++)
 		page->files[i] = (struct net_file){
@@ -33,6 +35,36 @@ void officers_init(struct officers *page, const char *purpose)
 			.type = files[i].type,
 			.content = {files[i].begin, (size_t)(files[i].end - files[i].begin)},
 		};
-	page->files[EMBEDDED] = (struct net_file){"/purpose", TEXT, bytes_of_text(purpose)};
+	page->files[EMBEDDED] = (struct net_file){"/purpose", TEXT, bytes_of_text(casework)};
+	page->files[EMBEDDED + 1] =
+		(struct net_file){"/registrar-purpose", TEXT, bytes_of_text(registrar)};
 	page->web = (struct net_web){page->files, OFFICERS_FILES};
+}
+
+bool officers_may_call(const char *path)
+{
+	/* A path that ends with a slash stands for all RPCs of its service. */
+	static const char *const needed[] = {
+		"/biomatch.v1.CaseService/",
+		"/biomatch.v1.OfficerService/",
+		"/biomatch.v1.EnrolmentService/GetSubject",
+		"/biomatch.v1.EnrolmentService/GetImage",
+		"/biomatch.v1.EnrolmentService/MergeSubjects",
+		"/biomatch.v1.EnrolmentService/MoveEncounter",
+		"/biomatch.v1.EnrolmentService/DeleteEncounter",
+		"/biomatch.v1.EnrolmentService/DeleteSubject",
+		"/biomatch.v1.AdminService/ApproveSubjectExport",
+		"/biomatch.v1.AdminService/ExportSubject",
+		"/biomatch.v1.AdminService/ListLegalHolds",
+		"/biomatch.v1.AdminService/PlaceLegalHold",
+		"/biomatch.v1.AdminService/ReleaseLegalHold",
+	};
+
+	for (size_t i = 0; i < sizeof(needed) / sizeof(needed[0]); i++) {
+		const size_t len = strlen(needed[i]);
+
+		if (!strncmp(path, needed[i], len) && (!path[len] || path[len - 1] == '/'))
+			return true;
+	}
+	return false;
 }

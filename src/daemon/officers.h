@@ -7,14 +7,16 @@
 
 #include "net/net.h"
 
-#define OFFICERS_FILES 8
+#define OFFICERS_FILES 9
 
 struct officers {
 	struct net_file files[OFFICERS_FILES];
 	struct net_web web;
 };
 
-/* purpose: under which the page calls; borrowed. */
-void officers_init(struct officers *page, const char *purpose);
+/* The page calls under these two purposes, which are borrowed. */
+void officers_init(struct officers *page, const char *casework, const char *registrar);
+/* Returns whether the page needs the RPC of this path. Its port serves no others. */
+bool officers_may_call(const char *path);
 
 #endif

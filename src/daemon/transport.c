@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "daemon.h"
+#include "officers.h"
 #include "policy/policy.h"
 #include "watch/metrics/metrics.h"
 
@@ -90,18 +91,11 @@ static int transport_open_call(void *ctx, struct net_call *net, const char *path
 	return 0;
 }
 
-/* The officers' page needs these alone; a script in it has no business with others. */
 static int transport_open_officers_call(void *ctx, struct net_call *net, const char *path,
 					size_t *max_message, void **state)
 {
-	static const char cases[] = "/biomatch.v1.CaseService/";
-	static const char officers[] = "/biomatch.v1.OfficerService/";
-
-	return strncmp(path, cases, sizeof(cases) - 1) &&
-			       strncmp(path, officers, sizeof(officers) - 1) &&
-			       strcmp(path, "/biomatch.v1.EnrolmentService/GetImage")
-		       ? BM_EUNIMPL
-		       : transport_open_call(ctx, net, path, max_message, state);
+	return officers_may_call(path) ? transport_open_call(ctx, net, path, max_message, state)
+				       : BM_EUNIMPL;
 }
 
 static void transport_take_message(void *ctx, void *state, uint8_t *data, size_t len)

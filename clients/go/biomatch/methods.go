@@ -422,6 +422,12 @@ func (c *Client) GetOfficer(ctx context.Context, request *v1.GetOfficerRequest) 
 	return unary[v1.GetOfficerResponse](ctx, c, method{"biomatch.v1.OfficerService", "GetOfficer"}, request)
 }
 
+// ListRights is a call of OfficerService. Returns what some purposes allow this endpoint, so that a page offers
+// nothing that would be denied.
+func (c *Client) ListRights(ctx context.Context, request *v1.ListRightsRequest) (*v1.ListRightsResponse, error) {
+	return unary[v1.ListRightsResponse](ctx, c, method{"biomatch.v1.OfficerService", "ListRights"}, request)
+}
+
 // BeginSignIn is a call of OfficerService. Returns the provider's page on which the officer signs in.
 func (c *Client) BeginSignIn(ctx context.Context, request *v1.BeginSignInRequest) (*v1.BeginSignInResponse, error) {
 	return unary[v1.BeginSignInResponse](ctx, c, method{"biomatch.v1.OfficerService", "BeginSignIn"}, request)

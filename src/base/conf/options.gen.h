@@ -42,6 +42,7 @@
 	struct { \
 		char *listen; /* NULL if not set */ \
 		char *purpose; \
+		char *registrar_purpose; \
 		char *name_field; \
 		char *rank_field; \
 		char *id_field; \

@@ -215,6 +215,12 @@ officers:
       text: >-
         The purpose under which the page calls. The policy must give its operation `cases` to the officers' endpoints,
         and `pictures_on_file` if they are to see stored pictures.
+    registrar_purpose:
+      kind: text
+      default: registrar
+      text: >-
+        The purpose under which the page shows and corrects a person's records. Endpoints to which it does not give the
+        operation `read` do not get that view.
     name_field:
       kind: text
       default: CN

@@ -7,10 +7,10 @@
 #include "service/core/feature.h"
 #include "sign_in.h"
 
-extern const struct rpc get_officer_rpc, begin_sign_in_rpc, finish_sign_in_rpc;
+extern const struct rpc get_officer_rpc, list_rights_rpc, begin_sign_in_rpc, finish_sign_in_rpc;
 
-static const struct rpc *const rpcs[] = {&get_officer_rpc, &begin_sign_in_rpc, &finish_sign_in_rpc,
-					 NULL};
+static const struct rpc *const rpcs[] = {&get_officer_rpc, &list_rights_rpc, &begin_sign_in_rpc,
+					 &finish_sign_in_rpc, NULL};
 
 const struct feature officers_feature = {
 	.rpcs = rpcs,

@@ -15,7 +15,7 @@ from biomatch.v1 import common_pb2 as biomatch_dot_v1_dot_common__pb2
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n!biomatch/v1/officer_service.proto\x12\x0b\x62iomatch.v1\x1a\x18\x62iomatch/v1/common.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"l\n\x07Officer\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0c\n\x04rank\x18\x02 \x01(\r\x12\x18\n\x10\x61uthenticated_by\x18\x03 \x01(\t\x12\n\n\x02id\x18\x04 \x01(\t\x12\r\n\x05title\x18\x05 \x01(\t\x12\x10\n\x08staff_id\x18\x06 \x01(\t\"5\n\x11GetOfficerRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x0f\n\x07session\x18\x0e \x01(\t\"z\n\x12GetOfficerResponse\x12%\n\x07officer\x18\x01 \x01(\x0b\x32\x14.biomatch.v1.Officer\x12\x0f\n\x07refusal\x18\x02 \x01(\t\x12\x16\n\x0e\x61\x63\x63\x65pts_stated\x18\x03 \x01(\x08\x12\x14\n\x0chas_provider\x18\x04 \x01(\x08\"*\n\x12\x42\x65ginSignInRequest\x12\x14\n\x0credirect_uri\x18\x01 \x01(\t\"Y\n\x13\x42\x65ginSignInResponse\x12\x0b\n\x03url\x18\x01 \x01(\t\x12\x0e\n\x06ticket\x18\x02 \x01(\t\x12\x11\n\tuser_code\x18\x03 \x01(\t\x12\x12\n\ninterval_s\x18\x04 \x01(\r\"B\n\x13\x46inishSignInRequest\x12\x0e\n\x06ticket\x18\x01 \x01(\t\x12\x0c\n\x04\x63ode\x18\x02 \x01(\t\x12\r\n\x05state\x18\x03 \x01(\t\"\xa2\x01\n\x14\x46inishSignInResponse\x12\x0f\n\x07session\x18\x01 \x01(\t\x12%\n\x07officer\x18\x02 \x01(\x0b\x32\x14.biomatch.v1.Officer\x12+\n\x07\x65nds_at\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"!\n\x0eSignOutRequest\x12\x0f\n\x07session\x18\x0e \x01(\t\"V\n\x0fSignOutResponse\x12\x0b\n\x03url\x18\x01 \x01(\t\x12\x0f\n\x07warning\x18\x02 \x01(\t\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"\\\n\x10\x45ndSignInRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\x12\x12\n\nsigned_out\x18\x03 \x01(\t\x12\x0f\n\x07session\x18\x0e \x01(\t\":\n\x11\x45ndSignInResponse\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"|\n\x0cSignInTicket\x12\x0f\n\x07\x62\x65gan_s\x18\x01 \x01(\x03\x12\x14\n\x0credirect_uri\x18\x02 \x01(\t\x12\r\n\x05state\x18\x03 \x01(\t\x12\r\n\x05nonce\x18\x04 \x01(\t\x12\x0e\n\x06secret\x18\x05 \x01(\t\x12\x17\n\x0f\x64\x65vice_verifier\x18\x06 \x01(\t\"o\n\x0eOfficerSession\x12%\n\x07officer\x18\x01 \x01(\x0b\x32\x14.biomatch.v1.Officer\x12\x0f\n\x07\x65nds_ms\x18\x02 \x01(\x03\x12\x0f\n\x07\x65ndings\x18\x03 \x01(\x04\x12\x14\n\x0csign_out_url\x18\x04 \x01(\t2\x98\x03\n\x0eOfficerService\x12M\n\nGetOfficer\x12\x1e.biomatch.v1.GetOfficerRequest\x1a\x1f.biomatch.v1.GetOfficerResponse\x12P\n\x0b\x42\x65ginSignIn\x12\x1f.biomatch.v1.BeginSignInRequest\x1a .biomatch.v1.BeginSignInResponse\x12S\n\x0c\x46inishSignIn\x12 .biomatch.v1.FinishSignInRequest\x1a!.biomatch.v1.FinishSignInResponse\x12\x44\n\x07SignOut\x12\x1b.biomatch.v1.SignOutRequest\x1a\x1c.biomatch.v1.SignOutResponse\x12J\n\tEndSignIn\x12\x1d.biomatch.v1.EndSignInRequest\x1a\x1e.biomatch.v1.EndSignInResponseB6Z4git.example.org/biomatchd.git/clients/go/biomatch/v1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n!biomatch/v1/officer_service.proto\x12\x0b\x62iomatch.v1\x1a\x18\x62iomatch/v1/common.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"l\n\x07Officer\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0c\n\x04rank\x18\x02 \x01(\r\x12\x18\n\x10\x61uthenticated_by\x18\x03 \x01(\t\x12\n\n\x02id\x18\x04 \x01(\t\x12\r\n\x05title\x18\x05 \x01(\t\x12\x10\n\x08staff_id\x18\x06 \x01(\t\"5\n\x11GetOfficerRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x0f\n\x07session\x18\x0e \x01(\t\"z\n\x12GetOfficerResponse\x12%\n\x07officer\x18\x01 \x01(\x0b\x32\x14.biomatch.v1.Officer\x12\x0f\n\x07refusal\x18\x02 \x01(\t\x12\x16\n\x0e\x61\x63\x63\x65pts_stated\x18\x03 \x01(\x08\x12\x14\n\x0chas_provider\x18\x04 \x01(\x08\"%\n\x11ListRightsRequest\x12\x10\n\x08purposes\x18\x01 \x03(\t\"\\\n\rPurposeRights\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x12\n\noperations\x18\x02 \x03(\t\x12\x11\n\tgalleries\x18\x03 \x03(\t\x12\x13\n\x0bsenior_rank\x18\x04 \x01(\r\"N\n\x12ListRightsResponse\x12*\n\x06rights\x18\x01 \x03(\x0b\x32\x1a.biomatch.v1.PurposeRights\x12\x0c\n\x04site\x18\x02 \x01(\t\"*\n\x12\x42\x65ginSignInRequest\x12\x14\n\x0credirect_uri\x18\x01 \x01(\t\"Y\n\x13\x42\x65ginSignInResponse\x12\x0b\n\x03url\x18\x01 \x01(\t\x12\x0e\n\x06ticket\x18\x02 \x01(\t\x12\x11\n\tuser_code\x18\x03 \x01(\t\x12\x12\n\ninterval_s\x18\x04 \x01(\r\"B\n\x13\x46inishSignInRequest\x12\x0e\n\x06ticket\x18\x01 \x01(\t\x12\x0c\n\x04\x63ode\x18\x02 \x01(\t\x12\r\n\x05state\x18\x03 \x01(\t\"\xa2\x01\n\x14\x46inishSignInResponse\x12\x0f\n\x07session\x18\x01 \x01(\t\x12%\n\x07officer\x18\x02 \x01(\x0b\x32\x14.biomatch.v1.Officer\x12+\n\x07\x65nds_at\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"!\n\x0eSignOutRequest\x12\x0f\n\x07session\x18\x0e \x01(\t\"V\n\x0fSignOutResponse\x12\x0b\n\x03url\x18\x01 \x01(\t\x12\x0f\n\x07warning\x18\x02 \x01(\t\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"\\\n\x10\x45ndSignInRequest\x12\x0f\n\x07purpose\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\x12\x12\n\nsigned_out\x18\x03 \x01(\t\x12\x0f\n\x07session\x18\x0e \x01(\t\":\n\x11\x45ndSignInResponse\x12%\n\x07receipt\x18\x0f \x01(\x0b\x32\x14.biomatch.v1.Receipt\"|\n\x0cSignInTicket\x12\x0f\n\x07\x62\x65gan_s\x18\x01 \x01(\x03\x12\x14\n\x0credirect_uri\x18\x02 \x01(\t\x12\r\n\x05state\x18\x03 \x01(\t\x12\r\n\x05nonce\x18\x04 \x01(\t\x12\x0e\n\x06secret\x18\x05 \x01(\t\x12\x17\n\x0f\x64\x65vice_verifier\x18\x06 \x01(\t\"o\n\x0eOfficerSession\x12%\n\x07officer\x18\x01 \x01(\x0b\x32\x14.biomatch.v1.Officer\x12\x0f\n\x07\x65nds_ms\x18\x02 \x01(\x03\x12\x0f\n\x07\x65ndings\x18\x03 \x01(\x04\x12\x14\n\x0csign_out_url\x18\x04 \x01(\t2\xe7\x03\n\x0eOfficerService\x12M\n\nGetOfficer\x12\x1e.biomatch.v1.GetOfficerRequest\x1a\x1f.biomatch.v1.GetOfficerResponse\x12M\n\nListRights\x12\x1e.biomatch.v1.ListRightsRequest\x1a\x1f.biomatch.v1.ListRightsResponse\x12P\n\x0b\x42\x65ginSignIn\x12\x1f.biomatch.v1.BeginSignInRequest\x1a .biomatch.v1.BeginSignInResponse\x12S\n\x0c\x46inishSignIn\x12 .biomatch.v1.FinishSignInRequest\x1a!.biomatch.v1.FinishSignInResponse\x12\x44\n\x07SignOut\x12\x1b.biomatch.v1.SignOutRequest\x1a\x1c.biomatch.v1.SignOutResponse\x12J\n\tEndSignIn\x12\x1d.biomatch.v1.EndSignInRequest\x1a\x1e.biomatch.v1.EndSignInResponseB6Z4git.example.org/biomatchd.git/clients/go/biomatch/v1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'biomatch.v1.officer_service_pb2', globals())
@@ -29,26 +29,32 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _GETOFFICERREQUEST._serialized_end=272
   _GETOFFICERRESPONSE._serialized_start=274
   _GETOFFICERRESPONSE._serialized_end=396
-  _BEGINSIGNINREQUEST._serialized_start=398
-  _BEGINSIGNINREQUEST._serialized_end=440
-  _BEGINSIGNINRESPONSE._serialized_start=442
-  _BEGINSIGNINRESPONSE._serialized_end=531
-  _FINISHSIGNINREQUEST._serialized_start=533
-  _FINISHSIGNINREQUEST._serialized_end=599
-  _FINISHSIGNINRESPONSE._serialized_start=602
-  _FINISHSIGNINRESPONSE._serialized_end=764
-  _SIGNOUTREQUEST._serialized_start=766
-  _SIGNOUTREQUEST._serialized_end=799
-  _SIGNOUTRESPONSE._serialized_start=801
-  _SIGNOUTRESPONSE._serialized_end=887
-  _ENDSIGNINREQUEST._serialized_start=889
-  _ENDSIGNINREQUEST._serialized_end=981
-  _ENDSIGNINRESPONSE._serialized_start=983
-  _ENDSIGNINRESPONSE._serialized_end=1041
-  _SIGNINTICKET._serialized_start=1043
-  _SIGNINTICKET._serialized_end=1167
-  _OFFICERSESSION._serialized_start=1169
-  _OFFICERSESSION._serialized_end=1280
-  _OFFICERSERVICE._serialized_start=1283
-  _OFFICERSERVICE._serialized_end=1691
+  _LISTRIGHTSREQUEST._serialized_start=398
+  _LISTRIGHTSREQUEST._serialized_end=435
+  _PURPOSERIGHTS._serialized_start=437
+  _PURPOSERIGHTS._serialized_end=529
+  _LISTRIGHTSRESPONSE._serialized_start=531
+  _LISTRIGHTSRESPONSE._serialized_end=609
+  _BEGINSIGNINREQUEST._serialized_start=611
+  _BEGINSIGNINREQUEST._serialized_end=653
+  _BEGINSIGNINRESPONSE._serialized_start=655
+  _BEGINSIGNINRESPONSE._serialized_end=744
+  _FINISHSIGNINREQUEST._serialized_start=746
+  _FINISHSIGNINREQUEST._serialized_end=812
+  _FINISHSIGNINRESPONSE._serialized_start=815
+  _FINISHSIGNINRESPONSE._serialized_end=977
+  _SIGNOUTREQUEST._serialized_start=979
+  _SIGNOUTREQUEST._serialized_end=1012
+  _SIGNOUTRESPONSE._serialized_start=1014
+  _SIGNOUTRESPONSE._serialized_end=1100
+  _ENDSIGNINREQUEST._serialized_start=1102
+  _ENDSIGNINREQUEST._serialized_end=1194
+  _ENDSIGNINRESPONSE._serialized_start=1196
+  _ENDSIGNINRESPONSE._serialized_end=1254
+  _SIGNINTICKET._serialized_start=1256
+  _SIGNINTICKET._serialized_end=1380
+  _OFFICERSESSION._serialized_start=1382
+  _OFFICERSESSION._serialized_end=1493
+  _OFFICERSERVICE._serialized_start=1496
+  _OFFICERSERVICE._serialized_end=1983
 # @@protoc_insertion_point(module_scope)

@@ -1,8 +1,9 @@
 from biomatch.v1 import common_pb2 as _common_pb2
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
+from google.protobuf.internal import containers as _containers
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
-from typing import ClassVar as _ClassVar, Mapping as _Mapping, Optional as _Optional, Union as _Union
+from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
 
 DESCRIPTOR: _descriptor.FileDescriptor
 
@@ -84,6 +85,20 @@ class GetOfficerResponse(_message.Message):
     refusal: str
     def __init__(self, officer: _Optional[_Union[Officer, _Mapping]] = ..., refusal: _Optional[str] = ..., accepts_stated: bool = ..., has_provider: bool = ...) -> None: ...
 
+class ListRightsRequest(_message.Message):
+    __slots__ = ["purposes"]
+    PURPOSES_FIELD_NUMBER: _ClassVar[int]
+    purposes: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, purposes: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class ListRightsResponse(_message.Message):
+    __slots__ = ["rights", "site"]
+    RIGHTS_FIELD_NUMBER: _ClassVar[int]
+    SITE_FIELD_NUMBER: _ClassVar[int]
+    rights: _containers.RepeatedCompositeFieldContainer[PurposeRights]
+    site: str
+    def __init__(self, rights: _Optional[_Iterable[_Union[PurposeRights, _Mapping]]] = ..., site: _Optional[str] = ...) -> None: ...
+
 class Officer(_message.Message):
     __slots__ = ["authenticated_by", "id", "name", "rank", "staff_id", "title"]
     AUTHENTICATED_BY_FIELD_NUMBER: _ClassVar[int]
@@ -111,6 +126,18 @@ class OfficerSession(_message.Message):
     officer: Officer
     sign_out_url: str
     def __init__(self, officer: _Optional[_Union[Officer, _Mapping]] = ..., ends_ms: _Optional[int] = ..., endings: _Optional[int] = ..., sign_out_url: _Optional[str] = ...) -> None: ...
+
+class PurposeRights(_message.Message):
+    __slots__ = ["galleries", "operations", "purpose", "senior_rank"]
+    GALLERIES_FIELD_NUMBER: _ClassVar[int]
+    OPERATIONS_FIELD_NUMBER: _ClassVar[int]
+    PURPOSE_FIELD_NUMBER: _ClassVar[int]
+    SENIOR_RANK_FIELD_NUMBER: _ClassVar[int]
+    galleries: _containers.RepeatedScalarFieldContainer[str]
+    operations: _containers.RepeatedScalarFieldContainer[str]
+    purpose: str
+    senior_rank: int
+    def __init__(self, purpose: _Optional[str] = ..., operations: _Optional[_Iterable[str]] = ..., galleries: _Optional[_Iterable[str]] = ..., senior_rank: _Optional[int] = ...) -> None: ...
 
 class SignInTicket(_message.Message):
     __slots__ = ["began_s", "device_verifier", "nonce", "redirect_uri", "secret", "state"]

@@ -154,6 +154,8 @@ import biomatch.v1.OfficerServiceOuterClass.FinishSignInRequest;
 import biomatch.v1.OfficerServiceOuterClass.FinishSignInResponse;
 import biomatch.v1.OfficerServiceOuterClass.GetOfficerRequest;
 import biomatch.v1.OfficerServiceOuterClass.GetOfficerResponse;
+import biomatch.v1.OfficerServiceOuterClass.ListRightsRequest;
+import biomatch.v1.OfficerServiceOuterClass.ListRightsResponse;
 import biomatch.v1.OfficerServiceOuterClass.SignOutRequest;
 import biomatch.v1.OfficerServiceOuterClass.SignOutResponse;
 import biomatch.v1.PolicyServiceOuterClass.ApprovePolicyRequest;
@@ -1178,6 +1180,21 @@ public abstract sealed class Calls permits Client {
     var request = GetOfficerRequest.newBuilder();
     fields.accept(request);
     return getOfficer(request.build());
+  }
+
+  /**
+   * Returns what some purposes allow this endpoint, so that a page offers nothing that would be
+   * denied.
+   */
+  public ListRightsResponse listRights(ListRightsRequest request) {
+    return call("biomatch.v1.OfficerService/ListRights", request, ListRightsResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #listRights(ListRightsRequest)} with the fields that a lambda sets. */
+  public ListRightsResponse listRights(Consumer<ListRightsRequest.Builder> fields) {
+    var request = ListRightsRequest.newBuilder();
+    fields.accept(request);
+    return listRights(request.build());
   }
 
   /** Returns the provider's page on which the officer signs in. */
