@@ -381,6 +381,35 @@ static uint64_t follow_find_fork(const struct follower *f, const struct audit_re
 	return 0;
 }
 
+static int follow_again_from(struct follower *f, uint64_t first)
+{
+	f->first = first;
+	f->cursor = (struct audit_receipt){0};
+	f->has_cursor = false;
+	return FOLLOW_AGAIN;
+}
+
+/* If the cursor's entry was damaged while it was the last one, the log has forgotten its hash. */
+static int follow_pass_damage(struct follower *f, const struct biomatch_status *refusal)
+{
+	Biomatch__V1__ExportAuditRequest request = BIOMATCH__V1__EXPORT_AUDIT_REQUEST__INIT;
+	const Biomatch__V1__ExportAuditResponse *page;
+	ProtobufCMessage *reply;
+	int result;
+
+	request.purpose = (char *)f->cli->options.purpose;
+	request.first = f->cursor.sequence;
+	request.page_size = 1;
+	result = cli_call(f->cli, &audit_export_method, &request.base, &reply);
+	if (result)
+		return result;
+	page = (const Biomatch__V1__ExportAuditResponse *)reply;
+	if (page->n_entries &&
+	    audit_is_substitute((struct bytes){page->entries[0].data, page->entries[0].len}))
+		return follow_again_from(f, request.first);
+	return follow_fail(f->cli, 0, refusal);
+}
+
 /* The log lacks the cursor's entry. Continues with the new branch if the store was restored. */
 static int follow_change_branch(struct follower *f, const struct biomatch_status *refusal)
 {
@@ -395,14 +424,12 @@ static int follow_change_branch(struct follower *f, const struct biomatch_status
 	if (result)
 		return result;
 	if (status.code != GRPC_OK || !f->first || f->first > f->cursor.sequence)
-		return follow_fail(f->cli, 0, refusal);
+		return follow_pass_damage(f, refusal);
 	fprintf(stderr,
 		"biomatch: the store was restored, and has lost the entries %" PRIu64 " to %" PRIu64
 		"; keep their lines for `audit replay`. Continuing with the new branch\n",
 		f->first, f->cursor.sequence);
-	f->cursor = (struct audit_receipt){0};
-	f->has_cursor = false;
-	return FOLLOW_AGAIN;
+	return follow_again_from(f, f->first);
 }
 
 /* Returns an exit code or FOLLOW_AGAIN. */

@@ -245,20 +245,34 @@ class Recovery(AuditPlace):
             refused(self, grpc.StatusCode.INVALID_ARGUMENT, "INVALID_ARGUMENT", field, self.office.call, "/biomatch.v1.RecoveryService/RepeatErasures",
                     recovery.RepeatErasuresRequest(purpose="keeper", **request), recovery.RepeatErasuresResponse)
 
+    def flip(self, offsets):
+        """Flips a bit at an offset from each salt, while the daemon is stopped."""
+        self.end()
+        data = bytearray(read(self.path("store/data.mdb")))
+        for salt, offset in offsets.items():
+            for found in re.finditer(re.escape(salt), bytes(data)):
+                data[found.start() + offset] ^= 64
+        with open(self.path("store/data.mdb"), "r+b") as file:
+            file.write(data)
+        self.begin()
+
+    def test_the_last_entry_is_damaged_after_it_was_fed(self):
+        self.feed()
+        self.feed()
+        last = json.loads(self.lines()[-1])
+        self.flip({bytes.fromhex(last["salt"]): 0})
+        self.ask_about("ada")
+        self.assertIn("entry %d is damaged" % last["sequence"], self.feed())
+        self.assertIn("GetSubject", "".join(self.lines()))
+        self.assertIn("entry %d is damaged" % last["sequence"], self.biomatchd("--fsck").stdout)
+
     def test_damaged_entries_stop_nothing(self):
         self.enrol("ada/1 bea/1")
         receipts = [self.do("GetSubject", "ada").receipt for _ in range(8)]
         first, second = receipts[1].sequence, receipts[4].sequence
         entries = self.do("ExportAudit").entries
-        self.end()
-        data = bytearray(read(self.path("store/data.mdb")))
         # One entry can still be read, and the other has lost the length of a field.
-        for sequence, offset in ((first, 0), (second, -1)):
-            for found in re.finditer(re.escape(audit.AuditEntry.FromString(entries[sequence - 1]).salt), bytes(data)):
-                data[found.start() + offset] ^= 64
-        with open(self.path("store/data.mdb"), "r+b") as file:
-            file.write(data)
-        self.begin()
+        self.flip({audit.AuditEntry.FromString(entries[sequence - 1]).salt: offset for sequence, offset in ((first, 0), (second, -1))})
 
         both = r"(?s)entry %d\b.*entry %d\b" % (first, second)
         self.assertEqual(re.findall(r"entry (\d+) is damaged", self.biomatchd("--fsck").stdout), [str(first), str(second)])

@@ -115,7 +115,7 @@ void audit_read_ahead(struct bytes packed);
 /* The fields of an entry that queries filter by. The texts point into the packed entry. */
 struct audit_facts {
 	int64_t time_ms; /* 0 if the entry has no time */
-	struct bytes previous, endpoint, operation, outcome, stands_for;
+	struct bytes previous, endpoint, operation, outcome, stands_for, checksum;
 };
 /* Reads those fields without unpacking the entry. Returns BM_EAUDIT if the entry is malformed. */
 int audit_read_facts(struct bytes packed, struct audit_facts *out) BM_MUST_CHECK;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "damage.h"
+#include "entry.h"
 #include "index.h"
 
 #define ENTRY_ARENA (64 * AUDIT_ENTRY_MAX)
@@ -75,6 +76,8 @@ static int check_take_entry(struct check_walk *walk, uint64_t first)
 	arena_reset(&walk->arena);
 	if (!audit_get(walk->txn, walk->chain.next, &packed))
 		return walk->txn->error ? walk->txn->error : check_skip_missing(walk);
+	if (entry_fails_checksum(packed))
+		return check_find_culprit(walk);
 	error = audit_chain_take(&walk->chain, packed, &walk->arena, &entry);
 	if (error)
 		return error == BM_EAUDIT ? check_find_culprit(walk) : error;

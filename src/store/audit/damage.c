@@ -73,7 +73,7 @@ int audit_is_damaged(struct db_txn *txn, uint64_t sequence, bool *out)
 
 	if (!error)
 		error = damage_blame(packed, damage_get(txn, sequence + 1), &after);
-	*out = before == DAMAGE_LATER || after == DAMAGE_EARLIER;
+	*out = before == DAMAGE_LATER || after == DAMAGE_EARLIER || entry_fails_checksum(packed);
 	if (!error && !*out)
 		error = damage_is_unreadable(packed, sequence, out);
 	return error ? error : txn->error;

@@ -1,7 +1,7 @@
 /*
- * Damaged entries of the audit log. An entry is damaged if it is missing, cannot be read, or does
- * not have the hash that the next entry names. Readers get a substitute in its place: a signed
- * entry that has the damaged bytes and joins its two neighbours.
+ * Damaged entries of the audit log. An entry is damaged if it is missing, cannot be read, fails its
+ * checksum, or does not have the hash that the next entry names. Readers get a substitute in its
+ * place: a signed entry that has the damaged bytes and joins its two neighbours.
  *
  * Thread: any; audit_mend needs the store for itself.
  * Errors: BM_EKEY without a signing key, BM_ENOMEM, and those of db.

@@ -35,16 +35,40 @@ int entry_unpack(struct bytes packed, struct arena *arena, Biomatch__V1__AuditEn
 	return error && error != BM_ENOMEM ? BM_EAUDIT : error;
 }
 
+size_t entry_packed_size(const Biomatch__V1__AuditEntry *entry)
+{
+	return protobuf_c_message_get_packed_size(&entry->base) + ENTRY_CHECKSUM_LEN;
+}
+
+void entry_pack(const Biomatch__V1__AuditEntry *entry, uint8_t *out)
+{
+	const size_t len = protobuf_c_message_pack(&entry->base, out);
+
+	memcpy(out + len, ENTRY_CHECKSUM_TAG, ENTRY_CHECKSUM_TAG_LEN);
+	bytes_put_be32(out + len + ENTRY_CHECKSUM_TAG_LEN, (uint32_t)bytes_checksum(out, len));
+}
+
+bool entry_fails_checksum(struct bytes packed)
+{
+	struct audit_facts facts;
+	size_t len;
+
+	if (audit_read_facts(packed, &facts) || facts.checksum.len != sizeof(uint32_t))
+		return false;
+	len = (size_t)(facts.checksum.data - packed.data) - ENTRY_CHECKSUM_TAG_LEN;
+	return bytes_get_be32(facts.checksum.data) != (uint32_t)bytes_checksum(packed.data, len);
+}
+
 int entry_pack_signed(const struct keys *keys, const Biomatch__V1__AuditEntry *entry, uint8_t **out,
 		      size_t *len)
 {
-	size_t text = protobuf_c_message_get_packed_size(&entry->base);
+	size_t text = entry_packed_size(entry);
 	uint8_t *packed = malloc(text + ENTRY_SIGNATURE_LEN);
 	int error;
 
 	if (!packed)
 		return BM_ENOMEM;
-	protobuf_c_message_pack(&entry->base, packed);
+	entry_pack(entry, packed);
 	memcpy(packed + text, ENTRY_SIGNATURE_TAG, ENTRY_SIGNATURE_TAG_LEN);
 	error = keys_sign(keys, (struct bytes){packed, text},
 			  packed + text + ENTRY_SIGNATURE_TAG_LEN);

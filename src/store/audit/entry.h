@@ -14,6 +14,16 @@
 #define ENTRY_SIGNATURE_TAG_LEN 3
 #define ENTRY_SIGNATURE_LEN     (ENTRY_SIGNATURE_TAG_LEN + KEYS_SIGNATURE_LEN)
 
+/* The checksum is field 53: its tag of two bytes, the length, and 4 bytes. */
+#define ENTRY_CHECKSUM_TAG     "\xaa\x03\x04"
+#define ENTRY_CHECKSUM_TAG_LEN 3
+#define ENTRY_CHECKSUM_LEN     (ENTRY_CHECKSUM_TAG_LEN + 4)
+
+/* Packs an entry and its checksum into entry_packed_size bytes. */
+size_t entry_packed_size(const Biomatch__V1__AuditEntry *entry);
+void entry_pack(const Biomatch__V1__AuditEntry *entry, uint8_t *out);
+/* Returns false for an entry that has no checksum. */
+bool entry_fails_checksum(struct bytes packed);
 /* Unpacks into the arena. BM_EAUDIT for what is no entry. */
 int entry_unpack(struct bytes packed, struct arena *arena,
 		 Biomatch__V1__AuditEntry **out) BM_MUST_CHECK;

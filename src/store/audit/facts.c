@@ -15,6 +15,7 @@ enum {
 	FIELD_OUTCOME = 12,
 	FIELD_SCORES = 19,
 	FIELD_STANDS_FOR = 39,
+	FIELD_CHECKSUM = 53,
 };
 /* Fields of Timestamp, and the seconds of the years 1 to 9999. */
 enum { FIELD_SECONDS = 1, FIELD_NANOS = 2 };
@@ -100,7 +101,7 @@ int audit_read_facts(struct bytes packed, struct audit_facts *out)
 	struct facts_field field;
 	int error = 0;
 
-	*out = (struct audit_facts){0, none, none, none, none, none};
+	*out = (struct audit_facts){0, none, none, none, none, none, none};
 	while (!error && packed.len) {
 		if (!facts_next(&packed, &field))
 			return BM_EAUDIT;
@@ -118,6 +119,8 @@ int audit_read_facts(struct bytes packed, struct audit_facts *out)
 			out->outcome = field.bytes;
 		else if (field.number == FIELD_STANDS_FOR)
 			out->stands_for = field.bytes;
+		else if (field.number == FIELD_CHECKSUM)
+			out->checksum = field.bytes;
 	}
 	return error;
 }

@@ -89,13 +89,13 @@ int audit_append(struct db_txn *txn, const Biomatch__V1__AuditEntry *from,
 
 	if (error)
 		return error;
-	len = protobuf_c_message_get_packed_size(&entry.base);
+	len = entry_packed_size(&entry);
 	if (len > AUDIT_ENTRY_MAX)
 		return BM_ETOOBIG;
 	place = db_reserve(txn, DB_AUDIT, key_of(entry.sequence, &key), len);
 	if (!place)
 		return txn->error;
-	protobuf_c_message_pack(&entry.base, place);
+	entry_pack(&entry, place);
 	out->sequence = entry.sequence;
 	return audit_hash((struct bytes){place, len}, out->hash);
 }
@@ -135,7 +135,8 @@ static int is_checkpoint(struct bytes packed, bool *out)
 
 	arena_init(&arena, ENTRY_ARENA);
 	error = entry_unpack(packed, &arena, &entry);
-	*out = !error && entry->signature.len && !audit_is_substitute(packed);
+	*out = !error && entry->signature.len && !audit_is_substitute(packed) &&
+	       !entry_fails_checksum(packed);
 	arena_deinit(&arena);
 	return error == BM_EAUDIT ? 0 : error;
 }

@@ -140,11 +140,13 @@ static int search_entry(struct searcher *s)
 		return search_take_entry(s, (struct bytes){0});
 	if (++s->run >= SEARCH_LONG_RUN && s->run % AUDIT_READ_AHEAD == 0)
 		audit_read_ahead(packed);
-	if (!search_names_subject(search->filter, packed))
-		return 0;
-	if (!audit_read_facts(packed, &facts) && !search_facts_match(search->filter, &facts))
-		return 0;
-	return search_take_entry(s, packed);
+	if (search_names_subject(search->filter, packed) &&
+	    (audit_read_facts(packed, &facts) || search_facts_match(search->filter, &facts)))
+		return search_take_entry(s, packed);
+	/* The index may lead to an entry whose matching field was damaged since. */
+	return search->keys && s->run < SEARCH_LONG_RUN && entry_fails_checksum(packed)
+		       ? search_take_entry(s, packed)
+		       : 0;
 }
 
 static int search_entries_until(struct searcher *s, uint64_t last)

@@ -1,0 +1,108 @@
+#!/usr/bin/python3 -B
+# Needs: release
+"""docs/recovery.md, followed as it is printed, on two machines. The disasters happen between its blocks."""
+import json
+import os
+import re
+import shutil
+import unittest
+
+from harness import own_port, run, wait_for
+from served import read
+from shipped import Shipped, pages
+
+PAGE = "docs/recovery.md"
+PURPOSES = """purposes:
+  - {name: legal, legal_basis: test, classes: [admin], operations: [hold], galleries: ["*"], priority: bulk}
+  - {name: standby, legal_basis: test, classes: [standby], operations: [follow], priority: bulk}
+"""
+FIRST_DAY = """
+openssl genpkey -algorithm X25519 -out backup.key
+openssl pkey -in backup.key -pubout -out /etc/biomatchd/backup.pub
+biomatch cert endpoint /etc/biomatchd/pki/ca /etc/biomatchd/pki/standby biomatch://example/airport/standby/1
+biomatch reload --purpose=administration
+biomatch gallery create residents --purpose=administration
+for id in K1 K2 K3; do biomatch enrol residents $id document.jpg --purpose=migration; done
+mkdir backups siem
+biomatchd --backup=backups/night.backup --key=/etc/biomatchd/backup.pub
+biomatch subject delete residents K1 --purpose=administration
+biomatch subject hold residents K2 "HCAL 2/2026" --purpose=legal
+biomatch audit follow --once --purpose=audit --profile=lee | sed 's/^/Dec 28 12:00:00 one biomatch-audit /' | gzip >siem/syslog.gz
+"""
+LOSS = "systemctl stop biomatchd; rm -r /var/lib/biomatchd/*"
+
+
+class Machine(Shipped):
+    """Both machines share the operator's home."""
+
+    second_port = 0
+
+    def differing(self):
+        return (("/var/lib/biomatchd", self.path("store")), ("two.example:8443", "localhost:%d" % self.second_port), *super().differing())
+
+    def shell(self, commands):
+        return self.run(pages.blocks("```sh\n%s\n```\n" % commands))[0]
+
+    def knows(self, subject):
+        return not self.shell("biomatch subject show residents %s --purpose=administration --target=localhost:8443 >found 2>&1 || echo no" % subject)
+
+
+class Recovery(unittest.TestCase):
+    def test_page(self):
+        text = pages.read(PAGE)
+        found = pages.blocks(text)
+        Machine.second_port = own_port(self)
+        one = Machine(self.addCleanup, port=own_port(self))
+        os.environ["HOME"] = one.home
+        one.run(pages.blocks(pages.read("docs/operate.md#administrators"))[:1])
+        one.write("policy.yaml", re.sub(r"(?m)^purposes:\n", PURPOSES, read(one.path("policy.yaml")).decode()))
+        one.shell(FIRST_DAY + LOSS)
+
+        printed = one.run(found[:1])
+        two = self.add_standby(one)
+        wait_for(lambda: two.knows("K1"), "the standby")
+        printed += one.run(found[1:3])
+        wait_for(lambda: not two.knows("K1"), "the erasure on the standby")
+
+        one.shell(LOSS)
+        printed += two.run(found[3:4])
+        two.shell("sed -i 's/localhost:[0-9]*/two.example:8443/' ~/.config/biomatch/profiles.yaml\n"
+                  "biomatch enrol residents K4 document.jpg --purpose=migration")
+        printed += one.run(found[4:5])
+        wait_for(lambda: one.knows("K4"), "the new machine")
+        self.assertFalse(one.knows("K1"))
+
+        self.damage(two)
+        printed += two.run(found[5:])
+        if os.environ.get("WRITE_PAGES"):
+            pages.write(PAGE, pages.written(text, found, printed))
+        else:
+            self.assertEqual("".join(pages.differences(found, printed)), "")
+
+    def add_standby(self, one):
+        two = Machine(self.addCleanup, home=one.home, port=Machine.second_port)
+        two.shell(LOSS)
+        shutil.rmtree(two.path("pki"))
+        copied = run("cp", "-rp", *map(one.path, ("pki", "store.key", "audit.key", "audit.pem", "policy.yaml", "backup.pub")), two.dir)
+        self.assertEqual(copied.returncode, 0, copied.stderr)
+        one.shell("biomatchd --backup=first.backup --key=/etc/biomatchd/backup.pub")
+        two.write("biomatchd.yaml", read(two.path("biomatchd.yaml")).decode() + one.here(
+            'follow: {leader: "localhost:8443", purpose: standby, certificate: pki/standby.pem, private_key: pki/standby.key, ca: pki/ca.pem}\n'))
+        two.shell("biomatchd --restore=first.backup --key=backup.key; systemctl start biomatchd")
+        return two
+
+    @staticmethod
+    def damage(machine):
+        entry = json.loads(machine.shell("biomatch audit follow --once --purpose=audit --profile=lee").splitlines()[3])
+        machine.shell("systemctl stop biomatchd")
+        with open(machine.path("store/data.mdb"), "r+b") as file:
+            data = file.read()
+            for mark in (bytes.fromhex(entry["salt"]),):
+                data = data.replace(mark, bytes([mark[0] ^ 1]) + mark[1:])
+            file.seek(0)
+            file.write(data)
+        machine.shell("systemctl start biomatchd")
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
