@@ -432,6 +432,18 @@ static int follow_change_branch(struct follower *f, const struct biomatch_status
 	return follow_again_from(f, f->first);
 }
 
+/* The refusal's texts are in the arena, which further calls reset. */
+static int follow_find_cursor(struct follower *f, const struct biomatch_status *refusal)
+{
+	struct arena held = f->cli->arena;
+	int result;
+
+	arena_init(&f->cli->arena, held.limit);
+	result = follow_change_branch(f, refusal);
+	arena_deinit(&held);
+	return result;
+}
+
 /* Returns an exit code or FOLLOW_AGAIN. */
 static int follow_ask(struct follower *f, ProtobufCMessage **reply)
 {
@@ -461,7 +473,7 @@ static int follow_ask(struct follower *f, ProtobufCMessage **reply)
 	if (error == BM_ECANCELLED)
 		return FOLLOW_AGAIN;
 	if (!error && !strcmp(status.reason, bm_error_reason(BM_EAUDITOTHER)))
-		return follow_change_branch(f, &status);
+		return follow_find_cursor(f, &status);
 	if (cli->options.once || !follow_is_passing(error, &status))
 		return follow_fail(cli, error, &status);
 	return follow_note_outage(f, error ? biomatch_client_error(cli->client) : status.message);

@@ -93,7 +93,7 @@ class Recovery(unittest.TestCase):
 
     @staticmethod
     def damage(machine):
-        entry = json.loads(machine.shell("biomatch audit follow --once --purpose=audit --profile=lee").splitlines()[3])
+        entry = json.loads(machine.shell("biomatch audit follow --once --purpose=audit --profile=lee 2>notes").splitlines()[3])
         machine.shell("systemctl stop biomatchd")
         with open(machine.path("store/data.mdb"), "r+b") as file:
             data = file.read()
