@@ -35,7 +35,7 @@ constexpr double FADE = 0.08;
 /* The blur leaves one colour for a square of this side. */
 constexpr double BLUR = 16;
 /* A bystander needs only this share of the confidence that the pack asks of a face. */
-constexpr float SUSPICION = 0.5f;
+constexpr float SUSPICION = 0.65f;
 constexpr uint8_t GREY = 128;
 
 /* `by` maps the picture to the template. */
@@ -54,7 +54,7 @@ oval portrait_find_head(const face_found &face, const cv::Matx23d &by)
 	const cv::Vec2d middle = by * cv::Vec3d(box.x + box.width / 2, box.y + box.height / 2, 1);
 	const double length = std::max(box.width, box.height) * std::hypot(by(0, 0), by(1, 0));
 
-	return {middle[0], middle[1], 0.65 * length, 0.8 * length};
+	return {middle[0], middle[1], 0.75 * length, 0.9 * length};
 }
 
 /* Returns 0 in the middle of an oval, and 1 on its outline. */

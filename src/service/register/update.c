@@ -5,6 +5,7 @@
 #include "newest.h"
 #include "service/core/feature.h"
 #include "service/decide/hint.h"
+#include "service/decide/kept.h"
 #include "service/decide/probe.h"
 #include "service/decide/report.h"
 #include "subject.h"
@@ -153,7 +154,7 @@ static int update_encounter(struct service_call *call, struct db_txn *txn,
 		return error;
 	out->image_kept = true;
 	return encounter_facts_keep_image(call, txn, &change, change.encounter.id,
-					  update->reference.picture);
+					  kept_for_encounter(call, &update->reference));
 }
 
 static int update_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
@@ -197,6 +198,7 @@ static void update_settle(struct service_call *call)
 const struct rpc update_encounter_rpc = {
 	.path = "/biomatch.v1.EnrolmentService/UpdateEncounter",
 	.operation = POLICY_UPDATE,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__update_encounter_request__descriptor,
 	.audit = true,
 	.shared = true,
@@ -255,6 +257,7 @@ static int update_status_apply(struct service_call *call, struct db_txn *txn,
 const struct rpc update_encounter_status_rpc = {
 	.path = "/biomatch.v1.EnrolmentService/UpdateEncounterStatus",
 	.operation = POLICY_UPDATE,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__update_encounter_status_request__descriptor,
 	.audit = true,
 	.shared = true,
