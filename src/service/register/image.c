@@ -1,5 +1,6 @@
 #include "image.h"
 
+#include "service/decide/kept.h"
 #include "service/decide/match.h"
 #include "subject.h"
 
@@ -68,7 +69,15 @@ static int get_image(struct service_call *call, struct outcome *outcome)
 		return error;
 	out->data = (ProtobufCBinaryData){picture.len, (uint8_t *)(uintptr_t)picture.data};
 	outcome->response = &out->base;
+	call->needs_worker = request->for_display;
 	return 0;
+}
+
+static int image_display(struct service_call *call, struct faceworker *worker)
+{
+	Biomatch__V1__GetImageResponse *out = (void *)call->outcome.response;
+
+	return call->needs_worker ? kept_display(call, worker, &out->data) : 0;
 }
 
 const struct rpc get_image_rpc = {
@@ -79,4 +88,5 @@ const struct rpc get_image_rpc = {
 	.audit = true,
 	.prepare = image_prepare,
 	.read = get_image,
+	.face = image_display,
 };
