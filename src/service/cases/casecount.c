@@ -89,6 +89,9 @@ int service_count_cases(struct service *service, struct service_cases out[SERVIC
 		error = case_read(service, &txn, &arena, id, &message);
 		if (!error)
 			count_add(count_find(out, n, message->opened_for), message, now_ms);
+		/* The store has counted a damaged case, and the others still wait. */
+		if (error == BM_ECORRUPT)
+			error = 0;
 		arena_deinit(&arena);
 	}
 	if (!error)

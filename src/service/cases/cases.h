@@ -6,6 +6,7 @@
 
 #include "biomatch/v1/case_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
+#include "reasons.h"
 #include "service/core/feature.h"
 
 /*
@@ -18,11 +19,23 @@ int case_open_face(struct service_call *call, struct db_txn *txn, const struct r
 		   struct bytes face, bool *is_same) BM_MUST_CHECK;
 
 /* "TIME-RANDOM", both in hex. */
-#define CASE_ID_LEN 29
+#define CASE_ID_LEN   29
+#define CASE_TIME_LEN 12
+/* Returns the time with which an id begins. Its case is erased then. */
+int64_t case_id_ms(const char *id);
+/* Returns whether an item is a case, and then writes its id. */
+bool case_id_of_item(struct bytes name, char id[CASE_ID_LEN + 1]);
 
 /* A case as it is stored. BM_ECASE where there is none of this id. */
 int case_read(const struct service *service, struct db_txn *txn, struct arena *arena,
 	      const char *id, Biomatch__V1__Case **out) BM_MUST_CHECK;
+/*
+ * Reads a case into the call's memory if `wants` accepts it. Its state is set for that. *out is
+ * NULL otherwise, and also for a case that is gone or damaged.
+ */
+int case_read_if(struct service_call *call, struct db_txn *txn, const char *id,
+		 bool (*wants)(const void *ctx, const Biomatch__V1__Case *message), const void *ctx,
+		 Biomatch__V1__Case **out) BM_MUST_CHECK;
 /* Its picture; of no length where none is kept. */
 int case_read_image(const struct service *service, struct db_txn *txn, struct arena *arena,
 		    const char *id, struct bytes *out) BM_MUST_CHECK;
@@ -51,11 +64,33 @@ enum case_set { CASES_WAITING = 1, CASES_DECIDED = 2, CASES_ALL = 3 };
  * for none.
  */
 bool case_next(struct db_txn *txn, unsigned sets, char id[CASE_ID_LEN + 1], bool *is_held);
+/* The same among the cases that name one person. */
+bool case_next_naming(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN], unsigned sets,
+		      char id[CASE_ID_LEN + 1]);
+/* Returns whether a case is among CASES_WAITING. */
+bool case_is_undecided(struct db_txn *txn, const char *id);
 
 /* Whether a case is to be erased. */
 bool cases_are_due(struct db_txn *txn, int64_t now_ms);
 /* Erases those that are, up to max, each with its entry in the audit log. */
 int cases_erase_due(struct service *service, struct db_txn *txn, int64_t now_ms, unsigned max,
 		    unsigned *erased) BM_MUST_CHECK;
+
+/* Returns a finding's name in the audit log; NULL for a number that is no finding. */
+const char *case_finding_name(Biomatch__V1__CaseFinding finding);
+/* Returns 0 for a time that is not set. */
+int64_t case_ms(const Google__Protobuf__Timestamp *time);
+bool case_lists(char *const *list, size_t n, const char *text);
+
+static inline bool case_waits(Biomatch__V1__CaseState state)
+{
+	return state == CASE_STATE(OPEN) || state == CASE_STATE(CLAIMED);
+}
+
+/* Returns whether Verify has opened the case. */
+static inline bool case_is_of_gate(const Biomatch__V1__Case *message)
+{
+	return message->reason && !message->face.len && !message->is_application;
+}
 
 #endif

@@ -7,20 +7,24 @@
 #include "base/clock.h"
 #include "cases.h"
 #include "closing.h"
+#include "queue.h"
+#include "referrals.h"
 #include "service/core/backlog.h"
 #include "service/core/feature.h"
+#include "waits.h"
 
 extern const struct rpc list_cases_rpc, get_case_rpc, get_case_picture_rpc, claim_case_rpc,
-	decide_case_rpc, set_look_alikes_rpc;
+	await_case_rpc, next_case_rpc, renew_claim_rpc, release_case_rpc, decide_case_rpc,
+	review_case_rpc, list_referrals_rpc, lift_referral_rpc, set_look_alikes_rpc;
 
 static const struct rpc *const rpcs[] = {
-	&list_cases_rpc,
-	&get_case_rpc,
-	&get_case_picture_rpc,
-	&claim_case_rpc,
-	&decide_case_rpc,
-	&set_look_alikes_rpc,
-	NULL,
+	&list_cases_rpc,       &get_case_rpc,
+	&get_case_picture_rpc, &claim_case_rpc,
+	&await_case_rpc,       &next_case_rpc,
+	&renew_claim_rpc,      &release_case_rpc,
+	&decide_case_rpc,      &review_case_rpc,
+	&list_referrals_rpc,   &lift_referral_rpc,
+	&set_look_alikes_rpc,  NULL,
 };
 
 #define ERASED_AT_ONCE 8
@@ -72,17 +76,28 @@ static const struct job closed_cases_job = {
 	.done = cases_notes_written,
 };
 
+static int cases_open(struct service *service)
+{
+	service->case_queue = queue_new();
+	service->case_waits = waits_new(service);
+	return service->case_queue && service->case_waits ? closing_open(service) : BM_ENOMEM;
+}
+
 static void cases_close(struct service *service)
 {
+	waits_free(service->case_waits);
+	queue_free(service->case_queue);
 	backlog_free(service->closing);
 }
 
 const struct feature cases_feature = {
 	.rpcs = rpcs,
-	.jobs = FEATURE_JOBS(&old_cases_job, &closed_cases_job),
-	.open = closing_open,
+	.jobs = FEATURE_JOBS(&old_cases_job, &closed_cases_job, &old_referrals_job),
+	.open = cases_open,
+	.drain = waits_drain,
 	.close = cases_close,
 	.call_refers = case_open,
 	.face_refers = case_open_face,
+	.subject_referred = referrals_check,
 	.claim_settled = closing_note,
 };

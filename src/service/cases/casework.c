@@ -1,154 +1,10 @@
-/* Officers' work on cases: list, look, claim, decide. */
-#include <limits.h>
+/* What the RPCs about cases share, and GetCase. */
+#include "casework.h"
 
 #include "base/clock.h"
-#include "casework.h"
-#include "pairs.h"
+#include "referrals.h"
 #include "service/core/officer.h"
 #include "service/core/times.h"
-#include "service/rates/correction.h"
-#include "store/db/db.h"
-
-#define PAGE_DEFAULT 100
-#define PAGE_MAX     1000
-/* Cases that one call looks at. */
-#define LOOKED_AT_MAX 10000
-#define NOTE_MAX      500
-/* How long a case is one officer's. */
-#define CLAIM_MS (INT64_C(15) * 60 * 1000)
-
-static int list_cases_prepare(struct service_call *call)
-{
-	const Biomatch__V1__ListCasesRequest *request = (const void *)call->request.message;
-	int error = call_allow(call, request->purpose, NULL);
-
-	if (!error && request->page_size > PAGE_MAX)
-		error = call_failf(call, BM_EINVAL, "page_size", "at most %d", PAGE_MAX);
-	if (!error && *request->page_token && strlen(request->page_token) != CASE_ID_LEN)
-		error = call_fail(call, BM_EINVAL, "page_token", "it is from no response");
-	return error ? error : call_may_read(call);
-}
-
-/* Whether a case is of those asked for, and may be shown. */
-static bool list_cases_wants(const struct service_call *call, const Biomatch__V1__Case *message)
-{
-	const Biomatch__V1__ListCasesRequest *request = (const void *)call->request.message;
-
-	return policy_has_gallery(call->purpose, message->gallery) &&
-	       (!request->state || message->state == request->state);
-}
-
-/* Where the cases asked for are stored. */
-static unsigned list_cases_sets(Biomatch__V1__CaseState state)
-{
-	if (!state)
-		return CASES_ALL;
-	return state == BIOMATCH__V1__CASE_STATE__CASE_STATE_DECIDED ||
-			       state == BIOMATCH__V1__CASE_STATE__CASE_STATE_CLOSED
-		       ? CASES_DECIDED
-		       : CASES_WAITING;
-}
-
-static int list_cases_fill(struct service_call *call, struct db_txn *txn, size_t max,
-			   Biomatch__V1__ListCasesResponse *out)
-{
-	const Biomatch__V1__ListCasesRequest *request = (const void *)call->request.message;
-	char *id = call_alloc(call, CASE_ID_LEN + 1);
-	int64_t now_ms = clock_wall_ms();
-	bool is_held, more = true;
-	int error = id ? 0 : BM_ENOMEM;
-
-	if (!error)
-		strcpy(id, request->page_token);
-	for (unsigned n = 0; !error && out->n_cases < max && n < LOOKED_AT_MAX; n++) {
-		Biomatch__V1__Case *message;
-
-		more = case_next(txn, list_cases_sets(request->state), id, &is_held);
-		if (!more)
-			break;
-		error = case_read(call->service, txn, &call->arena, id, &message);
-		if (error)
-			break;
-		error = case_look(call->service, txn, message, now_ms);
-		if (!error && list_cases_wants(call, message))
-			out->cases[out->n_cases++] = message;
-	}
-	if (!error && more)
-		out->next_page_token = id;
-	return error ? error : txn->error;
-}
-
-/* The least ranks that purposes ask for, each once, in rising order. */
-static int list_cases_ranks(struct service_call *call, Biomatch__V1__ListCasesResponse *out)
-{
-	const struct policy_purpose *purposes;
-	unsigned last = 0, next;
-	size_t n;
-
-	purposes = policy_purposes(call->policy->policy, &n);
-	out->ranks = call_alloc(call, (n + 1) * sizeof(*out->ranks));
-	if (!out->ranks)
-		return BM_ENOMEM;
-	do {
-		next = UINT_MAX;
-		for (size_t i = 0; i < n; i++) {
-			const struct policy_cases *cases = &purposes[i].cases;
-
-			if (cases->open && cases->min_rank > last && cases->min_rank < next)
-				next = cases->min_rank;
-		}
-		last = next;
-		if (next != UINT_MAX)
-			out->ranks[out->n_ranks++] = next;
-	} while (next != UINT_MAX);
-	return 0;
-}
-
-static int list_cases(struct service_call *call, struct outcome *outcome)
-{
-	const Biomatch__V1__ListCasesRequest *request = (const void *)call->request.message;
-	Biomatch__V1__ListCasesResponse *out =
-		call_message(call, &biomatch__v1__list_cases_response__descriptor);
-	size_t max = request->page_size ? request->page_size : PAGE_DEFAULT;
-	struct db_txn txn;
-	int error;
-
-	if (!out)
-		return BM_ENOMEM;
-	out->cases = call_alloc(call, max * sizeof(*out->cases));
-	error = out->cases ? list_cases_ranks(call, out) : BM_ENOMEM;
-	if (!error)
-		error = db_begin_read(call->service->options.db, &txn);
-	if (error)
-		return error;
-	error = list_cases_fill(call, &txn, max, out);
-	db_abort(&txn);
-	outcome->response = &out->base;
-	outcome->listed = out->n_cases;
-	return error;
-}
-
-const struct rpc list_cases_rpc = {
-	.path = "/biomatch.v1.CaseService/ListCases",
-	.operation = POLICY_CASES,
-	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__list_cases_request__descriptor,
-	.audit = true,
-	.prepare = list_cases_prepare,
-	.read = list_cases,
-};
-
-int case_find(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case **out)
-{
-	int error = case_read(call->service, txn, &call->arena, call->request.case_id, out);
-
-	if (error == BM_ECASE)
-		return call_fail(call, error, "case_id", NULL);
-	if (!error)
-		error = call_allow_subject(call, call->request.purpose, (*out)->gallery,
-					   (*out)->subject_id);
-	return error ? error : case_look(call->service, txn, *out, clock_wall_ms());
-}
 
 int case_prepare(struct service_call *call)
 {
@@ -166,7 +22,60 @@ int case_prepare(struct service_call *call)
 	return request_id ? call_check_request_id(call, request_id) : 0;
 }
 
-static int case_find_first(struct service_call *call, struct outcome *outcome)
+int case_prepare_list(struct service_call *call, size_t token_len)
+{
+	const char *gallery = call_text(call, "gallery"), *subject = call_text(call, "subject_id");
+	const char *token = call_text(call, "page_token");
+	int error = call_check_text(call, "gallery", gallery, *subject != '\0', GALLERY_NAME_MAX);
+
+	if (!error)
+		error = call_check_text(call, "subject_id", subject, 0, GALLERY_SUBJECT_MAX);
+	if (!error)
+		error = call_allow_subject(call, call_text(call, "purpose"),
+					   *gallery ? gallery : NULL, *subject ? subject : NULL);
+	if (!error && *token && strlen(token) != token_len)
+		error = call_fail(call, BM_EINVAL, "page_token", "it is from no response");
+	return error ? error : call_may_read(call);
+}
+
+/* Notes in the message where the case stands, and what its officer is asked. */
+static int case_examine(const struct service *service, struct db_txn *txn,
+			Biomatch__V1__Case *message)
+{
+	struct gallery_encounter none;
+	const int error =
+		message->n_candidates || message->is_application
+			? 0
+			: gallery_encounter_in(service->options.store, txn, message->gallery,
+					       message->subject_id, "", &none);
+
+	message->state = case_state(message, clock_wall_ms());
+	message->nobody_on_file = error == BM_ENOREFERENCE;
+	if (message->is_application)
+		message->question = QUESTION(APPLICATION);
+	else if (message->nobody_on_file)
+		message->question = QUESTION(NOBODY_ON_FILE);
+	else
+		message->question = case_reason_row(message->reason).question;
+	/* A subject whose record is damaged is on file, and must not block the queue. */
+	return error == BM_ENOREFERENCE || error == BM_ENOENCOUNTER || error == BM_ECORRUPT
+		       ? txn->error
+		       : error;
+}
+
+int case_find(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case **out)
+{
+	int error = case_read(call->service, txn, &call->arena, call->request.case_id, out);
+
+	if (error == BM_ECASE)
+		return call_fail(call, error, "case_id", NULL);
+	if (!error)
+		error = call_allow_subject(call, call->request.purpose, (*out)->gallery,
+					   (*out)->subject_id);
+	return error ? error : case_examine(call->service, txn, *out);
+}
+
+int case_find_first(struct service_call *call, struct outcome *outcome)
 {
 	Biomatch__V1__Case *message;
 	struct db_txn txn;
@@ -180,20 +89,201 @@ static int case_find_first(struct service_call *call, struct outcome *outcome)
 	return error;
 }
 
-/* The same officer at the same endpoint. */
-static bool case_is_mine(const struct service_call *call, const Biomatch__V1__Case *message)
+int case_find_in(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case **out)
+{
+	const int error = case_read(call->service, txn, &call->arena, call->request.case_id, out);
+
+	return error ? error : case_examine(call->service, txn, *out);
+}
+
+/* A second officer must not know what the first has found. */
+static void case_hide_first_opinion(Biomatch__V1__Case *message)
+{
+	if (message->decided_at || message->n_opinions != 1)
+		return;
+	message->opinions[0]->finding = FINDING(UNSPECIFIED);
+	message->opinions[0]->n_candidate_findings = 0;
+	message->opinions[0]->note = (char *)(uintptr_t) "";
+}
+
+int case_present(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *message)
+{
+	struct case_question *question = call_alloc(call, sizeof(*question));
+	const int error = question ? case_examine(call->service, txn, message) : BM_ENOMEM;
+
+	if (error)
+		return error;
+	*question = case_question_row(message->question);
+	message->question_text = (char *)(uintptr_t)question->text;
+	message->findings = question->findings;
+	message->n_findings = 0;
+	while (message->n_findings < CASE_FINDINGS_MAX && question->findings[message->n_findings])
+		message->n_findings++;
+	case_hide_first_opinion(message);
+	return referrals_show(call, txn, message);
+}
+
+/* The answer that is kept for the request id is erased with each person whom it names. */
+static int case_own_reply(struct service_call *call, struct db_txn *txn,
+			  const Biomatch__V1__Case *message)
+{
+	const size_t n = 1 + message->n_candidates;
+	struct requests_owner *owners = call_alloc(call, n * sizeof(*owners));
+	int error = owners ? 0 : BM_ENOMEM;
+
+	for (size_t i = 0; !error && i < n; i++)
+		error = gallery_owner(call->service->options.store, txn, message->gallery,
+				      i ? message->candidates[i - 1] : message->subject_id,
+				      owners[i].key);
+	call->job.owners = owners;
+	call->job.n_owners = error ? 0 : n;
+	return error;
+}
+
+int case_store(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *message)
+{
+	int error;
+
+	message->state = case_state(message, clock_wall_ms());
+	error = case_write(call->service, txn, &call->arena, message);
+	if (!error)
+		error = case_own_reply(call, txn, message);
+	return error ? error : case_present(call, txn, message);
+}
+
+Biomatch__V1__CaseOpinion *case_new_opinion(struct service_call *call)
+{
+	Biomatch__V1__CaseOpinion *out =
+		call_message(call, &biomatch__v1__case_opinion__descriptor);
+
+	if (!out)
+		return NULL;
+	out->officer = call->request.officer->name;
+	out->officer_key = officer_key(call);
+	out->rank = call->request.officer->rank;
+	out->endpoint = call->client.uri;
+	out->given_at = time_to_wire(call, clock_wall_ms());
+	return out->officer_key && out->given_at ? out : NULL;
+}
+
+void case_set_officer(Biomatch__V1__Case *message, const Biomatch__V1__CaseOpinion *of)
+{
+	message->officer = of->officer;
+	message->officer_key = of->officer_key;
+	message->rank = of->rank;
+	message->claimed_at = of->endpoint;
+}
+
+void case_end_claim(Biomatch__V1__Case *message)
+{
+	const Biomatch__V1__CaseOpinion nobody = BIOMATCH__V1__CASE_OPINION__INIT;
+
+	case_set_officer(message, &nobody);
+	message->claimed_until = NULL;
+	message->changed = false;
+}
+
+bool case_is_mine(const struct service_call *call, const Biomatch__V1__Case *message)
 {
 	return !strcmp(message->claimed_at, call->client.uri) &&
-	       officer_is(call, message->officer, "");
+	       officer_is(call, message->officer, message->officer_key);
+}
+
+const Biomatch__V1__CaseOpinion *case_own_opinion(const struct service_call *call,
+						  const Biomatch__V1__Case *message)
+{
+	for (size_t i = 0; i < message->n_opinions; i++) {
+		if (!officer_is_other(call, message->opinions[i]->officer,
+				      message->opinions[i]->officer_key))
+			return message->opinions[i];
+	}
+	return NULL;
+}
+
+uint32_t case_highest_rank(const Biomatch__V1__Case *message)
+{
+	uint32_t rank = message->rank;
+
+	for (size_t i = 0; i < message->n_opinions; i++) {
+		if (message->opinions[i]->rank > rank)
+			rank = message->opinions[i]->rank;
+	}
+	return rank;
+}
+
+uint32_t case_senior_rank(const struct service_call *call, uint32_t concerned)
+{
+	if (call->purpose->senior_rank)
+		return call->purpose->senior_rank;
+	return concerned < POLICY_MAX_RANK ? concerned + 1 : POLICY_MAX_RANK;
+}
+
+int case_check_senior(struct service_call *call, uint32_t concerned)
+{
+	const uint32_t least = case_senior_rank(call, concerned);
+
+	if (call->request.officer->rank < least)
+		return call_failf(call, BM_ECASERANK, NULL, "ask a senior of rank %u or higher",
+				  least);
+	return 0;
+}
+
+int case_check_waiting(const Biomatch__V1__Case *message)
+{
+	if (message->state == CASE_STATE(EXPIRED))
+		return BM_ECASELATE;
+	return case_waits(message->state) ? 0 : BM_ECASEDECIDED;
+}
+
+static int case_check_officer(struct service_call *call, const Biomatch__V1__Case *message)
+{
+	const Biomatch__V1__CaseOpinion *own = case_own_opinion(call, message);
+
+	if (own)
+		return officer_check_other(call, own->officer, own->officer_key, BM_ECASEOFFICER);
+	return call->request.officer->rank < message->min_rank ? BM_ECASERANK : 0;
+}
+
+int case_check_work(struct service_call *call, const Biomatch__V1__Case *message)
+{
+	int error = case_check_waiting(message);
+
+	if (!error)
+		error = case_check_officer(call, message);
+	if (!error && message->state == CASE_STATE(CLAIMED) && !case_is_mine(call, message))
+		error = BM_ECASECLAIMED;
+	return error;
+}
+
+int case_check_review(struct service_call *call, const Biomatch__V1__Case *message)
+{
+	int error = message->decided_at ? case_check_officer(call, message) : BM_ECASEUNDECIDED;
+
+	/* A case that an earlier version has decided has an officer, but no opinion. */
+	if (!error)
+		error = officer_check_other(call, message->officer, message->officer_key,
+					    BM_ECASEOFFICER);
+	return error ? error : case_check_senior(call, case_highest_rank(message));
+}
+
+/* A request for a picture states no name, so without authentication the endpoint has to do. */
+static bool case_is_asked_by(const struct service_call *call, const char *endpoint,
+			     const char *officer, const char *key)
+{
+	return !strcmp(endpoint, call->client.uri) &&
+	       (!call->purpose->authenticates_officers || officer_is(call, officer, key));
 }
 
 bool case_shows_image(const struct service_call *call, const Biomatch__V1__Case *message)
 {
-	return (call->purpose->authenticates_officers
-			? case_is_mine(call, message)
-			: !strcmp(message->claimed_at, call->client.uri)) &&
-	       (message->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_CLAIMED ||
-		message->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_DECIDED);
+	const Biomatch__V1__CaseOpinion *senior = message->reviewer;
+
+	if (message->state != CASE_STATE(CLAIMED) && message->state != CASE_STATE(DECIDED))
+		return false;
+	return case_is_asked_by(call, message->claimed_at, message->officer,
+				message->officer_key) ||
+	       (senior &&
+		case_is_asked_by(call, senior->endpoint, senior->officer, senior->officer_key));
 }
 
 static int case_give_image(struct service_call *call, struct bytes image, Biomatch__V1__Image **out)
@@ -218,6 +308,8 @@ static int get_case(struct service_call *call, struct outcome *outcome)
 	if (error)
 		return error;
 	error = case_find(call, &txn, &out->found);
+	if (!error)
+		error = case_present(call, &txn, out->found);
 	if (!error && case_shows_image(call, out->found))
 		error = case_read_image(call->service, &txn, &call->arena, call->request.case_id,
 					&image);
@@ -241,178 +333,4 @@ const struct rpc get_case_rpc = {
 	.audit = true,
 	.prepare = case_prepare,
 	.read = get_case,
-};
-
-/* Whether the officer may work on a case that is not decided yet. */
-static int case_check_work(const struct service_call *call, const Biomatch__V1__Case *message)
-{
-	if (message->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_DECIDED ||
-	    message->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_CLOSED)
-		return BM_ECASEDECIDED;
-	if (message->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_EXPIRED)
-		return BM_ECASELATE;
-	if (call->request.officer->rank < message->min_rank)
-		return BM_ECASERANK;
-	return message->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_CLAIMED &&
-			       !case_is_mine(call, message)
-		       ? BM_ECASECLAIMED
-		       : 0;
-}
-
-/* The case as the writer has it: whoever was first is seen here. */
-static int case_find_in(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case **out)
-{
-	int error = case_read(call->service, txn, &call->arena, call->request.case_id, out);
-
-	if (!error)
-		error = case_look(call->service, txn, *out, clock_wall_ms());
-	return error ? error : case_check_work(call, *out);
-}
-
-/* Stores the case. The answer kept for its request id is erased with the subject, too. */
-static int case_store(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *message)
-{
-	struct requests_owner *owner = call_alloc(call, sizeof(*owner));
-	int error = owner ? case_write(call->service, txn, &call->arena, message) : BM_ENOMEM;
-
-	if (!error)
-		error = gallery_owner(call->service->options.store, txn, message->gallery,
-				      message->subject_id, owner->key);
-	call->job.owners = owner;
-	call->job.n_owners = !error;
-	return error;
-}
-
-static int claim_case(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
-{
-	Biomatch__V1__ClaimCaseResponse *out =
-		call_message(call, &biomatch__v1__claim_case_response__descriptor);
-	Biomatch__V1__Case *message;
-	int error = out ? case_find_in(call, txn, &message) : BM_ENOMEM;
-
-	if (error)
-		return error;
-	message->officer = call->request.officer->name;
-	message->rank = call->request.officer->rank;
-	message->claimed_at = call->client.uri;
-	message->claimed_until = time_to_wire(call, clock_wall_ms() + CLAIM_MS);
-	message->state = BIOMATCH__V1__CASE_STATE__CASE_STATE_CLAIMED;
-	out->claimed = message;
-	outcome->response = &out->base;
-	return message->claimed_until ? case_store(call, txn, message) : BM_ENOMEM;
-}
-
-const struct rpc claim_case_rpc = {
-	.path = "/biomatch.v1.CaseService/ClaimCase",
-	.operation = POLICY_CASES,
-	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__claim_case_request__descriptor,
-	.audit = true,
-	.shared = true,
-	.prepare = case_prepare,
-	.read = case_find_first,
-	.apply = claim_case,
-};
-
-/* As the audit log calls it; NULL for what is no finding. */
-static const char *case_finding_text(Biomatch__V1__CaseFinding finding)
-{
-	switch (finding) {
-	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_SAME:
-		return "SAME";
-	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_DIFFERENT:
-		return "DIFFERENT";
-	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_UNDECIDED:
-		return "UNDECIDED";
-	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_ENROL:
-		return "ENROL";
-	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_TURNED_AWAY:
-		return "TURNED_AWAY";
-	default:
-		return NULL;
-	}
-}
-
-static int decide_case_prepare(struct service_call *call)
-{
-	const Biomatch__V1__DecideCaseRequest *request = (const void *)call->request.message;
-	int error = case_prepare(call);
-
-	if (!error && !case_finding_text(request->finding))
-		error = call_fail(
-			call, BM_EINVAL, "finding",
-			"the finding is SAME, DIFFERENT or UNDECIDED; with nobody on file "
-			"ENROL, TURNED_AWAY or UNDECIDED");
-	if (!error)
-		error = call_check_text(call, "note", request->note, 0, NOTE_MAX);
-	if (!error && *request->note)
-		call->request.input = bytes_of_text(request->note);
-	return error;
-}
-
-/* Nobody is the same person as somebody who was never enrolled. */
-static int decide_case_check(struct service_call *call, const Biomatch__V1__Case *message,
-			     Biomatch__V1__CaseFinding finding)
-{
-	if (message->nobody_on_file && finding == BIOMATCH__V1__CASE_FINDING__CASE_FINDING_SAME)
-		return call_fail(call, BM_EINVAL, "finding",
-				 "nobody is on file to be the same person as; the finding is "
-				 "ENROL, TURNED_AWAY or UNDECIDED");
-	if (!message->nobody_on_file &&
-	    (finding == BIOMATCH__V1__CASE_FINDING__CASE_FINDING_ENROL ||
-	     finding == BIOMATCH__V1__CASE_FINDING__CASE_FINDING_TURNED_AWAY))
-		return call_fail(call, BM_EINVAL, "finding",
-				 "somebody is on file to compare with; the finding is SAME, "
-				 "DIFFERENT or UNDECIDED");
-	return 0;
-}
-
-static int decide_case(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
-{
-	const Biomatch__V1__DecideCaseRequest *request = (const void *)call->request.message;
-	Biomatch__V1__DecideCaseResponse *out =
-		call_message(call, &biomatch__v1__decide_case_response__descriptor);
-	Biomatch__V1__Case *message;
-	int error = out ? case_find_in(call, txn, &message) : BM_ENOMEM;
-
-	if (!error && message->state != BIOMATCH__V1__CASE_STATE__CASE_STATE_CLAIMED)
-		error = BM_ECASEOPEN;
-	if (!error)
-		error = decide_case_check(call, message, request->finding);
-	if (error)
-		return error;
-	message->rank = call->request.officer->rank;
-	message->finding = request->finding;
-	message->note = request->note;
-	message->decided_at = time_to_wire(call, clock_wall_ms());
-	message->state = BIOMATCH__V1__CASE_STATE__CASE_STATE_DECIDED;
-	*(const Biomatch__V1__Case **)call->state = message;
-	out->decided = message;
-	outcome->response = &out->base;
-	outcome->verdict = case_finding_text(request->finding);
-	error = message->decided_at ? case_store(call, txn, message) : BM_ENOMEM;
-	return error ? error : pairs_learn(call, txn, message);
-}
-
-/* The answer to a repeated request decides nothing anew. */
-static void decide_case_settle(struct service_call *call)
-{
-	const Biomatch__V1__Case *decided = *(const Biomatch__V1__Case **)call->state;
-
-	if (decided)
-		correction_count(call, decided->trial, decided->finding);
-}
-
-const struct rpc decide_case_rpc = {
-	.path = "/biomatch.v1.CaseService/DecideCase",
-	.operation = POLICY_CASES,
-	.officer = OFFICER_NEEDED,
-	.request = &biomatch__v1__decide_case_request__descriptor,
-	.audit = true,
-	.shared = true,
-	.prepare = decide_case_prepare,
-	.state_size = sizeof(const Biomatch__V1__Case *),
-	.read = case_find_first,
-	.apply = decide_case,
-	.settle = decide_case_settle,
 };

@@ -13,12 +13,11 @@ int closing_open(struct service *service)
 	return service->closing ? 0 : BM_ENOMEM;
 }
 
-/* Opened by a verification at the endpoint, and no officer is looking at it. */
-static bool closing_concerns(const Biomatch__V1__Case *message, const char *endpoint)
+/* A match answers only the doubt of a poor picture, and only if no officer has looked. */
+static bool closing_is_due(const Biomatch__V1__Case *message)
 {
-	return !message->n_candidates && !message->face.len && !message->is_application &&
-	       !strcmp(message->endpoint, endpoint) &&
-	       case_state(message, clock_wall_ms()) == BIOMATCH__V1__CASE_STATE__CASE_STATE_OPEN;
+	return case_is_of_gate(message) && case_reason_row(message->reason).gravity <= CASE_POOR &&
+	       !message->n_opinions && case_state(message, clock_wall_ms()) == CASE_STATE(OPEN);
 }
 
 void closing_note(struct service_call *call, const struct claim *claim)
@@ -33,14 +32,15 @@ void closing_note(struct service_call *call, const struct claim *claim)
 	if (!claim_matched(claim) || db_begin_read(call->service->options.db, &txn))
 		return;
 	error = gallery_owner(store, &txn, request->galleries[0], request->subject, owner);
-	while (!error && case_next_of(&txn, owner, id)) {
+	while (!error && case_next_naming(&txn, owner, CASES_WAITING, id)) {
 		Biomatch__V1__Case *message;
 		struct arena arena;
 
 		arena_init(&arena, CASE_MEMORY);
 		error = case_read(call->service, &txn, &arena, id, &message);
 		/* Where many are noted already, the case stays open. */
-		if (!error && closing_concerns(message, call->client.uri))
+		if (!error && closing_is_due(message) &&
+		    !strcmp(message->endpoint, call->client.uri))
 			backlog_add(call->service->closing, id);
 		arena_deinit(&arena);
 	}
@@ -58,8 +58,8 @@ int closing_close(struct service *service, struct db_txn *txn, const void *id)
 	wire_set_time(&now, now_ms);
 	arena_init(&arena, CASE_MEMORY);
 	error = case_read(service, txn, &arena, id, &message);
-	/* An officer may have claimed it, or it is erased. */
-	if (!error && case_state(message, now_ms) == BIOMATCH__V1__CASE_STATE__CASE_STATE_OPEN) {
+	/* An officer may have claimed it, a graver capture may have joined it, or it is erased. */
+	if (!error && closing_is_due(message)) {
 		message->closed_at = &now;
 		error = case_write(service, txn, &arena, message);
 		if (!error)

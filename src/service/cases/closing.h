@@ -1,6 +1,6 @@
 /*
- * Whoever has matched needs no officer any more. A match notes the cases that its subject has left
- * open at the endpoint, and the next batch of upkeep, which all daemons see, closes them.
+ * Whoever has matched after poor pictures needs no officer. A match notes such cases of its subject
+ * at the endpoint, and a background job closes them.
  */
 #ifndef SERVICE_CASES_CLOSING_H
 #define SERVICE_CASES_CLOSING_H

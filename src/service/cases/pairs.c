@@ -1,6 +1,7 @@
 #include "pairs.h"
 
 #include "base/clock.h"
+#include "reasons.h"
 #include "service/core/items.h"
 #include "service/core/names.h"
 #include "service/core/officer.h"
@@ -44,24 +45,40 @@ static int pairs_put(struct service_call *call, struct db_txn *txn, const struct
 				 &finding.base);
 }
 
-int pairs_learn(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *decided)
+/* A review withdraws what its own case has stored, and with SAME also what another has. */
+static int pairs_withdraw(struct service_call *call, struct db_txn *txn, const struct pair *pair,
+			  const char *case_id, Biomatch__V1__CaseFinding finding)
+{
+	ProtobufCMessage *stored;
+	const int error = items_get(call->service, txn, pair->name,
+				    &biomatch__v1__look_alikes__descriptor, &call->arena, &stored);
+
+	if (error || !stored)
+		return error;
+	if (finding != FINDING(SAME) &&
+	    strcmp(((Biomatch__V1__LookAlikes *)stored)->case_id, case_id) != 0)
+		return 0;
+	return items_remove(call->service, txn, pair->name);
+}
+
+int pairs_learn(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *decided,
+		const Biomatch__V1__CaseOpinion *opinion)
 {
 	struct pair pair = {0};
 	int error = 0;
 
-	if (decided->reason || call->purpose->forgets_lookalikes ||
-	    decided->finding != BIOMATCH__V1__CASE_FINDING__CASE_FINDING_DIFFERENT)
-		return 0;
-	call->request.subjects = (const char *const *)decided->candidates;
-	call->request.n_subjects = decided->n_candidates;
-	for (size_t i = 0; !error && i < decided->n_candidates; i++) {
+	for (size_t i = 0; !error && i < opinion->n_candidate_findings; i++) {
+		const Biomatch__V1__CaseFinding finding = opinion->candidate_findings[i];
+
 		/* The two were merged since. */
 		if (!strcmp(decided->subject_id, decided->candidates[i]))
 			continue;
 		error = pairs_find(call, txn, decided->gallery, decided->subject_id,
 				   decided->candidates[i], &pair);
-		if (!error)
+		if (!error && finding == FINDING(DIFFERENT) && !call->purpose->forgets_lookalikes)
 			error = pairs_put(call, txn, &pair, decided->case_id);
+		if (!error && finding != FINDING(DIFFERENT) && opinion->is_review)
+			error = pairs_withdraw(call, txn, &pair, decided->case_id, finding);
 		/* The case is decided all the same. */
 		if (error == BM_ELIMIT)
 			error = 0;

@@ -7,8 +7,8 @@
 #include "biomatch/v1/case_service.pb-c.h"
 #include "service/core/call.h"
 
-/* Stores what a decided case says: DIFFERENT about a duplicate is said of each candidate. */
-int pairs_learn(struct service_call *call, struct db_txn *txn,
-		const Biomatch__V1__Case *decided) BM_MUST_CHECK;
+/* Stores what the deciding opinion says about each candidate of a duplicate. */
+int pairs_learn(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *decided,
+		const Biomatch__V1__CaseOpinion *opinion) BM_MUST_CHECK;
 
 #endif

@@ -55,6 +55,9 @@ struct feature {
 	 */
 	int (*face_refers)(struct service_call *call, struct db_txn *txn,
 			   const struct referral *referral, struct bytes face, bool *is_same);
+	/* Returns BM_EEARLIER if a finding refers the subject at every gate. */
+	int (*subject_referred)(struct service_call *call, struct db_txn *txn, const char *gallery,
+				const char *subject);
 
 	/*
 	 * Hooks of a verification, in order: policy has allowed it, it is decided, its entry is on

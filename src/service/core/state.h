@@ -63,6 +63,8 @@ struct service {
 	struct attempt_counts *attempts;
 	struct backup *backup;
 	struct cameras *cameras;
+	struct case_queue *case_queue;
+	struct case_waits *case_waits;
 	struct backlog *closing, *renewals, *camera_findings;
 	struct drift *drift;
 	struct face_counts *face_counts;

@@ -35,11 +35,11 @@ static inline bool claim_matched(const struct claim *claim)
 	return claim->judged.decision == BIOMATCH__V1__DECISION__DECISION_MATCH;
 }
 
-/* Whether the score says something about the recogniser: no rule of age has overruled it. */
+/* Whether the score says something about the recogniser: no age or finding has overruled it. */
 static inline bool claim_counts(const struct claim *claim)
 {
 	return claim->compared && claim->judged.finding != BM_EUNDERAGE &&
-	       claim->judged.finding != BM_ETOOOLD;
+	       claim->judged.finding != BM_ETOOOLD && claim->judged.finding != BM_EEARLIER;
 }
 
 /* Whether the references are too old or unreadable, or a good picture has matched only narrowly. */

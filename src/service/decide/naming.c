@@ -1,6 +1,7 @@
 #include "naming.h"
 
 #include "base/clock.h"
+#include "service/core/feature.h"
 #include "store/gallery/lookalikes.h"
 
 struct contest {
@@ -68,6 +69,24 @@ static int naming_adopt(struct claim *claim, struct gallery_snapshot *snapshot,
 	return match_templates_of(search->view.pack, snapshot, gallery, &claim->gallery);
 }
 
+/* An office that searches has to find a subject whom the gates refer. */
+static int naming_check_referred(struct service_call *call, struct gallery_snapshot *snapshot,
+				 const struct gallery_info *gallery, struct claim *claim)
+{
+	int error;
+
+	if (claim->judged.finding ||
+	    (call->rpc->operation == POLICY_IDENTIFY && call->purpose->priority != BATCH_LANE) ||
+	    call->rpc->operation == POLICY_IDENTIFY_STORED)
+		return 0;
+	error = FEATURES_ASK(call->service, subject_referred, call, gallery_snapshot_txn(snapshot),
+			     gallery->name, claim->subject);
+	if (error != BM_EEARLIER)
+		return error;
+	match_overrule(&claim->judged, error);
+	return 0;
+}
+
 int naming_decide(struct service_call *call, struct gallery_snapshot *snapshot,
 		  const struct gallery_info *gallery, const struct probe *probe,
 		  struct claim *claim)
@@ -85,6 +104,8 @@ int naming_decide(struct service_call *call, struct gallery_snapshot *snapshot,
 			error = naming_check_rivals(claim, snapshot, gallery,
 						    is_found ? search->rivals : search);
 	}
+	if (!error)
+		return naming_check_referred(call, snapshot, gallery, claim);
 	if (error != BM_EMODEL || !is_found)
 		return error;
 	/* A rival was enrolled after the search, and its model has no template of them yet. */

@@ -2,6 +2,7 @@
  * The one way from a candidate to a name, for Verify, Identify and Walk. The candidate is the
  * subject who was claimed, or the first one whom a search has found. Rivals can take the name away:
  * a look-alike who scores higher, or a subject who scores clearly higher in a search for rivals.
+ * So can an officer's finding in an earlier case.
  */
 #ifndef SERVICE_DECIDE_NAMING_H
 #define SERVICE_DECIDE_NAMING_H

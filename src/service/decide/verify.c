@@ -182,7 +182,7 @@ static int verify_refer(struct service_call *call, struct verify *verify, char *
 	};
 
 	rival.subject_id = verify->claim.rival.subject;
-	if (!finding || finding == BM_EATTEMPTS)
+	if (!finding)
 		return 0;
 	return FEATURES_ASK(call->service, call_refers, call, &referral);
 }

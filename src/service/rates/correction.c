@@ -5,6 +5,8 @@
 #include "rate_store.h"
 
 #define CORRECTION_CONTEXT "trial of a case"
+/* A case that has this many bytes of trials gets no further one. */
+#define CORRECTION_BYTES_MAX 8192
 
 /* What is added to the counts of each kind if the person was somebody else. */
 static int correction_make(struct service_call *call, const struct rate_sample *trial,
@@ -50,20 +52,65 @@ ProtobufCBinaryData correction_seal(struct service_call *call)
 	return sealed;
 }
 
+static int correction_open(struct service_call *call, ProtobufCBinaryData sealed,
+			   Biomatch__V1__GetErrorRatesResponse **out)
+{
+	ProtobufCMessage *message = NULL;
+	const int error =
+		call_unseal(call, CORRECTION_CONTEXT, sealed,
+			    &biomatch__v1__get_error_rates_response__descriptor, &message);
+
+	*out = (Biomatch__V1__GetErrorRatesResponse *)message;
+	return error;
+}
+
+ProtobufCBinaryData correction_join(struct service_call *call, ProtobufCBinaryData first,
+				    ProtobufCBinaryData second)
+{
+	Biomatch__V1__GetErrorRatesResponse all = BIOMATCH__V1__GET_ERROR_RATES_RESPONSE__INIT, *a,
+					    *b;
+	ProtobufCBinaryData sealed;
+
+	if (!first.len)
+		return second;
+	if (first.len >= CORRECTION_BYTES_MAX || correction_open(call, second, &b) ||
+	    correction_open(call, first, &a))
+		return first;
+	all.n_counts = a->n_counts + b->n_counts;
+	all.counts = call_alloc(call, all.n_counts * sizeof(*all.counts));
+	if (!all.counts)
+		return first;
+	for (size_t i = 0; i < all.n_counts; i++)
+		all.counts[i] = i < a->n_counts ? a->counts[i] : b->counts[i - a->n_counts];
+	return call_seal(call, CORRECTION_CONTEXT, &all.base, &sealed) ? first : sealed;
+}
+
 static enum rates_total correction_total(Biomatch__V1__CaseFinding finding)
 {
 	switch (finding) {
 	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_SAME:
 		return RATES_SAME;
 	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_DIFFERENT:
+	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_ATTACK:
 		return RATES_DIFFERENT;
 	default:
 		return RATES_UNDECIDED;
 	}
 }
 
+static void correction_negate(struct rates_cell *cell)
+{
+	for (size_t kind = 0; kind < RATES_KINDS; kind++) {
+		for (size_t group = 0; group < RATES_GROUPS; group++) {
+			cell->groups[kind][group].accepted *= -1;
+			for (size_t place = 0; place <= RATES_POINTS; place++)
+				cell->groups[kind][group].places[place] *= -1;
+		}
+	}
+}
+
 static int correction_add(struct service_call *call, const Biomatch__V1__ErrorCounts *from,
-			  enum rates_total total)
+			  enum rates_total total, int sign)
 {
 	struct rates_cell *delta = call_alloc(call, sizeof(*delta));
 	struct rate_store_kind kind;
@@ -75,7 +122,9 @@ static int correction_add(struct service_call *call, const Biomatch__V1__ErrorCo
 		error = rates_unpack((struct bytes){from->counts.data, from->counts.len}, delta);
 	if (error)
 		return error;
-	delta->totals[total]++;
+	if (sign < 0)
+		correction_negate(delta);
+	delta->totals[total] += sign;
 	rate_store_read_kind(from, &kind);
 	/* Another node may have counted it. */
 	rate_store_adopt_kind(call->service, &kind);
@@ -84,20 +133,17 @@ static int correction_add(struct service_call *call, const Biomatch__V1__ErrorCo
 }
 
 void correction_count(struct service_call *call, ProtobufCBinaryData sealed,
-		      Biomatch__V1__CaseFinding finding)
+		      Biomatch__V1__CaseFinding finding, int sign)
 {
-	const Biomatch__V1__GetErrorRatesResponse *all;
-	ProtobufCMessage *message = NULL;
+	Biomatch__V1__GetErrorRatesResponse *all;
 	int error;
 
 	/* Cases of duplicates, and of earlier versions, have none. */
 	if (!sealed.len)
 		return;
-	error = call_unseal(call, CORRECTION_CONTEXT, sealed,
-			    &biomatch__v1__get_error_rates_response__descriptor, &message);
-	all = (const Biomatch__V1__GetErrorRatesResponse *)message;
+	error = correction_open(call, sealed, &all);
 	for (size_t i = 0; !error && i < all->n_counts; i++)
-		error = correction_add(call, all->counts[i], correction_total(finding));
+		error = correction_add(call, all->counts[i], correction_total(finding), sign);
 	if (error)
 		log_warning("rates_not_corrected", "reason=%s", bm_error_reason(error));
 }

@@ -10,8 +10,11 @@
 
 /* In the call's memory; of no length where it fails, which leaves the rates uncorrected. */
 ProtobufCBinaryData correction_seal(struct service_call *call);
-/* The writer's thread, once the finding is on disk. */
+/* Returns both as one, for a capture that joins a case. If that fails, it returns the first. */
+ProtobufCBinaryData correction_join(struct service_call *call, ProtobufCBinaryData first,
+				    ProtobufCBinaryData second);
+/* The writer's thread, once the finding is on disk. The sign is 1, or -1 to withdraw a finding. */
 void correction_count(struct service_call *call, ProtobufCBinaryData sealed,
-		      Biomatch__V1__CaseFinding finding);
+		      Biomatch__V1__CaseFinding finding, int sign);
 
 #endif

@@ -121,8 +121,9 @@ size_t rate_sample_strangers(struct gallery_snapshot *snapshot, const struct cla
 static void rate_sample_decide(struct rate_sample *trial, const struct claim *claim)
 {
 	const int finding = claim->judged.finding;
-	/* A caller without attempts and a person under age say nothing about the recogniser. */
-	const bool counts = finding != BM_EATTEMPTS && finding != BM_EUNDERAGE;
+	/* Used-up attempts, an age and an earlier finding say nothing about the recogniser. */
+	const bool counts =
+		finding != BM_EATTEMPTS && finding != BM_EUNDERAGE && finding != BM_EEARLIER;
 
 	trial->claim.accepted = claim_matched(claim);
 	if (trial->claim.accepted)

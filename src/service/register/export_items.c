@@ -36,6 +36,15 @@ static void export_hide_others(ProtobufCMessage *message, const char *subject)
 		*ids.n_others = 0;
 }
 
+/* An export must not show a second officer what the first has found. */
+static void export_hide_opinions(Biomatch__V1__SubjectExport *export)
+{
+	for (size_t i = 0; i < export->n_cases; i++) {
+		if (!export->cases[i]->decided_at)
+			export->cases[i]->n_opinions = 0;
+	}
+}
+
 /* Where the export takes the next message of a kind; *place is NULL if its field is full. */
 static int export_find_place(struct service_call *call, const struct kind *kind,
 			     ProtobufCMessage *export, ProtobufCMessage ***place)
@@ -93,6 +102,8 @@ int export_items(struct service_call *call, struct db_txn *txn, const char *gall
 		if (kind && kind->export == EXPORT_MESSAGE)
 			error = export_item(call, txn, kind, name, subject, &out->base);
 	}
+	if (!error)
+		export_hide_opinions(out);
 	if (!error && out->n_cases)
 		qsort(out->cases, out->n_cases, sizeof(*out->cases), export_by_case_id);
 	if (!error && has_others)

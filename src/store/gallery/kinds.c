@@ -49,6 +49,8 @@ static const struct kind kinds[] = {
 	       PEOPLE,    WITH_LAST,      STAYS,          FOLLOWS, STAYS,          KEEPS, MESSAGE, YES,      YES,   STAYS),
 	ITEM("case's picture", "case-image/", NULL, NULL,
 	       PEOPLE,    WITH_LAST,      STAYS,          FOLLOWS, STAYS,          KEEPS, NO,      YES,      YES,   STAYS),
+	ITEM("standing referral", "referral/", MESSAGE(standing_referral), NULL,
+	       PERSON,    WITH_LAST,      STAYS,          FOLLOWS, STAYS,          NONE,  NO,      YES,      YES,   STAYS),
 	ITEM("look-alikes", "look-alikes/" KIND_PAIR, MESSAGE(look_alikes), "look_alikes",
 	       PEOPLE,    WITH_LAST,      WITH_ALL,       FOLLOWS, WITH_ALL,       NONE,  MESSAGE, IF_NAMED, YES,   STAYS),
 	ITEM("renewal", "renewal/" KIND_GALLERY "/" KIND_SUBJECT, MESSAGE(renewal), "renewal",

@@ -1,0 +1,362 @@
+#include "queue.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "store/changes/changes.h"
+
+/* After more changes than this, the queue reads the waiting cases instead of the log. */
+#define QUEUE_CHANGES_MAX 100000
+#define QUEUE_NAME_LEN    (64 + 1)
+
+/* What a filter asks about a case. */
+struct queue_traits {
+	char site[QUEUE_NAME_LEN], purpose[QUEUE_NAME_LEN], gallery[GALLERY_NAME_MAX + 1];
+	uint32_t min_rank;
+};
+
+/* The cases with the same traits, by decide_by. A place's value is the end of its claim. */
+struct queue_part {
+	struct queue_part *next;
+	struct queue_traits traits;
+	struct line line;
+};
+
+struct case_queue {
+	pthread_mutex_t reading; /* from queue_begin to queue_end; for the next two fields */
+	struct changes_place seen;
+	int64_t seen_ms; /* 0 before the first time */
+
+	/* For the rest. The writer takes it, so nobody reads the store under it. */
+	pthread_mutex_t lock;
+	struct queue_part *parts;
+	struct line claims; /* by their end; a place's value is a queue_desk */
+};
+
+struct case_queue *queue_new(void)
+{
+	struct case_queue *queue = malloc(sizeof(*queue));
+
+	if (queue)
+		*queue = (struct case_queue){.reading = PTHREAD_MUTEX_INITIALIZER,
+					     .lock = PTHREAD_MUTEX_INITIALIZER};
+	return queue;
+}
+
+/* Drops the cases and claims whose time is over, and the parts that are empty then. */
+static void queue_trim(struct case_queue *queue, int64_t now_ms)
+{
+	pthread_mutex_lock(&queue->lock);
+	line_trim(&queue->claims, now_ms);
+	for (struct queue_part **at = &queue->parts; *at;) {
+		struct queue_part *part = *at;
+
+		line_trim(&part->line, now_ms);
+		if (part->line.begin < part->line.end) {
+			at = &part->next;
+			continue;
+		}
+		*at = part->next;
+		line_deinit(&part->line);
+		free(part);
+	}
+	pthread_mutex_unlock(&queue->lock);
+}
+
+void queue_free(struct case_queue *queue)
+{
+	if (!queue)
+		return;
+	queue_trim(queue, INT64_MAX);
+	line_deinit(&queue->claims);
+	pthread_mutex_destroy(&queue->reading);
+	pthread_mutex_destroy(&queue->lock);
+	free(queue);
+}
+
+static int64_t queue_desk(const char *endpoint)
+{
+	return (int64_t)(bytes_checksum(endpoint, strlen(endpoint)) >> 1);
+}
+
+static struct queue_traits queue_traits_of(const Biomatch__V1__Case *message)
+{
+	struct queue_traits traits = {.min_rank = message->min_rank};
+	struct policy_endpoint endpoint;
+
+	if (!policy_endpoint_parse(message->endpoint, &endpoint))
+		snprintf(traits.site, sizeof(traits.site), "%s", endpoint.site);
+	snprintf(traits.purpose, sizeof(traits.purpose), "%s", message->opened_for);
+	snprintf(traits.gallery, sizeof(traits.gallery), "%s", message->gallery);
+	return traits;
+}
+
+static bool queue_fits(const struct queue_filter *filter, const struct queue_traits *traits)
+{
+	return traits->min_rank <= filter->rank &&
+	       (!filter->n_sites || case_lists(filter->sites, filter->n_sites, traits->site)) &&
+	       (!filter->n_opened_for ||
+		case_lists(filter->opened_for, filter->n_opened_for, traits->purpose)) &&
+	       (!*filter->gallery || !strcmp(filter->gallery, traits->gallery)) &&
+	       policy_has_gallery(filter->purpose, traits->gallery);
+}
+
+bool queue_admits(const struct queue_filter *filter, const Biomatch__V1__Case *message)
+{
+	const struct queue_traits traits = queue_traits_of(message);
+
+	return queue_fits(filter, &traits);
+}
+
+int queue_check_filter(struct service_call *call, const struct queue_filter *filter)
+{
+	if (filter->n_sites <= QUEUE_FILTER_MAX && filter->n_opened_for <= QUEUE_FILTER_MAX)
+		return 0;
+	return call_failf(call, BM_EINVAL,
+			  filter->n_sites > QUEUE_FILTER_MAX ? "sites" : "opened_for", "at most %d",
+			  QUEUE_FILTER_MAX);
+}
+
+/* Under the lock: finds or makes a case's part. Returns NULL if memory is out. */
+static struct queue_part *queue_part_of(struct case_queue *queue, const Biomatch__V1__Case *message)
+{
+	const struct queue_traits traits = queue_traits_of(message);
+	struct queue_part *part;
+
+	for (part = queue->parts; part; part = part->next) {
+		if (part->traits.min_rank == traits.min_rank &&
+		    !strcmp(part->traits.site, traits.site) &&
+		    !strcmp(part->traits.purpose, traits.purpose) &&
+		    !strcmp(part->traits.gallery, traits.gallery))
+			return part;
+	}
+	part = malloc(sizeof(*part));
+	if (part) {
+		*part = (struct queue_part){.next = queue->parts, .traits = traits};
+		queue->parts = part;
+	}
+	return part;
+}
+
+/* Under the lock: removes a case's claim, and the case from every part except one, or NULL. */
+static void queue_remove(struct case_queue *queue, const struct line_place *place,
+			 const struct queue_part *except)
+{
+	for (struct queue_part *part = queue->parts; part; part = part->next) {
+		const struct line_place *found = line_find(&part->line, place);
+		struct line_place claim = *place;
+
+		if (!found)
+			continue;
+		claim.ms = found->value;
+		line_remove(&queue->claims, &claim);
+		if (part != except)
+			line_remove(&part->line, place);
+	}
+}
+
+/* Under the lock. */
+static int queue_place(struct case_queue *queue, const Biomatch__V1__Case *message)
+{
+	const Biomatch__V1__CaseState state = case_state(message, clock_wall_ms());
+	struct queue_part *part = case_waits(state) ? queue_part_of(queue, message) : NULL;
+	struct line_place place = {.ms = case_ms(message->decide_by),
+				   .value = case_ms(message->claimed_until)};
+	int error;
+
+	snprintf(place.id, sizeof(place.id), "%s", message->case_id);
+	queue_remove(queue, &place, part);
+	if (!case_waits(state))
+		return 0;
+	error = part ? line_put(&part->line, &place) : BM_ENOMEM;
+	if (error || state != CASE_STATE(CLAIMED))
+		return error;
+	place.ms = place.value;
+	place.value = queue_desk(message->claimed_at);
+	return line_put(&queue->claims, &place);
+}
+
+/* A damaged case is left out, so that the others can be decided. */
+static int queue_note(struct service *service, struct db_txn *txn, const char *id)
+{
+	struct case_queue *queue = service->case_queue;
+	Biomatch__V1__Case *message;
+	struct arena arena = {0};
+	int error = case_read(service, txn, &arena, id, &message);
+
+	if (!error) {
+		pthread_mutex_lock(&queue->lock);
+		error = queue_place(queue, message);
+		pthread_mutex_unlock(&queue->lock);
+	}
+	arena_deinit(&arena);
+	return error == BM_ECASE || error == BM_ECORRUPT ? 0 : error;
+}
+
+static int queue_read_all(struct service *service, struct db_txn *txn)
+{
+	char id[CASE_ID_LEN + 1] = "";
+	bool is_held;
+	int error = 0;
+
+	while (!error && case_next(txn, CASES_WAITING, id, &is_held))
+		error = queue_note(service, txn, id);
+	return error;
+}
+
+/* The log tags the change of an item with the item's name, so nothing has to be decrypted. */
+static int queue_read_changes(struct service *service, struct db_txn *txn, uint64_t last)
+{
+	uint8_t owner[CHANGES_OWNER_LEN];
+	char id[CASE_ID_LEN + 1];
+	struct bytes tag;
+	int error = 0;
+
+	for (uint64_t at = service->case_queue->seen.sequence + 1; !error && at <= last; at++) {
+		if (changes_owner(txn, at, owner, &tag) && case_id_of_item(tag, id))
+			error = queue_note(service, txn, id);
+	}
+	return error;
+}
+
+static int queue_catch_up(struct service *service, struct db_txn *txn)
+{
+	struct case_queue *queue = service->case_queue;
+	const int64_t now_ms = clock_wall_ms();
+	struct changes_place head;
+	int error = changes_head(txn, &head);
+
+	if (error)
+		return error;
+	/* If the clock was set back, cases that had expired wait again. */
+	if (!queue->seen_ms || now_ms < queue->seen_ms || changes_find(txn, &queue->seen) ||
+	    head.sequence - queue->seen.sequence > QUEUE_CHANGES_MAX)
+		error = queue_read_all(service, txn);
+	else
+		error = queue_read_changes(service, txn, head.sequence);
+	if (error || txn->error)
+		return error ? error : txn->error;
+	queue->seen = head;
+	queue->seen_ms = now_ms;
+	queue_trim(queue, now_ms);
+	return 0;
+}
+
+int queue_begin(struct service *service, struct db_txn *txn)
+{
+	int error;
+
+	pthread_mutex_lock(&service->case_queue->reading);
+	error = db_begin_read(service->options.db, txn);
+	if (error) {
+		pthread_mutex_unlock(&service->case_queue->reading);
+		return error;
+	}
+	error = queue_catch_up(service, txn);
+	if (error)
+		queue_end(service, txn);
+	return error;
+}
+
+void queue_end(struct service *service, struct db_txn *txn)
+{
+	db_abort(txn);
+	pthread_mutex_unlock(&service->case_queue->reading);
+}
+
+bool queue_forget_gone(struct case_queue *queue, struct db_txn *txn, const struct line_place *place)
+{
+	if (case_is_undecided(txn, place->id) || txn->error)
+		return false;
+	pthread_mutex_lock(&queue->lock);
+	queue_remove(queue, place, NULL);
+	pthread_mutex_unlock(&queue->lock);
+	return true;
+}
+
+bool queue_next(struct case_queue *queue, const struct queue_filter *filter,
+		struct line_place *place)
+{
+	const int64_t free_by_ms = filter->only_unclaimed ? clock_wall_ms() : INT64_MAX;
+	const struct line_place *first = NULL;
+
+	pthread_mutex_lock(&queue->lock);
+	for (const struct queue_part *part = queue->parts; part; part = part->next) {
+		const struct line *line = &part->line;
+		size_t at = queue_fits(filter, &part->traits) ? line_after(line, place) : line->end;
+
+		while (at < line->end && line->places[at].value > free_by_ms)
+			at++;
+		if (at < line->end && (!first || line_compare(&line->places[at], first) < 0))
+			first = &line->places[at];
+	}
+	if (first)
+		*place = *first;
+	pthread_mutex_unlock(&queue->lock);
+	return first != NULL;
+}
+
+bool queue_next_claim(struct case_queue *queue, const char *endpoint, struct line_place *place)
+{
+	const struct line *claims = &queue->claims;
+	const int64_t desk = queue_desk(endpoint);
+	bool found = false;
+
+	pthread_mutex_lock(&queue->lock);
+	for (size_t at = line_after(claims, place); !found && at < claims->end; at++) {
+		found = claims->places[at].value == desk;
+		if (found)
+			*place = claims->places[at];
+	}
+	pthread_mutex_unlock(&queue->lock);
+	return found;
+}
+
+/* Adds a copy of a name to a sorted list, unless the list has it. */
+static int queue_add_name(struct service_call *call, const char *name, char **list, size_t *n)
+{
+	size_t at = *n;
+
+	if (case_lists(list, *n, name))
+		return 0;
+	for (++*n; at && strcmp(list[at - 1], name) > 0; at--)
+		list[at] = list[at - 1];
+	list[at] = arena_strndup(&call->arena, name, strlen(name));
+	return list[at] ? 0 : BM_ENOMEM;
+}
+
+static int queue_describe_part(struct service_call *call, const struct queue_filter *filter,
+			       const struct queue_part *part, Biomatch__V1__ListCasesResponse *out)
+{
+	const size_t n = part->line.end - part->line.begin;
+	int error;
+
+	if (!n || !policy_has_gallery(filter->purpose, part->traits.gallery))
+		return 0;
+	if (queue_fits(filter, &part->traits))
+		out->waiting += (uint32_t)n;
+	error = queue_add_name(call, part->traits.site, out->sites, &out->n_sites);
+	return error ? error
+		     : queue_add_name(call, part->traits.purpose, out->opened_for,
+				      &out->n_opened_for);
+}
+
+int queue_describe(struct service_call *call, const struct queue_filter *filter,
+		   Biomatch__V1__ListCasesResponse *out)
+{
+	struct case_queue *queue = call->service->case_queue;
+	size_t room = 1;
+	int error;
+
+	pthread_mutex_lock(&queue->lock);
+	for (const struct queue_part *part = queue->parts; part; part = part->next)
+		room++;
+	out->sites = call_alloc(call, room * sizeof(*out->sites));
+	out->opened_for = call_alloc(call, room * sizeof(*out->opened_for));
+	error = out->sites && out->opened_for ? 0 : BM_ENOMEM;
+	for (const struct queue_part *part = queue->parts; !error && part; part = part->next)
+		error = queue_describe_part(call, filter, part, out);
+	pthread_mutex_unlock(&queue->lock);
+	return error;
+}

@@ -1,0 +1,48 @@
+/*
+ * The queue: an index, in memory, of the cases that can still be decided, the most urgent first.
+ *
+ * It follows the change log, so it has the cases of every node and of every version, and nothing of
+ * it is stored. It only says where to look. A case may be erased, or changed by a transaction that
+ * is under way, so the caller reads each case that it gets. Any thread may call.
+ */
+#ifndef SERVICE_CASES_QUEUE_H
+#define SERVICE_CASES_QUEUE_H
+
+#include "line.h"
+
+/* The most sites, purposes or cases that a request may list. */
+#define QUEUE_FILTER_MAX 64
+
+struct queue_filter {
+	const struct policy_purpose *purpose; /* only its galleries count */
+	const char *gallery;                  /* "" for all of them */
+	char *const *sites, *const *opened_for;
+	size_t n_sites, n_opened_for; /* 0 for all */
+	uint32_t rank;                /* cases that need a higher one are left out */
+	bool only_unclaimed;
+};
+int queue_check_filter(struct service_call *call, const struct queue_filter *filter) BM_MUST_CHECK;
+/* Returns whether a case fits the filter, claimed or not. */
+bool queue_admits(const struct queue_filter *filter, const Biomatch__V1__Case *message);
+
+/* Returns NULL if memory is out. */
+struct case_queue *queue_new(void);
+void queue_free(struct case_queue *queue);
+
+/* Begins a read transaction and brings the queue to its state. Others wait until queue_end. */
+int queue_begin(struct service *service, struct db_txn *txn) BM_MUST_CHECK;
+void queue_end(struct service *service, struct db_txn *txn);
+/* Only between these two: returns whether the case at a place is gone, and then forgets it. */
+bool queue_forget_gone(struct case_queue *queue, struct db_txn *txn,
+		       const struct line_place *place);
+
+/* Moves a place, all zeros at first, to the next case. Returns false after the last. */
+bool queue_next(struct case_queue *queue, const struct queue_filter *filter,
+		struct line_place *place);
+/* The same among the cases that are claimed at an endpoint. */
+bool queue_next_claim(struct case_queue *queue, const char *endpoint, struct line_place *place);
+/* Sets waiting, sites and opened_for. */
+int queue_describe(struct service_call *call, const struct queue_filter *filter,
+		   Biomatch__V1__ListCasesResponse *out) BM_MUST_CHECK;
+
+#endif

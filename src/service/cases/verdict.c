@@ -1,0 +1,243 @@
+/* DecideCase and ReviewCase: how opinions become a verdict, and what follows from it. */
+#include "casework.h"
+#include "opinion.h"
+#include "pairs.h"
+#include "referrals.h"
+#include "service/rates/correction.h"
+#include "store/gallery/faces.h"
+
+/* The state of a call. */
+struct verdict {
+	struct opinion_request request;
+	const Biomatch__V1__Case *decided; /* NULL if this call has decided nothing */
+	Biomatch__V1__CaseFinding former;  /* 0 except in a review */
+};
+
+static bool verdict_is_adverse(Biomatch__V1__CaseFinding finding)
+{
+	return finding == FINDING(DIFFERENT) || finding == FINDING(ATTACK) ||
+	       finding == FINDING(TURNED_AWAY);
+}
+
+/* A review that confirms an adverse finding does not bring back a referral that was lifted. */
+static int verdict_refer(struct service_call *call, struct db_txn *txn,
+			 const struct verdict *verdict)
+{
+	const Biomatch__V1__Case *decided = verdict->decided;
+	const bool is_adverse = verdict_is_adverse(decided->finding);
+
+	if (!case_is_of_gate(decided) || !decided->refer_seconds ||
+	    is_adverse == verdict_is_adverse(verdict->former))
+		return 0;
+	return is_adverse
+		       ? referrals_begin(call, txn, decided, INT64_C(1000) * decided->refer_seconds)
+		       : referrals_end(call, txn, decided);
+}
+
+/* Makes the last opinion the decision of the case. */
+static int verdict_reach(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *message)
+{
+	const Biomatch__V1__CaseOpinion *opinion = opinion_last(message);
+	struct verdict *verdict = call->state;
+	int error;
+
+	verdict->decided = message;
+	verdict->former = message->finding;
+	case_set_officer(message, opinion);
+	message->finding = opinion->finding;
+	message->note = opinion->note;
+	if (!message->decided_at)
+		message->decided_at = opinion->given_at;
+	error = pairs_learn(call, txn, message, opinion);
+	return error ? error : verdict_refer(call, txn, verdict);
+}
+
+/* The answer to a repeated request decides nothing anew. */
+static void verdict_settle(struct service_call *call)
+{
+	const struct verdict *verdict = call->state;
+
+	if (!verdict->decided || verdict->former == verdict->decided->finding)
+		return;
+	if (verdict->former)
+		correction_count(call, verdict->decided->trial, verdict->former, -1);
+	correction_count(call, verdict->decided->trial, verdict->decided->finding, 1);
+}
+
+static int decide_case_prepare(struct service_call *call)
+{
+	const Biomatch__V1__DecideCaseRequest *request = (const void *)call->request.message;
+	struct verdict *verdict = call->state;
+
+	verdict->request = (struct opinion_request){request->finding, request->candidates,
+						    request->n_candidates, request->note, false};
+	return opinion_prepare(call, &verdict->request);
+}
+
+/* Returns a case to the queue if it needs a further officer, and returns whether it does. */
+static bool decide_case_pass_on(const struct service_call *call, Biomatch__V1__Case *message)
+{
+	if (!message->needs_second_officer || message->n_opinions > 2)
+		return false;
+	if (message->n_opinions == 2) {
+		const uint32_t senior = case_senior_rank(call, case_highest_rank(message));
+
+		if (opinion_agrees(message->opinions[0], message->opinions[1]))
+			return false;
+		if (senior > message->min_rank)
+			message->min_rank = senior;
+	}
+	case_end_claim(message);
+	return true;
+}
+
+static int decide_case_check(struct service_call *call, const Biomatch__V1__Case *message)
+{
+	const int error = case_check_work(call, message);
+
+	if (error || message->state != CASE_STATE(CLAIMED))
+		return error ? error : BM_ECASEOPEN;
+	return message->changed ? BM_ECASECHANGED : 0;
+}
+
+static int decide_case(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
+{
+	Biomatch__V1__DecideCaseResponse *out =
+		call_message(call, &biomatch__v1__decide_case_response__descriptor);
+	struct verdict *verdict = call->state;
+	int error = out ? case_find_in(call, txn, &out->decided) : BM_ENOMEM;
+
+	verdict->decided = NULL;
+	if (!error)
+		error = decide_case_check(call, out->decided);
+	if (!error)
+		error = opinion_give(call, &verdict->request, out->decided);
+	if (!error && !decide_case_pass_on(call, out->decided))
+		error = verdict_reach(call, txn, out->decided);
+	if (error)
+		return error;
+	outcome->response = &out->base;
+	return case_store(call, txn, out->decided);
+}
+
+const struct rpc decide_case_rpc = {
+	.path = "/biomatch.v1.CaseService/DecideCase",
+	.operation = POLICY_CASES,
+	.officer = OFFICER_NEEDED,
+	.request = &biomatch__v1__decide_case_request__descriptor,
+	.state_size = sizeof(struct verdict),
+	.audit = true,
+	.shared = true,
+	.prepare = decide_case_prepare,
+	.read = case_find_first,
+	.apply = decide_case,
+	.settle = verdict_settle,
+};
+
+static int review_case_prepare(struct service_call *call)
+{
+	const Biomatch__V1__ReviewCaseRequest *request = (const void *)call->request.message;
+	struct verdict *verdict = call->state;
+
+	verdict->request = (struct opinion_request){request->finding, request->candidates,
+						    request->n_candidates, request->note, true};
+	return opinion_prepare(call, &verdict->request);
+}
+
+/* Returns whether the last opinion withdraws a finding that allowed an enrolment. */
+static bool review_case_withdraws(const Biomatch__V1__Case *message,
+				  Biomatch__V1__CaseFinding allowing)
+{
+	const Biomatch__V1__CaseOpinion *before = message->opinions[message->n_opinions - 2],
+					*now = opinion_last(message);
+
+	for (size_t i = 0; i < now->n_candidate_findings; i++) {
+		if (opinion_about(before, i) == allowing && opinion_about(now, i) != allowing)
+			return true;
+	}
+	return before->finding == allowing && now->finding != allowing;
+}
+
+static int review_case_list_since(struct service_call *call, struct db_txn *txn,
+				  Biomatch__V1__ReviewCaseResponse *out)
+{
+	const Biomatch__V1__Case *message = out->reviewed;
+	struct gallery_faces faces;
+	const int error = gallery_faces(call->service->options.store, txn, message->gallery,
+					message->subject_id, &call->arena, &faces);
+
+	if (error)
+		return error;
+	out->encounters_since = call_alloc(call, (faces.n + 1) * sizeof(*out->encounters_since));
+	if (!out->encounters_since)
+		return BM_ENOMEM;
+	for (size_t i = 0; i < faces.n; i++) {
+		if (faces.encounters[i].enrolled_ms >= case_ms(message->decided_at))
+			out->encounters_since[out->n_encounters_since++] = faces.encounters[i].id;
+	}
+	return 0;
+}
+
+/*
+ * A face that was stored on a wrong finding must open no gate. Only a registrar knows whether to
+ * merge or to erase it, so its subject is referred meanwhile.
+ */
+static int review_case_enrolment(struct service_call *call, struct db_txn *txn,
+				 Biomatch__V1__ReviewCaseResponse *out)
+{
+	const Biomatch__V1__Case *message = out->reviewed;
+	const Biomatch__V1__CaseFinding allowing =
+		message->question == QUESTION(DUPLICATE) ? FINDING(DIFFERENT) : FINDING(SAME);
+	/* An encounter that was moved keeps its time of enrolment. */
+	const bool is_move = message->face.len && message->n_candidates;
+	const int64_t keep_ms = case_id_ms(message->case_id) - case_ms(message->opened_at);
+	int error;
+
+	if (message->finding == allowing)
+		return referrals_end(call, txn, message);
+	if (!review_case_withdraws(message, allowing))
+		return 0;
+	error = review_case_list_since(call, txn, out);
+	if (error || !(out->n_encounters_since || is_move))
+		return error;
+	return referrals_begin(call, txn, message,
+			       message->refer_seconds ? INT64_C(1000) * message->refer_seconds
+						      : keep_ms);
+}
+
+static int review_case(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
+{
+	Biomatch__V1__ReviewCaseResponse *out =
+		call_message(call, &biomatch__v1__review_case_response__descriptor);
+	const struct verdict *verdict = call->state;
+	int error = out ? case_find_in(call, txn, &out->reviewed) : BM_ENOMEM;
+
+	if (!error)
+		error = case_check_review(call, out->reviewed);
+	if (!error)
+		error = opinion_recall(call, out->reviewed);
+	if (!error)
+		error = opinion_give(call, &verdict->request, out->reviewed);
+	if (!error)
+		error = verdict_reach(call, txn, out->reviewed);
+	if (!error && !case_is_of_gate(out->reviewed) && *out->reviewed->subject_id)
+		error = review_case_enrolment(call, txn, out);
+	if (error)
+		return error;
+	outcome->response = &out->base;
+	return case_store(call, txn, out->reviewed);
+}
+
+const struct rpc review_case_rpc = {
+	.path = "/biomatch.v1.CaseService/ReviewCase",
+	.operation = POLICY_CASES,
+	.officer = OFFICER_NEEDED,
+	.request = &biomatch__v1__review_case_request__descriptor,
+	.state_size = sizeof(struct verdict),
+	.audit = true,
+	.shared = true,
+	.prepare = review_case_prepare,
+	.read = case_find_first,
+	.apply = review_case,
+	.settle = verdict_settle,
+};

@@ -1,0 +1,249 @@
+#include "waits.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "cases.h"
+#include "service/core/ending.h"
+#include "service/core/timers.h"
+
+#define WAITS_TICK_MS    100
+#define WAITS_DEFAULT_MS 20000
+#define WAITS_LONGEST_MS 60000
+#define WAITS_MAX        4096
+
+/* The state of a call. */
+struct case_wait {
+	struct case_wait *next;
+	struct service_call *call;
+	Biomatch__V1__AwaitCaseResponse response;
+	int64_t until_ns;
+	bool goes_on;
+	int error;
+};
+
+struct case_waits {
+	struct timer timer; /* it is set, or fires, while n is not 0 */
+	struct service *service;
+	atomic_bool drains;
+	pthread_mutex_t lock; /* for the rest */
+	struct case_wait *first;
+	size_t n; /* includes the calls that the timer has taken off the list */
+};
+
+/* Any operation of the purpose will do: the endpoint only learns the end of its own call. */
+static int waits_allow(struct service_call *call, const char *name)
+{
+	const struct policy *policy = call->policy->policy;
+	const struct policy_purpose *purpose = policy_find(policy, name);
+
+	if (!purpose || policy_decide(policy, call->client.uri, name,
+				      (enum policy_operation)__builtin_ctzll(purpose->operations),
+				      NULL, &call->purpose))
+		return call_allow(call, name, NULL);
+	call->request.purpose = name;
+	call->item.priority = purpose->priority;
+	return 0;
+}
+
+static int waits_prepare(struct service_call *call)
+{
+	const Biomatch__V1__AwaitCaseRequest *request = (const void *)call->request.message;
+	int error = waits_allow(call, request->purpose);
+
+	if (!error)
+		error = call_check_text(call, "case_id", request->case_id, 1, CASE_ID_LEN);
+	if (!error)
+		call->request.case_id = request->case_id;
+	return error;
+}
+
+static int64_t waits_until_ns(const struct service_call *call)
+{
+	const Biomatch__V1__AwaitCaseRequest *request = (const void *)call->request.message;
+	const int64_t now_ns = clock_monotonic_ns(),
+		      left_ns = (call->client.deadline_ns - now_ns) / 4 * 3;
+	const int64_t asked_ms = request->wait_ms ? request->wait_ms : WAITS_DEFAULT_MS;
+	const int64_t asked_ns =
+		(asked_ms < WAITS_LONGEST_MS ? asked_ms : WAITS_LONGEST_MS) * CLOCK_NS_PER_MS;
+
+	return asked_ms < WAITS_TICK_MS ? now_ns
+					: now_ns + (asked_ns < left_ns ? asked_ns : left_ns);
+}
+
+/* An answer with a finding leaves an entry, which names the subject. */
+static int waits_give_finding(struct case_wait *wait, const Biomatch__V1__Case *message)
+{
+	struct service_call *call = wait->call;
+	struct call_request *request = &call->request;
+
+	wait->response.finding = message->finding;
+	call->outcome.is_unlogged = false;
+	call->outcome.verdict = case_finding_name(message->finding);
+	request->galleries[0] =
+		arena_strndup(&call->arena, message->gallery, strlen(message->gallery));
+	request->n_galleries = 1;
+	request->subject =
+		arena_strndup(&call->arena, message->subject_id, strlen(message->subject_id));
+	return request->galleries[0] && request->subject ? 0 : BM_ENOMEM;
+}
+
+static int waits_judge(struct case_wait *wait, const Biomatch__V1__Case *message)
+{
+	const struct service_call *call = wait->call;
+	const Biomatch__V1__AwaitCaseRequest *request = (const void *)call->request.message;
+	const Biomatch__V1__CaseState state = case_state(message, clock_wall_ms());
+
+	if (strcmp(message->endpoint, call->client.uri) != 0 ||
+	    strcmp(message->opened_for, request->purpose) != 0)
+		return BM_ECASE;
+	wait->response.state = state;
+	wait->goes_on = case_waits(state) &&
+			(!request->known_state || request->known_state == state) &&
+			clock_monotonic_ns() < wait->until_ns &&
+			!atomic_load(&call->service->case_waits->drains);
+	return state == CASE_STATE(DECIDED) ? waits_give_finding(wait, message) : 0;
+}
+
+/* Reads the case, and notes whether the call goes on waiting. */
+static int waits_look(struct case_wait *wait)
+{
+	struct service_call *call = wait->call;
+	Biomatch__V1__Case *message;
+	struct arena arena = {0};
+	struct db_txn txn;
+	int error = call_given_up(call) ? BM_ECANCELLED : call_may_read(call);
+
+	wait->goes_on = false;
+	if (!error)
+		error = db_begin_read(call->service->options.db, &txn);
+	if (error)
+		return error;
+	error = case_read(call->service, &txn, &arena, call->request.case_id, &message);
+	db_abort(&txn);
+	if (!error)
+		error = waits_judge(wait, message);
+	arena_deinit(&arena);
+	if (error != BM_ECASE)
+		return error;
+	/* A standby may not have the case yet, so it names its leader. */
+	error = call_may_change(call);
+	return error ? error : call_fail(call, BM_ECASE, "case_id", NULL);
+}
+
+static int waits_read(struct service_call *call, struct outcome *outcome)
+{
+	struct case_wait *wait = call->state;
+
+	wait->call = call;
+	wait->until_ns = waits_until_ns(call);
+	biomatch__v1__await_case_response__init(&wait->response);
+	outcome->response = &wait->response.base;
+	outcome->is_unlogged = true;
+	return waits_look(wait);
+}
+
+/* Under the lock. */
+static void waits_set_timer(struct case_waits *waits)
+{
+	waits->timer.due_ns = clock_monotonic_ns() + WAITS_TICK_MS * CLOCK_NS_PER_MS;
+	timers_add(waits->service->timers, &waits->timer);
+}
+
+/* Returns the calls that go on waiting to the list, and returns a list of the others. */
+static struct case_wait *waits_sort(struct case_waits *waits, struct case_wait *taken)
+{
+	struct case_wait *over = NULL;
+
+	pthread_mutex_lock(&waits->lock);
+	while (taken) {
+		struct case_wait *wait = taken, **list = wait->goes_on ? &waits->first : &over;
+
+		taken = wait->next;
+		wait->next = *list;
+		*list = wait;
+		waits->n -= !wait->goes_on;
+	}
+	if (waits->n)
+		waits_set_timer(waits);
+	pthread_mutex_unlock(&waits->lock);
+	return over;
+}
+
+static void waits_fire(struct timer *timer)
+{
+	struct case_waits *waits = (struct case_waits *)timer;
+	struct case_wait *taken, *next;
+
+	pthread_mutex_lock(&waits->lock);
+	taken = waits->first;
+	waits->first = NULL;
+	pthread_mutex_unlock(&waits->lock);
+	for (struct case_wait *wait = taken; wait; wait = wait->next)
+		wait->error = waits_look(wait);
+	/* The service may be closed as soon as its last call has ended. */
+	for (struct case_wait *wait = waits_sort(waits, taken); wait; wait = next) {
+		next = wait->next;
+		if (wait->error)
+			call_end(wait->call, wait->error);
+		else
+			call_conclude(wait->call);
+	}
+}
+
+/* A call comes here after its first look, and again when its wait is over. */
+static int waits_defer(struct service_call *call)
+{
+	struct case_waits *waits = call->service->case_waits;
+	struct case_wait *wait = call->state;
+	bool has_room;
+
+	if (!wait->goes_on) {
+		call_end(call, 0);
+		return 0;
+	}
+	pthread_mutex_lock(&waits->lock);
+	has_room = waits->n < WAITS_MAX;
+	if (has_room) {
+		wait->next = waits->first;
+		waits->first = wait;
+		if (!waits->n++)
+			waits_set_timer(waits);
+	}
+	pthread_mutex_unlock(&waits->lock);
+	return has_room ? 0 : BM_EBUSY;
+}
+
+struct case_waits *waits_new(struct service *service)
+{
+	struct case_waits *waits = malloc(sizeof(*waits));
+
+	if (waits)
+		*waits = (struct case_waits){.timer.fire = waits_fire,
+					     .service = service,
+					     .lock = PTHREAD_MUTEX_INITIALIZER};
+	return waits;
+}
+
+void waits_drain(struct service *service)
+{
+	atomic_store(&service->case_waits->drains, true);
+}
+
+void waits_free(struct case_waits *waits)
+{
+	if (waits)
+		pthread_mutex_destroy(&waits->lock);
+	free(waits);
+}
+
+const struct rpc await_case_rpc = {
+	.path = "/biomatch.v1.CaseService/AwaitCase",
+	.operation = POLICY_VERIFY,
+	.request = &biomatch__v1__await_case_request__descriptor,
+	.state_size = sizeof(struct case_wait),
+	.audit = true,
+	.prepare = waits_prepare,
+	.read = waits_read,
+	.defer = waits_defer,
+};
