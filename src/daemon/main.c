@@ -22,6 +22,7 @@
 #include "daemon.h"
 #include "match/score/score.h"
 #include "offline.h"
+#include "offline_mend.h"
 #include "process.h"
 #include "store/backup/nightly.h"
 
@@ -32,7 +33,7 @@ struct arguments {
 	struct offline_trust trust;
 	struct nightly_rules nightly;
 	struct repeats repeats;
-	bool check, fsck, digest, salvage, log_init, log_seed, log_upgrade;
+	bool check, fsck, digest, salvage, mend, erase_damaged, log_init, log_seed, log_upgrade;
 };
 
 enum {
@@ -49,6 +50,8 @@ enum {
 	KEY_DUMP,
 	KEY_LOAD,
 	KEY_SALVAGE,
+	KEY_MEND,
+	KEY_ERASE_DAMAGED,
 	KEY_KEY,
 	KEY_PUBLIC_KEY,
 	KEY_LOG_INIT,
@@ -81,6 +84,10 @@ static const struct argp_option option_list[] = {
 	{"load", KEY_LOAD, "FILE", 0, "Make the store from a dump opened with --key", 0},
 	{"salvage", KEY_SALVAGE, NULL, 0,
 	 "Let --backup, --restore or --dump carry what is intact, and list the damaged records", 0},
+	{"mend", KEY_MEND, NULL, 0,
+	 "Correct or rebuild damaged records, then end; no daemon may serve the store", 0},
+	{"erase-damaged", KEY_ERASE_DAMAGED, NULL, 0,
+	 "Let --mend erase the records that it cannot correct", 0},
 	{"key", KEY_KEY, "FILE", 0,
 	 "A P-256 or X25519 key in PEM: public to back up and dump, private to restore and load",
 	 0},
@@ -122,6 +129,12 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 		return 0;
 	case KEY_DIGEST:
 		a->digest = true;
+		return 0;
+	case KEY_MEND:
+		a->mend = true;
+		return 0;
+	case KEY_ERASE_DAMAGED:
+		a->erase_damaged = true;
 		return 0;
 	case KEY_SALVAGE:
 		a->salvage = true;
@@ -176,7 +189,9 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 		return EINVAL;
 	case ARGP_KEY_END:
 		sealed = !!a->backup + !!a->nightly.dir + !!a->restore + !!a->dump + !!a->load;
-		if (a->check + a->fsck + a->log_init + a->log_seed + a->log_upgrade + sealed > 1)
+		if (a->check + a->mend + a->fsck + a->log_init + a->log_seed + a->log_upgrade +
+			    sealed >
+		    1)
 			argp_error(state, "one thing at a time");
 		if (sealed != (a->key != NULL))
 			argp_error(state, "--backup, --nightly, --restore, --dump and --load need "
@@ -192,6 +207,8 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 		if (a->salvage && (!sealed || a->load))
 			argp_error(state,
 				   "--salvage is for --backup, --nightly, --restore and --dump");
+		if (a->erase_damaged && !a->mend)
+			argp_error(state, "--erase-damaged is for --mend");
 		if (a->digest && !a->fsck)
 			argp_error(state, "--digest is for --fsck");
 		return 0;
@@ -303,6 +320,8 @@ static int main_work_offline(const struct arguments *a, const struct conf *conf)
 		return main_fail(error, message);
 	if (a->fsck)
 		error = offline_fsck(conf, &a->trust, a->digest, message);
+	else if (a->mend)
+		error = offline_mend(conf, a->erase_damaged, message);
 	else if (a->log_init)
 		error = offline_log_init(conf, message);
 	else if (a->log_seed)
@@ -370,7 +389,7 @@ int main(int argc, char **argv)
 	if (error)
 		return main_fail(error, message);
 	log_set_level(conf->log.level);
-	if (a.fsck || a.key || a.log_init || a.log_seed || a.log_upgrade)
+	if (a.fsck || a.mend || a.key || a.log_init || a.log_seed || a.log_upgrade)
 		status = main_prepare_offline(&a, conf);
 	else
 		status = a.check ? main_check(&a, conf) : main_run(&a, conf);

@@ -9,14 +9,11 @@
 #include "offline_store.h"
 #include "outgrown.h"
 #include "process.h"
-#include "store/audit/index.h"
 #include "store/changes/changes.h"
-#include "store/changes/requests.h"
 #include "store/dump/dump.h"
+#include "store/fsck/fsck.h"
 #include "store/gallery/gallery.h"
 #include "store/gallery/models.h"
-
-#define ENTRY_ARENA (64 * AUDIT_ENTRY_MAX)
 
 static void offline_tell_fault(void *ctx, const char *text)
 {
@@ -24,110 +21,22 @@ static void offline_tell_fault(void *ctx, const char *text)
 	printf("%s\n", text);
 }
 
-static int offline_check_galleries(struct offline_store *offline)
-{
-	struct gallery_snapshot *snapshot;
-	int error = gallery_snapshot_open(offline->store, &snapshot);
-
-	if (error)
-		return error;
-	error = gallery_check(snapshot, offline_tell_fault, NULL, &offline->faults);
-	gallery_snapshot_close(snapshot);
-	return error;
-}
-
-static int offline_take_entry(struct db_txn *txn, struct audit_chain *chain, struct arena *arena)
-{
-	const uint64_t sequence = chain->next;
-	const bool front = !chain->head.sequence;
-	const Biomatch__V1__AuditEntry *entry;
-	struct bytes packed;
-	int error;
-
-	arena_reset(arena);
-	if (!audit_get(txn, sequence, &packed))
-		return txn->error ? txn->error : BM_EAUDIT;
-	error = audit_chain_take(chain, packed, arena, &entry);
-	/* Pruning leaves a checkpoint at the front, and nothing else removes entries. */
-	if (!error && front && sequence > 1 && !chain->checkpoints &&
-	    !audit_is_being_pruned(txn, sequence)) {
-		chain->next = sequence;
-		chain->fault = "is the first one left, and no checkpoint";
-		error = BM_EAUDIT;
-	}
-	return error;
-}
-
-/* Checks the index up to an entry, and counts its faults. */
-static int offline_check_index(struct offline_store *offline, struct db_txn *txn,
-			       struct audit_index_check *index, uint64_t last)
-{
-	int error;
-
-	for (; (error = audit_index_check(txn, index, last)) == BM_EAUDIT; offline->faults++)
-		printf("audit log: the index of the entries %" PRIu64 " to %" PRIu64 " is wrong\n",
-		       index->first, index->last);
-	return error;
-}
-
-static int offline_follow_chain(struct offline_store *offline, struct db_txn *txn,
-				struct arena *arena)
-{
-	struct audit_chain chain = {.trust = offline->trust};
-	struct audit_index_check index = {0};
-	struct audit_receipt head;
-	int error = audit_first(txn, &chain.next);
-
-	if (!error)
-		error = audit_head(txn, &head);
-	for (; !error && head.sequence && chain.next <= head.sequence; offline->entries++) {
-		error = offline_take_entry(txn, &chain, arena);
-		if (!error)
-			error = offline_check_index(offline, txn, &index, chain.head.sequence);
-	}
-	if (error != BM_EAUDIT)
-		return error;
-	printf("audit log: entry %" PRIu64 " %s\n", chain.next,
-	       chain.fault ? chain.fault : "is missing");
-	offline->faults++;
-	return 0;
-}
-
-static int offline_check_rest(struct offline_store *offline)
-{
-	uint64_t requests = 0, changes = 0, damaged = 0;
-	struct arena arena;
-	struct db_txn txn;
-	int error = db_begin_read(offline->db, &txn);
-
-	if (error)
-		return error;
-	arena_init(&arena, ENTRY_ARENA);
-	error = offline_follow_chain(offline, &txn, &arena);
-	if (!error)
-		error = requests_check(&txn, &requests);
-	if (!error)
-		error = changes_check(&txn, offline->keys, &changes, &damaged);
-	if (damaged)
-		printf("%" PRIu64 " changes of the change log are damaged\n", damaged);
-	offline->faults += damaged;
-	if (requests)
-		printf("%" PRIu64 " remembered requests are damaged\n", requests);
-	offline->faults += requests;
-	arena_deinit(&arena);
-	db_abort(&txn);
-	return error;
-}
-
 int offline_check(struct offline_store *offline, const char *dir)
 {
-	int error = offline_check_galleries(offline);
+	struct fsck fsck = {.trust = offline->trust, .report = offline_tell_fault};
+	const int error = fsck_store(offline->store, offline->keys, &fsck);
 
-	if (!error)
-		error = offline_check_rest(offline);
-	if (!error && offline->faults && !offline->salvage)
-		error = BM_ECORRUPT;
-	return offline_fail(offline, error, dir);
+	offline->faults = fsck.faults;
+	offline->entries = fsck.entries;
+	if (error || offline->salvage ||
+	    !(offline->is_for_dump ? fsck.gallery_faults : fsck.faults))
+		return offline_fail(offline, error, dir);
+	snprintf(offline->message, DAEMON_MESSAGE_LEN,
+		 "%.300s: a stored record fails its checksum (%" PRIu64
+		 " fault%s); --mend mends a store, and with --salvage a backup, restore or dump "
+		 "carries what is intact",
+		 dir, fsck.faults, fsck.faults == 1 ? "" : "s");
+	return BM_ECORRUPT;
 }
 
 int offline_check_dir(const struct conf *conf, const char *dir, bool salvage, char *message,

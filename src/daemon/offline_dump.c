@@ -9,6 +9,7 @@
 #include "base/unfinished.h"
 #include "offline_store.h"
 #include "store/dump/dump.h"
+#include "store/gallery/mend.h"
 
 /* The work of the second thread, which closes its end of the pipe. */
 struct feed {
@@ -67,7 +68,8 @@ static void offline_tell_counts(const char *path, const char *what,
 int offline_dump(const struct conf *conf, const char *file, const char *public_key, bool salvage,
 		 char message[DAEMON_MESSAGE_LEN])
 {
-	struct offline_store offline = {.message = message, .salvage = salvage};
+	struct offline_store offline = {
+		.message = message, .salvage = salvage, .is_for_dump = true};
 	struct feed feed = {.offline = &offline};
 	struct envelope_key *key = NULL;
 	int fd = -1, error = offline_fail_file(&offline, unfinished_open(file, &fd), file);
@@ -79,6 +81,8 @@ int offline_dump(const struct conf *conf, const char *file, const char *public_k
 		error = offline_open_snapshot(&offline, conf, conf->store.path);
 	if (!error)
 		error = offline_check(&offline, conf->store.path);
+	if (!error && salvage && offline.faults)
+		gallery_salvage(offline.store);
 	if (!error)
 		error = offline_write_dump(&feed, fd, file);
 	if (!error)

@@ -17,7 +17,8 @@ struct offline_store {
 	struct db *live, *db;       /* if db is a snapshot, live is its store */
 	struct gallery_store *store;
 	uint64_t faults, entries;
-	bool salvage; /* faults are listed, and do not stop the command */
+	bool salvage;     /* faults are listed, and do not stop the command */
+	bool is_for_dump; /* nor do those in the logs, which a dump does not hold */
 	char *message;
 	const struct audit_trust *trust; /* NULL if signatures are not checked */
 };

@@ -178,7 +178,9 @@ static int case_forget_erased(const struct service *service, struct db_txn *txn,
 
 	if (error == BM_ENOREFERENCE)
 		*subject = (char *)(uintptr_t) "";
-	return error == BM_ENOREFERENCE || error == BM_ENOENCOUNTER ? 0 : error;
+	return error == BM_ENOREFERENCE || error == BM_ENOENCOUNTER || error == BM_ECORRUPT
+		       ? txn->error
+		       : error;
 }
 
 /* The people of an application were found in an earlier snapshot. */
@@ -242,7 +244,9 @@ int case_look(const struct service *service, struct db_txn *txn, Biomatch__V1__C
 
 	message->state = case_state(message, now_ms);
 	message->nobody_on_file = error == BM_ENOREFERENCE;
-	return error == BM_ENOREFERENCE || error == BM_ENOENCOUNTER ? 0 : error;
+	return error == BM_ENOREFERENCE || error == BM_ENOENCOUNTER || error == BM_ECORRUPT
+		       ? txn->error
+		       : error;
 }
 
 /* The facts that every case has; its picture where the purpose keeps it. */
@@ -452,6 +456,19 @@ int case_leave_entry(const struct service *service, struct db_txn *txn,
 				 entry);
 }
 
+/* The id says when a case ends, so a damaged one is erased on time, too. */
+static int cases_erase_damaged(struct service *service, struct db_txn *txn, const char *id)
+{
+	static const char *const prefixes[] = {PHOTO_PREFIX, IMAGE_PREFIX, CASE_PREFIX,
+					       DECIDED_PREFIX};
+	const Biomatch__V1__Case unknown = {.case_id = (char *)(uintptr_t)id};
+	int error = case_leave_entry(service, txn, &unknown, "retention");
+
+	for (size_t i = 0; !error && i < sizeof(prefixes) / sizeof(*prefixes); i++)
+		error = case_remove_item(service, txn, prefixes[i], id);
+	return error;
+}
+
 static int cases_erase_one(struct service *service, struct db_txn *txn, const char *id)
 {
 	Biomatch__V1__Case *message;
@@ -469,7 +486,7 @@ static int cases_erase_one(struct service *service, struct db_txn *txn, const ch
 	if (!error)
 		error = case_remove_item(service, txn, case_prefix(message), id);
 	arena_deinit(&arena);
-	return error;
+	return error == BM_ECORRUPT ? cases_erase_damaged(service, txn, id) : error;
 }
 
 int cases_erase_due(struct service *service, struct db_txn *txn, int64_t now_ms, unsigned max,

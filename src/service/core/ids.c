@@ -41,7 +41,10 @@ static int ids_is_enrolled(const struct ids_place *place, const char *id, bool *
 					       place->gallery, id, "", &none);
 
 	*out = error != BM_ENOREFERENCE;
-	return error == BM_ENOREFERENCE || error == BM_ENOENCOUNTER ? 0 : error;
+	/* A damaged subject is enrolled, and has to be found to be erased. */
+	return error == BM_ENOREFERENCE || error == BM_ENOENCOUNTER || error == BM_ECORRUPT
+		       ? place->txn->error
+		       : error;
 }
 
 static int ids_has_normal_form(const struct id_rule *rule, const char *id, const char *normal,

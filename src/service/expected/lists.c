@@ -129,6 +129,8 @@ static int lists_add(struct service_call *call, struct db_txn *txn, const struct
 			return 0;
 	}
 	error = list_read(call, txn, place, &lists[*n]);
+	if (error == BM_ECORRUPT)
+		return txn->error;
 	list_name_subjects(place->key, name);
 	if (!error && lists[*n])
 		lists[(*n)++]->subjects = (uint32_t)gallery_count_items(txn, name);
@@ -256,11 +258,25 @@ static int list_erase(struct service *service, struct db_txn *txn, const char *k
 		     : audit_entry_leave(service, txn, "retention", list->gallery, NULL, entry);
 }
 
+/* A damaged list does not say when it ends. It lasts until the latest end that it ever had. */
+static bool list_has_later_end(struct db_txn *txn, const char *end)
+{
+	const size_t at = strlen(END_PREFIX) + LIST_TIME_LEN;
+	char name[ITEM_NAME_LEN];
+
+	strcpy(name, end);
+	while (items_next(txn, END_PREFIX, name)) {
+		if (strlen(name) > at && !strcmp(name + at, end + at))
+			return true;
+	}
+	return false;
+}
+
 int lists_erase_due(struct service *service, struct db_txn *txn, bool *more)
 {
 	char end[ITEM_NAME_LEN];
 	const char *key = end + strlen(END_PREFIX) + LIST_TIME_LEN;
-	Biomatch__V1__ExpectedList *list;
+	Biomatch__V1__ExpectedList unknown = {.name = (char *)(uintptr_t) ""}, *list;
 	struct arena arena = {0};
 	bool is_over, left = false;
 	int error;
@@ -269,6 +285,11 @@ int lists_erase_due(struct service *service, struct db_txn *txn, bool *more)
 		return txn->error;
 	*more = true;
 	error = list_load(service, txn, key, &arena, &list, &is_over);
+	if (error == BM_ECORRUPT) {
+		list = &unknown;
+		is_over = !list_has_later_end(txn, end);
+		error = txn->error;
+	}
 	if (!error && is_over)
 		error = list_erase_subjects(service, txn, key, &left);
 	if (!error && is_over && !left && list)

@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "face/pack/pack.h"
+#include "store/db/damage.h"
 #include "store/db/db.h"
 
 /* Kinds in a month: a few dozen of endpoints, and states for as long as there is room for others.
@@ -218,6 +219,8 @@ static int rate_store_add_in(struct db_txn *txn, struct arena *arena,
 
 	rate_store_write_kind(&cell->kind, &kind);
 	error = rate_store_make_key(&kind, &key);
+	if (!error)
+		(void)damage_mend(txn, DB_RATES, rate_store_bytes(&key));
 	if (!error && db_get(txn, DB_RATES, rate_store_bytes(&key), &value)) {
 		error = rate_store_load(arena, value, &stored);
 	} else if (!error) {

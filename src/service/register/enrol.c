@@ -106,7 +106,8 @@ static int enrol_spare_known(struct service_call *call)
 	db_abort(&txn);
 	if (!error && has.n)
 		call->search = NULL;
-	return error;
+	/* The write may yet correct a damaged subject. */
+	return error == BM_ECORRUPT ? 0 : error;
 }
 
 /*

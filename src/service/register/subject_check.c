@@ -85,6 +85,11 @@ static int check_next(struct service_call *call, struct arena *arena)
 		error = gallery_faces(call->service->options.store,
 				      gallery_snapshot_txn(check->snapshot), check->gallery.name,
 				      next.id, arena, &faces);
+	/* A damaged template was noted, and must not end the check of the others. */
+	if (error == BM_ECORRUPT) {
+		faces.n = 0;
+		error = 0;
+	}
 	if (!error && has_rule)
 		error = ids_normal_form(&check->gallery.id_rule, next.id, normal);
 	if (error)

@@ -1,6 +1,9 @@
+#include <limits.h>
 #include <stdlib.h>
 
+#include "mend.h"
 #include "record.h"
+#include "store/db/damage.h"
 
 /* Whether the hash of a change is made from its body and the place before it. */
 static bool has_its_hash(struct db_txn *txn, const struct keys *keys,
@@ -48,26 +51,37 @@ static uint64_t check_owner_sum(const struct change_record *record, uint64_t seq
 	return record->has_owner ? bytes_checksum(owner.data, owner.len) : 0;
 }
 
+/* Returns whether a stored change is intact and follows from *place, which it advances. */
+static bool check_change(struct db_txn *txn, const struct keys *keys,
+			 const struct state_record *state, const struct db_each *each,
+			 struct changes_place *place, struct change_record *record)
+{
+	struct changes_entry entry;
+	bool is_good;
+
+	*record = (struct change_record){0};
+	if (each->key.len != sizeof(struct change_key) ||
+	    change_parse_place(txn, bytes_get_be64(each->key.data), each->value, record, &entry)) {
+		place->sequence++;
+		return false;
+	}
+	is_good = !db_record_check(each->value, 0) &&
+		  follows(txn, keys, place, &entry, state->is_proven);
+	*place = entry.place;
+	return is_good;
+}
+
 static uint64_t check_log(struct db_txn *txn, const struct keys *keys,
 			  const struct state_record *state, uint64_t *entries, uint64_t *owners)
 {
 	struct changes_place place = state->base;
+	struct change_record record;
 	struct db_each each;
 	uint64_t faults = 0;
 
 	for (db_each_open_all(txn, DB_CHANGES, &each); db_each_next(&each); (*entries)++) {
-		struct change_record record;
-		struct changes_entry entry;
-
-		if (each.key.len != sizeof(struct change_key) ||
-		    change_parse(bytes_get_be64(each.key.data), each.value, &record, &entry)) {
-			faults++;
-			place.sequence++;
-			continue;
-		}
-		faults += !follows(txn, keys, &place, &entry, state->is_proven);
-		*owners += check_owner_sum(&record, entry.place.sequence);
-		place = entry.place;
+		faults += !check_change(txn, keys, state, &each, &place, &record);
+		*owners += check_owner_sum(&record, place.sequence);
 	}
 	db_each_close(&each);
 	return faults;
@@ -95,11 +109,49 @@ int changes_check(struct db_txn *txn, const struct keys *keys, uint64_t *entries
 	if (!changes_exist(txn))
 		return txn->error;
 	error = state_read(txn, &state);
-	if (error == BM_ECORRUPT)
-		++*faults;
-	else if (!error)
+	*faults += error == BM_ECORRUPT || state_is_damaged(txn);
+	if (!error)
 		*faults += check_log(txn, keys, &state, entries, &owners);
 	if (!error)
 		*faults += owners != check_sum_of_owners(txn);
 	return error == BM_ECORRUPT ? 0 : error ? error : txn->error;
+}
+
+/* A change that its owner does not lead to is faulty, too: it would outlive an erasure. */
+static uint64_t check_last_fault(struct db_txn *txn, const struct keys *keys,
+				 const struct state_record *state)
+{
+	struct changes_place place = state->base;
+	struct change_record record;
+	struct owner_key key;
+	struct db_each each;
+	struct bytes tag;
+	uint64_t last = 0;
+
+	for (db_each_open_all(txn, DB_CHANGES, &each); db_each_next(&each);) {
+		if (!check_change(txn, keys, state, &each, &place, &record) ||
+		    (record.has_owner &&
+		     !db_get(txn, DB_CHANGE_OWNERS, owner_key(record.owner, place.sequence, &key),
+			     &tag)))
+			last = place.sequence;
+	}
+	db_each_close(&each);
+	return last;
+}
+
+int changes_mend(struct db_txn *txn, const struct keys *keys, uint64_t *last)
+{
+	struct state_record state;
+	uint64_t n;
+	int error = state_read(txn, &state);
+
+	if (error)
+		return error;
+	*last = check_last_fault(txn, keys, &state);
+	n = *last ? *last - state.base.sequence : 0;
+	if (n > db_count(txn, DB_CHANGES) || n > UINT_MAX)
+		return BM_ECORRUPT;
+	error = changes_prune(txn, &(struct changes_limits){0}, 0, (unsigned)n);
+	(void)damage_sweep(txn, DB_CHANGE_OWNERS, change_entry_is_stray);
+	return error ? error : txn->error;
 }

@@ -58,7 +58,7 @@ int changes_head(struct db_txn *txn, struct changes_place *out)
 		return txn->error ? txn->error : changes_base(txn, out);
 	if (key.len != sizeof(struct change_key))
 		return BM_ECORRUPT;
-	error = change_parse(bytes_get_be64(key.data), value, &record, &entry);
+	error = change_parse_place(txn, bytes_get_be64(key.data), value, &record, &entry);
 	if (!error)
 		*out = entry.place;
 	return error;
@@ -87,7 +87,36 @@ int changes_get(struct db_txn *txn, uint64_t sequence, struct changes_entry *out
 
 	if (!db_get(txn, DB_CHANGES, change_key(sequence, &key), &value))
 		return txn->error ? txn->error : missing(txn, sequence);
-	return change_parse(sequence, value, &record, out);
+	if (!change_parse(sequence, value, &record, out))
+		return 0;
+	change_note_damage(txn, sequence);
+	return BM_ECORRUPT;
+}
+
+/* Like changes_get, but a damaged change has its place, too. */
+static int log_get_place(struct db_txn *txn, uint64_t sequence, struct changes_entry *out)
+{
+	struct change_record record;
+	struct change_key key;
+	struct bytes value;
+
+	if (!db_get(txn, DB_CHANGES, change_key(sequence, &key), &value))
+		return txn->error ? txn->error : missing(txn, sequence);
+	return change_parse_place(txn, sequence, value, &record, out);
+}
+
+bool change_entry_is_stray(struct db_txn *txn, struct bytes key)
+{
+	struct change_record record;
+	struct changes_entry entry;
+	struct bytes value;
+
+	if (key.len != sizeof(struct owner_key) ||
+	    !db_get(txn, DB_CHANGES, (struct bytes){key.data + CHANGES_OWNER_LEN, sizeof(uint64_t)},
+		    &value))
+		return true;
+	return !change_parse(0, value, &record, &entry) &&
+	       (!record.has_owner || memcmp(record.owner, key.data, CHANGES_OWNER_LEN) != 0);
 }
 
 bool changes_owner(struct db_txn *txn, uint64_t sequence, uint8_t owner[CHANGES_OWNER_LEN],
@@ -112,7 +141,7 @@ int changes_find(struct db_txn *txn, const struct changes_place *place)
 	int error = changes_base(txn, &entry.place);
 
 	if (!error && place->sequence != entry.place.sequence)
-		error = changes_get(txn, place->sequence, &entry);
+		error = log_get_place(txn, place->sequence, &entry);
 	if (error)
 		return error;
 	return place->epoch == entry.place.epoch &&
@@ -231,7 +260,7 @@ int changes_append_erased(struct db_txn *txn, const struct keys *keys,
 static int erase_change(struct db_txn *txn, const struct keys *keys, uint64_t sequence)
 {
 	struct changes_entry entry;
-	int error = changes_get(txn, sequence, &entry);
+	int error = log_get_place(txn, sequence, &entry);
 
 	return error ? error : write_erased(txn, keys, &entry);
 }
@@ -284,9 +313,12 @@ int changes_erase(struct db_txn *txn, const struct keys *keys,
 			break;
 		sequence = bytes_get_be64(found.data + CHANGES_OWNER_LEN);
 		if (!tag.len || (tag.len == value.len && !memcmp(tag.data, value.data, tag.len))) {
+			/* A damaged entry must not erase the change of somebody else. */
+			const bool is_stray = change_entry_is_stray(txn, found);
+
 			db_want_scrub(txn->db);
 			db_cursor_delete(&cursor);
-			error = erase_change(txn, keys, sequence);
+			error = is_stray ? 0 : erase_change(txn, keys, sequence);
 		}
 		sequence++;
 	}
@@ -311,9 +343,13 @@ static int prune_change(struct db_txn *txn, uint64_t sequence, const struct chan
 	struct bytes value;
 	int error;
 
-	if (!db_get(txn, DB_CHANGES, change_key(sequence, &key), &value))
-		return txn->error ? txn->error : BM_ECORRUPT;
-	error = change_parse(sequence, value, &record, &entry);
+	if (!db_get(txn, DB_CHANGES, change_key(sequence, &key), &value)) {
+		/* Its key is damaged. Nobody can follow from before it, so the log begins later. */
+		change_note_damage(txn, sequence);
+		base->sequence = sequence;
+		return txn->error;
+	}
+	error = change_parse_place(txn, sequence, value, &record, &entry);
 	if (error || !beyond(limits, &entry, head, now_ms))
 		return error;
 	if (record.has_owner)

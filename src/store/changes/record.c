@@ -2,6 +2,9 @@
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
+#include <stdlib.h>
+
+#include "store/db/damage.h"
 
 static const char state_key_name[] = "changes";
 
@@ -37,10 +40,17 @@ int state_read(struct db_txn *txn, struct state_record *out)
 
 	if (!db_get(txn, DB_META, state_key(), &value))
 		return txn->error ? txn->error : BM_ECORRUPT;
-	if (value.len != sizeof(*out) || db_record_check(value, sizeof(*out)))
+	if (value.len != sizeof(*out) ||
+	    !damage_read(txn, "change_log", DB_META, state_key(), value, out))
 		return BM_ECORRUPT;
-	memcpy(out, value.data, sizeof(*out));
 	return 0;
+}
+
+bool state_is_damaged(struct db_txn *txn)
+{
+	struct bytes value;
+
+	return db_get(txn, DB_META, state_key(), &value) && db_record_check(value, 0);
 }
 
 void state_write(struct db_txn *txn, struct state_record *state)
@@ -48,11 +58,9 @@ void state_write(struct db_txn *txn, struct state_record *state)
 	db_put_record(txn, DB_META, state_key(), state, sizeof(*state));
 }
 
-int change_parse(uint64_t sequence, struct bytes value, struct change_record *record,
-		 struct changes_entry *out)
+static void change_take_apart(uint64_t sequence, struct bytes value, struct change_record *record,
+			      struct changes_entry *out)
 {
-	if (db_record_check(value, sizeof(*record)))
-		return BM_ECORRUPT;
 	memcpy(record, value.data, sizeof(*record));
 	out->place = (struct changes_place){.sequence = sequence, .epoch = record->epoch};
 	memcpy(out->place.hash, record->hash, CHANGES_HASH_LEN);
@@ -61,7 +69,65 @@ int change_parse(uint64_t sequence, struct bytes value, struct change_record *re
 	value = (struct bytes){value.data + sizeof(*record), value.len - sizeof(*record)};
 	out->sealed = out->proof = (struct bytes){0};
 	*(record->is_erased ? &out->proof : &out->sealed) = value;
+}
+
+int change_parse(uint64_t sequence, struct bytes value, struct change_record *record,
+		 struct changes_entry *out)
+{
+	if (db_record_check(value, sizeof(*record)))
+		return BM_ECORRUPT;
+	change_take_apart(sequence, value, record, out);
 	return 0;
+}
+
+void change_note_damage(struct db_txn *txn, uint64_t sequence)
+{
+	struct change_key key;
+
+	damage_note(txn, &(struct damage){.kind = "change",
+					  .table = DB_CHANGES,
+					  .key = change_key(sequence, &key)});
+}
+
+/* Returns the epoch of the nearest intact change before this one. */
+static uint64_t change_epoch_before(struct db_txn *txn, uint64_t sequence)
+{
+	struct change_record record;
+	struct changes_entry entry;
+	struct state_record state;
+	struct change_key key;
+	struct bytes value;
+
+	while (db_get(txn, DB_CHANGES, change_key(--sequence, &key), &value)) {
+		if (!change_parse(sequence, value, &record, &entry))
+			return record.epoch;
+	}
+	return state_read(txn, &state) ? 1 : state.base.epoch;
+}
+
+int change_parse_place(struct db_txn *txn, uint64_t sequence, struct bytes value,
+		       struct change_record *record, struct changes_entry *out)
+{
+	uint8_t *copy;
+	bool is_intact;
+
+	if (!change_parse(sequence, value, record, out))
+		return 0;
+	change_note_damage(txn, sequence);
+	if (value.len < sizeof(*record))
+		return BM_ECORRUPT;
+	copy = malloc(value.len);
+	if (!copy)
+		return BM_ENOMEM;
+	is_intact = damage_correct(memcpy(copy, value.data, value.len), value.len, sizeof(*record));
+	change_take_apart(sequence, (struct bytes){copy, value.len}, record, out);
+	out->sealed = out->proof = (struct bytes){0};
+	free(copy);
+	/* An epoch decides who leads, so it is derived: only a change without a body raises it. */
+	if (!is_intact)
+		out->place.epoch = change_epoch_before(txn, sequence) +
+				   (value.len == sizeof(*record) + KEYS_SEAL_OVERHEAD);
+	return txn->error;
 }
 
 int changes_proof(const struct keys *keys, const struct changes_entry *entry,

@@ -55,11 +55,22 @@ struct bytes owner_key(const uint8_t owner[CHANGES_OWNER_LEN], uint64_t sequence
 		       struct owner_key *key);
 
 int state_read(struct db_txn *txn, struct state_record *out) BM_MUST_CHECK;
+/* state_read corrects one wrong bit, so a check has to ask. */
+bool state_is_damaged(struct db_txn *txn);
 void state_write(struct db_txn *txn, struct state_record *state);
 
 /* A stored change taken apart; the checksum is verified. */
 int change_parse(uint64_t sequence, struct bytes value, struct change_record *record,
 		 struct changes_entry *out) BM_MUST_CHECK;
+/*
+ * The same for a caller that needs no body, so that a damaged change stops no write. If its hash is
+ * beyond correction, a follower finds that the logs differ.
+ */
+int change_parse_place(struct db_txn *txn, uint64_t sequence, struct bytes value,
+		       struct change_record *record, struct changes_entry *out) BM_MUST_CHECK;
+void change_note_damage(struct db_txn *txn, uint64_t sequence);
+/* Returns whether a key of change_owners names no change of its owner. */
+bool change_entry_is_stray(struct db_txn *txn, struct bytes key);
 /* Whether it has that proof. */
 bool change_is_proven(const struct keys *keys, const struct changes_entry *entry);
 /* The hash of the place that a body leads to. */

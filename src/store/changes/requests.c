@@ -8,6 +8,9 @@
 
 #include <stdlib.h>
 
+#include "mend.h"
+#include "store/db/damage.h"
+
 /* Removed with one commit at most, so that none is delayed by many. */
 #define FORGOTTEN_AT_ONCE 64
 #define AGE_KEY_LEN       (8 + KEYS_PSEUDONYM_LEN)
@@ -149,8 +152,12 @@ int requests_recall(struct db_txn *txn, const struct keys *keys, const struct re
 	*found = db_get(txn, DB_REQUESTS, request_key(id->request), &value);
 	if (!*found)
 		return txn->error;
-	if (request_read(request_key(id->request), value, &record))
+	if (request_read(request_key(id->request), value, &record)) {
+		damage_note(txn, &(struct damage){.kind = "request",
+						  .table = DB_REQUESTS,
+						  .key = request_key(id->request)});
 		return BM_ECORRUPT;
+	}
 	if (request_is_over(&record, now_ms)) {
 		*found = false;
 		request_forget(txn, id->request, record.answered_ms);
@@ -201,16 +208,31 @@ int requests_remember(struct db_txn *txn, const struct keys *keys, const struct 
 	return error;
 }
 
+/* Looks for the time of a damaged answer in the whole order of forgetting. */
+static void request_find_age(struct db_txn *txn, const uint8_t *request, int64_t *answered_ms)
+{
+	struct db_each each;
+	bool found = false;
+
+	db_each_open_all(txn, DB_REQUEST_AGE, &each);
+	while (!found && db_each_next(&each))
+		found = each.key.len == AGE_KEY_LEN &&
+			!memcmp(each.key.data + 8, request, KEYS_PSEUDONYM_LEN);
+	if (found)
+		*answered_ms = (int64_t)bytes_get_be64(each.key.data);
+	db_each_close(&each);
+}
+
 /* What is left says that it was asked, and not of whom. */
 static int erase_reply(struct db_txn *txn, const uint8_t *request)
 {
-	struct request_record record;
+	struct request_record record = {0};
 	struct bytes value;
 
 	if (!db_get(txn, DB_REQUESTS, request_key(request), &value))
-		return txn->error ? txn->error : BM_ECORRUPT;
+		return txn->error;
 	if (request_parse(value, &record))
-		return BM_ECORRUPT;
+		request_find_age(txn, request, &record.answered_ms);
 	forget_owners(txn, request, record.answered_ms);
 	db_put_record(txn, DB_REQUESTS, request_key(request), &record, sizeof(record));
 	return txn->error;
@@ -235,6 +257,7 @@ int requests_erase(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN], 
 		if (tag.len && (tag.len != value.len || memcmp(tag.data, value.data, tag.len)))
 			continue;
 		db_want_scrub(txn->db);
+		db_cursor_delete(&cursor);
 		error = erase_reply(txn, request);
 	}
 	db_cursor_close(&cursor);
@@ -362,5 +385,57 @@ int requests_check(struct db_txn *txn, uint64_t *faults)
 		owners -= requests_key_sum(each.key);
 	db_each_close(&each);
 	*faults += damaged ? damaged : ages || owners;
+	return txn->error;
+}
+
+static bool request_age_is_stray(struct db_txn *txn, struct bytes key)
+{
+	struct requests_record record;
+
+	return key.len != AGE_KEY_LEN || !requests_get(txn, key.data + 8, &record) ||
+	       (uint64_t)record.answered_ms != bytes_get_be64(key.data);
+}
+
+static bool request_owner_is_stray(struct db_txn *txn, struct bytes key)
+{
+	struct requests_record record;
+	uint8_t age[AGE_KEY_LEN];
+	struct bytes owners;
+
+	return key.len != OWNER_KEY_LEN ||
+	       !requests_get(txn, key.data + REQUESTS_OWNER_LEN, &record) ||
+	       !db_get(txn, DB_REQUEST_AGE, age_key(record.answered_ms, record.id.request, age),
+		       &owners) ||
+	       !memmem(owners.data, owners.len, key.data, REQUESTS_OWNER_LEN);
+}
+
+/* Erases an answer that is damaged, or that its owners do not lead to. Returns whether it did. */
+static bool request_mend(struct db_txn *txn, const struct db_each *each, int64_t now_ms)
+{
+	struct requests_owner owners[REQUESTS_MAX_OWNERS];
+	struct request_record left = {.answered_ms = now_ms};
+	struct requests_record record = {0};
+	uint8_t age[AGE_KEY_LEN];
+	size_t n;
+
+	if (!request_read(each->key, each->value, &record) &&
+	    !read_owners(txn, &record, owners, &n))
+		return false;
+	memcpy(left.digest, record.id.digest, sizeof(left.digest));
+	db_put_record(txn, DB_REQUESTS, request_key(each->cursor.key), &left, sizeof(left));
+	db_put(txn, DB_REQUEST_AGE, age_key(now_ms, each->cursor.key, age), (struct bytes){0});
+	return true;
+}
+
+int requests_mend(struct db_txn *txn, int64_t now_ms, uint64_t *n)
+{
+	struct db_each each;
+
+	*n = 0;
+	for (db_each_open_all(txn, DB_REQUESTS, &each); db_each_next(&each);)
+		*n += request_mend(txn, &each, now_ms);
+	db_each_close(&each);
+	(void)damage_sweep(txn, DB_REQUEST_AGE, request_age_is_stray);
+	(void)damage_sweep(txn, DB_REQUEST_OWNERS, request_owner_is_stray);
 	return txn->error;
 }

@@ -1,5 +1,6 @@
 /* What a store remembers of the other daemon of its pair. */
 #include "record.h"
+#include "store/db/damage.h"
 
 /* It is stored apart from the standing, whose length earlier versions check. */
 struct origin_record {
@@ -20,10 +21,8 @@ static void standing_read(struct db_txn *txn, struct bytes key, void *record, si
 
 	if (!db_get(txn, DB_META, key, &value))
 		return;
-	if (value.len != len || db_record_check(value, len))
+	if (value.len != len || !damage_read(txn, "standing", DB_META, key, value, record))
 		txn->error = BM_ECORRUPT;
-	else
-		memcpy(record, value.data, len);
 }
 
 static struct bytes standing_key(void)

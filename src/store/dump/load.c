@@ -5,6 +5,7 @@
  */
 #include <stdlib.h>
 
+#include "base/disk.h"
 #include "base/sorter.h"
 #include "net/wire/wire.h"
 #include "store/audit/audit.h"
@@ -118,6 +119,9 @@ static int load_apply(struct loader *loader, const struct gallery_change *change
 	return error ? error : gallery_apply(loader->store, &loader->txn, change, outcome);
 }
 
+/* A commit needs this much room beyond the reserve of a live store on the same disk. */
+#define LOAD_ROOM ((size_t)2 << 20)
+
 /* Commits the transaction, or aborts it after an error. */
 static int load_commit(struct loader *loader, int error)
 {
@@ -128,6 +132,8 @@ static int load_commit(struct loader *loader, int error)
 	loader->in_txn = false;
 	loader->in_batch = 0;
 	gathered = gallery_gathered(loader->store, &loader->txn);
+	if (!error && disk_check_room_in(db_path(loader->txn.db), LOAD_ROOM))
+		error = BM_EFULL;
 	if (!error && !gathered)
 		return db_commit(&loader->txn);
 	db_abort(&loader->txn);

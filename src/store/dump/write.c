@@ -4,6 +4,7 @@
 #include "base/version.h"
 #include "net/wire/wire.h"
 #include "store/gallery/carry.h"
+#include "store/gallery/mend.h"
 #include "stream.h"
 
 /* With all their fields they stay below WIRE_MAX_FIELDS. */
@@ -227,7 +228,7 @@ static int write_image(struct writer *writer, const char *subject, const char *e
 	error = gallery_image(writer->snapshot, &writer->gallery, subject, encounter,
 			      &writer->arena, &picture);
 	if (error)
-		return error;
+		return gallery_pass_damage(writer->snapshot, error);
 	image.encounter_id = (char *)(uintptr_t)encounter;
 	image.data = (ProtobufCBinaryData){picture.len, (uint8_t *)(uintptr_t)picture.data};
 	record.kind_case = BIOMATCH__V1__DUMP_RECORD__KIND_IMAGE;

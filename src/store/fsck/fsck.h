@@ -17,6 +17,8 @@
 struct audit_trust;
 struct gallery_store;
 struct keys;
+struct db;
+struct mend;
 
 struct fsck {
 	const struct audit_trust *trust; /* NULL if signatures are not checked */
@@ -33,5 +35,12 @@ struct fsck {
 /* Fills the counts of *fsck. */
 int fsck_store(struct gallery_store *store, const struct keys *keys,
 	       struct fsck *fsck) BM_MUST_CHECK;
+
+/*
+ * Mends all but the audit log's entries, in one transaction of the store's only writer, and leaves
+ * the entry "mend" if it has changed something. After an error the store is as before.
+ */
+int fsck_mend(struct gallery_store *store, struct db *db, const struct keys *keys,
+	      struct mend *mend) BM_MUST_CHECK;
 
 #endif

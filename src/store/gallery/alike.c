@@ -111,10 +111,10 @@ static void alike_compare_tail(struct alike_part *part)
 	tail_from(part->txn, pass->gallery.set, pass->alike->references[0].row + 1, &tail);
 	while (!part->error && db_each_next(&tail)) {
 		part->error = tail_row_parse(tail.value, pass->gallery.dim, &row);
-		if (!part->error)
-			part->error = row_verify(&row.facts, row.floats, pass->gallery.dim);
-		if (!part->error)
+		if (!part->error && row_is_intact(&row, key_row(tail.key), pass->gallery.dim))
 			alike_add_loose(part, &row);
+		else
+			row_note_damage(part->txn, &pass->gallery, key_row(tail.key));
 	}
 	db_each_close(&tail);
 }

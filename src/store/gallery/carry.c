@@ -67,7 +67,7 @@ static int carry_id(const struct carry *carry, const uint8_t *owner, char **out)
 	struct subject subject;
 	int error = subject_read(carry->txn, gallery, owner + sizeof(gallery), &subject);
 
-	if (error == BM_ENOREFERENCE || (!error && !subject.n))
+	if (error == BM_ENOREFERENCE || error == BM_ECORRUPT || (!error && !subject.n))
 		return carry_find_id(carry, owner, out);
 	if (error)
 		return error;
@@ -202,6 +202,8 @@ int carry_next(struct gallery_snapshot *snapshot, const struct gallery_info *gal
 	while (error == BM_ENOREFERENCE && carry_step(carry.txn, gallery->id, place)) {
 		arena_reset(arena);
 		error = carry_take(&carry, place, out);
+		if (error == BM_ECORRUPT && carry.store->salvages)
+			error = BM_ENOREFERENCE;
 	}
 	return carry.txn->error ? carry.txn->error : error;
 }

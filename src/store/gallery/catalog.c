@@ -2,6 +2,7 @@
 
 #include "handle.h"
 #include "record.h"
+#include "store/db/damage.h"
 
 static const char store_key_name[] = "store";
 
@@ -16,6 +17,9 @@ int catalog_read_store(struct db_txn *txn, struct store_record *out)
 
 	if (!db_get(txn, DB_META, store_key(), &value))
 		return txn->error ? txn->error : BM_ENOREFERENCE;
+	if (value.len == sizeof(*out))
+		return damage_read(txn, "store", DB_META, store_key(), value, out) ? 0
+										   : BM_ECORRUPT;
 	if (db_record_check(value, sizeof(*out)))
 		return BM_ECORRUPT;
 	memcpy(out, value.data, sizeof(*out));
@@ -39,13 +43,27 @@ int catalog_take_id(struct db_txn *txn, uint32_t *id)
 	return txn->error;
 }
 
+int catalog_load(struct db_txn *txn, struct bytes name, struct bytes value,
+		 struct gallery_record *out)
+{
+	uint8_t copy[sizeof(*out)];
+
+	if (!gallery_record_load(name, value, out))
+		return 0;
+	damage_note(txn, &(struct damage){.kind = "gallery", .table = DB_GALLERIES, .key = name});
+	if (value.len > sizeof(copy) ||
+	    !damage_correct(memcpy(copy, value.data, value.len), value.len, value.len))
+		return BM_ECORRUPT;
+	return gallery_record_load(name, (struct bytes){copy, value.len}, out);
+}
+
 int catalog_find(struct db_txn *txn, const char *name, struct gallery_record *out)
 {
 	struct bytes value;
 
 	if (!db_get(txn, DB_GALLERIES, bytes_of_text(name), &value))
 		return txn->error ? txn->error : BM_ENOGALLERY;
-	return gallery_record_load(bytes_of_text(name), value, out);
+	return catalog_load(txn, bytes_of_text(name), value, out);
 }
 
 /* The next name sorts at or behind the same one with its NUL. */
@@ -61,8 +79,8 @@ int catalog_next(struct db_txn *txn, const char *name, struct gallery_record *ou
 	int error = BM_ENOGALLERY;
 
 	catalog_after(txn, name, &each);
-	if (db_each_next(&each))
-		error = gallery_record_load(each.key, each.value, out);
+	while (error && db_each_next(&each))
+		error = catalog_load(txn, each.key, each.value, out) ? BM_ENOGALLERY : 0;
 	db_each_close(&each);
 	return txn->error ? txn->error : error;
 }
@@ -172,22 +190,55 @@ int catalog_fits(const struct gallery_store *store, const struct gallery_record 
 	return dim == record->dim && catalog_pack(store, record->digest) ? 0 : BM_EMODEL;
 }
 
+static bool catalog_find_number(struct db_txn *txn, uint32_t number, struct gallery_record *out)
+{
+	struct db_each each;
+	bool found = false;
+
+	db_each_open_all(txn, DB_GALLERIES, &each);
+	while (number && !found && db_each_next(&each))
+		found = !catalog_load(txn, each.key, each.value, out) &&
+			(out->id == number || out->set == number || out->staged.set == number);
+	db_each_close(&each);
+	return found;
+}
+
 int catalog_name(struct db_txn *txn, uint32_t id, char out[GALLERY_NAME_MAX + 1])
 {
 	struct gallery_record record;
-	int error = BM_ECORRUPT;
-	struct db_each each;
 
-	db_each_open_all(txn, DB_GALLERIES, &each);
-	while (error && db_each_next(&each) &&
-	       !gallery_record_load(each.key, each.value, &record)) {
-		if (record.id != id)
-			continue;
-		text_load(out, record.name, GALLERY_NAME_MAX);
-		error = 0;
+	if (!catalog_find_number(txn, id, &record))
+		return txn->error ? txn->error : BM_ECORRUPT;
+	text_load(out, record.name, GALLERY_NAME_MAX);
+	return 0;
+}
+
+bool catalog_find_set(struct db_txn *txn, uint32_t set, struct gallery_record *out)
+{
+	if (!catalog_find_number(txn, set, out))
+		return false;
+	if (out->staged.set == set) {
+		out->set = set;
+		out->dim = out->staged.dim;
 	}
-	db_each_close(&each);
-	return txn->error ? txn->error : error;
+	return out->set == set;
+}
+
+void catalog_note_damage(struct db_txn *txn, uint32_t number, const struct damage *damage)
+{
+	char name[GALLERY_NAME_MAX + 1];
+	struct damage named = *damage;
+
+	if (!catalog_name(txn, number, name))
+		named.gallery = name;
+	damage_note(txn, &named);
+}
+
+int catalog_damaged(struct db_txn *txn, const char *kind, enum db_table table, struct bytes key)
+{
+	catalog_note_damage(txn, key.len < sizeof(uint32_t) ? 0 : bytes_get_be32(key.data),
+			    &(struct damage){.kind = kind, .table = table, .key = key});
+	return BM_ECORRUPT;
 }
 
 int gallery_find(struct gallery_snapshot *snapshot, const char *name, struct gallery_info *out)
@@ -210,15 +261,13 @@ int gallery_list(struct gallery_snapshot *snapshot, const char *after, struct ga
 {
 	struct gallery_record record;
 	struct db_each each;
-	int error = 0;
 
 	*n = 0;
 	catalog_after(&snapshot->txn, after, &each);
-	while (!error && *n < max && db_each_next(&each)) {
-		error = gallery_record_load(each.key, each.value, &record);
-		if (!error)
+	while (*n < max && db_each_next(&each)) {
+		if (!catalog_load(&snapshot->txn, each.key, each.value, &record))
 			catalog_to_info(&record, &out[(*n)++]);
 	}
 	db_each_close(&each);
-	return error ? error : snapshot->txn.error;
+	return snapshot->txn.error;
 }

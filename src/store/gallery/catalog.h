@@ -12,7 +12,12 @@ void catalog_write_store(struct db_txn *txn, struct store_record *record);
 
 /* Reads a gallery's record. BM_ENOGALLERY. */
 int catalog_find(struct db_txn *txn, const char *name, struct gallery_record *out) BM_MUST_CHECK;
-/* Reads the first one whose name sorts after this one, "" for the first. BM_ENOGALLERY at the end.
+/* Like gallery_record_load, but it notes damage, and corrects one wrong bit. */
+int catalog_load(struct db_txn *txn, struct bytes name, struct bytes value,
+		 struct gallery_record *out) BM_MUST_CHECK;
+/*
+ * Reads the first one whose name sorts after this one, "" for the first. BM_ENOGALLERY at the end.
+ * It skips a record that cannot be read.
  */
 int catalog_next(struct db_txn *txn, const char *name, struct gallery_record *out) BM_MUST_CHECK;
 void catalog_to_info(const struct gallery_record *record, struct gallery_info *info);
@@ -39,5 +44,14 @@ void catalog_note_ordered(struct db_txn *txn, const struct gallery_record *galle
 int catalog_take_id(struct db_txn *txn, uint32_t *id) BM_MUST_CHECK;
 /* The name of the gallery of this number; galleries are few. */
 int catalog_name(struct db_txn *txn, uint32_t id, char out[GALLERY_NAME_MAX + 1]) BM_MUST_CHECK;
+
+/* Finds the gallery of a set, with as much as is needed to read that set's rows. */
+bool catalog_find_set(struct db_txn *txn, uint32_t set, struct gallery_record *out);
+
+struct damage;
+/* Calls damage_note with the name of the gallery or set that has this number. */
+void catalog_note_damage(struct db_txn *txn, uint32_t number, const struct damage *damage);
+/* Notes a record whose key begins with that number, and returns BM_ECORRUPT. */
+int catalog_damaged(struct db_txn *txn, const char *kind, enum db_table table, struct bytes key);
 
 #endif

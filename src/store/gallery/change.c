@@ -102,7 +102,13 @@ static const char *change_text(const struct logged *l)
 							      : l->change->matter;
 }
 
-static bool change_has_template(uint32_t kind)
+bool change_removes(uint32_t kind)
+{
+	return kind == GALLERY_DELETE_SUBJECT || kind == GALLERY_DELETE_ENCOUNTER ||
+	       kind == GALLERY_EXPIRE || kind == GALLERY_WITHDRAW;
+}
+
+bool change_has_template(uint32_t kind)
 {
 	return kind == GALLERY_PUT || kind == GALLERY_REPLACE || kind == GALLERY_STAGE;
 }

@@ -22,6 +22,9 @@ struct gallery_replica {
 	char model[GALLERY_MODEL_MAX + 1];
 };
 
+bool change_removes(uint32_t kind);
+bool change_has_template(uint32_t kind);
+
 /* A change that was made. */
 struct logged {
 	const struct gallery_change *change;

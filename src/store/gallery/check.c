@@ -5,19 +5,20 @@
  * sums of a gallery differ are its templates looked up one by one, to report each fault.
  */
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "catalog.h"
 #include "expiry.h"
 #include "handle.h"
 #include "hold.h"
 #include "image.h"
+#include "inspect.h"
 #include "item.h"
 #include "order.h"
 #include "record.h"
 #include "row.h"
-#include "segment_codes.h"
+#include "salvage.h"
 #include "staged.h"
+#include "store/db/damage.h"
 #include "subjects.h"
 #include "tally.h"
 
@@ -30,14 +31,18 @@ struct check {
 	void *ctx;
 	uint64_t faults;
 	bool has_expiry;   /* the store is of a version that has the order */
+	uint64_t unread;   /* damaged subjects and galleries, which make sums and counts wrong */
 	uint64_t expiring; /* the checksum that the expiry index should have */
 };
 
 /* Checksums over the rows of one set. */
 struct check_sums {
+	struct check *check;
+	const struct gallery_record *gallery;
 	/* Sums of check_reference over the rows that subjects name, and over the intact rows. */
 	uint64_t wanted, found;
-	uint64_t marks; /* for gallery_record.rows_sum */
+	bool has_damage; /* a subject or a row was reported, which explains different sums */
+	uint64_t marks;  /* for gallery_record.rows_sum */
 };
 
 static uint64_t check_reference(const uint8_t pseudonym[KEYS_PSEUDONYM_LEN], uint64_t row)
@@ -51,16 +56,42 @@ static uint64_t check_reference(const uint8_t pseudonym[KEYS_PSEUDONYM_LEN], uin
 
 static void check_report(struct check *check, const char *gallery, const char *what)
 {
-	char text[200];
+	char text[300];
 
 	snprintf(text, sizeof(text), "gallery %.64s: %s", gallery, what);
-	check->report(check->ctx, text);
+	check->report(check->ctx, *gallery ? text : what);
 }
 
 static void check_fault(struct check *check, const char *gallery, const char *what)
 {
 	check->faults++;
 	check_report(check, gallery, what);
+}
+
+/* Reports a fault with the key of its record, as the daemon's log shows that. */
+static void check_record(struct check *check, const char *gallery, const char *what,
+			 enum db_table table, struct bytes key)
+{
+	char text[200], name[DAMAGE_NAME_LEN];
+
+	snprintf(text, sizeof(text), "%s (key %s)", what, damage_name(table, key, name));
+	check_fault(check, gallery, text);
+}
+
+static void check_person(struct check *check, const struct gallery_record *gallery,
+			 const char *what, const uint8_t *pseudonym)
+{
+	const struct record_key key = subject_key(gallery->id, pseudonym);
+
+	check_record(check, gallery->name, what, DB_SUBJECTS, key_bytes(&key));
+}
+
+static void check_row(struct check *check, const struct gallery_record *gallery, const char *what,
+		      uint64_t row)
+{
+	const struct record_key key = row_key(gallery->set, row);
+
+	check_record(check, gallery->name, what, DB_TAIL, key_bytes(&key));
 }
 
 /* Reports what a reader stumbled over; the check goes on behind it. */
@@ -99,7 +130,8 @@ static void check_images(struct check *check, const struct gallery_record *galle
 
 		counts->images += error != BM_ENOIMAGE;
 		if (error == BM_ECORRUPT)
-			check_fault(check, gallery->name, "a kept picture is damaged");
+			check_person(check, gallery, "a kept picture is damaged",
+				     subject->pseudonym);
 		else if (error && error != BM_ENOIMAGE)
 			check->txn->error = error;
 		arena_reset(&check->arena);
@@ -123,7 +155,7 @@ static unsigned check_want_rows(const struct gallery_record *gallery, const stru
 	return n;
 }
 
-/* Checks that every encounter's row exists, is intact, and belongs to the subject. */
+/* Checks that every encounter's row exists, and belongs to the subject. */
 static void check_templates(struct check *check, const struct gallery_record *gallery,
 			    const struct subject *subject)
 {
@@ -135,13 +167,13 @@ static void check_templates(struct check *check, const struct gallery_record *ga
 
 		if (!at && gallery->is_staged)
 			continue;
-		error = row_read(check->txn, gallery, at, &row);
+		error = salvage_find(check->txn, gallery, &at, &row);
 		if (error == BM_ECORRUPT) {
 			check->txn->error = 0;
-			check_fault(check, gallery->name, "a template is missing or damaged");
-		} else if (!error &&
+			check_row(check, gallery, "a template is missing or damaged", at);
+		} else if (!error && !facts_verify(&row.facts) &&
 			   memcmp(row.facts.subject, subject->pseudonym, KEYS_PSEUDONYM_LEN)) {
-			check_fault(check, gallery->name, "a template belongs to another subject");
+			check_row(check, gallery, "a template belongs to another subject", at);
 		}
 	}
 }
@@ -168,14 +200,17 @@ static void check_subject(struct check *check, const struct gallery_record *gall
 	struct holds holds;
 
 	if (subject_read(check->txn, gallery->id, pseudonym, &subject)) {
-		check_fault(check, gallery->name, "a subject record is damaged");
+		if (!check->txn->error)
+			check_person(check, gallery, "a subject record is damaged", pseudonym);
+		check->unread++;
+		sums[0].has_damage = sums[1].has_damage = true;
 		return;
 	}
 	counts->subjects += subject.n > 0;
 	counts->encounters += subject.n;
 	counts->held += subject.is_held;
-	if (holds_read(check->txn, gallery->id, pseudonym, &holds))
-		check_fault(check, gallery->name, "a record of legal holds is damaged");
+	if (holds_read(check->txn, gallery->id, pseudonym, &holds) == BM_ECORRUPT)
+		check_person(check, gallery, "a record of legal holds is damaged", pseudonym);
 	check_expiry_of(check, gallery, &subject);
 	check_images(check, gallery, &subject, counts);
 	(void)check_want_rows(gallery, &subject, &sums[0]);
@@ -200,6 +235,7 @@ static uint64_t count_records(struct check *check, enum db_table table, uint32_t
 static void check_subjects(struct check *check, const struct gallery_record *gallery,
 			   struct check_sums sums[2])
 {
+	const uint64_t unread = check->unread;
 	struct counts counts = {0};
 	struct db_each subjects;
 
@@ -207,6 +243,8 @@ static void check_subjects(struct check *check, const struct gallery_record *gal
 	while (db_each_next(&subjects))
 		check_subject(check, gallery, subjects.key.data + 4, &counts, sums);
 	db_each_close(&subjects);
+	if (check->unread != unread)
+		return;
 	if (counts.subjects != gallery->subjects)
 		check_fault(check, gallery->name, "the number of subjects is wrong");
 	if (counts.encounters != gallery->encounters)
@@ -221,97 +259,53 @@ static void check_subjects(struct check *check, const struct gallery_record *gal
 		check_fault(check, gallery->name, "a kept picture belongs to no encounter");
 }
 
-static bool all_zero(const void *p, size_t len)
-{
-	const uint8_t *bytes = p;
-
-	return !len || (!bytes[0] && !memcmp(bytes, bytes + 1, len - 1));
-}
-
-/* Nothing is left of a deleted row but its number. */
-static bool is_erased(const struct row_facts *facts, const float *floats, size_t dim)
-{
-	struct row_facts left = {.row = facts->row};
-
-	return !memcmp(facts, &left, sizeof(left)) && all_zero(floats, dim * sizeof(*floats));
-}
-
 /* Adds a live row to the sums, if it is whole and where a look-up would find it. */
-static void check_find_row(const struct gallery_record *gallery, const struct row *row,
-			   bool is_in_place, struct check_sums *sums)
+static void check_find_row(void *ctx, uint64_t number, const struct row_facts *facts,
+			   bool is_in_place)
 {
-	sums->marks += row_mark(&row->facts);
-	if (is_in_place && !row_verify(&row->facts, row->floats, gallery->dim))
-		sums->found += check_reference(row->facts.subject, row->facts.row);
-}
+	struct check_sums *sums = ctx;
 
-/* Checks the tail, and returns the number of its rows. */
-static uint64_t check_tail(struct check *check, const struct gallery_record *gallery,
-			   struct check_sums *sums)
-{
-	struct db_each tail;
-	struct row row;
-	uint64_t n = 0;
-
-	for (tail_from(check->txn, gallery->set, 0, &tail); db_each_next(&tail); n++) {
-		if (key_in_gallery(tail.key, gallery->set) &&
-		    !tail_row_parse(tail.value, gallery->dim, &row))
-			check_find_row(gallery, &row, row.facts.row == key_row(tail.key), sums);
-	}
-	db_each_close(&tail);
-	return n;
-}
-
-/* Writes the codes that the rows should have, and looks at the deleted ones. */
-static void encode_rows(struct check *check, const struct gallery_record *gallery,
-			const struct segment *segment, uint8_t *signs, uint8_t *nibbles,
-			struct check_sums *sums)
-{
-	struct segment_reader reader = segment_reader(check->txn, gallery, segment);
-	uint64_t least = segment->head.first_row;
-	struct row row;
-
-	for (uint32_t at = 0; at < segment->head.rows && segment_row(&reader, at, &row); at++) {
-		const bool is_in_place =
-			row.facts.row >= least && row.facts.row <= segment->head.last_row;
-
-		least = row.facts.row + 1;
-		if (segment_is_live(segment, at)) {
-			check_find_row(gallery, &row, is_in_place, sums);
-			/* Anything else has no codes, and so none that agree. */
-			if (row_is_unit(row.floats, gallery->dim))
-				code_encode(row.floats, at, 1, gallery->dim, signs, nibbles);
-		} else if (!is_erased(&row.facts, row.floats, gallery->dim)) {
-			check_fault(check, gallery->name, "a deleted template is still there");
-		}
-	}
-}
-
-/* Codes have no checksum: they follow from the rows, and so do the damaged ones. */
-static void check_planes(struct check *check, const struct gallery_record *gallery,
-			 const struct segment *segment, struct check_sums *sums)
-{
-	size_t n_signs = code_sign_bytes(segment->head.rows, gallery->dim);
-	size_t n_nibbles = code_nibble_bytes(segment->head.rows, gallery->dim);
-	uint8_t *planes = calloc(1, n_signs + n_nibbles);
-
-	if (!planes) {
-		check->txn->error = BM_ENOMEM;
+	if (!facts) {
+		sums->has_damage = true;
+		check_row(sums->check, sums->gallery, "a template is missing or damaged", number);
 		return;
 	}
-	encode_rows(check, gallery, segment, planes, planes + n_signs, sums);
-	if (!segment_codes_agree(check->txn, gallery, segment, planes, planes + n_signs))
-		check_fault(check, gallery->name, "codes and templates do not agree");
+	sums->marks += row_mark(facts);
+	if (is_in_place)
+		sums->found += check_reference(facts->subject, number);
+}
+
+static void check_segment(struct check *check, const struct gallery_record *gallery,
+			  const struct segment *segment, struct inspection *inspection)
+{
+	const uint64_t last = segment->head.last_row;
+
+	inspect_segment(check->txn, gallery, segment, inspection);
+	if (inspection->has_damaged_head)
+		check_row(check, gallery, "a segment's head is damaged", last);
+	if (inspection->has_remains)
+		check_row(check, gallery, "a deleted template is still there, or damaged", last);
+	if (inspection->has_wrong_codes)
+		check_row(check, gallery, "codes and templates do not agree", last);
 	note_damage(check, gallery->name, "a plane of a segment is missing or damaged");
-	bytes_wipe(planes, n_signs + n_nibbles);
-	free(planes);
+}
+
+static bool check_next_segment(struct check *check, const struct gallery_record *gallery,
+			       uint64_t *row, struct segment *out)
+{
+	while (!segment_at_or_after(check->txn, gallery, *row, out)) {
+		if (!segment_skip_unreadable(check->txn, gallery, row))
+			return false;
+		check_row(check, gallery, "a segment's head is damaged", *row - 1);
+	}
+	return out->head.last_row + 1 > *row;
 }
 
 /* A damaged row changes the sum of the marks, too, and has been reported. */
 static void check_sum(struct check *check, const struct gallery_record *gallery,
 		      const struct check_sums *sums)
 {
-	if (sums->wanted != sums->found)
+	if (sums->wanted != sums->found && !sums->has_damage)
 		check_look_up_templates(check, gallery);
 	if (check->store->version >= 9 && !check->faults && sums->marks != gallery->rows_sum)
 		check_fault(check, gallery->name, "the sum of its rows is wrong");
@@ -337,10 +331,14 @@ static void check_order(struct check *check, const struct gallery_record *galler
 static void check_rows(struct check *check, const struct gallery_record *gallery,
 		       struct check_sums *sums)
 {
-	uint64_t row = 0, live = 0, dead = 0, segments = 0, tail = check_tail(check, gallery, sums);
+	struct inspection inspection = {.visit = check_find_row, .ctx = sums};
+	uint64_t row = 0, live = 0, dead = 0, segments = 0, tail;
 	struct segment segment;
 
-	while (segment_at_or_after(check->txn, gallery, row, &segment)) {
+	sums->check = check;
+	sums->gallery = gallery;
+	tail = inspect_tail(check->txn, gallery, &inspection);
+	while (check_next_segment(check, gallery, &row, &segment)) {
 		uint32_t bits = 0;
 
 		for (size_t w = 0; w < live_words(segment.head.rows); w++)
@@ -348,20 +346,37 @@ static void check_rows(struct check *check, const struct gallery_record *gallery
 		if (bits != segment.head.live)
 			check_fault(check, gallery->name,
 				    "a segment's count of live rows is wrong");
-		check_planes(check, gallery, &segment, sums);
+		check_segment(check, gallery, &segment, &inspection);
 		live += bits;
 		dead += segment.head.rows - bits;
 		segments++;
 		row = segment.head.last_row + 1;
 	}
 	check_order(check, gallery);
-	note_damage(check, gallery->name, "a segment's head is damaged");
+	note_damage(check, gallery->name, "the order of its segments cannot be checked");
 	if (tail != gallery->tail_rows || segments != gallery->segments ||
 	    dead != gallery->dead_rows)
 		check_fault(check, gallery->name, "the gallery's counters are wrong");
-	if (tail + live != gallery->encounters)
+	if (tail + live != gallery->encounters) {
 		check_fault(check, gallery->name, "templates and encounters do not agree");
+		sums->has_damage = false;
+	}
 	check_sum(check, gallery, sums);
+}
+
+/* Reports the places that belong to no encounter, and returns whether there were any. */
+static bool check_stray_places(struct check *check)
+{
+	const uint64_t before = check->faults;
+	struct db_each each;
+
+	for (db_each_open_all(check->txn, DB_EXPIRY, &each); db_each_next(&each);) {
+		if (expiry_is_stray(check->txn, each.key))
+			check_record(check, "", "the order of expiry is damaged", DB_EXPIRY,
+				     each.key);
+	}
+	db_each_close(&each);
+	return check->faults != before;
 }
 
 /* And no other has one. */
@@ -371,18 +386,41 @@ static void check_expiry(struct check *check)
 
 	if (!check->has_expiry || expiry_check(check->txn, &sum, &faults))
 		return;
-	if (faults || sum != check->expiring)
+	/* The places of a damaged subject explain a wrong sum, so they cost no look-ups. */
+	if ((faults || (sum != check->expiring && !check->unread)) && !check_stray_places(check))
 		check_fault(check, "", "the order of expiry is damaged");
+}
+
+static void check_item(void *ctx, struct bytes name)
+{
+	if (name.len)
+		check_record(ctx, "", "an item beside the galleries is damaged", DB_ITEMS, name);
+	else
+		check_fault(ctx, "", "the index of the items' owners is damaged");
 }
 
 static void check_items(struct check *check)
 {
-	uint64_t faults = 0;
+	const uint64_t before = check->faults;
 
-	if (!item_check(check->store, check->txn, &check->arena, &faults) && faults)
-		check_fault(check, "", "an item beside the galleries is damaged");
-	else if (check->store->version >= 11 && !tally_is_right(check->txn))
+	check->txn->error = item_check(check->store, check->txn, &check->arena, check_item, check);
+	if (check->faults == before && check->store->version >= 11 && !tally_is_right(check->txn))
 		check_fault(check, "", "the tally of items is wrong");
+}
+
+/* Their readers correct one wrong bit. */
+static void check_meta(struct check *check)
+{
+	static const char *const names[] = {"store", "models", "items"};
+	struct bytes value;
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
+		const struct bytes key = bytes_of_text(names[i]);
+
+		if (db_get(check->txn, DB_META, key, &value) && db_record_check(value, 0))
+			check_record(check, "", "a record about the store is damaged", DB_META,
+				     key);
+	}
 }
 
 int gallery_check(struct gallery_snapshot *snapshot,
@@ -401,8 +439,11 @@ int gallery_check(struct gallery_snapshot *snapshot,
 		struct check_sums sums[2] = {0};
 		struct gallery_record gallery;
 
-		if (gallery_record_load(galleries.key, galleries.value, &gallery)) {
-			check_fault(&check, "", "a gallery record is damaged");
+		if (gallery_record_load(galleries.key, galleries.value, &gallery))
+			check_record(&check, "", "a gallery record is damaged", DB_GALLERIES,
+				     galleries.key);
+		if (catalog_load(check.txn, galleries.key, galleries.value, &gallery)) {
+			check.unread++;
 			continue;
 		}
 		check_subjects(&check, &gallery, sums);
@@ -414,6 +455,7 @@ int gallery_check(struct gallery_snapshot *snapshot,
 	db_each_close(&galleries);
 	check_expiry(&check);
 	check_items(&check);
+	check_meta(&check);
 	arena_deinit(&check.arena);
 	*faults = check.faults;
 	return snapshot->txn.error;

@@ -11,8 +11,10 @@
 #include "carry.h"
 #include "catalog.h"
 #include "handle.h"
+#include "hold.h"
 #include "image.h"
 #include "match/score/score.h"
+#include "mend.h"
 #include "record.h"
 #include "rotation.h"
 #include "row.h"
@@ -39,9 +41,24 @@ struct show {
 	struct bytes next_row;
 	struct row_facts batch[DUMP_BATCH]; /* the rows that wait for the sorter */
 	size_t in_batch;
+	bool has_template[GALLERY_MAX_ENCOUNTERS];
 
 	_Alignas(64) float templates[];
 };
+
+void gallery_salvage(struct gallery_store *store)
+{
+	store->salvages = true;
+}
+
+int gallery_pass_damage(struct gallery_snapshot *snapshot, int error)
+{
+	if (error != BM_ECORRUPT || !snapshot->store->salvages)
+		return error;
+	if (snapshot->txn.error == BM_ECORRUPT)
+		snapshot->txn.error = 0;
+	return snapshot->txn.error;
+}
 
 static int dump_sort_batch(struct show *show)
 {
@@ -90,8 +107,21 @@ static int dump_sort_segment(struct show *show, const struct segment *segment)
 		if (segment_is_live(segment, at))
 			error = segment_row(&reader, at, &row) ? dump_sort_row(show, &row)
 							       : txn->error;
+		error = gallery_pass_damage(show->snapshot, error);
 	}
 	return error;
+}
+
+static bool dump_next_segment(struct show *show, uint64_t from, struct segment *out)
+{
+	struct db_txn *txn = &show->snapshot->txn;
+
+	while (!segment_at_or_after(txn, &show->record, from, out)) {
+		if (!show->snapshot->store->salvages ||
+		    !segment_skip_unreadable(txn, &show->record, &from))
+			return false;
+	}
+	return out->head.last_row + 1 > from;
 }
 
 static int dump_sort_rows(struct show *show)
@@ -102,13 +132,14 @@ static int dump_sort_rows(struct show *show)
 	struct row row;
 	int error = 0;
 
-	for (uint64_t from = 0; !error && segment_at_or_after(txn, &show->record, from, &segment);
+	for (uint64_t from = 0; !error && dump_next_segment(show, from, &segment);
 	     from = segment.head.last_row + 1)
 		error = dump_sort_segment(show, &segment);
 	for (tail_from(txn, show->record.set, 0, &tail); !error && db_each_next(&tail);) {
 		error = tail_row_parse(tail.value, show->record.dim, &row);
 		if (!error)
 			error = dump_sort_row(show, &row);
+		error = gallery_pass_damage(show->snapshot, error);
 	}
 	db_each_close(&tail);
 	if (!error)
@@ -131,9 +162,42 @@ static bool dump_place_template(struct show *show)
 			continue;
 		memcpy(show->templates + i * dim, show->next_row.data + sizeof(row),
 		       dim * sizeof(float));
+		show->has_template[i] = true;
 		return true;
 	}
 	return false;
+}
+
+/* Leaves out the encounters whose templates are damaged. */
+static int dump_keep_intact(struct show *show)
+{
+	const size_t dim = show->record.dim;
+	struct subject *subject = &show->subject;
+	uint16_t n = 0;
+
+	for (uint16_t i = 0; i < subject->n; i++) {
+		if (!show->has_template[i])
+			continue;
+		memmove(show->templates + n * dim, show->templates + i * dim, dim * sizeof(float));
+		subject->encounters[n++] = subject->encounters[i];
+	}
+	show->dumped.n = subject->n = n;
+	return gallery_pass_damage(show->snapshot, BM_ECORRUPT);
+}
+
+/* A person whose holds are damaged stays held. */
+static int dump_take_holds(struct show *show)
+{
+	struct gallery_dumped *out = &show->dumped;
+	const int error =
+		gallery_holds(show->snapshot, show->gallery, out->id, out->holds, &out->n_holds);
+
+	if (error == BM_ECORRUPT) {
+		out->holds[0] = (struct gallery_hold){.matter = HOLD_UNKNOWN_MATTER,
+						      .placed_ms = show->gallery->created_ms};
+		out->n_holds = 1;
+	}
+	return gallery_pass_damage(show->snapshot, error);
 }
 
 static int dump_take_templates(struct show *show)
@@ -141,12 +205,13 @@ static int dump_take_templates(struct show *show)
 	unsigned found = 0;
 	int order, error = 0;
 
+	memset(show->has_template, 0, sizeof(show->has_template));
 	while (!error && show->next_key &&
 	       (order = memcmp(show->next_key, show->subject.pseudonym, KEYS_PSEUDONYM_LEN)) <= 0) {
 		found += !order && dump_place_template(show);
 		error = sorter_next(show->rows, &show->next_key, &show->next_row);
 	}
-	return error || found == show->subject.n ? error : BM_ECORRUPT;
+	return error || found == show->subject.n ? error : dump_keep_intact(show);
 }
 
 static int dump_take_encounter(struct show *show, uint16_t i)
@@ -176,8 +241,7 @@ static int dump_take_subject(struct show *show, const uint8_t *pseudonym)
 		error = dump_take_templates(show);
 	out->n_holds = 0;
 	if (!error && show->subject.is_held)
-		error = gallery_holds(show->snapshot, show->gallery, out->id, out->holds,
-				      &out->n_holds);
+		error = dump_take_holds(show);
 	for (uint16_t i = 0; !error && i < show->subject.n; i++)
 		error = dump_take_encounter(show, i);
 	return error;
@@ -192,7 +256,9 @@ static int dump_show_all(struct show *show, int (*visit)(void *ctx, const struct
 	subject_each(&show->snapshot->txn, show->record.id, &subjects);
 	while (!error && db_each_next(&subjects)) {
 		error = dump_take_subject(show, subjects.key.data + 4);
-		if (!error && show->dumped.n)
+		if (error)
+			error = gallery_pass_damage(show->snapshot, error);
+		else if (show->dumped.n)
 			error = visit(ctx, &show->dumped);
 	}
 	db_each_close(&subjects);

@@ -13,6 +13,7 @@
 #include "record.h"
 #include "rotation.h"
 #include "row.h"
+#include "salvage.h"
 #include "spellings.h"
 #include "staged.h"
 
@@ -55,19 +56,11 @@ static int encounter_add(struct subject *subject, const struct gallery_change *c
 /* Appends a row of the encounter's facts and this template, and gives it to the encounter. */
 static int encounter_add_row(struct gallery_store *store, struct db_txn *txn,
 			     struct gallery_record *record, const struct subject *subject,
-			     const struct gallery_encounter *from, const float *stored,
-			     struct stored_encounter *encounter)
+			     const float *stored, struct stored_encounter *encounter)
 {
-	struct row_facts facts = {
-		.capture = encounter->capture,
-		.expires_ms = from->inactive ? INT64_MIN : from->expires_ms,
-		.type = bytes_checksum(from->type, strlen(from->type)),
-		.site = bytes_checksum(from->site, strlen(from->site)),
-	};
-	int error;
+	struct row_facts facts = salvage_facts(record, subject, encounter);
+	const int error = gather_add(store, txn, record, &facts, stored);
 
-	memcpy(facts.subject, subject->pseudonym, KEYS_PSEUDONYM_LEN);
-	error = gather_add(store, txn, record, &facts, stored);
 	encounter_set_row(record, encounter, facts.row);
 	return error;
 }
@@ -95,8 +88,7 @@ static int encounter_add_template(struct gallery_store *store, struct db_txn *tx
 	if (!error && !change->replica)
 		narrow_round(rotated, 1, change->dim);
 	if (!error)
-		error = encounter_add_row(store, txn, record, subject, &change->encounter, rotated,
-					  encounter);
+		error = encounter_add_row(store, txn, record, subject, rotated, encounter);
 	text_load(id, encounter->id, GALLERY_ENCOUNTER_MAX);
 	if (!error)
 		error = change_log(store, txn, &logged);
@@ -188,6 +180,29 @@ static bool encounter_keeps_facts(const struct stored_encounter *a,
 	       !memcmp(a->site, b->site, sizeof(a->site));
 }
 
+/* A follower must not stop at its own damaged template. The new row is damaged, too. */
+static int encounter_add_damaged_row(struct gallery_store *store, struct db_txn *txn,
+				     struct gallery_record *record, const struct subject *subject,
+				     uint64_t from, struct stored_encounter *encounter)
+{
+	struct row_facts facts = salvage_facts(record, subject, encounter);
+	_Alignas(64) float stored[PACK_MAX_DIM];
+	struct row row;
+	int error = row_find(txn, record, from, &row);
+
+	if (!error)
+		error = rotation_turn(store, record->set, row_generation(from),
+				      row_generation(record->next_row), row.floats, 1, record->dim,
+				      stored);
+	if (error)
+		return error;
+	db_record_stamp(&facts, sizeof(facts));
+	salvage_add(txn, record, record->next_row++, &facts, stored);
+	encounter_set_row(record, encounter, facts.row);
+	bytes_wipe(stored, sizeof(stored));
+	return txn->error;
+}
+
 /* The new facts are in a new row: searches that began before this change know it by that. */
 static int encounter_renew(struct gallery_store *store, struct db_txn *txn,
 			   struct gallery_record *record, struct subject *subject,
@@ -201,13 +216,15 @@ static int encounter_renew(struct gallery_store *store, struct db_txn *txn,
 	if (subject->is_held && !encounter_keeps_facts(encounter, &revised))
 		return BM_EHELD;
 	error = encounter_template(store, txn, record, encounter_row(record, encounter), stored);
+	if (error == BM_ECORRUPT && change->replica)
+		error = encounter_add_damaged_row(store, txn, record, subject,
+						  encounter_row(record, encounter), &revised);
 	if (!error)
 		error = row_remove(txn, record, encounter_row(record, encounter));
 	if (!error)
 		error = staged_remove(txn, record, encounter);
-	if (!error)
-		error = encounter_add_row(store, txn, record, subject, &change->encounter, stored,
-					  &revised);
+	if (!error && !revised.row)
+		error = encounter_add_row(store, txn, record, subject, stored, &revised);
 	bytes_wipe(stored, sizeof(stored));
 	if (error)
 		return error;
@@ -235,7 +252,7 @@ int encounter_revise(struct gallery_store *store, struct db_txn *txn, struct gal
 	/* A staged template has the facts, too: it is staged again, by a change of its own. */
 	if (!error && !change->replica)
 		staged = staged_take(store, txn, record, encounter, embedding, &stage);
-	if (!error && staged && staged != BM_ENOREFERENCE)
+	if (!error && staged && staged != BM_ENOREFERENCE && staged != BM_ECORRUPT)
 		error = staged;
 	else if (!error)
 		error = encounter_renew(store, txn, record, subject, change, encounter);

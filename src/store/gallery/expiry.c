@@ -14,12 +14,17 @@
 #include "drop.h"
 #include "handle.h"
 #include "record.h"
+#include "salvage.h"
+#include "store/db/damage.h"
+#include "store/db/reorder.h"
 #include "subjects.h"
 
 /* Marks removed on one look for what has expired, so that none takes long. */
 #define MARKS_AT_ONCE 64
-#define TIME_LEN      8
-#define PLACE_MIN     (TIME_LEN + 4 + KEYS_PSEUDONYM_LEN)
+/* The order of so many places is checked before the first ones are read: more than a page has. */
+#define ORDERED_PLACES 1024
+#define TIME_LEN       8
+#define PLACE_MIN      (TIME_LEN + 4 + KEYS_PSEUDONYM_LEN)
 /* A short place has this many bytes of the subject's key, and this total length. */
 #define SHORT_SUBJECT (4 + 8)
 #define SHORT_LEN     (TIME_LEN + SHORT_SUBJECT + 8)
@@ -77,6 +82,7 @@ struct due {
 	/* For a short place, expiry_resolve fills these fields. */
 	uint8_t pseudonym[KEYS_PSEUDONYM_LEN];
 	char encounter[GALLERY_ENCOUNTER_MAX + 1];
+	struct stored_encounter stored; /* from expiry_resolve */
 };
 
 static int expiry_parse(struct bytes key, struct due *out)
@@ -98,36 +104,58 @@ static int expiry_parse(struct bytes key, struct due *out)
 
 static bool expiry_resolve_in(const struct subject *subject, struct due *due)
 {
-	for (uint16_t i = 0; i < subject->n; i++) {
+	for (uint16_t i = 0; !subject->is_held && i < subject->n; i++) {
+		const struct stored_encounter *encounter = &subject->encounters[i];
 		const struct place place =
-			expiry_place_of(due->gallery, subject, &subject->encounters[i]);
+			due->place.len == SHORT_LEN
+				? expiry_place_of(due->gallery, subject, encounter)
+				: expiry_long_place(due->gallery, subject, encounter);
 
-		if (memcmp(place.data, due->place.data, SHORT_LEN) != 0)
+		if (place.len != due->place.len ||
+		    memcmp(place.data, due->place.data, place.len) != 0)
 			continue;
 		memcpy(due->pseudonym, subject->pseudonym, sizeof(due->pseudonym));
-		text_load(due->encounter, subject->encounters[i].id, GALLERY_ENCOUNTER_MAX);
+		text_load(due->encounter, encounter->id, GALLERY_ENCOUNTER_MAX);
+		due->stored = *encounter;
 		return true;
 	}
 	return false;
 }
 
-/* Finds the encounter of a short place, among the subjects whose pseudonyms begin alike. */
+/*
+ * Finds the encounter of a place, among the subjects whose pseudonyms begin alike. Returns
+ * BM_ECORRUPT if its subject is damaged, and BM_ENOREFERENCE if the place is nobody's.
+ */
 static int expiry_resolve(struct db_txn *txn, struct due *due)
 {
 	struct subject subject;
 	struct db_each each;
-	bool found = false;
+	int error = BM_ENOREFERENCE;
 
-	if (due->place.len != SHORT_LEN)
-		return 0;
 	db_each_open(txn, DB_SUBJECTS, (struct bytes){due->place.data + TIME_LEN, SHORT_SUBJECT},
 		     SHORT_SUBJECT, &each);
-	while (!found && db_each_next(&each))
-		found = each.key.len == 4 + KEYS_PSEUDONYM_LEN &&
-			!subject_read(txn, due->gallery, each.key.data + 4, &subject) &&
-			expiry_resolve_in(&subject, due);
+	while (error && db_each_next(&each)) {
+		if (each.key.len != 4 + KEYS_PSEUDONYM_LEN ||
+		    subject_read(txn, due->gallery, each.key.data + 4, &subject))
+			error = BM_ECORRUPT;
+		else if (expiry_resolve_in(&subject, due))
+			error = 0;
+	}
 	db_each_close(&each);
-	return txn->error ? txn->error : found ? 0 : BM_ECORRUPT;
+	return txn->error ? txn->error : error;
+}
+
+static bool expiry_is_leftover(struct db_txn *txn, const struct due *due)
+{
+	return due->is_mark || drop_is_pending(txn, due->gallery);
+}
+
+bool expiry_is_stray(struct db_txn *txn, struct bytes key)
+{
+	struct due due;
+
+	return expiry_parse(key, &due) ||
+	       (!expiry_is_leftover(txn, &due) && expiry_resolve(txn, &due) == BM_ENOREFERENCE);
 }
 
 static void expiry_put_place(struct db_txn *txn, const struct place *place)
@@ -161,6 +189,19 @@ void expiry_remove(struct db_txn *txn, uint32_t gallery, const struct subject *s
 	expiry_drop_place(txn, &place);
 }
 
+void expiry_remove_all(struct db_txn *txn, const struct record_key *person)
+{
+	struct db_each each;
+
+	(void)db_reorder(txn, DB_EXPIRY, UINT64_MAX);
+	for (db_each_open_all(txn, DB_EXPIRY, &each); db_each_next(&each);) {
+		if (each.key.len >= SHORT_LEN &&
+		    !memcmp(each.key.data + TIME_LEN, person->data, SHORT_SUBJECT))
+			db_cursor_delete(&each.cursor);
+	}
+	db_each_close(&each);
+}
+
 bool expiry_has(struct db_txn *txn, uint32_t gallery, const struct subject *subject,
 		const struct stored_encounter *encounter)
 {
@@ -187,7 +228,8 @@ void expiry_unmark(struct db_txn *txn, uint32_t gallery, const struct subject *s
 	struct place place = expiry_place(gallery, subject->pseudonym, subject->forget_ms, "");
 
 	expiry_drop_place(txn, &place);
-	db_delete(txn, DB_SUBJECTS, key_bytes(&key));
+	/* The place of a former mark may be left, if it was damaged. */
+	(void)subject_drop_mark(txn, &key);
 }
 
 static int add_all(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym)
@@ -291,62 +333,125 @@ int gallery_make_up_expiry(struct gallery_store *store)
 	return error;
 }
 
-/* The place that comes first, where its time has come; false where there is none. */
-static bool first_due(struct db_txn *txn, int64_t now_ms, struct due *out, int *error)
+static bool expiry_finds_row(struct db_txn *txn, const char *name, const struct due *due)
 {
-	struct db_each each;
-	bool any;
+	struct gallery_record gallery;
+	uint64_t number;
+	struct row row;
+	int error = catalog_find(txn, name, &gallery);
 
-	*out = (struct due){.expires_ms = GALLERY_NEVER};
+	if (error)
+		return false;
+	number = encounter_row(&gallery, &due->stored);
+	error = salvage_find(txn, &gallery, &number, &row);
+	if (txn->error == BM_ECORRUPT)
+		txn->error = 0;
+	return !error;
+}
+
+/* Names the encounter of a place. Returns BM_ECORRUPT, and notes why, if it cannot be erased. */
+static int expiry_name(const struct gallery_store *store, struct db_txn *txn, struct due *due,
+		       struct gallery_expired *out)
+{
+	int error = expiry_resolve(txn, due);
+
+	if (!error)
+		error = catalog_name(txn, due->gallery, out->gallery);
+	if (error && error != BM_ENOREFERENCE)
+		return error;
+	if (!error)
+		error = expiry_finds_row(txn, out->gallery, due)
+				? subject_name(store, txn, due->gallery, due->pseudonym,
+					       out->subject)
+				: BM_ECORRUPT;
+	if (!error)
+		strcpy(out->encounter, due->encounter);
+	if (error != BM_ENOREFERENCE && error != BM_ECORRUPT)
+		return error;
+	catalog_note_damage(txn, due->gallery,
+			    &(struct damage){.kind = "expiry",
+					     .table = DB_EXPIRY,
+					     .key = place_bytes(&due->place)});
+	return BM_ECORRUPT;
+}
+
+/*
+ * Finds the first place that is due and not held up by damage; BM_ENOREFERENCE for none. It looks
+ * past one place that is not due, since that place's time may be damaged.
+ */
+static int expiry_first_due(const struct gallery_store *store, struct db_txn *txn, int64_t now_ms,
+			    struct due *due, struct gallery_expired *out)
+{
+	int error = BM_ECORRUPT;
+	struct db_each each;
+	unsigned later = 0;
+
 	db_each_open_all(txn, DB_EXPIRY, &each);
-	any = db_each_next(&each);
-	*error = any ? expiry_parse(each.key, out) : txn->error;
+	while (error == BM_ECORRUPT && later < 2 && db_each_next(&each)) {
+		if (expiry_parse(each.key, due))
+			continue;
+		if (due->expires_ms > now_ms)
+			later++;
+		else
+			error = expiry_is_leftover(txn, due) ? 0
+							     : expiry_name(store, txn, due, out);
+	}
 	db_each_close(&each);
-	return any && !*error && out->expires_ms <= now_ms;
+	return txn->error ? txn->error : error == BM_ECORRUPT ? BM_ENOREFERENCE : error;
 }
 
 bool gallery_has_expired(struct gallery_snapshot *snapshot, int64_t now_ms)
 {
+	struct gallery_expired expired;
 	struct due due;
-	int error;
+	const int error = expiry_first_due(snapshot->store, &snapshot->txn, now_ms, &due, &expired);
 
-	if (!first_due(&snapshot->txn, now_ms, &due, &error))
-		return error != 0;
-	return true;
+	bytes_wipe(&expired, sizeof(expired));
+	return error != BM_ENOREFERENCE;
+}
+
+uint64_t gallery_count_expired(struct db_txn *txn, int64_t now_ms, uint64_t max)
+{
+	struct db_each each;
+	struct due due;
+	uint64_t n = 0;
+
+	db_each_open_all(txn, DB_EXPIRY, &each);
+	while (n < max && db_each_next(&each) &&
+	       (expiry_parse(each.key, &due) || due.expires_ms <= now_ms))
+		n++;
+	db_each_close(&each);
+	return n;
+}
+
+static void expiry_drop_leftover(struct db_txn *txn, const struct due *due)
+{
+	struct subject marked;
+
+	if (!due->is_mark || drop_is_pending(txn, due->gallery)) {
+		expiry_drop_place(txn, &due->place);
+		return;
+	}
+	memcpy(marked.pseudonym, due->pseudonym, sizeof(marked.pseudonym));
+	marked.forget_ms = due->expires_ms;
+	expiry_unmark(txn, due->gallery, &marked);
 }
 
 int gallery_next_expired(struct gallery_store *store, struct db_txn *txn, int64_t now_ms,
 			 struct gallery_expired *out)
 {
-	struct subject marked;
-	struct due due;
-	int error;
+	struct due due = {0};
 
-	for (int i = 0; first_due(txn, now_ms, &due, &error) &&
-			(due.is_mark || drop_is_pending(txn, due.gallery));
-	     i++) {
+	(void)db_reorder(txn, DB_EXPIRY, ORDERED_PLACES);
+	for (int i = 0;; i++) {
+		const int error = expiry_first_due(store, txn, now_ms, &due, out);
+
+		if (error || !expiry_is_leftover(txn, &due))
+			return error;
 		if (i == MARKS_AT_ONCE)
 			return BM_EBUSY;
-		if (!due.is_mark || drop_is_pending(txn, due.gallery)) {
-			expiry_drop_place(txn, &due.place);
-			continue;
-		}
-		memcpy(marked.pseudonym, due.pseudonym, sizeof(marked.pseudonym));
-		marked.forget_ms = due.expires_ms;
-		expiry_unmark(txn, due.gallery, &marked);
+		expiry_drop_leftover(txn, &due);
 	}
-	if (error || txn->error)
-		return error ? error : txn->error;
-	if (due.expires_ms > now_ms)
-		return BM_ENOREFERENCE;
-	error = expiry_resolve(txn, &due);
-	if (error)
-		return error;
-	strcpy(out->encounter, due.encounter);
-	error = catalog_name(txn, due.gallery, out->gallery);
-	if (!error)
-		error = subject_name(store, txn, due.gallery, due.pseudonym, out->subject);
-	return error == BM_ENOREFERENCE ? BM_ECORRUPT : error;
 }
 
 /* The sweep follows the table's order, so each page is written once. */

@@ -16,6 +16,10 @@ void expiry_remove(struct db_txn *txn, uint32_t gallery, const struct subject *s
 		   const struct stored_encounter *encounter);
 bool expiry_has(struct db_txn *txn, uint32_t gallery, const struct subject *subject,
 		const struct stored_encounter *encounter);
+/* Removes the places of a subject whose encounters are unknown. It reads the whole table. */
+void expiry_remove_all(struct db_txn *txn, const struct record_key *person);
+/* Returns whether a key of the table belongs to no encounter, no mark and no damaged subject. */
+bool expiry_is_stray(struct db_txn *txn, struct bytes key);
 /* Leaves a mark in the place of a subject, until its forget_ms; and takes it away. */
 void expiry_mark(struct db_txn *txn, uint32_t gallery, const struct subject *subject);
 void expiry_unmark(struct db_txn *txn, uint32_t gallery, const struct subject *subject);

@@ -5,6 +5,7 @@
 #include "record.h"
 #include "rotation.h"
 #include "row.h"
+#include "salvage.h"
 #include "subjects.h"
 
 static int faces_read_template(struct gallery_store *store, struct db_txn *txn,
@@ -19,6 +20,19 @@ static int faces_read_template(struct gallery_store *store, struct db_txn *txn,
 	return error ? error : score_normalise(out, record->dim);
 }
 
+/* A write corrects the subject first, so that the person can be enrolled again. */
+static int faces_read_subject(const struct gallery_store *store, struct db_txn *txn,
+			      const struct gallery_record *record, const uint8_t *pseudonym,
+			      struct subject *out)
+{
+	int error;
+
+	if (!txn->writes)
+		return subject_read(txn, record->id, pseudonym, out);
+	error = subject_recover(txn, record->id, pseudonym, out);
+	return error ? error : salvage_subject(store, txn, record, out, NULL);
+}
+
 int gallery_faces(struct gallery_store *store, struct db_txn *txn, const char *gallery,
 		  const char *subject, struct arena *arena, struct gallery_faces *out)
 {
@@ -31,7 +45,7 @@ int gallery_faces(struct gallery_store *store, struct db_txn *txn, const char *g
 	if (!error)
 		error = subject_pseudonym(store, record.id, subject, pseudonym);
 	if (!error)
-		error = subject_read(txn, record.id, pseudonym, &found);
+		error = faces_read_subject(store, txn, &record, pseudonym, &found);
 	if (error || !found.n)
 		return error == BM_ENOREFERENCE ? 0 : error;
 	out->pack = catalog_pack(store, record.digest);

@@ -174,12 +174,14 @@ struct gallery_expired {
 	char subject[GALLERY_SUBJECT_MAX + 1];
 	char encounter[GALLERY_ENCOUNTER_MAX + 1];
 };
+/* Counts the entries that are due, max at most. Those that damage holds up are among them. */
+uint64_t gallery_count_expired(struct db_txn *txn, int64_t now_ms, uint64_t max);
 /* Whether gallery_next_expired has anything to do. */
 bool gallery_has_expired(struct gallery_snapshot *snapshot, int64_t now_ms);
 /*
  * The encounter that has expired first and is still there, for GALLERY_EXPIRE.
  * Forgets, on the way, subjects of whom nothing is left: after some of them BM_EBUSY, and
- * there may be more behind them. BM_ENOREFERENCE for none.
+ * there may be more behind them. BM_ENOREFERENCE for none. It skips damaged subjects.
  */
 int gallery_next_expired(struct gallery_store *store, struct db_txn *txn, int64_t now_ms,
 			 struct gallery_expired *out) BM_MUST_CHECK;

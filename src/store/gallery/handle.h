@@ -26,6 +26,7 @@ struct gallery_store {
 	bool shares_log, has_older_nodes;
 	bool is_gentle;        /* upkeep takes small steps */
 	bool defers_expiry;    /* see gallery_defer_expiry */
+	bool salvages;         /* a dump leaves out damaged records */
 	bool passes_changes;   /* the change log keeps none */
 	struct gather *gather; /* new rows that are not in the tail yet; NULL for none */
 	pthread_mutex_t lock;  /* rotations, and the lists of labels and heads */

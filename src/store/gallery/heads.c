@@ -8,6 +8,7 @@
 #include "heads_store.h"
 #include "narrow.h"
 #include "row.h"
+#include "salvage.h"
 #include "staged.h"
 #include "tail_codes.h"
 
@@ -67,8 +68,15 @@ static uint32_t heads_read_part(struct segment_reader *reader, uint32_t first, f
 
 	for (; n < PART_ROWS && first + n < reader->segment->head.rows &&
 	       segment_row(reader, first + n, &row);
-	     n++)
+	     n++) {
+		/* One wrong value would spoil the axes for all rows. */
+		if (segment_is_live(reader->segment, first + n))
+			(void)salvage_row(reader->txn, reader->gallery,
+					  segment_number(reader, first + n), &row);
+		else
+			row.floats = memset(row.copy, 0, dim * sizeof(float));
 		memcpy(out + n * dim, row.floats, dim * sizeof(float));
+	}
 	bytes_wipe(&row, sizeof(row));
 	return n;
 }

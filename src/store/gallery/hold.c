@@ -9,8 +9,10 @@
  */
 #include "hold.h"
 
+#include "catalog.h"
 #include "handle.h"
 #include "record.h"
+#include "store/db/damage.h"
 #include "subjects.h"
 
 /* A matter is bound to its subject's record. */
@@ -53,7 +55,7 @@ int holds_read(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym, s
 	if (!db_get(txn, DB_HOLDS, key_bytes(&key), &value))
 		return txn->error;
 	if (db_record_check(value, sizeof(head)))
-		return BM_ECORRUPT;
+		return catalog_damaged(txn, "holds", DB_HOLDS, key_bytes(&key));
 	memcpy(&head, value.data, sizeof(head));
 	if (!head.n || head.n > GALLERY_MAX_HOLDS ||
 	    value.len != sizeof(head) + head.n * sizeof(out->holds[0]))
@@ -137,6 +139,19 @@ int hold_release(const struct gallery_store *store, struct db_txn *txn, uint32_t
 		(holds->n - at) * sizeof(holds->holds[0]));
 	holds_write(txn, &key, holds);
 	return txn->error;
+}
+
+int holds_recover(const struct gallery_store *store, struct db_txn *txn, uint32_t gallery,
+		  const uint8_t *pseudonym, int64_t now_ms, struct holds *out)
+{
+	const struct gallery_change unknown = {.matter = HOLD_UNKNOWN_MATTER, .now_ms = now_ms};
+	const struct record_key key = subject_key(gallery, pseudonym);
+	int error;
+
+	(void)damage_mend(txn, DB_HOLDS, key_bytes(&key));
+	error = holds_read(txn, gallery, pseudonym, out);
+	return error == BM_ECORRUPT ? hold_place(store, txn, gallery, pseudonym, out, &unknown)
+				    : error;
 }
 
 int gallery_holds(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,

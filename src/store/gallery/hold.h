@@ -25,4 +25,9 @@ int hold_release(const struct gallery_store *store, struct db_txn *txn, uint32_t
 		 const uint8_t *pseudonym, struct holds *holds,
 		 const struct gallery_change *change) BM_MUST_CHECK;
 
+#define HOLD_UNKNOWN_MATTER "damaged-record"
+/* Reads and corrects holds. If that fails, one hold for that matter replaces them. */
+int holds_recover(const struct gallery_store *store, struct db_txn *txn, uint32_t gallery,
+		  const uint8_t *pseudonym, int64_t now_ms, struct holds *out) BM_MUST_CHECK;
+
 #endif

@@ -8,6 +8,7 @@
  */
 #include "image.h"
 
+#include "catalog.h"
 #include "handle.h"
 #include "record.h"
 #include "subjects.h"
@@ -78,7 +79,7 @@ int image_read(const struct gallery_store *store, struct db_txn *txn, uint32_t g
 	if (!db_get(txn, DB_IMAGES, key_bytes(&key), &value))
 		return txn->error ? txn->error : BM_ENOIMAGE;
 	if (db_record_check(value, sizeof(struct image_record) + KEYS_SEAL_OVERHEAD))
-		return BM_ECORRUPT;
+		return catalog_damaged(txn, "picture", DB_IMAGES, key_bytes(&key));
 	sealed = (struct bytes){value.data + sizeof(struct image_record),
 				value.len - sizeof(struct image_record)};
 	picture = arena_alloc(arena, sealed.len - KEYS_SEAL_OVERHEAD);

@@ -16,6 +16,7 @@
 #include "encounter.h"
 #include "kinds.h"
 #include "record.h"
+#include "store/db/damage.h"
 #include "tally.h"
 
 #define OWNER_LEN REQUESTS_OWNER_LEN
@@ -104,37 +105,70 @@ static int item_load(struct bytes value, struct item *out)
 	return 0;
 }
 
+static int item_damaged(struct db_txn *txn, struct bytes name)
+{
+	damage_note(txn, &(struct damage){.kind = "item", .table = DB_ITEMS, .key = name});
+	return BM_ECORRUPT;
+}
+
+static void item_search_owners(struct db_txn *txn, struct bytes name, struct item_people *out)
+{
+	struct db_each each;
+
+	db_each_open_all(txn, DB_ITEM_OWNERS, &each);
+	while (out->n < GALLERY_ITEM_OWNERS && db_each_next(&each)) {
+		if (each.key.len == OWNER_LEN + name.len &&
+		    !memcmp(each.key.data + OWNER_LEN, name.data, name.len))
+			memcpy(out->owners[out->n++], each.key.data, OWNER_LEN);
+	}
+	db_each_close(&each);
+}
+
+static void item_load_people(struct db_txn *txn, struct bytes name, struct bytes value,
+			     struct item_people *out)
+{
+	struct item item = {0};
+
+	out->n = 0;
+	out->is_damaged = item_load(value, &item) || item.n_owners > GALLERY_ITEM_OWNERS;
+	if (out->is_damaged) {
+		(void)item_damaged(txn, name);
+		item_search_owners(txn, name, out);
+	} else {
+		out->n = item.n_owners;
+		memcpy(out->owners, item.owners, out->n * OWNER_LEN);
+	}
+}
+
+bool item_people(struct db_txn *txn, struct bytes name, struct item_people *out)
+{
+	struct bytes value;
+
+	if (!db_get(txn, DB_ITEMS, name, &value))
+		return false;
+	item_load_people(txn, name, value, out);
+	return !txn->error;
+}
+
 /* Removes what there is under a name, from the log, too, where it is about somebody. */
 static int item_remove(const struct gallery_store *store, struct db_txn *txn, struct bytes name)
 {
-	uint8_t *owners = NULL;
-	struct record_key key;
-	struct bytes value;
-	struct item item;
+	struct item_people people;
 	int error = 0;
 
-	if (!db_get(txn, DB_ITEMS, name, &value))
+	if (!item_people(txn, name, &people))
 		return txn->error;
-	error = item_load(value, &item);
-	if (error)
-		return error;
-	/* The next write moves what is in the map. */
-	owners = malloc(item.n_owners * (size_t)OWNER_LEN + 1);
-	if (!owners)
-		return BM_ENOMEM;
-	memcpy(owners, item.owners, item.n_owners * (size_t)OWNER_LEN);
-	db_delete(txn, DB_ITEMS, name);
 	tally_count(txn, name, false);
+	db_delete(txn, DB_ITEMS, name);
 	db_want_scrub(txn->db);
-	for (uint32_t i = 0; i < item.n_owners; i++) {
-		key = item_owner_key(owners + i * (size_t)OWNER_LEN, name);
+	for (size_t i = 0; !error && i < people.n; i++) {
+		struct record_key key = item_owner_key(people.owners[i], name);
+
 		db_delete(txn, DB_ITEM_OWNERS, key_bytes(&key));
+		key.len = OWNER_LEN;
+		if (!i || people.is_damaged)
+			error = encounter_erase_told(store, txn, &key, name);
 	}
-	if (item.n_owners) {
-		key = item_owner_key(owners, (struct bytes){0});
-		error = encounter_erase_told(store, txn, &key, name);
-	}
-	free(owners);
 	return error ? error : txn->error;
 }
 
@@ -144,16 +178,17 @@ static int item_write(const struct gallery_store *store, struct db_txn *txn, str
 	struct item_record record = {.version = STORE_VERSION, .n_owners = item->n_owners};
 	size_t owners = item->n_owners * (size_t)OWNER_LEN, head = sizeof(record) + owners;
 	size_t len = head + KEYS_SEAL_OVERHEAD + item->content.len;
-	uint8_t *value = db_reserve(txn, DB_ITEMS, name, len);
+	uint8_t *value;
 	int error;
 
+	tally_count(txn, name, true);
+	value = db_reserve(txn, DB_ITEMS, name, len);
 	if (!value)
 		return txn->error;
 	memcpy(value, &record, sizeof(record));
 	memcpy(value + sizeof(record), item->owners, owners);
 	error = keys_seal(store->keys, KEYS_ITEM, name, item->content, value + head);
 	db_record_stamp(value, len);
-	tally_count(txn, name, true);
 	for (uint32_t i = 0; i < item->n_owners; i++) {
 		struct record_key key = item_owner_key(item->owners + i * (size_t)OWNER_LEN, name);
 
@@ -239,7 +274,11 @@ int item_erase_owned(const struct gallery_store *store, struct db_txn *txn, stru
 		db_cursor_close(&cursor);
 		if (!more)
 			break;
+		/* A damaged entry leads to no item that would remove it. */
+		if (!db_get(txn, DB_ITEM_OWNERS, found, &value))
+			return BM_ECORRUPT;
 		error = item_remove(store, txn, bytes_of_text(name));
+		db_delete(txn, DB_ITEM_OWNERS, (struct bytes){cursor.key, cursor.key_len});
 	}
 	return error ? error : txn->error;
 }
@@ -273,7 +312,7 @@ int gallery_item(const struct gallery_store *store, struct db_txn *txn, const ch
 	error = item_read(store, bytes_of_text(name), value, arena, &item);
 	if (!error)
 		*out = item.content;
-	return error;
+	return error == BM_ECORRUPT ? item_damaged(txn, bytes_of_text(name)) : error;
 }
 
 int item_owners(struct db_txn *txn, const char *name, struct bytes *out)
@@ -306,30 +345,30 @@ size_t gallery_count_items(struct db_txn *txn, const char *prefix)
 int gallery_item_owners(struct db_txn *txn, const char *prefix, uint8_t (*out)[OWNER_LEN],
 			size_t max, size_t *n)
 {
+	struct item_people people;
 	struct db_each items;
-	struct item item;
-	int error = 0;
 
 	*n = 0;
 	db_each_open(txn, DB_ITEMS, bytes_of_text(prefix), strlen(prefix), &items);
-	while (!error && *n < max && db_each_next(&items)) {
-		error = item_load(items.value, &item);
-		if (!error && item.n_owners)
-			memcpy(out[(*n)++], item.owners, OWNER_LEN);
+	while (*n < max && db_each_next(&items)) {
+		item_load_people(txn, items.key, items.value, &people);
+		if (people.n)
+			memcpy(out[(*n)++], people.owners[0], OWNER_LEN);
 	}
 	db_each_close(&items);
-	return error ? error : txn->error;
+	return txn->error;
 }
 
 bool item_is_kept(struct db_txn *txn, const char *name)
 {
 	const struct kind *kind = kind_of(bytes_of_text(name));
-	struct bytes owners, value;
+	struct item_people people;
+	struct bytes value;
 
-	if (!kind || kind->hold != HOLD_KEEPS || item_owners(txn, name, &owners))
+	if (!kind || kind->hold != HOLD_KEEPS || !item_people(txn, bytes_of_text(name), &people))
 		return false;
-	for (size_t at = 0; at < owners.len; at += OWNER_LEN) {
-		if (db_get(txn, DB_HOLDS, (struct bytes){owners.data + at, OWNER_LEN}, &value))
+	for (size_t i = 0; i < people.n; i++) {
+		if (db_get(txn, DB_HOLDS, (struct bytes){people.owners[i], OWNER_LEN}, &value))
 			return true;
 	}
 	return false;
@@ -377,7 +416,6 @@ bool gallery_next_item_of(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER
 	return more;
 }
 
-/* Each owner leads to the item. */
 /* Adds up the checksums of an item's keys in the table of owners. */
 static uint64_t item_owners_sum(struct bytes name, const struct item *item)
 {
@@ -392,10 +430,10 @@ static uint64_t item_owners_sum(struct bytes name, const struct item *item)
 }
 
 int item_check(const struct gallery_store *store, struct db_txn *txn, struct arena *arena,
-	       uint64_t *faults)
+	       void (*report)(void *ctx, struct bytes name), void *ctx)
 {
 	struct db_each items;
-	uint64_t owners = 0;
+	uint64_t owners = 0, faults = 0;
 	struct item item;
 	int error = 0;
 
@@ -404,13 +442,61 @@ int item_check(const struct gallery_store *store, struct db_txn *txn, struct are
 		error = item_read(store, items.key, items.value, arena, &item);
 		if (!error)
 			owners += item_owners_sum(items.key, &item);
-		*faults += error == BM_ECORRUPT;
+		if (error == BM_ECORRUPT) {
+			report(ctx, items.key);
+			faults++;
+		}
 		arena_reset(arena);
 	}
 	db_each_close(&items);
 	for (db_each_open_all(txn, DB_ITEM_OWNERS, &items); db_each_next(&items);)
 		owners -= bytes_checksum(items.key.data, items.key.len);
 	db_each_close(&items);
-	*faults += !*faults && owners;
+	if (!faults && owners)
+		report(ctx, (struct bytes){0});
 	return error == BM_ENOMEM ? error : txn->error;
+}
+
+static bool item_entry_is_stray(struct db_txn *txn, struct bytes key)
+{
+	struct item_people people;
+
+	if (key.len <= OWNER_LEN ||
+	    !item_people(txn, (struct bytes){key.data + OWNER_LEN, key.len - OWNER_LEN}, &people))
+		return true;
+	for (size_t i = 0; i < people.n; i++) {
+		if (!memcmp(people.owners[i], key.data, OWNER_LEN))
+			return false;
+	}
+	return true;
+}
+
+static uint64_t item_add_entries(struct db_txn *txn, struct bytes name)
+{
+	struct item_people people;
+	struct bytes value;
+	uint64_t n = 0;
+
+	if (name.len > GALLERY_ITEM_MAX || !item_people(txn, name, &people))
+		return 0;
+	for (size_t i = 0; i < people.n; i++) {
+		const struct record_key key = item_owner_key(people.owners[i], name);
+
+		if (db_get(txn, DB_ITEM_OWNERS, key_bytes(&key), &value))
+			continue;
+		db_put(txn, DB_ITEM_OWNERS, key_bytes(&key), (struct bytes){0});
+		n++;
+	}
+	return n;
+}
+
+uint64_t item_mend_index(struct db_txn *txn)
+{
+	uint64_t n = damage_sweep(txn, DB_ITEM_OWNERS, item_entry_is_stray);
+	struct db_each items;
+
+	for (db_each_open_all(txn, DB_ITEMS, &items); db_each_next(&items);)
+		n += item_add_entries(txn, (struct bytes){items.cursor.key, items.key.len});
+	db_each_close(&items);
+	return n;
 }

@@ -64,7 +64,7 @@ static int labels_add_row(struct labels *labels, struct gallery_snapshot *snapsh
 	struct stored_encounter encounter;
 	int error;
 
-	if (!type && !site)
+	if ((!type && !site) || facts_verify(facts))
 		return 0;
 	error = subject_of_row(snapshot->store, &snapshot->txn, gallery, facts->subject, facts->row,
 			       subject, &encounter);
@@ -77,7 +77,7 @@ static int labels_add_row(struct labels *labels, struct gallery_snapshot *snapsh
 		*site = facts->site;
 		text_load(sites->texts[sites->n++], encounter.site, GALLERY_SITE_MAX);
 	}
-	return error;
+	return error == BM_ECORRUPT ? snapshot->txn.error : error;
 }
 
 /* Returns whether a segment may have a label that is not known yet. */

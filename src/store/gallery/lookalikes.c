@@ -28,18 +28,16 @@ int lookalikes_read(struct db_txn *txn, uint32_t gallery, const uint8_t *subject
 {
 	const struct record_key own = subject_key(gallery, subject);
 	char name[GALLERY_ITEM_MAX + 1] = LOOKALIKES_PREFIX;
-	struct bytes owners;
+	struct item_people pair;
 
-	for (out->n = 0; out->n < LOOKALIKES_MAX &&
-			 gallery_next_item_of(txn, own.data, LOOKALIKES_PREFIX, name);
-	     out->n++) {
-		int error = item_owners(txn, name, &owners);
-
-		if (error || owners.len != 2 * REQUESTS_OWNER_LEN)
-			return error ? error : BM_ECORRUPT;
-		if (!memcmp(owners.data, own.data, REQUESTS_OWNER_LEN))
-			owners.data += REQUESTS_OWNER_LEN;
-		memcpy(out->subjects[out->n], owners.data + sizeof(gallery), KEYS_PSEUDONYM_LEN);
+	out->n = 0;
+	while (out->n < LOOKALIKES_MAX &&
+	       gallery_next_item_of(txn, own.data, LOOKALIKES_PREFIX, name)) {
+		if (!item_people(txn, bytes_of_text(name), &pair) || pair.n != 2)
+			return txn->error ? txn->error : BM_ECORRUPT;
+		memcpy(out->subjects[out->n++],
+		       pair.owners[!memcmp(pair.owners[0], own.data, own.len)] + sizeof(gallery),
+		       KEYS_PSEUDONYM_LEN);
 	}
 	return txn->error;
 }

@@ -8,20 +8,21 @@
 #include "record.h"
 #include "rotation.h"
 #include "row.h"
+#include "salvage.h"
 #include "seal.h"
 #include "segment.h"
 #include "subjects.h"
 
-/* Tells the subject that its row has another number now. */
+/* Tells the subject that its row has another number now. A ruined subject is left as it is. */
 static int move_renumber(struct gallery_store *store, struct db_txn *txn,
 			 const struct gallery_record *gallery, const uint8_t *pseudonym,
 			 uint64_t from, uint64_t to)
 {
 	struct subject subject;
-	int error = subject_read(txn, gallery->id, pseudonym, &subject);
+	int error = subject_recover(txn, gallery->id, pseudonym, &subject);
 
 	if (error)
-		return error == BM_ENOREFERENCE ? BM_ECORRUPT : error;
+		return error == BM_ENOREFERENCE || error == BM_ECORRUPT ? txn->error : error;
 	for (uint16_t i = 0; i < subject.n; i++) {
 		struct stored_encounter *encounter = &subject.encounters[i];
 
@@ -30,7 +31,7 @@ static int move_renumber(struct gallery_store *store, struct db_txn *txn,
 			return subject_write(store, txn, gallery->id, &subject, NULL);
 		}
 	}
-	return BM_ECORRUPT;
+	return 0;
 }
 
 /* Rows on their way. */
@@ -38,6 +39,7 @@ struct moving {
 	const uint64_t *rows; /* their old numbers */
 	size_t n;
 	struct row_facts *facts;
+	bool is_damaged[STEP_ROWS];
 	float *floats, *turned; /* as they are stored, and as they will be */
 };
 
@@ -49,9 +51,13 @@ static int move_read(struct db_txn *txn, const struct gallery_record *gallery,
 	int error = 0;
 
 	for (size_t i = 0; !error && i < moving->n; i++) {
-		error = row_read(txn, gallery, moving->rows[i], &row);
+		error = row_find(txn, gallery, moving->rows[i], &row);
 		if (error)
 			break;
+		if (!row_is_intact(&row, moving->rows[i], dim)) {
+			moving->is_damaged[i] = !salvage_row(txn, gallery, moving->rows[i], &row);
+			error = row_put_back(txn, gallery, &row);
+		}
 		moving->facts[i] = row.facts;
 		memcpy(moving->floats + i * dim, row.floats, dim * sizeof(float));
 	}
@@ -94,13 +100,15 @@ static int move_write(struct gallery_store *store, struct db_txn *txn,
 	for (size_t i = 0; !error && i < moving->n; i++) {
 		struct row_facts *facts = &moving->facts[i];
 		const float *floats = moving->turned + i * gallery->dim;
-
 		/* Older software began a generation with 1, so the numbers may be taken. */
-		if (gallery->version < ROWS_KEEP_NUMBERS)
-			row_append(txn, gallery, facts, floats);
+		const uint64_t number = gallery->version < ROWS_KEEP_NUMBERS
+						? gallery->next_row++
+						: row_under(moving->rows[i], generation);
+
+		if (moving->is_damaged[i])
+			salvage_add(txn, gallery, number, facts, floats);
 		else
-			row_add(txn, gallery, row_under(moving->rows[i], generation), facts,
-				floats);
+			row_add(txn, gallery, number, facts, floats);
 		error = txn->error ? txn->error
 				   : move_renumber(store, txn, gallery, facts->subject,
 						   moving->rows[i], facts->row);
@@ -139,12 +147,11 @@ int rows_move(struct gallery_store *store, struct db_txn *txn, struct gallery_re
 
 static size_t move_list_live(struct segment_reader reader, uint64_t rows[STEP_ROWS], size_t max)
 {
-	struct row_facts facts;
 	size_t n = 0;
 
 	for (uint32_t i = 0; i < reader.segment->head.rows && n < max; i++) {
-		if (segment_is_live(reader.segment, i) && segment_facts(&reader, i, &facts))
-			rows[n++] = facts.row;
+		if (segment_is_live(reader.segment, i))
+			rows[n++] = segment_number(&reader, i);
 	}
 	return n;
 }

@@ -75,12 +75,12 @@ int gallery_named_rows(struct gallery_snapshot *snapshot, const struct gallery_i
 			continue;
 		error = named_make_room(arena, out, &room, n - i);
 		if (!error)
-			error = subject_read(&snapshot->txn, gallery->id,
-					     subjects[i] + sizeof(gallery->id), &subject);
+			error = subject_recover(&snapshot->txn, gallery->id,
+						subjects[i] + sizeof(gallery->id), &subject);
 		if (!error)
 			named_add(&record, &subject, most, now_ms, out);
-		if (error == BM_ENOREFERENCE)
-			error = 0;
+		if (error == BM_ENOREFERENCE || error == BM_ECORRUPT)
+			error = snapshot->txn.error;
 	}
 	return error;
 }

@@ -21,29 +21,27 @@ static int note_load(struct bytes value, struct gallery_note *out)
 	return memchr(out->text, 0, sizeof(out->text)) ? 0 : BM_ECORRUPT;
 }
 
-/* Those of yesterday; there are never many. */
+/* Those of yesterday, and damaged ones; there are never many. */
 static int note_forget_old(struct db_txn *txn, int64_t now_ms)
 {
 	uint8_t from[sizeof(struct note_key) + 1] = NOTE_PREFIX;
 	struct bytes found, value, at = {from, NOTE_PREFIX_LEN};
 	struct gallery_note note;
 	struct db_cursor cursor;
-	int error = 0;
 
 	db_cursor_open(txn, DB_META, &cursor);
-	while (!error && db_cursor_seek(&cursor, at, &found, &value) &&
+	while (db_cursor_seek(&cursor, at, &found, &value) &&
 	       found.len == sizeof(struct note_key) &&
 	       !memcmp(found.data, NOTE_PREFIX, NOTE_PREFIX_LEN)) {
-		error = note_load(value, &note);
 		/* The next key sorts just behind this one with a zero added. */
 		memcpy(from, found.data, found.len);
 		from[found.len] = 0;
 		at.len = sizeof(from);
-		if (!error && now_ms - note.at_ms >= NOTE_KEPT_MS)
+		if (note_load(value, &note) || now_ms - note.at_ms >= NOTE_KEPT_MS)
 			db_cursor_delete(&cursor);
 	}
 	db_cursor_close(&cursor);
-	return error ? error : txn->error;
+	return txn->error;
 }
 
 static struct bytes note_place(const uint8_t name[KEYS_PSEUDONYM_LEN], struct note_key *key)

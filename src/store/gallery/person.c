@@ -54,29 +54,33 @@ static int person_names_encounter(struct person_walk *walk, bool *out)
 	int error = person_read_item(walk, &item);
 	char **encounter = !error && item.message ? kind_ids(item.message).encounter : NULL;
 
-	*out = encounter && !strcmp(*encounter, walk->change->encounter.id);
-	return error;
+	/* A damaged item may be about this encounter, and must not outlive it. */
+	*out = error == BM_ECORRUPT ||
+	       (encounter && !strcmp(*encounter, walk->change->encounter.id));
+	return error == BM_ECORRUPT ? walk->txn->error : error;
 }
 
 /* Whether no other owner of the item has an encounter. */
 static int person_is_alone(struct person_walk *walk, bool *out)
 {
 	struct subject other;
-	struct bytes owners;
-	int error = item_owners(walk->txn, walk->name, &owners);
+	struct item_people people;
+	int error = 0;
 
 	*out = true;
-	for (size_t at = 0; !error && at < owners.len; at += REQUESTS_OWNER_LEN) {
-		const uint8_t *owner = owners.data + at;
+	if (!item_people(walk->txn, bytes_of_text(walk->name), &people))
+		return walk->txn->error;
+	for (size_t i = 0; !error && i < people.n; i++) {
+		const uint8_t *owner = people.owners[i];
 
 		if (!memcmp(owner, walk->owner, REQUESTS_OWNER_LEN))
 			continue;
 		error = subject_read(walk->txn, bytes_get_be32(owner), owner + sizeof(uint32_t),
 				     &other);
-		if (!error && other.n)
+		if (error == BM_ECORRUPT || (!error && other.n))
 			*out = false;
-		if (error == BM_ENOREFERENCE)
-			error = 0;
+		if (error == BM_ENOREFERENCE || error == BM_ECORRUPT)
+			error = walk->txn->error;
 	}
 	return error;
 }
@@ -121,7 +125,9 @@ static int person_restate_item(struct person_walk *walk)
 	struct item_copy item;
 	int error = person_read_item(walk, &item);
 
-	return error ? error : item_copy_write(walk->store, walk->txn, &item, walk->change->now_ms);
+	if (error)
+		return error == BM_ECORRUPT ? walk->txn->error : error;
+	return item_copy_write(walk->store, walk->txn, &item, walk->change->now_ms);
 }
 
 int person_restate(const struct gallery_store *store, struct db_txn *txn,

@@ -17,6 +17,8 @@
 #include "reencode.h"
 #include "rotation.h"
 #include "row.h"
+#include "ruin.h"
+#include "salvage.h"
 #include "spellings.h"
 #include "staged.h"
 #include "subjects.h"
@@ -179,8 +181,11 @@ static int remove_encounters(struct gallery_store *store, struct db_txn *txn,
 	int error;
 
 	outcome->encounters = 0;
-	if (!subject->n)
-		return remove_absent(txn, record, subject, change);
+	if (!subject->n) {
+		error = subject->is_ruined ? ruin_erase(txn, record, subject, &outcome->encounters)
+					   : 0;
+		return error ? error : remove_absent(txn, record, subject, change);
+	}
 	if (change->kind == GALLERY_DELETE_SUBJECT)
 		return apply_delete_subject(txn, record, subject, outcome);
 	error = change->kind == GALLERY_EXPIRE
@@ -205,7 +210,7 @@ static int remove_decide(const struct gallery_store *store, struct db_txn *txn,
 	const bool is_all = change->kind == GALLERY_DELETE_SUBJECT;
 
 	*is_last = remove_takes_last(subject, change);
-	if (!subject->n && !(is_all && person_has_items(txn, person)))
+	if (!subject->n && !subject->is_ruined && !(is_all && person_has_items(txn, person)))
 		return txn->error ? txn->error : BM_ENOREFERENCE;
 	if (subject->is_held && change->kind != GALLERY_WITHDRAW)
 		return BM_EHELD;
@@ -303,8 +308,10 @@ static int change_holds(const struct gallery_store *store, struct db_txn *txn,
 				      .pseudonym = subject->pseudonym,
 				      .encounter = ""};
 	struct holds holds = {0};
-	int error = subject->n ? holds_read(txn, record->id, subject->pseudonym, &holds)
-			       : BM_ENOREFERENCE;
+	int error = subject->n || subject->is_ruined
+			    ? holds_recover(store, txn, record->id, subject->pseudonym,
+					    change->now_ms, &holds)
+			    : BM_ENOREFERENCE;
 
 	if (!error && change->kind == GALLERY_HOLD)
 		error = hold_place(store, txn, record->id, subject->pseudonym, &holds, change);
@@ -408,30 +415,32 @@ static int apply_put(struct gallery_store *store, struct db_txn *txn, struct gal
 }
 
 /* Whose change it is: found by the id here, by the pseudonym where another store tells. */
-static int apply_find_subject(struct gallery_store *store, struct db_txn *txn,
-			      const struct gallery_change *change, uint32_t gallery,
+static int apply_find_pseudonym(const struct gallery_store *store,
+				const struct gallery_change *change, uint32_t gallery,
+				uint8_t out[KEYS_PSEUDONYM_LEN])
+{
+	if (!change->replica)
+		return subject_pseudonym(store, gallery, change->subject, out);
+	memcpy(out, change->replica->pseudonym, KEYS_PSEUDONYM_LEN);
+	return change->replica->gallery == gallery ? 0 : BM_EDIVERGED;
+}
+
+/* An absent or ruined subject has no encounters. A ruined mark is simply dropped. */
+static int apply_find_subject(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym,
 			      struct subject *subject)
 {
-	const struct gallery_replica *replica = change->replica;
-	uint8_t pseudonym[KEYS_PSEUDONYM_LEN];
-	int error = 0;
+	const struct record_key key = subject_key(gallery, pseudonym);
+	const int error = subject_recover(txn, gallery, pseudonym, subject);
+	struct bytes holds;
 
-	if (replica && replica->gallery != gallery)
-		return BM_EDIVERGED;
-	if (replica)
-		memcpy(pseudonym, replica->pseudonym, sizeof(pseudonym));
-	else
-		error = subject_pseudonym(store, gallery, change->subject, pseudonym);
-	if (!error)
-		error = subject_read(txn, gallery, pseudonym, subject);
-	if (error == BM_ENOREFERENCE) {
-		memcpy(subject->pseudonym, pseudonym, sizeof(pseudonym));
-		subject->n = 0;
-		subject->forget_ms = 0;
-		subject->is_held = false;
-		error = 0;
-	}
-	return error;
+	if (error != BM_ENOREFERENCE && error != BM_ECORRUPT)
+		return error;
+	memcpy(subject->pseudonym, pseudonym, KEYS_PSEUDONYM_LEN);
+	subject->n = 0;
+	subject->forget_ms = 0;
+	subject->is_ruined = error == BM_ECORRUPT && !subject_drop_mark(txn, &key);
+	subject->is_held = subject->is_ruined && db_get(txn, DB_HOLDS, key_bytes(&key), &holds);
+	return txn->error;
 }
 
 /*
@@ -460,23 +469,59 @@ static bool change_needs_rows(const struct gallery_change *change, const struct 
 	       change->kind != GALLERY_STAGE;
 }
 
-/* The changes to a subject share their way in and the gallery's counters. */
-static int change_subject(struct gallery_store *store, struct db_txn *txn,
-			  const struct gallery_change *change, struct gallery_outcome *outcome)
+static bool change_takes_all(const struct gallery_change *change)
 {
+	return change->kind == GALLERY_DELETE_SUBJECT ||
+	       (change->replica && change_removes(change->kind) &&
+		change->replica->result == CHANGE_LEFT_NONE);
+}
+
+static bool change_is_of_holds(const struct gallery_change *change)
+{
+	return change->kind == GALLERY_HOLD || change->kind == GALLERY_RELEASE;
+}
+
+/* Corrects the rows that a change needs. A subject that lacks one is erased like a ruined one. */
+static int change_prepare_rows(struct gallery_store *store, struct db_txn *txn,
+			       const struct gallery_record *record, struct subject *subject,
+			       const struct gallery_change *change)
+{
+	const bool takes_all = change_takes_all(change);
+	int error = gather_flush(store, txn);
+
+	if (!error && !change_is_of_holds(change))
+		error = salvage_subject(store, txn, record, subject,
+					takes_all ? NULL
+						  : encounter_find(subject, change->encounter.id));
+	if (error != BM_ECORRUPT || !takes_all)
+		return error;
+	subject->is_ruined = true;
+	subject->n = 0;
+	return txn->error;
+}
+
+int primitive_apply_to(struct gallery_store *store, struct db_txn *txn,
+		       const struct gallery_change *change, const uint8_t *pseudonym,
+		       struct gallery_outcome *outcome)
+{
+	uint8_t own[KEYS_PSEUDONYM_LEN];
 	struct gallery_record record;
 	struct subject subject;
 	int error = catalog_find(txn, change->gallery, &record);
 
+	if (!error && !pseudonym)
+		error = apply_find_pseudonym(store, change, record.id, own);
 	if (!error)
-		error = apply_find_subject(store, txn, change, record.id, &subject);
-	if (!error && change_needs_rows(change, &subject))
-		error = gather_flush(store, txn);
+		error = apply_find_subject(txn, record.id, pseudonym ? pseudonym : own, &subject);
+	if (!error && (subject.is_ruined || change_needs_rows(change, &subject)))
+		error = change_prepare_rows(store, txn, &record, &subject, change);
 	if (error)
 		return error;
 	follow_numbers(&record, change, true);
 	staged_settle(&record, &subject);
-	if (change->kind == GALLERY_PUT)
+	if (subject.is_ruined && !change_takes_all(change) && !change_is_of_holds(change))
+		error = change->replica ? ruin_pass(store, txn, &record, change) : BM_ECORRUPT;
+	else if (change->kind == GALLERY_PUT)
 		error = apply_put(store, txn, &record, &subject, change, outcome);
 	else if (change->kind == GALLERY_REVISE)
 		error = encounter_revise(store, txn, &record, &subject, change);
@@ -488,7 +533,7 @@ static int change_subject(struct gallery_store *store, struct db_txn *txn,
 		error = apply_keep_image(store, txn, &record, &subject, change);
 	else if (change->kind == GALLERY_NOTE)
 		error = apply_note(store, txn, &record, &subject, change);
-	else if (change->kind == GALLERY_HOLD || change->kind == GALLERY_RELEASE)
+	else if (change_is_of_holds(change))
 		error = change_holds(store, txn, &record, &subject, change, outcome);
 	else
 		error = remove_from_subject(store, txn, &record, &subject, change, outcome);
@@ -567,7 +612,7 @@ static int erase_all_unstaged(struct gallery_store *store, struct db_txn *txn,
 	while (!error && record->staged.encounters < record->encounters) {
 		db_each_open(txn, DB_SUBJECTS, key_bytes(&at), sizeof(record->id), &each);
 		error = db_each_next(&each)
-				? subject_read(txn, record->id, each.key.data + 4, &subject)
+				? apply_find_subject(txn, record->id, each.cursor.key + 4, &subject)
 				: BM_ECORRUPT;
 		db_each_close(&each);
 		if (error)
@@ -628,6 +673,6 @@ int primitive_apply(struct gallery_store *store, struct db_txn *txn,
 	case GALLERY_ROLL_BACK:
 		return staged_apply(store, txn, change);
 	default:
-		return change_subject(store, txn, change, outcome);
+		return primitive_apply_to(store, txn, change, NULL, outcome);
 	}
 }

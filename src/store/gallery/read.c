@@ -78,8 +78,10 @@ int gallery_list_subjects(struct gallery_snapshot *snapshot, const struct galler
 		/* A mark of somebody who has expired has no name. */
 		if (!error && subject.n) {
 			error = read_listed(snapshot, gallery->id, &subject, arena, &out[*n]);
-			++*n;
+			*n += !error;
 		}
+		if (error == BM_ECORRUPT)
+			error = snapshot->txn.error;
 	}
 	db_each_close(&each);
 	return error ? error : snapshot->txn.error;

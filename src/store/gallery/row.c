@@ -6,11 +6,17 @@
 #include "match/score/score.h"
 #include "record.h"
 #include "segment.h"
+#include "store/db/damage.h"
 
 int facts_verify(const struct row_facts *facts)
 {
 	return db_record_check((struct bytes){(const uint8_t *)facts, sizeof(*facts)},
 			       sizeof(*facts));
+}
+
+bool facts_correct(struct row_facts *facts)
+{
+	return damage_correct(facts, sizeof(*facts), sizeof(*facts));
 }
 
 void row_seal(struct row_facts *facts, const float *floats, size_t dim)
@@ -45,14 +51,21 @@ int tail_row_parse(struct bytes value, size_t dim, struct row *out)
 	return 0;
 }
 
-/* The position of a row in a segment; false when it is not there. */
-static bool row_position(struct segment_reader *reader, uint64_t row, uint32_t *out)
+static bool row_has_lost_number(struct segment_reader *reader, uint32_t at)
 {
 	struct row_facts facts;
 
+	return segment_is_live(reader->segment, at) && segment_facts(reader, at, &facts) &&
+	       !facts_correct(&facts);
+}
+
+/* The position of a row in a segment; false when it is not there. */
+static bool row_position(struct segment_reader *reader, uint64_t row, uint32_t *out)
+{
 	*out = segment_position(reader, row);
-	return *out < reader->segment->head.rows && segment_facts(reader, *out, &facts) &&
-	       facts.row == row;
+	if (*out >= reader->segment->head.rows)
+		return false;
+	return segment_number(reader, *out) == row || (*out && row_has_lost_number(reader, --*out));
 }
 
 /* The same in a segment whose rows may not ascend. */
@@ -60,7 +73,8 @@ static bool row_position_unsorted(struct segment_reader *reader, uint64_t row, u
 {
 	struct row_facts facts;
 
-	if (segment_has_blocks(reader->segment))
+	if (segment_has_blocks(reader->segment) &&
+	    !segment_is_suspect(reader->txn, reader->gallery->set, reader->segment))
 		return false;
 	for (*out = 0; *out < reader->segment->head.rows && segment_facts(reader, *out, &facts);
 	     ++*out) {
@@ -110,7 +124,9 @@ static int row_find_sealed(struct db_txn *txn, const struct gallery_record *gall
 			   struct row_place *place)
 {
 	const bool found = (row_next_segment(txn, gallery, row, place) &&
-			    row_position(&place->reader, row, &place->at)) ||
+			    (row_position(&place->reader, row, &place->at) ||
+			     (segment_has_blocks(&place->segment) &&
+			      row_position_unsorted(&place->reader, row, &place->at)))) ||
 			   row_find_misplaced(txn, gallery, row, place);
 
 	if (!found)
@@ -118,7 +134,7 @@ static int row_find_sealed(struct db_txn *txn, const struct gallery_record *gall
 	return segment_is_live(&place->segment, place->at) ? 0 : BM_ECORRUPT;
 }
 
-int row_read(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row,
+int row_find(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row,
 	     struct row *out)
 {
 	struct record_key key = row_key(gallery->set, row);
@@ -133,9 +149,44 @@ int row_read(struct db_txn *txn, const struct gallery_record *gallery, uint64_t 
 		if (!error && !segment_row(&place.reader, place.at, out))
 			return txn->error;
 	}
-	if (!error && out->facts.row != row)
-		error = BM_ECORRUPT;
-	return error ? error : row_verify(&out->facts, out->floats, gallery->dim);
+	return error;
+}
+
+bool row_is_intact(const struct row *row, uint64_t number, size_t dim)
+{
+	return row->facts.row == number && !row_verify(&row->facts, row->floats, dim);
+}
+
+static bool row_damage_lasts(struct db_txn *txn, struct bytes key)
+{
+	struct gallery_record gallery;
+	struct row row;
+
+	return catalog_find_set(txn, bytes_get_be32(key.data), &gallery) &&
+	       !row_find(txn, &gallery, key_row(key), &row) &&
+	       !row_is_intact(&row, key_row(key), gallery.dim);
+}
+
+void row_note_damage(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row)
+{
+	const struct record_key key = row_key(gallery->set, row);
+
+	catalog_note_damage(txn, gallery->set,
+			    &(struct damage){.kind = "template",
+					     .table = DB_TAIL,
+					     .key = key_bytes(&key),
+					     .lasts = row_damage_lasts});
+}
+
+int row_read(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row,
+	     struct row *out)
+{
+	const int error = row_find(txn, gallery, row, out);
+
+	if (error || row_is_intact(out, row, gallery->dim))
+		return error;
+	row_note_damage(txn, gallery, row);
+	return BM_ECORRUPT;
 }
 
 void tail_from(struct db_txn *txn, uint32_t gallery, uint64_t row, struct db_each *out)
@@ -231,6 +282,23 @@ void row_append(struct db_txn *txn, struct gallery_record *gallery, struct row_f
 		const float *floats)
 {
 	row_add(txn, gallery, gallery->next_row++, facts, floats);
+}
+
+int row_put_back(struct db_txn *txn, const struct gallery_record *gallery, const struct row *row)
+{
+	const struct record_key key = row_key(gallery->set, row->facts.row);
+	struct row_place place;
+	struct bytes value;
+	int error;
+
+	if (db_get(txn, DB_TAIL, key_bytes(&key), &value)) {
+		row_write(txn, gallery->set, gallery->dim, &row->facts, row->floats);
+		return txn->error;
+	}
+	error = row_find_sealed(txn, gallery, row->facts.row, &place);
+	if (!error)
+		segment_put(txn, gallery, &place.segment, place.at, row);
+	return error ? error : txn->error;
 }
 
 static int row_remove_sealed(struct db_txn *txn, struct gallery_record *gallery, uint64_t row)

@@ -17,6 +17,16 @@ struct row {
 /* Finds a row in the tail or its segment, its checksums verified. BM_ECORRUPT when missing. */
 int row_read(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row,
 	     struct row *out) BM_MUST_CHECK;
+/* The same without the checksums. */
+int row_find(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row,
+	     struct row *out) BM_MUST_CHECK;
+bool row_is_intact(const struct row *row, uint64_t number, size_t dim);
+void row_note_damage(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row);
+/* Overwrites a damaged row with its correction, which must not point into the map. */
+int row_put_back(struct db_txn *txn, const struct gallery_record *gallery,
+		 const struct row *row) BM_MUST_CHECK;
+/* Corrects one wrong bit. Returns whether the facts are intact then. */
+bool facts_correct(struct row_facts *facts);
 /* Points a row to stored floats, or to a copy of them. */
 static inline void row_point_to(struct row *row, const uint8_t *floats, size_t dim)
 {

@@ -236,7 +236,7 @@ static int sample_likeness(struct db_txn *txn, uint32_t gallery, const uint8_t *
 		if (bytes_get_be64(others.subjects[i]) < *out)
 			*out = bytes_get_be64(others.subjects[i]);
 	}
-	return error;
+	return error == BM_ECORRUPT ? txn->error : error;
 }
 
 int gallery_sample_likeness(const struct gallery_store *store, struct db_txn *txn,
@@ -266,6 +266,8 @@ int gallery_sample_people(struct gallery_snapshot *snapshot, const struct galler
 		error = subject_read(&snapshot->txn, gallery->id,
 				     each.key.data + sizeof(gallery->id), &subject);
 		newest = error ? NULL : sample_newest(&record, &subject, now_ms);
+		if (error == BM_ECORRUPT)
+			error = snapshot->txn.error;
 		if (!newest)
 			continue;
 		memcpy(member->subject, subject.pseudonym, KEYS_PSEUDONYM_LEN);
@@ -293,7 +295,7 @@ int gallery_sample_check(struct gallery_snapshot *snapshot, const struct gallery
 		    row_under(encounter_row(&record, encounter), 0) == member->number)
 			return 0;
 	}
-	return error ? error : BM_ENOREFERENCE;
+	return error && error != BM_ECORRUPT ? error : BM_ENOREFERENCE;
 }
 
 int gallery_sample_template(struct gallery_store *store, struct db_txn *txn,

@@ -9,6 +9,7 @@
 #include "match/score/score.h"
 #include "named.h"
 #include "row.h"
+#include "salvage.h"
 #include "segment_codes.h"
 #include "tail_codes.h"
 
@@ -31,6 +32,9 @@ _Static_assert(GALLERY_MAX_SEARCHES <= CODE_MAX_PROBES, "a scan takes every sear
  */
 #define OFFER_WORK  (8 * SEGMENT_ROWS)
 #define FLOATS_WORK 10
+
+/* One wrong value rarely moves a cosine by more than this, divided by the dimension. */
+#define DAMAGE_SLACK 8
 
 /* Rows of the tail that are asked for from memory at once. */
 #define TAIL_BATCH 16
@@ -100,9 +104,9 @@ static size_t scan_turn_of(const struct gallery_pass *pass, uint64_t row)
 	return row_generation(row) != pass->generations[0];
 }
 
-/* A row whose score is known. */
-static int scan_consider(struct scan *scan, size_t i, const struct row_facts *facts,
-			 const float *floats)
+/* Scores an intact row. */
+static void scan_consider(struct scan *scan, size_t i, const struct row_facts *facts,
+			  const float *floats)
 {
 	size_t dim = scan->pass->gallery->dim;
 	const struct turned *turned = &scan->seeks[i]->turned[scan_turn_of(scan->pass, facts->row)];
@@ -111,27 +115,51 @@ static int scan_consider(struct scan *scan, size_t i, const struct row_facts *fa
 		.score = cosine, .row = facts->row, .captured_ms = capture_ms(facts->capture)};
 	const struct gallery_search *search = scan->seeks[i]->search;
 	float margin;
-	int error;
 
 	/* The score is never above the cosine, so what the codes left out stays out. */
-	if (!hits_want(&scan->best[i], cosine))
-		return 0;
-	/* Damaged facts could hide a face behind a filter. */
-	error = facts_verify(facts);
-	if (error || !scan_wants(scan->seeks[i], facts))
-		return error;
+	if (!hits_want(&scan->best[i], cosine) || !scan_wants(scan->seeks[i], facts))
+		return;
 	/* The less certain both sides are, the more a score has to reach. */
 	margin = pack_margin(scan->pass->pack, search->recognisability,
 			     capture_recognisability(facts->capture));
 	hit.score = turned_score(turned, floats, cosine, margin);
 	if (!hits_want(&scan->best[i], hit.score) || hit.score < search->threshold + margin)
-		return 0;
-	error = row_verify(facts, floats, dim);
-	if (error)
-		return error;
+		return;
 	memcpy(hit.subject, facts->subject, KEYS_PSEUDONYM_LEN);
 	hits_offer(&scan->best[i], &hit);
-	return 0;
+}
+
+/* Records how near a damaged row comes. Lost facts must not hide it behind a filter. */
+static void scan_doubt(struct scan *scan, struct seek *seek, uint64_t number, struct row *row)
+{
+	struct gallery_pass *pass = scan->pass;
+	const size_t dim = pass->gallery->dim;
+	const float squares = salvage_estimate(row, dim);
+	const float dot = score_dot(row->floats, seek->probes[scan_turn_of(pass, number)], dim);
+	const float seems = dot / sqrtf(fmaxf(squares, 1)) + DAMAGE_SLACK / (float)dim;
+
+	if (number < seek->search->from_row ||
+	    (facts_correct(&row->facts) && !scan_wants(seek, &row->facts)))
+		return;
+	pthread_mutex_lock(&pass->lock);
+	seek->damaged_seems = fmaxf(seek->damaged_seems, seems);
+	seek->damaged_may = fmaxf(seek->damaged_may, seems + fabsf(1 - squares));
+	pthread_mutex_unlock(&pass->lock);
+}
+
+/* Offers a row to the searches from `first` to before `end`. A wrong value could hide a face. */
+static void scan_row(struct scan *scan, size_t first, size_t end, uint64_t number, struct row *row)
+{
+	const bool is_intact = row_is_intact(row, number, scan->pass->gallery->dim);
+
+	if (!is_intact)
+		row_note_damage(scan->txn, scan->pass->gallery, number);
+	for (size_t i = first; i < end; i++) {
+		if (is_intact)
+			scan_consider(scan, i, &row->facts, row->floats);
+		else
+			scan_doubt(scan, scan->seeks[i], number, row);
+	}
 }
 
 /* Scores from their floats the rows whose codes say that they may matter. */
@@ -141,13 +169,10 @@ static int scan_rescore(struct scan *scan, size_t i)
 		segment_reader(scan->txn, scan->pass->gallery, &scan->segment);
 	const struct code_query *query = &scan->queries[i];
 	struct row row;
-	int error = 0;
 
-	for (size_t r = 0; !error && r < query->n; r++)
-		error = segment_row(&reader, query->rows[r], &row)
-				? scan_consider(scan, i, &row.facts, row.floats)
-				: scan->txn->error;
-	return error;
+	for (size_t r = 0; r < query->n && segment_row(&reader, query->rows[r], &row); r++)
+		scan_row(scan, i, i + 1, segment_number(&reader, query->rows[r]), &row);
+	return scan->txn->error;
 }
 
 static void take_all_rows(struct code_query *query, const struct segment *segment)
@@ -178,7 +203,8 @@ static int scan_segment(struct scan *scan, const struct heads_plane *plane)
 	if (!segment->head.live)
 		return 0;
 	scan_aim(scan, segment);
-	if (segment_codes_open(scan->txn, scan->pass->gallery, segment, &codes)) {
+	if (segment_codes_open(scan->txn, scan->pass->gallery, segment, &codes) &&
+	    !segment_is_suspect(scan->txn, scan->pass->gallery->set, segment)) {
 		codes.scan.heads = plane ? plane->data : NULL;
 		code_scan(&codes.scan, scan->queries, scan->m);
 	} else {
@@ -464,6 +490,7 @@ static int scan_segments(struct scan *scan)
 /* Rows of the tail, each on a page of its own, on their way from memory. */
 struct tail_rows {
 	size_t n;
+	uint64_t numbers[TAIL_BATCH];
 	struct bytes values[TAIL_BATCH];
 };
 
@@ -480,6 +507,7 @@ static bool take_tail_rows(const struct gallery_pass *pass, struct db_each *tail
 		__builtin_prefetch(value->data + VECTOR_OFFSET);
 		__builtin_prefetch(value->data + VECTOR_OFFSET + 64);
 		__builtin_prefetch(value->data + value->len - sizeof(struct row_facts));
+		rows->numbers[rows->n] = key_row(tail->key);
 		rows->values[rows->n++] = *value;
 	}
 	return rows->n > 0;
@@ -494,8 +522,8 @@ static int scan_tail_rows(struct scan *scan, const struct tail_rows *rows)
 
 		error = tail_row_parse(rows->values[r], scan->pass->gallery->dim, &row);
 		scan->compared++;
-		for (size_t i = 0; !error && i < scan->m; i++)
-			error = scan_consider(scan, i, &row.facts, row.floats);
+		if (!error)
+			scan_row(scan, 0, scan->m, rows->numbers[r], &row);
 	}
 	return error;
 }
@@ -521,7 +549,7 @@ static int scan_tail_heads(struct scan *scan, uint64_t *next)
 			error = tail_row_parse(tail.values[scan->queries[i].rows[r]], gallery->dim,
 					       &row);
 			if (!error)
-				error = scan_consider(scan, i, &row.facts, row.floats);
+				scan_row(scan, i, i + 1, tail.rows[scan->queries[i].rows[r]], &row);
 		}
 	}
 	for (size_t i = 0; !error && i < live_words((uint32_t)tail.codes.rows); i++)
@@ -558,9 +586,9 @@ static int scan_named(struct scan *scan, const struct gallery_named *named)
 
 	assert(scan->m == 1);
 	for (size_t i = 0; !error && i < named->n; i++) {
-		error = row_read(scan->txn, scan->pass->gallery, named->rows[i], &row);
+		error = row_find(scan->txn, scan->pass->gallery, named->rows[i], &row);
 		if (!error)
-			error = scan_consider(scan, 0, &row.facts, row.floats);
+			scan_row(scan, 0, 1, named->rows[i], &row);
 		scan->compared++;
 		scan_offer(scan, 2 * FLOATS_WORK);
 	}

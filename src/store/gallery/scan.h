@@ -27,8 +27,10 @@ struct seek {
 	uint8_t other_than[KEYS_PSEUDONYM_LEN];
 	struct lookalikes lookalikes; /* of that subject, which are left out, too */
 	atomic_bool stopped;
-	struct hits best;  /* under the pass's lock */
-	uint64_t compared; /* under the pass's lock */
+	/* The highest cosines that a damaged row seems to have, and may have had. */
+	float damaged_seems, damaged_may; /* under the pass's lock */
+	struct hits best;                 /* under the pass's lock */
+	uint64_t compared;                /* under the pass's lock */
 };
 
 /* Searches that go through a gallery together, on one or more threads. */

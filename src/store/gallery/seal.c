@@ -7,6 +7,7 @@
 #include "order.h"
 #include "record.h"
 #include "row.h"
+#include "salvage.h"
 
 int seal_init(struct seal *seal, uint32_t rows, size_t dim)
 {
@@ -26,17 +27,18 @@ void seal_deinit(struct seal *seal, size_t dim)
 	free(seal->facts);
 }
 
-/* Adds a row; its checksums go on with it. */
-static int seal_add(struct seal *seal, const struct row_facts *facts, const float *floats,
-		    size_t dim)
+/* Adds a row; its checksums go on with it, so a row beyond correction stays damaged. */
+static int seal_add(struct db_txn *txn, const struct gallery_record *gallery, uint64_t number,
+		    struct row *row, struct seal *seal)
 {
-	/* A damaged segment may have more live rows than it says. */
-	int error = seal->n < seal->room ? row_verify(facts, floats, dim) : BM_ECORRUPT;
+	const size_t dim = gallery->dim;
 
-	if (error)
-		return error;
-	memcpy(seal->floats + seal->n * dim, floats, dim * sizeof(float));
-	seal->facts[seal->n++] = *facts;
+	/* A damaged segment may have more live rows than it says. */
+	if (seal->n >= seal->room)
+		return BM_ECORRUPT;
+	(void)salvage_row(txn, gallery, number, row);
+	memcpy(seal->floats + seal->n * dim, row->floats, dim * sizeof(float));
+	seal->facts[seal->n++] = row->facts;
 	return 0;
 }
 
@@ -88,7 +90,7 @@ int seal_take_tail(struct db_txn *txn, const struct gallery_record *gallery, str
 
 		error = tail_row_parse(tail.value, gallery->dim, &row);
 		if (!error)
-			error = seal_add(seal, &row.facts, row.floats, gallery->dim);
+			error = seal_add(txn, gallery, key_row(tail.key), &row, seal);
 	}
 	db_each_close(&tail);
 	if (!error && seal->n != end)
@@ -128,7 +130,8 @@ static int seal_take_segment(struct db_txn *txn, struct gallery_record *gallery,
 	for (uint32_t i = 0; !error && i < segment->head.rows; i++) {
 		if (segment_is_live(segment, i))
 			error = segment_row(&reader, i, &row)
-					? seal_add(seal, &row.facts, row.floats, gallery->dim)
+					? seal_add(txn, gallery, segment_number(&reader, i), &row,
+						   seal)
 					: txn->error;
 	}
 	bytes_wipe(&row, sizeof(row));

@@ -62,6 +62,17 @@ static int search_resolve(const struct gallery_pass *pass, struct db_txn *txn,
 	return 0;
 }
 
+/*
+ * A search fails if a damaged row seems to belong in its list. It also fails rather than finds
+ * nobody, if too little of a row is left to rule it out.
+ */
+static bool search_is_in_doubt(const struct seek *seek)
+{
+	const float cosine = seek->best.n ? seek->damaged_seems : seek->damaged_may;
+
+	return isfinite(cosine) && hits_want(&seek->best, cosine);
+}
+
 static int search_finish(const struct gallery_pass *pass, struct db_txn *txn, struct seek *seek)
 {
 	struct gallery_result *result = &seek->search->result;
@@ -69,6 +80,8 @@ static int search_finish(const struct gallery_pass *pass, struct db_txn *txn, st
 
 	if (!error && atomic_load(&seek->stopped))
 		error = BM_ECANCELLED;
+	if (!error && search_is_in_doubt(seek))
+		error = BM_ECORRUPT;
 	if (error)
 		return error;
 	*result = (struct gallery_result){.compared = seek->compared};
@@ -169,6 +182,7 @@ static void search_add(struct gallery_pass *pass, size_t i, struct gallery_searc
 	if (!seek)
 		return;
 	seek->search = search;
+	seek->damaged_seems = seek->damaged_may = -INFINITY;
 	search->error = search_prepare(pass, seek);
 	if (search->error)
 		return;
@@ -323,10 +337,13 @@ void gallery_pass_add(struct gallery_pass *pass, size_t i, const struct gallery_
 
 	for (size_t h = 0; seek && !pass->error && h < n; h++) {
 		struct gallery_hit hit = hits[h];
+		const int error = pass_find_row(pass, &hit);
 
-		pass->error = pass_find_row(pass, &hit);
-		if (!pass->error)
+		/* The hit of a damaged subject fails only this search, once it is resolved. */
+		if (!error || error == BM_ECORRUPT)
 			hits_offer(&seek->best, &hit);
+		else
+			pass->error = error;
 	}
 	if (seek)
 		seek->compared += compared;

@@ -29,6 +29,17 @@ static inline bool segment_is_live(const struct segment *segment, uint32_t at)
 /* Finds the first segment whose last row is at or above row. Returns false at the end. */
 bool segment_at_or_after(struct db_txn *txn, const struct gallery_record *gallery, uint64_t row,
 			 struct segment *out);
+/*
+ * If the segment at or after *row has failed with BM_ECORRUPT, clears that error and advances *row
+ * past the segment. Returns whether a walk can continue from there.
+ */
+bool segment_skip_unreadable(struct db_txn *txn, const struct gallery_record *gallery,
+			     uint64_t *row);
+/* Returns whether one of its rows, or its codes (patrol.h), were noted as damaged. */
+bool segment_is_suspect(const struct db_txn *txn, uint32_t set, const struct segment *segment);
+/* Overwrites a row with its correction, which must not point into the map. The codes stay. */
+void segment_put(struct db_txn *txn, const struct gallery_record *gallery,
+		 const struct segment *segment, uint32_t at, const struct row *row);
 /* Writes a segment's head and live bits with a fresh checksum. */
 void segment_write_head(struct db_txn *txn, uint32_t gallery, const struct segment *segment);
 void segment_drop(struct db_txn *txn, struct gallery_record *gallery,
@@ -57,6 +68,8 @@ static inline struct segment_reader segment_reader(struct db_txn *txn,
 /* Neither verifies the checksums. A deleted row is zero, except for its number. */
 bool segment_facts(struct segment_reader *reader, uint32_t at, struct row_facts *out);
 bool segment_row(struct segment_reader *reader, uint32_t at, struct row *out);
+/* Returns a row's number. If its facts are beyond correction, that is the lowest it can have. */
+uint64_t segment_number(struct segment_reader *reader, uint32_t at);
 /* Returns the position of the first row at or above a number; the segment's rows if it has none. */
 uint32_t segment_position(struct segment_reader *reader, uint64_t row);
 

@@ -15,6 +15,7 @@
 #include "rotation.h"
 #include "row.h"
 #include "staged.h"
+#include "store/db/damage.h"
 #include "tally.h"
 
 static int store_check(struct gallery_store *store, const struct store_record *record)
@@ -247,6 +248,7 @@ void gallery_store_close(struct gallery_store *store)
 {
 	if (!store)
 		return;
+	damage_forget(store->db);
 	heads_forget_all(store);
 	rotations_free(store);
 	gallery_labels_free(store);

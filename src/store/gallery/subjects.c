@@ -1,8 +1,10 @@
 #include "subjects.h"
 
+#include "catalog.h"
 #include "handle.h"
 #include "packed.h"
 #include "record.h"
+#include "store/db/damage.h"
 
 /* The sealed id and the longest record of a subject. */
 #define SEALED_MAX (GALLERY_SUBJECT_MAX + KEYS_SEAL_OVERHEAD)
@@ -38,13 +40,8 @@ static bool subject_next(const struct subject_record *head, struct bytes *in,
 	return true;
 }
 
-static int subject_find(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym,
-			struct bytes *value, struct subject_record *head)
+static int subject_parse_head(const struct bytes *value, struct subject_record *head)
 {
-	struct record_key key = subject_key(gallery, pseudonym);
-
-	if (!db_get(txn, DB_SUBJECTS, key_bytes(&key), value))
-		return txn->error ? txn->error : BM_ENOREFERENCE;
 	if (db_record_check(*value, sizeof(*head)))
 		return BM_ECORRUPT;
 	memcpy(head, value->data, sizeof(*head));
@@ -55,6 +52,19 @@ static int subject_find(struct db_txn *txn, uint32_t gallery, const uint8_t *pse
 	    head->sealed_len > SEALED_MAX || value->len < sizeof(*head) + head->sealed_len)
 		return BM_ECORRUPT;
 	return 0;
+}
+
+static int subject_find(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym,
+			struct bytes *value, struct subject_record *head)
+{
+	struct record_key key = subject_key(gallery, pseudonym);
+
+	if (!db_get(txn, DB_SUBJECTS, key_bytes(&key), value))
+		return txn->error ? txn->error : BM_ENOREFERENCE;
+	if (!subject_parse_head(value, head))
+		return 0;
+	(void)catalog_damaged(txn, "subject", DB_SUBJECTS, key_bytes(&key));
+	return BM_ECORRUPT;
 }
 
 /* Oldest first, also where one was moved here: they are nearly in that order. */
@@ -71,17 +81,11 @@ static void subject_order(struct subject *subject)
 	}
 }
 
-int subject_read(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym,
-		 struct subject *out)
+static int subject_parse(struct db_txn *txn, const struct record_key *key,
+			 struct subject_record head, struct bytes value, struct subject *out)
 {
-	struct record_key key = subject_key(gallery, pseudonym);
-	struct subject_record head;
-	struct bytes value;
-	int error = subject_find(txn, gallery, pseudonym, &value, &head);
-
-	if (error)
-		return error;
-	memcpy(out->pseudonym, pseudonym, KEYS_PSEUDONYM_LEN);
+	memcpy(out->pseudonym, key->data + sizeof(uint32_t), KEYS_PSEUDONYM_LEN);
+	out->is_ruined = false;
 	out->n = head.n;
 	out->forget_ms = 0;
 	if (!head.n)
@@ -96,8 +100,42 @@ int subject_read(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym,
 	if (head.n && value.len)
 		return BM_ECORRUPT;
 	subject_order(out);
-	out->is_held = db_get(txn, DB_HOLDS, key_bytes(&key), &value);
+	out->is_held = db_get(txn, DB_HOLDS, key_bytes(key), &value);
 	return txn->error;
+}
+
+int subject_read(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym,
+		 struct subject *out)
+{
+	const struct record_key key = subject_key(gallery, pseudonym);
+	struct subject_record head;
+	struct bytes value;
+	const int error = subject_find(txn, gallery, pseudonym, &value, &head);
+
+	return error ? error : subject_parse(txn, &key, head, value, out);
+}
+
+int subject_recover(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym,
+		    struct subject *out)
+{
+	const struct record_key key = subject_key(gallery, pseudonym);
+	const int error = subject_read(txn, gallery, pseudonym, out);
+	struct subject_record head;
+	uint8_t copy[SUBJECT_MAX];
+	struct bytes value;
+
+	if (error != BM_ECORRUPT)
+		return error;
+	if (txn->writes)
+		return damage_mend(txn, DB_SUBJECTS, key_bytes(&key))
+			       ? subject_read(txn, gallery, key.data + sizeof(gallery), out)
+			       : error;
+	if (!db_get(txn, DB_SUBJECTS, key_bytes(&key), &value) || value.len > sizeof(copy))
+		return error;
+	value.data = memcpy(copy, value.data, value.len);
+	if (!damage_correct(copy, value.len, value.len) || subject_parse_head(&value, &head))
+		return error;
+	return subject_parse(txn, &key, head, value, out);
 }
 
 void subject_each(struct db_txn *txn, uint32_t gallery, struct db_each *out)
@@ -206,6 +244,15 @@ void subject_write_mark(struct db_txn *txn, uint32_t gallery, const struct subje
 				    .forget_ms = subject->forget_ms};
 
 	db_put_record(txn, DB_SUBJECTS, key_bytes(&key), &mark, sizeof(mark));
+}
+
+bool subject_drop_mark(struct db_txn *txn, const struct record_key *key)
+{
+	struct bytes value;
+
+	return db_get(txn, DB_SUBJECTS, key_bytes(key), &value) &&
+	       value.len == sizeof(struct subject_mark) &&
+	       db_delete(txn, DB_SUBJECTS, key_bytes(key));
 }
 
 void encounter_store(const struct gallery_encounter *from, struct stored_encounter *to)

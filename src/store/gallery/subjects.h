@@ -16,6 +16,7 @@ struct subject {
 	uint8_t pseudonym[KEYS_PSEUDONYM_LEN];
 	int64_t forget_ms; /* of a mark, when it goes; 0 for none */
 	bool is_held;      /* a legal hold stands: nothing of it may be erased */
+	bool is_ruined;    /* its record is beyond correction, so n is 0 (ruin.h) */
 	uint16_t n;
 	struct stored_encounter encounters[GALLERY_MAX_ENCOUNTERS];
 };
@@ -23,6 +24,12 @@ struct subject {
 /* Reads a subject. BM_ENOREFERENCE when there is none. */
 int subject_read(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym,
 		 struct subject *out) BM_MUST_CHECK;
+/*
+ * The same with one wrong bit corrected. A write transaction stores the correction. A reader may
+ * use the result to find the subject's rows, but not for a decision.
+ */
+int subject_recover(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym,
+		    struct subject *out) BM_MUST_CHECK;
 /* The subjects of a gallery; their pseudonyms stand behind the first 4 bytes of the keys. */
 void subject_each(struct db_txn *txn, uint32_t gallery, struct db_each *out);
 /* An encounter by its id; NULL where there is none. */
@@ -49,5 +56,8 @@ int subject_write(const struct gallery_store *store, struct db_txn *txn, uint32_
 		  const struct subject *subject, const char *name) BM_MUST_CHECK;
 
 void subject_write_mark(struct db_txn *txn, uint32_t gallery, const struct subject *subject);
+
+/* Deletes a record if it has the length of a mark, and returns whether it did. */
+bool subject_drop_mark(struct db_txn *txn, const struct record_key *key);
 
 #endif

@@ -90,63 +90,59 @@ static void tail_encode(struct heads *heads)
 	priority_offer();
 }
 
-static int tail_append(struct heads *heads, uint64_t row, struct bytes value)
+/* Returns false for a damaged row, whose codes could hide it. */
+static bool tail_append(struct heads *heads, uint64_t row, struct bytes value)
 {
 	struct tail_codes *tail = heads->tail;
 	size_t dim = heads->axes.dim;
 	struct row parsed;
-	int error = tail_row_parse(value, dim, &parsed);
 
-	if (error)
-		return error;
+	if (tail_row_parse(value, dim, &parsed) || !row_is_intact(&parsed, row, dim))
+		return false;
 	memcpy(tail->fresh + (tail->n - tail->encoded) * dim, parsed.floats, dim * sizeof(float));
 	tail->rows[tail->n++] = row;
 	if (tail->n - tail->encoded == FRESH_ROWS)
 		tail_encode(heads);
-	return 0;
+	return true;
 }
 
 /*
  * Goes through the tail beside the rows that have codes. Those that are no longer in the tail stay
  * dead until there is no room for a new one, or until a row comes that belongs between them.
  */
-static int tail_match(struct heads *heads, struct db_each *each, uint64_t *next_row)
+static void tail_match(struct heads *heads, struct db_each *each, uint64_t *next_row)
 {
 	struct tail_codes *tail = heads->tail;
 	uint32_t at = 0;
-	int error = 0;
 
 	memset(tail->live, 0, sizeof(tail->live));
-	for (; !error && db_each_next(each); at++) {
+	for (; db_each_next(each); at++) {
 		uint64_t row = key_row(each->key);
 
 		while (at < tail->n && tail->rows[at] < row)
 			at++;
-		if (at == SEGMENT_ROWS || (at < tail->n && tail->rows[at] > row)) {
+		if (at == SEGMENT_ROWS || (at < tail->n && tail->rows[at] > row) ||
+		    (at == tail->n && !tail_append(heads, row, each->value))) {
 			*next_row = row;
-			return 0;
+			return;
 		}
-		if (at == tail->n)
-			error = tail_append(heads, row, each->value);
 		tail->live[at / 64] |= UINT64_C(1) << (at % 64);
 		tail->values[at] = each->value;
 	}
-	return error;
 }
 
 static int tail_read(struct heads *heads, struct db_txn *txn, const struct gallery_record *gallery,
 		     uint64_t from, uint64_t *next_row)
 {
 	struct db_each each;
-	int error;
 
 	*next_row = UINT64_MAX;
 	tail_from(txn, gallery->set, from, &each);
-	error = tail_match(heads, &each, next_row);
+	tail_match(heads, &each, next_row);
 	db_each_close(&each);
 	if (heads->tail->encoded < heads->tail->n)
 		tail_encode(heads);
-	return error ? error : txn->error;
+	return txn->error;
 }
 
 static bool tail_has_dead(const struct tail_codes *tail)
@@ -176,6 +172,7 @@ int tail_codes_lock(struct heads *heads, struct db_txn *txn, const struct galler
 	}
 	out->codes = (struct code_segment){tail->signs, tail->nibbles, tail->live,
 					   tail->n,     tail->heads,   NULL};
+	out->rows = tail->rows;
 	out->values = tail->values;
 	return error;
 }

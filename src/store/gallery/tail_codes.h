@@ -12,6 +12,7 @@
 struct tail_segment {
 	struct code_segment codes;
 	const struct bytes *values; /* of the live ones, in the map */
+	const uint64_t *rows;       /* their numbers */
 	uint64_t next_row;          /* rows from here on are not among them */
 };
 

@@ -1,5 +1,7 @@
 #include "tally.h"
 
+#include "store/db/damage.h"
+
 struct tally_record {
 	uint64_t sum;
 	uint64_t names;               /* their checksums, added up */
@@ -11,6 +13,17 @@ static struct bytes tally_key(void)
 	return bytes_of_text("items");
 }
 
+static uint64_t tally_add_up(struct db_txn *txn)
+{
+	struct db_each items;
+	uint64_t names = 0;
+
+	for (db_each_open_all(txn, DB_ITEMS, &items); db_each_next(&items);)
+		names += bytes_checksum(items.key.data, items.key.len);
+	db_each_close(&items);
+	return names;
+}
+
 /* A store that never had an item has no record. */
 static struct tally_record tally_read(struct db_txn *txn)
 {
@@ -19,10 +32,9 @@ static struct tally_record tally_read(struct db_txn *txn)
 
 	if (!db_get(txn, DB_META, tally_key(), &value))
 		return record;
-	if (value.len != sizeof(record) || db_record_check(value, sizeof(record)))
-		txn->error = BM_ECORRUPT;
-	else
-		memcpy(&record, value.data, sizeof(record));
+	if (value.len != sizeof(record) ||
+	    !damage_read(txn, "tally", DB_META, tally_key(), value, &record))
+		record = (struct tally_record){.names = tally_add_up(txn)};
 	return record;
 }
 
@@ -63,17 +75,6 @@ void tally_compare(struct db_txn *txn, uint64_t theirs)
 enum gallery_agreement gallery_agreement(struct db_txn *txn)
 {
 	return (enum gallery_agreement)tally_read(txn).agreement;
-}
-
-static uint64_t tally_add_up(struct db_txn *txn)
-{
-	struct db_each items;
-	uint64_t names = 0;
-
-	for (db_each_open_all(txn, DB_ITEMS, &items); db_each_next(&items);)
-		names += bytes_checksum(items.key.data, items.key.len);
-	db_each_close(&items);
-	return names;
 }
 
 void tally_build(struct db_txn *txn)

@@ -10,7 +10,7 @@
 
 #include "handle.h"
 
-/* Counts an item that is written or removed. */
+/* Counts an item before it is written or removed. */
 void tally_count(struct db_txn *txn, struct bytes name, bool is_written);
 /* Compares it with the tally that a followed change has; 0 if that change has none. */
 void tally_compare(struct db_txn *txn, uint64_t theirs);

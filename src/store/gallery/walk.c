@@ -19,11 +19,12 @@ struct walk {
 	uint64_t from;
 };
 
-static void walk_take(struct walk *walk, const struct row_facts *facts, int64_t now_ms)
+static void walk_take(struct walk *walk, uint64_t row, const struct row_facts *facts,
+		      int64_t now_ms)
 {
-	walk->from = facts->row + 1;
+	walk->from = row + 1;
 	if (facts->expires_ms > now_ms)
-		walk->rows[walk->n++] = facts->row;
+		walk->rows[walk->n++] = row;
 }
 
 static void walk_segment(struct walk *walk, struct segment_reader reader, int64_t now_ms)
@@ -35,8 +36,8 @@ static void walk_segment(struct walk *walk, struct segment_reader reader, int64_
 
 	for (; i < segment->head.rows && walk->n < walk->max; i++) {
 		if (segment_is_live(segment, i) && segment_facts(&reader, i, &facts) &&
-		    facts.row >= walk->from)
-			walk_take(walk, &facts, now_ms);
+		    segment_number(&reader, i) >= walk->from)
+			walk_take(walk, segment_number(&reader, i), &facts, now_ms);
 	}
 	if (walk->n < walk->max)
 		walk->from = segment->head.last_row + 1;
@@ -53,7 +54,7 @@ static int walk_tail(struct db_txn *txn, const struct gallery_record *gallery, s
 	while (!error && walk->n < walk->max && db_each_next(&tail) && key_row(tail.key) < end) {
 		error = tail_row_parse(tail.value, gallery->dim, &row);
 		if (!error)
-			walk_take(walk, &row.facts, now_ms);
+			walk_take(walk, key_row(tail.key), &row.facts, now_ms);
 	}
 	db_each_close(&tail);
 	return error;
@@ -99,22 +100,40 @@ static int walk_load(struct gallery_snapshot *snapshot, const struct gallery_rec
 	return 0;
 }
 
+/* Appends the references of the walk's rows. Damaged ones are noted and left out. */
+static int walk_load_all(struct gallery_snapshot *snapshot, const struct gallery_record *gallery,
+			 const struct walk *walk, struct arena *arena,
+			 struct gallery_reference *out, size_t *n)
+{
+	int error = 0;
+
+	for (size_t i = 0; !error && i < walk->n; i++) {
+		out[*n].embedding = arena_alloc(arena, gallery->dim * sizeof(float));
+		error = out[*n].embedding ? walk_load(snapshot, gallery, walk->rows[i], &out[*n])
+					  : BM_ENOMEM;
+		*n += !error;
+		if (error == BM_ECORRUPT)
+			error = snapshot->txn.error;
+	}
+	return error;
+}
+
 int gallery_references_from(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 			    uint64_t row, int64_t now_ms, struct arena *arena,
 			    struct gallery_reference *out, size_t max, size_t *n)
 {
 	const struct gallery_record record = catalog_record(gallery);
-	struct walk walk = {.max = max, .from = row};
-	int error = walk_rows(&snapshot->txn, &record, &walk, now_ms);
+	struct walk walk = {.from = row};
+	int error;
 
 	assert(max <= GALLERY_MAX_SEARCHES);
 	*n = 0;
-	for (size_t i = 0; !error && i < walk.n; i++) {
-		out[i].embedding = arena_alloc(arena, record.dim * sizeof(float));
-		error = out[i].embedding ? walk_load(snapshot, &record, walk.rows[i], &out[i])
-					 : BM_ENOMEM;
-	}
-	if (!error)
-		*n = walk.n;
+	do {
+		row = walk.from;
+		walk = (struct walk){.max = max - *n, .from = row};
+		error = walk_rows(&snapshot->txn, &record, &walk, now_ms);
+		if (!error)
+			error = walk_load_all(snapshot, &record, &walk, arena, out, n);
+	} while (!error && *n < max && walk.n == walk.max && walk.from > row);
 	return error;
 }

@@ -222,6 +222,8 @@ static void test_damaged_facts(void **state)
 
 static void test_damaged_segment(void **state)
 {
+	const struct record_key rows = plane(PLANE_ROWS);
+	struct db_txn txn;
 	struct test_store *s = *state;
 	size_t n;
 
@@ -231,6 +233,14 @@ static void test_damaged_segment(void **state)
 	assert_int_equal(count_faults(s), 0);
 	/* A live bit that fell over would hide a face. */
 	damage(s, DB_SEGMENTS, plane(PLANE_HEAD), sizeof(struct segment_head));
+	assert_int_equal(identify(s, 0, &n), 0);
+	assert_int_equal(n, 1);
+	assert_int_equal(count_faults(s), 1);
+	/* Without its rows, a head with two wrong bits cannot be read. */
+	damage(s, DB_SEGMENTS, plane(PLANE_HEAD), 0);
+	assert_int_equal(db_begin_write(s->db, &txn), 0);
+	assert_true(db_delete(&txn, DB_SEGMENTS, key_bytes(&rows)));
+	assert_int_equal(db_commit(&txn), 0);
 	assert_int_equal(verify(s, 5), BM_ECORRUPT);
 	assert_int_equal(identify(s, 5, &n), BM_ECORRUPT);
 	assert_true(count_faults(s) >= SUBJECTS);
@@ -447,6 +457,7 @@ static void test_other_version_is_refused(void **state)
 	assert_int_equal(gallery_store_open(s->db, s->keys, &s->pack, &store), 0);
 	gallery_store_close(store);
 	damage(s, DB_META, (struct record_key){.data = "store", .len = 5}, 9);
+	damage(s, DB_META, (struct record_key){.data = "store", .len = 5}, 10);
 	assert_int_equal(gallery_store_open(s->db, s->keys, &s->pack, &store), BM_ECORRUPT);
 }
 

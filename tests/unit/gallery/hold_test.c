@@ -393,7 +393,7 @@ static void test_damage_is_found(void **state)
 	db_cursor_close(&cursor);
 	assert_int_equal(db_commit(&txn), 0);
 	test_check(s, 1);
-	assert_int_equal(release(s, "ada", "case"), BM_ECORRUPT);
+	assert_int_equal(release(s, "ada", "another case"), BM_ENOHOLD);
 	assert_int_equal(delete (s, GALLERY_DELETE_SUBJECT, "ada", "", 0), BM_EHELD);
 	assert_int_equal(db_begin_write(s->db, &txn), 0);
 	db_cursor_open(&txn, DB_HOLDS, &cursor);

@@ -1,0 +1,107 @@
+#!/usr/bin/python3 -B
+"""A damaged record in a daemon's file: everybody else is served and expired, and the commands that mend it."""
+import os
+import shutil
+import time
+import unittest
+
+from harness import BUILD, run, wait_for
+from messages import common
+from persons import RECORDS_POLICY, Desk, make_keys
+from served import Served
+
+MARK = b"the-damaged-visit"
+
+
+class Damage(Served):
+    policy = RECORDS_POLICY
+
+    def setUp(self):
+        super().setUp()
+        self.desk = Desk(self, self.daemon.port)
+        self.face = common.Probe(template=self.lane.extract(self.ada[0]))
+
+    def spoil(self, mark, masks, behind=0):
+        """Stops the daemon, and changes bytes of a record, and of its copies in free pages."""
+        self.daemon.stop()
+        with open(self.path("store/data.mdb"), "r+b") as file:
+            data, at = file.read(), -1
+            self.assertIn(mark, data)
+            while (at := data.find(mark, at + 1)) >= 0:
+                file.seek(at + behind)
+                file.write(bytes(data[at + behind + i] ^ mask for i, mask in enumerate(masks)))
+
+    def serve(self):
+        self.daemon = self.start()
+        self.desk = Desk(self, self.daemon.port)
+
+    def offline(self, status, *words):
+        done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), *words)
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def subjects(self, gallery="people"):
+        return self.desk.does("Admin.GetGallery", purpose="office", name=gallery).gallery.subjects
+
+    def enrol_visitors(self):
+        """Stops the daemon before they expire; a slow machine tries again with more time."""
+        for seconds in (2, 8, 32):
+            end = int(time.time()) + seconds
+            for n, (subject, gallery) in enumerate((("first", "people"), ("next", "people"), ("other", "others"))):
+                self.desk("Enrolment.DeleteSubject", subject_id=subject, gallery=gallery)
+                facts = {"encounter_id": "e" if n else MARK.decode(), "expires_at": {"seconds": end, "nanos": n * 10**6}}
+                self.desk("Enrolment.Enrol", subject_id=subject, gallery=gallery, reference=self.face, encounter=facts)
+            self.daemon.stop()
+            if time.time() < end:
+                return
+            self.serve()
+
+    def test_others_expire_and_the_subject_is_erased(self):
+        self.desk.does("Admin.CreateGallery", purpose="office", name="others")
+        self.enrol_visitors()
+        self.spoil(MARK, [1, 1])
+        self.serve()
+        wait_for(lambda: (self.subjects(), self.subjects("others")) == (1, 0), "the expiry of the others")
+        self.assertFalse(self.desk.does("Admin.RunRetention", purpose="office").more)
+        self.assertEqual(self.daemon.events("record_damaged"), 1)
+        key = self.offline(74, "--fsck").split("gallery people: a subject record is damaged (key ")[1][:16]
+        self.assertIn(key, self.daemon.log())
+        self.assertEqual(self.desk.does("Enrolment.DeleteSubject", subject_id="first").encounters_deleted, 1)
+        self.desk.enrol("first", self.face)
+        self.offline(0, "--fsck")
+
+    def test_an_enrolment_corrects_one_bit(self):
+        self.desk.enrol("first", self.face, encounter={"encounter_id": MARK.decode()})
+        self.spoil(MARK, [1])
+        self.serve()
+        self.assertEqual(self.desk("Matching.Verify", subject_id="first", probe=self.face), "STORE_CORRUPT")
+        self.desk.enrol("first", self.face)
+        self.assertEqual(self.desk.does("Enrolment.GetSubject", subject_id="first").encounters[0].encounter_id, MARK.decode())
+        self.offline(0, "--fsck")
+
+    def test_salvage_and_mend(self):
+        make_keys(self)
+        dump = ("--dump=" + self.path("dump"), "--key=" + self.path("seal.pub"))
+        self.desk.enrol("first", self.face, encounter={"encounter_id": MARK.decode()})
+        self.desk.enrol("next", self.face)
+        self.desk.expect("first", "next")
+        self.desk.twins("first", "next")
+        self.assertNotEqual(run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), "--mend").returncode, 0)
+        self.spoil(MARK, [1])
+        self.assertIn("1 records mended, 0 erased", self.offline(0, "--mend"))
+        self.spoil(MARK, [1, 1])
+        self.assertIn("--salvage", self.offline(74, *dump))
+        self.assertRegex(self.offline(0, *dump, "--salvage"), "(?s)a subject record is damaged.* 1 subjects")
+        self.assertIn("--erase-damaged erases it", self.offline(74, "--mend"))
+        self.assertIn("0 records mended, 1 erased", self.offline(0, "--mend", "--erase-damaged"))
+        with open(self.path("store/data.mdb"), "rb") as file:
+            self.assertNotIn(MARK[2:], file.read())
+        self.spoil(b"AdminService/CreateGallery", [1])
+        self.assertIn("audit log", self.offline(0, "--dump=" + self.path("second"), dump[1]))
+        shutil.rmtree(self.path("store"))
+        os.mkdir(self.path("store"), 0o700)
+        self.assertIn("1 subjects", self.offline(0, "--load=" + self.path("dump"), "--key=" + self.path("seal.key")))
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
