@@ -76,6 +76,32 @@ static void test_uneven_leaves_split(void **state)
 	}
 }
 
+/* The kernel need not align a map to the file's pages. Several maps get different addresses. */
+static void test_snapshots_keep_their_state(void **state)
+{
+	struct db *snapshots[8];
+	struct bytes value;
+	struct db_txn txn;
+
+	(void)state;
+	pages_open(32768, STORE_DIM);
+	for (size_t i = 0; i < 40; i++) {
+		assert_int_equal(db_begin_write(s.db, &txn), 0);
+		pages_put(&txn, 'k', 1 + i);
+		assert_int_equal(db_commit(&txn), 0);
+		if (i < 8)
+			assert_int_equal(db_snapshot_open(s.db, &snapshots[i]), 0);
+	}
+	for (size_t i = 0; i < 8; i++) {
+		assert_int_equal(db_begin_read(snapshots[i], &txn), 0);
+		assert_true(db_get(&txn, DB_ITEMS, bytes_of_text("k"), &value));
+		assert_int_equal(value.len, 1 + i);
+		db_abort(&txn);
+		db_close(snapshots[i]);
+	}
+	test_store_deinit(&s);
+}
+
 /* Faces use few of the dimensions, so they get heads. */
 static void pages_face(uint64_t person, float face[PACK_MAX_DIM])
 {
@@ -187,6 +213,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_uneven_leaves_split),
+		cmocka_unit_test(test_snapshots_keep_their_state),
 		cmocka_unit_test(test_people_are_found_and_erased),
 	};
 
