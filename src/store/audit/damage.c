@@ -5,6 +5,7 @@
 #include "entry.h"
 
 #define REMAINS_MAX (AUDIT_ENTRY_MAX / 2)
+#define MISSING_MAX 1000000
 /* Records that one transaction of audit_mend changes. */
 #define MENDED_AT_ONCE 64
 
@@ -65,6 +66,15 @@ static int damage_is_unreadable(struct bytes packed, uint64_t sequence, bool *ou
 	return error == BM_EAUDIT ? 0 : error;
 }
 
+/* Damaged keys can leave a gap of billions of numbers, which no reader could get through. */
+static int damage_check_gaps(struct db_txn *txn)
+{
+	uint64_t first, last;
+	const int error = audit_range(txn, &first, &last);
+
+	return !error && last - first > db_count(txn, DB_AUDIT) + MISSING_MAX ? BM_EAUDIT : error;
+}
+
 int audit_is_damaged(struct db_txn *txn, uint64_t sequence, bool *out)
 {
 	const struct bytes packed = damage_get(txn, sequence);
@@ -73,6 +83,8 @@ int audit_is_damaged(struct db_txn *txn, uint64_t sequence, bool *out)
 
 	if (!error)
 		error = damage_blame(packed, damage_get(txn, sequence + 1), &after);
+	if (!error && !packed.len)
+		error = damage_check_gaps(txn);
 	*out = before == DAMAGE_LATER || after == DAMAGE_EARLIER || entry_fails_checksum(packed);
 	if (!error && !*out)
 		error = damage_is_unreadable(packed, sequence, out);

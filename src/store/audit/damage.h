@@ -4,8 +4,9 @@
  * place: a signed entry that has the damaged bytes and joins its two neighbours.
  *
  * Thread: any; audit_mend needs the store for itself.
- * Errors: BM_EKEY without a signing key, BM_ENOMEM, and those of db.
- * Owns: an intact entry is borrowed from the transaction, and a substitute is in the arena.
+ * Errors: BM_EAUDIT if over a million entries are missing, BM_EKEY without a signing key,
+ * BM_ENOMEM, and those of db. Owns: an intact entry is borrowed from the transaction, and a
+ * substitute is in the arena.
  */
 #ifndef STORE_AUDIT_DAMAGE_H
 #define STORE_AUDIT_DAMAGE_H
