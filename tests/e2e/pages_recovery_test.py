@@ -43,6 +43,13 @@ class Machine(Shipped):
     def shell(self, commands):
         return self.run(pages.blocks("```sh\n%s\n```\n" % commands))[0]
 
+    def damage(self, mark):
+        self.shell("systemctl stop biomatchd")
+        data = read(self.path("store/data.mdb"))
+        with open(self.path("store/data.mdb"), "r+b") as file:
+            file.write(data.replace(mark, bytes([mark[0] ^ 1]) + mark[1:]))
+        self.shell("systemctl start biomatchd")
+
     def knows(self, subject):
         return not self.shell("biomatch subject show residents %s --purpose=administration --target=localhost:8443 >found 2>&1 || echo no" % subject)
 
@@ -67,13 +74,17 @@ class Recovery(unittest.TestCase):
         one.shell(LOSS)
         printed += two.run(found[3:4])
         two.shell("sed -i 's/localhost:[0-9]*/two.example:8443/' ~/.config/biomatch/profiles.yaml\n"
-                  "biomatch enrol residents K4 document.jpg --purpose=migration")
+                  "biomatch enrol residents K4 document.jpg --encounter=marked-encounter --purpose=migration")
         printed += one.run(found[4:5])
         wait_for(lambda: one.knows("K4"), "the new machine")
         self.assertFalse(one.knows("K1"))
 
-        self.damage(two)
-        printed += two.run(found[5:])
+        two.damage(b"marked-encounter")
+        printed += two.run(found[5:6])
+        wait_for(lambda: two.knows("K4"), "the mended record")
+        entries = two.shell("biomatch audit follow --once --purpose=audit --profile=lee 2>notes").splitlines()
+        two.damage(bytes.fromhex(json.loads(entries[3])["salt"]))
+        printed += two.run(found[6:])
         if os.environ.get("WRITE_PAGES"):
             pages.write(PAGE, pages.written(text, found, printed))
         else:
@@ -90,18 +101,6 @@ class Recovery(unittest.TestCase):
             'follow: {leader: "localhost:8443", purpose: standby, certificate: pki/standby.pem, private_key: pki/standby.key, ca: pki/ca.pem}\n'))
         two.shell("biomatchd --restore=first.backup --key=backup.key; systemctl start biomatchd")
         return two
-
-    @staticmethod
-    def damage(machine):
-        entry = json.loads(machine.shell("biomatch audit follow --once --purpose=audit --profile=lee 2>notes").splitlines()[3])
-        machine.shell("systemctl stop biomatchd")
-        with open(machine.path("store/data.mdb"), "r+b") as file:
-            data = file.read()
-            for mark in (bytes.fromhex(entry["salt"]),):
-                data = data.replace(mark, bytes([mark[0] ^ 1]) + mark[1:])
-            file.seek(0)
-            file.write(data)
-        machine.shell("systemctl start biomatchd")
 
 
 if __name__ == "__main__":

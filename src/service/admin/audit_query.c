@@ -49,8 +49,8 @@ static int query_check_subject(struct service_call *call,
 
 /* Of entries that no call has left. */
 static const char *const query_events[] = {
-	"camera",  "checkpoint", "closing",   "denials", "liveness", "load",   "policy",
-	"renewal", "retention",  "withdrawn", "restore", "damaged",  "erasure"};
+	"camera",  "checkpoint", "closing",   "denials", "liveness", "load",    "policy",
+	"renewal", "retention",  "withdrawn", "restore", "mend",     "damaged", "erasure"};
 static const char *const query_outcomes[] = {
 	"MATCH",     "NO_MATCH",  "REFER",  "CREATED",     "DUPLICATE", "SAME",
 	"DIFFERENT", "UNDECIDED", "ENROL",  "TURNED_AWAY", "ACTIVE",    "INACTIVE",
