@@ -10,6 +10,7 @@
 #include "service/core/names.h"
 #include "service/core/times.h"
 #include "service/decide/hint.h"
+#include "service/decide/kept.h"
 #include "service/decide/probe.h"
 #include "service/decide/report.h"
 #include "service/decide/search.h"
@@ -236,7 +237,7 @@ static int enrol_put(struct service_call *call, struct db_txn *txn, struct outco
 	error = gallery_apply(call->service->options.store, txn, &change, made);
 	if (!error && call->purpose->keep_image)
 		error = encounter_facts_keep_image(call, txn, &change, made->encounter,
-						   enrol->reference.picture);
+						   kept_for_encounter(call, &enrol->reference));
 	if (!error)
 		error = FEATURES_ASK(call->service, reference_stored, call, txn, &change,
 				     made->encounter, &enrol->reference);
