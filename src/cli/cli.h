@@ -62,6 +62,8 @@ struct options {
 	const char *gallery, *expected, *dates, *encoding;
 	const char *list, *signer; /* the first of lists and of signers */
 	int64_t captured_s, expires_s, from_s, before_s, until_s; /* Unix time; 0 for none */
+	struct list opened_for;
+	bool queue, take_over, review;
 	bool force;
 	bool refuse_duplicates, ed25519, request, dry_run, replace, withdraw;
 	const char *config; /* of the service on this machine */
@@ -289,6 +291,12 @@ int run_cases_list(struct cli *cli);
 int run_cases_show(struct cli *cli);
 int run_cases_claim(struct cli *cli);
 int run_cases_decide(struct cli *cli);
+int run_cases_next(struct cli *cli);
+int run_cases_release(struct cli *cli);
+int run_cases_review(struct cli *cli);
+int run_cases_wait(struct cli *cli);
+int run_cases_referrals(struct cli *cli);
+int run_cases_lift(struct cli *cli);
 int run_cases_look_alikes(struct cli *cli);
 int run_expect(struct cli *cli);
 int run_expected(struct cli *cli);

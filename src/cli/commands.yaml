@@ -203,6 +203,15 @@ options:
     value: N
     max: 99
     help: The officer's rank, 1 to 99 [none]
+  opened-for:
+    value: PURPOSE
+    help: Only cases that were opened under this purpose; repeatable
+  queue:
+    help: Only open and claimed cases, the most urgent first
+  take-over:
+    help: Take the case from another officer, as a senior
+  review:
+    help: Claim a decided case to see its pictures, as a senior
   note:
     value: TEXT
     help: Why, 500 bytes at most
@@ -302,7 +311,7 @@ shared:
 groups:
   subject: "The stored data of a person: show, export, hold, delete"
   gallery: "Galleries: create, list, show, delete"
-  cases: "Decisions that officers make: list, show, claim, decide"
+  cases: "Decisions that officers make: next, show, decide, review"
   policy: "The policy: show, propose, approve"
   key: The store key and its generations
   audit: "The audit log: query, follow, export, archive, check, prune"
@@ -958,8 +967,13 @@ commands:
       and rank. The session works with this certificate alone.
 
   cases list:
+    usage: "[GALLERY [SUBJECT]]"
     summary: List the cases that officers decide
     run: run_cases_list
+    options:
+      - queue
+      - site: Only cases of endpoints at this site; repeatable
+      - opened-for
     examples: cases list
     manual: >-
       Lists the cases that officers decide: id, state, time until which it can be decided, reason, gallery and subject.
@@ -975,22 +989,81 @@ commands:
       Shows a case, and writes the picture that is stored with it to a new file. The photograph that an applicant brought
       goes to the new file PHOTOGRAPH.
 
+  cases next:
+    summary: Claim the most urgent case, for 15 minutes
+    run: run_cases_next
+    options:
+      - officer
+      - rank
+      - site: Only cases of endpoints at this site; repeatable
+      - opened-for
+      - request-id
+    examples: cases next --site=airport
+    manual: >-
+      Claims the most urgent case that the officer may decide, or shows the one that the officer still has. The exit
+      status is 1 if none waits.
+
   cases claim:
     usage: CASE
     summary: Claim a case for an officer, for 15 minutes
     run: run_cases_claim
-    options: [officer, rank, request-id]
+    options: [officer, rank, take-over, review, request-id]
     examples: cases claim CASE
 
+  cases release:
+    usage: CASE
+    summary: Return a claimed case to the queue
+    run: run_cases_release
+    options: [officer, rank, request-id]
+    examples: cases release CASE
+
   cases decide:
-    usage: CASE FINDING
+    usage: [CASE FINDING, CASE CANDIDATE=FINDING...]
     summary: "Decide a case that was claimed: same, different or undecided"
     run: run_cases_decide
     options: [officer, rank, note, request-id]
-    examples: cases decide CASE different
+    examples:
+      - cases decide CASE different
+      - cases decide CASE A123=different A124=same
     manual: >-
       Decides a case that was claimed before; the finding is `same`, `different` or `undecided`; if nobody is on file,
-      `enrol`, `turned-away` or `undecided`.
+      `enrol`, `turned-away` or `undecided`; at a gate also `attack`. A duplicate gets a finding for each candidate. A
+      single finding is about the first candidate alone.
+
+  cases review:
+    usage: [CASE FINDING, CASE CANDIDATE=FINDING...]
+    summary: Confirm or reverse a decision, as a senior
+    run: run_cases_review
+    options: [officer, rank, note, request-id]
+    examples: cases review CASE same --note=fingerprints
+    manual: >-
+      Replaces the finding of a decided case, and needs `--note`. Look-alikes, the standing referral and the error rates
+      follow the new finding.
+
+  cases wait:
+    usage: CASE
+    summary: Wait for the verdict in a case that this endpoint has opened
+    run: run_cases_wait
+    examples: cases wait CASE
+    manual: >-
+      Waits until the case is decided, closed or expired. Name the purpose that opened it. The exit status is 0 for
+      `same`, 1 for `different`, `attack` and `turned-away`, and 3 for any other end.
+
+  cases referrals:
+    usage: "[GALLERY [SUBJECT]]"
+    summary: List the subjects whom a finding refers at every gate
+    run: run_cases_referrals
+    examples: cases referrals residents
+    manual: >-
+      Prints a line with tabs for each standing referral: gallery, subject, end, finding and case. With `--json`, each
+      is a JSON object.
+
+  cases lift:
+    usage: GALLERY SUBJECT
+    summary: End a subject's standing referral, as a senior
+    run: run_cases_lift
+    options: [officer, rank, request-id]
+    examples: cases lift residents A123
 
   cases look-alikes:
     usage: GALLERY SUBJECT OTHER

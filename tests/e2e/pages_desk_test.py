@@ -25,7 +25,7 @@ class Desk(unittest.TestCase):
         service = self.service()
         shutil.copy(GROUP, service.home + "/crowd.jpg")
         service.enrol("K1234567")
-        self.assertEqual(service.follow("docs/operate.md#cases"), "")
+        self.assertEqual(service.follow("docs/cases.md"), "")
 
     def test_lanes(self) -> None:
         service = self.service()

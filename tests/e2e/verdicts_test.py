@@ -1,110 +1,342 @@
 #!/usr/bin/python3 -B
-# Needs: modules
-"""A camera's own verdict on liveness, and pictures without colour."""
+"""From a referral to its verdict: one case for an attempt, the waiting gate, the queue, second officers and seniors."""
+import concurrent.futures
+import json
+import os
+import signal
 import unittest
+import uuid
 
 import grpc
 
-from facefirst import MATCH, REFER, Lanes, Walk, outcome, scene
-from messages import admin, audit, common
-from served import ADMIN, PEOPLE, POLICY, Client, picture, read, tlv
-from shots import decoded, encoded, lit
+from harness import BUILD, WAIT, run, wait_for
+from messages import admin, audit, cases, common, enrolment
+from served import ADMIN, ENROLMENT, PEOPLE, POLICY, Client, Served, picture, png, read
+from standby_test import Pair
 
-PURPOSE = ("  - {name: %s, legal_basis: test, classes: [lane], operations: [verify, walk], galleries: [people], priority: lane, max_frames: 3,\n"
-           "     target_fmr: 0.001, target_fpir: 0.001, gallery_size: 20, max_candidates: 2, decide_within: 10m, %s}\n")
-LIVE, FAILED, ATTACK = common.CAMERA_VERDICT_LIVE, common.CAMERA_VERDICT_FAILED, common.CAMERA_VERDICT_ATTACK
-PRESENTED, NOT_JUDGED = common.REASON_PRESENTATION_ATTACK, common.REASON_LIVENESS_NOT_JUDGED
-# The PAD data blocks of ISO/IEC 39794-5.
-BLOCKS = {LIVE: "a003800100", ATTACK: "a003800101", FAILED: "a003800102"}
-
-
-def record(data, block):
-    shape = tlv("a0", tlv("a0", tlv("80", data), bytes.fromhex("a105a003800102")))
-    return tlv("65", bytes.fromhex("a007800103810207e3"), tlv("a1", tlv("30", b"\x80\x01\x00", tlv("a1", shape), tlv("a4", bytes.fromhex(block)))))
-
-
-class VerdictsTest(Lanes):
-    policy = POLICY + "".join(PURPOSE % pair for pair in (
-        ("off", "pad: off"), ("record", "pad: record, pad_bpcer: 0.01"), ("refer", "pad: refer, pad_threshold: 0.001"),
-        ("reject", "pad: reject, pad_threshold: 0.001"), ("strict", "pad: refer, pad_threshold: 0.999"))) + """estate:
-  - {site: test, class: admin, count: 1}
-  - {site: hall, class: lane, count: 1}
-  - {site: hall, class: lane, first: 2, count: 1, judges_liveness: true}
+SERVICE = "/biomatch.v1.CaseService/"
+GATE = POLICY[POLICY.index("  - name: gate"):POLICY.index("  - name: office")]
+DESK = """  - name: desk
+    legal_basis: test
+    classes: [admin]
+    operations: [cases, hold, update]
+    galleries: [people]
+    priority: kiosk
 """
+REFUSED, UNKNOWN, INVALID = grpc.StatusCode.FAILED_PRECONDITION, grpc.StatusCode.NOT_FOUND, grpc.StatusCode.INVALID_ARGUMENT
+OPEN, CLAIMED, DECIDED = cases.CASE_STATE_OPEN, cases.CASE_STATE_CLAIMED, cases.CASE_STATE_DECIDED
+SAME, DIFFERENT, UNDECIDED = cases.CASE_FINDING_SAME, cases.CASE_FINDING_DIFFERENT, cases.CASE_FINDING_UNDECIDED
+NOBODY = png(300, 300)
+FAY, GWEN = (read(os.path.join(PEOPLE, name, "01.jpg")) for name in ("fay", "gwen"))
+
+
+def opening(name, rule="", more=""):
+    return GATE.replace("name: gate", "name: " + name) + "    cases: {open: [refer, duplicate], keep: 1h, keep_image: true, %s}\n%s" % (rule, more)
+
+
+def awaited(client, case, purpose="watched", **more):
+    """Returns the future of a gate's wait."""
+    request = cases.AwaitCaseRequest(purpose=purpose, case_id=case, **{"wait_ms": 60000, **more})
+    return client.method(SERVICE + "AwaitCase", cases.AwaitCaseResponse).future(request, timeout=WAIT)
+
+
+def verdict(future):
+    return future.result().state, future.result().finding
+
+
+class Officer:
+    def __init__(self, client, name, rank, purpose="desk"):
+        self.client, self.stated = client, {"officer": name, "rank": rank, "purpose": purpose}
+
+    def ask(self, method, case="", **more):
+        kind = getattr(cases, method + "Request")
+        known = {"case_id": case, "request_id": uuid.uuid4().hex, **self.stated}
+        request = kind(**{name: value for name, value in known.items() if name in kind.DESCRIPTOR.fields_by_name}, **more)
+        return self.client.call(SERVICE + method, request, getattr(cases, method + "Response"))
+
+    def next(self, **more):
+        return self.ask("NextCase", **more).claimed.case_id
+
+    def get(self, case):
+        return self.ask("GetCase", case).found
+
+    def settle(self, case, finding=0, **more):
+        self.ask("ClaimCase", case)
+        return self.ask("DecideCase", case, finding=finding, note="seen", **more).decided
+
+
+def each(**findings):
+    return [cases.CandidateFinding(subject_id=subject, finding=finding) for subject, finding in findings.items()]
+
+
+class Verdicts(Served):
+    policy = (POLICY + DESK + DESK.replace("desk", "ranked") + "    senior_rank: 8\n" + opening("watched", "refer_for: 1d")
+              + opening("unsure").replace("target_fmr: 0.001", "target_fmr: 0.0001\n    refer_fmr: 0.05")
+              + opening("counted", more="    attempts: {limit: 1, window: 1h}\n") + opening("urgent", "within: 10m, min_rank: 4")
+              + opening("short", "within: 1s") + opening("mild", "refer_for: 1s") + opening("double", "second_officer: [refer]"))
 
     def setUp(self):
         super().setUp()
-        self.cert("endpoint", self.path("pki/ca"), self.path("pki/depth"), "biomatch://example/hall/lane/2")
-        self.depth = Client(self, self.daemon.port, "depth")
-        self.lane.enrol("ada", picture(self.ada[1]))
-        self.grey = encoded(decoded(self.ada[0]).convert("L"))
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/second"), "biomatch://example/test/admin/2")
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/pier"), "biomatch://example/pier/lane/1")
+        self.connect()
+        self.fay = common.Probe(template=self.lane.extract(FAY))
+        self.lane.enrol("fay", self.fay)
 
-    def said(self, lane, purpose, *images):
-        """Returns the reason, or 0 for a match."""
-        probe = common.Probe(image=images[0]) if len(images) == 1 else common.Probe(frames={"frames": [{"image": one} for one in images]})
-        answer = lane.verify("ada", probe, purpose=purpose)
-        self.assertEqual(answer.decision, REFER if answer.reason else MATCH)
-        return answer.reason
+    def connect(self):
+        self.lane, self.pier, self.office, second = (Client(self, self.daemon.port, name) for name in ("lane", "pier", "admin", "second"))
+        self.chan, self.wong, self.senior = Officer(self.office, "Chan", 3), Officer(second, "Wong", 3), Officer(second, "Lee", 5)
 
-    def last_entry(self, operation):
-        found = self.office.call(ADMIN + "QueryAudit", admin.QueryAuditRequest(purpose="office", operations=[operation]), admin.QueryAuditResponse)
-        liveness = audit.AuditEntry.FromString(found.entries[-1]).liveness
-        return liveness.judged_by, liveness.result
+    def restart(self, how=signal.SIGKILL):
+        self.daemon.stop(how)
+        if os.path.exists(self.path("port")):
+            os.unlink(self.path("port"))
+        self.daemon = self.start()
+        self.connect()
 
-    def unjudged(self):
-        return {tuple(name.split('"')[1::2]) for name in self.daemon.metrics() if name.startswith("biomatch_liveness_unjudged")}
+    def refer(self, purpose="watched", data=NOBODY, subject="fay", lane=None):
+        case = (lane or self.lane).verify(subject, picture(data), purpose=purpose).case_id
+        self.assertTrue(case)
+        return case
 
-    def test_verify(self):
-        live = self.ada[0]
-        for lane, purpose, verdict, reason, entry in (
-                *((self.lane, purpose, ATTACK, PRESENTED, ("camera", "attack")) for purpose in ("off", "record", "refer")),
-                (self.lane, "strict", LIVE, PRESENTED, ("networks", "attack")), (self.lane, "refer", LIVE, 0, ("networks", "live")),
-                (self.lane, "refer", FAILED, NOT_JUDGED, ("camera", "no_verdict")), (self.depth, "strict", LIVE, 0, ("camera", "live")),
-                (self.depth, "refer", ATTACK, PRESENTED, ("camera", "attack")), (self.depth, "refer", 0, NOT_JUDGED, ("camera", "no_verdict")),
-                (self.depth, "record", 0, 0, ("camera", "no_verdict"))):
-            for image in ({"data": live, "camera_verdict": verdict}, {"data": record(live, BLOCKS.get(verdict, ""))}):
-                self.assertEqual(self.said(lane, purpose, image), reason, (purpose, verdict))
-            self.assertEqual(self.last_entry("Verify"), entry)
-        self.assertIn(("hall/lane/2", "no_verdict"), self.unjudged())
-        # An extension's fallback, a list of blocks, an unknown code, and a block that is cut short.
-        for block, reason in (("a005a103800101", PRESENTED), ("3005%s3005%s" % (BLOCKS[LIVE], BLOCKS[ATTACK]), PRESENTED),
-                              ("a003800109", NOT_JUDGED), ("a00480", NOT_JUDGED)):
-            self.assertEqual(self.said(self.depth, "refer", {"data": record(live, block), "camera_verdict": LIVE}), reason, block)
-        self.assertEqual(self.said(self.depth, "refer", {"data": record(live, BLOCKS[LIVE]), "camera_verdict": ATTACK}), PRESENTED)
-        for purpose in ("off", "refer"):
-            self.assertEqual(self.said(self.lane, purpose, {"data": live}, {"data": scene(), "camera_verdict": ATTACK}), PRESENTED)
-        self.assertEqual(self.said(self.depth, "strict", {"data": live}, {"data": self.grey, "camera_verdict": LIVE}), 0)
-        self.assertEqual(self.lane.enrol("bea", picture(record(live, BLOCKS[ATTACK]))).reason, PRESENTED)
-        self.refused(grpc.StatusCode.FAILED_PRECONDITION, "PRESENTATION_ATTACK", "probe", self.said, self.lane, "reject",
-                     {"data": live, "camera_verdict": ATTACK})
-        self.refused(grpc.StatusCode.INVALID_ARGUMENT, "INVALID_ARGUMENT", "probe", self.said, self.lane, "off", {"data": live, "camera_verdict": 4})
+    def strangers_come(self, n, purpose="watched", lane=None):
+        return [(lane or self.lane).verify(uuid.uuid4().hex, self.fay, purpose=purpose).case_id for _ in range(n)]
 
-    def walked(self, lane, purpose, verdicts, *others):
-        walk = Walk(lane, purpose=purpose, gallery="people")
-        for step, verdict in enumerate(verdicts):
-            walk.show(record(scene((self.ada[1], 100 + step, 100), *others), BLOCKS.get(verdict, "")))
-        return {outcome(passage) for passage in walk.end()}
+    def is_referred(self, subject="fay"):
+        reply = self.pier.verify(subject, self.fay)
+        self.assertIn((reply.decision, reply.reason), [(common.DECISION_MATCH, 0), (common.DECISION_REFER, common.REASON_EARLIER_FINDING)])
+        return bool(reply.reason)
 
-    def test_walk(self):
-        self.assertEqual(self.walked(self.depth, "strict", [LIVE] * 3), {(MATCH, 0, "ada")})
-        self.assertEqual(self.last_entry("Walk"), ("camera", "live"))
-        self.assertEqual(self.walked(self.depth, "refer", [0] * 3), {(REFER, NOT_JUDGED, "")})
-        for lane, purpose, verdicts in ((self.lane, "strict", [LIVE] * 3), (self.lane, "off", [ATTACK, 0]), (self.depth, "refer", [LIVE, ATTACK, LIVE, LIVE])):
-            self.assertEqual(self.walked(lane, purpose, verdicts), {(REFER, PRESENTED, "")})
-        # The camera does not say which of two faces is live.
-        beside = self.walked(self.depth, "strict", [LIVE] * 3, (read(PEOPLE + "/june/01.jpg"), 600, 100))
-        self.assertEqual({decision for decision, _, _ in beside}, {REFER})
+    def entries(self, method):
+        page = self.office.call(ADMIN + "ExportAudit", admin.ExportAuditRequest(purpose="office"), admin.ExportAuditResponse).entries
+        return [entry for entry in map(audit.AuditEntry.FromString, page) if entry.operation.endswith(method) and entry.outcome != "REFUSED"]
 
-    def test_no_colour(self):
-        for gains in ((1, 1, 1), (1, 0.8, 1), (1.15, 0.85, 1.15), (0.5, 1, 0.5)):
-            answer = self.lane.verify("ada", picture(encoded(lit(decoded(self.grey), *gains), 85)), purpose="refer")
-            self.assertEqual((answer.reason, answer.probe.liveness.not_judged, answer.hint.kind), (NOT_JUDGED, "no_colour", common.HINT_KIND_SEE_OFFICER))
-        self.assertEqual(self.said(self.lane, "record", {"data": self.grey}), 0)
-        self.assertEqual(self.said(self.lane, "refer", {"data": self.grey}, {"data": self.ada[0]}), 0)
-        walk = Walk(self.lane, purpose="refer", gallery="people")
-        walk.show(encoded(decoded(scene((self.ada[1], 300, 100))).convert("L")), camera="night")
-        self.assertEqual(list(map(outcome, walk.end())), [(REFER, NOT_JUDGED, "")])
-        self.assertEqual(self.unjudged(), {("hall/lane/1", "no_colour"), ("hall/lane/1/night", "no_colour")})
+    def apply(self, subject="twin"):
+        return self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
+            purpose="watched", request_id=uuid.uuid4().hex, gallery="people", subject_id=subject, reference=self.fay,
+            refuse_duplicates=True), enrolment.EnrolResponse)
+
+    def erase(self, subject):
+        self.lane.call(ENROLMENT + "DeleteSubject", enrolment.DeleteSubjectRequest(
+            purpose="gate", request_id=uuid.uuid4().hex, gallery="people", subject_id=subject), enrolment.DeleteSubjectResponse)
+
+    def cli(self, *command, who="admin", purpose="desk", status=0):
+        done = run(BUILD + "/biomatch", *command, "--purpose=" + purpose, "--target=127.0.0.1:%d" % self.daemon.port,
+                   "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/%s.pem" % who), "--key=" + self.path("pki/%s.key" % who))
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done.stdout
+
+    def test_captures_join_and_the_gravest_is_shown(self):
+        with concurrent.futures.ThreadPoolExecutor(3) as pool:
+            case, = set(pool.map(self.refer, ["unsure"] * 3))
+        self.assertEqual({entry.case_id for entry in self.entries("Verify")}, {case})
+        self.assertNotEqual(self.refer("unsure", lane=self.pier), case)
+        self.chan.ask("ClaimCase", case)
+        self.assertEqual([self.refer("unsure", data) for data in (GWEN, NOBODY)], [case, case])
+        self.assertTrue(self.chan.ask("RenewClaim", case).changed)
+        self.refused(REFUSED, "CASE_CHANGED", "", self.chan.ask, "DecideCase", case, finding=SAME)
+        shown = self.chan.ask("GetCase", case)
+        self.assertEqual((shown.found.reason, shown.found.joined, shown.image.data == GWEN), (common.REASON_UNCERTAIN, 4, True))
+        self.chan.settle(case, DIFFERENT)
+        self.assertFalse(self.is_referred(), "the purpose has no refer_for")
+        # A legal hold keeps the first picture.
+        held = self.refer("unsure")
+        self.office.call(ADMIN + "PlaceLegalHold", admin.PlaceLegalHoldRequest(
+            purpose="desk", request_id="hold", gallery="people", subject_id="fay", matter="HCAL 1"), admin.PlaceLegalHoldResponse)
+        self.assertEqual(len({case, held, self.refer("unsure", GWEN), self.refer("unsure", GWEN)}), 3)
+
+    def test_only_poor_pictures_close(self):
+        self.assertEqual(self.lane.verify("fay", picture(self.ada[0]), purpose="counted").decision, common.DECISION_NO_MATCH)
+        used_up, unsure, poor = self.refer("counted", GWEN), self.refer("unsure", GWEN), self.refer()
+        found = self.chan.get(used_up)
+        self.assertEqual((found.reason, found.has_image), (common.REASON_ATTEMPTS_EXCEEDED, True))
+        self.lane.verify("fay", self.fay)
+        self.assertEqual(verdict(awaited(self.lane, poor)), (cases.CASE_STATE_CLOSED, 0))
+        self.assertEqual([self.chan.get(case).state for case in (used_up, unsure)], [OPEN, OPEN])
+
+    def test_the_gate_waits(self):
+        case, late = self.refer(), self.refer("short")
+        self.refused(UNKNOWN, "CASE_UNKNOWN", "case_id", awaited(self.pier, case).result)
+        self.refused(UNKNOWN, "CASE_UNKNOWN", "case_id", awaited(self.lane, case, "gate").result)
+        self.refused(grpc.StatusCode.PERMISSION_DENIED, "PURPOSE_DENIED", "", awaited(self.lane, case, "desk").result)
+        # More calls wait than the daemon has threads.
+        waits = [awaited(self.lane, case, known_state=OPEN) for _ in range(30)]
+        interrupted = awaited(self.lane, case)
+        self.assertEqual(verdict(awaited(self.lane, late, "short")), (cases.CASE_STATE_EXPIRED, 0))
+        self.assertEqual(verdict(awaited(self.lane, case, wait_ms=200)), (OPEN, 0))
+        waits.pop().cancel()
+        self.assertEqual(self.chan.next(), case)
+        self.assertEqual(set(map(verdict, waits)), {(CLAIMED, 0)})
+        self.restart(signal.SIGTERM)
+        self.assertEqual(verdict(interrupted), (CLAIMED, 0))
+        wait = awaited(self.lane, case)
+        self.chan.settle(case, SAME)
+        self.assertEqual(verdict(wait), (DECIDED, SAME))
+        self.assertEqual([(entry.outcome, entry.case_id) for entry in self.entries("AwaitCase") if entry.outcome != "DENIED"], [("SAME", case)])
+        wait = awaited(self.lane, self.refer())
+        self.erase("fay")
+        self.refused(UNKNOWN, "CASE_UNKNOWN", "case_id", wait.result)
+
+    def test_an_adverse_finding_refers(self):
+        self.assertTrue(self.chan.settle(self.refer("mild"), DIFFERENT).HasField("referral"))
+        wait_for(lambda: not self.is_referred(), "the referral to end")
+        case = self.refer()
+        self.chan.settle(case, cases.CASE_FINDING_ATTACK)
+        self.restart()
+        self.assertTrue(self.is_referred())
+        found = self.pier.identify(self.fay)
+        self.assertEqual((found.reason, len(found.candidates)), (common.REASON_EARLIER_FINDING, 0))
+        self.assertEqual(self.chan.settle(self.refer(data=FAY), SAME).referral.case_id, case)
+        self.lane.enrol("faye", self.fay)
+        self.cli("subject", "merge", "people", "fay", "faye")
+        self.assertTrue(self.is_referred("faye"))
+        self.assertEqual([one.subject_id for one in self.chan.ask("ListReferrals").referrals], ["faye"])
+        faye = {"gallery": "people", "subject_id": "faye"}
+        for junior in (self.wong, Officer(self.office, "Lee", 7, "ranked")):
+            self.refused(REFUSED, "CASE_RANK", "", junior.ask, "LiftReferral", **faye)
+        self.senior.ask("LiftReferral", **faye)
+        self.assertFalse(self.is_referred("faye"))
+        self.refused(UNKNOWN, "REFERRAL_UNKNOWN", "subject_id", self.senior.ask, "LiftReferral", **faye)
+        self.chan.settle(self.refer(subject="faye"), DIFFERENT)
+        self.erase("faye")
+        self.assertFalse(self.chan.ask("ListReferrals").referrals)
+
+    def test_each_candidate_has_a_finding(self):
+        for subject in ("b", "c"):
+            self.lane.enrol(subject, self.fay)
+        case = self.apply().case_id
+        self.assertEqual(self.apply().case_id, case)
+        # One finding, as released clients send it, clears only the candidate whom they show.
+        first, second, third = self.chan.settle(case, DIFFERENT).candidates
+        again = self.apply()
+        self.assertEqual({one.subject_id for one in again.candidates}, {second, third})
+        for wrong in ({second: DIFFERENT}, {first: DIFFERENT, second: DIFFERENT}, {second: DIFFERENT, third: cases.CASE_FINDING_ATTACK}):
+            self.refused(INVALID, "INVALID_ARGUMENT", "candidates", self.chan.settle, again.case_id, candidates=each(**wrong))
+        self.chan.settle(again.case_id, candidates=each(**{second: DIFFERENT, third: DIFFERENT}))
+        self.assertEqual(self.apply().outcome, enrolment.ENROL_OUTCOME_CREATED)
+        review = self.senior.ask("ReviewCase", again.case_id, note="the ears", candidates=each(**{second: DIFFERENT, third: SAME}))
+        self.assertEqual((review.reviewed.finding, len(review.encounters_since), self.is_referred("twin")), (SAME, 1, True))
+        self.assertEqual([(sorted(e.reasons), len(e.named_subjects)) for e in self.entries("ReviewCase")], [(["DIFFERENT", "SAME"], 2)])
+        self.assertEqual([one.subject_id for one in self.apply().candidates], [third])
+        self.cli("subject", "merge", "people", third, second)
+        merged = self.chan.get(again.case_id)
+        self.assertEqual([list(one.candidate_findings) for one in merged.opinions], [[DIFFERENT], [SAME]])
+
+    def test_a_second_officer(self):
+        case = self.refer("double")
+        self.assertEqual(self.chan.settle(case, DIFFERENT).state, OPEN)
+        self.assertEqual(verdict(awaited(self.lane, case, "double", wait_ms=1)), (OPEN, 0))
+        self.assertEqual(self.chan.next(), "")
+        self.refused(REFUSED, "CASE_SAME_OFFICER", "", Officer(self.wong.client, "CHAN", 9).ask, "ClaimCase", case)
+        for seen in (self.wong.ask("NextCase").claimed, self.wong.get(case), self.wong.ask("ListCases").cases[0]):
+            self.assertEqual([(one.finding, one.note) for one in (seen, *seen.opinions)], [(0, "")] * 2)
+        disputed = self.wong.settle(case, SAME)
+        self.assertEqual((disputed.state, [one.finding for one in disputed.opinions]), (OPEN, [DIFFERENT, SAME]))
+        self.assertEqual((Officer(self.office, "Ho", 3).next(), self.senior.next()), ("", case))
+        self.assertEqual(self.senior.settle(case, SAME).finding, SAME)
+        case = self.refer("double")
+        self.assertEqual([officer.settle(case, SAME).state for officer in (self.chan, self.wong)], [OPEN, DECIDED])
+
+    def test_a_senior_reverses(self):
+        case, because = self.refer(), {"note": "looked again"}
+        self.refused(REFUSED, "CASE_NOT_DECIDED", "", self.senior.ask, "ReviewCase", case, finding=SAME, **because)
+        self.chan.settle(case, DIFFERENT)
+        for reason, officer in (("CASE_RANK", self.wong), ("CASE_SAME_OFFICER", Officer(self.office, "Chan", 9))):
+            self.refused(REFUSED, reason, "", officer.ask, "ReviewCase", case, finding=SAME, **because)
+            self.refused(REFUSED, reason, "", officer.ask, "ClaimCase", case, review=True)
+        self.assertEqual(self.senior.ask("GetCase", case).image.data, b"")
+        self.senior.ask("ClaimCase", case, review=True)
+        self.assertEqual(self.senior.ask("GetCase", case).image.data, NOBODY)
+        self.senior.ask("ReviewCase", case, finding=SAME, **because)
+        self.assertEqual((self.is_referred(), verdict(awaited(self.lane, case))), (False, (DECIDED, SAME)))
+        last = Officer(self.office, "Director", 9).ask("ReviewCase", case, finding=DIFFERENT, **because).reviewed
+        self.assertEqual((self.is_referred(), [one.officer for one in last.opinions]), (True, ["Chan", "Lee", "Director"]))
+
+    def queue(self, **filters):
+        found, token = [], ""
+        while True:
+            page = self.chan.ask("ListCases", queue=True, page_size=7, page_token=token, **filters)
+            found, token = found + [one.case_id for one in page.cases], page.next_page_token
+            if not token:
+                self.assertEqual(page.waiting, len(found))
+                return found
+
+    def test_the_queue(self):
+        self.assertEqual((self.chan.next(), self.entries("NextCase")), ("", []))
+        erased, hall = self.refer(), self.strangers_come(40)
+        pier, urgent = self.strangers_come(1, lane=self.pier), self.strangers_come(1, "urgent")
+        self.assertEqual(self.queue(), urgent + sorted([erased, *hall, *pier]))
+        self.assertEqual([one.case_id for one in self.chan.ask("ListCases", gallery="people", subject_id="fay").cases], [erased])
+        self.erase("fay")
+        self.assertEqual(self.queue(sites=["hall"], opened_for=["watched"]), sorted(hall))
+        self.assertEqual([self.chan.next(sites=["pier"]), self.senior.next()], pier + urgent)
+        self.restart()
+        self.assertEqual([self.chan.next()], pier)
+
+        def work(number):
+            officer = Officer(self.office, "officer %d" % number, 1)
+            return [officer.ask("DecideCase", case, finding=UNDECIDED).decided.case_id for case in iter(officer.next, "")]
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            self.assertCountEqual(sum(pool.map(work, range(8)), []), hall)
+        self.assertEqual(self.queue(), urgent + pier)
+
+    def test_claims(self):
+        case = self.refer()
+        self.refused(INVALID, "INVALID_ARGUMENT", "claim_seconds", self.chan.next, claim_seconds=901)
+        self.assertEqual(self.chan.next(claim_seconds=1), case)
+        self.chan.ask("RenewClaim", case)
+        self.assertEqual((self.wong.next(), self.entries("RenewClaim")), ("", []))
+        self.chan.ask("RenewClaim", case, claim_seconds=1)
+        wait_for(self.wong.next, "the claim to run out")
+        self.refused(REFUSED, "CASE_CLAIMED", "", self.chan.ask, "RenewClaim", case)
+        self.refused(REFUSED, "CASE_RANK", "", self.chan.ask, "ReleaseCase", case)
+        self.refused(REFUSED, "CASE_RANK", "", self.chan.ask, "ClaimCase", case, take_over=True)
+        self.assertEqual(self.senior.ask("ClaimCase", case, take_over=True).claimed.officer, "Lee")
+        self.refused(REFUSED, "CASE_CLAIMED", "", self.wong.ask, "DecideCase", case, finding=SAME)
+        self.assertEqual(self.senior.ask("ReleaseCase", case).released.state, OPEN)
+        self.refused(REFUSED, "CASE_NOT_CLAIMED", "", self.senior.ask, "RenewClaim", case)
+        self.assertEqual((self.senior.next(skip=[case]), self.chan.next()), ("", case))
+
+    def test_command_line(self):
+        chan, lee, gate = ("--officer=Chan", "--rank=3"), ("--officer=Lee", "--rank=5"), {"who": "lane", "purpose": "watched"}
+        case = self.refer()
+        self.cli("cases", "next", "--site=pier", *chan, status=1)
+        self.assertIn("Is this the person on file?", self.cli("cases", "next", *chan))
+        self.cli("cases", "claim", case, "--take-over", *lee)
+        self.cli("cases", "release", case, *lee)
+        self.assertEqual(json.loads(self.cli("cases", "next", "--opened-for=watched", "--json", *chan))["claimed"]["case_id"], case)
+        self.cli("cases", "decide", case, "attack", *chan)
+        self.assertIn("ATTACK", self.cli("cases", "wait", case, status=1, **gate))
+        self.assertIn(case, self.cli("cases", "referrals"))
+        self.cli("cases", "lift", "people", "fay", *lee)
+        self.cli("cases", "review", case, "same", "--note=live", *lee)
+        self.cli("cases", "wait", case, **gate)
+        self.assertIn("EXPIRED", self.cli("cases", "wait", self.refer("short"), who="lane", purpose="short", status=3))
+        self.lane.enrol("a=b", self.fay)
+        twin = self.apply().case_id
+        for which in (["--queue"], ["people", "a=b"]):
+            self.assertEqual([line.split()[0] for line in self.cli("cases", "list", *which).splitlines()], [twin])
+        self.cli("cases", "claim", twin, *chan)
+        self.assertIn("a=b: SAME", self.cli("cases", "decide", twin, "fay=different", "a=b=same", *chan))
+
+
+class FailOver(Pair):
+    policy = Pair.policy.replace("keep: 1h", "keep: 1h, refer_for: 1h")
+
+    def test_the_standby_goes_on(self):
+        before, after = (self.a.lane.verify(subject, picture(NOBODY), purpose="watched").case_id for subject in ("first", "second"))
+        there = Officer(self.b.office, "Wong", 1)
+        wait_for(lambda: there.ask("ListCases", queue=True).waiting == 2, "the standby to have the cases")
+        self.refused(REFUSED, "FOLLOWS_ANOTHER", "", awaited(self.b.lane, "not here yet").result)
+        waits = [awaited(self.b.lane, case) for case in (before, after)]
+        Officer(self.a.office, "Chan", 1).settle(before, DIFFERENT)
+        self.assertEqual(verdict(waits[0]), (DECIDED, DIFFERENT))
+        self.a.kill()
+        done = self.b.ask("standby", "promote")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(self.b.lane.verify("first", self.template("first")).reason, common.REASON_EARLIER_FINDING)
+        there.settle(there.next(), cases.CASE_FINDING_ENROL)
+        self.assertEqual(verdict(waits[1]), (DECIDED, cases.CASE_FINDING_ENROL))
 
 
 if __name__ == "__main__":

@@ -18,7 +18,7 @@ struct case_list {
 	const Biomatch__V1__ListCasesRequest *request;
 	struct queue_filter filter;
 	uint8_t owner[REQUESTS_OWNER_LEN];
-	struct line_place place;
+	struct case_place place;
 	char token[sizeof(uint64_t) * 2 + CASE_ID_LEN + 1];
 };
 

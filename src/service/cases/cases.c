@@ -8,57 +8,30 @@
  */
 #include "cases.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/random.h>
 
 #include "base/clock.h"
 #include "service/core/audit_entry.h"
 #include "service/core/items.h"
-#include "service/core/times.h"
-#include "service/decide/report.h"
-#include "service/rates/correction.h"
 
 #define CASE_PREFIX    "case/"
 #define DECIDED_PREFIX "case-decided/"
 #define IMAGE_PREFIX   "case-image/"
-#define TIME_LEN       12
 /* The photograph that an applicant brought is a further picture of its case. */
 #define PHOTO_PREFIX IMAGE_PREFIX "brought-"
-/* Subjects that a case names beside its own. */
-#define CASE_CANDIDATES 16
-#define CASE_MEMORY     ((size_t)1 << 20)
-
-/* What an outcome opens. */
-struct opened_case {
-	struct outcome_change change;
-	Biomatch__V1__Case *message;
-	struct bytes image, photograph; /* of no length for none */
-};
-
-static int case_make_id(int64_t erase_ms, char out[CASE_ID_LEN + 1])
-{
-	uint64_t random;
-
-	if (getrandom(&random, sizeof(random), 0) != (ssize_t)sizeof(random))
-		return BM_EIO;
-	snprintf(out, CASE_ID_LEN + 1, "%0*" PRIx64 "-%016" PRIx64, TIME_LEN, (uint64_t)erase_ms,
-		 random);
-	return 0;
-}
+#define CASE_MEMORY  ((size_t)1 << 20)
 
 static void case_item_name(const char *prefix, const char *id, char out[GALLERY_ITEM_MAX + 1])
 {
 	snprintf(out, GALLERY_ITEM_MAX + 1, "%s%.*s", prefix, CASE_ID_LEN, id);
 }
 
-/* When the case of an id is erased. */
-static int64_t case_erase_ms(const char *id)
+int64_t case_id_ms(const char *id)
 {
-	char time[TIME_LEN + 1];
+	char time[CASE_TIME_LEN + 1];
 
-	snprintf(time, sizeof(time), "%.*s", TIME_LEN, id);
+	snprintf(time, sizeof(time), "%.*s", CASE_TIME_LEN, id);
 	return (int64_t)strtoull(time, NULL, 16);
 }
 
@@ -69,6 +42,20 @@ static const char *const case_prefixes[] = {CASE_PREFIX, DECIDED_PREFIX};
 static const char *case_prefix(const Biomatch__V1__Case *message)
 {
 	return message->decided_at || message->closed_at ? DECIDED_PREFIX : CASE_PREFIX;
+}
+
+bool case_id_of_item(struct bytes name, char id[CASE_ID_LEN + 1])
+{
+	for (size_t i = 0; i < CASE_SETS; i++) {
+		const size_t len = strlen(case_prefixes[i]);
+
+		if (name.len != len + CASE_ID_LEN || memcmp(name.data, case_prefixes[i], len) != 0)
+			continue;
+		memcpy(id, name.data + len, CASE_ID_LEN);
+		id[CASE_ID_LEN] = '\0';
+		return true;
+	}
+	return false;
 }
 
 int case_read(const struct service *service, struct db_txn *txn, struct arena *arena,
@@ -90,6 +77,24 @@ int case_read(const struct service *service, struct db_txn *txn, struct arena *a
 	if (!error)
 		*out = (Biomatch__V1__Case *)message;
 	return error;
+}
+
+int case_read_if(struct service_call *call, struct db_txn *txn, const char *id,
+		 bool (*wants)(const void *ctx, const Biomatch__V1__Case *message), const void *ctx,
+		 Biomatch__V1__Case **out)
+{
+	Biomatch__V1__Case *message;
+	struct arena arena = {0};
+	int error = case_read(call->service, txn, &arena, id, &message);
+
+	*out = NULL;
+	if (!error) {
+		message->state = case_state(message, clock_wall_ms());
+		if (wants(ctx, message))
+			error = case_read(call->service, txn, &call->arena, id, out);
+	}
+	arena_deinit(&arena);
+	return error == BM_ECASE || error == BM_ECORRUPT ? txn->error : error;
 }
 
 int case_read_image(const struct service *service, struct db_txn *txn, struct arena *arena,
@@ -169,243 +174,84 @@ int case_write(const struct service *service, struct db_txn *txn, struct arena *
 	return error;
 }
 
-/* Sets an id to "" if its subject has been erased since a search found them. */
-static int case_forget_erased(const struct service *service, struct db_txn *txn,
-			      const char *gallery, char **subject)
+/* Stores, replaces or removes a picture of a case. */
+static int case_write_picture(const struct service *service, struct db_txn *txn,
+			      struct arena *arena, const char *prefix,
+			      const Biomatch__V1__Case *message, struct bytes picture)
 {
-	struct gallery_encounter none;
-	int error = gallery_encounter_in(service->options.store, txn, gallery, *subject, "", &none);
+	char name[ITEM_NAME_LEN];
 
-	if (error == BM_ENOREFERENCE)
-		*subject = (char *)(uintptr_t) "";
-	return error == BM_ENOREFERENCE || error == BM_ENOENCOUNTER || error == BM_ECORRUPT
-		       ? txn->error
-		       : error;
+	if (picture.len)
+		return case_write_item(service, txn, arena, prefix, message, picture);
+	case_item_name(prefix, message->case_id, name);
+	return items_have(txn, name) ? items_remove(service, txn, name) : txn->error;
 }
 
-/* The people of an application were found in an earlier snapshot. */
-static int case_check_found(const struct service_call *call, struct db_txn *txn,
-			    Biomatch__V1__Case *message)
+int case_write_with(const struct service *service, struct db_txn *txn, struct arena *arena,
+		    Biomatch__V1__Case *message, struct bytes image, struct bytes photograph)
 {
-	int error = 0;
+	int error;
 
-	if (*message->subject_id && message->subject_id != call->request.subject)
-		error = case_forget_erased(call->service, txn, message->gallery,
-					   &message->subject_id);
-	if (error || !message->n_candidates)
-		return error;
-	error = case_forget_erased(call->service, txn, message->gallery, message->candidates);
-	message->n_candidates = *message->candidates[0] != '\0';
-	return error;
-}
-
-static int case_write_opened(struct service_call *call, struct db_txn *txn,
-			     const struct outcome_change *change)
-{
-	const struct opened_case *opened = (const struct opened_case *)change;
-	int error =
-		opened->message->is_application ? case_check_found(call, txn, opened->message) : 0;
-
+	message->has_image = image.len != 0;
+	message->has_photograph = photograph.len != 0;
+	error = case_write(service, txn, arena, message);
 	if (!error)
-		error = case_write(call->service, txn, &call->arena, opened->message);
-	if (!error && opened->photograph.len)
-		error = case_write_item(call->service, txn, &call->arena, PHOTO_PREFIX,
-					opened->message, opened->photograph);
-	if (!error && opened->image.len)
-		error = case_write_item(call->service, txn, &call->arena, IMAGE_PREFIX,
-					opened->message, opened->image);
-	return error;
+		error = case_write_picture(service, txn, arena, PHOTO_PREFIX, message, photograph);
+	return error ? error
+		     : case_write_picture(service, txn, arena, IMAGE_PREFIX, message, image);
+}
+
+const char *case_finding_name(Biomatch__V1__CaseFinding finding)
+{
+	const ProtobufCEnumValue *value = protobuf_c_enum_descriptor_get_value(
+		&biomatch__v1__case_finding__descriptor, (int)finding);
+
+	return finding && value ? value->name + strlen("CASE_FINDING_") : NULL;
+}
+
+int64_t case_ms(const Google__Protobuf__Timestamp *time)
+{
+	int64_t ms = 0;
+
+	return !time || wire_time_ms(time, &ms) ? 0 : ms;
+}
+
+bool case_lists(char *const *list, size_t n, const char *text)
+{
+	for (size_t i = 0; i < n; i++) {
+		if (!strcmp(list[i], text))
+			return true;
+	}
+	return false;
 }
 
 Biomatch__V1__CaseState case_state(const Biomatch__V1__Case *message, int64_t now_ms)
 {
-	int64_t by_ms = 0, until_ms = 0;
-
 	if (message->decided_at)
-		return BIOMATCH__V1__CASE_STATE__CASE_STATE_DECIDED;
+		return CASE_STATE(DECIDED);
 	if (message->closed_at)
-		return BIOMATCH__V1__CASE_STATE__CASE_STATE_CLOSED;
-	if (!message->decide_by || wire_time_ms(message->decide_by, &by_ms) || now_ms >= by_ms)
-		return BIOMATCH__V1__CASE_STATE__CASE_STATE_EXPIRED;
-	return message->claimed_until && !wire_time_ms(message->claimed_until, &until_ms) &&
-			       now_ms < until_ms
-		       ? BIOMATCH__V1__CASE_STATE__CASE_STATE_CLAIMED
-		       : BIOMATCH__V1__CASE_STATE__CASE_STATE_OPEN;
+		return CASE_STATE(CLOSED);
+	if (now_ms >= case_ms(message->decide_by))
+		return CASE_STATE(EXPIRED);
+	return now_ms < case_ms(message->claimed_until) ? CASE_STATE(CLAIMED) : CASE_STATE(OPEN);
 }
 
-int case_look(const struct service *service, struct db_txn *txn, Biomatch__V1__Case *message,
-	      int64_t now_ms)
+/* With an owner, only that person's cases count, and *is_held says nothing. */
+static bool case_next_among(struct db_txn *txn, const uint8_t *owner, unsigned sets,
+			    char id[CASE_ID_LEN + 1], bool *is_held)
 {
-	struct gallery_encounter none;
-	int error = message->n_candidates || message->is_application
-			    ? 0
-			    : gallery_encounter_in(service->options.store, txn, message->gallery,
-						   message->subject_id, "", &none);
-
-	message->state = case_state(message, now_ms);
-	message->nobody_on_file = error == BM_ENOREFERENCE;
-	return error == BM_ENOREFERENCE || error == BM_ENOENCOUNTER || error == BM_ECORRUPT
-		       ? txn->error
-		       : error;
-}
-
-/* The facts that every case has; its picture where the purpose keeps it. */
-static int case_fill(struct service_call *call, const struct probe *probe,
-		     struct opened_case *opened)
-{
-	const struct policy_cases *cases = &call->purpose->cases;
-	Biomatch__V1__Case *message = opened->message;
-	int64_t now_ms = clock_wall_ms();
-
-	message->case_id = call_alloc(call, CASE_ID_LEN + 1);
-	if (!message->case_id)
-		return BM_ENOMEM;
-	message->opened_for = (char *)(uintptr_t)call->request.purpose;
-	message->endpoint = call->client.uri;
-	message->gallery = (char *)(uintptr_t)call->request.galleries[0];
-	message->subject_id = (char *)(uintptr_t)call->request.subject;
-	message->min_rank = cases->min_rank;
-	message->opened_at = time_to_wire(call, now_ms);
-	message->decide_by = time_to_wire(call, now_ms + (int64_t)cases->within_ms);
-	if (cases->keep_image && probe && probe->picture.len <= GALLERY_IMAGE_MAX)
-		opened->image = probe->picture;
-	message->has_image = opened->image.len;
-	if (!message->opened_at || !message->decide_by)
-		return BM_ENOMEM;
-	return case_make_id(now_ms + (int64_t)cases->keep_ms, message->case_id);
-}
-
-static void case_fill_application(const struct service_call *call, const struct referral *referral,
-				  struct opened_case *opened)
-{
-	Biomatch__V1__Case *message = opened->message;
-	const struct bytes photograph = referral->photograph->picture;
-
-	message->is_application = true;
-	if (call->purpose->cases.keep_image && photograph.len <= GALLERY_IMAGE_MAX)
-		opened->photograph = photograph;
-	message->has_photograph = opened->photograph.len != 0;
-}
-
-static int case_name_candidates(struct service_call *call, const struct referral *referral,
-				Biomatch__V1__Case *message)
-{
-	const size_t n =
-		referral->n_candidates < CASE_CANDIDATES ? referral->n_candidates : CASE_CANDIDATES;
-
-	message->candidates = call_alloc(call, (n + 1) * sizeof(*message->candidates));
-	if (!message->candidates)
-		return BM_ENOMEM;
-	for (size_t i = 0; i < n; i++)
-		message->candidates[i] = referral->candidates[i]->subject_id;
-	message->n_candidates = n;
-	return 0;
-}
-
-static int case_open_about(struct service_call *call, const struct referral *referral,
-			   struct bytes face)
-{
-	struct outcome *outcome = &call->outcome;
-	struct opened_case *opened;
-	struct db_room room;
-	int error;
-
-	if (!(call->purpose->cases.open >> referral->kind & 1))
-		return 0;
-	/*
-	 * The endpoint sees that there is no case, and calls an officer as without them: a standby
-	 * opens none.
-	 */
-	db_room(call->service->options.db, &room);
-	if (!db_room_grows(&room) || writer_may_change(call->service->options.writer))
-		return 0;
-	opened = call_alloc(call, sizeof(*opened));
-	if (!opened)
-		return BM_ENOMEM;
-	opened->message = call_message(call, &biomatch__v1__case__descriptor);
-	error = opened->message ? case_fill(call, referral->probe, opened) : BM_ENOMEM;
-	if (!error)
-		error = case_name_candidates(call, referral, opened->message);
-	if (error)
-		return error;
-	if (referral->photograph)
-		case_fill_application(call, referral, opened);
-	opened->message->reason = report_reason(outcome->reason);
-	opened->message->face = (ProtobufCBinaryData){face.len, (uint8_t *)(uintptr_t)face.data};
-	if (referral->subject) {
-		opened->message->gallery = (char *)(uintptr_t)referral->gallery;
-		opened->message->subject_id = (char *)(uintptr_t)referral->subject;
-	}
-	opened->message->trial = correction_seal(call);
-	opened->change.apply = case_write_opened;
-	outcome->change = &opened->change;
-	outcome->case_id = *referral->case_id = opened->message->case_id;
-	return 0;
-}
-
-int case_open(struct service_call *call, const struct referral *referral)
-{
-	return case_open_about(call, referral, (struct bytes){0});
-}
-
-/* Whether a case is about a face, and is or can still be decided. */
-static bool case_settles_face(const Biomatch__V1__Case *message, struct bytes face)
-{
-	return message->face.len == face.len && !memcmp(message->face.data, face.data, face.len) &&
-	       message->finding != BIOMATCH__V1__CASE_FINDING__CASE_FINDING_UNDECIDED &&
-	       case_state(message, clock_wall_ms()) != BIOMATCH__V1__CASE_STATE__CASE_STATE_EXPIRED;
-}
-
-/* Such a case among those of an owner under a prefix, in the call's memory; else *out stays. */
-static int case_find_face(struct service_call *call, struct db_txn *txn, const uint8_t *owner,
-			  const char *prefix, struct bytes face, Biomatch__V1__Case **out)
-{
-	char name[GALLERY_ITEM_MAX + 1];
-	const char *id = name + strlen(prefix);
-	int error = 0;
-
-	case_item_name(prefix, "", name);
-	while (!error && !*out && gallery_next_item_of(txn, owner, prefix, name)) {
-		Biomatch__V1__Case *message;
-		struct arena arena;
-
-		arena_init(&arena, CASE_MEMORY);
-		error = case_read(call->service, txn, &arena, id, &message);
-		if (!error && case_settles_face(message, face))
-			error = case_read(call->service, txn, &call->arena, id, out);
-		arena_deinit(&arena);
-	}
-	return error ? error : txn->error;
-}
-
-int case_open_face(struct service_call *call, struct db_txn *txn, const struct referral *referral,
-		   struct bytes face, bool *is_same)
-{
-	uint8_t owner[REQUESTS_OWNER_LEN];
-	Biomatch__V1__Case *former = NULL;
-	int error = gallery_owner(call->service->options.store, txn, referral->gallery,
-				  referral->subject, owner);
-
-	for (size_t i = 0; !error && i < CASE_SETS; i++)
-		error = case_find_face(call, txn, owner, case_prefixes[i], face, &former);
-	if (error || !former)
-		return error ? error : case_open_about(call, referral, face);
-	*is_same = former->finding == BIOMATCH__V1__CASE_FINDING__CASE_FINDING_SAME;
-	call->outcome.case_id = *referral->case_id = former->case_id;
-	return 0;
-}
-
-bool case_next(struct db_txn *txn, unsigned sets, char id[CASE_ID_LEN + 1], bool *is_held)
-{
-	char name[GALLERY_ITEM_MAX + 1], first[CASE_ID_LEN + 1] = "";
+	char name[ITEM_NAME_LEN], first[CASE_ID_LEN + 1] = "";
 
 	for (size_t i = 0; i < CASE_SETS; i++) {
-		const char *found = name + strlen(case_prefixes[i]);
-		bool held;
+		const char *prefix = case_prefixes[i], *found = name + strlen(prefix);
+		bool held = false, more;
 
-		case_item_name(case_prefixes[i], id, name);
-		if (!(sets >> i & 1) || !gallery_next_item(txn, case_prefixes[i], name, &held) ||
-		    (*first && strcmp(found, first) > 0))
+		if (!(sets >> i & 1))
+			continue;
+		case_item_name(prefix, id, name);
+		more = owner ? gallery_next_item_of(txn, owner, prefix, name)
+			     : gallery_next_item(txn, prefix, name, &held);
+		if (!more || (*first && strcmp(found, first) > 0))
 			continue;
 		snprintf(first, sizeof(first), "%.*s", CASE_ID_LEN, found);
 		*is_held = held;
@@ -415,16 +261,35 @@ bool case_next(struct db_txn *txn, unsigned sets, char id[CASE_ID_LEN + 1], bool
 	return *first;
 }
 
-bool case_next_of(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN],
-		  char id[CASE_ID_LEN + 1])
+bool case_next(struct db_txn *txn, unsigned sets, char id[CASE_ID_LEN + 1], bool *is_held)
 {
-	char name[GALLERY_ITEM_MAX + 1];
+	return case_next_among(txn, NULL, sets, id, is_held);
+}
+
+bool case_next_naming(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN], unsigned sets,
+		      char id[CASE_ID_LEN + 1])
+{
+	bool is_held;
+
+	return case_next_among(txn, owner, sets, id, &is_held);
+}
+
+bool case_is_undecided(struct db_txn *txn, const char *id)
+{
+	char name[ITEM_NAME_LEN];
 
 	case_item_name(CASE_PREFIX, id, name);
-	if (!gallery_next_item_of(txn, owner, CASE_PREFIX, name))
-		return false;
-	snprintf(id, CASE_ID_LEN + 1, "%.*s", CASE_ID_LEN, name + strlen(CASE_PREFIX));
-	return true;
+	return items_have(txn, name);
+}
+
+/* An id without its last digit sorts just before its case. */
+bool case_is_held(struct db_txn *txn, const char *id)
+{
+	char at[CASE_ID_LEN + 1];
+	bool is_held = false;
+
+	snprintf(at, sizeof(at), "%.*s", CASE_ID_LEN - 1, id);
+	return case_next(txn, CASES_WAITING, at, &is_held) && is_held;
 }
 
 /* The first case that is due and that no legal hold keeps. */
@@ -433,7 +298,7 @@ static bool cases_next_due(struct db_txn *txn, int64_t now_ms, char id[CASE_ID_L
 	bool is_held = true;
 
 	while (is_held) {
-		if (!case_next(txn, CASES_ALL, id, &is_held) || case_erase_ms(id) > now_ms)
+		if (!case_next(txn, CASES_ALL, id, &is_held) || case_id_ms(id) > now_ms)
 			return false;
 	}
 	return true;

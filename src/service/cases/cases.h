@@ -9,15 +9,6 @@
 #include "reasons.h"
 #include "service/core/feature.h"
 
-/*
- * Has the call open a case where its purpose wants one of this kind: it is written with the call's
- * entry in the audit log.
- */
-int case_open(struct service_call *call, const struct referral *referral) BM_MUST_CHECK;
-/* The same for a further face of a subject: the hook face_refers. */
-int case_open_face(struct service_call *call, struct db_txn *txn, const struct referral *referral,
-		   struct bytes face, bool *is_same) BM_MUST_CHECK;
-
 /* "TIME-RANDOM", both in hex. */
 #define CASE_ID_LEN   29
 #define CASE_TIME_LEN 12
@@ -45,17 +36,15 @@ int case_read_photograph(const struct service *service, struct db_txn *txn, stru
 /* The writer's thread: stores it again; needs some memory. */
 int case_write(const struct service *service, struct db_txn *txn, struct arena *arena,
 	       const Biomatch__V1__Case *message) BM_MUST_CHECK;
+/* The same with new pictures in place of its former ones. A picture of no length means none. */
+int case_write_with(const struct service *service, struct db_txn *txn, struct arena *arena,
+		    Biomatch__V1__Case *message, struct bytes image,
+		    struct bytes photograph) BM_MUST_CHECK;
 /* An entry in the audit log about a case that no call changed. */
 int case_leave_entry(const struct service *service, struct db_txn *txn,
 		     const Biomatch__V1__Case *message, const char *operation) BM_MUST_CHECK;
-/* The next of a subject's waiting cases behind an id ("" for the first); false for none. */
-bool case_next_of(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN],
-		  char id[CASE_ID_LEN + 1]);
 /* Where it stands. */
 Biomatch__V1__CaseState case_state(const Biomatch__V1__Case *message, int64_t now_ms);
-/* Notes in the message where it stands, and whether anybody is on file to compare with. */
-int case_look(const struct service *service, struct db_txn *txn, Biomatch__V1__Case *message,
-	      int64_t now_ms) BM_MUST_CHECK;
 
 /* Those that wait for an officer, or did in vain; those that one has decided. */
 enum case_set { CASES_WAITING = 1, CASES_DECIDED = 2, CASES_ALL = 3 };
@@ -69,6 +58,8 @@ bool case_next_naming(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN
 		      char id[CASE_ID_LEN + 1]);
 /* Returns whether a case is among CASES_WAITING. */
 bool case_is_undecided(struct db_txn *txn, const char *id);
+/* Returns whether a legal hold keeps such a case. */
+bool case_is_held(struct db_txn *txn, const char *id);
 
 /* Whether a case is to be erased. */
 bool cases_are_due(struct db_txn *txn, int64_t now_ms);

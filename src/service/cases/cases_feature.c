@@ -1,12 +1,13 @@
 /*
  * Cases: referrals that officers decide, and the look-alikes that they find.
  *
- * Page: docs/operate.md
- * Tests: e2e/cases_test e2e/officers_test e2e/lookalikes_test
+ * Page: docs/cases.md
+ * Tests: e2e/cases_test e2e/verdicts_test e2e/officers_test e2e/lookalikes_test
  */
 #include "base/clock.h"
 #include "cases.h"
 #include "closing.h"
+#include "opening.h"
 #include "queue.h"
 #include "referrals.h"
 #include "service/core/backlog.h"
@@ -96,8 +97,8 @@ const struct feature cases_feature = {
 	.open = cases_open,
 	.drain = waits_drain,
 	.close = cases_close,
-	.call_refers = case_open,
-	.face_refers = case_open_face,
+	.call_refers = opening_refer,
+	.face_refers = opening_refer_face,
 	.subject_referred = referrals_check,
 	.claim_settled = closing_note,
 };

@@ -199,7 +199,7 @@ static int next_case_find(struct service_call *call, struct db_txn *txn, bool is
 			  Biomatch__V1__Case **out)
 {
 	struct case_queue *queue = call->service->case_queue;
-	struct line_place claim = {0}, place = {0};
+	struct case_place claim = {0}, place = {0};
 	int error = 0;
 
 	*out = NULL;

@@ -20,7 +20,7 @@ struct queue_traits {
 struct queue_part {
 	struct queue_part *next;
 	struct queue_traits traits;
-	struct line line;
+	struct case_line line;
 };
 
 struct case_queue {
@@ -31,7 +31,7 @@ struct case_queue {
 	/* For the rest. The writer takes it, so nobody reads the store under it. */
 	pthread_mutex_t lock;
 	struct queue_part *parts;
-	struct line claims; /* by their end; a place's value is a queue_desk */
+	struct case_line claims; /* by their end; a place's value is a queue_desk */
 };
 
 struct case_queue *queue_new(void)
@@ -48,17 +48,17 @@ struct case_queue *queue_new(void)
 static void queue_trim(struct case_queue *queue, int64_t now_ms)
 {
 	pthread_mutex_lock(&queue->lock);
-	line_trim(&queue->claims, now_ms);
+	case_line_trim(&queue->claims, now_ms);
 	for (struct queue_part **at = &queue->parts; *at;) {
 		struct queue_part *part = *at;
 
-		line_trim(&part->line, now_ms);
+		case_line_trim(&part->line, now_ms);
 		if (part->line.begin < part->line.end) {
 			at = &part->next;
 			continue;
 		}
 		*at = part->next;
-		line_deinit(&part->line);
+		case_line_deinit(&part->line);
 		free(part);
 	}
 	pthread_mutex_unlock(&queue->lock);
@@ -69,7 +69,7 @@ void queue_free(struct case_queue *queue)
 	if (!queue)
 		return;
 	queue_trim(queue, INT64_MAX);
-	line_deinit(&queue->claims);
+	case_line_deinit(&queue->claims);
 	pthread_mutex_destroy(&queue->reading);
 	pthread_mutex_destroy(&queue->lock);
 	free(queue);
@@ -140,19 +140,19 @@ static struct queue_part *queue_part_of(struct case_queue *queue, const Biomatch
 }
 
 /* Under the lock: removes a case's claim, and the case from every part except one, or NULL. */
-static void queue_remove(struct case_queue *queue, const struct line_place *place,
+static void queue_remove(struct case_queue *queue, const struct case_place *place,
 			 const struct queue_part *except)
 {
 	for (struct queue_part *part = queue->parts; part; part = part->next) {
-		const struct line_place *found = line_find(&part->line, place);
-		struct line_place claim = *place;
+		const struct case_place *found = case_line_find(&part->line, place);
+		struct case_place claim = *place;
 
 		if (!found)
 			continue;
 		claim.ms = found->value;
-		line_remove(&queue->claims, &claim);
+		case_line_remove(&queue->claims, &claim);
 		if (part != except)
-			line_remove(&part->line, place);
+			case_line_remove(&part->line, place);
 	}
 }
 
@@ -161,7 +161,7 @@ static int queue_place(struct case_queue *queue, const Biomatch__V1__Case *messa
 {
 	const Biomatch__V1__CaseState state = case_state(message, clock_wall_ms());
 	struct queue_part *part = case_waits(state) ? queue_part_of(queue, message) : NULL;
-	struct line_place place = {.ms = case_ms(message->decide_by),
+	struct case_place place = {.ms = case_ms(message->decide_by),
 				   .value = case_ms(message->claimed_until)};
 	int error;
 
@@ -169,12 +169,12 @@ static int queue_place(struct case_queue *queue, const Biomatch__V1__Case *messa
 	queue_remove(queue, &place, part);
 	if (!case_waits(state))
 		return 0;
-	error = part ? line_put(&part->line, &place) : BM_ENOMEM;
+	error = part ? case_line_put(&part->line, &place) : BM_ENOMEM;
 	if (error || state != CASE_STATE(CLAIMED))
 		return error;
 	place.ms = place.value;
 	place.value = queue_desk(message->claimed_at);
-	return line_put(&queue->claims, &place);
+	return case_line_put(&queue->claims, &place);
 }
 
 /* A damaged case is left out, so that the others can be decided. */
@@ -265,7 +265,7 @@ void queue_end(struct service *service, struct db_txn *txn)
 	pthread_mutex_unlock(&service->case_queue->reading);
 }
 
-bool queue_forget_gone(struct case_queue *queue, struct db_txn *txn, const struct line_place *place)
+bool queue_forget_gone(struct case_queue *queue, struct db_txn *txn, const struct case_place *place)
 {
 	if (case_is_undecided(txn, place->id) || txn->error)
 		return false;
@@ -276,19 +276,20 @@ bool queue_forget_gone(struct case_queue *queue, struct db_txn *txn, const struc
 }
 
 bool queue_next(struct case_queue *queue, const struct queue_filter *filter,
-		struct line_place *place)
+		struct case_place *place)
 {
 	const int64_t free_by_ms = filter->only_unclaimed ? clock_wall_ms() : INT64_MAX;
-	const struct line_place *first = NULL;
+	const struct case_place *first = NULL;
 
 	pthread_mutex_lock(&queue->lock);
 	for (const struct queue_part *part = queue->parts; part; part = part->next) {
-		const struct line *line = &part->line;
-		size_t at = queue_fits(filter, &part->traits) ? line_after(line, place) : line->end;
+		const struct case_line *line = &part->line;
+		size_t at = queue_fits(filter, &part->traits) ? case_line_after(line, place)
+							      : line->end;
 
 		while (at < line->end && line->places[at].value > free_by_ms)
 			at++;
-		if (at < line->end && (!first || line_compare(&line->places[at], first) < 0))
+		if (at < line->end && (!first || case_line_compare(&line->places[at], first) < 0))
 			first = &line->places[at];
 	}
 	if (first)
@@ -297,14 +298,14 @@ bool queue_next(struct case_queue *queue, const struct queue_filter *filter,
 	return first != NULL;
 }
 
-bool queue_next_claim(struct case_queue *queue, const char *endpoint, struct line_place *place)
+bool queue_next_claim(struct case_queue *queue, const char *endpoint, struct case_place *place)
 {
-	const struct line *claims = &queue->claims;
+	const struct case_line *claims = &queue->claims;
 	const int64_t desk = queue_desk(endpoint);
 	bool found = false;
 
 	pthread_mutex_lock(&queue->lock);
-	for (size_t at = line_after(claims, place); !found && at < claims->end; at++) {
+	for (size_t at = case_line_after(claims, place); !found && at < claims->end; at++) {
 		found = claims->places[at].value == desk;
 		if (found)
 			*place = claims->places[at];

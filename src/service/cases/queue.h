@@ -8,7 +8,7 @@
 #ifndef SERVICE_CASES_QUEUE_H
 #define SERVICE_CASES_QUEUE_H
 
-#include "line.h"
+#include "case_line.h"
 
 /* The most sites, purposes or cases that a request may list. */
 #define QUEUE_FILTER_MAX 64
@@ -34,13 +34,13 @@ int queue_begin(struct service *service, struct db_txn *txn) BM_MUST_CHECK;
 void queue_end(struct service *service, struct db_txn *txn);
 /* Only between these two: returns whether the case at a place is gone, and then forgets it. */
 bool queue_forget_gone(struct case_queue *queue, struct db_txn *txn,
-		       const struct line_place *place);
+		       const struct case_place *place);
 
 /* Moves a place, all zeros at first, to the next case. Returns false after the last. */
 bool queue_next(struct case_queue *queue, const struct queue_filter *filter,
-		struct line_place *place);
+		struct case_place *place);
 /* The same among the cases that are claimed at an endpoint. */
-bool queue_next_claim(struct case_queue *queue, const char *endpoint, struct line_place *place);
+bool queue_next_claim(struct case_queue *queue, const char *endpoint, struct case_place *place);
 /* Sets waiting, sites and opened_for. */
 int queue_describe(struct service_call *call, const struct queue_filter *filter,
 		   Biomatch__V1__ListCasesResponse *out) BM_MUST_CHECK;

@@ -1,5 +1,6 @@
 #include "person.h"
 
+#include "biomatch/v1/case_service.pb-c.h"
 #include "item_copy.h"
 #include "lookalikes.h"
 
@@ -157,13 +158,37 @@ static void person_replace_owner(const struct person_walk *walk, struct item_cop
 	item->n_owners = n;
 }
 
-/* The same in the message. A case whose subject is one of its candidates now keeps both. */
+/* Two candidates have become one, who is cleared only if both were. */
+static void person_fold_finding(Biomatch__V1__CaseOpinion *opinion, size_t into, size_t from)
+{
+	Biomatch__V1__CaseFinding *findings = opinion->candidate_findings;
+
+	if (from >= opinion->n_candidate_findings)
+		return;
+	if (findings[into] == BIOMATCH__V1__CASE_FINDING__CASE_FINDING_DIFFERENT ||
+	    findings[from] == BIOMATCH__V1__CASE_FINDING__CASE_FINDING_SAME)
+		findings[into] = findings[from];
+	opinion->n_candidate_findings--;
+	memmove(findings + from, findings + from + 1,
+		(opinion->n_candidate_findings - from) * sizeof(*findings));
+}
+
+static void person_fold_findings(ProtobufCMessage *message, size_t into, size_t from)
+{
+	if (message->descriptor != &biomatch__v1__case__descriptor)
+		return;
+	for (size_t i = 0; i < ((Biomatch__V1__Case *)message)->n_opinions; i++)
+		person_fold_finding(((Biomatch__V1__Case *)message)->opinions[i], into, from);
+}
+
+/* Replaces the person's id in a message. A case whose subject is one of its candidates now keeps
+ * both. */
 static void person_replace_id(const struct gallery_change *change, ProtobufCMessage *message)
 {
 	const struct kind_ids ids = kind_ids(message);
 	char *target = (char *)(uintptr_t)change->to.subject;
 	bool has_target = false;
-	size_t n = 0;
+	size_t n = 0, place = 0;
 
 	if (ids.subject && !strcmp(*ids.subject, change->subject))
 		*ids.subject = target;
@@ -173,8 +198,12 @@ static void person_replace_id(const struct gallery_change *change, ProtobufCMess
 		const bool is_one =
 			!strcmp(ids.others[i], change->subject) || !strcmp(ids.others[i], target);
 
+		if (!has_target)
+			place = n;
 		if (!is_one || !has_target)
 			ids.others[n++] = is_one ? target : ids.others[i];
+		else
+			person_fold_findings(message, place, n);
 		has_target |= is_one;
 	}
 	*ids.n_others = n;

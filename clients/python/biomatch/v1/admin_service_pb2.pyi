@@ -893,7 +893,7 @@ class StreamChangesResponse(_message.Message):
     def __init__(self, changes: _Optional[_Iterable[_Union[Change, _Mapping]]] = ..., head: _Optional[_Union[ChangePlace, _Mapping]] = ..., tally: _Optional[int] = ..., leads_since: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., history: _Optional[_Union[PeerHistory, _Mapping]] = ...) -> None: ...
 
 class SubjectExport(_message.Message):
-    __slots__ = ["approved_by", "audit_entries", "cases", "dimension", "encounters", "entries_moved", "entries_moved_before", "expected", "exported_by", "format", "former_pseudonym", "gallery", "images", "look_alikes", "made_at", "model", "pseudonym", "renewal", "subject_id"]
+    __slots__ = ["approved_by", "audit_entries", "cases", "dimension", "encounters", "entries_moved", "entries_moved_before", "expected", "exported_by", "format", "former_pseudonym", "gallery", "images", "look_alikes", "made_at", "model", "pseudonym", "referrals", "renewal", "subject_id"]
     APPROVED_BY_FIELD_NUMBER: _ClassVar[int]
     AUDIT_ENTRIES_FIELD_NUMBER: _ClassVar[int]
     CASES_FIELD_NUMBER: _ClassVar[int]
@@ -911,6 +911,7 @@ class SubjectExport(_message.Message):
     MADE_AT_FIELD_NUMBER: _ClassVar[int]
     MODEL_FIELD_NUMBER: _ClassVar[int]
     PSEUDONYM_FIELD_NUMBER: _ClassVar[int]
+    REFERRALS_FIELD_NUMBER: _ClassVar[int]
     RENEWAL_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     approved_by: str
@@ -930,9 +931,10 @@ class SubjectExport(_message.Message):
     made_at: _timestamp_pb2.Timestamp
     model: str
     pseudonym: bytes
+    referrals: _containers.RepeatedCompositeFieldContainer[_case_service_pb2.StandingReferral]
     renewal: _enrolment_service_pb2.Renewal
     subject_id: str
-    def __init__(self, format: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., made_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., approved_by: _Optional[str] = ..., exported_by: _Optional[str] = ..., model: _Optional[str] = ..., dimension: _Optional[int] = ..., encounters: _Optional[_Iterable[_Union[_enrolment_service_pb2.Encounter, _Mapping]]] = ..., pseudonym: _Optional[bytes] = ..., audit_entries: _Optional[_Iterable[bytes]] = ..., images: _Optional[_Iterable[_Union[KeptImage, _Mapping]]] = ..., cases: _Optional[_Iterable[_Union[_case_service_pb2.Case, _Mapping]]] = ..., expected: _Optional[_Iterable[_Union[_lane_service_pb2.ExpectedList, _Mapping]]] = ..., look_alikes: _Optional[_Iterable[_Union[_case_service_pb2.LookAlikes, _Mapping]]] = ..., renewal: _Optional[_Union[_enrolment_service_pb2.Renewal, _Mapping]] = ..., entries_moved: _Optional[int] = ..., entries_moved_before: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., former_pseudonym: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, format: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., made_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., approved_by: _Optional[str] = ..., exported_by: _Optional[str] = ..., model: _Optional[str] = ..., dimension: _Optional[int] = ..., encounters: _Optional[_Iterable[_Union[_enrolment_service_pb2.Encounter, _Mapping]]] = ..., pseudonym: _Optional[bytes] = ..., audit_entries: _Optional[_Iterable[bytes]] = ..., images: _Optional[_Iterable[_Union[KeptImage, _Mapping]]] = ..., cases: _Optional[_Iterable[_Union[_case_service_pb2.Case, _Mapping]]] = ..., expected: _Optional[_Iterable[_Union[_lane_service_pb2.ExpectedList, _Mapping]]] = ..., look_alikes: _Optional[_Iterable[_Union[_case_service_pb2.LookAlikes, _Mapping]]] = ..., renewal: _Optional[_Union[_enrolment_service_pb2.Renewal, _Mapping]] = ..., entries_moved: _Optional[int] = ..., entries_moved_before: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., former_pseudonym: _Optional[bytes] = ..., referrals: _Optional[_Iterable[_Union[_case_service_pb2.StandingReferral, _Mapping]]] = ...) -> None: ...
 
 class TravellerCount(_message.Message):
     __slots__ = ["endpoint_class", "result", "site", "travellers"]
