@@ -1,6 +1,7 @@
 #!/usr/bin/python3 -B
 """A damaged record in a daemon's file: everybody else is served and expired, and the commands that mend it."""
 import os
+import re
 import shutil
 import time
 import unittest
@@ -14,7 +15,7 @@ MARK = b"the-damaged-visit"
 
 
 class Damage(Served):
-    policy = RECORDS_POLICY
+    policy = RECORDS_POLICY.replace("keep: 1d", "keep: 6s")
 
     def setUp(self):
         super().setUp()
@@ -35,8 +36,11 @@ class Damage(Served):
         self.daemon = self.start()
         self.desk = Desk(self, self.daemon.port)
 
+    def command(self, *words):
+        return run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), *words)
+
     def offline(self, status, *words):
-        done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), *words)
+        done = self.command(*words)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
@@ -79,6 +83,25 @@ class Damage(Served):
         self.assertEqual(self.desk.does("Enrolment.GetSubject", subject_id="first").encounters[0].encounter_id, MARK.decode())
         self.offline(0, "--fsck")
 
+    def open_case_and_list(self):
+        """Returns the case if the daemon has stopped before either ends."""
+        end = int(time.time()) + 6
+        case = self.desk.duplicate("again", self.ada[0])
+        self.desk("Lane.Expect", name="flight", subject_ids=["first"], until={"seconds": end})
+        self.daemon.stop()
+        return case if time.time() < end else self.serve()
+
+    def test_a_damaged_case_and_list_end_on_time(self):
+        self.desk.enrol("first", self.face)
+        case = wait_for(self.open_case_and_list, "a case and a list")
+        with open(self.path("store/data.mdb"), "rb") as file:
+            names = [b"case/" + case.encode(), re.search(b"expected/[0-9a-f]{8}/[0-9a-f]{24}", file.read()).group()]
+        for name in names:
+            self.spoil(bytes([len(name), 0]) + name, [1, 1], behind=2 + len(name))  # LMDB has the length, the key, the value
+        self.assertEqual(self.offline(74, "--fsck").count("an item beside the galleries is damaged"), 2)
+        self.serve()
+        wait_for(lambda: self.desk.case(case) != "STORE_CORRUPT" and not self.command("--fsck").returncode, "their erasure")
+
     def test_salvage_and_mend(self):
         make_keys(self)
         dump = ("--dump=" + self.path("dump"), "--key=" + self.path("seal.pub"))
@@ -86,7 +109,7 @@ class Damage(Served):
         self.desk.enrol("next", self.face)
         self.desk.expect("first", "next")
         self.desk.twins("first", "next")
-        self.assertNotEqual(run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), "--mend").returncode, 0)
+        self.assertNotEqual(self.command("--mend").returncode, 0)
         self.spoil(MARK, [1])
         self.assertIn("1 records mended, 0 erased", self.offline(0, "--mend"))
         self.spoil(MARK, [1, 1])

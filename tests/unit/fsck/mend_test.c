@@ -14,18 +14,36 @@
 #define MAP (64 << 20)
 /* Two segments of 16 rows, and a tail. Person i has row i + 1, and expires at EXPIRY + i. */
 #define SEGMENT 16
-#define PEOPLE 40
-#define SEALED 5
-#define LOOSE 35
-#define HELD 7
-#define EXPIRY 5000
-#define NOBODY (-1)
-#define ITEM "case-image/1"
-#define SMEAR 6
+#define PEOPLE  40
+#define SEALED  5
+#define LOOSE   35
+#define HELD    7
+#define EXPIRY  5000
+#define NOBODY  (-1)
+#define ITEM    "case-image/1"
+#define SMEAR   6
 
-enum part { SUBJECT, TAIL_VALUES, TAIL_FACTS, ROW_VALUES, ROW_FACTS, CODES, HEAD, PICTURE, HOLDS, AN_ITEM, CHANGE, LAST_CHANGE, REQUEST, TALLY,
+enum part {
+	SUBJECT,
+	TAIL_VALUES,
+	TAIL_FACTS,
+	ROW_VALUES,
+	ROW_FACTS,
+	CODES,
+	HEAD,
+	PICTURE,
+	HOLDS,
+	AN_ITEM,
+	CHANGE,
+	LAST_CHANGE,
+	REQUEST,
+	TALLY,
 	/* These can lose one bit only. */
-	GALLERY, STORE, LOG_STATE, PARTS };
+	GALLERY,
+	STORE,
+	LOG_STATE,
+	PARTS
+};
 
 struct world {
 	struct test_store s, peer;
@@ -40,6 +58,8 @@ struct spot {
 	const char *fault;
 };
 
+static const struct pack second = {
+	.name = "test", .version = "2", .model = "test/2", .dim = STORE_DIM, .digest = {4}};
 static const struct requests_id request = {.request = {0x51, 2, 3, 4, 5, 6, 7, 8}};
 
 static const char *person(int i, float v[STORE_DIM])
@@ -52,13 +72,23 @@ static const char *person(int i, float v[STORE_DIM])
 	return name;
 }
 
-static int change_encounter(struct test_store *s, enum gallery_change_kind kind, int i, const char *encounter)
+static int change_encounter(struct test_store *s, enum gallery_change_kind kind, int i,
+			    const char *encounter)
 {
 	float v[STORE_DIM];
-	struct gallery_change change = {.kind = kind, .gallery = "g", .subject = person(i, v), .embedding = v, .dim = STORE_DIM, .digest = store_digest, .encounter.expires_ms = EXPIRY + i, .image = bytes_of_text("a picture")};
+	struct gallery_change change = {.kind = kind,
+					.gallery = "g",
+					.subject = person(i, v),
+					.embedding = v,
+					.dim = STORE_DIM,
+					.digest = store_digest,
+					.encounter.expires_ms = EXPIRY + i,
+					.image = bytes_of_text("a picture")};
 	struct gallery_outcome outcome;
 
 	strcpy(change.encounter.id, encounter);
+	if (kind == GALLERY_STAGE || kind == GALLERY_STAGE_MODEL)
+		change.digest = second.digest;
 	if (kind == GALLERY_HOLD || kind == GALLERY_RELEASE)
 		change.matter = encounter;
 	return test_apply(s, &change, &outcome);
@@ -81,7 +111,11 @@ static struct record_key key_of(struct test_store *s, int i)
 static void add_records(struct test_store *s)
 {
 	struct requests_owner owner = {.tag = "e"};
-	const struct gallery_change item = {.kind = GALLERY_ITEM, .matter = ITEM, .image = bytes_of_text("content"), .owners = owner.key, .n_owners = 1};
+	const struct gallery_change item = {.kind = GALLERY_ITEM,
+					    .matter = ITEM,
+					    .image = bytes_of_text("content"),
+					    .owners = owner.key,
+					    .n_owners = 1};
 	struct gallery_outcome outcome;
 	struct db_txn txn;
 
@@ -90,7 +124,8 @@ static void add_records(struct test_store *s)
 	does(s, GALLERY_HOLD, HELD);
 	assert_int_equal(db_begin_write(s->db, &txn), 0);
 	assert_int_equal(gallery_apply(s->store, &txn, &item, &outcome), 0);
-	assert_int_equal(requests_remember(&txn, s->keys, &request, 1000, item.image, &owner, 1), 0);
+	assert_int_equal(requests_remember(&txn, s->keys, &request, 1000, item.image, &owner, 1),
+			 0);
 	assert_int_equal(db_commit(&txn), 0);
 }
 
@@ -155,14 +190,17 @@ static struct spot spot_of(struct world *w, struct db_txn *txn, enum part part)
 		{DB_TAIL, row_key(1, LOOSE + 1), VECTOR_OFFSET + floats, facts, "damaged (key 36)"},
 		{DB_SEGMENTS, rows, SEALED * row + facts, row - facts, "damaged (key 6)"},
 		{DB_SEGMENTS, rows, SEALED * row, facts, "damaged (key 6)"},
-		{DB_SEGMENTS, plane_key(1, SEGMENT, PLANE_NIBBLES, 0), VECTOR_OFFSET, SEGMENT * (STORE_DIM / 2 + 4), "do not agree (key 16)"},
-		{DB_SEGMENTS, plane_key(1, SEGMENT, PLANE_HEAD, 0), 0, 0, "head is damaged (key 16)"},
+		{DB_SEGMENTS, plane_key(1, SEGMENT, PLANE_NIBBLES, 0), VECTOR_OFFSET,
+		 SEGMENT * (STORE_DIM / 2 + 4), "do not agree (key 16)"},
+		{DB_SEGMENTS, plane_key(1, SEGMENT, PLANE_HEAD, 0), 0, 0,
+		 "head is damaged (key 16)"},
 		{DB_IMAGES, picture, 0, 0, "a kept picture is damaged (key"},
 		{DB_HOLDS, key_of(&w->s, HELD), 0, 0, "legal holds is damaged (key"},
 		{DB_ITEMS, raw_key(ITEM, strlen(ITEM)), 0, 0, "(key " ITEM ")"},
 		{DB_CHANGES, {{[7] = SEALED + 2}, 8}, 0, 0, "log is damaged (key 7)"},
 		{DB_CHANGES, {{[7] = PEOPLE + 4}, 8}, 0, 0, "log is damaged (key 44)"},
-		{DB_REQUESTS, raw_key(request.request, sizeof(request.request)), 0, 0, "request is damaged (key 5102"},
+		{DB_REQUESTS, raw_key(request.request, sizeof(request.request)), 0, 0,
+		 "request is damaged (key 5102"},
 		{DB_META, {"items", 5}, 0, 0, "(key items)"},
 		{DB_GALLERIES, {"g", 1}, 0, 0, "gallery record is damaged (key g)"},
 		{DB_META, {"store", 5}, 0, 0, "(key store)"},
@@ -240,7 +278,11 @@ static int find(struct test_store *s, int i, int beside)
 	person(i, v[0]);
 	person(beside, v[1]);
 	for (int k = 0; k < 2; k++)
-		searches[k] = (struct gallery_search){.dim = STORE_DIM, .threshold = 0.7f, .max_candidates = 4, .probe = v[k], .arena = &arena};
+		searches[k] = (struct gallery_search){.dim = STORE_DIM,
+						      .threshold = 0.7f,
+						      .max_candidates = 4,
+						      .probe = v[k],
+						      .arena = &arena};
 	assert_int_equal(gallery_snapshot_open(s->store, &snapshot), 0);
 	assert_int_equal(gallery_find(snapshot, "g", &info), 0);
 	gallery_identify(snapshot, &info, list, 2, NULL);
@@ -259,7 +301,8 @@ static void finds_the_others(struct world *w)
 
 static struct mend mend(struct world *w, bool erases, bool leads)
 {
-	struct mend result = {.erases = erases, .leads = leads, .now_ms = 2000, .report = keep_line, .ctx = w};
+	struct mend result = {
+		.erases = erases, .leads = leads, .now_ms = 2000, .report = keep_line, .ctx = w};
 
 	*w->lines = '\0';
 	assert_int_equal(fsck_mend(w->s.store, w->s.db, w->s.keys, &result), 0);
@@ -281,7 +324,10 @@ static struct gallery_record gallery(struct test_store *s)
 static uint64_t expire_all(struct test_store *s)
 {
 	struct gallery_expired due;
-	struct gallery_change change = {.kind = GALLERY_EXPIRE, .gallery = due.gallery, .subject = due.subject, .now_ms = 2 * EXPIRY};
+	struct gallery_change change = {.kind = GALLERY_EXPIRE,
+					.gallery = due.gallery,
+					.subject = due.subject,
+					.now_ms = 2 * EXPIRY};
 	struct gallery_outcome outcome;
 	struct db_txn txn;
 	int error;
@@ -317,7 +363,8 @@ static void play(enum part before, void (*scene)(struct world *w, enum part part
 			struct spot spot;
 
 			begin(&w);
-			spot = spoil(&w, part, at / 8, is_bit ? 1 : SMEAR, (uint8_t)(is_bit ? 1 << at % 8 : 0x5a));
+			spot = spoil(&w, part, at / 8, is_bit ? 1 : SMEAR,
+				     (uint8_t)(is_bit ? 1 << at % 8 : 0x5a));
 			if (!check(&w, &w.s) || !strstr(w.lines, spot.fault))
 				fail_msg("no \"%s\" in: %s", spot.fault, w.lines);
 			assert_int_equal(patrol(&w.s), part != STORE);
@@ -400,7 +447,8 @@ static void scene_upkeep(struct world *w, enum part part, bool is_bit)
 	db_abort(&txn);
 	/* Only a lost row number can be restored without the checksum or the subject. */
 	if (w->victim != NOBODY)
-		assert_int_equal(find(&w->s, w->victim, HELD), is_bit || !check(w, &w->s) ? 1 : BM_ECORRUPT);
+		assert_int_equal(find(&w->s, w->victim, HELD),
+				 is_bit || !check(w, &w->s) ? 1 : BM_ECORRUPT);
 	assert_int_equal(expire_all(&w->s), 1 + (part == SUBJECT && !is_bit));
 	if (part == SUBJECT || part > PICTURE)
 		mend(w, true, true);
@@ -440,7 +488,9 @@ static void test_erase_and_enrol_again(void **state)
 /* Here the peer leads, and only the follower's copy is damaged. */
 static void scene_follow(struct world *w, enum part part, bool is_bit)
 {
-	static const enum gallery_change_kind kinds[] = {GALLERY_REVISE, GALLERY_HOLD, GALLERY_RELEASE, GALLERY_REPLACE, GALLERY_KEEP_IMAGE, GALLERY_DELETE_ENCOUNTER};
+	static const enum gallery_change_kind kinds[] = {
+		GALLERY_REVISE,  GALLERY_HOLD,       GALLERY_RELEASE,
+		GALLERY_REPLACE, GALLERY_KEEP_IMAGE, GALLERY_DELETE_ENCOUNTER};
 	const int i = w->victim == NOBODY ? SEALED : w->victim;
 
 	if (!is_bit && part != PICTURE)
@@ -463,6 +513,70 @@ static void test_follower_continues(void **state)
 {
 	(void)state;
 	play(AN_ITEM, scene_follow);
+}
+
+static void stage_all(struct world *w)
+{
+	const struct gallery_change change = {.kind = GALLERY_STAGE_MODEL, .digest = second.digest};
+	struct gallery_outcome outcome;
+
+	gallery_store_set_staged(w->s.store, &second);
+	gallery_store_set_staged(w->peer.store, &second);
+	assert_int_equal(test_apply(&w->peer, &change, &outcome), 0);
+	for (int i = 0; i < PEOPLE; i++)
+		does(&w->peer, GALLERY_STAGE, i);
+	test_catch_up(&w->peer, &w->s);
+}
+
+static void test_second_model(void **state)
+{
+	const float lost[STORE_DIM] = {0};
+	struct db_txn txn;
+	struct world w;
+
+	(void)state;
+	for (int is_early = 0; is_early < 2; is_early++) {
+		begin(&w);
+		if (!is_early)
+			stage_all(&w);
+		spoil(&w, SUBJECT, 20, SMEAR, 0x5a);
+		if (is_early)
+			stage_all(&w);
+		does(&w.s, GALLERY_DELETE_SUBJECT, SEALED);
+		is_good(&w);
+		assert_int_equal(db_begin_write(w.s.db, &txn), 0);
+		row_write(&txn, 2, STORE_DIM, &(struct row_facts){.row = LOOSE + 1}, lost);
+		assert_int_equal(db_commit(&txn), 0);
+		assert_int_equal(patrol(&w.s), 1);
+		assert_int_equal(mend(&w, true, true).erased, 1);
+		assert_non_null(strstr(w.lines, "a staged template of person-35"));
+		assert_int_equal(find(&w.s, LOOSE, HELD), 1);
+		does(&w.s, GALLERY_STAGE, LOOSE);
+		peer_agrees(&w);
+		assert_int_equal(gallery(&w.s).staged.rows_sum, gallery(&w.peer).staged.rows_sum);
+		is_good(&w);
+		end(&w);
+	}
+}
+
+static void scene_half_rotated(struct world *w, enum part part, bool is_bit)
+{
+	struct db_txn txn;
+	bool more;
+
+	does(&w->s, GALLERY_ROTATE, 0);
+	assert_int_equal(db_begin_write(w->s.db, &txn), 0);
+	assert_int_equal(gallery_maintain(w->s.store, &txn, &more), 0);
+	assert_int_equal(db_commit(&txn), 0);
+	assert_in_range(mend(w, true, true).erased, 0, !is_bit && part < CODES);
+	test_maintain(&w->s);
+	peer_agrees(w);
+}
+
+static void test_mend_during_a_rotation(void **state)
+{
+	(void)state;
+	play(PICTURE, scene_half_rotated);
 }
 
 /* The search itself has to notice, before any check or patrol. */
@@ -491,7 +605,8 @@ static void test_patrol_finds_codes(void **state)
 
 	(void)state;
 	begin(&w);
-	spoil(&w, CODES, 0, SEGMENT * (STORE_DIM / 2 + 4), 0x08);
+	spoil(&w, CODES, 0, SEGMENT * STORE_DIM / 2, 0x88);
+	assert_int_equal(find(&w.s, SEALED, LOOSE), 0);
 	assert_int_equal(patrol(&w.s), 1);
 	finds_the_others(&w);
 	end(&w);
@@ -531,9 +646,12 @@ static void test_damaged_keys(void **state)
 	static const struct {
 		enum db_table table;
 		unsigned nth, at;
-	} keys[] = {{DB_EXPIRY, 0, 3}, {DB_EXPIRY, 19, 3}, {DB_EXPIRY, 19, 6}, {DB_EXPIRY, 0, 11}, {DB_EXPIRY, 9, 14}, {DB_EXPIRY, 38, 25},
-		    {DB_SUBJECTS, 9, 4}, {DB_SUBJECTS, 20, 30}, {DB_HOLDS, 0, 9}, {DB_ITEM_OWNERS, 0, 9}, {DB_ITEM_OWNERS, 0, 40},
-		    {DB_CHANGE_OWNERS, 9, 4}, {DB_CHANGE_OWNERS, 9, 43}, {DB_REQUESTS, 0, 3}, {DB_REQUEST_AGE, 0, 3}, {DB_REQUEST_OWNERS, 0, 40}};
+	} keys[] = {{DB_EXPIRY, 0, 3},         {DB_EXPIRY, 19, 3},      {DB_EXPIRY, 19, 6},
+		    {DB_EXPIRY, 0, 11},        {DB_EXPIRY, 9, 14},      {DB_EXPIRY, 38, 25},
+		    {DB_SUBJECTS, 9, 4},       {DB_SUBJECTS, 20, 30},   {DB_HOLDS, 0, 9},
+		    {DB_ITEM_OWNERS, 0, 9},    {DB_ITEM_OWNERS, 0, 40}, {DB_CHANGE_OWNERS, 9, 4},
+		    {DB_CHANGE_OWNERS, 9, 43}, {DB_REQUESTS, 0, 3},     {DB_REQUEST_AGE, 0, 3},
+		    {DB_REQUEST_OWNERS, 0, 40}};
 	struct world w;
 
 	(void)state;
@@ -578,6 +696,8 @@ int main(void)
 		cmocka_unit_test(test_upkeep_continues),
 		cmocka_unit_test(test_erase_and_enrol_again),
 		cmocka_unit_test(test_follower_continues),
+		cmocka_unit_test(test_second_model),
+		cmocka_unit_test(test_mend_during_a_rotation),
 		cmocka_unit_test(test_no_value_hides_a_face),
 		cmocka_unit_test(test_patrol_finds_codes),
 		cmocka_unit_test(test_damaged_keys),
