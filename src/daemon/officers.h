@@ -7,7 +7,7 @@
 
 #include "net/net.h"
 
-#define OFFICERS_FILES 9
+#define OFFICERS_FILES 25
 
 struct officers {
 	struct net_file files[OFFICERS_FILES];

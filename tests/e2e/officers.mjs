@@ -1,40 +1,5 @@
-// The officers' page in real browsers, by keyboard alone: officers.mjs URL DIRECTORY WAIT. The directory has a home for each
-// browser, with its certificates. Prints what it found, a line of JSON for each scene; asks for what the service has to do by
-// a line with "wants", and goes on when a line comes back.
-import { createRequire } from 'node:module';
-import path from 'node:path';
-import readline from 'node:readline';
-import { fileURLToPath } from 'node:url';
-
-const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), '../..');
-const { chromium } = createRequire(path.join(root, 'build/node/node_modules/any.js'))('playwright-core');
-const [url, directory, wait] = process.argv.slice(2);
-const lines = readline.createInterface({ input: process.stdin })[Symbol.asyncIterator]();
-const browsers = [], pages = [];
-
-const tell = (scene, found) => console.log(JSON.stringify({ scene, ...found }));
-
-async function want(wants) {
-  console.log(JSON.stringify({ wants }));
-  await lines.next();
-}
-
-// A browser of its own, with the certificates in this home.
-async function open(home, options = {}) {
-  const browser = await chromium.launch({
-    executablePath: path.join(directory, 'chromium'), args: ['--no-sandbox', '--disable-dev-shm-usage'],
-    env: { ...process.env, HOME: path.join(directory, home), XDG_DATA_HOME: '', XDG_CONFIG_HOME: '' },
-  });
-  browsers.push(browser);
-  const context = await browser.newContext({ viewport: { width: 1280, height: 900 }, ...options }), page = await context.newPage();
-  pages.push(page);
-  page.setDefaultTimeout(1000 * wait);
-  page.complaints = [];
-  page.on('pageerror', (error) => page.complaints.push(String(error)));
-  page.on('console', (message) => /Content Security Policy/.test(message.text()) && page.complaints.push(message.text()));
-  page.on('request', (request) => /^(blob:)?https:\/\/localhost/.test(request.url()) || page.complaints.push(request.url()));
-  return page;
-}
+// One officer's work on the page, by keyboard, and the ways to sign in. Prints what it found, a line of JSON for each scene.
+import { beyond, hasPictures, hasRows, open, picture, play, press, rows, says, tell, text, typeAtOnce, url, want } from './officers_desks.mjs';
 
 async function signIn(page, officer, rank) {
   await page.goto(url);
@@ -46,17 +11,12 @@ async function signIn(page, officer, rank) {
   await page.keyboard.press('Enter');
 }
 
-const text = (page, selector) => page.$eval(selector, (found) => found.innerText);
-const says = (page, id, words) => page.waitForFunction(([where, what]) => document.getElementById(where).innerText.includes(what), [id, words]);
-const rows = (page) => page.$$eval('#cases tbody tr', (all) => all.map((row) => [...row.cells].map((cell) => cell.innerText)));
 const faces = (page) => page.$$eval('.face img', (all) => all.length);
-const picture = (page, name) => page.screenshot({ path: path.join(directory, `${name}.png`), fullPage: true });
 
-// Claims the case on whose button the focus is, and waits for what is shown of it.
+// Presses the button that has the focus, and waits for the case's pictures.
 async function claim(page, pictures) {
   await page.keyboard.press('Enter');
-  await page.waitForFunction((n) => [...document.querySelectorAll('.view img')].filter((img) => !img.hidden).length === n
-    && !document.getElementById('case').innerText.includes('Loading'), pictures);
+  await hasPictures(page, pictures);
 }
 
 async function choose(page, key, note) {
@@ -69,20 +29,7 @@ async function choose(page, key, note) {
   await page.keyboard.press('Enter');
 }
 
-// As a person does: a key that comes at once behind another was typed by a machine.
-async function confirm(page) {
-  await page.waitForFunction(() => performance.now() - lastKey > BETWEEN_KEYS_MS);
-  await page.keyboard.press('Enter');
-}
-
-// Keys at once behind each other, as a device sends them.
-function typeAtOnce(page, ...keys) {
-  return page.evaluate((all) => all.forEach((key) => {
-    const event = new KeyboardEvent('keydown', { key, bubbles: true, cancelable: true });
-    Object.defineProperty(event, 'timeStamp', { value: performance.timeOrigin });
-    document.activeElement.dispatchEvent(event);
-  }), keys);
-}
+const confirm = (page) => press(page, 'Enter');
 
 // How each picture lies in its view, and where its eyes have come to be.
 const placed = (page) => page.$$eval('.view img', (all) => all.map((img) => {
@@ -97,15 +44,14 @@ async function work() {
   const [chan, wong] = await Promise.all([open('desk'), open('second', { colorScheme: 'dark' })]);
   await Promise.all([signIn(chan, 'Chan', 3), signIn(wong, 'Wong', 3)]);
   await Promise.all([chan, wong].map((page) => page.waitForSelector('#cases tbody tr:nth-child(3)')));
-  await chan.evaluate(() => looks);
   tell('list', { rows: await rows(chan), faces: await faces(chan) });
   await picture(chan, 'list');
-  await chan.waitForFunction(() => document.activeElement.closest('#cases'));
   await claim(chan, 2);
   await picture(chan, 'case');
-  await wong.keyboard.press('Enter');
+  await press(wong, 'ArrowDown', 'Enter');
   await says(wong, 'notice', 'officer');
-  tell('taken', { notice: await text(wong, '#notice'), rows: (await rows(wong)).length });
+  await says(wong, 'cases', 'with Chan');
+  tell('taken', { notice: await text(wong, '#notice'), offers: await wong.locator('#cases button').count() });
 
   // One key decides nothing, nor does a line that a document reader types.
   await chan.keyboard.press('d');
@@ -114,7 +60,7 @@ async function work() {
   await chan.keyboard.press('Enter');
   await typeAtOnce(chan, 's', 'Enter');
   tell('typed', { asked: await text(chan, '#chosen') });
-  await want('state');
+  await want('check_claimed');
   await chan.keyboard.press('Escape');
   const before = await placed(chan);
   await chan.keyboard.press('+');
@@ -129,36 +75,33 @@ async function work() {
   await claim(chan, 1);
   await picture(chan, 'without-picture');
   await choose(chan, 's', 'mole');
-  await want('gone');
+  await want('kill');
   await confirm(chan);
   await says(chan, 'notice', 'send it again');
   await wong.keyboard.press('r');
   await says(wong, 'notice', 'does not answer');
-  await want('back');
+  await want('restart');
   for (let notice = 'send it again'; notice.includes('send it again'); notice = await text(chan, '#notice')) {
     await confirm(chan);
-    await chan.waitForFunction(() => !current?.sending);
+    await chan.waitForSelector(':is(#notice, #done):not(:empty)');
   }
   await says(chan, 'done', 'Recorded');
   await wong.waitForFunction(() => !document.getElementById('notice').innerText);
   tell('came back', { done: await text(chan, '#done') });
 
   // The person is deleted, and the case with them, while it is on the officer's table.
-  await chan.waitForFunction(() => document.activeElement.closest('#cases'));
   await claim(chan, 1);
   await choose(chan, 'u', '');
-  await want('erased');
+  await want('erase');
   await confirm(chan);
   await says(chan, 'notice', 'erased');
   tell('erased', { notice: await text(chan, '#notice') });
   tell('complaints', { complaints: [...chan.complaints, ...wong.complaints] });
 }
 
-const beyond = (page) => page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
-
 // A long name and nobody on file, at a small screen.
 async function phone() {
-  await want('unknown');
+  await want('meet');
   const page = await open('desk', { viewport: { width: 390, height: 844 } });
   await page.goto(url);
   await says(page, 'ranks', 'at least');
@@ -166,8 +109,9 @@ async function phone() {
   await signIn(page, 'Lam', 1);
   await says(page, 'cases', 'needs rank 2');
   await page.click('#change');
+  await page.waitForSelector('#sign-in');
   await signIn(page, 'Lam', 3);
-  await page.waitForFunction(() => document.activeElement.closest('#cases'));
+  await hasRows(page, 1);
   tell('phone', { beyond: await beyond(page), rows: await rows(page), faces: await faces(page) });
   await picture(page, 'phone-list');
   await claim(page, 1);
@@ -181,19 +125,19 @@ async function phone() {
 
 // A suspected morph: both names, and the photograph that was brought between the other two pictures.
 async function morph() {
-  await want('morph');
-  const page = pages[0];
-  await page.keyboard.press('r');
+  await want('bring_morph');
+  const page = await open('desk');
+  await signIn(page, 'Chan', 3);
   await says(page, 'cases', 'morph');
   await page.waitForSelector('.face img');
-  const row = (await rows(page))[0][1];
+  const row = (await rows(page))[0][1], listed = await faces(page);
   await page.focus('#cases button');
   await claim(page, 3);
   await page.keyboard.press('2');
   await says(page, 'kept', 'On file: fay');
   await page.waitForSelector('#kept img');
   await picture(page, 'morph');
-  tell('morph', { row, faces: await faces(page), facts: await text(page, '#facts'), choices: await text(page, '#choices'), complaints: page.complaints });
+  tell('morph', { row, faces: listed, facts: await text(page, '#facts'), choices: await text(page, '#choices'), complaints: page.complaints });
 }
 
 async function signInWithProvider(page, login) {
@@ -204,14 +148,9 @@ async function signInWithProvider(page, login) {
   await page.click('text=Continue');
 }
 
-// Texts that the scripts show or the HTML file has, and that the table of languages lacks.
-const untranslated = (page) => page.evaluate(async () => {
-  const scripts = await Promise.all(['officers.js', 'pictures.js'].map(async (name) => (await fetch(name)).text()));
-  const used = [...scripts.join().matchAll(/\bt\('((?:[^'\\]|\\.)+)'/g)].map((found) => found[1].replace('\\', ''));
-  const shown = [...document.querySelectorAll('main :not(kbd, td, td *, #ranks *)')].flatMap((one) => [...one.childNodes])
-    .filter((node) => node.data?.match(/[a-z]{3}/)).map((node) => node.data);
-  return [...used, ...[FINDINGS, OF_APPLICATION, REASONS, REFUSALS].flatMap(Object.values)].filter((one) => !TEXTS[one]).concat(shown);
-});
+// Texts of the HTML file that are still English. The type check finds those of the scripts.
+const untranslated = (page) => page.$$eval('nav, nav *, main :not(kbd, td, td *, #filters label)', (all) => all
+  .flatMap((one) => [...[...one.childNodes].map((node) => node.data), one.ariaLabel, one.placeholder]).filter((words) => words?.match(/[a-z]{3}/)));
 
 // The purpose refuses typed names: officers sign in with the provider, or have a personal certificate.
 async function authenticated() {
@@ -222,6 +161,9 @@ async function authenticated() {
   await page.waitForSelector('text=Sign in with');
   const offered = await page.$$eval('#sign-in button', (all) => all.filter((one) => one.checkVisibility()).map((one) => one.innerText));
   await picture(page, 'sign-in');
+  await page.click('#by-provider');
+  await page.click('text=Cancel');
+  await says(page, 'notice', 'End-User aborted interaction (access_denied)');
   await signInWithProvider(page, 'cook');
   await page.waitForSelector('#notice:not(:empty)');
   tell('provider', { offered, cook: await text(page, '#notice') });
@@ -243,6 +185,17 @@ async function authenticated() {
   await page.waitForSelector('#done:not(:empty)');
   tell('aligned', { pictures, beyond: wide, done: await text(page, '#done'), complaints: page.complaints });
 
+  // After a sign-out the provider asks the next person who they are.
+  await page.click('#change');
+  await page.click('[name=logout]');
+  await signInWithProvider(page, 'wong');
+  await says(page, 'officer-name', 'Wong Siu Ming');
+  await page.waitForSelector('#cases *');
+  await want('end_sign_in', 'Wong Siu Ming');
+  await page.keyboard.press('r');
+  await page.click('[name=logout]');
+  await says(page, 'notice', '登入已失效');
+
   const card = await open('card', { locale: 'zh-CN' });
   await card.goto(url);
   await card.waitForSelector('#list');
@@ -257,16 +210,4 @@ async function refusals() {
   tell('without certificate', { error: await stranger.goto(url).then(() => '', String) });
 }
 
-try {
-  await work();
-  await phone();
-  await morph();
-  await authenticated();
-  await refusals();
-} catch (error) {
-  await Promise.all(pages.map((page, i) => picture(page, `failed-${i}`)));
-  throw error;
-} finally {
-  await Promise.all(browsers.map((browser) => browser.close()));
-}
-process.exit();
+await play(work, phone, morph, authenticated, refusals);

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""The officers' page: two of them in Chromium with client certificates, and what its port refuses."""
+"""The officers' page: officers and registrars in Chromium with client certificates, and what its port refuses."""
 import io
 import json
 import os
@@ -9,17 +9,20 @@ import signal
 import subprocess
 import unittest
 
+from google.protobuf.json_format import MessageToDict
 from PIL import Image
 
 import cases_test
 import provider
 from applications import KIOSK, MORPHS, blend
-from cases_test import FAY, GWEN, NOBODY, SERVICE
+from cases_test import FAY, GWEN, NOBODY, SERVICE, opening
 from harness import BUILD, ROOT, WAIT, needs, own_port, run
-from messages import admin, audit, cases, enrolment, matching
-from served import ADMIN, ENROLMENT, MATCHING, Client, Served, picture
+from messages import admin, audit, cases, enrolment, matching, officers
+from served import ADMIN, ENROLMENT, MATCHING, POLICY, Client, Served, picture
 
+OFFICERS = "/biomatch.v1.OfficerService/"
 LOOKS = BUILD + "/officers"
+FACES = {"fay": FAY, "gwen": GWEN, "nobody": NOBODY}
 LONG = "CHAN Tai Man, 陳大文, passport K12345678901234567890123456789"
 # Chromium reads its policies from one place: this one sees its own there.
 CHROMIUM = """#!/bin/sh
@@ -47,9 +50,6 @@ class OfficersTest(Served):
         super().setUp()
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/second"), "biomatch://example/test/admin/2")
 
-
-@needs("browser", "node", "user-namespaces")
-class PageTest(OfficersTest):
     def home(self, name, certificate=None):
         """A browser's home that trusts the CA, with this certificate."""
         store = "sql:" + self.path(name + "/.pki/nssdb")
@@ -65,6 +65,30 @@ class PageTest(OfficersTest):
             done = run(*command)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
+    def browse(self, script):
+        """Runs a script, and the methods that it wants. Returns what the browsers found, by scene."""
+        self.write("policy.json", json.dumps({"AutoSelectCertificateForUrls": ['{"pattern": "https://localhost", "filter": {}}']}))
+        self.write("chromium", CHROMIUM % self.path("policy.json"))
+        os.chmod(self.path("chromium"), 0o755)
+        found = {}
+        with subprocess.Popen(["node", os.path.join(ROOT, "tests/e2e", script), "https://localhost:%d/" % self.port, self.dir, str(WAIT)],
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as node:
+            for line in node.stdout:
+                scene = json.loads(line)
+                if "wants" in scene:
+                    print(json.dumps(getattr(self, scene["wants"])(*scene["values"])), file=node.stdin, flush=True)
+                else:
+                    found[scene["scene"]] = scene
+        os.makedirs(LOOKS, exist_ok=True)
+        for name in os.listdir(self.dir):
+            if name.endswith(".png"):
+                shutil.copy(self.path(name), LOOKS)
+        self.assertEqual(node.returncode, 0, found)
+        return found
+
+
+@needs("browser", "node", "user-namespaces")
+class PageTest(OfficersTest):
     def setUp(self):
         super().setUp()
         self.home("desk", "admin")
@@ -74,9 +98,6 @@ class PageTest(OfficersTest):
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/card"), "biomatch://example/test/admin/3", "--officer=Ho Mei Ling", "--rank=4")
         self.home("card", "card")
         provider.start(self, self.provider_port, "https://localhost:%d/" % self.port)
-        self.write("policy.json", json.dumps({"AutoSelectCertificateForUrls": ['{"pattern": "https://localhost", "filter": {}}']}))
-        self.write("chromium", CHROMIUM % self.path("policy.json"))
-        os.chmod(self.path("chromium"), 0o755)
 
     def kill(self):
         self.daemon.stop(signal.SIGKILL)
@@ -114,30 +135,11 @@ class PageTest(OfficersTest):
             purpose="watched", request_id="askew", gallery="people", subject_id="askew", reference=picture(askew.getvalue()),
             refuse_duplicates=True), enrolment.EnrolResponse).case_id
 
-    def serve(self, wants):
-        {"state": lambda: self.assertEqual(self.get(self.twin).found.state, cases.CASE_STATE_CLAIMED),
-         "gone": self.kill, "back": self.restart, "erased": self.erase, "unknown": self.meet, "morph": self.bring_morph,
-         "insist": self.insist}[wants]()
+    def check_claimed(self):
+        self.assertEqual(self.get(self.twin).found.state, cases.CASE_STATE_CLAIMED)
 
-    def browse(self):
-        """What the browsers found, by scene."""
-        found = {}
-        with subprocess.Popen(["node", os.path.join(ROOT, "tests/e2e/officers.mjs"), "https://localhost:%d/" % self.port, self.dir, str(WAIT)],
-                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as node:
-            for line in node.stdout:
-                scene = json.loads(line)
-                if "wants" in scene:
-                    self.serve(scene["wants"])
-                    node.stdin.write("\n")
-                    node.stdin.flush()
-                else:
-                    found[scene["scene"]] = scene
-        os.makedirs(LOOKS, exist_ok=True)
-        for name in os.listdir(self.dir):
-            if name.endswith(".png"):
-                shutil.copy(self.path(name), LOOKS)
-        self.assertEqual(node.returncode, 0, found)
-        return found
+    def end_sign_in(self, name):
+        self.office.call(OFFICERS + "EndSignIn", officers.EndSignInRequest(purpose="office", request_id="e", signed_out=name), officers.EndSignInResponse)
 
     def test_page(self):
         self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
@@ -146,12 +148,13 @@ class PageTest(OfficersTest):
         self.twin = self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
             purpose="watched", request_id="twin", gallery="people", subject_id="twin", reference=picture(FAY),
             refuse_duplicates=True), enrolment.EnrolResponse).case_id
-        self.gwens = self.refer(data=NOBODY, subject="gwen"), self.refer(data=NOBODY, subject="gwen")
-        found = self.browse()
+        self.lane.enrol("gil", picture(GWEN))
+        self.gwens = self.refer(data=NOBODY, subject="gil"), self.refer(data=NOBODY, subject="gwen")
+        found = self.browse("officers.mjs")
         self.assertEqual(len(found["list"]["rows"]), 3)
         self.assertEqual(found["list"]["rows"][0][1:3], ["twin\nEnrolled under another name?", "hall, lane 1\nwatched"])
         self.assertEqual(found["taken"]["notice"], "Another officer has this case.")
-        self.assertEqual(found["taken"]["rows"], 2)
+        self.assertEqual(found["taken"]["offers"], 2)
         self.assertEqual(found["typed"]["asked"], "Same person?")
         self.assertEqual(found["list"]["faces"], 0, "no row shows the face of somebody whom it does not name")
         self.assertTrue(all(scale > 1.2 for scale in found["zoomed"]["scales"]) and len(found["zoomed"]["scales"]) == 2)
@@ -162,7 +165,7 @@ class PageTest(OfficersTest):
         self.assertEqual((found["phone"]["beyond"], found["phone"]["faces"], len(found["phone"]["rows"])), (0, 0, 1))
         self.assertEqual(found["phone"]["rows"][0][1], LONG + "\nNothing on file to compare with")
         self.assertEqual((found["nobody"]["beyond"], re.sub(r"\s+", " ", found["nobody"]["choices"])),
-                         (0, "E Enrol at the counter T Turned away U Undecided"))
+                         (0, "Enrol at the counter Turned away Print, screen or mask Undecided"))
         self.assertEqual((found["turned away"]["done"], found["turned away"]["complaints"]), ("Recorded: turned away.", []))
         self.assertEqual(self.turned_away.finding, cases.CASE_FINDING_TURNED_AWAY)
         self.assertEqual(found["morph"]["row"], "ada and fay\nPhotograph may be a morph of two people")
@@ -201,6 +204,57 @@ class PageTest(OfficersTest):
                           ("DecideCase", "DIFFERENT", "Chan", "biomatch://example/test/admin/1")])
 
 
+@needs("browser", "node", "user-namespaces")
+class TeamTest(OfficersTest):
+    """Two officers and a senior at once. The script has the assertions about the page, and asks here what the service has stored."""
+    policy = POLICY + """  - {name: desk, legal_basis: test, classes: [admin, officer], operations: [cases], galleries: ["*"], pictures_on_file: true,
+     senior_rank: 5, priority: bulk}
+  - {name: registrar, legal_basis: test, classes: [admin, registrar], operations: [read, image, cases, hold, update, delete, admin],
+     galleries: [people, others], officers: authenticated, priority: bulk}
+""" + opening("watched", "open: [refer], within: 1h, keep: 1d, keep_image: true, refer_for: 7d") + "    attempts: {limit: 2, window: 1h}\n" + opening(
+        "counter", "open: [duplicate], keep: 1d, keep_image: true, second_officer: [duplicate]") + "    keep_image: true\n"
+
+    def setUp(self):
+        super().setUp()
+        for i, (name, kind, rank) in enumerate([("Chan", "officer", 2), ("Wong", "officer", 2), ("Ho", "admin", 5), ("Yip", "registrar", 1)]):
+            self.cert("endpoint", self.path("pki/ca"), self.path("pki/" + name), f"biomatch://example/hall/{kind}/{i + 5}",
+                      "--officer=" + name, f"--rank={rank}")
+            self.home(name, name)
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/pier"), "biomatch://example/pier/lane/1")
+        self.gates = {"hall": self.lane, "pier": Client(self, self.daemon.port, "pier")}
+        for gallery in ("others", "secret"):
+            self.assertEqual(self.ask(self.daemon, "gallery", "create", gallery, "--purpose=office"), 0)
+        for command in ("genpkey -algorithm X25519 -out fay.key", "pkey -in fay.key -pubout -out fay.pem"):
+            self.assertEqual(run("openssl", *command.split(), cwd=self.dir).returncode, 0)
+
+    def enrol(self, subject, face, form="JPEG", gallery="people", checked=False):
+        file = io.BytesIO()
+        Image.open(io.BytesIO(FACES[face])).save(file, form)
+        return self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
+            purpose="counter", request_id=os.urandom(8).hex(), gallery=gallery, subject_id=subject, reference=picture(file.getvalue()),
+            encounter={"encounter_type": "registration", "captured_at": {"seconds": -86400 * 200} if form == "TIFF" else None},
+            refuse_duplicates=checked), enrolment.EnrolResponse).case_id
+
+    def verify(self, subject, face, site="hall"):
+        return self.gates[site].verify(subject, picture(FACES[face]), purpose="watched").case_id
+
+    def stored(self, case):
+        return MessageToDict(self.get(case).found)
+
+    def read_export(self, name):
+        return json.loads(run(BUILD + "/biomatch", "subject", "read-export", self.path(name), self.path("fay.key")).stdout)
+
+    def test_team(self):
+        self.browse("officers_team.mjs")
+        page = self.office.call(ADMIN + "ExportAudit", admin.ExportAuditRequest(purpose="office", page_size=1000), admin.ExportAuditResponse)
+        entries = list(map(audit.AuditEntry.FromString, page.entries))
+        self.assertEqual([entry.operation for entry in entries if entry.outcome == "DENIED"], [])
+        acts = {(entry.operation.rsplit("/", 1)[1], entry.officer) for entry in entries if entry.purpose == "registrar"}
+        self.assertEqual([act for act, officer in acts if not officer], [])
+        self.assertLess({("MergeSubjects", "Yip"), ("MoveEncounter", "Yip"), ("DeleteEncounter", "Yip"), ("DeleteSubject", "Yip"),
+                         ("ApproveSubjectExport", "Yip"), ("ExportSubject", "Ho"), ("GetImage", "Yip")}, acts)
+
+
 class PortTest(OfficersTest):
     """What comes from elsewhere than the page."""
 
@@ -215,6 +269,12 @@ class PortTest(OfficersTest):
         """Without a body, which curl might still be sending when the answer comes."""
         answer = self.call(SERVICE + "ListCases", *headers, body=("-X", "POST"))
         self.assertTrue(answer.startswith("HTTP/2 %d" % status), answer)
+
+    def test_rights(self):
+        asked = officers.ListRightsRequest(purposes=["gate", "desk", "nothing", "office", "elsewhere"])
+        answer = self.office.call(OFFICERS + "ListRights", asked, officers.ListRightsResponse)
+        self.assertEqual([(one.purpose, sorted(one.operations), one.galleries) for one in answer.rights],
+                         [("desk", ["cases", "hold", "image"], ["people"]), ("elsewhere", ["cases"], [])])
 
     def test_port(self):
         page = self.curl("/").stdout
@@ -237,7 +297,8 @@ class PortTest(OfficersTest):
         self.refuses(403, HEADERS[0], HEADERS[2])
         for kind in ("application/grpc", "text/plain", "application/x-www-form-urlencoded"):
             self.refuses(415, *HEADERS[:2], "content-type: " + kind)
-        self.assertIn("grpc-status:12", self.call(ADMIN + "ListGalleries", *HEADERS))
+        for other in (ADMIN + "ListGalleries", ADMIN + "DeleteGallery", ENROLMENT + "ListSubjects"):
+            self.assertIn("grpc-status:12", self.call(other, *HEADERS))
         self.assertRegex(self.call(SERVICE + "GetCase", *HEADERS), r"grpc-status:3\s+grpc-message:")
         # A request beyond what a person sends.
         with open(self.path("request"), "wb") as file:

@@ -1,32 +1,6 @@
-// Calls of the service as gRPC-Web, and the messages that they carry.
+// Calls of the service as gRPC-Web, and the encoding of messages by tables like those of messages.js.
 'use strict';
 
-// Fields by number: name and kind. A kind in a list may come several times.
-const TIME = { 1: ['seconds', 'number'] };
-const CASE = {
-  1: ['caseId', 'text'], 2: ['state', 'number'], 3: ['openedFor', 'text'], 4: ['endpoint', 'text'], 5: ['gallery', 'text'],
-  6: ['subjectId', 'text'], 7: ['reason', 'number'], 8: ['candidates', ['text']], 9: ['openedAt', TIME], 10: ['decideBy', TIME],
-  11: ['minRank', 'number'], 12: ['hasImage', 'number'], 13: ['officer', 'text'], 14: ['rank', 'number'], 15: ['claimedAt', 'text'],
-  16: ['claimedUntil', TIME], 17: ['finding', 'number'], 18: ['note', 'text'], 19: ['decidedAt', TIME], 22: ['nobodyOnFile', 'number'],
-  24: ['isApplication', 'number'], 25: ['hasPhotograph', 'number'],
-};
-const OFFICER = { 1: ['name', 'text'], 2: ['rank', 'number'], 3: ['authenticatedBy', 'text'], 5: ['title', 'text'] };
-const REPORT = { 1: ['width', 'number'], 3: ['faces', [{ 3: ['landmarks', [{ 1: ['x', 'float'], 2: ['y', 'float'] }]] }]] };
-const WHO = { 1: ['purpose', 'text'], 14: ['session', 'text'] };
-const CLAIM = { ...WHO, 2: ['requestId', 'text'], 3: ['caseId', 'text'], 4: ['officer', 'text'], 5: ['rank', 'number'] };
-const CASES = '/biomatch.v1.CaseService/', OFFICERS = '/biomatch.v1.OfficerService/';
-const METHODS = {
-  ListCases: [CASES, { ...WHO, 2: ['state', 'number'], 3: ['pageSize', 'number'], 4: ['pageToken', 'text'] },
-    { 1: ['cases', [CASE]], 2: ['nextPageToken', 'text'], 3: ['ranks', ['number']] }],
-  GetCasePicture: [CASES, { ...WHO, 2: ['caseId', 'text'], 3: ['picture', 'number'], 4: ['subjectId', 'text'], 5: ['findFace', 'number'] },
-    { 1: ['data', 'bytes'], 2: ['takenAt', TIME], 3: ['report', REPORT] }],
-  ClaimCase: [CASES, CLAIM, { 1: ['found', CASE] }],
-  DecideCase: [CASES, { ...CLAIM, 6: ['finding', 'number'], 7: ['note', 'text'] }, { 1: ['found', CASE] }],
-  GetOfficer: [OFFICERS, WHO,
-    { 1: ['officer', OFFICER], 2: ['refusal', 'text'], 3: ['acceptsStated', 'number'], 4: ['hasProvider', 'number'] }],
-  BeginSignIn: [OFFICERS, { 1: ['redirectUri', 'text'] }, { 1: ['url', 'text'], 2: ['ticket', 'text'] }],
-  FinishSignIn: [OFFICERS, { 1: ['ticket', 'text'], 2: ['code', 'text'], 3: ['state', 'text'] }, { 1: ['session', 'text'] }],
-};
 // google.rpc.Status, with the details that have a reason.
 const STATUS = { 3: ['details', [{ 1: ['type', 'text'], 2: ['value', 'bytes'] }]] };
 const ERROR_INFO = { 1: ['reason', 'text'] };
@@ -40,21 +14,25 @@ function writeNumber(to, n) {
   to.push(n);
 }
 
-// Of texts and numbers, which is all that requests have.
+function writeField(to, number, kind, value) {
+  writeNumber(to, number * 8 + (kind === 'number' ? 0 : 2));
+  if (kind === 'number') {
+    writeNumber(to, value);
+    return;
+  }
+  const plain = kind === 'text' ? new TextEncoder().encode(value) : value, bytes = typeof kind === 'object' ? encode(kind, value) : plain;
+  writeNumber(to, bytes.length);
+  bytes.forEach((byte) => to.push(byte));
+}
+
+// Requests have neither floats nor negative numbers.
 function encode(fields, message) {
   const out = [];
   for (const [number, [name, kind]] of Object.entries(fields)) {
-    if (!message[name])
-      continue;
-    if (kind === 'number') {
-      writeNumber(out, number * 8);
-      writeNumber(out, message[name]);
-    } else {
-      const bytes = new TextEncoder().encode(message[name]);
-      writeNumber(out, number * 8 + 2);
-      writeNumber(out, bytes.length);
-      out.push(...bytes);
-    }
+    if (Array.isArray(kind))
+      message[name]?.forEach((value) => writeField(out, number, kind[0], value));
+    else if (message[name])
+      writeField(out, number, kind, message[name]);
   }
   return Uint8Array.from(out);
 }
@@ -65,16 +43,17 @@ class Reader {
     this.at = 0;
   }
 
+  // A time before 1970 is negative.
   number() {
-    let n = 0, unit = 1, byte;
+    let n = 0n, shift = 0n, byte;
     do {
       if (this.at >= this.bytes.length)
         throw new RangeError('a message ends early');
       byte = this.bytes[this.at++];
-      n += (byte % 128) * unit;
-      unit *= 128;
+      n += BigInt(byte % 128) << shift;
+      shift += 7n;
     } while (byte > 127);
-    return n;
+    return Number(BigInt.asIntN(64, n));
   }
 
   take(length) {
@@ -113,7 +92,7 @@ function decodeItems(kind, value) {
 function decode(fields, bytes) {
   const reader = new Reader(bytes), message = {};
   for (const [name, kind] of Object.values(fields))
-    message[name] = Array.isArray(kind) ? [] : { text: '', number: 0, float: 0 }[kind];
+    message[name] = Array.isArray(kind) ? [] : { text: '', number: 0, float: 0, bytes: new Uint8Array() }[kind];
   while (reader.at < bytes.length) {
     const tag = reader.number(), value = reader.value(tag % 8), [name, kind] = fields[Math.floor(tag / 8)] || [];
     if (Array.isArray(kind))
@@ -164,14 +143,14 @@ function readAnswer(bytes) {
   return message;
 }
 
-async function call(method, request) {
-  const [service, asked, answered] = METHODS[method], message = encode(asked, request);
+// Sends a packed request, and returns the packed answer. `biomatch try` replaces this function.
+async function transmit(path, message) {
   const body = new Uint8Array(5 + message.length);
   new DataView(body.buffer).setUint32(1, message.length);
   body.set(message, 5);
   let response, bytes;
   try {
-    response = await fetch(service + method, {
+    response = await fetch(path, {
       method: 'POST', body, cache: 'no-store', signal: AbortSignal.timeout(PATIENCE_MS),
       headers: { 'content-type': 'application/grpc-web+proto', 'x-grpc-web': '1', 'grpc-timeout': `${PATIENCE_MS}m` },
     });
@@ -181,5 +160,5 @@ async function call(method, request) {
   }
   if (!response.ok)
     throw new CallError(`the service refused the request (${response.status})`);
-  return decode(answered, readAnswer(bytes));
+  return readAnswer(bytes);
 }

@@ -1,10 +1,8 @@
-// The page's languages. A text is named by its English wording, and {0} and {1} stand for values.
-/* oxlint-disable no-unused-vars -- officers.js uses these names */
-'use strict';
+// The page's texts, named by their English wording; {0}, {1} and {2} stand for values. Traditional Chinese as written in Hong Kong
+// comes first, then simplified Chinese. A script that uses a text without a row fails the type check.
 
-// Traditional Chinese as written in Hong Kong, then simplified Chinese.
-const LANGUAGES = ['zh-Hant', 'zh-Hans'];
-const TEXTS = {
+/** @satisfies {Record<string, [string, string]>} */
+export const TEXTS = {
   Cases: ['個案', '个案'],
   Language: ['語言', '语言'],
   'Change officer': ['更換人員', '更换人员'],
@@ -49,24 +47,6 @@ const TEXTS = {
   'Applicant who is not on file': ['沒有檔案的申請人', '没有档案的申请人'],
 
   Referred: ['已轉交人員處理', '已转交人工处理'],
-  'Enrolled under another name?': ['是否曾以其他姓名登記？', '是否曾以其他姓名登记？'],
-  'No face found': ['偵測不到人臉', '未检测到人脸'],
-  'Several faces': ['有多張人臉', '有多张人脸'],
-  'Face too small': ['人臉太小', '人脸太小'],
-  'Nothing on file to compare with': ['沒有可供比對的檔案', '没有可供比对的档案'],
-  'What is on file has expired': ['檔案已過期', '档案已过期'],
-  'Part of the face is missing': ['人臉不完整', '人脸不完整'],
-  'Face may not be live': ['可能並非真人', '可能并非真人'],
-  'Pictures of several people': ['相片屬於不同的人', '照片属于不同的人'],
-  'Picture too poor': ['相片質素太差', '照片质量太差'],
-  'Not a portrait': ['不符合證件相片規格', '不符合证件照规格'],
-  'Similar, but not clearly the same': ['相似，但未能確定為同一人', '相似，但不能确定为同一人'],
-  'Face not recognisable': ['人臉無法辨認', '人脸无法辨认'],
-  'Somebody else fits better': ['與另一人更吻合', '与另一人更吻合'],
-  'Not the face that is on file': ['與檔案中的人臉不符', '与档案中的人脸不符'],
-  'Not a new picture from the camera': ['並非鏡頭剛拍攝的相片', '并非摄像头刚拍摄的照片'],
-  'Too close to tell whether live': ['距離太近，無法判斷是否真人', '距离太近，无法判断是否真人'],
-  'Photograph may be a morph of two people': ['相片可能由兩人的容貌合成', '照片可能由两人的面容合成'],
 
   'Whole pictures': ['完整相片', '完整照片'],
   'Back to the list': ['返回清單', '返回列表'],
@@ -77,23 +57,14 @@ const TEXTS = {
   'Picture on file of {0}': ['{0} 的檔案相片', '{0} 的档案照片'],
   'People whom the face may belong to': ['可能與此人臉相符的人', '可能与此人脸相符的人'],
   'Loading the picture…': ['正在載入相片…', '正在加载照片…'],
-  'Nobody of this name is on file.': ['沒有此人的檔案。', '没有此人的档案。'],
   'The applicant was not found on file.': ['找不到申請人的檔案。', '未找到申请人的档案。'],
   'No picture of this person is kept.': ['沒有保存此人的相片。', '没有保存此人的照片。'],
   'This person is not on file.': ['此人沒有檔案。', '此人没有档案。'],
   'No picture of this call is kept.': ['沒有保存這次的相片。', '没有保存本次的照片。'],
   'This workplace has no right to stored pictures.': ['此工作站無權查看已保存的相片。', '此工作站无权查看已保存的照片。'],
-  'The picture is shown to the officer who has the case.': ['只有接辦此個案的人員可查看相片。', '只有接办此个案的人员可以查看照片。'],
   'This browser cannot show the picture\'s format.': ['此瀏覽器無法顯示這種格式的相片。', '此浏览器无法显示这种格式的照片。'],
 
   'Your finding': ['你的裁定', '您的裁定'],
-  'Same person': ['同一人', '同一人'],
-  'Different people': ['並非同一人', '并非同一人'],
-  Undecided: ['未能判斷', '无法判断'],
-  'Enrol at the counter': ['到櫃位登記', '到柜台登记'],
-  'Turned away': ['不予通過', '不予通过'],
-  'Shows the applicant alone': ['只有申請人的容貌', '只有申请人的面容'],
-  'Shows somebody else': ['有他人的容貌', '有他人的面容'],
   '{0}?': ['{0}？', '{0}？'],
   Note: ['備註', '备注'],
   optional: ['選填', '选填'],
@@ -104,8 +75,6 @@ const TEXTS = {
   'Your decision was not stored.': ['你的裁定未有儲存。', '您的裁定未保存。'],
   'Your decision is still here: press Enter to send it again. It counts once.':
     ['你的裁定仍然保留：按 Enter 再次傳送，只會計算一次。', '您的裁定仍然保留：按 Enter 重新发送，只会记录一次。'],
-  'Your time with this case was over. It is yours again: confirm once more.':
-    ['你處理此個案的時限已過，現已重新接辦：請再確認一次。', '您处理此个案的时限已过，现已重新接办：请再确认一次。'],
   'Your time with this case is over, and others can claim it.': ['你處理此個案的時限已過，其他人員可以接辦。', '您处理此个案的时限已过，其他人员可以接办。'],
 
   'Another officer has this case.': ['另一名人員已接辦此個案。', '另一名人员已接办此个案。'],
@@ -118,29 +87,147 @@ const TEXTS = {
   'The service refused: {0}.': ['系統拒絕了請求：{0}。', '系统拒绝了请求：{0}。'],
   'The service does not answer.': ['系統沒有回應。', '系统没有响应。'],
   'The list may be old; the page keeps trying.': ['清單可能已過時，本頁會繼續嘗試。', '列表可能已过时，本页会继续尝试。'],
+
+  Views: ['檢視', '视图'],
+  Queue: ['輪候', '队列'],
+  History: ['紀錄', '记录'],
+  Referrals: ['轉交名單', '转交名单'],
+  People: ['個人檔案', '个人档案'],
+  Paused: ['已暫停', '已暂停'],
+  'Nobody has used this page for a while.': ['本頁已有一段時間無人使用。', '本页已有一段时间无人使用。'],
+  'Your office account is still signed in. Close the browser. ({0})':
+    ['你的部門帳戶仍未登出，請關閉瀏覽器。（{0}）', '您的单位账户仍未退出，请关闭浏览器。（{0}）'],
+  Cancel: ['取消', '取消'],
+  '{0}: {1}': ['{0}：{1}', '{0}：{1}'],
+  '; ': ['；', '；'],
+
+  'Next case': ['下一宗個案', '下一个个案'],
+  'No case waits for you. The next one will open here.':
+    ['暫時沒有可由你處理的個案，下一宗會在此自動開啟。', '暂时没有可由您处理的个案，下一个会在此自动打开。'],
+  'Stop waiting': ['停止等候', '停止等待'],
+  'All sites': ['所有地點', '所有地点'],
+  'All purposes': ['所有用途', '所有用途'],
+  'Previous page': ['上一頁', '上一页'],
+  'Next page': ['下一頁', '下一页'],
+  'Page {0}': ['第 {0} 頁', '第 {0} 页'],
+  'with {0}': ['由 {0} 處理中', '由 {0} 处理中'],
+  waiting: ['待處理', '待处理'],
+  'officers differ': ['裁定不一致', '裁定不一致'],
+  'needs a second officer': ['須由第二名人員裁定', '须由第二名人员裁定'],
+  'closed: the person has passed': ['已結束：當事人已通過核實', '已结束：当事人已通过核验'],
+  'Take over': ['接手', '接手'],
+  '{0} is working on this case, and will lose it.': ['{0} 正在處理此個案，接手後將改由你處理。', '{0} 正在处理此个案，接手后将改由您处理。'],
+  'This case is no longer yours.': ['此個案已不再由你處理。', '此个案已不再由您处理。'],
+
+  Captures: ['拍攝次數', '拍摄次数'],
+  'Try again': ['重試', '重试'],
+  'Candidate {0} of {1}: {2}': ['第 {0} 名相似人士（共 {1} 名）：{2}', '第 {0} 名相似人员（共 {1} 名）：{2}'],
+  'no finding yet': ['尚未裁定', '尚未裁定'],
+  'A further capture has changed this case. Look again.': ['此個案因新拍攝的相片而有變，請重新查看。', '此个案因新拍摄的照片而有变化，请重新查看。'],
+  'Your time with this case was over. It is yours again: decide once more.':
+    ['你處理此個案的時限已過，現已重新接辦：請再作裁定。', '您处理此个案的时限已过，现已重新接办：请再次裁定。'],
+  'A second officer will decide, too, without seeing your finding.':
+    ['另一名人員亦會作出裁定，事前不會看到你的裁定。', '另一名人员也会作出裁定，事先不会看到您的裁定。'],
+  'You are the second officer.': ['你是第二名裁定人員。', '您是第二名裁定人员。'],
+  'The first finding is hidden until a second officer has decided.':
+    ['第二名人員裁定前，不會顯示首項裁定。', '第二名人员裁定前，不会显示第一项裁定。'],
+  'Two officers differ. Your finding decides.': ['兩名人員的裁定不一致，以你的裁定為準。', '两名人员的裁定不一致，以您的裁定为准。'],
+  'Recorded. A second officer decides next.': ['已記錄，尚待第二名人員裁定。', '已记录，尚待第二名人员裁定。'],
+  'Recorded. The findings differ, so a senior decides.': ['已記錄。裁定不一致，將由上級決定。', '已记录。裁定不一致，将由上级决定。'],
+  'You have had a part in this case. It needs another officer.': ['你曾參與此個案，須由另一名人員處理。', '您曾参与此个案，须由另一名人员处理。'],
+
+  'Decided cases': ['已裁定個案', '已裁定个案'],
+  'Id of a person or a case': ['當事人或個案編號', '当事人或个案编号'],
+  Search: ['搜尋', '搜索'],
+  'No case was found.': ['找不到個案。', '未找到个案。'],
+  Opened: ['開立時間', '建立时间'],
+  Finding: ['裁定', '裁定'],
+  Review: ['覆核', '复核'],
+  'On review: {0}': ['覆核結果：{0}', '复核结果：{0}'],
+  'Review: your finding replaces this decision.': ['覆核：你的裁定將取代原有裁定。', '复核：您的裁定将取代原有裁定。'],
+  required: ['必填', '必填'],
+  'A review needs a note that says why.': ['覆核須在備註中說明理由。', '复核须在备注中说明理由。'],
+  '{0} was enrolled after the first decision. Ask a registrar to merge or erase: {1}.':
+    ['{0} 在原有裁定後已獲登記。請登記主任合併或刪除：{1}。', '{0} 在原有裁定后已登记。请登记员合并或删除：{1}。'],
+  'Referred at every gate': ['在所有通道均須轉交人員處理', '在所有通道均须转交人工处理'],
+  'Referred at every gate until {0}. Finding of {1}: {2}.':
+    ['在所有通道均須轉交人員處理，直至 {0}。{1} 的裁定：{2}。', '在所有通道均须转交人工处理，直至 {0}。{1} 的裁定：{2}。'],
+  'No referral was found.': ['找不到轉交紀錄。', '未找到转交记录。'],
+  Lift: ['解除', '解除'],
+  'Lift the referral': ['解除轉交', '解除转交'],
+  'The gates will decide about this person again. The finding stays.':
+    ['通道將恢復自動核實此人，裁定維持不變。', '通道将恢复自动核验此人，裁定保持不变。'],
+  'The referral of {0} is lifted.': ['已解除 {0} 的轉交。', '已解除 {0} 的转交。'],
+  'This person is no longer referred.': ['此人已無須轉交人員處理。', '此人已无须转交人工处理。'],
+
+  'Find a person': ['查閱個人檔案', '查阅个人档案'],
+  'Id of the person': ['當事人編號', '当事人编号'],
+  'Every look and every change is recorded.': ['每次查閱及更改均會記錄在案。', '每次查阅和更改都会记录在案。'],
+  'To change or export records, use your smart card or office account.':
+    ['如要更改或匯出檔案，請使用智能卡或部門帳戶。', '如需更改或导出档案，请使用智能卡或单位账户。'],
+  'Searching…': ['正在搜尋…', '正在搜索…'],
+  '{0} in {1}': ['{0}（{1}）', '{0}（{1}）'],
+  'No record of {0} in: {1}.': ['以下資料庫沒有 {0} 的檔案：{1}。', '以下人像库没有 {0} 的档案：{1}。'],
+  'Encounters ({0})': ['登記紀錄（{0}）', '登记记录（{0}）'],
+  'Cases ({0})': ['個案（{0}）', '个案（{0}）'],
+  Encounter: ['登記紀錄', '登记记录'],
+  Taken: ['拍攝時間', '拍摄时间'],
+  Kind: ['類別', '类别'],
+  Expires: ['到期時間', '到期时间'],
+  'not in use': ['已停用', '已停用'],
+  'No picture is kept.': ['沒有保存相片。', '没有保存照片。'],
+  'The pictures of this record show different people.': ['此檔案的相片屬於不同的人。', '此档案的照片属于不同的人。'],
+
+  Merge: ['合併', '合并'],
+  Move: ['轉移', '转移'],
+  Compare: ['比對', '比对'],
+  'Id of the record that stays': ['要保留的檔案編號', '要保留的档案编号'],
+  'Id of the person who gets the encounter': ['接收此登記紀錄的當事人編號', '接收此登记记录的当事人编号'],
+  'That is this record. Enter the id of the other one.': ['這是本檔案的編號，請輸入另一份檔案的編號。', '这是本档案的编号，请输入另一份档案的编号。'],
+  'Nobody has this id. A new record is made.': ['沒有人使用此編號，將會開立新檔案。', '没有人使用此编号，将建立新档案。'],
+  'This encounter moves from {0} to {1}.': ['此登記紀錄將由 {0} 轉移至 {1}。', '此登记记录将从 {0} 转移至 {1}。'],
+  'All encounters, cases and holds of {0} move to {1}. {0} ceases to exist.':
+    ['{0} 的所有登記紀錄、個案及法律保留將轉移至 {1}，{0} 將不再存在。', '{0} 的所有登记记录、个案和法律保留将转移至 {1}，{0} 将不再存在。'],
+  'The encounter was moved from {0} to {1}.': ['登記紀錄已由 {0} 轉移至 {1}。', '登记记录已从 {0} 转移至 {1}。'],
+  '{0} was merged into {1}.': ['{0} 已併入 {1}。', '{0} 已并入 {1}。'],
+  'Older encounters that were replaced and erased: {0}.':
+    ['已被取代並刪除的較舊登記紀錄：{0} 項。', '已被取代并删除的较旧登记记录：{0} 条。'],
+
+  Erase: ['刪除', '删除'],
+  'Erase the record': ['刪除檔案', '删除档案'],
+  'Erase in all galleries': ['從所有資料庫刪除', '从所有人像库删除'],
+  'The encounter of {0} will be erased. This cannot be undone.':
+    ['將刪除 {0} 的登記紀錄，刪除後無法復原。', '将删除 {0} 的登记记录，删除后无法恢复。'],
+  'It is the last one, so the whole record will be erased.': ['這是最後一項紀錄，因此整份檔案將被刪除。', '这是最后一条记录，因此整份档案将被删除。'],
+  'The encounter is erased.': ['登記紀錄已刪除。', '登记记录已删除。'],
+  'Pictures, encounters and cases of this person will be erased in: {0}. This cannot be undone.':
+    ['將從以下資料庫刪除此人的相片、登記紀錄及個案：{0}。刪除後無法復原。', '将从以下人像库删除此人的照片、登记记录和个案：{0}。删除后无法恢复。'],
+  'Type the id to confirm': ['輸入編號以確認', '输入编号以确认'],
+  'That is not the id of this person.': ['這並非此人的編號。', '这不是此人的编号。'],
+  '{0} is erased in: {1}.': ['已從以下資料庫刪除 {0}：{1}。', '已从以下人像库删除 {0}：{1}。'],
+
+  'This record is under a legal hold.': ['此檔案受法律保留。', '此档案处于法律保留状态。'],
+  'Legal hold since {0}: {1}': ['自 {0} 起受法律保留：{1}', '自 {0} 起依法保留：{1}'],
+  'A legal hold prevents this.': ['因法律保留，無法執行此操作。', '因法律保留，无法执行此操作。'],
+  'Place a hold': ['設定法律保留', '设置法律保留'],
+  'Case or order that the hold is for': ['保留所涉的案件或命令', '保留所涉的案件或命令'],
+  'The hold is placed.': ['已設定法律保留。', '已设置法律保留。'],
+  'Release the hold': ['解除法律保留', '解除法律保留'],
+  'Without a hold, whatever has expired is erased at once.': ['沒有法律保留時，已過期的資料會即時刪除。', '没有法律保留时，已过期的数据会立即删除。'],
+  'The hold is released.': ['已解除法律保留。', '已解除法律保留。'],
+
+  'Approve an export': ['批准匯出', '批准导出'],
+  Export: ['匯出', '导出'],
+  'One officer approves, and another exports with the same key file. Only the owner of the key can read the export.':
+    ['由一名人員批准，另一名人員以同一公鑰匯出。只有密鑰持有人可讀取匯出的資料。', '由一名人员批准，另一名人员使用同一公钥导出。只有密钥持有人可以读取导出的数据。'],
+  'Public key of the recipient (PEM file)': ['收件人的公鑰（PEM 檔）', '接收人的公钥（PEM 文件）'],
+  'This file is not a public key.': ['所選的並非公鑰。', '所选文件不是公钥。'],
+  'Approved. Another officer can export until {0}.': ['已批准。另一名人員可在 {0} 前匯出。', '已批准。另一名人员可在 {0} 前导出。'],
+  'The export is ready. Save every file:': ['匯出完成，請逐一儲存：', '导出完成，请保存每个文件：'],
+  'Archived audit entries are not in this export.': ['匯出的資料不包括已封存的審計紀錄。', '导出的数据不包括已归档的审计记录。'],
+  'Another officer has to approve this export first, with the same key file.':
+    ['須先由另一名人員以同一公鑰批准匯出。', '须先由另一名人员使用同一公钥批准导出。'],
+  'The approval has expired. Ask for a new one.': ['批准已過期，請重新申請。', '批准已过期，请重新申请。'],
+  'Approval and export need two officers at two workplaces.':
+    ['批准及匯出須由兩名人員在兩個工作站進行。', '批准和导出须由两名人员在两个工作站进行。'],
 };
-
-// The officer's choice, or else the first of the browser's languages that the page speaks.
-function chooseLanguage() {
-  const tag = [localStorage.getItem('language'), ...navigator.languages].find((one) => /^(en|zh|yue)\b/.test(one)) ?? 'en';
-  return tag.startsWith('en') ? 'en' : `zh-${new Intl.Locale(tag).maximize().script}`;
-}
-const language = chooseLanguage();
-
-function t(english, ...values) {
-  return (TEXTS[english]?.[LANGUAGES.indexOf(language)] ?? english).replace(/\{(\d)\}/g, (_, i) => values[i]);
-}
-
-// Translates the texts of the HTML file. Another choice loads the page again.
-function translatePage() {
-  const nodes = document.createTreeWalker(document.documentElement, NodeFilter.SHOW_TEXT), choice = document.getElementById('language');
-  while (nodes.nextNode())
-    nodes.currentNode.data = nodes.currentNode.data.replace(/\S(.*\S)?/, (english) => t(english));
-  for (const name of ['aria-label', 'placeholder'])
-    document.querySelectorAll(`[${name}]`).forEach((one) => one.setAttribute(name, t(one.getAttribute(name))));
-  document.documentElement.lang = choice.value = language;
-  choice.addEventListener('change', () => {
-    localStorage.setItem('language', choice.value);
-    location.reload();
-  });
-}

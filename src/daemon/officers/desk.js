@@ -1,0 +1,62 @@
+// Who works here, what the workplace may do, and calls in their name.
+import { METHODS } from './messages.js';
+
+/** @type {{ officer?: Officer, casework?: Rights, registrar?: Rights, site: string }} */
+export const desk = { site: '' };
+
+/** @type {(error: unknown) => string} Returns '' if the service did not answer. */
+export const reasonOf = (error) => (error instanceof CallError ? error.reason : '');
+
+/** @type {(...reasons: string[]) => (error: unknown) => undefined} Makes a handler that accepts only these refusals. */
+export const except = (...reasons) => (error) => {
+  if (!reasons.includes(reasonOf(error)))
+    throw error;
+};
+
+/** @type {<M extends keyof Methods>(method: M, request: Asked<M>) => Promise<Answer<M>>} */
+export async function call(method, request) {
+  const [service, asked, answered] = METHODS[method];
+  return decode(answered, await transmit(`/biomatch.v1.${service}Service/${method}`, encode(asked, request)));
+}
+
+/**
+ * Calls under a purpose, for the officer. If the service no longer accepts the officer, the page gets the event `unknown`.
+ * @type {<M extends keyof Methods>(rights: Rights | undefined, method: M, request: Asked<M>) => Promise<Answer<M>>}
+ */
+export async function ask(rights, method, request) {
+  const { officer } = desk, session = sessionStorage.getItem('session');
+  const stated = officer && !officer.authenticatedBy ? { officer: officer.name, rank: officer.rank } : {};
+  try {
+    return await call(method, { purpose: rights?.purpose, session, requestId: crypto.randomUUID(), ...stated, ...request });
+  } catch (error) {
+    if (reasonOf(error) === 'OFFICER_UNKNOWN' && session && officer && officer === desk.officer)
+      dispatchEvent(new Event('unknown'));
+    throw error;
+  }
+}
+
+/** @type {<P extends { nextPageToken: string }>(fetchPage: (pageToken: string) => Promise<P>) => Promise<P[]>} */
+export async function allPages(fetchPage) {
+  const pages = [];
+  let token = '';
+  do {
+    const page = await fetchPage(token);
+    pages.push(page);
+    token = page.nextPageToken;
+  } while (token);
+  return pages;
+}
+
+/** @type {(rights: Rights | undefined, subject: Subject) => Promise<Case[]>} */
+export const casesOf = async (rights, subject) => (await allPages((pageToken) => ask(rights, 'ListCases', { ...subject, pageToken })))
+  .flatMap(({ cases }) => cases);
+
+/** @type {(rights: Rights | undefined, subject: Subject) => Promise<Referral[]>} */
+export const referralsOf = async (rights, subject) => (await allPages((pageToken) => ask(rights, 'ListReferrals', { ...subject, pageToken })))
+  .flatMap(({ referrals }) => referrals);
+
+/** @type {(rank: number) => boolean} Only chooses which buttons are offered; the service decides. */
+export const isSeniorTo = (rank) => Boolean(desk.casework && desk.officer && desk.officer.rank >= (desk.casework.seniorRank || rank + 1));
+
+/** @type {(operation: string) => boolean} */
+export const registrarMay = (operation) => Boolean(desk.registrar?.operations.includes(operation));

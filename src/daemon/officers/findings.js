@@ -1,0 +1,134 @@
+// A case on the screen, and the officer's findings until they are sent. Question, findings and pictures come from
+// reasons.gen.js.
+import { inLanguage, t } from './language.js';
+import { CAPTURE, ON_FILE, PHOTOGRAPH, UNDECIDED } from './messages.js';
+import { areShown, figure, resetLook } from './pictures.js';
+import { $, button, element, fact, input, show } from './view.js';
+import {
+  duration, findingText, findingsText, isDuplicate, moment, ms, opinionLines, partners, person, place, reasonText, referralText, timeLeft,
+} from './words.js';
+
+/** @type {(found: Case) => boolean} In a move or a merge there is no capture, and the new face is the candidate's. */
+const isMove = (found) => QUESTIONS[found.question].name === 'FURTHER_FACE' && !found.hasImage && found.candidates.length > 0;
+
+/** @type {(found: Case) => string[]} Whom the picture is compared with. The subject of a duplicate is not on file. */
+export function peopleOf(found) {
+  if (isDuplicate(found))
+    return found.candidates;
+  return [found.subjectId, ...isMove(found) ? [] : found.candidates].filter(Boolean);
+}
+
+/** @type {(key: string) => HTMLElement} */
+const keyHint = (key) => Object.assign(element('kbd', '', key.toUpperCase()), { ariaHidden: 'true' });
+
+/** @type {(work: Work, picture: number) => HTMLElement} */
+function figureOf({ found, people, at }, picture) {
+  const { caseId, candidates } = found, subjectId = people[at], none = t('No picture of this call is kept.');
+  if (picture === CAPTURE && isMove(found))
+    return figure('live', t('On file: {0}', candidates[0]), { caseId, picture: ON_FILE, subjectId: candidates[0] });
+  if (picture === CAPTURE)
+    return figure('live', t('Taken at the endpoint'), found.hasImage ? { caseId, picture } : none);
+  if (picture === PHOTOGRAPH)
+    return figure('brought', t('Photograph that was brought'), found.hasPhotograph ? { caseId, picture } : none);
+  if (!subjectId)
+    return figure('kept', t('On file'), t('The applicant was not found on file.'));
+  return figure('kept', candidates.length ? t('On file: {0}', subjectId) : t('On file'), { caseId, picture, subjectId });
+}
+
+/** @type {(work: Work) => void} */
+export function drawTimes({ found, isReview }) {
+  $('times').replaceChildren(...isReview ? [fact(t('Opened'), moment(found.openedAt))]
+    : [fact(t('Waiting for'), duration(Date.now() - ms(found.openedAt))), fact(t('Time left'), timeLeft(found))]);
+}
+
+/** @type {(work: Work) => string} */
+function stageText({ found, isReview }) {
+  if (isReview)
+    return t('Review: your finding replaces this decision.');
+  if (!found.needsSecondOfficer)
+    return '';
+  if (found.opinions.length > 1)
+    return t('Two officers differ. Your finding decides.');
+  return t(found.opinions.length ? 'You are the second officer.' : 'A second officer will decide, too, without seeing your finding.');
+}
+
+/** @type {(work: Work) => void} */
+function drawFacts(work) {
+  const { found } = work, stage = stageText(work);
+  $('case-title').textContent = reasonText(found);
+  $('facts').replaceChildren(fact(t('Person'), person(found)), ...partners(found).map((id) => fact(t('Second person'), id)),
+    fact(t('Where'), place(found.endpoint)), fact(t('Purpose'), found.openedFor), fact(t('Captures'), found.joined ? String(found.joined + 1) : ''));
+  $('earlier').replaceChildren(found.referral ? element('p', 'warning', referralText(found.referral)) : '',
+    stage && element('p', 'stage', stage), ...opinionLines(found));
+  drawTimes(work);
+}
+
+/** Until the pictures are on the screen, the only finding on offer is that nothing can be found. */
+function offerChoices() {
+  for (const choice of $('choices').querySelectorAll('button'))
+    choice.disabled = !areShown() && Number(choice.dataset.finding) !== UNDECIDED;
+}
+
+/** @type {(work: Work, subjectId: string, i: number) => HTMLElement} */
+function candidateButton(work, subjectId, i) {
+  const finding = isDuplicate(work.found) ? element('small', '', findingText(work.findings[i], work.found) || t('no finding yet')) : '';
+  const made = button('plain', () => turnTo(work, i), i < 9 ? keyHint(String(i + 1)) : '', ` ${subjectId}`, finding);
+  return Object.assign(made, { ariaPressed: String(i === work.at) });
+}
+
+/** @type {(work: Work, isComplete: boolean) => void} Shows either the choices, or the question whether to send them. */
+function drawStep(work, isComplete) {
+  const { found, people, findings, at } = work, question = inLanguage(QUESTIONS[found.question].text);
+  $('candidates').replaceChildren(...people.length > 1 ? people.map((id, i) => candidateButton(work, id, i)) : []);
+  $('question').textContent = findings.length > 1 ? t('Candidate {0} of {1}: {2}', at + 1, people.length, question) : question;
+  $('chosen').textContent = isComplete ? t('{0}?', findingsText(findings, found)) : '';
+  $('question').hidden = $('choices').hidden = isComplete;
+  $('confirm').hidden = !isComplete;
+  offerChoices();
+  $(isComplete ? 'decide' : 'case-title').focus({ preventScroll: !isComplete });
+}
+
+/** @type {(work: Work, at: number) => void} Shows another person on file. */
+function turnTo(work, at) {
+  if (work.isSending)
+    return;
+  if (at !== work.at) {
+    work.at = at;
+    document.getElementById('kept')?.replaceWith(figureOf(work, ON_FILE));
+    $('pictures').scrollIntoView({ block: 'nearest' });
+  }
+  drawStep(work, false);
+}
+
+/** @type {(work: Work, finding: number) => void} Notes a finding about the person who is shown; 0 takes it back. */
+export function choose(work, finding) {
+  if (work.isSending)
+    return;
+  work.findings[isDuplicate(work.found) ? work.at : 0] = finding;
+  work.requestId = crypto.randomUUID();
+  const open = work.findings.indexOf(0);
+  if (finding && open >= 0)
+    turnTo(work, open);
+  else
+    drawStep(work, open < 0);
+}
+
+/** @type {(work: Work) => void} */
+export function drawCase(work) {
+  const { name, pictures, findings } = QUESTIONS[work.found.question];
+  show('case');
+  drawFacts(work);
+  // The edges of a print or a screen lie outside the face.
+  resetLook(name === 'LIVE');
+  $('pictures').replaceChildren(...pictures.map((picture) => figureOf(work, picture)));
+  $('choices').replaceChildren(...findings.filter(({ finding }) => work.found.findings.includes(finding)).map(({ finding, key, text }) => {
+    const made = button('', () => choose(work, finding), keyHint(key), ` ${inLanguage(text)}`);
+    Object.assign(made.dataset, { finding, key });
+    return made;
+  }));
+  input('note').placeholder = t(work.isReview ? 'required' : 'optional');
+  drawStep(work, false);
+  scrollTo(0, 0);
+}
+
+$('pictures').addEventListener('shown', offerChoices);

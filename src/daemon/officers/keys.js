@@ -1,0 +1,78 @@
+// The keyboard. Each handler returns whether it has used the key.
+import { chooseAgain, decide, giveBack } from './claim.js';
+import { nextCase, refresh, setWaiting } from './lists.js';
+import { move, toggleWhole, zoom } from './pictures.js';
+import { $ } from './view.js';
+
+// Nobody chooses and confirms faster. A document reader does, which types what it reads and then Enter.
+const BETWEEN_KEYS_MS = 300;
+const STEP = 60, ZOOM = 1.25;
+
+let lastKey = -Infinity;
+
+/** @type {(by: number) => void} */
+function moveFocus(by) {
+  const stops = [$('next'), ...$('cases').querySelectorAll('button')].filter(({ hidden }) => !hidden);
+  stops[Math.max(0, stops.findIndex((one) => one === document.activeElement) + by)]?.focus();
+}
+
+/** @typedef {Record<string, (() => unknown) | undefined>} Keys */
+
+/** @type {Keys} */
+const IN_LIST = { arrowdown: () => moveFocus(1), arrowup: () => moveFocus(-1), r: refresh, n: nextCase, escape: () => setWaiting(false) };
+/** @type {Keys} */
+const IN_CASE = {
+  escape: giveBack, 0: toggleWhole, '+': () => zoom(ZOOM), '=': () => zoom(ZOOM), '-': () => zoom(1 / ZOOM),
+  arrowleft: () => move(STEP, 0), arrowright: () => move(-STEP, 0), arrowup: () => move(0, STEP), arrowdown: () => move(0, -STEP),
+};
+
+/** @type {(keys: Keys, key: string) => boolean} */
+function press(keys, key) {
+  keys[key]?.();
+  return key in keys;
+}
+
+/** @type {(key: string, isHasty: boolean) => boolean} A burst of keys must not run through the candidates. */
+function keyInCase(key, isHasty) {
+  const choice = [...$('choices').querySelectorAll('button')].find(({ dataset }) => dataset.key === key);
+  const candidates = $('candidates').querySelectorAll('button'), target = choice ?? candidates[Number(key) - 1];
+  if (!(choice && isHasty && candidates.length))
+    target?.click();
+  return Boolean(target) || press(IN_CASE, key);
+}
+
+/**
+ * Before the decision, Enter sends it and N begins a note. Any other character takes the finding back.
+ * @type {(key: string, isHasty: boolean) => boolean}
+ */
+function keyInChoice(key, isHasty) {
+  const focus = document.activeElement, endNote = () => $('decide').focus(), send = () => isHasty || decide();
+  if (focus === $('note'))
+    return press({ enter: endNote, escape: endNote }, key);
+  if (focus instanceof HTMLButtonElement && focus !== $('decide') && (key === 'enter' || key === ' '))
+    return false;
+  return press({ ...key.length === 1 && { [key]: chooseAgain }, escape: chooseAgain, enter: send, ' ': send, n: () => $('note').focus() }, key);
+}
+
+/** @type {(event: KeyboardEvent) => boolean} */
+function useKey({ key, target, repeat, timeStamp, ctrlKey, altKey, metaKey, isComposing }) {
+  const isTyped = target !== $('note') && target instanceof Element && target.matches('input:not([type=checkbox]), select');
+  if (ctrlKey || altKey || metaKey || isComposing || isTyped)
+    return false;
+  // A key that is held down acts once, unless it moves something.
+  if (repeat && target !== $('note') && !/^(Arrow|Page|Tab$|[-+=]$)/.test(key))
+    return true;
+  if (document.querySelector('dialog'))
+    return false;
+  if (!$('list').hidden)
+    return press(IN_LIST, key.toLowerCase());
+  return !$('case').hidden && ($('confirm').hidden ? keyInCase : keyInChoice)(key.toLowerCase(), timeStamp - lastKey < BETWEEN_KEYS_MS);
+}
+
+/** @type {(event: KeyboardEvent) => void} */
+export function onKey(event) {
+  if (useKey(event))
+    event.preventDefault();
+  if (event.key !== 'Shift')
+    lastKey = event.timeStamp;
+}

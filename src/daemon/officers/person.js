@@ -1,0 +1,124 @@
+// The registrar's view: all that the permitted galleries hold under one id.
+import { approveExport, erase, eraseEncounter, exportSubject, photo, placeHold, releaseHold, transfer } from './corrections.js';
+import { ask, call, casesOf, desk, except, reasonOf, referralsOf, registrarMay } from './desk.js';
+import { t } from './language.js';
+import { INACTIVE } from './messages.js';
+import { historyTable, liftButton } from './rows.js';
+import { $, button, element, fact, input, notify, onSubmit, show, thisVisit } from './view.js';
+import { explain, moment, ms, referralText } from './words.js';
+
+/** @typedef {import('./corrections.js').Outcome} Outcome */
+
+let shownId = '';
+
+/** @type {(file: File) => void} */
+function save(file) {
+  const link = Object.assign(element('a', ''), { href: URL.createObjectURL(file), download: file.name });
+  link.click();
+  URL.revokeObjectURL(link.href);
+}
+
+/** @type {(act: () => Outcome) => Promise<void>} */
+async function correct(act) {
+  const outcome = await act();
+  if (!outcome)
+    return;
+  notify(outcome.warning ?? '', outcome.done);
+  if (outcome.files)
+    $('done').append(...outcome.files.map((file) => button('plain', () => save(file), file.name)));
+  else
+    await showPerson(outcome.subjectId ?? shownId);
+}
+
+/** @type {(operation: string, text: English, act: () => Outcome) => Child} These requests cannot carry a typed name to the audit log. */
+const action = (operation, text, act) => (registrarMay(operation) && desk.officer?.authenticatedBy
+  ? button(operation === 'delete' ? 'plain final' : 'plain', () => correct(act), t(text)) : '');
+
+/** @type {(text: string, control?: Child) => HTMLElement} */
+const warning = (text, control = '') => element('p', 'warning', element('span', '', text), control);
+
+/** @type {(subject: Subject, encounter: Encounter, isLast: boolean) => HTMLElement} */
+function encounterCard(subject, encounter, isLast) {
+  const { encounterId, encounterType, site, capturedAt, expiresAt, status } = encounter;
+  return element('li', '', photo(subject, encounter), element('div', '',
+    status === INACTIVE ? element('span', 'tag', t('not in use')) : '', expiresAt && ms(expiresAt) <= Date.now() ? element('span', 'tag', t('expired')) : '',
+    element('dl', '', fact(t('Taken'), moment(capturedAt)), fact(t('Kind'), encounterType), fact(t('Where'), site), fact(t('Expires'), moment(expiresAt)),
+      fact(t('Encounter'), element('small', '', encounterId))),
+    element('div', 'actions', action('update', 'Move', () => transfer(subject, encounter)),
+      action('delete', 'Erase', () => eraseEncounter(subject, encounter, isLast)))));
+}
+
+/** @type {(subject: Subject) => Promise<HTMLElement[]>} */
+async function holdLines(subject) {
+  if (!registrarMay('hold'))
+    return [warning(t('This record is under a legal hold.'))];
+  return (await ask(desk.registrar, 'ListLegalHolds', subject)).holds.map((hold) => warning(
+    t('Legal hold since {0}: {1}', moment(hold.placedAt), hold.matter), action('hold', 'Release the hold', () => releaseHold(subject, hold))));
+}
+
+/** @type {(subject: Subject, isEnrolled: boolean) => HTMLElement} */
+function recordHead(subject, isEnrolled) {
+  const exporting = registrarMay('admin') ? 'admin' : 'export';
+  return element('div', 'bar', element('h2', '', t('{0} in {1}', subject.subjectId, subject.gallery)), element('div', 'actions',
+    ...isEnrolled ? [action('update', 'Merge', () => transfer(subject)), action('hold', 'Place a hold', () => placeHold(subject))] : [],
+    action(exporting, 'Approve an export', () => approveExport(subject)), action(exporting, 'Export', () => exportSubject(subject)),
+    action('delete', 'Erase the record', () => erase(subject.subjectId, [subject.gallery]))));
+}
+
+/** @type {(asked: Subject) => Promise<HTMLElement | undefined>} A person may have cases without being enrolled. */
+async function record(asked) {
+  const found = await ask(desk.registrar, 'GetSubject', asked).catch(except('NO_REFERENCE'));
+  const subject = { ...asked, subjectId: found?.subjectId ?? asked.subjectId }, encounters = found?.encounters.reverse() ?? [];
+  const [cases, referrals] = registrarMay('cases') ? await Promise.all([casesOf(desk.registrar, subject), referralsOf(desk.registrar, subject)]) : [[], []];
+  if (!found && !cases.length && !referrals.length)
+    return undefined;
+  return element('article', 'card', recordHead(subject, Boolean(found)), ...found?.legalHold ? await holdLines(subject) : [],
+    ...referrals.map((one) => warning(referralText(one), liftButton(one))),
+    found?.facesDiffer ? warning(t('The pictures of this record show different people.')) : '',
+    element('h3', '', t('Encounters ({0})', encounters.length)),
+    element('ul', 'encounters', ...encounters.map((one) => encounterCard(subject, one, encounters.length === 1))),
+    registrarMay('cases') ? element('h3', '', t('Cases ({0})', cases.length)) : '',
+    cases.length ? historyTable(cases.sort((a, b) => ms(b.openedAt) - ms(a.openedAt))) : '');
+}
+
+/** @type {(subjectId: string, isHere: () => boolean) => Promise<Child[]>} A gallery that cannot be read is never reported as empty. */
+async function records(subjectId, isHere) {
+  // A gallery may have been created since the sign-in.
+  const [rights] = (await call('ListRights', { purposes: [desk.registrar?.purpose ?? ''] })).rights;
+  const parts = [], empty = [], possible = new Set((rights ?? desk.registrar).galleries);
+  for (const gallery of possible) {
+    const part = isHere() && await record({ gallery, subjectId }).catch((error) => {
+      if (reasonOf(error) === 'ID_PATTERN')
+        possible.delete(gallery);
+      return element('p', possible.has(gallery) ? 'problem' : 'aside', t('{0}: {1}', gallery, explain(error)));
+    });
+    if (part)
+      parts.push(part);
+    else
+      empty.push(gallery);
+  }
+  return [...parts, element('div', 'bar', element('p', 'aside', empty.length ? t('No record of {0} in: {1}.', subjectId, empty.join(', ')) : ''),
+    possible.size ? action('delete', 'Erase in all galleries', () => erase(subjectId, [...possible])) : '')];
+}
+
+/** Shows the person with this id; without one, the person who was shown last. */
+export async function showPerson(subjectId = shownId) {
+  show('person', 'people');
+  const isHere = thisVisit();
+  input('person-id').value = shownId = subjectId;
+  $('read-only').hidden = Boolean(desk.officer?.authenticatedBy);
+  if (!subjectId) {
+    $('person-id').focus();
+    return;
+  }
+  $('records').append(element('p', 'none', t('Searching…')));
+  const parts = await records(subjectId, isHere).catch((error) => [element('p', 'problem', explain(error))]);
+  if (isHere())
+    $('records').replaceChildren(...parts);
+}
+
+onSubmit('find-person', () => {
+  notify('');
+  showPerson(input('person-id').value.trim());
+});
+addEventListener('changed', () => $('person').hidden || showPerson());

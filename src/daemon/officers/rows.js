@@ -1,0 +1,125 @@
+// Cases and standing referrals as rows, each with what this officer can do about it. After an action that opens no case,
+// the page gets the event `changed`.
+import { claim } from './claim.js';
+import { ask, desk, isSeniorTo, reasonOf } from './desk.js';
+import { confirmAction } from './dialog.js';
+import { t } from './language.js';
+import { CLAIMED, DECIDED, EXPIRED, ON_FILE, OPEN } from './messages.js';
+import { button, element, fillOnSight, image, notify } from './view.js';
+import { duration, explain, isDuplicate, moment, ms, opinionLines, partners, person, place, reasonText, referralText, timeLeft } from './words.js';
+
+/** @type {Map<string, Child>} The small pictures of the queue's page, by case. */
+const faces = new Map();
+let mayLook = true;
+
+/** @type {(cases: Case[]) => void} Forgets the pictures of all other cases. */
+export function keepFacesOf(cases) {
+  for (const id of faces.keys()) {
+    if (!cases.some(({ caseId }) => caseId === id))
+      faces.delete(id);
+  }
+}
+
+/** @type {(found: Case) => Promise<Child>} Only a format that the browser cannot show costs a face worker's time. */
+async function fetchFace({ caseId, subjectId }) {
+  /** @type {(forDisplay: number) => Promise<Child>} */
+  const fetchAs = async (forDisplay) => image((await ask(desk.casework, 'GetCasePicture', { caseId, subjectId, picture: ON_FILE, forDisplay })).data, '');
+  try {
+    if (mayLook && !faces.has(caseId))
+      faces.set(caseId, await fetchAs(0).catch((error) => (error instanceof CallError ? Promise.reject(error) : fetchAs(1))));
+  } catch (error) {
+    mayLook = reasonOf(error) !== 'PURPOSE_DENIED';
+    if (reasonOf(error))
+      faces.set(caseId, '');
+  }
+  return faces.get(caseId) ?? '';
+}
+
+/** @type {(found: Case) => HTMLElement} A row shows the person whom it names, or nobody: a duplicate is not on file. */
+function face(found) {
+  const frame = element('span', 'face', faces.get(found.caseId) ?? '');
+  return found.nobodyOnFile || !found.subjectId || isDuplicate(found) ? frame : fillOnSight(frame, () => fetchFace(found));
+}
+
+/** @type {(request: Asked<'ClaimCase'>) => Promise<unknown>} */
+export const openCase = (request) => claim(request).catch((error) => {
+  notify(explain(error));
+  dispatchEvent(new Event('changed'));
+});
+
+/** @type {(found: Case) => Promise<void>} */
+async function takeOver(found) {
+  const body = [element('p', '', t('{0} is working on this case, and will lose it.', found.officer))];
+  if (await confirmAction({ title: person(found), body, verb: t('Take over') }, async () => true))
+    await openCase({ caseId: found.caseId, takeOver: 1 });
+}
+
+/** @type {(found: Case) => Child} */
+function caseAction(found) {
+  const { caseId, state, minRank } = found;
+  /** @type {(text: English, act: () => unknown) => Child} */
+  const offer = (text, act) => Object.assign(button('', act, t(text)),
+    { value: caseId, ariaLabel: `${t(text)}: ${person(found)}, ${reasonText(found)}, ${place(found.endpoint)}` });
+  if (!desk.officer || !desk.casework || state > DECIDED)
+    return '';
+  if (state === DECIDED)
+    return isSeniorTo(found.rank) ? offer('Review', () => openCase({ caseId, review: 1 })) : '';
+  if (minRank > desk.officer.rank)
+    return element('span', 'needs', t('needs rank {0}', minRank));
+  if (state === OPEN)
+    return offer('Claim', () => openCase({ caseId }));
+  // Officers may fetch their own case from another desk. The service refuses a namesake.
+  return isSeniorTo(found.rank) || found.officer === desk.officer.name ? offer('Take over', () => takeOver(found)) : '';
+}
+
+/** @type {(found: Case) => string} */
+function stateText({ state, officer, opinions }) {
+  if (state === CLAIMED)
+    return t('with {0}', officer);
+  if (state === OPEN && opinions.length)
+    return t(opinions.length > 1 ? 'officers differ' : 'needs a second officer');
+  if (state === OPEN)
+    return t('waiting');
+  return t(state === EXPIRED ? 'expired' : 'closed: the person has passed');
+}
+
+/** @type {(found: Case) => Child} */
+const stateTag = (found) => element('span', 'tag', stateText(found));
+
+/** @type {(found: Case, more: Child) => Child[]} */
+const whoAndWhere = (found, more) => [
+  element('td', 'who', element('strong', '', [person(found), ...partners(found)].join(t(' and '))), element('small', '', reasonText(found)), more),
+  element('td', 'where', place(found.endpoint), element('small', '', found.openedFor))];
+
+/** @type {(name: string, heads: string[], rows: Child[][]) => HTMLElement} */
+const table = (name, heads, rows) => element('table', name, element('thead', '', element('tr', '', ...heads.map((text) => element('th', '', text)))),
+  element('tbody', '', ...rows.map((cells) => element('tr', '', ...cells))));
+
+/** @type {(cases: Case[]) => HTMLElement} */
+export const queueTable = (cases) => table('queue', ['', t('Person'), t('Where'), t('Waiting for'), t('Time left'), ''], cases.map((found) => [
+  element('td', 'picture', face(found)), ...whoAndWhere(found, found.state === OPEN && !found.opinions.length ? '' : stateTag(found)),
+  element('td', 'roomy', duration(Date.now() - ms(found.openedAt))), element('td', 'until', timeLeft(found)), element('td', 'do', caseAction(found))]));
+
+/** @type {(cases: Case[]) => HTMLElement} */
+export const historyTable = (cases) => table('history', [t('Person'), t('Where'), t('Opened'), t('Finding'), ''], cases.map((found) => [
+  ...whoAndWhere(found, ''), element('td', 'until', moment(found.openedAt)),
+  element('td', 'result', ...found.state === DECIDED ? opinionLines(found) : [stateTag(found)]), element('td', 'do', caseAction(found))]));
+
+/** @type {(referral: Referral) => Promise<void>} */
+async function lift(referral) {
+  const { gallery, subjectId } = referral;
+  const body = [element('p', '', referralText(referral)), element('p', '', t('The gates will decide about this person again. The finding stays.'))];
+  if (await confirmAction({ title: subjectId, body, verb: t('Lift the referral') },
+    (requestId) => ask(desk.casework, 'LiftReferral', { requestId, gallery, subjectId }))) {
+    notify('', t('The referral of {0} is lifted.', subjectId));
+    dispatchEvent(new Event('changed'));
+  }
+}
+
+/** @type {(referral: Referral) => Child} */
+export const liftButton = (referral) => (isSeniorTo(referral.rank) ? button('', () => lift(referral), t('Lift')) : '');
+
+/** @type {(referrals: Referral[]) => HTMLElement} */
+export const referralTable = (referrals) => table('history', [t('Person'), t('Finding'), ''], referrals.map((one) => [
+  element('td', 'who', element('strong', '', one.subjectId), element('small', '', one.gallery)),
+  element('td', 'result', referralText(one)), element('td', 'do', liftButton(one))]));

@@ -1,0 +1,100 @@
+// Refusals, times and cases in the officer's words.
+import { inLanguage, t } from './language.js';
+import { DECIDED } from './messages.js';
+import { element } from './view.js';
+
+/** @type {Record<string, English>} Other refusals are shown with the service's own text. */
+const REFUSALS = {
+  CASE_CLAIMED: 'Another officer has this case.',
+  CASE_NOT_CLAIMED: 'This case is no longer yours.',
+  CASE_DECIDED: 'This case is closed: it has been decided, or the person has passed since.',
+  CASE_EXPIRED: 'The time to decide this case is over.',
+  CASE_UNKNOWN: 'This case has been erased.',
+  CASE_RANK: 'This case needs an officer of a higher rank.',
+  CASE_SAME_OFFICER: 'You have had a part in this case. It needs another officer.',
+  REFERRAL_UNKNOWN: 'This person is no longer referred.',
+  IMAGE_NOT_KEPT: 'No picture of this person is kept.',
+  NO_REFERENCE: 'This person is not on file.',
+  LEGAL_HOLD: 'A legal hold prevents this.',
+  APPROVAL_MISSING: 'Another officer has to approve this export first, with the same key file.',
+  APPROVAL_EXPIRED: 'The approval has expired. Ask for a new one.',
+  APPROVAL_OWN: 'Approval and export need two officers at two workplaces.',
+};
+
+/** @type {(error: unknown) => string} */
+export function explain(error) {
+  if (error instanceof DOMException && error.name === 'EncodingError')
+    return t('This browser cannot show the picture\'s format.');
+  if (!(error instanceof CallError))
+    return error instanceof Error ? error.message : String(error);
+  if (error.reason in REFUSALS)
+    return t(REFUSALS[error.reason]);
+  return error.reason ? t('The service refused: {0}.', error.message) : t('The service does not answer.');
+}
+
+/** @type {(time: Time) => number} */
+export const ms = (time) => (time ? 1000 * time.seconds : 0);
+
+/** @type {(time: Time) => string} In the workplace's time zone; '' if unset. */
+export function moment(time) {
+  const local = new Date(ms(time) - 60000 * new Date(ms(time)).getTimezoneOffset());
+  return time ? local.toISOString().replace(/T(.{5}).*/, ' $1') : '';
+}
+
+/** @type {(span: number) => string} */
+export function duration(span) {
+  const seconds = Math.max(0, Math.floor(span / 1000)), minutes = Math.floor(seconds / 60);
+  if (minutes >= 2880)
+    return t('{0} days', Math.floor(minutes / 1440));
+  if (minutes >= 120)
+    return t('{0} h', Math.floor(minutes / 60));
+  return minutes ? t('{0} min', minutes) : t('{0} s', seconds);
+}
+
+/** @type {(found: Case) => HTMLElement} */
+export function timeLeft(found) {
+  const left = ms(found.decideBy) - Date.now(), share = left / (ms(found.decideBy) - ms(found.openedAt));
+  return left > 0 ? element('span', share < 0.25 ? 'left soon' : 'left', duration(left)) : element('span', 'left late', t('expired'));
+}
+
+/** @type {(endpoint: string) => string} Returns "hall, lane 1" for biomatch://example/hall/lane/1. */
+export function place(endpoint) {
+  const [site, kind, number] = endpoint.split('/').slice(3);
+  return kind ? `${site}, ${kind} ${number}` : endpoint;
+}
+
+/** @type {(found: Case) => boolean} */
+export const isDuplicate = (found) => QUESTIONS[found.question].name === 'DUPLICATE';
+/** @type {(found: Case) => string} */
+export const person = (found) => found.subjectId || t('Applicant who is not on file');
+/** @type {(found: Case) => string[]} Whom the photograph of a suspected morph shows beside the applicant. */
+export const partners = (found) => (found.isApplication ? found.candidates : []);
+/** @type {(found: Case) => string} A newer node may have stored a reason that this one does not know. */
+export const reasonText = (found) => inLanguage(REASONS[found.reason]?.text ?? [t('Referred')]);
+
+/** @type {(finding: number, found?: Case) => string} In the words of the case's question, if it has that finding. */
+export function findingText(finding, found) {
+  const questions = [...found ? [QUESTIONS[found.question]] : [], ...Object.values(QUESTIONS)];
+  return inLanguage(questions.flatMap(({ findings }) => findings).find((one) => one.finding === finding)?.text ?? ['']);
+}
+
+/** @type {(findings: number[], found: Case) => string} Several findings are those about the candidates. */
+export function findingsText(findings, found) {
+  const texts = findings.map((finding) => findingText(finding, found));
+  return texts.length > 1 ? texts.map((text, i) => t('{0}: {1}', found.candidates[i], text)).join(t('; ')) : texts[0];
+}
+
+/** @type {(found: Case) => HTMLElement[]} Who found what. A case that an earlier version decided has no opinions. */
+export function opinionLines(found) {
+  const former = found.state === DECIDED ? [{ ...found, givenAt: found.decidedAt, candidateFindings: [], isReview: 0 }] : [];
+  return (found.opinions.length ? found.opinions : former).map(({ officer, rank, givenAt, finding, candidateFindings, note, isReview }) => {
+    const text = finding ? findingsText(candidateFindings.length ? candidateFindings : [finding], found)
+      : t('The first finding is hidden until a second officer has decided.');
+    return element('p', 'opinion', element('strong', '', isReview ? t('On review: {0}', text) : text), ' ', note && element('q', '', note),
+      element('small', '', `${t('{0}, rank {1}', officer, rank)} · ${moment(givenAt)}`));
+  });
+}
+
+/** @type {(referral: Referral) => string} */
+export const referralText = ({ until, officer, finding }) => t('Referred at every gate until {0}. Finding of {1}: {2}.',
+  moment(until), officer, findingText(finding));
