@@ -575,8 +575,8 @@ const struct command commands[] = {
 	 0, 0, NEEDS_CONNECTION, (const struct argp_option[]){
 		{0}},
 	 run_sign_in, NULL, "sign-in"},
-	{"cases list", "[GALLERY [SUBJECT]]", "List the cases that officers decide",
-	 1, 2, NEEDS_BOTH, (const struct argp_option[]){
+	{"cases list", "[GALLERY]\nGALLERY SUBJECT", "List the cases that officers decide",
+	 0, 2, NEEDS_BOTH, (const struct argp_option[]){
 		{"queue", KEY_QUEUE, NULL, 0, "Only open and claimed cases, the most urgent first", 0},
 		{"site", KEY_SITE, "SITE", 0, "Only cases of endpoints at this site; repeatable", 0},
 		{"opened-for", KEY_OPENED_FOR, "PURPOSE", 0, "Only cases that were opened under this purpose; repeatable", 0},
@@ -631,8 +631,8 @@ const struct command commands[] = {
 	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
 		{0}},
 	 run_cases_wait, NULL, "cases wait CASE"},
-	{"cases referrals", "[GALLERY [SUBJECT]]", "List the subjects whom a finding refers at every gate",
-	 1, 2, NEEDS_BOTH, (const struct argp_option[]){
+	{"cases referrals", "[GALLERY]\nGALLERY SUBJECT", "List the subjects whom a finding refers at every gate",
+	 0, 2, NEEDS_BOTH, (const struct argp_option[]){
 		{0}},
 	 run_cases_referrals, NULL, "cases referrals residents"},
 	{"cases lift", "GALLERY SUBJECT", "End a subject's standing referral, as a senior",

@@ -967,7 +967,7 @@ commands:
       and rank. The session works with this certificate alone.
 
   cases list:
-    usage: "[GALLERY [SUBJECT]]"
+    usage: ["[GALLERY]", GALLERY SUBJECT]
     summary: List the cases that officers decide
     run: run_cases_list
     options:
@@ -1050,7 +1050,7 @@ commands:
       `same`, 1 for `different`, `attack` and `turned-away`, and 3 for any other end.
 
   cases referrals:
-    usage: "[GALLERY [SUBJECT]]"
+    usage: ["[GALLERY]", GALLERY SUBJECT]
     summary: List the subjects whom a finding refers at every gate
     run: run_cases_referrals
     examples: cases referrals residents
