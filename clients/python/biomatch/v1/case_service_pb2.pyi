@@ -45,14 +45,16 @@ class AwaitCaseRequest(_message.Message):
     def __init__(self, purpose: _Optional[str] = ..., case_id: _Optional[str] = ..., known_state: _Optional[_Union[CaseState, str]] = ..., wait_ms: _Optional[int] = ...) -> None: ...
 
 class AwaitCaseResponse(_message.Message):
-    __slots__ = ["finding", "receipt", "state"]
+    __slots__ = ["finding", "receipt", "rehearsed", "state"]
     FINDING_FIELD_NUMBER: _ClassVar[int]
     RECEIPT_FIELD_NUMBER: _ClassVar[int]
+    REHEARSED_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     finding: CaseFinding
     receipt: _common_pb2.Receipt
+    rehearsed: bool
     state: CaseState
-    def __init__(self, state: _Optional[_Union[CaseState, str]] = ..., finding: _Optional[_Union[CaseFinding, str]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
+    def __init__(self, state: _Optional[_Union[CaseState, str]] = ..., finding: _Optional[_Union[CaseFinding, str]] = ..., rehearsed: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class CandidateFinding(_message.Message):
     __slots__ = ["finding", "subject_id"]
