@@ -151,6 +151,11 @@ def measure(*command: str) -> Cost:
     return Cost(usage.ru_utime + usage.ru_stime, usage.ru_inblock * 512, time.monotonic() - began)
 
 
+def person_at(who: list[str]) -> list[str]:
+    """Returns the options of an administrator's certificate: exports and erasures need a named person."""
+    return ["--officer=Administrator " + who[2], "--staff-id=admin" + who[2]] if who[1] == "admin" else []
+
+
 class Site:
     """Makes the deployment in the current directory, with one endpoint in `every`. The stack ends its processes."""
 
@@ -184,10 +189,10 @@ class Site:
         listed = [line.split() for line in output(ROOT + "/bench/endpoints").splitlines()]
         classes = [kind for _, kind, _ in listed]
         chosen = [who for i, who in enumerate(listed) if i % every == 0 or classes.index(who[1]) == i]
-        office = [[OFFICE, "admin", "1"], [OFFICE, "admin", "2"], [OFFICE, "auditor", "1"]]
+        office = [[OFFICE, "admin", "1"], [OFFICE, "admin", "2"], [OFFICE, "auditor", "1"], [OFFICE, "backup", "1"]]
         with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
             list(pool.map(lambda who: output(self.build + "/biomatch", "cert", "endpoint", "pki/ca", "pki/" + "-".join(who),
-                                             "biomatch://hongkong/" + "/".join(who)), office + chosen))
+                                             "biomatch://hongkong/" + "/".join(who), *person_at(who)), office + chosen))
         with open("endpoints", "w", encoding="ascii") as file:
             file.writelines("%s %s\n" % ("-".join(who), who[1]) for who in office[:1] + chosen)
         return len(chosen)

@@ -25,7 +25,7 @@
 #   biomatch calibrate --gallery=residents --purpose=calibration
 #
 # docs/search.md states what a search of eight million misses with the shipped packs: it may need a licensed recogniser.
-# Residents, visitors and drivers keep their pictures, because a later model needs them to make its own templates.
+# Every gallery keeps portraits of about 25 KB: officers compare with them, and a later model makes its templates from them.
 #
 # First applicants. The service searches for every face that gets a new subject id (duplicate_check), whatever the client asks.
 #
@@ -43,7 +43,10 @@
 #
 # Endpoints must send the camera's whole picture in colour, not a cut-out face or a template. Unattended ones and the arrival
 # counters refer a picture that the camera has not just taken.
-# A gate's referral opens a case, so that an officer elsewhere sees the picture. Case and picture are erased after a day.
+#
+# Cases. A gate's referral opens a case, also for an uncertain score or used-up attempts. It keeps the whole frame, which shows the
+# edges of a print, and is erased after a day. After an adverse finding every gate refers that subject for a week, unless a senior
+# lifts that. Two officers must agree on a duplicate. If a purpose looks for morphs, its cases keep the photograph unchanged.
 #
 # Morphs. At the kiosks that accept photographs and passports, and for drivers who apply in person, a gallery is searched for a
 # second person in the photograph (docs/pictures.md#morphs). A hit or an uncertain score opens a case. faceplugin supports
@@ -85,7 +88,7 @@ purposes:
     fresh_captures: true
     min_quality: {inter_eye_distance: 30, sharpness: 20, under_exposure: 20, over_exposure: 20, pose_yaw: 30}
     poor_pictures: compare
-    cases: {open: [refer], within: 10m, keep: 1d, keep_image: true}
+    cases: {open: [refer], within: 10m, keep: 1d, keep_image: true, refer_for: 7d}
     priority: lane
 
   # 1a and 1c. A visitor who signed up for e-Channel leaves by self-service: against the photograph of the registration.
@@ -108,7 +111,8 @@ purposes:
     fresh_captures: true
     min_quality: {inter_eye_distance: 30, sharpness: 20, under_exposure: 20, over_exposure: 20, pose_yaw: 30}
     poor_pictures: compare
-    cases: {open: [refer], within: 10m, keep: 1d, keep_image: true}
+    cases: {open: [refer], within: 10m, keep: 1d, keep_image: true, refer_for: 7d}
+    renewals: true
     priority: lane
 
   # 1b. A visitor arrives at a counter: the camera's picture against the document's (the chip's DG2 as it was read, docs/pictures.md#passports),
@@ -129,8 +133,9 @@ purposes:
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
     poor_pictures: compare
+    keep_image: portrait
     faces_differ: refer
-    cases: {open: [faces_differ], keep: 30d}
+    cases: {open: [faces_differ], keep: 30d, keep_image: portrait}
     priority: lane
 
   # 1c. A visitor signs up for e-Channel: against the document, for the same face under another identity, then enrolled.
@@ -159,9 +164,9 @@ purposes:
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
     poor_pictures: compare
-    keep_image: true
+    keep_image: portrait
     faces_differ: refer
-    cases: {open: [uncertain, duplicate, faces_differ], keep: 30d, keep_image: true}
+    cases: {open: [uncertain, duplicate, faces_differ], keep: 30d, keep_image: true, second_officer: [duplicate]}
     priority: kiosk
 
   # 1d and 2. A driver in the car, at every supplier's kiosk: against the enrolled driver.
@@ -181,7 +186,8 @@ purposes:
     fresh_captures: true
     min_quality: {inter_eye_distance: 30, sharpness: 20, under_exposure: 20, over_exposure: 20, pose_yaw: 30}
     poor_pictures: compare
-    cases: {open: [refer], within: 10m, keep: 1d, keep_image: true}
+    cases: {open: [refer], within: 10m, keep: 1d, keep_image: true, refer_for: 7d}
+    renewals: true
     priority: lane
 
   # 4a. A resident applies for a card: against the stored record; the new photograph is stored, too.
@@ -204,9 +210,9 @@ purposes:
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
     poor_pictures: compare
-    keep_image: true
+    keep_image: portrait
     faces_differ: refer
-    cases: {open: [duplicate, faces_differ], keep: 30d, keep_image: true}
+    cases: {open: [uncertain, duplicate, faces_differ], keep: 30d, keep_image: portrait, second_officer: [duplicate], refer_for: 7d}
     priority: lane
 
   # 4a. A resident who applies for the first time: against the whole register, then enrolled.
@@ -226,9 +232,9 @@ purposes:
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
     poor_pictures: compare
-    keep_image: true
+    keep_image: portrait
     faces_differ: refer
-    cases: {open: [duplicate, faces_differ], keep: 30d, keep_image: true}
+    cases: {open: [duplicate, faces_differ], keep: 30d, keep_image: portrait, second_officer: [duplicate]}
     priority: lane
 
   # 4b. A resident collects the card by self-service: against the applicant's record.
@@ -250,7 +256,8 @@ purposes:
     fresh_captures: true
     min_quality: {inter_eye_distance: 30, sharpness: 20, under_exposure: 20, over_exposure: 20, pose_yaw: 30}
     poor_pictures: compare
-    cases: {open: [refer], within: 10m, keep: 1d, keep_image: true}
+    cases: {open: [refer], within: 10m, keep: 1d, keep_image: true, refer_for: 7d}
+    renewals: true
     priority: kiosk
 
   # 5. An applicant brings a photograph: the live picture against it, its quality judged, the register searched for a morph. Or
@@ -296,9 +303,9 @@ purposes:
     min_quality: {inter_eye_distance: 60, sharpness: 40, under_exposure: 50, over_exposure: 60, dynamic_range: 50,
                   illumination_uniformity: 40, pose_yaw: 50, pose_roll: 50}
     poor_pictures: compare
-    keep_image: true
+    keep_image: portrait
     faces_differ: refer
-    cases: {open: [uncertain, duplicate, faces_differ], keep: 30d, keep_image: true}
+    cases: {open: [uncertain, duplicate, faces_differ], keep: 30d, keep_image: true, second_officer: [duplicate]}
     priority: kiosk
 
   # The existing register is imported once, without a search for each person (docs/import.md). Remove this purpose afterwards,
@@ -308,8 +315,9 @@ purposes:
     classes: [admin]
     operations: [enrol]
     galleries: [residents]
-    keep_image: true
+    keep_image: portrait
     faces_differ: refer
+    cases: {open: [faces_differ], keep: 30d, keep_image: portrait}
     priority: bulk
 
   # How strictly each gallery has to be searched is measured on its own people (docs/search.md). Cameras are commissioned, too.
@@ -318,6 +326,7 @@ purposes:
     classes: [admin]
     operations: [calibrate]
     galleries: ["*"]
+    officers: authenticated
     priority: bulk
 
   # Who is enrolled under two names? Among eight million, this rate lists some 40,000 pairs of strangers, too.
@@ -332,12 +341,13 @@ purposes:
     gallery_size: 30000000
     calibration: gallery
     max_candidates: 10
+    officers: authenticated
     priority: bulk
 
-  # Backups from another machine, encrypted to a key that the caller names.
+  # Another machine fetches the whole store, encrypted to a key that it names. Only that machine gets this class.
   - name: backup
     legal_basis: Personal Data (Privacy) Ordinance (Cap. 486), security of what is held
-    classes: [admin]
+    classes: [backup]
     operations: [backup]
     priority: bulk
 
@@ -348,7 +358,15 @@ purposes:
     operations: [follow]
     priority: bulk
 
-  # Galleries, and the deletion of data that may no longer be kept.
+  # Daemons with a shared log split large searches (docs/cluster.md). Only they get this class: it sees exact scores.
+  - name: nodes
+    legal_basis: that of the search which is split
+    classes: [node]
+    operations: [share]
+    galleries: ["*"]
+    priority: lane
+
+  # Galleries, and the deletion of data that may no longer be kept, also after a restore (`biomatch audit replay`).
   - name: administration
     legal_basis: Personal Data (Privacy) Ordinance (Cap. 486), retention and erasure
     classes: [admin]
@@ -365,6 +383,30 @@ purposes:
     galleries: ["*"]
     officers: authenticated
     pictures_on_file: true
+    # From this rank on, officers take over cases, settle disagreements, review decisions and lift referrals.
+    senior_rank: 3
+    priority: bulk
+
+  # Registrars see and correct one person's records, on the officers' page. An export takes two people. So does a merge of faces
+  # that differ.
+  - name: registrar
+    legal_basis: Personal Data (Privacy) Ordinance (Cap. 486), access, correction and erasure
+    classes: [registrar]
+    operations: [read, image, cases, hold, update, delete, export]
+    galleries: ["*"]
+    officers: authenticated
+    senior_rank: 3
+    keep_image: portrait
+    faces_differ: refer
+    cases: {open: [faces_differ], keep: 30d, keep_image: portrait, second_officer: [faces_differ]}
+    priority: bulk
+
+  # Registrars find the records that need work: `biomatch gallery check` and `biomatch renewals`. This shows every subject's id.
+  - name: register-check
+    legal_basis: Personal Data (Privacy) Ordinance (Cap. 486), accuracy
+    classes: [registrar]
+    operations: [list]
+    galleries: ["*"]
     priority: bulk
 
   # The policy itself: shown, and changed by two persons where policy.activation is two_persons (docs/operate.md#policy).
@@ -388,6 +430,7 @@ purposes:
     classes: [admin]
     operations: [hold, read]
     galleries: ["*"]
+    officers: authenticated
     priority: bulk
 
   # Officers looking into a case of several identities: exact scores.
@@ -396,7 +439,7 @@ purposes:
       Immigration Ordinance (Cap. 115), investigation of multiple identities;
       Personal Data (Privacy) Ordinance (Cap. 486); departmental guidelines on facial recognition
     classes: [admin]
-    operations: [verify, compare, identify, read, analyse, extract]
+    operations: [verify, compare, identify, identify_stored, read, analyse, extract]
     galleries: ["*"]
     target_fmr: 0.0001
     target_fpir: 0.05
@@ -469,3 +512,6 @@ estate:
   - {site: immigration-headquarters, class: officer, count: 500}
   - {site: immigration-headquarters, class: auditor, count: 2}
   - {site: immigration-headquarters, class: standby, count: 2}
+  - {site: immigration-headquarters, class: registrar, count: 20}
+  - {site: immigration-headquarters, class: backup, count: 1}
+  - {site: immigration-headquarters, class: node, count: 3}

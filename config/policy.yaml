@@ -23,7 +23,8 @@
 #                    delete           delete encounters and subjects
 #                    analyse          what is in this picture?
 #                    extract          make a sealed template
-#                    admin            create, list, show and delete galleries; prune the audit log; promote a standby
+#                    admin            create, list, show and delete galleries; prune the audit log; promote a standby;
+#                                     includes export
 #                    audit            sign and export the audit log
 #                    follow           the change log, for a standby (docs/standby.md)
 #                    verify_document  is this the person of this passport chip, and is its signature valid?
@@ -47,9 +48,11 @@
 #                    report           the error rates of each month (docs/accuracy.md#report)
 #                    expect           write and show lists of expected travellers (docs/lanes.md)
 #                    walk             who walks through this lane? Frames of several cameras, one answer for each person
+#                    export           approve the export of one subject's data, or make one that another person has
+#                                     approved (docs/data.md#privacy)
 #   galleries        Galleries that it may use; ["*"] for all. Required by verify, identify, enrol, read, delete, admin,
-#                    hold, image, update, list, identify_stored, template, duplicates, cases, share, calibrate, expect
-#                    and walk.
+#                    hold, image, update, list, identify_stored, template, duplicates, cases, share, calibrate, expect,
+#                    walk and export.
 #   target_fmr       The share of strangers that may be accepted, per comparison. Identify and Walk keep it for each
 #                    subject beside target_fpir, so that a short list is no weaker than a verification. From 1e-12 to
 #                    0.1. For verify, compare, identify, verify_document, identify_stored and walk. Required by verify,
@@ -200,9 +203,10 @@
 #                    docs/lanes.md#walk-through. From 1s to 10m. Default: 3s. For walk.
 #   look_alikes      Whether an officer's finding that two subjects are different people is stored with both. See
 #                    docs/lanes.md#look-alikes. One of remembered, forgotten. Default: remembered. For cases.
-#   officers         authenticated: cases, stored pictures, changes of the policy and a model's cut-over need a personal
-#                    certificate or a sign-in, and typed names are refused. See docs/operate.md#officers. One of stated,
-#                    authenticated. Default: stated. For admin, image, propose_policy, approve_policy and cases.
+#   officers         authenticated: cases, stored pictures, corrections, erasures, exports, approvals, the release of a
+#                    hold and changes of the policy need a personal certificate or a sign-in, and typed names are
+#                    refused. See docs/operate.md#officers. One of stated, authenticated. Default: stated. For delete,
+#                    admin, hold, image, update, propose_policy, approve_policy, cases, calibrate and export.
 #   senior_rank      The least rank that takes over a case, settles a disagreement, reviews a decision or lifts a
 #                    referral. Without it, that takes a higher rank than that of the officers concerned. See
 #                    docs/cases.md#seniors. From 1 to 99. Default: none. For cases.
@@ -254,7 +258,9 @@
 #
 # Officers' certificates and the provider give a rank from 0 to 99, or a title that the policy translates:
 #
-#     ranks: {Immigration Officer: 2, Senior Immigration Officer: 3}
+#     ranks: {Immigration Officer: 2, Senior Immigration Officer: 3, staff/u1@example.org: 3}
+#
+# staff/ID gives the rank to one person, as for a smart card without a title, which otherwise has rank 0.
 #
 # The calibration of the model pack limits the targets. A target that its sample cannot support is refused, with the smallest
 # one that it can. The calibration of faceplugin, 18 million comparisons of strangers, reaches a false match rate of 2e-6: one
@@ -277,6 +283,9 @@ purposes:
     min_age: 7
     max_reference_age: {0: 2y, 11: 5y, 18: 10y}
     poor_pictures: compare
+    # An officer decides each referral, also an uncertain score and used-up attempts. An adverse finding refers for a week.
+    attempts: {limit: 5, window: 10m}
+    cases: {open: [refer], within: 10m, keep: 1d, keep_image: portrait, refer_for: 7d}
     priority: lane
 
   # A visitor arrives at a counter: the camera's picture against the document's, then stored for the departure.
@@ -288,8 +297,10 @@ purposes:
     target_fmr: 0.0001
     # Each arrival replaces the former one of its encounter type: a subject has at most 64 encounters.
     supersede: true
+    # The head is stored, in about 25 KB, for officers and for a later model.
+    keep_image: portrait
     faces_differ: refer
-    cases: {open: [faces_differ], keep: 30d}
+    cases: {open: [faces_differ], keep: 30d, keep_image: portrait}
     poor_pictures: compare
     priority: lane
 
@@ -301,6 +312,9 @@ purposes:
     galleries: [drivers]
     target_fmr: 0.0001
     poor_pictures: compare
+    attempts: {limit: 5, window: 10m}
+    cases: {open: [refer], within: 10m, keep: 1d, keep_image: portrait, refer_for: 7d}
+    renewals: true
     priority: lane
 
   # A visitor signs up by self-service: against the document, for the same face under another name, then enrolled.
@@ -313,8 +327,9 @@ purposes:
     target_fpir: 0.05
     gallery_size: 20000
     max_candidates: 5
+    keep_image: portrait
     faces_differ: refer
-    cases: {open: [faces_differ], keep: 30d}
+    cases: {open: [duplicate, faces_differ], keep: 30d, keep_image: portrait, second_officer: [duplicate]}
     poor_pictures: compare
     priority: kiosk
 
@@ -325,11 +340,13 @@ purposes:
     operations: [verify, identify, enrol, read, analyse]
     galleries: [residents]
     target_fmr: 0.0001
+    refer_fmr: 0.001
     target_fpir: 0.05
     gallery_size: 20000
     max_candidates: 10
+    keep_image: portrait
     faces_differ: refer
-    cases: {open: [faces_differ], keep: 30d}
+    cases: {open: [uncertain, duplicate, faces_differ], keep: 30d, keep_image: portrait, second_officer: [duplicate], refer_for: 7d}
     poor_pictures: compare
     priority: lane
 
@@ -343,6 +360,9 @@ purposes:
     min_age: 7
     max_reference_age: {0: 2y, 11: 5y, 18: 10y}
     poor_pictures: compare
+    attempts: {limit: 5, window: 10m}
+    cases: {open: [refer], within: 10m, keep: 1d, keep_image: portrait, refer_for: 7d}
+    renewals: true
     priority: kiosk
 
   # An applicant brings a photograph: the live picture against it, its quality judged, nothing on disk.
@@ -386,7 +406,7 @@ purposes:
     not_enrolled: hidden
     priority: kiosk
 
-  # Galleries, and the deletion of data that may no longer be kept.
+  # Galleries, and the deletion of data that may no longer be kept, also after a restore (`biomatch audit replay`).
   - name: administration
     legal_basis: Personal Data (Privacy) Ordinance, retention and erasure
     classes: [admin]
@@ -395,7 +415,7 @@ purposes:
     officers: authenticated
     priority: bulk
 
-  # Officers decide what the service refers to them. Here that is a face which is not the subject's (option `cases`).
+  # Officers decide what the service refers to them (docs/cases.md).
   - name: casework
     legal_basis: Immigration Ordinance, examination by an officer
     classes: [officer]
@@ -403,6 +423,30 @@ purposes:
     galleries: ["*"]
     officers: authenticated
     pictures_on_file: true
+    # From this rank on, officers take over cases, settle disagreements, review decisions and lift referrals.
+    senior_rank: 3
+    priority: bulk
+
+  # Registrars see and correct one person's records, on the officers' page. An export takes two people. So does a merge of faces
+  # that differ.
+  - name: registrar
+    legal_basis: Personal Data (Privacy) Ordinance, access, correction and erasure
+    classes: [registrar]
+    operations: [read, image, cases, hold, update, delete, export]
+    galleries: ["*"]
+    officers: authenticated
+    senior_rank: 3
+    keep_image: portrait
+    faces_differ: refer
+    cases: {open: [faces_differ], keep: 30d, keep_image: portrait, second_officer: [faces_differ]}
+    priority: bulk
+
+  # Registrars find the records that need work: `biomatch gallery check` and `biomatch renewals`. This shows every subject's id.
+  - name: register-check
+    legal_basis: Personal Data (Privacy) Ordinance, accuracy
+    classes: [registrar]
+    operations: [list]
+    galleries: ["*"]
     priority: bulk
 
   # The policy itself: shown, and changed by two persons where policy.activation is two_persons (docs/operate.md#policy).
@@ -424,7 +468,7 @@ purposes:
   - name: investigation
     legal_basis: Immigration Ordinance, investigation of multiple identities
     classes: [admin]
-    operations: [verify, compare, identify, read, analyse, extract]
+    operations: [verify, compare, identify, identify_stored, read, analyse, extract]
     galleries: ["*"]
     target_fmr: 0.0001
     target_fpir: 0.05
@@ -442,9 +486,62 @@ purposes:
     target_fpir: 0.05
     gallery_size: 20000
     max_candidates: 5
+    keep_image: portrait
     faces_differ: refer
-    cases: {open: [faces_differ], keep: 30d}
+    cases: {open: [faces_differ], keep: 30d, keep_image: portrait}
     priority: bulk
+
+  # Thresholds are measured on the service's own people (docs/search.md) and cameras (docs/liveness.md).
+  - name: calibration
+    legal_basis: Personal Data (Privacy) Ordinance, accuracy
+    classes: [admin]
+    operations: [calibrate]
+    galleries: ["*"]
+    officers: authenticated
+    priority: bulk
+
+  # Who is enrolled under two names? Only a named officer gets the pictures.
+  - name: duplicates
+    legal_basis: Registration of Persons Ordinance, use of the register to prevent fraud
+    classes: [admin]
+    operations: [duplicates, image]
+    galleries: [arrivals, drivers, residents]
+    target_fpir: 0.05
+    gallery_size: 20000
+    max_candidates: 10
+    officers: authenticated
+    priority: bulk
+
+  # Data that a court or an investigation needs is not erased.
+  - name: legal-hold
+    legal_basis: Personal Data (Privacy) Ordinance, legal proceedings and prevention of crime
+    classes: [admin]
+    operations: [hold, read]
+    galleries: ["*"]
+    officers: authenticated
+    priority: bulk
+
+  # Another machine fetches the whole store, encrypted to a key that it names. Only that machine gets this class.
+  - name: backup
+    legal_basis: Personal Data (Privacy) Ordinance, security of what is held
+    classes: [backup]
+    operations: [backup]
+    priority: bulk
+
+  # The second daemon (docs/standby.md). Only daemons get this class: it can supersede the leader.
+  - name: standby
+    legal_basis: Personal Data (Privacy) Ordinance, security of what is held
+    classes: [standby]
+    operations: [follow]
+    priority: bulk
+
+  # Daemons with a shared log split large searches (docs/cluster.md). Only they get this class: it sees exact scores.
+  - name: nodes
+    legal_basis: that of the search which is split
+    classes: [node]
+    operations: [share]
+    galleries: ["*"]
+    priority: lane
 
   # Integrators try out an endpoint: all that it may need, on faces that are erased after a week. Only certificates of the class
   # trial may use it; remove it where nobody integrates. See docs/integrate.md.
@@ -458,8 +555,9 @@ purposes:
     gallery_size: 20000
     max_candidates: 5
     retention: 7d
+    keep_image: portrait
     faces_differ: refer
-    cases: {open: [faces_differ], keep: 7d}
+    cases: {open: [faces_differ], keep: 7d, keep_image: portrait}
     priority: kiosk
 
   # Suppliers try every branch of their lane: they choose the answer. Never give the class rehearsal to a real gate.

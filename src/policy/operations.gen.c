@@ -34,4 +34,5 @@ const char *const policy_operation_names[POLICY_OPERATIONS] = {
 	"report",
 	"expect",
 	"walk",
+	"export",
 };

@@ -32,7 +32,7 @@ extract:
   text: make a sealed template
 admin:
   traits: [gallery]
-  text: create, list, show and delete galleries; prune the audit log; promote a standby
+  text: create, list, show and delete galleries; prune the audit log; promote a standby; includes export
 audit:
   text: sign and export the audit log
 follow:
@@ -86,3 +86,6 @@ expect:
 walk:
   traits: [gallery, captures, searches, identifies]
   text: who walks through this lane? Frames of several cameras, one answer for each person
+export:
+  traits: [gallery]
+  text: approve the export of one subject's data, or make one that another person has approved (docs/data.md#privacy)

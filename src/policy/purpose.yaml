@@ -428,10 +428,11 @@ officers:
   kind: choice
   choices: [stated, authenticated]
   field: authenticates_officers
-  for: [cases, image, propose_policy, approve_policy, admin]
+  for: [cases, image, propose_policy, approve_policy, admin, export, delete, update, hold, calibrate]
   text: >-
-    authenticated: cases, stored pictures, changes of the policy and a model's cut-over need a personal certificate or a
-    sign-in, and typed names are refused. See docs/operate.md#officers.
+    authenticated: cases, stored pictures, corrections, erasures, exports, approvals, the release of a hold and changes
+    of the policy need a personal certificate or a sign-in,
+    and typed names are refused. See docs/operate.md#officers.
 senior_rank:
   words: seniors from rank
   quiet: true

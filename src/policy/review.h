@@ -16,5 +16,8 @@ int policy_review(const struct policy *policy, char message[POLICY_MESSAGE_LEN])
  * lost the correction by neighbours without saying so.
  */
 void policy_warn(const struct policy *policy);
+/* Writes a line of warning for each cause that would keep officers from deciding a purpose's cases.
+ */
+void policy_review_cases(const struct policy *policy, FILE *out);
 
 #endif

@@ -28,6 +28,7 @@ ADA = [os.path.join(PEOPLE, "ada", name) for name in ("01.jpg", "02.jpg")]
 FAY = os.path.join(PEOPLE, "fay", "01.jpg")
 STRANGERS = [path for path in sorted(glob.glob(PEOPLE + "/*/01.jpg")) if "/ada/" not in path]
 DENIED, NO_PEER = grpc.StatusCode.PERMISSION_DENIED, grpc.StatusCode.UNAUTHENTICATED
+OFFICES = {"admin": 4, "standby": 2, "auditor": 2, "officer": 500, "registrar": 20, "backup": 1, "node": 3}
 EVERY_CLASS = {
     "echannel-departure": ("west-kowloon-high-speed-rail", "departure", "arrivals"),
     "arrival-counter": ("lo-wu", "arrival", "arrivals"),
@@ -497,7 +498,7 @@ class EstateTest(unittest.TestCase):
         classes = collections.Counter()
         for _, kind, count in self.groups:
             classes[kind] += int(count)
-        self.assertEqual([classes.pop(kind) for kind in ("admin", "standby", "auditor", "officer")], [4, 2, 2, 500])
+        self.assertEqual([classes.pop(kind) for kind in OFFICES], list(OFFICES.values()))
         self.assertEqual(classes, {
             "echannel-departure": 376, "arrival-counter": 495, "registration-kiosk": 22, "vehicle-echannel": 124,
             "id-registration-counter": 320, "id-collection-kiosk": 25, "passport-application-kiosk": 33})
@@ -508,7 +509,7 @@ class EstateTest(unittest.TestCase):
         with open(ENDPOINTS, encoding="utf-8") as file:
             table = {(re.sub("[^a-z0-9]+", "-", row["site"].lower()), row["endpoint_class"], row["count"])
                      for row in csv.DictReader(file) if row["count"] != "0"}
-        self.assertEqual({group for group in self.groups if group[1] not in ("admin", "auditor", "standby", "officer")}, table)
+        self.assertEqual({group for group in self.groups if group[1] not in OFFICES}, table)
 
 
 if __name__ == "__main__":

@@ -83,7 +83,7 @@ class Init(unittest.TestCase):
         self.assertEqual("WRONG", findings["service"][0]["verdict"])
         self.assertIn("systemctl start biomatchd", findings["service"][0]["fix"])
         self.assertEqual("biomatch://example/head-office/admin/1", findings["you"][1]["found"])
-        self.assertEqual("administration, policy, investigation, migration", findings["purposes"][0]["found"])
+        self.assertEqual("administration, policy, investigation, migration, calibration, duplicates, legal-hold", findings["purposes"][0]["found"])
         ends = int(re.search(r"in (\d+) days", findings["CA"][0]["found"]).group(1))
         self.assertGreater(ends, 3600)
 

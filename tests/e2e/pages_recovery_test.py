@@ -3,7 +3,6 @@
 """docs/recovery.md, followed as it is printed, on two machines. The disasters happen between its blocks."""
 import json
 import os
-import re
 import shutil
 import unittest
 
@@ -12,10 +11,6 @@ from served import read
 from shipped import Shipped, pages
 
 PAGE = "docs/recovery.md"
-PURPOSES = """purposes:
-  - {name: legal, legal_basis: test, classes: [admin], operations: [hold], galleries: ["*"], priority: bulk}
-  - {name: standby, legal_basis: test, classes: [standby], operations: [follow], priority: bulk}
-"""
 FIRST_DAY = """
 openssl genpkey -algorithm X25519 -out backup.key
 openssl pkey -in backup.key -pubout -out /etc/biomatchd/backup.pub
@@ -26,7 +21,7 @@ for id in K1 K2 K3; do biomatch enrol residents $id document.jpg --purpose=migra
 mkdir backups siem
 biomatchd --backup=backups/night.backup --key=/etc/biomatchd/backup.pub
 biomatch subject delete residents K1 --purpose=administration
-biomatch subject hold residents K2 "HCAL 2/2026" --purpose=legal
+biomatch subject hold residents K2 "HCAL 2/2026" --purpose=legal-hold
 biomatch audit follow --once --purpose=audit --profile=lee | sed 's/^/Dec 28 12:00:00 one biomatch-audit /' | gzip >siem/syslog.gz
 """
 LOSS = "systemctl stop biomatchd; rm -r /var/lib/biomatchd/*"
@@ -62,7 +57,6 @@ class Recovery(unittest.TestCase):
         one = Machine(self.addCleanup, port=own_port(self))
         os.environ["HOME"] = one.home
         one.run(pages.blocks(pages.read("docs/operate.md#administrators"))[:1])
-        one.write("policy.yaml", re.sub(r"(?m)^purposes:\n", PURPOSES, read(one.path("policy.yaml")).decode()))
         one.shell(FIRST_DAY + LOSS)
 
         printed = one.run(found[:1])

@@ -82,7 +82,8 @@ class SpellingTest(Served):
         counter = Client(self, self.daemon.port, "counter")
         self.office.call(ADMIN + "CreateGallery", admin.CreateGalleryRequest(purpose="office", request_id="a", name="arrivals"),
                          admin.CreateGalleryResponse)
-        shipped = read(os.path.join(ROOT, "config/policy.yaml")).decode()
+        # A purpose that keeps portraits refuses the template that makes this test fast.
+        shipped = read(os.path.join(ROOT, "config/policy.yaml")).decode().replace("    keep_image: portrait\n", "")
         self.write("policy.yaml", shipped.replace("supersede: true", "supersede: False"))
         self.cli(0, "reload")
         with concurrent.futures.ThreadPoolExecutor(4) as pool:

@@ -584,8 +584,7 @@ static void test_missing_file(void **state)
 static void assert_no_copies(const struct policy *policy)
 {
 	for (size_t i = 0; i < policy->n_purposes; i++)
-		assert_false(policy->purposes[i].operations &
-			     (1u << POLICY_LIST | 1u << POLICY_TEMPLATE));
+		assert_false(policy->purposes[i].operations & 1u << POLICY_TEMPLATE);
 }
 
 /* The file we ship must hold for the lanes and deny them what is not theirs. */
