@@ -74,7 +74,7 @@ async function claims(chans, wongs) {
   await chan.clock.fastForward(RENEW_MS);
   await says(chan, 'notice', 'Another officer has this case.');
   assert.equal(await chan.locator('.view img').count(), 0);
-  await decide(ho, 't', 'turned away');
+  await decide(ho, 'e', 'enrol at the counter');
   await wong.clock.fastForward(ABSENT_MS);
   await says(wong, 'notice', 'others can claim it');
   assert.equal((await want('stored', wongs)).state, 'CASE_STATE_OPEN');
