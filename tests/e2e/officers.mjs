@@ -1,6 +1,8 @@
 // One officer's work on the page, by keyboard, and the ways to sign in. Prints what it found, a line of JSON for each scene.
 import { beyond, hasPictures, hasRows, open, picture, play, press, rows, says, tell, text, typeAtOnce, url, want } from './officers_desks.mjs';
 
+const [chan, wong] = await Promise.all([open('desk'), open('second', { colorScheme: 'dark' })]);
+
 async function signIn(page, officer, rank) {
   await page.goto(url);
   await page.waitForFunction(() => document.activeElement.id === 'by-provider');
@@ -41,7 +43,6 @@ const placed = (page) => page.$$eval('.view img', (all) => all.map((img) => {
 }));
 
 async function work() {
-  const [chan, wong] = await Promise.all([open('desk'), open('second', { colorScheme: 'dark' })]);
   await Promise.all([signIn(chan, 'Chan', 3), signIn(wong, 'Wong', 3)]);
   await Promise.all([chan, wong].map((page) => page.waitForSelector('#cases tbody tr:nth-child(3)')));
   tell('list', { rows: await rows(chan), faces: await faces(chan) });
@@ -126,8 +127,8 @@ async function phone() {
 // A suspected morph: both names, and the photograph that was brought between the other two pictures.
 async function morph() {
   await want('bring_morph');
-  const page = await open('desk');
-  await signIn(page, 'Chan', 3);
+  const page = chan;
+  await page.keyboard.press('r');
   await says(page, 'cases', 'morph');
   await page.waitForSelector('.face img');
   const row = (await rows(page))[0][1], listed = await faces(page);
@@ -155,6 +156,8 @@ const untranslated = (page) => page.$$eval('nav, nav *, main :not(kbd, td, td *,
 // The purpose refuses typed names: officers sign in with the provider, or have a personal certificate.
 async function authenticated() {
   await want('insist');
+  await wong.keyboard.press('r');
+  await says(wong, 'notice', 'Sign in again');
   const page = await open('desk', { locale: 'zh-HK' });
   await page.goto(url);
   await page.selectOption('#language', 'en');

@@ -22,7 +22,7 @@ export async function want(wants, ...values) {
 // A browser of its own, with the certificates in this home.
 export async function open(home, options = {}) {
   const browser = await chromium.launch({
-    executablePath: path.join(directory, 'chromium'), args: ['--no-sandbox', '--disable-dev-shm-usage'],
+    executablePath: path.join(directory, 'chromium'), args: ['--no-sandbox', '--disable-dev-shm-usage', '--disable-gpu'],
     env: { ...process.env, HOME: path.join(directory, home), XDG_DATA_HOME: '', XDG_CONFIG_HOME: '' },
   });
   browsers.push(browser);
@@ -37,13 +37,14 @@ export async function open(home, options = {}) {
   return page;
 }
 
+const until = (page, holds, value) => page.waitForFunction(holds, value, { polling: 100 });
 export const text = (page, selector) => page.$eval(selector, (found) => found.innerText);
-export const says = (page, id, words) => page.waitForFunction(([where, what]) => document.getElementById(where)?.innerText.includes(what), [id, words]);
+export const says = (page, id, words) => until(page, ([where, what]) => document.getElementById(where)?.innerText.includes(what), [id, words]);
 export const rows = (page) => page.$$eval('#cases tbody tr', (all) => all.map((row) => [...row.cells].map((cell) => cell.innerText)));
-export const hasRows = (page, count) => page.waitForFunction((n) => document.querySelectorAll('#cases tbody tr').length === n, count);
+export const hasRows = (page, count) => until(page, (n) => document.querySelectorAll('#cases tbody tr').length === n, count);
 export const picture = (page, name) => page.screenshot({ path: path.join(directory, `${name}.png`), fullPage: true });
 export const beyond = (page) => page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
-export const hasPictures = (page, count) => page.waitForFunction((n) => document.querySelectorAll('.view img').length === n
+export const hasPictures = (page, count) => until(page, (n) => document.querySelectorAll('.view img').length === n
   && document.querySelector('.view') && !document.querySelector('.pending'), count);
 
 // Takes a screenshot of a phone and of a desk. The page must fit both.
@@ -58,7 +59,7 @@ export async function fits(page, name) {
 // Presses keys as a person does: the page ignores some keys that follow another at once.
 export async function press(page, ...keys) {
   for (const key of keys) {
-    await page.waitForFunction(() => new Event('').timeStamp - (window.lastKey ?? 0) > 350);
+    await until(page, () => new Event('').timeStamp - (window.lastKey ?? 0) > 350);
     await page.keyboard.press(key);
   }
 }
@@ -77,6 +78,8 @@ export async function play(...scenes) {
     assert.deepEqual(pages.flatMap((page) => page.complaints), []);
   } catch (error) {
     await Promise.all(pages.map((page, i) => picture(page, `failed-${i}`)));
+    for (const page of pages)
+      console.error(JSON.stringify([page.complaints, await text(page, 'body')]));
     throw error;
   } finally {
     await Promise.all(browsers.map((browser) => browser.close()));

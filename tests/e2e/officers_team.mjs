@@ -122,6 +122,7 @@ async function unseenCandidate() {
   await click(chan, 'Try again');
   await hasPictures(chan, 2);
   await typeAtOnce(chan, 'x', 'd');
+  await chan.dispatchEvent('#choices [data-key=d]', 'click', { detail: 2 });
   assert.equal(await chan.isVisible('#confirm'), false);
 }
 
@@ -180,7 +181,7 @@ async function review() {
   await press(ho, 'Enter', 'Enter');
   await says(ho, 'notice', 'gwyn was enrolled after the first decision');
   await hasRows(ho, 1);
-  assert((await rows(ho))[0][3].includes(`On review: Same person ${MARKUP}`));
+  assert((await rows(ho))[0][3].includes(`On review: gwen: Same person ${MARKUP}`));
   await wong.clock.fastForward(IDLE_MS);
   await wong.waitForSelector('#paused');
 }
@@ -216,9 +217,15 @@ async function mergeAndMove(yip) {
   await fits(yip, 'merge');
   await click(yip, 'Merge', 'dialog');
   await says(yip, 'records', 'Encounters (2)');
-  await want('enrol', 'fay', 'gwen');
+  await want('enrol', 'fay', 'lena');
   await find(yip, 'fay');
   await says(yip, 'records', 'show different people');
+  await act(yip, 'Move', 'gwen');
+  await click(yip, 'Move', 'dialog');
+  await says(yip, 'notice', 'The faces differ');
+  await next(chan, 2);
+  assert.match(await text(chan, '#pictures'), /On file: fay[^]*On file: gwen/);
+  await decide(chan, 's', 'same person');
   await act(yip, 'Move', 'gwen');
   await click(yip, 'Move', 'dialog');
   await says(yip, 'records', 'gwen in people');

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
 """The officers' page: officers and registrars in Chromium with client certificates, and what its port refuses."""
+import glob
 import io
 import json
 import os
@@ -18,11 +19,11 @@ from applications import KIOSK, MORPHS, blend
 from cases_test import FAY, GWEN, NOBODY, SERVICE, opening
 from harness import BUILD, ROOT, WAIT, needs, own_port, run
 from messages import admin, audit, cases, enrolment, matching, officers
-from served import ADMIN, ENROLMENT, MATCHING, POLICY, Client, Served, picture
+from served import ADMIN, ENROLMENT, MATCHING, PEOPLE, POLICY, Client, Served, picture, read
 
 OFFICERS = "/biomatch.v1.OfficerService/"
 LOOKS = BUILD + "/officers"
-FACES = {"fay": FAY, "gwen": GWEN, "nobody": NOBODY}
+FACES = {"fay": FAY, "gwen": GWEN, "lena": read(sorted(glob.glob(PEOPLE + "/lena/*"))[0]), "nobody": NOBODY}
 LONG = "CHAN Tai Man, 陳大文, passport K12345678901234567890123456789"
 # Chromium reads its policies from one place: this one sees its own there.
 CHROMIUM = """#!/bin/sh
@@ -109,8 +110,9 @@ class PageTest(OfficersTest):
 
     def erase(self):
         self.decided, *self.gwens = [self.get(case).found for case in (self.twin, *self.gwens)]
-        self.lane.call(ENROLMENT + "DeleteSubject", enrolment.DeleteSubjectRequest(
-            purpose="gate", request_id="d", gallery="people", subject_id="gwen"), enrolment.DeleteSubjectResponse)
+        for subject in ("gil", "gwen"):
+            self.lane.call(ENROLMENT + "DeleteSubject", enrolment.DeleteSubjectRequest(
+                purpose="gate", request_id="d" + subject, gallery="people", subject_id=subject), enrolment.DeleteSubjectResponse)
 
     def meet(self):
         self.unknown = self.refer(data=FAY, subject=LONG)
@@ -144,11 +146,11 @@ class PageTest(OfficersTest):
     def test_page(self):
         self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
             purpose="watched", request_id="fay", gallery="people", subject_id="fay", reference=picture(FAY)), enrolment.EnrolResponse)
-        self.lane.enrol("gwen", picture(GWEN))
         self.twin = self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
             purpose="watched", request_id="twin", gallery="people", subject_id="twin", reference=picture(FAY),
             refuse_duplicates=True), enrolment.EnrolResponse).case_id
-        self.lane.enrol("gil", picture(GWEN))
+        for subject in ("gil", "gwen"):
+            self.lane.enrol(subject, picture(GWEN))
         self.gwens = self.refer(data=NOBODY, subject="gil"), self.refer(data=NOBODY, subject="gwen")
         found = self.browse("officers.mjs")
         self.assertEqual(len(found["list"]["rows"]), 3)
@@ -210,9 +212,10 @@ class TeamTest(OfficersTest):
     policy = POLICY + """  - {name: desk, legal_basis: test, classes: [admin, officer], operations: [cases], galleries: ["*"], pictures_on_file: true,
      senior_rank: 5, priority: bulk}
   - {name: registrar, legal_basis: test, classes: [admin, registrar], operations: [read, image, cases, hold, update, delete, admin],
-     galleries: [people, others], officers: authenticated, priority: bulk}
+     galleries: [people, others], officers: authenticated, faces_differ: refer, cases: {open: [faces_differ], keep: 1d}, priority: bulk}
 """ + opening("watched", "open: [refer], within: 1h, keep: 1d, keep_image: true, refer_for: 7d") + "    attempts: {limit: 2, window: 1h}\n" + opening(
-        "counter", "open: [duplicate], keep: 1d, keep_image: true, second_officer: [duplicate]") + "    keep_image: true\n"
+        "counter", "open: [duplicate], keep: 1d, keep_image: true, second_officer: [duplicate]").replace(
+        "target_fpir: 0.1\n    gallery_size: 100", "target_fpir: 0.002\n    gallery_size: 10\n    keep_image: true")
 
     def setUp(self):
         super().setUp()

@@ -53,7 +53,9 @@ export async function transfer(subject, encounter) {
   return confirmAction({ title: titleOf(subject), body, verb: t(encounter ? 'Move' : 'Merge') }, async (requestId) => {
     const request = { ...subject, requestId, targetSubjectId: to };
     const answer = await (encounter ? ask(desk.registrar, 'MoveEncounter', { ...request, encounterId: encounter.encounterId })
-      : ask(desk.registrar, 'MergeSubjects', request));
+      : ask(desk.registrar, 'MergeSubjects', request)).catch(except('FACES_DIFFER'));
+    if (!answer)
+      return { done: '', warning: t('The faces differ, so nothing was changed. If a case was opened, try again once it is decided.') };
     return { done: t(encounter ? 'The encounter was moved from {0} to {1}.' : '{0} was merged into {1}.', from, to), warning: moveWarning(answer), subjectId: to };
   });
 }

@@ -29,7 +29,9 @@ export async function ask(rights, method, request) {
   try {
     return await call(method, { purpose: rights?.purpose, session, requestId: crypto.randomUUID(), ...stated, ...request });
   } catch (error) {
-    if (reasonOf(error) === 'OFFICER_UNKNOWN' && session && officer && officer === desk.officer)
+    // A typed name that only the registrar's purpose refuses is still good for cases.
+    const isRefused = /^OFFICER_(UNKNOWN|STATED)$/.test(reasonOf(error)) && (session || (stated.officer && rights === desk.casework));
+    if (isRefused && officer && officer === desk.officer)
       dispatchEvent(new Event('unknown'));
     throw error;
   }

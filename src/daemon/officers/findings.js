@@ -5,7 +5,7 @@ import { CAPTURE, ON_FILE, PHOTOGRAPH, UNDECIDED } from './messages.js';
 import { areShown, figure, resetLook } from './pictures.js';
 import { $, button, element, fact, input, show } from './view.js';
 import {
-  duration, findingText, findingsText, isDuplicate, moment, ms, opinionLines, partners, person, place, reasonText, referralText, timeLeft,
+  candidateTexts, duration, findingText, isDuplicate, moment, ms, opinionLines, partners, person, place, reasonText, referralText, timeLeft,
 } from './words.js';
 
 /** @type {(found: Case) => boolean} In a move or a merge there is no capture, and the new face is the candidate's. */
@@ -19,7 +19,7 @@ export function peopleOf(found) {
 }
 
 /** @type {(key: string) => HTMLElement} */
-const keyHint = (key) => Object.assign(element('kbd', '', key.toUpperCase()), { ariaHidden: 'true' });
+const keyHint = (key) => Object.assign(element('kbd', '', key), { ariaHidden: 'true' });
 
 /** @type {(work: Work, picture: number) => HTMLElement} */
 function figureOf({ found, people, at }, picture) {
@@ -57,7 +57,7 @@ function drawFacts(work) {
   const { found } = work, stage = stageText(work);
   $('case-title').textContent = reasonText(found);
   $('facts').replaceChildren(fact(t('Person'), person(found)), ...partners(found).map((id) => fact(t('Second person'), id)),
-    fact(t('Where'), place(found.endpoint)), fact(t('Purpose'), found.openedFor), fact(t('Captures'), found.joined ? String(found.joined + 1) : ''));
+    fact(t('Where'), place(found.endpoint)), fact(t('Purpose'), found.openedFor), fact(t('Further captures'), String(found.joined || '')));
   $('earlier').replaceChildren(found.referral ? element('p', 'warning', referralText(found.referral)) : '',
     stage && element('p', 'stage', stage), ...opinionLines(found));
   drawTimes(work);
@@ -76,12 +76,16 @@ function candidateButton(work, subjectId, i) {
   return Object.assign(made, { ariaPressed: String(i === work.at) });
 }
 
+/** @type {(work: Work, text: string) => string} A rival's picture may be shown, but the finding is about the subject. */
+const aboutSubject = ({ found, people }, text) => (people.length > 1 && !found.isApplication ? t('{0}: {1}', found.subjectId, text) : text);
+
 /** @type {(work: Work, isComplete: boolean) => void} Shows either the choices, or the question whether to send them. */
 function drawStep(work, isComplete) {
   const { found, people, findings, at } = work, question = inLanguage(QUESTIONS[found.question].text);
   $('candidates').replaceChildren(...people.length > 1 ? people.map((id, i) => candidateButton(work, id, i)) : []);
-  $('question').textContent = findings.length > 1 ? t('Candidate {0} of {1}: {2}', at + 1, people.length, question) : question;
-  $('chosen').textContent = isComplete ? t('{0}?', findingsText(findings, found)) : '';
+  $('question').textContent = findings.length > 1 ? t('Candidate {0} of {1}: {2}', at + 1, people.length, question) : aboutSubject(work, question);
+  $('chosen').textContent = t('{0}?', findings.length > 1 ? candidateTexts(findings, found).join(t('; '))
+    : aboutSubject(work, findingText(findings[0], found)));
   $('question').hidden = $('choices').hidden = isComplete;
   $('confirm').hidden = !isComplete;
   offerChoices();
@@ -122,13 +126,21 @@ export function drawCase(work) {
   resetLook(name === 'LIVE');
   $('pictures').replaceChildren(...pictures.map((picture) => figureOf(work, picture)));
   $('choices').replaceChildren(...findings.filter(({ finding }) => work.found.findings.includes(finding)).map(({ finding, key, text }) => {
-    const made = button('', () => choose(work, finding), keyHint(key), ` ${inLanguage(text)}`);
+    const made = button('', () => choose(work, finding), keyHint(key.toUpperCase()), ` ${inLanguage(text)}`);
     Object.assign(made.dataset, { finding, key });
     return made;
   }));
+  $('back').replaceChildren(t(work.isReview ? 'Back to the list' : 'Release the case'), ' ', keyHint('Esc'));
   input('note').placeholder = t(work.isReview ? 'required' : 'optional');
   drawStep(work, false);
   scrollTo(0, 0);
 }
 
 $('pictures').addEventListener('shown', offerChoices);
+// The second half of a double click would judge the next candidate, or confirm the finding.
+$('decision').addEventListener('click', (event) => {
+  if (event.detail > 1) {
+    event.preventDefault();
+    event.stopPropagation();
+  }
+}, { capture: true });

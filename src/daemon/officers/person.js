@@ -58,6 +58,7 @@ async function holdLines(subject) {
 
 /** @type {(subject: Subject, isEnrolled: boolean) => HTMLElement} */
 function recordHead(subject, isEnrolled) {
+  // The operation `admin` includes `export`.
   const exporting = registrarMay('admin') ? 'admin' : 'export';
   return element('div', 'bar', element('h2', '', t('{0} in {1}', subject.subjectId, subject.gallery)), element('div', 'actions',
     ...isEnrolled ? [action('update', 'Merge', () => transfer(subject)), action('hold', 'Place a hold', () => placeHold(subject))] : [],

@@ -119,7 +119,8 @@ export const TEXTS = {
   '{0} is working on this case, and will lose it.': ['{0} 正在處理此個案，接手後將改由你處理。', '{0} 正在处理此个案，接手后将改由您处理。'],
   'This case is no longer yours.': ['此個案已不再由你處理。', '此个案已不再由您处理。'],
 
-  Captures: ['拍攝次數', '拍摄次数'],
+  'Further captures': ['其後拍攝次數', '后续拍摄次数'],
+  'Release the case': ['交回個案', '交回个案'],
   'Try again': ['重試', '重试'],
   'Candidate {0} of {1}: {2}': ['第 {0} 名相似人士（共 {1} 名）：{2}', '第 {0} 名相似人员（共 {1} 名）：{2}'],
   'no finding yet': ['尚未裁定', '尚未裁定'],
@@ -190,6 +191,8 @@ export const TEXTS = {
     ['{0} 的所有登記紀錄、個案及法律保留將轉移至 {1}，{0} 將不再存在。', '{0} 的所有登记记录、个案和法律保留将转移至 {1}，{0} 将不再存在。'],
   'The encounter was moved from {0} to {1}.': ['登記紀錄已由 {0} 轉移至 {1}。', '登记记录已从 {0} 转移至 {1}。'],
   '{0} was merged into {1}.': ['{0} 已併入 {1}。', '{0} 已并入 {1}。'],
+  'The faces differ, so nothing was changed. If a case was opened, try again once it is decided.':
+    ['人臉不符，因此未作任何更改。如已開立個案，請在裁定後重試。', '人脸不符，因此未作任何更改。如已建立个案，请在裁定后重试。'],
   'Older encounters that were replaced and erased: {0}.':
     ['已被取代並刪除的較舊登記紀錄：{0} 項。', '已被取代并删除的较旧登记记录：{0} 条。'],
 

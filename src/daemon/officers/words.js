@@ -78,17 +78,14 @@ export function findingText(finding, found) {
   return inLanguage(questions.flatMap(({ findings }) => findings).find((one) => one.finding === finding)?.text ?? ['']);
 }
 
-/** @type {(findings: number[], found: Case) => string} Several findings are those about the candidates. */
-export function findingsText(findings, found) {
-  const texts = findings.map((finding) => findingText(finding, found));
-  return texts.length > 1 ? texts.map((text, i) => t('{0}: {1}', found.candidates[i], text)).join(t('; ')) : texts[0];
-}
+/** @type {(findings: number[], found: Case) => string[]} */
+export const candidateTexts = (findings, found) => findings.map((finding, i) => t('{0}: {1}', found.candidates[i], findingText(finding, found)));
 
 /** @type {(found: Case) => HTMLElement[]} Who found what. A case that an earlier version decided has no opinions. */
 export function opinionLines(found) {
   const former = found.state === DECIDED ? [{ ...found, givenAt: found.decidedAt, candidateFindings: [], isReview: 0 }] : [];
   return (found.opinions.length ? found.opinions : former).map(({ officer, rank, givenAt, finding, candidateFindings, note, isReview }) => {
-    const text = finding ? findingsText(candidateFindings.length ? candidateFindings : [finding], found)
+    const text = finding ? candidateTexts(candidateFindings, found).join('\n') || findingText(finding, found)
       : t('The first finding is hidden until a second officer has decided.');
     return element('p', 'opinion', element('strong', '', isReview ? t('On review: {0}', text) : text), ' ', note && element('q', '', note),
       element('small', '', `${t('{0}, rank {1}', officer, rank)} · ${moment(givenAt)}`));
