@@ -16,9 +16,12 @@
 #include "service/core/items.h"
 #include "service/decide/claim.h"
 #include "store/db/db.h"
+#include "store/gallery/faces.h"
 #include "watch/metrics/metrics.h"
 
 #define RENEWALS_PAGE 1000
+/* This holds the encounters of one subject, with their templates. */
+#define RENEWAL_MEMORY ((size_t)1 << 20)
 
 struct renewal_note {
 	char gallery[GALLERY_NAME_MAX + 1];
@@ -77,19 +80,34 @@ static int renewal_put(struct service *service, struct db_txn *txn, const struct
 					 (Biomatch__V1__AuditEntry)BIOMATCH__V1__AUDIT_ENTRY__INIT);
 }
 
-/* The encounter may have been erased since it matched. */
+/* Since the match, the encounter may have been erased, or the gate may have enrolled a new one. */
+static bool renewal_is_wanted(const struct renewal_note *note, const struct gallery_faces *has)
+{
+	for (size_t i = 0; i < has->n; i++) {
+		if (has->encounters[i].enrolled_ms > note->noted_ms &&
+		    has->encounters[i].captured_ms >= note->matched.captured_ms)
+			return false;
+	}
+	return gallery_faces_find(has, note->matched.encounter);
+}
+
 static int renewal_write(struct service *service, struct db_txn *txn, const void *data)
 {
 	const struct renewal_note *note = data;
 	uint8_t owner[REQUESTS_OWNER_LEN];
-	struct gallery_encounter encounter;
+	struct gallery_faces has;
 	char name[ITEM_NAME_LEN];
-	int error =
-		gallery_encounter_in(service->options.store, txn, note->gallery,
-				     note->matched.subject, note->matched.encounter, &encounter);
+	struct arena arena;
+	bool is_wanted;
+	int error;
 
-	if (error)
-		return bm_error_grpc(error) == GRPC_NOT_FOUND ? 0 : error;
+	arena_init(&arena, RENEWAL_MEMORY);
+	error = gallery_faces(service->options.store, txn, note->gallery, note->matched.subject,
+			      &arena, &has);
+	is_wanted = !error && renewal_is_wanted(note, &has);
+	arena_deinit(&arena);
+	if (!is_wanted)
+		return error == BM_ENOGALLERY ? 0 : error;
 	error = renewal_name(service, txn, note->gallery, note->matched.subject, owner, name);
 	return error || items_have(txn, name) ? error
 					      : renewal_put(service, txn, note, owner, name);
