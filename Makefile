@@ -206,7 +206,7 @@ $B/obj/daemon/officers.c.o: $(wildcard src/daemon/officers/*) src/daemon/page/ic
 
 TRY_EMBEDDING := $(addprefix $B/obj/tools/try/,assets.c.o rates.c.o samples.c.o)
 $(TRY_EMBEDDING): CFLAGS += -Wa,-Isrc/tools/try -Wa,-Isrc/daemon
-$(TRY_EMBEDDING): $(wildcard src/tools/try/*/*) src/tools/try/policy.yaml src/daemon/officers/calls.js src/daemon/page/icon.svg
+$(TRY_EMBEDDING): $(wildcard src/tools/try/*/*) src/tools/try/policy.yaml $(wildcard src/daemon/officers/*) src/daemon/page/icon.svg
 
 # One archive a module; wire carries the generated messages.
 define module_rule
@@ -290,20 +290,10 @@ $B/tests/e2e/%.so: tests/e2e/%.c
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(CPPFLAGS) $(filter-out -fsanitize% -MMD -MP,$(CFLAGS)) -shared $< -o $@ -ldl
 
-# The daemon of the seeded test, with tiny segments and a clock that the test moves.
-SEEDED_LIBS := $(foreach d,$(call linked,daemon),$B/lib/lib$d.a)
-$B/tests/e2e/seeded/biomatchd $B/unmended/biomatchd: $B/obj/tests/e2e/seeded/tiny.c.o $(call objects,daemon) $(SEEDED_LIBS)
-	@mkdir -p $(@D)
-	@echo '  LINK    $@'
-	$(Q)$(CC) -o $@ $(LDFLAGS) -pie -Wl,--wrap=gallery_store_open,--wrap=audit_index_step,--wrap=clock_wall_ms,--wrap=convert_step $(filter %.o,$^) \
-		-Wl,--start-group $(SEEDED_LIBS) -Wl,--end-group $(call liblibs,daemon)
-# The same with one source of the folder UNMENDED in another form.
-$B/unmended/biomatchd: $B/unmended/source.o
-$B/unmended/source.o: $B/unmended/source.c
-	$(Q)$(CC) $(CPPFLAGS) -iquote $(UNMENDED) $(filter-out -MMD -MP,$(CFLAGS)) -w -c $< -o $@
+include tests/e2e/seeded/seeded.mk
 
 SHIMS         := $B/tests/crash/shim.so $B/tests/crash/alloc.so $B/tests/e2e/deaf.so $B/tests/e2e/slow.so \
-                 $B/tests/e2e/seeded/biomatchd
+                 $B/tests/e2e/large_pages.so $(SEEDED)
 CRASH_MODULES := backup $(call uniq,writer $(call linked,writer) audit $(call linked,audit))
 CRASH_LIBS    := $(foreach d,$(CRASH_MODULES),$B/lib/lib$d.a)
 CRASH_SRC     := $(addprefix tests/crash/,powercut_test.c driver.c disk.c)
@@ -359,7 +349,7 @@ test-cluster: all $(SHIMS) ## let 300 faults happen to three machines that share
 	./scripts/setup cluster
 	CYCLES=$(or $(CYCLES),300) tests/e2e/machines_test.py $B
 
-test-seeded: all $(SHIMS) ## play 100,000 seeded steps of all features against a plain model (STEPS=, SEED=; hours)
+test-seeded: all $(SHIMS) ## play 100,000 seeded steps of all features against a plain model (STEPS=, SEED=; half an hour)
 	./scripts/setup tests
 	STEPS=$(or $(STEPS),100000) SEED=$(or $(SEED),$(shell date +%s)) tests/e2e/seeded_test.py $B
 

@@ -1,13 +1,15 @@
 #!/usr/bin/python3 -B
 # Needs: modules, postgres, release
-"""Plays all features against a plain model, with two real daemons: a leader with its standby, and two nodes of a shared log.
+"""Plays all features against a plain model, with two daemons: a leader with its standby, or two nodes of a shared log.
 
-After each step, every daemon answers every read like the model, and --fsck is good. A failure prints its seed and the shortest
-sequence of steps that was found to fail. STEPS says how many steps are drawn, SEED which seed the first game has, and REPLAY
-plays a printed sequence.
+Most games have both daemons in this process. A few have real programs, sockets and faces. After each step, every daemon answers
+the reads that have changed like the model. At intervals it answers all reads, and its store is checked.
+
+A failure prints its seed and the shortest sequence of steps that was found to fail. STEPS says how many steps are drawn, SEED
+which seed the first game has, and REPLAY plays a printed sequence.
 """
 import ast
-import itertools
+import faulthandler
 import os
 import tempfile
 import time
@@ -17,12 +19,14 @@ import unittest
 import harness
 from seeded.chance import Chance
 from seeded.game import Game
-from seeded.sites import Cluster, Standby
+from seeded.inside import Inside
+from seeded.pairs import Cluster, Standby
+from seeded.sites import Program
 
-STEPS, SEED = int(os.environ.get("STEPS", 160)), int(os.environ.get("SEED", 1))
-GAME_STEPS = 80
+STEPS, SEED = int(os.environ.get("STEPS", 1500)), int(os.environ.get("SEED", 1))
+GAME_STEPS, REAL_STEPS = 250, 60
 SHORTEN_SECONDS = int(os.environ.get("SHORTEN_SECONDS", 600))
-KINDS = {"standby": Standby, "cluster": Cluster}
+KINDS = {"standby": (Standby, Inside), "cluster": (Cluster, Inside), "real-standby": (Standby, Program), "real-cluster": (Cluster, Program)}
 tempfile.tempdir = "/dev/shm"  # power cuts have a test of their own, and syncs would take most of the time
 
 
@@ -31,10 +35,11 @@ def play(kind, steps_of):
     game, played = Game(), []
     try:
         try:
-            game.open(KINDS[kind])
+            game.open(*KINDS[kind])
             for step in steps_of(game):
                 played.append(step)
                 game.play(step)
+            game.check_all()
         finally:
             game.close()
     except Exception:  # whatever it is, it is shortened and shown
@@ -42,16 +47,10 @@ def play(kind, steps_of):
     return played, None
 
 
-def drawn(seed, steps):
-    """The arguments of play for a seed. Odd seeds play with a standby, and even ones with a shared log."""
-    chance = Chance(seed)
-    return "standby" if seed % 2 else "cluster", lambda game: (chance.step(game.model) for _ in range(steps))
-
-
 def shorten(kind, steps, fault):
     """Leaves out ever shorter runs of steps, as long as the rest fails."""
     end, length = time.monotonic() + SHORTEN_SECONDS, len(steps) // 2
-    harness.WAIT = 15  # a wait in vain is the fault, and was seen with all patience once
+    harness.WAIT = min(harness.WAIT, 15)  # a wait in vain is the fault, and was seen with all patience once
     while length and time.monotonic() < end:
         before, at = len(steps), 0
         while at + length < len(steps) and time.monotonic() < end:
@@ -62,19 +61,36 @@ def shorten(kind, steps, fault):
 
 
 class SeededTest(unittest.TestCase):
+    def game(self, seed, kind, steps_of):
+        print("SEED=%d, %s" % (seed, kind), flush=True)  # a crash of a daemon may end this process
+        steps, fault = play(kind, steps_of)
+        if fault:
+            print("SEED=%d fails at step %d, %r:\n%s" % (seed, len(steps), steps[-1:], fault), flush=True)
+            steps, fault = shorten(kind, steps, fault)
+            lines = "".join("    %r,\n" % (step,) for step in steps)
+            self.fail('SEED=%d fails. The shortest sequence:\nREPLAY="%r, [\n%s]"\n%s' % (seed, kind, lines, fault))
+
     def test_drawn_games(self):
-        for seed, done in zip(itertools.count(SEED), range(0, STEPS, GAME_STEPS)):
-            kind, steps_of = drawn(seed, min(GAME_STEPS, STEPS - done))
-            steps, fault = play(kind, steps_of)
-            if fault:
-                print("SEED=%d fails at step %d:\n%s" % (seed, len(steps), fault), flush=True)
-                steps, fault = shorten(kind, steps, fault)
-                lines = "".join("    %r,\n" % (step,) for step in steps)
-                self.fail('SEED=%d fails. The shortest sequence:\nREPLAY="%r, [\n%s]"\n%s' % (seed, kind, lines, fault))
-            print("SEED=%d has passed; %d steps" % (seed, done + len(steps)), flush=True)
+        before = os.times()
+        for seed, done in enumerate(range(0, STEPS, GAME_STEPS), SEED):
+            self.game(seed, "standby" if seed % 20 else "cluster", lambda game: Chance(seed).steps(game, min(GAME_STEPS, STEPS - done)))
+        *processor, elapsed = (end - begin for begin, end in zip(before, os.times()))
+        print("%d steps: %.0f a second, %.0f for each second of processor time" % (STEPS, STEPS / elapsed, STEPS / sum(processor)))
+
+    def test_every_step_with_a_standby(self):
+        self.game(SEED, "standby", Chance(SEED).tour)
+
+    def test_every_step_with_a_shared_log(self):
+        self.game(SEED, "cluster", Chance(SEED).tour)
+
+    def test_real_games(self):
+        for seed, kind in enumerate(("real-standby", "real-cluster"), SEED):
+            self.game(seed, kind, lambda game: Chance(seed, costly=1.2).steps(game, REAL_STEPS))
 
 
 if __name__ == "__main__":
+    faulthandler.enable()
+    harness.WAIT = int(os.environ.get("WAIT", harness.WAIT))
     if "REPLAY" in os.environ:
         kind, replayed = ast.literal_eval(os.environ["REPLAY"])
         raise SystemExit(play(kind, lambda _: replayed)[1])

@@ -1,63 +1,82 @@
 #!/usr/bin/python3 -B
 """unmended.py BUILD_DIR [FAULT...]: takes mends out of the daemon, one by one, and plays seeded games until the fault shows."""
 import os
+import re
+import shutil
 import subprocess
 import sys
-import unittest.mock
 
-import harness
-import seeded_test
-from seeded import sites
+from harness import BUILD, ROOT
 
-GAMES = 60
-# For each fault: its source, and the texts there that are replaced.
+FOLDER = os.path.relpath(BUILD, ROOT) + "/unmended"
+STEPS = 30000
+# For each fault: its sources, each with a text and its replacement.
 FAULTS = {
-    "follower-derives": ("store/gallery/primitive.c", [("change->replica->result != CHANGE_LEFT_UNKNOWN", "false"),
-                                                       (" && !remove_is_superseded(txn, change)", "")]),
-    "both-lead": ("store/writer/role.c", [("{WRITER_LEADS, WRITER_YIELD, WRITER_FOLLOWS, WRITER_SUPERSEDED},", "")]),
-    "write-in-parts": ("service/standby/follow.c",
-                       [("!entry->continues && held->n && held->entries[held->n - 1].time_ms != entry->time_ms", "held->n")]),
-    "merge-forgets": ("store/gallery/person.c", [("kind->merge == MERGE_ENDS ||", "true ||")]),
-    "late-picture-wins": ("service/register/newest.c", [("!call->purpose->supersede || has->is_held", "true")]),
-    "two-become-one": ("service/register/further.c", [("!further_differs(further))", "true)")]),
-    "twin-after-cut-over": ("service/decide/naming.c", [("error == BM_ENOREFERENCE && contest->lacks_templates", "false")]),
+    "follower-derives": [("store/gallery/primitive.c", "change->replica->result != CHANGE_LEFT_UNKNOWN", "false"),
+                         ("store/gallery/primitive.c", " && !remove_is_superseded(txn, change)", "")],
+    "both-lead": [("store/writer/role.c", "{WRITER_LEADS, WRITER_YIELD, WRITER_FOLLOWS, WRITER_SUPERSEDED},", "")],
+    "write-in-parts": [("service/standby/follow.c", "!entry->continues && held->n && held->entries[held->n - 1].time_ms != entry->time_ms", "held->n")],
+    "merge-forgets": [("store/gallery/person.c", "kind->merge == MERGE_ENDS ||", "true ||")],
+    "late-picture-wins": [("service/register/newest.c", "!call->purpose->supersede || has->is_held", "true")],
+    "two-become-one": [("service/register/further.c", "!further_differs(further))", "true)")],
+    "twin-after-cut-over": [("service/decide/naming.c", "error == BM_ENOREFERENCE && contest->lacks_templates", "false")],
+    "follower-rotates-at-once": [("store/writer/follow.c", "error = error ? error : ended;",
+                                  "for (bool more = many; !ended && more;) ended = gallery_maintain(store, txn, &more); error = error ?: ended;")],
+    "late-template": [("service/models/staging.c", "staging_add_owner(job, change->to.gallery, change->to.subject);", ";"),
+                      ("service/models/staging.c", "has passed. */\n\tstaging_miss(staging);", "*/")],
+    "damage-stops-retention": [("store/gallery/expiry.c", ": expiry_name(store, txn, due, out);", ": expiry_name(store, txn, due, out) ? BM_EIO : 0;")],
+    "search-passes-damage": [("store/gallery/scan.c", "scan_doubt(scan, scan->seeks[i], number, row);", ";")],
+    "nothing-salvaged": [("store/gallery/dump.c", "!snapshot->store->salvages", "true")],
+    "restore-without-trace": [("daemon/offline_restore.c", "audit_fork_note(&txn, &r->fork);", "")],
+    "damaged-backup-is-good": [("service/admin/backup.c", "error || !fsck.faults || salvage", "true")],
+    "restored-store-leads": [("store/changes/standing.c", "CHANGES_RESTORED_PAIRED : CHANGES_RESTORED_ALONE", "CHANGES_NO_DOUBT : CHANGES_NO_DOUBT")],
+    "histories-not-compared": [("service/standby/rank.c", "if (!own->since_ms ||",
+                                "return own->since_ms && peer->since_ms > own->since_ms; if (!own->since_ms ||")],
+    "renewed-is-listed": [("service/renewals/renewals_feature.c", "i < has->n;", "false;")],
+    "chain-unchecked": [("store/backup/write.c", "!error && i < w->links.n;", "false;")],
+    "backup-takes-reserve": [("base/disk.c", ">= reserve + reserve / 4 + len)", ">= len)")],
+    "scattered-pages-count": [("store/db/room.c", "room->disk.reserve += margin - least(margin, pages.n * page_size);",
+                               "room->disk.left += pages.n * page_size;")],
+    "large-pages": [("store/gallery/segment_codes.c", "value.len == plane->len",
+                     "value.len == plane->len && (txn->writes || (uintptr_t)(value.data + VECTOR_OFFSET) % 64 == 0)")],
 }
 
 
 def build(fault):
-    """Returns a folder with the daemon that has the fault."""
-    source, changes = FAULTS[fault]
-    with open("src/" + source, encoding="utf-8") as file:
-        text = file.read()
-    for old, new in changes:
-        assert text.count(old) == 1, "%s no longer has %r once" % (source, old)
-        text = text.replace(old, new)
-    folder = os.path.relpath(harness.BUILD) + "/unmended"
-    os.makedirs(folder, exist_ok=True)
-    with open(folder + "/source.c", "w", encoding="utf-8") as file:
-        file.write(text)
-    subprocess.run(["make", "-s", "UNMENDED=src/" + os.path.dirname(source), folder + "/biomatchd"], check=True, stdout=subprocess.DEVNULL)
-    os.renames(folder + "/biomatchd", "%s/%s/biomatchd" % (folder, fault))
-    return os.path.abspath("%s/%s" % (folder, fault))
+    """Builds the daemon with the fault in FOLDER."""
+    sources = {"src/" + source for source, _, _ in FAULTS[fault]}
+    shutil.rmtree(FOLDER, ignore_errors=True)
+    for source in sources:
+        os.makedirs(os.path.dirname("%s/%s" % (FOLDER, source)), exist_ok=True)
+        shutil.copy(source, "%s/%s" % (FOLDER, source))
+    for source, old, new in FAULTS[fault]:
+        with open("%s/src/%s" % (FOLDER, source), "r+", encoding="utf-8") as file:
+            text = file.read()
+            assert text.count(old) == 1, "%s no longer has %r once" % (source, old)
+            file.seek(file.truncate(0))
+            file.write(text.replace(old, new))
+    subprocess.run(["make", "-s", "UNMENDED=" + " ".join(sources), FOLDER + "/biomatchd", FOLDER + "/inside.so"], check=True, stdout=subprocess.DEVNULL)
+
+
+def play(*cases, **variables):
+    return subprocess.run(["tests/e2e/seeded_test.py", BUILD, "--failfast", *("SeededTest." + case for case in cases)], capture_output=True, text=True,
+                          check=False, env={"WAIT": "15", "SHORTEN_SECONDS": "0", "STEPS": str(STEPS), **os.environ, **variables})
 
 
 def is_found(fault):
     """The steps that fail have to pass with the mend."""
-    programs = build(fault)
-    for seed in range(seeded_test.SEED, seeded_test.SEED + GAMES):
-        kind, steps_of = seeded_test.drawn(seed, seeded_test.GAME_STEPS)
-        with unittest.mock.patch.object(sites, "PROGRAMS", programs):
-            steps, found = seeded_test.play(kind, steps_of)
-        if found:
-            _, also_with_mend = seeded_test.play(kind, lambda _: steps)
-            verdict, line = "NOT THE CAUSE of a failure" if also_with_mend else "found", found.strip().splitlines()[-1][:200]
-            print("%s: %s by seed %d, step %d, %r\n    %s" % (fault, verdict, seed, len(steps), steps[-1:], line), flush=True)
-            return not also_with_mend
-    print("%s: NOT FOUND in %d games" % (fault, GAMES), flush=True)
-    return False
+    build(fault)
+    done = play("test_every_step_with_a_standby", "test_drawn_games", SEEDED_PROGRAMS=os.path.abspath(FOLDER))
+    steps = re.search(r'REPLAY="(.*?)"', done.stderr, re.S)
+    if not steps:
+        print("%s: NOT FOUND in %d steps\n%s" % (fault, STEPS, done.stderr), flush=True)
+        return False
+    is_cause = play(REPLAY=steps[1]).returncode == 0
+    print("%s: %s; %s\n    %s" % (fault, "found" if is_cause else "NOT THE CAUSE of a failure", re.search("SEED=.* fails at.*", done.stdout)[0],
+                                  done.stdout.strip().splitlines()[-1][:200]), flush=True)
+    return is_cause
 
 
 if __name__ == "__main__":
-    os.chdir(harness.ROOT)
-    harness.WAIT = 30
+    os.chdir(ROOT)
     sys.exit(not all([is_found(fault) for fault in sys.argv[1:] or FAULTS]))

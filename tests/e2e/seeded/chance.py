@@ -4,21 +4,30 @@ import random
 from seeded.faces import PERSONS, PICTURES
 from seeded.reads import GALLERIES, LISTS, SUBJECTS
 
+PEOPLE = GALLERIES[0]
 WEIGHTS = {
     "enrol": 30, "replace": 3, "set_expiry": 2, "set_status": 3, "delete": 4, "erase": 4, "move": 4, "merge": 4, "refer_merge": 2, "spread": 3,
-    "hold": 2, "release": 3, "expect": 5, "expect_many": 1, "look_alikes": 6, "decide": 3, "wear": 2, "export": 2, "renew_gallery": 1,
-    "pass_time": 3, "rotate": 2, "stage": 2, "cut_over": 3, "roll_back": 0.5, "drop_second": 0.5, "drop_first": 1,
-    "pause": 2, "cut": 2, "heal": 2, "kill": 1.5, "back_up": 1.5, "restore": 1, "dump_and_load": 1, "promote": 2, "change_node": 2,
-    "search_audit": 2, "prune_audit": 0.7,
-    "drop_gallery": 1, "upgrade": 1.5, "intrude": 3, "bring_morph": 4,
+    "hold": 2, "release": 3, "expect": 5, "look_alikes": 6, "decide": 3, "wear": 2, "export": 2, "renew_gallery": 1, "drop_gallery": 0.5,
+    "intrude": 1, "bring_morph": 4, "pass_time": 2, "rotate": 1.5, "end_moves": 1, "search_audit": 0.5, "prune_audit": 1,
+    "stage": 1, "cut_over": 1, "roll_back": 0.5, "drop_second": 1, "drop_first": 0.5, "hold_second": 1, "await_second": 1,
+    "cut": 1, "heal": 2, "change_node": 1, "end_backup": 2, "fill_disk": 1, "starve": 0.5,
 }
+# These start daemons or programs, or write much. In one process, each costs as much as ten other steps or more.
+COSTLY = {
+    "pause": 3, "kill": 3, "promote": 2.5, "upgrade": 1, "expect_many": 1, "dump_and_load": 0.5,
+    "back_up": 1.5, "copy_file": 0.5, "spoil_backup": 0.7, "restore": 0.4, "restore_follower": 0.8, "restore_leader": 0.7, "rebuild": 0.5,
+    "change_pages": 0.3, "crowd_out_backup": 0.3, "scatter_pictures": 0.1, "flip": 1.5, "ruin": 0.3,
+}
+TABLES = ("galleries", "subjects", "tail", "segments", "images", "holds", "items", "changes", "requests")
+SERIES = {"twins": 10, "overtaking": 5, "morph": 5, "lost_link": 0.4, "snapshot": 0.4, "crowd": 0.2}
 
 
 class Chance(random.Random):
-    def __init__(self, seed):
+    def __init__(self, seed, costly=0.2):
         super().__init__(seed)
+        weights = {**WEIGHTS, **{name: costly * weight for name, weight in COSTLY.items()}}
         # Each game favours other steps, so that rare ones also come in series.
-        self.weights = [weight * self.choice((0.3, 1, 1, 3)) for weight in WEIGHTS.values()]
+        self.names, self.weights = list(weights), [weight * self.choice((0.3, 1, 1, 3)) for weight in weights.values()]
         self.scores = self.sample(range(750, 990), 240)
         self.planned = []
 
@@ -45,23 +54,62 @@ class Chance(random.Random):
             return name, 10 * self.randrange(4) + 1 + int(name[1])
         return (person, self.score()), 10 * self.randrange(4)
 
-    def series(self, model):
-        """Steps that single draws would hardly ever bring together, about a new pair of look-alikes."""
-        def arrive(subject, face, captured):
-            return "enrol", GALLERIES[0], subject, "e%d" % self.randrange(40), face, "arrival", captured, 0, "newest", False, "Enrol"
+    def arrive(self, subject, face, captured):
+        return "enrol", PEOPLE, subject, "e%d" % self.randrange(40), face, "arrival", captured, 0, "newest", False, "Enrol"
+
+    def twins(self, model):
+        """A new pair of look-alikes meets a cut-over, or a follower that is away."""
         one, other = self.sample(("A1", "A2", "A3"), 2)
-        twins = [("erase", GALLERIES[0], one), arrive(one, "P3", 4), arrive(other, (0, self.score()), 30), ("look_alikes", one, other, False)]
+        twins = [("erase", PEOPLE, one), self.arrive(one, "P3", 4), self.arrive(other, (0, self.score()), 30), ("look_alikes", one, other, False)]
         if model.second_model != "alone" and self.random() < 0.5:
             return [*twins, ("stage",), ("cut_over",)]
-        return [*twins, ("heal",), ("pause", "SIGTERM"), *(arrive(one, (0, self.score()), 10 * n) for n in (1, 2)), ("heal",)]
+        return [*twins, ("heal",), ("pause", "SIGTERM"), *(self.arrive(one, (0, self.score()), 10 * n) for n in (1, 2)), ("heal",)]
+
+    def overtaking(self, _):
+        """An encounter or the leader changes before the second model has seen its picture."""
+        arrival = self.arrive("B1", "P1", 32)
+        whose = arrival[1:4]
+        change = self.choice((("set_expiry", *whose, 2), ("move", *whose, "B2", "plain"), ("merge", PEOPLE, "B1", "B2", "plain"),
+                              ("spread", *whose, [GALLERIES[1]], "plain"), ("promote", "SIGTERM")))
+        return [("stage",), ("roll_back",), ("await_second",), ("hold_second",), arrival, change, ("await_second",)]
+
+    def morph(self, _):
+        """Something happens to the two people of a morph's case."""
+        return [self.arrive("A1", (0, self.score()), 30), self.arrive("B1", (1, self.score()), 30), "bring_morph",
+                *self.sample(("merge", "move", "hold", "erase", "decide", "export", "pass_time"), 4)]
+
+    def lost_link(self, _):
+        return ["back_up", "spoil_backup", "enrol", "restore"]
+
+    def snapshot(self, _):
+        return ["copy_file", "erase", ("restore_leader", 1)]
+
+    def crowd(self, _):
+        """A large batch comes during a long rotation, and the saved survey has to outlast what follows."""
+        return [("roll_back",), ("drop_second",), ("gather_crowd",), ("rotate", "crowd", 3), ("expect_many", 4000, 300, 0), "resume_survey",
+                self.choice(("restore", "upgrade", "promote", "dump_and_load", "stage")), ("end_moves",), "resume_survey", ("disperse_crowd",)]
 
     def step(self, model):
+        """A series has steps that single draws would hardly ever bring together. A bare name there gets drawn arguments."""
         if not self.planned and self.random() < 0.015:
-            self.planned = self.series(model)
-        return self.planned.pop(0) if self.planned else self.single(model)
+            self.planned = getattr(self, self.choices(list(SERIES), SERIES.values())[0])(model)
+        step = self.planned.pop(0) if self.planned else self.choices(self.names, self.weights)[0]
+        return self.single(step, model) if isinstance(step, str) else step
 
-    def single(self, model):
-        name, gallery = self.choices(list(WEIGHTS), self.weights)[0], self.gallery()
+    def steps(self, game, count):
+        return (self.step(game.model) for _ in range(count))
+
+    def tour(self, game):
+        """Every kind of step and every series once, with enrolments between them."""
+        names = [*self.names, *SERIES, *["enrol"] * 20]
+        self.shuffle(names)
+        for name in ["enrol"] * 10 + names:
+            self.planned = getattr(self, name)(game.model) if name in SERIES else [name]
+            while self.planned:
+                yield self.step(game.model)
+
+    def single(self, name, model):
+        gallery, of_leader, age = self.gallery(), self.random() < 0.6, self.randint(1, 3)
         held, people = model.galleries[gallery], model.galleries[GALLERIES[0]]
         anybody, subject, person = self.subject(gallery), self.subject(gallery, held.subjects), self.subject(GALLERIES[0], people.subjects)
         whose = gallery, subject
@@ -86,18 +134,25 @@ class Chance(random.Random):
             "hold": (*whose, matter),
             "release": (gallery, holder, min(held.holds.get(holder, [matter]))),
             "expect": (self.choice(LISTS), self.sample(SUBJECTS[GALLERIES[0]], self.randint(0, 3)), self.randint(1, 4), self.random() < 0.3),
-            "expect_many": (self.choice((0, 2000)), self.choice((0, 1100, 2400, 2400)), self.choice((0, 700000, 1300000))),
+            "expect_many": (self.choice((0, 2000)), self.choice((0, 300, 300, 300, 1100, 2400)), self.choice((0, 50000, 700000, 1300000))),
             "intrude": (self.choice(LISTS),),
             "bring_morph": self.sample(range(2), 2),
             "look_alikes": (person, other, self.random() < 0.1),
             "decide": (gallery, self.choice(("SAME", "DIFFERENT", "DIFFERENT"))),
-            "wear": (person,),
+            "wear": (person, self.choice((0, 0, self.score()))),
             "export": (gallery, anybody),
             "search_audit": (gallery, anybody),
             "renew_gallery": (GALLERIES[1],),
             "drop_gallery": (self.choice(GALLERIES),),
-            "upgrade": (self.random() < 0.6,),
-            "rotate": (gallery,),
+            **dict.fromkeys(("upgrade", "fill_disk", "starve", "resume_survey"), (of_leader,)),
+            **dict.fromkeys(("restore_follower", "restore_leader", "rebuild"), (age,)),
+            "flip": (of_leader, self.choice(TABLES), self.randrange(1, 1 << 30)),
+            "ruin": (of_leader, self.choice(("subjects", "tail")), self.random() < 0.3),
+            "back_up": (self.random() < 0.6,),
+            "spoil_backup": (age, self.choice((0, self.randrange(1000) / 1000))),
+            "change_pages": (self.choice((16384, 32768)),),
+            "kill": (self.randrange(6),),
+            "rotate": (gallery, self.choice((None, 0, 1, 3))),
             "pause": (self.choice(("SIGTERM", "SIGKILL")),),
             "cut": (self.choice((0, 0, 1500, 6000, 20000)),),
             "promote": (self.choice(("", "SIGTERM", "SIGKILL")),),

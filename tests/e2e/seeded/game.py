@@ -4,15 +4,17 @@ A new feature adds its steps here, their weights to chance.py, its rules to plai
 """
 import hashlib
 import os
-import signal
 
 from dump_test import unseal
-from harness import MODEL, wait_for
 from messages import admin, audit, enrolment
-from seeded.faces import PICTURES, Faces
+from seeded.copies import Backups
+from seeded.crowds import Crowds
+from seeded.damage import Damage
+from seeded.dials import ENDLESS, dials
+from seeded.disks import Disks
+from seeded.faces import PICTURES
 from seeded.plain import Encounter, Gallery, Refused
 from seeded.reads import FINDINGS, GALLERIES, decision
-from seeded.sites import Standby
 from seeded.table import ID_RULE, PERIOD, Table
 from served import read
 
@@ -110,13 +112,14 @@ class Writes(Table):
             self.assertEqual(self.ask("Expect", gallery=PEOPLE, name=name, replace=True, purpose="owned", who="second"), "PURPOSE_DENIED")
 
     def bring_morph(self, person, partner):
-        """Opens a case that names two people. The model knows the scores of the first recogniser alone."""
+        """Opens a case that names two people."""
         held = self.model.galleries[PEOPLE]
         applicants, partners = (held.search(one, held.subjects) for one in (person, partner))
         left_out = {other for one in applicants for other in (one, *held.look_alikes(one))}
-        if self.model.second_model or not applicants or not partners or left_out & set(partners):
+        if not applicants or not partners or left_out & set(partners):
             return
         self.before_several_writes()
+        self.free_disk()
         answer = self.pair.leader.call("Compare", purpose="application", probe=self.faces.probes[person], reference=self.faces.morph(person, partner))
         case = self.pair.leader.call("GetCase", case_id=answer.case_id).found
         self.assertTrue(case.subject_id in applicants and case.candidates[0] in partners, case)
@@ -127,6 +130,7 @@ class Writes(Table):
         if cut_after:
             self.heal()
             self.pair.cut(cut_after)
+        self.largest_write = max(self.largest_write, count if count > 1000 else count // 3)
         self.expect("many", ["M%d" % n for n in range(first, first + count)], FAR, True)
 
     def look_alikes(self, subject, other, withdraw):
@@ -141,10 +145,11 @@ class Writes(Table):
             self.agree(self.ask("DecideCase", case_id=case.id, officer="Chan", finding=FINDINGS[finding]),
                        lambda model: model.galleries[gallery].decide(case.id, finding))
 
-    def wear(self, subject):
-        """Ever better probes, until one matches narrowly."""
+    def wear(self, subject, renews):
+        """Ever better probes, until one matches narrowly. The gate may then enrol a new reference, before the renewal is written."""
         gallery = self.model.galleries[PEOPLE]
         self.before_several_writes()
+        self.free_disk()
         for one in gallery.in_use(gallery.encounters(subject))[:1]:
             for score in range(30, 60, 2):
                 answer = self.pair.leader.call("Verify", purpose="worn", gallery=PEOPLE, subject_id=subject,
@@ -153,8 +158,11 @@ class Writes(Table):
                     break
             if answer.renew:
                 gallery.note_renewal(subject, answer.encounter_id)
-                wait_for(lambda: subject in [one.subject_id for one in self.pair.leader.call("ListRenewals", gallery=PEOPLE).renewals],
-                         "the renewal")
+                if renews and not self.mishap:
+                    dials.shift_ms += 1
+                    self.enrol(PEOPLE, subject, "renewed", (one.face.person, renews), "arrival", 40, 0, "plain", False, "Enrol")
+                self.pair.leader.tick()
+                self.until(lambda: not self.pair.leader.has_backlog("renewals"), "the renewal")
 
     def export(self, gallery, subject):
         def shown(model):
@@ -162,12 +170,12 @@ class Writes(Table):
             held.need_known(subject)
             return str((sorted(held.subjects.get(subject, ())), sorted(case.id for case in held.cases_of(subject)),
                         held.lists_of(subject), len(held.look_alikes(subject)), subject in held.renewals))
-        key = read(self.path("seal.pub"))
+        key = read(self.path("pki/seal.pub"))
         answer = self.to_subject("ApproveSubjectExport", gallery, subject, recipient_key=key, who="second")
         if not isinstance(answer, str):
             answer = self.site().call("ExportSubject", gallery=gallery, subject_id=subject, recipient_key=key)
         if not isinstance(answer, str):
-            held = admin.SubjectExport.FromString(unseal(answer.sealed, read(self.path("seal.key"))))
+            held = admin.SubjectExport.FromString(unseal(answer.sealed, read(self.path("pki/seal.key"))))
             answer = str((sorted(one.encounter_id for one in held.encounters), sorted(one.case_id for one in held.cases),
                           sorted(one.name for one in held.expected), len(held.look_alikes), held.HasField("renewal")))
         self.agree(answer, shown)
@@ -202,11 +210,13 @@ class Upkeep(Table):
     def pass_time(self):
         self.before_several_writes()
         self.period += 1
-        self.set_shift(self.period * PERIOD)
+        dials.shift_ms = self.period * PERIOD * 1000
         self.model = self.model.at(self.period)
 
-    def rotate(self, gallery):
-        if os.path.getsize(self.path("store.key")) < 16 * 32:
+    def rotate(self, gallery, moves):
+        """If `moves` is a number, the rotation halts after so many steps, and the next writes find it half done."""
+        if os.path.getsize(self.path("store.key")) < 16 * 32 and (gallery != "crowd" or self.model.has_crowd):
+            dials.moves = ENDLESS if moves is None else moves
             self.add_key()
             self.agree(self.ask("RotateGallery", name=gallery),
                        lambda model: "MODEL_STAGED" if model.second_model in ("staged", "decides") else "")
@@ -216,12 +226,25 @@ class Upkeep(Table):
             self.need("StageModel")
             self.model.second_model = "staged"
 
+    def hold_second(self):
+        """The next writes overtake the second model's jobs."""
+        dials.holds_second = True
+
+    def await_second(self):
+        """Every kept picture that is in use gets a template of the second model, wherever its encounter has gone."""
+        if self.model.second_model in ("staged", "decides"):
+            self.await_templates(sum(one.face.has_picture for gallery in self.model.galleries.values()
+                                     for subject in gallery.subjects for one in gallery.in_use(gallery.encounters(subject))))
+
     def await_templates(self, at_least):
-        wait_for(lambda: self.site().call("GetModels").staged.references >= at_least, "templates of the second model")
+        dials.holds_second = False
+        self.free_disk()
+        self.until(lambda: self.site().call("GetModels").staged.references >= at_least, "templates of the second model")
 
     def cut_over(self):
         """A daemon needs a moment to load the second model. A subject of another gallery shows when it has."""
         if self.model.second_model == "staged":
+            self.disperse_crowd()
             self.before_several_writes()
             witness = {"gallery": "clock", "subject_id": "T2"}
             self.ask("Enrol", purpose="newest-kept", reference=self.faces.reference("P1"), **witness)
@@ -230,8 +253,8 @@ class Upkeep(Table):
                 answer = self.need("CutOverModel", model="turned/2.0", coverage=1, officer=who, who=who)
             self.assertTrue(answer.decides)
             self.model.second_model = "decides"
-            wait_for(lambda: self.pair.leader.call("Verify", probe=self.faces.reference("P1"), **witness).basis.model == "turned/2.0",
-                     "the second model to decide")
+            self.until(lambda: self.pair.leader.call("Verify", probe=self.faces.reference("P1"), **witness).basis.model == "turned/2.0",
+                       "the second model to decide")
 
     def roll_back(self):
         if self.model.second_model == "decides":
@@ -248,6 +271,8 @@ class Upkeep(Table):
         if self.model.second_model != "decides":
             return
         self.heal()  # no daemon could read both kinds of probes
+        self.disperse_crowd()
+        self.copies = []
         for name, gallery in self.model.galleries.items():
             for subject, matter in [(subject, matter) for subject, matters in gallery.holds.items() for matter in sorted(matters)]:
                 self.release(name, subject, matter)
@@ -256,117 +281,12 @@ class Upkeep(Table):
             for subject, one in [(subject, one) for subject in gallery.subjects for one in gallery.encounters(subject)]:
                 if not (one.face.has_picture and one.active):
                     self.delete(name, subject, one.id)
-        # A kept picture that the last walk has missed waits for the next, a minute or an hour later. A start begins one at once.
-        self.pair.leader.stop()
-        self.pair.leader.start()
-        wait_for(lambda: self.pair.leader.daemon.page("/readyz")[0] == 200, "the leader")
-        self.heal()
-        self.await_templates(self.pair.leader.call("GetModels").staged.all_references)
-        self.need("DropModel", model=MODEL)
+        self.await_templates(self.site().call("GetModels").staged.all_references)
+        self.need("DropModel", model=self.faces.seal.model)
         self.model.second_model = "alone"
         for site in self.pair.running():
-            wait_for(lambda: site.call("Extract", image={"data": self.faces.pictures["P0"]}).template.model == "turned/2.0", "the new model")
-        self.faces = Faces(self.pair.leader, self.path("turned"))
-
-
-class Copies(Table):
-    def pause(self, how):
-        self.pair.follower.stop(getattr(signal, how))
-        self.behind = None
-
-    def upgrade(self, of_leader):
-        """One daemon starts with the layout of version 11."""
-        self.heal()
-        site = self.pair.leader if of_leader else self.pair.follower
-        site.stop()
-        self.write("former", "")
-        site.start()
-        self.assertTrue(site.has_logged("store_upgraded"))
-        wait_for(lambda: self.pair.leader.daemon.page("/readyz")[0] == 200, "the leader")
-        self.heal()
-
-    def cut(self, after):
-        """The line is cut once it has brought so many more bytes."""
-        if self.pair.is_whole():
-            self.pair.cut(after)
-
-    def kill(self):
-        """The daemon that gets the next write is killed over it."""
-        self.interrupts = True
-
-    def back_up(self):
-        """Adds a link to the chain that the next restore reads."""
-        self.pair.leader.back_up()
-
-    def restore(self):
-        self.pair.cut(float("inf"))
-        self.pair.copy()
-        self.behind = None
-
-    def dump_and_load(self):
-        self.pair.cut(float("inf"))
-        dump = self.pair.leader.save("dump")
-        for gallery in self.model.galleries.values():
-            gallery.pass_dump()
-        if self.model.second_model != "alone":
-            self.model.second_model = ""
-        self.pair.begin(dump)
-        self.behind = None
-
-    def assert_only_leader_writes(self):
-        answer = self.pair.follower.call("RunRetention", request_id=str(next(self.numbers)))
-        self.assertIn(answer, ("FOLLOWS_ANOTHER", "SUPERSEDED"), "both daemons take writes")
-
-    def promote_follower(self, may_be_stale):
-        self.pair.exchange()
-        answer = self.pair.leader.call("PromoteStandby", request_id=str(next(self.numbers)))
-        if answer == "STANDBY_BEHIND" and may_be_stale:
-            answer = self.pair.leader.call("PromoteStandby", request_id=str(next(self.numbers)), force=True)
-        self.assertNotIsInstance(answer, str, "PromoteStandby")
-
-    def rejoin(self, may_diverge):
-        """The former leader becomes the standby."""
-        old = self.pair.follower
-        if not old.more:
-            old.stop()
-            self.pair.let_follow()
-        if not old.daemon:
-            old.start()
-        self.assert_only_leader_writes()
-        wait_for(lambda: self.pair.is_in_step() or (may_diverge and old.has_logged("CHANGES_DIVERGED")), "the former leader to follow")
-        if self.pair.is_in_step():
-            self.heal()
-        else:
-            self.restore()
-
-    def promote(self, how):
-        """The leader runs on, or was ended by a signal. What a standby lacks that was cut off is lost."""
-        pair, lost = self.pair, self.behind
-        if not isinstance(pair, Standby):
-            self.heal()
-            if how == "SIGKILL":
-                pair.fail_over()
-            pair.exchange()
-            self.heal()
-            return
-        if not lost:
-            self.heal()
-        if how:
-            pair.leader.stop(getattr(signal, how))
-        # A leader that is not stopped in order may have made a template of the second model at the last moment.
-        may_diverge = lost or (how != "SIGTERM" and self.model.second_model)
-        self.promote_follower(lost)
-        if lost:
-            self.model, self.behind = lost.at(self.period), None
-            pair.cut(float("inf"))
-            wait_for(lambda: how or not pair.follower.metric('role{role="leader"}'), "the former leader to yield")
-        elif not how:
-            self.assert_only_leader_writes()
-        self.rejoin(may_diverge)
-
-    def change_node(self):
-        """Writes go to the other node of a shared log, while that can be reached."""
-        self.writes_at_follower = not self.writes_at_follower and not isinstance(self.pair, Standby)
+            self.until(lambda: site.call("Extract", image={"data": self.faces.pictures["P0"]}).template.model == "turned/2.0", "the new model")
+        self.faces = self.sites.faces(self.pair.leader, self.path("turned"))
 
 
 class Audits(Table):
@@ -398,5 +318,5 @@ class Audits(Table):
         self.need("PruneAudit", checkpoint=head, page_size=300)
 
 
-class Game(Writes, Upkeep, Copies, Audits):
+class Game(Writes, Upkeep, Backups, Disks, Damage, Crowds, Audits):
     pass

@@ -4,7 +4,6 @@ It has no store, no log and no copies. Time passes in whole periods. A face is k
 that person's probe. Faces of one person match each other, and those of two persons never do.
 """
 import collections
-import copy
 import dataclasses
 
 CASE_PERIODS = 3  # for which a case is kept
@@ -58,6 +57,14 @@ class Gallery:
         self.pairs = set()  # of look-alikes
         self.renewals = {}  # id: Encounter
         self.cases = []
+
+    def copy(self):
+        other = Gallery()
+        other.now, other.marks, other.pairs, other.lists, other.renewals = self.now, set(self.marks), set(self.pairs), dict(self.lists), dict(self.renewals)
+        other.subjects = {subject: dict(encounters) for subject, encounters in self.subjects.items()}
+        other.holds = {subject: set(matters) for subject, matters in self.holds.items()}
+        other.cases = [Case(**vars(case)) for case in self.cases]
+        return other
 
     def is_due(self, encounter):
         return 0 < encounter.expires <= self.now
@@ -185,7 +192,8 @@ class Gallery:
         old = self.find(subject, encounter)
         if self.is_due(old):
             raise Refused("REFERENCE_EXPIRED")
-        self.need_free(subject)
+        if expires != old.expires:
+            self.need_free(subject)
         self.put(subject, dataclasses.replace(old, expires=expires))
 
     def set_status(self, subject, encounter, active, purpose):
@@ -348,17 +356,23 @@ class Register:
     def __init__(self, names):
         self.galleries = {name: Gallery() for name in names}
         self.second_model = ""  # or staged, decides, alone
+        self.has_crowd = False
+
+    def copy(self):
+        other = Register(())
+        vars(other).update(vars(self), galleries={name: gallery.copy() for name, gallery in self.galleries.items()})
+        return other
 
     def has_due(self):
         """Whether the daemon's upkeep has something to erase."""
-        erased = copy.deepcopy(self.galleries)
+        erased = self.copy().galleries
         for gallery in erased.values():
             gallery.erase_due()
         return any(vars(erased[name]) != vars(gallery) for name, gallery in self.galleries.items())
 
     def at(self, now):
         """The same at a later time, with nothing erased yet."""
-        later = copy.deepcopy(self)
+        later = self.copy()
         for gallery in later.galleries.values():
             gallery.now = now
         return later

@@ -55,10 +55,7 @@ def gallery_reads(game, name, gallery):
                        gallery.identify(person, title))
 
 
-def reads(game, model):
-    """Each is an RPC, its fields, what is taken from the response, and what the model says. A probe is given as its person."""
-    for name, gallery in model.galleries.items():
-        yield from gallery_reads(game, name, gallery)
+def register_reads(model):
     yield ("ListCases", {}, lambda response: {one.case_id: (one.gallery, one.subject_id, set(one.candidates), one.finding) for one in response.cases},
            {case.id: (name, case.subject, case.candidates, FINDINGS[case.finding])
             for name, gallery in model.galleries.items() for case in gallery.cases})
@@ -72,17 +69,44 @@ def reads(game, model):
                     yield "Verify", {"gallery": name, "subject_id": subject, "probe": "P%d" % person}, decision, gallery.verify(person, subject)
 
 
-def differences(game, site, model):
-    """Where the daemon does not answer like the model, in lines."""
+def keyed(some):
+    return [((rpc, str(fields)), rpc, fields, take, expected) for rpc, fields, take, expected in some]
+
+
+def reads(game, model):
+    """Each is a key, an RPC, its fields, what is taken from the response, and what the model says. A probe is given as its person."""
+    found = keyed(register_reads(model))
+    for name, gallery in model.galleries.items():
+        if name not in game.known_reads or game.known_reads[name][0] != vars(gallery):
+            game.known_reads[name] = vars(gallery.copy()), keyed(gallery_reads(game, name, gallery.copy()))
+        found += game.known_reads[name][1]
+    return found
+
+
+def news(site, wanted, step, turn):
+    """The reads whose answer has changed since this daemon gave it, the records that the step has named, and one more in turn."""
+    return [wanted[n] for n, (key, rpc, fields, _, expected) in enumerate(wanted) if site.answers.get(key) != expected or n == turn % len(wanted)
+            or (rpc == "GetSubject" and fields["subject_id"] in step and fields["gallery"] in step)]
+
+
+def is_excused(said, expected):
+    """Beside a damaged record, a read may be refused, and a listing may lack one entry."""
+    if isinstance(said, dict):
+        return len(said) == len(expected) - 1 and all(expected.get(key) == value for key, value in said.items())
+    return said == "STORE_CORRUPT"
+
+
+def differences(game, site, wanted):
+    """Where the daemon does not answer these reads like the model, in lines."""
     def send(rpc, fields):
         probe = fields.get("probe")
         if probe is not None:
             fields = {**fields, "probe": game.faces.reference(probe) if isinstance(probe, str) else game.faces.probes[probe]}
         return site.send(rpc, **fields)
-    wanted, lines = list(reads(game, model)), []
-    for (rpc, fields, take, expected), answer in zip(wanted, [send(rpc, fields) for rpc, fields, _, _ in wanted]):
+    lines = []
+    for (key, rpc, fields, take, expected), answer in zip(wanted, [send(rpc, fields) for _, rpc, fields, _, _ in wanted]):
         response = answer()
-        said = response if isinstance(response, str) else take(response)
-        if expected != said:
+        said = site.answers[key] = response if isinstance(response, str) else take(response)
+        if expected != said and not (site is game.damaged and is_excused(said, expected)):
             lines.append("%s %s: %s says %s, the model %s" % (rpc, fields, site.name, said, expected))
     return lines

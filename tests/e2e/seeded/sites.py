@@ -1,99 +1,38 @@
-"""Two real daemons with one register: a leader and its standby, or two nodes of a shared log."""
+"""A daemon and its folder. `Program` runs it as a process with real faces; inside.py runs it in the test's process."""
+import collections
 import contextlib
 import itertools
 import json
 import os
 import re
-import select
 import shutil
 import signal
-import socket
-import threading
+import subprocess
 
 import grpc
 
-from harness import BUILD, WAIT, Daemon, own_port, run, wait_for
+from harness import BUILD, WAIT, Daemon, own_port, samples
 from messages import methods
-from postgres import PORTS, Postgres
+from seeded.dials import dials
+from seeded.faces import Photographs
 from served import read, told
 
 METHODS = methods()
 LINKS = itertools.count(1)
-PROGRAMS = BUILD + "/tests/e2e/seeded"
-
-
-class Line:
-    """Forwards connections on loopback. Once it has brought `left` more bytes to those who called, it is cut."""
-
-    def __init__(self, place, family, address):
-        self.family, self.address, self.left = family, address, float("inf")
-        self.listener, self.ends, self.is_closing = socket.create_server(("127.0.0.1", 0)), {}, False
-        self.port, self.lock = self.listener.getsockname()[1], threading.Lock()
-        self.thread = threading.Thread(target=self.forward)
-        self.thread.start()
-        place.addCleanup(self.close)
-
-    def close(self):
-        self.is_closing = True
-        self.thread.join()
-        self.cut()
-        self.listener.close()
-
-    def cut(self, after=0):
-        with self.lock:
-            self.left = after
-            while self.ends and not after:
-                self.hang_up(next(iter(self.ends)))
-
-    def hang_up(self, one):
-        other, _ = self.ends.pop(one)
-        del self.ends[other]
-        one.close()
-        other.close()
-
-    def connect(self):
-        caller, called = self.listener.accept()[0], socket.socket(self.family)
-        self.ends.update({caller: (called, False), called: (caller, True)})
-        for one in (caller, called)[:1 + (self.family == socket.AF_INET)]:
-            one.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        if not self.left or called.connect_ex(self.address):
-            self.hang_up(caller)
-
-    def carry(self, one):
-        other, is_answer = self.ends[one]
-        try:
-            data = one.recv(min(self.left, 1 << 16) if is_answer else 1 << 16)
-            other.sendall(data)
-        except OSError:
-            data = b""
-        self.left -= len(data) * is_answer
-        if not data:
-            self.hang_up(one)
-        while self.ends and not self.left:
-            self.hang_up(next(iter(self.ends)))
-
-    def forward(self):
-        while not self.is_closing:
-            with contextlib.suppress(OSError, ValueError):  # an end was closed meanwhile
-                for one in select.select([self.listener, *self.ends], [], [], 0.1)[0]:
-                    with self.lock:
-                        if one is self.listener:
-                            self.connect()
-                        elif one in self.ends:
-                            self.carry(one)
+PROGRAMS = os.environ.get("SEEDED_PROGRAMS", BUILD + "/tests/e2e/seeded")
+CALLERS = {"admin": "biomatch://example/test/admin/1", "second": "biomatch://example/test/admin/2"}
+State = collections.namedtuple("State", "changes lag is_connected records_differ largest_commit")
 
 
 class Site:
-    """One daemon and its folder."""
-
     def __init__(self, place, name):
-        self.place, self.name, self.port, self.daemon, self.lines, self.channels = place, name, own_port(place), None, [], {}
+        self.place, self.name, self.port, self.daemon, self.lines = place, name, own_port(place), None, []
         self.store, self.more = "", ""  # lines of its configuration
-        self.checked = self.digest = None
+        self.answers = {}  # to the reads since its start
         os.makedirs(self.path("store"), 0o700)
         for shared in ("pki", "store.key", "policy.yaml"):
             os.symlink(place.path(shared), self.path(shared))
-        place.cert("audit", self.path("audit"))
+        os.symlink(place.path("pki/audit-%s.key" % name), self.path("audit.key"))
         place.addCleanup(self.stop, signal.SIGKILL)
 
     def path(self, name):
@@ -105,195 +44,145 @@ class Site:
 
     def start(self):
         self.configure()
-        with contextlib.suppress(FileNotFoundError):
-            os.unlink(self.path("port"))
-        self.daemon = Daemon(self, build=PROGRAMS)
-        for who in ("admin", "second"):
-            keys = grpc.ssl_channel_credentials(*(read(self.path("pki/" + name)) for name in ("ca.pem", who + ".key", who + ".pem")))
-            self.channels[who] = grpc.secure_channel("127.0.0.1:%d" % self.port, keys, [("grpc.use_local_subchannel_pool", 1)])
+        self.answers = {}
+        self.daemon = self.open()
 
     def stop(self, how=signal.SIGTERM):
-        while self.channels:
-            self.channels.popitem()[1].close()
+        dials.holds_second = False  # a daemon waits for its workers
         daemon, self.daemon = self.daemon, None
         if daemon:
-            status = daemon.stop(how)
-            assert status == (-how if how == signal.SIGKILL else 0), "%s ended with %d: %s" % (self.name, status, daemon.log()[-3000:])
+            self.close(daemon, how)
 
-    def offline(self, *arguments):
-        done = run(PROGRAMS + "/biomatchd", "--config", self.path("biomatchd.yaml"), *arguments)
-        assert done.returncode == 0, "%s at %s: %s" % (arguments[0], self.name, done.stdout + done.stderr)
-        return done.stdout
+    def begin(self, *arguments):
+        """Begins an offline command. LMDB lets no process open a store twice, so it always has its own."""
+        return subprocess.Popen([PROGRAMS + "/biomatchd", "--config", self.path("biomatchd.yaml"), *arguments],
+                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
-    def fill(self, how, file):
-        """A new store in place of its own, by --restore or --load."""
+    def end(self, command, status=0):
+        said = command.communicate(timeout=WAIT)[0]
+        assert command.returncode == status, "%s at %s ended with %d: %s" % (command.args[3], self.name, command.returncode, said)
+        return said
+
+    def offline(self, *arguments, status=0):
+        return self.end(self.begin(*arguments), status)
+
+    def empty(self):
+        self.place.end_backup()
+        self.place.free_disk()
         self.stop()
         self.configure()
         shutil.rmtree(self.path("store"))
         os.mkdir(self.path("store"), 0o700)
-        self.offline("--%s=%s" % (how, file), "--key=" + self.place.path("seal.key"))
-        if how == "load":
-            os.unlink(file)
 
-    def save(self, how):
-        self.offline("--%s=%s" % (how, self.path(how)), "--key=" + self.place.path("seal.pub"))
+    def fill(self, how, file, *more):
+        """A new store in place of its own, by --restore or --load."""
+        self.empty()
+        self.offline("--%s=%s" % (how, file), "--key=" + self.path("pki/seal.key"), *more)
+
+    def save(self, how, *more, status=0):
+        """Returns a dump or a whole backup, on the daemon's own disk."""
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(self.path(how))
+        self.offline("--%s=%s" % (how, self.path(how)), "--key=" + self.path("pki/seal.pub"), *more, status=status)
         return self.path(how)
 
+    def begin_backup(self):
+        """Returns the next link of the game's one chain, whichever store the former link was of, and the command that makes it."""
+        file = self.place.path("%08d.backup" % next(LINKS))
+        return file, self.begin("--backup=" + file, "--incremental=" + self.place.path("backups.index"), "--key=" + self.path("pki/seal.pub"))
+
     def back_up(self):
-        """Returns the next link of the game's one chain, whichever store the former link was of."""
-        index, number = self.place.path("backups.index"), next(LINKS)
-        if number % 50 == 0 and os.path.exists(index):
-            os.unlink(index)
-        file = self.place.path("%d.backup" % number)
-        self.offline("--backup=" + file, "--incremental=" + index, "--key=" + self.place.path("seal.pub"))
+        self.place.end_backup()
+        file, command = self.begin_backup()
+        self.end(command)
         return file
 
-    def fsck(self):
-        """The number of the store's last change, and the digest of what it holds. The same daemon is checked once at each change."""
-        state = self.daemon, self.metric("changes_total")
-        if state != self.checked:
-            self.checked, self.digest = state, re.search(r"^change (\d+): ([0-9a-f]{64})$", self.offline("--fsck", "--digest"), re.M).groups()
-        return self.digest
+    def has_backlog(self, *jobs):
+        backlogs = self.metrics('job_backlog{name="(?:%s)"' % "|".join(jobs))
+        assert len(backlogs) == len(jobs)
+        return any(backlogs)
+
+    def digest(self):
+        """Checks the store. Returns the number of its last change, and its digest. A rotation rounds templates, so there is none meanwhile."""
+        is_moving = self.has_backlog("rotation")
+        found = re.search(r"^change (\d+): ([0-9a-f]{64})$", self.fsck(), re.M)
+        return int(found[1]), None if is_moving else found[2]
 
     def send(self, name, /, who="admin", **fields):
         """Begins a call. The function that is returned gives its response, or the reason of its failure."""
         path, request, response = METHODS[name]
-        message, streams = request(**{"purpose": "plain", **fields}), name == "BulkEnrol"
-        channel = self.channels[who]
-        method = (channel.stream_stream if streams else channel.unary_unary)(path, request.SerializeToString, response.FromString)
-        call = method(iter([message]), timeout=WAIT) if streams else method.future(message, timeout=WAIT)
+        sent = self.transmit(who, path, request(**{"purpose": "plain", **fields}).SerializeToString())
 
         def answer():
-            try:
-                if not streams:
-                    return call.result()
-                (item,) = call
-                return item.error.reason or item.response
-            except grpc.RpcError as error:
-                return told(error)[0] or error.code().name
+            found = sent()
+            if isinstance(found, str):
+                return found
+            found = response.FromString(found)
+            return found.error.reason or found.response if name == "BulkEnrol" else found
         return answer
 
     def call(self, name, /, **fields):
         return self.send(name, **fields)()
 
-    def metric(self, name):
-        return self.daemon.metrics()["biomatch_" + name]
+    def metrics(self, pattern):
+        """The values of the metrics whose names and labels begin like this."""
+        return [float(value) for value in re.findall(r"\nbiomatch_%s.* (\S+)" % pattern, self.metrics_page())]
+
+    def log(self):
+        return read(self.path("log")).decode()
 
     def has_logged(self, word):
-        return any(word in json.loads(line).values() for line in self.daemon.log().splitlines(keepends=True) if line.endswith("\n"))
+        return any(word in json.loads(line).values() for line in self.log().splitlines(keepends=True) if word in line and line.endswith("\n"))
 
 
-class Pair:
-    """The leader always runs. The follower may be stopped, or cut off."""
+class Program(Site):
+    faces = Photographs
+    first_pause = 0.01  # seconds between the first two looks at a condition
 
-    def __init__(self, place):
-        self.place, self.leader, self.follower = place, Site(place, "a"), Site(place, "b")
+    def open(self):
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(self.path("port"))
+        daemon, self.channels = Daemon(self, build=PROGRAMS), {}
+        for who in CALLERS:
+            keys = grpc.ssl_channel_credentials(*(read(self.path("pki/" + name)) for name in ("ca.pem", who + ".key", who + ".pem")))
+            self.channels[who] = grpc.secure_channel("127.0.0.1:%d" % self.port, keys, [("grpc.use_local_subchannel_pool", 1)])
+        return daemon
 
-    def running(self):
-        return [site for site in (self.leader, self.follower) if site.daemon]
+    def close(self, daemon, how):
+        for channel in self.channels.values():
+            channel.close()
+        status = daemon.stop(how)
+        assert status == (-how if how == signal.SIGKILL else 0), "%s ended with %d: %s" % (self.name, status, daemon.log()[-3000:])
 
-    def lines(self):
-        return self.follower.lines
+    def die_over(self, moment, rpc, fields):
+        pending = self.send(rpc, **fields)
+        for _ in range(moment // 2):
+            self.daemon.page("/healthz")  # takes about as long as the write
+        self.stop(signal.SIGKILL)
+        del pending
 
-    def cut(self, after=0):
-        for line in self.lines():
-            line.cut(after)
+    def transmit(self, who, path, request):
+        call = self.channels[who].unary_unary(path).future(request, timeout=WAIT)
+        return lambda: (told(call)[0] or call.code().name) if call.exception() else call.result()
 
-    def is_cut(self):
-        return not all(line.left for line in self.lines())
+    def tick(self):
+        """The process has its own ticks and pauses."""
 
-    def is_whole(self):
-        return all(line.left == float("inf") for line in self.lines())
+    hurry = tick
 
-    def is_level(self):
-        return self.follower.metric("changes_total") == self.leader.metric("changes_total")
+    def reload(self):
+        assert all(part.taken for part in self.call("Reload").parts)
 
-    def is_in_step(self):
-        return self.follower.metric(self.kind + "_lag_changes") == 0 and self.is_level()
+    def fsck(self):
+        return self.offline("--fsck", "--digest")
 
-    def await_follower(self):
-        """Until it has all that it can get."""
-        wait_for(lambda: not self.follower.metric(self.kind + "_connected") if self.is_cut() else self.is_in_step(), "the follower")
+    def metrics_page(self):
+        return self.daemon.page("/metrics")[1]
 
-    def heal(self):
-        self.cut(float("inf"))
-        if not self.follower.daemon:
-            self.follower.start()
-        self.await_follower()
-        wait_for(lambda: self.follower.daemon.page("/readyz")[0] == 200, "the follower to be ready")
+    def look(self):
+        metrics, kind = samples(self.metrics_page()), self.place.pair.kind
+        names = "changes_total", kind + "_lag_changes", kind + "_connected", "records_differ", "writer_largest_commit_pages"
+        return State(*(metrics.get("biomatch_" + name) for name in names))
 
-    def copy(self):
-        """The follower begins anew, from a backup of the leader."""
-        self.follower.fill("restore", self.leader.back_up())
-        self.heal()
-
-    def exchange(self):
-        self.leader, self.follower = self.follower, self.leader
-
-
-class Standby(Pair):
-    kind = "standby"
-
-    def __init__(self, place):
-        super().__init__(place)
-        for site, other in ((self.leader, self.follower), (self.follower, self.leader)):
-            site.lines = [Line(place, socket.AF_INET, ("127.0.0.1", other.port))]
-        self.begin()
-
-    def lines(self):
-        return self.follower.lines + self.leader.lines
-
-    def let_follow(self):
-        self.follower.more = ("follow:\n  leader: 127.0.0.1:%d\n  certificate: pki/standby.pem\n  private_key: pki/standby.key\n"
-                              "  ca: pki/ca.pem\n  purpose: standby\n  max_age: 1d\n" % self.follower.lines[0].port)
-
-    def begin(self, dump=None):
-        self.follower.stop()
-        self.leader.more = ""
-        if dump:
-            self.leader.fill("load", dump)
-        self.leader.start()
-        self.let_follow()
-        self.copy()
-
-
-class Cluster(Pair):
-    kind = "log"
-
-    def __init__(self, place):
-        super().__init__(place)
-        self.postgres, self.databases, self.server, self.nodes = Postgres(place), 0, "primary", itertools.count()
-        for site in (self.leader, self.follower):
-            site.lines = [Line(place, socket.AF_UNIX, "%s/.s.PGSQL.%d" % (self.postgres.dir, port)) for port in PORTS.values()]
-        self.begin()
-
-    def name(self, site):
-        """A store with another audit log is another node."""
-        site.store = ("  log: postgresql\n  postgresql:\n    node: n%d\n    patience: 1m\n    max_age: 1d\n    allow_single: true\n"
-                      "    conninfo: host=127.0.0.1,127.0.0.1 port=%d,%d user=postgres dbname=log%d target_session_attrs=read-write "
-                      "sslmode=disable gssencmode=disable\n" % (next(self.nodes), *(line.port for line in site.lines), self.databases))
-
-    def copy(self):
-        self.name(self.follower)
-        super().copy()
-
-    def begin(self, dump=None):
-        self.follower.stop()
-        self.databases += 1
-        self.postgres.ask("CREATE DATABASE log%d" % self.databases, self.server)
-        self.name(self.leader)
-        self.leader.configure()
-        self.leader.offline("--log-init")
-        if dump:
-            self.leader.fill("load", dump)
-            self.leader.offline("--log-seed")
-        self.leader.start()
-        wait_for(lambda: self.leader.daemon.page("/readyz")[0] == 200, "the first node")
-        self.copy()
-
-    def fail_over(self):
-        """PostgreSQL loses its primary, once."""
-        if self.server == "primary":
-            self.postgres.kill("primary")
-            self.postgres.promote()
-            self.server = "standby"
+    def is_ready(self):
+        return self.daemon.page("/readyz")[0] == 200

@@ -1,78 +1,111 @@
 """The table at which a game is played: two daemons, the plain model, a clock, and the comparison after each step."""
+import atexit
 import contextlib
-import copy
+import functools
 import itertools
-import mmap
 import os
 import re
-import signal
-import struct
+import shutil
+import tempfile
 import time
-import unittest.mock
 
-import turned
-from harness import BUILD, Place, run, wait_for
-from seeded.faces import Faces
+import harness
+from harness import Place, run
+from seeded.dials import ENDLESS, dials
 from seeded.plain import CASE_PERIODS, Refused, Register
-from seeded.reads import GALLERIES, WORDS, differences
-from served import pack_with
+from seeded.reads import GALLERIES, WORDS, differences, news, reads
 
+NOW_AND_THEN = 6  # steps between two ticks, and between two comparisons of a follower that is in step
+THOROUGH = 60  # steps from one comparison of everything to the next
 PERIOD = 4 * 3600  # seconds; far longer than a game takes
 KEPT = (CASE_PERIODS - 0.5) * PERIOD
 PASSING = ("LOG_UNAVAILABLE", "LOG_STALE", "OVERLOADED", "REENCODING", "UNAVAILABLE")
+NEED_NO_ROOM = ("DeleteSubject", "DeleteEncounter", "DeleteGallery", "ReleaseLegalHold", "PruneAudit")
+# Before any other step, a wrong bit is mended.
+BESIDE_DAMAGE = ("enrol", "replace", "set_expiry", "set_status", "delete", "erase", "move", "merge", "spread", "hold", "release", "expect",
+                 "look_alikes", "rotate", "end_moves", "heal", "change_node", "end_backup", "drop_gallery", "renew_gallery", "prune_audit")
 PURPOSES = {
     "plain": "",
     "newest": "supersede: true",
     "strict": "faces_differ: refer",
     "careful": "faces_differ: refer, cases: {open: [duplicate, faces_differ], keep: %ds}" % KEPT,
     "searched": "duplicate_check: always",
+    "scored": "raw_scores: true",
     "worn": "renewals: true",
     "owned": "list_owner: endpoint",
     "application": "refer_fmr: 0.01, cases: {open: [uncertain], keep: %ds}, morphs: {gallery: people, bpcer: 0.01, gallery_size: 20}" % KEPT,
 }
+ENROLLING = ("plain", "newest", "strict", "careful", "searched")
 POLICY = "version: test\ndeployment: example\npurposes:\n" + "".join(
     "  - {name: %s, legal_basis: test, classes: [admin], galleries: ['*'], priority: lane, target_fmr: 0.001, target_fpir: 0.01,\n"
-    "     operations: [verify, compare, identify, enrol, update, read, list, delete, extract, admin, hold, cases, expect, image, audit],\n"
+    "     operations: [verify, compare, identify, enrol, update, read, list, delete, extract, admin, hold, cases, expect, image, audit, backup],\n"
     "     gallery_size: 20, max_candidates: 8, max_references: 16, list_retention: 366d, keep_image: %s, %s}\n"
-    % (name + kept, str(bool(kept)).lower(), more) for name, more in PURPOSES.items() for kept in ("", "-kept")
+    % (name + kept, str(bool(kept)).lower(), more) for name, more in PURPOSES.items() for kept in ("", "-kept")[:1 + (name in ENROLLING)]
 ) + "  - {name: standby, legal_basis: test, classes: [standby], operations: [follow], priority: bulk}\n"
 ID_RULE = {"pattern": "[A-Z][0-9]+", "letter_case": "LETTER_CASE_UPPER", "ignored": "() "}
 
 
-class Table(Place):
-    policy = POLICY
+@functools.cache
+def furnish(faces):
+    """A folder with the certificates and packs that all games share."""
+    place = Place()
+    place.setUp()
+    atexit.register(place.doCleanups)
+    for name, uri in (("second", "admin/2"), ("standby", "standby/1")):
+        place.cert("endpoint", place.path("pki/ca"), place.path("pki/" + name), "biomatch://example/test/" + uri)
+    for name in "ab":
+        place.cert("audit", place.path("pki/audit-" + name))
+    for words in (["genpkey", "-algorithm", "X25519", "-out", "seal.key"], ["pkey", "-in", "seal.key", "-pubout", "-out", "seal.pub"]):
+        place.assertEqual(run("openssl", *words, cwd=place.path("pki")).returncode, 0)
+    place.write("policy.yaml", POLICY)
+    faces.make_packs(place)
+    return place
 
+
+class Table(Place):
     def configuration(self, more=""):
         packs = self.path("turned") if self.model.second_model == "alone" else "%s\n  staged: %s" % (self.path("pack"), self.path("turned"))
-        return re.sub("pack: .*", "pack: " + packs, super().configuration(more + "changes:\n  age: 40d\n")).replace("64MiB", "1GiB")
+        text = re.sub("pack: .*", "pack: " + packs, super().configuration(more + "changes:\n  age: 40d\nmatch:\n  readers: 1\n"))
+        return text.replace("64MiB", "1GiB").replace("server:\n", "server:\n  queue: 1024\n  threads: 1\n")
 
-    def open(self, kind):
-        self.model, self.period, self.began = Register(GALLERIES), 0, int(time.time())
+    def lay(self):
+        self.dir = tempfile.mkdtemp(prefix="biomatch-seeded-")
+        self.addCleanup(shutil.rmtree, self.dir)
+        for name in ("pki", "policy.yaml", "pack", "turned"):
+            os.symlink(furnish(self.sites.faces).path(name), self.path(name))
+        self.write("store.key", "0" * 32)  # the order of pseudonyms is the same when a game is played again
+        os.chmod(self.path("store.key"), 0o600)
+
+    def open(self, pairs, sites):
+        self.model, self.period, self.began, self.sites = Register(GALLERIES), 0, int(time.time()), sites
         self.behind = None  # what a follower holds that is cut off
-        self.numbers, self.interrupts, self.writes_at_follower = itertools.count(), False, False
-        self.setUp()
-        for name, uri in (("second", "admin/2"), ("standby", "standby/1")):
-            self.cert("endpoint", self.path("pki/ca"), self.path("pki/" + name), "biomatch://example/test/" + uri)
-        for words in (["genpkey", "-algorithm", "X25519", "-out", "seal.key"], ["pkey", "-in", "seal.key", "-pubout", "-out", "seal.pub"]):
-            self.assertEqual(run("openssl", *words, cwd=self.dir).returncode, 0)
-        with unittest.mock.patch("turned.PACK", pack_with(self)):
-            turned.make_pack(self.path("turned"))
-        self.write("clock", "\0" * 8)
-        with open(self.path("clock"), "r+b") as file:
-            self.clock = self.enterContext(mmap.mmap(file.fileno(), 8))
-        os.environ["SEEDED_CLOCK"] = self.path("clock")
-        os.environ["SEEDED_FORMER"] = self.path("former")
-        self.pair = kind(self)
-        self.faces = Faces(self.pair.leader, self.path("pack"))
+        self.mishap = None  # a function that makes the first attempt at the next write
+        self.copies, self.backup = [], None  # the second is under way
+        self.numbers, self.turn, self.writes_at_follower = itertools.count(), 0, False
+        self.largest_write = 0  # in pages; a write is never divided, so it may exceed the budget
+        self.damaged = None  # the site with a wrong bit
+        self.known_reads = {}
+        dials.reset()
+        self.lay()
+        self.pair = pairs(self)
+        self.pair.begin()
+        self.faces = sites.faces(self.pair.leader, self.path("pack"))
         for name in (*GALLERIES, "clock"):
             self.need("CreateGallery", name=name, id_rule=ID_RULE)
         self.check()
 
-    def shift(self):
-        return struct.unpack("q", self.clock)[0] // 1000
-
-    def set_shift(self, seconds):
-        memoryview(self.clock).cast("q")[0] = seconds * 1000
+    def until(self, condition, what):
+        """Returns the condition's value once it is true. Meanwhile the daemons get ticks."""
+        end, pause = time.monotonic() + harness.WAIT, self.sites.first_pause
+        while not (found := condition()):
+            assert time.monotonic() < end, "waited in vain for " + what
+            for site in self.pair.running() if pause > 0.002 else ():
+                site.tick()
+                if not self.pair.is_cut():
+                    site.hurry()
+            time.sleep(pause)
+            pause = min(pause * 2, 0.1)
+        return found
 
     def captured(self, number):
         return self.began - 10000 + number
@@ -86,20 +119,31 @@ class Table(Place):
         pair = self.pair
         return pair.follower if self.writes_at_follower and pair.follower.daemon and pair.is_whole() else pair.leader
 
-    def ask(self, rpc, **fields):
-        """A write, repeated under its id until it is answered. It gives the response, or the reason of the refusal."""
-        site, fields["request_id"] = self.site(), str(next(self.numbers))
-        if self.interrupts:
-            self.interrupts = False
-            site.send(rpc, **fields)
-            site.daemon.page("/healthz")  # takes about as long as the write
-            site.stop(signal.SIGKILL)
-            site.start()
-
+    def answer(self, site, rpc, **fields):
+        """Repeats a call until it is answered. Returns the response, or the reason of the refusal."""
         def answered():
             answer = site.call(rpc, **fields)
+            if answer == "REENCODING":
+                self.end_moves()
             return answer not in PASSING and [answer]
-        return wait_for(answered, "an answer to " + rpc)[0]
+        return self.until(answered, "an answer to " + rpc)[0]
+
+    def ask(self, rpc, **fields):
+        """A write. It keeps its request id through a mishap, and through a refusal for lack of room or for damage."""
+        site, fields["request_id"] = self.site(), str(next(self.numbers))
+        if "careful" in fields.get("purpose", ""):
+            self.free_disk()  # without room, the call would be referred without a case
+        mishap, self.mishap = self.mishap, None
+        if mishap:
+            mishap(site, rpc, fields)
+        answer = self.answer(site, rpc, **fields)
+        if answer == "STORE_FULL" and dials.disk_left and rpc not in NEED_NO_ROOM:
+            self.free_disk()
+        elif answer == "STORE_CORRUPT" and site is self.damaged:
+            self.mend()
+        else:
+            return answer
+        return self.answer(site, rpc, **fields)
 
     def need(self, rpc, **fields):
         answer = self.ask(rpc, **fields)
@@ -112,7 +156,7 @@ class Table(Place):
             reason = getattr(answer, "reason", 0)
             answer = (WORDS[reason] if reason else "DUPLICATE" if getattr(answer, "candidates", ())
                       else "differs" if getattr(answer, "faces_differ", False) else "done")
-        changed = copy.deepcopy(self.model)
+        changed = self.model.copy()
         try:
             outcome = change(changed) or "done"
             self.model = changed
@@ -127,12 +171,10 @@ class Table(Place):
             self.follow(self.model)
 
     def await_upkeep(self):
-        """Lets an encounter of another gallery expire. Once it is gone, the daemons have done what else was due."""
+        self.mend()
         self.before_several_writes()
-        self.need("Enrol", gallery="clock", subject_id="T1", reference=self.faces.probes[0],
-                  encounter={"expires_at": {"seconds": int(time.time()) + self.shift() + 200}})
-        self.set_shift(self.shift() + 200)
-        wait_for(lambda: self.site().call("GetSubject", gallery="clock", subject_id="T1") == "NO_REFERENCE", "the upkeep")
+        self.pair.leader.tick()
+        self.until(lambda: not self.pair.leader.has_backlog("retention", "old_lists", "old_cases"), "the upkeep")
         for gallery in self.model.galleries.values():
             gallery.erase_due()
 
@@ -145,46 +187,76 @@ class Table(Place):
         if not pair.is_cut():
             return
         pair.await_follower()
-        fits = [model for model in (before, self.model) if not differences(self, pair.follower, model.at(self.period))]
+        fits = [model for model in (before, self.model) if not differences(self, pair.follower, reads(self, model.at(self.period)))]
         if len(fits) == 2 and not pair.is_level():
             self.heal()  # no read tells which of the two it holds
         else:
-            self.behind = copy.deepcopy(fits[-1] if fits else self.model)
+            self.behind = (fits[-1] if fits else self.model).copy()
 
     def heal(self):
         self.pair.heal()
         self.behind = None
 
-    def is_moving(self):
-        return any(one.references_to_reencode for site in self.pair.running() for one in site.call("ListGalleries").galleries)
+    def end_moves(self):
+        dials.moves = ENDLESS
+        self.nudge()
+        self.until(lambda: not any(site.has_backlog("rotation") for site in self.pair.running()), "the move to another key")
 
-    def check(self, before=None):
-        pair = self.pair
+    def nudge(self):
+        """A daemon does not know that its upkeep was held up. It looks for work after a commit."""
+        for site in self.pair.running():
+            site.call("GetSubject", gallery="clock", subject_id="T0")
+
+    def compare(self, site, step):
+        model = self.behind.at(self.period) if self.behind and site is self.pair.follower else self.model
+        lines = differences(self, site, news(site, reads(self, model), step, self.turn))
+        assert not lines, "\n" + "\n".join(lines)
+        state = site.look()
+        assert not state.records_differ, site.name + " believes that its records differ"
+        assert state.largest_commit <= dials.budget + self.largest_write, "%s wrote %d pages at once" % (site.name, state.largest_commit)
+
+    def check(self, before=None, step=()):
+        """A standby with a whole line may lag for some steps, so that it also gets several writes at once."""
+        pair, is_due = self.pair, self.turn % NOW_AND_THEN == 0
+        if pair.kind == "standby" and pair.is_whole() and pair.follower.answers and not is_due:
+            self.compare(pair.leader, step)
+            return
         self.follow(before)
         for site in pair.running():
-            lines = differences(self, site, self.behind.at(self.period) if self.behind and site is pair.follower else self.model)
-            assert not lines, "\n" + "\n".join(lines)
-            self.assertFalse(site.metric("records_differ"), site.name + " believes that its records differ")
-        wait_for(lambda: not self.is_moving(), "the move to another key")
-        (change, digest), *others = [site.fsck() for site in pair.running()]
-        self.assertEqual([one for one in others if one[0] == change and one[1] != digest], [], "digests at the same change")
+            if is_due:
+                site.tick()
+            self.compare(site, step)
+
+    def check_all(self):
+        self.mend()
+        self.follow(self.model)
+        for site in self.pair.running():
+            site.answers = {}
+            self.compare(site, ())
+        (change, digest), *others = [site.digest() for site in self.pair.running()]
+        self.assertEqual([one for one in others if one[0] == change and digest and one[1] not in (None, digest)], [], "digests at the same change")
 
     def play(self, step):
-        before = copy.deepcopy(self.model)
+        before = self.model.copy()
+        if step[0] not in BESIDE_DAMAGE:
+            self.mend()
         getattr(self, step[0])(*step[1:])
         if self.model.has_due():
             self.follow(before)
             self.await_upkeep()
-        self.check(before)
+        self.turn += 1
+        self.check(before, step)
+        if self.turn % THOROUGH == 0:
+            self.check_all()
 
     def close(self):
-        """Under a sanitizer, a daemon that ends well has no leaks."""
         with contextlib.ExitStack() as stack:
             stack.callback(self.doCleanups)
             for site in reversed(self.pair.running()) if hasattr(self, "pair") else ():
                 site.stop()
 
     def add_key(self):
-        self.assertEqual(run(BUILD + "/biomatch", "key", "add", self.path("store.key")).returncode, 0)
+        with open(self.path("store.key"), "ab") as file:
+            file.write(b"%32d" % file.tell())
         for site in self.pair.running():
-            self.assertTrue(all(part.taken for part in site.call("Reload").parts))
+            site.reload()
