@@ -76,6 +76,13 @@ groups:
           summary: "A stored record fails its checksum."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstorecorrupt
 
+      - alert: BiomatchRecordsDamaged
+        expr: biomatch_store_damaged_records > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The store has damaged records."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchrecordsdamaged
+
       - alert: BiomatchJobFails
         expr: biomatch_job_failing > 0
         for: 1m
@@ -139,6 +146,14 @@ groups:
         annotations:
           summary: "The standby does not keep up with its leader."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchstandbybehind
+
+      - alert: BiomatchNoLeader
+        expr: biomatch_standby_leaderless > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Both daemons are standbys, so nothing can be written."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchnoleader
 
       - alert: BiomatchSuperseded
         expr: biomatch_role{role="superseded"} > 0

@@ -75,6 +75,9 @@ biomatch_job_last_success_seconds:
 biomatch_writer_repeats_total:
   kind: counter
   help: Repeated writes that were answered from memory.
+biomatch_store_damaged_records:
+  kind: gauge
+  help: Records that the daemon has found damaged, and that are not mended or erased yet.
 biomatch_store_read_only:
   kind: gauge
   help: "1 after a write failed: nothing is stored until a restart."
@@ -130,6 +133,9 @@ biomatch_role:
 biomatch_followers:
   kind: gauge
   help: Standbys that are connected.
+biomatch_standby_leaderless:
+  kind: gauge
+  help: 1 if the daemon that this standby follows does not lead either.
 biomatch_standby_connected:
   kind: gauge
   help: 1 while the leader's changes arrive.

@@ -14,10 +14,12 @@
 #include "outgrown.h"
 #include "passport/passive.h"
 #include "scrape_jobs.h"
+#include "service/peer_state.h"
 #include "store/audit/audit.h"
 #include "store/audit/index.h"
 #include "store/backup/backup.h"
 #include "store/changes/changes.h"
+#include "store/db/damage.h"
 #include "store/writer/writer.h"
 
 /* Galleries with series of their own; further ones are added up under "other". */
@@ -152,7 +154,10 @@ static void scrape_write_store(const struct ops *ops, FILE *out)
 	struct writer_stat writer;
 	struct db_room room;
 	struct db_stat db;
+	uint64_t damaged;
 
+	if (!damage_count(ops->db, &damaged))
+		metrics_write_value(out, &metric_store_damaged_records, (double)damaged);
 	writer_stat(ops->writer, &writer);
 	metrics_write_value(out, &metric_writer_waiting, writer.waiting);
 	metrics_write_value(out, &metric_writer_jobs_total, (double)writer.jobs);
@@ -233,6 +238,8 @@ static void scrape_write_standby(const struct ops *ops, FILE *out)
 	if (role != WRITER_FOLLOWS)
 		return;
 	metrics_write_value(out, &metric_standby_connected, service.follows);
+	metrics_write_value(out, &metric_standby_leaderless,
+			    service_peer_state(ops->service).is_leaderless);
 	metrics_write_value(out, &metric_standby_lag_changes, service.lag_changes);
 	metrics_write_value(out, &metric_standby_lag_seconds, service.lag_seconds);
 }

@@ -6,7 +6,7 @@
 #include "store/writer/budget.h"
 #include "store/writer/jobs.h"
 
-static void scrape_write_faults(const struct job_state *state, FILE *out)
+static void scrape_write_failing(const struct job_state *state, FILE *out)
 {
 	for (const struct job_fault *fault = state->faults; fault < state->faults + state->n_faults;
 	     fault++)
@@ -34,7 +34,7 @@ static void scrape_write_report(const struct jobs_report *report, FILE *out)
 				     (double)state->succeeded_ms / 1000);
 	metrics_write_head(out, &metric_job_failing);
 	for (state = report->states; state < end; state++)
-		scrape_write_faults(state, out);
+		scrape_write_failing(state, out);
 }
 
 void scrape_write_jobs(const struct ops *ops, FILE *out)

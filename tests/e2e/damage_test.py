@@ -78,9 +78,11 @@ class Damage(Served):
         self.desk.enrol("first", self.face, encounter={"encounter_id": MARK.decode()})
         self.spoil(MARK, [1])
         self.serve()
+        wait_for(lambda: self.daemon.metrics()["biomatch_store_damaged_records"] == 1, "the patrol")
         self.assertEqual(self.desk("Matching.Verify", subject_id="first", probe=self.face), "STORE_CORRUPT")
         self.desk.enrol("first", self.face)
         self.assertEqual(self.desk.does("Enrolment.GetSubject", subject_id="first").encounters[0].encounter_id, MARK.decode())
+        self.assertEqual(self.daemon.metrics()["biomatch_store_damaged_records"], 0)
         self.offline(0, "--fsck")
 
     def open_case_and_list(self):

@@ -209,6 +209,22 @@ tests:
               summary: Decisions of this node are in its own audit log only.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchlogauditwaits
 
+  - name: BiomatchNoLeader
+    interval: 1m
+    input_series:
+      - series: 'biomatch_standby_leaderless{instance="a:8444",job="biomatchd"}'
+        values: '0x4 1x9 0x9'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BiomatchNoLeader, exp_alerts: []}
+      - eval_time: 8m
+        alertname: BiomatchNoLeader
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: "a:8444", job: biomatchd}
+            exp_annotations:
+              summary: Both daemons are standbys, so nothing can be written.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchnoleader
+      - {eval_time: 20m, alertname: BiomatchNoLeader, exp_alerts: []}
+
   - name: BiomatchSuperseded
     interval: 1m
     input_series:
@@ -411,6 +427,22 @@ tests:
               summary: The store has no good backup from the last 36 hours.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchbackupold
       - {eval_time: 85m, alertname: BiomatchBackupOld, exp_alerts: []}
+
+  - name: BiomatchRecordsDamaged
+    interval: 1m
+    input_series:
+      - series: 'biomatch_store_damaged_records{instance="a:8444",job="biomatchd"}'
+        values: '0x4 1x9 0x9'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BiomatchRecordsDamaged, exp_alerts: []}
+      - eval_time: 8m
+        alertname: BiomatchRecordsDamaged
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "a:8444", job: biomatchd}
+            exp_annotations:
+              summary: The store has damaged records.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchrecordsdamaged
+      - {eval_time: 20m, alertname: BiomatchRecordsDamaged, exp_alerts: []}
 
   - name: BiomatchJobFails
     interval: 1m

@@ -179,6 +179,7 @@ static inline void test_catch_up(struct test_store *from, struct test_store *to)
 	struct changes_place end, at;
 	struct changes_entry entry;
 	struct db_txn in, out;
+	int error;
 
 	assert_int_equal(db_begin_read(from->db, &in), 0);
 	assert_int_equal(changes_head(&in, &end), 0);
@@ -188,8 +189,12 @@ static inline void test_catch_up(struct test_store *from, struct test_store *to)
 		if (at.sequence == end.sequence)
 			break;
 		assert_int_equal(changes_get(&in, at.sequence + 1, &entry), 0);
-		assert_int_equal(gallery_follow(to->store, &out, &entry), 0);
+		error = gallery_follow(to->store, &out, &entry);
 		assert_int_equal(db_commit(&out), 0);
+		if (error == BM_EREENCODING)
+			test_maintain(to);
+		else
+			assert_int_equal(error, 0);
 	}
 	assert_memory_equal(&at, &end, sizeof(at));
 	db_abort(&out);

@@ -41,24 +41,6 @@ static int expected_export(struct service_call *call, struct db_txn *txn, const 
 	return lists_of(call, txn, gallery, subject, &out->expected, &out->n_expected);
 }
 
-static bool expected_has_old(void *ctx, struct db_txn *txn)
-{
-	(void)txn;
-	return lists_are_due(ctx);
-}
-
-static int expected_erase_old(struct job_step *step)
-{
-	return lists_erase_due(step->ctx, step->txn, &step->more);
-}
-
-static const struct job old_lists_job = {
-	.name = "old_lists",
-	.place = JOB_SHARED,
-	.is_due = expected_has_old,
-	.step = expected_erase_old,
-};
-
 const struct feature expected_feature = {
 	.rpcs = rpcs,
 	.jobs = FEATURE_JOBS(&old_lists_job),

@@ -214,17 +214,12 @@ static bool lists_next_due(struct db_txn *txn, char name[ITEM_NAME_LEN])
 	       strtoll(name + strlen(END_PREFIX), NULL, 16) <= clock_wall_ms();
 }
 
-bool lists_are_due(struct service *service)
+static bool lists_are_due(void *ctx, struct db_txn *txn)
 {
 	char name[ITEM_NAME_LEN];
-	struct db_txn txn;
-	bool due;
 
-	if (db_begin_read(service->options.db, &txn))
-		return false;
-	due = lists_next_due(&txn, name);
-	db_abort(&txn);
-	return due;
+	(void)ctx;
+	return lists_next_due(txn, name);
 }
 
 /* Takes some subjects off a list; *left tells that there are more. */
@@ -272,8 +267,10 @@ static bool list_has_later_end(struct db_txn *txn, const char *end)
 	return false;
 }
 
-int lists_erase_due(struct service *service, struct db_txn *txn, bool *more)
+static int lists_erase_due(struct job_step *step)
 {
+	struct service *service = step->ctx;
+	struct db_txn *txn = step->txn;
 	char end[ITEM_NAME_LEN];
 	const char *key = end + strlen(END_PREFIX) + LIST_TIME_LEN;
 	Biomatch__V1__ExpectedList unknown = {.name = (char *)(uintptr_t) ""}, *list;
@@ -283,7 +280,7 @@ int lists_erase_due(struct service *service, struct db_txn *txn, bool *more)
 
 	if (!lists_next_due(txn, end))
 		return txn->error;
-	*more = true;
+	step->more = true;
 	error = list_load(service, txn, key, &arena, &list, &is_over);
 	if (error == BM_ECORRUPT) {
 		list = &unknown;
@@ -297,3 +294,10 @@ int lists_erase_due(struct service *service, struct db_txn *txn, bool *more)
 	arena_deinit(&arena);
 	return error || left ? error : items_remove(service, txn, end);
 }
+
+const struct job old_lists_job = {
+	.name = "old_lists",
+	.place = JOB_SHARED,
+	.is_due = lists_are_due,
+	.step = lists_erase_due,
+};

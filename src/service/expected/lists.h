@@ -54,8 +54,7 @@ int list_set_subject(const struct service *service, struct db_txn *txn,
 		     const struct list_place *place, const uint8_t owner[REQUESTS_OWNER_LEN],
 		     bool is_on) BM_MUST_CHECK;
 
-/* Upkeep: lists whose time is over are erased, each with an entry in the audit log. */
-bool lists_are_due(struct service *service);
-int lists_erase_due(struct service *service, struct db_txn *txn, bool *more) BM_MUST_CHECK;
+/* Erases the lists whose time is over, each with an entry in the audit log. */
+extern const struct job old_lists_job;
 
 #endif

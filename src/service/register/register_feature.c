@@ -6,6 +6,7 @@
  */
 #include "retention.h"
 #include "service/core/feature.h"
+#include "store/gallery/maintain.h"
 
 extern const struct rpc bulk_enrol_rpc, enrol_rpc, create_gallery_rpc, delete_gallery_rpc,
 	rotate_gallery_rpc, get_gallery_rpc, list_galleries_rpc, place_legal_hold_rpc,
@@ -47,32 +48,14 @@ static const struct rpc *const rpcs[] = {
 	NULL,
 };
 
-static bool register_has_expired(void *ctx, struct db_txn *txn)
+static int register_open(struct service *service)
 {
-	(void)txn;
-	return retention_is_due(ctx);
+	jobs_add(service->jobs, &gallery_shared_erasure_job, service->options.store);
+	return 0;
 }
-
-static int register_erase(struct job_step *step)
-{
-	return retention_apply(step->ctx, step->txn, &step->more);
-}
-
-static void register_erased(void *ctx, int error)
-{
-	if (!error)
-		retention_settled(ctx);
-}
-
-static const struct job retention_job = {
-	.name = "retention",
-	.place = JOB_SHARED,
-	.is_due = register_has_expired,
-	.step = register_erase,
-	.done = register_erased,
-};
 
 const struct feature register_feature = {
 	.rpcs = rpcs,
 	.jobs = FEATURE_JOBS(&retention_job),
+	.open = register_open,
 };

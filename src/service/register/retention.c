@@ -9,6 +9,8 @@
 #define ERASED_AT_ONCE 8
 /* The same where somebody asks for it, and waits. */
 #define ERASED_BY_CALL 64
+/* The backlog is counted up to this number. */
+#define BACKLOG_COUNTED 100000
 
 /* The same entry as of a deletion, without an endpoint. */
 static int retention_leave_entry(struct service *service, struct db_txn *txn,
@@ -78,39 +80,43 @@ static int retention_erase_due(struct service *service, struct db_txn *txn, unsi
 	return error;
 }
 
-int retention_apply(struct service *service, struct db_txn *txn, bool *more)
+static int retention_step(struct job_step *step)
 {
+	struct service *service = step->ctx;
 	/* One at a time while decisions wait for the writer. */
 	const unsigned max = writer_is_gentle(service->options.writer) ? 1 : ERASED_AT_ONCE;
-	bool left;
-	int error = retention_erase_due(service, txn, max, &service->expired, &left);
 
-	*more |= left;
-	if (error || !gallery_store_is_shared(service->options.store))
-		return error;
-	error = gallery_erase_deleted(service->options.store, txn, &left);
-	*more |= left;
-	return error;
+	return retention_erase_due(service, step->txn, max, &service->expired, &step->more);
 }
 
-void retention_settled(struct service *service)
+static void retention_done(void *ctx, int error)
 {
-	if (service->expired)
+	const struct service *service = ctx;
+
+	if (!error && service->expired)
 		log_notice("retention", "erased=%u", service->expired);
 }
 
-bool retention_is_due(struct service *service)
+static bool retention_is_due(void *ctx, struct db_txn *txn)
 {
-	struct gallery_snapshot *snapshot;
-	bool due;
-
-	if (gallery_snapshot_open(service->options.store, &snapshot))
-		return false;
-	due = gallery_has_expired(snapshot, clock_wall_ms()) ||
-	      (gallery_store_is_shared(service->options.store) && gallery_count_deleted(snapshot));
-	gallery_snapshot_close(snapshot);
-	return due;
+	(void)ctx;
+	return gallery_count_expired(txn, clock_wall_ms(), 1);
 }
+
+static uint64_t retention_backlog(void *ctx, struct db_txn *txn)
+{
+	(void)ctx;
+	return gallery_count_expired(txn, clock_wall_ms(), BACKLOG_COUNTED);
+}
+
+const struct job retention_job = {
+	.name = "retention",
+	.place = JOB_SHARED,
+	.is_due = retention_is_due,
+	.backlog = retention_backlog,
+	.step = retention_step,
+	.done = retention_done,
+};
 
 static int run_retention_prepare(struct service_call *call)
 {

@@ -6,9 +6,7 @@
 
 #include "service/core/call.h"
 
-/* The hooks of upkeep: some encounters at a time, each with its entry in the audit log. */
-bool retention_is_due(struct service *service);
-int retention_apply(struct service *service, struct db_txn *txn, bool *more) BM_MUST_CHECK;
-void retention_settled(struct service *service);
+/* Erases some encounters at a time, each with its entry in the audit log. */
+extern const struct job retention_job;
 
 #endif

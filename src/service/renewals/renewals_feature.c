@@ -136,8 +136,11 @@ static int renewals_forget(struct service_call *call, struct db_txn *txn,
 
 	(void)encounter;
 	(void)probe;
-	if (!error)
-		error = renewal_read(call, txn, name, &noted);
+	if (error)
+		return error;
+	error = renewal_read(call, txn, name, &noted);
+	if (error == BM_ECORRUPT)
+		return items_remove(call->service, txn, name);
 	if (error || !noted)
 		return error;
 	/* A picture that is older still renews nothing. */
@@ -169,8 +172,13 @@ static int list_renewals_fill(struct service_call *call, struct db_txn *txn,
 	if (error || !name || !out->renewals)
 		return error ? error : BM_ENOMEM;
 	strcpy(stpcpy(name, prefix), request->page_token);
-	while (!error && out->n_renewals < RENEWALS_PAGE && items_next(txn, prefix, name))
-		error = renewal_read(call, txn, name, &out->renewals[out->n_renewals++]);
+	while (!error && out->n_renewals < RENEWALS_PAGE && items_next(txn, prefix, name)) {
+		error = renewal_read(call, txn, name, &out->renewals[out->n_renewals]);
+		out->n_renewals += !error;
+		/* A damaged note is counted where it is read. */
+		if (error == BM_ECORRUPT)
+			error = txn->error;
+	}
 	if (out->n_renewals == RENEWALS_PAGE)
 		out->next_page_token = name + strlen(prefix);
 	return error ? error : txn->error;

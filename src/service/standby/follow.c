@@ -38,6 +38,7 @@ struct follow_job {
 	const struct follow *follow;
 	const struct follow_state *state;
 	bool is_in_step; /* the leader has no more */
+	size_t n;        /* the changes that this transaction has taken */
 	sem_t done;
 	int error;
 };
@@ -61,9 +62,9 @@ static void follow_store_origin(const struct follow_job *own, struct db_txn *txn
 {
 	struct changes_origin origin = changes_origin(txn);
 
-	if (!own->follow->whole && !own->is_in_step)
+	if (!own->n && !own->is_in_step)
 		return;
-	origin.followed = own->follow->here + own->follow->whole;
+	origin.followed = own->follow->here + own->n;
 	if (own->is_in_step)
 		origin.doubt = CHANGES_NO_DOUBT;
 	else if (origin.doubt == CHANGES_RESTORED_ALONE)
@@ -73,7 +74,7 @@ static void follow_store_origin(const struct follow_job *own, struct db_txn *txn
 
 static int follow_apply(struct writer_job *job, struct gallery_store *store, struct db_txn *txn)
 {
-	const struct follow_job *own = (const void *)job;
+	struct follow_job *own = (void *)job;
 	const struct follow *follow = own->follow;
 	struct writer *writer = follow->service->options.writer;
 	struct changes_standing standing = changes_standing(txn);
@@ -89,11 +90,17 @@ static int follow_apply(struct writer_job *job, struct gallery_store *store, str
 	/* It has yielded the lead, and must not claim it again after a restart. */
 	if (changes_role(txn) == CHANGES_PROMOTED)
 		changes_set_role(txn, CHANGES_SUPERSEDED);
-	standing.in_step_ms = own->state->in_step_ms;
+	error = writer_follow(writer, txn, follow->held.entries, true, &own->n);
+	if (error)
+		return error;
+	if (own->n == follow->whole)
+		standing.in_step_ms = own->state->in_step_ms;
+	else
+		own->is_in_step = false;
 	standing.refusal = follow_refusal_to_store(own->state->refusal);
 	changes_set_standing(txn, &standing);
 	follow_store_origin(own, txn);
-	return writer_follow(writer, txn, follow->held.entries, follow->whole);
+	return txn->error;
 }
 
 static void follow_done(struct writer_job *job, int error)
@@ -104,19 +111,17 @@ static void follow_done(struct writer_job *job, int error)
 	sem_post(&own->done);
 }
 
-/*
- * Waits until the whole writes and the state are on disk; meanwhile the leader sends no more. If
- * the state alone cannot be stored, the store keeps an older one, and the standby goes on.
- */
-static int follow_write(struct follow *follow, const struct follow_state *state, bool is_in_step)
+/* Writes as many of the whole writes as one transaction takes. An error drops all of them. */
+static int follow_commit(struct follow *follow, const struct follow_state *state, bool is_in_step)
 {
 	struct follow_job own = {
 		.job = {.apply = follow_apply, .done = follow_done, .deadline_ns = CLOCK_FOREVER},
 		.follow = follow,
 		.state = state,
 		.is_in_step = is_in_step,
+		.n = follow->whole,
 	};
-	const size_t n = follow->whole;
+	size_t n;
 	int error;
 
 	sem_init(&own.done, 0, 0);
@@ -126,10 +131,25 @@ static int follow_write(struct follow *follow, const struct follow_state *state,
 	sem_destroy(&own.done);
 	error = error ? error : own.error;
 	follow->saved_ns = error ? 0 : clock_monotonic_ns();
+	n = error ? follow->whole : own.n;
 	follow->here += error ? 0 : n;
-	follow->whole = 0;
+	follow->whole -= n;
 	changes_batch_drop(&follow->held, n);
 	return n ? error : 0;
+}
+
+/*
+ * Waits until the whole writes and the state are on disk; meanwhile the leader sends no more. If
+ * the state alone cannot be stored, the store keeps an older one, and the standby goes on.
+ */
+static int follow_write(struct follow *follow, const struct follow_state *state, bool is_in_step)
+{
+	int error;
+
+	do
+		error = follow_commit(follow, state, is_in_step);
+	while (follow->whole);
+	return error;
 }
 
 static void follow_show(struct follow *follow, bool is_heard)

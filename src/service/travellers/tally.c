@@ -11,7 +11,7 @@
 
 #include "base/log.h"
 #include "service/rates/rate_store.h"
-#include "store/db/db.h"
+#include "store/db/damage.h"
 
 #define TALLY_PREFIX  "travellers/"
 #define TALLY_REST_MS 10000
@@ -141,6 +141,7 @@ static int tally_write_row(struct tally *tally, struct db_txn *txn, const struct
 	struct tally_record record = {0};
 	struct bytes value;
 
+	(void)damage_mend(txn, DB_RATES, tally_bytes(&row->key));
 	if (db_get(txn, DB_RATES, tally_bytes(&row->key), &value)) {
 		int error = tally_load(value, &record);
 
@@ -157,7 +158,7 @@ static int tally_write_row(struct tally *tally, struct db_txn *txn, const struct
 	return txn->error;
 }
 
-static int tally_write(struct job_step *step)
+static int tally_write_all(struct job_step *step)
 {
 	struct tally *tally = step->ctx;
 	int error = 0;
@@ -213,7 +214,7 @@ static const struct job tally_job = {
 	.place = JOB_WRITE,
 	.interval_ms = TALLY_REST_MS,
 	.backlog = tally_backlog,
-	.step = tally_write,
+	.step = tally_write_all,
 	.done = tally_written,
 };
 

@@ -6,6 +6,7 @@
 
 #include <pthread.h>
 
+#include "patrol.h"
 #include "record.h"
 
 struct heads;
@@ -32,7 +33,8 @@ struct gallery_store {
 	pthread_mutex_t lock;  /* rotations, and the lists of labels and heads */
 	struct labels *labels;
 	struct rotation *rotations;
-	struct heads *heads; /* in the order of their sets */
+	struct heads *heads;          /* in the order of their sets */
+	struct gallery_patrol patrol; /* its job's thread alone */
 };
 
 struct gallery_snapshot {

@@ -306,6 +306,23 @@ const struct job gallery_jobs[] = {
 	{0},
 };
 
+static uint64_t maintain_count_shared(void *ctx, struct db_txn *txn)
+{
+	return gallery_store_is_shared(ctx) ? maintain_count_deleted(ctx, txn) : 0;
+}
+
+static int maintain_shared_erasure(struct job_step *step)
+{
+	return gallery_erase_deleted(step->ctx, step->txn, &step->more);
+}
+
+const struct job gallery_shared_erasure_job = {
+	.name = "shared_erasure",
+	.place = JOB_SHARED,
+	.backlog = maintain_count_shared,
+	.step = maintain_shared_erasure,
+};
+
 void gallery_store_set_gentle(struct gallery_store *store, bool gentle)
 {
 	store->is_gentle = gentle;

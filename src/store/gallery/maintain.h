@@ -9,5 +9,8 @@
 
 /* The most urgent job is first. A row without a name ends the table. */
 extern const struct job gallery_jobs[];
+/* With a shared log, this job erases a deleted gallery's subjects, and the log's copies with them.
+ */
+extern const struct job gallery_shared_erasure_job;
 
 #endif

@@ -6,7 +6,8 @@
 #include "staged.h"
 #include "store/db/damage.h"
 
-#define PATROL_STEP SEGMENT_ROWS
+#define PATROL_REST_MS (INT64_C(24) * 3600 * 1000)
+#define PATROL_STEP    SEGMENT_ROWS
 /* So many bytes of a record count as one more record. */
 #define PATROL_BYTES 512
 #define NO_GALLERY   (-1)
@@ -149,3 +150,15 @@ int gallery_patrol(struct gallery_store *store, struct gallery_patrol *place, bo
 		*place = (struct gallery_patrol){0};
 	return txn.error;
 }
+
+static int patrol_step(struct job_step *step)
+{
+	struct gallery_store *store = step->ctx;
+	bool more = true;
+	const int error = gallery_patrol(store, &store->patrol, &more);
+
+	step->rest_ms = more ? 0 : PATROL_REST_MS;
+	return error;
+}
+
+const struct job gallery_patrol_job = {.name = "patrol", .place = JOB_THREAD, .step = patrol_step};

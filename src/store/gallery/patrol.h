@@ -9,6 +9,7 @@
 #define STORE_GALLERY_PATROL_H
 
 #include "gallery.h"
+#include "store/db/job.h"
 
 /* The place of a patrol: all zeros at the start of a round. */
 struct gallery_patrol {
@@ -22,5 +23,7 @@ struct gallery_patrol {
 /* Checks about 4,096 rows or records. *more is false at the end of a round. */
 int gallery_patrol(struct gallery_store *store, struct gallery_patrol *place,
 		   bool *more) BM_MUST_CHECK;
+/* Takes a step at each tick, and rests for a day after a round. Its context is the store. */
+extern const struct job gallery_patrol_job;
 
 #endif

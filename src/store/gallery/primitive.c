@@ -543,18 +543,6 @@ int primitive_apply_to(struct gallery_store *store, struct db_txn *txn,
 	return error ? error : txn->error;
 }
 
-/* One that moves already is brought to the end where it follows one that has come there. */
-static int end_reencoding(struct gallery_store *store, struct db_txn *txn,
-			  struct gallery_record *record, bool must_end)
-{
-	unsigned generation = row_generation(record->next_row);
-	int error = 0;
-
-	while (!error && row_generation(rows_first(txn, record)) != generation)
-		error = must_end ? reencode_step(store, txn, record) : BM_EREENCODING;
-	return error;
-}
-
 static int apply_rotate(struct gallery_store *store, struct db_txn *txn,
 			const struct gallery_change *change, struct gallery_outcome *outcome)
 {
@@ -567,8 +555,9 @@ static int apply_rotate(struct gallery_store *store, struct db_txn *txn,
 		error = catalog_find(txn, change->gallery, &record);
 	if (!error && record.staged.set)
 		error = replica ? BM_EDIVERGED : BM_ESTAGED;
-	if (!error)
-		error = end_reencoding(store, txn, &record, replica);
+	/* A follower, too, has to wait until its upkeep has ended the last rotation. */
+	if (!error && row_generation(rows_first(txn, &record)) != row_generation(record.next_row))
+		error = BM_EREENCODING;
 	if (!error && generation <= row_generation(record.next_row))
 		error = replica ? BM_EDIVERGED : BM_EKEYNEWEST;
 	if (!error)

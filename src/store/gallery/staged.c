@@ -16,6 +16,7 @@
 #include "record.h"
 #include "rotation.h"
 #include "row.h"
+#include "store/db/damage.h"
 
 static const char models_key[] = "models";
 
@@ -58,9 +59,9 @@ static int staged_read_models(struct db_txn *txn, struct models_record *out)
 	*out = (struct models_record){0};
 	if (!db_get(txn, DB_META, bytes_of_text(models_key), &value))
 		return txn->error;
-	if (value.len != sizeof(*out) || db_record_check(value, sizeof(*out)))
+	if (value.len != sizeof(*out) ||
+	    !damage_read(txn, "models", DB_META, bytes_of_text(models_key), value, out))
 		return BM_ECORRUPT;
-	memcpy(out, value.data, sizeof(*out));
 	return out->state == GALLERY_ONE_MODEL || dim_is_valid(out->second.dim) ? 0 : BM_ECORRUPT;
 }
 

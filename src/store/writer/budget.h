@@ -1,7 +1,8 @@
 /*
  * Every decision waits for the transaction under way, so each has a budget of pages. A group, or a
  * follower's batch, ends with the write that reaches half of it. A step of a background job is
- * smaller. One write is never divided: the log reports `commit_over_budget` if it is too large.
+ * smaller. One write is never divided, nor is the batch of a shared log's node that answers reads.
+ * The log reports `commit_over_budget` if one of these is too large.
  *
  * Thread: any.
  */

@@ -3,23 +3,50 @@
 
 /* So many in one transaction are gathered. */
 #define FOLLOW_MANY 256
+/* Counting the pages takes time, so it waits for this many changes, or for a large one. */
+#define FOLLOW_UNCOUNTED 8
+#define FOLLOW_LARGE     4096
 
-int writer_follow(struct writer *writer, struct db_txn *txn, const struct changes_entry *entries,
-		  size_t n)
+/* Earlier versions do not mark the changes of one write, but mostly give them the same time. */
+static bool follow_is_new_write(const struct changes_entry *entry)
 {
-	uint64_t kept = writer->options.changes.entries;
-	struct gallery_store *store = writer->store;
-	const bool many = n > FOLLOW_MANY;
-	int ended, error = many ? gallery_gather(store) : 0;
+	return !entry->continues && entry->time_ms != entry[-1].time_ms;
+}
 
-	for (size_t i = 0; !error && i < n; i++) {
+static int follow_entries(struct writer *writer, struct db_txn *txn,
+			  const struct changes_entry *entries, bool may_cut, size_t *n)
+{
+	const size_t all = *n;
+	bool is_spent = false;
+
+	for (*n = 0; *n < all && !(is_spent && follow_is_new_write(&entries[*n])); ++*n) {
+		const struct changes_entry *entry = &entries[*n];
+		int error;
+
 		writer_beat(writer);
 		/* The log here has the last ones alone, so the others need not be written first. */
-		gallery_store_keep_changes(store, n - i <= kept);
-		error = gallery_follow(store, txn, &entries[i]);
+		gallery_store_keep_changes(writer->store,
+					   all - *n <= writer->options.changes.entries);
+		error = gallery_follow(writer->store, txn, entry);
+		if (error)
+			return error == BM_EREENCODING && *n ? 0 : error;
+		if (may_cut && !is_spent &&
+		    (*n % FOLLOW_UNCOUNTED == 0 || entry->sealed.len > FOLLOW_LARGE))
+			is_spent = budget_is_spent(writer, txn);
 	}
-	gallery_store_keep_changes(store, true);
-	ended = many ? gallery_gathered(store, txn) : 0;
+	return 0;
+}
+
+int writer_follow(struct writer *writer, struct db_txn *txn, const struct changes_entry *entries,
+		  bool may_cut, size_t *n)
+{
+	const bool many = *n > FOLLOW_MANY;
+	int ended, error = many ? gallery_gather(writer->store) : 0;
+
+	if (!error)
+		error = follow_entries(writer, txn, entries, may_cut, n);
+	gallery_store_keep_changes(writer->store, true);
+	ended = many ? gallery_gathered(writer->store, txn) : 0;
 	error = error ? error : ended;
 	return error ? error : txn->error;
 }

@@ -34,6 +34,39 @@ bool writer_has_jobs(struct writer *writer)
 	return has;
 }
 
+bool writer_is_gentle(const struct writer *writer)
+{
+	return pace_is_gentle(&writer->pace, clock_monotonic_ns());
+}
+
+bool writer_rests(const struct writer *writer)
+{
+	return pace_rests(&writer->pace, clock_monotonic_ns());
+}
+
+unsigned writer_bulk_allowed(const struct writer *writer)
+{
+	if (writer->closing || !writer_is_gentle(writer))
+		return writer->options.max_group;
+	return writer_rests(writer) ? 0 : PACE_BULK_JOBS;
+}
+
+bool writer_is_wanted(const struct writer *writer)
+{
+	return writer->queue.n > writer->queue.bulk || writer->task || writer->closing ||
+	       (writer->queue.bulk && writer_bulk_allowed(writer));
+}
+
+bool writer_is_called(struct writer *writer)
+{
+	bool waiting;
+
+	pthread_mutex_lock(&writer->lock);
+	waiting = writer_is_wanted(writer);
+	pthread_mutex_unlock(&writer->lock);
+	return waiting;
+}
+
 void writer_begin_task(struct writer *writer, struct writer_task *task)
 {
 	pthread_mutex_lock(&writer->lock);

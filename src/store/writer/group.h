@@ -106,6 +106,11 @@ void writer_beat(struct writer *writer);
 bool writer_has_jobs(struct writer *writer);
 /* Returns whether a job that may run now, a task or the end waits for the thread. */
 bool writer_is_called(struct writer *writer);
+/* The same, for a caller that holds the lock. */
+bool writer_is_wanted(const struct writer *writer);
+/* Returns how many bulk jobs the next group may have. The caller holds the lock. */
+unsigned writer_bulk_allowed(const struct writer *writer);
+bool writer_rests(const struct writer *writer);
 int writer_begin(struct writer *writer, struct db_txn *txn) BM_MUST_CHECK;
 /* Runs a job inside a group's transaction; its error is the member's. */
 void writer_run_member(struct writer *writer, struct member *member, struct db_txn *group);

@@ -244,7 +244,8 @@ static void log_thread_stuck(struct log_thread *sharing, int error)
 		if (error != sharing->error)
 			log_error("log_not_applied", "reason=%s", bm_error_reason(error));
 		sharing->error = error;
-		log_thread_refuse(sharing, error, true);
+		/* The node catches up by itself after its rotation, so callers may try again. */
+		log_thread_refuse(sharing, error == BM_EREENCODING ? BM_ELOG : error, true);
 	}
 }
 
@@ -378,6 +379,8 @@ static void log_thread_write_round(struct log_thread *sharing, const struct chan
 		log_thread_doubt(sharing, round.error);
 	} else if (round.end != ROUND_NOT_MADE) {
 		sharing->n -= round.n;
+		memmove(sharing->group, sharing->group + round.n,
+			sharing->n * sizeof(*sharing->group));
 		sharing->must_settle = round.end != ROUND_DONE;
 	}
 }

@@ -73,6 +73,13 @@ static int round_on_erased(void *ctx, const uint8_t owner[REQUESTS_OWNER_LEN], s
 	return 0;
 }
 
+/* Leaves the jobs after the first n to the next round. They fail if this one ends in doubt. */
+static void round_leave_jobs(struct round *round, unsigned n)
+{
+	while (round->n > n)
+		round->group[--round->n].error = BM_ELOG;
+}
+
 static void round_run_jobs(struct round *round, struct db_txn *txn)
 {
 	struct gallery_store *store = round->writer->store;
@@ -88,6 +95,8 @@ static void round_run_jobs(struct round *round, struct db_txn *txn)
 		/* One that failed has erased nothing. */
 		if (round->group[i].error)
 			round->n_erasures = before;
+		if (round->is_locked && i + 1 < round->n && budget_is_spent(round->writer, txn))
+			round_leave_jobs(round, i + 1);
 	}
 	gallery_store_set_erased(store, NULL, NULL);
 }
@@ -181,6 +190,21 @@ static int round_keep_audit(struct audit_span *audit, struct db_txn *txn, uint64
 	return 0;
 }
 
+/*
+ * A shared log does not mark the ends of writes, so a node that answers takes a batch whole. The
+ * jobs wait for a round that reaches the head.
+ */
+static int round_follow(struct round *round, struct db_txn *txn)
+{
+	const size_t all = round->n_entries;
+	const int error = writer_follow(round->writer, txn, round->entries,
+					writer_may_read(round->writer) != 0, &round->n_entries);
+
+	if (round->n_entries < all)
+		round->n = 0;
+	return error;
+}
+
 /* Follows the log, runs the jobs, and gathers what the log is to have of them. */
 static int round_make(struct round *round, struct db_txn *txn)
 {
@@ -190,7 +214,7 @@ static int round_make(struct round *round, struct db_txn *txn)
 
 	round->audit.before = head.sequence;
 	if (!error)
-		error = writer_follow(round->writer, txn, round->entries, round->n_entries);
+		error = round_follow(round, txn);
 	if (!error && (round->is_locked || round->settles))
 		error = doubt_settle(round, txn);
 	if (!error)

@@ -34,7 +34,7 @@ struct round {
 	const struct changes_entry *entries; /* of the log, which come first */
 	size_t n_entries;
 	struct member *group;
-	unsigned n;
+	unsigned n;     /* the round lowers this and n_entries to what it has taken */
 	bool is_locked; /* the log: without that the round only follows it */
 	int64_t locked_ns;
 	bool is_late; /* the writer's thread came when the lock was about to end: nothing was made

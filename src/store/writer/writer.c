@@ -60,31 +60,6 @@ static bool writer_run_task(struct writer *writer)
 	return true;
 }
 
-bool writer_is_gentle(const struct writer *writer)
-{
-	return pace_is_gentle(&writer->pace, clock_monotonic_ns());
-}
-
-static bool writer_rests(const struct writer *writer)
-{
-	return pace_rests(&writer->pace, clock_monotonic_ns());
-}
-
-/* Returns how many bulk jobs the next group may have. The caller holds the lock. */
-static unsigned writer_bulk_allowed(const struct writer *writer)
-{
-	if (writer->closing || !writer_is_gentle(writer))
-		return writer->options.max_group;
-	return writer_rests(writer) ? 0 : PACE_BULK_JOBS;
-}
-
-/* Under the lock. */
-static bool writer_is_wanted(const struct writer *writer)
-{
-	return writer->queue.n > writer->queue.bulk || writer->task || writer->closing ||
-	       (writer->queue.bulk && writer_bulk_allowed(writer));
-}
-
 /* Waits for jobs, a task or the end of a rest. Returns false if no more work will come. */
 static bool writer_take_group(struct writer *writer, unsigned *taken)
 {
@@ -155,16 +130,6 @@ static int writer_write_group(struct writer *writer, struct member *group, unsig
 		return error;
 	}
 	return writer_commit(writer, &txn, after.sequence);
-}
-
-bool writer_is_called(struct writer *writer)
-{
-	bool waiting;
-
-	pthread_mutex_lock(&writer->lock);
-	waiting = writer_is_wanted(writer);
-	pthread_mutex_unlock(&writer->lock);
-	return waiting;
 }
 
 static bool writer_group_has(const struct member *group, unsigned n, enum writer_job_kind kind)

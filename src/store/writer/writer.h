@@ -148,9 +148,14 @@ int writer_may_read(const struct writer *writer);
 /*
  * Applies the next changes of a followed log, inside a job. Of many, most rows become segments
  * without having been written one by one.
+ *
+ * *n becomes the number that were applied. With `may_cut`, the batch ends with the write that
+ * spends the budget (budget.h). It also ends before a rotation whose predecessor is unfinished
+ * here. If that is the first change, the result is BM_EREENCODING, and the caller tries again
+ * later.
  */
 int writer_follow(struct writer *writer, struct db_txn *txn, const struct changes_entry *entries,
-		  size_t n) BM_MUST_CHECK;
+		  bool may_cut, size_t *n) BM_MUST_CHECK;
 /* A standby has all that its leader has; and how long ago that was, -1 if not since it began to
  * follow. */
 void writer_set_fresh(struct writer *writer);

@@ -84,6 +84,13 @@ BiomatchStoreCorrupt:
   window: 15m
   test: above 0
 
+BiomatchRecordsDamaged:
+  summary: The store has damaged records.
+  severity: warning
+  what: biomatch_store_damaged_records
+  test: above 0
+  follows: [BiomatchStoreCorrupt]
+
 BiomatchJobFails:
   summary: A background job keeps failing.
   severity: warning
@@ -152,6 +159,13 @@ BiomatchStandbyBehind:
   test: above 60
   for: 2m
   reasons: [STANDBY_STALE]
+
+BiomatchNoLeader:
+  summary: Both daemons are standbys, so nothing can be written.
+  severity: critical
+  what: biomatch_standby_leaderless
+  test: above 0
+  for: 1m
 
 BiomatchSuperseded:
   summary: A leader was superseded, or its store went back.

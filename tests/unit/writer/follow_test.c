@@ -24,7 +24,7 @@ struct follow_job {
 static int apply(struct writer_job *job, struct gallery_store *store, struct db_txn *txn)
 {
 	struct follow_job *follow = (struct follow_job *)job;
-	int error = writer_follow(follow->writer, txn, follow->entries, follow->n)
+	int error = writer_follow(follow->writer, txn, follow->entries, true, &follow->n)
 			    ?: catalog_next(txn, "", &follow->gallery);
 
 	(void)store;
