@@ -2,6 +2,7 @@
 """A damaged record in a daemon's file: everybody else is served and expired, and the commands that mend it."""
 import os
 import re
+import re
 import shutil
 import time
 import unittest
@@ -9,7 +10,7 @@ import unittest
 from harness import BUILD, run, wait_for
 from messages import common
 from persons import RECORDS_POLICY, Desk, make_keys
-from served import Served
+from served import Client, Served, read
 
 MARK = b"the-damaged-visit"
 
@@ -103,6 +104,23 @@ class Damage(Served):
         self.assertEqual(self.offline(74, "--fsck").count("an item beside the galleries is damaged"), 2)
         self.serve()
         wait_for(lambda: self.desk.case(case) != "STORE_CORRUPT" and not self.command("--fsck").returncode, "their erasure")
+
+    def test_a_failing_job_is_reported_and_stops_no_other(self):
+        self.desk.enrol("first", self.face)
+        self.lane.verify("first", self.face)
+        self.daemon.stop()
+        key = re.search(rb"travellers/(?:[^\0]*\0){5}", read(self.path("store/data.mdb")))[0]
+        self.spoil(key, [1, 1], len(key))
+        self.serve()
+        for subject in "first", "the-next-traveller":
+            Client(self, self.daemon.port, "lane").verify(subject, self.face)
+        wait_for(lambda: self.daemon.metrics()['biomatch_job_last_success_seconds{name="error_rates"}'], "the other counts")
+        failing = 'biomatch_job_failing{name="travellers",gallery="",reason="STORE_CORRUPT"}'
+        wait_for(lambda: failing in self.daemon.metrics(), "the failure")
+        self.write("doctor.yaml", self.configuration().replace("127.0.0.1:0", "127.0.0.1:%d" % self.daemon.ops_port()))
+        said = run(BUILD + "/biomatch", "doctor", "--config", self.path("doctor.yaml")).stdout
+        self.assertRegex(said, r"warn +jobs +travellers fails with STORE_CORRUPT; failures: [1-9].*, backlog: 1,")
+        self.assertEqual(said.count(" jobs "), 1)
 
     def test_salvage_and_mend(self):
         make_keys(self)

@@ -35,6 +35,7 @@ const struct feature models_feature = {
 	.jobs = FEATURE_JOBS(&staging_walk_job),
 	.open = models_open,
 	.tick = models_tick,
+	.drain = staging_drain,
 	.close = models_close,
 	.claim_answered = staging_offer_claim,
 	.reference_stored = staging_put,

@@ -43,6 +43,7 @@ struct staging {
 	LIST_HEAD(, staging_job) under_way;
 	size_t bytes; /* of their pictures */
 	bool ends;
+	unsigned writing; /* the jobs that the writer has */
 	unsigned walkers; /* the jobs of the walk */
 	int walk_error;   /* of one of them */
 	struct staging_trial trials[STAGING_CLASSES];
@@ -231,18 +232,25 @@ static int staging_apply(struct writer_job *write, struct gallery_store *store, 
 
 static void staging_done(struct writer_job *write, int error)
 {
+	struct staging *staging = staging_writing(write)->staging;
+
 	/* The model may have been dropped meanwhile. */
 	if (error == BM_ENOTSTAGED)
 		error = 0;
 	if (error && !staging_is_gone(error) && error != BM_EDRAIN)
 		log_warning("template_not_staged", "reason=%s", bm_error_reason(error));
+	pthread_mutex_lock(&staging->lock);
+	staging->writing--;
+	pthread_mutex_unlock(&staging->lock);
 	staging_finish(staging_writing(write), error);
 }
 
 static int staging_write(struct staging_job *job)
 {
-	struct service *service = job->staging->service;
+	struct staging *staging = job->staging;
+	struct service *service = staging->service;
 	struct db_room room;
+	int error;
 
 	/* What is left is for decisions, erasure and upkeep. */
 	db_room(service->options.db, &room);
@@ -252,7 +260,11 @@ static int staging_write(struct staging_job *job)
 					 .done = staging_done,
 					 .deadline_ns = CLOCK_FOREVER,
 					 .shared = true};
-	return writer_submit(service->options.writer, &job->write);
+	pthread_mutex_lock(&staging->lock);
+	error = staging->ends ? BM_EDRAIN : writer_submit(service->options.writer, &job->write);
+	staging->writing += !error;
+	pthread_mutex_unlock(&staging->lock);
+	return error;
 }
 
 /* Under the lock; NULL where there is no room for another class. */
@@ -725,7 +737,7 @@ static int staging_submit_kept(struct staging *staging)
 	int error;
 
 	if (!job)
-		return BM_ENOMEM;
+		return staging_ends(staging) ? BM_EDRAIN : BM_ENOMEM;
 	job->is_walker = true;
 	pthread_mutex_lock(&staging->lock);
 	staging->walkers++;
@@ -868,13 +880,23 @@ int staging_open(struct service *service, struct staging **out)
 	return error;
 }
 
-void staging_close(struct staging *staging)
+void staging_drain(struct service *service)
 {
+	struct staging *staging = service->staging;
+
 	if (!staging)
 		return;
 	pthread_mutex_lock(&staging->lock);
 	staging->ends = true;
+	while (staging->writing)
+		pthread_cond_wait(&staging->idle, &staging->lock);
 	pthread_mutex_unlock(&staging->lock);
+}
+
+void staging_close(struct staging *staging)
+{
+	if (!staging)
+		return;
 	batch_pool_close(staging->pool);
 	/* The rest is the writer's. */
 	pthread_mutex_lock(&staging->lock);

@@ -13,6 +13,8 @@ struct staging;
 
 /* *out is NULL where no second pack is configured, or it is in use. */
 int staging_open(struct service *service, struct staging **out) BM_MUST_CHECK;
+/* Starts no further write, and waits for those under way, so that a standby still gets them. */
+void staging_drain(struct service *service);
 /* Ends what is under way. The writer must be running, and no call may be left. */
 void staging_close(struct staging *staging);
 /* Notes whether a model is staged. */

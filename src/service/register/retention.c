@@ -99,8 +99,7 @@ static void retention_done(void *ctx, int error)
 
 static bool retention_is_due(void *ctx, struct db_txn *txn)
 {
-	(void)ctx;
-	return gallery_count_expired(txn, clock_wall_ms(), 1);
+	return gallery_has_expired(((struct service *)ctx)->options.store, txn, clock_wall_ms());
 }
 
 static uint64_t retention_backlog(void *ctx, struct db_txn *txn)

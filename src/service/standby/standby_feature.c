@@ -60,6 +60,8 @@ static void standby_stat(struct service *service, struct service_stat *out)
 
 static void standby_drain(struct service *service)
 {
+	/* A change after the end of the streams would part this store from its standby. */
+	jobs_stop(service->jobs);
 	feeder_drain(service->feeder);
 }
 

@@ -133,7 +133,7 @@ struct db_space {
 	uint64_t left, reserve, last; /* last: below it decisions are about to fail, too */
 };
 struct db_room {
-	struct db_space map, disk; /* pages that are free again count for both */
+	struct db_space map, disk; /* free pages count as left only in the map (room.c) */
 	bool can_write; /* false where a commit could fail for want of disk and end all writing */
 };
 /* Measures the room, now and then while there are no writes. */

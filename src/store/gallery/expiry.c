@@ -400,11 +400,11 @@ static int expiry_first_due(const struct gallery_store *store, struct db_txn *tx
 	return txn->error ? txn->error : error == BM_ECORRUPT ? BM_ENOREFERENCE : error;
 }
 
-bool gallery_has_expired(struct gallery_snapshot *snapshot, int64_t now_ms)
+bool gallery_has_expired(struct gallery_store *store, struct db_txn *txn, int64_t now_ms)
 {
 	struct gallery_expired expired;
 	struct due due;
-	const int error = expiry_first_due(snapshot->store, &snapshot->txn, now_ms, &due, &expired);
+	const int error = expiry_first_due(store, txn, now_ms, &due, &expired);
 
 	bytes_wipe(&expired, sizeof(expired));
 	return error != BM_ENOREFERENCE;

@@ -177,7 +177,7 @@ struct gallery_expired {
 /* Counts the entries that are due, max at most. Those that damage holds up are among them. */
 uint64_t gallery_count_expired(struct db_txn *txn, int64_t now_ms, uint64_t max);
 /* Whether gallery_next_expired has anything to do. */
-bool gallery_has_expired(struct gallery_snapshot *snapshot, int64_t now_ms);
+bool gallery_has_expired(struct gallery_store *store, struct db_txn *txn, int64_t now_ms);
 /*
  * The encounter that has expired first and is still there, for GALLERY_EXPIRE.
  * Forgets, on the way, subjects of whom nothing is left: after some of them BM_EBUSY, and

@@ -118,24 +118,6 @@ static int maintain_sets(struct gallery_store *store, struct db_txn *txn, mainta
 	return error ? error : txn->error;
 }
 
-/* Replaces the name by that of the next gallery. It reads only keys, so damage does not stop it. */
-static bool maintain_next_name(struct db_txn *txn, char name[GALLERY_NAME_MAX + 1])
-{
-	struct db_each each;
-	bool found;
-
-	db_each_open(txn, DB_GALLERIES, (struct bytes){(const uint8_t *)name, strlen(name) + 1}, 0,
-		     &each);
-	/* A damaged key could lead back to a name that was visited. */
-	while ((found = db_each_next(&each)) &&
-	       (each.key.len > GALLERY_NAME_MAX || memchr(each.key.data, 0, each.key.len)))
-		;
-	if (found)
-		text_load(name, (const char *)each.key.data, each.key.len);
-	db_each_close(&each);
-	return found;
-}
-
 /* Works in the first gallery that needs it. */
 static int maintain_first(struct job_step *step, maintain_step *work)
 {
@@ -143,11 +125,9 @@ static int maintain_first(struct job_step *step, maintain_step *work)
 	struct gallery_record gallery;
 	int error = 0;
 
-	while (!error && !step->more && maintain_next_name(step->txn, name)) {
-		if (!job_enter(step, name))
-			continue;
-		error = catalog_find(step->txn, name, &gallery);
-		if (!error)
+	while (!error && !step->more && !catalog_next(step->txn, name, &gallery)) {
+		text_load(name, gallery.name, GALLERY_NAME_MAX);
+		if (job_enter(step, name))
 			error = maintain_sets(step->ctx, step->txn, work, &gallery, &step->more);
 	}
 	return error ? error : step->txn->error;
@@ -225,14 +205,15 @@ static uint64_t maintain_count(struct gallery_store *store, struct db_txn *txn,
 			       int (*count)(struct gallery_snapshot *snapshot,
 					    const struct gallery_info *gallery, uint64_t *n))
 {
-	char name[GALLERY_NAME_MAX + 1] = "";
-	struct gallery_info gallery;
+	struct gallery_info gallery = {0};
+	struct gallery_record record;
 	uint64_t sum = 0, n;
 
-	while (maintain_next_name(txn, name)) {
+	while (!catalog_next(txn, gallery.name, &record)) {
 		struct gallery_snapshot view = {store, *txn};
 
-		if (!gallery_find(&view, name, &gallery) && !count(&view, &gallery, &n))
+		catalog_to_info(&record, &gallery);
+		if (!count(&view, &gallery, &n))
 			sum += n;
 	}
 	return sum;

@@ -69,14 +69,12 @@ uint64_t gallery_count_unstaged(struct db_txn *txn)
 	char name[GALLERY_NAME_MAX + 1] = "";
 	struct gallery_record gallery;
 	uint64_t n = 0;
-	int error;
 
-	while (!(error = catalog_next(txn, name, &gallery))) {
+	while (!catalog_next(txn, name, &gallery)) {
 		n += gallery.staged.set ? gallery.encounters - gallery.staged.encounters : 0;
 		text_load(name, gallery.name, GALLERY_NAME_MAX);
 	}
-	/* A gallery that cannot be read must not hide those after it. */
-	return n + (error != BM_ENOGALLERY);
+	return n;
 }
 
 int gallery_next_unstaged(struct gallery_snapshot *snapshot, struct gallery_place_in_images *place,

@@ -493,7 +493,7 @@ static void test_rotation_is_followed(void **state)
 	catch_up(p);
 	test_maintain(&p->leader);
 	assert_same(p);
-	/* A follower that is behind by a whole move makes up for it. */
+	/* A follower that is behind by a whole move waits for its upkeep. */
 	add_keys(p, 3);
 	assert_int_equal(change(&p->leader, GALLERY_ROTATE, 0, ""), 0);
 	assert_int_equal(follow_one(p, head(&p->leader).sequence), 0);
@@ -501,6 +501,8 @@ static void test_rotation_is_followed(void **state)
 	add_keys(p, 4);
 	assert_int_equal(change(&p->leader, GALLERY_ROTATE, 0, ""), 0);
 	test_maintain(&p->leader);
+	assert_int_equal(follow_one(p, head(&p->leader).sequence), BM_EREENCODING);
+	test_maintain(&p->follower);
 	put(&p->leader, 72, "a");
 	catch_up(p);
 	assert_same(p);

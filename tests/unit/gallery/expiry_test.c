@@ -74,7 +74,7 @@ static bool has_expired(struct test_store *s, int64_t now_ms)
 	bool any;
 
 	assert_int_equal(gallery_snapshot_open(s->store, &snapshot), 0);
-	any = gallery_has_expired(snapshot, now_ms);
+	any = gallery_has_expired(s->store, gallery_snapshot_txn(snapshot), now_ms);
 	gallery_snapshot_close(snapshot);
 	return any;
 }

@@ -153,7 +153,7 @@ static int expire_all(struct test_store *s, int64_t now_ms)
 
 	for (;; n++) {
 		assert_int_equal(gallery_snapshot_open(s->store, &snapshot), 0);
-		any = gallery_has_expired(snapshot, now_ms);
+		any = gallery_has_expired(s->store, gallery_snapshot_txn(snapshot), now_ms);
 		gallery_snapshot_close(snapshot);
 		assert_int_equal(db_begin_write(s->db, &txn), 0);
 		error = gallery_next_expired(s->store, &txn, now_ms, &next);

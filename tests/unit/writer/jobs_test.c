@@ -3,6 +3,8 @@
 
 #include <sched.h>
 
+#include "store/gallery/maintain.h"
+#include "store/gallery/record.h"
 #include "store/writer/jobs.h"
 
 static const char *const galleries[] = {"a", "b", "c"};
@@ -16,6 +18,15 @@ struct work {
 static struct test_store s;
 static struct writer *writer;
 static struct jobs *jobs;
+
+static void open_writer(void)
+{
+	static const struct writer_options options = {
+		.capacity = 8, .max_group = 8, .changes = {.age_ms = INT64_MAX, .entries = 1000}};
+
+	assert_int_equal(writer_open(s.db, s.store, s.keys, &options, &writer), 0);
+	jobs = writer_jobs(writer);
+}
 
 static uint64_t work_backlog(void *ctx, struct db_txn *txn)
 {
@@ -162,15 +173,88 @@ static void test_a_rest_ends_by_a_call_or_with_the_service(void **state)
 	assert_true(is_written("b"));
 }
 
-static int set_up(void **state)
+static void fill(const char *gallery)
 {
-	static const struct writer_options options = {
-		.capacity = 8, .max_group = 8, .changes = {.age_ms = INT64_MAX, .entries = 1000}};
+	float vector[STORE_DIM];
+	char subject[16];
+	const struct gallery_change put = {.kind = GALLERY_PUT,
+					   .gallery = gallery,
+					   .subject = subject,
+					   .dim = STORE_DIM,
+					   .digest = store_digest,
+					   .embedding = vector,
+					   .encounter = {.id = "e", .expires_ms = GALLERY_NEVER}};
+	struct gallery_outcome outcome;
+	uint64_t seed = 1;
+
+	test_create_gallery(&s, gallery);
+	for (int i = 0; i < 70; i++) {
+		snprintf(subject, sizeof(subject), "s%d", i);
+		test_vector(&seed, vector, STORE_DIM);
+		assert_int_equal(test_apply(&s, &put, &outcome), 0);
+	}
+}
+
+/* The first gallery's first segment loses a block of rows. */
+static void lose_rows(void)
+{
+	struct db_each each;
+	struct db_txn txn;
+
+	assert_int_equal(db_begin_write(s.db, &txn), 0);
+	db_each_open_all(&txn, DB_SEGMENTS, &each);
+	while (db_each_next(&each) && each.key.data[12] != PLANE_ROWS)
+		;
+	db_cursor_delete(&each.cursor);
+	db_each_close(&each);
+	assert_int_equal(db_commit(&txn), 0);
+}
+
+static void rotate_all(void)
+{
+	uint8_t keys[2][KEYS_MASTER_LEN] = {0};
+	struct gallery_outcome outcome;
+	char path[128];
+
+	memset(keys[0], 7, KEYS_MASTER_LEN);
+	memset(keys[1], 8, KEYS_MASTER_LEN);
+	test_store_path(&s, "keys", path);
+	assert_int_equal(file_write_new(path, keys, sizeof(keys), 0600), 0);
+	assert_int_equal(keys_reload(s.keys, path), 0);
+	for (int i = 0; i < 3; i++) {
+		const struct gallery_change rotate = {.kind = GALLERY_ROTATE,
+						      .gallery = galleries[i]};
+
+		assert_int_equal(test_apply(&s, &rotate, &outcome), 0);
+	}
+}
+
+static void test_other_galleries_are_rotated(void **state)
+{
+	const struct job *rotation = gallery_jobs;
+	struct job_state found;
 
 	(void)state;
+	writer_close(writer);
+	for (int i = 0; i < 3; i++)
+		fill(galleries[i]);
+	test_maintain(&s);
+	lose_rows();
+	rotate_all();
+	open_writer();
+	while (strcmp(rotation->name, "rotation") != 0)
+		rotation++;
+	while ((found = tick(rotation)).backlog > 64 || !found.n_faults)
+		;
+	assert_int_equal(found.n_faults, 1);
+	assert_string_equal(found.faults[0].gallery, "a");
+}
+
+static int set_up(void **state)
+{
+	(void)state;
 	test_store_init(&s, 64 << 20);
-	assert_int_equal(writer_open(s.db, s.store, s.keys, &options, &writer), 0);
-	jobs = writer_jobs(writer);
+	open_writer();
 	return 0;
 }
 
@@ -189,6 +273,7 @@ static int tear_down(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		JOBS_TEST(test_other_galleries_are_rotated),
 		JOBS_TEST(test_failure_of_a_write),
 		JOBS_TEST(test_failure_on_a_thread),
 		JOBS_TEST(test_a_fault_ends_with_its_work),

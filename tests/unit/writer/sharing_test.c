@@ -746,7 +746,7 @@ static void test_strangers(void **state)
 	test_store_init(&other.store, 64 << 20);
 	test_create_gallery(&other.store, "g");
 	assert_int_equal(node_share(f, &other, 180000, message), BM_ELOGDIVERGED);
-	assert_non_null(strstr(message, "restore a backup"));
+	assert_non_null(strstr(message, "keep this store"));
 	node_leave(&other);
 	test_store_deinit(&other.store);
 
