@@ -100,7 +100,7 @@ GEN_C    := $(patsubst %.proto,$(GEN)/%.pb-c.c,$(PROTOS) $(GOOGLE))
 GEN_OBJ  := $(patsubst $(GEN)/%.c,$B/obj/gen/%.o,$(GEN_C))
 
 .PHONY: FORCE all help analyse check compile_commands.json setup demo demo-cluster test test-all former test-threads test-crash test-cluster test-memory test-reload test-stage test-seeded test-unmended test-search unit e2e lint lint-c layers format clean install uninstall install-dev deb test-deb test-operate image test-image test-arm64 reproducible check-format \
-        clients accuracy accuracy-people accuracy-liveness accuracy-lanes accuracy-morphs demo-walk crowds overprints remainders sbom generated api released
+        clients accuracy accuracy-people accuracy-liveness accuracy-lanes accuracy-morphs accuracy-portraits demo-walk crowds overprints remainders sbom generated api released
 .DELETE_ON_ERROR:
 .SECONDARY:
 
@@ -414,6 +414,10 @@ accuracy-packs: all ## compare the packs sface and faceplugin on those faces
 accuracy-morphs: all ## measure the morph check through a daemon, on BIOMATCH_DATA; MORE=DIR adds people to its gallery
 	rm -f build/accuracy/morphs.shelf*
 	TMPDIR=/dev/shm tests/accuracy/morphs.py $B $(dir $(FACES)) $(MORE)
+
+accuracy-portraits: all ## measure what stored portraits cost a later model, on BIOMATCH_DATA; MUCT=DIR adds that set
+	./scripts/setup sface
+	TMPDIR=/dev/shm tests/accuracy/portraits.py $B $(dir $(FACES)) $(MUCT)
 
 accuracy-people: all ## measure for whom the rates hold, on BIOMATCH_DATA and the folders CUHK, FGNET and FIW; NUMBERS=even, PARTS="pack rules"
 	$(if $(and $(CUHK),$(FGNET),$(FIW)),,$(error name the folders, as in "make $@ CUHK=DIR FGNET=DIR FIW=DIR"; see tests/accuracy/people.py))
