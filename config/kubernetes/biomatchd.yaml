@@ -115,7 +115,7 @@ spec:
   podSelector:
     matchLabels: {app.kubernetes.io/name: biomatchd}
   policyTypes: [Ingress, Egress]
-  # The service calls only its leader, other nodes, and PostgreSQL. Add an ipBlock for any of them outside the cluster.
+  # The service calls only its leader, other nodes, PostgreSQL and the provider. Add an ipBlock for any outside the cluster.
   egress:
     - to:
         - namespaceSelector:
@@ -135,7 +135,17 @@ spec:
             matchLabels: {biomatchd/log: "true"}
       ports:
         - {port: 5432}
+    # The OpenID provider, if officers sign in.
+    - to:
+        - namespaceSelector:
+            matchLabels: {biomatchd/provider: "true"}
+      ports:
+        - {port: 443}
+        - {port: 8443}
   ingress:
+    # The officers' page, if officers.listen is set. Like the service, it needs a client certificate.
+    - ports:
+        - {port: 8445}
     - ports:
         - {port: grpc}
     - from:

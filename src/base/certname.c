@@ -1,13 +1,17 @@
 #include "certname.h"
 
+#include <inttypes.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "bytes.h"
+
 #define CERTNAME_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
 #define CERTNAME_DNS     "DNS:"
 #define CERTNAME_ISSUER  "issuer."
+#define CERTNAME_NUMBER  31
 #define CERTNAME_PARTS   8
 #define CERTNAME_PART    64
 
@@ -23,7 +27,7 @@ struct certname_parts {
 
 bool certname_is_endpoint(const char *uri)
 {
-	static const size_t longest[] = {63, 63, 63, 31};
+	static const size_t longest[] = {63, 63, 63, CERTNAME_NUMBER};
 
 	if (strncmp(uri, CERTNAME_SCHEME, strlen(CERTNAME_SCHEME)) != 0)
 		return false;
@@ -137,11 +141,54 @@ static bool certname_text(const ASN1_STRING *string, char out[CERTNAME_MAX])
 	return is_whole;
 }
 
+const ASN1_STRING *certname_upn(const GENERAL_NAME *name)
+{
+	const OTHERNAME *other = name->type == GEN_OTHERNAME ? name->d.otherName : NULL;
+
+	if (!other || OBJ_obj2nid(other->type_id) != NID_ms_upn ||
+	    other->value->type != V_ASN1_UTF8STRING)
+		return NULL;
+	return other->value->value.utf8string;
+}
+
+/* The subject is a path from the domain to the person, in either direction. */
+bool certname_is_folder(const X509_NAME *subject, int at)
+{
+	const int domain = X509_NAME_get_index_by_NID(subject, NID_domainComponent, -1);
+
+	if (domain < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, at - 1) != at)
+		return false;
+	return domain < at ? X509_NAME_get_index_by_NID(subject, NID_commonName, at) >= 0
+			   : X509_NAME_get_index_by_NID(subject, NID_commonName, -1) < at;
+}
+
+bool certname_next_field(const char **list, char out[CERTNAME_MAX])
+{
+	const char *field = *list + strspn(*list, ", ");
+	const size_t len = strcspn(field, ", ");
+
+	snprintf(out, CERTNAME_MAX, "%.*s", (int)len, field);
+	*list = field + len;
+	return len != 0;
+}
+
+/* Rewrites a person's name so that it can be the last part of an endpoint. */
+static void certname_make_number(char text[CERTNAME_MAX])
+{
+	const size_t len = strlen(text);
+
+	if (len > CERTNAME_NUMBER || text[strspn(text, CERTNAME_LETTERS " ")])
+		snprintf(text, CERTNAME_MAX, "%016" PRIx64, bytes_checksum(text, len));
+	for (char *space = text; (space = strchr(space, ' '));)
+		*space = '_';
+}
+
 /* A search among a certificate's values. Exactly one of them has to match. */
 struct certname_search {
 	const char *pattern;
 	struct certname_parts before, found;
 	unsigned n;
+	bool is_person; /* the value is any name of a person */
 };
 
 static void certname_try(struct certname_search *search, const ASN1_STRING *string)
@@ -149,7 +196,11 @@ static void certname_try(struct certname_search *search, const ASN1_STRING *stri
 	struct certname_parts parts = search->before;
 	char text[CERTNAME_MAX];
 
-	if (certname_text(string, text) && certname_match(search->pattern, text, &parts)) {
+	if (!string || !certname_text(string, text))
+		return;
+	if (search->is_person)
+		certname_make_number(text);
+	if (certname_match(search->pattern, text, &parts)) {
 		search->found = parts;
 		search->n++;
 	}
@@ -173,26 +224,34 @@ static int certname_field(const char *condition)
 	return nid;
 }
 
-static bool certname_holds(const char *condition, const X509 *certificate,
-			   const GENERAL_NAMES *names, struct certname_parts *parts)
+static bool certname_holds(const char *condition, bool is_person, bool any_name,
+			   const X509 *certificate, const GENERAL_NAMES *names,
+			   struct certname_parts *parts)
 {
 	const bool is_dns = !strncmp(condition, CERTNAME_DNS, strlen(CERTNAME_DNS));
+	const bool is_upn = !strncmp(condition, CERTNAME_UPN ":", strlen(CERTNAME_UPN ":"));
 	const int nid = certname_field(condition);
 	const X509_NAME *fields = strncmp(condition, CERTNAME_ISSUER, strlen(CERTNAME_ISSUER))
 					  ? X509_get_subject_name(certificate)
 					  : X509_get_issuer_name(certificate);
-	struct certname_search search = {.pattern = condition, .before = *parts};
+	struct certname_search search = {
+		.pattern = condition, .before = *parts, .is_person = is_person && any_name};
 
 	if (nid)
 		search.pattern = strchr(condition, '=') + 1;
-	else if (is_dns)
-		search.pattern += strlen(CERTNAME_DNS);
-	for (int i = -1; nid && (i = X509_NAME_get_index_by_NID(fields, nid, i)) >= 0;)
-		certname_try(&search, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(fields, i)));
+	else if (is_dns || is_upn)
+		search.pattern = strchr(condition, ':') + 1;
+	for (int i = -1; nid && (i = X509_NAME_get_index_by_NID(fields, nid, i)) >= 0;) {
+		if (!is_person || !certname_is_folder(fields, i))
+			certname_try(&search,
+				     X509_NAME_ENTRY_get_data(X509_NAME_get_entry(fields, i)));
+	}
 	for (int i = 0; !nid && i < sk_GENERAL_NAME_num(names); i++) {
 		const GENERAL_NAME *name = sk_GENERAL_NAME_value(names, i);
 
-		if (name->type == (is_dns ? GEN_DNS : GEN_URI))
+		if (is_upn)
+			certname_try(&search, certname_upn(name));
+		else if (name->type == (is_dns ? GEN_DNS : GEN_URI))
 			certname_try(&search, name->d.ia5);
 	}
 	*parts = search.found;
@@ -207,7 +266,17 @@ static const char *certname_next_condition(char **pattern)
 	return condition ? condition + strspn(condition, " ") : NULL;
 }
 
-static bool certname_apply(struct certname_rule *rule, const X509 *certificate,
+/* Returns whether the condition is "CN={n}", and the endpoint ends in "/{n}". */
+static bool certname_is_person(const char *condition, const char *endpoint)
+{
+	const char *number = strrchr(endpoint, '/');
+
+	return number && !strncmp(condition, "CN={", 4) &&
+	       !condition[3 + certname_placeholder(condition + 3)] &&
+	       !strcmp(condition + 3, number + 1);
+}
+
+static bool certname_apply(struct certname_rule *rule, bool any_name, const X509 *certificate,
 			   const GENERAL_NAMES *names, char out[CERTNAME_MAX])
 {
 	struct certname_parts parts = {0};
@@ -215,7 +284,9 @@ static bool certname_apply(struct certname_rule *rule, const X509 *certificate,
 	const char *condition;
 
 	while ((condition = certname_next_condition(&rest))) {
-		if (!certname_holds(condition, certificate, names, &parts))
+		const bool is_person = certname_is_person(condition, rule->endpoint);
+
+		if (!certname_holds(condition, is_person, any_name, certificate, names, &parts))
 			return false;
 	}
 	return certname_fill(rule->endpoint, &parts, out);
@@ -297,8 +368,11 @@ int certname_endpoint(const X509 *certificate, const char *rules, char out[CERTN
 		*out = '\0';
 		return BM_ETLS;
 	}
-	while (!own && !is_named && certname_next_rule(&rules, &rule))
-		is_named = certname_apply(&rule, certificate, names, out);
+	/* A rule that fits the name as it is comes before one that rewrites it. */
+	for (int pass = 0; !own && pass < 2; pass++) {
+		for (const char *rest = rules; !is_named && certname_next_rule(&rest, &rule);)
+			is_named = certname_apply(&rule, pass == 1, certificate, names, out);
+	}
 	if (!is_named)
 		*out = '\0';
 	GENERAL_NAMES_free(names);

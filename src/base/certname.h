@@ -14,6 +14,7 @@
 #include "biomatch/error.h"
 
 #define CERTNAME_SCHEME "biomatch://"
+#define CERTNAME_UPN    "UPN"
 #define CERTNAME_MAX    256
 
 /*
@@ -29,5 +30,12 @@ int certname_check_rules(const char *rules, char message[CERTNAME_MAX]) BM_MUST_
  */
 int certname_endpoint(const X509 *certificate, const char *rules,
 		      char out[CERTNAME_MAX]) BM_MUST_CHECK;
+/* Returns the user principal name of a GENERAL_NAME; NULL for any other kind of name. */
+struct GENERAL_NAME_st;
+const ASN1_STRING *certname_upn(const struct GENERAL_NAME_st *name);
+/* Returns whether an entry of a subject is a folder of Active Directory, as CN=Users is. */
+bool certname_is_folder(const X509_NAME *subject, int at);
+/* Copies the next field of a list such as "serialNumber, UPN". Returns false after the last. */
+bool certname_next_field(const char **list, char out[CERTNAME_MAX]);
 
 #endif

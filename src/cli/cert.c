@@ -127,13 +127,27 @@ static int cert_name_type(const char *text)
 	return type;
 }
 
-static bool cert_add_names(X509 *cert, char *const *texts, size_t n)
+static bool cert_add_upn(GENERAL_NAMES *names, const char *upn)
+{
+	char text[CERTNAME_MAX + 32];
+	GENERAL_NAME *name;
+
+	snprintf(text, sizeof(text), SN_ms_upn ";UTF8:%s", upn);
+	name = a2i_GENERAL_NAME(NULL, NULL, NULL, GEN_OTHERNAME, text, 0);
+	if (name && sk_GENERAL_NAME_push(names, name))
+		return true;
+	GENERAL_NAME_free(name);
+	return false;
+}
+
+static bool cert_add_names(X509 *cert, char *const *texts, size_t n, const char *upn)
 {
 	GENERAL_NAMES *names = sk_GENERAL_NAME_new_null();
 	bool done = names != NULL;
 
 	for (size_t i = 0; done && i < n; i++)
 		done = cert_add_name(names, cert_name_type(texts[i]), texts[i]);
+	done = done && (!upn || cert_add_upn(names, upn));
 	done = done && X509_add1_ext_i2d(cert, NID_subject_alt_name, names, 0, 0) == 1;
 	sk_GENERAL_NAME_pop_free(names, GENERAL_NAME_free);
 	return done;
@@ -142,7 +156,8 @@ static bool cert_add_names(X509 *cert, char *const *texts, size_t n)
 struct request {
 	const struct purpose *purpose;
 	const char *common_name;
-	const char *title; /* the rank of a person; NULL for a machine */
+	const char *title;    /* the rank of a person; NULL for a machine */
+	const char *staff_id; /* NULL for none */
 	char *const *names;
 	size_t n_names;
 	unsigned days;
@@ -164,7 +179,7 @@ static bool cert_fill_in(X509 *cert, EVP_PKEY *key, const struct issuer *by,
 					   (const unsigned char *)r->title, -1, -1, 0) == 1) &&
 	       X509_set_issuer_name(cert, X509_get_subject_name(by->cert)) == 1 &&
 	       cert_add_extensions(cert, by->cert, r->purpose) &&
-	       (!r->n_names || cert_add_names(cert, r->names, r->n_names));
+	       (!r->n_names || cert_add_names(cert, r->names, r->n_names, r->staff_id));
 }
 
 const EVP_MD *cert_digest(const EVP_PKEY *key)
@@ -380,6 +395,15 @@ static bool cert_dns_name_valid(const char *s)
 	       !s[strspn(s, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-.*")];
 }
 
+static bool cert_staff_id_valid(const char *id)
+{
+	size_t len = 0;
+
+	while (id[len] > ' ' && id[len] <= '~' && !strchr("$/", id[len]))
+		len++;
+	return len && len < CERTNAME_MAX && !id[len];
+}
+
 /* The arguments from this one on are names of a server. */
 static int cert_check_server_names(const struct cli *cli, size_t first)
 {
@@ -410,6 +434,7 @@ static int cert_make_signed(const struct cli *cli, const char *ca, const char *b
 		.purpose = purpose,
 		.common_name = o->officer ? o->officer : cert_common_name(o->args[first_name]),
 		.title = o->officer ? rank : NULL,
+		.staff_id = o->staff_id,
 		.names = o->args + first_name,
 		.n_names = o->n_args - first_name,
 		.days = cert_days(o),
@@ -417,10 +442,15 @@ static int cert_make_signed(const struct cli *cli, const char *ca, const char *b
 	struct issuer issuer;
 	int result;
 
-	if (o->officer ? !*o->officer || strlen(o->officer) > ub_common_name : o->rank)
+	if (o->officer ? !*o->officer || strlen(o->officer) > ub_common_name
+		       : o->rank || o->staff_id)
 		return cli_fail(cli, EXIT_USAGE,
 				&(struct failure){.message = "a personal certificate needs "
 							     "--officer=NAME, of 1 to 64 bytes"});
+	if (o->staff_id && !cert_staff_id_valid(o->staff_id))
+		return cli_fail(cli, EXIT_USAGE,
+				&(struct failure){.message = "--staff-id takes 1 to 255 characters "
+							     "of ASCII, without spaces, $ and /"});
 	snprintf(rank, sizeof(rank), "%u", o->rank);
 	result = cert_open_issuer(cli, ca, &issuer);
 	if (!result)

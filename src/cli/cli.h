@@ -58,7 +58,7 @@ struct options {
 
 	char *request_id, *encounter, *report, *output, *annotate, *dg1, *age, *capture;
 	struct list types, sites, subjects, images, operations, outcomes, columns, signers, lists;
-	char *endpoint, *officer, *note, *month;
+	char *endpoint, *officer, *staff_id, *note, *month;
 	const char *gallery, *expected, *dates, *encoding;
 	const char *list, *signer; /* the first of lists and of signers */
 	int64_t captured_s, expires_s, from_s, before_s, until_s; /* Unix time; 0 for none */
@@ -287,6 +287,7 @@ int run_policy_approve(struct cli *cli);
 int run_policy_show(struct cli *cli);
 int run_policy_list(struct cli *cli);
 int run_sign_in(struct cli *cli);
+int run_sign_out(struct cli *cli);
 int run_cases_list(struct cli *cli);
 int run_cases_show(struct cli *cli);
 int run_cases_claim(struct cli *cli);

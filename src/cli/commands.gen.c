@@ -17,6 +17,7 @@ extern const struct call model_stage;
 extern const struct call model_status;
 extern const struct call model_roll_back;
 extern const struct call model_drop;
+extern const struct call end_sign_in;
 extern const struct call retention_run;
 
 enum {
@@ -72,6 +73,7 @@ enum {
 	KEY_PROBES,
 	KEY_DRY_RUN,
 	KEY_OFFICER,
+	KEY_STAFF_ID,
 	KEY_RANK,
 	KEY_OPENED_FOR,
 	KEY_QUEUE,
@@ -162,6 +164,7 @@ const struct option_field option_fields[] = {
 	{"probes", OPTION_KIND_OF(probes), offsetof(struct options, probes), 30000},
 	{"dry-run", OPTION_KIND_OF(dry_run), offsetof(struct options, dry_run), ~0u},
 	{"officer", OPTION_KIND_OF(officer), offsetof(struct options, officer), ~0u},
+	{"staff-id", OPTION_KIND_OF(staff_id), offsetof(struct options, staff_id), ~0u},
 	{"rank", OPTION_KIND_OF(rank), offsetof(struct options, rank), 99},
 	{"opened-for", OPTION_KIND_OF(opened_for), offsetof(struct options, opened_for), ~0u},
 	{"queue", OPTION_KIND_OF(queue), offsetof(struct options, queue), ~0u},
@@ -257,6 +260,8 @@ const char *const command_first_words[] = {
 	"liveness",
 	"model",
 	"sign-in",
+	"sign-out",
+	"end-sign-in",
 	"cases",
 	"policy",
 	"audit",
@@ -575,6 +580,15 @@ const struct command commands[] = {
 	 0, 0, NEEDS_CONNECTION, (const struct argp_option[]){
 		{0}},
 	 run_sign_in, NULL, "sign-in"},
+	{"sign-out", "", "End the session in BIOMATCH_SESSION",
+	 0, 0, NEEDS_CONNECTION, (const struct argp_option[]){
+		{0}},
+	 run_sign_out, NULL, "sign-out"},
+	{"end-sign-in", "OFFICER", "End all sessions of an officer",
+	 1, 1, NEEDS_BOTH, (const struct argp_option[]){
+		{"request-id", KEY_REQUEST_ID, "ID", 0, "Id under which the write can be repeated [random]", 0},
+		{0}},
+	 run_call, &end_sign_in, "end-sign-in u1234@example.org"},
 	{"cases list", "[GALLERY]\nGALLERY SUBJECT", "List the cases that officers decide",
 	 0, 2, NEEDS_BOTH, (const struct argp_option[]){
 		{"queue", KEY_QUEUE, NULL, 0, "Only open and claimed cases, the most urgent first", 0},
@@ -845,6 +859,7 @@ const struct command commands[] = {
 		{"use-key", KEY_USE_KEY, "KEY", 0, "Use this key instead of making one; for a PKCS#11 URI, OUT.key holds the URI", 0},
 		{"officer", KEY_OFFICER, "NAME", 0, "Make it the personal certificate of this officer", 0},
 		{"rank", KEY_RANK, "N", 0, "The officer's rank, 1 to 99 [none]", 0},
+		{"staff-id", KEY_STAFF_ID, "ID", 0, "The officer's staff id, as cards and provider have it", 0},
 		{0}},
 	 run_cert_endpoint, NULL, "cert endpoint test-ca lane biomatch://example/hall/lane/1"},
 	{"cert sign", "CA REQUEST OUT NAME...", "Sign a device's own request for these names, and write OUT.pem",
@@ -852,6 +867,7 @@ const struct command commands[] = {
 		{"days", KEY_DAYS, "N", 0, "Days of validity [365]", 0},
 		{"officer", KEY_OFFICER, "NAME", 0, "Make it the personal certificate of this officer", 0},
 		{"rank", KEY_RANK, "N", 0, "The officer's rank, 1 to 99 [none]", 0},
+		{"staff-id", KEY_STAFF_ID, "ID", 0, "The officer's staff id, as cards and provider have it", 0},
 		{0}},
 	 run_cert_sign, NULL, "cert sign test-ca lane.csr lane biomatch://example/hall/lane/1"},
 	{"cert revoke", "CA ENDPOINT...", "Revoke an endpoint with all its certificates, and write the list CA.crl",

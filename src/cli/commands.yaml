@@ -199,6 +199,9 @@ options:
     value: NAME
     help: Who decides, by name or staff number
     manual: A call needs it unless a personal certificate or BIOMATCH_SESSION names the officer.
+  staff-id:
+    value: ID
+    help: The officer's staff id, as cards and provider have it
   rank:
     value: N
     max: 99
@@ -966,6 +969,24 @@ commands:
       device. Then it prints the session. Put it into BIOMATCH_SESSION: cases and approvals then have the officer's name
       and rank. The session works with this certificate alone.
 
+  sign-out:
+    summary: End the session in BIOMATCH_SESSION
+    run: run_sign_out
+    needs: connection
+    examples: sign-out
+    manual: Ends the session on all nodes, and prints the provider's page for signing out there.
+
+  end-sign-in:
+    usage: OFFICER
+    summary: End all sessions of an officer
+    call: end_sign_in
+    options: [request-id]
+    examples: end-sign-in u1234@example.org
+    manual: >-
+      Ends an officer's sessions on all nodes. OFFICER is officer_staff_id, officer_id or officer of an audit entry, in any
+      case. The service stores no sessions, so it does not notice a misspelling. Disable the account at the provider first.
+      For a personal certificate, use `cert revoke`.
+
   cases list:
     usage: ["[GALLERY]", GALLERY SUBJECT]
     summary: List the cases that officers decide
@@ -1484,7 +1505,7 @@ commands:
     summary: Make an endpoint's certificate; URI is biomatch://DEPLOYMENT/SITE/CLASS/NUMBER
     run: run_cert_endpoint
     needs: nothing
-    options: [days, ed25519, use-key, officer: Make it the personal certificate of this officer, rank]
+    options: [days, ed25519, use-key, officer: Make it the personal certificate of this officer, rank, staff-id]
     examples: cert endpoint test-ca lane biomatch://example/hall/lane/1
 
   cert sign:
@@ -1492,7 +1513,7 @@ commands:
     summary: Sign a device's own request for these names, and write OUT.pem
     run: run_cert_sign
     needs: nothing
-    options: [days, officer: Make it the personal certificate of this officer, rank]
+    options: [days, officer: Make it the personal certificate of this officer, rank, staff-id]
     examples: cert sign test-ca lane.csr lane biomatch://example/hall/lane/1
     manual: >-
       Certifies the key in a device's request (PKCS #10, PEM or DER), and writes `OUT.pem`. NAME is an endpoint's URI,

@@ -65,6 +65,8 @@ static int transport_open_call(void *ctx, struct net_call *net, const char *path
 		.uri = from->uri,
 		.person = *from->person ? from->person : NULL,
 		.title = from->title,
+		.staff_id = from->staff_id,
+		.impersonal = from->impersonal,
 		.serial = from->serial,
 		.traceparent = net_call_traceparent(net),
 		.deadline_ns = net_call_deadline(net),

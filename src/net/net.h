@@ -42,7 +42,8 @@ struct net_peer {
 	int64_t lifetime_ms;    /* the length of the certificate's validity */
 	int64_t not_after_ms;   /* end of the certificate's validity */
 	/* person is "" unless the certificate is personal. */
-	char person[NET_PEER_MAX], title[NET_PEER_MAX];
+	char person[NET_PEER_MAX], title[NET_PEER_MAX], staff_id[NET_PEER_MAX];
+	const char *impersonal; /* static: the field at fault; NULL if none is */
 };
 
 #define NET_STATUS_MESSAGE_MAX 1024
@@ -120,7 +121,7 @@ struct net_options {
 	bool allows_tls_1_2;
 	const struct net_web *web; /* borrowed; NULL: the server speaks gRPC */
 	unsigned threads;
-	const char *person_field, *title_field; /* fields of the subject, borrowed; or NULL */
+	const char *person_field, *title_field, *id_field; /* of a certificate, borrowed; or NULL */
 	/*
 	 * Further ones wait; half may be without a certificate yet. An endpoint that has a quarter
 	 * gets more only while a quarter of all is free.

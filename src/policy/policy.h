@@ -311,7 +311,9 @@ int policy_compare(const struct policy *from, const struct policy *to, FILE *out
 #define POLICY_MAX_RANK 99
 /* Looks up the rank that the policy's `ranks` give a title, role or group. */
 bool policy_find_rank(const struct policy *policy, const char *title, uint32_t *out);
-/* The same, but a title may also be the number of the rank. */
+/* The same for one person, whom `ranks` name as "staff/ID", in any case. */
+bool policy_find_staff_rank(const struct policy *policy, const char *staff_id, uint32_t *out);
+/* As policy_find_rank, but a title may also be the number of the rank. */
 bool policy_read_rank(const struct policy *policy, const char *title, uint32_t *out);
 
 #endif

@@ -1,8 +1,11 @@
 /* The policy's `ranks`: the number that each of the office's titles, roles or groups stands for. */
 #include <string.h>
+#include <strings.h>
 
 #include "base/parse.h"
 #include "loaded.h"
+
+#define RANKS_STAFF "staff/"
 
 static bool ranks_parse(const char *text, uint32_t *out)
 {
@@ -35,6 +38,17 @@ bool policy_find_rank(const struct policy *policy, const char *title, uint32_t *
 {
 	for (const struct yaml_value *v = policy->ranks; v; v = v->next) {
 		if (!strcmp(v->key, title))
+			return ranks_parse(v->text, out);
+	}
+	return false;
+}
+
+bool policy_find_staff_rank(const struct policy *policy, const char *staff_id, uint32_t *out)
+{
+	const size_t len = strlen(RANKS_STAFF);
+
+	for (const struct yaml_value *v = policy->ranks; v && *staff_id; v = v->next) {
+		if (!strncmp(v->key, RANKS_STAFF, len) && !strcasecmp(v->key + len, staff_id))
 			return ranks_parse(v->text, out);
 	}
 	return false;

@@ -326,16 +326,19 @@ static struct service_call *service_new_call(const struct service_peer *peer,
 		.traceparent = strdup(peer->traceparent ? peer->traceparent : ""),
 		.opened_ns = clock_monotonic_ns(),
 		.deadline_ns = peer->deadline_ns,
+		.impersonal = peer->impersonal,
 	};
 	if (peer->person) {
 		call->client.person = strdup(peer->person);
 		call->client.title = strdup(peer->title);
 		call->client.serial = strdup(peer->serial);
+		call->client.staff_id = strdup(peer->staff_id ? peer->staff_id : "");
 	}
 	call->wait.position = peer->at_least;
 	atomic_init(&call->owners, 1);
 	if (call->client.uri && call->client.traceparent &&
-	    (!peer->person || (call->client.person && call->client.title && call->client.serial)))
+	    (!peer->person || (call->client.person && call->client.title && call->client.serial &&
+			       call->client.staff_id)))
 		return call;
 	call_unref(call);
 	return NULL;

@@ -66,6 +66,7 @@ struct service_leader {
 struct service_provider {
 	const char *issuer; /* NULL for none */
 	const char *client_id, *scope, *name_claim, *rank_claim;
+	const char *id_claim;           /* NULL for none */
 	const char *client_secret, *ca; /* files; NULL for none */
 	uint32_t session_ms;
 };
@@ -120,6 +121,8 @@ struct service_sink {
 struct service_peer {
 	const char *uri;
 	const char *person, *title, *serial; /* from a personal certificate; else person is NULL */
+	const char *staff_id;                /* from the same; may be NULL */
+	const char *impersonal;              /* static: why it is not personal; or NULL */
 	const char *traceparent;
 	int64_t deadline_ns; /* monotonic, CLOCK_FOREVER for none */
 	uint64_t at_least;   /* a position that the caller has seen: it reads nothing older */

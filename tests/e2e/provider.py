@@ -1,6 +1,5 @@
 """A real OpenID provider (npm's oidc-provider), and a person who fills in its pages."""
 import html
-import http.cookiejar
 import json
 import os
 import re
@@ -48,16 +47,16 @@ class StopAtPage(urllib.request.HTTPRedirectHandler):
     """Follows the provider's redirects, but not the one that leaves it."""
 
     def http_error_303(self, req, fp, code, msg, headers):
-        if "code=" in headers["location"]:
+        if "code=" in headers["location"] or headers["location"].endswith("/"):
             return fp
         return super().http_error_303(req, fp, code, msg, headers)
 
 
-def visit(place, url, login, **typed):
+def visit(place, url, login, cookies=None, **typed):
     """Submits form after form. Returns the query with which the browser would come back, if it would."""
     browser = urllib.request.build_opener(
         urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=place.path("pki/ca.pem"))),
-        urllib.request.HTTPCookieProcessor(http.cookiejar.CookieJar()), StopAtPage)
+        urllib.request.HTTPCookieProcessor(cookies), StopAtPage)
     data = None
     for _ in range(8):
         with browser.open(url, data, WAIT) as answer:

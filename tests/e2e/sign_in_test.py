@@ -47,6 +47,17 @@ class Office(Served):
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/" + name), "biomatch://example/test/" + uri, *person)
         return Client(self, self.daemon.port, name)
 
+    def card(self, name, number, subject, names="URI:biomatch://example/test/officer/9"):
+        """As the office's own CA would write it."""
+        key, request = self.path("pki/%s.key" % name), self.path("request")
+        self.write("extensions", "subjectAltName=%s\nextendedKeyUsage=clientAuth\n" % names)
+        for command in (["req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-utf8", "-subj", subject,
+                         "-keyout", key, "-out", request],
+                        ["x509", "-req", "-in", request, "-CA", self.path("pki/ca.pem"), "-CAkey", self.path("pki/ca.key"),
+                         "-set_serial", str(number), "-extfile", self.path("extensions"), "-out", self.path("pki/%s.pem" % name)]):
+            self.assertEqual(run("openssl", *command).returncode, 0)
+        return Client(self, self.daemon.port, name)
+
     def work(self, client, method, purpose="casework", **more):
         request = getattr(cases, method + "Request")(purpose=purpose, **more)
         for field, value in (("request_id", "r%d" % next(self.requests)), ("case_id", self.case)):
@@ -87,17 +98,6 @@ class Office(Served):
 
 
 class CertificateTest(Office):
-    def card(self, name, number, subject):
-        """As the office's own CA would write it."""
-        key, request = self.path("pki/%s.key" % name), self.path("request")
-        self.write("extensions", "subjectAltName=URI:biomatch://example/test/officer/%d\nextendedKeyUsage=clientAuth\n" % number)
-        for command in (["req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-utf8", "-subj", subject,
-                         "-keyout", key, "-out", request],
-                        ["x509", "-req", "-in", request, "-CA", self.path("pki/ca.pem"), "-CAkey", self.path("pki/ca.key"),
-                         "-set_serial", str(number), "-extfile", self.path("extensions"), "-out", self.path("pki/%s.pem" % name)]):
-            self.assertEqual(run("openssl", *command).returncode, 0)
-        return Client(self, self.daemon.port, name)
-
     def test_cases(self):
         chan = self.card("chan", 17, "/O=Immigration/title=Senior Immigration Officer/CN=陳大文")
         wong = self.endpoint("wong", "officer/2", "--officer=Wong Siu Ming", "--rank=1")
@@ -168,10 +168,11 @@ class CertificateTest(Office):
             self.desk.call(OFFICERS + "BeginSignIn", officers.BeginSignInRequest(), officers.BeginSignInResponse)
 
 
-@needs("node")
-class ProviderTest(Office):
+class Desks(Office):
+    provider_port = 0
+
     def configuration(self, more=""):
-        self.provider_port = own_port(self)
+        self.provider_port = self.provider_port or own_port(self)
         return super().configuration(more + "officers:\n" + provider.configure(self, self.provider_port))
 
     def setUp(self):
@@ -195,6 +196,9 @@ class ProviderTest(Office):
         self.daemon = self.start()
         self.desk = Client(self, self.daemon.port, "desk")
 
+
+@needs("node")
+class ProviderTest(Desks):
     def test_sessions(self):
         chan, wong = self.sign_in(self.desk, "chan"), self.sign_in(self.desk, "wong")
         self.refused(REFUSED, "CASE_RANK", "", self.work, self.desk, "ClaimCase", session=wong)
@@ -205,7 +209,7 @@ class ProviderTest(Office):
         self.work(self.desk, "ClaimCase", session=chan)
         self.assertFalse(self.work(self.desk, "GetCase", session=wong).HasField("image"))
         self.assertTrue(self.work(self.desk, "GetCase", session=chan).HasField("image"))
-        with self.assertRaisesRegex(grpc.RpcError, "gives this person no rank"):
+        with self.assertRaisesRegex(grpc.RpcError, "gives this person no rank.*the provider sent: sub .*realm_access"):
             self.sign_in(self.desk, "cook")
         self.assertEqual(self.acts("FinishSignIn"), [("DONE", "陳大文", 3, "oidc"), ("DONE", "Wong Siu Ming", 1, "oidc"), ("REFUSED", "Lee the cook", 0, "oidc")])
         self.assertEqual(self.entries("ClaimCase")[-1].officer_id, "https://localhost:%d#chan" % self.provider_port)

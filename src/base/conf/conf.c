@@ -166,7 +166,7 @@ static int conf_enter_volume(const struct conf_table *l)
 
 static int conf_check_field(const struct conf_table *l, const char *key, const char *field)
 {
-	ASN1_OBJECT *object = OBJ_txt2obj(field, 0);
+	ASN1_OBJECT *object = OBJ_txt2obj(strcmp(field, CERTNAME_UPN) ? field : SN_ms_upn, 0);
 	const bool is_known = object != NULL;
 
 	ASN1_OBJECT_free(object);
@@ -177,6 +177,16 @@ static int conf_check_field(const struct conf_table *l, const char *key, const c
 				 "officers.%s: \"%.64s\" is no field of a certificate; write it as "
 				 "'openssl x509 -subject' prints it, or as an OID",
 				 key, field);
+}
+
+static int conf_check_fields(const struct conf_table *l, const char *key, const char *list)
+{
+	char field[CERTNAME_MAX];
+	int error = 0;
+
+	while (!error && certname_next_field(&list, field))
+		error = conf_check_field(l, key, field);
+	return error;
 }
 
 static int conf_check_oidc(const struct conf_table *l)
@@ -225,6 +235,8 @@ static int conf_check(const struct conf_table *l)
 		error = conf_check_field(l, "name_field", c->officers.name_field);
 	if (!error)
 		error = conf_check_field(l, "rank_field", c->officers.rank_field);
+	if (!error)
+		error = conf_check_fields(l, "id_field", c->officers.id_field);
 	if (!error)
 		error = conf_check_oidc(l);
 	return error ? error : conf_check_log(l);

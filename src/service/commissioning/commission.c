@@ -153,7 +153,7 @@ static int commission_accept(struct service_call *call, struct db_txn *txn, stru
 const struct rpc accept_liveness_rpc = {
 	.path = "/biomatch.v1.LivenessService/AcceptLiveness",
 	.operation = POLICY_CALIBRATE,
-	.officer = OFFICER_NOTED,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__accept_liveness_request__descriptor,
 	.state_size = sizeof(struct commission),
 	.audit = true,
@@ -198,7 +198,7 @@ static int commission_withdraw(struct service_call *call, struct db_txn *txn,
 const struct rpc withdraw_liveness_rpc = {
 	.path = "/biomatch.v1.LivenessService/WithdrawLiveness",
 	.operation = POLICY_CALIBRATE,
-	.officer = OFFICER_NOTED,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__withdraw_liveness_request__descriptor,
 	.state_size = sizeof(struct commission),
 	.audit = true,

@@ -207,6 +207,8 @@ static int audit_entry_add_outcome(struct service_call *call, Biomatch__V1__Audi
 			(char *)(uintptr_t)bm_error_reason(outcome->reason);
 	if (outcome->document)
 		entry->document = (char *)(uintptr_t)outcome->document;
+	if (outcome->signed_out)
+		entry->signed_out = (char *)(uintptr_t)outcome->signed_out;
 	if (outcome->sample_id)
 		entry->sample_id = (char *)(uintptr_t)outcome->sample_id;
 	if (outcome->calibration_id)
@@ -248,6 +250,7 @@ int audit_entry_make(struct service_call *call)
 		entry->officer = request->officer->name;
 		entry->officer_authenticated_by = request->officer->authenticated_by;
 		entry->officer_id = request->officer->id;
+		entry->officer_staff_id = request->officer->staff_id;
 		entry->officer_rank = request->officer->rank;
 	}
 	if (request->case_id || call->outcome.case_id)

@@ -26,6 +26,7 @@ void call_unref(struct service_call *call)
 		free(call->client.person);
 		free(call->client.title);
 		free(call->client.serial);
+		free(call->client.staff_id);
 		free(call->client.traceparent);
 		free(call);
 	}

@@ -1,10 +1,15 @@
 #include "officer.h"
 
+#include <ctype.h>
 #include <stdio.h>
 
 #include "base/clock.h"
+#include "signed_out.h"
 
 #define OFFICER_STATED_MAX 64
+#define OFFICER_NAMELESS                                                                           \
+	"this certificate has neither a staff id (officers.id_field) nor a rank "                  \
+	"(officers.rank_field); 'biomatch cert endpoint --officer' issues a personal one"
 
 static void officer_context(const struct service_call *call, const char *use,
 			    char out[OFFICER_APPROVER_LEN])
@@ -42,24 +47,63 @@ int officer_unseal(struct service_call *call, const char *use, const char *text,
 	return error ? error : call_unseal(call, context, sealed, type, out);
 }
 
-static int officer_of_session(struct service_call *call, const char *text,
-			      Biomatch__V1__Officer **out, const char **refusal)
+char *officer_copy_lower(struct service_call *call, const char *text)
 {
-	const Biomatch__V1__OfficerSession *session;
+	char *copy = arena_strndup(&call->arena, text, strlen(text));
+
+	for (char *c = copy; c && *c; c++)
+		*c = (char)tolower((uint8_t)*c);
+	return copy;
+}
+
+int officer_read_session(struct service_call *call, const Biomatch__V1__OfficerSession **out)
+{
 	ProtobufCMessage *message;
-	int error = officer_unseal(call, OFFICER_SESSION, text,
+	int error = officer_unseal(call, OFFICER_SESSION, call_text(call, "session"),
 				   &biomatch__v1__officer_session__descriptor, &message);
 
-	if (error == BM_ENOMEM)
+	*out = error ? NULL : (const void *)message;
+	return error == BM_ENOMEM ? error : 0;
+}
+
+/* A node that is too far behind for decisions may not know of a sign-out either. */
+static int officer_check_ended(struct service_call *call,
+			       const Biomatch__V1__OfficerSession *session, const char **refusal)
+{
+	struct signed_out found;
+	int error = writer_may_read(call->service->options.writer);
+
+	if (!error)
+		error = signed_out_read(call, session, &found);
+	if (error)
 		return error;
-	session = error ? NULL : (const void *)message;
-	if (!session || !call->service->options.provider.issuer)
+	if (found.by_officer)
+		*refusal = "the officer has signed out; sign in again";
+	else if (found.endings > session->endings)
+		*refusal = "an administrator has ended the session; sign in again";
+	return 0;
+}
+
+static int officer_of_session(struct service_call *call, Biomatch__V1__Officer **out,
+			      const char **refusal)
+{
+	const struct service_provider *provider = &call->service->options.provider;
+	const Biomatch__V1__OfficerSession *session;
+	int error = officer_read_session(call, &session);
+
+	if (error)
+		return error;
+	if (!session || !provider->issuer)
 		*refusal = "the session is not one of this endpoint; sign in again";
 	else if (session->ends_ms <= clock_wall_ms())
 		*refusal = "the session has ended; sign in again";
+	else if (provider->id_claim && !*session->officer->staff_id)
+		*refusal = "the session has no staff id; sign in again";
 	else
+		error = officer_check_ended(call, session, refusal);
+	if (!error && !*refusal)
 		*out = session->officer;
-	return 0;
+	return error;
 }
 
 static int officer_of_certificate(struct service_call *call, Biomatch__V1__Officer **out)
@@ -71,30 +115,50 @@ static int officer_of_certificate(struct service_call *call, Biomatch__V1__Offic
 	(*out)->title = call->client.title;
 	(*out)->id = call->client.serial;
 	(*out)->authenticated_by = (char *)(uintptr_t) "certificate";
-	return 0;
+	(*out)->staff_id = officer_copy_lower(call, call->client.staff_id);
+	return (*out)->staff_id ? 0 : BM_ENOMEM;
+}
+
+bool officer_find_rank(const struct service_call *call, Biomatch__V1__Officer *officer)
+{
+	return policy_find_staff_rank(call->policy->policy, officer->staff_id, &officer->rank) ||
+	       policy_read_rank(call->policy->policy, officer->title, &officer->rank);
+}
+
+static int officer_refuse_title(struct service_call *call, const char *title, const char **refusal)
+{
+	char text[OFFICER_TEXT_MAX + 128];
+
+	snprintf(text, sizeof(text),
+		 "the officer's title \"%s\" is neither a number from 0 to 99 nor in the policy's "
+		 "ranks; add it there",
+		 title);
+	*refusal = arena_strndup(&call->arena, text, strlen(text));
+	return *refusal ? 0 : BM_ENOMEM;
 }
 
 int officer_authenticate(struct service_call *call, Biomatch__V1__Officer **out,
 			 const char **refusal)
 {
-	const char *session = call_text(call, "session");
+	const bool has_session = *call_text(call, "session") != '\0';
+	Biomatch__V1__Officer *officer = NULL;
 	int error = 0;
 
 	*out = NULL;
 	*refusal = NULL;
-	if (*session)
-		error = officer_of_session(call, session, out, refusal);
+	if (has_session)
+		error = officer_of_session(call, &officer, refusal);
 	else if (call->client.person)
-		error = officer_of_certificate(call, out);
-	/* The rank follows the policy in force, also within a session. */
-	if (!error && *out &&
-	    !policy_read_rank(call->policy->policy, (*out)->title, &(*out)->rank)) {
-		*out = NULL;
-		*refusal =
-			"the officer's title is neither a number from 0 to 99 nor in the policy's "
-			"ranks; add it there";
-	}
-	return error;
+		error = officer_of_certificate(call, &officer);
+	else
+		*refusal = call->client.impersonal;
+	if (error || !officer)
+		return error;
+	/* The rank follows the policy in force. A card without a title has the lowest. */
+	if (!officer_find_rank(call, officer) && (has_session || *officer->title))
+		return officer_refuse_title(call, officer->title, refusal);
+	*out = officer;
+	return 0;
 }
 
 static int officer_note_stated(struct service_call *call, const char *name, uint32_t rank)
@@ -135,6 +199,7 @@ int officer_conclude(struct service_call *call, int error)
 	const uint32_t *rank;
 	Biomatch__V1__Officer *known;
 	bool insists;
+	int failure;
 
 	if (call->rpc->officer == OFFICER_NONE)
 		return error;
@@ -143,8 +208,9 @@ int officer_conclude(struct service_call *call, int error)
 	insists = *call_text(call, "session") ||
 		  (call->rpc->officer == OFFICER_NEEDED && call->purpose &&
 		   call->purpose->authenticates_officers);
-	if (officer_authenticate(call, &known, &refusal))
-		return BM_ENOMEM;
+	failure = officer_authenticate(call, &known, &refusal);
+	if (failure)
+		return error ? error : failure;
 	call->request.officer = known;
 	if (!(insists && known) && name && *name && strlen(name) <= OFFICER_STATED_MAX &&
 	    officer_note_stated(call, name, rank ? *rank : 0))
@@ -155,7 +221,7 @@ int officer_conclude(struct service_call *call, int error)
 		return name ? call_check_text(call, "officer", name, !known, OFFICER_STATED_MAX)
 			    : 0;
 	if (!known)
-		return officer_deny(call, BM_EOFFICER, refusal);
+		return officer_deny(call, BM_EOFFICER, refusal ? refusal : OFFICER_NAMELESS);
 	if ((name && *name && !officer_same_name(name, known->name)) ||
 	    (rank && *rank && *rank != known->rank))
 		return officer_deny(call, BM_EOFFICERSTATED, NULL);

@@ -21,6 +21,13 @@ int officer_conclude(struct service_call *call, int error) BM_MUST_CHECK;
 /* Finds the authenticated officer. Without one *out is NULL, and *refusal may say why. */
 int officer_authenticate(struct service_call *call, Biomatch__V1__Officer **out,
 			 const char **refusal) BM_MUST_CHECK;
+/* Decrypts the request's session, whether it has ended or not. *out is NULL if it is invalid. */
+int officer_read_session(struct service_call *call,
+			 const Biomatch__V1__OfficerSession **out) BM_MUST_CHECK;
+/* Sets the rank that the policy gives the staff id, or else the title. Returns false for none. */
+bool officer_find_rank(const struct service_call *call, Biomatch__V1__Officer *officer);
+/* Returns a text in lower case, in the call's memory; NULL without memory. */
+char *officer_copy_lower(struct service_call *call, const char *text);
 
 /*
  * Returns the ids of the call's officer as one text, in the call's memory; NULL without memory.

@@ -46,8 +46,9 @@ struct outcome {
 	const char *listed_after;
 	const struct outcome_change *change; /* NULL for none */
 	const char *case_id;
-	bool is_unlogged;  /* the response reveals nothing, and leaves no entry */
-	bool is_rehearsed; /* the response, or the error, is what the caller asked for */
+	const char *signed_out; /* the officer whose sessions were ended; NULL for none */
+	bool is_unlogged;       /* the response reveals nothing, and leaves no entry */
+	bool is_rehearsed;      /* the response, or the error, is what the caller asked for */
 };
 
 #endif

@@ -427,21 +427,29 @@ static int cut_over_propose(struct service_call *call, struct db_txn *txn)
 	proposal.endpoint = call->client.uri;
 	proposal.officer = call->request.officer->name;
 	proposal.officer_id = call->request.officer->id;
+	proposal.officer_key = officer_key(call);
 	proposal.model = request->model;
 	proposal.coverage = request->coverage;
 	proposal.time = time_to_wire(call, clock_wall_ms());
-	return proposal.time ? cut_over_write(call, txn, &proposal) : BM_ENOMEM;
+	return proposal.time && proposal.officer_key ? cut_over_write(call, txn, &proposal)
+						     : BM_ENOMEM;
 }
 
-/* Whether another person at another endpoint has asked for the same, and it is fulfilled. */
-static bool cut_over_is_approved(const struct service_call *call,
-				 const Biomatch__V1__ModelProposal *proposal)
+/*
+ * Finds whether another person at another endpoint has asked for the same, and it is fulfilled.
+ * Refuses an officer who cannot be told from the first, so that the caller learns the cause.
+ */
+static int cut_over_find_approval(struct service_call *call,
+				  const Biomatch__V1__ModelProposal *proposal,
+				  protobuf_c_boolean *is_approved)
 {
 	const struct cut_over *cut_over = call->state;
+	const char *key = *proposal->officer_key ? proposal->officer_key : proposal->officer_id;
 
-	return proposal && strcmp(proposal->endpoint, call->client.uri) != 0 &&
-	       !officer_is(call, proposal->officer, proposal->officer_id) &&
-	       cut_over->coverage >= proposal->coverage;
+	*is_approved = strcmp(proposal->endpoint, call->client.uri) != 0 &&
+		       !officer_is(call, proposal->officer, key) &&
+		       cut_over->coverage >= proposal->coverage;
+	return *is_approved ? officer_check_other(call, proposal->officer, key, BM_EOFFICER) : 0;
 }
 
 static int cut_over_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
@@ -454,9 +462,10 @@ static int cut_over_apply(struct service_call *call, struct db_txn *txn, struct 
 
 	if (!error)
 		error = models_read_proposal(call, txn, cut_over->model, &proposal);
+	if (!error && proposal)
+		error = cut_over_find_approval(call, proposal, &out->decides);
 	if (error)
 		return error;
-	out->decides = cut_over_is_approved(call, proposal);
 	if (out->decides)
 		error = models_change(call, txn, GALLERY_CUT_OVER, NULL);
 	if (!error)

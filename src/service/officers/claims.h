@@ -10,8 +10,8 @@
 #include "provider.h"
 
 /*
- * Checks the ID token against the ticket, and reads name and rank. Returns BM_ESIGNIN, with the
- * cause.
+ * Checks the ID token against the ticket, and reads name, ids and rank. Returns BM_ESIGNIN, with
+ * the cause.
  */
 int claims_read_officer(struct service_call *call, const json_t *metadata, const json_t *tokens,
 			const Biomatch__V1__SignInTicket *ticket,

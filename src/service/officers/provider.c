@@ -12,6 +12,9 @@
 #define PROVIDER_TIMEOUT_MS 10000L
 #define PROVIDER_ANSWER_MAX ((size_t)256 << 10)
 #define PROVIDER_URL_MAX    8192
+#define PROVIDER_FORM_MAX   ((size_t)64 << 10)
+/* Servers refuse long addresses, and a session carries this one. */
+#define PROVIDER_HINT_MAX   4096
 #define PROVIDER_SECRET_MAX 1024
 
 int provider_init(void)
@@ -74,9 +77,29 @@ int service_check_provider(const struct service_provider *provider, char message
 	return BM_ECONF;
 }
 
-static int provider_fail(struct service_call *call, const char *step, const char *cause)
+static void provider_log(const char *step, const char *cause)
 {
 	log_warning("sign_in_provider_failed", "step=%s cause=%s", step, cause);
+}
+
+int provider_refuse(struct service_call *call, int error, const char *text)
+{
+	size_t len = strnlen(text, PROVIDER_TEXT_MAX);
+	char *copy;
+
+	while (len && ((uint8_t)text[len] & 0xc0) == 0x80)
+		len--;
+	copy = arena_strndup(&call->arena, text, len);
+	for (char *c = copy; c && *c; c++) {
+		if ((uint8_t)*c < ' ')
+			*c = ' ';
+	}
+	return call_fail(call, error, NULL, copy);
+}
+
+static int provider_fail(struct service_call *call, const char *step, const char *cause)
+{
+	provider_log(step, cause);
 	return call_failf(call, BM_EPROVIDER, NULL, "%s: %s", step, cause);
 }
 
@@ -187,7 +210,7 @@ static int provider_find(struct service_call *call, const json_t *metadata, cons
 static bool provider_append(char *to, const char *before, const char *text, const char *after)
 {
 	char *encoded = curl_easy_escape(NULL, text, 0);
-	const size_t len = strlen(to), room = PROVIDER_URL_MAX - len;
+	const size_t len = strlen(to), room = PROVIDER_FORM_MAX - len;
 	const bool fits = encoded &&
 			  (size_t)snprintf(to + len, room, "%s%s%s", before, encoded, after) < room;
 
@@ -197,19 +220,26 @@ static bool provider_append(char *to, const char *before, const char *text, cons
 	return fits;
 }
 
-/* Returns the client's id and the form behind a prefix, in the call's memory; NULL if too long. */
-static char *provider_encode(struct service_call *call, const char *prefix, const char *separator,
+/*
+ * Returns a form as the query of an address, or alone if that is "". Empty values are left out. The
+ * text is in the call's memory; NULL if it is too long.
+ */
+static char *provider_encode(struct service_call *call, const char *url, bool names_client,
 			     const char *const *form)
 {
-	char *out = call_alloc(call, PROVIDER_URL_MAX);
-	bool fits =
-		out &&
-		snprintf(out, PROVIDER_URL_MAX, "%s%s", prefix, separator) < PROVIDER_URL_MAX &&
-		provider_append(out, "client_id=", call->service->options.provider.client_id, "");
+	const char *client = call->service->options.provider.client_id;
+	const char *separator = strchr(url, '?') ? "&" : "?";
+	char *out = call_alloc(call, PROVIDER_FORM_MAX);
+	bool fits = out &&
+		    (size_t)snprintf(out, PROVIDER_FORM_MAX, "%s%s", url, *url ? separator : "") <
+			    PROVIDER_FORM_MAX &&
+		    (!names_client || provider_append(out, "client_id=", client, ""));
 
-	for (; fits && *form; form += 2)
-		fits = provider_append(out, "&", form[0], "=") &&
-		       provider_append(out, "", form[1], "");
+	for (; fits && *form; form += 2) {
+		if (*form[1])
+			fits = provider_append(out, *out ? "&" : "", form[0], "=") &&
+			       provider_append(out, "", form[1], "");
+	}
 	return fits ? out : NULL;
 }
 
@@ -221,8 +251,37 @@ int provider_page(struct service_call *call, const json_t *metadata, const char 
 
 	if (error)
 		return error;
-	*out = provider_encode(call, url, strchr(url, '?') ? "&" : "?", form);
+	*out = provider_encode(call, url, true, form);
 	return *out ? 0 : BM_ENOMEM;
+}
+
+int provider_sign_out_page(struct service_call *call, const json_t *metadata, const char *id_token,
+			   const char *redirect_uri, char **out)
+{
+	const char *url = provider_text(metadata, "end_session_endpoint");
+	const char *const form[] = {"id_token_hint",
+				    strlen(id_token) <= PROVIDER_HINT_MAX ? id_token : "",
+				    "post_logout_redirect_uri", redirect_uri, NULL};
+
+	*out = strncmp(url, "https://", 8) != 0 ? call_alloc(call, 1)
+						: provider_encode(call, url, true, form);
+	return *out ? 0 : BM_ENOMEM;
+}
+
+void provider_sign_out(struct service_call *call, const char *page)
+{
+	struct provider_answer answer = {.data = call_alloc(call, PROVIDER_ANSWER_MAX)};
+	char why[CURL_ERROR_SIZE] = "";
+	CURLcode code = CURLE_OUT_OF_MEMORY;
+	CURL *easy = curl_easy_init();
+
+	if (easy && answer.data && provider_set_options(easy, call, page, &answer, why) &&
+	    !curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, PROVIDER_TIMEOUT_MS / 4) &&
+	    !curl_easy_setopt(easy, CURLOPT_FAILONERROR, 1L))
+		code = curl_easy_perform(easy);
+	curl_easy_cleanup(easy);
+	if (code)
+		provider_log("end_session_endpoint", *why ? why : curl_easy_strerror(code));
 }
 
 /* HTTP Basic, with both parts encoded as in a form (RFC 6749, 2.3.1). */
@@ -230,7 +289,7 @@ static int provider_authenticate(struct service_call *call, CURL *easy)
 {
 	const struct service_provider *provider = &call->service->options.provider;
 	char *secret = call_alloc(call, PROVIDER_SECRET_MAX + 1),
-	     *both = call_alloc(call, PROVIDER_URL_MAX);
+	     *both = call_alloc(call, PROVIDER_FORM_MAX);
 
 	if (!secret || !both)
 		return BM_ENOMEM;
@@ -247,13 +306,15 @@ static int provider_authenticate(struct service_call *call, CURL *easy)
 int provider_post(struct service_call *call, const json_t *metadata, const char *endpoint,
 		  const char *const *form, json_t **out)
 {
-	const char *body = provider_encode(call, "", "", form), *url;
+	/* A request may name its client in only one way (RFC 6749, 2.3). */
+	const bool has_secret = call->service->options.provider.client_secret != NULL;
+	const char *body = provider_encode(call, "", !has_secret, form), *url;
 	CURL *easy = curl_easy_init();
 	int error = provider_find(call, metadata, endpoint, &url);
 
 	if (!error && (!easy || !body || curl_easy_setopt(easy, CURLOPT_POSTFIELDS, body)))
 		error = BM_ENOMEM;
-	if (!error && call->service->options.provider.client_secret)
+	if (!error && has_secret)
 		error = provider_authenticate(call, easy);
 	if (!error)
 		return provider_ask(call, easy, endpoint, url, out);

@@ -31,6 +31,15 @@ int provider_user_info(struct service_call *call, const json_t *metadata, const 
  */
 int provider_page(struct service_call *call, const json_t *metadata, const char *const *form,
 		  char **out) BM_MUST_CHECK;
+/* The same for the page that signs out (RP-Initiated Logout 1.0); "" if the provider has none. */
+int provider_sign_out_page(struct service_call *call, const json_t *metadata, const char *id_token,
+			   const char *redirect_uri, char **out) BM_MUST_CHECK;
+/* Requests that page without a browser, which is enough for some providers. Logs a failure. */
+void provider_sign_out(struct service_call *call, const char *page);
+
+/* Fails the call with a text that quotes the provider, as one line of whole characters. */
+#define PROVIDER_TEXT_MAX 420
+int provider_refuse(struct service_call *call, int error, const char *text);
 
 /* Returns a text of an object, or "" if it has none of this name. */
 static inline const char *provider_text(const json_t *object, const char *name)

@@ -3,19 +3,22 @@
 #include <openssl/evp.h>
 #include <openssl/rand.h>
 #include <openssl/sha.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/clock.h"
 #include "claims.h"
 #include "service/core/officer.h"
 #include "service/core/route.h"
+#include "service/core/signed_out.h"
 #include "service/core/times.h"
 
 #define SIGN_IN_THREADS  2
 #define SIGN_IN_QUEUE    64
 #define SIGN_IN_TICKET   "ticket"
 #define SIGN_IN_TICKET_S 600
-#define SIGN_IN_TEXT_MAX 2048
+#define SIGN_IN_URI_MAX  512
+#define SIGN_IN_CODE_MAX 16384
 /* The default of RFC 8628. */
 #define SIGN_IN_INTERVAL_S 5
 #define SIGN_IN_RANDOM_LEN 32
@@ -65,17 +68,21 @@ static struct batch_pool *sign_in_pool(const struct service *service)
 	return service->sign_in->pool;
 }
 
+/* The operations in which a person may act. */
+static const enum policy_operation sign_in_acts[] = {
+	POLICY_CASES,  POLICY_IMAGE,  POLICY_ADMIN, POLICY_PROPOSE_POLICY, POLICY_APPROVE_POLICY,
+	POLICY_UPDATE, POLICY_DELETE, POLICY_HOLD,  POLICY_CALIBRATE,      POLICY_READ};
+#define SIGN_IN_ACTS (sizeof(sign_in_acts) / sizeof(sign_in_acts[0]))
+
 /* Only endpoints at which a person may act can make the service call the provider. */
 static int sign_in_prepare(struct service_call *call)
 {
-	static const enum policy_operation acts[] = {POLICY_CASES, POLICY_IMAGE, POLICY_ADMIN,
-						     POLICY_PROPOSE_POLICY, POLICY_APPROVE_POLICY};
 	bool may_act = false;
 
 	call->request.purpose = "";
 	call->item.priority = BATCH_BULK;
-	for (size_t i = 0; i < sizeof(acts) / sizeof(acts[0]); i++)
-		may_act |= policy_lets(call->policy->policy, call->client.uri, acts[i]);
+	for (size_t i = 0; i < SIGN_IN_ACTS; i++)
+		may_act |= policy_lets(call->policy->policy, call->client.uri, sign_in_acts[i]);
 	if (!may_act)
 		return call_deny(call, BM_EDENIED);
 	return call->service->sign_in
@@ -87,18 +94,21 @@ static int sign_in_prepare(struct service_call *call)
 static int sign_in_check_answer(struct service_call *call, const json_t *answer)
 {
 	const char *error = provider_text(answer, "error");
+	const char *description = provider_text(answer, "error_description");
+	const bool is_client =
+		!strcmp(error, "invalid_client") || !strcmp(error, "unauthorized_client");
+	char text[2 * PROVIDER_TEXT_MAX];
 
 	if (!*error)
 		return 0;
 	if (!strcmp(error, "authorization_pending") || !strcmp(error, "slow_down"))
 		return BM_ESIGNINPENDING;
-	if (!strcmp(error, "invalid_client") || !strcmp(error, "unauthorized_client"))
-		return call_failf(
-			call, BM_EPROVIDER, NULL,
-			"the provider says %s; check client_id, client_secret and the flows "
-			"that the client may use",
-			error);
-	return call_failf(call, BM_ESIGNIN, NULL, "the provider says %.40s", error);
+	snprintf(text, sizeof(text), "the provider says %s%s%s%s", error,
+		 is_client
+			 ? "; check client_id, client_secret and the flows that the client may use"
+			 : "",
+		 *description ? ": " : "", description);
+	return provider_refuse(call, is_client ? BM_EPROVIDER : BM_ESIGNIN, text);
 }
 
 static char *sign_in_random(struct service_call *call)
@@ -126,29 +136,6 @@ static bool sign_in_challenge(const char *verifier, char out[48])
 	return true;
 }
 
-/* Desks are shared, so the provider has to ask each time who the officer is. */
-static int sign_in_begin_browser(struct service_call *call, const json_t *metadata,
-				 Biomatch__V1__SignInTicket *ticket,
-				 Biomatch__V1__BeginSignInResponse *out)
-{
-	char challenge[48];
-
-	ticket->state = sign_in_random(call);
-	ticket->nonce = sign_in_random(call);
-	ticket->secret = sign_in_random(call);
-	if (!ticket->state || !ticket->nonce || !ticket->secret ||
-	    !sign_in_challenge(ticket->secret, challenge))
-		return BM_ENOMEM;
-	return provider_page(call, metadata,
-			     (const char *[]){"response_type", "code", "redirect_uri",
-					      ticket->redirect_uri, "scope",
-					      call->service->options.provider.scope, "state",
-					      ticket->state, "nonce", ticket->nonce,
-					      "code_challenge", challenge, "code_challenge_method",
-					      "S256", "prompt", "login", "max_age", "60", NULL},
-			     &out->url);
-}
-
 static char *sign_in_copy(struct service_call *call, const json_t *object, const char *name)
 {
 	const char *text = provider_text(object, name);
@@ -157,22 +144,47 @@ static char *sign_in_copy(struct service_call *call, const json_t *object, const
 }
 
 static int sign_in_begin_device(struct service_call *call, const json_t *metadata,
-				Biomatch__V1__SignInTicket *ticket,
+				const char *const *form, Biomatch__V1__SignInTicket *ticket,
 				Biomatch__V1__BeginSignInResponse *out)
 {
-	const char *const form[] = {"scope", call->service->options.provider.scope, NULL};
 	json_t *answer = NULL;
 	int error = provider_post(call, metadata, "device_authorization_endpoint", form, &answer);
 	json_int_t interval = json_integer_value(json_object_get(answer, "interval"));
 
 	if (!error)
 		error = sign_in_check_answer(call, answer);
+	ticket->device_verifier = ticket->secret;
 	ticket->secret = sign_in_copy(call, answer, "device_code");
 	out->url = sign_in_copy(call, answer, "verification_uri");
 	out->user_code = sign_in_copy(call, answer, "user_code");
 	out->interval_s = interval > 0 && interval <= 60 ? (uint32_t)interval : SIGN_IN_INTERVAL_S;
 	json_decref(answer);
 	return error || (ticket->secret && out->url && out->user_code) ? error : BM_ENOMEM;
+}
+
+/* Desks are shared, so in both flows the provider has to ask each time who the officer is. */
+static int sign_in_begin(struct service_call *call, const json_t *metadata,
+			 Biomatch__V1__SignInTicket *ticket, Biomatch__V1__BeginSignInResponse *out)
+{
+	char challenge[48] = "";
+	/* clang-format off */
+	const char *const form[] = {
+		"response_type", *ticket->redirect_uri ? "code" : "",
+		"redirect_uri", ticket->redirect_uri,
+		"scope", call->service->options.provider.scope,
+		"state", ticket->state,
+		"nonce", ticket->nonce,
+		"code_challenge", challenge,
+		"code_challenge_method", "S256",
+		"prompt", "login",
+		"max_age", "60", NULL};
+	/* clang-format on */
+
+	if (!ticket->state || !ticket->nonce || !ticket->secret ||
+	    !sign_in_challenge(ticket->secret, challenge))
+		return BM_ENOMEM;
+	return *ticket->redirect_uri ? provider_page(call, metadata, form, &out->url)
+				     : sign_in_begin_device(call, metadata, form, ticket, out);
 }
 
 static int begin_sign_in(struct service_call *call, struct outcome *outcome)
@@ -182,18 +194,22 @@ static int begin_sign_in(struct service_call *call, struct outcome *outcome)
 		call_message(call, &biomatch__v1__begin_sign_in_response__descriptor);
 	Biomatch__V1__SignInTicket ticket = BIOMATCH__V1__SIGN_IN_TICKET__INIT;
 	json_t *metadata = NULL;
-	int error = call_check_text(call, "redirect_uri", request->redirect_uri, 0,
-				    SIGN_IN_TEXT_MAX / 4);
+	int error =
+		call_check_text(call, "redirect_uri", request->redirect_uri, 0, SIGN_IN_URI_MAX);
 
 	if (!out)
 		return BM_ENOMEM;
 	ticket.began_s = clock_wall_ms() / 1000;
 	ticket.redirect_uri = request->redirect_uri;
+	ticket.secret = sign_in_random(call);
+	if (*ticket.redirect_uri) {
+		ticket.state = sign_in_random(call);
+		ticket.nonce = sign_in_random(call);
+	}
 	if (!error)
 		error = provider_discover(call, &metadata);
 	if (!error)
-		error = *ticket.redirect_uri ? sign_in_begin_browser(call, metadata, &ticket, out)
-					     : sign_in_begin_device(call, metadata, &ticket, out);
+		error = sign_in_begin(call, metadata, &ticket, out);
 	json_decref(metadata);
 	outcome->response = &out->base;
 	return error ? error : officer_seal(call, SIGN_IN_TICKET, &ticket.base, &out->ticket);
@@ -227,23 +243,42 @@ static int sign_in_read_ticket(struct service_call *call, const Biomatch__V1__Si
 	if (strcmp((*out)->state, request->state) != 0)
 		return call_fail(call, BM_ESIGNIN, "state", "it is of another sign-in");
 	return call_check_text(call, "code", request->code, !!*(*out)->redirect_uri,
-			       SIGN_IN_TEXT_MAX);
+			       SIGN_IN_CODE_MAX);
+}
+
+/*
+ * After a refusal or the device flow, no page will send the browser to sign out, so the provider's
+ * session is ended at once. If it was a former officer's, the next attempt asks for a password.
+ */
+static int sign_in_use_tokens(struct service_call *call, const json_t *metadata,
+			      const json_t *tokens, const Biomatch__V1__SignInTicket *ticket,
+			      Biomatch__V1__OfficerSession *out)
+{
+	int error = provider_sign_out_page(call, metadata, provider_text(tokens, "id_token"),
+					   ticket->redirect_uri, &out->sign_out_url);
+
+	if (error)
+		return error;
+	error = claims_read_officer(call, metadata, tokens, ticket, &out->officer);
+	if (*out->sign_out_url && (error || !*ticket->redirect_uri))
+		provider_sign_out(call, out->sign_out_url);
+	return error;
 }
 
 static int sign_in_redeem(struct service_call *call, const Biomatch__V1__SignInTicket *ticket,
-			  Biomatch__V1__Officer **out)
+			  Biomatch__V1__OfficerSession *out)
 {
-	const char *const browser[] = {"grant_type",
-				       "authorization_code",
-				       "code",
-				       call_text(call, "code"),
-				       "redirect_uri",
-				       ticket->redirect_uri,
-				       "code_verifier",
-				       ticket->secret,
-				       NULL};
-	const char *const device[] = {"grant_type", "urn:ietf:params:oauth:grant-type:device_code",
-				      "device_code", ticket->secret, NULL};
+	/* clang-format off */
+	const char *const browser[] = {
+		"grant_type", "authorization_code",
+		"code", call_text(call, "code"),
+		"redirect_uri", ticket->redirect_uri,
+		"code_verifier", ticket->secret, NULL};
+	const char *const device[] = {
+		"grant_type", "urn:ietf:params:oauth:grant-type:device_code",
+		"device_code", ticket->secret,
+		"code_verifier", ticket->device_verifier, NULL};
+	/* clang-format on */
 	json_t *metadata = NULL, *tokens = NULL;
 	int error = provider_discover(call, &metadata);
 
@@ -253,7 +288,7 @@ static int sign_in_redeem(struct service_call *call, const Biomatch__V1__SignInT
 	if (!error)
 		error = sign_in_check_answer(call, tokens);
 	if (!error)
-		error = claims_read_officer(call, metadata, tokens, ticket, out);
+		error = sign_in_use_tokens(call, metadata, tokens, ticket, out);
 	json_decref(tokens);
 	json_decref(metadata);
 	return error;
@@ -265,12 +300,16 @@ static int finish_sign_in(struct service_call *call, struct outcome *outcome)
 		call_message(call, &biomatch__v1__finish_sign_in_response__descriptor);
 	Biomatch__V1__OfficerSession session = BIOMATCH__V1__OFFICER_SESSION__INIT;
 	const Biomatch__V1__SignInTicket *ticket = NULL;
+	struct signed_out before;
 	int error = out ? sign_in_read_ticket(call, &ticket) : BM_ENOMEM;
 
 	if (!error)
-		error = sign_in_redeem(call, ticket, &session.officer);
+		error = sign_in_redeem(call, ticket, &session);
+	if (!error)
+		error = signed_out_read(call, &session, &before);
 	if (error)
 		return error;
+	session.endings = before.endings;
 	session.ends_ms = clock_wall_ms() + call->service->options.provider.session_ms;
 	out->officer = session.officer;
 	out->ends_at = time_to_wire(call, session.ends_ms);
@@ -291,7 +330,14 @@ const struct rpc finish_sign_in_rpc = {
 
 static int get_officer_prepare(struct service_call *call)
 {
-	return call_allow(call, call_text(call, "purpose"), NULL);
+	const char *purpose = call_text(call, "purpose");
+
+	for (size_t i = 0; i < SIGN_IN_ACTS; i++) {
+		if (!policy_decide(call->policy->policy, call->client.uri, purpose, sign_in_acts[i],
+				   NULL, &call->purpose))
+			return 0;
+	}
+	return call_allow(call, purpose, NULL);
 }
 
 static int get_officer(struct service_call *call, struct outcome *outcome)

@@ -1,6 +1,6 @@
 /*
  * Signing in by OpenID Connect: the code flow with PKCE for a browser, and the device flow for the
- * command line. The service keeps no state: ticket and session are encrypted and bound to the
+ * command line. The service stores no sign-in: ticket and session are encrypted and bound to the
  * endpoint, so any node continues what another has begun.
  */
 #ifndef SERVICE_OFFICERS_SIGN_IN_H

@@ -251,6 +251,7 @@ static int delete_gallery(struct service_call *call, struct db_txn *txn, struct 
 const struct rpc delete_gallery_rpc = {
 	.path = "/biomatch.v1.AdminService/DeleteGallery",
 	.operation = POLICY_ADMIN,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__delete_gallery_request__descriptor,
 	.audit = true,
 	.prepare = delete_gallery_prepare,

@@ -37,6 +37,7 @@ static int place_hold(struct service_call *call, struct db_txn *txn, struct outc
 const struct rpc place_legal_hold_rpc = {
 	.path = "/biomatch.v1.AdminService/PlaceLegalHold",
 	.operation = POLICY_HOLD,
+	.officer = OFFICER_NOTED,
 	.request = &biomatch__v1__place_legal_hold_request__descriptor,
 	.audit = true,
 	.prepare = subject_prepare,
@@ -58,6 +59,7 @@ static int release_hold(struct service_call *call, struct db_txn *txn, struct ou
 const struct rpc release_legal_hold_rpc = {
 	.path = "/biomatch.v1.AdminService/ReleaseLegalHold",
 	.operation = POLICY_HOLD,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__release_legal_hold_request__descriptor,
 	.audit = true,
 	.prepare = subject_prepare,
@@ -115,6 +117,7 @@ static int list_holds(struct service_call *call, struct outcome *outcome)
 const struct rpc list_legal_holds_rpc = {
 	.path = "/biomatch.v1.AdminService/ListLegalHolds",
 	.operation = POLICY_HOLD,
+	.officer = OFFICER_NOTED,
 	.request = &biomatch__v1__list_legal_holds_request__descriptor,
 	.audit = true,
 	.prepare = subject_prepare,

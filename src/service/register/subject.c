@@ -143,6 +143,7 @@ static int get_subject(struct service_call *call, struct outcome *outcome)
 const struct rpc get_subject_rpc = {
 	.path = "/biomatch.v1.EnrolmentService/GetSubject",
 	.operation = POLICY_READ,
+	.officer = OFFICER_NOTED,
 	.request = &biomatch__v1__get_subject_request__descriptor,
 	.audit = true,
 	.prepare = subject_prepare,
@@ -187,6 +188,7 @@ static int delete_encounter(struct service_call *call, struct db_txn *txn, struc
 const struct rpc delete_encounter_rpc = {
 	.path = "/biomatch.v1.EnrolmentService/DeleteEncounter",
 	.operation = POLICY_DELETE,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__delete_encounter_request__descriptor,
 	.audit = true,
 	.prepare = subject_prepare,
@@ -212,6 +214,7 @@ static int delete_subject(struct service_call *call, struct db_txn *txn, struct 
 const struct rpc delete_subject_rpc = {
 	.path = "/biomatch.v1.EnrolmentService/DeleteSubject",
 	.operation = POLICY_DELETE,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__delete_subject_request__descriptor,
 	.audit = true,
 	.prepare = subject_prepare,

@@ -155,7 +155,7 @@ static int approve_apply(struct service_call *call, struct db_txn *txn, struct o
 const struct rpc approve_subject_export_rpc = {
 	.path = "/biomatch.v1.AdminService/ApproveSubjectExport",
 	.operation = POLICY_ADMIN,
-	.officer = OFFICER_NOTED,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__approve_subject_export_request__descriptor,
 	.audit = true,
 	.prepare = approve_prepare,
@@ -440,7 +440,7 @@ static int export_subject(struct service_call *call, struct outcome *outcome)
 const struct rpc export_subject_rpc = {
 	.path = "/biomatch.v1.AdminService/ExportSubject",
 	.operation = POLICY_ADMIN,
-	.officer = OFFICER_NOTED,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__export_subject_request__descriptor,
 	.audit = true,
 	.state_size = sizeof(struct audit_filter),

@@ -126,6 +126,7 @@ static int move_encounter_apply(struct service_call *call, struct db_txn *txn,
 const struct rpc move_encounter_rpc = {
 	.path = "/biomatch.v1.EnrolmentService/MoveEncounter",
 	.operation = POLICY_UPDATE,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__move_encounter_request__descriptor,
 	.audit = true,
 	.shared = true,
@@ -163,6 +164,7 @@ static int merge_subjects_apply(struct service_call *call, struct db_txn *txn,
 const struct rpc merge_subjects_rpc = {
 	.path = "/biomatch.v1.EnrolmentService/MergeSubjects",
 	.operation = POLICY_UPDATE,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__merge_subjects_request__descriptor,
 	.audit = true,
 	.shared = true,
@@ -416,6 +418,7 @@ static int spread_apply(struct service_call *call, struct db_txn *txn, struct ou
 const struct rpc update_encounter_galleries_rpc = {
 	.path = "/biomatch.v1.EnrolmentService/UpdateEncounterGalleries",
 	.operation = POLICY_UPDATE,
+	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__update_encounter_galleries_request__descriptor,
 	.audit = true,
 	.shared = true,

@@ -166,16 +166,18 @@ class CutOverModelResponse(_message.Message):
     def __init__(self, decides: bool = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class DeleteGalleryRequest(_message.Message):
-    __slots__ = ["name", "purpose", "request_id", "subjects"]
+    __slots__ = ["name", "purpose", "request_id", "session", "subjects"]
     NAME_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    SESSION_FIELD_NUMBER: _ClassVar[int]
     SUBJECTS_FIELD_NUMBER: _ClassVar[int]
     name: str
     purpose: str
     request_id: str
+    session: str
     subjects: int
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., name: _Optional[str] = ..., subjects: _Optional[int] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., name: _Optional[str] = ..., subjects: _Optional[int] = ..., session: _Optional[str] = ...) -> None: ...
 
 class DeleteGalleryResponse(_message.Message):
     __slots__ = ["encounters", "receipt", "subjects"]
@@ -492,14 +494,16 @@ class ListGalleriesResponse(_message.Message):
     def __init__(self, galleries: _Optional[_Iterable[_Union[Gallery, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class ListLegalHoldsRequest(_message.Message):
-    __slots__ = ["gallery", "purpose", "subject_id"]
+    __slots__ = ["gallery", "purpose", "session", "subject_id"]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
+    SESSION_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     gallery: str
     purpose: str
+    session: str
     subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., session: _Optional[str] = ...) -> None: ...
 
 class ListLegalHoldsResponse(_message.Message):
     __slots__ = ["holds", "receipt"]
@@ -524,20 +528,22 @@ class ModelForecast(_message.Message):
     def __init__(self, purpose: _Optional[str] = ..., target_fmr: _Optional[float] = ..., verifications: _Optional[int] = ..., missed_by_serving: _Optional[_Union[_common_pb2.MeasuredShare, _Mapping]] = ..., missed_by_staged: _Optional[_Union[_common_pb2.MeasuredShare, _Mapping]] = ...) -> None: ...
 
 class ModelProposal(_message.Message):
-    __slots__ = ["coverage", "endpoint", "model", "officer", "officer_id", "time"]
+    __slots__ = ["coverage", "endpoint", "model", "officer", "officer_id", "officer_key", "time"]
     COVERAGE_FIELD_NUMBER: _ClassVar[int]
     ENDPOINT_FIELD_NUMBER: _ClassVar[int]
     MODEL_FIELD_NUMBER: _ClassVar[int]
     OFFICER_FIELD_NUMBER: _ClassVar[int]
     OFFICER_ID_FIELD_NUMBER: _ClassVar[int]
+    OFFICER_KEY_FIELD_NUMBER: _ClassVar[int]
     TIME_FIELD_NUMBER: _ClassVar[int]
     coverage: int
     endpoint: str
     model: str
     officer: str
     officer_id: str
+    officer_key: str
     time: _timestamp_pb2.Timestamp
-    def __init__(self, endpoint: _Optional[str] = ..., officer: _Optional[str] = ..., model: _Optional[str] = ..., coverage: _Optional[int] = ..., time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., officer_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, endpoint: _Optional[str] = ..., officer: _Optional[str] = ..., model: _Optional[str] = ..., coverage: _Optional[int] = ..., time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., officer_id: _Optional[str] = ..., officer_key: _Optional[str] = ...) -> None: ...
 
 class ModelTrial(_message.Message):
     __slots__ = ["endpoint_class", "false_matches_serving", "false_matches_staged", "matched_by_both", "matched_by_neither", "matched_by_serving", "matched_by_staged", "strangers_serving", "strangers_staged"]
@@ -572,18 +578,20 @@ class PeerHistory(_message.Message):
     def __init__(self, order: _Optional[_Union[HistoryOrder, str]] = ..., compared_at: _Optional[int] = ..., followed: bool = ...) -> None: ...
 
 class PlaceLegalHoldRequest(_message.Message):
-    __slots__ = ["gallery", "matter", "purpose", "request_id", "subject_id"]
+    __slots__ = ["gallery", "matter", "purpose", "request_id", "session", "subject_id"]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     MATTER_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    SESSION_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     gallery: str
     matter: str
     purpose: str
     request_id: str
+    session: str
     subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., matter: _Optional[str] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., matter: _Optional[str] = ..., session: _Optional[str] = ...) -> None: ...
 
 class PlaceLegalHoldResponse(_message.Message):
     __slots__ = ["holds", "receipt"]
@@ -679,18 +687,20 @@ class QueryAuditResponse(_message.Message):
     def __init__(self, entries: _Optional[_Iterable[bytes]] = ..., next: _Optional[int] = ..., entries_moved: _Optional[int] = ..., pseudonyms: _Optional[_Iterable[bytes]] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class ReleaseLegalHoldRequest(_message.Message):
-    __slots__ = ["gallery", "matter", "purpose", "request_id", "subject_id"]
+    __slots__ = ["gallery", "matter", "purpose", "request_id", "session", "subject_id"]
     GALLERY_FIELD_NUMBER: _ClassVar[int]
     MATTER_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    SESSION_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
     gallery: str
     matter: str
     purpose: str
     request_id: str
+    session: str
     subject_id: str
-    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., matter: _Optional[str] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., request_id: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., matter: _Optional[str] = ..., session: _Optional[str] = ...) -> None: ...
 
 class ReleaseLegalHoldResponse(_message.Message):
     __slots__ = ["holds", "receipt"]

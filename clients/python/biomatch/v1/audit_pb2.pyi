@@ -19,7 +19,7 @@ class AuditArchive(_message.Message):
     def __init__(self, format: _Optional[str] = ..., entries: _Optional[_Iterable[bytes]] = ..., index: _Optional[_Iterable[bytes]] = ..., summary: _Optional[bytes] = ...) -> None: ...
 
 class AuditEntry(_message.Message):
-    __slots__ = ["calibration_id", "case_id", "checksum", "compared", "denials", "document", "encounter", "endpoint", "erased", "expected_list", "final_at", "galleries", "inputs", "last_change", "left_galleries", "listed", "listed_after", "listed_from", "liveness", "model", "named_subjects", "officer", "officer_authenticated_by", "officer_id", "officer_rank", "operation", "outcome", "pictures", "policy_version", "previous", "purpose", "reasons", "remains", "returned_to", "salt", "sample_id", "scores", "sequence", "signature", "software", "stands_for", "subject", "target_rate", "threshold", "time"]
+    __slots__ = ["calibration_id", "case_id", "checksum", "compared", "denials", "document", "encounter", "endpoint", "erased", "expected_list", "final_at", "galleries", "inputs", "last_change", "left_galleries", "listed", "listed_after", "listed_from", "liveness", "model", "named_subjects", "officer", "officer_authenticated_by", "officer_id", "officer_rank", "officer_staff_id", "operation", "outcome", "pictures", "policy_version", "previous", "purpose", "reasons", "remains", "returned_to", "salt", "sample_id", "scores", "sequence", "signature", "signed_out", "software", "stands_for", "subject", "target_rate", "threshold", "time"]
     CALIBRATION_ID_FIELD_NUMBER: _ClassVar[int]
     CASE_ID_FIELD_NUMBER: _ClassVar[int]
     CHECKSUM_FIELD_NUMBER: _ClassVar[int]
@@ -45,6 +45,7 @@ class AuditEntry(_message.Message):
     OFFICER_FIELD_NUMBER: _ClassVar[int]
     OFFICER_ID_FIELD_NUMBER: _ClassVar[int]
     OFFICER_RANK_FIELD_NUMBER: _ClassVar[int]
+    OFFICER_STAFF_ID_FIELD_NUMBER: _ClassVar[int]
     OPERATION_FIELD_NUMBER: _ClassVar[int]
     OUTCOME_FIELD_NUMBER: _ClassVar[int]
     PICTURES_FIELD_NUMBER: _ClassVar[int]
@@ -59,6 +60,7 @@ class AuditEntry(_message.Message):
     SCORES_FIELD_NUMBER: _ClassVar[int]
     SEQUENCE_FIELD_NUMBER: _ClassVar[int]
     SIGNATURE_FIELD_NUMBER: _ClassVar[int]
+    SIGNED_OUT_FIELD_NUMBER: _ClassVar[int]
     SOFTWARE_FIELD_NUMBER: _ClassVar[int]
     STANDS_FOR_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_FIELD_NUMBER: _ClassVar[int]
@@ -90,6 +92,7 @@ class AuditEntry(_message.Message):
     officer_authenticated_by: str
     officer_id: str
     officer_rank: int
+    officer_staff_id: str
     operation: str
     outcome: str
     pictures: _containers.RepeatedCompositeFieldContainer[AuditPicture]
@@ -104,13 +107,14 @@ class AuditEntry(_message.Message):
     scores: _containers.RepeatedCompositeFieldContainer[AuditScore]
     sequence: int
     signature: bytes
+    signed_out: str
     software: str
     stands_for: bytes
     subject: bytes
     target_rate: float
     threshold: float
     time: _timestamp_pb2.Timestamp
-    def __init__(self, sequence: _Optional[int] = ..., previous: _Optional[bytes] = ..., time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., endpoint: _Optional[str] = ..., purpose: _Optional[str] = ..., operation: _Optional[str] = ..., policy_version: _Optional[str] = ..., galleries: _Optional[_Iterable[str]] = ..., subject: _Optional[bytes] = ..., encounter: _Optional[bytes] = ..., inputs: _Optional[_Iterable[bytes]] = ..., outcome: _Optional[str] = ..., reasons: _Optional[_Iterable[str]] = ..., model: _Optional[str] = ..., calibration_id: _Optional[str] = ..., target_rate: _Optional[float] = ..., threshold: _Optional[float] = ..., compared: _Optional[int] = ..., scores: _Optional[_Iterable[_Union[AuditScore, _Mapping]]] = ..., erased: _Optional[int] = ..., signature: _Optional[bytes] = ..., liveness: _Optional[_Union[AuditLiveness, _Mapping]] = ..., document: _Optional[str] = ..., salt: _Optional[bytes] = ..., named_subjects: _Optional[_Iterable[bytes]] = ..., denials: _Optional[int] = ..., pictures: _Optional[_Iterable[_Union[AuditPicture, _Mapping]]] = ..., officer: _Optional[str] = ..., officer_authenticated_by: _Optional[str] = ..., officer_id: _Optional[str] = ..., officer_rank: _Optional[int] = ..., listed: _Optional[int] = ..., listed_after: _Optional[bytes] = ..., listed_from: _Optional[int] = ..., case_id: _Optional[str] = ..., final_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., software: _Optional[str] = ..., expected_list: _Optional[str] = ..., sample_id: _Optional[str] = ..., returned_to: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., last_change: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., stands_for: _Optional[bytes] = ..., remains: _Optional[bytes] = ..., left_galleries: _Optional[_Iterable[str]] = ..., checksum: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, sequence: _Optional[int] = ..., previous: _Optional[bytes] = ..., time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., endpoint: _Optional[str] = ..., purpose: _Optional[str] = ..., operation: _Optional[str] = ..., policy_version: _Optional[str] = ..., galleries: _Optional[_Iterable[str]] = ..., subject: _Optional[bytes] = ..., encounter: _Optional[bytes] = ..., inputs: _Optional[_Iterable[bytes]] = ..., outcome: _Optional[str] = ..., reasons: _Optional[_Iterable[str]] = ..., model: _Optional[str] = ..., calibration_id: _Optional[str] = ..., target_rate: _Optional[float] = ..., threshold: _Optional[float] = ..., compared: _Optional[int] = ..., scores: _Optional[_Iterable[_Union[AuditScore, _Mapping]]] = ..., erased: _Optional[int] = ..., signature: _Optional[bytes] = ..., liveness: _Optional[_Union[AuditLiveness, _Mapping]] = ..., document: _Optional[str] = ..., salt: _Optional[bytes] = ..., named_subjects: _Optional[_Iterable[bytes]] = ..., denials: _Optional[int] = ..., pictures: _Optional[_Iterable[_Union[AuditPicture, _Mapping]]] = ..., officer: _Optional[str] = ..., officer_authenticated_by: _Optional[str] = ..., officer_id: _Optional[str] = ..., officer_rank: _Optional[int] = ..., officer_staff_id: _Optional[str] = ..., signed_out: _Optional[str] = ..., listed: _Optional[int] = ..., listed_after: _Optional[bytes] = ..., listed_from: _Optional[int] = ..., case_id: _Optional[str] = ..., final_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., software: _Optional[str] = ..., expected_list: _Optional[str] = ..., sample_id: _Optional[str] = ..., returned_to: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., last_change: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., stands_for: _Optional[bytes] = ..., remains: _Optional[bytes] = ..., left_galleries: _Optional[_Iterable[str]] = ..., checksum: _Optional[bytes] = ...) -> None: ...
 
 class AuditExport(_message.Message):
     __slots__ = ["entries", "format", "head"]
