@@ -710,6 +710,8 @@ int daemon_check(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 	if (!error)
 		error = policy_review(d->policy, message);
 	if (!error)
+		policy_review_cases(d->policy, stdout);
+	if (!error)
 		error = daemon_check_certificates(conf, message);
 	if (!error)
 		error = offline_check_models(conf, d->policy, message);

@@ -70,8 +70,9 @@ static struct batch_pool *sign_in_pool(const struct service *service)
 
 /* The operations in which a person may act. */
 static const enum policy_operation sign_in_acts[] = {
-	POLICY_CASES,  POLICY_IMAGE,  POLICY_ADMIN, POLICY_PROPOSE_POLICY, POLICY_APPROVE_POLICY,
-	POLICY_UPDATE, POLICY_DELETE, POLICY_HOLD,  POLICY_CALIBRATE,      POLICY_READ};
+	POLICY_CASES,          POLICY_IMAGE,  POLICY_ADMIN,  POLICY_PROPOSE_POLICY,
+	POLICY_APPROVE_POLICY, POLICY_UPDATE, POLICY_DELETE, POLICY_HOLD,
+	POLICY_CALIBRATE,      POLICY_READ,   POLICY_EXPORT};
 #define SIGN_IN_ACTS (sizeof(sign_in_acts) / sizeof(sign_in_acts[0]))
 
 /* Only endpoints at which a person may act can make the service call the provider. */

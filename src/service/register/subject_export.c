@@ -154,7 +154,7 @@ static int approve_apply(struct service_call *call, struct db_txn *txn, struct o
 
 const struct rpc approve_subject_export_rpc = {
 	.path = "/biomatch.v1.AdminService/ApproveSubjectExport",
-	.operation = POLICY_ADMIN,
+	.operation = POLICY_EXPORT,
 	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__approve_subject_export_request__descriptor,
 	.audit = true,
@@ -439,7 +439,7 @@ static int export_subject(struct service_call *call, struct outcome *outcome)
 
 const struct rpc export_subject_rpc = {
 	.path = "/biomatch.v1.AdminService/ExportSubject",
-	.operation = POLICY_ADMIN,
+	.operation = POLICY_EXPORT,
 	.officer = OFFICER_NEEDED,
 	.request = &biomatch__v1__export_subject_request__descriptor,
 	.audit = true,
