@@ -27,7 +27,7 @@ const provider = new Provider(`https://localhost:${port}`, {
 const challenges = new Map();
 function findFault({ oidc, headers, body }) {
   const form = oidc?.body ?? {};
-  if (headers.authorization && form.client_id)
+  if (oidc?.route === 'token' && headers.authorization && form.client_id)
     return 'the client is named twice';
   if (oidc?.route === 'device_authorization')
     challenges.set(body.device_code, form.code_challenge);

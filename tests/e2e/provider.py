@@ -13,7 +13,7 @@ from harness import ROOT, WAIT
 OIDC = """  oidc:
     issuer: https://localhost:%d
     client_id: biomatch
-    client_secret: secret
+    client_secret: %s
     ca: pki/ca.pem
     rank_claim: realm_access.roles
 """
@@ -31,7 +31,7 @@ ACCOUNTS = {"chan": account("陳大文", "Immigration Officer", "Senior Immigrat
 def configure(place, port):
     """Writes the client's secret, and returns the lines below `officers:`."""
     place.write("secret", "s3cret & more\r\n")
-    return OIDC % port
+    return OIDC % (port, place.path("secret"))
 
 
 def start(place, port, page):
