@@ -40,9 +40,10 @@ def opening(name, rule):
 
 
 class CasesTest(Served):
-    policy = (POLICY + DESK + opening("watched", "open: [refer, duplicate], keep: 1h, min_rank: 2, keep_image: true")
+    policy = (POLICY + DESK + opening("watched", "open: [refer, duplicate], keep: 1h, min_rank: 2, keep_image: true, refer_for: 1h")
               + opening("unsure", "open: [uncertain], keep: 1h").replace("target_fmr: 0.001", "target_fmr: 0.0001\n    refer_fmr: 0.05")
-              + opening("short", "open: [refer], within: 1s, keep: 1h") + opening("brief", "open: [refer], keep: 2s"))
+              + opening("short", "open: [refer], within: 1s, keep: 1h") + opening("brief", "open: [refer], keep: 2s")
+              + opening("also", "open: [refer], keep: 1h"))
 
     def setUp(self):
         super().setUp()
@@ -110,7 +111,7 @@ class CasesTest(Served):
         self.assertEqual(self.get(case).image.data, b"")
         self.claim(case, self.second, "Wong")
         self.assertEqual(self.get(case).image.data, b"")
-        other = self.refer()
+        other = self.refer(subject="bob")
         self.claim(other)
         self.assertEqual(self.get(other).image.data, NOBODY)
         self.decide(other)
@@ -165,7 +166,7 @@ class CasesTest(Served):
         """Whoever has passed at the same endpoint needs no officer; the case that one looks at stays theirs."""
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/elsewhere"), "biomatch://example/hall/lane/2")
         self.lane.enrol("bob", picture(GWEN))
-        blinks, other, claimed = [self.refer(), self.refer()], self.refer(subject="bob"), self.refer()
+        blinks, other, claimed = [self.refer(), self.refer()], self.refer(subject="bob"), self.refer("also")
         self.claim(claimed)
         lane, self.lane = self.lane, Client(self, self.daemon.port, "elsewhere")
         elsewhere = self.refer()
@@ -174,13 +175,13 @@ class CasesTest(Served):
         self.assertEqual({self.get(case).found.state for case in (other, elsewhere)}, {cases.CASE_STATE_OPEN})
         self.assertEqual(self.get(claimed).found.state, cases.CASE_STATE_CLAIMED)
         self.refused(REFUSED, "CASE_DECIDED", "", self.claim, blinks[0])
-        self.assertEqual(self.waiting("watched"), [2, 1, 0])
+        self.assertEqual(self.waiting("watched"), [2, 0, 0])
         self.assertEqual({case.case_id for case in self.list(state=cases.CASE_STATE_CLOSED).cases}, set(blinks))
         self.fsck()
 
     def test_one_officer_wins(self):
-        for _ in range(10):
-            case = self.refer()
+        for number in range(10):
+            case = self.refer(subject="visitor-%d" % number)
             with concurrent.futures.ThreadPoolExecutor(8) as pool:
                 claims = [pool.submit(self.claim, case, (self.office, self.second)[i % 2], "officer %d" % i) for i in range(8)]
             won = [claim.result().officer for claim in claims if not claim.exception()]
@@ -220,7 +221,7 @@ class CasesTest(Served):
     def test_metrics(self):
         self.assertEqual(self.waiting("watched"), [0, 0, 0])
         self.assertEqual(self.time_used("watched"), 0)
-        case, _ = self.refer(), self.refer()
+        case, _ = self.refer(), self.refer(subject="bob")
         self.claim(case)
         self.assertEqual(self.waiting("watched"), [1, 1, 0])
         self.assertTrue(0 < self.time_used("watched") < 1)
@@ -258,6 +259,8 @@ class CasesTest(Served):
         twin = self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
             purpose="watched", request_id="twin", gallery="people", subject_id="twin", reference=picture(FAY),
             refuse_duplicates=True), enrolment.EnrolResponse)
+        self.claim(own)
+        self.decide(own)
         key, public, export = (self.path(name) for name in ("fay.key", "fay.pem", "fay.export"))
         run("openssl", "genpkey", "-algorithm", "X25519", "-out", key)
         run("openssl", "pkey", "-in", key, "-pubout", "-out", public)
@@ -265,6 +268,7 @@ class CasesTest(Served):
         self.subject("second", "export", "people", "fay", public, export)
         held = run(BUILD + "/biomatch", "subject", "read-export", export, key).stdout
         self.assertEqual({case["case_id"] for case in json.loads(held)["cases"]}, {own, twin.case_id})
+        self.assertEqual([referral["case_id"] for referral in json.loads(held)["referrals"]], [own])
         self.assertNotIn('"twin"', held)
         self.assertNotIn('"bob"', held)
 

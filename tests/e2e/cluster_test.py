@@ -24,6 +24,7 @@ from messages import admin, audit, cases, common, enrolment, health, lanes, live
 from messages import node as node_messages
 from postgres import Postgres
 from served import ADMIN, ENROLMENT, MATCHING, POLICY, Client, Served, picture, png, read, refused, told
+from verdicts_test import DECIDED, SAME, UNDECIDED, Officer, awaited, verdict
 
 STRICT = """  - name: strict
     legal_basis: test
@@ -448,10 +449,27 @@ class ClusterTest(Served):
             for node in (a, b):
                 self.assertEqual([node.office.call(CASES + "GetCase", cases.GetCaseRequest(
                     purpose="officers", case_id=case), cases.GetCaseResponse).found.officer], won)
+            wait, officer = awaited(a.lane, case, "referred"), Officer(b.office, won[0], 0, "officers")
+            officer.ask("RenewClaim", case)
+            officer.ask("DecideCase", case, finding=SAME)
+            self.assertEqual(verdict(wait), (DECIDED, SAME))
         self.delete(b, "ada", "gone")
         self.in_step()
         for node in (a, b):
             self.assertFalse(node.office.call(CASES + "ListCases", cases.ListCasesRequest(purpose="officers"), cases.ListCasesResponse).cases)
+        self.assert_same_stores()
+
+    def test_nodes_have_one_queue(self):
+        self.write("policy.yaml", self.policy + OFFICERS)
+        nodes = self.bring_up(2)
+        opened = [nodes[i % 2].lane.verify("visitor-%d" % i, self.template("ada"), purpose="referred").case_id for i in range(20)]
+        self.in_step()
+
+        def work(number):
+            officer = Officer(nodes[number % 2].office, "officer %d" % number, 0, "officers")
+            return [officer.ask("DecideCase", case, finding=UNDECIDED).decided.case_id for case in iter(officer.next, "")]
+        with concurrent.futures.ThreadPoolExecutor(6) as pool:
+            self.assertCountEqual(sum(pool.map(work, range(6)), []), opened)
         self.assert_same_stores()
 
     def test_pruned_audit_entries_leave_the_log(self):

@@ -9,7 +9,7 @@ from drawn import Crowd, Seal
 from facefirst import LANES, MATCH, NO_MATCH, REFER, Lanes, Walk, outcome
 from harness import MODEL, PACK, ROOT, wait_for
 from messages import admin, common, lanes, matching
-from served import ADMIN, MATCHING, POLICY, Client, pack_with, picture
+from served import ADMIN, MATCHING, POLICY, Client, pack_with, picture, png
 from turned import make_pack
 
 PURPOSE = "  - {name: %s, legal_basis: test, classes: [lane], galleries: [people], priority: lane, raw_scores: true, neighbours: off, %s}\n"
@@ -20,7 +20,9 @@ OTHER_FITS = (REFER, common.REASON_OTHER_FITS_BETTER, "")
 
 class Naming(Lanes):
     policy = (POLICY + DESK + PURPOSE % ("open", SEARCH) + PURPOSE % ("floor", SEARCH + ", target_fmr: 0.001")
-              + PURPOSE % ("fit", SEARCH + ", target_fmr: 0.001, better_fit: true"))
+              + PURPOSE % ("fit", SEARCH + ", target_fmr: 0.001, better_fit: true")
+              + PURPOSE % ("watched", "operations: [verify], target_fmr: 0.001, cases: {open: [refer], keep: 1h, refer_for: 1h}")
+              + PURPOSE.replace("priority: lane", "priority: kiosk") % ("inquiry", SEARCH))
 
     def identified(self, probe, purpose="floor", **named):
         answer = self.lane.call(MATCHING + "Identify", matching.IdentifyRequest(
@@ -59,6 +61,14 @@ class RulesTest(Naming):
         self.assertEqual(len({score.subject for score in self.entries("/Identify")[-1].scores}), 2)
         self.assertEqual(self.searches(self.ada[0], "ann"), {(MATCH, 0, "ann")})
         self.assertEqual(self.identified(picture(self.ada[1])), (MATCH, 0, "amy,ann"))
+
+    def test_a_referred_subject_is_named_only_to_an_office(self):
+        self.lane.enrol("ann", picture(self.ada[0]))
+        case = self.lane.verify("ann", picture(png(300, 300)), purpose="watched").case_id
+        for step in (["claim", case], ["decide", case, "different"]):
+            self.biomatch("cases", *step, "--officer=Chan", "--purpose=desk")
+        self.assertEqual(self.searches(self.ada[1], "ann"), {(REFER, common.REASON_EARLIER_FINDING, "")})
+        self.assertEqual(self.identified(picture(self.ada[1]), "inquiry"), (MATCH, 0, "ann"))
 
     def test_one_subject_is_compared_as_strictly_as_by_verify(self):
         self.enrol_like("other", self.ada[0], 0.3)

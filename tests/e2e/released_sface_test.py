@@ -19,7 +19,8 @@ import dump_test
 from harness import BUILD, SFACE, run, wait_for
 from released_store import Answer, ReleasedPlace, Upgraded, Writer, probe, unit
 from releases import having, released, soon_after
-from served import read
+from served import Client, read
+from verdicts_test import DIFFERENT, Officer, each
 
 # With ada, who comes first, they fill one segment of 4,096 rows. A subject has two different templates, so the file is small.
 SUBJECTS = ["person-%d" % n for n in range(66)]
@@ -220,6 +221,9 @@ class UpgradedSface(Upgraded, Sface):
     def decide_cases(self) -> None:
         """An officer decides the open case, and the one that was claimed before the upgrade."""
         before = {kept["case"]["state"]: case for case, kept in self.known["seen"]["cases"].items()}
+        senior = Officer(Client(self, self.daemon.port, "admin", host="127.0.0.1"), "senior", 99, "work")
+        queue = senior.ask("ListCases", queue=True).cases
+        self.assertCountEqual([case.case_id for case in queue], [before["CASE_STATE_OPEN"], before["CASE_STATE_CLAIMED"]])
         self.call("Case", "ClaimCase", "admin", request_id="claim-now", case_id=before["CASE_STATE_OPEN"], **OFFICER)
         pictures = {case: now["picture"] for case, now in self.cases().items()}
         self.assertEqual([pictures[before["CASE_STATE_" + state]] for state in ("OPEN", "CLAIMED", "DECIDED")], [["gwen"], ["gwen"], ["fay"]])
@@ -228,6 +232,9 @@ class UpgradedSface(Upgraded, Sface):
                       finding="CASE_FINDING_" + finding, **OFFICER)
         decided = self.call("Case", "ListCases", "admin", purpose="work", state="CASE_STATE_DECIDED")["cases"]
         self.assertEqual({case["case_id"] for case in decided}, set(before.values()))
+        findings = each(**dict.fromkeys(senior.get(before["CASE_STATE_DECIDED"]).candidates, DIFFERENT))
+        review = senior.ask("ReviewCase", before["CASE_STATE_DECIDED"], candidates=findings, note="confirmed").reviewed
+        self.assertEqual([opinion.officer for opinion in review.opinions], [OFFICER["officer"], "senior"])
 
     def check_new_link(self) -> None:
         """The release's chain is continued, and restores the store of today."""

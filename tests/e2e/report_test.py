@@ -8,7 +8,7 @@ import unittest
 import grpc
 
 from harness import BUILD, ROOT, needs, run
-from messages import admin, cases, common
+from messages import admin, cases
 from served import ADMIN, PEOPLE, POLICY, Served, picture, png, read
 
 GATE = POLICY[POLICY.index("  - name: gate"):POLICY.index("  - name: office")]
@@ -86,19 +86,24 @@ class ReportTest(Served):
             for _ in range(2):
                 self.office.call("/biomatch.v1.CaseService/" + method, request, getattr(cases, method + "Response"))
 
-    def test_corrected_by_officers(self):
-        self.lane.enrol("fay", picture(FAY))
-        replies = [self.lane.verify("fay", picture(data), purpose="unsure") for data in [GWEN] * 4 + [png(300, 300)]]
-        self.assertEqual([reply.reason for reply in replies], [common.REASON_UNCERTAIN] * 4 + [common.REASON_NO_FACE])
+    def check_corrected(self, same, different, missed):
         (view,) = self.view()
-        self.assertEqual((view["as_decided"]["fnmr"]["errors"], view["as_decided"]["fnmr"]["trials"]), (4, 4))
-        for reply, finding in zip(replies, (cases.CASE_FINDING_SAME, cases.CASE_FINDING_DIFFERENT, cases.CASE_FINDING_UNDECIDED)):
-            self.decide(reply.case_id, finding)
-        self.decide(replies[4].case_id, cases.CASE_FINDING_DIFFERENT)
-        (view,) = self.view()
-        self.assertEqual(view["officers"], {"same": 1, "different": 2, "undecided": 1})
+        self.assertEqual(view["officers"], {"same": same, "different": different, "undecided": 1})
         self.assertEqual(view["verifications"]["uncertain"], 4)
-        self.assertEqual((view["as_decided"]["fnmr"]["errors"], view["as_decided"]["fnmr"]["trials"]), (3, 3))
+        self.assertEqual((view["as_decided"]["fnmr"]["errors"], view["as_decided"]["fnmr"]["trials"]), (missed, missed))
+
+    def test_corrected_by_officers(self):
+        """A finding counts for each capture of its case, and a review takes it back."""
+        self.lane.enrol("fay", picture(FAY))
+        for finding, captures in ((cases.CASE_FINDING_SAME, [GWEN]), (cases.CASE_FINDING_UNDECIDED, [GWEN]),
+                                  (cases.CASE_FINDING_DIFFERENT, [GWEN, png(300, 300), GWEN])):
+            (case,) = {self.lane.verify("fay", picture(data), purpose="unsure").case_id for data in captures}
+            self.decide(case, finding)
+        self.check_corrected(same=1, different=3, missed=2)
+        self.office.call("/biomatch.v1.CaseService/ReviewCase", cases.ReviewCaseRequest(
+            purpose="desk", request_id="review", officer="Lee", rank=5, case_id=case, finding=cases.CASE_FINDING_SAME, note="a mole"),
+            cases.ReviewCaseResponse)
+        self.check_corrected(same=4, different=0, missed=4)
 
     def test_written(self):
         self.plant()

@@ -3,6 +3,7 @@
 import concurrent.futures
 import json
 import os
+import shutil
 import signal
 import unittest
 import uuid
@@ -94,6 +95,20 @@ class Verdicts(Served):
         self.daemon = self.start()
         self.connect()
 
+    def dump_and_load(self):
+        def offline(option, key):
+            done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), option + self.path("dump"), "--key=" + self.path(key))
+            self.assertEqual(done.returncode, 0, done.stderr)
+        run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path("dump.key"))
+        run("openssl", "pkey", "-in", self.path("dump.key"), "-pubout", "-out", self.path("dump.pub"))
+        self.assertEqual(self.daemon.stop(), 0)
+        offline("--dump=", "dump.pub")
+        shutil.rmtree(self.path("store"))
+        os.mkdir(self.path("store"), 0o700)
+        offline("--load=", "dump.key")
+        self.daemon = self.start()
+        self.connect()
+
     def refer(self, purpose="watched", data=NOBODY, subject="fay", lane=None):
         case = (lane or self.lane).verify(subject, picture(data), purpose=purpose).case_id
         self.assertTrue(case)
@@ -182,7 +197,7 @@ class Verdicts(Served):
         wait_for(lambda: not self.is_referred(), "the referral to end")
         case = self.refer()
         self.chan.settle(case, cases.CASE_FINDING_ATTACK)
-        self.restart()
+        self.dump_and_load()
         self.assertTrue(self.is_referred())
         found = self.pier.identify(self.fay)
         self.assertEqual((found.reason, len(found.candidates)), (common.REASON_EARLIER_FINDING, 0))

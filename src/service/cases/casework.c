@@ -127,14 +127,20 @@ int case_present(struct service_call *call, struct db_txn *txn, Biomatch__V1__Ca
 static int case_own_reply(struct service_call *call, struct db_txn *txn,
 			  const Biomatch__V1__Case *message)
 {
-	const size_t n = 1 + message->n_candidates;
-	struct requests_owner *owners = call_alloc(call, n * sizeof(*owners));
-	int error = owners ? 0 : BM_ENOMEM;
+	const struct gallery_store *store = call->service->options.store;
+	struct requests_owner *owners =
+		call_alloc(call, (1 + message->n_candidates) * sizeof(*owners));
+	size_t n = 1;
+	int error = owners ? gallery_owner(store, txn, message->gallery, message->subject_id,
+					   owners->key)
+			   : BM_ENOMEM;
 
-	for (size_t i = 0; !error && i < n; i++)
-		error = gallery_owner(call->service->options.store, txn, message->gallery,
-				      i ? message->candidates[i - 1] : message->subject_id,
-				      owners[i].key);
+	for (size_t i = 0; !error && i < message->n_candidates; i++) {
+		/* After a merge the subject may be a candidate, too. An owner is listed once. */
+		if (strcmp(message->candidates[i], message->subject_id) != 0)
+			error = gallery_owner(store, txn, message->gallery, message->candidates[i],
+					      owners[n++].key);
+	}
 	call->job.owners = owners;
 	call->job.n_owners = error ? 0 : n;
 	return error;

@@ -239,10 +239,11 @@ static int lift_referral_one(const struct referrals_walk *walk, struct outcome *
 	Biomatch__V1__StandingReferral *referral;
 	int error = referrals_read(walk, &referral);
 
-	if (error)
+	if (error && error != BM_ECORRUPT)
 		return error;
-	outcome->case_id = referral->case_id;
-	error = case_check_senior(walk->call, referral->rank);
+	/* A damaged referral may be the finding of an officer of any rank. */
+	outcome->case_id = error ? NULL : referral->case_id;
+	error = case_check_senior(walk->call, error ? POLICY_MAX_RANK : referral->rank);
 	return error ? error : items_remove(walk->call->service, walk->txn, walk->name);
 }
 
