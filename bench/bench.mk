@@ -37,7 +37,7 @@ $B/bench/$1: $(patsubst %,$B/obj/bench/%.o,$1.c $(OBJ_$1)) $(patsubst %,$B/lib/l
 endef
 $(foreach p,$(BENCHES),$(eval $(call bench_rule,$p)))
 
-.PHONY: bench soak $(addprefix bench-,attack audit beside cluster face fleet packs misses nation serve smoke start store strict upgrade worker writer)
+.PHONY: bench soak $(addprefix bench-,attack audit beside cases cluster face fleet packs misses nation serve smoke start store strict upgrade worker writer)
 
 $B/bench/camera.jpg: $B/bench/camera build/samples/people/ada/01.jpg
 	$^ $@
@@ -88,6 +88,9 @@ bench-cluster: $B/bench/cluster ## measure enrolments through a shared log besid
 
 bench-attack: all $B/bench/honest ## honest endpoints beside a hostile one, for each kind of attack; BENCH_ARGS="SECONDS KIND..."
 	TMPDIR=/dev/shm bench/attack $B $(BENCH_ARGS)
+
+bench-cases: all ## officers at the queue of cases, and a desk's cost by its length; BENCH_ARGS="CASES OFFICERS"
+	bench/cases $B $(BENCH_ARGS)
 
 bench-beside: all $B/bench/honest $B/bench/serve ## what FindDuplicates and BulkEnrol cost lanes beside them; BENCH_ARGS="TEMPLATES ROUNDS SECONDS"
 	TMPDIR=/dev/shm bench/beside $B $(BENCH_ARGS)

@@ -6,11 +6,11 @@ import sys
 import yaml
 
 import alerts
-import cases
 import commands
 import configuration
 import metrics
 import policy
+import reasons
 import records
 from text import Files, SourceError
 
@@ -21,7 +21,7 @@ def main() -> None:
     check = parser.parse_args().check
     files = Files()
     try:
-        for part in (commands, configuration, policy, metrics, alerts, records, cases):
+        for part in (commands, configuration, policy, metrics, alerts, records, reasons):
             part.generate(files)
     except (SourceError, OSError, yaml.YAMLError) as error:
         sys.exit(str(error))
