@@ -68,22 +68,39 @@ static struct batch_pool *sign_in_pool(const struct service *service)
 	return service->sign_in->pool;
 }
 
-/* The operations in which a person may act. */
-static const enum policy_operation sign_in_acts[] = {
-	POLICY_CASES,          POLICY_IMAGE,  POLICY_ADMIN,  POLICY_PROPOSE_POLICY,
-	POLICY_APPROVE_POLICY, POLICY_UPDATE, POLICY_DELETE, POLICY_HOLD,
-	POLICY_CALIBRATE,      POLICY_READ,   POLICY_EXPORT};
-#define SIGN_IN_ACTS (sizeof(sign_in_acts) / sizeof(sign_in_acts[0]))
+/* Operations in which a person acts, and operations on records, which machines have too. */
+#define SIGN_IN_PERSONAL                                                                           \
+	(1u << POLICY_CASES | 1u << POLICY_IMAGE | 1u << POLICY_ADMIN | 1u << POLICY_EXPORT |      \
+	 1u << POLICY_PROPOSE_POLICY | 1u << POLICY_APPROVE_POLICY)
+#define SIGN_IN_RECORDS                                                                            \
+	(1u << POLICY_READ | 1u << POLICY_UPDATE | 1u << POLICY_DELETE | 1u << POLICY_HOLD |       \
+	 1u << POLICY_CALIBRATE)
+
+/* Returns whether a purpose allows the caller one of these operations. */
+static bool sign_in_allows(const struct service_call *call, const struct policy_purpose *purpose,
+			   uint32_t operations)
+{
+	const uint32_t common = purpose->operations & operations;
+	const struct policy_purpose *found;
+
+	return common && !policy_decide(call->policy->policy, call->client.uri, purpose->name,
+					(enum policy_operation)__builtin_ctz(common), NULL, &found);
+}
 
 /* Only endpoints at which a person may act can make the service call the provider. */
 static int sign_in_prepare(struct service_call *call)
 {
+	size_t n;
+	const struct policy_purpose *purposes = policy_purposes(call->policy->policy, &n);
 	bool may_act = false;
 
 	call->request.purpose = "";
 	call->item.priority = BATCH_BULK;
-	for (size_t i = 0; i < SIGN_IN_ACTS; i++)
-		may_act |= policy_lets(call->policy->policy, call->client.uri, sign_in_acts[i]);
+	for (size_t i = 0; !may_act && i < n; i++) {
+		const uint32_t more = purposes[i].authenticates_officers ? SIGN_IN_RECORDS : 0;
+
+		may_act = sign_in_allows(call, &purposes[i], SIGN_IN_PERSONAL | more);
+	}
 	if (!may_act)
 		return call_deny(call, BM_EDENIED);
 	return call->service->sign_in
@@ -331,14 +348,13 @@ const struct rpc finish_sign_in_rpc = {
 
 static int get_officer_prepare(struct service_call *call)
 {
-	const char *purpose = call_text(call, "purpose");
+	const char *name = call_text(call, "purpose");
+	const struct policy_purpose *purpose = policy_find(call->policy->policy, name);
 
-	for (size_t i = 0; i < SIGN_IN_ACTS; i++) {
-		if (!policy_decide(call->policy->policy, call->client.uri, purpose, sign_in_acts[i],
-				   NULL, &call->purpose))
-			return 0;
-	}
-	return call_allow(call, purpose, NULL);
+	if (!purpose || !sign_in_allows(call, purpose, SIGN_IN_PERSONAL | SIGN_IN_RECORDS))
+		return call_allow(call, name, NULL);
+	call->purpose = purpose;
+	return 0;
 }
 
 static int get_officer(struct service_call *call, struct outcome *outcome)
