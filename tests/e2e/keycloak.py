@@ -70,6 +70,7 @@ class KeycloakTest(Office):
         self.browser = urllib.request.build_opener(
             urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor(), StopAtPage,
             urllib.request.HTTPSHandler(context=ssl.create_default_context(cafile=self.path("pki/ca.pem"))))
+        self.browser.addheaders = [("Accept", "text/html")]
 
     def visit(self, url, user="", **typed):
         """Fills in form after form in the desk's browser. Returns where it is sent; `asked` has the fields that were shown."""
