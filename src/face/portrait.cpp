@@ -35,7 +35,9 @@ constexpr double FADE = 0.08;
 /* The blur leaves one colour for a square of this side. */
 constexpr double BLUR = 16;
 /* A bystander needs only this share of the confidence that the pack asks of a face. */
-constexpr float SUSPICION = 0.65f;
+constexpr float SUSPICION = 0.5f;
+/* Curls of hair can look like a face below this height, so such a face needs a larger share. */
+constexpr float SMALL = 30, SMALL_SUSPICION = 0.65f;
 constexpr uint8_t GREY = 128;
 
 /* `by` maps the picture to the template. */
@@ -86,8 +88,11 @@ std::vector<oval> portrait_find_heads(struct face_engine *engine, const cv::Mat 
 	heads.reserve(known.size() + near.size());
 	for (const face_found &face : known)
 		heads.push_back(portrait_find_head(face, by));
-	for (const face_found &face : near)
-		heads.push_back(portrait_find_head(face, back));
+	for (const face_found &face : near) {
+		if (face.height >= SMALL ||
+		    face.confidence >= SMALL_SUSPICION * engine->pack->detector_confidence)
+			heads.push_back(portrait_find_head(face, back));
+	}
 	return heads;
 }
 
