@@ -99,7 +99,7 @@ GOOGLE   := google/protobuf/any.proto google/protobuf/timestamp.proto google/pro
 GEN_C    := $(patsubst %.proto,$(GEN)/%.pb-c.c,$(PROTOS) $(GOOGLE))
 GEN_OBJ  := $(patsubst $(GEN)/%.c,$B/obj/gen/%.o,$(GEN_C))
 
-.PHONY: FORCE all help analyse check compile_commands.json setup demo demo-cluster test test-all former test-threads test-crash test-cluster test-memory test-reload test-stage test-seeded test-unmended test-search unit e2e lint lint-c layers format clean install uninstall install-dev deb test-deb test-operate image test-image test-arm64 reproducible check-format \
+.PHONY: FORCE all help analyse check compile_commands.json setup demo demo-cluster test test-all former test-threads test-crash test-cluster test-memory test-reload test-stage test-seeded test-unmended test-keycloak test-search unit e2e lint lint-c layers format clean install uninstall install-dev deb test-deb test-operate image test-image test-arm64 reproducible check-format \
         clients accuracy accuracy-people accuracy-liveness accuracy-lanes accuracy-morphs accuracy-portraits demo-walk crowds overprints remainders sbom generated api released
 .DELETE_ON_ERROR:
 .SECONDARY:
@@ -356,6 +356,10 @@ test-seeded: all $(SHIMS) ## play 100,000 seeded steps of all features against a
 test-unmended: all $(SHIMS) ## show that the seeded test finds former faults, with their mends taken out one by one (ten minutes)
 	./scripts/setup tests
 	tests/e2e/unmended.py $B
+
+test-keycloak: all ## sign in at a real Keycloak as docs/operate.md says (Java, Maven)
+	./scripts/setup tests
+	tests/e2e/keycloak.py $B
 
 test-search: $B/tests/unit/gallery/search_test ## compare 10,000 random galleries with a search by brute force
 	SEARCH_GALLERIES=10000 $<
