@@ -34,6 +34,11 @@ export class Client {
   constructor(targets: string | string[], options: ClientOptions);
   close(): void;
   call(service: string, method: string, request: object): Promise<any>;
+  /**
+   * Waits until a case of this endpoint has ended, also through restarts and fail-overs. The purpose is that of the call
+   * that returned the id. A gate opens only for CASE_FINDING_SAME. Rejects with DEADLINE_EXCEEDED after timeout milliseconds.
+   */
+  awaitVerdict(purpose: string, caseId: string, timeout: number): Promise<any>;
   Verify: Call;
   Compare: Call;
   VerifyDocument: Call;
@@ -94,9 +99,19 @@ export class Client {
   ClaimCase: Call;
   DecideCase: Call;
   SetLookAlikes: Call;
+  AwaitCase: Call;
+  NextCase: Call;
+  RenewClaim: Call;
+  ReleaseCase: Call;
+  ReviewCase: Call;
+  ListReferrals: Call;
+  LiftReferral: Call;
   GetOfficer: Call;
   BeginSignIn: Call;
   FinishSignIn: Call;
+  ListRights: Call;
+  SignOut: Call;
+  EndSignIn: Call;
   MeasureLiveness: Call;
   AcceptLiveness: Call;
   WithdrawLiveness: Call;

@@ -136,8 +136,37 @@ class Client {
     if (method?.responseStream !== false)
       throw new TypeError(`${service} has no call ${name} with one response; use the client's methods, as client.Verify`);
     checkNoMore(name, more);
-    const packed = pack(method.requestType, request ?? {});
-    const end = performance.now() + this.#allTries;
+    return this.#repeat(service, method, pack(method.requestType, request ?? {}), this.#allTries);
+  }
+
+  // Waits until a case of this endpoint has ended, also through restarts and fail-overs.
+  async awaitVerdict(purpose, caseId, timeout) {
+    if (typeof timeout !== 'number' || !(timeout > 0))
+      throw new TypeError('timeout must be a number of milliseconds above 0');
+    const method = services.CaseService.AwaitCase, packed = pack(method.requestType, { purpose, case_id: caseId });
+    const end = performance.now() + timeout, left = () => Math.max(0, end - performance.now());
+    let failure;
+    while (left()) {
+      try { // the call is short, so that its pauses stay short during an outage
+        const answer = await this.#repeat('CaseService', method, packed, Math.min(left(), this.#oneTry));
+        if (!['CASE_STATE_OPEN', 'CASE_STATE_CLAIMED'].includes(answer.state))
+          return answer;
+        failure = undefined;
+      } catch (error) {
+        if (!error.retryable)
+          throw error;
+        failure = error;
+      }
+      const pause = Math.max(200, failure?.retryAfter ?? 0), rest = left();
+      await sleep(Math.min(pause, rest));
+      if (pause >= rest) // a timer may fire a little early
+        break;
+    }
+    throw new BiomatchError({ code: grpc.status.DEADLINE_EXCEEDED, details: failure?.message ?? 'the case has no verdict yet' });
+  }
+
+  async #repeat(service, method, packed, limit) {
+    const end = performance.now() + limit;
     let elsewhere = this.#targets.length > 1; // another address may answer at once
     for (let pause = 100; ;) {
       try {

@@ -185,6 +185,19 @@ ProtobufCMessage *biomatch_service_call(struct biomatch_service *service, const 
 					struct arena *arena,
 					struct biomatch_status *status) BM_MUST_CHECK;
 
+struct Biomatch__V1__AwaitCaseResponse; /* biomatch/v1/case_service.pb-c.h */
+
+/*
+ * Waits until a case of this endpoint has ended, also through restarts and fail-overs. purpose is
+ * that of the call that returned case_id. A gate opens only for the finding SAME. Returns NULL
+ * after a failure that is not retryable, or with GRPC_DEADLINE_EXCEEDED after timeout_ms. The reply
+ * and the texts of status belong to the service, and last until its next wait.
+ */
+const struct Biomatch__V1__AwaitCaseResponse *
+biomatch_service_await_verdict(struct biomatch_service *service, const char *purpose,
+			       const char *case_id, uint32_t timeout_ms,
+			       struct biomatch_status *status) BM_MUST_CHECK;
+
 /*
  * Runs a stream, which is never repeated. An idle_ms of 0 means all_tries_ms. For BulkEnrol, give
  * is asked only while the service's window has room. take and give must not use this service.

@@ -9,6 +9,7 @@
 
 #include "biomatch/client.h"
 #include "biomatch/v1/admin_service.pb-c.h"
+#include "biomatch/v1/case_service.pb-c.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/lane_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
@@ -90,7 +91,9 @@ static bool driver_find_method(struct command *c)
 	static const ProtobufCServiceDescriptor *const services[] = {
 		&biomatch__v1__matching_service__descriptor,
 		&biomatch__v1__enrolment_service__descriptor,
-		&biomatch__v1__lane_service__descriptor, &biomatch__v1__admin_service__descriptor,
+		&biomatch__v1__lane_service__descriptor,
+		&biomatch__v1__admin_service__descriptor,
+		&biomatch__v1__case_service__descriptor,
 		NULL};
 	const char *slash;
 
@@ -155,6 +158,15 @@ static void driver_call(struct command *c)
 					    &c->replies, &c->status));
 }
 
+static void driver_verdict(struct command *c)
+{
+	const char *purpose = driver_word(c), *case_id = driver_word(c);
+	const Biomatch__V1__AwaitCaseResponse *reply = biomatch_service_await_verdict(
+		service, purpose, case_id, driver_number(c), &c->status);
+
+	driver_finish(c, 0, reply ? &reply->base : NULL);
+}
+
 static int driver_take(void *ctx, const ProtobufCMessage *message)
 {
 	struct command *c = ctx;
@@ -205,6 +217,8 @@ static void driver_run(char *line)
 
 	if (!strcmp(verb, "open"))
 		driver_open(&c);
+	else if (!strcmp(verb, "verdict"))
+		driver_verdict(&c);
 	else if (!strcmp(verb, "call") && driver_find_method(&c))
 		driver_call(&c);
 	else if (!strcmp(verb, "stream") && driver_find_method(&c))

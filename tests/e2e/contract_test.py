@@ -294,8 +294,9 @@ class Answers(Contract):
 
     def test_health(self):
         check = self.lane.method("/grpc.health.v1.Health/Check", health.HealthCheckResponse)
-        for service in ("", "biomatch.v1.MatchingService", "biomatch.v1.EnrolmentService",
-                        "biomatch.v1.AnalysisService", "biomatch.v1.AdminService"):
+        # Clients cannot fail over for a service that health does not know.
+        names = [name.removesuffix("_service.proto") for name in os.listdir(ROOT + "/proto/biomatch/v1") if "_service" in name]
+        for service in ("", *("biomatch.v1.%sService" % name.title() for name in names)):
             self.assertEqual(check(health.HealthCheckRequest(service=service), timeout=WAIT).status,
                              health.HealthCheckResponse.SERVING)
         self.refused(NOT_FOUND, "SERVICE_UNKNOWN", "service", check, health.HealthCheckRequest(service="no.such"),

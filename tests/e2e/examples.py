@@ -10,9 +10,9 @@ import sys
 import tempfile
 import threading
 
-from harness import BUILD, ROOT, WAIT, run, wait_for
-from messages import admin, enrolment
-from served import ADMIN, ENROLMENT, GROUP, PEOPLE, read
+from harness import BUILD, ROOT, WAIT, own_port, run, wait_for
+from messages import admin, cases, enrolment
+from served import ADMIN, ENROLMENT, GROUP, PEOPLE, POLICY, Client, read
 from shipped import Shipped, pages
 
 EXAMPLES = os.path.join(ROOT, "docs/examples")
@@ -21,6 +21,7 @@ MODULES = os.path.join(ROOT, "build/node/node_modules")
 ADA = [os.path.join(PEOPLE, "ada", name) for name in ("01.jpg", "02.jpg")]
 STRANGER = os.path.join(PEOPLE, "bea/01.jpg")
 RECEIPT = r" \d+:[0-9a-f]{64}"
+STAFFED = POLICY.replace("raw_scores: true", "cases: {open: [refer], keep: 1d}").replace("[admin, audit]", "[admin, audit, cases]")
 
 
 class Cutter:
@@ -96,6 +97,31 @@ class Language:
                            self.start_example("d", [ADA[1], ADA[1]], reference=GROUP))[0]
         self.assertEqual(len(self.encounters("ada")), 1)
         self.receipts(re.findall(RECEIPT, out))
+
+    def restart(self):
+        self.assertEqual(self.daemon.stop(), 0)
+        self.daemon = self.start()
+        self.office = Client(self, self.daemon.port, "admin", patient=True)
+
+    def as_officer(self, name, **fields):
+        request = getattr(cases, name + "Request")(purpose="office", request_id=os.urandom(8).hex(), officer="Ho", rank=1, **fields)
+        return self.office.call("/biomatch.v1.CaseService/" + name, request, getattr(cases, name + "Response"))
+
+    def test_verdicts_arrive_after_a_restart(self):
+        self.write("policy.yaml", STAFFED)
+        self.write("biomatchd.yaml", self.configuration().replace("127.0.0.1:0", "127.0.0.1:%d" % own_port(self), 1))
+        self.restart()
+        statuses, gates = {"SAME": 0, "DIFFERENT": 2, "UNDECIDED": 3}, {}
+        for finding in statuses:
+            gates[finding] = self.start_example(finding, [GROUP])
+            self.addCleanup(gates[finding].kill)
+            self.assertIn("an officer decides\n", gates[finding].stdout)
+        self.restart()
+        for _ in statuses:
+            case = self.as_officer("NextCase").claimed
+            finding = case.subject_id
+            self.as_officer("DecideCase", case_id=case.case_id, finding="CASE_FINDING_" + finding)
+            self.expect(statuses[finding], [] if finding == "UNDECIDED" else ["verdict " + finding + RECEIPT], gates[finding])
 
     def receipts(self, found):
         done = run(BUILD + "/biomatch", "audit", "export", self.path("audit.log"), "--purpose=office",

@@ -9,7 +9,7 @@ import grpc
 from country import Country
 from harness import BUILD, ROOT, WAIT, run, wait_for
 from facefirst import MATCH, NO_MATCH, REFER, Lanes, Walk, outcome
-from messages import admin, analysis, common, enrolment, matching
+from messages import admin, analysis, cases, common, enrolment, matching
 from served import ADMIN, ANALYSIS, ENROLMENT, MATCHING, POLICY, dg2, picture
 
 INVALID = grpc.StatusCode.INVALID_ARGUMENT
@@ -105,6 +105,25 @@ class RehearsalTest(Lanes):
         self.assertFalse(any(call.done() for call in slow))
         self.assertEqual(self.daemon.stop(), 0)
         self.assertEqual({call.result().decision for call in slow}, {MATCH})
+
+    def await_case(self, case_id, purpose="stage", **more):
+        request = cases.AwaitCaseRequest(purpose=purpose, case_id=case_id, **more)
+        answer = self.lane.call("/biomatch.v1.CaseService/AwaitCase", request, cases.AwaitCaseResponse)
+        self.assertTrue(answer.rehearsed)
+        return answer.state, answer.finding
+
+    def test_verdicts(self):
+        self.assertEqual(self.verify(reason=1).case_id, "")
+        for name, number in vars(cases).items():
+            if name.startswith("CASE_FINDING_") and number:
+                soon = self.verify(reason=1, verdict=name.removeprefix("CASE_FINDING_"), verdict_after_ms=50).case_id
+                self.assertEqual(self.await_case(soon), (cases.CASE_STATE_DECIDED, number))
+        late = self.verify(reason=1, verdict="SAME", verdict_after_ms=3600000).case_id
+        for more in {"wait_ms": 1}, {"known_state": cases.CASE_STATE_CLAIMED}:
+            self.assertEqual(self.await_case(late, **more), (cases.CASE_STATE_OPEN, 0))
+        self.refused(grpc.StatusCode.NOT_FOUND, "CASE_UNKNOWN", "case_id", self.await_case, soon, purpose="gate")
+        for script in {"reason": 1, "verdict": "OPEN"}, {"reason": 1, "verdict_after_ms": 1}, {"decision": MATCH, "verdict": "SAME"}:
+            self.refused(INVALID, "INVALID_ARGUMENT", "rehearsal.verdict", self.verify, **script)
 
     def test_real_purposes_and_rehearsals_do_not_mix(self):
         self.refused(grpc.StatusCode.PERMISSION_DENIED, "PURPOSE_DENIED", "rehearsal", self.verify, purpose="gate", decision=MATCH)

@@ -96,6 +96,10 @@ async function obey([command, first, ...words]) {
   const [kind, format] = command.split('-');
   if (client && (kind === 'call' || kind === 'stream'))
     return new Command(client, format === 'json', first).run(kind, words);
+  if (client && kind === 'verdict') {
+    const answer = await client.awaitVerdict(first, words[0], Number(words[1]));
+    return `ok ${definitions['biomatch.v1.CaseService'].AwaitCase.responseSerialize(answer).toString('hex')}`;
+  }
   if (kind !== 'open')
     return 'unsupported';
   const [ca, cert, key] = words, [oneTry, allTries, returnAfter] = words.slice(3).map(Number);

@@ -37,6 +37,9 @@ class Command:
         method = os.path.basename(path)
         return "ok " + packed(getattr(self.client, method)(self.parse(method, word)))
 
+    def verdict(self, purpose: str, case_id: str, timeout: str) -> str:
+        return "ok " + packed(self.client.await_verdict(purpose, case_id, int(timeout) / 1000))
+
     def stream(self, path: str, limit: str, *steps: str) -> str:
         method = os.path.basename(path)
         source = self.source(method, steps)
@@ -61,7 +64,7 @@ class Command:
 
     def run(self, kind: str, words: list[str]) -> str:
         try:
-            line = self.call(*words) if kind == "call" else self.stream(*words)
+            line: str = getattr(self, kind)(*words)
         except biomatch.Error as error:
             line = f"error {error.code.value[0]} {error.reason or '-'} {error.field or '-'} {error.retry_after * 1000:.0f} {error.retryable:d}"
         except SourceError:
@@ -83,7 +86,7 @@ def main(make_client: Callable[..., biomatch.Client]) -> None:
                     opened.close()
                     client = opened.enter_context(make_client(*words[:4], *(int(word) / 1000 for word in words[4:])))
                     line = "ok"
-                elif kind.removesuffix("-json") in ("call", "stream"):
+                elif kind.removesuffix("-json") in ("call", "stream", "verdict"):
                     line = Command(client, kind.endswith("-json")).run(kind.removesuffix("-json"), words)
                 else:
                     line = "unsupported"

@@ -9,12 +9,12 @@ import sys
 import tempfile
 from pathlib import Path
 
-from . import addresses, calls, dictionaries, renewal, streams
+from . import addresses, calls, dictionaries, renewal, streams, verdicts
 from .driver import Driver, Hung, Unsupported, Wrong
 from .office import Office, Programs, SetupError
 from .scene import CASES, Case, Scene
 
-ORDER = [module.__name__ for module in (calls, addresses, streams, renewal, dictionaries)]
+ORDER = [module.__name__ for module in (calls, addresses, streams, verdicts, renewal, dictionaries)]
 
 
 def parse() -> argparse.Namespace:
@@ -67,7 +67,7 @@ def judge(case: Case, office: Office, driver: Driver, attempts: int) -> tuple[st
 
 
 def check(options: argparse.Namespace) -> bool:
-    verdicts: collections.Counter[str] = collections.Counter()
+    counts: collections.Counter[str] = collections.Counter()
     with contextlib.ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="biomatch-conformance-")))
         office = Office(Programs.find(options.build, options.pack), folder)
@@ -77,10 +77,10 @@ def check(options: argparse.Namespace) -> bool:
         stack.callback(driver.stop)
         for case in options.cases:
             verdict, cause = judge(case, office, driver, options.attempts)
-            verdicts[verdict] += 1
+            counts[verdict] += 1
             print(f"{verdict:8}{case.name}{cause and ': '}{cause}", flush=True)
-    print(", ".join(f"{count} {verdict}" for verdict, count in verdicts.items()))
-    return set(verdicts) <= {"ok", "n/a"}
+    print(", ".join(f"{count} {verdict}" for verdict, count in counts.items()))
+    return set(counts) <= {"ok", "n/a"}
 
 
 def main() -> int:

@@ -11,7 +11,7 @@ from google.protobuf.message import Message
 
 from .channels import Channels
 from .details_pb2 import HealthRequest, HealthResponse
-from .errors import Error, error_of
+from .errors import Error, Unavailable, error_of
 from .requests import build, class_of, pack
 from .streams import Stream
 from .v1 import (
@@ -28,6 +28,8 @@ SERVICES = [module.DESCRIPTOR.services_by_name[name] for module, name in (
 METHODS = {method.name: method for service in SERVICES for method in service.methods}
 HEALTH = "/grpc.health.v1.Health/Check"
 SERVING = 1
+AWAIT_CASE = "/biomatch.v1.CaseService/AwaitCase"
+UNDECIDED = "the case has no verdict yet"
 
 
 class Client:
@@ -51,8 +53,7 @@ class Client:
         if not self._targets:
             raise ValueError('targets has no address; name one as "host:port"')
         for name, seconds in ("one_try", one_try), ("all_tries", all_tries), ("return_after", return_after):
-            if not (isinstance(seconds, numbers.Real) and seconds > 0):
-                raise ValueError("%s must be a number of seconds above 0, not %r" % (name, seconds))
+            _check_seconds(name, seconds)
         self._channels = Channels(self._targets, (ca, key, cert))
         self._chosen = {}  # the address that serves, and until when it is used, by gRPC service
         self._one_try, self._all_tries, self._return_after = one_try, all_tries, return_after
@@ -73,7 +74,32 @@ class Client:
 
     def call(self, path, request, response):
         """Repeats the request until it is answered, cannot be answered, or the time is over."""
-        end, pause, packed = time.monotonic() + self._all_tries, 0.1, pack(request)
+        return self._repeat(path, request, response, self._all_tries)
+
+    def await_verdict(self, purpose, case_id, timeout):
+        """Waits until a case of this endpoint has ended, also through restarts and fail-overs.
+
+        purpose is that of the call that returned case_id. Returns the AwaitCaseResponse; a gate opens only for the
+        finding SAME. After timeout seconds, raises biomatch.Unavailable with the code DEADLINE_EXCEEDED.
+        """
+        _check_seconds("timeout", timeout)
+        request = build(METHODS["AwaitCase"].input_type, {"purpose": purpose, "case_id": case_id}, {})
+        end, last = time.monotonic() + timeout, UNDECIDED
+        while (left := end - time.monotonic()) > 0:
+            try:  # the call is short, so that its pauses stay short during an outage
+                answer = self._repeat(AWAIT_CASE, request, case_service_pb2.AwaitCaseResponse, min(left, self._one_try))
+                if answer.state not in (case_service_pb2.CASE_STATE_OPEN, case_service_pb2.CASE_STATE_CLAIMED):
+                    return answer
+                last, asked = UNDECIDED, 0
+            except Error as error:
+                if not error.retryable:
+                    raise
+                last, asked = str(error), error.retry_after
+            time.sleep(max(0, min(max(0.2, asked), end - time.monotonic())))
+        raise Unavailable(last, grpc.StatusCode.DEADLINE_EXCEEDED)
+
+    def _repeat(self, path, request, response, limit):
+        end, pause, packed = time.monotonic() + limit, 0.1, pack(request)
         elsewhere = len(self._targets) > 1  # another address may answer at once
         while True:
             try:
@@ -199,6 +225,11 @@ class _Method:
 def picture(source):
     """The probe or reference of one picture: a path, or the bytes of a file."""
     return Probe(image=Image(data=bytes(source) if isinstance(source, (bytes, bytearray, memoryview)) else _read(source)))
+
+
+def _check_seconds(name, seconds):
+    if not (isinstance(seconds, numbers.Real) and seconds > 0):
+        raise ValueError("%s must be a number of seconds above 0, not %r" % (name, seconds))
 
 
 def _unary(channel, path, packed, response, timeout, metadata=None):

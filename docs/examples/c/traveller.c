@@ -1,5 +1,6 @@
 /*
  * An endpoint of biomatchd: enrols a traveller, then verifies captures until there is a decision.
+ * If a referral opens a case, it waits for the verdict: SAME is a match, and DIFFERENT is none.
  *
  *     traveller TARGETS CA ENDPOINT PURPOSE GALLERY SUBJECT REFERENCE CAPTURE...
  *
@@ -21,11 +22,13 @@
 #include <sys/random.h>
 
 #include "biomatch/client.h"
+#include "biomatch/v1/case_service.pb-c.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
 
 #define ID_SIZE   33
 #define REPLY_MAX (4u << 20)
+#define WAIT_MS   900000
 
 enum exit_status { MATCH = 0, NO_MATCH = 2, OFFICER = 3, NOTHING_DECIDED = 4, USAGE = 64 };
 
@@ -209,9 +212,32 @@ static const Biomatch__V1__VerifyResponse *ask(struct service *service, char *co
 	return (const Biomatch__V1__VerifyResponse *)reply;
 }
 
+/* Only SAME opens the gate. After any other end of the case, an officer comes. */
+static int await_officer(struct service *service, const char *purpose, const char *case_id)
+{
+	struct biomatch_status status;
+	const Biomatch__V1__AwaitCaseResponse *verdict =
+		biomatch_service_await_verdict(service->client, purpose, case_id, WAIT_MS, &status);
+
+	if (!verdict)
+		return fault(&status);
+	switch (verdict->finding) {
+	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_SAME:
+		fputs("verdict SAME", stdout);
+		return print_receipt(verdict->receipt) ? MATCH : NOTHING_DECIDED;
+	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_DIFFERENT:
+		fputs("verdict DIFFERENT", stdout);
+		return print_receipt(verdict->receipt) ? NO_MATCH : NOTHING_DECIDED;
+	default:
+		return OFFICER;
+	}
+}
+
 /* The exit status of the first decision that is not a request for another picture. */
 static int verify(struct service *service, char *const who[3], char *const captures[])
 {
+	const char *case_id = "";
+
 	for (; *captures; captures++) {
 		struct biomatch_status status;
 		const Biomatch__V1__VerifyResponse *answer = ask(service, who, *captures, &status);
@@ -234,13 +260,15 @@ static int verify(struct service *service, char *const who[3], char *const captu
 		}
 		if (!print_receipt(answer->receipt))
 			return NOTHING_DECIDED;
+		case_id = answer->case_id;
 		hint = retake(answer->reason);
 		if (!hint)
 			break;
 		puts(hint);
 	}
 	puts("an officer decides");
-	return OFFICER;
+	fflush(stdout);
+	return *case_id ? await_officer(service, who[0], case_id) : OFFICER;
 }
 
 int main(int argc, char **argv)

@@ -1,4 +1,5 @@
 // An endpoint of biomatchd: enrols a traveller, then verifies captures until there is a decision.
+// If a referral opens a case, it waits for the verdict: SAME is a match, and DIFFERENT is none.
 //
 //     traveller TARGETS CA ENDPOINT PURPOSE GALLERY SUBJECT REFERENCE CAPTURE...
 //
@@ -28,6 +29,7 @@
 #include <utility>
 #include <vector>
 
+#include "biomatch/v1/case_service.grpc.pb.h"
 #include "biomatch/v1/enrolment_service.grpc.pb.h"
 #include "biomatch/v1/matching_service.grpc.pb.h"
 #include "google/rpc/error_details.pb.h"
@@ -123,8 +125,7 @@ public:
     }
 
     // Calls until there is an answer. A write needs a request_id, so that it can be repeated.
-    void call(const std::string &name, const attempt &once) {
-        const auto end = clock_type::now() + all_tries;
+    void call(const std::string &name, const attempt &once, clock_type::time_point end = clock_type::now() + all_tries) {
         for (milliseconds pause{200};;) {
             grpc::ClientContext context;
             context.set_deadline(std::chrono::system_clock::now() + std::min<clock_type::duration>(one_try, end - clock_type::now()));
@@ -226,8 +227,30 @@ void enrol(service &at, const case_file &who, const std::string &path) {
     std::cout << receipt(answer.receipt()) << "\n";
 }
 
+// Only SAME opens the gate. After any other end of the case, an officer comes.
+int await_officer(service &at, const std::string &purpose, const std::string &case_id) {
+    const auto end = clock_type::now() + std::chrono::minutes(15);
+    v1::AwaitCaseRequest request;
+    v1::AwaitCaseResponse verdict;
+
+    request.set_purpose(purpose);
+    request.set_case_id(case_id);
+    do {
+        std::this_thread::sleep_for(milliseconds(200)); // a service that stops answers at once
+        at.call("biomatch.v1.CaseService", [&](const channel &to, grpc::ClientContext &context) {
+            return v1::CaseService::NewStub(to)->AwaitCase(&context, request, &verdict);
+        }, end);
+    } while (verdict.state() == v1::CASE_STATE_OPEN || verdict.state() == v1::CASE_STATE_CLAIMED);
+    const bool same = verdict.finding() == v1::CASE_FINDING_SAME;
+    if (!same && verdict.finding() != v1::CASE_FINDING_DIFFERENT)
+        return 3;
+    std::cout << "verdict " << (same ? "SAME " : "DIFFERENT ") << receipt(verdict.receipt()) << "\n";
+    return same ? 0 : 2;
+}
+
 // The exit status of the first decision that is not a request for another picture.
 int verify(service &at, const case_file &who, const std::vector<std::string> &captures) {
+    std::string case_id;
     for (const auto &path : captures) {
         v1::VerifyRequest request;
         v1::VerifyResponse answer;
@@ -253,13 +276,14 @@ int verify(service &at, const case_file &who, const std::vector<std::string> &ca
         }
         std::cout << "verified REFER " << name_of(v1::Reason_Name(answer.reason()), "REASON_") << " "
                   << receipt(answer.receipt()) << "\n";
+        case_id = answer.case_id();
         const auto hint = retake.find(answer.reason());
         if (hint == retake.end())
             break;
         std::cout << hint->second << "\n";
     }
-    std::cout << "an officer decides\n";
-    return 3;
+    std::cout << "an officer decides" << std::endl;
+    return case_id.empty() ? 3 : await_officer(at, who.purpose, case_id);
 }
 
 const char *code_name(grpc::StatusCode code) {

@@ -1,4 +1,5 @@
 // An endpoint of biomatchd: enrols a traveller, then verifies captures until there is a decision.
+// If a referral opens a case, it waits for the verdict: SAME is a match, and DIFFERENT is none.
 //
 //     traveller TARGETS CA ENDPOINT PURPOSE GALLERY SUBJECT REFERENCE CAPTURE...
 //
@@ -111,9 +112,9 @@ public sealed class Service : IDisposable
     }
 
     // Calls until there is an answer. A write needs a request_id, so that it can be repeated.
-    public async Task<T> Call<T>(string name, Func<GrpcChannel, DateTime, AsyncUnaryCall<T>> call)
+    public async Task<T> Call<T>(string name, Func<GrpcChannel, DateTime, AsyncUnaryCall<T>> call, DateTime? limit = null)
     {
-        var end = DateTime.UtcNow + AllTries;
+        var end = limit ?? DateTime.UtcNow + AllTries;
         for (var pause = TimeSpan.FromMilliseconds(200); ;)
         {
             Fault fault;
@@ -238,10 +239,31 @@ public static class Traveller
         }
     }
 
+    // Only SAME opens the gate. After any other end of the case, an officer comes.
+    private static async Task<int> AwaitOfficer(Service service, string purpose, string caseId)
+    {
+        var request = new AwaitCaseRequest { Purpose = purpose, CaseId = caseId };
+        var end = DateTime.UtcNow.AddMinutes(15);
+        AwaitCaseResponse verdict;
+        do
+        {
+            await Task.Delay(200); // a service that stops answers at once
+            verdict = await service.Call("biomatch.v1.CaseService", (channel, until) =>
+                new CaseService.CaseServiceClient(channel).AwaitCaseAsync(request, deadline: until), end);
+        }
+        while (verdict.State == CaseState.Open || verdict.State == CaseState.Claimed);
+        var same = verdict.Finding == CaseFinding.Same;
+        if (!same && verdict.Finding != CaseFinding.Different)
+            return 3;
+        Console.WriteLine("verdict " + (same ? "SAME " : "DIFFERENT ") + Text(verdict.Receipt));
+        return same ? 0 : 2;
+    }
+
     // The exit status of the first decision that is not a request for another picture.
     private static async Task<int> Verify(Service service, string purpose, string gallery, string subject,
         IEnumerable<string> captures)
     {
+        var caseId = "";
         foreach (var path in captures)
         {
             var request = new VerifyRequest
@@ -267,12 +289,13 @@ public static class Traveller
                     throw new InvalidDataException("a decision that this program does not know");
             }
             Console.WriteLine("verified REFER " + NameOf(answer.Reason) + " " + Text(answer.Receipt));
+            caseId = answer.CaseId;
             if (!Retake.TryGetValue(answer.Reason, out var hint))
                 break;
             Console.WriteLine(hint);
         }
         Console.WriteLine("an officer decides");
-        return 3;
+        return caseId == "" ? 3 : await AwaitOfficer(service, purpose, caseId);
     }
 
     public static async Task<int> Main(string[] args)

@@ -2,10 +2,12 @@ import biomatch.BiomatchException;
 import biomatch.Client;
 import biomatch.ErrorReason;
 import biomatch.Pictures;
+import biomatch.v1.CaseServiceOuterClass.CaseFinding;
 import biomatch.v1.Common.Reason;
 import biomatch.v1.Common.Receipt;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +15,7 @@ import java.util.UUID;
 
 /**
  * An endpoint of biomatchd: enrols a traveller, then verifies captures until there is a decision.
+ * If a referral opens a case, it waits for the verdict: SAME is a match, and DIFFERENT is none.
  * README.md describes the arguments.
  *
  * <p>Exits with 0 for a match, 2 for no match, and 3 if an officer decides. Every other status
@@ -71,6 +74,7 @@ record Traveller(Client client, String purpose, String gallery, String subject) 
 
   /** Returns the exit status of the first decision that does not ask for another picture. */
   private int verify(List<String> captures) {
+    String caseId = "";
     for (String capture : captures) {
       var answer = client.verify(request -> request.setPurpose(purpose).setGallery(gallery)
           .setSubjectId(subject).setProbe(Pictures.probe(Path.of(capture))));
@@ -86,13 +90,26 @@ record Traveller(Client client, String purpose, String gallery, String subject) 
         default:
           throw new IllegalStateException("a decision that this program does not know");
       }
+      caseId = answer.getCaseId();
       if (!RETAKE.containsKey(answer.getReason())) {
         break;
       }
       System.out.println(RETAKE.get(answer.getReason()));
     }
     System.out.println("an officer decides");
-    return 3;
+    return caseId.isEmpty() ? 3 : awaitOfficer(caseId);
+  }
+
+  /** Only SAME opens the gate. After any other end of the case, an officer comes. */
+  private int awaitOfficer(String caseId) {
+    var verdict = client.awaitVerdict(purpose, caseId, Duration.ofMinutes(15));
+    boolean same = verdict.getFinding() == CaseFinding.CASE_FINDING_SAME;
+    if (!same && verdict.getFinding() != CaseFinding.CASE_FINDING_DIFFERENT) {
+      return 3;
+    }
+    String finding = same ? "SAME" : "DIFFERENT";
+    print("verdict " + finding, Reason.REASON_UNSPECIFIED, verdict.getReceipt());
+    return same ? 0 : 2;
   }
 
   /** Prints an answer with its receipt, as `biomatch audit prove` reads it. */

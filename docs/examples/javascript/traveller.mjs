@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 // An endpoint of biomatchd: enrols a traveller, then verifies captures until there is a decision.
+// If a referral opens a case, it waits for the verdict: SAME is a match, and DIFFERENT is none.
 //
 //     traveller.mjs TARGETS CA ENDPOINT PURPOSE GALLERY SUBJECT REFERENCE CAPTURE...
 //
@@ -50,8 +51,9 @@ async function enrol(client, purpose, gallery, subject, path) {
 
 // The exit status of the first decision that is not a request for another picture.
 async function verify(client, purpose, gallery, subject, captures) {
+  let answer;
   for (const path of captures) {
-    const answer = await client.Verify({ purpose, gallery, subject_id: subject, probe: biomatch.picture(path) });
+    answer = await client.Verify({ purpose, gallery, subject_id: subject, probe: biomatch.picture(path) });
     const decision = answer.decision.replace('DECISION_', '');
     if (decision !== 'REFER') {
       console.log('verified', decision, receipt(answer));
@@ -63,7 +65,16 @@ async function verify(client, purpose, gallery, subject, captures) {
     console.log(RETAKE[reason]);
   }
   console.log('an officer decides');
-  return 3;
+  return answer.case_id ? awaitOfficer(client, purpose, answer.case_id) : 3;
+}
+
+// Only SAME opens the gate. After any other end of the case, an officer comes.
+async function awaitOfficer(client, purpose, caseId) {
+  const verdict = await client.awaitVerdict(purpose, caseId, 900_000);
+  const finding = String(verdict.finding).replace('CASE_FINDING_', '');
+  if (finding !== 'SAME' && finding !== 'DIFFERENT') return 3;
+  console.log('verdict', finding, receipt(verdict));
+  return finding === 'SAME' ? 0 : 2;
 }
 
 async function main(targets, ca, endpoint, purpose, gallery, subject, reference, ...captures) {

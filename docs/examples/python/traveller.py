@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """An endpoint of biomatchd: enrols a traveller, then verifies captures until there is a decision.
+If a referral opens a case, it waits for the verdict: SAME is a match, and DIFFERENT is none.
 
     traveller.py TARGETS CA ENDPOINT PURPOSE GALLERY SUBJECT REFERENCE CAPTURE...
 
@@ -16,6 +17,7 @@ import sys
 import uuid
 
 import biomatch
+from biomatch.v1.case_service_pb2 import CASE_FINDING_DIFFERENT, CASE_FINDING_SAME
 from biomatch.v1.common_pb2 import DECISION_MATCH, DECISION_NO_MATCH, DECISION_REFER, Decision, Reason
 from biomatch.v1.enrolment_service_pb2 import Encounter, EnrolOutcome
 
@@ -72,8 +74,18 @@ def verify(client, purpose, gallery, subject, captures):
         if reason not in RETAKE:
             break
         print(RETAKE[reason])
-    print("an officer decides")
-    return 3
+    print("an officer decides", flush=True)
+    return await_officer(client, purpose, answer.case_id) if answer.case_id else 3
+
+
+def await_officer(client, purpose, case_id):
+    """Only SAME opens the gate. After any other end of the case, an officer comes."""
+    verdict = client.await_verdict(purpose, case_id, timeout=900)
+    if verdict.finding not in (CASE_FINDING_SAME, CASE_FINDING_DIFFERENT):
+        return 3
+    is_same = verdict.finding == CASE_FINDING_SAME
+    print("verdict", "SAME" if is_same else "DIFFERENT", receipt(verdict))
+    return 0 if is_same else 2
 
 
 def main(targets, ca, endpoint, purpose, gallery, subject, reference, *captures):

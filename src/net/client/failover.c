@@ -7,6 +7,7 @@
 #include "addresses.h"
 #include "base/backoff.h"
 #include "base/clock.h"
+#include "biomatch/v1/case_service.pb-c.h"
 #include "handle.h"
 #include "request_id.h"
 
@@ -19,8 +20,9 @@
 struct biomatch_service {
 	struct addresses addresses;
 	uint32_t one_try_ms, all_tries_ms;
-	uint64_t position; /* the highest that any address has reported */
-	struct arena copy; /* holds the current request if it was given an id */
+	uint64_t position;    /* the highest that any address has reported */
+	struct arena copy;    /* holds the current request if it was given an id */
+	struct arena verdict; /* holds the last answer of a wait for a case */
 };
 
 int biomatch_service_open(const struct biomatch_options *options,
@@ -54,6 +56,7 @@ void biomatch_service_close(struct biomatch_service *service)
 		return;
 	addresses_deinit(&service->addresses);
 	arena_deinit(&service->copy);
+	arena_deinit(&service->verdict);
 	free(service);
 }
 
@@ -134,6 +137,12 @@ struct tries {
 	bool elsewhere; /* one repeat needs no pause, since another address may answer */
 };
 
+static void failover_sleep_until(int64_t due_ns)
+{
+	while (clock_monotonic_ns() < due_ns)
+		(void)poll(NULL, 0, clock_poll_timeout(due_ns));
+}
+
 /* Waits until the next try is due. Returns false if there is none. */
 static bool failover_await_repeat(struct tries *tries, const struct biomatch_status *status)
 {
@@ -150,18 +159,17 @@ static bool failover_await_repeat(struct tries *tries, const struct biomatch_sta
 	}
 	if (due_ns >= tries->end_ns)
 		return false;
-	while (clock_monotonic_ns() < due_ns)
-		(void)poll(NULL, 0, clock_poll_timeout(due_ns));
+	failover_sleep_until(due_ns);
 	return true;
 }
 
-ProtobufCMessage *biomatch_service_call(struct biomatch_service *service, const char *path,
-					const ProtobufCMessage *request,
-					const ProtobufCMessageDescriptor *reply_type,
-					struct arena *arena, struct biomatch_status *status)
+static ProtobufCMessage *failover_call(struct biomatch_service *service, uint32_t limit_ms,
+				       const char *path, const ProtobufCMessage *request,
+				       const ProtobufCMessageDescriptor *reply_type,
+				       struct arena *arena, struct biomatch_status *status)
 {
-	struct tries tries = {clock_monotonic_ns() + service->all_tries_ms * CLOCK_NS_PER_MS,
-			      PAUSE_FIRST_MS, service->addresses.n > 1};
+	struct tries tries = {clock_monotonic_ns() + limit_ms * CLOCK_NS_PER_MS, PAUSE_FIRST_MS,
+			      service->addresses.n > 1};
 	ProtobufCMessage *reply;
 	int error = failover_add_id(service, &request);
 
@@ -182,6 +190,63 @@ ProtobufCMessage *biomatch_service_call(struct biomatch_service *service, const 
 	} while (failover_await_repeat(&tries, status));
 	failover_end_call(service, status);
 	return reply;
+}
+
+ProtobufCMessage *biomatch_service_call(struct biomatch_service *service, const char *path,
+					const ProtobufCMessage *request,
+					const ProtobufCMessageDescriptor *reply_type,
+					struct arena *arena, struct biomatch_status *status)
+{
+	return failover_call(service, service->all_tries_ms, path, request, reply_type, arena,
+			     status);
+}
+
+/* The call is short, so that its pauses stay short during an outage. */
+static const Biomatch__V1__AwaitCaseResponse *failover_ask_case(struct biomatch_service *service,
+								const char *purpose,
+								const char *case_id, int64_t end_ns,
+								struct biomatch_status *status)
+{
+	Biomatch__V1__AwaitCaseRequest request = BIOMATCH__V1__AWAIT_CASE_REQUEST__INIT;
+	const uint32_t left_ms = (uint32_t)clock_poll_timeout(end_ns);
+
+	request.purpose = (char *)(uintptr_t)purpose;
+	request.case_id = (char *)(uintptr_t)case_id;
+	arena_reset(&service->verdict);
+	return (const void *)failover_call(service, MIN(left_ms, service->one_try_ms),
+					   "/biomatch.v1.CaseService/AwaitCase", &request.base,
+					   &biomatch__v1__await_case_response__descriptor,
+					   &service->verdict, status);
+}
+
+static bool failover_case_waits(const Biomatch__V1__AwaitCaseResponse *reply)
+{
+	return reply->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_OPEN ||
+	       reply->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_CLAIMED;
+}
+
+const Biomatch__V1__AwaitCaseResponse *
+biomatch_service_await_verdict(struct biomatch_service *service, const char *purpose,
+			       const char *case_id, uint32_t timeout_ms,
+			       struct biomatch_status *status)
+{
+	const int64_t end_ns = clock_monotonic_ns() + timeout_ms * CLOCK_NS_PER_MS;
+	const char *const undecided = "the case has no verdict yet", *last = undecided;
+
+	while (clock_monotonic_ns() < end_ns) {
+		const Biomatch__V1__AwaitCaseResponse *reply =
+			failover_ask_case(service, purpose, case_id, end_ns, status);
+		const int64_t due_ns = clock_monotonic_ns() +
+				       MAX(PAUSE_FIRST_MS, status->retry_ms) * CLOCK_NS_PER_MS;
+
+		if (reply ? !failover_case_waits(reply) : !biomatch_status_is_retryable(status))
+			return reply;
+		last = reply ? undecided : status->message;
+		failover_sleep_until(MIN(due_ns, end_ns));
+	}
+	*status = failover_status_of(BM_EDEADLINE);
+	status->message = last;
+	return NULL;
 }
 
 /* Wraps the caller's stream, to add ids and to tell the caller's errors from the client's. */

@@ -29,6 +29,13 @@ static const struct {
 	{"biomatch.v1.AnalysisService", true, true, false, false},
 	{"biomatch.v1.EnrolmentService", true, true, true, true},
 	{"biomatch.v1.AdminService", false, true, false, false},
+	/* A standby answers AwaitCase, but only its leader has every case and can store a finding.
+	 */
+	{"biomatch.v1.CaseService", false, true, true, true},
+	{"biomatch.v1.OfficerService", false, true, false, false},
+	{"biomatch.v1.PolicyService", false, true, false, false},
+	{"biomatch.v1.LivenessService", false, true, false, false},
+	{"biomatch.v1.RecoveryService", false, true, false, false},
 };
 
 bool health_faces_work(struct service *service)

@@ -11,6 +11,7 @@
 #include "service/core/ending.h"
 #include "service/core/feature.h"
 #include "service/core/timers.h"
+#include "verdict.h"
 #include "watch/metrics/metrics.h"
 
 #define REHEARSAL_MAX_DELAY_MS 60000
@@ -22,6 +23,7 @@ struct rehearsal {
 	struct timer timer;
 	struct service_call *call;
 	int fault;
+	struct staged_case awaited; /* all zeros unless the call is AwaitCase */
 };
 
 static struct service_call *rehearsal_call(struct writer_job *job)
@@ -34,6 +36,8 @@ static void rehearsal_answer(struct timer *timer)
 	const struct rehearsal *rehearsal = (struct rehearsal *)timer;
 	struct service_call *call = rehearsal->call;
 
+	if (rehearsal->awaited.state)
+		verdict_report(&rehearsal->awaited, (void *)call->outcome.response);
 	call_end(call, rehearsal->fault ? call_fail(call, rehearsal->fault, NULL, "rehearsed") : 0);
 }
 
@@ -67,11 +71,9 @@ static void rehearsal_recorded(struct writer_job *job, int error)
 	timers_add(call->service->timers, &rehearsal->timer);
 }
 
-static int rehearsal_begin(struct service_call *call, const Biomatch__V1__Rehearsal *script)
+static int rehearsal_play(struct rehearsal *rehearsal, const Biomatch__V1__Rehearsal *script)
 {
-	struct rehearsal *rehearsal = call->state = call_alloc(call, sizeof(*rehearsal));
-	int64_t due_ns;
-	int error;
+	struct service_call *call = rehearsal->call;
 
 	if (!call->purpose->rehearsal)
 		return call_fail(call, BM_EDENIED, "rehearsal",
@@ -82,11 +84,33 @@ static int rehearsal_begin(struct service_call *call, const Biomatch__V1__Rehear
 	if (script->delay_ms > REHEARSAL_MAX_DELAY_MS)
 		return call_failf(call, BM_EINVAL, "rehearsal.delay_ms", "at most %d",
 				  REHEARSAL_MAX_DELAY_MS);
+	rehearsal->timer.due_ns = call->client.opened_ns + script->delay_ms * CLOCK_NS_PER_MS;
+	return script_play(call, script, &call->outcome.response, &rehearsal->fault);
+}
+
+static int rehearsal_await(struct rehearsal *rehearsal)
+{
+	struct service_call *call = rehearsal->call;
+	const int error = verdict_await(call, &rehearsal->awaited, &rehearsal->timer.due_ns);
+
+	if (error)
+		return error;
+	call->outcome.response = call_message(call, &biomatch__v1__await_case_response__descriptor);
+	return call->outcome.response ? 0 : BM_ENOMEM;
+}
+
+/* script points to the request's field. It is NULL for AwaitCase, which has no such field. */
+static int rehearsal_begin(struct service_call *call, const Biomatch__V1__Rehearsal *const *script)
+{
+	struct rehearsal *rehearsal = call->state = call_alloc(call, sizeof(*rehearsal));
+	int error;
+
 	if (!rehearsal)
 		return BM_ENOMEM;
-	due_ns = call->client.opened_ns + script->delay_ms * CLOCK_NS_PER_MS;
-	*rehearsal = (struct rehearsal){{.due_ns = due_ns, .fire = rehearsal_answer}, call, 0};
-	error = script_play(call, script, &call->outcome.response, &rehearsal->fault);
+	*rehearsal = (struct rehearsal){.timer.fire = rehearsal_answer, .call = call};
+	error = script ? rehearsal_play(rehearsal, *script) : rehearsal_await(rehearsal);
+	if (error)
+		return error;
 	/* Whatever ids the request has, the entry is about nobody. */
 	call->request.subject = call->request.encounter = NULL;
 	call->request.n_subjects = 0;
@@ -95,7 +119,7 @@ static int rehearsal_begin(struct service_call *call, const Biomatch__V1__Rehear
 	call->job = (struct writer_job){.apply = rehearsal_record,
 					.done = rehearsal_recorded,
 					.deadline_ns = CLOCK_FOREVER};
-	return error ? error : audit_entry_make(call);
+	return audit_entry_make(call);
 }
 
 static bool rehearsal_divert(struct service_call *call)
@@ -104,10 +128,12 @@ static bool rehearsal_divert(struct service_call *call)
 		call_field(call->request.message, "rehearsal");
 	int error;
 
-	/* Policy lets no purpose rehearse an RPC without that field. */
-	if (!script || (!*script && !call->purpose->rehearsal))
+	/* Policy lets no purpose rehearse another RPC. */
+	if (!script && call->rpc->request != &biomatch__v1__await_case_request__descriptor)
 		return false;
-	error = rehearsal_begin(call, *script);
+	if (!(script && *script) && !call->purpose->rehearsal)
+		return false;
+	error = rehearsal_begin(call, script);
 	if (error)
 		call_end(call, error);
 	else

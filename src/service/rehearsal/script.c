@@ -10,6 +10,7 @@
 #include "service/decide/match.h"
 #include "service/decide/probe.h"
 #include "service/decide/report.h"
+#include "verdict.h"
 
 #define DECISION(name) BIOMATCH__V1__DECISION__DECISION_##name
 /* What stands for ids, and how long ATTEMPTS_EXCEEDED asks to wait. */
@@ -27,6 +28,7 @@ struct scene {
 	Biomatch__V1__StageTimes *times;
 	Biomatch__V1__Candidate **found; /* one */
 	uint32_t wait_ms;
+	char *case_id; /* NULL for no case */
 };
 
 static int script_find_fault(struct service_call *call, const char *reason, int *fault)
@@ -112,6 +114,21 @@ static int script_set_scene(struct service_call *call, struct scene *scene)
 	return script_find_somebody(call, scene);
 }
 
+static int script_open_case(struct service_call *call, struct scene *scene)
+{
+	const enum policy_operation operation = call->rpc->operation;
+	const bool is_duplicate = operation == POLICY_ENROL && scene->decision == DECISION(MATCH);
+
+	if (!*scene->script->verdict && !scene->script->verdict_after_ms)
+		return 0;
+	if (operation == POLICY_IDENTIFY || operation == POLICY_ANALYSE || operation == POLICY_WALK)
+		return call_fail(call, BM_EINVAL, "rehearsal.verdict", "this call opens no case");
+	if (scene->decision != DECISION(REFER) && !is_duplicate)
+		return call_fail(call, BM_EINVAL, "rehearsal.verdict",
+				 "only a REFER or a DUPLICATE opens a case");
+	return verdict_make_id(call, scene->script, &scene->case_id);
+}
+
 /* Sets a field of a response that has it. */
 #define SCRIPT_SET(response, field, value)                                                         \
 	do {                                                                                       \
@@ -140,6 +157,8 @@ static void *script_respond(struct service_call *call, const ProtobufCMessageDes
 	SCRIPT_SET(out, "retry_after_ms", scene->wait_ms);
 	SCRIPT_SET(out, "renew",
 		   (protobuf_c_boolean)(report_finding(scene->script->reason) == BM_ETOOOLD));
+	if (scene->case_id)
+		SCRIPT_SET(out, "case_id", scene->case_id);
 	SCRIPT_SET(out, "rehearsed", (protobuf_c_boolean) true);
 	return out;
 }
@@ -271,6 +290,8 @@ int script_play(struct service_call *call, const Biomatch__V1__Rehearsal *script
 	if (!scene.decision && script->reason)
 		scene.decision = DECISION(REFER);
 	error = script_check(call, &scene);
+	if (!error)
+		error = script_open_case(call, &scene);
 	if (!error)
 		error = script_set_scene(call, &scene);
 	if (error)

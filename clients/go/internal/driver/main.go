@@ -47,6 +47,10 @@ func (d *driver) run(words []string) (proto.Message, error) {
 		return nil, d.open(words[1:])
 	case "call":
 		return d.call(words[1], words[2])
+	case "verdict":
+		ctx, cancel := context.WithTimeout(context.Background(), time.Duration(number(words[3]))*time.Millisecond)
+		defer cancel()
+		return d.client.AwaitVerdict(ctx, words[1], words[2])
 	case "stream":
 		return nil, d.stream(words[1], number(words[2]), words[3:])
 	}

@@ -300,7 +300,7 @@ class Region(_message.Message):
     def __init__(self, left: _Optional[float] = ..., top: _Optional[float] = ..., right: _Optional[float] = ..., bottom: _Optional[float] = ...) -> None: ...
 
 class Rehearsal(_message.Message):
-    __slots__ = ["decision", "delay_ms", "document_finding", "fault", "hint", "reason", "renew", "subject_id"]
+    __slots__ = ["decision", "delay_ms", "document_finding", "fault", "hint", "reason", "renew", "subject_id", "verdict", "verdict_after_ms"]
     DECISION_FIELD_NUMBER: _ClassVar[int]
     DELAY_MS_FIELD_NUMBER: _ClassVar[int]
     DOCUMENT_FINDING_FIELD_NUMBER: _ClassVar[int]
@@ -309,6 +309,8 @@ class Rehearsal(_message.Message):
     REASON_FIELD_NUMBER: _ClassVar[int]
     RENEW_FIELD_NUMBER: _ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _ClassVar[int]
+    VERDICT_AFTER_MS_FIELD_NUMBER: _ClassVar[int]
+    VERDICT_FIELD_NUMBER: _ClassVar[int]
     decision: Decision
     delay_ms: int
     document_finding: str
@@ -317,7 +319,9 @@ class Rehearsal(_message.Message):
     reason: Reason
     renew: bool
     subject_id: str
-    def __init__(self, decision: _Optional[_Union[Decision, str]] = ..., reason: _Optional[_Union[Reason, str]] = ..., fault: _Optional[str] = ..., delay_ms: _Optional[int] = ..., hint: _Optional[_Union[HintKind, str]] = ..., subject_id: _Optional[str] = ..., renew: bool = ..., document_finding: _Optional[str] = ...) -> None: ...
+    verdict: str
+    verdict_after_ms: int
+    def __init__(self, decision: _Optional[_Union[Decision, str]] = ..., reason: _Optional[_Union[Reason, str]] = ..., fault: _Optional[str] = ..., delay_ms: _Optional[int] = ..., hint: _Optional[_Union[HintKind, str]] = ..., subject_id: _Optional[str] = ..., renew: bool = ..., document_finding: _Optional[str] = ..., verdict: _Optional[str] = ..., verdict_after_ms: _Optional[int] = ...) -> None: ...
 
 class StageTimes(_message.Message):
     __slots__ = ["align_us", "decode_us", "detect_us", "embed_us", "liveness_us", "match_us", "quality_us", "queue_us"]

@@ -39,6 +39,7 @@ public final class Driver {
       return switch (words[0]) {
         case "open" -> open(words);
         case "call" -> "ok " + hex((Message) invoke(words[1], parse(words[1], words[2])));
+        case "verdict" -> "ok " + hex(client.awaitVerdict(words[1], words[2], time(words[3])));
         case "stream" -> stream(
             words[1], Integer.parseInt(words[2]), List.of(words).subList(3, words.length));
         default -> "unsupported";

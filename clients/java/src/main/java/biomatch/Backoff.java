@@ -38,12 +38,23 @@ final class Backoff {
     if (!error.isRetryable() || ms >= left().toMillis() || Context.current().isCancelled()) {
       return false;
     }
+    sleep(ms);
+    return true;
+  }
+
+  /** Waits for the first pause, or as long as asked. Returns false if the time ends meanwhile. */
+  boolean rest(Duration asked) {
+    long ms = Math.max(FIRST_MS, TimeUnit.MILLISECONDS.convert(asked));
+    sleep(Math.max(0, Math.min(ms, left().toMillis() + 1)));
+    return left().toMillis() > 0;
+  }
+
+  private static void sleep(long ms) {
     try {
       Thread.sleep(ms);
     } catch (InterruptedException e) {
       throw BiomatchException.interrupted(e);
     }
-    return true;
   }
 
   private long nextPause(long askedMs) {

@@ -1,5 +1,7 @@
 package biomatch;
 
+import biomatch.v1.CaseServiceOuterClass.AwaitCaseRequest;
+import biomatch.v1.CaseServiceOuterClass.AwaitCaseResponse;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
@@ -44,11 +46,30 @@ public final class Client extends Calls implements AutoCloseable {
     channels.close();
   }
 
+  /**
+   * Waits until a case of this endpoint has ended, also through restarts and fail-overs. A gate
+   * opens only for the finding SAME.
+   *
+   * @param purpose that of the call that returned the id
+   * @throws BiomatchException with DEADLINE_EXCEEDED after the timeout, or CANCELLED if interrupted
+   */
+  public AwaitCaseResponse awaitVerdict(String purpose, String caseId, Duration timeout) {
+    var request = AwaitCaseRequest.newBuilder().setPurpose(purpose).setCaseId(caseId).build();
+    var times = new Backoff(oneTry, Builder.positive("timeout", timeout), false);
+    // Each call is short, so that its pauses stay short during an outage.
+    return Verdicts.await(times, () -> repeat("biomatch.v1.CaseService/AwaitCase", request,
+        AwaitCaseResponse.getDefaultInstance(), times.nextTry()));
+  }
+
   @Override
   <R extends Message> R call(String name, Message request, R response) {
+    return repeat(name, request, response, allTries);
+  }
+
+  private <R extends Message> R repeat(String name, Message request, R response, Duration limit) {
     var method = Exchange.method(MethodType.UNARY, name, response);
     Message named = RequestIds.named(request);
-    var backoff = new Backoff(oneTry, allTries, failover.hasSeveral());
+    var backoff = new Backoff(oneTry, limit, failover.hasSeveral());
     BiomatchException notConnected = null;
     while (true) {
       try {

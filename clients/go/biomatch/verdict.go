@@ -1,0 +1,41 @@
+package biomatch
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	v1 "git.example.org/biomatchd.git/clients/go/biomatch/v1"
+	"google.golang.org/grpc/status"
+)
+
+// AwaitVerdict waits until a case of this endpoint has ended, also through restarts and fail-overs. The purpose is that
+// of the call that returned caseID. A gate opens only for the finding SAME.
+//
+// Only the context limits the wait. When it ends, the error matches the context's own in errors.Is.
+func (c *Client) AwaitVerdict(ctx context.Context, purpose, caseID string) (*v1.AwaitCaseResponse, error) {
+	request := &v1.AwaitCaseRequest{Purpose: purpose, CaseId: caseID}
+	for {
+		// The call is short, so that its pauses stay short during an outage.
+		short, cancel := context.WithTimeout(ctx, c.oneTry)
+		answer, err := c.AwaitCase(short, request)
+		cancel()
+		last := &Error{Message: "the case has no verdict yet"}
+		if !caseWaits(answer.GetState()) && !(errors.As(err, &last) && last.Retryable()) {
+			return answer, err
+		}
+		pause := firstPause
+		if pause < last.RetryAfter {
+			pause = last.RetryAfter
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return nil, &Error{Code: status.FromContextError(ctx.Err()).Code(), Message: last.Message}
+		}
+	}
+}
+
+func caseWaits(state v1.CaseState) bool {
+	return state == v1.CaseState_CASE_STATE_OPEN || state == v1.CaseState_CASE_STATE_CLAIMED
+}
