@@ -13,7 +13,7 @@ import unittest
 
 import grpc
 
-from harness import BUILD, WAIT, run, wait_for
+from harness import BUILD, ROOT, WAIT, run, wait_for
 from messages import admin, analysis, common, enrolment, health, matching, rpc_status
 from served import ADMIN, ENROLMENT, GROUP, MATCHING, PEOPLE, POLICY, Client, Served, picture, png, read, told
 

@@ -18,7 +18,7 @@ context.setDefaultTimeout(1000 * wait);
 const page = await context.newPage(), devtools = await context.newCDPSession(page);
 page.on('pageerror', (error) => complaints.push(String(error)));
 page.on('console', (message) => /Content Security Policy/.test(message.text()) && complaints.push(message.text()));
-page.on('request', (request) => /^(file:|http:\/\/127.0.0.1:)/.test(request.url()) || complaints.push(request.url()));
+page.on('request', (request) => /^(file:|blob:|http:\/\/127.0.0.1:)/.test(request.url()) || complaints.push(request.url()));
 
 const says = (selector, text) => page.locator(`${selector}:not([aria-busy=true])`, { hasText: text }).first().waitFor();
 const texts = (selector) => page.locator(selector).allTextContents();
@@ -179,6 +179,48 @@ async function inTheLane() {
   await look('code');
 }
 
+async function withSamples() {
+  await tab('compare');
+  await page.fill('#rate', '2');
+  await page.click('#sample-same');
+  await says('#compared', /^Match/);
+  await page.click('#sample-different');
+  await says('#compared', /^No match/);
+  await look('samples');
+  await tab('search');
+  await page.click('#sample-folder');
+  await says('#searched', '2 faces found');
+  await tab('gate');
+  await page.click('#travellers >> text=A stranger');
+  await says('#checked', 'The gate stays shut');
+  await page.click('#travellers >> text=Mei');
+  await says('#checked', 'The gate opens');
+}
+
+async function asTheOfficer(choice) {
+  await says('#checked', 'Waiting for an officer');
+  await look('referred');
+  const [desk] = await Promise.all([context.waitForEvent('page'), page.click('#checked a')]);
+  await desk.click('#next');
+  await says('#checked', 'An officer is looking');
+  await desk.locator('#choices button', { hasText: choice }).click();
+  if (process.env.LOOKS)
+    await desk.screenshot({ path: `${process.env.LOOKS}/desk.png` });
+  await desk.click('#decide');
+  await says('#checked', 'The officer found');
+  await desk.close();
+}
+
+async function beingReferred() {
+  await page.click('#travellers >> text=With company');
+  await asTheOfficer('Different');
+  await says('#checked', 'The gate stays shut');
+  await page.click('#travellers >> text=Mei');
+  await says('#checked', 'every gate refers it');
+  await asTheOfficer('Same');
+  await says('#checked', 'The gate opens');
+}
+
 async function withoutTheTrial() {
   const other = await context.newPage();
   await other.goto(page.url());
@@ -193,7 +235,7 @@ async function withoutTheTrial() {
 
 try {
   await page.goto(pathToFileURL(opener).href, { waitUntil: 'commit' });
-  for (const scene of [comparing, movingTheRate, searching, comingBack, atTheGate, inTheLane, withoutTheTrial])
+  for (const scene of [comparing, movingTheRate, searching, comingBack, atTheGate, inTheLane, withSamples, beingReferred, withoutTheTrial])
     await scene();
   assert.deepEqual(complaints, []);
 } catch (error) {

@@ -65,8 +65,13 @@ class TryTest(Tried):
         self.assertIn("SFace could not be fetched, so the pack faceplugin is used", self.said.read_text())
         self.assertIn(f"'biomatch packs --liveness={folder}/packs/faceplugin-0.0.1' adds them", self.said.read_text())
 
+    def test_it_serves_the_whole_officers_page(self):
+        for file in Path(ROOT, "src/daemon/officers").iterdir():
+            if file.suffix in (".js", ".css"):
+                self.assertTrue(self.request("/officers/" + file.name, method="GET").body.startswith(file.read_bytes()), file.name)
+
     def test_only_its_own_page_may_call(self):
-        for path in ("/about", "/preview", "/lane/1", "/biomatch.v1.AdminService/ListGalleries"):
+        for path in ("/about", "/preview", "/lane/1", "/biomatch.v1.AdminService/ListGalleries", "/officers/biomatch.v1.CaseService/ListCases"):
             for headers, status in (({"Authorization": ""}, 401), ({"Authorization": "Bearer " + "0" * 32}, 401),
                                     ({"Authorization": "Bearer " + self.secret[:-1]}, 401), ({"Origin": "null"}, 403),
                                     ({"Origin": "http://127.0.0.1:1"}, 403), ({"Host": "localhost.example.org"}, 421)):

@@ -6,8 +6,10 @@
 #include "base/file.h"
 #include "biomatch/v1/admin_service.pb-c.h"
 #include "biomatch/v1/analysis_service.pb-c.h"
+#include "biomatch/v1/case_service.pb-c.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
+#include "biomatch/v1/officer_service.pb-c.h"
 #include "relay.h"
 
 static const ProtobufCMethodDescriptor *calls_find(const char *path)
@@ -15,8 +17,10 @@ static const ProtobufCMethodDescriptor *calls_find(const char *path)
 	static const ProtobufCServiceDescriptor *const services[] = {
 		&biomatch__v1__admin_service__descriptor,
 		&biomatch__v1__analysis_service__descriptor,
+		&biomatch__v1__case_service__descriptor,
 		&biomatch__v1__enrolment_service__descriptor,
 		&biomatch__v1__matching_service__descriptor,
+		&biomatch__v1__officer_service__descriptor,
 	};
 
 	for (size_t i = 0; i < TRY_COUNT(services); i++) {
@@ -31,15 +35,15 @@ static const ProtobufCMethodDescriptor *calls_find(const char *path)
 	return NULL;
 }
 
-static void calls_forward(struct biomatch_client *client, struct job *job)
+static void calls_forward(struct biomatch_client *client, const char *path, struct job *job)
 {
-	const ProtobufCMethodDescriptor *method = calls_find(job->path);
+	const ProtobufCMethodDescriptor *method = calls_find(path);
 	ProtobufCMessage *request, *reply = NULL;
 	struct biomatch_status status = {0};
 	int error = method ? job_unpack(job, method->input, &request) : BM_EINVAL;
 
 	if (!error)
-		error = biomatch_client_call(client, job->path, request, method->output,
+		error = biomatch_client_call(client, path, request, method->output,
 					     RELAY_TIMEOUT_MS, &job->arena, &reply, &status);
 	if (!error && reply)
 		error = job_append(job->answer, reply);
@@ -75,8 +79,10 @@ void *calls_serve(void *thread)
 	while ((job = job_receive(self->jobs))) {
 		if (!strcmp(job->path, "/preview"))
 			job_conclude(job, calls_preview(job), NULL);
+		else if (!strncmp(job->path, TRY_DESK, strlen(TRY_DESK)))
+			calls_forward(self->desk, job->path + strlen(TRY_DESK), job);
 		else
-			calls_forward(self->client, job);
+			calls_forward(self->client, job->path, job);
 		job_send(self->done, job);
 	}
 	return NULL;

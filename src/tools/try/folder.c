@@ -116,7 +116,7 @@ int folder_enter(struct trial *trial, const char *path, bool *is_running)
 int folder_make_keys(void)
 {
 	static const struct {
-		const char *file, *argv[9];
+		const char *file, *argv[10];
 	} keys[] = {
 		{"ca.pem", {"biomatch", "cert", "ca", "ca", FOLDER_DAYS}},
 		{"server.pem",
@@ -125,6 +125,9 @@ int folder_make_keys(void)
 		{"lane.pem",
 		 {"biomatch", "cert", "endpoint", "ca", "lane", "biomatch://trial/desk/trial/1",
 		  FOLDER_DAYS}},
+		{"desk.pem",
+		 {"biomatch", "cert", "endpoint", "ca", "desk", "biomatch://trial/desk/officer/1",
+		  "--officer=Trial Officer", "--rank=3", FOLDER_DAYS}},
 		{"audit.pem", {"biomatch", "cert", "audit", "audit"}},
 		{"store.key", {"biomatch", "cert", "key", "store.key"}},
 	};

@@ -14,3 +14,23 @@ purposes:
     max_candidates: 5
     raw_scores: true
     priority: kiosk
+
+  # The officers' page has a certificate of its own, which names an officer.
+  - name: casework
+    legal_basis: consent of those who try it out
+    classes: [officer]
+    operations: [cases]
+    galleries: [trial]
+    officers: authenticated
+    pictures_on_file: true
+    senior_rank: 3
+    priority: kiosk
+
+  - name: registrar
+    legal_basis: consent of those who try it out
+    classes: [officer]
+    operations: [read, image, cases, hold, update, delete]
+    galleries: [trial]
+    officers: authenticated
+    senior_rank: 3
+    priority: kiosk

@@ -42,6 +42,15 @@ static void rates_print(FILE *to, const struct rate *rate)
 		"    pad: record\n"
 		"    pad_threshold: 0.5\n",
 		rate->frames);
+	/* Only this purpose stores pictures, and the page uses it only if the user asks. */
+	rates_print_purpose(to, "staffed", rate);
+	fputs("    operations: [verify, enrol, identify]\n"
+	      "    galleries: [trial]\n"
+	      "    max_references: 1\n"
+	      "    keep_image: portrait\n"
+	      "    cases: {open: [refer], within: 10m, keep: 1h, keep_image: true, refer_for: "
+	      "5m}\n",
+	      to);
 }
 
 int rates_write_policy(void)
@@ -66,10 +75,10 @@ json_t *rates_describe(void)
 
 	for (size_t i = 0; i < TRY_COUNT(rates); i++) {
 		const int n = rates[i].comparisons;
-		json_t *rate =
-			json_pack("{s:i,s:i,s:o,s:o}", "comparisons", n, "searches",
-				  rates[i].searches, "pictures", json_sprintf("pictures-%d", n),
-				  "camera", json_sprintf("camera-%d", n));
+		json_t *rate = json_pack(
+			"{s:i,s:i,s:o,s:o,s:o}", "comparisons", n, "searches", rates[i].searches,
+			"pictures", json_sprintf("pictures-%d", n), "camera",
+			json_sprintf("camera-%d", n), "staffed", json_sprintf("staffed-%d", n));
 
 		if (json_array_append_new(list, rate)) {
 			json_decref(list);

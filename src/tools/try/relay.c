@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 /* The first thread has the lane. */
-#define RELAY_THREADS  5
+#define RELAY_THREADS  6
 #define RELAY_MAX_JOBS 64
 
 struct relay {
@@ -16,12 +16,13 @@ struct relay {
 	size_t n_threads, n_jobs;
 };
 
-int relay_connect(const struct trial *trial, struct biomatch_client **out)
+static int relay_connect_as(const struct trial *trial, const char *certificate, const char *key,
+			    struct biomatch_client **out)
 {
 	const struct biomatch_options options = {
 		.target = trial->target,
-		.certificate = "lane.pem",
-		.private_key = "lane.key",
+		.certificate = certificate,
+		.private_key = key,
 		.ca = "ca.pem",
 		.connect_ms = RELAY_TIMEOUT_MS,
 	};
@@ -30,6 +31,11 @@ int relay_connect(const struct trial *trial, struct biomatch_client **out)
 	if (biomatch_client_open(&options, out, message))
 		return try_fail("the keys in %s cannot be used: %s", trial->folder, message);
 	return 0;
+}
+
+int relay_connect(const struct trial *trial, struct biomatch_client **out)
+{
+	return relay_connect_as(trial, "lane.pem", "lane.key", out);
 }
 
 static void relay_on_done(evutil_socket_t fd, short events, void *ctx)
@@ -50,15 +56,15 @@ static int relay_add_thread(struct relay *relay, const struct trial *trial, void
 	int error;
 
 	*thread = (struct relay_thread){.jobs = jobs, .done = relay->done[1], .stop = relay->stop};
-	error = relay_connect(trial, &thread->client);
+	error = relay_connect(trial, &thread->client)
+			?: relay_connect_as(trial, "desk.pem", "desk.key", &thread->desk);
 	if (error)
 		return error;
 	biomatch_client_set_wake(thread->client, relay->stop);
+	biomatch_client_set_wake(thread->desk, relay->stop);
 	error = pthread_create(&thread->id, NULL, serve, thread);
-	if (error) {
-		biomatch_client_close(thread->client);
+	if (error)
 		return try_fail("a thread cannot be started: %s", strerror(error));
-	}
 	relay->n_threads++;
 	return 0;
 }
@@ -107,8 +113,10 @@ void relay_close(struct relay *relay)
 		try_say("Waiting for the open calls ...");
 	close(relay->calls[1]);
 	close(relay->frames[1]);
-	for (size_t i = 0; i < relay->n_threads; i++) {
+	for (size_t i = 0; i < relay->n_threads; i++)
 		pthread_join(relay->threads[i].id, NULL);
+	for (size_t i = 0; i < RELAY_THREADS; i++) {
+		biomatch_client_close(relay->threads[i].desk);
 		biomatch_client_close(relay->threads[i].client);
 	}
 	while (relay->n_jobs)

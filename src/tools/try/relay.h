@@ -27,8 +27,9 @@ struct job {
 struct relay_thread {
 	pthread_t id;
 	struct biomatch_client *client;
-	int jobs, done; /* the pipes that it reads and writes */
-	int stop;       /* can be read once the trial ends */
+	struct biomatch_client *desk; /* has the officer's certificate */
+	int jobs, done;               /* the pipes that it reads and writes */
+	int stop;                     /* can be read once the trial ends */
 };
 
 /* relay.c; main thread */
@@ -37,7 +38,7 @@ int relay_connect(const struct trial *trial, struct biomatch_client **out) BM_MU
 /* *out has to be closed after a failure, too. */
 int relay_open(const struct trial *trial, struct event_base *base,
 	       struct relay **out) BM_MUST_CHECK;
-/* Answers a request for /SERVICE/METHOD, /preview or /lane/NUMBER, now or later. */
+/* Answers a request for [/officers]/SERVICE/METHOD, /preview or /lane/NUMBER, now or later. */
 void relay_submit(struct relay *relay, struct evhttp_request *http, const char *path);
 void relay_close(struct relay *relay);
 

@@ -19,6 +19,7 @@
 
 #define TRY_HOST       "127.0.0.1"
 #define TRY_SECRET_LEN 32
+#define TRY_DESK       "/officers" /* the paths of the officers' page and its calls begin so */
 #define TRY_COUNT(a)   (sizeof(a) / sizeof((a)[0]))
 
 /* Compiles a file in as a string. The build names its directory to the assembler. */
@@ -68,7 +69,7 @@ int folder_write(const char *name, const char *format, ...) BM_MUST_CHECK
 	__attribute__((format(printf, 2, 3)));
 
 /* rates.c */
-/* Writes the policy, which has two purposes for each target rate. */
+/* Writes the policy, which has three purposes for each target rate. */
 int rates_write_policy(void) BM_MUST_CHECK;
 /* Returns the rates and their purposes for the page, or NULL without memory. */
 json_t *rates_describe(void);

@@ -46,7 +46,8 @@ static bool web_add_guards(struct evhttp_request *http)
 {
 	static const char *const guards[][2] = {
 		{"Content-Security-Policy",
-		 "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"},
+		 "default-src 'self'; img-src 'self' blob:; "
+		 "base-uri 'none'; form-action 'none'; frame-ancestors 'none'"},
 		{"Cross-Origin-Opener-Policy", "same-origin"},
 		{"Cross-Origin-Resource-Policy", "same-origin"},
 		{"X-Content-Type-Options", "nosniff"},

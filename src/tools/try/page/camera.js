@@ -56,7 +56,7 @@ export function restart() {
   }).catch((error) => turnOff(explain(error)));
 }
 
-function turnOff(why = 'No frame is stored.') {
+function turnOff(why = 'The camera is off.') {
   stream?.getTracks().forEach((track) => track.stop());
   stream = undefined;
   byId('camera-state').textContent = why;

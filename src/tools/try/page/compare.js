@@ -1,8 +1,9 @@
 // The tab Compare.
+import { HOLIDAY, PASSPORT, STRANGER } from './drawings.js';
 import { onRate, rate } from './rate.js';
 import { MATCH, NO_MATCH, compare } from './service.js';
 import { Slot } from './slot.js';
-import { Verdict } from './view.js';
+import { Verdict, byId } from './view.js';
 import { reason } from './words.js';
 
 const verdict = new Verdict('compared');
@@ -24,5 +25,7 @@ async function decide() {
     verdict.show('Not decided', `${reason(answer)} Replace the ${answer.isReference ? 'second' : 'first'} picture.`, answer);
 }
 
+for (const [id, second] of Object.entries({ 'sample-same': HOLIDAY, 'sample-different': STRANGER }))
+  byId(id).onclick = () => Promise.all([slots[0].open(PASSPORT), slots[1].open(second)]);
 onRate(decide);
 decide();

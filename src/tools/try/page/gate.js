@@ -1,12 +1,16 @@
 // The tab Gate: hints while the traveller stands at the camera, and one Verify for each attempt.
 import { capture, mark } from './camera.js';
+import { COMPANY, HOLIDAY, PASSPORT, STRANGER } from './drawings.js';
+import { listPeople } from './people.js';
 import { onRate, rate } from './rate.js';
-import { MATCH, NO_MATCH, analyse, verify } from './service.js';
-import { Verdict, byId, field, make } from './view.js';
+import { awaitOfficer } from './referral.js';
+import { MATCH, NO_MATCH, PEOPLE, analyse, enrol, openGallery, verify } from './service.js';
+import { Verdict, button, byId, field, make } from './view.js';
 import { hint, reason } from './words.js';
 
+const SAMPLE_NAME = 'Mei (drawn)';
 const verdict = new Verdict('checked');
-/** @type {{name: string, picture: Promise<Blob>} | undefined} */
+/** @type {{name: string, picture: Promise<Blob>, isStaffed: boolean} | undefined} */
 let attempt;
 
 /** @param {AsyncIterable<Blob>} frames */
@@ -33,9 +37,15 @@ function describeLiveness(liveness) {
 async function decide() {
   if (!attempt)
     return;
-  const { name, picture } = attempt, answer = await verdict.awaits(picture.then((taken) => verify(rate(), name, taken)));
+  const { name, picture, isStaffed } = attempt, purpose = isStaffed ? rate().staffed : rate().camera;
+  const answer = await verdict.awaits(picture.then((taken) => verify(purpose, name, taken)));
   if (!answer)
     return;
+  if (answer.caseId) {
+    attempt = undefined; // another rate must not open a second case
+    await awaitOfficer(verdict, purpose, answer);
+    return;
+  }
   if (answer.decision === MATCH)
     verdict.show('The gate opens', `The face matches ${name}.`, answer);
   else if (answer.decision === NO_MATCH)
@@ -45,10 +55,31 @@ async function decide() {
   verdict.card.append(make('p', answer.report?.liveness?.live ? 'note' : 'note warn', describeLiveness(answer.report?.liveness)));
 }
 
+/**
+ * Enrols the drawn traveller if she is missing, and returns the picture that the gate sees.
+ * @param {Entry} sample
+ */
+async function stepUp(sample) {
+  if (!(await openGallery(PEOPLE)).includes(SAMPLE_NAME))
+    await enrol(PEOPLE, SAMPLE_NAME, await PASSPORT.open(), rate().staffed);
+  await listPeople(SAMPLE_NAME);
+  return sample.open();
+}
+
+/** @type {(label: string, sample: Entry) => Promise<HTMLElement>} */
+async function offer(label, sample) {
+  return button('', () => {
+    attempt = { name: SAMPLE_NAME, picture: stepUp(sample), isStaffed: true };
+    decide();
+  }, Object.assign(make('img'), { alt: '', src: URL.createObjectURL(await sample.open()) }), label);
+}
+
+Promise.all([offer('Mei', HOLIDAY), offer('A stranger', STRANGER), offer('With company', COMPANY)])
+  .then((buttons) => byId('travellers').append(...buttons));
 verdict.show('Will the gate open?', 'Enrol yourself, best with an older picture. Then check your face, and let somebody else try your name.');
 onRate(decide);
 byId('claim-form').onsubmit = (event) => {
   event.preventDefault();
-  attempt = { name: field('claim').value, picture: capture() };
+  attempt = { name: field('claim').value, picture: capture(), isStaffed: field('staffed').checked };
   decide();
 };

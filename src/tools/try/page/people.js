@@ -2,6 +2,7 @@
 import { capture, restart } from './camera.js';
 import { onFiles } from './files.js';
 import { load } from './photo.js';
+import { rate } from './rate.js';
 import { CREATED, DUPLICATE, PEOPLE, deleteSubject, enrol, openGallery } from './service.js';
 import { button, byId, field, make } from './view.js';
 import { explain, hint, reason } from './words.js';
@@ -31,7 +32,7 @@ async function erase(name) {
 async function admit(name, picture) {
   report('Enrolling …');
   try {
-    const answer = await enrol(PEOPLE, name, await picture());
+    const answer = await enrol(PEOPLE, name, await picture(), field('staffed').checked ? rate().staffed : undefined);
     if (answer.outcome === CREATED) {
       field('name').value = '';
       await listPeople(name);

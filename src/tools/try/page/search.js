@@ -1,5 +1,6 @@
 // The tab Search: it reads a folder, and looks for a face in it.
 import { add, erase, locate, refresh, subjects, thumbnail } from './album.js';
+import { COMPANY, HOLIDAY, PASSPORT, STRANGER } from './drawings.js';
 import { onFiles } from './files.js';
 import { onRate, rate } from './rate.js';
 import { NO_MATCH, identify } from './service.js';
@@ -135,6 +136,7 @@ export async function openFolder() {
 
 onFiles(byId('folder'), field('folder-input'), read);
 onRate(search);
+byId('sample-folder').onclick = () => read([COMPANY, HOLIDAY, STRANGER]).then(() => wanted.open(PASSPORT));
 byId('choose-folder').onclick = () => byId('folder-input').click();
 byId('stop-reading').onclick = () => {
   if (reading)

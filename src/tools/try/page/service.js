@@ -37,13 +37,6 @@ const NEWS = {
   }],
 };
 
-/** Moves the secret from the address bar into this tab's storage, which no other port shares. */
-export function takeSecret() {
-  if (location.hash)
-    sessionStorage.setItem('secret', location.hash.slice(1));
-  history.replaceState(null, '', '/');
-}
-
 /** @type {(message: Message) => Blob} */
 function pack(message) {
   return new Blob(Object.entries(message).flatMap(([number, value]) => {
@@ -55,23 +48,12 @@ function pack(message) {
   }));
 }
 
-const ended = () => Promise.reject(new CallError('The trial has ended. Run “biomatch try” again; your data is kept.'));
-
-/** @type {(path: string, body?: Blob) => Promise<ArrayBuffer>} */
-async function post(path, body) {
-  const headers = { authorization: `Bearer ${sessionStorage.getItem('secret')}` };
-  const response = await fetch(path, { method: 'POST', headers, body: await body?.arrayBuffer() }).catch(ended);
-  if (!response.ok)
-    throw new CallError(await response.text() || 'The trial is busy. Try again.', response.headers.get('biomatch-reason') ?? '');
-  return response.arrayBuffer().catch(ended);
-}
-
 /**
  * Returns the messages of an answer, each of which follows its length.
  * @type {<T>(path: string, request: Message, fields: Fields) => Promise<T[]>}
  */
 async function exchange(path, request, fields) {
-  const answer = await post(path, pack(request)), messages = [];
+  const answer = await relay(path, pack(request)), messages = [];
   for (let at = 0; at < answer.byteLength;) {
     const length = new DataView(answer).getUint32(at);
     messages.push(new Uint8Array(answer, at + 4, length));
@@ -96,10 +78,10 @@ const probe = (picture) => ({ 1: { 1: picture } });
 const write = (gallery) => ({ 1: PURPOSE, 2: crypto.randomUUID(), 3: gallery });
 
 /** @type {() => Promise<About>} */
-export const about = async () => new Response(await post('/about')).json();
+export const about = async () => new Response(await relay('/about')).json();
 
 /** @type {(picture: Blob) => Promise<Blob>} */
-export const preview = async (picture) => new Blob([await post('/preview', picture)]);
+export const preview = async (picture) => new Blob([await relay('/preview', picture)]);
 
 /** @type {(picture: Blob) => Promise<Analysis>} */
 export const analyse = (picture) => ask('AnalysisService/Analyse', { 1: PURPOSE, 2: { 1: picture } }, {
@@ -112,10 +94,17 @@ export const compare = (rate, picture, reference) => ask('MatchingService/Compar
   { 1: rate.pictures, 2: probe(picture), 3: probe(reference) },
   { ...DECISION, 3: ['isReference', 'number'], 5: ['raw', SCORE], 9: ['times', TIMES], 11: ['hint', HINT] });
 
-/** @type {(rate: Rate, subject: string, picture: Blob) => Promise<Verification>} */
-export const verify = (rate, subject, picture) => ask('MatchingService/Verify',
-  { 1: rate.camera, 2: PEOPLE, 3: subject, 4: probe(picture) },
-  { ...DECISION, 5: ['raw', SCORE], 7: ['report', PROBE], 8: ['times', TIMES], 11: ['hint', HINT] });
+/** @type {(purpose: string, subject: string, picture: Blob) => Promise<Verification>} */
+export const verify = (purpose, subject, picture) => ask('MatchingService/Verify',
+  { 1: purpose, 2: PEOPLE, 3: subject, 4: probe(picture) },
+  { ...DECISION, 5: ['raw', SCORE], 7: ['report', PROBE], 8: ['times', TIMES], 10: ['caseId', 'text'], 11: ['hint', HINT] });
+
+/**
+ * Waits until the state is another one, but only for a second, since the call occupies a thread of biomatch-try.
+ * @type {(purpose: string, caseId: string, state: number) => Promise<CaseNews>}
+ */
+export const awaitCase = (purpose, caseId, state) => ask('CaseService/AwaitCase', { 1: purpose, 2: caseId, 3: state, 4: 1000 },
+  { 1: ['state', 'number'], 2: ['finding', 'number'] });
 
 /** @type {(rate: Rate, picture: Blob, most: number) => Promise<Identification>} */
 export const identify = (rate, picture, most) => ask('MatchingService/Identify',
@@ -124,10 +113,10 @@ export const identify = (rate, picture, most) => ask('MatchingService/Identify',
 
 /**
  * A folder may show a person many times, but a lane needs one name for each.
- * @type {(gallery: string, subject: string, picture: Blob) => Promise<Enrolment>}
+ * @type {(gallery: string, subject: string, picture: Blob, purpose?: string) => Promise<Enrolment>}
  */
-export const enrol = (gallery, subject, picture) => ask('EnrolmentService/Enrol',
-  { ...write(gallery), 4: subject, 6: probe(picture), 7: Number(gallery === PEOPLE) }, {
+export const enrol = (gallery, subject, picture, purpose = PURPOSE) => ask('EnrolmentService/Enrol',
+  { ...write(gallery), 1: purpose, 4: subject, 6: probe(picture), 7: Number(gallery === PEOPLE) }, {
     1: ['outcome', 'number'], 2: ['reason', 'number'], 4: ['candidates', [CANDIDATE]], 6: ['report', PROBE], 11: ['hint', HINT],
     12: ['facesDiffer', 'number'],
   });

@@ -6,7 +6,7 @@ import { follow } from './lane.js';
 import { listPeople } from './people.js';
 import { offerRates } from './rate.js';
 import { openFolder } from './search.js';
-import { about, takeSecret } from './service.js';
+import { about } from './service.js';
 import { button, byId } from './view.js';
 import { explain } from './words.js';
 
@@ -42,7 +42,6 @@ function offerPrograms(clients) {
 }
 
 async function start() {
-  takeSecret();
   const trial = await about(), tabs = byId('tabs').querySelectorAll('button');
   offerRates(trial.rates);
   offerPrograms(trial.clients);
@@ -50,8 +49,8 @@ async function start() {
   for (const tab of tabs)
     tab.onclick = () => showTab(tab);
   showTab(tabs[0]);
-  byId('about').textContent = `Your pictures go only to your own service, which stores none of them. Templates and names are in ${trial.folder}. `
-    + `Model pack: ${trial.pack}.`;
+  byId('about').textContent = 'Your pictures go only to your own service. It stores none, unless you tick “Refer to an officer”. '
+    + `Its data is in ${trial.folder}. Model pack: ${trial.pack}.`;
   byId('main').hidden = byId('tabs').hidden = false;
 }
 

@@ -12,7 +12,7 @@ declare class CallError extends Error {
 /** A request, by the numbers of its fields. */
 interface Message { [number: number]: string | number | Blob | Message }
 
-interface Rate { comparisons: number; searches: number; pictures: string; camera: string }
+interface Rate { comparisons: number; searches: number; pictures: string; camera: string; staffed: string }
 interface About { folder: string; pack: string; rates: Rate[]; clients: { name: string; program: string }[] }
 
 interface Size { width: number; height: number }
@@ -24,7 +24,8 @@ interface Finding { reason: number; hint?: { texts: { text: string }[] } }
 interface Analysis extends Finding { usable: number; report: ProbeReport; quality: { component: number; value: number }[] }
 interface Decision extends Finding { decision: number; raw?: Score; times?: Record<string, number> }
 interface Comparison extends Decision { isReference: number }
-interface Verification extends Decision { report?: ProbeReport }
+interface Verification extends Decision { report?: ProbeReport; caseId: string }
+interface CaseNews { state: number; finding: number }
 interface Identification extends Decision { candidates: Candidate[] }
 interface Enrolment extends Finding { outcome: number; candidates: Candidate[]; report: ProbeReport; facesDiffer: number }
 interface WalkError { message: string }

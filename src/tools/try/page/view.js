@@ -73,9 +73,9 @@ export class Verdict {
    * @template T
    * @param {Promise<T>} question
    */
-  async awaits(question) {
+  async awaits(question, isBusy = true) {
     const turn = ++this.#turn;
-    this.card.ariaBusy = 'true';
+    this.card.ariaBusy = String(isBusy);
     try {
       const answer = await question;
       return turn === this.#turn ? answer : undefined;

@@ -15,6 +15,7 @@ const FINDINGS = {
   13: 'The model cannot read this face. It may be blurred, covered, turned or badly lit.',
   14: 'Another person looks the same.',
   19: 'The camera repeats one picture.',
+  23: 'An officer has lately found against this name, so every gate refers it for five minutes.',
 };
 /** @type {Record<string, string>} */
 const ERRORS = {

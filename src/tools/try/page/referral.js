@@ -1,0 +1,46 @@
+// A referral at the gate: it waits for the verdict, which the user gives on the officers' page.
+import { MATCH, NO_MATCH, awaitCase } from './service.js';
+import { make } from './view.js';
+import { reason } from './words.js';
+
+const OPEN = 1, CLAIMED = 2, EXPIRED = 4, SAME = 1;
+/**
+ * By the numbers of biomatch.v1.CaseFinding.
+ * @type {Record<number, string>}
+ */
+const FINDINGS = {
+  1: 'The officer found that this is the same person.',
+  2: 'The officer found that this is another person.',
+  3: 'The officer could not decide.',
+  4: 'The officer sends this person to a counter.',
+  5: 'The officer has turned this person away.',
+  6: 'The officer found a print, a screen or a mask.',
+};
+
+const deskLink = () => Object.assign(make('a', '', 'Decide it on the officers’ page'),
+  { href: `officers/#${sessionStorage.getItem('secret')}`, target: '_blank' });
+
+/** @type {(news: CaseNews) => string} */
+const ending = ({ state, finding }) => FINDINGS[finding] ?? (state === EXPIRED ? 'No officer decided in time.' : 'The case is closed.');
+
+/**
+ * Shows each state of a case, until it ends or another attempt uses the card.
+ * @type {(verdict: import('./view.js').Verdict, purpose: string, answer: Verification) => Promise<void>}
+ */
+export async function awaitOfficer(verdict, purpose, answer) {
+  /** @type {CaseNews | undefined} */
+  let news = { state: OPEN, finding: 0 };
+  let shown = 0;
+  while (news?.state === OPEN || news?.state === CLAIMED) {
+    if (news.state !== shown) {
+      shown = news.state;
+      verdict.show(shown === OPEN ? 'Waiting for an officer' : 'An officer is looking', reason(answer), answer);
+      verdict.card.append(deskLink());
+    }
+    news = await verdict.awaits(awaitCase(purpose, answer.caseId, shown), false);
+  }
+  if (news?.finding === SAME)
+    verdict.show('The gate opens', ending(news), { decision: MATCH, reason: 0 });
+  else if (news)
+    verdict.show('The gate stays shut', ending(news), { decision: NO_MATCH, reason: 0 });
+}

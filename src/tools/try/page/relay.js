@@ -1,0 +1,28 @@
+// The way to biomatch-try, for its own page and for the officers' page. It is served as the end of calls.js.
+
+/** Moves the secret from the address bar into this tab's storage, which no other port shares. */
+function takeSecret() {
+  if (/^#[\da-f]+$/.test(location.hash))
+    sessionStorage.setItem('secret', location.hash.slice(1));
+  history.replaceState(null, '', location.pathname);
+}
+
+const trialEnded = () => Promise.reject(new CallError('The trial has ended. Run “biomatch try” again; your data is kept.'));
+
+/** @type {(path: string, body?: Blob) => Promise<ArrayBuffer>} */
+async function relay(path, body) {
+  const headers = { authorization: `Bearer ${sessionStorage.getItem('secret')}` };
+  const response = await fetch(path, { method: 'POST', headers, body: await body?.arrayBuffer() }).catch(trialEnded);
+  if (!response.ok)
+    throw new CallError(await response.text() || 'The trial is busy. Try again.', response.headers.get('biomatch-reason') ?? '');
+  return response.arrayBuffer().catch(trialEnded);
+}
+
+/**
+ * Replaces gRPC-Web on the officers' page. biomatch-try has the officer's certificate, so the browser needs none.
+ * @type {(path: string, message: BlobPart) => Promise<Uint8Array>}
+ */
+const transmitByRelay = async (path, message) => new Uint8Array(await relay(`/officers${path}`, new Blob([message])), 4);
+
+takeSecret();
+Object.assign(globalThis, { transmit: transmitByRelay });
