@@ -41,6 +41,9 @@ class BiomatchError extends Error {
     super(known.reason ? `${failure.details} (${known.reason})` : failure.details);
     this.name = 'BiomatchError';
     this.code = grpc.status[failure.code]; // 'UNAVAILABLE'
+    // gRPC reports INTERNAL if the peer ends the whole connection with an error, as a proxy does when it stops.
+    if (this.code === 'INTERNAL' && !known.reason && /Session closed with error code/.test(failure.details))
+      this.code = 'UNAVAILABLE';
     this.reason = ''; // the service's stable reason; '' where the answer came from gRPC itself
     this.metadata = {}; // further facts of the reason
     this.field = ''; // the field of the request that is at fault

@@ -123,7 +123,7 @@ class RehearsalTest(Lanes):
             self.assertEqual(self.await_case(late, **more), (cases.CASE_STATE_OPEN, 0))
         self.refused(grpc.StatusCode.NOT_FOUND, "CASE_UNKNOWN", "case_id", self.await_case, soon, purpose="gate")
         for script in {"reason": 1, "verdict": "OPEN"}, {"reason": 1, "verdict_after_ms": 1}, {"decision": MATCH, "verdict": "SAME"}:
-            self.refused(INVALID, "INVALID_ARGUMENT", "rehearsal.verdict", self.verify, **script)
+            self.refused(INVALID, "INVALID_ARGUMENT", "rehearsal.verdict", lambda: self.verify(**script))
 
     def test_real_purposes_and_rehearsals_do_not_mix(self):
         self.refused(grpc.StatusCode.PERMISSION_DENIED, "PURPOSE_DENIED", "rehearsal", self.verify, purpose="gate", decision=MATCH)

@@ -17,7 +17,7 @@ import grpc
 from examples import ADA, python_program
 from harness import BUILD, FACEPLUGIN, ROOT, WAIT, Daemon, needs, own_port, run, wait_for
 from messages import admin, cases, common, enrolment, health
-from served import ADMIN, ENROLMENT, POLICY, Client, Served, picture, png, read, refused, told
+from served import ADMIN, ENROLMENT, GROUP, POLICY, Client, Served, picture, png, read, refused, told
 
 MAX_AGE = 2
 # Builds of earlier versions whose leaders are followed, too: "CHECKOUT/build/release:...".
@@ -170,6 +170,26 @@ class Pair(Served):
         with self.assertRaises(grpc.RpcError) as caught:
             function(*arguments)
         return caught.exception
+
+
+class VerdictTest(Pair):
+    def test_a_gate_learns_its_verdict_from_the_next_leader(self):
+        os.mkdir(self.path("stubs"))
+        gate = subprocess.Popen(
+            [*python_program(self.path("stubs")), "localhost:%d,localhost:%d" % (self.a.port, self.b.port), self.path("pki/ca.pem"),
+             self.path("pki/lane"), "watched", "people", "ada", ADA[0], GROUP],
+            text=True, stdout=subprocess.PIPE, env={**os.environ, "PYTHONPATH": self.path("stubs")})
+        self.addCleanup(gate.kill)
+        self.assertIn("an officer decides\n", gate.stdout)
+        self.enrol(self.a, "later")
+        wait_for(lambda: self.holds(self.b, "later"), "the standby to have the case")
+        self.a.kill()
+        self.promote(self.b)
+        service, officer = "/biomatch.v1.CaseService/", {"purpose": "desk", "officer": "Ho", "rank": 1}
+        case = self.b.office.call(service + "NextCase", cases.NextCaseRequest(request_id="next", **officer), cases.NextCaseResponse).claimed
+        self.b.office.call(service + "DecideCase", cases.DecideCaseRequest(
+            request_id="decide", case_id=case.case_id, finding=cases.CASE_FINDING_SAME, **officer), cases.DecideCaseResponse)
+        self.assertIn("verdict SAME", gate.communicate(timeout=WAIT)[0])
 
 
 class StandbyTest(Pair):
