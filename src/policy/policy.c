@@ -118,8 +118,7 @@ const struct policy_purpose *policy_find(const struct policy *policy, const char
 	return NULL;
 }
 
-/* Policies that are older than the operation export allow it with admin. */
-static bool purpose_has(const struct policy_purpose *purpose, enum policy_operation operation)
+bool policy_has_operation(const struct policy_purpose *purpose, enum policy_operation operation)
 {
 	return purpose->operations & 1u << operation ||
 	       (operation == POLICY_EXPORT && purpose->operations & 1u << POLICY_ADMIN);
@@ -128,7 +127,7 @@ static bool purpose_has(const struct policy_purpose *purpose, enum policy_operat
 const char *policy_find_purpose(const struct policy *policy, enum policy_operation operation)
 {
 	for (size_t i = 0; i < policy->n_purposes; i++) {
-		if (purpose_has(&policy->purposes[i], operation))
+		if (policy_has_operation(&policy->purposes[i], operation))
 			return policy->purposes[i].name;
 	}
 	return NULL;
@@ -146,7 +145,7 @@ bool policy_admits(const struct policy *policy, const char *peer_uri)
 static bool purpose_lets(const struct policy_purpose *purpose, const char *class,
 			 enum policy_operation operation)
 {
-	return purpose_has(purpose, operation) &&
+	return policy_has_operation(purpose, operation) &&
 	       names(purpose->classes, purpose->n_classes, class);
 }
 
@@ -191,7 +190,7 @@ int policy_decide(const struct policy *policy, const char *peer_uri, const char 
 	found = policy_find(policy, purpose);
 	if (!found)
 		return BM_EPURPOSE;
-	if (!purpose_has(found, operation) ||
+	if (!policy_has_operation(found, operation) ||
 	    !policy_is_for(found, peer.class, group ? group->supplier : "") ||
 	    (gallery && !policy_has_gallery(found, gallery)))
 		return BM_EDENIED;

@@ -251,6 +251,8 @@ const char *policy_find_purpose(const struct policy *policy, enum policy_operati
  * verify, or else, where it may not verify, all.
  */
 bool policy_limits_attempts(const struct policy_purpose *purpose, enum policy_operation operation);
+/* Whether a purpose allows an operation. admin includes export, as older policies expect. */
+bool policy_has_operation(const struct policy_purpose *purpose, enum policy_operation operation);
 /* Whether a purpose may touch a gallery. */
 bool policy_has_gallery(const struct policy_purpose *purpose, const char *gallery);
 /* Whether the name is that of an endpoint of this deployment. What it may do is policy_decide's. */

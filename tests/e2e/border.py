@@ -79,7 +79,8 @@ def word(answer):
 class Endpoint(Client):
     def __init__(self, place, site, kind, number):
         name = "%s-%s-%d" % (site, kind, number)
-        place.cert("endpoint", place.path("pki/ca"), place.path("pki/" + name), "biomatch://hongkong/%s/%s/%d" % (site, kind, number))
+        person = ["--officer=" + name] if kind == "admin" else []
+        place.cert("endpoint", place.path("pki/ca"), place.path("pki/" + name), "biomatch://hongkong/%s/%s/%d" % (site, kind, number), *person)
         super().__init__(place, place.daemon.port, name)
 
     def verifies(self, purpose, gallery, subject, capture):

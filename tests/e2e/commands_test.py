@@ -25,6 +25,7 @@ GALLERY = "calibrate --gallery=NAME"
 
 def simple(script: str) -> Iterator[list[str]]:
     """The commands of a script, each as its words up to where its output goes."""
+    script = re.sub(r"(?<= )\d>", ">", script)  # the number of a descriptor is no argument
     lexer = shlex.shlex(script.replace("\\\n", " ").replace("\n", " ; "), posix=True, punctuation_chars="();|&<>")
     lexer.commenters, lexer.whitespace_split = "", True
     words: list[str] = []

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "allow.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "denial_limits.h"
@@ -209,10 +210,9 @@ int call_allow(struct service_call *call, const char *purpose, const char *galle
 		assert(request->n_galleries < CALL_MAX_GALLERIES);
 		request->galleries[request->n_galleries++] = gallery;
 	}
-	error = policy_decide(call->policy->policy, call->client.uri, purpose, call->rpc->operation,
-			      gallery, &call->purpose);
+	error = allow_operation(call, call->rpc->operation, gallery);
 	if (error)
-		return call_deny(call, error);
+		return error;
 	call->item.priority = call_priority(call);
 	if (call->rpc->shared)
 		return call_may_change(call);

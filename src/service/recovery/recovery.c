@@ -1,16 +1,13 @@
 #include "recovery.h"
 
+#include "service/core/allow.h"
 #include "service/core/items.h"
 
 #define PICTURE_PREFIX RECOVERY_CASES "-image/"
 
 int recovery_allow(struct service_call *call, const char *gallery)
 {
-	const struct policy_purpose *purpose;
-	const int error = policy_decide(call->policy->policy, call->client.uri,
-					call->request.purpose, POLICY_DELETE, gallery, &purpose);
-
-	return error ? call_deny(call, error) : 0;
+	return allow_operation(call, POLICY_DELETE, gallery);
 }
 
 int recovery_unseal(struct service_call *call, const char *field, ProtobufCBinaryData sealed,

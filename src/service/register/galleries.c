@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/names.h"
 #include "biomatch/v1/admin_service.pb-c.h"
+#include "service/core/allow.h"
 #include "service/core/times.h"
 #include "service/decide/match.h"
 #include "service/strictness/calibration.h"
@@ -192,14 +193,11 @@ const struct rpc create_gallery_rpc = {
 static int delete_gallery_prepare(struct service_call *call)
 {
 	const Biomatch__V1__DeleteGalleryRequest *request = (const void *)call->request.message;
-	const struct policy_purpose *purpose;
 	int error = gallery_prepare(call);
 
 	if (error || !request->subjects)
 		return error;
-	error = policy_decide(call->policy->policy, call->client.uri, request->purpose,
-			      POLICY_DELETE, request->name, &purpose);
-	return error ? call_deny(call, error) : 0;
+	return allow_operation(call, POLICY_DELETE, request->name);
 }
 
 /* The stated number may be off by 1 %, since enrolments and expiry go on. */

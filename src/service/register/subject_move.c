@@ -3,6 +3,7 @@
 #include "encounter_facts.h"
 #include "further.h"
 #include "newest.h"
+#include "service/core/allow.h"
 #include "service/core/feature.h"
 #include "service/core/ids.h"
 #include "service/core/names.h"
@@ -351,9 +352,9 @@ static int spread_add(struct service_call *call, struct db_txn *txn, bool *moved
 /* It need not be a copy: another picture may have been enrolled there under the same ids. */
 static int spread_delete(struct service_call *call, struct db_txn *txn, char *gallery)
 {
-	if (!(call->purpose->operations & 1u << POLICY_DELETE))
-		return call_deny(call, BM_EDENIED);
-	return spread_change(call, txn, GALLERY_DELETE_ENCOUNTER, gallery, NULL);
+	const int error = allow_operation(call, POLICY_DELETE, NULL);
+
+	return error ? error : spread_change(call, txn, GALLERY_DELETE_ENCOUNTER, gallery, NULL);
 }
 
 static int spread_remove(struct service_call *call, struct db_txn *txn, bool moved,
