@@ -202,7 +202,7 @@ class PageTest(OfficersTest):
         entries = [entry for entry in map(audit.AuditEntry.FromString, page) if entry.case_id == self.twin]
         self.assertEqual([(entry.operation.rsplit("/", 1)[1], entry.outcome, entry.officer, entry.endpoint) for entry in entries
                           if entry.officer and entry.outcome != "REFUSED"],
-                         [("ClaimCase", "DONE", "Chan", "biomatch://example/test/admin/1"),
+                         [("NextCase", "DONE", "Chan", "biomatch://example/test/admin/1"),
                           ("DecideCase", "DIFFERENT", "Chan", "biomatch://example/test/admin/1")])
 
 
@@ -211,7 +211,7 @@ class TeamTest(OfficersTest):
     """Two officers and a senior at once. The script has the assertions about the page, and asks here what the service has stored."""
     policy = POLICY + """  - {name: desk, legal_basis: test, classes: [admin, officer], operations: [cases], galleries: ["*"], pictures_on_file: true,
      senior_rank: 5, priority: bulk}
-  - {name: registrar, legal_basis: test, classes: [admin, registrar], operations: [read, image, cases, hold, update, delete, admin],
+  - {name: registrar, legal_basis: test, classes: [admin, registrar], operations: [read, image, cases, hold, update, delete, export],
      galleries: [people, others], officers: authenticated, faces_differ: refer, cases: {open: [faces_differ], keep: 1d}, priority: bulk}
 """ + opening("watched", "open: [refer], within: 1h, keep: 1d, keep_image: true, refer_for: 7d") + "    attempts: {limit: 2, window: 1h}\n" + opening(
         "counter", "open: [duplicate], keep: 1d, keep_image: true, second_officer: [duplicate]").replace(
