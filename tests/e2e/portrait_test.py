@@ -15,7 +15,7 @@ from served import ADMIN, ENROLMENT, POLICY, dg2, picture, png, read
 from turned import make_pack
 
 PURPOSE = ("  - {name: %s, legal_basis: test, classes: [lane], operations: [verify, enrol, update], galleries: [people], priority: lane,\n"
-           "     target_fmr: 0.001, target_fpir: 0.001, gallery_size: 10, max_candidates: 2, max_frames: 2, %s}\n")
+           "     target_fmr: 0.001, target_fpir: 0.001, gallery_size: 10, max_candidates: 2, max_frames: 2, poor_pictures: compare, %s}\n")
 CASES = "cases: {open: [refer, duplicate], keep: 1h, keep_image: %s}"
 DESK = "  - {name: desk, legal_basis: test, classes: [admin], operations: [cases, image], galleries: [people], priority: bulk}\n"
 FIT = "better_fit: true, target_fpir: 0.1, gallery_size: 100, max_candidates: 1, cases: {open: [refer], keep: 1h, keep_image: portrait}"
@@ -75,7 +75,7 @@ class PortraitTest(Portraits):
         image = Image.open(io.BytesIO(data))
         self.assertEqual((image.format, image.size, [name for name, _ in image.applist]), ("JPEG", (360, 480), ["APP0"]))
         self.assertLess(len(data), 25000)
-        answer = self.lane.verify(subject, picture(data))
+        answer = self.lane.verify(subject, picture(data), purpose="head")
         self.assertEqual((answer.decision, len(answer.probe.faces), answer.probe.turned), (MATCH, 1, 0))
         left, right = answer.probe.faces[0].landmarks[:2]
         self.assertLess(abs(left.y - right.y), 8)
@@ -173,7 +173,7 @@ class PortraitTest(Portraits):
                 self.assertEqual(self.image(name), data)
                 shown = self.image(name, for_display=True)
                 self.assertEqual((shown[:3], opened(shown).size), (b"\xff\xd8\xff", (1280, 1600) if name == "large" else image.size))
-                self.assertEqual(self.lane.verify("bea", picture(shown)).decision, MATCH)
+                self.assertEqual(self.lane.verify("bea", picture(shown), purpose="head").decision, MATCH)
         shown = self.of_case(self.enrol("twin", picture(dg2(files["lying"])), "whole", refuse_duplicates=True), for_display=True, find_face=True)
         self.assertEqual((opened(shown.data).size, shown.report.width, shown.report.turned, len(shown.report.faces)), (image.size, 320, 0, 1))
         empty = self.lane.verify("bea", picture(png(300, 200)), purpose="whole")
