@@ -5,6 +5,7 @@ import glob
 import os
 import re
 import subprocess
+import time
 import unittest
 import uuid
 from typing import Any
@@ -13,7 +14,7 @@ import numpy
 import yaml
 
 from drawn import Seal, unit
-from harness import BUILD, ROOT, Place, run
+from harness import BUILD, ROOT, Place, run, wait_for
 from hongkong_test import ADA, FAY, before_plain_background
 from messages import admin, analysis, cases, common, enrolment, matching
 from persons import make_keys
@@ -47,7 +48,7 @@ admin/1 policy policy show
 backup/1 backup backup seal.pub store.backup
 registrar/1 registrar subject delete residents a
 auditor/1 audit audit export audit.bin
-admin/1 administration audit replay audit.bin --from=2020-01-01"""
+admin/1 administration audit replay audit.bin --from={began} --public-key=audit.pem"""
 
 
 def load(path: str) -> Any:
@@ -215,7 +216,10 @@ class Example(Place):
         importing = next(purpose for purpose in self.having("enrol") if purpose["priority"] == "bulk")
         for subject in "abc":
             self.enrol(importing, "residents", subject, ADA[0], encounter={"encounter_id": subject})
-        for task in TASKS.splitlines():
+        # The log has to reach back to the second at which the replay begins.
+        began = int(time.time()) + 1
+        wait_for(lambda: time.time() > began, "the next second")
+        for task in TASKS.format(began=time.strftime("%FT%TZ", time.gmtime(began))).splitlines():
             with self.subTest(task):
                 done = self.command(task)
                 self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
