@@ -70,3 +70,17 @@ int faceworker_run_in(struct faceworker *worker, const uint8_t *data, size_t len
 	(void)region;
 	return faceworker_run(worker, data, len, wanted, deadline_ns, report);
 }
+
+/* Such a picture has no pixels to draw. */
+int faceworker_draw(struct faceworker *worker, struct bytes picture,
+		    const struct face_drawing *drawing, int64_t deadline_ns, struct arena *arena,
+		    struct bytes *out)
+{
+	(void)worker;
+	(void)picture;
+	(void)drawing;
+	(void)deadline_ns;
+	(void)arena;
+	(void)out;
+	return BM_EWORKER;
+}
