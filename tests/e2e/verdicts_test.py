@@ -21,8 +21,13 @@ DESK = """  - name: desk
     legal_basis: test
     classes: [admin]
     operations: [cases, hold, update]
+    pictures_on_file: true
     galleries: [people]
     priority: kiosk
+"""
+MOVES = """  - {name: mixed, legal_basis: test, classes: [lane], operations: [enrol], galleries: [people], keep_image: true, priority: kiosk}
+  - {name: moving, legal_basis: test, classes: [lane], operations: [update], galleries: [people], priority: kiosk,
+     faces_differ: refer, cases: {open: [faces_differ], keep: 1h}}
 """
 REFUSED, UNKNOWN, INVALID = grpc.StatusCode.FAILED_PRECONDITION, grpc.StatusCode.NOT_FOUND, grpc.StatusCode.INVALID_ARGUMENT
 OPEN, CLAIMED, DECIDED = cases.CASE_STATE_OPEN, cases.CASE_STATE_CLAIMED, cases.CASE_STATE_DECIDED
@@ -71,7 +76,7 @@ def each(**findings):
 
 
 class Verdicts(Served):
-    policy = (POLICY + DESK + DESK.replace("desk", "ranked") + "    senior_rank: 8\n" + opening("watched", "refer_for: 1d")
+    policy = (POLICY + MOVES + DESK + DESK.replace("desk", "ranked") + "    senior_rank: 8\n" + opening("watched", "refer_for: 1d")
               + opening("unsure").replace("target_fmr: 0.001", "target_fmr: 0.0001\n    refer_fmr: 0.05")
               + opening("counted", more="    attempts: {limit: 1, window: 1h}\n") + opening("urgent", "within: 10m, min_rank: 4")
               + opening("short", "within: 1s") + opening("mild", "refer_for: 1s") + opening("double", "second_officer: [refer]"))
@@ -140,6 +145,18 @@ class Verdicts(Served):
                    "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/%s.pem" % who), "--key=" + self.path("pki/%s.key" % who))
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout
+
+    def test_a_refused_move_shows_the_face_that_moves(self):
+        def change(method, **fields):
+            request = getattr(enrolment, method + "Request")(purpose="mixed", request_id=uuid.uuid4().hex, gallery="people", subject_id="both")
+            request.MergeFrom(type(request)(**fields))
+            return self.lane.call(ENROLMENT + method, request, getattr(enrolment, method + "Response"))
+        for name, data in ("earlier", GWEN), ("later", FAY):
+            change("Enrol", reference=picture(data), encounter={"encounter_id": name})
+        with self.assertRaises(grpc.RpcError):
+            change("MoveEncounter", purpose="moving", encounter_id="earlier", target_subject_id="fay")
+        shown = self.chan.ask("GetCasePicture", self.chan.next(), picture=cases.CASE_PICTURE_ON_FILE, subject_id="both")
+        self.assertTrue(shown.data == GWEN and shown.taken_at.seconds)
 
     def test_captures_join_and_the_gravest_is_shown(self):
         with concurrent.futures.ThreadPoolExecutor(3) as pool:

@@ -23,7 +23,7 @@ const REASONS = {
   17: {"name": "FACES_DIFFER", "text": ["Not the face that is on file", "與檔案中的人臉不符", "与档案中的人脸不符"]},
   18: {"name": "NEWER_CAPTURE", "text": ["A newer picture is on file", "檔案中已有較新的相片", "档案中已有较新的照片"]},
   19: {"name": "CAPTURE_NOT_FRESH", "text": ["Not a new picture from the camera", "並非鏡頭剛拍攝的相片", "并非摄像头刚拍摄的照片"]},
-  20: {"name": "LIVENESS_NOT_JUDGED", "text": ["Too close to tell whether live", "距離太近，無法判斷是否真人", "距离太近，无法判断是否真人"]},
+  20: {"name": "LIVENESS_NOT_JUDGED", "text": ["Cannot tell whether live", "無法判斷是否真人", "无法判断是否真人"]},
   21: {"name": "MORPH_SUSPECTED", "text": ["Photograph may be a morph of two people", "相片可能由兩人的容貌合成", "照片可能由两人的面容合成"]},
   22: {"name": "PHOTOGRAPH_DIFFERS", "text": ["Photograph shows another person", "相片並非申請人", "照片并非申请人"]},
   23: {"name": "EARLIER_FINDING", "text": ["Referred because of an earlier finding", "因先前的裁定而轉交人員處理", "因此前的裁定而转交人工处理"]},

@@ -46,9 +46,11 @@ static int case_picture_on_file(struct service_call *call, const Biomatch__V1__C
 	if (!case_picture_names(found, request->subject_id))
 		return call_fail(call, call_deny(call, BM_EDENIED), "subject_id",
 				 "the case does not name this person");
+	if (*found->moved_encounter_id && strcmp(request->subject_id, found->subject_id) != 0)
+		call->request.encounter = found->moved_encounter_id;
 	error = image_of_subject(call, found->gallery, picture, &captured_ms);
 	if (error)
-		return error;
+		return error == BM_ENOENCOUNTER ? BM_ENOIMAGE : error;
 	*taken = time_to_wire(call, captured_ms);
 	return *taken ? 0 : BM_ENOMEM;
 }

@@ -20,7 +20,7 @@ struct opening {
 	struct outcome_change change;
 	Biomatch__V1__Case message;
 	const struct probe *capture, *photograph; /* NULL for none */
-	char new_id[CASE_ID_LEN + 1];
+	char new_id[CASE_ID_LEN + 1], moved[GALLERY_ENCOUNTER_MAX + 1];
 	/* The response and the audit entry point here. The writer replaces it if the call joins. */
 	char id[CASE_ID_LEN + 1];
 };
@@ -269,6 +269,9 @@ static int opening_begin(struct service_call *call, const struct referral *refer
 				    .photograph = referral->photograph};
 	opening->message.case_id = opening->new_id;
 	opening->message.face = face;
+	opening->message.moved_encounter_id = opening->moved;
+	if (referral->moved && referral->n_candidates)
+		snprintf(opening->moved, sizeof(opening->moved), "%s", referral->moved);
 	error = opening_set_terms(call, referral, opening);
 	if (!error)
 		error = opening_describe(call, referral, &opening->message);

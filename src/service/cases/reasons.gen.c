@@ -49,7 +49,7 @@ struct case_reason case_reason_row(Biomatch__V1__Reason value)
 	case BIOMATCH__V1__REASON__REASON_CAPTURE_NOT_FRESH:
 		return (struct case_reason){QUESTION(LIVE), CASE_ATTACK};
 	case BIOMATCH__V1__REASON__REASON_LIVENESS_NOT_JUDGED:
-		return (struct case_reason){QUESTION(LIVE), CASE_POOR};
+		return (struct case_reason){QUESTION(LIVE), CASE_DOUBT};
 	case BIOMATCH__V1__REASON__REASON_MORPH_SUSPECTED:
 		return (struct case_reason){QUESTION(APPLICATION), CASE_ATTACK};
 	case BIOMATCH__V1__REASON__REASON_PHOTOGRAPH_DIFFERS:

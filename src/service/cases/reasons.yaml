@@ -131,9 +131,9 @@ reasons:
     question: LIVE
     gravity: attack
   LIVENESS_NOT_JUDGED:
-    text: [Too close to tell whether live, 距離太近，無法判斷是否真人, 距离太近，无法判断是否真人]
+    text: [Cannot tell whether live, 無法判斷是否真人, 无法判断是否真人]
     question: LIVE
-    gravity: poor
+    gravity: doubt  # a print without colour gets this reason
   MORPH_SUSPECTED:
     text: [Photograph may be a morph of two people, 相片可能由兩人的容貌合成, 照片可能由两人的面容合成]
     question: APPLICATION

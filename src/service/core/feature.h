@@ -25,6 +25,7 @@ struct referral {
 	/* Who is to get a further face, or has applied; NULL for the subject of the request. */
 	const char *gallery, *subject;
 	const struct probe *photograph; /* that an applicant has brought; NULL for none */
+	const char *moved; /* the candidate's encounter that is to move; NULL for none */
 };
 
 struct feature {
@@ -92,12 +93,11 @@ struct feature {
 		       const struct gallery_info *gallery, struct gallery_search *const *searches,
 		       size_t n, const struct gallery_crew *crew);
 
-	/* A reference: it is stored in this transaction; its enrolment is on disk, in this row. */
+	/* A reference: it is stored in this transaction; that is on disk. */
 	int (*reference_stored)(struct service_call *call, struct db_txn *txn,
 				const struct gallery_change *made, const char *encounter,
 				const struct probe *probe);
-	void (*reference_settled)(struct service_call *call, const struct probe *probe,
-				  uint64_t row);
+	void (*reference_settled)(struct service_call *call, const struct probe *probe);
 	/* Encounters are moved, copied or merged in a transaction that may still fail. */
 	void (*references_move)(struct service_call *call, const struct gallery_change *change);
 	/* Adds to a SubjectExport what the feature's items of the kind EXPORT_OTHER say. */

@@ -650,12 +650,11 @@ void staging_offer_claim(struct service_call *call, struct gallery_snapshot *sna
 	staging_offer(call, &offer);
 }
 
-void staging_offer_reference(struct service_call *call, const struct probe *probe, uint64_t row)
+void staging_offer_reference(struct service_call *call, const struct probe *probe)
 {
 	const struct staging_offer offer = {
 		.encounter = call->outcome.encounter ?: call->request.encounter, .probe = probe};
 
-	(void)row;
 	if (!probe->second.pack)
 		staging_offer(call, &offer);
 }

@@ -27,7 +27,7 @@ void staging_begin(struct service_call *call);
 /* Once a call is on disk, the second model gets a copy of its picture; under load it may not. */
 void staging_offer_claim(struct service_call *call, struct gallery_snapshot *snapshot,
 			 const struct claim *claim);
-void staging_offer_reference(struct service_call *call, const struct probe *probe, uint64_t row);
+void staging_offer_reference(struct service_call *call, const struct probe *probe);
 /* A picture that still waits for the second model follows its encounter. */
 void staging_follow(struct service_call *call, const struct gallery_change *change);
 

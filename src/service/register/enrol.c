@@ -26,7 +26,6 @@ struct enrol {
 	struct search search;  /* the duplicate check */
 	struct probe searched; /* the reference, as that check sees it */
 	struct gallery_encounter encounter;
-	uint64_t row; /* of the new reference */
 };
 
 static int enrol_prepare_encounter(struct service_call *call, const Biomatch__V1__Encounter *from,
@@ -246,7 +245,6 @@ static int enrol_put(struct service_call *call, struct db_txn *txn, struct outco
 						  made->encounter);
 	if (error)
 		return call_fail(call, error, NULL, NULL);
-	enrol->row = made->row;
 	out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED;
 	out->encounter_id = made->encounter;
 	out->image_kept = call->purpose->keep_image;
@@ -372,8 +370,7 @@ static void enrol_settle(struct service_call *call)
 	const struct enrol *enrol = call->state;
 
 	if (call->outcome.encounter && !call->job.repeated)
-		FEATURES_CALL(call->service, reference_settled, call, &enrol->reference,
-			      enrol->row);
+		FEATURES_CALL(call->service, reference_settled, call, &enrol->reference);
 }
 
 const struct rpc enrol_rpc = {

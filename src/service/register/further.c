@@ -156,6 +156,7 @@ static int further_refer(struct service_call *call, struct db_txn *txn,
 					  .candidates = &sources,
 					  .n_candidates =
 						  from && strcmp(from->subject, has->subject) != 0,
+					  .moved = further->encounter,
 					  .case_id = &case_id,
 					  .gallery = has->gallery,
 					  .subject = has->subject};

@@ -14,9 +14,11 @@ static int image_prepare(struct service_call *call)
 						      request->subject_id);
 }
 
-static int image_find_latest(struct service_call *call, struct gallery_snapshot *snapshot,
-			     const struct gallery_info *gallery, int64_t *captured_ms)
+/* Finds the encounter that the call names, or else the latest that has a picture. */
+static int image_find_encounter(struct service_call *call, struct gallery_snapshot *snapshot,
+				const struct gallery_info *gallery, int64_t *captured_ms)
 {
+	const char *named = call->request.encounter;
 	const struct gallery_encounter *latest = NULL;
 	struct gallery_subject subject;
 	int error =
@@ -27,11 +29,14 @@ static int image_find_latest(struct service_call *call, struct gallery_snapshot 
 	for (size_t i = 0; i < subject.n; i++) {
 		const struct gallery_encounter *one = &subject.encounters[i];
 
-		if (one->has_image && (!latest || one->captured_ms >= latest->captured_ms))
+		if (named ? !strcmp(named, one->id)
+			  : one->has_image && (!latest || one->captured_ms >= latest->captured_ms))
 			latest = one;
 	}
+	if (!subject.n)
+		return BM_ENOREFERENCE;
 	if (!latest)
-		return subject.n ? BM_ENOIMAGE : BM_ENOREFERENCE;
+		return named ? BM_ENOENCOUNTER : BM_ENOIMAGE;
 	call->request.encounter = latest->id;
 	*captured_ms = latest->captured_ms;
 	return 0;
@@ -47,8 +52,8 @@ int image_of_subject(struct service_call *call, const char *name, struct bytes *
 	if (error)
 		return error;
 	error = find_gallery(call, snapshot, name, "gallery", &gallery);
-	if (!error && !call->request.encounter)
-		error = image_find_latest(call, snapshot, &gallery, captured_ms);
+	if (!error)
+		error = image_find_encounter(call, snapshot, &gallery, captured_ms);
 	if (!error)
 		error = gallery_image(snapshot, &gallery, call->request.subject,
 				      call->request.encounter, &call->arena, out);

@@ -192,7 +192,7 @@ static void update_settle(struct service_call *call)
 	const struct update *update = call->state;
 
 	if (update->is_new && !call->outcome.reason && !call->job.repeated)
-		FEATURES_CALL(call->service, reference_settled, call, &update->reference, 0);
+		FEATURES_CALL(call->service, reference_settled, call, &update->reference);
 }
 
 const struct rpc update_encounter_rpc = {

@@ -65,7 +65,7 @@ class CandidateFinding(_message.Message):
     def __init__(self, subject_id: _Optional[str] = ..., finding: _Optional[_Union[CaseFinding, str]] = ...) -> None: ...
 
 class Case(_message.Message):
-    __slots__ = ["candidates", "case_id", "changed", "claimed_at", "claimed_until", "closed_at", "decide_by", "decided_at", "endpoint", "face", "finding", "findings", "gallery", "has_image", "has_photograph", "is_application", "joined", "min_rank", "needs_second_officer", "nobody_on_file", "note", "officer", "officer_key", "opened_at", "opened_for", "opinions", "photograph_digest", "question", "question_text", "rank", "reason", "refer_seconds", "referral", "reviewer", "state", "subject_id", "trial"]
+    __slots__ = ["candidates", "case_id", "changed", "claimed_at", "claimed_until", "closed_at", "decide_by", "decided_at", "endpoint", "face", "finding", "findings", "gallery", "has_image", "has_photograph", "is_application", "joined", "min_rank", "moved_encounter_id", "needs_second_officer", "nobody_on_file", "note", "officer", "officer_key", "opened_at", "opened_for", "opinions", "photograph_digest", "question", "question_text", "rank", "reason", "refer_seconds", "referral", "reviewer", "state", "subject_id", "trial"]
     CANDIDATES_FIELD_NUMBER: _ClassVar[int]
     CASE_ID_FIELD_NUMBER: _ClassVar[int]
     CHANGED_FIELD_NUMBER: _ClassVar[int]
@@ -84,6 +84,7 @@ class Case(_message.Message):
     IS_APPLICATION_FIELD_NUMBER: _ClassVar[int]
     JOINED_FIELD_NUMBER: _ClassVar[int]
     MIN_RANK_FIELD_NUMBER: _ClassVar[int]
+    MOVED_ENCOUNTER_ID_FIELD_NUMBER: _ClassVar[int]
     NEEDS_SECOND_OFFICER_FIELD_NUMBER: _ClassVar[int]
     NOBODY_ON_FILE_FIELD_NUMBER: _ClassVar[int]
     NOTE_FIELD_NUMBER: _ClassVar[int]
@@ -121,6 +122,7 @@ class Case(_message.Message):
     is_application: bool
     joined: int
     min_rank: int
+    moved_encounter_id: str
     needs_second_officer: bool
     nobody_on_file: bool
     note: str
@@ -140,7 +142,7 @@ class Case(_message.Message):
     state: CaseState
     subject_id: str
     trial: bytes
-    def __init__(self, case_id: _Optional[str] = ..., state: _Optional[_Union[CaseState, str]] = ..., opened_for: _Optional[str] = ..., endpoint: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., candidates: _Optional[_Iterable[str]] = ..., opened_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., decide_by: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., min_rank: _Optional[int] = ..., has_image: bool = ..., officer: _Optional[str] = ..., rank: _Optional[int] = ..., claimed_at: _Optional[str] = ..., claimed_until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., finding: _Optional[_Union[CaseFinding, str]] = ..., note: _Optional[str] = ..., decided_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., trial: _Optional[bytes] = ..., closed_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., nobody_on_file: bool = ..., is_application: bool = ..., has_photograph: bool = ..., face: _Optional[bytes] = ..., question: _Optional[_Union[CaseQuestion, str]] = ..., question_text: _Optional[str] = ..., findings: _Optional[_Iterable[_Union[CaseFinding, str]]] = ..., joined: _Optional[int] = ..., changed: bool = ..., needs_second_officer: bool = ..., opinions: _Optional[_Iterable[_Union[CaseOpinion, _Mapping]]] = ..., reviewer: _Optional[_Union[CaseOpinion, _Mapping]] = ..., referral: _Optional[_Union[StandingReferral, _Mapping]] = ..., refer_seconds: _Optional[int] = ..., officer_key: _Optional[str] = ..., photograph_digest: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, case_id: _Optional[str] = ..., state: _Optional[_Union[CaseState, str]] = ..., opened_for: _Optional[str] = ..., endpoint: _Optional[str] = ..., gallery: _Optional[str] = ..., subject_id: _Optional[str] = ..., reason: _Optional[_Union[_common_pb2.Reason, str]] = ..., candidates: _Optional[_Iterable[str]] = ..., opened_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., decide_by: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., min_rank: _Optional[int] = ..., has_image: bool = ..., officer: _Optional[str] = ..., rank: _Optional[int] = ..., claimed_at: _Optional[str] = ..., claimed_until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., finding: _Optional[_Union[CaseFinding, str]] = ..., note: _Optional[str] = ..., decided_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., trial: _Optional[bytes] = ..., closed_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., nobody_on_file: bool = ..., is_application: bool = ..., has_photograph: bool = ..., face: _Optional[bytes] = ..., question: _Optional[_Union[CaseQuestion, str]] = ..., question_text: _Optional[str] = ..., findings: _Optional[_Iterable[_Union[CaseFinding, str]]] = ..., joined: _Optional[int] = ..., changed: bool = ..., needs_second_officer: bool = ..., opinions: _Optional[_Iterable[_Union[CaseOpinion, _Mapping]]] = ..., reviewer: _Optional[_Union[CaseOpinion, _Mapping]] = ..., referral: _Optional[_Union[StandingReferral, _Mapping]] = ..., refer_seconds: _Optional[int] = ..., officer_key: _Optional[str] = ..., photograph_digest: _Optional[bytes] = ..., moved_encounter_id: _Optional[str] = ...) -> None: ...
 
 class CaseOpinion(_message.Message):
     __slots__ = ["candidate_findings", "endpoint", "finding", "given_at", "is_review", "note", "officer", "officer_key", "rank"]
