@@ -21,7 +21,7 @@ FAULTS = {
     "two-become-one": [("service/register/further.c", "!further_differs(further))", "true)")],
     "twin-after-cut-over": [("service/decide/naming.c", "error == BM_ENOREFERENCE && contest->lacks_templates", "false")],
     "follower-rotates-at-once": [("store/writer/follow.c", "error = error ? error : ended;",
-                                  "for (bool more = many; !ended && more;) ended = gallery_maintain(store, txn, &more); error = error ?: ended;")],
+                                  "for (bool more = many; !ended && more;) ended = gallery_maintain(writer->store, txn, &more); error = error ?: ended;")],
     "late-template": [("service/models/staging.c", "staging_add_owner(job, change->to.gallery, change->to.subject);", ";"),
                       ("service/models/staging.c", "has passed. */\n\tstaging_miss(staging);", "*/")],
     "damage-stops-retention": [("store/gallery/expiry.c", ": expiry_name(store, txn, due, out);", ": expiry_name(store, txn, due, out) ? BM_EIO : 0;")],

@@ -2,12 +2,14 @@
 import random
 
 from seeded.faces import PERSONS, PICTURES
+from seeded.plain import GATES
 from seeded.reads import GALLERIES, LISTS, SUBJECTS
 
 PEOPLE = GALLERIES[0]
 WEIGHTS = {
     "enrol": 30, "replace": 3, "set_expiry": 2, "set_status": 3, "delete": 4, "erase": 4, "move": 4, "merge": 4, "refer_merge": 2, "spread": 3,
-    "hold": 2, "release": 3, "expect": 5, "look_alikes": 6, "decide": 3, "wear": 2, "export": 2, "renew_gallery": 1, "drop_gallery": 0.5,
+    "hold": 2, "release": 3, "expect": 5, "look_alikes": 6, "decide": 4, "wear": 2, "export": 2, "renew_gallery": 1, "drop_gallery": 0.5,
+    "come_to_gate": 3, "review": 2, "lift": 2, "end_sign_in": 0.3,
     "intrude": 1, "bring_morph": 4, "pass_time": 2, "rotate": 1.5, "end_moves": 1, "search_audit": 0.5, "prune_audit": 1,
     "stage": 1, "cut_over": 1, "roll_back": 0.5, "drop_second": 1, "drop_first": 0.5, "hold_second": 1, "await_second": 1,
     "cut": 1, "heal": 2, "change_node": 1, "end_backup": 2, "fill_disk": 1, "starve": 0.5,
@@ -19,7 +21,7 @@ COSTLY = {
     "change_pages": 0.3, "crowd_out_backup": 0.3, "scatter_pictures": 0.1, "flip": 1.5, "ruin": 0.3,
 }
 TABLES = ("galleries", "subjects", "tail", "segments", "images", "holds", "items", "changes", "requests")
-SERIES = {"twins": 10, "overtaking": 5, "morph": 5, "lost_link": 0.4, "snapshot": 0.4, "crowd": 0.2}
+SERIES = {"twins": 10, "overtaking": 5, "morph": 5, "verdict": 4, "lost_link": 0.4, "snapshot": 0.4, "crowd": 0.2}
 
 
 class Chance(random.Random):
@@ -77,6 +79,11 @@ class Chance(random.Random):
         """Something happens to the two people of a morph's case."""
         return [self.arrive("A1", (0, self.score()), 30), self.arrive("B1", (1, self.score()), 30), "bring_morph",
                 *self.sample(("merge", "move", "hold", "erase", "decide", "export", "pass_time"), 4)]
+
+    def verdict(self, _):
+        """Two captures lead to an adverse finding, and then something happens to its subject."""
+        capture, finding = ("come_to_gate", PEOPLE, self.subject(PEOPLE), self.choice(GATES)), ("decide", PEOPLE, "DIFFERENT")
+        return [capture, capture, finding, finding, *self.sample(("merge", "move", "erase", "export", "review", "pass_time", "lift"), 3)]
 
     def lost_link(self, _):
         return ["back_up", "spoil_backup", "enrol", "restore"]
@@ -139,6 +146,9 @@ class Chance(random.Random):
             "bring_morph": self.sample(range(2), 2),
             "look_alikes": (person, other, self.random() < 0.1),
             "decide": (gallery, self.choice(("SAME", "DIFFERENT", "DIFFERENT"))),
+            "review": (gallery, self.choice(("SAME", "DIFFERENT"))),
+            "come_to_gate": (*whose, self.choice(GATES)),
+            "lift": (gallery, self.subject(gallery, {referred for referred, _ in held.referrals.values()})),
             "wear": (person, self.choice((0, 0, self.score()))),
             "export": (gallery, anybody),
             "search_audit": (gallery, anybody),

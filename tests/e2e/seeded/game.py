@@ -13,8 +13,9 @@ from seeded.damage import Damage
 from seeded.dials import ENDLESS, dials
 from seeded.disks import Disks
 from seeded.faces import PICTURES
+from seeded.officers import Officers
 from seeded.plain import Encounter, Gallery, Refused
-from seeded.reads import FINDINGS, GALLERIES, decision
+from seeded.reads import GALLERIES, decision
 from seeded.table import ID_RULE, PERIOD, Table
 from served import read
 
@@ -137,14 +138,6 @@ class Writes(Table):
         self.agree(self.to_subject("SetLookAlikes", PEOPLE, subject, other_id=self.spell(other), officer="Chan", withdraw=withdraw),
                    lambda model: model.galleries[PEOPLE].set_look_alikes(subject, other, withdraw))
 
-    def decide(self, gallery, finding):
-        """The oldest case that can still be decided."""
-        for case in [case for case in self.model.galleries[gallery].cases if not case.finding and case.ends > self.period][:1]:
-            finding = "DIFFERENT" if case.about == "merge" else finding  # the model does not know what SAME would let in
-            self.need("ClaimCase", case_id=case.id, officer="Chan")
-            self.agree(self.ask("DecideCase", case_id=case.id, officer="Chan", finding=FINDINGS[finding]),
-                       lambda model: model.galleries[gallery].decide(case.id, finding))
-
     def wear(self, subject, renews):
         """Ever better probes, until one matches narrowly. The gate may then enrol a new reference, before the renewal is written."""
         gallery = self.model.galleries[PEOPLE]
@@ -169,7 +162,7 @@ class Writes(Table):
             held = model.galleries[gallery]
             held.need_known(subject)
             return str((sorted(held.subjects.get(subject, ())), sorted(case.id for case in held.cases_of(subject)),
-                        held.lists_of(subject), len(held.look_alikes(subject)), subject in held.renewals))
+                        held.lists_of(subject), len(held.look_alikes(subject)), subject in held.renewals, held.referrals_of(subject)))
         key = read(self.path("pki/seal.pub"))
         answer = self.to_subject("ApproveSubjectExport", gallery, subject, recipient_key=key, who="second")
         if not isinstance(answer, str):
@@ -177,7 +170,8 @@ class Writes(Table):
         if not isinstance(answer, str):
             held = admin.SubjectExport.FromString(unseal(answer.sealed, read(self.path("pki/seal.key"))))
             answer = str((sorted(one.encounter_id for one in held.encounters), sorted(one.case_id for one in held.cases),
-                          sorted(one.name for one in held.expected), len(held.look_alikes), held.HasField("renewal")))
+                          sorted(one.name for one in held.expected), len(held.look_alikes), held.HasField("renewal"),
+                          sorted(one.case_id for one in held.referrals)))
         self.agree(answer, shown)
 
     def renew_gallery(self, gallery):
@@ -318,5 +312,5 @@ class Audits(Table):
         self.need("PruneAudit", checkpoint=head, page_size=300)
 
 
-class Game(Writes, Upkeep, Backups, Disks, Damage, Crowds, Audits):
+class Game(Writes, Officers, Upkeep, Backups, Disks, Damage, Crowds, Audits):
     pass

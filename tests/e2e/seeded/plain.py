@@ -7,6 +7,8 @@ import collections
 import dataclasses
 
 CASE_PERIODS = 3  # for which a case is kept
+REFERRAL_PERIODS = 2  # for which an adverse finding refers its subject
+GATES = ("gate", "guarded")  # purposes; the second needs two officers
 TIE = 1e-4  # scores that are closer than this may come in either order
 
 Face = collections.namedtuple("Face", "name person score has_picture")
@@ -39,9 +41,12 @@ class Case:
     subject: str
     candidates: set
     ends: int
-    about: object = None  # the face that differs from the subject's, "merge" or "morph"
+    about: object = None  # the face that differs from the subject's, "merge", "morph", or one of GATES
     is_duplicate: bool = False
     finding: str = ""
+    opinions: tuple = ()
+    joined: int = 0
+    is_reviewed: bool = False
 
     def people(self):
         return self.candidates | {self.subject}
@@ -57,6 +62,7 @@ class Gallery:
         self.pairs = set()  # of look-alikes
         self.renewals = {}  # id: Encounter
         self.cases = []
+        self.referrals = {}  # case: (id, the first period without it)
 
     def copy(self):
         other = Gallery()
@@ -64,6 +70,7 @@ class Gallery:
         other.subjects = {subject: dict(encounters) for subject, encounters in self.subjects.items()}
         other.holds = {subject: set(matters) for subject, matters in self.holds.items()}
         other.cases = [Case(**vars(case)) for case in self.cases]
+        other.referrals = dict(self.referrals)
         return other
 
     def is_due(self, encounter):
@@ -91,8 +98,11 @@ class Gallery:
     def look_alikes(self, subject):
         return sorted(other for pair in self.pairs if subject in pair for other in pair - {subject})
 
+    def referrals_of(self, subject):
+        return sorted(name for name, (whose, ends) in self.referrals.items() if whose == subject and ends > self.now)
+
     def need_known(self, subject):
-        if not (subject in self.subjects or self.lists_of(subject) or self.cases_of(subject) or self.look_alikes(subject)):
+        if not (subject in self.subjects or self.lists_of(subject) or self.cases_of(subject) or self.look_alikes(subject) or self.referrals_of(subject)):
             raise Refused("NO_REFERENCE")
 
     def need_free(self, *subjects):
@@ -138,6 +148,15 @@ class Gallery:
     def open_case(self, name, subject, candidates=(), **more):
         self.cases.append(Case(name, subject, set(candidates), self.now + CASE_PERIODS, **more))
 
+    def join_case(self, name, subject, candidates, about=None):
+        """A gate's referral or a duplicate joins the latest case of the same attempt, or opens one."""
+        earlier = [case for case in self.cases if (case.subject, case.about, case.finding, case.ends) == (subject, about, "", self.now + CASE_PERIODS)
+                   and (about or case.candidates >= candidates)]
+        if earlier:
+            earlier[-1].joined += 1
+        else:
+            self.open_case(name, subject, candidates, about=about, is_duplicate=not about)
+
     def refers_face(self, name, subject, face):
         """Opens a case for a face that differs, unless there is one. An officer's SAME lets the face in."""
         findings = {case.finding for case in self.cases if (case.subject, case.about) == (subject, face) and case.ends > self.now}
@@ -149,7 +168,7 @@ class Gallery:
         doubles = set(self.search(new.face.person, self.subjects)) - {subject, *self.look_alikes(subject)} if unique else ()
         if doubles:
             if purpose == "careful":
-                self.open_case(name, subject, doubles, is_duplicate=True)
+                self.join_case(name, subject, doubles)
             return "DUPLICATE"
         if new.id in self.subjects.get(subject, {}):
             raise Refused("ALREADY_EXISTS")
@@ -211,6 +230,7 @@ class Gallery:
         self.pairs = {pair for pair in self.pairs if subject not in pair}
         self.lists = {name: (ends, ids - {subject}) for name, (ends, ids) in self.lists.items()}
         self.cases = [case for case in self.cases if subject not in case.people()]
+        self.referrals = {name: one for name, one in self.referrals.items() if one[0] != subject}
 
     def delete(self, subject, encounter):
         self.need_free(subject)
@@ -236,6 +256,7 @@ class Gallery:
             return frozenset(target if one == subject else one for one in ids)
         self.pairs = {renamed(pair) for pair in self.pairs if pair != {subject, target}}
         self.lists = {name: (ends, renamed(ids)) for name, (ends, ids) in self.lists.items()}
+        self.referrals = {name: (*renamed([whose]), ends) for name, (whose, ends) in self.referrals.items()}
         for case in self.cases:
             (case.subject,), case.candidates = renamed([case.subject]), set(renamed(case.candidates))
         if subject in self.renewals:
@@ -294,11 +315,38 @@ class Gallery:
             raise Refused("NO_REFERENCE")
         (self.pairs.discard if withdraw else self.pairs.add)(frozenset((subject, other)))
 
-    def decide(self, name, finding):
-        case = next(case for case in self.cases if case.id == name)
+    def case(self, name):
+        return next(case for case in self.cases if case.id == name)
+
+    def conclude(self, case, finding, cleared):
+        """`cleared` are the candidates of a duplicate who were found to be other people."""
+        if case.about in GATES and finding != "DIFFERENT":
+            self.referrals.pop(case.id, None)
+        elif case.about in GATES and case.finding != "DIFFERENT":
+            self.referrals[case.id] = case.subject, self.now + REFERRAL_PERIODS
         case.finding = finding
-        if case.is_duplicate and finding == "DIFFERENT":
-            self.pairs |= {frozenset((case.subject, other)) for other in case.candidates - {case.subject}}
+        self.pairs |= {frozenset((case.subject, other)) for other in cleared - {case.subject}}
+
+    def decide(self, name, finding, cleared):
+        case = self.case(name)
+        case.opinions += (finding,)
+        if case.about != "guarded" or case.opinions.count(finding) == 2:
+            self.conclude(case, finding, cleared)
+
+    def review(self, name, finding, cleared, has_enrolled):
+        case = self.case(name)
+        case.is_reviewed = True
+        self.conclude(case, finding, cleared)
+        if case.is_duplicate:
+            self.pairs -= {frozenset((case.subject, other)) for other in case.candidates - cleared}
+        if has_enrolled:
+            self.referrals[name] = case.subject, self.now + CASE_PERIODS
+
+    def lift(self, subject):
+        if not self.referrals_of(subject):
+            raise Refused("REFERRAL_UNKNOWN")
+        for name in self.referrals_of(subject):
+            del self.referrals[name]
 
     def note_renewal(self, subject, encounter):
         self.renewals.setdefault(subject, self.find(subject, encounter))
@@ -310,11 +358,12 @@ class Gallery:
             if subject not in self.subjects:
                 self.marks.add(subject)
         self.lists = {name: one for name, one in self.lists.items() if one[0] > self.now}
+        self.referrals = {name: one for name, one in self.referrals.items() if one[1] > self.now}
         self.cases = [case for case in self.cases if case.ends > self.now or case.people() & set(self.holds)]
 
     def pass_dump(self):
         """What the manual lists as lost: marks, and records of those whom the store knows only by a pseudonym."""
-        named = set(self.subjects).union(*(case.people() for case in self.cases))
+        named = set(self.subjects).union(*(case.people() for case in self.cases), (whose for whose, _ in self.referrals.values()))
         self.marks = set()
         self.pairs = {pair for pair in self.pairs if pair <= named}
         self.lists = {name: (ends, ids & named) for name, (ends, ids) in self.lists.items()}
@@ -325,16 +374,19 @@ class Gallery:
     def search(self, person, subjects):
         return sorted(subject for subject in subjects if self.score(person, subject))
 
+    def unless_referred(self, subject, decision):
+        return "EARLIER_FINDING" if self.referrals_of(subject) else decision
+
     def name(self, person, subject):
         """What a match becomes if a known look-alike fits better."""
         rival = max((self.score(person, other) for other in self.look_alikes(subject)), default=0) - self.score(person, subject)
-        return Anything() if abs(rival) < TIE else "OTHER_FITS_BETTER" if rival > 0 else "MATCH"
+        return Anything() if abs(rival) < TIE else "OTHER_FITS_BETTER" if rival > 0 else self.unless_referred(subject, "MATCH")
 
     def verify(self, person, subject):
         if self.score(person, subject):
             return self.name(person, subject)
         if self.in_use(self.encounters(subject)):
-            return "NO_MATCH"
+            return self.unless_referred(subject, "NO_MATCH")
         has_expired = subject in self.marks or any(one.active for one in self.encounters(subject))
         return "REFERENCE_EXPIRED" if has_expired else "NO_REFERENCE"
 

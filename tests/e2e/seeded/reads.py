@@ -6,7 +6,7 @@ GALLERIES = ("people", "others")
 SUBJECTS = {"people": ("A1", "A2", "A3", "B1", "B2"), "others": ("A1", "B1")}
 LISTS = ("first", "second")
 WORDS = {value: name.split("_", 1)[1] for name, value in vars(common).items() if name.startswith("REASON_")}
-FINDINGS = {"": 0, "SAME": cases.CASE_FINDING_SAME, "DIFFERENT": cases.CASE_FINDING_DIFFERENT}
+FINDINGS = {"": 0, "SAME": cases.CASE_FINDING_SAME, "DIFFERENT": cases.CASE_FINDING_DIFFERENT, "UNDECIDED": cases.CASE_FINDING_UNDECIDED}
 
 
 def decision(response):
@@ -56,9 +56,12 @@ def gallery_reads(game, name, gallery):
 
 
 def register_reads(model):
-    yield ("ListCases", {}, lambda response: {one.case_id: (one.gallery, one.subject_id, set(one.candidates), one.finding) for one in response.cases},
-           {case.id: (name, case.subject, case.candidates, FINDINGS[case.finding])
+    yield ("ListCases", {},
+           lambda response: {one.case_id: (one.gallery, one.subject_id, set(one.candidates), one.finding, one.joined) for one in response.cases},
+           {case.id: (name, case.subject, case.candidates, FINDINGS[case.finding], case.joined)
             for name, gallery in model.galleries.items() for case in gallery.cases})
+    yield ("ListReferrals", {}, lambda response: {one.case_id: (one.gallery, one.subject_id) for one in response.referrals},
+           {case: (name, subject) for name, gallery in model.galleries.items() for case, (subject, ends) in gallery.referrals.items() if ends > gallery.now})
     yield ("GetModels", {}, lambda response: (response.model == "turned/2.0", bool(response.staged.model), response.staged.decides),
            (model.second_model == "alone", model.second_model in ("staged", "decides"), model.second_model == "decides"))
     # Only a picture is decided by the second model, and a picture costs as much as all other reads.

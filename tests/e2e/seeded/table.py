@@ -12,13 +12,14 @@ import time
 import harness
 from harness import Place, run
 from seeded.dials import ENDLESS, dials
-from seeded.plain import CASE_PERIODS, Refused, Register
+from seeded.plain import CASE_PERIODS, REFERRAL_PERIODS, Refused, Register
 from seeded.reads import GALLERIES, WORDS, differences, news, reads
 
 NOW_AND_THEN = 6  # steps between two ticks, and between two comparisons of a follower that is in step
 THOROUGH = 60  # steps from one comparison of everything to the next
 PERIOD = 4 * 3600  # seconds; far longer than a game takes
 KEPT = (CASE_PERIODS - 0.5) * PERIOD
+GATE = "refer_fmr: 0.01, cases: {open: [refer], keep: %ds, refer_for: %ds%%s}" % (KEPT, (REFERRAL_PERIODS - 0.5) * PERIOD)
 PASSING = ("LOG_UNAVAILABLE", "LOG_STALE", "OVERLOADED", "REENCODING", "UNAVAILABLE")
 NEED_NO_ROOM = ("DeleteSubject", "DeleteEncounter", "DeleteGallery", "ReleaseLegalHold", "PruneAudit")
 # Before any other step, a wrong bit is mended.
@@ -30,6 +31,8 @@ PURPOSES = {
     "strict": "faces_differ: refer",
     "careful": "faces_differ: refer, cases: {open: [duplicate, faces_differ], keep: %ds}" % KEPT,
     "searched": "duplicate_check: always",
+    "gate": GATE % "",
+    "guarded": GATE % ", second_officer: [refer]",
     "scored": "raw_scores: true",
     "worn": "renewals: true",
     "owned": "list_owner: endpoint",
@@ -100,6 +103,9 @@ class Table(Place):
         while not (found := condition()):
             assert time.monotonic() < end, "waited in vain for " + what
             for site in self.pair.running() if pause > 0.002 else ():
+                if dials.moves <= 0 and site.has_logged("REENCODING"):  # a follower has to end one rotation before the next
+                    dials.moves = ENDLESS
+                    self.nudge()
                 site.tick()
                 if not self.pair.is_cut():
                     site.hurry()
@@ -174,7 +180,7 @@ class Table(Place):
         self.mend()
         self.before_several_writes()
         self.pair.leader.tick()
-        self.until(lambda: not self.pair.leader.has_backlog("retention", "old_lists", "old_cases"), "the upkeep")
+        self.until(lambda: not self.pair.leader.has_backlog("retention", "old_lists", "old_cases", "old_referrals"), "the upkeep")
         for gallery in self.model.galleries.values():
             gallery.erase_due()
 

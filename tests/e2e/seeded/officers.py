@@ -1,0 +1,63 @@
+"""The steps from a referral at a gate to the officers' verdict, and its review."""
+from seeded.plain import GATES
+from seeded.reads import FINDINGS, decision
+from seeded.table import Table
+
+# Those who give the first, second and third opinion.
+OFFICERS = ({"officer": "Chan", "rank": 1}, {"officer": "Lee", "rank": 1}, {"officer": "Wong", "rank": 2})
+SENIOR = {"officer": "Ho", "rank": 3}
+
+
+def opinion(case, finding):
+    """Returns the finding that suits the case, the candidates whom it clears, and the fields of the request."""
+    if case.about == "merge":
+        finding = "DIFFERENT"  # the model does not know what SAME would let in
+    if case.about in GATES and finding == "SAME":
+        finding = "UNDECIDED"  # nobody may be on file
+    if not case.is_duplicate:
+        return finding, set(), {"finding": FINDINGS[finding]}
+    cleared = set(sorted(case.candidates)[finding == "SAME":])
+    return finding, cleared, {"candidates": [{"subject_id": one, "finding": FINDINGS["DIFFERENT" if one in cleared else "SAME"]} for one in case.candidates]}
+
+
+class Officers(Table):
+    def come_to_gate(self, gallery, subject, purpose):
+        """Ever better probes, until the gate refers the traveller."""
+        held, leader = self.model.galleries[gallery], self.pair.leader
+        face = next((one.face.name for one in held.in_use(held.encounters(subject))), "P0")
+        self.before_several_writes()
+        self.free_disk()
+        for score in range(27, 60, 3):
+            answer = self.answer(leader, "Verify", purpose=purpose, gallery=gallery, subject_id=subject, probe=self.faces.faint(face, score / 100))
+            if decision(answer) != "NO_MATCH":
+                break
+        if answer.reason:
+            rivals = leader.call("GetCase", case_id=answer.case_id).found.candidates if decision(answer) == "OTHER_FITS_BETTER" else ()
+            held.join_case(answer.case_id, subject, set(rivals), purpose)
+
+    def decide(self, gallery, finding):
+        """The newest case that can still be decided gets its next opinion."""
+        for case in [case for case in self.model.galleries[gallery].cases if not case.finding and case.ends > self.period][-1:]:
+            (finding, cleared, fields), officer = opinion(case, finding), OFFICERS[len(case.opinions)]
+            self.before_several_writes()
+            self.need("ClaimCase", case_id=case.id, **officer)
+            self.agree(self.ask("DecideCase", case_id=case.id, **officer, **fields), lambda model: model.galleries[gallery].decide(case.id, finding, cleared))
+            if case.about in GATES:
+                self.assertEqual(self.site().call("AwaitCase", purpose=case.about, case_id=case.id, wait_ms=1).finding,
+                                 FINDINGS[self.model.galleries[gallery].case(case.id).finding])
+
+    def review(self, gallery, finding):
+        """The model has no times of enrolment, so the answer says whether a reversed finding has let somebody in."""
+        for case in [case for case in self.model.galleries[gallery].cases
+                     if case.finding and not case.is_reviewed and case.ends > self.period and (case.is_duplicate or case.about in GATES)][-1:]:
+            finding, cleared, fields = opinion(case, finding)
+            answer = self.need("ReviewCase", case_id=case.id, note="seen again", **SENIOR, **fields)
+            self.model.galleries[gallery].review(case.id, finding, cleared, answer.encounters_since)
+
+    def lift(self, gallery, subject):
+        self.agree(self.to_subject("LiftReferral", gallery, subject, officer="Ng", rank=4), lambda model: model.galleries[gallery].lift(subject))
+
+    def end_sign_in(self):
+        """This record has no owner and no read. The digests show that followers and backups have it."""
+        self.before_several_writes()
+        self.need("EndSignIn", signed_out="Chan")
