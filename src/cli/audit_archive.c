@@ -172,7 +172,7 @@ static int archiving_note_damage(const struct cli *cli, uint64_t sequence)
 	if (!cli->options.salvage)
 		return audit_failf(cli, EXIT_NO, BM_EAUDIT,
 				   "entry %" PRIu64 " is damaged; --salvage archives all others, "
-						    "and a signed substitute for it",
+				   "and a signed substitute for it",
 				   sequence);
 	if (cli->options.json)
 		fprintf(stderr, "biomatch: entry %" PRIu64 " is damaged\n", sequence);

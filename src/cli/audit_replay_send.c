@@ -327,7 +327,7 @@ static int replay_send_gallery(struct replay_sending *s, struct replay_event *co
 	if (!replay_deletes_gallery(s->replay, events[0]))
 		return replay_warn(s->replay,
 				   "entry %" PRIu64 " deleted the gallery %s; if the files are "
-						    "this service's, repeat that with --force",
+				   "this service's, repeat that with --force",
 				   events[0]->receipt.sequence, gallery);
 	s->deletion = events[0];
 	result = replay_pass(s, gallery, (ProtobufCBinaryData){0});

@@ -55,7 +55,7 @@ static int audit_take_mark(void *ctx, const Biomatch__V1__AuditEntry *entry, con
 	if (is_damaged && !o->salvage)
 		return audit_failf(marks->cli, EXIT_NO, BM_EAUDIT,
 				   "entry %" PRIu64 " was damaged in the store, and has a signed "
-						    "substitute; --salvage accepts and lists these",
+				   "substitute; --salvage accepts and lists these",
 				   entry->sequence);
 	if (!o->json && is_damaged)
 		print_fact("damaged", "entry %" PRIu64, entry->sequence);
