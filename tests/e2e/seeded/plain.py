@@ -41,7 +41,7 @@ class Case:
     subject: str
     candidates: set
     ends: int
-    about: object = None  # the face that differs from the subject's, "merge", "morph", or one of GATES
+    about: object = None  # the face that differs from the subject's, "merge", "morph", or the purpose of a gate or a duplicate
     is_duplicate: bool = False
     finding: str = ""
     opinions: tuple = ()
@@ -148,14 +148,14 @@ class Gallery:
     def open_case(self, name, subject, candidates=(), **more):
         self.cases.append(Case(name, subject, set(candidates), self.now + CASE_PERIODS, **more))
 
-    def join_case(self, name, subject, candidates, about=None):
+    def join_case(self, name, subject, candidates, about):
         """A gate's referral or a duplicate joins the latest case of the same attempt, or opens one."""
         earlier = [case for case in self.cases if (case.subject, case.about, case.finding, case.ends) == (subject, about, "", self.now + CASE_PERIODS)
-                   and (about or case.candidates >= candidates)]
+                   and (about in GATES or case.candidates >= candidates)]
         if earlier:
             earlier[-1].joined += 1
         else:
-            self.open_case(name, subject, candidates, about=about, is_duplicate=not about)
+            self.open_case(name, subject, candidates, about=about, is_duplicate=about not in GATES)
 
     def refers_face(self, name, subject, face):
         """Opens a case for a face that differs, unless there is one. An officer's SAME lets the face in."""
@@ -168,7 +168,7 @@ class Gallery:
         doubles = set(self.search(new.face.person, self.subjects)) - {subject, *self.look_alikes(subject)} if unique else ()
         if doubles:
             if purpose == "careful":
-                self.join_case(name, subject, doubles)
+                self.join_case(name, subject, doubles, purpose + "-kept" * new.face.has_picture)
             return "DUPLICATE"
         if new.id in self.subjects.get(subject, {}):
             raise Refused("ALREADY_EXISTS")

@@ -99,6 +99,11 @@ def is_excused(said, expected):
     return said == "STORE_CORRUPT"
 
 
+def unshared(one, other):
+    """Of two listings, a message shows only the entries that differ."""
+    return {key: value for key, value in one.items() if other.get(key) != value} if isinstance(one, dict) and isinstance(other, dict) else one
+
+
 def differences(game, site, wanted):
     """Where the daemon does not answer these reads like the model, in lines."""
     def send(rpc, fields):
@@ -111,5 +116,5 @@ def differences(game, site, wanted):
         response = answer()
         said = site.answers[key] = response if isinstance(response, str) else take(response)
         if expected != said and not (site is game.damaged and is_excused(said, expected)):
-            lines.append("%s %s: %s says %s, the model %s" % (rpc, fields, site.name, said, expected))
+            lines.append("%s %s: %s says %s, the model %s" % (rpc, fields, site.name, unshared(said, expected), unshared(expected, said)))
     return lines
