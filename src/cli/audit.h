@@ -111,6 +111,8 @@ bool archives_are_at(const char *path);
 /* Lists the archives. The caller frees the list, also after a failure. */
 int archives_list(const struct cli *cli, const char *path, struct archives *out) BM_MUST_CHECK;
 void archives_free(struct archives *archives);
+/* Reports that a file cannot be read, and returns the exit status. */
+int archives_fail_file(const struct cli *cli, const char *path, int error);
 /* Checks one file, in which it looks for the receipt. */
 int archives_verify_one(const struct cli *cli, const char *path, const struct audit_trust *trust,
 			const struct audit_receipt *receipt,

@@ -24,3 +24,31 @@ int allow_operation(struct service_call *call, enum policy_operation operation, 
 		error = call_deny(call, error);
 	return error == BM_EDENIED ? allow_explain(call, operation) : error;
 }
+
+int call_allow(struct service_call *call, const char *purpose, const char *gallery)
+{
+	struct call_request *request = &call->request;
+	int error = call_check_text(call, "purpose", purpose, 1, 64);
+
+	if (error)
+		return error;
+	request->purpose = purpose;
+	if (gallery) {
+		assert(request->n_galleries < CALL_MAX_GALLERIES);
+		request->galleries[request->n_galleries++] = gallery;
+	}
+	error = allow_operation(call, call->rpc->operation, gallery);
+	if (error)
+		return error;
+	call->item.priority = call_priority(call);
+	if (call->rpc->shared)
+		return call_may_change(call);
+	return gallery && !call->rpc->apply ? call_may_read(call) : 0;
+}
+
+int call_allow_subject(struct service_call *call, const char *purpose, const char *gallery,
+		       const char *subject)
+{
+	call->request.subject = subject;
+	return call_allow(call, purpose, gallery);
+}

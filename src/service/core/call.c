@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "allow.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "denial_limits.h"
@@ -196,34 +195,6 @@ static enum batch_priority call_priority(const struct service_call *call)
 				   1u << POLICY_BACKUP;
 
 	return long_ones >> call->rpc->operation & 1 ? BATCH_BULK : call->purpose->priority;
-}
-
-int call_allow(struct service_call *call, const char *purpose, const char *gallery)
-{
-	struct call_request *request = &call->request;
-	int error = call_check_text(call, "purpose", purpose, 1, 64);
-
-	if (error)
-		return error;
-	request->purpose = purpose;
-	if (gallery) {
-		assert(request->n_galleries < CALL_MAX_GALLERIES);
-		request->galleries[request->n_galleries++] = gallery;
-	}
-	error = allow_operation(call, call->rpc->operation, gallery);
-	if (error)
-		return error;
-	call->item.priority = call_priority(call);
-	if (call->rpc->shared)
-		return call_may_change(call);
-	return gallery && !call->rpc->apply ? call_may_read(call) : 0;
-}
-
-int call_allow_subject(struct service_call *call, const char *purpose, const char *gallery,
-		       const char *subject)
-{
-	call->request.subject = subject;
-	return call_allow(call, purpose, gallery);
 }
 
 bool call_given_up(struct service_call *call)

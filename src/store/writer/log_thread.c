@@ -277,6 +277,7 @@ static void log_thread_run_round(struct log_thread *sharing, struct round *round
 {
 	round->writer = sharing->writer;
 	round->log = sharing->log;
+	round->is_stale = writer_may_read(sharing->writer) != 0;
 	round_begin(round);
 	if (!round->is_locked && !round->settles)
 		log_thread_read_ahead(sharing, round->view);

@@ -197,8 +197,8 @@ static int round_keep_audit(struct audit_span *audit, struct db_txn *txn, uint64
 static int round_follow(struct round *round, struct db_txn *txn)
 {
 	const size_t all = round->n_entries;
-	const int error = writer_follow(round->writer, txn, round->entries,
-					writer_may_read(round->writer) != 0, &round->n_entries);
+	const int error = writer_follow(round->writer, txn, round->entries, round->is_stale,
+					&round->n_entries);
 
 	if (round->n_entries < all)
 		round->n = 0;

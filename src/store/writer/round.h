@@ -33,6 +33,7 @@ struct round {
 	const struct sharedlog_view *view;
 	const struct changes_entry *entries; /* of the log, which come first */
 	size_t n_entries;
+	bool is_stale; /* the node answers no reads */
 	struct member *group;
 	unsigned n;     /* the round lowers this and n_entries to what it has taken */
 	bool is_locked; /* the log: without that the round only follows it */
