@@ -2,7 +2,6 @@
 """A damaged record in a daemon's file: everybody else is served and expired, and the commands that mend it."""
 import os
 import re
-import re
 import shutil
 import time
 import unittest

@@ -140,8 +140,8 @@ static struct queue_part *queue_part_of(struct case_queue *queue, const Biomatch
 }
 
 /* Under the lock: removes a case's claim, and the case from every part except one, or NULL. */
-static void queue_remove(struct case_queue *queue, const struct case_place *place,
-			 const struct queue_part *except)
+static void case_queue_remove(struct case_queue *queue, const struct case_place *place,
+			      const struct queue_part *except)
 {
 	for (struct queue_part *part = queue->parts; part; part = part->next) {
 		const struct case_place *found = case_line_find(&part->line, place);
@@ -157,7 +157,7 @@ static void queue_remove(struct case_queue *queue, const struct case_place *plac
 }
 
 /* Under the lock. */
-static int queue_place(struct case_queue *queue, const Biomatch__V1__Case *message)
+static int case_queue_place(struct case_queue *queue, const Biomatch__V1__Case *message)
 {
 	const Biomatch__V1__CaseState state = case_state(message, clock_wall_ms());
 	struct queue_part *part = case_waits(state) ? queue_part_of(queue, message) : NULL;
@@ -166,7 +166,7 @@ static int queue_place(struct case_queue *queue, const Biomatch__V1__Case *messa
 	int error;
 
 	snprintf(place.id, sizeof(place.id), "%s", message->case_id);
-	queue_remove(queue, &place, part);
+	case_queue_remove(queue, &place, part);
 	if (!case_waits(state))
 		return 0;
 	error = part ? case_line_put(&part->line, &place) : BM_ENOMEM;
@@ -187,7 +187,7 @@ static int queue_note(struct service *service, struct db_txn *txn, const char *i
 
 	if (!error) {
 		pthread_mutex_lock(&queue->lock);
-		error = queue_place(queue, message);
+		error = case_queue_place(queue, message);
 		pthread_mutex_unlock(&queue->lock);
 	}
 	arena_deinit(&arena);
@@ -270,7 +270,7 @@ bool queue_forget_gone(struct case_queue *queue, struct db_txn *txn, const struc
 	if (case_is_undecided(txn, place->id) || txn->error)
 		return false;
 	pthread_mutex_lock(&queue->lock);
-	queue_remove(queue, place, NULL);
+	case_queue_remove(queue, place, NULL);
 	pthread_mutex_unlock(&queue->lock);
 	return true;
 }

@@ -25,6 +25,16 @@ int allow_operation(struct service_call *call, enum policy_operation operation, 
 	return error == BM_EDENIED ? allow_explain(call, operation) : error;
 }
 
+/* Operations that go through a whole gallery or log are bulk work under any purpose. */
+static enum batch_priority allow_priority(const struct service_call *call)
+{
+	const uint32_t long_ones = 1u << POLICY_LIST | 1u << POLICY_AUDIT | 1u << POLICY_REPORT |
+				   1u << POLICY_DUPLICATES | 1u << POLICY_CALIBRATE |
+				   1u << POLICY_BACKUP;
+
+	return long_ones >> call->rpc->operation & 1 ? BATCH_BULK : call->purpose->priority;
+}
+
 int call_allow(struct service_call *call, const char *purpose, const char *gallery)
 {
 	struct call_request *request = &call->request;
@@ -40,7 +50,7 @@ int call_allow(struct service_call *call, const char *purpose, const char *galle
 	error = allow_operation(call, call->rpc->operation, gallery);
 	if (error)
 		return error;
-	call->item.priority = call_priority(call);
+	call->item.priority = allow_priority(call);
 	if (call->rpc->shared)
 		return call_may_change(call);
 	return gallery && !call->rpc->apply ? call_may_read(call) : 0;

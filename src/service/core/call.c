@@ -187,16 +187,6 @@ int call_deny(struct service_call *call, int error)
 	return call_fail(call, error, error == BM_EPURPOSE ? "purpose" : NULL, NULL);
 }
 
-/* Operations that go through a whole gallery or log are bulk work under any purpose. */
-static enum batch_priority call_priority(const struct service_call *call)
-{
-	const uint32_t long_ones = 1u << POLICY_LIST | 1u << POLICY_AUDIT | 1u << POLICY_REPORT |
-				   1u << POLICY_DUPLICATES | 1u << POLICY_CALIBRATE |
-				   1u << POLICY_BACKUP;
-
-	return long_ones >> call->rpc->operation & 1 ? BATCH_BULK : call->purpose->priority;
-}
-
 bool call_given_up(struct service_call *call)
 {
 	return call->client.sink.cancelled(call->client.sink.ctx);

@@ -716,7 +716,7 @@ void staging_tick(struct staging *staging)
 {
 	if (!staging)
 		return;
-	/* A walk begins at once if a model is staged again, or the daemon leads again. */
+	/* A walk begins at once if another node stages a model, or this daemon leads again. */
 	if (!staging_walks(staging->service, NULL))
 		staging_miss(staging);
 	atomic_store(&staging->is_staged, staging_looks(staging));
@@ -725,6 +725,7 @@ void staging_tick(struct staging *staging)
 void staging_begin(struct service_call *call)
 {
 	staging_tick(call->service->staging);
+	jobs_wake(call->service->jobs, &staging_walk_job);
 }
 
 /* Submits the next kept picture that has no template yet. Its errors are gallery_next_unstaged's.
