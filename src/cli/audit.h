@@ -111,6 +111,8 @@ bool archives_are_at(const char *path);
 /* Lists the archives. The caller frees the list, also after a failure. */
 int archives_list(const struct cli *cli, const char *path, struct archives *out) BM_MUST_CHECK;
 void archives_free(struct archives *archives);
+/* Returns whether the path is a pipe, which cannot be read a second time. */
+bool audit_is_stream(const char *path);
 /* Reports that a file cannot be read, and returns the exit status. */
 int archives_fail_file(const struct cli *cli, const char *path, int error);
 /* Checks one file, in which it looks for the receipt. */

@@ -97,3 +97,10 @@ void archives_free(struct archives *archives)
 		free(archives->at[i].path);
 	free(archives->at);
 }
+
+bool audit_is_stream(const char *path)
+{
+	struct stat file;
+
+	return !stat(path, &file) && !S_ISREG(file.st_mode) && !S_ISDIR(file.st_mode);
+}

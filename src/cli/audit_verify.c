@@ -1,6 +1,5 @@
 /* audit verify and audit prove: they work on files, with no service. */
 #include <inttypes.h>
-#include <sys/stat.h>
 
 #include "audit.h"
 
@@ -65,14 +64,6 @@ static int audit_take_mark(void *ctx, const Biomatch__V1__AuditEntry *entry, con
 				  json_integer((json_int_t)entry->sequence)))
 		return cli_fail_file(marks->cli, "list the entries", BM_ENOMEM);
 	return EXIT_DONE;
-}
-
-/* A pipe cannot be read a second time. */
-static bool audit_is_stream(const char *path)
-{
-	struct stat file;
-
-	return !stat(path, &file) && !S_ISREG(file.st_mode) && !S_ISDIR(file.st_mode);
 }
 
 static int audit_list_marks(struct audit_marks *marks, const struct audit_chain *chain)
@@ -159,45 +150,6 @@ int run_audit_verify(struct cli *cli)
 	json_decref(marks.restores);
 	json_decref(marks.damaged);
 	return result;
-}
-
-struct audit_doubt {
-	const struct audit_receipt *receipt;
-	struct audit_restored restore; /* the last one up to the receipt's number */
-	bool is_damaged;
-};
-
-static int audit_take_doubt(void *ctx, const Biomatch__V1__AuditEntry *entry, const uint8_t *hash)
-{
-	struct audit_doubt *doubt = ctx;
-
-	if (entry->sequence <= doubt->receipt->sequence && !strcmp(entry->operation, AUDIT_RESTORE))
-		doubt->restore = audit_restore_of(entry, hash);
-	doubt->is_damaged |= entry->sequence == doubt->receipt->sequence && entry->stands_for.len;
-	return EXIT_DONE;
-}
-
-int audit_explain_receipt(const struct cli *cli, const struct audit_receipt *receipt,
-			  bool was_found)
-{
-	const char *path = cli->options.args[0];
-	struct audit_doubt doubt = {.receipt = receipt};
-	char text[AUDIT_RESTORE_TEXT];
-	const int result =
-		audit_is_stream(path) ? EXIT_DONE : audit_each(cli, path, audit_take_doubt, &doubt);
-
-	if (result)
-		return result;
-	if (doubt.is_damaged)
-		return audit_failf(cli, EXIT_NO, BM_EAUDIT,
-				   "entry %" PRIu64 " was damaged in the store%s",
-				   receipt->sequence, was_found ? "; it had this receipt" : "");
-	if (was_found || !doubt.restore.at.sequence)
-		return EXIT_DONE;
-	return audit_failf(cli, EXIT_NO, BM_EAUDIT,
-			   "the log forks at %s. This branch lacks the receipt; prove it with an "
-			   "export or archive of the lost branch",
-			   audit_restore_text(doubt.restore, text));
 }
 
 int run_audit_prove(struct cli *cli)

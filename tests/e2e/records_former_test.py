@@ -152,7 +152,7 @@ class FormerRecordsTest(Served):
         self.assertNotEqual(stays.digest(), away.digest())
         away.start(BUILD)
         wait_for(away.differs, "the finding")
-        self.assertRegex(away.daemon.log(), "records_differ.*empty its store")
+        self.assertRegex(away.daemon.log(), "records_differ.*move its store aside")
         wait_for(stays.differs, "the other node to hear of it")
         away.empty()
         # The log keeps the items of somebody whose encounters it has erased.

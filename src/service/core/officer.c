@@ -1,6 +1,5 @@
 #include "officer.h"
 
-#include <ctype.h>
 #include <stdio.h>
 
 #include "base/clock.h"
@@ -45,15 +44,6 @@ int officer_unseal(struct service_call *call, const char *use, const char *text,
 
 	officer_context(call, use, context);
 	return error ? error : call_unseal(call, context, sealed, type, out);
-}
-
-char *officer_copy_lower(struct service_call *call, const char *text)
-{
-	char *copy = arena_strndup(&call->arena, text, strlen(text));
-
-	for (char *c = copy; c && *c; c++)
-		*c = (char)tolower((uint8_t)*c);
-	return copy;
 }
 
 int officer_read_session(struct service_call *call, const Biomatch__V1__OfficerSession **out)

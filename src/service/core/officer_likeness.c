@@ -210,3 +210,12 @@ bool officer_is_approver(struct service_call *call, char approver[GALLERY_NOTE_M
 		  "this purpose needs two named officers; let one approve it under this purpose");
 	return true;
 }
+
+char *officer_copy_lower(struct service_call *call, const char *text)
+{
+	char *copy = arena_strndup(&call->arena, text, strlen(text));
+
+	for (char *c = copy; c && *c; c++)
+		*c = (char)tolower((uint8_t)*c);
+	return copy;
+}
