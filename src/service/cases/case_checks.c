@@ -1,0 +1,63 @@
+/* Checks of a request about cases, and of its officer's rank. They do not read the store. */
+#include "casework.h"
+#include "service/core/officer.h"
+
+int case_prepare(struct service_call *call)
+{
+	const char *request_id = call_text(call, "request_id");
+	int error = officer_check_named(call);
+
+	if (!error)
+		error = call_allow(call, call_text(call, "purpose"), NULL);
+	if (!error)
+		error = call_check_text(call, "case_id", call_text(call, "case_id"), 1,
+					CASE_ID_LEN);
+	if (error)
+		return error;
+	call->request.case_id = call_text(call, "case_id");
+	return request_id ? call_check_request_id(call, request_id) : 0;
+}
+
+int case_prepare_list(struct service_call *call, size_t token_len)
+{
+	const char *gallery = call_text(call, "gallery"), *subject = call_text(call, "subject_id");
+	const char *token = call_text(call, "page_token");
+	int error = call_check_text(call, "gallery", gallery, *subject != '\0', GALLERY_NAME_MAX);
+
+	if (!error)
+		error = call_check_text(call, "subject_id", subject, 0, GALLERY_SUBJECT_MAX);
+	if (!error)
+		error = call_allow_subject(call, call_text(call, "purpose"),
+					   *gallery ? gallery : NULL, *subject ? subject : NULL);
+	if (!error && *token && strlen(token) != token_len)
+		error = call_fail(call, BM_EINVAL, "page_token", "it is from no response");
+	return error ? error : call_may_read(call);
+}
+
+uint32_t case_highest_rank(const Biomatch__V1__Case *message)
+{
+	uint32_t rank = message->rank;
+
+	for (size_t i = 0; i < message->n_opinions; i++) {
+		if (message->opinions[i]->rank > rank)
+			rank = message->opinions[i]->rank;
+	}
+	return rank;
+}
+
+uint32_t case_senior_rank(const struct service_call *call, uint32_t concerned)
+{
+	if (call->purpose->senior_rank)
+		return call->purpose->senior_rank;
+	return concerned < POLICY_MAX_RANK ? concerned + 1 : POLICY_MAX_RANK;
+}
+
+int case_check_senior(struct service_call *call, uint32_t concerned)
+{
+	const uint32_t least = case_senior_rank(call, concerned);
+
+	if (call->request.officer->rank < least)
+		return call_failf(call, BM_ECASERANK, NULL, "ask a senior of rank %u or higher",
+				  least);
+	return 0;
+}
