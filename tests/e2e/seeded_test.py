@@ -2,8 +2,8 @@
 # Needs: modules, postgres, release
 """Plays all features against a plain model, with two daemons: a leader with its standby, or two nodes of a shared log.
 
-Most games have both daemons in this process. A few have real programs, sockets and faces. After each step, every daemon answers
-the reads that have changed like the model. At intervals it answers all reads, and its store is checked.
+Most games have both daemons in this process. A few have real programs, sockets and faces. The leader answers the reads that have
+changed like the model after each step, and the follower after a few. At intervals both answer all reads, and their stores are checked.
 
 A failure prints its seed and the shortest sequence of steps that was found to fail. STEPS says how many steps are drawn, SEED
 which seed the first game has, and REPLAY plays a printed sequence.

@@ -9,7 +9,7 @@ import sys
 from harness import BUILD, ROOT
 
 FOLDER = os.path.relpath(BUILD, ROOT) + "/unmended"
-STEPS = 30000
+STEPS = int(os.environ.get("STEPS", 30000))
 # For each fault: its sources, each with a text and its replacement.
 FAULTS = {
     "follower-derives": [("store/gallery/primitive.c", "change->replica->result != CHANGE_LEFT_UNKNOWN", "false"),
@@ -67,7 +67,7 @@ def is_found(fault):
     """The steps that fail have to pass with the mend."""
     build(fault)
     done = play("test_every_step_with_a_standby", "test_drawn_games", SEEDED_PROGRAMS=os.path.abspath(FOLDER))
-    steps = re.search(r'REPLAY="(.*?)"', done.stderr, re.S)
+    steps = re.search(r'^REPLAY="(.*?)"', done.stderr, re.S | re.M)
     if not steps:
         print("%s: NOT FOUND in %d steps\n%s" % (fault, STEPS, done.stderr), flush=True)
         return False

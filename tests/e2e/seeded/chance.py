@@ -21,7 +21,7 @@ COSTLY = {
     "change_pages": 0.3, "crowd_out_backup": 0.3, "scatter_pictures": 0.1, "flip": 1.5, "ruin": 0.3,
 }
 TABLES = ("galleries", "subjects", "tail", "segments", "images", "holds", "items", "changes", "requests")
-SERIES = {"twins": 10, "overtaking": 5, "morph": 5, "verdict": 4, "lost_link": 0.4, "snapshot": 0.4, "crowd": 0.2}
+SERIES = {"twins": 10, "overtaking": 5, "morph": 5, "verdict": 4, "lost_link": 0.4, "snapshot": 0.4, "ruins": 0.1, "crowd": 0.2}
 
 
 class Chance(random.Random):
@@ -91,9 +91,12 @@ class Chance(random.Random):
     def snapshot(self, _):
         return ["copy_file", "erase", ("restore_leader", 1)]
 
+    def ruins(self, _):
+        return [("ruin", True, "subjects", False), ("ruin", True, "tail", True)]
+
     def crowd(self, _):
         """A large batch comes during a long rotation, and the saved survey has to outlast what follows."""
-        return [("roll_back",), ("drop_second",), ("gather_crowd",), ("rotate", "crowd", 3), ("expect_many", 4000, 300, 0), "resume_survey",
+        return [("roll_back",), ("drop_second",), ("gather_crowd",), ("list_during_rotation",), "resume_survey",
                 self.choice(("restore", "upgrade", "promote", "dump_and_load", "stage")), ("end_moves",), "resume_survey", ("disperse_crowd",)]
 
     def step(self, model):

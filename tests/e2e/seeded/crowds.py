@@ -29,6 +29,15 @@ class Crowds(Table):
             self.model.has_crowd = False
             self.heal()
 
+    def list_during_rotation(self):
+        """A follower that gets a large batch leaves the rotation to the background, which is held up here."""
+        self.rotate("crowd", 0)
+        self.heal()
+        was_rotating = self.pair.follower.has_backlog("rotation")
+        self.expect_many(10000 + 300 * self.turn, 300, 0)
+        self.heal()
+        assert dials.moves > 0 or self.pair.follower.has_backlog("rotation") == was_rotating, "the follower has rotated within a write"
+
     def corrected(self, site):
         """The sample that corrects a score, and what it makes of the score."""
         answer = site.call("Verify", purpose="scored", gallery="crowd", subject_id="C1", probe=self.faces.stranger(1, 0.9))
