@@ -281,7 +281,7 @@ static int replay_compare_runs(const void *a, const void *b)
 static int replay_check_runs(struct replay_reading *r)
 {
 	struct replay *replay = r->replay;
-	const struct replay_run *runs = r->runs.at;
+	const struct replay_run *runs;
 	uint64_t next = r->newest && replay->is_same_log ? r->newest->at.sequence : 0, missing = 0,
 		 first = 0;
 	char time[32];
@@ -289,6 +289,7 @@ static int replay_check_runs(struct replay_reading *r)
 		r->newest ? r->newest->returned_to_ms : replay_since_ms(replay, NULL), time);
 
 	replay_sort(&r->runs, sizeof(*runs), replay_compare_runs);
+	runs = r->runs.at;
 	for (size_t i = 0; i < r->runs.n; i++) {
 		if (runs[i].last < next)
 			continue;

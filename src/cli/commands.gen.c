@@ -743,7 +743,7 @@ const struct command commands[] = {
 	 1, CLI_MAX_EXPECTED, NEEDS_BOTH, (const struct argp_option[]){
 		{"public-key", KEY_PUBLIC_KEY, "FILE", 0, "Public key of the log, PEM; repeatable if the key was changed", 0},
 		{"dry-run", KEY_DRY_RUN, NULL, 0, "Print the result and keep nothing", 0},
-		{"from", KEY_FROM, "TIME", 0, "The time that the store went back to, if not by --restore", 0},
+		{"from", KEY_FROM, "TIME", 0, "The time that the store went back to, if not by a restore", 0},
 		{"force", KEY_FORCE, NULL, 0, "Also delete galleries if the files are not from the restored log", 0},
 		{0}},
 	 run_audit_replay, NULL, "audit replay audit.jsonl audit.jsonl.1 audit.jsonl.2.gz --dry-run\naudit replay /mnt/archive audit.log --public-key=audit.pem"},

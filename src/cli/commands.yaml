@@ -1249,7 +1249,7 @@ commands:
     options:
       - public-key
       - dry-run
-      - from: The time that the store went back to, if not by --restore
+      - from: The time that the store went back to, if not by a restore
       - force: Also delete galleries if the files are not from the restored log
     examples:
       - audit replay audit.jsonl audit.jsonl.1 audit.jsonl.2.gz --dry-run

@@ -13,7 +13,7 @@ from harness import ROOT, run
 class GeneratedTest(unittest.TestCase):
     def setUp(self) -> None:
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for folder in ("src", "config", "docs/man"):
+        for folder in ("src", "config", "proto", "docs/man"):
             shutil.copytree(f"{ROOT}/{folder}", self.root / folder)
         shutil.copy(f"{ROOT}/docs/data.md", self.root / "docs")
 

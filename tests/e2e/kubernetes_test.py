@@ -81,9 +81,9 @@ class Pod(Office):
         wait_for(lambda: daemon.events("certificates_taken"), "the list")
         self.assertFalse(self.gets_in(daemon, "pki/admin"))
 
-    def test_it_may_reach_names_its_leader_and_postgresql(self):
+    def test_it_may_reach_names_its_leader_postgresql_and_the_provider(self):
         rules = NETWORK["spec"]["egress"]
-        self.assertEqual({port["port"] for rule in rules for port in rule["ports"]}, {53, 8443, 5432})
+        self.assertEqual({port["port"] for rule in rules for port in rule["ports"]}, {53, 443, 8443, 5432})
         self.assertTrue(all(rule["to"] for rule in rules), "a rule is open to every address")
 
 

@@ -68,7 +68,7 @@ class Recovery(unittest.TestCase):
         one.shell(LOSS)
         printed += two.run(found[3:4])
         two.shell("sed -i 's/localhost:[0-9]*/two.example:8443/' ~/.config/biomatch/profiles.yaml\n"
-                  "biomatch enrol residents K4 document.jpg --encounter=marked-encounter --purpose=migration")
+                  "biomatch enrol residents K4 document.jpg --site=marked-encounter --purpose=migration")
         printed += one.run(found[4:5])
         wait_for(lambda: one.knows("K4"), "the new machine")
         self.assertFalse(one.knows("K1"))

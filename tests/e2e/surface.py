@@ -154,7 +154,7 @@ def is_kept(line: str, names: set[str]) -> bool:
     if kind == "option":
         return any(now.startswith(line + " -") for now in names)
     if kind == "command":
-        return any(now.startswith(line + " [") for now in names)
+        return any(now.startswith(line.rstrip() + " [") for now in names)
     begin, _, end = line.rpartition(")")
     return kind in ("python", "node") and any(now.startswith(begin + ",") and now.endswith(end) for now in names)
 

@@ -5,6 +5,7 @@
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
 #include "store/audit/audit.h"
+#include "store/db/damage.h"
 
 #define ENROLMENT "/biomatch.v1.EnrolmentService/"
 #define MATCHING  "/biomatch.v1.MatchingService/"
@@ -396,12 +397,12 @@ static uint64_t jobs(struct loopback *l)
 	return stat.jobs;
 }
 
-/* Somebody who has expired and is not where the order says is a fault: it is logged, and tried
- * again later instead of with every tick. */
+/* Somebody who has expired and is not where the order says is a fault: it is counted, and
+ * costs the writer no job with each tick. */
 static void test_damage_is_not_success(void **state)
 {
 	struct loopback *l = *state;
-	uint64_t before;
+	uint64_t before, damaged;
 
 	create_gallery(l, "others");
 	enrol(l, "visit", "visitor", 0, 0);
@@ -412,7 +413,9 @@ static void test_damage_is_not_success(void **state)
 	write_store(l, NULL);
 	service_tick(l->service);
 	write_store(l, NULL);
-	assert_int_equal(jobs(l), before + 3);
+	assert_int_equal(jobs(l), before + 2);
+	assert_int_equal(damage_count(l->db, &damaged), 0);
+	assert_true(damaged > 0);
 }
 
 /* The newest reference would stay so until its time has come. */

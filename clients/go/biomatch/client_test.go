@@ -59,7 +59,7 @@ func connect(t *testing.T, keys Keys) *Client {
 }
 
 func TestEveryRPCIsAMethod(t *testing.T) {
-	want := map[string]bool{"Close": true, "RunGate": true}
+	want := map[string]bool{"AwaitVerdict": true, "Close": true, "RunGate": true}
 	protoregistry.GlobalFiles.RangeFilesByPackage("biomatch.v1", func(file protoreflect.FileDescriptor) bool {
 		for i := 0; i < file.Services().Len(); i++ {
 			for j, rpcs := 0, file.Services().Get(i).Methods(); j < rpcs.Len(); j++ {

@@ -45,7 +45,10 @@ static int case_line_make_room(struct case_line *line)
 	if (n)
 		memcpy(places, line->places + line->begin, n * sizeof(*places));
 	free(line->places);
-	*line = (struct case_line){places, 0, n, room};
+	line->places = places;
+	line->begin = 0;
+	line->end = n;
+	line->room = room;
 	return 0;
 }
 

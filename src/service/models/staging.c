@@ -29,6 +29,8 @@
 /* Storing rounds a template, but its product with the original stays above this. */
 #define STAGING_SAME 0.9999f
 
+LIST_HEAD(staging_jobs, staging_job);
+
 struct staging {
 	struct service *service;
 	struct batch_pool *pool;
@@ -40,7 +42,7 @@ struct staging {
 
 	pthread_mutex_t lock; /* all below */
 	pthread_cond_t idle;
-	LIST_HEAD(, staging_job) under_way;
+	struct staging_jobs under_way;
 	size_t bytes; /* of their pictures */
 	bool ends;
 	unsigned writing; /* the jobs that the writer has */

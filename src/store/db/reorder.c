@@ -36,7 +36,9 @@ static int reorder_take(MDB_cursor *cursor, MDB_cursor_op op, MDB_val out[2])
 	copy = malloc(key.mv_size + value.mv_size + 1);
 	if (!copy)
 		return ENOMEM;
-	out[0] = (MDB_val){key.mv_size, memcpy(copy, key.mv_data, key.mv_size)};
+	memcpy(copy, key.mv_data, key.mv_size);
+	out[0].mv_size = key.mv_size;
+	out[0].mv_data = copy;
 	out[1] = (MDB_val){value.mv_size, memcpy(copy + key.mv_size, value.mv_data, value.mv_size)};
 	return mdb_cursor_del(cursor, 0);
 }

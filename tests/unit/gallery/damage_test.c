@@ -517,7 +517,8 @@ static void test_gallery_under_another_name(void **state)
 	db_put_record(&txn, DB_GALLERIES, bytes_of_text("h"), &record, sizeof(record));
 	assert_int_equal(db_commit(&txn), 0);
 	assert_int_equal(db_begin_write(s->db, &txn), 0);
-	assert_int_equal(gallery_maintain(s->store, &txn, &more), BM_ECORRUPT);
+	assert_int_equal(gallery_maintain(s->store, &txn, &more), 0);
+	assert_false(more);
 	db_abort(&txn);
 	assert_true(count_faults(s) > 0);
 }
