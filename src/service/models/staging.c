@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "match/score/score.h"
 #include "service/core/ending.h"
 #include "service/rates/rate_counts.h"
 #include "store/gallery/faces.h"
@@ -199,7 +200,7 @@ static int staging_store_for(struct staging_job *job, struct db_txn *txn,
 	const struct gallery_encounter *encounter;
 	const size_t dim = job->first_pack->dim;
 	struct gallery_faces has;
-	float product = 0;
+	float product;
 	int error;
 
 	arena_reset(&job->arena);
@@ -210,9 +211,8 @@ static int staging_store_for(struct staging_job *job, struct db_txn *txn,
 	encounter = gallery_faces_find(&has, job->about.encounter);
 	if (!encounter || has.pack != job->first_pack)
 		return 0;
-	for (size_t i = 0; i < dim; i++)
-		product += job->first[i] *
-			   has.templates[(size_t)(encounter - has.encounters) * dim + i];
+	product = score_dot(job->first, has.templates + (size_t)(encounter - has.encounters) * dim,
+			    dim);
 	return product > STAGING_SAME ? staging_store(job, txn, owner->gallery, owner->subject, 0)
 				      : 0;
 }

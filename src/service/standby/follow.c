@@ -161,15 +161,6 @@ static void follow_show(struct follow *follow, bool is_heard)
 	pthread_mutex_unlock(&follow->lock);
 }
 
-/*
- * Earlier versions do not mark the changes that belong together. Those of one write mostly have
- * the same time there.
- */
-static bool follow_begins_write(const struct changes_batch *held, const struct changes_entry *entry)
-{
-	return !entry->continues && held->n && held->entries[held->n - 1].time_ms != entry->time_ms;
-}
-
 static int follow_hold(struct follow *follow, const Biomatch__V1__Change *from, uint64_t head)
 {
 	struct changes_entry entry = {.sealed = {from->sealed.data, from->sealed.len},
@@ -185,7 +176,8 @@ static int follow_hold(struct follow *follow, const Biomatch__V1__Change *from, 
 		error = changes_proof(follow->service->options.keys, &entry, made);
 		entry.proof = (struct bytes){made, sizeof(made)};
 	}
-	if (follow_begins_write(&follow->held, &entry))
+	if (follow->held.n &&
+	    writer_is_new_write(&follow->held.entries[follow->held.n - 1], &entry))
 		follow->whole = follow->held.n;
 	if (!error)
 		error = changes_batch_add(&follow->held, &entry);

@@ -134,8 +134,6 @@ int encounter_put(struct gallery_store *store, struct db_txn *txn, struct galler
 		spellings_note(txn, record->id, change->subject);
 	if (!error && !subject->is_held && !store->defers_expiry)
 		expiry_add(txn, record->id, subject, &subject->encounters[subject->n - 1]);
-	if (!error)
-		outcome->row = subject->encounters[subject->n - 1].row;
 	record->encounters++;
 	record->subjects += is_new;
 	return error;

@@ -127,7 +127,6 @@ struct gallery_outcome {
 	uint32_t holds;                            /* that stand after HOLD and RELEASE */
 	struct gallery_info gallery;               /* after CREATE and ROTATE; before DROP */
 	char encounter[GALLERY_ENCOUNTER_MAX + 1]; /* after PUT: the id given or made */
-	uint64_t row;                              /* after PUT: of the new reference */
 };
 
 /*

@@ -8,9 +8,9 @@
 #define FOLLOW_LARGE     4096
 
 /* Earlier versions do not mark the changes of one write, but mostly give them the same time. */
-static bool follow_is_new_write(const struct changes_entry *entry)
+bool writer_is_new_write(const struct changes_entry *before, const struct changes_entry *entry)
 {
-	return !entry->continues && entry->time_ms != entry[-1].time_ms;
+	return !entry->continues && entry->time_ms != before->time_ms;
 }
 
 static int follow_entries(struct writer *writer, struct db_txn *txn,
@@ -19,7 +19,8 @@ static int follow_entries(struct writer *writer, struct db_txn *txn,
 	const size_t all = *n;
 	bool is_spent = false;
 
-	for (*n = 0; *n < all && !(is_spent && follow_is_new_write(&entries[*n])); ++*n) {
+	for (*n = 0; *n < all && !(is_spent && writer_is_new_write(&entries[*n - 1], &entries[*n]));
+	     ++*n) {
 		const struct changes_entry *entry = &entries[*n];
 		int error;
 

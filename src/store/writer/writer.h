@@ -156,6 +156,8 @@ int writer_may_read(const struct writer *writer);
  */
 int writer_follow(struct writer *writer, struct db_txn *txn, const struct changes_entry *entries,
 		  bool may_cut, size_t *n) BM_MUST_CHECK;
+/* Returns whether a followed change begins another write than the change before it. */
+bool writer_is_new_write(const struct changes_entry *before, const struct changes_entry *entry);
 /* A standby has all that its leader has; and how long ago that was, -1 if not since it began to
  * follow. */
 void writer_set_fresh(struct writer *writer);
