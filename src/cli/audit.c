@@ -91,7 +91,7 @@ static int audit_page_first(struct cli *cli, const Biomatch__V1__ExportAuditResp
 static int audit_add_page(struct cli *cli, FILE *file,
 			  const Biomatch__V1__ExportAuditResponse *page, struct range *range)
 {
-	uint64_t sequence;
+	uint64_t sequence = 0;
 	int error = audit_page_first(cli, page, &sequence);
 
 	if (range->next && range->next < page->oldest_entry)
