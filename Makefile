@@ -61,6 +61,7 @@ CFLAGS_pool     := -O3
 CFLAGS_area     := -O3
 CFLAGS_rotation := -O3
 CFLAGS_screen   := -O3
+CFLAGS_code_probe := -O3 -fno-math-errno
 CFLAGS_version  := -DBIOMATCH_VERSION='"$(VERSION)"'
 # Kernels are compiled for their instruction set and run only where it is found.
 ifneq ($(filter x86_64-%,$(shell $(CC) -dumpmachine 2>/dev/null)),)
@@ -73,6 +74,7 @@ CFLAGS_avx512_int8 := $(CFLAGS_avx512) -mavx512vnni
 CFLAGS_avx512_bf16 := $(CFLAGS_avx512) -mavx512bw -mavx512vl -mavx512bf16
 CFLAGS_avx2_code   := -mavx2
 CFLAGS_avx2_screen := -mavx2
+CFLAGS_avx512_head := -mavx512bw
 CFLAGS_avx512_code := -O3 -mavx2 -mavx512f -mavx512bw -mavx512vl -mavx512dq -mavx512vbmi -mavx512vnni
 endif
 LDFLAGS  += $(filter -fsanitize%,$(OPT_$(MODE))) -Wl,-z,relro,-z,now -Wl,--as-needed
@@ -247,7 +249,7 @@ $B/biomatch-face-opencv $B/tests/unit/face/%: LDFLAGS += -Wl,-u,opencv_open
 UNIT_SRC     := $(wildcard tests/unit/*/*_test.c)
 LOOPBACK_SRC := $(wildcard tests/loopback/*_test.c)
 UNIT_BIN     := $(patsubst tests/%.c,$B/tests/%,$(UNIT_SRC) $(LOOPBACK_SRC))
-LIBS_openblas_test := -lopenblas
+$B/obj/tests/unit/score/head_test.c.o: CFLAGS += -Wno-psabi
 # The cases of promtool, which it reads, are YAML.
 $B/tests/unit/alerts/rules_test: $B/lib/libconf.a
 LIBS_rules_test := $B/lib/libconf.a $B/lib/libbase.a -lyaml -lxxhash -lsystemd

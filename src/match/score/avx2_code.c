@@ -6,8 +6,6 @@
 
 #include "code_planes.h"
 
-/* Probes whose sums stay in registers, for 32 rows each. */
-#define HEADS_AT_ONCE 4
 /* Bytes by which a single probe prefetches each stream of heads. */
 #define HEADS_AHEAD 512
 
@@ -96,79 +94,56 @@ static void avx2_signs(const uint8_t *plane, size_t blocks, size_t dim,
 								dim, &queries[p]);
 }
 
-static inline __m256i avx2_pair(const struct head_query *query, size_t i)
+typedef uint16_t head_words __attribute__((vector_size(32)));
+
+static inline __m256i avx2_pair(const int8_t pair[4])
 {
 	int32_t twice;
 
-	memcpy(&twice, query->head->pairs[i], sizeof(twice));
+	memcpy(&twice, pair, sizeof(twice));
 	return _mm256_set1_epi32(twice);
 }
 
-/* Adds two elements of 32 rows to the sums of HEADS_AT_ONCE probes. */
-static inline void avx2_head_pair(const __m256i steps[2], const struct head_query *queries,
-				  size_t i, __m256i sums[][2])
+static inline head_words head_products(head_words steps, const int8_t pair[4])
 {
-#pragma GCC unroll 4
-	for (size_t p = 0; p < HEADS_AT_ONCE; p++) {
-		const __m256i pair = avx2_pair(&queries[p], i);
-
-#pragma GCC unroll 2
-		for (size_t v = 0; v < 2; v++) {
-			sums[p][v] =
-				_mm256_add_epi16(sums[p][v], _mm256_maddubs_epi16(steps[v], pair));
-			/* gcc would multiply for all probes first, and run out of registers. */
-			__asm__ volatile("" : "+x"(sums[p][v]));
-		}
-	}
+	return (head_words)_mm256_maddubs_epi16((__m256i)steps, avx2_pair(pair));
 }
 
-/* Negative for each of 16 rows that fails. */
-static inline __m256i avx2_head_fails(__m256i sums, const uint8_t *misses,
-				      const struct head_query *query)
+static inline head_words head_scale(head_words words, uint16_t scale)
 {
-	const __m256i miss = avx2_load(misses);
-
-	sums = _mm256_add_epi16(
-		sums, _mm256_mulhi_epu16(miss, _mm256_set1_epi16((short)query->head->scale)));
-	return _mm256_andnot_si256(_mm256_cmpeq_epi16(miss, _mm256_set1_epi16((short)HEAD_UNFIT)),
-				   _mm256_sub_epi16(sums, _mm256_set1_epi16((short)query->cut)));
+	return (head_words)_mm256_mulhi_epu16((__m256i)words, _mm256_set1_epi16((short)scale));
 }
 
-/* Returns a bit for each of 32 rows that passes. */
-static inline uint32_t avx2_head_passes(const __m256i sums[2], const uint8_t *misses,
+static inline uint64_t head_negative(head_words a, head_words b)
+{
+	const __m256i both = _mm256_packs_epi16((__m256i)a, (__m256i)b);
+
+	return (uint32_t)_mm256_movemask_epi8(_mm256_permute4x64_epi64(both, 0xd8));
+}
+
+static inline head_words head_hold(head_words words)
+{
+	__asm__ volatile("" : "+x"(words));
+	return words;
+}
+
+#include "head_batch.h"
+
+/* Returns a bit for each row of a block that passes. */
+static inline uint64_t avx2_head_passes(const __m256i sums[HEAD_VECTORS], const uint8_t *block,
 					const struct head_query *query)
 {
-	const __m256i both = _mm256_packs_epi16(avx2_head_fails(sums[0], misses, query),
-						avx2_head_fails(sums[1], misses + 32, query));
+	head_words fails[HEAD_VECTORS];
 
-	return ~(uint32_t)_mm256_movemask_epi8(_mm256_permute4x64_epi64(both, 0xd8));
-}
-
-/* Compares 32 rows of a block with HEADS_AT_ONCE probes, whose masks are pitch apart. */
-static void avx2_head_batch(const uint8_t *block, size_t first, const struct head_query *queries,
-			    size_t pitch, uint64_t *masks)
-{
-	const size_t pairs = queries->head->n / 2, ahead = head_block_bytes(2 * pairs);
-	const uint8_t *misses = block + 2 * first, *at = misses + 2 * SIGN_BLOCK;
-	const __m256i mask = _mm256_set1_epi8(15);
-	__m256i sums[HEADS_AT_ONCE][2] = {{{0}}};
-
-	/* The same rows of the next block are prefetched piece by piece. */
-	__builtin_prefetch(misses + ahead);
-	for (size_t i = 0; i < pairs; i += 2, at += 2 * SIGN_BLOCK) {
-		const __m256i a = avx2_load(at), b = avx2_load(at + 32);
-		const __m256i low[] = {a & mask, b & mask};
-		const __m256i high[] = {_mm256_srli_epi16(a, 4) & mask,
-					_mm256_srli_epi16(b, 4) & mask};
-
-		__builtin_prefetch(at + ahead);
-		avx2_head_pair(low, queries, i, sums);
-		avx2_head_pair(high, queries, i + 1, sums);
-	}
 #pragma GCC unroll 4
-	for (size_t p = 0; p < HEADS_AT_ONCE; p++)
-		masks[p * pitch] |= (uint64_t)avx2_head_passes(sums[p], misses, &queries[p])
-				    << first;
+	for (size_t v = 0; v < HEAD_VECTORS; v++) {
+		const head_words misses = head_batch_load(block + v * sizeof(head_words));
+
+		fails[v] =
+			(head_words)sums[v] + head_scale(misses, query->head->scale) - query->cut;
+		fails[v] &= (head_words)(misses != HEAD_UNFIT);
+	}
+	return ~head_batch_signs(fails);
 }
 
 /* Adds this many groups of four elements, from pair i on, to the sums of a block. */
@@ -182,7 +157,8 @@ static inline __attribute__((always_inline)) void avx2_head_piece(const uint8_t 
 
 #pragma GCC unroll 2
 	for (size_t q = 0; q < quads; q++, i += 2, at += 2 * SIGN_BLOCK) {
-		const __m256i low = avx2_pair(query, i), high = avx2_pair(query, i + 1);
+		const __m256i low = avx2_pair(query->head->pairs[i]),
+			      high = avx2_pair(query->head->pairs[i + 1]);
 
 		__builtin_prefetch(at + HEADS_AHEAD);
 		__builtin_prefetch(at + HEADS_AHEAD + SIGN_BLOCK);
@@ -226,23 +202,14 @@ static void avx2_head_single(const uint8_t *plane, size_t blocks, size_t stride,
 	for (size_t b = 0; i < pairs && b < blocks; b++)
 		avx2_head_piece(at + b * stride, query, i, 1, sums[b]);
 	for (size_t b = 0; b < blocks; b++, plane += stride)
-		masks[b] = avx2_head_passes(sums[b], plane, query) |
-			   (uint64_t)avx2_head_passes(sums[b] + 2, plane + SIGN_BLOCK, query) << 32;
+		masks[b] = avx2_head_passes(sums[b], plane, query);
 }
 
 void avx2_heads(const uint8_t *plane, size_t blocks, size_t stride,
 		const struct head_query *queries, size_t m, uint64_t *masks)
 {
-	const size_t batched = m / HEADS_AT_ONCE * HEADS_AT_ONCE;
-
-	memset(masks, 0, batched * blocks * sizeof(*masks));
-	for (size_t p = batched; p < m; p++)
+	for (size_t p = head_batch(plane, blocks, stride, queries, m, masks); p < m; p++)
 		avx2_head_single(plane, blocks, stride, &queries[p], masks + p * blocks);
-	for (size_t b = 0; b < blocks; b++)
-		for (size_t p = 0; p < batched; p += HEADS_AT_ONCE)
-			for (size_t first = 0; first < SIGN_BLOCK; first += 32)
-				avx2_head_batch(plane + b * stride, first, queries + p, blocks,
-						masks + p * blocks + b);
 }
 
 static inline int32_t avx2_add_across(__m256i v)
@@ -406,4 +373,5 @@ static void avx2_nibbles(const uint8_t *block, size_t dim, const struct nibble_q
 }
 
 const struct code_kernel code_avx2 = {avx2_signs, avx2_heads, avx2_nibbles, pick};
+const struct code_kernel code_avx512bw = {avx2_signs, avx512_heads, avx2_nibbles, pick};
 #endif

@@ -47,4 +47,17 @@ const struct score_kernel score_avx512 = {
 	.scan = scan,
 	.codes = &code_avx512,
 };
+
+static bool score_avx512bw_usable(void)
+{
+	return __builtin_cpu_supports("avx512bw");
+}
+
+const struct score_kernel score_avx512bw = {
+	.name = "avx512bw",
+	.usable = score_avx512bw_usable,
+	.dot = dot,
+	.scan = scan,
+	.codes = &code_avx512bw,
+};
 #endif

@@ -267,46 +267,59 @@ static void scan_signs(const struct code_segment *segment, size_t dim, const str
 	}
 }
 
+/* The rows of up to HEAD_SPAN blocks that pass for one probe. */
+struct head_span {
+	uint64_t blocks; /* those with any such row; only they have a mask */
+	uint64_t masks[HEAD_SPAN];
+};
+
 /*
- * Fills masks[p][b] for n blocks of heads. A core reads several distant streams up to twice as fast
- * as one, so the kernel gets one block from each quarter of the span at a time.
+ * A core reads several distant streams up to twice as fast as one, so the kernel gets one block
+ * from each quarter of the n at a time.
  */
 static void scan_heads_span(const uint8_t *plane, size_t n, const struct by_signs *stage,
-			    uint64_t masks[][HEAD_SPAN])
+			    struct head_span *spans)
 {
-	const size_t bytes = head_block_bytes(stage->heads->head->n);
+	const size_t bytes = head_block_bytes(stage->heads->head->n), m = stage->m;
 	const size_t apart = (n + SIGN_BLOCKS_AT_ONCE - 1) / SIGN_BLOCKS_AT_ONCE;
 	uint64_t found[CODE_MAX_PROBES * SIGN_BLOCKS_AT_ONCE];
 	size_t blocks = SIGN_BLOCKS_AT_ONCE;
 
+	for (size_t p = 0; p < m; p++)
+		spans[p].blocks = 0;
 	for (size_t b = 0; b < apart; b++) {
 		while (b + (blocks - 1) * apart >= n)
 			blocks--;
 		score_kernel()->codes->heads(plane + b * bytes, blocks, apart * bytes, stage->heads,
-					     stage->m, found);
-		for (size_t p = 0; p < stage->m; p++)
-			for (size_t i = 0; i < blocks; i++)
-				masks[p][b + i * apart] = found[p * blocks + i];
+					     m, found);
+		for (size_t i = 0; i < m * blocks; i++) {
+			if (!found[i])
+				continue;
+			spans[i / blocks].blocks |= UINT64_C(1) << (b + i % blocks * apart);
+			spans[i / blocks].masks[b + i % blocks * apart] = found[i];
+		}
 	}
 }
 
 static void scan_heads(const struct code_segment *segment, const struct by_signs *stage)
 {
 	const size_t bytes = head_block_bytes(stage->heads->head->n), blocks = blocks_of(segment);
-	uint64_t masks[CODE_MAX_PROBES][HEAD_SPAN];
+	struct head_span spans[CODE_MAX_PROBES];
 
 	for (size_t first = 0; first < blocks; first += HEAD_SPAN) {
 		const size_t n = blocks - first < HEAD_SPAN ? blocks - first : HEAD_SPAN;
 
-		scan_heads_span((const uint8_t *)segment->heads + first * bytes, n, stage, masks);
+		scan_heads_span((const uint8_t *)segment->heads + first * bytes, n, stage, spans);
 		for (size_t p = 0; p < stage->m; p++) {
 			const size_t from = stage->query[p]->n;
 
-			for (size_t b = first; b < first + n; b++)
-				if (masks[p][b - first])
-					take_rows(stage->query[p],
-						  masks[p][b - first] & live_rows(segment, b),
-						  b * SIGN_BLOCK);
+			for (uint64_t left = spans[p].blocks; left; left &= left - 1) {
+				const size_t b = first + (size_t)__builtin_ctzll(left);
+
+				take_rows(stage->query[p],
+					  spans[p].masks[b - first] & live_rows(segment, b),
+					  b * SIGN_BLOCK);
+			}
 			fetch_nibbles(segment, stage->query[p], from);
 		}
 	}

@@ -51,16 +51,20 @@ static double largest_group(const float *q, size_t dim)
  * The table of the elements named: an element agrees where its bit tells its
  * sign. Setting a bit adds the element's value, whatever its sign.
  */
-static void fill_table(uint8_t *table, const int *value, const size_t *element, size_t bits)
+static inline void fill_table(uint8_t *table, const int *value, const size_t *element, size_t bits)
 {
 	int none = 0;
 
 	for (size_t i = 0; i < bits; i++)
 		none += value[element[i]] < 0 ? -value[element[i]] : 0;
 	table[0] = (uint8_t)none;
-	for (size_t i = 0; i < bits; i++)
+#pragma GCC unroll 6
+	for (size_t i = 0; i < bits; i++) {
+		const int added = value[element[i]];
+
 		for (size_t code = 0; code < (size_t)1 << i; code++)
-			table[code + ((size_t)1 << i)] = (uint8_t)(table[code] + value[element[i]]);
+			table[code + ((size_t)1 << i)] = (uint8_t)(table[code] + added);
+	}
 }
 
 static double cosine(const float *q, const int *value, size_t dim, double norm)

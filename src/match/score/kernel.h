@@ -10,6 +10,7 @@
 extern const struct score_kernel score_portable;
 #if defined(__x86_64__)
 extern const struct score_kernel score_avx2;
+extern const struct score_kernel score_avx512bw;
 extern const struct score_kernel score_avx512;
 #elif defined(__aarch64__)
 extern const struct score_kernel score_neon;

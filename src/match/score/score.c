@@ -9,6 +9,7 @@
 static const struct score_kernel *const kernels[] = {
 #if defined(__x86_64__)
 	&score_avx512,
+	&score_avx512bw,
 	&score_avx2,
 #elif defined(__aarch64__)
 	&score_neon,

@@ -24,7 +24,8 @@ struct code_kernel;
 
 /* One instruction set's kernels. */
 struct score_kernel {
-	const char *name; /* "portable", "avx2", "avx512" (with VNNI and VBMI), "neon" */
+	const char
+		*name; /* "portable", "avx2", "avx512bw", "avx512" (with VNNI and VBMI), "neon" */
 	bool (*usable)(void);
 	/* The score of two vectors. */
 	float (*dot)(const float *a, const float *b, size_t dim);

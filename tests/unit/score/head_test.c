@@ -59,6 +59,47 @@ static void compare_kernel(const struct code_kernel *kernel, size_t n, size_t bl
 	free(heads);
 }
 
+/* The batch kernel at the width of AVX-512, with its three instructions in plain C. */
+typedef uint16_t head_words __attribute__((vector_size(64)));
+
+static head_words head_products(head_words steps, const int8_t pair[4])
+{
+	return (steps & 255) * (uint16_t)pair[0] + (steps >> 8) * (uint16_t)pair[1];
+}
+
+static head_words head_scale(head_words words, uint16_t scale)
+{
+	for (size_t i = 0; i < 32; i++)
+		words[i] = (uint16_t)((uint32_t)words[i] * scale >> 16);
+	return words;
+}
+
+static uint64_t head_negative(head_words a, head_words b)
+{
+	uint64_t signs = 0;
+
+	for (size_t i = 0; i < 32; i++)
+		signs |= (uint64_t)(a[i] >> 15) << i | (uint64_t)(b[i] >> 15) << (32 + i);
+	return signs;
+}
+
+#define head_hold(words) (words)
+#include "match/score/head_batch.h"
+
+static void wide_heads(const uint8_t *plane, size_t blocks, size_t stride,
+		       const struct head_query *queries, size_t m, uint64_t *masks)
+{
+	assert_int_equal(head_batch(plane, blocks, stride, queries, m, masks), m);
+}
+
+static void wide_batches_equal_portable(void **state)
+{
+	(void)state;
+	for (size_t n = 4; n <= CODE_MAX_HEAD; n += 36)
+		for (size_t m = 4; m <= CODE_MAX_PROBES; m += 4)
+			compare_kernel(&(struct code_kernel){.heads = wide_heads}, n, m / 4, m);
+}
+
 static void kernels_equal_portable(void **state)
 {
 	(void)state;
@@ -317,6 +358,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(kernels_equal_portable),
+		cmocka_unit_test(wide_batches_equal_portable),
 		cmocka_unit_test(no_row_is_lost),
 		cmocka_unit_test(axes_are_found_where_they_pay),
 		cmocka_unit_test(short_templates_get_all_axes),
