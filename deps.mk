@@ -6,7 +6,7 @@
 #   LIBS_x     its system libraries
 
 LIBRARY_DIRS := base base/batch base/conf base/text \
-                match/accuracy match/neighbours match/score \
+                match/accuracy match/neighbours match/product match/score \
                 face face/document face/nn face/pack face/quality face/worker \
                 net net/client net/wire \
                 watch/alerts watch/console watch/metrics \
@@ -51,7 +51,10 @@ LIBS_score    := -lm
 DEPS_accuracy    := base score
 HEADERS_accuracy := accuracy.h det.h rates.h
 
-DEPS_neighbours := base score
+DEPS_product := base score
+LIBS_product := -lopenblas
+
+DEPS_neighbours := base product score
 LIBS_neighbours := -lm
 
 DEPS_document := base quality
@@ -113,7 +116,7 @@ HEADERS_backup := backup.h nightly.h
 DEPS_changes    := base db keys
 HEADERS_changes := changes.h mend.h requests.h
 
-DEPS_gallery    := base db changes score keys pack wire
+DEPS_gallery    := base db changes product score keys pack wire
 HEADERS_gallery := alike.h carry.h faces.h gallery.h kinds.h labels.h lookalikes.h maintain.h mend.h models.h named.h patrol.h surveyed.h \
                    gallery_changes.h gallery_items.h gallery_search.h gallery_store.h gallery_subjects.h
 

@@ -10,7 +10,9 @@
 #include <string.h>
 #include <time.h>
 
+#include "match/product/product.h"
 #include "match/score/score.h"
+#include "match/score/screen.h"
 #include "peer.h"
 #include "set.h"
 
@@ -518,6 +520,28 @@ static void bench_growth(const struct options *options, const struct seeds *seed
 		grow(options, seeds, options->n[i], first);
 }
 
+/* Prints the timing by which the daemon chooses. */
+static void bench_products(size_t dim)
+{
+	static const char *const names[PRODUCT_JOBS] = {
+		[PRODUCT_BATCH] = "batches and calibration, where codes exclude nothing",
+		[PRODUCT_DUPLICATES] = "duplicates",
+		[PRODUCT_SAMPLE] = "the register's sample",
+	};
+
+	printf("\n| many against many, ns a pair | OpenBLAS | own kernel | chosen "
+	       "|\n|---|--:|--:|---|\n");
+	for (enum product_job job = 0; job < PRODUCT_JOBS; job++) {
+		struct product_times times;
+
+		if (job == PRODUCT_DUPLICATES && dim > SCREEN_MAX_DIM)
+			continue;
+		times = product_time(job, dim);
+		printf("| %-54s | %6.1f | %6.1f | %s |\n", names[job], times.blas, times.own,
+		       times.blas < times.own ? "OpenBLAS" : "own kernel");
+	}
+}
+
 static void parse_sizes(struct options *options, char *list)
 {
 	options->sizes = 0;
@@ -614,6 +638,7 @@ int main(int argc, char **argv)
 		seeds_read(&seeds, options.seeds, options.dim);
 	printf("Threshold %.2f, %d best, median of %zu runs.\n", options.threshold, K,
 	       options.runs);
+	bench_products(options.dim);
 	if (options.growth)
 		bench_growth(&options, options.seeds == NULL ? NULL : &seeds);
 	for (size_t i = 0; !options.growth && i < options.sizes; i++)

@@ -4,13 +4,14 @@
 #include <stdlib.h>
 
 #include "base/priority.h"
+#include "match/product/product.h"
 #include "match/score/score.h"
 #include "neighbours.h"
 
 /* A cosine of 1, as it is stored. */
-#define PAIRS_ONE 32000
-/* Templates that are compared with all later ones in one pass over those. */
-#define PAIRS_AT_ONCE 32
+#define PAIRS_ONE PRODUCT_SAMPLE_STEPS
+/* The side of a square of pairs that are scored at once. */
+#define PAIRS_TILE PRODUCT_ROWS
 /* A histogram of corrected scores, from -PAIRS_REACH to PAIRS_REACH. */
 #define PAIRS_REACH 2.5f
 #define PAIRS_STEPS 5000
@@ -33,28 +34,56 @@ struct neighbours_pairs {
 	struct pairs_nearest *nearest;
 };
 
-static int pairs_score_all(struct neighbours_pairs *pairs, const float *templates)
+static int16_t pairs_cut(float cosine)
 {
-	const size_t n = pairs->sample->n, dim = pairs->sample->dim;
-	float *scores = malloc(n * PAIRS_AT_ONCE * sizeof(*scores));
+	return (int16_t)(cosine * PAIRS_ONE);
+}
 
-	if (!scores)
-		return BM_ENOMEM;
-	for (size_t first = 0; first < n; first += PAIRS_AT_ONCE) {
-		const float *rows = templates + first * dim;
-		const size_t left = n - first, m = left < PAIRS_AT_ONCE ? left : PAIRS_AT_ONCE;
+/* Works like the scan of a kernel, but keeps each estimate that is cut as its exact score is. */
+static void pairs_estimate(const float *rows, size_t n, const float *probes, size_t m, size_t dim,
+			   float *out)
+{
+	const float *estimates = product_tile(rows, n, probes, m), error = product_error(dim);
 
-		score_kernel()->scan(rows, left, rows, m, dim, scores);
-		for (size_t b = first; b < n; b++) {
-			for (size_t a = first; a < first + m; a++)
-				pairs->cosines[a * n + b] = pairs->cosines[b * n + a] =
-					(int16_t)(scores[(a - first) * left + b - first] *
-						  PAIRS_ONE);
-		}
-		priority_offer();
+	for (size_t i = 0; i < m * n; i++) {
+		out[i] = estimates[i];
+		if (pairs_cut(out[i] - error) != pairs_cut(out[i] + error))
+			out[i] = score_dot(rows + i % n * dim, probes + i / n * dim, dim);
 	}
-	free(scores);
-	return 0;
+}
+
+static void pairs_score_tile(struct neighbours_pairs *pairs, const float *templates, size_t top,
+			     size_t left, bool by_product)
+{
+	const size_t all = pairs->sample->n, dim = pairs->sample->dim;
+	const size_t m = all - top < PAIRS_TILE ? all - top : PAIRS_TILE;
+	const size_t n = all - left < PAIRS_TILE ? all - left : PAIRS_TILE;
+	const float *rows = templates + left * dim, *probes = templates + top * dim;
+	float scores[PAIRS_TILE * PAIRS_TILE];
+
+	if (by_product)
+		pairs_estimate(rows, n, probes, m, dim, scores);
+	else
+		score_kernel()->scan(rows, n, probes, m, dim, scores);
+	for (size_t b = left; b < left + n; b++) {
+		for (size_t a = top; a < top + m; a++)
+			pairs->cosines[a * all + b] = pairs->cosines[b * all + a] =
+				pairs_cut(scores[(a - top) * n + b - left]);
+	}
+}
+
+static void pairs_score_all(struct neighbours_pairs *pairs, const float *templates)
+{
+	const bool by_product = product_begin(PRODUCT_SAMPLE, pairs->sample->dim);
+
+	for (size_t top = 0; top < pairs->sample->n; top += PAIRS_TILE) {
+		for (size_t left = top; left < pairs->sample->n; left += PAIRS_TILE) {
+			pairs_score_tile(pairs, templates, top, left, by_product);
+			priority_offer();
+		}
+	}
+	if (by_product)
+		product_end();
 }
 
 /* The first template of the same person. */
@@ -129,10 +158,10 @@ int neighbours_pairs_new(struct neighbours *sample, const float *templates,
 	pairs->sample = sample;
 	pairs->cosines = calloc(sample->n * sample->n, sizeof(*pairs->cosines));
 	pairs->nearest = calloc(sample->n, sizeof(*pairs->nearest));
-	if (pairs->cosines && pairs->nearest)
-		error = pairs_score_all(pairs, templates);
-	if (!error)
+	if (pairs->cosines && pairs->nearest) {
+		pairs_score_all(pairs, templates);
 		error = pairs_leave_out_copies(pairs, sample->people);
+	}
 	if (error) {
 		neighbours_pairs_free(pairs);
 		return error;

@@ -5,17 +5,19 @@
 #include "base/priority.h"
 #include "catalog.h"
 #include "handle.h"
+#include "match/product/product.h"
 #include "match/score/score.h"
 #include "match/score/screen.h"
 #include "row.h"
 #include "segment_codes.h"
 
-/* Rows without codes that are encoded and compared at once. */
-#define ALIKE_ROWS 64
+/* Rows that are compared at once from their floats. */
+#define ALIKE_ROWS PRODUCT_ROWS
 
 struct alike_pass {
 	struct gallery_alike *alike;
 	struct gallery_record gallery;
+	float *probes; /* the references' templates */
 	struct screen *screen;
 	struct db_txn *view; /* the state of the store that all threads read */
 
@@ -34,7 +36,8 @@ struct alike_part {
 	uint64_t later;
 	struct segment segment;
 	struct segment_reader reader;
-	/* Rows without codes are copied and encoded here. */
+	bool by_product;
+	/* Rows without codes are copied and encoded here. A product needs copies of all rows. */
 	size_t n_loose;
 	uint64_t loose_rows[ALIKE_ROWS];
 	float loose[ALIKE_ROWS * SCREEN_MAX_DIM];
@@ -77,16 +80,42 @@ static void alike_found_loose(void *ctx, size_t probe, size_t i)
 	alike_consider(part, probe, part->loose_rows[i], part->loose + i * part->pass->gallery.dim);
 }
 
-static void alike_compare_loose(struct alike_part *part)
+static void alike_screen_loose(struct alike_part *part)
 {
 	const struct code_segment codes = {.nibbles = part->planes[1], .rows = part->n_loose};
 
-	if (!part->n_loose)
-		return;
 	memset(part->planes, 0, sizeof(part->planes));
 	code_encode(part->loose, 0, part->n_loose, part->pass->gallery.dim, part->planes[0],
 		    part->planes[1]);
 	screen_scan(part->pass->screen, &codes, alike_found_loose, part);
+}
+
+static void alike_multiply_loose(struct alike_part *part)
+{
+	const struct alike_pass *pass = part->pass;
+	const size_t n = part->n_loose, all = pass->alike->n, dim = pass->gallery.dim;
+	const float bar = pass->alike->threshold - product_error(dim);
+
+	for (size_t first = 0; first < all; first += PRODUCT_PROBES) {
+		const size_t m = all - first < PRODUCT_PROBES ? all - first : PRODUCT_PROBES;
+		const float *estimates =
+			product_tile(part->loose, n, pass->probes + first * dim, m);
+
+		for (size_t i = 0; i < m * n; i++) {
+			if (estimates[i] >= bar)
+				alike_found_loose(part, first + i / n, i % n);
+		}
+	}
+}
+
+static void alike_compare_loose(struct alike_part *part)
+{
+	if (!part->n_loose)
+		return;
+	if (part->by_product)
+		alike_multiply_loose(part);
+	else
+		alike_screen_loose(part);
 	part->n_loose = 0;
 	priority_offer();
 }
@@ -161,6 +190,11 @@ static void alike_compare_segment(struct alike_part *part)
 
 	part->reader = segment_reader(part->txn, gallery, segment);
 	alike_trim_segment(part);
+	if (part->by_product) {
+		(void)segment_prefetch(part->txn, gallery, segment, PLANE_ROWS);
+		alike_loosen_segment(part);
+		return;
+	}
 	(void)segment_prefetch(part->txn, gallery, segment,
 			       segment_has_blocks(segment) ? PLANE_NIBBLES : PLANE_CODES);
 	if (segment_codes_open(part->txn, gallery, segment, &codes)) {
@@ -198,11 +232,15 @@ static void alike_compare(struct alike_pass *pass, struct db_txn *txn)
 		memset(part, 0, sizeof(*part));
 		part->pass = pass;
 		part->txn = txn;
+		part->by_product = pass->alike->n >= PRODUCT_PROBES &&
+				   product_begin(PRODUCT_DUPLICATES, pass->gallery.dim);
 		if (txn == pass->view)
 			alike_compare_tail(part);
 		while (alike_take_segment(part))
 			alike_compare_segment(part);
 		alike_compare_loose(part);
+		if (part->by_product)
+			product_end();
 		error = part->error ? part->error : txn->error;
 	}
 	pthread_mutex_lock(&pass->lock);
@@ -231,14 +269,13 @@ static void alike_take_part(void *arg)
 	}
 }
 
-static struct screen *alike_new_screen(const struct gallery_alike *alike, size_t dim,
-				       struct arena *arena)
+static float *alike_join_probes(const struct gallery_alike *alike, size_t dim, struct arena *arena)
 {
 	float *probes = arena_alloc(arena, alike->n * dim * sizeof(*probes));
 
 	for (size_t i = 0; probes && i < alike->n; i++)
 		memcpy(probes + i * dim, alike->references[i].embedding, dim * sizeof(*probes));
-	return probes ? screen_new(probes, alike->n, dim, alike->threshold) : NULL;
+	return probes;
 }
 
 int gallery_alike_find(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
@@ -254,7 +291,9 @@ int gallery_alike_find(struct gallery_snapshot *snapshot, const struct gallery_i
 
 	alike->later = 0;
 	alike->found = arena_alloc(arena, alike->n * sizeof(*alike->found));
-	pass.screen = alike->found ? alike_new_screen(alike, gallery->dim, arena) : NULL;
+	pass.probes = alike_join_probes(alike, gallery->dim, arena);
+	if (alike->found && pass.probes)
+		pass.screen = screen_new(pass.probes, alike->n, gallery->dim, alike->threshold);
 	if (!pass.screen)
 		return BM_ENOMEM;
 	if (alike->crew)

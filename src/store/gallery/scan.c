@@ -12,6 +12,7 @@
 #include "salvage.h"
 #include "segment_codes.h"
 #include "tail_codes.h"
+#include "tile.h"
 
 _Static_assert(GALLERY_MAX_SEARCHES <= CODE_MAX_PROBES, "a scan takes every search of a pass");
 
@@ -38,6 +39,8 @@ _Static_assert(GALLERY_MAX_SEARCHES <= CODE_MAX_PROBES, "a scan takes every sear
 
 /* Rows of the tail that are asked for from memory at once. */
 #define TAIL_BATCH 16
+/* A row goes into a tile if this many searches want it. */
+#define TILE_FROM 8
 
 /* One thread's part of a pass. */
 struct scan {
@@ -47,6 +50,8 @@ struct scan {
 	struct seek *seeks[GALLERY_MAX_SEARCHES];
 	struct code_query queries[GALLERY_MAX_SEARCHES];
 	struct hits best[GALLERY_MAX_SEARCHES];
+	uint16_t wanted[SEGMENT_ROWS]; /* a bit for each search whose codes have left the row */
+	struct tile *tile;
 	uint64_t compared;
 	struct segment segment;
 	unsigned taken;     /* segments */
@@ -105,9 +110,9 @@ static size_t scan_turn_of(const struct gallery_pass *pass, uint64_t row)
 }
 
 /* Scores an intact row. */
-static void scan_consider(struct scan *scan, size_t i, const struct row_facts *facts,
-			  const float *floats)
+static void scan_consider(void *ctx, size_t i, const struct row_facts *facts, const float *floats)
 {
+	struct scan *scan = ctx;
 	size_t dim = scan->pass->gallery->dim;
 	const struct turned *turned = &scan->seeks[i]->turned[scan_turn_of(scan->pass, facts->row)];
 	const float cosine = score_dot(floats, turned->probe, dim);
@@ -147,14 +152,51 @@ static void scan_doubt(struct scan *scan, struct seek *seek, uint64_t number, st
 	pthread_mutex_unlock(&pass->lock);
 }
 
-/* Offers a row to the searches from `first` to before `end`. A wrong value could hide a face. */
-static void scan_row(struct scan *scan, size_t first, size_t end, uint64_t number, struct row *row)
+static struct tile *scan_new_tile(struct scan *scan)
+{
+	struct tile_searches searches = {.m = scan->m,
+					 .dim = scan->pass->gallery->dim,
+					 .best = scan->best,
+					 .found = scan_consider,
+					 .ctx = scan};
+
+	for (size_t i = 0; i < scan->m; i++)
+		searches.probes[i] = scan->seeks[i]->turned[0].probe;
+	return tile_new(&searches);
+}
+
+/* Returns false if the row has to be scored pair by pair. */
+static bool scan_add_to_tile(struct scan *scan, unsigned wanted, const struct row *row)
+{
+	if (scan->m < TILE_FROM || __builtin_popcount(wanted) < TILE_FROM ||
+	    scan_turn_of(scan->pass, row->facts.row))
+		return false;
+	if (!scan->tile)
+		scan->tile = scan_new_tile(scan);
+	if (scan->tile)
+		tile_add(scan->tile, row, wanted);
+	return scan->tile;
+}
+
+/* Searches change places when one is stopped, so a tile ends with its segment. */
+static void scan_finish_tile(struct scan *scan)
+{
+	tile_finish(scan->tile);
+	scan->tile = NULL;
+}
+
+/* Offers a row to the searches that have a bit in `wanted`. A wrong value could hide a face. */
+static void scan_row(struct scan *scan, unsigned wanted, uint64_t number, struct row *row)
 {
 	const bool is_intact = row_is_intact(row, number, scan->pass->gallery->dim);
 
 	if (!is_intact)
 		row_note_damage(scan->txn, scan->pass->gallery, number);
-	for (size_t i = first; i < end; i++) {
+	else if (scan_add_to_tile(scan, wanted, row))
+		return;
+	for (; wanted; wanted &= wanted - 1) {
+		const size_t i = (size_t)__builtin_ctz(wanted);
+
 		if (is_intact)
 			scan_consider(scan, i, &row->facts, row->floats);
 		else
@@ -162,7 +204,15 @@ static void scan_row(struct scan *scan, size_t first, size_t end, uint64_t numbe
 	}
 }
 
-/* Scores from their floats the rows whose codes say that they may matter. */
+static void scan_mark_wanted(struct scan *scan)
+{
+	for (size_t i = 0; i < scan->m; i++) {
+		for (size_t r = 0; r < scan->queries[i].n; r++)
+			scan->wanted[scan->queries[i].rows[r]] |= (uint16_t)(1u << i);
+	}
+}
+
+/* Scores the rows that a search's codes have left. Each is read once, for all that want it. */
 static int scan_rescore(struct scan *scan, size_t i)
 {
 	struct segment_reader reader =
@@ -170,8 +220,13 @@ static int scan_rescore(struct scan *scan, size_t i)
 	const struct code_query *query = &scan->queries[i];
 	struct row row;
 
-	for (size_t r = 0; r < query->n && segment_row(&reader, query->rows[r], &row); r++)
-		scan_row(scan, i, i + 1, segment_number(&reader, query->rows[r]), &row);
+	for (size_t r = 0; r < query->n && !scan->txn->error; r++) {
+		const uint16_t at = query->rows[r];
+
+		if (scan->wanted[at] && segment_row(&reader, at, &row))
+			scan_row(scan, scan->wanted[at], segment_number(&reader, at), &row);
+		scan->wanted[at] = 0;
+	}
 	return scan->txn->error;
 }
 
@@ -214,8 +269,10 @@ static int scan_segment(struct scan *scan, const struct heads_plane *plane)
 	segment_codes_close(&codes);
 	error = scan->txn->error;
 	scan->compared += segment->head.live;
+	scan_mark_wanted(scan);
 	for (size_t i = 0; !error && i < scan->m; i++)
 		error = scan_rescore(scan, i);
+	scan_finish_tile(scan);
 	return error;
 }
 
@@ -523,7 +580,7 @@ static int scan_tail_rows(struct scan *scan, const struct tail_rows *rows)
 		error = tail_row_parse(rows->values[r], scan->pass->gallery->dim, &row);
 		scan->compared++;
 		if (!error)
-			scan_row(scan, 0, scan->m, rows->numbers[r], &row);
+			scan_row(scan, (1u << scan->m) - 1, rows->numbers[r], &row);
 	}
 	return error;
 }
@@ -549,7 +606,7 @@ static int scan_tail_heads(struct scan *scan, uint64_t *next)
 			error = tail_row_parse(tail.values[scan->queries[i].rows[r]], gallery->dim,
 					       &row);
 			if (!error)
-				scan_row(scan, i, i + 1, tail.rows[scan->queries[i].rows[r]], &row);
+				scan_row(scan, 1u << i, tail.rows[scan->queries[i].rows[r]], &row);
 		}
 	}
 	for (size_t i = 0; !error && i < live_words((uint32_t)tail.codes.rows); i++)
@@ -588,7 +645,7 @@ static int scan_named(struct scan *scan, const struct gallery_named *named)
 	for (size_t i = 0; !error && i < named->n; i++) {
 		error = row_find(scan->txn, scan->pass->gallery, named->rows[i], &row);
 		if (!error)
-			scan_row(scan, 0, 1, named->rows[i], &row);
+			scan_row(scan, 1, named->rows[i], &row);
 		scan->compared++;
 		scan_offer(scan, 2 * FLOATS_WORK);
 	}
@@ -608,6 +665,7 @@ static int scan_gallery(struct scan *scan)
 	pthread_mutex_unlock(&pass->lock);
 	if (tail && scan_is_asked(scan))
 		error = scan_tail(scan);
+	scan_finish_tile(scan);
 	return error ? error : scan_segments(scan);
 }
 

@@ -9,6 +9,7 @@
 
 #include <cmocka.h>
 
+#include "match/product/product.h"
 #include "store.h"
 #include "store/gallery/alike.h"
 
@@ -61,7 +62,7 @@ static void check_reference(const struct gallery_reference *all, size_t n, size_
 	assert_int_equal(found->n, expected);
 }
 
-static void check(float threshold)
+static void check(float threshold, size_t at_once)
 {
 	static struct gallery_reference all[PEOPLE + GALLERY_MAX_SEARCHES];
 	struct gallery_snapshot *snapshot;
@@ -81,9 +82,9 @@ static void check(float threshold)
 		n += more;
 	} while (more);
 	assert_int_equal(n, PEOPLE - PEOPLE / 9);
-	for (size_t first = 0; first < n; first += 80) {
+	for (size_t first = 0; first < n; first += at_once) {
 		struct gallery_alike alike = {
-			.references = all + first, .n = 80, .threshold = threshold};
+			.references = all + first, .n = at_once, .threshold = threshold};
 
 		assert_int_equal(gallery_alike_find(snapshot, &info, &alike, &arena), 0);
 		assert_int_equal(alike.later, n - first - 1);
@@ -101,8 +102,10 @@ static void test_same_as_floats(void **state)
 	(void)state;
 	for (size_t i = 0; i < 2; i++) {
 		fill(segment_rows[i]);
-		check(0.2f);
-		check(0);
+		check(0.2f, 80);
+		check(0, 80);
+		product_choose(PRODUCT_ALWAYS);
+		check(0.2f, 400);
 		test_store_deinit(&s);
 	}
 }

@@ -12,6 +12,7 @@
 #define STORE_DIM 256
 
 #include "base/parse.h"
+#include "match/product/product.h"
 #include "store.h"
 
 #include "store/gallery/handle.h"
@@ -295,11 +296,14 @@ static void search_together(struct test_store *s, const struct oracle *o, uint64
 {
 	static const struct gallery_crew crew = {.share = share};
 	struct gallery_search all[GALLERY_MAX_SEARCHES], *list[GALLERY_MAX_SEARCHES];
-	size_t m = 1 + test_random(state) % GALLERY_MAX_SEARCHES;
+	size_t m = 1 + test_random(state) % (GALLERY_MAX_SEARCHES + 4);
+	const bool is_full = m > GALLERY_MAX_SEARCHES;
 	bool bulk = test_random(state) % 2;
 	struct arena arenas[GALLERY_MAX_SEARCHES];
 	struct gallery_info info;
 
+	product_choose(m % 2 ? PRODUCT_ALWAYS : PRODUCT_NEVER);
+	m = is_full ? GALLERY_MAX_SEARCHES : m;
 	assert_int_equal(gallery_find(snapshot, "g", &info), 0);
 	for (size_t i = 0; i < m; i++) {
 		arena_init(&arenas[i], 1 << 20);
@@ -312,7 +316,7 @@ static void search_together(struct test_store *s, const struct oracle *o, uint64
 		all[i].threshold = (float)(test_random(state) % 100) / 200.0f - 0.1f;
 		all[i].max_candidates = 1 + test_random(state) % 12;
 		all[i].fast = test_random(state) % 2;
-		all[i].stop = i % 5 == 1 ? given_up : NULL;
+		all[i].stop = !is_full && i % 5 == 1 ? given_up : NULL;
 		all[i].recognisability = (float)(test_random(state) % 6) / 5.0f;
 		if (o->n) {
 			const struct entry *e = &o->entries[test_random(state) % o->n];

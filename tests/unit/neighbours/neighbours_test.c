@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "match/neighbours/neighbours.h"
+#include "match/product/product.h"
 #include "match/score/score.h"
 
 #define DIM    128
@@ -149,6 +150,26 @@ static void test_holds_for_a_small_group_and_spares_the_others(void **state)
 }
 
 /* Rounding may exchange the last neighbour for the next one, so single pairs differ a little. */
+static void test_pairs_are_the_same_by_openblas(void **state)
+{
+	struct neighbours sample = draw_sample(150, 2);
+	struct neighbours_pairs *pairs;
+
+	(void)state;
+	for (enum product_choice choice = PRODUCT_ALWAYS; choice <= PRODUCT_NEVER; choice++) {
+		product_choose(choice);
+		assert_int_equal(neighbours_pairs_new(&sample, templates[0], &pairs), 0);
+		for (size_t i = 0; i < sample.n * sample.n; i++) {
+			const size_t a = i / sample.n, b = i % sample.n;
+			const float exact = score_dot(templates[a], templates[b], DIM);
+
+			assert_true(neighbours_cosine(pairs, a, b) ==
+				    truncf(exact * 32000) / 32000);
+		}
+		neighbours_pairs_free(pairs);
+	}
+}
+
 static void test_pairs_score_as_decisions_do(void **state)
 {
 	struct neighbours sample = draw_sample(70, 2);
@@ -244,6 +265,7 @@ int main(void)
 		cmocka_unit_test(test_follows_the_formula),
 		cmocka_unit_test(test_holds_the_rate_in_a_crowd),
 		cmocka_unit_test(test_holds_for_a_small_group_and_spares_the_others),
+		cmocka_unit_test(test_pairs_are_the_same_by_openblas),
 		cmocka_unit_test(test_pairs_score_as_decisions_do),
 		cmocka_unit_test(test_own_pictures_are_no_neighbours),
 		cmocka_unit_test(test_a_person_counts_once),
