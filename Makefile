@@ -109,7 +109,7 @@ GEN_OBJ  := $(patsubst $(GEN)/%.c,$B/obj/gen/%.o,$(GEN_C))
 all: $(addprefix $B/,$(PROGRAMS)) $B/lib/libbiomatch.a ## build the daemon, the command line, the face worker and the client library
 
 help: ## list the targets
-	@grep -hE '^[a-z_.-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z_.-]+):.*## /  \1\t/' | expand -t 26
+	@grep -hE '^[a-z0-9_.-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9_.-]+):.*## /  \1\t/' | expand -t 26
 	@echo "  MODE=release|debug|asan|tsan and CC=gcc|clang build side by side under build/"
 
 setup: ## install what the build needs, the model pack and the sample photographs (root or sudo)
@@ -308,7 +308,7 @@ $B/tests/crash/powercut_test: $(CRASH_SRC) $(wildcard tests/crash/*.h tests/supp
 
 include tests/support/avx512/avx512.mk
 include bench/bench.mk
-include bench/recognisers.mk
+include $(filter-out bench/bench.mk,$(sort $(wildcard bench/*.mk)))
 include tests/fuzz/fuzz.mk
 
 tests: all $(UNIT_BIN) $(FUZZ_BIN) $B/tests/crash/powercut_test $(SHIMS) ## build every test
