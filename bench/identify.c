@@ -19,6 +19,8 @@
 #define BATCH    16
 #define K        10
 #define MAX_RUNS 101
+/* The ways take turns, as the machine's speed drifts. */
+#define TURNS 7
 /* An index of faiss is tuned until it finds this share of RECALL_MATES planted mates. */
 #define RECALL       0.99
 #define RECALL_MATES 400
@@ -129,14 +131,14 @@ static void run(struct bench *bench, const struct way *way, const float *probes,
 }
 
 /* Seconds a query, the median of some runs: fewer where one takes long. */
-static double measure(struct bench *bench, const struct way *way, size_t m, struct search *search,
-		      struct found *found)
+static double measure(struct bench *bench, const struct way *way, size_t m, size_t runs,
+		      struct search *search, struct found *found)
 {
 	double times[MAX_RUNS], from = now();
-	size_t runs = bench->options->runs, n = 0;
+	size_t n = 0;
 
 	run(bench, way, bench->probes, m, K, search, found);
-	while (n < runs && (n < 3 || now() - from < 8)) {
+	while (n < runs && (n < 1 || now() - from < 1)) {
 		double start = bench_clock(bench);
 
 		run(bench, way, bench->probes, m, K, search, found);
@@ -254,17 +256,23 @@ static void run_ways(struct bench *bench, const struct way *ways, size_t n)
 	}
 	print_head(bench);
 	for (size_t m = 1; m <= BATCH; m += BATCH - 1) {
-		double seconds[16];
+		const size_t turns = bench->options->runs < TURNS ? 1 : TURNS;
+		double seconds[16], times[16][TURNS];
 		struct search search[16];
 		bool same[16];
 
 		bench->faiss[m > 1] = bench->scan[m > 1] = NAN;
-		for (size_t i = 0; i < n; i++) {
+		for (size_t k = 0; k < turns * n; k++) {
+			const size_t i = k % n, turn = k / n;
 			struct found found[BATCH];
 
 			if (m > 1 && ways[i].single)
 				continue;
-			seconds[i] = measure(bench, &ways[i], m, &search[i], found);
+			times[i][turn] = measure(bench, &ways[i], m, bench->options->runs / turns,
+						 &search[i], found);
+			if (turn + 1 < turns)
+				continue;
+			seconds[i] = median(times[i], turns);
 			if (ways[i].index != NULL && !ways[i].approximate)
 				bench->faiss[m > 1] = fmin(bench->faiss[m > 1], seconds[i]);
 			if (ways[i].index == NULL && ways[i].method == METHOD_FLOAT) {
@@ -491,7 +499,8 @@ static void grow(const struct options *options, const struct seeds *seeds, size_
 		bench.team = team_new(bench.threads);
 		for (size_t w = 0; w < 2; w++) {
 			struct found found[BATCH];
-			double seconds = measure(&bench, &ways[w], 1, &search, found);
+			double seconds =
+				measure(&bench, &ways[w], 1, options->runs, &search, found);
 			double cost = seconds / (double)n;
 			bool same = same_bits(found, bench.truth, 1);
 
