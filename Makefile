@@ -60,6 +60,7 @@ CFLAGS_elementwise := -O3
 CFLAGS_pool     := -O3
 CFLAGS_area     := -O3
 CFLAGS_rotation := -O3
+CFLAGS_orthonormal := -O2
 CFLAGS_screen   := -O3
 CFLAGS_code_probe := -O3 -fno-math-errno
 CFLAGS_version  := -DBIOMATCH_VERSION='"$(VERSION)"'

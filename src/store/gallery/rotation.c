@@ -5,6 +5,7 @@
 
 #include "handle.h"
 #include "match/score/score.h"
+#include "orthonormal.h"
 
 enum rotation_kind {
 	ROTATION_FORTH,
@@ -32,53 +33,6 @@ static void fill_normal(double *out, size_t n, const uint32_t *stream)
 
 		out[i] = r * cos(2.0 * M_PI * v);
 		out[i + 1] = r * sin(2.0 * M_PI * v);
-	}
-}
-
-/* Rows that a unit vector is taken out of at once: their sums do not wait for each other. */
-#define ROWS_AT_ONCE 8
-
-/* Under sanitizers these sums would take seconds of every test, at a gallery's first template. */
-__attribute__((no_sanitize("address", "thread", "undefined"))) static void
-subtract_projections(double *rows, size_t n, const double *unit, size_t dim)
-{
-	double dots[ROWS_AT_ONCE] = {0};
-
-	for (size_t i = 0; n == ROWS_AT_ONCE && i < dim; i++) {
-#pragma GCC unroll 8
-		for (size_t r = 0; r < ROWS_AT_ONCE; r++)
-			dots[r] += rows[r * dim + i] * unit[i];
-	}
-	for (size_t r = 0; n < ROWS_AT_ONCE && r < n; r++) {
-		for (size_t i = 0; i < dim; i++)
-			dots[r] += rows[r * dim + i] * unit[i];
-	}
-	for (size_t r = 0; r < n; r++) {
-		for (size_t i = 0; i < dim; i++)
-			rows[r * dim + i] -= dots[r] * unit[i];
-	}
-}
-
-/*
- * Modified Gram-Schmidt. The rows of a Gaussian matrix made orthonormal are a
- * rotation drawn uniformly (Haar measure), which is what codes of single bits
- * want of it, too. Stored templates depend on every bit of it, so each sum keeps its order.
- */
-static void orthonormalise(double *m, size_t dim)
-{
-	for (size_t r = 0; r < dim; r++) {
-		double *row = m + r * dim, norm = 0;
-
-		for (size_t i = 0; i < dim; i++)
-			/* NOLINTNEXTLINE(clang-analyzer-core.*): the caller drew every number. */
-			norm += row[i] * row[i];
-		norm = sqrt(norm);
-		for (size_t i = 0; i < dim; i++)
-			row[i] /= norm;
-		for (size_t s = r + 1; s < dim; s += ROWS_AT_ONCE)
-			subtract_projections(m + s * dim,
-					     dim - s < ROWS_AT_ONCE ? dim - s : ROWS_AT_ONCE, row,
-					     dim);
 	}
 }
 
