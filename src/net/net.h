@@ -119,6 +119,7 @@ struct net_options {
 	const char *own_crl; /* further lists, which need not exist or cover each CA; or NULL */
 	const char *endpoint_names; /* rules of certname.h, borrowed; NULL for none */
 	bool allows_tls_1_2;
+	bool json; /* also accepts Connect's unary calls in JSON, and HTTP/1.1; not with web */
 	const struct net_web *web; /* borrowed; NULL: the server speaks gRPC */
 	unsigned threads;
 	const char *person_field, *title_field, *id_field; /* of a certificate, borrowed; or NULL */
