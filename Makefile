@@ -72,11 +72,14 @@ CFLAGS_avx2_int16 := $(CFLAGS_avx2) -fno-math-errno
 CFLAGS_avx512_int16 := $(CFLAGS_avx512) -mavx512vnni -fno-math-errno
 CFLAGS_avx2_int8 := $(CFLAGS_avx2)
 CFLAGS_avx512_int8 := $(CFLAGS_avx512) -mavx512vnni
+CFLAGS_avx512bw_int8 := $(CFLAGS_avx512) -mavx512bw
 CFLAGS_avx512_bf16 := $(CFLAGS_avx512) -mavx512bw -mavx512vl -mavx512bf16
 CFLAGS_avx2_code   := -mavx2
 CFLAGS_avx2_screen := -mavx2
 CFLAGS_avx512_head := -mavx512bw
 CFLAGS_avx512_code := -O3 -mavx2 -mavx512f -mavx512bw -mavx512vl -mavx512dq -mavx512vbmi -mavx512vnni
+else ifneq ($(filter aarch64-%,$(shell $(CC) -dumpmachine 2>/dev/null)),)
+CFLAGS_neon_int8 := -march=armv8.2-a+dotprod
 endif
 LDFLAGS  += $(filter -fsanitize%,$(OPT_$(MODE))) -Wl,-z,relro,-z,now -Wl,--as-needed
 
