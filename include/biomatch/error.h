@@ -260,6 +260,8 @@ enum grpc_status {
 	  "the store was made by a newer version of the software; install that one")               \
 	X(EKEY, "STORE_KEY", FAILED_PRECONDITION,                                                  \
 	  "the store was made under another key; configure the right store key")                   \
+	X(ETOKEN, "TOKEN_UNAVAILABLE", UNAVAILABLE,                                                \
+	  "the token that holds a key does not work now; see token_failed in the log")             \
 	X(EAUDIT, "AUDIT_BROKEN", DATA_LOSS,                                                       \
 	  "the audit log is broken: an entry was changed or is missing")                           \
 	X(EAUDITINDEX, "AUDIT_INDEXING", UNAVAILABLE,                                              \

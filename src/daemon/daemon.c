@@ -334,6 +334,7 @@ static struct net_options daemon_net_options_of(const struct conf *conf, const c
 		.own_crl = conf->own_crl,
 		.endpoint_names = conf->server.endpoint_names,
 		.allows_tls_1_2 = !strcmp(conf->server.min_tls, "1.2"),
+		.json = conf->server.json,
 		.threads = conf->server.threads,
 		.max_connections = conf->server.max_connections,
 		.max_streams = conf->server.max_streams,

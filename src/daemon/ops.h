@@ -31,6 +31,8 @@ struct ops {
 	int64_t started_ms;
 	/* Set by the main thread: the newest file was refused, the former one is in use. */
 	atomic_bool policy_refused, certificates_refused, documents_refused;
+	/* The key is in a token, and its last trial signature has failed (tokens.h). */
+	atomic_bool server_key_fails, audit_key_fails;
 	struct console_page pages[OPS_FACTS + PAGE_FILES];
 };
 
@@ -51,7 +53,7 @@ bool ops_part_hangs(const struct ops_part *part);
 
 /* ready.c */
 /* Reasons that readiness may have at once. */
-#define OPS_REASONS (OPS_PARTS + 6)
+#define OPS_REASONS (OPS_PARTS + 7)
 
 /*
  * What keeps the daemon from doing all of its work: the one answer that /readyz, /status, the

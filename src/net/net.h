@@ -31,6 +31,7 @@
 #define NET_PEER_MAX        256
 #define NET_TRACEPARENT_LEN 55
 
+struct crls;
 struct net_server;
 struct net_stopped;
 struct net_call;
@@ -117,6 +118,8 @@ struct net_options {
 	const char *client_ca;                 /* PEM; revocation lists in it are honoured */
 	const char *crl;     /* PEM, revocation lists of those CAs; NULL for none */
 	const char *own_crl; /* further lists, which need not exist or cover each CA; or NULL */
+	struct crls
+		*crls; /* collects the lists (crls.h); NULL if the server shares them with nobody */
 	const char *endpoint_names; /* rules of certname.h, borrowed; NULL for none */
 	bool allows_tls_1_2;
 	bool json; /* also accepts Connect's unary calls in JSON, and HTTP/1.1; not with web */
@@ -153,6 +156,16 @@ uint16_t net_server_port(const struct net_server *server);
  */
 int net_server_reload(struct net_server *server, const struct net_options *options,
 		      char message[256]) BM_MUST_CHECK;
+/* Closes the connections that a list in options.crls has revoked meanwhile. */
+void net_server_recheck(struct net_server *server);
+/* If the server's key is in a token, signs with it. Any thread; the errors are those of pkcs11.h.
+ */
+int net_server_try_key(struct net_server *server) BM_MUST_CHECK;
+/*
+ * Loads the certificates as a server would. Returns BM_ETLS if they are unusable, or lock endpoints
+ * out. Otherwise message may have a warning.
+ */
+int net_check_certificates(const struct net_options *options, char message[256]) BM_MUST_CHECK;
 /*
  * Stops accepting, sends GOAWAY, lets calls finish for up to wait_ms, or until
  * hurry(ctx), asked several times a second, is true; NULL for never. Then closes what is

@@ -29,16 +29,18 @@ static int tls_fail(char message[256], const char *file, const char *what)
 	return BM_ETLS;
 }
 
-/* HTTP/2 or nothing. */
+/* Returns the protocols that the server offers, in the form of ALPN. */
+static const char *tls_protocols(const struct net_options *options)
+{
+	return options->json && !options->web ? "\2h2\10http/1.1" : "\2h2";
+}
+
 static int tls_choose_protocol(SSL *ssl, const unsigned char **out, unsigned char *len,
 			       const unsigned char *in, unsigned int in_len, void *ctx)
 {
-	static const unsigned char h2[] = {2, 'h', '2'};
-
 	(void)ssl;
-	(void)ctx;
-	return SSL_select_next_proto((unsigned char **)(uintptr_t)out, len, h2, sizeof(h2), in,
-				     in_len) == OPENSSL_NPN_NEGOTIATED
+	return SSL_select_next_proto((unsigned char **)(uintptr_t)out, len, ctx,
+				     (unsigned)strlen(ctx), in, in_len) == OPENSSL_NPN_NEGOTIATED
 		       ? SSL_TLSEXT_ERR_OK
 		       : SSL_TLSEXT_ERR_ALERT_FATAL;
 }
@@ -201,7 +203,8 @@ int tls_context(const struct net_options *options, SSL_CTX *before, SSL_CTX **ou
 	/* Requests do not stay behind in the library's buffers. */
 	SSL_CTX_set_options(tls, SSL_OP_CLEANSE_PLAINTEXT);
 	SSL_CTX_set_verify(tls, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
-	SSL_CTX_set_alpn_select_cb(tls, tls_choose_protocol, NULL);
+	SSL_CTX_set_alpn_select_cb(tls, tls_choose_protocol,
+				   (void *)(uintptr_t)tls_protocols(options));
 	SSL_CTX_set_mode(tls, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
 				      SSL_MODE_RELEASE_BUFFERS);
 	/* Whatever is no data ends a read, so that no peer keeps one going. */

@@ -269,6 +269,8 @@ const (
 	ReasonStoreNewer Reason = "STORE_NEWER"
 	// ReasonStoreKey (FAILED_PRECONDITION): the store was made under another key; configure the right store key.
 	ReasonStoreKey Reason = "STORE_KEY"
+	// ReasonTokenUnavailable (UNAVAILABLE): the token that holds a key does not work now; see token_failed in the log.
+	ReasonTokenUnavailable Reason = "TOKEN_UNAVAILABLE"
 	// ReasonAuditBroken (DATA_LOSS): the audit log is broken: an entry was changed or is missing.
 	ReasonAuditBroken Reason = "AUDIT_BROKEN"
 	// ReasonAuditIndexing (UNAVAILABLE): the audit log is still being indexed; retry later, or use a client that sets

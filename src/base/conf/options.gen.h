@@ -33,6 +33,7 @@
 		unsigned queue; \
 		uint32_t wait; /* ms */ \
 		bool reflection; \
+		bool json; \
 	} server; \
 	struct { \
 		char *listen; \

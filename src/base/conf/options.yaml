@@ -48,7 +48,8 @@ server:
       text: >-
         Revocation lists of the client CAs, PEM, or a single one in DER.
         Read again on SIGHUP, and within seconds of a change of the file. Every
-        one of the CAs, root and intermediate, needs a list in it; see REVOCATION in biomatchd(8). With or without this
+        one of the CAs, root and intermediate, needs a list in it, unless `biomatch` has made the CA; see REVOCATION in
+        biomatchd(8). With or without this
         option, the daemon also loads the list that `biomatch cert revoke` writes: the name of `server.client_ca` with
         .crl in place of .pem.
     min_tls:
@@ -174,6 +175,12 @@ server:
       kind: bool
       default: true
       text: Whether clients can read the protos from the service (gRPC server reflection).
+    json:
+      kind: bool
+      default: false
+      text: >-
+        Whether the port also accepts unary calls in JSON (the Connect protocol), over HTTP/2 and HTTP/1.1. Certificates,
+        policy, limits and audit are those of gRPC.
 
 ops:
   title: the operators' pages
@@ -488,7 +495,8 @@ match:
       default: auto
       tuning: true
       text: >-
-        Scoring instructions: auto for the fastest of this machine, or portable, avx2, avx512, neon. All give the same
+        Scoring instructions: auto for the fastest of this machine, or portable, avx2, avx512bw, avx512, neon.
+        All give the same
         scores.
 
 policy:

@@ -342,6 +342,8 @@ public enum ErrorReason {
   STORE_NEWER,
   /** FAILED_PRECONDITION: the store was made under another key; configure the right store key. */
   STORE_KEY,
+  /** UNAVAILABLE: the token that holds a key does not work now; see token_failed in the log. */
+  TOKEN_UNAVAILABLE,
   /** DATA_LOSS: the audit log is broken: an entry was changed or is missing. */
   AUDIT_BROKEN,
   /**
