@@ -1,0 +1,16 @@
+# A departure with a camera's frames, beside a released commit and a pipeline of other people's libraries.
+$(PEERS)/installed-opencv: $(PEERS)/installed
+	$(@D)/bin/pip install --quiet opencv-python-headless
+	@touch $@
+
+# The builds of `make former` are not optimised.
+build/timed/%/build/release/biomatchd:
+	rm -rf build/timed/$* && mkdir -p build/timed/$*/build
+	git archive $* | tar -x -C build/timed/$*
+	cp -r $(UPLOT) build/timed/$*/build/
+	$(MAKE) -s -C build/timed/$* $(JOBS) MODE=release WERROR= build/release/biomatch-face build/release/biomatchd >/dev/null
+
+BESIDE ?= build/timed/f59ed65
+.PHONY: bench-crossing
+bench-crossing: $(addprefix $B/,biomatchd biomatch biomatch-face biomatch-packs) $(NATION_PACK) $(PEERS)/installed-opencv $(BESIDE:%=%/build/release/biomatchd) ## departures with whole frames, beside f59ed65 and OpenVINO; BENCH_ARGS=--help; BESIDE=CHECKOUT, or empty
+	bench/crossing $B $(NATION_PACK) $(BESIDE:%=--beside=%) --peer=$(PEERS)/bin/python $(BENCH_ARGS)

@@ -1,0 +1,62 @@
+"""Travellers before a camera: portraits that are laid into whole frames, with a sensor's noise."""
+import functools
+import io
+import os
+import random
+from pathlib import Path
+from typing import NamedTuple
+
+import numpy as np
+from PIL import Image
+
+ROOT = Path(__file__).resolve().parent.parent
+DATA = Path(os.environ.get("BIOMATCH_DATA") or ROOT.parent / "shared/data").resolve()
+SIZES = {"480p": (640, 480), "720p": (1280, 720), "1080p": (1920, 1080), "4K": (3840, 2160)}
+NOISE, QUALITY = 3, 88  # grey levels; of JPEG
+SWAY = 20  # pixels by which a person moves between frames
+DRAW = random.Random(1)
+
+
+class Traveller(NamedTuple):
+    earlier: Path  # for the reference
+    now: Path
+
+
+def find_travellers(n: int) -> list[Traveller]:
+    """Returns people of the Face Research Lab London Set, neutral and smiling. Without the set, one sample person stands for all."""
+    found = [Traveller(path, path.with_name(path.name.replace("neutral", "smiling"))) for path in sorted(DATA.glob("faces/london/*/*_neutral.jpg"))]
+    if not found:
+        print("BIOMATCH_DATA has no faces/london, so all travellers are one sample person, who may not look live.")
+        found = [Traveller(*(ROOT / "build/samples/people/ada" / name for name in ("01.jpg", "02.jpg")))]
+    return [found[i % len(found)] for i in range(n)]
+
+
+def encode(image: Image.Image) -> bytes:
+    out = io.BytesIO()
+    image.save(out, "JPEG", quality=QUALITY)
+    return out.getvalue()
+
+
+@functools.cache
+def make_noise(width: int, height: int) -> np.ndarray:
+    """Has spare rows, so that each frame can take another part."""
+    return np.random.default_rng(1).normal(0, NOISE, (height + 256, width, 1)).round().astype(np.int16).repeat(3, axis=2)
+
+
+def film(portrait: Path, size: str, frames: int = 1) -> list[bytes]:
+    """The portrait has nine tenths of the frame's height, and its edges fill the rest."""
+    width, height = SIZES[size]
+    high = height * 9 // 10
+    with Image.open(portrait) as image:
+        person = np.asarray(image.convert("RGB").resize((image.width * high // image.height, high), Image.BILINEAR))
+    beside = (width - person.shape[1]) // 2 + SWAY + 1
+    scene = np.pad(person, ((height - high, 0), (beside, beside), (0, 0)), "edge")
+    moments = [(DRAW.randrange(2 * SWAY), DRAW.randrange(256)) for _ in range(frames)]
+    return [encode(Image.fromarray((scene[:, x:x + width] + make_noise(width, height)[y:y + height]).clip(0, 255).astype(np.uint8))) for x, y in moments]
+
+
+def retake(frame: bytes) -> bytes:
+    """Returns a frame that looks the same and has other pixels, without encoding one: some steps of its quantisation grow by one."""
+    first = frame.index(b"\xff\xdb") + 5 + 10  # the ten lowest frequencies stay
+    steps = bytes(step + DRAW.getrandbits(1) for step in frame[first:first + 54])
+    return b"".join((frame[:first], steps, memoryview(frame)[first + 54:]))

@@ -1,0 +1,146 @@
+"""crossing_peer.py PACK: a frame's work with libjpeg-turbo, OpenCV, and the faster of OpenVINO and ONNX Runtime for each network.
+
+It reads lines "REFERENCE FRAME HEIGHT", which name two files, and answers each with "MILLISECONDS COSINE LIVENESS" for the frame.
+The networks run in float32, since the peers' int8 changes templates too much (bench/recognisers). The peer has it easier than the
+daemon: it knows the camera's size, judges only the quality that a gate asks for, and has no TLS, sandbox, store or audit log.
+"""
+import hashlib
+import os
+import sys
+import time
+import timeit
+import zlib
+from pathlib import Path
+from typing import Any, Callable
+
+# A measurement reports to nobody.
+os.environ.update(ORT_DISABLE_TELEMETRY="1", OPENBLAS_NUM_THREADS="1")
+
+import cv2  # noqa: E402
+import numpy as np  # noqa: E402
+import onnxruntime  # noqa: E402
+import openvino  # noqa: E402
+import yaml  # noqa: E402
+
+# Eyes, nose and mouth corners of an aligned face, as complex numbers.
+ARCFACE = np.array([38.2946 + 51.6963j, 73.5318 + 51.5014j, 56.0252 + 71.7366j, 41.5493 + 92.3655j, 70.7299 + 92.2041j])
+BOX_CORNER, BOX_SIDE = -0.4 + 6.6j, 113  # a detector's usual box on that face
+REDUCED = {1: cv2.IMREAD_COLOR, 2: cv2.IMREAD_REDUCED_COLOR_2, 4: cv2.IMREAD_REDUCED_COLOR_4}
+LEAST_HEIGHT = 480  # of a decoded frame
+
+Run = Callable[[np.ndarray], Any]
+
+
+def open_openvino(path: Path, shape: list[int]) -> Run:
+    core = openvino.Core()
+    model = core.read_model(path)
+    model.reshape(shape)
+    request = core.compile_model(model, "CPU", {"INFERENCE_NUM_THREADS": 1, "NUM_STREAMS": 1, "ENABLE_CPU_PINNING": False,
+                                                "CPU_DENORMALS_OPTIMIZATION": True, "INFERENCE_PRECISION_HINT": "f32"}).create_infer_request()
+    return lambda tensor: request.infer({0: tensor}, share_inputs=True, share_outputs=True).to_tuple()
+
+
+def open_onnxruntime(path: Path) -> Run:
+    options = onnxruntime.SessionOptions()
+    options.intra_op_num_threads = options.inter_op_num_threads = 1
+    options.log_severity_level = 3
+    options.add_session_config_entry("session.set_denormal_as_zero", "1")
+    session = onnxruntime.InferenceSession(str(path), options, providers=["CPUExecutionProvider"])
+    name = session.get_inputs()[0].name
+    return lambda tensor: session.run(None, {name: tensor})
+
+
+class Network:
+    def __init__(self, pack: Path, entry: dict[str, Any]) -> None:
+        self.entry, self.size = entry, (entry["width"], entry["height"])
+        shape = [1, 1 if entry["colour"] == "grey" else 3, entry["height"], entry["width"]]
+        tensor = np.ones(shape, np.float32)
+        self.run = min(open_openvino(pack / entry["file"], shape), open_onnxruntime(pack / entry["file"]),
+                       key=lambda run: min(timeit.repeat(lambda: run(tensor), timer=time.process_time, repeat=5, number=1)))
+
+    def __call__(self, picture: np.ndarray) -> Any:
+        entry = self.entry
+        if entry["colour"] == "grey":
+            picture = cv2.cvtColor(picture, cv2.COLOR_BGR2GRAY)
+        return self.run(cv2.dnn.blobFromImage(picture, 1 / entry["scale"], self.size, [entry["mean"]] * 3, entry["colour"] == "rgb"))
+
+
+def warp(picture: np.ndarray, factor: complex, shift: complex, size: tuple[int, int]) -> np.ndarray:
+    matrix = np.array([[factor.real, -factor.imag, shift.real], [factor.imag, factor.real, shift.imag]])
+    return cv2.warpAffine(picture, matrix, size, borderMode=cv2.BORDER_REPLICATE)
+
+
+def fit(points: np.ndarray) -> tuple[complex, complex]:
+    """Returns the similarity transform that aligns five points."""
+    centred = points - points.mean()
+    factor = np.vdot(centred, ARCFACE) / np.vdot(centred, centred)
+    return factor, ARCFACE.mean() - factor * points.mean()
+
+
+def judge_quality(face: np.ndarray, points: np.ndarray) -> tuple[float, ...]:
+    """Returns the distance of the eyes, yaw, sharpness, and the shares of dark and of burnt pixels."""
+    grey = cv2.cvtColor(face, cv2.COLOR_BGR2GRAY)
+    return (abs(points[1] - points[0]), ((points[2] - points[0]) / (points[1] - points[0])).real,
+            cv2.norm(cv2.Laplacian(grey, cv2.CV_16S)), (grey < 26).mean(), (grey > 246).mean())
+
+
+class Pipeline:
+    def __init__(self, pack: Path) -> None:
+        manifest, liveness = (yaml.safe_load((pack / name).read_bytes()) for name in ("manifest.yaml", "liveness.yaml"))
+        self.detector, self.landmarks, self.embedding = (Network(pack, manifest[name]) for name in ("detector", "landmarks", "embedding"))
+        self.liveness = [Network(pack, entry) for entry in liveness["networks"]]
+
+    def detect(self, picture: np.ndarray) -> tuple[complex, float]:
+        """Returns the middle and the height of the surest face."""
+        scores, boxes = sorted(self.detector(picture), key=np.size)
+        left, top, right, bottom = boxes[0, scores[0, :, 1].argmax()] * (picture.shape[1::-1] * 2)
+        return complex(left + right, top + bottom) / 2, bottom - top
+
+    def find_points(self, picture: np.ndarray, factor: complex, shift: complex) -> np.ndarray:
+        """The transform lays the face into the unit square."""
+        side = self.landmarks.size[0]
+        points = self.landmarks(warp(picture, factor * side, shift * side, self.landmarks.size))[0].ravel().view(np.complex64)
+        return (np.array([points[36:42].mean(), points[42:48].mean(), points[30], points[48], points[54]]) - shift) / factor
+
+    def judge_liveness(self, picture: np.ndarray, middle: complex, high: float) -> float:
+        parts, log_odds = [], 0.0
+        for network in self.liveness:
+            side = int(min(high * network.entry["margin"], *picture.shape[:2]))
+            y, x = (int(min(max(at - side / 2, 0), end - side)) for at, end in zip((middle.imag, middle.real), picture.shape))
+            parts.append(cv2.resize(picture[y:y + side, x:x + side], network.size))
+        gains = tuple(150 / max(power ** (1 / 3), 1) for power in cv2.mean(cv2.pow(parts[-1].astype(np.float32), 3)))
+        for network, part in zip(self.liveness, parts):
+            odds = np.exp(network(cv2.multiply(part, gains))[0].ravel().astype(float))
+            log_odds += np.log(odds[network.entry["live"]] / (odds.sum() - odds[network.entry["live"]]))
+        return 1 / (1 + np.exp(-log_odds / len(parts)))
+
+    def look(self, file: bytes, reduced: int) -> tuple[np.ndarray, float, object]:
+        """Returns the template, the liveness, and what a gate would check and record."""
+        picture = cv2.imdecode(np.frombuffer(file, np.uint8), REDUCED[reduced])
+        small = cv2.resize(picture, None, fx=0.5, fy=0.5, interpolation=cv2.INTER_AREA)
+        middle, high = self.detect(small)
+        factor, shift = fit(self.find_points(small, 1 / high, 0.5 + 0.5j - middle / high))
+        points = 2 * self.find_points(small, factor / BOX_SIDE, (shift - BOX_CORNER) / BOX_SIDE)
+        face = warp(picture, *fit(points), self.embedding.size)
+        template = self.embedding(face)[0].ravel()
+        return (template / np.linalg.norm(template), self.judge_liveness(small, middle, high),
+                (judge_quality(face, points), hashlib.sha256(file).digest(), zlib.crc32(face)))
+
+
+def main() -> None:
+    cv2.setNumThreads(1)
+    onnxruntime.disable_telemetry_events()
+    pipeline, references = Pipeline(Path(sys.argv[1])), {}
+    for line in sys.stdin:
+        reference, frame, height = line.split()
+        if reference not in references:
+            references[reference] = pipeline.look(Path(reference).read_bytes(), 1)[0]
+        file, reduced = Path(frame).read_bytes(), max(each for each in REDUCED if int(height) >= each * LEAST_HEIGHT)
+        began = time.process_time()
+        template, liveness, _ = pipeline.look(file, reduced)
+        cosine = template @ references[reference]
+        print(1000 * (time.process_time() - began), cosine, liveness, flush=True)
+
+
+if __name__ == "__main__":
+    main()
