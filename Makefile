@@ -191,7 +191,7 @@ endif
 
 $B/obj/net/wire/descriptors.c.o: CFLAGS += -Wa,-I$(GEN)
 $B/obj/net/wire/descriptors.c.o: $(GEN)/descriptor_set.pb
-$B/obj/store/sharedlog/%.c.o $B/analyse/store/sharedlog/%.ok: CPPFLAGS += -isystem /usr/include/postgresql
+$B/obj/store/sharedlog/%.c.o $B/analyse/src/store/sharedlog/%.ok: CPPFLAGS += -isystem /usr/include/postgresql
 $B/obj/store/sharedlog/schema.c.o: CFLAGS += -Wa,-Iconfig/postgresql
 $B/obj/store/sharedlog/schema.c.o: config/postgresql/sharedlog.sql
 
@@ -490,19 +490,26 @@ check-format:
 	*' version 14.'*) git ls-files '*.c' '*.h' '*.cpp' | xargs clang-format --dry-run -Werror;; \
 	*) echo "the format is not checked: that needs clang-format 14";; esac
 
-# Each source is analysed by itself, and again only when it or one of its headers has changed.
-ANALYSED ?= $(SOURCES)
-analyse_flags = $(CPPFLAGS) $(filter -m% -D%,$(CFLAGS_$(basename $(notdir $<))))
-$B/analyse/%.ok: src/% .clang-tidy .cppcheck | $(GEN)/stamp
+# Each file is analysed by itself, and again only when it or one of its headers has changed.
+OLDER = $(file <tests/lint/older.txt)
+ANALYSED ?= $(SOURCES) $(filter-out $(OLDER),$(shell git ls-files '*.c' '*.cpp' '*.cc' ':!src' ':!tests/released' 2>/dev/null))
+analyse_flags = $(CPPFLAGS) $(filter -m% -D%,$(CFLAGS_$(basename $(notdir $<)))) \
+                $(if $(filter %.c,$<),-std=gnu11,-std=c++17 -isystem /usr/include/opencv4) \
+                $(if $(filter tests/%,$<),-DBUILD_DIR='"$B"' -isystem tests/lint/include -Itests/support -include errors.h)
+$B/analyse/%.ok: % .clang-tidy .cppcheck | $(GEN)/stamp
 	@mkdir -p $(@D)
 	@echo '  ANALYSE $<'
-	$(Q)$(CC) $(analyse_flags) -isystem /usr/include/opencv4 -MM -MP -MT $@ -MF $(@:.ok=.d) $<
+	$(Q)$(CC) $(analyse_flags) -MM -MP -MT $@ -MF $(@:.ok=.d) $<
 	$(Q)cppcheck --quiet --error-exitcode=1 --enable=warning,portability,performance \
 		--std=c11 -D_GNU_SOURCE -Iinclude -Isrc --suppressions-list=.cppcheck $<
-	$(Q)$(if $(filter %.c,$<),clang-tidy --quiet $< -- -std=gnu11 $(analyse_flags) 2>$@.log || { cat $@.log; false; })
+	$(Q)$(if $(filter-out $(OLDER),$<),clang-tidy --quiet $< -- $(analyse_flags) 2>$@.log || { cat $@.log; false; })
 	@touch $@
 
-analyse: $(ANALYSED:src/%=$B/analyse/%.ok) ## static analysis by clang-tidy and cppcheck; ANALYSED="FILE..." for some sources
+analyse: $(ANALYSED:%=$B/analyse/%.ok) ## static analysis by clang-tidy and cppcheck; ANALYSED="FILE..." for some files
+
+.PHONY: list-analysed
+list-analysed:
+	@printf '%s\n' $(ANALYSED)
 
 lint-c: layers $(OWN:%=$B/lib/lib%.a) check-format ## layer, circle, format, length and name checks
 	tests/lint/circles $B

@@ -21,7 +21,7 @@ class RebuildTest(unittest.TestCase):
 
     def make(self):
         """The sources that were compiled, which are also those that were analysed."""
-        targets = ["build/release/%s/%s.%s" % (folder, name, suffix) for name in INCLUDES for folder, suffix in (("obj", "o"), ("analyse", "ok"))]
+        targets = ["build/release/%s/%s.%s" % (folder, name, suffix) for name in INCLUDES for folder, suffix in (("obj", "o"), ("analyse/src", "ok"))]
         done = run("make", "MODE=release", "CC=gcc", *targets, cwd=self.dir)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         compiled, analysed = (set(re.findall(r"^  %s +src/(.*)" % step, done.stdout, re.M)) for step in ("CC", "ANALYSE"))

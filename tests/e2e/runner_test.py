@@ -116,6 +116,15 @@ class RunnerTest(unittest.TestCase):
         self.assertTrue(self.run_tests().endswith("\n1 passed, 0 failed, 1 skipped\n"))
         self.assertEqual(self.never_ran(), ["e2e/some_test.mjs waits: no moon"])
 
+    def test_missing_data_is_named_and_fails_only_where_data_exists(self):
+        self.write("tests/e2e/some_test.py", "# Needs: data\n")
+        self.write("tests/e2e/other_test.py", PYTHON % 2)
+        self.run_tests(BIOMATCH_DATA=self.dir + "/none")
+        for data, status, verdict in (self.dir + "/none", 0, "no data  "), (self.dir, 1, "NEVER RAN"):
+            done = run(self.dir + "/tests/skips", self.dir + "/record", env={**os.environ, "BIOMATCH_DATA": data})
+            self.assertEqual(done.returncode, status, done.stderr)
+            self.assertIn(verdict + " e2e/some_test.py", done.stdout)
+
     def test_whole_files(self):
         self.write("tests/e2e/ends_test.sh", "echo no moon; exit 77")
         self.write("tests/e2e/needy_test.sh", "# Needs: former\nexit 1")

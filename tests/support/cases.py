@@ -7,7 +7,8 @@ import re
 
 WHOLE = "*"
 
-CMOCKA = re.compile(r"^\[ +(OK|SKIPPED) \] (\w+)$", re.M)
+# A case in C may print its reason just before it calls skip().
+CMOCKA = re.compile(r"^(?:(needs .*)\n)?\[ +(OK|SKIPPED) \] (\w+)$", re.M)
 TAP = re.compile(r"^ *ok \d+ - (.*?)(?: # (SKIP|TODO)\b ?(.*))?$", re.M | re.I)
 # Either the beginning of a case, or the skip of the case that began last. What a case prints can come between the two.
 UNITTEST = re.compile(r"^ *\w+ \(\w+\.(\w+(?:\.\w+)?)\)( [\[(].*?[\])](?= \.\.\. |$))?|(?:^|\.\.\. )skipped (['\"])(.*)\3$", re.M)
@@ -34,7 +35,7 @@ def read(text):
     if end := UNITTEST_END.search(text):
         ran, skipped = read_unittest(text, int(end[1]), int(end[2] or 0))
         return ran, skipped if ran or skipped else {WHOLE: "it has no case"}
-    found = [(name, result == "SKIPPED", "it called skip()") for result, name in CMOCKA.findall(text)] or TAP.findall(text)
+    found = [(name, result == "SKIPPED", reason or "it called skip()") for reason, result, name in CMOCKA.findall(text)] or TAP.findall(text)
     if not found:
         return [WHOLE], {}
     return [name for name, skip, _ in found if not skip], {name: reason for name, skip, reason in found if skip}

@@ -47,7 +47,7 @@ NEEDS = {
     "analysers": (programs("clang-tidy", "cppcheck"), SETUP),
     "artemis": (lambda build: programs("java")(build) and files("build/artemis")(build), SETUP),
     "browser": (programs("chromium", "certutil", "curl"), SETUP),
-    "data": (lambda _: os.path.isdir(DATA), "set BIOMATCH_DATA to the folder of labelled faces and other outside files"),
+    "data": (lambda _: os.path.isdir(DATA), "set BIOMATCH_DATA to the folder of outside files (CONTRIBUTING.md#data)"),
     "ffmpeg": (programs("ffmpeg"), SETUP),
     "fips": (files("/usr/lib/*/ossl-modules/fips.so"), "run make test-fips, or install openssl-provider-fips of Debian 13"),
     "former": (files("build/former/*/build/release/biomatchd"), "run: make former"),
@@ -67,7 +67,7 @@ NEEDS = {
     "rsyslog": (programs("rsyslogd"), SETUP),
     "sface": (files("build/test-packs/sface-1.0.0/manifest.yaml"), "run: scripts/setup sface"),
     "shells": (programs("fish", "zsh"), SETUP),
-    "softhsm": (programs("softhsm2-util"), SETUP),
+    "softhsm": (programs("softhsm2-util", "p11-kit"), SETUP),
     "user-namespaces": (has_user_namespaces, "allow them in the kernel"),
 }
 
@@ -88,8 +88,8 @@ def declared(name):
 
 
 def missing(wanted, build):
-    """Returns the first need that is not met, with what to do about it, or None."""
-    for need in wanted:
+    """Returns the first need that is not met, with what to do about it, or None. Data comes first, as no other run will have it."""
+    for need in sorted(wanted, key=lambda name: name != "data"):
         is_met, remedy = NEEDS[need]
         if not is_met(build):
             return "needs %s; %s" % (need, remedy)

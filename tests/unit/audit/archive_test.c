@@ -85,7 +85,7 @@ static void test_every_byte_is_covered(void **state)
 				 BM_EAUDIT);
 		found = find(t, 0);
 		assert_true(found == 1 || found == BM_EAUDIT);
-		assert_int_equal(file_replace(t->path, data, at % len, 0600), 0);
+		assert_int_equal(file_replace(t->path, data, at < len ? at : 0, 0600), 0);
 		assert_int_equal(audit_archive_verify(t->path, &t->trust, NULL, &verdict),
 				 BM_EAUDIT);
 	}

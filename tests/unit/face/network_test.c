@@ -306,8 +306,10 @@ static void equals_opencv_at_any_size(void **state)
 	(void)state;
 	snprintf(path, sizeof(path), "%s/models/face_detection_yunet.onnx",
 		 data ? data : "../shared/data");
-	if (access(path, R_OK))
+	if (access(path, R_OK)) {
+		print_message("needs data; there is no %s\n", path);
 		skip();
+	}
 	compare_model(&as);
 }
 

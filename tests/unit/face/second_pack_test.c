@@ -46,10 +46,8 @@ static int setup(void **state)
 	assert_non_null(p);
 	*state = p;
 	snprintf(yunet, sizeof(yunet), "%s/models/" YUNET, data ? data : "../shared/data");
-	if (access(yunet, R_OK)) {
-		print_message("skipped: there is no %s\n", yunet);
+	if (access(yunet, R_OK))
 		return 0;
-	}
 	assert_int_equal(tempdir_make(TEMPDIR_DISK, p->dir), 0);
 	snprintf(p->models, sizeof(p->models), "%s/model", p->dir);
 	snprintf(p->manifest, sizeof(p->manifest), "%s/manifest.yaml", p->dir);
@@ -111,8 +109,10 @@ static void test_yunet(void **state)
 	struct face_engine *engine, *usual;
 	struct pack *pack, *usual_pack;
 
-	if (!*p->dir)
+	if (!*p->dir) {
+		print_message("needs data; there is no models/%s\n", YUNET);
 		skip();
+	}
 	assert_int_equal(score_init(NULL), 0);
 	open_engine(p->dir, &pack, &engine);
 	open_engine("build/packs/faceplugin-0.0.1", &usual_pack, &usual);

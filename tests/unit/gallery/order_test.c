@@ -264,6 +264,7 @@ static void people_free(struct people *p)
 
 static unsigned draw(struct people *p, unsigned below)
 {
+	assert_true(below);
 	return (unsigned)(test_random(&p->random) % below);
 }
 

@@ -75,7 +75,7 @@ static void enrol(struct db_txn *txn, unsigned i)
 	static const uint8_t reply[REPLY];
 	struct gallery_outcome outcome;
 	struct requests_id id;
-	struct person one;
+	struct person one = {0};
 
 	draw(i, &one);
 	assert_int_equal(gallery_apply(s.store, txn, &one.change, &outcome), 0);
