@@ -1,7 +1,8 @@
 /*
  * The gRPC server transport: TCP, TLS with required client certificates,
  * HTTP/2, gRPC framing, deadlines, cancellation, flow control and drain. It
- * moves messages as bytes and knows nothing of what they say.
+ * moves messages as bytes and knows nothing of what they say. Unary calls may
+ * also use the Connect protocol, over HTTP/2 or HTTP/1.1.
  *
  * Each loop thread owns an event_base and its connections from the handshake, which one
  * thread does for all of them, to the end.
@@ -195,6 +196,10 @@ int64_t net_call_deadline(const struct net_call *call);
 const char *net_call_traceparent(const struct net_call *call);
 /* The header biomatch-at-least: a position that the client has seen; 0 for none. */
 uint64_t net_call_at_least(const struct net_call *call);
+/* True if the call uses the Connect protocol: it has one message in each direction. */
+bool net_call_is_unary(const struct net_call *call);
+/* True if its messages are JSON. A request may then be a third above max_message, for base64. */
+bool net_call_is_json(const struct net_call *call);
 /* True once the client is gone. Any thread. */
 bool net_call_cancelled(const struct net_call *call);
 

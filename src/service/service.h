@@ -22,6 +22,7 @@
 #include "face/worker/faceworker.h"
 #include "policy/policy.h"
 
+struct crls;
 struct db;
 struct gallery_info;
 struct gallery_snapshot;
@@ -80,6 +81,7 @@ struct service_options {
 	struct policy *policy;       /* becomes the service's */
 	bool two_persons;            /* decide about later versions of it, which the store has */
 	struct passive_trust *trust; /* becomes the service's; NULL for none */
+	struct crls *crls;           /* the revocation lists of the endpoints; NULL for none */
 	struct metrics *metrics;
 	struct faceworker_options worker;
 	const struct pack *staged; /* of a second model, with workers of its own; NULL for none */
@@ -126,6 +128,9 @@ struct service_peer {
 	const char *traceparent;
 	int64_t deadline_ns; /* monotonic, CLOCK_FOREVER for none */
 	uint64_t at_least;   /* a position that the caller has seen: it reads nothing older */
+	bool is_unary;       /* the caller's protocol has no streams */
+	/* If not 0, the messages are JSON, and a request may have this many bytes as protobuf. */
+	size_t json_limit;
 };
 
 /*

@@ -23,6 +23,7 @@ struct call_client {
 	char *staff_id;                /* the same; "" if it has none */
 	const char *impersonal;        /* static: why the certificate is not personal; or NULL */
 	int64_t opened_ns, deadline_ns;
+	size_t json_limit; /* see struct service_peer */
 };
 
 /* The most galleries that one request may name. */
@@ -131,6 +132,8 @@ struct service_call {
 	Biomatch__V1__AuditEntry *entry;
 	uint8_t *reply; /* the response, packed */
 	size_t reply_len;
+	/* If set, a prepare thread only sends the reply with this, even if the call is dropped. */
+	void (*send_reply)(struct service_call *call);
 	struct call_times times;
 };
 
