@@ -5,10 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-void must(int error, const char *what)
+void must_exit(int error, const char *what)
 {
-	if (!error)
-		return;
 	fprintf(stderr, "%s: %s\n", what, bm_error_text(error));
 	exit(1);
 }

@@ -17,8 +17,14 @@ struct remote {
 	struct keys *keys;
 };
 
+_Noreturn void must_exit(int error, const char *what);
+
 /* Ends the process on an error. */
-void must(int error, const char *what);
+static inline void must(int error, const char *what)
+{
+	if (error)
+		must_exit(error, what);
+}
 
 /* target: host:port; pki: directory with ca.pem, bench.pem and bench.key. */
 void remote_init(struct remote *remote, const char *target, const char *pki, const char *key,
