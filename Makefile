@@ -512,6 +512,7 @@ list-analysed:
 	@printf '%s\n' $(ANALYSED)
 
 lint-c: layers $(OWN:%=$B/lib/lib%.a) check-format ## layer, circle, format, length and name checks
+	tests/lint/rooms $B
 	tests/lint/circles $B
 	tests/lint/lengths
 	tests/lint/statics

@@ -4,6 +4,7 @@
 #   DEPS_x     the modules that x may include and link
 #   HEADERS_x  the headers of x that other modules may include; x.h where nothing is said
 #   LIBS_x     its system libraries
+#   ROOM_x/y   the other subfolders of a large module that its subfolder y may include and call (tests/lint/rooms)
 
 LIBRARY_DIRS := base base/batch base/conf base/text \
                 match/accuracy match/neighbours match/product match/score \
@@ -119,6 +120,13 @@ HEADERS_changes := changes.h mend.h requests.h
 DEPS_gallery    := base db changes product score keys pack wire
 HEADERS_gallery := alike.h carry.h faces.h gallery.h kinds.h labels.h lookalikes.h maintain.h mend.h models.h named.h patrol.h surveyed.h \
                    gallery_changes.h gallery_items.h gallery_search.h gallery_store.h gallery_subjects.h
+ROOM_store/gallery/records   :=
+ROOM_store/gallery/segments  := records
+ROOM_store/gallery/templates := records segments
+ROOM_store/gallery/people    := records segments templates
+ROOM_store/gallery/search    := records segments templates people
+ROOM_store/gallery/write     := records segments templates people
+ROOM_store/gallery/upkeep    := records segments templates people search write
 
 DEPS_sharedlog := base changes keys
 LIBS_sharedlog := -lpq

@@ -3,7 +3,7 @@ import re
 
 from text import Files, SourceError, notice
 
-SOURCE = "src/store/gallery/kinds.c"
+SOURCE = "src/store/gallery/records/kinds.c"
 VALUES = "src/store/gallery/kinds.h"
 TABLES = "src/store/db/db.h"
 # Each with what the names of its values begin with.

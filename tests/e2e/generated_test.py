@@ -50,7 +50,7 @@ class GeneratedTest(unittest.TestCase):
             ("src/base/conf/options.yaml", " tuning: true", " tunning: true", "cannot have tunning"),
             ("src/policy/purpose.yaml", "for: compares", "for: comprares", "no operation or trait comprares"),
             ("src/daemon/metrics.yaml", "biomatch_store_grows", "biomatch_grows", "no metric biomatch_store_grows"),
-            ("src/store/gallery/kinds.c", "BEGINS,", ",", "mark of expiry needs one of the values LOSS_*"),
+            ("src/store/gallery/records/kinds.c", "BEGINS,", ",", "mark of expiry needs one of the values LOSS_*"),
             ("src/store/db/db.h", "\tDB_TABLES\n", "\tDB_VISITS,\n\tDB_TABLES\n", "no row is about DB_VISITS"),
         ):
             self.edit(path, old, new)

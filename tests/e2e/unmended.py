@@ -12,11 +12,11 @@ FOLDER = os.path.relpath(BUILD, ROOT) + "/unmended"
 STEPS = int(os.environ.get("STEPS", 30000))
 # For each fault: its sources, each with a text and its replacement.
 FAULTS = {
-    "follower-derives": [("store/gallery/primitive.c", "change->replica->result != CHANGE_LEFT_UNKNOWN", "false"),
-                         ("store/gallery/primitive.c", " && !remove_is_superseded(txn, change)", "")],
+    "follower-derives": [("store/gallery/write/primitive.c", "change->replica->result != CHANGE_LEFT_UNKNOWN", "false"),
+                         ("store/gallery/write/primitive.c", " && !remove_is_superseded(txn, change)", "")],
     "both-lead": [("store/writer/role.c", "{WRITER_LEADS, WRITER_YIELD, WRITER_FOLLOWS, WRITER_SUPERSEDED},", "")],
     "write-in-parts": [("service/standby/follow.c", "!entry->continues && held->n && held->entries[held->n - 1].time_ms != entry->time_ms", "held->n")],
-    "merge-forgets": [("store/gallery/person.c", "kind->merge == MERGE_ENDS ||", "true ||")],
+    "merge-forgets": [("store/gallery/people/person.c", "kind->merge == MERGE_ENDS ||", "true ||")],
     "late-picture-wins": [("service/register/newest.c", "!call->purpose->supersede || has->is_held", "true")],
     "two-become-one": [("service/register/further.c", "!further_differs(further))", "true)")],
     "twin-after-cut-over": [("service/decide/naming.c", "error == BM_ENOREFERENCE && contest->lacks_templates", "false")],
@@ -24,9 +24,9 @@ FAULTS = {
                                   "for (bool more = many; !ended && more;) ended = gallery_maintain(writer->store, txn, &more); error = error ?: ended;")],
     "late-template": [("service/models/staging.c", "staging_add_owner(job, change->to.gallery, change->to.subject);", ";"),
                       ("service/models/staging.c", "has passed. */\n\tstaging_miss(staging);", "*/")],
-    "damage-stops-retention": [("store/gallery/expiry.c", ": expiry_name(store, txn, due, out);", ": expiry_name(store, txn, due, out) ? BM_EIO : 0;")],
-    "search-passes-damage": [("store/gallery/scan.c", "scan_doubt(scan, scan->seeks[i], number, row);", ";")],
-    "nothing-salvaged": [("store/gallery/dump.c", "!snapshot->store->salvages", "true")],
+    "damage-stops-retention": [("store/gallery/people/expiry.c", ": expiry_name(store, txn, due, out);", ": expiry_name(store, txn, due, out) ? BM_EIO : 0;")],
+    "search-passes-damage": [("store/gallery/search/scan.c", "scan_doubt(scan, scan->seeks[i], number, row);", ";")],
+    "nothing-salvaged": [("store/gallery/people/dump.c", "!snapshot->store->salvages", "true")],
     "restore-without-trace": [("daemon/offline_restore.c", "audit_fork_note(&txn, &r->fork);", "")],
     "damaged-backup-is-good": [("service/admin/backup.c", "error || !fsck.faults || salvage", "true")],
     "restored-store-leads": [("store/changes/standing.c", "CHANGES_RESTORED_PAIRED : CHANGES_RESTORED_ALONE", "CHANGES_NO_DOUBT : CHANGES_NO_DOUBT")],
@@ -37,7 +37,7 @@ FAULTS = {
     "backup-takes-reserve": [("base/disk.c", ">= reserve + reserve / 4 + len)", ">= len)")],
     "scattered-pages-count": [("store/db/room.c", "room->disk.reserve += margin - least(margin, pages.n * page_size);",
                                "room->disk.left += pages.n * page_size;")],
-    "large-pages": [("store/gallery/segment_codes.c", "value.len == plane->len",
+    "large-pages": [("store/gallery/segments/segment_codes.c", "value.len == plane->len",
                      "value.len == plane->len && (txn->writes || (uintptr_t)(value.data + VECTOR_OFFSET) % 64 == 0)")],
 }
 

@@ -7,7 +7,7 @@
 #include "filled.h"
 
 #include "store/changes/requests.h"
-#include "store/gallery/handle.h"
+#include "store/gallery/records/handle.h"
 
 int LLVMFuzzerInitialize(int *argc, char ***argv)
 {

@@ -8,10 +8,10 @@
 #include <stdlib.h>
 
 #include "match/score/code.h"
-#include "store/gallery/catalog.h"
-#include "store/gallery/expiry.h"
-#include "store/gallery/planes.h"
-#include "store/gallery/staged.h"
+#include "store/gallery/people/expiry.h"
+#include "store/gallery/records/catalog.h"
+#include "store/gallery/segments/planes.h"
+#include "store/gallery/templates/staged.h"
 
 static inline void *former_alloc(size_t len)
 {

@@ -4,7 +4,7 @@
  * The items "case/ID" are packed messages, "case-image/ID" the pictures. A case that is decided
  * moves to "case-decided/ID", so that the few that wait are found without the many that do not. An
  * id begins with the time at which its case is erased, so that the first in order is the first to
- * go. All kinds belong to the subjects that the case names (store/gallery/kinds.c).
+ * go. All kinds belong to the subjects that the case names (store/gallery/records/kinds.c).
  */
 #include "cases.h"
 

@@ -2,9 +2,9 @@
 #include <stdlib.h>
 
 #include "dials.h"
-#include "store/gallery/catalog.h"
-#include "store/gallery/handle.h"
-#include "store/gallery/subjects.h"
+#include "store/gallery/records/catalog.h"
+#include "store/gallery/records/handle.h"
+#include "store/gallery/records/subjects.h"
 
 #define VICTIM_GALLERY "clock"
 #define VICTIM         "X1"

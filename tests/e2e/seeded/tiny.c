@@ -16,8 +16,8 @@
 #include "service/models/staging.h"
 #include "service/strictness/saved_survey.h"
 #include "store/audit/index.h"
-#include "store/gallery/convert.h"
-#include "store/gallery/reencode.h"
+#include "store/gallery/templates/reencode.h"
+#include "store/gallery/upkeep/convert.h"
 #include "store/writer/budget.h"
 #include "store/writer/group.h"
 

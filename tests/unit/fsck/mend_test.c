@@ -5,11 +5,11 @@
 
 #include "store/db/damage.h"
 #include "store/fsck/fsck.h"
-#include "store/gallery/blocks.h"
-#include "store/gallery/catalog.h"
 #include "store/gallery/mend.h"
 #include "store/gallery/patrol.h"
-#include "store/gallery/subjects.h"
+#include "store/gallery/records/catalog.h"
+#include "store/gallery/records/subjects.h"
+#include "store/gallery/segments/blocks.h"
 
 #define MAP (64 << 20)
 /* Two segments of 16 rows, and a tail. Person i has row i + 1, and expires at EXPIRY + i. */

@@ -6,8 +6,8 @@
 #include "store.h"
 
 #include "planes.h"
-#include "store/gallery/blocks.h"
-#include "store/gallery/packed.h"
+#include "store/gallery/records/packed.h"
+#include "store/gallery/segments/blocks.h"
 
 #define MAP     (256 << 20)
 #define SEGMENT 256

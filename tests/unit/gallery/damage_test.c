@@ -6,12 +6,12 @@
 
 #include <math.h>
 
-#include "store/gallery/handle.h"
-#include "store/gallery/narrow.h"
-#include "store/gallery/record.h"
-#include "store/gallery/rotation.h"
-#include "store/gallery/segment.h"
-#include "store/gallery/subjects.h"
+#include "store/gallery/records/handle.h"
+#include "store/gallery/records/record.h"
+#include "store/gallery/records/subjects.h"
+#include "store/gallery/segments/narrow.h"
+#include "store/gallery/segments/segment.h"
+#include "store/gallery/templates/rotation.h"
 
 #define SUBJECTS 64
 

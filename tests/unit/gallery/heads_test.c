@@ -11,8 +11,8 @@
 
 #include "base/clock.h"
 #include "store.h"
-#include "store/gallery/catalog.h"
-#include "store/gallery/heads_store.h"
+#include "store/gallery/records/catalog.h"
+#include "store/gallery/segments/heads_store.h"
 
 #define PEOPLE 1000
 /* Of the dimensions, as of faces. */

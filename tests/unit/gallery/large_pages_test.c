@@ -2,8 +2,8 @@
 #include "store.h"
 
 #include "store/db/env.h"
-#include "store/gallery/blocks.h"
-#include "store/gallery/catalog.h"
+#include "store/gallery/records/catalog.h"
+#include "store/gallery/segments/blocks.h"
 
 #define MAP    (256 << 20)
 #define PEOPLE 700

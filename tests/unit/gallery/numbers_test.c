@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "store/gallery/record.h"
+#include "store/gallery/records/record.h"
 #include "tempdir.h"
 
 #define MAP    (64 << 20)

@@ -11,12 +11,12 @@
 #include <limits.h>
 
 #include "planes.h"
-#include "store/gallery/blocks.h"
-#include "store/gallery/catalog.h"
-#include "store/gallery/order.h"
-#include "store/gallery/reencode.h"
-#include "store/gallery/row.h"
-#include "store/gallery/seal.h"
+#include "store/gallery/records/catalog.h"
+#include "store/gallery/segments/blocks.h"
+#include "store/gallery/segments/order.h"
+#include "store/gallery/segments/row.h"
+#include "store/gallery/segments/seal.h"
+#include "store/gallery/templates/reencode.h"
 
 #define MAP (64 << 20)
 /* A segment must be larger than one step of a rotation, or it is never half moved. */

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 #include <math.h>
 
-#include "store/gallery/orthonormal.h"
+#include "store/gallery/templates/orthonormal.h"
 
 #define MAX_DIM 144
 

@@ -8,9 +8,9 @@
 #include <math.h>
 #include <string.h>
 
-#include "store/gallery/handle.h"
-#include "store/gallery/narrow.h"
-#include "store/gallery/rotation.h"
+#include "store/gallery/records/handle.h"
+#include "store/gallery/segments/narrow.h"
+#include "store/gallery/templates/rotation.h"
 
 /* Four segments of 64 rows, some of them deleted, and a tail. */
 #define PEOPLE 300

@@ -9,8 +9,8 @@
 #include <stdatomic.h>
 #include <time.h>
 
-#include "store/gallery/handle.h"
-#include "store/gallery/rotation.h"
+#include "store/gallery/records/handle.h"
+#include "store/gallery/templates/rotation.h"
 
 static int init(void **state)
 {

@@ -15,10 +15,10 @@
 #include "match/product/product.h"
 #include "store.h"
 
-#include "store/gallery/handle.h"
 #include "store/gallery/labels.h"
-#include "store/gallery/rotation.h"
-#include "store/gallery/subjects.h"
+#include "store/gallery/records/handle.h"
+#include "store/gallery/records/subjects.h"
+#include "store/gallery/templates/rotation.h"
 
 #define MAX_ENTRIES 2000
 #define GALLERIES   40

@@ -1,7 +1,7 @@
 /* The spellings of ids from before a gallery's rule are found in steps, by each store itself. */
 #include "store.h"
 
-#include "store/gallery/record.h"
+#include "store/gallery/records/record.h"
 
 #define MAP    (256 << 20)
 #define PEOPLE 1000

@@ -4,9 +4,9 @@
  */
 #include "store.h"
 
-#include "store/gallery/subjects.h"
+#include "store/gallery/records/subjects.h"
 
-#include "store/gallery/record.h"
+#include "store/gallery/records/record.h"
 
 #define MAP       (64 << 20)
 #define OTHER_DIM 32

@@ -4,7 +4,7 @@
  */
 #include "store.h"
 
-#include "store/gallery/record.h"
+#include "store/gallery/records/record.h"
 
 #define MAP    (64 << 20)
 #define PEOPLE 100

@@ -6,7 +6,7 @@
 
 #include "planes.h"
 #include "store/changes/record.h"
-#include "store/gallery/record.h"
+#include "store/gallery/records/record.h"
 
 #define MAP      (64 << 20)
 #define SUBJECTS 90 /* a segment and a tail */

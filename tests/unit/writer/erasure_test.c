@@ -7,13 +7,13 @@
 #include <semaphore.h>
 
 #include "base/clock.h"
-#include "store/gallery/narrow.h"
+#include "store/gallery/segments/narrow.h"
 #include "store/writer/writer.h"
 
 #define VICTIMS    3
 #define OTHERS     150
 #define EXPIRES_MS 1000
-/* Of a subject record: what stands before the sealed id (gallery/record.h). */
+/* Of a subject record: what stands before the sealed id (gallery/records/record.h). */
 #define SEALED_AT   16
 #define TEMPLATE_AT 48
 /* Of a kept picture: what stands before it sealed. It spans pages, as pictures do. */

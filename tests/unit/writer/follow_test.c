@@ -4,8 +4,8 @@
 #include <semaphore.h>
 
 #include "base/clock.h"
-#include "store/gallery/catalog.h"
-#include "store/gallery/reencode.h"
+#include "store/gallery/records/catalog.h"
+#include "store/gallery/templates/reencode.h"
 #include "store/writer/writer.h"
 
 #define PEOPLE 300

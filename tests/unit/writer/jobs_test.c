@@ -4,7 +4,7 @@
 #include <sched.h>
 
 #include "store/gallery/maintain.h"
-#include "store/gallery/record.h"
+#include "store/gallery/records/record.h"
 #include "store/writer/jobs.h"
 
 static const char *const galleries[] = {"a", "b", "c"};

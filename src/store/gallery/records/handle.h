@@ -1,0 +1,45 @@
+/*
+ * The store and a snapshot of it, as the files of this module see them.
+ */
+#ifndef STORE_GALLERY_HANDLE_H
+#define STORE_GALLERY_HANDLE_H
+
+#include <pthread.h>
+
+#include "record.h"
+#include "store/gallery/patrol.h"
+
+struct heads;
+struct labels;
+struct rotation;
+struct gather;
+
+struct gallery_store {
+	struct db *db;
+	const struct keys *keys;
+	const struct pack *pack;
+	const struct pack *staged; /* of a second model; NULL for none */
+	uint32_t segment_rows;
+	uint32_t version; /* of the file; an older one that is only read keeps its own */
+	bool was_upgraded;
+	int (*erased)(void *ctx, const uint8_t owner[REQUESTS_OWNER_LEN], struct bytes tag);
+	void *erased_ctx;
+	bool shares_log, has_older_nodes;
+	bool is_gentle;        /* upkeep takes small steps */
+	bool defers_expiry;    /* see gallery_defer_expiry */
+	bool salvages;         /* a dump leaves out damaged records */
+	bool passes_changes;   /* the change log keeps none */
+	struct gather *gather; /* new rows that are not in the tail yet; NULL for none */
+	pthread_mutex_t lock;  /* rotations, and the lists of labels and heads */
+	struct labels *labels;
+	struct rotation *rotations;
+	struct heads *heads;          /* in the order of their sets */
+	struct gallery_patrol patrol; /* its job's thread alone */
+};
+
+struct gallery_snapshot {
+	struct gallery_store *store;
+	struct db_txn txn;
+};
+
+#endif

@@ -1,0 +1,321 @@
+#include "store/gallery/maintain.h"
+
+#include "convert.h"
+#include "store/gallery/records/catalog.h"
+#include "store/gallery/records/handle.h"
+#include "store/gallery/records/record.h"
+#include "store/gallery/records/spellings.h"
+#include "store/gallery/search/heads.h"
+#include "store/gallery/segments/order.h"
+#include "store/gallery/segments/seal.h"
+#include "store/gallery/segments/segment.h"
+#include "store/gallery/templates/reencode.h"
+#include "store/gallery/templates/staged.h"
+#include "store/gallery/write/drop.h"
+
+/* A reader that is this many commits behind pins freed pages, so rewriting grows the file. */
+#define MAINTAIN_MAX_LAG 16
+
+/* Whether two neighbours fit into one segment; rows of a generation stay among themselves. */
+static bool maintain_fits(const struct gallery_store *store, const struct segment *a,
+			  const struct segment *b)
+{
+	return a->head.live + b->head.live <= store->segment_rows &&
+	       row_generation(a->head.last_row) == row_generation(b->head.last_row);
+}
+
+/*
+ * The first sparse segment, with the neighbour that fits into one with it, if there is one: so two
+ * neighbours are never both small. Their number, in order; 0 where none is sparse.
+ */
+static size_t maintain_find_sparse(const struct gallery_store *store, struct db_txn *txn,
+				   const struct gallery_record *gallery, struct segment found[2])
+{
+	struct segment before, at;
+	bool has_before = false;
+	uint64_t row = 0;
+
+	while (segment_at_or_after(txn, gallery, row, &at)) {
+		row = at.head.last_row + 1;
+		if (!segment_is_sparse(&at)) {
+			before = at;
+			has_before = true;
+			continue;
+		}
+		if (has_before && maintain_fits(store, &before, &at)) {
+			found[0] = before;
+			found[1] = at;
+			return 2;
+		}
+		found[0] = at;
+		return 1 + (segment_at_or_after(txn, gallery, row, &found[1]) &&
+			    maintain_fits(store, &at, &found[1]));
+	}
+	return 0;
+}
+
+static int maintain_seal(struct gallery_store *store, struct db_txn *txn,
+			 struct gallery_record *gallery, bool *did)
+{
+	const uint32_t due = order_rows_due(txn, gallery, store->segment_rows);
+
+	*did = due > 0;
+	return due ? segment_seal(txn, gallery, due) : txn->error;
+}
+
+static int maintain_spell(struct gallery_store *store, struct db_txn *txn,
+			  struct gallery_record *gallery, bool *did)
+{
+	*did = spellings_wanted(txn, gallery);
+	return *did ? spellings_step(store, txn, gallery) : txn->error;
+}
+
+/* The rows that have moved become segments before further ones move. */
+static int maintain_rotate(struct gallery_store *store, struct db_txn *txn,
+			   struct gallery_record *gallery, bool *did)
+{
+	bool has_sealed = false;
+	int error;
+
+	*did = reencode_wanted(txn, gallery);
+	if (!*did)
+		return txn->error;
+	error = maintain_seal(store, txn, gallery, &has_sealed);
+	return error || has_sealed ? error : reencode_step(store, txn, gallery);
+}
+
+/* A rotation rewrites every segment anyway. */
+static int maintain_join(struct gallery_store *store, struct db_txn *txn,
+			 struct gallery_record *gallery, bool *did)
+{
+	struct segment sparse[2];
+	const size_t n = gallery->dead_rows && !reencode_wanted(txn, gallery)
+				 ? maintain_find_sparse(store, txn, gallery, sparse)
+				 : 0;
+
+	*did = n > 0;
+	return n ? segments_join(txn, gallery, sparse, n) : txn->error;
+}
+
+/* One step for one set of templates. */
+typedef int maintain_step(struct gallery_store *store, struct db_txn *txn,
+			  struct gallery_record *gallery, bool *did);
+
+/* Runs the step on a gallery's templates or, if those need nothing, on its staged templates. */
+static int maintain_sets(struct gallery_store *store, struct db_txn *txn, maintain_step *step,
+			 struct gallery_record *gallery, bool *did)
+{
+	struct gallery_record view;
+	int error = step(store, txn, gallery, did);
+
+	if (!error && !*did && gallery->staged.set) {
+		view = staged_view(gallery);
+		error = step(store, txn, &view, did);
+		staged_save(gallery, &view);
+	}
+	if (!error && *did)
+		catalog_write(txn, gallery);
+	return error ? error : txn->error;
+}
+
+/* Works in the first gallery that needs it. */
+static int maintain_first(struct job_step *step, maintain_step *work)
+{
+	char name[GALLERY_NAME_MAX + 1] = "";
+	struct gallery_record gallery;
+	int error = 0;
+
+	while (!error && !step->more && !catalog_next(step->txn, name, &gallery)) {
+		text_load(name, gallery.name, GALLERY_NAME_MAX);
+		if (job_enter(step, name))
+			error = maintain_sets(step->ctx, step->txn, work, &gallery, &step->more);
+	}
+	return error ? error : step->txn->error;
+}
+
+static int maintain_sealing(struct job_step *step)
+{
+	return maintain_first(step, maintain_seal);
+}
+
+static int maintain_spellings(struct job_step *step)
+{
+	return maintain_first(step, maintain_spell);
+}
+
+static int maintain_erasure(struct job_step *step)
+{
+	struct gallery_store *store = step->ctx;
+	const int error = drop_erase_templates(store, step->txn, &step->more);
+
+	if (error || step->more || store->shares_log)
+		return error;
+	return gallery_erase_deleted(store, step->txn, &step->more);
+}
+
+static int maintain_rotation(struct job_step *step)
+{
+	return maintain_first(step, maintain_rotate);
+}
+
+static bool maintain_has_sparse(void *ctx, struct db_txn *txn)
+{
+	struct bytes nothing;
+
+	(void)ctx;
+	return db_get(txn, DB_META, segment_sparse_key(), &nothing);
+}
+
+/* Upkeep follows every commit, so it reads the segments only after one has become sparse. */
+static int maintain_compaction(struct job_step *step)
+{
+	const bool is_noted = maintain_has_sparse(NULL, step->txn);
+	const int error = is_noted || step->is_retry ? maintain_first(step, maintain_join) : 0;
+
+	if (error)
+		return error;
+	if (step->more && !is_noted)
+		db_put(step->txn, DB_META, segment_sparse_key(), (struct bytes){0});
+	else if (!step->more && is_noted)
+		step->more = db_delete(step->txn, DB_META, segment_sparse_key());
+	return step->txn->error;
+}
+
+/* Returns whether work that can wait should run now. */
+static bool maintain_has_room(struct db_txn *txn)
+{
+	struct db_room room;
+
+	db_room(txn->db, &room);
+	return db_room_grows(&room) && db_reader_lag(txn) < MAINTAIN_MAX_LAG;
+}
+
+static int maintain_conversion(struct job_step *step)
+{
+	return maintain_has_room(step->txn) ? maintain_first(step, convert_step) : 0;
+}
+
+static int maintain_heads(struct job_step *step)
+{
+	return maintain_has_room(step->txn) ? maintain_first(step, heads_save) : 0;
+}
+
+/* Adds up a count over all galleries that can be read. */
+static uint64_t maintain_count(struct gallery_store *store, struct db_txn *txn,
+			       int (*count)(struct gallery_snapshot *snapshot,
+					    const struct gallery_info *gallery, uint64_t *n))
+{
+	struct gallery_info gallery = {0};
+	struct gallery_record record;
+	uint64_t sum = 0, n;
+
+	while (!catalog_next(txn, gallery.name, &record)) {
+		struct gallery_snapshot view = {store, *txn};
+
+		catalog_to_info(&record, &gallery);
+		if (!count(&view, &gallery, &n))
+			sum += n;
+	}
+	return sum;
+}
+
+static int maintain_rows_to_seal(struct gallery_snapshot *snapshot,
+				 const struct gallery_info *gallery, uint64_t *n)
+{
+	*n = gallery->tail_rows - gallery->tail_rows % snapshot->store->segment_rows;
+	return 0;
+}
+
+static int maintain_ids_to_read(struct gallery_snapshot *snapshot,
+				const struct gallery_info *gallery, uint64_t *n)
+{
+	struct gallery_record record;
+	const int error = catalog_find(&snapshot->txn, gallery->name, &record);
+
+	*n = !error && spellings_wanted(&snapshot->txn, &record) ? gallery->subjects : 0;
+	return error;
+}
+
+static uint64_t maintain_count_unsealed(void *ctx, struct db_txn *txn)
+{
+	return maintain_count(ctx, txn, maintain_rows_to_seal);
+}
+
+static uint64_t maintain_count_unread(void *ctx, struct db_txn *txn)
+{
+	return maintain_count(ctx, txn, maintain_ids_to_read);
+}
+
+static uint64_t maintain_count_deleted(void *ctx, struct db_txn *txn)
+{
+	return gallery_count_deleted(&(struct gallery_snapshot){ctx, *txn});
+}
+
+static uint64_t maintain_count_unrotated(void *ctx, struct db_txn *txn)
+{
+	return maintain_count(ctx, txn, gallery_rows_to_reencode);
+}
+
+static uint64_t maintain_count_unconverted(void *ctx, struct db_txn *txn)
+{
+	return maintain_count(ctx, txn, gallery_rows_to_convert);
+}
+
+const struct job gallery_jobs[] = {
+	{.name = "segments", .backlog = maintain_count_unsealed, .step = maintain_sealing},
+	{.name = "spellings",
+	 .yields = true,
+	 .backlog = maintain_count_unread,
+	 .step = maintain_spellings},
+	{.name = "erasure",
+	 .yields = true,
+	 .backlog = maintain_count_deleted,
+	 .step = maintain_erasure},
+	{.name = "rotation",
+	 .yields = true,
+	 .backlog = maintain_count_unrotated,
+	 .step = maintain_rotation},
+	{.name = "compaction",
+	 .yields = true,
+	 .is_due = maintain_has_sparse,
+	 .step = maintain_compaction},
+	{.name = "conversion",
+	 .yields = true,
+	 .backlog = maintain_count_unconverted,
+	 .step = maintain_conversion},
+	{.name = "saved_heads", .yields = true, .step = maintain_heads},
+	{0},
+};
+
+static uint64_t maintain_count_shared(void *ctx, struct db_txn *txn)
+{
+	return gallery_store_is_shared(ctx) ? maintain_count_deleted(ctx, txn) : 0;
+}
+
+static int maintain_shared_erasure(struct job_step *step)
+{
+	return gallery_erase_deleted(step->ctx, step->txn, &step->more);
+}
+
+const struct job gallery_shared_erasure_job = {
+	.name = "shared_erasure",
+	.place = JOB_SHARED,
+	.backlog = maintain_count_shared,
+	.step = maintain_shared_erasure,
+};
+
+void gallery_store_set_gentle(struct gallery_store *store, bool gentle)
+{
+	store->is_gentle = gentle;
+}
+
+int gallery_maintain(struct gallery_store *store, struct db_txn *txn, bool *more)
+{
+	struct job_step step = {.ctx = store, .txn = txn};
+	int error = 0;
+
+	for (const struct job *job = gallery_jobs; !error && !step.more && job->name; job++)
+		error = job->step(&step);
+	*more = step.more;
+	return error;
+}

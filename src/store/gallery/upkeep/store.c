@@ -1,0 +1,287 @@
+/* Opens, configures and closes the gallery store and its snapshots. */
+#include <assert.h>
+#include <stdlib.h>
+
+#include "base/log.h"
+#include "convert.h"
+#include "repair.h"
+#include "store/db/damage.h"
+#include "store/gallery/labels.h"
+#include "store/gallery/people/expiry.h"
+#include "store/gallery/records/catalog.h"
+#include "store/gallery/records/handle.h"
+#include "store/gallery/records/record.h"
+#include "store/gallery/records/tally.h"
+#include "store/gallery/search/heads.h"
+#include "store/gallery/segments/row.h"
+#include "store/gallery/templates/reencode.h"
+#include "store/gallery/templates/rotation.h"
+#include "store/gallery/templates/staged.h"
+
+static int store_check(struct gallery_store *store, const struct store_record *record)
+{
+	uint8_t fingerprint[16];
+
+	if (record->version > STORE_VERSION)
+		return BM_ESTORENEW;
+	if (record->version < STORE_VERSION_OLD)
+		return BM_ESTOREVER;
+	store->version = record->version;
+	keys_fingerprint(store->keys, 0, fingerprint);
+	return memcmp(fingerprint, record->key_fingerprint, sizeof(fingerprint)) ? BM_EKEY : 0;
+}
+
+static int store_commit(struct db_txn *txn, int error)
+{
+	if (!error)
+		return db_commit(txn);
+	db_abort(txn);
+	return error;
+}
+
+static int store_make(struct gallery_store *store)
+{
+	struct store_record record = {.version = STORE_VERSION, .next_gallery = 1};
+	struct db_txn txn;
+	int error = db_begin_write(store->db, &txn);
+
+	if (error)
+		return error;
+	keys_fingerprint(store->keys, 0, record.key_fingerprint);
+	catalog_write_store(&txn, &record);
+	store->version = STORE_VERSION;
+	return store_commit(&txn, changes_begin(&txn));
+}
+
+static int store_sum_rows(struct db_txn *txn)
+{
+	char name[GALLERY_NAME_MAX + 1] = "";
+	struct gallery_record gallery;
+	int error;
+
+	while (!(error = catalog_next(txn, name, &gallery))) {
+		error = rows_sum(txn, &gallery, &gallery.rows_sum);
+		if (error)
+			return error;
+		catalog_write(txn, &gallery);
+		text_load(name, gallery.name, GALLERY_NAME_MAX);
+	}
+	return error == BM_ENOGALLERY ? 0 : error;
+}
+
+static int store_begin_conversion(struct db_txn *txn)
+{
+	char name[GALLERY_NAME_MAX + 1] = "";
+	struct gallery_record gallery;
+	int error;
+
+	while (!(error = catalog_next(txn, name, &gallery))) {
+		const struct gallery_record view = staged_view(&gallery);
+
+		convert_begin(txn, &gallery);
+		convert_begin(txn, &view);
+		text_load(name, gallery.name, GALLERY_NAME_MAX);
+	}
+	return error == BM_ENOGALLERY ? 0 : error;
+}
+
+/* What an older version wrote from here on would be missing in log and order, so it must refuse. */
+static int store_upgrade(struct gallery_store *store, struct store_record *record)
+{
+	struct db_txn txn;
+	int error = db_begin_write(store->db, &txn);
+
+	if (error)
+		return error;
+	record->version = STORE_VERSION;
+	catalog_write_store(&txn, record);
+	error = changes_exist(&txn) ? changes_prove(&txn, store->keys) : changes_begin(&txn);
+	/* Both go through all that is stored, so they are made but once. */
+	if (!error && store->version < 3)
+		error = expiry_build(&txn);
+	if (!error && store->version < 9)
+		error = store_sum_rows(&txn);
+	if (!error && store->version < 11)
+		tally_build(&txn);
+	if (!error && store->version < 12)
+		error = store_begin_conversion(&txn);
+	error = store_commit(&txn, error);
+	if (!error)
+		log_notice("store_upgraded", "from=%u to=%u", store->version, STORE_VERSION);
+	store->version = STORE_VERSION;
+	store->was_upgraded = true;
+	return error;
+}
+
+static int store_open(struct gallery_store *store)
+{
+	struct store_record record;
+	struct db_txn txn;
+	int error = db_begin_read(store->db, &txn);
+
+	if (error)
+		return error;
+	error = catalog_read_store(&txn, &record);
+	db_abort(&txn);
+	if (error == BM_ENOREFERENCE)
+		return store_make(store);
+	if (!error)
+		error = store_check(store, &record);
+	if (!error && store->version < STORE_VERSION && !db_is_read_only(store->db))
+		error = store_upgrade(store, &record);
+	return error;
+}
+
+static int prepare_rotation(struct gallery_store *store, struct db_txn *txn,
+			    const struct gallery_record *gallery)
+{
+	unsigned oldest, newest;
+	int error = reencode_check_keys(store, txn, gallery);
+
+	if (error || !gallery->encounters)
+		return error;
+	oldest = row_generation(rows_first(txn, gallery));
+	newest = row_generation(gallery->next_row);
+	error = rotation_prepare(store, gallery->set, newest, gallery->dim);
+	if (!error && oldest != newest)
+		error = rotation_prepare(store, gallery->set, oldest, gallery->dim);
+	return error;
+}
+
+/*
+ * Before the first call, since making a rotation takes as long as a hundred searches.
+ * A gallery that holds nothing yet gets its own with its first encounter. BM_EKEY
+ * where a gallery is under a key that is not there; whoever asks for one that cannot
+ * be read is told then.
+ */
+static int prepare_rotations(struct gallery_store *store)
+{
+	char name[GALLERY_NAME_MAX + 1] = "";
+	struct gallery_record gallery;
+	struct db_txn txn;
+	int error = db_begin_read(store->db, &txn);
+
+	while (!error && !(error = catalog_next(&txn, name, &gallery))) {
+		error = prepare_rotation(store, &txn, &gallery);
+		if (!error && gallery.staged.encounters)
+			error = rotation_prepare(store, gallery.staged.set,
+						 row_generation(gallery.staged.next_row),
+						 gallery.staged.dim);
+		text_load(name, gallery.name, GALLERY_NAME_MAX);
+	}
+	db_abort(&txn);
+	return error == BM_EKEY || error == BM_ENOMEM ? error : 0;
+}
+
+int gallery_store_open(struct db *db, const struct keys *keys, const struct pack *pack,
+		       struct gallery_store **out)
+{
+	struct gallery_store *store = calloc(1, sizeof(*store));
+	int error;
+
+	if (!store)
+		return BM_ENOMEM;
+	store->db = db;
+	store->keys = keys;
+	store->pack = pack;
+	store->segment_rows = SEGMENT_ROWS;
+	pthread_mutex_init(&store->lock, NULL);
+	error = store_open(store);
+	if (!error)
+		error = prepare_rotations(store);
+	if (!error && !db_is_read_only(db))
+		error = repair_galleries(store);
+	if (error) {
+		gallery_store_close(store);
+		return error;
+	}
+	*out = store;
+	return 0;
+}
+
+bool gallery_store_was_upgraded(const struct gallery_store *store)
+{
+	return store->was_upgraded;
+}
+
+void gallery_store_set_staged(struct gallery_store *store, const struct pack *pack)
+{
+	store->staged = pack;
+}
+
+void gallery_store_set_segment_rows(struct gallery_store *store, uint32_t rows)
+{
+	assert(rows > 1 && rows <= SEGMENT_ROWS);
+	store->segment_rows = rows;
+}
+
+void gallery_store_keep_changes(struct gallery_store *store, bool keep)
+{
+	store->passes_changes = !keep;
+}
+
+void gallery_store_set_shared(struct gallery_store *store, bool shares_log)
+{
+	store->shares_log = shares_log;
+}
+
+bool gallery_store_is_shared(const struct gallery_store *store)
+{
+	return store->shares_log;
+}
+
+void gallery_store_set_older_nodes(struct gallery_store *store, bool has_older_nodes)
+{
+	store->has_older_nodes = has_older_nodes;
+}
+
+void gallery_store_set_erased(struct gallery_store *store,
+			      int (*erased)(void *ctx, const uint8_t owner[REQUESTS_OWNER_LEN],
+					    struct bytes tag),
+			      void *ctx)
+{
+	store->erased = erased;
+	store->erased_ctx = ctx;
+}
+
+void gallery_store_close(struct gallery_store *store)
+{
+	if (!store)
+		return;
+	damage_forget(store->db);
+	heads_forget_all(store);
+	rotations_free(store);
+	gallery_labels_free(store);
+	pthread_mutex_destroy(&store->lock);
+	free(store);
+}
+
+int gallery_snapshot_open(struct gallery_store *store, struct gallery_snapshot **out)
+{
+	struct gallery_snapshot *snapshot = malloc(sizeof(*snapshot));
+	int error;
+
+	if (!snapshot)
+		return BM_ENOMEM;
+	snapshot->store = store;
+	error = db_begin_read(store->db, &snapshot->txn);
+	if (error) {
+		free(snapshot);
+		return error;
+	}
+	*out = snapshot;
+	return 0;
+}
+
+void gallery_snapshot_close(struct gallery_snapshot *snapshot)
+{
+	if (!snapshot)
+		return;
+	db_abort(&snapshot->txn);
+	free(snapshot);
+}
+
+int gallery_place(struct gallery_snapshot *snapshot, struct changes_place *out)
+{
+	return changes_head(&snapshot->txn, out);
+}
