@@ -214,6 +214,8 @@ TRY_EMBEDDING := $(addprefix $B/obj/tools/try/,assets.c.o rates.c.o samples.c.o)
 $(TRY_EMBEDDING): CFLAGS += -Wa,-Isrc/tools/try -Wa,-Isrc/daemon
 $(TRY_EMBEDDING): $(wildcard src/tools/try/*/*) src/tools/try/policy.yaml $(wildcard src/daemon/officers/*) src/daemon/page/icon.svg
 
+include src/net/http1/llhttp.mk
+
 # One archive a module; wire carries the generated messages.
 define module_rule
 $B/lib/lib$1.a: $(call objects,$1) $(if $(filter wire,$1),$(GEN_OBJ))
@@ -567,7 +569,7 @@ install: all install-dev ## install under DESTDIR and PREFIX, and start at boot;
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch/prometheus config/prometheus/biomatchd.rules.yml
 	sed -i 's|/usr/share/doc|$(PREFIX)/share/doc|' $(DESTDIR)$(PREFIX)/share/biomatch/prometheus/biomatchd.rules.yml
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/doc/biomatchd docs/runbook.md
-	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch config/postgresql/sharedlog.sql config/policy.yaml
+	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch config/postgresql/sharedlog.sql config/policy.yaml docs/openapi.json
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch/patroni $(wildcard config/patroni/*)
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch/siem $(wildcard config/siem/*)
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/share/biomatch/grafana config/grafana/biomatchd.json
@@ -650,6 +652,7 @@ generated: api ## write all that is generated: tables, manual pages, shipped fil
 
 api: $(GEN)/descriptor_set.pb ## write what is kept of the protos: the API reference, docs/api.md, and the clients' messages
 	scripts/api-reference $< >docs/api.md
+	scripts/openapi $< >docs/openapi.json
 	scripts/client-messages
 	scripts/client-java-sources
 

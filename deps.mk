@@ -9,7 +9,7 @@
 LIBRARY_DIRS := base base/batch base/conf base/text \
                 match/accuracy match/neighbours match/product match/score \
                 face face/document face/nn face/pack face/quality face/worker \
-                net net/client net/wire \
+                net net/client net/http1 net/protojson net/wire \
                 watch/alerts watch/console watch/metrics \
                 store/audit store/backup store/changes store/db store/dump store/fsck store/gallery store/keys store/sharedlog store/writer \
                 policy passport service gateway tools/hub tools/calibrate/import
@@ -82,7 +82,12 @@ HEADERS_worker := faceworker.h
 DEPS_sandbox := base pack face worker score nn
 LIBS_sandbox := -lseccomp
 
-DEPS_net := base
+# Its library is in src/net/http1/llhttp.mk.
+DEPS_http1 := base
+
+DEPS_protojson := base wire
+
+DEPS_net := base http1 protojson
 LIBS_net := -levent_core -lnghttp2 -lssl
 
 DEPS_wire := base
@@ -95,7 +100,7 @@ DEPS_alerts    := base
 HEADERS_alerts := alerts.h reading.h
 LIBS_alerts    := -lm
 
-DEPS_console := base
+DEPS_console := base http1
 LIBS_console := -levent_core
 
 DEPS_metrics := base
@@ -144,7 +149,7 @@ HEADERS_policy := policy.h review.h
 DEPS_passport    := base
 HEADERS_passport := passive.h csca.h
 
-DEPS_service := base text accuracy passport wire audit changes score gallery keys pack policy writer batch worker face db \
+DEPS_service := base protojson text accuracy passport wire audit changes score gallery keys pack policy writer batch worker face db \
                 metrics quality client neighbours backup fsck
 HEADERS_service := service.h peer_state.h
 LIBS_service := -lcurl -ljansson
