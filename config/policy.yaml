@@ -88,6 +88,9 @@
 #                    docs/pictures.md#frames. For walk: the searches that one passage may have, however many frames show
 #                    it. From 1 to 5. Default: 1. For verify, compare, identify, enrol, verify_document, update,
 #                    identify_stored, duplicates and walk.
+#   frames           all: every frame is read. until_clear: Verify stops at the first frame that is clearly live and
+#                    clearly matches. With one_face, it still reads all. See docs/pictures.md#frames. One of all,
+#                    until_clear. Default: all. For verify.
 #   max_references   References of the subject that are compared with, the newest by capture. Each is a further chance
 #                    for a stranger, so the target rate holds for all of them together, as for frames. The calibration
 #                    must support that. From 1 to 16. Default: 4. For verify.

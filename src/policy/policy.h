@@ -167,6 +167,7 @@ struct policy_purpose {
 	bool raw_scores;
 	/* A capture shows nobody else: any further usable face is refused, however small. */
 	bool one_face;
+	bool stops_early;  /* Verify reads frames only until one is clear */
 	bool count_groups; /* of people, where callers state them: for error rates */
 	/* Searches look at sign bits first: faster, a mate missed once in 1e8. */
 	bool fast_search;

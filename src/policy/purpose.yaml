@@ -121,6 +121,16 @@ max_frames:
     Frames that one probe may have. The target rates hold for all frames of a probe together. Compare counts the frames
     of one side times those of the other. The calibration must support that, too; see docs/pictures.md#frames. For
     walk: the searches that one passage may have, however many frames show it.
+frames:
+  words: frames read
+  quiet: true
+  kind: choice
+  choices: [all, until_clear]
+  field: stops_early
+  for: verify
+  text: >-
+    all: every frame is read. until_clear: Verify stops at the first frame that is clearly live and clearly matches.
+    With one_face, it still reads all. See docs/pictures.md#frames.
 max_references:
   words: most references
   kind: count

@@ -190,7 +190,7 @@ class HongKongTest(Revocable, Place):
         passage = [ADA[1]] * 3
         self.passes(gate.verifies_frames("visitor", passage, "arrivals"))
         self.stops(gate.verifies_frames("visitor", [STRANGERS[0]] * 3, "arrivals"))
-        self.refers(gate.verifies_frames("visitor", [ADA[1], STRANGERS[0]], "arrivals"), common.REASON_FRAMES_DIFFER)
+        self.refers(gate.verifies_frames("visitor", [STRANGERS[0], ADA[1]], "arrivals"), common.REASON_FRAMES_DIFFER)
         self.refused(grpc.StatusCode.INVALID_ARGUMENT, "TOO_MANY_FRAMES", "probe", gate.verifies_frames, "visitor",
                      passage + [ADA[1]], "arrivals")
 

@@ -39,6 +39,8 @@ REGISTRATION = """  - name: registration
     target_fmr: 0.001
     max_frames: 2
     priority: lane
+  - {name: early, legal_basis: test, classes: [lane], operations: [verify], galleries: [people], target_fmr: 0.001, max_frames: 2,
+     frames: until_clear, priority: lane}
   - name: monthly
     legal_basis: test
     classes: [admin]
@@ -281,21 +283,23 @@ class StagedTest(Models):
 
     def test_frames_and_company(self):
         """The second model gets the face that the first one has chosen: in a kept picture, in frames and in a region."""
-        def verify(*pictures, **image):
+        def verify(*pictures, purpose="capture", **image):
             frames = common.Frames(frames=[common.Frame(image=common.Image(data=data, **image)) for data in pictures])
-            return self.lane.verify("ada", common.Probe(frames=frames), purpose="capture")
+            return self.lane.verify("ada", common.Probe(frames=frames), purpose=purpose)
         self.register("queue", tableau((self.strangers[2], 250, 200, 300), (self.strangers[5], 500, 640, 360)))
         self.lane.enrol("ada", picture(self.ada[0]))
         self.assertEqual(self.model("stage").returncode, 0)
         self.staged(1)
         car = tableau((self.ada[1], 400, 300, 360), (self.strangers[7], 650, 850, 360))
-        self.assertEqual(verify(car, car, region={"right": 0.5}).decision, common.DECISION_MATCH)
+        self.assertEqual(verify(car, car, purpose="early", region={"right": 0.5}).decision, common.DECISION_MATCH)
         self.staged(2)
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/second"), "biomatch://example/test/admin/2")
         self.assertFalse(self.cut_over(self.office, "Chan Tai Man"))
         self.assertTrue(self.cut_over(Client(self, self.daemon.port, "second"), "Wong Siu Ming"))
         wait_for(lambda: verify(*self.ada).basis.model == "turned/2.0", "the second model to decide about frames")
-        for answer in verify(*self.ada), verify(car, region={"right": 0.5}), self.lane.verify("queue", picture(self.strangers[5])):
+        early = verify(*self.ada[::-1], purpose="early")
+        self.assertTrue(early.probe.frames[1].unread)
+        for answer in early, verify(*self.ada), verify(car, region={"right": 0.5}), self.lane.verify("queue", picture(self.strangers[5])):
             self.assertEqual((answer.decision, answer.basis.model), (common.DECISION_MATCH, "turned/2.0"))
 
     def serve(self):

@@ -107,6 +107,8 @@ size_t batch_pool_take(struct batch_pool *pool, const struct batch_item *leader,
  * returned. How they divide the work is theirs.
  */
 void batch_pool_share(struct batch_pool *pool, void (*part)(void *arg), void *arg);
+/* Returns the state that `start` has made for the calling thread, for use in such a part. */
+void *batch_thread_state(void);
 
 struct batch_stat {
 	size_t waiting;

@@ -48,6 +48,7 @@ struct batch_pool {
 
 /* Whether this thread runs an item of bulk work. */
 static _Thread_local bool thread_is_bulk;
+static _Thread_local void *thread_own_state;
 
 static void *thread_main(void *arg);
 
@@ -315,6 +316,7 @@ static void *thread_main(void *arg)
 		priority_prompt();
 	if (options->start)
 		error = options->start(options->ctx, thread->index, &thread->state);
+	thread_own_state = thread->state;
 	pthread_mutex_lock(&pool->lock);
 	if (error && !pool->start_error)
 		pool->start_error = error;
@@ -465,6 +467,11 @@ void batch_pool_share(struct batch_pool *pool, void (*part)(void *arg), void *ar
 	pthread_mutex_lock(&pool->lock);
 	crew_end(&pool->crew, &work);
 	pthread_mutex_unlock(&pool->lock);
+}
+
+void *batch_thread_state(void)
+{
+	return thread_own_state;
 }
 
 static uint32_t pool_late_ms(const struct batch_pool *pool)

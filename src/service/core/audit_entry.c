@@ -150,7 +150,7 @@ static int audit_entry_add_probe(struct service_call *call, const struct probe *
 {
 	int error = 0;
 
-	for (size_t i = 0; !error && i < probe->n_frames; i++)
+	for (size_t i = 0; !error && i < probe->n_frames + probe->n_unread; i++)
 		error = audit_entry_add_probe(call, &probe->frames[i], entry);
 	if (error || probe->n_frames || !probe->hash)
 		return error;
@@ -165,7 +165,7 @@ static size_t audit_entry_count_probes(const struct service_call *call)
 	size_t n = 0;
 
 	for (const struct probe *probe = call->request.probes; probe; probe = probe->next)
-		n += probe->n_frames ? probe->n_frames : 1;
+		n += probe->n_frames ? probe->n_frames + probe->n_unread : 1;
 	return n;
 }
 

@@ -86,6 +86,7 @@ struct probe {
 	int shortfall;        /* the finding of a poor picture that is compared all the same */
 	struct probe *frames; /* of a probe of several; the rest is then what they make */
 	size_t n_frames;
+	size_t n_unread; /* frames after those, which were not needed and have only a hash */
 	unsigned weight; /* of a frame that was used */
 };
 

@@ -65,23 +65,41 @@ int attempts_take_input(struct service_call *call, struct bytes data)
 	return attempt_take(call, "", data);
 }
 
+static int attempt_of_face(const struct service_call *call, const struct probe *capture,
+			   struct face_attempt *out)
+{
+	uint8_t name[KEYS_PSEUDONYM_LEN];
+	int error = attempt_name(call, "", bytes_of_text(""), name);
+
+	*out = (struct face_attempt){
+		.face = {call->pack, capture->embedding, capture->recognisability},
+		.limit = call->purpose->attempts.limit,
+		.window_ms = call->purpose->attempts.window_ms};
+	if (!error)
+		memcpy(&out->owner, name, sizeof(out->owner));
+	return error;
+}
+
+bool attempts_remain_for_face(const struct service_call *call, const struct probe *capture)
+{
+	struct face_attempt attempt;
+
+	return !attempt_of_face(call, capture, &attempt) &&
+	       (!call->attempts.n ||
+		face_counts_remain(call->service->face_counts, &attempt, clock_monotonic_ns()));
+}
+
 int attempts_take_face(struct service_call *call, struct probe *capture)
 {
-	const struct policy_purpose *purpose = call->purpose;
 	struct attempts *attempts = &call->attempts;
-	struct face_attempt attempt = {
-		.face = {call->pack, capture->embedding, capture->recognisability},
-		.limit = purpose->attempts.limit,
-		.window_ms = purpose->attempts.window_ms};
-	uint8_t name[KEYS_PSEUDONYM_LEN];
+	struct face_attempt attempt;
 	int error;
 
-	if (!purpose->fresh_captures || !attempts->n || capture->finding)
+	if (!call->purpose->fresh_captures || !attempts->n || capture->finding)
 		return 0;
-	error = attempt_name(call, "", bytes_of_text(""), name);
+	error = attempt_of_face(call, capture, &attempt);
 	if (error)
 		return error;
-	memcpy(&attempt.owner, name, sizeof(attempt.owner));
 	error = face_counts_take(call->service->face_counts, &attempt, clock_monotonic_ns(),
 				 &attempts->face, &attempts->wait_ms);
 	if (attempts->wait_ms)

@@ -24,6 +24,8 @@ int attempts_take_input(struct service_call *call, struct bytes data);
  * fresh_captures. If there is none left, the capture gets the finding BM_EATTEMPTS.
  */
 int attempts_take_face(struct service_call *call, struct probe *capture) BM_MUST_CHECK;
+/* Whether that would find one left. The capture has a template. */
+bool attempts_remain_for_face(const struct service_call *call, const struct probe *capture);
 
 /*
  * Sets what becomes of them: a match deletes the count, a call that compared nothing returns them.

@@ -142,6 +142,19 @@ int face_counts_take(struct face_counts *counts, const struct face_attempt *atte
 	return count ? 0 : BM_ENOMEM;
 }
 
+bool face_counts_remain(struct face_counts *counts, const struct face_attempt *attempt,
+			int64_t now_ns)
+{
+	const struct face_count *count;
+	bool remain;
+
+	pthread_mutex_lock(&counts->lock);
+	count = face_counts_find(counts, attempt, now_ns);
+	remain = !count || count->taken < attempt->limit;
+	pthread_mutex_unlock(&counts->lock);
+	return remain;
+}
+
 void face_counts_return(struct face_counts *counts, uint64_t ticket)
 {
 	struct face_count **set = counts->sets[ticket % FACES_SETS];

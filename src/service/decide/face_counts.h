@@ -30,6 +30,9 @@ void face_counts_close(struct face_counts *counts);
  */
 int face_counts_take(struct face_counts *counts, const struct face_attempt *attempt, int64_t now_ns,
 		     uint64_t *ticket, uint32_t *wait_ms) BM_MUST_CHECK;
+/* Whether face_counts_take would find an attempt left. */
+bool face_counts_remain(struct face_counts *counts, const struct face_attempt *attempt,
+			int64_t now_ns);
 /* The attempt does not count. Those before it stay. */
 void face_counts_return(struct face_counts *counts, uint64_t ticket);
 /* Wipes the faces whose windows have ended. */

@@ -214,12 +214,14 @@ unsigned frames_count_used(const struct probe *probe)
 int frames_report(struct service_call *call, const struct probe *probe,
 		  Biomatch__V1__ProbeReport *out)
 {
-	if (!probe->n_frames)
+	const size_t n = probe->n_frames + probe->n_unread;
+
+	if (!n)
 		return 0;
-	out->frames = call_alloc(call, probe->n_frames * sizeof(*out->frames));
+	out->frames = call_alloc(call, n * sizeof(*out->frames));
 	if (!out->frames)
 		return BM_ENOMEM;
-	for (; out->n_frames < probe->n_frames; out->n_frames++) {
+	for (; out->n_frames < n; out->n_frames++) {
 		const struct probe *frame = &probe->frames[out->n_frames];
 		Biomatch__V1__FrameReport *told =
 			call_message(call, &biomatch__v1__frame_report__descriptor);
@@ -228,6 +230,7 @@ int frames_report(struct service_call *call, const struct probe *probe,
 			return BM_ENOMEM;
 		told->reason = report_reason(frame->finding);
 		told->weight = frame->weight;
+		told->unread = out->n_frames >= probe->n_frames;
 		out->frames[out->n_frames] = told;
 	}
 	return 0;

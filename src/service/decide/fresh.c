@@ -75,11 +75,32 @@ static bool fresh_is_within(const struct service_call *call, const struct recent
 	return (call->client.opened_ns - entry->first_ns) / CLOCK_NS_PER_MS <= (int64_t)ms;
 }
 
+static uint32_t fresh_endpoint(const struct service_call *call)
+{
+	return (uint32_t)fresh_mix(0, bytes_of_text(call->client.uri));
+}
+
+/* An unread frame has no pixels, so it is known by its file. */
+static uint64_t fresh_file(const struct probe *picture)
+{
+	return bytes_checksum(picture->hash, AUDIT_HASH_LEN);
+}
+
+bool fresh_is_foreign_file(const struct service_call *call, const struct probe *picture)
+{
+	struct recent_entry first;
+
+	if (!call->purpose->fresh_captures)
+		return false;
+	first = recent_find(call->service->recent, fresh_file(picture));
+	return first.times && first.tag != fresh_endpoint(call);
+}
+
 /* age_ms is how long ago the request says that the picture was taken. */
 static enum fresh_cause fresh_remember(const struct service_call *call, uint64_t pixels,
 				       int64_t age_ms)
 {
-	const uint32_t endpoint = (uint32_t)fresh_mix(0, bytes_of_text(call->client.uri));
+	const uint32_t endpoint = fresh_endpoint(call);
 	const struct recent_entry first =
 		recent_add(call->service->recent, pixels, endpoint, clock_monotonic_ns());
 
@@ -103,14 +124,23 @@ static bool fresh_is_used_up(const struct service_call *call, uint64_t pixels)
 			      !fresh_is_within(call, &used, call->purpose->retry_within_ms));
 }
 
+static enum fresh_cause fresh_judge(const struct service_call *call, uint64_t key, int64_t age_ms)
+{
+	const enum fresh_cause cause = fresh_remember(call, key, age_ms);
+
+	return !cause && fresh_is_used_up(call, key) ? FRESH_FROZEN : cause;
+}
+
+/* Only purposes that stop early add files, but every purpose recognises them. */
 static void fresh_sift_picture(const struct service_call *call, struct probe *picture,
 			       int64_t age_ms)
 {
-	const uint64_t pixels = picture->report->pixels;
+	const uint64_t file = fresh_file(picture);
 
-	picture->stale = fresh_remember(call, pixels, age_ms);
-	if (!picture->stale && fresh_is_used_up(call, pixels))
-		picture->stale = FRESH_FROZEN;
+	picture->stale = fresh_judge(call, picture->report->pixels, age_ms);
+	if (!picture->stale &&
+	    (call->purpose->stops_early || recent_find(call->service->recent, file).times))
+		picture->stale = fresh_judge(call, file, age_ms);
 	if (picture->stale)
 		probe_refer(picture, BM_ENOTFRESH);
 }
@@ -132,6 +162,8 @@ void fresh_sift(const struct service_call *call, struct probe *probe)
 		else
 			probe_refer(frame, BM_ENOTFRESH);
 	}
+	for (size_t i = 0; i < probe->n_unread; i++)
+		fresh_remember(call, fresh_file(&probe->frames[probe->n_frames + i]), 0);
 }
 
 bool fresh_sift_sighting(const struct service_call *call, uint64_t stream, int64_t captured_ms,
@@ -148,6 +180,8 @@ bool fresh_sift_sighting(const struct service_call *call, uint64_t stream, int64
 		face->stale = fresh_remember(call, pixels, 0)
 				      ?: still_ms * CLOCK_NS_PER_MS > FRESH_STILL_NS ? FRESH_FROZEN
 										     : FRESH_OK;
+	if (face->finding != BM_EFACESMALL && fresh_is_foreign_file(call, face))
+		face->stale = FRESH_SEEN_BEFORE;
 	if (face->stale)
 		probe_refer(face, BM_ENOTFRESH);
 	return first.times > 1;
@@ -296,6 +330,21 @@ static bool fresh_has_succeeded(const struct outcome *outcome)
 	return outcome->encounter || (outcome->verdict && !strcmp(outcome->verdict, "MATCH"));
 }
 
+/* A file that the capture has twice is used once. */
+static void fresh_use_unread(const struct service_call *call, const struct probe *capture)
+{
+	for (size_t i = capture->n_frames; i < capture->n_frames + capture->n_unread; i++) {
+		const uint64_t file = fresh_file(&capture->frames[i]);
+		size_t first = 0;
+
+		while (fresh_file(&capture->frames[first]) != file)
+			first++;
+		if (first == i)
+			recent_add(call->service->recent, fresh_use(call, file),
+				   fresh_question(call), clock_monotonic_ns());
+	}
+}
+
 void fresh_settle(struct service_call *call)
 {
 	const struct probe *capture = fresh_find_probe(call, PROBE_CAPTURE), *pictures;
@@ -309,6 +358,7 @@ void fresh_settle(struct service_call *call)
 		fresh_report(call, "", capture->stale);
 	if (!fresh_has_succeeded(&call->outcome))
 		return;
+	fresh_use_unread(call, capture);
 	n = probe_pictures(capture, &pictures);
 	for (size_t i = 0; i < n; i++) {
 		if (pictures[i].finding != BM_ENOTFRESH)

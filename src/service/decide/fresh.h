@@ -10,6 +10,7 @@
 /*
  * Remembers the faces of a capture by their pixels, before its frames are fused. A repeated picture
  * gets the finding BM_ENOTFRESH. It is stale, too, unless it only repeats a frame of this capture.
+ * Unread frames are remembered by their files. A second call finds the same.
  */
 void fresh_sift(const struct service_call *call, struct probe *probe);
 /*
@@ -18,6 +19,8 @@ void fresh_sift(const struct service_call *call, struct probe *probe);
  */
 bool fresh_sift_sighting(const struct service_call *call, uint64_t stream, int64_t captured_ms,
 			 struct probe *face);
+/* Whether another endpoint is known to have sent this file. The picture needs only its hash. */
+bool fresh_is_foreign_file(const struct service_call *call, const struct probe *picture);
 /*
  * After each probe of a call was fused. The call's capture gets the finding BM_ENOTFRESH, in
  * place of any other, if it was sent before, or is a copy of the other probe or of the named

@@ -11,6 +11,11 @@
 
 /* A score is taken to be at least so far from 0 and 1, so that its log odds are finite. */
 #define LIVENESS_SUREST 1e-6
+/*
+ * A frame is clearly live this far above the threshold, in log odds. An honest frame of a video
+ * is within about half of that of its capture's mean.
+ */
+#define LIVENESS_CLEARANCE 2.0
 
 _Static_assert(FACE_VERDICT_LIVE == (int)BIOMATCH__V1__CAMERA_VERDICT__CAMERA_VERDICT_LIVE &&
 		       FACE_VERDICT_ATTACK ==
@@ -122,12 +127,23 @@ void liveness_look(const struct service_call *call, struct probe *probe)
 			liveness->result == LIVENESS_ATTACK ? liveness_excuse(probe) : BM_ENOROOM;
 }
 
-static double liveness_log_odds(const struct liveness *liveness)
+static double liveness_log_odds(float share)
 {
-	const double score =
-		fmin(fmax((double)liveness->score, LIVENESS_SUREST), 1 - LIVENESS_SUREST);
+	const double score = fmin(fmax((double)share, LIVENESS_SUREST), 1 - LIVENESS_SUREST);
 
 	return log(score / (1 - score));
+}
+
+/* However lenient the threshold is, the networks must find a live face more likely than not. */
+bool liveness_is_clear(const struct service_call *call, const struct probe *frame)
+{
+	const struct liveness *liveness = &frame->liveness;
+	const double least = fmax(liveness_log_odds(liveness->threshold) + LIVENESS_CLEARANCE, 0);
+
+	if (!liveness_is_judged(call, frame))
+		return true;
+	return liveness->result == LIVENESS_LIVE &&
+	       (liveness->by_camera || liveness_log_odds(liveness->score) >= least);
 }
 
 void liveness_add(struct liveness *all, const struct liveness *frame)
@@ -142,7 +158,7 @@ void liveness_add(struct liveness *all, const struct liveness *frame)
 	}
 	if (!is_judged || frame->by_camera)
 		return;
-	sum = all->frames * liveness_log_odds(all) + liveness_log_odds(frame);
+	sum = all->frames * liveness_log_odds(all->score) + liveness_log_odds(frame->score);
 	all->score = (float)(1 / (1 + exp(-sum / ++all->frames)));
 	all->result = liveness_compare(all);
 }

@@ -17,6 +17,8 @@ int liveness_prepare(struct service_call *call, Biomatch__V1__CameraVerdict verd
  * that its camera calls an attack gets that finding under every purpose.
  */
 void liveness_look(const struct service_call *call, struct probe *probe);
+/* Whether a frame looks so live that no other is needed, or the purpose does not ask. */
+bool liveness_is_clear(const struct service_call *call, const struct probe *frame);
 /*
  * Adds a frame to the liveness of a capture or passage, which begins as zeros. The mean log odds of
  * the judged frames decide. If the networks had to judge a frame, the camera's verdicts on others

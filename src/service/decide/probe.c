@@ -9,6 +9,7 @@
 #include "fresh.h"
 #include "kept.h"
 #include "liveness.h"
+#include "looks.h"
 #include "report.h"
 #include "requirements.h"
 #include "service/core/packs.h"
@@ -265,11 +266,8 @@ static void probe_look_at_face(struct service_call *call, const struct probe *pi
 			   picture->weight ?: 1);
 }
 
-/*
- * Has the second model look at the pictures that are used, too. Without it the first one decides,
- * so it gets half of the time that is left: if it hangs, there is still an answer.
- */
-static int probe_look_again(struct service_call *call, struct probe *probe)
+/* The second model gets half of the time that is left: if it hangs, the first one still answers. */
+int probe_look_again(struct service_call *call, struct probe *probe)
 {
 	const int64_t now_ns = clock_monotonic_ns();
 	const int64_t until_ns = now_ns + (call->client.deadline_ns - now_ns) / 2;
@@ -291,6 +289,13 @@ static int probe_look_again(struct service_call *call, struct probe *probe)
 	return fusion->weight ? fusion_end(fusion, &probe->second) : 0;
 }
 
+static int probe_fail_look(struct service_call *call, const struct probe *probe, int error)
+{
+	return call_fail(call, error,
+			 bm_error_grpc(error) == GRPC_INVALID_ARGUMENT ? probe->field : NULL,
+			 error == BM_EIMGFORMAT ? probe_name_foreign(probe->picture) : NULL);
+}
+
 int probe_look(struct service_call *call, struct faceworker *worker, const struct probe *probe,
 	       struct face_report *reports)
 {
@@ -298,11 +303,7 @@ int probe_look(struct service_call *call, struct faceworker *worker, const struc
 		faceworker_run_in(worker, probe->picture.data, probe->picture.len, probe->wanted,
 				  probe->region, call->client.deadline_ns, reports);
 
-	if (!error)
-		return 0;
-	return call_fail(call, error,
-			 bm_error_grpc(error) == GRPC_INVALID_ARGUMENT ? probe->field : NULL,
-			 error == BM_EIMGFORMAT ? probe_name_foreign(probe->picture) : NULL);
+	return error ? probe_fail_look(call, probe, error) : 0;
 }
 
 void probe_judge(struct service_call *call, struct probe *probe, struct face_report *report)
@@ -323,17 +324,6 @@ void probe_judge(struct service_call *call, struct probe *probe, struct face_rep
 	liveness_look(call, probe);
 	if (!probe->finding)
 		probe->embedding = report->embedding;
-}
-
-static int probe_run_picture(struct service_call *call, struct faceworker *worker,
-			     struct probe *probe)
-{
-	struct face_report *report = call_alloc(call, sizeof(*report));
-	int error = report ? probe_look(call, worker, probe, report) : BM_ENOMEM;
-
-	if (!error)
-		probe_judge(call, probe, report);
-	return error;
 }
 
 /* A template is bound to the models that made it by the pack's digest. */
@@ -366,39 +356,61 @@ static int probe_run_template(struct service_call *call, struct probe *probe)
 	return 0;
 }
 
-static int probe_run_one(struct service_call *call, struct faceworker *worker, struct probe *probe)
+static int probe_hash_one(struct service_call *call, struct probe *probe)
 {
+	const int64_t began_ns = clock_monotonic_ns();
 	uint8_t *hash = call_alloc(call, AUDIT_HASH_LEN);
-	int error;
+	int error = hash ? audit_hash(probe->picture.data ? probe->picture : probe->sealed, hash)
+			 : BM_ENOMEM;
 
-	if (!hash)
-		return BM_ENOMEM;
-	error = audit_hash(probe->picture.data ? probe->picture : probe->sealed, hash);
-	if (error)
-		return error;
-	probe->hash = hash;
-	return probe->picture.data ? probe_run_picture(call, worker, probe)
-				   : probe_run_template(call, probe);
+	if (!error)
+		probe->hash = hash;
+	if (probe->picture.data)
+		call->times.decode_us +=
+			(uint32_t)((clock_monotonic_ns() - began_ns) / CLOCK_NS_PER_US);
+	return error;
 }
 
-static int probe_run_all(struct service_call *call, struct faceworker *worker, struct probe *probe)
+int probe_hash(struct service_call *call, struct probe *probe)
 {
+	struct probe *inputs = probe->n_frames ? probe->frames : probe;
 	int error = 0;
 
-	if (!probe->n_frames)
-		error = probe_run_one(call, worker, probe);
-	for (size_t i = 0; !error && i < probe->n_frames; i++)
-		error = probe_run_one(call, worker, &probe->frames[i]);
-	if (error)
-		return error;
-	fresh_sift(call, probe);
-	return probe->n_frames ? frames_fuse(call, probe) : 0;
+	for (size_t i = 0; !error && i < (probe->n_frames ?: 1); i++)
+		error = inputs[i].hash ? 0 : probe_hash_one(call, &inputs[i]);
+	return error;
 }
 
-int probe_run(struct service_call *call, struct faceworker *worker, struct probe *probe)
+int probe_read(struct service_call *call, struct probe *inputs, size_t n)
 {
-	int error = probe_run_all(call, worker, probe);
+	int error = 0, errors[POLICY_MAX_FRAMES];
+	struct face_report *reports[POLICY_MAX_FRAMES] = {0};
 
+	for (size_t i = 0; i < n; i++) {
+		if (!inputs[i].picture.data)
+			continue;
+		reports[i] = call_alloc(call, sizeof(*reports[i]));
+		if (!reports[i])
+			return BM_ENOMEM;
+	}
+	looks_take(call, inputs, n, reports, errors);
+	for (size_t i = 0; !error && i < n; i++) {
+		if (!reports[i])
+			error = probe_run_template(call, &inputs[i]);
+		else if (errors[i])
+			error = probe_fail_look(call, &inputs[i], errors[i]);
+		else
+			probe_judge(call, &inputs[i], reports[i]);
+	}
+	return error;
+}
+
+int probe_conclude(struct service_call *call, struct faceworker *worker, struct probe *probe)
+{
+	int error;
+
+	fresh_sift(call, probe);
+	error = probe->n_frames ? frames_fuse(call, probe) : 0;
 	if (error)
 		return error;
 	error = liveness_decide(call, probe);
@@ -407,8 +419,18 @@ int probe_run(struct service_call *call, struct faceworker *worker, struct probe
 		error = fresh_check(call, probe);
 	if (!error && probe->role == PROBE_CAPTURE)
 		error = attempts_take_face(call, probe);
+	return error ? error : kept_draw_for_write(call, worker, probe);
+}
+
+int probe_run(struct service_call *call, struct faceworker *worker, struct probe *probe)
+{
+	int error = probe_hash(call, probe);
+
 	if (!error)
-		error = kept_draw_for_write(call, worker, probe);
+		error = probe_read(call, probe->n_frames ? probe->frames : probe,
+				   probe->n_frames ?: 1);
+	if (!error)
+		error = probe_conclude(call, worker, probe);
 	return error ? error : probe_look_again(call, probe);
 }
 
@@ -429,7 +451,7 @@ unsigned probe_attempts(const struct service_call *call)
 	unsigned attempts = 1;
 
 	for (const struct probe *probe = call->request.probes; probe; probe = probe->next)
-		attempts *= frames_count_used(probe) ?: 1;
+		attempts *= (frames_count_used(probe) + (unsigned)probe->n_unread) ?: 1;
 	return attempts;
 }
 

@@ -17,7 +17,16 @@ int probe_prepare_image(struct service_call *call, const Biomatch__V1__Image *fr
 /* Computes or unseals the embedding. A finding is not an error unless the purpose says so. */
 int probe_run(struct service_call *call, struct faceworker *worker, struct probe *probe);
 /*
- * Two steps of that for a picture: the worker's reports, and what the purpose makes of one.
+ * The steps of probe_run, in order. They hash the inputs that have no hash yet, read n frames or a
+ * probe without frames, apply the rules of a whole capture, and add a second model's view.
+ */
+int probe_hash(struct service_call *call, struct probe *probe) BM_MUST_CHECK;
+int probe_read(struct service_call *call, struct probe *inputs, size_t n) BM_MUST_CHECK;
+int probe_conclude(struct service_call *call, struct faceworker *worker,
+		   struct probe *probe) BM_MUST_CHECK;
+int probe_look_again(struct service_call *call, struct probe *probe) BM_MUST_CHECK;
+/*
+ * Two steps of reading a picture: the worker's reports, and what the purpose makes of one.
  * liveness_decide follows.
  */
 int probe_look(struct service_call *call, struct faceworker *worker, const struct probe *probe,
@@ -43,7 +52,7 @@ float probe_overlap(const struct face_found *a, const struct face_found *b);
 size_t probe_views(const struct service_call *call, struct gallery_snapshot *snapshot,
 		   const struct probe *probe, struct model_view out[PROBE_VIEWS]);
 
-/* Attempts that thresholds are corrected for: each used frame, beside each of another probe. */
+/* Attempts that thresholds are corrected for: used and unread frames, times the other probe's. */
 unsigned probe_attempts(const struct service_call *call);
 
 /* What was seen; NULL when memory is out. */

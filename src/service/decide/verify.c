@@ -3,6 +3,7 @@
 #include "attempts.h"
 #include "base/clock.h"
 #include "claim.h"
+#include "early.h"
 #include "hint.h"
 #include "naming.h"
 #include "probe.h"
@@ -77,6 +78,13 @@ static int verify_compare(struct service_call *call, struct gallery_snapshot *sn
 	return claim_refer(&verify->claim, call->pack, age_finding(&verify->age, finding));
 }
 
+static struct claim verify_state_claim(const struct service_call *call, const struct verify *verify)
+{
+	return (struct claim){.terms = terms_of_call(call),
+			      .subject = call->request.subject,
+			      .max_reference_age_ms = verify->age.max_reference_age_ms};
+}
+
 static int verify_claim(struct service_call *call, struct gallery_snapshot *snapshot,
 			struct verify *verify)
 {
@@ -84,9 +92,7 @@ static int verify_claim(struct service_call *call, struct gallery_snapshot *snap
 	struct gallery_info gallery;
 	int error = find_gallery(call, snapshot, call->request.galleries[0], "gallery", &gallery);
 
-	*claim = (struct claim){.terms = terms_of_call(call),
-				.subject = call->request.subject,
-				.max_reference_age_ms = verify->age.max_reference_age_ms};
+	*claim = verify_state_claim(call, verify);
 	if (!error)
 		error = verify_compare(call, snapshot, &gallery, verify);
 	return error == BM_ETARGET ? strictness_refuse(call, &claim->how, claim->how.attempts)
@@ -120,7 +126,10 @@ static int verify_face(struct service_call *call, struct faceworker *worker)
 		verify->probe.finding = BM_EATTEMPTS;
 		return 0;
 	}
-	error = probe_run(call, worker, &verify->probe);
+	verify->claim = verify_state_claim(call, verify);
+	error = age_finding(&verify->age, 0)
+			? probe_run(call, worker, &verify->probe)
+			: early_run(call, worker, &verify->probe, &verify->claim);
 	return error || !call->purpose->better_fit ? error : verify_plan_search(call, verify);
 }
 

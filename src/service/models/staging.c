@@ -97,7 +97,7 @@ struct staging_job {
 		struct face_region region;
 		unsigned weight;
 	} frames[POLICY_MAX_FRAMES];
-	unsigned n_frames;
+	unsigned n_frames, n_unread;
 	struct face_report report;
 	struct fusion fusion;
 	struct model_view view; /* of all frames */
@@ -337,10 +337,11 @@ static int staging_compare(const struct staging_job *job, struct gallery_snapsho
 			   const struct gallery_info *gallery)
 {
 	struct service *service = job->staging->service;
-	struct claim claim = {
-		.terms = {.service = service, .purpose = job->purpose, .frames = job->n_frames},
-		.subject = job->about.subject,
-		.max_reference_age_ms = job->max_reference_age_ms};
+	struct claim claim = {.terms = {.service = service,
+					.purpose = job->purpose,
+					.frames = job->n_frames + job->n_unread},
+			      .subject = job->about.subject,
+			      .max_reference_age_ms = job->max_reference_age_ms};
 	struct rate_sample second = {0};
 	int error = claim_decide(&claim, snapshot, gallery, &job->view);
 
@@ -525,6 +526,7 @@ static void staging_copy(const struct probe *probe, struct staging_job *job)
 	const struct probe *picture;
 	uint8_t *to = job->data;
 
+	job->n_unread = (unsigned)probe->n_unread;
 	for (size_t left = probe_pictures(probe, &picture); left; left--, picture++) {
 		if (picture->finding)
 			continue;

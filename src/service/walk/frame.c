@@ -113,6 +113,7 @@ static int frame_judge_face(struct service_call *call, struct frame *frame,
 	const uint64_t number = (uint64_t)stream->client.opened_ns ^ (uintptr_t)stream;
 	struct probe *face = &frame->faces[frame->n];
 
+	face->hash = frame->hash;
 	face->verdict = frame->picture.verdict;
 	face->liveness = frame->picture.liveness;
 	probe_judge(call, face, report);

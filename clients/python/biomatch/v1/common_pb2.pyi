@@ -122,12 +122,14 @@ class Frame(_message.Message):
     def __init__(self, image: _Optional[_Union[Image, _Mapping]] = ..., template: _Optional[_Union[Template, _Mapping]] = ...) -> None: ...
 
 class FrameReport(_message.Message):
-    __slots__ = ["reason", "weight"]
+    __slots__ = ["reason", "unread", "weight"]
     REASON_FIELD_NUMBER: _ClassVar[int]
+    UNREAD_FIELD_NUMBER: _ClassVar[int]
     WEIGHT_FIELD_NUMBER: _ClassVar[int]
     reason: Reason
+    unread: bool
     weight: int
-    def __init__(self, reason: _Optional[_Union[Reason, str]] = ..., weight: _Optional[int] = ...) -> None: ...
+    def __init__(self, reason: _Optional[_Union[Reason, str]] = ..., weight: _Optional[int] = ..., unread: bool = ...) -> None: ...
 
 class Frames(_message.Message):
     __slots__ = ["frames"]
