@@ -29,8 +29,9 @@
 #
 # First applicants. The service searches for every face that gets a new subject id (duplicate_check), whatever the client asks.
 #
-# Gates may send three frames of a passage; the target rate holds for all of them together. At unattended gates, an officer takes
-# over after five verifications of one traveller without a match.
+# Gates may send three frames of a passage; the target rate holds for all of them together. The service stops at the first frame
+# that is clearly live and clearly matches. At unattended gates, an officer takes over after
+# five verifications of one traveller without a match.
 #
 # Retention. An arrival photograph is for one stay. The next arrival replaces it, and it is erased after 180 days, the longest
 # stay of any visitor. The other galleries hold people until they leave the scheme; headquarters then deletes them.
@@ -80,6 +81,7 @@ purposes:
     min_age: 7
     max_reference_age: {0: 2y, 11: 5y, 18: 10y}
     max_frames: 3
+    frames: until_clear
     max_references: 1
     attempts: {limit: 5, window: 10m}
     pad: refer
@@ -103,6 +105,7 @@ purposes:
     min_age: 7
     max_reference_age: {0: 2y, 11: 5y, 18: 10y}
     max_frames: 3
+    frames: until_clear
     max_references: 1
     attempts: {limit: 5, window: 10m}
     pad: refer
@@ -179,6 +182,7 @@ purposes:
     galleries: [drivers]
     target_fmr: 0.0005
     max_frames: 3
+    frames: until_clear
     attempts: {limit: 5, window: 10m}
     pad: refer
     pad_bpcer: 0.01
