@@ -62,7 +62,7 @@ DEPS_document := base quality
 LIBS_document := -lexpat
 
 DEPS_nn    := base
-HEADERS_nn := nn.h onnx/onnx.h
+HEADERS_nn := nn.h onnx/messages.h onnx/onnx.h
 LIBS_nn    := -lm
 
 DEPS_pack := base conf score

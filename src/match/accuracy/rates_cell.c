@@ -1,6 +1,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "base/protobuf.h"
 #include "rates.h"
 
 double rates_target(size_t point)
@@ -45,14 +46,6 @@ void rates_add(struct rates_cell *to, const struct rates_cell *from)
 	to->allowed += from->allowed;
 }
 
-static uint8_t *cell_put(uint8_t *at, uint32_t value)
-{
-	for (; value > 0x7f; value >>= 7)
-		*at++ = (uint8_t)(value | 0x80);
-	*at++ = (uint8_t)value;
-	return at;
-}
-
 /* Protobuf's sint32; behind a zero, how many more follow it. */
 size_t rates_pack(const struct rates_cell *cell, uint8_t out[RATES_PACKED_MAX])
 {
@@ -62,43 +55,30 @@ size_t rates_pack(const struct rates_cell *cell, uint8_t out[RATES_PACKED_MAX])
 	for (size_t i = 0; i < RATES_COUNTS; i++) {
 		size_t first = i;
 
-		at = cell_put(at, (uint32_t)counts[i] << 1 ^ (counts[i] < 0 ? UINT32_MAX : 0));
+		at = protobuf_put_varint(at, (uint32_t)counts[i] << 1 ^
+						     (counts[i] < 0 ? UINT32_MAX : 0));
 		if (counts[i])
 			continue;
 		while (i + 1 < RATES_COUNTS && !counts[i + 1])
 			i++;
-		at = cell_put(at, (uint32_t)(i - first));
+		at = protobuf_put_varint(at, (uint32_t)(i - first));
 	}
 	return (size_t)(at - out);
 }
 
-static bool cell_take(struct bytes *from, uint32_t *value)
-{
-	*value = 0;
-	for (unsigned shift = 0; from->len && shift < 32; shift += 7) {
-		uint8_t byte = *from->data++;
-
-		from->len--;
-		*value |= (uint32_t)(byte & 0x7f) << shift;
-		if (byte < 0x80)
-			return true;
-	}
-	return false;
-}
-
 int rates_unpack(struct bytes packed, struct rates_cell *out)
 {
-	uint32_t value, more;
+	uint64_t value, more;
 	size_t i = 0;
 
 	memset(out, 0, RATES_COUNTS * sizeof(int32_t));
 	while (i < RATES_COUNTS) {
-		if (!cell_take(&packed, &value))
+		if (!protobuf_take_varint(&packed, 32, &value))
 			return BM_EPROTO;
 		cell_counts(out)[i++] = (int32_t)(value >> 1 ^ -(value & 1));
 		if (value)
 			continue;
-		if (!cell_take(&packed, &more) || more > RATES_COUNTS - i)
+		if (!protobuf_take_varint(&packed, 32, &more) || more > RATES_COUNTS - i)
 			return BM_EPROTO;
 		i += more;
 	}

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "base/protobuf.h"
 #include "entry.h"
 
 #define FORMAT         "biomatch-audit-1"
@@ -12,16 +13,12 @@ _Static_assert(AUDIT_ENTRY_MAX < 1u << 7 * LENGTH_MAX_LEN, "its length fits");
 
 int export_write_field(FILE *file, enum tag tag, struct bytes value)
 {
-	size_t n = 0, left = value.len;
-	uint8_t front[1 + LENGTH_MAX_LEN];
+	uint8_t front[1 + PROTOBUF_VARINT_MAX] = {(uint8_t)tag};
+	size_t n;
 
 	if (value.len > AUDIT_ENTRY_MAX)
 		return BM_EAUDIT;
-	front[n++] = (uint8_t)tag;
-	do {
-		front[n++] = (uint8_t)(left > 0x7f ? left | 0x80 : left);
-		left >>= 7;
-	} while (left);
+	n = (size_t)(protobuf_put_varint(front + 1, value.len) - front);
 	return fwrite(front, n, 1, file) == 1 && fwrite(value.data, value.len, 1, file) == 1
 		       ? 0
 		       : BM_EIO;

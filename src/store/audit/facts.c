@@ -2,6 +2,7 @@
  * Reads single fields of a packed entry. The index and queries look at millions of entries, and
  * unpacking each of them would take ten times as long.
  */
+#include "base/protobuf.h"
 #include "entry.h"
 
 /* Fields of AuditEntry. */
@@ -21,73 +22,20 @@ enum {
 enum { FIELD_SECONDS = 1, FIELD_NANOS = 2 };
 #define SECONDS_MAX INT64_C(253402300799)
 
-enum { WIRE_VARINT = 0, WIRE_FIXED64 = 1, WIRE_BYTES = 2, WIRE_FIXED32 = 5 };
-
 #define READ_AHEAD ((size_t)512 << 10)
-
-struct facts_field {
-	uint64_t number;
-	uint64_t integer;   /* the value of a varint, else 0 */
-	struct bytes bytes; /* the value of a length-delimited field, else empty */
-};
-
-static bool facts_varint(struct bytes *rest, uint64_t *out)
-{
-	*out = 0;
-	for (unsigned shift = 0; shift < 64 && rest->len; shift += 7) {
-		const uint8_t byte = *rest->data++;
-
-		rest->len--;
-		*out |= (uint64_t)(byte & 0x7f) << shift;
-		if (byte < 0x80)
-			return true;
-	}
-	return false;
-}
-
-/* Removes the next field from the bytes. Returns false if they do not begin with one. */
-static bool facts_next(struct bytes *rest, struct facts_field *out)
-{
-	uint64_t tag, len;
-
-	if (!facts_varint(rest, &tag))
-		return false;
-	*out = (struct facts_field){.number = tag >> 3};
-	switch (tag & 7) {
-	case WIRE_VARINT:
-		return facts_varint(rest, &out->integer);
-	case WIRE_FIXED64:
-		len = 8;
-		break;
-	case WIRE_FIXED32:
-		len = 4;
-		break;
-	case WIRE_BYTES:
-		if (!facts_varint(rest, &len))
-			return false;
-		out->bytes = (struct bytes){rest->data, len};
-		break;
-	default:
-		return false;
-	}
-	if (len > rest->len)
-		return false;
-	*rest = (struct bytes){rest->data + len, rest->len - len};
-	return true;
-}
 
 static int facts_time(struct bytes time, int64_t *ms)
 {
 	int64_t seconds = 0, nanos = 0;
-	struct facts_field field;
+	struct protobuf_field field;
 
 	while (time.len) {
-		if (!facts_next(&time, &field))
+		if (!protobuf_take_field(&time, &field))
 			return BM_EAUDIT;
 		if (field.number == FIELD_SECONDS)
-			seconds = (int64_t)field.integer;
+			seconds = (int64_t)field.value;
 		else if (field.number == FIELD_NANOS)
-			nanos = (int64_t)field.integer;
+			nanos = (int64_t)field.value;
 	}
 	if (seconds < -SECONDS_MAX || seconds > SECONDS_MAX)
 		return BM_EAUDIT;
@@ -98,12 +46,12 @@ static int facts_time(struct bytes time, int64_t *ms)
 int audit_read_facts(struct bytes packed, struct audit_facts *out)
 {
 	const struct bytes none = bytes_of_text("");
-	struct facts_field field;
+	struct protobuf_field field;
 	int error = 0;
 
 	*out = (struct audit_facts){0, none, none, none, none, none, none};
 	while (!error && packed.len) {
-		if (!facts_next(&packed, &field))
+		if (!protobuf_take_field(&packed, &field))
 			return BM_EAUDIT;
 		if (!field.bytes.len)
 			continue;
@@ -128,11 +76,11 @@ int audit_read_facts(struct bytes packed, struct audit_facts *out)
 static int facts_score_pseudonym(struct bytes score, int (*take)(void *ctx, const uint8_t *name),
 				 void *ctx)
 {
-	struct facts_field field;
+	struct protobuf_field field;
 	int error = 0;
 
 	while (!error && score.len) {
-		if (!facts_next(&score, &field))
+		if (!protobuf_take_field(&score, &field))
 			return BM_EAUDIT;
 		if (field.bytes.len == KEYS_PSEUDONYM_LEN)
 			error = take(ctx, field.bytes.data);
@@ -143,11 +91,11 @@ static int facts_score_pseudonym(struct bytes score, int (*take)(void *ctx, cons
 int entry_each_pseudonym(struct bytes packed, int (*take)(void *ctx, const uint8_t *pseudonym),
 			 void *ctx)
 {
-	struct facts_field field;
+	struct protobuf_field field;
 	int error = 0;
 
 	while (!error && packed.len) {
-		if (!facts_next(&packed, &field))
+		if (!protobuf_take_field(&packed, &field))
 			return BM_EAUDIT;
 		if (field.number == FIELD_SCORES)
 			error = facts_score_pseudonym(field.bytes, take, ctx);

@@ -2,6 +2,8 @@
 
 #include <stdlib.h>
 
+#include "base/protobuf.h"
+
 static void encode_flush(struct encoder *out)
 {
 	if (!out->error && out->len)
@@ -22,13 +24,9 @@ void encode_bytes(struct encoder *out, const void *data, size_t len)
 
 void encode_number(struct encoder *out, uint64_t number)
 {
-	uint8_t digits[10];
-	size_t n = 0;
+	uint8_t digits[PROTOBUF_VARINT_MAX];
 
-	for (; number >= 0x80; number >>= 7)
-		digits[n++] = (uint8_t)(number | 0x80);
-	digits[n++] = (uint8_t)number;
-	encode_bytes(out, digits, n);
+	encode_bytes(out, digits, (size_t)(protobuf_put_varint(digits, number) - digits));
 }
 
 void encode_key(struct encoder *out, const struct full_key *key, size_t len)

@@ -1,18 +1,17 @@
 /*
- * An ONNX file as it stands: nodes, tensors and names, all still in the file's bytes.
- * Nothing is interpreted here beyond the wire format and the limits below.
+ * A plain ONNX file: nodes, tensors and names, all still in the file's bytes.
+ * Nothing is interpreted here beyond the limits below. Tensors are of float or int64.
  */
 #ifndef FACE_NN_ONNX_H
 #define FACE_NN_ONNX_H
 
-#include "base/bytes.h"
 #include "face/nn/nn.h"
 #include "face/nn/space.h"
+#include "messages.h"
 
 #define ONNX_MAX_NODES   8192
 #define ONNX_MAX_TENSORS 4096
 #define ONNX_MAX_ENDS    64 /* inputs, outputs or attributes of a node */
-#define ONNX_MAX_RANK    6
 #define ONNX_MAX_INTS    16 /* of one attribute */
 
 /* Where a file is read to, and what is wrong with it. */
@@ -20,8 +19,6 @@ struct onnx_reader {
 	struct nn_space *space;
 	char *message; /* NN_MESSAGE_LEN */
 };
-
-enum onnx_type { ONNX_FLOAT = 1, ONNX_INT64 = 7 };
 
 /* An initialiser or a constant. Its elements are packed, little-endian and may be unaligned. */
 struct onnx_tensor {
@@ -70,16 +67,6 @@ int onnx_read(struct onnx_reader *reader, struct bytes file, struct onnx_graph *
 
 /* The attribute of a node, NULL where it has none of this name. */
 const struct onnx_attribute *onnx_find_attribute(const struct onnx_node *node, const char *name);
-
-static inline bool onnx_same(struct bytes a, struct bytes b)
-{
-	return a.len == b.len && !memcmp(a.data, b.data, a.len);
-}
-
-static inline bool onnx_is(struct bytes a, const char *text)
-{
-	return a.len == strlen(text) && !memcmp(a.data, text, a.len);
-}
 
 /* Writes the message and returns code. */
 int onnx_fail(struct onnx_reader *reader, int code, const char *format, ...)

@@ -4,6 +4,8 @@
  */
 #include "packed.h"
 
+#include "base/protobuf.h"
+
 enum packed_flag {
 	PACKED_EXPIRES = 1,
 	PACKED_UUID = 2,
@@ -50,33 +52,25 @@ static uint8_t *packed_put(uint8_t *out, const void *data, size_t len)
 	return out + len;
 }
 
-/* Seven bits in each byte, the lowest first, as in protobuf. */
-static uint8_t *packed_put_number(uint8_t *out, uint64_t number)
-{
-	for (; number >= 0x80; number >>= 7)
-		*out++ = (uint8_t)(number | 0x80);
-	*out++ = (uint8_t)number;
-	return out;
-}
-
 /* The sign of the difference is its lowest bit. The arithmetic wraps around. */
 static uint8_t *packed_put_time(uint8_t *out, int64_t time, int64_t from)
 {
 	const uint64_t difference = (uint64_t)time - (uint64_t)from;
 
-	return packed_put_number(out, difference << 1 ^ -(difference >> 63));
+	return protobuf_put_varint(out, difference << 1 ^ -(difference >> 63));
 }
 
 static uint8_t *packed_put_row(uint8_t *out, uint64_t row)
 {
-	return packed_put_number(packed_put_number(out, row_generation(row)), row_under(row, 0));
+	return protobuf_put_varint(protobuf_put_varint(out, row_generation(row)),
+				   row_under(row, 0));
 }
 
 static uint8_t *packed_put_text(uint8_t *out, const char *text, size_t max)
 {
 	const size_t len = strnlen(text, max);
 
-	return packed_put(packed_put_number(out, len), text, len);
+	return packed_put(protobuf_put_varint(out, len), text, len);
 }
 
 uint8_t *packed_write(const struct stored_encounter *encounter, uint8_t *out)
@@ -87,7 +81,7 @@ uint8_t *packed_write(const struct stored_encounter *encounter, uint8_t *out)
 			       (packed_parse_uuid(encounter->id, uuid) ? PACKED_UUID : 0) |
 			       (encounter->other_set ? PACKED_OTHER : 0);
 
-	out = packed_put_number(out, flags);
+	out = protobuf_put_varint(out, flags);
 	out = packed_put_row(out, encounter->row);
 	out = packed_put(out, &encounter->capture, sizeof(encounter->capture));
 	out = packed_put_time(out, encounter->enrolment, captured_ms);
@@ -100,7 +94,7 @@ uint8_t *packed_write(const struct stored_encounter *encounter, uint8_t *out)
 	if (!(flags & PACKED_OTHER))
 		return out;
 	out = packed_put_row(out, encounter->other_row);
-	out = packed_put_number(out, encounter->other_set);
+	out = protobuf_put_varint(out, encounter->other_set);
 	return packed_put(out, &encounter->other_recognisability, sizeof(float));
 }
 
@@ -123,16 +117,8 @@ static uint64_t packed_get_number(struct packed_reader *in)
 {
 	uint64_t number = 0;
 
-	for (unsigned shift = 0; shift < 64; shift += 7) {
-		uint8_t byte = 0;
-
-		packed_get(in, &byte, 1);
-		number |= (uint64_t)(byte & 0x7f) << shift;
-		if (byte < 0x80)
-			return number;
-	}
-	in->failed = true;
-	return 0;
+	in->failed = in->failed || !protobuf_take_varint(&in->left, 64, &number);
+	return in->failed ? 0 : number;
 }
 
 static int64_t packed_get_time(struct packed_reader *in, int64_t from)

@@ -37,7 +37,7 @@ static struct graph_shape described_shape(struct graph *g, const char *text)
 
 		shape.dim[shape.rank++] = (size_t)described_integer(g, graph_text(g, size));
 		text += size.len;
-	} while (*text++ == 'x' && shape.rank < GRAPH_MAX_RANK);
+	} while (*text++ == 'x' && shape.rank < ONNX_MAX_RANK);
 	return shape;
 }
 
@@ -51,7 +51,7 @@ static struct graph_value *described_input(struct graph *g, const char *text)
 	if (!at)
 		return graph_value_named(g, text);
 	offset = (size_t)described_integer(g, at + 1);
-	tensor = graph_tensor_new(g, GRAPH_FLOAT, described_shape(g, text));
+	tensor = graph_tensor_new(g, ONNX_FLOAT, described_shape(g, text));
 	if (tensor && offset <= file.len && tensor->count <= (file.len - offset) / sizeof(float))
 		memcpy(tensor->floats, file.data + offset, tensor->count * sizeof(float));
 	else
@@ -62,15 +62,15 @@ static struct graph_value *described_input(struct graph *g, const char *text)
 static void described_attribute(struct graph *g, struct graph_node *node,
 				const struct yaml_value *v)
 {
-	int64_t list[GRAPH_MAX_RANK];
+	int64_t list[ONNX_MAX_RANK];
 	size_t n = 0;
 
-	for (const struct yaml_value *one = v->first; one && n < GRAPH_MAX_RANK; one = one->next)
+	for (const struct yaml_value *one = v->first; one && n < ONNX_MAX_RANK; one = one->next)
 		list[n++] = described_integer(g, one->text);
 	if (n)
 		graph_set_ints(g, node, v->key, n, list);
 	else
-		graph_set(g, node, v->key, GRAPH_A_INT)->i = described_integer(g, v->text);
+		graph_set(g, node, v->key, ONNX_A_INT)->i = described_integer(g, v->text);
 }
 
 static void described_node(struct graph *g, const char *name, const struct yaml_value *op)

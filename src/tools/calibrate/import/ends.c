@@ -18,7 +18,7 @@ static bool ends_has_colours(size_t size)
  */
 static struct graph_value *ends_find_picture(struct graph *g)
 {
-	char sizes[GRAPH_MAX_RANK * 16] = "", *to = sizes;
+	char sizes[ONNX_MAX_RANK * 16] = "", *to = sizes;
 	const struct graph_value *first = NULL;
 
 	for (unsigned i = 0; i < g->n_inputs; i++) {
@@ -97,7 +97,7 @@ static void ends_read_size(struct graph *g, const struct graph_value *in, bool t
 			   "its input has %u by %u pixels; an aligned face has %d to %d each way, "
 			   "and is no wider than high",
 			   r->width, r->side, ENDS_MIN_SIDE, ENDS_MAX_SIDE);
-	if (!graph_is_float_type(in->type) && in->type != GRAPH_UINT8 && in->type != GRAPH_INT8)
+	if (!graph_is_float_type(in->type) && in->type != ONNX_UINT8 && in->type != ONNX_INT8)
 		graph_fail(g, "its input has ONNX's element type %u, neither floats nor bytes",
 			   (unsigned)in->type);
 }

@@ -31,7 +31,7 @@ static struct graph_tensor *fold_reshape(struct graph *g, const struct graph_nod
 	struct graph_shape shape = {0};
 	size_t rest = in->count, *open = NULL;
 
-	if (!sizes || sizes->count > GRAPH_MAX_RANK)
+	if (!sizes || sizes->count > ONNX_MAX_RANK)
 		return NULL;
 	for (; shape.rank < sizes->count; shape.rank++) {
 		size_t *size = &shape.dim[shape.rank];
@@ -63,7 +63,7 @@ static struct graph_tensor *fold_unsqueeze(struct graph *g, const struct graph_n
 	const size_t rank = axes ? in->shape.rank + axes->count : SIZE_MAX;
 	struct graph_shape shape = {0};
 
-	if (rank > GRAPH_MAX_RANK)
+	if (rank > ONNX_MAX_RANK)
 		return NULL;
 	for (unsigned next = 0; shape.rank < rank; shape.rank++)
 		shape.dim[shape.rank] =
@@ -89,7 +89,7 @@ static void fold_find_strides(const struct graph_shape *shape, unsigned rank, si
 {
 	size_t stride = 1;
 
-	memset(out, 0, GRAPH_MAX_RANK * sizeof(*out));
+	memset(out, 0, ONNX_MAX_RANK * sizeof(*out));
 	for (unsigned i = shape->rank; i-- > 0; stride *= shape->dim[i])
 		out[rank - shape->rank + i] = shape->dim[i] == 1 ? 0 : stride;
 }
@@ -108,7 +108,7 @@ static struct graph_tensor *fold_transpose(struct graph *g, const struct graph_n
 					   const struct graph_tensor *in)
 {
 	const struct graph_tensor *perm = graph_numbers(node, "perm", GRAPH_MAX_ENDS);
-	size_t before[GRAPH_MAX_RANK], strides[GRAPH_MAX_RANK] = {0};
+	size_t before[ONNX_MAX_RANK], strides[ONNX_MAX_RANK] = {0};
 	struct graph_shape shape = in->shape;
 	struct graph_tensor *out;
 	unsigned seen = 0;
@@ -137,9 +137,9 @@ static struct graph_tensor *fold_cast(struct graph *g, const struct graph_node *
 	const int64_t to = graph_int(node, "to", 0);
 	struct graph_tensor *out;
 
-	if (in->floats ? graph_is_float_type(to) : to == GRAPH_INT32 || to == GRAPH_INT64)
+	if (in->floats ? graph_is_float_type(to) : to == ONNX_INT32 || to == ONNX_INT64)
 		return fold_view(g, in, in->shape);
-	if (!graph_is_float_type(to) && to != GRAPH_INT32 && to != GRAPH_INT64)
+	if (!graph_is_float_type(to) && to != ONNX_INT32 && to != ONNX_INT64)
 		return NULL;
 	out = graph_tensor_new(g, to, in->shape);
 	for (size_t i = 0; out && i < out->count; i++) {
@@ -171,7 +171,7 @@ static float fold_apply(char op, float a, float b)
 static struct graph_tensor *fold_arithmetic(struct graph *g, char op, const struct graph_tensor *a,
 					    const struct graph_tensor *b)
 {
-	size_t strides[2][GRAPH_MAX_RANK];
+	size_t strides[2][ONNX_MAX_RANK];
 	struct graph_shape shape;
 	struct graph_tensor *out;
 
@@ -188,7 +188,7 @@ static struct graph_tensor *fold_arithmetic(struct graph *g, char op, const stru
 	}
 	fold_find_strides(&a->shape, shape.rank, strides[0]);
 	fold_find_strides(&b->shape, shape.rank, strides[1]);
-	out = graph_tensor_new(g, GRAPH_FLOAT, shape);
+	out = graph_tensor_new(g, ONNX_FLOAT, shape);
 	for (size_t i = 0; out && i < out->count; i++)
 		out->floats[i] = fold_apply(op, a->floats[fold_locate(&shape, strides[0], i)],
 					    b->floats[fold_locate(&shape, strides[1], i)]);
@@ -202,9 +202,9 @@ static struct graph_tensor *fold_constant(struct graph *g, const struct graph_no
 
 	if (!a || a->t)
 		return a ? a->t : NULL;
-	if (a->kind == GRAPH_A_FLOAT)
+	if (a->kind == ONNX_A_FLOAT)
 		return graph_scalar(g, a->f)->constant;
-	one = a->kind == GRAPH_A_INT ? graph_list(g, 1, &a->i)->constant : NULL;
+	one = a->kind == ONNX_A_INT ? graph_list(g, 1, &a->i)->constant : NULL;
 	return one ? fold_view(g, one, (struct graph_shape){0}) : NULL;
 }
 

@@ -131,7 +131,7 @@ struct graph_value *graph_constant(struct graph *g, struct graph_tensor *tensor)
 
 struct graph_value *graph_scalar(struct graph *g, float number)
 {
-	struct graph_tensor *tensor = graph_tensor_new(g, GRAPH_FLOAT, (struct graph_shape){0});
+	struct graph_tensor *tensor = graph_tensor_new(g, ONNX_FLOAT, (struct graph_shape){0});
 
 	if (tensor)
 		tensor->floats[0] = number;
@@ -140,8 +140,7 @@ struct graph_value *graph_scalar(struct graph *g, float number)
 
 static struct graph_tensor *graph_tensor_of(struct graph *g, size_t n, const int64_t *ints)
 {
-	struct graph_tensor *tensor =
-		graph_tensor_new(g, GRAPH_INT64, (struct graph_shape){1, {n}});
+	struct graph_tensor *tensor = graph_tensor_new(g, ONNX_INT64, (struct graph_shape){1, {n}});
 
 	if (tensor)
 		memcpy(tensor->ints, ints, n * sizeof(*ints));
@@ -276,7 +275,7 @@ void graph_remove_attribute(struct graph_node *node, const char *name)
 }
 
 struct graph_attribute *graph_set(struct graph *g, struct graph_node *node, const char *name,
-				  enum graph_kind kind)
+				  enum onnx_kind kind)
 {
 	struct graph_attribute *attribute = graph_alloc(g, sizeof(*attribute));
 
@@ -293,7 +292,7 @@ void graph_set_ints(struct graph *g, struct graph_node *node, const char *name, 
 {
 	struct graph_tensor *list = graph_tensor_of(g, n, ints);
 
-	graph_set(g, node, name, GRAPH_A_INTS)->t = list;
+	graph_set(g, node, name, ONNX_A_INTS)->t = list;
 }
 
 const struct graph_tensor *graph_numbers(const struct graph_node *node, const char *name,
@@ -350,8 +349,8 @@ struct graph_node *graph_new_clip(struct graph *g, struct graph_value *in, float
 		node->in[1] = graph_scalar(g, low);
 		node->in[2] = graph_scalar(g, high);
 	} else {
-		graph_set(g, node, "min", GRAPH_A_FLOAT)->f = low;
-		graph_set(g, node, "max", GRAPH_A_FLOAT)->f = high;
+		graph_set(g, node, "min", ONNX_A_FLOAT)->f = low;
+		graph_set(g, node, "max", ONNX_A_FLOAT)->f = high;
 	}
 	return node;
 }

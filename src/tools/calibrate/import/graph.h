@@ -8,44 +8,17 @@
 #include <assert.h>
 
 #include "biomatch/arena.h"
+#include "face/nn/onnx/messages.h"
 #include "import.h"
 
-#define GRAPH_MAX_RANK     6
 #define GRAPH_MAX_NODES    32768
 #define GRAPH_MAX_ENDS     64 /* inputs or outputs of a node */
 #define GRAPH_MAX_ELEMENTS ((size_t)1 << 28)
 
-/* TensorProto.DataType */
-enum graph_type {
-	GRAPH_FLOAT = 1,
-	GRAPH_UINT8 = 2,
-	GRAPH_INT8 = 3,
-	GRAPH_UINT16 = 4,
-	GRAPH_INT16 = 5,
-	GRAPH_INT32 = 6,
-	GRAPH_INT64 = 7,
-	GRAPH_BOOL = 9,
-	GRAPH_FLOAT16 = 10,
-	GRAPH_DOUBLE = 11,
-	GRAPH_BFLOAT16 = 16,
-	GRAPH_UINT4 = 21,
-	GRAPH_INT4 = 22,
-};
-
-/* AttributeProto.AttributeType */
-enum graph_kind {
-	GRAPH_A_FLOAT = 1,
-	GRAPH_A_INT = 2,
-	GRAPH_A_STRING = 3,
-	GRAPH_A_TENSOR = 4,
-	GRAPH_A_FLOATS = 6,
-	GRAPH_A_INTS = 7,
-};
-
 /* A size that is not known is 0. */
 struct graph_shape {
 	unsigned rank;
-	size_t dim[GRAPH_MAX_RANK];
+	size_t dim[ONNX_MAX_RANK];
 };
 
 /* A constant. Integers of 32 and 64 bits are in ints; all else, quantised weights too, in floats.
@@ -105,6 +78,7 @@ struct graph {
 	const struct import_source *source;
 	struct import_result *result;
 	int error;
+	bool is_damaged; /* parse_model has met malformed bytes */
 	int64_t opset;
 	void *values; /* a tree, by name */
 	struct graph_node *nodes, **end;
@@ -119,6 +93,14 @@ struct graph {
 		struct graph_attribute attribute;
 	} placeholder;
 };
+
+/* tensor.c */
+/* Returns the constant, or NULL with the reason in *why or in the graph. */
+struct graph_tensor *tensor_parse(struct graph *g, const struct onnx_tensor_message *message,
+				  const char **why);
+struct graph_tensor *tensor_parse_list(struct graph *g, struct onnx_list list, enum onnx_type type);
+/* Frees the files of external data. */
+void tensor_close_files(struct graph *g);
 
 /* graph.c */
 /* Does nothing: for tdestroy of a tree whose keys are in the arena. */
@@ -151,7 +133,7 @@ struct graph_attribute *graph_attribute(const struct graph_node *node, const cha
 int64_t graph_int(const struct graph_node *node, const char *name, int64_t missing);
 void graph_remove_attribute(struct graph_node *node, const char *name);
 struct graph_attribute *graph_set(struct graph *g, struct graph_node *node, const char *name,
-				  enum graph_kind kind);
+				  enum onnx_kind kind);
 void graph_set_ints(struct graph *g, struct graph_node *node, const char *name, size_t n,
 		    const int64_t *ints);
 /* Returns the integers that older files have as an attribute and newer ones as an input, or NULL.
@@ -184,13 +166,13 @@ static inline float graph_element(const struct graph_tensor *tensor, size_t i)
 
 static inline bool graph_is_integer_type(int64_t type)
 {
-	return type == GRAPH_INT32 || type == GRAPH_INT64 || type == GRAPH_BOOL;
+	return type == ONNX_INT32 || type == ONNX_INT64 || type == ONNX_BOOL;
 }
 
 static inline bool graph_is_float_type(int64_t type)
 {
-	return type == GRAPH_FLOAT || type == GRAPH_FLOAT16 || type == GRAPH_DOUBLE ||
-	       type == GRAPH_BFLOAT16;
+	return type == ONNX_FLOAT || type == ONNX_FLOAT16 || type == ONNX_DOUBLE ||
+	       type == ONNX_BFLOAT16;
 }
 
 static inline void graph_note(struct graph *g, enum import_change change)

@@ -38,13 +38,13 @@ static struct graph_value *lower_sum(struct graph *g, const struct graph_node *n
 static struct graph_value *lower_cast(struct graph *g, struct graph_node *node)
 {
 	const int64_t to = graph_int(node, "to", 0);
-	const bool to_integer = to == GRAPH_INT32 || to == GRAPH_INT64;
+	const bool to_integer = to == ONNX_INT32 || to == ONNX_INT64;
 
 	if (!to_integer && !graph_is_float_type(to))
 		return NULL;
 	if (to_integer == node->in[0]->is_integer)
 		return node->in[0];
-	graph_set(g, node, "to", GRAPH_A_INT)->i = to_integer ? GRAPH_INT64 : GRAPH_FLOAT;
+	graph_set(g, node, "to", ONNX_A_INT)->i = to_integer ? ONNX_INT64 : ONNX_FLOAT;
 	return NULL;
 }
 

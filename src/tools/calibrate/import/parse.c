@@ -1,60 +1,39 @@
-/*
- * Reads the nodes, inputs and outputs of an ONNX file. The numbers of fields are those of
- * onnx.proto.
- */
-#include "parse.h"
+/* Makes a graph of the nodes, inputs and outputs of an ONNX file. */
+#include "graph.h"
 
-#include <string.h>
-
-static const char *parse_text(struct graph *g, struct bytes message, uint64_t number)
+static bool parse_next(struct graph *g, struct onnx_list *list, struct bytes *out)
 {
-	return graph_text(g, parse_find(g, message, number).bytes);
+	return !g->error && onnx_next(&g->is_damaged, list, out);
 }
 
-static unsigned parse_count_ends(struct graph *g, struct bytes message, uint64_t number)
+static unsigned parse_count_ends(struct graph *g, struct onnx_list list)
 {
-	struct parse_field field;
-	unsigned n = 0;
+	const size_t n = onnx_count(&g->is_damaged, list);
 
-	while (parse_next(g, &message, &field))
-		n += field.number == number;
 	if (n > GRAPH_MAX_ENDS)
 		graph_fail(g, "a node has more than %d inputs or outputs", GRAPH_MAX_ENDS);
-	return g->error ? 0 : n;
-}
-
-/* The oldest files do not state an attribute's kind, so it is inferred from the field in use. */
-static int64_t parse_kind(struct graph *g, struct bytes message)
-{
-	static const int64_t by_field[] = {
-		[2] = GRAPH_A_FLOAT,  [3] = GRAPH_A_INT,    [4] = GRAPH_A_STRING,
-		[5] = GRAPH_A_TENSOR, [7] = GRAPH_A_FLOATS, [8] = GRAPH_A_INTS};
-	int64_t kind = (int64_t)parse_find(g, message, 20).value;
-
-	for (unsigned i = 2; !kind && i < sizeof(by_field) / sizeof(by_field[0]); i++)
-		kind = parse_find(g, message, i).number ? by_field[i] : 0;
-	return kind;
+	return g->error ? 0 : (unsigned)n;
 }
 
 static void parse_attribute(struct graph *g, struct bytes message, struct graph_node *node)
 {
-	const int64_t kind = parse_kind(g, message);
-	const uint32_t bits = (uint32_t)parse_find(g, message, 2).value;
-	struct graph_attribute *a = graph_set(g, node, parse_text(g, message, 1), GRAPH_A_INT);
+	const struct onnx_attribute_message m = onnx_attribute_message(&g->is_damaged, message);
+	const struct onnx_tensor_message tensor = onnx_tensor_message(&g->is_damaged, m.tensor);
+	struct graph_attribute *a = graph_set(g, node, graph_text(g, m.name), ONNX_A_INT);
 
-	a->kind = kind;
-	a->i = (int64_t)parse_find(g, message, 3).value;
-	memcpy(&a->f, &bits, sizeof(a->f));
-	if (kind == GRAPH_A_STRING)
-		a->s = parse_text(g, message, 4);
-	else if (kind == GRAPH_A_TENSOR)
-		a->t = tensor_parse(g, parse_find(g, message, 5).bytes, &node->refusal);
-	else if (kind == GRAPH_A_FLOATS)
-		a->t = tensor_parse_list(g, message, 7, GRAPH_FLOAT);
-	else if (kind == GRAPH_A_INTS)
-		a->t = tensor_parse_list(g, message, 8, GRAPH_INT64);
-	else if (kind != GRAPH_A_FLOAT && kind != GRAPH_A_INT)
-		node->refusal = parse_find(g, message, 6).number
+	a->kind = m.kind;
+	a->i = m.i;
+	a->f = m.f;
+	if (m.kind == ONNX_A_STRING)
+		a->s = graph_text(g, m.s);
+	else if (m.kind == ONNX_A_TENSOR)
+		a->t = tensor_parse(g, &tensor, &node->refusal);
+	else if (m.kind == ONNX_A_FLOATS)
+		a->t = tensor_parse_list(g, m.floats, ONNX_FLOAT);
+	else if (m.kind == ONNX_A_INTS)
+		a->t = tensor_parse_list(g, m.ints, ONNX_INT64);
+	else if (m.kind != ONNX_A_FLOAT && m.kind != ONNX_A_INT)
+		node->refusal = m.kind == ONNX_A_GRAPH
 					? "is control flow; export the network for inference, with "
 					  "a fixed input size"
 					: "has an attribute of a kind that is not read";
@@ -79,107 +58,91 @@ static struct graph_value *parse_define(struct graph *g, struct bytes name)
 
 static void parse_node(struct graph *g, struct bytes message)
 {
-	const unsigned n_in = parse_count_ends(g, message, 1),
-		       n_out = parse_count_ends(g, message, 2);
-	struct graph_node *node = graph_node_new(g, parse_text(g, message, 4), n_in, n_out);
-	struct graph_value **in = node->in, **out = node->out;
-	struct parse_field field;
+	struct onnx_node_message m = onnx_node_message(&g->is_damaged, message);
+	const unsigned n_in = parse_count_ends(g, m.inputs), n_out = parse_count_ends(g, m.outputs);
+	struct graph_node *node = graph_node_new(g, graph_text(g, m.op), n_in, n_out);
+	struct bytes each;
 
-	node->name = parse_text(g, message, 3);
-	node->domain = parse_text(g, message, 7);
-	if (!strcmp(node->domain, "ai.onnx"))
-		node->domain = "";
-	(void)parse_count_ends(g, message, 5);
-	while (parse_next(g, &message, &field)) {
-		if (field.number == 1)
-			*in++ = parse_value(g, field.bytes);
-		else if (field.number == 2)
-			*out++ = parse_define(g, field.bytes);
-		else if (field.number == 5)
-			parse_attribute(g, field.bytes, node);
-	}
+	node->name = graph_text(g, m.name);
+	node->domain = graph_text(g, m.domain);
+	(void)parse_count_ends(g, m.attributes);
+	for (unsigned i = 0; parse_next(g, &m.inputs, &each); i++)
+		node->in[i] = parse_value(g, each);
+	for (unsigned i = 0; parse_next(g, &m.outputs, &each); i++)
+		node->out[i] = parse_define(g, each);
+	while (parse_next(g, &m.attributes, &each))
+		parse_attribute(g, each, node);
 	graph_append(g, node);
 }
 
-/* A SparseTensorProto has its name in its first field, a TensorProto. */
-static void parse_initialiser(struct graph *g, struct bytes message, bool sparse)
+static void parse_initialiser(struct graph *g, struct bytes message)
 {
-	const struct bytes named = sparse ? parse_find(g, message, 1).bytes : message;
-	struct graph_value *value = parse_define(g, parse_find(g, named, 8).bytes);
+	const struct onnx_tensor_message m = onnx_tensor_message(&g->is_damaged, message);
+	struct graph_value *value = parse_define(g, m.name);
 
-	if (!value)
-		parse_damaged(g);
-	else if (sparse)
+	g->is_damaged |= !value;
+	if (value)
+		value->constant = tensor_parse(g, &m, &value->unreadable);
+}
+
+static void parse_sparse(struct graph *g, struct bytes message)
+{
+	struct graph_value *value = parse_define(g, onnx_sparse_name(&g->is_damaged, message));
+
+	g->is_damaged |= !value;
+	if (value)
 		value->unreadable = "is sparse; export the network with dense weights";
-	else
-		value->constant = tensor_parse(g, message, &value->unreadable);
 }
 
 /* A size that is symbolic, negative or missing counts as unknown. */
-static void parse_shape(struct graph *g, struct bytes message, struct graph_shape *out)
+static struct graph_shape parse_shape(const struct onnx_dims *dims)
 {
-	struct parse_field field;
+	struct graph_shape shape = {0};
 
-	*out = (struct graph_shape){0};
-	while (parse_next(g, &message, &field) && out->rank < GRAPH_MAX_RANK) {
-		const uint64_t size = parse_find(g, field.bytes, 1).value;
-
-		out->dim[out->rank++] = size <= INT32_MAX ? size : 0;
-	}
+	for (size_t i = 0; i < dims->rank && i < ONNX_MAX_RANK; i++)
+		shape.dim[shape.rank++] = dims->dim[i] <= INT32_MAX ? dims->dim[i] : 0;
+	return shape;
 }
 
 /* Older files list their constants as inputs, too. */
 static void parse_end(struct graph *g, struct bytes message, bool is_input)
 {
-	const struct bytes type = parse_find(g, parse_find(g, message, 2).bytes, 1).bytes;
-	struct graph_value *value = parse_value(g, parse_find(g, message, 1).bytes);
+	const struct onnx_end_message m = onnx_end_message(&g->is_damaged, message);
+	struct graph_value *value = parse_value(g, m.name);
 	unsigned *n = is_input ? &g->n_inputs : &g->n_outputs;
 
-	if (!value)
-		parse_damaged(g);
+	g->is_damaged |= !value;
 	if (*n == GRAPH_MAX_ENDS)
 		graph_fail(g, "it has more than %d inputs or outputs", GRAPH_MAX_ENDS);
 	if (!value || g->error || (is_input && value->is_defined))
 		return;
 	if (!value->is_input) {
-		value->type = (int64_t)parse_find(g, type, 1).value;
-		parse_shape(g, parse_find(g, type, 2).bytes, &value->declared);
+		value->type = (int64_t)m.type;
+		value->declared = parse_shape(&m.dims);
 	}
 	value->is_input |= is_input;
 	value->is_defined |= is_input;
 	(is_input ? g->inputs : g->outputs)[(*n)++] = value;
 }
 
-static void parse_graph(struct graph *g, struct bytes message)
-{
-	struct parse_field field;
-
-	for (struct bytes rest = message; parse_next(g, &rest, &field);) {
-		if (field.number == 1)
-			parse_node(g, field.bytes);
-		else if (field.number == 5 || field.number == 15)
-			parse_initialiser(g, field.bytes, field.number == 15);
-	}
-	while (parse_next(g, &message, &field)) {
-		if (field.number == 11 || field.number == 12)
-			parse_end(g, field.bytes, field.number == 11);
-	}
-}
-
+/* Another domain counts only if a node uses it. */
 void parse_model(struct graph *g)
 {
-	struct bytes model = g->source->file;
-	struct parse_field field;
+	struct onnx_model_message m = onnx_model_message(&g->is_damaged, g->source->file);
+	struct bytes each;
 
-	parse_graph(g, parse_find(g, model, 7).bytes);
-	/* A domain counts only if a node uses it. */
-	while (parse_next(g, &model, &field)) {
-		const char *domain = field.number == 8 ? parse_text(g, field.bytes, 1) : "other";
-
-		if (!*domain || !strcmp(domain, "ai.onnx"))
-			g->opset = (int64_t)parse_find(g, field.bytes, 2).value;
-	}
-	if (!g->nodes || !g->n_outputs || g->opset <= 0)
-		parse_damaged(g);
+	g->opset = m.opset;
+	while (parse_next(g, &m.nodes, &each))
+		parse_node(g, each);
+	while (parse_next(g, &m.tensors, &each))
+		parse_initialiser(g, each);
+	while (parse_next(g, &m.sparse_tensors, &each))
+		parse_sparse(g, each);
+	while (parse_next(g, &m.inputs, &each))
+		parse_end(g, each, true);
+	while (parse_next(g, &m.outputs, &each))
+		parse_end(g, each, false);
+	if (g->is_damaged || !g->nodes || !g->n_outputs || g->opset <= 0)
+		graph_fail(g, "the file is not ONNX, or is damaged; export or download it again");
 	tensor_close_files(g);
 }

@@ -39,9 +39,9 @@ static const struct quantised_operator {
 static bool quantised_range(int64_t type, float *low, float *high)
 {
 	static const float ranges[][2] = {
-		[GRAPH_UINT8] = {0, UINT8_MAX},   [GRAPH_INT8] = {INT8_MIN, INT8_MAX},
-		[GRAPH_UINT16] = {0, UINT16_MAX}, [GRAPH_INT16] = {INT16_MIN, INT16_MAX},
-		[GRAPH_UINT4] = {0, 15},          [GRAPH_INT4] = {-8, 7}};
+		[ONNX_UINT8] = {0, UINT8_MAX},   [ONNX_INT8] = {INT8_MIN, INT8_MAX},
+		[ONNX_UINT16] = {0, UINT16_MAX}, [ONNX_INT16] = {INT16_MIN, INT16_MAX},
+		[ONNX_UINT4] = {0, 15},          [ONNX_INT4] = {-8, 7}};
 
 	if ((uint64_t)type >= sizeof(ranges) / sizeof(ranges[0]) || ranges[type][1] <= 0)
 		return false;
@@ -105,7 +105,7 @@ static float quantised_number(const struct graph_tensor *numbers, const struct q
 	return graph_element(numbers, at);
 }
 
-/* Quantises a constant to this type, or dequantises it to GRAPH_FLOAT. Returns NULL if it cannot.
+/* Quantises a constant to this type, or dequantises it to ONNX_FLOAT. Returns NULL if it cannot.
  */
 static struct graph_value *quantised_convert(struct graph *g, const struct graph_tensor *in,
 					     const struct quantised_grid *grid, int64_t type)
@@ -115,7 +115,7 @@ static struct graph_value *quantised_convert(struct graph *g, const struct graph
 	float low = 0, high = 0;
 
 	if (!quantised_plan(in, grid, &walk) ||
-	    (type != GRAPH_FLOAT && !quantised_range(type, &low, &high)))
+	    (type != ONNX_FLOAT && !quantised_range(type, &low, &high)))
 		return NULL;
 	out = graph_tensor_new(g, type, in->shape);
 	for (size_t i = 0; out && i < out->count; i++) {
@@ -123,7 +123,7 @@ static struct graph_value *quantised_convert(struct graph *g, const struct graph
 			    zero = quantised_number(grid->zero, &walk, i, 0);
 		const float scale = quantised_number(grid->scale, &walk, i, 1);
 
-		out->floats[i] = type == GRAPH_FLOAT
+		out->floats[i] = type == ONNX_FLOAT
 					 ? (x - zero) * scale
 					 : fminf(fmaxf(rintf(x / scale) + zero, low), high);
 	}
@@ -141,7 +141,7 @@ static struct graph_value *quantised_read(struct graph *g, const struct graph_no
 	if (!in || !quantised_read_grid(node, input + 1, axis, &grid))
 		return NULL;
 	if (in->constant)
-		return quantised_convert(g, in->constant, &grid, GRAPH_FLOAT);
+		return quantised_convert(g, in->constant, &grid, ONNX_FLOAT);
 	if (!in->is_picture)
 		return in;
 	if (zero && !graph_is_scalar(zero, &number))
@@ -161,10 +161,10 @@ static struct graph_value *quantised_write(struct graph *g, const struct graph_n
 
 	if (!value || !quantised_read_grid(node, input, graph_int(node, "axis", 1), &grid))
 		return NULL;
-	type = grid.zero ? grid.zero->type : graph_int(node, "output_dtype", 0) ?: GRAPH_UINT8;
+	type = grid.zero ? grid.zero->type : graph_int(node, "output_dtype", 0) ?: ONNX_UINT8;
 	if (value->constant)
-		return type == GRAPH_FLOAT ? NULL
-					   : quantised_convert(g, value->constant, &grid, type);
+		return type == ONNX_FLOAT ? NULL
+					  : quantised_convert(g, value->constant, &grid, type);
 	if (grid.scale->count != 1 || (grid.zero && grid.zero->count != 1) ||
 	    !quantised_range(type, &low, &high))
 		return NULL;
@@ -197,7 +197,7 @@ static struct graph_value *quantised_read_bias(struct graph *g, const struct gra
 	const struct quantised_grid grid = {
 		.scale = graph_emit(g, "Mul", node->in[1], node->in[4])->constant, .axis = -1};
 
-	return bias && grid.scale ? quantised_convert(g, bias, &grid, GRAPH_FLOAT) : NULL;
+	return bias && grid.scale ? quantised_convert(g, bias, &grid, ONNX_FLOAT) : NULL;
 }
 
 static struct graph_value *quantised_replace_operator(struct graph *g,
@@ -266,7 +266,7 @@ static struct graph_value *quantised_replace_integer(struct graph *g, const stru
 	plain = quantised_new_plain(g, node, is_conv ? "Conv" : "MatMul", 2);
 	plain->in[0] = node->in[0];
 	plain->in[1] = node->in[1]->constant
-			       ? quantised_convert(g, node->in[1]->constant, &grid, GRAPH_FLOAT)
+			       ? quantised_convert(g, node->in[1]->constant, &grid, ONNX_FLOAT)
 			       : node->in[1];
 	if (!plain->in[1])
 		return NULL;

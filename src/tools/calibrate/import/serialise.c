@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/protobuf.h"
 #include "face/nn/nn.h"
 #include "graph.h"
 
@@ -22,9 +23,9 @@ static void serialise_raw(struct serialiser *to, const void *data, size_t len)
 
 static void serialise_varint(struct serialiser *to, uint64_t value)
 {
-	for (; value >= 0x80; value >>= 7)
-		serialise_raw(to, &(uint8_t){(uint8_t)(value | 0x80)}, 1);
-	serialise_raw(to, &(uint8_t){(uint8_t)value}, 1);
+	uint8_t digits[PROTOBUF_VARINT_MAX];
+
+	serialise_raw(to, digits, (size_t)(protobuf_put_varint(digits, value) - digits));
 }
 
 static void serialise_int(struct serialiser *to, unsigned number, int64_t value)
@@ -71,7 +72,7 @@ static void serialise_tensor(struct serialiser *to, const void *what)
 
 	for (unsigned i = 0; i < t->shape.rank; i++)
 		serialise_int(to, 1, (int64_t)t->shape.dim[i]);
-	serialise_int(to, 2, t->ints ? GRAPH_INT64 : GRAPH_FLOAT);
+	serialise_int(to, 2, t->ints ? ONNX_INT64 : ONNX_FLOAT);
 	if (t->ints)
 		serialise_bytes(to, 9, t->ints, t->count * sizeof(*t->ints));
 	else
@@ -91,17 +92,17 @@ static void serialise_attribute(struct serialiser *to, const void *what)
 	const struct graph_attribute *a = what;
 
 	serialise_text(to, 1, a->name);
-	if (a->kind == GRAPH_A_FLOAT)
+	if (a->kind == ONNX_A_FLOAT)
 		serialise_float(to, 2, a->f);
-	else if (a->kind == GRAPH_A_INT)
+	else if (a->kind == ONNX_A_INT)
 		serialise_int(to, 3, a->i);
-	else if (a->kind == GRAPH_A_STRING)
+	else if (a->kind == ONNX_A_STRING)
 		serialise_text(to, 4, a->s);
-	else if (a->kind == GRAPH_A_TENSOR)
+	else if (a->kind == ONNX_A_TENSOR)
 		serialise_message(to, 5, serialise_tensor, a->t);
-	for (size_t i = 0; a->kind == GRAPH_A_FLOATS && i < a->t->count; i++)
+	for (size_t i = 0; a->kind == ONNX_A_FLOATS && i < a->t->count; i++)
 		serialise_float(to, 7, a->t->floats[i]);
-	for (size_t i = 0; a->kind == GRAPH_A_INTS && i < a->t->count; i++)
+	for (size_t i = 0; a->kind == ONNX_A_INTS && i < a->t->count; i++)
 		serialise_int(to, 8, a->t->ints[i]);
 	serialise_int(to, 20, a->kind);
 }
@@ -138,7 +139,7 @@ static void serialise_tensor_type(struct serialiser *to, const void *what)
 {
 	const struct graph_shape *shape = what;
 
-	serialise_int(to, 1, GRAPH_FLOAT);
+	serialise_int(to, 1, ONNX_FLOAT);
 	if (shape->rank)
 		serialise_message(to, 2, serialise_shape, shape);
 }

@@ -129,9 +129,9 @@ static struct graph_value *windows_add_zeros(struct graph *g, struct graph_value
 			concat->in[concat->n_in++] = in;
 		else if (sizes[i])
 			concat->in[concat->n_in++] =
-				graph_constant(g, graph_tensor_new(g, GRAPH_FLOAT, shape));
+				graph_constant(g, graph_tensor_new(g, ONNX_FLOAT, shape));
 	}
-	graph_set(g, concat, "axis", GRAPH_A_INT)->i = axis;
+	graph_set(g, concat, "axis", ONNX_A_INT)->i = axis;
 	concat->out[0] = graph_value_new(g);
 	g->lower(g, concat);
 	return concat->out[0];
