@@ -144,7 +144,7 @@ DEPS_fsck := base audit changes db gallery wire
 DEPS_dump := base audit changes db gallery wire
 
 DEPS_policy    := base conf pack batch quality
-HEADERS_policy := policy.h review.h
+HEADERS_policy := galleries.h members.h policy.h review.h
 
 DEPS_passport    := base
 HEADERS_passport := passive.h csca.h
@@ -157,7 +157,7 @@ LIBS_service := -lcurl -ljansson
 DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog policy batch worker \
                service net score metrics alerts console audit backup dump fsck client
 
-DEPS_cli := text alerts passport accuracy base conf client wire audit keys
+DEPS_cli := policy text alerts passport accuracy base conf client wire audit keys
 LIBS_cli := -ljansson -lncurses -lcurl -lz
 
 DEPS_gateway    := base client conf wire
