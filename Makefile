@@ -530,7 +530,7 @@ lint: lint-c $(GEN)/descriptor_set.pb ## those, and the checks of generated file
 format: ## reformat the sources
 	@git ls-files '*.c' '*.h' '*.cpp' | xargs clang-format -i
 
-UNITS := $(wildcard systemd/*.service systemd/*.timer)
+UNITS := $(wildcard systemd/*.service systemd/*.timer systemd/*.path)
 install-dev: $B/lib/libbiomatch.a ## install the client library with its headers and the protos
 	install -D -m 644 -t $(DESTDIR)$(LIBDIR) $<
 	install -D -m 644 -t $(DESTDIR)$(LIBDIR)/pkgconfig config/biomatch.pc

@@ -144,14 +144,14 @@ DEPS_fsck := base audit changes db gallery wire
 DEPS_dump := base audit changes db gallery wire
 
 DEPS_policy    := base conf pack batch quality
-HEADERS_policy := galleries.h members.h policy.h review.h
+HEADERS_policy := galleries.h members.h policy.h review.h posts.h
 
 DEPS_passport    := base
 HEADERS_passport := passive.h csca.h
 
 DEPS_service := base protojson text accuracy passport wire audit changes score gallery keys pack policy writer batch worker face db \
                 metrics quality client neighbours backup fsck
-HEADERS_service := service.h peer_state.h
+HEADERS_service := service.h peer_state.h roll.h feeds.h
 LIBS_service := -lcurl -ljansson
 
 DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog policy batch worker \
