@@ -14,3 +14,6 @@ BESIDE ?= build/timed/f59ed65
 .PHONY: bench-crossing
 bench-crossing: $(addprefix $B/,biomatchd biomatch biomatch-face biomatch-packs) $(NATION_PACK) $(PEERS)/installed-opencv $(BESIDE:%=%/build/release/biomatchd) ## departures with whole frames, beside f59ed65 and OpenVINO; BENCH_ARGS=--help; BESIDE=CHECKOUT, or empty
 	bench/crossing $B $(NATION_PACK) $(BESIDE:%=--beside=%) --peer=$(PEERS)/bin/python $(BENCH_ARGS)
+
+bench-fleet: export NATION_PACK := $(NATION_PACK)
+bench-fleet: $(if $(filter --real,$(BENCH_ARGS)),$B/bench/nation_fill $(NATION_PACK))

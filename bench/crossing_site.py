@@ -62,6 +62,7 @@ class Endpoint:
 
     def __init__(self, port: int, name: str) -> None:
         files = [Path("pki", file).read_bytes() for file in ("ca.pem", name + ".key", name + ".pem")]
+        self.sent = 0  # bytes of requests
         self.channel = grpc.secure_channel("127.0.0.1:%d" % port, grpc.ssl_channel_credentials(*files),
                                            [("grpc.ssl_target_name_override", "localhost"), ("grpc.enable_http_proxy", 0),
                                             ("grpc.max_reconnect_backoff_ms", 1000)])
@@ -74,4 +75,6 @@ class Endpoint:
         request, response = getattr(module, method + "Request"), getattr(module, method + "Response")
         if "request_id" in request.DESCRIPTOR.fields_by_name:
             fields["request_id"] = str(uuid.uuid4())
-        return self.channel.unary_unary(path, request.SerializeToString, response.FromString)(request(**fields), timeout=TIMEOUT)
+        body = request(**fields).SerializeToString()
+        self.sent += len(body)
+        return response.FromString(self.channel.unary_unary(path)(body, timeout=TIMEOUT))

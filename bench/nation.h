@@ -21,8 +21,11 @@ void nation_store_close(struct nation_store *o);
 
 /* Returns the template of a person of a gallery. */
 void nation_face(const char *gallery, uint64_t person, size_t dim, float *out);
-/* Enrols n people, numbered from 0. With an expires_ms of 0 they never expire. */
-void nation_fill(const char *gallery, uint64_t n, int64_t expires_ms);
+/*
+ * Enrols n people, numbered from 0. With an expires_ms of 0 they never expire. Each keeps the
+ * portrait, unless that is empty.
+ */
+void nation_fill(const char *gallery, uint64_t n, int64_t expires_ms, struct bytes portrait);
 /* Appends n crossings to the audit log, by people drawn from `travellers`. */
 void nation_log(uint64_t n, uint64_t travellers);
 

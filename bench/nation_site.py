@@ -159,6 +159,10 @@ def person_at(who: list[str]) -> list[str]:
 class Site:
     """Makes the deployment in the current directory, with one endpoint in `every`. The stack ends its processes."""
 
+    configuration = CONFIGURATION
+    peak = 200.0  # calls a second beside a long operation
+    stall_seconds = STALL_SECONDS  # Verify takes longer only if the disk stalls
+
     def __init__(self, stack: contextlib.ExitStack, build: str, pack: str, people: int, every: int) -> None:
         self.build, self.stack, self.daemons = build, stack, list["subprocess.Popen[bytes]"]()
         with socket.create_server(("127.0.0.1", 0)) as free:
@@ -166,19 +170,25 @@ class Site:
         os.symlink(pack, "pack")
         self._configure()
         self.endpoints = self._make_endpoints(every)
-        self._player = stack.enter_context(subprocess.Popen(
-            [build + "/bench/nation", "play", "localhost:%d" % self.port, str(people)],
+        self._open_player(people)
+
+    def _open_player(self, people: int) -> None:
+        self._player = self.stack.enter_context(subprocess.Popen(
+            [self.build + "/bench/nation", "play", "localhost:%d" % self.port, str(people)],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
-        stack.callback(self._player.kill)
+        self.stack.callback(self._player.kill)
+
+    def _policy(self) -> str:
+        return output(ROOT + "/bench/drawn-policy").replace("\npurposes:\n", "\npurposes:\n" + PURPOSES)
 
     def _configure(self) -> None:
         for directory in ("pki", "store", "loaded"):
             os.mkdir(directory, 0o700)
         with open("policy.yaml", "w", encoding="utf-8") as file:
-            file.write(output(ROOT + "/bench/drawn-policy").replace("\npurposes:\n", "\npurposes:\n" + PURPOSES))
+            file.write(self._policy())
         for name, store in (("biomatchd.yaml", "store"), ("loaded.yaml", "loaded")):
             with open(name, "w", encoding="utf-8") as file:
-                file.write(CONFIGURATION % (self.port, store, self.build))
+                file.write(self.configuration % (self.port, store, self.build))
         for words in ("ca pki/ca", "server pki/ca pki/server localhost", "key store.key", "audit audit"):
             output(self.build + "/biomatch", "cert", *words.split())
         output("openssl", "genpkey", "-algorithm", "X25519", "-out", "backup.key")
@@ -269,11 +279,17 @@ class Site:
 
 
 @contextlib.contextmanager
-def open_site(build: str, pack: str, people: int, every: int) -> Iterator[Site]:
-    """Yields a deployment in a temporary directory, which is the current one meanwhile."""
+def open_directory() -> Iterator[contextlib.ExitStack]:
+    """Yields the stack for a deployment in a temporary directory, which is the current one meanwhile."""
     most_files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     with contextlib.ExitStack() as stack:
         stack.enter_context(contextlib.chdir(stack.enter_context(tempfile.TemporaryDirectory())))
+        yield stack
+
+
+@contextlib.contextmanager
+def open_site(build: str, pack: str, people: int, every: int) -> Iterator[Site]:
+    with open_directory() as stack:
         yield Site(stack, build, pack, people, every)

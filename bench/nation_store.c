@@ -77,7 +77,7 @@ static void order_people(struct nation_store *o, const char *gallery, uint64_t f
 }
 
 static void put_people(struct nation_store *o, const char *gallery, const struct person *people,
-		       size_t n, int64_t expires_ms)
+		       size_t n, int64_t expires_ms, struct bytes portrait)
 {
 	struct gallery_outcome outcome;
 	float face[PACK_MAX_DIM];
@@ -91,6 +91,12 @@ static void put_people(struct nation_store *o, const char *gallery, const struct
 		.dim = o->pack->dim,
 		.digest = o->pack->digest,
 		.encounter = {.id = "e", .recognisability = 1, .expires_ms = expires_ms}};
+	const struct gallery_change keep = {.kind = GALLERY_KEEP_IMAGE,
+					    .now_ms = put.now_ms,
+					    .gallery = gallery,
+					    .subject = subject,
+					    .encounter = {.id = "e"},
+					    .image = portrait};
 	struct db_txn txn;
 
 	put.encounter.captured_ms = put.encounter.enrolled_ms = put.now_ms;
@@ -102,14 +108,19 @@ static void put_people(struct nation_store *o, const char *gallery, const struct
 		must(gallery_apply(o->store, &txn, &put, &outcome), "put");
 	}
 	must(gallery_gathered(o->store, &txn), "gathered");
+	for (size_t i = 0; portrait.len && i < n; i++) {
+		snprintf(subject, sizeof(subject), NATION_SUBJECT, people[i].number);
+		must(gallery_apply(o->store, &txn, &keep, &outcome), "portrait");
+	}
 	for (bool more = true; more;)
 		must(gallery_maintain(o->store, &txn, &more), "upkeep");
 	must(db_commit(&txn), "commit");
 }
 
-void nation_fill(const char *gallery, uint64_t n, int64_t expires_ms)
+void nation_fill(const char *gallery, uint64_t n, int64_t expires_ms, struct bytes portrait)
 {
 	const size_t round = n / ROUNDS + 1;
+	const size_t step = portrait.len ? NATION_IN_ONE_TXN / 16 : NATION_IN_ONE_TXN;
 	struct person *people = calloc(round, sizeof(*people));
 	struct nation_store o = nation_store_open();
 
@@ -118,10 +129,9 @@ void nation_fill(const char *gallery, uint64_t n, int64_t expires_ms)
 		const size_t now = n - done < round ? n - done : round;
 
 		order_people(&o, gallery, done, now, people);
-		for (size_t i = 0; i < now; i += NATION_IN_ONE_TXN)
-			put_people(&o, gallery, people + i,
-				   now - i < NATION_IN_ONE_TXN ? now - i : NATION_IN_ONE_TXN,
-				   expires_ms ? expires_ms : GALLERY_NEVER);
+		for (size_t i = 0; i < now; i += step)
+			put_people(&o, gallery, people + i, now - i < step ? now - i : step,
+				   expires_ms ? expires_ms : GALLERY_NEVER, portrait);
 	}
 	free(people);
 	nation_store_close(&o);

@@ -7,16 +7,15 @@ from nation_report import Row
 from nation_site import STALL_SECONDS, Site, settle_disk
 
 VERIFY, _, IDENTIFY, RETURN, ENROL, EXTEND, ERASE = range(7)  # enum nation_call
-PEAK = 200  # calls a second
 
 
 def p99(times: list[float]) -> float:
     return sorted(times)[len(times) * 99 // 100] if times else math.nan
 
 
-def compare_p99(what: str, times: list[float], alone: list[float]) -> Row:
+def compare_p99(what: str, times: list[float], alone: list[float], stall_seconds: float = STALL_SECONDS) -> Row:
     """If the disk stalled while Verify ran alone, any operation would look harmless. Then there is no ratio."""
-    has_stalled = p99(alone) > STALL_SECONDS * 1e3
+    has_stalled = p99(alone) > stall_seconds * 1e3
     return Row("Verify's p99 beside " + what, math.nan if has_stalled else p99(times) / p99(alone), "times", 2,
                "%.1f ms of %d calls, %.1f ms alone" % (p99(times), len(times), p99(alone)))
 
@@ -46,7 +45,7 @@ class Traffic:
     def time_verify(self, goes_on: Callable[[], bool] = lambda: True, seconds: float = 0) -> list[float]:
         """Plays the peak load while something goes on, for `seconds` or the usual time at most. Returns each Verify's milliseconds."""
         self.take()
-        self.site.play("rate", PEAK)
+        self.site.play("rate", math.ceil(self.site.peak))
         end = time.monotonic() + (seconds or self.seconds)
         while goes_on() and time.monotonic() < end:
             time.sleep(0.05)
