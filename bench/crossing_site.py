@@ -44,7 +44,7 @@ def family_seconds(pid: int) -> float:
 
 
 def probe(pictures: list[bytes]) -> dict[str, Any]:
-    images = [{"image": {"data": data}} for data in pictures]
+    images: list[dict[str, Any]] = [{"image": {"data": data}} for data in pictures]
     return images[0] if len(images) == 1 else {"frames": {"frames": images}}
 
 
