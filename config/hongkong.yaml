@@ -453,6 +453,27 @@ purposes:
     raw_scores: true
     priority: bulk
 
+# When the endpoints have to be connected (docs/operate.md#estate). These hours are examples: put your own here. Other sites are
+# always open.
+opening:
+  max_wait: 2m
+  utc_offset: "+08:00"
+  hours:
+    lo-wu: 06:30-24:00
+    hung-hom: 07:30-21:30
+    lok-ma-chau-spur-line: 06:30-22:30
+    man-kam-to: 07:00-22:00
+    sha-tau-kok: 07:00-22:00
+    china-ferry-terminal: 07:00-24:00
+    tuen-mun-ferry-terminal: 07:00-22:00
+    shenzhen-bay: 06:30-24:00
+    west-kowloon-high-speed-rail: 06:30-23:30
+    kai-tak-cruise-terminal: irregular
+    smart-id-card-replacement-centres: Mon-Sat 08:00-22:00
+    registration-of-persons-offices: [Mon-Fri 09:00-16:30, Sat 09:00-12:30]
+    branch-offices: [Mon-Fri 09:00-16:30, Sat 09:00-12:30]
+    immigration-headquarters: [Mon-Fri 09:00-16:30, Sat 09:00-12:30]
+
 # The endpoints, as the operator publishes them: 1,395, and the offices from which the service is administered. An endpoint's
 # certificate names biomatch://hongkong/<site>/<class>/<number>, with numbers from 1 to the count.
 estate:

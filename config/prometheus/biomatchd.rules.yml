@@ -215,6 +215,20 @@ groups:
           summary: "The last backup has failed."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchbackupfailed
 
+      - alert: BiomatchAuditFeedStopped
+        expr: biomatch_audit_feed_stopped > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The audit log no longer reaches the SIEM."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchauditfeedstopped
+
+      - alert: BiomatchTokenFails
+        expr: biomatch_token_failing > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A key's token does not sign."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchtokenfails
+
       - alert: BiomatchCertificateExpires
         expr: biomatch_certificate_expiry_seconds - time() < 1814400 unless biomatch_certificate_expiry_seconds - time() >= 0.2 * biomatch_certificate_lifetime_seconds
         for: 5m
@@ -291,6 +305,27 @@ groups:
         annotations:
           summary: "More than a fifth of a class's travellers is referred."
           runbook: /usr/share/doc/biomatchd/runbook.md#biomatchreferrals
+
+      - alert: BiomatchTravellersWait
+        expr: max by (job, site, class) (biomatch_estate_overdue) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Travellers wait too long for an officer."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchtravellerswait
+
+      - alert: BiomatchSiteAway
+        expr: max by (job, site) (biomatch_estate_site_away) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A site should be open, and none of its endpoints is connected."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchsiteaway
+
+      - alert: BiomatchEndpointsMissing
+        expr: max by (job, site, class) (biomatch_estate_missing) / max by (job, site, class) (biomatch_estate_expected) > 0.25
+        labels: {severity: warning}
+        annotations:
+          summary: "More than a quarter of a class's endpoints is missing at an open site."
+          runbook: /usr/share/doc/biomatchd/runbook.md#biomatchendpointsmissing
 
       - alert: BiomatchCasesWait
         expr: max by (job, purpose) (biomatch_cases_time_used_ratio) > 0.75

@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/memstream.h"
+#include "base/stamp.h"
 #include "net/wire/wire.h"
 
 #define DEFAULT_INTERVAL_MS 1000
@@ -48,6 +49,10 @@ struct follower {
 	char *begun;
 	size_t begun_len;
 	unsigned retry_ms; /* 0 while the service answers */
+	uint64_t stamp;    /* of the certificate that the client has read */
+	/* The time of --sent at the last look, and since when lines have waited for it to change.
+	 */
+	int64_t sent_ms, unsent_since_ms;
 	struct arena entry;
 };
 
@@ -328,6 +333,21 @@ static bool follow_is_passing(int error, const struct biomatch_status *status)
 	       status->code == GRPC_CANCELLED;
 }
 
+/* Replaces the client, unless its files cannot be used, as in the middle of a renewal. */
+static void follow_reopen(struct follower *f)
+{
+	const struct biomatch_options options = cli_client_options(&f->cli->options);
+	const uint64_t stamp = stamp_of_path(options.certificate);
+	char message[BIOMATCH_MESSAGE_MAX];
+	struct biomatch_client *client;
+
+	if (biomatch_client_open(&options, &client, message))
+		return;
+	biomatch_client_close(f->cli->client);
+	f->cli->client = client;
+	f->stamp = stamp;
+}
+
 /*
  * Says once that the service is away, and doubles the wait. The next try has a new client, which
  * reads a renewed certificate, and does not wait for a change that a restored store will never
@@ -336,7 +356,6 @@ static bool follow_is_passing(int error, const struct biomatch_status *status)
 static int follow_note_outage(struct follower *f, const char *why)
 {
 	char clean[BIOMATCH_MESSAGE_MAX];
-	int result;
 
 	text_clean(why, clean, sizeof(clean));
 	if (!f->retry_ms)
@@ -344,10 +363,8 @@ static int follow_note_outage(struct follower *f, const char *why)
 	f->retry_ms = f->retry_ms ? 2 * f->retry_ms : RETRY_FIRST_MS;
 	if (f->retry_ms > RETRY_MOST_MS)
 		f->retry_ms = RETRY_MOST_MS;
-	cli_close(f->cli);
-	f->cli->client = NULL;
-	result = cli_open(f->cli);
-	return result ? result : FOLLOW_AGAIN;
+	follow_reopen(f);
+	return FOLLOW_AGAIN;
 }
 
 static int follow_fail(const struct cli *cli, int error, const struct biomatch_status *status)
@@ -444,6 +461,40 @@ static int follow_find_cursor(struct follower *f, const struct biomatch_status *
 	return result;
 }
 
+/* Returns 0 if there is no such file. */
+static int64_t follow_written_ms(const char *path)
+{
+	struct stat file;
+
+	if (!path || stat(path, &file))
+		return 0;
+	return (int64_t)file.st_mtim.tv_sec * 1000 + file.st_mtim.tv_nsec / CLOCK_NS_PER_MS;
+}
+
+/* Returns for how long the forwarder has sent nothing, although there are new lines. */
+static uint32_t follow_unsent_ms(struct follower *f)
+{
+	const int64_t sent_ms = follow_written_ms(f->cli->options.sent);
+	const int64_t lines_ms = follow_written_ms(f->cli->options.output);
+	int64_t for_ms;
+
+	if (sent_ms != f->sent_ms || !f->unsent_since_ms)
+		f->unsent_since_ms = sent_ms && lines_ms > sent_ms ? lines_ms : 0;
+	f->sent_ms = sent_ms;
+	for_ms = f->unsent_since_ms ? clock_wall_ms() - f->unsent_since_ms : 0;
+	return for_ms < 0 ? 0 : for_ms > UINT32_MAX ? UINT32_MAX : (uint32_t)for_ms;
+}
+
+/* The service watches a feed by these fields. */
+static void follow_describe(struct follower *f, Biomatch__V1__FollowAuditRequest *request)
+{
+	const struct options *o = &f->cli->options;
+
+	request->occasional = (!o->cursor && !o->output) || (o->once && !o->interval_ms);
+	request->interval_ms = o->interval_ms ? o->interval_ms : DEFAULT_INTERVAL_MS;
+	request->unsent_ms = follow_unsent_ms(f);
+}
+
 /* Returns an exit code or FOLLOW_AGAIN. */
 static int follow_ask(struct follower *f, ProtobufCMessage **reply)
 {
@@ -459,6 +510,9 @@ static int follow_ask(struct follower *f, ProtobufCMessage **reply)
 	request.after = after.sequence ? &after : NULL;
 	if (!request.after)
 		request.first = f->has_cursor ? 1 : f->first;
+	follow_describe(f, &request);
+	if (stamp_of_path(cli->options.certificate) != f->stamp)
+		follow_reopen(f);
 	arena_reset(&cli->arena);
 	biomatch_client_set_wake(cli->client, follow_stop_fd);
 	error = biomatch_client_call(cli->client, follow_method.path, &request.base,
@@ -521,6 +575,7 @@ int run_audit_follow(struct cli *cli)
 
 	/* Standard output has the entries alone, so errors are text on standard error. */
 	cli->options.json = false;
+	f.stamp = stamp_of_path(cli->options.certificate);
 	arena_init(&f.entry, 64 * AUDIT_ENTRY_MAX);
 	if (!result && cli->options.cursor)
 		result = follow_open_cursor(&f, cli->options.cursor);

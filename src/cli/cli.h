@@ -74,7 +74,7 @@ struct options {
 	struct list public_keys;
 	char *pattern, *letter_case, *ignore, *after;
 	uint64_t first, entries, with_subjects;
-	const char *cursor, *store_key, *prune_profile, *prune_purpose;
+	const char *cursor, *sent, *store_key, *prune_profile, *prune_purpose;
 	uint32_t interval_ms;
 	bool once, no_prune, salvage;
 	uint64_t first_set; /* of "--first=SET.N" for duplicates; otherwise 0 */
@@ -342,6 +342,7 @@ int run_packs(struct cli *cli);
 int run_try(struct cli *cli);
 int run_doctor(struct cli *cli);
 int run_health(struct cli *cli);
+int run_estate(struct cli *cli);
 int run_top(struct cli *cli);
 int run_version(struct cli *cli);
 

@@ -90,6 +90,7 @@ enum {
 	KEY_PRUNE_PURPOSE,
 	KEY_STORE_KEY,
 	KEY_CURSOR,
+	KEY_SENT,
 	KEY_ONCE,
 	KEY_INTERVAL,
 	KEY_PUBLIC_KEY,
@@ -181,6 +182,7 @@ const struct option_field option_fields[] = {
 	{"prune-purpose", OPTION_KIND_OF(prune_purpose), offsetof(struct options, prune_purpose), ~0u},
 	{"store-key", OPTION_KIND_OF(store_key), offsetof(struct options, store_key), ~0u},
 	{"cursor", OPTION_KIND_OF(cursor), offsetof(struct options, cursor), ~0u},
+	{"sent", OPTION_KIND_OF(sent), offsetof(struct options, sent), ~0u},
 	{"once", OPTION_KIND_OF(once), offsetof(struct options, once), ~0u},
 	{"interval", OPTION_KIND_TIMEOUT, offsetof(struct options, interval_ms), ~0u},
 	{"public-key", OPTION_KIND_OF(public_keys), offsetof(struct options, public_keys), ~0u},
@@ -276,6 +278,7 @@ const char *const command_first_words[] = {
 	"doctor",
 	"renew",
 	"health",
+	"estate",
 	"top",
 	"cert",
 	"csca",
@@ -711,6 +714,7 @@ const struct command commands[] = {
 		{"cursor", KEY_CURSOR, "FILE", 0, "Keep the place in the log in this file, and continue from there", 0},
 		{"first", KEY_FIRST, "N", 0, "The first entry, if there is no cursor yet [the oldest]", 0},
 		{"out", KEY_OUT, "DIR", 0, "Append the lines to this file", 0},
+		{"sent", KEY_SENT, "FILE", 0, "A file that the forwarder of --out writes whenever it has sent lines", 0},
 		{"interval", KEY_INTERVAL, "TIME", 0, "Time between two calls at the end of the log [1s]", 0},
 		{"once", KEY_ONCE, NULL, 0, "Stop at the end of the log", 0},
 		{0}},
@@ -827,6 +831,11 @@ const struct command commands[] = {
 	 0, 0, NEEDS_CONNECTION, (const struct argp_option[]){
 		{0}},
 	 run_health, NULL, "health"},
+	{"estate", "[HOST:PORT]", "List expected, certified and connected endpoints [127.0.0.1:8444]",
+	 0, 1, 0, (const struct argp_option[]){
+		{"site", KEY_SITE, "SITE", 0, "List each endpoint of this site; repeatable", 0},
+		{0}},
+	 run_estate, NULL, "estate\nestate --site=lo-wu"},
 	{"top", "[HOST:PORT]", "Watch a running daemon [127.0.0.1:8444]",
 	 0, 1, 0, (const struct argp_option[]){
 		{0}},

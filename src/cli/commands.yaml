@@ -248,6 +248,10 @@ options:
   cursor:
     value: FILE
     help: Keep the place in the log in this file, and continue from there
+  sent:
+    value: FILE
+    help: A file that the forwarder of --out writes whenever it has sent lines
+    manual: If that file stays older than the lines, the service reports that the feed has stopped.
   once:
     help: Stop at the end of the log
   interval:
@@ -1177,6 +1181,7 @@ commands:
       - cursor
       - first: The first entry, if there is no cursor yet [the oldest]
       - out: Append the lines to this file
+      - sent
       - interval
       - once
     examples:
@@ -1188,7 +1193,8 @@ commands:
       lines on standard output may come twice, but not those in the file of `--out`. That file may be renamed at any time.
       After `biomatchd --restore` it reports the fork, and continues with the entry of the restore; numbers then come a
       second time. It ends with AUDIT_PRUNED if the next entry was pruned, and with AUDIT_REPLACED if the log is not the
-      cursor's for another reason.
+      cursor's for another reason. With `--cursor` or `--out`, the service raises an alert if the follower stops; with
+      `--once`, only if `--interval` says when it runs again. A renewed certificate is used without a restart.
 
   audit archive:
     usage: FOLDER
@@ -1454,6 +1460,21 @@ commands:
     run: run_health
     needs: connection
     examples: health
+
+  estate:
+    usage: "[HOST:PORT]"
+    summary: List expected, certified and connected endpoints [127.0.0.1:8444]
+    run: run_estate
+    needs: nothing
+    options:
+      - site: List each endpoint of this site; repeatable
+    examples: [estate, estate --site=lo-wu]
+    manual: >-
+      Shows each site and class of the policy's `estate`, from the operators' port: how many endpoints are connected and
+      certified, how many travellers wait for an officer, and the numbers of the missing endpoints. The state is `open`,
+      `away` (open, but none is connected), `closed`, `irregular`, or `office` (serves no travellers, and is not in the
+      totals). With `--site` it shows when each endpoint was last seen, and whether its certificate is valid, expired,
+      revoked or unknown. `--json` prints the page `/estate`, with times as Unix time, or 0 if unknown.
 
   top:
     usage: "[HOST:PORT]"

@@ -1,4 +1,6 @@
 /* doctor: what the service on this machine lacks, and the command that fixes it. */
+#include "doctor.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <grp.h>
@@ -31,9 +33,10 @@
 #include "cert.h"
 #include "fetch.h"
 #include "local.h"
-#include "watch/alerts/reading.h"
+#include "roll.h"
 
 #define URI_PREFIX         "biomatch://"
+#define ALERTS_LISTED      8 /* more of one name share a line */
 #define DAY_S              86400
 #define SIZE_USED          0.8 /* as in the alert BiomatchGalleryOutgrows */
 #define WAIT_MS            3000
@@ -42,20 +45,8 @@
 #define BACKUP_KEY         "/etc/biomatchd/backup.pub"
 #define BACKUP_OLD_SECONDS (36 * 3600) /* as for the alert BiomatchBackupOld */
 
-enum verdict { DOCTOR_GOOD, DOCTOR_WARN, DOCTOR_WRONG };
-
-struct doctor {
-	const struct cli *cli;
-	const char *path;  /* of the configuration */
-	struct conf *conf; /* NULL where it cannot be read */
-	json_t *findings;  /* NULL for text */
-	bool wrong;
-};
-
-/* Says what was found; fix is a command or what to do, NULL where nothing has to be done. */
-__attribute__((format(printf, 5, 6))) static void doctor_say(struct doctor *d, enum verdict verdict,
-							     const char *part, const char *fix,
-							     const char *format, ...)
+void doctor_say(struct doctor *d, enum verdict verdict, const char *part, const char *fix,
+		const char *format, ...)
 {
 	static const char *const verdicts[] = {"good", "warn", "WRONG"};
 	char text[1024], clean[1024];
@@ -158,7 +149,7 @@ static X509 *doctor_certificate(struct doctor *d, const char *part, const char *
 	return cert;
 }
 
-static const struct yaml_value *doctor_find(const struct yaml_value *map, const char *key)
+const struct yaml_value *doctor_find(const struct yaml_value *map, const char *key)
 {
 	const struct yaml_value *value = map->kind == YAML_MAP ? map->first : NULL;
 
@@ -346,28 +337,44 @@ static void doctor_version(struct doctor *d, const char *host, uint16_t port)
 	free(text);
 }
 
+/* Counts the alerts of a name among the first n. */
+static size_t doctor_count_alerts(const json_t *alerts, const char *name, size_t n)
+{
+	size_t count = 0;
+
+	while (n--)
+		count += !strcmp(roll_text(json_array_get(alerts, n), "alert"), name);
+	return count;
+}
+
 /* What the service itself finds wrong: the verdict of its live page. */
 static void doctor_alerts(struct doctor *d, const char *host, uint16_t port)
 {
 	const char *name, *severity, *summary, *about;
-	json_t *status, *alert;
-	char *text, fix[256];
-	size_t i;
+	json_t *status, *alerts, *alert;
+	char *text, fix[256], more[48];
+	size_t i, alike;
 	bool ok;
 
 	if (fetch_page(host, port, "/status", WAIT_MS, &text, &ok))
 		return;
 	status = ok ? json_loads(text, 0, NULL) : NULL;
-	json_array_foreach(json_object_get(status, "alerts"), i, alert)
+	alerts = json_object_get(status, "alerts");
+	json_array_foreach(alerts, i, alert)
 	{
 		if (json_unpack(alert, "{s:s,s:s,s:s,s:s}", "alert", &name, "severity", &severity,
 				"summary", &summary, "about", &about))
 			continue;
+		alike = doctor_count_alerts(alerts, name, json_array_size(alerts));
+		if (alike > ALERTS_LISTED && doctor_count_alerts(alerts, name, i))
+			continue;
+		snprintf(more, sizeof(more), ", and %zu more", alike - 1);
 		snprintf(fix, sizeof(fix), "see %.64s in the runbook, http://%.64s:%u/runbook",
 			 name, host, port);
 		doctor_say(d, strcmp(severity, "critical") ? DOCTOR_WARN : DOCTOR_WRONG, "alert",
-			   fix, "%s %s", summary, about);
+			   fix, "%s %s%s", summary, about, alike > ALERTS_LISTED ? more : "");
 	}
+	doctor_estate(d, json_object_get(status, "estate"));
 	json_decref(status);
 	free(text);
 }
@@ -411,8 +418,7 @@ static void doctor_size(struct doctor *d, const char *line)
 		   gallery, 100 * used, limit, purpose);
 }
 
-/* Returns whether the packaged systemd units use this configuration. */
-static bool doctor_has_units(const struct doctor *d)
+bool doctor_has_units(const struct doctor *d)
 {
 	return !d->cli->options.config && !access("/run/systemd/system", F_OK);
 }
@@ -480,19 +486,16 @@ static void doctor_failing_job(struct doctor *d, const struct reading *all,
 		   reading_sum(all, "biomatch_job_backlog", labels), last);
 }
 
-static void doctor_jobs(struct doctor *d, const char *metrics)
+static void doctor_jobs(struct doctor *d, const struct reading *all)
 {
-	char *text = strdup(metrics), job[READING_LABEL_MAX], backlog[512] = "";
-	struct reading all = {0};
+	char job[READING_LABEL_MAX], backlog[512] = "";
 	size_t len = 0, jobs = 0;
 
-	if (text && reading_parse(text, &all))
-		all.n = 0;
-	for (size_t i = 0; i < all.n; i++) {
-		const struct sample *sample = &all.samples[i];
+	for (size_t i = 0; i < all->n; i++) {
+		const struct sample *sample = &all->samples[i];
 
 		if (!strcmp(sample->name, "biomatch_job_failing"))
-			doctor_failing_job(d, &all, sample);
+			doctor_failing_job(d, all, sample);
 		if (strcmp(sample->name, "biomatch_job_backlog") != 0)
 			continue;
 		jobs++;
@@ -501,8 +504,20 @@ static void doctor_jobs(struct doctor *d, const char *metrics)
 			len += (size_t)snprintf(backlog + len, sizeof(backlog) - len, "%s %s %.0f",
 						len ? "," : "; backlog:", job, sample->value);
 	}
-	if (jobs && reading_sum(&all, "biomatch_job_failing", NULL) < 1)
+	if (jobs && reading_sum(all, "biomatch_job_failing", NULL) < 1)
 		doctor_say(d, DOCTOR_GOOD, "jobs", NULL, "no background job fails%s", backlog);
+}
+
+static void doctor_reading(struct doctor *d, const char *metrics)
+{
+	char *text = strdup(metrics);
+	struct reading all = {0};
+
+	if (text && !reading_parse(text, &all)) {
+		doctor_jobs(d, &all);
+		doctor_galleries(d, &all);
+		doctor_feed(d, &all);
+	}
 	reading_deinit(&all);
 }
 
@@ -514,7 +529,7 @@ static void doctor_samples(struct doctor *d, const char *host, uint16_t port)
 	if (fetch_page(host, port, "/metrics", WAIT_MS, &text, &ok))
 		return;
 	doctor_backup(d, text);
-	doctor_jobs(d, text);
+	doctor_reading(d, text);
 	for (const char *line = strtok_r(text, "\n", &rest); ok && line;
 	     line = strtok_r(NULL, "\n", &rest)) {
 		if (strlen(line) > 2)
@@ -624,6 +639,22 @@ static bool doctor_service_reads(const struct doctor *d, char message[CONF_MESSA
 	return !status;
 }
 
+/* The daemon's check would send a refused PIN once more, and tokens lock after a few. */
+static bool doctor_token_fails(const struct doctor *d)
+{
+	char host[PARSE_HOST_MAX + 1];
+	struct reading metrics;
+	uint16_t port;
+	bool fails;
+
+	if (parse_address(d->conf->ops.listen, host, &port) ||
+	    fetch_reading(*host ? host : "localhost", port, WAIT_MS, &metrics))
+		return false;
+	fails = reading_sum(&metrics, "biomatch_token_failing", NULL) > 0;
+	reading_deinit(&metrics);
+	return fails;
+}
+
 /* The configuration and what follows from it. */
 static void doctor_configuration(struct doctor *d)
 {
@@ -645,6 +676,10 @@ static void doctor_configuration(struct doctor *d)
 			   "give the file the service's group and mode 0640; for the server's key "
 			   "and certificate: biomatch renew",
 			   "the service's user cannot use it: %s", message);
+	else if (doctor_token_fails(d))
+		doctor_say(d, DOCTOR_WRONG, "token",
+			   "see token_failed in the log; repair the token or the PIN's file",
+			   "a key's token does not sign, so the configuration is not checked");
 	else if (local_check(d->path, said))
 		doctor_say(d, DOCTOR_GOOD, "configuration", NULL, "%s", said);
 	else

@@ -163,6 +163,53 @@ biomatch_log_lag_changes:
 biomatch_log_audit_waiting:
   kind: gauge
   help: Entries of the audit log that the shared log lacks.
+biomatch_audit_feed_age_seconds:
+  kind: gauge
+  labels: [endpoint]
+  help: Time since a follower of the audit log last advanced or had every entry, or since the start.
+biomatch_audit_feed_stopped:
+  kind: gauge
+  labels: [endpoint, cause]
+  help: 1 if its feed has stopped, because it is silent, refused or stuck, or its lines stay unsent.
+biomatch_token_failing:
+  kind: gauge
+  labels: [key]
+  help: 1 if a key in a PKCS#11 token has failed its last trial signature.
+biomatch_estate_expected:
+  kind: gauge
+  labels: [site, class]
+  help: Endpoints that the policy's estate has in service.
+biomatch_estate_certified:
+  kind: gauge
+  labels: [site, class]
+  help: Expected endpoints that are known to have a valid certificate.
+biomatch_estate_connected:
+  kind: gauge
+  labels: [site, class]
+  help: Expected endpoints that are connected to this daemon or to a peer. Do not add up over daemons.
+biomatch_estate_missing:
+  kind: gauge
+  labels: [site, class]
+  help: Endpoints for travellers that are not connected within their opening hours.
+biomatch_estate_waiting:
+  kind: gauge
+  labels: [site, class]
+  help: Travellers who wait for an officer's verdict.
+biomatch_estate_overdue:
+  kind: gauge
+  labels: [site, class]
+  help: Travellers who have waited longer than the policy's opening.max_wait.
+biomatch_estate_longest_wait_seconds:
+  kind: gauge
+  labels: [site, class]
+  help: The longest time that a traveller has waited so far.
+biomatch_estate_site_away:
+  kind: gauge
+  labels: [site]
+  help: 1 if a site is open, and none of its open endpoints is connected.
+biomatch_estate_partial:
+  kind: gauge
+  help: 1 if another daemon may serve endpoints and does not report them.
 biomatch_estate_certificate_expiry_seconds:
   kind: gauge
   labels: [site, class]

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/version.h"
+#include "roll_pages.h"
 
 static int ops_render_ready(void *ctx, FILE *out)
 {
@@ -41,6 +42,7 @@ static const struct console_page facts[OPS_FACTS] = {
 	 .render = ops_render_ready,
 	 .any_host = true},
 	{.path = "/status", .type = "application/json", .render = status_render},
+	{.path = "/estate", .type = "application/json", .render = roll_render},
 };
 
 int ops_open(struct ops *ops, const char *listen, const char *names, struct console **out,

@@ -16,8 +16,8 @@
 #include "watch/console/console.h"
 #include "watch/metrics/metrics.h"
 
-/* Pages that are rendered: metrics, liveness, readiness and status. */
-#define OPS_FACTS 4
+/* Pages that are rendered: metrics, liveness, readiness, status and estate. */
+#define OPS_FACTS 5
 
 /* The parts that the pages look at; borrowed until the console is closed. */
 struct ops {

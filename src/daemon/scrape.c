@@ -13,7 +13,9 @@
 #include "ops.h"
 #include "outgrown.h"
 #include "passport/passive.h"
+#include "roll_pages.h"
 #include "scrape_jobs.h"
+#include "service/feeds.h"
 #include "service/peer_state.h"
 #include "store/audit/audit.h"
 #include "store/audit/index.h"
@@ -64,6 +66,15 @@ static void scrape_write_reloads(const struct ops *ops, FILE *out)
 			     atomic_load(&ops->documents_refused));
 }
 
+static void scrape_write_tokens(const struct ops *ops, FILE *out)
+{
+	metrics_write_head(out, &metric_token_failing);
+	metrics_write_sample(out, &metric_token_failing, (const char *[]){"server"},
+			     atomic_load(&ops->server_key_fails));
+	metrics_write_sample(out, &metric_token_failing, (const char *[]){"audit"},
+			     atomic_load(&ops->audit_key_fails));
+}
+
 static void scrape_write_parts(const struct ops *ops, FILE *out)
 {
 	struct ops_part parts[OPS_PARTS];
@@ -87,7 +98,7 @@ static void scrape_write_ready(const struct ops *ops, FILE *out)
 {
 	static const int errors[] = {BM_EDRAIN,    BM_ENOWORKER,    BM_EREADONLY, BM_EFULL,
 				     BM_EMAPFULL,  BM_EMODEL,       BM_ESTALE,    BM_ESUPERSEDED,
-				     BM_ELOGSTALE, BM_ELOGDIVERGED, BM_EWENTBACK};
+				     BM_ELOGSTALE, BM_ELOGDIVERGED, BM_EWENTBACK, BM_ETOKEN};
 	const char *given[OPS_REASONS];
 	const size_t n = ops_not_ready(ops, given);
 	struct ops_part parts[OPS_PARTS];
@@ -202,6 +213,25 @@ static void scrape_write_audit(const struct ops *ops, FILE *out)
 	if (!audit_index_backlog(&txn, &unindexed))
 		metrics_write_value(out, &metric_audit_unindexed_entries, (double)unindexed);
 	db_abort(&txn);
+}
+
+static void scrape_write_feeds(const struct ops *ops, FILE *out)
+{
+	struct service_feed feeds[SERVICE_FEEDS_MAX];
+	const size_t n = service_feeds(ops->service, feeds);
+
+	metrics_write_head(out, &metric_audit_feed_age_seconds);
+	for (size_t i = 0; i < n; i++)
+		metrics_write_sample(out, &metric_audit_feed_age_seconds,
+				     (const char *[]){feeds[i].endpoint},
+				     (double)feeds[i].age_ms / 1000);
+	metrics_write_head(out, &metric_audit_feed_stopped);
+	for (size_t i = 0; i < n; i++) {
+		if (feeds[i].cause)
+			metrics_write_sample(out, &metric_audit_feed_stopped,
+					     (const char *[]){feeds[i].endpoint, feeds[i].cause},
+					     1);
+	}
 }
 
 static void scrape_write_changes(const struct ops *ops, FILE *out)
@@ -701,11 +731,13 @@ int ops_render_metrics(void *ctx, FILE *out)
 	scrape_write_parts(ops, out);
 	scrape_write_ready(ops, out);
 	scrape_write_reloads(ops, out);
+	scrape_write_tokens(ops, out);
 	scrape_write_service(ops, out);
 	scrape_write_store(ops, out);
 	scrape_write_jobs(ops, out);
 	scrape_write_backup(ops, out);
 	scrape_write_audit(ops, out);
+	scrape_write_feeds(ops, out);
 	scrape_write_changes(ops, out);
 	scrape_write_standby(ops, out);
 	scrape_write_log(ops, out);
@@ -714,6 +746,7 @@ int ops_render_metrics(void *ctx, FILE *out)
 	scrape_write_galleries(ops, out);
 	scrape_write_samples(ops, out);
 	scrape_write_cases(ops, out);
+	roll_write_metrics(ops, out);
 	scrape_write_cameras(ops, out);
 	scrape_write_camera_faults(ops, out);
 	scrape_write_commissions(ops, out);

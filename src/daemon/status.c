@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/memstream.h"
 #include "ops.h"
+#include "roll_pages.h"
 #include "store/sharedlog/sharedlog.h"
 #include "store/writer/writer.h"
 #include "watch/alerts/alerts.h"
@@ -265,6 +266,8 @@ int status_render(void *ops, FILE *out)
 	status_put_verdict(status, out);
 	status_put_hour(status->alerts, out);
 	status_put_nodes(status->ops->writer, out);
+	fputs(",\"estate\":", out);
+	roll_write_summary(status->ops, out);
 	fputs("}\n", out);
 	return 200;
 }

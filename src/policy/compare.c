@@ -162,6 +162,7 @@ int policy_compare(const struct policy *from, const struct policy *to, FILE *out
 			to->n_groups ? "only listed endpoints are accepted"
 				     : "every endpoint of the deployment is accepted");
 	ranks_compare(from, to, out);
+	hours_compare(&from->opening, &to->opening, out);
 	compare_groups(from, to, "removed", out);
 	compare_groups(to, from, "added", out);
 	return compare_purposes(from, to, out);

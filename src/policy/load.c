@@ -297,11 +297,13 @@ static int load_root(struct policy_loader *l)
 			error = ranks_load(policy, v, l->message);
 		else if (!strcmp(v->key, "estate"))
 			error = estate_load(policy, v, l->message);
-		else
+		else if (strcmp(v->key, "opening") != 0)
 			error = POLICY_FAIL(l, v, "a policy has no option \"%s\"", v->key);
 	}
 	if (!error && (!policy->version || !policy->deployment || !policy->purposes))
 		error = POLICY_FAIL(l, root, "a policy needs version, deployment and purposes");
+	if (!error)
+		error = hours_load(policy, policy_find_key(root, "opening"), l->message);
 	return error ? error : estate_check(policy, root, l->message);
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/conf/yaml.h"
 #include "biomatch/arena.h"
+#include "hours.h"
 #include "policy.h"
 
 /* Endpoints of one class and supplier at one site. */
@@ -31,6 +32,7 @@ struct policy {
 	size_t n_purposes;
 	struct estate_group *groups; /* none: every site, class and number */
 	size_t n_groups;
+	struct opening opening;
 	const struct yaml_value *ranks; /* the first entry of that mapping; NULL for none */
 };
 

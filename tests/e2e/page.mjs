@@ -43,6 +43,7 @@ async function look(browser, { name, ...options }) {
     entries: await page.$$eval('#verdict a', (all) => all.map((link) => link.href)),
     about: await page.$eval('#about', (line) => line.innerText),
     figures: Object.fromEntries(await page.$$eval('.figure', (all) => all.map((one) => [...one.children].slice(0, 2).map((part) => part.textContent)))),
+    roll: await page.$$eval('.site', (all) => all.map((site) => site.innerText)),
     stored: await page.$eval('#store', (list) => list.innerText),
   };
   for (const id of ['nodes', 'travellers', 'stops', 'cases', 'estate', 'decisions', 'reasons', 'fmr', 'stages', 'galleries', 'workers'])
@@ -62,7 +63,7 @@ async function look(browser, { name, ...options }) {
   }
   found.complaints = [...complaints]; // leaving the page interrupts its requests
   if (found.entries.length) {
-    await page.goto(found.entries.find((entry) => entry.endsWith('#biomatchdenied')));
+    await page.goto(found.entries.find((entry) => entry.endsWith('#biomatchdenied')) ?? found.entries[0]);
     await page.waitForSelector(':target');
     found.entry = await page.$eval(':target', (heading) => heading.textContent);
     await page.screenshot({ path: path.join(directory, `${name}-runbook.png`) });

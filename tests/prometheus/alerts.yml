@@ -668,6 +668,88 @@ tests:
               summary: More than a fifth of a class's travellers is referred.
               runbook: /usr/share/doc/biomatchd/runbook.md#biomatchreferrals
 
+  - name: BiomatchAuditFeedStopped
+    interval: 1m
+    input_series:
+      - series: 'biomatch_audit_feed_stopped{instance="a:8444",job="biomatchd",endpoint="siem",cause="silent"}'
+        values: '0x4 1x4 0x4'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BiomatchAuditFeedStopped, exp_alerts: []}
+      - eval_time: 5m
+        alertname: BiomatchAuditFeedStopped
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "a:8444", job: biomatchd, endpoint: siem, cause: silent}
+            exp_annotations:
+              summary: The audit log no longer reaches the SIEM.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchauditfeedstopped
+      - {eval_time: 11m, alertname: BiomatchAuditFeedStopped, exp_alerts: []}
+
+  - name: BiomatchTokenFails
+    interval: 1m
+    input_series:
+      - series: 'biomatch_token_failing{instance="a:8444",job="biomatchd",key="audit"}'
+        values: '0x4 1x4 0x4'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BiomatchTokenFails, exp_alerts: []}
+      - eval_time: 5m
+        alertname: BiomatchTokenFails
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: "a:8444", job: biomatchd, key: audit}
+            exp_annotations:
+              summary: A key's token does not sign.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchtokenfails
+      - {eval_time: 11m, alertname: BiomatchTokenFails, exp_alerts: []}
+
+  - name: BiomatchTravellersWait
+    interval: 1m
+    input_series:
+      - series: 'biomatch_estate_overdue{instance="a:8444",job="biomatchd",site="hall",class="lane"}'
+        values: '0x4 1x4 0x4'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BiomatchTravellersWait, exp_alerts: []}
+      - eval_time: 5m
+        alertname: BiomatchTravellersWait
+        exp_alerts:
+          - exp_labels: {severity: warning, job: biomatchd, site: hall, class: lane}
+            exp_annotations:
+              summary: Travellers wait too long for an officer.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchtravellerswait
+      - {eval_time: 11m, alertname: BiomatchTravellersWait, exp_alerts: []}
+
+  - name: BiomatchSiteAway
+    interval: 1m
+    input_series:
+      - series: 'biomatch_estate_site_away{instance="a:8444",job="biomatchd",site="hall"}'
+        values: '0x4 1x4 0x4'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BiomatchSiteAway, exp_alerts: []}
+      - eval_time: 5m
+        alertname: BiomatchSiteAway
+        exp_alerts:
+          - exp_labels: {severity: warning, job: biomatchd, site: hall}
+            exp_annotations:
+              summary: A site should be open, and none of its endpoints is connected.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchsiteaway
+      - {eval_time: 11m, alertname: BiomatchSiteAway, exp_alerts: []}
+
+  - name: BiomatchEndpointsMissing
+    interval: 1m
+    input_series:
+      - series: 'biomatch_estate_missing{instance="a:8444",job="biomatchd",site="hall",class="lane"}'
+        values: '20x4 21x4 0x4'
+      - series: 'biomatch_estate_expected{instance="a:8444",job="biomatchd",site="hall",class="lane"}'
+        values: '82x14'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BiomatchEndpointsMissing, exp_alerts: []}
+      - eval_time: 5m
+        alertname: BiomatchEndpointsMissing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: biomatchd, site: hall, class: lane}
+            exp_annotations:
+              summary: More than a quarter of a class's endpoints is missing at an open site.
+              runbook: /usr/share/doc/biomatchd/runbook.md#biomatchendpointsmissing
+      - {eval_time: 11m, alertname: BiomatchEndpointsMissing, exp_alerts: []}
+
   - name: BiomatchCasesWait
     interval: 1m
     input_series:

@@ -3,6 +3,7 @@
 
 const PERIOD_MS = 2000;
 const MINUTE_MS = 60000;
+const LISTED = 8;
 const FAULTS = ['INTERNAL', 'UNAVAILABLE', 'DATA_LOSS', 'UNKNOWN'];
 const STAGES = ['queue', 'decode', 'detect', 'align', 'embed', 'quality', 'liveness', 'scan', 'commit'];
 
@@ -94,18 +95,71 @@ function problems(alike, now) {
   if (alike.length <= 3)
     return alike.map((alert) => problem(alert, now));
   return [problem({ ...alike[0], about: '', since: Math.min(...alike.map(({ since }) => since)) }, now),
-    element('ul', '', ...alike.map(({ about }) => about).sort().map((about) => element('li', '', about)))];
+    folded(alike[0].alert, element('ul', '', ...alike.map(({ about }) => about).sort().map((about) => element('li', '', about))))];
 }
 
+// A long list would push the sites off the screen. It stays as the reader has left it.
+function folded(id, list) {
+  if (list.children.length <= LISTED)
+    return list;
+  return Object.assign(element('details', '', element('summary', '', `${list.children.length} places`), list), { id, open: $(id)?.open });
+}
+
+// Returns the roll in a few words, for the headline.
+function rollSum({ expected, connected, missing, waiting, longest_wait: longest }) {
+  return [expected && `${count(connected)} of ${plural(expected, 'endpoint')} connected`, missing && `${count(missing)} missing`,
+    waiting && waitText(waiting, longest)].filter(Boolean).join(' · ');
+}
+
+const waitText = (n, longest) => `${plural(n, 'traveller')} waiting, up to ${duration(Math.max(1, Math.floor(longest)))}`;
+
 // What is wrong, as the daemon itself judges it; each with its entry of the runbook.
-function drawVerdict({ ready, reasons, alerts, host }, now) {
-  const worst = !alerts.length ? 'good' : alerts.some(({ severity }) => severity === 'critical') ? 'bad' : 'warn';
-  const verdict = alerts.length ? plural(alerts.length, 'problem') : 'All is well';
+function drawVerdict({ ready, reasons, alerts, host, estate }, now) {
+  const worst = !alerts.length && estate ? 'good' : alerts.some(({ severity }) => severity === 'critical') ? 'bad' : 'warn';
+  const verdict = alerts.length ? plural(alerts.length, 'problem') : estate ? 'All is well' : 'The sites cannot be counted';
   $('verdict').className = `wide ${worst}`;
   $('verdict').replaceChildren(
-    element('h2', '', verdict, ...(ready ? [] : [element('small', '', `not ready: ${reasons.join(', ')}`)])),
+    element('h2', '', verdict, ...(ready ? [] : [element('small', '', `not ready: ${reasons.join(', ')}`)]),
+      ...(estate?.sites.length ? [' ', element('small', '', rollSum(estate))] : [])),
     ...[...new Set(alerts.map(({ alert }) => alert))].flatMap((name) => problems(alerts.filter(({ alert }) => alert === name), now)));
   document.title = `${verdict} · ${host} · biomatchd`;
+}
+
+// Returns a site's badge, its colour and its rank. Trouble comes first.
+function siteState({ state, overdue, missing }) {
+  if (state === 'away')
+    return ['away', 'bad', 0];
+  if (overdue)
+    return ['long wait', 'bad', 1];
+  if (missing)
+    return [`${count(missing)} missing`, 'warn', 2];
+  return state === 'open' ? ['open', 'good', 3] : [state, '', 4];
+}
+
+function classLines(site, { class: name, state, expected, connected, certified, missing, absent, uncertified }) {
+  const isOnDuty = state === 'open' || state === 'away';
+  return [element('p', isOnDuty ? '' : 'none', element('strong', '', `${count(connected)} of ${count(expected)}`), ` ${name}`,
+    isOnDuty || state === site.state ? '' : `, ${state}`),
+  ...(missing && connected ? [element('p', 'lack', `missing: № ${absent}`)] : []),
+  ...(uncertified ? [element('p', 'lack', `no valid certificate known${certified ? `: № ${uncertified}` : ''}`)] : [])];
+}
+
+function siteTile(site) {
+  const [badge, colour] = siteState(site);
+  return element('article', `site ${colour}`,
+    element('div', 'heading', element('h3', '', site.site), element('span', `badge ${colour}`, badge)),
+    ...site.classes.filter(({ state, expected }) => expected && state !== 'office').flatMap((one) => classLines(site, one)),
+    ...(site.waiting ? [element('p', `wait ${site.overdue ? 'bad' : ''}`, waitText(site.waiting, site.longest_wait))] : []));
+}
+
+function drawRoll({ estate }) {
+  const sites = (estate?.sites ?? []).filter(({ expected, waiting }) => expected || waiting);
+  $('roll-card').hidden = !sites.length;
+  if (!sites.length)
+    return;
+  $('roll-sum').textContent = [plural(sites.length, 'site'), estate.expected && `${count(estate.certified)} of ${count(estate.expected)} certified`,
+    `nobody should wait over ${duration(estate.max_wait)}`, estate.partial && 'another daemon does not report its endpoints'].filter(Boolean).join(' · ');
+  $('roll').replaceChildren(...sites.sort((a, b) => siteState(a)[2] - siteState(b)[2]).map(siteTile));
 }
 
 const NODE_STATES = { serving: 'good', behind: 'warn' };
@@ -421,6 +475,7 @@ async function turn() {
     drawVerdict(status, now);
     drawAbout(status, now);
     drawFigures(status, readings[0], now);
+    drawRoll(status);
     drawNodes(status);
     drawEstate(readings[0], now);
     drawTravellers(now);

@@ -69,6 +69,7 @@ struct service {
 	struct drift *drift;
 	struct face_counts *face_counts;
 	struct feeder *feeder;
+	struct feeds *feeds;
 	struct groups *groups;
 	struct live_people *live_people;
 	struct nodes *nodes; /* NULL where no searches are shared */
@@ -78,6 +79,7 @@ struct service {
 	struct rate_counts *rate_counts;
 	struct recent *recent; /* captures */
 	struct reflection *reflection;
+	struct roll *roll;
 	struct sign_in *sign_in; /* NULL without a provider */
 	struct camera_faults *stale_endpoints, *unjudged_cameras;
 	struct travellers *travellers;

@@ -264,14 +264,22 @@ static const struct rule *alerts_find_rule(const char *name)
 	return rule;
 }
 
-/* Whether one alert follows from another that fires about the same. */
+/* "site hall, class lane" is a part of "site hall", and of itself. */
+static bool alerts_is_part(const char *part, const char *whole)
+{
+	const size_t len = strlen(whole);
+
+	return !strncmp(part, whole, len) && (!part[len] || part[len] == ',');
+}
+
+/* Whether one alert follows from another that fires about the same, or about more. */
 static bool alerts_follows(const struct alert *alert, const struct alert *list, size_t n)
 {
 	const struct rule *rule = alerts_find_rule(alert->name);
 
 	for (size_t i = 0; rule->follows && i < n; i++) {
 		if (history_is_one_of(list[i].name, rule->follows) &&
-		    (!*alert->about || !strcmp(alert->about, list[i].about)))
+		    (!*alert->about || alerts_is_part(alert->about, list[i].about)))
 			return true;
 	}
 	return false;

@@ -225,6 +225,21 @@ BiomatchBackupFailed:
   test: above 0
   for: 5m
 
+BiomatchAuditFeedStopped:
+  summary: The audit log no longer reaches the SIEM.
+  severity: warning
+  what: biomatch_audit_feed_stopped
+  by: [endpoint, cause]
+  test: above 0
+
+BiomatchTokenFails:
+  summary: A key's token does not sign.
+  severity: critical
+  what: biomatch_token_failing
+  by: [key]
+  test: above 0
+  reasons: [TOKEN_UNAVAILABLE]
+
 BiomatchCertificateExpires:
   summary: A certificate ends soon.
   severity: warning
@@ -313,6 +328,32 @@ BiomatchReferrals:
   by: [class]
   test: above 0.2
   for: 15m
+
+BiomatchTravellersWait:
+  summary: Travellers wait too long for an officer.
+  severity: warning
+  what: biomatch_estate_overdue
+  by: [site, class]
+  test: above 0
+  nodes: max
+
+BiomatchSiteAway:
+  summary: A site should be open, and none of its endpoints is connected.
+  severity: warning
+  what: biomatch_estate_site_away
+  by: [site]
+  test: above 0
+  nodes: max
+
+BiomatchEndpointsMissing:
+  summary: More than a quarter of a class's endpoints is missing at an open site.
+  severity: warning
+  what: biomatch_estate_missing
+  per: biomatch_estate_expected
+  by: [site, class]
+  test: above 0.25
+  nodes: max
+  follows: [BiomatchSiteAway]
 
 BiomatchCasesWait:
   summary: A case will soon expire, and no officer has decided it.

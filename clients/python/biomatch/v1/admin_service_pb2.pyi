@@ -294,14 +294,20 @@ class ExportSubjectResponse(_message.Message):
     def __init__(self, sealed: _Optional[bytes] = ..., next_entry: _Optional[int] = ..., next_image: _Optional[str] = ..., entries_moved: _Optional[int] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class FollowAuditRequest(_message.Message):
-    __slots__ = ["after", "first", "purpose"]
+    __slots__ = ["after", "first", "interval_ms", "occasional", "purpose", "unsent_ms"]
     AFTER_FIELD_NUMBER: _ClassVar[int]
     FIRST_FIELD_NUMBER: _ClassVar[int]
+    INTERVAL_MS_FIELD_NUMBER: _ClassVar[int]
+    OCCASIONAL_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
+    UNSENT_MS_FIELD_NUMBER: _ClassVar[int]
     after: _common_pb2.Receipt
     first: int
+    interval_ms: int
+    occasional: bool
     purpose: str
-    def __init__(self, purpose: _Optional[str] = ..., after: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ..., first: _Optional[int] = ...) -> None: ...
+    unsent_ms: int
+    def __init__(self, purpose: _Optional[str] = ..., after: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ..., first: _Optional[int] = ..., occasional: bool = ..., interval_ms: _Optional[int] = ..., unsent_ms: _Optional[int] = ...) -> None: ...
 
 class FollowAuditResponse(_message.Message):
     __slots__ = ["entries", "newest_entry", "receipt"]
@@ -711,10 +717,12 @@ class ReleaseLegalHoldResponse(_message.Message):
     def __init__(self, holds: _Optional[int] = ..., receipt: _Optional[_Union[_common_pb2.Receipt, _Mapping]] = ...) -> None: ...
 
 class ReloadRequest(_message.Message):
-    __slots__ = ["purpose"]
+    __slots__ = ["force", "purpose"]
+    FORCE_FIELD_NUMBER: _ClassVar[int]
     PURPOSE_FIELD_NUMBER: _ClassVar[int]
+    force: bool
     purpose: str
-    def __init__(self, purpose: _Optional[str] = ...) -> None: ...
+    def __init__(self, purpose: _Optional[str] = ..., force: bool = ...) -> None: ...
 
 class ReloadResponse(_message.Message):
     __slots__ = ["parts", "receipt"]

@@ -1,0 +1,36 @@
+/*
+ * Posts: the groups of the estate that are in service, and when they have to be connected.
+ *
+ * Thread: any.
+ * Errors: none.
+ * Owns: nothing; texts and lists belong to the policy.
+ */
+#ifndef POLICY_POSTS_H
+#define POLICY_POSTS_H
+
+#include "policy.h"
+
+enum policy_duty {
+	POLICY_OPEN,      /* it serves travellers, and has to be connected now */
+	POLICY_CLOSED,    /* outside its hours */
+	POLICY_IRREGULAR, /* it opens on demand */
+	POLICY_OFFICE,    /* it serves no travellers */
+};
+
+struct policy_post {
+	const char *site, *class;
+	uint64_t first, count; /* of its numbers, the retired ones included */
+	const uint64_t *retired;
+	size_t n_retired;
+	enum policy_duty duty;
+};
+
+/* Walks the posts at a time. *at begins at 0. A site and class may have several. */
+bool policy_next_post(const struct policy *policy, int64_t now_ms, size_t *at,
+		      struct policy_post *out);
+/* Returns whether the estate lists the endpoint, and it serves travellers. */
+bool policy_serves_travellers(const struct policy *policy, const char *peer_uri);
+/* Returns the longest time that a traveller should wait for an officer. */
+uint64_t policy_max_wait_ms(const struct policy *policy);
+
+#endif

@@ -1,0 +1,68 @@
+/*
+ * The roll: the one table of the endpoints that are expected, certified and connected, and of the
+ * travellers who wait at them. Metrics, alerts, the live page and the commands all show this table.
+ *
+ * Thread: any.
+ * Errors: BM_ENOMEM, and those of reading the store.
+ * Owns: nothing; a table is in the caller's arena.
+ */
+#ifndef SERVICE_ROLL_H
+#define SERVICE_ROLL_H
+
+#include "biomatch/arena.h"
+#include "policy/posts.h"
+
+struct service;
+
+enum roll_certificate { ROLL_UNKNOWN, ROLL_VALID, ROLL_EXPIRED, ROLL_REVOKED };
+
+struct roll_endpoint {
+	unsigned number;
+	bool is_connected; /* to this daemon, or to one of its peers */
+	enum roll_certificate certificate;
+	int64_t seen_ms, certified_until_ms; /* 0 if unknown */
+};
+
+struct roll_counts {
+	unsigned expected, certified, connected;
+	unsigned missing; /* not connected, although open */
+	unsigned waiting; /* travellers whose case no officer has decided yet */
+	unsigned overdue; /* those of them who have waited longer than max_wait_ms */
+	int64_t longest_wait_ms;
+};
+
+/* The endpoints of one class at one site. */
+struct roll_group {
+	struct roll_group *next;
+	const char *class;
+	enum policy_duty duty;
+	struct roll_counts counts;
+	struct roll_endpoint *endpoints; /* counts.expected of them, by number */
+};
+
+struct roll_site {
+	struct roll_site *next;
+	const char *name;
+	enum policy_duty duty;     /* the lowest of its groups' */
+	bool is_away;              /* it is open, and none of its open endpoints is connected */
+	struct roll_counts counts; /* without the endpoints of offices */
+	struct roll_group *groups; /* by name */
+};
+
+struct roll_table {
+	struct roll_site *sites; /* by name; without an estate, only those at which people wait */
+	struct roll_counts counts;
+	uint64_t max_wait_ms;
+	bool is_partial; /* another daemon may serve endpoints, and does not report them */
+};
+
+int service_roll(struct service *service, struct arena *arena,
+		 struct roll_table *out) BM_MUST_CHECK;
+
+/* The transport reports that a connection has begun or ended, and when its certificate expires. */
+void service_note_connection(struct service *service, const char *uri, int64_t until_ms,
+			     bool began);
+/* Returns whether an idle connection has to stay, because its endpoint would count as missing. */
+bool service_keeps_connection(struct service *service, const char *uri);
+
+#endif

@@ -1,0 +1,244 @@
+/*
+ * An endpoint connects to any one daemon, so each daemon calls its peers every few seconds. A call
+ * carries sightings both ways, because a leader need not know its standby's address.
+ */
+#include <poll.h>
+#include <stdlib.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "biomatch/client.h"
+#include "roll_state.h"
+#include "service/nodes/nodes.h"
+#include "store/writer/writer.h"
+
+#define EXCHANGE_EVERY_MS (SIGHTINGS_LEASE_MS / 4)
+/* A denial leaves an entry in the peer's audit log, and does not pass by itself. */
+#define EXCHANGE_DENIED_MS 60000
+#define EXCHANGE_MEMORY    ((size_t)16 << 20)
+
+struct roll_peer {
+	struct roll_peer *next;
+	struct service *service;
+	struct biomatch_options options;
+	const char *purpose; /* of a pair; NULL for nodes, whose purpose the policy names */
+	pthread_t thread;
+	atomic_bool is_heard;
+
+	/* The thread's own. */
+	struct biomatch_client *client; /* NULL after a failure, so that renewed files are read */
+	struct arena arena;
+	bool has_complained;
+	char why[BIOMATCH_MESSAGE_MAX];
+	char target[];
+};
+
+static int exchange_prepare(struct service_call *call)
+{
+	return call_allow(call, call_text(call, "purpose"), NULL);
+}
+
+static int exchange_answer(struct service_call *call, struct outcome *outcome)
+{
+	const Biomatch__Node__V1__Sightings *request = (const void *)call->request.message;
+	Biomatch__Node__V1__Sightings *out = call_message(call, request->base.descriptor);
+	struct sightings *own = call->service->roll->sightings;
+	int error;
+
+	if (!out)
+		return BM_ENOMEM;
+	outcome->response = &out->base;
+	issued_refresh(call->service);
+	error = sightings_list(own, request->skip, &call->arena, &out->list, &out->n_list);
+	return error ? error : sightings_merge(own, request->list, request->n_list);
+}
+
+const struct rpc exchange_as_node_rpc = {
+	.path = "/biomatch.node.v1.NodeService/ExchangeAsNode",
+	.operation = POLICY_SHARE,
+	.request = &biomatch__node__v1__sightings__descriptor,
+	.prepare = exchange_prepare,
+	.read = exchange_answer,
+};
+
+const struct rpc exchange_as_standby_rpc = {
+	.path = "/biomatch.node.v1.NodeService/ExchangeAsStandby",
+	.operation = POLICY_FOLLOW,
+	.request = &biomatch__node__v1__sightings__descriptor,
+	.prepare = exchange_prepare,
+	.read = exchange_answer,
+};
+
+static int exchange_call(struct roll_peer *peer, Biomatch__Node__V1__Sightings *request,
+			 ProtobufCMessage **reply)
+{
+	const struct rpc *rpc = peer->purpose ? &exchange_as_standby_rpc : &exchange_as_node_rpc;
+	struct biomatch_status status = {0};
+	int error;
+
+	request->purpose = peer->purpose ? (char *)(uintptr_t)peer->purpose
+					 : nodes_purpose(peer->service, &peer->arena);
+	if (!request->purpose)
+		return BM_EPURPOSE;
+	biomatch_client_set_wake(peer->client, peer->service->roll->stop_fd);
+	error = biomatch_client_call(peer->client, rpc->path, &request->base, rpc->request,
+				     SIGHTINGS_LEASE_MS, &peer->arena, reply, &status);
+	if (!error && *reply)
+		return 0;
+	snprintf(peer->why, sizeof(peer->why), "%s",
+		 error ? biomatch_client_error(peer->client) : status.message);
+	if (status.code == GRPC_PERMISSION_DENIED || status.code == GRPC_UNAUTHENTICATED)
+		return BM_EDENIED;
+	return error ? error : BM_ENET;
+}
+
+static int exchange_page(struct roll_peer *peer, uint32_t skip, bool *has_more)
+{
+	Biomatch__Node__V1__Sightings request = BIOMATCH__NODE__V1__SIGHTINGS__INIT;
+	struct sightings *own = peer->service->roll->sightings;
+	const Biomatch__Node__V1__Sightings *theirs;
+	ProtobufCMessage *reply = NULL;
+	int error = sightings_list(own, skip, &peer->arena, &request.list, &request.n_list);
+
+	request.skip = skip;
+	if (!error)
+		error = exchange_call(peer, &request, &reply);
+	if (error)
+		return error;
+	theirs = (const void *)reply;
+	*has_more = request.n_list == SIGHTINGS_PAGE || theirs->n_list == SIGHTINGS_PAGE;
+	return sightings_merge(own, theirs->list, theirs->n_list);
+}
+
+static int exchange_all(struct roll_peer *peer)
+{
+	bool has_more = true;
+	int error;
+
+	*peer->why = '\0';
+	issued_refresh(peer->service);
+	error = peer->client ? 0 : biomatch_client_open(&peer->options, &peer->client, peer->why);
+	for (uint32_t skip = 0; !error && has_more; skip += SIGHTINGS_PAGE) {
+		error = exchange_page(peer, skip, &has_more);
+		arena_reset(&peer->arena);
+	}
+	return error;
+}
+
+static bool exchange_is_needed(struct service *service)
+{
+	struct policy_ref *ref = service_ref_policy(service);
+	const bool has_estate = policy_has_estate(ref->policy);
+
+	policy_unref(ref);
+	return has_estate;
+}
+
+/* Returns the milliseconds until the next turn. */
+static int exchange_turn(struct roll_peer *peer)
+{
+	const int error = exchange_is_needed(peer->service) ? exchange_all(peer) : 0;
+
+	atomic_store(&peer->is_heard, !error);
+	if (error && error != BM_ECANCELLED && !peer->has_complained)
+		log_notice("estate_not_exchanged", "target=%s reason=%s", peer->target,
+			   *peer->why ? peer->why : bm_error_text(error));
+	peer->has_complained = error != 0;
+	if (error) {
+		biomatch_client_close(peer->client);
+		peer->client = NULL;
+	}
+	return error == BM_EDENIED ? EXCHANGE_DENIED_MS : EXCHANGE_EVERY_MS;
+}
+
+static void *exchange_run(void *arg)
+{
+	struct roll_peer *peer = arg;
+	struct pollfd stop = {.fd = peer->service->roll->stop_fd, .events = POLLIN};
+	int wait_ms = 0;
+
+	pthread_setname_np(pthread_self(), "roll");
+	while (poll(&stop, 1, wait_ms) <= 0)
+		wait_ms = exchange_turn(peer);
+	biomatch_client_close(peer->client);
+	return NULL;
+}
+
+/* The peer's address is the first len bytes of how->target. */
+static int exchange_add_peer(struct service *service, const struct service_leader *how, size_t len)
+{
+	struct roll_peer *peer = calloc(1, sizeof(*peer) + len + 1);
+
+	if (!peer)
+		return BM_ENOMEM;
+	peer->next = service->roll->peers;
+	peer->service = service;
+	peer->purpose = how->purpose;
+	peer->options = (struct biomatch_options){.target = memcpy(peer->target, how->target, len),
+						  .certificate = how->certificate,
+						  .private_key = how->private_key,
+						  .ca = how->ca,
+						  .server_name = how->server_name,
+						  .connect_ms = EXCHANGE_EVERY_MS};
+	arena_init(&peer->arena, EXCHANGE_MEMORY);
+	if (pthread_create(&peer->thread, NULL, exchange_run, peer)) {
+		free(peer);
+		return BM_ENOMEM;
+	}
+	service->roll->peers = peer;
+	return 0;
+}
+
+int exchange_start(struct service *service)
+{
+	const struct service_cluster *cluster = &service->options.cluster;
+	const struct service_leader *leader = &service->options.leader;
+	struct service_leader node = {.target = cluster->nodes,
+				      .certificate = cluster->certificate,
+				      .private_key = cluster->private_key,
+				      .ca = cluster->ca};
+	int error = 0;
+
+	if (!leader->target && !node.target)
+		return 0;
+	service->roll->stop_fd = eventfd(0, EFD_CLOEXEC);
+	if (service->roll->stop_fd < 0)
+		return BM_ENOMEM;
+	if (leader->target)
+		return exchange_add_peer(service, leader, strlen(leader->target));
+	while (!error && *(node.target += strspn(node.target, ", "))) {
+		const size_t len = strcspn(node.target, ", ");
+
+		error = exchange_add_peer(service, &node, len);
+		node.target += len;
+	}
+	return error;
+}
+
+void exchange_stop(struct roll *roll)
+{
+	if (roll->stop_fd < 0)
+		return;
+	(void)eventfd_write(roll->stop_fd, 1);
+	while (roll->peers) {
+		struct roll_peer *peer = roll->peers;
+
+		roll->peers = peer->next;
+		pthread_join(peer->thread, NULL);
+		free(peer);
+	}
+	close(roll->stop_fd);
+}
+
+bool exchange_is_partial(const struct service *service)
+{
+	struct writer_log_stat log;
+
+	for (struct roll_peer *peer = service->roll->peers; peer; peer = peer->next) {
+		if (!atomic_load(&peer->is_heard))
+			return true;
+	}
+	writer_log_stat(service->options.writer, &log);
+	return log.is_shared && !service->roll->peers;
+}

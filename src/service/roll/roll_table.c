@@ -1,0 +1,236 @@
+/* Joins the estate, the sightings and the queue of cases into the table. */
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "base/certname.h"
+#include "base/clock.h"
+#include "roll_state.h"
+#include "service/cases/queue.h"
+#include "store/db/db.h"
+
+/* A case that may take longer than this is office work: nobody stands at a gate for it. */
+#define ROLL_GATE_CASE_MS (INT64_C(24) * 3600 * 1000)
+
+struct roll_making {
+	struct service *service;
+	const struct policy *policy;
+	struct arena *arena;
+	struct roll_table *table;
+	int64_t now_ms;
+};
+
+/* Adds the site if it is new. Returns NULL if memory is out. */
+static struct roll_site *roll_get_site(const struct roll_making *m, const char *name)
+{
+	struct roll_site **at = &m->table->sites, *site;
+
+	while (*at && strcmp((*at)->name, name) < 0)
+		at = &(*at)->next;
+	if (*at && !strcmp((*at)->name, name))
+		return *at;
+	site = arena_alloc(m->arena, sizeof(*site));
+	name = arena_strndup(m->arena, name, strlen(name));
+	if (!site || !name)
+		return NULL;
+	*site = (struct roll_site){.next = *at, .name = name, .duty = POLICY_OFFICE};
+	*at = site;
+	return site;
+}
+
+/* The same for a group. */
+static struct roll_group *roll_get_group(const struct roll_making *m, const char *site_name,
+					 const char *class)
+{
+	struct roll_site *site = roll_get_site(m, site_name);
+	struct roll_group **at, *group;
+
+	if (!site)
+		return NULL;
+	for (at = &site->groups; *at && strcmp((*at)->class, class) < 0;)
+		at = &(*at)->next;
+	if (*at && !strcmp((*at)->class, class))
+		return *at;
+	group = arena_alloc(m->arena, sizeof(*group));
+	class = arena_strndup(m->arena, class, strlen(class));
+	if (!group || !class)
+		return NULL;
+	*group = (struct roll_group){.next = *at, .class = class, .duty = POLICY_OFFICE};
+	*at = group;
+	return group;
+}
+
+static bool roll_is_retired(const struct policy_post *post, uint64_t number)
+{
+	for (size_t i = 0; i < post->n_retired; i++) {
+		if (post->retired[i] == number)
+			return true;
+	}
+	return false;
+}
+
+static void roll_add_endpoint(const struct roll_making *m, const struct policy_post *post,
+			      unsigned number, struct roll_group *group)
+{
+	struct roll_endpoint *endpoint = &group->endpoints[group->counts.expected++];
+	char uri[CERTNAME_MAX];
+
+	snprintf(uri, sizeof(uri), "biomatch://%s/%s/%s/%u", policy_deployment(m->policy),
+		 post->site, post->class, number);
+	endpoint->number = number;
+	sightings_describe(m->service->roll->sightings, uri, endpoint);
+	group->counts.certified += endpoint->certificate == ROLL_VALID;
+	group->counts.connected += endpoint->is_connected;
+	group->duty = MIN(group->duty, post->duty);
+}
+
+/* Until a group has its list, counts.expected is the room that the list needs. */
+static int roll_add_post(const struct roll_making *m, const struct policy_post *post,
+			 struct roll_group *group)
+{
+	if (!group->endpoints) {
+		group->endpoints =
+			arena_alloc(m->arena, group->counts.expected * sizeof(*group->endpoints));
+		group->counts.expected = 0;
+	}
+	if (!group->endpoints)
+		return BM_ENOMEM;
+	for (uint64_t number = post->first; number < post->first + post->count; number++) {
+		if (!roll_is_retired(post, number))
+			roll_add_endpoint(m, post, (unsigned)number, group);
+	}
+	return 0;
+}
+
+static int roll_add_estate(const struct roll_making *m)
+{
+	struct roll_group *group;
+	struct policy_post post;
+	int error = 0;
+
+	for (size_t at = 0; policy_next_post(m->policy, m->now_ms, &at, &post);) {
+		group = roll_get_group(m, post.site, post.class);
+		if (!group)
+			return BM_ENOMEM;
+		group->counts.expected += (unsigned)post.count;
+	}
+	for (size_t at = 0; !error && policy_next_post(m->policy, m->now_ms, &at, &post);) {
+		group = roll_get_group(m, post.site, post.class);
+		error = group ? roll_add_post(m, &post, group) : BM_ENOMEM;
+	}
+	return error;
+}
+
+static int roll_add_case(const struct roll_making *m, const Biomatch__V1__Case *message)
+{
+	const int64_t opened_ms = case_ms(message->opened_at), wait_ms = m->now_ms - opened_ms;
+	struct policy_endpoint endpoint;
+	struct roll_group *group;
+
+	if (!case_is_of_gate(message) || !case_waits(case_state(message, m->now_ms)) ||
+	    case_ms(message->decide_by) - opened_ms > ROLL_GATE_CASE_MS ||
+	    policy_endpoint_parse(message->endpoint, &endpoint))
+		return 0;
+	group = roll_get_group(m, endpoint.site, endpoint.class);
+	if (!group)
+		return BM_ENOMEM;
+	if (!group->counts.expected)
+		group->duty = POLICY_IRREGULAR;
+	group->counts.waiting++;
+	group->counts.overdue += wait_ms > (int64_t)m->table->max_wait_ms;
+	group->counts.longest_wait_ms = MAX(group->counts.longest_wait_ms, wait_ms);
+	return 0;
+}
+
+/* The queue may name a case that is gone or damaged. */
+static int roll_read_case(const struct roll_making *m, struct db_txn *txn, const char *id)
+{
+	Biomatch__V1__Case *message;
+	struct arena arena = {0};
+	int error = case_read(m->service, txn, &arena, id, &message);
+
+	if (!error)
+		error = roll_add_case(m, message);
+	arena_deinit(&arena);
+	return error == BM_ECASE || error == BM_ECORRUPT ? 0 : error;
+}
+
+/* The most urgent cases come first, so the offices' backlog is not read. */
+static int roll_add_cases(const struct roll_making *m)
+{
+	static const char *const galleries[] = {"*"};
+	const struct policy_purpose any = {.galleries = galleries, .n_galleries = 1};
+	const struct queue_filter all = {.purpose = &any, .gallery = "", .rank = UINT32_MAX};
+	struct case_place place = {0};
+	struct db_txn txn;
+	int error = queue_begin(m->service, &txn);
+
+	if (error)
+		return error;
+	while (!error && queue_next(m->service->case_queue, &all, &place) &&
+	       place.ms <= m->now_ms + ROLL_GATE_CASE_MS)
+		error = roll_read_case(m, &txn, place.id);
+	queue_end(m->service, &txn);
+	return error;
+}
+
+static void roll_add_counts(struct roll_counts *to, const struct roll_counts *from, bool is_office)
+{
+	to->waiting += from->waiting;
+	to->overdue += from->overdue;
+	to->longest_wait_ms = MAX(to->longest_wait_ms, from->longest_wait_ms);
+	if (is_office)
+		return;
+	to->expected += from->expected;
+	to->certified += from->certified;
+	to->connected += from->connected;
+	to->missing += from->missing;
+}
+
+static int roll_by_number(const void *one, const void *other)
+{
+	const struct roll_endpoint *a = one, *b = other;
+
+	return (a->number > b->number) - (a->number < b->number);
+}
+
+static void roll_finish_site(struct roll_site *site)
+{
+	unsigned present = 0;
+
+	for (struct roll_group *group = site->groups; group; group = group->next) {
+		struct roll_counts *counts = &group->counts;
+
+		if (group->endpoints)
+			qsort(group->endpoints, counts->expected, sizeof(*group->endpoints),
+			      roll_by_number);
+		if (group->duty == POLICY_OPEN) {
+			counts->missing = counts->expected - counts->connected;
+			present += counts->connected;
+		}
+		site->duty = MIN(site->duty, group->duty);
+		roll_add_counts(&site->counts, counts, group->duty == POLICY_OFFICE);
+	}
+	site->is_away = site->duty == POLICY_OPEN && !present;
+}
+
+int service_roll(struct service *service, struct arena *arena, struct roll_table *out)
+{
+	struct policy_ref *ref = service_ref_policy(service);
+	const struct roll_making m = {service, ref->policy, arena, out, clock_wall_ms()};
+	int error;
+
+	*out = (struct roll_table){.max_wait_ms = policy_max_wait_ms(m.policy)};
+	if (policy_has_estate(m.policy)) {
+		issued_refresh(service);
+		out->is_partial = exchange_is_partial(service);
+	}
+	error = roll_add_estate(&m);
+	if (!error)
+		error = roll_add_cases(&m);
+	policy_unref(ref);
+	for (struct roll_site *site = out->sites; !error && site; site = site->next) {
+		roll_finish_site(site);
+		roll_add_counts(&out->counts, &site->counts, false);
+	}
+	return error;
+}

@@ -1,0 +1,42 @@
+/*
+ * What is known about each endpoint: from its connections, from the CA's record, and from other
+ * daemons. Facts merge in any order and any number of times. Nothing is stored. Any thread.
+ */
+#ifndef SERVICE_ROLL_SIGHTINGS_H
+#define SERVICE_ROLL_SIGHTINGS_H
+
+#include "biomatch/node/v1/node_service.pb-c.h"
+#include "service/roll.h"
+
+/* Other daemons count an endpoint as connected for this long after they were told. */
+#define SIGHTINGS_LEASE_MS 10000
+/* A message with this many stays within WIRE_MAX_FIELDS. */
+#define SIGHTINGS_PAGE 1000
+
+/* What the CA's record says about an endpoint. The record only grows, so more lines are newer. */
+struct issued {
+	uint32_t lines;
+	int64_t until_ms;         /* the last end of a certificate that is not revoked */
+	int64_t revoked_until_ms; /* the same of those that are */
+};
+
+/* Returns NULL if memory is out. */
+struct sightings *sightings_new(void);
+void sightings_free(struct sightings *all);
+
+int sightings_connect(struct sightings *all, const char *uri, int64_t until_ms,
+		      bool began) BM_MUST_CHECK;
+int sightings_issue(struct sightings *all, const char *uri,
+		    const struct issued *issued) BM_MUST_CHECK;
+/* Returns the number of the endpoint's connections to this daemon. */
+unsigned sightings_connections(struct sightings *all, const char *uri);
+/* Sets all but the number, in a struct that was zeroed. */
+void sightings_describe(struct sightings *all, const char *uri, struct roll_endpoint *out);
+
+/* Lists up to SIGHTINGS_PAGE endpoints for another daemon, after skipping some. */
+int sightings_list(struct sightings *all, size_t skip, struct arena *arena,
+		   Biomatch__Node__V1__Sighting ***out, size_t *n) BM_MUST_CHECK;
+int sightings_merge(struct sightings *all, Biomatch__Node__V1__Sighting *const *list,
+		    size_t n) BM_MUST_CHECK;
+
+#endif
