@@ -16,6 +16,8 @@ typedef int32_t __m512i __attribute__((vector_size(64)));
 typedef uint16_t __m256i __attribute__((vector_size(32)));
 typedef uint8_t __m128i __attribute__((vector_size(16)));
 typedef uint16_t __mmask16;
+typedef __m512i __v16si;
+typedef uint16_t emulated_words __attribute__((vector_size(64)));
 
 #define __builtin_cpu_supports(feature)                                                            \
 	(__builtin_cpu_supports("avx2") && __builtin_cpu_supports("fma"))
@@ -122,6 +124,23 @@ static inline __m512i _mm512_dpbusd_epi32(__m512i sum, __m512i a, __m512i b)
 				(__m512bh)((a >> shift & 0xff) *
 					   ((__m512i)((__m512bh)b << (24 - shift)) >> 24)));
 	return sum;
+}
+
+#define _mm512_add_epi16(a, b)  ((__m512i)((emulated_words)(a) + (emulated_words)(b)))
+#define _mm512_madd_epi16(a, b) _mm512_dpwssd_epi32((__m512i){0}, a, b)
+
+/* AVX2 has the same instruction for each half, so sums saturate as the real ones do. */
+static inline __m512i _mm512_maddubs_epi16(__m512i a, __m512i b)
+{
+	union {
+		__m512i whole;
+		char __attribute__((vector_size(32))) bytes[2];
+		short __attribute__((vector_size(32))) words[2];
+	} x = {a}, y = {b}, sums;
+
+	sums.words[0] = __builtin_ia32_pmaddubsw256(x.bytes[0], y.bytes[0]);
+	sums.words[1] = __builtin_ia32_pmaddubsw256(x.bytes[1], y.bytes[1]);
+	return sums.whole;
 }
 
 /* The integers count as unsigned, so a negative one becomes 255. */

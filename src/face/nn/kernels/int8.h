@@ -4,12 +4,12 @@
  * with a scale for each channel.
  *
  * A word holds four inputs, and a block four words. The blocks of a pixel are followed by its
- * scale and its least value. Those of a channel are followed by its scale and the sum of its
- * rounded weights. Channels are interleaved word by word, in groups of NN_LANES.
+ * scale and the value of the byte 0. Those of a channel are followed by its scale and the sum of
+ * its rounded weights. Channels are interleaved word by word, in groups of NN_LANES.
  *
- * Without VNNI, products are summed in 16 bits within a block, one sum for each half of a word.
- * This "narrow" format keeps the eight weights of such a sum so small that no input can overflow
- * it. Each block has a fifth word, with a 16-bit multiplier for each of its two sums.
+ * On x86-64 without VNNI, products are summed in 16 bits within a block, one sum for each half of a
+ * word. This "narrow" format keeps the eight weights of such a sum so small that no input can
+ * overflow it. Each block has a fifth word, with a 16-bit multiplier for each of its two sums.
  */
 #ifndef FACE_NN_INT8_H
 #define FACE_NN_INT8_H

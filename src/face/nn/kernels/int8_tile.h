@@ -2,16 +2,21 @@
  * Products in 8-bit integers (int8.h). An instruction set also defines:
  *   INT8_NARROW          whether it uses the narrow format
  *   vec_dot              adds the products of unsigned inputs and signed weights to the sums
+ *   vec_dot_word         instead of vec_dot, if a register holds a block: uses one of its words
+ *   INT8_LOWEST          only if inputs are signed: the byte of a pixel's least value
  *   vec_dot_first        narrow only: returns the products without adding them
  *   vec_widen            narrow only: adds 16-bit sums, times their multipliers, to 32-bit sums
  *   vec_min, vec_max, vec_least, vec_greatest   of two registers, and of one register's lanes
- *   vec_store_bytes      rounds four registers, and stores them as unsigned bytes
+ *   vec_store_bytes      rounds four registers, and stores them as bytes
  */
 #include <string.h>
 
 #include "epilogue_tile.h"
 #include "int8.h"
 
+#ifndef INT8_LOWEST
+#define INT8_LOWEST 0
+#endif
 #define INT8_BLOCK_WORDS (INT8_STEPS + INT8_NARROW)
 
 /* Loads one register of a panel of weights, whose groups are pitch floats apart. */
@@ -30,7 +35,7 @@ TILE_INLINE void int8_add_block(const float *const *in, size_t i, const float *w
 #endif
 	VEC w[4 * VECS];
 
-#if INT8_NARROW
+#if INT8_NARROW || defined(vec_dot_word)
 	UNROLL
 #endif
 	for (unsigned step = 0; step < INT8_STEPS; step++) {
@@ -39,13 +44,19 @@ TILE_INLINE void int8_add_block(const float *const *in, size_t i, const float *w
 			w[v] = int8_load(weights, pitch, step, v);
 		UNROLL
 		for (unsigned p = 0; p < pixels; p++) {
+#if defined(vec_dot_word)
+			const VEC x = vec_load(in[p] + i);
+#else
 			const VEC x = vec_spread(in[p] + i + step);
+#endif
 
 			UNROLL
 			for (unsigned v = 0; v < vecs; v++)
 #if INT8_NARROW
 				part[p][v] = step ? vec_dot(x, w[v], part[p][v])
 						  : vec_dot_first(x, w[v]);
+#elif defined(vec_dot_word)
+				sum[p][v] = vec_dot_word(x, step, w[v], sum[p][v]);
 #else
 				sum[p][v] = vec_dot(x, w[v], sum[p][v]);
 #endif
@@ -149,23 +160,43 @@ TILE_INLINE void int8_quantise_chunk(const float *in, float factor, float offset
 }
 
 /* Quantises the k values of a pixel. It writes up to WIDTH words beyond the pixel's end. */
-static void int8_quantise(const float *in, size_t k, float *to)
+TILE_INLINE void int8_quantise(const float *in, size_t k, const float *rest,
+			       struct int8_range range, float *to)
 {
-	const size_t whole = k / INT8_CHUNK * INT8_CHUNK, depth = int8_blocks(k) * INT8_STEPS;
-	float rest[INT8_CHUNK], factor;
-	struct int8_range range;
+	const size_t depth = int8_blocks(k) * INT8_STEPS;
+	const float factor = 1 / range.scale, zero = range.least - INT8_LOWEST * range.scale;
+	size_t i = 0;
 
-	if (whole < k) {
-		memset(rest, 0, sizeof(rest));
-		memcpy(rest, in + whole, (k - whole) * sizeof(float));
-	}
-	range = int8_find_range(in, whole, whole < k ? rest : NULL);
-	factor = 1 / range.scale;
-	for (size_t i = 0; i < k; i += INT8_CHUNK)
-		int8_quantise_chunk(i < whole ? in + i : rest, factor, -range.least * factor,
-				    to + i / 4);
+	for (; i + INT8_CHUNK <= k; i += INT8_CHUNK)
+		int8_quantise_chunk(in + i, factor, -zero * factor, to + i / 4);
+	if (i < k)
+		int8_quantise_chunk(rest, factor, -zero * factor, to + i / 4);
 	to[depth] = range.scale;
-	to[depth + 1] = range.least;
+	to[depth + 1] = zero;
+}
+
+/* Finding a pixel's range has a long latency, so it begins this many pixels ahead. */
+#define INT8_AHEAD 4
+
+static void int8_quantise_all(const float *in, size_t m, size_t k, size_t pitch, float *to)
+{
+	const size_t whole = k / INT8_CHUNK * INT8_CHUNK;
+	struct int8_range ranges[INT8_AHEAD] = {{0}};
+	float rests[INT8_AHEAD][INT8_CHUNK] = {{0}};
+
+	for (size_t i = 0; i < m + INT8_AHEAD; i++) {
+		struct int8_range *range = &ranges[i % INT8_AHEAD];
+		float *rest = rests[i % INT8_AHEAD];
+
+		if (i >= INT8_AHEAD) {
+			int8_quantise(in + (i - INT8_AHEAD) * pitch, k, rest, *range, to);
+			to += int8_words(k, false);
+		}
+		if (i < m && whole < k)
+			memcpy(rest, in + i * pitch + whole, (k - whole) * sizeof(float));
+		if (i < m)
+			*range = int8_find_range(in + i * pitch, whole, whole < k ? rest : NULL);
+	}
 }
 
 static size_t int8_kernel_words(size_t k)
@@ -189,9 +220,8 @@ static void int8_matmul(const struct nn_matmul *job)
 	bytes.k = int8_kernel_words(job->k);
 	for (size_t pixel = 0; pixel < job->m; pixel += bytes.m) {
 		bytes.m = tile_block(job->m - pixel);
-		for (size_t i = 0; i < bytes.m; i++)
-			int8_quantise(job->in + (pixel + i) * job->in_pitch, job->k,
-				      quantised + i * bytes.in_pitch);
+		int8_quantise_all(job->in + pixel * job->in_pitch, bytes.m, job->k, job->in_pitch,
+				  quantised);
 		tile_matmul(&bytes);
 		nn_epilogue_skip(&bytes.epilogue, bytes.m);
 	}

@@ -4,6 +4,7 @@
 /* Fastest first. */
 static const struct nn_kernel *const kernels[] = {
 #if defined(__x86_64__)
+	&nn_avx512_vnni,
 	&nn_avx512,
 	&nn_avx2,
 #elif defined(__aarch64__)

@@ -140,11 +140,14 @@ extern const struct nn_kernel nn_avx2;
 extern const struct nn_kernel nn_avx2_int16;
 extern const struct nn_kernel nn_avx2_int8;
 extern const struct nn_kernel nn_avx512;
+extern const struct nn_kernel nn_avx512bw_int8;
+extern const struct nn_kernel nn_avx512_vnni;
 extern const struct nn_kernel nn_avx512_int16;
 extern const struct nn_kernel nn_avx512_bf16;
 extern const struct nn_kernel nn_avx512_int8;
 #elif defined(__aarch64__)
 extern const struct nn_kernel nn_neon;
+extern const struct nn_kernel nn_neon_int8;
 #endif
 
 #endif

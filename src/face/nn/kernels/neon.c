@@ -1,20 +1,9 @@
-/* ARMv8-A: four registers hold a group of channels. */
+/* ARMv8-A. An instruction multiplies as many floats as 16-bit integers, so there is no int16. */
 #if defined(__aarch64__)
-#include <arm_neon.h>
-
 #include "kernel.h"
+#include "neon_lanes.h"
 
-#define VEC   float32x4_t
-#define WIDTH 4
-
-#define vec_load(p)           vld1q_f32(p)
-#define vec_store(p, x)       vst1q_f32(p, x)
-#define vec_add(a, b)         vaddq_f32(a, b)
-#define vec_fma(a, b, c)      vfmaq_f32(c, a, b)
 #define vec_multiply(a, b, c) vec_fma(a, b, c)
-#define vec_spread(p)         vld1q_dup_f32(p)
-#define vec_relu(x)           vmaxq_f32(x, vdupq_n_f32(0))
-#define vec_prelu(x, slope)   vbslq_f32(vcltzq_f32(x), vmulq_f32(x, slope), x)
 
 /* 32 registers: 24 sums, the weights and an input. */
 #define TILES(X) X(4, 6)
@@ -30,5 +19,6 @@ const struct nn_kernel nn_neon = {
 	.name = "neon",
 	.usable = neon_usable,
 	TILE_KERNEL,
+	.int8 = &nn_neon_int8,
 };
 #endif
