@@ -1,14 +1,9 @@
 /* The networks of src/face/nn as a shared library with plain arguments, for bench/recognisers. */
+#include "recognisers.h"
+
 #include <stdlib.h>
 
 #include "face/nn/kernels/kernel.h"
-
-const char *recognisers_kernel(size_t index, enum nn_precision precision);
-struct nn *recognisers_open(const uint8_t *file, size_t len, unsigned width, unsigned height,
-			    size_t kernel, enum nn_precision precision,
-			    char message[NN_MESSAGE_LEN]);
-const float *recognisers_run(struct nn *net, const uint8_t *samples, size_t pitch, float mean,
-			     float scale, size_t *len);
 
 /* The name of a kernel, fastest first; NULL where this processor has no such. */
 const char *recognisers_kernel(size_t index, enum nn_precision precision)

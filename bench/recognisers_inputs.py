@@ -10,6 +10,7 @@ import yaml
 from PIL import Image
 
 PACK = Path("build/packs/faceplugin-0.0.1")
+LIVENESS = Path("config/packs/liveness/three.yaml")
 SAMPLES = Path("build/samples/people")
 ALIGNED_SIDE = 112
 
@@ -33,15 +34,24 @@ def read_manifests() -> list[dict[str, Any]]:
     return [yaml.safe_load(path.read_text(encoding="utf-8")) for path in sorted(Path("config/packs").glob("*/manifest.yaml"))]
 
 
-def find_feed(network: Path) -> tuple[Feed | None, list[str]]:
-    """Returns the feed that a shipped manifest names for this file, and the precisions that it allows."""
+class Shipped(NamedTuple):
+    """How the daemon runs a network: its feed, its precisions, and the output that means live if it judges liveness."""
+    feed: Feed = Feed()
+    allowed: tuple[str, ...] = ()
+    live: int | None = None
+
+
+def find_shipped(network: Path) -> Shipped:
+    """Returns the defaults if no shipped manifest names the file."""
     digest = hashlib.sha256(network.read_bytes()).hexdigest()
+    models = [(model, ["f32", "int16"]) for model in yaml.safe_load(LIVENESS.read_text(encoding="utf-8"))["networks"]]
     for manifest in read_manifests():
-        for name, model in manifest.items():
-            if isinstance(model, dict) and model.get("sha256") == digest:
-                allowed = manifest.get("precisions", {}).get("allowed", []) if name == "embedding" else []
-                return Feed(model["colour"], model["mean"], model["scale"]), allowed
-    return None, []
+        models += [(manifest.get(name, {}), ["f32"]) for name in ("detector", "landmarks")]
+        models.append((manifest["embedding"], manifest.get("precisions", {}).get("allowed", [])))
+    for model, allowed in models:
+        if model.get("sha256") == digest:
+            return Shipped(Feed(model["colour"], model["mean"], model["scale"]), tuple(allowed), model.get("live"))
+    return Shipped()
 
 
 def align_faces(program: Path, folder: Path, count: int) -> list[Image.Image]:

@@ -8,6 +8,7 @@
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/auxv.h>
 
 #include "face/nn/kernels/kernel.h"
 
@@ -146,6 +147,41 @@ static void multiplies_bytes(void **state)
 	}
 }
 
+/* Inputs as a ReLU leaves them: one panel and several, and pixels that are all zero. */
+static void multiplies_sparse_inputs(void **state)
+{
+	static const size_t depths[] = {32, 37, 64, 65, 125, 128, 150};
+	const struct nn_kernel *kernel;
+
+	(void)state;
+	for (size_t i = 0; i < ROOM; i++)
+		in[i] = draw(3) || i % 2000 < 400 ? 0 : in[i];
+	for (size_t i = 0; (kernel = nn_kernel_at(i)); i++) {
+		for (size_t shape = 0; shape < 7 * 4; shape++)
+			check_matmul(kernel, 16 + draw(9), depths[shape % 7], 64 << shape % 2,
+				     1e-6);
+		check_matmul(kernel, 400, 70, 64, 1e-6);
+	}
+	fill(in, ROOM);
+}
+
+/* Only the portable kernel, and ARMv8-A without dot products, have no int8. */
+static void has_bytes_on_every_server(void **state)
+{
+	const struct nn_kernel *kernel;
+
+	(void)state;
+	for (size_t i = 0; (kernel = nn_kernel_at(i)) != &nn_portable; i++) {
+		bool expected = true;
+
+#if defined(__aarch64__)
+		expected = getauxval(AT_HWCAP) & HWCAP_ASIMDDP;
+#endif
+		print_message("%s\n", nn_kernel_for(kernel, NN_INT8)->name);
+		assert_int_equal(nn_kernel_for(kernel, NN_INT8)->precision == NN_INT8, expected);
+	}
+}
+
 /* The product of a pixel with weights that are the same numbers, over their squares. */
 static double multiply_by_itself(const struct nn_kernel *kernel, const float *pixel, size_t k)
 {
@@ -223,7 +259,7 @@ static double sum_taps(const struct nn_depthwise *job, unsigned pixel, size_t ch
 		if (row >= 0 && column >= 0 && row < (int)job->in_height &&
 		    column < (int)job->in_width)
 			sum += (double)in[(size_t)from * job->in_pitch + channel] *
-			       (double)weights[tap * job->weight_pitch + channel];
+			       (double)weights[channel * job->taps_x * job->taps_y + tap];
 	}
 	return sum;
 }
@@ -258,11 +294,10 @@ static void draw_filter(struct nn_depthwise *job)
 
 static void check_filter(const struct nn_kernel *kernel)
 {
-	struct nn_depthwise job = {
-		.in = in, .weights = weights, .channels = 1 + draw(3 * NN_LANES)};
+	struct nn_depthwise job = {.in = in, .weights = packed, .channels = 1 + draw(3 * NN_LANES)};
 	size_t pitch = nn_pad_to_lanes(job.channels), end;
 
-	job.in_pitch = job.weight_pitch = pitch;
+	job.in_pitch = pitch;
 	job.epilogue = (struct nn_epilogue){
 		.bias = bias,
 		.slope = draw(2) ? slope : NULL,
@@ -275,6 +310,7 @@ static void check_filter(const struct nn_kernel *kernel)
 	draw_filter(&job);
 	end = job.width * job.height * pitch;
 	out[end] = GUARD;
+	kernel->pack(weights, job.channels, job.taps_x * job.taps_y, packed);
 	kernel->depthwise(&job);
 	for (unsigned pixel = 0; pixel < job.width * job.height; pixel++)
 		for (size_t c = 0; c < job.channels; c++)
@@ -328,6 +364,24 @@ static void check_rows(const struct nn_kernel *kernel, size_t n, float spread)
 	check_row(kernel->gelu, row, n, gelu);
 }
 
+static void check_lists(const struct nn_kernel *kernel, size_t n, float spread)
+{
+	double pairs[CHANNELS] = {0}, powers[CHANNELS] = {0};
+	float row[CHANNELS] = {0};
+
+	for (size_t i = 0; i < n; i++)
+		row[i] = spread * in[draw(ROOM)];
+	for (size_t i = 0; i < n; i++) {
+		pairs[i] = 1 / (1 + exp(((double)row[i ^ 1] - (double)row[i]) / 2));
+		powers[i] = exp((double)row[i]);
+	}
+	check_row(kernel->softmax_pairs, row, n / 2 * 2, pairs);
+	check_row(kernel->exp, row, n, powers);
+	row[n / 2] = 200;
+	kernel->exp(row, n, 0, out);
+	assert_true(isinf(out[n / 2]));
+}
+
 /* Also with numbers whose exponential is beyond a float. */
 static void computes_rows(void **state)
 {
@@ -340,15 +394,22 @@ static void computes_rows(void **state)
 			check_rows(kernel, n, 6);
 			check_rows(kernel, n, 1000);
 		}
+		for (size_t n = 1; n < 100; n++)
+			check_lists(kernel, n, n % 3 ? 6 : 88);
 	}
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(multiplies),       cmocka_unit_test(never_overflows),
-		cmocka_unit_test(multiplies_bytes), cmocka_unit_test(never_overflows_in_bytes),
-		cmocka_unit_test(filters),          cmocka_unit_test(computes_rows),
+		cmocka_unit_test(multiplies),
+		cmocka_unit_test(never_overflows),
+		cmocka_unit_test(multiplies_bytes),
+		cmocka_unit_test(never_overflows_in_bytes),
+		cmocka_unit_test(filters),
+		cmocka_unit_test(computes_rows),
+		cmocka_unit_test(multiplies_sparse_inputs),
+		cmocka_unit_test(has_bytes_on_every_server),
 	};
 
 	return cmocka_run_group_tests(tests, setup, NULL);

@@ -57,8 +57,7 @@ size_t build_lay_densely(struct nn_tensor *tensor)
 	return stride;
 }
 
-/* Strides as net.h has them; returns the floats that the tensor needs. */
-static size_t build_lay_out(struct nn_tensor *tensor)
+size_t build_lay_out(struct nn_tensor *tensor)
 {
 	static const unsigned order[] = {1, 3, 2, 0};
 	size_t stride = 1;

@@ -85,6 +85,8 @@ int build_window(struct build *build, const struct build_node *node, struct nn_w
 
 /* Sets the strides of a dense tensor, and returns the number of its elements. */
 size_t build_lay_densely(struct nn_tensor *tensor);
+/* Sets the strides that net.h describes, and returns the floats that the tensor needs. */
+size_t build_lay_out(struct nn_tensor *tensor);
 /* A tensor of this shape that a step will fill. */
 int build_tensor(struct build *build, unsigned rank, const size_t *dim,
 		 struct nn_tensor **out) BM_MUST_CHECK;
@@ -127,6 +129,11 @@ int build_rowwise(struct build *build, struct build_node *node, struct nn_tensor
 /* The same for a function that keeps the length of a row. */
 int build_by_rows(struct build *build, struct build_node *node, struct nn_tensor *in,
 		  nn_row_function *function, float constant) BM_MUST_CHECK;
+/* Returns whether the tensor is a computed list of rows, such as a detector's candidates. */
+bool build_is_list(const struct nn_tensor *tensor);
+/* Applies the function to a whole list as one row, so that short rows fill the registers. */
+int build_by_list(struct build *build, struct build_node *node, struct nn_tensor *in,
+		  nn_row_function *function, float constant) BM_MUST_CHECK;
 
 /* Returns x if the tensor is x times a positive factor. Otherwise returns the tensor, and 1. */
 struct nn_tensor *pattern_scaled(struct nn_tensor *tensor, float *factor);
@@ -153,6 +160,8 @@ bool build_residual(struct build_node *node);
 const float *build_by_channel(struct build *build, const struct nn_tensor *constant,
 			      const struct nn_tensor *like);
 
+/* Removes the channels whose effect is below the rounding of float32. */
+int build_drop_dead_channels(struct build *build) BM_MUST_CHECK;
 /* Chooses the algorithm and the kernel of every layer, and reserves the room that they need. */
 int build_plan_layers(struct nn *net) BM_MUST_CHECK;
 /* Packs the weights of every layer for its kernel. */

@@ -32,6 +32,8 @@ int build_sigmoid(struct build *build, struct build_node *node)
 
 int build_exp(struct build *build, struct build_node *node)
 {
+	if (build_is_list(node->in[0]))
+		return build_by_list(build, node, node->in[0], build->net->kernel->exp, 0);
 	return build_of_one(build, node, ELEMENTWISE_EXP, 0, 0);
 }
 

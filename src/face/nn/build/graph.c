@@ -426,7 +426,7 @@ int build_net(struct nn *net, struct bytes file, const struct nn_options *option
 		error = graph_results(&build);
 	if (!error) {
 		graph_prune(&build);
-		error = build_plan_layers(net);
+		error = build_drop_dead_channels(&build) ?: build_plan_layers(net);
 	}
 	if (!error)
 		error = build_pack_weights(&build);

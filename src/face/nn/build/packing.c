@@ -11,23 +11,19 @@
 /* Reads the weights of n channels in the order of im2col: [channel][tap][input]. */
 static void packing_read(const struct layer *layer, size_t first, size_t n, float *to)
 {
-	const size_t taps = layer_taps(layer), across = layer->window.taps[1], *by = layer->stride;
+	const size_t taps = layer_taps(layer);
 
 	/* In squares, which are few cache lines whichever way round the file has a matrix. */
 	for (size_t start = 0; start < layer->inputs; start += NN_LANES) {
 		size_t end = start + NN_LANES < layer->inputs ? start + NN_LANES : layer->inputs;
 
 		for (size_t row = 0; row < n * taps; row++) {
-			size_t c = first + row / taps, tap = row % taps;
-			size_t at = c * by[0] + tap / across * by[2] + tap % across * by[3];
+			const size_t c = first + row / taps;
+			const uint8_t *stored = layer_stored(layer, c, row % taps);
 
-			for (size_t i = start; i < end; i++) {
-				float weight;
-
-				memcpy(&weight, layer->stored + (at + i * by[1]) * sizeof(float),
-				       sizeof(float));
-				to[row * layer->inputs + i] = weight * layer->factor[c];
-			}
+			for (size_t i = start; i < end; i++)
+				to[row * layer->inputs + i] =
+					layer_weight(layer, stored, i) * layer->factor[c];
 		}
 	}
 }
@@ -45,12 +41,6 @@ static void packing_group(const struct layer *layer, size_t first, float *read, 
 	float *matrices = layer->tile ? read + NN_LANES * k : read;
 
 	packing_read(layer, first, n, read);
-	if (layer->depthwise) {
-		for (size_t i = 0; i < n * k; i++)
-			((float *)to)[i % k * nn_pad_to_lanes(layer->channels) + first + i / k] =
-				read[i];
-		return;
-	}
 	for (size_t c = 0; layer->tile && c < n; c++)
 		winograd_weights(layer, read + c * k, pitch, matrices + c * layer->inputs);
 	to = (char *)to + nn_packed_bytes(layer->kernel, first, layer_depth(layer));

@@ -141,6 +141,19 @@ static void plan_chains(struct nn *net)
 	}
 }
 
+/* If only a direct convolution reads the picture, the whole picture is never held in floats. */
+static void plan_reader(struct nn *net)
+{
+	const struct nn_step *step = net->steps;
+	const struct nn_tensor *input = net->input;
+
+	if (!step || step->run != convolve_run || !((const struct layer *)step->params)->runs ||
+	    step->in != input || step->in2 || input->buffer->last != step->number)
+		return;
+	net->reader = step;
+	input->buffer->len = NN_LANES;
+}
+
 int build_plan_layers(struct nn *net)
 {
 	int error = 0;
@@ -148,7 +161,9 @@ int build_plan_layers(struct nn *net)
 	for (const struct nn_step *step = net->steps; !error && step; step = step->next)
 		if (step->run == convolve_run)
 			error = plan_layer(net, step);
-	if (!error)
-		plan_chains(net);
-	return error;
+	if (error)
+		return error;
+	plan_reader(net);
+	plan_chains(net);
+	return 0;
 }

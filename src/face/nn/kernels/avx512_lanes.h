@@ -22,7 +22,7 @@ static inline __m512 vec_prelu(__m512 x, __m512 slope)
 }
 
 /* 32 registers: 24 sums, the weights and an input. */
-#define TILES(X) X(4, 6) X(3, 8) X(2, 10) X(1, 12)
+#define TILES(X) X(4, 6) X(3, 8) X(2, 10) X(1, 10)
 
 static inline bool avx512_has_vnni(void)
 {

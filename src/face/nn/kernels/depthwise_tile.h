@@ -35,7 +35,8 @@ static void tile_depthwise_one(const struct nn_depthwise *job, unsigned x, unsig
 			size_t row = y * job->stride_y + ty * job->dilation_y - job->top;
 			const float *in = job->in + row * job->in_width * job->in_pitch + channel;
 			const float *weights =
-				job->weights + ty * job->taps_x * job->weight_pitch + channel;
+				job->weights +
+				(channel * job->taps_y + ty * NN_LANES) * job->taps_x;
 
 			for (size_t tx = across.first; tx < across.end; tx++) {
 				size_t column =
@@ -45,8 +46,7 @@ static void tile_depthwise_one(const struct nn_depthwise *job, unsigned x, unsig
 				for (unsigned v = 0; v < VECS; v++)
 					sum[v] = vec_fma(
 						vec_load(in + column * job->in_pitch + v * WIDTH),
-						vec_load(weights + tx * job->weight_pitch +
-							 v * WIDTH),
+						vec_load(weights + tx * NN_LANES + v * WIDTH),
 						sum[v]);
 			}
 		}
@@ -62,8 +62,8 @@ static void tile_depthwise_one(const struct nn_depthwise *job, unsigned x, unsig
  * read in its order, and an input is read once for all neighbours that it is part of.
  */
 struct tile_row {
-	const float *in, *weights;                /* in: the first column and row needed */
-	size_t in_pitch, row_pitch, weight_pitch; /* floats */
+	const float *in, *weights;  /* in: the first column and row needed */
+	size_t in_pitch, row_pitch; /* floats */
 	size_t channels;
 	unsigned width, left;
 	bool right; /* the last result reaches over the edge */
@@ -83,8 +83,8 @@ TILE_INLINE void tile_add_taps(const struct tile_row *row, const float *in, cons
 
 	UNROLL
 	for (unsigned i = 0; i < 3 * TILE_ABREAST; i++)
-		tap[i / TILE_ABREAST][i % TILE_ABREAST] = vec_load(
-			weights + i / TILE_ABREAST * row->weight_pitch + i % TILE_ABREAST * WIDTH);
+		tap[i / TILE_ABREAST][i % TILE_ABREAST] =
+			vec_load(weights + i / TILE_ABREAST * NN_LANES + i % TILE_ABREAST * WIDTH);
 	UNROLL
 	for (unsigned i = first; i < (TILE_NEIGHBOURS - 1) * stride + 3 - last;
 	     i++, in += row->in_pitch) {
@@ -111,7 +111,9 @@ TILE_INLINE void tile_channels(const struct tile_row *row, size_t x, const unsig
 	const float *start = row->in + (first ? 0 : (x * stride - row->left) * row->in_pitch);
 
 	for (size_t channel = 0; channel < row->channels; channel += TILE_ABREAST * WIDTH) {
-		const float *in = start + channel, *weights = row->weights + channel;
+		const float *in = start + channel;
+		const size_t lane = TILE_ABREAST < VECS ? channel % NN_LANES : 0;
+		const float *weights = row->weights + (channel - lane) * 9 + lane;
 		VEC sum[TILE_NEIGHBOURS][4 * VECS];
 
 		UNROLL
@@ -120,9 +122,8 @@ TILE_INLINE void tile_channels(const struct tile_row *row, size_t x, const unsig
 				vec_load(row->epilogue.bias + channel + i % TILE_ABREAST * WIDTH);
 		UNROLL
 		for (unsigned ty = 0; ty < rows;
-		     ty++, in += row->row_pitch, weights += 3 * row->weight_pitch) {
+		     ty++, in += row->row_pitch, weights += 3 * NN_LANES) {
 			TILE_OPAQUE(in);
-			TILE_OPAQUE(weights);
 			tile_add_taps(row, in, weights, sum, stride, first, last);
 		}
 		tile_epilogue_all(&row->epilogue, x, channel, sum, TILE_NEIGHBOURS, TILE_ABREAST);
@@ -168,11 +169,10 @@ static void tile_depthwise_row(const struct nn_depthwise *job, size_t y)
 	size_t from = y * job->stride_y + down.first - job->top;
 	struct tile_row row = {
 		.in = job->in + from * job->in_width * job->in_pitch,
-		.weights = job->weights + down.first * 3 * job->weight_pitch,
+		.weights = job->weights + down.first * 3 * NN_LANES,
 		.channels = job->channels,
 		.in_pitch = job->in_pitch,
 		.row_pitch = job->in_width * job->in_pitch,
-		.weight_pitch = job->weight_pitch,
 		.width = job->width,
 		.left = job->left,
 		.right = (job->width - 1) * job->stride_x + 3 > job->in_width + job->left,

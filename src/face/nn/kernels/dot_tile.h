@@ -15,6 +15,40 @@ typedef VEC tile_sum;
 #define tile_begin(bias) vec_load(bias)
 #endif
 
+/* Words that are multiplied in one turn of the unrolled loop. */
+#define TILE_WORDS 4
+
+/* Adds the products of word i of each pixel. The groups of the weights are step floats apart. */
+TILE_INLINE void tile_add_word(const float *const *in, size_t i, const float *weights, size_t step,
+			       tile_sum sum[][4 * VECS], const unsigned pixels, const unsigned vecs)
+{
+	VEC w[4 * VECS];
+
+	UNROLL
+	for (unsigned v = 0; v < vecs; v++)
+		w[v] = vec_load(weights + v / VECS * step + v % VECS * WIDTH);
+	UNROLL
+	for (unsigned p = 0; p < pixels; p++) {
+		VEC x = vec_spread(in[p] + i);
+
+		UNROLL
+		for (unsigned v = 0; v < vecs; v++) {
+			sum[p][v] = vec_multiply(x, w[v], sum[p][v]);
+			TILE_IN_ORDER(sum[p][v]);
+		}
+	}
+}
+
+/* Intel's processors split an instruction whose address has an index, so the pointers move. */
+TILE_INLINE void tile_advance(const float **in, ptrdiff_t words, const unsigned pixels)
+{
+	UNROLL
+	for (unsigned p = 0; p < pixels; p++) {
+		in[p] += words;
+		TILE_OPAQUE(in[p]);
+	}
+}
+
 TILE_INLINE void tile_multiply(const struct nn_matmul *job, size_t pixel, size_t group,
 			       struct tile_ahead ahead, const unsigned pixels, const unsigned vecs)
 {
@@ -22,7 +56,12 @@ TILE_INLINE void tile_multiply(const struct nn_matmul *job, size_t pixel, size_t
 	const float *bias = job->epilogue.bias + group * NN_LANES;
 	const size_t step = job->k * NN_LANES, depth = job->k - TILE_SCALES;
 	const size_t runs = job->runs ? job->n_runs : 1, len = job->runs ? job->run_len : depth;
+	/* The unrolled loop prefetches one cache line in a turn, which must be enough. */
+	const size_t unrolled = pixels > 1 && ahead.step * TILE_WORDS <= TILE_CACHE_LINE
+					? len / TILE_WORDS * TILE_WORDS
+					: 0;
 	const float *in[16];
+	size_t at = 0; /* the word of each pixel that in points to */
 	tile_sum sum[16][4 * VECS];
 	VEC results[16][4 * VECS];
 
@@ -35,24 +74,23 @@ TILE_INLINE void tile_multiply(const struct nn_matmul *job, size_t pixel, size_t
 			sum[p][v] = tile_begin(bias + v * WIDTH);
 	}
 	for (size_t run = 0; run < runs; run++) {
-		for (size_t i = job->runs ? job->runs[run] : 0, end = i + len; i < end; i++) {
-			VEC w[4 * VECS];
+		const size_t first = job->runs ? job->runs[run] : 0;
 
-			TILE_OPAQUE(i);
+		tile_advance(in, (ptrdiff_t)first - (ptrdiff_t)at, pixels);
+		at = first + unrolled;
+		for (const float *end = weights + unrolled * NN_LANES; weights != end;) {
+			__builtin_prefetch((const void *)ahead.address, 0, 2);
+			ahead.address += TILE_WORDS * ahead.step;
 			UNROLL
-			for (unsigned v = 0; v < vecs; v++)
-				w[v] = vec_load(weights + v / VECS * step + v % VECS * WIDTH);
-			weights += NN_LANES;
+			for (unsigned j = 0; j < TILE_WORDS; j++, weights += NN_LANES)
+				tile_add_word(in, j, weights, step, sum, pixels, vecs);
+			tile_advance(in, TILE_WORDS, pixels);
+		}
+		for (size_t i = 0; i < len - unrolled; i++, weights += NN_LANES) {
+			TILE_OPAQUE(i);
 			__builtin_prefetch((const void *)ahead.address, 0, 2);
 			ahead.address += ahead.step;
-			UNROLL
-			for (unsigned p = 0; p < pixels; p++) {
-				VEC x = vec_spread(in[p] + i);
-
-				UNROLL
-				for (unsigned v = 0; v < vecs; v++)
-					sum[p][v] = vec_multiply(x, w[v], sum[p][v]);
-			}
+			tile_add_word(in, i, weights, step, sum, pixels, vecs);
 		}
 	}
 	UNROLL
@@ -60,7 +98,7 @@ TILE_INLINE void tile_multiply(const struct nn_matmul *job, size_t pixel, size_t
 		const unsigned p = i / vecs, v = i % vecs;
 
 #if defined(TILE_SCALED)
-		const VEC scale = vec_spread(in[p] + depth) *
+		const VEC scale = vec_spread(in[p] + (depth - at)) *
 				  vec_load(weights + v / VECS * step + v % VECS * WIDTH);
 
 		results[p][v] = vec_fma(__builtin_convertvector(sum[p][v], VEC), scale,

@@ -18,6 +18,14 @@
 #endif
 /* The compiler keeps this one value, not all that it could work out from it in advance. */
 #define TILE_OPAQUE(x) __asm__("" : "+r"(x))
+/* A sum is computed here. Otherwise gcc loads the factors of many sums first, and spills them. */
+#if defined(__AVX512F__) || (defined(__x86_64__) && WIDTH < 16)
+#define TILE_IN_ORDER(sum) __asm__ volatile("" : "+v"(sum))
+#elif defined(__aarch64__)
+#define TILE_IN_ORDER(sum) __asm__ volatile("" : "+w"(sum))
+#else
+#define TILE_IN_ORDER(sum) (void)(sum)
+#endif
 /* Inlined with constants for its last arguments: the loops over registers vanish. */
 #define TILE_INLINE static inline __attribute__((always_inline))
 
@@ -74,6 +82,8 @@ TILE_INLINE void tile_epilogue_all(const struct nn_epilogue *epilogue, size_t pi
 			vec_store(out + v * WIDTH, sum[p][v]);
 	}
 }
+
+#define TILE_CACHE_LINE 64
 
 /*
  * Large networks read their weights from memory. So each tile that uses a panel of weights

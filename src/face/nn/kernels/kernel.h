@@ -43,8 +43,8 @@ struct nn_matmul {
 
 /* One filter for each channel. */
 struct nn_depthwise {
-	const float *in, *weights; /* weights: channels of the first tap, then the next */
-	size_t in_pitch, weight_pitch;
+	const float *in, *weights; /* weights: as nn_pack_groups lays out the taps */
+	size_t in_pitch;
 	unsigned in_width, in_height, width, height; /* pixels; the latter of the result */
 	unsigned channels;
 	unsigned taps_x, taps_y, stride_x, stride_y, dilation_x, dilation_y;
@@ -88,9 +88,10 @@ struct nn_kernel {
 			     const struct nn_epilogue *epilogue);
 	/* (sample - mean) * factor of n samples. */
 	void (*read)(const uint8_t *samples, size_t n, float mean, float factor, float *out);
-	nn_row_function *softmax;     /* of the row times a positive constant */
-	nn_row_function *standardise; /* (x - mean) / sqrt(variance + constant) */
-	nn_row_function *gelu;
+	nn_row_function *softmax;       /* of the row times a positive constant */
+	nn_row_function *standardise;   /* (x - mean) / sqrt(variance + constant) */
+	nn_row_function *softmax_pairs; /* the softmax of each pair in the row */
+	nn_row_function *gelu, *exp;
 	/* The kernels for dense layers in coarser precisions. Each may be NULL. */
 	const struct nn_kernel *int16, *bf16, *int8;
 };

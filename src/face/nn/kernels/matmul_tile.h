@@ -6,7 +6,9 @@
  * channels, except a last one that may follow a tile of one group. Here job->k is the number of
  * 32-bit words of a channel's packed weights.
  */
-typedef void tile_function(const struct nn_matmul *job, size_t pixel, size_t group,
+
+/* Computes n tiles, from this pixel on. */
+typedef void tile_function(const struct nn_matmul *job, size_t pixel, size_t n, size_t group,
 			   struct tile_ahead ahead);
 
 /* A tile's size, and the functions for it, for one pixel less, and for a single pixel. */
@@ -16,10 +18,11 @@ struct tile {
 };
 
 #define TILE_FUNCTION(name, vecs, pixels)                                                          \
-	static void name(const struct nn_matmul *job, size_t pixel, size_t group,                  \
+	static void name(const struct nn_matmul *job, size_t pixel, size_t n, size_t group,        \
 			 struct tile_ahead ahead)                                                  \
 	{                                                                                          \
-		tile_multiply(job, pixel, group, ahead, pixels, vecs);                             \
+		for (; n; n--, pixel += (pixels), ahead.address += job->k * ahead.step)            \
+			tile_multiply(job, pixel, group, ahead, pixels, vecs);                     \
 	}
 #define TILE_FUNCTIONS(vecs, pixels)                                                               \
 	TILE_FUNCTION(tile_full_##vecs, vecs, pixels)                                              \
@@ -47,7 +50,6 @@ static const struct tile *tile_choose(size_t channels)
 	return tile;
 }
 
-#define TILE_CACHE_LINE 64
 #define TILE_NEAR_AHEAD 2048
 
 /* Too few pixels for a tile. A panel may be larger than the cache here: it fetches from its own. */
@@ -57,7 +59,7 @@ static void tile_singly(const struct nn_matmul *job, const struct tile *tile, si
 	const struct tile_ahead ahead = {(uintptr_t)panel + TILE_NEAR_AHEAD, TILE_CACHE_LINE};
 
 	for (size_t pixel = 0; pixel < job->m; pixel++)
-		tile->one(job, pixel, group, ahead);
+		tile->one(job, pixel, 1, group, ahead);
 }
 
 /*
@@ -68,22 +70,23 @@ static void tile_columns(const struct nn_matmul *job, const struct tile *tile, s
 			 size_t pixel, size_t end)
 {
 	const size_t less = tile->pixels - 1, bytes = NN_LANES * sizeof(float);
-	size_t n = (end - pixel + less) / tile->pixels;
+	const size_t n = (end - pixel + less) / tile->pixels;
+	const size_t full = end - pixel > n * less ? end - pixel - n * less : 0;
+	const bool overlaps = end - pixel < n * less;
 	struct tile_ahead ahead = {(uintptr_t)job->weights +
 					   (group + tile_groups(tile)) * job->k * bytes,
 				   (tile_groups(tile) * bytes + n - 1) / n};
 
 	if (ahead.step > TILE_CACHE_LINE)
 		ahead.step = TILE_CACHE_LINE;
-	for (; n; n--, ahead.address += job->k * ahead.step) {
-		if (end - pixel > n * less) {
-			tile->full(job, pixel, group, ahead);
-			pixel += tile->pixels;
-		} else {
-			tile->less(job, n == 1 ? end - less : pixel, group, ahead);
-			pixel += less;
-		}
-	}
+	if (full)
+		tile->full(job, pixel, full, group, ahead);
+	ahead.address += full * job->k * ahead.step;
+	if (full < n)
+		tile->less(job, pixel + full * tile->pixels, n - full - overlaps, group, ahead);
+	ahead.address += (n - 1) * job->k * ahead.step;
+	if (overlaps)
+		tile->less(job, end - less, 1, group, ahead);
 }
 
 /* Pixels are multiplied in blocks that stay in the cache while all weights run past. */

@@ -3,7 +3,12 @@
 #include "kernel.h"
 #include "neon_lanes.h"
 
-#define vec_multiply(a, b, c) vec_fma(a, b, c)
+/* Multiplies by one lane. Given an intrinsic, gcc spends an instruction on the broadcast. */
+static inline float32x4_t vec_multiply(float32x4_t spread, float32x4_t b, float32x4_t c)
+{
+	__asm__("fmla %0.4s, %2.4s, %1.s[0]" : "+w"(c) : "w"(spread[0]), "w"(b));
+	return c;
+}
 
 /* 32 registers: 24 sums, the weights and an input. */
 #define TILES(X) X(4, 6)

@@ -39,20 +39,42 @@ TILE_INLINE float lanes_sum(VEC x)
 	return sum;
 }
 
-/* e^x for x <= 0, as 2^n e^r with |r| <= ln(2) / 2 and Taylor's series for e^r. */
+/* Between this and its negative, e^x is a normal float. */
+#define LANES_MAX_EXP 87.0f
+
+/* e^x up to that limit, as 2^n e^r with |r| <= ln(2) / 2 and Taylor's series for e^r. */
 TILE_INLINE VEC lanes_exp(VEC x)
 {
 	/* Adding this rounds to a whole number, and leaves the exponent of 2^n in the low bits. */
 	const float shift = 0x1.8p23f + 127;
 	/* ln(2) in two parts; n times the first is exact. */
 	const float high = 0.693359375f, low = (float)(M_LN2 - 0.693359375);
-	VEC limited = lanes_max(lanes_of(-87), x);
+	VEC limited = lanes_max(lanes_of(-LANES_MAX_EXP), x);
 	VEC shifted = limited * (float)M_LOG2E + shift, n = shifted - shift;
 	VEC r = limited - n * high - n * low;
 	VEC sum = (r * (1.0f / 720) + 1.0f / 120) * r + 1.0f / 24;
 
 	sum = (((sum * r + 1.0f / 6) * r + 0.5f) * r + 1.0f) * r + 1.0f;
 	return sum * (VEC)((lanes_bits)shifted << 23);
+}
+
+/* If any element is beyond the limit or not a number, the C library computes the whole row. */
+static inline void lanes_exp_row(const float *in, size_t n, float unused, float *out)
+{
+	lanes_bits beyond = {0};
+	size_t i = 0;
+
+	(void)unused;
+	for (; i + WIDTH <= n; i += WIDTH) {
+		const VEC x = vec_load(in + i);
+
+		beyond |= ~(lanes_bits)(x * x < lanes_of(LANES_MAX_EXP * LANES_MAX_EXP));
+		vec_store(out + i, lanes_exp(x));
+	}
+	for (unsigned lane = 0; lane < WIDTH; lane++)
+		i = beyond[lane] ? 0 : i;
+	for (; i < n; i++)
+		out[i] = expf(in[i]);
 }
 
 /* x times the normal distribution function; its tail by Abramowitz and Stegun's formula 7.1.26. */
@@ -117,6 +139,27 @@ static inline void lanes_softmax_row(const float *in, size_t n, float factor, fl
 	for (sum = i ? lanes_sum(sums) : 0; i < n; i++)
 		sum += out[i] = in[i] >= most ? 1 : expf((in[i] - most) * factor);
 	lanes_divide(out, n, sum);
+}
+
+typedef uint64_t lanes_pairs __attribute__((vector_size(sizeof(VEC))));
+
+TILE_INLINE VEC lanes_swap_pairs(VEC x)
+{
+	return (VEC)((lanes_pairs)x << 32 | (lanes_pairs)x >> 32);
+}
+
+static inline void lanes_softmax_pairs(const float *in, size_t n, float factor, float *out)
+{
+	size_t i = 0;
+
+	for (; i + WIDTH <= n; i += WIDTH) {
+		const VEC x = vec_load(in + i);
+		const VEC power = lanes_exp((x - lanes_max(x, lanes_swap_pairs(x))) * factor);
+
+		vec_store(out + i, power / (power + lanes_swap_pairs(power)));
+	}
+	for (; i < n; i += 2)
+		lanes_softmax_row(in + i, 2, factor, out + i);
 }
 
 TILE_INLINE float lanes_mean(const float *in, size_t n)

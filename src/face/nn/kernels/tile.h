@@ -8,8 +8,15 @@
 #include "rows_tile.h"
 #include "winograd_tile.h"
 
+#if defined(vec_nonzero)
+#include "sparse_tile.h"
+#define TILE_MATMUL sparse_matmul
+#else
+#define TILE_MATMUL tile_matmul
+#endif
+
 #define TILE_KERNEL                                                                                \
-	.words = nn_words_f32, .pack = nn_pack_groups, .matmul = tile_matmul,                      \
+	.words = nn_words_f32, .pack = nn_pack_groups, .matmul = TILE_MATMUL,                      \
 	.depthwise = tile_depthwise, .winograd_in = winograd_in, .winograd_out = winograd_out,     \
 	.read = lanes_read, .softmax = lanes_softmax_row, .standardise = lanes_standardise_row,    \
-	.gelu = lanes_gelu_row
+	.softmax_pairs = lanes_softmax_pairs, .exp = lanes_exp_row, .gelu = lanes_gelu_row

@@ -9,7 +9,7 @@
 #define CONV_DIRECT_MAX_WEIGHTS 16384
 #define CONV_DIRECT_MIN_WIDTH   10
 /* Floats of the frame, beyond those that one row of the result needs. */
-#define CONV_DIRECT_BAND 16384
+#define CONV_DIRECT_BAND 4096
 
 /* Floats from one row of the frame to the next. */
 static size_t conv_direct_pitch(const struct nn_step *step)
@@ -51,9 +51,11 @@ int conv_direct_plan(struct nn *net, const struct nn_step *step)
 	return 0;
 }
 
-/* One row of the frame; from is NULL outside the picture. */
-static void conv_direct_copy(const struct nn_step *step, const float *from, float *to)
+/* Fills one row of the frame from row y of the input, which may be outside the picture. */
+static void conv_direct_copy(const struct nn *net, const struct nn_step *step,
+			     const struct layer_band *band, size_t y, float *to)
 {
+	const float *from = layer_row(step, band, y);
 	const struct layer *layer = step->params;
 	const struct nn_tensor *in = step->in;
 	const size_t k = layer->inputs, len = conv_direct_pitch(step), pitch = layer_pitch(in);
@@ -66,7 +68,9 @@ static void conv_direct_copy(const struct nn_step *step, const float *from, floa
 	}
 	memset(to, 0, left * k * sizeof(float));
 	to += left * k;
-	if (pitch == k)
+	if (step == net->reader)
+		nn_read_row(net, y, n * k, to);
+	else if (pitch == k)
 		memcpy(to, from, n * k * sizeof(float));
 	else
 		for (size_t x = 0; x < n; x++)
@@ -91,9 +95,8 @@ void conv_direct_run(const struct nn *net, const struct nn_step *step,
 		const size_t rows = band->end - y < layer->rows ? band->end - y : layer->rows;
 
 		for (size_t i = 0; i < layer_reach(layer, 0, rows); i++)
-			conv_direct_copy(step,
-					 layer_row(step, band,
-						   y * window->stride[0] + i - window->before[0]),
+			conv_direct_copy(net, step, band,
+					 y * window->stride[0] + i - window->before[0],
 					 net->im2col + i * pitch);
 		for (size_t i = 0; i < rows; i++) {
 			job.in = net->im2col + i * window->stride[0] * pitch;

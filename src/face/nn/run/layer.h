@@ -25,6 +25,8 @@ struct layer {
 	const uint8_t *stored;
 	size_t stride[4]; /* by channel, input, row and column */
 	float *factor;
+	/* The numbers in the file of the channels and inputs that remain. NULL if all remain. */
+	const size_t *kept_channels, *kept_inputs;
 
 	const struct nn_kernel *kernel;
 	size_t offset;      /* of its packed weights in the network's, bytes */
@@ -67,6 +69,26 @@ void winograd_run(const struct nn *net, const struct nn_step *step);
 static inline size_t layer_taps(const struct layer *layer)
 {
 	return (size_t)layer->window.taps[0] * layer->window.taps[1];
+}
+
+/* Returns the address in the file of a channel's weights for one tap. */
+static inline const uint8_t *layer_stored(const struct layer *layer, size_t channel, size_t tap)
+{
+	const size_t across = layer->window.taps[1], *by = layer->stride;
+	const size_t c = layer->kept_channels ? layer->kept_channels[channel] : channel;
+
+	return layer->stored +
+	       (c * by[0] + tap / across * by[2] + tap % across * by[3]) * sizeof(float);
+}
+
+/* Returns one of those weights, without the channel's factor. */
+static inline float layer_weight(const struct layer *layer, const uint8_t *stored, size_t input)
+{
+	const size_t i = layer->kept_inputs ? layer->kept_inputs[input] : input;
+	float weight;
+
+	memcpy(&weight, stored + i * layer->stride[1] * sizeof(float), sizeof(float));
+	return weight;
 }
 
 /* Returns the floats from one pixel of an NHWC tensor to the next. */

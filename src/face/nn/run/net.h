@@ -91,6 +91,9 @@ struct nn {
 	struct nn_tensor *input;
 	/* The file's own normalisation, (x - offset) * factor, which is fused into the reading. */
 	float input_offset, input_factor;
+	const struct nn_picture *picture; /* valid during a run */
+	/* The step that reads the samples itself, or NULL if they are converted into input. */
+	const struct nn_step *reader;
 	struct nn_result *results;
 	unsigned n_results;
 	/* The im2col buffer and the kernels' scratch space. Their lengths are in floats. */
@@ -98,6 +101,16 @@ struct nn {
 	void *scratch;
 	size_t im2col_len, scratch_len;
 };
+
+/* Converts the first n samples of a row of the picture. */
+static inline void nn_read_row(const struct nn *net, size_t y, size_t n, float *out)
+{
+	const struct nn_picture *picture = net->picture;
+
+	net->kernel->read(picture->samples + y * picture->pitch, n,
+			  picture->mean + net->input_offset * picture->scale,
+			  net->input_factor / picture->scale, out);
+}
 
 static inline size_t nn_count(const struct nn_tensor *tensor)
 {

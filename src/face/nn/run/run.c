@@ -42,12 +42,11 @@ static void run_restore_denormals(uint64_t before)
 void nn_run(struct nn *net, const struct nn_picture *picture)
 {
 	size_t height = net->input->dim[2], row = net->input->dim[3] * net->input->dim[1];
-	const float mean = picture->mean + net->input_offset * picture->scale;
 	uint64_t control = run_flush_denormals();
 
-	for (size_t y = 0; y < height; y++)
-		net->kernel->read(picture->samples + y * picture->pitch, row, mean,
-				  net->input_factor / picture->scale, net->input->data + y * row);
+	net->picture = picture;
+	for (size_t y = 0; !net->reader && y < height; y++)
+		nn_read_row(net, y, row, net->input->data + y * row);
 	for (const struct nn_step *step = net->steps; step; step = step->next)
 		step->run(net, step);
 	run_restore_denormals(control);
