@@ -608,6 +608,22 @@ static int faceworker_end_visit(struct faceworker *worker, struct visit *visit, 
 	return error;
 }
 
+/* Time outside the other stages counts as decoding: mostly the picture's way into the sandbox. */
+static void faceworker_complete_times(struct face_report *reports, unsigned wanted,
+				      int64_t start_ns)
+{
+	int64_t rest_us = (clock_monotonic_ns() - start_ns) / CLOCK_NS_PER_US;
+
+	for (const struct face_report *r = reports;; r++) {
+		rest_us -= r->decode_us + r->detect_us + r->align_us + r->embed_us + r->quality_us +
+			   r->liveness_us;
+		if (!(wanted & FACE_EACH) || !r->n_faces)
+			break;
+	}
+	if (rest_us > 0)
+		reports->decode_us += (uint32_t)rest_us;
+}
+
 int faceworker_run(struct faceworker *worker, const uint8_t *data, size_t len, unsigned wanted,
 		   int64_t deadline_ns, struct face_report *report)
 {
@@ -619,6 +635,7 @@ int faceworker_run_in(struct faceworker *worker, const uint8_t *data, size_t len
 		      struct face_region region, int64_t deadline_ns, struct face_report *report)
 {
 	struct faceworker_order order = {.len = (uint32_t)len, .wanted = wanted, .region = region};
+	const int64_t start_ns = clock_monotonic_ns();
 	struct visit visit;
 	int error = faceworker_begin_visit(worker, len, deadline_ns, &visit);
 
@@ -629,7 +646,10 @@ int faceworker_run_in(struct faceworker *worker, const uint8_t *data, size_t len
 		error = receive_reports(worker, &visit.looker, wanted, visit.until_ns, report,
 					&visit.why);
 	bytes_wipe(&worker->answer, sizeof(worker->answer));
-	return faceworker_end_visit(worker, &visit, error);
+	error = faceworker_end_visit(worker, &visit, error);
+	if (!error)
+		faceworker_complete_times(report, wanted, start_ns);
+	return error;
 }
 
 int faceworker_draw(struct faceworker *worker, struct bytes picture,
