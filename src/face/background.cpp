@@ -163,7 +163,7 @@ double clutter(const scene &in)
 }
 } // namespace
 
-background background_measure(const cv::Mat &picture, const geometry_head &head)
+background background_measure(const canvas &picture, const geometry_head &head)
 {
 	const double shrink = std::min(1.0, HEAD_PIXELS / (head.scale * GEOMETRY_WIDTH_MM));
 	const cv::Point2d eyes(static_cast<double>(head.eyes.x), static_cast<double>(head.eyes.y));
@@ -175,8 +175,8 @@ background background_measure(const cv::Mat &picture, const geometry_head &head)
 		return {-1, 0};
 
 	scene in = {cv::Mat(), (eyes - cv::Point2d(area.tl())) * shrink, head.scale * shrink};
-	crop_shrink(picture(area), in.grey,
-		    cv::Size(cvRound(area.width * shrink), cvRound(area.height * shrink)));
+	crop_shrink_wide(picture, area, in.grey,
+			 cv::Size(cvRound(area.width * shrink), cvRound(area.height * shrink)));
 	cv::cvtColor(in.grey, in.grey, cv::COLOR_BGR2GRAY);
 	return {clutter(in), histogram(in.grey, mask_outside(in.blank())).quantile(0.95)};
 }

@@ -2,8 +2,7 @@
 #ifndef FACE_BACKGROUND_H
 #define FACE_BACKGROUND_H
 
-#include <opencv2/core.hpp>
-
+#include "canvas.h"
 #include "geometry.h"
 
 struct background {
@@ -14,6 +13,6 @@ struct background {
 };
 
 /* Of a BGR picture. Throws. */
-background background_measure(const cv::Mat &picture, const geometry_head &head);
+background background_measure(const canvas &picture, const geometry_head &head);
 
 #endif

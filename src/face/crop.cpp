@@ -12,9 +12,13 @@ namespace
 {
 /* Bilinear sampling looks at two pixels either way: below a half it skips some. */
 constexpr double SHRINK_BELOW = 0.5;
+/* No interpolation reads pixels that are further from a point. */
+constexpr int FILTER_REACH = 4;
+/* With this many of its pixels along a new one, an overview yields nearly the same means. */
+constexpr double OVERVIEW_ENOUGH = 2;
 
 /* What a transform shows of a picture, with a pixel of the result around it. */
-cv::Rect find_shown(const cv::Mat &picture, const cv::Size &size, const cv::Matx23d &by)
+cv::Rect find_shown(const canvas &picture, const cv::Size &size, const cv::Matx23d &by)
 {
 	std::vector<cv::Point2d> corners = {{-1.5, -1.5},
 					    {size.width + 0.5, -1.5},
@@ -34,12 +38,33 @@ cv::Rect find_shown(const cv::Mat &picture, const cv::Size &size, const cv::Matx
 	return {cv::Point(cvFloor(left), cvFloor(top)), cv::Point(cvCeil(right), cvCeil(bottom))};
 }
 
+/* Returns the pixels that a transform reads, border included. The transform then starts from them.
+ */
+cv::Mat crop_fetch(const canvas &picture, const cv::Size &size, cv::Matx23d &by)
+{
+	if (picture.is_decoded())
+		return picture.whole();
+	const cv::Rect box =
+		(find_shown(picture, size, by) - cv::Point(FILTER_REACH, FILTER_REACH) +
+		 cv::Size(2 * FILTER_REACH, 2 * FILTER_REACH)) &
+		picture.bounds();
+
+	for (int i = 0; i < 2; i++)
+		by(i, 2) += by(i, 0) * box.x + by(i, 1) * box.y;
+	return picture(box);
+}
+
+area_picture crop_describe(const cv::Mat &of)
+{
+	return {of.data, of.step, static_cast<size_t>(of.cols), static_cast<size_t>(of.rows)};
+}
+
 /*
  * What a transform shows of a picture, shrunk first where the transform would
  * skip pixels: what falls between them would come out as detail that no face has.
  * The transform then starts from the part.
  */
-cv::Mat shrink(const cv::Mat &picture, const cv::Size &size, cv::Matx23d &by)
+cv::Mat shrink(const canvas &picture, const cv::Size &size, cv::Matx23d &by, bool is_wide = false)
 {
 	double scale = std::hypot(by(0, 0), by(1, 0));
 	cv::Rect box;
@@ -48,10 +73,13 @@ cv::Mat shrink(const cv::Mat &picture, const cv::Size &size, cv::Matx23d &by)
 	if (scale < SHRINK_BELOW)
 		box = find_shown(picture, size, by);
 	if (box.empty())
-		return picture;
-	crop_shrink(picture(box), part,
-		    cv::Size(std::max(1, cvRound(box.width * scale)),
-			     std::max(1, cvRound(box.height * scale))));
+		return crop_fetch(picture, size, by);
+	const cv::Size small(std::max(1, cvRound(box.width * scale)),
+			     std::max(1, cvRound(box.height * scale)));
+	if (is_wide)
+		crop_shrink_wide(picture, box, part, small);
+	else
+		crop_shrink(picture(box), part, small);
 	/* Pixels of the picture for one of the part; pixel centres stay where they are. */
 	double x = static_cast<double>(box.width) / part.cols;
 	double y = static_cast<double>(box.height) / part.rows;
@@ -66,23 +94,53 @@ cv::Mat shrink(const cv::Mat &picture, const cv::Size &size, cv::Matx23d &by)
 
 void crop_shrink(const cv::Mat &picture, cv::Mat &to, const cv::Size &size)
 {
-	auto describe = [](const cv::Mat &of) {
-		return area_picture{of.data, of.step, static_cast<size_t>(of.cols),
-				    static_cast<size_t>(of.rows)};
-	};
-
 	/* One side may grow all the same. */
 	if (size.width > picture.cols || size.height > picture.rows) {
 		cv::resize(picture, to, size, 0, 0, cv::INTER_AREA);
 		return;
 	}
 	to.create(size, CV_8UC3);
-	const area_picture from = describe(picture), into = describe(to);
+	const area_picture from = crop_describe(picture), into = crop_describe(to);
 	if (area_shrink(&from, &into))
 		throw std::bad_alloc();
 }
 
-cv::Mat crop_part(const cv::Mat &picture, cv::Matx23d by, const cv::Size &size, int border)
+void crop_shrink_wide(const canvas &picture, const cv::Rect &area, cv::Mat &to,
+		      const cv::Size &size)
+{
+	const double by = picture.overview_scale;
+	const cv::Rect2d window =
+		cv::Rect2d(area.x * by, area.y * by, area.width * by, area.height * by) &
+		cv::Rect2d(0, 0, picture.overview.cols, picture.overview.rows);
+
+	if (window.width < OVERVIEW_ENOUGH * size.width ||
+	    window.height < OVERVIEW_ENOUGH * size.height) {
+		crop_shrink(picture(area), to, size);
+		return;
+	}
+	to.create(size, CV_8UC3);
+	const int left = cvFloor(window.x);
+	const area_picture from =
+		crop_describe(picture.overview.colRange(left, cvCeil(window.br().x)));
+	const area_picture into = crop_describe(to);
+	if (area_shrink_window(&from, {window.x - left, window.y, window.width, window.height},
+			       &into))
+		throw std::bad_alloc();
+}
+
+cv::Mat crop_halve(const cv::Mat &picture)
+{
+	cv::Mat half(std::max(1, picture.rows / 2), std::max(1, picture.cols / 2), CV_8UC3);
+	const area_picture from = crop_describe(picture), into = crop_describe(half);
+
+	if (picture.rows < 2 || picture.cols < 2)
+		crop_shrink(picture, half, half.size());
+	else
+		area_halve(&from, &into);
+	return half;
+}
+
+cv::Mat crop_part(const canvas &picture, cv::Matx23d by, const cv::Size &size, int border)
 {
 	cv::Mat from = shrink(picture, size, by), part;
 
@@ -90,7 +148,28 @@ cv::Mat crop_part(const cv::Mat &picture, cv::Matx23d by, const cv::Size &size, 
 	return part;
 }
 
-cv::Mat crop_part_on(const cv::Mat &picture, cv::Matx23d by, const cv::Size &size, int filter,
+cv::Mat crop_wide(const canvas &picture, cv::Matx23d by, const cv::Size &size)
+{
+	cv::Mat from = shrink(picture, size, by, true), part;
+
+	cv::warpAffine(from, part, by, size, cv::INTER_LINEAR, cv::BORDER_REPLICATE);
+	return part;
+}
+
+/* Rows begin at the left edge, because OpenCV's rounding of a position depends on its column. */
+cv::Mat crop_window(const canvas &picture, cv::Matx23d by, const cv::Size &size,
+		    const cv::Rect &window)
+{
+	const cv::Mat from = shrink(picture, size, by);
+	cv::Mat part(size, CV_8UC3, cv::Scalar::all(0));
+	cv::Mat rows = part(cv::Rect(0, window.y, window.br().x, window.height));
+
+	by(1, 2) -= window.y;
+	cv::warpAffine(from, rows, by, rows.size(), cv::INTER_LINEAR, cv::BORDER_REPLICATE);
+	return part;
+}
+
+cv::Mat crop_part_on(const canvas &picture, cv::Matx23d by, const cv::Size &size, int filter,
 		     const cv::Scalar &ground)
 {
 	cv::Mat from = shrink(picture, size, by), part;

@@ -2,16 +2,21 @@
 #ifndef FACE_CROP_H
 #define FACE_CROP_H
 
-#include <opencv2/core.hpp>
+#include "canvas.h"
 
 /*
  * What a transform from picture to part shows. Where the part has fewer pixels,
  * each is a mean of those it stands for. border is OpenCV's, for what lies
  * outside the picture. Throws.
  */
-cv::Mat crop_part(const cv::Mat &picture, cv::Matx23d by, const cv::Size &size, int border);
-/* The same with one of OpenCV's interpolations, on a ground of one colour. Throws. */
-cv::Mat crop_part_on(const cv::Mat &picture, cv::Matx23d by, const cv::Size &size, int filter,
+cv::Mat crop_part(const canvas &picture, cv::Matx23d by, const cv::Size &size, int border);
+/* The same for a head's surroundings, with a replicated border, by crop_shrink_wide. Throws. */
+cv::Mat crop_wide(const canvas &picture, cv::Matx23d by, const cv::Size &size);
+/* As crop_part, with a replicated border. Pixels outside the window may be left black. Throws. */
+cv::Mat crop_window(const canvas &picture, cv::Matx23d by, const cv::Size &size,
+		    const cv::Rect &window);
+/* As crop_part, with one of OpenCV's interpolations, on a ground of one colour. Throws. */
+cv::Mat crop_part_on(const canvas &picture, cv::Matx23d by, const cv::Size &size, int filter,
 		     const cv::Scalar &ground);
 
 /*
@@ -19,5 +24,10 @@ cv::Mat crop_part_on(const cv::Mat &picture, cv::Matx23d by, const cv::Size &siz
  * picture of that size. Throws.
  */
 void crop_shrink(const cv::Mat &picture, cv::Mat &to, const cv::Size &size);
+/* The same for a wide area. It is not decoded if the overview has pixels enough. Throws. */
+void crop_shrink_wide(const canvas &picture, const cv::Rect &area, cv::Mat &to,
+		      const cv::Size &size);
+/* At half the size. An odd row or column is left out, so that pixels stay whole. Throws. */
+cv::Mat crop_halve(const cv::Mat &picture);
 
 #endif

@@ -17,7 +17,7 @@ constexpr double DISPLAY_SIDE = 1600;
 /* Returns a report with the faces and the turn alone. */
 face_report drawing_find_faces(struct face_engine *engine, const view &original, face_region region)
 {
-	const std::vector<view> sizes = view_sizes(original.picture, original.scale);
+	const std::vector<view> sizes = view_sizes(original.picture.whole(), original.scale);
 	face_report report = {};
 
 	report.width = static_cast<uint32_t>(original.picture.cols * original.scale);
@@ -41,23 +41,24 @@ cv::Mat drawing_make_portrait(struct face_engine *engine, const view &original,
 		faces.assign(report.faces, report.faces + report.n_faces);
 	}
 	for (face_found &face : faces)
-		face = view_map({cv::Mat(), 1, 0}, face, original);
+		face = view_map({canvas(), 1, 0}, face, original);
 	return faces.empty() ? cv::Mat() : portrait_draw(engine, original.picture, faces);
 }
 
 cv::Mat drawing_make_display(struct face_engine *engine, const cv::Mat &picture)
 {
 	const double by = DISPLAY_SIDE / std::max(picture.cols, picture.rows);
-	view shown = {cv::Mat(), 1, 0};
+	cv::Mat pixels;
 
 	if (by < 1)
-		crop_shrink(picture, shown.picture,
+		crop_shrink(picture, pixels,
 			    {std::max(1, cvRound(by * picture.cols)),
 			     std::max(1, cvRound(by * picture.rows))});
 	else
-		shown.picture = picture;
+		pixels = picture;
+	const view shown = {canvas(pixels), 1, 0};
 	const uint32_t degrees = drawing_find_faces(engine, shown, {}).turned;
-	return view_turn(shown, static_cast<int>(degrees / 90)).picture;
+	return view_turn(shown, static_cast<int>(degrees / 90)).picture.whole();
 }
 
 int drawing_encode(const cv::Mat &pixels, size_t limit, uint8_t *jpeg, size_t *len)
@@ -85,7 +86,7 @@ int face_engine_draw(struct face_engine *engine, const uint8_t *data, size_t len
 	try {
 		const cv::Mat pixels(static_cast<int>(picture.height),
 				     static_cast<int>(picture.width), CV_8UC3, picture.pixels);
-		const view original = {pixels, picture_scale(&picture), 0};
+		const view original = {canvas(pixels), picture_scale(&picture), 0};
 		const cv::Mat drawn = drawing->kind == FACE_DRAW_PORTRAIT
 					      ? drawing_make_portrait(engine, original, *drawing)
 					      : drawing_make_display(engine, pixels);

@@ -29,6 +29,8 @@ namespace
 {
 /* The tip of the nose on that template. */
 constexpr double NOSE_X = 56, NOSE_Y = 72;
+/* With fewer pixels, it is cheaper to keep them all than to decode the face again. */
+constexpr uint32_t OVERVIEW_FROM = 2000000;
 
 /* A measure of a map, 0 without weights. Its features stay in the report, if there is one. */
 float measure_map(const network_output &map, const float *weights, size_t n_features,
@@ -53,7 +55,7 @@ struct view_maps {
 
 /* Makes the unit template of the face that a transform aligns. */
 view_maps embed_view(const struct pack *pack, struct network *network,
-		     const struct pack_model &model, const cv::Mat &picture, const cv::Matx23d &by,
+		     const struct pack_model &model, const canvas &picture, const cv::Matx23d &by,
 		     float *embedding)
 {
 	const size_t dim = pack->dim;
@@ -108,7 +110,7 @@ void judge_overprints(const struct pack *pack, const network_output &map, unsign
 }
 
 /* The face as it is aligned. A pack without a second view looks for overprints here. */
-void embed_first(struct face_engine *engine, const cv::Mat &picture, const cv::Matx23d &by,
+void embed_first(struct face_engine *engine, const canvas &picture, const cv::Matx23d &by,
 		 unsigned wanted, struct face_report *report)
 {
 	const struct pack *pack = engine->pack;
@@ -130,7 +132,7 @@ cv::Matx23d mirror_transform(const struct pack_mirror &mirror, const cv::Matx23d
 }
 
 /* Adds the second view to the template, and looks for overprints in it. */
-void embed_mirrored(struct face_engine *engine, const cv::Mat &picture, const cv::Matx23d &by,
+void embed_mirrored(struct face_engine *engine, const canvas &picture, const cv::Matx23d &by,
 		    unsigned wanted, struct face_report *report)
 {
 	const struct pack *pack = engine->pack;
@@ -148,7 +150,7 @@ void embed_mirrored(struct face_engine *engine, const cv::Mat &picture, const cv
 		judge_overprints(pack, maps.inner, wanted, report);
 }
 
-void draw_thumbnail(const cv::Mat &picture, const cv::Matx23d &by, struct face_report *report)
+void draw_thumbnail(const canvas &picture, const cv::Matx23d &by, struct face_report *report)
 {
 	const cv::Size size(FACE_THUMBNAIL_SIDE, FACE_THUMBNAIL_SIDE);
 	cv::Mat small, grey(size, CV_8UC1, report->thumbnail);
@@ -170,7 +172,7 @@ int embed(struct face_engine *engine, const sight &in, unsigned wanted, struct f
 		embed_mirrored(engine, in.at.picture, cv::Matx23d(&by[0][0]), wanted, report);
 	if (wanted & FACE_THUMBNAIL)
 		draw_thumbnail(in.at.picture, cv::Matx23d(&by[0][0]), report);
-	report->embed_us = microseconds_since(start);
+	report->embed_us += microseconds_since(start);
 	return 0;
 }
 
@@ -214,6 +216,16 @@ bool has_rival(struct face_engine *engine, const sight &in, unsigned wanted,
 			return true;
 	}
 	return false;
+}
+
+void check_faces(struct face_engine *engine, const sight &in, unsigned wanted,
+		 struct face_report *report)
+{
+	int64_t start = clock_monotonic_ns();
+
+	report->finding = choose_check(report, has_rival(engine, in, wanted, *report));
+	if (report->n_faces > 1)
+		report->embed_us += microseconds_since(start);
 }
 
 void judge_quality(struct face_engine *engine, const sight &in, double step, unsigned wanted,
@@ -283,11 +295,11 @@ void look(struct face_engine *engine, const std::vector<view> &sizes, double ste
 {
 	sight found = find_faces(engine, sizes, wanted, report);
 
-	report->finding = choose_check(report, has_rival(engine, found, wanted, *report));
+	check_faces(engine, found, wanted, report);
 	if ((report->finding == BM_ENOFACE || report->finding == BM_EFACECUT) &&
 	    find_large_face(engine, sizes, found, report))
-		report->finding = choose_check(report, has_rival(engine, found, wanted, *report));
-	report->pixels = view_checksum(sizes[0], report->n_faces ? report->faces : nullptr);
+		check_faces(engine, found, wanted, report);
+	report->pixels = view_checksum(sizes, report->n_faces ? report->faces : nullptr);
 	measure(engine, found, step, wanted, report);
 	if (!report->finding)
 		report->finding = embed_and_explain(engine, found, step, wanted, report);
@@ -300,7 +312,7 @@ void look_at_one(struct face_engine *engine, const std::vector<view> &sizes, con
 	const sight one = find_points_of_one(engine, sizes, face, report);
 
 	report->finding = choose_check(report, false);
-	report->pixels = view_checksum(sizes[0], report->faces);
+	report->pixels = view_checksum(sizes, report->faces);
 	measure(engine, one, step, wanted, report);
 	if (one.faces[0].eye_distance < FACE_MIN_EYES ||
 	    embed_and_explain(engine, one, step, wanted, report))
@@ -332,11 +344,12 @@ void look_at_each(struct face_engine *engine, const std::vector<view> &sizes, do
 void warm_up(struct face_engine *engine)
 {
 	const face_point apart[5] = {{20, 20}, {60, 20}, {40, 40}, {25, 60}, {55, 60}};
-	sight black = {{cv::Mat::zeros(240, 320, CV_8UC3), 1, 0}, {face_found{}}, {}, {}, 0};
+	sight black = {
+		{canvas(cv::Mat::zeros(240, 320, CV_8UC3)), 1, 0}, {face_found{}}, {}, {}, 0};
 	face_found &face = black.faces[0];
 	struct face_report report = {};
 
-	detect_faces(engine->detector, *engine->pack, black.at.picture);
+	detect_faces(engine->detector, *engine->pack, black.at.picture.whole());
 	face.width = face.height = 100;
 	find_points_twice(engine, black);
 	std::copy(apart, apart + 5, face.landmarks);
@@ -475,21 +488,19 @@ int face_engine_run_in(struct face_engine *engine, const uint8_t *data, size_t l
 {
 	int64_t start = clock_monotonic_ns();
 	struct picture picture;
-	int error = picture_decode({data, len}, &picture);
+	int error = picture_decode_overview({data, len}, {VIEW_LONGEST, OVERVIEW_FROM}, &picture);
 
 	std::memset(report, 0, sizeof(*report));
 	if (error)
 		return error;
-	report->decode_us = microseconds_since(start);
 	begin_report(engine, picture, report);
 	engine->area = choose_find_area(report, region);
 	try {
-		cv::Mat pixels(static_cast<int>(picture.height), static_cast<int>(picture.width),
-			       CV_8UC3, picture.pixels);
+		const std::vector<view> sizes = view_sizes(picture);
 
-		(wanted & FACE_EACH ? look_at_each
-				    : look)(engine, view_sizes(pixels, picture_scale(&picture)),
-					    picture.jpeg_step, wanted, report);
+		report->decode_us = microseconds_since(start);
+		(wanted & FACE_EACH ? look_at_each : look)(engine, sizes, picture.jpeg_step, wanted,
+							   report);
 	} catch (const std::bad_alloc &) {
 		error = BM_ENOMEM;
 	} catch (const std::exception &e) {

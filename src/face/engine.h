@@ -27,7 +27,7 @@ inline uint32_t microseconds_since(int64_t start)
 /* Runs a network on the part of a picture that a transform shows. Returns the outputs of these
  * names. */
 inline std::vector<network_output>
-engine_run_network(struct network *network, const struct pack_model &model, const cv::Mat &picture,
+engine_run_network(struct network *network, const struct pack_model &model, const canvas &picture,
 		   const cv::Matx23d &by, int border,
 		   const std::vector<const char *> &names = {nullptr})
 {

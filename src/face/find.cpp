@@ -31,7 +31,7 @@ face_point middle(const face_point *points, int first, int last)
 }
 
 /* Has the model look at what a transform shows. all gets the 68 points, the face its five. */
-void find_points(struct face_engine *engine, const cv::Mat &picture, const cv::Matx23d &by,
+void find_points(struct face_engine *engine, const canvas &picture, const cv::Matx23d &by,
 		 face_found &face, face_point *all)
 {
 	const struct pack_model &model = engine->pack->landmarks;
@@ -56,7 +56,7 @@ void find_points(struct face_engine *engine, const cv::Mat &picture, const cv::M
 }
 
 /* The first look: an upright square around the detector's box. */
-void find_points_in_box(struct face_engine *engine, const cv::Mat &picture, face_found &face,
+void find_points_in_box(struct face_engine *engine, const canvas &picture, face_found &face,
 			face_point *all)
 {
 	const struct pack_model &model = engine->pack->landmarks;
@@ -75,7 +75,7 @@ void find_points_in_box(struct face_engine *engine, const cv::Mat &picture, face
  * points. It neither tilts with the head nor wanders as boxes do, so that the points
  * of two pictures of a person agree more closely.
  */
-void refine_points(struct face_engine *engine, const cv::Mat &picture, face_found &face,
+void refine_points(struct face_engine *engine, const canvas &picture, face_found &face,
 		   face_point *all)
 {
 	const struct pack_model &model = engine->pack->landmarks;
@@ -103,7 +103,7 @@ float eye_distance(const view &at, const face_found &face)
 
 face_found in_file(const view &at, const face_found &face)
 {
-	return view_map(at, face, {cv::Mat(), 1, 0});
+	return view_map(at, face, {canvas(), 1, 0});
 }
 
 double weigh(const struct face_engine *engine, const view &at, const face_found &face)
@@ -133,7 +133,8 @@ sight look_at(struct face_engine *engine, const view &at, detector detect,
 	      struct face_report *report)
 {
 	int64_t start = clock_monotonic_ns();
-	sight out = {at, detect(engine->detector, *engine->pack, at.picture), {}, {}, HUGE_VAL};
+	sight out = {
+		at, detect(engine->detector, *engine->pack, at.picture.whole()), {}, {}, HUGE_VAL};
 
 	report->detect_us += microseconds_since(start);
 	choose_main_face(engine, out);
@@ -205,8 +206,10 @@ sight look_upright(struct face_engine *engine, const view &at, struct face_repor
 }
 
 /* Goes to the smallest view in which the main face has pixels enough. */
-void draw_near(struct face_engine *engine, const std::vector<view> &sizes, sight &in)
+void draw_near(struct face_engine *engine, const std::vector<view> &sizes, sight &in,
+	       struct face_report *report)
 {
+	int64_t start = clock_monotonic_ns();
 	size_t i = sizes.size() - 1;
 
 	while (i && in.faces[0].eye_distance < NEAR_EYES * static_cast<float>(sizes[i].scale))
@@ -214,6 +217,7 @@ void draw_near(struct face_engine *engine, const std::vector<view> &sizes, sight
 	if (sizes[i].scale == in.at.scale)
 		return;
 	change_view(engine, view_turn(sizes[i], in.at.turned), in);
+	report->align_us += microseconds_since(start);
 }
 
 /* The report gets the faces in pixels of the file. */
@@ -240,7 +244,7 @@ bool needs_tiles(const struct face_engine *engine, const std::vector<view> &size
 		return true;
 	return sizes.size() > 1 &&
 	       (found.faces.empty() ||
-		detect_is_near_limit(*engine->pack, found.at.picture, found.faces[0]));
+		detect_is_near_limit(*engine->pack, found.at.picture.whole(), found.faces[0]));
 }
 
 /* Adds the faces of the tiles to those that were found. */
@@ -283,7 +287,7 @@ sight find_faces(struct face_engine *engine, const std::vector<view> &sizes, uns
 		found = look_in_tiles(engine, sizes, found, report);
 	if (found.faces.empty())
 		return found;
-	draw_near(engine, sizes, found);
+	draw_near(engine, sizes, found, report);
 	report_faces(found, report);
 	return found;
 }
@@ -298,7 +302,7 @@ bool find_large_face(struct face_engine *engine, const std::vector<view> &sizes,
 
 	if (large.doubt > ALIGN_MAX_DOUBT || find_quarters(large.faces[0]))
 		return false;
-	draw_near(engine, sizes, large);
+	draw_near(engine, sizes, large, &with);
 	report_faces(large, &with);
 	if (choose_check(&with, false))
 		return false;
@@ -310,14 +314,16 @@ bool find_large_face(struct face_engine *engine, const std::vector<view> &sizes,
 std::vector<face_found> find_each_face(struct face_engine *engine, const std::vector<view> &sizes)
 {
 	const view &at = sizes.back();
-	std::vector<face_found> faces = detect_faces(engine->detector, *engine->pack, at.picture);
+	std::vector<face_found> faces =
+		detect_faces(engine->detector, *engine->pack, at.picture.whole());
 
 	if (hides_usable_faces(sizes)) {
 		const view &larger = sizes[sizes.size() - 2];
 
 		faces = map_faces(larger,
 				  detect_small_faces(engine->detector, *engine->pack,
-						     larger.picture, map_faces(at, faces, larger)),
+						     larger.picture.whole(),
+						     map_faces(at, faces, larger)),
 				  at);
 	}
 	faces.erase(std::remove_if(
@@ -334,9 +340,9 @@ sight find_points_of_one(struct face_engine *engine, const std::vector<view> &si
 	sight one = {sizes.back(), {face}, {}, {}, 0};
 
 	find_points_twice(engine, one);
-	draw_near(engine, sizes, one);
-	one.doubt = align_compare_points(one.first.landmarks, one.faces[0].landmarks);
 	report->align_us = microseconds_since(start);
+	draw_near(engine, sizes, one, report);
+	one.doubt = align_compare_points(one.first.landmarks, one.faces[0].landmarks);
 	report_faces(one, report);
 	return one;
 }

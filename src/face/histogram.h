@@ -11,14 +11,19 @@ struct histogram {
 
 	histogram(const cv::Mat &picture, const cv::Mat &mask)
 	{
-		double n = cv::countNonZero(mask);
+		int counts[256] = {};
 
 		for (int y = 0; y < picture.rows; y++) {
 			const uint8_t *grey = picture.ptr(y), *selected = mask.ptr(y);
 
-			for (int x = 0; x < picture.cols; x++)
-				share[grey[x]] += selected[x] ? 1 / n : 0;
+			for (int x = 0; x < picture.cols; x++) {
+				if (selected[x])
+					counts[grey[x]]++;
+			}
 		}
+		const double n = std::max(1, cv::countNonZero(mask));
+		for (int i = 0; i < 256; i++)
+			share[i] = counts[i] / n;
 	}
 	/* The brightness that this share of the pixels stays below. */
 	double quantile(double below) const

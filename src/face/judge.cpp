@@ -4,7 +4,6 @@
 #include <cmath>
 #include <complex>
 #include <opencv2/imgproc.hpp>
-#include <vector>
 
 #include "align.h"
 #include "background.h"
@@ -39,6 +38,7 @@ uint8_t ramp(double value, double useless, double perfect)
 struct portrait {
 	cv::Mat grey, colour; /* colour is YCrCb */
 	cv::Mat skin;         /* mask: brow to chin, cheek to cheek */
+	cv::Mat eyes;         /* mask */
 };
 
 cv::Rect patch(double left, double top, double right, double bottom)
@@ -47,17 +47,45 @@ cv::Rect patch(double left, double top, double right, double bottom)
 		cv::Point(cvRound((right + BORDER) * ZOOM), cvRound((bottom + BORDER) * ZOOM))};
 }
 
-portrait take_portrait(const cv::Mat &picture, const cv::Matx23d &by)
+/* The skin, and as much around it as the blur of `sharpness` reads. */
+cv::Rect around_skin()
 {
-	portrait out;
-	cv::Mat part;
+	return {56, 78, 145, 173};
+}
+
+/* Only the window is valid. */
+cv::Mat take_colours(const canvas &picture, const cv::Matx23d &by, const cv::Rect &window)
+{
 	cv::Matx23d zoomed = by * ZOOM;
 
 	/* Of a pixel's centre: template unit -8 is the left edge. */
 	zoomed(0, 2) += (BORDER + 0.5) * ZOOM - 0.5;
 	zoomed(1, 2) += (BORDER + 0.5) * ZOOM - 0.5;
-	part = crop_part(picture, zoomed, cv::Size(SIDE, SIDE), cv::BORDER_REPLICATE);
-	cv::cvtColor(part, out.colour, cv::COLOR_BGR2YCrCb);
+	cv::Mat part = crop_window(picture, zoomed, cv::Size(SIDE, SIDE), window);
+	cv::cvtColor(part(window), part(window), cv::COLOR_BGR2YCrCb);
+	return part;
+}
+
+cv::Mat mask_eyes(const face_found &found, const cv::Matx23d &by)
+{
+	cv::Mat eyes = cv::Mat::zeros(SIDE, SIDE, CV_8U);
+
+	for (int i = 0; i < 2; i++) {
+		cv::Vec2d at = by * cv::Vec3d(static_cast<double>(found.landmarks[i].x),
+					      static_cast<double>(found.landmarks[i].y), 1);
+
+		cv::rectangle(eyes, patch(at[0] - 7, at[1] - 2.5, at[0] + 7, at[1] + 2.5),
+			      cv::Scalar(255), cv::FILLED);
+	}
+	return eyes;
+}
+
+portrait take_portrait(const canvas &picture, const face_found &found, const cv::Matx23d &by)
+{
+	portrait out;
+
+	out.eyes = mask_eyes(found, by);
+	out.colour = take_colours(picture, by, around_skin() | cv::boundingRect(out.eyes));
 	cv::extractChannel(out.colour, out.grey, 0);
 	out.skin = cv::Mat::zeros(SIDE, SIDE, CV_8U);
 	cv::ellipse(out.skin, cv::RotatedRect(cv::Point2f(128, 164), cv::Size2f(132, 160), 0),
@@ -91,22 +119,24 @@ double blurred_away(const cv::Mat &grey, const cv::Mat &skin, bool across)
 {
 	cv::Mat blurred, before, after, lost;
 	cv::Size window(across ? 9 : 1, across ? 1 : 9);
-	cv::Rect first(0, 0, SIDE - across, SIDE - !across),
-		second(across, !across, SIDE - across, SIDE - !across);
+	const cv::Rect first(0, 0, grey.cols - across, grey.rows - !across);
+	const cv::Rect second = first + cv::Point(across, !across);
 
 	cv::blur(grey, blurred, window);
 	cv::absdiff(grey(first), grey(second), before);
+	cv::bitwise_and(before, skin(first), before);
 	cv::absdiff(blurred(first), blurred(second), after);
 	cv::subtract(before, after, lost);
 
-	double all = cv::mean(before, skin(first))[0];
-	return all > 0 ? cv::mean(lost, skin(first))[0] / all : 0;
+	double all = cv::sum(before)[0];
+	return all > 0 ? cv::sum(lost)[0] / all : 0;
 }
 
 double sharpness(const portrait &face)
 {
-	return std::min(blurred_away(face.grey, face.skin, true),
-			blurred_away(face.grey, face.skin, false));
+	const cv::Mat grey = face.grey(around_skin()), skin = face.skin(around_skin());
+
+	return std::min(blurred_away(grey, skin, true), blurred_away(grey, skin, false));
 }
 
 /* The darker cheek over the brighter one. */
@@ -121,28 +151,27 @@ double evenness(const portrait &face)
 /* Skin of every tone has more red than blue; grey has neither, a cast shifts them. */
 double warmth(const portrait &face)
 {
-	cv::Scalar mean = cv::mean(face.colour, face.skin);
+	cv::Scalar mean = cv::mean(face.colour(around_skin()), face.skin(around_skin()));
 
 	return (mean[1] - mean[2]) / 2;
 }
 
 /* The colour of some areas together, by the median of each channel. */
-cv::Vec3d median_colour(const portrait &face, std::initializer_list<cv::Rect> areas)
+cv::Vec3d median_colour(const cv::Mat &face, std::initializer_list<cv::Rect> areas)
 {
-	cv::Vec3d median;
+	int counts[3][256] = {}, n = 0;
+	cv::Vec3i median;
 
-	for (int channel = 0; channel < 3; channel++) {
-		std::vector<uint8_t> values;
-
-		for (const cv::Rect &area : areas) {
-			cv::Mat part;
-
-			cv::extractChannel(face.colour(area), part, channel);
-			values.insert(values.end(), part.begin<uint8_t>(), part.end<uint8_t>());
+	for (const cv::Rect &area : areas) {
+		for (const cv::Vec3b &pixel : cv::Mat3b(face(area))) {
+			for (int channel = 0; channel < 3; channel++)
+				counts[channel][pixel[channel]]++;
 		}
-		auto middle = values.begin() + static_cast<std::ptrdiff_t>(values.size() / 2);
-		std::nth_element(values.begin(), middle, values.end());
-		median[channel] = *middle;
+		n += area.area();
+	}
+	for (int channel = 0; channel < 3; channel++) {
+		for (int seen = counts[channel][0]; seen <= n / 2;)
+			seen += counts[channel][++median[channel]];
 	}
 	return median;
 }
@@ -151,7 +180,7 @@ cv::Vec3d median_colour(const portrait &face, std::initializer_list<cv::Rect> ar
  * The skin of both cheeks between two heights. If they have far less red over blue than the skin
  * between the brows, a mask covers them, and that skin is returned.
  */
-cv::Vec3d skin_colour(const portrait &face, double top, double bottom)
+cv::Vec3d skin_colour(const cv::Mat &face, double top, double bottom)
 {
 	const cv::Vec3d cheeks =
 		median_colour(face, {patch(28, top, 46, bottom), patch(66, top, 84, bottom)});
@@ -162,17 +191,17 @@ cv::Vec3d skin_colour(const portrait &face, double top, double bottom)
 }
 
 /* The share of an area that has the colour of the cheeks, or may be lips: redder and darker. */
-double bare(const portrait &face, const cv::Vec3d &cheek, const cv::Rect &area, bool with_lips)
+double bare(const cv::Mat &face, const cv::Vec3d &cheek, const cv::Rect &area, bool with_lips)
 {
 	int n = 0;
 
 	for (int y = area.y; y < area.y + area.height; y++) {
 		for (int x = area.x; x < area.x + area.width; x++) {
-			cv::Vec3d p = face.colour.at<cv::Vec3b>(y, x);
+			cv::Vec3d p = face.at<cv::Vec3b>(y, x);
 			double light = p[0] / std::max(cheek[0], 1.0);
 			double red = p[1] - cheek[1], blue = p[2] - cheek[2];
 
-			if (std::hypot(red, blue) < 14 && light > 0.45 && light < 1.6)
+			if (red * red + blue * blue < 14 * 14 && light > 0.45 && light < 1.6)
 				n++;
 			else if (with_lips && red > 0 && std::abs(blue) < 18 && light > 0.25 &&
 				 light < 1.5)
@@ -183,8 +212,10 @@ double bare(const portrait &face, const cv::Vec3d &cheek, const cv::Rect &area, 
 }
 
 /* Beside cheeks that glasses do not reach, and beside what a mask leaves of them. */
-void judge_cover(const portrait &face, uint8_t *value)
+void judge_cover(const canvas &picture, const face_found &found, uint8_t *value)
 {
+	/* The window holds every patch that is read. */
+	const cv::Mat face = take_colours(picture, by_eyes(found), patch(26, 34, 85, 108));
 	cv::Vec3d below = skin_colour(face, 66, 80), above = skin_colour(face, 57, 66);
 	double left = bare(face, below, patch(26, 44, 50, 62), false);
 	double right = bare(face, below, patch(61, 44, 85, 62), false);
@@ -202,7 +233,7 @@ uint8_t turned(float degrees)
 }
 
 /* Whether the points can be those of a face: they come from a network. */
-bool plausible(const cv::Mat &picture, const face_found &face, const geometry_head &head)
+bool plausible(const canvas &picture, const face_found &face, const geometry_head &head)
 {
 	auto width = static_cast<float>(picture.cols), height = static_cast<float>(picture.rows);
 
@@ -212,7 +243,7 @@ bool plausible(const cv::Mat &picture, const face_found &face, const geometry_he
 	       });
 }
 
-void judge_place(const cv::Mat &picture, const geometry_head &head, uint8_t *value)
+void judge_place(const canvas &picture, const geometry_head &head, uint8_t *value)
 {
 	double x = static_cast<double>(head.eyes.x), y = static_cast<double>(head.eyes.y);
 	double half = head.scale * GEOMETRY_WIDTH_MM / 2;
@@ -230,18 +261,11 @@ void judge_place(const cv::Mat &picture, const geometry_head &head, uint8_t *val
 }
 
 /* The brightest twentieth of both eyes: their whites, which are alike whatever the skin. */
-double eye_whites(const portrait &face, const face_found &found, const cv::Matx23d &by)
+double eye_whites(const portrait &face)
 {
-	cv::Mat eyes = cv::Mat::zeros(SIDE, SIDE, CV_8U);
+	const cv::Rect box = cv::boundingRect(face.eyes);
 
-	for (int i = 0; i < 2; i++) {
-		cv::Vec2d at = by * cv::Vec3d(static_cast<double>(found.landmarks[i].x),
-					      static_cast<double>(found.landmarks[i].y), 1);
-
-		cv::rectangle(eyes, patch(at[0] - 7, at[1] - 2.5, at[0] + 7, at[1] + 2.5),
-			      cv::Scalar(255), cv::FILLED);
-	}
-	return cv::countNonZero(eyes) ? histogram(face.grey, eyes).quantile(0.95) : 0;
+	return box.empty() ? 0 : histogram(face.grey(box), face.eyes(box)).quantile(0.95);
 }
 
 /*
@@ -258,7 +282,7 @@ double exposure(double skin, double eyes, double surroundings)
 
 void judge_light(const portrait &face, double eyes, double surroundings, uint8_t *value)
 {
-	const histogram light(face.grey, face.skin);
+	const histogram light(face.grey(around_skin()), face.skin(around_skin()));
 	const double skin = light.quantile(0.95), level = exposure(skin, eyes, surroundings);
 	/* In the same light, darker skin has fewer levels and less colour, by this factor. */
 	const double darker = level / skin;
@@ -272,7 +296,7 @@ void judge_light(const portrait &face, double eyes, double surroundings, uint8_t
 }
 } // namespace
 
-void judge_face(const cv::Mat &picture, double step, const face_found &face,
+void judge_face(const canvas &picture, double step, const face_found &face,
 		const face_point *points, struct quality &quality, struct face_pose &pose)
 {
 	uint8_t *value = quality.value;
@@ -285,7 +309,7 @@ void judge_face(const cv::Mat &picture, double step, const face_found &face,
 		return;
 
 	const cv::Matx23d aligned(&by[0][0]);
-	const portrait shown = take_portrait(picture, aligned);
+	const portrait shown = take_portrait(picture, face, aligned);
 	const background behind = background_measure(picture, head);
 
 	geometry_find_pose(face.landmarks, &pose);
@@ -293,8 +317,8 @@ void judge_face(const cv::Mat &picture, double step, const face_found &face,
 	value[QUALITY_POSE_YAW] = turned(pose.yaw);
 	value[QUALITY_POSE_ROLL] = turned(pose.roll);
 	judge_place(picture, head, value);
-	judge_light(shown, eye_whites(shown, face, aligned), behind.brightest, value);
-	judge_cover(take_portrait(picture, by_eyes(face)), value);
+	judge_light(shown, eye_whites(shown), behind.brightest, value);
+	judge_cover(picture, face, value);
 	if (points)
 		value[QUALITY_MOUTH_CLOSED] =
 			ramp(geometry_mouth_opening(points, &head), 0.3, 0.05);

@@ -2,8 +2,7 @@
 #ifndef FACE_JUDGE_H
 #define FACE_JUDGE_H
 
-#include <opencv2/core.hpp>
-
+#include "canvas.h"
 #include "face.h"
 
 /*
@@ -11,7 +10,7 @@
  * table, 0 for other files; points are its 68, or NULL where the pack finds five.
  * pose is left alone where the points are no face's. Throws.
  */
-void judge_face(const cv::Mat &picture, double step, const face_found &face,
+void judge_face(const canvas &picture, double step, const face_found &face,
 		const face_point *points, struct quality &quality, struct face_pose &pose);
 
 #endif

@@ -30,7 +30,7 @@ cv::Rect2d find_box(const face_found &face, enum pack_cut cut)
 	return {box.x + (box.width - box.height) / 2, box.y, box.height, box.height};
 }
 
-double find_room(const cv::Mat &picture, const cv::Rect2d &box)
+double find_room(const canvas &picture, const cv::Rect2d &box)
 {
 	return std::min(picture.cols / box.width, picture.rows / box.height);
 }
@@ -39,7 +39,7 @@ double find_room(const cv::Mat &picture, const cv::Rect2d &box)
  * The box grown about its middle, less where the picture is too small for it, and
  * moved into the picture: the model was taught with nothing painted in.
  */
-cv::Rect2d find_surroundings(const cv::Mat &picture, const cv::Rect2d &box, double margin)
+cv::Rect2d find_surroundings(const canvas &picture, const cv::Rect2d &box, double margin)
 {
 	const cv::Size2d size = box.size() * std::min(margin, find_room(picture, box));
 	const double x = box.x + (box.width - size.width) / 2;
@@ -50,7 +50,7 @@ cv::Rect2d find_surroundings(const cv::Mat &picture, const cv::Rect2d &box, doub
 		size.height};
 }
 
-cv::Mat cut_surroundings(const cv::Mat &picture, const cv::Rect2d &box,
+cv::Mat cut_surroundings(const canvas &picture, const cv::Rect2d &box,
 			 const struct pack_liveness &how)
 {
 	const cv::Size size(static_cast<int>(how.model.width), static_cast<int>(how.model.height));
@@ -59,7 +59,47 @@ cv::Mat cut_surroundings(const cv::Mat &picture, const cv::Rect2d &box,
 	/* Pixel centres stay pixel centres. */
 	const cv::Matx23d by(sx, 0, (0.5 - area.x) * sx - 0.5, 0, sy, (0.5 - area.y) * sy - 0.5);
 
-	return crop_part(picture, by, size, cv::BORDER_REPLICATE);
+	return crop_wide(picture, by, size);
+}
+
+/* Networks of one size get the same pixels if the picture has no room for either margin. */
+bool cuts_alike(const struct pack_liveness &a, const struct pack_liveness &b, double room)
+{
+	return a.model.width == b.model.width && a.model.height == b.model.height &&
+	       room <= static_cast<double>(std::min(a.margin, b.margin));
+}
+
+/* Cuts a part for each network, and returns the widest's index. It is first, so that it is decoded
+ * once. */
+size_t cut_all(const canvas &picture, const cv::Rect2d &box, const struct pack &pack,
+	       cv::Mat *parts)
+{
+	const struct pack_liveness *how = pack.liveness;
+	size_t widest = 0;
+
+	for (size_t i = 1; i < pack.n_liveness; i++) {
+		if (how[i].margin > how[widest].margin)
+			widest = i;
+	}
+	parts[widest] = cut_surroundings(picture, box, how[widest]);
+	for (size_t i = 0; i < pack.n_liveness; i++) {
+		if (i != widest)
+			parts[i] = cuts_alike(how[i], how[widest], find_room(picture, box))
+					   ? parts[widest].clone()
+					   : cut_surroundings(picture, box, how[i]);
+	}
+	return widest;
+}
+
+/* Returns a table of each channel's samples times its gain. */
+cv::Mat tabulate_gains(const cv::Scalar &gains)
+{
+	cv::Mat table(1, UINT8_MAX + 1, CV_8UC3);
+
+	for (int i = 0; i < table.cols; i++)
+		table.at<cv::Vec3b>(i) = cv::Vec3b::all(static_cast<uint8_t>(i));
+	cv::multiply(table, gains, table);
+	return table;
 }
 
 /* Returns the factor for each channel that makes the light white, and of the usual strength. */
@@ -135,19 +175,14 @@ double find_log_odds(const network_output &logits, size_t live)
 } // namespace
 
 void liveness_measure(struct network *const *networks, const struct pack &pack,
-		      const cv::Mat &picture, const face_found &face, struct face_report &report)
+		      const canvas &picture, const face_found &face, struct face_report &report)
 {
 	const cv::Rect2d box = find_box(face, pack.liveness_cut);
 	cv::Mat parts[PACK_MAX_LIVENESS];
-	size_t widest = 0;
+	const size_t widest = cut_all(picture, box, pack, parts);
 	double sum = 0;
 
-	for (size_t i = 0; i < pack.n_liveness; i++) {
-		parts[i] = cut_surroundings(picture, box, pack.liveness[i]);
-		if (pack.liveness[i].margin > pack.liveness[widest].margin)
-			widest = i;
-	}
-	const cv::Scalar gains = find_gains(parts[widest], cv::noArray());
+	const cv::Mat gains = tabulate_gains(find_gains(parts[widest], cv::noArray()));
 	const cv::Rect2d area =
 		find_surroundings(picture, box, static_cast<double>(pack.liveness[widest].margin));
 	report.colour = static_cast<float>(measure_colour(parts[widest], area, box));
@@ -157,7 +192,7 @@ void liveness_measure(struct network *const *networks, const struct pack &pack,
 		const struct pack_liveness &how = pack.liveness[i];
 
 		if (pack.liveness_light == PACK_LIGHT_BALANCED)
-			cv::multiply(parts[i], gains, parts[i]);
+			cv::LUT(parts[i], gains, parts[i]);
 		sum += find_log_odds(feed(networks[i], how.model, parts[i], {nullptr})[0],
 				     how.live);
 	}

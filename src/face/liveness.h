@@ -2,8 +2,7 @@
 #ifndef FACE_LIVENESS_H
 #define FACE_LIVENESS_H
 
-#include <opencv2/core.hpp>
-
+#include "canvas.h"
 #include "face.h"
 #include "feed.h"
 
@@ -12,6 +11,6 @@
  * mean of the networks' log odds. networks has one for each of the pack's. Throws.
  */
 void liveness_measure(struct network *const *networks, const struct pack &pack,
-		      const cv::Mat &picture, const face_found &face, struct face_report &report);
+		      const canvas &picture, const face_found &face, struct face_report &report);
 
 #endif

@@ -41,7 +41,7 @@ constexpr float SMALL = 30, SMALL_SUSPICION = 0.65f;
 constexpr uint8_t GREY = 128;
 
 /* `by` maps the picture to the template. */
-cv::Mat portrait_cut(const cv::Mat &picture, const cv::Matx23d &by, const window &part, int filter)
+cv::Mat portrait_cut(const canvas &picture, const cv::Matx23d &by, const window &part, int filter)
 {
 	return crop_part_on(picture,
 			    (by - cv::Matx23d(0, 0, part.left, 0, 0, part.top)) * part.zoom,
@@ -74,7 +74,7 @@ double portrait_cover(const oval &of, double x, double y)
 }
 
 /* Returns the known heads, and those that a closer and more suspicious look finds. */
-std::vector<oval> portrait_find_heads(struct face_engine *engine, const cv::Mat &picture,
+std::vector<oval> portrait_find_heads(struct face_engine *engine, const canvas &picture,
 				      const cv::Matx23d &by, const std::vector<face_found> &known)
 {
 	const cv::Matx23d back(1, 0, SURROUNDINGS.left, 0, 1, SURROUNDINGS.top);
@@ -146,7 +146,7 @@ void portrait_blur_around(cv::Mat &portrait, const oval &head)
 }
 } // namespace
 
-cv::Mat portrait_draw(struct face_engine *engine, const cv::Mat &picture,
+cv::Mat portrait_draw(struct face_engine *engine, const canvas &picture,
 		      const std::vector<face_found> &faces)
 {
 	double transform[2][3];

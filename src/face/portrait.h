@@ -10,7 +10,7 @@
  * The faces are in pixels of the picture, the main one first. Returns no pixels if its landmarks
  * coincide. Throws.
  */
-cv::Mat portrait_draw(struct face_engine *engine, const cv::Mat &picture,
+cv::Mat portrait_draw(struct face_engine *engine, const canvas &picture,
 		      const std::vector<face_found> &faces);
 
 #endif

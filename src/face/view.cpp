@@ -4,9 +4,10 @@
 #include <opencv2/imgproc.hpp>
 #include <xxhash.h>
 
+#include "crop.h"
+
 namespace
 {
-constexpr int LONGEST = 1000;
 /* A change elsewhere in the picture moves the landmarks a little, but rarely to another cell. */
 constexpr int CELL = 32;
 
@@ -33,26 +34,32 @@ cv::Rect find_cells(const view &at, const face_found &face)
 	for (const face_point &point : face.landmarks)
 		cells |= cv::Rect(CELL * cvFloor(point.x / side), CELL * cvFloor(point.y / side),
 				  CELL, CELL);
-	return cells & cv::Rect({0, 0}, at.picture.size());
+	return cells & at.picture.bounds();
 }
 } // namespace
 
 std::vector<view> view_sizes(const cv::Mat &original, int scale)
 {
-	std::vector<view> sizes = {{original, scale, 0}};
+	std::vector<view> sizes = {{canvas(original), scale, 0}};
 
-	while (std::max(sizes.back().picture.cols, sizes.back().picture.rows) > LONGEST) {
-		const view &last = sizes.back();
-		cv::Size half(std::max(1, last.picture.cols / 2),
-			      std::max(1, last.picture.rows / 2));
-		/* An odd row or column is left out: pixels stay whole. */
-		cv::Rect even(0, 0, std::min(last.picture.cols, 2 * half.width),
-			      std::min(last.picture.rows, 2 * half.height));
-		view next = {cv::Mat(), 2 * last.scale, 0};
+	while (std::max(sizes.back().picture.cols, sizes.back().picture.rows) > VIEW_LONGEST)
+		sizes.push_back({canvas(crop_halve(sizes.back().picture.whole())),
+				 2 * sizes.back().scale, 0});
+	return sizes;
+}
 
-		cv::resize(last.picture(even), next.picture, half, 0, 0, cv::INTER_AREA);
-		sizes.push_back(next);
-	}
+std::vector<view> view_sizes(const struct picture &picture)
+{
+	const cv::Mat pixels(static_cast<int>(picture.height), static_cast<int>(picture.width),
+			     CV_8UC3, picture.pixels);
+
+	if (!picture.source)
+		return view_sizes(pixels, picture_scale(&picture));
+	/* The decoder may round a size up, and views round it down. */
+	std::vector<view> sizes = view_sizes(pixels(canvas(picture, picture.halvings).bounds()),
+					     picture_scale(&picture));
+	for (unsigned i = picture.halvings; i--;)
+		sizes.insert(sizes.begin(), {canvas(picture, i), 1 << i, 0});
 	return sizes;
 }
 
@@ -60,14 +67,12 @@ view view_turn(const view &from, int quarters)
 {
 	static const int codes[4] = {0, cv::ROTATE_90_CLOCKWISE, cv::ROTATE_180,
 				     cv::ROTATE_90_COUNTERCLOCKWISE};
-	view out = {cv::Mat(), from.scale, (from.turned + quarters) & 3};
+	cv::Mat turned;
 
-	/* Into pixels of its own: the view it comes from stays as it is. */
-	if (quarters & 3)
-		cv::rotate(from.picture, out.picture, codes[quarters & 3]);
-	else
-		out.picture = from.picture;
-	return out;
+	if (!(quarters & 3))
+		return from;
+	cv::rotate(from.picture.whole(), turned, codes[quarters & 3]);
+	return {canvas(turned), from.scale, (from.turned + quarters) & 3};
 }
 
 face_found view_map(const view &from, const face_found &face, const view &to)
@@ -93,10 +98,12 @@ face_found view_map(const view &from, const face_found &face, const view &to)
 	return out;
 }
 
-uint64_t view_checksum(const view &original, const face_found *face)
+uint64_t view_checksum(const std::vector<view> &sizes, const face_found *face)
 {
-	const cv::Rect cells = face ? find_cells(original, *face) : cv::Rect();
-	const cv::Mat part = cells.empty() ? original.picture : original.picture(cells);
+	const cv::Rect cells = face ? find_cells(sizes[0], *face) : cv::Rect();
+	const auto decoded = std::find_if(sizes.begin(), sizes.end(),
+					  [](const view &at) { return at.picture.is_decoded(); });
+	const cv::Mat part = cells.empty() ? decoded->picture.whole() : sizes[0].picture(cells);
 	uint64_t sum = 0;
 
 	for (int y = 0; y < part.rows; y++)

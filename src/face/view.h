@@ -2,14 +2,17 @@
 #ifndef FACE_VIEW_H
 #define FACE_VIEW_H
 
-#include <opencv2/core.hpp>
 #include <vector>
 
+#include "canvas.h"
 #include "face.h"
+
+/* The longer side of the smallest view has at most this many pixels. */
+constexpr int VIEW_LONGEST = 1000;
 
 /* A picture at one size and one way up. */
 struct view {
-	cv::Mat picture;
+	canvas picture;
 	int scale;  /* pixels of the original, across, for one of these */
 	int turned; /* quarter turns clockwise from the original */
 };
@@ -20,14 +23,17 @@ struct view {
  * decoder has halved the original already, else 1. Throws.
  */
 std::vector<view> view_sizes(const cv::Mat &original, int scale);
+/* The same for a decoded picture. Views that are larger than an overview are decoded on demand. */
+std::vector<view> view_sizes(const struct picture &picture);
 /* Turned clockwise by so many more quarters. Throws. */
 view view_turn(const view &from, int quarters);
 /* The same face in another view of the picture. */
 face_found view_map(const view &from, const face_found &face, const view &to);
 /*
  * A checksum of the pixels from the eyes to the mouth of a face, which is given in pixels of the
- * file. A clock in a corner of the picture does not change it. With nullptr it is of all pixels.
+ * file. A clock in a corner of the picture does not change it. With nullptr it is of all decoded
+ * pixels.
  */
-uint64_t view_checksum(const view &original, const face_found *face);
+uint64_t view_checksum(const std::vector<view> &sizes, const face_found *face);
 
 #endif

@@ -19,6 +19,29 @@ static bool begins_large_frame(const uint8_t *at)
 	return pixels > SMALL && pixels <= FACE_MAX_PHOTO_PIXELS;
 }
 
+/* An overview fails as libjpeg alone does, and its lower right quarter has the same pixels. */
+static void compare_with_libjpeg(struct bytes file)
+{
+	struct picture_view view = {.orientation = 1, .wish.longest = 1};
+	struct picture plain = {0}, ours = {0};
+	const int error = jpeg_decode_plainly(file, &plain, &view);
+	const struct picture_part part = {0, plain.width / 2, plain.height / 2, plain.width / 2,
+					  plain.height / 2};
+	const size_t pitch = (size_t)3 * part.width;
+	static uint8_t pixels[3 * SMALL];
+
+	REQUIRE(jpeg_decode(file, &ours, &view) == error);
+	if (!error && ours.source) {
+		REQUIRE(!picture_decode_part(ours.source, part, pixels));
+		for (size_t y = 0; y < part.height; y++)
+			REQUIRE(!memcmp(pixels + y * pitch,
+					plain.pixels + 3 * ((part.y + y) * plain.width + part.x),
+					pitch));
+	}
+	picture_deinit(&plain);
+	picture_deinit(&ours);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	for (size_t i = 0; i + 9 <= size; i++) {
@@ -26,5 +49,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			return 0;
 	}
 	fuzz_picture("\xff\xd8\xff", 3, data, size);
+	compare_with_libjpeg((struct bytes){data, size});
 	return 0;
 }

@@ -22,6 +22,7 @@ struct picture_view {
 	/* A pixel's height over its width, by the format's own fields and by EXIF; 0 for unknown.
 	 */
 	double aspect, exif_aspect;
+	struct picture_wish wish; /* the caller sets it */
 };
 
 /* The aspect of pixels, of which there are x to the unit across, and y down. */
@@ -30,13 +31,24 @@ static inline double picture_aspect(double x, double y)
 	return x > 0 && y > 0 ? x / y : 0;
 }
 
+static inline double picture_view_aspect(const struct picture_view *view)
+{
+	return view->aspect > 0 ? view->aspect : view->exif_aspect;
+}
+
 /* An empty picture of this size, within the limits. */
 int picture_init(struct picture *picture, uint64_t width, uint64_t height) BM_MUST_CHECK;
 /* The same for what telephones write. Above FACE_MAX_PIXELS its sides are halved, rounding up. */
 int picture_init_photo(struct picture *picture, uint32_t width, uint32_t height) BM_MUST_CHECK;
+/* Whether pixels of this aspect have to be stretched. */
+bool picture_is_stretched(double aspect);
 /* Stretches a picture whose pixels have this aspect, so that they are square. */
 int picture_make_square(struct picture *picture, double aspect) BM_MUST_CHECK;
 int jpeg_decode(struct bytes file, struct picture *out, struct picture_view *view) BM_MUST_CHECK;
+/* The same by libjpeg alone. It reads whatever jpeg_scan.h does not accept. */
+int jpeg_decode_plainly(struct bytes file, struct picture *out,
+			struct picture_view *view) BM_MUST_CHECK;
+void picture_source_free(struct picture_source *source);
 int png_decode(struct bytes file, struct picture *out, struct picture_view *view) BM_MUST_CHECK;
 /* Fills a picture of the file's size from a PNG of 16 bits. */
 int png_deep_decode(struct bytes file, struct picture *out) BM_MUST_CHECK;

@@ -1,14 +1,21 @@
-/* Decodes JPEG pictures. */
+/*
+ * Decodes JPEG pictures, whole or in parts. For a camera's usual files, jpeg_scan.h replaces
+ * libjpeg's entropy decoder. The pixels are libjpeg's either way.
+ */
 #include <math.h>
 #include <setjmp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include <jerror.h>
+/* This declares the interfaces between the modules of libjpeg, and its errors. */
+#define JPEG_INTERNALS
 #include <jpeglib.h>
 
 #include "decoders.h"
+#include "face/area.h"
+#include "face/face.h"
+#include "jpeg_scan.h"
 
 /*
  * A progressive file can hold thousands of scans, each a pass over the whole
@@ -19,6 +26,15 @@
 #define MAX_EXTRANEOUS 64
 /* Dots per inch; a scan of a portrait has no more. */
 #define MAX_DENSITY 1200
+/* libjpeg decodes at an eighth of the size at least. */
+#define MAX_HALVINGS 3
+/* Colour is interpolated, so a part is decoded with this many more pixels on either side. */
+#define PART_MARGIN 8u
+
+struct picture_source {
+	struct bytes file;
+	struct jpeg_scan *scan;
+};
 
 /* On the heap: what longjmp leaves in registers must not matter. */
 struct reader {
@@ -30,6 +46,10 @@ struct reader {
 	int error;
 	bool ended;    /* the file has; the library then reads an end marker */
 	uint8_t *cmyk; /* one row, where the file has four inks */
+	bool is_plain; /* libjpeg works alone, or has to in a second try */
+	struct jpeg_scan *scan;
+	/* The next MCU, and the columns of MCUs that are wanted. */
+	size_t row, column, first_column, end_column;
 };
 
 static __attribute__((noreturn)) void jpeg_fail(j_common_ptr jpeg, int error)
@@ -182,25 +202,143 @@ static struct bytes jpeg_trim_zeros(struct bytes file)
 	return file;
 }
 
+static __attribute__((noreturn)) void jpeg_give_up(struct reader *r)
+{
+	r->is_plain = true;
+	jpeg_fail((j_common_ptr)&r->jpeg, BM_EIMGCORRUPT);
+}
+
+/* libjpeg asks for every MCU in turn. In a row that it skips, it passes no blocks. */
+static boolean jpeg_on_unit(j_decompress_ptr jpeg, JBLOCKROW *blocks)
+{
+	struct reader *r = jpeg->client_data;
+
+	if (blocks && r->column >= r->first_column && r->column < r->end_column &&
+	    !jpeg_scan_read(r->scan, r->row * jpeg->MCUs_per_row + r->column, blocks))
+		jpeg_give_up(r);
+	if (++r->column == jpeg->MCUs_per_row) {
+		r->column = 0;
+		r->row++;
+	}
+	return TRUE;
+}
+
+/* The output begins at column x of the scaled picture. */
+static void jpeg_use_scan(struct reader *r, size_t x)
+{
+	struct jpeg_decompress_struct *jpeg = &r->jpeg;
+	const size_t blocks = jpeg->num_components > 1 ? (size_t)jpeg->max_h_samp_factor : 1;
+	const size_t unit_width = blocks * DCTSIZE / jpeg->scale_denom;
+
+	if (!r->scan)
+		jpeg_give_up(r);
+	r->first_column = x / unit_width;
+	r->end_column = (x + jpeg->output_width - 1) / unit_width + 1;
+	jpeg->entropy->decode_mcu = jpeg_on_unit;
+}
+
+/* In a lossless file, Ss is not 0. */
+static bool jpeg_has_usual_scan(struct jpeg_decompress_struct *jpeg)
+{
+	return !jpeg_has_multiple_scans(jpeg) && !jpeg->arith_code && !jpeg->Ss &&
+	       jpeg->num_components < 4;
+}
+
+/* With rarer factors, jpeg_crop_scanline of libjpeg-turbo 2.1 can return wrong pixels. */
+static bool jpeg_has_common_sampling(const struct jpeg_decompress_struct *jpeg)
+{
+	for (int c = 0; c < jpeg->num_components; c++) {
+		const int most = !c && jpeg->num_components > 1 ? 2 : 1;
+
+		if (jpeg->comp_info[c].h_samp_factor > most ||
+		    jpeg->comp_info[c].v_samp_factor > most)
+			return false;
+	}
+	return true;
+}
+
+/* Returns 0 unless an overview can stand for the picture. */
+static unsigned jpeg_count_halvings(const struct jpeg_decompress_struct *jpeg,
+				    const struct picture_view *view)
+{
+	const uint32_t width = jpeg->image_width, height = jpeg->image_height;
+	const uint64_t pixels = (uint64_t)width * height;
+	unsigned n = 0;
+
+	if (view->orientation != 1 || picture_is_stretched(picture_view_aspect(view)) ||
+	    pixels > FACE_MAX_PIXELS || pixels < view->wish.pixels || !view->wish.longest ||
+	    !jpeg_has_common_sampling(jpeg))
+		return 0;
+	while (n < MAX_HALVINGS && MAX(width, height) >> n > view->wish.longest &&
+	       MIN(width, height) >> n >= 2 * FACE_MIN_SIDE)
+		n++;
+	return n;
+}
+
+static int jpeg_init_picture(const struct reader *r, unsigned halvings, struct picture *out)
+{
+	const uint32_t width = r->jpeg.image_width, height = r->jpeg.image_height;
+
+	if (!halvings)
+		return picture_init_photo(out, width, height);
+	*out = (struct picture){.full_width = width,
+				.full_height = height,
+				.halvings = halvings,
+				.source = calloc(1, sizeof(*out->source))};
+	if (!out->source)
+		return BM_ENOMEM;
+	if (halvings == 1)
+		return picture_init(out, width / 2, height / 2);
+	return picture_init(out, ((width - 1) >> halvings) + 1, ((height - 1) >> halvings) + 1);
+}
+
+static void jpeg_read_row(struct jpeg_decompress_struct *jpeg, JSAMPROW row)
+{
+	if (jpeg_read_scanlines(jpeg, &row, 1) != 1)
+		jpeg_fail((j_common_ptr)jpeg, BM_EIMGCORRUPT);
+}
+
+/* Rows have four bytes a pixel. The address is odd: libjpeg-turbo writes aligned rows past the
+ * cache. */
+static uint8_t *jpeg_new_rows(struct jpeg_decompress_struct *jpeg, unsigned n)
+{
+	return jpeg->mem->alloc_sarray((j_common_ptr)jpeg, JPOOL_IMAGE, 4 * n * jpeg->output_width,
+				       1)[0] +
+	       1;
+}
+
+/* Halves each pair of rows while it is in the cache. That costs little more than scaled decoding.
+ */
+static void jpeg_read_halved(struct jpeg_decompress_struct *jpeg, struct picture *out)
+{
+	const struct area_picture pair = {jpeg_new_rows(jpeg, 2), (size_t)4 * jpeg->output_width,
+					  jpeg->output_width, 2};
+	struct area_picture row = {out->pixels, (size_t)3 * out->width, out->width, 1};
+
+	for (size_t y = 0; y < jpeg->output_height; y++) {
+		jpeg_read_row(jpeg, pair.pixels + y % 2 * pair.pitch);
+		if (y % 2) {
+			area_halve(&pair, &row);
+			row.pixels += row.pitch;
+		}
+	}
+}
+
 static void read_rows(struct reader *r, struct picture *out)
 {
-	jpeg_start_decompress(&r->jpeg);
 	while (r->jpeg.output_scanline < r->jpeg.output_height) {
 		uint8_t *row = out->pixels + (size_t)3 * out->width * r->jpeg.output_scanline;
-		JSAMPROW into = r->cmyk ? r->cmyk : row;
 
-		if (jpeg_read_scanlines(&r->jpeg, &into, 1) != 1)
-			jpeg_fail((j_common_ptr)&r->jpeg, BM_EIMGCORRUPT);
+		jpeg_read_row(&r->jpeg, r->cmyk ? r->cmyk : row);
 		if (r->cmyk)
 			convert_cmyk(r, row);
 	}
 	/* Whatever follows the last row changes no pixel, and is not read. */
 	if (r->ended && !jpeg_is_whole(&r->jpeg))
 		jpeg_fail((j_common_ptr)&r->jpeg, BM_EIMGTRUNC);
-	out->jpeg_step = mean_step(&r->jpeg);
 }
 
-static void read_all(struct reader *r, struct picture *out, struct picture_view *view)
+static void jpeg_begin(struct reader *r)
 {
 	struct jpeg_decompress_struct *jpeg = &r->jpeg;
 
@@ -213,12 +351,14 @@ static void read_all(struct reader *r, struct picture *out, struct picture_view 
 		jpeg_fail((j_common_ptr)jpeg, BM_EIMGCORRUPT);
 	if (r->ended)
 		jpeg_fail((j_common_ptr)jpeg, BM_EIMGTRUNC);
-	jpeg_read_view(jpeg, view);
-	r->error = picture_init_photo(out, jpeg->image_width, jpeg->image_height);
-	if (r->error)
-		return;
+}
+
+static void jpeg_begin_rows(struct reader *r, unsigned halvings)
+{
+	struct jpeg_decompress_struct *jpeg = &r->jpeg;
+
 	jpeg->scale_num = 1;
-	jpeg->scale_denom = (unsigned)picture_scale(out);
+	jpeg->scale_denom = 1u << halvings;
 	jpeg->out_color_space = JCS_EXT_BGR;
 	if (jpeg->num_components == 4) {
 		jpeg->out_color_space = JCS_CMYK;
@@ -226,27 +366,130 @@ static void read_all(struct reader *r, struct picture *out, struct picture_view 
 		if (!r->cmyk)
 			jpeg_fail((j_common_ptr)jpeg, BM_ENOMEM);
 	}
-	read_rows(r, out);
+	jpeg_start_decompress(jpeg);
 }
 
-int jpeg_decode(struct bytes file, struct picture *out, struct picture_view *view)
+static void read_all(struct reader *r, struct picture *out, struct picture_view *view)
+{
+	bool halves_rows;
+
+	jpeg_begin(r);
+	if (!r->is_plain && !jpeg_has_usual_scan(&r->jpeg))
+		jpeg_give_up(r);
+	jpeg_read_view(&r->jpeg, view);
+	r->error = jpeg_init_picture(r, r->is_plain ? 0 : jpeg_count_halvings(&r->jpeg, view), out);
+	if (r->error)
+		return;
+	halves_rows = out->source && out->halvings == 1;
+	jpeg_begin_rows(r, halves_rows ? 0 : out->halvings);
+	if (!r->is_plain) {
+		r->scan = jpeg_scan_new(&r->jpeg);
+		jpeg_use_scan(r, 0);
+	}
+	if (halves_rows)
+		jpeg_read_halved(&r->jpeg, out);
+	else
+		read_rows(r, out);
+	out->jpeg_step = mean_step(&r->jpeg);
+}
+
+static void jpeg_read_part(struct reader *r, const struct picture_part *part, uint8_t *pixels)
+{
+	struct jpeg_decompress_struct *jpeg = &r->jpeg;
+	const size_t pitch = (size_t)3 * part->width;
+	JDIMENSION x = part->x - MIN(part->x, PART_MARGIN), width;
+	uint8_t *row;
+
+	jpeg_begin(r);
+	jpeg_begin_rows(r, part->halvings);
+	width = MIN(part->x + part->width + PART_MARGIN, jpeg->output_width) - x;
+	jpeg_crop_scanline(jpeg, &x, &width);
+	jpeg_use_scan(r, x);
+	row = jpeg_new_rows(jpeg, 1);
+	if (jpeg_skip_scanlines(jpeg, part->y) != part->y)
+		jpeg_fail((j_common_ptr)jpeg, BM_EIMGCORRUPT);
+	for (size_t y = 0; y < part->height; y++) {
+		jpeg_read_row(jpeg, row);
+		memcpy(pixels + y * pitch, row + (size_t)3 * (part->x - x), pitch);
+	}
+}
+
+static struct reader *jpeg_new_reader(struct bytes file)
 {
 	struct reader *r = calloc(1, sizeof(*r));
-	int error;
 
 	if (!r)
-		return BM_ENOMEM;
+		return NULL;
 	r->file = jpeg_trim_zeros(file);
 	r->jpeg.err = jpeg_std_error(&r->errors);
 	r->jpeg.client_data = r;
 	r->errors.error_exit = on_error;
 	r->errors.emit_message = on_message;
 	r->progress.progress_monitor = on_progress;
-	if (!setjmp(r->failed))
-		read_all(r, out, view);
+	return r;
+}
+
+/* Returns the reader's error. The scan is not freed. */
+static int jpeg_free_reader(struct reader *r)
+{
+	const int error = r->error;
+
 	jpeg_destroy_decompress(&r->jpeg);
 	free(r->cmyk);
-	error = r->error;
 	free(r);
 	return error;
+}
+
+/* Sets *is_plain if the file has to be left to libjpeg. */
+static int jpeg_try(struct bytes file, bool *is_plain, struct picture *out,
+		    struct picture_view *view)
+{
+	struct reader *volatile r = jpeg_new_reader(file);
+
+	if (!r)
+		return BM_ENOMEM;
+	r->is_plain = *is_plain;
+	if (!setjmp(r->failed))
+		read_all(r, out, view);
+	*is_plain = r->is_plain;
+	if (out->source)
+		*out->source = (struct picture_source){r->file, r->scan};
+	else
+		jpeg_scan_free(r->scan);
+	return jpeg_free_reader(r);
+}
+
+int jpeg_decode_plainly(struct bytes file, struct picture *out, struct picture_view *view)
+{
+	return jpeg_try(file, &(bool){true}, out, view);
+}
+
+int jpeg_decode(struct bytes file, struct picture *out, struct picture_view *view)
+{
+	bool is_plain = false;
+	const int error = jpeg_try(file, &is_plain, out, view);
+
+	if (!is_plain)
+		return error;
+	picture_deinit(out);
+	return jpeg_decode_plainly(file, out, view);
+}
+
+int picture_decode_part(struct picture_source *source, struct picture_part part, uint8_t *pixels)
+{
+	struct reader *volatile r = jpeg_new_reader(source->file);
+
+	if (!r)
+		return BM_ENOMEM;
+	r->scan = source->scan;
+	if (!setjmp(r->failed))
+		jpeg_read_part(r, &part, pixels);
+	return jpeg_free_reader(r);
+}
+
+void picture_source_free(struct picture_source *source)
+{
+	if (source)
+		jpeg_scan_free(source->scan);
+	free(source);
 }

@@ -33,14 +33,14 @@ int picture_init_photo(struct picture *picture, uint32_t width, uint32_t height)
 		return BM_EIMGSIZE;
 	picture->full_width = width;
 	picture->full_height = height;
+	picture->halvings = 1;
 	return picture_init(picture, (width + 1) / 2, (height + 1) / 2);
 }
 
 void picture_deinit(struct picture *picture)
 {
-	if (picture->pixels)
-		bytes_wipe(picture->pixels, (size_t)picture->width * picture->height * CHANNELS);
 	free(picture->pixels);
+	picture_source_free(picture->source);
 	*picture = (struct picture){0};
 }
 
@@ -77,10 +77,10 @@ static const struct format formats[] = {
 	FORMAT(0, "BM", bmp_decode),
 };
 
-static int picture_decode_as(struct bytes file, struct picture *out)
+static int picture_decode_as(struct bytes file, struct picture_wish wish, struct picture *out)
 {
 	const struct format *format = formats, *end = formats + sizeof(formats) / sizeof(*formats);
-	struct picture_view view = {.orientation = 1};
+	struct picture_view view = {.orientation = 1, .wish = wish};
 	int error;
 
 	while (format < end && (file.len < format->at + format->len ||
@@ -90,7 +90,7 @@ static int picture_decode_as(struct bytes file, struct picture *out)
 		return BM_EIMGFORMAT;
 	error = format->decode(file, out, &view);
 	if (!error)
-		error = picture_make_square(out, view.aspect > 0 ? view.aspect : view.exif_aspect);
+		error = picture_make_square(out, picture_view_aspect(&view));
 	if (!error)
 		error = exif_turn(out, view.orientation);
 	if (error)
@@ -114,6 +114,11 @@ void picture_prepare(void)
 
 int picture_decode(struct bytes file, struct picture *out)
 {
+	return picture_decode_overview(file, (struct picture_wish){0}, out);
+}
+
+int picture_decode_overview(struct bytes file, struct picture_wish wish, struct picture *out)
+{
 	struct document_picture found;
 	int error;
 
@@ -121,11 +126,11 @@ int picture_decode(struct bytes file, struct picture *out)
 	if (file.len > FACE_MAX_IMAGE_BYTES)
 		return BM_EIMGSIZE;
 	if (!document_recognise(file))
-		return picture_decode_as(file, out);
+		return picture_decode_as(file, wish, out);
 	error = document_find_picture(file, &found);
 	if (error)
 		return error;
-	error = picture_decode_as(found.file, out);
+	error = picture_decode_as(found.file, (struct picture_wish){0}, out);
 	out->verdict = found.verdict;
 	document_release(&found);
 	return error;

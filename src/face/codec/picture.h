@@ -20,20 +20,25 @@
 extern "C" {
 #endif
 
+struct picture_source;
+
 /* Three bytes a pixel in the order blue, green, red; rows without padding. */
 struct picture {
 	uint8_t *pixels;
 	uint32_t width, height;
 	uint32_t full_width,
-		full_height;       /* of a photograph that was decoded at half size, else 0 */
+		full_height;       /* of a photograph that was decoded at a smaller size, else 0 */
 	double jpeg_step;          /* mean of the JPEG's luminance quantisation table, else 0 */
 	enum face_verdict verdict; /* of the record that enclosed it */
+	/* The pixels were decoded at a size that was halved this many times. */
+	unsigned halvings;
+	struct picture_source *source; /* of an overview, else NULL */
 };
 
 /* Pixels of the file for each decoded pixel, along a side. */
 static inline int picture_scale(const struct picture *picture)
 {
-	return picture->full_width ? 2 : 1;
+	return 1 << picture->halvings;
 }
 
 /* What decoders do once in a process that a sandbox would not let them do later. */
@@ -44,7 +49,31 @@ void picture_prepare(void);
  * BM_EIMGCORRUPT, BM_EIMGSIZE, BM_EIMGSMALL or BM_ENOMEM.
  */
 int picture_decode(struct bytes file, struct picture *out) BM_MUST_CHECK;
-/* Wipes and frees the pixels. */
+
+/* A picture with at least `pixels` is to be halved until no side exceeds `longest`; 0 for never. */
+struct picture_wish {
+	uint32_t longest, pixels;
+};
+
+/*
+ * As picture_decode, but a JPEG may yield only such an overview. Then out->source is set, and the
+ * file must outlive the picture. The whole file is checked either way. At half the size, an
+ * overview is exactly that of area_halve. Smaller ones differ from the means by rounding.
+ */
+int picture_decode_overview(struct bytes file, struct picture_wish wish,
+			    struct picture *out) BM_MUST_CHECK;
+
+/* A rectangle inside a picture that was halved this many times. */
+struct picture_part {
+	unsigned halvings;
+	uint32_t x, y, width, height;
+};
+
+/* Decodes a part of an overview's file. It has the same pixels as in the whole picture. BM_ENOMEM.
+ */
+int picture_decode_part(struct picture_source *source, struct picture_part part,
+			uint8_t *pixels) BM_MUST_CHECK;
+/* Frees the pixels. They are not wiped: the sandbox's memory ends with its picture. */
 void picture_deinit(struct picture *picture);
 
 #ifdef __cplusplus

@@ -42,18 +42,30 @@ static int stretch_side(struct picture *picture, bool vertical, double factor)
 		to.full_width = vertical ? picture->full_width : 2 * to.width;
 		to.full_height = vertical ? 2 * to.height : picture->full_height;
 	}
+	to.halvings = picture->halvings;
 	to.jpeg_step = picture->jpeg_step;
 	picture_deinit(picture);
 	*picture = to;
 	return 0;
 }
 
+static double stretch_ratio(double aspect)
+{
+	return aspect > 1 || aspect <= 0 ? aspect : 1 / aspect;
+}
+
+bool picture_is_stretched(double aspect)
+{
+	return stretch_ratio(aspect) > STRETCH_MIN_RATIO &&
+	       stretch_ratio(aspect) < STRETCH_MAX_RATIO;
+}
+
 int picture_make_square(struct picture *picture, double aspect)
 {
 	const bool vertical = aspect > 1;
-	const double ratio = vertical || aspect <= 0 ? aspect : 1 / aspect;
+	const double ratio = stretch_ratio(aspect);
 
-	if (!(ratio > STRETCH_MIN_RATIO && ratio < STRETCH_MAX_RATIO))
+	if (!picture_is_stretched(aspect))
 		return 0;
 	/* A picture that would become too large is shrunk in the other direction. */
 	if ((picture->width + 1.0) * (picture->height + 1.0) * ratio > FACE_MAX_PIXELS)

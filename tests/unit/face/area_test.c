@@ -76,9 +76,54 @@ static void test_is_the_mean_of_what_it_covers(void **state)
 	check(5, 7, 5, 7);
 }
 
+static void test_window_has_edges_inside_pixels(void **state)
+{
+	struct area_picture from = make(40, 30, 0), to = make(6, 5, 0);
+
+	(void)state;
+	for (int quarters = 0; quarters < 8; quarters++) {
+		const struct area_window in = {quarters / 4.0, 0.5,
+					       quarters % 2 ? 36 : 40 - quarters / 4.0, 29.25};
+		const double width = in.width / 6, height = in.height / 5;
+
+		assert_int_equal(area_shrink_window(&from, in, &to), 0);
+		for (unsigned i = 0; i < 3 * 6 * 5; i++)
+			assert_true(fabs(to.pixels[i] - mean_of(&from, in.x + i / 3 % 6 * width,
+								in.y + i / 18 * height, width,
+								height, i % 3)) < 0.51);
+	}
+	free(from.pixels);
+	free(to.pixels);
+}
+
+static void test_halves_round_to_the_nearest(void **state)
+{
+	(void)state;
+	for (size_t width = 2; width < 1200; width += 1 + width / 16) {
+		struct area_picture from = make(width, 4, 0), to = make(width / 2, 2, 0);
+
+		area_halve(&from, &to);
+		for (size_t y = 0; y < to.height; y++) {
+			for (size_t i = 0; i < to.pitch; i++) {
+				const uint8_t *a = from.pixels + 2 * y * from.pitch + 2 * i - i % 3,
+					      *b = a + from.pitch;
+
+				assert_int_equal(to.pixels[y * to.pitch + i],
+						 (a[0] + a[3] + b[0] + b[3] + 2) / 4);
+			}
+		}
+		free(from.pixels);
+		free(to.pixels);
+	}
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = {cmocka_unit_test(test_is_the_mean_of_what_it_covers)};
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_is_the_mean_of_what_it_covers),
+		cmocka_unit_test(test_window_has_edges_inside_pixels),
+		cmocka_unit_test(test_halves_round_to_the_nearest),
+	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -95,6 +95,45 @@ static void test_turned(void **state)
 	}
 }
 
+/* Without its end marker, the same file is decoded whole. */
+static void expect_as_if_decoded_whole(struct pixels scene, bool is_exact)
+{
+	const unsigned wanted = FACE_QUALITY | FACE_LIVENESS | FACE_OFIQ;
+	struct encoded file =
+		encode_jpeg(scene.p, scene.width, scene.height, TJPF_BGR, TJSAMP_420, 0);
+	struct face_report parts, whole;
+
+	assert_int_equal(face_engine_run(engine, file.data, file.len, wanted, &parts), 0);
+	assert_int_equal(face_engine_run(engine, file.data, file.len - 2, wanted, &whole), 0);
+	assert_int_equal(parts.finding, 0);
+	assert_int_equal(parts.width, scene.width);
+	assert_int_equal(parts.turned, whole.turned);
+	assert_true(score_dot(parts.embedding, whole.embedding, whole.dim) >
+		    (is_exact ? 0.99999f : 0.99f));
+	assert_true(!is_exact || parts.pixels == whole.pixels);
+	assert_float_equal(parts.faces[0].landmarks[2].x, whole.faces[0].landmarks[2].x, 2);
+	assert_float_equal(parts.liveness, whole.liveness, 0.1);
+	for (int i = 0; i < QUALITY_COMPONENTS; i++)
+		assert_true(abs(parts.quality.value[i] - whole.quality.value[i]) <= 5);
+	free(file.data);
+	free(scene.p);
+}
+
+static void test_large_frame_is_decoded_in_parts(void **state)
+{
+	(void)state;
+	for (int eyes = 45; eyes <= 180; eyes *= 2) {
+		const double by = eyes / (double)reference.faces[0].eye_distance;
+		struct pixels scene = make_wall(2561, 1919);
+
+		put_pixels(&scene, &ada, eyes == 90 ? 250 : 1200, 900, by);
+		if (eyes == 90)
+			expect_as_if_decoded_whole(store_pixels(&scene, 6), false);
+		expect_as_if_decoded_whole(cut_pixels(&scene, 0, 400, 1921, 1081), true);
+		expect_as_if_decoded_whole(scene, false);
+	}
+}
+
 /* Chin, forehead and each side outside. */
 static void test_incomplete(void **state)
 {
@@ -273,6 +312,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_turned),
+		cmocka_unit_test(test_large_frame_is_decoded_in_parts),
 		cmocka_unit_test(test_incomplete),
 		cmocka_unit_test(test_shapes),
 		cmocka_unit_test(test_company),
