@@ -71,11 +71,12 @@ static int transport_open_call(void *ctx, struct net_call *net, const char *path
 		.traceparent = net_call_traceparent(net),
 		.deadline_ns = net_call_deadline(net),
 		.at_least = net_call_at_least(net),
+		.is_unary = net_call_is_unary(net),
+		.json_limit = net_call_is_json(net) ? *max_message : 0,
 	};
 	const struct transport *transport = ctx;
 	int error;
 
-	(void)max_message;
 	if (!joint)
 		return BM_ENOMEM;
 	joint->net = net;

@@ -10,12 +10,11 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "h2.h"
+#include "protocol.h"
 #include "tls.h"
 
 /* Handed to HTTP/2 at once: what few bytes ask for, compressed headers say, can take long. */
-#define CONN_PIECE         (2 * 1024)
-#define CONN_LARGEST_FRAME (16 * 1024 + 9)
+#define CONN_PIECE (2 * 1024)
 /* Between the two GOAWAYs of a shutdown, for calls under way to the server (RFC 9113, 6.8). */
 #define CONN_GOAWAY_PAUSE_NS (200 * CLOCK_NS_PER_MS)
 /* Bytes that are discarded from a socket at once. */
@@ -25,6 +24,7 @@
 
 struct conn {
 	struct streams streams; /* first: it is what they are given */
+	const struct protocol *protocol;
 	struct conns *conns;
 	struct conn *prev, *next, *next_touched;
 	int fd;
@@ -32,7 +32,8 @@ struct conn {
 	struct event *readable, *writable;
 	struct event *again; /* comes back to it without its socket */
 	int64_t stalled_since_ns, drained_ns;
-	int64_t over_ns; /* when the last was sent */
+	int64_t over_ns;   /* when the last was sent */
+	int64_t linger_ns; /* the client has this long from then on to close */
 	bool write_blocked, touched;
 	bool read_paused; /* as the peer does not read */
 	bool resting;     /* having had more than its share of the loop */
@@ -128,7 +129,7 @@ static void conn_close(struct conn *conn)
 
 	streams_end(&conn->streams);
 	conn_unlink(conn);
-	h2_close(&conn->streams);
+	conn->protocol->close(&conn->streams);
 	conn_tell_handler(conn, false);
 	conn_free_event(&conn->readable);
 	conn_free_event(&conn->writable);
@@ -221,23 +222,6 @@ static bool conn_keep(struct conn *conn, const uint8_t *data, size_t len)
 	return true;
 }
 
-/* Gathers frames, so that small ones share a TLS record. -1 when broken. */
-static ssize_t conn_gather(struct conn *conn, uint8_t *out)
-{
-	const uint8_t *data;
-	size_t len = 0;
-	ssize_t n = 0;
-
-	while (len + CONN_LARGEST_FRAME <= LOOP_SCRATCH &&
-	       (n = nghttp2_session_mem_send(conn->streams.session, &data)) > 0) {
-		if ((size_t)n > CONN_LARGEST_FRAME)
-			return -1;
-		memcpy(out + len, data, (size_t)n);
-		len += (size_t)n;
-	}
-	return n < 0 ? -1 : (ssize_t)len;
-}
-
 /* False when the connection is broken. */
 static bool conn_send(struct conn *conn)
 {
@@ -246,7 +230,7 @@ static bool conn_send(struct conn *conn)
 	if (!conn_write_pending(conn))
 		return false;
 	while (!conn->pending) {
-		ssize_t len = conn_gather(conn, scratch);
+		ssize_t len = conn->protocol->gather(&conn->streams, scratch);
 		bool ok;
 		size_t sent;
 
@@ -294,9 +278,7 @@ static bool conn_pause_reading(struct conn *conn, bool pause)
 
 static bool conn_is_over(const struct conn *conn)
 {
-	return !conn->pending &&
-	       (conn->streams.closing || (!nghttp2_session_want_read(conn->streams.session) &&
-					  !nghttp2_session_want_write(conn->streams.session)));
+	return !conn->pending && (conn->streams.closing || conn->protocol->is_over(&conn->streams));
 }
 
 /*
@@ -306,6 +288,7 @@ static bool conn_is_over(const struct conn *conn)
 static void conn_linger(struct conn *conn)
 {
 	conn->over_ns = clock_monotonic_ns();
+	conn->linger_ns = CONN_LINGER_NS;
 	conn->resting = conn->read_paused = false;
 	if (!conn_watch(conn)) {
 		conn_close(conn);
@@ -323,36 +306,50 @@ static void conn_flush(struct conn *conn)
 {
 	if (conn->over_ns)
 		return;
-	if (!conn_send(conn) || !conn_pause_reading(conn, conn->pending || conn->streams.closing))
+	if (!conn_send(conn) || !conn_pause_reading(conn, conn->pending || conn->streams.closing ||
+								  conn->streams.is_full))
 		conn_close(conn);
 	else if (conn_is_over(conn))
 		conn_linger(conn);
 }
 
-/* Reads for a turn and hands to HTTP/2; false when the connection is over. */
+/* Some clients of HTTP/2 name no protocol in the handshake. Their first bytes show it. */
+static bool conn_receive(struct conn *conn, struct bytes in, int64_t now_ns)
+{
+	if (conn->protocol == &h1_protocol && !conn->streams.had_call &&
+	    !conn->streams.goaway_sent && in.len >= 3 &&
+	    !memcmp(in.data, NGHTTP2_CLIENT_MAGIC, 3)) {
+		conn->protocol->close(&conn->streams);
+		conn->protocol = &h2_protocol;
+		if (conn->protocol->open(&conn->streams))
+			return false;
+	}
+	return conn->protocol->receive(&conn->streams, in, now_ns);
+}
+
+/* Reads for a turn and hands to HTTP; false when the connection is over. */
 static bool conn_read(struct conn *conn)
 {
 	uint8_t *scratch = loop_scratch(conn->conns->loop);
 	int64_t now = clock_monotonic_ns(), until = now + METER_TURN_NS;
 
-	for (; now < until; now = clock_monotonic_ns()) {
-		ssize_t taken = 0;
+	for (; now < until && !conn->streams.is_full; now = clock_monotonic_ns()) {
+		bool works = true;
 		int n;
 
 		ERR_clear_error();
 		n = SSL_read(conn->ssl, scratch, CONN_PIECE);
-		if (n > 0 &&
-		    net_meter_count(&conn->streams.meter, (struct bytes){scratch, (size_t)n}, now))
-			taken = nghttp2_session_mem_recv(conn->streams.session, scratch, (size_t)n);
-		else if (n > 0 || conn->streams.meter.budget < 0)
-			h2_abuse(&conn->streams, "frames");
+		if (n > 0)
+			works = conn_receive(conn, (struct bytes){scratch, (size_t)n}, now);
+		else if (conn->streams.meter.budget < 0)
+			conn->protocol->abuse(&conn->streams, "frames");
 		else
 			return conn_wait_tls(conn, n);
 		if (n > 0)
 			bytes_wipe(scratch, (size_t)n);
 		if (conn->streams.closing)
 			return true;
-		if (taken < 0)
+		if (!works)
 			return false;
 	}
 	return !SSL_has_pending(conn->ssl) || conn_come_back(conn, 0);
@@ -383,6 +380,15 @@ static void conn_work(struct conn *conn)
 	conn_flush(conn);
 }
 
+/* A refused upload gets the time of a request, for as long as it moves. */
+static void conn_linger_longer(struct conn *conn)
+{
+	const int64_t spent = clock_monotonic_ns() - conn->over_ns;
+
+	if (spent < conn->conns->core->options.request_ms * CLOCK_NS_PER_MS)
+		conn->linger_ns = spent + CONN_LINGER_NS;
+}
+
 /* What comes after the end, unread. */
 static void conn_discard(struct conn *conn)
 {
@@ -390,6 +396,8 @@ static void conn_discard(struct conn *conn)
 
 	if (!n || (n < 0 && errno != EAGAIN && errno != EINTR))
 		conn_close(conn);
+	else if (n > 0 && conn->protocol->finishes_uploads)
+		conn_linger_longer(conn);
 }
 
 static void conn_readable(evutil_socket_t fd, short what, void *ctx)
@@ -431,7 +439,7 @@ static void conn_writable(evutil_socket_t fd, short what, void *ctx)
 static void conn_begin_drain(struct conn *conn)
 {
 	conn->drained_ns = clock_monotonic_ns();
-	nghttp2_submit_shutdown_notice(conn->streams.session);
+	conn->protocol->drain(&conn->streams);
 }
 
 /* The certificate may have been revoked since the connection, or its handshake, began. */
@@ -449,14 +457,31 @@ static bool conn_is_trusted(struct net_core *core, SSL *ssl, const struct net_pe
 	return trusted;
 }
 
+static const struct protocol *conn_choose_protocol(const struct conn *conn)
+{
+	const struct net_options *options = &conn->conns->core->options;
+	const unsigned char *name;
+	unsigned len;
+
+	if (!options->json || options->web)
+		return &h2_protocol;
+	SSL_get0_alpn_selected(conn->ssl, &name, &len);
+	return len == 2 && !memcmp(name, "h2", 2) ? &h2_protocol : &h1_protocol;
+}
+
 static int conn_open(struct conn *conn)
 {
 	struct event_base *base = loop_base(conn->conns->loop);
 
+	conn->protocol = conn_choose_protocol(conn);
+	net_meter_init(&conn->streams.meter, conn->conns->core->options.connection_share,
+		       clock_monotonic_ns());
 	conn->readable = event_new(base, conn->fd, EV_READ | EV_PERSIST, conn_readable, conn);
 	conn->writable = event_new(base, conn->fd, EV_WRITE, conn_writable, conn);
 	conn->again = evtimer_new(base, conn_again, conn);
-	if (!conn->readable || !conn->writable || !conn->again || h2_open(&conn->streams)) {
+	if (!conn->readable || !conn->writable || !conn->again ||
+	    conn->protocol->open(&conn->streams)) {
+		conn->protocol->close(&conn->streams);
 		conn_free_event(&conn->readable);
 		conn_free_event(&conn->writable);
 		conn_free_event(&conn->again);
@@ -547,7 +572,7 @@ static bool conn_time_is_up(const struct conn *conn, int64_t now_ns)
 {
 	const int64_t request_ns = conn->conns->core->options.request_ms * CLOCK_NS_PER_MS;
 
-	return (conn->over_ns && now_ns - conn->over_ns >= CONN_LINGER_NS) ||
+	return (conn->over_ns && now_ns - conn->over_ns >= conn->linger_ns) ||
 	       (conn->drained_ns && now_ns - conn->drained_ns >= request_ns &&
 		conn_is_expired(conn)) ||
 	       streams_headers_are_late(&conn->streams, now_ns);
@@ -559,7 +584,7 @@ static bool conn_has_been_told(const struct conn *conn, int64_t now_ns)
 	const struct streams *streams = &conn->streams;
 
 	return conn->is_unwanted &&
-	       (nghttp2_session_get_last_proc_stream_id(streams->session) > 0 ||
+	       (streams->had_call ||
 		now_ns - streams->idle_since_ns >=
 			conn->conns->core->options.handshake_ms * CLOCK_NS_PER_MS);
 }
@@ -592,9 +617,7 @@ static void conn_sweep(struct conn *conn, int64_t now_ns)
 	if (conn->drained_ns && !streams->goaway_sent &&
 	    now_ns - conn->drained_ns >= CONN_GOAWAY_PAUSE_NS) {
 		streams->goaway_sent = true;
-		nghttp2_submit_goaway(streams->session, NGHTTP2_FLAG_NONE,
-				      nghttp2_session_get_last_proc_stream_id(streams->session),
-				      NGHTTP2_NO_ERROR, NULL, 0);
+		conn->protocol->drain(streams);
 	}
 	/* Most connections are quiet, and a flush would fetch each one's session from memory. */
 	if (!streams->first && !conn->drained_ns && !conn->pending)

@@ -9,6 +9,8 @@
 #define TIMEOUT_DIGITS 8
 /* The first allocation for a message; from there on it doubles. */
 #define FIRST_ROOM (64 * 1024)
+/* A message of unknown length is often small, and must then count as small. */
+#define FIRST_BARE_ROOM (4 * 1024)
 
 int grpc_timeout_parse(const char *s, size_t len, int64_t *ns)
 {
@@ -120,7 +122,8 @@ bool grpc_traceparent_valid(const char *s, size_t len)
 /* Up to the whole message; a plain realloc would leave the old bytes behind. */
 static int grpc_reader_grow(struct grpc_reader *reader)
 {
-	size_t room = reader->room ? 2 * reader->room : FIRST_ROOM;
+	const size_t first = reader->is_bare ? FIRST_BARE_ROOM : FIRST_ROOM;
+	size_t room = reader->room ? 2 * reader->room : first;
 	uint8_t *data;
 
 	if (room > reader->len)
@@ -165,6 +168,27 @@ static int grpc_begin_message(struct grpc_reader *reader)
 	return 0;
 }
 
+int grpc_reader_expect(struct grpc_reader *reader, const uint64_t *len)
+{
+	if (len && *len > reader->max_message)
+		return BM_ETOOBIG;
+	reader->is_bare = true;
+	reader->prefix_len = GRPC_PREFIX;
+	reader->len = len ? *len : reader->max_message;
+	return 0;
+}
+
+int grpc_reader_end(struct grpc_reader *reader, uint8_t **data, size_t *len)
+{
+	if (!reader->data && grpc_reader_grow(reader))
+		return BM_ENOMEM;
+	*data = reader->data;
+	*len = reader->filled;
+	reader->data = NULL;
+	reader->prefix_len = reader->room = 0;
+	return 1;
+}
+
 int grpc_reader_take(struct grpc_reader *reader, struct bytes *in, uint8_t **data, size_t *len)
 {
 	int error;
@@ -190,11 +214,9 @@ int grpc_reader_take(struct grpc_reader *reader, struct bytes *in, uint8_t **dat
 			in, reader->data + reader->filled,
 			(reader->room < reader->len ? reader->room : reader->len) - reader->filled);
 	}
-	*data = reader->data;
-	*len = reader->len;
-	reader->data = NULL;
-	reader->prefix_len = reader->room = 0;
-	return 1;
+	if (reader->is_bare)
+		return in->len ? BM_ETOOBIG : 0;
+	return grpc_reader_end(reader, data, len);
 }
 
 bool grpc_reader_inside(const struct grpc_reader *reader)

@@ -40,7 +40,16 @@ struct grpc_reader {
 	size_t len;    /* of the message, once the prefix is there */
 	size_t filled; /* of it, arrived */
 	size_t room;   /* allocated: follows what arrives, not what is announced */
+	bool is_bare;  /* see grpc_reader_expect; len is then an upper limit */
 };
+
+/*
+ * The input is one message without a prefix, which only grpc_reader_end returns. len is NULL if the
+ * length is not known. BM_ETOOBIG.
+ */
+int grpc_reader_expect(struct grpc_reader *reader, const uint64_t *len) BM_MUST_CHECK;
+/* Returns 1 and that message, or BM_ENOMEM. */
+int grpc_reader_end(struct grpc_reader *reader, uint8_t **data, size_t *len) BM_MUST_CHECK;
 
 /*
  * Takes bytes from the front of *in. 1 and a malloc'ed message, the caller's,

@@ -1,33 +1,26 @@
-#include "h2.h"
-
+/* HTTP/2: frames of a connection as events of its streams. */
 #include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"
-#include "base/clock.h"
-#include "base/log.h"
+#include "protocol.h"
 
 #define CONNECTION_WINDOW (4 << 20)
 #define LEAST_WINDOW      (64 << 10)
 #define LARGEST_WINDOW    (1 << 20)
+#define LARGEST_FRAME     (16 * 1024 + 9)
 
 static struct net_call *h2_call(nghttp2_session *session, int32_t stream)
 {
 	return nghttp2_session_get_stream_user_data(session, stream);
 }
 
-void h2_abuse(struct streams *streams, const char *what)
+static void h2_abuse(struct streams *streams, const char *what)
 {
-	unsigned long unlogged;
-
-	if (streams->closing)
-		return;
-	if (loop_may_log(streams->loop, &unlogged))
-		log_notice("connection_abusive", "what=%s peer=%s unlogged=%lu", what,
-			   streams->peer.uri, unlogged);
-	nghttp2_session_terminate_session(streams->session, NGHTTP2_ENHANCE_YOUR_CALM);
-	streams->closing = true;
+	if (!streams->closing)
+		nghttp2_session_terminate_session(streams->session, NGHTTP2_ENHANCE_YOUR_CALM);
+	streams_note_abuse(streams, what);
 }
 
 static int h2_on_begin_headers(nghttp2_session *session, const nghttp2_frame *frame, void *ctx)
@@ -243,23 +236,68 @@ static int h2_new_session(struct streams *streams)
 	return error;
 }
 
-int h2_open(struct streams *streams)
+static int h2_open(struct streams *streams)
 {
 	int error = h2_new_session(streams);
 
-	net_meter_init(&streams->meter, streams->core->options.connection_share,
-		       clock_monotonic_ns());
-	if (!error)
-		error = h2_submit_settings(streams);
-	if (error)
-		h2_close(streams);
-	return error;
+	return error ? error : h2_submit_settings(streams);
 }
 
 /* nghttp2 does not report the streams that it frees with a session: they have ended before. */
-void h2_close(struct streams *streams)
+static void h2_close(struct streams *streams)
 {
 	if (streams->session)
 		nghttp2_session_del(streams->session);
 	streams->session = NULL;
 }
+
+static bool h2_receive(struct streams *streams, struct bytes in, int64_t now_ns)
+{
+	if (net_meter_count(&streams->meter, in, now_ns))
+		return nghttp2_session_mem_recv(streams->session, in.data, in.len) >= 0;
+	h2_abuse(streams, "frames");
+	return true;
+}
+
+/* Gathers frames, so that small ones share a TLS record. */
+static ssize_t h2_gather(struct streams *streams, uint8_t *out)
+{
+	const uint8_t *data;
+	size_t len = 0;
+	ssize_t n = 0;
+
+	while (len + LARGEST_FRAME <= LOOP_SCRATCH &&
+	       (n = nghttp2_session_mem_send(streams->session, &data)) > 0) {
+		if ((size_t)n > LARGEST_FRAME)
+			return -1;
+		memcpy(out + len, data, (size_t)n);
+		len += (size_t)n;
+	}
+	return n < 0 ? -1 : (ssize_t)len;
+}
+
+static void h2_drain(struct streams *streams)
+{
+	if (streams->goaway_sent)
+		nghttp2_submit_goaway(streams->session, NGHTTP2_FLAG_NONE,
+				      nghttp2_session_get_last_proc_stream_id(streams->session),
+				      NGHTTP2_NO_ERROR, NULL, 0);
+	else
+		nghttp2_submit_shutdown_notice(streams->session);
+}
+
+static bool h2_is_over(const struct streams *streams)
+{
+	return !nghttp2_session_want_read(streams->session) &&
+	       !nghttp2_session_want_write(streams->session);
+}
+
+const struct protocol h2_protocol = {
+	.open = h2_open,
+	.close = h2_close,
+	.receive = h2_receive,
+	.gather = h2_gather,
+	.drain = h2_drain,
+	.abuse = h2_abuse,
+	.is_over = h2_is_over,
+};

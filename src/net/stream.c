@@ -4,6 +4,7 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/log.h"
 #include "stream_call.h"
 
 struct net_call *stream_make(struct streams *streams, int32_t id)
@@ -28,6 +29,7 @@ struct net_call *stream_make(struct streams *streams, int32_t id)
 		call->next->prev = call;
 	streams->first = call;
 	streams->n++;
+	streams->had_call = true;
 	return call;
 }
 
@@ -65,6 +67,16 @@ void streams_end(struct streams *streams)
 	}
 }
 
+void streams_note_abuse(struct streams *streams, const char *what)
+{
+	unsigned long unlogged;
+
+	if (!streams->closing && loop_may_log(streams->loop, &unlogged))
+		log_notice("connection_abusive", "what=%s peer=%s unlogged=%lu", what,
+			   streams->peer.uri, unlogged);
+	streams->closing = true;
+}
+
 /* A message is still to come or, of a call that takes one, the end of the request. */
 static bool stream_is_owed_request(const struct net_call *call)
 {
@@ -86,7 +98,7 @@ static bool stream_is_held_back(const struct net_call *call)
 {
 	nghttp2_session *session = call->streams->session;
 
-	return (call->out || (call->answered && !call->trailers_sent)) &&
+	return session && (call->out || (call->answered && !call->trailers_sent)) &&
 	       (nghttp2_session_get_remote_window_size(session) <= 0 ||
 		nghttp2_session_get_stream_remote_window_size(session, call->id) <= 0);
 }

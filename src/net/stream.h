@@ -1,5 +1,5 @@
 /*
- * The calls of one connection, each a stream of HTTP/2: request headers and messages on their way
+ * The calls of one connection, each an exchange of HTTP: request headers and messages on their way
  * to the handler, answers on their way back, and what they may hold meanwhile.
  *
  * Thread: the loop's of the connection, but for the functions of net.h that say otherwise.
@@ -22,7 +22,8 @@ struct streams {
 	struct loop *loop;
 	/* Notes that there is something to send: it is sent when the loop settles. */
 	void (*ready)(struct streams *streams);
-	nghttp2_session *session;
+	nghttp2_session *session; /* NULL for HTTP/1.1 */
+	struct h1 *h1;            /* NULL for HTTP/2 */
 	struct net_peer peer;
 	struct place *place;
 	struct net_meter meter;
@@ -34,8 +35,12 @@ struct streams {
 	size_t given;     /* of requests that the handler has */
 	bool goaway_sent; /* the client has been told to go elsewhere */
 	bool closing;     /* the connection ends once what is queued is sent */
+	bool is_full;     /* nothing is read until an answer has left */
+	bool had_call;
 };
 
+/* Logs what the peer has sent too much of, and sets closing. */
+void streams_note_abuse(struct streams *streams, const char *what);
 /* Ends them all: their connection is gone. */
 void streams_end(struct streams *streams);
 /* Several times a second: limits of time. */

@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "net/protojson/protojson.h"
 #include "stream_call.h"
 
 /*
@@ -211,12 +212,72 @@ static void stream_begin_response(struct net_call *call)
 					  NGHTTP2_INTERNAL_ERROR);
 }
 
+size_t stream_take_body(struct net_call *call, uint8_t *to, size_t room)
+{
+	const size_t n = call->body.len < room ? call->body.len : room;
+
+	if (n) {
+		memcpy(to, call->body.data, n);
+		call->body = (struct bytes){call->body.data + n, call->body.len - n};
+	}
+	call->moved_ns = clock_monotonic_ns();
+	call->trailers_sent = !call->body.len;
+	return n;
+}
+
+static ssize_t stream_read_body(nghttp2_session *session, int32_t stream, uint8_t *buffer,
+				size_t room, uint32_t *flags, nghttp2_data_source *source,
+				void *ctx)
+{
+	struct net_call *call = source->ptr;
+	const size_t n = stream_take_body(call, buffer, room);
+
+	(void)session;
+	(void)stream;
+	(void)ctx;
+	if (!call->body.len)
+		*flags |= NGHTTP2_DATA_FLAG_EOF;
+	return (ssize_t)n;
+}
+
+void stream_submit_body(struct net_call *call, const nghttp2_nv *nva, size_t n)
+{
+	nghttp2_data_provider provider = {.source = {.ptr = call},
+					  .read_callback = stream_read_body};
+
+	call->moved_ns = clock_monotonic_ns();
+	call->headers_sent = true;
+	if (nghttp2_submit_response(call->streams->session, call->id, nva, n, &provider))
+		nghttp2_submit_rst_stream(call->streams->session, NGHTTP2_FLAG_NONE, call->id,
+					  NGHTTP2_INTERNAL_ERROR);
+}
+
+/* The status of Connect comes first, so the message waits for it. HTTP/1.1 fetches both itself. */
+static void stream_push_connect(struct net_call *call)
+{
+	struct connect_head head;
+
+	if (!call->answered)
+		return;
+	if (call->code && call->status_message)
+		call->body = bytes_of_text(call->status_message);
+	else if (!call->code && call->out)
+		call->body =
+			(struct bytes){call->out->data + GRPC_PREFIX, call->out->len - GRPC_PREFIX};
+	if (call->streams->session) {
+		connect_make_head(call, &head);
+		stream_submit_body(call, head.fields, head.n);
+	}
+}
+
 /* Moves the response on after a change of what there is to send. */
 static void stream_push(struct net_call *call)
 {
 	if (!call->out || !call->out->next)
 		call->moved_ns = clock_monotonic_ns();
-	if (!call->headers_sent)
+	if (call->connect.is_used)
+		stream_push_connect(call);
+	else if (!call->headers_sent)
 		stream_begin_response(call);
 	else if (!call->trailers_sent)
 		nghttp2_session_resume_data(call->streams->session, call->id);
@@ -235,15 +296,41 @@ static void stream_drop_waiting(struct net_call *call)
 		stream_drop_chunk(call, waiting);
 }
 
+/* Returns the message in the form of the call's protocol; NULL for none, or if memory is out. */
+static char *stream_encode_message(const struct net_call *call, const struct net_status *status)
+{
+	const char *message = status->message ? status->message : "";
+	const struct bytes text = {(const uint8_t *)message,
+				   strnlen(message, NET_STATUS_MESSAGE_MAX)};
+	const bool fits = status->details.len <= NET_STATUS_DETAILS_MAX;
+	ProtobufCBinaryData json;
+
+	if (!call->connect.is_used)
+		return text.len ? grpc_message_encode(message, text.len) : NULL;
+	if (!status->code ||
+	    protojson_write_error(status->code, text, fits ? status->details : (struct bytes){0},
+				  &json))
+		return NULL;
+	return (char *)json.data;
+}
+
 void stream_refuse(struct net_call *call, enum grpc_status code, const char *message)
 {
 	if (call->answered)
 		return;
-	call->status_message = grpc_message_encode(message, NET_STATUS_MESSAGE_MAX);
+	call->status_message =
+		stream_encode_message(call, &(struct net_status){.code = code, .message = message});
 	stream_drop_waiting(call);
 	stream_answer(call, code);
 	stream_push(call);
 	stream_tell_cancelled(call);
+}
+
+void stream_refuse_as(struct net_call *call, int status, enum grpc_status code, const char *message)
+{
+	if (!call->answered)
+		call->connect.status = status;
+	stream_refuse(call, code, message);
 }
 
 void stream_refuse_http(struct net_call *call, const char *status)
@@ -303,8 +390,8 @@ static void stream_run_finish(struct loop_post *post)
 		stream_answer(call, end->code);
 		stream_push(call);
 	} else {
-		free(end->message);
-		free(end->details);
+		stream_wipe_text(end->message);
+		stream_wipe_text(end->details);
 	}
 	call->finished = true;
 	core->handler.close(core->handler.ctx, call->state);
@@ -337,9 +424,8 @@ void net_call_finish(struct net_call *call, const struct net_status *status)
 	end->post.run = stream_run_finish;
 	end->code = status->code;
 	end->position = status->position;
-	if (status->message)
-		end->message = grpc_message_encode(status->message, NET_STATUS_MESSAGE_MAX);
-	if (details->len && details->len <= NET_STATUS_DETAILS_MAX)
+	end->message = stream_encode_message(call, status);
+	if (!call->connect.is_used && details->len && details->len <= NET_STATUS_DETAILS_MAX)
 		end->details = grpc_binary_encode(details->data, details->len);
 	loop_post(call->loop, &end->post);
 }

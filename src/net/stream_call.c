@@ -4,6 +4,7 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/parse.h"
 
 bool stream_hold(struct net_call *call, size_t bytes)
 {
@@ -40,6 +41,20 @@ void stream_wipe_free(void *p, size_t len)
 	free(p);
 }
 
+void stream_wipe_text(char *text)
+{
+	stream_wipe_free(text, text ? strlen(text) : 0);
+}
+
+bool stream_header_number(struct bytes value, uint64_t max, uint64_t *out)
+{
+	char text[STREAM_NUMBER_MAX] = "";
+
+	if (value.len < sizeof(text))
+		memcpy(text, value.data, value.len);
+	return !parse_uint(text, 0, max, out);
+}
+
 void stream_free_if_over(struct net_call *call)
 {
 	if (call->streams || (call->state && !call->finished))
@@ -47,8 +62,8 @@ void stream_free_if_over(struct net_call *call)
 	if (call->deadline)
 		event_free(call->deadline);
 	free(call->path);
-	free(call->status_message);
-	free(call->details);
+	stream_wipe_text(call->status_message);
+	stream_wipe_text(call->details);
 	free(call);
 }
 
@@ -98,7 +113,7 @@ static bool stream_may_go_on(struct net_call *call)
 
 void stream_open_window(struct net_call *call)
 {
-	if (!call->owed || !stream_may_go_on(call))
+	if (!call->streams->session || !call->owed || !stream_may_go_on(call))
 		return;
 	/* Fails for want of memory alone; the limit on uploads then ends the call. */
 	(void)nghttp2_session_consume_stream(call->streams->session, call->id, call->owed);

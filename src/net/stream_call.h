@@ -1,7 +1,7 @@
 /*
- * One call, as the parts of stream.h know it. stream_call.c has what it holds, stream_answer.c what
- * goes, stream_web.c what only browsers ask for, stream_request.c what comes, and stream.c its life
- * and limits of time; each uses those before it.
+ * One call, as the parts of stream.h know it. stream_call.c has what it holds, stream_connect.c the
+ * headers of Connect, stream_answer.c what goes, stream_web.c what only browsers ask for,
+ * stream_request.c what comes, and stream.c its life and limits of time; each uses those before it.
  *
  * Thread: the loop's of the connection.
  */
@@ -28,9 +28,29 @@ struct chunk;
 struct finish_post {
 	struct loop_post post;
 	enum grpc_status code;
-	char *message; /* percent-encoded */
+	char *message; /* percent-encoded; for Connect, the whole error in JSON */
 	char *details; /* in base64 */
 	uint64_t position;
+};
+
+/* What a request says by the Connect protocol. It counts only if is_used is set. */
+struct connect_call {
+	bool is_used, is_json, is_proto, is_encoded, is_from_browser, has_length, has_timeout;
+	uint64_t length, timeout_ms;
+	const char *bad_header; /* why one is refused; NULL if none is */
+	int status;             /* of HTTP; 0 if it follows from the call's code */
+};
+
+struct connect_fault {
+	int status;
+	enum grpc_status code;
+	const char *message; /* NULL if there is no fault */
+};
+
+struct connect_head {
+	nghttp2_nv fields[8]; /* :status is the first */
+	size_t n;
+	char status[STREAM_NUMBER_MAX], length[STREAM_NUMBER_MAX];
 };
 
 struct net_call {
@@ -63,6 +83,8 @@ struct net_call {
 	size_t header_bytes, headers;
 	bool is_grpc, is_post, encoded, bad_timeout, bad_at_least, too_large, begun, half_closed;
 	bool is_get, from_page, says_web; /* of a server for a page: see stream_web.c */
+	bool is_head;
+	struct connect_call connect;
 	struct grpc_reader reader;
 	bool got_message;
 	size_t bytes; /* counted for the call, both ways */
@@ -78,7 +100,7 @@ struct net_call {
 	enum grpc_status code;
 	char *status_message, *details;
 	char position[STREAM_NUMBER_MAX]; /* "" for none */
-	struct bytes file;                /* what is left of one */
+	struct bytes body;                /* what is left of a file, or of an answer of Connect */
 };
 
 /* Counts bytes held for a call; false when a cap is reached. */
@@ -91,6 +113,10 @@ void stream_tell_cancelled(struct net_call *call);
 /* Gone when neither the connection nor the handler knows it any more. */
 void stream_free_if_over(struct net_call *call);
 void stream_wipe_free(void *p, size_t len);
+/* Accepts NULL. */
+void stream_wipe_text(char *text);
+/* Returns false unless the value is a decimal number up to max. */
+bool stream_header_number(struct bytes value, uint64_t max, uint64_t *out);
 
 /* Follows the memory of what comes; false when a cap is reached. */
 bool stream_count_room(struct net_call *call);
@@ -105,8 +131,23 @@ void stream_drop_given(struct net_call *call);
 /* The stream ends, and the handler keeps what it was given: the endpoint answers for it. */
 void stream_leave_given(struct net_call *call);
 
+void connect_take_header(struct net_call *call, struct bytes name, struct bytes value);
+/* Decides whether the call uses Connect, and checks its headers if it does. */
+struct connect_fault connect_begin(struct net_call *call);
+/* Prepares the reader, once the handler has set its limit. BM_ETOOBIG. */
+int connect_expect_body(struct net_call *call) BM_MUST_CHECK;
+/* For a call that is answered. The fields point into the head and the call. */
+void connect_make_head(struct net_call *call, struct connect_head *head);
+
 /* Ends the call with an error, unless it is answered already. */
 void stream_refuse(struct net_call *call, enum grpc_status code, const char *message);
+/* The same with an HTTP status of its own, for Connect. */
+void stream_refuse_as(struct net_call *call, int status, enum grpc_status code,
+		      const char *message);
+/* Sends these headers of HTTP/2, and then call->body. */
+void stream_submit_body(struct net_call *call, const nghttp2_nv *nva, size_t n);
+/* Copies the next part of call->body, and returns its length. */
+size_t stream_take_body(struct net_call *call, uint8_t *to, size_t room);
 /* Of a request that is not gRPC's. */
 void stream_refuse_http(struct net_call *call, const char *status);
 /* Notes what a browser says of a request. */

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/parse.h"
 #include "stream_call.h"
 
 /* Of one request. */
@@ -43,6 +42,26 @@ static int stream_start_deadline(struct net_call *call)
 	return call->deadline && !evtimer_add(call->deadline, &wait) ? 0 : BM_ENOMEM;
 }
 
+static void stream_refuse_message(struct net_call *call, int error)
+{
+	switch (error) {
+	case BM_ETOOBIG:
+		stream_refuse(call, GRPC_RESOURCE_EXHAUSTED,
+			      "the message is larger than the service accepts");
+		break;
+	case BM_EUNIMPL:
+		stream_refuse(call, GRPC_UNIMPLEMENTED, "messages must not be compressed");
+		break;
+	case BM_EPROTO:
+		stream_refuse(call, GRPC_INTERNAL, "the request is not framed as gRPC");
+		break;
+	default:
+		stream_refuse(call, GRPC_RESOURCE_EXHAUSTED,
+			      "the service is at capacity; retry later");
+		break;
+	}
+}
+
 static void stream_open_handler(struct net_call *call)
 {
 	struct net_core *core = call->core;
@@ -51,12 +70,17 @@ static void stream_open_handler(struct net_call *call)
 
 	if (error) {
 		call->state = NULL;
-		stream_refuse(call, bm_error_grpc(error), bm_error_text(error));
+		stream_refuse(call, bm_error_grpc(error),
+			      error == BM_EUNIMPL && call->connect.is_used
+				      ? "the service has no such unary method; streams need gRPC"
+				      : bm_error_text(error));
 		return;
 	}
 	net_meter_give_call(&call->streams->meter);
 	atomic_fetch_add(&core->calls, 1);
 	atomic_fetch_add(&core->calls_open, 1);
+	if (call->connect.is_used && connect_expect_body(call))
+		stream_refuse_message(call, BM_ETOOBIG);
 }
 
 static void stream_take_timeout(struct net_call *call, const char *value, size_t len)
@@ -68,19 +92,11 @@ static void stream_take_timeout(struct net_call *call, const char *value, size_t
 		call->deadline_ns = now + timeout;
 }
 
-static void stream_take_at_least(struct net_call *call, struct bytes value)
-{
-	char text[STREAM_NUMBER_MAX] = "";
-
-	if (value.len < sizeof(text))
-		memcpy(text, value.data, value.len);
-	call->bad_at_least = parse_uint(text, 0, INT64_MAX, &call->at_least) != 0;
-}
-
 static void stream_take_method(struct net_call *call, struct bytes value)
 {
 	call->is_post = stream_header_is(value, "POST");
 	call->is_get = stream_header_is(value, "GET");
+	call->is_head = stream_header_is(value, "HEAD");
 }
 
 static int stream_take_known_header(struct net_call *call, struct bytes name, struct bytes value)
@@ -96,6 +112,7 @@ static int stream_take_known_header(struct net_call *call, struct bytes name, st
 		call->path = strndup(text, len <= STREAM_MAX_PATH ? len : 0);
 		return call->path ? 0 : BM_ENOMEM;
 	}
+	connect_take_header(call, name, value);
 	if (stream_header_is(name, ":method"))
 		stream_take_method(call, value);
 	else if (stream_header_is(name, "content-type"))
@@ -106,7 +123,7 @@ static int stream_take_known_header(struct net_call *call, struct bytes name, st
 	else if (stream_header_is(name, "grpc-timeout"))
 		stream_take_timeout(call, text, value.len);
 	else if (stream_header_is(name, "biomatch-at-least"))
-		stream_take_at_least(call, value);
+		call->bad_at_least = !stream_header_number(value, INT64_MAX, &call->at_least);
 	else if (stream_header_is(name, "traceparent") && grpc_traceparent_valid(text, value.len))
 		memcpy(call->traceparent, text, value.len);
 	else if (call->core->options.web)
@@ -141,11 +158,18 @@ static const char *stream_http_fault(const struct net_call *call)
 
 void stream_begin(struct net_call *call)
 {
-	const char *fault = stream_http_fault(call);
+	struct connect_fault refusal;
+	const char *fault;
 
 	call->begun = true;
+	if (call->answered)
+		return;
+	refusal = connect_begin(call);
+	fault = call->connect.is_used ? NULL : stream_http_fault(call);
 	if (call->core->options.web && call->is_get && call->path && !call->too_large) {
 		stream_send_file(call);
+	} else if (refusal.message) {
+		stream_refuse_as(call, refusal.status, refusal.code, refusal.message);
 	} else if (fault) {
 		stream_refuse_http(call, fault);
 	} else if (call->too_large) {
@@ -160,26 +184,6 @@ void stream_begin(struct net_call *call)
 		stream_refuse(call, GRPC_RESOURCE_EXHAUSTED, "out of memory");
 	} else {
 		stream_open_handler(call);
-	}
-}
-
-static void stream_refuse_message(struct net_call *call, int error)
-{
-	switch (error) {
-	case BM_ETOOBIG:
-		stream_refuse(call, GRPC_RESOURCE_EXHAUSTED,
-			      "the message is larger than the service accepts");
-		break;
-	case BM_EUNIMPL:
-		stream_refuse(call, GRPC_UNIMPLEMENTED, "messages must not be compressed");
-		break;
-	case BM_EPROTO:
-		stream_refuse(call, GRPC_INTERNAL, "the request is not framed as gRPC");
-		break;
-	default:
-		stream_refuse(call, GRPC_RESOURCE_EXHAUSTED,
-			      "the service is at capacity; retry later");
-		break;
 	}
 }
 
@@ -238,11 +242,29 @@ bool stream_is_uploading(const struct net_call *call)
 	return !call->half_closed;
 }
 
+/* The whole body of a call of Connect is its message. Its room is counted already. */
+static void stream_give_body(struct net_call *call)
+{
+	const size_t room = call->reader.room;
+	uint8_t *message;
+	size_t len;
+
+	if (grpc_reader_end(&call->reader, &message, &len) < 0) {
+		stream_refuse_message(call, BM_ENOMEM);
+		return;
+	}
+	call->given += room;
+	call->streams->given += room;
+	stream_give_message(call, message, len);
+}
+
 void stream_half_close(struct net_call *call)
 {
 	const struct net_handler *handler = &call->core->handler;
 
 	call->half_closed = true;
+	if (call->reader.is_bare && !call->answered)
+		stream_give_body(call);
 	if (call->answered || call->finished || !call->state)
 		return;
 	if (grpc_reader_inside(&call->reader)) {

@@ -8,7 +8,6 @@
  */
 #include <stdio.h>
 
-#include "base/clock.h"
 #include "stream_call.h"
 
 #define WEB_POLICY                                                                                 \
@@ -35,31 +34,9 @@ static const struct net_file *web_find_file(const struct net_call *call)
 	return NULL;
 }
 
-static ssize_t web_read_file(nghttp2_session *session, int32_t stream, uint8_t *buffer, size_t room,
-			     uint32_t *flags, nghttp2_data_source *source, void *ctx)
-{
-	struct net_call *call = source->ptr;
-	size_t n = call->file.len < room ? call->file.len : room;
-
-	(void)session;
-	(void)stream;
-	(void)ctx;
-	if (n)
-		memcpy(buffer, call->file.data, n);
-	call->file.data += n;
-	call->file.len -= n;
-	call->moved_ns = clock_monotonic_ns();
-	if (!call->file.len) {
-		*flags |= NGHTTP2_DATA_FLAG_EOF;
-		call->trailers_sent = true;
-	}
-	return (ssize_t)n;
-}
-
 void stream_send_file(struct net_call *call)
 {
 	const struct net_file *file = web_find_file(call);
-	nghttp2_data_provider provider = {.source = {.ptr = call}, .read_callback = web_read_file};
 	char len[STREAM_NUMBER_MAX];
 
 	if (!file) {
@@ -78,11 +55,7 @@ void stream_send_file(struct net_call *call)
 		stream_header("referrer-policy", "no-referrer"),
 		stream_header("x-content-type-options", "nosniff"),
 	};
-	call->file = file->content;
-	call->moved_ns = clock_monotonic_ns();
-	call->answered = call->headers_sent = true;
-	if (nghttp2_submit_response(call->streams->session, call->id, nva,
-				    sizeof(nva) / sizeof(nva[0]), &provider))
-		nghttp2_submit_rst_stream(call->streams->session, NGHTTP2_FLAG_NONE, call->id,
-					  NGHTTP2_INTERNAL_ERROR);
+	call->body = file->content;
+	call->answered = true;
+	stream_submit_body(call, nva, sizeof(nva) / sizeof(nva[0]));
 }

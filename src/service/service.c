@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "features.h"
+#include "net/protojson/protojson.h"
 #include "passport/passive.h"
 #include "service/core/afterwork.h"
 #include "service/core/denial_limits.h"
@@ -327,6 +328,7 @@ static struct service_call *service_new_call(const struct service_peer *peer,
 		.opened_ns = clock_monotonic_ns(),
 		.deadline_ns = peer->deadline_ns,
 		.impersonal = peer->impersonal,
+		.json_limit = peer->json_limit,
 	};
 	if (peer->person) {
 		call->client.person = strdup(peer->person);
@@ -423,6 +425,8 @@ int service_call_open(struct service *service, const char *path, const struct se
 	const struct rpc *rpc = service_find_rpc(path);
 
 	if (!rpc || (rpc->access == ACCESS_REFLECTION && !service->options.reflection))
+		return BM_EUNIMPL;
+	if (peer->is_unary && (rpc->stream || !protojson_find_method(path)))
 		return BM_EUNIMPL;
 	return service_open_call(service, rpc, peer, sink, out);
 }

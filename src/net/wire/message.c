@@ -16,7 +16,8 @@ static void *pool_alloc(void *data, size_t size)
 
 	if (!p) {
 		pool->failed = true;
-		pool->limit_reached |= size > pool->arena->limit - pool->arena->used;
+		pool->limit_reached |=
+			pool->arena->limit && size > pool->arena->limit - pool->arena->used;
 	}
 	return p;
 }
@@ -27,21 +28,26 @@ static void pool_free(void *data, void *p)
 	(void)p;
 }
 
-int wire_unpack(const ProtobufCMessageDescriptor *type, struct arena *arena, struct bytes data,
-		ProtobufCMessage **out)
+int wire_unpack_trusted(const ProtobufCMessageDescriptor *type, struct arena *arena,
+			struct bytes data, ProtobufCMessage **out)
 {
 	struct pool pool = {.arena = arena};
 	ProtobufCAllocator allocator = {pool_alloc, pool_free, &pool};
-	int error = wire_scan(type, data);
 
-	if (error)
-		return error;
 	*out = protobuf_c_message_unpack(type, &allocator, data.len, data.data);
 	if (*out)
 		return 0;
 	if (pool.failed)
 		return pool.limit_reached ? BM_ETOOBIG : BM_ENOMEM;
 	return BM_EPROTO;
+}
+
+int wire_unpack(const ProtobufCMessageDescriptor *type, struct arena *arena, struct bytes data,
+		ProtobufCMessage **out)
+{
+	const int error = wire_scan(type, data);
+
+	return error ? error : wire_unpack_trusted(type, arena, data, out);
 }
 
 int wire_pack(const ProtobufCMessage *message, uint8_t **data, size_t *len)

@@ -16,7 +16,7 @@ static unsigned utf8_follow(uint8_t lead, uint8_t *low, uint8_t *high)
 }
 
 /* Text is UTF-8 without surrogates, overlong forms and NUL, which would end it in C. */
-static bool text_valid(struct bytes s)
+bool wire_text_is_valid(struct bytes s)
 {
 	for (size_t i = 0; i < s.len;) {
 		uint8_t low, high;
@@ -89,7 +89,7 @@ static int scan_field(const ProtobufCFieldDescriptor *known, const struct protob
 			       : BM_EPROTO;
 	if (known->type == PROTOBUF_C_TYPE_MESSAGE)
 		return scan_message(known->descriptor, field->bytes, depth + 1, fields_left);
-	return known->type != PROTOBUF_C_TYPE_STRING || text_valid(field->bytes) ? 0 : BM_EPROTO;
+	return known->type != PROTOBUF_C_TYPE_STRING || wire_text_is_valid(field->bytes) ? 0 : BM_EPROTO;
 }
 
 static int scan_message(const ProtobufCMessageDescriptor *type, struct bytes data, unsigned depth,

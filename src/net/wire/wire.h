@@ -13,6 +13,7 @@
 #define NET_WIRE_WIRE_H
 
 #include <protobuf-c/protobuf-c.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -33,6 +34,11 @@ int wire_scan(const ProtobufCMessageDescriptor *type, struct bytes data) BM_MUST
 /* Scans, then unpacks into the arena; BM_ETOOBIG when its limit is reached. */
 int wire_unpack(const ProtobufCMessageDescriptor *type, struct arena *arena, struct bytes data,
 		ProtobufCMessage **out) BM_MUST_CHECK;
+/* Unpacks without the scan and its limits: for bytes that this program has packed. */
+int wire_unpack_trusted(const ProtobufCMessageDescriptor *type, struct arena *arena,
+			struct bytes data, ProtobufCMessage **out) BM_MUST_CHECK;
+/* Returns true for UTF-8 without a NUL. */
+bool wire_text_is_valid(struct bytes s);
 /* Packs into malloc'ed memory, which the caller frees or hands on. */
 int wire_pack(const ProtobufCMessage *message, uint8_t **data, size_t *len) BM_MUST_CHECK;
 

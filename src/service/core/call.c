@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "denial_limits.h"
+#include "translation.h"
 
 int call_unpack(struct service_call *call)
 {
@@ -18,6 +19,8 @@ int call_unpack(struct service_call *call)
 	if (!request->message && !request->body)
 		return call_fail(call, BM_EPROTO, NULL, "the call carried no message");
 	if (!request->message)
+		error = translation_read_request(call);
+	if (!error && !request->message)
 		error = wire_unpack(call->rpc->request, &call->arena,
 				    (struct bytes){request->body, request->body_len},
 				    &request->message);

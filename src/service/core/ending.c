@@ -13,6 +13,7 @@
 #include "packs.h"
 #include "store/changes/requests.h"
 #include "telemetry.h"
+#include "translation.h"
 
 /* The longest path of an RPC. */
 #define ENDING_MAX_PATH 128
@@ -247,6 +248,22 @@ static int ending_begin_again(struct service_call *call)
 	return call_submit(call, call->service->prepare);
 }
 
+static void ending_send_reply(struct service_call *call)
+{
+	const int error = translation_write_reply(call);
+
+	call->send_reply = NULL;
+	if (error) {
+		ending_answer_error(call, error);
+		return;
+	}
+	if (call->reply)
+		call->client.sink.send(call->client.sink.ctx, call->reply, call->reply_len);
+	call->reply = NULL;
+	telemetry_end(call, GRPC_OK, 0);
+	ending_answer(call, GRPC_OK, NULL, (struct bytes){0});
+}
+
 void call_end(struct service_call *call, int error)
 {
 	/* What the log calls refused stays so. */
@@ -268,11 +285,9 @@ void call_end(struct service_call *call, int error)
 	}
 	if (call->outcome.response)
 		telemetry_response(call, call->outcome.response);
-	if (call->reply)
-		call->client.sink.send(call->client.sink.ctx, call->reply, call->reply_len);
-	call->reply = NULL;
-	telemetry_end(call, GRPC_OK, 0);
-	ending_answer(call, GRPC_OK, NULL, (struct bytes){0});
+	call->send_reply = ending_send_reply;
+	if (!translation_is_slow(call) || call_submit(call, call->service->prepare))
+		ending_send_reply(call);
 }
 
 /* The change, its entry and the answer, which is packed here to be remembered with them. */

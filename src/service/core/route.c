@@ -176,7 +176,9 @@ void route_prepare(void *service, void *state, struct batch_item *item)
 	struct service_call *call = route_take(item);
 
 	(void)state;
-	if (route_has_questions(call))
+	if (call->send_reply)
+		call->send_reply(call);
+	else if (route_has_questions(call))
 		questions_answer(call);
 	else
 		route_follow(call, ((struct service *)service)->prepare, NULL);
@@ -262,7 +264,9 @@ void route_drop(void *service, struct batch_item *item, int error)
 	struct service_call *call = route_call(item);
 
 	(void)service;
-	if (route_has_questions(call))
+	if (call->send_reply)
+		call->send_reply(call);
+	else if (route_has_questions(call))
 		questions_drop(call, error);
 	else
 		route_give_up(call, error);

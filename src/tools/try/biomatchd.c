@@ -60,6 +60,7 @@ static int biomatchd_configure(void)
 			    "  certificate: server.pem\n"
 			    "  private_key: server.key\n"
 			    "  client_ca: ca.pem\n"
+			    "  json: true\n"
 			    "  wait: 2m\n"
 			    "  handshake: 1m\n"
 			    "  drain: 2s\n"

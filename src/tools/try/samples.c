@@ -1,6 +1,7 @@
 /*
  * A first program for each client. In the files of samples/, @target@ is the daemon's address,
  * @biomatch@ the command, and any other @name@ a file in the folder. Each becomes a quoted string.
+ * The terminal shows the lines that have such a value, or that continue in the next line.
  */
 #include <string.h>
 
@@ -10,6 +11,7 @@
 #define SAMPLES_PLAIN "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-+/:"
 
 TRY_EMBED(samples_shell, "samples/shell.in");
+TRY_EMBED(samples_curl, "samples/curl.in");
 TRY_EMBED(samples_python, "samples/python.in");
 TRY_EMBED(samples_node, "samples/node.in");
 TRY_EMBED(samples_java, "samples/java.in");
@@ -45,6 +47,7 @@ static const struct sample {
 	void (*quote)(FILE *to, const char *text);
 } samples[] = {
 	{"Command line", samples_shell, samples_quote_word},
+	{"curl", samples_curl, samples_quote_word},
 	{"Python", samples_python, samples_quote_string},
 	{"Node", samples_node, samples_quote_string},
 	{"Java", samples_java, samples_quote_string},
@@ -77,7 +80,14 @@ static void samples_print_line(FILE *to, const struct sample *sample, const char
 	fputc('\n', to);
 }
 
-/* Returns the whole program, or only its lines that have a value of this trial. */
+static bool samples_is_shown(const char *line)
+{
+	const size_t len = strcspn(line, "\n");
+
+	return memchr(line, '@', len) || (len && line[len - 1] == '\\');
+}
+
+/* Returns the whole program, or only its lines for the terminal. */
 static json_t *samples_fill(const struct sample *sample, const struct sample_values *values,
 			    bool whole)
 {
@@ -87,7 +97,7 @@ static json_t *samples_fill(const struct sample *sample, const struct sample_val
 	json_t *filled;
 
 	for (const char *line = sample->text; to && *line; line += strcspn(line, "\n") + 1) {
-		if (!whole && line[strcspn(line, "@\n")] != '@')
+		if (!whole && !samples_is_shown(line))
 			continue;
 		if (strspn(line, " \t") < indent)
 			indent = strspn(line, " \t");

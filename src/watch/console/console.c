@@ -22,7 +22,6 @@
 #include "base/memstream.h"
 #include "request.h"
 
-#define MAX_HEAD 8192
 /* From the connection to the last byte of its answer, whatever is sent meanwhile. */
 #define LIMIT_S 10
 /* Connections at one time. The next one replaces the oldest. */
@@ -38,6 +37,7 @@ struct guest {
 	struct console *console;
 	struct bufferevent *events;
 	struct event *limit;
+	struct http1_reader *reader;
 	bool answered, half_closed;
 };
 
@@ -55,27 +55,6 @@ struct console {
 };
 
 /* Pages. */
-
-static const char *console_status_text(int status)
-{
-	static const struct {
-		int status;
-		const char *text;
-	} texts[] = {{200, "OK"},
-		     {400, "Bad Request"},
-		     {404, "Not Found"},
-		     {405, "Method Not Allowed"},
-		     {414, "URI Too Long"},
-		     {421, "Misdirected Request"},
-		     {431, "Request Header Fields Too Large"},
-		     {503, "Service Unavailable"}};
-
-	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
-		if (texts[i].status == status)
-			return texts[i].text;
-	}
-	return "Internal Server Error";
-}
 
 static int console_render(const struct console *console, const struct console_page *page,
 			  struct evbuffer *body)
@@ -160,7 +139,7 @@ static int console_answer_body(const struct console *console, int status,
 		return console_render(console, page, body);
 	}
 	status = status == 200 ? 404 : status;
-	evbuffer_add_printf(body, "%s\n", console_status_text(status));
+	evbuffer_add_printf(body, "%s\n", http1_status_text(status));
 	return status;
 }
 
@@ -183,7 +162,7 @@ static int console_write_head(struct evbuffer *out, int status, const char *type
 				   "X-Content-Type-Options: nosniff\r\n"
 				   "Content-Security-Policy: " CONTENT_POLICY "\r\n"
 				   "Referrer-Policy: no-referrer\r\n\r\n",
-				   status, console_status_text(status), date, type, len,
+				   status, http1_status_text(status), date, type, len,
 				   status == 405 ? "Allow: GET, HEAD, OPTIONS\r\n" : "");
 }
 
@@ -200,11 +179,12 @@ static void console_guest_close(struct guest *guest)
 	console->n_guests--;
 	bufferevent_free(guest->events);
 	event_free(guest->limit);
+	http1_reader_free(guest->reader);
 	free(guest);
 }
 
-/* False when the guest is gone. */
-static bool console_guest_answer(struct guest *guest, int status, const struct request *request)
+/* May close the guest. */
+static void console_guest_answer(struct guest *guest, int status, const struct request *request)
 {
 	struct evbuffer *body = evbuffer_new(), *out = bufferevent_get_output(guest->events);
 	const char *type;
@@ -219,11 +199,7 @@ static bool console_guest_answer(struct guest *guest, int status, const struct r
 	}
 	if (!sent)
 		console_guest_close(guest);
-	return sent;
 }
-
-/* The first byte of a TLS client. */
-#define TLS_HANDSHAKE 0x16
 
 /* It bounds the input itself: a watermark of libevent crashes when memory is out. */
 static void console_readable(struct bufferevent *events, void *ctx)
@@ -231,27 +207,16 @@ static void console_readable(struct bufferevent *events, void *ctx)
 	struct evbuffer *in = bufferevent_get_input(events);
 	struct request request = {0};
 	struct guest *guest = ctx;
-	struct evbuffer_ptr end;
-	size_t len = evbuffer_get_length(in);
-	uint8_t head[MAX_HEAD];
-	bool is_tls;
+	uint8_t part[REQUEST_HEAD_MAX];
+	const int len = evbuffer_remove(in, part, sizeof(part));
 	int status;
 
-	if (guest->answered) {
-		evbuffer_drain(in, len);
+	evbuffer_drain(in, evbuffer_get_length(in));
+	if (guest->answered || len <= 0)
 		return;
-	}
-	end = evbuffer_search(in, "\r\n\r\n", 4, NULL);
-	/* A client that takes this for the port of the service hears at once that it is not. */
-	is_tls = evbuffer_copyout(in, head, sizeof(head)) > 0 && head[0] == TLS_HANDSHAKE;
-	if (end.pos < 0 && len < MAX_HEAD && !is_tls)
-		return;
-	status = is_tls ? 400
-		 : end.pos < 0 || end.pos > MAX_HEAD
-			 ? 431
-			 : request_parse((struct bytes){head, (size_t)end.pos}, &request);
-	if (console_guest_answer(guest, status, &request))
-		evbuffer_drain(in, len);
+	status = request_read(guest->reader, (struct bytes){part, (size_t)len}, &request);
+	if (status)
+		console_guest_answer(guest, status, &request);
 }
 
 /* The client has it all, and closes; a socket closed here first could lose it some. */
@@ -311,7 +276,8 @@ static void console_guest_open(struct console *console, int fd)
 	*at = guest;
 	console->n_guests++;
 	bufferevent_setcb(guest->events, console_readable, console_written, console_ended, guest);
-	if (bufferevent_enable(guest->events, EV_READ | EV_WRITE))
+	guest->reader = http1_reader_new(REQUEST_HEAD_MAX, NULL, NULL);
+	if (!guest->reader || bufferevent_enable(guest->events, EV_READ | EV_WRITE))
 		console_guest_close(guest);
 }
 

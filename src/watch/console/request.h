@@ -7,8 +7,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "base/bytes.h"
+#include "net/http1/http1.h"
 
+#define REQUEST_HEAD_MAX 8192
 #define REQUEST_PATH_MAX 255
 #define REQUEST_HOST_MAX 255
 
@@ -19,9 +20,9 @@ struct request {
 };
 
 /*
- * Reads what stands before the empty line. The HTTP status that it has earned: 200 where *out is
- * filled in, 400, 405 or 414.
+ * Reads the next bytes. Returns 0 until the head is complete. Then returns the HTTP status: 200 if
+ * *out is filled in, 400, 405, 414 or 431.
  */
-int request_parse(struct bytes head, struct request *out);
+int request_read(struct http1_reader *reader, struct bytes in, struct request *out);
 
 #endif

@@ -225,7 +225,7 @@ static void test_headers_that_are_refused(void **state)
 	struct client *c = begin(&b);
 
 	(void)state;
-	check_refused(c, 1, "content-type", "application/json", ":status: 415\n");
+	check_refused(c, 1, "content-type", "text/plain", ":status: 415\n");
 	check_refused(c, 3, ":method", "GET", ":status: 405\n");
 	check_refused(c, 5, "grpc-encoding", "gzip", "grpc-status: 12\n");
 	assert_true(client_has(c, 5, "grpc-accept-encoding: identity\n"));

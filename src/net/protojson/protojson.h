@@ -1,0 +1,44 @@
+/*
+ * Translates between packed messages and protobuf's JSON mapping, by their descriptors. It covers
+ * the types that the service's protos use; scripts/openapi refuses any other.
+ *
+ * A JSON library would leave pictures and ids in memory that is not wiped, and would allocate
+ * before it knows the field. So this reader decodes in place, within the limits of wire.h.
+ *
+ * Thread: any.
+ * Errors: BM_EINVAL and BM_EPROTO for bad input, BM_ETOOBIG, BM_ENOMEM.
+ * Owns: nothing. Results are malloc'ed, and the caller wipes and frees them.
+ */
+#ifndef NET_PROTOJSON_PROTOJSON_H
+#define NET_PROTOJSON_PROTOJSON_H
+
+#include "net/wire/wire.h"
+
+/* Why a text was refused. Both strings are ASCII, and contain no value of the text. */
+struct protojson_fault {
+	char path[160]; /* as in "probe.frames[2].data"; "" for the message itself */
+	char cause[288];
+};
+
+/*
+ * Packs a JSON text, which is overwritten. The result does not depend on the order or the spelling
+ * of the fields.
+ */
+int protojson_read(const ProtobufCMessageDescriptor *type, uint8_t *text, size_t len,
+		   ProtobufCBinaryData *out, struct protojson_fault *fault) BM_MUST_CHECK;
+/*
+ * Writes a message that the service has packed. The text ends with a newline and a NUL, which is
+ * not counted. Returns BM_EINTERNAL if a value has no JSON form.
+ */
+int protojson_write(const ProtobufCMessageDescriptor *type, struct bytes packed,
+		    ProtobufCBinaryData *out) BM_MUST_CHECK;
+/* Writes an error of the Connect protocol. details is a packed google.rpc.Status, or empty. */
+int protojson_write_error(enum grpc_status code, struct bytes message, struct bytes details,
+			  ProtobufCBinaryData *out) BM_MUST_CHECK;
+
+/* The services that have unary methods; NULL ends the list. */
+extern const ProtobufCServiceDescriptor *const protojson_services[];
+/* Returns the method for "/package.Service/Method", or NULL. */
+const ProtobufCMethodDescriptor *protojson_find_method(const char *path);
+
+#endif

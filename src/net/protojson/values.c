@@ -1,0 +1,256 @@
+#include "values.h"
+
+#include <ctype.h>
+#include <float.h>
+#include <math.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+
+#define VALUES_DIGITS "0123456789"
+/* Every double fits, even without an exponent. */
+#define VALUES_NUMBER_MAX 400
+/* This bit is above the 24 bits of a group of base64. */
+#define VALUES_NOT_BASE64 (1u << 24)
+
+size_t values_size(const ProtobufCFieldDescriptor *field)
+{
+	switch (field->type) {
+	case PROTOBUF_C_TYPE_BYTES:
+		return sizeof(ProtobufCBinaryData);
+	case PROTOBUF_C_TYPE_STRING:
+	case PROTOBUF_C_TYPE_MESSAGE:
+		return sizeof(void *);
+	case PROTOBUF_C_TYPE_INT64:
+	case PROTOBUF_C_TYPE_UINT64:
+	case PROTOBUF_C_TYPE_FIXED64:
+	case PROTOBUF_C_TYPE_DOUBLE:
+		return sizeof(uint64_t);
+	default:
+		return sizeof(uint32_t);
+	}
+}
+
+void values_name(const ProtobufCFieldDescriptor *field, char out[VALUES_TEXT])
+{
+	size_t n = 0;
+
+	for (const char *at = field->name; *at && n < VALUES_TEXT - 1; at++) {
+		if (*at != '_')
+			out[n++] = (char)(n && at[-1] == '_' ? toupper(*at) : *at);
+	}
+	out[n] = '\0';
+}
+
+/* Returns false if there is no digit to skip. */
+static bool values_skip_digits(const char **at)
+{
+	const size_t n = strspn(*at, VALUES_DIGITS);
+
+	*at += n;
+	return n;
+}
+
+/* Copies the text if it is a number by RFC 8259. */
+static bool values_copy_number(struct bytes text, char out[VALUES_NUMBER_MAX])
+{
+	const char *at = out;
+
+	if (text.len >= VALUES_NUMBER_MAX)
+		return false;
+	memcpy(out, text.data, text.len);
+	out[text.len] = '\0';
+	at += *at == '-';
+	if ((at[0] == '0' && isdigit((uint8_t)at[1])) || !values_skip_digits(&at))
+		return false;
+	if (*at == '.') {
+		at++;
+		if (!values_skip_digits(&at))
+			return false;
+	}
+	if (*at == 'e' || *at == 'E') {
+		at += 1 + (at[1] == '+' || at[1] == '-');
+		if (!values_skip_digits(&at))
+			return false;
+	}
+	return at == out + text.len;
+}
+
+/* Returns the exponent at "e", or 0 at the end. All exponents beyond the limit have one effect. */
+static long values_exponent(const char *at)
+{
+	const long exponent = *at ? strtol(at + 1, NULL, 10) : 0, limit = 2L * VALUES_NUMBER_MAX;
+
+	return exponent > limit ? limit : exponent < -limit ? -limit : exponent;
+}
+
+/* 1e3 and 1000.0 are integers, too. A double would round the large ones. */
+bool values_parse_integer(struct bytes text, bool *is_negative, uint64_t *magnitude)
+{
+	char number[VALUES_NUMBER_MAX];
+	const char *at, *end;
+	long whole;
+
+	if (!values_copy_number(text, number))
+		return false;
+	*is_negative = *number == '-';
+	at = number + *is_negative;
+	end = at + strcspn(at, "eE");
+	whole = (long)strspn(at, VALUES_DIGITS) + values_exponent(end);
+	for (*magnitude = 0; whole > 0 && (at < end || *magnitude); whole--) {
+		at += *at == '.';
+		if (__builtin_mul_overflow(*magnitude, 10, magnitude) ||
+		    __builtin_add_overflow(*magnitude, at < end ? *at - '0' : 0, magnitude))
+			return false;
+		at += at < end;
+	}
+	return at + strspn(at, ".0") == end;
+}
+
+bool values_parse_real(struct bytes text, bool is_float, double *out)
+{
+	char number[VALUES_NUMBER_MAX];
+
+	if (!values_copy_number(text, number))
+		return false;
+	*out = is_float ? strtof(number, NULL) : strtod(number, NULL);
+	return isfinite(*out);
+}
+
+void values_format_real(double value, bool is_float, char out[VALUES_TEXT])
+{
+	if (!isfinite(value)) {
+		snprintf(out, VALUES_TEXT, "\"%s\"",
+			 isnan(value) ? "NaN"
+			 : value > 0  ? "Infinity"
+				      : "-Infinity");
+		return;
+	}
+	for (int digits = is_float ? FLT_DIG : DBL_DIG; digits <= DBL_DECIMAL_DIG; digits++) {
+		snprintf(out, VALUES_TEXT, "%.*g", digits, value);
+		if ((is_float ? strtof(out, NULL) : strtod(out, NULL)) == value)
+			return;
+	}
+}
+
+/* Reads the numbers of a form such as "00:00" into zeroed places. */
+static bool values_match(const char **at, const char *form, int *numbers)
+{
+	for (; *form; form++, (*at)++) {
+		if (*form == '0' ? !isdigit((uint8_t) * *at) : **at != *form)
+			return false;
+		if (*form == '0')
+			*numbers = *numbers * 10 + (**at - '0');
+		else
+			numbers++;
+	}
+	return true;
+}
+
+static bool values_parse_seconds(const char **at, int64_t *out)
+{
+	int n[6] = {0};
+	struct tm tm;
+
+	if (!values_match(at, "0000-00-00T00:00:00", n) || n[3] > 23 || n[4] > 59 || n[5] > 59)
+		return false;
+	tm = (struct tm){.tm_year = n[0] - 1900, .tm_mon = n[1] - 1, .tm_mday = n[2]};
+	*out = timegm(&tm) + n[3] * 3600L + n[4] * 60L + n[5];
+	/* timegm moves a day that does not exist into another month. */
+	return tm.tm_mon == n[1] - 1;
+}
+
+static bool values_parse_zone(const char *at, int64_t *seconds)
+{
+	const char sign = *at++;
+	int n[2] = {0};
+
+	if (sign != 'Z' && ((sign != '+' && sign != '-') || !values_match(&at, "00:00", n)))
+		return false;
+	*seconds += (sign == '+' ? -1 : 1) * (n[0] * 3600L + n[1] * 60L);
+	return !*at && n[0] <= 23 && n[1] <= 59;
+}
+
+bool values_parse_time(const char *text, Google__Protobuf__Timestamp *out)
+{
+	int64_t ms;
+
+	if (!values_parse_seconds(&text, &out->seconds))
+		return false;
+	out->nanos = 0;
+	if (text[0] == '.' && isdigit((uint8_t)text[1])) {
+		text++;
+		for (int32_t unit = 100000000; unit && isdigit((uint8_t)*text); unit /= 10)
+			out->nanos += unit * (*text++ - '0');
+	}
+	return values_parse_zone(text, &out->seconds) && !wire_time_ms(out, &ms);
+}
+
+bool values_format_time(const Google__Protobuf__Timestamp *time, char out[VALUES_TEXT])
+{
+	const int digits = time->nanos % 1000 ? 9 : time->nanos % 1000000 ? 6 : 3;
+	const time_t seconds = time->seconds;
+	char fraction[16];
+	struct tm tm;
+	int64_t ms;
+
+	if (wire_time_ms(time, &ms) || !gmtime_r(&seconds, &tm))
+		return false;
+	snprintf(fraction, sizeof(fraction), ".%09d", time->nanos);
+	snprintf(out, VALUES_TEXT, "\"%04d-%02d-%02dT%02d:%02d:%02d%.*sZ\"", tm.tm_year + 1900,
+		 tm.tm_mon + 1, tm.tm_mday, tm.tm_hour, tm.tm_min, tm.tm_sec,
+		 time->nanos ? digits + 1 : 0, fraction);
+	return true;
+}
+
+/* The bits of a character at each of the four places of a group. */
+static uint32_t values_base64[4][256];
+
+static void values_make_base64(void)
+{
+	static const char alphabet[] =
+		"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz" VALUES_DIGITS "+/";
+
+	for (int c = 0; c < 256; c++) {
+		const char *at = memchr(alphabet, c == '-' ? '+' : c == '_' ? '/' : c, 64);
+
+		for (int place = 0; place < 4; place++)
+			values_base64[place][c] = at ? (uint32_t)(at - alphabet) << (18 - 6 * place)
+						     : VALUES_NOT_BASE64;
+	}
+}
+
+/* Writes three bytes for each group, and overwrites one more. */
+static bool values_decode_groups(uint8_t *text, size_t n)
+{
+	const uint8_t *from = text;
+	uint32_t all = 0;
+
+	for (; n; n--, from += 4, text += 3) {
+		const uint32_t bits = values_base64[0][from[0]] | values_base64[1][from[1]] |
+				      values_base64[2][from[2]] | values_base64[3][from[3]];
+
+		all |= bits;
+		bytes_put_be32(text, bits << 8);
+	}
+	return all < VALUES_NOT_BASE64;
+}
+
+bool values_parse_base64(ProtobufCBinaryData *text)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+	uint8_t last[4] = {'A', 'A', 'A', 'A'};
+	size_t len = text->len;
+
+	pthread_once(&once, values_make_base64);
+	if (len && len % 4 == 0 && text->data[len - 1] == '=')
+		len -= 1 + (text->data[len - 2] == '=');
+	memcpy(last, text->data + len / 4 * 4, len % 4);
+	if (len % 4 == 1 || !values_decode_groups(text->data, len / 4) ||
+	    !values_decode_groups(last, 1))
+		return false;
+	text->len = len * 3 / 4;
+	memcpy(text->data + len / 4 * 3, last, text->len % 3);
+	return true;
+}
