@@ -152,7 +152,7 @@ static size_t h1_write_head(struct h1 *h1, struct net_call *call, char *out)
 	for (size_t i = 1; i < head.n; i++)
 		to += sprintf(to, "%s: %s\r\n", head.fields[i].name, head.fields[i].value);
 	/* After part of a request, the beginning of the next is not known. */
-	h1->is_last |= stream_is_uploading(call);
+	h1->is_last |= !call->half_closed;
 	to = stpcpy(to, h1->is_last ? "connection: close\r\n\r\n" : "\r\n");
 	call->headers_sent = true;
 	return (size_t)(to - out);

@@ -98,7 +98,7 @@ static int h2_on_sent(nghttp2_session *session, const nghttp2_frame *frame, void
 	if (frame->hd.type == NGHTTP2_DATA)
 		net_meter_give_sent(&streams->meter);
 	if ((frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA) &&
-	    (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) && call && stream_is_uploading(call))
+	    (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) && call && stream_should_stop_upload(call))
 		nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id,
 					  NGHTTP2_NO_ERROR);
 	return 0;

@@ -113,6 +113,13 @@ static bool stream_is_stuck(struct net_call *call, int64_t now_ns)
 	return core_gives_up(call->core, call->moved_ns, now_ns);
 }
 
+/* See stream_should_stop_upload. */
+static bool stream_has_discarded_enough(const struct net_call *call, int64_t now_ns)
+{
+	return call->connect.is_used && call->trailers_sent && !call->half_closed &&
+	       (now_ns >= call->upload_until_ns || call->streams->goaway_sent);
+}
+
 static void stream_sweep(struct net_call *call, int64_t now_ns)
 {
 	const struct streams *streams = call->streams;
@@ -123,6 +130,9 @@ static void stream_sweep(struct net_call *call, int64_t now_ns)
 	if (stream_is_stuck(call, now_ns))
 		nghttp2_submit_rst_stream(streams->session, NGHTTP2_FLAG_NONE, call->id,
 					  NGHTTP2_CANCEL);
+	else if (streams->session && stream_has_discarded_enough(call, now_ns))
+		nghttp2_submit_rst_stream(streams->session, NGHTTP2_FLAG_NONE, call->id,
+					  NGHTTP2_NO_ERROR);
 	else if (stream_is_owed_request(call) && now_ns >= call->upload_until_ns)
 		stream_refuse(call, GRPC_DEADLINE_EXCEEDED, "the request took too long to arrive");
 	else if (stream_is_owed_request(call) && streams->goaway_sent &&

@@ -57,8 +57,8 @@ void stream_begin(struct net_call *call);
 /* Request bytes, which the stream's window gets back when there is room for more. */
 void stream_data(struct net_call *call, const uint8_t *data, size_t len);
 void stream_half_close(struct net_call *call);
-/* The answer has gone out whole: whether the client still sends. */
-bool stream_is_uploading(const struct net_call *call);
+/* The answer has gone out whole: whether the client is told at once to send no more. */
+bool stream_should_stop_upload(const struct net_call *call);
 /* The stream is closed. */
 void stream_end(struct net_call *call);
 

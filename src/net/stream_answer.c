@@ -265,6 +265,7 @@ static void stream_push_connect(struct net_call *call)
 		call->body =
 			(struct bytes){call->out->data + GRPC_PREFIX, call->out->len - GRPC_PREFIX};
 	if (call->streams->session) {
+		stream_open_window(call);
 		connect_make_head(call, &head);
 		stream_submit_body(call, head.fields, head.n);
 	}

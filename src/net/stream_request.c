@@ -237,9 +237,10 @@ void stream_data(struct net_call *call, const uint8_t *data, size_t len)
 	stream_open_window(call);
 }
 
-bool stream_is_uploading(const struct net_call *call)
+/* curl 7 would lose its answer, so an upload of Connect is discarded until its time is up. */
+bool stream_should_stop_upload(const struct net_call *call)
 {
-	return !call->half_closed;
+	return !call->half_closed && !call->connect.is_used;
 }
 
 /* The whole body of a call of Connect is its message. Its room is counted already. */

@@ -154,6 +154,7 @@ class TryTest(Tried):
         self.assertEqual(self.request("/lane/11").status, 200)
         self.assertEqual(self.request("/lane/12", frame).status, 200, "and the trial has to end while this stream is open")
 
+    @needs("browser")
     def test_the_lines_for_curl(self):
         self.assertIn('"decision":"DECISION_MATCH"', self.command("sh", "-ec", self.about["clients"][1]["lines"]))
 

@@ -237,6 +237,7 @@ static void test_dripping_request(void **state)
 	struct pollfd closed = {.fd = fd, .events = POLLIN};
 
 	(void)state;
+	assert_int_equal(send(fd, "GET /", 5, MSG_NOSIGNAL), 5);
 	while (!poll(&closed, 1, 500)) {
 		assert_true(clock_monotonic_ns() - began < 60 * CLOCK_NS_PER_SEC);
 		(void)send(fd, "G", 1, MSG_NOSIGNAL);
