@@ -48,9 +48,13 @@ class Translation:
         return ctypes.byref(ctypes.c_char.in_dll(self.library, name + "__descriptor"))
 
     def read(self, kind: Any, text: str) -> Any:
-        data, out, fault = text.encode(errors="surrogateescape"), Result(), Fault()
-        if self.library.protojson_read(self.descriptor(kind), ctypes.create_string_buffer(data), ctypes.c_size_t(len(data)),
-                                       ctypes.byref(out), ctypes.byref(fault)):
+        data, out, fault = ctypes.create_string_buffer(text.encode(errors="surrogateescape")), Result(), Fault()
+        arena, message = (ctypes.c_size_t * 3)(), ctypes.c_void_p()
+        error = (self.library.protojson_read(self.descriptor(kind), arena, Result(len(data) - 1, ctypes.addressof(data)),
+                                             ctypes.byref(message), ctypes.byref(fault))
+                 or self.library.wire_pack(message, ctypes.byref(out, Result.data.offset), ctypes.byref(out)))
+        self.library.arena_deinit(arena)
+        if error:
             raise ValueError(fault.path.decode(), fault.cause.decode())
         return kind.FromString(ctypes.string_at(out.data, out.len))
 

@@ -8,6 +8,20 @@ static void require_ascii(const char *text)
 		REQUIRE(*text >= ' ' && *text <= '~');
 }
 
+/* Frees the text first: the message must not point into it. */
+static int pack_json(const ProtobufCMessageDescriptor *type, ProtobufCBinaryData text,
+		     ProtobufCBinaryData *out, struct protojson_fault *fault)
+{
+	struct arena arena = {0};
+	ProtobufCMessage *message;
+	const int error = protojson_read(type, &arena, text, &message, fault);
+
+	free(text.data);
+	REQUIRE(error || !wire_pack(message, &out->data, &out->len));
+	arena_deinit(&arena);
+	return error;
+}
+
 /* An accepted message passes the scan of gRPC's requests, and survives another translation. */
 static void require_round_trip(const ProtobufCMessageDescriptor *type, struct bytes packed)
 {
@@ -17,10 +31,9 @@ static void require_round_trip(const ProtobufCMessageDescriptor *type, struct by
 	REQUIRE(wire_scan(type, packed) != BM_EPROTO);
 	REQUIRE(!protojson_write(type, packed, &text));
 	REQUIRE(strlen((char *)text.data) == text.len);
-	REQUIRE(!protojson_read(type, text.data, text.len, &again, &fault));
+	REQUIRE(!pack_json(type, text, &again, &fault));
 	REQUIRE(again.len == packed.len && !memcmp(again.data, packed.data, packed.len));
 	free(again.data);
-	free(text.data);
 }
 
 static void translate(const ProtobufCMessageDescriptor *type, const uint8_t *data, size_t size)
@@ -31,8 +44,8 @@ static void translate(const ProtobufCMessageDescriptor *type, const uint8_t *dat
 	int error;
 
 	REQUIRE(text);
-	error = protojson_read(type, memcpy(text, data, size), size, &packed, &fault);
-	free(text);
+	error = pack_json(type, (ProtobufCBinaryData){size, memcpy(text, data, size)}, &packed,
+			  &fault);
 	if (!error) {
 		require_round_trip(type, (struct bytes){packed.data, packed.len});
 		free(packed.data);

@@ -1,4 +1,4 @@
-/* Reads JSON into a message whose strings and bytes point into the text, and packs that. */
+/* Reads JSON into a message. */
 #include <inttypes.h>
 #include <math.h>
 #include <stdarg.h>
@@ -10,7 +10,7 @@
 struct decoder {
 	struct tokens tokens;
 	const uint8_t *text;
-	struct arena arena; /* bounded by the count of values */
+	struct arena *arena;
 	unsigned depth, values;
 	struct protojson_fault *fault; /* its path follows the reading */
 };
@@ -69,6 +69,27 @@ static int decode_text(struct decoder *d, const char **out)
 	return cause ? decode_fail_syntax(d, cause) : 0;
 }
 
+/* Moves a value from the text into the arena, with a NUL behind it. */
+static int decode_keep(struct decoder *d, ProtobufCBinaryData *value)
+{
+	const struct arena *arena = d->arena;
+
+	if (arena->limit && value->len >= arena->limit - arena->used)
+		return BM_ETOOBIG;
+	value->data = (uint8_t *)arena_strndup(d->arena, (const char *)value->data, value->len);
+	return value->data ? 0 : BM_ENOMEM;
+}
+
+static int decode_string(struct decoder *d, char **out)
+{
+	ProtobufCBinaryData text;
+	const char *cause = tokens_string(&d->tokens, true, &text);
+	const int error = cause ? decode_fail_syntax(d, cause) : decode_keep(d, &text);
+
+	*out = (char *)text.data;
+	return error;
+}
+
 static int decode_bytes(struct decoder *d, ProtobufCBinaryData *out)
 {
 	const char *cause = tokens_string(&d->tokens, false, out);
@@ -77,6 +98,9 @@ static int decode_bytes(struct decoder *d, ProtobufCBinaryData *out)
 		return decode_fail_syntax(d, cause);
 	if (!values_parse_base64(out))
 		return decode_fail(d, "expected base64, without line breaks or a data: prefix");
+	if (out->len)
+		return decode_keep(d, out);
+	out->data = NULL;
 	return 0;
 }
 
@@ -193,7 +217,7 @@ static int decode_value(struct decoder *d, const ProtobufCFieldDescriptor *field
 	case PROTOBUF_C_TYPE_ENUM:
 		return decode_enum(d, field->descriptor, out);
 	case PROTOBUF_C_TYPE_STRING:
-		return decode_text(d, out);
+		return decode_string(d, out);
 	case PROTOBUF_C_TYPE_BYTES:
 		return decode_bytes(d, out);
 	case PROTOBUF_C_TYPE_MESSAGE:
@@ -211,7 +235,7 @@ static int decode_element(struct decoder *d, const ProtobufCFieldDescriptor *fie
 	char index[VALUES_TEXT];
 
 	if (!(n & (n - 1))) {
-		void *larger = arena_alloc(&d->arena, n ? 2 * n * size : size);
+		void *larger = arena_alloc(d->arena, n ? 2 * n * size : size);
 
 		if (!larger)
 			return BM_ENOMEM;
@@ -343,7 +367,7 @@ static int decode_message(struct decoder *d, const ProtobufCMessageDescriptor *t
 			  ProtobufCMessage **out)
 {
 	/* A flag for each field follows the message. */
-	void *message = arena_alloc(&d->arena, type->sizeof_message + type->n_fields);
+	void *message = arena_alloc(d->arena, type->sizeof_message + type->n_fields);
 	int error;
 
 	if (!message)
@@ -359,21 +383,21 @@ static int decode_message(struct decoder *d, const ProtobufCMessageDescriptor *t
 	return error;
 }
 
-int protojson_read(const ProtobufCMessageDescriptor *type, uint8_t *text, size_t len,
-		   ProtobufCBinaryData *out, struct protojson_fault *fault)
+int protojson_read(const ProtobufCMessageDescriptor *type, struct arena *arena,
+		   ProtobufCBinaryData text, ProtobufCMessage **out, struct protojson_fault *fault)
 {
-	struct decoder d = {.text = text, .fault = fault};
+	struct decoder d = {.tokens = {text.data, text.data + text.len},
+			    .text = text.data,
+			    .arena = arena,
+			    .fault = fault};
 	ProtobufCMessage *message = NULL;
 	int error;
 
-	d.tokens.at = text;
-	d.tokens.end = text + len;
 	*fault->path = *fault->cause = '\0';
 	error = decode_message(&d, type, &message);
 	if (!error && tokens_peek(&d.tokens) >= 0)
 		error = decode_fail_syntax(&d, "expected nothing after the object");
 	if (!error)
-		error = wire_pack(message, &out->data, &out->len);
-	arena_deinit(&d.arena);
+		*out = message;
 	return error;
 }

@@ -1,5 +1,5 @@
 /*
- * Translates between packed messages and protobuf's JSON mapping, by their descriptors. It covers
+ * Translates between messages and protobuf's JSON mapping, by their descriptors. It covers
  * the types that the service's protos use; scripts/openapi refuses any other.
  *
  * A JSON library would leave pictures and ids in memory that is not wiped, and would allocate
@@ -7,7 +7,7 @@
  *
  * Thread: any.
  * Errors: BM_EINVAL and BM_EPROTO for bad input, BM_ETOOBIG, BM_ENOMEM.
- * Owns: nothing. Results are malloc'ed, and the caller wipes and frees them.
+ * Owns: nothing. Written texts are malloc'ed, and the caller wipes and frees them.
  */
 #ifndef NET_PROTOJSON_PROTOJSON_H
 #define NET_PROTOJSON_PROTOJSON_H
@@ -20,12 +20,10 @@ struct protojson_fault {
 	char cause[288];
 };
 
-/*
- * Packs a JSON text, which is overwritten. The result does not depend on the order or the spelling
- * of the fields.
- */
-int protojson_read(const ProtobufCMessageDescriptor *type, uint8_t *text, size_t len,
-		   ProtobufCBinaryData *out, struct protojson_fault *fault) BM_MUST_CHECK;
+/* Reads a JSON text into the arena, as wire_unpack reads protobuf. The text is overwritten. */
+int protojson_read(const ProtobufCMessageDescriptor *type, struct arena *arena,
+		   ProtobufCBinaryData text, ProtobufCMessage **out,
+		   struct protojson_fault *fault) BM_MUST_CHECK;
 /*
  * Writes a message that the service has packed. The text ends with a newline and a NUL, which is
  * not counted. Returns BM_EINTERNAL if a value has no JSON form.

@@ -18,9 +18,9 @@ int call_unpack(struct service_call *call)
 	/* One that begins again has its message. */
 	if (!request->message && !request->body)
 		return call_fail(call, BM_EPROTO, NULL, "the call carried no message");
-	if (!request->message)
+	if (!request->message && call->client.json_limit)
 		error = translation_read_request(call);
-	if (!error && !request->message)
+	else if (!request->message)
 		error = wire_unpack(call->rpc->request, &call->arena,
 				    (struct bytes){request->body, request->body_len},
 				    &request->message);

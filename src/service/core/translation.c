@@ -20,25 +20,35 @@ static const char *translation_keep(struct service_call *call, const char *text)
 	return *text ? arena_strndup(&call->arena, text, strlen(text)) : NULL;
 }
 
+/* A write is recognised by the hash of its body, which must not depend on the JSON's spelling. */
+static int translation_pack_body(struct call_request *request)
+{
+	ProtobufCBinaryData packed;
+	const int error = wire_pack(request->message, &packed.data, &packed.len);
+
+	if (!error)
+		translation_replace(&request->body, &request->body_len, packed);
+	return error;
+}
+
 int translation_read_request(struct service_call *call)
 {
 	struct call_request *request = &call->request;
+	const ProtobufCBinaryData text = {.data = request->body, .len = request->body_len};
 	struct protojson_fault fault;
-	ProtobufCBinaryData packed;
-	int error;
+	ProtobufCMessage *message;
+	const int error = protojson_read(call->rpc->request, &call->arena, text, &message, &fault);
 
-	if (!call->client.json_limit)
-		return 0;
-	error = protojson_read(call->rpc->request, request->body, request->body_len, &packed,
-			       &fault);
 	if (error) {
 		call->error = (struct wire_error){.code = error,
 						  .field = translation_keep(call, fault.path),
 						  .detail = translation_keep(call, fault.cause)};
 		return error;
 	}
-	translation_replace(&request->body, &request->body_len, packed);
-	return packed.len > call->client.json_limit ? BM_ETOOBIG : 0;
+	if (protobuf_c_message_get_packed_size(message) > call->client.json_limit)
+		return BM_ETOOBIG;
+	request->message = message;
+	return call->rpc->apply ? translation_pack_body(request) : 0;
 }
 
 int translation_write_reply(struct service_call *call)

@@ -7,8 +7,9 @@
 
 #include "call.h"
 
-/* Each replaces the call's body or reply, and does nothing unless the client uses JSON. */
+/* Makes the request's message from a body in JSON. */
 int translation_read_request(struct service_call *call) BM_MUST_CHECK;
+/* Replaces the packed reply if the client uses JSON. */
 int translation_write_reply(struct service_call *call) BM_MUST_CHECK;
 /* Returns true if translating the reply would delay the other calls of the writer. */
 bool translation_is_slow(const struct service_call *call);
