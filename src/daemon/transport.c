@@ -5,6 +5,7 @@
 #include "daemon.h"
 #include "officers.h"
 #include "policy/policy.h"
+#include "service/roll.h"
 #include "watch/metrics/metrics.h"
 
 /*
@@ -52,6 +53,13 @@ static void transport_note_connection(void *ctx, const struct net_peer *peer, bo
 	if (!policy_endpoint_parse(peer->uri, &endpoint))
 		metrics_move(((const struct transport *)ctx)->metrics, METRICS_ESTATE_CONNECTIONS,
 			     (const char *[]){endpoint.site, endpoint.class}, began ? 1 : -1);
+	service_note_connection(((const struct transport *)ctx)->service, peer->uri,
+				peer->not_after_ms, began);
+}
+
+static bool transport_keeps(void *ctx, const struct net_peer *peer)
+{
+	return service_keeps_connection(((const struct transport *)ctx)->service, peer->uri);
 }
 
 static int transport_open_call(void *ctx, struct net_call *net, const char *path,
@@ -140,6 +148,7 @@ struct net_handler transport_handler(struct transport *transport)
 		.ctx = transport,
 		.admit = transport_admit,
 		.connection = transport_note_connection,
+		.keeps = transport_keeps,
 		.open = transport_open_call,
 		.message = transport_take_message,
 		.half_close = transport_half_close,

@@ -598,6 +598,13 @@ static bool conn_is_idle(const struct conn *conn, int64_t now_ns)
 		       conn->conns->core->options.idle_ms * CLOCK_NS_PER_MS;
 }
 
+static bool conn_is_kept(const struct conn *conn)
+{
+	const struct net_handler *handler = &conn->conns->core->handler;
+
+	return handler->keeps && handler->keeps(handler->ctx, &conn->streams.peer);
+}
+
 /* Several times a second: limits of time. May close the connection. */
 static void conn_sweep(struct conn *conn, int64_t now_ns)
 {
@@ -611,6 +618,8 @@ static void conn_sweep(struct conn *conn, int64_t now_ns)
 		conn_close(conn);
 		return;
 	}
+	if (!conn->drained_ns && conn_is_idle(conn, now_ns) && conn_is_kept(conn))
+		streams->idle_since_ns = now_ns;
 	if (!conn->drained_ns && (conn_is_idle(conn, now_ns) || conn_is_expired(conn) ||
 				  conn_has_been_told(conn, now_ns)))
 		conn_begin_drain(conn);

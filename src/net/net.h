@@ -75,6 +75,8 @@ struct net_handler {
 	 * calls were cancelled; NULL where that does not matter.
 	 */
 	void (*connection)(void *ctx, const struct net_peer *peer, bool began);
+	/* Whether a peer's idle connection stays for another idle_ms; NULL for never. */
+	bool (*keeps)(void *ctx, const struct net_peer *peer);
 	/*
 	 * A call's headers arrived. *state is to be the handler's own for it. A call that
 	 * is not taken ends with BM_EUNIMPL, or BM_ENOMEM. max_message may be lowered
