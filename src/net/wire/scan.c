@@ -89,7 +89,9 @@ static int scan_field(const ProtobufCFieldDescriptor *known, const struct protob
 			       : BM_EPROTO;
 	if (known->type == PROTOBUF_C_TYPE_MESSAGE)
 		return scan_message(known->descriptor, field->bytes, depth + 1, fields_left);
-	return known->type != PROTOBUF_C_TYPE_STRING || wire_text_is_valid(field->bytes) ? 0 : BM_EPROTO;
+	return known->type != PROTOBUF_C_TYPE_STRING || wire_text_is_valid(field->bytes)
+		       ? 0
+		       : BM_EPROTO;
 }
 
 static int scan_message(const ProtobufCMessageDescriptor *type, struct bytes data, unsigned depth,
