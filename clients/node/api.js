@@ -1,9 +1,10 @@
 // gRPC, and the service's messages and methods by their full names.
 'use strict';
 
+const { readdirSync } = require('node:fs');
 const path = require('node:path');
 
-const SERVICES = ['Matching', 'Enrolment', 'Analysis', 'Admin', 'Policy', 'Case', 'Lane', 'Officer', 'Liveness', 'Recovery'];
+const PROTOS = path.join(__dirname, 'proto');
 
 /** npm may link a folder outside the project instead of installing it, and then leaves out what the folder needs. */
 function packages() {
@@ -20,11 +21,12 @@ const { grpc, loader } = packages();
 
 /** @type {Record<string, any>} The loader does not declare what a descriptor holds. */
 const definitions = loader.loadSync(
-  SERVICES.map((name) => `biomatch/v1/${name.toLowerCase()}_service.proto`)
+  readdirSync(path.join(PROTOS, 'biomatch/v1')).filter((name) => name.endsWith('_service.proto')).map((name) => `biomatch/v1/${name}`)
     .concat('grpc/health/v1/health.proto', 'google/rpc/status.proto', 'google/rpc/error_details.proto'),
-  { includeDirs: [path.join(__dirname, 'proto')], keepCase: true, enums: String, longs: String, defaults: true });
+  { includeDirs: [PROTOS], keepCase: true, enums: String, longs: String, defaults: true });
 
 /** @type {Record<string, import('@grpc/proto-loader').ServiceDefinition>} */
-const services = Object.fromEntries(SERVICES.map((name) => [`${name}Service`, definitions[`biomatch.v1.${name}Service`]]));
+const services = Object.fromEntries(Object.keys(definitions).filter((name) => /^biomatch\.v1\.\w+Service$/.test(name))
+  .map((name) => [name.split('.')[2], definitions[name]]));
 
 module.exports = { definitions, grpc, services };

@@ -1,9 +1,28 @@
+import type { AwaitCaseResponse, Calls, ErrorReason, Streams } from './messages';
+
+export * from './messages';
+
+/** It is a Buffer. A program without Node's types sees a Uint8Array. */
+export type Bytes = typeof globalThis extends { Buffer: { alloc(size: number): infer Made } } ? Made : Uint8Array;
+/** Text is base64. */
+export type BytesInput = Uint8Array | ArrayBuffer | string;
+export type Int64Input = number | bigint | string;
+export type Timestamp = { seconds: string, nanos: number };
+/** Text is a time like 2030-01-31T08:00:00Z. */
+export type TimestampInput = Date | string | { seconds?: Int64Input, nanos?: number };
+/** The requests of a stream. */
+export type Source<Request> = Iterable<Request | PromiseLike<Request>> | AsyncIterable<Request>;
+
+export type StatusCode = 'CANCELLED' | 'UNKNOWN' | 'INVALID_ARGUMENT' | 'DEADLINE_EXCEEDED' | 'NOT_FOUND' | 'ALREADY_EXISTS'
+  | 'PERMISSION_DENIED' | 'RESOURCE_EXHAUSTED' | 'FAILED_PRECONDITION' | 'ABORTED' | 'OUT_OF_RANGE' | 'UNIMPLEMENTED'
+  | 'INTERNAL' | 'UNAVAILABLE' | 'DATA_LOSS' | 'UNAUTHENTICATED';
+
 /** Nothing was decided. Never take it for NO_MATCH: the gate stays shut and an officer comes. */
 export class BiomatchError extends Error {
   /** The gRPC status, for instance "UNAVAILABLE". */
-  code: string;
+  code: StatusCode;
   /** The service's stable reason; "" where the answer came from gRPC itself. */
-  reason: string;
+  reason: ErrorReason;
   metadata: Record<string, string>;
   /** The field of the request that is at fault, or "". */
   field: string;
@@ -26,109 +45,28 @@ export interface ClientOptions {
   returnAfter?: number;
 }
 
-/** Rejects with a BiomatchError, or with a TypeError for a request that cannot be sent as it is. */
-type Call = (request: object) => Promise<any>;
+export interface CallOptions {
+  /** Cancels the call, which then rejects with the signal's reason. A write may have been done all the same. */
+  signal?: AbortSignal | undefined;
+}
+
+/** Every call of the service is a method. */
+export interface Client extends Calls, Streams {}
 
 export class Client {
   /** Addresses "host:port", the nearest first: a list, or text with commas. */
   constructor(targets: string | string[], options: ClientOptions);
   close(): void;
-  call(service: string, method: string, request: object): Promise<any>;
+  call<Name extends keyof Calls>(service: string, method: Name, ...rest: Parameters<Calls[Name]>): ReturnType<Calls[Name]>;
+  /** A call has no types if its name is known only at run time or begins in lower case, or if it is Health's Check. */
+  call<Name extends string>(service: string, method: string extends Name ? Name : Uncapitalize<keyof Calls> | 'Check' | 'check',
+    request: object, options?: CallOptions): Promise<any>;
   /**
    * Waits until a case of this endpoint has ended, also through restarts and fail-overs. The purpose is that of the call
    * that returned the id. A gate opens only for CASE_FINDING_SAME. Rejects with DEADLINE_EXCEEDED after timeout milliseconds.
    */
-  awaitVerdict(purpose: string, caseId: string, timeout: number): Promise<any>;
-  Verify: Call;
-  Compare: Call;
-  VerifyDocument: Call;
-  Identify: Call;
-  IdentifySubject: Call;
-  IdentifyEncounter: Call;
-  FindDuplicates: Call;
-  MeasureGallery: Call;
-  Enrol: Call;
-  GetSubject: Call;
-  GetImage: Call;
-  DeleteEncounter: Call;
-  DeleteSubject: Call;
-  UpdateEncounter: Call;
-  UpdateEncounterStatus: Call;
-  UpdateEncounterGalleries: Call;
-  MoveEncounter: Call;
-  MergeSubjects: Call;
-  ListSubjects: Call;
-  CheckSubjects: Call;
-  ReadTemplate: Call;
-  ListRenewals: Call;
-  Analyse: Call;
-  Extract: Call;
-  CreateGallery: Call;
-  ListGalleries: Call;
-  GetGallery: Call;
-  DeleteGallery: Call;
-  SetIdRule: Call;
-  RotateGallery: Call;
-  KeepCalibration: Call;
-  StageModel: Call;
-  GetModels: Call;
-  CutOverModel: Call;
-  RollBackModel: Call;
-  DropModel: Call;
-  ApproveSubjectExport: Call;
-  ExportSubject: Call;
-  PlaceLegalHold: Call;
-  ReleaseLegalHold: Call;
-  ListLegalHolds: Call;
-  CreateAuditCheckpoint: Call;
-  ExportAudit: Call;
-  QueryAudit: Call;
-  FollowAudit: Call;
-  PruneAudit: Call;
-  GetErrorRates: Call;
-  RunRetention: Call;
-  Reload: Call;
-  PromoteStandby: Call;
-  ProposePolicy: Call;
-  ApprovePolicy: Call;
-  GetPolicy: Call;
-  ListPolicies: Call;
-  ListCases: Call;
-  GetCase: Call;
-  GetCasePicture: Call;
-  ClaimCase: Call;
-  DecideCase: Call;
-  SetLookAlikes: Call;
-  AwaitCase: Call;
-  NextCase: Call;
-  RenewClaim: Call;
-  ReleaseCase: Call;
-  ReviewCase: Call;
-  ListReferrals: Call;
-  LiftReferral: Call;
-  GetOfficer: Call;
-  BeginSignIn: Call;
-  FinishSignIn: Call;
-  ListRights: Call;
-  SignOut: Call;
-  EndSignIn: Call;
-  MeasureLiveness: Call;
-  AcceptLiveness: Call;
-  WithdrawLiveness: Call;
-  ListRestores: Call;
-  FindPseudonyms: Call;
-  RepeatErasures: Call;
-  Expect: Call;
-  ListExpected: Call;
-  /** Sends frames and yields every response as it comes. It is not repeated after an error. */
-  Walk(frames: Iterable<object> | AsyncIterable<object>): AsyncGenerator<any>;
-  /** Sends enrolments as fast as the service allows, and yields every response as it comes. */
-  BulkEnrol(requests: Iterable<object> | AsyncIterable<object>): AsyncGenerator<any>;
-  /** Yields the parts of a backup. It is whole only if the loop ends without an error. */
-  Backup(request: object): AsyncGenerator<any>;
-  /** Yields changes until the caller stops. */
-  StreamChanges(request: object): AsyncGenerator<any>;
+  awaitVerdict(purpose: string, caseId: string, timeout: number, options?: CallOptions): Promise<AwaitCaseResponse>;
 }
 
 /** The probe or reference of one picture: a path, or the bytes of a file. */
-export function picture(source: string | Uint8Array): object;
+export function picture(source: string | Uint8Array): { image: { data: Uint8Array } };

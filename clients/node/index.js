@@ -2,10 +2,10 @@
 'use strict';
 
 const { readFileSync } = require('node:fs');
-const { setTimeout: sleep } = require('node:timers/promises');
 const { definitions, grpc, services } = require('./api');
 const { Channels } = require('./channels');
 const { pack } = require('./requests');
+const { onAbort, signalOf, sleep } = require('./signals');
 const { SourceError, Stream } = require('./streams');
 
 const Health = definitions['grpc.health.v1.Health'];
@@ -79,11 +79,14 @@ class Seen {
 
 const asPacked = (bytes) => bytes;
 
-function unary(channel, { path, responseDeserialize }, packed, timeout, seen = new Seen()) {
+function unary(channel, { path, responseDeserialize }, packed, timeout, signal, seen = new Seen()) {
+  let unwatch;
   return new Promise((resolve, reject) => {
-    channel.makeUnaryRequest(path, asPacked, responseDeserialize, packed, seen.headers(), { deadline: Date.now() + timeout },
+    signal?.throwIfAborted();
+    const call = channel.makeUnaryRequest(path, asPacked, responseDeserialize, packed, seen.headers(), { deadline: Date.now() + timeout },
       (error, answer) => (error ? reject(error) : resolve(answer))).on('status', seen.note);
-  });
+    unwatch = onAbort(signal, () => call.cancel());
+  }).finally(() => unwatch?.());
 }
 
 function checkOptions(files, times, others) {
@@ -97,12 +100,6 @@ function checkOptions(files, times, others) {
     if (!['number', 'string'].includes(typeof time) || !(time > 0))
       throw new TypeError(`the option ${name} must be a number of milliseconds above 0`);
   }
-}
-
-// gRPC's own methods have options and a callback there. The index that Array.map passes does no harm.
-function checkNoMore(method, more) {
-  if (Object(more) === more)
-    throw new TypeError(`${method} has no options and no callback; put fields into the request, and times into the client's options`);
 }
 
 // One service at several addresses. Every call of the service is a method: await client.Verify({ ... }).
@@ -133,17 +130,18 @@ class Client {
   }
 
   // Repeats the request until it is answered, cannot be answered, or the time is over.
-  async call(service, name, request, more) {
+  async call(service, name, request, options) {
     const methods = { ...services, Health }[service] ?? {};
     const method = methods[name] ?? Object.values(methods).find(({ originalName }) => originalName === name);
     if (method?.responseStream !== false)
       throw new TypeError(`${service} has no call ${name} with one response; use the client's methods, as client.Verify`);
-    checkNoMore(name, more);
-    return this.#repeat(service, method, pack(method.requestType, request ?? {}), this.#allTries);
+    const signal = signalOf(name, options);
+    return this.#repeat(service, method, pack(method.requestType, request ?? {}), this.#allTries, signal);
   }
 
   // Waits until a case of this endpoint has ended, also through restarts and fail-overs.
-  async awaitVerdict(purpose, caseId, timeout) {
+  async awaitVerdict(purpose, caseId, timeout, options) {
+    const signal = signalOf('awaitVerdict', options);
     if (typeof timeout !== 'number' || !(timeout > 0))
       throw new TypeError('timeout must be a number of milliseconds above 0');
     const method = services.CaseService.AwaitCase, packed = pack(method.requestType, { purpose, case_id: caseId });
@@ -151,30 +149,31 @@ class Client {
     let failure;
     while (left()) {
       try { // the call is short, so that its pauses stay short during an outage
-        const answer = await this.#repeat('CaseService', method, packed, Math.min(left(), this.#oneTry));
+        const answer = await this.#repeat('CaseService', method, packed, Math.min(left(), this.#oneTry), signal);
         if (!['CASE_STATE_OPEN', 'CASE_STATE_CLAIMED'].includes(answer.state))
           return answer;
         failure = undefined;
       } catch (error) {
-        if (!error.retryable)
+        if (signal?.aborted || !error.retryable)
           throw error;
         failure = error;
       }
       const pause = Math.max(200, failure?.retryAfter ?? 0), rest = left();
-      await sleep(Math.min(pause, rest));
+      await sleep(Math.min(pause, rest), signal);
       if (pause >= rest) // a timer may fire a little early
         break;
     }
     throw new BiomatchError({ code: grpc.status.DEADLINE_EXCEEDED, details: failure?.message ?? 'the case has no verdict yet' });
   }
 
-  async #repeat(service, method, packed, limit) {
+  async #repeat(service, method, packed, limit, signal) {
     const end = performance.now() + limit;
     let elsewhere = this.#targets.length > 1; // another address may answer at once
     for (let pause = 100; ;) {
       try {
-        return await this.#once(service, method, packed, end);
+        return await this.#once(service, method, packed, end, signal);
       } catch (failure) {
+        signal?.throwIfAborted();
         const error = this.#noteError(service, failure);
         pause = Math.max(Math.min(pause * 2, 5000), error.retryAfter);
         let wait = pause * (1 + Math.random() / 2); // so that a hall full of kiosks does not come back as one
@@ -184,16 +183,16 @@ class Client {
         }
         if (!error.retryable || performance.now() + wait > end)
           throw this.#giveUp(error);
-        await sleep(wait);
+        await sleep(wait, signal);
       }
     }
   }
 
   // Sends the requests of an iterable, which may be asynchronous, and yields every response as it comes. It is not
   // repeated: after an error, requests without an answer get none, and the caller opens another stream.
-  async* #stream(service, name, argument, more) {
+  async* #stream(service, name, argument, options) {
     const { path, requestStream, requestType, responseDeserialize } = services[service][name];
-    checkNoMore(name, more);
+    const signal = signalOf(name, options);
     const requests = requestStream ? argument : [argument ?? {}];
     const source = requests?.[Symbol.asyncIterator]?.() ?? requests?.[Symbol.iterator]?.();
     if (!source)
@@ -201,21 +200,23 @@ class Client {
     let used;
     try {
       used = this.#channels.use();
-      const channel = await this.#choose(used.channels, service, this.#allTries);
+      const channel = await this.#choose(used.channels, service, this.#allTries, signal);
+      signal?.throwIfAborted();
       const call = channel.makeBidiStreamRequest(path, asPacked, responseDeserialize, this.#seen.headers()).on('status', this.#seen.note);
-      yield* new Stream(name, call, this.#allTries).run(source, (request) => pack(requestType, request));
+      yield* new Stream(name, call, this.#allTries).run(source, (request) => pack(requestType, request), signal);
     } catch (failure) {
+      signal?.throwIfAborted();
       throw failure instanceof SourceError ? failure.cause : this.#giveUp(this.#noteError(service, failure));
     } finally {
       used?.release();
     }
   }
 
-  async #once(service, method, packed, end) {
+  async #once(service, method, packed, end, signal) {
     const used = this.#channels.use();
     try {
-      const channel = await this.#choose(used.channels, service, end - performance.now());
-      return await unary(channel, method, packed, Math.min(this.#oneTry, end - performance.now()), this.#seen);
+      const channel = await this.#choose(used.channels, service, end - performance.now(), signal);
+      return await unary(channel, method, packed, Math.min(this.#oneTry, end - performance.now()), signal, this.#seen);
     } finally {
       used.release();
     }
@@ -235,22 +236,23 @@ class Client {
   }
 
   // The channel for a call that has so many milliseconds left.
-  async #choose(channels, service, left) {
+  async #choose(channels, service, left, signal) {
     const chosen = this.#chosen.get(service);
     if (performance.now() < chosen?.until)
       return channels.get(chosen.target);
     if (chosen) // other calls stay there, and need not wait for an address that is still silent
       chosen.until = performance.now() + this.#returnAfter;
-    const target = await this.#firstServing(channels, service, Math.min(1000, left / channels.size));
+    const target = await this.#firstServing(channels, service, Math.min(1000, left / channels.size), signal);
     this.#chosen.set(service, { target, until: target === this.#targets[0] ? Infinity : performance.now() + this.#returnAfter });
     return channels.get(target);
   }
 
   // The first address whose health says that it serves.
-  async #firstServing(channels, service, timeout) {
+  async #firstServing(channels, service, timeout, signal) {
     const question = pack(Health.Check.requestType, { service: `biomatch.v1.${service}` });
     for (const target of this.#targets.length > 1 ? this.#targets : []) {
-      const health = await unary(channels.get(target), Health.Check, question, timeout).catch(() => null);
+      const health = await unary(channels.get(target), Health.Check, question, timeout, signal).catch(() => null);
+      signal?.throwIfAborted(); // an aborted check says nothing about the address
       if (health?.status === 'SERVING')
         return target;
     }
@@ -260,8 +262,8 @@ class Client {
   static {
     for (const [service, methods] of Object.entries(services)) {
       for (const [name, { responseStream }] of Object.entries(methods)) {
-        this.prototype[name] = function call(argument, more) {
-          return responseStream ? this.#stream(service, name, argument, more) : this.call(service, name, argument, more);
+        this.prototype[name] = function call(argument, options) {
+          return responseStream ? this.#stream(service, name, argument, options) : this.call(service, name, argument, options);
         };
       }
     }

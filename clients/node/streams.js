@@ -2,6 +2,7 @@
 'use strict';
 
 const { grpc } = require('./api');
+const { onAbort } = require('./signals');
 
 const FIRST_WINDOW = 8;
 const LONGEST_TIMER = 2 ** 31 - 1;
@@ -46,24 +47,29 @@ class Stream {
    * Yields the responses. Throws a SourceError, or an error with gRPC's code and details.
    * @param {Source} source
    * @param {(request: unknown) => Buffer} pack
+   * @param {AbortSignal} [signal] cancels the stream, also while the caller is busy with a response
    * @returns {AsyncGenerator<Response>}
    */
-  async* run(source, pack) {
+  async* run(source, pack, signal) {
+    const unwatch = onAbort(signal, () => this.#cancel(new Error('the stream was aborted')));
     this.#feed(source, pack).catch((cause) => this.#cancel(new SourceError('', { cause })));
     try {
       for await (const response of this.#call) {
+        signal?.throwIfAborted();
         if (this.#method !== 'Walk' || response.frame)
           this.#unanswered--;
         this.#window = response.window || this.#window;
         this.#reading = false;
         this.#update();
         yield response;
+        signal?.throwIfAborted();
         this.#reading = true;
         this.#update();
       }
     } catch (failure) {
       this.#failure ??= /** @type {Error} */ (failure);
     } finally {
+      unwatch();
       this.#cancel();
       // A source that waits for its camera cannot end now, so nobody waits for it or for its error.
       Promise.resolve().then(() => source.return?.()).catch(() => {});

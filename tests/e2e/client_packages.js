@@ -2,6 +2,7 @@
 'use strict';
 
 const assert = require('node:assert/strict');
+const { getEventListeners } = require('node:events');
 const { readFileSync } = require('node:fs');
 const { PassThrough } = require('node:stream');
 const { after, test } = require('node:test');
@@ -61,6 +62,8 @@ test('mistakes', async () => {
   await assert.rejects(client.Verify({ subject_id: 'a', subjectId: 'b' }), /both subject_id and subjectId/);
   await assert.rejects(client.Verify({ subject_id: 2 ** 53 }), /subject_id must be text/);
   await assert.rejects(client.Verify({}, { deadline: 5 }), /no options/);
+  await assert.rejects(client.Verify({}, AbortSignal.abort()), /no options but { signal }/);
+  await assert.rejects(client.Verify({}, { signal: new AbortController() }), /must be an AbortSignal/);
   await assert.rejects(client.call('MatchingService', 'Verfy', {}), /no call Verfy/);
   await assert.rejects(client.Walk({ purpose: 'gate' }).next(), /needs an iterable/);
   assert.throws(() => new Client(target, { ...options, all_tries: 5 }), /no option all_tries/);
@@ -81,7 +84,41 @@ test('a slow caller is no silence', async () => {
   assert.deepEqual(seen, [1, 2]);
 });
 
-test('index.d.ts declares the methods that there are', () => {
-  const declared = readFileSync(require.resolve('../../clients/node/index.d.ts'), 'utf8').split('export class Client')[1].match(/(?<=^ {2})\w+/gm);
-  assert.deepEqual(declared.sort(), Object.getOwnPropertyNames(Client.prototype).sort());
+test('an aborted signal sends nothing, and its reason is thrown as it is', async () => {
+  const who = { purpose: 'gate', gallery: 'people', subject_id: 'aborted' }, request = { ...who, reference: picture(path) };
+  for (const reason of [undefined, null, { details: 'gone', retryable: true }]) {
+    const signal = AbortSignal.abort(reason);
+    const calls = [client.Enrol(request, { signal }), client.BulkEnrol([request], { signal }).next(), client.awaitVerdict('gate', '1', 180000, { signal })];
+    for (const outcome of await Promise.allSettled(calls))
+      assert.equal(outcome.reason, signal.reason);
+  }
+  await assert.rejects(client.GetSubject(who), { code: 'NOT_FOUND' });
+});
+
+test('calls share one listener of a signal, and leave none', async () => {
+  const { signal } = new AbortController(), listeners = () => getEventListeners(signal, 'abort').length;
+  const stream = client.BulkEnrol([{ purpose: 'gate', gallery: 'people' }], { signal });
+  await stream.next();
+  const counts = await Promise.all(Array.from({ length: 12 }, () => client.Verify({}, { signal }).catch(listeners)));
+  await stream.return();
+  assert.deepEqual([...new Set(counts), listeners()], [1, 0]);
+});
+
+const declarations = (file) => readFileSync(require.resolve(`../../clients/node/${file}.d.ts`), 'utf8');
+
+test('the declared methods are those that there are', () => {
+  const text = declarations('index').split('export class Client')[1] + declarations('messages').split('export interface Calls')[1];
+  assert.deepEqual(new Set(text.match(/(?<=^ {2})\w+/gm)), new Set(Object.getOwnPropertyNames(Client.prototype)));
+});
+
+test('an empty answer has the declared fields and types', () => {
+  const empty = { Bytes: Buffer.isBuffer, '[]': Array.isArray, null: (value) => value === null };
+  const interfaces = [...declarations('messages').matchAll(/^export interface (\w+) {(.*?)^}/gms)].filter(([, name]) => kindOf(name) && !name.endsWith('Request'));
+  assert.ok(interfaces.length > 100);
+  for (const [, name, body] of interfaces) {
+    const answer = kindOf(name).deserialize(Buffer.alloc(0)), fields = [...body.matchAll(/^ {2}(\w+): .*?(\w+|\[]);/gm)];
+    assert.deepEqual(fields.map(([, field]) => field).sort(), Object.keys(answer).sort());
+    for (const [, field, type] of fields)
+      assert.ok(empty[type]?.(answer[field]) ?? typeof answer[field] === type.replace(/^[A-Z].*/, 'string'), `${name}.${field}`);
+  }
 });

@@ -11,6 +11,10 @@ from harness import ROOT
 class Conformance(unittest.TestCase):
     def test_conforms(self):
         report = conforms(self, [sys.executable, "-B", SUITE + "/drivers/python_driver.py"], {"PYTHONPATH": ROOT + "/clients/python"})
+        self.assertNotRegex(report, "n/a +dictionaries")
+
+    def test_asyncio_conforms(self):
+        report = conforms(self, [sys.executable, "-B", SUITE + "/drivers/asyncio_driver.py"], {"PYTHONPATH": ROOT + "/clients/python"})
         self.assertNotIn("n/a", report)
 
 

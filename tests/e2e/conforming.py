@@ -13,8 +13,8 @@ def run_suite(*words, env=None):
                           capture_output=True, text=True, check=False)
 
 
-def conforms(test, driver, env=None):
+def conforms(test, driver, env=None, only=()):
     """Fails the test if a case fails or is skipped. Returns the report."""
-    done = run_suite("--build", BUILD, "--pack", PACK, "--", *driver, env=env)
+    done = run_suite("--build", BUILD, "--pack", PACK, *("--only=" + word for word in only), "--", *driver, env=env)
     test.assertEqual(done.returncode, 0, done.stdout + done.stderr)
     return done.stdout

@@ -81,7 +81,11 @@ class Pages(unittest.TestCase):
 
 class Conformance(unittest.TestCase):
     def test_suite(self):
-        conforms(self, [*JAVA, "Driver"])
+        self.assertNotRegex(conforms(self, [*JAVA, "Driver"]), "n/a +tasks")
+
+    def test_futures(self):
+        """A blocking call waits for its future, so the other cases would run the same code again."""
+        self.assertNotIn("n/a", conforms(self, [*JAVA, "Driver", "futures"], only=["tasks.", "error_has_reason", "every_end_arrives"]))
 
 
 class Traveller(Language, Served):

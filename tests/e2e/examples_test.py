@@ -66,7 +66,7 @@ class Guide(unittest.TestCase):
     def test_the_node_client_declares_every_call(self):
         protos = "".join(read(path).decode() for path in glob.glob(PROTO + "/biomatch/v1/*_service.proto"))
         calls = set(re.findall(r"rpc (\w+)\([^)]*\)\s+returns\s+\((?!stream)", protos))
-        self.assertEqual(set(re.findall(r"^  (\w+): Call;", read(ROOT + "/clients/node/index.d.ts").decode(), re.M)), calls)
+        self.assertEqual(set(re.findall(r"^  (\w+)\(.*: Promise<", read(ROOT + "/clients/node/messages.d.ts").decode(), re.M)), calls)
 
     def test_methods_that_the_documents_name_exist(self):
         protos = "".join(read(path).decode() for path in glob.glob(PROTO + "/biomatch/**/*.proto", recursive=True))

@@ -5,14 +5,14 @@ import types
 
 import grpc
 import python_driver
-from biomatch import Client, Error, channels, client, errors, requests, streams
+from biomatch import Client, Error, _router, calls, channels, client, errors, requests, streams
 
 
 def writes_into_the_request():
     def build(kind, request, fields):
         request.request_id = "fixed"
         return request
-    client.build = build
+    calls.build = _router.build = build
 
 
 def drops_unknown_fields():
@@ -22,7 +22,7 @@ def drops_unknown_fields():
         message = requests.build(kind, request, fields)
         message.DiscardUnknownFields()
         return message
-    client.build = build
+    calls.build = _router.build = build
 
 
 def has_one_id():
@@ -42,16 +42,18 @@ def reads_no_details():
 
 
 def has_no_deadline():
-    unary = client._unary
-    client._unary = lambda channel, path, packed, response, timeout, *rest: unary(channel, path, packed, response, None, *rest)
+    send = client._BlockingRouter._send
+    client._BlockingRouter._send = lambda self, method, packed, timeout, metadata: send(self, method, packed, None, metadata)
 
 
 def has_no_position():
-    Client._seen = lambda self: []
+    _router.Router._seen = lambda self: []
 
 
 def asks_no_health():
-    Client._first_serving = lambda self, *_: self._targets[0]
+    async def first(self, *_):
+        return self._targets[0]
+    _router.Router._first_serving = first
 
 
 def never_returns():

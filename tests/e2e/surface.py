@@ -7,13 +7,14 @@ Texts are read and programs asked for their help; no daemon is started.
 from __future__ import annotations
 
 import ast
+import copy
 import glob
 import os
 import re
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 # Whom a missing name breaks.
 USERS = {
@@ -118,20 +119,16 @@ class Surface:
         self.add("code", ("BM_" + name for name in re.findall(r"^\tX\((\w+),", self.errors, re.M)))
 
     def packages(self) -> None:
-        for path in glob.glob(self.root + "/clients/python/biomatch/*.py"):
-            module = os.path.basename(path)[:-3]
-            for node in ast.parse(self.text(path)).body:
-                functions: list[ast.stmt] = [node]
-                prefix = module
-                if isinstance(node, ast.ClassDef):
-                    if node.name[0] == "_":
-                        continue
-                    prefix = "%s.%s" % (module, node.name)
-                    self.add("python", [prefix])
-                    functions = node.body
-                self.add("python", ("%s.%s(%s)" % (prefix, f.name, ast.unparse(f.args)) for f in functions
-                                    if isinstance(f, ast.FunctionDef) and (f.name[0] != "_" or f.name == "__init__")))
+        nodes = [(os.path.basename(path)[:-3], node) for path in glob.glob(self.root + "/clients/python/biomatch/[!_]*.py")
+                 for node in ast.parse(self.text(path)).body]
+        classes = {node.name: node for _, node in nodes if isinstance(node, ast.ClassDef)}
+        for module, node in nodes:
+            self.add("python", signatures(module, [node]))
+            if isinstance(node, ast.ClassDef) and node.name[0] != "_":
+                self.add("python", [f"{module}.{node.name}", *signatures(f"{module}.{node.name}", members(node, classes))])
         self.add("node", (line.strip() for line in self.text("clients/node/index.d.ts").splitlines() if re.match(r"export|  \w", line)))
+        for path in glob.glob(self.root + "/clients/node/messages.d.ts"):  # the protos' own check covers the fields
+            self.add("node", re.findall(r"^  (\w+\(.*)", self.text(path), re.M))
         self.add("package", re.findall(r"^Package: (\S+)", self.text("debian/control"), re.M))
         self.add("target", re.findall(r"^([a-z][a-z-]*):.*##", self.text("Makefile"), re.M))
         self.add("variable", re.findall(r"^(\w+):", self.text("config/ansible/roles/biomatchd/defaults/main.yml"), re.M))
@@ -146,6 +143,22 @@ class Surface:
                     self.add("file", (os.path.join(folder, name)[len(root):] for name in files))
 
 
+def members(node: ast.ClassDef, classes: dict[str, ast.ClassDef]) -> list[ast.stmt]:
+    """Returns the statements of a class, and those of its bases in the package."""
+    return node.body + [one for base in map(ast.unparse, node.bases) if base in classes for one in members(classes[base], classes)]
+
+
+def signatures(prefix: str, nodes: list[ast.stmt]) -> Iterator[str]:
+    """Yields each public function with its annotations and without, since a release may have had none."""
+    for node in nodes:
+        if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef)) and (node.name[0] != "_" or node.name == "__init__"):
+            bare = copy.deepcopy(node.args)
+            for part in ast.walk(bare):
+                if isinstance(part, ast.arg):
+                    part.annotation = None
+            yield from (f"{prefix}.{node.name}({ast.unparse(arguments)})" for arguments in (node.args, bare))
+
+
 def is_kept(line: str, names: set[str]) -> bool:
     """Whether a name is still there. An option may get a short form, and a command or function take more than before."""
     if line in names:
@@ -155,6 +168,9 @@ def is_kept(line: str, names: set[str]) -> bool:
         return any(now.startswith(line + " -") for now in names)
     if kind == "command":
         return any(now.startswith(line.rstrip() + " [") for now in names)
+    if kind == "node" and re.search(r"(: Call|<any>|: object|(code|reason): string);$", line):
+        # A type that was left open may become exact. client_types_test.py checks that right programs still compile.
+        return any(re.split("[:(<]", now)[0] == re.split("[:(<]", line)[0] for now in names)
     begin, _, end = line.rpartition(")")
     return kind in ("python", "node") and any(now.startswith(begin + ",") and now.endswith(end) for now in names)
 

@@ -9,6 +9,7 @@ const { BiomatchError, Client } = require('../../node');
 const { definitions, grpc } = require('../../node/api');
 
 const SOURCE_ERROR = new Error('the step fail');
+const CANCELLED = new Error('the command cancel');
 
 /** One call or stream. */
 class Command {
@@ -16,13 +17,13 @@ class Command {
   requests = [];
   over = false;
 
-  /** @param {Client} client @param {boolean} isJson @param {string} path */
-  constructor(client, isJson, path) {
+  /** @param {Client} client @param {boolean} isJson @param {string} path @param {AbortSignal} [signal] */
+  constructor(client, isJson, path, signal) {
     const [, service, name] = path.split('/');
     this.client = client;
     this.isJson = isJson;
     this.method = definitions[service][name];
-    this.invoke = Reflect.get(client, name).bind(client);
+    this.invoke = (/** @type {unknown} */ argument) => Reflect.get(client, name).call(client, argument, { signal });
   }
 
   /** @param {string} word @returns {object} */
@@ -85,6 +86,8 @@ class Command {
 function describe(error) {
   if (error instanceof BiomatchError)
     return ['error', Reflect.get(grpc.status, error.code), error.reason || '-', error.field || '-', error.retryAfter, Number(error.retryable)].join(' ');
+  if (error === CANCELLED)
+    return 'cancelled';
   return error === SOURCE_ERROR ? 'source' : `refused ${error}`;
 }
 
@@ -92,12 +95,26 @@ function describe(error) {
 let client;
 
 /** @param {string[]} words */
-async function obey([command, first, ...words]) {
+function cancel([file, ...words]) {
+  const controller = new AbortController();
+  const watch = setInterval(() => existsSync(file) && controller.abort(CANCELLED), 10);
+  return obey(words, controller.signal).finally(() => clearInterval(watch));
+}
+
+/** @param {string[]} words @param {AbortSignal} [signal] @returns {Promise<string>} */
+async function obey([command, first, ...words], signal) {
   const [kind, format] = command.split('-');
+  if (kind === 'cancel')
+    return cancel([first, ...words]);
+  if (client && kind === 'together') {
+    const one = new Command(client, false, words[0]), call = () => one.call(words.slice(1));
+    await Promise.all(Array.from({ length: Number(first) }, () => call().then(call)));
+    return 'ok';
+  }
   if (client && (kind === 'call' || kind === 'stream'))
-    return new Command(client, format === 'json', first).run(kind, words);
+    return new Command(client, format === 'json', first, signal).run(kind, words);
   if (client && kind === 'verdict') {
-    const answer = await client.awaitVerdict(first, words[0], Number(words[1]));
+    const answer = await client.awaitVerdict(first, words[0], Number(words[1]), { signal });
     return `ok ${definitions['biomatch.v1.CaseService'].AwaitCase.responseSerialize(answer).toString('hex')}`;
   }
   if (kind !== 'open')

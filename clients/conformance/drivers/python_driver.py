@@ -19,19 +19,29 @@ class SourceError(Exception):
     """The error of the step `fail`."""
 
 
-class Command:
-    """One call or stream."""
+class Requests:
+    """The requests of one command."""
 
-    def __init__(self, client: biomatch.Client, is_json: bool) -> None:
-        self.client, self.is_json = client, is_json
+    def __init__(self, is_json: bool) -> None:
+        self.is_json = is_json
         self.requests: list[tuple[Any, Any]] = []  # each with a copy from before the client saw it
-        self.over = threading.Event()
 
     def parse(self, method: str, word: str) -> Any:
         data = bytes.fromhex(word.strip("-"))
         request = json.loads(data) if self.is_json else symbol_database.Default().GetSymbol(f"biomatch.v1.{method}Request").FromString(data)
         self.requests.append((request, copy.deepcopy(request)))
         return request
+
+    def has_changed(self) -> bool:
+        return any(now != before for now, before in self.requests)
+
+
+class Command(Requests):
+    """One call or stream."""
+
+    def __init__(self, client: biomatch.Client, is_json: bool) -> None:
+        super().__init__(is_json)
+        self.client, self.over = client, threading.Event()
 
     def call(self, path: str, word: str) -> str:
         method = os.path.basename(path)
@@ -65,13 +75,17 @@ class Command:
     def run(self, kind: str, words: list[str]) -> str:
         try:
             line: str = getattr(self, kind)(*words)
-        except biomatch.Error as error:
-            line = f"error {error.code.value[0]} {error.reason or '-'} {error.field or '-'} {error.retry_after * 1000:.0f} {error.retryable:d}"
-        except SourceError:
-            line = "source"
+        except (biomatch.Error, SourceError) as error:
+            line = describe(error)
         finally:
             self.over.set()
-        return line if all(now == before for now, before in self.requests) else "changed"
+        return "changed" if self.has_changed() else line
+
+
+def describe(error: biomatch.Error | SourceError) -> str:
+    if isinstance(error, SourceError):
+        return "source"
+    return f"error {error.code.value[0]} {error.reason or '-'} {error.field or '-'} {error.retry_after * 1000:.0f} {error.retryable:d}"
 
 
 def packed(message: Message) -> str:

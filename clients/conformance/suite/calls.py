@@ -44,7 +44,7 @@ def unknown_field_is_sent(scene: Scene) -> None:
 @case()
 def newer_response_is_read(scene: Scene) -> None:
     newer = VerifyResponse.FromString(UNKNOWN_FIELD)
-    newer.reason = 999
+    newer.reason = 999  # type: ignore[assignment]
     scene.open(scene.tap(Plan(rewrite=lambda response: response + newer.SerializeToString())))
     same("the reason", parsed(VerifyResponse, scene.answer(verify())).reason, 999)
 

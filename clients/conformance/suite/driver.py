@@ -49,7 +49,7 @@ class Driver:
             raise Hung(f"the driver printed nothing for {self.patience:g} s") from None
         if line is None:
             raise Hung("the driver has ended")
-        self.busy = line.partition(" ")[0] not in ("ok", "error", "source", "changed", "refused", "unsupported")
+        self.busy = line.partition(" ")[0] not in ("ok", "error", "source", "cancelled", "changed", "refused", "unsupported")
         if line == "unsupported":
             raise Unsupported
         if line == "changed":

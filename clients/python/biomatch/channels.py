@@ -16,6 +16,7 @@ OPTIONS = [
     ("grpc.max_receive_message_length", 32 << 20),
     ("grpc.keepalive_time_ms", 20000),  # finds a dead connection before the next traveller does
     ("grpc.keepalive_timeout_ms", 5000),
+    ("grpc.http2.ping_timeout_ms", 5000),  # newer versions of grpcio wait this long for the ping's answer, by default a minute
     ("grpc.keepalive_permit_without_calls", 1),
     ("grpc.http2.max_pings_without_data", 0),
     ("grpc.initial_reconnect_backoff_ms", 200),

@@ -1,10 +1,16 @@
 """What a call raises when nothing was decided."""
+from __future__ import annotations
+
 import contextlib
+from typing import TYPE_CHECKING, Any
 
 import grpc
 from google.protobuf.message import DecodeError
 
 from .details_pb2 import BadRequest, ErrorInfo, RetryInfo, Status
+
+if TYPE_CHECKING:
+    from .v1.types import ErrorReason
 
 DETAILS = "grpc-status-details-bin"
 
@@ -19,16 +25,18 @@ class Error(Exception):
     retry_after  seconds that the service asks to wait, or 0
     """
 
-    def __init__(self, message, code, reason="", metadata=None, field="", retry_after=0.0):
+    def __init__(self, message: str, code: grpc.StatusCode, reason: ErrorReason = "", metadata: dict[str, str] | None = None,
+                 field: str = "", retry_after: float = 0.0) -> None:
         super().__init__(message)
-        self.code, self.reason, self.metadata = code, reason, metadata or {}
+        self.reason: ErrorReason = reason
+        self.code, self.metadata = code, metadata or {}
         self.field, self.retry_after = field, retry_after
 
-    def __str__(self):
+    def __str__(self) -> str:
         return "%s (%s)" % (super().__str__(), self.reason) if self.reason else super().__str__()
 
     @property
-    def retryable(self):
+    def retryable(self) -> bool:
         """Whether the same request may succeed a moment later, or at another address."""
         if self.code is grpc.StatusCode.RESOURCE_EXHAUSTED:
             return self.reason in ("", "OVERLOADED", "OUT_OF_MEMORY")
@@ -62,7 +70,7 @@ KINDS = {
 }
 
 
-def error_of(failure):
+def error_of(failure: grpc.RpcError) -> Error:
     """The typed error of a grpc.RpcError."""
     known = {}
     for key, value in failure.trailing_metadata() or ():
@@ -72,8 +80,8 @@ def error_of(failure):
     return KINDS.get(failure.code(), Refused)(failure.details(), failure.code(), **known)
 
 
-def read_details(status):
-    known = {}
+def read_details(status: Status) -> dict[str, Any]:
+    known: dict[str, Any] = {}
     for detail in status.details:
         kind = detail.type_url.rpartition(".")[2]
         if kind == "ErrorInfo":

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from google.protobuf import message_factory
-from google.protobuf.descriptor import Descriptor, FieldDescriptor
+from google.protobuf.descriptor import Descriptor, FieldDescriptor, MethodDescriptor
 from google.protobuf.message import Message
 
 
@@ -15,6 +15,10 @@ def class_of(descriptor: Descriptor) -> type[Message]:
     # Before protobuf 4.22, the class is the descriptor's own.
     factory = getattr(message_factory, "GetMessageClass", None)
     return factory(descriptor) if factory else descriptor._concrete_class
+
+
+def path_of(method: MethodDescriptor) -> str:
+    return f"/{method.containing_service.full_name}/{method.name}"
 
 
 def build(kind: Descriptor, request: object, fields: Mapping[str, Any]) -> Message:

@@ -114,6 +114,7 @@ public:
         options.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);        // call() knows better
         options.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, 20000); // finds a dead connection before the next traveller does
         options.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 5000);
+        options.SetInt("grpc.http2.ping_timeout_ms", 5000); // the same limit in newer versions of gRPC
         options.SetInt(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
         options.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
         options.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 200);

@@ -36,25 +36,38 @@ func main() {
 	lines := bufio.NewScanner(os.Stdin)
 	lines.Buffer(nil, longestLine)
 	for lines.Scan() {
-		fmt.Println(outcome(d.run(strings.Split(lines.Text(), " "))))
+		fmt.Println(outcome(d.run(context.Background(), strings.Split(lines.Text(), " "))))
 	}
 	check(lines.Err())
 }
 
-func (d *driver) run(words []string) (proto.Message, error) {
+func (d *driver) run(ctx context.Context, words []string) (proto.Message, error) {
 	switch words[0] {
 	case "open":
 		return nil, d.open(words[1:])
 	case "call":
-		return d.call(words[1], words[2])
+		return d.call(ctx, words[1], words[2])
 	case "verdict":
-		ctx, cancel := context.WithTimeout(context.Background(), time.Duration(number(words[3]))*time.Millisecond)
+		ctx, cancel := context.WithTimeout(ctx, time.Duration(number(words[3]))*time.Millisecond)
 		defer cancel()
 		return d.client.AwaitVerdict(ctx, words[1], words[2])
 	case "stream":
-		return nil, d.stream(words[1], number(words[2]), words[3:])
+		return nil, d.stream(ctx, words[1], number(words[2]), words[3:])
+	case "cancel":
+		return d.cancel(ctx, words[1], words[2:])
 	}
 	return nil, errUnsupported
+}
+
+// cancel runs a command, and cancels it once the file exists.
+func (d *driver) cancel(ctx context.Context, file string, words []string) (proto.Message, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		_ = d.act(ctx, "await:"+file) // It fails only if the command has ended.
+		cancel()
+	}()
+	return d.run(ctx, words)
 }
 
 // outcome returns the last line of a command.
@@ -63,6 +76,8 @@ func outcome(response proto.Message, err error) string {
 	switch {
 	case err == errSource, err == errChanged, err == errUnsupported, err == errEnough:
 		return err.Error()
+	case errors.Is(err, context.Canceled):
+		return "cancelled"
 	case errors.As(err, &failure):
 		retryable := 0
 		if failure.Retryable() {
@@ -92,13 +107,13 @@ func (d *driver) open(words []string) (err error) {
 	return err
 }
 
-func (d *driver) call(rpc, text string) (proto.Message, error) {
+func (d *driver) call(ctx context.Context, rpc, text string) (proto.Message, error) {
 	method := reflect.ValueOf(d.client).MethodByName(path.Base(rpc))
 	if !method.IsValid() {
 		return nil, errUnsupported
 	}
 	request := decode(reflect.Zero(method.Type().In(1)).Interface().(proto.Message), text)
-	results := method.Call([]reflect.Value{reflect.ValueOf(context.Background()), reflect.ValueOf(request)})
+	results := method.Call([]reflect.Value{reflect.ValueOf(ctx), reflect.ValueOf(request)})
 	if !proto.Equal(request, decode(request, text)) {
 		return nil, errChanged
 	}
@@ -106,16 +121,16 @@ func (d *driver) call(rpc, text string) (proto.Message, error) {
 	return results[0].Interface().(proto.Message), err
 }
 
-func (d *driver) stream(rpc string, limit int, steps []string) error {
+func (d *driver) stream(ctx context.Context, rpc string, limit int, steps []string) error {
 	switch path.Base(rpc) {
 	case "Walk":
-		return play(d, d.client.Walk, limit, steps)
+		return play(ctx, d, d.client.Walk, limit, steps)
 	case "BulkEnrol":
-		return play(d, d.client.BulkEnrol, limit, steps)
+		return play(ctx, d, d.client.BulkEnrol, limit, steps)
 	case "Backup":
-		return play(d, withSource(d.client.Backup), limit, steps)
+		return play(ctx, d, withSource(d.client.Backup), limit, steps)
 	case "StreamChanges":
-		return play(d, withSource(d.client.StreamChanges), limit, steps)
+		return play(ctx, d, withSource(d.client.StreamChanges), limit, steps)
 	}
 	return errUnsupported
 }
@@ -133,7 +148,7 @@ func withSource[Request, Handler any](
 
 // play runs a stream whose source does the steps, and prints its responses.
 func play[Request, Response proto.Message](
-	d *driver, stream func(context.Context, biomatch.Source[Request], func(Response) error) error,
+	ctx context.Context, d *driver, stream func(context.Context, biomatch.Source[Request], func(Response) error) error,
 	limit int, steps []string,
 ) error {
 	var none Request
@@ -155,7 +170,7 @@ func play[Request, Response proto.Message](
 		}
 		return none, io.EOF
 	}
-	err := stream(context.Background(), source, func(response Response) error {
+	err := stream(ctx, source, func(response Response) error {
 		fmt.Println("message", encode(response))
 		if limit--; limit == 0 {
 			return errEnough
@@ -181,7 +196,7 @@ func (d *driver) act(ctx context.Context, step string) error {
 		}
 		return ctx.Err()
 	case "call":
-		_, _ = d.call(parts[1], parts[2]) // The step ignores the result.
+		_, _ = d.call(ctx, parts[1], parts[2]) // The step ignores the result.
 		return nil
 	}
 	return errSource

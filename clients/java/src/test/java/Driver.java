@@ -4,6 +4,7 @@ import biomatch.Requests;
 import biomatch.Responses;
 import biomatch.Source;
 import com.google.protobuf.Message;
+import io.grpc.Status;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -14,20 +15,27 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * The driver of clients/conformance. It uses only what is public. Messages are immutable, so it
  * never prints "changed". The command "open" also accepts a password as its last word, and "-" as
- * the key if the certificate is a PKCS#12 file.
+ * the key if the certificate is a PKCS#12 file. With the argument "futures", it calls the methods
+ * that return a future.
  */
 public final class Driver {
   private static final RuntimeException SOURCE_FAILED = new IllegalStateException("no camera");
 
   private Client client;
+  private boolean futures;
 
   /** Carries out the commands of the standard input. */
   public static void main(String[] args) throws IOException {
     var driver = new Driver();
+    driver.futures = List.of(args).contains("futures");
     var input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = input.readLine(); line != null; line = input.readLine()) {
       System.out.println(driver.run(line.split(" ")));
@@ -38,13 +46,21 @@ public final class Driver {
     try {
       return switch (words[0]) {
         case "open" -> open(words);
-        case "call" -> "ok " + hex((Message) invoke(words[1], parse(words[1], words[2])));
-        case "verdict" -> "ok " + hex(client.awaitVerdict(words[1], words[2], time(words[3])));
+        case "call" -> futures ? outcome(begin(words[1], words[2]))
+            : "ok " + hex((Message) invoke(words[1], parse(words[1], words[2])));
+        case "verdict" -> futures
+            ? outcome(client.awaitVerdictAsync(words[1], words[2], time(words[3])))
+            : "ok " + hex(client.awaitVerdict(words[1], words[2], time(words[3])));
+        case "together" -> together(Integer.parseInt(words[1]), () -> begin(words[2], words[3]));
+        case "cancel" -> cancel(Path.of(words[1]), Stream.of(words).skip(2).toArray(String[]::new));
         case "stream" -> stream(
             words[1], Integer.parseInt(words[2]), List.of(words).subList(3, words.length));
         default -> "unsupported";
       };
     } catch (BiomatchException e) {
+      if (e.code() == Status.Code.CANCELLED && Thread.interrupted()) {
+        return "cancelled";
+      }
       return "error " + e.code().value() + " " + word(e.reasonName()) + " " + word(e.field()) + " "
           + e.retryAfter().toMillis() + (e.isRetryable() ? " 1" : " 0");
     } catch (IOException | IllegalArgumentException e) {
@@ -69,6 +85,41 @@ public final class Driver {
     client = words[4].equals("-") ? builder.pkcs12(Path.of(words[3]), password).build()
         : builder.pem(Path.of(words[3]), Path.of(words[4]), password).build();
     return "ok";
+  }
+
+  private CompletableFuture<?> begin(String path, String hex) {
+    return (CompletableFuture<?>) invoke(path + "Async", parse(path, hex));
+  }
+
+  private static String outcome(CompletableFuture<?> call) {
+    try {
+      return call.get() instanceof Message answer ? "ok " + hex(answer) : "ok";
+    } catch (InterruptedException e) {
+      return call.cancel(true) ? "cancelled" : outcome(call);
+    } catch (ExecutionException e) {
+      throw (RuntimeException) e.getCause();
+    }
+  }
+
+  private static String together(int count, Supplier<CompletableFuture<?>> call) {
+    var chains = Stream.generate(() -> call.get().thenCompose(first -> call.get())).limit(count);
+    return outcome(CompletableFuture.allOf(chains.toArray(CompletableFuture<?>[]::new)));
+  }
+
+  /** Runs a command on a thread of its own, and interrupts that thread once the file exists. */
+  private String cancel(Path file, String[] command) {
+    var line = new CompletableFuture<String>();
+    var worker = new Thread(() -> line.complete(run(command)));
+    worker.start();
+    try {
+      while (worker.isAlive() && !Files.exists(file)) {
+        worker.join(10);
+      }
+    } catch (InterruptedException e) {
+      throw new IllegalStateException(e);
+    }
+    worker.interrupt();
+    return line.join();
   }
 
   private String stream(String path, int limit, List<String> steps) {

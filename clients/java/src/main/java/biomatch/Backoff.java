@@ -2,6 +2,7 @@ package biomatch;
 
 import io.grpc.Context;
 import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
@@ -32,29 +33,19 @@ final class Backoff {
     return left.compareTo(oneTry) < 0 ? left : oneTry;
   }
 
-  /** Waits for the next try. Returns false at once if there is none. */
-  boolean pause(BiomatchException error) {
+  /** Returns the milliseconds until the next try, if there is one. */
+  OptionalLong pause(BiomatchException error) {
     long ms = nextPause(TimeUnit.MILLISECONDS.convert(error.retryAfter()));
     if (!error.isRetryable() || ms >= left().toMillis() || Context.current().isCancelled()) {
-      return false;
+      return OptionalLong.empty();
     }
-    sleep(ms);
-    return true;
+    return OptionalLong.of(ms);
   }
 
-  /** Waits for the first pause, or as long as asked. Returns false if the time ends meanwhile. */
-  boolean rest(Duration asked) {
+  /** Returns the milliseconds of the first pause or the asked one, but at most the time left. */
+  long rest(Duration asked) {
     long ms = Math.max(FIRST_MS, TimeUnit.MILLISECONDS.convert(asked));
-    sleep(Math.max(0, Math.min(ms, left().toMillis() + 1)));
-    return left().toMillis() > 0;
-  }
-
-  private static void sleep(long ms) {
-    try {
-      Thread.sleep(ms);
-    } catch (InterruptedException e) {
-      throw BiomatchException.interrupted(e);
-    }
+    return Math.max(0, Math.min(ms, left().toMillis() + 1));
   }
 
   private long nextPause(long askedMs) {

@@ -173,6 +173,7 @@ import biomatch.v1.RecoveryServiceOuterClass.ListRestoresResponse;
 import biomatch.v1.RecoveryServiceOuterClass.RepeatErasuresRequest;
 import biomatch.v1.RecoveryServiceOuterClass.RepeatErasuresResponse;
 import com.google.protobuf.Message;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -180,7 +181,7 @@ import java.util.function.Supplier;
 public abstract sealed class Calls permits Client {
   Calls() {}
 
-  abstract <R extends Message> R call(String method, Message request, R response);
+  abstract <R extends Message> CompletableFuture<R> call(String method, Message request, R response);
 
   abstract <R extends Message> Responses<R> stream(String method, Message request, R response);
 
@@ -192,7 +193,7 @@ public abstract sealed class Calls permits Client {
    * Call it again while the state is OPEN or CLAIMED, and after UNAVAILABLE. Any node answers.
    */
   public AwaitCaseResponse awaitCase(AwaitCaseRequest request) {
-    return call("biomatch.v1.CaseService/AwaitCase", request, AwaitCaseResponse.getDefaultInstance());
+    return Tasks.await(awaitCaseAsync(request));
   }
 
   /** Calls {@link #awaitCase(AwaitCaseRequest)} with the fields that a lambda sets. */
@@ -202,9 +203,21 @@ public abstract sealed class Calls permits Client {
     return awaitCase(request.build());
   }
 
+  /** Begins {@link #awaitCase(AwaitCaseRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<AwaitCaseResponse> awaitCaseAsync(AwaitCaseRequest request) {
+    return call("biomatch.v1.CaseService/AwaitCase", request, AwaitCaseResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #awaitCaseAsync(AwaitCaseRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<AwaitCaseResponse> awaitCaseAsync(Consumer<AwaitCaseRequest.Builder> fields) {
+    var request = AwaitCaseRequest.newBuilder();
+    fields.accept(request);
+    return awaitCaseAsync(request.build());
+  }
+
   /** Lists cases. */
   public ListCasesResponse listCases(ListCasesRequest request) {
-    return call("biomatch.v1.CaseService/ListCases", request, ListCasesResponse.getDefaultInstance());
+    return Tasks.await(listCasesAsync(request));
   }
 
   /** Calls {@link #listCases(ListCasesRequest)} with the fields that a lambda sets. */
@@ -214,9 +227,21 @@ public abstract sealed class Calls permits Client {
     return listCases(request.build());
   }
 
+  /** Begins {@link #listCases(ListCasesRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ListCasesResponse> listCasesAsync(ListCasesRequest request) {
+    return call("biomatch.v1.CaseService/ListCases", request, ListCasesResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #listCasesAsync(ListCasesRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ListCasesResponse> listCasesAsync(Consumer<ListCasesRequest.Builder> fields) {
+    var request = ListCasesRequest.newBuilder();
+    fields.accept(request);
+    return listCasesAsync(request.build());
+  }
+
   /** Returns a case and, to whoever has claimed it, the picture of the call that opened it. */
   public GetCaseResponse getCase(GetCaseRequest request) {
-    return call("biomatch.v1.CaseService/GetCase", request, GetCaseResponse.getDefaultInstance());
+    return Tasks.await(getCaseAsync(request));
   }
 
   /** Calls {@link #getCase(GetCaseRequest)} with the fields that a lambda sets. */
@@ -226,9 +251,21 @@ public abstract sealed class Calls permits Client {
     return getCase(request.build());
   }
 
+  /** Begins {@link #getCase(GetCaseRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<GetCaseResponse> getCaseAsync(GetCaseRequest request) {
+    return call("biomatch.v1.CaseService/GetCase", request, GetCaseResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #getCaseAsync(GetCaseRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<GetCaseResponse> getCaseAsync(Consumer<GetCaseRequest.Builder> fields) {
+    var request = GetCaseRequest.newBuilder();
+    fields.accept(request);
+    return getCaseAsync(request.build());
+  }
+
   /** Returns one picture of a case, with its date and the position of the face. */
   public GetCasePictureResponse getCasePicture(GetCasePictureRequest request) {
-    return call("biomatch.v1.CaseService/GetCasePicture", request, GetCasePictureResponse.getDefaultInstance());
+    return Tasks.await(getCasePictureAsync(request));
   }
 
   /** Calls {@link #getCasePicture(GetCasePictureRequest)} with the fields that a lambda sets. */
@@ -238,9 +275,21 @@ public abstract sealed class Calls permits Client {
     return getCasePicture(request.build());
   }
 
+  /** Begins {@link #getCasePicture(GetCasePictureRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<GetCasePictureResponse> getCasePictureAsync(GetCasePictureRequest request) {
+    return call("biomatch.v1.CaseService/GetCasePicture", request, GetCasePictureResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #getCasePictureAsync(GetCasePictureRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<GetCasePictureResponse> getCasePictureAsync(Consumer<GetCasePictureRequest.Builder> fields) {
+    var request = GetCasePictureRequest.newBuilder();
+    fields.accept(request);
+    return getCasePictureAsync(request.build());
+  }
+
   /** Claims a case for an officer. Of two officers who claim it one gets it. */
   public ClaimCaseResponse claimCase(ClaimCaseRequest request) {
-    return call("biomatch.v1.CaseService/ClaimCase", request, ClaimCaseResponse.getDefaultInstance());
+    return Tasks.await(claimCaseAsync(request));
   }
 
   /** Calls {@link #claimCase(ClaimCaseRequest)} with the fields that a lambda sets. */
@@ -250,12 +299,24 @@ public abstract sealed class Calls permits Client {
     return claimCase(request.build());
   }
 
+  /** Begins {@link #claimCase(ClaimCaseRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ClaimCaseResponse> claimCaseAsync(ClaimCaseRequest request) {
+    return call("biomatch.v1.CaseService/ClaimCase", request, ClaimCaseResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #claimCaseAsync(ClaimCaseRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ClaimCaseResponse> claimCaseAsync(Consumer<ClaimCaseRequest.Builder> fields) {
+    var request = ClaimCaseRequest.newBuilder();
+    fields.accept(request);
+    return claimCaseAsync(request.build());
+  }
+
   /**
    * Claims the most urgent case that the officer may decide. Officers who ask at once get
    * different cases. An officer who still has such a case at this endpoint gets it again.
    */
   public NextCaseResponse nextCase(NextCaseRequest request) {
-    return call("biomatch.v1.CaseService/NextCase", request, NextCaseResponse.getDefaultInstance());
+    return Tasks.await(nextCaseAsync(request));
   }
 
   /** Calls {@link #nextCase(NextCaseRequest)} with the fields that a lambda sets. */
@@ -265,12 +326,24 @@ public abstract sealed class Calls permits Client {
     return nextCase(request.build());
   }
 
+  /** Begins {@link #nextCase(NextCaseRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<NextCaseResponse> nextCaseAsync(NextCaseRequest request) {
+    return call("biomatch.v1.CaseService/NextCase", request, NextCaseResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #nextCaseAsync(NextCaseRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<NextCaseResponse> nextCaseAsync(Consumer<NextCaseRequest.Builder> fields) {
+    var request = NextCaseRequest.newBuilder();
+    fields.accept(request);
+    return nextCaseAsync(request.build());
+  }
+
   /**
    * Extends the officer's claim, also one that has run out if nobody has claimed the case
    * since.
    */
   public RenewClaimResponse renewClaim(RenewClaimRequest request) {
-    return call("biomatch.v1.CaseService/RenewClaim", request, RenewClaimResponse.getDefaultInstance());
+    return Tasks.await(renewClaimAsync(request));
   }
 
   /** Calls {@link #renewClaim(RenewClaimRequest)} with the fields that a lambda sets. */
@@ -280,9 +353,21 @@ public abstract sealed class Calls permits Client {
     return renewClaim(request.build());
   }
 
+  /** Begins {@link #renewClaim(RenewClaimRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<RenewClaimResponse> renewClaimAsync(RenewClaimRequest request) {
+    return call("biomatch.v1.CaseService/RenewClaim", request, RenewClaimResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #renewClaimAsync(RenewClaimRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<RenewClaimResponse> renewClaimAsync(Consumer<RenewClaimRequest.Builder> fields) {
+    var request = RenewClaimRequest.newBuilder();
+    fields.accept(request);
+    return renewClaimAsync(request.build());
+  }
+
   /** Returns a claimed case to the queue. A senior can do so with another officer's case. */
   public ReleaseCaseResponse releaseCase(ReleaseCaseRequest request) {
-    return call("biomatch.v1.CaseService/ReleaseCase", request, ReleaseCaseResponse.getDefaultInstance());
+    return Tasks.await(releaseCaseAsync(request));
   }
 
   /** Calls {@link #releaseCase(ReleaseCaseRequest)} with the fields that a lambda sets. */
@@ -292,9 +377,21 @@ public abstract sealed class Calls permits Client {
     return releaseCase(request.build());
   }
 
+  /** Begins {@link #releaseCase(ReleaseCaseRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ReleaseCaseResponse> releaseCaseAsync(ReleaseCaseRequest request) {
+    return call("biomatch.v1.CaseService/ReleaseCase", request, ReleaseCaseResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #releaseCaseAsync(ReleaseCaseRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ReleaseCaseResponse> releaseCaseAsync(Consumer<ReleaseCaseRequest.Builder> fields) {
+    var request = ReleaseCaseRequest.newBuilder();
+    fields.accept(request);
+    return releaseCaseAsync(request.build());
+  }
+
   /** Stores what the officer who claimed the case decided. */
   public DecideCaseResponse decideCase(DecideCaseRequest request) {
-    return call("biomatch.v1.CaseService/DecideCase", request, DecideCaseResponse.getDefaultInstance());
+    return Tasks.await(decideCaseAsync(request));
   }
 
   /** Calls {@link #decideCase(DecideCaseRequest)} with the fields that a lambda sets. */
@@ -304,12 +401,24 @@ public abstract sealed class Calls permits Client {
     return decideCase(request.build());
   }
 
+  /** Begins {@link #decideCase(DecideCaseRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<DecideCaseResponse> decideCaseAsync(DecideCaseRequest request) {
+    return call("biomatch.v1.CaseService/DecideCase", request, DecideCaseResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #decideCaseAsync(DecideCaseRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<DecideCaseResponse> decideCaseAsync(Consumer<DecideCaseRequest.Builder> fields) {
+    var request = DecideCaseRequest.newBuilder();
+    fields.accept(request);
+    return decideCaseAsync(request.build());
+  }
+
   /**
    * Confirms or reverses a decision, for a senior who had no part in it. Look-alikes, the
    * standing referral and the error rates follow the new finding.
    */
   public ReviewCaseResponse reviewCase(ReviewCaseRequest request) {
-    return call("biomatch.v1.CaseService/ReviewCase", request, ReviewCaseResponse.getDefaultInstance());
+    return Tasks.await(reviewCaseAsync(request));
   }
 
   /** Calls {@link #reviewCase(ReviewCaseRequest)} with the fields that a lambda sets. */
@@ -319,9 +428,21 @@ public abstract sealed class Calls permits Client {
     return reviewCase(request.build());
   }
 
+  /** Begins {@link #reviewCase(ReviewCaseRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ReviewCaseResponse> reviewCaseAsync(ReviewCaseRequest request) {
+    return call("biomatch.v1.CaseService/ReviewCase", request, ReviewCaseResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #reviewCaseAsync(ReviewCaseRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ReviewCaseResponse> reviewCaseAsync(Consumer<ReviewCaseRequest.Builder> fields) {
+    var request = ReviewCaseRequest.newBuilder();
+    fields.accept(request);
+    return reviewCaseAsync(request.build());
+  }
+
   /** Lists the subjects whom a finding refers at every gate. */
   public ListReferralsResponse listReferrals(ListReferralsRequest request) {
-    return call("biomatch.v1.CaseService/ListReferrals", request, ListReferralsResponse.getDefaultInstance());
+    return Tasks.await(listReferralsAsync(request));
   }
 
   /** Calls {@link #listReferrals(ListReferralsRequest)} with the fields that a lambda sets. */
@@ -331,9 +452,21 @@ public abstract sealed class Calls permits Client {
     return listReferrals(request.build());
   }
 
+  /** Begins {@link #listReferrals(ListReferralsRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ListReferralsResponse> listReferralsAsync(ListReferralsRequest request) {
+    return call("biomatch.v1.CaseService/ListReferrals", request, ListReferralsResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #listReferralsAsync(ListReferralsRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ListReferralsResponse> listReferralsAsync(Consumer<ListReferralsRequest.Builder> fields) {
+    var request = ListReferralsRequest.newBuilder();
+    fields.accept(request);
+    return listReferralsAsync(request.build());
+  }
+
   /** Ends a subject's standing referrals, for a senior. The findings stay. */
   public LiftReferralResponse liftReferral(LiftReferralRequest request) {
-    return call("biomatch.v1.CaseService/LiftReferral", request, LiftReferralResponse.getDefaultInstance());
+    return Tasks.await(liftReferralAsync(request));
   }
 
   /** Calls {@link #liftReferral(LiftReferralRequest)} with the fields that a lambda sets. */
@@ -343,12 +476,24 @@ public abstract sealed class Calls permits Client {
     return liftReferral(request.build());
   }
 
+  /** Begins {@link #liftReferral(LiftReferralRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<LiftReferralResponse> liftReferralAsync(LiftReferralRequest request) {
+    return call("biomatch.v1.CaseService/LiftReferral", request, LiftReferralResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #liftReferralAsync(LiftReferralRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<LiftReferralResponse> liftReferralAsync(Consumer<LiftReferralRequest.Builder> fields) {
+    var request = LiftReferralRequest.newBuilder();
+    fields.accept(request);
+    return liftReferralAsync(request.build());
+  }
+
   /**
    * Stores that two subjects look alike and are different people, or withdraws that. DIFFERENT
    * in the case of a duplicate stores the same.
    */
   public SetLookAlikesResponse setLookAlikes(SetLookAlikesRequest request) {
-    return call("biomatch.v1.CaseService/SetLookAlikes", request, SetLookAlikesResponse.getDefaultInstance());
+    return Tasks.await(setLookAlikesAsync(request));
   }
 
   /** Calls {@link #setLookAlikes(SetLookAlikesRequest)} with the fields that a lambda sets. */
@@ -358,12 +503,24 @@ public abstract sealed class Calls permits Client {
     return setLookAlikes(request.build());
   }
 
+  /** Begins {@link #setLookAlikes(SetLookAlikesRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<SetLookAlikesResponse> setLookAlikesAsync(SetLookAlikesRequest request) {
+    return call("biomatch.v1.CaseService/SetLookAlikes", request, SetLookAlikesResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #setLookAlikesAsync(SetLookAlikesRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<SetLookAlikesResponse> setLookAlikesAsync(Consumer<SetLookAlikesRequest.Builder> fields) {
+    var request = SetLookAlikesRequest.newBuilder();
+    fields.accept(request);
+    return setLookAlikesAsync(request.build());
+  }
+
   /**
    * Is this the same person? One probe against one subject's references: the newest ones of the
    * types that the purpose names, the best of them or all fused.
    */
   public VerifyResponse verify(VerifyRequest request) {
-    return call("biomatch.v1.MatchingService/Verify", request, VerifyResponse.getDefaultInstance());
+    return Tasks.await(verifyAsync(request));
   }
 
   /** Calls {@link #verify(VerifyRequest)} with the fields that a lambda sets. */
@@ -373,9 +530,21 @@ public abstract sealed class Calls permits Client {
     return verify(request.build());
   }
 
+  /** Begins {@link #verify(VerifyRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<VerifyResponse> verifyAsync(VerifyRequest request) {
+    return call("biomatch.v1.MatchingService/Verify", request, VerifyResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #verifyAsync(VerifyRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<VerifyResponse> verifyAsync(Consumer<VerifyRequest.Builder> fields) {
+    var request = VerifyRequest.newBuilder();
+    fields.accept(request);
+    return verifyAsync(request.build());
+  }
+
   /** Are these two pictures the same person? Two probes, no gallery. */
   public CompareResponse compare(CompareRequest request) {
-    return call("biomatch.v1.MatchingService/Compare", request, CompareResponse.getDefaultInstance());
+    return Tasks.await(compareAsync(request));
   }
 
   /** Calls {@link #compare(CompareRequest)} with the fields that a lambda sets. */
@@ -385,12 +554,24 @@ public abstract sealed class Calls permits Client {
     return compare(request.build());
   }
 
+  /** Begins {@link #compare(CompareRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<CompareResponse> compareAsync(CompareRequest request) {
+    return call("biomatch.v1.MatchingService/Compare", request, CompareResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #compareAsync(CompareRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<CompareResponse> compareAsync(Consumer<CompareRequest.Builder> fields) {
+    var request = CompareRequest.newBuilder();
+    fields.accept(request);
+    return compareAsync(request.build());
+  }
+
   /**
    * Is this the person of this passport, and is the chip's signature valid? One probe against
    * the picture on a chip; two independent verdicts.
    */
   public VerifyDocumentResponse verifyDocument(VerifyDocumentRequest request) {
-    return call("biomatch.v1.MatchingService/VerifyDocument", request, VerifyDocumentResponse.getDefaultInstance());
+    return Tasks.await(verifyDocumentAsync(request));
   }
 
   /** Calls {@link #verifyDocument(VerifyDocumentRequest)} with the fields that a lambda sets. */
@@ -400,9 +581,21 @@ public abstract sealed class Calls permits Client {
     return verifyDocument(request.build());
   }
 
+  /** Begins {@link #verifyDocument(VerifyDocumentRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<VerifyDocumentResponse> verifyDocumentAsync(VerifyDocumentRequest request) {
+    return call("biomatch.v1.MatchingService/VerifyDocument", request, VerifyDocumentResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #verifyDocumentAsync(VerifyDocumentRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<VerifyDocumentResponse> verifyDocumentAsync(Consumer<VerifyDocumentRequest.Builder> fields) {
+    var request = VerifyDocumentRequest.newBuilder();
+    fields.accept(request);
+    return verifyDocumentAsync(request.build());
+  }
+
   /** Who is this? One probe against every reference of the galleries named. */
   public IdentifyResponse identify(IdentifyRequest request) {
-    return call("biomatch.v1.MatchingService/Identify", request, IdentifyResponse.getDefaultInstance());
+    return Tasks.await(identifyAsync(request));
   }
 
   /** Calls {@link #identify(IdentifyRequest)} with the fields that a lambda sets. */
@@ -412,12 +605,24 @@ public abstract sealed class Calls permits Client {
     return identify(request.build());
   }
 
+  /** Begins {@link #identify(IdentifyRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<IdentifyResponse> identifyAsync(IdentifyRequest request) {
+    return call("biomatch.v1.MatchingService/Identify", request, IdentifyResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #identifyAsync(IdentifyRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<IdentifyResponse> identifyAsync(Consumer<IdentifyRequest.Builder> fields) {
+    var request = IdentifyRequest.newBuilder();
+    fields.accept(request);
+    return identifyAsync(request.build());
+  }
+
   /**
    * Searches galleries with the references of a subject: who else looks like this person? The
    * purpose must allow <code>identify_stored</code>.
    */
   public IdentifySubjectResponse identifySubject(IdentifySubjectRequest request) {
-    return call("biomatch.v1.MatchingService/IdentifySubject", request, IdentifySubjectResponse.getDefaultInstance());
+    return Tasks.await(identifySubjectAsync(request));
   }
 
   /** Calls {@link #identifySubject(IdentifySubjectRequest)} with the fields that a lambda sets. */
@@ -427,9 +632,21 @@ public abstract sealed class Calls permits Client {
     return identifySubject(request.build());
   }
 
+  /** Begins {@link #identifySubject(IdentifySubjectRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<IdentifySubjectResponse> identifySubjectAsync(IdentifySubjectRequest request) {
+    return call("biomatch.v1.MatchingService/IdentifySubject", request, IdentifySubjectResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #identifySubjectAsync(IdentifySubjectRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<IdentifySubjectResponse> identifySubjectAsync(Consumer<IdentifySubjectRequest.Builder> fields) {
+    var request = IdentifySubjectRequest.newBuilder();
+    fields.accept(request);
+    return identifySubjectAsync(request.build());
+  }
+
   /** The same with the reference of one encounter. */
   public IdentifyEncounterResponse identifyEncounter(IdentifyEncounterRequest request) {
-    return call("biomatch.v1.MatchingService/IdentifyEncounter", request, IdentifyEncounterResponse.getDefaultInstance());
+    return Tasks.await(identifyEncounterAsync(request));
   }
 
   /** Calls {@link #identifyEncounter(IdentifyEncounterRequest)} with the fields that a lambda sets. */
@@ -439,6 +656,18 @@ public abstract sealed class Calls permits Client {
     return identifyEncounter(request.build());
   }
 
+  /** Begins {@link #identifyEncounter(IdentifyEncounterRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<IdentifyEncounterResponse> identifyEncounterAsync(IdentifyEncounterRequest request) {
+    return call("biomatch.v1.MatchingService/IdentifyEncounter", request, IdentifyEncounterResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #identifyEncounterAsync(IdentifyEncounterRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<IdentifyEncounterResponse> identifyEncounterAsync(Consumer<IdentifyEncounterRequest.Builder> fields) {
+    var request = IdentifyEncounterRequest.newBuilder();
+    fields.accept(request);
+    return identifyEncounterAsync(request.build());
+  }
+
   /**
    * Finds who is in a gallery under two names, if the purpose allows <code>duplicates</code>:
    * every pair of references of different subjects that look alike. Repeat the call with
@@ -446,7 +675,7 @@ public abstract sealed class Calls permits Client {
    * under load gets less far.
    */
   public FindDuplicatesResponse findDuplicates(FindDuplicatesRequest request) {
-    return call("biomatch.v1.MatchingService/FindDuplicates", request, FindDuplicatesResponse.getDefaultInstance());
+    return Tasks.await(findDuplicatesAsync(request));
   }
 
   /** Calls {@link #findDuplicates(FindDuplicatesRequest)} with the fields that a lambda sets. */
@@ -456,13 +685,25 @@ public abstract sealed class Calls permits Client {
     return findDuplicates(request.build());
   }
 
+  /** Begins {@link #findDuplicates(FindDuplicatesRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<FindDuplicatesResponse> findDuplicatesAsync(FindDuplicatesRequest request) {
+    return call("biomatch.v1.MatchingService/FindDuplicates", request, FindDuplicatesResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #findDuplicatesAsync(FindDuplicatesRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<FindDuplicatesResponse> findDuplicatesAsync(Consumer<FindDuplicatesRequest.Builder> fields) {
+    var request = FindDuplicatesRequest.newBuilder();
+    fields.accept(request);
+    return findDuplicatesAsync(request.build());
+  }
+
   /**
    * How strict must a search of this gallery be? Searches with references of the gallery itself
    * and returns error rates by threshold. One call does a part: repeat it with the
    * <code>measurement</code> of the response until that is complete.
    */
   public MeasureGalleryResponse measureGallery(MeasureGalleryRequest request) {
-    return call("biomatch.v1.MatchingService/MeasureGallery", request, MeasureGalleryResponse.getDefaultInstance());
+    return Tasks.await(measureGalleryAsync(request));
   }
 
   /** Calls {@link #measureGallery(MeasureGalleryRequest)} with the fields that a lambda sets. */
@@ -472,12 +713,24 @@ public abstract sealed class Calls permits Client {
     return measureGallery(request.build());
   }
 
+  /** Begins {@link #measureGallery(MeasureGalleryRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<MeasureGalleryResponse> measureGalleryAsync(MeasureGalleryRequest request) {
+    return call("biomatch.v1.MatchingService/MeasureGallery", request, MeasureGalleryResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #measureGalleryAsync(MeasureGalleryRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<MeasureGalleryResponse> measureGalleryAsync(Consumer<MeasureGalleryRequest.Builder> fields) {
+    var request = MeasureGalleryRequest.newBuilder();
+    fields.accept(request);
+    return measureGalleryAsync(request.build());
+  }
+
   /**
    * Adds an encounter to a subject, which need not exist yet. Every call after the reply can
    * find the reference.
    */
   public EnrolResponse enrol(EnrolRequest request) {
-    return call("biomatch.v1.EnrolmentService/Enrol", request, EnrolResponse.getDefaultInstance());
+    return Tasks.await(enrolAsync(request));
   }
 
   /** Calls {@link #enrol(EnrolRequest)} with the fields that a lambda sets. */
@@ -485,6 +738,18 @@ public abstract sealed class Calls permits Client {
     var request = EnrolRequest.newBuilder();
     fields.accept(request);
     return enrol(request.build());
+  }
+
+  /** Begins {@link #enrol(EnrolRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<EnrolResponse> enrolAsync(EnrolRequest request) {
+    return call("biomatch.v1.EnrolmentService/Enrol", request, EnrolResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #enrolAsync(EnrolRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<EnrolResponse> enrolAsync(Consumer<EnrolRequest.Builder> fields) {
+    var request = EnrolRequest.newBuilder();
+    fields.accept(request);
+    return enrolAsync(request.build());
   }
 
   /**
@@ -500,7 +765,7 @@ public abstract sealed class Calls permits Client {
 
   /** Returns what is stored about a subject, without its templates. */
   public GetSubjectResponse getSubject(GetSubjectRequest request) {
-    return call("biomatch.v1.EnrolmentService/GetSubject", request, GetSubjectResponse.getDefaultInstance());
+    return Tasks.await(getSubjectAsync(request));
   }
 
   /** Calls {@link #getSubject(GetSubjectRequest)} with the fields that a lambda sets. */
@@ -510,9 +775,21 @@ public abstract sealed class Calls permits Client {
     return getSubject(request.build());
   }
 
+  /** Begins {@link #getSubject(GetSubjectRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<GetSubjectResponse> getSubjectAsync(GetSubjectRequest request) {
+    return call("biomatch.v1.EnrolmentService/GetSubject", request, GetSubjectResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #getSubjectAsync(GetSubjectRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<GetSubjectResponse> getSubjectAsync(Consumer<GetSubjectRequest.Builder> fields) {
+    var request = GetSubjectRequest.newBuilder();
+    fields.accept(request);
+    return getSubjectAsync(request.build());
+  }
+
   /** Returns the stored picture of an encounter, if the purpose allows <code>image</code>. */
   public GetImageResponse getImage(GetImageRequest request) {
-    return call("biomatch.v1.EnrolmentService/GetImage", request, GetImageResponse.getDefaultInstance());
+    return Tasks.await(getImageAsync(request));
   }
 
   /** Calls {@link #getImage(GetImageRequest)} with the fields that a lambda sets. */
@@ -522,12 +799,24 @@ public abstract sealed class Calls permits Client {
     return getImage(request.build());
   }
 
+  /** Begins {@link #getImage(GetImageRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<GetImageResponse> getImageAsync(GetImageRequest request) {
+    return call("biomatch.v1.EnrolmentService/GetImage", request, GetImageResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #getImageAsync(GetImageRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<GetImageResponse> getImageAsync(Consumer<GetImageRequest.Builder> fields) {
+    var request = GetImageRequest.newBuilder();
+    fields.accept(request);
+    return getImageAsync(request.build());
+  }
+
   /**
    * Deletes one encounter. The subject is deleted with its last one. Under a legal hold, this
    * call and DeleteSubject fail with FAILED_PRECONDITION and the reason LEGAL_HOLD.
    */
   public DeleteEncounterResponse deleteEncounter(DeleteEncounterRequest request) {
-    return call("biomatch.v1.EnrolmentService/DeleteEncounter", request, DeleteEncounterResponse.getDefaultInstance());
+    return Tasks.await(deleteEncounterAsync(request));
   }
 
   /** Calls {@link #deleteEncounter(DeleteEncounterRequest)} with the fields that a lambda sets. */
@@ -537,13 +826,25 @@ public abstract sealed class Calls permits Client {
     return deleteEncounter(request.build());
   }
 
+  /** Begins {@link #deleteEncounter(DeleteEncounterRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<DeleteEncounterResponse> deleteEncounterAsync(DeleteEncounterRequest request) {
+    return call("biomatch.v1.EnrolmentService/DeleteEncounter", request, DeleteEncounterResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #deleteEncounterAsync(DeleteEncounterRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<DeleteEncounterResponse> deleteEncounterAsync(Consumer<DeleteEncounterRequest.Builder> fields) {
+    var request = DeleteEncounterRequest.newBuilder();
+    fields.accept(request);
+    return deleteEncounterAsync(request.build());
+  }
+
   /**
    * Deletes a subject with all its encounters, cases, findings and places on lists, also one
    * who has no encounter. It fails with LEGAL_HOLD if one of its cases names a subject who is
    * held.
    */
   public DeleteSubjectResponse deleteSubject(DeleteSubjectRequest request) {
-    return call("biomatch.v1.EnrolmentService/DeleteSubject", request, DeleteSubjectResponse.getDefaultInstance());
+    return Tasks.await(deleteSubjectAsync(request));
   }
 
   /** Calls {@link #deleteSubject(DeleteSubjectRequest)} with the fields that a lambda sets. */
@@ -553,12 +854,24 @@ public abstract sealed class Calls permits Client {
     return deleteSubject(request.build());
   }
 
+  /** Begins {@link #deleteSubject(DeleteSubjectRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<DeleteSubjectResponse> deleteSubjectAsync(DeleteSubjectRequest request) {
+    return call("biomatch.v1.EnrolmentService/DeleteSubject", request, DeleteSubjectResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #deleteSubjectAsync(DeleteSubjectRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<DeleteSubjectResponse> deleteSubjectAsync(Consumer<DeleteSubjectRequest.Builder> fields) {
+    var request = DeleteSubjectRequest.newBuilder();
+    fields.accept(request);
+    return deleteSubjectAsync(request.build());
+  }
+
   /**
    * Changes the facts of an encounter, and replaces its reference if a new one is sent. What is
    * replaced is erased; under a legal hold the call therefore fails with the reason LEGAL_HOLD.
    */
   public UpdateEncounterResponse updateEncounter(UpdateEncounterRequest request) {
-    return call("biomatch.v1.EnrolmentService/UpdateEncounter", request, UpdateEncounterResponse.getDefaultInstance());
+    return Tasks.await(updateEncounterAsync(request));
   }
 
   /** Calls {@link #updateEncounter(UpdateEncounterRequest)} with the fields that a lambda sets. */
@@ -568,12 +881,24 @@ public abstract sealed class Calls permits Client {
     return updateEncounter(request.build());
   }
 
+  /** Begins {@link #updateEncounter(UpdateEncounterRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<UpdateEncounterResponse> updateEncounterAsync(UpdateEncounterRequest request) {
+    return call("biomatch.v1.EnrolmentService/UpdateEncounter", request, UpdateEncounterResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #updateEncounterAsync(UpdateEncounterRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<UpdateEncounterResponse> updateEncounterAsync(Consumer<UpdateEncounterRequest.Builder> fields) {
+    var request = UpdateEncounterRequest.newBuilder();
+    fields.accept(request);
+    return updateEncounterAsync(request.build());
+  }
+
   /**
    * Makes an encounter inactive, or active again. An inactive one is neither compared nor
    * found.
    */
   public UpdateEncounterStatusResponse updateEncounterStatus(UpdateEncounterStatusRequest request) {
-    return call("biomatch.v1.EnrolmentService/UpdateEncounterStatus", request, UpdateEncounterStatusResponse.getDefaultInstance());
+    return Tasks.await(updateEncounterStatusAsync(request));
   }
 
   /** Calls {@link #updateEncounterStatus(UpdateEncounterStatusRequest)} with the fields that a lambda sets. */
@@ -583,13 +908,25 @@ public abstract sealed class Calls permits Client {
     return updateEncounterStatus(request.build());
   }
 
+  /** Begins {@link #updateEncounterStatus(UpdateEncounterStatusRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<UpdateEncounterStatusResponse> updateEncounterStatusAsync(UpdateEncounterStatusRequest request) {
+    return call("biomatch.v1.EnrolmentService/UpdateEncounterStatus", request, UpdateEncounterStatusResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #updateEncounterStatusAsync(UpdateEncounterStatusRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<UpdateEncounterStatusResponse> updateEncounterStatusAsync(Consumer<UpdateEncounterStatusRequest.Builder> fields) {
+    var request = UpdateEncounterStatusRequest.newBuilder();
+    fields.accept(request);
+    return updateEncounterStatusAsync(request.build());
+  }
+
   /**
    * Copies an encounter to the galleries where it is missing, and removes it from all others
    * that the purpose may use. To remove it the purpose has to allow <code>delete</code>, too,
    * except where the encounter moves from <code>gallery</code> to one that lacks it.
    */
   public UpdateEncounterGalleriesResponse updateEncounterGalleries(UpdateEncounterGalleriesRequest request) {
-    return call("biomatch.v1.EnrolmentService/UpdateEncounterGalleries", request, UpdateEncounterGalleriesResponse.getDefaultInstance());
+    return Tasks.await(updateEncounterGalleriesAsync(request));
   }
 
   /** Calls {@link #updateEncounterGalleries(UpdateEncounterGalleriesRequest)} with the fields that a lambda sets. */
@@ -599,13 +936,25 @@ public abstract sealed class Calls permits Client {
     return updateEncounterGalleries(request.build());
   }
 
+  /** Begins {@link #updateEncounterGalleries(UpdateEncounterGalleriesRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<UpdateEncounterGalleriesResponse> updateEncounterGalleriesAsync(UpdateEncounterGalleriesRequest request) {
+    return call("biomatch.v1.EnrolmentService/UpdateEncounterGalleries", request, UpdateEncounterGalleriesResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #updateEncounterGalleriesAsync(UpdateEncounterGalleriesRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<UpdateEncounterGalleriesResponse> updateEncounterGalleriesAsync(Consumer<UpdateEncounterGalleriesRequest.Builder> fields) {
+    var request = UpdateEncounterGalleriesRequest.newBuilder();
+    fields.accept(request);
+    return updateEncounterGalleriesAsync(request.build());
+  }
+
   /**
    * Moves an encounter to another subject, which need not exist yet. It keeps its id, its facts
    * and its picture. Legal holds on the subject that it leaves are placed on the other one,
    * too.
    */
   public MoveEncounterResponse moveEncounter(MoveEncounterRequest request) {
-    return call("biomatch.v1.EnrolmentService/MoveEncounter", request, MoveEncounterResponse.getDefaultInstance());
+    return Tasks.await(moveEncounterAsync(request));
   }
 
   /** Calls {@link #moveEncounter(MoveEncounterRequest)} with the fields that a lambda sets. */
@@ -615,6 +964,18 @@ public abstract sealed class Calls permits Client {
     return moveEncounter(request.build());
   }
 
+  /** Begins {@link #moveEncounter(MoveEncounterRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<MoveEncounterResponse> moveEncounterAsync(MoveEncounterRequest request) {
+    return call("biomatch.v1.EnrolmentService/MoveEncounter", request, MoveEncounterResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #moveEncounterAsync(MoveEncounterRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<MoveEncounterResponse> moveEncounterAsync(Consumer<MoveEncounterRequest.Builder> fields) {
+    var request = MoveEncounterRequest.newBuilder();
+    fields.accept(request);
+    return moveEncounterAsync(request.build());
+  }
+
   /**
    * Moves all encounters of a subject to another one; the first subject ceases to exist. If
    * both have an encounter of the same id, the call fails with ALREADY_EXISTS and changes
@@ -622,7 +983,7 @@ public abstract sealed class Calls permits Client {
    * encounter is moved.
    */
   public MergeSubjectsResponse mergeSubjects(MergeSubjectsRequest request) {
-    return call("biomatch.v1.EnrolmentService/MergeSubjects", request, MergeSubjectsResponse.getDefaultInstance());
+    return Tasks.await(mergeSubjectsAsync(request));
   }
 
   /** Calls {@link #mergeSubjects(MergeSubjectsRequest)} with the fields that a lambda sets. */
@@ -632,9 +993,21 @@ public abstract sealed class Calls permits Client {
     return mergeSubjects(request.build());
   }
 
+  /** Begins {@link #mergeSubjects(MergeSubjectsRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<MergeSubjectsResponse> mergeSubjectsAsync(MergeSubjectsRequest request) {
+    return call("biomatch.v1.EnrolmentService/MergeSubjects", request, MergeSubjectsResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #mergeSubjectsAsync(MergeSubjectsRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<MergeSubjectsResponse> mergeSubjectsAsync(Consumer<MergeSubjectsRequest.Builder> fields) {
+    var request = MergeSubjectsRequest.newBuilder();
+    fields.accept(request);
+    return mergeSubjectsAsync(request.build());
+  }
+
   /** Lists the subjects of a gallery, if the purpose allows <code>list</code>. */
   public ListSubjectsResponse listSubjects(ListSubjectsRequest request) {
-    return call("biomatch.v1.EnrolmentService/ListSubjects", request, ListSubjectsResponse.getDefaultInstance());
+    return Tasks.await(listSubjectsAsync(request));
   }
 
   /** Calls {@link #listSubjects(ListSubjectsRequest)} with the fields that a lambda sets. */
@@ -644,12 +1017,24 @@ public abstract sealed class Calls permits Client {
     return listSubjects(request.build());
   }
 
+  /** Begins {@link #listSubjects(ListSubjectsRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ListSubjectsResponse> listSubjectsAsync(ListSubjectsRequest request) {
+    return call("biomatch.v1.EnrolmentService/ListSubjects", request, ListSubjectsResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #listSubjectsAsync(ListSubjectsRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ListSubjectsResponse> listSubjectsAsync(Consumer<ListSubjectsRequest.Builder> fields) {
+    var request = ListSubjectsRequest.newBuilder();
+    fields.accept(request);
+    return listSubjectsAsync(request.build());
+  }
+
   /**
    * Finds the subjects whose references show different people, or whose ids break the gallery's
    * rule, if the purpose allows <code>list</code>.
    */
   public CheckSubjectsResponse checkSubjects(CheckSubjectsRequest request) {
-    return call("biomatch.v1.EnrolmentService/CheckSubjects", request, CheckSubjectsResponse.getDefaultInstance());
+    return Tasks.await(checkSubjectsAsync(request));
   }
 
   /** Calls {@link #checkSubjects(CheckSubjectsRequest)} with the fields that a lambda sets. */
@@ -659,12 +1044,24 @@ public abstract sealed class Calls permits Client {
     return checkSubjects(request.build());
   }
 
+  /** Begins {@link #checkSubjects(CheckSubjectsRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<CheckSubjectsResponse> checkSubjectsAsync(CheckSubjectsRequest request) {
+    return call("biomatch.v1.EnrolmentService/CheckSubjects", request, CheckSubjectsResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #checkSubjectsAsync(CheckSubjectsRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<CheckSubjectsResponse> checkSubjectsAsync(Consumer<CheckSubjectsRequest.Builder> fields) {
+    var request = CheckSubjectsRequest.newBuilder();
+    fields.accept(request);
+    return checkSubjectsAsync(request.build());
+  }
+
   /**
    * Returns the stored template of an encounter, sealed as those of Extract, if the purpose
    * allows <code>template</code>.
    */
   public ReadTemplateResponse readTemplate(ReadTemplateRequest request) {
-    return call("biomatch.v1.EnrolmentService/ReadTemplate", request, ReadTemplateResponse.getDefaultInstance());
+    return Tasks.await(readTemplateAsync(request));
   }
 
   /** Calls {@link #readTemplate(ReadTemplateRequest)} with the fields that a lambda sets. */
@@ -674,12 +1071,24 @@ public abstract sealed class Calls permits Client {
     return readTemplate(request.build());
   }
 
+  /** Begins {@link #readTemplate(ReadTemplateRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ReadTemplateResponse> readTemplateAsync(ReadTemplateRequest request) {
+    return call("biomatch.v1.EnrolmentService/ReadTemplate", request, ReadTemplateResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #readTemplateAsync(ReadTemplateRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ReadTemplateResponse> readTemplateAsync(Consumer<ReadTemplateRequest.Builder> fields) {
+    var request = ReadTemplateRequest.newBuilder();
+    fields.accept(request);
+    return readTemplateAsync(request.build());
+  }
+
   /**
    * Lists the subjects who should get a new reference, if the purpose allows <code>list</code>.
    * Purposes with <code>renewals</code> add to this list; a new reference removes its subject.
    */
   public ListRenewalsResponse listRenewals(ListRenewalsRequest request) {
-    return call("biomatch.v1.EnrolmentService/ListRenewals", request, ListRenewalsResponse.getDefaultInstance());
+    return Tasks.await(listRenewalsAsync(request));
   }
 
   /** Calls {@link #listRenewals(ListRenewalsRequest)} with the fields that a lambda sets. */
@@ -689,13 +1098,25 @@ public abstract sealed class Calls permits Client {
     return listRenewals(request.build());
   }
 
+  /** Begins {@link #listRenewals(ListRenewalsRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ListRenewalsResponse> listRenewalsAsync(ListRenewalsRequest request) {
+    return call("biomatch.v1.EnrolmentService/ListRenewals", request, ListRenewalsResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #listRenewalsAsync(ListRenewalsRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ListRenewalsResponse> listRenewalsAsync(Consumer<ListRenewalsRequest.Builder> fields) {
+    var request = ListRenewalsRequest.newBuilder();
+    fields.accept(request);
+    return listRenewalsAsync(request.build());
+  }
+
   /**
    * Puts subjects on a list of expected travellers, if the purpose allows <code>expect</code>.
    * Identify and Walk can then search this list instead of the whole gallery. It is a write,
    * like those of EnrolmentService.
    */
   public ExpectResponse expect(ExpectRequest request) {
-    return call("biomatch.v1.LaneService/Expect", request, ExpectResponse.getDefaultInstance());
+    return Tasks.await(expectAsync(request));
   }
 
   /** Calls {@link #expect(ExpectRequest)} with the fields that a lambda sets. */
@@ -705,12 +1126,24 @@ public abstract sealed class Calls permits Client {
     return expect(request.build());
   }
 
+  /** Begins {@link #expect(ExpectRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ExpectResponse> expectAsync(ExpectRequest request) {
+    return call("biomatch.v1.LaneService/Expect", request, ExpectResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #expectAsync(ExpectRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ExpectResponse> expectAsync(Consumer<ExpectRequest.Builder> fields) {
+    var request = ExpectRequest.newBuilder();
+    fields.accept(request);
+    return expectAsync(request.build());
+  }
+
   /**
    * Returns the lists of a gallery without their subjects, if the purpose allows
    * <code>expect</code>. With <code>list_owner</code>, only the caller's own.
    */
   public ListExpectedResponse listExpected(ListExpectedRequest request) {
-    return call("biomatch.v1.LaneService/ListExpected", request, ListExpectedResponse.getDefaultInstance());
+    return Tasks.await(listExpectedAsync(request));
   }
 
   /** Calls {@link #listExpected(ListExpectedRequest)} with the fields that a lambda sets. */
@@ -718,6 +1151,18 @@ public abstract sealed class Calls permits Client {
     var request = ListExpectedRequest.newBuilder();
     fields.accept(request);
     return listExpected(request.build());
+  }
+
+  /** Begins {@link #listExpected(ListExpectedRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ListExpectedResponse> listExpectedAsync(ListExpectedRequest request) {
+    return call("biomatch.v1.LaneService/ListExpected", request, ListExpectedResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #listExpectedAsync(ListExpectedRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ListExpectedResponse> listExpectedAsync(Consumer<ListExpectedRequest.Builder> fields) {
+    var request = ListExpectedRequest.newBuilder();
+    fields.accept(request);
+    return listExpectedAsync(request.build());
   }
 
   /**
@@ -732,7 +1177,7 @@ public abstract sealed class Calls permits Client {
 
   /** Creates an empty gallery for templates of the daemon's model. */
   public CreateGalleryResponse createGallery(CreateGalleryRequest request) {
-    return call("biomatch.v1.AdminService/CreateGallery", request, CreateGalleryResponse.getDefaultInstance());
+    return Tasks.await(createGalleryAsync(request));
   }
 
   /** Calls {@link #createGallery(CreateGalleryRequest)} with the fields that a lambda sets. */
@@ -742,9 +1187,21 @@ public abstract sealed class Calls permits Client {
     return createGallery(request.build());
   }
 
+  /** Begins {@link #createGallery(CreateGalleryRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<CreateGalleryResponse> createGalleryAsync(CreateGalleryRequest request) {
+    return call("biomatch.v1.AdminService/CreateGallery", request, CreateGalleryResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #createGalleryAsync(CreateGalleryRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<CreateGalleryResponse> createGalleryAsync(Consumer<CreateGalleryRequest.Builder> fields) {
+    var request = CreateGalleryRequest.newBuilder();
+    fields.accept(request);
+    return createGalleryAsync(request.build());
+  }
+
   /** Lists the galleries by name. */
   public ListGalleriesResponse listGalleries(ListGalleriesRequest request) {
-    return call("biomatch.v1.AdminService/ListGalleries", request, ListGalleriesResponse.getDefaultInstance());
+    return Tasks.await(listGalleriesAsync(request));
   }
 
   /** Calls {@link #listGalleries(ListGalleriesRequest)} with the fields that a lambda sets. */
@@ -754,9 +1211,21 @@ public abstract sealed class Calls permits Client {
     return listGalleries(request.build());
   }
 
+  /** Begins {@link #listGalleries(ListGalleriesRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ListGalleriesResponse> listGalleriesAsync(ListGalleriesRequest request) {
+    return call("biomatch.v1.AdminService/ListGalleries", request, ListGalleriesResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #listGalleriesAsync(ListGalleriesRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ListGalleriesResponse> listGalleriesAsync(Consumer<ListGalleriesRequest.Builder> fields) {
+    var request = ListGalleriesRequest.newBuilder();
+    fields.accept(request);
+    return listGalleriesAsync(request.build());
+  }
+
   /** Returns the facts and statistics of one gallery. */
   public GetGalleryResponse getGallery(GetGalleryRequest request) {
-    return call("biomatch.v1.AdminService/GetGallery", request, GetGalleryResponse.getDefaultInstance());
+    return Tasks.await(getGalleryAsync(request));
   }
 
   /** Calls {@link #getGallery(GetGalleryRequest)} with the fields that a lambda sets. */
@@ -766,12 +1235,24 @@ public abstract sealed class Calls permits Client {
     return getGallery(request.build());
   }
 
+  /** Begins {@link #getGallery(GetGalleryRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<GetGalleryResponse> getGalleryAsync(GetGalleryRequest request) {
+    return call("biomatch.v1.AdminService/GetGallery", request, GetGalleryResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #getGalleryAsync(GetGalleryRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<GetGalleryResponse> getGalleryAsync(Consumer<GetGalleryRequest.Builder> fields) {
+    var request = GetGalleryRequest.newBuilder();
+    fields.accept(request);
+    return getGalleryAsync(request.build());
+  }
+
   /**
    * Deletes a gallery. One that has subjects is refused, unless the request states their
    * number.
    */
   public DeleteGalleryResponse deleteGallery(DeleteGalleryRequest request) {
-    return call("biomatch.v1.AdminService/DeleteGallery", request, DeleteGalleryResponse.getDefaultInstance());
+    return Tasks.await(deleteGalleryAsync(request));
   }
 
   /** Calls {@link #deleteGallery(DeleteGalleryRequest)} with the fields that a lambda sets. */
@@ -781,12 +1262,24 @@ public abstract sealed class Calls permits Client {
     return deleteGallery(request.build());
   }
 
+  /** Begins {@link #deleteGallery(DeleteGalleryRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<DeleteGalleryResponse> deleteGalleryAsync(DeleteGalleryRequest request) {
+    return call("biomatch.v1.AdminService/DeleteGallery", request, DeleteGalleryResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #deleteGalleryAsync(DeleteGalleryRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<DeleteGalleryResponse> deleteGalleryAsync(Consumer<DeleteGalleryRequest.Builder> fields) {
+    var request = DeleteGalleryRequest.newBuilder();
+    fields.accept(request);
+    return deleteGalleryAsync(request.build());
+  }
+
   /**
    * Sets or removes the rule for a gallery's subject ids. Subjects that are enrolled keep their
    * ids.
    */
   public SetIdRuleResponse setIdRule(SetIdRuleRequest request) {
-    return call("biomatch.v1.AdminService/SetIdRule", request, SetIdRuleResponse.getDefaultInstance());
+    return Tasks.await(setIdRuleAsync(request));
   }
 
   /** Calls {@link #setIdRule(SetIdRuleRequest)} with the fields that a lambda sets. */
@@ -796,9 +1289,21 @@ public abstract sealed class Calls permits Client {
     return setIdRule(request.build());
   }
 
+  /** Begins {@link #setIdRule(SetIdRuleRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<SetIdRuleResponse> setIdRuleAsync(SetIdRuleRequest request) {
+    return call("biomatch.v1.AdminService/SetIdRule", request, SetIdRuleResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #setIdRuleAsync(SetIdRuleRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<SetIdRuleResponse> setIdRuleAsync(Consumer<SetIdRuleRequest.Builder> fields) {
+    var request = SetIdRuleRequest.newBuilder();
+    fields.accept(request);
+    return setIdRuleAsync(request.build());
+  }
+
   /** Moves a gallery to the newest generation of the store's key, while it is in use. */
   public RotateGalleryResponse rotateGallery(RotateGalleryRequest request) {
-    return call("biomatch.v1.AdminService/RotateGallery", request, RotateGalleryResponse.getDefaultInstance());
+    return Tasks.await(rotateGalleryAsync(request));
   }
 
   /** Calls {@link #rotateGallery(RotateGalleryRequest)} with the fields that a lambda sets. */
@@ -808,12 +1313,24 @@ public abstract sealed class Calls permits Client {
     return rotateGallery(request.build());
   }
 
+  /** Begins {@link #rotateGallery(RotateGalleryRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<RotateGalleryResponse> rotateGalleryAsync(RotateGalleryRequest request) {
+    return call("biomatch.v1.AdminService/RotateGallery", request, RotateGalleryResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #rotateGalleryAsync(RotateGalleryRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<RotateGalleryResponse> rotateGalleryAsync(Consumer<RotateGalleryRequest.Builder> fields) {
+    var request = RotateGalleryRequest.newBuilder();
+    fields.accept(request);
+    return rotateGalleryAsync(request.build());
+  }
+
   /**
    * Keeps a complete measurement of MatchingService.MeasureGallery. Purposes with
    * <code>calibration: gallery</code> then search the gallery by it.
    */
   public KeepCalibrationResponse keepCalibration(KeepCalibrationRequest request) {
-    return call("biomatch.v1.AdminService/KeepCalibration", request, KeepCalibrationResponse.getDefaultInstance());
+    return Tasks.await(keepCalibrationAsync(request));
   }
 
   /** Calls {@link #keepCalibration(KeepCalibrationRequest)} with the fields that a lambda sets. */
@@ -823,12 +1340,24 @@ public abstract sealed class Calls permits Client {
     return keepCalibration(request.build());
   }
 
+  /** Begins {@link #keepCalibration(KeepCalibrationRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<KeepCalibrationResponse> keepCalibrationAsync(KeepCalibrationRequest request) {
+    return call("biomatch.v1.AdminService/KeepCalibration", request, KeepCalibrationResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #keepCalibrationAsync(KeepCalibrationRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<KeepCalibrationResponse> keepCalibrationAsync(Consumer<KeepCalibrationRequest.Builder> fields) {
+    var request = KeepCalibrationRequest.newBuilder();
+    fields.accept(request);
+    return keepCalibrationAsync(request.build());
+  }
+
   /**
    * Begins to make templates of the second model that the daemon is configured with, beside
    * those that decide.
    */
   public StageModelResponse stageModel(StageModelRequest request) {
-    return call("biomatch.v1.AdminService/StageModel", request, StageModelResponse.getDefaultInstance());
+    return Tasks.await(stageModelAsync(request));
   }
 
   /** Calls {@link #stageModel(StageModelRequest)} with the fields that a lambda sets. */
@@ -838,9 +1367,21 @@ public abstract sealed class Calls permits Client {
     return stageModel(request.build());
   }
 
+  /** Begins {@link #stageModel(StageModelRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<StageModelResponse> stageModelAsync(StageModelRequest request) {
+    return call("biomatch.v1.AdminService/StageModel", request, StageModelResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #stageModelAsync(StageModelRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<StageModelResponse> stageModelAsync(Consumer<StageModelRequest.Builder> fields) {
+    var request = StageModelRequest.newBuilder();
+    fields.accept(request);
+    return stageModelAsync(request.build());
+  }
+
   /** Returns the model that decides, and how far the second one is and how it compares. */
   public GetModelsResponse getModels(GetModelsRequest request) {
-    return call("biomatch.v1.AdminService/GetModels", request, GetModelsResponse.getDefaultInstance());
+    return Tasks.await(getModelsAsync(request));
   }
 
   /** Calls {@link #getModels(GetModelsRequest)} with the fields that a lambda sets. */
@@ -850,12 +1391,24 @@ public abstract sealed class Calls permits Client {
     return getModels(request.build());
   }
 
+  /** Begins {@link #getModels(GetModelsRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<GetModelsResponse> getModelsAsync(GetModelsRequest request) {
+    return call("biomatch.v1.AdminService/GetModels", request, GetModelsResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #getModelsAsync(GetModelsRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<GetModelsResponse> getModelsAsync(Consumer<GetModelsRequest.Builder> fields) {
+    var request = GetModelsRequest.newBuilder();
+    fields.accept(request);
+    return getModelsAsync(request.build());
+  }
+
   /**
    * Has the second model decide verifications. It takes two persons at two endpoints, who ask
    * for the same within 15 minutes.
    */
   public CutOverModelResponse cutOverModel(CutOverModelRequest request) {
-    return call("biomatch.v1.AdminService/CutOverModel", request, CutOverModelResponse.getDefaultInstance());
+    return Tasks.await(cutOverModelAsync(request));
   }
 
   /** Calls {@link #cutOverModel(CutOverModelRequest)} with the fields that a lambda sets. */
@@ -865,9 +1418,21 @@ public abstract sealed class Calls permits Client {
     return cutOverModel(request.build());
   }
 
+  /** Begins {@link #cutOverModel(CutOverModelRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<CutOverModelResponse> cutOverModelAsync(CutOverModelRequest request) {
+    return call("biomatch.v1.AdminService/CutOverModel", request, CutOverModelResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #cutOverModelAsync(CutOverModelRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<CutOverModelResponse> cutOverModelAsync(Consumer<CutOverModelRequest.Builder> fields) {
+    var request = CutOverModelRequest.newBuilder();
+    fields.accept(request);
+    return cutOverModelAsync(request.build());
+  }
+
   /** Has the first model decide again, at once. */
   public RollBackModelResponse rollBackModel(RollBackModelRequest request) {
-    return call("biomatch.v1.AdminService/RollBackModel", request, RollBackModelResponse.getDefaultInstance());
+    return Tasks.await(rollBackModelAsync(request));
   }
 
   /** Calls {@link #rollBackModel(RollBackModelRequest)} with the fields that a lambda sets. */
@@ -877,12 +1442,24 @@ public abstract sealed class Calls permits Client {
     return rollBackModel(request.build());
   }
 
+  /** Begins {@link #rollBackModel(RollBackModelRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<RollBackModelResponse> rollBackModelAsync(RollBackModelRequest request) {
+    return call("biomatch.v1.AdminService/RollBackModel", request, RollBackModelResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #rollBackModelAsync(RollBackModelRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<RollBackModelResponse> rollBackModelAsync(Consumer<RollBackModelRequest.Builder> fields) {
+    var request = RollBackModelRequest.newBuilder();
+    fields.accept(request);
+    return rollBackModelAsync(request.build());
+  }
+
   /**
    * Ends one of two models and erases its templates: the second one while it does not decide,
    * or the first one while the second decides and has a template of every reference.
    */
   public DropModelResponse dropModel(DropModelRequest request) {
-    return call("biomatch.v1.AdminService/DropModel", request, DropModelResponse.getDefaultInstance());
+    return Tasks.await(dropModelAsync(request));
   }
 
   /** Calls {@link #dropModel(DropModelRequest)} with the fields that a lambda sets. */
@@ -892,9 +1469,21 @@ public abstract sealed class Calls permits Client {
     return dropModel(request.build());
   }
 
+  /** Begins {@link #dropModel(DropModelRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<DropModelResponse> dropModelAsync(DropModelRequest request) {
+    return call("biomatch.v1.AdminService/DropModel", request, DropModelResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #dropModelAsync(DropModelRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<DropModelResponse> dropModelAsync(Consumer<DropModelRequest.Builder> fields) {
+    var request = DropModelRequest.newBuilder();
+    fields.accept(request);
+    return dropModelAsync(request.build());
+  }
+
   /** Approves that another endpoint exports a subject's data, within the next 15 minutes. */
   public ApproveSubjectExportResponse approveSubjectExport(ApproveSubjectExportRequest request) {
-    return call("biomatch.v1.AdminService/ApproveSubjectExport", request, ApproveSubjectExportResponse.getDefaultInstance());
+    return Tasks.await(approveSubjectExportAsync(request));
   }
 
   /** Calls {@link #approveSubjectExport(ApproveSubjectExportRequest)} with the fields that a lambda sets. */
@@ -904,12 +1493,24 @@ public abstract sealed class Calls permits Client {
     return approveSubjectExport(request.build());
   }
 
+  /** Begins {@link #approveSubjectExport(ApproveSubjectExportRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ApproveSubjectExportResponse> approveSubjectExportAsync(ApproveSubjectExportRequest request) {
+    return call("biomatch.v1.AdminService/ApproveSubjectExport", request, ApproveSubjectExportResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #approveSubjectExportAsync(ApproveSubjectExportRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ApproveSubjectExportResponse> approveSubjectExportAsync(Consumer<ApproveSubjectExportRequest.Builder> fields) {
+    var request = ApproveSubjectExportRequest.newBuilder();
+    fields.accept(request);
+    return approveSubjectExportAsync(request.build());
+  }
+
   /**
    * Returns all data of a subject, sealed to a public key. Another endpoint must have approved
    * it.
    */
   public ExportSubjectResponse exportSubject(ExportSubjectRequest request) {
-    return call("biomatch.v1.AdminService/ExportSubject", request, ExportSubjectResponse.getDefaultInstance());
+    return Tasks.await(exportSubjectAsync(request));
   }
 
   /** Calls {@link #exportSubject(ExportSubjectRequest)} with the fields that a lambda sets. */
@@ -919,9 +1520,21 @@ public abstract sealed class Calls permits Client {
     return exportSubject(request.build());
   }
 
+  /** Begins {@link #exportSubject(ExportSubjectRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ExportSubjectResponse> exportSubjectAsync(ExportSubjectRequest request) {
+    return call("biomatch.v1.AdminService/ExportSubject", request, ExportSubjectResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #exportSubjectAsync(ExportSubjectRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ExportSubjectResponse> exportSubjectAsync(Consumer<ExportSubjectRequest.Builder> fields) {
+    var request = ExportSubjectRequest.newBuilder();
+    fields.accept(request);
+    return exportSubjectAsync(request.build());
+  }
+
   /** Places a legal hold on a subject: nothing of it is erased until every hold is released. */
   public PlaceLegalHoldResponse placeLegalHold(PlaceLegalHoldRequest request) {
-    return call("biomatch.v1.AdminService/PlaceLegalHold", request, PlaceLegalHoldResponse.getDefaultInstance());
+    return Tasks.await(placeLegalHoldAsync(request));
   }
 
   /** Calls {@link #placeLegalHold(PlaceLegalHoldRequest)} with the fields that a lambda sets. */
@@ -931,9 +1544,21 @@ public abstract sealed class Calls permits Client {
     return placeLegalHold(request.build());
   }
 
+  /** Begins {@link #placeLegalHold(PlaceLegalHoldRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<PlaceLegalHoldResponse> placeLegalHoldAsync(PlaceLegalHoldRequest request) {
+    return call("biomatch.v1.AdminService/PlaceLegalHold", request, PlaceLegalHoldResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #placeLegalHoldAsync(PlaceLegalHoldRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<PlaceLegalHoldResponse> placeLegalHoldAsync(Consumer<PlaceLegalHoldRequest.Builder> fields) {
+    var request = PlaceLegalHoldRequest.newBuilder();
+    fields.accept(request);
+    return placeLegalHoldAsync(request.build());
+  }
+
   /** Releases a legal hold. With the last one, what is due is erased within seconds. */
   public ReleaseLegalHoldResponse releaseLegalHold(ReleaseLegalHoldRequest request) {
-    return call("biomatch.v1.AdminService/ReleaseLegalHold", request, ReleaseLegalHoldResponse.getDefaultInstance());
+    return Tasks.await(releaseLegalHoldAsync(request));
   }
 
   /** Calls {@link #releaseLegalHold(ReleaseLegalHoldRequest)} with the fields that a lambda sets. */
@@ -943,9 +1568,21 @@ public abstract sealed class Calls permits Client {
     return releaseLegalHold(request.build());
   }
 
+  /** Begins {@link #releaseLegalHold(ReleaseLegalHoldRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ReleaseLegalHoldResponse> releaseLegalHoldAsync(ReleaseLegalHoldRequest request) {
+    return call("biomatch.v1.AdminService/ReleaseLegalHold", request, ReleaseLegalHoldResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #releaseLegalHoldAsync(ReleaseLegalHoldRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ReleaseLegalHoldResponse> releaseLegalHoldAsync(Consumer<ReleaseLegalHoldRequest.Builder> fields) {
+    var request = ReleaseLegalHoldRequest.newBuilder();
+    fields.accept(request);
+    return releaseLegalHoldAsync(request.build());
+  }
+
   /** Lists the legal holds on a subject. */
   public ListLegalHoldsResponse listLegalHolds(ListLegalHoldsRequest request) {
-    return call("biomatch.v1.AdminService/ListLegalHolds", request, ListLegalHoldsResponse.getDefaultInstance());
+    return Tasks.await(listLegalHoldsAsync(request));
   }
 
   /** Calls {@link #listLegalHolds(ListLegalHoldsRequest)} with the fields that a lambda sets. */
@@ -955,12 +1592,24 @@ public abstract sealed class Calls permits Client {
     return listLegalHolds(request.build());
   }
 
+  /** Begins {@link #listLegalHolds(ListLegalHoldsRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ListLegalHoldsResponse> listLegalHoldsAsync(ListLegalHoldsRequest request) {
+    return call("biomatch.v1.AdminService/ListLegalHolds", request, ListLegalHoldsResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #listLegalHoldsAsync(ListLegalHoldsRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ListLegalHoldsResponse> listLegalHoldsAsync(Consumer<ListLegalHoldsRequest.Builder> fields) {
+    var request = ListLegalHoldsRequest.newBuilder();
+    fields.accept(request);
+    return listLegalHoldsAsync(request.build());
+  }
+
   /**
    * Erases encounters that have expired. The daemon does so by itself every second; this call
    * is for whoever has to show that nothing is left.
    */
   public RunRetentionResponse runRetention(RunRetentionRequest request) {
-    return call("biomatch.v1.AdminService/RunRetention", request, RunRetentionResponse.getDefaultInstance());
+    return Tasks.await(runRetentionAsync(request));
   }
 
   /** Calls {@link #runRetention(RunRetentionRequest)} with the fields that a lambda sets. */
@@ -970,9 +1619,21 @@ public abstract sealed class Calls permits Client {
     return runRetention(request.build());
   }
 
+  /** Begins {@link #runRetention(RunRetentionRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<RunRetentionResponse> runRetentionAsync(RunRetentionRequest request) {
+    return call("biomatch.v1.AdminService/RunRetention", request, RunRetentionResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #runRetentionAsync(RunRetentionRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<RunRetentionResponse> runRetentionAsync(Consumer<RunRetentionRequest.Builder> fields) {
+    var request = RunRetentionRequest.newBuilder();
+    fields.accept(request);
+    return runRetentionAsync(request.build());
+  }
+
   /** Appends a signed entry to the audit log, which covers everything before it. */
   public CreateAuditCheckpointResponse createAuditCheckpoint(CreateAuditCheckpointRequest request) {
-    return call("biomatch.v1.AdminService/CreateAuditCheckpoint", request, CreateAuditCheckpointResponse.getDefaultInstance());
+    return Tasks.await(createAuditCheckpointAsync(request));
   }
 
   /** Calls {@link #createAuditCheckpoint(CreateAuditCheckpointRequest)} with the fields that a lambda sets. */
@@ -982,9 +1643,21 @@ public abstract sealed class Calls permits Client {
     return createAuditCheckpoint(request.build());
   }
 
+  /** Begins {@link #createAuditCheckpoint(CreateAuditCheckpointRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<CreateAuditCheckpointResponse> createAuditCheckpointAsync(CreateAuditCheckpointRequest request) {
+    return call("biomatch.v1.AdminService/CreateAuditCheckpoint", request, CreateAuditCheckpointResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #createAuditCheckpointAsync(CreateAuditCheckpointRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<CreateAuditCheckpointResponse> createAuditCheckpointAsync(Consumer<CreateAuditCheckpointRequest.Builder> fields) {
+    var request = CreateAuditCheckpointRequest.newBuilder();
+    fields.accept(request);
+    return createAuditCheckpointAsync(request.build());
+  }
+
   /** Returns a range of the audit log's entries. */
   public ExportAuditResponse exportAudit(ExportAuditRequest request) {
-    return call("biomatch.v1.AdminService/ExportAudit", request, ExportAuditResponse.getDefaultInstance());
+    return Tasks.await(exportAuditAsync(request));
   }
 
   /** Calls {@link #exportAudit(ExportAuditRequest)} with the fields that a lambda sets. */
@@ -994,9 +1667,21 @@ public abstract sealed class Calls permits Client {
     return exportAudit(request.build());
   }
 
+  /** Begins {@link #exportAudit(ExportAuditRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ExportAuditResponse> exportAuditAsync(ExportAuditRequest request) {
+    return call("biomatch.v1.AdminService/ExportAudit", request, ExportAuditResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #exportAuditAsync(ExportAuditRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ExportAuditResponse> exportAuditAsync(Consumer<ExportAuditRequest.Builder> fields) {
+    var request = ExportAuditRequest.newBuilder();
+    fields.accept(request);
+    return exportAuditAsync(request.build());
+  }
+
   /** Returns the entries of the audit log that match, oldest first. */
   public QueryAuditResponse queryAudit(QueryAuditRequest request) {
-    return call("biomatch.v1.AdminService/QueryAudit", request, QueryAuditResponse.getDefaultInstance());
+    return Tasks.await(queryAuditAsync(request));
   }
 
   /** Calls {@link #queryAudit(QueryAuditRequest)} with the fields that a lambda sets. */
@@ -1006,9 +1691,21 @@ public abstract sealed class Calls permits Client {
     return queryAudit(request.build());
   }
 
+  /** Begins {@link #queryAudit(QueryAuditRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<QueryAuditResponse> queryAuditAsync(QueryAuditRequest request) {
+    return call("biomatch.v1.AdminService/QueryAudit", request, QueryAuditResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #queryAuditAsync(QueryAuditRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<QueryAuditResponse> queryAuditAsync(Consumer<QueryAuditRequest.Builder> fields) {
+    var request = QueryAuditRequest.newBuilder();
+    fields.accept(request);
+    return queryAuditAsync(request.build());
+  }
+
   /** Returns the entries that follow a cursor, without a gap, or says why it cannot. */
   public FollowAuditResponse followAudit(FollowAuditRequest request) {
-    return call("biomatch.v1.AdminService/FollowAudit", request, FollowAuditResponse.getDefaultInstance());
+    return Tasks.await(followAuditAsync(request));
   }
 
   /** Calls {@link #followAudit(FollowAuditRequest)} with the fields that a lambda sets. */
@@ -1018,9 +1715,21 @@ public abstract sealed class Calls permits Client {
     return followAudit(request.build());
   }
 
+  /** Begins {@link #followAudit(FollowAuditRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<FollowAuditResponse> followAuditAsync(FollowAuditRequest request) {
+    return call("biomatch.v1.AdminService/FollowAudit", request, FollowAuditResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #followAuditAsync(FollowAuditRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<FollowAuditResponse> followAuditAsync(Consumer<FollowAuditRequest.Builder> fields) {
+    var request = FollowAuditRequest.newBuilder();
+    fields.accept(request);
+    return followAuditAsync(request.build());
+  }
+
   /** Deletes the oldest entries of the audit log, after they were exported. */
   public PruneAuditResponse pruneAudit(PruneAuditRequest request) {
-    return call("biomatch.v1.AdminService/PruneAudit", request, PruneAuditResponse.getDefaultInstance());
+    return Tasks.await(pruneAuditAsync(request));
   }
 
   /** Calls {@link #pruneAudit(PruneAuditRequest)} with the fields that a lambda sets. */
@@ -1030,12 +1739,24 @@ public abstract sealed class Calls permits Client {
     return pruneAudit(request.build());
   }
 
+  /** Begins {@link #pruneAudit(PruneAuditRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<PruneAuditResponse> pruneAuditAsync(PruneAuditRequest request) {
+    return call("biomatch.v1.AdminService/PruneAudit", request, PruneAuditResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #pruneAuditAsync(PruneAuditRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<PruneAuditResponse> pruneAuditAsync(Consumer<PruneAuditRequest.Builder> fields) {
+    var request = PruneAuditRequest.newBuilder();
+    fields.accept(request);
+    return pruneAuditAsync(request.build());
+  }
+
   /**
    * Returns what the error rates of a month follow from, if the purpose allows
    * <code>report</code>. <code>biomatch report</code> makes figures, tables and a page of it.
    */
   public GetErrorRatesResponse getErrorRates(GetErrorRatesRequest request) {
-    return call("biomatch.v1.AdminService/GetErrorRates", request, GetErrorRatesResponse.getDefaultInstance());
+    return Tasks.await(getErrorRatesAsync(request));
   }
 
   /** Calls {@link #getErrorRates(GetErrorRatesRequest)} with the fields that a lambda sets. */
@@ -1043,6 +1764,18 @@ public abstract sealed class Calls permits Client {
     var request = GetErrorRatesRequest.newBuilder();
     fields.accept(request);
     return getErrorRates(request.build());
+  }
+
+  /** Begins {@link #getErrorRates(GetErrorRatesRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<GetErrorRatesResponse> getErrorRatesAsync(GetErrorRatesRequest request) {
+    return call("biomatch.v1.AdminService/GetErrorRates", request, GetErrorRatesResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #getErrorRatesAsync(GetErrorRatesRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<GetErrorRatesResponse> getErrorRatesAsync(Consumer<GetErrorRatesRequest.Builder> fields) {
+    var request = GetErrorRatesRequest.newBuilder();
+    fields.accept(request);
+    return getErrorRatesAsync(request.build());
   }
 
   /**
@@ -1066,7 +1799,7 @@ public abstract sealed class Calls permits Client {
    * SIGHUP, and reports the result of each. Invalid files are refused.
    */
   public ReloadResponse reload(ReloadRequest request) {
-    return call("biomatch.v1.AdminService/Reload", request, ReloadResponse.getDefaultInstance());
+    return Tasks.await(reloadAsync(request));
   }
 
   /** Calls {@link #reload(ReloadRequest)} with the fields that a lambda sets. */
@@ -1074,6 +1807,18 @@ public abstract sealed class Calls permits Client {
     var request = ReloadRequest.newBuilder();
     fields.accept(request);
     return reload(request.build());
+  }
+
+  /** Begins {@link #reload(ReloadRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ReloadResponse> reloadAsync(ReloadRequest request) {
+    return call("biomatch.v1.AdminService/Reload", request, ReloadResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #reloadAsync(ReloadRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ReloadResponse> reloadAsync(Consumer<ReloadRequest.Builder> fields) {
+    var request = ReloadRequest.newBuilder();
+    fields.accept(request);
+    return reloadAsync(request.build());
   }
 
   /**
@@ -1097,7 +1842,7 @@ public abstract sealed class Calls permits Client {
    * once this returns.
    */
   public PromoteStandbyResponse promoteStandby(PromoteStandbyRequest request) {
-    return call("biomatch.v1.AdminService/PromoteStandby", request, PromoteStandbyResponse.getDefaultInstance());
+    return Tasks.await(promoteStandbyAsync(request));
   }
 
   /** Calls {@link #promoteStandby(PromoteStandbyRequest)} with the fields that a lambda sets. */
@@ -1107,9 +1852,21 @@ public abstract sealed class Calls permits Client {
     return promoteStandby(request.build());
   }
 
+  /** Begins {@link #promoteStandby(PromoteStandbyRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<PromoteStandbyResponse> promoteStandbyAsync(PromoteStandbyRequest request) {
+    return call("biomatch.v1.AdminService/PromoteStandby", request, PromoteStandbyResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #promoteStandbyAsync(PromoteStandbyRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<PromoteStandbyResponse> promoteStandbyAsync(Consumer<PromoteStandbyRequest.Builder> fields) {
+    var request = PromoteStandbyRequest.newBuilder();
+    fields.accept(request);
+    return promoteStandbyAsync(request.build());
+  }
+
   /** What is in this picture? For photo kiosks and capture guidance. */
   public AnalyseResponse analyse(AnalyseRequest request) {
-    return call("biomatch.v1.AnalysisService/Analyse", request, AnalyseResponse.getDefaultInstance());
+    return Tasks.await(analyseAsync(request));
   }
 
   /** Calls {@link #analyse(AnalyseRequest)} with the fields that a lambda sets. */
@@ -1119,9 +1876,21 @@ public abstract sealed class Calls permits Client {
     return analyse(request.build());
   }
 
+  /** Begins {@link #analyse(AnalyseRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<AnalyseResponse> analyseAsync(AnalyseRequest request) {
+    return call("biomatch.v1.AnalysisService/Analyse", request, AnalyseResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #analyseAsync(AnalyseRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<AnalyseResponse> analyseAsync(Consumer<AnalyseRequest.Builder> fields) {
+    var request = AnalyseRequest.newBuilder();
+    fields.accept(request);
+    return analyseAsync(request.build());
+  }
+
   /** Turns a picture into a template, for callers with that right. */
   public ExtractResponse extract(ExtractRequest request) {
-    return call("biomatch.v1.AnalysisService/Extract", request, ExtractResponse.getDefaultInstance());
+    return Tasks.await(extractAsync(request));
   }
 
   /** Calls {@link #extract(ExtractRequest)} with the fields that a lambda sets. */
@@ -1131,9 +1900,21 @@ public abstract sealed class Calls permits Client {
     return extract(request.build());
   }
 
+  /** Begins {@link #extract(ExtractRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ExtractResponse> extractAsync(ExtractRequest request) {
+    return call("biomatch.v1.AnalysisService/Extract", request, ExtractResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #extractAsync(ExtractRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ExtractResponse> extractAsync(Consumer<ExtractRequest.Builder> fields) {
+    var request = ExtractRequest.newBuilder();
+    fields.accept(request);
+    return extractAsync(request.build());
+  }
+
   /** Returns the thresholds in force, and those that this node's audit log of a period suggests. */
   public MeasureLivenessResponse measureLiveness(MeasureLivenessRequest request) {
-    return call("biomatch.v1.LivenessService/MeasureLiveness", request, MeasureLivenessResponse.getDefaultInstance());
+    return Tasks.await(measureLivenessAsync(request));
   }
 
   /** Calls {@link #measureLiveness(MeasureLivenessRequest)} with the fields that a lambda sets. */
@@ -1143,12 +1924,24 @@ public abstract sealed class Calls permits Client {
     return measureLiveness(request.build());
   }
 
+  /** Begins {@link #measureLiveness(MeasureLivenessRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<MeasureLivenessResponse> measureLivenessAsync(MeasureLivenessRequest request) {
+    return call("biomatch.v1.LivenessService/MeasureLiveness", request, MeasureLivenessResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #measureLivenessAsync(MeasureLivenessRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<MeasureLivenessResponse> measureLivenessAsync(Consumer<MeasureLivenessRequest.Builder> fields) {
+    var request = MeasureLivenessRequest.newBuilder();
+    fields.accept(request);
+    return measureLivenessAsync(request.build());
+  }
+
   /**
    * Puts the thresholds of a period into force on every node, for the cameras that have seen
    * enough people.
    */
   public AcceptLivenessResponse acceptLiveness(AcceptLivenessRequest request) {
-    return call("biomatch.v1.LivenessService/AcceptLiveness", request, AcceptLivenessResponse.getDefaultInstance());
+    return Tasks.await(acceptLivenessAsync(request));
   }
 
   /** Calls {@link #acceptLiveness(AcceptLivenessRequest)} with the fields that a lambda sets. */
@@ -1158,9 +1951,21 @@ public abstract sealed class Calls permits Client {
     return acceptLiveness(request.build());
   }
 
+  /** Begins {@link #acceptLiveness(AcceptLivenessRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<AcceptLivenessResponse> acceptLivenessAsync(AcceptLivenessRequest request) {
+    return call("biomatch.v1.LivenessService/AcceptLiveness", request, AcceptLivenessResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #acceptLivenessAsync(AcceptLivenessRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<AcceptLivenessResponse> acceptLivenessAsync(Consumer<AcceptLivenessRequest.Builder> fields) {
+    var request = AcceptLivenessRequest.newBuilder();
+    fields.accept(request);
+    return acceptLivenessAsync(request.build());
+  }
+
   /** Returns cameras to the pack's lenient threshold. */
   public WithdrawLivenessResponse withdrawLiveness(WithdrawLivenessRequest request) {
-    return call("biomatch.v1.LivenessService/WithdrawLiveness", request, WithdrawLivenessResponse.getDefaultInstance());
+    return Tasks.await(withdrawLivenessAsync(request));
   }
 
   /** Calls {@link #withdrawLiveness(WithdrawLivenessRequest)} with the fields that a lambda sets. */
@@ -1170,9 +1975,21 @@ public abstract sealed class Calls permits Client {
     return withdrawLiveness(request.build());
   }
 
+  /** Begins {@link #withdrawLiveness(WithdrawLivenessRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<WithdrawLivenessResponse> withdrawLivenessAsync(WithdrawLivenessRequest request) {
+    return call("biomatch.v1.LivenessService/WithdrawLiveness", request, WithdrawLivenessResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #withdrawLivenessAsync(WithdrawLivenessRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<WithdrawLivenessResponse> withdrawLivenessAsync(Consumer<WithdrawLivenessRequest.Builder> fields) {
+    var request = WithdrawLivenessRequest.newBuilder();
+    fields.accept(request);
+    return withdrawLivenessAsync(request.build());
+  }
+
   /** Returns who the caller is, and how officers can identify themselves. */
   public GetOfficerResponse getOfficer(GetOfficerRequest request) {
-    return call("biomatch.v1.OfficerService/GetOfficer", request, GetOfficerResponse.getDefaultInstance());
+    return Tasks.await(getOfficerAsync(request));
   }
 
   /** Calls {@link #getOfficer(GetOfficerRequest)} with the fields that a lambda sets. */
@@ -1182,12 +1999,24 @@ public abstract sealed class Calls permits Client {
     return getOfficer(request.build());
   }
 
+  /** Begins {@link #getOfficer(GetOfficerRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<GetOfficerResponse> getOfficerAsync(GetOfficerRequest request) {
+    return call("biomatch.v1.OfficerService/GetOfficer", request, GetOfficerResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #getOfficerAsync(GetOfficerRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<GetOfficerResponse> getOfficerAsync(Consumer<GetOfficerRequest.Builder> fields) {
+    var request = GetOfficerRequest.newBuilder();
+    fields.accept(request);
+    return getOfficerAsync(request.build());
+  }
+
   /**
    * Returns what some purposes allow this endpoint, so that a page offers nothing that would be
    * denied.
    */
   public ListRightsResponse listRights(ListRightsRequest request) {
-    return call("biomatch.v1.OfficerService/ListRights", request, ListRightsResponse.getDefaultInstance());
+    return Tasks.await(listRightsAsync(request));
   }
 
   /** Calls {@link #listRights(ListRightsRequest)} with the fields that a lambda sets. */
@@ -1197,9 +2026,21 @@ public abstract sealed class Calls permits Client {
     return listRights(request.build());
   }
 
+  /** Begins {@link #listRights(ListRightsRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ListRightsResponse> listRightsAsync(ListRightsRequest request) {
+    return call("biomatch.v1.OfficerService/ListRights", request, ListRightsResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #listRightsAsync(ListRightsRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ListRightsResponse> listRightsAsync(Consumer<ListRightsRequest.Builder> fields) {
+    var request = ListRightsRequest.newBuilder();
+    fields.accept(request);
+    return listRightsAsync(request.build());
+  }
+
   /** Returns the provider's page on which the officer signs in. */
   public BeginSignInResponse beginSignIn(BeginSignInRequest request) {
-    return call("biomatch.v1.OfficerService/BeginSignIn", request, BeginSignInResponse.getDefaultInstance());
+    return Tasks.await(beginSignInAsync(request));
   }
 
   /** Calls {@link #beginSignIn(BeginSignInRequest)} with the fields that a lambda sets. */
@@ -1209,12 +2050,24 @@ public abstract sealed class Calls permits Client {
     return beginSignIn(request.build());
   }
 
+  /** Begins {@link #beginSignIn(BeginSignInRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<BeginSignInResponse> beginSignInAsync(BeginSignInRequest request) {
+    return call("biomatch.v1.OfficerService/BeginSignIn", request, BeginSignInResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #beginSignInAsync(BeginSignInRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<BeginSignInResponse> beginSignInAsync(Consumer<BeginSignInRequest.Builder> fields) {
+    var request = BeginSignInRequest.newBuilder();
+    fields.accept(request);
+    return beginSignInAsync(request.build());
+  }
+
   /**
    * Asks the provider who has signed in, and returns a session. Leaves an entry in the audit
    * log.
    */
   public FinishSignInResponse finishSignIn(FinishSignInRequest request) {
-    return call("biomatch.v1.OfficerService/FinishSignIn", request, FinishSignInResponse.getDefaultInstance());
+    return Tasks.await(finishSignInAsync(request));
   }
 
   /** Calls {@link #finishSignIn(FinishSignInRequest)} with the fields that a lambda sets. */
@@ -1224,12 +2077,24 @@ public abstract sealed class Calls permits Client {
     return finishSignIn(request.build());
   }
 
+  /** Begins {@link #finishSignIn(FinishSignInRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<FinishSignInResponse> finishSignInAsync(FinishSignInRequest request) {
+    return call("biomatch.v1.OfficerService/FinishSignIn", request, FinishSignInResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #finishSignInAsync(FinishSignInRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<FinishSignInResponse> finishSignInAsync(Consumer<FinishSignInRequest.Builder> fields) {
+    var request = FinishSignInRequest.newBuilder();
+    fields.accept(request);
+    return finishSignInAsync(request.build());
+  }
+
   /**
    * Ends the caller's session on all nodes, and returns the provider's page for signing out
    * there.
    */
   public SignOutResponse signOut(SignOutRequest request) {
-    return call("biomatch.v1.OfficerService/SignOut", request, SignOutResponse.getDefaultInstance());
+    return Tasks.await(signOutAsync(request));
   }
 
   /** Calls {@link #signOut(SignOutRequest)} with the fields that a lambda sets. */
@@ -1239,12 +2104,24 @@ public abstract sealed class Calls permits Client {
     return signOut(request.build());
   }
 
+  /** Begins {@link #signOut(SignOutRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<SignOutResponse> signOutAsync(SignOutRequest request) {
+    return call("biomatch.v1.OfficerService/SignOut", request, SignOutResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #signOutAsync(SignOutRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<SignOutResponse> signOutAsync(Consumer<SignOutRequest.Builder> fields) {
+    var request = SignOutRequest.newBuilder();
+    fields.accept(request);
+    return signOutAsync(request.build());
+  }
+
   /**
    * Ends all sessions that an officer has, on all nodes. The officer can sign in again, unless
    * the provider has disabled the account.
    */
   public EndSignInResponse endSignIn(EndSignInRequest request) {
-    return call("biomatch.v1.OfficerService/EndSignIn", request, EndSignInResponse.getDefaultInstance());
+    return Tasks.await(endSignInAsync(request));
   }
 
   /** Calls {@link #endSignIn(EndSignInRequest)} with the fields that a lambda sets. */
@@ -1254,9 +2131,21 @@ public abstract sealed class Calls permits Client {
     return endSignIn(request.build());
   }
 
+  /** Begins {@link #endSignIn(EndSignInRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<EndSignInResponse> endSignInAsync(EndSignInRequest request) {
+    return call("biomatch.v1.OfficerService/EndSignIn", request, EndSignInResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #endSignInAsync(EndSignInRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<EndSignInResponse> endSignInAsync(Consumer<EndSignInRequest.Builder> fields) {
+    var request = EndSignInRequest.newBuilder();
+    fields.accept(request);
+    return endSignInAsync(request.build());
+  }
+
   /** Proposes a version of the policy. It is checked whole, and nothing changes yet. */
   public ProposePolicyResponse proposePolicy(ProposePolicyRequest request) {
-    return call("biomatch.v1.PolicyService/ProposePolicy", request, ProposePolicyResponse.getDefaultInstance());
+    return Tasks.await(proposePolicyAsync(request));
   }
 
   /** Calls {@link #proposePolicy(ProposePolicyRequest)} with the fields that a lambda sets. */
@@ -1266,9 +2155,21 @@ public abstract sealed class Calls permits Client {
     return proposePolicy(request.build());
   }
 
+  /** Begins {@link #proposePolicy(ProposePolicyRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ProposePolicyResponse> proposePolicyAsync(ProposePolicyRequest request) {
+    return call("biomatch.v1.PolicyService/ProposePolicy", request, ProposePolicyResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #proposePolicyAsync(ProposePolicyRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ProposePolicyResponse> proposePolicyAsync(Consumer<ProposePolicyRequest.Builder> fields) {
+    var request = ProposePolicyRequest.newBuilder();
+    fields.accept(request);
+    return proposePolicyAsync(request.build());
+  }
+
   /** Approves a proposed version, which then comes into force by itself. */
   public ApprovePolicyResponse approvePolicy(ApprovePolicyRequest request) {
-    return call("biomatch.v1.PolicyService/ApprovePolicy", request, ApprovePolicyResponse.getDefaultInstance());
+    return Tasks.await(approvePolicyAsync(request));
   }
 
   /** Calls {@link #approvePolicy(ApprovePolicyRequest)} with the fields that a lambda sets. */
@@ -1278,9 +2179,21 @@ public abstract sealed class Calls permits Client {
     return approvePolicy(request.build());
   }
 
+  /** Begins {@link #approvePolicy(ApprovePolicyRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ApprovePolicyResponse> approvePolicyAsync(ApprovePolicyRequest request) {
+    return call("biomatch.v1.PolicyService/ApprovePolicy", request, ApprovePolicyResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #approvePolicyAsync(ApprovePolicyRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ApprovePolicyResponse> approvePolicyAsync(Consumer<ApprovePolicyRequest.Builder> fields) {
+    var request = ApprovePolicyRequest.newBuilder();
+    fields.accept(request);
+    return approvePolicyAsync(request.build());
+  }
+
   /** Returns a version: its purposes with their legal basis, its text, and what it changes. */
   public GetPolicyResponse getPolicy(GetPolicyRequest request) {
-    return call("biomatch.v1.PolicyService/GetPolicy", request, GetPolicyResponse.getDefaultInstance());
+    return Tasks.await(getPolicyAsync(request));
   }
 
   /** Calls {@link #getPolicy(GetPolicyRequest)} with the fields that a lambda sets. */
@@ -1290,9 +2203,21 @@ public abstract sealed class Calls permits Client {
     return getPolicy(request.build());
   }
 
+  /** Begins {@link #getPolicy(GetPolicyRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<GetPolicyResponse> getPolicyAsync(GetPolicyRequest request) {
+    return call("biomatch.v1.PolicyService/GetPolicy", request, GetPolicyResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #getPolicyAsync(GetPolicyRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<GetPolicyResponse> getPolicyAsync(Consumer<GetPolicyRequest.Builder> fields) {
+    var request = GetPolicyRequest.newBuilder();
+    fields.accept(request);
+    return getPolicyAsync(request.build());
+  }
+
   /** Lists the versions that were proposed, newest first. */
   public ListPoliciesResponse listPolicies(ListPoliciesRequest request) {
-    return call("biomatch.v1.PolicyService/ListPolicies", request, ListPoliciesResponse.getDefaultInstance());
+    return Tasks.await(listPoliciesAsync(request));
   }
 
   /** Calls {@link #listPolicies(ListPoliciesRequest)} with the fields that a lambda sets. */
@@ -1302,9 +2227,21 @@ public abstract sealed class Calls permits Client {
     return listPolicies(request.build());
   }
 
+  /** Begins {@link #listPolicies(ListPoliciesRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ListPoliciesResponse> listPoliciesAsync(ListPoliciesRequest request) {
+    return call("biomatch.v1.PolicyService/ListPolicies", request, ListPoliciesResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #listPoliciesAsync(ListPoliciesRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ListPoliciesResponse> listPoliciesAsync(Consumer<ListPoliciesRequest.Builder> fields) {
+    var request = ListPoliciesRequest.newBuilder();
+    fields.accept(request);
+    return listPoliciesAsync(request.build());
+  }
+
   /** Returns the restores in this node's audit log. */
   public ListRestoresResponse listRestores(ListRestoresRequest request) {
-    return call("biomatch.v1.RecoveryService/ListRestores", request, ListRestoresResponse.getDefaultInstance());
+    return Tasks.await(listRestoresAsync(request));
   }
 
   /** Calls {@link #listRestores(ListRestoresRequest)} with the fields that a lambda sets. */
@@ -1314,9 +2251,21 @@ public abstract sealed class Calls permits Client {
     return listRestores(request.build());
   }
 
+  /** Begins {@link #listRestores(ListRestoresRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<ListRestoresResponse> listRestoresAsync(ListRestoresRequest request) {
+    return call("biomatch.v1.RecoveryService/ListRestores", request, ListRestoresResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #listRestoresAsync(ListRestoresRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<ListRestoresResponse> listRestoresAsync(Consumer<ListRestoresRequest.Builder> fields) {
+    var request = ListRestoresRequest.newBuilder();
+    fields.accept(request);
+    return listRestoresAsync(request.build());
+  }
+
   /** Reads a part of a gallery, and returns a handle for each subject with a wanted pseudonym. */
   public FindPseudonymsResponse findPseudonyms(FindPseudonymsRequest request) {
-    return call("biomatch.v1.RecoveryService/FindPseudonyms", request, FindPseudonymsResponse.getDefaultInstance());
+    return Tasks.await(findPseudonymsAsync(request));
   }
 
   /** Calls {@link #findPseudonyms(FindPseudonymsRequest)} with the fields that a lambda sets. */
@@ -1326,9 +2275,21 @@ public abstract sealed class Calls permits Client {
     return findPseudonyms(request.build());
   }
 
+  /** Begins {@link #findPseudonyms(FindPseudonymsRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<FindPseudonymsResponse> findPseudonymsAsync(FindPseudonymsRequest request) {
+    return call("biomatch.v1.RecoveryService/FindPseudonyms", request, FindPseudonymsResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #findPseudonymsAsync(FindPseudonymsRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<FindPseudonymsResponse> findPseudonymsAsync(Consumer<FindPseudonymsRequest.Builder> fields) {
+    var request = FindPseudonymsRequest.newBuilder();
+    fields.accept(request);
+    return findPseudonymsAsync(request.build());
+  }
+
   /** Erases what lost entries had erased, and reports their legal holds. */
   public RepeatErasuresResponse repeatErasures(RepeatErasuresRequest request) {
-    return call("biomatch.v1.RecoveryService/RepeatErasures", request, RepeatErasuresResponse.getDefaultInstance());
+    return Tasks.await(repeatErasuresAsync(request));
   }
 
   /** Calls {@link #repeatErasures(RepeatErasuresRequest)} with the fields that a lambda sets. */
@@ -1336,5 +2297,17 @@ public abstract sealed class Calls permits Client {
     var request = RepeatErasuresRequest.newBuilder();
     fields.accept(request);
     return repeatErasures(request.build());
+  }
+
+  /** Begins {@link #repeatErasures(RepeatErasuresRequest)}. Cancelling the future cancels the call. */
+  public CompletableFuture<RepeatErasuresResponse> repeatErasuresAsync(RepeatErasuresRequest request) {
+    return call("biomatch.v1.RecoveryService/RepeatErasures", request, RepeatErasuresResponse.getDefaultInstance());
+  }
+
+  /** Calls {@link #repeatErasuresAsync(RepeatErasuresRequest)} with the fields that a lambda sets. */
+  public CompletableFuture<RepeatErasuresResponse> repeatErasuresAsync(Consumer<RepeatErasuresRequest.Builder> fields) {
+    var request = RepeatErasuresRequest.newBuilder();
+    fields.accept(request);
+    return repeatErasuresAsync(request.build());
   }
 }

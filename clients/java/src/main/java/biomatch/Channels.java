@@ -41,7 +41,7 @@ final class Channels {
   /** Starts a call under the lock, so that no renewal shuts its channel down first. */
   synchronized <T> T start(String address, Function<Channel, T> call) {
     if (closed) {
-      throw new IllegalStateException("the client is closed");
+      throw closedError();
     }
     try {
       load();
@@ -60,6 +60,10 @@ final class Channels {
     closed = true;
     current.values().forEach(ManagedChannel::shutdownNow);
     former.forEach(ManagedChannel::shutdownNow);
+  }
+
+  static IllegalStateException closedError() {
+    return new IllegalStateException("the client is closed");
   }
 
   private void load() throws IOException {

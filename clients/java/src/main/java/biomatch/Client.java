@@ -6,12 +6,12 @@ import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ProxyDetector;
-import io.grpc.Status;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -25,6 +25,7 @@ public final class Client extends Calls implements AutoCloseable {
   private final Channels channels;
   private final Failover failover;
   private final Position position = new Position();
+  private final Tasks tasks = new Tasks();
   private final Duration oneTry;
   private final Duration allTries;
 
@@ -44,6 +45,7 @@ public final class Client extends Calls implements AutoCloseable {
   @Override
   public void close() {
     channels.close();
+    tasks.close();
   }
 
   /**
@@ -54,36 +56,40 @@ public final class Client extends Calls implements AutoCloseable {
    * @throws BiomatchException with DEADLINE_EXCEEDED after the timeout, or CANCELLED if interrupted
    */
   public AwaitCaseResponse awaitVerdict(String purpose, String caseId, Duration timeout) {
+    return Tasks.await(awaitVerdictAsync(purpose, caseId, timeout));
+  }
+
+  /** Begins {@link #awaitVerdict}. Cancelling the future ends the wait. */
+  public CompletableFuture<AwaitCaseResponse> awaitVerdictAsync(
+      String purpose, String caseId, Duration timeout) {
     var request = AwaitCaseRequest.newBuilder().setPurpose(purpose).setCaseId(caseId).build();
     var times = new Backoff(oneTry, Builder.positive("timeout", timeout), false);
     // Each call is short, so that its pauses stay short during an outage.
-    return Verdicts.await(times, () -> repeat("biomatch.v1.CaseService/AwaitCase", request,
-        AwaitCaseResponse.getDefaultInstance(), times.nextTry()));
+    return tasks.start(() -> new Verdicts(times, () -> repeat("biomatch.v1.CaseService/AwaitCase",
+        request, AwaitCaseResponse.getDefaultInstance(), times.nextTry())).run());
   }
 
   @Override
-  <R extends Message> R call(String name, Message request, R response) {
-    return repeat(name, request, response, allTries);
+  <R extends Message> CompletableFuture<R> call(String name, Message request, R response) {
+    return tasks.start(() -> repeat(name, request, response, allTries));
   }
 
-  private <R extends Message> R repeat(String name, Message request, R response, Duration limit) {
+  private <R extends Message> CompletableFuture<R> repeat(
+      String name, Message request, R response, Duration limit) {
     var method = Exchange.method(MethodType.UNARY, name, response);
     Message named = RequestIds.named(request);
     var backoff = new Backoff(oneTry, limit, failover.hasSeveral());
-    BiomatchException notConnected = null;
-    while (true) {
-      try {
-        return start(method, backoff.left(), backoff::nextTry).ask(named);
-      } catch (BiomatchException error) {
-        if (!backoff.pause(error)) {
-          position.failed(error);
-          // The last try may be too short to learn again why no connection can be made.
-          boolean timedOut = error.code() == Status.Code.DEADLINE_EXCEEDED;
-          throw timedOut && notConnected != null ? notConnected : error;
-        }
-        notConnected = error.getCause() instanceof IOException ? error : null;
-      }
-    }
+    return new Repeats<>(backoff, position, () -> once(method, named, backoff)).run();
+  }
+
+  /** Makes one try. Its deadline is set last, because health checks take time. */
+  private <R> CompletableFuture<R> once(
+      MethodDescriptor<Message, R> method, Message request, Backoff backoff) {
+    return failover.choose(method.getServiceName(), backoff.left()).thenCompose(address -> {
+      var call = channels.start(address, channel ->
+          new Unary<>(channel, method, backoff.nextTry(), position.headers(), observer(method)));
+      return call.ask(request);
+    });
   }
 
   @Override
@@ -105,13 +111,13 @@ public final class Client extends Calls implements AutoCloseable {
   }
 
   private <R extends Message> Exchange<R> open(MethodDescriptor<Message, R> method) {
-    return start(method, allTries, () -> allTries);
+    var address = tasks.start(() -> failover.choose(method.getServiceName(), allTries));
+    return channels.start(Tasks.await(address),
+        channel -> new Exchange<>(channel, method, allTries, position.headers(), observer(method)));
   }
 
-  /** Starts a try or a stream. The limit is asked for last, because health checks take time. */
-  private <R extends Message> Exchange<R> start(
-      MethodDescriptor<Message, R> method, Duration left, Supplier<Duration> limit) {
-    Exchange.Observer observer = (trailers, error) -> {
+  private Exchange.Observer observer(MethodDescriptor<Message, ?> method) {
+    return (trailers, error) -> {
       position.note(trailers);
       if (error != null && error.isRetryable()) {
         failover.forget(method.getServiceName());
@@ -120,8 +126,6 @@ public final class Client extends Calls implements AutoCloseable {
         position.failed(error);
       }
     };
-    return channels.start(failover.choose(method.getServiceName(), left),
-        channel -> new Exchange<>(channel, method, limit.get(), position.headers(), observer));
   }
 
   /** The settings of a client. It needs {@code ca}, and either {@code pem} or {@code pkcs12}. */

@@ -19,12 +19,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * One try of a call, or one stream, with blocking methods. The senders, the reader and gRPC's
- * threads share its monitor. At most one response is buffered.
+ * One stream, with blocking methods. The senders, the reader and gRPC's threads share its monitor.
+ * At most one response is buffered.
  */
 final class Exchange<R extends Message> extends ClientCall.Listener<R> {
   interface Observer {
-    /** Is called at the end, unless the caller cancelled. The error is null after a success. */
+    /** Is called at the end, except of a cancelled stream. The error is null after a success. */
     void ended(Metadata trailers, BiomatchException error);
   }
 
@@ -40,13 +40,12 @@ final class Exchange<R extends Message> extends ClientCall.Listener<R> {
   private RuntimeException failure;
   private BiomatchException reported;
 
-  /** Starts the call. The limit is a unary call's deadline, and a stream's limit on silence. */
+  /** Starts the stream with a limit on silence. */
   Exchange(Channel channel, MethodDescriptor<Message, R> method, Duration limit, Metadata headers,
       Observer observer) {
     this.limit = limit;
     this.observer = observer;
-    call = channel.newCall(method, method.getType() != MethodType.UNARY ? CallOptions.DEFAULT
-        : CallOptions.DEFAULT.withDeadlineAfter(limit.toNanos(), TimeUnit.NANOSECONDS));
+    call = channel.newCall(method, CallOptions.DEFAULT);
     call.start(this, headers);
     call.request(1);
   }
@@ -57,18 +56,6 @@ final class Exchange<R extends Message> extends ClientCall.Listener<R> {
     var requests = ProtoUtils.<Message>marshaller(Empty.getDefaultInstance());
     return MethodDescriptor.newBuilder(requests, ProtoUtils.marshaller(response))
         .setType(type).setFullMethodName(name).build();
-  }
-
-  /** Sends the only request, and returns the only response. */
-  synchronized R ask(Message request) {
-    sendOnly(request);
-    R answer = receive();
-    if (answer == null || receive() != null) {
-      cancel(null);
-      throw BiomatchException.of(
-          Status.INTERNAL.withDescription("a call needs exactly one response"), new Metadata());
-    }
-    return answer;
   }
 
   synchronized void sendOnly(Message request) {
