@@ -251,8 +251,7 @@ class SiemTest(Following):
         wait_for(lambda: self.append(1) or self.written - before > len(self.text("biomatch-audit.sent")) + 3, "unconfirmed lines")
         self.assertFalse(self.may_rotate())
         self.listen(1)
-        wait_for(lambda: self.received and self.received[-1]["sequence"] == self.written - 1, "the last line")
-        self.assertEqual({line["sequence"] for line in self.received}, set(range(self.written)))
+        wait_for(lambda: {line["sequence"] for line in self.received} == set(range(self.written)), "every line")
         wait_for(self.may_rotate, "the confirmation")
 
     def test_every_entry_arrives(self):

@@ -140,7 +140,7 @@ function classLines(site, { class: name, state, expected, connected, certified, 
   const isOnDuty = state === 'open' || state === 'away';
   return [element('p', isOnDuty ? '' : 'none', element('strong', '', `${count(connected)} of ${count(expected)}`), ` ${name}`,
     isOnDuty || state === site.state ? '' : `, ${state}`),
-  ...(missing && connected ? [element('p', 'lack', `missing: № ${absent}`)] : []),
+  ...(missing && site.state !== 'away' ? [element('p', 'lack', `missing: № ${absent}`)] : []),
   ...(uncertified ? [element('p', 'lack', `no valid certificate known${certified ? `: № ${uncertified}` : ''}`)] : [])];
 }
 
