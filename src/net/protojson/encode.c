@@ -343,7 +343,7 @@ int protojson_write_error(enum grpc_status code, struct bytes message, struct by
 	encode_put(&e, "{\"code\":\"");
 	for (const char *at = code == GRPC_CANCELLED ? "canceled" : grpc_status_name(code); *at;
 	     at++)
-		encode_print(&e, "%c", tolower(*at));
+		encode_print(&e, "%c", tolower((uint8_t)*at));
 	encode_put(&e, "\",\"message\":");
 	encode_string(&e, message);
 	encode_details(&e, details);

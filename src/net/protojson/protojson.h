@@ -12,6 +12,7 @@
 #ifndef NET_PROTOJSON_PROTOJSON_H
 #define NET_PROTOJSON_PROTOJSON_H
 
+#include "base/bytes.h"
 #include "net/wire/wire.h"
 
 /* Why a text was refused. Both strings are ASCII, and contain no value of the text. */

@@ -38,7 +38,8 @@ void values_name(const ProtobufCFieldDescriptor *field, char out[VALUES_TEXT])
 
 	for (const char *at = field->name; *at && n < VALUES_TEXT - 1; at++) {
 		if (*at != '_')
-			out[n++] = (char)(at > field->name && at[-1] == '_' ? toupper(*at) : *at);
+			out[n++] = (char)(at > field->name && at[-1] == '_' ? toupper((uint8_t)*at)
+									    : *at);
 	}
 	out[n] = '\0';
 }
