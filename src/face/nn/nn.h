@@ -5,8 +5,8 @@
  * elsewhere.
  *
  * The file is read once. Batch normalisation, biases, activations and residual sums
- * become part of the convolution before them, memory is planned for the whole network,
- * and nn_run allocates nothing.
+ * become part of the convolution before them, dead channels are removed, memory is planned
+ * for the whole network, and nn_run allocates nothing.
  *
  * Thread: a network belongs to one thread; different networks run at the same time.
  * Errors: BM_EPACK for a damaged file, BM_EINVAL for one that needs what is not built

@@ -49,5 +49,6 @@ void nn_run(struct nn *net, const struct nn_picture *picture)
 		nn_read_row(net, y, row, net->input->data + y * row);
 	for (const struct nn_step *step = net->steps; step; step = step->next)
 		step->run(net, step);
+	net->picture = NULL;
 	run_restore_denormals(control);
 }
