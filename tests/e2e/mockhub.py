@@ -25,7 +25,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         kind = "info" if self.path.startswith("/api/") else "head" if self.command == "HEAD" else "bytes"
         digest = hashlib.sha256(hub.data).hexdigest()
         hub.seen.append((kind, self.path, self.headers["Authorization"]))
-        if hub.faults.get(kind):
+        if self.headers["Authorization"] == "Bearer outdated":
+            self.answer(401)
+        elif hub.faults.get(kind):
             fault = hub.faults[kind].pop(0)
             if fault:  # 0 closes the connection without an answer
                 self.answer(fault, b"busy", hub.fault_headers)

@@ -90,6 +90,15 @@ class PacksTest(unittest.TestCase):
         self.biomatch("packs", "sface", "--into=packs")
         self.assertEqual((self.listed()["sface"]["state"], manifest.read_text(), self.hub.kinds()), ("installed", own, ["info", "bytes"]))
 
+    def test_a_pinned_revision_an_outdated_login_and_the_cache(self):
+        revision = yaml.safe_load(Path(ROOT, "config/packs/sface/recipe.yaml").read_text())["revision"]
+        self.environment["HF_TOKEN"] = "outdated"
+        self.hub.faults = {"info": [404]}  # a mirror that has the branch main alone
+        self.biomatch("packs", "--default", "--into=packs")
+        self.biomatch("packs", "--default", "--into=again")
+        self.assertEqual([(os.path.basename(path).split("?")[0], token) for _, path, token in self.hub.seen],
+                         [(revision, "Bearer outdated"), (revision, None), ("main", None), (RECOGNISER.name, None)])
+
     def test_from_a_file_a_folder_and_a_bundle(self):
         (self.install() / "packs/faceplugin-0.0.1/model/fr_detect.onnx").unlink()
         models = self.dir / "bundle/biomatchd-1/models"
@@ -174,6 +183,7 @@ class PacksTest(unittest.TestCase):
     def test_demo_with_and_without_the_hub(self):
         self.assertRegex(self.demo(), r"\nbiomatchd .* the pack sface-1.0.0\n")
         self.refuse()
+        shutil.rmtree(self.dir / ".cache")
         self.assertRegex(self.demo(), r"\n%s\nbiomatchd .* the pack faceplugin-0.0.1\n" % FALLBACK)
 
     def test_try_with_the_hub(self):

@@ -10,6 +10,7 @@
 #include "session.h"
 
 #define HUB_DEFAULT "https://huggingface.co"
+#define HUB_MAIN    "main"
 #define HUB_WORD    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-+"
 
 static const char *hub_text(const json_t *object, const char *key)
@@ -80,6 +81,10 @@ static int hub_resolve(struct hub *hub)
 	json_t *info = NULL;
 	int error = hub_request_info(hub, &info);
 
+	if (error && hub->is_refused && *file->sha256 && strcmp(file->revision, HUB_MAIN) != 0) {
+		strcpy(file->revision, HUB_MAIN);
+		error = hub_request_info(hub, &info);
+	}
 	if (!error &&
 	    !hub_copy(hub_text(info, "sha"), HUB_HEX, file->revision, sizeof(file->revision))) {
 		hub->is_down = true;
@@ -167,6 +172,19 @@ static int hub_ask(struct hub *hub)
 	return 0;
 }
 
+static bool hub_find_by_digest(struct hub *hub)
+{
+	const struct hub_file asked = *hub->file;
+
+	if (hub_cache_find(hub))
+		return true;
+	strcpy(hub->file->revision, HUB_MAIN);
+	if (hub_cache_find(hub))
+		return true;
+	*hub->file = asked;
+	return false;
+}
+
 static void hub_begin(struct hub *hub, const char *endpoint)
 {
 	snprintf(hub->message, HUB_MESSAGE_LEN, "out of memory");
@@ -197,11 +215,13 @@ int hub_download(struct hub_file *file, const struct hub_options *options,
 
 	hub_begin(&hub, hub_getenv("HF_ENDPOINT") ?: HUB_DEFAULT);
 	if (!*file->revision)
-		strcpy(file->revision, "main");
+		strcpy(file->revision, HUB_MAIN);
 	if (!hub_is_name(file->revision) || (*file->name && !hub_is_name(file->name)))
 		return hub_fail(&hub, BM_EINVAL,
 				"the revision or the file's name has a control character, or a "
 				"part that is empty, \".\" or \"..\"; correct it");
+	if (*file->sha256 && hub_find_by_digest(&hub))
+		return 0;
 	if (!hub_is_set("HF_HUB_OFFLINE"))
 		return hub_ask(&hub);
 	if (hub_cache_find(&hub))

@@ -33,6 +33,10 @@ struct hub_options {
 	bool quiet;          /* no warnings; progress only on a terminal */
 };
 
+/*
+ * A file with a known digest is the same wherever it is found. So the caches come first, and the
+ * branch main stands in for a revision that a mirror lacks.
+ */
 int hub_download(struct hub_file *file, const struct hub_options *options,
 		 char message[HUB_MESSAGE_LEN]) BM_MUST_CHECK;
 /*

@@ -66,12 +66,14 @@ static char *request_read_token(void)
 }
 
 /* libcurl sends the token to no other host or port. */
-static CURLcode request_set_token(CURL *curl)
+static CURLcode request_set_token(struct hub *hub)
 {
+	CURL *curl = hub->curl;
 	char *text = request_read_token(), *rest;
 	const char *token = text ? strtok_r(text, " \t\r\n", &rest) : NULL;
 	CURLcode code = CURLE_OK;
 
+	hub->sends_token = token;
 	if (token)
 		code = curl_easy_setopt(curl, CURLOPT_HTTPAUTH, CURLAUTH_BEARER)
 			       ?: curl_easy_setopt(curl, CURLOPT_XOAUTH2_BEARER, token);
@@ -107,7 +109,7 @@ int hub_request_open(struct hub *hub)
 	    curl_easy_setopt(c, CURLOPT_XFERINFOFUNCTION, request_on_progress) ||
 	    curl_easy_setopt(c, CURLOPT_XFERINFODATA, hub) ||
 	    (ca && curl_easy_setopt(c, CURLOPT_CAINFO, ca)) ||
-	    (!hub->is_folder && request_set_token(c)))
+	    (!hub->is_folder && request_set_token(hub)))
 		return BM_ENOMEM;
 	return 0;
 }
@@ -196,12 +198,14 @@ static int request_fail(struct hub *hub, CURLcode code)
 	if (hub->is_folder)
 		return hub_fail(hub, BM_ENET, "%s does not deliver %s: %s", hub->endpoint,
 				file->name, why);
+	hub->is_refused = status == 401 || status == 403 || status == 404;
 	/* A hub answers 401 for a name that it lacks, too: it might be a private one. */
 	if (status == 401 || status == 403)
 		return hub_fail(hub, BM_ENET,
 				"the hub refuses %s (HTTP %ld); check the name, and for a private "
-				"or gated model accept its terms and set HF_TOKEN",
-				file->repository, status);
+				"or gated model accept its terms and set HF_TOKEN%s",
+				file->repository, status,
+				hub->token_failed ? "; it did not accept your present token" : "");
 	if (status == 404)
 		return hub_fail(hub, BM_ENET,
 				"the hub has no %s@%s (HTTP 404); check name and revision",
@@ -249,6 +253,18 @@ static bool request_wait(struct hub *hub, CURLcode code, unsigned repeats)
 	return true;
 }
 
+/* A hub refuses an outdated token even for a public file. Returns true for a repeat without it. */
+static bool request_drop_token(struct hub *hub, CURLcode code)
+{
+	const long status = request_status(hub, code);
+
+	if (!hub->sends_token || (status != 401 && status != 403))
+		return false;
+	hub->sends_token = false;
+	hub->token_failed = true;
+	return !curl_easy_setopt(hub->curl, CURLOPT_XOAUTH2_BEARER, NULL);
+}
+
 /* A download continues at once if it got more bytes, or if the hub cannot resume it. */
 static int request_repeat(struct hub *hub, const char *url, CURLcode (*attempt)(struct hub *))
 {
@@ -262,6 +278,8 @@ static int request_repeat(struct hub *hub, const char *url, CURLcode (*attempt)(
 
 		if (!code)
 			return 0;
+		if (request_drop_token(hub, code))
+			continue;
 		if (code == CURLE_WRITE_ERROR ||
 		    (advanced ? ++parts == REQUEST_PARTS : !request_wait(hub, code, repeats++)))
 			return request_fail(hub, code);

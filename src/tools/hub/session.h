@@ -22,6 +22,8 @@ struct hub {
 	char stated[HUB_SHA256_LEN]; /* the file's SHA-256, if the hub states one */
 	bool is_only;                /* the repository has no other network */
 	bool is_down;                /* a request failed for lack of a working hub */
+	bool is_refused;             /* the hub has answered that it will not deliver this */
+	bool sends_token, token_failed;
 
 	CURL *curl;
 	char why[CURL_ERROR_SIZE];

@@ -51,6 +51,7 @@ static int install_download(struct install *in)
 		return packs_fail(error, "%s", message);
 	root = yaml_tree_root(recipe);
 	snprintf(file.repository, sizeof(file.repository), "%s", known_text(root, "repository"));
+	snprintf(file.revision, sizeof(file.revision), "%s", known_text(root, "revision"));
 	snprintf(file.name, sizeof(file.name), "%s", known_text(root, "file"));
 	snprintf(file.sha256, sizeof(file.sha256), "%s", known_text(root, "sha256"));
 	yaml_tree_close(recipe);

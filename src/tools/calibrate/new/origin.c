@@ -28,6 +28,8 @@ static void origin_apply(const struct yaml_tree *recipe, struct origin *o)
 	if (!*o->file && !strcasecmp(o->repository, origin_value(recipe, "repository"))) {
 		ORIGIN_SET(o->file, origin_value(recipe, "file"));
 		ORIGIN_SET(o->sha256, *o->revision ? "" : origin_value(recipe, "sha256"));
+		if (!*o->revision)
+			ORIGIN_SET(o->revision, origin_value(recipe, "revision"));
 	} else if (*o->sha256 && !strcmp(o->sha256, origin_value(recipe, "sha256"))) {
 		ORIGIN_SET(o->name, origin_value(recipe, "name"));
 		ORIGIN_SET(o->licence, origin_value(recipe, "licence"));
