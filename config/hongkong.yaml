@@ -10,9 +10,7 @@
 #   drivers      cross-boundary drivers who chose the vehicle e-Channel
 #   residents    the register of persons
 #
-# Residents are known by the number of their identity card. With this rule A123456(3), A1234563 and a123456 (3) are one person:
-#
-#   biomatch gallery create residents --pattern='[A-Z]{1,2}[0-9]{6}[0-9A]' --case=upper --ignore='() '
+# `biomatch init --policy` creates them; docs/deploy.md has all steps.
 #
 # Rates. Gates accept one stranger in 2,000 (0.05 %, what the European Entry/Exit System asks for), the issue of a document one
 # in 10,000. The searches for duplicates and for morphs may each refer one honest applicant in a hundred; for drivers, whom an
@@ -67,6 +65,10 @@
 # advice to renew it.
 version: hongkong-1
 deployment: hongkong
+
+galleries:
+  # Residents are known by the number of their identity card. A123456(3), A1234563 and a123456 (3) are one person.
+  residents: {pattern: '[A-Z]{1,2}[0-9]{6}[0-9A]', case: upper, ignore: '() '}
 
 purposes:
   # 1a. A visitor leaves by self-service: against the photograph taken on arrival.

@@ -265,6 +265,12 @@
 #     galleries:
 #       residents: {pattern: '[A-Z][0-9]{7}', case: upper, ignore: '() '}
 #
+# `biomatch init --policy` and `biomatch gallery create --policy` create the galleries that the purposes name. `galleries` adds
+# others, and rules for ids, as the options of `gallery create` do. A gallery that exists keeps its rule.
+#
+#     galleries:
+#       residents: {pattern: '[A-Z][0-9]{7}', case: upper, ignore: '() '}
+#
 # Officers' certificates and the provider give a rank from 0 to 99, or a title that the policy translates:
 #
 #     ranks: {Immigration Officer: 2, Senior Immigration Officer: 3, staff/u1@example.org: 3}

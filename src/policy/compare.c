@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "base/memstream.h"
+#include "galleries.h"
 #include "option.h"
 
 static void compare_put(const struct policy_option *o, const struct policy_purpose *p, FILE *out)
@@ -165,5 +166,6 @@ int policy_compare(const struct policy *from, const struct policy *to, FILE *out
 	hours_compare(&from->opening, &to->opening, out);
 	compare_groups(from, to, "removed", out);
 	compare_groups(to, from, "added", out);
+	policy_compare_galleries(from, to, out);
 	return compare_purposes(from, to, out);
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "galleries.h"
 #include "option.h"
 #include "review.h"
 
@@ -250,7 +251,7 @@ static int load_purpose(struct policy_loader *l, const struct yaml_value *map,
 		error = check_rehearsal(l, map, p);
 	if (!error)
 		error = policy_check_morphs(l, policy_find_key(map, "morphs") ?: map, p);
-	return error ? error : check_targets(l, map, p);
+	return error || !l->pack ? error : check_targets(l, map, p);
 }
 
 static int load_purposes(struct policy_loader *l, const struct yaml_value *list)
@@ -291,6 +292,8 @@ static int load_root(struct policy_loader *l)
 			error = policy_read_name(l, v, &policy->version);
 		else if (!strcmp(v->key, "deployment"))
 			error = policy_read_name(l, v, &policy->deployment);
+		else if (!strcmp(v->key, "galleries"))
+			error = policy_check_galleries(policy, l->message);
 		else if (!strcmp(v->key, "purposes"))
 			error = load_purposes(l, v);
 		else if (!strcmp(v->key, "ranks"))
@@ -341,7 +344,8 @@ int policy_open(const char *path, const struct pack *pack, struct policy **out,
 
 	if (!error)
 		error = load_tree(tree, pack, out, message);
-	if (!error)
+	/* Tools read a policy without a pack. The daemon checks its targets, and warns. */
+	if (!error && pack)
 		policy_warn(*out);
 	return error;
 }

@@ -49,7 +49,7 @@ static int morphs_check_rate(struct policy_loader *l, const struct yaml_value *a
 	double smallest;
 	float score;
 
-	if (!pack_remainder_threshold(l->pack, share, &score, &smallest))
+	if (!l->pack || !pack_remainder_threshold(l->pack, share, &score, &smallest))
 		return 0;
 	return POLICY_FAIL(
 		l, at,

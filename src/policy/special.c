@@ -144,7 +144,7 @@ static int load_pad(struct policy_loader *l, const struct policy_option *o,
 {
 	int error = policy_kind_choice.load(l, o, v, p);
 
-	if (!error && p->pad && !l->pack->n_liveness)
+	if (!error && p->pad && l->pack && !l->pack->n_liveness)
 		return POLICY_FAIL(l, v, "model pack %s cannot tell who is live: pad must be off",
 				   l->pack->model);
 	return error;
@@ -158,7 +158,8 @@ static int load_minimum(struct policy_loader *l, const struct yaml_value *v, str
 
 	if (quality_component_parse(v->key, &component))
 		return POLICY_FAIL(l, v, "no component of quality is called \"%s\"", v->key);
-	if (component == QUALITY_MOUTH_CLOSED && l->pack->landmarks_kind != PACK_LANDMARKS_68)
+	if (component == QUALITY_MOUTH_CLOSED && l->pack &&
+	    l->pack->landmarks_kind != PACK_LANDMARKS_68)
 		return POLICY_FAIL(l, v, "model pack %s cannot judge %s", l->pack->model, v->key);
 	error = policy_read_count(l, v, 1, QUALITY_MAX, &least);
 	asked->value[component] = (uint8_t)least;

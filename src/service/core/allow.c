@@ -1,5 +1,7 @@
 #include "allow.h"
 
+#include "policy/members.h"
+
 static int allow_explain(struct service_call *call, enum policy_operation operation)
 {
 	const struct policy *policy = call->policy->policy;
@@ -15,6 +17,12 @@ static int allow_explain(struct service_call *call, enum policy_operation operat
 			  "it has the operation %s only for other galleries", name);
 }
 
+static int allow_explain_peer(struct service_call *call)
+{
+	return call_fail(call, BM_EPEER, NULL,
+			 policy_why_unlisted(call->policy->policy, call->client.uri));
+}
+
 int allow_operation(struct service_call *call, enum policy_operation operation, const char *gallery)
 {
 	int error = policy_decide(call->policy->policy, call->client.uri, call->request.purpose,
@@ -22,6 +30,8 @@ int allow_operation(struct service_call *call, enum policy_operation operation, 
 
 	if (error)
 		error = call_deny(call, error);
+	if (error == BM_EPEER)
+		return allow_explain_peer(call);
 	return error == BM_EDENIED ? allow_explain(call, operation) : error;
 }
 

@@ -1,0 +1,150 @@
+#include "members.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "base/clock.h"
+#include "base/parse.h"
+#include "loaded.h"
+#include "posts.h"
+
+static bool members_in_range(const struct estate_group *group, uint64_t number)
+{
+	return number >= group->first && number - group->first < group->count;
+}
+
+static bool members_has(const struct estate_group *group, uint64_t number)
+{
+	for (size_t i = 0; i < group->n_retired; i++) {
+		if (group->retired[i] == number)
+			return false;
+	}
+	return members_in_range(group, number) && clock_wall_ms() < group->until_ms;
+}
+
+/* A later group may reuse the numbers of an earlier one. Returns n_groups if no group has it. */
+static size_t members_first_group(const struct policy *policy, const char *site, const char *class,
+				  uint64_t number)
+{
+	for (size_t i = 0; i < policy->n_groups; i++) {
+		const struct estate_group *group = &policy->groups[i];
+
+		if (!strcmp(group->site, site) && !strcmp(group->class, class) &&
+		    members_has(group, number))
+			return i;
+	}
+	return policy->n_groups;
+}
+
+/* Completes a member from its group and number. */
+static void members_describe(const struct policy *policy, struct policy_member *member)
+{
+	const struct estate_group *group = &policy->groups[member->group];
+	size_t at = member->group;
+	struct policy_post post;
+
+	member->site = group->site;
+	member->class = group->class;
+	member->serves_travellers = policy_next_post(policy, MAX(group->from_ms, 0), &at, &post) &&
+				    post.duty != POLICY_OFFICE;
+	snprintf(member->uri, sizeof(member->uri), "biomatch://%s/%s/%s/%" PRIu64,
+		 policy->deployment, group->site, group->class, member->number);
+}
+
+bool policy_next_member(const struct policy *policy, struct policy_member *member)
+{
+	while (member->group < policy->n_groups) {
+		const struct estate_group *group = &policy->groups[member->group];
+
+		member->number = MAX(member->number + 1, group->first);
+		if (!members_in_range(group, member->number)) {
+			member->group++;
+			member->number = 0;
+		} else if (members_first_group(policy, group->site, group->class, member->number) ==
+			   member->group) {
+			members_describe(policy, member);
+			return true;
+		}
+	}
+	return false;
+}
+
+bool policy_find_member(const struct policy *policy, const char *uri, struct policy_member *out)
+{
+	struct policy_endpoint peer;
+
+	if (policy_endpoint_parse(uri, &peer) ||
+	    parse_uint(peer.number, 1, UINT64_MAX, &out->number))
+		return false;
+	out->group = members_first_group(policy, peer.site, peer.class, out->number);
+	if (out->group == policy->n_groups)
+		return false;
+	members_describe(policy, out);
+	return !strcmp(out->uri, uri);
+}
+
+/* Counts how many of site, class and number agree with a group, in this order. */
+static unsigned members_agreement(const struct estate_group *group,
+				  const struct policy_endpoint *peer)
+{
+	uint64_t number;
+
+	if (strcmp(group->site, peer->site) != 0)
+		return 0;
+	if (strcmp(group->class, peer->class) != 0)
+		return 1;
+	return !parse_uint(peer->number, 1, UINT64_MAX, &number) && members_in_range(group, number)
+		       ? 3
+		       : 2;
+}
+
+const char *policy_why_unlisted(const struct policy *policy, const char *uri)
+{
+	static const char *const reasons[] = {
+		"the estate does not list this site",
+		"the estate does not list this class at this site",
+		"the estate does not list this number",
+		"the estate lists it as retired, or for other days",
+	};
+	struct policy_endpoint peer;
+	unsigned best = 0;
+
+	if (policy_endpoint_parse(uri, &peer))
+		return "the name is not biomatch://DEPLOYMENT/SITE/CLASS/NUMBER";
+	if (strcmp(peer.deployment, policy->deployment) != 0)
+		return "the policy is for another deployment";
+	if (!policy->n_groups || estate_find(policy, &peer))
+		return NULL;
+	for (size_t i = 0; i < policy->n_groups; i++) {
+		const unsigned agreement = members_agreement(&policy->groups[i], &peer);
+
+		best = MAX(best, agreement);
+	}
+	return reasons[best];
+}
+
+static bool members_try_office(const struct policy *policy, const char *class,
+			       char out[POLICY_URI_LEN])
+{
+	snprintf(out, POLICY_URI_LEN, "biomatch://%s/head-office/%s/1", policy->deployment, class);
+	return policy_lets(policy, out, POLICY_ADMIN);
+}
+
+bool policy_find_administrator(const struct policy *policy, char out[POLICY_URI_LEN])
+{
+	struct policy_member member = {0};
+
+	if (members_try_office(policy, "admin", out))
+		return true;
+	while (policy_next_member(policy, &member)) {
+		memcpy(out, member.uri, POLICY_URI_LEN);
+		if (policy_lets(policy, out, POLICY_ADMIN))
+			return true;
+	}
+	for (size_t i = 0; i < policy->n_purposes; i++) {
+		if (members_try_office(policy, policy->purposes[i].classes[0], out))
+			return true;
+	}
+	return false;
+}
