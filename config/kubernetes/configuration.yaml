@@ -3,5 +3,6 @@ ops:
   # The kubelet and Prometheus come from other addresses; the network policy says who may.
   listen: 0.0.0.0:8444
 face:
-  pack: /usr/share/biomatch/packs/faceplugin-0.0.1
+  # A folder: the pod uses the pack of its store's model, and for a new store the best one in the image.
+  pack: /usr/share/biomatch/packs
   program: /usr/libexec/biomatch-face

@@ -19,6 +19,7 @@
 #include "capacity.h"
 #include "face/pack/pack.h"
 #include "face/worker/faceworker.h"
+#include "lockout.h"
 #include "match/score/score.h"
 #include "officers.h"
 #include "offline.h"
@@ -720,6 +721,8 @@ int daemon_check(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 		error = daemon_check_first_pack(d, message) ?: daemon_check_workers(d, message);
 	if (!error)
 		daemon_judge_packs(d, message);
+	if (!error && !*message)
+		(void)!lockout_check_local(conf, d->policy, message);
 	daemon_close_parts(d, 0);
 	return error;
 }

@@ -37,7 +37,7 @@ bool daemon_tick(struct daemon *daemon);
 
 /*
  * Checks what daemon_open would read, without opening the store or the address. After a success,
- * the message is empty, or has a reservation about the staged pack.
+ * the message is empty, or has a reservation about the staged pack or the administrator.
  */
 int daemon_check(const struct conf *conf, char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 

@@ -19,14 +19,18 @@
 #include "base/repeats.h"
 #include "base/unfinished.h"
 #include "base/version.h"
+#include "choice.h"
 #include "daemon.h"
 #include "match/score/score.h"
 #include "offline.h"
 #include "offline_mend.h"
 #include "process.h"
+#include "reload.h"
 #include "store/backup/nightly.h"
 
 #define DEFAULT_CONFIG "/etc/biomatchd/biomatchd.yaml"
+/* Stands for an exit status if the daemon has to be opened again, with another pack. */
+#define MAIN_AGAIN (-1)
 
 struct arguments {
 	const char *config, *port_file, *backup, *index, *restore, *dump, *load, *key;
@@ -34,6 +38,7 @@ struct arguments {
 	struct nightly_rules nightly;
 	struct repeats repeats;
 	bool check, fsck, digest, salvage, mend, erase_damaged, log_init, log_seed, log_upgrade;
+	bool create;
 };
 
 enum {
@@ -46,6 +51,7 @@ enum {
 	KEY_NIGHTLY,
 	KEY_NIGHTS,
 	KEY_WHOLE_EVERY,
+	KEY_CREATE,
 	KEY_RESTORE,
 	KEY_DUMP,
 	KEY_LOAD,
@@ -76,6 +82,8 @@ static const struct argp_option option_list[] = {
 	{"nights", KEY_NIGHTS, "N", 0, "The number of backups that --nightly keeps", 0},
 	{"whole-every", KEY_WHOLE_EVERY, "N", 0,
 	 "Let --nightly write only the changes, except in every Nth backup", 0},
+	{"create-store", KEY_CREATE, NULL, 0,
+	 "Make the store with the galleries of the policy, then end", 0},
 	{"restore", KEY_RESTORE, "FILE", 0, "Make the store from a backup opened with --key", 0},
 	{"dump", KEY_DUMP, "FILE", 0,
 	 "Write what the store holds to a new file, readable without the store key, sealed to "
@@ -123,6 +131,9 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 		return 0;
 	case KEY_CHECK:
 		a->check = true;
+		return 0;
+	case KEY_CREATE:
+		a->create = true;
 		return 0;
 	case KEY_FSCK:
 		a->fsck = true;
@@ -189,8 +200,8 @@ static error_t main_parse_option(int key, char *value, struct argp_state *state)
 		return EINVAL;
 	case ARGP_KEY_END:
 		sealed = !!a->backup + !!a->nightly.dir + !!a->restore + !!a->dump + !!a->load;
-		if (a->check + a->mend + a->fsck + a->log_init + a->log_seed + a->log_upgrade +
-			    sealed >
+		if (a->check + a->create + a->mend + a->fsck + a->log_init + a->log_seed +
+			    a->log_upgrade + sealed >
 		    1)
 			argp_error(state, "one thing at a time");
 		if (sealed != (a->key != NULL))
@@ -240,8 +251,9 @@ static void main_reload(struct daemon *daemon, const char *config)
 	sd_notify(0, "READY=1");
 }
 
-/* Serves until a signal says to end. */
-static void main_serve(struct daemon *daemon, const char *config)
+/* Serves until a signal says to end. Returns true if the daemon needs this other pack instead. */
+static bool main_serve(struct daemon *daemon, const char *config, struct choice *choice,
+		       char pack[PATH_MAX])
 {
 	static const struct timespec second = {1, 0};
 	sigset_t signals;
@@ -249,39 +261,63 @@ static void main_serve(struct daemon *daemon, const char *config)
 	process_signals(&signals);
 	sd_notifyf(0, "READY=1\nSTATUS=serving on port %u", daemon_port(daemon));
 	for (;;) {
-		int signal = sigtimedwait(&signals, NULL, &second);
+		siginfo_t from;
+		int signal = sigtimedwait(&signals, &from, &second);
 
 		if (signal == SIGTERM || signal == SIGINT)
 			break;
-		if (signal == SIGHUP)
+		/* A call's late signal must not load the policy that was just refused for it. */
+		if (signal == SIGHUP && (from.si_pid != getpid() || daemon_reload_is_asked(daemon)))
 			main_reload(daemon, config);
 		if (daemon_tick(daemon))
 			sd_notify(0, "WATCHDOG=1");
+		if (choice_watch(choice, daemon, pack))
+			return true;
 	}
 	sd_notify(0, "STOPPING=1");
+	return false;
 }
 
-static int main_run(const struct arguments *a, const struct conf *conf)
+static int main_run_once(const struct arguments *a, struct choice *choice, const char *socket)
 {
-	char message[DAEMON_MESSAGE_LEN] = "", socket[16];
+	char message[DAEMON_MESSAGE_LEN] = "", pack[PATH_MAX];
+	const struct conf *conf = &choice->conf;
+	bool again = false;
 	struct daemon *daemon;
 	int error;
 
-	if (process_listen_socket(socket))
-		return main_fail(BM_ECONF, "systemd passed several sockets; one is served");
+	if (strcmp(choice->pack, choice->given->face.pack) != 0)
+		log_notice("pack_chosen", "directory=%s", choice->pack);
 	error = daemon_open(conf, *socket ? socket : NULL, &daemon, message);
 	if (error)
 		return main_fail(error, message);
 	if (a->port_file)
 		error = main_write_port(a->port_file, daemon_port(daemon));
 	if (!error)
-		main_serve(daemon, a->config);
+		again = main_serve(daemon, a->config, choice, pack);
 	daemon_close(daemon);
 	if (error)
 		return main_fail(error, "the port file cannot be written");
 	if (a->port_file)
 		unlink(a->port_file);
-	return EX_OK;
+	if (!again)
+		return EX_OK;
+	memcpy(choice->pack, pack, sizeof(pack));
+	return MAIN_AGAIN;
+}
+
+static int main_run(const struct arguments *a, struct choice *choice)
+{
+	char socket[16];
+	int status;
+
+	if (process_listen_socket(socket))
+		return main_fail(BM_ECONF, "systemd passed several sockets; one is served");
+	do {
+		status = main_run_once(a, choice, socket);
+	} while (status == MAIN_AGAIN && !*socket);
+	/* Only systemd can pass its socket again, so it has to restart the service. */
+	return status == MAIN_AGAIN ? EX_TEMPFAIL : status;
 }
 
 static int main_check(const struct arguments *a, const struct conf *conf)
@@ -322,6 +358,8 @@ static int main_work_offline(const struct arguments *a, const struct conf *conf)
 		error = offline_fsck(conf, &a->trust, a->digest, message);
 	else if (a->mend)
 		error = offline_mend(conf, a->erase_damaged, message);
+	else if (a->create)
+		error = offline_create(conf, message);
 	else if (a->log_init)
 		error = offline_log_init(conf, message);
 	else if (a->log_seed)
@@ -366,6 +404,18 @@ static int main_prepare_offline(const struct arguments *given, const struct conf
 	return main_work_offline(&a, &conf);
 }
 
+static void main_tell_pack(const struct conf *conf)
+{
+	char message[DAEMON_MESSAGE_LEN];
+	struct choice choice;
+
+	choice_init(&choice, conf);
+	if (*choice.missing.name && choice_advise(&choice.missing, message))
+		puts(message);
+	else if (strcmp(choice.pack, conf->face.pack) != 0)
+		printf("the service will use the pack %s\n", choice.pack);
+}
+
 int main(int argc, char **argv)
 {
 	static const struct argp argp = {
@@ -376,6 +426,7 @@ int main(int argc, char **argv)
 	};
 	struct arguments a = {.config = DEFAULT_CONFIG};
 	char message[CONF_MESSAGE_LEN], version[128];
+	struct choice choice;
 	struct conf *conf;
 	int error, status;
 
@@ -389,10 +440,13 @@ int main(int argc, char **argv)
 	if (error)
 		return main_fail(error, message);
 	log_set_level(conf->log.level);
-	if (a.fsck || a.mend || a.key || a.log_init || a.log_seed || a.log_upgrade)
-		status = main_prepare_offline(&a, conf);
+	choice_init(&choice, conf);
+	if (a.fsck || a.create || a.mend || a.key || a.log_init || a.log_seed || a.log_upgrade)
+		status = main_prepare_offline(&a, &choice.conf);
 	else
-		status = a.check ? main_check(&a, conf) : main_run(&a, conf);
+		status = a.check ? main_check(&a, &choice.conf) : main_run(&a, &choice);
+	if (!status && (a.restore || a.load))
+		main_tell_pack(conf);
 	conf_close(conf);
 	return status;
 }

@@ -67,6 +67,9 @@ int offline_dump(const struct conf *conf, const char *file, const char *public_k
 int offline_load(const struct conf *conf, const char *file, const char *private_key,
 		 char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 
+/* Makes the store of a configuration that has none yet, with the galleries of its policy. */
+int offline_create(const struct conf *conf, char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
+
 /* Makes the tables of the shared log that the configuration names. */
 int offline_log_init(const struct conf *conf, char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
 /* Allows what this version can write to it, once every node knows that. */

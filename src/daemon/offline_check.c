@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "choice.h"
 #include "face/pack/pack.h"
 #include "offline_store.h"
 #include "outgrown.h"
@@ -59,6 +60,8 @@ static int offline_find_unfit(struct offline_store *offline, const char *dir)
 
 	if (error)
 		return error == BM_ENOGALLERY ? 0 : offline_fail(offline, error, dir);
+	if (strcmp(info.model, offline->pack->model) != 0)
+		return choice_advise(&info, offline->message);
 	snprintf(offline->message, DAEMON_MESSAGE_LEN,
 		 "face.pack: gallery %s holds templates of model %s, which %s cannot read; use the "
 		 "pack that made them, or enrol anew",

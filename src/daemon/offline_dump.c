@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/unfinished.h"
+#include "choice.h"
 #include "offline_store.h"
 #include "store/dump/dump.h"
 #include "store/gallery/mend.h"
@@ -145,6 +146,25 @@ static int offline_load_staging(struct feed *feed, const struct conf *conf,
 	return error;
 }
 
+/* A dump names its model in its first gallery. The load begins again with that model's pack. */
+static int offline_load_again(struct feed *feed, const struct conf *given,
+			      const struct staging_dir *staging, const char *file)
+{
+	struct offline_store *offline = feed->offline;
+	struct conf conf = *given;
+	char pack[PATH_MAX];
+
+	if (!choice_find(given, &feed->counts.unfit, pack))
+		return choice_advise(&feed->counts.unfit, offline->message);
+	conf.face.pack = pack;
+	offline_close_store(offline);
+	*offline = (struct offline_store){.message = offline->message};
+	*offline->message = '\0';
+	if (unlink(staging->data))
+		return offline_fail_file(offline, BM_EIO, staging->data);
+	return offline_load_staging(feed, &conf, staging, file);
+}
+
 int offline_load(const struct conf *conf, const char *file, const char *private_key,
 		 char message[DAEMON_MESSAGE_LEN])
 {
@@ -161,6 +181,8 @@ int offline_load(const struct conf *conf, const char *file, const char *private_
 	feed.key = key;
 	if (!error)
 		error = offline_load_staging(&feed, conf, &staging, file);
+	if (error == BM_EMODEL && *feed.counts.unfit.name)
+		error = offline_load_again(&feed, conf, &staging, file);
 	envelope_key_close(key);
 	offline_close_store(&offline);
 	if (!error)

@@ -14,6 +14,7 @@
 #include "base/keysource.h"
 #include "base/log.h"
 #include "base/stamp.h"
+#include "lockout.h"
 #include "policy/policy.h"
 #include "store/db/db.h"
 #include "store/keys/keys.h"
@@ -72,15 +73,26 @@ bool daemon_has_two_persons(const struct conf *conf)
 	return !strcmp(conf->policy.activation, "two_persons");
 }
 
-int daemon_ask_reload(void *ctx, bool (*stop)(void *), void *stop_ctx,
+/* The name is copied, because the reload also takes place if its call has ended by then. */
+static bool daemon_note_sender(struct reloads *reloads, const char *sender)
+{
+	if (reloads->n_senders == RELOAD_SENDERS)
+		return false;
+	snprintf(reloads->senders[reloads->n_senders++], POLICY_URI_LEN, "%s", sender);
+	return true;
+}
+
+int daemon_ask_reload(void *ctx, const char *sender, bool (*stop)(void *), void *stop_ctx,
 		      struct service_reloaded out[SERVICE_RELOADED_MAX], size_t *n)
 {
 	struct reloads *reloads = &((struct daemon *)ctx)->reloads;
 	uint64_t wish;
 
 	pthread_mutex_lock(&reloads->lock);
-	wish = ++reloads->asked;
+	wish = !sender || daemon_note_sender(reloads, sender) ? ++reloads->asked : 0;
 	pthread_mutex_unlock(&reloads->lock);
+	if (!wish)
+		return BM_EBUSY;
 	if (kill(getpid(), SIGHUP))
 		return BM_EINTERNAL;
 	pthread_mutex_lock(&reloads->lock);
@@ -99,6 +111,16 @@ int daemon_ask_reload(void *ctx, bool (*stop)(void *), void *stop_ctx,
 	return *n ? 0 : BM_ECANCELLED;
 }
 
+bool daemon_reload_is_asked(struct daemon *daemon)
+{
+	bool is_asked;
+
+	pthread_mutex_lock(&daemon->reloads.lock);
+	is_asked = daemon->reloads.asked > daemon->reloads.made;
+	pthread_mutex_unlock(&daemon->reloads.lock);
+	return is_asked;
+}
+
 /* Warns after a reload that the policy file was changed, but that two persons decide about it. */
 static void daemon_ignore_policy(struct daemon *daemon)
 {
@@ -112,21 +134,19 @@ static void daemon_ignore_policy(struct daemon *daemon)
 			     "biomatch policy propose");
 }
 
-/* A caller's certificate names the present deployment, so another one would lock the caller out. */
-static int daemon_check_deployment(struct daemon *daemon, const struct policy *policy,
-				   char message[DAEMON_MESSAGE_LEN])
+/* A signal has no sender to lock out: the same user can undo it with the next signal. */
+static int daemon_check_senders(struct daemon *daemon, const struct policy *policy,
+				char message[DAEMON_MESSAGE_LEN])
 {
-	const bool is_called = daemon->reloads.asked > daemon->reloads.made;
-	struct service_policy now;
+	char warning[DAEMON_MESSAGE_LEN];
 
-	service_policy(daemon->service, &now);
-	if (!is_called || !strcmp(now.deployment, policy_deployment(policy)))
-		return 0;
-	snprintf(message, DAEMON_MESSAGE_LEN,
-		 "deployment %s would refuse every certificate of %s, also yours; correct it, or "
-		 "change it on purpose with SIGHUP or a restart",
-		 policy_deployment(policy), now.deployment);
-	return BM_ECONF;
+	for (size_t i = 0; i < daemon->reloads.n_senders; i++) {
+		if (lockout_check_sender(policy, daemon->reloads.senders[i], message))
+			return BM_ECONF;
+	}
+	if (lockout_check_local(daemon->conf, policy, warning))
+		log_warning("policy_locks_out", "message=%s", warning);
+	return 0;
 }
 
 static void daemon_reload_policy(struct daemon *daemon)
@@ -136,7 +156,7 @@ static void daemon_reload_policy(struct daemon *daemon)
 	int error = policy_open(daemon->conf->policy.file, service_pack(daemon->service), &policy,
 				message);
 
-	if (!error && (error = daemon_check_deployment(daemon, policy, message)))
+	if (!error && (error = daemon_check_senders(daemon, policy, message)))
 		policy_close(policy);
 	if (error) {
 		log_error("policy_refused", "message=%s", message);
@@ -314,6 +334,7 @@ void daemon_reload(struct daemon *daemon, const char *config)
 	error = daemon_reload_documents(daemon, message);
 	daemon_tell_reloaded(daemon, "documents", error, message);
 	reloads->made = met;
+	reloads->n_senders = 0;
 	pthread_cond_broadcast(&reloads->done);
 	pthread_mutex_unlock(&reloads->lock);
 }

@@ -13,6 +13,9 @@
 #include "officers.h"
 #include "ops.h"
 #include "passport/passive.h"
+#include "policy/members.h"
+
+#define RELOAD_SENDERS 32
 
 struct daemon {
 	const struct conf *conf;
@@ -47,6 +50,8 @@ struct daemon {
 			made; /* numbers: a wish is met by the first one that begins after it */
 		struct service_reloaded parts[SERVICE_RELOADED_MAX];
 		size_t n;
+		char senders[RELOAD_SENDERS][POLICY_URI_LEN]; /* whom the next policy must keep */
+		size_t n_senders;
 	} reloads;
 };
 
@@ -60,8 +65,10 @@ bool daemon_has_two_persons(const struct conf *conf);
  * A reload that a call asks for, on its thread; ctx is the daemon. The main thread makes it, as
  * after the signal.
  */
-int daemon_ask_reload(void *ctx, bool (*stop)(void *), void *stop_ctx,
+int daemon_ask_reload(void *ctx, const char *sender, bool (*stop)(void *), void *stop_ctx,
 		      struct service_reloaded out[SERVICE_RELOADED_MAX], size_t *n) BM_MUST_CHECK;
+/* Returns whether a call has asked for a reload since the last one. */
+bool daemon_reload_is_asked(struct daemon *daemon);
 
 /* Lists of revoked document signers come from elsewhere, at their own times. */
 void daemon_watch_documents(struct daemon *daemon);

@@ -100,9 +100,10 @@ struct service_options {
 	const char *version;
 	/*
 	 * Has everything read again by whoever may, and waits until that is done or nobody
-	 * waits any more (BM_ECANCELLED); from any thread.
+	 * waits any more (BM_ECANCELLED); from any thread. The policy must not lock out the
+	 * endpoint `sender`, unless that is NULL.
 	 */
-	int (*reload)(void *ctx, bool (*stop)(void *), void *stop_ctx,
+	int (*reload)(void *ctx, const char *sender, bool (*stop)(void *), void *stop_ctx,
 		      struct service_reloaded out[SERVICE_RELOADED_MAX], size_t *n);
 	void *reload_ctx;
 };

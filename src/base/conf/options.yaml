@@ -417,6 +417,12 @@ face:
       text: >-
         The model pack's directory. OpenCV runs models with operators that are not built in, which takes longer; the log
         names them (model_runs_in_opencv).
+
+        If neither this pack nor face.staged can read the store, the daemon uses the pack of the store's model
+        (pack_chosen). It looks for NAME-VERSION beside this pack, in `packs` beside the policy, and among the installed
+        packs. Until that is there, it is not ready, and logs how to get it (pack_missing).
+
+        This may also be a folder of packs. A new store then gets sface, or else faceplugin, or else the first by name.
     staged:
       kind: path_maybe
       shipped: true

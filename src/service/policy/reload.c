@@ -30,6 +30,7 @@ static int reload_report(struct service_call *call, struct service_reloaded *fro
 
 static int reload_read(struct service_call *call, struct outcome *outcome)
 {
+	const Biomatch__V1__ReloadRequest *request = (const void *)call->request.message;
 	const struct service_options *options = &call->service->options;
 	Biomatch__V1__ReloadResponse *out =
 		call_message(call, &biomatch__v1__reload_response__descriptor);
@@ -42,7 +43,8 @@ static int reload_read(struct service_call *call, struct outcome *outcome)
 	if (!options->reload)
 		return BM_EUNIMPL;
 	outcome->response = &out->base;
-	error = options->reload(options->reload_ctx, call_should_stop, call, parts, &n);
+	error = options->reload(options->reload_ctx, request->force ? NULL : call->client.uri,
+				call_should_stop, call, parts, &n);
 	return error ? error : reload_report(call, parts, n, out);
 }
 

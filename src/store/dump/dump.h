@@ -21,6 +21,7 @@
 
 struct dump_counts {
 	uint64_t galleries, subjects, encounters, images, items;
+	struct gallery_info unfit; /* after BM_EMODEL, its name, model and digest are set */
 };
 
 /* Writes all galleries as they are at one moment. */

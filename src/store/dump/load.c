@@ -3,6 +3,7 @@
  * another key that order is random, and each subject would cost a page of the store. So the records
  * of a gallery's subjects and pictures are sorted by their new pseudonyms before they are applied.
  */
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "base/disk.h"
@@ -194,6 +195,13 @@ static int load_id_rule(struct loader *loader, const struct gallery_change *crea
 	return load_apply(loader, &change, &outcome);
 }
 
+static void load_note_unfit(const Biomatch__V1__DumpGallery *from, struct gallery_info *out)
+{
+	snprintf(out->name, sizeof(out->name), "%s", from->name);
+	snprintf(out->model, sizeof(out->model), "%s", from->model);
+	memcpy(out->digest, from->model_digest.data, sizeof(out->digest));
+}
+
 static int load_gallery(struct loader *loader, const Biomatch__V1__DumpGallery *from)
 {
 	struct gallery_change change = {.kind = GALLERY_CREATE};
@@ -210,6 +218,8 @@ static int load_gallery(struct loader *loader, const Biomatch__V1__DumpGallery *
 	change.gallery = name;
 	change.digest = from->model_digest.data;
 	error = load_apply(loader, &change, &outcome);
+	if (error == BM_EMODEL)
+		load_note_unfit(from, &loader->stream.counts.unfit);
 	if (!error && from->id_rule)
 		error = load_id_rule(loader, &change, from->id_rule);
 	if (error)

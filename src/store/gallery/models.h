@@ -17,5 +17,10 @@
 bool models_fit(const struct pack *pack, const struct gallery_info *gallery);
 /* The first gallery that neither of the store's packs can read; BM_ENOGALLERY for none. */
 int models_find_unfit(struct gallery_store *store, struct gallery_info *out) BM_MUST_CHECK;
+/*
+ * Reads the first gallery, whose model is that of the store, without keys and packs. Returns
+ * BM_ENOGALLERY for a store without galleries.
+ */
+int models_read_first(struct db *db, struct gallery_info *out) BM_MUST_CHECK;
 
 #endif

@@ -24,3 +24,18 @@ int models_find_unfit(struct gallery_store *store, struct gallery_info *out)
 	gallery_snapshot_close(snapshot);
 	return !error && !n ? BM_ENOGALLERY : error;
 }
+
+int models_read_first(struct db *db, struct gallery_info *out)
+{
+	struct gallery_record record;
+	struct db_txn txn;
+	int error = db_begin_read(db, &txn);
+
+	if (error)
+		return error;
+	error = catalog_next(&txn, "", &record);
+	if (!error)
+		catalog_to_info(&record, out);
+	db_abort(&txn);
+	return error;
+}

@@ -1,0 +1,20 @@
+/*
+ * Whether a policy would leave an administrator without the operation admin. Both functions return
+ * BM_ECONF if it would, and say why.
+ *
+ * Thread: any.
+ */
+#ifndef DAEMON_LOCKOUT_H
+#define DAEMON_LOCKOUT_H
+
+#include "daemon.h"
+#include "policy/policy.h"
+
+/* Checks the endpoint that has asked for a reload. */
+int lockout_check_sender(const struct policy *policy, const char *uri,
+			 char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
+/* Checks the administrator whom `biomatch init` has made, if admin.pem is beside the CA. */
+int lockout_check_local(const struct conf *conf, const struct policy *policy,
+			char message[DAEMON_MESSAGE_LEN]) BM_MUST_CHECK;
+
+#endif
