@@ -14,7 +14,7 @@
 #include "base/pem.h"
 #include "cert.h"
 #include "cert_files.h"
-#include "cert_record.h"
+#include "cert_ledger.h"
 
 #define SERIAL_LEN   16
 #define DEFAULT_DAYS 365
@@ -258,6 +258,8 @@ static int cert_write_recorded(const struct cli *cli, const struct cert_files *f
 			cert_files_remove_secret(files);
 		}
 	}
+	if (!result)
+		cert_ledger_warn(&record, cert, by);
 	cert_record_close(&record);
 	return result;
 }
@@ -350,6 +352,25 @@ static const char *cert_common_name(const char *name)
 	if (!len)
 		return "biomatch";
 	return len > COMMON_NAME_MAX ? last + len - COMMON_NAME_MAX : last;
+}
+
+X509 *cert_make_endpoint(EVP_PKEY *key, const struct issuer *by, const char *uri, unsigned days)
+{
+	const ASN1_TIME *last = X509_get0_notAfter(by->cert);
+	const struct request request = {.purpose = &endpoint_purpose,
+					.common_name = cert_common_name(uri),
+					.names = (char *[]){(char *)uri},
+					.n_names = 1,
+					.days = days};
+	X509 *cert = X509_new();
+
+	if (cert && cert_fill_in(cert, key, by, &request) &&
+	    (ASN1_TIME_compare(X509_get0_notAfter(cert), last) <= 0 ||
+	     X509_set1_notAfter(cert, last)) &&
+	    X509_sign(cert, by->key, cert_digest(by->key)) > 0)
+		return cert;
+	X509_free(cert);
+	return NULL;
 }
 
 int run_cert_ca(struct cli *cli)

@@ -25,6 +25,13 @@ void cert_close_issuer(struct issuer *issuer);
  */
 int cert_certify(const struct cli *cli, const char *ca, const char *base, EVP_PKEY *key,
 		 size_t first_name) BM_MUST_CHECK;
+/* Returns the certificate of a device, or NULL if OpenSSL fails. It ends with its CA at the latest.
+ */
+X509 *cert_make_endpoint(EVP_PKEY *key, const struct issuer *by, const char *uri, unsigned days);
+/* Returns NULL if the file has no request, in PEM or DER. */
+X509_REQ *cert_read_request(FILE *file);
+/* Returns why a request, which may be NULL, cannot be signed; or NULL if it can. */
+const struct failure *cert_judge_request(X509_REQ *request);
 /* Returns the days of validity that the options ask for, or the default. */
 unsigned cert_days(const struct options *options);
 /*

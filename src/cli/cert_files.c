@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -41,6 +42,29 @@ static int cert_write_bio(const char *path, BIO *bio, unsigned mode)
 		return file_write_new(path, data, len, mode);
 	errno = reason;
 	return error;
+}
+
+static bool cert_make_folder(const char *path)
+{
+	const bool is_caller = cert_become_caller();
+	const bool is_made = !mkdir(path, 0755);
+
+	if (is_caller && (seteuid(0) || setegid(0)))
+		abort();
+	return (is_made || !mkdir(path, 0755)) && !file_sync_directory(path);
+}
+
+int cert_make_folders(const struct cli *cli, const char *path)
+{
+	char copy[PATH_MAX];
+
+	snprintf(copy, sizeof(copy), "%s", path);
+	for (char *at = copy; *at && (at = strchr(at + 1, '/')); *at = '/') {
+		*at = '\0';
+		if (access(copy, F_OK) && !cert_make_folder(copy))
+			return cert_fail_path(cli, "make the folder", copy, BM_EIO);
+	}
+	return EXIT_DONE;
 }
 
 int cert_replace(const struct cli *cli, const char *path, BIO *from)
@@ -100,6 +124,12 @@ int cert_files_write(const struct cli *cli, const struct cert_files *files)
 	return error;
 }
 
+void cert_files_deinit(struct cert_files *files)
+{
+	BIO_free(files->public);
+	BIO_free(files->secret);
+}
+
 int cert_files_finish(const struct cli *cli, struct cert_files *files, int result)
 {
 	if (!result && cli->options.json)
@@ -108,8 +138,7 @@ int cert_files_finish(const struct cli *cli, struct cert_files *files, int resul
 		printf("wrote %s and %s\n", files->public_path, files->secret_path);
 	else if (!result)
 		printf("wrote %s\n", files->public_path);
-	BIO_free(files->public);
-	BIO_free(files->secret);
+	cert_files_deinit(files);
 	return result;
 }
 

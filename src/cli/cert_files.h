@@ -25,6 +25,10 @@ int cert_files_write(const struct cli *cli, const struct cert_files *files) BM_M
 void cert_files_remove_secret(const struct cert_files *files);
 /* Says what was written if result is EXIT_DONE, frees the files' content, and returns result. */
 int cert_files_finish(const struct cli *cli, struct cert_files *files, int result) BM_MUST_CHECK;
+/* Frees the files' content, and says nothing. */
+void cert_files_deinit(struct cert_files *files);
+/* Makes the folders that are missing above a file. They get the same owner as the files. */
+int cert_make_folders(const struct cli *cli, const char *path) BM_MUST_CHECK;
 /* If the key is in a token, the key file holds its URI, and is used like any other key file. */
 int cert_refer_to_token(const struct cli *cli, const struct cert_files *files) BM_MUST_CHECK;
 

@@ -24,13 +24,21 @@ static int64_t record_time(const ASN1_TIME *time)
 	return ASN1_TIME_to_tm(time, &tm) == 1 ? (int64_t)timegm(&tm) : 0;
 }
 
-static bool record_hash_key(const X509 *cert, char out[CERT_HEX_MAX])
+bool cert_hash_key(const X509_PUBKEY *key, char out[CERT_HEX_MAX])
 {
 	uint8_t hash[EVP_MAX_MD_SIZE];
+	const unsigned char *bits;
 	unsigned len;
+	int n;
 
-	return X509_pubkey_digest(cert, EVP_sha256(), hash, &len) == 1 &&
+	return X509_PUBKEY_get0_param(NULL, &bits, &n, NULL, key) == 1 &&
+	       EVP_Digest(bits, (size_t)n, hash, &len, EVP_sha256(), NULL) == 1 &&
 	       OPENSSL_buf2hexstr_ex(out, CERT_HEX_MAX, NULL, hash, len, '\0') == 1;
+}
+
+static bool record_hash_key(const X509 *cert, char out[CERT_HEX_MAX])
+{
+	return cert_hash_key(X509_get_X509_PUBKEY(cert), out);
 }
 
 /*

@@ -40,7 +40,8 @@ void cert_record_close(struct cert_record *record);
 int cert_record_read_lists(const struct cli *cli, struct cert_record *record, const char *path,
 			   bool is_required) BM_MUST_CHECK;
 
-/* Returns false if OpenSSL fails. */
+/* These two return false if OpenSSL fails. */
+bool cert_hash_key(const X509_PUBKEY *key, char out[CERT_HEX_MAX]) BM_MUST_CHECK;
 bool cert_entry_init(struct cert_entry *entry, const X509 *cert, const X509 *ca) BM_MUST_CHECK;
 /* Appends a line, and returns when it is on disk. */
 int cert_record_append(const struct cli *cli, struct cert_record *record,

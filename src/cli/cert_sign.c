@@ -8,49 +8,53 @@
 /* The minimum security strength, which is that of RSA with 2048 bits. */
 #define SIGN_LEAST_BITS 112
 
-static int sign_read_request(const struct cli *cli, const char *path, X509_REQ **out)
+X509_REQ *cert_read_request(FILE *file)
 {
-	FILE *file = fopen(path, "re");
+	X509_REQ *request = PEM_read_X509_REQ(file, NULL, pem_no_pass_phrase, NULL);
 
-	if (!file)
-		return cert_fail_path(cli, "read", path, BM_EIO);
-	*out = PEM_read_X509_REQ(file, NULL, pem_no_pass_phrase, NULL);
-	if (!*out && !fseek(file, 0, SEEK_SET))
-		*out = d2i_X509_REQ_fp(file, NULL);
-	fclose(file);
+	if (!request && !fseek(file, 0, SEEK_SET))
+		request = d2i_X509_REQ_fp(file, NULL);
 	ERR_clear_error();
-	if (*out)
-		return EXIT_DONE;
-	return cert_fail(cli, path, "is not a certificate request in PEM or DER",
-			 "make one on the device, with 'biomatch cert request' or 'openssl req'");
+	return request;
 }
 
-static int sign_check_request(const struct cli *cli, const char *path, X509_REQ *request)
+const struct failure *cert_judge_request(X509_REQ *request)
 {
-	EVP_PKEY *key = X509_REQ_get0_pubkey(request);
+	static const struct failure none = {
+		.message = "is not a certificate request in PEM or DER",
+		.hint = "make one on the device, with 'biomatch cert request' or 'openssl req'"};
+	static const struct failure damaged = {.message = "its signature is not valid",
+					       .hint = "copy it from the device again"};
+	static const struct failure weak = {
+		.message = "its key is too weak",
+		.hint = "make a new key on the device: P-256, or RSA with 2048 bits or more"};
+	EVP_PKEY *key;
 
+	if (!request)
+		return &none;
+	key = X509_REQ_get0_pubkey(request);
 	if (!key || X509_REQ_verify(request, key) != 1)
-		return cert_fail(cli, path, "its signature is not valid",
-				 "copy it from the device again");
-	if (EVP_PKEY_get_security_bits(key) < SIGN_LEAST_BITS)
-		return cert_fail(
-			cli, path, "its key is too weak",
-			"make a new key on the device: P-256, or RSA with 2048 bits or more");
-	return EXIT_DONE;
+		return &damaged;
+	return EVP_PKEY_get_security_bits(key) < SIGN_LEAST_BITS ? &weak : NULL;
 }
 
 /* The arguments are CA REQUEST OUT NAME... Only the key is taken from the request. */
 int run_cert_sign(struct cli *cli)
 {
 	const struct options *o = &cli->options;
-	X509_REQ *request = NULL;
-	int result = sign_read_request(cli, o->args[1], &request);
+	FILE *file = fopen(o->args[1], "re");
+	const struct failure *fault;
+	X509_REQ *request;
+	int result;
 
-	if (!result)
-		result = sign_check_request(cli, o->args[1], request);
-	if (!result)
-		result =
-			cert_certify(cli, o->args[0], o->args[2], X509_REQ_get0_pubkey(request), 3);
+	if (!file)
+		return cert_fail_path(cli, "read", o->args[1], BM_EIO);
+	request = cert_read_request(file);
+	fclose(file);
+	fault = cert_judge_request(request);
+	result =
+		fault ? cert_fail(cli, o->args[1], fault->message, fault->hint)
+		      : cert_certify(cli, o->args[0], o->args[2], X509_REQ_get0_pubkey(request), 3);
 	X509_REQ_free(request);
 	return result;
 }

@@ -68,6 +68,9 @@ struct options {
 	bool refuse_duplicates, ed25519, request, dry_run, replace, withdraw;
 	const char *config; /* of the service on this machine */
 	const char *use_key;
+	const char *policy, *requests;
+	struct list classes;
+	bool renew;
 	const char *pack, *source, *into, *liveness;
 	bool is_default, no_browser;
 	unsigned port;
@@ -316,6 +319,7 @@ int run_gallery_check(struct cli *cli);
 int run_gallery_list(struct cli *cli);
 int run_key_add(struct cli *cli);
 int run_key_wrap(struct cli *cli);
+int run_cert_estate(struct cli *cli);
 int run_cert_sign(struct cli *cli);
 int run_cert_revoke(struct cli *cli);
 int run_cert_list(struct cli *cli);

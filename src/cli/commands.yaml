@@ -302,6 +302,18 @@ options:
     value: CA
     field: signers
     help: The CA that signs, CA.pem and CA.key [pki/ca beside the configuration]
+  policy:
+    value: FILE
+    help: The policy [policy.file of the configuration]
+  requests:
+    value: DIR
+    help: Sign the devices' own requests in this folder, and make no keys
+  class:
+    value: CLASS
+    field: classes
+    help: Only this class; repeatable [all that serve travellers]
+  renew:
+    help: Renew the certificates even if they do not end soon, and make no keys
   use-key:
     value: KEY
     help: Use this key instead of making one; for a PKCS#11 URI, OUT.key holds the URI
@@ -804,13 +816,19 @@ commands:
       purpose needs the operation `template`.
 
   gallery create:
-    usage: NAME
+    usage: "[NAME]"
     summary: Create an empty gallery
     run: run_gallery_create
-    options: [pattern, case, ignore, request-id]
+    options:
+      - pattern
+      - case
+      - ignore
+      - request-id
+      - policy: In place of NAME, create the missing galleries of this policy, with their rules for ids
     examples:
       - gallery create residents
       - gallery create residents --pattern='[A-Z]{1,2}[0-9]{6}[0-9A]' --case=upper --ignore='() '
+      - gallery create --policy=policy.yaml
 
   gallery ids:
     usage: NAME
@@ -1351,10 +1369,13 @@ commands:
   reload:
     summary: Make the service read its policy, certificates and lists again
     run: run_reload
+    options:
+      - force: Load the policy even if it locks you out
     examples: reload
     manual: >-
       Makes the service read its keys, configuration, policy, certificates and lists again, like SIGHUP, and reports
-      which were loaded, which were refused, and why.
+      which were loaded, which were refused, and why. A policy that would leave the caller without the operation `admin`
+      is refused without `--force`.
 
   try:
     usage: "[FOLDER]"
@@ -1384,14 +1405,25 @@ commands:
       - config
       - request
       - pack
+      - policy: Install this policy, and make its galleries
+      - force: Accept a policy without an administrator
+      - officer: Make the administrator's certificate the personal one of this officer
+      - rank
+      - staff-id
       - days: Days of validity of the certificates [365]
-    examples: init biomatch.example
+    examples:
+      - init biomatch.example
+      - init biomatch.example --policy=hongkong.yaml
     manual: >-
       Makes what a new service on this machine needs, beside its configuration: the store key, the key of the audit log,
       a certification authority, the server's certificate for these names and addresses (by default this machine's name)
       and `pki/admin.pem`, the certificate of an administrator. The daemon then checks the configuration. If one of
       these files exists, nothing is changed. `--request` makes a certificate request, `pki/server.csr`, for an
       authority of your own instead of a new one.
+
+      The administrator is the policy's first endpoint with the operation `admin`. `--policy` replaces `policy.file`,
+      whose former text is kept with the suffix `.before`. It also makes the store, with each gallery that the policy
+      names and its rule for ids. With `--request` or a shared log, `gallery create --policy` makes them later.
 
       It also fetches the pack `sface` and writes its directory into `face.pack`. If the pack cannot be fetched, it says
       so and keeps `faceplugin`. A service that has a store, or whose configuration names another pack, keeps its pack.
@@ -1417,6 +1449,7 @@ commands:
       BIOMATCH_LIVENESS_MIRROR names. Without those it gets one, and a line says so. An installed pack keeps its
       liveness, unless `--liveness` names it.
 
+      A model in the cache is used without asking the hub. If the hub refuses a token, it is asked again without one.
       Downloads honour HF_ENDPOINT, HF_TOKEN, the token of `hf auth login`, HF_HUB_OFFLINE, https_proxy and
       SSL_CERT_FILE. `--default` tries `--source` first and then the hub; its exit status is 1 without the pack.
 
@@ -1528,6 +1561,9 @@ commands:
     needs: nothing
     options: [days, ed25519, use-key, officer: Make it the personal certificate of this officer, rank, staff-id]
     examples: cert endpoint test-ca lane biomatch://example/hall/lane/1
+    manual: >-
+      Makes an endpoint's key and certificate; URI is biomatch://DEPLOYMENT/SITE/CLASS/NUMBER. If the CA is in `pki` of
+      a service with an estate, this command and `cert sign` warn of a name that is not listed or is there twice.
 
   cert sign:
     usage: CA REQUEST OUT NAME...
@@ -1540,6 +1576,41 @@ commands:
       Certifies the key in a device's request (PKCS #10, PEM or DER), and writes `OUT.pem`. NAME is an endpoint's URI,
       or a server's DNS name or IP address. The names and extensions in the request are ignored, so a device cannot
       choose its own rights. A weak or revoked key is refused.
+
+  cert estate:
+    usage: FOLDER
+    summary: Issue, sign or renew the certificates of the policy's endpoints
+    run: run_cert_estate
+    needs: nothing
+    options:
+      - requests
+      - site: Only this site; repeatable
+      - class
+      - renew
+      - days
+      - ed25519
+      - dry-run: List the endpoints that would get a certificate, and write nothing
+      - config
+      - policy
+      - signer
+    examples:
+      - cert estate certificates --requests=requests
+      - cert estate certificates --site=lo-wu --class=echannel-departure
+      - cert estate certificates --renew
+    manual: >-
+      Makes a key and a certificate for each endpoint of the estate that has no valid certificate, also for those that
+      enter service later. The files are `FOLDER/SITE/CLASS/NUMBER.pem` and `.key`, beside `FOLDER/ca.pem`. It renews the
+      certificates in FOLDER that end soon, for which it needs no private key. Others stay, so the command can be
+      repeated. No certificate outlasts the CA. The service takes no part, so `--policy` and `--signer` work on any
+      machine. If two persons decide about the policy, name the text in force with `--policy`.
+
+      With `--requests`, it certifies the keys of the requests in that folder and below it. A request names its endpoint
+      by a URI among its alternative names, or by being stored as `SITE/CLASS/NUMBER.csr`. Nothing else is copied from
+      it. Classes that serve no travellers, such as administrators, are certified only if `--class` names them.
+
+      It names and skips a request that the estate does not list, a name or key that is there twice, and a weak or
+      revoked key. It also names earlier certificates that the estate does not list or that are there twice. The exit
+      status is then 3; the other endpoints have their certificates.
 
   cert revoke:
     usage: CA ENDPOINT...

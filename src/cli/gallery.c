@@ -5,12 +5,18 @@
 #include <string.h>
 
 #include "command.h"
+#include "policy/galleries.h"
+#include "policy_file.h"
 
 #define PAGE_SIZE 500
 
 static const struct method list_method = {"/biomatch.v1.AdminService/ListGalleries",
 					  &biomatch__v1__list_galleries_response__descriptor,
 					  false};
+static const struct method create_method = {"/biomatch.v1.AdminService/CreateGallery",
+					    &biomatch__v1__create_gallery_response__descriptor,
+					    false};
+
 static void gallery_print_galleries(Biomatch__V1__Gallery *const *galleries, size_t n)
 {
 	struct table *table = table_new(9);
@@ -76,11 +82,8 @@ static int gallery_read_rule(const struct cli *cli, Biomatch__V1__IdRule *rule,
 	return EXIT_DONE;
 }
 
-int run_gallery_create(struct cli *cli)
+static int gallery_create_named(struct cli *cli)
 {
-	static const struct method method = {"/biomatch.v1.AdminService/CreateGallery",
-					     &biomatch__v1__create_gallery_response__descriptor,
-					     false};
 	Biomatch__V1__CreateGalleryRequest request = BIOMATCH__V1__CREATE_GALLERY_REQUEST__INIT;
 	const Biomatch__V1__CreateGalleryResponse *r;
 	Biomatch__V1__IdRule rule;
@@ -93,13 +96,74 @@ int run_gallery_create(struct cli *cli)
 	if (!result)
 		result = cli_request_id(cli, id, &request.request_id);
 	if (!result)
-		result = cli_call(cli, &method, &request.base, &reply);
+		result = cli_call(cli, &create_method, &request.base, &reply);
 	if (result || cli->options.json)
 		return result ? result : print_json(reply);
 	r = (const void *)reply;
 	gallery_print_one(r->gallery);
 	print_receipt(r->receipt);
 	return EXIT_DONE;
+}
+
+/* Adds the gallery to `created`: true, or false if it was there before. */
+static int gallery_create_listed(struct cli *cli, struct policy_gallery *gallery, json_t *created)
+{
+	Biomatch__V1__CreateGalleryRequest request = BIOMATCH__V1__CREATE_GALLERY_REQUEST__INIT;
+	Biomatch__V1__IdRule rule = BIOMATCH__V1__ID_RULE__INIT;
+	struct biomatch_status status;
+	char id[REQUEST_ID_LEN + 1];
+	ProtobufCMessage *reply;
+	int result;
+
+	rule.pattern = gallery->rule.pattern;
+	rule.ignored = gallery->rule.ignored;
+	rule.letter_case = (Biomatch__V1__LetterCase)gallery->rule.letter_case;
+	request.id_rule = &rule;
+	request.purpose = (char *)cli->options.purpose;
+	request.name = (char *)gallery->name;
+	result = cli_request_id(cli, id, &request.request_id)
+			 ?: cli_try(cli, &create_method, &request.base, &reply, &status);
+	if (result)
+		return result;
+	if (status.code && strcmp(status.reason, bm_error_reason(BM_EEXISTS)) != 0)
+		return cli_fail_status(cli, &create_method, &status);
+	if (!cli->options.json)
+		print_fact(gallery->name, "%s",
+			   status.code ? "exists, and keeps its rule for ids" : "created");
+	if (json_object_set_new(created, gallery->name, json_boolean(!status.code)))
+		return cli_fail_file(cli, "list the galleries", BM_ENOMEM);
+	return EXIT_DONE;
+}
+
+static int gallery_create_all(struct cli *cli)
+{
+	struct policy_gallery gallery = {0};
+	struct policy *policy;
+	json_t *root;
+	int result = policy_file_open(cli, cli->options.policy, &policy);
+
+	if (result)
+		return result;
+	root = json_pack("{s:{}}", "created");
+	while (!result && policy_next_gallery(policy, &gallery))
+		result = gallery_create_listed(cli, &gallery, json_object_get(root, "created"));
+	if (!result && cli->options.json)
+		result = json_print(root, JSON_INDENT(2));
+	json_decref(root);
+	policy_close(policy);
+	return result;
+}
+
+int run_gallery_create(struct cli *cli)
+{
+	const struct options *o = &cli->options;
+
+	if (o->policy ? o->n_args || o->pattern || o->letter_case || o->ignore || o->request_id
+		      : !o->n_args)
+		return cli_fail(cli, EXIT_USAGE,
+				&(struct failure){
+					.message = "give NAME and its options, or --policy alone"});
+	return o->policy ? gallery_create_all(cli) : gallery_create_named(cli);
 }
 
 int run_gallery_ids(struct cli *cli)

@@ -43,6 +43,7 @@ int run_reload(struct cli *cli)
 	int result;
 
 	request.purpose = (char *)cli->options.purpose;
+	request.force = cli->options.force;
 	result = cli_call(cli, &reload_method, &request.base, &reply);
 	if (result)
 		return result;

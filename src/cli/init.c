@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/conf/yaml.h"
 #include "base/keyfile.h"
 #include "cli.h"
+#include "init_policy.h"
 #include "local.h"
 #include "packs.h"
 
@@ -53,33 +53,17 @@ static int init_fail(const struct cli *cli, const char *file, const char *why, c
 /* Nothing that is there is touched, and nothing is made where a part is there. */
 static int init_refuse_existing(const struct cli *cli)
 {
+	const char *hint =
+		cli->options.policy
+			? "deploy.md of the manual says how a running service gets this policy"
+			: "'biomatch doctor' says what a service lacks";
+
 	for (size_t i = 0; i < ALL_MADE; i++) {
 		if (init_makes(cli, &all_made[i]) && keyfile_exists(all_made[i].name))
 			return init_fail(cli, all_made[i].name, "exists; nothing was changed",
-					 "'biomatch doctor' says what a service lacks");
+					 hint);
 	}
 	return EXIT_DONE;
-}
-
-/* The deployment that the policy names, which every certificate of an endpoint names too. */
-static int init_read_deployment(const struct cli *cli, char out[64])
-{
-	char message[YAML_MESSAGE_LEN];
-	struct yaml_tree *tree;
-	const struct yaml_value *value;
-
-	*out = '\0';
-	if (yaml_tree_open("policy.yaml", &tree, message))
-		return cli_fail(cli, EXIT_LOCAL,
-				&(struct failure){.message = message,
-						  .hint = "install the package biomatchd first, or "
-							  "name its configuration with --config"});
-	for (value = yaml_tree_root(tree)->first; value; value = value->next) {
-		if (!strcmp(value->key, "deployment") && value->text)
-			snprintf(out, 64, "%s", value->text);
-	}
-	yaml_tree_close(tree);
-	return *out ? EXIT_DONE : init_fail(cli, "policy.yaml", "names no deployment", NULL);
 }
 
 /* One of the commands of `biomatch cert`, with these arguments. */
@@ -121,24 +105,37 @@ static int init_ca(const struct cli *cli)
 	return init_cert(&one, run_cert_ca, (const char *[]){"pki/ca"}, 1);
 }
 
-static int init_make(const struct cli *cli, const char *deployment)
+static int init_make_service(const struct cli *given)
 {
-	char uri[128];
-	int result = init_cert(cli, run_cert_key, (const char *[]){"store.key"}, 1);
+	struct cli cli = {.options = given->options};
+	int result;
 
-	snprintf(uri, sizeof(uri), "biomatch://%s/head-office/admin/1", deployment);
+	/* These are about the administrator alone. */
+	cli.options.officer = cli.options.staff_id = NULL;
+	cli.options.rank = 0;
+	result = init_cert(&cli, run_cert_key, (const char *[]){"store.key"}, 1);
 	if (!result)
-		result = init_cert(cli, run_cert_audit, (const char *[]){"audit"}, 1);
-	if (!result && cli->options.request)
-		return init_server(cli, run_cert_request, (const char *[]){"pki/server"}, 1);
-	if (!result)
-		result = init_ca(cli);
-	if (!result)
-		result = init_server(cli, run_cert_server, (const char *[]){"pki/ca", "pki/server"},
-				     2);
-	if (!result)
+		result = init_cert(&cli, run_cert_audit, (const char *[]){"audit"}, 1);
+	if (result)
+		return result;
+	if (cli.options.request)
+		return init_server(&cli, run_cert_request, (const char *[]){"pki/server"}, 1);
+	return init_ca(&cli)
+		       ?: init_server(&cli, run_cert_server,
+				      (const char *[]){"pki/ca", "pki/server"}, 2);
+}
+
+static int init_make(const struct cli *cli, const char *administrator)
+{
+	const struct options *o = &cli->options;
+	int result = init_make_service(cli);
+
+	if (!result && !o->request)
 		result = init_cert(cli, run_cert_endpoint,
-				   (const char *[]){"pki/ca", "pki/admin", uri}, 3);
+				   (const char *[]){"pki/ca", "pki/admin", administrator}, 3);
+	if (!result && o->policy && !o->json)
+		printf("the administrator %s %s\n", o->request ? "needs a certificate for" : "is",
+		       administrator);
 	return result;
 }
 
@@ -179,11 +176,56 @@ static void init_tell_next(const struct cli *cli, const char *config)
 	puts("'biomatch doctor' says what is wrong where something is.");
 }
 
+/* Makes all or nothing. The store comes last, since it is never removed. */
+static int init_make_all(const struct cli *cli, const char *config, struct init_policy *policy)
+{
+	const struct options *o = &cli->options;
+	char message[LOCAL_MESSAGE], *before = NULL;
+	int result = o->policy ? init_policy_install(cli, policy) : EXIT_DONE;
+
+	if (!result)
+		result = init_make(cli, policy->administrator) ?: init_hand_over(cli);
+	if (!result)
+		result = packs_choose(cli, config, &before);
+	if (!result && !o->request && !local_check(config, message))
+		result = cli_fail(cli, EXIT_LOCAL, &(struct failure){.message = message});
+	if (!result && o->policy)
+		result = init_policy_galleries(cli, config, policy);
+	for (size_t i = 0; result && i < ALL_MADE; i++) {
+		if (init_makes(cli, &all_made[i]))
+			unlink(all_made[i].name);
+	}
+	if (result)
+		packs_undo(config, before);
+	if (result && !o->json)
+		puts("None of these files was kept.");
+	free(before);
+	return result;
+}
+
+/* Changes to the configuration's directory, which must have none of the files yet. */
+static int init_enter(const struct cli *cli, const char *config)
+{
+	char place[PATH_MAX];
+	const char *directory;
+	int result;
+
+	snprintf(place, sizeof(place), "%s", config);
+	directory = dirname(place);
+	if (chdir(directory) || access(".", W_OK))
+		return init_fail(cli, directory, strerror(errno), "run this with sudo");
+	result = init_refuse_existing(cli);
+	if (!result && mkdir("pki", 0750) && errno != EEXIST)
+		result = init_fail(cli, "pki", strerror(errno), NULL);
+	if (!result && !cli->options.json)
+		printf("in %s:\n", directory);
+	return result;
+}
+
 int run_init(struct cli *cli)
 {
-	char config[PATH_MAX], place[PATH_MAX], deployment[64], message[LOCAL_MESSAGE];
-	const char *directory;
-	char *before = NULL;
+	struct init_policy policy;
+	char config[PATH_MAX];
 	int result;
 
 	umask(022);
@@ -193,35 +235,11 @@ int run_init(struct cli *cli)
 				 errno == EACCES ? "run this with sudo"
 						 : "install the package biomatchd first, or name "
 						   "its configuration with --config");
-	snprintf(place, sizeof(place), "%s", config);
-	directory = dirname(place);
-	if (chdir(directory) || access(".", W_OK))
-		return init_fail(cli, directory, strerror(errno), "run this with sudo");
-	result = init_refuse_existing(cli);
+	result = init_policy_begin(cli, config, &policy) ?: init_enter(cli, config);
 	if (!result)
-		result = init_read_deployment(cli, deployment);
-	if (!result && mkdir("pki", 0750) && errno != EEXIST)
-		result = init_fail(cli, "pki", strerror(errno), NULL);
-	if (result)
-		return result;
-	if (!cli->options.json)
-		printf("in %s:\n", directory);
-	result = init_make(cli, deployment);
+		result = init_make_all(cli, config, &policy);
+	init_policy_end(&policy, result);
 	if (!result)
-		result = init_hand_over(cli);
-	if (!result)
-		result = packs_choose(cli, config, &before);
-	if (!result && !cli->options.request && !local_check(config, message))
-		result = cli_fail(cli, EXIT_LOCAL, &(struct failure){.message = message});
-	/* All of it or nothing: none of these files was there before. */
-	for (size_t i = 0; result && i < ALL_MADE; i++) {
-		if (init_makes(cli, &all_made[i]))
-			unlink(all_made[i].name);
-	}
-	if (result)
-		packs_undo(config, before);
-	else
 		init_tell_next(cli, config);
-	free(before);
 	return result;
 }

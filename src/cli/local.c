@@ -2,14 +2,40 @@
 
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/file.h"
+
 const char *local_config(const struct options *options)
 {
 	return options->config ? options->config : LOCAL_CONFIG;
+}
+
+const struct yaml_value *local_option(const struct yaml_tree *config, const char *section,
+				      const char *name)
+{
+	for (const struct yaml_value *s = yaml_tree_root(config)->first; s; s = s->next) {
+		for (const struct yaml_value *v = s->first; v; v = v->next) {
+			if (!strcmp(s->key, section) && v->key && !strcmp(v->key, name) && v->text)
+				return v;
+		}
+	}
+	return NULL;
+}
+
+int local_rewrite(const char *path, const char *text)
+{
+	char target[PATH_MAX];
+	struct stat st;
+
+	if (!realpath(path, target) || stat(target, &st) ||
+	    file_replace(target, text, strlen(text), st.st_mode & 0777))
+		return BM_EIO;
+	return !geteuid() && chown(target, st.st_uid, st.st_gid) ? BM_EIO : 0;
 }
 
 void local_exec(const char *name, const char *const argv[])
@@ -94,13 +120,13 @@ static void local_read_last_line(FILE *from, char message[LOCAL_MESSAGE])
 	}
 }
 
-bool local_check(const char *config, char message[LOCAL_MESSAGE])
+bool local_ask_daemon(const char *option, const char *config, char message[LOCAL_MESSAGE])
 {
 	int ends[2], status = -1;
 	FILE *from;
 	pid_t pid;
 
-	snprintf(message, LOCAL_MESSAGE, "biomatchd --check-config: cannot be run");
+	snprintf(message, LOCAL_MESSAGE, "biomatchd %s: cannot be run", option);
 	if (pipe(ends))
 		return false;
 	fflush(stdout);
@@ -110,8 +136,8 @@ bool local_check(const char *config, char message[LOCAL_MESSAGE])
 		dup2(ends[1], STDERR_FILENO);
 		close(ends[0]);
 		close(ends[1]);
-		local_exec("biomatchd", (const char *[]){"biomatchd", "--check-config", "--config",
-							 config, NULL});
+		local_exec("biomatchd",
+			   (const char *[]){"biomatchd", option, "--config", config, NULL});
 		_exit(127);
 	}
 	close(ends[1]);
@@ -123,4 +149,9 @@ bool local_check(const char *config, char message[LOCAL_MESSAGE])
 		close(ends[0]);
 	}
 	return pid > 0 && waitpid(pid, &status, 0) == pid && !status;
+}
+
+bool local_check(const char *config, char message[LOCAL_MESSAGE])
+{
+	return local_ask_daemon("--check-config", config, message);
 }

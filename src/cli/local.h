@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <sys/types.h>
 
+#include "base/conf/yaml.h"
 #include "cli.h"
 
 #define LOCAL_MESSAGE 512
@@ -24,6 +25,14 @@ const char *local_config(const struct options *options);
  * else message is the last thing that the daemon said.
  */
 bool local_check(const char *config, char message[LOCAL_MESSAGE]) BM_MUST_CHECK;
+/* The same for another option of biomatchd that does one thing and ends. */
+bool local_ask_daemon(const char *option, const char *config,
+		      char message[LOCAL_MESSAGE]) BM_MUST_CHECK;
+/* Returns an option as the configuration's file has it, or NULL. */
+const struct yaml_value *local_option(const struct yaml_tree *config, const char *section,
+				      const char *name);
+/* Replaces the text of a file, and keeps its owner and mode. Returns BM_EIO with errno. */
+int local_rewrite(const char *path, const char *text) BM_MUST_CHECK;
 
 /* Runs a program of the system, which prints nothing. True when it ends with 0. */
 bool local_run(const char *const argv[]) BM_MUST_CHECK;

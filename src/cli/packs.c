@@ -5,12 +5,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/conf/yaml.h"
-#include "base/file.h"
 #include "base/memstream.h"
 #include "local.h"
 #include "packs.h"
@@ -48,21 +46,9 @@ int run_packs(struct cli *cli)
 	return EXIT_LOCAL;
 }
 
-static const struct yaml_value *packs_option(const struct yaml_tree *config, const char *section,
-					     const char *name)
-{
-	for (const struct yaml_value *s = yaml_tree_root(config)->first; s; s = s->next) {
-		for (const struct yaml_value *v = s->first; v; v = v->next) {
-			if (!strcmp(s->key, section) && v->key && !strcmp(v->key, name) && v->text)
-				return v;
-		}
-	}
-	return NULL;
-}
-
 static bool packs_has_store(const struct yaml_tree *config)
 {
-	const struct yaml_value *store = packs_option(config, "store", "path");
+	const struct yaml_value *store = local_option(config, "store", "path");
 	char path[PATH_MAX];
 
 	snprintf(path, sizeof(path), "%s/data.mdb", store ? store->text : "");
@@ -137,17 +123,6 @@ static void packs_print_scalar(FILE *to, const char *text)
 	fputc('\'', to);
 }
 
-/* Replaces the configuration, with its owner and mode. */
-static int packs_write(const char *path, const char *text)
-{
-	struct stat st;
-
-	return stat(path, &st) || file_replace(path, text, strlen(text), st.st_mode & 0777) ||
-			       (!geteuid() && chown(path, st.st_uid, st.st_gid))
-		       ? BM_EIO
-		       : 0;
-}
-
 /* Changes the pack's value and keeps every other byte. Returns NULL if that is not possible. */
 static char *packs_replace(const char *text, const struct yaml_value *pack, const char *dir)
 {
@@ -176,7 +151,7 @@ static char *packs_replace(const char *text, const struct yaml_value *pack, cons
 static int packs_configure(const struct cli *cli, const char *path, const struct yaml_tree *config,
 			   char **before)
 {
-	const struct yaml_value *pack = packs_option(config, "face", "pack");
+	const struct yaml_value *pack = local_option(config, "face", "pack");
 	const char *name = cli->options.pack;
 	char line[PATH_MAX], *changed;
 	int error;
@@ -196,7 +171,7 @@ static int packs_configure(const struct cli *cli, const char *path, const struct
 		return EXIT_DONE;
 	changed = pack ? packs_replace(yaml_tree_text(config), pack, line) : NULL;
 	*before = strdup(yaml_tree_text(config));
-	error = changed && *before ? packs_write(path, changed) : BM_EINVAL;
+	error = changed && *before ? local_rewrite(path, changed) : BM_EINVAL;
 	free(changed);
 	if (error)
 		return cli_fail(
@@ -225,6 +200,6 @@ int packs_choose(const struct cli *cli, const char *path, char **before)
 
 void packs_undo(const char *path, const char *before)
 {
-	if (before && packs_write(path, before))
+	if (before && local_rewrite(path, before))
 		fprintf(stderr, "%s cannot be restored: %m; check face.pack\n", path);
 }
