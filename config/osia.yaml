@@ -19,6 +19,10 @@ server:
   # The CAs of the clients' certificates, PEM. With it, a client without such a certificate is refused before it can
   # send anything. Tokens are needed all the same. Without it, any client may connect. No default.
   #client_ca: client-ca.pem
+  # Revocation lists of these CAs, PEM, or a single one in DER; it needs `client_ca`. With or without this option, the
+  # gateway also applies the lists that the service has for the same CAs, and the list beside `client_ca` (.crl in place
+  # of .pem). A new list holds within seconds, for open connections too. A CA without a list is accepted. No default.
+  #crl: crl.pem
   # The origins of web pages that may call the gateway from a browser, as in https://desk.example.org, separated by
   # commas. Without it, only pages that are served under the gateway's own address can, for instance behind one proxy.
   # No default.

@@ -103,7 +103,9 @@ static int keysource_unwrap(struct keysource *source)
 	error = keysource_run_aes(source->uri, PKCS11_DECRYPT_GCM, (struct bytes){wrapped, len},
 				  file->data, &file->len);
 	file->data[file->len] = '\0';
-	return error == BM_EKEY ? keyfile_fail("cannot unwrap it: %s", keyfile_fault()) : error;
+	if (error)
+		keyfile_set_fault("cannot unwrap it: %s", keyfile_fault());
+	return error;
 }
 
 int keysource_wrap(const char *uri, struct bytes key, struct keyfile *out)

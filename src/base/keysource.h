@@ -5,7 +5,7 @@
  * the AES key, and the result of AES-GCM in hexadecimal.
  *
  * Thread: any.
- * Errors: BM_EKEY, with the cause and the next step in keyfile_fault; BM_ENOMEM.
+ * Errors: BM_EKEY or BM_ETOKEN, with the cause and the next step in keyfile_fault; BM_ENOMEM.
  * Owns: nothing. keysource_deinit wipes the key.
  */
 #ifndef BASE_KEYSOURCE_H

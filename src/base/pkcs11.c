@@ -1,171 +1,68 @@
 #include "pkcs11.h"
 
-#include <dlfcn.h>
-#include <openssl/rand.h>
-#include <p11-kit-1/p11-kit/pkcs11.h>
-#include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "keyfile.h"
+#include "log.h"
+#include "pkcs11_token.h"
 
-/* p11-kit's library is a module, too: it offers the tokens of all registered ones. */
-#define PKCS11_PROXY   "libp11-kit.so.0"
-#define PKCS11_MODULES 8
-#define PKCS11_SLOTS   256
+/* A person may have to touch the token for a command. */
+#define PKCS11_COMMAND_MS 30000
+#define PKCS11_SERVER_MS  3000
+/* The start of a library and a login may take longer than a signature. */
+#define PKCS11_OPEN_MS  10000
+#define PKCS11_CLOSE_MS 1000
 
-struct pkcs11_key {
-	pthread_mutex_t lock;
-	struct pkcs11_uri uri;
-	CK_FUNCTION_LIST *module;
-	CK_SESSION_HANDLE session; /* CK_INVALID_HANDLE if there is none */
+/* Where a key was last found. */
+struct pkcs11_place {
 	CK_OBJECT_HANDLE object;
-	CK_OBJECT_CLASS class;
-	CK_KEY_TYPE type;
-	bool pin_is_wrong; /* it is not tried again, because the token would lock itself */
+	uint64_t session; /* the token's count of sessions; 0 if the key has to be searched */
 };
 
-static pthread_mutex_t pkcs11_modules_lock = PTHREAD_MUTEX_INITIALIZER;
-static struct {
-	void *library;
-	CK_FUNCTION_LIST *functions;
-} pkcs11_modules[PKCS11_MODULES];
+struct pkcs11_key {
+	struct pkcs11_token *token;
+	struct pkcs11_uri uri;
+	CK_OBJECT_CLASS class;
+	CK_KEY_TYPE type;
+	_Atomic uint64_t logged_fault; /* its checksum; 0 while the key works */
+	pthread_mutex_t lock;          /* for the place */
+	struct pkcs11_place place;
+};
 
-static int pkcs11_fail(const char *what, CK_RV result)
-{
-	const char *next = "see the token's log";
+/* An operation, or the reading of an attribute. */
+struct pkcs11_request {
+	bool reads;
+	CK_ATTRIBUTE_TYPE attribute;
+	enum pkcs11_operation operation;
+	uint32_t wait_ms; /* 0 for the usual limit */
+};
 
-	if (result == CKR_PIN_INCORRECT || result == CKR_PIN_LEN_RANGE)
-		return keyfile_fail("the PIN is wrong; correct it before the token locks itself");
-	if (result == CKR_PIN_LOCKED)
-		next = "the PIN is locked, so ask the token's security officer";
-	else if (result == CKR_MECHANISM_INVALID || result == CKR_KEY_FUNCTION_NOT_PERMITTED)
-		next = "the token or the key does not allow this operation";
-	else if (result == CKR_ENCRYPTED_DATA_INVALID)
-		next = "the data is damaged, or belongs to another key";
-	return keyfile_fail("the token cannot %s (PKCS#11 error 0x%lx); %s", what, result, next);
-}
-
-static int pkcs11_start_module(void *library, CK_FUNCTION_LIST **out)
-{
-	CK_C_INITIALIZE_ARGS arguments = {.flags = CKF_OS_LOCKING_OK};
-	const CK_C_GetFunctionList list = (CK_C_GetFunctionList)dlsym(library, "C_GetFunctionList");
-	CK_RV result;
-
-	if (!list || list(out) != CKR_OK)
-		return keyfile_fail("module-path is no PKCS#11 module; name the token's library");
-	result = (*out)->C_Initialize(&arguments);
-	if (result == CKR_OK || result == CKR_CRYPTOKI_ALREADY_INITIALIZED)
-		return 0;
-	return keyfile_fail("the token's library does not start (PKCS#11 error 0x%lx); check that "
-			    "this user may read its configuration",
-			    result);
-}
-
-static int pkcs11_load_module(const char *path, CK_FUNCTION_LIST **out)
-{
-	void *library = dlopen(*path ? path : PKCS11_PROXY, RTLD_NOW | RTLD_LOCAL);
-	int error = 0;
-	size_t i = 0;
-
-	if (!library)
-		return keyfile_fail("%.140s; %s", dlerror(),
-				    *path ? "correct module-path"
-					  : "install p11-kit, or add module-path to the URI");
-	pthread_mutex_lock(&pkcs11_modules_lock);
-	while (i < PKCS11_MODULES && pkcs11_modules[i].library &&
-	       pkcs11_modules[i].library != library)
-		i++;
-	if (i == PKCS11_MODULES)
-		error = keyfile_fail("more than %d PKCS#11 modules are named", PKCS11_MODULES);
-	else if (!pkcs11_modules[i].library)
-		error = pkcs11_start_module(library, &pkcs11_modules[i].functions);
-	if (!error) {
-		pkcs11_modules[i].library = library;
-		*out = pkcs11_modules[i].functions;
-	}
-	pthread_mutex_unlock(&pkcs11_modules_lock);
-	return error;
-}
-
-/* A token pads its texts with spaces. */
-static bool pkcs11_fits(const struct pkcs11_value *wanted, const unsigned char *text, size_t len)
-{
-	while (len && text[len - 1] == ' ')
-		len--;
-	return !wanted->len || (wanted->len == len && !memcmp(wanted->text, text, len));
-}
-
-static bool pkcs11_token_fits(const struct pkcs11_uri *uri, const CK_TOKEN_INFO *t)
-{
-	return t->flags & CKF_TOKEN_INITIALIZED &&
-	       pkcs11_fits(&uri->token, t->label, sizeof(t->label)) &&
-	       pkcs11_fits(&uri->manufacturer, t->manufacturerID, sizeof(t->manufacturerID)) &&
-	       pkcs11_fits(&uri->model, t->model, sizeof(t->model)) &&
-	       pkcs11_fits(&uri->serial, t->serialNumber, sizeof(t->serialNumber));
-}
-
-/* Exactly one token has to fit, so that no other token gets the PIN. */
-static int pkcs11_find_token(const struct pkcs11_key *key, CK_SLOT_ID *slot, CK_FLAGS *flags)
-{
-	CK_SLOT_ID slots[PKCS11_SLOTS];
-	CK_ULONG n = PKCS11_SLOTS, found = 0;
-	const CK_RV result = key->module->C_GetSlotList(CK_TRUE, slots, &n);
-
-	if (result != CKR_OK)
-		return pkcs11_fail("be listed", result);
-	for (CK_ULONG i = 0; i < n; i++) {
-		CK_TOKEN_INFO token;
-
-		if (key->module->C_GetTokenInfo(slots[i], &token) != CKR_OK ||
-		    !pkcs11_token_fits(&key->uri, &token))
-			continue;
-		*slot = slots[i];
-		*flags = token.flags;
-		found++;
-	}
-	if (found > 1)
-		return keyfile_fail("several tokens fit; add token= or serial= to the URI");
-	return found ? 0
-		     : keyfile_fail("there is no such token; check token=, module-path= and that "
-				    "this user may use the token");
-}
-
-static int pkcs11_send_pin(struct pkcs11_key *key, void *pin, size_t len)
-{
-	const CK_RV result = key->pin_is_wrong
-				     ? CKR_PIN_INCORRECT
-				     : key->module->C_Login(key->session, CKU_USER, pin, len);
-
-	key->pin_is_wrong = result == CKR_PIN_INCORRECT;
-	return result == CKR_OK || result == CKR_USER_ALREADY_LOGGED_IN
-		       ? 0
-		       : pkcs11_fail("log in", result);
-}
-
-static int pkcs11_log_in(struct pkcs11_key *key, CK_FLAGS flags)
-{
-	const char *source = key->uri.pin_source.text;
-	struct keyfile pin;
+/* The data of an errand, which may outlive the key and the caller's buffers. */
+struct pkcs11_task {
+	struct pkcs11_token *token;
+	struct pkcs11_uri uri;
+	CK_OBJECT_CLASS class;
+	struct pkcs11_place place;
+	struct pkcs11_request request;
+	size_t room, in_len;
+	CK_ULONG out_len;
 	int error;
+	char fault[256];
+	_Alignas(CK_ULONG) uint8_t bytes[]; /* room for the result, then the input */
+};
 
-	if (key->uri.pin_value.len)
-		return pkcs11_send_pin(key, key->uri.pin_value.text, key->uri.pin_value.len);
-	if (!*source)
-		return flags & CKF_LOGIN_REQUIRED
-			       ? keyfile_fail(
-					 "the token needs a PIN; add ?pin-source=FILE to the URI")
-			       : 0;
-	source += strncmp(source, "file:", 5) ? 0 : 5;
-	if (keyfile_read(source, &pin))
-		error = keyfile_fail("pin-source %.80s: %s", source, keyfile_fault());
-	else
-		error = pkcs11_send_pin(key, pin.data, strcspn((const char *)pin.data, "\r\n"));
-	bytes_wipe(&pin, sizeof(pin));
-	return error;
+static atomic_uint pkcs11_patience_ms = PKCS11_COMMAND_MS;
+
+void pkcs11_serve(void)
+{
+	atomic_store(&pkcs11_patience_ms, PKCS11_SERVER_MS);
 }
 
-static int pkcs11_find_object(struct pkcs11_key *key, CK_OBJECT_CLASS class, CK_OBJECT_HANDLE *out)
+static int pkcs11_find_object(const struct pkcs11_handle *key, struct pkcs11_uri *uri,
+			      CK_OBJECT_CLASS class, CK_OBJECT_HANDLE *out)
 {
 	const char *kind = class == CKO_SECRET_KEY   ? "AES"
 			   : class == CKO_PUBLIC_KEY ? "public"
@@ -175,11 +72,10 @@ static int pkcs11_find_object(struct pkcs11_key *key, CK_OBJECT_CLASS class, CK_
 	CK_ULONG n_wanted = 1, n = 0;
 	CK_RV result;
 
-	if (key->uri.object.len)
-		wanted[n_wanted++] =
-			(CK_ATTRIBUTE){CKA_LABEL, key->uri.object.text, key->uri.object.len};
-	if (key->uri.id.len)
-		wanted[n_wanted++] = (CK_ATTRIBUTE){CKA_ID, key->uri.id.text, key->uri.id.len};
+	if (uri->object.len)
+		wanted[n_wanted++] = (CK_ATTRIBUTE){CKA_LABEL, uri->object.text, uri->object.len};
+	if (uri->id.len)
+		wanted[n_wanted++] = (CK_ATTRIBUTE){CKA_ID, uri->id.text, uri->id.len};
 	result = key->module->C_FindObjectsInit(key->session, wanted, n_wanted);
 	if (result != CKR_OK)
 		return pkcs11_fail("search", result);
@@ -194,47 +90,133 @@ static int pkcs11_find_object(struct pkcs11_key *key, CK_OBJECT_CLASS class, CK_
 	return 0;
 }
 
-static CK_RV pkcs11_read(const struct pkcs11_key *key, CK_OBJECT_HANDLE object,
-			 CK_ATTRIBUTE_TYPE type, void *out, CK_ULONG *len)
+static int pkcs11_locate(struct pkcs11_task *task, struct pkcs11_handle *key)
 {
-	CK_ATTRIBUTE attribute = {type, out, *len};
-	const CK_RV result = key->module->C_GetAttributeValue(key->session, object, &attribute, 1);
+	int error = 0;
 
-	*len = attribute.ulValueLen;
-	return result;
+	if (task->place.session != task->token->sessions) {
+		error = pkcs11_token_log_in(task->token, &task->uri);
+		if (!error)
+			error = pkcs11_find_object(key, &task->uri, task->class,
+						   &task->place.object);
+	}
+	key->object = task->place.object;
+	/* The private key has all other parts of the public one. */
+	if (!error && task->request.reads && task->request.attribute == CKA_EC_POINT)
+		error = pkcs11_find_object(key, &task->uri, CKO_PUBLIC_KEY, &key->object);
+	return error;
 }
 
-static void pkcs11_disconnect(struct pkcs11_key *key)
+static int pkcs11_perform(struct pkcs11_task *task, const struct pkcs11_handle *key)
 {
-	if (key->session != CK_INVALID_HANDLE)
-		(void)key->module->C_CloseSession(key->session);
-	key->session = CK_INVALID_HANDLE;
-}
-
-static int pkcs11_connect(struct pkcs11_key *key)
-{
-	CK_SLOT_ID slot = 0;
-	CK_FLAGS flags = 0;
+	const struct bytes in = {task->bytes + task->room, task->in_len};
+	const struct pkcs11_request *request = &task->request;
 	CK_RV result;
+
+	task->out_len = task->room;
+	if (request->reads)
+		result = pkcs11_read(key, key->object, request->attribute, task->bytes,
+				     &task->out_len);
+	else
+		result = pkcs11_operate(key, request->operation, in, task->bytes, &task->out_len);
+	if (result == CKR_OK && task->out_len > task->room)
+		result = CKR_BUFFER_TOO_SMALL;
+	return result == CKR_OK
+		       ? 0
+		       : pkcs11_fail(request->reads ? "describe the key" : "use the key", result);
+}
+
+static int pkcs11_attempt(struct pkcs11_task *task)
+{
+	struct pkcs11_handle key;
+	int error = pkcs11_token_enter(task->token, &key);
+
+	if (!error)
+		error = pkcs11_locate(task, &key);
+	if (!error)
+		error = pkcs11_perform(task, &key);
+	pkcs11_token_leave(task->token);
+	task->place.session = error ? 0 : task->token->sessions;
+	if (error == BM_ETOKEN)
+		pkcs11_token_disconnect(task->token);
+	return error;
+}
+
+/* A token that was restarted or plugged in again has forgotten the session. */
+static void pkcs11_work(void *data)
+{
+	struct pkcs11_task *task = data;
+	const bool had_session = task->token->session != CK_INVALID_HANDLE;
+
+	task->error = pkcs11_attempt(task);
+	if (task->error && had_session)
+		task->error = pkcs11_attempt(task);
+	if (task->error == BM_ETOKEN && pkcs11_token_reset(task->token))
+		task->error = pkcs11_attempt(task);
+	snprintf(task->fault, sizeof(task->fault), "%s", keyfile_fault());
+}
+
+static void pkcs11_copy_place(struct pkcs11_key *key, struct pkcs11_place *to,
+			      const struct pkcs11_place *from)
+{
+	pthread_mutex_lock(&key->lock);
+	*to = *from;
+	pthread_mutex_unlock(&key->lock);
+}
+
+static int pkcs11_await(struct pkcs11_key *key, struct pkcs11_task *task, size_t size)
+{
+	const uint32_t usual_ms = atomic_load(&pkcs11_patience_ms);
+	const struct errand errand = {.run = pkcs11_work,
+				      .data = task,
+				      .size = size,
+				      .wait_ms = task->request.wait_ms ? task->request.wait_ms
+								       : usual_ms,
+				      .overdue_ms = usual_ms};
 	int error;
 
-	pkcs11_disconnect(key);
-	error = pkcs11_find_token(key, &slot, &flags);
+	pkcs11_copy_place(key, &task->place, &key->place);
+	error = errand_run(&key->token->queue, &errand);
+	if (error == BM_EDEADLINE) {
+		keyfile_set_fault("the token does not answer in time; check it and its connection");
+		return BM_ETOKEN;
+	}
 	if (error)
 		return error;
-	result = key->module->C_OpenSession(slot, CKF_SERIAL_SESSION, NULL, NULL, &key->session);
-	if (result != CKR_OK) {
-		key->session = CK_INVALID_HANDLE;
-		return pkcs11_fail("open a session", result);
-	}
-	error = pkcs11_log_in(key, flags);
-	return error ? error : pkcs11_find_object(key, key->class, &key->object);
+	pkcs11_copy_place(key, &key->place, &task->place);
+	if (task->error)
+		keyfile_set_fault("%s", task->fault);
+	return task->error;
 }
 
-int pkcs11_open(const char *uri, bool is_secret, struct pkcs11_key **out)
+static int pkcs11_ask(struct pkcs11_key *key, struct pkcs11_request request, struct bytes in,
+		      void *out, size_t *len)
+{
+	const size_t size = sizeof(struct pkcs11_task) + *len + in.len;
+	struct pkcs11_task *task = calloc(1, size);
+	int error;
+
+	if (!task)
+		return BM_ENOMEM;
+	*task = (struct pkcs11_task){.token = key->token,
+				     .uri = key->uri,
+				     .class = key->class,
+				     .request = request,
+				     .room = *len,
+				     .in_len = in.len};
+	if (in.len)
+		memcpy(task->bytes + task->room, in.data, in.len);
+	error = pkcs11_await(key, task, size);
+	*len = error ? 0 : task->out_len;
+	memcpy(out, task->bytes, *len);
+	bytes_wipe(task, size);
+	free(task);
+	return error;
+}
+
+int pkcs11_name(const char *uri, bool is_secret, struct pkcs11_key **out)
 {
 	struct pkcs11_key *key = calloc(1, sizeof(*key));
-	CK_ULONG len = sizeof(key->type);
 	int error;
 
 	if (!key)
@@ -243,11 +225,33 @@ int pkcs11_open(const char *uri, bool is_secret, struct pkcs11_key **out)
 	key->class = is_secret ? CKO_SECRET_KEY : CKO_PRIVATE_KEY;
 	error = pkcs11_uri_parse(uri, &key->uri);
 	if (!error)
-		error = pkcs11_load_module(key->uri.module_path.text, &key->module);
+		error = pkcs11_token_get(&key->uri, &key->token);
+	if (error) {
+		pkcs11_close(key);
+		return error;
+	}
+	atomic_fetch_add(&key->token->keys, 1);
+	*out = key;
+	return 0;
+}
+
+int pkcs11_find(struct pkcs11_key *key)
+{
+	const uint32_t usual_ms = atomic_load(&pkcs11_patience_ms);
+	const struct pkcs11_request request = {
+		.reads = true, .attribute = CKA_KEY_TYPE, .wait_ms = MAX(usual_ms, PKCS11_OPEN_MS)};
+	size_t len = sizeof(key->type);
+
+	return pkcs11_ask(key, request, (struct bytes){0}, &key->type, &len);
+}
+
+int pkcs11_open(const char *uri, bool is_secret, struct pkcs11_key **out)
+{
+	struct pkcs11_key *key = NULL;
+	int error = pkcs11_name(uri, is_secret, &key);
+
 	if (!error)
-		error = pkcs11_connect(key);
-	if (!error && pkcs11_read(key, key->object, CKA_KEY_TYPE, &key->type, &len) != CKR_OK)
-		error = keyfile_fail("the token does not report the key's type");
+		error = pkcs11_find(key);
 	if (error)
 		pkcs11_close(key);
 	else
@@ -255,11 +259,34 @@ int pkcs11_open(const char *uri, bool is_secret, struct pkcs11_key **out)
 	return error;
 }
 
+static void pkcs11_end_session(void *data)
+{
+	struct pkcs11_token *token = *(void **)data;
+
+	if (!atomic_load(&token->keys))
+		pkcs11_token_disconnect(token);
+}
+
+/* The session ends with the last key. If that fails, the next key uses the session. */
+static void pkcs11_release(struct pkcs11_token *token)
+{
+	void *data = token;
+	const struct errand errand = {.run = pkcs11_end_session,
+				      .data = &data,
+				      .size = sizeof(data),
+				      .wait_ms = PKCS11_CLOSE_MS,
+				      .overdue_ms = atomic_load(&pkcs11_patience_ms)};
+
+	if (atomic_fetch_sub(&token->keys, 1) == 1)
+		(void)!errand_run(&token->queue, &errand);
+}
+
 void pkcs11_close(struct pkcs11_key *key)
 {
 	if (!key)
 		return;
-	pkcs11_disconnect(key);
+	if (key->token)
+		pkcs11_release(key->token);
 	pthread_mutex_destroy(&key->lock);
 	bytes_wipe(key, sizeof(*key));
 	free(key);
@@ -281,137 +308,26 @@ enum pkcs11_type pkcs11_type(const struct pkcs11_key *key)
 	}
 }
 
-/* The token's functions take no const pointers. */
-static CK_BYTE *pkcs11_input(struct bytes in)
-{
-	return (CK_BYTE *)(uintptr_t)in.data;
-}
-
-static CK_RV pkcs11_sign(const struct pkcs11_key *key, CK_MECHANISM_TYPE type, struct bytes in,
-			 uint8_t *out, CK_ULONG *len)
-{
-	CK_MECHANISM mechanism = {type, NULL, 0};
-	const CK_RV result = key->module->C_SignInit(key->session, &mechanism, key->object);
-
-	return result ? result
-		      : key->module->C_Sign(key->session, pkcs11_input(in), in.len, out, len);
-}
-
-static CK_RV pkcs11_decrypt(const struct pkcs11_key *key, CK_MECHANISM mechanism, struct bytes in,
-			    uint8_t *out, CK_ULONG *len)
-{
-	const CK_RV result = key->module->C_DecryptInit(key->session, &mechanism, key->object);
-
-	return result ? result
-		      : key->module->C_Decrypt(key->session, pkcs11_input(in), in.len, out, len);
-}
-
-static CK_GCM_PARAMS pkcs11_gcm(uint8_t *nonce)
-{
-	return (CK_GCM_PARAMS){nonce, PKCS11_NONCE_LEN,    8ul * PKCS11_NONCE_LEN, NULL,
-			       0,     8ul * PKCS11_TAG_LEN};
-}
-
-static CK_RV pkcs11_encrypt_gcm(const struct pkcs11_key *key, struct bytes in, uint8_t *out,
-				CK_ULONG *len)
-{
-	CK_GCM_PARAMS parameters = pkcs11_gcm(out);
-	CK_MECHANISM mechanism = {CKM_AES_GCM, &parameters, sizeof(parameters)};
-	CK_RV result;
-
-	if (*len < PKCS11_NONCE_LEN || RAND_bytes(out, PKCS11_NONCE_LEN) != 1)
-		return CKR_GENERAL_ERROR;
-	*len -= PKCS11_NONCE_LEN;
-	result = key->module->C_EncryptInit(key->session, &mechanism, key->object);
-	if (result == CKR_OK)
-		result = key->module->C_Encrypt(key->session, pkcs11_input(in), in.len,
-						out + PKCS11_NONCE_LEN, len);
-	*len += PKCS11_NONCE_LEN;
-	return result;
-}
-
-static CK_RV pkcs11_decrypt_gcm(const struct pkcs11_key *key, struct bytes in, uint8_t *out,
-				CK_ULONG *len)
-{
-	CK_GCM_PARAMS parameters = pkcs11_gcm(pkcs11_input(in));
-
-	if (in.len < PKCS11_NONCE_LEN + PKCS11_TAG_LEN)
-		return CKR_ENCRYPTED_DATA_INVALID;
-	return pkcs11_decrypt(key, (CK_MECHANISM){CKM_AES_GCM, &parameters, sizeof(parameters)},
-			      (struct bytes){in.data + PKCS11_NONCE_LEN, in.len - PKCS11_NONCE_LEN},
-			      out, len);
-}
-
-/* The shared secret is a key of the session, which may be read. */
-static CK_RV pkcs11_derive(const struct pkcs11_key *key, struct bytes point, uint8_t *out,
-			   CK_ULONG *len)
-{
-	CK_ECDH1_DERIVE_PARAMS parameters = {CKD_NULL, 0, NULL, point.len, pkcs11_input(point)};
-	CK_MECHANISM mechanism = {CKM_ECDH1_DERIVE, &parameters, sizeof(parameters)};
-	CK_OBJECT_CLASS class = CKO_SECRET_KEY;
-	CK_KEY_TYPE type = CKK_GENERIC_SECRET;
-	CK_BBOOL yes = CK_TRUE, no = CK_FALSE;
-	CK_ATTRIBUTE form[] = {
-		{CKA_CLASS, &class, sizeof(class)}, {CKA_KEY_TYPE, &type, sizeof(type)},
-		{CKA_TOKEN, &no, sizeof(no)},       {CKA_SENSITIVE, &no, sizeof(no)},
-		{CKA_VALUE_LEN, len, sizeof(*len)}, {CKA_EXTRACTABLE, &yes, sizeof(yes)},
-	};
-	CK_OBJECT_HANDLE secret;
-	CK_RV result = key->module->C_DeriveKey(key->session, &mechanism, key->object, form,
-						sizeof(form) / sizeof(form[0]), &secret);
-
-	if (result != CKR_OK)
-		return result;
-	result = pkcs11_read(key, secret, CKA_VALUE, out, len);
-	(void)key->module->C_DestroyObject(key->session, secret);
-	return result;
-}
-
-static CK_RV pkcs11_try(const struct pkcs11_key *key, enum pkcs11_operation operation,
-			struct bytes in, uint8_t *out, CK_ULONG *len)
-{
-	switch (operation) {
-	case PKCS11_SIGN_ECDSA:
-		return pkcs11_sign(key, CKM_ECDSA, in, out, len);
-	case PKCS11_SIGN_ED25519:
-		return pkcs11_sign(key, CKM_EDDSA, in, out, len);
-	case PKCS11_SIGN_RSA:
-		return pkcs11_sign(key, CKM_RSA_PKCS, in, out, len);
-	case PKCS11_SIGN_RSA_RAW:
-		return pkcs11_sign(key, CKM_RSA_X_509, in, out, len);
-	case PKCS11_DECRYPT_RSA_RAW:
-		return pkcs11_decrypt(key, (CK_MECHANISM){CKM_RSA_X_509, NULL, 0}, in, out, len);
-	case PKCS11_DERIVE_ECDH:
-		return pkcs11_derive(key, in, out, len);
-	case PKCS11_ENCRYPT_GCM:
-		return pkcs11_encrypt_gcm(key, in, out, len);
-	default:
-		return pkcs11_decrypt_gcm(key, in, out, len);
-	}
-}
-
 int pkcs11_run(struct pkcs11_key *key, enum pkcs11_operation operation, struct bytes in,
 	       uint8_t *out, size_t *len)
 {
-	CK_ULONG written = *len;
-	CK_RV result;
-	int error = 0;
+	return pkcs11_ask(key, (struct pkcs11_request){.operation = operation}, in, out, len);
+}
 
-	pthread_mutex_lock(&key->lock);
-	result = pkcs11_try(key, operation, in, out, &written);
-	/* A token that was restarted or plugged in again has forgotten the session. */
-	if (result != CKR_OK) {
-		written = *len;
-		error = pkcs11_connect(key);
-		if (!error)
-			result = pkcs11_try(key, operation, in, out, &written);
-	}
-	pthread_mutex_unlock(&key->lock);
-	if (!error && result != CKR_OK)
-		error = pkcs11_fail("use the key", result);
-	if (!error)
-		*len = written;
-	return error;
+int pkcs11_use(struct pkcs11_key *key, enum pkcs11_operation operation, uint32_t wait_ms,
+	       struct bytes in, uint8_t *out, size_t *len)
+{
+	const struct pkcs11_request request = {.operation = operation, .wait_ms = wait_ms};
+	const int error = pkcs11_ask(key, request, in, out, len);
+	const char *fault = error == BM_ENOMEM ? bm_error_text(error) : keyfile_fault();
+	const uint64_t sum = error ? bytes_checksum(fault, strlen(fault)) : 0;
+	const bool is_news = atomic_exchange(&key->logged_fault, sum) != sum;
+
+	if (is_news && error)
+		log_error("token_failed", "key=%s message=%s", key->uri.object.text, fault);
+	else if (is_news)
+		log_notice("token_recovered", "key=%s", key->uri.object.text);
+	return error == BM_EKEY ? BM_ETOKEN : error;
 }
 
 int pkcs11_read_public(struct pkcs11_key *key, enum pkcs11_part part, uint8_t *out, size_t *len)
@@ -420,18 +336,7 @@ int pkcs11_read_public(struct pkcs11_key *key, enum pkcs11_part part, uint8_t *o
 						  [PKCS11_POINT] = CKA_EC_POINT,
 						  [PKCS11_MODULUS] = CKA_MODULUS,
 						  [PKCS11_EXPONENT] = CKA_PUBLIC_EXPONENT};
-	CK_OBJECT_HANDLE object;
-	CK_ULONG written = *len;
-	int error = 0;
+	const struct pkcs11_request request = {.reads = true, .attribute = types[part]};
 
-	pthread_mutex_lock(&key->lock);
-	/* The private key has all other parts. */
-	object = key->object;
-	if (part == PKCS11_POINT)
-		error = pkcs11_find_object(key, CKO_PUBLIC_KEY, &object);
-	if (!error && pkcs11_read(key, object, types[part], out, &written) != CKR_OK)
-		error = keyfile_fail("the token does not return the public key");
-	pthread_mutex_unlock(&key->lock);
-	*len = error ? 0 : written;
-	return error;
+	return pkcs11_ask(key, request, (struct bytes){0}, out, len);
 }

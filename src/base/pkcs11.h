@@ -1,11 +1,14 @@
 /*
  * Keys that stay in a token: an HSM, a TPM or a smart card. The URI's module-path names the token's
  * library. Without it, all libraries that are registered with p11-kit are asked. A library stays
- * loaded until the process ends. If an operation fails, it is repeated once in a new session.
+ * loaded until the process ends. A failed operation is repeated in a new session, and then with the
+ * library started again. The wait for a token is limited, and while it hangs, operations fail at
+ * once. A process sends a refused PIN only once.
  *
- * Thread: any; the operations of one key take turns.
- * Errors: BM_EKEY, with keyfile_fault; BM_ENOMEM.
- * Owns: a session, until pkcs11_close.
+ * Thread: any; the operations of one token take turns.
+ * Errors: BM_ETOKEN if the fault may pass by itself, otherwise BM_EKEY, both with keyfile_fault;
+ * BM_ENOMEM.
+ * Owns: a session for each token, until its last key is closed.
  */
 #ifndef BASE_PKCS11_H
 #define BASE_PKCS11_H
@@ -35,13 +38,25 @@ enum pkcs11_part { PKCS11_CURVE, PKCS11_POINT, PKCS11_MODULUS, PKCS11_EXPONENT }
 
 struct pkcs11_key;
 
+/* Declares the process a server: it waits 3 seconds for an operation, not 30. */
+void pkcs11_serve(void);
+
 /* Finds the one secret key, or the one private key, that the URI names. */
 int pkcs11_open(const char *uri, bool is_secret, struct pkcs11_key **out) BM_MUST_CHECK;
+/* The two halves of pkcs11_open. A key whose token is away can be used once that is back. */
+int pkcs11_name(const char *uri, bool is_secret, struct pkcs11_key **out) BM_MUST_CHECK;
+int pkcs11_find(struct pkcs11_key *key) BM_MUST_CHECK;
 void pkcs11_close(struct pkcs11_key *key);
 enum pkcs11_type pkcs11_type(const struct pkcs11_key *key);
 /* *len is the capacity of out, and becomes the length of the result. */
 int pkcs11_run(struct pkcs11_key *key, enum pkcs11_operation operation, struct bytes in,
 	       uint8_t *out, size_t *len) BM_MUST_CHECK;
+/*
+ * The same for a key in service. It logs when a fault begins and ends, and returns BM_ETOKEN for
+ * every fault of the token. wait_ms is 0 for the usual limit.
+ */
+int pkcs11_use(struct pkcs11_key *key, enum pkcs11_operation operation, uint32_t wait_ms,
+	       struct bytes in, uint8_t *out, size_t *len) BM_MUST_CHECK;
 /* Reads a part of the public key that belongs to a private key; *len as above. */
 int pkcs11_read_public(struct pkcs11_key *key, enum pkcs11_part part, uint8_t *out,
 		       size_t *len) BM_MUST_CHECK;
@@ -52,5 +67,7 @@ int pkcs11_read_public(struct pkcs11_key *key, enum pkcs11_part part, uint8_t *o
  * NULL, the token must have the public key, too.
  */
 int pkcs11_open_pkey(const char *uri, EVP_PKEY *public, EVP_PKEY **out) BM_MUST_CHECK;
+/* Makes a trial signature with such a key. Returns 0 for a key that is in no token. */
+int pkcs11_try_pkey(EVP_PKEY *key) BM_MUST_CHECK;
 
 #endif

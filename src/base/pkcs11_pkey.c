@@ -10,7 +10,6 @@
 #include <pthread.h>
 
 #include "keyfile.h"
-#include "log.h"
 #include "pkcs11.h"
 
 /* The modulus of RSA with 8192 bits. */
@@ -21,14 +20,11 @@ static EC_KEY_METHOD *pkey_ec_method;
 static RSA_METHOD *pkey_rsa_method;
 static int pkey_ec_index = -1, pkey_rsa_index = -1;
 
-/* OpenSSL reports only that the operation failed. */
+/* OpenSSL reports only that the operation failed, so the cause goes to the log. */
 static bool pkey_run(struct pkcs11_key *key, enum pkcs11_operation operation, struct bytes in,
 		     uint8_t *out, size_t *len)
 {
-	if (!pkcs11_run(key, operation, in, out, len))
-		return true;
-	log_error("token_failed", "message=%s", keyfile_fault());
-	return false;
+	return !pkcs11_use(key, operation, 0, in, out, len);
 }
 
 static ECDSA_SIG *pkey_sign_ec(const unsigned char *digest, int digest_len, const BIGNUM *inverse,
@@ -192,6 +188,16 @@ static bool pkey_bind_ec(EVP_PKEY *out, struct pkcs11_key **key, EVP_PKEY *publi
 	return done;
 }
 
+/* The token may have gone away meanwhile. */
+static int pkey_fail_public(struct pkcs11_key *key)
+{
+	const int error = pkcs11_find(key);
+
+	return error ? error
+		     : keyfile_fail("the token has no public key for it; store one with the same "
+				    "label and id");
+}
+
 int pkcs11_open_pkey(const char *uri, EVP_PKEY *public, EVP_PKEY **out)
 {
 	struct pkcs11_key *key;
@@ -209,12 +215,35 @@ int pkcs11_open_pkey(const char *uri, EVP_PKEY *public, EVP_PKEY **out)
 	else if (type != PKCS11_EC && type != PKCS11_RSA)
 		error = keyfile_fail("in a token, this key must be an EC or RSA key");
 	else if (type == PKCS11_EC ? !pkey_bind_ec(made, &key, public) : !pkey_bind_rsa(made, &key))
-		error = keyfile_fail("the token has no public key for it; store one with the same "
-				     "label and id");
+		error = pkey_fail_public(key);
 	pkcs11_close(key);
 	if (error)
 		EVP_PKEY_free(made);
 	else
 		*out = made;
 	return error;
+}
+
+int pkcs11_try_pkey(EVP_PKEY *key)
+{
+	/* No known text has this digest, and it is no valid padding. */
+	static const uint8_t trial[PKEY_PART_MAX] = {[31] = 2};
+	uint8_t signature[PKEY_PART_MAX];
+	size_t len = sizeof(signature);
+	struct pkcs11_key *held;
+	bool is_rsa;
+
+	if (EVP_PKEY_get0_provider(key))
+		return 0;
+	pthread_once(&pkey_once, pkey_make_methods);
+	is_rsa = EVP_PKEY_is_a(key, "RSA");
+	if (!is_rsa && !EVP_PKEY_is_a(key, "EC"))
+		return 0;
+	held = is_rsa ? RSA_get_ex_data(EVP_PKEY_get0_RSA(key), pkey_rsa_index)
+		      : EC_KEY_get_ex_data(EVP_PKEY_get0_EC_KEY(key), pkey_ec_index);
+	if (!held)
+		return 0;
+	return pkcs11_use(held, is_rsa ? PKCS11_SIGN_RSA_RAW : PKCS11_SIGN_ECDSA, 0,
+			  (struct bytes){trial, is_rsa ? (size_t)EVP_PKEY_get_size(key) : 32},
+			  signature, &len);
 }

@@ -59,10 +59,10 @@ const char *tlsconf_refusal(SSL *ssl)
 int tlsconf_use_key(SSL_CTX *tls, const char *name)
 {
 	EVP_PKEY *key;
-	int error = 0;
+	int error = keysource_open_private(name, SSL_CTX_get0_certificate(tls), &key);
 
-	if (keysource_open_private(name, SSL_CTX_get0_certificate(tls), &key))
-		return BM_ETLS;
+	if (error)
+		return error == BM_ETOKEN ? error : BM_ETLS;
 	if (SSL_CTX_use_PrivateKey(tls, key) != 1 || SSL_CTX_check_private_key(tls) != 1) {
 		ERR_clear_error();
 		keyfile_set_fault("not a usable private key for TLS");

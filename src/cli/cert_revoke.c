@@ -215,8 +215,8 @@ static int revoke_tell(const struct revoking *r)
 		result = json_print(root, JSON_INDENT(2));
 	else
 		printf("wrote %s\nA service loads it within two seconds if its server.client_ca is "
-		       "%s.pem.\nFor any other service, copy it beside that file, under the same "
-		       "name with .crl.\n",
+		       "%s.pem.\nIt passes the list to the other nodes and to gateways.\nIf no "
+		       "service runs here, copy the list beside that file on one node.\n",
 		       r->record.list_path, r->cli->options.args[0]);
 	json_decref(root);
 	return result;

@@ -12,6 +12,7 @@
 #include "base/file.h"
 #include "base/keysource.h"
 #include "base/log.h"
+#include "base/pkcs11.h"
 #include "base/priority.h"
 #include "base/stamp.h"
 #include "base/version.h"
@@ -34,6 +35,7 @@
 #include "store/keys/keys.h"
 #include "store/sharedlog/sharedlog.h"
 #include "store/writer/writer.h"
+#include "tokens.h"
 
 _Static_assert(POLICY_MAX_CANDIDATES == GALLERY_MAX_CANDIDATES,
 	       "a policy may allow what a search can");
@@ -47,7 +49,7 @@ static int daemon_fail(char message[DAEMON_MESSAGE_LEN], int error, const char *
 	return error;
 }
 
-static int daemon_open_keys(const struct conf *conf, struct keys **out,
+static int daemon_open_keys(const struct conf *conf, bool checks, struct keys **out,
 			    char message[DAEMON_MESSAGE_LEN])
 {
 	int error = keys_open(conf->store.key, out);
@@ -55,6 +57,9 @@ static int daemon_open_keys(const struct conf *conf, struct keys **out,
 	if (error)
 		return keysource_explain(conf->store.key, error, message, DAEMON_MESSAGE_LEN);
 	error = keys_open_signing(*out, conf->audit.key);
+	/* Decisions need no signature, so the daemon starts before the audit key's token. */
+	if (error == BM_ETOKEN && !checks && keys_sign_in_token(*out))
+		return 0;
 	return error ? keysource_explain(conf->audit.key, error, message, DAEMON_MESSAGE_LEN) : 0;
 }
 
@@ -139,7 +144,8 @@ static int daemon_open_inputs(struct daemon *d, bool verify_pack, char message[D
 			 "match.kernel: this machine cannot run \"%s\"", conf->match.kernel);
 		return error;
 	}
-	error = daemon_open_keys(conf, &d->keys, message);
+	pkcs11_serve();
+	error = daemon_open_keys(conf, verify_pack, &d->keys, message);
 	if (!error)
 		error = pack_open(conf->face.pack, verify_pack, &d->pack, message);
 	if (!error && conf->face.staged)
@@ -282,6 +288,7 @@ static int daemon_open_service(struct daemon *d, char message[DAEMON_MESSAGE_LEN
 		.policy = d->policy,
 		.two_persons = daemon_has_two_persons(conf),
 		.trust = d->trust,
+		.crls = d->crls,
 		.metrics = d->metrics,
 		.worker = daemon_worker_options_of(conf, conf->face.pack),
 		.staged = d->staged,
@@ -316,6 +323,8 @@ static int daemon_open_service(struct daemon *d, char message[DAEMON_MESSAGE_LEN
 	};
 	int error;
 
+	/* The service adds the stored lists, and needs their CAs for that. */
+	daemon_read_lists(d);
 	error = service_open(&options, &d->service);
 	if (error)
 		return daemon_fail(message, error, "the face workers did not start");
@@ -361,7 +370,7 @@ static int daemon_open_net(struct daemon *d, const char *listen, char message[DA
 
 	d->transport = (struct transport){.service = d->service, .metrics = d->metrics};
 	d->net_options = daemon_net_options_of(d->conf, listen);
-	d->crl = daemon_stamp_lists(d->conf);
+	d->net_options.crls = d->crls;
 	error = net_server_open(&d->net_options, &handler, &d->net, reason);
 	if (error)
 		snprintf(message, DAEMON_MESSAGE_LEN, "%s",
@@ -386,6 +395,7 @@ static int daemon_open_officers(struct daemon *d, char message[DAEMON_MESSAGE_LE
 		      d->conf->officers.registrar_purpose);
 	d->officers_options = daemon_net_options_of(d->conf, d->conf->officers.listen);
 	d->officers_options.web = &d->officers_page.web;
+	d->officers_options.crls = d->crls;
 	d->officers_options.threads = 1;
 	d->officers_options.max_connections = OFFICERS_CONNECTIONS;
 	d->officers_options.max_streams = OFFICERS_STREAMS;
@@ -415,6 +425,8 @@ static int daemon_open_console(struct daemon *d, char message[DAEMON_MESSAGE_LEN
 		.started_ms = clock_wall_ms(),
 	};
 	error = status_open(&d->ops, &d->ops.status);
+	if (!error)
+		error = tokens_watch(d);
 	if (error)
 		return daemon_fail(message, error, "biomatchd");
 	if (!d->conf->ops.enabled)
@@ -451,6 +463,7 @@ static void daemon_close_parts(struct daemon *d, uint32_t wait_ms)
 		officers = net_server_stop(d->officers, wait_ms, daemon_told_to_hurry, NULL);
 	if (d->net)
 		stopped = net_server_stop(d->net, wait_ms, daemon_told_to_hurry, NULL);
+	ticker_stop(&d->tokens);
 	if (d->console)
 		console_close(d->console);
 	if (d->ops.status)
@@ -469,6 +482,7 @@ static void daemon_close_parts(struct daemon *d, uint32_t wait_ms)
 	if (d->db)
 		db_close(d->db);
 	passive_close(d->trust);
+	crls_unref(d->crls);
 	if (d->policy)
 		policy_close(d->policy);
 	if (d->pack)
@@ -508,7 +522,8 @@ int daemon_open(const struct conf *conf, const char *listen, struct daemon **out
 
 	if (!d)
 		return daemon_fail(message, BM_ENOMEM, "biomatchd");
-	error = metrics_open(&d->metrics);
+	d->crls = crls_new();
+	error = d->crls ? metrics_open(&d->metrics) : BM_ENOMEM;
 	if (error)
 		(void)daemon_fail(message, error, "biomatchd");
 	if (!error)
@@ -583,23 +598,15 @@ bool daemon_tick(struct daemon *daemon)
 	return daemon_watch_parts(daemon);
 }
 
-/*
- * Certificates are known to be good once a server has taken them: one on a port
- * of its own, which is closed before anybody could find it.
- */
-static int daemon_check_certificates(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
+static int daemon_check_certificates(const struct conf *conf, char warning[256],
+				     char message[DAEMON_MESSAGE_LEN])
 {
-	const struct net_options options = daemon_net_options_of(conf, "127.0.0.1:0");
-	const struct net_handler handler = {0};
-	struct net_server *server;
-	char reason[256] = "";
-	int error = net_server_open(&options, &handler, &server, reason);
+	const struct net_options options = daemon_net_options_of(conf, NULL);
+	const int error = net_check_certificates(&options, warning);
 
 	if (error)
 		snprintf(message, DAEMON_MESSAGE_LEN, "%s",
-			 *reason ? reason : bm_error_text(error));
-	else
-		net_stopped_free(net_server_stop(server, 0, NULL, NULL));
+			 *warning ? warning : bm_error_text(error));
 	return error;
 }
 
@@ -704,6 +711,7 @@ static int daemon_check_first_pack(const struct daemon *d, char message[DAEMON_M
 int daemon_check(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 {
 	struct daemon *d = daemon_new_daemon(conf);
+	char warning[256] = "";
 	int error;
 
 	if (!d)
@@ -714,13 +722,15 @@ int daemon_check(const struct conf *conf, char message[DAEMON_MESSAGE_LEN])
 	if (!error)
 		policy_review_cases(d->policy, stdout);
 	if (!error)
-		error = daemon_check_certificates(conf, message);
+		error = daemon_check_certificates(conf, warning, message);
 	if (!error)
 		error = offline_check_models(conf, d->policy, message);
 	if (!error)
 		error = daemon_check_first_pack(d, message) ?: daemon_check_workers(d, message);
 	if (!error)
 		daemon_judge_packs(d, message);
+	if (!error && *warning)
+		snprintf(message, DAEMON_MESSAGE_LEN, "%s", warning);
 	if (!error && !*message)
 		(void)!lockout_check_local(conf, d->policy, message);
 	daemon_close_parts(d, 0);

@@ -289,8 +289,9 @@ static int main_run_once(const struct arguments *a, struct choice *choice, const
 	if (strcmp(choice->pack, choice->given->face.pack) != 0)
 		log_notice("pack_chosen", "directory=%s", choice->pack);
 	error = daemon_open(conf, *socket ? socket : NULL, &daemon, message);
+	/* The token may come up later, so systemd has to try again. */
 	if (error)
-		return main_fail(error, message);
+		return main_fail(error == BM_ETOKEN ? BM_ENET : error, message);
 	if (a->port_file)
 		error = main_write_port(a->port_file, daemon_port(daemon));
 	if (!error)

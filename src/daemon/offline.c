@@ -116,7 +116,7 @@ int offline_open_recipient(struct offline_store *offline, const char *path, bool
 	if (!error && !is_private && envelope_key_breaks_fips(*out))
 		log_warning("key_not_approved", "reason=%s",
 			    "FIPS 140 does not approve X25519; encrypt for a P-256 key instead");
-	if (error != BM_EKEY)
+	if (error != BM_EKEY && error != BM_ETOKEN)
 		return offline_fail_file(offline, error, keysource_shown(path, shown));
 	snprintf(offline->message, DAEMON_MESSAGE_LEN, "%.200s: %.300s",
 		 keysource_shown(path, shown),

@@ -143,6 +143,7 @@ int process_exit_status(int error)
 	case BM_EINVAL:
 	case BM_EPACK:
 	case BM_EKEY:
+	case BM_ETOKEN:
 	case BM_ESTOREVER:
 	case BM_ESTORENEW:
 	case BM_EMODEL:

@@ -27,6 +27,8 @@ size_t ops_not_ready(const struct ops *ops, const char *reasons[OPS_REASONS])
 		reasons[n++] = bm_error_reason(BM_EDRAIN);
 	if (ready_admits_nobody(ops))
 		reasons[n++] = OPS_CERTIFICATE_EXPIRED;
+	if (atomic_load(&ops->server_key_fails))
+		reasons[n++] = bm_error_reason(BM_ETOKEN);
 	if (!service.faces_work)
 		reasons[n++] = bm_error_reason(BM_ENOWORKER);
 	if (!service.writes_work)

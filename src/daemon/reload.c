@@ -21,6 +21,8 @@
 
 /* Ticks from a refused file of revocation lists to the next try. */
 #define CRL_RETRY 30
+/* The same if the token of the key is at fault. */
+#define TOKEN_RETRY 5
 
 /* From one look at whether a call that waits for a reload is still wanted to the next. */
 #define LOOK_NS 100000000
@@ -191,17 +193,41 @@ static int daemon_check_readable(const struct conf *conf, char message[DAEMON_ME
 	return 0;
 }
 
-uint64_t daemon_stamp_lists(const struct conf *conf)
+static struct crls_files daemon_list_files(const struct conf *conf)
 {
-	return stamp_of_path(conf->server.crl) + stamp_of_path(conf->own_crl);
+	return (struct crls_files){conf->server.client_ca, conf->server.crl, conf->own_crl};
+}
+
+static void daemon_apply_lists(struct daemon *daemon)
+{
+	const uint64_t version = crls_version(daemon->crls);
+
+	if (version == daemon->crls_applied)
+		return;
+	daemon->crls_applied = version;
+	if (daemon->net)
+		net_server_recheck(daemon->net);
+	if (daemon->officers)
+		net_server_recheck(daemon->officers);
+}
+
+void daemon_read_lists(struct daemon *daemon)
+{
+	const struct crls_files files = daemon_list_files(daemon->conf);
+	char message[256];
+
+	/* Before they are read: a change meanwhile is then seen by the next tick. */
+	daemon->crl = crls_stamp(&files);
+	/* The server loads its certificates next, and reports the same fault. */
+	(void)!crls_read(daemon->crls, &files, message);
+	daemon_apply_lists(daemon);
 }
 
 static int daemon_reload_certificates(struct daemon *daemon, char message[DAEMON_MESSAGE_LEN])
 {
 	int error;
 
-	/* Before it is read: a change meanwhile is then seen by the next tick. */
-	daemon->crl = daemon_stamp_lists(daemon->conf);
+	daemon_read_lists(daemon);
 	error = daemon_check_readable(daemon->conf, message);
 	if (!error)
 		error = net_server_reload(daemon->net, &daemon->net_options, message);
@@ -212,6 +238,8 @@ static int daemon_reload_certificates(struct daemon *daemon, char message[DAEMON
 	else
 		log_notice("certificates_taken", NULL);
 	daemon->crl_retry = error && (daemon->conf->server.crl || daemon->crl) ? CRL_RETRY : 0;
+	if (error == BM_ETOKEN || (error && atomic_load(&daemon->ops.server_key_fails)))
+		daemon->crl_retry = TOKEN_RETRY;
 	atomic_store(&daemon->ops.certificates_refused, error != 0);
 	return error;
 }
@@ -244,10 +272,11 @@ void daemon_watch_documents(struct daemon *daemon)
 
 void daemon_watch_crl(struct daemon *daemon)
 {
-	uint64_t now = daemon_stamp_lists(daemon->conf);
+	const struct crls_files files = daemon_list_files(daemon->conf);
 	char message[DAEMON_MESSAGE_LEN] = "";
 
-	if (now != daemon->crl || (daemon->crl_retry && !--daemon->crl_retry))
+	daemon_apply_lists(daemon);
+	if (crls_stamp(&files) != daemon->crl || (daemon->crl_retry && !--daemon->crl_retry))
 		(void)daemon_reload_certificates(daemon, message);
 }
 

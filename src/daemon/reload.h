@@ -9,6 +9,8 @@
 
 #include <pthread.h>
 
+#include "base/crls.h"
+#include "base/ticker.h"
 #include "daemon.h"
 #include "officers.h"
 #include "ops.h"
@@ -38,6 +40,9 @@ struct daemon {
 	struct metrics *metrics;
 	struct ops ops; /* what the console's pages look at */
 	struct console *console;
+	struct ticker tokens;
+	struct crls *crls;
+	uint64_t crls_applied; /* the version against which the connections were checked */
 	unsigned hanging;      /* parts that hung at the last tick, a bit each */
 	uint64_t crl;          /* stamp of the revocation lists that were read last */
 	unsigned crl_retry;    /* ticks until a refused file is tried again; 0 for none */
@@ -74,7 +79,7 @@ bool daemon_reload_is_asked(struct daemon *daemon);
 void daemon_watch_documents(struct daemon *daemon);
 /* A revocation must take effect without a signal. */
 void daemon_watch_crl(struct daemon *daemon);
-/* Returns a stamp that changes whenever a file of revocation lists changes. */
-uint64_t daemon_stamp_lists(const struct conf *conf);
+/* Puts the files' good lists in force, whatever is wrong with other files or with the key. */
+void daemon_read_lists(struct daemon *daemon);
 
 #endif

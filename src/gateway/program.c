@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/crypto.h"
 #include "base/log.h"
+#include "base/pkcs11.h"
 #include "base/repeats.h"
 #include "base/version.h"
 #include "endpoint.h"
@@ -67,7 +68,8 @@ static int program_fail(const struct endpoint_program *program, int error, const
 {
 	fprintf(stderr, "biomatch-%s: %s\n", program->name,
 		*message ? message : bm_error_text(error));
-	return error == BM_ENET || error == BM_EIO || error == BM_ELOCKED || error == BM_ENOMEM
+	return error == BM_ENET || error == BM_EIO || error == BM_ELOCKED || error == BM_ENOMEM ||
+			       error == BM_ETOKEN
 		       ? EX_UNAVAILABLE
 		       : EX_CONFIG;
 }
@@ -136,7 +138,7 @@ static int program_check(const struct endpoint_program *program, const void *opt
 	int error = program->check(options, message);
 
 	if (error)
-		return program_fail(program, error, message);
+		return program_fail(program, error == BM_ETOKEN ? BM_EKEY : error, message);
 	printf("%s: good\n", config);
 	return EX_OK;
 }
@@ -152,6 +154,7 @@ int endpoint_main(const struct endpoint_program *program, int argc, char **argv)
 	program_parse(program, argc, argv, &a);
 	program_harden(&signals);
 	crypto_init();
+	pkcs11_serve();
 	error = program->configure(a.config, &options, message);
 	if (error)
 		return program_fail(program, error, message);

@@ -446,8 +446,7 @@ static void conn_begin_drain(struct conn *conn)
 static bool conn_is_trusted(struct net_core *core, SSL *ssl, const struct net_peer *peer)
 {
 	SSL_CTX *now = core_tls(core);
-	bool trusted =
-		now == SSL_get_SSL_CTX(ssl) || revocation_trusts(SSL_CTX_get_cert_store(now), ssl);
+	bool trusted = revocation_trusts(SSL_CTX_get_cert_store(now), ssl);
 
 	SSL_CTX_free(now);
 	if (!trusted) {

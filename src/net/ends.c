@@ -2,6 +2,7 @@
 #include <openssl/x509.h>
 #include <time.h>
 
+#include "base/crls.h"
 #include "tls.h"
 
 int64_t tls_time_ms(const ASN1_TIME *time)
@@ -57,12 +58,11 @@ void tls_client_cas_end_ms(SSL_CTX *tls, int64_t *first, int64_t *last)
 
 int64_t revocation_ends_ms(X509_STORE *store)
 {
-	STACK_OF(X509_OBJECT) *objects = X509_STORE_get0_objects(store);
 	int64_t first = 0;
+	const X509 *ca;
 
-	for (int i = 0; i < sk_X509_OBJECT_num(objects); i++) {
-		const X509_CRL *list = X509_OBJECT_get0_X509_CRL(sk_X509_OBJECT_value(objects, i));
-		int64_t ms = list ? tls_time_ms(X509_CRL_get0_nextUpdate(list)) : 0;
+	for (int at = 0; (ca = tls_next_ca(store, &at));) {
+		const int64_t ms = crls_describe(crls_attached(store), ca).ends_ms;
 
 		if (ms && (!first || ms < first))
 			first = ms;

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/pkcs11.h"
 #include "lobby.h"
 #include "tls.h"
 
@@ -102,9 +103,23 @@ int net_server_reload(struct net_server *server, const struct net_options *optio
 		return error;
 	/* Connections that use the one before hold references of their own. */
 	SSL_CTX_free(core_set_tls(&server->core, fresh));
+	net_server_recheck(server);
+	return 0;
+}
+
+void net_server_recheck(struct net_server *server)
+{
 	for (unsigned i = 0; i < server->core.options.threads; i++)
 		conns_recheck(server->conns[i]);
-	return 0;
+}
+
+int net_server_try_key(struct net_server *server)
+{
+	SSL_CTX *tls = core_tls(&server->core);
+	const int error = pkcs11_try_pkey(SSL_CTX_get0_privatekey(tls));
+
+	SSL_CTX_free(tls);
+	return error;
 }
 
 /* What is left of a server whose threads have ended; a type of its own, so that nobody frees a

@@ -11,6 +11,7 @@
 #include "base/keysource.h"
 #include "base/log.h"
 #include "base/pem.h"
+#include "base/pkcs11.h"
 #include "base/priority.h"
 #include "base/tlsconf.h"
 #include "tls.h"
@@ -89,8 +90,11 @@ static void tls_check_private(const char *file)
 
 static int tls_load_key(SSL_CTX *tls, const char *name, char message[256])
 {
-	const int error = tlsconf_use_key(tls, name);
+	int error = tlsconf_use_key(tls, name);
 
+	/* A failed handshake would not show that the token is at fault. */
+	if (!error)
+		error = pkcs11_try_pkey(SSL_CTX_get0_privatekey(tls));
 	return error ? keysource_explain(name, error, message, 256) : 0;
 }
 

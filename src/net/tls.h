@@ -29,14 +29,18 @@ void tls_set_meter(SSL *ssl, struct net_meter *meter);
 
 /* revocation.c */
 /*
- * Adds the lists of the CRL file, where there is one, to the client CAs and has
- * every one in the store honoured, for every certificate of a chain. BM_ETLS for a file
+ * Adds the lists of the files to those seen before (crls.h), and lets the store apply them to
+ * every certificate of a chain. BM_ETLS for a file
  * without, a list that none of the CAs has signed, or a CA without a list beside others, unless
  * this is a start (before is NULL) or it had none before either.
  */
 int revocation_load(X509_STORE *store, X509_STORE *before, const struct net_options *options,
 		    char message[256]) BM_MUST_CHECK;
-/* CAs without a list, where others have one. */
+/* Returns the next client CA, or NULL. *at is 0 at first. */
+X509 *tls_next_ca(X509_STORE *store, int *at);
+/* Returns whether the CA needs a list and has none. */
+bool revocation_locks_out(X509_STORE *store, const X509 *ca);
+/* Returns the number of such CAs. */
 unsigned revocation_count_unlisted(X509_STORE *store);
 /* True when the peer's certificate is good under these CAs and lists, now. */
 bool revocation_trusts(X509_STORE *store, SSL *ssl);

@@ -1,9 +1,12 @@
 """A PKCS#11 token of SoftHSM in a test's own directory."""
 import ctypes
+import glob
 import os
+import signal
+import subprocess
 from unittest import mock
 
-from harness import run
+from harness import run, wait_for
 
 PIN = "s3cret"
 LIBRARY = "/usr/lib/softhsm/libsofthsm2.so"
@@ -54,3 +57,37 @@ class Token:
         call("C_FindObjectsFinal", session)
         call("C_SetAttributeValue", session, key, attributes((CKA_DERIVE, yes)), 1)
         call("C_Finalize", None)
+
+
+class RemoteToken(Token):
+    """The token behind p11-kit's server, where it can stop and hang like an HSM on the network. It is not started yet."""
+
+    def __init__(self, case):
+        super().__init__(case)
+        self.server, self.socket = None, case.path("token.socket")
+        os.environ["P11_KIT_SERVER_ADDRESS"] = "unix:path=" + self.socket
+        case.addCleanup(self.stop)
+
+    def move_in(self, file, label, *more):
+        return super().move_in(file, label, *more) + "&module-path=" + glob.glob("/usr/lib/*/pkcs11/p11-kit-client.so")[0]
+
+    def start(self):
+        with open(self.case.path("token.log"), "a", encoding="utf-8") as log:
+            self.server = subprocess.Popen(["p11-kit", "server", "-f", "-n", self.socket, "--provider", LIBRARY, "pkcs11:token=the%20gate"],
+                                           stdout=log, stderr=log, start_new_session=True,
+                                           env={**os.environ, "P11_KIT_DEBUG": "rpc", "XDG_RUNTIME_DIR": self.case.dir})
+        wait_for(lambda: os.path.exists(self.socket), "the token's server")
+
+    def logins(self):
+        with open(self.case.path("token.log"), encoding="utf-8") as log:
+            return log.read().count("Login: enter")
+
+    def send(self, number):
+        os.killpg(self.server.pid, number)
+
+    def stop(self):
+        if self.server:
+            self.send(signal.SIGKILL)
+            self.server.wait()
+            os.unlink(self.socket)
+        self.server = None

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/certname.h"
+#include "base/crls.h"
 #include "base/parse.h"
 #include "machine.h"
 #include "table.h"
@@ -119,19 +120,6 @@ static int conf_check_names(const struct conf_table *l)
 	return conf_refuse(l, "server", "endpoint_names", "server.endpoint_names: %s", wrong);
 }
 
-/* "pki/ca.pem" has the list "pki/ca.crl". */
-static int conf_name_own_crl(struct conf *c)
-{
-	const char *ca = c->server.client_ca;
-	size_t len = strlen(ca);
-
-	if (len > 4 && !strcmp(ca + len - 4, ".pem"))
-		len -= 4;
-	return snprintf(c->own_crl, sizeof(c->own_crl), "%.*s.crl", (int)len, ca) < PATH_MAX
-		       ? 0
-		       : BM_ENOMEM;
-}
-
 /*
  * Kubernetes leaves a volume with root, and lets the pod's group write there. The store needs a
  * directory of its own user, so it is made one level below.
@@ -226,7 +214,7 @@ static int conf_check(const struct conf_table *l)
 	if (!error)
 		error = conf_check_names(l);
 	if (!error)
-		error = conf_name_own_crl(c);
+		error = crls_name_own(c->server.client_ca, c->own_crl, sizeof(c->own_crl));
 	if (!error)
 		error = conf_enter_volume(l);
 	if (!error)

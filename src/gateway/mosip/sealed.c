@@ -78,7 +78,7 @@ int sealed_keys_read(struct sealed_keys *keys, const char *path, char message[25
 	sealed_keys_deinit(&fresh);
 	keysource_explain(path, error, reason, sizeof(reason));
 	snprintf(message, 256, "datashare.key: %s", reason);
-	return BM_ECONF;
+	return error == BM_ETOKEN ? error : BM_ECONF;
 }
 
 /* Both alphabets of Base64, with or without padding and line ends. */

@@ -1,6 +1,7 @@
 #include "gateway.h"
 
 #include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -15,6 +16,7 @@
 #include "http.h"
 #include "identity.h"
 #include "operations.h"
+#include "revoked.h"
 #include "tally.h"
 #include "tasks.h"
 #include "token.h"
@@ -26,6 +28,7 @@ struct gateway {
 	struct batch_pool *pool;
 	struct console *console;
 	struct callbacks *callbacks; /* NULL without any */
+	struct revoked *revoked;     /* NULL without a client CA */
 	struct tasks *tasks;
 	pthread_mutex_t lock; /* for the keys */
 	struct token_keys *keys;
@@ -312,6 +315,7 @@ static int gateway_start(struct gateway *gateway, char message[256])
 		.private_key = o->server.private_key,
 		.allows_tls_1_2 = !strcmp(o->server.min_tls, "1.2"),
 		.client_ca = o->server.client_ca,
+		.crls = gateway->revoked ? revoked_lists(gateway->revoked) : NULL,
 		.origins = o->server.origins,
 		.max_connections = o->server.max_connections,
 		.max_body = o->server.max_body,
@@ -332,11 +336,24 @@ static int gateway_start(struct gateway *gateway, char message[256])
 		error = gateway_start_callbacks(gateway, message);
 	if (!error)
 		error = batch_pool_open(&pool, &gateway->pool);
+	if (!error && gateway->revoked)
+		error = revoked_start(gateway->revoked);
 	if (!error)
 		error = console_open(&console, &gateway->console, message);
 	if (!error)
 		error = http_open(&http, &gateway->http, message);
 	return error;
+}
+
+static int gateway_open_lists(const struct osia_options *o, struct revoked **out, char message[256])
+{
+	*out = NULL;
+	if (o->server.client_ca)
+		return revoked_open(o, out, message);
+	if (!o->server.crl)
+		return 0;
+	snprintf(message, 256, "server.crl needs server.client_ca");
+	return BM_ECONF;
 }
 
 int gateway_open(const struct osia_options *options, struct gateway **out, char message[256])
@@ -348,7 +365,9 @@ int gateway_open(const struct osia_options *options, struct gateway **out, char 
 		return BM_ENOMEM;
 	gateway->options = options;
 	pthread_mutex_init(&gateway->lock, NULL);
-	error = gateway_start(gateway, message);
+	error = gateway_open_lists(options, &gateway->revoked, message);
+	if (!error)
+		error = gateway_start(gateway, message);
 	if (error)
 		gateway_close(gateway);
 	else
@@ -395,6 +414,7 @@ int gateway_reload(struct gateway *gateway, char message[256])
 int gateway_check(const struct osia_options *o, char message[256])
 {
 	struct token_keys *keys;
+	struct revoked *revoked;
 	SSL_CTX *tls;
 	int error = token_open(o->token.jwks, o->token.issuer, o->token.audience, &keys, message);
 
@@ -406,7 +426,9 @@ int gateway_check(const struct osia_options *o, char message[256])
 	if (error)
 		return error;
 	SSL_CTX_free(tls);
-	return endpoint_check(&o->service, message);
+	error = gateway_open_lists(o, &revoked, message);
+	revoked_close(revoked);
+	return error ? error : endpoint_check(&o->service, message);
 }
 
 void gateway_close(struct gateway *gateway)
@@ -414,6 +436,7 @@ void gateway_close(struct gateway *gateway)
 	/* The pool answers what the server still waits for. */
 	if (gateway->http)
 		http_close(gateway->http);
+	revoked_close(gateway->revoked);
 	if (gateway->pool)
 		batch_pool_close(gateway->pool);
 	if (gateway->console)

@@ -17,6 +17,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/crls.h"
 #include "base/listen.h"
 #include "base/log.h"
 #include "identity.h"
@@ -300,6 +301,14 @@ static void http_refuse(struct evhttp_request *event, int status)
 	evhttp_send_reply(event, status, NULL, NULL);
 }
 
+/* The certificate may have been revoked since the handshake. */
+static bool http_is_revoked(const struct guest *guest)
+{
+	struct crls *crls = guest->server->options.crls;
+
+	return crls && crls_revoke(crls, SSL_get0_verified_chain(guest->tls));
+}
+
 static void http_arrived(struct evhttp_request *event, void *ctx)
 {
 	static const struct http_reply preflight = {.status = 204};
@@ -309,15 +318,17 @@ static void http_arrived(struct evhttp_request *event, void *ctx)
 	struct http_server *server = ctx;
 	size_t len = evbuffer_get_length(body);
 	unsigned char *data = evbuffer_pullup(body, -1);
+	int refusal;
 
 	if (!exchange || !guest || (len && !data) || server->is_closing) {
 		free(exchange);
 		http_refuse(event, 500);
 		return;
 	}
-	if (http_is_ambiguous(event)) {
+	refusal = http_is_revoked(guest) ? 403 : http_is_ambiguous(event) ? 400 : 0;
+	if (refusal) {
 		free(exchange);
-		http_refuse(event, 400);
+		http_refuse(event, refusal);
 		return;
 	}
 	evtimer_del(guest->limit);
@@ -529,9 +540,17 @@ static int http_start(struct http_server *server)
 static int http_read_identity(const struct http_server *server, SSL_CTX **out, char message[256])
 {
 	const struct http_options *o = &server->options;
+	SSL_CTX *tls = NULL;
+	int error = identity_open(o->certificate, o->private_key, o->client_ca, o->allows_tls_1_2,
+				  &tls, message);
 
-	return identity_open(o->certificate, o->private_key, o->client_ca, o->allows_tls_1_2, out,
-			     message);
+	if (!error && o->crls)
+		error = crls_attach(o->crls, SSL_CTX_get_cert_store(tls));
+	if (error)
+		SSL_CTX_free(tls);
+	else
+		*out = tls;
+	return error;
 }
 
 int http_open(const struct http_options *options, struct http_server **out, char message[256])

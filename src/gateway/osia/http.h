@@ -19,6 +19,7 @@
 #include "base/bytes.h"
 #include "biomatch/error.h"
 
+struct crls;
 struct http_server;
 
 struct http_request {
@@ -40,6 +41,7 @@ struct http_reply {
 struct http_options {
 	const char *listen;
 	const char *certificate, *private_key, *client_ca; /* PEM files; no CA is NULL */
+	struct crls *crls; /* for the clients of that CA; NULL for none */
 	bool allows_tls_1_2;
 	/* Whose pages may ask and read answers, separated by commas or spaces; NULL for none. */
 	const char *origins;

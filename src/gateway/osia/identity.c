@@ -32,14 +32,16 @@ static int identity_load(SSL_CTX *tls, const char *certificate, const char *priv
 {
 	char shown[KEYSOURCE_SHOWN_MAX];
 	STACK_OF(X509_NAME) * names;
+	int error;
 
 	SSL_CTX_set_default_passwd_cb(tls, pem_no_pass_phrase);
 	if (SSL_CTX_use_certificate_chain_file(tls, certificate) != 1)
 		return identity_fail("cannot read the certificate", certificate, message);
-	if (tlsconf_use_key(tls, private_key)) {
+	error = tlsconf_use_key(tls, private_key);
+	if (error) {
 		snprintf(message, 256, "cannot use the private key %.90s: %.130s",
 			 keysource_shown(private_key, shown), keyfile_fault());
-		return BM_ETLS;
+		return error;
 	}
 	if (!client_ca)
 		return 0;

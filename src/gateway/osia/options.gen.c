@@ -8,6 +8,7 @@ const struct conf_option osia_options_rows[] = {
 	{"server", "private_key", CONF_KEY, offsetof(struct osia_options, server.private_key), "server.key", NULL, NULL, NULL},
 	{"server", "min_tls", CONF_TEXT, offsetof(struct osia_options, server.min_tls), "1.3", NULL, NULL, (const char *const[]){"1.3", "1.2", NULL}},
 	{"server", "client_ca", CONF_FILE_MAYBE, offsetof(struct osia_options, server.client_ca), NULL, NULL, NULL, NULL},
+	{"server", "crl", CONF_FILE_MAYBE, offsetof(struct osia_options, server.crl), NULL, NULL, NULL, NULL},
 	{"server", "origins", CONF_TEXT_MAYBE, offsetof(struct osia_options, server.origins), NULL, NULL, NULL, NULL},
 	{"server", "max_connections", CONF_COUNT, offsetof(struct osia_options, server.max_connections), "64", "1", "4096", NULL},
 	{"server", "max_body", CONF_SIZE, offsetof(struct osia_options, server.max_body), "28MiB", "64KiB", "64MiB", NULL},

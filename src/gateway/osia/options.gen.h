@@ -16,6 +16,7 @@
 		char *private_key; \
 		char *min_tls; \
 		char *client_ca; /* NULL if not set */ \
+		char *crl; /* NULL if not set */ \
 		char *origins; /* NULL if not set */ \
 		unsigned max_connections; \
 		uint64_t max_body; /* bytes */ \

@@ -27,6 +27,13 @@ server:
       text: >-
         The CAs of the clients' certificates, PEM. With it, a client without such a certificate is refused before it can
         send anything. Tokens are needed all the same. Without it, any client may connect.
+    crl:
+      kind: file_maybe
+      example: crl.pem
+      text: >-
+        Revocation lists of these CAs, PEM, or a single one in DER; it needs `client_ca`. With or without this option, the
+        gateway also applies the lists that the service has for the same CAs, and the list beside `client_ca` (.crl in place
+        of .pem). A new list holds within seconds, for open connections too. A CA without a list is accepted.
     origins:
       kind: text_maybe
       example: https://desk.example.org

@@ -34,6 +34,7 @@ static int tls_fail_file(struct fault *fault, const char *what, const char *file
 static int load_files(SSL_CTX *tls, const struct biomatch_options *options, struct fault *fault)
 {
 	char what[BIOMATCH_MESSAGE_MAX], shown[KEYSOURCE_SHOWN_MAX];
+	int error;
 
 	SSL_CTX_set_default_passwd_cb(tls, pem_no_pass_phrase);
 	ERR_clear_error();
@@ -43,9 +44,10 @@ static int load_files(SSL_CTX *tls, const struct biomatch_options *options, stru
 	snprintf(what, sizeof(what), "cannot read the certificate %s", options->certificate);
 	if (SSL_CTX_use_certificate_chain_file(tls, options->certificate) != 1)
 		return tls_fail_file(fault, what, options->certificate);
-	if (!tlsconf_use_key(tls, options->private_key))
+	error = tlsconf_use_key(tls, options->private_key);
+	if (!error)
 		return 0;
-	return fault_set(fault, BM_ETLS, "cannot use the private key %s: %s",
+	return fault_set(fault, error, "cannot use the private key %s: %s",
 			 keysource_shown(options->private_key, shown), keyfile_fault());
 }
 

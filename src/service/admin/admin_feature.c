@@ -32,7 +32,7 @@ static int admin_open(struct service *service)
 {
 	int error = reflection_open(&service->reflection);
 
-	jobs_set_interval(service->jobs, &checkpoints_job, service->options.checkpoint_ms);
+	checkpoints_start(service);
 	return error ? error : backup_open(service, &service->backup);
 }
 
@@ -61,7 +61,6 @@ static void admin_close(struct service *service)
 
 const struct feature admin_feature = {
 	.rpcs = rpcs,
-	.jobs = FEATURE_JOBS(&checkpoints_job),
 	.open = admin_open,
 	.tick = admin_tick,
 	.stat = admin_stat,

@@ -33,6 +33,17 @@ static bool audit_copy_entry(struct service_call *call, struct bytes from, Proto
 	return to->data;
 }
 
+/* The call is bulk work, so the pool keeps a thread free while it waits for a token. */
+static int checkpoint_draft(struct service_call *call, struct outcome *outcome)
+{
+	const struct service_options *options = &call->service->options;
+
+	(void)outcome;
+	if (!keys_sign_in_token(options->keys))
+		return 0;
+	return audit_draft_checkpoint(options->db, options->keys, clock_wall_ms(), call->state);
+}
+
 static int checkpoint_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
 	Biomatch__V1__CreateAuditCheckpointResponse *out =
@@ -43,7 +54,12 @@ static int checkpoint_apply(struct service_call *call, struct db_txn *txn, struc
 
 	if (!out)
 		return BM_ENOMEM;
-	error = audit_checkpoint(txn, call->service->options.keys, clock_wall_ms(), &head);
+	error = audit_finish_checkpoint(txn, call->service->options.keys, clock_wall_ms(),
+					call->state, &head);
+	if (error == BM_ETOKEN)
+		return call_failf(call, error, NULL,
+				  "while calls are decided, the token has %d ms to sign; try again",
+				  AUDIT_TOKEN_MS);
 	if (error)
 		return error;
 	if (!audit_get(txn, head.sequence, &entry))
@@ -57,7 +73,9 @@ const struct rpc create_audit_checkpoint_rpc = {
 	.operation = POLICY_AUDIT,
 	.request = &biomatch__v1__create_audit_checkpoint_request__descriptor,
 	.audit = true,
+	.state_size = sizeof(struct audit_draft),
 	.prepare = checkpoint_prepare,
+	.read = checkpoint_draft,
 	.apply = checkpoint_apply,
 };
 

@@ -1,5 +1,7 @@
 #include "checkpoints.h"
 
+#include <semaphore.h>
+
 #include "base/clock.h"
 #include "base/log.h"
 
@@ -26,9 +28,77 @@ static void checkpoints_signed(void *ctx, int error)
 		   hash);
 }
 
-const struct job checkpoints_job = {
+static const struct job checkpoints_job = {
 	.name = "checkpoints",
 	.place = JOB_WRITE,
 	.step = checkpoints_sign,
 	.done = checkpoints_signed,
 };
+
+/* A checkpoint on its way from the token to the writer. */
+struct checkpoints_write {
+	struct writer_job job; /* first */
+	struct service *service;
+	struct audit_draft draft;
+	sem_t written;
+	int error;
+};
+
+static int checkpoints_append(struct writer_job *job, struct gallery_store *store,
+			      struct db_txn *txn)
+{
+	struct checkpoints_write *write = (void *)job;
+
+	(void)store;
+	return audit_finish_checkpoint(txn, write->service->options.keys, clock_wall_ms(),
+				       &write->draft, &write->service->checkpoint);
+}
+
+static void checkpoints_appended(struct writer_job *job, int error)
+{
+	struct checkpoints_write *write = (void *)job;
+
+	/* A token that is away has an alert of its own. One that is too slow makes this job fail.
+	 */
+	write->error = error == BM_ETOKEN ? BM_EDEADLINE : error;
+	sem_post(&write->written);
+}
+
+static int checkpoints_sign_in_token(struct job_step *step)
+{
+	struct checkpoints_write write = {
+		.job = {.apply = checkpoints_append,
+			.done = checkpoints_appended,
+			.deadline_ns = CLOCK_FOREVER},
+		.service = step->ctx,
+	};
+	const struct service_options *options = &write.service->options;
+	int error =
+		audit_draft_checkpoint(options->db, options->keys, clock_wall_ms(), &write.draft);
+
+	if (error)
+		return error;
+	if (sem_init(&write.written, 0, 0))
+		return BM_EINTERNAL;
+	error = writer_submit(options->writer, &write.job);
+	while (!error && sem_wait(&write.written))
+		;
+	sem_destroy(&write.written);
+	return error ? error : write.error;
+}
+
+static const struct job checkpoints_token_job = {
+	.name = "checkpoints",
+	.place = JOB_THREAD,
+	.step = checkpoints_sign_in_token,
+	.done = checkpoints_signed,
+};
+
+void checkpoints_start(struct service *service)
+{
+	const struct job *job = keys_sign_in_token(service->options.keys) ? &checkpoints_token_job
+									  : &checkpoints_job;
+
+	jobs_add(service->jobs, job, service);
+	jobs_set_interval(service->jobs, job, service->options.checkpoint_ms);
+}

@@ -6,6 +6,7 @@
 
 #include "service/core/call.h"
 
-extern const struct job checkpoints_job;
+/* Adds the job. If the key is in a token, it has a thread, so that the writer need not wait. */
+void checkpoints_start(struct service *service);
 
 #endif

@@ -70,6 +70,25 @@ int audit_append(struct db_txn *txn, const Biomatch__V1__AuditEntry *entry,
  */
 int audit_checkpoint(struct db_txn *txn, const struct keys *keys, int64_t now_ms,
 		     struct audit_receipt *out) BM_MUST_CHECK;
+
+/*
+ * A token signs a checkpoint outside the writer. The signature covers the entry before it, so it is
+ * void if the log grows meanwhile. The writer then signs again, but only if the token has just
+ * answered within AUDIT_TOKEN_MS, and waits no longer than that. Otherwise it returns BM_ETOKEN.
+ */
+#define AUDIT_TOKEN_MS 250
+struct audit_draft {
+	struct audit_receipt after;
+	uint8_t packed[512];
+	size_t len; /* 0 if nothing is signed yet */
+	bool was_slow;
+};
+int audit_draft_checkpoint(struct db *db, const struct keys *keys, int64_t now_ms,
+			   struct audit_draft *out) BM_MUST_CHECK;
+/* As audit_checkpoint. */
+int audit_finish_checkpoint(struct db_txn *txn, const struct keys *keys, int64_t now_ms,
+			    struct audit_draft *draft, struct audit_receipt *out) BM_MUST_CHECK;
+
 /* Puts back the next entry, packed, after the transaction that had made it was undone. */
 int audit_restore(struct db_txn *txn, struct bytes packed) BM_MUST_CHECK;
 /* Adds that what the entries of these numbers say was not done, for this error. */

@@ -122,7 +122,7 @@ static int damage_substitute(struct db_txn *txn, const struct keys *keys, uint64
 	entry.stands_for = (ProtobufCBinaryData){sizeof(own), own};
 	entry.remains = (ProtobufCBinaryData){remains.len < REMAINS_MAX ? remains.len : REMAINS_MAX,
 					      (uint8_t *)(uintptr_t)remains.data};
-	return error ? error : entry_pack_signed(keys, &entry, out, len);
+	return error ? error : entry_pack_signed(keys, 0, &entry, out, len);
 }
 
 int audit_read_entry(struct db_txn *txn, const struct keys *keys, uint64_t sequence,

@@ -59,8 +59,8 @@ bool entry_fails_checksum(struct bytes packed)
 	return bytes_get_be32(facts.checksum.data) != (uint32_t)bytes_checksum(packed.data, len);
 }
 
-int entry_pack_signed(const struct keys *keys, const Biomatch__V1__AuditEntry *entry, uint8_t **out,
-		      size_t *len)
+int entry_pack_signed(const struct keys *keys, uint32_t wait_ms,
+		      const Biomatch__V1__AuditEntry *entry, uint8_t **out, size_t *len)
 {
 	size_t text = entry_packed_size(entry);
 	uint8_t *packed = malloc(text + ENTRY_SIGNATURE_LEN);
@@ -70,8 +70,8 @@ int entry_pack_signed(const struct keys *keys, const Biomatch__V1__AuditEntry *e
 		return BM_ENOMEM;
 	entry_pack(entry, packed);
 	memcpy(packed + text, ENTRY_SIGNATURE_TAG, ENTRY_SIGNATURE_TAG_LEN);
-	error = keys_sign(keys, (struct bytes){packed, text},
-			  packed + text + ENTRY_SIGNATURE_TAG_LEN);
+	error = keys_sign_within(keys, wait_ms, (struct bytes){packed, text},
+				 packed + text + ENTRY_SIGNATURE_TAG_LEN);
 	if (error) {
 		free(packed);
 		return error;

@@ -27,8 +27,9 @@ bool entry_fails_checksum(struct bytes packed);
 /* Unpacks into the arena. BM_EAUDIT for what is no entry. */
 int entry_unpack(struct bytes packed, struct arena *arena,
 		 Biomatch__V1__AuditEntry **out) BM_MUST_CHECK;
-/* Packs an entry with its signature behind it, into malloc'ed memory. */
-int entry_pack_signed(const struct keys *keys, const Biomatch__V1__AuditEntry *entry, uint8_t **out,
+/* Packs an entry with its signature behind it, into malloc'ed memory; see keys_sign_within. */
+int entry_pack_signed(const struct keys *keys, uint32_t wait_ms,
+		      const Biomatch__V1__AuditEntry *entry, uint8_t **out,
 		      size_t *len) BM_MUST_CHECK;
 /* Names a damaged entry in the daemon's log. */
 void entry_log_damage(uint64_t sequence);

@@ -2,6 +2,7 @@
 #include <openssl/rand.h>
 #include <stdlib.h>
 
+#include "base/clock.h"
 #include "base/version.h"
 #include "entry.h"
 #include "net/wire/wire.h"
@@ -100,33 +101,6 @@ int audit_append(struct db_txn *txn, const Biomatch__V1__AuditEntry *from,
 	return audit_hash((struct bytes){place, len}, out->hash);
 }
 
-static int append_checkpoint(struct db_txn *txn, const struct keys *keys, int64_t now_ms,
-			     struct audit_receipt *out)
-{
-	Google__Protobuf__Timestamp time = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
-	Biomatch__V1__AuditEntry entry = BIOMATCH__V1__AUDIT_ENTRY__INIT;
-	struct link link;
-	struct log_key key;
-	uint8_t *packed;
-	size_t len;
-	int error = begin_entry(txn, &link, &entry);
-
-	if (error)
-		return error;
-	wire_set_time(&time, now_ms);
-	entry.time = &time;
-	entry.operation = (char *)(uintptr_t)AUDIT_CHECKPOINT;
-	entry.software = (char *)(uintptr_t)bm_version;
-	error = entry_pack_signed(keys, &entry, &packed, &len);
-	if (error)
-		return error;
-	db_put(txn, DB_AUDIT, key_of(entry.sequence, &key), (struct bytes){packed, len});
-	out->sequence = entry.sequence;
-	error = audit_hash((struct bytes){packed, len}, out->hash);
-	free(packed);
-	return error ? error : txn->error;
-}
-
 static int is_checkpoint(struct bytes packed, bool *out)
 {
 	Biomatch__V1__AuditEntry *entry;
@@ -141,18 +115,105 @@ static int is_checkpoint(struct bytes packed, bool *out)
 	return error == BM_EAUDIT ? 0 : error;
 }
 
-int audit_checkpoint(struct db_txn *txn, const struct keys *keys, int64_t now_ms,
-		     struct audit_receipt *out)
+/* If the log ends with a checkpoint, *out is its end. */
+static int log_ends_signed(struct db_txn *txn, bool *is_signed, struct audit_receipt *out)
 {
-	bool stands = false;
 	struct bytes packed;
 	int error = read_last(txn, &out->sequence, &packed);
 
-	if (!error && out->sequence)
-		error = is_checkpoint(packed, &stands);
+	*is_signed = false;
+	if (error || !out->sequence)
+		return error;
+	error = is_checkpoint(packed, is_signed);
+	return error || !*is_signed ? error : audit_hash(packed, out->hash);
+}
+
+/* Signs an entry that begin_entry has begun. */
+static int log_sign_draft(const struct keys *keys, uint32_t wait_ms, Biomatch__V1__AuditEntry entry,
+			  int64_t now_ms, struct audit_draft *out)
+{
+	Google__Protobuf__Timestamp time = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
+	uint8_t *packed;
+	size_t len;
+	int error;
+
+	wire_set_time(&time, now_ms);
+	entry.time = &time;
+	entry.operation = (char *)(uintptr_t)AUDIT_CHECKPOINT;
+	entry.software = (char *)(uintptr_t)bm_version;
+	error = entry_pack_signed(keys, wait_ms, &entry, &packed, &len);
 	if (error)
 		return error;
-	return stands ? audit_hash(packed, out->hash) : append_checkpoint(txn, keys, now_ms, out);
+	out->len = len <= sizeof(out->packed) ? len : 0;
+	memcpy(out->packed, packed, out->len);
+	free(packed);
+	out->after.sequence = entry.sequence - 1;
+	memcpy(out->after.hash, entry.previous.data, AUDIT_HASH_LEN);
+	return out->len ? 0 : BM_ETOOBIG;
+}
+
+int audit_draft_checkpoint(struct db *db, const struct keys *keys, int64_t now_ms,
+			   struct audit_draft *out)
+{
+	Biomatch__V1__AuditEntry entry = BIOMATCH__V1__AUDIT_ENTRY__INIT;
+	const int64_t began_ns = clock_monotonic_ns();
+	struct link link;
+	struct db_txn txn;
+	int error = db_begin_read(db, &txn);
+
+	if (error)
+		return error;
+	error = begin_entry(&txn, &link, &entry);
+	db_abort(&txn);
+	if (!error)
+		error = log_sign_draft(keys, 0, entry, now_ms, out);
+	out->was_slow = clock_monotonic_ns() - began_ns > AUDIT_TOKEN_MS * CLOCK_NS_PER_MS;
+	return error;
+}
+
+/* Signs again if there is no draft, or if the log has grown since. */
+static int log_renew_draft(struct db_txn *txn, const struct keys *keys, int64_t now_ms,
+			   struct audit_draft *draft)
+{
+	Biomatch__V1__AuditEntry entry = BIOMATCH__V1__AUDIT_ENTRY__INIT;
+	const struct audit_receipt *after = &draft->after;
+	struct link link;
+	const int error = begin_entry(txn, &link, &entry);
+
+	if (error)
+		return error;
+	if (draft->len && after->sequence == link.before.sequence &&
+	    (!after->sequence || !memcmp(after->hash, link.before.hash, AUDIT_HASH_LEN)))
+		return 0;
+	return draft->was_slow ? BM_ETOKEN
+			       : log_sign_draft(keys, AUDIT_TOKEN_MS, entry, now_ms, draft);
+}
+
+int audit_finish_checkpoint(struct db_txn *txn, const struct keys *keys, int64_t now_ms,
+			    struct audit_draft *draft, struct audit_receipt *out)
+{
+	struct log_key key;
+	bool is_signed;
+	int error = log_ends_signed(txn, &is_signed, out);
+
+	if (error || is_signed)
+		return error;
+	error = log_renew_draft(txn, keys, now_ms, draft);
+	if (error)
+		return error;
+	out->sequence = draft->after.sequence + 1;
+	db_put(txn, DB_AUDIT, key_of(out->sequence, &key),
+	       (struct bytes){draft->packed, draft->len});
+	error = audit_hash((struct bytes){draft->packed, draft->len}, out->hash);
+	return error ? error : txn->error;
+}
+
+int audit_checkpoint(struct db_txn *txn, const struct keys *keys, int64_t now_ms,
+		     struct audit_receipt *out)
+{
+	struct audit_draft none = {0};
+
+	return audit_finish_checkpoint(txn, keys, now_ms, &none, out);
 }
 
 int audit_first(struct db_txn *txn, uint64_t *out)

@@ -194,15 +194,20 @@ void keys_close(struct keys *keys)
 
 static int keys_open_token(struct keys *keys, const char *uri)
 {
-	int error = pkcs11_open(uri, false, &keys->token);
+	uint8_t signature[KEYS_SIGNATURE_LEN];
+	size_t len = sizeof(signature);
+	int error = pkcs11_name(uri, false, &keys->token);
 
+	if (!error)
+		error = pkcs11_find(keys->token);
 	if (!error && pkcs11_type(keys->token) != PKCS11_ED25519)
 		return keyfile_fail("the audit key must be an Ed25519 key");
-	return error;
+	return error ? error
+		     : pkcs11_run(keys->token, PKCS11_SIGN_ED25519, bytes_of_text("probe"),
+				  signature, &len);
 }
 
-/* A key that cannot sign should stop the start, not the first checkpoint. */
-static int keys_try_signing(const struct keys *keys)
+int keys_try_signing(const struct keys *keys)
 {
 	uint8_t signature[KEYS_SIGNATURE_LEN];
 	int error;
@@ -229,11 +234,23 @@ int keys_open_signing(struct keys *keys, const char *path)
 					: keysource_get_secrets(&source, keys->signing,
 								sizeof(keys->signing), 1, &n);
 	keysource_deinit(&source);
-	keys->can_sign = !error;
-	return error ? error : keys_try_signing(keys);
+	keys->can_sign = !error || (error == BM_ETOKEN && keys->token);
+	/* A key that cannot sign should stop the start, not the first checkpoint. */
+	return error || keys->token ? error : keys_try_signing(keys);
+}
+
+bool keys_sign_in_token(const struct keys *keys)
+{
+	return keys->can_sign && keys->token;
 }
 
 int keys_sign(const struct keys *keys, struct bytes in, uint8_t out[KEYS_SIGNATURE_LEN])
+{
+	return keys_sign_within(keys, 0, in, out);
+}
+
+int keys_sign_within(const struct keys *keys, uint32_t wait_ms, struct bytes in,
+		     uint8_t out[KEYS_SIGNATURE_LEN])
 {
 	size_t len = KEYS_SIGNATURE_LEN;
 	EVP_MD_CTX *ctx;
@@ -242,13 +259,8 @@ int keys_sign(const struct keys *keys, struct bytes in, uint8_t out[KEYS_SIGNATU
 
 	if (!keys->can_sign)
 		return BM_EKEY;
-	if (keys->token) {
-		const int error = pkcs11_run(keys->token, PKCS11_SIGN_ED25519, in, out, &len);
-
-		if (error)
-			log_error("token_failed", "message=%s", keyfile_fault());
-		return error;
-	}
+	if (keys->token)
+		return pkcs11_use(keys->token, PKCS11_SIGN_ED25519, wait_ms, in, out, &len);
 	key = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, keys->signing,
 					   sizeof(keys->signing));
 	ctx = EVP_MD_CTX_new();

@@ -62,6 +62,9 @@ unsigned keys_generations(const struct keys *keys);
 void keys_close(struct keys *keys);
 /* Adds the signing key, an Ed25519 seed of 32 bytes or a key in a token, and tries it. */
 int keys_open_signing(struct keys *keys, const char *path) BM_MUST_CHECK;
+/* Returns whether a token signs. After BM_ETOKEN above, it does so once it is back. */
+bool keys_sign_in_token(const struct keys *keys);
+int keys_try_signing(const struct keys *keys) BM_MUST_CHECK;
 
 /* A value that changes with the key, to recognise what was made under another. */
 void keys_fingerprint(const struct keys *keys, unsigned generation, uint8_t out[16]);
@@ -107,6 +110,9 @@ int keys_unseal_under(const uint8_t key[KEYS_MASTER_LEN], struct bytes context, 
 /* Ed25519 (RFC 8032) over in. BM_EKEY without a signing key. */
 int keys_sign(const struct keys *keys, struct bytes in,
 	      uint8_t out[KEYS_SIGNATURE_LEN]) BM_MUST_CHECK;
+/* The same, but a token has only this time; 0 for its usual limit. Returns BM_ETOKEN then. */
+int keys_sign_within(const struct keys *keys, uint32_t wait_ms, struct bytes in,
+		     uint8_t out[KEYS_SIGNATURE_LEN]) BM_MUST_CHECK;
 
 /*
  * len bytes of ChaCha20 key stream for a rotation, the same for the same generation

@@ -217,7 +217,7 @@ static bool job_was_put_off(int error)
 {
 	return error == BM_EBUSY || error == BM_EDRAIN || error == BM_ECANCELLED ||
 	       error == BM_ELOG || error == BM_EFOLLOWER || error == BM_ESUPERSEDED ||
-	       error == BM_EUNSETTLED || error == BM_EWENTBACK;
+	       error == BM_EUNSETTLED || error == BM_EWENTBACK || error == BM_ETOKEN;
 }
 
 bool job_note(struct job_slot *slot, int error)

@@ -114,6 +114,40 @@ static void test_checkpoints(void **state)
 	assert_int_equal(chain.next, 2);
 }
 
+static int finish_draft(struct test_log *t, struct audit_draft *draft, bool was_slow)
+{
+	struct audit_receipt head;
+	struct db_txn txn;
+	int error;
+
+	draft->was_slow = was_slow;
+	assert_int_equal(db_begin_write(t->db, &txn), 0);
+	error = audit_finish_checkpoint(&txn, t->keys, 2, draft, &head);
+	assert_int_equal(db_commit(&txn), 0);
+	return error;
+}
+
+/* A draft that an entry has overtaken is signed again, but not by a slow token. */
+static void test_drafts(void **state)
+{
+	struct test_log *t = *state;
+	struct audit_receipt receipt;
+	struct audit_draft draft;
+	struct audit_chain chain;
+
+	for (int i = 0; i < 2; i++) {
+		assert_int_equal(audit_draft_checkpoint(t->db, t->keys, 1, &draft), 0);
+		assert_int_equal(finish_draft(t, &draft, true), 0);
+		append(t, "one", &receipt);
+	}
+	assert_int_equal(audit_draft_checkpoint(t->db, t->keys, 1, &draft), 0);
+	append(t, "two", &receipt);
+	assert_int_equal(finish_draft(t, &draft, true), BM_ETOKEN);
+	assert_int_equal(finish_draft(t, &draft, false), 0);
+	assert_null(walk(t, &chain));
+	assert_int_equal(chain.checkpoints, 3);
+}
+
 /* Of two keys that have signed a log, both are needed and either order does. */
 static void test_key_change(void **state)
 {
@@ -271,6 +305,7 @@ int main(void)
 		TEST(test_entries_form_a_chain),
 		TEST(test_what_is_not_committed_is_not_there),
 		TEST(test_checkpoints),
+		TEST(test_drafts),
 		TEST(test_key_change),
 		TEST(test_no_signing_key),
 		TEST(test_tampering_in_the_store),

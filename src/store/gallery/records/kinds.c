@@ -77,6 +77,8 @@ static const struct kind kinds[] = {
 	       NOBODY,    STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      NO,       YES,   STAYS),
 	ITEM("ended sign-in", "sign-in-ended/", NULL, NULL,
 	       NOBODY,    STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      NO,       YES,   STAYS),
+	ITEM("revocation list", "crl/", NULL, NULL,
+	       NOBODY,    STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      NO,       YES,   STAYS),
 	RECORD("monthly counts", "DB_RATES",
 	       NOBODY,    STAYS,          STAYS,          STAYS,   STAYS,          NONE,  NO,      NO,       NO,    OWN),
 	RECORD("export approvals, the store's state", "DB_META",
