@@ -18,7 +18,8 @@ bool tlsconf_limit_server(SSL_CTX *tls, bool allows_1_2) BM_MUST_CHECK;
  * cipher that is allowed. Returns NULL otherwise.
  */
 const char *tlsconf_refusal(SSL *ssl);
-/* Loads the key (keysource.h) of the context's certificate. Returns BM_ETLS, with keyfile_fault. */
+/* Loads the key (keysource.h) of the context's certificate. Returns BM_ETLS or BM_ETOKEN, with
+ * keyfile_fault. */
 int tlsconf_use_key(SSL_CTX *tls, const char *name) BM_MUST_CHECK;
 /*
  * Finds the issuers of the context's certificate among its CAs now, unless its file had them.

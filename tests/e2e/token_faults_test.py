@@ -13,6 +13,7 @@ import grpc
 from certified import Office
 from harness import BUILD, ROOT, run, wait_for
 from messages import admin, common
+from osia import Osia
 from served import ADMIN, PEOPLE, POLICY, Client, read, refused
 from softhsm import LIBRARY, PIN, RemoteToken
 
@@ -106,6 +107,27 @@ class TokenFaultsTest(Office):
         self.assertEqual(self.daemon.stop(), 0)
         checked = run(BUILD + "/biomatchd", "--config=biomatchd.yaml", "--fsck", "--public-key=audit.pem", cwd=self.dir)
         self.assertEqual(checked.returncode, 0, checked.stdout + checked.stderr)
+
+
+class GatewayTest(Osia):
+    def test_late_and_restarted(self) -> None:
+        self.end_gateway(self.gateway)
+        token = RemoteToken(self)
+        for name in "server", "osia":
+            self.write("pki/%s.key" % name, token.move_in("pki/%s.key" % name, name))
+            self.assertEqual(run(BUILD + "/biomatch-osia", "--config=osia.yaml", cwd=self.dir).returncode, os.EX_UNAVAILABLE)
+        token.start()
+        self.gateway = self.start_gateway()
+        token.stop()
+        token.start()
+
+        def serves() -> bool:
+            try:
+                return self.ask("GET", "galleries").status == 200
+            except OSError:
+                return False
+
+        wait_for(serves, "the gateway's recovery")
 
 
 if __name__ == "__main__":
