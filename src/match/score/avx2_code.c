@@ -205,11 +205,20 @@ static void avx2_head_single(const uint8_t *plane, size_t blocks, size_t stride,
 		masks[b] = avx2_head_passes(sums[b], plane, query);
 }
 
-void avx2_heads(const uint8_t *plane, size_t blocks, size_t stride,
-		const struct head_query *queries, size_t m, uint64_t *masks)
+static void avx2_heads(const uint8_t *plane, size_t blocks, size_t stride,
+		       const struct head_query *queries, size_t m, uint64_t *masks)
 {
 	for (size_t p = head_batch(plane, blocks, stride, queries, m, masks); p < m; p++)
 		avx2_head_single(plane, blocks, stride, &queries[p], masks + p * blocks);
+}
+
+/* Memory limits a few probes, which therefore gain nothing from wider registers. */
+void avx512_heads(const uint8_t *plane, size_t blocks, size_t stride,
+		  const struct head_query *queries, size_t m, uint64_t *masks)
+{
+	const size_t done = avx512_head_batch(plane, blocks, stride, queries, m, masks);
+
+	avx2_heads(plane, blocks, stride, queries + done, m - done, masks + done * blocks);
 }
 
 static inline int32_t avx2_add_across(__m256i v)

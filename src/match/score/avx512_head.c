@@ -32,12 +32,9 @@ static inline head_words head_hold(head_words words)
 
 #include "head_batch.h"
 
-/* Memory limits a few probes, which therefore gain nothing from wider registers. */
-void avx512_heads(const uint8_t *plane, size_t blocks, size_t stride,
-		  const struct head_query *queries, size_t m, uint64_t *masks)
+size_t avx512_head_batch(const uint8_t *plane, size_t blocks, size_t stride,
+			 const struct head_query *queries, size_t m, uint64_t *masks)
 {
-	const size_t done = head_batch(plane, blocks, stride, queries, m, masks);
-
-	avx2_heads(plane, blocks, stride, queries + done, m - done, masks + done * blocks);
+	return head_batch(plane, blocks, stride, queries, m, masks);
 }
 #endif

@@ -111,8 +111,8 @@ void portable_heads(const uint8_t *plane, size_t blocks, size_t stride,
 		    const struct head_query *queries, size_t m, uint64_t *masks);
 extern const struct code_kernel code_portable;
 #if defined(__x86_64__)
-void avx2_heads(const uint8_t *plane, size_t blocks, size_t stride,
-		const struct head_query *queries, size_t m, uint64_t *masks);
+size_t avx512_head_batch(const uint8_t *plane, size_t blocks, size_t stride,
+			 const struct head_query *queries, size_t m, uint64_t *masks);
 void avx512_heads(const uint8_t *plane, size_t blocks, size_t stride,
 		  const struct head_query *queries, size_t m, uint64_t *masks);
 extern const struct code_kernel code_avx2;

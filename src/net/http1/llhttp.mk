@@ -4,9 +4,9 @@ LLHTTP := /usr/share/llhttp
 ifneq ($(wildcard /usr/include/llhttp.h),)
 LIBS_http1 := -lllhttp
 else
-$B/obj/net/http1/%.o $B/analyse/net/http1/%.ok: LLHTTP_FLAGS := -isystem /usr/share/include/llhttp -DLLHTTP_STRICT_MODE=1
+$B/obj/net/http1/%.o $B/analyse/src/net/http1/%.ok: LLHTTP_FLAGS := -isystem /usr/share/include/llhttp -DLLHTTP_STRICT_MODE=1
 CFLAGS_http1 = $(LLHTTP_FLAGS)
-$B/analyse/net/http1/%.ok: CPPFLAGS += $(LLHTTP_FLAGS)
+$B/analyse/src/net/http1/%.ok: CPPFLAGS += $(LLHTTP_FLAGS)
 
 $(LLHTTP)/%.c:
 	@echo "llhttp is missing; run: make setup" >&2; false
