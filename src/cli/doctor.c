@@ -33,6 +33,7 @@
 #include "cert.h"
 #include "fetch.h"
 #include "local.h"
+#include "policy/members.h"
 #include "roll.h"
 
 #define URI_PREFIX         "biomatch://"
@@ -202,6 +203,26 @@ static void doctor_purposes(struct doctor *d, const char *deployment, const char
 	yaml_tree_close(tree);
 }
 
+/* If two persons change the policy, the version in force may list more than the file. */
+static bool doctor_is_listed(struct doctor *d, const char *uri)
+{
+	char message[POLICY_MESSAGE_LEN];
+	struct policy *policy;
+	const char *why;
+
+	if (!d->conf || policy_open(d->conf->policy.file, NULL, &policy, message))
+		return true;
+	why = policy_has_estate(policy) ? policy_why_unlisted(policy, uri) : NULL;
+	if (why)
+		doctor_say(d,
+			   strcmp(d->conf->policy.activation, "file") ? DOCTOR_WARN : DOCTOR_WRONG,
+			   "purposes",
+			   "biomatch cert estate FOLDER --class=admin, and name one with --cert",
+			   "none in %s: %s", d->conf->policy.file, why);
+	policy_close(policy);
+	return !why;
+}
+
 /* Who the caller is to the service: its own certificate, or the administrator's that init makes. */
 static void doctor_identity(struct doctor *d, const char *directory)
 {
@@ -226,7 +247,8 @@ static void doctor_identity(struct doctor *d, const char *directory)
 			   "the certificate names no endpoint");
 	} else {
 		doctor_say(d, DOCTOR_GOOD, "you", NULL, "%s", uri);
-		doctor_purposes(d, deployment, class);
+		if (doctor_is_listed(d, uri))
+			doctor_purposes(d, deployment, class);
 	}
 	X509_free(cert);
 }

@@ -78,7 +78,8 @@ class RollTest(Estate, Served):
                           for name in ("expected", "certified", "connected", "missing")], [5, 2, 1, 4])
         self.assertRegex(self.estate().stdout, r"(?s)hall +lane +open +1 of 5 +2 +- +2-4, 6\n.*shut +lane +closed +0 of 1500 +0 +- +-\n"
                                                r".*1506 endpoints for travellers: 3 certified, 2 connected, 4 missing")
-        said = run(BUILD + "/biomatch", "doctor", "--config", self.path("biomatchd.yaml")).stdout
+        said = run(BUILD + "/biomatch", "doctor", "--config", self.path("biomatchd.yaml"), "--cert=%s.pem" % self.certify("test/admin/2")).stdout
+        self.assertRegex(said, r"WRONG +purposes +none in .*\n.*biomatch cert estate")
         for text in ("open sites miss 4: hall/lane 2-4, 6\n", "valid certificate: hall/lane 3-4, 6;", "do not exist: others\n"):
             self.assertIn(text, said)
         for number in (2, 3, 4):
