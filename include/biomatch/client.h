@@ -9,7 +9,7 @@
  * addresses, repeats and request ids.
  *
  * Thread: one at a time. The process must ignore SIGPIPE.
- * Errors: BM_EINVAL (options), BM_ETLS, BM_ENET, BM_EDEADLINE, BM_EPROTO,
+ * Errors: BM_EINVAL (options), BM_ETLS, BM_ETOKEN, BM_ENET, BM_EDEADLINE, BM_EPROTO,
  * BM_ETOOBIG (the reply), BM_ENOMEM; if the service answers with a gRPC error
  * status, the call succeeds and status->code has it.
  * Owns: the reply and the status belong to the arena given.
