@@ -114,7 +114,8 @@ int choice_advise(const struct gallery_info *gallery, char message[DAEMON_MESSAG
 				 (int)strcspn(*model, "/"), *model);
 	}
 	snprintf(message, DAEMON_MESSAGE_LEN,
-		 "face.pack: gallery %s holds templates of model %s, whose pack is not here; %s",
+		 "face.pack: gallery %s holds templates of another model, %s, whose pack is not "
+		 "here; %s",
 		 gallery->name, gallery->model, step);
 	return BM_EMODEL;
 }

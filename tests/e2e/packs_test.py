@@ -153,10 +153,10 @@ class PacksTest(unittest.TestCase):
         self.assertEqual([line for line in done.stdout.splitlines() if "face" in line.lower()], [FALLBACK])
 
     def test_init_that_fails_changes_nothing(self):
-        with open(self.dir / "policy.yaml", "a", encoding="utf-8") as policy:
-            policy.write("mistake: 1\n")
+        policy = self.dir / "policy.yaml"
+        policy.write_text(policy.read_text().replace("target_fmr: 0.0001", "target_fmr: 1e-9"))  # found only with the pack
         before = self.config.read_text()
-        self.assertIn("mistake", self.init(status=6))
+        self.assertIn("target_fmr 1e-09", self.init(status=6))
         self.assertIn("no pack is called", self.init("--pack=absent", status=6))
         self.assertEqual((self.config.read_text(), (self.dir / "store.key").exists()), (before, False))
 

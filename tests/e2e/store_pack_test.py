@@ -8,7 +8,8 @@ from pathlib import Path
 
 import yaml
 
-from harness import BUILD, FACEPLUGIN, ROOT, SFACE, Place, run, wait_for
+from harness import BUILD, FACEPLUGIN, ROOT, SFACE, Place, needs, run, wait_for
+from postgres import Postgres
 from served import PEOPLE
 
 POLICY = """version: one
@@ -18,6 +19,7 @@ purposes:
   - {name: standby, legal_basis: law, classes: [admin], operations: [follow], priority: bulk}
 """
 FOLLOW = "follow: {leader: 'localhost:%d', certificate: pki/admin.pem, private_key: pki/admin.key, ca: pki/ca.pem, purpose: standby}\n"
+SHARED = "store:\n  log: postgresql\n  postgresql:\n    conninfo: %s\n    node: %s\n    patience: 1m\n"
 FETCH = "fetch it with: sudo biomatch packs sface"
 
 
@@ -47,6 +49,12 @@ class Machine(Place):
 
     def verifies(self, daemon):
         return not self.ask(daemon, "verify", "g", "ada", PEOPLE + "/ada/02.jpg", "--purpose=p")
+
+    def changes_pack(self, daemon):
+        wait_for(lambda: daemon.events("daemon_ready") == 2 and os.path.exists(daemon.port_file), "the other pack")
+        daemon.port = int(Path(daemon.port_file).read_text())
+        wait_for(lambda: self.verifies(daemon), "the traveller")
+        self.assertEqual(daemon.stop(), 0)
 
 
 class StorePack(unittest.TestCase):
@@ -88,10 +96,21 @@ class StorePack(unittest.TestCase):
         wait_for(lambda: FETCH in standby.log(), "the advice")
         self.assertIn("TEMPLATE_MODEL", standby.page("/readyz")[1])
         two.install(SFACE, "packs")
-        wait_for(lambda: standby.events("daemon_ready") == 2 and os.path.exists(standby.port_file), "the other pack")
-        standby.port = int(Path(standby.port_file).read_text())
-        wait_for(lambda: two.verifies(standby), "the traveller")
-        self.assertEqual(standby.stop(), 0)
+        two.changes_pack(standby)
+
+    @needs("postgres")
+    def test_a_node_that_begins_empty(self):
+        postgres, one, two = Postgres(self), self.machine(SFACE), self.machine()
+        one.offline("--create-store")
+        for name, node in (("one", one), ("two", two)):
+            node.write("biomatchd.yaml", node.configuration().replace("store:\n", SHARED % (postgres.conninfo(), name)))
+        one.offline("--log-init")
+        one.offline("--log-seed")
+        one.enrol(one.start())
+        self.assertIn("gallery create --policy", two.offline("--create-store", status=78))
+        daemon = two.start()
+        two.install(SFACE)
+        two.changes_pack(daemon)
 
     def test_a_pod(self):
         known = yaml.safe_load(Path(ROOT, "config/packs/known.yaml").read_text())
