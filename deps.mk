@@ -159,6 +159,17 @@ DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog 
 
 DEPS_cli := policy text alerts passport accuracy base conf client wire audit keys
 LIBS_cli := -ljansson -lncurses -lcurl -lz
+ROOM_cli/core     :=
+ROOM_cli/audit    := core
+ROOM_cli/certs    := core
+ROOM_cli/issuing  := core certs
+ROOM_cli/faces    := core
+ROOM_cli/import   := core
+ROOM_cli/lane     := core
+ROOM_cli/officers := core
+ROOM_cli/operate  := core certs
+ROOM_cli/register := core faces
+ROOM_cli/report   := core
 
 DEPS_gateway    := base client conf wire
 HEADERS_gateway := endpoint.h

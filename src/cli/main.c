@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/core/local.h"
 #include "command.h"
-#include "local.h"
 
 #define DEFAULT_TIMEOUT_MS 30000
 

@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "base/scratch.h"
 #include "base/text/spelling.h"
-#include "cli/walk.h"
+#include "cli/core/walk.h"
 
 struct inventory_slot {
 	uint64_t hash; /* 0 for a free slot */

@@ -2,8 +2,8 @@
 #ifndef CLI_IMPORT_ITEM_H
 #define CLI_IMPORT_ITEM_H
 
-#include "cli/folder.h"
-#include "cli/roster.h"
+#include "cli/core/folder.h"
+#include "cli/core/roster.h"
 
 #define ITEM_ZONE_S ROSTER_ZONE_S
 

@@ -2,7 +2,7 @@
 #include <fnmatch.h>
 #include <stdlib.h>
 
-#include "cli/roster.h"
+#include "cli/core/roster.h"
 #include "source.h"
 
 int list_open(struct source *source)

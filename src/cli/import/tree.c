@@ -1,6 +1,6 @@
 /* The items of a folder that has a folder of pictures for each subject. */
 #include "base/text/spelling.h"
-#include "cli/subject_cell.h"
+#include "cli/core/subject_cell.h"
 #include "source.h"
 
 /* The length of SUBJECT in SUBJECT/FILE; 0 for any other path. */

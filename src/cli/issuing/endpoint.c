@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/pem.h"
-#include "cli/cert_files.h"
+#include "cli/certs/cert_files.h"
 #include "issuing.h"
 
 #define ISSUING_DAY_S INT64_C(86400)

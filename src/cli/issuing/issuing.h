@@ -5,7 +5,7 @@
 #ifndef CLI_ISSUING_ISSUING_H
 #define CLI_ISSUING_ISSUING_H
 
-#include "cli/cert_ledger.h"
+#include "cli/certs/cert_ledger.h"
 #include "policy/members.h"
 
 struct issuing {

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "cli/local.h"
-#include "cli/policy_file.h"
+#include "cli/core/local.h"
+#include "cli/core/policy_file.h"
 #include "issuing.h"
 
 static int issuing_open_policy(struct issuing *run)

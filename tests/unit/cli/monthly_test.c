@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/monthly.h"
+#include "cli/report/monthly.h"
 
 static const char *page_path;
 

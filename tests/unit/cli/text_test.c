@@ -11,7 +11,7 @@
 
 #include "base/text/spelling.h"
 #include "cli/command.h"
-#include "cli/subject_cell.h"
+#include "cli/core/subject_cell.h"
 
 static void test_times(void **state)
 {

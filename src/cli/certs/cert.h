@@ -1,0 +1,57 @@
+/* What makes certificates and what renews them have in common. */
+#ifndef CLI_CERT_H
+#define CLI_CERT_H
+
+#include <openssl/x509.h>
+
+#include "cli/cli.h"
+
+/* Clocks of endpoints differ. */
+#define CERT_BACKDATE_S (-300)
+
+/* A CA's certificate and key; for a new CA itself, both are the new ones. */
+struct issuer {
+	X509 *cert;
+	EVP_PKEY *key;
+	const char *base; /* the name of its files, without a suffix; borrowed */
+};
+
+/* Reads base.pem and base.key. An exit code; close the issuer after a failure, too. */
+int cert_open_issuer(const struct cli *cli, const char *base, struct issuer *out) BM_MUST_CHECK;
+void cert_close_issuer(struct issuer *issuer);
+/*
+ * Has a CA certify a public key for the names among the arguments from first_name on, records the
+ * certificate, and writes it to base.pem. Returns an exit code.
+ */
+int cert_certify(const struct cli *cli, const char *ca, const char *base, EVP_PKEY *key,
+		 size_t first_name) BM_MUST_CHECK;
+/* Returns the certificate of a device, or NULL if OpenSSL fails. It ends with its CA at the latest.
+ */
+X509 *cert_make_endpoint(EVP_PKEY *key, const struct issuer *by, const char *uri, unsigned days);
+/* Returns NULL if the file has no request, in PEM or DER. */
+X509_REQ *cert_read_request(FILE *file);
+/* Returns why a request, which may be NULL, cannot be signed; or NULL if it can. */
+const struct failure *cert_judge_request(X509_REQ *request);
+/* Returns the days of validity that the options ask for, or the default. */
+unsigned cert_days(const struct options *options);
+/*
+ * Returns whether it is time to renew: in the last fifth of the lifetime, and the last 30 days at
+ * most.
+ */
+bool cert_ends_soon(int64_t left_s, int64_t lifetime_s);
+/* Replaces a file, or the target of a link, and keeps its owner and mode. Returns an exit code. */
+int cert_replace(const struct cli *cli, const char *path, BIO *from) BM_MUST_CHECK;
+/* A new key pair; NULL where OpenSSL fails. */
+EVP_PKEY *cert_make_key(bool ed25519);
+/* Signs a certificate again, valid for `seconds`. With 0 it keeps its end date. */
+bool cert_sign_again(X509 *cert, const struct issuer *by, long seconds);
+/* The hash to sign with; Ed25519 hashes by itself. */
+const EVP_MD *cert_digest(const EVP_PKEY *key);
+/* Print what failed: "cannot read lane.key: No such file or directory". They give the exit code. */
+int cert_fail(const struct cli *cli, const char *file, const char *why, const char *hint);
+/* Reports a key that keysource.h has refused. */
+int cert_fail_key(const struct cli *cli, const char *name, int error);
+int cert_fail_openssl(const struct cli *cli, const char *what);
+int cert_fail_path(const struct cli *cli, const char *verb, const char *path, int error);
+
+#endif

@@ -1,0 +1,42 @@
+/* The project's other programs on this machine, and the service. */
+#ifndef CLI_LOCAL_H
+#define CLI_LOCAL_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <sys/types.h>
+
+#include "base/conf/yaml.h"
+#include "cli/cli.h"
+
+#define LOCAL_MESSAGE 512
+/* Where packages put the service's configuration. */
+#define LOCAL_CONFIG "/etc/biomatchd/biomatchd.yaml"
+
+/*
+ * Runs another program of the project, of this build or installed, in place of this one. Returns
+ * only where there is none, which is then printed.
+ */
+void local_exec(const char *name, const char *const argv[]);
+/* The service's configuration file: --config or the place where packages put it. */
+const char *local_config(const struct options *options);
+/*
+ * Has the daemon check its configuration and all that it names. True when it is good;
+ * else message is the last thing that the daemon said.
+ */
+bool local_check(const char *config, char message[LOCAL_MESSAGE]) BM_MUST_CHECK;
+/* The same for another option of biomatchd that does one thing and ends. */
+bool local_ask_daemon(const char *option, const char *config,
+		      char message[LOCAL_MESSAGE]) BM_MUST_CHECK;
+/* Returns an option as the configuration's file has it, or NULL. */
+const struct yaml_value *local_option(const struct yaml_tree *config, const char *section,
+				      const char *name);
+/* Replaces the text of a file, and keeps its owner and mode. Returns BM_EIO with errno. */
+int local_rewrite(const char *path, const char *text) BM_MUST_CHECK;
+
+/* Runs a program of the system, which prints nothing. True when it ends with 0. */
+bool local_run(const char *const argv[]) BM_MUST_CHECK;
+/* The daemon that has this store open; 0 where there is none. */
+pid_t local_daemon(const char *store);
+
+#endif

@@ -1,0 +1,17 @@
+/* A policy in a file on this machine. Its targets are not checked, since that needs a pack. */
+#ifndef CLI_POLICY_FILE_H
+#define CLI_POLICY_FILE_H
+
+#include <limits.h>
+
+#include "cli/cli.h"
+#include "policy/policy.h"
+
+/* Finds policy.file, even if the configuration names files that do not exist yet. */
+void policy_file_locate(const char *config, char out[PATH_MAX]);
+/* Returns NULL, and a message, if the file cannot be used. */
+struct policy *policy_file_read(const char *path, char message[POLICY_MESSAGE_LEN]);
+/* The same, but prints the message and returns an exit code. */
+int policy_file_open(const struct cli *cli, const char *path, struct policy **out) BM_MUST_CHECK;
+
+#endif

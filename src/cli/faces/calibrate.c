@@ -1,0 +1,183 @@
+/* calibrate --gallery: how strict must a search of a gallery be? */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/command.h"
+
+static const struct method measure_method = {"/biomatch.v1.MatchingService/MeasureGallery",
+					     &biomatch__v1__measure_gallery_response__descriptor,
+					     false};
+static const struct method keep_method = {"/biomatch.v1.AdminService/KeepCalibration",
+					  &biomatch__v1__keep_calibration_response__descriptor,
+					  false};
+
+/* What the service has measured so far; it alone can read that. */
+struct measured {
+	uint8_t *data;
+	size_t len;
+	json_t *suspects;
+};
+
+static int measured_take(struct measured *m, const Biomatch__V1__MeasureGalleryResponse *part)
+{
+	uint8_t *data = malloc(part->measurement.len + 1);
+
+	if (!data)
+		return BM_ENOMEM;
+	if (part->measurement.len)
+		memcpy(data, part->measurement.data, part->measurement.len);
+	free(m->data);
+	m->data = data;
+	m->len = part->measurement.len;
+	for (size_t i = 0; i < part->n_suspects; i++) {
+		if (json_array_append_new(m->suspects, message_json(&part->suspects[i]->base)))
+			return BM_ENOMEM;
+	}
+	return 0;
+}
+
+/* Asks until all is measured. The last response stays in the arena. */
+static int measured_measure(struct cli *cli, struct measured *m,
+			    const Biomatch__V1__MeasureGalleryResponse **out)
+{
+	Biomatch__V1__MeasureGalleryRequest request = BIOMATCH__V1__MEASURE_GALLERY_REQUEST__INIT;
+	ProtobufCMessage *reply;
+
+	request.purpose = (char *)(uintptr_t)cli->options.purpose;
+	request.gallery = (char *)(uintptr_t)cli->options.gallery;
+	request.probes = cli->options.probes;
+	for (;;) {
+		int result;
+
+		request.measurement = (ProtobufCBinaryData){m->len, m->data};
+		result = cli_call(cli, &measure_method, &request.base, &reply);
+		if (result)
+			return result;
+		*out = (const Biomatch__V1__MeasureGalleryResponse *)reply;
+		if (measured_take(m, *out))
+			return cli_fail_file(cli, "keep the measurement", BM_ENOMEM);
+		if (isatty(STDERR_FILENO))
+			fprintf(stderr, "\r%u of %u people searched for%s", (*out)->searched,
+				(*out)->probes, (*out)->complete ? "\n" : "");
+		if ((*out)->complete)
+			return EXIT_DONE;
+		arena_reset(&cli->arena);
+	}
+}
+
+static void measured_print_points(const Biomatch__V1__MeasureGalleryResponse *all)
+{
+	struct table *table = table_new(5);
+
+	table_add(table, "FPIR", "score", "measured (95 %)", "without suspects", "FNIR (95 %)",
+		  NULL);
+	for (size_t i = 0; i < all->n_points; i++) {
+		const Biomatch__V1__SearchPoint *point = all->points[i];
+		char target[32], score[32], shares[3][64];
+
+		snprintf(target, sizeof(target), "%.3g", point->target_fpir);
+		snprintf(score, sizeof(score), "%.4f", (double)point->threshold);
+		table_add(table, target, score, share_text(point->fpir, "extrapolated", shares[0]),
+			  share_text(point->fpir_without_suspects, "", shares[1]),
+			  share_text(point->fnir, "not stated", shares[2]), NULL);
+	}
+	table_print(table);
+	table_free(table);
+}
+
+static void measured_print_suspects(const json_t *suspects)
+{
+	const json_t *pair;
+	size_t i;
+
+	if (json_array_size(suspects))
+		printf("\n%zu look like somebody else, and count as false positives. Of those who "
+		       "are one person, merge\nor delete one name and measure again:\n",
+		       json_array_size(suspects));
+	json_array_foreach(suspects, i, pair)
+	{
+		const json_t *other = json_object_get(pair, "duplicate");
+		char one[4 * 128 + 1], two[4 * 128 + 1];
+
+		text_clean(json_string_value(json_object_get(pair, "subject_id")), one,
+			   sizeof(one));
+		text_clean(json_string_value(json_object_get(other, "subject_id")), two,
+			   sizeof(two));
+		printf("  %s  %s\n", one, two);
+	}
+}
+
+static void measured_print(const Biomatch__V1__MeasureGalleryResponse *all, const json_t *suspects)
+{
+	printf("%u people searched for among %llu references, %u of them with several "
+	       "encounters\n\n",
+	       all->searched, (unsigned long long)all->references, all->mated);
+	measured_print_points(all);
+	printf("\nAn FPIR below %.3g needs more people, or a purpose that extrapolates.\n",
+	       all->least_fpir);
+	if (all->n_points && !all->points[0]->fnir)
+		puts("The FNIR is not stated: too few people have several encounters in use.");
+	measured_print_suspects(suspects);
+}
+
+static int measured_keep(struct cli *cli, const struct measured *m, json_t **out)
+{
+	Biomatch__V1__KeepCalibrationRequest request = BIOMATCH__V1__KEEP_CALIBRATION_REQUEST__INIT;
+	const Biomatch__V1__GalleryCalibration *kept;
+	char id[REQUEST_ID_LEN + 1], until[32];
+	ProtobufCMessage *reply;
+	int result = cli_request_id(cli, id, &request.request_id);
+
+	if (result)
+		return result;
+	request.purpose = (char *)(uintptr_t)cli->options.purpose;
+	request.gallery = (char *)(uintptr_t)cli->options.gallery;
+	request.measurement = (ProtobufCBinaryData){m->len, m->data};
+	result = cli_call(cli, &keep_method, &request.base, &reply);
+	if (result)
+		return result;
+	kept = ((const Biomatch__V1__KeepCalibrationResponse *)reply)->calibration;
+	if (!kept)
+		return cli_fail_file(cli, "read what is kept", BM_EPROTO);
+	*out = message_json(&kept->base);
+	time_format(kept->valid_until, until);
+	if (!cli->options.json)
+		printf("\nKept as %s, until %s or %llu references.\n", kept->calibration_id, until,
+		       (unsigned long long)kept->max_references);
+	return EXIT_DONE;
+}
+
+/* What the service has measured, and what it keeps; kept is NULL for nothing. */
+static int measured_print_json(const Biomatch__V1__MeasureGalleryResponse *all, struct measured *m,
+			       json_t *kept)
+{
+	json_t *root = message_json(&all->base);
+	int result = EXIT_LOCAL;
+
+	if (root && !json_object_set(root, "suspects", m->suspects) &&
+	    (!kept || !json_object_set(root, "kept", kept)))
+		result = json_print(root, JSON_INDENT(2));
+	json_decref(root);
+	return result;
+}
+
+int run_calibrate(struct cli *cli)
+{
+	struct measured m = {.suspects = json_array()};
+	const Biomatch__V1__MeasureGalleryResponse *all;
+	json_t *kept = NULL;
+	int result = m.suspects ? measured_measure(cli, &m, &all) : EXIT_LOCAL;
+
+	if (!result && !cli->options.json)
+		measured_print(all, m.suspects);
+	if (!result && !cli->options.dry_run)
+		result = measured_keep(cli, &m, &kept);
+	if (!result && cli->options.json)
+		result = measured_print_json(all, &m, kept);
+	json_decref(kept);
+	json_decref(m.suspects);
+	free(m.data);
+	return result;
+}

@@ -1,0 +1,450 @@
+/* verify, compare, verify-document, analyse, extract. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/bytes.h"
+#include "base/file.h"
+#include "cli/cli.h"
+#include "net/wire/wire.h"
+
+static const struct method verify_method = {"/biomatch.v1.MatchingService/Verify",
+					    &biomatch__v1__verify_response__descriptor, false};
+static const struct method compare_method = {"/biomatch.v1.MatchingService/Compare",
+					     &biomatch__v1__compare_response__descriptor, false};
+static const struct method verify_document_method = {
+	"/biomatch.v1.MatchingService/VerifyDocument",
+	&biomatch__v1__verify_document_response__descriptor, false};
+static const struct method analyse_method = {"/biomatch.v1.AnalysisService/Analyse",
+					     &biomatch__v1__analyse_response__descriptor, false};
+static const struct method extract_method = {"/biomatch.v1.AnalysisService/Extract",
+					     &biomatch__v1__extract_response__descriptor, false};
+
+int decision_exit(Biomatch__V1__Decision decision)
+{
+	switch (decision) {
+	case BIOMATCH__V1__DECISION__DECISION_MATCH:
+		return EXIT_DONE;
+	case BIOMATCH__V1__DECISION__DECISION_NO_MATCH:
+		return EXIT_NO;
+	default:
+		return EXIT_REFER;
+	}
+}
+
+void print_decision(Biomatch__V1__Decision decision)
+{
+	print_fact("decision", "%s",
+		   enum_text(&biomatch__v1__decision__descriptor, (int)decision, "DECISION_"));
+}
+
+/* What a request says about ages. It borrows from the options. */
+struct match_ages {
+	Biomatch__V1__Age age;
+	Google__Protobuf__Timestamp captured;
+};
+
+/* Returns the person's age, or NULL without --age. The service checks its value. */
+static Biomatch__V1__Age *match_age(const struct options *options, struct match_ages *ages)
+{
+	char *text = options->age;
+
+	if (!text)
+		return NULL;
+	ages->age = (Biomatch__V1__Age)BIOMATCH__V1__AGE__INIT;
+	if (*text && strlen(text) <= 3 && !text[strspn(text, "0123456789")]) {
+		ages->age.kind_case = BIOMATCH__V1__AGE__KIND_YEARS;
+		ages->age.years = (uint32_t)strtoul(text, NULL, 10);
+	} else {
+		ages->age.kind_case = BIOMATCH__V1__AGE__KIND_DATE_OF_BIRTH;
+		ages->age.date_of_birth = text;
+	}
+	return &ages->age;
+}
+
+/* Returns the time of the reference, or NULL without --captured. */
+static Google__Protobuf__Timestamp *match_captured(const struct options *options,
+						   struct match_ages *ages)
+{
+	ages->captured = (Google__Protobuf__Timestamp)GOOGLE__PROTOBUF__TIMESTAMP__INIT;
+	ages->captured.seconds = options->captured_s;
+	return options->captured_s ? &ages->captured : NULL;
+}
+
+static void match_print_renew(bool renew, Biomatch__V1__Reason reason)
+{
+	if (renew)
+		print_fact("renew", "%s; enrol a new reference",
+			   reason == BIOMATCH__V1__REASON__REASON_REFERENCE_TOO_OLD
+				   ? "the reference is too old"
+				   : "the reference is poor, or a good picture matched narrowly");
+}
+
+static void match_print_band(Biomatch__V1__ScoreBand band)
+{
+	if (band != BIOMATCH__V1__SCORE_BAND__SCORE_BAND_UNSPECIFIED)
+		print_fact(
+			"band", "%s",
+			enum_text(&biomatch__v1__score_band__descriptor, (int)band, "SCORE_BAND_"));
+}
+
+static void match_print_verified(const Biomatch__V1__VerifyResponse *r, int64_t elapsed_us)
+{
+	print_decision(r->decision);
+	print_reason("reason", r->reason);
+	print_hint(r->hint);
+	match_print_renew(r->renew, r->reason);
+	match_print_band(r->band);
+	if (*r->encounter_id)
+		print_fact("encounter", "%s", r->encounter_id);
+	print_raw(r->raw);
+	print_basis(r->basis, "FMR");
+	print_report("probe", r->probe);
+	print_times(r->times, elapsed_us);
+	print_receipt(r->receipt);
+}
+
+int run_verify(struct cli *cli)
+{
+	Biomatch__V1__VerifyRequest request = BIOMATCH__V1__VERIFY_REQUEST__INIT;
+	const Biomatch__V1__VerifyResponse *response;
+	ProtobufCMessage *reply;
+	struct match_ages ages;
+	struct capture capture;
+	int result = capture_read(&cli->options, cli->options.args[2], &capture);
+
+	if (result)
+		return cli_fail_file(cli, "read the picture", result);
+	request.purpose = (char *)cli->options.purpose;
+	request.gallery = cli->options.args[0];
+	request.subject_id = cli->options.args[1];
+	request.probe = &capture.message;
+	request.age = match_age(&cli->options, &ages);
+	result = cli_call(cli, &verify_method, &request.base, &reply);
+	capture_free(&capture);
+	if (result)
+		return result;
+	response = (const Biomatch__V1__VerifyResponse *)reply;
+	result = decision_exit(response->decision);
+	if (!cli->options.json)
+		match_print_verified(response, cli->elapsed_us);
+	else if (print_json(reply))
+		result = EXIT_LOCAL;
+	return annotate_write(cli, response->decision, response->reason, &cli->options.args[2],
+			      (const Biomatch__V1__ProbeReport *const[]){response->probe}, 1)
+		       ? EXIT_LOCAL
+		       : result;
+}
+
+static void match_print_compared(const Biomatch__V1__CompareResponse *r, int64_t elapsed_us)
+{
+	print_decision(r->decision);
+	print_reason(r->reason_is_reference ? "second file" : "first file", r->reason);
+	print_hint(r->hint);
+	if (*r->case_id)
+		print_fact("case", "%s", r->case_id);
+	match_print_renew(r->renew, r->reason);
+	match_print_band(r->band);
+	print_raw(r->raw);
+	print_basis(r->basis, "FMR");
+	print_report("first file", r->probe);
+	print_report("second file", r->reference);
+	print_times(r->times, elapsed_us);
+	print_receipt(r->receipt);
+}
+
+int run_compare(struct cli *cli)
+{
+	Biomatch__V1__CompareRequest request = BIOMATCH__V1__COMPARE_REQUEST__INIT;
+	const Biomatch__V1__CompareResponse *response;
+	ProtobufCMessage *reply;
+	struct probe probe, reference;
+	struct match_ages ages;
+	int result = probe_read(cli->options.args[0], &probe);
+
+	if (result)
+		return cli_fail_file(cli, "read the first file", result);
+	result = probe_read(cli->options.args[1], &reference);
+	if (result) {
+		probe_free(&probe);
+		return cli_fail_file(cli, "read the second file", result);
+	}
+	request.purpose = (char *)cli->options.purpose;
+	request.probe = &probe.message;
+	request.reference = &reference.message;
+	request.age = match_age(&cli->options, &ages);
+	request.reference_captured_at = match_captured(&cli->options, &ages);
+	result = cli_call(cli, &compare_method, &request.base, &reply);
+	probe_free(&probe);
+	probe_free(&reference);
+	if (result)
+		return result;
+	response = (const Biomatch__V1__CompareResponse *)reply;
+	result = decision_exit(response->decision);
+	if (!cli->options.json)
+		match_print_compared(response, cli->elapsed_us);
+	else if (print_json(reply))
+		result = EXIT_LOCAL;
+	return annotate_write(cli, response->decision, response->reason, cli->options.args,
+			      (const Biomatch__V1__ProbeReport *const[]){response->probe,
+									 response->reference},
+			      2)
+		       ? EXIT_LOCAL
+		       : result;
+}
+
+/* What was found beside the first line's finding, which comes first there. */
+static void match_print_remarks(const Biomatch__V1__DocumentVerdict *document)
+{
+	for (size_t i = 0; i < document->n_remarks; i++) {
+		const Biomatch__V1__DocumentRemark *remark = document->remarks[i];
+
+		if (remark->finding != document->finding)
+			print_fact("remark", "%s",
+				   enum_text(&biomatch__v1__document_finding__descriptor,
+					     (int)remark->finding, "DOCUMENT_FINDING_"));
+	}
+}
+
+static void match_print_document(const Biomatch__V1__DocumentVerdict *document)
+{
+	const bool undetermined =
+		document->result == BIOMATCH__V1__DOCUMENT_RESULT__DOCUMENT_RESULT_UNDETERMINED;
+
+	print_fact("document", "%s%s%s%s",
+		   document->authentic ? "AUTHENTIC"
+				       : enum_text(&biomatch__v1__document_finding__descriptor,
+						   (int)document->finding, "DOCUMENT_FINDING_"),
+		   undetermined ? " (undetermined)" : "", *document->country ? ", " : "",
+		   document->country);
+	match_print_remarks(document);
+}
+
+/* Both verdicts must hold; a document that nobody could judge is for a person to look at. */
+static int match_document_exit(const Biomatch__V1__VerifyDocumentResponse *response)
+{
+	const int face = decision_exit(response->face->decision);
+
+	if (response->document->authentic || face == EXIT_NO)
+		return face;
+	return response->document->result ==
+			       BIOMATCH__V1__DOCUMENT_RESULT__DOCUMENT_RESULT_UNDETERMINED
+		       ? EXIT_REFER
+		       : EXIT_NO;
+}
+
+static int match_print_verified_document(const struct cli *cli, const ProtobufCMessage *reply)
+{
+	const Biomatch__V1__VerifyDocumentResponse *r = (const void *)reply;
+
+	if (!r->document || !r->face)
+		return EXIT_REFER;
+	if (cli->options.json) {
+		if (print_json(reply))
+			return EXIT_LOCAL;
+	} else {
+		match_print_document(r->document);
+		match_print_compared(r->face, cli->elapsed_us);
+		print_receipt(r->receipt);
+	}
+	return match_document_exit(r);
+}
+
+int run_verify_document(struct cli *cli)
+{
+	Biomatch__V1__VerifyDocumentRequest request = BIOMATCH__V1__VERIFY_DOCUMENT_REQUEST__INIT;
+	char *const *files = cli->options.args;
+	ProtobufCMessage *reply;
+	struct match_ages ages;
+	struct probe probe;
+	int error, result;
+
+	error = file_read(files[0], CLI_MAX_PICTURE, &request.dg2.data, &request.dg2.len);
+	if (error)
+		return cli_fail_file(cli, "read the DG2", error);
+	error = file_read(files[1], CLI_MAX_PICTURE, &request.sod.data, &request.sod.len);
+	if (error) {
+		result = cli_fail_file(cli, "read the SOD", error);
+		goto out;
+	}
+	error = cli->options.dg1 ? file_read(cli->options.dg1, CLI_MAX_PICTURE, &request.dg1.data,
+					     &request.dg1.len)
+				 : 0;
+	if (error) {
+		result = cli_fail_file(cli, "read the DG1", error);
+		goto out;
+	}
+	error = probe_read(files[2], &probe);
+	if (error) {
+		result = cli_fail_file(cli, "read the picture", error);
+		goto out;
+	}
+	request.purpose = (char *)cli->options.purpose;
+	request.age = match_age(&cli->options, &ages);
+	request.reference_captured_at = match_captured(&cli->options, &ages);
+	request.probe = &probe.message;
+	result = cli_call(cli, &verify_document_method, &request.base, &reply);
+	probe_free(&probe);
+	if (!result)
+		result = match_print_verified_document(cli, reply);
+out:
+	free(request.dg2.data);
+	free(request.sod.data);
+	if (request.dg1.data)
+		bytes_wipe(request.dg1.data, request.dg1.len);
+	free(request.dg1.data);
+	return result;
+}
+
+static void match_print_faces(const Biomatch__V1__ProbeReport *report)
+{
+	struct table *table = table_new(5);
+
+	table_add(table, "face", "left, top", "size", "confidence", "eye distance", NULL);
+	for (size_t i = 0; i < report->n_faces; i++) {
+		const Biomatch__V1__Face *face = report->faces[i];
+		char number[24], at[48] = "", size[48] = "", confidence[24], eyes[24];
+
+		snprintf(number, sizeof(number), "%zu", i + 1);
+		if (face->box) {
+			snprintf(at, sizeof(at), "%.0f, %.0f", (double)face->box->x,
+				 (double)face->box->y);
+			snprintf(size, sizeof(size), "%.0f x %.0f", (double)face->box->width,
+				 (double)face->box->height);
+		}
+		snprintf(confidence, sizeof(confidence), "%.3f", (double)face->confidence);
+		snprintf(eyes, sizeof(eyes), "%.0f", (double)face->inter_eye_distance);
+		table_add(table, number, at, size, confidence, eyes, NULL);
+	}
+	if (report->n_faces) {
+		putchar('\n');
+		table_print(table);
+	}
+	table_free(table);
+}
+
+/* Reads the only picture of a request; gives the exit code of a failure. */
+static int match_picture_read(const struct cli *cli, struct probe *probe)
+{
+	int error = probe_read(cli->options.args[0], probe);
+
+	if (error)
+		return cli_fail_file(cli, "read the picture", error);
+	if (probe->message.kind_case == BIOMATCH__V1__PROBE__KIND_IMAGE)
+		return EXIT_DONE;
+	probe_free(probe);
+	return cli_fail(cli, EXIT_LOCAL,
+			&(struct failure){.message = "the file is a template; give a picture"});
+}
+
+static void match_print_quality(const Biomatch__V1__AnalyseResponse *response)
+{
+	if (response->pose)
+		print_fact("pose", "yaw %.0f, roll %.0f degrees", (double)response->pose->yaw,
+			   (double)response->pose->roll);
+	for (size_t i = 0; i < response->n_quality; i++)
+		print_fact(i ? "" : "quality", "%3u %s", response->quality[i]->value,
+			   enum_text(&biomatch__v1__quality_component__descriptor,
+				     (int)response->quality[i]->component, "QUALITY_COMPONENT_"));
+	for (size_t i = 0, n = 0; i < response->n_ofiq; i++) {
+		const Biomatch__V1__OfiqComponent *c = response->ofiq[i];
+
+		if (c->value >= 0)
+			print_fact(n++ ? "" : "OFIQ", "%3d %s (%g)", c->value, c->name,
+				   (double)c->native);
+	}
+}
+
+int run_analyse(struct cli *cli)
+{
+	Biomatch__V1__AnalyseRequest request = BIOMATCH__V1__ANALYSE_REQUEST__INIT;
+	const Biomatch__V1__AnalyseResponse *response;
+	ProtobufCMessage *reply;
+	struct probe probe;
+	int result = match_picture_read(cli, &probe);
+
+	if (result)
+		return result;
+	request.purpose = (char *)cli->options.purpose;
+	request.image = &probe.image;
+	result = cli_call(cli, &analyse_method, &request.base, &reply);
+	probe_free(&probe);
+	if (result)
+		return result;
+	response = (const Biomatch__V1__AnalyseResponse *)reply;
+	result = response->usable ? EXIT_DONE : EXIT_REFER;
+	if (annotate_write(cli,
+			   response->usable ? BIOMATCH__V1__DECISION__DECISION_UNSPECIFIED
+					    : BIOMATCH__V1__DECISION__DECISION_REFER,
+			   response->reason, cli->options.args,
+			   (const Biomatch__V1__ProbeReport *const[]){response->report}, 1))
+		return EXIT_LOCAL;
+	if (cli->options.json)
+		return print_json(reply) ? EXIT_LOCAL : result;
+	print_fact("usable", "%s", response->usable ? "yes" : "no");
+	print_reason("reason", response->reason);
+	print_hint(response->hint);
+	print_report("picture", response->report);
+	print_times(response->times, cli->elapsed_us);
+	if (response->report)
+		match_print_faces(response->report);
+	match_print_quality(response);
+	return result;
+}
+
+int template_write(const struct cli *cli, const char *path, const Biomatch__V1__Template *template_)
+{
+	size_t magic = strlen(TEMPLATE_MAGIC), len = 0;
+	uint8_t *packed = NULL, *file = NULL;
+	int error;
+
+	if (!template_)
+		return cli_fail(cli, EXIT_SERVICE,
+				&(struct failure){.message = "the reply holds no template"});
+	error = wire_pack(&template_->base, &packed, &len);
+
+	if (!error) {
+		file = malloc(magic + len);
+		error = file ? 0 : BM_ENOMEM;
+	}
+	if (!error) {
+		memcpy(file, TEMPLATE_MAGIC, magic);
+		memcpy(file + magic, packed, len);
+		error = file_write_new(path, file, magic + len, 0600);
+		bytes_wipe(file, magic + len);
+	}
+	if (packed)
+		bytes_wipe(packed, len);
+	free(packed);
+	free(file);
+	return error ? cli_fail_file(cli, "write the template", error) : EXIT_DONE;
+}
+
+int run_extract(struct cli *cli)
+{
+	Biomatch__V1__ExtractRequest request = BIOMATCH__V1__EXTRACT_REQUEST__INIT;
+	const Biomatch__V1__ExtractResponse *response;
+	ProtobufCMessage *reply;
+	struct probe probe;
+	int result = match_picture_read(cli, &probe);
+
+	if (result)
+		return result;
+	request.purpose = (char *)cli->options.purpose;
+	request.image = &probe.image;
+	result = cli_call(cli, &extract_method, &request.base, &reply);
+	probe_free(&probe);
+	if (result)
+		return result;
+	response = (const Biomatch__V1__ExtractResponse *)reply;
+	result = template_write(cli, cli->options.args[1], response->template_);
+	if (result)
+		return result;
+	if (cli->options.json)
+		return print_json(reply);
+	print_fact("template", "%zu bytes, model %s", response->template_->data.len,
+		   response->template_->model);
+	print_report("picture", response->report);
+	print_times(response->times, cli->elapsed_us);
+	return EXIT_DONE;
+}

@@ -1,0 +1,568 @@
+/* The commands `cases`: what officers decide in place of the service. */
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "biomatch/v1/case_service.pb-c.h"
+#include "cli/command.h"
+
+#define CASES_PAGE 1000
+
+#define CASES_METHOD(Name, name)                                                                   \
+	(&(const struct method){"/biomatch.v1.CaseService/" #Name,                                 \
+				&biomatch__v1__##name##_response__descriptor, true})
+
+static const char *cases_state(const Biomatch__V1__Case *found)
+{
+	return enum_text(&biomatch__v1__case_state__descriptor, (int)found->state, "CASE_STATE_");
+}
+
+static const char *cases_finding_text(Biomatch__V1__CaseFinding finding)
+{
+	return enum_text(&biomatch__v1__case_finding__descriptor, (int)finding, "CASE_FINDING_");
+}
+
+static const char *cases_reason(const Biomatch__V1__Case *found)
+{
+	return !found->reason ? "DUPLICATE"
+			      : enum_text(&biomatch__v1__reason__descriptor, (int)found->reason,
+					  "REASON_");
+}
+
+static int cases_print_json(const struct cli *cli, const ProtobufCMessage *message)
+{
+	json_t *line = message_json(message);
+
+	if (!line)
+		return cli_fail_file(cli, "print the cases", BM_ENOMEM);
+	json_dumpf(line, stdout, JSON_COMPACT | JSON_ENSURE_ASCII);
+	json_decref(line);
+	putchar('\n');
+	return EXIT_DONE;
+}
+
+/* For a program, which gets a line for each case, with tabs: there may be many. */
+static void cases_print_line(const Biomatch__V1__Case *found)
+{
+	char subject[4 * 128 + 1], by[32];
+
+	text_clean(found->subject_id, subject, sizeof(subject));
+	time_format(found->decide_by, by);
+	printf("%s\t%s\t%s\t%s\t%s\t%s\n", found->case_id, cases_state(found), by,
+	       cases_reason(found), found->gallery, subject);
+}
+
+static void cases_add_row(struct table *table, const Biomatch__V1__Case *found)
+{
+	char by[32];
+
+	time_format(found->decide_by, by);
+	table_add(table, found->case_id, cases_state(found), by, cases_reason(found),
+		  found->gallery, found->subject_id, NULL);
+}
+
+/* The cases in one state, or 0 for all: rows of the table, or without one printed at once. */
+static int cases_list_state(struct cli *cli, Biomatch__V1__CaseState state, struct table *table)
+{
+	Biomatch__V1__ListCasesRequest request = BIOMATCH__V1__LIST_CASES_REQUEST__INIT;
+	const Biomatch__V1__ListCasesResponse *page;
+	struct options *o = &cli->options;
+	char token[64] = "";
+	ProtobufCMessage *reply;
+	int result;
+
+	request.purpose = (char *)(uintptr_t)cli->options.purpose;
+	request.state = state;
+	request.queue = o->queue;
+	request.sites = o->sites.items;
+	request.n_sites = o->sites.n;
+	request.opened_for = o->opened_for.items;
+	request.n_opened_for = o->opened_for.n;
+	if (o->n_args > 0)
+		request.gallery = o->args[0];
+	if (o->n_args > 1)
+		request.subject_id = o->args[1];
+	request.page_size = CASES_PAGE;
+	request.page_token = token;
+	do {
+		result = cli_call(cli, CASES_METHOD(ListCases, list_cases), &request.base, &reply);
+		if (result)
+			return result;
+		page = (const Biomatch__V1__ListCasesResponse *)reply;
+		for (size_t i = 0; !result && i < page->n_cases; i++) {
+			if (cli->options.json)
+				result = cases_print_json(cli, &page->cases[i]->base);
+			else if (table)
+				cases_add_row(table, page->cases[i]);
+			else
+				cases_print_line(page->cases[i]);
+		}
+		snprintf(token, sizeof(token), "%s", page->next_page_token);
+		arena_reset(&cli->arena);
+	} while (!result && *token);
+	return result;
+}
+
+/* For a person: those that wait for an officer come first. */
+static int cases_list_table(struct cli *cli)
+{
+	static const Biomatch__V1__CaseState states[] = {
+		BIOMATCH__V1__CASE_STATE__CASE_STATE_OPEN,
+		BIOMATCH__V1__CASE_STATE__CASE_STATE_CLAIMED,
+		BIOMATCH__V1__CASE_STATE__CASE_STATE_EXPIRED,
+		BIOMATCH__V1__CASE_STATE__CASE_STATE_DECIDED,
+		BIOMATCH__V1__CASE_STATE__CASE_STATE_CLOSED};
+	struct table *table = table_new(6);
+	int result = table ? EXIT_DONE : cli_fail_file(cli, "print the cases", BM_ENOMEM);
+
+	table_add(table, "case", "state", "decide by", "reason", "gallery", "subject", NULL);
+	for (size_t i = 0; !result && i < sizeof(states) / sizeof(states[0]); i++)
+		result = cases_list_state(cli, states[i], table);
+	if (!result)
+		table_print(table);
+	table_free(table);
+	return result;
+}
+
+int run_cases_list(struct cli *cli)
+{
+	return cli->options.json || !isatty(STDOUT_FILENO) ? cases_list_state(cli, 0, NULL)
+							   : cases_list_table(cli);
+}
+
+static void cases_print_text(const char *name, const char *text)
+{
+	char clean[4 * 512 + 1];
+
+	text_clean(text, clean, sizeof(clean));
+	if (*text)
+		print_fact(name, "%s", clean);
+}
+
+static void cases_print_time(const char *name, const Google__Protobuf__Timestamp *at)
+{
+	char text[32];
+
+	time_format(at, text);
+	if (at)
+		print_fact(name, "%s", text);
+}
+
+static void cases_print_pair(const char *name, const char *who, Biomatch__V1__CaseFinding finding)
+{
+	char clean[4 * 256 + 1];
+
+	text_clean(who, clean, sizeof(clean));
+	print_fact(name, "%s: %s", clean, finding ? cases_finding_text(finding) : "hidden");
+}
+
+/* A single opinion of a decided case is its finding, which is printed anyway. */
+static void cases_print_opinions(const Biomatch__V1__Case *found)
+{
+	for (size_t i = 0; i < found->n_opinions; i++) {
+		const Biomatch__V1__CaseOpinion *opinion = found->opinions[i];
+
+		if (found->n_opinions > 1 || !found->decided_at)
+			cases_print_pair(opinion->is_review ? "review" : "opinion",
+					 opinion->officer, opinion->finding);
+		for (size_t k = 0; k < opinion->n_candidate_findings && k < found->n_candidates;
+		     k++)
+			cases_print_pair("candidate", found->candidates[k],
+					 opinion->candidate_findings[k]);
+	}
+}
+
+static void cases_print_case(const Biomatch__V1__Case *found)
+{
+	print_fact("case", "%s", found->case_id);
+	print_fact("state", "%s", cases_state(found));
+	print_fact("reason", "%s", cases_reason(found));
+	print_fact("gallery", "%s", found->gallery);
+	cases_print_text("subject", found->subject_id);
+	for (size_t i = 0; i < found->n_candidates; i++)
+		cases_print_text(found->is_application ? "partner" : "looks like",
+				 found->candidates[i]);
+	print_fact("opened for", "%s", found->opened_for);
+	print_fact("opened by", "%s", found->endpoint);
+	if (found->nobody_on_file)
+		print_fact("on file", "nobody");
+	cases_print_time("opened", found->opened_at);
+	cases_print_time("decide by", found->decide_by);
+	if (found->min_rank)
+		print_fact("least rank", "%u", found->min_rank);
+	if (found->joined)
+		print_fact("captures", "%u", found->joined + 1);
+	if (!found->decided_at && !found->closed_at)
+		cases_print_text("question", found->question_text);
+	cases_print_opinions(found);
+	cases_print_text("officer", found->officer);
+	if (found->decided_at)
+		print_fact("finding", "%s", cases_finding_text(found->finding));
+	else
+		cases_print_time("claimed until", found->claimed_until);
+	cases_print_text("note", found->note);
+	cases_print_time("decided", found->decided_at);
+	cases_print_time("closed", found->closed_at);
+	if (found->referral)
+		cases_print_time("referred until", found->referral->until);
+}
+
+/* is_kept says whether the case has it. what is "picture" or "photograph". */
+static int cases_write_image(struct cli *cli, const char *path, const Biomatch__V1__Image *image,
+			     bool is_kept, const char *what)
+{
+	char message[64];
+	int error;
+
+	snprintf(message, sizeof(message), "no %s is kept of the case", what);
+	if (!image)
+		return cli_fail(
+			cli, EXIT_NO,
+			&(struct failure){.message = is_kept ? "claim the case first" : message});
+	error = file_write_new(path, image->data.data, image->data.len, 0600);
+	return error ? cli_fail_file(cli, "write the picture", error) : EXIT_DONE;
+}
+
+int run_cases_show(struct cli *cli)
+{
+	Biomatch__V1__GetCaseRequest request = BIOMATCH__V1__GET_CASE_REQUEST__INIT;
+	const Biomatch__V1__GetCaseResponse *response;
+	const struct options *o = &cli->options;
+	ProtobufCMessage *reply;
+	int result;
+
+	request.purpose = (char *)(uintptr_t)o->purpose;
+	request.case_id = o->args[0];
+	result = cli_call(cli, CASES_METHOD(GetCase, get_case), &request.base, &reply);
+	if (result)
+		return result;
+	response = (const Biomatch__V1__GetCaseResponse *)reply;
+	if (o->n_args > 1)
+		result = cases_write_image(cli, o->args[1], response->image,
+					   response->found->has_image, "picture");
+	if (!result && o->n_args > 2)
+		result = cases_write_image(cli, o->args[2], response->photograph,
+					   response->found->has_photograph, "photograph");
+	if (result)
+		return result;
+	if (o->json)
+		return print_json(&response->found->base);
+	cases_print_case(response->found);
+	for (size_t i = 1; i < o->n_args; i++)
+		print_fact("wrote", "%s", o->args[i]);
+	print_receipt(response->receipt);
+	return EXIT_DONE;
+}
+
+/* Adds purpose, request id and case to a write, and makes the call. Returns an exit code. */
+static int cases_write(struct cli *cli, const struct method *method, ProtobufCMessage *request,
+		       ProtobufCMessage **reply)
+{
+	char *room = arena_alloc(&cli->arena, REQUEST_ID_LEN + 1), *id = NULL;
+	const int result = room ? cli_request_id(cli, room, &id)
+				: cli_fail_file(cli, "make the request", BM_ENOMEM);
+
+	if (result)
+		return result;
+	cli_set_text(request, "request_id", id);
+	cli_set_text(request, "purpose", cli->options.purpose);
+	if (cli->options.n_args)
+		cli_set_text(request, "case_id", cli->options.args[0]);
+	if (cli->options.note)
+		cli_set_text(request, "note", cli->options.note);
+	return cli_call(cli, method, request, reply);
+}
+
+static int cases_print_reply(const struct cli *cli, const ProtobufCMessage *reply,
+			     const Biomatch__V1__Case *found, const Biomatch__V1__Receipt *receipt)
+{
+	if (cli->options.json)
+		return print_json(reply);
+	cases_print_case(found);
+	print_receipt(receipt);
+	return EXIT_DONE;
+}
+
+int run_cases_claim(struct cli *cli)
+{
+	Biomatch__V1__ClaimCaseRequest request = BIOMATCH__V1__CLAIM_CASE_REQUEST__INIT;
+	const Biomatch__V1__ClaimCaseResponse *response;
+	ProtobufCMessage *reply = NULL;
+	int result;
+
+	request.rank = cli->options.rank;
+	request.take_over = cli->options.take_over;
+	request.review = cli->options.review;
+	result = cases_write(cli, CASES_METHOD(ClaimCase, claim_case), &request.base, &reply);
+	response = (const void *)reply;
+	return result ? result
+		      : cases_print_reply(cli, reply, response->claimed, response->receipt);
+}
+
+int run_cases_next(struct cli *cli)
+{
+	Biomatch__V1__NextCaseRequest request = BIOMATCH__V1__NEXT_CASE_REQUEST__INIT;
+	const Biomatch__V1__NextCaseResponse *response;
+	struct options *o = &cli->options;
+	ProtobufCMessage *reply = NULL;
+	int result;
+
+	request.rank = o->rank;
+	request.sites = o->sites.items;
+	request.n_sites = o->sites.n;
+	request.opened_for = o->opened_for.items;
+	request.n_opened_for = o->opened_for.n;
+	result = cases_write(cli, CASES_METHOD(NextCase, next_case), &request.base, &reply);
+	response = (const void *)reply;
+	if (!result && !response->claimed)
+		return cli_fail(cli, EXIT_NO,
+				&(struct failure){.message = "no case waits for this officer"});
+	return result ? result
+		      : cases_print_reply(cli, reply, response->claimed, response->receipt);
+}
+
+int run_cases_release(struct cli *cli)
+{
+	Biomatch__V1__ReleaseCaseRequest request = BIOMATCH__V1__RELEASE_CASE_REQUEST__INIT;
+	const Biomatch__V1__ReleaseCaseResponse *response;
+	ProtobufCMessage *reply = NULL;
+	int result;
+
+	request.rank = cli->options.rank;
+	result = cases_write(cli, CASES_METHOD(ReleaseCase, release_case), &request.base, &reply);
+	response = (const void *)reply;
+	return result ? result
+		      : cases_print_reply(cli, reply, response->released, response->receipt);
+}
+
+/* Returns 0 for a word that is no finding. */
+static Biomatch__V1__CaseFinding cases_finding(const char *text)
+{
+	static const char *const names[] = {"",      "same",        "different", "undecided",
+					    "enrol", "turned-away", "attack"};
+	size_t at = sizeof(names) / sizeof(names[0]) - 1;
+
+	while (at && strcmp(text, names[at]) != 0)
+		at--;
+	return (Biomatch__V1__CaseFinding)at;
+}
+
+/* The arguments after the case: one finding, or one for each candidate. */
+struct cases_findings {
+	Biomatch__V1__CaseFinding finding;
+	Biomatch__V1__CandidateFinding candidates[CLI_MAX_ARGS], *list[CLI_MAX_ARGS];
+	size_t n;
+};
+
+/* Returns an exit code. */
+static int cases_read_findings(struct cli *cli, struct cases_findings *out)
+{
+	const struct options *o = &cli->options;
+
+	*out = (struct cases_findings){.finding = cases_finding(o->n_args == 2 ? o->args[1] : "")};
+	for (; !out->finding && out->n + 1 < o->n_args && out->n < CLI_MAX_ARGS; out->n++) {
+		Biomatch__V1__CandidateFinding *one = &out->candidates[out->n];
+		char *text = o->args[out->n + 1], *sign = strrchr(text, '=');
+
+		if (!sign || !cases_finding(sign + 1))
+			return cli_fail(
+				cli, EXIT_USAGE,
+				&(struct failure){
+					.message = "FINDING is same, different or undecided; with "
+						   "nobody on file enrol, turned-away or "
+						   "undecided; at a gate also attack",
+					.hint = "for a duplicate, write CANDIDATE=FINDING for each "
+						"candidate"});
+		*sign = '\0';
+		biomatch__v1__candidate_finding__init(one);
+		one->subject_id = text;
+		one->finding = cases_finding(sign + 1);
+		out->list[out->n] = one;
+	}
+	return EXIT_DONE;
+}
+
+int run_cases_decide(struct cli *cli)
+{
+	Biomatch__V1__DecideCaseRequest request = BIOMATCH__V1__DECIDE_CASE_REQUEST__INIT;
+	const Biomatch__V1__DecideCaseResponse *response;
+	struct cases_findings findings;
+	ProtobufCMessage *reply = NULL;
+	int result = cases_read_findings(cli, &findings);
+
+	request.rank = cli->options.rank;
+	request.finding = findings.finding;
+	request.candidates = findings.list;
+	request.n_candidates = findings.n;
+	if (!result)
+		result = cases_write(cli, CASES_METHOD(DecideCase, decide_case), &request.base,
+				     &reply);
+	response = (const void *)reply;
+	return result ? result
+		      : cases_print_reply(cli, reply, response->decided, response->receipt);
+}
+
+int run_cases_review(struct cli *cli)
+{
+	Biomatch__V1__ReviewCaseRequest request = BIOMATCH__V1__REVIEW_CASE_REQUEST__INIT;
+	const Biomatch__V1__ReviewCaseResponse *response;
+	struct cases_findings findings;
+	ProtobufCMessage *reply = NULL;
+	int result = cases_read_findings(cli, &findings);
+
+	request.rank = cli->options.rank;
+	request.finding = findings.finding;
+	request.candidates = findings.list;
+	request.n_candidates = findings.n;
+	if (!result)
+		result = cases_write(cli, CASES_METHOD(ReviewCase, review_case), &request.base,
+				     &reply);
+	if (result || cli->options.json)
+		return result ? result : print_json(reply);
+	response = (const void *)reply;
+	cases_print_case(response->reviewed);
+	for (size_t i = 0; i < response->n_encounters_since; i++)
+		cases_print_text("stored since", response->encounters_since[i]);
+	print_receipt(response->receipt);
+	return EXIT_DONE;
+}
+
+static int cases_print_verdict(const struct cli *cli,
+			       const Biomatch__V1__AwaitCaseResponse *response)
+{
+	if (cli->options.json)
+		return print_json(&response->base);
+	print_fact("state", "%s",
+		   enum_text(&biomatch__v1__case_state__descriptor, (int)response->state,
+			     "CASE_STATE_"));
+	if (response->finding) {
+		print_fact("finding", "%s", cases_finding_text(response->finding));
+		print_receipt(response->receipt);
+	}
+	return EXIT_DONE;
+}
+
+static int cases_verdict_exit(Biomatch__V1__CaseFinding finding)
+{
+	switch (finding) {
+	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_SAME:
+		return EXIT_DONE;
+	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_DIFFERENT:
+	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_TURNED_AWAY:
+	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_ATTACK:
+		return EXIT_NO;
+	default:
+		return EXIT_REFER;
+	}
+}
+
+int run_cases_wait(struct cli *cli)
+{
+	Biomatch__V1__AwaitCaseRequest request = BIOMATCH__V1__AWAIT_CASE_REQUEST__INIT;
+	const Biomatch__V1__AwaitCaseResponse *response;
+	struct method method = *CASES_METHOD(AwaitCase, await_case);
+	ProtobufCMessage *reply;
+	int result;
+
+	/* A case that is gone is no adverse finding. */
+	method.missing_is_no = false;
+	request.purpose = (char *)(uintptr_t)cli->options.purpose;
+	request.case_id = cli->options.args[0];
+	do {
+		arena_reset(&cli->arena);
+		result = cli_call(cli, &method, &request.base, &reply);
+		if (result)
+			return result;
+		response = (const void *)reply;
+	} while (response->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_OPEN ||
+		 response->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_CLAIMED);
+	result = cases_print_verdict(cli, response);
+	return result ? result : cases_verdict_exit(response->finding);
+}
+
+static int cases_print_referral(const struct cli *cli,
+				const Biomatch__V1__StandingReferral *referral)
+{
+	char subject[TEXT_ID_LEN], until[32];
+
+	if (cli->options.json)
+		return cases_print_json(cli, &referral->base);
+	time_format(referral->until, until);
+	printf("%s\t%s\t%s\t%s\t%s\n", referral->gallery, text_id(referral->subject_id, subject),
+	       until, cases_finding_text(referral->finding), referral->case_id);
+	return EXIT_DONE;
+}
+
+int run_cases_referrals(struct cli *cli)
+{
+	Biomatch__V1__ListReferralsRequest request = BIOMATCH__V1__LIST_REFERRALS_REQUEST__INIT;
+	const Biomatch__V1__ListReferralsResponse *page;
+	char token[64] = "";
+	ProtobufCMessage *reply;
+	int result;
+
+	request.purpose = (char *)(uintptr_t)cli->options.purpose;
+	request.page_token = token;
+	if (cli->options.n_args > 0)
+		request.gallery = cli->options.args[0];
+	if (cli->options.n_args > 1)
+		request.subject_id = cli->options.args[1];
+	do {
+		result = cli_call(cli, CASES_METHOD(ListReferrals, list_referrals), &request.base,
+				  &reply);
+		if (result)
+			return result;
+		page = (const void *)reply;
+		for (size_t i = 0; !result && i < page->n_referrals; i++)
+			result = cases_print_referral(cli, page->referrals[i]);
+		snprintf(token, sizeof(token), "%s", page->next_page_token);
+		arena_reset(&cli->arena);
+	} while (!result && *token);
+	return result;
+}
+
+int run_cases_lift(struct cli *cli)
+{
+	Biomatch__V1__LiftReferralRequest request = BIOMATCH__V1__LIFT_REFERRAL_REQUEST__INIT;
+	ProtobufCMessage *reply = NULL;
+	int result;
+
+	request.rank = cli->options.rank;
+	request.gallery = cli->options.args[0];
+	request.subject_id = cli->options.args[1];
+	result = cases_write(cli, CASES_METHOD(LiftReferral, lift_referral), &request.base, &reply);
+	if (result || cli->options.json)
+		return result ? result : print_json(reply);
+	print_fact("referral", "lifted");
+	print_receipt(((const Biomatch__V1__LiftReferralResponse *)reply)->receipt);
+	return EXIT_DONE;
+}
+
+int run_cases_look_alikes(struct cli *cli)
+{
+	static const struct method method = {"/biomatch.v1.CaseService/SetLookAlikes",
+					     &biomatch__v1__set_look_alikes_response__descriptor,
+					     true};
+	Biomatch__V1__SetLookAlikesRequest request = BIOMATCH__V1__SET_LOOK_ALIKES_REQUEST__INIT;
+	const struct options *o = &cli->options;
+	char id[REQUEST_ID_LEN + 1];
+	ProtobufCMessage *reply;
+	int result = cli_request_id(cli, id, &request.request_id);
+
+	request.purpose = (char *)(uintptr_t)o->purpose;
+	request.gallery = o->args[0];
+	request.subject_id = o->args[1];
+	request.other_id = o->args[2];
+	request.withdraw = o->withdraw;
+	if (!result)
+		result = cli_call(cli, &method, &request.base, &reply);
+	if (result)
+		return result;
+	if (o->json)
+		return print_json(reply);
+	print_fact("look-alikes", "%s",
+		   o->withdraw ? "forgotten" : "remembered as different people");
+	print_receipt(((const Biomatch__V1__SetLookAlikesResponse *)reply)->receipt);
+	return EXIT_DONE;
+}

@@ -1,0 +1,747 @@
+/* doctor: what the service on this machine lacks, and the command that fixes it. */
+#include "doctor.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <grp.h>
+#include <libgen.h>
+#include <limits.h>
+#include <math.h>
+#include <netdb.h>
+#include <openssl/pem.h>
+#include <openssl/x509v3.h>
+#include <pwd.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/timex.h>
+#include <sys/utsname.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/certname.h"
+#include "base/conf/conf.h"
+#include "base/conf/yaml.h"
+#include "base/file.h"
+#include "base/parse.h"
+#include "base/version.h"
+#include "cli/certs/cert.h"
+#include "cli/core/fetch.h"
+#include "cli/core/local.h"
+#include "policy/members.h"
+#include "roll.h"
+
+#define URI_PREFIX         "biomatch://"
+#define ALERTS_LISTED      8 /* more of one name share a line */
+#define DAY_S              86400
+#define SIZE_USED          0.8 /* as in the alert BiomatchGalleryOutgrows */
+#define WAIT_MS            3000
+#define LEAST_SPACE        ((uint64_t)1 << 30)
+#define CONNECTION_FILES   64 /* what the daemon has open beside its connections */
+#define BACKUP_KEY         "/etc/biomatchd/backup.pub"
+#define BACKUP_OLD_SECONDS (36 * 3600) /* as for the alert BiomatchBackupOld */
+
+void doctor_say(struct doctor *d, enum verdict verdict, const char *part, const char *fix,
+		const char *format, ...)
+{
+	static const char *const verdicts[] = {"good", "warn", "WRONG"};
+	char text[1024], clean[1024];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof(text), format, args);
+	va_end(args);
+	text_clean(text, clean, sizeof(clean));
+	d->wrong = d->wrong || verdict == DOCTOR_WRONG;
+	if (d->findings) {
+		json_array_append_new(d->findings,
+				      json_pack("{s:s,s:s,s:o,s:s*}", "part", part, "verdict",
+						verdicts[verdict], "found", text_json(clean), "fix",
+						verdict ? fix : NULL));
+		return;
+	}
+	printf("%-6s %-14s %s\n", verdicts[verdict], part, clean);
+	if (verdict && fix)
+		printf("%-6s %-14s do: %s\n", "", "", fix);
+}
+
+static void doctor_kernel(struct doctor *d)
+{
+	struct utsname name = {0};
+	FILE *file = fopen("/proc/sys/vm/overcommit_memory", "re");
+	int overcommit = file ? fgetc(file) : '0';
+
+	if (file)
+		fclose(file);
+	uname(&name);
+	if (prctl(PR_GET_SECCOMP, 0, 0, 0, 0) < 0)
+		doctor_say(d, DOCTOR_WRONG, "kernel", "use a kernel with CONFIG_SECCOMP_FILTER",
+			   "%s has no seccomp, which face workers confine themselves with",
+			   name.release);
+	else if (overcommit == '2')
+		doctor_say(d, DOCTOR_WRONG, "kernel", "sysctl vm.overcommit_memory=0",
+			   "vm.overcommit_memory is 2: the store's map counts as used memory");
+	else
+		doctor_say(d, DOCTOR_GOOD, "kernel", NULL, "Linux %s, %s", name.release,
+			   name.machine);
+}
+
+static void doctor_clock(struct doctor *d)
+{
+	struct timex state = {0};
+	time_t now = time(NULL);
+	struct tm utc;
+	char text[32];
+
+	gmtime_r(&now, &utc);
+	strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &utc);
+	if (adjtimex(&state) == TIME_ERROR || state.status & STA_UNSYNC)
+		doctor_say(d, DOCTOR_WARN, "clock",
+			   "apt-get install chrony; certificates and the audit log need the time",
+			   "%s, not synchronised", text);
+	else
+		doctor_say(d, DOCTOR_GOOD, "clock", NULL, "%s, synchronised", text);
+}
+
+static X509 *doctor_read_certificate(const char *path)
+{
+	FILE *file = fopen(path, "re");
+	X509 *cert = file ? PEM_read_X509(file, NULL, NULL, NULL) : NULL;
+
+	if (file)
+		fclose(file);
+	return cert;
+}
+
+/* Whether a certificate can be read and how long it is valid. */
+static X509 *doctor_certificate(struct doctor *d, const char *part, const char *path,
+				const char *fix)
+{
+	X509 *cert = doctor_read_certificate(path);
+	int days = 0, seconds = 0, all_days = 0, all_seconds = 0;
+	bool is_soon;
+	struct tm end;
+	char text[32];
+
+	if (!cert) {
+		doctor_say(d, DOCTOR_WRONG, part, fix, "%s cannot be read as a certificate", path);
+		return NULL;
+	}
+	ASN1_TIME_to_tm(X509_get0_notAfter(cert), &end);
+	strftime(text, sizeof(text), "%Y-%m-%d", &end);
+	ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(cert));
+	ASN1_TIME_diff(&all_days, &all_seconds, X509_get0_notBefore(cert),
+		       X509_get0_notAfter(cert));
+	is_soon = cert_ends_soon((int64_t)days * DAY_S + seconds,
+				 (int64_t)all_days * DAY_S + all_seconds);
+	if (X509_cmp_current_time(X509_get0_notBefore(cert)) > 0)
+		doctor_say(d, DOCTOR_WRONG, part, "set this machine's clock, or wait",
+			   "%s is not valid yet", path);
+	else if (days < 0 || seconds < 0)
+		doctor_say(d, DOCTOR_WRONG, part, fix, "%s ended on %s", path, text);
+	else
+		doctor_say(d, is_soon ? DOCTOR_WARN : DOCTOR_GOOD, part, fix,
+			   "%s ends on %s, in %d days", path, text, days);
+	return cert;
+}
+
+const struct yaml_value *doctor_find(const struct yaml_value *map, const char *key)
+{
+	const struct yaml_value *value = map->kind == YAML_MAP ? map->first : NULL;
+
+	while (value && strcmp(value->key, key))
+		value = value->next;
+	return value;
+}
+
+static bool doctor_lists(const struct yaml_value *list, const char *text)
+{
+	const struct yaml_value *value = list && list->kind == YAML_LIST ? list->first : NULL;
+
+	while (value && (!value->text || (strcmp(value->text, text) && strcmp(value->text, "*"))))
+		value = value->next;
+	return value != NULL;
+}
+
+/* The purposes that the policy gives to a class of endpoints. */
+static void doctor_purposes(struct doctor *d, const char *deployment, const char *class)
+{
+	char message[YAML_MESSAGE_LEN], names[512] = "";
+	const struct yaml_value *root, *name, *purposes;
+	struct yaml_tree *tree;
+	size_t len = 0;
+
+	/* What is wrong with the file itself, the daemon's check says. */
+	if (!d->conf || yaml_tree_open(d->conf->policy.file, &tree, message))
+		return;
+	root = yaml_tree_root(tree);
+	name = doctor_find(root, "deployment");
+	purposes = doctor_find(root, "purposes");
+	for (const struct yaml_value *p = purposes ? purposes->first : NULL; p; p = p->next) {
+		const struct yaml_value *called = doctor_find(p, "name");
+
+		if (called && called->text && doctor_lists(doctor_find(p, "classes"), class) &&
+		    len < sizeof(names))
+			len += (size_t)snprintf(names + len, sizeof(names) - len, "%s%s",
+						len ? ", " : "", called->text);
+	}
+	if (name && name->text && strcmp(name->text, deployment))
+		doctor_say(d, DOCTOR_WRONG, "purposes",
+			   "make a certificate that names the policy's deployment",
+			   "none: the certificate is for deployment %s, the policy for %s",
+			   deployment, name->text);
+	else if (!*names)
+		doctor_say(d, DOCTOR_WRONG, "purposes", "add the class to a purpose in policy.yaml",
+			   "none: no purpose lists the class %s", class);
+	else
+		doctor_say(d, DOCTOR_GOOD, "purposes", NULL, "%s", names);
+	yaml_tree_close(tree);
+}
+
+/* If two persons change the policy, the version in force may list more than the file. */
+static bool doctor_is_listed(struct doctor *d, const char *uri)
+{
+	char message[POLICY_MESSAGE_LEN];
+	struct policy *policy;
+	const char *why;
+
+	if (!d->conf || policy_open(d->conf->policy.file, NULL, &policy, message))
+		return true;
+	why = policy_has_estate(policy) ? policy_why_unlisted(policy, uri) : NULL;
+	if (why)
+		doctor_say(d,
+			   strcmp(d->conf->policy.activation, "file") ? DOCTOR_WARN : DOCTOR_WRONG,
+			   "purposes",
+			   "biomatch cert estate FOLDER --class=admin, and name one with --cert",
+			   "none in %s: %s", d->conf->policy.file, why);
+	policy_close(policy);
+	return !why;
+}
+
+/* Who the caller is to the service: its own certificate, or the administrator's that init makes. */
+static void doctor_identity(struct doctor *d, const char *directory)
+{
+	char own[PATH_MAX], fix[PATH_MAX + 32], uri[256], deployment[64], class[64];
+	const char *path = d->cli->options.certificate;
+	X509 *cert;
+
+	snprintf(own, sizeof(own), "%s/pki/admin.pem", directory);
+	path = path ? path : own;
+	snprintf(fix, sizeof(fix), "biomatch renew %s", path);
+	cert = doctor_certificate(
+		d, "you", path,
+		access(path, F_OK) ? "biomatch cert endpoint CA OUT URI, and name it with --cert"
+				   : fix);
+	if (!cert)
+		return;
+	if (certname_endpoint(cert, d->conf ? d->conf->server.endpoint_names : NULL, uri) ||
+	    sscanf(uri, URI_PREFIX "%63[^/]/%*[^/]/%63[^/]/", deployment, class) != 2) {
+		doctor_say(d, DOCTOR_WRONG, "you",
+			   "biomatch cert endpoint CA OUT biomatch://DEPLOYMENT/SITE/CLASS/NUMBER, "
+			   "or add a rule to server.endpoint_names",
+			   "the certificate names no endpoint");
+	} else {
+		doctor_say(d, DOCTOR_GOOD, "you", NULL, "%s", uri);
+		if (doctor_is_listed(d, uri))
+			doctor_purposes(d, deployment, class);
+	}
+	X509_free(cert);
+}
+
+static void doctor_disk(struct doctor *d)
+{
+	struct statvfs disk;
+	uint64_t left;
+
+	if (statvfs(d->conf->store.path, &disk)) {
+		doctor_say(d, DOCTOR_WRONG, "disk", "systemd-tmpfiles --create", "%s: %s",
+			   d->conf->store.path, strerror(errno));
+		return;
+	}
+	left = (uint64_t)disk.f_bavail * disk.f_frsize;
+	if (disk.f_flag & ST_RDONLY)
+		doctor_say(d, DOCTOR_WRONG, "disk", "see dmesg; repair the disk and mount it again",
+			   "%s is mounted read-only", d->conf->store.path);
+	else if (left < LEAST_SPACE || disk.f_favail == 0)
+		doctor_say(d, DOCTOR_WRONG, "disk", "free space or enlarge the volume",
+			   "%s has %.1f GiB left", d->conf->store.path, ldexp((double)left, -30));
+	else
+		doctor_say(d, DOCTOR_GOOD, "disk", NULL, "%s has %.1f GiB left",
+			   d->conf->store.path, ldexp((double)left, -30));
+}
+
+/* The limit of open files of the daemon that runs; 0 where none runs. */
+static unsigned long doctor_daemon_files(void)
+{
+	DIR *processes = opendir("/proc");
+	const struct dirent *entry;
+	unsigned long files = 0;
+	char path[300], line[256];
+	FILE *file;
+
+	while (processes && !files && (entry = readdir(processes))) {
+		snprintf(path, sizeof(path), "/proc/%s/comm", entry->d_name);
+		file = fopen(path, "re");
+		if (!file)
+			continue;
+		if (!fgets(line, sizeof(line), file))
+			*line = '\0';
+		fclose(file);
+		if (strcmp(line, "biomatchd\n"))
+			continue;
+		snprintf(path, sizeof(path), "/proc/%s/limits", entry->d_name);
+		file = fopen(path, "re");
+		while (file && fgets(line, sizeof(line), file))
+			sscanf(line, "Max open files %lu", &files);
+		if (file)
+			fclose(file);
+	}
+	if (processes)
+		closedir(processes);
+	return files;
+}
+
+static void doctor_descriptors(struct doctor *d)
+{
+	const unsigned long wanted = d->conf->least_connections + CONNECTION_FILES;
+	unsigned long files = doctor_daemon_files();
+
+	if (!files)
+		return; /* the service's own finding says that it does not run */
+	doctor_say(d, files < wanted ? DOCTOR_WRONG : DOCTOR_GOOD, "descriptors",
+		   "raise LimitNOFILE with 'systemctl edit biomatchd', or lower "
+		   "server.max_connections",
+		   "%lu allowed, %lu needed for all connections", files, wanted);
+}
+
+/* The daemon listens at an address before the machine has it, and nobody gets there. */
+static void doctor_address(struct doctor *d, const char *option, const char *address)
+{
+	struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM}, *at;
+	char host[PARSE_HOST_MAX + 1];
+	uint16_t port;
+	int fd;
+
+	if (!address || parse_address(address, host, &port) || !*host ||
+	    getaddrinfo(host, NULL, &hints, &at))
+		return;
+	fd = socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	if (fd >= 0 && bind(fd, at->ai_addr, at->ai_addrlen) && errno == EADDRNOTAVAIL)
+		doctor_say(d, DOCTOR_WRONG, "address",
+			   "give the machine that address, or correct the configuration; 'ip "
+			   "address' lists those it has",
+			   "%s is %s, which this machine does not have", option, address);
+	if (fd >= 0)
+		close(fd);
+	freeaddrinfo(at);
+}
+
+/* After an upgrade, the former program may still run. */
+static void doctor_version(struct doctor *d, const char *host, uint16_t port)
+{
+	char *text, running[128] = "";
+	bool ok;
+
+	if (fetch_page(host, port, "/healthz", WAIT_MS, &text, &ok))
+		return;
+	if (sscanf(text, "{\"alive\":true,\"version\":\"%127[^\"]", running) == 1 &&
+	    strcmp(running, bm_version) != 0)
+		doctor_say(
+			d, DOCTOR_WARN, "version",
+			"systemctl restart biomatchd; if that changes nothing, install both from "
+			"one build",
+			"the service is %s, and this command %s", running, bm_version);
+	free(text);
+}
+
+/* Counts the alerts of a name among the first n. */
+static size_t doctor_count_alerts(const json_t *alerts, const char *name, size_t n)
+{
+	size_t count = 0;
+
+	while (n--)
+		count += !strcmp(roll_text(json_array_get(alerts, n), "alert"), name);
+	return count;
+}
+
+/* What the service itself finds wrong: the verdict of its live page. */
+static void doctor_alerts(struct doctor *d, const char *host, uint16_t port)
+{
+	const char *name, *severity, *summary, *about;
+	json_t *status, *alerts, *alert;
+	char *text, fix[256], more[48];
+	size_t i, alike;
+	bool ok;
+
+	if (fetch_page(host, port, "/status", WAIT_MS, &text, &ok))
+		return;
+	status = ok ? json_loads(text, 0, NULL) : NULL;
+	alerts = json_object_get(status, "alerts");
+	json_array_foreach(alerts, i, alert)
+	{
+		if (json_unpack(alert, "{s:s,s:s,s:s,s:s}", "alert", &name, "severity", &severity,
+				"summary", &summary, "about", &about))
+			continue;
+		alike = doctor_count_alerts(alerts, name, json_array_size(alerts));
+		if (alike > ALERTS_LISTED && doctor_count_alerts(alerts, name, i))
+			continue;
+		snprintf(more, sizeof(more), ", and %zu more", alike - 1);
+		snprintf(fix, sizeof(fix), "see %.64s in the runbook, http://%.64s:%u/runbook",
+			 name, host, port);
+		doctor_say(d, strcmp(severity, "critical") ? DOCTOR_WARN : DOCTOR_WRONG, "alert",
+			   fix, "%s %s%s", summary, about, alike > ALERTS_LISTED ? more : "");
+	}
+	doctor_estate(d, json_object_get(status, "estate"));
+	json_decref(status);
+	free(text);
+}
+
+/* A line of the metrics that says that a purpose's sample is too small. */
+static void doctor_sample(struct doctor *d, const char *line)
+{
+	char purpose[64], gallery[65] = "";
+
+	if (strcmp(line + strlen(line) - 2, " 1") != 0 ||
+	    sscanf(line, "biomatch_sample_too_small{purpose=\"%63[^\"]\",gallery=\"%64[^\"]",
+		   purpose, gallery) < 1)
+		return;
+	doctor_say(d, DOCTOR_WARN, "sample",
+		   "nothing; from 60 people on, their neighbours correct the scores "
+		   "(docs/accuracy.md)",
+		   "purpose %s has %s %s%s: the model pack's thresholds apply, and may not hold "
+		   "the target on these people",
+		   purpose, *gallery ? "too few people in gallery" : "seen too few", gallery,
+		   *gallery ? "" : "people");
+}
+
+/* Checks a line of the metrics that says how close a gallery is to a purpose's limit. */
+static void doctor_size(struct doctor *d, const char *line)
+{
+	char gallery[65], purpose[65], limit[16], fix[256];
+	const char *value = strrchr(line, ' ');
+	const double used = value ? strtod(value, NULL) : 0;
+
+	if (used <= SIZE_USED || sscanf(line,
+					"biomatch_gallery_size_used_ratio{gallery=\"%64[^\"]\","
+					"purpose=\"%64[^\"]\",limit=\"%15[^\"]",
+					gallery, purpose, limit) != 3)
+		return;
+	snprintf(fix, sizeof(fix),
+		 "biomatch calibrate --gallery=%s; the purpose needs `calibration: gallery`",
+		 gallery);
+	doctor_say(d, DOCTOR_WARN, "size",
+		   strcmp(limit, "calibration") ? "raise the purpose's gallery_size" : fix,
+		   "gallery %s has %.0f %% of the references that the %s of purpose %s allows",
+		   gallery, 100 * used, limit, purpose);
+}
+
+bool doctor_has_units(const struct doctor *d)
+{
+	return !d->cli->options.config && !access("/run/systemd/system", F_OK);
+}
+
+/* Returns the value of a metric without labels, or -1. */
+static double doctor_metric(const char *metrics, const char *name)
+{
+	char start[80];
+	const int len = snprintf(start, sizeof(start), "\n%s ", name);
+	const char *line = strstr(metrics, start);
+
+	return line ? strtod(line + len, NULL) : -1;
+}
+
+static void doctor_backup(struct doctor *d, const char *metrics)
+{
+	static const char *const is_failed[] = {"systemctl", "--quiet", "is-failed",
+						"biomatchd-backup.service", NULL};
+	static const char *const has_timer[] = {"systemctl", "--quiet", "is-enabled",
+						"biomatchd-backup.timer", NULL};
+	const double age = doctor_metric(metrics, "biomatch_backup_age_seconds");
+	char last[64] = "there is no good one yet";
+
+	/* Earlier versions of the service do not have this metric. */
+	if (age < 0)
+		return;
+	/* If there has never been a backup, the age counts from 1970. */
+	if (age < (double)time(NULL) / 2)
+		snprintf(last, sizeof(last), "the last good one is %.0f hours old",
+			 floor(age / 3600));
+	if (doctor_has_units(d) && access(BACKUP_KEY, F_OK) && local_run(has_timer))
+		doctor_say(d, DOCTOR_WARN, "backup",
+			   "make that key (install.md, Back it up); if another machine takes the "
+			   "backups, systemctl disable --now biomatchd-backup.timer",
+			   "the timer makes none without " BACKUP_KEY "; %s", last);
+	else if (doctor_metric(metrics, "biomatch_backup_failed") > 0 ||
+		 (doctor_has_units(d) && local_run(is_failed)))
+		doctor_say(d, DOCTOR_WARN, "backup",
+			   "journalctl -u biomatchd-backup says why; then systemctl start "
+			   "biomatchd-backup",
+			   "the last one has failed; %s", last);
+	else
+		doctor_say(d, age > BACKUP_OLD_SECONDS ? DOCTOR_WARN : DOCTOR_GOOD, "backup",
+			   "systemctl start biomatchd-backup, or biomatchd --backup", "%s", last);
+}
+
+static void doctor_failing_job(struct doctor *d, const struct reading *all,
+			       const struct sample *sample)
+{
+	char job[READING_LABEL_MAX], gallery[READING_LABEL_MAX], reason[READING_LABEL_MAX];
+	const char *const labels[] = {"name", job, NULL};
+	char last[48] = "none since the start";
+	double succeeded;
+
+	reading_label(sample, "name", job);
+	reading_label(sample, "gallery", gallery);
+	reading_label(sample, "reason", reason);
+	succeeded = reading_sum(all, "biomatch_job_last_success_seconds", labels);
+	if (succeeded > 0)
+		snprintf(last, sizeof(last), "%.0f s ago", fmax((double)time(NULL) - succeeded, 0));
+	doctor_say(d, DOCTOR_WARN, "jobs", "see BiomatchJobFails in the runbook",
+		   "%s fails with %s%s%s; failures: %.0f, backlog: %.0f, last success: %s", job,
+		   reason, *gallery ? " in gallery " : "", gallery,
+		   reading_sum(all, "biomatch_job_failures_total", labels),
+		   reading_sum(all, "biomatch_job_backlog", labels), last);
+}
+
+static void doctor_jobs(struct doctor *d, const struct reading *all)
+{
+	char job[READING_LABEL_MAX], backlog[512] = "";
+	size_t len = 0, jobs = 0;
+
+	for (size_t i = 0; i < all->n; i++) {
+		const struct sample *sample = &all->samples[i];
+
+		if (!strcmp(sample->name, "biomatch_job_failing"))
+			doctor_failing_job(d, all, sample);
+		if (strcmp(sample->name, "biomatch_job_backlog") != 0)
+			continue;
+		jobs++;
+		reading_label(sample, "name", job);
+		if (sample->value > 0 && len < sizeof(backlog))
+			len += (size_t)snprintf(backlog + len, sizeof(backlog) - len, "%s %s %.0f",
+						len ? "," : "; backlog:", job, sample->value);
+	}
+	if (jobs && reading_sum(all, "biomatch_job_failing", NULL) < 1)
+		doctor_say(d, DOCTOR_GOOD, "jobs", NULL, "no background job fails%s", backlog);
+}
+
+static void doctor_reading(struct doctor *d, const char *metrics)
+{
+	char *text = strdup(metrics);
+	struct reading all = {0};
+
+	if (text && !reading_parse(text, &all)) {
+		doctor_jobs(d, &all);
+		doctor_galleries(d, &all);
+		doctor_feed(d, &all);
+	}
+	reading_deinit(&all);
+}
+
+static void doctor_samples(struct doctor *d, const char *host, uint16_t port)
+{
+	char *text, *rest;
+	bool ok;
+
+	if (fetch_page(host, port, "/metrics", WAIT_MS, &text, &ok))
+		return;
+	doctor_backup(d, text);
+	doctor_reading(d, text);
+	for (const char *line = strtok_r(text, "\n", &rest); ok && line;
+	     line = strtok_r(NULL, "\n", &rest)) {
+		if (strlen(line) > 2)
+			doctor_sample(d, line);
+		doctor_size(d, line);
+	}
+	free(text);
+}
+
+static void doctor_service(struct doctor *d)
+{
+	char host[PARSE_HOST_MAX + 1], *text;
+	uint16_t port;
+	bool ready;
+
+	if (parse_address(d->conf->ops.listen, host, &port) ||
+	    fetch_page(*host ? host : "localhost", port, "/readyz", WAIT_MS, &text, &ready)) {
+		doctor_say(d, DOCTOR_WRONG, "service",
+			   "systemctl start biomatchd; journalctl -u biomatchd says why it ended",
+			   "nothing answers at %s", d->conf->ops.listen);
+		return;
+	}
+	text[strcspn(text, "\n")] = '\0';
+	doctor_say(d, ready ? DOCTOR_GOOD : DOCTOR_WRONG, "service",
+		   "look the reason up in the runbook; journalctl -u biomatchd -p warning", "%s",
+		   text);
+	free(text);
+	doctor_alerts(d, *host ? host : "localhost", port);
+	doctor_samples(d, *host ? host : "localhost", port);
+	doctor_version(d, *host ? host : "localhost", port);
+}
+
+/* Whether the packages' units start at boot; another configuration has no unit that is known. */
+static void doctor_boot(struct doctor *d)
+{
+	static const char *const units[] = {"biomatchd.service", "biomatchd-backup.timer"};
+	char missing[128] = "", fix[160];
+	size_t len = 0;
+
+	if (!doctor_has_units(d))
+		return;
+	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
+		if (!local_run(
+			    (const char *[]){"systemctl", "--quiet", "is-enabled", units[i], NULL}))
+			len += (size_t)snprintf(missing + len, sizeof(missing) - len, " %s",
+						units[i]);
+	}
+	snprintf(fix, sizeof(fix), "systemctl enable --now%s", missing);
+	if (*missing)
+		doctor_say(d, DOCTOR_WARN, "boot", fix, "after a reboot this does not start:%s",
+			   missing);
+	else
+		doctor_say(d, DOCTOR_GOOD, "boot", NULL, "the service and its timer start");
+}
+
+/* The service's user: whoever owns the store. */
+static int doctor_become_service(const char *store, const char *credentials)
+{
+	const struct passwd *user;
+	struct stat st;
+
+	if (stat(store, &st) || chown(credentials, st.st_uid, st.st_gid))
+		return -1;
+	user = getpwuid(st.st_uid);
+	return (user && initgroups(user->pw_name, user->pw_gid)) ||
+	       setresgid(st.st_gid, st.st_gid, st.st_gid) ||
+	       setresuid(st.st_uid, st.st_uid, st.st_uid);
+}
+
+/*
+ * Whether the service may read what the configuration names; root may read everything. The keys
+ * are systemd's to hand over, so files without content stand for them.
+ */
+static bool doctor_service_reads(const struct doctor *d, char message[CONF_MESSAGE_LEN])
+{
+	char credentials[] = "/tmp/biomatch-doctor-XXXXXX", key[2][64];
+	struct conf *conf;
+	int ends[2], status = 0;
+	pid_t pid;
+
+	if (geteuid() || !mkdtemp(credentials))
+		return true;
+	for (int i = 0; i < 2; i++) {
+		snprintf(key[i], sizeof(key[i]), "%s/%s.key", credentials, i ? "audit" : "store");
+		(void)!file_write_new(key[i], "", 0, 0644);
+	}
+	fflush(stdout);
+	if (pipe(ends))
+		return true;
+	pid = fork();
+	if (!pid) {
+		setenv("CREDENTIALS_DIRECTORY", credentials, 1);
+		if (doctor_become_service(d->conf->store.path, credentials) ||
+		    !conf_open(d->path, &conf, message))
+			_exit(0);
+		(void)!write(ends[1], message, strlen(message) + 1);
+		_exit(1);
+	}
+	close(ends[1]);
+	if (read(ends[0], message, CONF_MESSAGE_LEN) <= 0)
+		*message = '\0';
+	close(ends[0]);
+	waitpid(pid, &status, 0);
+	for (int i = 0; i < 2; i++)
+		unlink(key[i]);
+	rmdir(credentials);
+	return !status;
+}
+
+/* The daemon's check would send a refused PIN once more, and tokens lock after a few. */
+static bool doctor_token_fails(const struct doctor *d)
+{
+	char host[PARSE_HOST_MAX + 1];
+	struct reading metrics;
+	uint16_t port;
+	bool fails;
+
+	if (parse_address(d->conf->ops.listen, host, &port) ||
+	    fetch_reading(*host ? host : "localhost", port, WAIT_MS, &metrics))
+		return false;
+	fails = reading_sum(&metrics, "biomatch_token_failing", NULL) > 0;
+	reading_deinit(&metrics);
+	return fails;
+}
+
+/* The configuration and what follows from it. */
+static void doctor_configuration(struct doctor *d)
+{
+	char message[CONF_MESSAGE_LEN], said[LOCAL_MESSAGE];
+	X509 *cert;
+
+	if (conf_open(d->path, &d->conf, message)) {
+		doctor_say(
+			d, DOCTOR_WRONG, "configuration",
+			geteuid() && strstr(message, strerror(EACCES))
+				? "run this with sudo"
+				: "correct the file; new keys and certificates: biomatch init; "
+				  "missing models: biomatch packs NAME, or biomatch-fetch-models",
+			"%s", message);
+		return;
+	}
+	if (!doctor_service_reads(d, message))
+		doctor_say(d, DOCTOR_WRONG, "configuration",
+			   "give the file the service's group and mode 0640; for the server's key "
+			   "and certificate: biomatch renew",
+			   "the service's user cannot use it: %s", message);
+	else if (doctor_token_fails(d))
+		doctor_say(d, DOCTOR_WRONG, "token",
+			   "see token_failed in the log; repair the token or the PIN's file",
+			   "a key's token does not sign, so the configuration is not checked");
+	else if (local_check(d->path, said))
+		doctor_say(d, DOCTOR_GOOD, "configuration", NULL, "%s", said);
+	else
+		doctor_say(d, DOCTOR_WRONG, "configuration",
+			   "correct what is named; missing models: biomatch packs NAME, or "
+			   "biomatch-fetch-models",
+			   "%s", said);
+	cert = doctor_certificate(d, "server", d->conf->server.certificate, "biomatch renew");
+	X509_free(cert);
+	cert = doctor_certificate(d, "CA", d->conf->server.client_ca,
+				  "add the next CA's certificate to the file, then systemctl "
+				  "reload biomatchd");
+	X509_free(cert);
+	doctor_disk(d);
+	doctor_descriptors(d);
+	doctor_boot(d);
+	doctor_address(d, "server.listen", d->conf->server.listen);
+	doctor_address(d, "ops.listen", d->conf->ops.listen);
+	doctor_address(d, "officers.listen", d->conf->officers.listen);
+	doctor_service(d);
+}
+
+int run_doctor(struct cli *cli)
+{
+	struct doctor d = {.cli = cli, .path = local_config(&cli->options)};
+	char directory[PATH_MAX];
+
+	if (cli->options.json)
+		d.findings = json_array();
+	snprintf(directory, sizeof(directory), "%s", d.path);
+	doctor_kernel(&d);
+	doctor_clock(&d);
+	doctor_configuration(&d);
+	doctor_identity(&d, dirname(directory));
+	if (d.conf)
+		conf_close(d.conf);
+	if (d.findings) {
+		json_dumpf(d.findings, stdout, JSON_INDENT(2));
+		putchar('\n');
+		json_decref(d.findings);
+	}
+	return d.wrong ? EXIT_NO : EXIT_DONE;
+}

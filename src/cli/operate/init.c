@@ -1,0 +1,245 @@
+/* init: the keys and certificates of a new service, from nothing to a configuration that starts. */
+#include <errno.h>
+#include <grp.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/keyfile.h"
+#include "cli/cli.h"
+#include "cli/core/local.h"
+#include "init_policy.h"
+#include "packs.h"
+
+#define SERVICE_GROUP "biomatch"
+#define CA_DAYS       3650
+
+/* What is made, below the configuration's directory; whose group "service" is the daemon's user
+ * reads too. */
+struct made {
+	const char *name;
+	mode_t mode;
+	bool service, with_ca, with_request;
+};
+
+static const struct made all_made[] = {
+	{"store.key", 0600, false, true, true},       {"audit.key", 0600, false, true, true},
+	{"audit.pem", 0644, false, true, true},       {"pki/server.key", 0600, true, true, true},
+	{"pki/server.csr", 0644, false, false, true}, {"pki/server.pem", 0644, false, true, false},
+	{"pki/ca.key", 0600, false, true, false},     {"pki/ca.pem", 0644, false, true, false},
+	{"pki/admin.key", 0600, false, true, false},  {"pki/admin.pem", 0644, false, true, false},
+	{"pki/ca.issued", 0644, false, true, false},
+};
+
+#define ALL_MADE (sizeof(all_made) / sizeof(all_made[0]))
+
+static bool init_makes(const struct cli *cli, const struct made *made)
+{
+	return cli->options.request ? made->with_request : made->with_ca;
+}
+
+static int init_fail(const struct cli *cli, const char *file, const char *why, const char *hint)
+{
+	char message[PATH_MAX + 128];
+
+	snprintf(message, sizeof(message), "%s: %s", file, why);
+	return cli_fail(cli, EXIT_LOCAL, &(struct failure){.message = message, .hint = hint});
+}
+
+/* Nothing that is there is touched, and nothing is made where a part is there. */
+static int init_refuse_existing(const struct cli *cli)
+{
+	const char *hint =
+		cli->options.policy
+			? "deploy.md of the manual says how a running service gets this policy"
+			: "'biomatch doctor' says what a service lacks";
+
+	for (size_t i = 0; i < ALL_MADE; i++) {
+		if (init_makes(cli, &all_made[i]) && keyfile_exists(all_made[i].name))
+			return init_fail(cli, all_made[i].name, "exists; nothing was changed",
+					 hint);
+	}
+	return EXIT_DONE;
+}
+
+/* One of the commands of `biomatch cert`, with these arguments. */
+static int init_cert(const struct cli *cli, int (*run)(struct cli *), const char *const *args,
+		     size_t n)
+{
+	struct cli one = {.options = cli->options};
+
+	one.options.n_args = n;
+	for (size_t i = 0; i < n; i++)
+		one.options.args[i] = (char *)args[i];
+	return run(&one);
+}
+
+/* The names by which endpoints reach the service: those given, or this machine's. */
+static int init_server(const struct cli *cli, int (*run)(struct cli *), const char *const *before,
+		       size_t n_before)
+{
+	const struct options *o = &cli->options;
+	char host[HOST_NAME_MAX + 1] = "";
+	const char *args[CLI_MAX_ARGS];
+	size_t n = n_before;
+
+	memcpy(args, before, n_before * sizeof(*before));
+	for (size_t i = 0; i < o->n_args && n < CLI_MAX_ARGS - 2; i++)
+		args[n++] = o->args[i];
+	if (!o->n_args && !gethostname(host, sizeof(host) - 1) && strcmp(host, "localhost"))
+		args[n++] = host;
+	args[n++] = "localhost";
+	return init_cert(cli, run, args, n);
+}
+
+/* The CA outlives what it signs. */
+static int init_ca(const struct cli *cli)
+{
+	struct cli one = {.options = cli->options};
+
+	one.options.days = CA_DAYS;
+	return init_cert(&one, run_cert_ca, (const char *[]){"pki/ca"}, 1);
+}
+
+static int init_make_service(const struct cli *given)
+{
+	struct cli cli = {.options = given->options};
+	int result;
+
+	/* These are about the administrator alone. */
+	cli.options.officer = cli.options.staff_id = NULL;
+	cli.options.rank = 0;
+	result = init_cert(&cli, run_cert_key, (const char *[]){"store.key"}, 1);
+	if (!result)
+		result = init_cert(&cli, run_cert_audit, (const char *[]){"audit"}, 1);
+	if (result)
+		return result;
+	if (cli.options.request)
+		return init_server(&cli, run_cert_request, (const char *[]){"pki/server"}, 1);
+	return init_ca(&cli)
+		       ?: init_server(&cli, run_cert_server,
+				      (const char *[]){"pki/ca", "pki/server"}, 2);
+}
+
+static int init_make(const struct cli *cli, const char *administrator)
+{
+	const struct options *o = &cli->options;
+	int result = init_make_service(cli);
+
+	if (!result && !o->request)
+		result = init_cert(cli, run_cert_endpoint,
+				   (const char *[]){"pki/ca", "pki/admin", administrator}, 3);
+	if (!result && o->policy && !o->json)
+		printf("the administrator %s %s\n", o->request ? "needs a certificate for" : "is",
+		       administrator);
+	return result;
+}
+
+/* Modes, and the service's group, which reads the directory and the TLS key. */
+static int init_hand_over(const struct cli *cli)
+{
+	/* Only root may give a file away; an unprivileged trial keeps everything its own. */
+	const struct group *group = geteuid() ? NULL : getgrnam(SERVICE_GROUP);
+	const gid_t service = group ? group->gr_gid : (gid_t)-1;
+
+	if (chown(".", (uid_t)-1, service) || chown("pki", (uid_t)-1, service) ||
+	    chmod(".", 0750) || chmod("pki", 0750))
+		return init_fail(cli, "pki", strerror(errno), NULL);
+	for (size_t i = 0; i < ALL_MADE; i++) {
+		const struct made *made = &all_made[i];
+
+		if (init_makes(cli, made) &&
+		    (chmod(made->name, made->mode | (group && made->service ? 0040 : 0)) ||
+		     (made->service && chown(made->name, (uid_t)-1, service))))
+			return init_fail(cli, made->name, strerror(errno), NULL);
+	}
+	return EXIT_DONE;
+}
+
+/* The unit starts the packages' configuration and no other. */
+static void init_tell_next(const struct cli *cli, const char *config)
+{
+	bool is_unit = !strcmp(config, LOCAL_CONFIG);
+
+	if (cli->options.json)
+		return;
+	if (cli->options.request)
+		puts("Have your CA sign pki/server.csr for serverAuth. Write that certificate to "
+		     "pki/server.pem and the\nCA's own to pki/ca.pem.");
+	printf("%s: %s%s\n", cli->options.request ? "Then" : "Next",
+	       is_unit ? "systemctl start biomatchd" : "biomatchd --config=",
+	       is_unit ? "" : config);
+	puts("'biomatch doctor' says what is wrong where something is.");
+}
+
+/* Makes all or nothing. The store comes last, since it is never removed. */
+static int init_make_all(const struct cli *cli, const char *config, struct init_policy *policy)
+{
+	const struct options *o = &cli->options;
+	char message[LOCAL_MESSAGE], *before = NULL;
+	int result = o->policy ? init_policy_install(cli, policy) : EXIT_DONE;
+
+	if (!result)
+		result = init_make(cli, policy->administrator) ?: init_hand_over(cli);
+	if (!result)
+		result = packs_choose(cli, config, &before);
+	if (!result && !o->request && !local_check(config, message))
+		result = cli_fail(cli, EXIT_LOCAL, &(struct failure){.message = message});
+	if (!result && o->policy)
+		result = init_policy_galleries(cli, config, policy);
+	for (size_t i = 0; result && i < ALL_MADE; i++) {
+		if (init_makes(cli, &all_made[i]))
+			unlink(all_made[i].name);
+	}
+	if (result)
+		packs_undo(config, before);
+	if (result && !o->json)
+		puts("None of these files was kept.");
+	free(before);
+	return result;
+}
+
+/* Changes to the configuration's directory, which must have none of the files yet. */
+static int init_enter(const struct cli *cli, const char *config)
+{
+	char place[PATH_MAX];
+	const char *directory;
+	int result;
+
+	snprintf(place, sizeof(place), "%s", config);
+	directory = dirname(place);
+	if (chdir(directory) || access(".", W_OK))
+		return init_fail(cli, directory, strerror(errno), "run this with sudo");
+	result = init_refuse_existing(cli);
+	if (!result && mkdir("pki", 0750) && errno != EEXIST)
+		result = init_fail(cli, "pki", strerror(errno), NULL);
+	if (!result && !cli->options.json)
+		printf("in %s:\n", directory);
+	return result;
+}
+
+int run_init(struct cli *cli)
+{
+	struct init_policy policy;
+	char config[PATH_MAX];
+	int result;
+
+	umask(022);
+	/* A relative path must outlive the change of directory. */
+	if (!realpath(local_config(&cli->options), config))
+		return init_fail(cli, local_config(&cli->options), strerror(errno),
+				 errno == EACCES ? "run this with sudo"
+						 : "install the package biomatchd first, or name "
+						   "its configuration with --config");
+	result = init_policy_begin(cli, config, &policy) ?: init_enter(cli, config);
+	if (!result)
+		result = init_make_all(cli, config, &policy);
+	init_policy_end(&policy, result);
+	if (!result)
+		init_tell_next(cli, config);
+	return result;
+}

@@ -1,0 +1,181 @@
+/* model stage, status, drop: a second model beside the first. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "base/parse.h"
+#include "cli/command.h"
+
+static void model_print_staged(const ProtobufCMessage *reply)
+{
+	const Biomatch__V1__StageModelResponse *r = (const void *)reply;
+
+	print_fact("staged", "%s", r->model);
+	print_receipt(r->receipt);
+}
+
+const struct call model_stage = {
+	.method = {"/biomatch.v1.AdminService/StageModel",
+		   &biomatch__v1__stage_model_response__descriptor, false},
+	.request = &biomatch__v1__stage_model_request__descriptor,
+	.print = model_print_staged,
+};
+
+static const struct method cut_over_method = {"/biomatch.v1.AdminService/CutOverModel",
+					      &biomatch__v1__cut_over_model_response__descriptor,
+					      false};
+
+int run_model_cut_over(struct cli *cli)
+{
+	Biomatch__V1__CutOverModelRequest request = BIOMATCH__V1__CUT_OVER_MODEL_REQUEST__INIT;
+	const Biomatch__V1__CutOverModelResponse *response;
+	const struct options *o = &cli->options;
+	char id[REQUEST_ID_LEN + 1];
+	ProtobufCMessage *reply;
+	uint64_t percent;
+	int result;
+
+	if (parse_uint(o->args[1], 1, 100, &percent))
+		return cli_fail(
+			cli, EXIT_USAGE,
+			&(struct failure){.message = "PERCENT is not a number from 1 to 100"});
+	request.purpose = (char *)(uintptr_t)o->purpose;
+	request.model = o->args[0];
+	request.coverage = (uint32_t)percent;
+	result = cli_request_id(cli, id, &request.request_id);
+	if (!result)
+		result = cli_call(cli, &cut_over_method, &request.base, &reply);
+	if (result)
+		return result;
+	if (o->json)
+		return print_json(reply);
+	response = (const Biomatch__V1__CutOverModelResponse *)reply;
+	print_fact(response->decides ? "decides" : "proposed", "%s", request.model);
+	print_receipt(response->receipt);
+	if (!response->decides)
+		printf("\nAnother person asks for the same at another endpoint, within 15 "
+		       "minutes.\n");
+	return EXIT_DONE;
+}
+
+static void model_print_rolled_back(const ProtobufCMessage *reply)
+{
+	print_fact("rolled back", "the first model decides");
+	print_receipt(((const Biomatch__V1__RollBackModelResponse *)reply)->receipt);
+}
+
+const struct call model_roll_back = {
+	.method = {"/biomatch.v1.AdminService/RollBackModel",
+		   &biomatch__v1__roll_back_model_response__descriptor, false},
+	.request = &biomatch__v1__roll_back_model_request__descriptor,
+	.print = model_print_rolled_back,
+};
+
+static void model_print_dropped(const ProtobufCMessage *reply)
+{
+	print_fact("dropped", "the model; its templates are being erased");
+	print_receipt(((const Biomatch__V1__DropModelResponse *)reply)->receipt);
+}
+
+const struct call model_drop = {
+	.method = {"/biomatch.v1.AdminService/DropModel",
+		   &biomatch__v1__drop_model_response__descriptor, false},
+	.request = &biomatch__v1__drop_model_request__descriptor,
+	.arguments = {"model"},
+	.print = model_print_dropped,
+};
+
+/* "12 of 400 (3.00 %)" */
+static void model_share(uint64_t n, uint64_t of, char out[64])
+{
+	if (of)
+		snprintf(out, 64, "%" PRIu64 " of %" PRIu64 " (%.2f %%)", n, of,
+			 100.0 * (double)n / (double)of);
+	else
+		snprintf(out, 64, "-");
+}
+
+/*
+ * Whether a traveller is who they claim to be is not known. Of those that either model matches, the
+ * ones that a model misses are its false non-matches, but for impostors.
+ */
+static void model_print_trials(const Biomatch__V1__StagedModel *staged)
+{
+	struct table *table = table_new(7);
+
+	table_add(table, "class", "matched by both", "neither", "missed now", "missed by new",
+		  "strangers matched now", "by new", NULL);
+	for (size_t i = 0; i < staged->n_trials; i++) {
+		const Biomatch__V1__ModelTrial *t = staged->trials[i];
+		uint64_t either = t->matched_by_both + t->matched_by_serving + t->matched_by_staged;
+		char both[24], neither[24], now[64], then[64], false_now[64], false_then[64];
+
+		snprintf(both, sizeof(both), "%" PRIu64, t->matched_by_both);
+		snprintf(neither, sizeof(neither), "%" PRIu64, t->matched_by_neither);
+		model_share(t->matched_by_staged, either, now);
+		model_share(t->matched_by_serving, either, then);
+		model_share(t->false_matches_serving, t->strangers_serving, false_now);
+		model_share(t->false_matches_staged, t->strangers_staged, false_then);
+		table_add(table, t->endpoint_class, both, neither, now, then, false_now, false_then,
+			  NULL);
+	}
+	table_print(table);
+	table_free(table);
+}
+
+static void model_print_forecasts(const Biomatch__V1__StagedModel *staged)
+{
+	struct table *table = table_new(5);
+
+	table_add(table, "purpose", "target", "verifications", "missed now", "by new", NULL);
+	for (size_t i = 0; i < staged->n_forecasts; i++) {
+		const Biomatch__V1__ModelForecast *f = staged->forecasts[i];
+		char target[24], n[24], now[64], then[64];
+
+		snprintf(target, sizeof(target), "%g", f->target_fmr);
+		snprintf(n, sizeof(n), "%" PRIu64, f->verifications);
+		table_add(table, f->purpose, target, n, share_text(f->missed_by_serving, "", now),
+			  share_text(f->missed_by_staged, "", then), NULL);
+	}
+	table_print(table);
+	table_free(table);
+}
+
+static void model_print_status(const ProtobufCMessage *reply)
+{
+	const Biomatch__V1__GetModelsResponse *r = (const void *)reply;
+	const Biomatch__V1__StagedModel *staged = r->staged;
+	char text[64];
+
+	print_fact("in use", "%s", r->model);
+	if (!staged) {
+		print_fact("staged", "none");
+		return;
+	}
+	print_fact("staged", "%s%s", staged->model, staged->decides ? ", which decides" : "");
+	if (staged->proposal)
+		print_fact("proposed", "that it decides, by %s at %s", staged->proposal->officer,
+			   staged->proposal->endpoint);
+	if (!staged->configured)
+		print_fact("pack", "not configured on this node: set face.staged");
+	model_share(staged->references, staged->all_references, text);
+	print_fact("references", "%s", text);
+	if (staged->complete_at && staged->references < staged->all_references) {
+		time_format(staged->complete_at, text);
+		print_fact("complete", "%s, at the present rate", text);
+	}
+	if (*staged->policy_fault)
+		print_fact("policy", "%s", staged->policy_fault);
+	if (!staged->n_trials)
+		return;
+	putchar('\n');
+	model_print_trials(staged);
+	putchar('\n');
+	model_print_forecasts(staged);
+}
+
+const struct call model_status = {
+	.method = {"/biomatch.v1.AdminService/GetModels",
+		   &biomatch__v1__get_models_response__descriptor, false},
+	.request = &biomatch__v1__get_models_request__descriptor,
+	.print = model_print_status,
+};

@@ -1,0 +1,17 @@
+/* The model pack of a new service. */
+#ifndef CLI_PACKS_H
+#define CLI_PACKS_H
+
+#include "cli/cli.h"
+
+/*
+ * Fetches the pack of --pack or the default one, and writes its directory into the configuration,
+ * which is in the working directory. Without --pack, a service keeps its pack if it has a store, if
+ * its operator has chosen one, or if the default pack cannot be fetched. Returns an exit code.
+ * *before is the former text of a changed configuration, or NULL; the caller frees it.
+ */
+int packs_choose(const struct cli *cli, const char *path, char **before) BM_MUST_CHECK;
+/* Restores the configuration from the text that packs_choose returned in *before. */
+void packs_undo(const char *path, const char *before);
+
+#endif

@@ -1,0 +1,380 @@
+/* report: the error rates and the travellers of a month. */
+#include "monthly.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include "base/file.h"
+#include "base/memstream.h"
+#include "cli/command.h"
+#include "funnel.h"
+
+static const struct method rates_method = {"/biomatch.v1.AdminService/GetErrorRates",
+					   &biomatch__v1__get_error_rates_response__descriptor,
+					   false};
+
+/* The last month that is over. */
+static void monthly_last(char out[MONTH_LEN + 1])
+{
+	time_t now = time(NULL);
+	char month[32] = "1970-02";
+	struct tm tm;
+
+	if (gmtime_r(&now, &tm))
+		strftime(month, sizeof(month), "%Y-%m", &tm);
+	month_before(month, 1, out);
+}
+
+static bool view_is(const struct view *view, enum view_by by, const char *name,
+		    const Biomatch__V1__ErrorCounts *from)
+{
+	return view->by == by && !strcmp(view->name, name) && !strcmp(view->month, from->month) &&
+	       !strcmp(view->model, from->model) &&
+	       !strcmp(view->calibration, from->calibration_id) &&
+	       !strcmp(view->staged, from->staged_model);
+}
+
+static struct view *monthly_view(struct monthly *monthly, enum view_by by, const char *name,
+				 const Biomatch__V1__ErrorCounts *from)
+{
+	struct view *view;
+
+	for (size_t i = 0; i < monthly->n; i++) {
+		if (view_is(&monthly->views[i], by, name, from))
+			return &monthly->views[i];
+	}
+	if (monthly->n == monthly->room) {
+		size_t room = monthly->room ? 2 * monthly->room : 16;
+		struct view *views = reallocarray(monthly->views, room, sizeof(*views));
+
+		if (!views)
+			return NULL;
+		monthly->views = views;
+		monthly->room = room;
+	}
+	view = &monthly->views[monthly->n++];
+	*view = (struct view){.by = by, .targets = from->targets};
+	snprintf(view->name, sizeof(view->name), "%s", name);
+	snprintf(view->month, sizeof(view->month), "%s", from->month);
+	snprintf(view->model, sizeof(view->model), "%s", from->model);
+	snprintf(view->calibration, sizeof(view->calibration), "%s", from->calibration_id);
+	snprintf(view->staged, sizeof(view->staged), "%s", from->staged_model);
+	return view;
+}
+
+static int monthly_add_to(struct monthly *monthly, enum view_by by, const char *name,
+			  const Biomatch__V1__ErrorCounts *from, const struct rates_cell *counts)
+{
+	struct view *view = monthly_view(monthly, by, name, from);
+
+	if (!view)
+		return BM_ENOMEM;
+	rates_add(&view->counts, counts);
+	return 0;
+}
+
+/* Groups of people are counted beside endpoints, not in addition to them. */
+static int monthly_add_group(struct monthly *monthly, const Biomatch__V1__ErrorCounts *from,
+			     const struct rates_cell *counts)
+{
+	for (enum view_by by = VIEW_AGE; by < VIEWS; by++) {
+		if (!strcmp(from->attribute, view_names[by]))
+			return monthly_add_to(monthly, by, from->group, from, counts);
+	}
+	return 0;
+}
+
+static int monthly_add(struct monthly *monthly, const Biomatch__V1__ErrorCounts *from)
+{
+	enum view_by last = strcmp(from->month, monthly->month) ? VIEW_CLASS : VIEW_PLACE;
+	char place[160];
+	const char *names[] = {"", from->endpoint_class, from->site, from->supplier, place};
+	struct rates_cell counts;
+	int error = rates_unpack((struct bytes){from->counts.data, from->counts.len}, &counts);
+
+	counts.allowed = from->allowed;
+	if (!error && *from->attribute)
+		return monthly_add_group(monthly, from, &counts);
+	snprintf(place, sizeof(place), "%s, %s", from->endpoint_class, from->site);
+	for (enum view_by by = VIEW_ALL; !error && by <= last; by++) {
+		if (by != VIEW_SUPPLIER || *from->supplier)
+			error = monthly_add_to(monthly, by, names[by], from, &counts);
+	}
+	return error;
+}
+
+/* Those of several models are beside each other, trials behind decisions. */
+static int monthly_order(const void *a, const void *b)
+{
+	const struct view *x = a, *y = b;
+	int order = strcmp(x->month, y->month);
+
+	if (!order)
+		order = strcmp(x->staged, y->staged);
+	if (!order)
+		order = (int)x->by - (int)y->by;
+	if (!order)
+		order = strcmp(x->name, y->name);
+	if (!order)
+		order = strcmp(x->model, y->model);
+	return order ? order : strcmp(x->calibration, y->calibration);
+}
+
+/* Nodes that share a log have the same ones. */
+static int monthly_keep_cameras(struct monthly *monthly,
+				const Biomatch__V1__GetErrorRatesResponse *response)
+{
+	if (monthly->cameras || !response->n_cameras)
+		return 0;
+	monthly->cameras = calloc(response->n_cameras, sizeof(*monthly->cameras));
+	if (!monthly->cameras)
+		return BM_ENOMEM;
+	for (; monthly->n_cameras < response->n_cameras; monthly->n_cameras++) {
+		const Biomatch__V1__CameraFinding *from = response->cameras[monthly->n_cameras];
+		struct monthly_camera *to = &monthly->cameras[monthly->n_cameras];
+
+		text_clean(from->camera, to->name, sizeof(to->name));
+		text_clean(from->measure, to->measure, sizeof(to->measure));
+		time_format(from->found_at, to->found);
+		to->value = from->value;
+		to->siblings = from->siblings;
+	}
+	return 0;
+}
+
+/* Asks one node for the month and those before it. */
+static int monthly_ask(struct cli *cli, struct monthly *monthly)
+{
+	Biomatch__V1__GetErrorRatesRequest request = BIOMATCH__V1__GET_ERROR_RATES_REQUEST__INIT;
+	struct monthly_node *node = &monthly->nodes[monthly->n_nodes++];
+	char month[MONTH_LEN + 1];
+	int error = 0;
+
+	request.purpose = (char *)(uintptr_t)cli->options.purpose;
+	request.month = month;
+	for (int before = MONTHLY_TREND - 1; before >= 0 && !error; before--) {
+		const Biomatch__V1__GetErrorRatesResponse *response;
+		ProtobufCMessage *reply;
+		int result;
+
+		month_before(monthly->month, before, month);
+		result = cli_call(cli, &rates_method, &request.base, &reply);
+		if (result)
+			return result;
+		response = (const Biomatch__V1__GetErrorRatesResponse *)reply;
+		for (size_t i = 0; i < response->n_counts && !error; i++)
+			error = monthly_add(monthly, response->counts[i]);
+		for (size_t i = 0; i < response->n_by_reference_age && !before && !error; i++)
+			error = monthly_add(monthly, response->by_reference_age[i]);
+		if (!before && !error)
+			error = monthly_keep_cameras(monthly, response);
+		if (!before && !error)
+			error = funnels_add(monthly, response);
+		snprintf(node->name, sizeof(node->name), "%s", response->node);
+		receipt_format(response->receipt, node->receipt);
+		arena_reset(&cli->arena);
+	}
+	return error ? cli_fail(cli, EXIT_SERVICE,
+				&(struct failure){.reason = bm_error_reason(error),
+						  .message = bm_error_text(error)})
+		     : EXIT_DONE;
+}
+
+/* The node of the connection, then those that the arguments name. */
+static int monthly_ask_all(struct cli *cli, struct monthly *monthly)
+{
+	int result = monthly_ask(cli, monthly);
+
+	for (size_t i = 0; i < cli->options.n_args && !result; i++) {
+		cli_close(cli);
+		cli->client = NULL;
+		cli->options.target = cli->options.args[i];
+		result = cli_open(cli);
+		if (!result)
+			result = monthly_ask(cli, monthly);
+	}
+	if (!result && monthly->n)
+		qsort(monthly->views, monthly->n, sizeof(*monthly->views), monthly_order);
+	funnels_sort(monthly);
+	return result;
+}
+
+/* "0.52 % (0.31 to 0.86)", or "below 0.02 %" where there was no error. */
+static void monthly_format(const struct rates_figure *f, char out[64])
+{
+	if (f->trials <= 0)
+		snprintf(out, 64, "-");
+	else if (f->errors <= 0)
+		snprintf(out, 64, "below %.3g %%", 100 * f->rate.high);
+	else
+		snprintf(out, 64, "%.3g %% (%.3g to %.3g)", 100 * f->rate.rate, 100 * f->rate.low,
+			 100 * f->rate.high);
+}
+
+static void monthly_print_view(struct table *table, const struct view *view)
+{
+	char count[24], people[24], missed[64], matched[64];
+	struct rates_figure fnmr, fmr;
+
+	view_rates(view, RATES_AS_DECIDED, &fnmr, &fmr);
+	snprintf(count, sizeof(count), "%" PRIu64, view_verifications(view));
+	snprintf(people, sizeof(people), "%.0f", fnmr.people);
+	monthly_format(&fnmr, missed);
+	monthly_format(&fmr, matched);
+	table_add(table, view_names[view->by], view->name, view->model, count, people, missed,
+		  matched, NULL);
+}
+
+/* Decisions, and a table for each trial of a second model. */
+static void monthly_print(const struct monthly *monthly)
+{
+	for (const struct view *v = NULL; (v = monthly_next_part(monthly, v));) {
+		struct table *table = table_new(7);
+
+		if (*v->staged)
+			printf("\n%s on trial: verifications that both models have scored\n",
+			       v->staged);
+		table_add(table, "by", "name", "model", "verifications", "people", "FNMR (95 %)",
+			  "FMR (95 %)", NULL);
+		for (const struct view *one = v; one; one = monthly_next_in_part(monthly, one)) {
+			if (one->by != VIEW_PLACE)
+				monthly_print_view(table, one);
+		}
+		table_print(table);
+		table_free(table);
+	}
+}
+
+static void monthly_print_cameras(const struct monthly *monthly)
+{
+	for (size_t i = 0; i < monthly->n_cameras; i++) {
+		const struct monthly_camera *camera = &monthly->cameras[i];
+
+		printf("%scamera %s differs in %s since %s: %.0f, its siblings %.0f\n",
+		       i ? "" : "\n", camera->name, camera->measure, camera->found,
+		       (double)camera->value, (double)camera->siblings);
+	}
+}
+
+/* A file of the report: NAME-MONTH.ENDING. */
+struct monthly_file {
+	const char *name, *ending;
+	void (*print)(const struct monthly *monthly, FILE *out);
+	int (*write)(const char *path, const void *data, size_t len, unsigned mode);
+};
+
+static const struct monthly_file monthly_json_file = {"report", "json", NULL, file_write_new};
+
+/*
+ * The travellers' file comes last, and replaces that of an earlier report. Scripts that move the
+ * other three away before they run the command again need not know it.
+ */
+static const struct monthly_file monthly_text_files[] = {
+	{"report", "csv", monthly_csv, file_write_new},
+	{"report", "html", monthly_page, file_write_new},
+	{"travellers", "csv", funnels_csv, file_replace},
+};
+
+/* Writes a file of the report and names it. */
+static int monthly_write(const struct cli *cli, const struct monthly *monthly,
+			 const struct monthly_file *file, const char *text, size_t len)
+{
+	const char *dir = cli->options.output ? cli->options.output : ".";
+	char path[PATH_MAX], what[PATH_MAX + 16];
+	int n = snprintf(path, sizeof(path), "%s/%s-%s.%s", dir, file->name, monthly->month,
+			 file->ending);
+	int error = n < (int)sizeof(path) ? file->write(path, text, len, 0644) : BM_EINVAL;
+
+	if (error) {
+		snprintf(what, sizeof(what), "write %s", path);
+		return cli_fail_file(cli, what, error);
+	}
+	printf("%s\n", path);
+	return EXIT_DONE;
+}
+
+static int monthly_write_json(const struct cli *cli, const struct monthly *monthly)
+{
+	json_t *root = monthly_json(monthly);
+	char *text = root ? json_dumps(root, JSON_INDENT(1) | JSON_REAL_PRECISION(6)) : NULL;
+	int result = text ? monthly_write(cli, monthly, &monthly_json_file, text, strlen(text))
+			  : cli_fail_file(cli, "write the report", BM_ENOMEM);
+
+	free(text);
+	json_decref(root);
+	return result;
+}
+
+static int monthly_write_text(const struct cli *cli, const struct monthly *monthly,
+			      const struct monthly_file *file)
+{
+	char *text = NULL;
+	size_t len = 0;
+	FILE *out = memstream_open(&text, &len);
+	int error = out ? 0 : BM_ENOMEM, result;
+
+	if (out) {
+		file->print(monthly, out);
+		error = fclose(out) ? BM_ENOMEM : 0;
+	}
+	result = error ? cli_fail_file(cli, "write the report", error)
+		       : monthly_write(cli, monthly, file, text, len);
+	free(text);
+	return result;
+}
+
+static int monthly_write_all(const struct cli *cli, const struct monthly *monthly)
+{
+	const size_t n = sizeof(monthly_text_files) / sizeof(monthly_text_files[0]);
+	int result = monthly_write_json(cli, monthly);
+
+	for (size_t i = 0; i < n && !result; i++)
+		result = monthly_write_text(cli, monthly, &monthly_text_files[i]);
+	return result;
+}
+
+static int monthly_report(struct cli *cli, const struct monthly *monthly)
+{
+	const bool has_verifications = monthly_next(monthly, VIEW_ALL, NULL, NULL);
+	json_t *root;
+	int result;
+
+	if (cli->options.json) {
+		root = monthly_json(monthly);
+		result = root ? json_print(root, JSON_INDENT(1) | JSON_REAL_PRECISION(6))
+			      : EXIT_LOCAL;
+		json_decref(root);
+		return result;
+	}
+	if (has_verifications)
+		monthly_print(monthly);
+	else
+		printf("No verification was counted in %s.\n", monthly->month);
+	funnels_print(monthly);
+	monthly_print_cameras(monthly);
+	if (!has_verifications && !monthly->n_funnels)
+		return EXIT_NO;
+	putchar('\n');
+	result = monthly_write_all(cli, monthly);
+	return has_verifications ? result : EXIT_NO;
+}
+
+int run_report(struct cli *cli)
+{
+	struct monthly monthly = {.n = 0};
+	int result;
+
+	monthly_last(monthly.month);
+	monthly.is_over = !cli->options.month || strcmp(cli->options.month, monthly.month) <= 0;
+	if (cli->options.month)
+		memcpy(monthly.month, cli->options.month, MONTH_LEN);
+	result = monthly_ask_all(cli, &monthly);
+	if (!result)
+		result = monthly_report(cli, &monthly);
+	funnels_free(&monthly);
+	free(monthly.cameras);
+	free(monthly.views);
+	return result;
+}
