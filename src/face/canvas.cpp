@@ -1,59 +1,81 @@
 #include "canvas.h"
 
+#include <algorithm>
 #include <new>
 
-/* It keeps the last part, because several stages look at nearly the same area. */
-struct canvas::decoder {
-	picture_source *source;
-	unsigned halvings;
-	int budget; /* pixels; beyond them it is cheaper to decode the whole picture once */
-	cv::Rect area;
-	cv::Mat kept;
+void canvas_parts::decode(const cv::Rect_<uint32_t> &part, const cv::Mat &to) const
+{
+	const int error = picture_decode_part(
+		source, {halvings, part.x, part.y, part.width, part.height}, to.data, to.step);
 
-	void decode(const cv::Rect &wanted)
-	{
-		const cv::Rect_<uint32_t> part = wanted;
+	if (error == BM_ENOMEM)
+		throw std::bad_alloc();
+	CV_Assert(!error);
+}
 
-		area = {};
-		kept.release();
-		kept.create(wanted.size(), CV_8UC3);
-		const int error = picture_decode_part(
-			source, {halvings, part.x, part.y, part.width, part.height}, kept.data);
-		if (error == BM_ENOMEM)
-			throw std::bad_alloc();
-		CV_Assert(!error);
-		area = wanted;
-		budget -= wanted.area();
+void canvas_parts::replace(const cv::Rect &wanted)
+{
+	area = {};
+	kept.release();
+	kept.create(wanted.size(), CV_8UC3);
+	decode(wanted, kept);
+	area = wanted;
+}
+
+void canvas_parts::grow(const cv::Rect &all)
+{
+	const cv::Mat larger(all.size(), CV_8UC3);
+	const cv::Rect strips[] = {{all.x, all.y, all.width, area.y - all.y},
+				   {all.x, area.y, area.x - all.x, area.height},
+				   {area.br().x, area.y, all.br().x - area.br().x, area.height},
+				   {all.x, area.br().y, all.width, all.br().y - area.br().y}};
+
+	kept.copyTo(larger(area - all.tl()));
+	for (const cv::Rect &strip : strips) {
+		if (!strip.empty())
+			decode(strip, larger(strip - all.tl()));
 	}
-};
+	kept = larger;
+	area = all;
+}
+
+void canvas_parts::fetch(const cv::Rect &wanted, const cv::Rect &bounds)
+{
+	const cv::Rect both = wanted | area;
+
+	if (!area.empty() && both.area() < std::min(budget, wanted.area() + area.area()))
+		grow(both);
+	else
+		replace(wanted.area() < budget ? wanted : bounds);
+	budget -= area.area();
+}
 
 canvas::canvas(const cv::Mat &all) : cols(all.cols), rows(all.rows), pixels(all)
 {
 }
 
-canvas::canvas(const struct picture &decoded, unsigned halvings)
+canvas::canvas(const struct picture &decoded, unsigned halvings, canvas_parts &room)
     : cols(static_cast<int>(decoded.full_width >> halvings)),
       rows(static_cast<int>(decoded.full_height >> halvings)),
       overview(static_cast<int>(decoded.height), static_cast<int>(decoded.width), CV_8UC3,
 	       decoded.pixels),
-      overview_scale(1.0 / (1 << (decoded.halvings - halvings))),
-      parts(std::make_shared<decoder>(decoder{decoded.source, halvings, cols * rows, {}, {}}))
+      overview_scale(1.0 / (1 << (decoded.halvings - halvings))), parts(&room)
 {
+	room = {decoded.source, halvings, cols * rows, {}, {}};
 }
 
 cv::Mat canvas::operator()(const cv::Rect &area) const
 {
-	/* Pixels around a part, which the next stage may need. */
-	constexpr int SPARE = 32;
-
 	if (!parts)
 		return pixels(area);
 	if ((area & parts->area) != area) {
-		const cv::Rect grown =
-			(area - cv::Point(SPARE, SPARE) + cv::Size(2 * SPARE, 2 * SPARE)) &
-			bounds();
+		/* The first look at a face is the narrowest, so it gets spare pixels for the next
+		 * ones. */
+		const int spare = parts->area.empty() ? area.width / 8 : 0;
 
-		parts->decode(grown.area() < parts->budget ? grown : bounds());
+		parts->fetch((area - cv::Point(spare, spare) + cv::Size(2 * spare, 2 * spare)) &
+				     bounds(),
+			     bounds());
 	}
 	return parts->kept(area - parts->area.tl());
 }

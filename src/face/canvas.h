@@ -2,10 +2,23 @@
 #ifndef FACE_CANVAS_H
 #define FACE_CANVAS_H
 
-#include <memory>
 #include <opencv2/core.hpp>
 
 #include "face/codec/picture.h"
+
+/* The decoded area of a canvas. It grows as the stages look further around a face. */
+struct canvas_parts {
+	picture_source *source = nullptr;
+	unsigned halvings = 0;
+	int budget = 0; /* pixels; beyond them it is cheaper to decode the whole picture once */
+	cv::Rect area;
+	cv::Mat kept;
+
+	void decode(const cv::Rect_<uint32_t> &part, const cv::Mat &to) const;
+	void replace(const cv::Rect &wanted);
+	void grow(const cv::Rect &all);
+	void fetch(const cv::Rect &wanted, const cv::Rect &bounds);
+};
 
 /* Copies share their pixels. Every function throws. */
 struct canvas {
@@ -16,8 +29,9 @@ struct canvas {
 
 	canvas() = default;
 	explicit canvas(const cv::Mat &all);
-	/* The file of an overview, halved this many times. The overview must outlive the canvas. */
-	canvas(const struct picture &decoded, unsigned halvings);
+	/* The file of an overview, halved this many times. Both references must outlive the canvas.
+	 */
+	canvas(const struct picture &decoded, unsigned halvings, canvas_parts &room);
 
 	cv::Rect bounds() const
 	{
@@ -35,9 +49,8 @@ struct canvas {
 	}
 
       private:
-	struct decoder;
 	cv::Mat pixels;
-	std::shared_ptr<decoder> parts;
+	canvas_parts *parts = nullptr;
 };
 
 #endif

@@ -496,7 +496,8 @@ int face_engine_run_in(struct face_engine *engine, const uint8_t *data, size_t l
 	begin_report(engine, picture, report);
 	engine->area = choose_find_area(report, region);
 	try {
-		const std::vector<view> sizes = view_sizes(picture);
+		std::vector<canvas_parts> parts;
+		const std::vector<view> sizes = view_sizes(picture, parts);
 
 		report->decode_us = microseconds_since(start);
 		(wanted & FACE_EACH ? look_at_each : look)(engine, sizes, picture.jpeg_step, wanted,

@@ -48,7 +48,7 @@ std::vector<view> view_sizes(const cv::Mat &original, int scale)
 	return sizes;
 }
 
-std::vector<view> view_sizes(const struct picture &picture)
+std::vector<view> view_sizes(const struct picture &picture, std::vector<canvas_parts> &parts)
 {
 	const cv::Mat pixels(static_cast<int>(picture.height), static_cast<int>(picture.width),
 			     CV_8UC3, picture.pixels);
@@ -56,10 +56,13 @@ std::vector<view> view_sizes(const struct picture &picture)
 	if (!picture.source)
 		return view_sizes(pixels, picture_scale(&picture));
 	/* The decoder may round a size up, and views round it down. */
-	std::vector<view> sizes = view_sizes(pixels(canvas(picture, picture.halvings).bounds()),
-					     picture_scale(&picture));
+	const cv::Rect_<uint32_t> whole(0, 0, picture.full_width >> picture.halvings,
+					picture.full_height >> picture.halvings);
+	std::vector<view> sizes = view_sizes(pixels(cv::Rect(whole)), picture_scale(&picture));
+
+	parts.resize(picture.halvings);
 	for (unsigned i = picture.halvings; i--;)
-		sizes.insert(sizes.begin(), {canvas(picture, i), 1 << i, 0});
+		sizes.insert(sizes.begin(), {canvas(picture, i, parts[i]), 1 << i, 0});
 	return sizes;
 }
 

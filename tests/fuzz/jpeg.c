@@ -32,7 +32,7 @@ static void compare_with_libjpeg(struct bytes file)
 
 	REQUIRE(jpeg_decode(file, &ours, &view) == error);
 	if (!error && ours.source) {
-		REQUIRE(!picture_decode_part(ours.source, part, pixels));
+		REQUIRE(!picture_decode_part(ours.source, part, pixels, pitch));
 		for (size_t y = 0; y < part.height; y++)
 			REQUIRE(!memcmp(pixels + y * pitch,
 					plain.pixels + 3 * ((part.y + y) * plain.width + part.x),

@@ -10,7 +10,7 @@
 #define STEP_END     64
 #define STEP_LONG    65 /* the code and its value are longer than the window */
 #define STEP_INVALID 66
-/* A refill provides 56 bits. They last for four coefficients, and for the next look-up. */
+/* A refill provides 56 bits. They last for four pairs, and for the next look-up. */
 _Static_assert(5 * HUFFMAN_WINDOW <= 56, "the window is too wide");
 
 static const uint8_t zigzag[HUFFMAN_BLOCK] = {
@@ -70,6 +70,20 @@ static void huffman_fill_window(struct huffman_table *table)
 	}
 }
 
+static void huffman_fill_pairs(struct huffman_table *table)
+{
+	for (unsigned i = 0; i < 1 << HUFFMAN_WINDOW; i++) {
+		const struct huffman_entry a = table->entries[i];
+		struct huffman_entry b = table->entries[(i << a.bits) % (1 << HUFFMAN_WINDOW)];
+
+		if (a.step + b.step >= STEP_END || a.bits + b.bits > HUFFMAN_WINDOW)
+			b = (struct huffman_entry){.value = a.value};
+		table->pairs[i] = (struct huffman_pair){(uint8_t)(a.bits + b.bits),
+							{a.step, (uint8_t)(a.step + b.step)},
+							{a.value, b.value}};
+	}
+}
+
 bool huffman_init(struct huffman_table *table, const uint8_t counts[HUFFMAN_LONGEST + 1],
 		  const uint8_t symbols[256], bool is_dc)
 {
@@ -86,6 +100,8 @@ bool huffman_init(struct huffman_table *table, const uint8_t counts[HUFFMAN_LONG
 	memcpy(table->symbols, symbols, sizeof(table->symbols));
 	table->is_dc = is_dc;
 	huffman_fill_window(table);
+	if (!is_dc)
+		huffman_fill_pairs(table);
 	return true;
 }
 
@@ -105,17 +121,16 @@ static inline void huffman_consume(struct huffman_reader *in, unsigned n)
 	in->n_bits -= n;
 }
 
-static inline const struct huffman_entry *huffman_peek(const struct huffman_reader *in,
-						       const struct huffman_table *table)
+static inline size_t huffman_peek(const struct huffman_reader *in)
 {
-	return &table->entries[in->bits >> (64 - HUFFMAN_WINDOW)];
+	return in->bits >> (64 - HUFFMAN_WINDOW);
 }
 
 /* Reads a coefficient of any length. */
 static inline struct huffman_entry huffman_read_one(struct huffman_reader *in,
 						    const struct huffman_table *table)
 {
-	struct huffman_entry entry = *huffman_peek(in, table);
+	struct huffman_entry entry = table->entries[huffman_peek(in)];
 
 	huffman_refill(in);
 	if (entry.step == STEP_LONG)
@@ -124,35 +139,34 @@ static inline struct huffman_entry huffman_read_one(struct huffman_reader *in,
 	return entry;
 }
 
-/* Consumes an entry. Stores its value and returns true, unless it is special or the block's last.
- */
-static inline bool huffman_take(struct huffman_reader *in, const struct huffman_entry *entry,
+/* Returns false, and does nothing, if the pair is special or reaches the block's end. */
+static inline bool huffman_take(struct huffman_reader *in, const struct huffman_pair *pair,
 				size_t *at, int16_t *out)
 {
-	huffman_consume(in, entry->bits);
-	*at += entry->step;
-	if (__builtin_expect(*at >= LAST, 0))
+	const size_t first = *at + pair->steps[0], second = *at + pair->steps[1];
+
+	if (__builtin_expect(second >= LAST, 0))
 		return false;
-	out[zigzag[*at]] = entry->value;
+	huffman_consume(in, pair->bits);
+	out[zigzag[first]] = pair->values[0];
+	out[zigzag[second]] = pair->values[1];
+	*at = second;
 	return true;
 }
 
-/* Reads the coefficients after *at, and returns the first entry that was not stored. */
-static inline struct huffman_entry huffman_read_short(struct huffman_reader *in,
-						      const struct huffman_table *table, size_t *at,
-						      int16_t *out)
+static inline void huffman_read_pairs(struct huffman_reader *in, const struct huffman_table *table,
+				      size_t *at, int16_t *out)
 {
 	for (;;) {
-		const struct huffman_entry *entry = huffman_peek(in, table);
+		const struct huffman_pair *first = &table->pairs[huffman_peek(in)];
 
 		huffman_refill(in);
-		if (!huffman_take(in, entry, at, out))
-			return *entry;
+		if (!huffman_take(in, first, at, out))
+			return;
 #pragma GCC unroll 3
 		for (int i = 0; i < 3; i++) {
-			entry = huffman_peek(in, table);
-			if (!huffman_take(in, entry, at, out))
-				return *entry;
+			if (!huffman_take(in, &table->pairs[huffman_peek(in)], at, out))
+				return;
 		}
 	}
 }
@@ -161,12 +175,11 @@ static inline bool huffman_read_ac(struct huffman_reader *in, const struct huffm
 				   int16_t *out)
 {
 	for (size_t at = 0; at < LAST;) {
-		struct huffman_entry entry = huffman_read_short(in, table, &at, out);
+		struct huffman_entry entry;
 
-		if (entry.step == STEP_LONG) {
-			entry = huffman_read_one(in, table);
-			at = at - STEP_LONG + entry.step;
-		}
+		huffman_read_pairs(in, table, &at, out);
+		entry = huffman_read_one(in, table);
+		at += entry.step;
 		if (at > LAST)
 			return entry.step == STEP_END;
 		out[zigzag[at]] = entry.value;

@@ -1,6 +1,6 @@
 /*
- * The Huffman codes of a sequential JPEG (ITU-T T.81, F.2.2). One look-up yields a coefficient with
- * its run of zeros.
+ * The Huffman codes of a sequential JPEG (ITU-T T.81, F.2.2). One look-up yields one or two
+ * coefficients with their runs of zeros.
  */
 #ifndef FACE_CODEC_HUFFMAN_H
 #define FACE_CODEC_HUFFMAN_H
@@ -21,7 +21,14 @@ struct huffman_entry {
 	int16_t value;
 };
 
+/* Two AC coefficients that fit into the window together, or the same one twice. */
+struct huffman_pair {
+	uint8_t bits, steps[2]; /* both count from the coefficient before the pair */
+	int16_t values[2];
+};
+
 struct huffman_table {
+	struct huffman_pair pairs[1 << HUFFMAN_WINDOW];
 	struct huffman_entry entries[1 << HUFFMAN_WINDOW];
 	/* For each length: the first number that is no code, and a code's offset in `symbols`. */
 	int32_t ends[HUFFMAN_LONGEST + 1], offsets[HUFFMAN_LONGEST + 1];

@@ -393,10 +393,10 @@ static void read_all(struct reader *r, struct picture *out, struct picture_view 
 	out->jpeg_step = mean_step(&r->jpeg);
 }
 
-static void jpeg_read_part(struct reader *r, const struct picture_part *part, uint8_t *pixels)
+static void jpeg_read_part(struct reader *r, const struct picture_part *part, uint8_t *pixels,
+			   size_t pitch)
 {
 	struct jpeg_decompress_struct *jpeg = &r->jpeg;
-	const size_t pitch = (size_t)3 * part->width;
 	JDIMENSION x = part->x - MIN(part->x, PART_MARGIN), width;
 	uint8_t *row;
 
@@ -410,7 +410,8 @@ static void jpeg_read_part(struct reader *r, const struct picture_part *part, ui
 		jpeg_fail((j_common_ptr)jpeg, BM_EIMGCORRUPT);
 	for (size_t y = 0; y < part->height; y++) {
 		jpeg_read_row(jpeg, row);
-		memcpy(pixels + y * pitch, row + (size_t)3 * (part->x - x), pitch);
+		memcpy(pixels + y * pitch, row + (size_t)3 * (part->x - x),
+		       (size_t)3 * part->width);
 	}
 }
 
@@ -475,7 +476,8 @@ int jpeg_decode(struct bytes file, struct picture *out, struct picture_view *vie
 	return jpeg_decode_plainly(file, out, view);
 }
 
-int picture_decode_part(struct picture_source *source, struct picture_part part, uint8_t *pixels)
+int picture_decode_part(struct picture_source *source, struct picture_part part, uint8_t *pixels,
+			size_t pitch)
 {
 	struct reader *volatile r = jpeg_new_reader(source->file);
 
@@ -483,7 +485,7 @@ int picture_decode_part(struct picture_source *source, struct picture_part part,
 		return BM_ENOMEM;
 	r->scan = source->scan;
 	if (!setjmp(r->failed))
-		jpeg_read_part(r, &part, pixels);
+		jpeg_read_part(r, &part, pixels, pitch);
 	return jpeg_free_reader(r);
 }
 

@@ -71,8 +71,8 @@ struct picture_part {
 
 /* Decodes a part of an overview's file. It has the same pixels as in the whole picture. BM_ENOMEM.
  */
-int picture_decode_part(struct picture_source *source, struct picture_part part,
-			uint8_t *pixels) BM_MUST_CHECK;
+int picture_decode_part(struct picture_source *source, struct picture_part part, uint8_t *pixels,
+			size_t pitch) BM_MUST_CHECK;
 /* Frees the pixels. They are not wiped: the sandbox's memory ends with its picture. */
 void picture_deinit(struct picture *picture);
 

@@ -92,7 +92,7 @@ static void expect_part(const struct picture *overview, const struct picture *wh
 	uint8_t *pixels = malloc(pitch * part.height);
 
 	assert_non_null(pixels);
-	assert_int_equal(picture_decode_part(overview->source, part, pixels), 0);
+	assert_int_equal(picture_decode_part(overview->source, part, pixels, pitch), 0);
 	for (size_t y = 0; y < part.height; y++)
 		assert_memory_equal(pixels + y * pitch,
 				    whole->pixels + 3 * ((part.y + y) * whole->width + part.x),
@@ -143,7 +143,7 @@ static void expect_sizes(struct bytes file)
 	assert_int_equal(
 		picture_decode_part(sizes[1].source,
 				    (struct picture_part){1, 0, 0, sizes[1].width, sizes[1].height},
-				    sizes[1].pixels),
+				    sizes[1].pixels, 3 * sizes[1].width),
 		0);
 	for (unsigned i = 0; i < 4; i++) {
 		expect_parts(&sizes[3], &sizes[i]);

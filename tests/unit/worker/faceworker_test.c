@@ -221,6 +221,35 @@ static void test_reports_findings(void **state)
 	assert_int_equal(report.height, 200);
 }
 
+/* The picture has no face and much padding, so its way into the sandbox is a large part of the
+ * call. */
+static void test_stages_add_up(void **state)
+{
+	struct encoded picture = blank(200, 200);
+	uint8_t *padded = calloc(1, FACE_MAX_IMAGE_BYTES);
+	bool adds_up = false;
+
+	assert_non_null(padded);
+	memcpy(padded, picture.data, picture.len);
+	/* This thread may be preempted just outside the call. */
+	for (int i = 0; i < 10 && !adds_up; i++) {
+		int64_t call_us = -clock_monotonic_ns() / CLOCK_NS_PER_US, stages_us;
+		struct face_report r;
+
+		assert_int_equal(
+			faceworker_run(*state, padded, FACE_MAX_IMAGE_BYTES, 0, CLOCK_FOREVER, &r),
+			0);
+		call_us += clock_monotonic_ns() / CLOCK_NS_PER_US;
+		stages_us = r.decode_us + r.detect_us + r.align_us + r.embed_us + r.quality_us +
+			    r.liveness_us;
+		assert_true(stages_us <= call_us);
+		adds_up = 100 * stages_us >= 99 * call_us;
+	}
+	assert_true(adds_up);
+	free(padded);
+	free(picture.data);
+}
+
 /* No decoder needs what the walls forbid. */
 static void test_decodes_every_format_confined(void **state)
 {
@@ -275,6 +304,11 @@ static void test_lives_within_its_memory(void **state)
 	options.max_memory += UINT64_C(32) << 20;
 	worker = open_worker(&options);
 	assert_int_equal(look(worker, blank(6300, 6300), &report), BM_ENOMEM);
+	/* A JPEG of that size fits, because it is never in memory whole. */
+	struct pixels wall = make_wall(6300, 6300);
+	assert_int_equal(
+		look(worker, encode_jpeg(wall.p, 6300, 6300, TJPF_BGR, TJSAMP_420, 0), &report), 0);
+	free(wall.p);
 	assert_works(worker);
 	faceworker_close(worker);
 #endif
@@ -550,6 +584,7 @@ int main(void)
 		cmocka_unit_test(test_tells_people_apart),
 		cmocka_unit_test(test_works_with_a_copy_of_the_memory),
 		cmocka_unit_test(test_reports_findings),
+		cmocka_unit_test(test_stages_add_up),
 		cmocka_unit_test(test_decodes_every_format_confined),
 		cmocka_unit_test(test_lives_within_its_memory),
 		cmocka_unit_test(test_refuses_what_is_no_picture),
