@@ -29,8 +29,7 @@ struct canvas {
 
 	canvas() = default;
 	explicit canvas(const cv::Mat &all);
-	/* The file of an overview, halved this many times. Both references must outlive the canvas.
-	 */
+	/* The file of an overview, halved this many times. Both references must outlive it. */
 	canvas(const struct picture &decoded, unsigned halvings, canvas_parts &room);
 
 	cv::Rect bounds() const

@@ -38,8 +38,7 @@ cv::Rect find_shown(const canvas &picture, const cv::Size &size, const cv::Matx2
 	return {cv::Point(cvFloor(left), cvFloor(top)), cv::Point(cvCeil(right), cvCeil(bottom))};
 }
 
-/* Returns the pixels that a transform reads, border included. The transform then starts from them.
- */
+/* Returns the pixels that a transform reads. The transform then starts from them. */
 cv::Mat crop_fetch(const canvas &picture, const cv::Size &size, cv::Matx23d &by)
 {
 	if (picture.is_decoded())

@@ -23,8 +23,7 @@ struct view {
  * decoder has halved the original already, else 1. Throws.
  */
 std::vector<view> view_sizes(const cv::Mat &original, int scale);
-/* The same for a decoded picture. Views larger than an overview are decoded on demand, into parts.
- */
+/* The same for a decoded picture. Views larger than an overview are decoded into parts. */
 std::vector<view> view_sizes(const struct picture &picture, std::vector<canvas_parts> &parts);
 /* Turned clockwise by so many more quarters. Throws. */
 view view_turn(const view &from, int quarters);

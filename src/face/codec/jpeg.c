@@ -307,8 +307,7 @@ static uint8_t *jpeg_new_rows(struct jpeg_decompress_struct *jpeg, unsigned n)
 	       1;
 }
 
-/* Halves each pair of rows while it is in the cache. That costs little more than scaled decoding.
- */
+/* Halves each pair of rows while it is in the cache. Unlike scaled decoding, that is exact. */
 static void jpeg_read_halved(struct jpeg_decompress_struct *jpeg, struct picture *out)
 {
 	const struct area_picture pair = {jpeg_new_rows(jpeg, 2), (size_t)4 * jpeg->output_width,

@@ -69,8 +69,7 @@ struct picture_part {
 	uint32_t x, y, width, height;
 };
 
-/* Decodes a part of an overview's file. It has the same pixels as in the whole picture. BM_ENOMEM.
- */
+/* Decodes a part of an overview's file. Its pixels are those of the whole. BM_ENOMEM. */
 int picture_decode_part(struct picture_source *source, struct picture_part part, uint8_t *pixels,
 			size_t pitch) BM_MUST_CHECK;
 /* Frees the pixels. They are not wiped: the sandbox's memory ends with its picture. */
