@@ -227,10 +227,10 @@ class Site:
         self.daemon.terminate()
         self.daemon.wait()
 
-    def settle(self) -> None:
-        """Waits until the daemon has nothing left to do. The scrub may begin half a second after a change."""
+    def settle(self, pid: int = 0) -> None:
+        """Waits until the daemon, or another one, has nothing left to do. The scrub may begin half a second after a change."""
         before = -1.0
-        while (now := processor_seconds(self.daemon.pid)) - before > 0.01:
+        while (now := processor_seconds(pid or self.daemon.pid)) - before > 0.01:
             before = now
             time.sleep(0.6)
 
