@@ -53,7 +53,7 @@ FUZZ_MAIN    := $(if $(filter fuzz,$(MODE)),-fsanitize=fuzzer,$B/obj/tests/fuzz/
 FUZZ_OBJ_subject := $(filter-out %/main.c.o,$(call objects,cli))
 FUZZ_OBJ_mjpeg   := $B/obj/cli/lane/mjpeg.c.o
 # What turns requests into messages; the target is the service.
-FUZZ_OBJ_osia    := $(filter-out $(addprefix %/,main.c.o gateway.c.o http.c.o callback.c.o tally.c.o),$(call objects,osia))
+FUZZ_OBJ_osia    := $(filter-out $(addprefix %/,main.c.o gateway.c.o http.c.o callback.c.o revoked.c.o tally.c.o),$(call objects,osia))
 
 # What reads the broker's frames, MOSIP's requests and sealed documents.
 FUZZ_OBJ_mosip   := $(addprefix $B/obj/gateway/mosip/,job.c.o stomp.c.o)

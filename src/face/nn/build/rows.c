@@ -8,32 +8,6 @@ static bool rows_is_last_axis(const struct build_node *node, int64_t missing)
 	return axis == -1 || axis == (int64_t)node->in[0]->rank - 1;
 }
 
-bool build_is_list(const struct nn_tensor *tensor)
-{
-	return !nn_is_constant(tensor) && tensor->rank == 3;
-}
-
-int build_by_list(struct build *build, struct build_node *node, struct nn_tensor *in,
-		  nn_row_function *function, float constant)
-{
-	struct nn_tensor *row;
-	int error = build_dense(build, in, &row);
-
-	if (!error)
-		error = build_view(build, row, &row);
-	if (error)
-		return error;
-	nn_set_rows(row, 3, (size_t[]){1, 1, nn_count(in)});
-	error = build_by_rows(build, node, row, function, constant);
-	if (!error)
-		error = build_view(build, node->out, &node->out);
-	if (error)
-		return error;
-	memcpy(node->out->dim, in->dim, sizeof(in->dim));
-	build_lay_densely(node->out);
-	return 0;
-}
-
 int build_softmax(struct build *build, struct build_node *node)
 {
 	float factor;
