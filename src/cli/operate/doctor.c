@@ -11,7 +11,6 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 #include <pwd.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -45,30 +44,6 @@
 #define CONNECTION_FILES   64 /* what the daemon has open beside its connections */
 #define BACKUP_KEY         "/etc/biomatchd/backup.pub"
 #define BACKUP_OLD_SECONDS (36 * 3600) /* as for the alert BiomatchBackupOld */
-
-void doctor_say(struct doctor *d, enum verdict verdict, const char *part, const char *fix,
-		const char *format, ...)
-{
-	static const char *const verdicts[] = {"good", "warn", "WRONG"};
-	char text[1024], clean[1024];
-	va_list args;
-
-	va_start(args, format);
-	vsnprintf(text, sizeof(text), format, args);
-	va_end(args);
-	text_clean(text, clean, sizeof(clean));
-	d->wrong = d->wrong || verdict == DOCTOR_WRONG;
-	if (d->findings) {
-		json_array_append_new(d->findings,
-				      json_pack("{s:s,s:s,s:o,s:s*}", "part", part, "verdict",
-						verdicts[verdict], "found", text_json(clean), "fix",
-						verdict ? fix : NULL));
-		return;
-	}
-	printf("%-6s %-14s %s\n", verdicts[verdict], part, clean);
-	if (verdict && fix)
-		printf("%-6s %-14s do: %s\n", "", "", fix);
-}
 
 static void doctor_kernel(struct doctor *d)
 {
@@ -148,15 +123,6 @@ static X509 *doctor_certificate(struct doctor *d, const char *part, const char *
 		doctor_say(d, is_soon ? DOCTOR_WARN : DOCTOR_GOOD, part, fix,
 			   "%s ends on %s, in %d days", path, text, days);
 	return cert;
-}
-
-const struct yaml_value *doctor_find(const struct yaml_value *map, const char *key)
-{
-	const struct yaml_value *value = map->kind == YAML_MAP ? map->first : NULL;
-
-	while (value && strcmp(value->key, key))
-		value = value->next;
-	return value;
 }
 
 static bool doctor_lists(const struct yaml_value *list, const char *text)
@@ -438,11 +404,6 @@ static void doctor_size(struct doctor *d, const char *line)
 		   strcmp(limit, "calibration") ? "raise the purpose's gallery_size" : fix,
 		   "gallery %s has %.0f %% of the references that the %s of purpose %s allows",
 		   gallery, 100 * used, limit, purpose);
-}
-
-bool doctor_has_units(const struct doctor *d)
-{
-	return !d->cli->options.config && !access("/run/systemd/system", F_OK);
 }
 
 /* Returns the value of a metric without labels, or -1. */
