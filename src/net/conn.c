@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 
 #include "base/bytes.h"
@@ -334,11 +335,12 @@ static bool conn_read(struct conn *conn)
 	int64_t now = clock_monotonic_ns(), until = now + METER_TURN_NS;
 
 	for (; now < until && !conn->streams.is_full; now = clock_monotonic_ns()) {
+		const size_t piece = MAX(CONN_PIECE, net_meter_data_left(&conn->streams.meter));
 		bool works = true;
 		int n;
 
 		ERR_clear_error();
-		n = SSL_read(conn->ssl, scratch, CONN_PIECE);
+		n = SSL_read(conn->ssl, scratch, (int)MIN(piece, LOOP_SCRATCH));
 		if (n > 0)
 			works = conn_receive(conn, (struct bytes){scratch, (size_t)n}, now);
 		else if (conn->streams.meter.budget < 0)

@@ -3,6 +3,9 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/param.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 
@@ -11,6 +14,8 @@
 #define FIRST_ROOM (64 * 1024)
 /* A message of unknown length is often small, and must then count as small. */
 #define FIRST_BARE_ROOM (4 * 1024)
+/* A large message gets addresses for this many times its room, so that it is seldom copied. */
+#define RESERVE 8
 
 int grpc_timeout_parse(const char *s, size_t len, int64_t *ns)
 {
@@ -119,17 +124,11 @@ bool grpc_traceparent_valid(const char *s, size_t len)
 	       strspn(text + 3, "0") < 32 && strspn(text + 36, "0") < 16;
 }
 
-/* Up to the whole message; a plain realloc would leave the old bytes behind. */
-static int grpc_reader_grow(struct grpc_reader *reader)
+/* A plain realloc would leave the old bytes behind. */
+static int grpc_reader_move(struct grpc_reader *reader, size_t size)
 {
-	const size_t first = reader->is_bare ? FIRST_BARE_ROOM : FIRST_ROOM;
-	size_t room = reader->room ? 2 * reader->room : first;
-	uint8_t *data;
+	uint8_t *data = malloc(size);
 
-	if (room > reader->len)
-		room = reader->len ? reader->len : 1;
-	assert(room > reader->filled);
-	data = malloc(room);
 	if (!data)
 		return BM_ENOMEM;
 	if (reader->data) {
@@ -138,6 +137,32 @@ static int grpc_reader_grow(struct grpc_reader *reader)
 		free(reader->data);
 	}
 	reader->data = data;
+	reader->reserved = size;
+	return 0;
+}
+
+/* One call is faster than a fault for each page. If the kernel lacks it, the faults come. */
+static void grpc_populate(uint8_t *from, size_t len)
+{
+	const size_t before = (uintptr_t)from % (size_t)getpagesize();
+
+	(void)madvise(from - before, before + len, MADV_POPULATE_WRITE);
+}
+
+/* Doubles the room, up to the whole message. Reserved addresses beyond it take no memory. */
+static int grpc_reader_grow(struct grpc_reader *reader)
+{
+	const size_t first = reader->is_bare ? FIRST_BARE_ROOM : FIRST_ROOM;
+	const size_t most = reader->len ? reader->len : 1;
+	const size_t room = MIN(reader->room ? 2 * reader->room : first, most);
+	const bool is_large = room > FIRST_ROOM;
+
+	assert(room > reader->filled);
+	if ((!reader->data || room > reader->reserved) &&
+	    grpc_reader_move(reader, is_large ? MIN(RESERVE * room, most) : room))
+		return BM_ENOMEM;
+	if (is_large)
+		grpc_populate(reader->data + reader->filled, room - reader->filled);
 	reader->room = room;
 	return 0;
 }

@@ -37,10 +37,11 @@ struct grpc_reader {
 	uint8_t prefix[GRPC_PREFIX];
 	size_t prefix_len;
 	uint8_t *data;
-	size_t len;    /* of the message, once the prefix is there */
-	size_t filled; /* of it, arrived */
-	size_t room;   /* allocated: follows what arrives, not what is announced */
-	bool is_bare;  /* see grpc_reader_expect; len is then an upper limit */
+	size_t len;      /* of the message, once the prefix is there */
+	size_t filled;   /* of it, arrived */
+	size_t room;     /* in memory: follows what arrives, not what is announced */
+	size_t reserved; /* the size of the allocation */
+	bool is_bare;    /* see grpc_reader_expect; len is then an upper limit */
 };
 
 /*

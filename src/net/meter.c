@@ -116,3 +116,8 @@ bool net_meter_count(struct net_meter *meter, struct bytes in, int64_t now_ns)
 	}
 	return meter->budget >= 0;
 }
+
+size_t net_meter_data_left(const struct net_meter *meter)
+{
+	return meter->head[3] == TYPE_DATA ? meter->payload : 0;
+}

@@ -31,7 +31,7 @@
 #define METER_PER_SENT 2
 /* A turn of the connection; and what it may use at once of the time that its share gives. */
 #define METER_TURN_NS  (CLOCK_NS_PER_MS / 4)
-#define METER_TIME_MAX (5 * CLOCK_NS_PER_MS)
+#define METER_TIME_MAX (25 * CLOCK_NS_PER_MS) /* enough for three frames of 4K */
 /* Who connects again does not have all of it again. */
 #define METER_TIME_FIRST CLOCK_NS_PER_MS
 
@@ -51,6 +51,8 @@ struct net_meter {
 void net_meter_init(struct net_meter *meter, unsigned share, int64_t now_ns);
 /* Reads bytes as they came from the peer; false once the budget is spent. */
 bool net_meter_count(struct net_meter *meter, struct bytes in, int64_t now_ns);
+/* Returns the bytes that the current frame still has, if it is a DATA frame. */
+size_t net_meter_data_left(const struct net_meter *meter);
 /* A call has come. */
 void net_meter_give_call(struct net_meter *meter);
 /* A DATA frame has been sent. */

@@ -118,8 +118,8 @@ server:
       range: [1, 100]
       tuning: true
       text: >-
-        The share of a thread's time, in per cent, that one connection may use beyond bursts of 5 ms. A connection that
-        needs more waits between its turns. Raise it for a client that loads a whole register through one connection.
+        The share of a thread's time, in per cent, that one connection may use beyond bursts of 25 ms. A connection
+        that needs more waits between its turns. Raise it for a client that loads a whole register through one connection.
     handshake:
       kind: duration
       default: 5s
