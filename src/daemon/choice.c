@@ -200,3 +200,18 @@ bool choice_watch(struct choice *choice, const struct daemon *daemon, char out[P
 	choice->next_look_ns = now_ns + CHOICE_LOOK_NS;
 	return false;
 }
+
+void choice_describe(const struct conf *given, char *dir, char out[DAEMON_MESSAGE_LEN])
+{
+	struct conf conf = *given;
+	struct choice choice;
+
+	conf.store.path = dir;
+	choice_init(&choice, &conf);
+	*out = '\0';
+	if (*choice.missing.name)
+		(void)choice_advise(&choice.missing, out);
+	else if (strcmp(choice.pack, conf.face.pack) != 0)
+		snprintf(out, DAEMON_MESSAGE_LEN, "the service will use the pack %.200s",
+			 choice.pack);
+}

@@ -26,6 +26,9 @@ void choice_init(struct choice *choice, const struct conf *given);
 bool choice_find(const struct conf *conf, const struct gallery_info *gallery, char out[PATH_MAX]);
 /* Says how to get that pack, and returns BM_EMODEL. */
 int choice_advise(const struct gallery_info *gallery, char message[DAEMON_MESSAGE_LEN]);
+/* Says which other pack the store in `dir` will use, or how to get it. Empty if the given one fits.
+ */
+void choice_describe(const struct conf *given, char *dir, char out[DAEMON_MESSAGE_LEN]);
 /*
  * Returns true if a running daemon cannot read its store, and `out` has a pack that can. A follower
  * learns the model from its first changes, and a pack may be installed at any time.

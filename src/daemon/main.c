@@ -405,18 +405,6 @@ static int main_prepare_offline(const struct arguments *given, const struct conf
 	return main_work_offline(&a, &conf);
 }
 
-static void main_tell_pack(const struct conf *conf)
-{
-	char message[DAEMON_MESSAGE_LEN];
-	struct choice choice;
-
-	choice_init(&choice, conf);
-	if (*choice.missing.name && choice_advise(&choice.missing, message))
-		puts(message);
-	else if (strcmp(choice.pack, conf->face.pack) != 0)
-		printf("the service will use the pack %s\n", choice.pack);
-}
-
 int main(int argc, char **argv)
 {
 	static const struct argp argp = {
@@ -446,8 +434,6 @@ int main(int argc, char **argv)
 		status = main_prepare_offline(&a, &choice.conf);
 	else
 		status = a.check ? main_check(&a, &choice.conf) : main_run(&a, &choice);
-	if (!status && (a.restore || a.load))
-		main_tell_pack(conf);
 	conf_close(conf);
 	return status;
 }

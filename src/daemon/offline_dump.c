@@ -173,6 +173,7 @@ int offline_load(const struct conf *conf, const char *file, const char *private_
 	struct envelope_key *key = NULL;
 	struct staging_dir staging;
 	uint64_t entries;
+	char pack[DAEMON_MESSAGE_LEN] = "";
 	int error = offline_make_staging(&offline, conf, &staging);
 
 	if (error)
@@ -188,9 +189,13 @@ int offline_load(const struct conf *conf, const char *file, const char *private_
 	if (!error)
 		error = offline_check_dir(conf, staging.dir, false, message, &entries);
 	if (!error)
+		choice_describe(conf, staging.dir, pack);
+	if (!error)
 		error = offline_move_in(&offline, conf, &staging);
 	unfinished_remove();
 	if (!error)
 		offline_tell_counts(conf->store.path, "loaded and checked,", &feed.counts);
+	if (!error && *pack)
+		puts(pack);
 	return error;
 }

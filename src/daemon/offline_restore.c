@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/unfinished.h"
+#include "choice.h"
 #include "offline_store.h"
 #include "store/audit/damage.h"
 #include "store/audit/fork.h"
@@ -172,6 +173,7 @@ int offline_restore(const struct conf *conf, const char *file, const char *priva
 {
 	struct restoring r = {.offline = {.message = message, .salvage = salvage}, .conf = conf};
 	struct envelope_key *key = NULL;
+	char pack[DAEMON_MESSAGE_LEN] = "";
 	int error = offline_make_staging(&r.offline, conf, &r.staging);
 
 	if (error)
@@ -185,9 +187,13 @@ int offline_restore(const struct conf *conf, const char *file, const char *priva
 	if (!error)
 		error = offline_finish_staging(&r);
 	if (!error)
+		choice_describe(conf, r.staging.dir, pack);
+	if (!error)
 		error = offline_move_in(&r.offline, conf, &r.staging);
 	unfinished_remove();
 	if (!error)
 		offline_print_restored(&r);
+	if (!error && *pack)
+		puts(pack);
 	return error;
 }
