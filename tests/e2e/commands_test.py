@@ -130,7 +130,7 @@ class Commands(unittest.TestCase):
                     self.assertEqual(fault(words, (), False), "")
 
     def test_make(self) -> None:
-        rules = "".join(read(os.path.join(ROOT, path)).decode() for path in ("Makefile", "bench/bench.mk", "bench/recognisers.mk", "tests/fuzz/fuzz.mk"))
+        rules = "".join(read(os.path.join(ROOT, path)).decode() for path in ("Makefile", *glob.glob(ROOT + "/bench/*.mk"), "tests/fuzz/fuzz.mk"))
         targets = set(" ".join(re.findall(r"^([a-z][\w -]*):(?!=)", rules, re.M)).split())
         for path in PAGES:
             for quoted in re.findall(r"(?:^|[`&] ?)make ((?:[a-z][a-z-]+ ?)+)(?=[A-Z`&\n])", read(os.path.join(ROOT, path)).decode(), re.M):

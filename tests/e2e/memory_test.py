@@ -109,7 +109,7 @@ class StartTest(MemoryTest):
         if re.search("status [1-9][0-9]*: (.*\n)*biomatchd: .", text):
             return
         self.assertRegex(text, "status -(6|11):")
-        self.assertTrue("CRYPTO_THREAD_run_once" in self.callers() or "nss_database.c" in text, self.callers() + text)
+        self.assertTrue(re.search("CRYPTO_THREAD_run_once|__nss_database_get", self.callers()) or "nss_database.c" in text, self.callers() + text)
         self.faults += 1
 
     def test_start(self):

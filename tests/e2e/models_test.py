@@ -212,8 +212,8 @@ class StagedTest(Models):
         # One of the two is missed by either at any target; the policy has these purposes that verify.
         forecasts = self.status().staged.forecasts
         self.assertEqual([(f.purpose, f.verifications, f.missed_by_serving.rate, f.missed_by_staged.rate) for f in forecasts],
-                         [("gate", 2, 0.5, 0.5), ("capture", 2, 0.5, 0.5)])
-        self.assertEqual([f.target_fmr for f in forecasts], [0.001, 0.001])
+                         [("gate", 2, 0.5, 0.5), ("capture", 2, 0.5, 0.5), ("early", 2, 0.5, 0.5)])
+        self.assertEqual([f.target_fmr for f in forecasts], [0.001] * 3)
         # The report has these two under both, beside all that the first one has decided.
         self.assertEqual(self.matched(), {
             (MODEL, ""): (2, 1), (MODEL, "turned/2.0"): (1, 1), ("turned/2.0", "turned/2.0"): (1, 1)})

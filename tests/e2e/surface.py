@@ -160,14 +160,14 @@ def signatures(prefix: str, nodes: list[ast.stmt]) -> Iterator[str]:
 
 
 def is_kept(line: str, names: set[str]) -> bool:
-    """Whether a name is still there. An option may get a short form, and a command or function take more than before."""
+    """Whether a name is still there. An option may get a short form, a last argument become optional, and a command or function take more than before."""
     if line in names:
         return True
     kind = line.split(" ", 1)[0]
     if kind == "option":
         return any(now.startswith(line + " -") for now in names)
     if kind == "command":
-        return any(now.startswith(line.rstrip() + " [") for now in names)
+        return re.sub(r"\w+$", r"[\g<0>]", line) in names or any(now.startswith(line.rstrip() + " [") for now in names)
     if kind == "node" and re.search(r"(: Call|<any>|: object|(code|reason): string);$", line):
         # A type that was left open may become exact. client_types_test.py checks that right programs still compile.
         return any(re.split("[:(<]", now)[0] == re.split("[:(<]", line)[0] for now in names)

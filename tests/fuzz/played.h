@@ -14,6 +14,7 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/crls.h"
 #include "base/log.h"
 #include "fuzz.h"
 #include "net/conn.h"
@@ -232,6 +233,7 @@ static void played_open(size_t most_bytes, const struct net_web *web,
 			  .close = handler_close,
 		  });
 	core.tls = SSL_CTX_new(TLS_server_method());
+	REQUIRE(core.tls && !crls_attach(crls_new(), SSL_CTX_get_cert_store(core.tls)));
 	certificate = X509_new();
 	REQUIRE(certificate && core.tls && !conns_open(&core, 0, &conns) &&
 		!lobby_open(&core, &conns, 1, &lobby, message));
