@@ -285,7 +285,7 @@ static void scan_heads_span(const uint8_t *plane, size_t n, const struct by_sign
 	uint64_t found[CODE_MAX_PROBES * SIGN_BLOCKS_AT_ONCE];
 	size_t blocks = SIGN_BLOCKS_AT_ONCE;
 
-	for (size_t p = 0; p < m; p++)
+	for (size_t p = 0; p < CODE_MAX_PROBES; p++)
 		spans[p].blocks = 0;
 	for (size_t b = 0; b < apart; b++) {
 		while (b + (blocks - 1) * apart >= n)

@@ -88,9 +88,11 @@ static uint64_t messages_number(bool *damaged, struct bytes message, uint32_t nu
 
 static struct bytes messages_domain(bool *damaged, struct bytes message, uint32_t number)
 {
-	const struct bytes domain = messages_bytes(damaged, message, number);
+	struct bytes domain = messages_bytes(damaged, message, number);
 
-	return onnx_is(domain, "ai.onnx") ? (struct bytes){0} : domain;
+	if (onnx_is(domain, "ai.onnx"))
+		domain.len = 0;
+	return domain;
 }
 
 static void messages_add_dim(struct onnx_dims *dims, uint64_t size)
