@@ -7,6 +7,7 @@ import os
 import re
 import signal
 import subprocess
+import time
 import unittest
 import urllib.parse
 import urllib.request
@@ -166,9 +167,9 @@ class PrometheusTest(Served):
             self.lane.identify(picture(self.ada[1]))
             with self.assertRaises(grpc.RpcError):
                 self.lane.verify("ada-0", picture(self.ada[1]), gallery="arrivals")
-            done = self.daemon.metrics()['biomatch_estate_calls_total{site="hall",class="lane",status="OK"}']
-            wait_for(lambda: prometheus.value('biomatch_estate_calls_total{site="hall",class="lane",status="OK"}') == done,
-                     "the scrape")
+            wait_for(lambda: "biomatch_travellers_stopped_total{" in self.daemon.page("/metrics")[1], "a stopped traveller")
+            later = "timestamp(up == 1) and timestamp(up) > %f" % time.time()
+            wait_for(lambda: prometheus.value(later), "a scrape that began after the calls")
         for query in sorted(queries):
             with self.subTest(query):
                 found = prometheus.get("query", query=query.replace("$__rate_interval", "1m").replace("$instance", ".*"))["result"]
