@@ -1,0 +1,169 @@
+# Builds and runs the tests. The Makefile describes each command.
+
+# tests/unit/<module>/<name>_test.c links its module's closure; tests/loopback
+# links the service's.
+UNIT_SRC     := $(wildcard tests/unit/*/*_test.c)
+LOOPBACK_SRC := $(wildcard tests/loopback/*_test.c)
+UNIT_BIN     := $(patsubst tests/%.c,$B/tests/%,$(UNIT_SRC) $(LOOPBACK_SRC))
+$B/obj/tests/unit/score/head_test.c.o: CFLAGS += -Wno-psabi
+# The cases of promtool, which it reads, are YAML.
+$B/tests/unit/alerts/rules_test: $B/lib/libconf.a
+LIBS_rules_test := $B/lib/libconf.a $B/lib/libbase.a -lyaml -lxxhash -lsystemd
+$B/tests/unit/dump/long_reads_test: $B/lib/libbackup.a
+LIBS_long_reads_test := $(foreach d,backup db keys base,$B/lib/lib$d.a) $(LIBS_db) $(LIBS_base)
+LIBS_order_test := $(addprefix -Wl$(comma)--wrap=,order_rows_due order_admit catalog_is_ordered db_commit blocks_write)
+LIBS_access_test := -Wl,--wrap=audit_search
+LIBS_face_test := -lturbojpeg
+LIBS_assess_test := -lturbojpeg
+LIBS_quality_test := -lturbojpeg
+LIBS_picture_test := -lturbojpeg -lwebpmux
+LIBS_camera_files_test := -lturbojpeg -lwebpmux
+LIBS_liveness_test := -lturbojpeg
+LIBS_scene_test := -lturbojpeg -lpng16 -lopenjp2
+LIBS_faceworker_test := -lturbojpeg -lpng16 -lopenjp2 -lwebp -lwebpmux -ltiff -lgif -lheif
+test_module   = $(if $(filter loopback%,$1),service,$(word 2,$(subst /, ,$1)))
+test_libs     = $(foreach d,$(call test_module,$1) $(call linked,$(call test_module,$1)),$B/lib/lib$d.a)
+
+$B/obj/tests/%.c.o: tests/%.c Makefile tests/tests.mk | $(GEN)/stamp
+	@mkdir -p $(@D)
+	$(Q)$(CC) $(CPPFLAGS) -DBUILD_DIR='"$B"' -Itests/support -include errors.h $(CFLAGS) -c $< -o $@
+
+define test_rule
+$B/tests/$1: $B/obj/tests/$1.c.o $(call test_libs,$1)
+	@mkdir -p $$(@D)
+	@echo '  TEST    $$@'
+	$(Q)$(CC) $$< -o $$@ $$(LDFLAGS) -Wl,--start-group $(call test_libs,$1) \
+		-Wl,--end-group $(call liblibs,$(call test_module,$1)) $(LIBS_$(notdir $1)) -lcmocka
+endef
+$(foreach t,$(patsubst tests/%.c,%,$(UNIT_SRC) $(LOOPBACK_SRC)),$(eval $(call test_rule,$t)))
+
+# Power cuts, failing disks and memory that runs out, through shims that are preloaded.
+$B/tests/crash/%.so: tests/crash/%.c tests/crash/%.h
+	@mkdir -p $(@D)
+	@echo '  LINK    $@'
+	$(Q)$(CC) $(CPPFLAGS) $(filter-out -fsanitize%,$(CFLAGS)) -shared $< -o $@ -ldl
+
+# Hide the warnings of PostgreSQL from a daemon, and slow its disk down.
+$B/tests/e2e/%.so: tests/e2e/%.c
+	@mkdir -p $(@D)
+	$(Q)$(CC) $(CPPFLAGS) $(filter-out -fsanitize% -MMD -MP,$(CFLAGS)) -shared $< -o $@ -ldl
+
+include tests/e2e/seeded/seeded.mk
+
+SHIMS         := $B/tests/crash/shim.so $B/tests/crash/alloc.so $B/tests/e2e/deaf.so $B/tests/e2e/slow.so \
+                 $B/tests/e2e/large_pages.so $(SEEDED)
+CRASH_MODULES := backup $(call uniq,writer $(call linked,writer) audit $(call linked,audit))
+CRASH_LIBS    := $(foreach d,$(CRASH_MODULES),$B/lib/lib$d.a)
+CRASH_SRC     := $(addprefix tests/crash/,powercut_test.c driver.c disk.c)
+$B/tests/crash/powercut_test: $(CRASH_SRC) $(wildcard tests/crash/*.h tests/support/*.h) \
+		$B/tests/crash/shim.so $(CRASH_LIBS)
+	@echo '  TEST    $@'
+	$(Q)$(CC) $(CPPFLAGS) -DBUILD_DIR='"$B"' -Itests/support -Itests/crash -include errors.h \
+		$(filter-out -MMD -MP,$(CFLAGS)) $(CRASH_SRC) -o $@ $(LDFLAGS) -Wl,--start-group \
+		$(CRASH_LIBS) -Wl,--end-group $(foreach d,$(CRASH_MODULES),$(LIBS_$d)) -lcmocka
+
+include tests/support/avx512/avx512.mk
+include tests/fuzz/fuzz.mk
+
+tests: all $(UNIT_BIN) $(FUZZ_BIN) $B/tests/crash/powercut_test $(SHIMS)
+
+unit: tests
+	tests/run $B unit fuzz loopback
+
+e2e: all $(SHIMS)
+	tests/run $B e2e
+
+# The programs of tests that a word of T names a part of.
+TEST_BIN = $(UNIT_BIN) $(FUZZ_BIN) $B/tests/crash/powercut_test
+check: all $(foreach w,$T,$(foreach t,$(TEST_BIN),$(if $(findstring $w,$(t:$B/tests/%=%)),$t))) $(SHIMS)
+	$(if $T,,$(error say which tests, as in "make check T=batch"))
+	tests/run $B $T
+
+test:
+	./scripts/setup quick
+	$(MAKE) --no-print-directory $(JOBS) tests lint-c
+	tests/run $B quick
+
+test-all:
+	./scripts/setup tests
+	$(MAKE) --no-print-directory $(JOBS) tests lint former
+	tests/run $B all
+
+former:
+	+tests/former build
+
+# Whatever has threads, and the whole daemon as it starts and stops under load.
+THREADED := loopback $(addprefix unit/,alerts base/ batch client console db/db_test gallery metrics net passport service writer) \
+            e2e/stop_test e2e/walk_test e2e/walk_command_test e2e/try_test e2e/osia_test e2e/mosip_test
+test-threads:
+	SEARCH_GALLERIES=5 $(MAKE) --no-print-directory MODE=tsan check T="$(THREADED)"
+
+test-crash: $B/tests/crash/powercut_test
+	CRASH_IMAGES=100000 $<
+
+test-cluster: all $(SHIMS)
+	./scripts/setup cluster
+	CYCLES=$(or $(CYCLES),300) tests/e2e/machines_test.py $B
+
+test-seeded: all $(SHIMS)
+	./scripts/setup tests
+	STEPS=$(or $(STEPS),100000) SEED=$(or $(SEED),$(shell date +%s)) tests/e2e/seeded_test.py $B
+
+test-unmended: all $(SHIMS)
+	./scripts/setup tests
+	tests/e2e/unmended.py $B
+
+test-keycloak: all
+	./scripts/setup tests
+	tests/e2e/keycloak.py $B
+
+test-search: $B/tests/unit/gallery/search_test
+	SEARCH_GALLERIES=10000 $<
+
+test-memory: all $(SHIMS)
+	MEMORY_SHARE=1 tests/e2e/memory_test.py $B
+
+build/ir100.onnx: bench/recognisers_graphs.py $(PEERS)/installed
+	PYTHONPATH=bench $(PEERS)/bin/python -B -c 'import recognisers_graphs as g; open("$@", "wb").write(g.NETWORKS["ir100"]())'
+
+test-stage: $(addprefix $B/,biomatchd biomatch biomatch-face biomatch-calibrate) build/ir100.onnx
+	tests/e2e/stage_large.py $B build/ir100.onnx
+
+test-reload: all
+	RELOADS=1000 tests/e2e/reload_test.py $B
+
+# The main end-to-end tests, which do not depend on the pack.
+BOTH_PACKS := $(patsubst %,e2e/%_test,service cli daemon ops backup refer references passport gate fresh)
+test-sface: all
+	TEST_PACK=sface TEST_RECORD= tests/run $B $(BOTH_PACKS)
+
+test-faceplugin: all
+	TEST_PACK=faceplugin TEST_RECORD= tests/run $B $(BOTH_PACKS)
+
+test-deb: deb
+	./scripts/setup
+	tests/fresh-root --with build/deb --with build/samples debian/tests/install debian/tests/installed
+
+test-operate: deb
+	./scripts/setup
+	tests/booted operate
+	tests/booted upgrade
+	tests/booted osia
+	tests/booted mosip
+
+test-offline: deb
+	./scripts/setup
+	tests/booted offline
+
+test-readme:
+	tests/booted readme bookworm
+	tests/booted readme trixie
+
+test-fips:
+	tests/fresh-root --suite trixie "scripts/setup quick" "make all" tests/fips
+
+test-arm64:
+	tests/fresh-root --with build/uplot tests/arm64
+
+test-image: deb
+	tests/image
