@@ -160,14 +160,14 @@ class PrometheusTest(Served):
         self.assertEqual([panel["title"] for panel in panels if not panel.get("targets") and panel["type"] != "row"], [])
         prometheus = Prometheus(self, self.daemon.ops_port())
         self.lane.enrol("stranger", picture(self.strangers[0]))
-        for number in range(2):  # what is first counted between two scrapes has no rate yet
+        # A rate needs two scrapes of its series, and a stopped traveller is counted only when the next one comes.
+        for number in range(3):
             self.lane.enrol("ada-%d" % number, picture(self.ada[0]))
             self.lane.verify("ada-0", picture(self.ada[1]))
             self.lane.verify("nobody", picture(self.ada[1]))
             self.lane.identify(picture(self.ada[1]))
             with self.assertRaises(grpc.RpcError):
                 self.lane.verify("ada-0", picture(self.ada[1]), gallery="arrivals")
-            wait_for(lambda: "biomatch_travellers_stopped_total{" in self.daemon.page("/metrics")[1], "a stopped traveller")
             later = "timestamp(up == 1) and timestamp(up) > %f" % time.time()
             wait_for(lambda: prometheus.value(later), "a scrape that began after the calls")
         for query in sorted(queries):
