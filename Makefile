@@ -343,6 +343,7 @@ crowds: ## learn and measure the crowds of the pack faceplugin on the labelled f
 overprints: ## the same for its measure of overprints
 remainders: ## the same for the thresholds of its morph check
 sface: ## learn the pack sface from the labelled faces in BIOMATCH_DATA
+accuracy-faults: ## learn and measure the recognisability check anew, and measure unknown overprints
 accuracy-packs: ## compare the packs sface and faceplugin on those faces
 accuracy-morphs: ## measure the morph check through a daemon, on BIOMATCH_DATA; MORE=DIR adds people to its gallery
 accuracy-portraits: ## measure what stored portraits cost a later model, on BIOMATCH_DATA; MUCT=DIR adds that set
