@@ -41,8 +41,6 @@ class AuditPlace(Place):
         self.lane.channel.close()
         self.office.channel.close()
         self.assertEqual(self.daemon.stop(how), 0 if how == signal.SIGTERM else -how)
-        if how == signal.SIGKILL:
-            os.remove(self.daemon.port_file)
 
     def connection(self, who="admin", purpose="office"):
         return ["--target=127.0.0.1:%d" % self.port, "--ca=" + self.path("pki/ca.pem"), "--purpose=" + purpose,

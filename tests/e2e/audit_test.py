@@ -153,7 +153,6 @@ class AuditTest(Audited):
         early = self.export(name="early")
         first = self.lane.verify("ada", picture(self.ada[1])).receipt
         self.assertEqual(self.daemon.stop(signal.SIGKILL), -signal.SIGKILL)
-        os.remove(self.daemon.port_file)
         daemon = self.start()
         second = Client(self, daemon.port, "lane").verify("ada", picture(self.ada[1])).receipt
         self.assertEqual(second.sequence, first.sequence + 1)
@@ -200,7 +199,7 @@ class AuditTest(Audited):
         pruned = [e for e in entries if e.operation == "biomatch.v1.AdminService/PruneAudit"]
         self.assertEqual([(e.endpoint, e.erased) for e in pruned], [("biomatch://example/test/admin/1", int(first) - 1)])
         self.assertEqual(self.daemon.stop(), 0)
-        checked = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), "--fsck")
+        checked = self.biomatchd("--fsck")
         self.assertEqual(checked.returncode, 0, checked.stdout)
 
     def test_a_repetition_has_the_first_receipt(self):

@@ -22,14 +22,6 @@ class BackupTest(Served):
             self.assertEqual(run("openssl", "pkey", "-in", self.path(name + ".key"), "-pubout", "-out",
                                  self.path(name + ".pub")).returncode, 0)
 
-    def biomatchd(self, *arguments):
-        return run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), *arguments)
-
-    def good(self, *arguments):
-        done = self.biomatchd(*arguments)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        return done.stdout
-
     def bad(self, status, text, *arguments):
         done = self.biomatchd(*arguments)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
@@ -50,7 +42,7 @@ class BackupTest(Served):
         return found.stdout
 
     def backup(self, name):
-        return self.good("--backup=" + self.path(name), "--key=" + self.path("backup.pub"))
+        return self.offline("--backup=" + self.path(name), "--key=" + self.path("backup.pub"))
 
     def timer_runs(self, key="backup.pub"):
         """What the timer's unit runs, with the installed paths in the place."""
@@ -85,7 +77,7 @@ class BackupTest(Served):
         shutil.rmtree(self.path("store"))
         os.mkdir(self.path("store"))
         os.chmod(self.path("store"), 0o775)  # as many users make one
-        self.good("--restore=" + self.path("backups/" + made[-1]), "--key=" + self.path("backup.key"))
+        self.offline("--restore=" + self.path("backups/" + made[-1]), "--key=" + self.path("backup.key"))
         self.assertIn("g2", self.galleries())
 
     def test_backup_beside_writes(self):
@@ -108,7 +100,7 @@ class BackupTest(Served):
         try:
             for n in range(3):
                 self.backup("backup-%d" % n)
-                self.good("--fsck")
+                self.offline("--fsck")
         finally:
             ended.set()
             writer.join()
@@ -119,11 +111,10 @@ class BackupTest(Served):
         self.assertNotIn(b"before", sealed)
         self.assertEqual(os.stat(self.path("backup-2")).st_mode & 0o777, 0o600)
         for n in range(3):
-            shutil.rmtree(self.path("store"))
-            os.mkdir(self.path("store"), 0o700)
-            self.good("--restore=" + self.path("backup-%d" % n), "--key=" + self.path("backup.key"))
+            self.empty_store()
+            self.offline("--restore=" + self.path("backup-%d" % n), "--key=" + self.path("backup.key"))
             self.assertEqual(os.listdir(self.path("store")), ["data.mdb"])
-            self.good("--fsck")
+            self.offline("--fsck")
             found = self.galleries()
             self.assertIn("before", found)
             self.assertIn("people", found)
@@ -156,7 +147,7 @@ class BackupTest(Served):
         self.bad(78, "another key", "--restore=" + file, private)
         os.rename(self.path("kept.key"), self.path("store.key"))
         self.assertEqual(os.listdir(self.path("store")), [])
-        self.good("--restore=" + file, private)
+        self.offline("--restore=" + file, private)
 
     @needs("root")
     def test_root_works_for_the_service(self):
@@ -164,12 +155,11 @@ class BackupTest(Served):
         service = 65534
         self.backup("backup")
         self.assertEqual(self.daemon.stop(), 0)
-        shutil.rmtree(self.path("store"))
-        os.mkdir(self.path("store"), 0o700)
+        self.empty_store()
         os.chown(self.path("store"), service, service)
-        self.good("--restore=" + self.path("backup"), "--key=" + self.path("backup.key"))
+        self.offline("--restore=" + self.path("backup"), "--key=" + self.path("backup.key"))
         self.assertEqual(os.stat(self.path("store/data.mdb")).st_uid, service)
-        self.good("--fsck")
+        self.offline("--fsck")
         self.backup("again")
 
     def test_ended_halfway(self):
@@ -190,7 +180,7 @@ class BackupTest(Served):
         for name in ("store", "store/restore.new"):
             os.mkdir(self.path(name), 0o700)
         shutil.copy(self.path("backup"), self.path("store/restore.new/data.mdb"))
-        self.good("--restore=" + self.path("backup"), "--key=" + self.path("backup.key"))
+        self.offline("--restore=" + self.path("backup"), "--key=" + self.path("backup.key"))
         self.assertEqual(os.listdir(self.path("store")), ["data.mdb"])
 
     def test_fsck_judges_signatures(self):
@@ -200,8 +190,8 @@ class BackupTest(Served):
         self.assertEqual(self.daemon.stop(), 0)
         self.cert("audit", self.path("stranger"))
         ours, stranger = ("--public-key=" + self.path(name + ".pem") for name in ("audit", "stranger"))
-        self.assertIn("signatures judged", self.good("--fsck", ours))
-        self.good("--fsck", stranger, ours)
+        self.assertIn("signatures judged", self.offline("--fsck", ours))
+        self.offline("--fsck", stranger, ours)
         done = self.biomatchd("--fsck", stranger)
         self.assertEqual(done.returncode, 74, done.stdout + done.stderr)
         self.assertIn("no trusted key has signed", done.stdout)
@@ -214,7 +204,7 @@ class BackupTest(Served):
         """A flipped bit in a template, a subject or an audit entry is told."""
         self.assertEqual(self.lane.enrol("ada", picture(self.ada[0]), site="a-site-to-be-damaged").outcome, 1)
         self.assertEqual(self.daemon.stop(), 0)
-        self.assertIn("good", self.good("--fsck"))
+        self.assertIn("good", self.offline("--fsck"))
         path = self.path("store/data.mdb")
         with open(path, "rb") as file:
             data = file.read()

@@ -4,47 +4,19 @@
 import concurrent.futures
 import itertools
 import json
-import os
 import shlex
 import signal
 import unittest
 
 import grpc
 
+from casework import DENIED, FAY, GWEN, NOBODY, REFUSED, SERVICE, UNKNOWN, Cases
 from harness import BUILD, run, wait_for
 from messages import admin, audit, cases, common, enrolment
-from served import ADMIN, ENROLMENT, PEOPLE, POLICY, Client, Served, picture, png, read
-
-SERVICE = "/biomatch.v1.CaseService/"
-GATE = POLICY[POLICY.index("  - name: gate"):POLICY.index("  - name: office")]
-DESK = """  - name: desk
-    legal_basis: test
-    classes: [admin]
-    operations: [cases, hold]
-    galleries: [people]
-    priority: bulk
-  - name: elsewhere
-    legal_basis: test
-    classes: [admin]
-    operations: [cases]
-    galleries: [others]
-    priority: bulk
-"""
-REFUSED, DENIED, UNKNOWN = grpc.StatusCode.FAILED_PRECONDITION, grpc.StatusCode.PERMISSION_DENIED, grpc.StatusCode.NOT_FOUND
-NOBODY = png(300, 300)
-FAY, GWEN = (read(os.path.join(PEOPLE, name, "01.jpg")) for name in ("fay", "gwen"))
+from served import ADMIN, ENROLMENT, Client, picture, read
 
 
-def opening(name, rule):
-    return GATE.replace("name: gate", "name: " + name) + "    cases: {%s}\n" % rule
-
-
-class CasesTest(Served):
-    policy = (POLICY + DESK + opening("watched", "open: [refer, duplicate], keep: 1h, min_rank: 2, keep_image: true, refer_for: 1h")
-              + opening("unsure", "open: [uncertain], keep: 1h").replace("target_fmr: 0.001", "target_fmr: 0.0001\n    refer_fmr: 0.05")
-              + opening("short", "open: [refer], within: 1s, keep: 1h") + opening("brief", "open: [refer], keep: 2s")
-              + opening("also", "open: [refer], keep: 1h"))
-
+class CasesTest(Cases):
     def setUp(self):
         super().setUp()
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/second"), "biomatch://example/test/admin/2")
@@ -54,14 +26,8 @@ class CasesTest(Served):
 
     def restart(self):
         self.daemon.stop(signal.SIGKILL)
-        os.unlink(self.path("port"))
         self.daemon = self.start()
         self.lane, self.office, self.second = (Client(self, self.daemon.port, name) for name in ("lane", "admin", "second"))
-
-    def refer(self, purpose="watched", data=NOBODY, subject="fay"):
-        reply = self.lane.verify(subject, picture(data), purpose=purpose)
-        self.assertEqual(reply.decision, common.DECISION_REFER)
-        return reply.case_id
 
     def work(self, method, client, officer, rank, **more):
         return (client or self.office).call(SERVICE + method, getattr(cases, method + "Request")(
@@ -73,15 +39,12 @@ class CasesTest(Served):
     def decide(self, case, client=None, officer="Chan", rank=3, finding=cases.CASE_FINDING_DIFFERENT, note="scar"):
         return self.work("DecideCase", client, officer, rank, case_id=case, finding=finding, note=note).decided
 
-    def get(self, case, purpose="desk"):
-        return self.office.call(SERVICE + "GetCase", cases.GetCaseRequest(purpose=purpose, case_id=case), cases.GetCaseResponse)
-
     def list(self, purpose="desk", **more):
         return self.office.call(SERVICE + "ListCases", cases.ListCasesRequest(purpose=purpose, **more), cases.ListCasesResponse)
 
     def fsck(self):
         self.daemon.stop()
-        done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), "--fsck")
+        done = self.biomatchd("--fsck")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def test_what_opens_one(self):

@@ -16,15 +16,16 @@ import unittest
 
 import grpc
 
-import page_test
-import top_test
+from casework import DECIDED, SAME, UNDECIDED, Officer, awaited, verdict
+from daemons import Site
 from examples import ADA, python_program
-from harness import BUILD, ROOT, WAIT, Daemon, needs, own_port, require, run, wait_for
-from messages import admin, audit, cases, common, enrolment, health, lanes, liveness, matching, policy
+from harness import BUILD, ROOT, WAIT, needs, own_port, require, run, wait_for
+from messages import admin, audit, cases, common, enrolment, lanes, liveness, matching, policy
 from messages import node as node_messages
 from postgres import Postgres
+from replicas import NODES, OFFICERS, peers, repeat
+from screens import Terminal, look_at
 from served import ADMIN, ENROLMENT, MATCHING, POLICY, Client, Served, picture, png, read, refused, told
-from verdicts_test import DECIDED, SAME, UNDECIDED, Officer, awaited, verdict
 
 STRICT = """  - name: strict
     legal_basis: test
@@ -47,93 +48,8 @@ RIGHTS = """  - name: policy
     operations: [read_policy, propose_policy, approve_policy]
     priority: bulk
 """
-OFFICERS = POLICY[POLICY.index("  - name: gate"):POLICY.index("  - name: office")].replace("name: gate", "name: referred") + """\
-    cases: {open: [refer], keep: 1h}
-  - name: officers
-    legal_basis: test
-    classes: [admin]
-    operations: [cases]
-    galleries: [people]
-    priority: bulk
-"""
 SERVICE, CASES, LANES = "/biomatch.v1.PolicyService/", "/biomatch.v1.CaseService/", "/biomatch.v1.LaneService/"
-NODES = """  - name: nodes
-    legal_basis: test
-    classes: [node]
-    operations: [share]
-    galleries: ["*"]
-    priority: lane
-"""
 CREATED, DUPLICATE = enrolment.ENROL_OUTCOME_CREATED, enrolment.ENROL_OUTCOME_DUPLICATE
-
-
-class Node:
-    """A daemon that shares the log: a directory inside the case's place."""
-
-    def __init__(self, case, name, **options):
-        self.case, self.name, self.daemon = case, name, None
-        self.dir = case.path(name)
-        os.makedirs(self.path("store"))
-        shutil.copy(case.path("dated.key"), self.path("dated.key"))
-        for file in ("store.key", "policy.yaml"):
-            shutil.copy(case.path(file), self.path(file))
-        case.cert("audit", self.path("audit"))
-        os.symlink(case.path("pki"), self.path("pki"))
-        self.configure(**options)
-
-    def path(self, name):
-        return os.path.join(self.dir, name)
-
-    def configure(self, log="postgresql", **options):
-        options = {"conninfo": self.case.postgres.conninfo(), "node": self.name, "patience": "1m", "max_age": "1h",
-                   "dated_key": "dated.key", **options}
-        lines = ["  log: " + log, "  postgresql:"] + ["    %s: %s" % pair for pair in options.items()]
-        text = self.case.configuration().replace("store:\n", "store:\n" + "\n".join(lines) + "\n", 1)
-        text = text.replace("127.0.0.1:0", self.case.address(self.name), 1)
-        with open(self.path("biomatchd.yaml"), "w", encoding="utf-8") as file:
-            file.write(text)
-
-    def start(self):
-        if os.path.exists(self.path("port")):
-            os.unlink(self.path("port"))
-        daemon = self.daemon = Daemon(self)
-        self.case.addCleanup(lambda: daemon.process.poll() is None and (daemon.process.kill(), daemon.process.wait()))
-        self.lane, self.office = Client(self.case, daemon.port, "lane"), Client(self.case, daemon.port, "admin")
-        return self
-
-    def restart(self):
-        self.daemon.stop(signal.SIGKILL)
-        self.start()
-
-    def biomatchd(self, *arguments):
-        return run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), *arguments)
-
-    def digest(self):
-        """Where the store is and what it holds, once every record was checked."""
-        done = self.biomatchd("--fsck")
-        self.case.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        return re.search(r"^change \d+: [0-9a-f]{64}$", done.stdout, re.M).group(0)
-
-    def audit(self, *command):
-        return run(BUILD + "/biomatch", "audit", *command, "--purpose=office", "--target=127.0.0.1:%d" % self.daemon.port,
-                   "--ca=" + self.case.path("pki/ca.pem"), "--cert=" + self.case.path("pki/admin.pem"),
-                   "--key=" + self.case.path("pki/admin.key"))
-
-    def receipts(self, *options):
-        """An export of the audit log, and the end that it was checked to have."""
-        export = self.path("export-%d" % time.monotonic_ns())
-        done = self.audit("export", export)
-        self.case.assertEqual(done.returncode, 0, done.stderr)
-        done = run(BUILD + "/biomatch", "audit", "verify", export, "--public-key=" + self.path("audit.pem"), "--json", *options)
-        self.case.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        return export, json.loads(done.stdout)["head"]
-
-    def serving(self, service):
-        return self.lane.call("/grpc.health.v1.Health/Check", health.HealthCheckRequest(service=service),
-                              health.HealthCheckResponse).status == 1
-
-    def ready(self):
-        return self.daemon.page("/readyz")[0] == 200
 
 
 class ClusterTest(Served):
@@ -149,43 +65,25 @@ class ClusterTest(Served):
         self.ada_templates = [common.Probe(template=self.lane.extract(data)) for data in self.ada]
         self.others = [common.Probe(template=self.lane.extract(data)) for data in self.strangers[:4]]
         self.daemon.stop()
-        with open(self.path("dated.key"), "wb", opener=lambda path, flags: os.open(path, flags, 0o600)) as file:
-            file.write(os.urandom(32))
-        self.nodes, self.addresses = [], {}
+        self.nodes = []
         for name in ("pki/server.pem", "pki/server.key"):
             os.unlink(self.path(name))
         self.cert("server", self.path("pki/ca"), self.path("pki/server"), "localhost", "127.0.0.1", "biomatch://example/hall/node/1")
 
-    def address(self, name):
-        if name not in self.addresses:
-            self.addresses[name] = "127.0.0.1:%d" % own_port(self)
-        return self.addresses[name]
-
-    def bring_up(self, n, **options):
-        first = Node(self, "hall-1", **options)
-        done = first.biomatchd("--log-init")
-        self.assertEqual(done.returncode, 0, done.stderr)
-        self.nodes = [first] + [Node(self, "hall-%d" % (i + 2), **options) for i in range(n - 1)]
+    def bring_up(self, n, with_peers=False, **options):
+        self.nodes = [Site(self, "hall-%d" % (i + 1)) for i in range(n)]
+        if with_peers:
+            options["peers"] = peers(self.nodes)
+        first, *_ = [node.share(**options) for node in self.nodes]
+        first.offline("--log-init")
         for node in self.nodes:
             node.start()
         for node in self.nodes:
             wait_for(node.ready, "a node to have all that the log has")
-        self.repeat(first.office.call, ADMIN + "CreateGallery", admin.CreateGalleryRequest(
+        repeat(first.office.call, ADMIN + "CreateGallery", admin.CreateGalleryRequest(
             purpose="office", request_id="people", name="people"), admin.CreateGalleryResponse)
         self.in_step()
         return self.nodes
-
-    @staticmethod
-    def repeat(call, *arguments):
-        """A request that is sent again under its id, as a client does, until there is an answer."""
-        def answered():
-            try:
-                return call(*arguments)
-            except grpc.RpcError as error:
-                if error.code() not in (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.RESOURCE_EXHAUSTED):
-                    raise
-                return None
-        return wait_for(answered, "an answer")
 
     def in_step(self, nodes=None):
         def same():
@@ -198,6 +96,15 @@ class ClusterTest(Served):
         self.in_step()
         digests = {node.digest() for node in self.nodes}
         self.assertEqual(len(digests), 1, digests)
+
+    def receipts(self, node, *options):
+        """An export of the audit log, and the end that it was checked to have."""
+        export = node.path("export-%d" % time.monotonic_ns())
+        done = node.ask("audit", "export", export)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        done = run(BUILD + "/biomatch", "audit", "verify", export, "--public-key=" + node.path("audit.pem"), "--json", *options)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return export, json.loads(done.stdout)["head"]
 
     def template(self, subject):
         return self.others[sum(subject.encode()) % len(self.others)]
@@ -216,15 +123,15 @@ class ClusterTest(Served):
 
     def test_a_list_of_expected_travellers_is_on_every_node(self):
         one, other = self.bring_up(2)
-        self.repeat(one.lane.enrol, "ada", self.ada_templates[0])
-        self.repeat(one.lane.call, LANES + "Expect", lanes.ExpectRequest(
+        repeat(one.lane.enrol, "ada", self.ada_templates[0])
+        repeat(one.lane.call, LANES + "Expect", lanes.ExpectRequest(
             purpose="gate", request_id="e", gallery="people", name="ship", subject_ids=["ada"] + ["s%d" % i for i in range(4999)],
             until={"seconds": int(time.time()) + 3600}), lanes.ExpectResponse)
         self.in_step()
         found = other.lane.identify(self.ada_templates[1], filter=matching.IdentifyFilter(expected_list="ship"))
         self.assertEqual([candidate.subject_id for candidate in found.candidates], ["ada"])
-        self.repeat(self.delete, other, "ada", "d")
-        self.repeat(one.lane.call, LANES + "Expect", lanes.ExpectRequest(
+        repeat(self.delete, other, "ada", "d")
+        repeat(one.lane.call, LANES + "Expect", lanes.ExpectRequest(
             purpose="gate", request_id="none", gallery="people", name="ship", replace=True), lanes.ExpectResponse)
         self.assert_same_stores()
 
@@ -233,9 +140,9 @@ class ClusterTest(Served):
                    + "    pad: refer\n    pad_bpcer: 0.2\n    raw_scores: true\n")
         one, other = self.bring_up(2)
         for subject in "abcd":
-            self.repeat(one.lane.enrol, subject, self.ada_templates[1])
+            repeat(one.lane.enrol, subject, self.ada_templates[1])
             score = one.lane.verify(subject, picture(self.ada[0]), purpose="learns").probe.liveness.raw.score
-        self.repeat(one.lane.call, "/biomatch.v1.LivenessService/AcceptLiveness", liveness.AcceptLivenessRequest(
+        repeat(one.lane.call, "/biomatch.v1.LivenessService/AcceptLiveness", liveness.AcceptLivenessRequest(
             purpose="learns", request_id="accept", force=True, **{"from": {"seconds": 1}}), liveness.AcceptLivenessResponse)
         self.in_step()
         self.assertEqual(other.lane.verify("a", picture(self.ada[0]), purpose="learns").probe.liveness.raw.threshold, score)
@@ -274,7 +181,7 @@ class ClusterTest(Served):
         self.assertEqual(self.postgres.ask("SELECT count(*) FROM biomatch.entry WHERE sealed IS NULL"), "1")
         self.assert_same_stores()
         # A node that comes later has it all from the log.
-        late = Node(self, "hall-4").start()
+        late = Site(self, "hall-4").share().start()
         self.nodes.append(late)
         wait_for(late.ready, "the new node to have followed")
         self.assert_same_stores()
@@ -321,9 +228,8 @@ class ClusterTest(Served):
 
     def test_a_search_is_shared(self):
         """By all nodes that are there; what one of them does not do, another does, and nobody sees a difference."""
-        peers = ", ".join(self.address("hall-%d" % i) for i in (1, 2, 3))
-        a, b, c = self.bring_up(3, peers=peers, share_from="1")
-        alone = Node(self, "hall-4").start()
+        a, b, c = self.bring_up(3, with_peers=True, share_from="1")
+        alone = Site(self, "hall-4").share().start()
         self.nodes.append(alone)
         for i in range(40):
             self.enrol(self.nodes[i % 4], "s%d" % i)
@@ -345,7 +251,7 @@ class ClusterTest(Served):
 
         # Who asked whom for what is in the log of the node that was asked.
         def asked():
-            with open(b.receipts()[0], "rb") as file:
+            with open(self.receipts(b)[0], "rb") as file:
                 return [entry for entry in map(audit.AuditEntry.FromString, audit.AuditExport.FromString(file.read()).entries)
                         if entry.operation == "biomatch.node.v1.NodeService/SearchRows"]
         self.assertEqual({(entry.endpoint, entry.purpose, *entry.galleries) for entry in wait_for(asked, "the entries")},
@@ -397,7 +303,8 @@ class ClusterTest(Served):
         settle(b, a, 3)
         self.assertEqual(attempt(a, self.others[0]), exceeded)
         # Nor does it help to have a daemon start again.
-        b.restart()
+        b.kill()
+        b.start()
         wait_for(b.ready, "the node to have followed")
         self.hand_over(a, b, "settled%d" % next(n))
         self.assertEqual(attempt(b, self.others[0]), exceeded)
@@ -424,7 +331,7 @@ class ClusterTest(Served):
         self.in_step()
         for node in (a, b):
             self.assertAlmostEqual(node.lane.verify("ada", self.template("ada")).basis.target_rate, 0.01)
-        late = Node(self, "hall-3").start()
+        late = Site(self, "hall-3").share().start()
         self.nodes.append(late)
         wait_for(lambda: version(late).version == "both", "the new version at a node that begins")
         self.assert_same_stores()
@@ -476,9 +383,9 @@ class ClusterTest(Served):
         """And a node that has lost its disk gets back what is left, which begins with the proof of the rest."""
         a, _ = self.bring_up(2)
         self.enrol(a, "ada")
-        _, head = a.receipts()
+        _, head = self.receipts(a)
         first = head.split(":")[0]
-        wait_for(lambda: a.audit("prune", head).returncode == 0, "the entries to be in the log, so that they can go")
+        wait_for(lambda: a.ask("audit", "prune", head).returncode == 0, "the entries to be in the log, so that they can go")
         wait_for(lambda: self.postgres.ask("SELECT min(sequence) FROM biomatch.audit JOIN biomatch.node USING (node) "
                                            "WHERE name = 'hall-1'") == first, "the entries to leave it")
         self.assertEqual(a.daemon.stop(), 0)
@@ -486,7 +393,7 @@ class ClusterTest(Served):
         os.makedirs(a.path("store"))
         a.start()
         wait_for(a.ready, "the node to have followed")
-        export, _ = a.receipts("--first=" + first)
+        export, _ = self.receipts(a, "--first=" + first)
         self.assertEqual(run(BUILD + "/biomatch", "audit", "prove", export, head, "--first=" + first, *self.keys()).returncode, 0)
         self.assert_same_stores()
 
@@ -506,7 +413,7 @@ class ClusterTest(Served):
         a, b, c = self.bring_up(3)
         for node in self.nodes:
             self.wait_for_states(node, "serving", "serving", "serving")
-        terminal = top_test.Terminal(self, BUILD + "/biomatch", "top", "127.0.0.1:%d" % b.daemon.ops_port())
+        terminal = Terminal(self, BUILD + "/biomatch", "top", "127.0.0.1:%d" % b.daemon.ops_port())
         terminal.wait_for(r"AUDIT WAITS hall-2 serving 1 0 \d s 0 hall-1 serving 1 0 \d s 0 hall-3 serving 1 0 \d s 0 SITE")
         # One that stands still has missed what the others have written since.
         os.kill(c.daemon.process.pid, signal.SIGSTOP)
@@ -519,7 +426,7 @@ class ClusterTest(Served):
         self.assertGreaterEqual(seen["hall-3"]["age"], 10)
         with self.subTest("the live page"):
             require("browser", "node")
-            found = page_test.look_at(a.daemon, "All is well", "wide-light", looks=self.path("looks"))["wide-light"]
+            found = look_at(a.daemon, "All is well", "wide-light", looks=self.path("looks"))["wide-light"]
             self.assertEqual([row[:4] for row in found["nodes"]], [["hall-1", "serving", "4", "0"], ["hall-2", "serving", "4", "0"],
                                                                   ["hall-3", "silent", "1", "3"]])
             self.assertEqual((found["overflow"], found["cut"]), (0, []))
@@ -602,7 +509,7 @@ class ClusterTest(Served):
                 n += 1
                 gone = there and chooser.random() < 0.4
                 subject = there.pop(chooser.randrange(len(there))) if gone else "s%d-%d" % (seed, n)
-                reply = self.repeat(self.anywhere, chooser, self.delete if gone else self.enrol, subject, "r%d-%d" % (seed, n))
+                reply = repeat(self.anywhere, chooser, self.delete if gone else self.enrol, subject, "r%d-%d" % (seed, n))
                 acknowledged[subject] = (not gone, reply.receipt)
                 if not gone:
                     there.append(subject)
@@ -634,7 +541,7 @@ class ClusterTest(Served):
                 reply = node.lane.call(ENROLMENT + "GetSubject", enrolment.GetSubjectRequest(
                     purpose="gate", gallery="people", subject_id=subject), enrolment.GetSubjectResponse)
                 self.assertEqual(len(reply.encounters), 1, subject)
-        exports = [node.receipts()[0] for node in self.nodes]
+        exports = [self.receipts(node)[0] for node in self.nodes]
         for subject, (_, receipt) in acknowledged.items():
             text = "%d:%s" % (receipt.sequence, receipt.hash.hex())
             self.assertTrue(any(run(BUILD + "/biomatch", "audit", "prove", export, text, *self.keys()).returncode == 0
@@ -664,7 +571,8 @@ class ClusterTest(Served):
                 elif cycle % 5 == 2:
                     self.postgres.ask(cancel % "pg_terminate_backend")
                 else:
-                    self.nodes[cycle % 2].restart()
+                    self.nodes[cycle % 2].kill()
+                    self.nodes[cycle % 2].start()
         acknowledged = self.run_load(faults)
         self.assertGreater(len(acknowledged), 20)
         self.assert_acknowledged(acknowledged)
@@ -712,7 +620,7 @@ class ClusterTest(Served):
         before = self.entries()
         self.postgres.silence_standby(signal.SIGCONT)
         wait_for(lambda: self.entries() == before + 1, "the commit")
-        acknowledged = {subject: (True, self.repeat(self.enrol, b, subject).receipt)}
+        acknowledged = {subject: (True, repeat(self.enrol, b, subject).receipt)}
         self.assertEqual(self.entries(), before + 1)
         a.start()
         self.assert_acknowledged(acknowledged)
@@ -723,7 +631,7 @@ class ClusterTest(Served):
         self.postgres.start("primary")
         self.postgres.silence_standby(signal.SIGCONT)
         thread.join(WAIT)
-        reply = found.get("reply") or self.repeat(self.enrol, b, subject)
+        reply = found.get("reply") or repeat(self.enrol, b, subject)
         acknowledged[subject] = (True, reply.receipt)
         self.assert_acknowledged(acknowledged)
         self.assertEqual(self.entries(), before + 1)
@@ -731,8 +639,7 @@ class ClusterTest(Served):
     def test_new_node_from_a_backup(self):
         """Taken from a node by call while all write; the new one follows the log from there, and holds the same."""
         a, _ = self.bring_up(2)
-        run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path("backup.key"))
-        run("openssl", "pkey", "-in", self.path("backup.key"), "-pubout", "-out", self.path("backup.pub"))
+        self.key_pair("backup")
         failed, done = [], threading.Event()
 
         def write(node):
@@ -754,20 +661,17 @@ class ClusterTest(Served):
         for writer in writers:
             writer.join(WAIT)
         self.assertEqual((taken.returncode, failed), (0, []), taken.stderr)
-        late = Node(self, "hall-3")
-        restored = late.biomatchd("--restore=" + self.path("a.backup"), "--key=" + self.path("backup.key"))
-        self.assertEqual(restored.returncode, 0, restored.stderr)
-        self.assertGreater(int(re.match(r"change (\d+)", late.digest()).group(1)), 10)
+        late = Site(self, "hall-3").share()
+        late.offline("--restore=" + self.path("a.backup"), "--key=" + self.path("backup.key"))
+        self.assertGreater(late.digest()[0], 10)
         self.nodes.append(late.start())
         wait_for(late.ready, "the new node to have followed")
         self.assertTrue(self.holds(late, "hall-2-9"))
         # A node that goes back to its own backup catches up before it answers.
         self.enrol(a, "later")
         a.daemon.stop()
-        shutil.rmtree(a.path("store"))
-        os.mkdir(a.path("store"))
-        restored = a.biomatchd("--restore=" + self.path("a.backup"), "--key=" + self.path("backup.key"))
-        self.assertEqual(restored.returncode, 0, restored.stderr)
+        a.empty_store()
+        a.offline("--restore=" + self.path("a.backup"), "--key=" + self.path("backup.key"))
         wait_for(a.start().ready, "the restored node to have followed")
         self.assertTrue(self.holds(a, "later"))
         self.enrol(a, "last")
@@ -831,17 +735,17 @@ class ClusterTest(Served):
             self.postgres.promote()
             for node in self.nodes:
                 node.daemon.stop()
-                node.configure(allow_single="true", patience="3s")
+                node.share(allow_single="true", patience="3s")
                 node.start()
         acknowledged = self.run_load(faults)
         self.assertGreater(len(acknowledged), 5)
         self.assert_acknowledged(acknowledged)
         b.daemon.stop()
-        b.configure(patience="3s")
+        b.share(patience="3s")
         b.start()
         refused(self, grpc.StatusCode.UNAVAILABLE, "LOG_UNAVAILABLE", "", self.enrol, b, "alone")
         self.assertIn("without a standby", b.daemon.log())
-        self.repeat(self.enrol, a, "alone")
+        repeat(self.enrol, a, "alone")
 
     def test_control_without_a_standby(self):
         """What the promise rests on: where the server acknowledges alone, a failover loses writes, and the nodes say so."""
@@ -874,7 +778,7 @@ class ClusterTest(Served):
         # One that soon gives up a write, and one whose gallery is soon too old.
         for node, options in ((a, {"patience": "500ms"}), (b, {"max_age": "6s"})):
             node.daemon.stop()
-            node.configure(**options)
+            node.share(**options)
             node.start()
             wait_for(node.ready, "the node to have followed")
         self.postgres.kill("primary")
@@ -888,12 +792,12 @@ class ClusterTest(Served):
         self.postgres.start("primary")
         for node in self.nodes:
             wait_for(node.ready, "the node to follow again")
-        self.repeat(self.enrol, a, "late")
+        repeat(self.enrol, a, "late")
         self.assert_same_stores()
 
     def test_seeded_from_a_store(self):
         """A daemon that was alone brings what it has to the log; others begin with a copy or with the log."""
-        alone = Node(self, "hall-1", log="local")
+        alone = Site(self, "hall-1").share(log="local")
         alone.start()
         alone.office.call(ADMIN + "CreateGallery", admin.CreateGalleryRequest(
             purpose="office", request_id="people", name="people"), admin.CreateGalleryResponse)
@@ -901,7 +805,7 @@ class ClusterTest(Served):
         self.enrol(alone, "gone")
         self.delete(alone, "gone", "delete")
         self.assertEqual(alone.daemon.stop(), 0)
-        alone.configure()
+        alone.share()
         self.assertEqual(alone.biomatchd("--log-init").returncode, 0)
         done = alone.biomatchd("--check-config")
         self.assertEqual(done.returncode, 0, done.stderr)
@@ -911,21 +815,21 @@ class ClusterTest(Served):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("4 changes and 4 answers", done.stdout)
         alone.start()
-        other = Node(self, "hall-2").start()
+        other = Site(self, "hall-2").share().start()
         self.nodes = [alone, other]
         wait_for(lambda: alone.ready() and other.ready(), "both to follow")
         self.assertTrue(self.holds(other, "ada"))
         self.assertEqual(self.enrol(other, "ada").receipt.hash, first.receipt.hash)
         self.assert_same_stores()
         # A store with another history, and one that the log has left behind, have no place in it.
-        stranger = Node(self, "hall-3", log="local")
+        stranger = Site(self, "hall-3").share(log="local")
         stranger.start()
         for node in (stranger, other):
             self.assertEqual(node.daemon.stop(), 0)
         self.enrol(alone, "later")
         before = self.entries()
         for node in (stranger, other):
-            node.configure()
+            node.share()
             done = node.biomatchd("--log-seed")
             self.assertNotEqual(done.returncode, 0)
             self.assertIn("LOG_DIVERGED", done.stderr)

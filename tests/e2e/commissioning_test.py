@@ -9,8 +9,8 @@ import unittest
 
 from harness import BUILD, PACK, ROOT, run, wait_for
 from messages import common, enrolment, matching
+from replicas import FOLLOW_POLICY, Pair
 from served import ENROLMENT, MATCHING, PEOPLE, Client, picture, read
-from standby_test import FOLLOW_POLICY, Pair
 
 PURPOSES = """\
   - {name: learns, legal_basis: test, classes: [lane], operations: [verify, compare], galleries: [people], target_fmr: 0.001, priority: lane,
@@ -98,7 +98,7 @@ class EstateTest(Commissioning):
         self.assertEqual(self.b.ask_as("admin", "calibration", "liveness", "withdraw", "hall").returncode, 4)
         self.restart()
         self.assertEqual(self.threshold(self.a.lane), score)
-        self.a.biomatchd("--fsck")
+        self.a.offline("--fsck")
 
         self.assertIn("NOT COMMISSIONED", self.liveness("withdraw", "hall/lane"))
         wait_for(lambda: self.threshold(self.b.lane) < 2 * LENIENT, "the withdrawal on the standby")

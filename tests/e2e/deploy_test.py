@@ -7,7 +7,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from harness import BUILD, PACK, ROOT, Daemon, moved_clock, run
+from harness import BUILD, PACK, ROOT, Daemon, Folder, moved_clock, run
 
 HONGKONG = ROOT + "/config/hongkong.yaml"
 CONFIGURATION = """server: {listen: '127.0.0.1:0', wait: 1m}
@@ -32,7 +32,7 @@ estate:
 """
 
 
-class Machine(unittest.TestCase):
+class Deployment(Folder, unittest.TestCase):
     def setUp(self):
         self.dir = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="biomatch-deploy-"))).resolve()
         (self.dir / "store").mkdir()
@@ -40,9 +40,6 @@ class Machine(unittest.TestCase):
         self.write("biomatchd.yaml", CONFIGURATION)
         self.write("small.yaml", SMALL)
         shutil.copy(ROOT + "/config/policy.yaml", self.dir)
-
-    def path(self, name):
-        return str(self.dir / name)
 
     def write(self, name, text):
         (self.dir / name).parent.mkdir(parents=True, exist_ok=True)
@@ -60,13 +57,9 @@ class Machine(unittest.TestCase):
         return json.loads(self.biomatch("cert", "estate", "out", "--config=biomatchd.yaml", "--json", *more, **how))
 
 
-class Init(Machine):
+class Init(Deployment):
     def init(self, *more, status=0):
         return self.biomatch("init", "--config=biomatchd.yaml", *more, status=status)
-
-    def start(self):
-        self.daemon = Daemon(self)
-        self.addCleanup(self.daemon.stop)
 
     def ask(self, *words, who="pki/admin", purpose="administration", status=0):
         return self.biomatch(*words, "--target=localhost:%d" % self.daemon.port, "--timeout=180s", "--ca=pki/ca.pem",
@@ -85,7 +78,7 @@ class Init(Machine):
         self.assertEqual(self.estate("--site=tuen-mun-ferry-terminal")["certified"], 8)
         self.estate("--class=auditor")
         os.unlink(self.path("pki/ca.key"))
-        self.start()
+        self.daemon = Daemon(self)
         self.assertEqual(self.rules(), {"arrivals": None, "drivers": None, "residents": "[A-Z]{1,2}[0-9]{6}[0-9A]", "visitors": None})
         self.assertIn("CREATED", self.ask("enrol", "arrivals", "K1", ROOT + "/build/samples/people/ada/01.jpg", purpose="arrival",
                                           who="out/tuen-mun-ferry-terminal/arrival-counter/4"))
@@ -109,7 +102,7 @@ class Init(Machine):
 
     def test_a_reload_does_not_lock_its_sender_out(self):
         self.assertIn("is biomatch://d/office/chief/2", self.init("--policy=small.yaml"))
-        self.start()
+        self.daemon = Daemon(self)
         for old, new, said in (("deployment: d", "deployment: e", "also yours"), ("[admin]", "[read]", "no purpose gives it"),
                                ("[chief]", "[kiosk]", "no purpose gives it"), ("retired: [1]", "retired: [2]", "as retired"),
                                ("site: office", "site: north", "does not list this site")):
@@ -124,7 +117,7 @@ class Init(Machine):
 
     def test_a_running_service_moves_to_another_policy(self):
         self.init()
-        self.start()
+        self.daemon = Daemon(self)
         self.ask("gallery", "create", "visitors", "--pattern=[0-9]+")
         self.estate("--policy=small.yaml", "--class=chief", status=3)
         self.write("policy.yaml", SMALL)
@@ -139,7 +132,7 @@ def short(uris):
     return sorted(uri.removeprefix("biomatch://d/") for uri in uris)
 
 
-class Certificates(Machine):
+class Certificates(Deployment):
     def setUp(self):
         super().setUp()
         self.write("policy.yaml", SMALL)

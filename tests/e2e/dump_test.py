@@ -3,11 +3,11 @@
 """A store that is dumped and loaded under another key answers as before; the format is read here as docs/data.md#dump says it."""
 import hashlib
 import os
-import shutil
 import struct
 import unittest
 
-from harness import BUILD, PACK, dimension, run
+from dumps import framed, records, seal, unseal
+from harness import PACK, dimension
 from messages import admin, common, dump, enrolment, matching
 from served import ADMIN, ENROLMENT, MATCHING, POLICY, Client, Served, pack_with, read
 
@@ -21,57 +21,6 @@ HOLDS = """  - name: court
 """
 
 
-def unseal(sealed, private_key):
-    """The envelope, by another implementation than the daemon's."""
-    from cryptography.hazmat.primitives import hashes, serialization
-    from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PublicKey
-    from cryptography.hazmat.primitives.ciphers.aead import AESGCM
-    from cryptography.hazmat.primitives.kdf.hkdf import HKDF
-
-    magic, ephemeral, rest = sealed[:18], sealed[18:50], sealed[50:]
-    assert magic == b"biomatch-backup-1\n"
-    key = serialization.load_pem_private_key(private_key, None)
-    own = key.public_key().public_bytes(serialization.Encoding.Raw, serialization.PublicFormat.Raw)
-    secret = HKDF(hashes.SHA256(), 32, ephemeral + own, b"biomatch backup v1").derive(
-        key.exchange(X25519PublicKey.from_public_bytes(ephemeral)))
-    chunks = [rest[at:at + 65552] for at in range(0, len(rest), 65552)]
-    return b"".join(AESGCM(secret).decrypt(b"\0\0\0" + struct.pack(">QB", n, n + 1 == len(chunks)), chunk, None)
-                    for n, chunk in enumerate(chunks))
-
-
-def seal(path, stream, public_key):
-    """What an owner of the public key could make: the envelope, with Python's cryptography."""
-    from cryptography.hazmat.primitives import hashes, serialization
-    from cryptography.hazmat.primitives.asymmetric.x25519 import X25519PrivateKey
-    from cryptography.hazmat.primitives.ciphers.aead import AESGCM
-    from cryptography.hazmat.primitives.kdf.hkdf import HKDF
-
-    to, raw = serialization.load_pem_public_key(public_key), (serialization.Encoding.Raw, serialization.PublicFormat.Raw)
-    one = X25519PrivateKey.generate()
-    ephemeral = one.public_key().public_bytes(*raw)
-    secret = HKDF(hashes.SHA256(), 32, ephemeral + to.public_bytes(*raw), b"biomatch backup v1").derive(one.exchange(to))
-    chunks = [stream[at:at + 65536] for at in range(0, len(stream) + 1, 65536)]
-    with open(path, "wb") as file:
-        file.write(b"biomatch-backup-1\n" + ephemeral + b"".join(
-            AESGCM(secret).encrypt(b"\0\0\0" + struct.pack(">QB", n, n + 1 == len(chunks)), chunk, None)
-            for n, chunk in enumerate(chunks)))
-
-
-def records(stream):
-    """Every record with the place where its length stands."""
-    at = 0
-    while at < len(stream):
-        size = struct.unpack(">I", stream[at:at + 4])[0]
-        yield at, dump.DumpRecord.FromString(stream[at + 4:at + 4 + size])
-        at += 4 + size
-    assert at == len(stream)
-
-
-def framed(record):
-    packed = record.SerializeToString()
-    return struct.pack(">I", len(packed)) + packed
-
-
 class DumpTest(Served):
     policy = POLICY + HOLDS
 
@@ -81,9 +30,7 @@ class DumpTest(Served):
     def setUp(self):
         super().setUp()
         for name in ("archive", "other"):
-            self.assertEqual(run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path(name + ".key")).returncode, 0)
-            self.assertEqual(run("openssl", "pkey", "-in", self.path(name + ".key"), "-pubout", "-out",
-                                 self.path(name + ".pub")).returncode, 0)
+            self.key_pair(name)
         self.probes = [common.Probe(template=self.lane.extract(data)) for data in self.ada + self.strangers]
         one, two, *others = self.probes
         self.lane.enrol("ada", one, encounter_id="first", encounter_type="visit", site="hall")
@@ -95,14 +42,6 @@ class DumpTest(Served):
         self.office.call(ADMIN + "PlaceLegalHold", admin.PlaceLegalHoldRequest(
             purpose="court", request_id="hold", gallery="people", subject_id="ada", matter="case 1"), admin.PlaceLegalHoldResponse)
 
-    def biomatchd(self, *arguments):
-        return run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), *arguments)
-
-    def good(self, *arguments):
-        done = self.biomatchd(*arguments)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        return done.stdout
-
     def bad(self, status, text, *arguments):
         done = self.biomatchd(*arguments)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
@@ -110,14 +49,10 @@ class DumpTest(Served):
         self.assertEqual(os.listdir(self.path("store")), [])
 
     def dump(self, name="dump"):
-        return self.good("--dump=" + self.path(name), "--key=" + self.path("archive.pub"))
+        return self.offline("--dump=" + self.path(name), "--key=" + self.path("archive.pub"))
 
     def load(self, name="dump"):
         return "--load=" + self.path(name), "--key=" + self.path("archive.key")
-
-    def empty_store(self):
-        shutil.rmtree(self.path("store"))
-        os.mkdir(self.path("store"), 0o700)
 
     def answers(self):
         """What a client sees of the store."""
@@ -139,7 +74,7 @@ class DumpTest(Served):
         self.empty_store()
         os.unlink(self.path("store.key"))
         self.cert("key", self.path("store.key"))
-        self.assertIn("loaded and checked, 2 galleries", self.good(*self.load()))
+        self.assertIn("loaded and checked, 2 galleries", self.offline(*self.load()))
         self.assertEqual(os.listdir(self.path("store")), ["data.mdb"])
         # Templates that were handed out are sealed under the key that is gone.
         self.daemon = self.start()
@@ -150,7 +85,7 @@ class DumpTest(Served):
             purpose="court", gallery="people", subject_id="ada"), admin.ListLegalHoldsResponse).holds
         self.assertEqual([hold.matter for hold in holds], ["case 1"])
         self.assertEqual(self.daemon.stop(), 0)
-        self.assertIn("good", self.good("--fsck"))
+        self.assertIn("good", self.offline("--fsck"))
 
     def test_documented_format(self):
         self.dump()
@@ -188,7 +123,7 @@ class DumpTest(Served):
         next(record for record in found if record.subject.subject_id == "stranger-0").subject.subject_id = "odd\r"
         seal(self.path("odd"), self.reckoned([framed(record) for record in found[:-1]], found[-1]), read(self.path("archive.pub")))
         self.empty_store()
-        self.good(*self.load("odd"))
+        self.offline(*self.load("odd"))
         self.daemon = self.start()
         lane, face = Client(self, self.daemon.port, "lane"), self.probes[2]
         self.assertEqual(lane.verify("odd\r", face).decision, common.DECISION_MATCH)
@@ -228,7 +163,7 @@ class DumpTest(Served):
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("another model", done.stderr)
         self.assertEqual(os.listdir(self.path("store")), [])
-        self.good(*self.load())
+        self.offline(*self.load())
 
     def keep(self, name, data):
         with open(self.path(name), "wb") as file:

@@ -163,6 +163,14 @@ class Language:
                                 admin.GetGalleryResponse).gallery.encounters
 
 
+def compiled(source: str, folder: str) -> str:
+    """Builds a C program with the headers and the library as they are installed, and returns its path."""
+    made("make", "-s", "-C", ROOT, "B=" + BUILD, "install-dev", "PREFIX=" + folder)
+    flags = run("pkg-config", "--cflags", "--libs", "biomatch", env={**os.environ, "PKG_CONFIG_PATH": folder + "/lib/pkgconfig"})
+    made("cc", "-std=gnu11", source, "-o", folder + "/program", *flags.stdout.split())
+    return folder + "/program"
+
+
 class Built(Language):
     """A language whose page builds the program, and runs it in the last of its blocks."""
 

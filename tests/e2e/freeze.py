@@ -16,16 +16,15 @@ import unittest
 
 from harness import BUILD
 from harness import ROOT as HERE
-from released_gateways_test import MosipAnswers, OsiaAnswers
-from released_log_test import Node
-from released_models_test import Models
-from released_programs_test import EveryCall
-from released_rotation_test import Rotation
-from released_sface_test import SfaceWriter
-from released_standby_test import Pair
+from released_answers import Answers
+from released_gateways import MosipAnswers, OsiaAnswers
+from released_log import Log
+from released_models import Models
+from released_rotation import Rotation
+from released_sface import SfaceWriter
+from released_standby import Pair
 from released_statuses import Statuses
 from released_store import Upgraded, Writer
-from released_test import Metrics
 from releases import Interface, released
 from served import read
 from surface import Surface
@@ -71,12 +70,12 @@ class ExitStatuses(Upgraded, Statuses):
         keep("statuses.txt", self.statuses())
 
 
-class Interfaces(Metrics):
+class Interfaces(Answers):
     def runTest(self) -> None:
         keep("interface.txt", sorted(self.interface()))
 
 
-class Calls(EveryCall):
+class Calls(Answers):
     def runTest(self) -> None:
         names = read(released(RELEASE, "names.txt")).decode()
         keep("calls.txt", self.answers(re.findall(r"^node (\w+): Call;$", names, re.M)))
@@ -87,7 +86,7 @@ class SecondModel(Upgraded, Models):
         self.leave(released(RELEASE, "models.tar.xz"))
 
 
-class SharedLog(Upgraded, Node):
+class SharedLog(Upgraded, Log):
     def test_sharedlog(self) -> None:
         self.leave(released(RELEASE, "log.tar.xz"))
 

@@ -1,14 +1,13 @@
 #!/usr/bin/python3 -B
 """A gallery is deleted with its subjects by one command: alone, with a standby, and on a shared log."""
 import os
-import signal
 import unittest
 
-from harness import BUILD, FACEPLUGIN, ROOT, needs, run, wait_for
+from daemons import RELEASED, Site, follow
+from harness import BUILD, FACEPLUGIN, ROOT, needs, wait_for
 from messages import audit, common
-from persons import RECORDS_POLICY, make_keys
+from persons import RECORDS_POLICY
 from postgres import Postgres
-from records_former_test import FOLLOW, RELEASED, SHARED, Machine
 from served import Served
 
 ERASER = '  - {name: eraser, legal_basis: test, classes: [admin], galleries: ["*"], priority: bulk, operations: [admin, delete]}\n'
@@ -32,8 +31,7 @@ class Deleting(Served):
             desk.enrol("p%d" % n, self.eve)
 
     def delete(self, machine, *words, purpose="eraser"):
-        done = run(BUILD + "/biomatch", "gallery", "delete", "people", *words, "--purpose=" + purpose, "--target=127.0.0.1:%d" % machine.port,
-                   "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key"))
+        done = machine.ask_as("admin", purpose, "gallery", "delete", "people", *words)
         return done.returncode, " ".join((done.stdout + done.stderr).split())
 
     def assert_refused(self, text, machine, *words, **more):
@@ -47,13 +45,13 @@ class Deleting(Served):
             wait_for(lambda: not one.daemon.metrics()["biomatch_galleries_to_erase"], "the erasure")
             self.assertEqual(one.desk("Enrolment.GetSubject", subject_id="ann"), "GALLERY_UNKNOWN")
             self.assertEqual(one.desk.case(self.case), "CASE_UNKNOWN")
-            one.offline(BUILD, "--fsck")
+            one.offline("--fsck")
 
 
 class GalleryDeleteTest(Deleting):
     def test_guards_and_a_kill(self):
-        alone = Machine(self, "alone")
-        alone.start(BUILD)
+        alone = Site(self, "alone")
+        alone.serve(BUILD)
         self.fill(alone.desk, PEOPLE)
         self.assert_refused("--subjects=300", alone)
         for wrong in (PEOPLE - 4, PEOPLE + 4):
@@ -64,10 +62,8 @@ class GalleryDeleteTest(Deleting):
         alone.desk.does("Admin.ReleaseLegalHold", subject_id="p7", matter="order")
         first = self.delete(alone, "--subjects=297", "--request-id=once")
         self.assertIn("with 300 subjects and 300 encounters", first[1])
-        alone.daemon.stop(signal.SIGKILL)
-        alone.daemon = None
-        os.unlink(alone.path("port"))
-        alone.start(BUILD)
+        alone.kill()
+        wait_for(alone.start().ready, "readiness")
         self.assert_erased(alone)
         # The name is free. A late repetition does not delete the new gallery.
         alone.desk.does("Admin.CreateGallery", purpose="office", name="people")
@@ -85,36 +81,32 @@ class BesideAReleaseTest(Deleting):
     def test_standbys(self):
         """The release stops at the deletion, and continues once it is upgraded."""
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/standby"), "biomatch://example/hall/standby/1")
-        make_keys(self)
-        leader = Machine(self, "leader")
-        standby = Machine(self, "standby", FOLLOW % leader.port)
-        leader.start(RELEASED)
+        leader = Site(self, "leader")
+        standby = Site(self, "standby", follow(leader, None))
+        leader.serve(RELEASED)
         self.fill(leader.desk, 3)
-        leader.offline(RELEASED, "--backup=" + self.path("copy"), "--key=" + self.path("seal.pub"))
-        standby.offline(RELEASED, "--restore=" + self.path("copy"), "--key=" + self.path("seal.key"))
-        leader.start(BUILD)
-        standby.start(RELEASED)
+        standby.install(RELEASED).copy_from(leader)
+        leader.serve(BUILD)
+        standby.serve(RELEASED)
         self.assertEqual(self.delete(leader, "--subjects=3")[0], 0)
         wait_for(lambda: "STORE_NEWER" in standby.daemon.log(), "the release to stop following")
-        standby.start(BUILD)
+        standby.serve(BUILD)
         self.assert_erased(leader, standby)
 
     @needs("postgres", "former")
     def test_shared_log(self):
-        postgres = Postgres(self)
-        with open(self.path("dated.key"), "wb", opener=lambda path, flags: os.open(path, flags, 0o600)) as file:
-            file.write(os.urandom(32))
-        one, other = (Machine(self, name, store=SHARED % (postgres.conninfo(), name)) for name in ("one", "other"))
-        one.offline(RELEASED, "--log-init")
-        one.start(BUILD)
-        other.start(RELEASED)
+        self.postgres = Postgres(self)
+        one, other = (Site(self, name).share() for name in ("one", "other"))
+        one.install(RELEASED).offline("--log-init")
+        one.serve(BUILD)
+        other.serve(RELEASED)
         self.fill(one.desk, PEOPLE)
         self.assert_refused("upgrade or remove that node", one, "--subjects=300")
-        other.start(BUILD)
+        other.serve(BUILD)
         self.assertEqual(self.delete(one, "--subjects=300")[0], 0)
         self.assert_erased(one, other)
-        self.assertEqual(one.digest(), other.digest())
-        self.assertEqual(postgres.ask("SELECT count(*) FROM biomatch.entry WHERE owner IS NOT NULL AND sealed IS NOT NULL"), "0")
+        self.assertEqual(one.digest()[1], other.digest()[1])
+        self.assertEqual(self.postgres.ask("SELECT count(*) FROM biomatch.entry WHERE owner IS NOT NULL AND sealed IS NOT NULL"), "0")
 
 
 if __name__ == "__main__":

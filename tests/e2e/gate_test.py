@@ -7,11 +7,10 @@ import unittest
 
 from PIL import Image, ImageFilter, ImageOps
 
-from examples import EXAMPLES
+from examples import EXAMPLES, compiled
 from facefirst import LANES, MATCH, NO_MATCH, REFER, Lanes, Walk, opened, outcome, saved, scene
 from harness import PACK, ROOT, SFACE, needs, run, wait_for
 from messages import analysis, common, lanes
-from released_programs_test import compiled
 from served import ANALYSIS, POLICY, picture
 from shots import clocked
 from walkers import KINDS, SIDE, Person, play

@@ -130,15 +130,18 @@ def own_port(case):
 
 
 class Daemon:
-    """A running daemon; ended by stop()."""
+    """A daemon that runs in a Folder. Unless the test calls stop(), it is killed when the test ends."""
 
     def __init__(self, place, *, build=BUILD, environment=None, prefix=(), **options):
         self.port_file = place.path("port")
         self.log_path = place.path("log")
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(self.port_file)  # A killed daemon leaves its file, which would end the wait below too early.
         with open(self.log_path, "w", encoding="utf-8") as log:
             self.process = subprocess.Popen(
                 [*prefix, build + "/biomatchd", "--config", place.path("biomatchd.yaml"), "--port-file", self.port_file],
                 stdin=subprocess.DEVNULL, stderr=log, env={**os.environ, **(environment or {})}, **options)
+        place.addCleanup(self.stop, signal.SIGKILL)
         wait_for(lambda: os.path.exists(self.port_file) or self.process.poll() is not None, "the daemon's start")
         if self.process.poll() is not None:
             raise AssertionError("the daemon did not start, status %d: %s" % (self.process.returncode, self.log()))
@@ -204,11 +207,12 @@ def new_pack(weights=DATA + "/models/minivision"):
     return done.stdout.strip()
 
 
-class Place(unittest.TestCase):
-    """A directory with all that a daemon needs; a test case of its own place."""
+class Folder:
+    """The directory `dir`, with a daemon's biomatchd.yaml and its store. A subclass also provides addCleanup()."""
 
-    policy = ""
-    pack = PACK
+    dir: str
+    installed = BUILD  # the build whose programs run here
+    environment = {}
 
     def path(self, name):
         return os.path.join(self.dir, name)
@@ -216,6 +220,33 @@ class Place(unittest.TestCase):
     def write(self, name, text):
         with open(self.path(name), "w", encoding="utf-8") as file:
             file.write(text)
+
+    def biomatchd(self, *words):
+        return run(self.installed + "/biomatchd", "--config", self.path("biomatchd.yaml"), *words, env={**os.environ, **self.environment})
+
+    def offline(self, *words):
+        """Runs a command of biomatchd that has to succeed, and returns its output."""
+        done = self.biomatchd(*words)
+        assert done.returncode == 0, done
+        return done.stdout
+
+    def empty_store(self):
+        shutil.rmtree(self.path("store"))
+        os.mkdir(self.path("store"), 0o700)
+
+    def key_pair(self, name):
+        """Makes NAME.pub, for which backups, dumps and exports are sealed, and NAME.key, which opens them."""
+        key = self.path(name + ".key")
+        for words in (["genpkey", "-algorithm", "X25519", "-out", key], ["pkey", "-in", key, "-pubout", "-out", self.path(name + ".pub")]):
+            done = run("openssl", *words)
+            assert done.returncode == 0, done
+
+
+class Place(Folder, unittest.TestCase):
+    """A directory with all that a daemon needs; a test case of its own place."""
+
+    policy = ""
+    pack = PACK
 
     def cert(self, *arguments):
         done = run(BUILD + "/biomatch", "cert", *arguments)
@@ -245,9 +276,7 @@ class Place(unittest.TestCase):
                 "face:\n  pack: %s\n  program: %s/biomatch-face\n  workers: 1\n  start: 5m\n  run: 1m\n%s" % (self.pack, BUILD, more))
 
     def start(self, **options):
-        daemon = Daemon(self, **options)
-        self.addCleanup(lambda: daemon.process.poll() is None and (daemon.process.kill(), daemon.process.wait()))
-        return daemon
+        return Daemon(self, **options)
 
     def ask(self, daemon, *command):
         """The exit status of `biomatch`, as the admin."""

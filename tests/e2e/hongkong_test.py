@@ -5,10 +5,8 @@ import collections
 import csv
 import glob
 import json
-import math
 import os
 import re
-import subprocess
 import unittest
 
 import grpc
@@ -19,7 +17,7 @@ from harness import BUILD, ROOT, WAIT, Place, needs, run, wait_for
 from messages import admin, analysis, common, enrolment, matching
 from revocable import Revocable
 from served import ADMIN, ANALYSIS, ENROLMENT, GROUP, MATCHING, PEOPLE, Client, dg2, picture, read, refused
-from shots import anew, cut, moved, scaled, stamped
+from shots import anew, before_plain_background, cut, moved, read_pixels, scaled, stamped, write_pixels
 
 PROFILE = os.path.join(ROOT, "config/hongkong.yaml")
 ENDPOINTS = os.path.join(os.environ.get("BIOMATCH_DATA", os.path.join(ROOT, "../shared/data")), "hk_endpoints.csv")
@@ -41,31 +39,6 @@ EVERY_CLASS = {
 
 
 QUALITY = {number: name[18:] for name, number in vars(common).items() if name.startswith("QUALITY_COMPONENT_")}
-
-
-def read_pixels(path):
-    header, size, _, data = subprocess.run(["djpeg", "-pnm", path], stdout=subprocess.PIPE, check=True).stdout.split(b"\n", 3)
-    assert header == b"P6"
-    width, height = map(int, size.split())
-    return numpy.frombuffer(data, numpy.uint8).reshape(height, width, 3).copy()
-
-
-def write_pixels(pixels, path):
-    ppm = b"P6\n%d %d\n255\n" % (pixels.shape[1], pixels.shape[0]) + pixels.tobytes()
-    with open(path, "wb") as file:
-        subprocess.run(["cjpeg", "-quality", "92"], input=ppm, stdout=file, check=True)
-
-
-def before_plain_background(path, eyes, out):
-    """The person of a photograph, head and body, before a wall as passport offices have one."""
-    pixels = read_pixels(path)
-    y, x = numpy.mgrid[:pixels.shape[0], :pixels.shape[1]]
-    mm = math.hypot(eyes[1].x - eyes[0].x, eyes[1].y - eyes[0].y) / 63
-    left, top = (eyes[0].x + eyes[1].x) / 2, (eyes[0].y + eyes[1].y) / 2 + 15 * mm
-    head = ((x - left) / 100) ** 2 + ((y - top) / 140) ** 2 < mm ** 2
-    body = (y > top) & (abs(x - left) < 100 * mm)
-    pixels[~(head | body)] = 190
-    write_pixels(pixels, out)
 
 
 def darker(path, out):

@@ -11,22 +11,17 @@ import tempfile
 import threading
 import unittest
 
-from harness import BUILD, PACK, ROOT, Daemon, needs, run
+from harness import BUILD, PACK, ROOT, Daemon, Folder, needs, run
 
 
-class Init(unittest.TestCase):
+class Init(Folder, unittest.TestCase):
     def setUp(self):
-        directory = tempfile.TemporaryDirectory()
-        self.addCleanup(directory.cleanup)
-        self.directory = directory.name
+        self.dir = self.enterContext(tempfile.TemporaryDirectory())
         os.mkdir(self.path("store"))
-        shutil.copy(ROOT + "/config/policy.yaml", self.directory)
+        shutil.copy(ROOT + "/config/policy.yaml", self.dir)
         with open(self.path("biomatchd.yaml"), "w", encoding="utf-8") as file:
             file.write("server: {listen: '127.0.0.1:0'}\nops: {listen: '127.0.0.1:0'}\nstore: {path: store, map_size: 1GiB}\n"
                        "face: {pack: %s, program: %s/biomatch-face, workers: 1}\n" % (PACK, BUILD))
-
-    def path(self, name):
-        return os.path.join(self.directory, name)
 
     def biomatch(self, *command):
         return run(BUILD + "/biomatch", *command, "--config", self.path("biomatchd.yaml"), cwd=self.path("store"))
@@ -50,8 +45,6 @@ class Init(unittest.TestCase):
             self.assertEqual(0o600, stat.S_IMODE(os.stat(self.path(name)).st_mode), name)
         self.assertEqual(0o600 | group, stat.S_IMODE(os.stat(self.path("pki/server.key")).st_mode))
         daemon = Daemon(self)
-        self.addCleanup(daemon.process.wait)
-        self.addCleanup(daemon.process.terminate)
         done = run(BUILD + "/biomatch", "health", "--target", "127.0.0.1:%d" % daemon.port, "--ca", self.path("pki/ca.pem"),
                    "--cert", self.path("pki/admin.pem"), "--key", self.path("pki/admin.key"))
         self.assertEqual(0, done.returncode, done.stderr)
@@ -122,7 +115,7 @@ class Init(unittest.TestCase):
     @needs("root")
     def test_doctor_sees_what_the_service_sees(self):
         self.assertEqual(0, self.biomatch("init").returncode)
-        os.chmod(self.directory, 0o755)
+        os.chmod(self.dir, 0o755)
         os.chmod(self.path("pki"), 0o755)
         os.chown(self.path("store"), 65534, 65534)
         os.chown(self.path("pki/server.key"), 0, 0)

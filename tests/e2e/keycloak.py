@@ -14,11 +14,11 @@ import urllib.request
 
 import grpc
 
-from cases_test import REFUSED
+from casework import REFUSED
+from desks import NOBODY_KNOWN, OFFICERS, PAGE, Desks, Office
 from harness import ROOT, WAIT, own_port, run, wait_for
 from messages import officers
 from served import read
-from sign_in_test import NOBODY_KNOWN, OFFICERS, PAGE, Desks, Office
 
 VERSION = "26.4.0"
 ARCHIVE = "%s/build/downloads/keycloak-quarkus-dist-%s.tar.gz" % (ROOT, VERSION)

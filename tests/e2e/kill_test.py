@@ -9,7 +9,7 @@ import unittest
 
 import grpc
 
-from harness import BUILD, ROOT, run
+from harness import ROOT
 from messages import admin
 from served import ADMIN, Client, Served
 
@@ -82,7 +82,6 @@ class KillTest(Served):
         """Each request in flight was done whole or not at all, and the same request again makes it done."""
         for cycle in range(CYCLES):
             self.kill_under_load(cycle)
-            os.unlink(self.daemon.port_file)
             self.daemon = self.start()
             self.office = Client(self, self.daemon.port, "admin")
             unsure = {name for _, name in self.open_requests.values()}
@@ -91,7 +90,7 @@ class KillTest(Served):
                 self.send(self.office, request_id)
             self.assertEqual(self.names(), self.present, "cycle %d" % cycle)
         self.assertEqual(self.daemon.stop(), 0)
-        done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), "--fsck")
+        done = self.biomatchd("--fsck")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         print("%d kills, %d writes done, none lost" % (CYCLES, self.number))
 

@@ -43,9 +43,8 @@ class Pod(Office):
     def start_pod(self):
         class Container:
             path = staticmethod(lambda name: self.path({"biomatchd.yaml": "etc/", "port": "out/"}.get(name, "") + name))
-        daemon = Daemon(Container, build=self.path("image"), user=USER, group=GROUP, extra_groups=[], cwd="/", environment={"TMPDIR": "/none"})
-        self.addCleanup(lambda: daemon.process.poll() is None and daemon.stop())
-        return daemon
+            addCleanup = self.addCleanup
+        return Daemon(Container, build=self.path("image"), user=USER, group=GROUP, extra_groups=[], cwd="/", environment={"TMPDIR": "/none"})
 
     def test_it_starts_and_starts_again(self):
         # The checkout may be closed to the pod's user.

@@ -7,11 +7,11 @@ import struct
 import unittest
 from unittest import mock
 
+from daemons import RELEASED, Site
 from drawn import Crowd, Seal
 from harness import BUILD, ROOT, WAIT, wait_for
 from messages import admin, enrolment
 from persons import make_keys
-from records_former_test import RELEASED, Machine
 from served import ADMIN, ENROLMENT, POLICY, Client, Served
 
 PEOPLE = 4200
@@ -20,7 +20,7 @@ PEOPLE = 4200
 class LargePagesTest(Served):
     policy = POLICY.replace("gallery_size: 100", "gallery_size: 5000").replace("target_fpir: 0.1", "target_fpir: 0.5")
 
-    def fill(self, machine: Machine) -> None:
+    def fill(self, machine: Site) -> None:
         office, lane = (Client(self, machine.port, name) for name in ("admin", "lane"))
         office.call(ADMIN + "CreateGallery", admin.CreateGalleryRequest(purpose="office", request_id="g", name="people"), admin.CreateGalleryResponse)
         enrol = lane.method(ENROLMENT + "Enrol", enrolment.EnrolResponse)
@@ -31,7 +31,7 @@ class LargePagesTest(Served):
         wait_for(lambda: office.call(ADMIN + "GetGallery", admin.GetGalleryRequest(purpose="office", name="people"),
                                      admin.GetGalleryResponse).gallery.segments, "a segment")
 
-    def check(self, machine: Machine, size: int) -> None:
+    def check(self, machine: Site, size: int) -> None:
         with open(machine.path("store/data.mdb"), "rb") as file:
             self.assertEqual(struct.unpack("<40xI", file.read(44)), (size,))
         lane = Client(self, machine.port, "lane")
@@ -45,18 +45,19 @@ class LargePagesTest(Served):
         self.probes = list(map(Seal(self.path("store.key")).probe, Crowd(0, 200).people(PEOPLE)))
         self.enterContext(mock.patch.dict(os.environ, LD_PRELOAD=BUILD + "/tests/e2e/large_pages.so"))
         os.environ["LMDB_PAGE"] = "32768"
-        machine = Machine(self, "large")
-        machine.start(RELEASED)
+        machine = Site(self, "large")
+        machine.serve(RELEASED)
         self.fill(machine)
-        machine.start(BUILD)
+        machine.serve(BUILD)
         wait_for(lambda: machine.daemon.events("gallery_converted"), "the conversion")
         self.assertFalse(machine.daemon.events("segment_not_converted"))
         self.check(machine, 32768)
-        machine.offline(BUILD, "--backup=" + machine.path("copy"), "--key=" + self.path("seal.pub"))
-        machine.empty()
+        machine.offline("--backup=" + machine.path("copy"), "--key=" + self.path("seal.pub"))
+        machine.stop()
+        machine.empty_store()
         os.environ["LMDB_PAGE"] = "16384"
-        machine.offline(BUILD, "--restore=" + machine.path("copy"), "--key=" + self.path("seal.key"))
-        machine.start(BUILD)
+        machine.offline("--restore=" + machine.path("copy"), "--key=" + self.path("seal.key"))
+        machine.serve(BUILD)
         self.check(machine, 16384)
         machine.stop()
 

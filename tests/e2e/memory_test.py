@@ -66,8 +66,6 @@ class MemoryTest(Served):
     def start(self, **options):
         if self.allocator is None:
             self.allocator = Allocator(self.path("allocator"))
-        with contextlib.suppress(FileNotFoundError):
-            os.unlink(self.path("port"))
         return super().start(environment={
             "LD_PRELOAD": os.path.abspath(BUILD + "/tests/crash/alloc.so"),
             "ALLOC_CONTROL": self.path("allocator"), "ALLOC_TRACE": self.path("trace")}, **options)
@@ -88,7 +86,7 @@ class MemoryTest(Served):
     def end(self):
         """The daemon ends in order, and what it leaves is whole."""
         self.assertEqual(self.daemon.stop(), 0, self.daemon.log())
-        done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), "--fsck")
+        done = self.biomatchd("--fsck")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
 

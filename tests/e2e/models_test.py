@@ -13,62 +13,13 @@ import unittest
 import grpc
 
 from facefirst import tableau
-from harness import BUILD, MODEL, PACK, ROOT, run, wait_for
+from harness import MODEL, PACK, ROOT, wait_for
 from messages import admin, common, enrolment
-from served import ADMIN, ENROLMENT, POLICY, Client, Served, picture, read
-from turned import NAME, VERSION, copy_pack, make_pack
+from served import ADMIN, ENROLMENT, Client, picture, read
+from staging import Models, Staged
+from turned import NAME, VERSION, copy_pack
 
-REGISTRATION = """  - name: registration
-    legal_basis: test
-    classes: [lane]
-    operations: [enrol, delete]
-    galleries: [people]
-    keep_image: true
-    priority: kiosk
-  - name: corrections
-    legal_basis: test
-    classes: [lane]
-    operations: [enrol, update, delete]
-    galleries: [people, others]
-    priority: kiosk
-  - name: capture
-    legal_basis: test
-    classes: [lane]
-    operations: [verify]
-    galleries: [people]
-    target_fmr: 0.001
-    max_frames: 2
-    priority: lane
-  - {name: early, legal_basis: test, classes: [lane], operations: [verify], galleries: [people], target_fmr: 0.001, max_frames: 2,
-     frames: until_clear, priority: lane}
-  - name: monthly
-    legal_basis: test
-    classes: [admin]
-    operations: [report]
-    priority: bulk
-"""
 MONTH = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m")
-
-
-class Models(Served):
-    policy = POLICY + REGISTRATION
-
-    def restart(self, how=signal.SIGTERM):
-        self.daemon.stop(how)
-        with contextlib.suppress(FileNotFoundError):  # a killed daemon leaves it
-            os.unlink(self.daemon.port_file)
-        self.daemon = self.start()
-        self.lane = Client(self, self.daemon.port, "lane")
-        self.office = Client(self, self.daemon.port, "admin")
-
-    def matches(self, subject, probe):
-        found = self.lane.verify(subject, probe)
-        self.assertEqual(found.decision, 1, found)  # DECISION_MATCH
-        return found
-
-    def fsck(self):
-        done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), "--fsck")
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
 
 class VersionTest(Models):
@@ -87,32 +38,7 @@ class VersionTest(Models):
         self.assertEqual([c.subject_id for c in self.lane.identify(picture(self.strangers[0])).candidates], ["bob"])
 
 
-class StagedTest(Models):
-    def configuration(self, more=""):
-        if not os.path.exists(self.path("next")):
-            make_pack(self.path("next"))
-            self.support(self.path("next/manifest.yaml"))
-        return super().configuration(more).replace("  program:", "  staged: next\n  program:", 1)
-
-    @staticmethod
-    def support(manifest):
-        """The second model's calibration goes further."""
-        with open(manifest, "r+", encoding="utf-8") as file:
-            text = file.read().replace("non_mates: ", "non_mates: 9").replace(
-                "  band_stranger:", "    - {fmr: 1e-7, score: 0.6}\n  band_stranger:")
-            file.seek(0)
-            file.write(text)
-
-    def check(self):
-        return run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), "--check-config")
-
-    def biomatch(self, *command):
-        return run(BUILD + "/biomatch", *command, "--target=127.0.0.1:%d" % self.daemon.port,
-                   "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key"))
-
-    def model(self, *command):
-        return self.biomatch("model", *command, "--purpose=office")
-
+class StagedTest(Staged):
     def rates(self, *more):
         done = self.biomatch("report", "--month=" + MONTH, "--purpose=monthly", *more)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
@@ -123,18 +49,6 @@ class StagedTest(Models):
         views = [view for view in json.loads(self.rates("--json"))["views"] if view["by"] == "all"]
         return {(view["model"], view["staged_model"]): (
             view["verifications"]["match"], view["as_decided"]["fnmr"]["errors"]) for view in views}
-
-    def status(self):
-        return self.office.call(ADMIN + "GetModels", admin.GetModelsRequest(purpose="office"), admin.GetModelsResponse)
-
-    def staged(self, references):
-        return wait_for(lambda: self.status().staged.references == references and self.status(),
-                        "%d staged references" % references).staged
-
-    def register(self, subject, data):
-        self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
-            purpose="registration", request_id=subject, gallery="people", subject_id=subject, reference=picture(data)),
-            enrolment.EnrolResponse)
 
     def cut_over(self, client, officer, coverage=80):
         return client.call(ADMIN + "CutOverModel", admin.CutOverModelRequest(

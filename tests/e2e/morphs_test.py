@@ -15,12 +15,12 @@ import yaml
 
 from applications import KIOSK, MORPHS, blend
 from country import Country
+from daemons import Site, follow
 from drawn import DIM, Crowd, Seal, unit
 from facefirst import MATCH, NO_MATCH, REFER, Lanes
-from harness import BUILD, MODEL, PACK, ROOT, own_port, run, wait_for
+from harness import BUILD, MODEL, PACK, ROOT, run, wait_for
 from messages import admin, cases, common, enrolment, matching
 from served import ADMIN, ENROLMENT, MATCHING, PEOPLE, POLICY, Client, dg2, pack_with, picture, read
-from standby_test import Site
 from turned import make_pack
 
 CASES = "/biomatch.v1.CaseService/"
@@ -81,14 +81,6 @@ class Kiosk(Lanes):
         """Enrols, as Bea, all that Ada's second picture has beyond her first."""
         live, brought = (self.seal.face(self.lane.extract(data)) for data in self.ada)
         self.lane.enrol("bea", self.seal.probe(brought - brought @ live * live))
-
-    def make_key(self):
-        run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path("backup.key"))
-        run("openssl", "pkey", "-in", self.path("backup.key"), "-pubout", "-out", self.path("backup.pub"))
-
-    def offline(self, *words):
-        done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), *words)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def assert_alike(self, one, other):
         """But for what differs from call to call."""
@@ -222,7 +214,7 @@ class MorphsTest(Kiosk):
         self.assertEqual(self.compare(*map(picture, self.ada)).decision, REFER)
         # The case and both pictures come through a dump, though it names no applicant.
         before = self.case(case_id)
-        self.make_key()
+        self.key_pair("backup")
         self.assertEqual(self.daemon.stop(), 0)
         self.offline("--dump=" + self.path("dump"), "--key=" + self.path("backup.pub"))
         shutil.rmtree(self.path("store"))
@@ -236,12 +228,7 @@ class MorphsTest(Kiosk):
     def test_a_standby_refers_without_a_case(self):
         self.register(ann=self.ann, bea=self.bea)
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/standby"), "biomatch://example/hall/standby/1")
-        self.make_key()
-        self.offline("--backup=" + self.path("copy"), "--key=" + self.path("backup.pub"))
-        standby = Site(self, "b", own_port(self), "follow:\n  leader: localhost:%d\n  certificate: pki/standby.pem\n  private_key: pki/standby.key\n"
-                       "  ca: pki/ca.pem\n  purpose: standby\n  max_age: 1h\n" % self.daemon.port)
-        standby.biomatchd("--restore=" + self.path("copy"), "--key=" + self.path("backup.key"))
-        standby.start()
+        standby = Site(self, "b", follow(self.daemon)).copy_from(self).start()
         opened = self.morph()
         self.lane, self.office = standby.lane, standby.office
         wait_for(lambda: standby.daemon.page("/readyz")[0] == 200 and self.waiting(), "the case at the standby")
@@ -258,7 +245,7 @@ class MorphsTest(Kiosk):
                 ("[uncertain]", "[refer]", "morphs needs refer_fmr, and cases"),
                 ("cases: {open: [uncertain], keep: 1h, keep_image: true}", "rehearsal: true", "a rehearsal searches for no morphs")):
             self.write("policy.yaml", POLICY + good.replace(old, new))
-            done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), "--check-config")
+            done = self.biomatchd("--check-config")
             self.assertNotEqual(done.returncode, 0)
             self.assertIn(message, done.stdout + done.stderr)
         self.write("policy.yaml", self.policy)

@@ -18,12 +18,13 @@ import unittest
 import numpy as np
 import yaml
 
-import standby_test
 from country import Country
+from daemons import Site, follow
 from drawn import DIM, Crowd, Seal, unit
 from facefirst import LANES, MATCH, NO_MATCH, REFER, Lanes, Walk, outcome
-from harness import BUILD, MODEL, PACK, ROOT, needs, own_port, run, wait_for
+from harness import BUILD, MODEL, PACK, ROOT, needs, run, wait_for
 from messages import admin, audit, common, enrolment, lanes, matching
+from replicas import Pair
 from served import ADMIN, ENROLMENT, MATCHING, Client, dg2, pack_with, picture, read
 from turned import make_pack
 
@@ -522,13 +523,9 @@ class SampleTest(Register):
     def test_a_standby_decides_alike(self):
         self.daemon.stop()
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/standby"), "biomatch://example/hall/standby/1")
-        run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path("backup.key"))
-        run("openssl", "pkey", "-in", self.path("backup.key"), "-pubout", "-out", self.path("backup.pub"))
-        leader = standby_test.Site(self, "a", own_port(self), "").start()
-        standby_test.StandbyTest.create(leader, "people")
-        standby = standby_test.Site(self, "b", own_port(self), standby_test.StandbyTest.follow(self, leader).replace("2s", "1m"))
-        standby_test.StandbyTest.copy(self, leader, standby)
-        standby.start()
+        leader = Site(self, "a").start()
+        Pair.create(leader, "people")
+        standby = Site(self, "b", follow(leader)).copy_from(leader).start()
         self.lane, self.office, people = leader.lane, leader.office, self.crowd.people(200)
         self.fill(people)
         self.change("DeleteSubject", subject_id="p1")

@@ -10,16 +10,15 @@ import signal
 import subprocess
 import unittest
 
-from google.protobuf.json_format import MessageToDict
 from PIL import Image
+from google.protobuf.json_format import MessageToDict
 
-import cases_test
 import provider
 from applications import KIOSK, MORPHS, blend
-from cases_test import FAY, GWEN, NOBODY, SERVICE, opening
+from casework import FAY, GWEN, NOBODY, SERVICE, Cases, opening
 from harness import BUILD, ROOT, WAIT, needs, own_port, run
 from messages import admin, audit, cases, enrolment, matching, officers
-from served import ADMIN, ENROLMENT, MATCHING, PEOPLE, POLICY, Client, Served, picture, read
+from served import ADMIN, ENROLMENT, MATCHING, PEOPLE, POLICY, Client, picture, read
 
 OFFICERS = "/biomatch.v1.OfficerService/"
 LOOKS = BUILD + "/officers"
@@ -33,11 +32,10 @@ exec unshare --mount --map-root-user sh -c 'mount -t tmpfs none /etc/chromium &&
 HEADERS = ("sec-fetch-site: same-origin", "x-grpc-web: 1", "content-type: application/grpc-web+proto")
 
 
-class OfficersTest(Served):
-    """The cases of cases_test, with a page for them."""
-    policy = cases_test.CasesTest.policy.replace("operations: [cases, hold]", "operations: [cases, hold, image]").replace(
+class OfficersTest(Cases):
+    """Cases, with a page for them."""
+    policy = Cases.policy.replace("operations: [cases, hold]", "operations: [cases, hold, image]").replace(
         "  - name: watched\n", "  - name: watched\n    keep_image: true\n") + KIOSK % ("kiosk", MORPHS) + provider.RANKS
-    refer, get = cases_test.CasesTest.refer, cases_test.CasesTest.get
 
     def configuration(self, more=""):
         self.port = own_port(self)
@@ -102,7 +100,6 @@ class PageTest(OfficersTest):
 
     def kill(self):
         self.daemon.stop(signal.SIGKILL)
-        os.unlink(self.path("port"))
 
     def restart(self):
         self.daemon = self.start()

@@ -94,33 +94,6 @@ class ContractTest(Osia):
         self.assertEqual(last, state, callback)
         return task
 
-    def calls(self, one, two):
-        """Every operation once, each possible after those before it: its operationId, what is asked, and the status."""
-        encounter, face = self.encounter(self.ada[0]), self.face(self.ada[1])
-        at = "persons/%s/encounters/e" % one
-        return [
-            ("createEncounterNoIds", 200, "POST", "persons", encounter),
-            ("createEncounterNoId", 200, "POST", "persons/%s/encounters" % one, encounter),
-            ("createEncounter", 200, "POST", at, encounter),
-            ("readAllEncounters", 200, "GET", "persons/%s/encounters" % one),
-            ("readEncounter", 200, "GET", at),
-            ("updateEncounter", 200, "PUT", at, encounter),
-            ("readTemplate", 200, "GET", at + "/templates"),
-            ("updateEncounterStatus", 204, "PUT", at + "/status?status=ACTIVE"),
-            ("updateEncounterGalleries", 204, "PUT", at + "/galleries", ["people", "others"]),
-            ("identify", 200, "POST", "identify/ALL", {"filter": {}, "biometricData": face}),
-            ("identifyFromId", 200, "POST", "identify/people/" + one, {}),
-            ("identifyFromEncounterId", 200, "POST", "identify/people/%s/encounters/e" % one, {}),
-            ("verifyFromId", 200, "POST", "verify/people/" + one, {"biometricData": face}),
-            ("verifyFromBio", 200, "POST", "verify", {"biometricData1": face, "biometricData2": face}),
-            ("readGalleries", 200, "GET", "galleries"),
-            ("readGalleryContent", 200, "GET", "galleries/people"),
-            ("moveEncounter", 204, "POST", "persons/%s/move/%s/encounters/e" % (two, one)),
-            ("mergeEncounter", 204, "POST", "persons/%s/merge/%s" % (one, two)),
-            ("deleteEncounter", 204, "DELETE", at),
-            ("deleteAll", 204, "DELETE", "persons/" + one),
-        ]
-
     def test_every_operation(self):
         asked = set()
         for name, status, *call in self.calls("ada", "bea"):

@@ -4,15 +4,15 @@
 import json
 import os
 import shutil
-import tarfile
 import subprocess
+import tarfile
 import tempfile
 import unittest
 from pathlib import Path
 
 import yaml
 
-from harness import BUILD, FACEPLUGIN, ROOT, SFACE, Daemon, run, wait_for
+from harness import BUILD, FACEPLUGIN, ROOT, SFACE, Daemon, Folder, run, wait_for
 from mockhub import MockHub
 from served import PEOPLE
 
@@ -26,7 +26,7 @@ face: {pack: "%s", program: %s/biomatch-face, workers: 1, start: 5m, run: 1m} # 
 """
 
 
-class PacksTest(unittest.TestCase):
+class PacksTest(Folder, unittest.TestCase):
     def setUp(self):
         self.dir = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="biomatch-packs-"))).resolve()
         self.hub = MockHub(self, RECOGNISER.name, RECOGNISER.read_bytes())
@@ -36,9 +36,6 @@ class PacksTest(unittest.TestCase):
         self.config.write_text(CONFIGURATION % (FACEPLUGIN, BUILD))
         (self.dir / "store").mkdir()
         shutil.copy(ROOT + "/config/policy.yaml", self.dir)
-
-    def path(self, name):
-        return str(self.dir / name)
 
     def biomatch(self, *words, status=0):
         done = run(self.program, *words, cwd=self.dir, env=self.environment)
@@ -192,11 +189,6 @@ class PacksTest(unittest.TestCase):
             trial.terminate()
         self.assertEqual((json.loads(printed).get("pack"), trial.returncode), ("sface-1.0.0", 0), printed)
 
-    def start(self):
-        self.daemon = Daemon(self)
-        self.addCleanup(self.daemon.process.wait)
-        self.addCleanup(self.daemon.process.kill)
-
     def ask(self, endpoint, *words, status=0):
         return json.loads(self.biomatch(*words, "--json", "--target=localhost:%d" % self.daemon.port, "--timeout=180s", "--ca=pki/ca.pem",
                                         "--cert=pki/%s.pem" % endpoint, "--key=pki/%s.key" % endpoint, status=status))
@@ -216,14 +208,14 @@ class PacksTest(unittest.TestCase):
             self.biomatch("cert", "endpoint", "pki/ca", "pki/" + name, "biomatch://example/" + place)
         for number, name in enumerate(("chan", "wong"), 2):
             self.biomatch("cert", "endpoint", "pki/ca", "pki/" + name, "biomatch://example/head-office/admin/%d" % number, "--officer=" + name)
-        self.start()
+        self.daemon = Daemon(self)
         self.ask("admin", "gallery", "create", "arrivals", "--purpose=administration")
         self.ask("counter", "enrol", "arrivals", "ada", PEOPLE + "/ada/01.jpg", "--purpose=border-arrival")
         self.assertEqual(self.daemon.stop(), 0)
 
         first = self.config.read_text()
         self.config.write_text(first.replace("workers: 1", "workers: 1, staged: " + self.biomatch("packs", "sface", "--into=packs").strip()))
-        self.start()
+        self.daemon = Daemon(self)
         self.model("stage")
         wait_for(lambda: self.verify() == "faceplugin/0.0.1" and self.model("status")["staged"].get("references"), "a template of SFace")
         self.model("cut-over", "sface/1.0.0", "100", endpoint="chan")
@@ -233,7 +225,7 @@ class PacksTest(unittest.TestCase):
         self.assertEqual(self.daemon.stop(), 0)
 
         self.config.write_text(first.replace("faceplugin-0.0.1", "sface-1.0.0"))
-        self.start()
+        self.daemon = Daemon(self)
         self.assertEqual((self.verify(), self.verify("bea/01.jpg", status=1)), ("sface/1.0.0", "sface/1.0.0"))
 
 

@@ -2,7 +2,6 @@
 # Needs: browser, node, release
 """The live page in Chromium: what it shows of a daemon at work, wide and on a phone, light and dark."""
 import concurrent.futures
-import json
 import os
 import re
 import threading
@@ -10,19 +9,9 @@ import unittest
 
 import grpc
 
-from harness import BUILD, ROOT, WAIT, run
+from harness import ROOT
+from screens import LOOKS, look_at
 from served import POLICY, Client, Served, picture
-
-LOOKS = BUILD + "/page"
-
-
-def look_at(daemon, verdict, *only, looks=LOOKS):
-    """What Chromium shows of a daemon once the page has come to the verdict; pictures of it go to the folder looks."""
-    os.makedirs(looks, exist_ok=True)
-    done = run("node", os.path.join(ROOT, "tests/e2e/page.mjs"), "http://127.0.0.1:%d/" % daemon.ops_port(),
-               looks, str(WAIT), verdict, *only)
-    assert done.returncode == 0, done.stderr
-    return {look["name"]: look for look in json.loads(done.stdout)}
 
 
 class PageTest(Served):

@@ -4,7 +4,7 @@ import uuid
 
 import grpc
 
-from harness import run, wait_for
+from harness import wait_for
 from messages import admin, cases, common, enrolment, lanes, matching
 from served import POLICY, Client, picture, told
 
@@ -18,9 +18,7 @@ SERVICES = {"Admin": admin, "Case": cases, "Enrolment": enrolment, "Lane": lanes
 
 
 def make_keys(place):
-    for command in (["genpkey", "-algorithm", "X25519", "-out", place.path("seal.key")],
-                    ["pkey", "-in", place.path("seal.key"), "-pubout", "-out", place.path("seal.pub")]):
-        place.assertEqual(run("openssl", *command).returncode, 0)
+    place.key_pair("seal")
 
 
 class Desk:

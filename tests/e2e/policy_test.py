@@ -2,7 +2,6 @@
 # Tier: quick
 """The policy changes by two persons at two endpoints, at its time, on paper, and whatever is killed."""
 import json
-import os
 import random
 import signal
 import unittest
@@ -41,7 +40,6 @@ class PolicyTest(Served):
 
     def restart(self):
         self.daemon.stop(signal.SIGKILL)
-        os.unlink(self.path("port"))
         self.daemon = self.start()
         self.connect()
 
@@ -166,7 +164,7 @@ class PolicyTest(Served):
             last = name if known.HasField("approved_at") else last
             self.in_force(last)
         self.daemon.stop()
-        done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), "--fsck")
+        done = self.biomatchd("--fsck")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def cli(self, who, *command):

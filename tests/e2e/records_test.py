@@ -1,11 +1,10 @@
 #!/usr/bin/python3 -B
 """Cases, look-alikes, lists and renewals belong to a person: beside merges, expiry, erasure, holds, exports and dumps."""
 import os
-import shutil
 import unittest
 
 from facefirst import LOOSE, Lanes
-from harness import BUILD, ROOT, run, wait_for
+from harness import ROOT, wait_for
 from messages import common
 from persons import RECORDS_POLICY, Desk, make_keys
 from served import Client
@@ -25,11 +24,6 @@ class RecordsTest(Lanes):
         desk.twins("ann", "amy")
         desk.expect("ann", "bea", "applicant")
         self.case = desk.duplicate("applicant", self.strangers[0])
-
-    def offline(self, *words):
-        done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), *words)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        return done.stdout
 
     def test_they_follow_a_merge(self):
         desk = self.desk
@@ -97,8 +91,7 @@ class RecordsTest(Lanes):
         make_keys(self)
         self.offline("--dump=" + self.path("dump"), "--key=" + self.path("seal.pub"))
         self.assertEqual(self.daemon.stop(), 0)
-        shutil.rmtree(self.path("store"))
-        os.mkdir(self.path("store"), 0o700)
+        self.empty_store()
         os.unlink(self.path("store.key"))
         self.cert("key", self.path("store.key"))
         self.offline("--load=" + self.path("dump"), "--key=" + self.path("seal.key"))

@@ -10,7 +10,7 @@ import unittest
 import grpc
 
 from audit_place import AuditPlace, text_of
-from harness import BUILD, run
+from harness import run
 from messages import audit, common, methods, recovery
 from served import PEOPLE, picture, read, refused
 
@@ -59,9 +59,6 @@ class Recovery(AuditPlace):
         return " ".join(sorted(one.subject_id + "/" + encounter
                                for one in self.do("ListSubjects", gallery=gallery).subjects for encounter in one.encounter_ids))
 
-    def biomatchd(self, *words):
-        return run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), *words)
-
     def backup(self, name="night", *more):
         self.good(self.biomatchd("--backup=" + self.path(name), "--key=" + self.path("backup.pub"), *more))
 
@@ -70,8 +67,7 @@ class Recovery(AuditPlace):
 
     def lose_disk(self):
         self.end()
-        shutil.rmtree(self.path("store"))
-        os.mkdir(self.path("store"), 0o700)
+        self.empty_store()
 
     def restore(self, name="night"):
         self.lose_disk()

@@ -6,25 +6,17 @@ from __future__ import annotations
 import os
 import shutil
 import sys
-import tempfile
 import unittest
 
-from examples import MODULES, PROTO, Language, made, packages, protos
-from harness import BUILD, ROOT, run
+from examples import MODULES, PROTO, Language, compiled, made, packages, protos
+from harness import run
+from released_answers import Answers
 from releases import having, released
 from served import PEOPLE, POLICY, Served, picture, read
 
 
 class Program(Language, Served):
     examples = ""  # of the release
-
-
-def compiled(source: str, folder: str) -> str:
-    """Builds a C program with the headers and the library as they are installed, and returns its path."""
-    made("make", "-s", "-C", ROOT, "B=" + BUILD, "install-dev", "PREFIX=" + folder)
-    flags = run("pkg-config", "--cflags", "--libs", "biomatch", env={**os.environ, "PKG_CONFIG_PATH": folder + "/lib/pkgconfig"})
-    made("cc", "-std=gnu11", source, "-o", folder + "/program", *flags.stdout.split())
-    return folder + "/program"
 
 
 class C(Program):
@@ -68,20 +60,8 @@ class Loader(Program):
         return ["node", shutil.copy(os.path.join(cls.examples, "javascript/traveller.mjs"), folder)]
 
 
-class EveryCall(Served):
+class EveryCall(Answers):
     """Programs that use all of the client packages: what a release answered to an empty request of each call stays."""
-
-    def answers(self, methods: list[str]) -> list[str]:
-        folder = packages(tempfile.mkdtemp(dir=self.dir))
-        found = set()
-        for program in (sys.executable, "every_call.py"), ("node", "every_call.mjs"):
-            path = shutil.copy(os.path.join(ROOT, "tests/e2e", program[1]), folder)
-            done = run(program[0], path, "127.0.0.1:%d" % self.daemon.port, self.path("pki/ca.pem"), self.path("pki/lane"),
-                       PEOPLE + "/ada/01.jpg", *methods, env={**os.environ, "PYTHONPATH": folder})
-            self.assertEqual(done.returncode, 0, done.stderr)
-            found.add(done.stdout)
-        self.assertEqual(len(found), 1, found)
-        return str(found.pop()).splitlines()
 
     def test_calls(self) -> None:
         for release in having("calls.txt"):

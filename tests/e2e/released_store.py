@@ -5,7 +5,6 @@ It has the sample people alone, and keys that were made for it.
 from __future__ import annotations
 
 import base64
-import contextlib
 import hashlib
 import json
 import os
@@ -19,7 +18,7 @@ from typing import Any
 
 import grpc
 
-import dump_test
+import dumps
 from harness import BUILD, FACEPLUGIN, Daemon, Place, run, wait_for
 from messages import dump
 from releases import Interface, released, soon_after
@@ -123,7 +122,6 @@ class ReleasedPlace(Place):
     pack = FACEPLUGIN
     interface: Interface
     daemon: Daemon
-    environment: dict[str, str] = {}
 
     def configuration(self, more: str = "") -> str:
         if self.interface.has("Policy", "ListPolicies"):
@@ -138,8 +136,6 @@ class ReleasedPlace(Place):
         for channel in self.channels.values():
             channel.close()
         status = self.daemon.stop(how)
-        with contextlib.suppress(FileNotFoundError):  # a killed daemon leaves it
-            os.unlink(self.daemon.port_file)
         self.assertEqual(status, 0 if how == signal.SIGTERM else -how, self.daemon.log())
 
     def call(self, service: str, method: str, who: str = "lane", **fields: Any) -> Answer:
@@ -152,11 +148,6 @@ class ReleasedPlace(Place):
         done = run(BUILD + "/biomatch", *command, "--purpose=" + purpose, "--target=127.0.0.1:%d" % self.daemon.port,
                    "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/%s.pem" % who), "--key=" + self.path("pki/%s.key" % who))
         self.assertEqual(done.returncode, 0, (command, done.stdout, done.stderr))
-        return str(done.stdout)
-
-    def offline(self, *options: str) -> str:
-        done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), *options, env={**os.environ, **self.environment})
-        self.assertEqual(done.returncode, 0, (options, done.stdout, done.stderr))
         return str(done.stdout)
 
     def enrol_folder(self) -> Answer:
@@ -219,8 +210,8 @@ class ReleasedPlace(Place):
 
     def load_residents(self, people: dict[str, list[bytes]], with_ada: bool) -> None:
         """Makes the store anew. It has the gallery "residents", and these people with an encounter for each template."""
-        stream = dump_test.unseal(read(self.path("dump")), read(self.path("backup.key")))
-        found = [record for _, record in dump_test.records(stream)]
+        stream = dumps.unseal(read(self.path("dump")), read(self.path("backup.key")))
+        found = [record for _, record in dumps.records(stream)]
         ada = next(record for record in found if record.subject.subject_id == "ada")
         del ada.subject.encounters[1:]
         subjects = [ada] if with_ada else []
@@ -232,21 +223,17 @@ class ReleasedPlace(Place):
                 encounter.facts.encounter_id, encounter.template = "e%d" % n, template
         gallery = next(record for record in found if record.gallery.name == "residents")
         del gallery.items[:]
-        before = b"".join(map(dump_test.framed, [found[0], gallery, *subjects]))
+        before = b"".join(map(dumps.framed, [found[0], gallery, *subjects]))
         end = dump.DumpRecord(end={"galleries": 1, "subjects": len(subjects), "sha256": hashlib.sha256(before).digest(),
                                    "encounters": sum(len(record.subject.encounters) for record in subjects)})
         public = run("openssl", "pkey", "-in", self.path("backup.key"), "-pubout").stdout.encode()
-        dump_test.seal(self.path("crowd"), before + dump_test.framed(end), public)
+        dumps.seal(self.path("crowd"), before + dumps.framed(end), public)
         self.empty_store()
         self.offline("--load=" + self.path("crowd"), "--key=" + self.path("backup.key"))
 
     def add_key(self) -> None:
         self.assertEqual(run(BUILD + "/biomatch", "key", "add", self.path("store.key")).returncode, 0)
         self.biomatch("reload")
-
-    def empty_store(self) -> None:
-        shutil.rmtree(self.path("store"))
-        os.mkdir(self.path("store"), 0o700)
 
 
 class Upgraded(ReleasedPlace):
@@ -296,9 +283,7 @@ class Writer(ReleasedPlace):
         self.cert("key", self.path("store.key"))
         self.cert("audit", self.path("audit"))
         for name in ("backup", "person"):
-            for command in (("genpkey", "-algorithm", "X25519", "-out", self.path(name + ".key")),
-                            ("pkey", "-in", self.path(name + ".key"), "-pubout", "-out", self.path(name + ".pub"))):
-                self.assertEqual(run("openssl", *command).returncode, 0)
+            self.key_pair(name)
 
     def enrol_people(self) -> None:
         for name in ("residents", "visitors", "staff"):

@@ -13,27 +13,16 @@ import shutil
 import tarfile
 import unittest
 
-import grpc
-
 from harness import BUILD, FACEPLUGIN, ROOT, Place, help_of, run
 from messages import common
+from released_answers import Answers
 from releases import having, released
-from served import PEOPLE, POLICY, Client, Served, picture, read
+from served import PEOPLE, POLICY, Client, picture, read
 from surface import USERS, Surface, is_kept
 
 
 def lines(release: str, name: str) -> list[str]:
     return read(released(release, name)).decode().splitlines()
-
-
-def metrics(text: str) -> set[str]:
-    """A line for each family: name, type and labels, where a sample shows them."""
-    labels: dict[str, set[str]] = {}
-    for name, shown in re.findall(r"^(\w+)(?:\{(.*)\})? ", text, re.M):
-        found = set(re.findall(r'(\w+)="', shown)) - {"le"}
-        labels.setdefault(re.sub(r"_(bucket|sum|count)$", "", name), set()).update(found)
-    return {"metric %s %s %s" % (name, kind, ",".join(sorted(labels[name])))
-            for name, kind in re.findall(r"^# TYPE (\w+) (\w+)$", text, re.M) if name in labels}
 
 
 def commands() -> set[str]:
@@ -59,16 +48,7 @@ class Names(unittest.TestCase):
                         self.fail("%s %s is gone: this breaks %s, written for %s" % (kind, name, USERS[kind], release))
 
 
-class Metrics(Served):
-    def interface(self) -> set[str]:
-        """What the daemon shows after calls that leave something in most of the metrics."""
-        self.lane.enrol("ada", picture(self.ada[0]))
-        self.lane.verify("ada", picture(self.ada[1]))
-        self.lane.identify(picture(self.ada[1]))
-        with self.assertRaises(grpc.RpcError):
-            self.lane.verify("ada", picture(b"no picture"))
-        return metrics(self.daemon.page("/metrics")[1])
-
+class Metrics(Answers):
     def test_metrics(self) -> None:
         now = self.interface() | commands()
         for release in having("interface.txt"):

@@ -9,11 +9,11 @@ from cryptography.hazmat.primitives import hashes, serialization
 
 from authority import Holder, day
 from certified import Office
+from daemons import Site, follow
 from harness import BUILD, FACEPLUGIN, ROOT, needs, run, wait_for
 from osia import Osia
-from persons import STANDBY, make_keys
+from persons import STANDBY
 from postgres import Postgres
-from records_former_test import FOLLOW, SHARED, Machine
 from served import POLICY
 
 
@@ -32,49 +32,44 @@ class Machines(Office):
         super().setUp()
         for number, name in enumerate(("first", "second", "standby"), 2):
             self.biomatch("cert", "endpoint", "pki/ca", "pki/" + name, "biomatch://example/hall/standby/%d" % number)
-        make_keys(self)
+        self.biomatch("cert", "endpoint", "pki/ca", "pki/lane", "biomatch://example/hall/lane/1")
 
-    def machine(self, name: str, more: str = "", store: str = "store:\n") -> Machine:
+    def machine(self, name: str, more: str = "") -> Site:
         """It has its own copy of the CA."""
-        made = Machine(self, name, more, store)
+        made = Site(self, name, more)
         os.unlink(made.path("pki"))
         shutil.copytree(self.path("pki"), made.path("pki"))
         return made
 
-    def admits(self, machine: Machine, name: str) -> bool:
+    def admits(self, machine: Site, name: str) -> bool:
         return not run(BUILD + "/biomatch", "health", "--target=127.0.0.1:%d" % machine.port, "--ca=pki/ca.pem",
                        "--cert=pki/%s.pem" % name, "--key=pki/%s.key" % name, cwd=self.dir).returncode
 
-    def expect_out(self, machine: Machine, *names: str) -> None:
+    def expect_out(self, machine: Site, *names: str) -> None:
         self.assertEqual([name for name in ("admin", *names) if self.admits(machine, name)], ["admin"])
 
-    def revoke_at(self, machine: Machine, name: str, *others: Machine) -> None:
+    def revoke_at(self, machine: Site, name: str, *others: Site) -> None:
         before = [other.daemon.events("revocation_list_taken") for other in others]
         self.biomatch("cert", "revoke", machine.path("pki/ca"), "pki/%s.pem" % name)
         wait_for(lambda: all(other.daemon.events("revocation_list_taken") > n for other, n in zip(others, before)), "the list")
 
-    def in_step(self, changes: int, *machines: Machine) -> None:
+    def in_step(self, changes: int, *machines: Site) -> None:
         wait_for(lambda: all(one.daemon.metrics()["biomatch_changes_total"] == changes for one in machines), "the stored lists")
 
-    def copy(self, source: Machine, to: Machine, build: str = BUILD) -> None:
-        source.offline(build, "--backup=" + to.path("copy"), "--key=" + self.path("seal.pub"))
-        to.offline(build, "--restore=" + to.path("copy"), "--key=" + self.path("seal.key"))
-
-    def pair(self, build: str = BUILD) -> tuple[Machine, Machine]:
+    def pair(self, build: str = BUILD) -> tuple[Site, Site]:
         leader = self.machine("leader")
-        standby = self.machine("standby", FOLLOW % leader.port)
-        leader.start(build)
-        self.copy(leader, standby, build)
-        standby.start(build)
+        standby = self.machine("standby", follow(leader, None))
+        leader.serve(build)
+        standby.install(build).copy_from(leader)
+        standby.serve(build)
         return leader, standby
 
-    def cluster(self, build: str) -> tuple[Machine, Machine]:
-        postgres = Postgres(self)
-        self.biomatch("cert", "key", "dated.key")
-        one, other = (self.machine(name, store=SHARED % (postgres.conninfo(), name)) for name in ("one", "other"))
-        other.offline(build, "--log-init")
-        one.start(BUILD)
-        other.start(build)
+    def cluster(self, build: str) -> tuple[Site, Site]:
+        self.postgres = Postgres(self)
+        one, other = (self.machine(name).share() for name in ("one", "other"))
+        other.install(build).offline("--log-init")
+        one.serve(BUILD)
+        other.serve(build)
         return one, other
 
 
@@ -90,9 +85,9 @@ class SharedTest(Machines):
         os.unlink(leader.path("pki/ca.crl"))
         wait_for(lambda: leader.daemon.events("revocation_list_lost"), "the warning")
         self.expect_out(leader, "first", "second")
-        replacement = self.machine("replacement", FOLLOW % leader.port)
-        self.copy(leader, replacement)
-        replacement.start(BUILD)
+        replacement = self.machine("replacement", follow(leader, None))
+        replacement.copy_from(leader)
+        replacement.serve(BUILD)
         self.expect_out(replacement, "first", "second")
 
     @needs("postgres")
@@ -108,7 +103,7 @@ class SharedTest(Machines):
         card = Holder(cards, "admin")
         card.save(self.path("pki/card"))
         node = self.machine("node")
-        node.text = node.text.replace("server:\n", "server:\n  client_ca: pki/cas.pem\n  crl: cards.crl\n", 1)
+        node.server = "  client_ca: pki/cas.pem\n  crl: cards.crl\n"
 
         def publish(text: str, event: str = "certificates_taken") -> None:
             before = node.daemon.events(event)
@@ -119,14 +114,14 @@ class SharedTest(Machines):
         self.write("node/cards.crl", large_list(cards, 5, card))
         self.write("node/pki/cas.pem", self.read("pki/ca.pem").decode() + cards.pem + unlisted.pem)
         node.install(BUILD)
-        checked = run(BUILD + "/biomatchd", "--check-config", "--config", node.path("biomatchd.yaml"))
+        checked = node.biomatchd("--check-config")
         self.assertEqual(checked.returncode, 78)
         self.assertIn("%x, so every endpoint that it has certified is locked out" % unlisted.serial, checked.stderr)
-        node.start(BUILD)
+        node.serve(BUILD)
         self.in_step(2, node)
         publish(large_list(cards, 4), "revocation_list_outdated")
         self.expect_out(node, "card")
-        node.start(BUILD)
+        node.serve(BUILD)
         self.expect_out(node, "card")
         publish(large_list(cards, 6))
         self.assertTrue(self.admits(node, "card"))
@@ -134,7 +129,7 @@ class SharedTest(Machines):
         os.unlink(node.path("pki/server.key"))
         publish("broken", "certificates_refused")
         self.revoke_at(node, "first")
-        wait_for(lambda: node.daemon.events("certificates_refused") > 1, "the list")
+        wait_for(lambda: node.daemon.events("certificates_refused") > 1 and not self.admits(node, "first"), "the list")
         self.expect_out(node, "first")
 
 
@@ -144,16 +139,16 @@ class ReleasedTest(Machines):
 
     pack = FACEPLUGIN
 
-    def upgrade(self, new: Machine, old: Machine) -> None:
+    def upgrade(self, new: Site, old: Site) -> None:
         self.revoke_at(new, "first")
         self.in_step(1, new, old)
         self.assertTrue(self.admits(old, "first"))
-        old.start(BUILD)
+        old.serve(BUILD)
         self.expect_out(old, "first")
 
     def test_standby(self) -> None:
         leader, standby = self.pair(ROOT + "/build/former/f59ed65/build/release")
-        leader.start(BUILD)
+        leader.serve(BUILD)
         self.upgrade(leader, standby)
 
     @needs("postgres")

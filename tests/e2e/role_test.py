@@ -11,11 +11,12 @@ import threading
 import time
 import unittest
 
+from daemons import follow
 from facefirst import LANES
 from harness import ROOT, WAIT, wait_for
 from messages import enrolment, lanes
+from replicas import FOLLOW_POLICY, Pair
 from served import ENROLMENT, PEOPLE, told
-from standby_test import FOLLOW_POLICY, Pair
 
 MORE = """  - name: manifests
     legal_basis: test
@@ -120,7 +121,7 @@ class RoleTest(Pair):
             self.assertEqual([told(self.fails(list, stream))[0] for stream in streams], ["SUPERSEDED"] * len(streams))
             if not turn:
                 self.assertEqual(told(self.fails(lambda site: list(self.bulk(site, "late")[1]), leader))[0], "SUPERSEDED")
-                self.restart(leader, self.follow(standby))
+                self.restart(leader, follow(standby))
             leader, standby = standby, leader
         self.in_step(leader, standby)
         self.assertTrue(all(self.holds(standby, name + str(turn)) for name in "st" for turn in range(3)))
@@ -136,7 +137,7 @@ class RoleTest(Pair):
             leader.start()
             self.assertEqual(self.refusal(leader), "FOLLOWS_ANOTHER" if turn else "SUPERSEDED")
             if not turn:
-                self.restart(leader, self.follow(standby))
+                self.restart(leader, follow(standby))
             leader, standby = standby, leader
         self.in_step(leader, standby)
         # A leader whose peer is gone serves, and one that has yielded does not claim the lead again.
@@ -153,7 +154,7 @@ class RoleTest(Pair):
         self.promote(self.b)
         self.enrol(self.b, "lost")
         self.b.kill()
-        self.a.configure(self.follow(self.b))
+        self.a.configure(follow(self.b))
         self.assertEqual(self.lag(self.a.start())[1], math.inf)
         self.assertRegex(self.promote(self.a, "--force"), "in step +never")
         self.b.start()
@@ -199,7 +200,7 @@ class RoleTest(Pair):
         def position(site):
             return site.daemon.metrics()["biomatch_changes_total"]
         line = Line(self, self.a.port)
-        self.restart(self.b, self.follow(line))
+        self.restart(self.b, follow(line))
         expect("old")
         self.in_step()
         before, line.left = position(self.b), 700000

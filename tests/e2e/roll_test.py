@@ -7,15 +7,15 @@ import socket
 import ssl
 import unittest
 
-import cluster_test
-import standby_test
+from casework import UNDECIDED, Officer
+from daemons import Site, follow
 from harness import BUILD, WAIT, Place, needs, own_port, run, wait_for
-from page_test import look_at
 from postgres import Postgres
+from replicas import FOLLOW_POLICY, NODES, OFFICERS, peers
+from screens import look_at
 from served import Served, picture
-from verdicts_test import UNDECIDED, Officer
 
-POLICY = standby_test.FOLLOW_POLICY + cluster_test.NODES + cluster_test.OFFICERS + """estate:
+POLICY = FOLLOW_POLICY + NODES + OFFICERS + """estate:
   - {site: hall, class: lane, first: 4, count: 3, retired: [5]}
   - {site: hall, class: lane, count: 3}
   - {site: hall, class: lane, first: 7, count: 9, until: 2020-01-01}
@@ -141,8 +141,8 @@ class DaemonsTest(Estate):
         for name in ("lane", "standby"):
             self.cert("endpoint", self.path("pki/ca"), self.path("pki/" + name), "biomatch://example/hall/%s/1" % name)
         self.record_many()
-        a = standby_test.Site(self, "a", own_port(self), "").start()
-        b = standby_test.Site(self, "b", own_port(self), standby_test.Pair.follow(self, a))
+        a = Site(self, "a").start()
+        b = Site(self, "b", follow(a))
         os.remove(b.path("pki"))
         shutil.copytree(self.path("pki"), b.path("pki"), ignore=shutil.ignore_patterns("ca.issued"))
         self.meet(a.daemon, b.start().daemon).close()
@@ -153,18 +153,16 @@ class DaemonsTest(Estate):
         wait_for(lambda: b.daemon.metrics()["biomatch_estate_partial"], "the leader to be missed")
         self.assertEqual(b.daemon.stop(), 0)
 
-    address = cluster_test.ClusterTest.address
-
     @needs("postgres")
     def test_nodes(self):
-        self.postgres, self.addresses = Postgres(self), {}
+        self.postgres = Postgres(self)
         for name in ("pki/server.pem", "pki/server.key"):
             os.remove(self.path(name))
         self.cert("server", self.path("pki/ca"), self.path("pki/server"), "localhost", "127.0.0.1", "biomatch://example/hall/node/1")
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/lane"), "biomatch://example/hall/lane/1")
-        self.cert("key", self.path("dated.key"))
-        a, b = (cluster_test.Node(self, name, peers=", ".join(map(self.address, "ab"))) for name in "ab")
-        self.assertEqual(a.biomatchd("--log-init").returncode, 0)
+        nodes = [Site(self, name) for name in "ab"]
+        a, b = (node.share(peers=peers(nodes)) for node in nodes)
+        a.offline("--log-init")
         self.meet(a.start().daemon, b.start().daemon)
         self.assertEqual((a.daemon.stop(), b.daemon.stop()), (0, 0))
 

@@ -78,7 +78,6 @@ class RotateTest(Served):
 
     def kill(self):
         self.daemon.stop(signal.SIGKILL)
-        os.unlink(self.daemon.port_file)
         self.daemon = self.start()
         self.office, self.lane = Client(self, self.daemon.port, "admin"), Client(self, self.daemon.port, "lane")
 
@@ -139,8 +138,7 @@ class RotateTest(Served):
         shown = run(BUILD + "/biomatch", "audit", "show", export).stdout
         self.assertIn("RotateGallery", shown)
         self.assertEqual(self.daemon.stop(), 0)
-        done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), "--fsck")
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.offline("--fsck")
 
     def test_lost_key(self):
         """A daemon whose key file lost the generation that a gallery is under does not start."""

@@ -267,7 +267,6 @@ class ServiceTest(Served):
             for thread in threads:
                 thread.join()
             kept += acknowledged
-            os.remove(daemon.port_file)  # what a killed daemon leaves behind
             daemon = self.start()
             lane = Client(self, daemon.port, "lane")
             for name in kept:

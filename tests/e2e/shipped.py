@@ -7,7 +7,7 @@ import sys
 import tempfile
 from collections.abc import Callable, Sequence
 
-from harness import BUILD, MODEL, PACK, ROOT, WAIT, Daemon, run
+from harness import BUILD, MODEL, PACK, ROOT, WAIT, Daemon, Folder, run
 from served import PEOPLE, read
 
 sys.path.insert(0, os.path.join(ROOT, "tests"))
@@ -52,14 +52,14 @@ until [ -e port ]; do kill -0 $!; sleep 0.1; done
 """
 
 
-class Shipped:
+class Shipped(Folder):
     """The shipped policy, the keys of `biomatch init`, and a directory with a clone of this tree and two photographs of one person.
 
     A page is followed as it is printed, but for what differs here: the service's port and the place of /etc/biomatchd."""
 
     def __init__(self, cleanup: Callable[..., object], home: str | None = None, more: str = "",
                  prepare: "Callable[[Shipped], None] | None" = None, port: int = 0) -> None:
-        self.dir = tempfile.mkdtemp(prefix="biomatch-shipped-")
+        self.dir, self.addCleanup = tempfile.mkdtemp(prefix="biomatch-shipped-"), cleanup
         cleanup(shutil.rmtree, self.dir)
         for name in ("store", "bin", "home"):
             os.mkdir(self.path(name))
@@ -79,13 +79,6 @@ class Shipped:
             self.write("bin/" + name, text)
             os.chmod(self.path("bin/" + name), 0o755)
         cleanup(run, self.path("bin/systemctl"), "stop", "biomatchd")
-
-    def path(self, name: str) -> str:
-        return os.path.join(self.dir, name)
-
-    def write(self, name: str, text: str) -> None:
-        with open(self.path(name), "w", encoding="utf-8") as file:
-            file.write(text)
 
     def clone(self) -> None:
         """What a clone would have if everything here were committed."""

@@ -14,13 +14,14 @@ import numpy
 import yaml
 
 from drawn import Seal, unit
+from examples import ADA
 from harness import BUILD, ROOT, Place, run, wait_for
-from hongkong_test import ADA, FAY, before_plain_background
 from messages import admin, analysis, cases, common, enrolment, matching
 from persons import make_keys
 from served import PEOPLE, Client, picture, read
-from shots import anew, moved
+from shots import anew, before_plain_background, moved
 
+FAY = PEOPLE + "/fay/01.jpg"
 Purpose = dict[str, Any]
 SERVICES = {"Admin": admin, "Analysis": analysis, "Case": cases, "Enrolment": enrolment, "Matching": matching}
 SAME, DIFFERENT = cases.CASE_FINDING_SAME, cases.CASE_FINDING_DIFFERENT

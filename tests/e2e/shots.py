@@ -1,6 +1,8 @@
 """The sample photographs as a camera would deliver them anew, and as copies."""
 import io
 import itertools
+import math
+import subprocess
 
 import numpy
 from PIL import Image, ImageDraw, ImageFilter
@@ -94,3 +96,28 @@ def cut(data, box, times):
     more = (times - 1) / 2
     return encoded(decoded(data).crop((box.x - more * box.width, box.y - more * box.height,
                                        box.x + (1 + more) * box.width, box.y + (1 + more) * box.height)))
+
+
+def read_pixels(path):
+    header, size, _, data = subprocess.run(["djpeg", "-pnm", path], stdout=subprocess.PIPE, check=True).stdout.split(b"\n", 3)
+    assert header == b"P6"
+    width, height = map(int, size.split())
+    return numpy.frombuffer(data, numpy.uint8).reshape(height, width, 3).copy()
+
+
+def write_pixels(pixels, path):
+    ppm = b"P6\n%d %d\n255\n" % (pixels.shape[1], pixels.shape[0]) + pixels.tobytes()
+    with open(path, "wb") as file:
+        subprocess.run(["cjpeg", "-quality", "92"], input=ppm, stdout=file, check=True)
+
+
+def before_plain_background(path, eyes, out):
+    """The person of a photograph, head and body, before a wall as passport offices have one."""
+    pixels = read_pixels(path)
+    y, x = numpy.mgrid[:pixels.shape[0], :pixels.shape[1]]
+    mm = math.hypot(eyes[1].x - eyes[0].x, eyes[1].y - eyes[0].y) / 63
+    left, top = (eyes[0].x + eyes[1].x) / 2, (eyes[0].y + eyes[1].y) / 2 + 15 * mm
+    head = ((x - left) / 100) ** 2 + ((y - top) / 140) ** 2 < mm ** 2
+    body = (y > top) & (abs(x - left) < 100 * mm)
+    pixels[~(head | body)] = 190
+    write_pixels(pixels, out)

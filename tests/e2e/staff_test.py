@@ -10,15 +10,16 @@ import unittest
 
 import grpc
 
-import cluster_test
 import provider
-import standby_test
-from cases_test import REFUSED
-from harness import needs, own_port, run, wait_for
+from casework import REFUSED
+from daemons import Site, follow
+from desks import NOBODY_KNOWN, OFFICERS, Desks
+from harness import needs, run, wait_for
 from messages import officers
 from persons import STANDBY, Desk, make_keys
+from postgres import Postgres
+from replicas import repeat
 from served import Client, read
-from sign_in_test import NOBODY_KNOWN, OFFICERS, Desks
 
 REGISTRY = """  - {name: desk, legal_basis: test, classes: [admin], galleries: ["*"], priority: bulk, officers: authenticated,
      operations: [admin, read, update, delete, hold]}
@@ -169,7 +170,6 @@ class EndingTest(Staff):
             desk = Client(self, node.daemon.port, "desk")
             return [repeat(self.who, desk, session).refusal.split(";")[0] for session in (ended, left.upper(), stays, later)]
 
-        repeat = cluster_test.ClusterTest.repeat
         self.daemon, desk = first.daemon, Client(self, first.daemon.port, "desk")
         ended, left, stays = (self.sign_in(desk, login) for login in ("one", "namesake", "namesake"))
         self.assertNotEqual(run(*self.command("desk", "end-sign-in", "18", "--purpose=casework")).returncode, 0)
@@ -192,22 +192,15 @@ class EndingTest(Staff):
 
     def test_standby(self):
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/standby"), "biomatch://example/hall/standby/1")
-        leader = standby_test.Site(self, "a", own_port(self), "").start()
-        standby = standby_test.Site(self, "b", own_port(self), standby_test.Pair.follow(self, leader))
-        leader.biomatchd("--backup=" + self.path("copy"), "--key=" + self.path("seal.pub"))
-        standby.biomatchd("--restore=" + self.path("copy"), "--key=" + self.path("seal.key"))
+        leader = Site(self, "a").start()
+        standby = Site(self, "b", follow(leader)).copy_from(leader)
         self.end_and_restart(leader, standby.start())
-
-    @staticmethod
-    def address(_):
-        return "127.0.0.1:0"
 
     @needs("postgres")
     def test_shared_log(self):
-        self.postgres = cluster_test.Postgres(self)
-        self.cert("key", self.path("dated.key"))
-        nodes = [cluster_test.Node(self, name) for name in ("a", "b")]
-        self.assertEqual(nodes[0].biomatchd("--log-init").returncode, 0)
+        self.postgres = Postgres(self)
+        nodes = [Site(self, name).share() for name in "ab"]
+        nodes[0].offline("--log-init")
         for node in nodes:
             wait_for(node.start().ready, "the node to be ready")
         self.end_and_restart(*nodes)

@@ -15,17 +15,17 @@ import unittest
 
 from PIL import Image
 
-import models_test
 from harness import BUILD, run, wait_for
 from messages import admin
 from served import ADMIN, PEOPLE, Client, picture, read
+from staging import Staged
 
 NETWORK = sys.argv.pop(1)
 CALLS = 20  # in each phase, at least
 
 
-class LargeTest(models_test.StagedTest):
-    policy = models_test.Models.policy.replace("target_fmr: 0.001", "target_fmr: 0.1\n    max_references: 1").replace(
+class LargeTest(Staged):
+    policy = Staged.policy.replace("target_fmr: 0.001", "target_fmr: 0.1\n    max_references: 1").replace(
         "gallery_size: 100", "gallery_size: 1")
 
     def configuration(self, more: str = "") -> str:
@@ -97,4 +97,4 @@ class LargeTest(models_test.StagedTest):
 
 
 if __name__ == "__main__":
-    unittest.main(defaultTest="LargeTest.test_move")
+    unittest.main()

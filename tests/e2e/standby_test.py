@@ -6,7 +6,6 @@ import os
 import random
 import re
 import shutil
-import signal
 import subprocess
 import threading
 import time
@@ -14,162 +13,15 @@ import unittest
 
 import grpc
 
+from daemons import Site, follow
 from examples import ADA, python_program
-from harness import BUILD, FACEPLUGIN, ROOT, WAIT, Daemon, needs, own_port, run, wait_for
-from messages import admin, cases, common, enrolment, health
-from served import ADMIN, ENROLMENT, GROUP, POLICY, Client, Served, picture, png, read, refused, told
+from harness import BUILD, FACEPLUGIN, ROOT, WAIT, needs, own_port, run, wait_for
+from messages import admin, cases, common, health
+from replicas import FOLLOW_POLICY, MAX_AGE, Pair
+from served import ADMIN, GROUP, Client, Served, picture, png, read, refused, told
 
-MAX_AGE = 2
 # Builds of earlier versions whose leaders are followed, too: "CHECKOUT/build/release:...".
 FORMER = sorted(glob.glob(ROOT + "/build/former/*/build/release"))
-FOLLOW_POLICY = POLICY + """  - name: standby
-    legal_basis: test
-    classes: [standby]
-    operations: [follow]
-    priority: bulk
-"""
-CASES_POLICY = FOLLOW_POLICY + """  - name: desk
-    legal_basis: test
-    classes: [admin]
-    operations: [cases, hold]
-    galleries: [people]
-    priority: bulk
-""" + POLICY[POLICY.index("  - name: gate"):POLICY.index("  - name: office")].replace("gate", "watched") + """    cases: {open: [refer], keep: 1h}
-"""
-
-
-class Site:
-    """Where one of the two daemons lives: a directory inside the case's place."""
-
-    def __init__(self, case, name, port, more, build=BUILD):
-        self.case, self.name, self.port, self.build, self.daemon = case, name, port, build, None
-        self.dir = case.path(name)
-        os.makedirs(self.path("store"))
-        for file in ("store.key", "policy.yaml"):
-            shutil.copy(case.path(file), self.path(file))
-        case.cert("audit", self.path("audit"))
-        os.symlink(case.path("pki"), self.path("pki"))
-        self.configure(more)
-
-    def path(self, name):
-        return os.path.join(self.dir, name)
-
-    def configure(self, more):
-        text = self.case.configuration(more).replace("listen: 127.0.0.1:0", "listen: 127.0.0.1:%d" % self.port, 1)
-        text = text.replace("drain: 5s", "drain: 10m")
-        text = text.replace(BUILD, self.build).replace(FACEPLUGIN, FACEPLUGIN.replace(ROOT + "/build", os.path.dirname(self.build)))
-        with open(self.path("biomatchd.yaml"), "w", encoding="utf-8") as file:
-            file.write(text)
-
-    def start(self):
-        if os.path.exists(self.path("port")):
-            os.unlink(self.path("port"))
-        self.daemon = Daemon(self, build=self.build)
-        daemon = self.daemon
-        self.case.addCleanup(lambda: daemon.process.poll() is None and (daemon.process.kill(), daemon.process.wait()))
-        self.lane, self.office = Client(self.case, self.port, "lane"), Client(self.case, self.port, "admin")
-        return self
-
-    def kill(self):
-        self.daemon.stop(signal.SIGKILL)
-
-    def biomatchd(self, *arguments):
-        done = run(self.build + "/biomatchd", "--config", self.path("biomatchd.yaml"), *arguments)
-        self.case.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-
-    def ask(self, *command):
-        return self.ask_as("admin", "office", *command)
-
-    def ask_as(self, endpoint, purpose, *command):
-        return run(BUILD + "/biomatch", *command, "--purpose=" + purpose, "--target=127.0.0.1:%d" % self.port,
-                   "--ca=" + self.case.path("pki/ca.pem"), "--cert=" + self.case.path("pki/%s.pem" % endpoint),
-                   "--key=" + self.case.path("pki/%s.key" % endpoint))
-
-    def role(self):
-        metrics = self.daemon.metrics()
-        return [r for r in ("leader", "standby", "superseded") if metrics['biomatch_role{role="%s"}' % r]][0]
-
-    def serving(self, service):
-        return self.lane.call("/grpc.health.v1.Health/Check", health.HealthCheckRequest(service=service),
-                              health.HealthCheckResponse).status == 1
-
-
-class Pair(Served):
-    """A leader, a, and its standby, b."""
-
-    policy = CASES_POLICY
-
-    def follow(self, leader, max_age=3600):
-        return ("follow:\n  leader: localhost:%d\n  certificate: pki/standby.pem\n  private_key: pki/standby.key\n  ca: pki/ca.pem\n"
-                "  purpose: standby\n  max_age: %ds\n" % (leader.port, max_age))
-
-    def setUp(self):
-        super().setUp()
-        templates = [common.Probe(template=self.lane.extract(data)) for data in (self.ada[0], *self.strangers[:2])]
-        self.templates = templates
-        self.daemon.stop()
-        self.cert("endpoint", self.path("pki/ca"), self.path("pki/standby"), "biomatch://example/hall/standby/1")
-        for command in (["genpkey", "-algorithm", "X25519", "-out", self.path("backup.key")],
-                        ["pkey", "-in", self.path("backup.key"), "-pubout", "-out", self.path("backup.pub")]):
-            self.assertEqual(run("openssl", *command).returncode, 0)
-        self.a = Site(self, "a", own_port(self), self.more()).start()
-        self.create(self.a, "people")
-        self.enrol(self.a, "first")
-        self.b = Site(self, "b", own_port(self), self.follow(self.a))
-        self.copy(self.a, self.b)
-        self.b.start()
-
-    def more(self):
-        return ""
-
-    def copy(self, source, to):
-        """As docs/standby.md says: a backup of the leader, beside it, and its restoration."""
-        name = self.path("copy-" + to.name)
-        source.biomatchd("--backup=" + name, "--key=" + self.path("backup.pub"))
-        to.biomatchd("--restore=" + name, "--key=" + self.path("backup.key"))
-
-    @staticmethod
-    def create(site, name):
-        site.office.call(ADMIN + "CreateGallery", admin.CreateGalleryRequest(
-            purpose="office", request_id=name, name=name), admin.CreateGalleryResponse)
-
-    def template(self, subject):
-        return self.templates[sum(subject.encode()) % len(self.templates)]
-
-    def enrol(self, site, subject, request_id=None):
-        return site.lane.enrol(subject, self.template(subject), request_id=request_id)
-
-    @staticmethod
-    def delete(site, subject, request_id):
-        return site.lane.call(ENROLMENT + "DeleteSubject", enrolment.DeleteSubjectRequest(
-            purpose="gate", request_id=request_id, gallery="people", subject_id=subject), enrolment.DeleteSubjectResponse)
-
-    def holds(self, site, subject):
-        reply = site.lane.verify(subject, self.template(subject))
-        if reply.reason == common.REASON_NO_REFERENCE:
-            return False
-        self.assertEqual(reply.decision, common.DECISION_MATCH)
-        return True
-
-    def in_step(self, leader=None, standby=None):
-        leader, standby = leader or self.a, standby or self.b
-
-        def same():
-            a, b = leader.daemon.metrics(), standby.daemon.metrics()
-            return a["biomatch_changes_total"] == b["biomatch_changes_total"] and not b["biomatch_standby_lag_changes"] \
-                and b["biomatch_standby_lag_seconds"] < MAX_AGE
-        wait_for(same, "the standby to be in step: " + standby.daemon.log()[-2000:])
-
-    def promote(self, site, *options):
-        done = site.ask("standby", "promote", *options)
-        self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("in epoch", done.stdout)
-        return done.stdout
-
-    def fails(self, function, *arguments):
-        with self.assertRaises(grpc.RpcError) as caught:
-            function(*arguments)
-        return caught.exception
 
 
 class VerdictTest(Pair):
@@ -250,7 +102,7 @@ class StandbyTest(Pair):
 
     def test_reads_have_an_age(self):
         self.b.kill()
-        self.b.configure(self.follow(self.a, MAX_AGE))
+        self.b.configure(follow(self.a, MAX_AGE))
         self.b.start()
         self.in_step()
         self.assertEqual(self.a.daemon.stop(), 0)
@@ -340,8 +192,8 @@ class StandbyTest(Pair):
         self.b.start()
         self.assertEqual(self.b.role(), "leader")
         self.enrol(self.b, "later")
-        self.b.biomatchd("--fsck")
-        self.a.biomatchd("--fsck")
+        self.b.offline("--fsck")
+        self.a.offline("--fsck")
         print("%d subjects enrolled under 6 kills, %d of them deleted, all as acknowledged on the promoted standby"
               % (len(acknowledged), len(acknowledged) - sum(acknowledged.values())))
 
@@ -363,7 +215,7 @@ class StandbyTest(Pair):
         self.a.kill()
         # It lost nothing and has nothing of its own: it follows as it is.
         self.b.start()
-        self.a.configure(self.follow(self.b))
+        self.a.configure(follow(self.b))
         self.a.start()
         wait_for(lambda: self.a.daemon.metrics()["biomatch_standby_lag_seconds"] < MAX_AGE, "the old leader to follow")
         self.assertTrue(self.holds(self.a, "ours"))
@@ -425,9 +277,9 @@ class StandbyTest(Pair):
 
         self.in_step()
         wait_for(lambda: works(counter.enrol, "ada", self.template("ada")), "the leader to be found")
+        self.in_step()  # The balancer may send the gate to the standby.
         self.assertEqual(wait_for(lambda: works(gate.verify, "ada", self.template("ada")), "a ready daemon").decision,
                          common.DECISION_MATCH)
-        self.in_step()
         self.assertEqual(self.a.daemon.stop(), 0)
         self.promote(self.b)
         wait_for(lambda: works(counter.enrol, "bea", self.template("bea")), "the new leader to be found")
@@ -457,7 +309,7 @@ class StandbyTest(Pair):
                 thread.join(WAIT)
             self.promote(standby)
             self.assertEqual([subject for subject in written if not self.holds(standby, subject)], [])
-            leader.configure(self.follow(standby))
+            leader.configure(follow(standby))
             leader.start()
             leader, standby = standby, leader
         self.in_step(leader, standby)
@@ -484,7 +336,7 @@ class StandbyTest(Pair):
         self.b.start()
         self.promote(self.b, "--force")
         self.enrol(self.b, "ours")
-        self.a.configure(self.follow(self.b))
+        self.a.configure(follow(self.b))
         self.a.start()
         wait_for(lambda: '"reason":"CHANGES_DIVERGED"' in self.a.daemon.log(), "the old leader to be refused")
         self.assertEqual(told(self.fails(self.a.lane.verify, "first", self.template("first")))[0], "STANDBY_STALE")
@@ -493,7 +345,7 @@ class StandbyTest(Pair):
         self.assertEqual(self.a.daemon.stop(), 0)
         shutil.rmtree(self.a.path("store"))
         os.mkdir(self.a.path("store"))
-        self.copy(self.b, self.a)
+        self.a.copy_from(self.b)
         self.a.start()
         wait_for(lambda: self.a.daemon.metrics()["biomatch_standby_lag_seconds"] < MAX_AGE, "the old leader to follow")
         self.assertEqual([self.holds(self.a, s) for s in ("first", "ours", "lost")], [True, True, False])
@@ -647,7 +499,7 @@ class PageTest(Served):
     def setUp(self):
         super().setUp()
         self.lane.enrol("first", picture(self.ada[0]))
-        self.two = Site(self, "second", own_port(self), "")
+        self.two = Site(self, "second")
         for name in ("store.key", "policy.yaml", "pki", "audit.key", "audit.pem"):
             os.unlink(self.two.path(name))
         self.more, self.copied = "", self.path("copied")
@@ -676,12 +528,12 @@ class PageTest(Served):
     def test_page(self):
         steps = self.machine("Setting it up")
         self.assertEqual([kind for kind, _ in steps], ["sh", "yaml", "sh", "sh", "yaml", "sh", "sh", "sh", "text"])
-        make, purpose, allow, place, follow, backup, restore, look, seen = (body for _, body in steps)
+        make, purpose, allow, place, following, backup, restore, look, seen = (body for _, body in steps)
         self.runs(self, make)
         self.write("policy.yaml", self.policy + purpose)
         self.runs(self, allow)
         self.runs(self.two, place)
-        self.two.configure(follow.replace("one.example:8443", "localhost:%d" % self.daemon.port))
+        self.two.configure(following.replace("one.example:8443", "localhost:%d" % self.daemon.port))
         self.runs(self, backup)
         self.runs(self.two, restore)
         self.two.start()
@@ -709,12 +561,12 @@ class FormerLeaderTest(StandbyTest):
 
         def holds(site, subject, n=0):
             return site.lane.verify(subject, picture(self.pictures[n])).decision == common.DECISION_MATCH
-        a = self.a = Site(self, "former%d" % FORMER.index(build), own_port(self), "", build).start()
+        a = self.a = Site(self, "former%d" % FORMER.index(build), "", build).start()
         self.create(a, "people")
         enrol(a, "stays")
         enrol(a, "leaves", 1)
-        self.b = Site(self, "later%d" % FORMER.index(build), own_port(self), self.follow(a))
-        self.copy(a, self.b)
+        self.b = Site(self, "later%d" % FORMER.index(build), follow(a))
+        self.b.copy_from(a)
         self.delete(a, "leaves", "erase-1")
         enrol(a, "comes", 1)
         enrol(a, "passes", 2)
@@ -724,13 +576,11 @@ class FormerLeaderTest(StandbyTest):
                            "the standby to hear of its leader") is True
         if unknown:
             self.assertEqual(a.daemon.stop(), 0)
-            a.build = BUILD
-            a.configure("")
-            a.start()
+            a.install(BUILD).start()
         self.in_step()
         self.assertEqual([holds(self.b, *who) for who in (("stays", 0), ("leaves", 1), ("comes", 1), ("passes", 2))],
                          [True, False, True, False])
-        self.b.biomatchd("--fsck")
+        self.b.offline("--fsck")
         a.kill()
         self.promote(self.b)
         a.start()
@@ -739,9 +589,7 @@ class FormerLeaderTest(StandbyTest):
         # Its store opens in this version, which knows that, too.
         a.kill()
         self.b.kill()
-        a.build = BUILD
-        a.configure("")
-        a.start()
+        a.install(BUILD).start()
         self.assertEqual(a.role(), "superseded")
         print("%s: followed %s" % (build, "once it was updated" if unknown else "as it is"))
 

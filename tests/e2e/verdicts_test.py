@@ -2,21 +2,18 @@
 """From a referral to its verdict: one case for an attempt, the waiting gate, the queue, second officers and seniors."""
 import concurrent.futures
 import json
-import os
-import shutil
 import signal
 import unittest
 import uuid
 
 import grpc
 
-from harness import BUILD, WAIT, run, wait_for
+from casework import CLAIMED, DECIDED, DIFFERENT, FAY, GATE, GWEN, NOBODY, OPEN, REFUSED, SAME, UNDECIDED, UNKNOWN, Officer, awaited, each, verdict
+from harness import BUILD, run, wait_for
 from messages import admin, audit, cases, common, enrolment
-from served import ADMIN, ENROLMENT, PEOPLE, POLICY, Client, Served, picture, png, read
-from standby_test import Pair
+from replicas import Pair
+from served import ADMIN, ENROLMENT, POLICY, Client, Served, picture
 
-SERVICE = "/biomatch.v1.CaseService/"
-GATE = POLICY[POLICY.index("  - name: gate"):POLICY.index("  - name: office")]
 DESK = """  - name: desk
     legal_basis: test
     classes: [admin]
@@ -29,50 +26,11 @@ MOVES = """  - {name: mixed, legal_basis: test, classes: [lane], operations: [en
   - {name: moving, legal_basis: test, classes: [lane], operations: [update], galleries: [people], priority: kiosk,
      faces_differ: refer, cases: {open: [faces_differ], keep: 1h}}
 """
-REFUSED, UNKNOWN, INVALID = grpc.StatusCode.FAILED_PRECONDITION, grpc.StatusCode.NOT_FOUND, grpc.StatusCode.INVALID_ARGUMENT
-OPEN, CLAIMED, DECIDED = cases.CASE_STATE_OPEN, cases.CASE_STATE_CLAIMED, cases.CASE_STATE_DECIDED
-SAME, DIFFERENT, UNDECIDED = cases.CASE_FINDING_SAME, cases.CASE_FINDING_DIFFERENT, cases.CASE_FINDING_UNDECIDED
-NOBODY = png(300, 300)
-FAY, GWEN = (read(os.path.join(PEOPLE, name, "01.jpg")) for name in ("fay", "gwen"))
+INVALID = grpc.StatusCode.INVALID_ARGUMENT
 
 
 def opening(name, rule="", more=""):
     return GATE.replace("name: gate", "name: " + name) + "    cases: {open: [refer, duplicate], keep: 1h, keep_image: true, %s}\n%s" % (rule, more)
-
-
-def awaited(client, case, purpose="watched", **more):
-    """Returns the future of a gate's wait."""
-    request = cases.AwaitCaseRequest(purpose=purpose, case_id=case, **{"wait_ms": 60000, **more})
-    return client.method(SERVICE + "AwaitCase", cases.AwaitCaseResponse).future(request, timeout=WAIT)
-
-
-def verdict(future):
-    return future.result().state, future.result().finding
-
-
-class Officer:
-    def __init__(self, client, name, rank, purpose="desk"):
-        self.client, self.stated = client, {"officer": name, "rank": rank, "purpose": purpose}
-
-    def ask(self, method, case="", **more):
-        kind = getattr(cases, method + "Request")
-        known = {"case_id": case, "request_id": uuid.uuid4().hex, **self.stated}
-        request = kind(**{name: value for name, value in known.items() if name in kind.DESCRIPTOR.fields_by_name}, **more)
-        return self.client.call(SERVICE + method, request, getattr(cases, method + "Response"))
-
-    def next(self, **more):
-        return self.ask("NextCase", **more).claimed.case_id
-
-    def get(self, case):
-        return self.ask("GetCase", case).found
-
-    def settle(self, case, finding=0, **more):
-        self.ask("ClaimCase", case)
-        return self.ask("DecideCase", case, finding=finding, note="seen", **more).decided
-
-
-def each(**findings):
-    return [cases.CandidateFinding(subject_id=subject, finding=finding) for subject, finding in findings.items()]
 
 
 class Verdicts(Served):
@@ -95,22 +53,15 @@ class Verdicts(Served):
 
     def restart(self, how=signal.SIGKILL):
         self.daemon.stop(how)
-        if os.path.exists(self.path("port")):
-            os.unlink(self.path("port"))
         self.daemon = self.start()
         self.connect()
 
     def dump_and_load(self):
-        def offline(option, key):
-            done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), option + self.path("dump"), "--key=" + self.path(key))
-            self.assertEqual(done.returncode, 0, done.stderr)
-        run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path("dump.key"))
-        run("openssl", "pkey", "-in", self.path("dump.key"), "-pubout", "-out", self.path("dump.pub"))
+        self.key_pair("dump")
         self.assertEqual(self.daemon.stop(), 0)
-        offline("--dump=", "dump.pub")
-        shutil.rmtree(self.path("store"))
-        os.mkdir(self.path("store"), 0o700)
-        offline("--load=", "dump.key")
+        self.offline("--dump=" + self.path("dump"), "--key=" + self.path("dump.pub"))
+        self.empty_store()
+        self.offline("--load=" + self.path("dump"), "--key=" + self.path("dump.key"))
         self.daemon = self.start()
         self.connect()
 

@@ -9,7 +9,7 @@ import unittest
 
 import grpc
 
-from harness import BUILD, ROOT, WAIT, run, wait_for
+from harness import BUILD, ROOT, WAIT, wait_for
 from messages import admin, common, matching
 from served import ADMIN, MATCHING, Client, Served, picture
 
@@ -127,7 +127,6 @@ class DiskTest(Watched):
         for call in pending.values():
             self.assertEqual(call.exception().code(), grpc.StatusCode.UNAVAILABLE)
         os.unlink(self.path("fault"))
-        os.unlink(self.daemon.port_file)
         self.daemon = self.start()
         self.office = Client(self, self.daemon.port, "admin")
         names = {gallery.name for gallery in self.office.call(ADMIN + "ListGalleries", admin.ListGalleriesRequest(
@@ -137,8 +136,7 @@ class DiskTest(Watched):
             self.create(name).result()
         self.assertEqual(self.ready(), [])
         self.assertEqual(self.daemon.stop(), 0)
-        done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), "--fsck")
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.offline("--fsck")
 
 
 if __name__ == "__main__":

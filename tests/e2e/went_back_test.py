@@ -5,9 +5,10 @@ import os
 import shutil
 import unittest
 
+from daemons import Site, follow
 from harness import BUILD, ROOT, needs, wait_for
+from replicas import FOLLOW_POLICY, Pair
 from served import told
-from standby_test import FOLLOW_POLICY, Pair, Site
 
 RELEASED = ROOT + "/build/former/f59ed65/build/release"
 DIVERGED = "each store has changes that the other lacks"
@@ -17,16 +18,15 @@ class WentBackTest(Pair):
     policy = FOLLOW_POLICY
 
     def back_up(self, site: Site) -> None:
-        site.biomatchd("--backup=" + self.path("night"), "--key=" + self.path("backup.pub"))
+        site.offline("--backup=" + self.path("night"), "--key=" + self.path("backup.pub"))
 
     def lose(self, site: Site) -> None:
         site.kill()
-        shutil.rmtree(site.path("store"))
-        os.mkdir(site.path("store"))
+        site.empty_store()
 
     def restore(self, site: Site, name: str = "night") -> None:
         self.lose(site)
-        site.biomatchd("--restore=" + self.path(name), "--key=" + self.path("backup.key"))
+        site.offline("--restore=" + self.path(name), "--key=" + self.path("backup.key"))
 
     def snapshot(self, site: Site) -> None:
         site.kill()
@@ -48,13 +48,12 @@ class WentBackTest(Pair):
 
     def rejoin(self, site: Site, leader: Site) -> None:
         site.kill()
-        site.configure(self.follow(leader))
+        site.configure(follow(leader))
         site.start()
 
     def run_builds(self, a: str, b: str) -> None:
-        self.a.build, self.b.build = a, b
-        self.a.configure("")
-        self.b.configure(self.follow(self.a))
+        self.a.install(a).configure("")
+        self.b.install(b).configure(follow(self.a))
 
     def fail_over(self) -> None:
         self.in_step()
@@ -129,7 +128,7 @@ class WentBackTest(Pair):
         self.fail_over()
         self.snapshot(self.b)
         self.delete(self.b, "first", "erasure")
-        for more, role in (("", "superseded"), (self.follow(self.b), "standby")):
+        for more, role in (("", "superseded"), (follow(self.b), "standby")):
             self.b.kill()
             self.revert(self.a)
             self.a.configure(more)

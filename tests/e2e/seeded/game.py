@@ -5,7 +5,7 @@ A new feature adds its steps here, their weights to chance.py, its rules to plai
 import hashlib
 import os
 
-from dump_test import unseal
+from dumps import unseal
 from messages import admin, audit, enrolment
 from seeded.copies import Backups
 from seeded.crowds import Crowds

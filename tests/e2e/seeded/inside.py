@@ -7,7 +7,7 @@ from ctypes import POINTER, c_bool, c_char_p, c_double, c_int, c_size_t, c_void_
 
 from messages import rpc_status
 from seeded.faces import Drawings
-from seeded.sites import CALLERS, PROGRAMS, Site, State
+from seeded.sites import CALLERS, PROGRAMS, Player, State
 
 TEXT = ctypes.create_string_buffer(1 << 20)
 
@@ -31,7 +31,7 @@ def library():
     return loaded
 
 
-class Inside(Site):
+class Inside(Player):
     faces = Drawings
     first_pause = 0.0006
 

@@ -103,7 +103,7 @@ class Cluster(Pair):
         self.databases += 1
         self.postgres.ask("CREATE DATABASE log%d" % self.databases, self.server)
         self.name(self.leader)
-        self.leader.configure()
+        self.leader.configure(self.leader.more)
         self.leader.offline("--log-init")
         if dump:
             self.leader.fill("load", dump)

@@ -5,13 +5,13 @@ import itertools
 import json
 import os
 import re
-import shutil
 import signal
 import subprocess
 
 import grpc
 
-from harness import BUILD, WAIT, Daemon, own_port, samples
+from daemons import Site
+from harness import BUILD, WAIT, Daemon, samples
 from messages import methods
 from seeded.dials import dials
 from seeded.faces import Photographs
@@ -24,26 +24,22 @@ CALLERS = {"admin": "biomatch://example/test/admin/1", "second": "biomatch://exa
 State = collections.namedtuple("State", "changes lag is_connected records_differ largest_commit")
 
 
-class Site:
+class Player(Site):
+    """A site of the game. A subclass says how its daemon is opened, called and closed."""
+
     def __init__(self, place, name):
-        self.place, self.name, self.port, self.daemon, self.lines = place, name, own_port(place), None, []
-        self.store, self.more = "", ""  # lines of its configuration
+        super().__init__(place, name)
+        self.lines = []
         self.answers = {}  # to the reads since its start
-        os.makedirs(self.path("store"), 0o700)
-        for shared in ("pki", "store.key", "policy.yaml"):
-            os.symlink(place.path(shared), self.path(shared))
-        os.symlink(place.path("pki/audit-%s.key" % name), self.path("audit.key"))
         place.addCleanup(self.stop, signal.SIGKILL)
 
-    def path(self, name):
-        return self.place.path(os.path.join(self.name, name))
-
-    def configure(self):
-        text = self.place.configuration(self.more).replace("store:\n", "store:\n" + self.store, 1)
-        self.place.write(self.path("biomatchd.yaml"), text.replace("127.0.0.1:0", "127.0.0.1:%d" % self.port, 1))
+    def furnish(self):
+        for shared in ("store.key", "policy.yaml"):
+            os.symlink(self.place.path(shared), self.path(shared))
+        os.symlink(self.place.path("pki/audit-%s.key" % self.name), self.path("audit.key"))
 
     def start(self):
-        self.configure()
+        self.configure(self.more)
         self.answers = {}
         self.daemon = self.open()
 
@@ -70,9 +66,8 @@ class Site:
         self.place.end_backup()
         self.place.free_disk()
         self.stop()
-        self.configure()
-        shutil.rmtree(self.path("store"))
-        os.mkdir(self.path("store"), 0o700)
+        self.configure(self.more)
+        self.empty_store()
 
     def fill(self, how, file, *more):
         """A new store in place of its own, by --restore or --load."""
@@ -135,13 +130,11 @@ class Site:
         return any(word in json.loads(line).values() for line in self.log().splitlines(keepends=True) if word in line and line.endswith("\n"))
 
 
-class Program(Site):
+class Program(Player):
     faces = Photographs
     first_pause = 0.01  # seconds between the first two looks at a condition
 
     def open(self):
-        with contextlib.suppress(FileNotFoundError):
-            os.unlink(self.path("port"))
         daemon, self.channels = Daemon(self, build=PROGRAMS), {}
         for who in CALLERS:
             keys = grpc.ssl_channel_credentials(*(read(self.path("pki/" + name)) for name in ("ca.pem", who + ".key", who + ".pem")))

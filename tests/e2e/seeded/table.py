@@ -10,7 +10,7 @@ import tempfile
 import time
 
 import harness
-from harness import Place, run
+from harness import Place
 from seeded.dials import ENDLESS, dials
 from seeded.plain import CASE_PERIODS, REFERRAL_PERIODS, Refused, Register
 from seeded.reads import GALLERIES, WORDS, differences, news, reads
@@ -58,8 +58,7 @@ def furnish(faces):
         place.cert("endpoint", place.path("pki/ca"), place.path("pki/" + name), "biomatch://example/test/" + uri)
     for name in "ab":
         place.cert("audit", place.path("pki/audit-" + name))
-    for words in (["genpkey", "-algorithm", "X25519", "-out", "seal.key"], ["pkey", "-in", "seal.key", "-pubout", "-out", "seal.pub"]):
-        place.assertEqual(run("openssl", *words, cwd=place.path("pki")).returncode, 0)
+    place.key_pair("pki/seal")
     place.write("policy.yaml", POLICY)
     faces.make_packs(place)
     return place

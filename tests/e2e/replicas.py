@@ -1,0 +1,123 @@
+"""What the tests of a standby and of a shared log have in common: purposes, and a case with a running pair."""
+import grpc
+
+from daemons import Site, follow
+from harness import wait_for
+from messages import admin, common, enrolment
+from served import ADMIN, ENROLMENT, POLICY, Served
+
+MAX_AGE = 2
+FOLLOW_POLICY = POLICY + """  - name: standby
+    legal_basis: test
+    classes: [standby]
+    operations: [follow]
+    priority: bulk
+"""
+CASES_POLICY = FOLLOW_POLICY + """  - name: desk
+    legal_basis: test
+    classes: [admin]
+    operations: [cases, hold]
+    galleries: [people]
+    priority: bulk
+""" + POLICY[POLICY.index("  - name: gate"):POLICY.index("  - name: office")].replace("gate", "watched") + """    cases: {open: [refer], keep: 1h}
+"""
+OFFICERS = POLICY[POLICY.index("  - name: gate"):POLICY.index("  - name: office")].replace("name: gate", "name: referred") + """\
+    cases: {open: [refer], keep: 1h}
+  - name: officers
+    legal_basis: test
+    classes: [admin]
+    operations: [cases]
+    galleries: [people]
+    priority: bulk
+"""
+NODES = """  - name: nodes
+    legal_basis: test
+    classes: [node]
+    operations: [share]
+    galleries: ["*"]
+    priority: lane
+"""
+
+
+def repeat(call, *arguments):
+    """A request that is sent again under its id, as a client does, until there is an answer."""
+    def answered():
+        try:
+            return call(*arguments)
+        except grpc.RpcError as error:
+            if error.code() not in (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.RESOURCE_EXHAUSTED):
+                raise
+            return None
+    return wait_for(answered, "an answer")
+
+
+def peers(nodes):
+    return ", ".join("127.0.0.1:%d" % node.port for node in nodes)
+
+
+class Pair(Served):
+    """A leader, a, and its standby, b."""
+
+    policy = CASES_POLICY
+
+    def configuration(self, more=""):
+        return super().configuration(more).replace("drain: 5s", "drain: 10m")
+
+    def setUp(self):
+        super().setUp()
+        templates = [common.Probe(template=self.lane.extract(data)) for data in (self.ada[0], *self.strangers[:2])]
+        self.templates = templates
+        self.daemon.stop()
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/standby"), "biomatch://example/hall/standby/1")
+        self.a = Site(self, "a", self.more()).start()
+        self.create(self.a, "people")
+        self.enrol(self.a, "first")
+        self.b = Site(self, "b", follow(self.a))
+        self.b.copy_from(self.a)
+        self.b.start()
+
+    def more(self):
+        return ""
+
+    @staticmethod
+    def create(site, name):
+        site.office.call(ADMIN + "CreateGallery", admin.CreateGalleryRequest(
+            purpose="office", request_id=name, name=name), admin.CreateGalleryResponse)
+
+    def template(self, subject):
+        return self.templates[sum(subject.encode()) % len(self.templates)]
+
+    def enrol(self, site, subject, request_id=None):
+        return site.lane.enrol(subject, self.template(subject), request_id=request_id)
+
+    @staticmethod
+    def delete(site, subject, request_id):
+        return site.lane.call(ENROLMENT + "DeleteSubject", enrolment.DeleteSubjectRequest(
+            purpose="gate", request_id=request_id, gallery="people", subject_id=subject), enrolment.DeleteSubjectResponse)
+
+    def holds(self, site, subject):
+        reply = site.lane.verify(subject, self.template(subject))
+        if reply.reason == common.REASON_NO_REFERENCE:
+            return False
+        self.assertEqual(reply.decision, common.DECISION_MATCH)
+        return True
+
+    def in_step(self, leader=None, standby=None):
+        leader, standby = leader or self.a, standby or self.b
+
+        def same():
+            a, b = leader.daemon.metrics(), standby.daemon.metrics()
+            return a["biomatch_changes_total"] == b["biomatch_changes_total"] and not b["biomatch_standby_lag_changes"] \
+                and b["biomatch_standby_lag_seconds"] < MAX_AGE
+        wait_for(same, "the standby to be in step: " + standby.daemon.log()[-2000:])
+
+    def promote(self, site, *options):
+        done = site.ask("standby", "promote", *options)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("in epoch", done.stdout)
+        return done.stdout
+
+    def fails(self, function, *arguments):
+        with self.assertRaises(grpc.RpcError) as caught:
+            function(*arguments)
+        return caught.exception
