@@ -99,7 +99,7 @@ class Shipped(Folder):
         """What a page says, and what it is here. A client waits longer where other tests run beside it."""
         return (("localhost:8443", "localhost:%d" % self.daemon.port), ("/usr/local/share/biomatch/packs/NEXT", self.path("next")),
                 ("https://git.example.org/biomatchd.git", "file://%s/biomatchd" % self.home),
-                ("faceplugin/0.0.1", MODEL), ("/home/chan/", self.home + "/"), ("/etc/biomatchd/", self.dir + "/"),
+                ("sface/1.0.0", MODEL), ("/home/chan/", self.home + "/"), ("/etc/biomatchd/", self.dir + "/"),
                 ('.key")', '.key", one_try=%d, all_tries=%d)' % (WAIT, WAIT)),
                 *((".key%s }" % quote, ".key%s, oneTry: %d000, allTries: %d000 }" % (quote, WAIT, WAIT)) for quote in "'`"))
 
