@@ -3,26 +3,36 @@
 FACES := $(or $(BIOMATCH_DATA),../shared/data)/faces/lfw_dev
 FAIRFACE ?= $(dir $(FACES))fairface
 
+# Measurements are of the default pack, unless TEST_PACK names the other.
+MEASUREMENTS := accuracy $(addprefix accuracy-,faults morphs people journeys liveness lanes)
+MEASURED := $(if $(filter faceplugin,$(TEST_PACK)),build/packs/faceplugin-0.0.1,build/test-packs/sface-1.0.0)
+$(MEASUREMENTS): export TEST_PACK := $(or $(TEST_PACK),sface)
+$(MEASUREMENTS): $(MEASURED)/manifest.yaml
+accuracy-packs accuracy-portraits: build/test-packs/sface-1.0.0/manifest.yaml
+
+build/test-packs/sface-1.0.0/manifest.yaml: FORCE
+	./scripts/setup sface
+
 accuracy: all
-	rm -rf build/accuracy/templates.jsonl build/accuracy/faulty
+	rm -f build/accuracy/templates.jsonl
 	mkdir -p build/accuracy
-	scripts/faults $(FACES) build/accuracy/faulty 150
-	$B/biomatch-calibrate --gate build/packs/faceplugin-0.0.1 $(FACES) \
-		build/accuracy/faulty
-	$B/biomatch calibrate build/packs/faceplugin-0.0.1 $(FACES) \
-		--templates build/accuracy/templates.jsonl --output build/accuracy
-	/usr/bin/python3 tests/accuracy/frames.py build/packs/faceplugin-0.0.1 build/accuracy/templates.jsonl
-	/usr/bin/python3 -B tests/accuracy/references.py build/packs/faceplugin-0.0.1 build/accuracy/templates.jsonl
+	$B/biomatch calibrate $(MEASURED) $(FACES) --templates build/accuracy/templates.jsonl --output build/accuracy
+	/usr/bin/python3 -B tests/accuracy/frames.py $(MEASURED) build/accuracy/templates.jsonl
+	/usr/bin/python3 -B tests/accuracy/references.py $(MEASURED) build/accuracy/templates.jsonl
+	tests/accuracy/further.py $B $(FACES)
 	/usr/bin/python3 -B tests/accuracy/quality.py $B $(FACES)
 	/usr/bin/python3 -B tests/accuracy/scenes.py $B $(FACES)
+
+accuracy-faults: all
+	tests/accuracy/overprints.py $B $(MEASURED) $(FACES)
+	rm -rf build/accuracy/faulty
+	scripts/faults $(FACES) build/accuracy/faulty 150
+	$B/biomatch-calibrate --gate $(MEASURED) $(FACES) build/accuracy/faulty
 
 crowds: all
 	tests/accuracy/learn $@ $B $(FACES) $(FAIRFACE)
 
-overprints: all
-	tests/accuracy/learn $@ $B $(FACES)
-
-remainders: all
+overprints remainders: all
 	tests/accuracy/learn $@ $B $(FACES)
 
 sface: all
@@ -36,7 +46,6 @@ accuracy-morphs: all
 	TMPDIR=/dev/shm tests/accuracy/morphs.py $B $(dir $(FACES)) $(MORE)
 
 accuracy-portraits: all
-	./scripts/setup sface
 	TMPDIR=/dev/shm tests/accuracy/portraits.py $B $(dir $(FACES)) $(MUCT)
 
 accuracy-people: all
@@ -45,7 +54,6 @@ accuracy-people: all
 	TMPDIR=/dev/shm tests/accuracy/people.py $B $(dir $(FACES)) "$(CUHK)" "$(FGNET)" "$(FIW)" $(or $(NUMBERS),odd) $(PARTS)
 
 accuracy-journeys: all
-	./scripts/setup sface
 	TMPDIR=/dev/shm tests/accuracy/journeys.py $B $(dir $(FACES)) "$(or $(SETS),build/sets)" build/accuracy $(PARTS)
 
 accuracy-liveness: all

@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -B
 # Needs: modules
 # Pack: faceplugin
-"""The second view of a face, and the measure of overprints: what the default pack does with them, and learning it anew."""
+"""The second view of a face, and the measure of overprints: what faceplugin does with them, and learning it anew."""
 import base64
 import glob
 import json
@@ -20,9 +20,9 @@ sys.path.append(ROOT + "/tests/accuracy")
 from overprints import FRESH, TRIED  # noqa: E402
 
 PEOPLE = ROOT + "/build/samples/people"
-REFERENCE = 0.639  # the least recognisability that the default pack enrols
+REFERENCE = 0.639  # the least recognisability that faceplugin enrols
 LEAST_DOUBT = 0.02
-# The marks that the default pack doubts less than that. They are known faults: choose no setting by those of FRESH.
+# The marks that faceplugin doubts less than that. They are known faults: choose no setting by those of FRESH.
 SHORT = ("copy", "cancelled", "square-frame", "crease", "guilloche")
 # Under these the gate enrols no picture, so there is nothing to doubt.
 UNRECOGNISABLE = ("postmark", "raster")
@@ -97,8 +97,8 @@ class OverprintsTest(unittest.TestCase):
         self.assertCountEqual(short, SHORT)
         self.assertCountEqual([kind for kind, doubt in doubts.items() if doubt is None], UNRECOGNISABLE)
 
-    def test_the_manual_names_those_that_fall_short(self):
-        with open(ROOT + "/docs/accuracy.md", encoding="utf-8") as file:
+    def test_the_card_names_those_that_fall_short(self):
+        with open(ROOT + "/config/packs/faceplugin/README.md", encoding="utf-8") as file:
             point = re.search(r"^- \*\*Some marks are hardly noticed\*\*:([^.]*)", file.read(), re.M)
         self.assertCountEqual(re.findall("`(.*?)`", point.group(1)), SHORT)
 
