@@ -50,7 +50,7 @@ HEADERS_score := score.h code.h screen.h
 LIBS_score    := -lm
 
 DEPS_accuracy    := base score
-HEADERS_accuracy := accuracy.h det.h rates.h
+HEADERS_accuracy := accuracy.h det.h plot.h rates.h
 
 DEPS_product := base score
 LIBS_product := -lopenblas
