@@ -18,11 +18,12 @@ OBJ_serve     := fill.c
 OBJ_nation    := nation_store.c nation_log.c nation_calls.c
 OBJ_nation_fill := nation_store.c
 OBJ_soak      := process.c
-OBJ_fleet     := fill.c process.c transact.c tally.c line.c timeline.c plot.c
+OBJ_fleet     := fill.c process.c transact.c tally.c line.c timeline.c
 $(foreach p,$(REMOTE),$(eval USES_$p := gallery client accuracy)$(eval OBJ_$p += remote.c set.c))
 USES_nation += audit
 LIBS_bench_camera   := -lturbojpeg
 LIBS_bench_fleet    := -lcairo
+$B/bench/fleet: $B/obj/tools/calibrate/plot_files.c.o
 
 $B/obj/bench/%.c.o: bench/%.c Makefile | $(GEN)/stamp
 	@mkdir -p $(@D)
@@ -49,8 +50,8 @@ BENCH_MALLOC := GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.mmap_threshol
 BENCH_PICTURES ?= build/samples/people/ada/01.jpg build/samples/group.jpg $B/bench/camera.jpg \
                   $(wildcard $(BIOMATCH_DATA)/faces/lfw_dev/AJ_Cook/AJ_Cook_0001.jpg)
 $B/bench/face: LDFLAGS += -Wl,-u,opencv_open
-bench-face: $B/bench/face $B/bench/camera.jpg ## measure the face networks and whole pictures beside OpenCV; BENCH_PICTURES="FILE..."
-	OPENBLAS_NUM_THREADS=1 $(BENCH_MALLOC) $< build/packs/faceplugin-0.0.1 $(BENCH_PICTURES)
+bench-face: $B/bench/face $B/bench/camera.jpg ## measure the face networks and whole pictures beside OpenCV; BENCH_PICTURES="FILE...", BENCH_PACK=FOLDER
+	OPENBLAS_NUM_THREADS=1 $(BENCH_MALLOC) $< $(or $(BENCH_PACK),build/packs/faceplugin-0.0.1) $(BENCH_PICTURES)
 
 BENCH_PACK ?= $(firstword $(wildcard build/*packs/sface-*))
 bench-packs: $B/bench/face $B/bench/camera.jpg ## measure whole pictures under SFace and under the first pack, in turns; BENCH_PACK=FOLDER

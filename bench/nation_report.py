@@ -1,7 +1,8 @@
 """The table and the chart of bench/nation."""
 import dataclasses
-import html
 import math
+
+from svg import BOLD, bar, document, text
 
 WIDTH, LEFT, LINE, DECADE = 1100, 620, 22, 80
 
@@ -41,15 +42,11 @@ def chart(title: str, rows: list[Row]) -> str:
     """Returns an SVG with a bar for each row that has a goal."""
     ratios = [(row, row.value / row.goal) for row in rows if row.goal and not math.isnan(row.value)]
     bottom = LINE * (len(ratios) + 2)
-    parts = ['<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" font-family="sans-serif" font-size="13">' % (
-        WIDTH, bottom + 2 * LINE), '<rect width="100%" height="100%" fill="white"/>',
-        '<text x="10" y="%d" font-weight="bold">%s</text>' % (LINE, html.escape(title))]
+    parts = [text(10, LINE, title, more=BOLD)]
     for tick, name in ((0.001, "1/1000"), (0.01, "1/100"), (0.1, "1/10"), (1, "goal"), (10, "10 times"), (100, "100 times")):
-        parts.append('<path d="M%.0f %dV%d" stroke="%s"/><text x="%.0f" y="%d" text-anchor="middle">%s</text>' % (
-            place(tick), 1.5 * LINE, bottom, "black" if tick == 1 else "#ddd", place(tick), bottom + LINE, name))
+        parts += [bar(place(tick), 1.5 * LINE, 1, "black" if tick == 1 else "#ddd", bottom - 1.5 * LINE), text(place(tick), bottom + LINE, name, "middle")]
     for i, (row, ratio) in enumerate(ratios):
         y = LINE * (i + 2)
-        parts.append('<text x="%d" y="%d" text-anchor="end">%s: %s</text><rect x="%d" y="%d" width="%.0f" height="14" fill="%s"/>' % (
-            LEFT - 8, y + 12, html.escape(row.what.replace("`", "")), amount(row.value, row.unit), LEFT, y, place(ratio) - LEFT + 1,
-            "#2b7a4b" if ratio <= 1 else "#c0392b"))
-    return "\n".join(parts + ["</svg>\n"])
+        parts += [text(LEFT - 8, y + 12, "%s: %s" % (row.what.replace("`", ""), amount(row.value, row.unit)), "end"),
+                  bar(LEFT, y, place(ratio) - LEFT + 1, "#2b7a4b" if ratio <= 1 else "#c0392b", 14)]
+    return document(WIDTH, bottom + 2 * LINE, parts)

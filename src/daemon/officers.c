@@ -2,60 +2,30 @@
 
 #include <string.h>
 
-#include "embed.h"
+#include "base/embed.h"
 
-EMBED(officers_html, "officers.html");
-EMBED(officers_css, "officers.css");
-EMBED(calls_js, "calls.js");
-EMBED(claim_js, "claim.js");
-EMBED(corrections_js, "corrections.js");
-EMBED(desk_js, "desk.js");
-EMBED(dialog_js, "dialog.js");
-EMBED(filters_js, "filters.js");
-EMBED(findings_js, "findings.js");
-EMBED(keys_js, "keys.js");
-EMBED(language_js, "language.js");
-EMBED(lists_js, "lists.js");
-EMBED(messages_js, "messages.js");
-EMBED(officers_js, "officers.js");
-EMBED(person_js, "person.js");
-EMBED(pictures_js, "pictures.js");
-EMBED(reasons_js, "reasons.gen.js");
-EMBED(rows_js, "rows.js");
-EMBED(sign_in_js, "sign_in.js");
-EMBED(texts_js, "texts.js");
-EMBED(view_js, "view.js");
-EMBED(words_js, "words.js");
-EMBED(officers_icon, "icon.svg");
+/* clang-format off */
+#define SCRIPTS(X) \
+	X(calls) X(claim) X(corrections) X(desk) X(dialog) X(filters) X(findings) X(keys) \
+	X(language) X(lists) X(messages) X(officers) X(person) X(pictures) X(rows) \
+	X(sign_in) X(texts) X(view) X(words)
+/* clang-format on */
+#define EMBED_SCRIPT(name) EMBED(name##_js, "src/daemon/officers/" #name ".js");
+#define SERVE_SCRIPT(name) {"/" #name ".js", MEDIA_SCRIPT, name##_js},
+
+SCRIPTS(EMBED_SCRIPT)
+EMBED(officers_html, "src/daemon/officers/officers.html");
+EMBED_STYLE(officers_css, "src/daemon/officers/officers.css");
+EMBED(reasons_js, "src/daemon/officers/reasons.gen.js");
+EMBED(officers_icon, "src/daemon/page/icon.svg");
 
 static const struct {
-	const char *path, *type;
-	const uint8_t *begin, *end;
-} files[] = {
-	{"/", HTML, officers_html_begin, officers_html_end},
-	{"/officers.css", STYLE, officers_css_begin, officers_css_end},
-	{"/calls.js", SCRIPT, calls_js_begin, calls_js_end},
-	{"/claim.js", SCRIPT, claim_js_begin, claim_js_end},
-	{"/corrections.js", SCRIPT, corrections_js_begin, corrections_js_end},
-	{"/desk.js", SCRIPT, desk_js_begin, desk_js_end},
-	{"/dialog.js", SCRIPT, dialog_js_begin, dialog_js_end},
-	{"/filters.js", SCRIPT, filters_js_begin, filters_js_end},
-	{"/findings.js", SCRIPT, findings_js_begin, findings_js_end},
-	{"/keys.js", SCRIPT, keys_js_begin, keys_js_end},
-	{"/language.js", SCRIPT, language_js_begin, language_js_end},
-	{"/lists.js", SCRIPT, lists_js_begin, lists_js_end},
-	{"/messages.js", SCRIPT, messages_js_begin, messages_js_end},
-	{"/officers.js", SCRIPT, officers_js_begin, officers_js_end},
-	{"/person.js", SCRIPT, person_js_begin, person_js_end},
-	{"/pictures.js", SCRIPT, pictures_js_begin, pictures_js_end},
-	{"/reasons.gen.js", SCRIPT, reasons_js_begin, reasons_js_end},
-	{"/rows.js", SCRIPT, rows_js_begin, rows_js_end},
-	{"/sign_in.js", SCRIPT, sign_in_js_begin, sign_in_js_end},
-	{"/texts.js", SCRIPT, texts_js_begin, texts_js_end},
-	{"/view.js", SCRIPT, view_js_begin, view_js_end},
-	{"/words.js", SCRIPT, words_js_begin, words_js_end},
-	{"/icon.svg", SVG, officers_icon_begin, officers_icon_end},
-};
+	const char *path, *type, *text;
+} files[] = {{"/", MEDIA_HTML, officers_html},
+	     {"/officers.css", MEDIA_STYLE, officers_css},
+	     {"/reasons.gen.js", MEDIA_SCRIPT, reasons_js},
+	     {"/icon.svg", MEDIA_SVG, officers_icon},
+	     SCRIPTS(SERVE_SCRIPT)};
 #define EMBEDDED (sizeof(files) / sizeof(files[0]))
 _Static_assert(EMBEDDED + 2 == OFFICERS_FILES, "the header says how many");
 
@@ -65,11 +35,11 @@ void officers_init(struct officers *page, const char *casework, const char *regi
 		page->files[i] = (struct net_file){
 			.path = files[i].path,
 			.type = files[i].type,
-			.content = {files[i].begin, (size_t)(files[i].end - files[i].begin)},
+			.content = bytes_of_text(files[i].text),
 		};
-	page->files[EMBEDDED] = (struct net_file){"/purpose", TEXT, bytes_of_text(casework)};
+	page->files[EMBEDDED] = (struct net_file){"/purpose", MEDIA_TEXT, bytes_of_text(casework)};
 	page->files[EMBEDDED + 1] =
-		(struct net_file){"/registrar-purpose", TEXT, bytes_of_text(registrar)};
+		(struct net_file){"/registrar-purpose", MEDIA_TEXT, bytes_of_text(registrar)};
 	page->web = (struct net_web){page->files, OFFICERS_FILES};
 }
 

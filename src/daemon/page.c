@@ -1,34 +1,34 @@
 #include "page.h"
 
-#include "embed.h"
+#include "base/embed.h"
 
-EMBED(index_html, "index.html");
-EMBED(page_css, "page.css");
-EMBED(page_js, "page.js");
-EMBED(samples_js, "samples.js");
-EMBED(runbook_html, "runbook.html");
-EMBED(runbook_js, "runbook.js");
-EMBED(runbook_md, "runbook.md");
-EMBED(icon_svg, "icon.svg");
+EMBED(index_html, "src/daemon/page/index.html");
+EMBED_STYLE(page_css, "src/daemon/page/page.css");
+EMBED(page_js, "src/daemon/page/page.js");
+EMBED(samples_js, "src/daemon/page/samples.js");
+EMBED(runbook_html, "src/daemon/page/runbook.html");
+EMBED(runbook_js, "src/daemon/page/runbook.js");
+EMBED(runbook_md, "docs/runbook.md");
+EMBED(icon_svg, "src/daemon/page/icon.svg");
+/* The build names uPlot's directory to the assembler. */
 EMBED(uplot_js, "uPlot.iife.min.js");
 EMBED(uplot_css, "uPlot.min.css");
 EMBED(uplot_license, "uPlot.LICENSE");
 
 static const struct {
-	const char *path, *type;
-	const uint8_t *begin, *end;
+	const char *path, *type, *text;
 } files[] = {
-	{"/", HTML, index_html_begin, index_html_end},
-	{"/page.css", STYLE, page_css_begin, page_css_end},
-	{"/page.js", SCRIPT, page_js_begin, page_js_end},
-	{"/samples.js", SCRIPT, samples_js_begin, samples_js_end},
-	{"/runbook", HTML, runbook_html_begin, runbook_html_end},
-	{"/runbook.js", SCRIPT, runbook_js_begin, runbook_js_end},
-	{"/runbook.md", TEXT, runbook_md_begin, runbook_md_end},
-	{"/icon.svg", SVG, icon_svg_begin, icon_svg_end},
-	{"/uplot.js", SCRIPT, uplot_js_begin, uplot_js_end},
-	{"/uplot.css", STYLE, uplot_css_begin, uplot_css_end},
-	{"/uplot.txt", TEXT, uplot_license_begin, uplot_license_end},
+	{"/", MEDIA_HTML, index_html},
+	{"/page.css", MEDIA_STYLE, page_css},
+	{"/page.js", MEDIA_SCRIPT, page_js},
+	{"/samples.js", MEDIA_SCRIPT, samples_js},
+	{"/runbook", MEDIA_HTML, runbook_html},
+	{"/runbook.js", MEDIA_SCRIPT, runbook_js},
+	{"/runbook.md", MEDIA_TEXT, runbook_md},
+	{"/icon.svg", MEDIA_SVG, icon_svg},
+	{"/uplot.js", MEDIA_SCRIPT, uplot_js},
+	{"/uplot.css", MEDIA_STYLE, uplot_css},
+	{"/uplot.txt", MEDIA_TEXT, uplot_license},
 };
 _Static_assert(sizeof(files) / sizeof(files[0]) == PAGE_FILES, "the header says how many");
 
@@ -38,6 +38,6 @@ void page_list(struct console_page out[PAGE_FILES])
 		out[i] = (struct console_page){
 			.path = files[i].path,
 			.type = files[i].type,
-			.content = {files[i].begin, (size_t)(files[i].end - files[i].begin)},
+			.content = bytes_of_text(files[i].text),
 		};
 }

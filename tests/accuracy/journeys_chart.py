@@ -1,16 +1,13 @@
 """The chart of journeys.py: who is stopped in each transaction, beside the strangers and attacks that get through."""
 import math
+import os
+import sys
+
+sys.path.append(os.path.join(os.path.dirname(__file__), "../../bench"))
+from svg import BOLD, bar, document, text  # noqa: E402
 
 WIDTH, ROW, LEFT, BAR = 720, 22, 170, 340
-DARK, LIGHT, RED, BOLD = "#1f5f8b", "#b5d2e6", "#b3261e", ' font-weight="bold"'
-
-
-def text(x, y, words, anchor="start", more=""):
-    return '<text x="%g" y="%g" text-anchor="%s"%s>%s</text>' % (x, y, anchor, more, words)
-
-
-def bar(x, y, width, colour, height=16):
-    return '<rect x="%g" y="%g" width="%g" height="%g" fill="%s"/>' % (x, y, width, height, colour)
+DARK, LIGHT, RED = "#1f5f8b", "#b5d2e6", "#b3261e"
 
 
 def panel(top, title, rows, budgets, most):
@@ -44,5 +41,4 @@ def draw(path, panels, attacks):
         parts += [text(LEFT + BAR + 60, top + 20 * at, name, "end"), text(WIDTH - 10, top + 20 * at, through, "end")]
     height = top + 20 * len(attacks) + 12
     with open(path, "w", encoding="utf-8") as file:
-        file.write('<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" width="%d" font-family="sans-serif" font-size="13">\n%s\n%s\n</svg>\n' % (
-            WIDTH, height, WIDTH, bar(0, 0, WIDTH, "#fff", height), "\n".join(parts)))
+        file.write(document(WIDTH, height, parts))

@@ -11,7 +11,9 @@ const [build, output] = process.argv.slice(2);
 
 const folder = mkdtempSync(`${tmpdir()}/biomatch-try-`);
 const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox', '--disable-lcd-text'] });
-const trial = spawn(`${build}/biomatch`, ['try', folder, '--json', '--no-browser', '--pack=faceplugin'], { stdio: ['ignore', 'pipe', 'inherit'] });
+// The trial gets the tests' SFace, and fetches nothing.
+const env = { ...process.env, HF_ENDPOINT: 'none', BIOMATCH_LIVENESS_MIRROR: 'none', BIOMATCH_DOWNLOADS: `${build}/../test-packs/sface-1.0.0/model` };
+const trial = spawn(`${build}/biomatch`, ['try', folder, '--json', '--no-browser'], { env, stdio: ['ignore', 'pipe', 'inherit'] });
 const ended = once(trial, 'exit');
 try {
   const [line] = await once(readline.createInterface({ input: trial.stdout }), 'line');

@@ -68,7 +68,8 @@ class TryTest(Tried):
     def test_it_serves_the_whole_officers_page(self):
         for file in Path(ROOT, "src/daemon/officers").iterdir():
             if file.suffix in (".js", ".css"):
-                self.assertTrue(self.request("/officers/" + file.name, method="GET").body.startswith(file.read_bytes()), file.name)
+                shared = Path(ROOT, "src/base/style.css").read_bytes() if file.suffix == ".css" else b""
+                self.assertTrue(self.request("/officers/" + file.name, method="GET").body.startswith(shared + file.read_bytes()), file.name)
 
     def test_only_its_own_page_may_call(self):
         for path in ("/about", "/preview", "/lane/1", "/biomatch.v1.AdminService/ListGalleries", "/officers/biomatch.v1.CaseService/ListCases"):

@@ -4,10 +4,11 @@
 #include <math.h>
 
 /* An interval in a table. */
-#define RANGE_WIDTH 98.0
+#define RANGE_WIDTH 98
 
-#define TREND_WIDTH  334.0
-#define TREND_HEIGHT 170.0
+#define TREND_WIDTH  334
+#define TREND_HEIGHT 170
+#define TREND_LEFT   68
 
 void chart_percent(double rate, char out[32])
 {
@@ -33,17 +34,8 @@ void chart_count(uint64_t n, char out[32])
 
 void chart_figure(FILE *out, const char *name, const char *value, const char *more)
 {
-	fprintf(out, "<div><dt>%s</dt><dd>%s</dd><dd>%s</dd></div>\n", name, value, more);
-}
-
-void chart_text(FILE *out, const char *text)
-{
-	for (; *text; text++) {
-		if (strchr("&<>\"'", *text))
-			fprintf(out, "&#%d;", *text);
-		else
-			fputc(*text, out);
-	}
+	fprintf(out, "<div class=figure><dt>%s</dt><dd>%s</dd><dd>%s</dd></div>\n", name, value,
+		more);
 }
 
 _Static_assert(RATES_POINTS <= ACCURACY_MAX_POINTS, "a curve has room for every target");
@@ -63,11 +55,10 @@ static void chart_legend(FILE *out, const struct view *const *views, size_t n, b
 	fputs("<p class=legend>", out);
 	for (size_t i = 0; i < n; i++) {
 		fputs("<span>", out);
-		det_write_key(out, i);
-		fputc(' ', out);
-		chart_text(out, of_models                  ? views[i]->model
-				: views[i]->by == VIEW_ALL ? "all endpoints"
-							   : views[i]->name);
+		plot_write_svg(out, det_key(i), false);
+		plot_escape(out, of_models                  ? views[i]->model
+				 : views[i]->by == VIEW_ALL ? "all endpoints"
+							    : views[i]->name);
 		fputs("</span>", out);
 	}
 	fputs("</p>\n", out);
@@ -86,7 +77,7 @@ void chart_det(FILE *out, const struct view *const *views, size_t n, bool of_mod
 		}
 		curves[i].marked = chart_point(views[i], RATES_AS_DECIDED);
 	}
-	det_write_svg(out, &(struct det){.curves = curves, .n = n}, false);
+	plot_write_svg(out, det_plot(&(struct det){.curves = curves, .n = n}), false);
 	chart_legend(out, views, n, of_models);
 }
 
@@ -99,29 +90,38 @@ void chart_name_scale(const struct scale *scale, char out[64])
 	snprintf(out, 64, "%.*s to %s", (int)strcspn(low, " "), low, high);
 }
 
-void chart_interval(FILE *out, const struct rates_figure *f, double all, const struct scale *scale)
+static struct plot_xy range_place(const struct chart_range *range, double rate, double y)
 {
-	double at = 4 + (RANGE_WIDTH - 8) * scale_at(scale, fmax(f->rate.rate, 1e-12));
-	double from = 4 + (RANGE_WIDTH - 8) * scale_at(scale, fmax(f->rate.low, 1e-12));
-	double to = 4 + (RANGE_WIDTH - 8) * scale_at(scale, fmax(f->rate.high, 1e-12));
+	return (struct plot_xy){4 + (RANGE_WIDTH - 8) * scale_at(range->scale, fmax(rate, 1e-12)),
+				y};
+}
 
-	fprintf(out, "<svg class=range width=%.0f height=16 aria-hidden=true>", RANGE_WIDTH);
-	if (all > 0)
-		fprintf(out, "<path class=all d=\"M%.1f 0V16\"/>",
-			4 + (RANGE_WIDTH - 8) * scale_at(scale, all));
+static void range_draw(const struct plot_pen *pen, const void *arg)
+{
+	const struct chart_range *r = arg;
+	const struct rates_figure *f = r->figure;
+	const struct plot_xy at = range_place(r, f->rate.rate, 8);
+
+	if (r->all > 0)
+		plot_line(pen, PLOT_PALE, 1, range_place(r, r->all, 0), range_place(r, r->all, 16));
 	if (f->trials > 0)
-		fprintf(out, "<path d=\"M%.1f 8H%.1f\"/>", from, to);
+		plot_line(pen, PLOT_BLUE, 1.6, range_place(r, f->rate.low, 8),
+			  range_place(r, f->rate.high, 8));
 	if (f->errors > 0)
-		fprintf(out, "<circle cx=%.1f cy=8 r=3.2 />", at);
-	fputs("</svg>", out);
+		plot_line(pen, PLOT_BLUE, 6.4, at, at);
+}
+
+void chart_interval(FILE *out, const struct chart_range *range)
+{
+	plot_write_svg(out, (struct plot){RANGE_WIDTH, 16, NULL, range_draw, range}, false);
 }
 
 /* The upper end of a scale from 0 on: 1, 2 or 5 times a power of ten. */
-static double trend_top(const struct chart_month *months, size_t n)
+static double trend_top(const struct chart_month *months)
 {
 	double most = 0, power;
 
-	for (size_t i = 0; i < n; i++) {
+	for (size_t i = 0; i < MONTHLY_TREND; i++) {
 		const struct rates_figure *f = &months[i].figure;
 
 		/* An interval of few people may leave the chart; no rate does. */
@@ -137,46 +137,49 @@ static double trend_top(const struct chart_month *months, size_t n)
 				   : 10 * power;
 }
 
-static void trend_month(FILE *out, const struct chart_month *month, double x, double top)
+static struct plot_xy trend_place(double x, double share)
 {
-	const struct rates_figure *f = &month->figure;
-	const double height = TREND_HEIGHT - 40;
-	double low = 10 + height * (1 - fmin(f->rate.low / top, 1));
-	double high = 10 + height * (1 - fmin(f->rate.high / top, 1));
-
-	if (f->trials > 0)
-		fprintf(out, "<path class=whisker d=\"M%.1f %.1fV%.1f\"/>", x, low, high);
-	if (f->errors > 0)
-		fprintf(out, "<circle class=dot cx=%.1f cy=%.1f r=3.4 />", x,
-			10 + height * (1 - fmin(f->rate.rate / top, 1)));
+	return (struct plot_xy){x, 10 + (TREND_HEIGHT - 40) * (1 - fmin(share, 1))};
 }
 
-void chart_trend(FILE *out, const char *title, const struct chart_month *months, size_t n)
+static void trend_month(const struct plot_pen *pen, const struct rates_figure *f, double x,
+			double top)
 {
-	const double left = 52, bottom = TREND_HEIGHT - 30, top = trend_top(months, n);
+	if (f->trials > 0)
+		plot_line(pen, PLOT_PALE, 5, trend_place(x, f->rate.low / top),
+			  trend_place(x, f->rate.high / top));
+	if (f->errors > 0)
+		plot_dot(pen, PLOT_BLUE, 6, trend_place(x, f->rate.rate / top));
+}
+
+static void trend_draw(const struct plot_pen *pen, const void *arg)
+{
+	const struct chart_month *months = arg;
+	const double top = trend_top(months);
+	const double step = (TREND_WIDTH - TREND_LEFT - 32.0) / (MONTHLY_TREND - 1);
 	char text[32];
 
-	fprintf(out,
-		"<figure><figcaption>%s</figcaption><svg viewBox=\"0 0 %.0f %.0f\" role=img "
-		"aria-label=\"%s over months\">",
-		title, TREND_WIDTH, TREND_HEIGHT, title);
 	for (int i = 0; i <= 2; i++) {
-		double y = 10 + (bottom - 10) * i / 2;
-
-		chart_percent(top * (2 - i) / 2, text);
-		fprintf(out,
-			"<path class=grid d=\"M%.1f %.1fH%.1f\"/><text x=%.1f y=%.1f "
-			"text-anchor=end>%s</text>",
-			left, y, TREND_WIDTH - 4, left - 6, y + 4, i == 2 ? "0" : text);
+		chart_percent(top * i / 2, text);
+		plot_level(pen, TREND_LEFT, TREND_WIDTH - 4, trend_place(0, i / 2.0).y,
+			   i ? text : "0");
 	}
-	for (size_t i = 0; i < n; i++) {
-		double x = left + 14 + (TREND_WIDTH - left - 32) * (double)i / (double)(n - 1);
+	for (int i = 0; i < MONTHLY_TREND; i++) {
+		const double x = TREND_LEFT + 14 + step * i;
 
-		trend_month(out, &months[i], x, top);
+		trend_month(pen, &months[i].figure, x, top);
+		snprintf(text, sizeof(text), "%.2s/%.2s", months[i].month + 5, months[i].month + 2);
 		/* Every third month has its name, and so has the last one. */
-		if ((n - 1 - i) % 3 == 0)
-			fprintf(out, "<text x=%.1f y=%.1f text-anchor=middle>%.2s/%.2s</text>", x,
-				TREND_HEIGHT - 10, months[i].month + 5, months[i].month + 2);
+		if ((MONTHLY_TREND - 1 - i) % 3 == 0)
+			plot_text(pen, x, TREND_HEIGHT - 10, PLOT_MIDDLE, text);
 	}
-	fputs("</svg></figure>\n", out);
+}
+
+void chart_trend(FILE *out, const char *title, const struct chart_month months[MONTHLY_TREND])
+{
+	const struct plot plot = {TREND_WIDTH, TREND_HEIGHT, title, trend_draw, months};
+
+	fprintf(out, "<figure><figcaption>%s</figcaption>", title);
+	plot_write_svg(out, plot, false);
+	fputs("</figure>\n", out);
 }

@@ -11,20 +11,23 @@ void chart_percent(double rate, char out[32]);
 void chart_count(uint64_t n, char out[32]);
 /* One of the large figures in a <dl class=figures>. The three texts are written as HTML. */
 void chart_figure(FILE *out, const char *name, const char *value, const char *more);
-/* Writes text so that it can be nothing but text in HTML. */
-void chart_text(FILE *out, const char *text);
 
 /* The FNMR over the FMR, for all targets: a DET curve for each view; of models, or of endpoints. */
 void chart_det(FILE *out, const struct view *const *views, size_t n, bool of_models);
 /* "0.01 to 10 %" */
 void chart_name_scale(const struct scale *scale, char out[64]);
 /* A rate with its interval, beside that of all. */
-void chart_interval(FILE *out, const struct rates_figure *f, double all, const struct scale *scale);
+struct chart_range {
+	const struct rates_figure *figure;
+	double all;
+	const struct scale *scale;
+};
+void chart_interval(FILE *out, const struct chart_range *range);
 /* A rate over months, with its intervals. */
 struct chart_month {
 	char month[MONTH_LEN + 1];
 	struct rates_figure figure; /* without trials where there was no verification */
 };
-void chart_trend(FILE *out, const char *title, const struct chart_month *months, size_t n);
+void chart_trend(FILE *out, const char *title, const struct chart_month months[MONTHLY_TREND]);
 
 #endif

@@ -38,8 +38,7 @@ json_t *funnels_json(const struct monthly *monthly);
 /* Writes a line for each funnel and result. */
 void funnels_csv(const struct monthly *monthly, FILE *out);
 
-/* funnel_page.c: the sections of the report's page, and their style. */
-extern const char funnels_style[];
+/* funnel_page.c: the sections of the report's page. */
 void funnels_page(const struct monthly *monthly, FILE *out);
 
 #endif

@@ -7,23 +7,6 @@
 /* The reasons in the row of a class. The row of a site has all of them. */
 #define FUNNEL_PAGE_STOPS 3
 
-const char funnels_style[] =
-	".split{display:flex;height:9px;border-radius:5px;overflow:hidden}"
-	".first{background:#1f5f99}.later{background:#9db9d3}.stopped{background:#d08a1d}"
-	".key{display:flex;flex-wrap:wrap;gap:0 16px}"
-	".key i{display:inline-block;width:9px;height:9px;margin-right:5px;border-radius:2px}"
-	".funnel{table-layout:fixed}.funnel th:first-child{width:38%}.funnel .n{width:14%}"
-	".funnel td:first-child{overflow-wrap:anywhere}"
-	".funnel .bar{padding-left:16px;padding-right:0}.stops .stopped{border-radius:5px}"
-	"section.long,.places{break-inside:auto}"
-	".places tbody{break-inside:avoid;border-bottom:1px solid #e6ebef}"
-	".places td{border:0;padding-bottom:0}.places .sum{font-weight:600}"
-	".places .why td{padding-top:0;padding-bottom:6px;color:#5a6875;font-size:11.5px}"
-	".why span{display:inline-block}.places .part td:first-child{padding-left:14px}"
-	"@media(max-width:640px){.funnel .bar,.key{display:none}.funnel th:first-child{width:auto}"
-	".funnel .n{width:20%;padding-right:0}.funnel th:nth-child(2){width:23%}"
-	".funnel th{font-size:11px}}";
-
 /* "Low quality" for LOW_QUALITY. */
 static void funnel_page_reason(FILE *out, const struct funnel_stop *stop)
 {
@@ -36,7 +19,7 @@ static void funnel_page_reason(FILE *out, const struct funnel_stop *stop)
 		words[i] = (char)(letter == '_' ? ' ' : i ? tolower(letter) : letter);
 	}
 	words[i] = '\0';
-	chart_text(out, words);
+	plot_escape(out, words);
 }
 
 static void funnel_page_part(FILE *out, const char *name, uint64_t part, uint64_t whole)
@@ -126,7 +109,7 @@ static void funnel_page_row(FILE *out, const struct funnel *funnel)
 	funnel_percent(funnel, funnel->first_try, first);
 	funnel_percent(funnel, funnel->through, through);
 	fputs(funnel->by == VIEW_PLACE ? "<tr class=part><td>" : "<tbody><tr class=sum><td>", out);
-	chart_text(out, *funnel->class ? funnel->class : funnel->site);
+	plot_escape(out, *funnel->class ? funnel->class : funnel->site);
 	fprintf(out, "<td class=n>%s<td class=n>%s<td class=n>%s<td class=bar><span class=split>",
 		count, first, through);
 	funnel_page_part(out, "first", funnel->first_try, funnel->travellers);

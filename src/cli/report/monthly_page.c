@@ -2,64 +2,14 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "base/embed.h"
 #include "chart.h"
 #include "funnel.h"
 
 /* "0.31 to 0.86 %" */
 #define PAGE_INTERVAL 80
 
-static const char page_style[] =
-	"@page{size:A4;margin:14mm}"
-	"*{box-sizing:border-box}"
-	"body{margin:0;background:#fff;color:#17212b;font:14px/1.5 system-ui,\"Segoe UI\",Roboto,"
-	"\"Noto Sans\",sans-serif;font-variant-numeric:tabular-nums;"
-	"-webkit-print-color-adjust:exact;print-color-adjust:exact}"
-	"main{max-width:760px;margin:0 auto;padding:36px 24px 48px}"
-	"header{border-bottom:3px solid #1f5f99;padding-bottom:16px;margin-bottom:24px}"
-	"header p{margin:0;color:#5a6875}"
-	"h1{margin:2px 0 6px;font-size:28px;line-height:1.2;letter-spacing:-.015em}"
-	"h2{margin:34px 0 4px;font-size:18px;break-after:avoid}"
-	"h2+p{margin-top:0}header+section h2{margin-top:0}"
-	"p{margin:6px 0 12px}"
-	".note,footer{color:#5a6875;font-size:12.5px}"
-	".figures{display:grid;grid-template-columns:repeat(4,1fr);gap:12px;margin:0}"
-	".figures div{border:1px solid #d8dfe6;border-radius:8px;padding:11px 13px}"
-	".figures dt{color:#5a6875;font-size:12.5px}"
-	".figures "
-	"dd{margin:0;font-size:23px;font-weight:650;letter-spacing:-.01em;line-height:1.35}"
-	".figures dd+dd{font-size:12px;font-weight:400;color:#5a6875;letter-spacing:0}"
-	"section,table,figure,.figures{break-inside:avoid}"
-	"table{width:100%;border-collapse:collapse;margin:10px 0 4px;font-size:13px}"
-	"th{text-align:left;font-weight:600;color:#5a6875;font-size:12px;border-bottom:1.5px solid "
-	"#b9c4ce;padding:4px 8px 5px 0;vertical-align:bottom}"
-	"td{border-bottom:1px solid #e6ebef;padding:5px 8px 5px 0;vertical-align:middle}"
-	"td small{color:#5a6875;font-size:11.5px;white-space:nowrap}"
-	".n{text-align:right;white-space:nowrap}"
-	".scale{font-weight:400;font-size:11px;white-space:nowrap}.figures+p{margin-top:14px}"
-	".views{table-layout:fixed}.views th:first-child{width:26%}.views "
-	"th:nth-child(2){width:13%}"
-	".views td:first-child{overflow-wrap:anywhere}"
-	"tr.own td{background:#eef4fa;font-weight:600}"
-	"svg{display:block;width:100%;height:auto}"
-	"svg text{font:11px system-ui,\"Segoe UI\",Roboto,\"Noto Sans\",sans-serif;fill:#5a6875}"
-	".grid{stroke:#e1e6eb;fill:none}"
-	".dot{fill:#1f5f99;stroke:#fff;stroke-width:1.2}"
-	".legend{display:flex;flex-wrap:wrap;gap:2px 18px;font-size:12.5px;margin:4px 0 0 64px}"
-	".legend svg{display:inline-block;width:26px;height:10px}"
-	".range{width:98px;height:16px}.range path{stroke:#1f5f99;stroke-width:1.6}"
-	".range .all{stroke:#c9d3dc;stroke-width:1}.range circle{fill:#1f5f99}"
-	".trends{display:grid;grid-template-columns:1fr 1fr;gap:16px}"
-	"figure{margin:8px 0 0}figcaption{font-size:13px;font-weight:600}"
-	".whisker{stroke:#9db9d3;stroke-width:5;stroke-linecap:round}"
-	"footer{margin-top:36px;border-top:1px solid #d8dfe6;padding-top:12px}"
-	"code{font-size:11px;overflow-wrap:anywhere}"
-	"@media print{main{max-width:none;padding:0}}"
-	"@media(max-width:640px){main{padding:20px 12px}h1{font-size:23px}"
-	".figures{grid-template-columns:1fr 1fr}.trends{grid-template-columns:1fr}"
-	"table{font-size:12px}th.n,td small{white-space:normal}"
-	".views th:first-child{width:24%}.views th:nth-child(2){width:28%}"
-	".views .scale,.views td:nth-child(4),.views td:nth-child(6){display:none}"
-	".legend{margin-left:0}.det text{font-size:17px}}";
+EMBED_STYLE(page_style, "src/cli/report/report.css");
 
 /* "November 2026" */
 static void page_month(const char *month, char out[32])
@@ -231,7 +181,7 @@ static void page_rate_range(FILE *out, const struct rates_figure *f, double all,
 
 	page_rate(f, value, interval);
 	fprintf(out, "<td class=n>%s<br><small>%s</small><td>", value, interval);
-	chart_interval(out, f, all, scale);
+	chart_interval(out, &(struct chart_range){f, all, scale});
 }
 
 static void page_view_row(FILE *out, const struct view *view, const struct view *all,
@@ -244,10 +194,10 @@ static void page_view_row(FILE *out, const struct view *view, const struct view 
 	view_rates(all, RATES_AS_DECIDED, &fnmr_all, &fmr_all);
 	chart_count(view_verifications(view), count);
 	fputs("<tr><td>", out);
-	chart_text(out, view->by == VIEW_ALL ? "all endpoints" : view->name);
+	plot_escape(out, view->by == VIEW_ALL ? "all endpoints" : view->name);
 	if (by == PAGE_MODELS) {
 		fputs("<br><small>", out);
-		chart_text(out, view->model);
+		plot_escape(out, view->model);
 		fputs("</small>", out);
 	}
 	fprintf(out, "<td class=n>%s", count);
@@ -291,7 +241,7 @@ static void page_models(FILE *out, const struct monthly *monthly, const struct v
 	fputs("<section><h2>", out);
 	if (*first->staged) {
 		fputs("Trial of ", out);
-		chart_text(out, first->staged);
+		plot_escape(out, first->staged);
 		fputs("</h2>\n<p>Both models have scored these verifications. The one in use "
 		      "decided them; of the other it is shown how it would have decided.</p>\n",
 		      out);
@@ -362,17 +312,17 @@ static void page_trends(FILE *out, const struct monthly *monthly, const struct v
 	fputs("<section><h2>Over the months</h2>\n<p>As decided, with 95 % intervals.</p>\n"
 	      "<div class=trends>\n",
 	      out);
-	chart_trend(out, "False non-match rate", fnmr, MONTHLY_TREND);
-	chart_trend(out, "False match rate", fmr, MONTHLY_TREND);
+	chart_trend(out, "False non-match rate", fnmr);
+	chart_trend(out, "False match rate", fmr);
 	fputs("</div></section>\n", out);
 }
 
 static void page_model(FILE *out, const struct monthly *monthly, const struct view *all)
 {
 	fputs("<p class=note>Model ", out);
-	chart_text(out, all->model);
+	plot_escape(out, all->model);
 	fputs(", calibration ", out);
-	chart_text(out, all->calibration);
+	plot_escape(out, all->calibration);
 	fputs("</p>\n", out);
 	page_figures(out, all);
 	page_officers(out, all);
@@ -399,9 +349,9 @@ static void page_cameras(FILE *out, const struct monthly *monthly)
 		const struct monthly_camera *camera = &monthly->cameras[i];
 
 		fputs("<tr><td>", out);
-		chart_text(out, camera->name);
+		plot_escape(out, camera->name);
 		fputs("<td>", out);
-		chart_text(out, camera->measure);
+		plot_escape(out, camera->measure);
 		fprintf(out, "<td class=n>%.0f<td class=n>%.0f<td>%.10s\n", (double)camera->value,
 			(double)camera->siblings, camera->found);
 	}
@@ -433,7 +383,7 @@ static void page_footer(FILE *out, const struct monthly *monthly)
 	fputs("<footer>\n", out);
 	for (size_t i = 0; i < monthly->n_nodes; i++) {
 		fputs("<p>Counted by ", out);
-		chart_text(out, monthly->nodes[i].name);
+		plot_escape(out, monthly->nodes[i].name);
 		fprintf(out, ". Receipt in its audit log: <code>%s</code></p>\n",
 			monthly->nodes[i].receipt);
 	}
@@ -446,11 +396,11 @@ void monthly_page(const struct monthly *monthly, FILE *out)
 
 	page_month(monthly->month, month);
 	fprintf(out,
-		"<!doctype html>\n<html lang=en><meta charset=utf-8>\n"
+		"<!doctype html>\n<html lang=en class=paper><meta charset=utf-8>\n"
 		"<meta name=viewport content=\"width=device-width\">\n"
-		"<title>Face verification, error rates, %s</title>\n<style>%s%s</style>\n<main>\n"
+		"<title>Face verification, error rates, %s</title>\n<style>%s</style>\n<main>\n"
 		"<header><p>Face verification</p><h1>Error rates of %s%s</h1></header>\n",
-		month, page_style, funnels_style, month, monthly->is_over ? "" : ", so far");
+		month, page_style, month, monthly->is_over ? "" : ", so far");
 	funnels_page(monthly, out);
 	if (monthly->n_funnels && monthly_next_part(monthly, NULL))
 		fputs("<h2>Verifications</h2>\n", out);

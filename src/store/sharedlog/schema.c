@@ -1,21 +1,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/embed.h"
 #include "handle.h"
 #include "sharedlog.h"
 
-/* The build names the directory that holds the file to the assembler. */
-__asm__(".section .rodata\n"
-	"sharedlog_sql_begin:\n"
-	".incbin \"sharedlog.sql\"\n"
-	".byte 0\n"
-	".previous\n");
-
-extern const char sharedlog_sql_begin[] __attribute__((visibility("hidden")));
+EMBED(schema_sql, "config/postgresql/sharedlog.sql");
 
 const char *sharedlog_schema(void)
 {
-	return sharedlog_sql_begin;
+	return schema_sql;
 }
 
 int sharedlog_init(const char *conninfo, int64_t deadline_ns, char message[256])

@@ -1,13 +1,8 @@
 /* The files of the trial's page, and those of the daemon's page for officers. */
 #include <string.h>
 
+#include "base/embed.h"
 #include "web.h"
-
-#define HTML   "text/html; charset=utf-8"
-#define STYLE  "text/css; charset=utf-8"
-#define SCRIPT "text/javascript; charset=utf-8"
-#define SVG    "image/svg+xml"
-#define TEXT   "text/plain; charset=utf-8"
 
 /* clang-format off */
 #define OWN_SCRIPTS(X) \
@@ -20,33 +15,33 @@
 	X(sign_in) X(texts) X(view) X(words)
 /* clang-format on */
 
-#define EMBED_OWN(name)  TRY_EMBED(assets_own_##name, "page/" #name ".js");
-#define EMBED_DESK(name) TRY_EMBED(assets_desk_##name, "officers/" #name ".js");
-#define SERVE_OWN(name)  {"/" #name ".js", SCRIPT, assets_own_##name},
-#define SERVE_DESK(name) {TRY_DESK "/" #name ".js", SCRIPT, assets_desk_##name},
+#define EMBED_OWN(name)  EMBED(assets_own_##name, "src/tools/try/page/" #name ".js");
+#define EMBED_DESK(name) EMBED(assets_desk_##name, "src/daemon/officers/" #name ".js");
+#define SERVE_OWN(name)  {"/" #name ".js", MEDIA_SCRIPT, assets_own_##name},
+#define SERVE_DESK(name) {TRY_DESK "/" #name ".js", MEDIA_SCRIPT, assets_desk_##name},
 
 OWN_SCRIPTS(EMBED_OWN)
 DESK_SCRIPTS(EMBED_DESK)
-TRY_EMBED(assets_try_html, "page/try.html");
-TRY_EMBED(assets_try_css, "page/try.css");
-TRY_EMBED(assets_icon_svg, "page/icon.svg");
-TRY_EMBED(assets_officers_html, "officers/officers.html");
-TRY_EMBED(assets_officers_css, "officers/officers.css");
-TRY_EMBED(assets_reasons_js, "officers/reasons.gen.js");
+EMBED(assets_try_html, "src/tools/try/page/try.html");
+EMBED_STYLE(assets_try_css, "src/tools/try/page/try.css");
+EMBED(assets_icon_svg, "src/daemon/page/icon.svg");
+EMBED(assets_officers_html, "src/daemon/officers/officers.html");
+EMBED_STYLE(assets_officers_css, "src/daemon/officers/officers.css");
+EMBED(assets_reasons_js, "src/daemon/officers/reasons.gen.js");
 /* Both pages get these two files as one script. */
-TRY_EMBED(assets_calls_js, "officers/calls.js\"\n.incbin \"page/relay.js");
+EMBED_BOTH(assets_calls_js, "src/daemon/officers/calls.js", "src/tools/try/page/relay.js");
 
-static const struct asset assets[] = {{"/", HTML, assets_try_html},
-				      {"/try.css", STYLE, assets_try_css},
-				      {"/icon.svg", SVG, assets_icon_svg},
-				      {"/calls.js", SCRIPT, assets_calls_js},
-				      {TRY_DESK "/", HTML, assets_officers_html},
-				      {TRY_DESK "/officers.css", STYLE, assets_officers_css},
-				      {TRY_DESK "/icon.svg", SVG, assets_icon_svg},
-				      {TRY_DESK "/calls.js", SCRIPT, assets_calls_js},
-				      {TRY_DESK "/reasons.gen.js", SCRIPT, assets_reasons_js},
-				      {TRY_DESK "/purpose", TEXT, "casework"},
-				      {TRY_DESK "/registrar-purpose", TEXT, "registrar"},
+static const struct asset assets[] = {{"/", MEDIA_HTML, assets_try_html},
+				      {"/try.css", MEDIA_STYLE, assets_try_css},
+				      {"/icon.svg", MEDIA_SVG, assets_icon_svg},
+				      {"/calls.js", MEDIA_SCRIPT, assets_calls_js},
+				      {TRY_DESK "/", MEDIA_HTML, assets_officers_html},
+				      {TRY_DESK "/officers.css", MEDIA_STYLE, assets_officers_css},
+				      {TRY_DESK "/icon.svg", MEDIA_SVG, assets_icon_svg},
+				      {TRY_DESK "/calls.js", MEDIA_SCRIPT, assets_calls_js},
+				      {TRY_DESK "/reasons.gen.js", MEDIA_SCRIPT, assets_reasons_js},
+				      {TRY_DESK "/purpose", MEDIA_TEXT, "casework"},
+				      {TRY_DESK "/registrar-purpose", MEDIA_TEXT, "registrar"},
 				      OWN_SCRIPTS(SERVE_OWN) DESK_SCRIPTS(SERVE_DESK)};
 
 const struct asset *assets_find(const char *path)

@@ -1,8 +1,9 @@
 /* The target rates of the page. Only a policy can set a rate, so each has purposes of its own. */
+#include "base/embed.h"
 #include "base/memstream.h"
 #include "try.h"
 
-TRY_EMBED(rates_policy_head, "policy.yaml");
+EMBED(rates_policy_head, "src/tools/try/policy.yaml");
 
 /* The last rate is the smallest that the packs' calibrations support, so it allows one frame. */
 static const struct rate {

@@ -5,18 +5,19 @@
  */
 #include <string.h>
 
+#include "base/embed.h"
 #include "base/memstream.h"
 #include "try.h"
 
 #define SAMPLES_PLAIN "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-+/:"
 
-TRY_EMBED(samples_shell, "samples/shell.in");
-TRY_EMBED(samples_curl, "samples/curl.in");
-TRY_EMBED(samples_python, "samples/python.in");
-TRY_EMBED(samples_node, "samples/node.in");
-TRY_EMBED(samples_java, "samples/java.in");
-TRY_EMBED(samples_go, "samples/go.in");
-TRY_EMBED(samples_c, "samples/c.in");
+EMBED(samples_shell, "src/tools/try/samples/shell.in");
+EMBED(samples_curl, "src/tools/try/samples/curl.in");
+EMBED(samples_python, "src/tools/try/samples/python.in");
+EMBED(samples_node, "src/tools/try/samples/node.in");
+EMBED(samples_java, "src/tools/try/samples/java.in");
+EMBED(samples_go, "src/tools/try/samples/go.in");
+EMBED(samples_c, "src/tools/try/samples/c.in");
 
 static void samples_quote_word(FILE *to, const char *text)
 {

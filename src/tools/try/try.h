@@ -22,11 +22,6 @@
 #define TRY_DESK       "/officers" /* the paths of the officers' page and its calls begin so */
 #define TRY_COUNT(a)   (sizeof(a) / sizeof((a)[0]))
 
-/* Compiles a file in as a string. The build names its directory to the assembler. */
-#define TRY_EMBED(name, file)                                                                      \
-	__asm__(".section .rodata\n" #name ":\n.incbin \"" file "\"\n.byte 0\n.previous\n");       \
-	extern const char(name)[] __attribute__((visibility("hidden")))
-
 struct trial {
 	char folder[PATH_MAX];
 	char pack[NAME_MAX + 1];         /* as in "sface-1.0.0" */

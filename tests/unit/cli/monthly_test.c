@@ -171,6 +171,9 @@ static void test_page(void **state)
 	assert_non_null(strstr(text, "Error rates of November 2026"));
 	assert_null(strstr(text, "<script"));
 	assert_non_null(strstr(text, "pier &#60;script&#62;"));
+	/* The shared style defines the colours, and the layout uses them. */
+	assert_non_null(strstr(text, "--stopped:"));
+	assert_non_null(strstr(text, "var(--stopped)"));
 	/* It loads nothing, and no figure is none. */
 	assert_null(strstr(text, "http"));
 	assert_null(strstr(text, "nan"));
