@@ -192,27 +192,25 @@ endif
 $B/obj/net/wire/descriptors.c.o: CFLAGS += -Wa,-I$(GEN)
 $B/obj/net/wire/descriptors.c.o: $(GEN)/descriptor_set.pb
 $B/obj/store/sharedlog/%.c.o $B/analyse/src/store/sharedlog/%.ok: CPPFLAGS += -isystem /usr/include/postgresql
-$B/obj/store/sharedlog/schema.c.o: CFLAGS += -Wa,-Iconfig/postgresql
 $B/obj/store/sharedlog/schema.c.o: config/postgresql/sharedlog.sql
 
 # The live page: its own files, and a library that the set-up command fetches.
 UPLOT := build/uplot
 $(UPLOT)/uPlot.LICENSE:
 	@[ -e $@ ] || { echo "the chart library of the live page is missing; run: make setup" >&2; false; }
-$B/obj/daemon/page.c.o: CFLAGS += -Wa,-Isrc/daemon/page -Wa,-Idocs -Wa,-I$(UPLOT)
-$B/obj/daemon/page.c.o: $(wildcard src/daemon/page/*) docs/runbook.md $(UPLOT)/uPlot.LICENSE
+$B/obj/daemon/page.c.o: CFLAGS += -Wa,-I$(UPLOT)
+$B/obj/daemon/page.c.o: $(wildcard src/daemon/page/*) src/base/style.css docs/runbook.md $(UPLOT)/uPlot.LICENSE
 
 # `make setup all` builds once it has set up, with -j, too.
 ifneq ($(filter setup,$(MAKECMDGOALS)),)
 $(GEN_MADE) $(GEN)/descriptor_set.pb $(UPLOT)/uPlot.LICENSE: | setup
 endif
 
-$B/obj/daemon/officers.c.o: CFLAGS += -Wa,-Isrc/daemon/officers -Wa,-Isrc/daemon/page
-$B/obj/daemon/officers.c.o: $(wildcard src/daemon/officers/*) src/daemon/page/icon.svg
-
-TRY_EMBEDDING := $(addprefix $B/obj/tools/try/,assets.c.o rates.c.o samples.c.o)
-$(TRY_EMBEDDING): CFLAGS += -Wa,-Isrc/tools/try -Wa,-Isrc/daemon
-$(TRY_EMBEDDING): $(wildcard src/tools/try/*/*) src/tools/try/policy.yaml $(wildcard src/daemon/officers/*) src/daemon/page/icon.svg
+# The files that base/embed.h compiles in.
+OFFICERS_PAGE := $(wildcard src/daemon/officers/*) src/daemon/page/icon.svg src/base/style.css
+$B/obj/daemon/officers.c.o: $(OFFICERS_PAGE)
+$(addprefix $B/obj/tools/try/,assets.c.o rates.c.o samples.c.o): $(wildcard src/tools/try/*/*) src/tools/try/policy.yaml $(OFFICERS_PAGE)
+$B/obj/cli/report/monthly_page.c.o: src/cli/report/report.css src/base/style.css
 
 include src/net/http1/llhttp.mk
 
@@ -256,9 +254,11 @@ demo: ## set up, build, start the daemon, enrol, verify, compare, identify
 	$(MAKE) --no-print-directory $(JOBS) $(SHOWN) $B/biomatch-try $B/biomatch-preview
 	scripts/demo $B
 
-screenshot: all ## show two drawn faces to `biomatch try` in Chromium: docs/images/try.png
+screenshot: all ## renew the pictures of `biomatch try` and of the live page in docs/images
 	./scripts/setup tests
 	node tests/e2e/try_screenshot.mjs $B docs/images/try.png
+	tests/e2e/page_test.py $B PageTest.test_page
+	cp $B/page/wide-light.png docs/images/operate-page.png
 
 demo-walk: ## set up, build, and show a walk-through lane with three cameras, in build/demo-walk.png
 	./scripts/setup walk
