@@ -1,7 +1,7 @@
 # Configuration of biomatch-mosip, the gateway for MOSIP's ABIS queues: every option, with its default unless it says
 # otherwise. docs/gateways.md#mosip says how the gateway answers.
 #
-# Sizes are bytes, or end in KiB, MiB or GiB. Times end in ms, s, m, h or d. Paths that do not begin with / start at this file's
+# Sizes are bytes, or end in KiB, MiB or GiB. Times end in ms, s, m, h, d or y. Paths that do not begin with / start at this file's
 # directory. The file is checked whole at the start; `biomatch-mosip --check-config` does only that.
 
 broker:

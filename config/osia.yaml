@@ -1,7 +1,7 @@
 # Configuration of biomatch-osia, the gateway for OSIA's ABIS interface: every option, with its default unless it says
 # otherwise. docs/gateways.md#osia says how the gateway answers.
 #
-# Sizes are bytes, or end in KiB, MiB or GiB. Times end in ms, s, m, h or d. Paths that do not begin with / start at this file's
+# Sizes are bytes, or end in KiB, MiB or GiB. Times end in ms, s, m, h, d or y. Paths that do not begin with / start at this file's
 # directory. The file is checked whole at the start; `biomatch-osia --check-config` does only that.
 #
 # On SIGHUP the gateway reads server.certificate, server.private_key, server.client_ca and token.jwks again.

@@ -99,8 +99,8 @@
 #   reference_types  Encounter types that are compared with, as in [arrival]. Default: all. For verify.
 #   min_age          In years. If the endpoint states a lower age, the answer is REFER (UNDER_AGE). See
 #                    docs/lanes.md#age. From 1 to 150. Default: none. For verify, compare and verify_document.
-#   max_reference_age  {0: 2y, 11: 5y, 18: 10y}: how old a reference may be, by the person's age at its capture. If the
-#                    endpoint states the age, older references are not compared; with none left, the answer is REFER
+#   max_reference_age  {0: 730d, 11: 5y, 18: 10y}: how old a reference may be, by the person's age at its capture. If
+#                    the endpoint states the age, older references are not compared; with none left, the answer is REFER
 #                    (REFERENCE_TOO_OLD) with renew. See docs/lanes.md#age. Default: none. For verify, compare and
 #                    verify_document.
 #   attempts         {limit: 1 to 1000, window: 1s to 7d, operations: [verify]}: how often one endpoint may ask about
@@ -108,8 +108,9 @@
 #                    (ATTEMPTS_EXCEEDED). operations lists what is limited; without it verify or, where the purpose
 #                    lacks that, all. See docs/accuracy.md#attempts. Default: no limit. For verify, compare, identify
 #                    and verify_document.
-#   retention        An encounter expires this long after its capture, and the daemon erases it. A caller may ask for
-#                    less. See docs/data.md#retention. From 1s to 36525d. Default: for ever. For enrol and update.
+#   retention        An encounter expires this long after its capture, as in 730d or 5y (of 365 days), and the daemon
+#                    erases it. A caller may ask for less. See docs/data.md#retention. From 1s to 36525d. Default: for
+#                    ever. For enrol and update.
 #   supersede        true: a subject keeps only the newest capture of each encounter_type, and one that comes late is
 #                    not stored (NEWER_CAPTURE). Otherwise all stay, and max_references and reference_types select those
 #                    that count. See docs/data.md#retention. Default: false. For enrol and update.

@@ -4,9 +4,9 @@
 #include <openssl/sha.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "crypto.h"
+#include "utc.h"
 
 /* `biomatch cert revoke` dates its lists back by five minutes. */
 #define CRL_BACKDATED_MIN_MS 290000
@@ -40,20 +40,13 @@ static const X509 *crl_find_signer(X509_CRL *list, const STACK_OF(X509) * cas)
 	return NULL;
 }
 
-static int64_t crl_time_ms(const ASN1_TIME *time)
-{
-	struct tm tm;
-
-	return time && ASN1_TIME_to_tm(time, &tm) == 1 ? (int64_t)timegm(&tm) * 1000 : 0;
-}
-
 static void crl_read_facts(struct crl *crl)
 {
 	X509_REVOKED *entry;
 	int64_t number;
 
-	crl->made_ms = crl_time_ms(X509_CRL_get0_lastUpdate(crl->parsed));
-	crl->ends_ms = crl_time_ms(X509_CRL_get0_nextUpdate(crl->parsed));
+	crl->made_ms = 1000 * utc_from_asn1(X509_CRL_get0_lastUpdate(crl->parsed));
+	crl->ends_ms = 1000 * utc_from_asn1(X509_CRL_get0_nextUpdate(crl->parsed));
 	crl->number = X509_CRL_get_ext_d2i(crl->parsed, NID_crl_number, NULL, NULL);
 	/* Only the number marks such a list: it is the time in milliseconds, and the date is set
 	 * back. */

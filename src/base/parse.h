@@ -21,7 +21,10 @@ int parse_double(const char *s, double min, double max, double *out) BM_MUST_CHE
 int parse_bool(const char *s, bool *out) BM_MUST_CHECK;
 /* Bytes: digits with "KiB", "MiB", "GiB", "TiB" or nothing behind them. */
 int parse_size(const char *s, uint64_t min, uint64_t max, uint64_t *out) BM_MUST_CHECK;
-/* A duration in milliseconds: digits with "ms", "s", "m", "h" or "d". */
+
+#define PARSE_DAY_MS  UINT64_C(86400000)
+#define PARSE_YEAR_MS (365 * PARSE_DAY_MS)
+/* A duration in milliseconds: digits with "ms", "s", "m", "h", "d" or "y". */
 int parse_duration_ms(const char *s, uint64_t min, uint64_t max, uint64_t *out) BM_MUST_CHECK;
 
 #define PARSE_HOST_MAX 127

@@ -210,7 +210,9 @@ void filter_init(struct filter *f, struct options *o);
 int print_json(const ProtobufCMessage *message) BM_MUST_CHECK;
 /* Prints a value; what would drive a terminal is escaped. An exit code. */
 int json_print(const json_t *root, size_t flags);
-/* The same as a value; NULL where there is no memory. */
+/* Prints a value and a newline, and releases the value, which may be NULL. An exit code. */
+int json_tell(json_t *root) BM_MUST_CHECK;
+/* A reply as a value; NULL where there is no memory. */
 json_t *message_json(const ProtobufCMessage *message);
 /* A string for text that nothing has checked to be UTF-8. */
 json_t *text_json(const char *text);

@@ -297,7 +297,7 @@ options:
   days:
     value: N
     max: 36500
-    help: Days of validity [365]
+    help: Days of validity, or a time such as 5y [365]
   signer:
     value: CA
     field: signers

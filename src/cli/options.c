@@ -94,6 +94,7 @@ static void options_parse_value(const struct option_field *option, char *arg,
 				struct argp_state *state, struct options *o)
 {
 	void *field = (char *)o + option->offset;
+	uint64_t ms;
 
 	switch (option->kind) {
 	case OPTION_KIND_FLAG:
@@ -110,7 +111,12 @@ static void options_parse_value(const struct option_field *option, char *arg,
 		options_parse_time(state, option, arg, field);
 		break;
 	case OPTION_KIND_COUNT:
-		options_parse_number(state, option->name, arg, option->max, field);
+		if (field == &o->days &&
+		    !parse_duration_ms(arg, PARSE_DAY_MS, option->max * PARSE_DAY_MS, &ms) &&
+		    ms % PARSE_DAY_MS == 0)
+			o->days = (unsigned)(ms / PARSE_DAY_MS);
+		else
+			options_parse_number(state, option->name, arg, option->max, field);
 		break;
 	case OPTION_KIND_NUMBER:
 		if (parse_uint(arg, 1, UINT64_MAX, field))

@@ -2,11 +2,11 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/unfinished.h"
+#include "base/utc.h"
 #include "choice.h"
 #include "offline_store.h"
 #include "store/audit/damage.h"
@@ -148,13 +148,12 @@ static int offline_finish_staging(struct restoring *r)
 
 static void offline_print_restored(const struct restoring *r)
 {
-	const time_t seconds = (time_t)(r->fork.returned_to_ms / 1000);
+	const int64_t seconds = r->fork.returned_to_ms / 1000;
 	const bool stands_alone = !offline_shares_log(r->conf) && !r->conf->follow.leader;
-	char time[32] = "its beginning";
-	struct tm utc;
+	char time[UTC_SIZE] = "its beginning";
 
-	if (seconds && gmtime_r(&seconds, &utc))
-		(void)strftime(time, sizeof(time), "%Y-%m-%dT%H:%M:%SZ", &utc);
+	if (seconds)
+		utc_format_time(seconds, time);
 	if (r->mended)
 		printf("damaged audit entries that now have a signed substitute: %" PRIu64 "\n",
 		       r->mended);

@@ -10,22 +10,21 @@ static int ops_render_ready(void *ctx, FILE *out)
 	const struct ops *ops = ctx;
 	const char *reasons[OPS_REASONS];
 	size_t n = ops_not_ready(ctx, reasons);
+	json_t *page = ops_ready_json(ops, reasons, n);
 
-	fputs("{", out);
-	ops_write_ready(ops, reasons, n, out);
 	/* The daemon works, but with less protection. */
 	if (!service_pack(ops->service)->recognisability.weights)
-		fputs(",\"warnings\":[\"NO_RECOGNISABILITY_GATE\"]", out);
-	fputs("}\n", out);
-	return n ? 503 : 200;
+		page = json_page_add(page,
+				     json_pack("{s:[s]}", "warnings", "NO_RECOGNISABILITY_GATE"));
+	return json_page_write(page, n ? 503 : 200, out);
 }
 
 /* The answer itself is the message. */
 static int ops_render_health(void *ctx, FILE *out)
 {
 	(void)ctx;
-	fprintf(out, "{\"alive\":true,\"version\":\"%s\"}\n", bm_version);
-	return 200;
+	return json_page_write(json_pack("{s:b,s:s}", "alive", true, "version", bm_version), 200,
+			       out);
 }
 
 static const struct console_page facts[OPS_FACTS] = {

@@ -9,6 +9,7 @@
 #include <stdatomic.h>
 #include <stdbool.h>
 
+#include "json_page.h"
 #include "net/net.h"
 #include "page.h"
 #include "service/service.h"
@@ -63,8 +64,8 @@ size_t ops_not_ready(const struct ops *ops, const char *reasons[OPS_REASONS]);
 bool ops_is_ready(const struct ops *ops);
 /* No client can connect: the server's certificate has ended, or every client CA. */
 #define OPS_CERTIFICATE_EXPIRED "CERTIFICATE_EXPIRED"
-/* Writes them as fields of a JSON object, and which store of a pair has more. */
-void ops_write_ready(const struct ops *ops, const char *const *reasons, size_t n, FILE *out);
+/* Returns an object with these reasons, and with which store of a pair has more. */
+json_t *ops_ready_json(const struct ops *ops, const char *const *reasons, size_t n);
 
 /* ops.c */
 int ops_open(struct ops *ops, const char *listen, const char *names, struct console **out,

@@ -53,14 +53,13 @@ bool ops_is_ready(const struct ops *ops)
 	return !ops_not_ready(ops, reasons);
 }
 
-void ops_write_ready(const struct ops *ops, const char *const *reasons, size_t n, FILE *out)
+json_t *ops_ready_json(const struct ops *ops, const char *const *reasons, size_t n)
 {
 	const struct peer_state peer = service_peer_state(ops->service);
+	json_t *list = json_array();
 
-	fprintf(out, "\"ready\":%s,\"reasons\":[", n ? "false" : "true");
 	for (size_t i = 0; i < n; i++)
-		fprintf(out, "%s\"%s\"", i ? "," : "", reasons[i]);
-	fputs("]", out);
-	if (*peer.history)
-		fprintf(out, ",\"history\":\"%s\"", peer.history);
+		list = json_page_add(list, json_string(reasons[i]));
+	return json_pack("{s:b,s:o,s:s*}", "ready", !n, "reasons", list, "history",
+			 *peer.history ? peer.history : NULL);
 }

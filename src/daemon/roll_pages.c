@@ -1,8 +1,9 @@
 #include "roll_pages.h"
 
-#include <inttypes.h>
+#include <stdlib.h>
 
 #include "base/log.h"
+#include "base/memstream.h"
 #include "metrics.gen.h"
 #include "ops.h"
 #include "service/roll.h"
@@ -71,10 +72,13 @@ void roll_write_metrics(const struct ops *ops, FILE *out)
 	arena_deinit(&arena);
 }
 
-static void roll_put_counts(const struct roll_counts *counts, FILE *out)
+/* Puts the counts between the members of two objects, and takes both. */
+static json_t *roll_row(json_t *row, const struct roll_counts *counts, json_t *rest)
 {
-	for (size_t column = 0; column < ROLL_COLUMNS; column++)
-		fprintf(out, ",\"%s\":%.10g", roll_columns[column].name, roll_cell(counts, column));
+	for (size_t i = 0; i < ROLL_COLUMNS; i++)
+		row = json_page_add(row, json_pack("{s:o}", roll_columns[i].name,
+						   json_page_number(roll_cell(counts, i))));
+	return json_page_add(row, rest);
 }
 
 static bool roll_is_absent(const struct roll_endpoint *endpoint)
@@ -87,14 +91,19 @@ static bool roll_is_uncertified(const struct roll_endpoint *endpoint)
 	return endpoint->certificate != ROLL_VALID;
 }
 
-/* Writes the numbers of some endpoints, as in "3, 17-19". */
-static void roll_put_numbers(const struct roll_group *group, const char *name,
-			     bool (*wants)(const struct roll_endpoint *), FILE *out)
+/* Returns the numbers of some endpoints, as in "3, 17-19". */
+static json_t *roll_numbers(const struct roll_group *group,
+			    bool (*wants)(const struct roll_endpoint *))
 {
 	const struct roll_endpoint *all = group->endpoints;
 	const char *comma = "";
+	char *text = NULL;
+	size_t len;
+	FILE *out = memstream_open(&text, &len);
+	json_t *numbers;
 
-	fprintf(out, ",\"%s\":\"", name);
+	if (!out)
+		return NULL;
 	for (unsigned i = 0; i < group->counts.expected; i++) {
 		const unsigned first = i;
 
@@ -108,77 +117,75 @@ static void roll_put_numbers(const struct roll_group *group, const char *name,
 			fprintf(out, "-%u", all[i].number);
 		comma = ", ";
 	}
-	fputc('"', out);
+	numbers = fclose(out) ? NULL : json_string(text ? text : "");
+	free(text);
+	return numbers;
 }
 
-static void roll_put_endpoints(const struct roll_group *group, FILE *out)
+static json_t *roll_endpoints_json(const struct roll_group *group)
 {
 	static const char *const certificates[] = {[ROLL_UNKNOWN] = "unknown",
 						   [ROLL_VALID] = "valid",
 						   [ROLL_EXPIRED] = "expired",
 						   [ROLL_REVOKED] = "revoked"};
+	json_t *list = json_array();
 
-	fputs(",\"endpoints\":[", out);
 	for (unsigned i = 0; i < group->counts.expected; i++) {
 		const struct roll_endpoint *one = &group->endpoints[i];
 
-		fprintf(out,
-			"%s{\"number\":%u,\"connected\":%s,\"seen\":%" PRId64
-			",\"certificate\":\"%s\",\"until\":%" PRId64 "}",
-			i ? "," : "", one->number, one->is_connected ? "true" : "false",
-			one->seen_ms / 1000, certificates[one->certificate],
-			one->certified_until_ms / 1000);
+		list = json_page_add(list, json_pack("{s:I,s:b,s:I,s:s,s:I}", "number",
+						     (json_int_t)one->number, "connected",
+						     one->is_connected, "seen",
+						     (json_int_t)one->seen_ms / 1000, "certificate",
+						     certificates[one->certificate], "until",
+						     (json_int_t)one->certified_until_ms / 1000));
 	}
-	fputc(']', out);
+	return json_pack("{s:o}", "endpoints", list);
 }
 
-/* The names of sites and classes need no escape. */
-static void roll_put_site(const struct roll_site *site, bool with_endpoints, FILE *out)
+static json_t *roll_group_json(const struct roll_group *group, bool with_endpoints)
 {
-	fprintf(out, "{\"site\":\"%s\",\"state\":\"%s\"", site->name,
-		site->is_away ? "away" : roll_duties[site->duty]);
-	roll_put_counts(&site->counts, out);
-	fputs(",\"classes\":[", out);
-	for (const struct roll_group *group = site->groups; group; group = group->next) {
-		fprintf(out, "{\"class\":\"%s\",\"state\":\"%s\"", group->class,
-			group->counts.missing && !group->counts.connected
-				? "away"
-				: roll_duties[group->duty]);
-		roll_put_counts(&group->counts, out);
-		roll_put_numbers(group, "absent", roll_is_absent, out);
-		roll_put_numbers(group, "uncertified", roll_is_uncertified, out);
-		if (with_endpoints)
-			roll_put_endpoints(group, out);
-		fputs(group->next ? "}," : "}", out);
-	}
-	fputs(site->next ? "]}," : "]}", out);
+	const bool is_away = group->counts.missing && !group->counts.connected;
+	json_t *row = roll_row(json_pack("{s:s,s:s}", "class", group->class, "state",
+					 is_away ? "away" : roll_duties[group->duty]),
+			       &group->counts,
+			       json_pack("{s:o,s:o}", "absent", roll_numbers(group, roll_is_absent),
+					 "uncertified", roll_numbers(group, roll_is_uncertified)));
+
+	return with_endpoints ? json_page_add(row, roll_endpoints_json(group)) : row;
 }
 
-static bool roll_put(const struct ops *ops, bool with_endpoints, FILE *out)
+static json_t *roll_site_json(const struct roll_site *site, bool with_endpoints)
+{
+	json_t *classes = json_array();
+
+	for (const struct roll_group *group = site->groups; group; group = group->next)
+		classes = json_page_add(classes, roll_group_json(group, with_endpoints));
+	return roll_row(json_pack("{s:s,s:s}", "site", site->name, "state",
+				  site->is_away ? "away" : roll_duties[site->duty]),
+			&site->counts, json_pack("{s:o}", "classes", classes));
+}
+
+json_t *roll_json(const struct ops *ops, bool with_endpoints)
 {
 	struct arena arena = {0};
 	struct roll_table table;
-	const bool is_made = roll_make(ops, &arena, &table);
+	json_t *root = NULL;
 
-	if (is_made) {
-		fprintf(out, "{\"partial\":%s,\"max_wait\":%" PRIu64,
-			table.is_partial ? "true" : "false", table.max_wait_ms / 1000);
-		roll_put_counts(&table.counts, out);
-		fputs(",\"sites\":[", out);
+	if (roll_make(ops, &arena, &table)) {
+		json_t *sites = json_array();
+
 		for (const struct roll_site *site = table.sites; site; site = site->next)
-			roll_put_site(site, with_endpoints, out);
+			sites = json_page_add(sites, roll_site_json(site, with_endpoints));
+		root = roll_row(json_pack("{s:b,s:I}", "partial", table.is_partial, "max_wait",
+					  (json_int_t)table.max_wait_ms / 1000),
+				&table.counts, json_pack("{s:o}", "sites", sites));
 	}
-	fputs(is_made ? "]}" : "null", out);
 	arena_deinit(&arena);
-	return is_made;
-}
-
-void roll_write_summary(const struct ops *ops, FILE *out)
-{
-	(void)roll_put(ops, false, out);
+	return root;
 }
 
 int roll_render(void *ops, FILE *out)
 {
-	return roll_put(ops, true, out) ? 200 : 503;
+	return json_page_write(roll_json(ops, true), 200, out);
 }

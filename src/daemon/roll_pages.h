@@ -2,13 +2,15 @@
 #ifndef DAEMON_ROLL_PAGES_H
 #define DAEMON_ROLL_PAGES_H
 
+#include <jansson.h>
+#include <stdbool.h>
 #include <stdio.h>
 
 struct ops;
 
 void roll_write_metrics(const struct ops *ops, FILE *out);
-/* Writes the table without its lists of endpoints, or null if it cannot be made. */
-void roll_write_summary(const struct ops *ops, FILE *out);
+/* Returns NULL if the table cannot be made. */
+json_t *roll_json(const struct ops *ops, bool with_endpoints);
 /* The page /estate, which has every endpoint. Returns the HTTP status. */
 int roll_render(void *ops, FILE *out);
 

@@ -1,6 +1,5 @@
 #include "status.h"
 
-#include <math.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +9,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/memstream.h"
+#include "base/utc.h"
 #include "ops.h"
 #include "roll_pages.h"
 #include "store/sharedlog/sharedlog.h"
@@ -127,91 +127,77 @@ void status_close(struct status *status)
 	free(status);
 }
 
-static void status_put_text(FILE *out, const char *name, const char *text)
+/* A name that is no UTF-8 must not fail the page. */
+static json_t *status_text(const char *text)
 {
-	fprintf(out, "\"%s\":\"", name);
-	for (; *text; text++) {
-		if ((unsigned char)*text < ' ')
-			fprintf(out, "\\u%04x", (unsigned)*text);
-		else
-			fprintf(out, *text == '"' || *text == '\\' ? "\\%c" : "%c", *text);
-	}
-	fputs("\",", out);
+	json_t *value = json_string(text);
+
+	return value ? value : json_string("?");
 }
 
-static void status_put_number(FILE *out, const char *name, double value)
-{
-	if (isnan(value))
-		fprintf(out, ",\"%s\":null", name);
-	else
-		fprintf(out, ",\"%s\":%.6g", name, value);
-}
-
-static void status_put_identity(const struct status *status, FILE *out)
+static json_t *status_identity(const struct status *status)
 {
 	static const char *const roles[] = {WRITER_ROLES};
-	char host[256] = "", time_text[32];
-	time_t now = (time_t)(clock_wall_ms() / 1000);
+	char host[256] = "", now[UTC_SIZE];
 	struct service_policy policy;
-	struct tm utc;
 
 	service_policy(status->ops->service, &policy);
 	(void)gethostname(host, sizeof(host) - 1);
-	strftime(time_text, sizeof(time_text), "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&now, &utc));
-	status_put_text(out, "host", host);
-	status_put_text(out, "deployment", policy.deployment);
-	status_put_text(out, "role", roles[writer_role(status->ops->writer)]);
-	status_put_text(out, "policy", policy.version);
-	status_put_text(out, "time", time_text);
+	return json_pack("{s:o,s:o,s:s,s:o,s:s}", "host", status_text(host), "deployment",
+			 status_text(policy.deployment), "role",
+			 roles[writer_role(status->ops->writer)], "policy",
+			 status_text(policy.version), "time",
+			 utc_format_time(clock_wall_ms() / 1000, now));
+}
+
+/* What an alert is about has Prometheus' escapes, which JSON has, too. */
+static json_t *status_alert(const struct alert *alert)
+{
+	char quoted[ALERTS_ABOUT_MAX + 2];
+	json_t *about;
+
+	snprintf(quoted, sizeof(quoted), "\"%s\"", alert->about);
+	about = json_loads(quoted, JSON_DECODE_ANY, NULL);
+	return json_pack("{s:s,s:s,s:I,s:o,s:s}", "alert", alert->name, "severity",
+			 alert->critical ? "critical" : "warning", "since",
+			 (json_int_t)alert->since_ms / 1000, "about",
+			 about ? about : status_text(alert->about), "summary", alert->summary);
 }
 
 /* The verdict: the alerts name the cause of every reason for which the daemon is not ready. */
-static void status_put_verdict(const struct status *status, FILE *out)
+static json_t *status_verdict(const struct status *status)
 {
 	struct alert *list = calloc(ALERTS_MAX, sizeof(*list));
 	const char *reasons[OPS_REASONS];
 	size_t n_reasons = ops_not_ready(status->ops, reasons);
 	size_t n = list ? alerts_list(status->alerts, reasons, n_reasons, list) : 0;
+	json_t *alerts = list ? json_array() : NULL;
 
-	ops_write_ready(status->ops, reasons, n_reasons, out);
-	fputs(",\"alerts\":[", out);
-	for (size_t i = 0; i < n; i++) {
-		/* What an alert is about is escaped already. */
-		fprintf(out,
-			"%s{\"alert\":\"%s\",\"severity\":\"%s\",\"since\":%lld,\"about\":\"%s\","
-			"\"summary\":\"%s\"}",
-			i ? "," : "", list[i].name, list[i].critical ? "critical" : "warning",
-			(long long)list[i].since_ms / 1000, list[i].about, list[i].summary);
-	}
-	fputs("]", out);
+	for (size_t i = 0; i < n; i++)
+		alerts = json_page_add(alerts, status_alert(&list[i]));
 	free(list);
+	return json_page_add(ops_ready_json(status->ops, reasons, n_reasons),
+			     json_pack("{s:o}", "alerts", alerts));
 }
 
-static void status_put_span(FILE *out, const struct alerts_span *span)
+static json_t *status_span(const struct alerts_span *span)
 {
-	fprintf(out, "{\"end\":%lld", (long long)span->end_ms / 1000);
-	status_put_number(out, "seconds", span->seconds);
-	status_put_number(out, "answered", span->answered);
-	status_put_number(out, "refused", span->refused);
-	status_put_number(out, "failed", span->failed);
-	status_put_number(out, "p50", span->p50);
-	status_put_number(out, "p99", span->p99);
-	fputs("}", out);
+	return json_pack("{s:I,s:o,s:o,s:o,s:o,s:o,s:o}", "end", (json_int_t)span->end_ms / 1000,
+			 "seconds", json_page_number(span->seconds), "answered",
+			 json_page_number(span->answered), "refused",
+			 json_page_number(span->refused), "failed", json_page_number(span->failed),
+			 "p50", json_page_number(span->p50), "p99", json_page_number(span->p99));
 }
 
-static void status_put_hour(struct alerts *alerts, FILE *out)
+static json_t *status_hour(struct alerts *alerts)
 {
 	struct alerts_span whole, spans[ALERTS_SPANS];
 	size_t n = alerts_hour(alerts, &whole, spans);
+	json_t *list = json_array();
 
-	fputs(",\"hour\":", out);
-	status_put_span(out, &whole);
-	fputs(",\"spans\":[", out);
-	for (size_t i = 0; i < n; i++) {
-		fputs(i ? "," : "", out);
-		status_put_span(out, &spans[i]);
-	}
-	fputs("]", out);
+	for (size_t i = 0; i < n; i++)
+		list = json_page_add(list, status_span(&spans[i]));
+	return json_pack("{s:o,s:o}", "hour", status_span(&whole), "spans", list);
 }
 
 /* Signs of life come every second. */
@@ -226,48 +212,41 @@ static const char *status_node_state(const struct sharedlog_node *node)
 						 : "serving";
 }
 
-/* Only where daemons share a log. */
-static void status_put_nodes(struct writer *writer, FILE *out)
+static json_t *status_node(const struct sharedlog_node *node, uint64_t head)
+{
+	return json_pack("{s:o,s:o,s:s,s:b,s:I,s:I,s:I,s:o}", "name", status_text(node->name),
+			 "version", status_text(node->version), "state", status_node_state(node),
+			 "here", node->is_own, "position", (json_int_t)node->applied, "lag",
+			 (json_int_t)(head > node->applied ? head - node->applied : 0),
+			 "audit_waiting", (json_int_t)node->audit_waiting, "age",
+			 json_page_number((double)node->age_ms / 1000));
+}
+
+/* The object is empty unless daemons share a log. */
+static json_t *status_nodes(struct writer *writer)
 {
 	struct sharedlog_node *nodes = calloc(SHAREDLOG_MAX_NODES, sizeof(*nodes));
 	struct writer_log_stat log;
 	size_t n = nodes ? writer_nodes(writer, nodes) : 0;
+	json_t *list;
 
 	writer_log_stat(writer, &log);
-	if (log.is_shared)
-		fputs(",\"nodes\":[", out);
-	for (size_t i = 0; i < n; i++) {
-		const struct sharedlog_node *node = &nodes[i];
-
-		fputs(i ? ",{" : "{", out);
-		status_put_text(out, "name", node->name);
-		status_put_text(out, "version", node->version);
-		status_put_text(out, "state", status_node_state(node));
-		fprintf(out, "\"here\":%s,\"position\":%llu,\"lag\":%llu,\"audit_waiting\":%llu",
-			node->is_own ? "true" : "false", (unsigned long long)node->applied,
-			(unsigned long long)(log.head > node->applied ? log.head - node->applied
-								      : 0),
-			(unsigned long long)node->audit_waiting);
-		status_put_number(out, "age", (double)node->age_ms / 1000);
-		fputs("}", out);
-	}
-	if (log.is_shared)
-		fputs("]", out);
+	list = log.is_shared ? json_array() : NULL;
+	for (size_t i = 0; i < n; i++)
+		list = json_page_add(list, status_node(&nodes[i], log.head));
 	free(nodes);
+	return json_pack("{s:o*}", "nodes", list);
 }
 
 int status_render(void *ops, FILE *out)
 {
 	struct status *status = ((const struct ops *)ops)->status;
+	json_t *page;
 
 	status_refresh(status);
-	fputs("{", out);
-	status_put_identity(status, out);
-	status_put_verdict(status, out);
-	status_put_hour(status->alerts, out);
-	status_put_nodes(status->ops->writer, out);
-	fputs(",\"estate\":", out);
-	roll_write_summary(status->ops, out);
-	fputs("}\n", out);
-	return 200;
+	page = json_page_add(status_identity(status), status_verdict(status));
+	page = json_page_add(page, status_hour(status->alerts));
+	page = json_page_add(page, status_nodes(status->ops->writer));
+	page = json_page_add(page, json_pack("{s:o?}", "estate", roll_json(ops, false)));
+	return json_page_write(page, 200, out);
 }

@@ -74,8 +74,6 @@ const char *endpoint_reason(int reason);
 
 /* Reads a JSON document of a bounded number of values, or returns NULL. */
 json_t *endpoint_read_json(struct bytes text, json_error_t *where /* may be NULL */);
-/* Reads a time as in 2019-05-21T12:00:00.000+01:00. BM_EINVAL. */
-int endpoint_read_time(const char *text, int64_t *seconds) BM_MUST_CHECK;
 
 /* Addresses of others that may be called: the beginnings of what is allowed. */
 struct endpoint_addresses;

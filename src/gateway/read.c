@@ -1,5 +1,3 @@
-#include <time.h>
-
 #include "endpoint.h"
 
 /*
@@ -32,22 +30,4 @@ json_t *endpoint_read_json(struct bytes text, json_error_t *where)
 	return read_is_small(text) ? json_loadb((const char *)text.data, text.len,
 						JSON_REJECT_DUPLICATES, where)
 				   : NULL;
-}
-
-int endpoint_read_time(const char *text, int64_t *seconds)
-{
-	struct tm tm = {0}, normal, zone = {0};
-	const char *rest = strptime(text, "%Y-%m-%d", &tm);
-
-	/* RFC 3339, 5.6 allows "t" and "z". */
-	rest = rest && (*rest == 'T' || *rest == 't') ? strptime(rest + 1, "%H:%M:%S", &tm) : NULL;
-	if (rest && *rest == '.')
-		rest += 1 + strspn(rest + 1, "0123456789");
-	rest = rest ? strptime(strcmp(rest, "z") ? rest : "Z", "%z", &zone) : NULL;
-	/* timegm would move the 31st of February into March. */
-	normal = tm;
-	*seconds = (int64_t)timegm(&normal) - zone.tm_gmtoff;
-	return !rest || *rest || strspn(text, "0123456789") != 4 || normal.tm_mday != tm.tm_mday
-		       ? BM_EINVAL
-		       : 0;
 }

@@ -1,15 +1,13 @@
 /* When certificates and revocation lists end. */
 #include <openssl/x509.h>
-#include <time.h>
 
 #include "base/crls.h"
+#include "base/utc.h"
 #include "tls.h"
 
 int64_t tls_time_ms(const ASN1_TIME *time)
 {
-	struct tm tm;
-
-	return ASN1_TIME_to_tm(time, &tm) == 1 ? (int64_t)timegm(&tm) * 1000 : 0;
+	return 1000 * utc_from_asn1(time);
 }
 
 int64_t tls_lifetime_ms(const X509 *certificate)

@@ -1,16 +1,9 @@
 /* When the certificates and lists of each country end. */
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
+#include "base/utc.h"
 #include "trust.h"
-
-static int64_t trust_end_time(const ASN1_TIME *time)
-{
-	struct tm tm;
-
-	return time && ASN1_TIME_to_tm(time, &tm) ? (int64_t)timegm(&tm) : 0;
-}
 
 static struct passive_end *trust_end_of(struct passive_trust *trust, const X509_NAME *name)
 {
@@ -35,14 +28,14 @@ int trust_measure(struct passive_trust *trust)
 	for (int i = 0; i < n; i++) {
 		const X509 *csca = sk_X509_value(trust->authorities, i);
 		struct passive_end *end = trust_end_of(trust, X509_get_subject_name(csca));
-		int64_t at = trust_end_time(X509_get0_notAfter(csca));
+		int64_t at = utc_from_asn1(X509_get0_notAfter(csca));
 
 		end->csca_s = at > end->csca_s ? at : end->csca_s;
 	}
 	for (size_t i = 0; i < trust->n_lists; i++) {
 		const X509_CRL *crl = trust->lists[i].crl;
 		struct passive_end *end;
-		int64_t at = trust_end_time(X509_CRL_get0_nextUpdate(crl));
+		int64_t at = utc_from_asn1(X509_CRL_get0_nextUpdate(crl));
 
 		if (!trust->lists[i].held)
 			continue;

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/memstream.h"
+#include "base/utc.h"
 #include "galleries.h"
 #include "option.h"
 
@@ -97,14 +97,10 @@ static bool compare_has_group(const struct policy *policy, const struct estate_g
 
 static void compare_put_day(const char *name, int64_t ms, FILE *out)
 {
-	const time_t at = (time_t)(ms / 1000);
-	char day[16];
-	struct tm utc;
+	char day[UTC_SIZE];
 
-	if (ms == INT64_MIN || ms == INT64_MAX || !gmtime_r(&at, &utc))
-		return;
-	strftime(day, sizeof(day), "%Y-%m-%d", &utc);
-	fprintf(out, ", %s %s", name, day);
+	if (ms != INT64_MIN && ms != INT64_MAX)
+		fprintf(out, ", %s %s", name, utc_format_day(ms / 1000, day));
 }
 
 static void compare_groups(const struct policy *policy, const struct policy *other,

@@ -1,9 +1,9 @@
 /* Reads and checks the endpoints that a policy lists, and looks them up. */
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/parse.h"
+#include "base/utc.h"
 #include "loaded.h"
 
 #define PART_MAX   63
@@ -35,17 +35,12 @@ static int estate_read_name(const struct yaml_value *v, const char **out)
 }
 
 /* The beginning of a day, UTC. */
-static int estate_read_day(const char *text, int64_t *out)
+static int estate_read_day(const char *text, int64_t *ms)
 {
-	struct tm day = {0}, normal;
-	const char *end = strptime(text, "%Y-%m-%d", &day);
-
-	if (!end || *end || strlen(text) != 10 || *text < '1')
+	if (utc_parse_day(text, ms))
 		return BM_EINVAL;
-	normal = day;
-	*out = (int64_t)timegm(&normal) * 1000;
-	/* The 31st of February would be a day of March. */
-	return normal.tm_mday == day.tm_mday ? 0 : BM_EINVAL;
+	*ms *= 1000;
+	return 0;
 }
 
 static int estate_read_retired(struct policy *policy, const struct yaml_value *list,

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "base/parse.h"
+#include "base/utc.h"
 #include "loaded.h"
 
 #define HOURS_DAY_MINUTES     (24 * 60)
@@ -142,21 +143,12 @@ static int hours_load_sites(struct policy *policy, const struct yaml_value *map,
 	return 0;
 }
 
-static bool hours_is_day(const struct tm *day, const char *text)
-{
-	char written[32];
-
-	return strftime(written, sizeof(written), "%Y-%m-%d", day) && !strcmp(written, text);
-}
-
 static int hours_load_holidays(struct policy *policy, const struct yaml_value *list, char *message)
 {
 	for (const struct yaml_value *v = list->first; v; v = v->next) {
-		struct tm day = {0};
+		int64_t day;
 
-		/* timegm turns the 31st of February into a day of March. */
-		if (!v->text || !strptime(v->text, "%Y-%m-%d", &day) || timegm(&day) < 0 ||
-		    !hours_is_day(&day, v->text))
+		if (!v->text || utc_parse_day(v->text, &day))
 			return yaml_fail(policy->tree, v, message,
 					 "opening: a holiday is a day, as in 2026-12-25");
 	}
@@ -232,12 +224,14 @@ static time_t hours_local(const struct opening *opening, int64_t now_ms)
 /* A holiday counts as a Sunday. */
 static int hours_weekday(const struct opening *opening, time_t local)
 {
+	char text[UTC_SIZE];
 	struct tm day;
 
 	if (!gmtime_r(&local, &day))
 		return 0;
+	utc_format_day(local, text);
 	for (const struct yaml_value *v = opening->holidays; v; v = v->next) {
-		if (hours_is_day(&day, v->text))
+		if (!strcmp(text, v->text))
 			return 0;
 	}
 	return day.tm_wday;

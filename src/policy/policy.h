@@ -120,8 +120,11 @@ size_t policy_language(const char *name);
 /* How old a reference may be, by the person's age at its capture. Both rise from step to step. */
 struct policy_reference_ages {
 	unsigned n; /* 0 for no limit; otherwise the first step is from the age of 0 */
-	struct {
-		unsigned from, years;
+	struct policy_age_step {
+		unsigned from;
+		unsigned
+			years; /* of the calendar, if the limit was written in years; otherwise 0 */
+		uint64_t ms;
 	} steps[POLICY_MAX_AGE_STEPS];
 };
 

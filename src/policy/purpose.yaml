@@ -169,7 +169,7 @@ max_reference_age:
   kind: reference_ages
   for: compares
   text: >-
-    {0: 2y, 11: 5y, 18: 10y}: how old a reference may be, by the person's age at its capture. If the endpoint states the
+    {0: 730d, 11: 5y, 18: 10y}: how old a reference may be, by the person's age at its capture. If the endpoint states the
     age, older references are not compared; with none left, the answer is REFER (REFERENCE_TOO_OLD) with renew. See
     docs/lanes.md#age.
 attempts:
@@ -189,7 +189,7 @@ retention:
   unset: for ever
   for: stores
   text: >-
-    An encounter expires this long after its capture, and the daemon erases it. A caller may ask for less. See
+    An encounter expires this long after its capture, as in 730d or 5y (of 365 days), and the daemon erases it. A caller may ask for less. See
     docs/data.md#retention.
 supersede:
   words: replaces former encounters

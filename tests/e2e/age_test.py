@@ -12,7 +12,7 @@ from facefirst import MATCH, NO_MATCH, REFER, Lanes
 from messages import common, matching
 from served import MATCHING, PEOPLE, POLICY, picture, read
 
-RULES = "min_age: 7, max_reference_age: {0: 2y, 11: 5y, 18: 10y}"
+RULES = "min_age: 7, max_reference_age: {0: 730d, 11: 5y, 18: 10y}"
 PURPOSE = ("  - {name: aged, legal_basis: test, classes: [lane, admin], operations: [verify, compare], galleries: [people], priority: lane,\n"
            "     target_fmr: 0.0001, raw_scores: true, renewals: true, attempts: {limit: 2, window: 1h}, %s}\n")
 REGISTER = "  - {name: register, legal_basis: test, classes: [admin], operations: [list], galleries: [people], priority: bulk}\n"
@@ -119,7 +119,7 @@ class AgeTest(Lanes):
 
     def test_invalid_rules(self):
         for rule, message in (("min_age: 0", "1 to 150"), ("max_reference_age: 2y", "needs ages and years"),
-                              ("max_reference_age: {0: 730d}", "each with 1y to 150y"), ("max_reference_age: {7: 2y}", "begin with 0 and rise"),
+                              ("max_reference_age: {0: 730}", "each with 1d to 150y"), ("max_reference_age: {7: 2y}", "begin with 0 and rise"),
                               ("max_reference_age: {0: 2y, 18: 9y, 11: 9y}", "begin with 0 and rise"),
                               ("max_reference_age: {0: 5y, 11: 2y}", "at least 5y from the age of 11")):
             self.write("policy.yaml", POLICY + PURPOSE % rule)

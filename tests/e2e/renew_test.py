@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """biomatch renew gives the service and endpoints certificates for another year, and a reload never makes things worse."""
+import json
 import os
 import re
 import signal
@@ -54,6 +55,13 @@ class Renewal(Place):
         before = daemon.events(event)
         daemon.process.send_signal(signal.SIGHUP)
         wait_for(lambda: daemon.events(event) > before, event)
+
+    def test_json_with_any_name_and_days_in_years(self):
+        name = self.path('pki/a "b\\.pem')
+        self.write(name, self.read("pki/server.pem"))
+        done = self.renew(name, "--json", "--days=2y")
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertEqual((json.loads(done.stdout)["renewed"], self.days(name)), (name, 1000))
 
     def test_the_service_uses_it(self):
         self.install("--days=1")

@@ -143,11 +143,10 @@ static int audit_export_entries(struct cli *cli, FILE *file, struct range *range
 static int audit_tell_export(const struct cli *cli, const struct range *range)
 {
 	if (cli->options.json)
-		printf("{\n  \"first\": %" PRIu64 ",\n  \"last\": %" PRIu64 "\n}\n", range->first,
-		       range->last);
-	else
-		print_fact("exported", "entries %" PRIu64 " to %" PRIu64 ", which is signed",
-			   range->first, range->last);
+		return json_tell(json_pack("{s:I,s:I}", "first", (json_int_t)range->first, "last",
+					   (json_int_t)range->last));
+	print_fact("exported", "entries %" PRIu64 " to %" PRIu64 ", which is signed", range->first,
+		   range->last);
 	return EXIT_DONE;
 }
 
@@ -235,10 +234,9 @@ int run_audit_prune(struct cli *cli)
 	if (result)
 		return result;
 	if (cli->options.json)
-		printf("{\n  \"pruned\": %" PRIu64 "\n}\n", pruned);
-	else
-		print_fact("pruned", "%" PRIu64 " entries; the log begins with %" PRIu64, pruned,
-			   receipt.sequence);
+		return json_tell(json_pack("{s:I}", "pruned", (json_int_t)pruned));
+	print_fact("pruned", "%" PRIu64 " entries; the log begins with %" PRIu64, pruned,
+		   receipt.sequence);
 	return EXIT_DONE;
 }
 

@@ -316,16 +316,14 @@ static int archiving_prune(const struct archiving *a, struct cli *pruner, uint64
 	return result;
 }
 
-static void archiving_print(const struct archiving *a, uint64_t pruned)
+static int archiving_print(const struct archiving *a, uint64_t pruned)
 {
 	const uint64_t first = a->files ? a->first : 0, last = a->files ? a->at.sequence : 0;
 
-	if (a->cli->options.json) {
-		printf("{\n  \"files\": %u,\n  \"first\": %" PRIu64 ",\n  \"last\": %" PRIu64
-		       ",\n  \"pruned\": %" PRIu64 "\n}\n",
-		       a->files, first, last, pruned);
-		return;
-	}
+	if (a->cli->options.json)
+		return json_tell(json_pack("{s:I,s:I,s:I,s:I}", "files", (json_int_t)a->files,
+					   "first", (json_int_t)first, "last", (json_int_t)last,
+					   "pruned", (json_int_t)pruned));
 	if (a->files)
 		print_fact("archived", "entries %" PRIu64 " to %" PRIu64 ", which is signed", first,
 			   last);
@@ -334,6 +332,7 @@ static void archiving_print(const struct archiving *a, uint64_t pruned)
 	if (pruned)
 		print_fact("pruned", "%" PRIu64 " entries; the log begins with %" PRIu64, pruned,
 			   a->at.sequence);
+	return EXIT_DONE;
 }
 
 int run_audit_archive(struct cli *cli)
@@ -354,7 +353,5 @@ int run_audit_archive(struct cli *cli)
 	if (!result && prunes && a.has_head && a.oldest < a.at.sequence)
 		result = archiving_prune(&a, &pruner, &pruned);
 	cli_close(&pruner);
-	if (!result)
-		archiving_print(&a, pruned);
-	return result;
+	return result ? result : archiving_print(&a, pruned);
 }

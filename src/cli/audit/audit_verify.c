@@ -126,9 +126,8 @@ static int audit_verify_two(const struct cli *cli)
 		return audit_failf(cli, EXIT_NO, 0,
 				   "the two cannot be compared: no number of an entry is in both");
 	if (cli->options.json)
-		printf("{\n  \"common\": %" PRIu64 "\n}\n", common);
-	else
-		print_fact("agree", "on all %" PRIu64 " entries that both have", common);
+		return json_tell(json_pack("{s:I}", "common", (json_int_t)common));
+	print_fact("agree", "on all %" PRIu64 " entries that both have", common);
 	return EXIT_DONE;
 }
 

@@ -22,9 +22,8 @@ int run_cert_key(struct cli *cli)
 	if (error)
 		return cli_fail_file(cli, "write the store key", error);
 	if (cli->options.json)
-		printf("{\n  \"written\": 1\n}\n");
-	else
-		printf("wrote %s; keep a copy in a safe place\n", cli->options.args[0]);
+		return json_tell(json_pack("{s:i}", "written", 1));
+	printf("wrote %s; keep a copy in a safe place\n", cli->options.args[0]);
 	return EXIT_DONE;
 }
 

@@ -13,16 +13,10 @@
 
 #include "base/file.h"
 #include "base/pem.h"
+#include "base/utc.h"
 #include "cert.h"
 
 #define RECORD_FIELDS "{s:s,s:s,s:I,s:I,s:I,s:s,s:s}"
-
-static int64_t record_time(const ASN1_TIME *time)
-{
-	struct tm tm;
-
-	return ASN1_TIME_to_tm(time, &tm) == 1 ? (int64_t)timegm(&tm) : 0;
-}
 
 bool cert_hash_key(const X509_PUBKEY *key, char out[CERT_HEX_MAX])
 {
@@ -70,8 +64,8 @@ bool cert_entry_init(struct cert_entry *entry, const X509 *cert, const X509 *ca)
 	char *hex = number ? BN_bn2hex(number) : NULL;
 	bool done;
 
-	*entry = (struct cert_entry){.from_s = record_time(X509_get0_notBefore(cert)),
-				     .until_s = record_time(X509_get0_notAfter(cert))};
+	*entry = (struct cert_entry){.from_s = utc_from_asn1(X509_get0_notBefore(cert)),
+				     .until_s = utc_from_asn1(X509_get0_notAfter(cert))};
 	done = hex && snprintf(entry->serial, CERT_HEX_MAX, "%s", hex) < CERT_HEX_MAX &&
 	       record_hash_key(cert, entry->key) && record_hash_key(ca, entry->ca) &&
 	       !certname_endpoint(cert, NULL, entry->name);

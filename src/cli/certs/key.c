@@ -57,10 +57,9 @@ int run_key_add(struct cli *cli)
 	if (result)
 		return result;
 	if (cli->options.json)
-		printf("{\n  \"generations\": %zu\n}\n", n + 1);
-	else
-		printf("%s has %zu generations; keep a copy in a safe place, restart the service\n",
-		       path, n + 1);
+		return json_tell(json_pack("{s:I}", "generations", (json_int_t)n + 1));
+	printf("%s has %zu generations; keep a copy in a safe place, restart the service\n", path,
+	       n + 1);
 	return EXIT_DONE;
 }
 
@@ -87,10 +86,8 @@ int run_key_wrap(struct cli *cli)
 	if (error)
 		return cert_fail_path(cli, "write", args[2], error);
 	if (cli->options.json)
-		printf("{\n  \"written\": 1\n}\n");
-	else
-		printf("wrote %s; put it in the key's place, and keep the plain key in a safe\n",
-		       args[2]);
+		return json_tell(json_pack("{s:i}", "written", 1));
+	printf("wrote %s; put it in the key's place, and keep the plain key in a safe\n", args[2]);
 	return EXIT_DONE;
 }
 

@@ -159,12 +159,16 @@ int json_print(const json_t *root, size_t flags)
 	return EXIT_DONE;
 }
 
-int print_json(const ProtobufCMessage *message)
+int json_tell(json_t *root)
 {
-	json_t *root = message_json(message);
-	int result = json_print(root, JSON_REAL_PRECISION(9));
+	const int result = json_print(root, JSON_REAL_PRECISION(9));
 
 	putchar('\n');
 	json_decref(root);
 	return result;
+}
+
+int print_json(const ProtobufCMessage *message)
+{
+	return json_tell(message_json(message));
 }

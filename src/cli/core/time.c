@@ -4,6 +4,7 @@
 
 #include "base/parse.h"
 #include "base/text/date.h"
+#include "base/utc.h"
 #include "cli/cli.h"
 
 /* A hundred years. */
@@ -24,9 +25,7 @@ int time_parse(const char *text, bool is_end, int64_t *out)
 
 void time_format(const Google__Protobuf__Timestamp *t, char out[32])
 {
-	time_t seconds = t ? (time_t)t->seconds : 0;
-	struct tm tm;
-
-	if (!t || !gmtime_r(&seconds, &tm) || !strftime(out, 32, "%Y-%m-%dT%H:%M:%SZ", &tm))
-		out[0] = '\0';
+	out[0] = '\0';
+	if (t)
+		utc_format_time(t->seconds, out);
 }

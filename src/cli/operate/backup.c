@@ -109,13 +109,11 @@ static int saving_to_file(struct cli *cli, const Biomatch__V1__BackupRequest *re
 	close(saving->fd);
 	if (result)
 		return result;
-	if (cli->options.json) {
-		printf("{\n  \"written\": %" PRIu64 ",\n  \"fault_count\": %" PRIu64 "\n}\n",
-		       saving->bytes, saving->faults);
-	} else {
-		print_fact("wrote", "%s, %" PRIu64 " bytes", path, saving->bytes);
-		print_receipt(&saving->receipt);
-	}
+	if (cli->options.json)
+		return json_tell(json_pack("{s:I,s:I}", "written", (json_int_t)saving->bytes,
+					   "fault_count", (json_int_t)saving->faults));
+	print_fact("wrote", "%s, %" PRIu64 " bytes", path, saving->bytes);
+	print_receipt(&saving->receipt);
 	return EXIT_DONE;
 }
 

@@ -28,6 +28,7 @@
 #include "base/conf/yaml.h"
 #include "base/file.h"
 #include "base/parse.h"
+#include "base/utc.h"
 #include "base/version.h"
 #include "cli/certs/cert.h"
 #include "cli/core/fetch.h"
@@ -69,12 +70,9 @@ static void doctor_kernel(struct doctor *d)
 static void doctor_clock(struct doctor *d)
 {
 	struct timex state = {0};
-	time_t now = time(NULL);
-	struct tm utc;
-	char text[32];
+	char text[UTC_SIZE];
 
-	gmtime_r(&now, &utc);
-	strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &utc);
+	utc_format_time(time(NULL), text);
 	if (adjtimex(&state) == TIME_ERROR || state.status & STA_UNSYNC)
 		doctor_say(d, DOCTOR_WARN, "clock",
 			   "apt-get install chrony; certificates and the audit log need the time",
@@ -100,15 +98,13 @@ static X509 *doctor_certificate(struct doctor *d, const char *part, const char *
 	X509 *cert = doctor_read_certificate(path);
 	int days = 0, seconds = 0, all_days = 0, all_seconds = 0;
 	bool is_soon;
-	struct tm end;
-	char text[32];
+	char text[UTC_SIZE];
 
 	if (!cert) {
 		doctor_say(d, DOCTOR_WRONG, part, fix, "%s cannot be read as a certificate", path);
 		return NULL;
 	}
-	ASN1_TIME_to_tm(X509_get0_notAfter(cert), &end);
-	strftime(text, sizeof(text), "%Y-%m-%d", &end);
+	utc_format_day(utc_from_asn1(X509_get0_notAfter(cert)), text);
 	ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(cert));
 	ASN1_TIME_diff(&all_days, &all_seconds, X509_get0_notBefore(cert),
 		       X509_get0_notAfter(cert));
@@ -699,10 +695,7 @@ int run_doctor(struct cli *cli)
 	doctor_identity(&d, dirname(directory));
 	if (d.conf)
 		conf_close(d.conf);
-	if (d.findings) {
-		json_dumpf(d.findings, stdout, JSON_INDENT(2));
-		putchar('\n');
-		json_decref(d.findings);
-	}
+	if (d.findings && json_tell(d.findings))
+		return EXIT_LOCAL;
 	return d.wrong ? EXIT_NO : EXIT_DONE;
 }

@@ -66,8 +66,7 @@ int run_reload(struct cli *cli)
 int run_version(struct cli *cli)
 {
 	if (cli->options.json)
-		printf("{\n  \"version\": \"%s\"\n}\n", bm_version);
-	else
-		printf("biomatch %s\n", bm_version);
+		return json_tell(json_pack("{s:s}", "version", bm_version));
+	printf("biomatch %s\n", bm_version);
 	return EXIT_DONE;
 }

@@ -19,6 +19,7 @@
 #include "base/keysource.h"
 #include "base/parse.h"
 #include "base/pem.h"
+#include "base/utc.h"
 #include "cli/certs/cert.h"
 #include "cli/certs/cert_record.h"
 #include "cli/core/fetch.h"
@@ -209,12 +210,12 @@ static int renew_ask_ca(const struct renewal *r)
 	if (result)
 		return result;
 	if (r->cli->options.json)
-		printf("{\n  \"request\": \"%s\"\n}\n", path);
+		result = json_tell(json_pack("{s:o}", "request", text_json(path)));
 	else
 		printf("The CA that signed %s is not here.\nHave it sign %s, and write that "
 		       "certificate to %s.%s\n",
 		       r->path, path, r->path, r->conf ? " Then: systemctl reload biomatchd" : "");
-	return EXIT_REFER;
+	return result ? result : EXIT_REFER;
 }
 
 static int64_t renew_end_s(const X509 *cert)
@@ -286,7 +287,6 @@ static bool renew_is_used(const char *host, uint16_t port, const X509 *cert, boo
 {
 	static const char *const server[] = {"certificate", "server", NULL};
 	struct reading reading;
-	struct tm end;
 	double ends;
 
 	*runs = !fetch_reading(host, port, WAIT_MS, &reading);
@@ -294,8 +294,7 @@ static bool renew_is_used(const char *host, uint16_t port, const X509 *cert, boo
 		return false;
 	ends = reading_sum(&reading, "biomatch_certificate_expiry_seconds", server);
 	reading_deinit(&reading);
-	return ASN1_TIME_to_tm(X509_get0_notAfter(cert), &end) == 1 &&
-	       (int64_t)ends == (int64_t)timegm(&end);
+	return (int64_t)ends == utc_from_asn1(X509_get0_notAfter(cert));
 }
 
 static int renew_reload(const struct renewal *r)
@@ -325,21 +324,20 @@ static int renew_reload(const struct renewal *r)
 	return EXIT_DONE;
 }
 
-static void renew_tell(const struct renewal *r)
+static int renew_tell(const struct renewal *r)
 {
-	struct tm end;
-	char text[32];
+	char day[UTC_SIZE];
 
-	ASN1_TIME_to_tm(X509_get0_notAfter(r->cert), &end);
-	strftime(text, sizeof(text), "%Y-%m-%d", &end);
+	utc_format_day(utc_from_asn1(X509_get0_notAfter(r->cert)), day);
 	if (r->cli->options.json)
-		printf("{\n  \"renewed\": \"%s\",\n  \"ends\": \"%s\"\n}\n", r->path, text);
-	else
-		printf("renewed %s until %s%s\n", r->path, text,
-		       r->new_key ? ", with a new private key" : "");
-	if (r->conf && !r->key && !r->cli->options.json)
+		return json_tell(
+			json_pack("{s:o,s:s}", "renewed", text_json(r->path), "ends", day));
+	printf("renewed %s until %s%s\n", r->path, day,
+	       r->new_key ? ", with a new private key" : "");
+	if (r->conf && !r->key)
 		printf("Its private key was left as it is, and cannot be read here: %s\n",
 		       r->key_fault);
+	return EXIT_DONE;
 }
 
 /* The CA is here, and is the one that has signed the certificate, or that the caller names. */
@@ -377,7 +375,7 @@ static int renew_certificate(struct renewal *r)
 	if (!result && r->conf)
 		result = renew_hand_over(r);
 	if (!result)
-		renew_tell(r);
+		result = renew_tell(r);
 	return !result && r->conf ? renew_reload(r) : result;
 }
 

@@ -522,10 +522,7 @@ static int top_print_json(const struct cli *cli, struct screen *screen)
 	}
 	if (screen->error)
 		return top_refuse_port(cli, screen);
-	json_dumpf(screen->status, stdout, JSON_INDENT(2));
-	putchar('\n');
-	json_decref(screen->status);
-	return EXIT_DONE;
+	return json_tell(screen->status);
 }
 
 int run_top(struct cli *cli)

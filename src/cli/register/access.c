@@ -113,7 +113,8 @@ int run_subject_export(struct cli *cli)
 	}
 	free(request.recipient_key.data);
 	if (!result && cli->options.json)
-		printf("{\n  \"written\": %u,\n  \"entries_moved\": %" PRIu64 "\n}\n", part, moved);
+		result = json_tell(json_pack("{s:I,s:I}", "written", (json_int_t)part,
+					     "entries_moved", (json_int_t)moved));
 	else if (!result && moved)
 		print_fact("moved",
 			   "the audit entries up to %" PRIu64 " were archived or pruned, and "

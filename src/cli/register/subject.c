@@ -61,10 +61,8 @@ int run_subject_image(struct cli *cli)
 	error = file_write_new(cli->options.args[3], response->data.data, response->data.len, 0600);
 	if (error)
 		return cli_fail_file(cli, "write the picture", error);
-	if (cli->options.json) {
-		printf("{\n  \"written\": %zu\n}\n", response->data.len);
-		return EXIT_DONE;
-	}
+	if (cli->options.json)
+		return json_tell(json_pack("{s:I}", "written", (json_int_t)response->data.len));
 	print_fact("wrote", "%s", cli->options.args[3]);
 	print_receipt(response->receipt);
 	return EXIT_DONE;

@@ -2,9 +2,9 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
+#include "base/utc.h"
 
 /* The longest ids that the service accepts. */
 #define MAX_REQUEST_ID   64
@@ -55,7 +55,7 @@ static enum failure job_check_head(struct job *job)
 		return FAILURE_NO_REQUEST_ID;
 	if (!time)
 		return FAILURE_NO_TIME;
-	if (endpoint_read_time(time, &seconds))
+	if (utc_parse_time(time, &seconds))
 		return FAILURE_TIME;
 	return strlen(job->request_id) > MAX_REQUEST_ID ? FAILURE_STRUCTURE : FAILURE_NONE;
 }
@@ -98,14 +98,10 @@ enum failure job_read(struct job *job, struct bytes text)
 
 static void job_write_time(char out[32])
 {
-	int64_t now = clock_wall_ms();
-	time_t seconds = (time_t)(now / 1000);
-	char text[24];
-	struct tm tm;
+	const int64_t now = clock_wall_ms();
+	char text[UTC_SIZE];
 
-	gmtime_r(&seconds, &tm);
-	strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%S", &tm);
-	snprintf(out, 32, "%s.%03dZ", text, (int)(now % 1000));
+	snprintf(out, 32, "%.19s.%03dZ", utc_format_time(now / 1000, text), (int)(now % 1000));
 }
 
 int job_write_answer(struct job *job, enum failure failure)

@@ -3,9 +3,9 @@
 #include <openssl/evp.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/bytes.h"
+#include "base/utc.h"
 #include "gateway/endpoint.h"
 
 #define MAX_FRAMES 5
@@ -91,7 +91,7 @@ static int face_read_time(struct ask *ask, const char *text, Google__Protobuf__T
 	if (!time)
 		return ask_no_memory(ask);
 	google__protobuf__timestamp__init(time);
-	if (endpoint_read_time(text, &time->seconds))
+	if (utc_parse_time(text, &time->seconds))
 		return face_refuse(ask,
 				   "captureDate is not a time as in 2019-05-21T12:00:00+01:00");
 	*out = time;
@@ -230,12 +230,7 @@ json_t *face_encode(const ProtobufCBinaryData *data)
 
 json_t *face_time(const Google__Protobuf__Timestamp *time)
 {
-	time_t seconds = time ? (time_t)time->seconds : 0;
-	char text[32];
-	struct tm tm;
+	char text[UTC_SIZE];
 
-	if (!time || !gmtime_r(&seconds, &tm) ||
-	    !strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &tm))
-		return NULL;
-	return json_string(text);
+	return time && *utc_format_time(time->seconds, text) ? json_string(text) : NULL;
 }

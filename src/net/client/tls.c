@@ -8,6 +8,7 @@
 #include "base/keysource.h"
 #include "base/pem.h"
 #include "base/tlsconf.h"
+#include "base/utc.h"
 #include "connection.h"
 
 int fault_set_tls(struct fault *fault, const char *what)
@@ -53,18 +54,14 @@ static int load_files(SSL_CTX *tls, const struct biomatch_options *options, stru
 
 void tls_describe_validity(const X509 *certificate, char out[TLS_VALIDITY_MAX])
 {
-	char from[32] = "", until[32] = "", now[32] = "";
-	time_t seconds = time(NULL);
-	struct tm tm;
+	char from[UTC_SIZE] = "", until[UTC_SIZE] = "", now[UTC_SIZE];
 
-	if (certificate && ASN1_TIME_to_tm(X509_get0_notBefore(certificate), &tm))
-		(void)strftime(from, sizeof(from), "%Y-%m-%dT%H:%M:%SZ", &tm);
-	if (certificate && ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &tm))
-		(void)strftime(until, sizeof(until), "%Y-%m-%dT%H:%M:%SZ", &tm);
-	if (gmtime_r(&seconds, &tm))
-		(void)strftime(now, sizeof(now), "%Y-%m-%dT%H:%M:%SZ", &tm);
+	if (certificate) {
+		utc_format_time(utc_from_asn1(X509_get0_notBefore(certificate)), from);
+		utc_format_time(utc_from_asn1(X509_get0_notAfter(certificate)), until);
+	}
 	snprintf(out, TLS_VALIDITY_MAX, "valid from %s to %s, this clock says %s", from, until,
-		 now);
+		 utc_format_time(time(NULL), now));
 }
 
 /* Keeps the dates of what is refused for the message. */

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "base/utc.h"
+
 #define VALUES_DIGITS "0123456789"
 /* Every double fits, even without an exponent. */
 #define VALUES_NUMBER_MAX 400
@@ -135,49 +137,23 @@ void values_format_real(double value, bool is_float, char out[VALUES_TEXT])
 	}
 }
 
-/* Reads the numbers of a form such as "00:00" into zeroed places. */
-static bool values_match(const char **at, const char *form, int *numbers)
+/* Skips a form such as "00:00", in which 0 stands for any digit. */
+static bool values_match(const char **at, const char *form)
 {
 	for (; *form; form++, (*at)++) {
 		if (*form == '0' ? !isdigit((uint8_t) * *at) : **at != *form)
 			return false;
-		if (*form == '0')
-			*numbers = *numbers * 10 + (**at - '0');
-		else
-			numbers++;
 	}
 	return true;
 }
 
-static bool values_parse_seconds(const char **at, int64_t *out)
-{
-	int n[6] = {0};
-	struct tm tm;
-
-	if (!values_match(at, "0000-00-00T00:00:00", n) || n[3] > 23 || n[4] > 59 || n[5] > 59)
-		return false;
-	tm = (struct tm){.tm_year = n[0] - 1900, .tm_mon = n[1] - 1, .tm_mday = n[2]};
-	*out = timegm(&tm) + n[3] * 3600L + n[4] * 60L + n[5];
-	/* timegm moves a day that does not exist into another month. */
-	return tm.tm_mon == n[1] - 1;
-}
-
-static bool values_parse_zone(const char *at, int64_t *seconds)
-{
-	const char sign = *at++;
-	int n[2] = {0};
-
-	if (sign != 'Z' && ((sign != '+' && sign != '-') || !values_match(&at, "00:00", n)))
-		return false;
-	*seconds += (sign == '+' ? -1 : 1) * (n[0] * 3600L + n[1] * 60L);
-	return !*at && n[0] <= 23 && n[1] <= 59;
-}
-
+/* Protobuf allows less than RFC 3339: no leap second, only capitals, and nine decimals at most. */
 bool values_parse_time(const char *text, Google__Protobuf__Timestamp *out)
 {
 	int64_t ms;
 
-	if (!values_parse_seconds(&text, &out->seconds))
+	if (utc_parse_time(text, &out->seconds) || !values_match(&text, "0000-00-00T00:00:00") ||
+	    text[-2] > '5')
 		return false;
 	out->nanos = 0;
 	if (text[0] == '.' && isdigit((uint8_t)text[1])) {
@@ -185,7 +161,10 @@ bool values_parse_time(const char *text, Google__Protobuf__Timestamp *out)
 		for (int32_t unit = 100000000; unit && isdigit((uint8_t)*text); unit /= 10)
 			out->nanos += unit * (*text++ - '0');
 	}
-	return values_parse_zone(text, &out->seconds) && !wire_time_ms(out, &ms);
+	if (*text != 'Z' && !(values_match(&text, *text == '+' ? "+00:00" : "-00:00") &&
+			      strcmp(text - strlen("24:00"), "24:00") < 0))
+		return false;
+	return !wire_time_ms(out, &ms);
 }
 
 bool values_format_time(const Google__Protobuf__Timestamp *time, char out[VALUES_TEXT])

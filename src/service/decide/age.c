@@ -141,6 +141,12 @@ bool age_read_zone(const char *zone, const Biomatch__V1__Age *stated, char out[A
 	return true;
 }
 
+static time_t age_limit(const struct policy_age_step *step, time_t now)
+{
+	return step->years ? age_add_years(now, -(int)step->years)
+			   : now - (time_t)(step->ms / 1000);
+}
+
 /*
  * The earliest time at which a valid reference can have been captured. Limits never shrink with
  * age, so every later reference is valid, too.
@@ -148,11 +154,11 @@ bool age_read_zone(const char *zone, const Biomatch__V1__Age *stated, char out[A
 static time_t age_earliest_capture(const struct policy_reference_ages *ages, time_t born,
 				   time_t now)
 {
-	time_t earliest = age_add_years(now, -(int)ages->steps[0].years);
+	time_t earliest = age_limit(&ages->steps[0], now);
 
 	for (unsigned i = 1; i < ages->n; i++) {
 		const time_t birthday = age_add_years(born, (int)ages->steps[i].from);
-		const time_t limit = age_add_years(now, -(int)ages->steps[i].years);
+		const time_t limit = age_limit(&ages->steps[i], now);
 		const time_t from = birthday > limit ? birthday : limit;
 
 		if (from < earliest)

@@ -1,13 +1,11 @@
 /* PromoteStandby: begins a new epoch, and answers once the old leader knows or cannot be reached.
  */
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/utc.h"
 #include "pair.h"
 #include "place.h"
-
-#define PROMOTE_TIME_LEN 32
 
 struct promotion {
 	struct changes_place head;
@@ -28,15 +26,9 @@ static int promote_prepare(struct service_call *call)
 }
 
 /* The time in UTC, or "never" for 0. */
-static const char *promote_time(int64_t ms, char room[PROMOTE_TIME_LEN])
+static const char *promote_time(int64_t ms, char room[UTC_SIZE])
 {
-	const time_t seconds = (time_t)(ms / 1000);
-	struct tm tm;
-
-	if (!ms || !gmtime_r(&seconds, &tm) ||
-	    !strftime(room, PROMOTE_TIME_LEN, "%Y-%m-%dT%H:%M:%SZ", &tm))
-		return "never";
-	return room;
+	return ms ? utc_format_time(ms / 1000, room) : "never";
 }
 
 static int promote_refuse(struct service_call *call, const struct promotion *promotion)
@@ -45,7 +37,7 @@ static int promote_refuse(struct service_call *call, const struct promotion *pro
 			    : promotion->doubt == BM_EDIVERGED ? "it has diverged from its leader"
 			    : promotion->doubt == BM_EWENTBACK ? "its store went back"
 							       : "it is stale";
-	char room[PROMOTE_TIME_LEN];
+	char room[UTC_SIZE];
 
 	return call_failf(call, BM_EBEHIND, NULL,
 			  "%s (%s); last in step: %s; --force accepts the loss%s%s", cause,
@@ -118,7 +110,7 @@ static int promote_apply(struct service_call *call, struct db_txn *txn, struct o
 static void promote_settle(struct service_call *call)
 {
 	const struct promotion *promotion = call->state;
-	char room[PROMOTE_TIME_LEN];
+	char room[UTC_SIZE];
 
 	if (call->job.repeated)
 		return;

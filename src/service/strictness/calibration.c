@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/utc.h"
 #include "measurement.h"
 #include "service/core/times.h"
 
@@ -25,13 +26,10 @@ struct calibration {
 void calibration_name(const char *gallery, const char *class, int64_t measured_ms,
 		      char out[STRICTNESS_ID_LEN])
 {
-	const time_t at = (time_t)(measured_ms / 1000);
-	char day[12];
-	struct tm tm;
+	char day[UTC_SIZE];
 
-	gmtime_r(&at, &tm);
-	strftime(day, sizeof(day), "%Y-%m-%d", &tm);
-	snprintf(out, STRICTNESS_ID_LEN, "%s%s%s@%s", gallery, *class ? "/" : "", class, day);
+	snprintf(out, STRICTNESS_ID_LEN, "%s%s%s@%s", gallery, *class ? "/" : "", class,
+		 utc_format_day(measured_ms / 1000, day));
 }
 
 int calibration_to_wire(struct service_call *call,

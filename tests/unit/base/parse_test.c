@@ -140,6 +140,8 @@ static void test_duration(void **state)
 	assert_int_equal(v, 3 * 3600000);
 	assert_int_equal(parse_duration_ms("7d", 0, UINT64_MAX, &v), 0);
 	assert_int_equal(v, 7 * 86400000);
+	assert_int_equal(parse_duration_ms("2y", 0, UINT64_MAX, &v), 0);
+	assert_int_equal(v, UINT64_C(730) * 86400000);
 	assert_int_equal(parse_duration_ms("2s", 0, 1000, &v), BM_EINVAL);
 }
 

@@ -1,0 +1,16 @@
+/* The operators' pages in JSON. A value that could not be made is NULL, and fails its whole page.
+ */
+#ifndef DAEMON_JSON_PAGE_H
+#define DAEMON_JSON_PAGE_H
+
+#include <jansson.h>
+#include <stdio.h>
+
+/* A whole number has no fraction, and NaN is null. */
+json_t *json_page_number(double value);
+/* Adds an element to an array, or the members of an object to an object. It takes both. */
+json_t *json_page_add(json_t *to, json_t *more);
+/* Writes and releases the page. Returns the HTTP status, which is 503 after a failure. */
+int json_page_write(json_t *page, int status, FILE *out);
+
+#endif
