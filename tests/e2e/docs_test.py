@@ -10,7 +10,7 @@ import unittest
 from harness import ROOT, run
 from served import read
 
-PAGES = sorted(path for pattern in ("*.md", "bench/*.md", "docs/*.md", "docs/examples/*/*.md", "clients/*.md", "clients/*/*.md")
+PAGES = sorted(path for pattern in ("*.md", "bench/*.md", "docs/*.md", "docs/examples/*/*.md", "clients/*.md", "clients/*/*.md", "config/packs/*/*.md")
                for path in glob.glob(os.path.join(ROOT, pattern)))
 STAGES = ("prepare", "read", "face", "scan", "decide", "apply", "audit", "settle")  # in their order
 MAX_WORDS = 50000
@@ -68,10 +68,10 @@ class LinksTest(unittest.TestCase):
         self.assertLess(sum(words.values()), MAX_WORDS, words)
 
     def test_thresholds_are_those_of_the_manifests(self):
-        rows = re.findall(r"^\| (\de-0\d) \| (\S+) \| (\S+) .*?\| (\S+) \| (\S+) ", text_of(ROOT + "/docs/accuracy.md"), re.M)
-        self.assertGreater(len(rows), 2)
-        for fmr, *cells in rows:
-            for pack, (score, percent) in (("sface", cells[:2]), ("faceplugin", cells[2:])):
+        for pack in ("sface", "faceplugin"):
+            rows = re.findall(r"^\| (\de-0\d) \| (\S+) \| (\S+) ", text_of(ROOT + "/config/packs/%s/README.md" % pack), re.M)
+            self.assertGreater(len(rows), 2)
+            for fmr, score, percent in rows:
                 point = re.search(r"\{fmr: %s, score: (\S+)\}.* FNMR (\S+)" % fmr, text_of(ROOT + "/config/packs/%s/manifest.yaml" % pack))
                 self.assertEqual((score, "%.4f" % (float(percent) / 100)), point.groups(), (pack, fmr))
 
