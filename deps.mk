@@ -9,7 +9,7 @@
 LIBRARY_DIRS := base base/batch base/conf base/text \
                 match/accuracy match/neighbours match/product match/score \
                 face face/document face/nn face/pack face/quality face/worker \
-                net net/client net/http1 net/protojson net/wire \
+                net net/client net/http1 net/outbound net/protojson net/wire \
                 watch/alerts watch/console watch/metrics \
                 store/audit store/backup store/changes store/db store/dump store/fsck store/gallery store/keys store/sharedlog store/writer \
                 policy passport service gateway tools/hub tools/calibrate/import
@@ -85,6 +85,8 @@ LIBS_sandbox := -lseccomp
 # Its library is in src/net/http1/llhttp.mk.
 DEPS_http1 := base
 
+LIBS_outbound := -lcurl
+
 DEPS_protojson := base wire
 
 DEPS_net := base http1 protojson
@@ -150,15 +152,15 @@ DEPS_passport    := base
 HEADERS_passport := passive.h csca.h
 
 DEPS_service := base protojson text accuracy passport wire audit changes score gallery keys pack policy writer batch worker face db \
-                metrics quality client neighbours backup fsck
+                metrics quality client neighbours backup fsck outbound
 HEADERS_service := service.h peer_state.h roll.h feeds.h
-LIBS_service := -lcurl -ljansson
+LIBS_service := -ljansson
 
 DEPS_daemon := base passport conf pack keys db changes gallery writer sharedlog policy batch worker \
                service net score metrics alerts console audit backup dump fsck client
 
-DEPS_cli := policy text alerts passport accuracy base conf client wire audit keys
-LIBS_cli := -ljansson -lncurses -lcurl -lz
+DEPS_cli := policy text alerts passport accuracy base conf client outbound wire audit keys
+LIBS_cli := -ljansson -lncurses -lz
 ROOM_cli/core     :=
 ROOM_cli/audit    := core
 ROOM_cli/certs    := core
@@ -175,10 +177,10 @@ DEPS_gateway    := base client conf wire
 HEADERS_gateway := endpoint.h
 LIBS_gateway    := -lcurl -ljansson
 
-DEPS_mosip := base conf console document gateway metrics wire
+DEPS_mosip := base conf console document gateway metrics outbound wire
 LIBS_mosip := -lm
 
-DEPS_osia := base batch client conf console db gateway keys metrics wire
+DEPS_osia := base batch client conf console db gateway keys metrics outbound wire
 LIBS_osia := -lcjose -levent_openssl -levent_extra
 
 DEPS_annotate := sandbox base face worker
@@ -189,8 +191,8 @@ DEPS_preview := sandbox base face
 DEPS_try := base client wire
 LIBS_try := -ljansson -levent_extra -levent_core
 
-DEPS_hub := base pack
-LIBS_hub := -lcurl -ljansson
+DEPS_hub := base outbound pack
+LIBS_hub := -ljansson
 
 DEPS_import := base conf nn pack
 LIBS_import := -lm

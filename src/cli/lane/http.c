@@ -1,10 +1,10 @@
 /* A camera that sends MJPEG over HTTP or HTTPS. */
-#include <curl/curl.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "camera.h"
+#include "net/outbound/outbound.h"
 
 struct transfer {
 	struct camera *camera;
@@ -14,13 +14,6 @@ struct transfer {
 	unsigned refusals;  /* those of them that refused the password */
 	char reported[256]; /* the last failure in the log, until frames come again */
 };
-
-static long camera_http_status(const struct transfer *t)
-{
-	long status;
-
-	return curl_easy_getinfo(t->curl, CURLINFO_RESPONSE_CODE, &status) ? 0 : status;
-}
 
 /* A page, a snapshot or a recording would be played again with every connection. */
 static bool camera_http_is_document(const struct transfer *t)
@@ -72,30 +65,23 @@ static int camera_http_on_progress(void *transfer, curl_off_t to_get, curl_off_t
 		       t->camera->options->timeout_ms * CLOCK_NS_PER_MS;
 }
 
+/* Faces must not pass through a proxy that was set for downloads. */
 static bool camera_http_set_up(struct transfer *t)
 {
-	const char *url = t->camera->source, *ca = t->camera->options->camera_ca;
-	CURL *c = t->curl;
+	const struct outbound_options options = {
+		.url = t->camera->source,
+		.agent = "biomatch",
+		.ca = t->camera->options->camera_ca,
+		.needs_https = !strncasecmp(t->camera->source, "https", 5),
+		.fails_on_status = true,
+		.redirects = 4,
+		.on_body = camera_http_on_body,
+		.on_progress = camera_http_on_progress,
+		.ctx = t};
 
-	return !(curl_easy_setopt(c, CURLOPT_URL, url) ||
-		 curl_easy_setopt(c, CURLOPT_PROTOCOLS_STR,
-				  strncasecmp(url, "https", 5) ? "http,https" : "https") ||
-		 curl_easy_setopt(c, CURLOPT_FOLLOWLOCATION, 1L) ||
-		 curl_easy_setopt(c, CURLOPT_MAXREDIRS, 4L) ||
-		 /* Faces must not pass through a proxy that was set for downloads. */
-		 curl_easy_setopt(c, CURLOPT_PROXY, "") ||
-		 curl_easy_setopt(c, CURLOPT_HTTPAUTH, CURLAUTH_BASIC | CURLAUTH_DIGEST) ||
-		 curl_easy_setopt(c, CURLOPT_NETRC, (long)CURL_NETRC_OPTIONAL) ||
-		 curl_easy_setopt(c, CURLOPT_USERAGENT, "biomatch") ||
-		 curl_easy_setopt(c, CURLOPT_FAILONERROR, 1L) ||
-		 curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L) ||
-		 curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, camera_http_on_body) ||
-		 curl_easy_setopt(c, CURLOPT_WRITEDATA, t) ||
-		 curl_easy_setopt(c, CURLOPT_NOPROGRESS, 0L) ||
-		 curl_easy_setopt(c, CURLOPT_XFERINFOFUNCTION, camera_http_on_progress) ||
-		 curl_easy_setopt(c, CURLOPT_XFERINFODATA, t) ||
-		 (ca && (curl_easy_setopt(c, CURLOPT_CAINFO, ca) ||
-			 curl_easy_setopt(c, CURLOPT_CAPATH, NULL))));
+	return outbound_set_up(t->curl, &options) &&
+	       !curl_easy_setopt(t->curl, CURLOPT_HTTPAUTH, CURLAUTH_BASIC | CURLAUTH_DIGEST) &&
+	       !curl_easy_setopt(t->curl, CURLOPT_NETRC, (long)CURL_NETRC_OPTIONAL);
 }
 
 static bool camera_http_refuses_login(long status)
@@ -153,7 +139,7 @@ static const char *camera_http_cause(CURLcode code)
 static int64_t camera_http_report(struct transfer *t, CURLcode code)
 {
 	/* After a lost connection, the status may still be that of the request for a password. */
-	const long status = code == CURLE_HTTP_RETURNED_ERROR ? camera_http_status(t) : 0;
+	const long status = code == CURLE_HTTP_RETURNED_ERROR ? outbound_status(t->curl) : 0;
 	const char *advice = camera_http_advice(code, status);
 	const unsigned minutes =
 		camera_http_refuses_login(status) ? camera_http_count_refusal(t) : 0;
@@ -179,7 +165,7 @@ void camera_read_http(struct camera *c)
 	struct transfer t = {.camera = c, .curl = curl_easy_init()};
 	int64_t due_ns = 0;
 
-	if (!t.curl || !camera_http_set_up(&t))
+	if (!camera_http_set_up(&t))
 		camera_fail(c, EXIT_LOCAL, "cannot set up libcurl");
 	while (!c->result && camera_wait(c, -1, due_ns)) {
 		CURLcode code;

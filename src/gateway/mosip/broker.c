@@ -1,6 +1,5 @@
 #include "broker.h"
 
-#include <curl/curl.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -12,6 +11,7 @@
 #include "base/backoff.h"
 #include "base/clock.h"
 #include "base/memstream.h"
+#include "net/outbound/outbound.h"
 #include "stomp.h"
 
 #define CONNECT_MS 10000L
@@ -377,16 +377,13 @@ static CURL *broker_handle(const struct mosip_options *o)
 {
 	CURL *easy = curl_easy_init();
 	char url[300];
+	const struct outbound_options options = {
+		.url = url, .needs_tls_1_2 = true, .connect_ms = CONNECT_MS};
 
 	/* Of HTTP there is only the name: libcurl connects, and leaves the rest to the caller. */
 	snprintf(url, sizeof(url), "%s://%s", o->broker.tls ? "https" : "http", o->broker.address);
-	if (easy && !curl_easy_setopt(easy, CURLOPT_URL, url) &&
-	    !curl_easy_setopt(easy, CURLOPT_CONNECT_ONLY, 1L) &&
-	    !curl_easy_setopt(easy, CURLOPT_CONNECTTIMEOUT_MS, CONNECT_MS) &&
-	    !curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) &&
-	    !curl_easy_setopt(easy, CURLOPT_PROXY, "") &&
+	if (outbound_set_up(easy, &options) && !curl_easy_setopt(easy, CURLOPT_CONNECT_ONLY, 1L) &&
 	    !curl_easy_setopt(easy, CURLOPT_SSL_ENABLE_ALPN, 0L) &&
-	    !curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) &&
 	    endpoint_set_ca(easy, o->broker.ca))
 		return easy;
 	curl_easy_cleanup(easy);

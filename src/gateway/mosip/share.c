@@ -1,10 +1,10 @@
 #include "share.h"
 
-#include <curl/curl.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/keysource.h"
+#include "net/outbound/outbound.h"
 #include "sealed.h"
 
 #define FIRST_ROOM ((size_t)64 << 10)
@@ -115,7 +115,7 @@ static bool share_make_room(struct share *share, size_t more)
 	return true;
 }
 
-static size_t share_receive(const char *data, size_t size, size_t n, void *ctx)
+static size_t share_receive(char *data, size_t size, size_t n, void *ctx)
 {
 	struct share *share = ctx;
 
@@ -144,6 +144,10 @@ int share_open(const struct share_access *access, struct share **out)
 {
 	const struct mosip_options *o = access->options;
 	struct share *share = calloc(1, sizeof(*share));
+	const struct outbound_options options = {.needs_tls_1_2 = true,
+						 .timeout_ms = o->datashare.timeout,
+						 .on_body = share_receive,
+						 .ctx = share};
 
 	if (!share)
 		return BM_ENOMEM;
@@ -152,17 +156,9 @@ int share_open(const struct share_access *access, struct share **out)
 	share->easy = curl_easy_init();
 	share->headers = curl_slist_append(NULL, "Content-Type: application/json");
 	*out = share;
-	if (share->easy && share->headers &&
-	    !curl_easy_setopt(share->easy, CURLOPT_WRITEFUNCTION, share_receive) &&
-	    !curl_easy_setopt(share->easy, CURLOPT_WRITEDATA, share) &&
-	    !curl_easy_setopt(share->easy, CURLOPT_TIMEOUT_MS, (long)o->datashare.timeout) &&
-	    !curl_easy_setopt(share->easy, CURLOPT_NOSIGNAL, 1L) &&
-	    !curl_easy_setopt(share->easy, CURLOPT_FOLLOWLOCATION, 0L) &&
+	if (share->headers && outbound_set_up(share->easy, &options) &&
 	    /* Keeps the token, which comes as a cookie. */
 	    !curl_easy_setopt(share->easy, CURLOPT_COOKIEFILE, "") &&
-	    !curl_easy_setopt(share->easy, CURLOPT_PROTOCOLS_STR, "http,https") &&
-	    !curl_easy_setopt(share->easy, CURLOPT_PROXY, "") &&
-	    !curl_easy_setopt(share->easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) &&
 	    endpoint_set_ca(share->easy, o->datashare.ca))
 		return 0;
 	share_close(share);
@@ -182,7 +178,7 @@ static enum failure share_send(struct share *share, const char *url, const char 
 	    curl_easy_setopt(share->easy, CURLOPT_HTTPHEADER, body ? share->headers : NULL))
 		return FAILURE_INTERNAL;
 	result = curl_easy_perform(share->easy);
-	(void)curl_easy_getinfo(share->easy, CURLINFO_RESPONSE_CODE, status);
+	*status = outbound_status(share->easy);
 	if (!result && *status == 200)
 		return FAILURE_NONE;
 	log_warning("mosip_share_failed", "status=%ld reason=%s", *status,

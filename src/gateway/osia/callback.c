@@ -1,6 +1,5 @@
 #include "callback.h"
 
-#include <curl/curl.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -10,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/log.h"
 #include "gateway/endpoint.h"
+#include "net/outbound/outbound.h"
 #include "tasks.h"
 
 /* Callbacks that are called at the same time. */
@@ -55,14 +55,6 @@ static void transfer_free(struct transfer *transfer)
 static const char *transfer_text(const struct transfer *transfer, const char *name)
 {
 	return json_string_value(json_object_get(transfer->task, name));
-}
-
-/* Nobody needs what a callback answers beside its status. */
-static size_t transfer_ignore(const char *data, size_t size, size_t n, void *ctx)
-{
-	(void)data;
-	(void)ctx;
-	return size * n;
 }
 
 static bool transfer_add_parameter(const struct transfer *transfer, const char *name,
@@ -116,21 +108,17 @@ static bool transfer_prepare(struct transfer *transfer)
 
 static CURL *transfer_handle(const struct callbacks *callbacks, struct transfer *transfer)
 {
+	const struct outbound_options options = {.needs_tls_1_2 = true,
+						 .timeout_ms = callbacks->options.timeout_ms};
 	CURL *easy = curl_easy_init();
 
-	if (easy && !curl_easy_setopt(easy, CURLOPT_CURLU, transfer->address) &&
+	if (outbound_set_up(easy, &options) &&
+	    !curl_easy_setopt(easy, CURLOPT_CURLU, transfer->address) &&
 	    !curl_easy_setopt(easy, CURLOPT_POSTFIELDS, transfer->body) &&
 	    !curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE,
 			      (curl_off_t)strlen(transfer->body)) &&
 	    !curl_easy_setopt(easy, CURLOPT_HTTPHEADER, transfer->headers) &&
 	    !curl_easy_setopt(easy, CURLOPT_PRIVATE, transfer) &&
-	    !curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, transfer_ignore) &&
-	    !curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)callbacks->options.timeout_ms) &&
-	    !curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) &&
-	    !curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L) &&
-	    !curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https") &&
-	    !curl_easy_setopt(easy, CURLOPT_PROXY, "") &&
-	    !curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2) &&
 	    endpoint_set_ca(easy, callbacks->options.ca))
 		return easy;
 	curl_easy_cleanup(easy);
@@ -201,12 +189,10 @@ static struct transfer *callback_take(struct callbacks *callbacks, CURL *easy)
 
 static void callback_end(struct callbacks *callbacks, CURL *easy, CURLcode result)
 {
-	struct transfer *transfer;
+	const long status = outbound_status(easy);
+	struct transfer *transfer = callback_take(callbacks, easy);
 	char why[32];
-	long status = 0;
 
-	(void)curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
-	transfer = callback_take(callbacks, easy);
 	snprintf(why, sizeof(why), "status %ld", status);
 	callback_settle(callbacks, transfer, !result && status >= 200 && status < 300,
 			result ? curl_easy_strerror(result) : why);

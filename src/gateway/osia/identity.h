@@ -1,5 +1,5 @@
 /*
- * The gateway's TLS side: its certificate and key, for TLS 1.3 alone.
+ * The gateway's TLS side: its certificate and key, for TLS 1.3 and, if allowed, TLS 1.2.
  *
  * Thread: any.  Errors: BM_ETLS with the reason in the message.
  */

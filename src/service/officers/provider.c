@@ -1,6 +1,5 @@
 #include "provider.h"
 
-#include <curl/curl.h>
 #include <openssl/err.h>
 #include <openssl/x509_vfy.h>
 #include <stdio.h>
@@ -8,6 +7,7 @@
 
 #include "base/file.h"
 #include "base/log.h"
+#include "net/outbound/outbound.h"
 
 #define PROVIDER_TIMEOUT_MS 10000L
 #define PROVIDER_ANSWER_MAX ((size_t)256 << 10)
@@ -103,23 +103,6 @@ static int provider_fail(struct service_call *call, const char *step, const char
 	return call_failf(call, BM_EPROVIDER, NULL, "%s: %s", step, cause);
 }
 
-/* An answer while it arrives. */
-struct provider_answer {
-	char *data;
-	size_t len;
-};
-
-static size_t provider_take(char *data, size_t size, size_t n, void *ctx)
-{
-	struct provider_answer *answer = ctx;
-
-	if (size * n > PROVIDER_ANSWER_MAX - answer->len)
-		return 0;
-	memcpy(answer->data + answer->len, data, size * n);
-	answer->len += size * n;
-	return size * n;
-}
-
 static int provider_should_stop(void *call, curl_off_t expected, curl_off_t received,
 				curl_off_t to_send, curl_off_t sent)
 {
@@ -133,37 +116,34 @@ static int provider_should_stop(void *call, curl_off_t expected, curl_off_t rece
 /* The answers are believed because TLS has authenticated the provider, so nothing else may be used.
  */
 static bool provider_set_options(CURL *easy, struct service_call *call, const char *url,
-				 struct provider_answer *answer, char why[CURL_ERROR_SIZE])
+				 struct outbound_body *answer, char why[CURL_ERROR_SIZE])
 {
-	const char *ca = call->service->options.provider.ca;
+	const struct outbound_options options = {.url = url,
+						 .ca = call->service->options.provider.ca,
+						 .needs_https = true,
+						 .uses_proxy = true,
+						 .timeout_ms = PROVIDER_TIMEOUT_MS,
+						 .body = answer,
+						 .on_progress = provider_should_stop,
+						 .ctx = call,
+						 .why = why};
 
-	return !curl_easy_setopt(easy, CURLOPT_URL, url) &&
-	       !curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "https") &&
-	       (!ca || (!curl_easy_setopt(easy, CURLOPT_CAINFO, ca) &&
-			!curl_easy_setopt(easy, CURLOPT_CAPATH, NULL))) &&
-	       !curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) &&
-	       !curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, PROVIDER_TIMEOUT_MS) &&
-	       !curl_easy_setopt(easy, CURLOPT_NOPROGRESS, 0L) &&
-	       !curl_easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, provider_should_stop) &&
-	       !curl_easy_setopt(easy, CURLOPT_XFERINFODATA, call) &&
-	       !curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, provider_take) &&
-	       !curl_easy_setopt(easy, CURLOPT_WRITEDATA, answer) &&
-	       !curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, why);
+	answer->data = call_alloc(call, answer->room);
+	return answer->data && outbound_set_up(easy, &options);
 }
 
 /* Sends the request and frees `easy`. The answer is in the call's memory, which is wiped. */
 static int provider_ask(struct service_call *call, CURL *easy, const char *step, const char *url,
 			json_t **out)
 {
-	struct provider_answer answer = {.data = call_alloc(call, PROVIDER_ANSWER_MAX)};
+	struct outbound_body answer = {.room = PROVIDER_ANSWER_MAX};
 	char why[CURL_ERROR_SIZE] = "";
 	CURLcode code = CURLE_OUT_OF_MEMORY;
-	long status = 0;
+	long status;
 
-	if (easy && answer.data && provider_set_options(easy, call, url, &answer, why))
+	if (provider_set_options(easy, call, url, &answer, why))
 		code = curl_easy_perform(easy);
-	if (!code)
-		code = curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &status);
+	status = code ? 0 : outbound_status(easy);
 	curl_easy_cleanup(easy);
 	if (code)
 		return provider_fail(call, step, *why ? why : curl_easy_strerror(code));
@@ -270,12 +250,12 @@ int provider_sign_out_page(struct service_call *call, const json_t *metadata, co
 
 void provider_sign_out(struct service_call *call, const char *page)
 {
-	struct provider_answer answer = {.data = call_alloc(call, PROVIDER_ANSWER_MAX)};
+	struct outbound_body answer = {.room = PROVIDER_ANSWER_MAX};
 	char why[CURL_ERROR_SIZE] = "";
 	CURLcode code = CURLE_OUT_OF_MEMORY;
 	CURL *easy = curl_easy_init();
 
-	if (easy && answer.data && provider_set_options(easy, call, page, &answer, why) &&
+	if (provider_set_options(easy, call, page, &answer, why) &&
 	    !curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, PROVIDER_TIMEOUT_MS / 4) &&
 	    !curl_easy_setopt(easy, CURLOPT_FAILONERROR, 1L))
 		code = curl_easy_perform(easy);

@@ -6,6 +6,7 @@
 
 #include "base/file.h"
 #include "base/memstream.h"
+#include "net/outbound/outbound.h"
 #include "session.h"
 
 /* Limits: requests that bring a part of the file, and retries of requests that bring nothing. */
@@ -81,11 +82,21 @@ static CURLcode request_set_token(struct hub *hub)
 	return code;
 }
 
-/* libcurl reads the proxy variables itself. */
+/* The system's folder of CAs stays trusted beside the file. Only the download shows progress. */
 int hub_request_open(struct hub *hub)
 {
 	const char *ca = hub_getenv("CURL_CA_BUNDLE") ?: hub_getenv("SSL_CERT_FILE");
 	const bool plain = !fnmatch("http://*", hub->endpoint, 0);
+	const struct outbound_options options = {.agent = "biomatch",
+						 .needs_https = !plain,
+						 .uses_proxy = true,
+						 .fails_on_status = true,
+						 .redirects = 8,
+						 .connect_ms = REQUEST_CONNECT_S * 1000,
+						 .on_body = request_on_body,
+						 .on_progress = request_on_progress,
+						 .ctx = hub,
+						 .why = hub->why};
 	CURL *c = hub->curl = curl_easy_init();
 
 	if (!plain && fnmatch("https://*", hub->endpoint, 0))
@@ -94,20 +105,10 @@ int hub_request_open(struct hub *hub)
 	if (plain && !hub->is_folder)
 		hub_note(hub,
 			 "warning: HF_ENDPOINT is not HTTPS, so the download is not protected");
-	if (!c || curl_easy_setopt(c, CURLOPT_PROTOCOLS_STR, plain ? "http,https" : "https") ||
-	    curl_easy_setopt(c, CURLOPT_FOLLOWLOCATION, 1L) ||
-	    curl_easy_setopt(c, CURLOPT_MAXREDIRS, 8L) ||
-	    curl_easy_setopt(c, CURLOPT_FAILONERROR, 1L) ||
-	    curl_easy_setopt(c, CURLOPT_ERRORBUFFER, hub->why) ||
-	    curl_easy_setopt(c, CURLOPT_USERAGENT, "biomatch") ||
-	    curl_easy_setopt(c, CURLOPT_CONNECTTIMEOUT, REQUEST_CONNECT_S) ||
+	if (!outbound_set_up(c, &options) || curl_easy_setopt(c, CURLOPT_NOPROGRESS, 1L) ||
 	    curl_easy_setopt(c, CURLOPT_LOW_SPEED_LIMIT, 1L) ||
 	    curl_easy_setopt(c, CURLOPT_LOW_SPEED_TIME, REQUEST_STALL_S) ||
 	    curl_easy_setopt(c, CURLOPT_MAXFILESIZE_LARGE, (curl_off_t)HUB_MAX_FILE) ||
-	    curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, request_on_body) ||
-	    curl_easy_setopt(c, CURLOPT_WRITEDATA, hub) ||
-	    curl_easy_setopt(c, CURLOPT_XFERINFOFUNCTION, request_on_progress) ||
-	    curl_easy_setopt(c, CURLOPT_XFERINFODATA, hub) ||
 	    (ca && curl_easy_setopt(c, CURLOPT_CAINFO, ca)) ||
 	    (!hub->is_folder && request_set_token(hub)))
 		return BM_ENOMEM;
@@ -145,11 +146,7 @@ void hub_request_url(const struct hub *hub, char url[HUB_MAX_URL])
 /* Returns the HTTP status with which a request failed, or 0. */
 static long request_status(const struct hub *hub, CURLcode code)
 {
-	long status = 0;
-
-	if (code == CURLE_HTTP_RETURNED_ERROR)
-		(void)curl_easy_getinfo(hub->curl, CURLINFO_RESPONSE_CODE, &status);
-	return status;
+	return code == CURLE_HTTP_RETURNED_ERROR ? outbound_status(hub->curl) : 0;
 }
 
 static bool request_is_busy(long status)
