@@ -216,22 +216,18 @@ static void drop_passing(void)
 	}
 }
 
-/* Whether any page is present or swapped out. The others are empty, and not read: there are many.
- */
-static bool is_used(const char *start, size_t len)
+/* Returns how many bytes at the start are neither present nor swapped out, and therefore empty. */
+static size_t memory_count_unused(const char *start, size_t len)
 {
-	static uint64_t pages[MEGABYTE / PAGE];
-	size_t n = len / PAGE;
+	static uint64_t pages[1024];
+	const size_t wanted = len / PAGE * sizeof(*pages);
+	const ssize_t got = pread(pagemap, pages, wanted < sizeof(pages) ? wanted : sizeof(pages),
+				  (off_t)((uintptr_t)start / PAGE * sizeof(*pages)));
+	size_t n = 0;
 
-	if (pread(pagemap, pages, n * sizeof(*pages),
-		  (off_t)((uintptr_t)start / PAGE * sizeof(*pages))) !=
-	    (ssize_t)(n * sizeof(*pages)))
-		return true;
-	for (size_t i = 0; i < n; i++) {
-		if (pages[i] >> 62)
-			return true;
-	}
-	return false;
+	while (got > 0 && n < (size_t)got / sizeof(*pages) && !(pages[n] >> 62))
+		n++;
+	return n * PAGE;
 }
 
 static bool is_empty(const char *page)
@@ -250,18 +246,13 @@ static size_t count_empty(const struct area *area, const char *from)
 		return 0;
 	if (is_stack(area))
 		end = (const char *)__builtin_frame_address(0) - OWN_STACK;
-	while (at < end) {
-		size_t left = (size_t)(end - at) & ~(PAGE - 1);
-		size_t step = left < MEGABYTE ? left : MEGABYTE;
+	/* The kernel is slow to describe used pages, so the look ahead grows only while none is. */
+	for (size_t unused = 0; at + PAGE <= end; at += unused ? unused : PAGE) {
+		const size_t left = (size_t)(end - at), ahead = 2 * unused + PAGE;
 
-		if (!step)
+		unused = memory_count_unused(at, left < ahead ? left : ahead);
+		if (!unused && !is_empty(at))
 			break;
-		if (is_used(at, step)) {
-			if (!is_empty(at))
-				break;
-			step = PAGE;
-		}
-		at += step;
 	}
 	return (size_t)(at - from);
 }

@@ -27,8 +27,10 @@ static void chacha_block(const uint32_t state[CHACHA_WORDS], uint32_t x[CHACHA_W
 {
 	memcpy(x, state, CHACHA_WORDS * sizeof(*x));
 	for (int round = 0; round < 20; round += 2) {
+#pragma GCC unroll 4
 		for (int i = 0; i < 4; i++)
 			chacha_quarter(x, i, 4 + i, 8 + i, 12 + i);
+#pragma GCC unroll 4
 		for (int i = 0; i < 4; i++)
 			chacha_quarter(x, i, 4 + (i + 1) % 4, 8 + (i + 2) % 4, 12 + (i + 3) % 4);
 	}

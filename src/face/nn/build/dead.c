@@ -18,7 +18,7 @@ struct dead_block {
 	 * result. They are judged separately, because the size of the block's input is unknown.
 	 */
 	double *by_weights, *by_bias;
-	bool *alive;
+	size_t *dead, n_dead; /* the channels, in ascending order */
 };
 
 /* Returns whether the next step is a layer, and the only reader of all channels of this layer. */
@@ -68,30 +68,35 @@ static double dead_gain(const struct layer *layer, size_t channel)
 	return sum * fabs((double)layer->factor[channel]) * dead_steepness(layer, channel);
 }
 
-/* Marks the channels that matter to one result. Returns how many are marked by now. */
-static size_t dead_mark(const struct dead_block *block, size_t result, const double *reach)
+/* Leaves only those channels in the list that do not matter to this result. */
+static void dead_sift(struct dead_block *block, size_t result)
 {
 	const struct layer *project = block->project;
 	const uint8_t *stored = layer_stored(project, result, 0);
-	double sum = 0;
+	double by_weights = 0, by_bias = 0;
 	size_t n = 0;
 
-	for (size_t c = 0; c < project->inputs; c++)
-		sum += reach[c] * fabs((double)layer_weight(project, stored, c));
 	for (size_t c = 0; c < project->inputs; c++) {
-		if (!isfinite(sum) ||
-		    reach[c] * fabs((double)layer_weight(project, stored, c)) > DEAD_SHARE * sum)
-			block->alive[c] = true;
-		n += block->alive[c];
+		const double size = fabs((double)layer_weight(project, stored, c));
+
+		by_weights += block->by_weights[c] * size;
+		by_bias += block->by_bias[c] * size;
 	}
-	return n;
+	for (size_t i = 0; isfinite(by_weights) && isfinite(by_bias) && i < block->n_dead; i++) {
+		const size_t c = block->dead[i];
+		const double size = fabs((double)layer_weight(project, stored, c));
+
+		if (block->by_weights[c] * size <= DEAD_SHARE * by_weights &&
+		    block->by_bias[c] * size <= DEAD_SHARE * by_bias)
+			block->dead[n++] = c;
+	}
+	block->n_dead = n;
 }
 
-/* Marks the channels that matter to any result, and returns their number. */
-static size_t dead_mark_all(const struct dead_block *block)
+/* Lists the channels that matter to no result. */
+static void dead_list(struct dead_block *block)
 {
 	const struct layer *expand = block->expand;
-	size_t n = 0;
 
 	for (size_t c = 0; c < expand->channels; c++) {
 		const double gain = dead_gain(block->filter, c);
@@ -99,12 +104,10 @@ static size_t dead_mark_all(const struct dead_block *block)
 		block->by_weights[c] = gain * dead_gain(expand, c);
 		block->by_bias[c] =
 			gain * fabs((double)expand->bias[c]) * dead_steepness(expand, c);
+		block->dead[block->n_dead++] = c;
 	}
-	for (size_t i = 0; i < block->project->channels && n < expand->channels; i++) {
-		dead_mark(block, i, block->by_weights);
-		n = dead_mark(block, i, block->by_bias);
-	}
-	return n;
+	for (size_t i = 0; i < block->project->channels && block->n_dead; i++)
+		dead_sift(block, i);
 }
 
 /* A dead channel still has the filter's bias, which is added to the bias of each result. */
@@ -144,17 +147,18 @@ static int dead_drop(struct build *build, const struct nn_step *step, struct dea
 
 	block->by_weights = nn_alloc(&build->space, all * sizeof(double));
 	block->by_bias = nn_alloc(&build->space, all * sizeof(double));
-	block->alive = nn_alloc(&build->space, all * sizeof(bool));
-	if (!kept || !block->by_weights || !block->by_bias || !block->alive)
+	block->dead = nn_alloc(&build->space, all * sizeof(size_t));
+	if (!kept || !block->by_weights || !block->by_bias || !block->dead)
 		return BM_ENOMEM;
-	n = dead_mark_all(block);
+	dead_list(block);
+	n = all - block->n_dead;
 	if (!n || n == all)
 		return 0;
 	for (size_t c = 0, i = 0; c < all; c++) {
-		if (block->alive[c])
-			kept[i++] = c;
+		if (i < block->n_dead && block->dead[i] == c)
+			dead_fold(block, block->dead[i++]);
 		else
-			dead_fold(block, c);
+			kept[c - i] = c;
 	}
 	dead_narrow(step, kept, n);
 	dead_narrow(step->next, kept, n);
