@@ -1,7 +1,7 @@
 # The kernels for AVX-512 on any x86-64 with AVX2. Linked before libnn.a, they take the place of the real ones.
 EMULATED_OBJ := $(addprefix $B/obj/emulated/,avx512.o avx512_bf16.o avx512_int16.o avx512_int8.o avx512bw_int8.o)
 # From -O2 on, gcc fuses products and sums. With this tuning it copies 32 bytes at a time, which is five times as fast here.
-CFLAGS_emulated := -O2 -UNDEBUG -Wno-psabi $(if $(CFLAGS_avx2),$(CFLAGS_avx2_int16) -mtune=skylake-avx512)
+CFLAGS_emulated := -O2 -g1 -UNDEBUG -Wno-psabi $(if $(CFLAGS_avx2),$(CFLAGS_avx2_int16) -mtune=skylake-avx512)
 $(EMULATED_OBJ): $B/obj/emulated/%.o: src/face/nn/kernels/%.c
 	@mkdir -p $(@D)
 	$(Q)$(CC) $(CPPFLAGS) -Itests/support/avx512 $(CFLAGS) $(CFLAGS_emulated) -c $< -o $@
