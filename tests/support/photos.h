@@ -137,32 +137,6 @@ static inline struct encoded encode_gif(const struct pixels *from, bool interlac
 	return photo_read(fd);
 }
 
-/* Of 24 or 32 bits a pixel, the last row first as usual or the first. */
-static inline struct encoded encode_bmp(const struct pixels *from, int bits, bool downward)
-{
-	size_t stride = ((size_t)from->width * (size_t)bits + 31) / 32 * 4;
-	struct encoded file = {calloc(1, 54 + stride * (size_t)from->height),
-			       54 + stride * (size_t)from->height};
-	int32_t height = downward ? -from->height : from->height;
-
-	assert_non_null(file.data);
-	memcpy(file.data, "BM", 2);
-	file.data[10] = 54;
-	file.data[14] = 40;
-	memcpy(file.data + 18, &from->width, 4);
-	memcpy(file.data + 22, &height, 4);
-	file.data[26] = 1;
-	file.data[28] = (uint8_t)bits;
-	for (int y = 0; y < from->height; y++) {
-		int row = downward ? y : from->height - 1 - y;
-
-		for (int x = 0; x < from->width; x++)
-			memcpy(file.data + 54 + stride * (size_t)row + (size_t)(x * bits / 8),
-			       pixel_at(from, x, y), 3);
-	}
-	return file;
-}
-
 static inline struct heif_error photo_write(struct heif_context *context, const void *data,
 					    size_t len, void *to)
 {

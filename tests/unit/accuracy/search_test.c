@@ -44,26 +44,24 @@ static double normal_above(double score)
 	return -expm1(REFERENCES * log1p(-erfc(score / SPREAD / sqrt(2)) / 2));
 }
 
-/* A tail that is heavier than any exponential one: look-alikes. */
-static double heavy_above(double score)
+/* Returns the score that this share of them is above. Newton's method starts beyond it. */
+static double normal_quantile(double share)
 {
-	return score < 0.35 ? 1 : pow(1 + 0.1 * (score - 0.35) / 0.012, -10);
+	const double tail = -2 * expm1(log1p(-share) / REFERENCES);
+	double x = sqrt(-log(tail));
+
+	for (int i = 0; i < 4; i++) {
+		const double found = erfc(x);
+
+		x += log(found / tail) * found * exp(x * x) / M_2_SQRTPI;
+	}
+	return x * SPREAD * sqrt(2);
 }
 
-/* The score that this share of strangers is above. */
-static double quantile(double (*above)(double), double share)
+/* The same for a tail that is heavier than any exponential one: look-alikes. */
+static double heavy_quantile(double share)
 {
-	double low = 0, high = 1;
-
-	for (int i = 0; i < 50; i++) {
-		const double middle = (low + high) / 2;
-
-		if (above(middle) > share)
-			low = middle;
-		else
-			high = middle;
-	}
-	return low;
+	return fmin(0.35 + 0.12 * (pow(share, -0.1) - 1), 1);
 }
 
 static int by_score(const void *a, const void *b)
@@ -73,11 +71,11 @@ static int by_score(const void *a, const void *b)
 	return (x < y) - (x > y);
 }
 
-static struct accuracy_strangers draw(double (*above)(double), size_t n, unsigned *seed,
+static struct accuracy_strangers draw(double (*quantile)(double), size_t n, unsigned *seed,
 				      float *room)
 {
 	for (size_t i = 0; i < n; i++)
-		room[i] = (float)quantile(above, (rand_r(seed) + 0.5) / ((double)RAND_MAX + 1));
+		room[i] = (float)quantile((rand_r(seed) + 0.5) / ((double)RAND_MAX + 1));
 	qsort(room, n, sizeof(*room), by_score);
 	return (struct accuracy_strangers){room, n, n};
 }
@@ -95,7 +93,7 @@ static void test_thresholds_hold_their_target(void **state)
 		unsigned failed = 0;
 
 		for (unsigned i = 0; i < draws; i++) {
-			const struct accuracy_strangers s = draw(normal_above, 400, &seed, room);
+			const struct accuracy_strangers s = draw(normal_quantile, 400, &seed, room);
 
 			assert_int_equal(accuracy_search_threshold(&s, targets[t], &threshold), 0);
 			failed += normal_above((double)threshold) > targets[t];
@@ -108,7 +106,7 @@ static void test_refuses_what_probes_cannot_show(void **state)
 {
 	unsigned seed = 2;
 	float room[3000], threshold;
-	struct accuracy_strangers s = draw(normal_above, 3000, &seed, room);
+	struct accuracy_strangers s = draw(normal_quantile, 3000, &seed, room);
 	const double least = accuracy_least_fpir(3000);
 
 	(void)state;
@@ -128,16 +126,16 @@ static void test_refuses_what_probes_cannot_show(void **state)
 }
 
 /* How many limits are below the true quantile; on average they are not far above it. */
-static unsigned extrapolate(double (*above)(double), double fpir, unsigned draws)
+static unsigned extrapolate(double (*quantile)(double), double fpir, unsigned draws)
 {
-	const double truth = quantile(above, fpir);
+	const double truth = quantile(fpir);
 	struct accuracy_beyond beyond;
 	unsigned failed = 0, stated = 0, seed = 3;
 	static float room[3000];
 	double sum = 0;
 
 	for (unsigned i = 0; i < draws; i++) {
-		const struct accuracy_strangers s = draw(above, 3000, &seed, room);
+		const struct accuracy_strangers s = draw(quantile, 3000, &seed, room);
 
 		/* A limit that no score can reach states nothing. */
 		if (accuracy_extrapolate(&s, fpir, &beyond))
@@ -157,10 +155,10 @@ static void test_extrapolates_on_the_strict_side(void **state)
 	const unsigned draws = 40;
 
 	(void)state;
-	assert_in_range(extrapolate(normal_above, 1e-4, draws), 0, draws * 5 / 100);
-	assert_in_range(extrapolate(normal_above, 1.1e-5, draws), 0, draws * 5 / 100);
-	assert_in_range(extrapolate(heavy_above, 1e-4, draws), 0, draws * 15 / 100);
-	assert_in_range(extrapolate(heavy_above, 1.1e-5, draws), 0, draws * 15 / 100);
+	assert_in_range(extrapolate(normal_quantile, 1e-4, draws), 0, draws * 5 / 100);
+	assert_in_range(extrapolate(normal_quantile, 1.1e-5, draws), 0, draws * 5 / 100);
+	assert_in_range(extrapolate(heavy_quantile, 1e-4, draws), 0, draws * 15 / 100);
+	assert_in_range(extrapolate(heavy_quantile, 1.1e-5, draws), 0, draws * 15 / 100);
 }
 
 static void test_extrapolates_so_far_alone(void **state)
@@ -168,7 +166,7 @@ static void test_extrapolates_so_far_alone(void **state)
 	struct accuracy_beyond beyond;
 	unsigned seed = 4;
 	static float room[3000];
-	struct accuracy_strangers s = draw(normal_above, 3000, &seed, room);
+	struct accuracy_strangers s = draw(normal_quantile, 3000, &seed, room);
 
 	(void)state;
 	assert_int_equal(accuracy_extrapolate(&s, 9e-6, &beyond), BM_EINVAL);

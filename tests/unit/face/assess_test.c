@@ -24,7 +24,7 @@ static struct face_report plain;
 
 static void look(const struct pixels *p, struct face_report *report)
 {
-	struct encoded file = encode_png(p->p, p->width, p->height, PNG_FORMAT_BGR);
+	struct encoded file = encode_bmp(p, 24, true);
 
 	assert_int_equal(
 		face_engine_run(engine, file.data, file.len, FACE_QUALITY | FACE_OFIQ, report), 0);

@@ -51,7 +51,7 @@ static int group_teardown(void **state)
 
 static void look(const struct pixels *p, unsigned wanted, struct face_report *report)
 {
-	struct encoded file = encode_png(p->p, p->width, p->height, PNG_FORMAT_BGR);
+	struct encoded file = encode_bmp(p, 24, true);
 
 	assert_int_equal(face_engine_run(engine, file.data, file.len, wanted, report), 0);
 	free(file.data);

@@ -42,9 +42,13 @@ static void look(struct encoded file, struct face_report *report)
 	assert_int_equal(report->measured, FACE_QUALITY);
 }
 
+/* Compressing takes longer than looking, so only pictures that would be too long are compressed. */
 static void look_at(const struct pixels *p, struct face_report *report)
 {
-	look(encode_png(p->p, p->width, p->height, PNG_FORMAT_BGR), report);
+	if ((size_t)p->width * (size_t)p->height < FACE_MAX_IMAGE_BYTES / 4)
+		look(encode_bmp(p, 24, true), report);
+	else
+		look(encode_png(p->p, p->width, p->height, PNG_FORMAT_BGR), report);
 }
 
 static int group_setup(void **state)
