@@ -170,6 +170,8 @@ class PrometheusTest(Served):
                 self.lane.verify("ada-0", picture(self.ada[1]), gallery="arrivals")
             later = "timestamp(up == 1) and timestamp(up) > %f" % time.time()
             wait_for(lambda: prometheus.value(later), "a scrape that began after the calls")
+            calls = 'biomatch_estate_calls_total{site="hall",class="lane",status="OK"}'
+            wait_for(lambda: prometheus.value(calls) == self.daemon.metrics()[calls], "the daemon's count in Prometheus")
         for query in sorted(queries):
             with self.subTest(query):
                 found = prometheus.get("query", query=query.replace("$__rate_interval", "1m").replace("$instance", ".*"))["result"]
