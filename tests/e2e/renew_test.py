@@ -57,11 +57,13 @@ class Renewal(Place):
         wait_for(lambda: daemon.events(event) > before, event)
 
     def test_json_with_any_name_and_days_in_years(self):
+        self.install("--days=2y")
+        self.assertEqual(self.days("pki/server.pem"), 1000)
         name = self.path('pki/a "b\\.pem')
         self.write(name, self.read("pki/server.pem"))
-        done = self.renew(name, "--json", "--days=2y")
+        done = self.renew(name, "--json", "--days=50d")
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        self.assertEqual((json.loads(done.stdout)["renewed"], self.days(name)), (name, 1000))
+        self.assertEqual((json.loads(done.stdout)["renewed"], self.days(name)), (name, 100))
 
     def test_the_service_uses_it(self):
         self.install("--days=1")
