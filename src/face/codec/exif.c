@@ -120,6 +120,7 @@ int exif_turn(struct picture *picture, unsigned orientation)
 	}
 	turned.full_width = swap ? picture->full_height : picture->full_width;
 	turned.full_height = swap ? picture->full_width : picture->full_height;
+	turned.jpeg_step = picture->jpeg_step;
 	turned.halvings = picture->halvings;
 	picture_deinit(picture);
 	*picture = turned;

@@ -221,6 +221,7 @@ static void test_turned_file_is_decoded_whole(void **state)
 		0);
 	assert_null(picture.source);
 	assert_int_equal(picture.height, 200);
+	assert_true(picture.jpeg_step > 0);
 	picture_deinit(&picture);
 	free(file.data);
 }
