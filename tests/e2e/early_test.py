@@ -1,6 +1,7 @@
 #!/usr/bin/python3 -B
 """Which frames are read, and by whom: Verify stops at the first clear one, and idle workers share the needed ones."""
 import concurrent.futures
+import contextlib
 import hashlib
 import itertools
 import math
@@ -32,6 +33,9 @@ def fates(answer):
 
 class EarlyTest(Served):
     policy = POLICY + "".join(PURPOSE % each for each in PURPOSES.items())
+
+    def configuration(self, more=""):
+        return super().configuration(more).replace("server:\n", "server:\n  queue: 4\n")
 
     def verify(self, purpose, *images, subject="ada", lane=None):
         frames = [{"image": {"data": image} if isinstance(image, bytes) else image} for image in images]
@@ -122,7 +126,8 @@ class EarlyTest(Served):
         self.assertEqual(self.verify("counted", stamped(good), subject="other").decision, common.DECISION_NO_MATCH)
         self.refers(self.verify("counted", stamped(good), stamped(good)), "ATTEMPTS_EXCEEDED", "uu")
 
-    def test_side_by_side(self):
+    @contextlib.contextmanager
+    def occupied(self):
         """Both workers are stopped, and one call occupies both threads."""
         workers = self.daemon.workers()
         with concurrent.futures.ThreadPoolExecutor(1) as pool:
@@ -131,10 +136,26 @@ class EarlyTest(Served):
             try:
                 call = pool.submit(self.verify, "all", self.ada[0], NOBODY, self.ada[1])
                 wait_for(lambda: self.daemon.metrics()['biomatch_pool_busy{pool="face"}'] == 2, "both threads")
+                yield call
             finally:
                 for worker in workers:
                     os.killpg(worker, signal.SIGCONT)
+
+    def test_side_by_side(self):
+        with self.occupied() as call:
+            self.assertFalse(call.done())
         self.refers(call.result(), "NO_REFERENCE", "usu")
+
+    def test_overload_uses_no_attempt(self):
+        good = self.enrol()
+        with concurrent.futures.ThreadPoolExecutor(12) as pool, self.occupied():
+            others = [pool.submit(self.verify, "all", NOBODY) for _ in range(12)]
+            wait_for(lambda: sum(other.done() for other in others) >= 8, "a full queue")
+            for _ in range(2):
+                with self.assertRaises(grpc.RpcError) as refused:
+                    self.verify("counted", stamped(good))
+                self.assertEqual(refused.exception.code(), grpc.StatusCode.RESOURCE_EXHAUSTED)
+        self.passes(self.verify("counted", stamped(good)), "u")
 
 
 if __name__ == "__main__":

@@ -232,7 +232,7 @@ static int ending_begin_again(struct service_call *call)
 	packs_turn(call->service);
 	if (call->rpc->stream || call->pack == service_pack(call->service))
 		return BM_EMODEL;
-	FEATURES_CALL(call->service, call_restarts, call);
+	FEATURES_CALL(call->service, call_undone, call);
 	ending_wipe(&call->reply, call->reply_len);
 	call->pack = service_pack(call->service);
 	call->decider = NULL;

@@ -43,8 +43,9 @@ struct feature {
 	/* Any call that has passed prepare. Returns true if it ends the call in place of the RPC.
 	 */
 	bool (*call_diverted)(struct service_call *call);
-	/* Any call: it begins again under another model; its entry is on disk. */
-	void (*call_restarts)(struct service_call *call);
+	/* Any call: it begins again under another model, or is given up before its face stage. */
+	void (*call_undone)(struct service_call *call);
+	/* Any call: its entry is on disk. */
 	void (*call_settled)(struct service_call *call);
 	/* Any call, on any thread: its answer is about to be sent. error is 0 for a response. */
 	void (*call_ends)(struct service_call *call, int error);

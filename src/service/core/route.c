@@ -87,6 +87,17 @@ static int route_pass(struct service_call *call, struct faceworker *worker)
 	}
 }
 
+/* Ends a call that a pool does not serve. A call that is decided is recorded all the same. */
+static void route_give_up(struct service_call *call, int error)
+{
+	if (call->stage <= ROUTE_FACE)
+		FEATURES_CALL(call->service, call_undone, call);
+	if (call->stage == ROUTE_DRAW)
+		call_conclude(call);
+	else
+		call_end(call, error);
+}
+
 /* The writer's thread hands the call back to those that serve it. */
 static void route_resume(struct writer_wait *wait, int error)
 {
@@ -96,7 +107,7 @@ static void route_resume(struct writer_wait *wait, int error)
 	if (!error)
 		error = call_submit(call, call->service->prepare);
 	if (error)
-		call_end(call, error);
+		route_give_up(call, error);
 }
 
 /*
@@ -113,15 +124,6 @@ static bool route_awaits(struct service_call *call)
 	call->wait.until_ns = now + (half < longest ? half : longest);
 	call->wait.over = route_resume;
 	return !writer_await(call->service->options.writer, &call->wait);
-}
-
-/* Ends a call that a pool does not serve. A call that is decided is recorded all the same. */
-static void route_give_up(struct service_call *call, int error)
-{
-	if (call->stage == ROUTE_DRAW)
-		call_conclude(call);
-	else
-		call_end(call, error);
 }
 
 /* Goes on from the call's stage on a thread of the pool here, until another is needed. */

@@ -35,7 +35,7 @@ void attempts_decide(struct service_call *call, const struct judgement *judged);
 void attempts_match(struct service_call *call, const char *gallery, const char *subject);
 /* Makes the counts say so; after the commit. */
 void attempts_settle(struct service_call *call);
-/* Returns them all, of a call that begins again. */
+/* Returns them all, of a call from which nobody has learnt anything. */
 void attempts_return(struct service_call *call);
 
 /* What all daemons have counted together; ctx is a struct attempt_counts. */

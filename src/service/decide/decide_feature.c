@@ -81,6 +81,6 @@ const struct feature decide_feature = {
 	.open = decide_open,
 	.tick = decide_tick,
 	.close = decide_close,
-	.call_restarts = attempts_return,
+	.call_undone = attempts_return,
 	.call_settled = decide_settle,
 };
