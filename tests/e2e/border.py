@@ -79,7 +79,7 @@ def word(answer):
 class Endpoint(Client):
     def __init__(self, place, site, kind, number):
         name = "%s-%s-%d" % (site, kind, number)
-        person = ["--officer=" + name] if kind == "admin" else []
+        person = ["--officer=" + name] if kind in ("admin", "officer") else []
         place.cert("endpoint", place.path("pki/ca"), place.path("pki/" + name), "biomatch://hongkong/%s/%s/%d" % (site, kind, number), *person)
         super().__init__(place, place.daemon.port, name)
 

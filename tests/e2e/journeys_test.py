@@ -4,9 +4,11 @@
 """The budget of honest travellers: London's people get through every transaction of config/hongkong.yaml, as it is shipped."""
 import collections
 import glob
+import itertools
 import unittest
 
-from border import BUDGETS, THROUGH, Border, scene
+from border import BUDGETS, THROUGH, Border, scene, taken, word
+from casework import DECIDED, DIFFERENT, SAME, Officer, awaited, verdict
 from harness import DATA
 
 FACES = DATA + "/faces"
@@ -31,6 +33,27 @@ class JourneysTest(Border):
         for name, budget in BUDGETS.items():
             with self.subTest(name):
                 self.assertGreaterEqual(len(people) - len(stopped[name]), round(budget * len(people), 6), stopped[name])
+
+    def test_from_whole_frames_to_a_verdict(self):
+        """A stranger tries a visitor's papers until an officer decides. Then an officer must see the visitor, too."""
+        visitor, stranger = itertools.islice(self.sitters(FACES + "/london"), 2)
+        officer = Officer(self.next("officer"), "", 0, "casework")
+
+        def frame(visit):
+            return taken(scene((visit[0][0], 1, 960), size=(1920, 1080)))
+
+        self.assertEqual(word(self.next("arrival-counter").enrols("arrival", "arrivals", "visitor", frame(visitor.counter))), THROUGH)
+        for who, words, finding in (stranger, ["NO_MATCH"] * 5 + ["ATTEMPTS_EXCEEDED"], DIFFERENT), (visitor, ["EARLIER_FINDING"], SAME):
+            gate = self.next("echannel-departure")
+            answers = [gate.verifies("departure", "arrivals", "visitor", [frame(who.gate) for _ in range(3)]) for _ in words]
+            self.assertEqual([word(answer) for answer in answers], words)
+            case = answers[-1].case_id
+            waiting = awaited(gate, case, "departure")
+            self.assertEqual(officer.next(), case)
+            for which, subject in ("CASE_PICTURE_CAPTURE", ""), ("CASE_PICTURE_ON_FILE", "visitor"):
+                self.assertEqual(officer.ask("GetCasePicture", case, picture=which, subject_id=subject, for_display=True).data[:2], b"\xff\xd8")
+            officer.ask("DecideCase", case, finding=finding)
+            self.assertEqual(verdict(waiting), (DECIDED, finding))
 
 
 if __name__ == "__main__":
