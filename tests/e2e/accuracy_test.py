@@ -13,11 +13,10 @@ import unittest
 
 import grpc
 
-from harness import PACK, ROOT, WAIT
+from harness import DATA, PACK, WAIT
 from messages import common, matching
 from served import MATCHING, POLICY, Client, Served, read
 
-DATA = os.environ.get("BIOMATCH_DATA", os.path.join(ROOT, "../shared/data"))
 DEEPFACE = os.path.join(DATA, "faces/deepface")
 LFW = os.path.join(DATA, "faces/lfw_dev")
 with open(os.path.join(PACK, "manifest.yaml"), encoding="utf-8") as _manifest:

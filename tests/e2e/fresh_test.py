@@ -8,12 +8,12 @@ import unittest
 
 import grpc
 
-from harness import ROOT, needs, wait_for
+from harness import DATA, needs, wait_for
 from messages import analysis, common, enrolment, matching
 from served import ANALYSIS, ENROLMENT, MATCHING, POLICY, Client, Served, picture, png, read
 from shots import anew, clocked, commented, mirrored, moved, scaled
 
-LONDON = os.path.join(os.environ.get("BIOMATCH_DATA", os.path.join(ROOT, "../shared/data")), "faces/london")
+LONDON = os.path.join(DATA, "faces/london")
 PURPOSE = POLICY[POLICY.index("  - name: gate"):POLICY.index("  - name: office")]
 MATCH, NO_MATCH = (common.DECISION_MATCH, 0), (common.DECISION_NO_MATCH, 0)
 STALE = (common.DECISION_REFER, common.REASON_CAPTURE_NOT_FRESH)

@@ -13,14 +13,14 @@ import grpc
 import numpy
 
 from country import Country
-from harness import BUILD, ROOT, WAIT, Place, needs, run, wait_for
+from harness import BUILD, DATA, ROOT, WAIT, Place, needs, run, wait_for
 from messages import admin, analysis, common, enrolment, matching
 from revocable import Revocable
 from served import ADMIN, ANALYSIS, ENROLMENT, GROUP, MATCHING, PEOPLE, Client, dg2, picture, read, refused
 from shots import anew, before_plain_background, cut, moved, read_pixels, scaled, stamped, write_pixels
 
 PROFILE = os.path.join(ROOT, "config/hongkong.yaml")
-ENDPOINTS = os.path.join(os.environ.get("BIOMATCH_DATA", os.path.join(ROOT, "../shared/data")), "hk_endpoints.csv")
+ENDPOINTS = os.path.join(DATA, "hk_endpoints.csv")
 HEADQUARTERS = ("immigration-headquarters", "admin", 1)
 ADA = [os.path.join(PEOPLE, "ada", name) for name in ("01.jpg", "02.jpg")]
 FAY = os.path.join(PEOPLE, "fay", "01.jpg")

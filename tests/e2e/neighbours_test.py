@@ -22,13 +22,13 @@ from country import Country
 from daemons import Site, follow
 from drawn import DIM, Crowd, Seal, unit
 from facefirst import LANES, MATCH, NO_MATCH, REFER, Lanes, Walk, outcome
-from harness import BUILD, MODEL, PACK, ROOT, needs, run, wait_for
+from harness import BUILD, DATA, MODEL, PACK, ROOT, needs, run, wait_for
 from messages import admin, audit, common, enrolment, lanes, matching
 from replicas import Pair
 from served import ADMIN, ENROLMENT, MATCHING, Client, dg2, pack_with, picture, read
 from turned import make_pack
 
-LFW = os.path.join(os.environ.get("BIOMATCH_DATA", os.path.join(ROOT, "../shared/data")), "faces/lfw_dev")
+LFW = os.path.join(DATA, "faces/lfw_dev")
 CALIBRATION = yaml.load(read(PACK + "/manifest.yaml"), yaml.CSafeLoader)["calibration"]
 PACKS, THRESHOLD = CALIBRATION["id"], next(point["score"] for point in CALIBRATION["points"] if float(point["fmr"]) == 1e-3)
 PURPOSE = "  - {name: %s, legal_basis: test, classes: [lane], priority: lane, %s}\n"

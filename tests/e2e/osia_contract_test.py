@@ -17,11 +17,11 @@ import unittest
 
 import yaml
 
-from harness import ROOT, WAIT, own_port, wait_for
+from harness import DATA, ROOT, WAIT, own_port, wait_for
 from osia import Osia
 from served import read
 
-CONTRACT = os.path.join(os.environ.get("BIOMATCH_DATA", os.path.join(ROOT, "../shared/data")), "osia/abis.yaml")
+CONTRACT = os.path.join(DATA, "osia/abis.yaml")
 PRISM = os.path.join(ROOT, "build/node/node_modules/.bin/prism")
 
 

@@ -11,11 +11,11 @@ from PIL import Image, ImageOps
 
 import studio
 from facefirst import saved
-from harness import ROOT
+from harness import DATA, ROOT
 from messages import analysis, common, matching
 from served import ANALYSIS, MATCHING, POLICY, Served, picture
 
-FACES = os.path.join(os.environ.get("BIOMATCH_DATA", os.path.join(ROOT, "../shared/data")), "faces")
+FACES = os.path.join(DATA, "faces")
 LIGHT = {common.QUALITY_COMPONENT_UNDER_EXPOSURE, common.QUALITY_COMPONENT_DYNAMIC_RANGE, common.QUALITY_COMPONENT_NATURAL_COLOUR}
 BACKGROUND = common.QUALITY_COMPONENT_BACKGROUND_UNIFORMITY
 # They look to the right of the picture, and to its left.

@@ -9,11 +9,11 @@ import json
 import os
 import unittest
 
-from harness import BUILD, ROOT, run
+from harness import BUILD, DATA, run
 from messages import matching
 from served import MATCHING, POLICY, Served, picture, read
 
-LFW = os.path.join(os.environ.get("BIOMATCH_DATA", os.path.join(ROOT, "../shared/data")), "faces/lfw_dev")
+LFW = os.path.join(DATA, "faces/lfw_dev")
 PEOPLE = 70  # 60 are needed to say anything; some pictures show nobody who can be searched for
 MEASURED = """  - name: moving
     legal_basis: test
