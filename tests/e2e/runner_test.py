@@ -46,7 +46,7 @@ C = '''#include <setjmp.h>
 #include <stdlib.h>
 #include <cmocka.h>
 static void runs(void **state) {}
-static void waits(void **state) { if (getenv("SKIP")) skip(); }
+static void waits(void **state) { if (getenv("SKIP")) { print_message("%s\\n", getenv("SKIP")); skip(); } }
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(runs), cmocka_unit_test(waits)};
@@ -105,6 +105,8 @@ class RunnerTest(unittest.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertTrue(self.run_tests(SKIP="1").endswith("\n1 passed, 0 failed, 1 skipped\n"))
         self.assertEqual(self.never_ran(), ["unit/some/some_test waits: it called skip()"])
+        self.run_tests(SKIP="needs a moon")
+        self.assertEqual(self.never_ran(), ["unit/some/some_test waits: needs a moon"])
         self.write("tests/skips.txt", "unit/some/some_test waits No machine has a moon.\n")
         self.assertEqual(self.never_ran(), [])
         self.write("tests/skips.txt", "unit/some/some_test waits\n")

@@ -38,4 +38,5 @@ def read(text):
     found = [(name, result == "SKIPPED", reason or "it called skip()") for reason, result, name in CMOCKA.findall(text)] or TAP.findall(text)
     if not found:
         return [WHOLE], {}
-    return [name for name, skip, _ in found if not skip], {name: reason for name, skip, reason in found if skip}
+    # The summary of cmocka repeats each skip without its reason, so the first mention counts.
+    return [name for name, skip, _ in found if not skip], {name: reason for name, skip, reason in reversed(found) if skip}
