@@ -8,7 +8,7 @@ import unittest
 
 import grpc
 
-from harness import WAIT, wait_for
+from harness import BUILD, WAIT, missing, wait_for
 from messages import common
 from revocable import Revocable
 from served import Client, Served
@@ -87,10 +87,15 @@ class ReloadTest(Served, Revocable):
                 thread.join()
         self.assertEqual(failures, [])
         self.assertGreater(min(asked), ROTATIONS)
-        self.assertLess(after[0], memory + SLACK_KIB)
+        with self.subTest("memory"):
+            # AddressSanitizer holds freed memory back, so its daemon grows with every call.
+            if reason := missing(["release"], BUILD):
+                self.skipTest(reason)
+            self.assertLess(after[0], memory + SLACK_KIB)
         self.assertLessEqual(abs(after[1] - descriptors), 3, "descriptors beside those of calls under way")
         for event in ("policy_refused", "certificates_refused", "configuration_refused"):
             self.assertEqual(self.daemon.events(event), 0)
+        self.assertEqual(self.daemon.stop(), 0)
         print("%d rotations under %d calls on open and %d on fresh connections, none failed; memory %+d KiB, descriptors %+d"
               % (ROTATIONS, asked[0], asked[1], after[0] - memory, after[1] - descriptors))
 
