@@ -1,6 +1,5 @@
 #!/usr/bin/python3 -B
 """What callers may rely on beyond the main job: lifetimes, limits, repeats, overload, reloads, losses."""
-import contextlib
 import json
 import os
 import re
@@ -13,7 +12,7 @@ import unittest
 
 import grpc
 
-from harness import BUILD, ROOT, WAIT, run, wait_for
+from harness import BUILD, ROOT, WAIT, run, stopped, wait_for
 from messages import admin, analysis, common, enrolment, health, matching, rpc_status
 from served import ADMIN, ENROLMENT, GROUP, MATCHING, PEOPLE, POLICY, Client, Served, picture, png, read, told
 
@@ -318,18 +317,6 @@ class Busy(Contract):
         self.request = matching.VerifyRequest(purpose="gate", gallery="people", subject_id="subject-a",
                                               probe=picture(self.ada[0]))
 
-    @contextlib.contextmanager
-    def stopped(self, workers):
-        """Face workers that do nothing for a while."""
-        for worker in workers:
-            os.killpg(worker, signal.SIGSTOP)
-        try:
-            yield
-        finally:
-            for worker in workers:
-                with contextlib.suppress(ProcessLookupError):
-                    os.killpg(worker, signal.SIGCONT)
-
     def patient(self):
         """Repeats a call until it is answered, and gives the reasons for which it was not."""
         reasons = set()
@@ -363,7 +350,7 @@ class Hanging(Busy):
             calls = [self.verify.future(self.request, timeout=WAIT) for _ in range(2)]
             errors.extend(call.exception() for call in calls if call.exception())
             return victim in stuck()
-        with self.stopped([victim]):
+        with stopped([victim]):
             wait_for(hung, "a picture for the worker that is stopped")
         self.assertEqual({(error.code(), told(error)[0]) for error in errors},
                          {(grpc.StatusCode.UNAVAILABLE, "FACE_WORKER_TIMEOUT")})
@@ -381,7 +368,7 @@ class Strain(Busy):
 
     def test_overload(self):
         workers = self.daemon.workers()
-        with self.stopped(workers):
+        with stopped(workers):
             calls = [self.verify.future(self.request, timeout=WAIT) for _ in range(20)]
             # Four may wait, and two more once a worker's thread holds them; the others are turned away at once.
             wait_for(lambda: sum(call.done() for call in calls) >= 14, "the refusals")
@@ -399,7 +386,7 @@ class Strain(Busy):
 
     def test_deadline_in_the_queue(self):
         workers = self.daemon.workers()
-        with self.stopped(workers):
+        with stopped(workers):
             for call in [self.verify.future(self.request, timeout=0.5) for _ in range(4)]:
                 self.assertEqual(call.code(), grpc.StatusCode.DEADLINE_EXCEEDED)
         # What nobody waits for any more is dropped, and the workers are kept.
@@ -449,7 +436,7 @@ class Strain(Busy):
         # No picture yet: right after one, its worker lacks the socket for the next.
         self.assertRaises(grpc.RpcError, self.subject, "subject-a")
         before, peers = self.daemon.descriptors(), connections()
-        with self.stopped(workers):
+        with stopped(workers):
             clients = [subprocess.Popen([
                 BUILD + "/biomatch", "verify", "people", "subject-a", PEOPLE + "/ada/01.jpg", "--purpose=gate",
                 "--target=localhost:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),

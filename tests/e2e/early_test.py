@@ -5,13 +5,12 @@ import contextlib
 import hashlib
 import itertools
 import math
-import os
 import signal
 import unittest
 
 import grpc
 
-from harness import wait_for
+from harness import stopped, wait_for
 from messages import audit, common
 from served import GROUP, PEOPLE, POLICY, Client, Served, dg2, picture, png, read
 from shots import stamped
@@ -128,18 +127,11 @@ class EarlyTest(Served):
 
     @contextlib.contextmanager
     def occupied(self):
-        """Both workers are stopped, and one call occupies both threads."""
-        workers = self.daemon.workers()
-        with concurrent.futures.ThreadPoolExecutor(1) as pool:
-            for worker in workers:
-                os.killpg(worker, signal.SIGSTOP)
-            try:
-                call = pool.submit(self.verify, "all", self.ada[0], NOBODY, self.ada[1])
-                wait_for(lambda: self.daemon.metrics()['biomatch_pool_busy{pool="face"}'] == 2, "both threads")
-                yield call
-            finally:
-                for worker in workers:
-                    os.killpg(worker, signal.SIGCONT)
+        """Both workers are stopped, and one call occupies both threads. A worker that has had a picture might not be ready."""
+        with concurrent.futures.ThreadPoolExecutor(1) as pool, stopped(self.daemon.workers()):
+            call = pool.submit(self.verify, "all", self.ada[0], NOBODY, self.ada[1])
+            wait_for(lambda: self.daemon.metrics()['biomatch_pool_busy{pool="face"}'] == 2, "both threads")
+            yield call
 
     def test_side_by_side(self):
         with self.occupied() as call:
@@ -147,15 +139,14 @@ class EarlyTest(Served):
         self.refers(call.result(), "NO_REFERENCE", "usu")
 
     def test_overload_uses_no_attempt(self):
-        good = self.enrol()
         with concurrent.futures.ThreadPoolExecutor(12) as pool, self.occupied():
             others = [pool.submit(self.verify, "all", NOBODY) for _ in range(12)]
             wait_for(lambda: sum(other.done() for other in others) >= 8, "a full queue")
             for _ in range(2):
                 with self.assertRaises(grpc.RpcError) as refused:
-                    self.verify("counted", stamped(good))
+                    self.verify("counted", stamped(self.ada[0]))
                 self.assertEqual(refused.exception.code(), grpc.StatusCode.RESOURCE_EXHAUSTED)
-        self.passes(self.verify("counted", stamped(good)), "u")
+        self.passes(self.verify("counted", stamped(self.enrol())), "u")
 
 
 if __name__ == "__main__":

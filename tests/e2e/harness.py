@@ -184,6 +184,19 @@ class Daemon:
         return self.process.wait(WAIT)
 
 
+@contextlib.contextmanager
+def stopped(workers):
+    """Face workers that do nothing for a while."""
+    for worker in workers:
+        os.killpg(worker, signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        for worker in workers:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(worker, signal.SIGCONT)
+
+
 @functools.cache
 def usual_keys():
     """A folder with the certificates and keys of a place. The cases of a test share them, since each takes a program to make."""
