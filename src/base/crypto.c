@@ -3,9 +3,13 @@
 #include <assert.h>
 #include <openssl/crypto.h>
 #include <openssl/ui.h>
+#include <pthread.h>
 #include <stdlib.h>
 
 static _Thread_local bool ran_out;
+static pthread_once_t fetched = PTHREAD_ONCE_INIT;
+static EVP_MD *sha256;
+static EVP_CIPHER *aes_256_gcm;
 
 static void *crypto_malloc(size_t size, const char *file, int line)
 {
@@ -41,7 +45,7 @@ void crypto_init(void)
 
 	assert(taken);
 	(void)taken;
-	/* Some readers of the library crypto_malloc no callback for a pass phrase, and would ask
+	/* Some readers of the library take no callback for a pass phrase, and would ask
 	 * for it. */
 	UI_set_default_method(UI_null());
 }
@@ -52,4 +56,22 @@ bool crypto_ran_out(void)
 
 	ran_out = false;
 	return told;
+}
+
+/* If memory is out now, every use looks the algorithm up again. */
+static void crypto_fetch(void)
+{
+	sha256 = EVP_MD_fetch(NULL, "SHA256", NULL);
+	aes_256_gcm = EVP_CIPHER_fetch(NULL, "AES-256-GCM", NULL);
+}
+
+const EVP_MD *crypto_sha256(void)
+{
+	return !pthread_once(&fetched, crypto_fetch) && sha256 ? sha256 : EVP_sha256();
+}
+
+const EVP_CIPHER *crypto_aes_256_gcm(void)
+{
+	return !pthread_once(&fetched, crypto_fetch) && aes_256_gcm ? aes_256_gcm
+								    : EVP_aes_256_gcm();
 }

@@ -1,13 +1,14 @@
 /*
- * OpenSSL's memory. Some of its answers are the same whether something is wrong or memory was out
- * (an algorithm that is not known, a signature that does not hold), and what it notes as
- * errors does not always tell. Who must not confuse the two asks here.
+ * OpenSSL's memory and algorithms. Some of its answers are the same whether something is wrong or
+ * memory was out (an algorithm that is not known, a signature that does not hold), and what it
+ * notes as errors does not always tell. Who must not confuse the two asks here.
  *
  * Thread: each knows of its own allocations alone.
  */
 #ifndef BASE_CRYPTO_H
 #define BASE_CRYPTO_H
 
+#include <openssl/evp.h>
 #include <stdbool.h>
 
 /*
@@ -17,5 +18,12 @@
 void crypto_init(void);
 /* Whether an allocation of OpenSSL's failed on this thread since this was asked last. */
 bool crypto_ran_out(void);
+
+/*
+ * For work on each record. OpenSSL looks up its own EVP_sha256() and EVP_aes_256_gcm() at every
+ * use, under a lock, which takes longer than a short record does. These are looked up once.
+ */
+const EVP_MD *crypto_sha256(void);
+const EVP_CIPHER *crypto_aes_256_gcm(void);
 
 #endif

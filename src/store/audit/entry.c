@@ -2,9 +2,9 @@
 
 #include <openssl/evp.h>
 #include <openssl/pem.h>
-#include <openssl/sha.h>
 #include <stdlib.h>
 
+#include "base/crypto.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "base/pem.h"
@@ -14,7 +14,7 @@
 
 int audit_hash(struct bytes data, uint8_t out[AUDIT_HASH_LEN])
 {
-	return SHA256(data.data, data.len, out) ? 0 : BM_ENOMEM;
+	return EVP_Digest(data.data, data.len, out, NULL, crypto_sha256(), NULL) ? 0 : BM_ENOMEM;
 }
 
 int audit_pseudonym(const struct keys *keys, const char *gallery, const char *subject,

@@ -4,6 +4,7 @@
 #include <openssl/evp.h>
 #include <stdlib.h>
 
+#include "base/crypto.h"
 #include "store/db/damage.h"
 
 static const char state_key_name[] = "changes";
@@ -169,7 +170,7 @@ int change_hash(const struct changes_place *before, uint64_t epoch, int64_t time
 	EVP_MD_CTX *ctx = EVP_MD_CTX_new();
 	struct seal_context facts;
 	struct bytes head = seal_context(before->sequence + 1, epoch, time_ms, &facts);
-	int ok = ctx && EVP_DigestInit_ex(ctx, EVP_sha256(), NULL) &&
+	int ok = ctx && EVP_DigestInit_ex(ctx, crypto_sha256(), NULL) &&
 		 EVP_DigestUpdate(ctx, before->hash, CHANGES_HASH_LEN) &&
 		 EVP_DigestUpdate(ctx, head.data, head.len) &&
 		 EVP_DigestUpdate(ctx, body.data, body.len) && EVP_DigestFinal_ex(ctx, out, NULL);

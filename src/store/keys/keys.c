@@ -314,7 +314,7 @@ static int keys_seal_with(EVP_CIPHER_CTX *ctx, const uint8_t *key, struct bytes 
 	int n;
 
 	return RAND_bytes(nonce, NONCE_LEN) == 1 &&
-	       EVP_EncryptInit_ex(ctx, EVP_aes_256_gcm(), NULL, key, nonce) &&
+	       EVP_EncryptInit_ex(ctx, crypto_aes_256_gcm(), NULL, key, nonce) &&
 	       EVP_EncryptUpdate(ctx, NULL, &n, context.data, (int)context.len) &&
 	       EVP_EncryptUpdate(ctx, text, &n, in.data, (int)in.len) &&
 	       EVP_EncryptFinal_ex(ctx, text + n, &n) &&
@@ -345,7 +345,7 @@ static int keys_unseal_with(EVP_CIPHER_CTX *ctx, const uint8_t *key, struct byte
 	size_t len = in.len - KEYS_SEAL_OVERHEAD;
 	int n;
 
-	if (!EVP_DecryptInit_ex(ctx, EVP_aes_256_gcm(), NULL, key, nonce) ||
+	if (!EVP_DecryptInit_ex(ctx, crypto_aes_256_gcm(), NULL, key, nonce) ||
 	    !EVP_DecryptUpdate(ctx, NULL, &n, context.data, (int)context.len) ||
 	    !EVP_DecryptUpdate(ctx, out, &n, text, (int)len) ||
 	    !EVP_CIPHER_CTX_ctrl(ctx, EVP_CTRL_AEAD_SET_TAG, TAG_LEN,
