@@ -8,16 +8,34 @@
 #include "store/gallery/segments/row.h"
 #include "store/gallery/segments/salvage.h"
 
-static int faces_read_template(struct gallery_store *store, struct db_txn *txn,
-			       const struct gallery_record *record, uint64_t at, float *out)
-{
-	struct row row;
-	int error = row_read(txn, record, at, &row);
+#define FACES_BATCH 8
 
-	if (!error)
-		error = rotation_undo(store, record->set, row_generation(at), row.floats,
-				      record->dim, out);
-	return error ? error : score_normalise(out, record->dim);
+/* Adds the next encounters that are under one key: their rotation is read once for all of them. */
+static int faces_read_batch(struct gallery_store *store, struct db_txn *txn,
+			    const struct gallery_record *record, const struct subject *subject,
+			    struct gallery_faces *out)
+{
+	const struct stored_encounter *next = &subject->encounters[out->n];
+	const unsigned generation = row_generation(encounter_row(record, next));
+	const size_t dim = record->dim;
+	float stored[FACES_BATCH * PACK_MAX_DIM], *plain = out->templates + out->n * dim;
+	size_t n = 0;
+	int error;
+
+	do {
+		struct row row;
+
+		error = row_read(txn, record, encounter_row(record, next), &row);
+		if (error)
+			return error;
+		memcpy(stored + n++ * dim, row.floats, dim * sizeof(float));
+		encounter_load(record, next++, &out->encounters[out->n++]);
+	} while (n < FACES_BATCH && out->n < subject->n &&
+		 row_generation(encounter_row(record, next)) == generation);
+	error = rotation_undo_many(store, record->set, generation, stored, n, dim, plain);
+	for (size_t i = 0; !error && i < n; i++)
+		error = score_normalise(plain + i * dim, dim);
+	return error;
 }
 
 /* A write corrects the subject first, so that the person can be enrolled again. */
@@ -54,13 +72,8 @@ int gallery_faces(struct gallery_store *store, struct db_txn *txn, const char *g
 	out->templates = arena_alloc(arena, (size_t)found.n * record.dim * sizeof(float));
 	if (!out->encounters || !out->templates)
 		return BM_ENOMEM;
-	for (; !error && out->n < found.n; out->n++) {
-		const struct stored_encounter *encounter = &found.encounters[out->n];
-
-		encounter_load(&record, encounter, &out->encounters[out->n]);
-		error = faces_read_template(store, txn, &record, encounter_row(&record, encounter),
-					    out->templates + out->n * record.dim);
-	}
+	while (!error && out->n < found.n)
+		error = faces_read_batch(store, txn, &record, &found, out);
 	return error;
 }
 

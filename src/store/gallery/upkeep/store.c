@@ -138,21 +138,25 @@ static int prepare_rotation(struct gallery_store *store, struct db_txn *txn,
 	unsigned oldest, newest;
 	int error = reencode_check_keys(store, txn, gallery);
 
-	if (error || !gallery->encounters)
+	if (error || !gallery->encounters || db_is_read_only(store->db))
 		return error;
 	oldest = row_generation(rows_first(txn, gallery));
 	newest = row_generation(gallery->next_row);
 	error = rotation_prepare(store, gallery->set, newest, gallery->dim);
 	if (!error && oldest != newest)
 		error = rotation_prepare(store, gallery->set, oldest, gallery->dim);
+	if (!error && gallery->staged.encounters)
+		error = rotation_prepare(store, gallery->staged.set,
+					 row_generation(gallery->staged.next_row),
+					 gallery->staged.dim);
 	return error;
 }
 
 /*
  * Before the first call, since making a rotation takes as long as a hundred searches.
- * A gallery that holds nothing yet gets its own with its first encounter. BM_EKEY
- * where a gallery is under a key that is not there; whoever asks for one that cannot
- * be read is told then.
+ * An empty gallery, or a store that is opened only to be read, makes it at the first use.
+ * Returns BM_EKEY if a gallery is under a key that is missing. A gallery that cannot be read
+ * fails only the calls that ask for it.
  */
 static int prepare_rotations(struct gallery_store *store)
 {
@@ -163,10 +167,6 @@ static int prepare_rotations(struct gallery_store *store)
 
 	while (!error && !(error = catalog_next(&txn, name, &gallery))) {
 		error = prepare_rotation(store, &txn, &gallery);
-		if (!error && gallery.staged.encounters)
-			error = rotation_prepare(store, gallery.staged.set,
-						 row_generation(gallery.staged.next_row),
-						 gallery.staged.dim);
 		text_load(name, gallery.name, GALLERY_NAME_MAX);
 	}
 	db_abort(&txn);
