@@ -1,5 +1,8 @@
 # biomatchd: `make help` lists the targets.
 
+# Trying the built-in rules on every header takes a second.
+MAKEFLAGS += --no-builtin-rules
+
 MODE ?= release
 CC   ?= gcc
 CXX  ?= g++
@@ -58,6 +61,8 @@ CFLAGS_code_encode := -O3 -ffp-contract=off
 # Loops over elements, which -O2 leaves as they are.
 CFLAGS_elementwise := -O3
 CFLAGS_pool     := -O3
+CFLAGS_packing  := -O3
+CFLAGS_int16    := -O3 -fno-math-errno
 CFLAGS_area     := -O3
 CFLAGS_rotation := -O3
 CFLAGS_orthonormal := -O2
@@ -222,7 +227,7 @@ $B/lib/lib$1.a: $(call objects,$1) $(if $(filter wire,$1),$(GEN_OBJ))
 	$(Q)$(CROSS)ar rcs $$@ $$^
 $B/layers/$1.so: $B/lib/lib$1.a $(foreach d,$(call linked,$1),$B/lib/lib$d.a)
 	@mkdir -p $$(@D)
-	$(Q)$(CC) -shared -o $$@ $(LDFLAGS) -Wl,--no-undefined -Wl,--whole-archive $B/lib/lib$1.a \
+	$(Q)$(CC) -shared -o $$@ $$(LDFLAGS) -Wl,--no-undefined -Wl,--whole-archive $B/lib/lib$1.a \
 		-Wl,--no-whole-archive -Wl,--start-group $(foreach d,$(call linked,$1),$B/lib/lib$d.a) \
 		-Wl,--end-group $(call liblibs,$1) -lc
 endef

@@ -7,7 +7,7 @@
 #include <sys/param.h>
 
 #include "area_avx2.h"
-#include "clones.h"
+#include "base/clones.h"
 
 #define CHANNELS 3
 /* New pixels that are made at once when a picture is halved. */
@@ -118,8 +118,8 @@ static void area_round(const float *restrict sums, size_t n, float share, uint8_
 		to[i] = (uint8_t)(sums[i] * share + 0.5f);
 }
 
-FACE_CLONES int area_shrink_window(const struct area_picture *from, struct area_window window,
-				   const struct area_picture *to)
+BM_CLONES int area_shrink_window(const struct area_picture *from, struct area_window window,
+				 const struct area_picture *to)
 {
 	const size_t n = to->width, taps = area_count_taps(window, n);
 	const struct area_columns columns = {n, taps, malloc(n * sizeof(size_t)),

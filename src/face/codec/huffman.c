@@ -3,7 +3,7 @@
 #include <endian.h>
 #include <string.h>
 
-#include "face/clones.h"
+#include "base/clones.h"
 
 #define LAST (HUFFMAN_BLOCK - 1)
 /* These steps lead out of any block, so that one comparison finds all special cases. */
@@ -187,9 +187,8 @@ static inline bool huffman_read_ac(struct huffman_reader *in, const struct huffm
 	return true;
 }
 
-FACE_CLONES bool huffman_read_unit(const uint8_t *data, const struct huffman_block *blocks,
-				   size_t n, struct huffman_place *place,
-				   int16_t (*const *out)[HUFFMAN_BLOCK])
+BM_CLONES bool huffman_read_unit(const uint8_t *data, const struct huffman_block *blocks, size_t n,
+				 struct huffman_place *place, int16_t (*const *out)[HUFFMAN_BLOCK])
 {
 	struct huffman_reader in = {data + place->bit / 8, 0, 0};
 

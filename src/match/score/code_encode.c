@@ -3,6 +3,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/clones.h"
 #include "code_planes.h"
 
 static size_t whole(size_t n, size_t of)
@@ -117,8 +118,8 @@ static void encode_nibbles(const float *x, double norm, size_t dim, uint8_t *cod
 	out->beside = (int16_t)ceil(beside * NIBBLE_FIT_ONE);
 }
 
-void code_encode(const float *templates, size_t first, size_t n, size_t dim, void *signs,
-		 void *nibbles)
+BM_CLONES void code_encode(const float *templates, size_t first, size_t n, size_t dim, void *signs,
+			   void *nibbles)
 {
 	assert(dim % 16 == 0 && dim <= CODE_MAX_DIM);
 	for (size_t k = 0; k < n; k++) {

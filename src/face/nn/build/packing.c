@@ -9,21 +9,23 @@
 #include "weights.h"
 
 /* Reads the weights of n channels in the order of im2col: [channel][tap][input]. */
-static void packing_read(const struct layer *layer, size_t first, size_t n, float *to)
+static void packing_read(const struct layer *layer, size_t first, size_t n, float *restrict to)
 {
 	const size_t taps = layer_taps(layer);
+	/* A transposed matrix is read in squares, which are few cache lines. */
+	const size_t width = layer->stride[1] > taps ? NN_LANES : layer->inputs;
 
-	/* In squares, which are few cache lines whichever way round the file has a matrix. */
-	for (size_t start = 0; start < layer->inputs; start += NN_LANES) {
-		size_t end = start + NN_LANES < layer->inputs ? start + NN_LANES : layer->inputs;
+	for (size_t start = 0; start < layer->inputs; start += width) {
+		const size_t end = start + width < layer->inputs ? start + width : layer->inputs;
 
 		for (size_t row = 0; row < n * taps; row++) {
 			const size_t c = first + row / taps;
 			const uint8_t *stored = layer_stored(layer, c, row % taps);
+			const float factor = layer->factor[c];
 
 			for (size_t i = start; i < end; i++)
 				to[row * layer->inputs + i] =
-					layer_weight(layer, stored, i) * layer->factor[c];
+					layer_weight(layer, stored, i) * factor;
 		}
 	}
 }
