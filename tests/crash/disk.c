@@ -147,11 +147,12 @@ uint8_t *disk_image(const struct disk *disk, uint64_t *random, size_t *len)
 	enum choice choice = (enum choice)(draw(random) % CHOICES);
 	size_t mark = disk->n_pending ? draw(random) % disk->n_pending : 0;
 	unsigned odds = choice == SECTORS ? 1 + (unsigned)(draw(random) % 7) : 8;
-	uint8_t *image = NULL;
+	uint8_t *image = disk->durable_len ? malloc(disk->durable_len) : NULL;
 
-	*len = 0;
-	grow(&image, len, disk->durable_len);
-	if (disk->durable_len)
+	if (disk->durable_len && !image)
+		abort();
+	*len = disk->durable_len;
+	if (image)
 		memcpy(image, disk->durable, disk->durable_len);
 	for (size_t i = 0; i < disk->n_pending; i++) {
 		const struct disk_write *w = &disk->pending[i];

@@ -4,6 +4,7 @@
  *
  *   CRASH_IMAGES=N   checks at least N different images [3000]
  */
+#include <fcntl.h>
 #include <signal.h>
 #include <sys/wait.h>
 
@@ -41,7 +42,7 @@ struct search {
 	uint32_t images, refused, continued;
 	uint32_t applied;             /* operations in the image that were still under way */
 	uint32_t written;             /* changes made to the image itself */
-	uint32_t unclean;             /* images that had deleted data in them */
+	bool unclean;                 /* an image had deleted data in it */
 	uint32_t indexed;             /* images in which the audit log had an index */
 	uint32_t converting, erasing; /* images from the middle of either */
 	uint32_t in_fronts; /* images with entries in the fronts of both logs and of the indexes */
@@ -70,19 +71,14 @@ static bool same_encounters(const struct gallery_subject *found,
 	return true;
 }
 
-static bool request_is_remembered(struct search *s, uint32_t op)
+static bool request_is_remembered(struct gallery_snapshot *snapshot, uint32_t op)
 {
 	uint8_t request[KEYS_PSEUDONYM_LEN];
 	struct bytes value;
-	struct db_txn txn;
-	bool found;
 
-	if (db_begin_read(s->place.db, &txn))
-		return false;
 	driver_request(op, request);
-	found = db_get(&txn, DB_REQUESTS, (struct bytes){request, sizeof(request)}, &value);
-	db_abort(&txn);
-	return found;
+	return db_get(gallery_snapshot_txn(snapshot), DB_REQUESTS,
+		      (struct bytes){request, sizeof(request)}, &value);
 }
 
 /* The encounter's own template still verifies the subject. */
@@ -118,7 +114,7 @@ static bool check_subject(struct search *s, struct gallery_snapshot *snapshot,
 		history_apply(&may, &must->flying);
 	if (!acked && !(must->busy && same_encounters(&found, &may)))
 		return fault(s, "an acknowledged write or deletion is undone");
-	if (must->busy && request_is_remembered(s, must->flying.op) == acked)
+	if (must->busy && request_is_remembered(snapshot, must->flying.op) == acked)
 		return fault(s, "a change and its remembered reply do not agree");
 	s->applied += !acked;
 	must = acked ? must : &may;
@@ -253,7 +249,7 @@ static bool check_records(struct search *s, struct gallery_snapshot *snapshot)
 		good = check_subject(s, snapshot, &gallery, i, &arena);
 	arena_deinit(&arena);
 	for (uint32_t op = 0; good && op < s->history.ops; op++) {
-		if (s->history.acked[op] && !request_is_remembered(s, op))
+		if (s->history.acked[op] && !request_is_remembered(snapshot, op))
 			good = fault(s, "the reply to an acknowledged write is forgotten");
 	}
 	return good && check_upgrade(s, snapshot) && check_chain(s);
@@ -369,14 +365,17 @@ static bool finish_erasure(struct search *s)
 	return true;
 }
 
+/* Overwrites the last image, so that the kernel need not find new pages. */
 static bool write_image(struct search *s, const uint8_t *image, size_t len)
 {
 	char path[128];
+	bool good;
+	int fd;
 
 	test_store_path(&s->place, "store/data.mdb", path);
-	unlink(path);
-	return file_write_new(path, image, len, 0600) ? fault(s, "the image cannot be written")
-						      : true;
+	fd = open(path, O_WRONLY | O_CLOEXEC);
+	good = fd >= 0 && !file_write_full(fd, image, len) && !ftruncate(fd, (off_t)len);
+	return (fd >= 0 && !close(fd) && good) || fault(s, "the image cannot be written");
 }
 
 /* Before the store was made nothing is lost by saying that it cannot be opened. */
@@ -404,10 +403,8 @@ static bool check_image(struct search *s, const uint8_t *image, size_t len)
 	good = clear_all(s, &remains);
 	if (good && remains)
 		return fault(s, "deleted data are still in the file");
-	/* As the power cut has left it, there are some. */
-	good = good && write_image(s, image, len) && clear_all(s, &remains);
-	s->unclean += remains;
-	return good;
+	/* The control: as a power cut has left it, some image has deleted data. */
+	return good && (s->unclean || (write_image(s, image, len) && clear_all(s, &s->unclean)));
 }
 
 /* The same bytes at the same point of history prove nothing twice. */
@@ -505,10 +502,9 @@ static int search_images(const struct test_store *place, enum disk_lie lie, uint
 	if (good && (!s.converting || !s.erasing))
 		good = fault(
 			&s, "no power cut came during the conversion, or the erasure of a gallery");
-	printf("%u different images of %u operations: %u written to again, %u with deleted data, "
+	printf("%u different images of %u operations: %u written to again, "
 	       "%u refused before anything was acknowledged%s%s\n",
-	       s.images, operations, s.continued, s.unclean, s.refused, good ? "" : "; FAULT ",
-	       s.fault);
+	       s.images, operations, s.continued, s.refused, good ? "" : "; FAULT ", s.fault);
 	fflush(stdout);
 	free(s.seen);
 	envelope_key_close(s.backups.key);

@@ -20,6 +20,8 @@ def text_of(receipt):
 
 
 class Audited(Served):
+    workers = 1
+
     def biomatch(self, *command):
         return run(BUILD + "/biomatch", "audit", *command)
 

@@ -14,6 +14,8 @@ from served import ADMIN, Served, picture
 
 
 class BackupTest(Served):
+    workers = 1
+
     def setUp(self):
         super().setUp()
         for name in ("backup", "other"):

@@ -44,6 +44,8 @@ class HelpTest(unittest.TestCase):
 
 
 class ConnectionTest(Served):
+    workers = 1
+
     def health(self, *options, **environment):
         done = run(BUILD + "/biomatch", "health", *options, env={**os.environ, "HOME": self.dir, **environment})
         return done.returncode, done.stdout + done.stderr
@@ -92,6 +94,8 @@ class ConnectionTest(Served):
 
 
 class AnnotateTest(Served):
+    workers = 1
+
     def asks(self, *command):
         return run(BUILD + "/biomatch", *command, "--purpose=gate", "--target=localhost:%d" % self.daemon.port,
                    "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/lane.pem"), "--key=" + self.path("pki/lane.key"))

@@ -2,6 +2,7 @@
 # Needs: release
 # Tier: quick
 """The documents: links lead somewhere, and quoted messages are what the programs print."""
+import functools
 import glob
 import os
 import re
@@ -20,6 +21,7 @@ def text_of(path):
     return read(path).decode()
 
 
+@functools.cache
 def anchors(path):
     """The names that GitHub and other renderers give a page's headings."""
     headings = re.findall(r"^#+ (.*)$", re.sub(r"^```.*?^```", "", text_of(path), flags=re.M | re.S), re.M)

@@ -22,6 +22,7 @@ HOLDS = """  - name: court
 
 
 class DumpTest(Served):
+    workers = 1
     policy = POLICY + HOLDS
 
     def configuration(self, more=""):

@@ -23,6 +23,7 @@ HELD = grpc.StatusCode.FAILED_PRECONDITION
 
 
 class HoldTest(Served):
+    workers = 1
     policy = POLICY + HOLDS + PURPOSE.replace("name: gate", "name: visit").replace(
         "raw_scores: true", "retention: 3s\n    supersede: true")
 

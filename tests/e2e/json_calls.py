@@ -23,10 +23,11 @@ def image(data: bytes) -> Json:
 
 
 class JsonServed(Served):
+    workers = 1
     server = "  json: true\n"
 
     def configuration(self, more: str = "") -> str:
-        return super().configuration(more).replace("server:\n", "server:\n" + self.server).replace("workers: 2", "workers: 1")
+        return super().configuration(more).replace("server:\n", "server:\n" + self.server)
 
     def connect(self) -> http.client.HTTPSConnection:
         """The lane's connection of HTTP/1.1. It names no protocol in the handshake."""

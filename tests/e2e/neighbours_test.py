@@ -56,10 +56,11 @@ def each(function, items):
 
 class Register(Lanes):
     policy = POLICY
+    workers = 1
 
     def configuration(self, more=""):
         pack = self.path("pack") if os.path.exists(self.path("pack")) else pack_with(self)  # scores are cosines
-        return super().configuration(more).replace(PACK, pack).replace("workers: 2", "workers: 1")
+        return super().configuration(more).replace(PACK, pack)
 
     def setUp(self):
         super().setUp()

@@ -21,6 +21,8 @@ SAME = 2e-6
 
 
 class RotateTest(Served):
+    workers = 1
+
     def setUp(self):
         super().setUp()
         pictures = [self.ada[0], *self.strangers]

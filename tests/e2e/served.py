@@ -47,7 +47,7 @@ def png(width, height):
     """A valid PNG of one grey, small whatever its size."""
     def chunk(kind, data):
         return struct.pack(">I", len(data)) + kind + data + struct.pack(">I", zlib.crc32(kind + data))
-    pack, row = zlib.compressobj(9), bytes(1 + width)
+    pack, row = zlib.compressobj(strategy=zlib.Z_RLE), bytes(1 + width)
     body = b"".join(pack.compress(row) for _ in range(height)) + pack.flush()
     return (b"\x89PNG\r\n\x1a\n" + chunk(b"IHDR", struct.pack(">IIBBBBB", width, height, 8, 0, 0, 0, 0))
             + chunk(b"IDAT", body) + chunk(b"IEND", b""))
@@ -161,9 +161,10 @@ class Served(Place):
     """A case with a running daemon, two endpoints and the sample photographs."""
 
     policy = POLICY
+    workers = 2  # A test that sends one picture at a time starts sooner with 1.
 
     def configuration(self, more=""):
-        return super().configuration(more).replace("workers: 1", "workers: 2").replace("64MiB", "1GiB")
+        return super().configuration(more).replace("workers: 1", "workers: %d" % self.workers).replace("64MiB", "1GiB")
 
     def setUp(self):
         super().setUp()

@@ -58,7 +58,6 @@ FUZZ_OBJ_osia    := $(filter-out $(addprefix %/,main.c.o gateway.c.o http.c.o ca
 # What reads the broker's frames, MOSIP's requests and sealed documents.
 FUZZ_OBJ_mosip   := $(addprefix $B/obj/gateway/mosip/,job.c.o stomp.c.o)
 FUZZ_OBJ_sealed  := $B/obj/gateway/mosip/sealed.c.o
-# What imports a published recogniser.
 
 LIBS_fuzz_certificates := -lcmocka
 LIBS_fuzz_follow       := -lcmocka
@@ -81,7 +80,7 @@ define fuzz_rule
 $B/tests/fuzz/$1: $B/obj/tests/fuzz/$1.c.o $(filter %.o,$(FUZZ_MAIN)) $(FUZZ_OBJ_$1) $(call fuzz_libs,$1)
 	@mkdir -p $$(@D)
 	@echo '  FUZZ    $$@'
-	$(Q)$(CC) $$< $(FUZZ_OBJ_$1) $(FUZZ_MAIN) -o $$@ $(LDFLAGS) -Wl,--start-group $(call fuzz_libs,$1) \
+	$(Q)$(CC) $$< $(FUZZ_OBJ_$1) $(FUZZ_MAIN) -o $$@ $$(LDFLAGS) -Wl,--start-group $(call fuzz_libs,$1) \
 		-Wl,--end-group $(foreach m,$(call fuzz_modules,$1),$(LIBS_$m)) $(LIBS_fuzz_$1)
 endef
 $(foreach t,$(FUZZ_TARGETS),$(eval $(call fuzz_rule,$t)))

@@ -1,8 +1,6 @@
 /* The service makes the heads of a gallery in the background, once a search has asked for them. */
 #include "forged.h"
 
-#include <poll.h>
-
 #define ROWS   64 /* of a segment */
 #define PEOPLE (12 * ROWS)
 /* Of the dimensions, as of faces. */
@@ -47,8 +45,7 @@ static void test_are_made_after_a_search(void **state)
 	until_ns = clock_monotonic_ns() + WAIT_NS;
 	while (gallery_heads_bytes(l->store) < least) {
 		assert_true(clock_monotonic_ns() < until_ns);
-		service_tick(l->service);
-		poll(NULL, 0, 10);
+		loopback_tick(l);
 	}
 	expect_found(l, face, "s0");
 }

@@ -6,6 +6,7 @@
 #define TESTS_LOOPBACK_H
 
 #include <limits.h>
+#include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <setjmp.h>
@@ -309,6 +310,13 @@ static void loopback_service_open(struct loopback *l, size_t queue)
 	assert_int_equal(service_open(&options, &l->service), 0);
 }
 
+/* Ticks once in a wait for background work, and then leaves the processor to that work. */
+static inline void loopback_tick(struct loopback *l)
+{
+	service_tick(l->service);
+	poll(NULL, 0, 10);
+}
+
 static int loopback_setup(void **state)
 {
 	struct loopback *l = calloc(1, sizeof(*l));
@@ -317,7 +325,7 @@ static int loopback_setup(void **state)
 
 	log_set_level(LOG_LEVEL_ERROR);
 	assert_non_null(l);
-	assert_int_equal(tempdir_make(TEMPDIR_DISK, l->dir), 0);
+	assert_int_equal(tempdir_make(TEMPDIR_MEMORY, l->dir), 0);
 	memset(key, 7, sizeof(key));
 	loopback_path(l, "store.key", path);
 	assert_int_equal(file_write_new(path, key, sizeof(key), 0600), 0);

@@ -224,6 +224,7 @@ static void test_written_meanwhile(void **state)
 	mix(l, 1, 0, probe);
 	enrol(l, probe);
 	do {
+		poll(NULL, 0, 10);
 		verify(l, "victim", probe, 1);
 		service_tick(l->service);
 		assert_int_equal(read_rates(l, "lane", &cell), 1);
@@ -271,7 +272,7 @@ static void test_counts_of_another_node(void **state)
 	enrol(l, probe);
 	verify(l, "victim", probe, 1);
 	while (!stored(l))
-		service_tick(l->service);
+		loopback_tick(l);
 	loopback_write(l, copy_record, alone);
 	assert_int_equal(read_rates(l, "lane", &cell), 2);
 	loopback_write(l, copy_record, other);

@@ -111,7 +111,7 @@ static size_t await_survey(struct loopback *l, const char *class, unsigned peopl
 		}
 		exchange_close(&x);
 		assert_true(clock_monotonic_ns() < until_ns);
-		service_tick(l->service);
+		loopback_tick(l);
 	}
 	return rates;
 }

@@ -38,13 +38,12 @@ static void test_interval_of_wilson(void **state)
 	assert_float_equal(accuracy_share(0, 0).high, 1, 0);
 }
 
+/* Returns a standard normal number, by Box and Muller's transform. */
 static float draw(unsigned *seed)
 {
-	float sum = 0;
+	const float radius = sqrtf(-2 * logf(((float)rand_r(seed) + 1) / 0x1p31f));
 
-	for (int i = 0; i < 12; i++)
-		sum += (float)rand_r(seed) / (float)RAND_MAX;
-	return sum - 6;
+	return radius * cosf((float)M_PI * (float)rand_r(seed) / 0x1p31f);
 }
 
 static void draw_face(unsigned *seed, const float *base, float noise, float *out)

@@ -532,15 +532,18 @@ static struct encoded make_png_bomb(void)
 
 static void test_bombs(void **state)
 {
-	struct encoded file = make_png_bomb();
+	const struct encoded bomb = make_png_bomb();
+	struct encoded file = {malloc(bomb.len), bomb.len};
 
 	(void)state;
+	assert_non_null(file.data);
+	memcpy(file.data, bomb.data, bomb.len);
 	assert_true(file.len < 200000);
 	/* 50 million pixels as they are, 400 million as the header may say. */
 	bytes_put_be32(file.data + 20, 20000);
 	bytes_put_be32(file.data + 29, crc_of(file.data + 12, 17));
 	assert_int_equal(refuse_cheaply(file), BM_EIMGSIZE);
-	assert_int_equal(refuse_cheaply(make_png_bomb()), BM_EIMGSIZE);
+	assert_int_equal(refuse_cheaply(bomb), BM_EIMGSIZE);
 
 	file = encode_kind(0);
 	for (size_t at = 2; at + 9 < file.len; at++) {

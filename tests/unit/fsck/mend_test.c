@@ -145,17 +145,35 @@ static void add_key(struct test_store *s)
 	test_store_open(s, MAP);
 }
 
+/* Every world begins as a copy of this store. */
+static struct test_store origin;
+
+static int setup(void **state)
+{
+	(void)state;
+	test_store_init(&origin, MAP);
+	add_key(&origin);
+	gallery_store_set_segment_rows(origin.store, SEGMENT);
+	test_create_gallery(&origin, "g");
+	for (int i = 0; i < PEOPLE; i++)
+		does(&origin, GALLERY_PUT, i);
+	add_records(&origin);
+	test_maintain(&origin);
+	return 0;
+}
+
+static int teardown(void **state)
+{
+	(void)state;
+	test_store_deinit(&origin);
+	return 0;
+}
+
 static void begin(struct world *w)
 {
-	test_store_init(&w->s, MAP);
-	add_key(&w->s);
+	test_store_copy(&origin, &w->s, MAP);
+	test_store_copy(&origin, &w->peer, MAP);
 	gallery_store_set_segment_rows(w->s.store, SEGMENT);
-	test_create_gallery(&w->s, "g");
-	for (int i = 0; i < PEOPLE; i++)
-		does(&w->s, GALLERY_PUT, i);
-	add_records(&w->s);
-	test_maintain(&w->s);
-	test_store_copy(&w->s, &w->peer, MAP);
 	w->victim = NOBODY;
 }
 
@@ -706,5 +724,5 @@ int main(void)
 
 	if (score_init(NULL))
 		return 1;
-	return cmocka_run_group_tests_name("mend", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("mend", tests, setup, teardown);
 }
