@@ -12,8 +12,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/ascending.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "must.h"
 #include "store/audit/audit.h"
 #include "store/writer/writer.h"
 
@@ -46,14 +48,6 @@ struct decision {
 	struct row *row;
 	int64_t began_ns;
 };
-
-static void must(int error, const char *what)
-{
-	if (!error)
-		return;
-	fprintf(stderr, "%s: %s\n", what, bm_error_text(error));
-	exit(1);
-}
 
 static double seconds_since(int64_t began)
 {
@@ -121,13 +115,6 @@ static void done(struct writer_job *job, int error)
 	}
 }
 
-static int by_time(const void *a, const void *b)
-{
-	int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
-
-	return (x > y) - (x < y);
-}
-
 static void measure_decisions(struct bench *b, unsigned waiting, unsigned max_group)
 {
 	const struct writer_options options = {.capacity = MAX_WAITING, .max_group = max_group};
@@ -152,7 +139,7 @@ static void measure_decisions(struct bench *b, unsigned waiting, unsigned max_gr
 	writer_stat(row.writer, &stat);
 	writer_close(row.writer);
 	sem_destroy(&row.ended);
-	qsort(row.ns, DECISIONS, sizeof(row.ns[0]), by_time);
+	qsort(row.ns, DECISIONS, sizeof(row.ns[0]), ascending_int64);
 	printf("| %7u | %9u | %11.0f | %8.1f | %6.2f | %6.2f | %6.2f |\n", waiting, max_group,
 	       DECISIONS / s, (double)DECISIONS / (double)stat.commits,
 	       (double)row.ns[DECISIONS / 2] / CLOCK_NS_PER_MS,

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "must.h"
 #include "store/audit/index.h"
 #include "store/audit/search.h"
 
@@ -29,14 +30,6 @@ struct bench {
 	struct db *db;
 	uint64_t entries, period;
 };
-
-static void must(int error, const char *what)
-{
-	if (!error)
-		return;
-	fprintf(stderr, "%s: %s\n", what, bm_error_text(error));
-	exit(1);
-}
 
 static void open_store(struct bench *b)
 {

@@ -14,10 +14,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/ascending.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/log.h"
 #include "match/score/score.h"
+#include "must.h"
 #include "store/sharedlog/sharedlog.h"
 #include "store/writer/writer.h"
 
@@ -49,14 +51,6 @@ static struct enrolment enrolments[MAX_WAITING];
 static sem_t slots;
 static int64_t *waits; /* of a run's enrolments, in ns */
 static unsigned n_waits, next_subject;
-
-static void must(int error, const char *what)
-{
-	if (!error)
-		return;
-	fprintf(stderr, "%s: %s\n", what, bm_error_text(error));
-	exit(1);
-}
 
 static int apply(struct writer_job *job, struct gallery_store *store, struct db_txn *txn)
 {
@@ -115,13 +109,6 @@ static void submit(struct node *node, enum gallery_change_kind kind)
 	must(writer_submit(node->writer, &e->job), "submit");
 }
 
-static int compare_waits(const void *a, const void *b)
-{
-	int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
-
-	return (x > y) - (x < y);
-}
-
 static double wait_ms(unsigned percent)
 {
 	return (double)waits[(size_t)(n_waits - 1) * percent / 100] / CLOCK_NS_PER_MS;
@@ -140,7 +127,7 @@ static double measure(struct node *node, enum gallery_change_kind kind, unsigned
 	for (unsigned i = 0; i < waiting; i++)
 		sem_wait(&slots);
 	sem_destroy(&slots);
-	qsort(waits, n_waits, sizeof(*waits), compare_waits);
+	qsort(waits, n_waits, sizeof(*waits), ascending_int64);
 	return n * 1e9 / (double)(clock_monotonic_ns() - began);
 }
 

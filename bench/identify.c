@@ -10,6 +10,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/ascending.h"
 #include "match/product/product.h"
 #include "match/score/score.h"
 #include "match/score/screen.h"
@@ -86,16 +87,9 @@ static double bench_clock(const struct bench *bench)
 	       (bench->peer ? peer_seconds(bench->peer) : 0);
 }
 
-static int compare(const void *a, const void *b)
-{
-	double x = *(const double *)a, y = *(const double *)b;
-
-	return (x > y) - (x < y);
-}
-
 static double median(double *v, size_t n)
 {
-	qsort(v, n, sizeof(v[0]), compare);
+	qsort(v, n, sizeof(v[0]), ascending_double);
 	return v[n / 2];
 }
 

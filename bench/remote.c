@@ -5,11 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-void must_exit(int error, const char *what)
-{
-	fprintf(stderr, "%s: %s\n", what, bm_error_text(error));
-	exit(1);
-}
+#include "base/ascending.h"
 
 void remote_init(struct remote *remote, const char *target, const char *pki, const char *key,
 		 const char *pack)
@@ -100,15 +96,8 @@ void remote_template(const struct remote *remote, const float *v, struct arena *
 	     "template");
 }
 
-static int by_size(const void *a, const void *b)
-{
-	double x = *(const double *)a, y = *(const double *)b;
-
-	return (x > y) - (x < y);
-}
-
 double quantile(double *v, size_t n, double q)
 {
-	qsort(v, n, sizeof(*v), by_size);
+	qsort(v, n, sizeof(*v), ascending_double);
 	return n ? v[(size_t)(q * (double)(n - 1))] : NAN;
 }

@@ -8,6 +8,7 @@
 #include "biomatch/client.h"
 #include "biomatch/v1/matching_service.pb-c.h"
 #include "face/pack/pack.h"
+#include "must.h"
 #include "store/keys/keys.h"
 
 /* A daemon, and the store key and pack that templates for it are sealed with. */
@@ -16,15 +17,6 @@ struct remote {
 	struct pack *pack;
 	struct keys *keys;
 };
-
-_Noreturn void must_exit(int error, const char *what);
-
-/* Ends the process on an error. */
-static inline void must(int error, const char *what)
-{
-	if (error)
-		must_exit(error, what);
-}
 
 /* target: host:port; pki: directory with ca.pem, bench.pem and bench.key. */
 void remote_init(struct remote *remote, const char *target, const char *pki, const char *key,

@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/ascending.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/priority.h"
@@ -62,16 +63,9 @@ static double cpu_ended(void)
 	return milliseconds(ended.ru_utime) + milliseconds(ended.ru_stime);
 }
 
-static int ascending(const void *a, const void *b)
-{
-	double x = *(const double *)a, y = *(const double *)b;
-
-	return (x > y) - (x < y);
-}
-
 static double median(double *values, size_t n)
 {
-	qsort(values, n, sizeof(*values), ascending);
+	qsort(values, n, sizeof(*values), ascending_double);
 	return values[n / 2];
 }
 

@@ -12,9 +12,11 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/ascending.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "match/score/score.h"
+#include "must.h"
 #include "store/writer/writer.h"
 
 #define DIM         512
@@ -44,14 +46,6 @@ static int64_t *waits; /* of a run's enrolments, in ns */
 static unsigned n_waits;
 
 static struct enrolment *enrolments;
-
-static void must(int error, const char *what)
-{
-	if (!error)
-		return;
-	fprintf(stderr, "%s: %s\n", what, bm_error_text(error));
-	exit(1);
-}
 
 static double ms_since(int64_t began)
 {
@@ -93,13 +87,6 @@ static struct enrolment *free_slot(unsigned waiting)
 			return &enrolments[i];
 	}
 	abort(); /* the semaphore counts them */
-}
-
-static int compare_waits(const void *a, const void *b)
-{
-	int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
-
-	return (x > y) - (x < y);
 }
 
 static double wait_ms(unsigned percent)
@@ -150,7 +137,7 @@ static void enrol(struct bench *b, unsigned n, unsigned waiting, unsigned max_gr
 		sem_wait(&b->free);
 	ms = ms_since(began);
 	writer_stat(b->writer, &after);
-	qsort(waits, n_waits, sizeof(*waits), compare_waits);
+	qsort(waits, n_waits, sizeof(*waits), ascending_int64);
 	printf("%7u %9u %14.0f %9.1f %8.1f %8.1f %8.1f\n", waiting, max_group, n / ms * 1000,
 	       (double)n / (double)(after.commits - before.commits), wait_ms(50), wait_ms(99),
 	       wait_ms(100));

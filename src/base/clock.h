@@ -12,6 +12,8 @@
 #define CLOCK_NS_PER_SEC INT64_C(1000000000)
 #define CLOCK_NS_PER_MS  INT64_C(1000000)
 #define CLOCK_NS_PER_US  INT64_C(1000)
+#define CLOCK_DAY_S      INT64_C(86400)
+#define CLOCK_DAY_MS     (1000 * CLOCK_DAY_S)
 
 /* Never reached: the deadline of a call that has none. */
 #define CLOCK_FOREVER INT64_MAX

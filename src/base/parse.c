@@ -105,7 +105,7 @@ int parse_duration_ms(const char *s, uint64_t min, uint64_t max, uint64_t *out)
 {
 	static const struct unit units[] = {
 		{"ms", 1},          {"s", 1000},         {"m", 60 * 1000},
-		{"h", 3600 * 1000}, {"d", PARSE_DAY_MS}, {"y", PARSE_YEAR_MS},
+		{"h", 3600 * 1000}, {"d", CLOCK_DAY_MS}, {"y", PARSE_YEAR_MS},
 	};
 
 	return parse_with_unit(s, units, sizeof(units) / sizeof(units[0]), min, max, out);

@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "biomatch/error.h"
+#include "clock.h"
 
 /* Decimal digits without sign or leading zero. */
 int parse_uint(const char *s, uint64_t min, uint64_t max, uint64_t *out) BM_MUST_CHECK;
@@ -22,8 +23,7 @@ int parse_bool(const char *s, bool *out) BM_MUST_CHECK;
 /* Bytes: digits with "KiB", "MiB", "GiB", "TiB" or nothing behind them. */
 int parse_size(const char *s, uint64_t min, uint64_t max, uint64_t *out) BM_MUST_CHECK;
 
-#define PARSE_DAY_MS  UINT64_C(86400000)
-#define PARSE_YEAR_MS (365 * PARSE_DAY_MS)
+#define PARSE_YEAR_MS (UINT64_C(365) * CLOCK_DAY_MS)
 /* A duration in milliseconds: digits with "ms", "s", "m", "h", "d" or "y". */
 int parse_duration_ms(const char *s, uint64_t min, uint64_t max, uint64_t *out) BM_MUST_CHECK;
 

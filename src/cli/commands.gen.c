@@ -200,7 +200,7 @@ const struct option_field option_fields[] = {
 	{"liveness", OPTION_KIND_OF(liveness), offsetof(struct options, liveness), ~0u},
 	{"default", OPTION_KIND_OF(is_default), offsetof(struct options, is_default), ~0u},
 	{"request", OPTION_KIND_OF(request), offsetof(struct options, request), ~0u},
-	{"days", OPTION_KIND_OF(days), offsetof(struct options, days), 36500},
+	{"days", OPTION_KIND_DAYS, offsetof(struct options, days), 36500},
 	{"signer", OPTION_KIND_OF(signers), offsetof(struct options, signers), ~0u},
 	{"policy", OPTION_KIND_OF(policy), offsetof(struct options, policy), ~0u},
 	{"requests", OPTION_KIND_OF(requests), offsetof(struct options, requests), ~0u},

@@ -296,6 +296,7 @@ options:
     help: Make a certificate request for your own CA instead of a new CA
   days:
     value: N
+    kind: days
     max: 36500
     help: Days of validity, or a time such as 5y [365]
   signer:

@@ -90,11 +90,22 @@ static void options_parse_timeout(struct argp_state *state, const char *option, 
 		*out = (uint32_t)ms;
 }
 
+static void options_parse_days(struct argp_state *state, const struct option_field *option,
+			       char *arg, unsigned *out)
+{
+	uint64_t ms;
+
+	if (parse_duration_ms(arg, CLOCK_DAY_MS, option->max * CLOCK_DAY_MS, &ms) ||
+	    ms % CLOCK_DAY_MS)
+		options_parse_number(state, option->name, arg, option->max, out);
+	else
+		*out = (unsigned)(ms / CLOCK_DAY_MS);
+}
+
 static void options_parse_value(const struct option_field *option, char *arg,
 				struct argp_state *state, struct options *o)
 {
 	void *field = (char *)o + option->offset;
-	uint64_t ms;
 
 	switch (option->kind) {
 	case OPTION_KIND_FLAG:
@@ -111,12 +122,10 @@ static void options_parse_value(const struct option_field *option, char *arg,
 		options_parse_time(state, option, arg, field);
 		break;
 	case OPTION_KIND_COUNT:
-		if (field == &o->days &&
-		    !parse_duration_ms(arg, PARSE_DAY_MS, option->max * PARSE_DAY_MS, &ms) &&
-		    ms % PARSE_DAY_MS == 0)
-			o->days = (unsigned)(ms / PARSE_DAY_MS);
-		else
-			options_parse_number(state, option->name, arg, option->max, field);
+		options_parse_number(state, option->name, arg, option->max, field);
+		break;
+	case OPTION_KIND_DAYS:
+		options_parse_days(state, option, arg, field);
 		break;
 	case OPTION_KIND_NUMBER:
 		if (parse_uint(arg, 1, UINT64_MAX, field))
@@ -148,7 +157,8 @@ static bool options_is_setting(const struct option_field *option, int key)
 {
 	return options_table_has(connect_options, key) || options_table_has(purpose_options, key) ||
 	       option->offset == offsetof(struct options, config) ||
-	       option->kind == OPTION_KIND_COUNT || option->kind == OPTION_KIND_TIMEOUT;
+	       option->kind == OPTION_KIND_COUNT || option->kind == OPTION_KIND_DAYS ||
+	       option->kind == OPTION_KIND_TIMEOUT;
 }
 
 static error_t options_parse_option(int key, char *arg, struct argp_state *state)

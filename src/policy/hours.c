@@ -4,12 +4,12 @@
 #include <strings.h>
 #include <time.h>
 
+#include "base/clock.h"
 #include "base/parse.h"
 #include "base/utc.h"
 #include "loaded.h"
 
 #define HOURS_DAY_MINUTES     (24 * 60)
-#define HOURS_DAY_S           86400
 #define HOURS_EVERY_DAY       0x7fu
 #define HOURS_DEFAULT_WAIT_MS 120000
 #define HOURS_IRREGULAR       "irregular"
@@ -186,7 +186,7 @@ static int hours_load_setting(struct policy *policy, const struct yaml_value *v,
 	if (!strcmp(v->key, "utc_offset") && v->text && hours_read_offset(v->text, opening))
 		return 0;
 	if (!strcmp(v->key, "max_wait") && v->text &&
-	    !parse_duration_ms(v->text, 1000, HOURS_DAY_S * UINT64_C(1000), &opening->max_wait_ms))
+	    !parse_duration_ms(v->text, 1000, CLOCK_DAY_MS, &opening->max_wait_ms))
 		return 0;
 	return hours_refuse(policy, v, message);
 }
@@ -253,7 +253,7 @@ enum policy_duty hours_duty(const struct opening *opening, const char *site, con
 			    int64_t now_ms)
 {
 	const time_t local = hours_local(opening, now_ms);
-	const int minute = (int)(local % HOURS_DAY_S / 60);
+	const int minute = (int)(local % CLOCK_DAY_S / 60);
 	const struct yaml_value *hours = NULL;
 
 	for (const struct yaml_value *v = opening->hours; v; v = v->next) {
@@ -263,7 +263,7 @@ enum policy_duty hours_duty(const struct opening *opening, const char *site, con
 	if (hours && hours_are_irregular(hours))
 		return POLICY_IRREGULAR;
 	if (!hours || hours_cover(hours, hours_weekday(opening, local), minute) ||
-	    hours_cover(hours, hours_weekday(opening, local - HOURS_DAY_S),
+	    hours_cover(hours, hours_weekday(opening, local - CLOCK_DAY_S),
 			minute + HOURS_DAY_MINUTES))
 		return POLICY_OPEN;
 	return POLICY_CLOSED;

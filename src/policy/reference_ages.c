@@ -22,7 +22,7 @@ static int ages_load_step(struct policy_loader *l, const struct yaml_value *v, c
 
 	if (parse_uint(ages_skip_zeros(v->key), 0, POLICY_MAX_AGE, &from) ||
 	    v->kind != YAML_SCALAR ||
-	    parse_duration_ms(ages_skip_zeros(v->text), PARSE_DAY_MS,
+	    parse_duration_ms(ages_skip_zeros(v->text), CLOCK_DAY_MS,
 			      POLICY_MAX_AGE * PARSE_YEAR_MS, &ms))
 		return POLICY_FAIL(l, v,
 				   "max_reference_age needs ages of 0 to %d, each with 1d to "

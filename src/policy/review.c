@@ -2,11 +2,10 @@
 
 #include <inttypes.h>
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/names.h"
 #include "loaded.h"
-
-#define REVIEW_DAY_MS (24 * 3600 * 1000)
 
 /* The first entry of a map's list; NULL for none. */
 static const struct yaml_value *review_list(const struct yaml_value *map, const char *key)
@@ -64,7 +63,7 @@ void policy_warn(const struct policy *policy)
 	for (size_t i = 0; i < policy->n_purposes; i++, map = map->next) {
 		const struct policy_purpose *p = &policy->purposes[i];
 
-		if (p->retention_ms && p->retention_ms < REVIEW_DAY_MS)
+		if (p->retention_ms && p->retention_ms < CLOCK_DAY_MS)
 			log_warning("retention_short", "purpose=%s hint=%s", p->name,
 				    "references are erased within a day; m is minutes, and six "
 				    "months are 180d");

@@ -6,11 +6,11 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/clock.h"
 #include "spelling.h"
 
 #define DATE_TEXT_MAX   96
 #define DATE_FIRST_YEAR 1000
-#define DATE_DAY_S      86400
 #define DATE_1900_S     INT64_C(-2208988800)
 #define DATE_1904_S     INT64_C(-2082844800)
 
@@ -252,6 +252,6 @@ enum date_fault date_parse(const char *text, enum date_order order, int64_t *sec
 
 bool date_is_filler(int64_t seconds)
 {
-	return seconds < DATE_1900_S + DATE_DAY_S || llabs(seconds - DATE_1904_S) < DATE_DAY_S ||
-	       llabs(seconds) < DATE_DAY_S;
+	return seconds < DATE_1900_S + CLOCK_DAY_S || llabs(seconds - DATE_1904_S) < CLOCK_DAY_S ||
+	       llabs(seconds) < CLOCK_DAY_S;
 }

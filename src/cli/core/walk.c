@@ -9,6 +9,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/ascending.h"
+
 #define WALK_MAX_DEPTH 16
 #define WALK_SORTED    65536
 
@@ -38,11 +40,6 @@ static bool walk_skips(const char *name)
 			return true;
 	}
 	return *name == '.' || !strncmp(name, "~$", 2) || strstr(name, ":Zone.Identifier");
-}
-
-static int walk_by_name(const void *a, const void *b)
-{
-	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
 /* Reads the next names; returns an errno. */
@@ -85,7 +82,7 @@ static int walk_entries(struct walk *w, int depth)
 		return walk_fault(w, depth, errno);
 	while (!error && !fault && n == WALK_SORTED) {
 		fault = walk_read_names(dir, names, &n);
-		qsort(names, n, sizeof(*names), walk_by_name);
+		qsort(names, n, sizeof(*names), ascending_text);
 		for (size_t i = 0; i < n; i++) {
 			snprintf(w->path + len, sizeof(w->path) - len, "/%s", names[i]);
 			free(names[i]);

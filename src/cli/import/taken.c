@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/clock.h"
 #include "base/text/date.h"
 
 #define TAKEN_TAG_EXIF   0x8769
@@ -12,7 +13,6 @@
 #define TAKEN_ENTRY_LEN  12
 #define TAKEN_MAX_TRIES  8
 #define TAKEN_XMP_LEN    40
-#define TAKEN_DAY_S      86400
 #define TAKEN_1980_S     315532800
 #define TAKEN_2000_S     946684800
 
@@ -44,8 +44,8 @@ static size_t taken_find(struct bytes tiff, size_t directory, size_t tag)
 static bool taken_parse(const char *text, int64_t *seconds)
 {
 	return date_parse(text, DATE_UNKNOWN, seconds) == DATE_GOOD && !date_is_filler(*seconds) &&
-	       llabs(*seconds - TAKEN_1980_S) >= TAKEN_DAY_S &&
-	       llabs(*seconds - TAKEN_2000_S) >= TAKEN_DAY_S;
+	       llabs(*seconds - TAKEN_1980_S) >= CLOCK_DAY_S &&
+	       llabs(*seconds - TAKEN_2000_S) >= CLOCK_DAY_S;
 }
 
 static bool taken_read(struct bytes tiff, size_t next, int64_t *seconds)

@@ -13,8 +13,6 @@
 #include "cli/certs/cert_files.h"
 #include "issuing.h"
 
-#define ISSUING_DAY_S INT64_C(86400)
-
 struct holder {
 	const char *uri;
 	struct cert_files files;
@@ -145,7 +143,7 @@ static int holder_renew(struct issuing *run, const struct holder *holder)
 {
 	const struct options *o = &run->cli->options;
 	const int64_t now_s = clock_wall_ms() / 1000;
-	const int64_t wanted = MIN(cert_days(o) * ISSUING_DAY_S, run->ca_until_s - now_s);
+	const int64_t wanted = MIN(cert_days(o) * CLOCK_DAY_S, run->ca_until_s - now_s);
 	const bool keeps_end = !o->days && holder->entry.until_s - now_s >= wanted;
 
 	if (!cert_sign_again(holder->cert, &run->ca, keeps_end ? 0 : (long)wanted))

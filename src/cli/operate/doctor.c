@@ -24,6 +24,7 @@
 #include <unistd.h>
 
 #include "base/certname.h"
+#include "base/clock.h"
 #include "base/conf/conf.h"
 #include "base/conf/yaml.h"
 #include "base/file.h"
@@ -37,8 +38,7 @@
 #include "roll.h"
 
 #define URI_PREFIX         "biomatch://"
-#define ALERTS_LISTED      8 /* more of one name share a line */
-#define DAY_S              86400
+#define ALERTS_LISTED      8   /* more of one name share a line */
 #define SIZE_USED          0.8 /* as in the alert BiomatchGalleryOutgrows */
 #define WAIT_MS            3000
 #define LEAST_SPACE        ((uint64_t)1 << 30)
@@ -108,8 +108,8 @@ static X509 *doctor_certificate(struct doctor *d, const char *part, const char *
 	ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(cert));
 	ASN1_TIME_diff(&all_days, &all_seconds, X509_get0_notBefore(cert),
 		       X509_get0_notAfter(cert));
-	is_soon = cert_ends_soon((int64_t)days * DAY_S + seconds,
-				 (int64_t)all_days * DAY_S + all_seconds);
+	is_soon = cert_ends_soon((int64_t)days * CLOCK_DAY_S + seconds,
+				 (int64_t)all_days * CLOCK_DAY_S + all_seconds);
 	if (X509_cmp_current_time(X509_get0_notBefore(cert)) > 0)
 		doctor_say(d, DOCTOR_WRONG, part, "set this machine's clock, or wait",
 			   "%s is not valid yet", path);

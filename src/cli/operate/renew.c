@@ -25,7 +25,6 @@
 #include "cli/core/fetch.h"
 #include "cli/core/local.h"
 
-#define DAY_S     86400
 #define WAIT_MS   3000
 #define LOADED_NS (10 * CLOCK_NS_PER_SEC)
 #define LOOK_US   100000
@@ -223,7 +222,7 @@ static int64_t renew_end_s(const X509 *cert)
 	int days = 0, seconds = 0;
 
 	ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(cert));
-	return (int64_t)days * DAY_S + seconds;
+	return (int64_t)days * CLOCK_DAY_S + seconds;
 }
 
 /* The service needs a key that fits. Only a plain key that was read is ever replaced. */
@@ -264,7 +263,7 @@ static int renew_open_record(const struct renewal *r, const struct issuer *ca)
 static int renew_sign(struct renewal *r, const struct issuer *ca)
 {
 	const int64_t left = renew_end_s(ca->cert), had = renew_end_s(r->cert);
-	int64_t wanted = MIN((int64_t)cert_days(&r->cli->options) * DAY_S, left);
+	int64_t wanted = MIN((int64_t)cert_days(&r->cli->options) * CLOCK_DAY_S, left);
 	int result;
 
 	if (left <= 0)

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/ascending.h"
 #include "base/file.h"
 #include "base/text/csv.h"
 #include "base/text/spelling.h"
@@ -24,14 +25,9 @@ void twins_free(struct duplicates *all)
 	free(all->pairs);
 }
 
-static int twins_by_name(const void *a, const void *b)
-{
-	return strcmp(*(char *const *)a, *(char *const *)b);
-}
-
 static size_t twins_find_name(char *const *names, size_t n, const char *name)
 {
-	char *const *at = bsearch(&name, names, n, sizeof(*names), twins_by_name);
+	char *const *at = bsearch(&name, names, n, sizeof(*names), ascending_text);
 
 	return (size_t)(at - names);
 }
@@ -55,7 +51,7 @@ static size_t twins_list_names(const struct duplicates *all, char **names)
 		names[2 * i] = all->pairs[i].subject[0];
 		names[2 * i + 1] = all->pairs[i].subject[1];
 	}
-	qsort(names, 2 * all->n, sizeof(*names), twins_by_name);
+	qsort(names, 2 * all->n, sizeof(*names), ascending_text);
 	for (size_t i = 0; i < 2 * all->n; i++) {
 		if (!n || strcmp(names[n - 1], names[i]) != 0)
 			names[n++] = names[i];

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/ascending.h"
 #include "face/document/document.h"
 #include "face/face.h"
 #include "heif_codecs.h"
@@ -98,17 +99,12 @@ static int picture_decode_as(struct bytes file, struct picture_wish wish, struct
 	return error;
 }
 
-static int compare_bytes(const void *a, const void *b)
-{
-	return *(const uint8_t *)a - *(const uint8_t *)b;
-}
-
 void picture_prepare(void)
 {
 	uint8_t bytes[2048] = {0};
 
 	/* The C library asks how much memory there is when it first sorts more than 1 KB. */
-	qsort(bytes, sizeof(bytes), 1, compare_bytes);
+	qsort(bytes, sizeof(bytes), 1, ascending_uint8);
 	heif_codecs_register();
 }
 

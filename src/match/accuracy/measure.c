@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "accuracy.h"
+#include "base/ascending.h"
 #include "match/score/score.h"
 
 /* A histogram of scores, -1 to 1, in the steps of a manifest's four places. */
@@ -131,13 +132,6 @@ static void note_errors(struct tally *tally, size_t a, size_t b, float score)
 	}
 }
 
-static int by_score(const void *a, const void *b)
-{
-	float x = *(const float *)a, y = *(const float *)b;
-
-	return (x > y) - (x < y);
-}
-
 static uint32_t *count_pictures(const struct accuracy_set *set)
 {
 	uint32_t *pictures = calloc(set->n_people + 1, sizeof(*pictures));
@@ -258,7 +252,7 @@ static int measure(struct tally *tally)
 	out->mates = tally->n_mates;
 	if ((!out->mates && !tally->set->strangers_only) || !out->non_mates)
 		return BM_EINVAL;
-	qsort(tally->mates, tally->n_mates, sizeof(*tally->mates), by_score);
+	qsort(tally->mates, tally->n_mates, sizeof(*tally->mates), ascending_float);
 	choose_points(tally);
 	error = for_each_pair(tally, note_errors);
 	if (!error)

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/ascending.h"
+
 #define SIBLINGS_DEVIATIONS 0.6f
 /* Four standard deviations of the siblings' means, by their median absolute deviation. */
 #define SIBLINGS_SPREADS (4 * 1.4826f)
@@ -61,16 +63,9 @@ static struct camera_sums siblings_add_up(const struct camera_record *record,
 	return all;
 }
 
-static int siblings_by_value(const void *a, const void *b)
-{
-	const float x = *(const float *)a, y = *(const float *)b;
-
-	return (x > y) - (x < y);
-}
-
 static float siblings_median(float *values, size_t n)
 {
-	qsort(values, n, sizeof(*values), siblings_by_value);
+	qsort(values, n, sizeof(*values), ascending_float);
 	return (values[(n - 1) / 2] + values[n / 2]) / 2;
 }
 

@@ -6,8 +6,6 @@
 #include "base/clock.h"
 #include "watch/metrics/metrics.h"
 
-#define DAY_MS 86400000
-
 /* Places in the table; two people who share one may be counted again. */
 #define LIVE_PEOPLE 16384
 
@@ -28,7 +26,7 @@ struct live_people *live_people_new(void)
  */
 static bool live_met_today(struct service_call *call, const char *gallery, const char *subject)
 {
-	const uint64_t day = (uint64_t)(clock_wall_ms() / DAY_MS);
+	const uint64_t day = (uint64_t)(clock_wall_ms() / CLOCK_DAY_MS);
 	uint8_t name[KEYS_PSEUDONYM_LEN];
 	struct policy_endpoint endpoint;
 	uint64_t person;

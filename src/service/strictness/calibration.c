@@ -10,8 +10,7 @@
 #include "measurement.h"
 #include "service/core/times.h"
 
-#define CALIBRATION_DAY_MS (INT64_C(24) * 3600 * 1000)
-#define CALIBRATION_AGE_MS (366 * CALIBRATION_DAY_MS)
+#define CALIBRATION_AGE_MS (366 * CLOCK_DAY_MS)
 /* With so much of its time or of its references used up, the log says so, as the alert does. */
 #define CALIBRATION_WARN      0.9
 #define CALIBRATION_REPEAT_NS (3600 * CLOCK_NS_PER_SEC)

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/ascending.h"
 #include "entry.h"
 
 /* With its checksum and LMDB's header, a record of this many postings fills a page of 4 KiB. */
@@ -134,20 +135,13 @@ int postings_add(struct postings *postings, uint64_t posting)
 	return 0;
 }
 
-static int postings_compare(const void *a, const void *b)
-{
-	const uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-	return (x > y) - (x < y);
-}
-
 void postings_sort(struct postings *postings)
 {
 	size_t kept = 1;
 
 	if (!postings->n)
 		return;
-	qsort(postings->at, postings->n, sizeof(*postings->at), postings_compare);
+	qsort(postings->at, postings->n, sizeof(*postings->at), ascending_uint64);
 	for (size_t i = 1; i < postings->n; i++) {
 		if (postings->at[i] != postings->at[kept - 1])
 			postings->at[kept++] = postings->at[i];

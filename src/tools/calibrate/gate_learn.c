@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/ascending.h"
 #include "gate.h"
 #include "match/score/score.h"
 
@@ -287,13 +288,6 @@ static float gate_measure(size_t dim, const float *weights, const float *feature
 	return (float)fmin(fmax(sum, 0), 1);
 }
 
-static int gate_by_size(const void *a, const void *b)
-{
-	float x = *(const float *)a, y = *(const float *)b;
-
-	return (x > y) - (x < y);
-}
-
 /* How far a template goes in the directions of the faults. */
 static float gate_reach(const struct gate *gate, const float *embedding)
 {
@@ -316,7 +310,7 @@ static size_t gate_collect(const struct gate *gate, bool reach, float *out)
 			out[n++] = reach ? gate_reach(gate, looks->templates + i * looks->dim)
 					 : looks->list[i].recognisability;
 	}
-	qsort(out, n, sizeof(*out), gate_by_size);
+	qsort(out, n, sizeof(*out), ascending_float);
 	return n;
 }
 

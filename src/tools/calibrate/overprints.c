@@ -7,6 +7,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "base/ascending.h"
 #include "calibrate.h"
 
 /*
@@ -135,13 +136,6 @@ static int overprints_fit(struct overprints *o)
 	return error;
 }
 
-static int overprints_by_size(const void *a, const void *b)
-{
-	const double x = *(const double *)a, y = *(const double *)b;
-
-	return (x > y) - (x < y);
-}
-
 /* The share of values above a limit, in per cent. */
 static double overprints_above(const double *values, size_t n, double limit)
 {
@@ -162,7 +156,7 @@ static int overprints_scale(struct overprints *o)
 		return BM_ENOMEM;
 	for (size_t i = 0; i < o->held.n; i++)
 		sums[i] = cblas_ddot((int)o->dim, o->held.rows + i * o->dim, 1, o->weights, 1);
-	qsort(sums, plain, sizeof(*sums), overprints_by_size);
+	qsort(sums, plain, sizeof(*sums), ascending_double);
 	low = sums[(size_t)(OVERPRINTS_LOW * (double)plain)];
 	unit = sums[(size_t)(OVERPRINTS_HIGH * (double)plain)] - low;
 	near = low + OVERPRINTS_NEAR * unit;

@@ -4,9 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
+
 #define MINUTE_MS 60000LL
 #define HOUR_MS   (60 * MINUTE_MS)
-#define DAY_MS    (24 * HOUR_MS)
 
 /* Buckets of a histogram at most. */
 #define BUCKETS_MAX 32
@@ -79,7 +80,7 @@ static int64_t history_spacing(int64_t age_ms)
 {
 	if (age_ms <= HOUR_MS / 4)
 		return MINUTE_MS / 4;
-	return age_ms <= HOUR_MS ? MINUTE_MS : DAY_MS / 60;
+	return age_ms <= HOUR_MS ? MINUTE_MS : CLOCK_DAY_MS / 60;
 }
 
 static void history_remove(struct history *history, size_t i)
@@ -99,7 +100,7 @@ static void history_thin(struct history *history)
 		    history_spacing(now_ms - history->points[i]->at_ms))
 			history_remove(history, i);
 	}
-	while (history->n_points > 2 && now_ms - history->points[1]->at_ms >= DAY_MS)
+	while (history->n_points > 2 && now_ms - history->points[1]->at_ms >= CLOCK_DAY_MS)
 		history_remove(history, 0);
 }
 

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/ascending.h"
 #include "crowds.h"
 #include "match/score/score.h"
 
@@ -51,13 +52,6 @@ struct narrow {
 	/* What is learnt: the linear part, and the axes with their values, the largest last. */
 	double *line, *form, *values, constant;
 };
-
-static int narrow_by_size(const void *a, const void *b)
-{
-	const double x = *(const double *)a, y = *(const double *)b;
-
-	return (x > y) - (x < y);
-}
 
 /* Of a person whom the regression has not seen. */
 static double narrow_share(const struct narrow *c, int person)
@@ -213,7 +207,7 @@ static int narrow_ramp(struct narrow *c)
 			if (c->target[i] == inside)
 				sorted[n++] = c->left_out[i];
 		}
-		qsort(sorted, n, sizeof(*sorted), narrow_by_size);
+		qsort(sorted, n, sizeof(*sorted), ascending_double);
 		*(inside ? &c->middle : &c->outside) =
 			sorted[(size_t)((inside ? NARROW_MIDDLE : NARROW_OUTSIDE) * (double)n)];
 	}
