@@ -14,26 +14,22 @@ class AccessTest(Served):
         super().setUp()
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/second"), "biomatch://example/test/admin/2")
         for name in ("subject", "other"):
-            self.assertEqual(run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path(name + ".key")).returncode, 0)
-            self.assertEqual(run("openssl", "pkey", "-in", self.path(name + ".key"), "-pubout", "-out",
-                                 self.path(name + ".pem")).returncode, 0)
+            self.key_pair(name)
         probe = common.Probe(template=self.lane.extract(self.ada[0]))
         self.lane.enrol("ada-lovelace", probe, encounter_id="first", site="hall")
         self.lane.verify("ada-lovelace", probe)
         self.lane.identify(probe)
 
     def subject(self, who, *command):
-        return run(BUILD + "/biomatch", "subject", *command, "--purpose=office", "--target=127.0.0.1:%d" % self.daemon.port,
-                   "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/%s.pem" % who),
-                   "--key=" + self.path("pki/%s.key" % who))
+        return run(BUILD + "/biomatch", "subject", *command, "--purpose=office", *self.client_options(self.daemon.port, who))
 
     def export(self, who, name):
-        return self.subject(who, "export", "people", "ada-lovelace", self.path("subject.pem"), self.path(name))
+        return self.subject(who, "export", "people", "ada-lovelace", self.path("subject.pub"), self.path(name))
 
     def test_export(self):
         done = self.export("second", "early")
         self.assertIn("APPROVAL_MISSING", done.stderr)
-        done = self.subject("admin", "approve-export", "people", "ada-lovelace", self.path("subject.pem"))
+        done = self.subject("admin", "approve-export", "people", "ada-lovelace", self.path("subject.pub"))
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("APPROVAL_OWN", self.export("admin", "own").stderr)
         done = self.export("second", "export")

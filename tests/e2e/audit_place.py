@@ -43,8 +43,7 @@ class AuditPlace(Place):
         self.assertEqual(self.daemon.stop(how), 0 if how == signal.SIGTERM else -how)
 
     def connection(self, who="admin", purpose="office"):
-        return ["--target=127.0.0.1:%d" % self.port, "--ca=" + self.path("pki/ca.pem"), "--purpose=" + purpose,
-                "--cert=" + self.path("pki/%s.pem" % who), "--key=" + self.path("pki/%s.key" % who)]
+        return ["--purpose=" + purpose, *self.client_options(self.port, who)]
 
     def online(self, *words, who="admin", purpose="office", build=BUILD, **options):
         return run(build + "/biomatch", *words, *self.connection(who, purpose), **options)

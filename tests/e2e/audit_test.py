@@ -32,8 +32,7 @@ class Audited(Served):
         return path
 
     def connection(self, daemon):
-        return ("--target=127.0.0.1:%d" % daemon.port, "--ca=" + self.path("pki/ca.pem"),
-                "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key"))
+        return self.client_options(daemon.port)
 
     def offline(self, command, *arguments):
         return self.biomatch(command, *arguments, "--public-key=" + self.path("audit.pem"))

@@ -30,16 +30,10 @@ class BackupStreamTest(Served):
 
     def setUp(self):
         super().setUp()
-        self.assertEqual(run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path("backup.key")).returncode, 0)
-        self.assertEqual(run("openssl", "pkey", "-in", self.path("backup.key"), "-pubout", "-out",
-                             self.path("backup.pub")).returncode, 0)
-        with open(self.path("backup.pub"), "rb") as file:
-            self.key = file.read()
+        self.key = self.key_pair("backup")
 
     def ask(self, *arguments, purpose="keeper"):
-        return run(BUILD + "/biomatch", "backup", *arguments, "--purpose=" + purpose,
-                   "--target=127.0.0.1:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),
-                   "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key"))
+        return run(BUILD + "/biomatch", "backup", *arguments, "--purpose=" + purpose, *self.client_options(self.daemon.port))
 
     def stream(self, key=None, purpose="keeper", client=None):
         method = (client or self.office).channel.unary_stream(

@@ -19,10 +19,7 @@ class BackupTest(Served):
     def setUp(self):
         super().setUp()
         for name in ("backup", "other"):
-            self.assertEqual(run("openssl", "genpkey", "-algorithm", "X25519", "-out",
-                                 self.path(name + ".key")).returncode, 0)
-            self.assertEqual(run("openssl", "pkey", "-in", self.path(name + ".key"), "-pubout", "-out",
-                                 self.path(name + ".pub")).returncode, 0)
+            self.key_pair(name)
 
     def bad(self, status, text, *arguments):
         done = self.biomatchd(*arguments)
@@ -36,9 +33,7 @@ class BackupTest(Served):
     def galleries(self):
         """How many galleries the restored store of the place has, asked of a daemon on it."""
         daemon = self.start()
-        found = run(BUILD + "/biomatch", "gallery", "list", "--purpose=office", "--target=127.0.0.1:%d" % daemon.port,
-                    "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/admin.pem"),
-                    "--key=" + self.path("pki/admin.key"))
+        found = run(BUILD + "/biomatch", "gallery", "list", "--purpose=office", *self.client_options(daemon.port))
         self.assertEqual(daemon.stop(), 0)
         self.assertEqual(found.returncode, 0, found.stderr)
         return found.stdout

@@ -341,11 +341,10 @@ class IdsTest(Captures):
         self.put("b765432 (1)", self.bea, "older")
         self.biomatch("gallery", "ids", "people", *RULE)
         self.put(SPELLINGS[0], self.young, "1")
-        run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path("own.key"))
-        run("openssl", "pkey", "-in", self.path("own.key"), "-pubout", "-out", self.path("own.pem"))
+        self.key_pair("own")
         for write, read in (("--dump", "--load"), ("--backup", "--restore")):
             self.assertEqual(self.daemon.stop(), 0)
-            for option, key in ((write, "--key=" + self.path("own.pem")), (read, "--key=" + self.path("own.key"))):
+            for option, key in ((write, "--key=" + self.path("own.pub")), (read, "--key=" + self.path("own.key"))):
                 done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), option, self.path(write[2:]), key)
                 self.assertEqual(done.returncode, 0, done.stderr)
                 if option == write:

@@ -213,8 +213,7 @@ class CasesTest(Cases):
         self.fsck()
 
     def subject(self, who, *command):
-        done = run(BUILD + "/biomatch", "subject", *command, "--purpose=office", "--target=127.0.0.1:%d" % self.daemon.port,
-                   "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/%s.pem" % who), "--key=" + self.path("pki/%s.key" % who))
+        done = run(BUILD + "/biomatch", "subject", *command, "--purpose=office", *self.client_options(self.daemon.port, who))
         self.assertEqual(done.returncode, 0, done.stderr)
 
     def test_in_the_export_of_a_subject(self):
@@ -226,9 +225,8 @@ class CasesTest(Cases):
             refuse_duplicates=True), enrolment.EnrolResponse)
         self.claim(own)
         self.decide(own)
-        key, public, export = (self.path(name) for name in ("fay.key", "fay.pem", "fay.export"))
-        run("openssl", "genpkey", "-algorithm", "X25519", "-out", key)
-        run("openssl", "pkey", "-in", key, "-pubout", "-out", public)
+        key, public, export = (self.path(name) for name in ("fay.key", "fay.pub", "fay.export"))
+        self.key_pair("fay")
         self.subject("admin", "approve-export", "people", "fay", public)
         self.subject("second", "export", "people", "fay", public, export)
         held = run(BUILD + "/biomatch", "subject", "read-export", export, key).stdout
@@ -238,8 +236,7 @@ class CasesTest(Cases):
         self.assertNotIn('"bob"', held)
 
     def command(self, *command):
-        return [BUILD + "/biomatch", "cases", *command, "--purpose=desk", "--target=127.0.0.1:%d" % self.daemon.port,
-                "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key")]
+        return [BUILD + "/biomatch", "cases", *command, "--purpose=desk", *self.client_options(self.daemon.port)]
 
     def cli(self, *command):
         return run(*self.command(*command))

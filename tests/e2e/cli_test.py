@@ -97,8 +97,7 @@ class AnnotateTest(Served):
     workers = 1
 
     def asks(self, *command):
-        return run(BUILD + "/biomatch", *command, "--purpose=gate", "--target=localhost:%d" % self.daemon.port,
-                   "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/lane.pem"), "--key=" + self.path("pki/lane.key"))
+        return run(BUILD + "/biomatch", *command, "--purpose=gate", *self.client_options(self.daemon.port, "lane", host="localhost"))
 
     def colours(self, name):
         """The colour of the bar with the decision, and how much of the rest has it: boxes and landmarks."""
@@ -136,8 +135,7 @@ class AnnotateTest(Served):
 
 class FolderTest(Served):
     def lane_asks(self, *command):
-        return [BUILD + "/biomatch", *command, "--purpose=gate", "--target=localhost:%d" % self.daemon.port,
-                "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/lane.pem"), "--key=" + self.path("pki/lane.key")]
+        return [BUILD + "/biomatch", *command, "--purpose=gate", *self.client_options(self.daemon.port, "lane", host="localhost")]
 
     def enrol(self, name="faces", status=0):
         done = run(*self.lane_asks("enrol", "people", self.path(name)))

@@ -162,9 +162,7 @@ class ClusterTest(Served):
             self.enrol(c, "another", request_id="s0")
         self.assertEqual(told(caught.exception)[0], "REQUEST_ID_REUSED")
         # Who has approved an export at one node is known at all.
-        run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path("x.key"))
-        key = run("openssl", "pkey", "-in", self.path("x.key"), "-pubout").stdout.encode()
-        wanted = {"purpose": "office", "gallery": "people", "subject_id": "s1", "recipient_key": key}
+        wanted = {"purpose": "office", "gallery": "people", "subject_id": "s1", "recipient_key": self.key_pair("x")}
         refused(self, grpc.StatusCode.FAILED_PRECONDITION, "APPROVAL_MISSING", "", c.office.call,
                 ADMIN + "ExportSubject", admin.ExportSubjectRequest(**wanted), admin.ExportSubjectResponse)
         a.office.call(ADMIN + "ApproveSubjectExport", admin.ApproveSubjectExportRequest(request_id="approve", **wanted),
@@ -655,8 +653,7 @@ class ClusterTest(Served):
             writer.start()
         wait_for(lambda: a.daemon.metrics()["biomatch_changes_total"] > 10, "writes")
         taken = run(BUILD + "/biomatch", "backup", self.path("backup.pub"), self.path("a.backup"), "--purpose=keeper",
-                    "--target=127.0.0.1:%d" % a.daemon.port, "--ca=" + self.path("pki/ca.pem"),
-                    "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key"))
+                    *self.client_options(a.daemon.port))
         done.set()
         for writer in writers:
             writer.join(WAIT)

@@ -439,8 +439,7 @@ class Strain(Busy):
         with stopped(workers):
             clients = [subprocess.Popen([
                 BUILD + "/biomatch", "verify", "people", "subject-a", PEOPLE + "/ada/01.jpg", "--purpose=gate",
-                "--target=localhost:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),
-                "--cert=" + self.path("pki/lane.pem"), "--key=" + self.path("pki/lane.key")]) for _ in range(4)]
+                *self.client_options(self.daemon.port, "lane", host="localhost")]) for _ in range(4)]
             wait_for(lambda: connections() == peers + 4, "the clients' connections")
             for client in clients:
                 client.kill()

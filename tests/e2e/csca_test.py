@@ -93,8 +93,7 @@ class CscaTest(Served):
             with open(self.path(name), "wb") as file:
                 file.write(data)
         done = run(BUILD + "/biomatch", "verify-document", self.path("dg2"), self.path("sod"), os.path.join(PEOPLE, "ada/01.jpg"),
-                   "--dg1=" + self.path("dg1"), "--purpose=gate", "--target=localhost:%d" % self.daemon.port,
-                   "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/lane.pem"), "--key=" + self.path("pki/lane.key"))
+                   "--dg1=" + self.path("dg1"), "--purpose=gate", *self.client_options(self.daemon.port, "lane", host="localhost"))
         self.assertEqual(done.returncode, 3, done.stdout + done.stderr)
         self.assertRegex(done.stdout, r"document +ISSUING_STATE \(undetermined\), UT\nremark +REVOCATION_UNCHECKED\n")
         os.remove(self.path("dg1"))

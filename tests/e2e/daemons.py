@@ -105,9 +105,7 @@ class Site(Folder):
         return self.ask_as("admin", "office", *command)
 
     def ask_as(self, endpoint, purpose, *command):
-        return run(BUILD + "/biomatch", *command, "--purpose=" + purpose, "--target=127.0.0.1:%d" % self.port,
-                   "--ca=" + self.place.path("pki/ca.pem"), "--cert=" + self.place.path("pki/%s.pem" % endpoint),
-                   "--key=" + self.place.path("pki/%s.key" % endpoint))
+        return run(BUILD + "/biomatch", *command, "--purpose=" + purpose, *self.place.client_options(self.port, endpoint))
 
     def role(self):
         metrics = self.daemon.metrics()

@@ -78,8 +78,7 @@ class Office(Served):
             purpose="policy", request_id="r%d" % next(self.requests), number=number, **more), policy.ApprovePolicyResponse).version
 
     def command(self, name, *words):
-        return [BUILD + "/biomatch", *words, "--target=127.0.0.1:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),
-                "--cert=" + self.path("pki/%s.pem" % name), "--key=" + self.path("pki/%s.key" % name)]
+        return [BUILD + "/biomatch", *words, *self.client_options(self.daemon.port, name)]
 
     def complaint(self, old, new, name="biomatchd.yaml"):
         """What --check-config says of one change."""

@@ -71,8 +71,7 @@ class DocumentsTest(Served):
             with open(self.path(name), "wb") as file:
                 file.write(data)
             done = run(BUILD + "/biomatch", "compare", os.path.join(PEOPLE, "ada/01.jpg"), self.path(name), "--json",
-                       "--purpose=gate", "--target=localhost:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),
-                       "--cert=" + self.path("pki/lane.pem"), "--key=" + self.path("pki/lane.key"))
+                       "--purpose=gate", *self.client_options(self.daemon.port, "lane", host="localhost"))
             self.assertEqual(done.returncode, status, done.stdout + done.stderr)
             if status:
                 self.assertIn("DOCUMENT_FACE", done.stdout + done.stderr)

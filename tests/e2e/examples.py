@@ -125,8 +125,7 @@ class Language:
 
     def receipts(self, found):
         done = run(BUILD + "/biomatch", "audit", "export", self.path("audit.log"), "--purpose=office",
-                   "--target=127.0.0.1:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),
-                   "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key"))
+                   *self.client_options(self.daemon.port))
         self.assertEqual(done.returncode, 0, done.stderr)
         for receipt in found:
             done = run(BUILD + "/biomatch", "audit", "prove", self.path("audit.log"), receipt.strip(),

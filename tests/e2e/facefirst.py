@@ -102,8 +102,7 @@ class Lanes(Served):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def biomatch(self, *words, name="admin", status=0):
-        done = run(BUILD + "/biomatch", *words, "--target=localhost:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),
-                   "--cert=" + self.path("pki/%s.pem" % name), "--key=" + self.path("pki/%s.key" % name), cwd=self.dir)
+        done = run(BUILD + "/biomatch", *words, *self.client_options(self.daemon.port, name, host="localhost"), cwd=self.dir)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
@@ -118,10 +117,9 @@ class Lanes(Served):
     def held_of(self, subject):
         """The subject's own export."""
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/second"), "biomatch://example/test/admin/2")
-        run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path("own.key"))
-        run("openssl", "pkey", "-in", self.path("own.key"), "-pubout", "-out", self.path("own.pem"))
-        self.biomatch("subject", "approve-export", "people", subject, "own.pem", "--purpose=office")
-        self.biomatch("subject", "export", "people", subject, "own.pem", "export", "--purpose=office", name="second")
+        self.key_pair("own")
+        self.biomatch("subject", "approve-export", "people", subject, "own.pub", "--purpose=office")
+        self.biomatch("subject", "export", "people", subject, "own.pub", "export", "--purpose=office", name="second")
         return json.loads(run(BUILD + "/biomatch", "subject", "read-export", self.path("export"), self.path("own.key")).stdout)
 
     def entries(self, operation):

@@ -40,8 +40,7 @@ class GrowthTest(Served):
                 enrolment.EnrolResponse)
 
     def command(self, *words):
-        return [BUILD + "/biomatch", *words, "--purpose=twins", "--target=127.0.0.1:%d" % self.daemon.port,
-                "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key")]
+        return [BUILD + "/biomatch", *words, "--purpose=twins", *self.client_options(self.daemon.port)]
 
     def duplicates(self, *options, status=0):
         done = run(*self.command("duplicates", "people", *options))

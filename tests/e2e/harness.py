@@ -130,17 +130,21 @@ def own_port(case):
 
 
 class Daemon:
-    """A daemon that runs in a Folder. Unless the test calls stop(), it is killed when the test ends."""
+    """A daemon that runs in a Folder. Unless the test calls stop(), it is killed when the test ends.
 
-    def __init__(self, place, *, build=BUILD, environment=None, prefix=(), **options):
+    A supervised one is started as by systemd: its log continues, it may fail to start, and its supervisor ends it."""
+
+    def __init__(self, place, *, build=BUILD, environment=None, prefix=(), supervised=False, **options):
         self.port_file = place.path("port")
         self.log_path = place.path("log")
         with contextlib.suppress(FileNotFoundError):
             os.unlink(self.port_file)  # A killed daemon leaves its file, which would end the wait below too early.
-        with open(self.log_path, "w", encoding="utf-8") as log:
+        with open(self.log_path, "a" if supervised else "w", encoding="utf-8") as log:
             self.process = subprocess.Popen(
                 [*prefix, build + "/biomatchd", "--config", place.path("biomatchd.yaml"), "--port-file", self.port_file],
                 stdin=subprocess.DEVNULL, stderr=log, env={**os.environ, **(environment or {})}, **options)
+        if supervised:
+            return
         place.addCleanup(self.stop, signal.SIGKILL)
         wait_for(lambda: os.path.exists(self.port_file) or self.process.poll() is not None, "the daemon's start")
         if self.process.poll() is not None:
@@ -248,11 +252,13 @@ class Folder:
         os.mkdir(self.path("store"), 0o700)
 
     def key_pair(self, name):
-        """Makes NAME.pub, for which backups, dumps and exports are sealed, and NAME.key, which opens them."""
+        """Makes NAME.pub, for which backups, dumps and exports are sealed, and NAME.key, which opens them. Returns the former."""
         key = self.path(name + ".key")
         for words in (["genpkey", "-algorithm", "X25519", "-out", key], ["pkey", "-in", key, "-pubout", "-out", self.path(name + ".pub")]):
             done = run("openssl", *words)
             assert done.returncode == 0, done
+        with open(self.path(name + ".pub"), "rb") as file:
+            return file.read()
 
 
 class Place(Folder, unittest.TestCase):
@@ -291,11 +297,14 @@ class Place(Folder, unittest.TestCase):
     def start(self, **options):
         return Daemon(self, **options)
 
+    def client_options(self, port, who="admin", host="127.0.0.1"):
+        """The options with which `biomatch` calls a daemon, with the certificate pki/WHO.pem."""
+        return ["--target=%s:%d" % (host, port), "--ca=" + self.path("pki/ca.pem"),
+                "--cert=" + self.path("pki/%s.pem" % who), "--key=" + self.path("pki/%s.key" % who)]
+
     def ask(self, daemon, *command):
         """The exit status of `biomatch`, as the admin."""
         return self.ask_for(daemon, *command).returncode
 
     def ask_for(self, daemon, *command):
-        return run(BUILD + "/biomatch", *command, "--target=127.0.0.1:%d" % daemon.port,
-                   "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/admin.pem"),
-                   "--key=" + self.path("pki/admin.key"))
+        return run(BUILD + "/biomatch", *command, *self.client_options(daemon.port))

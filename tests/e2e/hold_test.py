@@ -33,8 +33,7 @@ class HoldTest(Served):
         self.cli("gallery", "list", purpose="office")
 
     def cli(self, *command, purpose="court"):
-        done = run(BUILD + "/biomatch", *command, "--json", "--purpose=" + purpose, "--target=127.0.0.1:%d" % self.daemon.port,
-                   "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key"))
+        done = run(BUILD + "/biomatch", *command, "--json", "--purpose=" + purpose, *self.client_options(self.daemon.port))
         return done.returncode, json.loads(done.stdout)
 
     def visit(self, subject, request_id):

@@ -96,8 +96,7 @@ class ImageTest(Served):
         self.fsck()
         self.daemon = self.start()
         done = run(BUILD + "/biomatch", "subject", "image", "people", "ada", "first", self.path("out.jpg"), "--purpose=review",
-                   "--target=127.0.0.1:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),
-                   "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key"))
+                   *self.client_options(self.daemon.port))
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual((read(self.path("out.jpg")), os.stat(self.path("out.jpg")).st_mode & 0o777), (self.picture, 0o600))
 
@@ -138,13 +137,11 @@ class ImageTest(Served):
         for n, data in enumerate(large):
             self.register("ada", picture(data), "%d" % n, encounter_type="%d" % n)
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/second"), "biomatch://example/test/admin/2")
-        self.assertEqual(run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path("own.key")).returncode, 0)
-        self.assertEqual(run("openssl", "pkey", "-in", self.path("own.key"), "-pubout", "-out", self.path("own.pem")).returncode, 0)
+        self.key_pair("own")
         for who, command in (("admin", "approve-export"), ("second", "export")):
-            done = run(BUILD + "/biomatch", "subject", command, "people", "ada", self.path("own.pem"),
+            done = run(BUILD + "/biomatch", "subject", command, "people", "ada", self.path("own.pub"),
                        *([self.path("export")] if command == "export" else []), "--purpose=office",
-                       "--target=127.0.0.1:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),
-                       "--cert=" + self.path("pki/%s.pem" % who), "--key=" + self.path("pki/%s.key" % who))
+                       *self.client_options(self.daemon.port, who))
             self.assertEqual(done.returncode, 0, done.stderr)
         parts = [json.loads(run(BUILD + "/biomatch", "subject", "read-export", self.path(name), self.path("own.key")).stdout)
                  for name in ("export", "export.2", "export.3")]
@@ -155,8 +152,7 @@ class ImageTest(Served):
     def test_dumped_and_loaded(self):
         self.register("ada", picture(self.picture), "1", encounter_type="a")
         self.register("ada", picture(self.ada[1]), "2", encounter_type="b")
-        self.assertEqual(run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path("a.key")).returncode, 0)
-        self.assertEqual(run("openssl", "pkey", "-in", self.path("a.key"), "-pubout", "-out", self.path("a.pub")).returncode, 0)
+        self.key_pair("a")
         self.assertEqual(self.daemon.stop(), 0)
         self.tool("--dump=" + self.path("dump"), "--key=" + self.path("a.pub"))
         shutil.rmtree(self.path("store"))

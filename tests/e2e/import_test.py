@@ -34,8 +34,7 @@ class ImportTest(Served):
         self.template = self.lane.extract(self.ada[0])
 
     def command(self, *words: str, purpose: str = "gate") -> list[str]:
-        return [BUILD + "/biomatch", *words, "--purpose=" + purpose, "--target=localhost:%d" % self.daemon.port, "--timeout=3m",
-                "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/lane.pem"), "--key=" + self.path("pki/lane.key")]
+        return [BUILD + "/biomatch", *words, "--purpose=" + purpose, "--timeout=3m", *self.client_options(self.daemon.port, "lane", "localhost")]
 
     def cli(self, *words: str, status: int = 0, purpose: str = "gate", cwd: str = ".") -> str:
         done = run(*self.command(*words, purpose=purpose), cwd=self.path(cwd), errors="replace")

@@ -7,7 +7,6 @@ import json
 import os
 import re
 import shutil
-import signal
 import unittest
 from typing import Any
 
@@ -16,7 +15,7 @@ import requests
 from google.protobuf import json_format
 
 import http2
-from harness import ROOT, WAIT, needs, run, wait_for
+from harness import ROOT, WAIT, needs, run, stopped, wait_for
 from json_calls import TYPE, UNARY, Json, JsonServed, image
 from messages import audit
 from served import ADMIN, ENROLMENT, MATCHING, PEOPLE, POLICY, picture, read, told
@@ -144,14 +143,11 @@ class ClientsTest(Calls):
         self.lane.enrol("ada", picture(self.ada[0]))
         worker, = self.daemon.workers()
         idle, busy, body = self.connect(), self.connect(), json.dumps({**ADA, "probe": image(self.ada[1])})
-        os.killpg(worker, signal.SIGSTOP)
-        try:
+        with stopped([worker]):
             busy.request("POST", VERIFY, body, TYPE)
             wait_for(lambda: self.held() == len(body), "the request to be counted")
             self.daemon.process.terminate()
             self.assertEqual(idle.sock.recv(1), b"")
-        finally:
-            os.killpg(worker, signal.SIGCONT)
         self.assertEqual(json.load(busy.getresponse())["decision"], "DECISION_MATCH")
         self.assertEqual(self.daemon.process.wait(WAIT), 0)
 

@@ -18,7 +18,7 @@ import subprocess
 import sys
 import tempfile
 
-from harness import BUILD, PACK, ROOT, WAIT, fetch, run, samples, wait_for
+from harness import BUILD, PACK, ROOT, WAIT, Daemon, Folder, fetch, run, samples, wait_for
 
 DIR = "/dev/shm"
 ETCD = os.path.join(ROOT, "build/etcd/usr/bin/etcd")
@@ -106,7 +106,7 @@ def slow_disk(ms):
     return {"LD_PRELOAD": BUILD + "/tests/e2e/slow.so", "SLOW_MS": str(ms), "ASAN_OPTIONS": "verify_asan_link_order=0"}
 
 
-class Machine:
+class Machine(Folder):
     """One of the cluster's machines. Its directory has what an installed one keeps in /etc and /var."""
 
     def __init__(self, cluster, number):
@@ -117,12 +117,9 @@ class Machine:
         os.mkdir(self.dir)
         do("mount", "-t", "tmpfs", "-o", "mode=755,size=2g", self.name, self.dir)
 
-    def path(self, name):
-        return os.path.join(self.dir, name)
-
     def boot(self):
         """Makes the machine: its own /etc/patroni, /etc/hosts, /run and /var/lib/postgresql, and both links."""
-        for name in ("patroni", "run", "postgresql", "etcd", "biomatchd/store"):
+        for name in ("patroni", "run", "postgresql", "etcd", "store"):
             os.makedirs(self.path(name))
         # Another name has all servers, the first of which is lost for good.
         write(self.path("hosts"), "127.0.0.1 localhost\n10.9.0.99 servers\n" + "".join(
@@ -172,19 +169,11 @@ class Machine:
                                    "patroni", "/etc/patroni/config.yml", user="postgres")
 
     def start_daemon(self, variables=None):
-        port = self.path("port")
-        if os.path.exists(port):
-            os.unlink(port)
-        self.daemon = self.launch("biomatchd.log", variables or {}, BUILD + "/biomatchd", "--config",
-                                  self.path("biomatchd/biomatchd.yaml"), "--port-file", port)
-
-    def biomatchd(self, *arguments):
-        """Runs the daemon's program for a command of an operator, and returns what it printed."""
-        return self.do(BUILD + "/biomatchd", "--config", self.path("biomatchd/biomatchd.yaml"), *arguments)
+        self.daemon = Daemon(self, environment=variables, prefix=self.inside(), supervised=True)
 
     def digest(self):
         """Where the store is and what it holds, once every record was checked."""
-        return re.search(r"^change \d+: [0-9a-f]{64}$", self.biomatchd("--fsck"), re.M).group(0)
+        return re.search(r"^change \d+: [0-9a-f]{64}$", self.offline("--fsck"), re.M).group(0)
 
     def page(self, path):
         """The status and the body of a page of the operators' port; 0 if it doesn't answer."""
@@ -203,16 +192,12 @@ class Machine:
 
     def diverged(self):
         """Whether the node has what the log lost. Such a node stops answering, and does not start again."""
-        if self.daemon.poll() is None:
+        if self.daemon.process.poll() is None:
             return "LOG_DIVERGED" in self.page("/readyz")[1]
-        return "which the shared log does not have" in self.log()[-200:]
+        return "which the shared log does not have" in self.daemon.log()[-200:]
 
     def metrics(self):
         return samples(self.page("/metrics")[1])
-
-    def log(self, name="biomatchd.log"):
-        with open(self.path(name), encoding="utf-8") as file:
-            return file.read()
 
     def psql(self, sql, database="postgres", **options):
         """Asks the machine's own PostgreSQL as its administrator."""
@@ -278,15 +263,13 @@ class Machine:
             self.start_etcd()
         if self.patroni.poll() is not None:
             self.start_patroni()
-        if self.daemon.poll() is None and "STORE_READ_ONLY" in self.page("/readyz")[1]:
-            self.daemon.kill()
-            self.daemon.wait(WAIT)
-        if self.daemon.poll() is not None and not self.diverged():
+        if self.daemon.process.poll() is None and "STORE_READ_ONLY" in self.page("/readyz")[1]:
+            self.daemon.stop(signal.SIGKILL)
+        if self.daemon.process.poll() is not None and not self.diverged():
             self.start_daemon()
 
     def restart_daemon(self, variables=None):
-        self.daemon.kill()
-        self.daemon.wait(WAIT)
+        self.daemon.stop(signal.SIGKILL)
         self.start_daemon(variables)
 
     def processes(self):
@@ -305,16 +288,14 @@ class Machine:
         while self.processes():
             for pid in self.processes():
                 signal_to(pid, signal.SIGKILL)
-        for process in (self.etcd, self.patroni, self.daemon):
+        for process in (self.etcd, self.patroni, self.daemon and self.daemon.process):
             if process:
                 process.wait(WAIT)
 
-    def empty_store(self):
-        """Lets the node begin anew with what the log has."""
-        self.daemon.kill()
-        self.daemon.wait(WAIT)
-        shutil.rmtree(self.path("biomatchd/store"))
-        os.mkdir(self.path("biomatchd/store"))
+    def begin_anew(self):
+        """Lets the node begin with an empty store and what the log has."""
+        self.daemon.stop(signal.SIGKILL)
+        self.empty_store()
         self.start_daemon()
 
     def start(self):
@@ -369,9 +350,9 @@ class Cluster:
             text = text.replace(old, new)
         write(machine.path("patroni/config.yml"), text)
         for name in ("pki", "store.key", "policy.yaml"):
-            os.symlink(self.path(name), machine.path("biomatchd/" + name))
-        self.cert("audit", machine.path("biomatchd/audit"))
-        write(machine.path("biomatchd/pgpass"), "*:*:*:biomatch:%s\n" % self.password("biomatch"), 0o600)
+            os.symlink(self.path(name), machine.path(name))
+        self.cert("audit", machine.path("audit"))
+        write(machine.path("pgpass"), "*:*:*:biomatch:%s\n" % self.password("biomatch"), 0o600)
         self.write_daemon_configuration(machine)
 
     def write_daemon_configuration(self, machine, **options):
@@ -379,10 +360,10 @@ class Cluster:
         options = {"node": machine.name, **self.options, **options}
         conninfo = ("host=%s dbname=biomatch user=biomatch target_session_attrs=read-write sslmode=verify-full sslrootcert=%s "
                     "passfile=%s connect_timeout=2 tcp_user_timeout=3000 keepalives_idle=1 keepalives_interval=1 keepalives_count=3"
-                    % (",".join(NAMES), self.path("pki/ca.pem"), machine.path("biomatchd/pgpass")))
+                    % (",".join(NAMES), self.path("pki/ca.pem"), machine.path("pgpass")))
         if machine is self.machines[-1]:
             conninfo = conninfo.replace(",".join(NAMES), "servers").replace("target_session_attrs=read-write ", "")
-        write(machine.path("biomatchd/biomatchd.yaml"),
+        write(machine.path("biomatchd.yaml"),
               "server:\n  listen: 0.0.0.0:8443\nops:\n  listen: 0.0.0.0:8444\n"
               "store:\n  path: store\n  map_size: 8GiB\n  log: postgresql\n  postgresql:\n    conninfo: %s\n%s"
               "face:\n  pack: %s\n  program: %s/biomatch-face\n  workers: 1\n  start: 5m\n  run: 1m\n"
@@ -430,8 +411,8 @@ class Cluster:
         for machine in self.machines:
             machine.start_daemon(**options)
         for machine in self.machines:
-            wait_for(lambda machine=machine: machine.ready() or machine.daemon.poll() is not None, "a daemon to serve")
-            assert machine.daemon.poll() is None, machine.log()
+            wait_for(lambda machine=machine: machine.ready() or machine.daemon.process.poll() is not None, "a daemon to serve")
+            assert machine.daemon.process.poll() is None, machine.daemon.log()
 
     def primary(self):
         """The machine whose PostgreSQL takes writes."""

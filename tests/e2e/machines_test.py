@@ -9,6 +9,7 @@ import glob
 import os
 import random
 import shutil
+import signal
 import sys
 import threading
 import time
@@ -194,8 +195,7 @@ class Faults:
 
     def fault_kill_daemon(self):
         machine = self.any()
-        machine.daemon.kill()
-        machine.daemon.wait(WAIT)
+        machine.daemon.stop(signal.SIGKILL)
         yield machine
 
     def fault_kill_postmaster(self):
@@ -326,7 +326,7 @@ class MachinesTest(unittest.TestCase):
     def keep(self):
         """Saves the logs of a test that has failed."""
         for machine in self.cluster.machines:
-            for path in glob.glob(machine.path("*.log")):
+            for path in glob.glob(machine.path("*log")):
                 shutil.copy(path, os.path.join(self.kept, machine.name + "-" + os.path.basename(path)))
 
     def holds(self, found, expected):
@@ -363,7 +363,7 @@ class MachinesTest(unittest.TestCase):
         diverged = [machine for machine in self.cluster.machines if machine.diverged()]
         wrong = ["%s holds what the log has lost" % machine.name for machine in diverged]
         for machine in diverged:
-            machine.empty_store()
+            machine.begin_anew()
         self.whole()
         wait_for(lambda: len({machine.metrics()["biomatch_changes_total"] for machine in self.cluster.machines}) == 1,
                  "the machines to be at one place")
@@ -378,8 +378,8 @@ class MachinesTest(unittest.TestCase):
             exports.append(machine.path("export-%d" % time.monotonic_ns()))
             machines.do(BUILD + "/biomatch", "audit", "export", exports[-1], "--purpose=office", "--target=%s:8443" % machine.name,
                         "--ca=" + path("pki/ca.pem"), "--cert=" + path("pki/admin.pem"), "--key=" + path("pki/admin.key"))
-            machines.do(BUILD + "/biomatch", "audit", "verify", exports[-1], "--public-key=" + machine.path("biomatchd/audit.pem"))
-        keys = ["--public-key=" + machine.path("biomatchd/audit.pem") for machine in self.cluster.machines]
+            machines.do(BUILD + "/biomatch", "audit", "verify", exports[-1], "--public-key=" + machine.path("audit.pem"))
+        keys = ["--public-key=" + machine.path("audit.pem") for machine in self.cluster.machines]
         receipts = [op["receipt"] for op in self.history.done if op["result"] == "ok" and "receipt" in op]
         wrong = ["no audit log has the entry " + receipt for receipt in random.sample(receipts, min(20, len(receipts)))
                  if not any(run(BUILD + "/biomatch", "audit", "prove", export, receipt, *keys).returncode == 0 for export in exports)]
@@ -399,10 +399,10 @@ class MachinesTest(unittest.TestCase):
         asker.node, asker.endpoint.timeout = cluster.machines.index(writer), WAIT
         thread = threading.Thread(target=asker.enrol)
         thread.start()
-        refusals = reader.log().count("log_lost")
+        refusals = reader.daemon.log().count("log_lost")
         # Another node has tried to follow by then, whether it applied the enrolment or not.
         wait_for(lambda: primary.try_psql(*CANCEL) and not thread.is_alive() and (
-            reader.metrics()["biomatch_changes_total"] == 3 or reader.log().count("log_lost") > refusals + 1), "the other node")
+            reader.metrics()["biomatch_changes_total"] == 3 or reader.daemon.log().count("log_lost") > refusals + 1), "the other node")
         self.assertEqual(primary.psql("SELECT count(*) FROM biomatch.entry", "biomatch"), "3")
         first = self.history.done[0]
         asker.node, asker.endpoint.seen = cluster.machines.index(reader), 0

@@ -22,9 +22,9 @@ import grpc
 
 from country import Country
 from facefirst import LANES, LOOSE, Walk
-from harness import BUILD, ROOT, run, wait_for
+from harness import BUILD, ROOT, wait_for
 from messages import admin, analysis, cases, common, enrolment, health, lanes, matching
-from served import ADMIN, ANALYSIS, ENROLMENT, MATCHING, POLICY, Client, Served, dg2, picture, read, told
+from served import ADMIN, ANALYSIS, ENROLMENT, MATCHING, POLICY, Client, Served, dg2, picture, told
 
 SHARE = int(os.environ.get("MEMORY_SHARE", "60"))
 # What may be said of a call that found no memory: never a decision, or that something is not there or not allowed.
@@ -152,9 +152,7 @@ class CallsTest(MemoryTest):
         self.template = common.Probe(template=self.lane.extract(self.ada[0]))
         self.lane.enrol("ada", self.template)
         self.cert("endpoint", self.path("pki/ca"), self.path("pki/second"), "biomatch://example/test/admin/2")
-        self.assertEqual(run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path("key")).returncode, 0)
-        self.assertEqual(run("openssl", "pkey", "-in", self.path("key"), "-pubout", "-out", self.path("key.pub")).returncode, 0)
-        self.recipient = read(self.path("key.pub"))
+        self.recipient = self.key_pair("key")
         self.made = self.refused_calls = self.restarts = 0
 
     def verify(self, probe):

@@ -13,7 +13,7 @@ import unittest
 import grpc
 
 from facefirst import tableau
-from harness import MODEL, PACK, ROOT, wait_for
+from harness import MODEL, PACK, ROOT, stopped, wait_for
 from messages import admin, common, enrolment
 from served import ADMIN, ENROLMENT, Client, picture, read
 from staging import Models, Staged
@@ -158,17 +158,10 @@ class StagedTest(Staged):
         self.assertEqual(self.daemon.stop(), 0)
         self.fsck()
 
-    @contextlib.contextmanager
     def second_model_stopped(self):
         workers = [pid for pid in self.daemon.workers() if self.path("next").encode() in read("/proc/%d/cmdline" % pid)]
         self.assertTrue(workers)
-        for pid in workers:
-            os.killpg(pid, signal.SIGSTOP)
-        try:
-            yield
-        finally:
-            for pid in workers:
-                os.killpg(pid, signal.SIGCONT)
+        return stopped(workers)
 
     def test_a_job_follows_its_encounter(self):
         """No picture is kept, so no walk could make up for a job that has lost its encounter."""

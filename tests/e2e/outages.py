@@ -112,8 +112,7 @@ class Outages(Revocable):
         return text
 
     def cli(self, who: str, *command: str) -> subprocess.CompletedProcess[str]:
-        return run(BUILD + "/biomatch", *command, "--target=127.0.0.1:%d" % self.ports[0], "--ca=" + self.path("pki/ca.pem"),
-                   "--cert=" + self.path("pki/%s.pem" % who), "--key=" + self.path("pki/%s.key" % who))
+        return run(BUILD + "/biomatch", *command, *self.client_options(self.ports[0], who))
 
     def enrol(self, subject: str) -> None:
         wait_for(lambda: not self.cli("lane", "enrol", "people", subject, PEOPLE + "/ada/01.jpg", "--purpose=gate").returncode, "an enrolment")

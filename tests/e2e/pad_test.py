@@ -151,9 +151,7 @@ class PadTest(Served):
 
     def entries(self):
         """Those of the audit log that have a liveness."""
-        done = run(BUILD + "/biomatch", "audit", "export", self.path("export"), "--purpose=office",
-                   "--target=127.0.0.1:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),
-                   "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key"))
+        done = run(BUILD + "/biomatch", "audit", "export", self.path("export"), "--purpose=office", *self.client_options(self.daemon.port))
         self.assertEqual(done.returncode, 0, done.stderr)
         entries = map(audit.AuditEntry.FromString, audit.AuditExport.FromString(read(self.path("export"))).entries)
         return [entry for entry in entries if entry.HasField("liveness")]

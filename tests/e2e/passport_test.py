@@ -111,8 +111,7 @@ class PassportTest(Served):
         for name, data in (("dg2", chip), ("sod", self.country.sign(chip)), ("forged", self.country.sign(chip[:-1] + b"\0"))):
             with open(self.path(name), "wb") as file:
                 file.write(data)
-        common_options = ("--purpose=gate", "--target=localhost:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),
-                          "--cert=" + self.path("pki/lane.pem"), "--key=" + self.path("pki/lane.key"))
+        common_options = ("--purpose=gate", *self.client_options(self.daemon.port, "lane", host="localhost"))
         for status, sod, probe, document in ((0, "sod", "ada/01.jpg", "AUTHENTIC"), (1, "sod", "bea/01.jpg", "AUTHENTIC"),
                                              (1, "forged", "ada/01.jpg", "DIGEST")):
             done = run(BUILD + "/biomatch", "verify-document", self.path("dg2"), self.path(sod), os.path.join(PEOPLE, probe),

@@ -169,9 +169,7 @@ class PolicyTest(Served):
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def cli(self, who, *command):
-        return run(BUILD + "/biomatch", "policy", *command, "--purpose=policy", "--target=127.0.0.1:%d" % self.daemon.port,
-                   "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/%s.pem" % who),
-                   "--key=" + self.path("pki/%s.key" % who))
+        return run(BUILD + "/biomatch", "policy", *command, "--purpose=policy", *self.client_options(self.daemon.port, who))
 
     def test_command_line(self):
         self.write("new.yaml", self.text("by-hand", target_fmr="0.01"))

@@ -178,8 +178,7 @@ class PrometheusTest(Served):
                 self.assertTrue([entry for entry in found if math.isfinite(float(entry["value"][1]))], found)
 
     def test_alerts(self):
-        run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path("backup.key"))
-        run("openssl", "pkey", "-in", self.path("backup.key"), "-pubout", "-out", self.path("backup.pub"))
+        self.key_pair("backup")
         done = run(BUILD + "/biomatchd", "--config", self.path("biomatchd.yaml"), "--backup=" + self.path("backup"),
                    "--key=" + self.path("backup.pub"))
         self.assertEqual(done.returncode, 0, done.stderr)

@@ -38,8 +38,7 @@ class Recovery(AuditPlace):
 
     def setUp(self):
         super().setUp()
-        self.good(run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path("backup.key")))
-        self.good(run("openssl", "pkey", "-in", self.path("backup.key"), "-pubout", "-out", self.path("backup.pub")))
+        self.key_pair("backup")
         self.do("CreateGallery", name="people")
         self.face = common.Probe(template=self.lane.extract(read(PEOPLE + "/ada/01.jpg")))
 

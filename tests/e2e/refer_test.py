@@ -22,8 +22,7 @@ class ReferTest(Served):
             purpose=purpose, probe=picture(read(probe)), reference=picture(read(reference))), matching.CompareResponse)
 
     def cli(self, *command):
-        return run(BUILD + "/biomatch", *command, "--purpose=attended", "--target=127.0.0.1:%d" % self.daemon.port,
-                   "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/lane.pem"), "--key=" + self.path("pki/lane.key"))
+        return run(BUILD + "/biomatch", *command, "--purpose=attended", *self.client_options(self.daemon.port, "lane"))
 
     def test_compare(self):
         near, far = self.compare(GWEN, FAY), self.compare(HANA, FAY)

@@ -35,8 +35,7 @@ class RegisterTest(Served):
     policy = POLICY + REGISTER
 
     def cli(self, *command, status=0, form="--json", purpose="register"):
-        done = run(BUILD + "/biomatch", *command, form, "--purpose=" + purpose, "--target=127.0.0.1:%d" % self.daemon.port,
-                   "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key"))
+        done = run(BUILD + "/biomatch", *command, form, "--purpose=" + purpose, *self.client_options(self.daemon.port))
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout
 

@@ -145,8 +145,7 @@ class ReleasedPlace(Place):
         return self.interface.call(self.channels[who], service, method, fields)
 
     def biomatch(self, *command: str, who: str = "admin", purpose: str = "office") -> str:
-        done = run(BUILD + "/biomatch", *command, "--purpose=" + purpose, "--target=127.0.0.1:%d" % self.daemon.port,
-                   "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/%s.pem" % who), "--key=" + self.path("pki/%s.key" % who))
+        done = run(BUILD + "/biomatch", *command, "--purpose=" + purpose, *self.client_options(self.daemon.port, who))
         self.assertEqual(done.returncode, 0, (command, done.stdout, done.stderr))
         return str(done.stdout)
 

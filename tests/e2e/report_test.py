@@ -40,8 +40,7 @@ class ReportTest(Served):
             self.lane.enrol("stranger-%d" % i, picture(stranger))
 
     def report(self, *more, code=0):
-        done = run(BUILD + "/biomatch", "report", "--month=" + MONTH, "--purpose=monthly", "--target=127.0.0.1:%d" % self.daemon.port,
-                   "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key"), *more)
+        done = run(BUILD + "/biomatch", "report", "--month=" + MONTH, "--purpose=monthly", *self.client_options(self.daemon.port), *more)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return done.stdout
 

@@ -169,8 +169,7 @@ class DiskTest(RoomTest):
         def biomatchd(option, file, key, config="biomatchd.yaml"):
             return run(BUILD + "/biomatchd", "--config", self.path(config), option, self.path(file), "--key", self.path(key))
 
-        self.assertEqual(run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path("backup.key")).returncode, 0)
-        self.write("backup.pub", run("openssl", "pkey", "-in", self.path("backup.key"), "-pubout").stdout)
+        self.key_pair("backup")
         self.write("drill.yaml", self.configuration().replace("path: store", "path: store/drill"))
         os.mkdir(self.path("store/drill"), 0o700)
         self.keep_pictures("large", 2, 1100000)
@@ -179,8 +178,7 @@ class DiskTest(RoomTest):
         for done in (biomatchd("--backup", "store/drill/file", "backup.pub"), biomatchd("--dump", "store/drill/file", "backup.pub"),
                      biomatchd("--restore", "elsewhere", "backup.key", "drill.yaml"),
                      run(BUILD + "/biomatch", "backup", self.path("backup.pub"), self.path("store/drill/file"), "--purpose=keeper",
-                         "--target=127.0.0.1:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),
-                         "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key"))):
+                         *self.client_options(self.daemon.port))):
             self.assertNotEqual(done.returncode, 0, done.args)
             self.assertIn("reserve for decisions", done.stderr)
         self.assertEqual((os.listdir(self.path("store/drill")), self.daemon.events("store_room")), ([], 0))

@@ -41,8 +41,7 @@ class RotateTest(Served):
         return client.verify("s%d" % subject, self.probe).raw.score
 
     def connected(self):
-        return ("--purpose=office", "--target=127.0.0.1:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),
-                "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key"))
+        return ("--purpose=office", *self.client_options(self.daemon.port))
 
     def rotate(self):
         return run(BUILD + "/biomatch", "key", "rotate", "people", *self.connected())

@@ -12,7 +12,7 @@ import unittest
 
 import grpc
 
-from harness import BUILD, WAIT, run, wait_for
+from harness import BUILD, WAIT, run, stopped, wait_for
 from messages import admin, analysis, common, enrolment, health, matching, rpc_status
 from served import ADMIN, ANALYSIS, ENROLMENT, GROUP, MATCHING, PEOPLE, Client, Served, picture, png, read, told, until_held
 
@@ -208,14 +208,10 @@ class ServiceTest(Served):
         verify = self.lane.method(MATCHING + "Verify", matching.VerifyResponse)
         request = matching.VerifyRequest(purpose="gate", gallery="people", subject_id="x", probe=picture(self.ada[0]))
         # Nothing is answered before it is cancelled.
-        workers = self.daemon.workers()
-        for worker in workers:
-            os.killpg(worker, signal.SIGSTOP)
-        calls = [verify.future(request, timeout=WAIT) for _ in range(20)]
-        for call in calls[::2]:
-            call.cancel()
-        for worker in workers:
-            os.killpg(worker, signal.SIGCONT)
+        with stopped(self.daemon.workers()):
+            calls = [verify.future(request, timeout=WAIT) for _ in range(20)]
+            for call in calls[::2]:
+                call.cancel()
         for call in calls[1::2]:
             self.assertEqual(call.result().reason, common.REASON_NO_REFERENCE)
         self.assertTrue(all(call.cancelled() for call in calls[::2]))
@@ -281,12 +277,10 @@ class ServiceTest(Served):
                                                response_deserializer=health.HealthCheckResponse.FromString)
         states = watch(health.HealthCheckRequest(), timeout=WAIT)
         self.assertEqual(next(states).status, health.HealthCheckResponse.SERVING)
-        stopped = self.daemon.workers()[0]
-        os.killpg(stopped, signal.SIGSTOP)
-        calls = until_held(lambda: verify.future(request, timeout=WAIT))
-        self.daemon.process.send_signal(signal.SIGTERM)
-        self.assertEqual(next(states).status, health.HealthCheckResponse.NOT_SERVING)
-        os.killpg(stopped, signal.SIGCONT)
+        with stopped(self.daemon.workers()[:1]):
+            calls = until_held(lambda: verify.future(request, timeout=WAIT))
+            self.daemon.process.send_signal(signal.SIGTERM)
+            self.assertEqual(next(states).status, health.HealthCheckResponse.NOT_SERVING)
         self.assertEqual([call.result().reason for call in calls], [common.REASON_NO_REFERENCE] * len(calls))
         self.assertEqual(self.daemon.process.wait(WAIT), 0)
 
@@ -333,8 +327,7 @@ class ServiceTest(Served):
 
     def test_command_line(self):
         base = [BUILD + "/biomatch"]
-        more = ["--target=localhost:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),
-                "--cert=" + self.path("pki/lane.pem"), "--key=" + self.path("pki/lane.key")]
+        more = self.client_options(self.daemon.port, "lane", host="localhost")
         one, two = (os.path.join(PEOPLE, "ada", name) for name in ("01.jpg", "02.jpg"))
         self.write("text.jpg", "no picture")
         for status, command in ((0, ["enrol", "people", "ada", one]), (0, ["verify", "people", "ada", two]),

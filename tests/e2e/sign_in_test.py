@@ -71,9 +71,7 @@ class CertificateTest(Office):
         approved = self.approve(wong, proposed.version.number)
         self.assertEqual((approved.proposer, approved.approver), ("Chan Tai Man", "Wong"))
 
-        run("openssl", "genpkey", "-algorithm", "X25519", "-out", self.path("to.key"))
-        wanted = {"purpose": "office", "gallery": "people", "subject_id": "fay",
-                  "recipient_key": run("openssl", "pkey", "-in", self.path("to.key"), "-pubout").stdout.encode()}
+        wanted = {"purpose": "office", "gallery": "people", "subject_id": "fay", "recipient_key": self.key_pair("to")}
         chan.call(ADMIN + "ApproveSubjectExport", admin.ApproveSubjectExportRequest(request_id="x", **wanted), admin.ApproveSubjectExportResponse)
         export = (ADMIN + "ExportSubject", admin.ExportSubjectRequest(**wanted), admin.ExportSubjectResponse)
         with self.assertRaisesRegex(grpc.RpcError, "approv"):

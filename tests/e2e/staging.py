@@ -76,8 +76,7 @@ class Staged(Models):
         return self.biomatchd("--check-config")
 
     def biomatch(self, *command):
-        return run(BUILD + "/biomatch", *command, "--target=127.0.0.1:%d" % self.daemon.port,
-                   "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key"))
+        return run(BUILD + "/biomatch", *command, *self.client_options(self.daemon.port))
 
     def model(self, *command):
         return self.biomatch("model", *command, "--purpose=office")

@@ -71,8 +71,7 @@ class Crowds(Hostile):
         """In the log, with the reason and the address."""
         self.cert("ca", self.path("pki/other"))
         self.cert("endpoint", self.path("pki/other"), self.path("pki/unknown"), "biomatch://example/hall/lane/7")
-        done = run(BUILD + "/biomatch", "health", "--target=localhost:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"),
-                   "--cert=" + self.path("pki/unknown.pem"), "--key=" + self.path("pki/unknown.key"))
+        done = run(BUILD + "/biomatch", "health", *self.client_options(self.daemon.port, "unknown", host="localhost"))
         self.assertEqual(done.returncode, 5, done.stdout + done.stderr)
         serial = run("openssl", "x509", "-noout", "-serial", "-in", self.path("pki/unknown.pem")).stdout.strip().split("=")[1]
         wait_for(lambda: re.search(r'"handshake_failed","from":"127.0.0.1","reason":"[^"]*certificate[^"]*",'

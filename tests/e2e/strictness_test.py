@@ -44,8 +44,7 @@ class StrictnessTest(Served):
     policy = POLICY + MEASURED
 
     def cli(self, purpose, *command, status=0):
-        done = run(BUILD + "/biomatch", *command, "--purpose=" + purpose, "--target=127.0.0.1:%d" % self.daemon.port,
-                   "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/admin.pem"), "--key=" + self.path("pki/admin.key"))
+        done = run(BUILD + "/biomatch", *command, "--purpose=" + purpose, *self.client_options(self.daemon.port))
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
@@ -59,8 +58,7 @@ class StrictnessTest(Served):
                 os.symlink(path, self.path("faces/%s/%s" % (name, os.path.basename(path))))
         # A few pictures show several people: they are reported, and left out.
         run(BUILD + "/biomatch", "enrol", "people", self.path("faces"), "--jobs=4", "--purpose=moving",
-            "--target=127.0.0.1:%d" % self.daemon.port, "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/admin.pem"),
-            "--key=" + self.path("pki/admin.key"))
+            *self.client_options(self.daemon.port))
         return {name: pictures[2] for name, pictures in people}
 
     def test_measured_gallery(self):

@@ -58,8 +58,7 @@ class TopTest(Served):
         terminal = self.top(self.daemon.port)
         self.assertEqual(terminal.end(), 5)
         self.assertIn("not a biomatchd operators' port", terminal.text())
-        done = run(BUILD + "/biomatch", "health", "--target=127.0.0.1:%d" % self.daemon.ops_port(), "--ca=" + self.path("pki/ca.pem"),
-                   "--cert=" + self.path("pki/lane.pem"), "--key=" + self.path("pki/lane.key"))
+        done = run(BUILD + "/biomatch", "health", *self.client_options(self.daemon.ops_port(), "lane"))
         self.assertEqual(done.returncode, 5)
         self.assertIn("this port does not speak TLS", done.stderr)
 

@@ -92,8 +92,7 @@ class Verdicts(Served):
             purpose="gate", request_id=uuid.uuid4().hex, gallery="people", subject_id=subject), enrolment.DeleteSubjectResponse)
 
     def cli(self, *command, who="admin", purpose="desk", status=0):
-        done = run(BUILD + "/biomatch", *command, "--purpose=" + purpose, "--target=127.0.0.1:%d" % self.daemon.port,
-                   "--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/%s.pem" % who), "--key=" + self.path("pki/%s.key" % who))
+        done = run(BUILD + "/biomatch", *command, "--purpose=" + purpose, *self.client_options(self.daemon.port, who))
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout
 

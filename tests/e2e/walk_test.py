@@ -9,7 +9,7 @@ import unittest
 import grpc
 from PIL import ImageFilter
 
-from harness import PACK, ROOT, SFACE, wait_for
+from harness import PACK, ROOT, SFACE, stopped, wait_for
 from facefirst import LANES, MATCH, NO_MATCH, REFER, Lanes, Walk, opened, outcome, saved, scene
 from messages import common, lanes
 from served import POLICY, picture, png, told
@@ -111,13 +111,10 @@ class WalkTest(Lanes):
 
     def test_frames_beyond_the_window_are_dropped(self):
         walk, data = self.walk(), scene((self.bea, 300, 100))
-        for worker in self.daemon.workers():
-            os.killpg(worker, signal.SIGSTOP)
-        for _ in range(20):
-            walk.send(data)
-        dropped = [walk.read() for _ in range(4)]
-        for worker in self.daemon.workers():
-            os.killpg(worker, signal.SIGCONT)
+        with stopped(self.daemon.workers()):
+            for _ in range(20):
+                walk.send(data)
+            dropped = [walk.read() for _ in range(4)]
         self.assertEqual([(frame.number, frame.error.reason) for frame in dropped], [(n, "OVERLOADED") for n in range(17, 21)])
         self.assertEqual(list(map(outcome, walk.end())), [(MATCH, 0, "bea")])
 

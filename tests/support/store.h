@@ -145,6 +145,31 @@ static inline void test_create_gallery(struct test_store *s, const char *name)
 	assert_int_equal(test_apply(s, &change, &outcome), 0);
 }
 
+/* Fixtures for CMocka. The state is a store, or an allocated struct that begins with one. */
+static inline int test_store_setup(void **state)
+{
+	*state = malloc(sizeof(struct test_store));
+	assert_non_null(*state);
+	test_store_init(*state, 64 << 20);
+	return 0;
+}
+
+static inline int test_gallery_setup(void **state)
+{
+	test_store_setup(state);
+	test_create_gallery(*state, "g");
+	return 0;
+}
+
+static inline int test_store_teardown(void **state)
+{
+	test_store_deinit(*state);
+	free(*state);
+	return 0;
+}
+
+#define STORE_TEST(test, setup) cmocka_unit_test_setup_teardown(test, setup, test_store_teardown)
+
 static inline void test_maintain(struct test_store *s)
 {
 	struct db_txn txn;

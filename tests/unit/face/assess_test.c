@@ -10,15 +10,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "face/face.h"
-#include "match/score/score.h"
+#include "opened.h"
 #include "pixels.h"
 
-#define PACK   "build/packs/faceplugin-0.0.1"
 #define PERSON "build/samples/people/fay/01.jpg"
 
-static struct pack *pack;
-static struct face_engine *engine;
 static struct pixels person;
 static struct face_report plain;
 
@@ -34,12 +30,7 @@ static void look(const struct pixels *p, struct face_report *report)
 
 static int group_setup(void **state)
 {
-	char message[PACK_MESSAGE_LEN];
-
-	(void)state;
-	assert_int_equal(score_init(NULL), 0);
-	assert_int_equal(pack_open(PACK, true, &pack, message), 0);
-	assert_int_equal(face_engine_open(pack, FACE_AUTO, &engine), 0);
+	engine_setup(state);
 	person = read_pixels(PERSON);
 	look(&person, &plain);
 	return 0;
@@ -47,11 +38,8 @@ static int group_setup(void **state)
 
 static int group_teardown(void **state)
 {
-	(void)state;
-	face_engine_close(engine);
-	pack_close(pack);
 	free(person.p);
-	return 0;
+	return engine_teardown(state);
 }
 
 /* The person's picture with every byte changed. */

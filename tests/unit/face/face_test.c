@@ -12,18 +12,14 @@
 
 #include "base/clock.h"
 #include "dg2.h"
-#include "face/face.h"
-#include "match/score/score.h"
+#include "opened.h"
 #include "pixels.h"
 
-#define PACK  "build/packs/faceplugin-0.0.1"
 #define ADA_1 "build/samples/people/ada/01.jpg"
 #define ADA_2 "build/samples/people/ada/02.jpg"
 #define BEA   "build/samples/people/bea/01.jpg"
 #define GROUP "build/samples/group.jpg"
 
-static struct pack *pack;
-static struct face_engine *engine;
 static struct pixels ada;
 /* What lossless files of ada give. */
 static struct face_report reference;
@@ -51,12 +47,7 @@ static float likeness(const struct face_report *a, const struct face_report *b)
 
 static int group_setup(void **state)
 {
-	char message[PACK_MESSAGE_LEN];
-
-	(void)state;
-	assert_int_equal(score_init(NULL), 0);
-	assert_int_equal(pack_open(PACK, true, &pack, message), 0);
-	assert_int_equal(face_engine_open(pack, FACE_AUTO, &engine), 0);
+	engine_setup(state);
 	ada = read_pixels(ADA_1);
 	run_well(encode_png(ada.p, ada.width, ada.height, PNG_FORMAT_BGR), &reference);
 	return 0;
@@ -64,11 +55,8 @@ static int group_setup(void **state)
 
 static int group_teardown(void **state)
 {
-	(void)state;
-	face_engine_close(engine);
-	pack_close(pack);
 	free(ada.p);
-	return 0;
+	return engine_teardown(state);
 }
 
 static void test_people(void **state)

@@ -15,39 +15,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "face/face.h"
-#include "match/score/score.h"
+#include "opened.h"
 #include "pixels.h"
 
-#define PACK   "build/packs/faceplugin-0.0.1"
 #define PEOPLE "build/samples/people/"
 #define STEPS  4
 
 static const char *const people[] = {"ada",  "bea",  "elsa", "fay", "gwen",
 				     "hana", "iris", "june", "lena"};
 #define N_PEOPLE (sizeof(people) / sizeof(people[0]))
-
-static struct pack *pack;
-static struct face_engine *engine;
-
-static int group_setup(void **state)
-{
-	char message[PACK_MESSAGE_LEN];
-
-	(void)state;
-	assert_int_equal(score_init(NULL), 0);
-	assert_int_equal(pack_open(PACK, true, &pack, message), 0);
-	assert_int_equal(face_engine_open(pack, FACE_AUTO, &engine), 0);
-	return 0;
-}
-
-static int group_teardown(void **state)
-{
-	(void)state;
-	face_engine_close(engine);
-	pack_close(pack);
-	return 0;
-}
 
 static void look(const struct pixels *p, unsigned wanted, struct face_report *report)
 {
@@ -241,5 +217,5 @@ int main(void)
 		cmocka_unit_test(test_only_when_wanted),
 	};
 
-	return cmocka_run_group_tests(tests, group_setup, group_teardown);
+	return cmocka_run_group_tests(tests, engine_setup, engine_teardown);
 }

@@ -11,11 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "face/face.h"
-#include "match/score/score.h"
+#include "opened.h"
 #include "pixels.h"
 
-#define PACK  "build/packs/faceplugin-0.0.1"
 #define STEPS 5
 /* Pixels enlarged to blocks move landmarks a little. */
 #define LARGE_DIFFERS 15
@@ -24,9 +22,6 @@ static const char *const people[] = {"build/samples/people/fay/01.jpg",
 				     "build/samples/people/iris/01.jpg",
 				     "build/samples/people/lena/01.jpg"};
 #define PEOPLE (sizeof(people) / sizeof(people[0]))
-
-static struct pack *pack;
-static struct face_engine *engine;
 
 /* A picture and the face in it. */
 struct subject {
@@ -53,12 +48,7 @@ static void look_at(const struct pixels *p, struct face_report *report)
 
 static int group_setup(void **state)
 {
-	char message[PACK_MESSAGE_LEN];
-
-	(void)state;
-	assert_int_equal(score_init(NULL), 0);
-	assert_int_equal(pack_open(PACK, true, &pack, message), 0);
-	assert_int_equal(face_engine_open(pack, FACE_AUTO, &engine), 0);
+	engine_setup(state);
 	for (size_t i = 0; i < PEOPLE; i++) {
 		subjects[i].pixels = read_pixels(people[i]);
 		look_at(&subjects[i].pixels, &subjects[i].report);
@@ -68,12 +58,9 @@ static int group_setup(void **state)
 
 static int group_teardown(void **state)
 {
-	(void)state;
-	face_engine_close(engine);
-	pack_close(pack);
 	for (size_t i = 0; i < PEOPLE; i++)
 		free(subjects[i].pixels.p);
-	return 0;
+	return engine_teardown(state);
 }
 
 static uint8_t clamp_byte(double v)

@@ -7,16 +7,12 @@
 
 #include <cmocka.h>
 
-#include "face/face.h"
-#include "match/score/score.h"
+#include "opened.h"
 #include "pixels.h"
 
-#define PACK "build/packs/faceplugin-0.0.1"
-#define ADA  "build/samples/people/ada/02.jpg"
-#define BEA  "build/samples/people/bea/01.jpg"
+#define ADA "build/samples/people/ada/02.jpg"
+#define BEA "build/samples/people/bea/01.jpg"
 
-static struct pack *pack;
-static struct face_engine *engine;
 static struct pixels ada, bea;
 static struct face_report reference; /* of ada alone */
 
@@ -40,12 +36,7 @@ static float likeness(const struct face_report *report)
 
 static int group_setup(void **state)
 {
-	char message[PACK_MESSAGE_LEN];
-
-	(void)state;
-	assert_int_equal(score_init(NULL), 0);
-	assert_int_equal(pack_open(PACK, true, &pack, message), 0);
-	assert_int_equal(face_engine_open(pack, FACE_AUTO, &engine), 0);
+	engine_setup(state);
 	ada = read_pixels(ADA);
 	bea = read_pixels(BEA);
 	reference = look(cut_pixels(&ada, 0, 0, ada.width, ada.height), 0);
@@ -55,12 +46,9 @@ static int group_setup(void **state)
 
 static int group_teardown(void **state)
 {
-	(void)state;
-	face_engine_close(engine);
-	pack_close(pack);
 	free(ada.p);
 	free(bea.p);
-	return 0;
+	return engine_teardown(state);
 }
 
 /* The picture is used the right way up, and its face reported where it was sent. */

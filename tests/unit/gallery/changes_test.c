@@ -23,15 +23,6 @@ static int init(void **state)
 	return 0;
 }
 
-static int deinit(void **state)
-{
-	struct pair *p = *state;
-
-	test_store_deinit(&p->leader);
-	free(p);
-	return 0;
-}
-
 /* A copy of the leader's store, as a backup makes it. */
 static void copy_store(struct pair *p)
 {
@@ -626,7 +617,7 @@ static void test_superseded(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, init, deinit)
+#define TEST(name) STORE_TEST(name, init)
 	const struct CMUnitTest tests[] = {
 		TEST(test_every_change_is_logged),
 		TEST(test_erased_with_its_subject),

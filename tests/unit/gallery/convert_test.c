@@ -76,13 +76,6 @@ static int init(void **state)
 	return 0;
 }
 
-static int deinit(void **state)
-{
-	test_store_deinit(*state);
-	free(*state);
-	return 0;
-}
-
 static bool step(struct test_store *s)
 {
 	struct db_txn txn;
@@ -297,7 +290,7 @@ static void test_packed_encounters(void **state)
 	}
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, init, deinit)
+#define TEST(name) STORE_TEST(name, init)
 
 int main(void)
 {

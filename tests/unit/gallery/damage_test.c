@@ -71,13 +71,6 @@ static int init(void **state)
 	return 0;
 }
 
-static int deinit(void **state)
-{
-	test_store_deinit(*state);
-	free(*state);
-	return 0;
-}
-
 static int verify(struct test_store *s, int i)
 {
 	struct gallery_candidate best;
@@ -525,7 +518,7 @@ static void test_gallery_under_another_name(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, init, deinit)
+#define TEST(name) STORE_TEST(name, init)
 	const struct CMUnitTest tests[] = {
 		TEST(test_damaged_template),
 		TEST(test_damaged_facts),

@@ -135,13 +135,6 @@ static int init(void **state)
 	return 0;
 }
 
-static int deinit(void **state)
-{
-	test_store_deinit(*state);
-	free(*state);
-	return 0;
-}
-
 static void make_former(struct test_store *s)
 {
 	struct db_txn txn;
@@ -319,7 +312,7 @@ static void test_shared_log_learns_of_everybody(void **state)
 	assert_int_equal(erased, PEOPLE);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, init, deinit)
+#define TEST(name) STORE_TEST(name, init)
 
 int main(void)
 {

@@ -4,23 +4,6 @@
  */
 #include "store.h"
 
-static int init(void **state)
-{
-	struct test_store *s = malloc(sizeof(*s));
-
-	test_store_init(s, 64 << 20);
-	test_create_gallery(s, "g");
-	*state = s;
-	return 0;
-}
-
-static int deinit(void **state)
-{
-	test_store_deinit(*state);
-	free(*state);
-	return 0;
-}
-
 static void put(struct test_store *s, const char *subject, const char *encounter,
 		int64_t expires_ms)
 {
@@ -329,7 +312,7 @@ static void test_damage_is_found(void **state)
 
 int main(void)
 {
-#define TEST(name) cmocka_unit_test_setup_teardown(name, init, deinit)
+#define TEST(name) STORE_TEST(name, test_gallery_setup)
 	const struct CMUnitTest tests[] = {
 		TEST(test_in_order_of_time),      TEST(test_from_segments),
 		TEST(test_expired_is_not_absent), TEST(test_mark_goes),

@@ -23,13 +23,6 @@ static int init(void **state)
 	return 0;
 }
 
-static int deinit(void **state)
-{
-	test_store_deinit(&((struct pair *)*state)->s);
-	free(*state);
-	return 0;
-}
-
 static int change_as(struct test_store *s, const struct gallery_change *like,
 		     struct gallery_outcome *outcome)
 {
@@ -408,15 +401,14 @@ static void test_damage_is_found(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_nothing_is_deleted, init, deinit),
-		cmocka_unit_test_setup_teardown(test_each_matter_has_its_own, init, deinit),
-		cmocka_unit_test_setup_teardown(test_what_is_due_waits_for_the_release, init,
-						deinit),
-		cmocka_unit_test_setup_teardown(test_nothing_is_left_of_the_matter, init, deinit),
-		cmocka_unit_test_setup_teardown(test_followed, init, deinit),
-		cmocka_unit_test_setup_teardown(test_followed_late, init, deinit),
-		cmocka_unit_test_setup_teardown(test_released_unseen, init, deinit),
-		cmocka_unit_test_setup_teardown(test_damage_is_found, init, deinit),
+		STORE_TEST(test_nothing_is_deleted, init),
+		STORE_TEST(test_each_matter_has_its_own, init),
+		STORE_TEST(test_what_is_due_waits_for_the_release, init),
+		STORE_TEST(test_nothing_is_left_of_the_matter, init),
+		STORE_TEST(test_followed, init),
+		STORE_TEST(test_followed_late, init),
+		STORE_TEST(test_released_unseen, init),
+		STORE_TEST(test_damage_is_found, init),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

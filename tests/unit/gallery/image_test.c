@@ -10,24 +10,6 @@
 
 static const char picture[] = "the picture that only its purpose may see";
 
-static int init(void **state)
-{
-	struct test_store *s = calloc(1, sizeof(*s));
-
-	assert_non_null(s);
-	test_store_init(s, MAP);
-	test_create_gallery(s, "g");
-	*state = s;
-	return 0;
-}
-
-static int deinit(void **state)
-{
-	test_store_deinit(*state);
-	free(*state);
-	return 0;
-}
-
 static int change(struct test_store *s, enum gallery_change_kind kind, const char *subject,
 		  const char *encounter, struct bytes image, bool supersede)
 {
@@ -290,12 +272,12 @@ static void test_damage_is_found(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_kept_as_it_came, init, deinit),
-		cmocka_unit_test_setup_teardown(test_limits, init, deinit),
-		cmocka_unit_test_setup_teardown(test_gone_with_its_encounter, init, deinit),
-		cmocka_unit_test_setup_teardown(test_sealed, init, deinit),
-		cmocka_unit_test_setup_teardown(test_followed, init, deinit),
-		cmocka_unit_test_setup_teardown(test_damage_is_found, init, deinit),
+		STORE_TEST(test_kept_as_it_came, test_gallery_setup),
+		STORE_TEST(test_limits, test_gallery_setup),
+		STORE_TEST(test_gone_with_its_encounter, test_gallery_setup),
+		STORE_TEST(test_sealed, test_gallery_setup),
+		STORE_TEST(test_followed, test_gallery_setup),
+		STORE_TEST(test_damage_is_found, test_gallery_setup),
 	};
 
 	if (score_init(NULL))

@@ -10,23 +10,6 @@
 
 static const char content[] = "what the service keeps beside the galleries";
 
-static int init(void **state)
-{
-	struct test_store *s = calloc(1, sizeof(*s));
-
-	assert_non_null(s);
-	test_store_init(s, MAP);
-	*state = s;
-	return 0;
-}
-
-static int deinit(void **state)
-{
-	test_store_deinit(*state);
-	free(*state);
-	return 0;
-}
-
 static int put(struct test_store *s, const char *name, const char *text)
 {
 	const struct gallery_change change = {
@@ -315,12 +298,12 @@ static void test_next(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_kept, init, deinit),
-		cmocka_unit_test_setup_teardown(test_followed, init, deinit),
-		cmocka_unit_test_setup_teardown(test_gone_with_a_subject, init, deinit),
-		cmocka_unit_test_setup_teardown(test_gone_with_its_gallery, init, deinit),
-		cmocka_unit_test_setup_teardown(test_next, init, deinit),
-		cmocka_unit_test_setup_teardown(test_damage_is_found, init, deinit),
+		STORE_TEST(test_kept, test_store_setup),
+		STORE_TEST(test_followed, test_store_setup),
+		STORE_TEST(test_gone_with_a_subject, test_store_setup),
+		STORE_TEST(test_gone_with_its_gallery, test_store_setup),
+		STORE_TEST(test_next, test_store_setup),
+		STORE_TEST(test_damage_is_found, test_store_setup),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

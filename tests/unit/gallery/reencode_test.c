@@ -8,6 +8,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "store/gallery/faces.h"
 #include "store/gallery/records/handle.h"
 #include "store/gallery/segments/narrow.h"
 #include "store/gallery/templates/rotation.h"
@@ -102,13 +103,6 @@ static int init(void **state)
 	write_key(p, "two", 2, 8, path);
 	assert_int_equal(keys_reload(p->s.keys, path), 0);
 	*state = p;
-	return 0;
-}
-
-static int deinit(void **state)
-{
-	test_store_deinit(&((struct people *)*state)->s);
-	free(*state);
 	return 0;
 }
 
@@ -325,12 +319,48 @@ static void test_wrong_keys(void **state)
 	check_all(p);
 }
 
+/* The first 11 encounters are under the old key, and the other 9 under the new one. */
+static void test_faces_under_both_keys(void **state)
+{
+	struct people *p = *state;
+	struct gallery_change change = {.kind = GALLERY_PUT,
+					.gallery = "g",
+					.subject = "many",
+					.encounter.expires_ms = GALLERY_NEVER,
+					.dim = STORE_DIM,
+					.digest = store_digest};
+	struct gallery_outcome outcome;
+	struct gallery_faces faces;
+	struct arena arena = {0};
+	struct db_txn txn;
+
+	for (int i = 0; i < 20; i++) {
+		if (i == 11)
+			assert_int_equal(rotate(p), 0);
+		change.encounter.id[0] = (char)('a' + i);
+		change.embedding = p->faces[i];
+		assert_int_equal(test_apply(&p->s, &change, &outcome), 0);
+	}
+	assert_int_equal(db_begin_read(p->s.db, &txn), 0);
+	assert_int_equal(gallery_faces(p->s.store, &txn, "g", "many", &arena, &faces), 0);
+	assert_int_equal(faces.n, 20);
+	for (size_t i = 0; i < faces.n; i++) {
+		const float *put = p->faces[faces.encounters[i].id[0] - 'a'];
+
+		assert_float_equal(score_dot(faces.templates + i * STORE_DIM, put, STORE_DIM), 1,
+				   SAME);
+	}
+	db_abort(&txn);
+	arena_deinit(&arena);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_every_step, init, deinit),
-		cmocka_unit_test_setup_teardown(test_nothing_is_left, init, deinit),
-		cmocka_unit_test_setup_teardown(test_wrong_keys, init, deinit),
+		STORE_TEST(test_every_step, init),
+		STORE_TEST(test_nothing_is_left, init),
+		STORE_TEST(test_wrong_keys, init),
+		STORE_TEST(test_faces_under_both_keys, init),
 	};
 
 	return cmocka_run_group_tests_name("reencode", tests, NULL, NULL);

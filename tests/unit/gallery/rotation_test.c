@@ -12,22 +12,6 @@
 #include "store/gallery/records/handle.h"
 #include "store/gallery/templates/rotation.h"
 
-static int init(void **state)
-{
-	struct test_store *s = malloc(sizeof(*s));
-
-	test_store_init(s, 1 << 20);
-	*state = s;
-	return 0;
-}
-
-static int deinit(void **state)
-{
-	test_store_deinit(*state);
-	free(*state);
-	return 0;
-}
-
 static void rotate(struct test_store *s, uint32_t gallery, const float *in, size_t dim, float *out)
 {
 	assert_int_equal(rotation_apply(s->store, gallery, 0, in, dim, out), 0);
@@ -150,9 +134,9 @@ static void test_nobody_waits_for_another(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_keeps_scores, init, deinit),
-		cmocka_unit_test_setup_teardown(test_follows_gallery_and_key, init, deinit),
-		cmocka_unit_test_setup_teardown(test_nobody_waits_for_another, init, deinit),
+		STORE_TEST(test_keeps_scores, test_store_setup),
+		STORE_TEST(test_follows_gallery_and_key, test_store_setup),
+		STORE_TEST(test_nobody_waits_for_another, test_store_setup),
 	};
 
 	if (score_init(NULL))

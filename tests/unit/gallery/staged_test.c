@@ -31,15 +31,6 @@ static int init(void **state)
 	return 0;
 }
 
-static int deinit(void **state)
-{
-	struct pair *p = *state;
-
-	test_store_deinit(&p->s);
-	free(p);
-	return 0;
-}
-
 /* The vector of a person under either model. */
 static void face(unsigned n, float *v, size_t dim)
 {
@@ -426,7 +417,7 @@ static void test_from_kept_pictures(void **state)
 	arena_deinit(&arena);
 }
 
-#define TEST(function) cmocka_unit_test_setup_teardown(function, init, deinit)
+#define TEST(function) STORE_TEST(function, init)
 
 int main(void)
 {

@@ -3,22 +3,6 @@
 #include <fcntl.h>
 #include <sys/mman.h>
 
-static int init(void **state)
-{
-	struct test_store *s = malloc(sizeof(*s));
-
-	test_store_init(s, 64 << 20);
-	*state = s;
-	return 0;
-}
-
-static int deinit(void **state)
-{
-	test_store_deinit(*state);
-	free(*state);
-	return 0;
-}
-
 static int put(struct test_store *s, const char *subject, const char *encounter, uint64_t seed)
 {
 	struct gallery_change change = {.kind = GALLERY_PUT,
@@ -280,15 +264,13 @@ static void test_upkeep_reaches_every_gallery(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_errors, init, deinit),
-		cmocka_unit_test_setup_teardown(test_verify_takes_best_and_heeds_expiry, init,
-						deinit),
-		cmocka_unit_test_setup_teardown(test_list_pages, init, deinit),
-		cmocka_unit_test_setup_teardown(test_survives_reopen_under_its_key_only, init,
-						deinit),
-		cmocka_unit_test_setup_teardown(test_no_subject_id_on_disk, init, deinit),
-		cmocka_unit_test_setup_teardown(test_damage_is_found, init, deinit),
-		cmocka_unit_test_setup_teardown(test_upkeep_reaches_every_gallery, init, deinit),
+		STORE_TEST(test_errors, test_store_setup),
+		STORE_TEST(test_verify_takes_best_and_heeds_expiry, test_store_setup),
+		STORE_TEST(test_list_pages, test_store_setup),
+		STORE_TEST(test_survives_reopen_under_its_key_only, test_store_setup),
+		STORE_TEST(test_no_subject_id_on_disk, test_store_setup),
+		STORE_TEST(test_damage_is_found, test_store_setup),
+		STORE_TEST(test_upkeep_reaches_every_gallery, test_store_setup),
 	};
 
 	if (score_init(NULL))

@@ -27,13 +27,6 @@ static int init(void **state)
 	return 0;
 }
 
-static int deinit(void **state)
-{
-	test_store_deinit(&((struct visit *)*state)->s);
-	free(*state);
-	return 0;
-}
-
 static void face(uint64_t seed, float v[STORE_DIM])
 {
 	test_vector(&seed, v, STORE_DIM);
@@ -295,13 +288,13 @@ static void test_fused_across_generations(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(test_newest_captures, init, deinit),
-		cmocka_unit_test_setup_teardown(test_more_than_may_be_compared, init, deinit),
-		cmocka_unit_test_setup_teardown(test_types, init, deinit),
-		cmocka_unit_test_setup_teardown(test_fused, init, deinit),
-		cmocka_unit_test_setup_teardown(test_fused_with_an_old_one, init, deinit),
-		cmocka_unit_test_setup_teardown(test_fused_to_nothing, init, deinit),
-		cmocka_unit_test_setup_teardown(test_fused_across_generations, init, deinit),
+		STORE_TEST(test_newest_captures, init),
+		STORE_TEST(test_more_than_may_be_compared, init),
+		STORE_TEST(test_types, init),
+		STORE_TEST(test_fused, init),
+		STORE_TEST(test_fused_with_an_old_one, init),
+		STORE_TEST(test_fused_to_nothing, init),
+		STORE_TEST(test_fused_across_generations, init),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

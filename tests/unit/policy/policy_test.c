@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "place.h"
 #include "policy/loaded.h"
 #include "policy/policy.h"
-#include "tempdir.h"
 
 /* Tells who is live; a calibration that supports rates down to 0.0001. */
 static struct pack pack = {
@@ -57,31 +57,6 @@ static struct pack pack = {
 	"    search: fast\n"                                                                       \
 	"    raw_scores: true\n"                                                                   \
 	"    priority: bulk\n"
-
-struct place {
-	char dir[64], path[96];
-};
-
-static int setup(void **state)
-{
-	struct place *place = calloc(1, sizeof(*place));
-
-	assert_non_null(place);
-	assert_int_equal(tempdir_make(TEMPDIR_DISK, place->dir), 0);
-	snprintf(place->path, sizeof(place->path), "%s/p.yaml", place->dir);
-	*state = place;
-	return 0;
-}
-
-static int teardown(void **state)
-{
-	struct place *place = *state;
-
-	unlink(place->path);
-	assert_int_equal(rmdir(place->dir), 0);
-	free(place);
-	return 0;
-}
 
 static int open_text(const struct place *place, const char *text, struct policy **out,
 		     char message[POLICY_MESSAGE_LEN])
