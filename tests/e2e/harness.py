@@ -75,6 +75,7 @@ def run(*command, **options):
                           timeout=WAIT, **options)
 
 
+@functools.cache
 def help_of(program, *command):
     # The C library's argp leaks a byte for every program that has no options of its own.
     done = run(os.path.join(BUILD, program), *command, "--help", env={**os.environ, "ASAN_OPTIONS": "detect_leaks=0"})

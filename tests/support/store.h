@@ -182,17 +182,33 @@ static inline void test_maintain(struct test_store *s)
 	}
 }
 
+static inline void test_store_copy_file(const struct test_store *from, const struct test_store *to,
+					const char *name)
+{
+	char path[128];
+	uint8_t *data;
+	size_t len;
+
+	test_store_path(from, name, path);
+	assert_int_equal(file_read(path, 1 << 30, &data, &len), 0);
+	test_store_path(to, name, path);
+	assert_int_equal(file_write_new(path, data, len, 0600), 0);
+	free(data);
+}
+
 /* Another store that has come as far. */
 static inline void test_store_copy(const struct test_store *s, struct test_store *copy,
 				   uint64_t map_size)
 {
-	char path[128], command[512];
+	char path[128];
 
 	*copy = *s;
 	assert_int_equal(tempdir_make(TEMPDIR_MEMORY, copy->dir), 0);
-	snprintf(command, sizeof(command), "cp -r %.63s/store %.63s/key %.63s/", s->dir, s->dir,
-		 copy->dir);
-	assert_int_equal(system(command), 0);
+	test_store_path(copy, "store", path);
+	assert_int_equal(mkdir(path, 0700), 0);
+	test_store_copy_file(s, copy, "store/data.mdb");
+	test_store_copy_file(s, copy, "store/daemon.lock");
+	test_store_copy_file(s, copy, "key");
 	test_store_path(copy, "key", path);
 	assert_int_equal(keys_open(path, &copy->keys), 0);
 	test_store_open(copy, map_size);
