@@ -42,7 +42,7 @@ struct search {
 	uint32_t images, refused, continued;
 	uint32_t applied;             /* operations in the image that were still under way */
 	uint32_t written;             /* changes made to the image itself */
-	bool unclean;                 /* an image had deleted data in it */
+	uint32_t unclean;             /* images that had deleted data in them */
 	uint32_t indexed;             /* images in which the audit log had an index */
 	uint32_t converting, erasing; /* images from the middle of either */
 	uint32_t in_fronts; /* images with entries in the fronts of both logs and of the indexes */
@@ -403,8 +403,10 @@ static bool check_image(struct search *s, const uint8_t *image, size_t len)
 	good = clear_all(s, &remains);
 	if (good && remains)
 		return fault(s, "deleted data are still in the file");
-	/* The control: as a power cut has left it, some image has deleted data. */
-	return good && (s->unclean || (write_image(s, image, len) && clear_all(s, &s->unclean)));
+	/* As the power cut has left it, there are some. */
+	good = good && write_image(s, image, len) && clear_all(s, &remains);
+	s->unclean += remains;
+	return good;
 }
 
 /* The same bytes at the same point of history prove nothing twice. */
@@ -502,9 +504,10 @@ static int search_images(const struct test_store *place, enum disk_lie lie, uint
 	if (good && (!s.converting || !s.erasing))
 		good = fault(
 			&s, "no power cut came during the conversion, or the erasure of a gallery");
-	printf("%u different images of %u operations: %u written to again, "
+	printf("%u different images of %u operations: %u written to again, %u with deleted data, "
 	       "%u refused before anything was acknowledged%s%s\n",
-	       s.images, operations, s.continued, s.refused, good ? "" : "; FAULT ", s.fault);
+	       s.images, operations, s.continued, s.unclean, s.refused, good ? "" : "; FAULT ",
+	       s.fault);
 	fflush(stdout);
 	free(s.seen);
 	envelope_key_close(s.backups.key);

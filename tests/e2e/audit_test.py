@@ -27,12 +27,9 @@ class Audited(Served):
 
     def export(self, *options, daemon=None, name="export"):
         path = self.path(name)
-        done = self.biomatch("export", path, "--purpose=office", *options, *self.connection(daemon or self.daemon))
+        done = self.biomatch("export", path, "--purpose=office", *options, *self.client_options((daemon or self.daemon).port))
         self.assertEqual(done.returncode, 0, done.stderr)
         return path
-
-    def connection(self, daemon):
-        return self.client_options(daemon.port)
 
     def offline(self, command, *arguments):
         return self.biomatch(command, *arguments, "--public-key=" + self.path("audit.pem"))
@@ -181,7 +178,7 @@ class AuditTest(Audited):
     def test_pruning(self):
         """What was exported may go; the rest is proven to follow it."""
         def prune(head):
-            return self.biomatch("prune", head, "--purpose=office", *self.connection(self.daemon))
+            return self.biomatch("prune", head, "--purpose=office", *self.client_options(self.daemon.port))
         known = self.lane.enrol("ada", picture(self.ada[0])).receipt
         old = self.export(name="old")
         head = json.loads(self.offline("verify", old, "--json").stdout)["head"]

@@ -10,7 +10,6 @@ import unittest
 import grpc
 
 from audit_place import AuditPlace, text_of
-from harness import run
 from messages import audit, common, methods, recovery
 from served import PEOPLE, picture, read, refused
 

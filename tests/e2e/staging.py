@@ -2,7 +2,7 @@
 import os
 import signal
 
-from harness import BUILD, run, wait_for
+from harness import wait_for
 from messages import admin, enrolment
 from served import ADMIN, ENROLMENT, POLICY, Client, Served, picture
 from turned import make_pack
@@ -76,7 +76,7 @@ class Staged(Models):
         return self.biomatchd("--check-config")
 
     def biomatch(self, *command):
-        return run(BUILD + "/biomatch", *command, *self.client_options(self.daemon.port))
+        return self.ask_for(self.daemon, *command)
 
     def model(self, *command):
         return self.biomatch("model", *command, "--purpose=office")
