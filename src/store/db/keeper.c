@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -54,6 +55,7 @@ struct keeper {
 	pthread_t thread;
 	bool has_thread, wants_process;
 	pid_t parent;
+	sem_t started;
 	atomic_bool stop;
 	int failure;
 };
@@ -166,6 +168,7 @@ static int keeper_step(struct keeper *k)
 
 static void keeper_follow(struct keeper *k)
 {
+	sem_post(&k->started);
 	while (!atomic_load(&k->stop) && !(k->failure = keeper_step(k)))
 		(void)nanosleep(&(struct timespec){0, STEP_NS}, NULL);
 }
@@ -210,11 +213,13 @@ static void *keeper_run(void *arg)
 		keeper_follow_in_process(k);
 	else
 		keeper_follow(k);
+	sem_post(&k->started); /* The process may have ended before it began to follow. */
 	if (k->failure)
 		log_warning("snapshot_holds_pages", "error=%s", mdb_strerror(k->failure));
 	return NULL;
 }
 
+/* Waits for the keeper, because a stopped program could not start its process any more. */
 static int keeper_start(struct keeper *k)
 {
 	sigset_t all, before;
@@ -225,7 +230,9 @@ static int keeper_start(struct keeper *k)
 	rc = pthread_create(&k->thread, NULL, keeper_run, k);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	k->has_thread = !rc;
-	return rc ? ENOMEM : 0;
+	if (rc)
+		return ENOMEM;
+	return TEMP_FAILURE_RETRY(sem_wait(&k->started)) ? errno : 0;
 }
 
 /* Begins the frozen transaction at the commit that the open pin holds. */
@@ -364,6 +371,7 @@ int keeper_open(struct db *live, MDB_env *view, MDB_txn **frozen, struct keeper 
 	if (!k)
 		return ENOMEM;
 	atomic_init(&k->stop, false);
+	sem_init(&k->started, 0, 0);
 	k->parent = getpid();
 	k->wants_process = KEEPER_MAY_CLONE && live->lock_fd < 0;
 	k->spill_fd = openat(live->dir_fd, ".", O_TMPFILE | O_RDWR | O_EXCL | O_CLOEXEC, 0600);
@@ -393,6 +401,7 @@ void keeper_close(struct keeper *k)
 	}
 	if (k->spill_fd >= 0)
 		close(k->spill_fd);
+	sem_destroy(&k->started);
 	free(k->is_safe);
 	free(k);
 }

@@ -2,6 +2,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
+#include <sys/wait.h>
 
 #include "backups.h"
 
@@ -326,6 +327,27 @@ static void test_a_snapshot_stays_while_the_store_reuses_its_pages(void **state)
 	restores_to("a", sum);
 }
 
+/* A program beside the daemon may be stopped as soon as it has its snapshot. */
+static void test_a_new_snapshot_is_already_kept_by_another_process(void **state)
+{
+	char message[256];
+
+	(void)state;
+#ifdef __SANITIZE_THREAD__
+	skip();
+#endif
+	db_close(t.db);
+	assert_int_equal(db_open_reader(t.dir, 256 << 20, &t.db, message), 0);
+	for (int i = 0; i < 50; i++) {
+		struct db *snapshot;
+
+		assert_int_equal(waitpid(-1, NULL, WNOHANG | __WALL), -1);
+		assert_int_equal(db_snapshot_open(t.db, &snapshot), 0);
+		assert_int_equal(waitpid(-1, NULL, WNOHANG | __WALL), 0);
+		db_close(snapshot);
+	}
+}
+
 static void test_status(void **state)
 {
 	int begun = backup_status_begin(t.dir);
@@ -357,6 +379,7 @@ int main(void)
 		TEST(test_a_watcher_ends_a_long_read),
 		TEST(test_an_unfit_index_is_refused),
 		TEST(test_a_snapshot_stays_while_the_store_reuses_its_pages),
+		TEST(test_a_new_snapshot_is_already_kept_by_another_process),
 		TEST(test_status),
 	};
 
