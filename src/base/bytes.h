@@ -9,6 +9,7 @@
 #include <assert.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "biomatch/error.h"
@@ -56,6 +57,15 @@ static inline struct bytes bytes_of_text(const char *text)
 
 /* Overwrites len bytes in a way the compiler keeps. */
 void bytes_wipe(void *p, size_t len);
+
+/* Wipes and frees memory from malloc. Accepts NULL. */
+static inline void bytes_discard(void *p, size_t len)
+{
+	if (p)
+		bytes_wipe(p, len);
+	free(p);
+}
+
 /* XXH3-64 of len bytes: the checksum of every stored record. */
 uint64_t bytes_checksum(const void *p, size_t len);
 /* Writes 2 * len lower-case digits and a NUL to out. */

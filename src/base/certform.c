@@ -70,7 +70,6 @@ const char *certform_advice(const char *path)
 	ERR_set_mark();
 	advice = certform_of((struct bytes){data, len});
 	ERR_pop_to_mark();
-	bytes_wipe(data, len);
-	free(data);
+	bytes_discard(data, len);
 	return advice;
 }

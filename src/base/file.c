@@ -15,6 +15,13 @@
 
 #define FILE_BEHIND_BYTES (256 << 10)
 
+char *file_join(char out[PATH_MAX], const char *dir, const char *name)
+{
+	if (snprintf(out, PATH_MAX, "%s/%s", dir, name) >= PATH_MAX)
+		*out = '\0';
+	return out;
+}
+
 int file_read_full(int fd, void *data, size_t len)
 {
 	uint8_t *p = data;

@@ -7,6 +7,7 @@
 #ifndef BASE_FILE_H
 #define BASE_FILE_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -14,6 +15,11 @@
 #include <sys/stat.h>
 
 #include "biomatch/error.h"
+
+/* Writes DIR/NAME and returns out. If that is too long, out is empty, and so names no file. */
+char *file_join(char out[PATH_MAX], const char *dir, const char *name);
+/* The result is valid until the end of the caller's block. */
+#define PATH_IN(dir, name) file_join((char[PATH_MAX]){0}, dir, name)
 
 /*
  * Reads a file of at most max bytes into *data, which the caller frees; a NUL

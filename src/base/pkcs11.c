@@ -209,8 +209,7 @@ static int pkcs11_ask(struct pkcs11_key *key, struct pkcs11_request request, str
 	error = pkcs11_await(key, task, size);
 	*len = error ? 0 : task->out_len;
 	memcpy(out, task->bytes, *len);
-	bytes_wipe(task, size);
-	free(task);
+	bytes_discard(task, size);
 	return error;
 }
 
@@ -288,8 +287,7 @@ void pkcs11_close(struct pkcs11_key *key)
 	if (key->token)
 		pkcs11_release(key->token);
 	pthread_mutex_destroy(&key->lock);
-	bytes_wipe(key, sizeof(*key));
-	free(key);
+	bytes_discard(key, sizeof(*key));
 }
 
 enum pkcs11_type pkcs11_type(const struct pkcs11_key *key)

@@ -350,8 +350,7 @@ static CK_RV pkcs11_send_pin_once(const struct pkcs11_token *token, const CK_TOK
 			return result;
 		}
 	}
-	bytes_wipe(refusal, sizeof(*refusal));
-	free(refusal);
+	bytes_discard(refusal, sizeof(*refusal));
 	return result;
 }
 

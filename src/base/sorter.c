@@ -62,13 +62,6 @@ int sorter_open(const char *dir, struct sorter **out)
 	return 0;
 }
 
-static void sorter_wipe_and_free(void *p, size_t len)
-{
-	if (p)
-		bytes_wipe(p, len);
-	free(p);
-}
-
 void sorter_close(struct sorter *s)
 {
 	const int before = errno;
@@ -79,10 +72,10 @@ void sorter_close(struct sorter *s)
 		close(s->fd);
 	EVP_CIPHER_CTX_free(s->cipher);
 	for (size_t i = 0; i < s->n_runs; i++)
-		sorter_wipe_and_free(s->runs[i], sizeof(*s->runs[i]));
+		bytes_discard(s->runs[i], sizeof(*s->runs[i]));
 	free(s->runs);
 	free(s->order);
-	sorter_wipe_and_free(s->memory, s->room);
+	bytes_discard(s->memory, s->room);
 	free(s);
 	errno = before;
 }
@@ -90,7 +83,7 @@ void sorter_close(struct sorter *s)
 /* Resizes the buffer, and discards its content. */
 static int sorter_resize(struct sorter *s, size_t room)
 {
-	sorter_wipe_and_free(s->memory, s->room);
+	bytes_discard(s->memory, s->room);
 	s->memory = malloc(room);
 	s->room = s->memory ? room : 0;
 	return s->memory ? 0 : BM_ENOMEM;
@@ -328,7 +321,7 @@ static int sorter_merge_one(struct sorter *s)
 	if (!error && run->next < run->end) {
 		error = sorter_read(s, run, &run->head, sizeof(run->head));
 	} else {
-		sorter_wipe_and_free(run, sizeof(*run));
+		bytes_discard(run, sizeof(*run));
 		s->runs[0] = s->runs[--s->n_runs];
 	}
 	sorter_sift(s, 0);

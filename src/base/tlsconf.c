@@ -80,3 +80,10 @@ void tlsconf_build_chain(SSL_CTX *tls, bool sends_root)
 	    SSL_CTX_build_cert_chain(tls, sends_root ? 0 : SSL_BUILD_CHAIN_FLAG_NO_ROOT) != 1)
 		ERR_clear_error();
 }
+
+bool tlsconf_is_current(const SSL_CTX *tls)
+{
+	const X509 *own = SSL_CTX_get0_certificate(tls);
+
+	return !X509_cmp_timeframe(NULL, X509_get0_notBefore(own), X509_get0_notAfter(own));
+}

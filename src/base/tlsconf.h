@@ -26,5 +26,7 @@ int tlsconf_use_key(SSL_CTX *tls, const char *name) BM_MUST_CHECK;
  * OpenSSL would search and verify them in each handshake, and still does if this fails.
  */
 void tlsconf_build_chain(SSL_CTX *tls, bool sends_root);
+/* Returns whether the context's certificate is valid now. */
+bool tlsconf_is_current(const SSL_CTX *tls);
 
 #endif

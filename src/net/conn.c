@@ -56,9 +56,7 @@ struct conns {
 
 static void conn_drop_pending(struct conn *conn)
 {
-	if (conn->pending)
-		bytes_wipe(conn->pending, conn->pending_len);
-	free(conn->pending);
+	bytes_discard(conn->pending, conn->pending_len);
 	conn->pending = NULL;
 	conn->pending_len = conn->pending_sent = 0;
 }

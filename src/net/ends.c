@@ -31,13 +31,6 @@ int64_t tls_client_ca_lifetime_ms(SSL_CTX *tls)
 	return first ? tls_lifetime_ms(first) : 0;
 }
 
-bool tls_is_current(SSL_CTX *tls)
-{
-	const X509 *own = SSL_CTX_get0_certificate(tls);
-
-	return !X509_cmp_timeframe(NULL, X509_get0_notBefore(own), X509_get0_notAfter(own));
-}
-
 void tls_client_cas_end_ms(SSL_CTX *tls, int64_t *first, int64_t *last)
 {
 	STACK_OF(X509_OBJECT) *objects = X509_STORE_get0_objects(SSL_CTX_get_cert_store(tls));

@@ -133,8 +133,7 @@ static int grpc_reader_move(struct grpc_reader *reader, size_t size)
 		return BM_ENOMEM;
 	if (reader->data) {
 		memcpy(data, reader->data, reader->filled);
-		bytes_wipe(reader->data, reader->filled);
-		free(reader->data);
+		bytes_discard(reader->data, reader->filled);
 	}
 	reader->data = data;
 	reader->reserved = size;
@@ -251,9 +250,7 @@ bool grpc_reader_inside(const struct grpc_reader *reader)
 
 void grpc_reader_deinit(struct grpc_reader *reader)
 {
-	if (reader->data)
-		bytes_wipe(reader->data, reader->filled);
-	free(reader->data);
+	bytes_discard(reader->data, reader->filled);
 	reader->data = NULL;
 	reader->prefix_len = reader->filled = reader->room = 0;
 }

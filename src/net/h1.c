@@ -28,7 +28,7 @@ static void h1_close(struct streams *streams)
 	if (!h1)
 		return;
 	http1_reader_free(h1->reader);
-	stream_wipe_free(h1->ahead, h1->ahead_len);
+	bytes_discard(h1->ahead, h1->ahead_len);
 	free(h1);
 	streams->h1 = NULL;
 }
@@ -136,7 +136,7 @@ static bool h1_receive_ahead(struct streams *streams)
 	streams->h1->ahead = NULL;
 	streams->is_full = false;
 	works = !data || h1_receive(streams, (struct bytes){data, len}, clock_monotonic_ns());
-	stream_wipe_free(data, len);
+	bytes_discard(data, len);
 	return works;
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/clock.h"
 #include "base/pkcs11.h"
+#include "base/tlsconf.h"
 #include "lobby.h"
 #include "tls.h"
 
@@ -91,7 +92,7 @@ int net_server_reload(struct net_server *server, const struct net_options *optio
 	int error = tls_context(options, before, &fresh, message);
 
 	/* With an expired one, nobody could connect any more. */
-	if (!error && tls_is_current(before) && !tls_is_current(fresh)) {
+	if (!error && tlsconf_is_current(before) && !tlsconf_is_current(fresh)) {
 		snprintf(message, 256,
 			 "%.120s: has ended or is not valid yet; the former one stays",
 			 options->certificate);

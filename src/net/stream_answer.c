@@ -44,7 +44,7 @@ static void stream_drop_chunk(struct net_call *call, struct chunk **at)
 	if (call->streams)
 		stream_release(call, chunk->len);
 	atomic_fetch_sub(&call->unsent, chunk->len - GRPC_PREFIX);
-	stream_wipe_free(chunk, sizeof(*chunk) + chunk->len);
+	bytes_discard(chunk, sizeof(*chunk) + chunk->len);
 }
 
 void stream_drop_output(struct net_call *call)
@@ -348,19 +348,19 @@ static void stream_send(struct net_call *call, uint8_t *data, size_t len)
 
 	if (!call->streams || call->answered) {
 		atomic_fetch_sub(&call->unsent, len);
-		stream_wipe_free(data, len);
+		bytes_discard(data, len);
 		return;
 	}
 	chunk = stream_add_chunk(call, 0, len);
 	if (!chunk) {
 		atomic_fetch_sub(&call->unsent, len);
-		stream_wipe_free(data, len);
+		bytes_discard(data, len);
 		stream_refuse(call, GRPC_RESOURCE_EXHAUSTED, "the client reads too slowly");
 		call->streams->ready(call->streams);
 		return;
 	}
 	memcpy(chunk->data + GRPC_PREFIX, data, len);
-	stream_wipe_free(data, len);
+	bytes_discard(data, len);
 	stream_push(call);
 	call->streams->ready(call->streams);
 }
@@ -409,7 +409,7 @@ void net_call_send(struct net_call *call, uint8_t *data, size_t len)
 	if (!message) {
 		/* An answer with a gap must not look complete: the call ends with an error. */
 		atomic_store(&call->lost, true);
-		stream_wipe_free(data, len);
+		bytes_discard(data, len);
 		return;
 	}
 	*message = (struct message_post){{.run = stream_run_message}, call, data, len};

@@ -34,16 +34,9 @@ int64_t stream_upload_limit(const struct net_call *call)
 	return clock_monotonic_ns() + call->core->options.request_ms * CLOCK_NS_PER_MS;
 }
 
-void stream_wipe_free(void *p, size_t len)
-{
-	if (p)
-		bytes_wipe(p, len);
-	free(p);
-}
-
 void stream_wipe_text(char *text)
 {
-	stream_wipe_free(text, text ? strlen(text) : 0);
+	bytes_discard(text, text ? strlen(text) : 0);
 }
 
 bool stream_header_number(struct bytes value, uint64_t max, uint64_t *out)

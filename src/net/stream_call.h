@@ -112,7 +112,6 @@ int64_t stream_upload_limit(const struct net_call *call);
 void stream_tell_cancelled(struct net_call *call);
 /* Gone when neither the connection nor the handler knows it any more. */
 void stream_free_if_over(struct net_call *call);
-void stream_wipe_free(void *p, size_t len);
 /* Accepts NULL. */
 void stream_wipe_text(char *text);
 /* Returns false unless the value is a decimal number up to max. */

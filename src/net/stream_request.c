@@ -201,7 +201,7 @@ static void stream_take_back(struct net_call *call, uint8_t *data, size_t len)
 {
 	call->given -= len;
 	call->streams->given -= len;
-	stream_wipe_free(data, len);
+	bytes_discard(data, len);
 }
 
 void stream_data(struct net_call *call, const uint8_t *data, size_t len)

@@ -54,8 +54,6 @@ int64_t tls_time_ms(const ASN1_TIME *time);
 int64_t tls_lifetime_ms(const X509 *certificate);
 /* Returns the lifetime of the client CA that ends first. */
 int64_t tls_client_ca_lifetime_ms(SSL_CTX *tls);
-/* Whether the server's certificate is valid now. */
-bool tls_is_current(SSL_CTX *tls);
 /* When the first of the client CAs ends, and the last. */
 void tls_client_cas_end_ms(SSL_CTX *tls, int64_t *first, int64_t *last);
 /* When the first of the lists ought to have been replaced; 0 without a list. */

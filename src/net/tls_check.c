@@ -2,6 +2,7 @@
 #include <openssl/x509v3.h>
 #include <stdio.h>
 
+#include "base/tlsconf.h"
 #include "tls.h"
 
 static bool tls_check_signs_ca(X509_STORE *store, X509 *ca)
@@ -60,7 +61,7 @@ int net_check_certificates(const struct net_options *options, char message[256])
 		return error;
 	for (int at = 0; !error && (ca = tls_next_ca(SSL_CTX_get_cert_store(tls), &at));)
 		error = tls_check_ca(SSL_CTX_get_cert_store(tls), ca, message);
-	if (!error && !tls_is_current(tls))
+	if (!error && !tlsconf_is_current(tls))
 		snprintf(message, 256,
 			 "%.120s has ended or is not valid yet, so no endpoint can connect; renew "
 			 "it",

@@ -14,7 +14,7 @@ static const struct yaml_value *rules_of(const struct policy *policy)
 {
 	static const struct yaml_value none = {.kind = YAML_MAP};
 
-	return policy_find_key(yaml_tree_root(policy->tree), "galleries") ?: &none;
+	return yaml_find(yaml_tree_root(policy->tree), "galleries") ?: &none;
 }
 
 /* Returns NULL, or a sentence about what is wrong. */
@@ -64,7 +64,7 @@ int policy_check_galleries(const struct policy *policy, char *message)
 
 static struct id_rule rules_find(const struct policy *policy, const char *name)
 {
-	const struct yaml_value *map = policy_find_key(rules_of(policy), name);
+	const struct yaml_value *map = yaml_find(rules_of(policy), name);
 	struct id_rule rule = {0};
 
 	return map && !rules_read(map, &rule) ? rule : (struct id_rule){0};

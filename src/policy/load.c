@@ -26,7 +26,7 @@ static int check_options(struct policy_loader *l, const struct yaml_value *map,
 			 const struct policy_purpose *p)
 {
 	for (const struct policy_option *o = policy_options; o->key; o++) {
-		const struct yaml_value *v = policy_find_key(map, o->key);
+		const struct yaml_value *v = yaml_find(map, o->key);
 
 		if (!v && o->required_by & p->operations)
 			return POLICY_FAIL(l, map, "purpose \"%s\" needs %s",
@@ -41,12 +41,12 @@ static int check_options(struct policy_loader *l, const struct yaml_value *map,
 				   p->name);
 	if (p->duplicate_check && !p->target_fpir)
 		return POLICY_FAIL(
-			l, policy_find_key(map, "duplicate_check"),
+			l, yaml_find(map, "duplicate_check"),
 			"duplicate_check needs target_fpir, gallery_size and max_candidates "
 			"for its search");
 	if (p->refer_fmr && p->refer_fmr <= p->target_fmr)
 		return POLICY_FAIL(
-			l, policy_find_key(map, "refer_fmr"),
+			l, yaml_find(map, "refer_fmr"),
 			"refer_fmr must be larger than target_fmr: what lies between is referred");
 	return 0;
 }
@@ -65,9 +65,9 @@ static int check_captures(struct policy_loader *l, const struct yaml_value *map,
 			  const struct policy_purpose *p)
 {
 	const struct yaml_value *of_pad =
-		policy_find_key(map, "pad_thresholds") ?: policy_find_key(map, "pad_room");
+		yaml_find(map, "pad_thresholds") ?: yaml_find(map, "pad_room");
 	const struct yaml_value *of_fresh =
-		policy_find_key(map, "capture_lifetime") ?: policy_find_key(map, "retry_within");
+		yaml_find(map, "capture_lifetime") ?: yaml_find(map, "retry_within");
 
 	if (p->pad_threshold > 0 && p->pad_bpcer > 0)
 		return POLICY_FAIL(l, map,
@@ -109,11 +109,11 @@ static int check_better_fit(struct policy_loader *l, const struct yaml_value *ma
 	const uint32_t others = operations_of("target_fpir") & ~BIT(POLICY_VERIFY);
 
 	if (p->target_fpir && !p->better_fit && !(p->operations & others))
-		return POLICY_FAIL(l, policy_find_key(map, "target_fpir"),
+		return POLICY_FAIL(l, yaml_find(map, "target_fpir"),
 				   "target_fpir has no use with these operations");
 	if (p->better_fit && p->operations & BIT(POLICY_VERIFY) &&
 	    (!p->target_fpir || !(p->cases.open & BIT(POLICY_CASE_REFER))))
-		return POLICY_FAIL(l, policy_find_key(map, "better_fit"),
+		return POLICY_FAIL(l, yaml_find(map, "better_fit"),
 				   "better_fit needs target_fpir, gallery_size and max_candidates "
 				   "for its search, and cases with open: [refer]");
 	return 0;
@@ -123,7 +123,7 @@ static int check_faces_differ(struct policy_loader *l, const struct yaml_value *
 			      const struct policy_purpose *p)
 {
 	if (p->cases.open & BIT(POLICY_CASE_FACES_DIFFER) && !p->refers_other_face)
-		return POLICY_FAIL(l, policy_find_key(map, "cases"),
+		return POLICY_FAIL(l, yaml_find(map, "cases"),
 				   "cases that open for faces_differ need faces_differ: refer");
 	return 0;
 }
@@ -132,7 +132,7 @@ static int check_faces_differ(struct policy_loader *l, const struct yaml_value *
 static int check_rehearsal(struct policy_loader *l, const struct yaml_value *map,
 			   const struct policy_purpose *p)
 {
-	const struct yaml_value *at = policy_find_key(map, "rehearsal");
+	const struct yaml_value *at = yaml_find(map, "rehearsal");
 	const uint32_t others = p->operations & ~operations_of("rehearsal");
 
 	if (!p->rehearsal)
@@ -172,12 +172,12 @@ static int check_fmr(struct policy_loader *l, const struct yaml_value *map,
 		return 0;
 	if (attempts == 1)
 		return POLICY_FAIL(
-			l, policy_find_key(map, "target_fmr"),
+			l, yaml_find(map, "target_fmr"),
 			"target_fmr %g is beyond what calibration %s supports; the smallest "
 			"is %g",
 			p->target_fmr, l->pack->calibration_id, smallest);
 	return POLICY_FAIL(
-		l, policy_find_key(map, "target_fmr"),
+		l, yaml_find(map, "target_fmr"),
 		"target_fmr %g over %u attempts needs a false match rate of %.3g, calibration "
 		"%s supports %g; raise the target or lower max_frames (now %u) or "
 		"max_references (%u)",
@@ -198,7 +198,7 @@ static int check_targets(struct policy_loader *l, const struct yaml_value *map,
 	/* Beyond what was measured the zone could be empty without a word. */
 	if (p->refer_fmr > l->pack->calibration[0].fmr)
 		return POLICY_FAIL(
-			l, policy_find_key(map, "refer_fmr"),
+			l, yaml_find(map, "refer_fmr"),
 			"refer_fmr %g is beyond what calibration %s has measured; the largest "
 			"is %g",
 			p->refer_fmr, l->pack->calibration_id, l->pack->calibration[0].fmr);
@@ -206,7 +206,7 @@ static int check_targets(struct policy_loader *l, const struct yaml_value *map,
 	if (!policy_goes_by_gallery(p) && p->target_fpir &&
 	    pack_threshold(l->pack, fmr, &score, &smallest))
 		return POLICY_FAIL(
-			l, policy_find_key(map, "target_fpir"),
+			l, yaml_find(map, "target_fpir"),
 			"target_fpir %g over %llu references with max_frames %u needs a false "
 			"match rate of %.3g, calibration %s supports %g; raise the target or lower "
 			"gallery_size or max_frames",
@@ -233,8 +233,8 @@ static int load_purpose(struct policy_loader *l, const struct yaml_value *map,
 			return error;
 	}
 	/* A purpose that names the pack's calibration has asked for that alone. */
-	if (p->calibration == POLICY_CALIBRATION_PACK && policy_find_key(map, "calibration") &&
-	    !policy_find_key(map, "neighbours"))
+	if (p->calibration == POLICY_CALIBRATION_PACK && yaml_find(map, "calibration") &&
+	    !yaml_find(map, "neighbours"))
 		p->without_neighbours = true;
 	/* What else is required depends on them. */
 	if (!p->operations)
@@ -250,7 +250,7 @@ static int load_purpose(struct policy_loader *l, const struct yaml_value *map,
 	if (!error)
 		error = check_rehearsal(l, map, p);
 	if (!error)
-		error = policy_check_morphs(l, policy_find_key(map, "morphs") ?: map, p);
+		error = policy_check_morphs(l, yaml_find(map, "morphs") ?: map, p);
 	return error || !l->pack ? error : check_targets(l, map, p);
 }
 
@@ -306,7 +306,7 @@ static int load_root(struct policy_loader *l)
 	if (!error && (!policy->version || !policy->deployment || !policy->purposes))
 		error = POLICY_FAIL(l, root, "a policy needs version, deployment and purposes");
 	if (!error)
-		error = hours_load(policy, policy_find_key(root, "opening"), l->message);
+		error = hours_load(policy, yaml_find(root, "opening"), l->message);
 	return error ? error : estate_check(policy, root, l->message);
 }
 
@@ -362,7 +362,7 @@ int policy_parse(struct bytes text, const struct pack *pack, struct policy **out
 int policy_check_purpose(const struct policy *policy, size_t index, const struct pack *pack,
 			 char message[POLICY_MESSAGE_LEN])
 {
-	const struct yaml_value *list = policy_find_key(yaml_tree_root(policy->tree), "purposes");
+	const struct yaml_value *list = yaml_find(yaml_tree_root(policy->tree), "purposes");
 	const struct yaml_value *map = list ? list->first : NULL;
 	/* The purpose is read again, into an arena of its own: the policy stays immutable. */
 	struct policy scratch = *policy;

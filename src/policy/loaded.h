@@ -59,7 +59,4 @@ int ranks_load(struct policy *policy, const struct yaml_value *map, char *messag
 /* Writes a line for each title whose rank differs. */
 void ranks_compare(const struct policy *from, const struct policy *to, FILE *out);
 
-/* Returns NULL if the map lacks the key. */
-const struct yaml_value *policy_find_key(const struct yaml_value *map, const char *key);
-
 #endif

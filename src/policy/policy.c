@@ -100,15 +100,6 @@ bool policy_has_gallery(const struct policy_purpose *purpose, const char *galler
 	return names(purpose->galleries, purpose->n_galleries, gallery);
 }
 
-const struct yaml_value *policy_find_key(const struct yaml_value *map, const char *key)
-{
-	const struct yaml_value *v = map->first;
-
-	while (v && strcmp(v->key, key))
-		v = v->next;
-	return v;
-}
-
 const struct policy_purpose *policy_find(const struct policy *policy, const char *name)
 {
 	for (size_t i = 0; i < policy->n_purposes; i++) {

@@ -10,7 +10,7 @@
 /* The first entry of a map's list; NULL for none. */
 static const struct yaml_value *review_list(const struct yaml_value *map, const char *key)
 {
-	const struct yaml_value *list = policy_find_key(map, key);
+	const struct yaml_value *list = yaml_find(map, key);
 
 	return list ? list->first : NULL;
 }
@@ -67,7 +67,7 @@ void policy_warn(const struct policy *policy)
 			log_warning("retention_short", "purpose=%s hint=%s", p->name,
 				    "references are erased within a day; m is minutes, and six "
 				    "months are 180d");
-		if (p->without_neighbours && !policy_find_key(map, "neighbours"))
+		if (p->without_neighbours && !yaml_find(map, "neighbours"))
 			log_warning("neighbours_off", "purpose=%s hint=%s", p->name,
 				    "`calibration: pack` switches the correction by neighbours "
 				    "off, so strangers may match far above the target; add "

@@ -335,15 +335,6 @@ static int conf_read_value(const struct conf_table *l, const struct value *v)
 	}
 }
 
-static const struct yaml_value *conf_find_key(const struct yaml_value *map, const char *key)
-{
-	const struct yaml_value *v = map ? map->first : NULL;
-
-	while (v && strcmp(v->key, key))
-		v = v->next;
-	return v;
-}
-
 /* "store.postgresql" is a section inside another. */
 static const struct yaml_value *conf_find_section(const struct yaml_value *root, const char *name)
 {
@@ -351,9 +342,9 @@ static const struct yaml_value *conf_find_section(const struct yaml_value *root,
 	char outer[32];
 
 	if (!dot)
-		return conf_find_key(root, name);
+		return yaml_find(root, name);
 	snprintf(outer, sizeof(outer), "%.*s", (int)(dot - name), name);
-	return conf_find_key(conf_find_key(root, outer), dot + 1);
+	return yaml_find(yaml_find(root, outer), dot + 1);
 }
 
 /* Where the file sets an option, otherwise its root. */
@@ -361,7 +352,7 @@ static const struct yaml_value *conf_table_place(const struct conf_table *l, con
 						 const char *key)
 {
 	const struct yaml_value *root = yaml_tree_root(l->tree);
-	const struct yaml_value *at = conf_find_key(conf_find_section(root, section), key);
+	const struct yaml_value *at = yaml_find(conf_find_section(root, section), key);
 
 	return at ? at : root;
 }

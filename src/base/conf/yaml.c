@@ -396,6 +396,22 @@ const struct yaml_value *yaml_tree_root(const struct yaml_tree *tree)
 	return tree->root;
 }
 
+const struct yaml_value *yaml_find(const struct yaml_value *map, const char *key)
+{
+	const struct yaml_value *value = map && map->kind == YAML_MAP ? map->first : NULL;
+
+	while (value && strcmp(value->key, key) != 0)
+		value = value->next;
+	return value;
+}
+
+const char *yaml_find_text(const struct yaml_value *map, const char *key)
+{
+	const struct yaml_value *value = yaml_find(map, key);
+
+	return value && value->text ? value->text : "";
+}
+
 const char *yaml_tree_text(const struct yaml_tree *tree)
 {
 	return tree->text;

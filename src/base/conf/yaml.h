@@ -43,6 +43,11 @@ void yaml_tree_close(struct yaml_tree *tree);
 /* The outermost map. */
 const struct yaml_value *yaml_tree_root(const struct yaml_tree *tree);
 
+/* Returns NULL if map is NULL, is not a map, or lacks the key. */
+const struct yaml_value *yaml_find(const struct yaml_value *map, const char *key);
+/* Returns "" unless yaml_find finds a scalar. */
+const char *yaml_find_text(const struct yaml_value *map, const char *key);
+
 /* The text that it was read from. */
 const char *yaml_tree_text(const struct yaml_tree *tree);
 

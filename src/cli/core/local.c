@@ -18,13 +18,9 @@ const char *local_config(const struct options *options)
 const struct yaml_value *local_option(const struct yaml_tree *config, const char *section,
 				      const char *name)
 {
-	for (const struct yaml_value *s = yaml_tree_root(config)->first; s; s = s->next) {
-		for (const struct yaml_value *v = s->first; v; v = v->next) {
-			if (!strcmp(s->key, section) && v->key && !strcmp(v->key, name) && v->text)
-				return v;
-		}
-	}
-	return NULL;
+	const struct yaml_value *v = yaml_find(yaml_find(yaml_tree_root(config), section), name);
+
+	return v && v->text ? v : NULL;
 }
 
 int local_rewrite(const char *path, const char *text)

@@ -44,15 +44,6 @@ static bool profile_path(char path[PATH_LEN])
 	return !access(path, F_OK);
 }
 
-static const struct yaml_value *profile_value_of(const struct yaml_value *map, const char *key)
-{
-	const struct yaml_value *value = map->first;
-
-	while (value && strcmp(value->key, key))
-		value = value->next;
-	return value;
-}
-
 /* What the options do not say yet; the texts live as long as the program. */
 static int profile_apply(const struct yaml_tree *tree, const struct yaml_value *profile,
 			 const char *path, struct options *o, char message[YAML_MESSAGE_LEN])
@@ -101,7 +92,7 @@ int profile_read(struct options *o, char message[YAML_MESSAGE_LEN])
 	error = tree ? 0 : yaml_tree_open(path, &tree, message);
 	if (error)
 		return error;
-	profile = profile_value_of(yaml_tree_root(tree), name);
+	profile = yaml_find(yaml_tree_root(tree), name);
 	if (profile)
 		return profile_apply(tree, profile, path, o, message);
 	snprintf(message, YAML_MESSAGE_LEN, "%.400s has no profile %s", path, name);

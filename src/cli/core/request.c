@@ -50,9 +50,7 @@ int probe_read(const char *path, struct probe *out)
 void probe_free(struct probe *p)
 {
 	arena_deinit(&p->arena);
-	if (p->data)
-		bytes_wipe(p->data, p->len);
-	free(p->data);
+	bytes_discard(p->data, p->len);
 	p->data = NULL;
 }
 
@@ -139,9 +137,7 @@ int request_id_of(const ProtobufCMessage *request, const char *name, char out[RE
 		error = BM_ENOMEM;
 	if (!error)
 		bytes_to_hex(digest, REQUEST_ID_LEN / 2, out);
-	if (packed)
-		bytes_wipe(packed, len);
-	free(packed);
+	bytes_discard(packed, len);
 	EVP_MD_CTX_free(hash);
 	return error;
 }

@@ -290,9 +290,7 @@ int run_verify_document(struct cli *cli)
 out:
 	free(request.dg2.data);
 	free(request.sod.data);
-	if (request.dg1.data)
-		bytes_wipe(request.dg1.data, request.dg1.len);
-	free(request.dg1.data);
+	bytes_discard(request.dg1.data, request.dg1.len);
 	return result;
 }
 
@@ -413,9 +411,7 @@ int template_write(const struct cli *cli, const char *path, const Biomatch__V1__
 		error = file_write_new(path, file, magic + len, 0600);
 		bytes_wipe(file, magic + len);
 	}
-	if (packed)
-		bytes_wipe(packed, len);
-	free(packed);
+	bytes_discard(packed, len);
 	free(file);
 	return error ? cli_fail_file(cli, "write the template", error) : EXIT_DONE;
 }

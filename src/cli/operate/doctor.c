@@ -142,12 +142,12 @@ static void doctor_purposes(struct doctor *d, const char *deployment, const char
 	if (!d->conf || yaml_tree_open(d->conf->policy.file, &tree, message))
 		return;
 	root = yaml_tree_root(tree);
-	name = doctor_find(root, "deployment");
-	purposes = doctor_find(root, "purposes");
+	name = yaml_find(root, "deployment");
+	purposes = yaml_find(root, "purposes");
 	for (const struct yaml_value *p = purposes ? purposes->first : NULL; p; p = p->next) {
-		const struct yaml_value *called = doctor_find(p, "name");
+		const struct yaml_value *called = yaml_find(p, "name");
 
-		if (called && called->text && doctor_lists(doctor_find(p, "classes"), class) &&
+		if (called && called->text && doctor_lists(yaml_find(p, "classes"), class) &&
 		    len < sizeof(names))
 			len += (size_t)snprintf(names + len, sizeof(names) - len, "%s%s",
 						len ? ", " : "", called->text);

@@ -20,8 +20,6 @@ struct doctor {
 /* Says what was found; fix is a command or what to do, NULL where nothing has to be done. */
 void doctor_say(struct doctor *d, enum verdict verdict, const char *part, const char *fix,
 		const char *format, ...) __attribute__((format(printf, 5, 6)));
-/* Returns NULL if the map lacks the key. */
-const struct yaml_value *doctor_find(const struct yaml_value *map, const char *key);
 /* Returns whether the packaged systemd units use this configuration. */
 bool doctor_has_units(const struct doctor *d);
 

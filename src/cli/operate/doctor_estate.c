@@ -106,9 +106,9 @@ void doctor_galleries(struct doctor *d, const struct reading *metrics)
 	if (reading_sum(metrics, "biomatch_estate_expected", NULL) < 1 ||
 	    yaml_tree_open(d->conf->policy.file, &tree, message))
 		return;
-	purposes = doctor_find(yaml_tree_root(tree), "purposes");
+	purposes = yaml_find(yaml_tree_root(tree), "purposes");
 	for (const struct yaml_value *p = purposes ? purposes->first : NULL; p; p = p->next)
-		doctor_add_missing(doctor_find(p, "galleries"), metrics, names);
+		doctor_add_missing(yaml_find(p, "galleries"), metrics, names);
 	yaml_tree_close(tree);
 	names[strlen(names) - 1] = '\0';
 	if (*names)

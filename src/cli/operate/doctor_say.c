@@ -30,15 +30,6 @@ void doctor_say(struct doctor *d, enum verdict verdict, const char *part, const 
 		printf("%-6s %-14s do: %s\n", "", "", fix);
 }
 
-const struct yaml_value *doctor_find(const struct yaml_value *map, const char *key)
-{
-	const struct yaml_value *value = map->kind == YAML_MAP ? map->first : NULL;
-
-	while (value && strcmp(value->key, key))
-		value = value->next;
-	return value;
-}
-
 bool doctor_has_units(const struct doctor *d)
 {
 	return !d->cli->options.config && !access("/run/systemd/system", F_OK);

@@ -206,8 +206,7 @@ int run_subject_read(struct cli *cli)
 
 	if (!error) {
 		error = access_print((struct bytes){data, len});
-		bytes_wipe(data, len);
-		free(data);
+		bytes_discard(data, len);
 	}
 	return error ? cli_fail_file(cli, "read the export", error) : EXIT_DONE;
 }

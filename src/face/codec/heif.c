@@ -169,8 +169,7 @@ static int heif_read_copy(struct bytes file, struct picture *out)
 	context = heif_context_alloc();
 	error = context ? heif_read_first(context, (struct bytes){copy, file.len}, out) : BM_ENOMEM;
 	heif_context_free(context);
-	bytes_wipe(copy, file.len);
-	free(copy);
+	bytes_discard(copy, file.len);
 	return error;
 }
 

@@ -127,8 +127,7 @@ static int tiff_read_pixels(struct tiff_image *image, struct picture *out)
 		}
 		error = 0;
 	}
-	bytes_wipe(pixels, n * sizeof(*pixels));
-	free(pixels);
+	bytes_discard(pixels, n * sizeof(*pixels));
 	return error;
 }
 

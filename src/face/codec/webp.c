@@ -44,8 +44,7 @@ static int webp_read_transparent(const WebPData *data, WebPDecoderConfig *config
 	error = webp_read(data, config, MODE_bgrA, pixels, 4);
 	for (size_t i = 0; !error && i < n; i++)
 		picture_put_on_white(pixels + 4 * i, out->pixels + 3 * i);
-	bytes_wipe(pixels, n * 4);
-	free(pixels);
+	bytes_discard(pixels, n * 4);
 	return error;
 }
 

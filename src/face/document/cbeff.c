@@ -164,9 +164,7 @@ int cbeff_find_face(struct bytes file, struct bytes *block, uint8_t **memory, si
 	XML_ParserFree(reader.parser);
 	EVP_ENCODE_CTX_free(reader.base64);
 	if (error) {
-		if (reader.block)
-			bytes_wipe(reader.block, reader.room);
-		free(reader.block);
+		bytes_discard(reader.block, reader.room);
 		return error;
 	}
 	*block = (struct bytes){reader.block, reader.len};

@@ -35,8 +35,6 @@ int document_find_record(struct bytes xml, struct document_picture *out)
 
 void document_release(struct document_picture *picture)
 {
-	if (picture->decoded)
-		bytes_wipe(picture->decoded, picture->decoded_len);
-	free(picture->decoded);
+	bytes_discard(picture->decoded, picture->decoded_len);
 	*picture = (struct document_picture){0};
 }

@@ -32,15 +32,6 @@ struct field {
 
 #define FIELDS(table) (table), sizeof(table) / sizeof((table)[0])
 
-static const struct yaml_value *manifest_find_key(const struct yaml_value *map, const char *key)
-{
-	const struct yaml_value *v = map->first;
-
-	while (v && strcmp(v->key, key))
-		v = v->next;
-	return v;
-}
-
 static int read_fields(struct pack_open *open, const struct yaml_value *map,
 		       const struct field *fields, size_t n, void *to)
 {
@@ -60,7 +51,7 @@ static int read_fields(struct pack_open *open, const struct yaml_value *map,
 			return error;
 	}
 	for (size_t i = 0; i < n; i++) {
-		if (!fields[i].optional && !manifest_find_key(map, fields[i].key))
+		if (!fields[i].optional && !yaml_find(map, fields[i].key))
 			return FAIL(open, map, "%s is missing", fields[i].key);
 	}
 	return 0;
@@ -381,7 +372,7 @@ static int read_liveness(struct pack_open *open, const struct yaml_value *sectio
 	pack->liveness_cut = PACK_CUT_BOX;
 	pack->liveness_light = PACK_LIGHT_UNCHANGED;
 	pack->liveness_lenient = USUAL_LENIENT;
-	return section->kind == YAML_MAP && manifest_find_key(section, "networks")
+	return section->kind == YAML_MAP && yaml_find(section, "networks")
 		       ? read_fields(open, section, FIELDS(fields), pack)
 		       : read_liveness_networks(open, section, pack);
 }
@@ -564,7 +555,7 @@ static int manifest_read_precisions(struct pack_open *open, const struct yaml_va
 /* Precisions that were measured for another recogniser or other preprocessing do not apply. */
 static int manifest_check_precisions(struct pack_open *open, const struct yaml_value *root)
 {
-	const struct yaml_value *map = manifest_find_key(root, "precisions");
+	const struct yaml_value *map = yaml_find(root, "precisions");
 	struct pack *pack = &open->pack;
 	struct pack_precisions *precisions = &pack->precisions;
 
@@ -851,7 +842,7 @@ int pack_load_manifest(struct pack_open *open)
 		error = scale_vectors(open, root, "directions", pack->recognisability.directions,
 				      &pack->recognisability.n_directions);
 	if (!error && pack->centre.axis && pack->centre.dim != pack->dim)
-		error = FAIL(open, manifest_find_key(root, "centre"),
+		error = FAIL(open, yaml_find(root, "centre"),
 			     "axis has %zu numbers, and dimension is %u", pack->centre.dim,
 			     pack->dim);
 	if (!error && pack->n_crowds)

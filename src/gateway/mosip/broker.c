@@ -560,9 +560,7 @@ static void *broker_run(void *ctx)
 static void broker_free(struct broker *broker)
 {
 	broker_set_password(broker, NULL);
-	if (broker->in)
-		bytes_wipe(broker->in, broker->in_room);
-	free(broker->in);
+	bytes_discard(broker->in, broker->in_room);
 	if (broker->wake >= 0)
 		close(broker->wake);
 	pthread_mutex_destroy(&broker->lock);

@@ -107,9 +107,7 @@ static bool share_make_room(struct share *share, size_t more)
 		return false;
 	if (share->len)
 		memcpy(data, share->data, share->len);
-	if (share->data)
-		bytes_wipe(share->data, share->room);
-	free(share->data);
+	bytes_discard(share->data, share->room);
 	share->data = data;
 	share->room = room;
 	return true;
@@ -274,8 +272,6 @@ void share_close(struct share *share)
 	curl_easy_cleanup(share->easy);
 	sealed_keys_deinit(&share->keys);
 	curl_slist_free_all(share->headers);
-	if (share->data)
-		bytes_wipe(share->data, share->room);
-	free(share->data);
+	bytes_discard(share->data, share->room);
 	free(share);
 }

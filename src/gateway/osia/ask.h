@@ -92,6 +92,11 @@ static inline int ask_refuse(struct ask *ask, int status, const char *reason, co
 	return status;
 }
 
+static inline int ask_invalid(struct ask *ask, const char *message)
+{
+	return ask_refuse(ask, 400, bm_error_reason(BM_EINVAL), message);
+}
+
 /* 500 for want of memory. */
 static inline int ask_no_memory(struct ask *ask)
 {

@@ -126,8 +126,7 @@ int encounter_update_status(struct ask *ask)
 	bool is_active = !strcmp(ask->values.status, "ACTIVE"), done = false;
 
 	if (!is_active && strcmp(ask->values.status, "INACTIVE") != 0)
-		return ask_refuse(ask, 400, bm_error_reason(BM_EINVAL),
-				  "status is neither ACTIVE nor INACTIVE");
+		return ask_invalid(ask, "status is neither ACTIVE nor INACTIVE");
 	for (unsigned i = 0; i < ask->options->n_galleries; i++) {
 		Biomatch__V1__UpdateEncounterStatusRequest request =
 			BIOMATCH__V1__UPDATE_ENCOUNTER_STATUS_REQUEST__INIT;

@@ -22,11 +22,6 @@ struct enrol_wish {
 	unsigned bits; /* of options->galleries */
 };
 
-static int enrol_refuse(struct ask *ask, const char *message)
-{
-	return ask_refuse(ask, 400, bm_error_reason(BM_EINVAL), message);
-}
-
 static int enrol_refuse_picture(struct ask *ask, Biomatch__V1__Reason reason)
 {
 	const char *message = "the picture cannot be used as a reference";
@@ -53,8 +48,8 @@ static int enrol_read_galleries(struct ask *ask, const json_t *list, struct enro
 	size_t n = json_array_size(list);
 
 	if (!n || n > ask->options->n_galleries)
-		return enrol_refuse(ask, "the galleries are not a list of one name at least, each "
-					 "once");
+		return ask_invalid(ask, "the galleries are not a list of one name at least, each "
+					"once");
 	wish->galleries = ask_alloc(ask, n * sizeof(*wish->galleries));
 	if (!wish->galleries)
 		return ask_no_memory(ask);
@@ -65,7 +60,7 @@ static int enrol_read_galleries(struct ask *ask, const json_t *list, struct enro
 			return ask_refuse(ask, 400, bm_error_reason(BM_ENOGALLERY),
 					  bm_error_text(BM_ENOGALLERY));
 		if (wish->bits & 1u << at)
-			return enrol_refuse(ask, "a gallery is named twice");
+			return ask_invalid(ask, "a gallery is named twice");
 		wish->bits |= 1u << at;
 		wish->galleries[wish->n++] = ask->options->galleries[at];
 	}
@@ -90,8 +85,8 @@ static int enrol_check_other(struct ask *ask)
 		for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
 			is_known |= !strcmp(known[i], key);
 		if (!is_known)
-			return enrol_refuse(ask, "contextual, biographic and client data are not "
-						 "kept here; send the encounter without them");
+			return ask_invalid(ask, "contextual, biographic and client data are not "
+						"kept here; send the encounter without them");
 	}
 	return 0;
 }
@@ -106,9 +101,9 @@ static int enrol_read(struct ask *ask, struct enrol_wish *wish)
 
 	*wish = (struct enrol_wish){.facts = BIOMATCH__V1__ENCOUNTER__INIT};
 	if (!state || (!is_inactive && strcmp(state, "ACTIVE") != 0))
-		return enrol_refuse(ask, "status is neither ACTIVE nor INACTIVE");
+		return ask_invalid(ask, "status is neither ACTIVE nor INACTIVE");
 	if (!type)
-		return enrol_refuse(ask, "the encounter has no encounterType");
+		return ask_invalid(ask, "the encounter has no encounterType");
 	status = enrol_check_other(ask);
 	if (!status)
 		status = enrol_read_galleries(ask, json_object_get(ask->body, "galleries"), wish);
@@ -186,7 +181,7 @@ int encounter_create(struct ask *ask)
 	int status = enrol_read(ask, &wish);
 
 	if (!status && !wish.probe)
-		status = enrol_refuse(ask, "the biometric data has no face");
+		status = ask_invalid(ask, "the biometric data has no face");
 	if (!status && !*ask->values.person_id)
 		status = enrol_make_person(ask);
 	if (!status)

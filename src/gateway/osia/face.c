@@ -10,11 +10,6 @@
 
 #define MAX_FRAMES 5
 
-static int face_refuse(struct ask *ask, const char *message)
-{
-	return ask_refuse(ask, 400, bm_error_reason(BM_EINVAL), message);
-}
-
 static const char *face_text(const json_t *item, const char *name)
 {
 	return json_string_value(json_object_get(item, name));
@@ -35,7 +30,7 @@ static int face_decode(struct ask *ask, const char *text, ProtobufCBinaryData *o
 		/* A length of more than an int was refused with the body. */
 		if (EVP_DecodeUpdate(decoder, data, &n, (const uint8_t *)text, (int)len) < 0 ||
 		    EVP_DecodeFinal(decoder, data + n, &rest) < 0 || !(n + rest))
-			status = face_refuse(ask, "an image or template is not Base64");
+			status = ask_invalid(ask, "an image or template is not Base64");
 	}
 	EVP_ENCODE_CTX_free(decoder);
 	*out = (ProtobufCBinaryData){(size_t)(n + rest), data};
@@ -51,7 +46,7 @@ static int face_read_template(struct ask *ask, const json_t *item, const char *t
 	if (!made)
 		return ask_no_memory(ask);
 	if (!model)
-		return face_refuse(ask, "a template needs the algorithm that readTemplate returned "
+		return ask_invalid(ask, "a template needs the algorithm that readTemplate returned "
 					"with it");
 	biomatch__v1__template__init(made);
 	made->model = (char *)model;
@@ -73,7 +68,7 @@ static int face_read_item(struct ask *ask, const json_t *item, Biomatch__V1__Fra
 	if (!picture && made)
 		return face_read_template(ask, item, made, frame);
 	if (!picture)
-		return face_refuse(ask, "a face needs its image or template; references to other "
+		return ask_invalid(ask, "a face needs its image or template; references to other "
 					"servers are not followed");
 	image = ask_alloc(ask, sizeof(*image));
 	if (!image)
@@ -92,7 +87,7 @@ static int face_read_time(struct ask *ask, const char *text, Google__Protobuf__T
 		return ask_no_memory(ask);
 	google__protobuf__timestamp__init(time);
 	if (utc_parse_time(text, &time->seconds))
-		return face_refuse(ask,
+		return ask_invalid(ask,
 				   "captureDate is not a time as in 2019-05-21T12:00:00+01:00");
 	*out = time;
 	return 0;
@@ -132,11 +127,11 @@ static int face_judge(struct ask *ask, const json_t *item, bool *is_face)
 	const char *type = face_text(item, "biometricType");
 
 	if (!type)
-		return face_refuse(ask, "biometric data needs a biometricType");
+		return ask_invalid(ask, "biometric data needs a biometricType");
 	*is_face = !strcmp(type, "FACE");
 	if (*is_face || ask->options->ignore_other)
 		return 0;
-	return face_refuse(ask, "only biometric data of type FACE is accepted here");
+	return ask_invalid(ask, "only biometric data of type FACE is accepted here");
 }
 
 static bool face_says(const json_t *item, const char *name, const char *value)
@@ -178,7 +173,7 @@ int face_read(struct ask *ask, const json_t *list, Biomatch__V1__Probe **probe,
 	if (!frames || !made)
 		return ask_no_memory(ask);
 	if (!json_is_array(list))
-		return face_refuse(ask, "the biometric data is not a list");
+		return ask_invalid(ask, "the biometric data is not a list");
 	for (size_t i = 0; !status && i < json_array_size(list); i++) {
 		const json_t *item = json_array_get(list, i);
 		const char *time = face_text(item, "captureDate");
@@ -188,7 +183,7 @@ int face_read(struct ask *ask, const json_t *list, Biomatch__V1__Probe **probe,
 		if (status || !is_face || (has_portrait && face_is_profile(item)))
 			continue;
 		if (n == MAX_FRAMES)
-			return face_refuse(ask, "at most five faces of one capture are accepted");
+			return ask_invalid(ask, "at most five faces of one capture are accepted");
 		frames[n] = ask_alloc(ask, sizeof(**frames));
 		status = frames[n] ? face_read_item(ask, item, frames[n]) : ask_no_memory(ask);
 		if (!status && time && !*captured)
@@ -208,7 +203,7 @@ int face_read_probe(struct ask *ask, const char *field, Biomatch__V1__Probe **pr
 	int status = face_read(ask, json_object_get(ask->body, field), probe, &captured);
 
 	if (!status && !*probe)
-		return face_refuse(ask, "the biometric data has no face");
+		return ask_invalid(ask, "the biometric data has no face");
 	return status;
 }
 
@@ -223,8 +218,7 @@ json_t *face_encode(const ProtobufCBinaryData *data)
 	/* The service's messages are far below the largest int. */
 	len = EVP_EncodeBlock((uint8_t *)text, data->data, (int)data->len);
 	out = json_stringn_nocheck(text, (size_t)len);
-	bytes_wipe(text, (size_t)len);
-	free(text);
+	bytes_discard(text, (size_t)len);
 	return out;
 }
 

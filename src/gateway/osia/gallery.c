@@ -163,8 +163,7 @@ int gallery_content(struct ask *ask)
 
 	if ((*ask->values.offset && parse_uint(ask->values.offset, 0, UINT64_MAX, &window.skip)) ||
 	    (*ask->values.limit && parse_uint(ask->values.limit, 1, MAX_LIMIT, &window.left)))
-		return ask_refuse(ask, 400, bm_error_reason(BM_EINVAL),
-				  "offset is a number, and limit one from 1 to 100000");
+		return ask_invalid(ask, "offset is a number, and limit one from 1 to 100000");
 	if (ask->wants_csv)
 		window.csv = memstream_open(&ask->csv, &len);
 	else

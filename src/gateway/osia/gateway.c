@@ -196,8 +196,7 @@ static int gateway_read_priority(struct ask *ask)
 	uint64_t priority = 5;
 
 	if (*ask->values.priority && parse_uint(ask->values.priority, 0, 9, &priority))
-		return ask_refuse(ask, 400, bm_error_reason(BM_EINVAL),
-				  "priority is not a number from 0 to 9");
+		return ask_invalid(ask, "priority is not a number from 0 to 9");
 	ask->item.priority = priority > 6 ? BATCH_LANE : priority > 3 ? BATCH_KIOSK : BATCH_BULK;
 	return 0;
 }

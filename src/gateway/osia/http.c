@@ -20,6 +20,7 @@
 #include "base/crls.h"
 #include "base/listen.h"
 #include "base/log.h"
+#include "base/tlsconf.h"
 #include "identity.h"
 
 #define MAX_HEAD (16 * 1024)
@@ -361,8 +362,7 @@ static void http_sent(struct evhttp_request *event, void *guest)
 static void http_free_body(const void *data, size_t len, void *ctx)
 {
 	(void)data;
-	bytes_wipe(ctx, len);
-	free(ctx);
+	bytes_discard(ctx, len);
 }
 
 static void http_add_origin(struct evkeyvalq *headers, const struct exchange *exchange)
@@ -589,7 +589,7 @@ int http_reload(struct http_server *server, char message[256])
 
 	if (error)
 		return error;
-	if (identity_is_current(server->tls) && !identity_is_current(fresh)) {
+	if (tlsconf_is_current(server->tls) && !tlsconf_is_current(fresh)) {
 		snprintf(message, 256,
 			 "%.120s: has ended or is not valid yet; the former one stays",
 			 server->options.certificate);

@@ -74,13 +74,6 @@ static void identity_note_refusal(const SSL *tls, int where, int alert)
 	log_info("handshake_failed", "reason=%s", refusal);
 }
 
-bool identity_is_current(const SSL_CTX *tls)
-{
-	const X509 *own = SSL_CTX_get0_certificate(tls);
-
-	return !X509_cmp_timeframe(NULL, X509_get0_notBefore(own), X509_get0_notAfter(own));
-}
-
 int identity_open(const char *certificate, const char *private_key, const char *client_ca,
 		  bool allows_tls_1_2, SSL_CTX **out, char message[256])
 {

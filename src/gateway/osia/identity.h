@@ -18,7 +18,4 @@
 int identity_open(const char *certificate, const char *private_key, const char *client_ca,
 		  bool allows_tls_1_2, SSL_CTX **out, char message[256]) BM_MUST_CHECK;
 
-/* Whether its certificate is valid now. */
-bool identity_is_current(const SSL_CTX *tls);
-
 #endif

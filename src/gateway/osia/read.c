@@ -8,11 +8,6 @@
 #include "ask.h"
 #include "gateway/endpoint.h"
 
-static int read_refuse(struct ask *ask, const char *message)
-{
-	return ask_refuse(ask, 400, bm_error_reason(BM_EINVAL), message);
-}
-
 static int read_keep(struct ask *ask, const char *text, const char **out)
 {
 	*out = arena_strndup(&ask->texts, text, strlen(text));
@@ -28,7 +23,7 @@ int ask_decode(struct ask *ask, const char *part, size_t len, const char **out)
 	if (!text)
 		return ask_no_memory(ask);
 	status = strlen(text) == len ? read_keep(ask, text, out)
-				     : read_refuse(ask, "the URL has a character 0");
+				     : ask_invalid(ask, "the URL has a character 0");
 	free(text);
 	return status;
 }
@@ -53,7 +48,7 @@ int ask_read_query(struct ask *ask, const char *query)
 	int status = 0;
 
 	if (evhttp_parse_query_str(query ? query : "", &parameters))
-		return read_refuse(ask, "the URL's query is not of the form name=value&name=value");
+		return ask_invalid(ask, "the URL's query is not of the form name=value&name=value");
 	for (size_t i = 0; !status && i < sizeof(known) / sizeof(known[0]); i++) {
 		const char *text = evhttp_find_header(&parameters, known[i].name);
 
@@ -75,10 +70,10 @@ static bool read_is_set(const json_t *object, const char *name)
 int ask_check_protection(struct ask *ask, const json_t *object)
 {
 	if (read_is_set(object, "encryption"))
-		return read_refuse(ask,
+		return ask_invalid(ask,
 				   "encrypted data cannot be read; send it without encryption");
 	if (read_is_set(object, "integrity") && !ask->options->ignore_other)
-		return read_refuse(ask, "integrity is not checked here; send the data without it, "
+		return ask_invalid(ask, "integrity is not checked here; send the data without it, "
 					"or set data.other to ignore");
 	return 0;
 }
@@ -94,7 +89,7 @@ static int read_refuse_syntax(struct ask *ask, const json_error_t *where)
 		 "the body is not a JSON object or list: see line %d, column %d", where->line,
 		 where->column);
 	status = read_keep(ask, text, &message);
-	return status ? status : read_refuse(ask, message);
+	return status ? status : ask_invalid(ask, message);
 }
 
 int ask_read_body(struct ask *ask, struct bytes body)
@@ -107,7 +102,7 @@ int ask_read_body(struct ask *ask, struct bytes body)
 	if (!ask->body && where.line > 0)
 		return read_refuse_syntax(ask, &where);
 	if (!ask->body)
-		return read_refuse(ask,
+		return ask_invalid(ask,
 				   "the body is not a JSON object or list, or has too many values");
 	return ask_check_protection(ask, ask->body);
 }

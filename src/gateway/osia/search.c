@@ -21,11 +21,6 @@ static const struct endpoint_method search_one_to_one =
 static const struct endpoint_method search_two =
 	ENDPOINT_METHOD("MatchingService", "Compare", compare);
 
-static int search_refuse(struct ask *ask, const char *message)
-{
-	return ask_refuse(ask, 400, bm_error_reason(BM_EINVAL), message);
-}
-
 /* The galleries that the path's name means: all for ALL. */
 static int search_galleries(struct ask *ask, char ***names, size_t *n)
 {
@@ -62,7 +57,7 @@ static int search_read_types(struct ask *ask, const json_t *value,
 	size_t n = json_is_array(value) ? json_array_size(value) : 1;
 
 	if (n > MAX_TYPES)
-		return search_refuse(ask, "the filter names too many types of encounters");
+		return ask_invalid(ask, "the filter names too many types of encounters");
 	out->encounter_types = ask_alloc(ask, (n + 1) * sizeof(*out->encounter_types));
 	if (!out->encounter_types)
 		return ask_no_memory(ask);
@@ -70,7 +65,7 @@ static int search_read_types(struct ask *ask, const json_t *value,
 		const json_t *each = json_is_array(value) ? json_array_get(value, i) : value;
 
 		if (!json_is_string(each))
-			return search_refuse(ask, "encounterType of the filter is not a text");
+			return ask_invalid(ask, "encounterType of the filter is not a text");
 		out->encounter_types[out->n_encounter_types++] = (char *)json_string_value(each);
 	}
 	return 0;
@@ -83,16 +78,16 @@ static int search_read_filter(struct ask *ask, json_t *filter, Biomatch__V1__Ide
 	int status = 0;
 
 	if (!json_is_object(filter))
-		return search_refuse(ask, "the filter is not an object");
+		return ask_invalid(ask, "the filter is not an object");
 	json_object_foreach(filter, key, value)
 	{
 		if (!strcmp(key, "encounterType"))
 			status = search_read_types(ask, value, out);
 		else if (!strcmp(key, "biometricType") && !search_has(value, "FACE"))
-			status = search_refuse(ask, "only faces are searched here");
+			status = ask_invalid(ask, "only faces are searched here");
 		else if (strcmp(key, "biometricType") != 0 && !ask->options->ignore_other)
-			status = search_refuse(ask, "the filter has other properties than "
-						    "encounterType and biometricType");
+			status = ask_invalid(ask, "the filter has other properties than "
+						  "encounterType and biometricType");
 		if (status)
 			return status;
 	}
@@ -146,7 +141,7 @@ static int search_answer(struct ask *ask, Biomatch__V1__Candidate **found, size_
 
 	ask->result = list;
 	if (*ask->values.max_candidates && parse_uint(ask->values.max_candidates, 1, 10000, &most))
-		return search_refuse(ask, "maxNbCand is not a number from 1 to 10000");
+		return ask_invalid(ask, "maxNbCand is not a number from 1 to 10000");
 	for (size_t i = 0; !status && i < n; i++) {
 		if (json_array_size(list) < most || search_known(list, found[i]->subject_id))
 			status = search_add_candidate(ask, list, found[i]);

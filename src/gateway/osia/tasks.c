@@ -78,8 +78,7 @@ static int tasks_write(struct tasks *tasks, const struct task *task, json_t *rec
 		else
 			error = db_commit(&txn);
 	}
-	bytes_wipe(text, plain.len);
-	free(text);
+	bytes_discard(text, plain.len);
 	return error;
 }
 
@@ -92,9 +91,7 @@ static json_t *tasks_unseal(const struct tasks *tasks, struct bytes key, struct 
 
 	if (text && len && !keys_unseal(tasks->keys, KEYS_REQUEST, key, value, (uint8_t *)text))
 		record = json_loadb(text, len, 0, NULL);
-	if (text)
-		bytes_wipe(text, len);
-	free(text);
+	bytes_discard(text, len);
 	if (!record)
 		log_error("osia_task_unreadable", "task=%.*s", KNOWN_PART, (const char *)key.data);
 	return record;

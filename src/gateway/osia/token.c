@@ -56,8 +56,7 @@ static cjose_jwk_t *token_import_key(const json_t *from)
 	if (!text)
 		return NULL;
 	key = cjose_jwk_import(text, strlen(text), &error);
-	bytes_wipe(text, strlen(text));
-	free(text);
+	bytes_discard(text, strlen(text));
 	if (!key || token_algorithm(key))
 		return key;
 	cjose_jwk_release(key);

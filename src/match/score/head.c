@@ -237,8 +237,7 @@ int code_axes_find(struct code_axes *out, const float *templates, size_t n, size
 		axes_shrink(out->axes, out->n, dim, moved);
 		axes_measure_steps(out, templates, n);
 	}
-	bytes_wipe(turned, room * sizeof(float));
-	free(turned);
+	bytes_discard(turned, room * sizeof(float));
 	return 0;
 }
 

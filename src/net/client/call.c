@@ -25,12 +25,8 @@ int call_init(struct call *call, const ProtobufCMessage *request)
 
 void call_deinit(struct call *call)
 {
-	if (call->request)
-		bytes_wipe(call->request, call->request_len);
-	free(call->request);
-	if (call->reply)
-		bytes_wipe(call->reply, call->reply_got);
-	free(call->reply);
+	bytes_discard(call->request, call->request_len);
+	bytes_discard(call->reply, call->reply_got);
 }
 
 static bool call_has_room(const struct call *call)
@@ -51,8 +47,7 @@ static void renew_request(struct call *call, bool *end)
 	if (!next)
 		return;
 	call->unanswered++;
-	bytes_wipe(call->request, call->request_len);
-	free(call->request);
+	bytes_discard(call->request, call->request_len);
 	call->request = next;
 	call->request_len = len;
 	call->sent = 0;
@@ -175,8 +170,7 @@ static void begin_reply(struct call *call)
 static void hand_message(struct call *call)
 {
 	call->error = call->take(call->ctx, (struct bytes){call->reply, call->reply_len});
-	bytes_wipe(call->reply, call->reply_len);
-	free(call->reply);
+	bytes_discard(call->reply, call->reply_len);
 	call->reply = NULL;
 	call->prefix_got = call->reply_got = call->reply_len = 0;
 	call->silent_ns = clock_monotonic_ns();

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/keysource.h"
 #include "base/stamp.h"
+#include "base/tlsconf.h"
 
 #define RETRY_NS (1000 * CLOCK_NS_PER_MS)
 
@@ -44,13 +45,6 @@ void credentials_deinit(struct credentials *c)
 	free(c->ca);
 }
 
-static bool credentials_are_current(const SSL_CTX *tls)
-{
-	const X509 *own = SSL_CTX_get0_certificate(tls);
-
-	return !X509_cmp_timeframe(NULL, X509_get0_notBefore(own), X509_get0_notAfter(own));
-}
-
 bool credentials_renew(struct credentials *c)
 {
 	const struct biomatch_options files = {
@@ -63,7 +57,7 @@ bool credentials_renew(struct credentials *c)
 	    (stamp == c->refused && clock_monotonic_ns() < c->retry_ns))
 		return false;
 	if (tls_context_new(&files, &fault, &fresh) ||
-	    (credentials_are_current(c->tls) && !credentials_are_current(fresh))) {
+	    (tlsconf_is_current(c->tls) && !tlsconf_is_current(fresh))) {
 		SSL_CTX_free(fresh);
 		c->refused = stamp;
 		c->retry_ns = clock_monotonic_ns() + RETRY_NS;

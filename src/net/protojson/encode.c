@@ -23,9 +23,7 @@ struct encoder {
 
 static void encode_discard(struct encoder *e)
 {
-	if (e->text.data)
-		bytes_wipe(e->text.data, e->text.len);
-	free(e->text.data);
+	bytes_discard(e->text.data, e->text.len);
 }
 
 /* realloc would leave the old text in freed memory. */

@@ -169,8 +169,7 @@ int case_write(const struct service *service, struct db_txn *txn, struct arena *
 	if (!error)
 		error = case_write_item(service, txn, arena, case_prefix(message), message,
 					(struct bytes){packed, len});
-	bytes_wipe(packed, len);
-	free(packed);
+	bytes_discard(packed, len);
 	return error;
 }
 

@@ -30,8 +30,7 @@ int call_unpack(struct service_call *call)
 	}
 	/* A write's is hashed, to know a repetition. */
 	if (request->body && (error || !call->rpc->apply)) {
-		bytes_wipe(request->body, request->body_len);
-		free(request->body);
+		bytes_discard(request->body, request->body_len);
 		request->body = NULL;
 	}
 	return error;
@@ -94,8 +93,7 @@ int call_seal(struct service_call *call, const char *context, const ProtobufCMes
 			? keys_seal(call->service->options.keys, KEYS_ITEM, bytes_of_text(context),
 				    (struct bytes){packed, len}, out->data)
 			: BM_ENOMEM;
-	bytes_wipe(packed, len);
-	free(packed);
+	bytes_discard(packed, len);
 	return error;
 }
 

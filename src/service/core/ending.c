@@ -56,9 +56,7 @@ void call_unlist(struct service_call *call)
 
 static void ending_wipe(uint8_t **data, size_t len)
 {
-	if (*data)
-		bytes_wipe(*data, len);
-	free(*data);
+	bytes_discard(*data, len);
 	*data = NULL;
 }
 

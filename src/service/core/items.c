@@ -29,8 +29,7 @@ int items_put_message(const struct service *service, struct db_txn *txn, const c
 	if (error)
 		return error;
 	error = items_put(service, txn, name, owners, n, (struct bytes){packed, len});
-	bytes_wipe(packed, len);
-	free(packed);
+	bytes_discard(packed, len);
 	return error;
 }
 

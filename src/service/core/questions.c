@@ -16,8 +16,7 @@ struct question {
 
 static void question_free(struct question *question)
 {
-	bytes_wipe(question->data, question->len);
-	free(question->data);
+	bytes_discard(question->data, question->len);
 	free(question);
 }
 
@@ -84,8 +83,7 @@ void questions_add(struct service_call *call, uint8_t *data, size_t len)
 	int error;
 
 	if (!question) {
-		bytes_wipe(data, len);
-		free(data);
+		bytes_discard(data, len);
 		questions_end(call, BM_ENOMEM);
 		return;
 	}

@@ -310,8 +310,7 @@ void service_call_message(struct service_call *call, uint8_t *data, size_t len)
 		request->body_len = len;
 		return;
 	}
-	bytes_wipe(data, len);
-	free(data);
+	bytes_discard(data, len);
 	if (call->handed_on)
 		return;
 	call->handed_on = true;

@@ -90,10 +90,3 @@ void subcalls_start(struct service_call *call, uint8_t *data, size_t len)
 	service_call_half_close(call);
 	service_call_release(call);
 }
-
-void subcalls_discard(uint8_t *data, size_t len)
-{
-	if (data)
-		bytes_wipe(data, len);
-	free(data);
-}

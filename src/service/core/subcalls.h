@@ -23,7 +23,5 @@ int subcalls_open(struct service_call *stream, const struct rpc *rpc,
 		  const struct service_sink *sink, struct service_call **out) BM_MUST_CHECK;
 /* Gives it its request, which is malloc'ed. The sink may be finished before this returns. */
 void subcalls_start(struct service_call *call, uint8_t *data, size_t len);
-/* Wipes and frees a message that nobody needs. */
-void subcalls_discard(uint8_t *data, size_t len);
 
 #endif

@@ -9,8 +9,7 @@
 
 static void translation_replace(uint8_t **data, size_t *len, ProtobufCBinaryData by)
 {
-	bytes_wipe(*data, *len);
-	free(*data);
+	bytes_discard(*data, *len);
 	*data = by.data;
 	*len = by.len;
 }

@@ -34,13 +34,10 @@ static struct staging_job *staging_writing(struct writer_job *write)
 
 static void staging_free(struct staging_job *job)
 {
-	if (job->data)
-		bytes_wipe(job->data, job->about.picture.len);
-	free(job->data);
+	bytes_discard(job->data, job->about.picture.len);
 	arena_deinit(&job->arena);
 	policy_unref(job->policy);
-	bytes_wipe(job, sizeof(*job));
-	free(job);
+	bytes_discard(job, sizeof(*job));
 }
 
 void staging_miss(struct staging *staging)

@@ -154,8 +154,7 @@ static const Biomatch__Node__V1__SearchRowsResponse *node_search(struct node *no
 	int error = wire_unpack(&biomatch__node__v1__search_rows_request__descriptor, &node->arena,
 				(struct bytes){packed, len}, &request);
 
-	bytes_wipe(packed, len);
-	free(packed);
+	bytes_discard(packed, len);
 	if (!error && !node->client)
 		error = node_connect(node, why);
 	if (!error) {
@@ -191,9 +190,7 @@ static void node_free(struct node *node)
 {
 	eventfd_t ignored;
 
-	if (node->request)
-		bytes_wipe(node->request, node->request_len);
-	free(node->request);
+	bytes_discard(node->request, node->request_len);
 	node->request = NULL;
 	node->answer = NULL;
 	arena_reset(&node->arena);

@@ -40,8 +40,7 @@ static int provider_read_secret(const char *file, char out[PROVIDER_SECRET_MAX +
 	memcpy(out, data, len);
 	out[len] = '\0';
 	out[strcspn(out, "\r\n")] = '\0';
-	bytes_wipe(data, len);
-	free(data);
+	bytes_discard(data, len);
 	return *out ? 0 : BM_EINVAL;
 }
 

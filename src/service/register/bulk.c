@@ -117,7 +117,7 @@ static void bulk_on_finish(void *ctx, enum grpc_status status, const char *text,
 	struct service_call *stream = item->stream;
 	int error = bulk_answer(item, status, text, details);
 
-	subcalls_discard(item->reply, item->len);
+	bytes_discard(item->reply, item->len);
 	free(item);
 	if (error)
 		subcalls_stop(stream, error);
@@ -144,7 +144,7 @@ static void bulk_take(struct service_call *stream, uint8_t *data, size_t len)
 	int error;
 
 	if (!subcalls_hold(stream)) {
-		subcalls_discard(data, len);
+		bytes_discard(data, len);
 		return;
 	}
 	item = calloc(1, sizeof(*item));
@@ -154,7 +154,7 @@ static void bulk_take(struct service_call *stream, uint8_t *data, size_t len)
 		subcalls_start(item->call, data, len);
 		return;
 	}
-	subcalls_discard(data, len);
+	bytes_discard(data, len);
 	free(item);
 	subcalls_stop(stream, error);
 	subcalls_release(stream);

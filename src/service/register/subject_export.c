@@ -395,8 +395,7 @@ static int export_seal(struct service_call *call, const Biomatch__V1__SubjectExp
 		return error;
 	error = envelope_seal_bytes((struct bytes){packed, packed_len}, wanted.recipient, &sealed,
 				    &len);
-	bytes_wipe(packed, packed_len);
-	free(packed);
+	bytes_discard(packed, packed_len);
 	/* It was a key when it was approved. */
 	if (error)
 		return error == BM_EKEY ? BM_ENOMEM : error;

@@ -34,8 +34,7 @@ static void seen_drop_oldest(struct seen *seen)
 {
 	struct seen_face *face = seen->faces[seen->first];
 
-	bytes_wipe(face, sizeof(*face) + seen->pack->dim * sizeof(float));
-	free(face);
+	bytes_discard(face, sizeof(*face) + seen->pack->dim * sizeof(float));
 	seen->sums[seen->first] = 0;
 	seen->first = (seen->first + 1) % SURVEY_MAX;
 	seen->n--;

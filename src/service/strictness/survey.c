@@ -45,8 +45,7 @@ void survey_sample_free(struct survey_sample *sample)
 		return;
 	neighbours_pairs_free(sample->pairs);
 	neighbourhood_unref(sample->neighbourhood);
-	bytes_wipe(sample, sample->bytes);
-	free(sample);
+	bytes_discard(sample, sample->bytes);
 }
 
 void survey_sample_add(struct survey_sample *sample, const float *template, float recognisability,

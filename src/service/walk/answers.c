@@ -135,8 +135,7 @@ int64_t passages_tidy(struct passages *passages, int64_t now_ns, bool closing)
 		if (passage->state == PASSAGE_ANSWERED && (closing || own_ns <= now_ns)) {
 			*at = passage->next;
 			passages->n--;
-			bytes_wipe(passage, sizeof(*passage));
-			free(passage);
+			bytes_discard(passage, sizeof(*passage));
 			continue;
 		}
 		next_ns = own_ns < next_ns ? own_ns : next_ns;

@@ -29,7 +29,7 @@ static void lane_advance(struct lane *lane);
 static void errand_on_send(void *ctx, uint8_t *data, size_t len)
 {
 	(void)ctx;
-	subcalls_discard(data, len);
+	bytes_discard(data, len);
 }
 
 static bool errand_on_cancelled(void *ctx)
@@ -93,8 +93,7 @@ static void errand_end(struct errand *errand, size_t size)
 {
 	struct lane *lane = errand->lane;
 
-	bytes_wipe(errand, size);
-	free(errand);
+	bytes_discard(errand, size);
 	lane_advance(lane);
 	subcalls_release(lane->stream);
 }
@@ -362,14 +361,14 @@ static void lane_take(struct service_call *stream, uint8_t *data, size_t len)
 	int error;
 
 	if (!lane) {
-		subcalls_discard(data, len);
+		bytes_discard(data, len);
 		return;
 	}
 	lane->taken++;
 	error = lane_admit_frame(lane, len) ? lane_start_frame(lane, data, len) : BM_EBUSY;
 	if (!error)
 		return;
-	subcalls_discard(data, len);
+	bytes_discard(data, len);
 	lane_count_dropped(stream);
 	lane_send_frame(lane, lane->taken, NULL, error, NULL);
 	lane_advance(lane);

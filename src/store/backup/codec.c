@@ -105,9 +105,7 @@ void decode_end(struct decoder *in)
 
 void buffer_deinit(struct buffer *buffer)
 {
-	if (buffer->data)
-		bytes_wipe(buffer->data, buffer->room);
-	free(buffer->data);
+	bytes_discard(buffer->data, buffer->room);
 	*buffer = (struct buffer){0};
 }
 

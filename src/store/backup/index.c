@@ -129,8 +129,7 @@ void backup_index_close(struct backup_index *index)
 		return;
 	close(index->file.fd);
 	buffer_deinit(&index->sums);
-	bytes_wipe(index, sizeof(*index));
-	free(index);
+	bytes_discard(index, sizeof(*index));
 }
 
 bool index_advance(struct backup_index *index, const struct full_key *key)

@@ -57,8 +57,7 @@ void link_reader_close(struct link *link)
 			close(link->fd);
 		envelope_free(link->envelope);
 		buffer_deinit(&link->buffer);
-		bytes_wipe(link, sizeof(*link));
-		free(link);
+		bytes_discard(link, sizeof(*link));
 		link = former;
 	}
 	errno = before;

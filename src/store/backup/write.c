@@ -294,7 +294,6 @@ int backup_write(struct db *snapshot, struct backup_plan *plan)
 		snprintf(plan->broken, sizeof(plan->broken), "the chain's index is damaged");
 	(void)XXH3_freeState(w->file_sum);
 	buffer_deinit(&w->sums);
-	bytes_wipe(w, sizeof(*w));
-	free(w);
+	bytes_discard(w, sizeof(*w));
 	return error;
 }

@@ -544,7 +544,6 @@ int dump_load(struct gallery_store *store, struct db *db, int64_t now_ms, uint64
 	*counts = loader->stream.counts;
 	stream_close(&loader->stream);
 	arena_deinit(&loader->arena);
-	bytes_wipe(loader, sizeof(*loader));
-	free(loader);
+	bytes_discard(loader, sizeof(*loader));
 	return error;
 }

@@ -36,8 +36,7 @@ static int write_record(struct dump_stream *stream, const Biomatch__V1__DumpReco
 	error = stream_write(stream, head, sizeof(head));
 	if (!error)
 		error = stream_write(stream, packed, len);
-	bytes_wipe(packed, len);
-	free(packed);
+	bytes_discard(packed, len);
 	return error;
 }
 

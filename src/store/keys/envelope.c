@@ -304,8 +304,7 @@ void envelope_free(struct envelope *envelope)
 	if (!envelope)
 		return;
 	EVP_CIPHER_CTX_free(envelope->cipher);
-	bytes_wipe(envelope, sizeof(*envelope));
-	free(envelope);
+	bytes_discard(envelope, sizeof(*envelope));
 }
 
 /* Fills a chunk as far as there is input. */

@@ -252,9 +252,7 @@ void writer_tell_group(struct member *group, unsigned n, int error)
 		size_t len = recalled ? member->job->reply.len : 0;
 
 		member->job->done(member->job, error ? error : member->error);
-		if (recalled)
-			bytes_wipe(recalled, len);
-		free(recalled);
+		bytes_discard(recalled, len);
 	}
 }
 

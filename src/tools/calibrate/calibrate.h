@@ -11,6 +11,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "base/file.h"
 #include "face/face.h"
 #include "face/pack/pack.h"
 #include "match/accuracy/accuracy.h"
@@ -20,10 +21,6 @@
 #define MAX_TEXT   1024
 #define MAX_QUOTED (2 * MAX_TEXT + 3)
 
-/* Returns out, which is empty, and so names no file, where DIR/NAME is too long. */
-char *path_join(char out[PATH_MAX], const char *dir, const char *name);
-/* The same, valid until the end of the caller's block. */
-#define PATH_IN(dir, name) path_join((char[PATH_MAX]){0}, dir, name)
 /* A file of the project, relative to this program: as installed, or else as in a build. */
 char *path_of_own(char out[PATH_MAX], const char *installed, const char *built);
 

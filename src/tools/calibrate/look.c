@@ -96,9 +96,7 @@ static void *work(void *arg)
 	if (error)
 		crew->error = error;
 	faceworker_close(worker);
-	if (report)
-		bytes_wipe(report, sizeof(*report));
-	free(report);
+	bytes_discard(report, sizeof(*report));
 	return NULL;
 }
 
@@ -164,9 +162,7 @@ void looks_copy(struct looks *to, size_t at, const struct looks *from, size_t so
 
 void looks_free(struct looks *looks)
 {
-	if (looks->templates)
-		bytes_wipe(looks->templates, looks->n * looks->dim * sizeof(float));
-	free(looks->templates);
+	bytes_discard(looks->templates, looks->n * looks->dim * sizeof(float));
 	free(looks->features);
 	free(looks->list);
 	*looks = (struct looks){0};

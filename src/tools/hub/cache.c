@@ -25,7 +25,7 @@ static char *cache_path(char out[PATH_MAX], const char *key)
 	if (!EVP_Digest(key, strlen(key), sum, NULL, EVP_sha256(), NULL))
 		return out;
 	bytes_to_hex(sum, sizeof(sum), name);
-	return hub_cache_join(out, hub_cache_join(dir, hub_cache_root(root), "biomatch"), name);
+	return file_join(out, file_join(dir, hub_cache_root(root), "biomatch"), name);
 }
 
 static char *cache_locate_file(const struct hub *hub)
@@ -137,7 +137,7 @@ static void cache_follow_reference(const char *repository, struct hub_file *file
 	uint8_t *text;
 	size_t len;
 
-	hub_cache_join(path, hub_cache_join(refs, repository, "refs"), file->revision);
+	file_join(path, file_join(refs, repository, "refs"), file->revision);
 	if (file_read(path, sizeof(file->revision), &text, &len))
 		return;
 	text[strcspn((char *)text, "\n")] = '\0';
@@ -156,8 +156,7 @@ static bool cache_choose(const char *snapshot, struct hub_file *file)
 		if (strchr("*?[{},\\", *from))
 			*to++ = '\\';
 	}
-	chosen = !glob(hub_cache_join(pattern, plain, "{,*/,*/*/}*.onnx"), GLOB_BRACE, NULL,
-		       &found) &&
+	chosen = !glob(file_join(pattern, plain, "{,*/,*/*/}*.onnx"), GLOB_BRACE, NULL, &found) &&
 		 found.gl_pathc == 1;
 	if (chosen)
 		snprintf(file->name, sizeof(file->name), "%s",
@@ -177,11 +176,11 @@ static bool cache_find_of_tools(struct hub_file *file)
 
 	snprintf(name, sizeof(name), "models--%.*s--%s", owner, file->repository,
 		 basename(file->repository));
-	hub_cache_join(repository, root ?: hub_cache_of_tools(dir, "hub"), name);
+	file_join(repository, root ?: hub_cache_of_tools(dir, "hub"), name);
 	cache_follow_reference(repository, file);
-	hub_cache_join(snapshot, hub_cache_join(dir, repository, "snapshots"), file->revision);
+	file_join(snapshot, file_join(dir, repository, "snapshots"), file->revision);
 	if ((!*file->name && !cache_choose(snapshot, file)) ||
-	    !realpath(hub_cache_join(file->path, snapshot, file->name), name))
+	    !realpath(file_join(file->path, snapshot, file->name), name))
 		return false;
 	if (strlen(basename(name)) == HUB_SHA256_LEN - 1)
 		(void)hub_copy(basename(name), HUB_HEX, expected, sizeof(expected));

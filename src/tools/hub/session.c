@@ -6,6 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/file.h"
+
 int hub_fail(const struct hub *hub, int error, const char *format, ...)
 {
 	va_list args;
@@ -69,14 +71,6 @@ bool hub_is_name(const char *text)
 	}
 }
 
-/* Writes an empty path if the result is too long. */
-char *hub_cache_join(char out[PATH_MAX], const char *dir, const char *name)
-{
-	if (snprintf(out, PATH_MAX, "%s/%s", dir, name) >= PATH_MAX)
-		*out = '\0';
-	return out;
-}
-
 /* Programs that set up a machine often run without HOME. */
 const char *hub_cache_root(char out[PATH_MAX])
 {
@@ -84,19 +78,18 @@ const char *hub_cache_root(char out[PATH_MAX])
 	const struct passwd *user = home ? NULL : getpwuid(geteuid());
 
 	return hub_getenv("XDG_CACHE_HOME")
-		       ?: hub_cache_join(out,
-					 home
-						 ?: user ? user->pw_dir
-							 : "/nonexistent",
-					 ".cache");
+		       ?: file_join(out,
+				    home
+					    ?: user ? user->pw_dir
+						    : "/nonexistent",
+				    ".cache");
 }
 
 char *hub_cache_of_tools(char out[PATH_MAX], const char *name)
 {
 	char root[PATH_MAX], dir[PATH_MAX];
 
-	return hub_cache_join(out,
-			      hub_getenv("HF_HOME")
-				      ?: hub_cache_join(dir, hub_cache_root(root), "huggingface"),
-			      name);
+	return file_join(
+		out, hub_getenv("HF_HOME") ?: file_join(dir, hub_cache_root(root), "huggingface"),
+		name);
 }

@@ -55,7 +55,6 @@ int hub_request_digest(struct hub *hub) BM_MUST_CHECK;
 /* Appends the rest of the file to hub->to. */
 int hub_request_rest(struct hub *hub) BM_MUST_CHECK;
 
-char *hub_cache_join(char out[PATH_MAX], const char *dir, const char *name);
 const char *hub_cache_root(char out[PATH_MAX]);
 /* Writes the path of a file in the directory of the hub's own tools. */
 char *hub_cache_of_tools(char out[PATH_MAX], const char *name);

@@ -34,12 +34,12 @@ static void ensemble_download(struct ensemble *e, const struct yaml_value *recip
 	const char *mirror = getenv("BIOMATCH_LIVENESS_MIRROR");
 	struct hub_file file = {0};
 
-	snprintf(file.name, sizeof(file.name), "%s", known_text(recipe, "file"));
-	snprintf(file.sha256, sizeof(file.sha256), "%s", known_text(recipe, "sha256"));
+	snprintf(file.name, sizeof(file.name), "%s", yaml_find_text(recipe, "file"));
+	snprintf(file.sha256, sizeof(file.sha256), "%s", yaml_find_text(recipe, "sha256"));
 	if (e->options->source && !e->options->may_use_hub)
 		snprintf(e->why, sizeof(e->why), "%s does not have %s, or the file is damaged",
 			 e->options->source, file.name);
-	else if (!hub_download_from(mirror && *mirror ? mirror : known_text(recipe, "folder"),
+	else if (!hub_download_from(mirror && *mirror ? mirror : yaml_find_text(recipe, "folder"),
 				    &file, &options, e->why))
 		models_collect(weights, file.path);
 }
@@ -47,14 +47,14 @@ static void ensemble_download(struct ensemble *e, const struct yaml_value *recip
 /* Makes a network from the weights that its makers publish. */
 static void ensemble_convert(struct ensemble *e, const struct yaml_value *recipe)
 {
-	const struct yaml_value *graph = known_find(recipe, "graph");
+	const struct yaml_value *graph = yaml_find(recipe, "graph");
 	uint8_t digest[PACK_SHA256_LEN];
-	struct models weights = {{{.name = known_text(recipe, "file"), .sha256 = digest}}, 1};
+	struct models weights = {{{.name = yaml_find_text(recipe, "file"), .sha256 = digest}}, 1};
 	const struct model *file = weights.list;
 	struct import_result made;
 
 	if (!graph || graph->kind != YAML_MAP ||
-	    bytes_from_hex(known_text(recipe, "sha256"), digest, sizeof(digest)))
+	    bytes_from_hex(yaml_find_text(recipe, "sha256"), digest, sizeof(digest)))
 		return;
 	ensemble_collect(e, &weights);
 	if (!file->data)
@@ -77,7 +77,7 @@ static bool ensemble_make(struct ensemble *e, const struct model *network)
 	snprintf(e->why, sizeof(e->why), "%s is missing", network->name);
 	snprintf(name, sizeof(name), "liveness/%.*s.yaml", (int)strcspn(network->name, "."),
 		 network->name);
-	if (yaml_tree_open(PACKS_IN(e->known->recipes, name), &recipe, message))
+	if (yaml_tree_open(PATH_IN(e->known->recipes, name), &recipe, message))
 		return false;
 	ensemble_convert(e, yaml_tree_root(recipe));
 	yaml_tree_close(recipe);
@@ -94,10 +94,10 @@ static bool ensemble_find(struct ensemble *e, const struct yaml_value *list)
 	     v = v->next) {
 		uint8_t *digest = e->digests[networks->n];
 
-		if (bytes_from_hex(known_text(v, "sha256"), digest, PACK_SHA256_LEN))
+		if (bytes_from_hex(yaml_find_text(v, "sha256"), digest, PACK_SHA256_LEN))
 			return false;
-		networks->list[networks->n++] =
-			(struct model){.name = basename(known_text(v, "file")), .sha256 = digest};
+		networks->list[networks->n++] = (struct model){
+			.name = basename(yaml_find_text(v, "file")), .sha256 = digest};
 	}
 	ensemble_collect(e, networks);
 	while ((missing = models_missing(networks)) && ensemble_make(e, missing))
@@ -108,17 +108,17 @@ static bool ensemble_find(struct ensemble *e, const struct yaml_value *list)
 /* Returns BM_EPACK, and writes and prints nothing, if a network of the section is not available. */
 static int ensemble_install_section(struct ensemble *e, const char *name)
 {
-	const char *to = PACKS_IN(e->pack, PACK_LIVENESS_FILE), *text;
+	const char *to = PATH_IN(e->pack, PACK_LIVENESS_FILE), *text;
 	const struct yaml_value *list;
 	struct yaml_tree *section;
 	int error;
 
-	if (yaml_tree_open(PACKS_IN(e->known->recipes, name), &section, e->why))
+	if (yaml_tree_open(PATH_IN(e->known->recipes, name), &section, e->why))
 		return BM_EPACK;
 	snprintf(e->why, sizeof(e->why), "%s is damaged", name);
 	e->networks.n = 0;
 	text = yaml_tree_text(section);
-	list = known_find(yaml_tree_root(section), "networks");
+	list = yaml_find(yaml_tree_root(section), "networks");
 	error = list && ensemble_find(e, list) ? models_write(&e->networks, e->pack) : BM_EPACK;
 	if (!error && file_replace(to, text, strlen(text), 0644))
 		error = packs_fail_to_write(to);

@@ -37,7 +37,7 @@ static void install_want_all(struct models *models, const struct pack *pack)
 static int install_download(struct install *in)
 {
 	const struct hub_options options = {in->options->patience_s, packs_quiet};
-	const char *path = PACKS_IN(in->recipe, "recipe.yaml");
+	const char *path = PATH_IN(in->recipe, "recipe.yaml");
 	char message[HUB_MESSAGE_LEN] = "out of memory";
 	struct hub_file file = {0};
 	const struct yaml_value *root;
@@ -50,10 +50,11 @@ static int install_download(struct install *in)
 	if (error)
 		return packs_fail(error, "%s", message);
 	root = yaml_tree_root(recipe);
-	snprintf(file.repository, sizeof(file.repository), "%s", known_text(root, "repository"));
-	snprintf(file.revision, sizeof(file.revision), "%s", known_text(root, "revision"));
-	snprintf(file.name, sizeof(file.name), "%s", known_text(root, "file"));
-	snprintf(file.sha256, sizeof(file.sha256), "%s", known_text(root, "sha256"));
+	snprintf(file.repository, sizeof(file.repository), "%s",
+		 yaml_find_text(root, "repository"));
+	snprintf(file.revision, sizeof(file.revision), "%s", yaml_find_text(root, "revision"));
+	snprintf(file.name, sizeof(file.name), "%s", yaml_find_text(root, "file"));
+	snprintf(file.sha256, sizeof(file.sha256), "%s", yaml_find_text(root, "sha256"));
 	yaml_tree_close(recipe);
 	error = hub_download(&file, &options, message);
 	if (error)
@@ -110,7 +111,7 @@ static int install_collect(struct install *in)
 /* Copies a text into the pack, unless the pack has that file or the text does not exist. */
 static int install_copy(const struct install *in, const char *from, const char *name)
 {
-	const char *to = PACKS_IN(in->target, name);
+	const char *to = PATH_IN(in->target, name);
 	uint8_t *data;
 	size_t len;
 	int error;
@@ -130,24 +131,24 @@ static bool install_lacks_liveness(const struct install *in)
 {
 	uint8_t own[PACK_SHA256_LEN], shipped[PACK_SHA256_LEN];
 
-	return !pack_hash_file(PACKS_IN(in->target, PACK_LIVENESS_FILE), own) &&
-	       !pack_hash_file(PACKS_IN(in->known->recipes, PACKS_THREE_NETWORKS), shipped) &&
+	return !pack_hash_file(PATH_IN(in->target, PACK_LIVENESS_FILE), own) &&
+	       !pack_hash_file(PATH_IN(in->known->recipes, PACKS_THREE_NETWORKS), shipped) &&
 	       !memcmp(own, shipped, sizeof(own)) && !known_is_whole(in->target);
 }
 
 static int install_write(const struct install *in)
 {
-	const bool is_new = access(PACKS_IN(in->target, "manifest.yaml"), F_OK);
+	const bool is_new = access(PATH_IN(in->target, "manifest.yaml"), F_OK);
 	int error = models_write(&in->models, in->target);
 
 	/* An installed pack keeps its liveness, since thresholds were chosen for that. */
 	if (!error && (is_new || install_lacks_liveness(in)))
 		error = ensemble_install(in->known, in->options, in->target, is_new);
 	if (!error)
-		error = install_copy(in, PACKS_IN(in->base, "LICENSE"), "LICENSE");
+		error = install_copy(in, PATH_IN(in->base, "LICENSE"), "LICENSE");
 	if (!error)
-		error = install_copy(in, PACKS_IN(in->recipe, "README.md"), "README.md");
-	return error ?: install_copy(in, PACKS_IN(in->recipe, "manifest.yaml"), "manifest.yaml");
+		error = install_copy(in, PATH_IN(in->recipe, "README.md"), "README.md");
+	return error ?: install_copy(in, PATH_IN(in->recipe, "manifest.yaml"), "manifest.yaml");
 }
 
 /* A manifest that is there may have the operator's own calibration, so it is never replaced. */
@@ -174,7 +175,7 @@ int install_pack(const struct known *known, const struct install_options *option
 	if (known_is_whole(known_place(known, options->name, options->into, in.target)))
 		return 0;
 	known_place(known, known->base, known->packs_dir, in.base);
-	error = pack_open(packs_join(in.recipe, known->recipes, options->name), false, &pack,
+	error = pack_open(file_join(in.recipe, known->recipes, options->name), false, &pack,
 			  message);
 	if (error)
 		return packs_fail(error, "%s; install the package biomatchd again", message);

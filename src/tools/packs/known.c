@@ -10,22 +10,6 @@
 
 #define KNOWN_ROW "%-11s %-19s %5s  %-13s %-13s %-13s %s\n"
 
-const struct yaml_value *known_find(const struct yaml_value *map, const char *key)
-{
-	for (const struct yaml_value *v = map ? map->first : NULL; v; v = v->next) {
-		if (v->key && !strcmp(v->key, key))
-			return v;
-	}
-	return NULL;
-}
-
-const char *known_text(const struct yaml_value *map, const char *key)
-{
-	const struct yaml_value *value = known_find(map, key);
-
-	return value && value->text ? value->text : "";
-}
-
 /* The program is in PREFIX/libexec, or in build/MODE of a checkout. */
 static void known_locate(struct known *known)
 {
@@ -34,16 +18,16 @@ static void known_locate(struct known *known)
 				    ? dirname(dirname(self))
 				    : ".";
 
-	known->is_installed = !access(PACKS_IN(above, "share/biomatch/recipes"), F_OK);
+	known->is_installed = !access(PATH_IN(above, "share/biomatch/recipes"), F_OK);
 	if (known->is_installed) {
-		packs_join(known->recipes, above, "share/biomatch/recipes");
-		packs_join(known->packs_dir, above, "share/biomatch/packs");
-		packs_join(known->models, above, "share/biomatch/models");
-		packs_join(known->fetcher, above, "sbin/biomatch-fetch-models");
+		file_join(known->recipes, above, "share/biomatch/recipes");
+		file_join(known->packs_dir, above, "share/biomatch/packs");
+		file_join(known->models, above, "share/biomatch/models");
+		file_join(known->fetcher, above, "sbin/biomatch-fetch-models");
 	} else {
-		packs_join(known->recipes, above, "../config/packs");
-		packs_join(known->packs_dir, above, "packs");
-		packs_join(known->fetcher, above, "../scripts/fetch-models");
+		file_join(known->recipes, above, "../config/packs");
+		file_join(known->packs_dir, above, "packs");
+		file_join(known->fetcher, above, "../scripts/fetch-models");
 	}
 }
 
@@ -55,13 +39,13 @@ int known_open(struct known *known)
 
 	*known = (struct known){0};
 	known_locate(known);
-	error = yaml_tree_open(PACKS_IN(known->recipes, "known.yaml"), &known->tree, message);
+	error = yaml_tree_open(PATH_IN(known->recipes, "known.yaml"), &known->tree, message);
 	if (error)
 		return packs_fail(error, "%s; install the package biomatchd again", message);
 	root = yaml_tree_root(known->tree);
-	known->packs = known_find(root, "packs");
-	known->preferred = known_text(root, "default");
-	known->base = known_text(root, "base");
+	known->packs = yaml_find(root, "packs");
+	known->preferred = yaml_find_text(root, "default");
+	known->base = yaml_find_text(root, "base");
 	return 0;
 }
 
@@ -72,7 +56,7 @@ void known_close(struct known *known)
 
 char *known_place(const struct known *known, const char *name, const char *dir, char out[PATH_MAX])
 {
-	return packs_join(out, dir, known_text(known_find(known->packs, name), "directory"));
+	return file_join(out, dir, yaml_find_text(yaml_find(known->packs, name), "directory"));
 }
 
 bool known_is_whole(const char *dir)
@@ -91,7 +75,7 @@ static const char *known_state(const struct known *known, const struct yaml_valu
 {
 	char path[PATH_MAX];
 
-	if (!known_find(pack, "directory"))
+	if (!yaml_find(pack, "directory"))
 		return "needs calibration";
 	return known_is_whole(known_place(known, pack->key, dir, path)) ? "installed"
 									: "not installed";
@@ -107,15 +91,16 @@ static void known_print(const struct known *known, const char *dir)
 		char rates[3][16] = {"-", "-", "-"};
 
 		for (size_t i = 0; i < 3; i++) {
-			if (known_find(v, keys[i]))
+			if (yaml_find(v, keys[i]))
 				snprintf(rates[i], sizeof(rates[i]), "%.1f %%",
-					 100 * strtod(known_text(v, keys[i]), NULL));
+					 100 * strtod(yaml_find_text(v, keys[i]), NULL));
 		}
-		printf(KNOWN_ROW, v->key, known_text(v, "licence"), known_text(v, "megabytes"),
-		       rates[0], rates[1], rates[2], known_state(known, v, dir));
+		printf(KNOWN_ROW, v->key, yaml_find_text(v, "licence"),
+		       yaml_find_text(v, "megabytes"), rates[0], rates[1], rates[2],
+		       known_state(known, v, dir));
 	}
 	printf("\n%s\nNew installations get %s. 'biomatch packs NAME' fetches a pack.\n",
-	       known_text(yaml_tree_root(known->tree), "measured"), known->preferred);
+	       yaml_find_text(yaml_tree_root(known->tree), "measured"), known->preferred);
 }
 
 /* Returns NULL if memory runs out. */
@@ -149,7 +134,7 @@ int known_list(const struct known *known, const char *dir, bool json)
 		return 0;
 	}
 	root = json_pack("{s:[],s:s}", "packs", "measured",
-			 known_text(yaml_tree_root(known->tree), "measured"));
+			 yaml_find_text(yaml_tree_root(known->tree), "measured"));
 	failed = !root;
 	for (const struct yaml_value *v = known->packs ? known->packs->first : NULL; !failed && v;
 	     v = v->next)

@@ -32,22 +32,22 @@ static int packs_report(const struct known *known, const char *name, const char 
 
 static int packs_install_named(const struct known *known, const struct install_options *o)
 {
-	const struct yaml_value *pack = known_find(known->packs, o->name);
+	const struct yaml_value *pack = yaml_find(known->packs, o->name);
 
 	if (!pack)
 		return packs_fail(PACKS_EXIT_USAGE,
 				  "no pack is called %s; 'biomatch packs' lists them", o->name);
-	if (!known_find(pack, "directory"))
+	if (!yaml_find(pack, "directory"))
 		return packs_fail(PACKS_EXIT_USAGE,
 				  "%s has no calibration; make one from your pictures: biomatch "
 				  "calibrate --new=%s --recogniser=%s PICTURES",
-				  o->name, o->name, known_text(pack, "recogniser"));
+				  o->name, o->name, yaml_find_text(pack, "recogniser"));
 	return install_pack(known, o) ? PACKS_EXIT_LOCAL : packs_report(known, o->name, o->into);
 }
 
 static int packs_add_liveness(const struct known *known, const struct install_options *o)
 {
-	if (access(PACKS_IN(o->liveness, "manifest.yaml"), F_OK))
+	if (access(PATH_IN(o->liveness, "manifest.yaml"), F_OK))
 		return packs_fail(PACKS_EXIT_LOCAL,
 				  "%s is not a pack; name the directory of face.pack", o->liveness);
 	if (ensemble_install(known, o, o->liveness, false))
@@ -79,7 +79,7 @@ static int packs_fetch_default(const struct known *known, struct install_options
 		return packs_report(known, o->name, o->into);
 	snprintf(line, sizeof(line),
 		 "%s could not be fetched, so the pack %s is used; 'biomatch packs %s' says why",
-		 known_text(known_find(known->packs, o->name), "title"), known->base, o->name);
+		 yaml_find_text(yaml_find(known->packs, o->name), "title"), known->base, o->name);
 	if (!packs_json || !packs_print_json(json_pack("{s:{s:s}}", "error", "message", line)))
 		puts(line);
 	return PACKS_EXIT_NO;

@@ -171,11 +171,11 @@ static int models_make_directories(char *path)
 int models_write(const struct models *models, const char *pack)
 {
 	char dir[PATH_MAX];
-	int error = models_make_directories(packs_join(dir, pack, "model"));
+	int error = models_make_directories(file_join(dir, pack, "model"));
 
 	for (size_t i = 0; !error && i < models->n; i++) {
 		const struct model *model = &models->list[i];
-		const char *path = PACKS_IN(dir, model->name);
+		const char *path = PATH_IN(dir, model->name);
 
 		if (file_replace(path, model->data, model->len, 0644))
 			error = packs_fail_to_write(path);

@@ -38,10 +38,3 @@ int packs_fail_to_write(const char *path)
 			  errno == EACCES ? "run this with sudo, or name a directory with --into"
 					  : "name another directory with --into");
 }
-
-char *packs_join(char out[PATH_MAX], const char *dir, const char *name)
-{
-	if (snprintf(out, PATH_MAX, "%s/%s", dir, name) >= PATH_MAX)
-		*out = '\0';
-	return out;
-}

@@ -12,6 +12,7 @@
 #include <stdbool.h>
 
 #include "base/conf/yaml.h"
+#include "base/file.h"
 #include "face/pack/pack.h"
 
 #define PACKS_MAX_MODELS (3 + PACK_MAX_LIVENESS)
@@ -26,9 +27,6 @@ extern bool packs_quiet, packs_json;
 bool packs_print_json(json_t *object);
 int packs_fail(int error, const char *format, ...) __attribute__((format(printf, 2, 3)));
 int packs_fail_to_write(const char *path);
-/* Writes an empty path if the result is too long. */
-char *packs_join(char out[PATH_MAX], const char *dir, const char *name);
-#define PACKS_IN(dir, name) packs_join((char[PATH_MAX]){0}, dir, name)
 
 /* config/packs/known.yaml, and the directories of this installation or checkout. */
 struct known {
@@ -43,9 +41,6 @@ struct known {
 
 int known_open(struct known *known) BM_MUST_CHECK;
 void known_close(struct known *known);
-const struct yaml_value *known_find(const struct yaml_value *map, const char *key);
-/* Returns "" if the map has no such text. */
-const char *known_text(const struct yaml_value *map, const char *key);
 /* Writes the path that a pack has, or would have, in this directory. */
 char *known_place(const struct known *known, const char *name, const char *dir, char out[PATH_MAX]);
 /* Returns whether a directory has a pack whose models all have their digests. */

@@ -288,8 +288,7 @@ int gallery_dump(struct gallery_snapshot *snapshot, const struct gallery_info *g
 	if (!error)
 		error = dump_show_all(show, visit, ctx);
 	sorter_close(show->rows);
-	bytes_wipe(show, len);
-	free(show);
+	bytes_discard(show, len);
 	return error;
 }
 

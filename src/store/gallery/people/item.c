@@ -249,8 +249,7 @@ int item_apply(const struct gallery_store *store, struct db_txn *txn,
 	if (!data)
 		return BM_ENOMEM;
 	error = item_change(store, txn, &packed);
-	bytes_wipe(data, packed.image.len);
-	free(data);
+	bytes_discard(data, packed.image.len);
 	return error;
 }
 

@@ -153,8 +153,7 @@ int change_log(const struct gallery_store *store, struct db_txn *txn, const stru
 		change.tag = bytes_of_text(l->encounter);
 	}
 	error = changes_append(txn, store->keys, &change);
-	bytes_wipe(body, change.body.len);
-	free(body);
+	bytes_discard(body, change.body.len);
 	return error;
 }
 

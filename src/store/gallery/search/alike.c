@@ -247,9 +247,7 @@ static void alike_compare(struct alike_pass *pass, struct db_txn *txn)
 	pass->alike->later += part ? part->later : 0;
 	pass->error = pass->error ? pass->error : error;
 	pthread_mutex_unlock(&pass->lock);
-	if (part)
-		bytes_wipe(part, sizeof(*part));
-	free(part);
+	bytes_discard(part, sizeof(*part));
 }
 
 static void alike_take_part(void *arg)

@@ -118,8 +118,7 @@ static int heads_find_axes(struct heads *heads, struct db_txn *txn,
 		heads->encounters = gallery->encounters + 1;
 		heads->axes_sum = heads_store_axes_sum(heads);
 	}
-	bytes_wipe(sample, len);
-	free(sample);
+	bytes_discard(sample, len);
 	return error;
 }
 
@@ -300,8 +299,7 @@ static int heads_encode(const struct heads *heads, struct db_txn *txn,
 				 heads_read_part(&reader, first, floats), out);
 		priority_offer();
 	}
-	bytes_wipe(floats, len);
-	free(floats);
+	bytes_discard(floats, len);
 	return txn->error;
 }
 

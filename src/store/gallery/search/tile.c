@@ -86,6 +86,5 @@ void tile_finish(struct tile *tile)
 		tile_screen(tile);
 	if (tile->by_product)
 		product_end();
-	bytes_wipe(tile, tile_bytes(&tile->searches));
-	free(tile);
+	bytes_discard(tile, tile_bytes(&tile->searches));
 }

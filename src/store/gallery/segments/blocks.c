@@ -106,8 +106,7 @@ static int blocks_write_codes(struct db_txn *txn, const struct gallery_record *g
 				   (struct bytes){codes, signs});
 	blocks_write_plane(txn, gallery, segment, PLANE_NIBBLES,
 			   (struct bytes){codes + signs, nibbles});
-	bytes_wipe(codes, signs + nibbles);
-	free(codes);
+	bytes_discard(codes, signs + nibbles);
 	return txn->error;
 }
 

@@ -86,8 +86,7 @@ int heads_store_write_axes(struct db_txn *txn, const struct heads *heads)
 	if (!db_get(txn, DB_META, key_bytes(&key), &old) || old.len != len ||
 	    memcmp(old.data, stored, len) != 0)
 		db_put(txn, DB_META, key_bytes(&key), (struct bytes){(const uint8_t *)stored, len});
-	bytes_wipe(stored, len);
-	free(stored);
+	bytes_discard(stored, len);
 	return txn->error;
 }
 

@@ -100,6 +100,5 @@ void inspect_segment(struct db_txn *txn, const struct gallery_record *gallery,
 	inspection->has_wrong_codes =
 		!inspection->has_damaged_rows &&
 		!segment_codes_agree(txn, gallery, segment, planes, planes + n_signs);
-	bytes_wipe(planes, len);
-	free(planes);
+	bytes_discard(planes, len);
 }

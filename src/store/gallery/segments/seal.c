@@ -21,9 +21,7 @@ int seal_init(struct seal *seal, uint32_t rows, size_t dim)
 
 void seal_deinit(struct seal *seal, size_t dim)
 {
-	if (seal->floats)
-		bytes_wipe(seal->floats, seal->room * dim * sizeof(float));
-	free(seal->floats);
+	bytes_discard(seal->floats, seal->room * dim * sizeof(float));
 	free(seal->facts);
 }
 

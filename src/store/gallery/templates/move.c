@@ -137,9 +137,7 @@ int rows_move(struct gallery_store *store, struct db_txn *txn, struct gallery_re
 		error = move_write(store, txn, gallery, &moving);
 	if (moving.floats)
 		bytes_wipe(moving.floats, len);
-	if (moving.turned)
-		bytes_wipe(moving.turned, len);
-	free(moving.turned);
+	bytes_discard(moving.turned, len);
 	free(moving.floats);
 	free(moving.facts);
 	return error;

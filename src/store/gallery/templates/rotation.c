@@ -214,8 +214,7 @@ int rotation_turn(struct gallery_store *store, uint32_t gallery, unsigned from, 
 		return BM_ENOMEM;
 	rotation_multiply(inverse, in, n, plain);
 	rotation_multiply(rotation, plain, n, out);
-	bytes_wipe(plain, len);
-	free(plain);
+	bytes_discard(plain, len);
 	return 0;
 }
 

@@ -19,8 +19,7 @@ static int follow_body(struct gallery_store *store, struct db_txn *txn, struct b
 		error = BM_ESTORENEW;
 	if (!error)
 		error = gallery_apply(store, txn, &parsed->change, &outcome);
-	bytes_wipe(parsed, sizeof(*parsed));
-	free(parsed);
+	bytes_discard(parsed, sizeof(*parsed));
 	return error;
 }
 
@@ -41,8 +40,7 @@ static int follow_sealed(struct gallery_store *store, struct db_txn *txn,
 		error = changes_raise_epoch(txn, store->keys, entry->time_ms);
 	else if (!error)
 		error = follow_body(store, txn, (struct bytes){body, len});
-	bytes_wipe(body, len);
-	free(body);
+	bytes_discard(body, len);
 	return error;
 }
 

@@ -13,15 +13,10 @@
 static void needs_read_path(const struct yaml_tree *conf, const char *section, const char *key,
 			    char out[PATH_MAX])
 {
-	const struct yaml_value *v = yaml_tree_root(conf)->first;
+	const struct yaml_value *v = yaml_find(yaml_find(yaml_tree_root(conf), section), key);
 
-	while (v && strcmp(v->key, section) != 0)
-		v = v->next;
-	for (v = v && v->kind == YAML_MAP ? v->first : NULL; v; v = v->next) {
-		if (v->text && !strcmp(v->key, key))
-			snprintf(out, PATH_MAX, "%s%s", *v->text == '/' ? "" : NEEDS_ETC "/",
-				 v->text);
-	}
+	if (v && v->text)
+		snprintf(out, PATH_MAX, "%s%s", *v->text == '/' ? "" : NEEDS_ETC "/", v->text);
 }
 
 /* A program in a build tree uses that tree. An installed one uses the daemon's configuration. */

@@ -323,7 +323,7 @@ static int new_run_steps(const char *scratch, const void *arg)
 	openblas_set_num_threads(1);
 	setlinebuf(stdout);
 	d->how = d->options->how;
-	d->how.pack_dir = path_join(d->dir, scratch, "pack");
+	d->how.pack_dir = file_join(d->dir, scratch, "pack");
 	for (size_t i = 0; !error && i < sizeof(steps) / sizeof(steps[0]); i++)
 		error = steps[i](&m);
 	new_free(d);

@@ -15,11 +15,7 @@
 
 static const char *origin_value(const struct yaml_tree *recipe, const char *key)
 {
-	for (const struct yaml_value *v = yaml_tree_root(recipe)->first; v; v = v->next) {
-		if (v->text && !strcmp(v->key, key))
-			return v->text;
-	}
-	return "";
+	return yaml_find_text(yaml_tree_root(recipe), key);
 }
 
 /* Before a download a recipe chooses and pins the file. Afterwards it is found by the digest. */
