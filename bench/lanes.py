@@ -30,8 +30,10 @@ def put_first(process):
 class Lanes(Served):
     """Four endpoints that verify templates, 200 a second in all, when they are asked to."""
 
+    workers = 1
+
     def configuration(self, more=""):
-        text = super().configuration(more).replace("server:\n", "server:\n  threads: 1\n").replace("workers: 2", "workers: 1")
+        text = super().configuration(more).replace("server:\n", "server:\n  threads: 1\n")
         return text + "match:\n  readers: 1\n  scanners: 1\n"
 
     def start(self, **options):

@@ -278,10 +278,8 @@ class HongKongTest(Revocable, Place):
     def third_supplier(self, kind, number, purpose, *command):
         """The status and answer of the C client at the bridge."""
         endpoint = self.endpoint("hong-kong-zhuhai-macao-bridge", kind, number, purpose)
-        files = ["--ca=" + self.path("pki/ca.pem"), "--cert=" + self.path("pki/%s.pem" % endpoint.name),
-                 "--key=" + self.path("pki/%s.key" % endpoint.name)]
         done = run(BUILD + "/biomatch", *command, "--json", "--purpose=" + purpose,
-                   "--target=localhost:%d" % self.daemon.port, *files)
+                   *self.client_options(self.daemon.port, endpoint.name, "localhost"))
         self.assertEqual(done.stderr, "")
         return done.returncode, json.loads(done.stdout)
 

@@ -55,6 +55,20 @@ static inline void test_store_key(struct test_store *s, const char *name, uint8_
 	assert_int_equal(file_write_new(path, key, sizeof(key), 0600), 0);
 }
 
+/* Loads n generations of the key. The first is the key of test_store_init. */
+static inline void test_store_generations(struct test_store *s, size_t n)
+{
+	uint8_t keys[8][KEYS_MASTER_LEN];
+	char path[128];
+
+	assert_in_range(n, 1, 8);
+	for (size_t i = 0; i < n; i++)
+		memset(keys[i], (int)(7 + i), KEYS_MASTER_LEN);
+	test_store_path(s, "key", path);
+	assert_int_equal(file_replace(path, keys, n * KEYS_MASTER_LEN, 0600), 0);
+	assert_int_equal(keys_reload(s->keys, path), 0);
+}
+
 static inline void test_store_open(struct test_store *s, uint64_t map_size)
 {
 	char path[128], message[256] = "";

@@ -456,16 +456,8 @@ static void test_damage_is_found(void **state)
 /* So many generations of the key, for both. */
 static void add_keys(struct pair *p, size_t n)
 {
-	uint8_t keys[4][KEYS_MASTER_LEN];
-	char path[128], name[16];
-
-	for (size_t i = 0; i < n; i++)
-		memset(keys[i], (int)(7 + i), KEYS_MASTER_LEN);
-	snprintf(name, sizeof(name), "keys-%zu", n);
-	test_store_path(&p->leader, name, path);
-	assert_int_equal(file_write_new(path, keys, n * KEYS_MASTER_LEN, 0600), 0);
-	assert_int_equal(keys_reload(p->leader.keys, path), 0);
-	assert_int_equal(keys_reload(p->follower.keys, path), 0);
+	test_store_generations(&p->leader, n);
+	test_store_generations(&p->follower, n);
 }
 
 /* A gallery that moves to another key does so where it is followed, at the same place. */

@@ -383,20 +383,10 @@ static void follow_all(struct nodes *nodes, struct test_store *leader, bool move
 
 static void add_key(struct nodes *nodes)
 {
-	struct test_store *all[] = {&nodes->first, &nodes->restored, &nodes->late};
-	uint8_t keys[4][KEYS_MASTER_LEN];
-	char path[128], name[16];
-
 	nodes->generations++;
-	for (size_t i = 0; i < nodes->generations; i++)
-		memset(keys[i], (int)(7 + i), KEYS_MASTER_LEN);
-	snprintf(name, sizeof(name), "keys-%u", nodes->generations);
-	for (size_t i = 0; i < 3; i++) {
-		test_store_path(all[i], name, path);
-		assert_int_equal(
-			file_write_new(path, keys, nodes->generations * KEYS_MASTER_LEN, 0600), 0);
-		assert_int_equal(keys_reload(all[i]->keys, path), 0);
-	}
+	test_store_generations(&nodes->first, nodes->generations);
+	test_store_generations(&nodes->restored, nodes->generations);
+	test_store_generations(&nodes->late, nodes->generations);
 }
 
 static void restore(struct nodes *nodes)

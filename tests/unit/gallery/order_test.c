@@ -200,19 +200,6 @@ static void leave(struct people *p, unsigned first, unsigned n)
 	change_people(p, GALLERY_DELETE_SUBJECT, first, first + n);
 }
 
-static void add_key(struct test_store *s, unsigned generations)
-{
-	uint8_t keys[8][KEYS_MASTER_LEN];
-	char path[128];
-
-	for (unsigned i = 0; i < generations; i++)
-		memset(keys[i], (int)(7 + i), KEYS_MASTER_LEN);
-	test_store_path(s, "key", path);
-	assert_int_equal(unlink(path), 0);
-	assert_int_equal(file_write_new(path, keys, generations * KEYS_MASTER_LEN, 0600), 0);
-	assert_int_equal(keys_reload(s->keys, path), 0);
-}
-
 static int change_all(struct people *p, enum gallery_change_kind kind)
 {
 	const struct gallery_change change = {.kind = kind, .gallery = "g", .digest = store_digest};
@@ -223,7 +210,7 @@ static int change_all(struct people *p, enum gallery_change_kind kind)
 
 static int rotate(struct people *p)
 {
-	add_key(&p->s, ++p->generations);
+	test_store_generations(&p->s, ++p->generations);
 	return change_all(p, GALLERY_ROTATE);
 }
 
@@ -397,7 +384,7 @@ static void test_rotations_in_use(void **state)
 				play(p);
 			assert_whole(p, &p->s);
 			restart(&p->s);
-			add_key(&follower, p->generations);
+			test_store_generations(&follower, p->generations);
 			test_catch_up(&p->s, &follower);
 			steps(&follower, draw(p, 8));
 			assert_whole(p, &follower);

@@ -259,18 +259,6 @@ static void go_on(struct life *life)
 	reopen(life);
 }
 
-static void add_key(struct test_store *s)
-{
-	uint8_t keys[2 * KEYS_MASTER_LEN];
-	char path[128];
-
-	memset(keys, 7, KEYS_MASTER_LEN);
-	memset(keys + KEYS_MASTER_LEN, 8, KEYS_MASTER_LEN);
-	test_store_path(s, "two", path);
-	assert_int_equal(file_write_new(path, keys, sizeof(keys), 0600), 0);
-	assert_int_equal(keys_reload(s->keys, path), 0);
-}
-
 /* An empty store goes on with the model that it used last, as long as its pack is there. */
 static void empty(struct life *life)
 {
@@ -300,8 +288,8 @@ static void live(unsigned dim)
 	reopen(&life);
 	succeed(&life);
 	go_on(&life);
-	add_key(&life.s);
-	add_key(&life.follower);
+	test_store_generations(&life.s, 2);
+	test_store_generations(&life.follower, 2);
 	assert_int_equal(change_person(&life, GALLERY_ROTATE, "g", 0, 0), 0);
 	reopen(&life);
 	/* A third one, and the first once more. */

@@ -255,18 +255,6 @@ static void test_fused_to_nothing(void **state)
 	assert_true(visit->best.score <= 1 && visit->best.score >= -1);
 }
 
-static void two_generations(struct visit *visit)
-{
-	uint8_t keys[2][KEYS_MASTER_LEN];
-	char path[128];
-
-	memset(keys[0], 7, KEYS_MASTER_LEN);
-	memset(keys[1], 8, KEYS_MASTER_LEN);
-	test_store_path(&visit->s, "two", path);
-	assert_int_equal(file_write_new(path, keys, sizeof(keys), 0600), 0);
-	assert_int_equal(keys_reload(visit->s.keys, path), 0);
-}
-
 /* References enrolled before the change of key and after it, of which one is moved late. */
 static void test_fused_across_generations(void **state)
 {
@@ -276,7 +264,7 @@ static void test_fused_across_generations(void **state)
 
 	keep(visit, "1", "", 1000, GALLERY_NEVER, 1);
 	keep(visit, "3", "", 3000, GALLERY_NEVER, 3);
-	two_generations(visit);
+	test_store_generations(&visit->s, 2);
 	assert_int_equal(test_apply(&visit->s, &change, &outcome), 0);
 	keep(visit, "2", "", 2000, GALLERY_NEVER, 2);
 	keep(visit, "4", "", 4000, GALLERY_NEVER, 4);

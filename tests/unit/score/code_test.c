@@ -1,14 +1,9 @@
 /* Codes: every kernel finds the rows the portable one finds, and bounds hold. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "inputs.h"
 #include "match/score/code_planes.h"
 #include "match/score/score.h"
 
@@ -23,14 +18,6 @@
 static const size_t dims[] = {16, 32, 48, 64, 112, 128, 160, 256, 512, 768, 1024};
 
 #define DIMS (sizeof(dims) / sizeof(dims[0]))
-
-static uint64_t seed;
-
-static uint64_t draw(void)
-{
-	seed = seed * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
-	return seed >> 33;
-}
 
 static int draw_between(int least, int most)
 {
@@ -70,15 +57,6 @@ static const struct code_kernel *portable(void)
 	while (score_kernel_at(i + 1) != NULL)
 		i++;
 	return score_kernel_at(i)->codes;
-}
-
-static void *allocate(size_t bytes)
-{
-	void *memory = aligned_alloc(CODE_ALIGN, (bytes + 63) / 64 * 64);
-
-	assert_non_null(memory);
-	memset(memory, 0, bytes);
-	return memory;
 }
 
 static struct code_probe *make_probes(size_t m, size_t dim)

@@ -1,36 +1,14 @@
 /* Heads: every kernel finds the rows the portable one finds, and no row is lost by any axes. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "inputs.h"
 #include "match/score/code_planes.h"
 #include "match/score/score.h"
 
 #define ROWS   700
 #define PROBES 11
-
-static uint64_t seed = 5;
-
-static uint64_t draw(void)
-{
-	seed = seed * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
-	return seed >> 33;
-}
-
-static void *allocate(size_t bytes)
-{
-	void *memory = aligned_alloc(CODE_ALIGN, (bytes + 63) / 64 * 64);
-
-	assert_non_null(memory);
-	memset(memory, 0, bytes);
-	return memory;
-}
 
 static void compare_kernel(const struct code_kernel *kernel, size_t n, size_t blocks, size_t m)
 {
@@ -368,5 +346,6 @@ int main(void)
 
 	if (score_init(NULL))
 		return 1;
+	seed = 5;
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }

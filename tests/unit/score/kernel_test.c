@@ -1,28 +1,15 @@
 /* The kernels: every one equal to the portable one in every bit. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <float.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "inputs.h"
 #include "match/score/score.h"
 
 #define MAX_DIM    1024
 #define MAX_ROWS   11
 #define MAX_PROBES 5
-
-static uint64_t seed;
-
-static uint64_t draw(void)
-{
-	seed = seed * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
-	return seed >> 33;
-}
 
 /* Mostly ordinary values, now and then one at an end of the range. */
 static float draw_float(bool extreme)

@@ -1,14 +1,9 @@
 /* Whole searches over codes against an exhaustive scan: same rows, order and bits. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <cmocka.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "inputs.h"
 #include "match/score/code.h"
 #include "match/score/score.h"
 
@@ -20,14 +15,6 @@
 #define MAX_ROWS 400
 #define MAX_DIM  512
 #define MAX_K    20
-
-static uint64_t seed;
-
-static uint64_t draw(void)
-{
-	seed = seed * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407);
-	return seed >> 33;
-}
 
 static float draw_uniform(void)
 {

@@ -95,18 +95,6 @@ static void close_writer(struct test_store *s)
 	test_check(s, 0);
 }
 
-static void add_keys(struct test_store *s, size_t n)
-{
-	uint8_t keys[3][KEYS_MASTER_LEN];
-	char path[128];
-
-	for (int i = 0; i < 3; i++)
-		memset(keys[i], 7 + i, KEYS_MASTER_LEN);
-	test_store_path(s, "key", path);
-	assert_int_equal(file_replace(path, keys, n * KEYS_MASTER_LEN, 0600), 0);
-	assert_int_equal(keys_reload(s->keys, path), 0);
-}
-
 static void lead(struct test_store *s)
 {
 	const struct gallery_change rotate = {
@@ -126,7 +114,7 @@ static void lead(struct test_store *s)
 	}
 	close_writer(s);
 	for (size_t keys = 2; keys <= 3; keys++) {
-		add_keys(s, keys);
+		test_store_generations(s, keys);
 		assert_int_equal(test_apply(s, &rotate, &outcome), 0);
 		test_maintain(s);
 	}
@@ -136,7 +124,7 @@ static void lead(struct test_store *s)
  */
 static void catch_up(struct test_store *s, const struct changes_entry *entries, size_t n)
 {
-	add_keys(s, 3);
+	test_store_generations(s, 3);
 	open_writer(s, 100);
 	for (size_t at = 0; at < n;) {
 		struct test_job batch = {.entries = entries + at, .n = n - at};

@@ -59,18 +59,6 @@ static void change(struct test_store *s, enum gallery_change_kind kind, uint64_t
 	assert_int_equal(test_apply(s, &made, &outcome), 0);
 }
 
-static void add_key(struct test_store *s)
-{
-	uint8_t keys[2][KEYS_MASTER_LEN];
-	char path[128];
-
-	memset(keys[0], 7, KEYS_MASTER_LEN);
-	memset(keys[1], 8, KEYS_MASTER_LEN);
-	test_store_path(s, "keys", path);
-	assert_int_equal(file_write_new(path, keys, sizeof(keys), 0600), 0);
-	assert_int_equal(keys_reload(s->keys, path), 0);
-}
-
 /* A follower begins as a copy. */
 static void copy(struct test_store *from, struct test_store *to)
 {
@@ -105,12 +93,12 @@ static void test_a_rotation_is_no_part_of_a_batch(void **state)
 	copy(&leader, &follower);
 	for (unsigned person = 0; person < 2 * PEOPLE; person++) {
 		if (person == PEOPLE) {
-			add_key(&leader);
+			test_store_generations(&leader, 2);
 			change(&leader, GALLERY_ROTATE, 0);
 		}
 		change(&leader, GALLERY_PUT, person);
 	}
-	add_key(&follower);
+	test_store_generations(&follower, 2);
 	assert_int_equal(db_begin_read(leader.db, &txn), 0);
 	for (; follow.n < 2 * PEOPLE + 1; follow.n++)
 		assert_int_equal(changes_get(&txn, follow.n + 2, &follow.entries[follow.n]), 0);

@@ -212,15 +212,9 @@ static void lose_rows(void)
 
 static void rotate_all(void)
 {
-	uint8_t keys[2][KEYS_MASTER_LEN] = {0};
 	struct gallery_outcome outcome;
-	char path[128];
 
-	memset(keys[0], 7, KEYS_MASTER_LEN);
-	memset(keys[1], 8, KEYS_MASTER_LEN);
-	test_store_path(&s, "keys", path);
-	assert_int_equal(file_write_new(path, keys, sizeof(keys), 0600), 0);
-	assert_int_equal(keys_reload(s.keys, path), 0);
+	test_store_generations(&s, 2);
 	for (int i = 0; i < 3; i++) {
 		const struct gallery_change rotate = {.kind = GALLERY_ROTATE,
 						      .gallery = galleries[i]};
