@@ -62,6 +62,7 @@ CFLAGS_code_encode := -O3 -ffp-contract=off
 CFLAGS_elementwise := -O3
 CFLAGS_pool     := -O3
 CFLAGS_packing  := -O3
+CFLAGS_int8     := -O3
 CFLAGS_int16    := -O3 -fno-math-errno
 CFLAGS_area     := -O3
 CFLAGS_rotation := -O3

@@ -4,6 +4,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "base/clones.h"
 #include "kernel.h"
 
 /* The weights of one 16-bit sum: the same half of each word of a block. */
@@ -19,40 +20,37 @@
 /* A larger weight counts as not a number, so that no sum of weights overflows a float. */
 #define INT8_MAX_WEIGHT 1e30f
 
-/* A channel while it is quantised. */
-struct int8_channel {
-	const float *weights;
+/* A group of channels while it is quantised. Each channel is one lane of the compiler's vectors. */
+struct int8_group {
+	const float *weights[NN_LANES]; /* NULL for a channel that stays zero */
 	size_t k;
-	bool narrow;
-	float scale;
+	int narrow; /* 0 or 1, as a factor: a branch would keep loops from being vectorised */
+	float scale[NN_LANES];
 	/*
 	 * The sum of the rounding errors so far. Rounding is biased against it: inputs are mostly
 	 * positive, so errors with a common sign would add up in every result.
 	 */
-	float drift;
-	int64_t sum; /* the sum of the rounded weights, in units of scale */
+	float drift[NN_LANES];
+	int32_t sum[NN_LANES]; /* the sum of the rounded weights, in units of scale */
+
+	/* The current half, before and after rounding. */
+	float half[INT8_HALF][NN_LANES];
+	int32_t steps[INT8_HALF][NN_LANES], multiplier[NN_LANES];
 };
 
-/* Returns the place in its block of a half's i-th weight. */
-static size_t int8_place(size_t half, size_t i)
+static void int8_read_half(struct int8_group *g, size_t index)
 {
-	return i / 2 * 4 + half % 2 * 2 + i % 2;
-}
+	const size_t first = index / 2 * INT8_BLOCK, left = g->k - first;
 
-static void int8_read_half(const struct int8_channel *channel, size_t half, float *out)
-{
-	const size_t first = half / 2 * INT8_BLOCK;
+	for (size_t c = 0; c < NN_LANES; c++) {
+		float block[INT8_BLOCK] = {0};
 
-	if (first + INT8_BLOCK <= channel->k) {
-		for (size_t i = 0; i < INT8_HALF; i += 2)
-			memcpy(out + i, channel->weights + first + int8_place(half, i),
-			       2 * sizeof(*out));
-		return;
-	}
-	for (size_t i = 0; i < INT8_HALF; i++) {
-		const size_t at = first + int8_place(half, i);
-
-		out[i] = at < channel->k ? channel->weights[at] : 0;
+		if (g->weights[c] && left >= INT8_BLOCK)
+			memcpy(block, g->weights[c] + first, sizeof(block));
+		else if (g->weights[c])
+			memcpy(block, g->weights[c] + first, left * sizeof(float));
+		for (size_t i = 0; i < INT8_HALF; i++)
+			g->half[i][c] = block[i / 2 * 4 + index % 2 * 2 + i % 2];
 	}
 }
 
@@ -62,105 +60,132 @@ static float int8_max(float a, float b)
 }
 
 /* Returns the least step at which a half fits, if rounding adds up to slack to each weight. */
-static float int8_least_step(const float *half, bool narrow, float slack)
+static float int8_least_step(const struct int8_group *g, size_t c, float slack)
 {
 	float largest = 0, sizes = 0, sum = 0;
 
 	for (size_t i = 0; i < INT8_HALF; i++) {
-		largest = int8_max(largest, fabsf(half[i]));
-		sizes += fabsf(half[i]);
-		sum += half[i];
+		largest = int8_max(largest, fabsf(g->half[i][c]));
+		sizes += fabsf(g->half[i][c]);
+		sum += g->half[i][c];
 	}
-	return int8_max(largest / (INT8_MAX - slack),
-			narrow ? (sizes + fabsf(sum)) / 2 / (INT8_MAX_SUM - INT8_HALF * slack) : 0);
+	return int8_max(largest / (INT8_MAX - slack), (float)g->narrow * (sizes + fabsf(sum)) / 2 /
+							      (INT8_MAX_SUM - INT8_HALF * slack));
 }
 
-/* Returns a scale at which every half fits, and no sum of 32 bits overflows. */
-static float int8_find_scale(const struct int8_channel *channel)
+static bool int8_are_numbers(const float *weights, size_t k)
 {
-	const size_t halves = 2 * int8_blocks(channel->k), most = INT32_MAX / INT16_MAX / halves;
-	float half[INT8_HALF], step = 0;
+	int all = 1; /* a bool would keep the loop from being vectorised */
 
-	for (size_t i = 0; i < channel->k; i++)
-		if (!(fabsf(channel->weights[i]) < INT8_MAX_WEIGHT))
-			return NAN;
+	for (size_t i = 0; i < k; i++)
+		all &= fabsf(weights[i]) < INT8_MAX_WEIGHT;
+	return all;
+}
+
+/* Finds scales at which every half fits, and no sum of 32 bits overflows. */
+static void int8_find_scales(struct int8_group *g)
+{
+	const size_t halves = 2 * int8_blocks(g->k), most = INT32_MAX / INT16_MAX / halves;
+
 	for (size_t i = 0; i < halves; i++) {
-		int8_read_half(channel, i, half);
-		step = int8_max(step, int8_least_step(half, channel->narrow, 1));
+		int8_read_half(g, i);
+		for (size_t c = 0; c < NN_LANES; c++)
+			g->scale[c] = int8_max(g->scale[c], int8_least_step(g, c, 1));
 	}
-	if (!channel->narrow)
-		return step;
-	return step / (float)(most < INT8_MAX_MULTIPLIER ? most : INT8_MAX_MULTIPLIER);
-}
-
-/* Returns whether the rounded weights fit. */
-static bool int8_round(const struct int8_channel *channel, const float *half, int multiplier,
-		       int *out)
-{
-	const float factor = 1 / (channel->scale * (float)multiplier);
-	const float pull = channel->drift * factor / (2 * INT8_HALF);
-	const float bias = int8_max(-INT8_MAX_BIAS, -int8_max(-INT8_MAX_BIAS, -pull));
-	int positive = 0, negative = 0;
-	int fits = 1; /* a bool would keep the loop from being vectorised */
-
-	for (size_t i = 0; i < INT8_HALF; i++) {
-		const float steps = half[i] * factor + bias;
-
-		out[i] = (int)(steps + copysignf(0.5f, steps));
-		fits &= (out[i] >= -INT8_MAX) & (out[i] <= INT8_MAX);
-		positive += out[i] > 0 ? out[i] : 0;
-		negative -= out[i] < 0 ? out[i] : 0;
+	for (size_t c = 0; c < NN_LANES; c++) {
+		if (g->narrow)
+			g->scale[c] /=
+				(float)(most < INT8_MAX_MULTIPLIER ? most : INT8_MAX_MULTIPLIER);
+		if (g->weights[c] && !int8_are_numbers(g->weights[c], g->k))
+			g->scale[c] = NAN;
 	}
-	return fits && (!channel->narrow || (positive <= INT8_MAX_SUM && negative <= INT8_MAX_SUM));
 }
 
-/* Returns the address of a channel's word. lane is that of its first word. */
-static char *int8_word(char *lane, size_t word)
+/* Returns whether the rounded weights fit. A channel in which they do not gets a larger multiplier.
+ */
+static bool int8_round(struct int8_group *g)
 {
-	return lane + word * NN_LANES * sizeof(float);
-}
+	const int most = g->narrow ? INT8_MAX_SUM : INT16_MAX;
+	int all = 1;
 
-static void int8_pack_half(struct int8_channel *channel, size_t index, char *lane)
-{
-	char *block = int8_word(lane, index / 2 * (INT8_STEPS + channel->narrow));
-	float half[INT8_HALF];
-	int steps[INT8_HALF];
-	int16_t multiplier = 1;
+	for (size_t c = 0; c < NN_LANES; c++) {
+		const float factor = 1 / (g->scale[c] * (float)g->multiplier[c]);
+		const float pull = g->drift[c] * factor / (2 * INT8_HALF);
+		const float bias = int8_max(-INT8_MAX_BIAS, -int8_max(-INT8_MAX_BIAS, -pull));
+		int positive = 0, negative = 0, fits = 1;
 
-	int8_read_half(channel, index, half);
-	if (channel->narrow)
-		multiplier = (int16_t)(int8_least_step(half, true, 0) / channel->scale + 1);
-	while (!int8_round(channel, half, multiplier, steps))
-		multiplier++;
-	for (size_t i = 0; i < INT8_HALF; i++) {
-		const size_t place = int8_place(index, i);
-		const int rounded = steps[i] * multiplier;
+		for (size_t i = 0; i < INT8_HALF; i++) {
+			const float exact = g->half[i][c] * factor + bias;
+			const int steps = (int)(exact + copysignf(0.5f, exact));
 
-		int8_word(block, place / 4)[place % 4] = (char)steps[i];
-		channel->drift += half[i] - (float)rounded * channel->scale;
-		channel->sum += rounded;
+			g->steps[i][c] = steps;
+			fits &= (steps >= -INT8_MAX) & (steps <= INT8_MAX);
+			positive += steps > 0 ? steps : 0;
+			negative -= steps < 0 ? steps : 0;
+		}
+		fits &= (positive <= most) & (negative <= most);
+		g->multiplier[c] += !fits;
+		all &= fits;
 	}
-	if (channel->narrow)
-		memcpy(int8_word(block, INT8_STEPS) + index % 2 * sizeof(multiplier), &multiplier,
-		       sizeof(multiplier));
+	return all;
 }
 
-void int8_pack(const float *weights, size_t n, size_t k, bool narrow, void *to)
+/* Adds a half to the words of its block, which are little-endian. */
+static void int8_pack_half(struct int8_group *g, size_t index, uint32_t block[][NN_LANES])
 {
-	const size_t words = int8_words(k, narrow);
+	const unsigned shift = index % 2 * 16;
 
-	memset(to, 0, nn_pad_to_lanes(n) * words * sizeof(float));
-	for (size_t c = 0; c < n; c++) {
-		char *lane = int8_word(to, c / NN_LANES * words) + c % NN_LANES * sizeof(float);
-		struct int8_channel channel = {
-			.weights = weights + c * k, .k = k, .narrow = narrow};
-		float sum;
+	int8_read_half(g, index);
+	for (size_t c = 0; c < NN_LANES; c++)
+		g->multiplier[c] =
+			(int32_t)((float)g->narrow * int8_least_step(g, c, 0) / g->scale[c] + 1);
+	while (!int8_round(g))
+		continue;
+	for (size_t c = 0; c < NN_LANES; c++) {
+		for (size_t i = 0; i < INT8_HALF; i++) {
+			const int rounded = g->steps[i][c] * g->multiplier[c];
 
-		channel.scale = int8_find_scale(&channel);
-		for (size_t i = 0; isnormal(channel.scale) && i < 2 * int8_blocks(k); i++)
-			int8_pack_half(&channel, i, lane);
-		sum = (float)channel.sum * channel.scale;
-		memcpy(int8_word(lane, words - 2), &channel.scale, sizeof(float));
-		memcpy(int8_word(lane, words - 1), &sum, sizeof(float));
+			block[i / 2][c] |= ((uint32_t)g->steps[i][c] & UINT8_MAX)
+					   << i % 2 * 8 << shift;
+			g->drift[c] += g->half[i][c] - (float)rounded * g->scale[c];
+			g->sum[c] += rounded;
+		}
+		block[INT8_STEPS][c] |= (uint32_t)(g->weights[c] ? g->multiplier[c] : 0) << shift;
+	}
+}
+
+/* Returns the end of the packed group. */
+static void *int8_pack_group(struct int8_group *g, void *to)
+{
+	float scales[NN_LANES], sums[NN_LANES];
+
+	int8_find_scales(g);
+	for (size_t c = 0; c < NN_LANES; c++) {
+		scales[c] = g->scale[c];
+		if (!isnormal(scales[c])) {
+			g->weights[c] = NULL;
+			g->scale[c] = 1;
+		}
+	}
+	for (size_t b = 0; b < int8_blocks(g->k); b++) {
+		uint32_t block[INT8_STEPS + 1][NN_LANES] = {0};
+
+		for (size_t half = 0; half < 2; half++)
+			int8_pack_half(g, 2 * b + half, block);
+		to = mempcpy(to, block, (size_t)(INT8_STEPS + g->narrow) * sizeof(block[0]));
+	}
+	for (size_t c = 0; c < NN_LANES; c++)
+		sums[c] = (float)g->sum[c] * scales[c];
+	return mempcpy(mempcpy(to, scales, sizeof(scales)), sums, sizeof(sums));
+}
+
+BM_CLONES void int8_pack(const float *weights, size_t n, size_t k, bool narrow, void *to)
+{
+	for (size_t first = 0; first < n; first += NN_LANES) {
+		struct int8_group group = {.k = k, .narrow = narrow};
+
+		for (size_t c = 0; c < NN_LANES && first + c < n; c++)
+			group.weights[c] = weights + (first + c) * k;
+		to = int8_pack_group(&group, to);
 	}
 }
