@@ -563,7 +563,9 @@ static int manifest_check_precisions(struct pack_open *open, const struct yaml_v
 		return 0;
 	if (memcmp(precisions->recogniser, pack->embedding_digest, PACK_SHA256_LEN) != 0)
 		*precisions = (struct pack_precisions){.outdated = true};
-	if (precisions->drawn && precisions->n_drawn != pack->dim)
+	if (!precisions->drawn)
+		return 0;
+	if (precisions->n_drawn != pack->dim)
 		return FAIL(open, map, "template has %zu numbers, and dimension is %u",
 			    precisions->n_drawn, pack->dim);
 	return scale_vectors(open, map, "template", precisions->drawn, &precisions->n_drawn);
