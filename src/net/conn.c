@@ -35,7 +35,7 @@ struct conn {
 	int64_t stalled_since_ns, drained_ns;
 	int64_t over_ns;   /* when the last was sent */
 	int64_t linger_ns; /* the client has this long from then on to close */
-	bool write_blocked, touched;
+	bool touched;
 	bool read_paused; /* as the peer does not read */
 	bool resting;     /* having had more than its share of the loop */
 	bool watched;     /* readable is added */
@@ -165,10 +165,7 @@ static bool conn_wait_tls(struct conn *conn, int rc)
 	case SSL_ERROR_WANT_READ:
 		return true;
 	case SSL_ERROR_WANT_WRITE:
-		if (!conn->write_blocked)
-			event_add(conn->writable, NULL);
-		conn->write_blocked = true;
-		return true;
+		return !event_add(conn->writable, NULL);
 	default:
 		return false;
 	}
@@ -431,7 +428,6 @@ static void conn_writable(evutil_socket_t fd, short what, void *ctx)
 
 	(void)fd;
 	(void)what;
-	conn->write_blocked = false;
 	conn_flush(conn);
 }
 

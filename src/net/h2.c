@@ -99,8 +99,7 @@ static int h2_on_sent(nghttp2_session *session, const nghttp2_frame *frame, void
 		net_meter_give_sent(&streams->meter);
 	if ((frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA) &&
 	    (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) && call && stream_should_stop_upload(call))
-		nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id,
-					  NGHTTP2_NO_ERROR);
+		stream_reset(call, NGHTTP2_NO_ERROR);
 	return 0;
 }
 
@@ -278,12 +277,16 @@ static ssize_t h2_gather(struct streams *streams, uint8_t *out)
 
 static void h2_drain(struct streams *streams)
 {
+	int rc;
+
 	if (streams->goaway_sent)
-		nghttp2_submit_goaway(streams->session, NGHTTP2_FLAG_NONE,
-				      nghttp2_session_get_last_proc_stream_id(streams->session),
-				      NGHTTP2_NO_ERROR, NULL, 0);
+		rc = nghttp2_submit_goaway(
+			streams->session, NGHTTP2_FLAG_NONE,
+			nghttp2_session_get_last_proc_stream_id(streams->session), NGHTTP2_NO_ERROR,
+			NULL, 0);
 	else
-		nghttp2_submit_shutdown_notice(streams->session);
+		rc = nghttp2_submit_shutdown_notice(streams->session);
+	streams_check_queued(streams, rc);
 }
 
 static bool h2_is_over(const struct streams *streams)

@@ -77,6 +77,20 @@ void streams_note_abuse(struct streams *streams, const char *what)
 	streams->closing = true;
 }
 
+void streams_check_queued(struct streams *streams, int rc)
+{
+	if (nghttp2_is_fatal(rc))
+		streams->closing = true;
+}
+
+void stream_reset(struct net_call *call, nghttp2_error_code code)
+{
+	struct streams *streams = call->streams;
+
+	streams_check_queued(streams, nghttp2_submit_rst_stream(streams->session, NGHTTP2_FLAG_NONE,
+								call->id, code));
+}
+
 /* A message is still to come or, of a call that takes one, the end of the request. */
 static bool stream_is_owed_request(const struct net_call *call)
 {
@@ -128,11 +142,9 @@ static void stream_sweep(struct net_call *call, int64_t now_ns)
 	if (call->waiting && streams->goaway_sent && streams->n_waiting == streams->n)
 		stream_refuse(call, GRPC_UNAVAILABLE, "the connection was idle; connect again");
 	if (stream_is_stuck(call, now_ns))
-		nghttp2_submit_rst_stream(streams->session, NGHTTP2_FLAG_NONE, call->id,
-					  NGHTTP2_CANCEL);
+		stream_reset(call, NGHTTP2_CANCEL);
 	else if (streams->session && stream_has_discarded_enough(call, now_ns))
-		nghttp2_submit_rst_stream(streams->session, NGHTTP2_FLAG_NONE, call->id,
-					  NGHTTP2_NO_ERROR);
+		stream_reset(call, NGHTTP2_NO_ERROR);
 	else if (stream_is_owed_request(call) && now_ns >= call->upload_until_ns)
 		stream_refuse(call, GRPC_DEADLINE_EXCEEDED, "the request took too long to arrive");
 	else if (stream_is_owed_request(call) && streams->goaway_sent &&

@@ -41,6 +41,11 @@ struct streams {
 
 /* Logs what the peer has sent too much of, and sets closing. */
 void streams_note_abuse(struct streams *streams, const char *what);
+/*
+ * Takes nghttp2's result of queueing a frame. If there was no memory for it, the connection ends,
+ * because the client would wait for that frame.
+ */
+void streams_check_queued(struct streams *streams, int rc);
 /* Ends them all: their connection is gone. */
 void streams_end(struct streams *streams);
 /* Several times a second: limits of time. */
@@ -59,6 +64,7 @@ void stream_data(struct net_call *call, const uint8_t *data, size_t len);
 void stream_half_close(struct net_call *call);
 /* The answer has gone out whole: whether the client is told at once to send no more. */
 bool stream_should_stop_upload(const struct net_call *call);
+void stream_reset(struct net_call *call, nghttp2_error_code code);
 /* The stream is closed. */
 void stream_end(struct net_call *call);
 

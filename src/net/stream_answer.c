@@ -208,8 +208,7 @@ static void stream_begin_response(struct net_call *call)
 	call->trailers_sent = whole;
 	if (nghttp2_submit_response(call->streams->session, call->id, nva, n,
 				    whole ? NULL : &provider))
-		nghttp2_submit_rst_stream(call->streams->session, NGHTTP2_FLAG_NONE, call->id,
-					  NGHTTP2_INTERNAL_ERROR);
+		stream_reset(call, NGHTTP2_INTERNAL_ERROR);
 }
 
 size_t stream_take_body(struct net_call *call, uint8_t *to, size_t room)
@@ -248,8 +247,7 @@ void stream_submit_body(struct net_call *call, const nghttp2_nv *nva, size_t n)
 	call->moved_ns = clock_monotonic_ns();
 	call->headers_sent = true;
 	if (nghttp2_submit_response(call->streams->session, call->id, nva, n, &provider))
-		nghttp2_submit_rst_stream(call->streams->session, NGHTTP2_FLAG_NONE, call->id,
-					  NGHTTP2_INTERNAL_ERROR);
+		stream_reset(call, NGHTTP2_INTERNAL_ERROR);
 }
 
 /* The status of Connect comes first, so the message waits for it. HTTP/1.1 fetches both itself. */
@@ -281,7 +279,8 @@ static void stream_push(struct net_call *call)
 	else if (!call->headers_sent)
 		stream_begin_response(call);
 	else if (!call->trailers_sent)
-		nghttp2_session_resume_data(call->streams->session, call->id);
+		streams_check_queued(call->streams,
+				     nghttp2_session_resume_data(call->streams->session, call->id));
 }
 
 /*
@@ -339,7 +338,8 @@ void stream_refuse_http(struct net_call *call, const char *status)
 	nghttp2_nv nva[] = {stream_header(":status", status)};
 
 	call->answered = call->headers_sent = call->trailers_sent = true;
-	nghttp2_submit_response(call->streams->session, call->id, nva, 1, NULL);
+	streams_check_queued(call->streams, nghttp2_submit_response(call->streams->session,
+								    call->id, nva, 1, NULL));
 }
 
 static void stream_send(struct net_call *call, uint8_t *data, size_t len)

@@ -108,8 +108,8 @@ void stream_open_window(struct net_call *call)
 {
 	if (!call->streams->session || !call->owed || !stream_may_go_on(call))
 		return;
-	/* Fails for want of memory alone; the limit on uploads then ends the call. */
-	(void)nghttp2_session_consume_stream(call->streams->session, call->id, call->owed);
+	streams_check_queued(call->streams, nghttp2_session_consume_stream(call->streams->session,
+									   call->id, call->owed));
 	call->owed = 0;
 }
 
