@@ -76,6 +76,8 @@ static int source_read_pem(BIO *in, const struct source_sink *sink)
 	long len;
 
 	while (!error) {
+		const size_t left = BIO_ctrl_pending(in);
+
 		ERR_clear_error();
 		number++;
 		if (PEM_read_bio(in, &name, &header, &data, &len)) {
@@ -86,7 +88,8 @@ static int source_read_pem(BIO *in, const struct source_sink *sink)
 		} else if (ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE) {
 			break;
 		} else {
-			error = BM_EINVAL;
+			/* A damaged block is consumed; only a lack of memory leaves it unread. */
+			error = BIO_ctrl_pending(in) < left ? BM_EINVAL : BM_ENOMEM;
 		}
 		if (error == BM_EINVAL) {
 			sink->skip(sink->context, "block", number);
