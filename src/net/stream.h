@@ -64,6 +64,7 @@ void stream_data(struct net_call *call, const uint8_t *data, size_t len);
 void stream_half_close(struct net_call *call);
 /* The answer has gone out whole: whether the client is told at once to send no more. */
 bool stream_should_stop_upload(const struct net_call *call);
+/* Queues RST_STREAM. */
 void stream_reset(struct net_call *call, nghttp2_error_code code);
 /* The stream is closed. */
 void stream_end(struct net_call *call);

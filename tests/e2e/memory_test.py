@@ -9,6 +9,7 @@ MEMORY_SHARE is the share of places that take part, one in so many.
 """
 import contextlib
 import http.client
+import itertools
 import mmap
 import os
 import random
@@ -55,6 +56,11 @@ class Allocator:
         struct.pack_into("<I", self.map, 0, WORKS)
 
     @property
+    def count(self):
+        """Allocations since set()."""
+        return struct.unpack_from("<Q", self.map, 16)[0]
+
+    @property
     def failed(self):
         """Allocations that failed since set()."""
         return struct.unpack_from("<Q", self.map, 24)[0]
@@ -81,7 +87,8 @@ class MemoryTest(Served):
     def callers(self):
         """Of the last allocation that failed."""
         with open(self.path("trace"), encoding="utf-8") as file:
-            return file.read().rsplit("allocation", 1)[1]
+            file.seek(max(0, os.path.getsize(file.name) - 65536))
+            return file.read().rpartition("allocation")[2]
 
     def end(self):
         """The daemon ends in order, and what it leaves is whole."""
@@ -125,8 +132,8 @@ class StartTest(MemoryTest):
             len(results), sum(results), results.count(False), self.faults))
 
 
-class CallsTest(MemoryTest):
-    """Each call is made while something fails, and again while nothing does."""
+class Calls(MemoryTest):
+    """The calls, and what may come of them."""
 
     policy = POLICY.replace("operations: [verify,", "operations: [verify, verify_document,") + """  - name: registration
     legal_basis: test
@@ -256,7 +263,7 @@ class CallsTest(MemoryTest):
     def reload(self, _client, _):
         def events():
             return [sum(self.daemon.events("%s_%s" % (what, how)) for how in ("taken", "not_taken", "refused"))
-                    for what in ("policy", "certificates")]
+                    for what in ("policy", "certificates", "documents")]
         before = events()
         self.daemon.process.send_signal(signal.SIGHUP)
         wait_for(lambda: all(now > then for now, then in zip(events(), before)), "the reload's outcome")
@@ -304,6 +311,38 @@ class CallsTest(MemoryTest):
             if answered:
                 return
         self.fail("%s is refused although there is memory" % ask.__qualname__)
+
+
+class OutageTest(Calls):
+    """Memory runs out in the middle of the work, and does not come back before the work has ended."""
+
+    def test_a_call_on_an_open_connection_ends(self):
+        for ask in (self.verify(self.template), self.verify(picture(self.ada[1]))):
+            for after in itertools.count():
+                client = Client(self, self.daemon.port, "lane")
+                ask(client, 0)
+                with self.failing(OUTAGE, after):
+                    self.honest(client, ask, 0)
+                client.channel.close()
+                self.ask_again("lane", ask, 0)
+                if not self.allocator.failed:
+                    break
+        self.assertGreater(self.refused_calls, 0)
+        self.end()
+
+    def test_a_reload_ends_and_keeps_the_trust_in_documents(self):
+        with self.failing(OUTAGE, 1 << 60):
+            self.reload(None, 0)
+        for after in range(self.allocator.count, 0, -5 * SHARE):
+            with self.failing(OUTAGE, after):
+                self.reload(None, 0)
+            self.ask_again("lane", self.verify_document, 0)
+        self.assertGreater(self.daemon.events("documents_refused"), 0)
+        self.end()
+
+
+class CallsTest(Calls):
+    """Each call is made while something fails, and again while nothing does."""
 
     def go_through(self, n, mode, after=0):
         """All steps in turn; gives how many allocations failed."""
