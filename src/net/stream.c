@@ -77,20 +77,6 @@ void streams_note_abuse(struct streams *streams, const char *what)
 	streams->closing = true;
 }
 
-void streams_check_queued(struct streams *streams, int rc)
-{
-	if (nghttp2_is_fatal(rc))
-		streams->closing = true;
-}
-
-void stream_reset(struct net_call *call, nghttp2_error_code code)
-{
-	struct streams *streams = call->streams;
-
-	streams_check_queued(streams, nghttp2_submit_rst_stream(streams->session, NGHTTP2_FLAG_NONE,
-								call->id, code));
-}
-
 /* A message is still to come or, of a call that takes one, the end of the request. */
 static bool stream_is_owed_request(const struct net_call *call)
 {

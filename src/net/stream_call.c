@@ -104,6 +104,20 @@ static bool stream_may_go_on(struct net_call *call)
 	return true;
 }
 
+void streams_check_queued(struct streams *streams, int rc)
+{
+	if (nghttp2_is_fatal(rc))
+		streams->closing = true;
+}
+
+void stream_reset(struct net_call *call, nghttp2_error_code code)
+{
+	struct streams *streams = call->streams;
+
+	streams_check_queued(streams, nghttp2_submit_rst_stream(streams->session, NGHTTP2_FLAG_NONE,
+								call->id, code));
+}
+
 void stream_open_window(struct net_call *call)
 {
 	if (!call->streams->session || !call->owed || !stream_may_go_on(call))
