@@ -205,8 +205,11 @@ static void take_bytes(struct call *call, const uint8_t **data, size_t *len)
 static void call_ask_again(struct call *call, nghttp2_session *session)
 {
 	call->waits = false;
-	/* Fails for a stream that has ended alone. */
-	(void)nghttp2_session_resume_data(session, call->stream);
+	/* The failure for a stream that has ended does no harm. */
+	if (nghttp2_session_resume_data(session, call->stream) == NGHTTP2_ERR_NOMEM) {
+		call->error = BM_ENOMEM;
+		call->stirred = true;
+	}
 }
 
 static int on_data(nghttp2_session *session, uint8_t flags, int32_t stream, const uint8_t *data,
