@@ -13,6 +13,9 @@ $B/tests/unit/dump/long_reads_test: $B/lib/libbackup.a
 LIBS_long_reads_test := $(foreach d,backup db keys base,$B/lib/lib$d.a) $(LIBS_db) $(LIBS_base)
 LIBS_order_test := $(addprefix -Wl$(comma)--wrap=,order_rows_due order_admit catalog_is_ordered db_commit blocks_write)
 LIBS_access_test := -Wl,--wrap=audit_search
+ACCEPT_FAULT := -Wl,--wrap=accept4,--wrap=event_add
+LIBS_server_test := $(ACCEPT_FAULT)
+LIBS_console_test := $(ACCEPT_FAULT)
 LIBS_face_test := -lturbojpeg
 LIBS_assess_test := -lturbojpeg
 LIBS_quality_test := -lturbojpeg

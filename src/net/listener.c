@@ -85,9 +85,11 @@ static void listener_pause(struct listener *listener)
 {
 	const struct timeval pause = {.tv_usec = 100 * 1000};
 
+	/* Without the timer, the pause would never end. */
+	if (evtimer_add(listener->accept_again, &pause))
+		return;
 	for (unsigned i = 0; i < listener->listening.n; i++)
 		event_del(listener->accept[i]);
-	evtimer_add(listener->accept_again, &pause);
 }
 
 /* The reserve is spent to turn one client away instead of leaving it in the queue. */
@@ -124,7 +126,8 @@ static void listener_again(evutil_socket_t fd, short what, void *ctx)
 	(void)fd;
 	(void)what;
 	for (unsigned i = 0; i < listener->listening.n; i++)
-		event_add(listener->accept[i], NULL);
+		if (event_add(listener->accept[i], NULL))
+			listener_pause(listener);
 }
 
 static void listener_take(struct listener *listener, int fd)

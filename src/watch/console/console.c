@@ -281,26 +281,31 @@ static void console_guest_open(struct console *console, int fd)
 		console_guest_close(guest);
 }
 
-static void console_look_at_listeners(struct console *console, bool look)
+/* The socket stays ready while a connection waits, so the loop must not watch it. */
+static void console_pause(struct console *console)
 {
-	for (unsigned i = 0; i < console->listening.n; i++) {
-		if (look)
-			event_add(console->accept[i], NULL);
-		else
-			event_del(console->accept[i]);
-	}
+	const struct timeval pause = {.tv_usec = 100 * 1000};
+
+	/* Without the timer, the pause would never end. */
+	if (evtimer_add(console->accept_again, &pause))
+		return;
+	for (unsigned i = 0; i < console->listening.n; i++)
+		event_del(console->accept[i]);
 }
 
 static void console_accept_again(evutil_socket_t fd, short what, void *ctx)
 {
+	struct console *console = ctx;
+
 	(void)fd;
 	(void)what;
-	console_look_at_listeners(ctx, true);
+	for (unsigned i = 0; i < console->listening.n; i++)
+		if (event_add(console->accept[i], NULL))
+			console_pause(console);
 }
 
 static void console_accept_ready(evutil_socket_t listener, short what, void *ctx)
 {
-	const struct timeval pause = {.tv_usec = 100 * 1000};
 	struct console *console = ctx;
 	int fd = accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
@@ -310,9 +315,7 @@ static void console_accept_ready(evutil_socket_t listener, short what, void *ctx
 			console_guest_close(console->oldest);
 		console_guest_open(console, fd);
 	} else if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
-		/* The socket stays ready while a connection waits. */
-		console_look_at_listeners(console, false);
-		evtimer_add(console->accept_again, &pause);
+		console_pause(console);
 	}
 }
 

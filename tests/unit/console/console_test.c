@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "accept_fault.h"
 #include "base/clock.h"
 #include "watch/console/console.h"
 
@@ -264,6 +265,25 @@ static void test_addresses(void **state)
 	console_close(console);
 }
 
+static void test_accepts_after_lack_of_memory(void **state)
+{
+	const char *request = GET("/fixed");
+	struct console *console = opened(NULL);
+
+	(void)state;
+	for (int nth = 1; nth <= 2; nth++) {
+		struct pollfd answer = {.events = POLLIN};
+
+		accept_fault = nth;
+		answer.fd = connected(console);
+		assert_int_equal(send(answer.fd, request, strlen(request), 0), strlen(request));
+		assert_int_equal(poll(&answer, 1, 30 * 1000), 1);
+		assert_int_equal(failed_event_adds, nth);
+		close(answer.fd);
+	}
+	console_close(console);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -275,6 +295,7 @@ int main(void)
 		cmocka_unit_test(test_crowd),
 		cmocka_unit_test(test_dripping_request),
 		cmocka_unit_test(test_addresses),
+		cmocka_unit_test(test_accepts_after_lack_of_memory),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,6 +9,7 @@
 #include <netdb.h>
 #include <sys/resource.h>
 
+#include "accept_fault.h"
 #include "bench.h"
 #include "net/meter.h"
 
@@ -444,6 +445,21 @@ static void test_connections_wait_for_a_place(void **state)
 	end(&b, second);
 }
 
+static void test_accepts_after_lack_of_memory(void **state)
+{
+	(void)state;
+	for (int nth = 1; nth <= 2; nth++) {
+		struct bench b;
+
+		bench_init(&b);
+		bench_open(&b);
+		accept_fault = nth;
+		client_free(client_new(net_server_port(b.server), dir, "kiosk", TLS1_3_VERSION));
+		EVENTUALLY(failed_event_adds == nth);
+		end(&b, connect_kiosk(&b));
+	}
+}
+
 static void test_out_of_descriptors(void **state)
 {
 	struct bench b;
@@ -833,6 +849,7 @@ int main(void)
 		cmocka_unit_test(test_waiting_is_idle),
 		cmocka_unit_test(test_idle_stream),
 		cmocka_unit_test(test_connections_wait_for_a_place),
+		cmocka_unit_test(test_accepts_after_lack_of_memory),
 		cmocka_unit_test(test_out_of_descriptors),
 		cmocka_unit_test(test_floods_are_cut_off),
 		cmocka_unit_test(test_resets_are_counted),
