@@ -131,7 +131,8 @@ class Writes(Table):
         if cut_after:
             self.heal()
             self.pair.cut(cut_after)
-        self.largest_write = max(self.largest_write, count if count > 1000 else count // 3)
+        _, replaced = self.model.galleries[PEOPLE].lists.get("many", (0, ()))  # the same write removes these
+        self.largest_write = max(self.largest_write, count if count > 1000 else (count + len(replaced)) // 3)
         self.expect("many", ["M%d" % n for n in range(first, first + count)], FAR, True)
 
     def look_alikes(self, subject, other, withdraw):
