@@ -20,6 +20,7 @@
 #include "net/wire/wire.h"
 #include "tempdir.h"
 
+#define PYTHON        "/usr/bin/python3"
 #define SERVER_SCRIPT "tests/unit/client/server.py"
 #define TYPE          (&biomatch__v1__verify_request__descriptor)
 
@@ -43,7 +44,8 @@ static void server_start(struct server *s, const char *behaviour)
 	if (!s->pid) {
 		dup2(in[0], 0);
 		dup2(out[1], 1);
-		execl("/usr/bin/python3", "python3", SERVER_SCRIPT, directory, behaviour, NULL);
+		/* Given a bare name, Python takes the libraries of the first python3 in PATH. */
+		execl(PYTHON, PYTHON, SERVER_SCRIPT, directory, behaviour, NULL);
 		_exit(127);
 	}
 	close(in[0]);
@@ -474,12 +476,30 @@ static void stops_an_upload_that_is_refused(void **state)
 	free(picture);
 }
 
+/* Contributors often have a virtual environment in PATH, which lacks the server's modules. */
+static void activate_empty_python(void)
+{
+	char path[128];
+	FILE *f;
+
+	snprintf(path, sizeof(path), "%s/pyvenv.cfg", directory);
+	f = fopen(path, "we");
+	assert_non_null(f);
+	assert_true(fputs("include-system-site-packages = false\n", f) >= 0);
+	assert_int_equal(fclose(f), 0);
+	snprintf(path, sizeof(path), "%s/python3", directory);
+	assert_int_equal(symlink(PYTHON, path), 0);
+	snprintf(path, sizeof(path), "%s:/usr/bin:/bin", directory);
+	assert_int_equal(setenv("PATH", path, 1), 0);
+}
+
 static int start_all(void **state)
 {
 	(void)state;
 	signal(SIGPIPE, SIG_IGN);
 	if (!mkdtemp(directory))
 		return -1;
+	activate_empty_python();
 	server_start(&grpc, "grpc");
 	return 0;
 }
