@@ -5,8 +5,8 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <poll.h>
 #include <pthread.h>
-#include <sched.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
@@ -488,7 +488,7 @@ static void test_turns_away_while_unready(void **state)
 	b.not_ready = false;
 	pthread_mutex_unlock(&b.lock);
 	while (batch_pool_submit(b.pool, &job.item))
-		sched_yield();
+		poll(NULL, 0, 1);
 	wait_for_ends(&b, 1);
 	assert_int_equal(job.error, 0);
 	batch_pool_close(b.pool);
@@ -707,12 +707,12 @@ static void test_tells_a_thread_that_is_past_its_deadline(void **state)
 	assert_int_equal(batch_pool_submit(b.pool, &job.item), 0);
 	wait_until_blocked(&b, 1);
 	while (clock_monotonic_ns() < job.item.deadline_ns + 2 * CLOCK_NS_PER_MS)
-		sched_yield();
+		poll(NULL, 0, 1);
 	assert_true(late_ms(&b) > 0);
 	open_gate(&b);
 	wait_for_ends(&b, 1);
 	while (late_ms(&b))
-		sched_yield();
+		poll(NULL, 0, 1);
 	batch_pool_close(b.pool);
 }
 
@@ -731,7 +731,7 @@ static void test_tells_a_thread_that_is_too_long_at_an_item(void **state)
 	job.blocks = true;
 	assert_int_equal(batch_pool_submit(b.pool, &job.item), 0);
 	while (!late_ms(&b))
-		sched_yield();
+		poll(NULL, 0, 1);
 	open_gate(&b);
 	batch_pool_close(b.pool);
 }

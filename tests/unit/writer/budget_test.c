@@ -1,7 +1,7 @@
 /* No transaction exceeds the budget of pages: of a leader, of a follower, or of upkeep. */
 #include "store.h"
 
-#include <sched.h>
+#include <poll.h>
 #include <semaphore.h>
 
 #include "base/clock.h"
@@ -85,7 +85,7 @@ static void close_writer(struct test_store *s)
 {
 	static struct jobs_report report;
 
-	for (uint64_t backlog = 1; backlog; sched_yield()) {
+	for (uint64_t backlog = 1; backlog; poll(NULL, 0, 1)) {
 		assert_int_equal(jobs_report(writer_jobs(writer), &report), 0);
 		for (backlog = 0; report.n--; backlog += report.states[report.n].backlog)
 			assert_int_equal(report.states[report.n].failures, 0);

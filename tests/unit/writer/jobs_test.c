@@ -1,7 +1,7 @@
 /* The runner of background jobs: a failure concerns one job in one gallery. */
 #include "store.h"
 
-#include <sched.h>
+#include <poll.h>
 
 #include "store/gallery/maintain.h"
 #include "store/gallery/records/record.h"
@@ -68,7 +68,7 @@ static struct job_state tick(const struct job *job)
 
 	jobs_tick(jobs);
 	do {
-		sched_yield();
+		poll(NULL, 0, 1);
 		assert_int_equal(jobs_report(jobs, &report), 0);
 		while (report.states[at].job != job)
 			at++;
