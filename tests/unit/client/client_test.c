@@ -15,6 +15,7 @@
 #include <cmocka.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "biomatch/client.h"
 #include "biomatch/v1/matching_service.pb-c.h"
 #include "net/wire/wire.h"
@@ -479,14 +480,11 @@ static void stops_an_upload_that_is_refused(void **state)
 /* Contributors often have a virtual environment in PATH, which lacks the server's modules. */
 static void activate_empty_python(void)
 {
+	static const char config[] = "include-system-site-packages = false\n";
 	char path[128];
-	FILE *f;
 
 	snprintf(path, sizeof(path), "%s/pyvenv.cfg", directory);
-	f = fopen(path, "we");
-	assert_non_null(f);
-	assert_true(fputs("include-system-site-packages = false\n", f) >= 0);
-	assert_int_equal(fclose(f), 0);
+	assert_int_equal(file_write_new(path, config, strlen(config), 0600), 0);
 	snprintf(path, sizeof(path), "%s/python3", directory);
 	assert_int_equal(symlink(PYTHON, path), 0);
 	snprintf(path, sizeof(path), "%s:/usr/bin:/bin", directory);
