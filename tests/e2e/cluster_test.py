@@ -19,7 +19,7 @@ import grpc
 from casework import DECIDED, SAME, UNDECIDED, Officer, awaited, verdict
 from daemons import Site
 from examples import ADA, python_program
-from harness import BUILD, ROOT, WAIT, needs, own_port, require, run, wait_for
+from harness import BUILD, ROOT, WAIT, digests, needs, own_port, require, run, wait_for
 from messages import admin, audit, cases, common, enrolment, lanes, liveness, matching, policy
 from messages import node as node_messages
 from postgres import Postgres
@@ -94,8 +94,8 @@ class ClusterTest(Served):
     def assert_same_stores(self):
         """On all nodes the same, and every record whole."""
         self.in_step()
-        digests = {node.digest() for node in self.nodes}
-        self.assertEqual(len(digests), 1, digests)
+        _, hashes = digests(*self.nodes)
+        self.assertEqual(len(set(hashes)), 1, hashes)
 
     def receipts(self, node, *options):
         """An export of the audit log, and the end that it was checked to have."""
@@ -660,7 +660,7 @@ class ClusterTest(Served):
         self.assertEqual((taken.returncode, failed), (0, []), taken.stderr)
         late = Site(self, "hall-3").share()
         late.offline("--restore=" + self.path("a.backup"), "--key=" + self.path("backup.key"))
-        self.assertGreater(late.digest()[0], 10)
+        self.assertGreater(digests(late)[0], 10)
         self.nodes.append(late.start())
         wait_for(late.ready, "the new node to have followed")
         self.assertTrue(self.holds(late, "hall-2-9"))

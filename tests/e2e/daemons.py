@@ -1,6 +1,5 @@
 """Several daemons in one test: a leader and its standby, nodes that share a log, or the builds of two versions."""
 import os
-import re
 import shutil
 import signal
 
@@ -95,11 +94,6 @@ class Site(Folder):
 
     def kill(self):
         self.daemon.stop(signal.SIGKILL)
-
-    def digest(self):
-        """Checks every record. Returns the number of the store's last change and the hash of its content."""
-        found = re.search(r"^change (\d+): ([0-9a-f]{64})$", self.offline("--fsck"), re.M)
-        return int(found[1]), found[2]
 
     def ask(self, *command):
         return self.ask_as("admin", "office", *command)

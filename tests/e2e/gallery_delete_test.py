@@ -4,7 +4,7 @@ import os
 import unittest
 
 from daemons import RELEASED, Site, follow
-from harness import BUILD, FACEPLUGIN, ROOT, needs, wait_for
+from harness import BUILD, FACEPLUGIN, ROOT, digests, needs, wait_for
 from messages import audit, common
 from persons import RECORDS_POLICY
 from postgres import Postgres
@@ -105,7 +105,7 @@ class BesideAReleaseTest(Deleting):
         other.serve(BUILD)
         self.assertEqual(self.delete(one, "--subjects=300")[0], 0)
         self.assert_erased(one, other)
-        self.assertEqual(one.digest()[1], other.digest()[1])
+        self.assertEqual(*digests(one, other)[1])
         self.assertEqual(self.postgres.ask("SELECT count(*) FROM biomatch.entry WHERE owner IS NOT NULL AND sealed IS NOT NULL"), "0")
 
 

@@ -262,6 +262,16 @@ class Folder:
             return file.read()
 
 
+def digests(*folders):
+    """Checks every record of each store. Returns the number of their last change, and the hash of each one's content.
+
+    A daemon also logs changes unasked, such as its tally of items. So the checks repeat until all have seen the same change."""
+    def at_one_change():
+        found = [re.search(r"^change (\d+): ([0-9a-f]{64})$", folder.offline("--fsck"), re.M) for folder in folders]
+        return len({line[1] for line in found}) == 1 and (int(found[0][1]), [line[2] for line in found])
+    return wait_for(at_one_change, "the stores to be at one change")
+
+
 class Place(Folder, unittest.TestCase):
     """A directory with all that a daemon needs; a test case of its own place."""
 

@@ -171,10 +171,6 @@ class Machine(Folder):
     def start_daemon(self, variables=None):
         self.daemon = Daemon(self, environment=variables, prefix=self.inside(), supervised=True)
 
-    def digest(self):
-        """Where the store is and what it holds, once every record was checked."""
-        return re.search(r"^change \d+: [0-9a-f]{64}$", self.offline("--fsck"), re.M).group(0)
-
     def page(self, path):
         """The status and the body of a page of the operators' port; 0 if it doesn't answer."""
         try:

@@ -20,7 +20,7 @@ os.environ.setdefault("GRPC_VERBOSITY", "NONE")  # connections fail all the time
 import grpc  # noqa: E402
 
 import machines
-from harness import BUILD, ROOT, WAIT, moved_clock, run, wait_for
+from harness import BUILD, ROOT, WAIT, digests, moved_clock, run, wait_for
 from history import History, check
 from messages import admin, common, enrolment, matching
 from served import ADMIN, ENROLMENT, MATCHING, PEOPLE, POLICY, Client, read, told
@@ -368,8 +368,8 @@ class MachinesTest(unittest.TestCase):
         wait_for(lambda: len({machine.metrics()["biomatch_changes_total"] for machine in self.cluster.machines}) == 1,
                  "the machines to be at one place")
         wrong += check(self.history.done, self.stored(0))
-        lines = {machine.digest() for machine in self.cluster.machines}
-        return wrong + (["the stores differ: %s" % lines] if len(lines) > 1 else []) + self.unproven()
+        _, hashes = digests(*self.cluster.machines)
+        return wrong + (["the stores differ: %s" % hashes] if len(set(hashes)) > 1 else []) + self.unproven()
 
     def unproven(self):
         """Receipts that no machine's audit log holds, of some that were handed out. Every log has to be whole."""

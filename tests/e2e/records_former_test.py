@@ -5,7 +5,7 @@ import os
 import unittest
 
 from daemons import RELEASED, Site, follow
-from harness import BUILD, FACEPLUGIN, ROOT, needs, wait_for
+from harness import BUILD, FACEPLUGIN, ROOT, digests, needs, wait_for
 from messages import common
 from persons import RECORDS_POLICY, make_keys
 from postgres import Postgres
@@ -97,7 +97,7 @@ class FormerRecordsTest(Served):
         self.ann_arrives_twice(stays.desk)
         self.in_step(stays, away)
         self.assertEqual([one.desk.refers("ann", self.amy) for one in (stays, away)], [True, False])
-        self.assertNotEqual(stays.digest()[1], away.install(BUILD).digest()[1])
+        self.assertNotEqual(*digests(stays, away.install(BUILD))[1])
         away.serve(BUILD)
         wait_for(lambda: differs(away) and "records_differ" in away.daemon.log(), "the finding")
         self.assertRegex(away.daemon.log(), "records_differ.*move its store aside")
@@ -112,7 +112,7 @@ class FormerRecordsTest(Served):
         wait_for(lambda: not differs(stays) and not differs(away), "both to agree")
         self.in_step(stays, away)
         self.assertEqual((away.desk.refers("ann", self.amy), away.desk.places()), (True, [3]))
-        self.assertEqual(stays.digest()[1], away.digest()[1])
+        self.assertEqual(*digests(stays, away)[1])
 
 
 if __name__ == "__main__":
