@@ -1,9 +1,12 @@
+#include <inttypes.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/bytes.h"
 #include "cli/cli.h"
+#include "net/wire/wire.h"
 
 json_t *text_json(const char *text)
 {
@@ -40,21 +43,37 @@ static json_t *json_enum_json(const ProtobufCEnumDescriptor *type, int value)
 	return known ? json_string(known->name) : json_integer(value);
 }
 
+/* Jansson's integers are signed, so a larger number is printed as a string of its digits. */
+static json_t *json_unsigned_json(uint64_t value)
+{
+	return value <= INT64_MAX ? json_integer((json_int_t)value)
+				  : json_sprintf("%" PRIu64, value);
+}
+
+/* JSON has only finite numbers. The others get the names that protobuf's mapping gives them. */
+static json_t *json_real_json(double value)
+{
+	if (isfinite(value))
+		return json_real(value);
+	return json_string(isnan(value) ? "NaN" : value > 0 ? "Infinity" : "-Infinity");
+}
+
 static json_t *json_value_json(const ProtobufCFieldDescriptor *field, const void *value)
 {
 	switch (field->type) {
 	case PROTOBUF_C_TYPE_UINT32:
 		return json_integer(*(const uint32_t *)value);
 	case PROTOBUF_C_TYPE_UINT64:
-		return json_integer((json_int_t) * (const uint64_t *)value);
+	case PROTOBUF_C_TYPE_FIXED64:
+		return json_unsigned_json(*(const uint64_t *)value);
 	case PROTOBUF_C_TYPE_INT32:
 		return json_integer(*(const int32_t *)value);
 	case PROTOBUF_C_TYPE_INT64:
 		return json_integer(*(const int64_t *)value);
 	case PROTOBUF_C_TYPE_FLOAT:
-		return json_real((double)*(const float *)value);
+		return json_real_json((double)*(const float *)value);
 	case PROTOBUF_C_TYPE_DOUBLE:
-		return json_real(*(const double *)value);
+		return json_real_json(*(const double *)value);
 	case PROTOBUF_C_TYPE_BOOL:
 		return json_boolean(*(const protobuf_c_boolean *)value);
 	case PROTOBUF_C_TYPE_ENUM:
@@ -74,9 +93,7 @@ static json_t *json_repeated_json(const ProtobufCFieldDescriptor *field, const u
 {
 	size_t n = *(const size_t *)(const void *)(base + field->quantifier_offset);
 	const uint8_t *items = *(const uint8_t *const *)(const void *)(base + field->offset);
-	/* Every repeated field of the contract holds bytes, or strings or messages: pointers. */
-	size_t size =
-		field->type == PROTOBUF_C_TYPE_BYTES ? sizeof(ProtobufCBinaryData) : sizeof(void *);
+	const size_t size = wire_value_size(field);
 	json_t *array = json_array();
 
 	for (size_t i = 0; array && i < n; i++) {

@@ -231,7 +231,7 @@ static int decode_value(struct decoder *d, const ProtobufCFieldDescriptor *field
 static int decode_element(struct decoder *d, const ProtobufCFieldDescriptor *field, void **array,
 			  size_t n)
 {
-	const size_t size = values_size(field);
+	const size_t size = wire_value_size(field);
 	char index[VALUES_TEXT];
 
 	if (!(n & (n - 1))) {

@@ -184,7 +184,7 @@ static void encode_array(struct encoder *e, const ProtobufCFieldDescriptor *fiel
 {
 	for (size_t i = 0; i < n; i++) {
 		encode_put(e, i ? "," : "[");
-		encode_value(e, field, array + i * values_size(field));
+		encode_value(e, field, array + i * wire_value_size(field));
 	}
 	encode_put(e, "]");
 }
@@ -203,7 +203,7 @@ static bool encode_is_set(const ProtobufCFieldDescriptor *field, const void *val
 		return **(const char *const *)value;
 	if (field->type == PROTOBUF_C_TYPE_BYTES)
 		return ((const ProtobufCBinaryData *)value)->len;
-	return memcmp(value, zeros, values_size(field)) != 0;
+	return memcmp(value, zeros, wire_value_size(field)) != 0;
 }
 
 static void encode_key(struct encoder *e, const ProtobufCFieldDescriptor *field, bool is_first)

@@ -16,24 +16,6 @@
 /* This bit is above the 24 bits of a group of base64. */
 #define VALUES_NOT_BASE64 (1u << 24)
 
-size_t values_size(const ProtobufCFieldDescriptor *field)
-{
-	switch (field->type) {
-	case PROTOBUF_C_TYPE_BYTES:
-		return sizeof(ProtobufCBinaryData);
-	case PROTOBUF_C_TYPE_STRING:
-	case PROTOBUF_C_TYPE_MESSAGE:
-		return sizeof(void *);
-	case PROTOBUF_C_TYPE_INT64:
-	case PROTOBUF_C_TYPE_UINT64:
-	case PROTOBUF_C_TYPE_FIXED64:
-	case PROTOBUF_C_TYPE_DOUBLE:
-		return sizeof(uint64_t);
-	default:
-		return sizeof(uint32_t);
-	}
-}
-
 void values_name(const ProtobufCFieldDescriptor *field, char out[VALUES_TEXT])
 {
 	size_t n = 0;

@@ -1,4 +1,4 @@
-/* The text forms of single values, and the places of values in a message. */
+/* The text forms of single values. */
 #ifndef NET_PROTOJSON_VALUES_H
 #define NET_PROTOJSON_VALUES_H
 
@@ -9,8 +9,6 @@
 /* Room for a field's name, a number or a time, with the NUL. */
 #define VALUES_TEXT 96
 
-/* Returns the size of one value of the field in a C struct. */
-size_t values_size(const ProtobufCFieldDescriptor *field);
 /* Writes the field's name in lowerCamelCase. */
 void values_name(const ProtobufCFieldDescriptor *field, char out[VALUES_TEXT]);
 
