@@ -31,6 +31,12 @@ extern void *__libc_malloc(size_t size);
 extern void *__libc_calloc(size_t n, size_t size);
 extern void *__libc_realloc(void *old, size_t size);
 extern void *__libc_memalign(size_t alignment, size_t size);
+/* AddressSanitizer has its own allocator, whose free() must get only its own blocks. */
+extern __typeof__(__libc_malloc) __interceptor_malloc __attribute__((weak));
+extern __typeof__(__libc_calloc) __interceptor_calloc __attribute__((weak));
+extern __typeof__(__libc_realloc) __interceptor_realloc __attribute__((weak));
+extern __typeof__(__libc_memalign) __interceptor_memalign __attribute__((weak));
+#define REAL(name) (__interceptor_##name ?: __libc_##name)
 
 static struct alloc_control *control;
 static int trace_fd = -1;
@@ -137,32 +143,32 @@ __attribute__((noinline)) static bool fails(void)
 
 void *malloc(size_t size)
 {
-	return fails() ? NULL : __libc_malloc(size);
+	return fails() ? NULL : REAL(malloc)(size);
 }
 
 void *calloc(size_t n, size_t size)
 {
-	return fails() ? NULL : __libc_calloc(n, size);
+	return fails() ? NULL : REAL(calloc)(n, size);
 }
 
 void *realloc(void *old, size_t size)
 {
-	return fails() ? NULL : __libc_realloc(old, size);
+	return fails() ? NULL : REAL(realloc)(old, size);
 }
 
 void *memalign(size_t alignment, size_t size)
 {
-	return fails() ? NULL : __libc_memalign(alignment, size);
+	return fails() ? NULL : REAL(memalign)(alignment, size);
 }
 
 void *aligned_alloc(size_t alignment, size_t size)
 {
-	return fails() ? NULL : __libc_memalign(alignment, size);
+	return fails() ? NULL : REAL(memalign)(alignment, size);
 }
 
 int posix_memalign(void **out, size_t alignment, size_t size)
 {
-	void *data = fails() ? NULL : __libc_memalign(alignment, size);
+	void *data = fails() ? NULL : REAL(memalign)(alignment, size);
 
 	if (!data)
 		return ENOMEM;

@@ -9,7 +9,7 @@ import signal
 import unittest
 
 from audit_place import AuditPlace, text_of
-from harness import BUILD, FACEPLUGIN, ROOT, moved_clock, needs, run, wait_for
+from harness import BUILD, FACEPLUGIN, ROOT, moved_clock, needs, run
 from messages import admin, audit
 from served import ADMIN, PEOPLE, picture, read
 
@@ -156,7 +156,8 @@ class ArchiveTest(AuditPlace):
         self.begin()
         self.end(signal.SIGKILL)
         self.begin()
-        wait_for(lambda: self.daemon.metrics()["biomatch_audit_unindexed_entries"] < 1024, "the index")
+        self.daemon.wait_until_idle("audit_index")
+        self.assertLess(self.daemon.metrics()["biomatch_audit_unindexed_entries"], 1024)
         for build in (BUILD, former):
             self.assertEqual(self.good(self.online("audit", "query", "people", "ada", "--operation=GetSubject", build=build)), entries)
         self.assertEqual(len(numbers(entries)), 7)

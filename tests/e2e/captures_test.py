@@ -356,4 +356,4 @@ class IdsTest(Captures):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(verbosity=2)

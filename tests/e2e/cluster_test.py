@@ -93,6 +93,8 @@ class ClusterTest(Served):
 
     def assert_same_stores(self):
         """On all nodes the same, and every record whole."""
+        for node in self.nodes:
+            node.daemon.wait_until_idle()
         self.in_step()
         _, hashes = digests(*self.nodes)
         self.assertEqual(len(set(hashes)), 1, hashes)

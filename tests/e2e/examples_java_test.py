@@ -12,7 +12,7 @@ from pathlib import Path
 from conforming import conforms
 from examples import Language, made
 from facefirst import opened, scene
-from harness import PACK, ROOT, SFACE, WAIT, run
+from harness import FETCHED, ROOT, SFACE, WAIT, run
 from messages import enrolment
 from served import ENROLMENT, POLICY, Served, picture
 from shipped import Shipped, pages
@@ -107,7 +107,7 @@ class Lane(Served):
         self.assertLessEqual(len(pages.read("docs/examples/java/Lane.java").splitlines()), 40)
         self.lane.enrol("ada", picture(self.ada[0]))
         # The stranger has to be recognisable in a scene, and the packs differ in that.
-        stranger = self.strangers[0 if PACK == SFACE else 4]
+        stranger = self.strangers[0 if FETCHED == SFACE else 4]
         self.frame("behind.jpg", stranger, self.ada[1])
         self.frame("before.jpg", self.ada[1], stranger)
         for frames, opens in (("hall=before.jpg gate=behind.jpg", 0), ("gate=behind.jpg gate=before.jpg gate=before.jpg", 1)):

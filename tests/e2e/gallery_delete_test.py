@@ -42,7 +42,8 @@ class Deleting(Served):
     def assert_erased(self, *machines):
         wait_for(lambda: len({one.daemon.metrics()["biomatch_changes_total"] for one in machines}) == 1, "one place in the log")
         for one in machines:
-            wait_for(lambda: not one.daemon.metrics()["biomatch_galleries_to_erase"], "the erasure")
+            one.daemon.wait_until_idle("erasure")
+            self.assertEqual(one.daemon.metrics()["biomatch_galleries_to_erase"], 0)
             self.assertEqual(one.desk("Enrolment.GetSubject", subject_id="ann"), "GALLERY_UNKNOWN")
             self.assertEqual(one.desk.case(self.case), "CASE_UNKNOWN")
             one.offline("--fsck")

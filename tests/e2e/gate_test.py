@@ -9,7 +9,7 @@ from PIL import Image, ImageFilter, ImageOps
 
 from examples import EXAMPLES, compiled
 from facefirst import LANES, MATCH, NO_MATCH, REFER, Lanes, Walk, opened, outcome, saved, scene
-from harness import PACK, ROOT, SFACE, needs, run, wait_for
+from harness import FETCHED, ROOT, SFACE, needs, run, wait_for
 from messages import analysis, common, lanes
 from served import ANALYSIS, POLICY, picture
 from shots import clocked
@@ -28,7 +28,7 @@ class GateTest(Lanes):
     def setUp(self):
         super().setUp()
         # The stranger has to be recognisable in a scene, and the packs differ in that.
-        self.stranger = self.strangers[0 if PACK == SFACE else 4]
+        self.stranger = self.strangers[0 if FETCHED == SFACE else 4]
         self.lane.enrol("ada", picture(self.ada[0]))
 
     def walk(self, purpose="walk", **more):

@@ -22,6 +22,8 @@ from needs import DATA, missing  # noqa: E402
 BUILD = os.path.abspath(sys.argv.pop(1) if len(sys.argv) > 1 else "build/release")
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 FACEPLUGIN, SFACE = (os.path.join(os.path.dirname(BUILD), path) for path in ("packs/faceplugin-0.0.1", "test-packs/sface-1.0.0"))
+MINIVISION = DATA + "/models/minivision"
+IS_TEST = sys.argv[0].endswith(("_test.py", "daemon_for.py"))
 
 
 def choose_pack():
@@ -32,7 +34,7 @@ def choose_pack():
     if os.path.isfile(sys.argv[0]):
         with open(sys.argv[0], encoding="utf-8") as file:
             declared = re.search(r"^# Pack: (.*)$", file.read(), re.M)
-    usual = "sface" if sys.argv[0].endswith("_test.py") and not missing(["sface"], BUILD) else "faceplugin"
+    usual = "sface" if IS_TEST and not missing(["sface"], BUILD) else "faceplugin"
     name = declared[1] if declared else os.environ.get("TEST_PACK") or usual
     if name not in ("faceplugin", "sface"):
         sys.exit("no pack is called %s; name sface or faceplugin" % name)
@@ -42,8 +44,8 @@ def choose_pack():
     return SFACE if name == "sface" else FACEPLUGIN
 
 
-PACK = choose_pack()
-MODEL = "/".join(os.path.basename(PACK).split("-"))
+FETCHED = choose_pack()
+MODEL = "/".join(os.path.basename(FETCHED).split("-"))
 WAIT = 180  # seconds; longer than anything takes on a loaded machine
 os.environ["PATH"] += ":" + os.path.join(ROOT, "build/prometheus/usr/bin")  # where scripts/setup unpacks it
 os.environ["PATH"] += ":/usr/sbin"  # haproxy, which ordinary users may run, too
@@ -73,6 +75,29 @@ def require(*wanted):
 def run(*command, **options):
     return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, check=False,
                           timeout=WAIT, **options)
+
+
+@functools.cache
+def new_pack(weights=MINIVISION):
+    """The chosen pack as `biomatch packs` installs it, from a folder with Minivision's weights. FETCHED has the liveness of earlier versions."""
+    folder = tempfile.mkdtemp(prefix="biomatch-pack-")
+    atexit.register(shutil.rmtree, folder)
+    os.chmod(folder, 0o755)  # some tests run the daemon as another user
+    os.symlink(FETCHED, folder + "/pack")
+    if weights:
+        os.symlink(os.path.abspath(weights), folder + "/weights")
+    done = run(BUILD + "/biomatch", "packs", MODEL.split("/")[0], "--source=" + folder, "--into=" + folder)
+    assert done.returncode == 0 and bool(done.stderr) != bool(weights), done.stderr
+    return done.stdout.strip()
+
+
+# Tests get each pack as users do: SFace from `biomatch packs`, and faceplugin as it is packaged.
+PACK = new_pack(MINIVISION if os.path.isdir(DATA) else None) if IS_TEST and FETCHED == SFACE else FETCHED
+
+
+def link_networks(to):
+    """Makes a folder with all that PACK has, except a manifest."""
+    shutil.copytree(PACK, to, copy_function=os.symlink, dirs_exist_ok=True, ignore=shutil.ignore_patterns("manifest.yaml"))
 
 
 @functools.cache
@@ -166,6 +191,17 @@ class Daemon:
     def metrics(self):
         return samples(self.page("/metrics")[1])
 
+    def wait_until_idle(self, *jobs):
+        """Waits until these background jobs have no work left. By default, these are all but the two that save counts at intervals."""
+        def backlogs():
+            found = dict(re.findall(r'^biomatch_job_backlog{name="(.*)"} (.*)$', self.page("/metrics")[1], re.M))
+            assert found, "the daemon reports no jobs"
+            return {job: found[job] for job in jobs or found.keys() - {"error_rates", "travellers"} if float(found[job])}
+        try:
+            wait_for(lambda: not backlogs(), "idle background jobs")
+        except AssertionError as error:
+            raise AssertionError("%s: %s" % (error, backlogs())) from None
+
     def events(self, name):
         return self.log().count('"event":"%s"' % name)
 
@@ -210,19 +246,6 @@ def usual_keys():
     atexit.register(shutil.rmtree, place.dir)
     place.make_keys()
     return place.dir
-
-
-@functools.cache
-def new_pack(weights=DATA + "/models/minivision"):
-    """PACK as `biomatch packs` installs it today, from a folder with Minivision's weights. PACK itself has the liveness of earlier versions."""
-    folder = tempfile.mkdtemp(prefix="biomatch-pack-")
-    atexit.register(shutil.rmtree, folder)
-    os.symlink(PACK, folder + "/pack")
-    if weights:
-        os.symlink(os.path.abspath(weights), folder + "/weights")
-    done = run(BUILD + "/biomatch", "packs", MODEL.split("/")[0], "--source=" + folder, "--into=" + folder)
-    assert done.returncode == 0 and bool(done.stderr) != bool(weights), done.stderr
-    return done.stdout.strip()
 
 
 class Folder:

@@ -73,7 +73,7 @@ class MemoryTest(Served):
         if self.allocator is None:
             self.allocator = Allocator(self.path("allocator"))
         return super().start(environment={
-            "LD_PRELOAD": os.path.abspath(BUILD + "/tests/crash/alloc.so"),
+            "LD_PRELOAD": os.path.abspath(BUILD + "/tests/crash/alloc.so"), "ASAN_OPTIONS": "verify_asan_link_order=0",
             "ALLOC_CONTROL": self.path("allocator"), "ALLOC_TRACE": self.path("trace")}, **options)
 
     @contextlib.contextmanager

@@ -464,7 +464,7 @@ class SampleTest(Register):
         self.daemon.process.send_signal(signal.SIGHUP)
         wait_for(lambda: self.daemon.events("keys_taken"), "the new key")
         self.biomatch("key", "rotate", "people", "--purpose=office")
-        wait_for(lambda: not self.daemon.metrics()["biomatch_references_to_reencode"], "the gallery to move")
+        self.daemon.wait_until_idle("rotation")
 
     def test_restart_and_another_key(self):
         people = self.crowd.people(200)

@@ -1,13 +1,12 @@
 """A daemon with endpoints, a policy and an empty gallery, as most end-to-end tests want it."""
 import glob
 import os
-import shutil
 import struct
 import zlib
 
 import grpc
 
-from harness import PACK, ROOT, WAIT, Place, wait_for
+from harness import PACK, ROOT, WAIT, Place, link_networks, wait_for
 from messages import admin, analysis, common, enrolment, matching, rpc_status
 
 PEOPLE = os.path.join(ROOT, "build/samples/people")
@@ -56,7 +55,7 @@ def png(width, height):
 def pack_with(place, crowds=""):
     """A copy of the pack that takes nothing off cosines, or only this."""
     pack = place.path("pack")
-    shutil.copytree(PACK + "/model", pack + "/model", copy_function=os.symlink)
+    link_networks(pack)
     with open(os.path.join(PACK, "manifest.yaml"), encoding="utf-8") as file:
         head, calibration = file.read().split("\ncalibration:", 1)
     with open(os.path.join(pack, "manifest.yaml"), "w", encoding="utf-8") as file:

@@ -5,7 +5,7 @@ import hashlib
 import os
 import re
 
-from harness import MODEL, PACK, dimension
+from harness import MODEL, PACK, dimension, link_networks
 
 NAME, VERSION = MODEL.split("/")
 # The recogniser, the tensors that scale and shift its output, and the others that have a row for each element of the output.
@@ -72,9 +72,7 @@ def _turn_centre(found):
 
 def copy_pack(to, changes):
     """The build's pack in a new directory, with replacements in its manifest."""
-    os.makedirs(os.path.join(to, "model"))
-    for name in os.listdir(os.path.join(PACK, "model")):
-        os.symlink(os.path.join(PACK, "model", name), os.path.join(to, "model", name))
+    link_networks(to)
     with open(os.path.join(PACK, "manifest.yaml"), encoding="utf-8") as file:
         manifest = file.read()
     for old, new in changes:

@@ -9,7 +9,7 @@ import unittest
 import grpc
 from PIL import ImageFilter
 
-from harness import PACK, ROOT, SFACE, stopped, wait_for
+from harness import FETCHED, ROOT, SFACE, stopped, wait_for
 from facefirst import LANES, MATCH, NO_MATCH, REFER, Lanes, Walk, opened, outcome, saved, scene
 from messages import common, lanes
 from served import POLICY, picture, png, told
@@ -34,7 +34,7 @@ class WalkTest(Lanes):
     def setUp(self):
         super().setUp()
         # The stranger has to be recognisable in a scene, and the packs differ in that.
-        self.bea, self.stranger = self.strangers[0], self.strangers[5 if PACK == SFACE else 4]
+        self.bea, self.stranger = self.strangers[0], self.strangers[5 if FETCHED == SFACE else 4]
         self.lane.enrol("ada", picture(self.ada[0]))
         self.lane.enrol("bea", picture(self.bea))
 

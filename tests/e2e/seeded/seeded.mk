@@ -1,5 +1,5 @@
 # The daemon of the seeded test: as a program, and as a library for games in one process.
-SEEDED      := $(addprefix $B/tests/e2e/seeded/,biomatchd $(if $(filter release,$(MODE)),inside.so))
+SEEDED      := $(addprefix $B/tests/e2e/seeded/,biomatchd $(if $(filter release asan,$(MODE)),inside.so))
 SEEDED_LIBS := $(foreach d,$(call linked,daemon),$B/lib/lib$d.a)
 SEEDED_OWN  := $B/obj/tests/e2e/seeded
 SEEDED_BOTH := $(patsubst %,$(SEEDED_OWN)/%.c.o,tiny disk spoil) $(call objects,daemon) $(SEEDED_LIBS)
