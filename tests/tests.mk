@@ -11,6 +11,8 @@ $B/tests/unit/alerts/rules_test: $B/lib/libconf.a
 LIBS_rules_test := $B/lib/libconf.a $B/lib/libbase.a -lyaml -lxxhash -lsystemd
 $B/tests/unit/dump/long_reads_test: $B/lib/libbackup.a
 LIBS_long_reads_test := $(foreach d,backup db keys base,$B/lib/lib$d.a) $(LIBS_db) $(LIBS_base)
+# It looks up every message's descriptor by name.
+$B/tests/unit/cli/json_test: private LDFLAGS += -rdynamic $(GEN_OBJ)
 LIBS_order_test := $(addprefix -Wl$(comma)--wrap=,order_rows_due order_admit catalog_is_ordered db_commit blocks_write)
 LIBS_access_test := -Wl,--wrap=audit_search
 ACCEPT_FAULT := -Wl,--wrap=accept4,--wrap=event_add
@@ -147,10 +149,10 @@ test-reload: all
 # The main end-to-end tests, which do not depend on the pack.
 BOTH_PACKS := $(patsubst %,e2e/%_test,service cli daemon ops backup refer references passport gate fresh)
 test-sface: all
-	TEST_PACK=sface TEST_RECORD= tests/run $B $(BOTH_PACKS)
+	TEST_PACK=sface TEST_RECORD= tests/run $B $(BOTH_PACKS) $T
 
 test-faceplugin: all
-	TEST_PACK=faceplugin TEST_RECORD= tests/run $B $(BOTH_PACKS)
+	TEST_PACK=faceplugin TEST_RECORD= tests/run $B $(BOTH_PACKS) $T
 
 test-deb: deb
 	./scripts/setup

@@ -10,7 +10,7 @@ import shutil
 import tempfile
 import unittest
 
-from harness import ROOT, needs, run
+from harness import BUILD, PACK, ROOT, SFACE, needs, require, run
 
 PYTHON = '''import os, sys, unittest
 SKIP = os.environ.get("SKIP")
@@ -38,7 +38,7 @@ class Other(unittest.TestCase):
     def test_one(self):
         pass
 
-unittest.main(argv=sys.argv[:1], verbosity=%d)
+unittest.main(argv=sys.argv[:1] + sys.argv[2:], verbosity=%d)
 '''
 C = '''#include <setjmp.h>
 #include <stdarg.h>
@@ -74,8 +74,8 @@ class RunnerTest(unittest.TestCase):
         with open(path, "w", encoding="utf-8") as file:
             file.write(text)
 
-    def run_tests(self, word="all", build="build/release", status=0, **variables):
-        done = run(self.dir + "/tests/run", build, word, env={**os.environ, "TEST_RECORD": self.dir + "/record", **variables})
+    def run_tests(self, words="all", build="build/release", status=0, **variables):
+        done = run(self.dir + "/tests/run", build, *words.split(), env={**os.environ, "TEST_TIMES": "", "TEST_RECORD": self.dir + "/record", **variables})
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
@@ -91,6 +91,13 @@ class RunnerTest(unittest.TestCase):
         self.assertEqual(self.never_ran(), ["e2e/some_test.py Other: no class", "e2e/some_test.py Some.test_parts (kind='b'): it's (very) late",
                                             "e2e/some_test.py Some.test_whole: no moon"])
         self.assertTrue(self.run_tests().endswith("\n4 passed, 0 failed, 0 skipped\n"))
+        self.assertEqual(self.never_ran(), [])
+
+    def test_only_skipped_cases_are_repeated(self):
+        self.write("tests/e2e/some_test.py", PYTHON % 2)
+        self.run_tests(SKIP="1")
+        words = run(self.dir + "/tests/skips", self.dir + "/record", "--tests").stdout
+        self.assertTrue(self.run_tests(words).endswith("\n3 passed, 0 failed, 0 skipped\n"))
         self.assertEqual(self.never_ran(), [])
 
     def test_python_that_names_no_case(self):
@@ -130,10 +137,11 @@ class RunnerTest(unittest.TestCase):
     def test_whole_files(self):
         self.write("tests/e2e/ends_test.sh", "echo no moon; exit 77")
         self.write("tests/e2e/needy_test.sh", "# Needs: former\nexit 1")
-        self.write("tests/e2e/page_test.sh", "# Needs: release\n")
-        self.assertTrue(self.run_tests(build="build/asan").endswith("\n0 passed, 0 failed, 2 skipped\n"))
+        self.write("tests/e2e/page_test.sh", "# Build: release\n")
+        self.assertTrue(self.run_tests("all -build:release", build="build/asan").endswith("\n0 passed, 0 failed, 2 skipped\n"))
         self.assertEqual(self.never_ran(), ["e2e/ends_test.sh *: no moon", "e2e/needy_test.sh *: needs former; run: make former",
                                             "e2e/page_test.sh *: it was not started"])
+        self.assertTrue(self.run_tests("build:release", build="build/asan", TEST_TIMES="3").endswith("\n3 passed, 0 failed, 0 skipped\n"))
 
     def test_quick_tier_names_what_it_leaves_out(self):
         self.write("tests/e2e/fast_test.sh", "# Tier: quick\n")
@@ -157,12 +165,21 @@ class RunnerTest(unittest.TestCase):
         self.assertEqual(chosen("some_test.py"), faceplugin)
         self.assertEqual(chosen("some_test.py", TEST_PACK="sface"), (1, "this run needs sface; run: scripts/setup sface"))
         self.assertEqual(chosen("some_test.py", TEST_PACK="moon"), (1, "no pack is called moon; name sface or faceplugin"))
-        self.write("build/test-packs/sface-1.0.0/manifest.yaml", "")
+        require("sface")
+        os.mkdir(self.dir + "/build")
+        os.symlink(os.path.dirname(SFACE), self.dir + "/build/test-packs")
+        os.symlink(BUILD, self.dir + "/build/release")
         self.assertEqual(chosen("some_test.py"), sface)
         self.assertEqual(chosen("some_test.py", TEST_PACK="faceplugin"), faceplugin)
         self.assertEqual(chosen("some_test.py", "# Pack: faceplugin\n", TEST_PACK="sface"), faceplugin)
         self.assertEqual(chosen("measure.py"), faceplugin)
         self.assertEqual(chosen("measure.py", TEST_PACK="sface"), sface)
+
+    @needs("data", "sface")
+    def test_the_pack_has_three_liveness_networks(self):
+        if not PACK.endswith(os.path.basename(SFACE)):
+            self.skipTest("TEST_PACK names another pack")
+        self.assertEqual(pathlib.Path(PACK, "liveness.yaml").read_bytes(), pathlib.Path(ROOT, "config/packs/liveness/three.yaml").read_bytes())
 
     def test_few_tests_name_faceplugin(self):
         """Users run SFace, so a test that fails with it is mended, and not moved to the other pack."""

@@ -1,12 +1,16 @@
 """What tests need beyond `scripts/setup quick`, and how a test declares it.
 
-A test declares its needs and its tier in comments of their own, in any language:
+A test declares its needs, its tier and its build in comments of their own, in any language:
 
-    # Needs: postgres, release
+    # Needs: postgres, root
     # Tier: quick
+    # Build: release
 
 `make test` runs the tier "quick". A test in C belongs to it unless it has needs or says "Tier: full"; an end-to-end test
 belongs to it only if it says so. If only some cases in Python have a need, they get the decorator `@needs("root")`.
+
+"Build: release" is for tests of pages, packages, clients, whole machines and accuracy, in which a sanitizer has little to
+find. The first job of CI runs them without one, and the job `sanitizers` with one.
 """
 import collections
 import functools
@@ -21,7 +25,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 DATA = os.environ.get("BIOMATCH_DATA") or os.path.join(os.path.dirname(ROOT), "shared/data")
 SETUP = "run: scripts/setup tests"
 
-Declared = collections.namedtuple("Declared", "needs tier")
+Declared = collections.namedtuple("Declared", "needs tier build")
 
 
 def programs(*names):
@@ -61,7 +65,6 @@ NEEDS = {
     "patroni": (lambda build: programs("patroni", "ip")(build) and files("build/etcd")(build), SETUP),
     "postgres": (files("/usr/lib/postgresql/*/bin/initdb"), SETUP),
     "prometheus": (files("build/prometheus/usr/bin/promtool"), SETUP),
-    # For tests of pages, packages, clients, whole machines and accuracy, in which a sanitizer has little to find.
     "release": (is_release, "use the build without sanitizers"),
     "root": (lambda _: os.geteuid() == 0, "run it with sudo"),
     "rsyslog": (programs("rsyslogd"), SETUP),
@@ -74,17 +77,17 @@ NEEDS = {
 
 @functools.cache
 def declared(name):
-    """The needs and the tier of a test, which is named as tests/run names it."""
+    """The needs, the tier and the build of a test, which is named as tests/run names it."""
     end_to_end = name.startswith("e2e/")
     path = os.path.join("tests", name if end_to_end else name + ".c")
     with open(os.path.join(ROOT, path), encoding="utf-8") as file:
-        said = dict(re.findall(r"^(?:#|//|/\*) (Needs|Tier): (.*?)(?: \*/)?$", file.read(), re.M))
+        said = dict(re.findall(r"^(?:#|//|/\*) (Needs|Tier|Build): (.*?)(?: \*/)?$", file.read(), re.M))
     wanted = sorted(said.get("Needs", "").replace(",", " ").split())
-    tier = said.get("Tier", "full" if end_to_end or wanted else "quick")
-    for word, known in [*((need, NEEDS) for need in wanted), (tier, ("quick", "full"))]:
+    tier, build = said.get("Tier", "full" if end_to_end or wanted else "quick"), said.get("Build", "any")
+    for word, known in [*((need, NEEDS) for need in wanted), (tier, ("quick", "full")), (build, ("any", "release"))]:
         if word not in known:
             sys.exit('%s declares "%s", which is none of: %s' % (path, word, ", ".join(known)))
-    return Declared(wanted, tier)
+    return Declared(wanted, tier, build)
 
 
 def missing(wanted, build):

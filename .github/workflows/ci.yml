@@ -1,0 +1,39 @@
+# Runs the four jobs of .ci/run side by side. CONTRIBUTING.md describes them.
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  ci:
+    name: ${{ matrix.job }}
+    strategy:
+      fail-fast: false
+      matrix:
+        job: [tests, sanitizers, analysis, packages]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container:
+      image: debian:12
+      # The tests make network namespaces, boot containers, and keep stores in /dev/shm.
+      options: --privileged --init --shm-size=4g
+    steps:
+      - name: Install what a checkout needs
+        run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 ca-certificates git make
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # The releases are built from the history.
+          persist-credentials: false
+      - name: Install micromamba, which fetches the oldest supported libraries
+        if: matrix.job == 'packages'
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - name: Run the job
+        run: chown -R root . && .ci/run ${{ matrix.job }}
