@@ -286,8 +286,10 @@ api: $(GEN)/descriptor_set.pb ## write what is kept of the protos: the API refer
 	scripts/client-java-sources
 
 released: all ## with a release: keep what it offers in tests/released, for all later versions to be held against
+	@git diff --quiet HEAD || { echo "released: the folder is named after HEAD; commit your changes first" >&2; false; }
+	@! ls -d tests/released/$$(cat VERSION)+* 2>/dev/null || { echo "released: this number is taken; raise VERSION" >&2; false; }
 	tests/lint/protos
-	tests/e2e/freeze.py $B $$(cat VERSION)
+	tests/e2e/freeze.py $B $$(cat VERSION)+$$(git rev-parse HEAD | cut -c-7)
 
 clean: ## remove what this MODE built
 	rm -rf $B

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Needs: release
 # Each commit has a version of its own, which dpkg sorts, with git and without; and another version compiles one file anew.
+# Packages, clients and pages carry the number in VERSION, and the manual lists every release.
 set -eu -o pipefail
 build=$1
 cd "$(dirname "$0")/../.."
@@ -34,12 +35,41 @@ exported() { # the version of an archive
 }
 [ "$(exported)" = "$later" ] || fail "an archive is $(exported), not $later"
 git tag "v$(cat VERSION)"
-[ "$(scripts/version) $(exported)" = "$(cat VERSION) $(cat VERSION)" ] || fail "a release is $(scripts/version)"
-dpkg --compare-versions "$(scripts/version)" lt "$first" || fail "what follows a release is not later"
+[ "$(scripts/version) $(exported)" = "$later $later" ] || fail "a release is $(scripts/version), not $later"
+commit 21:00:01
+dpkg --compare-versions "$later" lt "$(scripts/version)" || fail "what follows a release is not later"
 rm -rf .git
 [ "$(scripts/version)" = "$(cat VERSION)" ] || fail "without a commit it is $(scripts/version)"
 
 cd "$top"
+number=$(cat VERSION)
+carries() { # FILE PATTERN: the number follows every match of the pattern
+	local found
+	found=$(grep -zoP "$2"'\K[0-9.]+' "$1" | tr '\0' '\n' | sort -u) || true
+	[ "$found" = "$number" ] || fail "$1 has ${found:-no number}, but VERSION has $number"
+}
+carries debian/changelog '\Abiomatchd \('
+carries CHANGELOG.md '\A# [^#]*## \['
+carries config/kubernetes/biomatchd.yaml 'image: \S*biomatchd:'
+carries clients/python/pyproject.toml '\nversion = "'
+for file in package.json clients/node/package.json; do carries "$file" '"version": "'; done
+for file in clients/java/{pom.xml,README.md} docs/examples/java/pom.xml; do
+	carries "$file" 'biomatch-client</artifactId>\s*<version>'
+done
+for file in docs/man/*.[158]; do carries "$file" '(?m)^\.(TH .* "|Os )biomatchd '; done
+
+store=$(sed -n 's/^#define STORE_VERSION  *\([0-9]*\)u$/\1/p' src/store/gallery/records/record.h)
+grep -q "| $number |.* | $store |$" docs/upgrade.md || fail "docs/upgrade.md lacks $number with store version $store"
+for folder in tests/released/*+*; do
+	hash=${folder##*+}
+	row=$(grep -F "| $hash |" docs/upgrade.md) || fail "docs/upgrade.md lacks the release $hash"
+	IFS='|' read -r _ _ release _ day _ <<<"${row// /}"
+	[[ $(grep -A 2 -xF "## [$release] - $day" CHANGELOG.md) = *"Commit $hash"* ]] ||
+		fail "CHANGELOG.md lacks $release of $day with the commit $hash"
+	dpkg --compare-versions "$release" lt "$number" || fail "$release is released; raise VERSION"
+done
+
+carries "$build/version" '\A'
 [ "$("$build/biomatch" version)" = "biomatch $(cat "$build/version")" ] || fail "$("$build/biomatch" version)"
 [ "$("$build/biomatchd" --version)" = "biomatchd $(cat "$build/version")" ] || fail "$("$build/biomatchd" --version)"
 mode=$(basename "$build")
