@@ -49,7 +49,7 @@ carries() { # FILE PATTERN: the number follows every match of the pattern
 	[ "$found" = "$number" ] || fail "$1 has ${found:-no number}, but VERSION has $number"
 }
 carries debian/changelog '\Abiomatchd \('
-carries CHANGELOG.md '\A# [^#]*## \['
+carries CHANGELOG.md '(?s)\A# Changelog.*?\n## \['
 carries config/kubernetes/biomatchd.yaml 'image: \S*biomatchd:'
 carries clients/python/pyproject.toml '\nversion = "'
 for file in package.json clients/node/package.json; do carries "$file" '"version": "'; done
