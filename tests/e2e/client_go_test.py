@@ -4,13 +4,14 @@
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 import tempfile
 import unittest
 
 from facefirst import opened, scene
 from golang import go
-from harness import WAIT, run
+from harness import ROOT, WAIT, run
 from served import PEOPLE, read
 from shipped import Shipped, pages
 
@@ -78,6 +79,11 @@ class GoLibrary(unittest.TestCase):
         self.follow(README + "#a-first-call")
         self.follow("docs/examples/go/README.md")
         self.check_lane()
+        self.check_released_programs()
+
+    def check_released_programs(self):
+        shutil.copytree(ROOT + "/tests/e2e/typed", self.module / "typed", copy_function=shutil.copyfile)
+        self.assertEqual(self.shell("go build ./typed/*/ && echo compiled"), ["compiled\n"])
 
     def check_lane(self):
         self.assertLessEqual(pages.read(LANE).count("\n"), 40)

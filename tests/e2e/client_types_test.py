@@ -1,6 +1,9 @@
 #!/usr/bin/python3 -B
 # Needs: node, release
-"""The installed packages of Python and Node: mypy and tsc on users' programs, and Python with its newest dependencies."""
+"""The installed packages of Python and Node: mypy and tsc on users' programs, and Python with its newest dependencies.
+
+Each folder in typed has programs that compiled with the packages of that release. If one fails, change the package.
+"""
 import re
 import shutil
 import sys
@@ -32,7 +35,7 @@ def setUpModule() -> None:
 
 
 def programs(*patterns: str) -> list[str]:
-    return [path.name for pattern in patterns for path in HOME.glob(pattern)]
+    return [str(path.relative_to(HOME)) for pattern in patterns for path in HOME.glob(pattern)]
 
 
 def environment(name: str) -> tuple[str, list[str]]:
@@ -42,26 +45,53 @@ def environment(name: str) -> tuple[str, list[str]]:
     return python, [sys.executable, "-m", "pip", "--python", python, "install", "--quiet", "--no-compile", *map(str, HOME.glob("*.whl"))]
 
 
-def finds_the_mistakes(test: unittest.TestCase, wrong: str, *command: str) -> None:
-    marked = {(wrong, str(number)) for number, line in enumerate((HOME / wrong).read_text().splitlines(), 1) if line.endswith(" wrong")}
+def marked(wrong: str, exact: bool) -> set[tuple[str, str]]:
+    marks = (" wrong", " wrong if exact") if exact else " wrong"
+    lines = {(wrong, str(number)) for number, line in enumerate((HOME / wrong).read_text().splitlines(), 1) if line.endswith(marks)}
+    assert len(lines) > (20 if exact else 10)
+    return lines
+
+
+def finds_the_mistakes(test: unittest.TestCase, mistakes: set[tuple[str, str]], *command: str) -> None:
     done = run(*command, cwd=HOME)
-    test.assertGreater(len(marked), 20)
-    test.assertEqual(set(re.findall(r"^(\S+?)[:(](\d+)\S* error", done.stdout, re.M)), marked, done.stdout + done.stderr)
+    test.assertEqual(set(re.findall(r"^(\S+?)[:(](\d+)\S* error", done.stdout, re.M)), mistakes, done.stdout + done.stderr)
+
+
+def check_with_mypy(test: unittest.TestCase, python: str, *arguments: str) -> None:
+    """The option for exact types is set for one module only, so that the second run finds the standard library in the cache."""
+    command = python, "-m", "mypy", "--strict", "--cache-dir", tempfile.mkdtemp(dir=HOME), *arguments
+    finds_the_mistakes(test, marked("wrong.py", False), *command, *programs("*.py", "*/*.py"))
+    (HOME / "exact.ini").write_text("[mypy]\n[mypy-biomatch._checks]\nalways_true = BIOMATCH_EXACT_TYPES\n")
+    finds_the_mistakes(test, marked("wrong.py", True), *command, *programs("*.py", "90de61d/*.py"), "--config-file=exact.ini")
+
+
+def node_project(level: str, sources: list[str]) -> list[str]:
+    """Installs the package for one level of checks, and returns the project's programs. One run of tsc checks all projects."""
+    package = HOME / level / "node_modules/biomatch"
+    package.mkdir(parents=True)
+    made("tar", "-xf", *programs("*.tgz"), "-C", str(package), "--strip-components=1", cwd=HOME)
+    if level != "default":
+        manifest = package / "package.json"  # tsc would load packages of the same version only once
+        manifest.write_text(re.sub(r'"version": "[^"]*', r"\g<0>-" + level, manifest.read_text()))
+        (HOME / level / "level.mts").write_text("import 'biomatch';\ndeclare module 'biomatch' { interface TypeChecks { level: '%s' } }\n" % level)
+    for source in sources:
+        shutil.copy(HOME / source, HOME / level / source.replace("/", "_"))
+    return programs(level + "/*.m[jt]s")
 
 
 class Offline(unittest.TestCase):
     def test_mypy_needs_no_other_stubs(self) -> None:
         python, install = environment("bare")
         made(*install, "--no-index", "--no-deps")
-        finds_the_mistakes(self, "wrong.py", sys.executable, "-m", "mypy", "--strict", "--cache-dir=/dev/null", "--python-executable", python,
-                           *programs("*.py"))
+        check_with_mypy(self, sys.executable, "--python-executable", python)
 
     def test_tsc(self) -> None:
-        (HOME / "node_modules/biomatch").mkdir(parents=True)
-        made("tar", "-xf", *programs("*.tgz"), "-C", "node_modules/biomatch", "--strip-components=1", cwd=HOME)
-        finds_the_mistakes(self, "wrong.mts", MODULES + "/.bin/tsc", "--strict", "--noEmit", "--module", "node16", "--lib", "es2022", "--checkJs",
-                           "--useUnknownInCatchVariables", "false", "--skipDefaultLibCheck", "--typeRoots", MODULES + "/@types", "--types", "node",
-                           *programs("*.mts", "*.mjs"))
+        sources = [*node_project("default", programs("*.mts", "*.mjs", "*/gate.mts")),
+                   *node_project("exact", programs("*.mts", "*.mjs", "90de61d/*.mts")),
+                   *node_project("none", programs("f59ed65/*.mts"))]
+        finds_the_mistakes(self, marked("default/wrong.mts", False) | marked("exact/wrong.mts", True),
+                           MODULES + "/.bin/tsc", "--strict", "--noEmit", "--module", "node16", "--lib", "es2022", "--checkJs",
+                           "--useUnknownInCatchVariables", "false", "--skipDefaultLibCheck", "--typeRoots", MODULES + "/@types", "--types", "node", *sources)
 
 
 class Newest(Served):
@@ -75,7 +105,7 @@ class Newest(Served):
 
     def test_mypy_with_the_stubs_of_protobuf(self) -> None:
         (HOME / "as_json").write_text("import biomatch, google.protobuf.json_format as json\njson.MessageToJson(biomatch.picture(b''))\n")
-        finds_the_mistakes(self, "wrong.py", self.python, "-m", "mypy", "--strict", "as_json", *programs("*.py"))
+        check_with_mypy(self, self.python, "as_json")
 
     def test_calls(self) -> None:
         done = run(self.python, "-B", ROOT + "/tests/e2e/client_packages.py", f"localhost:{self.daemon.port}", self.path("pki"), ADA[0])

@@ -126,7 +126,11 @@ class Surface:
             self.add("python", signatures(module, [node]))
             if isinstance(node, ast.ClassDef) and node.name[0] != "_":
                 self.add("python", [f"{module}.{node.name}", *signatures(f"{module}.{node.name}", members(node, classes))])
-        self.add("node", (line.strip() for line in self.text("clients/node/index.d.ts").splitlines() if re.match(r"export|  \w", line)))
+        # A type that depends on the level of checks counts as its exact form. client_types_test.py checks the other levels.
+        declared = re.sub(r"ByLevel<([^,]+),.*>", r"\1", self.text("clients/node/index.d.ts"))
+        for name, bases in re.findall(r"^interface (\w+) extends (.*) \{", declared, re.M):
+            declared = declared.replace(f"extends {name} ", f"extends {bases} ")
+        self.add("node", (line.strip() for line in declared.splitlines() if re.match(r"export|  \w", line)))
         for path in glob.glob(self.root + "/clients/node/messages.d.ts"):  # the protos' own check covers the fields
             self.add("node", re.findall(r"^  (\w+\(.*)", self.text(path), re.M))
         self.add("package", re.findall(r"^Package: (\S+)", self.text("debian/control"), re.M))
@@ -149,14 +153,17 @@ def members(node: ast.ClassDef, classes: dict[str, ast.ClassDef]) -> list[ast.st
 
 
 def signatures(prefix: str, nodes: list[ast.stmt]) -> Iterator[str]:
-    """Yields each public function with its annotations and without, since a release may have had none."""
+    """Yields each public function with its annotations and without, since a release may have had none. Lenient[X] counts as X."""
     for node in nodes:
         if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef)) and (node.name[0] != "_" or node.name == "__init__"):
-            bare = copy.deepcopy(node.args)
+            exact, bare = copy.deepcopy(node.args), copy.deepcopy(node.args)
+            for part in ast.walk(exact):
+                if isinstance(part, ast.arg) and isinstance(part.annotation, ast.Subscript) and ast.unparse(part.annotation.value) == "Lenient":
+                    part.annotation = part.annotation.slice
             for part in ast.walk(bare):
                 if isinstance(part, ast.arg):
                     part.annotation = None
-            yield from (f"{prefix}.{node.name}({ast.unparse(arguments)})" for arguments in (node.args, bare))
+            yield from (f"{prefix}.{node.name}({ast.unparse(arguments)})" for arguments in (exact, bare))
 
 
 def is_kept(line: str, names: set[str]) -> bool:
