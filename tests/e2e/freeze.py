@@ -17,9 +17,11 @@ import unittest
 from harness import BUILD
 from harness import ROOT as HERE
 from released_answers import Answers
+from released_findings import FindingsWriter
 from released_gateways import MosipAnswers, OsiaAnswers
 from released_log import Log
 from released_models import Models
+from released_records import records_of
 from released_rotation import Rotation
 from released_sface import SfaceWriter
 from released_standby import Pair
@@ -106,6 +108,11 @@ class StoreOfSface(Upgraded, SfaceWriter):
         self.leave(released(RELEASE, "sface.tar.xz"))
 
 
+class StoreWithFindings(Upgraded, FindingsWriter):
+    def test_storewithfindings(self) -> None:
+        self.leave(released(RELEASE, "findings.tar.xz"))
+
+
 class Osia(OsiaAnswers):
     def runTest(self) -> None:
         keep("gateways.txt", list(self.answers()))
@@ -124,9 +131,10 @@ def main() -> int:
     os.mkdir(released(RELEASE))
     copy_files()
     keep("names.txt", sorted(Surface(ROOT, BUILD).names))
+    keep("records.txt", records_of(ROOT))
     done = unittest.TextTestRunner(verbosity=2, failfast=True).run(unittest.TestSuite([
         Interfaces(), Calls(), Place(), ExitStatuses(RELEASE), SecondModel(RELEASE), SharedLog(RELEASE),
-        RotatedGallery(RELEASE), Standby(RELEASE), StoreOfSface(RELEASE), Osia(), Mosip()]))
+        RotatedGallery(RELEASE), Standby(RELEASE), StoreOfSface(RELEASE), StoreWithFindings(RELEASE), Osia(), Mosip()]))
     if not done.wasSuccessful():
         shutil.rmtree(released(RELEASE))
     return not done.wasSuccessful()

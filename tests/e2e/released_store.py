@@ -129,7 +129,7 @@ class ReleasedPlace(Place):
         return super().configuration(more)
 
     def serve(self) -> None:
-        self.daemon = self.start(environment=self.environment)
+        self.daemon = self.start(build=self.installed, environment=self.environment)
         self.channels: dict[str, grpc.Channel] = {}
 
     def end(self, how: int = signal.SIGTERM) -> None:

@@ -35,11 +35,15 @@
  * 2 has the change log, 3 the order of expiry, 4 legal holds, 5 kept pictures, 6 proofs that
  * changes were erased, 7 how recognisable a reference is, 8 inactive encounters, 9 the sums of
  * galleries' rows, and items, 10 templates of a second model, 11 people apart from encounters, and
- * the tally of items, 12 small blocks and packed records, 13 fronts; an older store is given an
- * empty log, the order, no holds, the proofs, the sums and the tally when it is opened to be
- * written.
+ * the tally of items, 12 small blocks and packed records, 13 fronts, 14 standing referrals,
+ * liveness thresholds, ended sign-ins and revocation lists; an older store is given an empty log,
+ * the order, no holds, the proofs, the sums and the tally when it is opened to be written.
+ *
+ * Release 1.2.0 wrote those four kinds under version 13, so they are read in every store.
+ * A released version never gets another kind of record, because its release would open the store
+ * and ignore the record. tests/e2e/released_records_test.py checks this.
  */
-#define STORE_VERSION     13u
+#define STORE_VERSION     14u
 #define STORE_VERSION_OLD 1u
 
 /* In front of vectors, so that in the map they begin on a 64-byte boundary. */
