@@ -48,6 +48,8 @@ OPT_asan    := -O1 -g1 -fsanitize=address,undefined -fno-sanitize-recover=all -f
 OPT_tsan    := -O1 -g1 -fsanitize=thread -fno-omit-frame-pointer
 # At their real size, pixels and floods of frames would take nearly all of the time.
 OPT_fuzz    := $(OPT_asan) -fsanitize=fuzzer-no-link -DFACE_MAX_PIXELS=40000u -DMETER_BURST=200
+# For tests/oldest, which spends most of its time compiling.
+OPT_oldest  := -O0 -g0
 ifeq ($(OPT_$(MODE)),)
 $(error MODE is release, debug, asan, tsan or fuzz, not "$(MODE)")
 endif
@@ -125,6 +127,9 @@ help: ## list the targets
 setup: ## install what the build needs, the model pack and the sample photographs (root or sudo)
 	./scripts/setup
 
+include scripts/libraries.mk
+libraries: ## list the system libraries, with the least version and the installed one
+
 # What a clone needs first; the set-up command installs it with everything else.
 PROTOC = $(if $(shell command -v protoc && command -v protoc-gen-c),protoc,$(error protoc or protoc-gen-c is missing; run: make setup))
 
@@ -136,7 +141,7 @@ $(PROTOS:%.proto=$(GEN)/%.made): $(GEN)/%.made: proto/%.proto
 $(GEN)/%.made: Makefile
 	@mkdir -p $(@D) $(GEN)/new
 	@echo '  PROTOC  $*.proto'
-	$(Q)$(PROTOC) -Iproto -I/usr/include --c_out=$(GEN)/new --dependency_out=$@.in $*.proto
+	$(Q)$(PROTOC) -Iproto --c_out=$(GEN)/new --dependency_out=$@.in $*.proto
 	@sed -i '1,/:/{/:/!d;s|^[^:]*|$@|}' $@.in && mv $@.in $(GEN)/$*.d
 	@$(foreach s,c h,$(call replace,$(GEN)/new/$*.pb-c.$s,$(GEN)/$*.pb-c.$s) &&) touch $@
 $(GEN_C): %.pb-c.c: %.made ; +@:
@@ -146,7 +151,7 @@ proto/%.proto: ;
 
 $(GEN)/descriptor_set.pb: $(addprefix proto/,$(PROTOS))
 	@mkdir -p $(GEN)
-	$(Q)$(PROTOC) -Iproto -I/usr/include --include_imports --include_source_info \
+	$(Q)$(PROTOC) -Iproto --include_imports --include_source_info \
 		--descriptor_set_out=$@ $(PROTOS)
 
 # Names what objects of C programs have to be compiled with: the messages, without their comments, and the client's headers.
@@ -154,7 +159,7 @@ CLIENT_HEADERS := $(addprefix include/biomatch/,client.h arena.h error.h)
 ABI := $(GEN)/biomatch/abi
 $(ABI).made: $(addprefix proto/,$(PROTOS)) $(CLIENT_HEADERS)
 	@mkdir -p $(@D)
-	$(Q)$(PROTOC) -Iproto -I/usr/include --include_imports --descriptor_set_out=$(ABI).pb $(PROTOS)
+	$(Q)$(PROTOC) -Iproto --include_imports --descriptor_set_out=$(ABI).pb $(PROTOS)
 	$(Q)echo "#define BIOMATCH_ABI biomatch_abi_$$(cat $(ABI).pb $(CLIENT_HEADERS) | sha256sum | cut -c1-16)" >$(ABI).new
 	@rm $(ABI).pb && $(call replace,$(ABI).new,$(ABI).h) && touch $@
 $(ABI).h: $(ABI).made ; +@:
@@ -166,17 +171,17 @@ $(GEN)/stamp: $(GEN_MADE) $(GEN)/descriptor_set.pb
 
 $B/obj/gen/%.o: $(GEN)/%.c Makefile | $(GEN)/stamp
 	@mkdir -p $(@D)
-	$(Q)$(CC) $(CPPFLAGS) -std=gnu11 -g $(filter -ffile-prefix-map=%,$(CFLAGS)) $(OPT_$(MODE)) -fPIC -w -MMD -MP -c $< -o $@
+	$(Q)$(CC) $(CPPFLAGS) $(INCLUDES) -std=gnu11 -g $(filter -ffile-prefix-map=%,$(CFLAGS)) $(OPT_$(MODE)) -fPIC -w -MMD -MP -c $< -o $@
 
 $B/obj/%.c.o: src/%.c Makefile | $(GEN)/stamp
 	@mkdir -p $(@D)
 	@echo '  CC      $<'
-	$(Q)$(CC) $(CPPFLAGS) $(CFLAGS) $(CFLAGS_$(notdir $*)) -c $< -o $@
+	$(Q)$(CC) $(CPPFLAGS) $(INCLUDES) $(CFLAGS) $(CFLAGS_$(notdir $*)) -c $< -o $@
 
 $B/obj/%.cpp.o: src/%.cpp Makefile | $(GEN)/stamp
 	@mkdir -p $(@D)
 	@echo '  CXX     $<'
-	$(Q)$(CXX) $(CPPFLAGS) -isystem /usr/include/opencv4 $(CXXFLAGS) -c $< -o $@
+	$(Q)$(CXX) $(CPPFLAGS) $(INCLUDES) $(CXXFLAGS) -c $< -o $@
 
 # Changes only when the version does.
 $B/version: FORCE
@@ -194,10 +199,12 @@ endif
 ifeq ($(MODE),tsan)
 $B/obj/face/nn/%.c.o $B/obj/match/score/avx2.c.o $B/obj/match/score/avx512.c.o: CFLAGS += -O2 -fno-sanitize=all
 endif
+ifeq ($(MODE),oldest)
+$B/obj/face/nn/kernels/%.c.o: CFLAGS += -O1
+endif
 
 $B/obj/net/wire/descriptors.c.o: CFLAGS += -Wa,-I$(GEN)
 $B/obj/net/wire/descriptors.c.o: $(GEN)/descriptor_set.pb
-$B/obj/store/sharedlog/%.c.o $B/analyse/src/store/sharedlog/%.ok: CPPFLAGS += -isystem /usr/include/postgresql
 $B/obj/store/sharedlog/schema.c.o: config/postgresql/sharedlog.sql
 
 # The live page: its own files, and a library that the set-up command fetches.
@@ -222,6 +229,7 @@ include src/net/http1/llhttp.mk
 
 # One archive a module; wire carries the generated messages.
 define module_rule
+$B/lib/lib$1.a: NEEDED += $(LIBS_$1)
 $B/lib/lib$1.a: $(call objects,$1) $(if $(filter wire,$1),$(GEN_OBJ))
 	@mkdir -p $$(@D)
 	@rm -f $$@
@@ -230,11 +238,13 @@ $B/layers/$1.so: $B/lib/lib$1.a $(foreach d,$(call linked,$1),$B/lib/lib$d.a)
 	@mkdir -p $$(@D)
 	$(Q)$(CC) -shared -o $$@ $$(LDFLAGS) -Wl,--no-undefined -Wl,--whole-archive $B/lib/lib$1.a \
 		-Wl,--no-whole-archive -Wl,--start-group $(foreach d,$(call linked,$1),$B/lib/lib$d.a) \
-		-Wl,--end-group $(call liblibs,$1) -lc
+		-Wl,--end-group $$(call ldlibs,$(call liblibs,$1)) -lc
 endef
 # The programs are archives, too, for their unit tests, which have a main of their own.
 OWN := $(notdir $(DIRS))
 $(foreach m,$(OWN),$(eval $(call module_rule,$m)))
+# Only the header of p11-kit is used.
+all $B/lib/libbase.a: NEEDED += -lp11-kit
 
 # The client library as integrators link it: in one archive, whose other symbols stay its own.
 CLIENT_API := biomatch_* biomatch__v1__* grpc_* google__* arena_* bm_error_*
@@ -245,10 +255,11 @@ $B/lib/libbiomatch.a: $(foreach d,client $(call closure,client),$B/lib/lib$d.a)
 	$(Q)$(CROSS)ar rcs $@ $(@:.a=.o)
 
 define program_rule
+all $B/$1: NEEDED += $(sort $(call liblibs,$(MAIN_$1)))
 $B/$1: $(call objects,$(MAIN_$1)) $(foreach d,$(call linked,$(MAIN_$1)),$B/lib/lib$d.a)
 	@echo '  LINK    $$@'
 	$(Q)$(CC) -o $$@ $$(LDFLAGS) -pie $(call objects,$(MAIN_$1)) -Wl,--start-group \
-		$(foreach d,$(call linked,$(MAIN_$1)),$B/lib/lib$d.a) -Wl,--end-group $(call liblibs,$(MAIN_$1))
+		$(foreach d,$(call linked,$(MAIN_$1)),$B/lib/lib$d.a) -Wl,--end-group $$(call ldlibs,$(call liblibs,$(MAIN_$1)))
 endef
 $(foreach p,$(PROGRAMS),$(eval $(call program_rule,$p)))
 # Nothing else needs the object that needs libopencv_dnn.
@@ -291,6 +302,9 @@ released: all ## with a release: keep what it offers in tests/released, for all 
 	tests/lint/protos
 	tests/e2e/freeze.py $B $$(cat VERSION)+$$(git rev-parse HEAD | cut -c-7)
 
+test-oldest: ## build with the library versions of RHEL 9, and run the tests that they affect (needs micromamba)
+	+tests/oldest $(JOBS)
+
 clean: ## remove what this MODE built
 	rm -rf $B
 
@@ -306,7 +320,7 @@ clients: ## build the client packages for Python, Node and Go: build/clients/; f
 deb: ## set up, build the Debian packages of what is committed, and check them: build/deb/
 reproducible: ## build the packages twice, under other circumstances, and compare
 bundle: ## one archive for machines without a network, signed by KEY: build/bundle/
-image: ## make the container image of the packages in build/deb (podman)
+image: ## make the container image from the sources (podman or docker); BASE=IMAGE names another Debian
 sbom: ## what the programs are made of, as SPDX 2.3: $B/biomatchd.spdx.json
 
 include tests/tests.mk

@@ -3,7 +3,7 @@
 # A module is a folder below src, with those of its subfolders that are no modules. It is named after the folder.
 #   DEPS_x     the modules that x may include and link
 #   HEADERS_x  the headers of x that other modules may include; x.h where nothing is said
-#   LIBS_x     its system libraries
+#   LIBS_x     its system libraries, which the table at the end describes
 #   ROOM_x/y   the other subfolders of a large module that its subfolder y may include and call (tests/lint/rooms)
 
 LIBRARY_DIRS := base base/batch base/conf base/text \
@@ -82,8 +82,8 @@ HEADERS_worker := faceworker.h
 DEPS_sandbox := base pack face worker score nn
 LIBS_sandbox := -lseccomp
 
-# Its library is in src/net/http1/llhttp.mk.
 DEPS_http1 := base
+LIBS_http1 := -lllhttp
 
 LIBS_outbound := -lcurl
 
@@ -202,3 +202,47 @@ LIBS_packs := -ljansson
 
 DEPS_calibrate := base text accuracy pack face worker score conf nn hub import policy
 LIBS_calibrate := -lcairo -ljansson -lopenblas
+
+# The system libraries: LIBRARY_x has the name by which pkg-config knows -lx, and its least version. That is the version of
+# RHEL 9 with EPEL or of Debian 12, whichever is older. If some distributions have no .pc file for a library, the header
+# with its version follows, and then the subfolder that its headers may be in. scripts/libraries.mk reads this table.
+LIBRARY_cairo         := cairo 1.16
+LIBRARY_cjose         := cjose 0.6.1
+LIBRARY_cmocka        := cmocka 1.1.5
+LIBRARY_crypto        := libcrypto 3.0
+LIBRARY_curl          := libcurl 7.76
+LIBRARY_dav1d         := dav1d 1.0
+LIBRARY_de265         := libde265 1.0.11
+LIBRARY_event_core    := libevent_core 2.1.12
+LIBRARY_expat         := expat 2.2.10
+LIBRARY_fontconfig    := fontconfig 2.14
+LIBRARY_gif           := libgif 5.2.1 gif_lib.h
+LIBRARY_heif          := libheif 1.15
+LIBRARY_jansson       := jansson 2.14
+LIBRARY_jpeg          := libjpeg 2.0.90
+LIBRARY_llhttp        := libllhttp 8.1 llhttp.h ../share/include/llhttp
+LIBRARY_lmdb          := lmdb 0.9.24 lmdb.h
+LIBRARY_ncurses       := ncurses 6.2
+LIBRARY_nghttp2       := libnghttp2 1.43
+LIBRARY_openblas      := openblas 0.3.21 openblas_config.h openblas
+LIBRARY_opencv_core   := opencv4 4.6 opencv2/core/version.hpp opencv4
+LIBRARY_openjp2       := libopenjp2 2.4
+LIBRARY_p11-kit       := p11-kit-1 0.24
+LIBRARY_png16         := libpng16 1.6.37
+LIBRARY_pq            := libpq 13
+LIBRARY_protobuf-c    := libprotobuf-c 1.3.3
+LIBRARY_seccomp       := libseccomp 2.5.2
+LIBRARY_systemd       := libsystemd 252
+LIBRARY_tiff          := libtiff-4 4.4
+LIBRARY_unistring     := libunistring 0.9.10 unistring/version.h
+LIBRARY_webp          := libwebp 1.2.0
+LIBRARY_xxhash        := libxxhash 0.8.1
+LIBRARY_yaml          := yaml-0.1 0.2.5
+LIBRARY_z             := zlib 1.2.11
+# These are released together with one of the above.
+LIBRARY_event_extra   := libevent_extra $(word 2,$(LIBRARY_event_core))
+LIBRARY_event_openssl := libevent_openssl $(word 2,$(LIBRARY_event_core))
+LIBRARY_ssl           := libssl $(word 2,$(LIBRARY_crypto))
+LIBRARY_turbojpeg     := libturbojpeg $(word 2,$(LIBRARY_jpeg))
+LIBRARY_webpdemux     := libwebpdemux $(word 2,$(LIBRARY_webp))
+LIBRARY_webpmux       := libwebpmux $(word 2,$(LIBRARY_webp))

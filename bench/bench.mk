@@ -28,13 +28,13 @@ $B/bench/fleet: $B/obj/tools/calibrate/plot_files.c.o
 $B/obj/bench/%.c.o: bench/%.c Makefile | $(GEN)/stamp
 	@mkdir -p $(@D)
 	@echo '  CC      $<'
-	$(Q)$(CC) $(CPPFLAGS) $(CFLAGS) -c $< -o $@
+	$(Q)$(CC) $(CPPFLAGS) $(INCLUDES) $(CFLAGS) -c $< -o $@
 
 define bench_rule
 $B/bench/$1: $(patsubst %,$B/obj/bench/%.o,$1.c $(OBJ_$1)) $(patsubst %,$B/lib/lib%.a,$(foreach m,$(USES_$1),$m $(call linked,$m)))
 	@mkdir -p $$(@D)
 	@echo '  LINK    $$@'
-	$(Q)$(CC) -o $$@ $$(LDFLAGS) -Wl,--start-group $$^ -Wl,--end-group $(LIBS_bench_$1) $(foreach m,$(USES_$1),$(call liblibs,$m))
+	$(Q)$(CC) -o $$@ $$(LDFLAGS) -Wl,--start-group $$^ -Wl,--end-group $$(call ldlibs,$(LIBS_bench_$1) $(foreach m,$(USES_$1),$(call liblibs,$m)))
 endef
 $(foreach p,$(BENCHES),$(eval $(call bench_rule,$p)))
 

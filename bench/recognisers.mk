@@ -3,7 +3,7 @@ $B/bench/recognisers-emulated.so: $(EMULATED_OBJ)
 $B/bench/recognisers-emulated.so: LDFLAGS += $(EMULATED_OBJ)
 $B/bench/recognisers.so $B/bench/recognisers-emulated.so: $B/obj/bench/recognisers.c.o $B/lib/libnn.a $B/lib/libbase.a
 	@mkdir -p $(@D)
-	$(Q)$(CC) -shared -o $@ $< $(LDFLAGS) $(filter %.a,$^) $(call liblibs,nn)
+	$(Q)$(CC) -shared -o $@ $< $(LDFLAGS) $(filter %.a,$^) $(call ldlibs,$(call liblibs,nn))
 
 .PHONY: bench-recognisers
 bench-recognisers: $B/bench/recognisers$(if $(EMULATED),-emulated).so $B/bench/align $B/biomatch $B/biomatch-packs $(PEERS)/installed ## measure networks beside ONNX Runtime and OpenVINO; BENCH_ARGS=--help; EMULATED=1 checks AVX-512's results with AVX2 alone

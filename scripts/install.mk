@@ -83,7 +83,7 @@ bundle: $(if $(KEY),deb)
 	scripts/bundle build/bundle "$(KEY)"
 
 image:
-	scripts/image
+	scripts/image $(BASE)
 
 sbom: all
 	scripts/sbom $B >$B/biomatchd.spdx.json

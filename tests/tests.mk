@@ -40,14 +40,15 @@ endif
 
 $B/obj/tests/%.c.o: tests/%.c Makefile tests/tests.mk | $(GEN)/stamp
 	@mkdir -p $(@D)
-	$(Q)$(CC) $(CPPFLAGS) -DBUILD_DIR='"$B"' -Itests/support -include errors.h $(CFLAGS) -c $< -o $@
+	$(Q)$(CC) $(CPPFLAGS) $(INCLUDES) -DBUILD_DIR='"$B"' -Itests/support -include errors.h $(CFLAGS) -c $< -o $@
 
 define test_rule
+$B/tests/$1: NEEDED += $(LIBS_$(notdir $1)) -lcmocka
 $B/tests/$1: $B/obj/tests/$1.c.o $(call test_libs,$1)
 	@mkdir -p $$(@D)
 	@echo '  TEST    $$@'
 	$(Q)$(CC) $$< -o $$@ $$(LDFLAGS) -Wl,--start-group $(call test_libs,$1) \
-		-Wl,--end-group $(call liblibs,$(call test_module,$1)) $(LIBS_$(notdir $1)) -lcmocka
+		-Wl,--end-group $$(call ldlibs,$(call liblibs,$(call test_module,$1)) $$(LIBS_$(notdir $1)) -lcmocka)
 endef
 $(foreach t,$(patsubst tests/%.c,%,$(UNIT_SRC) $(LOOPBACK_SRC)),$(eval $(call test_rule,$t)))
 
@@ -72,9 +73,9 @@ CRASH_SRC     := $(addprefix tests/crash/,powercut_test.c driver.c disk.c)
 $B/tests/crash/powercut_test: $(CRASH_SRC) $(wildcard tests/crash/*.h tests/support/*.h) \
 		$B/tests/crash/shim.so $(CRASH_LIBS)
 	@echo '  TEST    $@'
-	$(Q)$(CC) $(CPPFLAGS) -DBUILD_DIR='"$B"' -Itests/support -Itests/crash -include errors.h \
+	$(Q)$(CC) $(CPPFLAGS) $(INCLUDES) -DBUILD_DIR='"$B"' -Itests/support -Itests/crash -include errors.h \
 		$(filter-out -MMD -MP,$(CFLAGS)) $(CRASH_SRC) -o $@ $(LDFLAGS) -Wl,--start-group \
-		$(CRASH_LIBS) -Wl,--end-group $(foreach d,$(CRASH_MODULES),$(LIBS_$d)) -lcmocka
+		$(CRASH_LIBS) -Wl,--end-group $(call ldlibs,$(foreach d,$(CRASH_MODULES),$(LIBS_$d)) -lcmocka)
 
 include tests/support/avx512/avx512.mk
 include tests/fuzz/fuzz.mk

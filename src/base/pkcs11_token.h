@@ -8,7 +8,7 @@
 #ifndef BASE_PKCS11_TOKEN_H
 #define BASE_PKCS11_TOKEN_H
 
-#include <p11-kit-1/p11-kit/pkcs11.h>
+#include <p11-kit/pkcs11.h>
 #include <stdatomic.h>
 
 #include "errand.h"

@@ -72,11 +72,24 @@ static int h2_on_data(nghttp2_session *session, uint8_t flags, int32_t stream, c
 	return 0;
 }
 
+/* After too many resets, the connection accepts no further call. Open calls may finish. */
+static int h2_on_reset(struct streams *streams)
+{
+	const int32_t last = nghttp2_session_get_last_proc_stream_id(streams->session);
+
+	if (net_meter_take_reset(&streams->meter) ||
+	    !nghttp2_submit_goaway(streams->session, NGHTTP2_FLAG_NONE, last,
+				   NGHTTP2_INTERNAL_ERROR, NULL, 0))
+		return 0;
+	return NGHTTP2_ERR_CALLBACK_FAILURE;
+}
+
 static int h2_on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *ctx)
 {
 	struct net_call *call = h2_call(session, frame->hd.stream_id);
 
-	(void)ctx;
+	if (frame->hd.type == NGHTTP2_RST_STREAM)
+		return h2_on_reset(ctx);
 	if (!call || (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA))
 		return 0;
 	if (frame->hd.type == NGHTTP2_HEADERS && frame->headers.cat == NGHTTP2_HCAT_REQUEST)
@@ -141,8 +154,6 @@ static int h2_set_options(nghttp2_option **out)
 	nghttp2_option_set_no_auto_window_update(option, 1);
 	nghttp2_option_set_max_settings(option, 32);
 	nghttp2_option_set_max_outbound_ack(option, 100);
-	nghttp2_option_set_max_continuations(option, 8);
-	nghttp2_option_set_stream_reset_rate_limit(option, METER_BURST / 2, METER_PER_SECOND / 3);
 	nghttp2_option_set_no_closed_streams(option, 1);
 	*out = option;
 	return 0;

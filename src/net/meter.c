@@ -55,6 +55,14 @@ bool net_meter_take(struct net_meter *meter, int64_t now_ns)
 	return meter->budget >= 0;
 }
 
+bool net_meter_take_reset(struct net_meter *meter)
+{
+	if (meter->resets_paid_ns < meter->now_ns)
+		meter->resets_paid_ns = meter->now_ns;
+	meter->resets_paid_ns += METER_RESET_NS;
+	return meter->resets_paid_ns - meter->now_ns <= METER_RESET_BURST * METER_RESET_NS;
+}
+
 int64_t net_meter_spend(struct net_meter *meter, int64_t used_ns, int64_t now_ns)
 {
 	meter->time_ns += (now_ns - meter->spent_ns) * meter->share / 100;
@@ -71,6 +79,9 @@ int64_t net_meter_spend(struct net_meter *meter, int64_t used_ns, int64_t now_ns
  */
 static int64_t meter_frame_cost(struct net_meter *meter, const uint8_t head[9], uint32_t payload)
 {
+	meter->continuations = head[3] == TYPE_CONTINUATION ? meter->continuations + 1 : 0;
+	if (meter->continuations > METER_MAX_CONTINUATIONS)
+		return METER_BURST + 1; /* more than any budget */
 	switch (head[3]) {
 	case TYPE_PING:
 	case TYPE_WINDOW_UPDATE:

@@ -22,6 +22,10 @@
 #define METER_BURST 2000
 #endif
 #define METER_PER_SECOND 100
+/* nghttp2 has the next two limits only in later versions. Resets have a budget of their own. */
+#define METER_MAX_CONTINUATIONS 8
+#define METER_RESET_BURST       (METER_BURST / 2)
+#define METER_RESET_NS          (CLOCK_NS_PER_SEC / 33) /* the time that pays for one reset */
 /* What one well-formed request gives back: its own HEADERS frame and some more. */
 #define METER_PER_CALL 8
 /*
@@ -46,6 +50,9 @@ struct net_meter {
 	unsigned share;   /* of the loop's time, per cent */
 	int64_t time_ns;  /* that is left of it */
 	int64_t spent_ns; /* when some was last spent */
+
+	unsigned continuations; /* CONTINUATION frames in a row */
+	int64_t resets_paid_ns; /* when time will have paid for all resets so far */
 };
 
 void net_meter_init(struct net_meter *meter, unsigned share, int64_t now_ns);
@@ -59,6 +66,8 @@ void net_meter_give_call(struct net_meter *meter);
 void net_meter_give_sent(struct net_meter *meter);
 /* Something as cheap as a frame; false once the budget is spent. */
 bool net_meter_take(struct net_meter *meter, int64_t now_ns);
+/* Counts a stream that the peer has reset. Returns false if the budget for resets is spent. */
+bool net_meter_take_reset(struct net_meter *meter);
 /* Takes the time of a turn; how long to wait before the next one, 0 while there is time left. */
 int64_t net_meter_spend(struct net_meter *meter, int64_t used_ns, int64_t now_ns);
 

@@ -74,14 +74,14 @@ fuzz_libs    = $(foreach m,$(call fuzz_modules,$1),$B/lib/lib$m.a)
 
 $B/obj/tests/fuzz/%.c.o: tests/fuzz/%.c Makefile | $(GEN)/stamp
 	@mkdir -p $(@D)
-	$(Q)$(CC) $(CPPFLAGS) -Itests/support $(CFLAGS) -c $< -o $@
+	$(Q)$(CC) $(CPPFLAGS) $(INCLUDES) -Itests/support $(CFLAGS) -c $< -o $@
 
 define fuzz_rule
 $B/tests/fuzz/$1: $B/obj/tests/fuzz/$1.c.o $(filter %.o,$(FUZZ_MAIN)) $(FUZZ_OBJ_$1) $(call fuzz_libs,$1)
 	@mkdir -p $$(@D)
 	@echo '  FUZZ    $$@'
 	$(Q)$(CC) $$< $(FUZZ_OBJ_$1) $(FUZZ_MAIN) -o $$@ $$(LDFLAGS) -Wl,--start-group $(call fuzz_libs,$1) \
-		-Wl,--end-group $(foreach m,$(call fuzz_modules,$1),$(LIBS_$m)) $(LIBS_fuzz_$1)
+		-Wl,--end-group $$(call ldlibs,$(foreach m,$(call fuzz_modules,$1),$(LIBS_$m)) $(LIBS_fuzz_$1))
 endef
 $(foreach t,$(FUZZ_TARGETS),$(eval $(call fuzz_rule,$t)))
 

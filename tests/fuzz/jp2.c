@@ -7,7 +7,7 @@
  * says how many there are, so few are tried, and a few more stand for too many.
  */
 #include <dlfcn.h>
-#include <openjpeg-2.5/openjpeg.h>
+#include <openjpeg.h>
 
 #include "base/bytes.h"
 #include "picture.h"

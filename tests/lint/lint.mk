@@ -6,8 +6,8 @@ layers: $(foreach m,$(MODULES),$B/layers/$m.so)
 # For clangd and other tools of editors.
 define compile_command
 {"directory": "$(CURDIR)", "file": "$1", "command": "$(subst ",\",$(if $(filter %.cpp,$1),\
-	$(CXX) $(CPPFLAGS) -isystem /usr/include/opencv4 $(CXXFLAGS),$(CC) $(CPPFLAGS) $(CFLAGS) \
-	$(CFLAGS_$(basename $(notdir $1))) $(if $(filter src/store/sharedlog/%,$1),-isystem /usr/include/postgresql) \
+	$(CXX) $(CPPFLAGS) $(INCLUDES) $(CXXFLAGS),$(CC) $(CPPFLAGS) $(INCLUDES) $(CFLAGS) \
+	$(CFLAGS_$(basename $(notdir $1))) \
 	$(if $(filter tests/%,$1),-Itests/support -include errors.h)) -c $1)"}
 endef
 COMPILED := $(SOURCES) $(UNIT_SRC) $(LOOPBACK_SRC)
@@ -26,8 +26,8 @@ check-format:
 # Each file is analysed by itself, and again only when it or one of its headers has changed.
 OLDER = $(file <tests/lint/older.txt)
 ANALYSED ?= $(SOURCES) $(filter-out $(OLDER),$(shell git ls-files '*.c' '*.cpp' '*.cc' ':!src' ':!tests/released' 2>/dev/null))
-analyse_flags = $(CPPFLAGS) $(filter -m% -D%,$(CFLAGS_$(basename $(notdir $<)))) \
-                $(if $(filter %.c,$<),-std=gnu11,-std=c++17 -isystem /usr/include/opencv4) \
+analyse_flags = $(CPPFLAGS) $(INCLUDES) $(filter -m% -D%,$(CFLAGS_$(basename $(notdir $<)))) \
+                $(if $(filter %.c,$<),-std=gnu11,-std=c++17) \
                 $(if $(filter tests/%,$<),-DBUILD_DIR='"$B"' -isystem tests/lint/include -Itests/support -include errors.h)
 $B/analyse/%.ok: % .clang-tidy .cppcheck | $(GEN)/stamp
 	@mkdir -p $(@D)

@@ -2,7 +2,7 @@
 #ifndef TEST_PIXELS_H
 #define TEST_PIXELS_H
 
-#include <openjpeg-2.5/openjpeg.h>
+#include <openjpeg.h>
 #include <png.h>
 #include <stdint.h>
 #include <stdlib.h>

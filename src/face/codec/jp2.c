@@ -1,6 +1,6 @@
 /* Decodes JPEG 2000 pictures. */
 #include <math.h>
-#include <openjpeg-2.5/openjpeg.h>
+#include <openjpeg.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
@@ -258,6 +258,17 @@ out:
 	return error;
 }
 
+/* A strict decoder refuses a file that is cut off. OpenJPEG 2.4 is always strict. */
+static bool jp2_set_strict(opj_codec_t *codec)
+{
+#if defined(OPJ_VERSION_MAJOR) && OPJ_VERSION_MAJOR == 2 && OPJ_VERSION_MINOR < 5
+	(void)codec;
+	return true;
+#else
+	return opj_decoder_set_strict_mode(codec, OPJ_TRUE);
+#endif
+}
+
 static int open_and_decode(opj_codec_t *codec, struct source *source, struct picture *out)
 {
 	opj_stream_t *stream = opj_stream_create(64 * 1024, OPJ_TRUE);
@@ -272,7 +283,7 @@ static int open_and_decode(opj_codec_t *codec, struct source *source, struct pic
 	opj_stream_set_skip_function(stream, source_skip);
 	opj_stream_set_seek_function(stream, source_seek);
 	opj_set_default_decoder_parameters(&parameters);
-	if (opj_setup_decoder(codec, &parameters) && opj_decoder_set_strict_mode(codec, OPJ_TRUE))
+	if (opj_setup_decoder(codec, &parameters) && jp2_set_strict(codec))
 		error = jp2_take(codec, stream, out);
 	opj_stream_destroy(stream);
 	return error;

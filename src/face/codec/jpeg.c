@@ -1,6 +1,9 @@
 /*
  * Decodes JPEG pictures, whole or in parts. For a camera's usual files, jpeg_scan.h replaces
  * libjpeg's entropy decoder. The pixels are libjpeg's either way.
+ *
+ * That needs libjpeg's private header jpegint.h. If the build finds none, it defines
+ * WITHOUT_JPEGINT, and libjpeg's own decoder produces the same overviews and parts more slowly.
  */
 #include <math.h>
 #include <setjmp.h>
@@ -8,9 +11,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* This declares the interfaces between the modules of libjpeg, and its errors. */
+/* This declares the interfaces between the modules of libjpeg. */
+#ifndef WITHOUT_JPEGINT
 #define JPEG_INTERNALS
+#endif
 #include <jpeglib.h>
+
+#include <jerror.h>
 
 #include "decoders.h"
 #include "face/area.h"
@@ -208,6 +215,22 @@ static __attribute__((noreturn)) void jpeg_give_up(struct reader *r)
 	jpeg_fail((j_common_ptr)&r->jpeg, BM_EIMGCORRUPT);
 }
 
+#ifdef WITHOUT_JPEGINT
+/* The scan is only checked, so that the same files get an overview in every build. */
+static void jpeg_check_scan(struct reader *r)
+{
+	const size_t units = (size_t)r->jpeg.MCUs_per_row * r->jpeg.MCU_rows_in_scan;
+	JBLOCKROW blocks[D_MAX_BLOCKS_IN_MCU];
+	JBLOCK unused = {0};
+
+	for (size_t i = 0; i < D_MAX_BLOCKS_IN_MCU; i++)
+		blocks[i] = &unused;
+	for (size_t i = 0; i < units; i++) {
+		if (!r->scan || !jpeg_scan_read(r->scan, i, blocks))
+			jpeg_give_up(r);
+	}
+}
+#else
 /* libjpeg asks for every MCU in turn. In a row that it skips, it passes no blocks. */
 static boolean jpeg_on_unit(j_decompress_ptr jpeg, JBLOCKROW *blocks)
 {
@@ -236,6 +259,7 @@ static void jpeg_use_scan(struct reader *r, size_t x)
 	r->end_column = (x + jpeg->output_width - 1) / unit_width + 1;
 	jpeg->entropy->decode_mcu = jpeg_on_unit;
 }
+#endif
 
 /* In a lossless file, Ss is not 0. */
 static bool jpeg_has_usual_scan(struct jpeg_decompress_struct *jpeg)
@@ -383,7 +407,12 @@ static void read_all(struct reader *r, struct picture *out, struct picture_view 
 	jpeg_begin_rows(r, halves_rows ? 0 : out->halvings);
 	if (!r->is_plain) {
 		r->scan = jpeg_scan_new(&r->jpeg);
+#ifdef WITHOUT_JPEGINT
+		if (out->source)
+			jpeg_check_scan(r);
+#else
 		jpeg_use_scan(r, 0);
+#endif
 	}
 	if (halves_rows)
 		jpeg_read_halved(&r->jpeg, out);
@@ -403,7 +432,9 @@ static void jpeg_read_part(struct reader *r, const struct picture_part *part, ui
 	jpeg_begin_rows(r, part->halvings);
 	width = MIN(part->x + part->width + PART_MARGIN, jpeg->output_width) - x;
 	jpeg_crop_scanline(jpeg, &x, &width);
+#ifndef WITHOUT_JPEGINT
 	jpeg_use_scan(r, x);
+#endif
 	row = jpeg_new_rows(jpeg, 1);
 	if (jpeg_skip_scanlines(jpeg, part->y) != part->y)
 		jpeg_fail((j_common_ptr)jpeg, BM_EIMGCORRUPT);

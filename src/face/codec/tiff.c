@@ -62,6 +62,7 @@ static toff_t tiff_size(thandle_t handle)
 	return ((struct tiff_source *)handle)->file.len;
 }
 
+#if TIFFLIB_VERSION >= 20221213 /* 4.5.0 */
 static int tiff_quiet(TIFF *tiff, void *user, const char *module, const char *format, va_list args)
 {
 	(void)tiff;
@@ -86,6 +87,26 @@ static TIFF *tiff_open(struct tiff_source *source)
 				 tiff_size, NULL, NULL, options);
 	TIFFOpenOptionsFree(options);
 	return tiff;
+}
+#else
+/* This version cannot limit its allocations, so tiff_blocks_fit checks the large ones. */
+static TIFF *tiff_open(struct tiff_source *source)
+{
+	TIFFSetErrorHandler(NULL);
+	TIFFSetWarningHandler(NULL);
+	return TIFFClientOpen("", "rm", source, tiff_read, tiff_write, tiff_seek, tiff_close,
+			      tiff_size, NULL, NULL);
+}
+#endif
+
+/* A small picture may claim huge tiles. The library allocates one strip or tile for each plane. */
+static bool tiff_blocks_fit(const TIFFRGBAImage *image)
+{
+	TIFF *tiff = image->tif;
+	const uint64_t size = TIFFIsTiled(tiff) ? TIFFTileSize64(tiff) : TIFFStripSize64(tiff);
+	const unsigned planes = image->isContig ? 1 : image->alpha ? 4 : 3;
+
+	return size <= (uint64_t)MAX_BLOCK / planes;
 }
 
 /* What photographs come in; the library knows rarer ones, which nobody needs to attack. */
@@ -147,7 +168,7 @@ static int tiff_read_image(TIFF *tiff, struct picture *out)
 		return error;
 	if (!TIFFRGBAImageBegin(&image.image, tiff, 1, message))
 		return BM_EIMGCORRUPT;
-	error = tiff_read_pixels(&image, out);
+	error = tiff_blocks_fit(&image.image) ? tiff_read_pixels(&image, out) : BM_EIMGCORRUPT;
 	TIFFRGBAImageEnd(&image.image);
 	return error;
 }

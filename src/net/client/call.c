@@ -233,8 +233,10 @@ static int on_data(nghttp2_session *session, uint8_t flags, int32_t stream, cons
 static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *user)
 {
 	struct call *call = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
+	struct connection *connection = user;
 
-	(void)user;
+	if (connection && frame->hd.type == NGHTTP2_GOAWAY)
+		connection->got_goaway = true;
 	if (!call)
 		return 0;
 	if (frame->hd.type != NGHTTP2_HEADERS && frame->hd.type != NGHTTP2_DATA)

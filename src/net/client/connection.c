@@ -131,7 +131,7 @@ static int start_session(struct connection *c, const nghttp2_session_callbacks *
 		{NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, STREAM_WINDOW},
 	};
 
-	if (nghttp2_session_client_new(&c->session, callbacks, NULL))
+	if (nghttp2_session_client_new(&c->session, callbacks, c))
 		return BM_ENOMEM;
 	if (nghttp2_submit_settings(c->session, NGHTTP2_FLAG_NONE, settings, 2) ||
 	    nghttp2_session_set_local_window_size(c->session, NGHTTP2_FLAG_NONE, 0, STREAM_WINDOW))
@@ -236,8 +236,9 @@ bool connection_usable(struct connection *c)
 {
 	struct fault ignored;
 
-	return c->fd >= 0 && !receive(c, &ignored) && !flush(c, &ignored) &&
-	       nghttp2_session_check_request_allowed(c->session);
+	return c->fd >= 0 && !receive(c, &ignored) && !flush(c, &ignored) && !c->got_goaway &&
+	       nghttp2_session_want_read(c->session) &&
+	       nghttp2_session_get_next_stream_id(c->session) <= INT32_MAX;
 }
 
 int connection_exchange(struct connection *c, const bool *done, struct fault *fault)

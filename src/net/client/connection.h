@@ -55,11 +55,12 @@ struct connection {
 	size_t out_len;
 	bool want_write;                 /* TLS waits for the socket to take more */
 	char validity[TLS_VALIDITY_MAX]; /* of the certificate that was refused */
+	bool got_goaway;
 	bool has_wake;
 	int wake_fd; /* with has_wake, ends what waits once it can be read: BM_ECANCELLED */
 };
 
-/* callbacks get no user data but that of their stream. */
+/* The callbacks get the connection as their user data, and have to set got_goaway. */
 int connection_open(struct connection *c, SSL_CTX *tls, const struct target *target,
 		    const nghttp2_session_callbacks *callbacks, int64_t deadline_ns,
 		    struct fault *fault) BM_MUST_CHECK;

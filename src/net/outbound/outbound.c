@@ -15,11 +15,21 @@ static size_t outbound_keep(char *data, size_t size, size_t n, void *ctx)
 	return size * n;
 }
 
+/* The restriction also holds for redirections. */
+static CURLcode outbound_set_protocols(CURL *c, bool needs_https)
+{
+#if CURL_AT_LEAST_VERSION(7, 85, 0)
+	return curl_easy_setopt(c, CURLOPT_PROTOCOLS_STR, needs_https ? "https" : "http,https");
+#else
+	return curl_easy_setopt(c, CURLOPT_PROTOCOLS,
+				(long)(CURLPROTO_HTTPS | (needs_https ? 0 : CURLPROTO_HTTP)));
+#endif
+}
+
 static bool outbound_set_route(CURL *c, const struct outbound_options *o)
 {
 	return !(curl_easy_setopt(c, CURLOPT_URL, o->url) ||
-		 curl_easy_setopt(c, CURLOPT_PROTOCOLS_STR,
-				  o->needs_https ? "https" : "http,https") ||
+		 outbound_set_protocols(c, o->needs_https) ||
 		 curl_easy_setopt(c, CURLOPT_FOLLOWLOCATION, (long)(o->redirects > 0)) ||
 		 curl_easy_setopt(c, CURLOPT_MAXREDIRS, o->redirects) ||
 		 (!o->uses_proxy && curl_easy_setopt(c, CURLOPT_PROXY, "")) ||

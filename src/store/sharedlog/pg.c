@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/keysource.h"
 #include "base/log.h"
+#include "pg_queue.h"
 
 /* From one warning of the server in the log to the next: it may repeat them with every write. */
 #define WARNINGS_APART_NS (60 * CLOCK_NS_PER_SEC)
@@ -39,6 +40,20 @@ void pg_close(struct pg *pg)
 	if (pg->conn)
 		PQfinish(pg->conn);
 	pg->conn = NULL;
+	pg->is_running = false;
+	while (pg->queue)
+		pg_queue_drop(&pg->queue);
+}
+
+static bool pg_set_pipeline(PGconn *conn, bool on)
+{
+#ifdef LIBPQ_HAS_PIPELINING
+	return on ? PQenterPipelineMode(conn) : PQexitPipelineMode(conn);
+#else
+	(void)conn;
+	(void)on;
+	return true;
+#endif
 }
 
 static void pg_keep_message(const PGresult *result, char out[PG_ERROR_MAX])
@@ -282,7 +297,7 @@ int pg_open(struct pg *pg, const char *conninfo, int64_t deadline_ns)
 	if (error)
 		return error;
 	PQsetNoticeReceiver(pg->conn, pg_on_notice, pg);
-	if (PQsetnonblocking(pg->conn, 1) || !PQenterPipelineMode(pg->conn))
+	if (PQsetnonblocking(pg->conn, 1) || !pg_set_pipeline(pg->conn, true))
 		return pg_fail(pg, PQerrorMessage(pg->conn));
 	return 0;
 }
@@ -408,6 +423,12 @@ void pg_add_array(struct pg_params *params, struct pg_array *array)
 	pg_add(params, array->data, array->n ? array->len : 12, 1);
 }
 
+static bool pg_transmit(struct pg *pg, const char *command, const struct pg_params *params)
+{
+	return PQsendQueryParams(pg->conn, command, params->n, NULL, params->values,
+				 params->lengths, params->formats, 1);
+}
+
 void pg_send(struct pg *pg, const char *command, const struct pg_params *params)
 {
 	static const struct pg_params none;
@@ -418,15 +439,33 @@ void pg_send(struct pg *pg, const char *command, const struct pg_params *params)
 		params = &none;
 	if (params->failed)
 		pg_fail(pg, "out of memory for a command");
-	else if (!PQsendQueryParams(pg->conn, command, params->n, NULL, params->values,
-				    params->lengths, params->formats, 1))
+#ifdef LIBPQ_HAS_PIPELINING
+	else if (!pg_transmit(pg, command, params))
 		pg_fail(pg, PQerrorMessage(pg->conn));
+#else
+	else if (!pg_queue_add(&pg->queue, command, params))
+		pg_fail(pg, "out of memory for a command");
+#endif
 }
 
 void pg_sync(struct pg *pg)
 {
+#ifdef LIBPQ_HAS_PIPELINING
 	if (pg->conn && (!PQpipelineSync(pg->conn) || PQflush(pg->conn) < 0))
 		pg_fail(pg, PQerrorMessage(pg->conn));
+#else
+	pg_send(pg, "", NULL);
+#endif
+}
+
+/* Sends the first command of the queue. If that stands for pg_sync, nothing runs afterwards. */
+static int pg_run_queued(struct pg *pg)
+{
+	pg->is_running = *pg->queue->command;
+	if (pg->is_running && !pg_transmit(pg, pg->queue->command, &pg->queue->params))
+		return pg_fail(pg, PQerrorMessage(pg->conn));
+	pg_queue_drop(&pg->queue);
+	return 0;
 }
 
 /* Waits until a result can be read without waiting; what is still to be sent goes out meanwhile. */
@@ -453,13 +492,18 @@ int pg_result(struct pg *pg, int64_t deadline_ns, PGresult **out)
 	*out = NULL;
 	if (!pg->conn)
 		return BM_ELOG;
+	if (pg->queue && !pg->is_running) {
+		error = pg_run_queued(pg);
+		if (!pg->is_running)
+			return error;
+	}
 	error = pg_await(pg, deadline_ns);
 	if (error)
 		return error;
 	result = PQgetResult(pg->conn);
 	/* Between two commands there is a NULL. */
 	if (!result && pg->is_read) {
-		pg->is_read = false;
+		pg->is_read = pg->is_running = false;
 		return pg_result(pg, deadline_ns, out);
 	}
 	switch (PQresultStatus(result)) {
@@ -468,9 +512,11 @@ int pg_result(struct pg *pg, int64_t deadline_ns, PGresult **out)
 		pg->is_read = true;
 		*out = result;
 		return 0;
+#ifdef LIBPQ_HAS_PIPELINING
 	case PGRES_PIPELINE_SYNC:
 		PQclear(result);
 		return 0;
+#endif
 	default:
 		error = pg_fail(pg, result ? pg_message(result) : NULL);
 		PQclear(result);
@@ -522,7 +568,7 @@ int pg_run_script(struct pg *pg, const char *script, int64_t deadline_ns)
 	PGresult *result = NULL;
 	int error = 0;
 
-	if (!PQexitPipelineMode(pg->conn) || !PQsendQuery(pg->conn, script))
+	if (!pg_set_pipeline(pg->conn, false) || !PQsendQuery(pg->conn, script))
 		return pg_fail(pg, PQerrorMessage(pg->conn));
 	while (!error) {
 		error = pg_await(pg, deadline_ns);

@@ -20,6 +20,9 @@ struct pg {
 	int64_t warned_ns; /* when another of its warnings was last logged */
 	bool is_read;      /* the result of the command under way; a NULL follows */
 	char error[PG_ERROR_MAX];
+	/* These two take the place of the pipeline with libpq 13 (pg_queue.h). */
+	struct pg_queued *queue;
+	bool is_running; /* a command was sent, and its end has not been read */
 };
 
 /* Connects to one of the servers that conninfo names, within the time. */

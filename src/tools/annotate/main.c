@@ -7,7 +7,7 @@
  * ";x,y,width,height,x1,y1,..." with its landmarks, in pixels. The pictures are drawn side by side
  * under the text. The process enters the face workers' sandbox before it reads them.
  */
-#include <cairo/cairo.h>
+#include <cairo.h>
 #include <fontconfig/fontconfig.h>
 #include <stdbool.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 #include "plot_files.h"
 
-#include <cairo/cairo.h>
+#include <cairo.h>
 #include <errno.h>
 #include <limits.h>
 #include <math.h>

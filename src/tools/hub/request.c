@@ -27,6 +27,62 @@ static size_t request_on_body(char *data, size_t size, size_t n, void *arg)
 	return hub->len > hub->max ? 0 : fwrite(data, size, n, hub->to);
 }
 
+/* Copies the value if the line has this name and out is still empty. A long value is cut. */
+static void request_keep_header(const char *line, size_t len, const char *name, char *out,
+				size_t size)
+{
+	size_t at = strlen(name);
+
+	if (*out || len < at || strncasecmp(line, name, at) != 0)
+		return;
+	while (at < len && (line[at] == ' ' || line[at] == '\t'))
+		at++;
+	snprintf(out, size, "%.*s", (int)(len - at), line + at);
+}
+
+/* Returns whether a redirection is sure to keep the hub's scheme, host and port. */
+static bool request_stays_at_hub(const struct hub *hub, const char *location)
+{
+	const size_t len = strlen(hub->endpoint);
+
+	if (location[0] == '/')
+		return location[1] != '/';
+	return !strncmp(location, hub->endpoint, len) && location[len] == '/';
+}
+
+/* Before 7.83, libcurl passes the token on to other ports of the same host. */
+static CURLcode request_guard_token(struct hub *hub, const char *line, size_t len)
+{
+	char location[HUB_MAX_URL] = "";
+
+	request_keep_header(line, len, "location:", location, sizeof(location));
+	if (!*location || request_stays_at_hub(hub, location) ||
+	    curl_version_info(CURLVERSION_NOW)->version_num >= CURL_VERSION_BITS(7, 83, 0))
+		return CURLE_OK;
+	hub->headers.token_withheld = true;
+	return curl_easy_setopt(hub->curl, CURLOPT_XOAUTH2_BEARER, NULL);
+}
+
+static size_t request_on_header(char *line, size_t size, size_t n, void *arg)
+{
+	struct hub *hub = arg;
+	struct hub_headers *headers = &hub->headers;
+	const size_t len = size * n;
+
+	if (len > 5 && !memcmp(line, "HTTP/", 5)) {
+		/* An interim answer, such as 103, does not count. */
+		headers->answers += outbound_status(hub->curl) >= 200;
+		*headers->rate_limit = '\0';
+	}
+	if (headers->answers == 1) {
+		request_keep_header(line, len, "etag:", headers->etag, HUB_MAX_HEADER);
+		request_keep_header(line, len, "x-linked-etag:", headers->linked_etag,
+				    HUB_MAX_HEADER);
+	}
+	request_keep_header(line, len, "ratelimit:", headers->rate_limit, HUB_MAX_HEADER);
+	return request_guard_token(hub, line, len) ? 0 : len;
+}
+
 static int request_on_progress(void *arg, curl_off_t total, curl_off_t now, curl_off_t up_total,
 			       curl_off_t up)
 {
@@ -66,7 +122,7 @@ static char *request_read_token(void)
 	return (char *)data;
 }
 
-/* libcurl sends the token to no other host or port. */
+/* The token is sent to no other host or port. */
 static CURLcode request_set_token(struct hub *hub)
 {
 	CURL *curl = hub->curl;
@@ -106,6 +162,9 @@ int hub_request_open(struct hub *hub)
 		hub_note(hub,
 			 "warning: HF_ENDPOINT is not HTTPS, so the download is not protected");
 	if (!outbound_set_up(c, &options) || curl_easy_setopt(c, CURLOPT_NOPROGRESS, 1L) ||
+	    curl_easy_setopt(c, CURLOPT_HEADERFUNCTION, request_on_header) ||
+	    curl_easy_setopt(c, CURLOPT_HEADERDATA, hub) ||
+	    curl_easy_setopt(c, CURLOPT_SUPPRESS_CONNECT_HEADERS, 1L) ||
 	    curl_easy_setopt(c, CURLOPT_LOW_SPEED_LIMIT, 1L) ||
 	    curl_easy_setopt(c, CURLOPT_LOW_SPEED_TIME, REQUEST_STALL_S) ||
 	    curl_easy_setopt(c, CURLOPT_MAXFILESIZE_LARGE, (curl_off_t)HUB_MAX_FILE) ||
@@ -171,16 +230,14 @@ static bool request_is_transient(const struct hub *hub, CURLcode code)
 /* Returns the seconds that the hub asks for by Retry-After or RateLimit, or 0. */
 static curl_off_t request_asked_delay(const struct hub *hub, CURLcode code)
 {
-	struct curl_header *limit;
 	curl_off_t seconds = 0;
 	const char *reset;
 
 	if (!curl_easy_getinfo(hub->curl, CURLINFO_RETRY_AFTER, &seconds) && seconds > 0)
 		return seconds;
-	if (request_status(hub, code) != 429 ||
-	    curl_easy_header(hub->curl, "ratelimit", 0, CURLH_HEADER, -1, &limit))
+	if (request_status(hub, code) != 429)
 		return 0;
-	reset = strstr(limit->value, "t=");
+	reset = strstr(hub->headers.rate_limit, "t=");
 	seconds = reset ? strtoll(reset + 2, NULL, 10) : 0;
 	return seconds > 0 ? seconds : 0;
 }
@@ -283,10 +340,18 @@ static int request_repeat(struct hub *hub, const char *url, CURLcode (*attempt)(
 	}
 }
 
+static CURLcode request_perform(struct hub *hub)
+{
+	const bool restores_token = hub->headers.token_withheld && hub->sends_token;
+
+	hub->headers = (struct hub_headers){0};
+	return (restores_token ? request_set_token(hub) : CURLE_OK) ?: curl_easy_perform(hub->curl);
+}
+
 static CURLcode request_from_start(struct hub *hub)
 {
 	hub->len = 0;
-	return fseeko(hub->to, 0, SEEK_SET) ? CURLE_WRITE_ERROR : curl_easy_perform(hub->curl);
+	return fseeko(hub->to, 0, SEEK_SET) ? CURLE_WRITE_ERROR : request_perform(hub);
 }
 
 int hub_request_info(struct hub *hub, json_t **out)
@@ -316,7 +381,7 @@ int hub_request_info(struct hub *hub, json_t **out)
 
 static CURLcode request_head(struct hub *hub)
 {
-	return curl_easy_setopt(hub->curl, CURLOPT_NOBODY, 1L) ?: curl_easy_perform(hub->curl);
+	return curl_easy_setopt(hub->curl, CURLOPT_NOBODY, 1L) ?: request_perform(hub);
 }
 
 /* Mirrors state the digest only as an entity tag. That of a host they redirect to is another. */
@@ -324,16 +389,15 @@ int hub_request_digest(struct hub *hub)
 {
 	char url[HUB_MAX_URL], tag[HUB_SHA256_LEN + 1];
 	CURL *c = hub->curl;
-	struct curl_header *h;
+	const char *etag;
 	int error;
 
 	hub_request_url(hub, url);
 	error = request_repeat(hub, url, request_head);
 	if (error)
 		return error;
-	if ((!curl_easy_header(c, "x-linked-etag", 0, CURLH_HEADER, 0, &h) ||
-	     !curl_easy_header(c, "etag", 0, CURLH_HEADER, 0, &h)) &&
-	    sscanf(h->value, "\"%65[" HUB_HEX "]", tag) == 1 && strlen(tag) == HUB_SHA256_LEN - 1)
+	etag = *hub->headers.linked_etag ? hub->headers.linked_etag : hub->headers.etag;
+	if (sscanf(etag, "\"%65[" HUB_HEX "]", tag) == 1 && strlen(tag) == HUB_SHA256_LEN - 1)
 		memcpy(hub->stated, tag, HUB_SHA256_LEN);
 	else
 		hub_note(hub, "warning: the hub states no SHA-256 for %s", hub->file->name);
@@ -352,7 +416,7 @@ static CURLcode request_continue(struct hub *hub)
 	if (curl_easy_setopt(hub->curl, CURLOPT_NOPROGRESS, 0L) ||
 	    curl_easy_setopt(hub->curl, CURLOPT_RESUME_FROM_LARGE, hub->resumed))
 		return CURLE_OUT_OF_MEMORY;
-	code = curl_easy_perform(hub->curl);
+	code = request_perform(hub);
 	if (fflush(hub->to) || fsync(fileno(hub->to)) ||
 	    (code == CURLE_RANGE_ERROR && ftruncate(fileno(hub->to), 0)))
 		return CURLE_WRITE_ERROR;

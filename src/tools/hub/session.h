@@ -13,6 +13,16 @@
 /* Percent-encoding may turn each byte of a name or a revision into three. */
 #define HUB_MAX_URL 4096
 
+#define HUB_MAX_HEADER 256
+
+/* The headers of one request, which has several answers if it is redirected. */
+struct hub_headers {
+	unsigned answers;
+	char etag[HUB_MAX_HEADER], linked_etag[HUB_MAX_HEADER]; /* of the first answer */
+	char rate_limit[HUB_MAX_HEADER];                        /* of the last answer */
+	bool token_withheld;
+};
+
 struct hub {
 	struct hub_file *file;
 	const struct hub_options *options;
@@ -27,6 +37,7 @@ struct hub {
 
 	CURL *curl;
 	char why[CURL_ERROR_SIZE];
+	struct hub_headers headers;
 	FILE *to; /* gets the body */
 	curl_off_t len, max, resumed;
 	int shown; /* percent */

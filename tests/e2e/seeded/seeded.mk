@@ -9,7 +9,7 @@ define seeded_link
 @mkdir -p $(@D)
 @echo '  LINK    $@'
 $(Q)$(CC) -o $@ $(LDFLAGS) $1 $$(nm $(filter $(SEEDED_OWN)/%,$^) | sed -n 's/.* T __wrap_/-Wl,--wrap=/p') \
-	$(filter-out $(UNMENDED:src/%=$B/obj/%.o),$(filter %.o,$^)) -Wl,--start-group $(SEEDED_LIBS) -Wl,--end-group $(call liblibs,daemon)
+	$(filter-out $(UNMENDED:src/%=$B/obj/%.o),$(filter %.o,$^)) -Wl,--start-group $(SEEDED_LIBS) -Wl,--end-group $(call ldlibs,$(call liblibs,daemon))
 endef
 
 $B/tests/e2e/seeded/biomatchd $B/unmended/biomatchd: $(SEEDED_BOTH)
@@ -20,4 +20,4 @@ $B/tests/e2e/seeded/inside.so $B/unmended/inside.so: $(SEEDED_BOTH) $(patsubst %
 # The same with the sources UNMENDED in another form, which unmended.py has written.
 $B/unmended/biomatchd $B/unmended/inside.so: $(UNMENDED:%=$B/unmended/%.o)
 $B/unmended/%.c.o: $B/unmended/%.c
-	$(Q)$(CC) $(CPPFLAGS) -iquote $(*D) $(filter-out -MMD -MP,$(CFLAGS)) -w -c $< -o $@
+	$(Q)$(CC) $(CPPFLAGS) $(INCLUDES) -iquote $(*D) $(filter-out -MMD -MP,$(CFLAGS)) -w -c $< -o $@

@@ -17,7 +17,7 @@ $B/emulated/biomatch-calibrate: EMULATED_MAIN := calibrate
 $B/emulated/%: $B/% $(EMULATED_OBJ)
 	@mkdir -p $(@D)
 	$(Q)$(CC) -o $@ $(LDFLAGS) -pie $(call objects,$(EMULATED_MAIN)) $(EMULATED_OBJ) -Wl,--start-group \
-		$(foreach d,$(call linked,$(EMULATED_MAIN)),$B/lib/lib$d.a) -Wl,--end-group $(call liblibs,$(EMULATED_MAIN))
+		$(foreach d,$(call linked,$(EMULATED_MAIN)),$B/lib/lib$d.a) -Wl,--end-group $(call ldlibs,$(call liblibs,$(EMULATED_MAIN)))
 
 PRECISIONS_PACK ?= build/packs/faceplugin-0.0.1
 PRECISIONS_SHIPPED = config/packs/$$(sed -n 's/^name: //p' $(PRECISIONS_PACK)/manifest.yaml)/manifest.yaml

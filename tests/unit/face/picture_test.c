@@ -299,6 +299,40 @@ static void test_tiff_fields(void **state)
 	free(scene.p);
 }
 
+/* Returns a valid file of 64 by 64 black pixels, in one tile with this side. */
+static struct encoded encode_one_tile(uint32_t side)
+{
+	const size_t len = (size_t)side * side / 64;
+	uint8_t *runs = calloc(1, len);
+	int fd = photo_open();
+	TIFF *tiff = TIFFFdOpen(dup(fd), "", "w");
+
+	assert_non_null(runs);
+	for (size_t i = 0; i < len; i += 2)
+		runs[i] = 0x81; /* repeats the next byte 128 times */
+	TIFFSetField(tiff, TIFFTAG_IMAGEWIDTH, 64);
+	TIFFSetField(tiff, TIFFTAG_IMAGELENGTH, 64);
+	TIFFSetField(tiff, TIFFTAG_BITSPERSAMPLE, 8);
+	TIFFSetField(tiff, TIFFTAG_PHOTOMETRIC, PHOTOMETRIC_MINISBLACK);
+	TIFFSetField(tiff, TIFFTAG_COMPRESSION, COMPRESSION_PACKBITS);
+	TIFFSetField(tiff, TIFFTAG_TILEWIDTH, side);
+	TIFFSetField(tiff, TIFFTAG_TILELENGTH, side);
+	assert_int_equal(TIFFWriteRawTile(tiff, 0, runs, (tmsize_t)len), len);
+	TIFFClose(tiff);
+	free(runs);
+	return photo_read(fd);
+}
+
+static void test_tiff_tiles_are_limited(void **state)
+{
+	struct picture picture;
+
+	(void)state;
+	assert_int_equal(decode(encode_one_tile(256), &picture), 0);
+	picture_deinit(&picture);
+	assert_int_equal(decode(encode_one_tile(18048), &picture), BM_EIMGCORRUPT);
+}
+
 /* The scene with a gain map and Exif data that each belong to two items, as iOS 18 writes them. */
 #define GAIN_MAP "tests/fuzz/corpus/heif/gain-map"
 
@@ -501,6 +535,7 @@ int main(void)
 		cmocka_unit_test(test_bmp_and_gif),
 		cmocka_unit_test(test_heif),
 		cmocka_unit_test(test_tiff_fields),
+		cmocka_unit_test(test_tiff_tiles_are_limited),
 		cmocka_unit_test(test_heif_with_gain_map),
 		cmocka_unit_test(test_heif_boxes),
 		cmocka_unit_test(test_unsupported_variants),

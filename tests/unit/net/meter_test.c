@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "net/meter.h"
 
-enum { DATA = 0, HEADERS = 1, PING = 6, WINDOW_UPDATE = 8, UNKNOWN = 0xbb };
+enum { DATA = 0, HEADERS = 1, PING = 6, WINDOW_UPDATE = 8, CONTINUATION = 9, UNKNOWN = 0xbb };
 
 #define PREFACE "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 
@@ -98,6 +98,37 @@ static void test_a_flood_ends_and_time_pays(void **state)
 	assert_false(net_meter_count(&meter, ping, CLOCK_NS_PER_SEC));
 }
 
+static void test_a_header_block_has_eight_continuations(void **state)
+{
+	struct net_meter meter = begin();
+	uint8_t first[9], next[9];
+	const struct bytes headers = {first, put_frame(first, HEADERS, 0)};
+	const struct bytes continuation = {next, put_frame(next, CONTINUATION, 0)};
+
+	(void)state;
+	for (int block = 0; block < 2; block++) {
+		assert_true(net_meter_count(&meter, headers, 0));
+		for (int i = 0; i < 8; i++)
+			assert_true(net_meter_count(&meter, continuation, 0));
+	}
+	assert_false(net_meter_count(&meter, continuation, 0));
+}
+
+static void test_only_time_pays_for_resets(void **state)
+{
+	struct net_meter meter = begin();
+
+	(void)state;
+	assert_true(net_meter_count(&meter, (struct bytes){NULL, 0}, 3600 * CLOCK_NS_PER_SEC));
+	for (int i = 0; i < 1000; i++)
+		assert_true(net_meter_take_reset(&meter));
+	assert_true(net_meter_count(&meter, (struct bytes){NULL, 0}, 3601 * CLOCK_NS_PER_SEC));
+	for (int i = 0; i < 33; i++)
+		assert_true(net_meter_take_reset(&meter));
+	net_meter_give_call(&meter);
+	assert_false(net_meter_take_reset(&meter));
+}
+
 static void test_savings_are_limited(void **state)
 {
 	struct net_meter meter = begin();
@@ -176,6 +207,8 @@ int main(void)
 		cmocka_unit_test(test_costs),
 		cmocka_unit_test(test_frames_are_found_in_any_pieces),
 		cmocka_unit_test(test_a_flood_ends_and_time_pays),
+		cmocka_unit_test(test_a_header_block_has_eight_continuations),
+		cmocka_unit_test(test_only_time_pays_for_resets),
 		cmocka_unit_test(test_savings_are_limited),
 		cmocka_unit_test(test_what_was_sent_may_be_answered),
 		cmocka_unit_test(test_time_is_shared),
