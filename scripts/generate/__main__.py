@@ -12,6 +12,7 @@ import metrics
 import policy
 import reasons
 import records
+import version
 from text import Files, SourceError
 
 
@@ -21,7 +22,7 @@ def main() -> None:
     check = parser.parse_args().check
     files = Files()
     try:
-        for part in (commands, configuration, policy, metrics, alerts, records, reasons):
+        for part in (commands, configuration, policy, metrics, alerts, records, reasons, version):
             part.generate(files)
     except (SourceError, OSError, yaml.YAMLError) as error:
         sys.exit(str(error))

@@ -16,6 +16,7 @@ class GeneratedTest(unittest.TestCase):
         for folder in ("src", "config", "proto", "docs/man"):
             shutil.copytree(f"{ROOT}/{folder}", self.root / folder)
         shutil.copy(f"{ROOT}/docs/data.md", self.root / "docs")
+        shutil.copy(f"{ROOT}/VERSION", self.root)
 
     def generate(self, *options: str) -> subprocess.CompletedProcess[str]:
         return run(sys.executable, "-B", ROOT + "/scripts/generate", *options, cwd=self.root)
