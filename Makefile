@@ -302,9 +302,6 @@ released: all ## with a release: keep what it offers in tests/released, for all 
 	tests/lint/protos
 	tests/e2e/freeze.py $B $$(cat VERSION)+$$(git rev-parse HEAD | cut -c-7)
 
-test-oldest: ## build with the library versions of RHEL 9, and run the tests that they affect (needs micromamba)
-	+tests/oldest $(JOBS)
-
 clean: ## remove what this MODE built
 	rm -rf $B
 
@@ -348,6 +345,7 @@ test-operate: ## follow docs/install.md, upgrade.md and gateways.md in a bare De
 test-offline: ## install such an archive in a bare Debian 12 without a network, as docs/install.md#offline says (root)
 test-readme: ## run "Run it" of the README as a user with sudo in bare Debians 12 and 13 (root)
 test-fips: ## build in a bare Debian 13, and run the service under its FIPS provider and with ML-KEM (root)
+test-oldest: ## build with the library versions of RHEL 9, and run the tests that they affect (needs micromamba)
 test-arm64: ## build for arm64 in a bare Debian and run the kernels' tests under qemu (root; needs debootstrap)
 test-image: ## make it on a base of Debian's packages and follow docs/install.md#containers with it (root; needs podman, debootstrap)
 
@@ -355,6 +353,9 @@ include tests/lint/lint.mk
 layers: ## prove that no module reaches above its edges
 compile_commands.json: ## say how each file is compiled, for clangd and other tools of editors
 analyse: ## static analysis by clang-tidy and cppcheck; ANALYSED="FILE..." for some files
+analyse-patterns: ## the quick part of analyse: without clang-tidy's analysis of paths
+analyse-paths: ## the slow part of analyse
+objects: ## compile every source, for the warnings of CC
 lint-c: ## layer, circle, format, length and name checks
 lint: ## those, and the checks of generated files, scripts, clients, protos and units
 format: ## reformat the sources

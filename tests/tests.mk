@@ -177,8 +177,12 @@ test-readme:
 test-fips:
 	tests/fresh-root --suite trixie "scripts/setup quick" "make all" tests/fips
 
+test-oldest:
+	+tests/oldest $(JOBS)
+
 test-arm64:
 	tests/fresh-root --with build/uplot tests/arm64
 
-test-image: deb
+test-image:
+	./scripts/setup
 	tests/image

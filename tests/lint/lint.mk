@@ -29,20 +29,29 @@ ANALYSED ?= $(SOURCES) $(filter-out $(OLDER),$(shell git ls-files '*.c' '*.cpp' 
 analyse_flags = $(CPPFLAGS) $(INCLUDES) $(filter -m% -D%,$(CFLAGS_$(basename $(notdir $<)))) \
                 $(if $(filter %.c,$<),-std=gnu11,-std=c++17) \
                 $(if $(filter tests/%,$<),-DBUILD_DIR='"$B"' -isystem tests/lint/include -Itests/support -include errors.h)
+tidy = clang-tidy --quiet --checks='$1' $< -- $(analyse_flags) 2>$@.log || { cat $@.log; false; }
 $B/analyse/%.ok: % .clang-tidy .cppcheck | $(GEN)/stamp
 	@mkdir -p $(@D)
 	@echo '  ANALYSE $<'
 	$(Q)$(CC) $(analyse_flags) -MM -MP -MT $@ -MF $(@:.ok=.d) $<
 	$(Q)cppcheck --quiet --error-exitcode=1 --enable=warning,portability,performance \
 		--std=c11 -D_GNU_SOURCE -Iinclude -Isrc --suppressions-list=.cppcheck $<
-	$(Q)$(if $(filter-out $(OLDER),$<),clang-tidy --quiet $< -- $(analyse_flags) 2>$@.log || { cat $@.log; false; })
+	$(Q)$(if $(filter-out $(OLDER),$<),$(call tidy,-clang-analyzer-*))
 	@touch $@
 
-analyse: $(ANALYSED:%=$B/analyse/%.ok)
+# The analysis of paths takes most of the time.
+$B/analyse/%.paths.ok: % .clang-tidy | $(GEN)/stamp
+	@mkdir -p $(@D)
+	@echo '  ANALYSE $<'
+	$(Q)$(CC) $(analyse_flags) -MM -MP -MT $@ -MF $(@:.ok=.d) $<
+	$(Q)$(call tidy,-bugprone-*$(comma)-cert-*$(comma)-concurrency-*)
+	@touch $@
 
-.PHONY: list-analysed
-list-analysed:
-	@printf '%s\n' $(ANALYSED)
+analyse-patterns: $(ANALYSED:%=$B/analyse/%.ok)
+analyse-paths: $(patsubst %,$B/analyse/%.paths.ok,$(filter-out $(OLDER),$(ANALYSED)))
+analyse: analyse-patterns analyse-paths
+
+objects: $(SOURCES:src/%=$B/obj/%.o)
 
 lint-c: layers $(OWN:%=$B/lib/lib%.a) check-format
 	tests/lint/rooms $B
