@@ -1,10 +1,12 @@
 # Installs the programs, and makes packages of them. The Makefile describes each command.
 
 UNITS := $(wildcard systemd/*.service systemd/*.timer systemd/*.path)
+# A program has to link the sanitizers that the library was built with.
+SANITIZED_LIBS := $(foreach f,$(filter -fsanitize=%,$(OPT_$(MODE))),; s|^Libs:.*|& $f|)
 install-dev: $B/lib/libbiomatch.a
 	install -D -m 644 -t $(DESTDIR)$(LIBDIR) $<
 	install -D -m 644 -t $(DESTDIR)$(LIBDIR)/pkgconfig config/biomatch.pc
-	sed -i 's|^prefix=.*|prefix=$(PREFIX)|; s|^libdir=.*|libdir=$(LIBDIR)|; s|@VERSION@|$(VERSION)|' \
+	sed -i 's|^prefix=.*|prefix=$(PREFIX)|; s|^libdir=.*|libdir=$(LIBDIR)|; s|@VERSION@|$(VERSION)|$(SANITIZED_LIBS)' \
 		$(DESTDIR)$(LIBDIR)/pkgconfig/biomatch.pc
 	install -D -m 644 -t $(DESTDIR)$(PREFIX)/include/biomatch-1/biomatch $(CLIENT_HEADERS) $(ABI).h
 	for f in $(GEN_C:$(GEN)/%.c=%.h); do \

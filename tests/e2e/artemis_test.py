@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: artemis, modules, release
+# Needs: artemis, modules
+# Build: release
 """The gateway with the broker that MOSIP's deployment installs, Apache ActiveMQ Artemis, set up as docs/gateways.md says."""
 from __future__ import annotations
 

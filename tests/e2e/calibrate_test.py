@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: modules, release
+# Needs: modules
+# Build: release
 """biomatch calibrate: on the sample photographs, and on drawn templates whose rates are counted here."""
 import base64
 import glob

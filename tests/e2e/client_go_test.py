@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: go, release
+# Needs: go
+# Build: release
 """The Go library as a supplier uses it: installed outside the checkout, with its README's sample, the lane and its own tests."""
 import os
 import pathlib

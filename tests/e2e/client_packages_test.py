@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 """What the conformance suite cannot ask through a driver: the ways in which Python and JavaScript write a call."""
 import os
 import sys

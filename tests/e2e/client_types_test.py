@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: node, release
+# Needs: node
+# Build: release
 """The installed packages of Python and Node: mypy and tsc on users' programs, and Python with its newest dependencies.
 
 Each folder in typed has programs that compiled with the packages of that release. If one fails, change the package.

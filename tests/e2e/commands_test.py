@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 # Tier: quick
 """Every command line that a page prints is one that the programs take: its command, options, arguments and purpose exist."""
 import functools

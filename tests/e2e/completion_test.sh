@@ -1,5 +1,6 @@
 #!/bin/bash
-# Needs: release, shells
+# Needs: shells
+# Build: release
 # What bash, fish and zsh offer for a command line of biomatch, against the program's own help.
 set -eu -o pipefail
 build=$(realpath "$1")

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 """The C client, as it is installed, passes the conformance suite."""
 import os
 import tempfile

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: go, release
+# Needs: go
+# Build: release
 """The Go library in the conformance suite."""
 import tempfile
 import unittest

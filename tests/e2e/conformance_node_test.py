@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: node, release
+# Needs: node
+# Build: release
 """The Node client in the conformance suite."""
 import unittest
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 """The Python client in the conformance suite."""
 import sys
 import unittest

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 """The conformance suite itself: it finds the faults of a client, and it runs with installed programs."""
 import os
 import re

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 # Tier: quick
 """The documents: links lead somewhere, and quoted messages are what the programs print."""
 import functools

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 """The examples in C against the real daemon, built as their page says with the client library as it is installed."""
 import os
 import re

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: grpc++, release
+# Needs: grpc++
+# Build: release
 """The example in C++ against the real daemon, built as its page says with the gRPC of Debian."""
 import unittest
 

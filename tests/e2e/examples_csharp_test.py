@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 """The example in C#, as far as it goes without .NET: its syntax, by Mono's compiler, and what it uses of the messages, held
 against what protoc generates."""
 import glob

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: maven, release
+# Needs: maven
+# Build: release
 """The Java library and its examples against real daemons. All cases are in one file, so that the messages are compiled once."""
 import os
 import re

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: node, release
+# Needs: node
+# Build: release
 """The examples in Python and JavaScript against the real daemon, and what the guide names against the protos."""
 import glob
 import os

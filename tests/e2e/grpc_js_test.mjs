@@ -1,5 +1,6 @@
 #!/usr/bin/env node
-// Needs: node, release
+// Needs: node
+// Build: release
 // The service as npm's @grpc/grpc-js sees it.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 """A hub's redirection gets no token for another port and no other protocol, with every version of libcurl."""
 import tempfile
 import unittest

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 """The hub's client: repeats, names, tokens and caches. The hub's file is no network, so a run ends after its download."""
 import hashlib
 import random

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Needs: release
+# Build: release
 # `make install` brings what the packages have, and `make uninstall` removes it all but the configuration.
 set -eu -o pipefail
 build=$1

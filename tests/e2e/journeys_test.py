@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: data, modules, release, sface
+# Needs: data, modules, sface
+# Build: release
 # Pack: sface
 """The budget of honest travellers: London's people get through every transaction of config/hongkong.yaml, as it is shipped."""
 import collections

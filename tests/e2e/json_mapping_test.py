@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 """The translation of src/net/protojson beside protobuf's own, and the OpenAPI file, on seeded messages of every unary method."""
 import ctypes
 import json

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-# Needs: root, release
+# Needs: root
+# Build: release
 """The pod of the Kubernetes manifest starts on volumes that are laid out as the kubelet does it."""
 import os
 import shutil

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: former, modules, release
+# Needs: former, modules
+# Build: release
 # Pack: faceplugin
 """A released store with pages of 16 or 32 KiB, as on some arm64 kernels, is converted, searched, backed up and restored."""
 import os

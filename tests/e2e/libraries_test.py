@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 # Tier: quick
 """The build finds its libraries by pkg-config, and refuses a missing or old one in one line."""
 import os

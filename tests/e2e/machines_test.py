@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: patroni, postgres, release, root
+# Needs: patroni, postgres, root
+# Build: release
 """Clients on three machines that share a log, while machines, networks and processes fail: the history must hold.
 
 CYCLES=300 says how many faults there are, SEED=N which ones. The history of a failure stays in build/history.

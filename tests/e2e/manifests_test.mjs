@@ -1,5 +1,6 @@
 #!/usr/bin/env node
-// Needs: node, release
+// Needs: node
+// Build: release
 // The manifests for Kubernetes and compose keep to the schemas of these, and name the files that the service reads.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

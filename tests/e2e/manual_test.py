@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 """The manual pages tell of every command and option that the programs' own help does, and of no other."""
 import os
 import re

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 """
 Allocations that fail: at the start, in each call, on the operators' port and on a reload.
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 # Pack: faceplugin
 """biomatch calibrate --new: from a file, a folder and a hub on loopback to a pack that a daemon decides with."""
 import hashlib

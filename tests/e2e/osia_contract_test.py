@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: data, modules, node, release
+# Needs: data, modules, node
+# Build: release
 """The gateway against OSIA's own description of its interface, abis.yaml 1.6.0.
 
 Prism, a validating proxy, stands between the client and the gateway. It answers 422 for a request and 500 for an answer that

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: activemq, modules, release
+# Needs: activemq, modules
+# Build: release
 """What happens around the gateways for MOSIP and OSIA, as their clients and operators see it."""
 from __future__ import annotations
 

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: postgres, release
+# Needs: postgres
+# Build: release
 """What happens to the PostgreSQL that daemons share a log in, as the gates and operators of one of them see it."""
 from __future__ import annotations
 

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: sface, release
+# Needs: sface
+# Build: release
 """biomatch packs, and the pack that init and the demo choose: with a hub on loopback that serves SFace, and with one that refuses it."""
 import json
 import os

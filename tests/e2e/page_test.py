@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: browser, node, release
+# Needs: browser, node
+# Build: release
 """The live page in Chromium: what it shows of a daemon at work, wide and on a phone, light and dark."""
 import concurrent.futures
 import os

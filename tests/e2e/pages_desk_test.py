@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: node, release
+# Needs: node
+# Build: release
 """Pages for which a reader has more than two photographs, followed as they are printed, with the shipped policy."""
 import os
 import shutil

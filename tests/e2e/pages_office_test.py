@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: node, release
+# Needs: node
+# Build: release
 """Pages for administrators and auditors, followed as they are printed, with the shipped policy."""
 import os
 import unittest

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 """docs/recovery.md, followed as it is printed, on two machines. The disasters happen between its blocks."""
 import json
 import os

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: node, release
+# Needs: node
+# Build: release
 """Integrators' pages, followed as they are printed, with the shipped policy and the keys of `biomatch init`."""
 import re
 import sys

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: data, modules, release
+# Needs: data, modules
+# Build: release
 """Portrait rules and hints on people of every skin and hair, who all sat in one light before one wall.
 
 The faces are looked for in BIOMATCH_DATA, by default shared/data beside the repository.

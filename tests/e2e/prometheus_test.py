@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: prometheus, release
+# Needs: prometheus
+# Build: release
 """The alerts that ship: tested by promtool, explained in the runbook, and taken by a real Prometheus that scrapes a real daemon."""
 import json
 import math

@@ -1,5 +1,6 @@
 #!/bin/bash
-# Needs: node, release
+# Needs: node
+# Build: release
 # tests/lint/breaking finds what it is for: each change that would break a caller is refused, and what is only added is not.
 set -eu -o pipefail
 cd "$(dirname "$0")/../.."

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 # Pack: faceplugin
 """biomatch calibrate --new: recognisers as they are published, the verdict on them, and what checks their packs."""
 import base64

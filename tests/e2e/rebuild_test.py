@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: analysers, release
+# Needs: analysers
+# Build: release
 """After a change of a proto or a header, make compiles and analyses what depends on it, and nothing else."""
 import os
 import re

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 """Strangers whose pictures share a fault never match, and none of them is enrolled as somebody's reference."""
 import importlib.machinery
 import importlib.util

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: former, release
+# Needs: former
+# Build: release
 """The releases with store version 13 refuse the stores and backups of this build, but they follow it during an update."""
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 """Findings, referrals, portraits, liveness thresholds, revocations and ended sign-ins keep their effect after an upgrade."""
 from __future__ import annotations
 

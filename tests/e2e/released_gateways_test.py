@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: modules, release
+# Needs: modules
+# Build: release
 """OSIA and MOSIP clients of earlier releases get the same answers from the gateways, and tasks that were promised are kept."""
 from __future__ import annotations
 

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: postgres, release
+# Needs: postgres
+# Build: release
 """A log that daemons of earlier releases shared in PostgreSQL is followed and continued by those of today."""
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 # Pack: faceplugin
 """A second model that is staged and a gallery's calibration, as earlier releases left them, are still in use."""
 from __future__ import annotations

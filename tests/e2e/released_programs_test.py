@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: node, release
+# Needs: node
+# Build: release
 """Users' programs: the examples of each release, built as they were then, against the daemon and the packages of today."""
 from __future__ import annotations
 

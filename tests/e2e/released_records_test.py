@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 # Tier: quick
 """A released version of the store gets no new kind of record. Its release would open the store and ignore the record."""
 from __future__ import annotations

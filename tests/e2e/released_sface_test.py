@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: release, sface
+# Needs: sface
+# Build: release
 """A store of SFace that a release left opens whole: sealed segments, pictures, cases, a chain of backups and an audit archive."""
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 """A leader and its standby keep their roles and their places in the change log after an upgrade."""
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 # Tier: quick
 """Scripts, units and configurations written for earlier releases meet the same exit statuses."""
 from __future__ import annotations

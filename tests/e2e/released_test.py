@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 # Tier: quick
 """What users built on earlier releases is still there: names, metrics, configuration, policies, and a store.
 

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: modules, release
+# Needs: modules
+# Build: release
 """The REST clients of docs/examples/rest against the real gateway."""
 import http.server
 import json

@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-# Needs: release
+# Build: release
 # Tier: quick
 """tests/run and tests/skips, in a checkout of small tests of each language."""
 import glob

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Needs: release
+# Build: release
 # The bill of materials: every library that is loaded, every program and model by its checksum, and what SPDX 2.3 asks for.
 set -eu -o pipefail
 build=$(realpath "$1")

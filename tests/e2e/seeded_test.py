@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: modules, postgres, release
+# Needs: modules, postgres
+# Build: release
 """Plays all features against a plain model, with two daemons: a leader with its standby, or two nodes of a shared log.
 
 Most games have both daemons in this process. A few have real programs, sockets and faces. The leader answers the reads that have

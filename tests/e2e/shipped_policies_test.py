@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: modules, release
+# Needs: modules
+# Build: release
 """Both shipped policies: each purpose from referral to verdict, the tasks of the office, and what the manual promises of them."""
 import glob
 import os

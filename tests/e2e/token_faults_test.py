@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: softhsm, release
+# Needs: softhsm
+# Build: release
 """A token that comes late, restarts, hangs or gets a wrong PIN: SoftHSM behind p11-kit's server."""
 import contextlib
 import fcntl

@@ -1,5 +1,6 @@
 #!/usr/bin/python3 -B
-# Needs: browser, node, release
+# Needs: browser, node
+# Build: release
 """The page of `biomatch try` in Chromium with a fake camera. This makes the pictures; try.mjs has the scenes.
 
 With LOOKS=FOLDER, it saves a screenshot of each scene at 390 and 1,400 pixels, light and dark.

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Needs: release
+# Build: release
 # Each commit has a version of its own, which dpkg sorts, with git and without; and another version compiles one file anew.
 # Packages, clients and pages carry the number in VERSION, and the manual lists every release.
 set -eu -o pipefail
