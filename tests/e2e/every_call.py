@@ -18,7 +18,7 @@ with biomatch.Client([target], ca, endpoint + ".pem", endpoint + ".key", one_try
             print(name, "answered")
         except biomatch.Error as error:
             # An empty request is valid for some calls, and then its purpose is denied.
-            kind = biomatch.Denied if error.code.name == "PERMISSION_DENIED" else biomatch.InvalidRequest
+            kind = biomatch.Denied if error.code.name in ("PERMISSION_DENIED", "UNAUTHENTICATED") else biomatch.InvalidRequest
             assert [each for each in KINDS if isinstance(error, each)] == [kind], (name, error)
             assert error.retry_after == 0 and not error.retryable and error.metadata == {}, name
             print(name, error.code.name, error.reason, error.field)

@@ -80,7 +80,9 @@ class Interfaces(Answers):
 class Calls(Answers):
     def runTest(self) -> None:
         names = read(released(RELEASE, "names.txt")).decode()
-        keep("calls.txt", self.answers(re.findall(r"^node (\w+): Call;$", names, re.M)))
+        unary = re.findall(r"^node (\w+)\(request: .*: Promise<\w+Response>;$", names, re.M)
+        self.assertIn("Verify", unary)
+        keep("calls.txt", self.answers(unary))
 
 
 class SecondModel(Upgraded, Models):
