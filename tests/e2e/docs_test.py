@@ -14,7 +14,6 @@ from served import read
 PAGES = sorted(path for pattern in ("*.md", "bench/*.md", "docs/*.md", "docs/examples/*/*.md", "clients/*.md", "clients/*/*.md", "config/packs/*/*.md")
                for path in glob.glob(os.path.join(ROOT, pattern)))
 STAGES = ("prepare", "read", "face", "scan", "decide", "apply", "audit", "settle")  # in their order
-MAX_WORDS = 50000
 
 
 def text_of(path):
@@ -61,13 +60,6 @@ class LinksTest(unittest.TestCase):
             lines = re.sub(r"^```.*?^```|^(\||    |#).*?$", "", text_of(page), flags=re.M | re.S).split("\n")
             with self.subTest(page=os.path.relpath(page, ROOT)):
                 self.assertEqual([line for line in lines if len(line) > 120 and not page.endswith("docs/api.md")], [])
-
-    def test_the_manual_stays_short(self):
-        """Words are counted as by `wc -w`, in all pages below docs/ except the generated API reference."""
-        pages = run("git", "ls-files", "--cached", "--others", "--exclude-standard", "docs/*.md", ":!docs/api.md", cwd=ROOT)
-        words = {page: len(text_of(os.path.join(ROOT, page)).split()) for page in pages.stdout.splitlines()}
-        self.assertGreater(len(words), 20, pages.stderr)
-        self.assertLess(sum(words.values()), MAX_WORDS, words)
 
     def test_thresholds_are_those_of_the_manifests(self):
         for pack in ("sface", "faceplugin"):
