@@ -15,7 +15,7 @@ import unittest
 import numpy as np
 import yaml
 
-from harness import BUILD, MODEL, ROOT, dimension, run
+from harness import BUILD, FETCHED, MODEL, ROOT, dimension, run
 from served import pack_with
 
 PEOPLE = os.path.join(ROOT, "build/samples/people")
@@ -250,6 +250,7 @@ class CalibrateTest(unittest.TestCase):
 
     def test_attacks(self):
         """What the shares are of; photographs made small are no attacks, and stand for none."""
+        self.pack = FETCHED  # the sample portraits have too little room for three networks
         for kind, scale in (("half", "1/2"), ("quarter", "1/4")):
             os.makedirs(self.path("attacks/" + kind))
             for name in ("ada", "bea", "elsa"):

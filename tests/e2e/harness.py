@@ -290,7 +290,7 @@ def digests(*folders):
 
     A daemon also logs changes unasked, such as its tally of items. So the checks repeat until all have seen the same change."""
     def at_one_change():
-        found = [re.search(r"^change (\d+): ([0-9a-f]{64})$", folder.offline("--fsck"), re.M) for folder in folders]
+        found = [re.search(r"^change (\d+): ([0-9a-f]{64})$", folder.offline("--fsck", "--digest"), re.M) for folder in folders]
         return len({line[1] for line in found}) == 1 and (int(found[0][1]), [line[2] for line in found])
     return wait_for(at_one_change, "the stores to be at one change")
 

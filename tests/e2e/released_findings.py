@@ -106,8 +106,10 @@ class Findings(ReleasedPlace):
         self.act("ClaimCase", subject, officer)
         return str(self.act("DecideCase", subject, officer, finding="CASE_FINDING_" + finding, note="seen")["decided"]["state"])
 
-    def check_people(self) -> None:
+    def check_people(self, has_trials: bool = True) -> None:
         self.assertEqual(self.gate(), ["REASON_EARLIER_FINDING", "REASON_EARLIER_FINDING", "DECISION_MATCH"])
+        for subject in () if has_trials else FINDINGS:  # a dump has no error rates for them to correct
+            del self.known["files"]["case of " + subject]["trial"]
         self.assertEqual(self.files(), self.known["files"])
 
     def check_guards(self) -> None:

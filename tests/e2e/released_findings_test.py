@@ -19,7 +19,7 @@ class UpgradedFindings(LeftFindings):
         self.check_store()
         self.replace_store("--load", "dump")
         self.serve()
-        self.check_people()
+        self.check_people(has_trials=False)
         # Without the records, the same calls get other answers.
         self.assertEqual((self.admitted(), self.refusals()), (["lane", "stolen"], ["", "", ""]))
         self.assertNotEqual(self.threshold(), self.known["threshold"])
