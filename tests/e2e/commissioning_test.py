@@ -7,7 +7,7 @@ import shutil
 import signal
 import unittest
 
-from harness import BUILD, PACK, ROOT, run, wait_for
+from harness import BUILD, FETCHED, PACK, ROOT, run, wait_for
 from messages import common, enrolment, matching
 from replicas import FOLLOW_POLICY, Pair
 from served import ENROLMENT, MATCHING, PEOPLE, Client, picture, read
@@ -66,6 +66,7 @@ class Commissioning(Pair):
 
 class EstateTest(Commissioning):
     policy = FOLLOW_POLICY + PURPOSES + ESTATE
+    pack = FETCHED  # LENIENT and the two scores are those of its network
 
     def test_from_lenient_to_commissioned_and_back(self):
         self.assertEqual(self.uncommissioned(), {"hall/lane": 3, "hall/lane:wide": 2, "hall-2/lane": 1})
