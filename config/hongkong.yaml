@@ -29,7 +29,7 @@
 #
 # Gates may send three frames of a passage; the target rate holds for all of them together. The service stops at the first frame
 # that is clearly live and clearly matches. At unattended gates, an officer takes over after
-# five verifications of one traveller without a match.
+# five verifications of one traveller without a match, at whichever gates.
 #
 # Retention. An arrival photograph is for one stay. The next arrival replaces it, and it is erased after 180 days, the longest
 # stay of any visitor. The other galleries hold people until they leave the scheme; headquarters then deletes them.
@@ -45,7 +45,9 @@
 #
 # Cases. A gate's referral opens a case, also for an uncertain score or used-up attempts. It keeps the whole frame, which shows the
 # edges of a print, and is erased after a day. After an adverse finding every gate refers that subject for a week, unless a senior
-# lifts that. Two officers must agree on a duplicate. If a purpose looks for morphs, its cases keep the photograph unchanged.
+# lifts that. A clear attack or used-up attempts do the same, until any officer finds the traveller to be the holder. A write that
+# is referred waits in its case, and the verdict stores or drops it. Two officers must agree on a duplicate.
+# If a purpose looks for morphs, its cases keep the photograph unchanged.
 #
 # Morphs. At the kiosks that accept photographs and passports, and for drivers who apply in person, a gallery is searched for a
 # second person in the photograph (docs/pictures.md#morphs). A hit or an uncertain score opens a case. faceplugin supports
@@ -66,9 +68,14 @@
 version: hongkong-1
 deployment: hongkong
 
+# These rules hold for every purpose that writes to the gallery (docs/guards.md). Galleries with the same standing share their ids.
 galleries:
+  arrivals: {standing: travel-documents, faces_differ: refer, target_fmr: 0.0005, retention: 180d}
+  visitors: {standing: travel-documents, faces_differ: refer, target_fmr: 0.0001, duplicate_check: new_subjects}
+  drivers: {standing: driving-permits, faces_differ: refer, target_fmr: 0.0001, duplicate_check: new_subjects}
   # Residents are known by the number of their identity card. A123456(3), A1234563 and a123456 (3) are one person.
-  residents: {pattern: '[A-Z]{1,2}[0-9]{6}[0-9A]', case: upper, ignore: '() '}
+  residents: {pattern: '[A-Z]{1,2}[0-9]{6}[0-9A]', case: upper, ignore: '() ',
+              standing: identity-cards, faces_differ: refer, target_fmr: 0.0001, duplicate_check: new_subjects}
 
 purposes:
   # 1a. A visitor leaves by self-service: against the photograph taken on arrival.
@@ -140,7 +147,7 @@ purposes:
     poor_pictures: compare
     keep_image: portrait
     faces_differ: refer
-    cases: {open: [faces_differ], keep: 30d, keep_image: portrait}
+    cases: {open: [faces_differ], keep: 30d, keep_image: portrait, refer_for: 7d}
     priority: lane
 
   # 1c. A visitor signs up for e-Channel: against the document, for the same face under another identity, then enrolled.
@@ -171,7 +178,8 @@ purposes:
     poor_pictures: compare
     keep_image: portrait
     faces_differ: refer
-    cases: {open: [uncertain, duplicate, faces_differ], keep: 30d, keep_image: true, second_officer: [duplicate]}
+    enrols: matched
+    cases: {open: [uncertain, duplicate, faces_differ], keep: 30d, keep_image: true, second_officer: [duplicate], refer_for: 7d}
     priority: kiosk
 
   # 1d and 2. A driver in the car, at every supplier's kiosk: against the enrolled driver.
@@ -240,7 +248,7 @@ purposes:
     poor_pictures: compare
     keep_image: portrait
     faces_differ: refer
-    cases: {open: [duplicate, faces_differ], keep: 30d, keep_image: portrait, second_officer: [duplicate]}
+    cases: {open: [duplicate, faces_differ], keep: 30d, keep_image: portrait, second_officer: [duplicate], refer_for: 7d}
     priority: lane
 
   # 4b. A resident collects the card by self-service: against the applicant's record.
@@ -249,7 +257,7 @@ purposes:
       Registration of Persons Ordinance (Cap. 177) and Regulations (Cap. 177A);
       Personal Data (Privacy) Ordinance (Cap. 486); departmental guidelines on facial recognition
     classes: [id-collection-kiosk]
-    operations: [verify]
+    operations: [verify, analyse]
     galleries: [residents]
     target_fmr: 0.0001
     min_age: 7
@@ -394,7 +402,7 @@ purposes:
     priority: bulk
 
   # Registrars see and correct one person's records, on the officers' page. An export takes two people. So does a merge of faces
-  # that differ.
+  # that differ, and a copy or a move that would give a face a second id.
   - name: registrar
     legal_basis: Personal Data (Privacy) Ordinance (Cap. 486), access, correction and erasure
     classes: [registrar]
@@ -404,7 +412,11 @@ purposes:
     senior_rank: 3
     keep_image: portrait
     faces_differ: refer
-    cases: {open: [faces_differ], keep: 30d, keep_image: portrait, second_officer: [faces_differ]}
+    target_fpir: 0.01
+    gallery_size: 30000000
+    calibration: gallery
+    max_candidates: 10
+    cases: {open: [duplicate, faces_differ], keep: 30d, keep_image: portrait, second_officer: [duplicate, faces_differ]}
     priority: bulk
 
   # Registrars find the records that need work: `biomatch gallery check` and `biomatch renewals`. This shows every subject's id.

@@ -61,13 +61,13 @@
 #                    between the two are REFER (UNCERTAIN), for lanes with an officer. From 1e-12 to 0.1. Default: none.
 #                    For verify, compare and verify_document.
 #   target_fpir      The share of strangers for whom a search may return anyone. enrol needs it if callers ask for the
-#                    duplicate check, verify with better_fit. From 1e-12 to 0.5. For verify, identify, enrol,
+#                    duplicate check, verify with better_fit. From 1e-12 to 0.5. For verify, identify, enrol, update,
 #                    identify_stored, duplicates and walk. Required by identify, identify_stored, duplicates and walk.
 #   gallery_size     The number of references for which the searched galleries are designed. A search of n references
 #                    needs a false match rate f with 1 - (1 - f)^n = target_fpir, and the model pack's calibration must
 #                    support it. This is checked for this size when the file is read, and for each search. A search is
 #                    refused (TARGET_UNSUPPORTED) once the galleries have outgrown the calibration. Needs target_fpir.
-#                    From 1 to 1000000000000. For verify, identify, enrol, identify_stored, duplicates and walk.
+#                    From 1 to 1000000000000. For verify, identify, enrol, update, identify_stored, duplicates and walk.
 #                    Required by identify, identify_stored, duplicates and walk.
 #   calibration      What turns the targets into thresholds. pack: the model pack's calibration, for searches of some
 #                    20,000 references. gallery: the service's own people. Comparisons become as much stricter as the
@@ -75,14 +75,15 @@
 #                    --gallery` has measured, for any size; a gallery that was never measured is searched by the pack's.
 #                    extrapolated: the same, and a target_fpir down to a hundredth of what was measured is extrapolated.
 #                    See docs/search.md. One of pack, gallery, extrapolated. Default: pack. For verify, compare,
-#                    identify, enrol, verify_document, identify_stored, duplicates and walk.
+#                    identify, enrol, verify_document, update, identify_stored, duplicates and walk.
 #   neighbours       on: each score is corrected by the faces' neighbours in a sample of the gallery, so that the
 #                    targets hold on your own people. A purpose without galleries keeps a sample of the references that
 #                    it has compared, in memory. A purpose that states `calibration: pack` has it off, unless it states
 #                    this option, too. See docs/accuracy.md#your-own-people. One of on, off. Default: on. For verify,
-#                    compare, identify, enrol, verify_document, identify_stored, duplicates and walk.
+#                    compare, identify, enrol, verify_document, update, identify_stored, duplicates and walk.
 #   max_candidates   The longest list of candidates. Needs target_fpir. From 1 to 256. For verify, identify, enrol,
-#                    identify_stored, duplicates and walk. Required by identify, identify_stored, duplicates and walk.
+#                    update, identify_stored, duplicates and walk. Required by identify, identify_stored, duplicates and
+#                    walk.
 #   max_frames       Frames that one probe may have. The target rates hold for all frames of a probe together. Compare
 #                    counts the frames of one side times those of the other. The calibration must support that, too; see
 #                    docs/pictures.md#frames. For walk: the searches that one passage may have, however many frames show
@@ -100,38 +101,43 @@
 #   min_age          In years. If the endpoint states a lower age, the answer is REFER (UNDER_AGE). See
 #                    docs/lanes.md#age. From 1 to 150. Default: none. For verify, compare and verify_document.
 #   max_reference_age  {0: 730d, 11: 5y, 18: 10y}: how old a reference may be, by the person's age at its capture. If
-#                    the endpoint states the age, older references are not compared; with none left, the answer is REFER
-#                    (REFERENCE_TOO_OLD) with renew. See docs/lanes.md#age. Default: none. For verify, compare and
-#                    verify_document.
+#                    the endpoint states no age, the longest limit applies. Older references are not compared; with none
+#                    left, the answer is REFER (REFERENCE_TOO_OLD) with renew. See docs/lanes.md#age. Default: none. For
+#                    verify, compare and verify_document.
 #   attempts         {limit: 1 to 1000, window: 1s to 7d, operations: [verify]}: how often one endpoint may ask about
 #                    one subject or reference without a match within the window. Further calls are referred
 #                    (ATTEMPTS_EXCEEDED). operations lists what is limited; without it verify or, where the purpose
-#                    lacks that, all. See docs/accuracy.md#attempts. Default: no limit. For verify, compare, identify
-#                    and verify_document.
+#                    lacks that, all. If the gallery has a standing, all endpoints count together. See
+#                    docs/accuracy.md#attempts. Default: no limit. For verify, compare, identify and verify_document.
 #   retention        An encounter expires this long after its capture, as in 730d or 5y (of 365 days), and the daemon
 #                    erases it. A caller may ask for less. See docs/data.md#retention. From 1s to 36525d. Default: for
 #                    ever. For enrol and update.
 #   supersede        true: a subject keeps only the newest capture of each encounter_type, and one that comes late is
 #                    not stored (NEWER_CAPTURE). Otherwise all stay, and max_references and reference_types select those
 #                    that count. See docs/data.md#retention. Default: false. For enrol and update.
-#   duplicate_check  When Enrol searches the gallery, and stores nothing if it finds another subject. on_request: if the
-#                    caller sets refuse_duplicates. new_subjects: also if the subject is not enrolled yet. always: for
-#                    every encounter. Needs target_fpir. One of on_request, new_subjects, always. Default: on_request.
-#                    For enrol.
-#   faces_differ     What happens to a further face of a subject that is clearly not the one that it has. store: the
-#                    answer says so. refer: nothing is stored (FACES_DIFFER). See
-#                    docs/integrate.md#one-subject-one-person. One of store, refer. Default: store. For enrol and
-#                    update.
+#   duplicate_check  When a write searches the gallery, and stores nothing if it finds another subject. on_request: if
+#                    the caller sets refuse_duplicates. new_subjects: also if the subject has no reference in use.
+#                    always: for every encounter. Needs target_fpir. The gallery's rule applies if it is stricter. One
+#                    of on_request, new_subjects, always. Default: on_request. For enrol and update.
+#   enrols           matched: for kiosks that nobody attends. Enrol stores only a face that matches the document in its
+#                    request, or that has matched in Compare or VerifyDocument at this endpoint in the last 15 minutes.
+#                    Its template is stored for that time. Any other face is answered REFER (DOCUMENT_NEEDED). See
+#                    docs/guards.md. One of any, matched. Default: any. For enrol.
+#   faces_differ     What happens to a further face of a subject that Verify would not match. store: it is stored, and
+#                    the answer says if it is clearly another. refer: it waits for an officer (FACES_DIFFER). The
+#                    gallery's rule applies if it is stricter. See docs/integrate.md#one-subject-one-person. One of
+#                    store, refer. Default: store. For enrol and update.
 #   keep_image       true: the picture is stored as sent, up to 2 MiB. portrait: only the head is, in about 25 KB.
 #                    Either is encrypted, and erased with its encounter; templates are refused. The operation image
 #                    returns it. See docs/pictures.md#stored-portraits. Default: false. For enrol and update.
 #   search           certified: never misses a reference that reaches the threshold. fast: has a chance below 1e-8 to
 #                    miss one, and is faster only while a gallery has no short codes. See docs/search.md. One of
-#                    certified, fast. Default: certified. For verify, identify, enrol, identify_stored, duplicates and
-#                    walk.
+#                    certified, fast. Default: certified. For verify, identify, enrol, update, identify_stored,
+#                    duplicates and walk.
 #   raw_scores       true: exact scores are returned, not only the decision and a coarse band. Keep it false for
 #                    endpoints: with exact scores a caller can approach an enrolled face step by step. Default: false.
-#                    For verify, compare, identify, enrol, verify_document, identify_stored, duplicates and walk.
+#                    For verify, compare, identify, enrol, verify_document, update, identify_stored, duplicates and
+#                    walk.
 #   pad              What happens if a capture, or a picture to be enrolled, does not look live. refer answers REFER,
 #                    reject fails the call (PRESENTATION_ATTACK); both refuse templates, which carry no liveness. record
 #                    changes no decision: the result is only in the answer, the audit log and the metrics. A capture
@@ -181,7 +187,8 @@
 #                    keep_image: true or portrait, refer_for: 7d, second_officer: [duplicate]}: the decisions for which
 #                    a case is opened, so that an officer makes them later or elsewhere. Compare and VerifyDocument open
 #                    cases only with morphs. After an adverse finding in a case of Verify, the subject is referred at
-#                    every gate for refer_for. See docs/cases.md. Default: none. For verify, compare, enrol,
+#                    every gate for refer_for. If the gallery has a standing, a clear attack or used-up attempts do the
+#                    same until an officer decides. See docs/cases.md. Default: none. For verify, compare, enrol,
 #                    verify_document and update.
 #   morphs           {gallery: residents, bpcer: 0.01, gallery_size: 5000}: this gallery is searched for a second person
 #                    in a photograph that an applicant brings, also one for Enrol with a capture. A hit is REFER
@@ -266,11 +273,8 @@
 #     galleries:
 #       residents: {pattern: '[A-Z][0-9]{7}', case: upper, ignore: '() '}
 #
-# `biomatch init --policy` and `biomatch gallery create --policy` create the galleries that the purposes name. `galleries` adds
-# others, and rules for ids, as the options of `gallery create` do. A gallery that exists keeps its rule.
-#
-#     galleries:
-#       residents: {pattern: '[A-Z][0-9]{7}', case: upper, ignore: '() '}
+# A gallery may also have target_fmr, faces_differ, duplicate_check and retention. They hold for every purpose that writes to it.
+# With `standing: NAME`, a refusal holds at every endpoint, and in all galleries with that NAME. See docs/guards.md.
 #
 # Officers' certificates and the provider give a rank from 0 to 99, or a title that the policy translates:
 #
@@ -286,6 +290,11 @@
 version: example-1
 # The first part of every endpoint's URI; certificates of another deployment are refused.
 deployment: example
+
+galleries:
+  arrivals: {standing: travel-documents, faces_differ: refer, target_fmr: 0.0001}
+  drivers: {standing: driving-permits, faces_differ: refer, target_fmr: 0.0001}
+  residents: {standing: identity-cards, faces_differ: refer, target_fmr: 0.0001}
 
 purposes:
   # A visitor leaves by self-service: against the photograph taken on arrival.
@@ -345,7 +354,9 @@ purposes:
     max_candidates: 5
     keep_image: portrait
     faces_differ: refer
-    cases: {open: [duplicate, faces_differ], keep: 30d, keep_image: portrait, second_officer: [duplicate]}
+    enrols: matched
+    attempts: {limit: 5, window: 10m, operations: [compare]}
+    cases: {open: [uncertain, duplicate, faces_differ], keep: 30d, keep_image: portrait, second_officer: [duplicate], refer_for: 7d}
     poor_pictures: compare
     priority: kiosk
 
@@ -444,7 +455,7 @@ purposes:
     priority: bulk
 
   # Registrars see and correct one person's records, on the officers' page. An export takes two people. So does a merge of faces
-  # that differ.
+  # that differ, and a copy or a move that would give a face a second id.
   - name: registrar
     legal_basis: Personal Data (Privacy) Ordinance, access, correction and erasure
     classes: [registrar]
@@ -454,7 +465,10 @@ purposes:
     senior_rank: 3
     keep_image: portrait
     faces_differ: refer
-    cases: {open: [faces_differ], keep: 30d, keep_image: portrait, second_officer: [faces_differ]}
+    target_fpir: 0.05
+    gallery_size: 20000
+    max_candidates: 10
+    cases: {open: [duplicate, faces_differ], keep: 30d, keep_image: portrait, second_officer: [duplicate, faces_differ]}
     priority: bulk
 
   # Registrars find the records that need work: `biomatch gallery check` and `biomatch renewals`. This shows every subject's id.

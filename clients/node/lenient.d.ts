@@ -352,9 +352,9 @@ export type StandingReferral = Answer<{
   get gallery(): string; set gallery(value: any);
   /** The subject. */
   get subject_id(): string; set subject_id(value: any);
-  /** The case, which may be erased before the referral ends. */
+  /** The case, which may be erased before the referral ends; empty if none could be opened. */
   get case_id(): string; set case_id(value: any);
-  /** The finding. */
+  /** The finding. It is unset for a suspicion, which the next SAME about the subject ends. */
   get finding(): exact.CaseFinding; set finding(value: any);
   /** The officer who gave it. */
   get officer(): string; set officer(value: any);
@@ -364,6 +364,34 @@ export type StandingReferral = Answer<{
   since: any;
   /** When it ends. */
   until: any;
+  /**
+   * Of a suspicion: PRESENTATION_ATTACK or ATTEMPTS_EXCEEDED. DUPLICATE means that officers have confirmed a
+   * duplicate, so this id cannot be enrolled; such an entry is listed only if the request names its subject.
+   */
+  get reason(): exact.Reason; set reason(value: any);
+}>;
+
+export type CaseWrite = Answer<{
+  /** Which write it is. */
+  get kind(): exact.WriteKind; set kind(value: any);
+  /** What became of it. */
+  get state(): exact.WriteState; set state(value: any);
+  /** Its encounter. If the request left the id to the daemon, it is set once the write is applied. */
+  get encounter_id(): string; set encounter_id(value: any);
+  /** Why a write was dropped although the verdict allowed it: an error's reason, such as NEWER_CAPTURE. */
+  get cause(): string; set cause(value: any);
+  /** With REFERRED: the case that has the write now. */
+  get next_case_id(): string; set next_case_id(value: any);
+  /** The gallery that the request has named. It differs from the case's for a copy. */
+  get gallery(): string; set gallery(value: any);
+  /** Whether the face is that of a stored encounter. Its picture then takes the place of the capture. */
+  get is_stored_face(): boolean; set is_stored_face(value: any);
+  /** For the service alone: which request it was, so that it is recognised when it comes again. */
+  get digest(): exact.Bytes; set digest(value: any);
+  /** With APPLIED: when it was stored. */
+  applied_at: any;
+  /** With APPLIED: the encounters that a merge has moved, or that a move has left behind. */
+  get encounters(): number; set encounters(value: any);
 }>;
 
 export type Case = Answer<{
@@ -389,7 +417,7 @@ export type Case = Answer<{
   get candidates(): List<string>; set candidates(value: any);
   /** When it was opened. */
   opened_at: any;
-  /** Until when it can be decided. */
+  /** Until when the endpoint waits for the verdict. */
   decide_by: any;
   /** The least rank of an officer who may claim and decide it; 0 for any. */
   get min_rank(): number; set min_rank(value: any);
@@ -428,7 +456,7 @@ export type Case = Answer<{
   get is_application(): boolean; set is_application(value: any);
   /** Whether that photograph is stored with it. */
   get has_photograph(): boolean; set has_photograph(value: any);
-  /** For the service alone: which face it was, so that it is recognised when it comes again. Set for FACES_DIFFER. */
+  /** For the service alone: which face it was, so that it is recognised when it comes again. Set for a write. */
   get face(): exact.Bytes; set face(value: any);
   /** What the officer is asked. */
   get question(): exact.CaseQuestion; set question(value: any);
@@ -462,6 +490,12 @@ export type Case = Answer<{
   get photograph_digest(): exact.Bytes; set photograph_digest(value: any);
   /** Of a refused move: the candidate's encounter that was to move. Its picture is the one on file. */
   get moved_encounter_id(): string; set moved_encounter_id(value: any);
+  /** The write that has opened the case; unset for a case of Verify or Compare. */
+  get write(): CaseWrite; set write(value: any);
+  /** When the latest capture joined the case; unset if none has. */
+  joined_at: any;
+  /** If the subject is on file only in another gallery that shares its ids: that gallery. */
+  get gallery_on_file(): string; set gallery_on_file(value: any);
 }>;
 
 export type AwaitCaseResponse = Answer<{
@@ -469,6 +503,8 @@ export type AwaitCaseResponse = Answer<{
   get state(): exact.CaseState; set state(value: any);
   /** Set only with DECIDED. */
   get finding(): exact.CaseFinding; set finding(value: any);
+  /** With DECIDED, if a write has opened the case: what became of it. Only APPLIED means that it is stored. */
+  get write(): CaseWrite; set write(value: any);
   /** True if the case was asked for in a rehearsal, and is about nobody. */
   get rehearsed(): boolean; set rehearsed(value: any);
   /** The entry that this call left in the audit log. Only an answer with a finding leaves one. */
@@ -880,7 +916,10 @@ export type EnrolResponse = Answer<{
   get superseded(): number; set superseded(value: any);
   /** True if the picture is stored, encrypted, for as long as the encounter. */
   get image_kept(): boolean; set image_kept(value: any);
-  /** The case that was opened for an officer, for DUPLICATE, FACES_DIFFER or UNCERTAIN; empty for none. */
+  /**
+   * The case for an officer; empty for none. Its verdict stores the encounter or drops it, so wait with AwaitCase.
+   * With CREATED, it is the case whose verdict has allowed this encounter.
+   */
   get case_id(): string; set case_id(value: any);
   /** What to tell the person, when outcome is REFER or renew is true. */
   get hint(): Hint; set hint(value: any);
@@ -892,6 +931,10 @@ export type EnrolResponse = Answer<{
   get reason_is_capture(): boolean; set reason_is_capture(value: any);
   /** True if a poor picture was stored, under `poor_pictures: compare`. Enrol a better one when you can. */
   get renew(): boolean; set renew(value: any);
+  /** If the request has a document: how the capture compares with it; without a receipt. */
+  get comparison(): CompareResponse; set comparison(value: any);
+  /** If the request has the files of a chip: whether they are authentic. */
+  get document(): DocumentVerdict; set document(value: any);
   /** True if this answer was asked for in a rehearsal, and is about nobody. */
   get rehearsed(): boolean; set rehearsed(value: any);
   /** The entry that this call left in the audit log. */
@@ -973,7 +1016,7 @@ export type UpdateEncounterResponse = Answer<{
   get faces_differ(): boolean; set faces_differ(value: any);
   /** Encounters erased because a newer one of their type replaces them, if the purpose has supersede. */
   get superseded(): number; set superseded(value: any);
-  /** The case that was opened for an officer, for FACES_DIFFER; empty for none. */
+  /** The case for an officer, as for Enrol; empty for none. */
   get case_id(): string; set case_id(value: any);
   /** True if a poor picture was stored, as for Enrol. */
   get renew(): boolean; set renew(value: any);
@@ -2211,7 +2254,7 @@ export interface Methods {
   ReleaseCase<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ReleaseCaseRequest, Extra>, options?: exact.CallOptions): Promise<Answers['ReleaseCase'] & Own>;
   ReleaseCase<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   ReleaseCase<Own = unknown, Extra extends never[] = any>(request: Fields<exact.ReleaseCaseRequest, Extra>, options?: exact.CallOptions): Promise<any>;
-  /** Stores what the officer who claimed the case decided. */
+  /** Stores what the officer who claimed the case decided. The final verdict applies or drops the case's write. */
   DecideCase<Own = unknown, Extra extends never[] = any>(request: Fields<exact.DecideCaseRequest, Extra>, options?: exact.CallOptions): Promise<Answers['DecideCase'] & Own>;
   DecideCase<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;
   DecideCase<Own = unknown, Extra extends never[] = any>(request: Fields<exact.DecideCaseRequest, Extra>, options?: exact.CallOptions): Promise<any>;
@@ -2232,7 +2275,8 @@ export interface Methods {
   LiftReferral<Own = unknown, Extra extends never[] = any>(request: Fields<exact.LiftReferralRequest, Extra>, options?: exact.CallOptions): Promise<any>;
   /**
    * Stores that two subjects look alike and are different people, or withdraws that. DIFFERENT in the case of a
-   * duplicate stores the same.
+   * duplicate stores the same. If duplicates need two officers, only their finding lets a look-alike pass the
+   * duplicate check.
    */
   SetLookAlikes<Own = unknown, Extra extends never[] = any>(request: Fields<exact.SetLookAlikesRequest, Extra>, options?: exact.CallOptions): Promise<Answers['SetLookAlikes'] & Own>;
   SetLookAlikes<Own = unknown, Extra extends never[] = any>(request: Fields<AnyRequest, Extra>, options?: OptionsOrIndex): Promise<any>;

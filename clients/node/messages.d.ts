@@ -25,6 +25,9 @@ export type ErrorReason =
   | 'MORPH_SUSPECTED'
   | 'PHOTOGRAPH_DIFFERS'
   | 'EARLIER_FINDING'
+  | 'DUPLICATE'
+  | 'DOCUMENT_NEEDED'
+  | 'DOCUMENT_UNTRUSTED'
   | 'NO_REFERENCE'
   | 'REFERENCE_EXPIRED'
   | 'INVALID_ARGUMENT'
@@ -168,7 +171,10 @@ export type Reason =
   | 'REASON_LIVENESS_NOT_JUDGED'
   | 'REASON_MORPH_SUSPECTED'
   | 'REASON_PHOTOGRAPH_DIFFERS'
-  | 'REASON_EARLIER_FINDING';
+  | 'REASON_EARLIER_FINDING'
+  | 'REASON_DUPLICATE'
+  | 'REASON_DOCUMENT_NEEDED'
+  | 'REASON_DOCUMENT_UNTRUSTED';
 
 /**
  * The score in coarse steps, so that an endpoint cannot approach an enrolled face step by step. Seeing the exact
@@ -274,6 +280,23 @@ export type CaseQuestion =
   | 'CASE_QUESTION_DUPLICATE'
   | 'CASE_QUESTION_FURTHER_FACE'
   | 'CASE_QUESTION_APPLICATION';
+
+/** Which write has opened a case. */
+export type WriteKind =
+  | 'WRITE_KIND_UNSPECIFIED'
+  | 'WRITE_KIND_ENROL'
+  | 'WRITE_KIND_UPDATE'
+  | 'WRITE_KIND_MOVE'
+  | 'WRITE_KIND_MERGE'
+  | 'WRITE_KIND_COPY';
+
+/** What became of that write. */
+export type WriteState =
+  | 'WRITE_STATE_UNSPECIFIED'
+  | 'WRITE_STATE_WAITING'
+  | 'WRITE_STATE_APPLIED'
+  | 'WRITE_STATE_DROPPED'
+  | 'WRITE_STATE_REFERRED';
 
 /** A picture that belongs to a case. */
 export type CasePicture =
@@ -885,7 +908,7 @@ export interface VerifyRequest {
   probe?: ProbeInput | null | undefined;
   /** For the error rates of groups of people; optional. */
   groups?: PersonGroupsInput | null | undefined;
-  /** The person's age; without it, the purpose's rules about age do not apply. */
+  /** The person's age. Without it, `min_age` does not apply, and `max_reference_age` has its longest limit. */
   age?: AgeInput | null | undefined;
   /** For a purpose with `rehearsal`: the answer that is wanted. */
   rehearsal?: RehearsalInput | null | undefined;
@@ -899,7 +922,7 @@ export interface CompareRequest {
   probe?: ProbeInput | null | undefined;
   /** The picture it is compared with. */
   reference?: ProbeInput | null | undefined;
-  /** The person's age; without it, the purpose's rules about age do not apply. */
+  /** The person's age. Without it, `min_age` does not apply, and `max_reference_age` has its longest limit. */
   age?: AgeInput | null | undefined;
   /** When the reference was captured, for `max_reference_age`; optional. */
   reference_captured_at?: TimestampInput | null | undefined;
@@ -1080,6 +1103,24 @@ export interface EncounterInput {
   status?: EncounterStatus | null | undefined;
 }
 
+/** An identity document: either its picture, or the files of its chip. */
+export interface DocumentInput {
+  /** The picture, as the reference of Compare. The purpose needs the operation `compare`. */
+  picture?: ProbeInput | null | undefined;
+  /**
+   * EF.DG2 of the chip, as in VerifyDocument. The purpose needs the operation `verify_document`. Nothing is stored
+   * unless the chip is authentic.
+   */
+  dg2?: BytesInput | null | undefined;
+  /** EF.SOD of the chip; needed with dg2. */
+  sod?: BytesInput | null | undefined;
+  /** EF.DG1 of the chip; optional. */
+  dg1?: BytesInput | null | undefined;
+  /** When the picture was captured or the document issued, for `max_reference_age`; optional. */
+  captured_at?: TimestampInput | null | undefined;
+  capturedAt?: TimestampInput | null | undefined;
+}
+
 /** Asks to store a face. */
 export interface EnrolRequest {
   /** The purpose under which the endpoint asks. */
@@ -1113,6 +1154,13 @@ export interface EnrolRequest {
    * then stored only if it passes as in Compare. The purpose needs `morphs`. The capture is not enrolled.
    */
   capture?: ProbeInput | null | undefined;
+  /**
+   * Optional, in place of capture: the person's document. reference is then the live capture, and is stored only
+   * if it matches the document, as in Compare or VerifyDocument.
+   */
+  document?: DocumentInput | null | undefined;
+  /** The person's age, for the comparison with document or capture. */
+  age?: AgeInput | null | undefined;
   /** For a purpose with `rehearsal`: the answer that is wanted. */
   rehearsal?: RehearsalInput | null | undefined;
 }
@@ -1141,6 +1189,13 @@ export interface BulkEnrolRequest {
    * then stored only if it passes as in Compare. The purpose needs `morphs`. The capture is not enrolled.
    */
   capture?: ProbeInput | null | undefined;
+  /**
+   * Optional, in place of capture: the person's document. reference is then the live capture, and is stored only
+   * if it matches the document, as in Compare or VerifyDocument.
+   */
+  document?: DocumentInput | null | undefined;
+  /** The person's age, for the comparison with document or capture. */
+  age?: AgeInput | null | undefined;
   /** For a purpose with `rehearsal`: the answer that is wanted. */
   rehearsal?: RehearsalInput | null | undefined;
 }
@@ -2444,15 +2499,15 @@ export interface CaseOpinion {
   is_review: boolean;
 }
 
-/** A finding that refers a subject at every gate, with the reason EARLIER_FINDING. */
+/** A finding or a suspicion that refers a subject at every endpoint, with the reason EARLIER_FINDING. */
 export interface StandingReferral {
   /** The gallery. */
   gallery: string;
   /** The subject. */
   subject_id: string;
-  /** The case, which may be erased before the referral ends. */
+  /** The case, which may be erased before the referral ends; empty if none could be opened. */
   case_id: string;
-  /** The finding. */
+  /** The finding. It is unset for a suspicion, which the next SAME about the subject ends. */
   finding: CaseFinding;
   /** The officer who gave it. */
   officer: string;
@@ -2462,6 +2517,35 @@ export interface StandingReferral {
   since: Timestamp | null;
   /** When it ends. */
   until: Timestamp | null;
+  /**
+   * Of a suspicion: PRESENTATION_ATTACK or ATTEMPTS_EXCEEDED. DUPLICATE means that officers have confirmed a
+   * duplicate, so this id cannot be enrolled; such an entry is listed only if the request names its subject.
+   */
+  reason: Reason;
+}
+
+/** The write that a case keeps. The final verdict applies or drops it, so nobody sends it again. */
+export interface CaseWrite {
+  /** Which write it is. */
+  kind: WriteKind;
+  /** What became of it. */
+  state: WriteState;
+  /** Its encounter. If the request left the id to the daemon, it is set once the write is applied. */
+  encounter_id: string;
+  /** Why a write was dropped although the verdict allowed it: an error's reason, such as NEWER_CAPTURE. */
+  cause: string;
+  /** With REFERRED: the case that has the write now. */
+  next_case_id: string;
+  /** The gallery that the request has named. It differs from the case's for a copy. */
+  gallery: string;
+  /** Whether the face is that of a stored encounter. Its picture then takes the place of the capture. */
+  is_stored_face: boolean;
+  /** For the service alone: which request it was, so that it is recognised when it comes again. */
+  digest: Bytes;
+  /** With APPLIED: when it was stored. */
+  applied_at: Timestamp | null;
+  /** With APPLIED: the encounters that a merge has moved, or that a move has left behind. */
+  encounters: number;
 }
 
 /** A decision that an officer makes. */
@@ -2488,7 +2572,7 @@ export interface Case {
   candidates: string[];
   /** When it was opened. */
   opened_at: Timestamp | null;
-  /** Until when it can be decided. */
+  /** Until when the endpoint waits for the verdict. */
   decide_by: Timestamp | null;
   /** The least rank of an officer who may claim and decide it; 0 for any. */
   min_rank: number;
@@ -2527,7 +2611,7 @@ export interface Case {
   is_application: boolean;
   /** Whether that photograph is stored with it. */
   has_photograph: boolean;
-  /** For the service alone: which face it was, so that it is recognised when it comes again. Set for FACES_DIFFER. */
+  /** For the service alone: which face it was, so that it is recognised when it comes again. Set for a write. */
   face: Bytes;
   /** What the officer is asked. */
   question: CaseQuestion;
@@ -2561,6 +2645,12 @@ export interface Case {
   photograph_digest: Bytes;
   /** Of a refused move: the candidate's encounter that was to move. Its picture is the one on file. */
   moved_encounter_id: string;
+  /** The write that has opened the case; unset for a case of Verify or Compare. */
+  write: CaseWrite | null;
+  /** When the latest capture joined the case; unset if none has. */
+  joined_at: Timestamp | null;
+  /** If the subject is on file only in another gallery that shares its ids: that gallery. */
+  gallery_on_file: string;
 }
 
 /** Where the case stands. A gate opens only for DECIDED with SAME. */
@@ -2569,6 +2659,8 @@ export interface AwaitCaseResponse {
   state: CaseState;
   /** Set only with DECIDED. */
   finding: CaseFinding;
+  /** With DECIDED, if a write has opened the case: what became of it. Only APPLIED means that it is stored. */
+  write: CaseWrite | null;
   /** True if the case was asked for in a rehearsal, and is about nobody. */
   rehearsed: boolean;
   /** The entry that this call left in the audit log. Only an answer with a finding leaves one. */
@@ -3016,7 +3108,10 @@ export interface EnrolResponse {
   superseded: number;
   /** True if the picture is stored, encrypted, for as long as the encounter. */
   image_kept: boolean;
-  /** The case that was opened for an officer, for DUPLICATE, FACES_DIFFER or UNCERTAIN; empty for none. */
+  /**
+   * The case for an officer; empty for none. Its verdict stores the encounter or drops it, so wait with AwaitCase.
+   * With CREATED, it is the case whose verdict has allowed this encounter.
+   */
   case_id: string;
   /** What to tell the person, when outcome is REFER or renew is true. */
   hint: Hint | null;
@@ -3028,6 +3123,10 @@ export interface EnrolResponse {
   reason_is_capture: boolean;
   /** True if a poor picture was stored, under `poor_pictures: compare`. Enrol a better one when you can. */
   renew: boolean;
+  /** If the request has a document: how the capture compares with it; without a receipt. */
+  comparison: CompareResponse | null;
+  /** If the request has the files of a chip: whether they are authentic. */
+  document: DocumentVerdict | null;
   /** True if this answer was asked for in a rehearsal, and is about nobody. */
   rehearsed: boolean;
   /** The entry that this call left in the audit log. */
@@ -3116,7 +3215,7 @@ export interface UpdateEncounterResponse {
   faces_differ: boolean;
   /** Encounters erased because a newer one of their type replaces them, if the purpose has supersede. */
   superseded: number;
-  /** The case that was opened for an officer, for FACES_DIFFER; empty for none. */
+  /** The case for an officer, as for Enrol; empty for none. */
   case_id: string;
   /** True if a poor picture was stored, as for Enrol. */
   renew: boolean;
@@ -4364,7 +4463,7 @@ export interface Calls {
   RenewClaim(request: RenewClaimRequest, options?: CallOptions): Promise<RenewClaimResponse>;
   /** Returns a claimed case to the queue. A senior can do so with another officer's case. */
   ReleaseCase(request: ReleaseCaseRequest, options?: CallOptions): Promise<ReleaseCaseResponse>;
-  /** Stores what the officer who claimed the case decided. */
+  /** Stores what the officer who claimed the case decided. The final verdict applies or drops the case's write. */
   DecideCase(request: DecideCaseRequest, options?: CallOptions): Promise<DecideCaseResponse>;
   /**
    * Confirms or reverses a decision, for a senior who had no part in it. Look-alikes, the standing referral and
@@ -4377,7 +4476,8 @@ export interface Calls {
   LiftReferral(request: LiftReferralRequest, options?: CallOptions): Promise<LiftReferralResponse>;
   /**
    * Stores that two subjects look alike and are different people, or withdraws that. DIFFERENT in the case of a
-   * duplicate stores the same.
+   * duplicate stores the same. If duplicates need two officers, only their finding lets a look-alike pass the
+   * duplicate check.
    */
   SetLookAlikes(request: SetLookAlikesRequest, options?: CallOptions): Promise<SetLookAlikesResponse>;
   /**

@@ -86,6 +86,12 @@ enum grpc_status {
 	  "the photograph does not show the person of the live capture; ask for another one")      \
 	X(EEARLIER, "EARLIER_FINDING", FAILED_PRECONDITION,                                        \
 	  "a finding in an earlier case refers this subject; an officer decides")                  \
+	X(EDUPLICATE, "DUPLICATE", FAILED_PRECONDITION,                                            \
+	  "the face is enrolled under another id; an officer decides")                             \
+	X(ENODOCUMENT, "DOCUMENT_NEEDED", FAILED_PRECONDITION,                                     \
+	  "the purpose enrols only a face that has matched a document; send the document, too")    \
+	X(EUNTRUSTED, "DOCUMENT_UNTRUSTED", FAILED_PRECONDITION,                                   \
+	  "the chip was not found authentic; an officer examines the document")                    \
 	X(ENOREFERENCE, "NO_REFERENCE", NOT_FOUND, "the subject is not in the gallery")            \
 	X(EEXPIRED, "REFERENCE_EXPIRED", FAILED_PRECONDITION,                                      \
 	  "every reference of the subject has expired; enrol a new one")                           \

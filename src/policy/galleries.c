@@ -3,10 +3,11 @@
 #include <string.h>
 
 #include "base/names.h"
-#include "loaded.h"
+#include "option.h"
 
 #define RULES_USAGE                                                                                \
-	"a gallery may have pattern, case (upper or lower) and ignore, as in {case: upper}"
+	"a gallery may have pattern, case (upper or lower) and ignore, as in {case: upper}, "      \
+	"and standing, target_fmr, faces_differ, duplicate_check and retention"
 
 static const char *const rules_cases[] = {"as written", "upper", "lower"};
 
@@ -36,7 +37,7 @@ static const char *rules_read(const struct yaml_value *map, struct id_rule *out)
 			letter_case = ID_RULE_UPPER;
 		else if (!strcmp(v->key, "case") && !strcmp(v->text, rules_cases[ID_RULE_LOWER]))
 			letter_case = ID_RULE_LOWER;
-		else
+		else if (!policy_is_admission_key(v->key))
 			return RULES_USAGE;
 	}
 	return id_rule_init(out, pattern, letter_case, ignored);
@@ -111,4 +112,5 @@ void policy_compare_galleries(const struct policy *from, const struct policy *to
 				gallery.name, rule->pattern, rules_cases[rule->letter_case],
 				rule->ignored);
 	}
+	policy_compare_admission(from, to, out);
 }

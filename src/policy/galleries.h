@@ -1,5 +1,6 @@
 /*
- * The galleries that a policy names, and the rules for ids with which they are created.
+ * The galleries that a policy names, the rules for ids with which they are created, and their
+ * rules for standing and admission.
  *
  * Thread: any.  Errors: BM_ECONF with "file:line: reason".  Owns: nothing.
  */
@@ -16,6 +17,17 @@ struct policy_gallery {
 
 /* Steps to the next gallery in the order of names. The walk begins with all zeros. */
 bool policy_next_gallery(const struct policy *policy, struct policy_gallery *gallery);
+
+/* Returns the name of a gallery's standing; NULL if it has none. */
+const char *policy_standing(const struct policy *policy, const char *gallery);
+/* Returns the gallery, then each other with the same standing, and then NULL. *at begins at 0. */
+const char *policy_next_sharing(const struct policy *policy, const char *gallery, size_t *at);
+/*
+ * Returns the rules for a write to a gallery: the purpose's, or the gallery's if they are stricter.
+ * They always have a target_fmr. A purpose without target_fpir searches for no duplicates.
+ */
+struct policy_purpose policy_admission(const struct policy *policy,
+				       const struct policy_purpose *purpose, const char *gallery);
 
 /* Checks the policy's option `galleries`, while it is loaded. */
 int policy_check_galleries(const struct policy *policy, char *message) BM_MUST_CHECK;

@@ -12,7 +12,7 @@
 
 #define BIT(operation) (1u << (operation))
 
-static const struct policy_option *find_option(const char *key)
+const struct policy_option *policy_find_option(const char *key)
 {
 	for (const struct policy_option *o = policy_options; o->key; o++) {
 		if (!strcmp(o->key, key))
@@ -44,6 +44,11 @@ static int check_options(struct policy_loader *l, const struct yaml_value *map,
 			l, yaml_find(map, "duplicate_check"),
 			"duplicate_check needs target_fpir, gallery_size and max_candidates "
 			"for its search");
+	if (p->enrols_matched &&
+	    !(p->operations & (BIT(POLICY_COMPARE) | BIT(POLICY_VERIFY_DOCUMENT))))
+		return POLICY_FAIL(
+			l, yaml_find(map, "enrols"),
+			"enrols: matched needs the operation compare or verify_document");
 	if (p->refer_fmr && p->refer_fmr <= p->target_fmr)
 		return POLICY_FAIL(
 			l, yaml_find(map, "refer_fmr"),
@@ -97,7 +102,7 @@ static int check_captures(struct policy_loader *l, const struct yaml_value *map,
 /* Those that have a use for an option. */
 static uint32_t operations_of(const char *key)
 {
-	const struct policy_option *option = find_option(key);
+	const struct policy_option *option = policy_find_option(key);
 
 	return option ? option->used_by : 0;
 }
@@ -224,7 +229,7 @@ static int load_purpose(struct policy_loader *l, const struct yaml_value *map,
 		return POLICY_FAIL(l, map, "a purpose needs options, as in \"name: gate\"");
 	*p = policy_purpose_default;
 	for (const struct yaml_value *v = map->first; v; v = v->next) {
-		const struct policy_option *option = find_option(v->key);
+		const struct policy_option *option = policy_find_option(v->key);
 
 		if (!option)
 			return POLICY_FAIL(l, v, "a purpose has no option \"%s\"", v->key);
@@ -305,6 +310,8 @@ static int load_root(struct policy_loader *l)
 	}
 	if (!error && (!policy->version || !policy->deployment || !policy->purposes))
 		error = POLICY_FAIL(l, root, "a policy needs version, deployment and purposes");
+	if (!error)
+		error = policy_load_admission(l, yaml_find(root, "galleries"));
 	if (!error)
 		error = hours_load(policy, yaml_find(root, "opening"), l->message);
 	return error ? error : estate_check(policy, root, l->message);

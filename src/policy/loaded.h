@@ -24,12 +24,20 @@ struct estate_group {
 	bool judges_liveness;
 };
 
+/* An entry of the option `galleries`. Its rules are options that a purpose can have, too. */
+struct gallery_rules {
+	const char *name, *standing; /* the latter is NULL for none */
+	struct policy_purpose rules;
+};
+
 struct policy {
 	struct yaml_tree *tree; /* all texts */
 	struct arena arena;     /* all arrays */
 	const char *version, *deployment;
 	struct policy_purpose *purposes;
 	size_t n_purposes;
+	struct gallery_rules *galleries;
+	size_t n_galleries;
 	struct estate_group *groups; /* none: every site, class and number */
 	size_t n_groups;
 	struct opening opening;

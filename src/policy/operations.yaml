@@ -47,7 +47,7 @@ image:
   traits: [gallery]
   text: the stored picture of an encounter
 update:
-  traits: [gallery, captures, stores]
+  traits: [gallery, captures, searches, stores]
   text: change an encounter, its state and its galleries; move it, merge subjects
 list:
   traits: [gallery]

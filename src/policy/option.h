@@ -50,6 +50,14 @@ extern const struct policy_kind policy_kind_operations, policy_kind_types, polic
 	policy_kind_pad, policy_kind_quality, policy_kind_cases, policy_kind_languages,
 	policy_kind_pad_thresholds, policy_kind_reference_ages;
 
+/* Returns NULL if a purpose has no such option. */
+const struct policy_option *policy_find_option(const char *key);
+
+/* admission.c: the galleries' rules, which are loaded after the purposes. */
+bool policy_is_admission_key(const char *key);
+int policy_load_admission(struct policy_loader *l, const struct yaml_value *map) BM_MUST_CHECK;
+void policy_compare_admission(const struct policy *from, const struct policy *to, FILE *out);
+
 /* morphs.c: the option, and what it needs of the others once all are loaded. */
 extern const struct policy_kind policy_kind_morphs;
 int policy_check_morphs(struct policy_loader *l, const struct yaml_value *at,

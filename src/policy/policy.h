@@ -93,7 +93,7 @@ enum policy_calibration {
 	POLICY_CALIBRATION_EXTRAPOLATED, /* the same, also for rates that were not measured */
 };
 
-/* When Enrol searches for the same face under another name. */
+/* When a write searches for the same face under another name. */
 enum policy_duplicate_check {
 	POLICY_CHECK_ON_REQUEST,
 	POLICY_CHECK_NEW_SUBJECTS,
@@ -163,7 +163,9 @@ struct policy_purpose {
 	uint64_t retention_ms;       /* what it enrols expires so long after capture; 0 for never */
 	bool supersede;              /* what it enrols replaces the subject's others of its type */
 	enum policy_keep keep_image; /* the picture is kept with what it enrols */
-	bool refers_other_face;      /* a further face that is clearly another is not stored */
+	bool refers_other_face;      /* a further face that does not match is not stored */
+	bool enrols_matched;         /* only a face that has matched a document */
+	bool has_standing;           /* one of its galleries has (galleries.h) */
 	enum policy_duplicate_check duplicate_check;
 	struct policy_cases cases;
 	struct policy_morphs morphs;

@@ -169,8 +169,8 @@ max_reference_age:
   kind: reference_ages
   for: compares
   text: >-
-    {0: 730d, 11: 5y, 18: 10y}: how old a reference may be, by the person's age at its capture. If the endpoint states the
-    age, older references are not compared; with none left, the answer is REFER (REFERENCE_TOO_OLD) with renew. See
+    {0: 730d, 11: 5y, 18: 10y}: how old a reference may be, by the person's age at its capture. If the endpoint states no
+    age, the longest limit applies. Older references are not compared; with none left, the answer is REFER (REFERENCE_TOO_OLD) with renew. See
     docs/lanes.md#age.
 attempts:
   words: attempts
@@ -180,7 +180,8 @@ attempts:
   text: >-
     {limit: 1 to 1000, window: 1s to 7d, operations: [verify]}: how often one endpoint may ask about one subject or
     reference without a match within the window. Further calls are referred (ATTEMPTS_EXCEEDED). operations lists what
-    is limited; without it verify or, where the purpose lacks that, all. See docs/accuracy.md#attempts.
+    is limited; without it verify or, where the purpose lacks that, all. If the gallery has a standing, all endpoints
+    count together. See docs/accuracy.md#attempts.
 retention:
   words: retention
   kind: time
@@ -204,11 +205,22 @@ duplicate_check:
   quiet: true
   kind: choice
   choices: [on_request, new_subjects, always]
+  for: stores
+  text: >-
+    When a write searches the gallery, and stores nothing if it finds another subject. on_request: if the caller sets
+    refuse_duplicates. new_subjects: also if the subject has no reference in use. always: for every encounter. Needs
+    target_fpir. The gallery's rule applies if it is stricter.
+enrols:
+  words: faces enrolled
+  quiet: true
+  kind: choice
+  choices: [any, matched]
+  field: enrols_matched
   for: enrol
   text: >-
-    When Enrol searches the gallery, and stores nothing if it finds another subject. on_request: if the caller sets
-    refuse_duplicates. new_subjects: also if the subject is not enrolled yet. always: for every encounter. Needs
-    target_fpir.
+    matched: for kiosks that nobody attends. Enrol stores only a face that matches the document in its request, or that
+    has matched in Compare or VerifyDocument at this endpoint in the last 15 minutes. Its template is stored for that
+    time. Any other face is answered REFER (DOCUMENT_NEEDED). See docs/guards.md.
 faces_differ:
   words: another person's face
   quiet: true
@@ -217,8 +229,8 @@ faces_differ:
   field: refers_other_face
   for: stores
   text: >-
-    What happens to a further face of a subject that is clearly not the one that it has. store: the answer says so.
-    refer: nothing is stored (FACES_DIFFER). See docs/integrate.md#one-subject-one-person.
+    What happens to a further face of a subject that Verify would not match. store: it is stored, and the answer says if
+    it is clearly another. refer: it waits for an officer (FACES_DIFFER). The gallery's rule applies if it is stricter. See docs/integrate.md#one-subject-one-person.
 keep_image:
   words: stores pictures
   kind: keep
@@ -352,7 +364,8 @@ cases:
     portrait, refer_for: 7d, second_officer: [duplicate]}:
     the decisions for which a case is opened, so that an officer makes them later or elsewhere. Compare and
     VerifyDocument open cases only with morphs. After an adverse finding in a case of Verify, the subject is referred at
-    every gate for refer_for. See docs/cases.md.
+    every gate for refer_for. If the gallery has a standing, a clear attack or used-up attempts do the same until an
+    officer decides. See docs/cases.md.
 morphs:
   words: searches for morphs in
   quiet: true

@@ -226,7 +226,8 @@ func (c *Client) ReleaseCase(ctx context.Context, request *v1.ReleaseCaseRequest
 	return unary[v1.ReleaseCaseResponse](ctx, c, method{"biomatch.v1.CaseService", "ReleaseCase"}, request)
 }
 
-// DecideCase is a call of CaseService. Stores what the officer who claimed the case decided.
+// DecideCase is a call of CaseService. Stores what the officer who claimed the case decided. The final verdict
+// applies or drops the case's write.
 func (c *Client) DecideCase(ctx context.Context, request *v1.DecideCaseRequest) (*v1.DecideCaseResponse, error) {
 	return unary[v1.DecideCaseResponse](ctx, c, method{"biomatch.v1.CaseService", "DecideCase"}, request)
 }
@@ -248,7 +249,8 @@ func (c *Client) LiftReferral(ctx context.Context, request *v1.LiftReferralReque
 }
 
 // SetLookAlikes is a call of CaseService. Stores that two subjects look alike and are different people, or
-// withdraws that. DIFFERENT in the case of a duplicate stores the same.
+// withdraws that. DIFFERENT in the case of a duplicate stores the same. If duplicates need two officers, only their
+// finding lets a look-alike pass the duplicate check.
 func (c *Client) SetLookAlikes(ctx context.Context, request *v1.SetLookAlikesRequest) (*v1.SetLookAlikesResponse, error) {
 	return unary[v1.SetLookAlikesResponse](ctx, c, method{"biomatch.v1.CaseService", "SetLookAlikes"}, request)
 }

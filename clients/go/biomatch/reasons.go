@@ -59,6 +59,14 @@ const (
 	ReasonPhotographDiffers Reason = "PHOTOGRAPH_DIFFERS"
 	// ReasonEarlierFinding (FAILED_PRECONDITION): a finding in an earlier case refers this subject; an officer decides.
 	ReasonEarlierFinding Reason = "EARLIER_FINDING"
+	// ReasonDuplicate (FAILED_PRECONDITION): the face is enrolled under another id; an officer decides.
+	ReasonDuplicate Reason = "DUPLICATE"
+	// ReasonDocumentNeeded (FAILED_PRECONDITION): the purpose enrols only a face that has matched a document; send the
+	// document, too.
+	ReasonDocumentNeeded Reason = "DOCUMENT_NEEDED"
+	// ReasonDocumentUntrusted (FAILED_PRECONDITION): the chip was not found authentic; an officer examines the
+	// document.
+	ReasonDocumentUntrusted Reason = "DOCUMENT_UNTRUSTED"
 	// ReasonNoReference (NOT_FOUND): the subject is not in the gallery.
 	ReasonNoReference Reason = "NO_REFERENCE"
 	// ReasonReferenceExpired (FAILED_PRECONDITION): every reference of the subject has expired; enrol a new one.

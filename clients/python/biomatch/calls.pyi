@@ -142,7 +142,7 @@ class Calls:
         candidates: _checks.Lenient[_t.Iterable[_case_service.CandidateFinding | _types.CandidateFindingDict] | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _case_service.DecideCaseResponse:
-        """Stores what the officer who claimed the case decided."""
+        """Stores what the officer who claimed the case decided. The final verdict applies or drops the case's write."""
 
     def ReviewCase(
         self,
@@ -201,7 +201,8 @@ class Calls:
         session: _checks.Lenient[str | None] = ...,
     ) -> _case_service.SetLookAlikesResponse:
         """Stores that two subjects look alike and are different people, or withdraws that. DIFFERENT in the case of
-        a duplicate stores the same."""
+        a duplicate stores the same. If duplicates need two officers, only their finding lets a look-alike pass
+        the duplicate check."""
 
     def Verify(
         self,
@@ -325,6 +326,8 @@ class Calls:
         reference: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
         refuse_duplicates: _checks.Lenient[bool | None] = ...,
         capture: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
+        document: _checks.Lenient[_enrolment_service.Document | _types.DocumentDict | None] = ...,
+        age: _checks.Lenient[_matching_service.Age | _types.AgeDict | None] = ...,
         rehearsal: _checks.Lenient[_common.Rehearsal | _types.RehearsalDict | None] = ...,
     ) -> _enrolment_service.EnrolResponse:
         """Adds an encounter to a subject, which need not exist yet. Every call after the reply can find the
@@ -343,6 +346,8 @@ class Calls:
         reference: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
         refuse_duplicates: _checks.Lenient[bool | None] = ...,
         capture: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
+        document: _checks.Lenient[_enrolment_service.Document | _types.DocumentDict | None] = ...,
+        age: _checks.Lenient[_matching_service.Age | _types.AgeDict | None] = ...,
         rehearsal: _checks.Lenient[_common.Rehearsal | _types.RehearsalDict | None] = ...,
     ) -> _enrolment_service.BulkEnrolResponse:
         """Enrols many faces on one stream, each as Enrol does: with its own request_id, its own entry in the audit
@@ -363,6 +368,8 @@ class Calls:
         reference: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
         refuse_duplicates: _checks.Lenient[bool | None] = ...,
         capture: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
+        document: _checks.Lenient[_enrolment_service.Document | _types.DocumentDict | None] = ...,
+        age: _checks.Lenient[_matching_service.Age | _types.AgeDict | None] = ...,
         rehearsal: _checks.Lenient[_common.Rehearsal | _types.RehearsalDict | None] = ...,
     ) -> _checks.Responses[_enrolment_service.BulkEnrolResponse]:
         """Enrols many faces on one stream, each as Enrol does: with its own request_id, its own entry in the audit
@@ -1201,7 +1208,7 @@ class AsyncCalls:
         candidates: _checks.Lenient[_t.Iterable[_case_service.CandidateFinding | _types.CandidateFindingDict] | None] = ...,
         session: _checks.Lenient[str | None] = ...,
     ) -> _case_service.DecideCaseResponse:
-        """Stores what the officer who claimed the case decided."""
+        """Stores what the officer who claimed the case decided. The final verdict applies or drops the case's write."""
 
     async def ReviewCase(
         self,
@@ -1260,7 +1267,8 @@ class AsyncCalls:
         session: _checks.Lenient[str | None] = ...,
     ) -> _case_service.SetLookAlikesResponse:
         """Stores that two subjects look alike and are different people, or withdraws that. DIFFERENT in the case of
-        a duplicate stores the same."""
+        a duplicate stores the same. If duplicates need two officers, only their finding lets a look-alike pass
+        the duplicate check."""
 
     async def Verify(
         self,
@@ -1384,6 +1392,8 @@ class AsyncCalls:
         reference: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
         refuse_duplicates: _checks.Lenient[bool | None] = ...,
         capture: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
+        document: _checks.Lenient[_enrolment_service.Document | _types.DocumentDict | None] = ...,
+        age: _checks.Lenient[_matching_service.Age | _types.AgeDict | None] = ...,
         rehearsal: _checks.Lenient[_common.Rehearsal | _types.RehearsalDict | None] = ...,
     ) -> _enrolment_service.EnrolResponse:
         """Adds an encounter to a subject, which need not exist yet. Every call after the reply can find the
@@ -1402,6 +1412,8 @@ class AsyncCalls:
         reference: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
         refuse_duplicates: _checks.Lenient[bool | None] = ...,
         capture: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
+        document: _checks.Lenient[_enrolment_service.Document | _types.DocumentDict | None] = ...,
+        age: _checks.Lenient[_matching_service.Age | _types.AgeDict | None] = ...,
         rehearsal: _checks.Lenient[_common.Rehearsal | _types.RehearsalDict | None] = ...,
     ) -> _enrolment_service.BulkEnrolResponse:
         """Enrols many faces on one stream, each as Enrol does: with its own request_id, its own entry in the audit
@@ -1422,6 +1434,8 @@ class AsyncCalls:
         reference: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
         refuse_duplicates: _checks.Lenient[bool | None] = ...,
         capture: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
+        document: _checks.Lenient[_enrolment_service.Document | _types.DocumentDict | None] = ...,
+        age: _checks.Lenient[_matching_service.Age | _types.AgeDict | None] = ...,
         rehearsal: _checks.Lenient[_common.Rehearsal | _types.RehearsalDict | None] = ...,
     ) -> _t.AsyncGenerator[_enrolment_service.BulkEnrolResponse, None]:
         """Enrols many faces on one stream, each as Enrol does: with its own request_id, its own entry in the audit

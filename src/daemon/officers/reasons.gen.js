@@ -27,6 +27,9 @@ const REASONS = {
   21: {"name": "MORPH_SUSPECTED", "text": ["Photograph may be a morph of two people", "相片可能由兩人的容貌合成", "照片可能由两人的面容合成"]},
   22: {"name": "PHOTOGRAPH_DIFFERS", "text": ["Photograph shows another person", "相片並非申請人", "照片并非申请人"]},
   23: {"name": "EARLIER_FINDING", "text": ["Referred because of an earlier finding", "因先前的裁定而轉交人員處理", "因此前的裁定而转交人工处理"]},
+  24: {"name": "DUPLICATE", "text": ["Enrolled under another name", "已以其他姓名登記", "已以其他姓名登记"]},
+  25: {"name": "DOCUMENT_NEEDED", "text": ["Not compared with a document", "未與證件比對", "未与证件比对"]},
+  26: {"name": "DOCUMENT_UNTRUSTED", "text": ["Document not found authentic", "未能證實證件真確", "未能证实证件真实"]},
 };
 
 const QUESTIONS = {

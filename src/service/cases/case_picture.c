@@ -1,6 +1,8 @@
 /* GetCasePicture: a picture that an officer compares, with its date and the position of the face.
  */
 #include "casework.h"
+#include "service/admission/pending.h"
+#include "service/core/allow.h"
 #include "service/core/times.h"
 #include "service/decide/kept.h"
 #include "service/decide/probe.h"
@@ -8,6 +10,11 @@
 #include "store/db/db.h"
 
 #define PICTURE(name) BIOMATCH__V1__CASE_PICTURE__CASE_PICTURE_##name
+
+static bool case_picture_may_see_file(const struct policy_purpose *purpose)
+{
+	return purpose->pictures_on_file || purpose->operations & 1u << POLICY_IMAGE;
+}
 
 static int case_picture_prepare(struct service_call *call)
 {
@@ -20,39 +27,55 @@ static int case_picture_prepare(struct service_call *call)
 	if (request->picture != PICTURE(ON_FILE))
 		return call_fail(call, BM_EINVAL, "picture",
 				 "it is CAPTURE, PHOTOGRAPH or ON_FILE");
-	if (!call->purpose->pictures_on_file && !(call->purpose->operations & 1u << POLICY_IMAGE))
+	if (!case_picture_may_see_file(call->purpose))
 		return call_fail(call, call_deny(call, BM_EDENIED), NULL,
 				 "the purpose lacks pictures_on_file: true");
 	return call_check_text(call, "subject_id", request->subject_id, 1, GALLERY_SUBJECT_MAX);
 }
 
-static bool case_picture_names(const Biomatch__V1__Case *found, const char *subject)
+/* Reads the kept picture of the call's subject. The audit entry names the gallery that has it. */
+static int case_picture_kept(struct service_call *call, const char *gallery, struct bytes *picture,
+			     Google__Protobuf__Timestamp **taken)
 {
-	for (size_t i = 0; i < found->n_candidates; i++) {
-		if (!strcmp(found->candidates[i], subject))
-			return true;
-	}
-	return !strcmp(found->subject_id, subject);
+	int64_t captured_ms = 0;
+	int error = allow_operation(call, POLICY_CASES, gallery);
+
+	call->request.galleries[0] = gallery;
+	if (!error && !case_picture_may_see_file(call->purpose))
+		error = BM_ENOIMAGE;
+	if (!error)
+		error = image_of_subject(call, gallery, picture, &captured_ms);
+	if (error)
+		return error == BM_ENOENCOUNTER ? BM_ENOIMAGE : error;
+	*taken = time_to_wire(call, captured_ms);
+	return *taken ? 0 : BM_ENOMEM;
 }
 
 static int case_picture_on_file(struct service_call *call, const Biomatch__V1__Case *found,
 				struct bytes *picture, Google__Protobuf__Timestamp **taken)
 {
 	const Biomatch__V1__GetCasePictureRequest *request = (const void *)call->request.message;
-	int64_t captured_ms = 0;
-	int error;
+	const bool is_subject = !strcmp(request->subject_id, found->subject_id);
 
 	call->request.subject = request->subject_id;
-	if (!case_picture_names(found, request->subject_id))
+	if (!is_subject && !case_lists(found->candidates, found->n_candidates, request->subject_id))
 		return call_fail(call, call_deny(call, BM_EDENIED), "subject_id",
 				 "the case does not name this person");
-	if (*found->moved_encounter_id && strcmp(request->subject_id, found->subject_id) != 0)
+	if (*found->moved_encounter_id && !is_subject)
 		call->request.encounter = found->moved_encounter_id;
-	error = image_of_subject(call, found->gallery, picture, &captured_ms);
-	if (error)
-		return error == BM_ENOENCOUNTER ? BM_ENOIMAGE : error;
-	*taken = time_to_wire(call, captured_ms);
-	return *taken ? 0 : BM_ENOMEM;
+	return case_picture_kept(call, is_subject ? case_gallery_on_file(found) : found->gallery,
+				 picture, taken);
+}
+
+/* The picture is read where it is stored, so it is gone once its encounter is erased. */
+static int case_picture_of_write(struct service_call *call, const Biomatch__V1__Case *found,
+				 struct bytes *picture, Google__Protobuf__Timestamp **taken)
+{
+	const Biomatch__V1__CaseWrite *write = found->write;
+
+	call->request.subject = pending_source(found) ?: found->subject_id;
+	call->request.encounter = *write->encounter_id ? write->encounter_id : NULL;
+	return case_picture_kept(call, write->gallery, picture, taken);
 }
 
 static int case_picture_of_call(struct service_call *call, struct db_txn *txn,
@@ -63,6 +86,8 @@ static int case_picture_of_call(struct service_call *call, struct db_txn *txn,
 
 	if (!case_shows_image(call, found))
 		return call_fail(call, BM_ECASEOPEN, NULL, "its pictures are for whoever has it");
+	if (request->picture == PICTURE(CAPTURE) && found->write && found->write->is_stored_face)
+		return 0;
 	error = (request->picture == PICTURE(CAPTURE) ? case_read_image : case_read_photograph)(
 		call->service, txn, &call->arena, found->case_id, picture);
 	return error || picture->len ? error : BM_ENOIMAGE;
@@ -89,6 +114,8 @@ static int case_picture_read(struct service_call *call, struct outcome *outcome)
 	out->taken_at = found->opened_at;
 	if (request->picture == PICTURE(ON_FILE))
 		error = case_picture_on_file(call, found, &picture, &out->taken_at);
+	else if (!picture.len)
+		error = case_picture_of_write(call, found, &picture, &out->taken_at);
 	out->data = (ProtobufCBinaryData){picture.len, (uint8_t *)(uintptr_t)picture.data};
 	outcome->response = &out->base;
 	call->needs_worker = request->find_face || request->for_display;

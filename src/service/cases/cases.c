@@ -12,6 +12,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "service/admission/pending.h"
 #include "service/core/audit_entry.h"
 #include "service/core/items.h"
 
@@ -133,17 +134,37 @@ static int case_owners(const struct service *service, struct db_txn *txn, struct
 	return error;
 }
 
+/* Stores, replaces or removes an item of a case. */
 static int case_write_item(const struct service *service, struct db_txn *txn, struct arena *arena,
-			   const char *prefix, const Biomatch__V1__Case *message,
-			   struct bytes content)
+			   const char *prefix, const char *suffix,
+			   const Biomatch__V1__Case *message, struct bytes content)
 {
 	char name[ITEM_NAME_LEN];
 	uint8_t *owners;
-	int error = case_owners(service, txn, arena, message, &owners);
 
-	case_item_name(prefix, message->case_id, name);
-	return error ? error
-		     : items_put(service, txn, name, owners, 1 + message->n_candidates, content);
+	snprintf(name, sizeof(name), "%s%.*s%s", prefix, CASE_ID_LEN, message->case_id, suffix);
+	if (!content.len)
+		return items_have(txn, name) ? items_remove(service, txn, name) : txn->error;
+	return case_owners(service, txn, arena, message, &owners)
+		       ?: items_put(service, txn, name, owners, 1 + message->n_candidates, content);
+}
+
+int case_write_face(const struct service *service, struct db_txn *txn, struct arena *arena,
+		    const Biomatch__V1__Case *message,
+		    const Biomatch__Node__V1__RememberedFace *face, struct bytes picture)
+{
+	uint8_t *packed = NULL;
+	size_t len = 0;
+	int error = face ? wire_pack(&face->base, &packed, &len) : 0;
+
+	if (error)
+		return error;
+	error = case_write_item(service, txn, arena, REMEMBERED_CASE_PREFIX, "", message,
+				(struct bytes){packed, len});
+	bytes_discard(packed, len);
+	return error
+		       ?: case_write_item(service, txn, arena, REMEMBERED_CASE_PREFIX,
+					  PENDING_PICTURE, message, picture);
 }
 
 static int case_remove_item(const struct service *service, struct db_txn *txn, const char *prefix,
@@ -166,24 +187,14 @@ int case_write(const struct service *service, struct db_txn *txn, struct arena *
 		return error;
 	if (strcmp(case_prefix(message), CASE_PREFIX) != 0)
 		error = case_remove_item(service, txn, CASE_PREFIX, message->case_id);
+	/* A gate's case needs its template only while captures can join it. */
+	if (!error && case_is_of_gate(message) && (message->decided_at || message->closed_at))
+		error = case_write_face(service, txn, arena, message, NULL, (struct bytes){0});
 	if (!error)
-		error = case_write_item(service, txn, arena, case_prefix(message), message,
+		error = case_write_item(service, txn, arena, case_prefix(message), "", message,
 					(struct bytes){packed, len});
 	bytes_discard(packed, len);
 	return error;
-}
-
-/* Stores, replaces or removes a picture of a case. */
-static int case_write_picture(const struct service *service, struct db_txn *txn,
-			      struct arena *arena, const char *prefix,
-			      const Biomatch__V1__Case *message, struct bytes picture)
-{
-	char name[ITEM_NAME_LEN];
-
-	if (picture.len)
-		return case_write_item(service, txn, arena, prefix, message, picture);
-	case_item_name(prefix, message->case_id, name);
-	return items_have(txn, name) ? items_remove(service, txn, name) : txn->error;
 }
 
 int case_write_with(const struct service *service, struct db_txn *txn, struct arena *arena,
@@ -195,9 +206,9 @@ int case_write_with(const struct service *service, struct db_txn *txn, struct ar
 	message->has_photograph = photograph.len != 0;
 	error = case_write(service, txn, arena, message);
 	if (!error)
-		error = case_write_picture(service, txn, arena, PHOTO_PREFIX, message, photograph);
+		error = case_write_item(service, txn, arena, PHOTO_PREFIX, "", message, photograph);
 	return error ? error
-		     : case_write_picture(service, txn, arena, IMAGE_PREFIX, message, image);
+		     : case_write_item(service, txn, arena, IMAGE_PREFIX, "", message, image);
 }
 
 const char *case_finding_name(Biomatch__V1__CaseFinding finding)
@@ -208,22 +219,6 @@ const char *case_finding_name(Biomatch__V1__CaseFinding finding)
 	return finding && value ? value->name + strlen("CASE_FINDING_") : NULL;
 }
 
-int64_t case_ms(const Google__Protobuf__Timestamp *time)
-{
-	int64_t ms = 0;
-
-	return !time || wire_time_ms(time, &ms) ? 0 : ms;
-}
-
-bool case_lists(char *const *list, size_t n, const char *text)
-{
-	for (size_t i = 0; i < n; i++) {
-		if (!strcmp(list[i], text))
-			return true;
-	}
-	return false;
-}
-
 Biomatch__V1__CaseState case_state(const Biomatch__V1__Case *message, int64_t now_ms)
 {
 	if (message->decided_at)
@@ -232,6 +227,16 @@ Biomatch__V1__CaseState case_state(const Biomatch__V1__Case *message, int64_t no
 		return CASE_STATE(CLOSED);
 	if (now_ms >= case_ms(message->decide_by))
 		return CASE_STATE(EXPIRED);
+	return now_ms < case_ms(message->claimed_until) ? CASE_STATE(CLAIMED) : CASE_STATE(OPEN);
+}
+
+Biomatch__V1__CaseState case_state_for_officer(const Biomatch__V1__Case *message)
+{
+	const int64_t now_ms = clock_wall_ms();
+	const Biomatch__V1__CaseState state = case_state(message, now_ms);
+
+	if (state != CASE_STATE(EXPIRED) || !(message->refer_seconds || message->write))
+		return state;
 	return now_ms < case_ms(message->claimed_until) ? CASE_STATE(CLAIMED) : CASE_STATE(OPEN);
 }
 
@@ -271,6 +276,32 @@ bool case_next_naming(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN
 	bool is_held;
 
 	return case_next_among(txn, owner, sets, id, &is_held);
+}
+
+int cases_of_subject(struct service_call *call, struct db_txn *txn,
+		     const struct gallery_target *subject,
+		     bool (*wants)(const void *ctx, const Biomatch__V1__Case *message),
+		     const void *ctx, struct history **list)
+{
+	uint8_t owner[REQUESTS_OWNER_LEN];
+	char id[CASE_ID_LEN + 1] = "";
+	int error = gallery_owner(call->service->options.store, txn, subject->gallery,
+				  subject->subject, owner);
+
+	while (!error && case_next_naming(txn, owner, CASES_ALL, id)) {
+		struct history found = {.next = *list}, *copy;
+
+		error = case_read_if(call, txn, id, wants, ctx, &found.message);
+		if (!found.message)
+			continue;
+		found.message->state = case_state(found.message, clock_wall_ms());
+		copy = call_alloc(call, sizeof(*copy));
+		if (!copy)
+			return BM_ENOMEM;
+		*copy = found;
+		*list = copy;
+	}
+	return error ? error : txn->error;
 }
 
 bool case_is_undecided(struct db_txn *txn, const char *id)

@@ -8,10 +8,12 @@
 #include "biomatch/v1/matching_service.pb-c.h"
 #include "reasons.h"
 #include "service/core/feature.h"
+#include "service/core/items.h"
+#include "service/decide/remembered.h"
 
 /* "TIME-RANDOM", both in hex. */
-#define CASE_ID_LEN   29
-#define CASE_TIME_LEN 12
+#define CASE_ID_LEN   (ITEM_TIME_LEN + ITEM_RANDOM_LEN)
+#define CASE_TIME_LEN ITEM_TIME_LEN
 /* Returns the time with which an id begins. Its case is erased then. */
 int64_t case_id_ms(const char *id);
 /* Returns whether an item is a case, and then writes its id. */
@@ -40,11 +42,18 @@ int case_write(const struct service *service, struct db_txn *txn, struct arena *
 int case_write_with(const struct service *service, struct db_txn *txn, struct arena *arena,
 		    Biomatch__V1__Case *message, struct bytes image,
 		    struct bytes photograph) BM_MUST_CHECK;
+/* Stores the case's face and the picture of its write. NULL and a picture of no length erase. */
+int case_write_face(const struct service *service, struct db_txn *txn, struct arena *arena,
+		    const Biomatch__V1__Case *message,
+		    const Biomatch__Node__V1__RememberedFace *face,
+		    struct bytes picture) BM_MUST_CHECK;
 /* An entry in the audit log about a case that no call changed. */
 int case_leave_entry(const struct service *service, struct db_txn *txn,
 		     const Biomatch__V1__Case *message, const char *operation) BM_MUST_CHECK;
 /* Where it stands. */
 Biomatch__V1__CaseState case_state(const Biomatch__V1__Case *message, int64_t now_ms);
+/* The same for its officer, who may still decide an expired case if the finding has an effect. */
+Biomatch__V1__CaseState case_state_for_officer(const Biomatch__V1__Case *message);
 
 /* Those that wait for an officer, or did in vain; those that one has decided. */
 enum case_set { CASES_WAITING = 1, CASES_DECIDED = 2, CASES_ALL = 3 };
@@ -56,6 +65,11 @@ bool case_next(struct db_txn *txn, unsigned sets, char id[CASE_ID_LEN + 1], bool
 /* The same among the cases that name one person. */
 bool case_next_naming(struct db_txn *txn, const uint8_t owner[REQUESTS_OWNER_LEN], unsigned sets,
 		      char id[CASE_ID_LEN + 1]);
+/* The hook subject_cases. */
+int cases_of_subject(struct service_call *call, struct db_txn *txn,
+		     const struct gallery_target *subject,
+		     bool (*wants)(const void *ctx, const Biomatch__V1__Case *message),
+		     const void *ctx, struct history **list) BM_MUST_CHECK;
 /* Returns whether a case is among CASES_WAITING. */
 bool case_is_undecided(struct db_txn *txn, const char *id);
 /* Returns whether a legal hold keeps such a case. */
@@ -69,19 +83,11 @@ int cases_erase_due(struct service *service, struct db_txn *txn, int64_t now_ms,
 
 /* Returns a finding's name in the audit log; NULL for a number that is no finding. */
 const char *case_finding_name(Biomatch__V1__CaseFinding finding);
-/* Returns 0 for a time that is not set. */
-int64_t case_ms(const Google__Protobuf__Timestamp *time);
-bool case_lists(char *const *list, size_t n, const char *text);
-
-static inline bool case_waits(Biomatch__V1__CaseState state)
-{
-	return state == CASE_STATE(OPEN) || state == CASE_STATE(CLAIMED);
-}
 
 /* Returns whether Verify has opened the case. */
 static inline bool case_is_of_gate(const Biomatch__V1__Case *message)
 {
-	return message->reason && !message->face.len && !message->is_application;
+	return case_matter(message) == CASE_OF_GATE;
 }
 
 #endif

@@ -9,7 +9,6 @@
 #include "closing.h"
 #include "opening.h"
 #include "queue.h"
-#include "referrals.h"
 #include "service/core/backlog.h"
 #include "service/core/feature.h"
 #include "waits.h"
@@ -93,12 +92,11 @@ static void cases_close(struct service *service)
 
 const struct feature cases_feature = {
 	.rpcs = rpcs,
-	.jobs = FEATURE_JOBS(&old_cases_job, &closed_cases_job, &old_referrals_job),
+	.jobs = FEATURE_JOBS(&old_cases_job, &closed_cases_job),
 	.open = cases_open,
 	.drain = waits_drain,
 	.close = cases_close,
 	.call_refers = opening_refer,
-	.face_refers = opening_refer_face,
-	.subject_referred = referrals_check,
+	.subject_cases = cases_of_subject,
 	.claim_settled = closing_note,
 };

@@ -2,31 +2,33 @@
 #include "casework.h"
 
 #include "base/clock.h"
-#include "referrals.h"
 #include "service/core/officer.h"
 #include "service/core/times.h"
+#include "service/standing/referrals.h"
 
 /* Notes in the message where the case stands, and what its officer is asked. */
 static int case_examine(const struct service *service, struct db_txn *txn,
 			Biomatch__V1__Case *message)
 {
 	struct gallery_encounter none;
-	const int error =
-		message->n_candidates || message->is_application
-			? 0
-			: gallery_encounter_in(service->options.store, txn, message->gallery,
-					       message->subject_id, "", &none);
+	const int error = message->n_candidates || message->is_application
+				  ? 0
+				  : gallery_encounter_in(service->options.store, txn,
+							 case_gallery_on_file(message),
+							 message->subject_id, "", &none);
 
-	message->state = case_state(message, clock_wall_ms());
-	message->nobody_on_file = error == BM_ENOREFERENCE;
+	message->state = case_state_for_officer(message);
+	message->nobody_on_file = error == BM_ENOREFERENCE || error == BM_ENOGALLERY;
 	if (message->is_application)
 		message->question = QUESTION(APPLICATION);
 	else if (message->nobody_on_file)
 		message->question = QUESTION(NOBODY_ON_FILE);
+	else if (case_matter(message) == CASE_OF_FACE)
+		message->question = QUESTION(FURTHER_FACE);
 	else
 		message->question = case_reason_row(message->reason).question;
 	/* A subject whose record is damaged is on file, and must not block the queue. */
-	return error == BM_ENOREFERENCE || error == BM_ENOENCOUNTER || error == BM_ECORRUPT
+	return message->nobody_on_file || error == BM_ENOENCOUNTER || error == BM_ECORRUPT
 		       ? txn->error
 		       : error;
 }
@@ -74,6 +76,22 @@ static void case_hide_first_opinion(Biomatch__V1__Case *message)
 	message->opinions[0]->note = (char *)(uintptr_t) "";
 }
 
+/* A damaged referral still refers, so its subject's cases have to stay decidable. */
+static int case_show_referral(struct service_call *call, struct db_txn *txn,
+			      Biomatch__V1__Case *message)
+{
+	struct referrals_walk walk = referrals_of(call, txn, message->gallery, message->subject_id);
+
+	while (referrals_next(&walk)) {
+		Biomatch__V1__StandingReferral *found = referrals_read(&walk);
+
+		if (found && (!message->referral ||
+			      case_ms(found->until) >= case_ms(message->referral->until)))
+			message->referral = found;
+	}
+	return walk.error;
+}
+
 int case_present(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *message)
 {
 	struct case_question *question = call_alloc(call, sizeof(*question));
@@ -88,7 +106,8 @@ int case_present(struct service_call *call, struct db_txn *txn, Biomatch__V1__Ca
 	while (message->n_findings < CASE_FINDINGS_MAX && question->findings[message->n_findings])
 		message->n_findings++;
 	case_hide_first_opinion(message);
-	return referrals_show(call, txn, message);
+	message->state = case_state(message, clock_wall_ms());
+	return case_show_referral(call, txn, message);
 }
 
 /* The answer that is kept for the request id is erased with each person whom it names. */
@@ -224,7 +243,7 @@ bool case_shows_image(const struct service_call *call, const Biomatch__V1__Case 
 {
 	const Biomatch__V1__CaseOpinion *senior = message->reviewer;
 
-	if (message->state != CASE_STATE(CLAIMED) && message->state != CASE_STATE(DECIDED))
+	if (!message->decided_at && case_state_for_officer(message) != CASE_STATE(CLAIMED))
 		return false;
 	return case_is_asked_by(call, message->claimed_at, message->officer,
 				message->officer_key) ||

@@ -47,4 +47,10 @@ int case_check_review(struct service_call *call, const Biomatch__V1__Case *messa
  */
 bool case_shows_image(const struct service_call *call, const Biomatch__V1__Case *message);
 
+/* Returns the gallery in which the officer finds the case's subject. */
+static inline const char *case_gallery_on_file(const Biomatch__V1__Case *message)
+{
+	return *message->gallery_on_file ? message->gallery_on_file : message->gallery;
+}
+
 #endif

@@ -2,14 +2,15 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <sys/random.h>
 
 #include "base/clock.h"
 #include "cases.h"
+#include "service/admission/pending.h"
 #include "service/core/times.h"
 #include "service/decide/kept.h"
 #include "service/decide/report.h"
 #include "service/rates/correction.h"
+#include "service/standing/standing.h"
 
 /* Subjects that a case names beside its own. */
 #define CASE_CANDIDATES 16
@@ -20,20 +21,16 @@ struct opening {
 	struct outcome_change change;
 	Biomatch__V1__Case message;
 	const struct probe *capture, *photograph; /* NULL for none */
-	char new_id[CASE_ID_LEN + 1], moved[GALLERY_ENCOUNTER_MAX + 1];
+	Biomatch__Node__V1__RememberedFace face;
+	char new_id[CASE_ID_LEN + 1];
 	/* The response and the audit entry point here. The writer replaces it if the call joins. */
 	char id[CASE_ID_LEN + 1];
 };
 
 static int opening_make_id(int64_t erase_ms, char out[CASE_ID_LEN + 1])
 {
-	uint64_t random;
-
-	if (getrandom(&random, sizeof(random), 0) != (ssize_t)sizeof(random))
-		return BM_EIO;
-	snprintf(out, CASE_ID_LEN + 1, "%0*" PRIx64 "-%016" PRIx64, CASE_TIME_LEN,
-		 (uint64_t)erase_ms, random);
-	return 0;
+	snprintf(out, CASE_ID_LEN + 1, "%0*" PRIx64, CASE_TIME_LEN, (uint64_t)erase_ms);
+	return items_name_random(out + CASE_TIME_LEN);
 }
 
 /* Sets an id to "" if its subject has been erased since a search found them. */
@@ -66,32 +63,48 @@ static int opening_check_found(const struct service_call *call, struct db_txn *t
 	return error;
 }
 
-/* Stores a case with the pictures of this call. */
-static int opening_write(struct service_call *call, struct db_txn *txn,
-			 const struct opening *opening, Biomatch__V1__Case *message)
+/* Stores a case with the pictures, the face and the write of this call. */
+static int opening_write(struct service_call *call, struct db_txn *txn, struct opening *opening,
+			 Biomatch__V1__Case *message)
 {
-	return case_write_with(call->service, txn, &call->arena, message,
-			       kept_for_case(call, opening->capture),
-			       kept_for_case(call, opening->photograph));
+	Biomatch__Node__V1__RememberedFace *face = &opening->face;
+	int error = case_write_with(call->service, txn, &call->arena, message,
+				    kept_for_case(call, opening->capture),
+				    kept_for_case(call, opening->photograph));
+
+	if (!error && opening->capture)
+		error = remembered_views(call, opening->capture, &face->views, &face->n_views);
+	return error
+		       ?: case_write_face(call->service, txn, &call->arena, message, face,
+					  face->write ? call->admission->picture
+						      : (struct bytes){0});
 }
 
-static bool opening_same_bytes(ProtobufCBinaryData a, ProtobufCBinaryData b)
+/* A retake joins the case of its write. Another encounter of the same face has a case of its own.
+ */
+static bool opening_writes_the_same(const Biomatch__V1__Case *earlier,
+				    const Biomatch__V1__Case *now)
 {
-	return a.len && a.len == b.len && !memcmp(a.data, b.data, a.len);
+	if (!now->write || !earlier->write)
+		return now->write == earlier->write;
+	if (now->write->is_stored_face || earlier->write->is_stored_face)
+		return case_same_digest(now->face, earlier->face);
+	return now->write->kind == earlier->write->kind &&
+	       !strcmp(now->write->encounter_id, earlier->write->encounter_id);
 }
 
 /* Returns whether the verdict in an earlier case would answer the new one, too. */
 static bool opening_asks_the_same(const Biomatch__V1__Case *earlier, const Biomatch__V1__Case *now)
 {
-	if (case_is_of_gate(now))
-		return case_is_of_gate(earlier);
+	if (case_matter(earlier) != case_matter(now) || !opening_writes_the_same(earlier, now))
+		return false;
 	if (now->is_application)
-		return opening_same_bytes(now->photograph_digest, earlier->photograph_digest);
-	for (size_t i = 0; i < now->n_candidates; i++) {
+		return case_same_digest(now->photograph_digest, earlier->photograph_digest);
+	for (size_t i = 0; !case_is_of_gate(now) && i < now->n_candidates; i++) {
 		if (!case_lists(earlier->candidates, earlier->n_candidates, now->candidates[i]))
 			return false;
 	}
-	return !now->reason && !earlier->reason;
+	return true;
 }
 
 static bool opening_may_join(const void *ctx, const Biomatch__V1__Case *earlier)
@@ -103,10 +116,14 @@ static bool opening_may_join(const void *ctx, const Biomatch__V1__Case *earlier)
 	       !strcmp(earlier->opened_for, now->opened_for) && opening_asks_the_same(earlier, now);
 }
 
-/* Finds the latest case of the same attempt. The ids of a purpose rise with the time of opening. */
+/*
+ * Finds the latest case of the same attempt. The ids of a purpose rise with the time of opening.
+ * A verdict is about the face that the officer sees, so another face does not join.
+ */
 static int opening_find_attempt(struct service_call *call, struct db_txn *txn,
-				const Biomatch__V1__Case *now, Biomatch__V1__Case **out)
+				const struct opening *opening, Biomatch__V1__Case **out)
 {
+	const Biomatch__V1__Case *now = &opening->message;
 	uint8_t owner[REQUESTS_OWNER_LEN];
 	char id[CASE_ID_LEN + 1];
 	int error = gallery_owner(call->service->options.store, txn, now->gallery, now->subject_id,
@@ -115,10 +132,14 @@ static int opening_find_attempt(struct service_call *call, struct db_txn *txn,
 	snprintf(id, sizeof(id), "%0*" PRIx64, CASE_TIME_LEN,
 		 (uint64_t)(case_id_ms(now->case_id) - OPENING_ATTEMPT_MS));
 	while (!error && case_next_naming(txn, owner, CASES_WAITING, id)) {
+		enum remembered_likeness likeness = REMEMBERED_OTHER;
 		Biomatch__V1__Case *found;
 
 		error = case_read_if(call, txn, id, opening_may_join, now, &found);
 		if (found)
+			error = remembered_compare(call, txn, REMEMBERED_CASE_PREFIX, id,
+						   opening->capture, &likeness);
+		if (likeness != REMEMBERED_OTHER)
 			*out = found;
 	}
 	return error ? error : txn->error;
@@ -150,11 +171,14 @@ static int opening_join(struct service_call *call, struct db_txn *txn, struct op
 		return opening_write(call, txn, opening, now);
 	snprintf(opening->id, sizeof(opening->id), "%s", earlier->case_id);
 	earlier->joined++;
+	earlier->joined_at = now->opened_at;
 	earlier->needs_second_officer |= now->needs_second_officer;
 	earlier->trial = correction_join(call, earlier->trial, now->trial);
 	if (!replaces)
 		return case_write(call->service, txn, &call->arena, earlier);
 	earlier->reason = now->reason;
+	earlier->face = now->face;
+	earlier->write = now->write;
 	earlier->candidates = now->candidates;
 	earlier->n_candidates = now->n_candidates;
 	/* No verdict may rest on the picture that is replaced. */
@@ -173,11 +197,16 @@ static int opening_apply(struct service_call *call, struct db_txn *txn,
 
 	memcpy(opening->id, opening->new_id, sizeof(opening->id));
 	if (!error)
-		error = opening_find_attempt(call, txn, message, &earlier);
-	if (error)
-		return error;
-	return earlier ? opening_join(call, txn, opening, earlier)
-		       : opening_write(call, txn, opening, message);
+		error = opening_find_attempt(call, txn, opening, &earlier);
+	if (!error)
+		error = earlier ? opening_join(call, txn, opening, earlier)
+				: opening_write(call, txn, opening, message);
+	return error ?: standing_suspect(call, txn, opening->id);
+}
+
+static void opening_forgo(const struct outcome_change *change)
+{
+	*((struct opening *)(uintptr_t)change)->id = '\0';
 }
 
 /* Returns whether a list of a purpose's `cases` covers a referral. `refer` is any of Verify. */
@@ -233,7 +262,8 @@ static int opening_describe(struct service_call *call, const struct referral *re
 		(char *)(uintptr_t)(names ? referral->gallery : call->request.galleries[0]);
 	message->subject_id =
 		(char *)(uintptr_t)(names ? referral->subject : call->request.subject);
-	message->reason = report_reason(call->outcome.reason);
+	message->reason = report_reason(referral->reason);
+	message->gallery_on_file = (char *)(uintptr_t)(referral->gallery_on_file ?: "");
 	message->trial = correction_seal(call);
 	message->is_application = referral->photograph != NULL;
 	if (referral->photograph && referral->photograph->hash)
@@ -251,8 +281,15 @@ static bool opening_is_possible(const struct service *service)
 	return db_room_grows(&room) && !writer_may_change(service->options.writer);
 }
 
-static int opening_begin(struct service_call *call, const struct referral *referral,
-			 ProtobufCBinaryData face)
+/* The case of a morph is in the gallery that was searched, and can keep only a write to that one.
+ */
+static bool opening_keeps_write(const struct service_call *call, const Biomatch__V1__Case *message)
+{
+	return call->admission &&
+	       (!message->is_application || !strcmp(message->gallery, call->admission->gallery));
+}
+
+int opening_refer(struct service_call *call, const struct referral *referral)
 {
 	struct opening *opening;
 	int error;
@@ -263,56 +300,22 @@ static int opening_begin(struct service_call *call, const struct referral *refer
 	opening = call_alloc(call, sizeof(*opening));
 	if (!opening)
 		return BM_ENOMEM;
-	*opening = (struct opening){.change.apply = opening_apply,
+	*opening = (struct opening){.change = {opening_apply, opening_forgo},
+				    .face = BIOMATCH__NODE__V1__REMEMBERED_FACE__INIT,
 				    .message = BIOMATCH__V1__CASE__INIT,
 				    .capture = referral->probe,
 				    .photograph = referral->photograph};
 	opening->message.case_id = opening->new_id;
-	opening->message.face = face;
-	opening->message.moved_encounter_id = opening->moved;
-	if (referral->moved && referral->n_candidates)
-		snprintf(opening->moved, sizeof(opening->moved), "%s", referral->moved);
 	error = opening_set_terms(call, referral, opening);
 	if (!error)
 		error = opening_describe(call, referral, &opening->message);
+	if (!error && opening_keeps_write(call, &opening->message))
+		error = pending_keep(call, &opening->message, &opening->face.write);
 	if (error)
 		return error;
 	kept_ask_for_case(call);
 	memcpy(opening->id, opening->new_id, sizeof(opening->id));
 	call->outcome.change = &opening->change;
 	call->outcome.case_id = *referral->case_id = opening->id;
-	return 0;
-}
-
-int opening_refer(struct service_call *call, const struct referral *referral)
-{
-	return opening_begin(call, referral, (ProtobufCBinaryData){0});
-}
-
-/* Returns whether a case is about a face, and is or can still be decided. */
-static bool opening_settles_face(const void *face, const Biomatch__V1__Case *message)
-{
-	return opening_same_bytes(*(const ProtobufCBinaryData *)face, message->face) &&
-	       message->finding != FINDING(UNDECIDED) && message->state != CASE_STATE(EXPIRED);
-}
-
-int opening_refer_face(struct service_call *call, struct db_txn *txn,
-		       const struct referral *referral, struct bytes face, bool *is_same)
-{
-	const ProtobufCBinaryData digest = {face.len, (uint8_t *)(uintptr_t)face.data};
-	uint8_t owner[REQUESTS_OWNER_LEN];
-	char id[CASE_ID_LEN + 1] = "";
-	Biomatch__V1__Case *former = NULL;
-	int error = gallery_owner(call->service->options.store, txn, referral->gallery,
-				  referral->subject, owner);
-
-	while (!error && !former && case_next_naming(txn, owner, CASES_ALL, id))
-		error = case_read_if(call, txn, id, opening_settles_face, &digest, &former);
-	if (error || txn->error)
-		return error ? error : txn->error;
-	if (!former)
-		return opening_begin(call, referral, digest);
-	*is_same = former->finding == FINDING(SAME);
-	call->outcome.case_id = *referral->case_id = former->case_id;
 	return 0;
 }

@@ -6,9 +6,5 @@
 
 /* The hook call_refers. If the purpose wants such a case, it is written with the audit entry. */
 int opening_refer(struct service_call *call, const struct referral *referral) BM_MUST_CHECK;
-/* The hook face_refers: the same for a further face of a subject. */
-int opening_refer_face(struct service_call *call, struct db_txn *txn,
-		       const struct referral *referral, struct bytes face,
-		       bool *is_same) BM_MUST_CHECK;
 
 #endif

@@ -1,7 +1,8 @@
 #include "pairs.h"
 
 #include "base/clock.h"
-#include "reasons.h"
+#include "casework.h"
+#include "policy/galleries.h"
 #include "service/core/items.h"
 #include "service/core/names.h"
 #include "service/core/officer.h"
@@ -124,6 +125,26 @@ static int set_look_alikes_check(struct service_call *call, struct db_txn *txn)
 	return names_check_subject(call, txn, "other_id", request->other_id);
 }
 
+/* The finding of a case keeps its origin. With a standing, only a senior withdraws it. */
+static int set_look_alikes_change(struct service_call *call, struct db_txn *txn,
+				  const struct pair *pair)
+{
+	const Biomatch__V1__SetLookAlikesRequest *request = (const void *)call->request.message;
+	ProtobufCMessage *stored;
+	int error = items_get(call->service, txn, pair->name,
+			      &biomatch__v1__look_alikes__descriptor, &call->arena, &stored);
+	const bool is_of_case = !error && stored && *((Biomatch__V1__LookAlikes *)stored)->case_id;
+
+	if (error && error != BM_ECORRUPT)
+		return error;
+	if (!request->withdraw)
+		return is_of_case ? 0 : pairs_put(call, txn, pair, "");
+	error = is_of_case && policy_standing(call->policy->policy, request->gallery)
+			? case_check_senior(call, 0)
+			: 0;
+	return error ?: items_remove(call->service, txn, pair->name);
+}
+
 static int set_look_alikes(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
 	const Biomatch__V1__SetLookAlikesRequest *request = (const void *)call->request.message;
@@ -134,8 +155,7 @@ static int set_look_alikes(struct service_call *call, struct db_txn *txn, struct
 		error = pairs_find(call, txn, request->gallery, request->subject_id,
 				   request->other_id, &pair);
 	if (!error)
-		error = request->withdraw ? items_remove(call->service, txn, pair.name)
-					  : pairs_put(call, txn, &pair, "");
+		error = set_look_alikes_change(call, txn, &pair);
 	if (error == BM_ELIMIT)
 		return call_failf(call, error, NULL, "a subject has at most %d look-alikes",
 				  LOOKALIKES_MAX);

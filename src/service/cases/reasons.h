@@ -2,11 +2,9 @@
 #ifndef SERVICE_CASES_REASONS_H
 #define SERVICE_CASES_REASONS_H
 
-#include "biomatch/v1/case_service.pb-c.h"
+#include "service/standing/history.h"
 
-#define FINDING(name)    BIOMATCH__V1__CASE_FINDING__CASE_FINDING_##name
-#define QUESTION(name)   BIOMATCH__V1__CASE_QUESTION__CASE_QUESTION_##name
-#define CASE_STATE(name) BIOMATCH__V1__CASE_STATE__CASE_STATE_##name
+#define QUESTION(name) BIOMATCH__V1__CASE_QUESTION__CASE_QUESTION_##name
 
 enum case_gravity { CASE_EMPTY, CASE_POOR, CASE_UNSEEN, CASE_DOUBT, CASE_ATTACK };
 

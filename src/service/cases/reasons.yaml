@@ -146,3 +146,15 @@ reasons:
     text: [Referred because of an earlier finding, 因先前的裁定而轉交人員處理, 因此前的裁定而转交人工处理]
     question: SAME_PERSON
     gravity: doubt
+  DUPLICATE:
+    text: [Enrolled under another name, 已以其他姓名登記, 已以其他姓名登记]
+    question: DUPLICATE
+    gravity: doubt
+  DOCUMENT_NEEDED:
+    text: [Not compared with a document, 未與證件比對, 未与证件比对]
+    question: APPLICATION
+    gravity: unseen
+  DOCUMENT_UNTRUSTED:
+    text: [Document not found authentic, 未能證實證件真確, 未能证实证件真实]
+    question: APPLICATION
+    gravity: doubt

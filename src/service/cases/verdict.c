@@ -1,8 +1,8 @@
-/* DecideCase and ReviewCase: how opinions become a verdict, and what follows from it. */
+/* DecideCase and ReviewCase: how opinions become a verdict. */
 #include "casework.h"
+#include "effects.h"
 #include "opinion.h"
 #include "pairs.h"
-#include "referrals.h"
 #include "service/rates/correction.h"
 #include "store/gallery/faces.h"
 
@@ -11,37 +11,62 @@ struct verdict {
 	struct opinion_request request;
 	const Biomatch__V1__Case *decided; /* NULL if this call has decided nothing */
 	Biomatch__V1__CaseFinding former;  /* 0 except in a review */
+	struct pending pending;
 };
 
-static bool verdict_is_adverse(Biomatch__V1__CaseFinding finding)
+/* Returns false if this opinion cannot be a final verdict for the person. That saves a search. */
+static bool verdict_may_allow(const struct opinion_request *request,
+			      const Biomatch__V1__Case *message)
 {
-	return finding == FINDING(DIFFERENT) || finding == FINDING(ATTACK) ||
-	       finding == FINDING(TURNED_AWAY);
+	Biomatch__V1__Case trial = *message;
+
+	if (!request->is_review &&
+	    (message->decided_at || (message->needs_second_officer && !message->n_opinions)))
+		return false;
+	for (size_t i = 0; i < request->n_candidates; i++) {
+		if (request->candidates[i]->finding != FINDING(DIFFERENT))
+			return false;
+	}
+	trial.n_opinions = 0;
+	trial.finding = request->finding ?: FINDING(DIFFERENT);
+	return case_allows(&trial);
 }
 
-/* A review that confirms an adverse finding does not bring back a referral that was lifted. */
-static int verdict_refer(struct service_call *call, struct db_txn *txn,
-			 const struct verdict *verdict)
+/* The case's write may need a search for duplicates, which comes before the writer. */
+static int verdict_read(struct service_call *call, struct outcome *outcome)
 {
-	const Biomatch__V1__Case *decided = verdict->decided;
-	const bool is_adverse = verdict_is_adverse(decided->finding);
+	struct verdict *verdict = call->state;
+	Biomatch__V1__Case *message;
+	struct db_txn txn;
+	int error = db_begin_read(call->service->options.db, &txn);
 
-	if (!case_is_of_gate(decided) || !decided->refer_seconds ||
-	    is_adverse == verdict_is_adverse(verdict->former))
-		return 0;
-	return is_adverse
-		       ? referrals_begin(call, txn, decided, INT64_C(1000) * decided->refer_seconds)
-		       : referrals_end(call, txn, decided);
+	(void)outcome;
+	if (error)
+		return error;
+	error = case_find(call, &txn, &message);
+	if (!error && effects_has_write(message) && verdict_may_allow(&verdict->request, message))
+		error = pending_load(call, &txn, message, &verdict->pending);
+	db_abort(&txn);
+	return error;
+}
+
+static int verdict_face(struct service_call *call, struct faceworker *worker)
+{
+	struct verdict *verdict = call->state;
+
+	return call->admission ? pending_face(call, worker, &verdict->pending) : 0;
 }
 
 /* Makes the last opinion the decision of the case. */
-static int verdict_reach(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *message)
+static int verdict_reach(struct service_call *call, struct db_txn *txn,
+			 Biomatch__V1__Case **decided)
 {
+	Biomatch__V1__Case *message = *decided;
 	const Biomatch__V1__CaseOpinion *opinion = opinion_last(message);
+	const bool refused = case_refuses(message);
 	struct verdict *verdict = call->state;
 	int error;
 
-	verdict->decided = message;
 	verdict->former = message->finding;
 	case_set_officer(message, opinion);
 	message->finding = opinion->finding;
@@ -49,7 +74,10 @@ static int verdict_reach(struct service_call *call, struct db_txn *txn, Biomatch
 	if (!message->decided_at)
 		message->decided_at = opinion->given_at;
 	error = pairs_learn(call, txn, message, opinion);
-	return error ? error : verdict_refer(call, txn, verdict);
+	if (!error)
+		error = effects_apply(call, txn, refused, &verdict->pending, decided);
+	verdict->decided = *decided;
+	return error;
 }
 
 /* The answer to a repeated request decides nothing anew. */
@@ -57,6 +85,8 @@ static void verdict_settle(struct service_call *call)
 {
 	const struct verdict *verdict = call->state;
 
+	if (verdict->decided)
+		effects_settle(call, verdict->decided);
 	if (!verdict->decided || verdict->former == verdict->decided->finding)
 		return;
 	if (verdict->former)
@@ -113,7 +143,7 @@ static int decide_case(struct service_call *call, struct db_txn *txn, struct out
 	if (!error)
 		error = opinion_give(call, &verdict->request, out->decided);
 	if (!error && !decide_case_pass_on(call, out->decided))
-		error = verdict_reach(call, txn, out->decided);
+		error = verdict_reach(call, txn, &out->decided);
 	if (error)
 		return error;
 	outcome->response = &out->base;
@@ -129,7 +159,9 @@ const struct rpc decide_case_rpc = {
 	.audit = true,
 	.shared = true,
 	.prepare = decide_case_prepare,
-	.read = case_find_first,
+	.read = verdict_read,
+	.face = verdict_face,
+	.scan = admission_scan,
 	.apply = decide_case,
 	.settle = verdict_settle,
 };
@@ -186,23 +218,25 @@ static int review_case_enrolment(struct service_call *call, struct db_txn *txn,
 				 Biomatch__V1__ReviewCaseResponse *out)
 {
 	const Biomatch__V1__Case *message = out->reviewed;
-	const Biomatch__V1__CaseFinding allowing =
-		message->question == QUESTION(DUPLICATE) ? FINDING(DIFFERENT) : FINDING(SAME);
+	const Biomatch__V1__CaseFinding former = ((struct verdict *)call->state)->former;
+	const Biomatch__V1__CaseFinding allowing = message->question == QUESTION(DUPLICATE)
+							   ? FINDING(DIFFERENT)
+						   : former == FINDING(ENROL) ? former
+									      : FINDING(SAME);
 	/* An encounter that was moved keeps its time of enrolment. */
-	const bool is_move = message->face.len && message->n_candidates;
+	const bool is_move = message->write ? message->write->is_stored_face
+					    : message->face.len && message->n_candidates;
 	const int64_t keep_ms = case_id_ms(message->case_id) - case_ms(message->opened_at);
 	int error;
 
-	if (message->finding == allowing)
-		return referrals_end(call, txn, message);
-	if (!review_case_withdraws(message, allowing))
+	if (case_allows(message) || !review_case_withdraws(message, allowing))
 		return 0;
 	error = review_case_list_since(call, txn, out);
 	if (error || !(out->n_encounters_since || is_move))
 		return error;
-	return referrals_begin(call, txn, message,
-			       message->refer_seconds ? INT64_C(1000) * message->refer_seconds
-						      : keep_ms);
+	return effects_refer(call, txn, message, BIOMATCH__V1__REASON__REASON_UNSPECIFIED,
+			     message->refer_seconds ? INT64_C(1000) * message->refer_seconds
+						    : keep_ms);
 }
 
 static int review_case(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
@@ -219,7 +253,7 @@ static int review_case(struct service_call *call, struct db_txn *txn, struct out
 	if (!error)
 		error = opinion_give(call, &verdict->request, out->reviewed);
 	if (!error)
-		error = verdict_reach(call, txn, out->reviewed);
+		error = verdict_reach(call, txn, &out->reviewed);
 	if (!error && !case_is_of_gate(out->reviewed) && *out->reviewed->subject_id)
 		error = review_case_enrolment(call, txn, out);
 	if (error)
@@ -237,7 +271,9 @@ const struct rpc review_case_rpc = {
 	.audit = true,
 	.shared = true,
 	.prepare = review_case_prepare,
-	.read = case_find_first,
+	.read = verdict_read,
+	.face = verdict_face,
+	.scan = admission_scan,
 	.apply = review_case,
 	.settle = verdict_settle,
 };

@@ -71,6 +71,31 @@ static int64_t waits_until_ns(const struct service_call *call)
 					: now_ns + (asked_ns < left_ns ? asked_ns : left_ns);
 }
 
+/* The case is not in the call's memory, so its write is copied. */
+static int waits_give_write(struct case_wait *wait, const Biomatch__V1__Case *message)
+{
+	ProtobufCMessage *copy = NULL;
+	uint8_t *packed;
+	size_t len;
+	int error = message->write ? wire_pack(&message->write->base, &packed, &len) : 0;
+
+	if (error || !message->write)
+		return error;
+	error = wire_unpack(&biomatch__v1__case_write__descriptor, &wait->call->arena,
+			    (struct bytes){packed, len}, &copy);
+	bytes_discard(packed, len);
+	wait->response.write = (Biomatch__V1__CaseWrite *)copy;
+	return error;
+}
+
+/* Somebody else may be in the gate by the time of a late verdict. */
+static Biomatch__V1__CaseState waits_state(const Biomatch__V1__Case *message)
+{
+	if (case_is_of_gate(message) && case_ms(message->decided_at) > case_ms(message->decide_by))
+		return CASE_STATE(EXPIRED);
+	return case_state(message, clock_wall_ms());
+}
+
 /* An answer with a finding leaves an entry, which names the subject. */
 static int waits_give_finding(struct case_wait *wait, const Biomatch__V1__Case *message)
 {
@@ -85,14 +110,15 @@ static int waits_give_finding(struct case_wait *wait, const Biomatch__V1__Case *
 	request->n_galleries = 1;
 	request->subject =
 		arena_strndup(&call->arena, message->subject_id, strlen(message->subject_id));
-	return request->galleries[0] && request->subject ? 0 : BM_ENOMEM;
+	return request->galleries[0] && request->subject ? waits_give_write(wait, message)
+							 : BM_ENOMEM;
 }
 
 static int waits_judge(struct case_wait *wait, const Biomatch__V1__Case *message)
 {
 	const struct service_call *call = wait->call;
 	const Biomatch__V1__AwaitCaseRequest *request = (const void *)call->request.message;
-	const Biomatch__V1__CaseState state = case_state(message, clock_wall_ms());
+	const Biomatch__V1__CaseState state = waits_state(message);
 
 	if (strcmp(message->endpoint, call->client.uri) != 0 ||
 	    strcmp(message->opened_for, request->purpose) != 0)

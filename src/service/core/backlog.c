@@ -55,6 +55,18 @@ size_t backlog_count(struct backlog *backlog)
 	return n;
 }
 
+bool backlog_has(struct backlog *backlog, bool (*fits)(const void *ctx, const void *note),
+		 const void *ctx)
+{
+	bool found = false;
+
+	pthread_mutex_lock(&backlog->lock);
+	for (size_t i = 0; !found && i < backlog->n; i++)
+		found = fits(ctx, backlog->notes + i * backlog->note_size);
+	pthread_mutex_unlock(&backlog->lock);
+	return found;
+}
+
 static void backlog_remove(struct backlog *backlog, size_t first, size_t n)
 {
 	const size_t size = backlog->note_size;

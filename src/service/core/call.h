@@ -74,6 +74,7 @@ struct attempts {
 	uint32_t wait_ms;  /* until there is another attempt; 0 where there was one */
 	uint64_t face;     /* the ticket of the attempt by the live face; 0 for none */
 	bool face_returns; /* that attempt does not count */
+	enum policy_operation counted_as; /* of an Enrol that compares; else 0 */
 };
 
 struct call_times {
@@ -102,6 +103,7 @@ struct service_call {
 	void *state; /* the RPC's own, rpc->state_size bytes */
 	bool needs_worker;
 	struct search *search;
+	struct admission *admission; /* of a call that writes a face; else NULL */
 	struct attempts attempts;
 	/* Once the second model decides: its worker, in the face stage, or NULL. */
 	struct faceworker *second;

@@ -241,6 +241,7 @@ static int ending_begin_again(struct service_call *call)
 	call->error = (struct wire_error){0};
 	call->needs_worker = false;
 	call->search = NULL;
+	call->admission = NULL;
 	call->entry = NULL;
 	call->stage = 0;
 	return call_submit(call, call->service->prepare);

@@ -7,10 +7,12 @@
 #ifndef SERVICE_CORE_FEATURE_H
 #define SERVICE_CORE_FEATURE_H
 
+#include "biomatch/v1/case_service.pb-c.h"
 #include "biomatch/v1/matching_service.pb-c.h"
 #include "call.h"
 
 struct claim;
+struct history;
 struct neighbourhoods;
 struct strictness;
 struct terms;
@@ -18,6 +20,7 @@ struct terms;
 /* A decision that an officer may have to look at. */
 struct referral {
 	enum policy_case kind;
+	int reason;                                 /* BM_E*; 0 for a duplicate */
 	const struct probe *probe;                  /* NULL for a face that is stored */
 	Biomatch__V1__Candidate *const *candidates; /* of a duplicate, or who fits better */
 	size_t n_candidates;
@@ -25,7 +28,7 @@ struct referral {
 	/* Who is to get a further face, or has applied; NULL for the subject of the request. */
 	const char *gallery, *subject;
 	const struct probe *photograph; /* that an applicant has brought; NULL for none */
-	const char *moved; /* the candidate's encounter that is to move; NULL for none */
+	const char *gallery_on_file;    /* if only another gallery has the subject; else NULL */
 };
 
 struct feature {
@@ -49,17 +52,16 @@ struct feature {
 	void (*call_settled)(struct service_call *call);
 	/* Any call, on any thread: its answer is about to be sent. error is 0 for a response. */
 	void (*call_ends)(struct service_call *call, int error);
-	/* It refers somebody. The outcome has its reason. */
+	/* It refers somebody. The case keeps the call's admission, if it has one. */
 	int (*call_refers)(struct service_call *call, const struct referral *referral);
-	/*
-	 * The same for a further face, which has a digest. If it was referred before, that case
-	 * counts, and *is_same is set if an officer has found it to be the subject's.
-	 */
-	int (*face_refers)(struct service_call *call, struct db_txn *txn,
-			   const struct referral *referral, struct bytes face, bool *is_same);
-	/* Returns BM_EEARLIER if a finding refers the subject at every gate. */
-	int (*subject_referred)(struct service_call *call, struct db_txn *txn, const char *gallery,
-				const char *subject);
+	/* Adds the wanted cases that name a subject to a list. */
+	int (*subject_cases)(struct service_call *call, struct db_txn *txn,
+			     const struct gallery_target *subject,
+			     bool (*wants)(const void *ctx, const Biomatch__V1__Case *message),
+			     const void *ctx, struct history **list);
+	/* Compare or VerifyDocument has decided. */
+	int (*document_compared)(struct service_call *call, const struct probe *capture,
+				 bool has_matched);
 
 	/*
 	 * Hooks of a verification, in order: policy has allowed it, it is decided, its entry is on

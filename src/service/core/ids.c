@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/text/spelling.h"
+#include "policy/galleries.h"
 #include "store/gallery/named.h"
 
 _Static_assert(GALLERY_SUBJECT_MAX == ID_RULE_ID_MAX, "a rule is for every subject id");
@@ -365,4 +366,22 @@ int ids_check_subject(struct service_call *call, struct db_txn *txn, const char 
 	if (!error && !is_known)
 		error = ids_is_enrolled(&place, subject, &is_known);
 	return error || is_known ? error : ids_check_free(&place, field, subject);
+}
+
+bool ids_next_sharing(struct service_call *call, struct db_txn *txn, const char *gallery,
+		      const char *subject, size_t *at, struct gallery_target *out, int *error)
+{
+	while (!*error && (out->gallery = policy_next_sharing(call->policy->policy, gallery, at))) {
+		struct ids_place place = {.call = call, .txn = txn, .gallery = out->gallery};
+
+		out->subject = subject;
+		if (out->gallery != gallery)
+			*error = gallery_ids(txn, out->gallery, &place.ids)
+					 ?: ids_resolve(&place, subject, &out->subject);
+		if (!*error && out->subject)
+			return true;
+		if (*error == BM_ENOGALLERY)
+			*error = 0;
+	}
+	return false;
 }

@@ -21,6 +21,12 @@ int ids_check_stored(struct service_call *call, struct db_txn *txn, const char *
 /* The same for a subject that may be new. No older subject may have the same normal form. */
 int ids_check_subject(struct service_call *call, struct db_txn *txn, const char *gallery,
 		      const char *field, const char *subject) BM_MUST_CHECK;
+/*
+ * Steps through a gallery and the others that share its ids, with the id as each of them writes it.
+ * *at begins at 0, or at 1 for the others alone. Returns false at the end, and if *error is set.
+ */
+bool ids_next_sharing(struct service_call *call, struct db_txn *txn, const char *gallery,
+		      const char *subject, size_t *at, struct gallery_target *out, int *error);
 /* The normal form of an id, to be wiped; "" if it has none. */
 int ids_normal_form(const struct id_rule *rule, const char *id,
 		    char out[GALLERY_SUBJECT_MAX + 1]) BM_MUST_CHECK;

@@ -77,18 +77,32 @@ struct probe {
 	struct face_report *report; /* NULL for a template */
 	enum face_verdict verdict;  /* of a capture's camera */
 	struct liveness liveness;
+	bool is_clear_attack;   /* by its camera, or far below the threshold */
 	enum fresh_cause stale; /* with the finding BM_ENOTFRESH */
 	const float *embedding; /* NULL where finding is set */
 	float recognisability;  /* of the embedding, 0..1 */
 	/* By the second model, once it decides; all zeros where it saw no such face. */
 	struct model_view second;
-	int finding;          /* 0, or BM_E* of the face */
-	int shortfall;        /* the finding of a poor picture that is compared all the same */
-	struct probe *frames; /* of a probe of several; the rest is then what they make */
+	struct model_view glimpse; /* of a capture that was looked at only for its case */
+	int finding;               /* 0, or BM_E* of the face */
+	int shortfall;             /* the finding of a poor picture that is compared all the same */
+	struct probe *frames;      /* of a probe of several; the rest is then what they make */
 	size_t n_frames;
 	size_t n_unread; /* frames after those, which were not needed and have only a hash */
 	unsigned weight; /* of a frame that was used */
 };
+
+/* Returns a probe's face by the call's pack, also if it is referred. It may have no embedding. */
+static inline struct model_view probe_face(const struct pack *pack, const struct probe *probe)
+{
+	const struct face_report *report = probe->report;
+
+	if (probe->embedding)
+		return (struct model_view){pack, probe->embedding, probe->recognisability};
+	if (!report || report->finding)
+		return probe->glimpse;
+	return (struct model_view){pack, report->embedding, report->recognisability};
+}
 
 /* Points to the frames of a probe, or to the probe itself, and returns their number. */
 static inline size_t probe_pictures(const struct probe *probe, const struct probe **first)

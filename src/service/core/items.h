@@ -11,6 +11,9 @@
 #define ITEM_NAME_LEN (GALLERY_ITEM_MAX + 1)
 /* Bytes of a pseudonym that stand for it in a name. */
 #define ITEM_KEY_BYTES 12
+/* The digits of a time in a name, and a hyphen with random digits. */
+#define ITEM_TIME_LEN   12
+#define ITEM_RANDOM_LEN 17
 
 /* Stores content under a name; its kind says what becomes of it with its n owners. */
 int items_put(const struct service *service, struct db_txn *txn, const char *name,
@@ -27,5 +30,13 @@ int items_get(const struct service *service, struct db_txn *txn, const char *nam
 bool items_have(struct db_txn *txn, const char *name);
 /* As gallery_next_item, for items that legal holds do not keep. */
 bool items_next(struct db_txn *txn, const char *prefix, char name[ITEM_NAME_LEN]);
+
+int items_name_random(char out[ITEM_RANDOM_LEN + 1]) BM_MUST_CHECK;
+/* Names an item that ends at a time. Such items are in the order of their ends. */
+void items_name_timed(const char *prefix, int64_t end_ms, const char *rest,
+		      char out[ITEM_NAME_LEN]);
+/* The two halves of a job that erases them. The list of prefixes ends with NULL. */
+bool items_have_ended(struct db_txn *txn, const char *const *prefixes);
+int items_erase_ended(struct job_step *step, const char *const *prefixes) BM_MUST_CHECK;
 
 #endif

@@ -23,6 +23,8 @@ struct service_call;
 struct outcome_change {
 	int (*apply)(struct service_call *call, struct db_txn *txn,
 		     const struct outcome_change *change);
+	/* Takes the change out of the response, so that the decision stands without it; or NULL. */
+	void (*forgo)(const struct outcome_change *change);
 };
 
 struct outcome {

@@ -171,13 +171,16 @@ int age_apply(struct service_call *call, const Biomatch__V1__Age *age, struct ag
 {
 	const struct policy_purpose *purpose = call->purpose;
 	const time_t now = clock_wall_ms() / 1000;
-	time_t born = now;
+	time_t born = age || !purpose->max_reference_age.n
+			      ? now
+			      : age_add_years(now, -2 * POLICY_MAX_AGE);
 	int error = age ? age_read_birth(call, age, now, &born) : 0;
 
 	*out = (struct age_limits){0};
-	if (error || !age)
+	if (error)
 		return error;
-	out->is_under_age = purpose->min_age && born > age_add_years(now, -(int)purpose->min_age);
+	out->is_under_age =
+		age && purpose->min_age && born > age_add_years(now, -(int)purpose->min_age);
 	if (purpose->max_reference_age.n)
 		out->max_reference_age_ms =
 			(now - age_earliest_capture(&purpose->max_reference_age, born, now)) * 1000;

@@ -22,7 +22,7 @@ struct age_limits {
  */
 bool age_read_zone(const char *zone, const Biomatch__V1__Age *stated, char out[AGE_DATE_SIZE]);
 
-/* Applies the call's purpose to an age. Without an age there are no limits. BM_EINVAL. */
+/* Applies the call's purpose to an age. Without one, the longest limit applies. BM_EINVAL. */
 int age_apply(struct service_call *call, const Biomatch__V1__Age *age,
 	      struct age_limits *out) BM_MUST_CHECK;
 

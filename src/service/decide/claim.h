@@ -11,6 +11,8 @@ struct claim {
 	struct terms terms;
 	const char *subject;
 	int64_t max_reference_age_ms; /* 0 for no limit */
+	const char *except;           /* an encounter that is not compared; or NULL */
+	bool with_set_aside;          /* inactive references are compared, too */
 
 	/* What came of it. */
 	struct strictness how;

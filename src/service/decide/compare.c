@@ -1,6 +1,6 @@
 #include "compare.h"
 
-#include "attempts.h"
+#include "applications.h"
 #include "base/clock.h"
 #include "face/pack/pack.h"
 #include "hint.h"
@@ -9,6 +9,7 @@
 #include "report.h"
 #include "service/core/feature.h"
 #include "service/core/times.h"
+#include "service/standing/attempts.h"
 
 int compare_prepare_age(struct service_call *call, const Biomatch__V1__Age *age,
 			const Google__Protobuf__Timestamp *captured_at, struct compare *compare)
@@ -30,6 +31,9 @@ int compare_allow(struct service_call *call, const char *purpose)
 {
 	int error = call_allow(call, purpose, NULL);
 
+	/* The match is stored for the enrolment, so a standby names its leader. */
+	if (!error && call->purpose->enrols_matched)
+		error = call_may_change(call);
 	return error || !call->purpose->morphs.gallery ? error : call_may_read(call);
 }
 
@@ -91,33 +95,17 @@ static int compare_face(struct service_call *call, struct faceworker *worker)
 	return compare_run(call, worker, call->state);
 }
 
-struct judgement compare_faces(const struct probe *probe, const struct probe *reference,
-			       const struct terms *terms, struct strictness *how)
-{
-	const struct neighbours_face faces[] = {{.template = probe->embedding},
-						{.template = reference->embedding}};
-	const float margin =
-		pack_margin(how->pack, probe->recognisability, reference->recognisability);
-	struct neighbourhoods neighbourhoods;
-	float score, deduction;
-
-	score = pack_score(how->pack, probe->embedding, reference->embedding, margin);
-	neighbourhoods_open(&neighbourhoods, terms, NULL, how);
-	deduction = neighbourhoods_deduct(&neighbourhoods, score, &faces[0], &faces[1]);
-	neighbourhoods_close(&neighbourhoods);
-	return match_judge(how, score, deduction, probe->recognisability,
-			   reference->recognisability);
-}
-
 /* The capture comes first, since it can be taken again. */
 static struct judgement compare_judge(const struct compare *compare, const struct terms *terms,
 				      struct strictness *how, bool *is_reference)
 {
 	const struct probe *probe = &compare->probe, *reference = &compare->reference;
 	const int too_old = compare->is_reference_too_old ? BM_ETOOOLD : 0;
+	const struct model_view live = probe_face(how->pack, probe),
+				given = probe_face(how->pack, reference);
 	struct judgement judged = probe->finding || reference->finding
 					  ? match_refer(reference->finding)
-					  : compare_faces(probe, reference, terms, how);
+					  : neighbourhoods_compare(&live, &given, terms, how);
 
 	match_name_shortfall(&judged, probe->shortfall ?: reference->shortfall);
 	match_overrule(&judged, age_finding(&compare->age, probe->finding ?: too_old));
@@ -131,7 +119,8 @@ static Biomatch__V1__HintKind compare_hint(const struct service_call *call,
 					   const struct compare *compare, bool is_reference,
 					   int finding)
 {
-	if (compare->morph.refers)
+	if (compare->morph.refers ||
+	    (is_reference && call->attempts.counted_as == POLICY_VERIFY_DOCUMENT))
 		return HINT(SEE_OFFICER);
 	return hint_choose(call, is_reference ? &compare->reference : &compare->probe, finding);
 }
@@ -142,6 +131,9 @@ static int compare_conclude(struct service_call *call, const struct compare *com
 {
 	int error = match_conclude(call, judged, outcome, &out->raw);
 
+	/* The score is not one with the subject of an enrolment. */
+	if (outcome->n_scores)
+		outcome->scores->gallery = outcome->scores->subject = NULL;
 	if (error || !compare->morph.refers)
 		return error;
 	out->raw = NULL;
@@ -158,6 +150,7 @@ int compare_decide(struct service_call *call, struct compare *compare, struct ou
 	struct judgement judged;
 	struct strictness how;
 	bool is_reference;
+	int error;
 
 	if (!out)
 		return BM_ENOMEM;
@@ -165,6 +158,9 @@ int compare_decide(struct service_call *call, struct compare *compare, struct ou
 		return strictness_refuse(call, &how, how.attempts);
 	judged = compare_judge(compare, &terms, &how, &is_reference);
 	morph_judge(call, &compare->morph, &judged);
+	error = applications_recall(call, compare, &judged, &out->case_id);
+	if (error)
+		return error;
 	if (judged.band && !compare->reference.shortfall)
 		FEATURES_CALL(call->service, reference_compared, call, &compare->reference);
 	call->times.match_ns += clock_monotonic_ns() - began;
@@ -190,12 +186,15 @@ int compare_decide(struct service_call *call, struct compare *compare, struct ou
 
 static int compare_answer(struct service_call *call, struct outcome *outcome)
 {
+	struct compare *compare = call->state;
 	Biomatch__V1__CompareResponse *out = NULL;
-	int error = compare_decide(call, call->state, outcome, &out);
+	int error = compare_decide(call, compare, outcome, &out);
 
-	if (out)
-		outcome->response = &out->base;
-	return error;
+	if (error || !out)
+		return error;
+	outcome->response = &out->base;
+	return FEATURES_ASK(call->service, document_compared, call, &compare->probe,
+			    out->decision == BIOMATCH__V1__DECISION__DECISION_MATCH);
 }
 
 const struct rpc compare_rpc = {

@@ -1,5 +1,5 @@
 /*
- * A capture against a picture that the caller brings: Compare, and VerifyDocument.
+ * A capture against a picture that the caller brings: Compare, VerifyDocument and Enrol.
  */
 #ifndef SERVICE_DECIDE_COMPARE_H
 #define SERVICE_DECIDE_COMPARE_H
@@ -24,9 +24,6 @@ int compare_prepare_age(struct service_call *call, const Biomatch__V1__Age *age,
 int compare_allow(struct service_call *call, const char *purpose) BM_MUST_CHECK;
 /* The face stage. The RPC's scan stage is search_galleries. */
 int compare_run(struct service_call *call, struct faceworker *worker, struct compare *compare);
-/* Whether two probes with templates show the same face. how is from strictness_of_comparison. */
-struct judgement compare_faces(const struct probe *probe, const struct probe *reference,
-			       const struct terms *terms, struct strictness *how);
 /* The answer, without a receipt, and what the audit log keeps of it. */
 int compare_decide(struct service_call *call, struct compare *compare, struct outcome *outcome,
 		   Biomatch__V1__CompareResponse **response);

@@ -1,14 +1,10 @@
 /*
- * Decisions about faces: Verify, Compare, VerifyDocument and Identify, with their attempts.
+ * Decisions about faces: Verify, Compare, VerifyDocument and Identify.
  *
  * Page: docs/integrate.md
- * Tests: loopback/service_test loopback/climb_test e2e/service_test e2e/naming_test e2e/fresh_test
+ * Tests: loopback/service_test e2e/service_test e2e/naming_test e2e/fresh_test
  */
-#include "attempt_counts.h"
-#include "attempts.h"
-#include "base/clock.h"
 #include "camera_faults.h"
-#include "face_counts.h"
 #include "fresh.h"
 #include "recent.h"
 #include "service/core/feature.h"
@@ -23,19 +19,12 @@ static const struct rpc *const rpcs[] = {
 
 static int decide_open(struct service *service)
 {
-	int error = attempt_counts_open(&service->attempts);
+	int error = recent_open(&service->recent);
 
-	if (!error)
-		error = face_counts_open(&service->face_counts);
-	if (!error)
-		error = recent_open(&service->recent);
 	if (!error)
 		error = camera_faults_open(&service->stale_endpoints);
 	if (!error)
 		error = camera_faults_open(&service->unjudged_cameras);
-	if (!error)
-		writer_listen_attempts(service->options.writer, attempts_count_shared,
-				       service->attempts);
 	return error;
 }
 
@@ -54,33 +43,17 @@ static const struct job heads_job = {
 	.step = decide_keep_heads,
 };
 
-static void decide_tick(struct service *service)
-{
-	face_counts_expire(service->face_counts, clock_monotonic_ns());
-}
-
 static void decide_close(struct service *service)
 {
-	writer_listen_attempts(service->options.writer, NULL, NULL);
-	attempt_counts_close(service->attempts);
-	face_counts_close(service->face_counts);
 	recent_close(service->recent);
 	camera_faults_close(service->stale_endpoints);
 	camera_faults_close(service->unjudged_cameras);
-}
-
-static void decide_settle(struct service_call *call)
-{
-	attempts_settle(call);
-	fresh_settle(call);
 }
 
 const struct feature decide_feature = {
 	.rpcs = rpcs,
 	.jobs = FEATURE_JOBS(&heads_job),
 	.open = decide_open,
-	.tick = decide_tick,
 	.close = decide_close,
-	.call_undone = attempts_return,
-	.call_settled = decide_settle,
+	.call_settled = fresh_settle,
 };

@@ -1,13 +1,9 @@
 /* VerifyDocument: passive authentication of a passport's chip, and the face on it. */
-#include "base/clock.h"
-#include "compare.h"
-#include "passport/passive.h"
-#include "watch/metrics/metrics.h"
+#include "document.h"
 
-struct verify_document {
-	struct compare compare;
-	struct passive_verdict verdict;
-};
+#include "base/clock.h"
+#include "service/core/feature.h"
+#include "watch/metrics/metrics.h"
 
 #define CHECK(name)   BIOMATCH__V1__DOCUMENT_CHECK__DOCUMENT_CHECK_##name
 #define FINDING(name) BIOMATCH__V1__DOCUMENT_FINDING__DOCUMENT_FINDING_##name
@@ -44,29 +40,40 @@ static const Biomatch__V1__DocumentResult results[] = {
 	[PASSIVE_NOT_AUTHENTIC] = BIOMATCH__V1__DOCUMENT_RESULT__DOCUMENT_RESULT_NOT_AUTHENTIC,
 };
 
+int document_prepare_chip(struct service_call *call, struct document *document, const char *dg2,
+			  const char *sod)
+{
+	const Biomatch__V1__Document *files = &document->files;
+	Biomatch__V1__Image image = BIOMATCH__V1__IMAGE__INIT;
+	Biomatch__V1__Probe reference = BIOMATCH__V1__PROBE__INIT;
+
+	if (!files->sod.len)
+		return call_fail(call, BM_EMISSING, sod, NULL);
+	if (files->sod.len > PASSIVE_MAX_SOD)
+		return call_fail(call, BM_ETOOBIG, sod, NULL);
+	call->request.input = (struct bytes){files->sod.data, files->sod.len};
+	image.data = files->dg2;
+	reference.kind_case = BIOMATCH__V1__PROBE__KIND_IMAGE;
+	reference.image = &image;
+	return probe_prepare(call, &reference, dg2, PROBE_GIVEN, &document->compare.reference);
+}
+
 static int document_prepare(struct service_call *call)
 {
 	const Biomatch__V1__VerifyDocumentRequest *request = (const void *)call->request.message;
-	struct verify_document *document = call->state;
-	Biomatch__V1__Image dg2 = BIOMATCH__V1__IMAGE__INIT;
-	Biomatch__V1__Probe reference = BIOMATCH__V1__PROBE__INIT;
+	struct document *document = call->state;
 	int error = compare_allow(call, request->purpose);
 
+	document->files = (Biomatch__V1__Document){.dg2 = request->dg2,
+						   .sod = request->sod,
+						   .dg1 = request->dg1,
+						   .captured_at = request->reference_captured_at};
+	document->age = request->age;
 	if (!error)
 		error = probe_prepare(call, request->probe, "probe", PROBE_CAPTURE,
 				      &document->compare.probe);
-	if (!error && !request->sod.len)
-		error = call_fail(call, BM_EMISSING, "sod", NULL);
-	if (!error && request->sod.len > PASSIVE_MAX_SOD)
-		error = call_fail(call, BM_ETOOBIG, "sod", NULL);
 	if (!error)
-		call->request.input = (struct bytes){request->sod.data, request->sod.len};
-	dg2.data = request->dg2;
-	reference.kind_case = BIOMATCH__V1__PROBE__KIND_IMAGE;
-	reference.image = &dg2;
-	if (!error)
-		error = probe_prepare(call, &reference, "dg2", PROBE_GIVEN,
-				      &document->compare.reference);
+		error = document_prepare_chip(call, document, "dg2", "sod");
 	return error ? error
 		     : compare_prepare_age(call, request->age, request->reference_captured_at,
 					   &document->compare);
@@ -76,9 +83,8 @@ static int document_prepare(struct service_call *call)
  * The date of birth of an authentic DG1 replaces a stated age. Any other DG1 counts only if no age
  * is stated, because it can then only add limits.
  */
-static int document_apply_birth(struct service_call *call, struct verify_document *document)
+static int document_apply_birth(struct service_call *call, struct document *document)
 {
-	const Biomatch__V1__VerifyDocumentRequest *request = (const void *)call->request.message;
 	struct passive_verdict *verdict = &document->verdict;
 	Biomatch__V1__Age age = BIOMATCH__V1__AGE__INIT;
 	char date[AGE_DATE_SIZE];
@@ -86,9 +92,9 @@ static int document_apply_birth(struct service_call *call, struct verify_documen
 
 	age.kind_case = BIOMATCH__V1__AGE__KIND_DATE_OF_BIRTH;
 	age.date_of_birth = date;
-	if ((verdict->result == PASSIVE_AUTHENTIC || !request->age) &&
-	    age_read_zone(verdict->birth, request->age, date))
-		error = compare_prepare_age(call, &age, request->reference_captured_at,
+	if ((verdict->result == PASSIVE_AUTHENTIC || !document->age) &&
+	    age_read_zone(verdict->birth, document->age, date))
+		error = compare_prepare_age(call, &age, document->files.captured_at,
 					    &document->compare);
 	bytes_wipe(verdict->birth, sizeof(verdict->birth));
 	bytes_wipe(date, sizeof(date));
@@ -100,10 +106,9 @@ static int document_apply_birth(struct service_call *call, struct verify_documen
  * audit log gets digests of what came in, but none of DG1: its few unknown characters could be
  * guessed.
  */
-static int document_face(struct service_call *call, struct faceworker *worker)
+static int document_authenticate(struct service_call *call, struct document *document)
 {
-	const Biomatch__V1__VerifyDocumentRequest *request = (const void *)call->request.message;
-	struct verify_document *document = call->state;
+	const Biomatch__V1__Document *request = &document->files;
 	struct passive_trust *trust = service_trust(call->service);
 	const struct passive_files files = {.sod = {request->sod.data, request->sod.len},
 					    .dg2 = {request->dg2.data, request->dg2.len},
@@ -112,9 +117,19 @@ static int document_face(struct service_call *call, struct faceworker *worker)
 			  : call_fail(call, BM_ECSCA, NULL, NULL);
 
 	passive_close(trust);
-	if (!error)
-		error = document_apply_birth(call, document);
+	return error ? error : document_apply_birth(call, document);
+}
+
+int document_run(struct service_call *call, struct faceworker *worker, struct document *document)
+{
+	const int error = document->files.sod.len ? document_authenticate(call, document) : 0;
+
 	return error ? error : compare_run(call, worker, &document->compare);
+}
+
+static int document_face(struct service_call *call, struct faceworker *worker)
+{
+	return document_run(call, worker, call->state);
 }
 
 static int document_add_remarks(struct service_call *call, uint32_t found,
@@ -155,30 +170,38 @@ static void document_count(struct service_call *call, const struct passive_verdi
 	}
 }
 
+int document_report(struct service_call *call, struct document *document,
+		    Biomatch__V1__DocumentVerdict **out)
+{
+	struct passive_verdict *verdict = &document->verdict;
+
+	*out = call_message(call, &biomatch__v1__document_verdict__descriptor);
+	if (!*out)
+		return BM_ENOMEM;
+	(*out)->authentic = verdict->result == PASSIVE_AUTHENTIC;
+	(*out)->result = results[verdict->result];
+	(*out)->finding = findings[verdict->finding].wire;
+	(*out)->country = verdict->country;
+	call->outcome.document = findings[verdict->finding].name;
+	document_count(call, verdict);
+	return document_add_remarks(call, verdict->findings, *out);
+}
+
 static int document_decide(struct service_call *call, struct outcome *outcome)
 {
-	struct verify_document *document = call->state;
-	const struct passive_verdict *verdict = &document->verdict;
+	struct document *document = call->state;
 	Biomatch__V1__VerifyDocumentResponse *out =
 		call_message(call, &biomatch__v1__verify_document_response__descriptor);
-	int error;
+	int error = out ? document_report(call, document, &out->document) : BM_ENOMEM;
 
-	if (!out)
-		return BM_ENOMEM;
-	out->document = call_message(call, &biomatch__v1__document_verdict__descriptor);
-	if (!out->document)
-		return BM_ENOMEM;
-	out->document->authentic = verdict->result == PASSIVE_AUTHENTIC;
-	out->document->result = results[verdict->result];
-	out->document->finding = findings[verdict->finding].wire;
-	out->document->country = document->verdict.country;
-	error = document_add_remarks(call, verdict->findings, out->document);
 	if (!error)
 		error = compare_decide(call, &document->compare, outcome, &out->face);
-	outcome->document = findings[verdict->finding].name;
+	if (error)
+		return error;
 	outcome->response = &out->base;
-	document_count(call, verdict);
-	return error;
+	return FEATURES_ASK(call->service, document_compared, call, &document->compare.probe,
+			    out->face->decision == BIOMATCH__V1__DECISION__DECISION_MATCH &&
+				    document->verdict.result != PASSIVE_NOT_AUTHENTIC);
 }
 
 const struct rpc verify_document_rpc = {
@@ -186,7 +209,7 @@ const struct rpc verify_document_rpc = {
 	.operation = POLICY_VERIFY_DOCUMENT,
 	.request = &biomatch__v1__verify_document_request__descriptor,
 	.audit = true,
-	.state_size = sizeof(struct verify_document),
+	.state_size = sizeof(struct document),
 	.prepare = document_prepare,
 	.face = document_face,
 	.scan = search_galleries,

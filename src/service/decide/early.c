@@ -1,10 +1,10 @@
 #include "early.h"
 
-#include "attempts.h"
 #include "frames.h"
 #include "fresh.h"
 #include "liveness.h"
 #include "naming.h"
+#include "service/standing/attempts.h"
 
 /* Which further frames a capture needs. */
 enum early_need { EARLY_NONE, EARLY_NEXT, EARLY_ALL };

@@ -1,5 +1,4 @@
 #include "identify.h"
-#include "attempts.h"
 #include "filter.h"
 #include "fresh.h"
 #include "hint.h"
@@ -8,6 +7,7 @@
 #include "report.h"
 #include "search.h"
 #include "service/core/times.h"
+#include "service/standing/attempts.h"
 
 struct identify {
 	struct probe probe;
@@ -208,7 +208,7 @@ static void identify_decide_attempts(struct service_call *call, const struct sea
 	const struct judgement referred = match_refer(finding);
 
 	if (search->probe->finding)
-		attempts_decide(call, &referred);
+		match_end_attempts(call, &referred);
 	for (size_t i = 0; !finding && i < search->n_found; i++)
 		attempts_match(call, search->found[i].gallery, search->found[i].candidate->subject);
 }

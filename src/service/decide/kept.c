@@ -6,9 +6,8 @@
 
 enum policy_keep kept_with_encounter(const struct service_call *call, const struct probe *probe)
 {
-	return requirements_stores(call) && probe->role == call->request.probes->role
-		       ? call->purpose->keep_image
-		       : POLICY_KEEP_NOTHING;
+	return requirements_stores_probe(call, probe) ? call->purpose->keep_image
+						      : POLICY_KEEP_NOTHING;
 }
 
 /* Frames that were not looked at have no best one, so the first picture stands for them. */
@@ -56,7 +55,7 @@ static void kept_draw_for_case(struct service_call *call, struct faceworker *wor
 	const int64_t now_ns = clock_monotonic_ns();
 	int error;
 
-	if (kept_with_case(call, probe) != POLICY_KEEP_PORTRAIT)
+	if (kept_with_case(call, probe) != POLICY_KEEP_PORTRAIT || probe->portrait.len)
 		return;
 	error = kept_draw(call, worker, now_ns + (call->client.deadline_ns - now_ns) / 2, probe);
 	if (error && error != BM_ENOFACE)
@@ -70,22 +69,42 @@ int kept_draw_for_write(struct service_call *call, struct faceworker *worker, st
 		return 0;
 	if (kept_with_encounter(call, probe) == POLICY_KEEP_PORTRAIT)
 		return kept_draw(call, worker, call->client.deadline_ns, probe);
-	kept_draw_for_case(call, worker, probe);
+	if (requirements_stores_probe(call, probe))
+		kept_draw_for_case(call, worker, probe);
 	return 0;
+}
+
+static bool kept_is_unseen(const struct probe *probe)
+{
+	return !probe->report && kept_source(probe)->picture.len;
+}
+
+/* A capture without attempts is not compared, but it must not join the case of another face. */
+static void kept_glimpse(struct service_call *call, struct faceworker *worker, struct probe *probe)
+{
+	const struct probe *source = kept_source(probe);
+	const int64_t now_ns = clock_monotonic_ns();
+	struct probe seen = {.report = call_alloc(call, sizeof(*seen.report))};
+
+	if (seen.report &&
+	    !faceworker_run_in(worker, source->picture.data, source->picture.len, 0, source->region,
+			       now_ns + (call->client.deadline_ns - now_ns) / 2, seen.report))
+		probe->glimpse = probe_face(call->pack, &seen);
 }
 
 static void kept_draw_all_for_case(struct service_call *call, struct faceworker *worker)
 {
-	for (struct probe *probe = call->request.probes; probe; probe = probe->next)
+	for (struct probe *probe = call->request.probes; probe; probe = probe->next) {
+		if (kept_is_unseen(probe))
+			kept_glimpse(call, worker, probe);
 		kept_draw_for_case(call, worker, probe);
+	}
 }
 
 void kept_ask_for_case(struct service_call *call)
 {
-	if (requirements_stores(call))
-		return;
 	for (const struct probe *probe = call->request.probes; probe; probe = probe->next) {
-		if (kept_with_case(call, probe) == POLICY_KEEP_PORTRAIT)
+		if (kept_with_case(call, probe) == POLICY_KEEP_PORTRAIT || kept_is_unseen(probe))
 			call->draw = kept_draw_all_for_case;
 	}
 }

@@ -7,12 +7,14 @@
 #include "camera_faults.h"
 #include "face/pack/pack.h"
 #include "service/core/feature.h"
+#include "service/standing/attempts.h"
 #include "watch/metrics/metrics.h"
 
 /* A score is taken to be at least so far from 0 and 1, so that its log odds are finite. */
 #define LIVENESS_SUREST 1e-6
 /*
- * A frame is clearly live this far above the threshold, in log odds. An honest frame of a video
+ * A face is clearly live this far above the threshold, in log odds, and a clear attack this far
+ * below. An honest frame of a video
  * is within about half of that of its capture's mean.
  */
 #define LIVENESS_CLEARANCE 2.0
@@ -108,6 +110,16 @@ static enum liveness_result liveness_judge(const struct service_call *call,
 						: liveness_compare(&probe->liveness);
 }
 
+/*
+ * Guidance says whether liveness can be judged, but not how. If Analyse takes a passport's
+ * photograph, its answer is the decision, and counts as an attempt instead.
+ */
+static bool liveness_is_withheld(const struct service_call *call)
+{
+	return call->rpc->operation == POLICY_ANALYSE && attempts_guard_liveness(call) &&
+	       !call->purpose->portrait;
+}
+
 void liveness_look(const struct service_call *call, struct probe *probe)
 {
 	struct liveness *liveness = &probe->liveness;
@@ -119,7 +131,9 @@ void liveness_look(const struct service_call *call, struct probe *probe)
 	liveness->by_camera |= probe->verdict > FACE_VERDICT_LIVE;
 	liveness->score = probe->report->liveness;
 	liveness->result = liveness_judge(call, probe);
-	if (probe->verdict == FACE_VERDICT_ATTACK)
+	if (liveness->result >= LIVENESS_LIVE && liveness_is_withheld(call))
+		liveness->result = LIVENESS_UNSEEN;
+	else if (probe->verdict == FACE_VERDICT_ATTACK)
 		probe->finding = BM_EATTACK;
 	else if (!probe->finding && liveness->result != LIVENESS_LIVE &&
 		 liveness_is_required(call, probe))
@@ -183,8 +197,15 @@ bool liveness_refuses(const struct service_call *call, const struct probe *probe
 
 int liveness_decide(struct service_call *call, struct probe *probe)
 {
+	const struct liveness *liveness = &probe->liveness;
+
 	if (!probe->finding && liveness_refuses(call, probe))
 		probe_refer(probe, BM_EATTACK);
+	probe->is_clear_attack =
+		probe->finding == BM_EATTACK &&
+		(liveness->by_camera ||
+		 liveness_log_odds(liveness->score) <
+			 liveness_log_odds(liveness->threshold) - LIVENESS_CLEARANCE);
 	return probe->finding == BM_EATTACK && liveness_rejects(call)
 		       ? call_fail(call, BM_EATTACK, probe->field, NULL)
 		       : 0;

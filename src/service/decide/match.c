@@ -5,9 +5,10 @@
 #include "face/pack/pack.h"
 #include "store/gallery/models.h"
 
-#include "attempts.h"
+#include "liveness.h"
 #include "probe.h"
 #include "service/core/feature.h"
+#include "service/standing/attempts.h"
 
 /* The searches that target_fmr limits. A check for duplicates would only miss more by it. */
 #define MATCH_FLOORED (1u << POLICY_IDENTIFY | 1u << POLICY_IDENTIFY_STORED | 1u << POLICY_WALK)
@@ -295,10 +296,38 @@ Biomatch__V1__MatchBasis *match_basis(struct service_call *call, const struct st
 	return out;
 }
 
+/* The answer says whether a face looks live, whatever its reason, so an attack must not try for
+ * free. */
+static bool match_hides_attack(const struct service_call *call)
+{
+	for (const struct probe *probe = call->request.probes; probe; probe = probe->next) {
+		if (probe->finding && probe->liveness.result == LIVENESS_ATTACK &&
+		    (probe->stale || (liveness_refuses(call, probe) && !probe->report->finding)))
+			return true;
+	}
+	return false;
+}
+
+/* A referral is free unless it says that a score or a liveness was too low. */
+static bool match_is_free(const struct service_call *call, const struct judgement *judged)
+{
+	if (judged->finding == BM_EUNCERTAIN || judged->finding == BM_EOTHERFITS)
+		return false;
+	return judged->band ? judged->score >= judged->threshold : !match_hides_attack(call);
+}
+
+void match_end_attempts(struct service_call *call, const struct judgement *judged)
+{
+	if (judged->decision == BIOMATCH__V1__DECISION__DECISION_MATCH)
+		attempts_end(call, ATTEMPT_FORGOTTEN);
+	else
+		attempts_end(call, match_is_free(call, judged) ? ATTEMPT_RETURNED : ATTEMPT_STAYS);
+}
+
 int match_conclude(struct service_call *call, const struct judgement *judged,
 		   struct outcome *outcome, Biomatch__V1__RawScore **raw)
 {
-	attempts_decide(call, judged);
+	match_end_attempts(call, judged);
 	outcome->verdict = decision_text(judged->decision);
 	outcome->reason = judged->finding;
 	if (!judged->band)

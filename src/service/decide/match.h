@@ -119,6 +119,8 @@ const char *decision_text(Biomatch__V1__Decision decision);
 /* What was compared, and how strictly, also in the outcome; NULL when memory is out. */
 Biomatch__V1__MatchBasis *match_basis(struct service_call *call, const struct strictness *how,
 				      uint64_t compared, struct outcome *outcome);
+/* A match deletes the call's counts of attempts, and a call that compared nothing returns them. */
+void match_end_attempts(struct service_call *call, const struct judgement *judged);
 /* Room in the outcome of a comparison: for its score, and for that of a rival. */
 #define MATCH_SCORES 2
 /* After match_basis: enters a call's one comparison in its attempts and its outcome. */

@@ -216,6 +216,9 @@ static int morph_search(struct service_call *call, struct gallery_snapshot *snap
 
 	if (call->search == &pass.check->search)
 		call->search = NULL;
+	/* Admission may have found a face unreadable since this search was planned. */
+	if (pass.check->capture->finding || pass.check->photograph->finding)
+		return 0;
 	if (error == BM_ENOGALLERY) {
 		call->error = (struct wire_error){0};
 		return 0;
@@ -252,9 +255,13 @@ void morph_judge(struct service_call *call, struct morph_check *check, struct ju
 		call->service->options.metrics, METRICS_MORPH_CHECKS,
 		(const char *[]){call->purpose->name, check->has_gallery ? result : "NO_GALLERY"},
 		1);
-	check->refers = check->partner || judged->finding;
-	if (!check->refers)
-		return;
+	if (check->partner || judged->finding)
+		morph_doubt(check, judged);
+}
+
+void morph_doubt(struct morph_check *check, struct judgement *judged)
+{
+	check->refers = true;
 	judged->decision = BIOMATCH__V1__DECISION__DECISION_REFER;
 	judged->finding = BM_EUNCERTAIN;
 	judged->band = BIOMATCH__V1__SCORE_BAND__SCORE_BAND_BELOW;
@@ -268,6 +275,7 @@ int morph_refer(struct service_call *call, const struct morph_check *check, stru
 	Biomatch__V1__Candidate partner = BIOMATCH__V1__CANDIDATE__INIT, *partners = &partner;
 	const struct referral referral = {
 		.kind = POLICY_CASE_UNCERTAIN,
+		.reason = found ? BM_EMORPH : BM_EUNCERTAIN,
 		.probe = check->capture,
 		.photograph = check->photograph,
 		.gallery = gallery,
@@ -283,5 +291,7 @@ int morph_refer(struct service_call *call, const struct morph_check *check, stru
 		outcome->scores[outcome->n_scores++] = (struct outcome_score){
 			gallery, found->subject, found->score, found->deduction};
 	}
-	return check->has_gallery ? FEATURES_ASK(call->service, call_refers, call, &referral) : 0;
+	return check->has_gallery && !**case_id
+		       ? FEATURES_ASK(call->service, call_refers, call, &referral)
+		       : 0;
 }

@@ -28,7 +28,9 @@ void morph_plan(struct service_call *call, struct morph_check *check, const stru
  * sets refers if an officer has to decide. The endpoint then gets no score, and SEE_OFFICER.
  */
 void morph_judge(struct service_call *call, struct morph_check *check, struct judgement *judged);
-/* Where refers is set: adds the partner to the outcome, which has room, and opens the case. */
+/* Refers the comparison in the same way. */
+void morph_doubt(struct morph_check *check, struct judgement *judged);
+/* Where refers is set: adds the partner to the outcome, and opens a case if it has none yet. */
 int morph_refer(struct service_call *call, const struct morph_check *check, struct outcome *outcome,
 		char **case_id) BM_MUST_CHECK;
 

@@ -1,7 +1,8 @@
 #include "naming.h"
 
 #include "base/clock.h"
-#include "service/core/feature.h"
+#include "policy/galleries.h"
+#include "service/standing/standing.h"
 #include "store/gallery/lookalikes.h"
 
 struct contest {
@@ -58,6 +59,13 @@ static int naming_check_rivals(struct claim *claim, struct gallery_snapshot *sna
 	return error;
 }
 
+int naming_judge(struct claim *claim, struct gallery_snapshot *snapshot,
+		 const struct gallery_info *gallery, const struct model_view *view)
+{
+	return claim_decide(claim, snapshot, gallery, view)
+		       ?: naming_check_rivals(claim, snapshot, gallery, NULL);
+}
+
 /* The search has chosen the model, and has compared the candidate already. */
 static int naming_adopt(struct claim *claim, struct gallery_snapshot *snapshot,
 			const struct gallery_info *gallery, const struct search *search)
@@ -73,14 +81,17 @@ static int naming_adopt(struct claim *claim, struct gallery_snapshot *snapshot,
 static int naming_check_referred(struct service_call *call, struct gallery_snapshot *snapshot,
 				 const struct gallery_info *gallery, struct claim *claim)
 {
+	const enum batch_priority priority = call->purpose->priority;
+	const bool is_office = policy_standing(call->policy->policy, gallery->name)
+				       ? priority == BATCH_BULK
+				       : priority != BATCH_LANE;
 	int error;
 
-	if (claim->judged.finding ||
-	    (call->rpc->operation == POLICY_IDENTIFY && call->purpose->priority != BATCH_LANE) ||
+	if (claim->judged.finding || (call->rpc->operation == POLICY_IDENTIFY && is_office) ||
 	    call->rpc->operation == POLICY_IDENTIFY_STORED)
 		return 0;
-	error = FEATURES_ASK(call->service, subject_referred, call, gallery_snapshot_txn(snapshot),
-			     gallery->name, claim->subject);
+	error = standing_check(call, gallery_snapshot_txn(snapshot), gallery->name, claim->subject,
+			       0);
 	if (error != BM_EEARLIER)
 		return error;
 	match_overrule(&claim->judged, error);

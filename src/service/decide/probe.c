@@ -2,7 +2,6 @@
 
 #include <math.h>
 
-#include "attempts.h"
 #include "base/clock.h"
 #include "face/pack/pack.h"
 #include "frames.h"
@@ -14,6 +13,7 @@
 #include "requirements.h"
 #include "service/core/packs.h"
 #include "service/core/telemetry.h"
+#include "service/standing/attempts.h"
 
 /* What the second model sees, too, once it decides. */
 #define PROBE_BY_BOTH                                                                              \
@@ -276,7 +276,8 @@ int probe_look_again(struct service_call *call, struct probe *probe)
 	struct face_report *report;
 	struct fusion *fusion;
 
-	if (!call->second || probe->finding || !(1u << call->rpc->operation & PROBE_BY_BOTH))
+	if (!call->second || probe->finding || probe != call->request.probes ||
+	    !(1u << call->rpc->operation & PROBE_BY_BOTH))
 		return 0;
 	report = call_alloc(call, sizeof(*report));
 	fusion = call_alloc(call, sizeof(*fusion));
@@ -405,20 +406,39 @@ int probe_read(struct service_call *call, struct probe *inputs, size_t n)
 	return error;
 }
 
+/* A face without attempts is not told how live it looks, either. */
+static int probe_take_attempt(struct service_call *call, struct probe *capture)
+{
+	const int error = attempts_take_face(call, capture);
+
+	if (!call->attempts.wait_ms)
+		return error;
+	probe_refer(capture, BM_EATTEMPTS);
+	for (size_t i = 0; attempts_guard_liveness(call) && i <= capture->n_frames; i++) {
+		struct probe *picture = i ? &capture->frames[i - 1] : capture;
+
+		picture->liveness.result = LIVENESS_UNSEEN;
+		picture->finding = BM_EATTEMPTS;
+	}
+	return error;
+}
+
 int probe_conclude(struct service_call *call, struct faceworker *worker, struct probe *probe)
 {
-	int error;
+	int error, rejection;
 
 	fresh_sift(call, probe);
 	error = probe->n_frames ? frames_fuse(call, probe) : 0;
 	if (error)
 		return error;
-	error = liveness_decide(call, probe);
+	rejection = liveness_decide(call, probe);
 	liveness_count(call, "", probe);
-	if (!error)
+	if (!rejection)
 		error = fresh_check(call, probe);
 	if (!error && probe->role == PROBE_CAPTURE)
-		error = attempts_take_face(call, probe);
+		error = probe_take_attempt(call, probe);
+	if (!error && !call->attempts.wait_ms)
+		error = rejection;
 	return error ? error : kept_draw_for_write(call, worker, probe);
 }
 

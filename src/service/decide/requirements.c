@@ -17,7 +17,7 @@ static const struct quality *requirements_minima(const struct service_call *call
 {
 	static const struct quality nothing;
 
-	return probe->role == PROBE_CAPTURE || requirements_stores(call)
+	return probe->role == PROBE_CAPTURE || requirements_stores_probe(call, probe)
 		       ? &call->purpose->min_quality
 		       : &nothing;
 }
@@ -54,6 +54,11 @@ bool requirements_stores(const struct service_call *call)
 	return call->rpc->operation == POLICY_ENROL || call->rpc->operation == POLICY_UPDATE;
 }
 
+bool requirements_stores_probe(const struct service_call *call, const struct probe *probe)
+{
+	return requirements_stores(call) && probe->role == call->request.probes->role;
+}
+
 /* Whether the picture is stored, or Analyse is asked if it could be. */
 static bool requirements_may_store(const struct service_call *call)
 {
@@ -67,7 +72,9 @@ unsigned requirements_rules(const struct service_call *call, const struct probe 
 
 	return (purpose->one_face || requirements_asks_portrait(call, probe) ? FACE_ALONE : 0) |
 	       (purpose->one_face && probe->role == PROBE_CAPTURE ? FACE_NO_COPIES : 0) |
-	       (purpose->keep_image == POLICY_KEEP_FILE && requirements_may_store(call)
+	       (purpose->keep_image == POLICY_KEEP_FILE && requirements_may_store(call) &&
+				(probe->role == PROBE_CAPTURE ||
+				 requirements_stores_probe(call, probe))
 			? FACE_STORED
 			: 0);
 }
@@ -95,7 +102,7 @@ static bool requirements_tolerates(const struct service_call *call, const struct
 		return false;
 	if (operation == POLICY_ANALYSE)
 		return shortfall == BM_ELOWQUALITY && !call->purpose->portrait;
-	return shortfall == BM_ELOWQUALITY || !requirements_stores(call) ||
+	return shortfall == BM_ELOWQUALITY || !requirements_stores_probe(call, probe) ||
 	       gate->certain - probe->recognisability <=
 		       REQUIREMENTS_USELESS * (gate->certain - gate->probe);
 }

@@ -16,6 +16,8 @@ unsigned requirements_wanted(const struct service_call *call, const struct probe
 bool requirements_asks_portrait(const struct service_call *call, const struct probe *probe);
 /* Whether the call stores its capture as a reference. */
 bool requirements_stores(const struct service_call *call);
+/* Whether it stores this probe or frame. That is its first, and not one that it compares with. */
+bool requirements_stores_probe(const struct service_call *call, const struct probe *probe);
 /* The rules for further faces in the picture, FACE_*. They are the same for every call. */
 unsigned requirements_rules(const struct service_call *call, const struct probe *probe);
 /*

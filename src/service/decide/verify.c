@@ -1,6 +1,5 @@
 /* The Verify RPC: compares a probe with the claimed identity (1:1). */
 #include "age.h"
-#include "attempts.h"
 #include "base/clock.h"
 #include "claim.h"
 #include "early.h"
@@ -10,6 +9,7 @@
 #include "report.h"
 #include "service/core/feature.h"
 #include "service/core/names.h"
+#include "service/standing/attempts.h"
 
 struct verify {
 	struct probe probe;
@@ -177,13 +177,15 @@ static int verify_answer(struct service_call *call, struct verify *verify, struc
 	return error;
 }
 
-/* Where an officer has to look and none may stand by. */
+/* Where an officer has to look and none may stand by. That includes the last NO_MATCH. */
 static int verify_refer(struct service_call *call, struct verify *verify, char **case_id)
 {
-	const int finding = verify->claim.judged.finding;
+	const int finding =
+		verify->claim.judged.finding ?: (attempts_use_last(call) ? BM_EATTEMPTS : 0);
 	Biomatch__V1__Candidate rival = BIOMATCH__V1__CANDIDATE__INIT, *rivals = &rival;
 	const struct referral referral = {
 		.kind = finding == BM_EUNCERTAIN ? POLICY_CASE_UNCERTAIN : POLICY_CASE_REFER,
+		.reason = finding,
 		.probe = &verify->probe,
 		.candidates = &rivals,
 		.n_candidates = finding == BM_EOTHERFITS,

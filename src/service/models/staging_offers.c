@@ -1,6 +1,7 @@
 /* The hooks by which calls give their pictures and templates to the second model. */
 #include <stdlib.h>
 
+#include "service/admission/admission.h"
 #include "staging_job.h"
 
 /* Bytes of pictures that wait at most: of verifications, which are a sample, and of enrolments. */
@@ -184,7 +185,12 @@ void staging_offer_reference(struct service_call *call, const struct probe *prob
 	const struct staging_offer offer = {
 		.encounter = call->outcome.encounter ?: call->request.encounter, .probe = probe};
 
-	if (!probe->second.pack)
+	if (probe->second.pack || !call->service->staging)
+		return;
+	/* A verdict has only the kept picture, which the walk finds. */
+	if (!probe->report && call->admission->picture.len)
+		staging_miss(call->service->staging);
+	else
 		staging_offer(call, &offer);
 }
 

@@ -1,36 +1,34 @@
-/* The Enrol RPC: checks a face, and adds it to a gallery as an encounter of a subject. */
-#include "application.h"
+/*
+ * The Enrol RPC: checks a face, and has it admitted as an encounter of a subject.
+ *
+ * The request may bring a second picture, which is compared first. With a document, the capture is
+ * stored. With a capture, the photograph that the applicant has brought is stored.
+ */
 #include "base/clock.h"
-#include "biomatch/v1/enrolment_service.pb-c.h"
-#include "encounter_facts.h"
-#include "face/pack/pack.h"
-#include "further.h"
-#include "newest.h"
+#include "service/admission/admission.h"
+#include "service/admission/encounter_facts.h"
+#include "service/core/allow.h"
 #include "service/core/feature.h"
-#include "service/core/names.h"
-#include "service/core/times.h"
+#include "service/decide/document.h"
 #include "service/decide/hint.h"
-#include "service/decide/kept.h"
-#include "service/decide/probe.h"
 #include "service/decide/report.h"
-#include "service/decide/search.h"
-#include "service/decide/sieve.h"
+#include "service/standing/attempts.h"
 #include "store/changes/requests.h"
-#include "store/db/db.h"
 
 _Static_assert(POLICY_MAX_CANDIDATES <= REQUESTS_MAX_OWNERS, "each may own an answer");
 
 struct enrol {
-	struct probe reference;
-	struct application application;
-	struct search search;  /* the duplicate check */
-	struct probe searched; /* the reference, as that check sees it */
-	struct gallery_encounter encounter;
+	struct admission write;
+	struct document document; /* one of its two probes is the face to be stored */
+	Biomatch__V1__CompareResponse *comparison; /* NULL without a second picture */
+	Biomatch__V1__DocumentVerdict *chip;
+	int finding; /* about the pictures */
 };
 
 static int enrol_prepare_encounter(struct service_call *call, const Biomatch__V1__Encounter *from,
-				   struct gallery_encounter *to)
+				   struct admission *write)
 {
+	struct gallery_encounter *to = &write->encounter;
 	int64_t now = clock_wall_ms();
 	int error = 0;
 
@@ -39,13 +37,66 @@ static int enrol_prepare_encounter(struct service_call *call, const Biomatch__V1
 	to->expires_ms = GALLERY_NEVER;
 	if (from)
 		error = encounter_facts_read(call, from, now, to);
-	return error ? error : encounter_facts_limit(call, now, to);
+	if (to->captured_ms < now)
+		write->probe->age_ms = now - to->captured_ms;
+	return error ? error : encounter_facts_limit(call, &write->targets->rules, now, to);
 }
 
-static int enrol_prepare(struct service_call *call)
+static int enrol_prepare_document(struct service_call *call, const Biomatch__V1__Document *from,
+				  struct document *document)
 {
-	Biomatch__V1__EnrolRequest *request = (void *)call->request.message;
-	struct enrol *enrol = call->state;
+	const bool has_chip = from->dg2.len || from->sod.len || from->dg1.len;
+	int error;
+
+	if (has_chip == (from->picture != NULL))
+		return call_fail(call, BM_EINVAL, "document", "set either picture, or dg2 and sod");
+	document->files = *from;
+	call->attempts.counted_as = has_chip ? POLICY_VERIFY_DOCUMENT : POLICY_COMPARE;
+	error = allow_operation(call, call->attempts.counted_as, NULL);
+	if (error)
+		return error;
+	return has_chip ? document_prepare_chip(call, document, "document.dg2", "document.sod")
+			: probe_prepare(call, from->picture, "document.picture", PROBE_GIVEN,
+					&document->compare.reference);
+}
+
+static int enrol_prepare_capture(struct service_call *call, const Biomatch__V1__Probe *from,
+				 struct compare *compare)
+{
+	/* Otherwise a photograph would get past a purpose that wants to store live faces. */
+	if (!call->purpose->morphs.gallery)
+		return call_fail(call, BM_EDENIED, "capture",
+				 "only a purpose with morphs takes a capture beside the picture");
+	call->attempts.counted_as = POLICY_COMPARE;
+	return probe_prepare(call, from, "capture", PROBE_CAPTURE, &compare->probe);
+}
+
+static int enrol_prepare_pictures(struct service_call *call, struct enrol *enrol)
+{
+	const Biomatch__V1__EnrolRequest *request = (const void *)call->request.message;
+	struct document *document = &enrol->document;
+	int error =
+		probe_prepare(call, request->reference, "reference",
+			      request->capture ? PROBE_GIVEN : PROBE_CAPTURE, enrol->write.probe);
+
+	if (error || !(request->capture || request->document))
+		return error;
+	if (request->capture && request->document)
+		return call_fail(call, BM_EINVAL, "capture",
+				 "with a document, the capture is the reference; leave this unset");
+	document->age = request->age;
+	error = request->capture ? enrol_prepare_capture(call, request->capture, &document->compare)
+				 : enrol_prepare_document(call, request->document, document);
+	if (!error)
+		error = compare_prepare_age(call, request->age, document->files.captured_at,
+					    &document->compare);
+	return error || !enrol->write.targets->rules.has_standing
+		       ? error
+		       : attempts_take_subject(call, request->gallery, request->subject_id);
+}
+
+static int enrol_allow(struct service_call *call, const Biomatch__V1__EnrolRequest *request)
+{
 	int error = call_check_text(call, "gallery", request->gallery, 1, GALLERY_NAME_MAX);
 
 	if (!error)
@@ -57,320 +108,201 @@ static int enrol_prepare(struct service_call *call)
 	if (!error && request->refuse_duplicates && !call->purpose->max_candidates)
 		error = call_fail(call, BM_EDENIED, "refuse_duplicates",
 				  "the purpose allows no duplicate check");
-	if (!error)
-		error = call_check_request_id(call, request->request_id);
-	if (!error)
-		error = enrol_prepare_encounter(call, request->encounter, &enrol->encounter);
-	if (!error)
-		error = probe_prepare(call, request->reference, "reference",
-				      request->capture ? PROBE_GIVEN : PROBE_CAPTURE,
-				      &enrol->reference);
-	if (!error)
-		error = application_prepare(call, request->capture, &enrol->reference,
-					    &enrol->application);
-	if (error)
-		return error;
-	if (enrol->encounter.captured_ms < enrol->encounter.enrolled_ms)
-		enrol->reference.age_ms =
-			enrol->encounter.enrolled_ms - enrol->encounter.captured_ms;
-	enrol->search = (struct search){
-		.names = &request->gallery,
-		.n_names = 1,
-		.field = "gallery",
-		.max_candidates = call->purpose->max_candidates,
-		.other_than = request->subject_id,
-	};
-	call->search = request->refuse_duplicates || call->purpose->duplicate_check ? &enrol->search
-										    : NULL;
-	return 0;
+	return error ? error : call_check_request_id(call, request->request_id);
 }
 
-/*
- * Skips the duplicate search for a known subject, if the request does not ask for the search and
- * the purpose requires it only for new subjects.
- */
-static int enrol_spare_known(struct service_call *call)
+static int enrol_prepare(struct service_call *call)
 {
 	const Biomatch__V1__EnrolRequest *request = (const void *)call->request.message;
-	struct gallery_faces has;
-	struct db_txn txn;
-	int error;
+	struct enrol *enrol = call->state;
+	struct compare *compare = &enrol->document.compare;
+	int error = enrol_allow(call, request);
 
-	if (request->refuse_duplicates ||
-	    call->purpose->duplicate_check != POLICY_CHECK_NEW_SUBJECTS)
-		return 0;
-	error = db_begin_read(call->service->options.db, &txn);
 	if (error)
 		return error;
-	error = further_load(call, &txn, request->gallery, call->request.subject, &has);
-	db_abort(&txn);
-	if (!error && has.n)
-		call->search = NULL;
-	/* The write may yet correct a damaged subject. */
-	return error == BM_ECORRUPT ? 0 : error;
+	enrol->write = (struct admission){.kind = WRITE_KIND(ENROL),
+					  .gallery = request->gallery,
+					  .subject = request->subject_id,
+					  .probe = request->capture ? &compare->reference
+								    : &compare->probe,
+					  .asks_search = request->refuse_duplicates,
+					  .needs_match = call->purpose->enrols_matched &&
+							 !request->capture && !request->document,
+					  .verdict = "CREATED"};
+	error = admission_prepare(call, &enrol->write);
+	if (!error)
+		error = enrol_prepare_encounter(call, request->encounter, &enrol->write);
+	return error ? error : enrol_prepare_pictures(call, enrol);
 }
 
-/*
- * A poor picture must not get a face past the check for duplicates. So a shortfall of quality does
- * not raise the threshold of that search, and an unreadable face is referred.
- */
-static void enrol_plan_search(struct service_call *call, struct enrol *enrol)
+static bool enrol_compares(const struct service_call *call)
 {
-	struct probe *reference = &enrol->reference;
-
-	if (call->search && !reference->finding && reference->shortfall == BM_EUNRECOGNISABLE)
-		probe_refer(reference, BM_EUNRECOGNISABLE);
-	if (reference->finding)
-		call->search = NULL;
-	enrol->searched = *reference;
-	if (reference->shortfall == BM_ELOWQUALITY)
-		enrol->searched.recognisability = reference->report->recognisability;
-	enrol->search.probe = &enrol->searched;
+	return call->request.probes->next;
 }
 
 static int enrol_face(struct service_call *call, struct faceworker *worker)
 {
 	struct enrol *enrol = call->state;
-	int error = probe_run(call, worker, &enrol->reference);
+	const struct compare *compare = &enrol->document.compare;
+	const int error = enrol_compares(call) ? document_run(call, worker, &enrol->document)
+					       : probe_run(call, worker, enrol->write.probe);
 
-	if (!error && !enrol->reference.finding)
-		error = enrol_spare_known(call);
-	enrol_plan_search(call, enrol);
-	return error ? error : application_face(call, worker, &enrol->application);
+	if (error || compare->probe.finding || compare->reference.finding)
+		return error;
+	return admission_face(call, worker);
+}
+
+/* An officer decides an uncertain comparison, and also the last attempt that has failed. */
+static int enrol_refer_comparison(struct service_call *call, struct enrol *enrol)
+{
+	const struct compare *compare = &enrol->document.compare;
+	const struct referral referral = {.kind = POLICY_CASE_UNCERTAIN,
+					  .reason = enrol->finding,
+					  .probe = &compare->probe,
+					  .photograph = &compare->reference,
+					  .case_id = &enrol->comparison->case_id};
+
+	if (*enrol->comparison->case_id || !enrol->comparison->band ||
+	    (enrol->finding != BM_EUNCERTAIN && !attempts_use_last(call)))
+		return 0;
+	return FEATURES_ASK(call->service, call_refers, call, &referral);
 }
 
 static int enrol_vet(struct service_call *call, struct outcome *outcome)
 {
-	(void)outcome;
-	return application_decide(call, &((struct enrol *)call->state)->application);
-}
-
-/*
- * A duplicate that was deleted since the search does not count, and one that it kept out of the
- * list may: then everything is searched again.
- */
-static int enrol_check_found(struct service_call *call, struct db_txn *txn, struct search *search)
-{
-	struct gallery_encounter encounter;
-	int error = 0;
-
-	for (size_t i = 0; !error && i < search->n_found; i++) {
-		const struct gallery_candidate *candidate = search->found[i].candidate;
-
-		error = gallery_encounter_in(call->service->options.store, txn, search->names[0],
-					     candidate->subject, candidate->encounter, &encounter);
-		if (!error && (encounter.inactive || encounter.expires_ms <= clock_wall_ms()))
-			error = BM_ENOREFERENCE;
-	}
-	if (error != BM_ENOREFERENCE && error != BM_ENOENCOUNTER)
-		return error;
-	search->n_found = 0;
-	search->compared = search->next_row = 0;
-	return 0;
-}
-
-/*
- * What was enrolled between the search and this transaction is searched now:
- * every such row is at or above next_row, and no other write can come between.
- */
-static int enrol_search_newcomers(struct service_call *call, struct db_txn *txn,
-				  struct search *search)
-{
-	struct gallery_search how = {
-		.probe = search->probe->embedding,
-		.dim = call->pack->dim,
-		.digest = call->pack->digest,
-		.recognisability = search->probe->recognisability,
-		.threshold = search->how.threshold,
-		.now_ms = clock_wall_ms(),
-		.other_than = search->other_than,
-		.from_row = search->next_row,
-		.arena = &call->arena,
-	};
-	struct sieve sieve;
+	struct enrol *enrol = call->state;
 	int error;
 
-	sieve_open(&sieve, call, &search->galleries[0], &search->how);
-	how.max_candidates = sieve_room(&sieve, search->max_candidates);
-	gallery_identify_in(call->service->options.store, txn, search->names[0], &how);
-	error = sieve_apply_in(&sieve, txn, &how, search->max_candidates);
-	sieve_close(&sieve);
-	return error ? error : search_merge(call, search, search->names[0], &how.result);
+	enrol->finding = enrol->write.probe->finding;
+	if (!enrol_compares(call))
+		return 0;
+	error = compare_decide(call, &enrol->document.compare, outcome, &enrol->comparison);
+	if (!error && enrol->document.files.sod.len)
+		error = document_report(call, &enrol->document, &enrol->chip);
+	if (error)
+		return error;
+	if (enrol->chip && !enrol->chip->authentic) {
+		/* A verdict about the faces must not store what the chip does not allow. */
+		enrol->finding = BM_EUNTRUSTED;
+		enrol->comparison->case_id = (char *)(uintptr_t) "";
+		outcome->case_id = NULL;
+		outcome->change = NULL;
+		return 0;
+	}
+	if (enrol->comparison->decision == BIOMATCH__V1__DECISION__DECISION_NO_MATCH)
+		enrol->finding = BM_EDIFFERS;
+	else if (!enrol->finding)
+		enrol->finding = outcome->reason;
+	return enrol_refer_comparison(call, enrol);
 }
 
-static int enrol_add_candidates(struct service_call *call, struct db_txn *txn,
-				const struct search *search)
+/* The remembered answer is erased with the people whom it is about. */
+static int enrol_own_answer(struct service_call *call, struct db_txn *txn,
+			    const struct admission *write)
 {
-	struct requests_owner *owners = call_alloc(call, search->n_found * sizeof(*owners));
+	const struct admission_result *result = &write->result;
+	struct requests_owner *owners =
+		call_alloc(call, (result->n_candidates + 1) * sizeof(*owners));
 	int error = owners ? 0 : BM_ENOMEM;
 
-	for (size_t i = 0; !error && i < search->n_found; i++)
+	call->job.n_owners = 0;
+	for (size_t i = 0; !error && i < result->n_candidates; i++)
 		error = encounter_facts_add_owner(call, txn, owners,
-						  search->found[i].candidate->subject,
-						  search->found[i].candidate->encounter);
-	return error;
+						  result->candidates[i]->subject_id,
+						  result->candidates[i]->encounter_id);
+	if (error || result->n_candidates)
+		return error;
+	return encounter_facts_add_owner(call, txn, owners, write->subject,
+					 result->encounter ?: "");
 }
 
-static int enrol_put(struct service_call *call, struct db_txn *txn, struct outcome *outcome,
-		     Biomatch__V1__EnrolResponse *out)
+static int enrol_answer_referred(struct service_call *call, const struct enrol *enrol, int finding,
+				 Biomatch__V1__EnrolResponse *out)
 {
-	const Biomatch__V1__EnrolRequest *request = (const void *)call->request.message;
-	struct enrol *enrol = call->state;
-	struct gallery_outcome *made = call_alloc(call, sizeof(*made));
-	struct requests_owner *owner = call_alloc(call, sizeof(*owner));
-	struct gallery_change change = {
-		.kind = GALLERY_PUT,
-		.gallery = request->gallery,
-		.subject = request->subject_id,
-		.encounter = enrol->encounter,
-		.embedding = enrol->reference.embedding,
-		.dim = call->pack->dim,
-		.digest = call->pack->digest,
-		.now_ms = clock_wall_ms(),
-		.supersede = call->purpose->supersede,
-	};
-	int error;
+	const Biomatch__V1__CompareResponse *compared =
+		finding == enrol->finding ? enrol->comparison : NULL;
+	const struct probe *capture = &enrol->document.compare.probe, *stored = enrol->write.probe;
 
-	if (!made || !owner)
-		return BM_ENOMEM;
-	error = gallery_apply(call->service->options.store, txn, &change, made);
-	if (!error && call->purpose->keep_image)
-		error = encounter_facts_keep_image(call, txn, &change, made->encounter,
-						   kept_for_encounter(call, &enrol->reference));
-	if (!error)
-		error = FEATURES_ASK(call->service, reference_stored, call, txn, &change,
-				     made->encounter, &enrol->reference);
-	if (!error)
-		error = encounter_facts_add_owner(call, txn, owner, request->subject_id,
-						  made->encounter);
-	if (error)
-		return call_fail(call, error, NULL, NULL);
-	out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED;
-	out->encounter_id = made->encounter;
-	out->image_kept = call->purpose->keep_image;
-	if (change.supersede)
-		out->superseded = outcome->erased = made->encounters;
-	outcome->encounter = made->encounter;
-	outcome->verdict = "CREATED";
-	return hint_advise_renewal(call, &enrol->reference, &out->renew, &out->hint);
-}
-
-static int enrol_refuse_duplicate(struct service_call *call, struct db_txn *txn,
-				  struct outcome *outcome, Biomatch__V1__EnrolResponse *out)
-{
-	const struct enrol *enrol = call->state;
-	int error = search_candidates(call, &enrol->search, outcome, &out->candidates);
-	const struct referral referral = {.kind = POLICY_CASE_DUPLICATE,
-					  .probe = &enrol->reference,
-					  .candidates = out->candidates,
-					  .n_candidates = enrol->search.n_found,
-					  .case_id = &out->case_id};
-
-	out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_DUPLICATE;
-	out->n_candidates = enrol->search.n_found;
-	outcome->verdict = "DUPLICATE";
-	if (!error)
-		error = enrol_add_candidates(call, txn, &enrol->search);
-	return error ? error : FEATURES_ASK(call->service, call_refers, call, &referral);
-}
-
-static int enrol_refer(struct service_call *call, int finding, struct outcome *outcome,
-		       Biomatch__V1__EnrolResponse *out)
-{
-	const struct enrol *enrol = call->state;
-
+	call->outcome.verdict = "REFER";
 	out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_REFER;
-	out->reason = report_reason(finding);
-	outcome->verdict = "REFER";
-	outcome->reason = finding;
-	out->hint = hint_make(call, hint_choose(call, &enrol->reference, finding));
+	out->reason = report_reason(finding == BM_EMORPH ? BM_EUNCERTAIN : finding);
+	out->reason_is_capture = stored != capture && !stored->finding &&
+				 (finding == capture->finding || finding == capture->shortfall);
+	if (compared && compared->reason == out->reason && !stored->finding)
+		out->hint = compared->hint;
+	else if (finding == BM_EDIFFERS && stored == capture)
+		out->hint = hint_make(call, HINT(LOOK_AT_CAMERA));
+	else
+		out->hint = hint_make(call, hint_choose(call, stored, finding));
+	if (compared)
+		out->case_id = compared->case_id;
+	if (*out->case_id)
+		out->hint = hint_make(call, HINT(SEE_OFFICER));
 	return out->hint ? 0 : BM_ENOMEM;
 }
 
-/* Compares the new encounter with what the subject has. */
-static int enrol_check_subject(struct service_call *call, struct db_txn *txn,
-			       Biomatch__V1__EnrolResponse *out)
+static int enrol_answer(struct service_call *call, const struct enrol *enrol, int finding,
+			Biomatch__V1__EnrolResponse *out)
 {
-	const struct enrol *enrol = call->state;
-	struct gallery_faces has;
-	const struct further further = {.has = &has,
-					.probe = &enrol->reference,
-					.differs = &out->faces_differ,
-					.case_id = &out->case_id};
-	int error =
-		further_load(call, txn, call->request.galleries[0], call->request.subject, &has);
+	const struct admission_result *result = &enrol->write.result;
 
-	if (!error && !has.n && call->purpose->duplicate_check && !call->search)
-		error = call_fail(call, BM_EBUSY, NULL,
-				  "the subject was deleted meanwhile, and needs the duplicate "
-				  "check; try again");
-	if (!error && gallery_faces_find(&has, enrol->encounter.id))
-		error = BM_EEXISTS;
-	if (!error)
-		error = further_check(call, txn, &further);
-	return error ? error : newest_check(call, &has, &enrol->encounter);
+	out->case_id = result->case_id;
+	if (finding == BM_EDUPLICATE) {
+		call->outcome.verdict = "DUPLICATE";
+		call->outcome.reason = 0;
+		out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_DUPLICATE;
+		out->candidates = result->candidates;
+		out->n_candidates = call->purpose->max_candidates ? result->n_candidates : 0;
+		return 0;
+	}
+	if (finding)
+		return enrol_answer_referred(call, enrol, finding, out);
+	out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED;
+	out->encounter_id = result->encounter;
+	out->image_kept = call->purpose->keep_image;
+	out->superseded = result->superseded;
+	out->faces_differ = result->faces_differ;
+	return hint_advise_renewal(call, enrol->write.probe, &out->renew, &out->hint);
 }
 
-static int enrol_admit(struct service_call *call, struct db_txn *txn, struct outcome *outcome,
-		       Biomatch__V1__EnrolResponse *out)
+/* The entry has the basis of the search, unless its score is that of a comparison. */
+static int enrol_report(struct service_call *call, const struct enrol *enrol,
+			Biomatch__V1__EnrolResponse *out)
 {
-	struct enrol *enrol = call->state;
-	struct requests_owner *owner = call_alloc(call, sizeof(*owner));
-	int error, finding;
+	const struct search *search = &enrol->write.targets->search;
+	const bool has_candidates = !enrol->finding && search->n_found;
+	struct outcome unused;
 
-	enrol->encounter.recognisability = enrol->reference.recognisability;
-	finding = owner ? enrol_check_subject(call, txn, out) : BM_ENOMEM;
-	if (finding != BM_EFACESDIFFER && finding != BM_ENEWER) {
-		error = finding ? finding : encounter_facts_check_room(call);
-		return error ? error : enrol_put(call, txn, outcome, out);
-	}
-	/* The answer is about the subject, and is erased with it. */
-	error = encounter_facts_add_owner(call, txn, owner, call->request.subject, "");
-	return error ? error : enrol_refer(call, finding, outcome, out);
+	if (search->compared)
+		out->basis = match_basis(call, &search->how, search->compared,
+					 has_candidates || !call->outcome.n_scores ? &call->outcome
+										   : &unused);
+	if (enrol->write.probe->role == PROBE_GIVEN)
+		out->capture = enrol->comparison->probe;
+	else
+		out->comparison = enrol->comparison;
+	out->document = enrol->chip;
+	out->probe = probe_report(call, enrol->write.probe);
+	out->times = report_times(call);
+	return !out->probe || !out->times || (search->compared && !out->basis) ? BM_ENOMEM : 0;
 }
 
 static int enrol_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
-	struct enrol *enrol = call->state;
-	struct search *search = &enrol->search;
+	const struct enrol *enrol = call->state;
 	Biomatch__V1__EnrolResponse *out =
 		call_message(call, &biomatch__v1__enrol_response__descriptor);
-	int error = names_check_subject(call, txn, "subject_id", call->request.subject);
+	const int finding = out ? admission_apply(call, txn, enrol->finding) : BM_ENOMEM;
+	int error = 0;
 
-	if (error)
-		return error;
-	if (!out)
-		return BM_ENOMEM;
+	if (!out || (finding && finding != enrol->finding && !admission_refers(finding)))
+		return finding;
 	outcome->response = &out->base;
-	if (enrol->reference.finding) {
-		error = enrol_refer(call, enrol->reference.finding, outcome, out);
-	} else if (!enrol->application.judged.finding) {
-		if (call->search)
-			error = enrol_check_found(call, txn, search);
-		if (!error && call->search)
-			error = enrol_search_newcomers(call, txn, search);
-		if (!error && !search->n_found)
-			error = enrol_admit(call, txn, outcome, out);
-		if (!error && search->n_found)
-			error = enrol_refuse_duplicate(call, txn, outcome, out);
-	}
-	if (error)
-		return error;
-	if (search->compared)
-		out->basis = match_basis(call, &search->how, search->compared, outcome);
-	out->probe = probe_report(call, &enrol->reference);
-	out->times = report_times(call);
-	return !out->probe || !out->times || (search->compared && !out->basis)
-		       ? BM_ENOMEM
-		       : application_answer(call, &enrol->application, outcome, out);
-}
-
-static void enrol_settle(struct service_call *call)
-{
-	const struct enrol *enrol = call->state;
-
-	if (call->outcome.encounter && !call->job.repeated)
-		FEATURES_CALL(call->service, reference_settled, call, &enrol->reference);
+	if (!finding || !enrol->write.probe->finding)
+		error = enrol_own_answer(call, txn, &enrol->write);
+	if (!error)
+		error = enrol_answer(call, enrol, finding, out);
+	return error ? error : enrol_report(call, enrol, out);
 }
 
 const struct rpc enrol_rpc = {
@@ -385,6 +317,6 @@ const struct rpc enrol_rpc = {
 	.scan_alike = search_alike,
 	.decide = enrol_vet,
 	.apply = enrol_apply,
-	.settle = enrol_settle,
+	.settle = admission_settle,
 	.shared = true,
 };

@@ -2,7 +2,7 @@
 #include "base/clock.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "face/pack/pack.h"
-#include "further.h"
+#include "mixed.h"
 #include "service/core/times.h"
 #include "service/decide/match.h"
 
@@ -112,9 +112,10 @@ static int subject_faces_differ(struct service_call *call, protobuf_c_boolean *o
 
 	if (error)
 		return error;
-	error = further_load(call, &txn, call->request.galleries[0], call->request.subject, &faces);
+	error = gallery_faces(call->service->options.store, &txn, call->request.galleries[0],
+			      call->request.subject, &call->arena, &faces);
 	db_abort(&txn);
-	*out = !error && further_differing(&faces);
+	*out = !error && mixed_faces(&faces);
 	return error;
 }
 

@@ -1,6 +1,6 @@
 /* Subjects of a gallery that have the faces of several people, or an id that breaks its rule. */
 #include "base/clock.h"
-#include "further.h"
+#include "mixed.h"
 #include "service/core/ids.h"
 #include "service/decide/match.h"
 #include "subject.h"
@@ -96,7 +96,7 @@ static int check_next(struct service_call *call, struct arena *arena)
 		return error;
 	if (!has_rule || !strcmp(normal, next.id))
 		normal = NULL;
-	differing = further_differing(&faces);
+	differing = mixed_faces(&faces);
 	return differing || normal ? check_add(call, next.id, &faces, differing, normal) : 0;
 }
 

@@ -1,96 +1,41 @@
 /* Encounters that go to other subjects and other galleries. */
-#include "base/clock.h"
-#include "encounter_facts.h"
-#include "further.h"
-#include "newest.h"
-#include "service/core/allow.h"
-#include "service/core/feature.h"
-#include "service/core/ids.h"
-#include "service/core/names.h"
-#include "service/decide/match.h"
+#include "service/admission/admission.h"
 #include "subject.h"
 
 /* Galleries that are looked at in one go. */
 #define MOVE_PAGE 64
 
 /* The audit log names the subject that gets something, too, also where policy denies it. */
-static int move_prepare(struct service_call *call, const char *subject, char *const *target_subject)
+static int move_prepare(struct service_call *call, struct admission asked)
 {
+	struct admission *write = call->state;
 	int error =
-		call_check_text(call, "target_subject_id", *target_subject, 1, GALLERY_SUBJECT_MAX);
+		call_check_text(call, "target_subject_id", asked.subject, 1, GALLERY_SUBJECT_MAX);
 
 	if (error)
 		return error;
-	call->request.subjects = (const char *const *)target_subject;
+	*write = asked;
+	call->request.subjects = (const char *const *)&write->subject;
 	call->request.n_subjects = 1;
 	error = subject_prepare(call);
-	if (!error && !strcmp(subject, *target_subject))
-		error = call_fail(call, BM_EINVAL, "target_subject_id",
-				  "the two subjects are the same");
-	return error;
-}
-
-/* Compares what is moved or copied with what its target has; from gets the subject that it leaves.
- */
-static int move_check(struct service_call *call, struct db_txn *txn,
-		      const struct gallery_change *change, struct gallery_faces *from,
-		      protobuf_c_boolean *differs)
-{
-	const char *only = *change->encounter.id ? change->encounter.id : NULL;
-	struct gallery_faces has;
-	const struct further further = {
-		.has = &has, .from = from, .encounter = only, .differs = differs};
-	const struct gallery_encounter *moved;
-	int error = further_load(call, txn, change->gallery, change->subject, from);
-
-	if (!error)
-		error = further_load(call, txn, change->to.gallery, change->to.subject, &has);
-	for (size_t i = 0; !error && i < from->n; i++) {
-		const char *id = from->encounters[i].id;
-
-		if ((!only || !strcmp(only, id)) && gallery_faces_find(&has, id))
-			error = BM_EEXISTS;
-	}
-	if (!error)
-		error = further_check(call, txn, &further);
-	if (error || !only || from->is_held || strcmp(change->gallery, change->to.gallery) != 0)
+	if (error)
 		return error;
-	moved = gallery_faces_find(from, only);
-	return moved ? newest_check(call, &has, moved) : 0;
+	if (!strcmp(write->source, write->subject))
+		return call_fail(call, BM_EINVAL, "target_subject_id",
+				 "the two subjects are the same");
+	strcpy(write->encounter.id, call->request.encounter ?: "");
+	return admission_prepare(call, write);
 }
 
-static int move_make(struct service_call *call, struct db_txn *txn,
-		     const struct gallery_change *change, struct gallery_outcome *made)
+static int move_apply(struct service_call *call, struct db_txn *txn, uint32_t *encounters,
+		      protobuf_c_boolean *differs, uint32_t *superseded)
 {
-	const int error = gallery_apply(call->service->options.store, txn, change, made);
+	const struct admission_result *result = &call->admission->result;
+	const int error = admission_apply(call, txn, 0);
 
-	if (!error && change->to.gallery)
-		FEATURES_CALL(call->service, references_move, call, change);
-	return error;
-}
-
-static int move_apply(struct service_call *call, struct db_txn *txn, struct gallery_change *change,
-		      uint32_t *encounters, protobuf_c_boolean *differs, uint32_t *superseded)
-{
-	const bool is_merge = change->kind == GALLERY_MERGE;
-	struct gallery_outcome made = {0};
-	struct gallery_faces from;
-	int error;
-
-	change->now_ms = clock_wall_ms();
-	error = encounter_facts_check_room(call);
-	if (!error && change->to.subject && strcmp(change->to.subject, change->subject) != 0)
-		error = names_check_subject(call, txn, "target_subject_id", change->to.subject);
-	if (!error)
-		error = move_check(call, txn, change, &from, differs);
-	if (!error)
-		error = move_make(call, txn, change, &made);
-	if (!error)
-		error = newest_keep(call, txn, change->to.subject,
-				    is_merge ? from.encounters
-					     : gallery_faces_find(&from, change->encounter.id),
-				    is_merge ? from.n : 1, superseded);
-	*encounters = made.encounters;
+	*encounters = result->encounters;
+	*differs = result->faces_differ;
+	*superseded = result->superseded;
 	return error == BM_EEXISTS ? call_fail(call, error, "target_subject_id",
 					       "the target has an encounter of the same id")
 				   : error;
@@ -100,28 +45,22 @@ static int move_encounter_prepare(struct service_call *call)
 {
 	const Biomatch__V1__MoveEncounterRequest *request = (const void *)call->request.message;
 
-	return move_prepare(call, request->subject_id, &request->target_subject_id);
+	return move_prepare(call, (struct admission){.kind = WRITE_KIND(MOVE),
+						     .gallery = request->gallery,
+						     .subject = request->target_subject_id,
+						     .source = request->subject_id});
 }
 
 static int move_encounter_apply(struct service_call *call, struct db_txn *txn,
 				struct outcome *outcome)
 {
-	const Biomatch__V1__MoveEncounterRequest *request = (const void *)call->request.message;
 	Biomatch__V1__MoveEncounterResponse *out =
 		call_message(call, &biomatch__v1__move_encounter_response__descriptor);
-	struct gallery_change change = {
-		.kind = GALLERY_MOVE,
-		.gallery = request->gallery,
-		.subject = request->subject_id,
-		.to = {request->gallery, request->target_subject_id},
-	};
 
 	if (!out)
 		return BM_ENOMEM;
-	strcpy(change.encounter.id, request->encounter_id);
 	outcome->response = &out->base;
-	return move_apply(call, txn, &change, &out->encounters_left, &out->faces_differ,
-			  &out->superseded);
+	return move_apply(call, txn, &out->encounters_left, &out->faces_differ, &out->superseded);
 }
 
 const struct rpc move_encounter_rpc = {
@@ -131,6 +70,7 @@ const struct rpc move_encounter_rpc = {
 	.request = &biomatch__v1__move_encounter_request__descriptor,
 	.audit = true,
 	.shared = true,
+	.state_size = sizeof(struct admission),
 	.prepare = move_encounter_prepare,
 	.apply = move_encounter_apply,
 };
@@ -139,27 +79,22 @@ static int merge_subjects_prepare(struct service_call *call)
 {
 	const Biomatch__V1__MergeSubjectsRequest *request = (const void *)call->request.message;
 
-	return move_prepare(call, request->subject_id, &request->target_subject_id);
+	return move_prepare(call, (struct admission){.kind = WRITE_KIND(MERGE),
+						     .gallery = request->gallery,
+						     .subject = request->target_subject_id,
+						     .source = request->subject_id});
 }
 
 static int merge_subjects_apply(struct service_call *call, struct db_txn *txn,
 				struct outcome *outcome)
 {
-	const Biomatch__V1__MergeSubjectsRequest *request = (const void *)call->request.message;
 	Biomatch__V1__MergeSubjectsResponse *out =
 		call_message(call, &biomatch__v1__merge_subjects_response__descriptor);
-	struct gallery_change change = {
-		.kind = GALLERY_MERGE,
-		.gallery = request->gallery,
-		.subject = request->subject_id,
-		.to = {request->gallery, request->target_subject_id},
-	};
 
 	if (!out)
 		return BM_ENOMEM;
 	outcome->response = &out->base;
-	return move_apply(call, txn, &change, &out->encounters_moved, &out->faces_differ,
-			  &out->superseded);
+	return move_apply(call, txn, &out->encounters_moved, &out->faces_differ, &out->superseded);
 }
 
 const struct rpc merge_subjects_rpc = {
@@ -169,24 +104,10 @@ const struct rpc merge_subjects_rpc = {
 	.request = &biomatch__v1__merge_subjects_request__descriptor,
 	.audit = true,
 	.shared = true,
+	.state_size = sizeof(struct admission),
 	.prepare = merge_subjects_prepare,
 	.apply = merge_subjects_apply,
 };
-
-struct spread {
-	char **others; /* galleries of the purpose that the request does not list */
-	size_t n_others;
-};
-
-static bool spread_lists(const Biomatch__V1__UpdateEncounterGalleriesRequest *request,
-			 const char *gallery)
-{
-	for (size_t i = 0; i < request->n_galleries; i++) {
-		if (!strcmp(request->galleries[i], gallery))
-			return true;
-	}
-	return false;
-}
 
 static int spread_check_gallery(struct service_call *call,
 				const Biomatch__V1__UpdateEncounterGalleriesRequest *request,
@@ -207,6 +128,7 @@ static int spread_check_gallery(struct service_call *call,
 static int spread_prepare(struct service_call *call)
 {
 	Biomatch__V1__UpdateEncounterGalleriesRequest *request = (void *)call->request.message;
+	struct admission *write = call->state;
 	int error = subject_prepare(call);
 
 	if (!error && !request->n_galleries)
@@ -219,17 +141,25 @@ static int spread_prepare(struct service_call *call)
 	/* The log knows a subject by another name in each gallery. */
 	call->request.subjects = (const char *const *)&request->subject_id;
 	call->request.n_subjects = 1;
-	return error;
+	if (error)
+		return error;
+	*write = (struct admission){.kind = WRITE_KIND(COPY),
+				    .gallery = request->gallery,
+				    .subject = request->subject_id,
+				    .source = request->subject_id,
+				    .galleries = request->galleries,
+				    .n_galleries = request->n_galleries};
+	strcpy(write->encounter.id, request->encounter_id);
+	return admission_prepare(call, write);
 }
 
 static int spread_add_other(struct service_call *call, const char *gallery)
 {
-	const Biomatch__V1__UpdateEncounterGalleriesRequest *request =
-		(const void *)call->request.message;
-	struct spread *spread = call->state;
+	struct admission *spread = call->state;
 	size_t n = spread->n_others;
 
-	if (!policy_has_gallery(call->purpose, gallery) || spread_lists(request, gallery))
+	if (!policy_has_gallery(call->purpose, gallery) ||
+	    case_lists(spread->galleries, spread->n_galleries, gallery))
 		return 0;
 	/* Room is doubled at every power of two. */
 	if (!(n & (n - 1))) {
@@ -270,150 +200,22 @@ static int spread_read(struct service_call *call, struct outcome *outcome)
 	return error;
 }
 
-static int spread_has(struct service_call *call, struct db_txn *txn, const char *gallery, bool *has)
-{
-	const Biomatch__V1__UpdateEncounterGalleriesRequest *request =
-		(const void *)call->request.message;
-	struct gallery_encounter found;
-	int error = gallery_encounter_in(call->service->options.store, txn, gallery,
-					 request->subject_id, request->encounter_id, &found);
-
-	*has = !error;
-	return error == BM_ENOREFERENCE || error == BM_ENOENCOUNTER ? 0 : error;
-}
-
-static int spread_change(struct service_call *call, struct db_txn *txn,
-			 enum gallery_change_kind kind, char *gallery, char *to)
-{
-	const Biomatch__V1__UpdateEncounterGalleriesRequest *request =
-		(const void *)call->request.message;
-	struct gallery_change change = {
-		.kind = kind,
-		.gallery = gallery,
-		.subject = request->subject_id,
-		.to = {to, request->subject_id},
-		.now_ms = clock_wall_ms(),
-	};
-	struct gallery_outcome made;
-	int error;
-
-	strcpy(change.encounter.id, request->encounter_id);
-	error = move_make(call, txn, &change, &made);
-	if (error == BM_EMODEL)
-		return call_failf(call, error, "galleries",
-				  "gallery %.64s holds templates of another model", to);
-	return error;
-}
-
-/* Whether the subject may get the encounter in another gallery. */
-static int spread_check(struct service_call *call, struct db_txn *txn, const char *gallery,
-			protobuf_c_boolean *differs)
-{
-	const struct call_request *request = &call->request;
-	struct gallery_change change = {.gallery = request->galleries[0],
-					.subject = request->subject,
-					.to = {gallery, request->subject}};
-	struct gallery_faces from;
-	int error = ids_check_subject(call, txn, gallery, "galleries", request->subject);
-
-	strcpy(change.encounter.id, request->encounter);
-	return error ? error : move_check(call, txn, &change, &from, differs);
-}
-
-/*
- * Copies the encounter to each gallery where it is missing. To the last one it moves where it is
- * not to stay: so its holds do not keep it from leaving.
- */
-static int spread_add(struct service_call *call, struct db_txn *txn, bool *moved,
-		      Biomatch__V1__UpdateEncounterGalleriesResponse *out)
-{
-	const Biomatch__V1__UpdateEncounterGalleriesRequest *request =
-		(const void *)call->request.message;
-	bool has, stays = spread_lists(request, request->gallery);
-	int error = 0;
-
-	for (size_t i = 0; !error && i < request->n_galleries; i++) {
-		error = spread_has(call, txn, request->galleries[i], &has);
-		if (!error && !has)
-			out->added[out->n_added++] = request->galleries[i];
-	}
-	for (size_t i = 0; !error && i < out->n_added; i++)
-		error = spread_check(call, txn, out->added[i], &out->faces_differ);
-	if (!error && out->n_added)
-		error = encounter_facts_check_room(call);
-	*moved = !stays && out->n_added;
-	for (size_t i = 0; !error && i < out->n_added; i++)
-		error = spread_change(call, txn,
-				      *moved && i + 1 == out->n_added ? GALLERY_MOVE : GALLERY_COPY,
-				      request->gallery, out->added[i]);
-	return error;
-}
-
-/* It need not be a copy: another picture may have been enrolled there under the same ids. */
-static int spread_delete(struct service_call *call, struct db_txn *txn, char *gallery)
-{
-	const int error = allow_operation(call, POLICY_DELETE, NULL);
-
-	return error ? error : spread_change(call, txn, GALLERY_DELETE_ENCOUNTER, gallery, NULL);
-}
-
-static int spread_remove(struct service_call *call, struct db_txn *txn, bool moved,
-			 Biomatch__V1__UpdateEncounterGalleriesResponse *out)
-{
-	const struct spread *spread = call->state;
-	struct call_request *request = &call->request;
-	bool has;
-	int error = 0;
-
-	for (size_t i = 0; !error && i < spread->n_others; i++) {
-		char *gallery = spread->others[i];
-		bool is_source = !strcmp(gallery, request->galleries[0]);
-
-		error = spread_has(call, txn, gallery, &has);
-		if (!error && has)
-			error = spread_delete(call, txn, gallery);
-		if (error || (!has && !(is_source && moved)))
-			continue;
-		out->removed[out->n_removed++] = gallery;
-		/* The log names every gallery that was changed. */
-		if (!is_source && request->n_galleries == CALL_MAX_GALLERIES)
-			return call_fail(call, BM_ELIMIT, "galleries",
-					 "the encounter is in too many galleries to leave them at "
-					 "once");
-		if (!is_source)
-			request->galleries[request->n_galleries++] = gallery;
-	}
-	return error;
-}
-
 static int spread_apply(struct service_call *call, struct db_txn *txn, struct outcome *outcome)
 {
-	const Biomatch__V1__UpdateEncounterGalleriesRequest *request =
-		(const void *)call->request.message;
-	const struct spread *spread = call->state;
+	const struct admission_result *result = &call->admission->result;
 	Biomatch__V1__UpdateEncounterGalleriesResponse *out =
 		call_message(call, &biomatch__v1__update_encounter_galleries_response__descriptor);
-	struct gallery_encounter source;
-	bool moved;
-	int error;
+	const int error = out ? admission_apply(call, txn, 0) : BM_ENOMEM;
 
-	if (!out)
-		return BM_ENOMEM;
+	if (error)
+		return error;
 	outcome->response = &out->base;
-	out->added = call_alloc(call, request->n_galleries * sizeof(*out->added));
-	out->removed = call_alloc(call, (spread->n_others + 1) * sizeof(*out->removed));
-	if (!out->added || !out->removed)
-		return BM_ENOMEM;
-	error = gallery_encounter_in(call->service->options.store, txn, request->gallery,
-				     request->subject_id, request->encounter_id, &source);
-	if (!error)
-		error = spread_add(call, txn, &moved, out);
-	if (!error)
-		error = spread_remove(call, txn, moved, out);
-	outcome->erased = (uint32_t)out->n_removed;
-	outcome->left_galleries = out->removed;
-	outcome->n_left_galleries = out->n_removed;
-	return error;
+	out->added = result->added;
+	out->n_added = result->n_added;
+	out->removed = result->removed;
+	out->n_removed = result->n_removed;
+	out->faces_differ = result->faces_differ;
+	return 0;
 }
 
 const struct rpc update_encounter_galleries_rpc = {
@@ -423,8 +225,10 @@ const struct rpc update_encounter_galleries_rpc = {
 	.request = &biomatch__v1__update_encounter_galleries_request__descriptor,
 	.audit = true,
 	.shared = true,
-	.state_size = sizeof(struct spread),
+	.state_size = sizeof(struct admission),
 	.prepare = spread_prepare,
 	.read = spread_read,
+	.face = admission_face,
+	.scan = admission_scan,
 	.apply = spread_apply,
 };

@@ -84,8 +84,10 @@ struct gallery_crew {
 struct gallery_references {
 	const char *const *types; /* encounter types that count; all where there are none */
 	size_t n_types;
-	unsigned max; /* the newest so many by time of capture; 1 to GALLERY_MAX_REFERENCES */
-	bool fused;   /* one score, with their sum scaled to unit length, not the best of each */
+	unsigned max;   /* the newest so many by time of capture; 1 to GALLERY_MAX_REFERENCES */
+	bool fused;     /* one score, with their sum scaled to unit length, not the best of each */
+	bool set_aside; /* inactive ones count, too */
+	const char *except;    /* an encounter that does not count; or NULL */
 	int64_t max_age_ms;    /* older ones, by time of capture, do not count; 0 for no limit */
 	float recognisability; /* of the probe; 0 for not known */
 	float *template;       /* gets the one that was scored, as the model gave it; or NULL */

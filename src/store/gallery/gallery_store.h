@@ -114,6 +114,12 @@ void gallery_store_set_segment_rows(struct gallery_store *store, uint32_t rows);
 /* A consistent view; keep it for one call at most. */
 int gallery_snapshot_open(struct gallery_store *store, struct gallery_snapshot **out) BM_MUST_CHECK;
 void gallery_snapshot_close(struct gallery_snapshot *snapshot);
+/*
+ * A view of a write transaction, for reading until its next change. It is in the arena, and is not
+ * closed. Returns NULL if memory is out.
+ */
+struct gallery_snapshot *gallery_snapshot_of(struct gallery_store *store, const struct db_txn *txn,
+					     struct arena *arena);
 /* Its transaction, for items. */
 struct db_txn *gallery_snapshot_txn(struct gallery_snapshot *snapshot);
 

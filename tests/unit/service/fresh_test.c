@@ -11,7 +11,7 @@
 #include "match/score/score.h"
 #include "service/decide/camera_faults.h"
 #include "service/decide/copies.h"
-#include "service/decide/face_counts.h"
+#include "service/standing/face_counts.h"
 #include "service/decide/recent.h"
 
 #define DIM    64

@@ -546,7 +546,7 @@ type VerifyRequest struct {
 	Probe *Probe `protobuf:"bytes,4,opt,name=probe,proto3" json:"probe,omitempty"`
 	// For the error rates of groups of people; optional.
 	Groups *PersonGroups `protobuf:"bytes,5,opt,name=groups,proto3" json:"groups,omitempty"`
-	// The person's age; without it, the purpose's rules about age do not apply.
+	// The person's age. Without it, `min_age` does not apply, and `max_reference_age` has its longest limit.
 	Age *Age `protobuf:"bytes,6,opt,name=age,proto3" json:"age,omitempty"`
 	// For a purpose with `rehearsal`: the answer that is wanted.
 	Rehearsal *Rehearsal `protobuf:"bytes,14,opt,name=rehearsal,proto3" json:"rehearsal,omitempty"`
@@ -814,7 +814,7 @@ type CompareRequest struct {
 	Probe *Probe `protobuf:"bytes,2,opt,name=probe,proto3" json:"probe,omitempty"`
 	// The picture it is compared with.
 	Reference *Probe `protobuf:"bytes,3,opt,name=reference,proto3" json:"reference,omitempty"`
-	// The person's age; without it, the purpose's rules about age do not apply.
+	// The person's age. Without it, `min_age` does not apply, and `max_reference_age` has its longest limit.
 	Age *Age `protobuf:"bytes,4,opt,name=age,proto3" json:"age,omitempty"`
 	// When the reference was captured, for `max_reference_age`; optional.
 	ReferenceCapturedAt *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=reference_captured_at,json=referenceCapturedAt,proto3" json:"reference_captured_at,omitempty"`

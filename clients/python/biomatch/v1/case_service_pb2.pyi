@@ -24,7 +24,8 @@ CASE_STATE_CLAIMED: CaseState
 CASE_STATE_DECIDED: CaseState
 """An officer has decided it."""
 CASE_STATE_EXPIRED: CaseState
-"""Nobody decided it in time."""
+"""Nobody decided it in time. An officer can still claim and decide it, if it has a `write` or
+`refer_seconds`."""
 CASE_STATE_CLOSED: CaseState
 """Nobody has to decide it any more: its pictures were only poor, and the subject has since matched at the
 same endpoint."""
@@ -77,6 +78,45 @@ CASE_QUESTION_FURTHER_FACE: CaseQuestion
 is the candidate's."""
 CASE_QUESTION_APPLICATION: CaseQuestion
 """Does the photograph show the applicant and nobody else?"""
+
+class WriteKind(_protobuf.Enum[_types.WriteKindName]):
+    """Which write has opened a case."""
+    WRITE_KIND_UNSPECIFIED: _t.ClassVar[WriteKind]
+    WRITE_KIND_ENROL: _t.ClassVar[WriteKind]
+    WRITE_KIND_UPDATE: _t.ClassVar[WriteKind]
+    WRITE_KIND_MOVE: _t.ClassVar[WriteKind]
+    WRITE_KIND_MERGE: _t.ClassVar[WriteKind]
+    WRITE_KIND_COPY: _t.ClassVar[WriteKind]
+
+WRITE_KIND_UNSPECIFIED: WriteKind
+WRITE_KIND_ENROL: WriteKind
+"""Enrol or BulkEnrol."""
+WRITE_KIND_UPDATE: WriteKind
+"""UpdateEncounter or UpdateEncounterStatus."""
+WRITE_KIND_MOVE: WriteKind
+"""MoveEncounter."""
+WRITE_KIND_MERGE: WriteKind
+"""MergeSubjects."""
+WRITE_KIND_COPY: WriteKind
+"""UpdateEncounterGalleries."""
+
+class WriteState(_protobuf.Enum[_types.WriteStateName]):
+    """What became of that write."""
+    WRITE_STATE_UNSPECIFIED: _t.ClassVar[WriteState]
+    WRITE_STATE_WAITING: _t.ClassVar[WriteState]
+    WRITE_STATE_APPLIED: _t.ClassVar[WriteState]
+    WRITE_STATE_DROPPED: _t.ClassVar[WriteState]
+    WRITE_STATE_REFERRED: _t.ClassVar[WriteState]
+
+WRITE_STATE_UNSPECIFIED: WriteState
+WRITE_STATE_WAITING: WriteState
+"""It waits for the verdict."""
+WRITE_STATE_APPLIED: WriteState
+"""The verdict has allowed it, and it is stored."""
+WRITE_STATE_DROPPED: WriteState
+"""Nothing is stored: the verdict was against it, or `cause` says what was in its way."""
+WRITE_STATE_REFERRED: WriteState
+"""The verdict has allowed it, but another check has referred it. Wait for `next_case_id`."""
 
 class CasePicture(_protobuf.Enum[_types.CasePictureName]):
     """A picture that belongs to a case."""
@@ -159,7 +199,7 @@ class CandidateFinding(_protobuf.Message, _checks.Base):
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["subject_id", "finding"]]) -> None: ...
 
 class StandingReferral(_protobuf.Message, _checks.Base):
-    """A finding that refers a subject at every gate, with the reason EARLIER_FINDING."""
+    """A finding or a suspicion that refers a subject at every endpoint, with the reason EARLIER_FINDING."""
     GALLERY_FIELD_NUMBER: _t.ClassVar[int]
     SUBJECT_ID_FIELD_NUMBER: _t.ClassVar[int]
     CASE_ID_FIELD_NUMBER: _t.ClassVar[int]
@@ -168,14 +208,15 @@ class StandingReferral(_protobuf.Message, _checks.Base):
     RANK_FIELD_NUMBER: _t.ClassVar[int]
     SINCE_FIELD_NUMBER: _t.ClassVar[int]
     UNTIL_FIELD_NUMBER: _t.ClassVar[int]
+    REASON_FIELD_NUMBER: _t.ClassVar[int]
     gallery: str
     """The gallery."""
     subject_id: str
     """The subject."""
     case_id: str
-    """The case, which may be erased before the referral ends."""
+    """The case, which may be erased before the referral ends; empty if none could be opened."""
     finding: CaseFinding
-    """The finding."""
+    """The finding. It is unset for a suspicion, which the next SAME about the subject ends."""
     officer: str
     """The officer who gave it."""
     rank: int
@@ -186,6 +227,9 @@ class StandingReferral(_protobuf.Message, _checks.Base):
     @property
     def until(self) -> _protobuf.Timestamp:
         """When it ends."""
+    reason: _common.Reason
+    """Of a suspicion: PRESENTATION_ATTACK or ATTEMPTS_EXCEEDED. DUPLICATE means that officers have confirmed a
+    duplicate, so this id cannot be enrolled; such an entry is listed only if the request names its subject."""
     def __init__(
         self,
         *,
@@ -197,9 +241,60 @@ class StandingReferral(_protobuf.Message, _checks.Base):
         rank: _checks.Lenient[int | None] = ...,
         since: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
         until: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        reason: _checks.Lenient[_common.Reason | _types.ReasonName | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["since", "until"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["gallery", "subject_id", "case_id", "finding", "officer", "rank", "since", "until"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["gallery", "subject_id", "case_id", "finding", "officer", "rank", "since", "until", "reason"]]) -> None: ...
+
+class CaseWrite(_protobuf.Message, _checks.Base):
+    """The write that a case keeps. The final verdict applies or drops it, so nobody sends it again."""
+    KIND_FIELD_NUMBER: _t.ClassVar[int]
+    STATE_FIELD_NUMBER: _t.ClassVar[int]
+    ENCOUNTER_ID_FIELD_NUMBER: _t.ClassVar[int]
+    CAUSE_FIELD_NUMBER: _t.ClassVar[int]
+    NEXT_CASE_ID_FIELD_NUMBER: _t.ClassVar[int]
+    GALLERY_FIELD_NUMBER: _t.ClassVar[int]
+    IS_STORED_FACE_FIELD_NUMBER: _t.ClassVar[int]
+    DIGEST_FIELD_NUMBER: _t.ClassVar[int]
+    APPLIED_AT_FIELD_NUMBER: _t.ClassVar[int]
+    ENCOUNTERS_FIELD_NUMBER: _t.ClassVar[int]
+    kind: WriteKind
+    """Which write it is."""
+    state: WriteState
+    """What became of it."""
+    encounter_id: str
+    """Its encounter. If the request left the id to the daemon, it is set once the write is applied."""
+    cause: str
+    """Why a write was dropped although the verdict allowed it: an error's reason, such as NEWER_CAPTURE."""
+    next_case_id: str
+    """With REFERRED: the case that has the write now."""
+    gallery: str
+    """The gallery that the request has named. It differs from the case's for a copy."""
+    is_stored_face: bool
+    """Whether the face is that of a stored encounter. Its picture then takes the place of the capture."""
+    digest: bytes
+    """For the service alone: which request it was, so that it is recognised when it comes again."""
+    @property
+    def applied_at(self) -> _protobuf.Timestamp:
+        """With APPLIED: when it was stored."""
+    encounters: int
+    """With APPLIED: the encounters that a merge has moved, or that a move has left behind."""
+    def __init__(
+        self,
+        *,
+        kind: _checks.Lenient[WriteKind | _types.WriteKindName | None] = ...,
+        state: _checks.Lenient[WriteState | _types.WriteStateName | None] = ...,
+        encounter_id: _checks.Lenient[str | None] = ...,
+        cause: _checks.Lenient[str | None] = ...,
+        next_case_id: _checks.Lenient[str | None] = ...,
+        gallery: _checks.Lenient[str | None] = ...,
+        is_stored_face: _checks.Lenient[bool | None] = ...,
+        digest: _checks.Lenient[bytes | None] = ...,
+        applied_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        encounters: _checks.Lenient[int | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["applied_at"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["kind", "state", "encounter_id", "cause", "next_case_id", "gallery", "is_stored_face", "digest", "applied_at", "encounters"]]) -> None: ...
 
 class Case(_protobuf.Message, _checks.Base):
     """A decision that an officer makes."""
@@ -241,6 +336,9 @@ class Case(_protobuf.Message, _checks.Base):
     OFFICER_KEY_FIELD_NUMBER: _t.ClassVar[int]
     PHOTOGRAPH_DIGEST_FIELD_NUMBER: _t.ClassVar[int]
     MOVED_ENCOUNTER_ID_FIELD_NUMBER: _t.ClassVar[int]
+    WRITE_FIELD_NUMBER: _t.ClassVar[int]
+    JOINED_AT_FIELD_NUMBER: _t.ClassVar[int]
+    GALLERY_ON_FILE_FIELD_NUMBER: _t.ClassVar[int]
     case_id: str
     """Its id, as in the answer that opened it."""
     state: CaseState
@@ -265,7 +363,7 @@ class Case(_protobuf.Message, _checks.Base):
         """When it was opened."""
     @property
     def decide_by(self) -> _protobuf.Timestamp:
-        """Until when it can be decided."""
+        """Until when the endpoint waits for the verdict."""
     min_rank: int
     """The least rank of an officer who may claim and decide it; 0 for any."""
     has_image: bool
@@ -301,8 +399,7 @@ class Case(_protobuf.Message, _checks.Base):
     has_photograph: bool
     """Whether that photograph is stored with it."""
     face: bytes
-    """For the service alone: which face it was, so that it is recognised when it comes again. Set for
-    FACES_DIFFER."""
+    """For the service alone: which face it was, so that it is recognised when it comes again. Set for a write."""
     question: CaseQuestion
     """What the officer is asked."""
     question_text: str
@@ -335,6 +432,14 @@ class Case(_protobuf.Message, _checks.Base):
     """For the service alone: which photograph an applicant brought."""
     moved_encounter_id: str
     """Of a refused move: the candidate's encounter that was to move. Its picture is the one on file."""
+    @property
+    def write(self) -> CaseWrite:
+        """The write that has opened the case; unset for a case of Verify or Compare."""
+    @property
+    def joined_at(self) -> _protobuf.Timestamp:
+        """When the latest capture joined the case; unset if none has."""
+    gallery_on_file: str
+    """If the subject is on file only in another gallery that shares its ids: that gallery."""
     def __init__(
         self,
         *,
@@ -376,9 +481,12 @@ class Case(_protobuf.Message, _checks.Base):
         officer_key: _checks.Lenient[str | None] = ...,
         photograph_digest: _checks.Lenient[bytes | None] = ...,
         moved_encounter_id: _checks.Lenient[str | None] = ...,
+        write: _checks.Lenient[CaseWrite | _types.CaseWriteDict | None] = ...,
+        joined_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+        gallery_on_file: _checks.Lenient[str | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["opened_at", "decide_by", "claimed_until", "decided_at", "closed_at", "reviewer", "referral"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["case_id", "state", "opened_for", "endpoint", "gallery", "subject_id", "reason", "candidates", "opened_at", "decide_by", "min_rank", "has_image", "officer", "rank", "claimed_at", "claimed_until", "finding", "note", "decided_at", "trial", "closed_at", "nobody_on_file", "is_application", "has_photograph", "face", "question", "question_text", "findings", "joined", "changed", "needs_second_officer", "opinions", "reviewer", "referral", "refer_seconds", "officer_key", "photograph_digest", "moved_encounter_id"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["opened_at", "decide_by", "claimed_until", "decided_at", "closed_at", "reviewer", "referral", "write", "joined_at"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["case_id", "state", "opened_for", "endpoint", "gallery", "subject_id", "reason", "candidates", "opened_at", "decide_by", "min_rank", "has_image", "officer", "rank", "claimed_at", "claimed_until", "finding", "note", "decided_at", "trial", "closed_at", "nobody_on_file", "is_application", "has_photograph", "face", "question", "question_text", "findings", "joined", "changed", "needs_second_officer", "opinions", "reviewer", "referral", "refer_seconds", "officer_key", "photograph_digest", "moved_encounter_id", "write", "joined_at", "gallery_on_file"]]) -> None: ...
 
 class AwaitCaseRequest(_protobuf.Message, _checks.Base):
     """Asks for the verdict in a case."""
@@ -411,12 +519,16 @@ class AwaitCaseResponse(_protobuf.Message, _checks.Base):
     """Where the case stands. A gate opens only for DECIDED with SAME."""
     STATE_FIELD_NUMBER: _t.ClassVar[int]
     FINDING_FIELD_NUMBER: _t.ClassVar[int]
+    WRITE_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSED_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     state: CaseState
     """OPEN or CLAIMED if there is no verdict yet."""
     finding: CaseFinding
     """Set only with DECIDED."""
+    @property
+    def write(self) -> CaseWrite:
+        """With DECIDED, if a write has opened the case: what became of it. Only APPLIED means that it is stored."""
     rehearsed: bool
     """True if the case was asked for in a rehearsal, and is about nobody."""
     @property
@@ -427,11 +539,12 @@ class AwaitCaseResponse(_protobuf.Message, _checks.Base):
         *,
         state: _checks.Lenient[CaseState | _types.CaseStateName | None] = ...,
         finding: _checks.Lenient[CaseFinding | _types.CaseFindingName | None] = ...,
+        write: _checks.Lenient[CaseWrite | _types.CaseWriteDict | None] = ...,
         rehearsed: _checks.Lenient[bool | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["state", "finding", "rehearsed", "receipt"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["write", "receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["state", "finding", "write", "rehearsed", "receipt"]]) -> None: ...
 
 class ListCasesRequest(_protobuf.Message, _checks.Base):
     """Asks for cases."""

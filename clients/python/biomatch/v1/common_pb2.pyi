@@ -48,6 +48,9 @@ class Reason(_protobuf.Enum[_types.ReasonName]):
     REASON_MORPH_SUSPECTED: _t.ClassVar[Reason]
     REASON_PHOTOGRAPH_DIFFERS: _t.ClassVar[Reason]
     REASON_EARLIER_FINDING: _t.ClassVar[Reason]
+    REASON_DUPLICATE: _t.ClassVar[Reason]
+    REASON_DOCUMENT_NEEDED: _t.ClassVar[Reason]
+    REASON_DOCUMENT_UNTRUSTED: _t.ClassVar[Reason]
 
 REASON_UNSPECIFIED: Reason
 REASON_NO_FACE: Reason
@@ -69,7 +72,7 @@ instead."""
 REASON_FRAMES_DIFFER: Reason
 """The frames of one capture do not show the same face."""
 REASON_ATTEMPTS_EXCEEDED: Reason
-"""The endpoint has used up its attempts on the subject; nothing was compared."""
+"""The attempts on the subject, the reference or the face are used up; nothing was compared."""
 REASON_LOW_QUALITY: Reason
 """The picture is not good enough for the purpose; ProbeReport.checks lists what is too low, worst first.
 Under `poor_pictures: compare` it was compared, and its score was too low."""
@@ -89,7 +92,7 @@ REASON_REFERENCE_TOO_OLD: Reason
 """Every reference is older than the purpose allows for the age at which it was captured. The band says how
 the faces compare. The person needs a new reference."""
 REASON_FACES_DIFFER: Reason
-"""The face is clearly not the one that the subject has, and is not stored. An officer decides."""
+"""The face does not match the one that the subject has, and is not stored. An officer decides."""
 REASON_NEWER_CAPTURE: Reason
 """The purpose keeps the newest capture, and the subject has a newer one. This one is not stored, and nothing
 has to be done."""
@@ -103,10 +106,17 @@ REASON_MORPH_SUSPECTED: Reason
 """The photograph may be a blend of the applicant and another subject. Only cases and the audit log have this
 reason; the endpoint gets UNCERTAIN."""
 REASON_PHOTOGRAPH_DIFFERS: Reason
-"""The photograph to be enrolled does not show the person of the live capture."""
+"""The photograph to be enrolled, or the document, does not show the person of the live capture."""
 REASON_EARLIER_FINDING: Reason
-"""An officer's finding in an earlier case refers this subject at every gate, for a time. Another capture
-will not help. In Verify, the band says how the faces compare."""
+"""An officer's finding, a clear attack or used-up attempts refer this subject at every endpoint, for a time.
+For a write, so does the case of an earlier write. Another capture will not help. In Verify, the band says
+how the faces compare."""
+REASON_DUPLICATE: Reason
+"""The face is enrolled under another id. Enrol answers with the outcome DUPLICATE instead."""
+REASON_DOCUMENT_NEEDED: Reason
+"""The purpose enrols only a face that has matched a document. Send the document with the capture."""
+REASON_DOCUMENT_UNTRUSTED: Reason
+"""The chip that came with an enrolment was not found authentic; `document` in the answer says why."""
 
 class ScoreBand(_protobuf.Enum[_types.ScoreBandName]):
     """The score in coarse steps, so that an endpoint cannot approach an enrolled face step by step. Seeing the

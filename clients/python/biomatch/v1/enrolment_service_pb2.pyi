@@ -90,6 +90,38 @@ class Encounter(_protobuf.Message, _checks.Base):
     def HasField(self, field_name: _checks.Lenient[_t.Literal["captured_at", "expires_at", "enrolled_at"]]) -> bool: ...
     def ClearField(self, field_name: _checks.Lenient[_t.Literal["encounter_id", "encounter_type", "site", "captured_at", "expires_at", "enrolled_at", "model", "has_image", "recognisability", "status"]]) -> None: ...
 
+class Document(_protobuf.Message, _checks.Base):
+    """An identity document: either its picture, or the files of its chip."""
+    PICTURE_FIELD_NUMBER: _t.ClassVar[int]
+    DG2_FIELD_NUMBER: _t.ClassVar[int]
+    SOD_FIELD_NUMBER: _t.ClassVar[int]
+    DG1_FIELD_NUMBER: _t.ClassVar[int]
+    CAPTURED_AT_FIELD_NUMBER: _t.ClassVar[int]
+    @property
+    def picture(self) -> _common.Probe:
+        """The picture, as the reference of Compare. The purpose needs the operation `compare`."""
+    dg2: bytes
+    """EF.DG2 of the chip, as in VerifyDocument. The purpose needs the operation `verify_document`. Nothing is
+    stored unless the chip is authentic."""
+    sod: bytes
+    """EF.SOD of the chip; needed with dg2."""
+    dg1: bytes
+    """EF.DG1 of the chip; optional."""
+    @property
+    def captured_at(self) -> _protobuf.Timestamp:
+        """When the picture was captured or the document issued, for `max_reference_age`; optional."""
+    def __init__(
+        self,
+        *,
+        picture: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
+        dg2: _checks.Lenient[bytes | None] = ...,
+        sod: _checks.Lenient[bytes | None] = ...,
+        dg1: _checks.Lenient[bytes | None] = ...,
+        captured_at: _checks.Lenient[_protobuf.Timestamp | _types.TimestampDict | None] = ...,
+    ) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["picture", "captured_at"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["picture", "dg2", "sod", "dg1", "captured_at"]]) -> None: ...
+
 class EnrolRequest(_protobuf.Message, _checks.Base):
     """Asks to store a face."""
     PURPOSE_FIELD_NUMBER: _t.ClassVar[int]
@@ -100,6 +132,8 @@ class EnrolRequest(_protobuf.Message, _checks.Base):
     REFERENCE_FIELD_NUMBER: _t.ClassVar[int]
     REFUSE_DUPLICATES_FIELD_NUMBER: _t.ClassVar[int]
     CAPTURE_FIELD_NUMBER: _t.ClassVar[int]
+    DOCUMENT_FIELD_NUMBER: _t.ClassVar[int]
+    AGE_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSAL_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the endpoint asks."""
@@ -125,6 +159,13 @@ class EnrolRequest(_protobuf.Message, _checks.Base):
         """Optional: a live capture of the applicant, if reference is a photograph that they brought. The photograph
         is then stored only if it passes as in Compare. The purpose needs `morphs`. The capture is not enrolled."""
     @property
+    def document(self) -> Document:
+        """Optional, in place of capture: the person's document. reference is then the live capture, and is stored
+        only if it matches the document, as in Compare or VerifyDocument."""
+    @property
+    def age(self) -> _matching_service.Age:
+        """The person's age, for the comparison with document or capture."""
+    @property
     def rehearsal(self) -> _common.Rehearsal:
         """For a purpose with `rehearsal`: the answer that is wanted."""
     def __init__(
@@ -138,10 +179,12 @@ class EnrolRequest(_protobuf.Message, _checks.Base):
         reference: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
         refuse_duplicates: _checks.Lenient[bool | None] = ...,
         capture: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
+        document: _checks.Lenient[Document | _types.DocumentDict | None] = ...,
+        age: _checks.Lenient[_matching_service.Age | _types.AgeDict | None] = ...,
         rehearsal: _checks.Lenient[_common.Rehearsal | _types.RehearsalDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["encounter", "reference", "capture", "rehearsal"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "request_id", "gallery", "subject_id", "encounter", "reference", "refuse_duplicates", "capture", "rehearsal"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["encounter", "reference", "capture", "document", "age", "rehearsal"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "request_id", "gallery", "subject_id", "encounter", "reference", "refuse_duplicates", "capture", "document", "age", "rehearsal"]]) -> None: ...
 
 class EnrolResponse(_protobuf.Message, _checks.Base):
     """What became of an enrolment."""
@@ -160,6 +203,8 @@ class EnrolResponse(_protobuf.Message, _checks.Base):
     CAPTURE_FIELD_NUMBER: _t.ClassVar[int]
     REASON_IS_CAPTURE_FIELD_NUMBER: _t.ClassVar[int]
     RENEW_FIELD_NUMBER: _t.ClassVar[int]
+    COMPARISON_FIELD_NUMBER: _t.ClassVar[int]
+    DOCUMENT_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSED_FIELD_NUMBER: _t.ClassVar[int]
     RECEIPT_FIELD_NUMBER: _t.ClassVar[int]
     outcome: EnrolOutcome
@@ -186,7 +231,8 @@ class EnrolResponse(_protobuf.Message, _checks.Base):
     image_kept: bool
     """True if the picture is stored, encrypted, for as long as the encounter."""
     case_id: str
-    """The case that was opened for an officer, for DUPLICATE, FACES_DIFFER or UNCERTAIN; empty for none."""
+    """The case for an officer; empty for none. Its verdict stores the encounter or drops it, so wait with
+    AwaitCase. With CREATED, it is the case whose verdict has allowed this encounter."""
     @property
     def hint(self) -> _common.Hint:
         """What to tell the person, when outcome is REFER or renew is true."""
@@ -199,6 +245,12 @@ class EnrolResponse(_protobuf.Message, _checks.Base):
     """True if reason is about that capture."""
     renew: bool
     """True if a poor picture was stored, under `poor_pictures: compare`. Enrol a better one when you can."""
+    @property
+    def comparison(self) -> _matching_service.CompareResponse:
+        """If the request has a document: how the capture compares with it; without a receipt."""
+    @property
+    def document(self) -> _matching_service.DocumentVerdict:
+        """If the request has the files of a chip: whether they are authentic."""
     rehearsed: bool
     """True if this answer was asked for in a rehearsal, and is about nobody."""
     @property
@@ -222,11 +274,13 @@ class EnrolResponse(_protobuf.Message, _checks.Base):
         capture: _checks.Lenient[_common.ProbeReport | _types.ProbeReportDict | None] = ...,
         reason_is_capture: _checks.Lenient[bool | None] = ...,
         renew: _checks.Lenient[bool | None] = ...,
+        comparison: _checks.Lenient[_matching_service.CompareResponse | _types.CompareResponseDict | None] = ...,
+        document: _checks.Lenient[_matching_service.DocumentVerdict | _types.DocumentVerdictDict | None] = ...,
         rehearsed: _checks.Lenient[bool | None] = ...,
         receipt: _checks.Lenient[_common.Receipt | _types.ReceiptDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["basis", "probe", "times", "hint", "capture", "receipt"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["outcome", "reason", "encounter_id", "candidates", "basis", "probe", "times", "superseded", "image_kept", "case_id", "hint", "faces_differ", "capture", "reason_is_capture", "renew", "rehearsed", "receipt"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["basis", "probe", "times", "hint", "capture", "comparison", "document", "receipt"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["outcome", "reason", "encounter_id", "candidates", "basis", "probe", "times", "superseded", "image_kept", "case_id", "hint", "faces_differ", "capture", "reason_is_capture", "renew", "comparison", "document", "rehearsed", "receipt"]]) -> None: ...
 
 class BulkEnrolRequest(_protobuf.Message, _checks.Base):
     """One face to store. The fields are those of EnrolRequest."""
@@ -238,6 +292,8 @@ class BulkEnrolRequest(_protobuf.Message, _checks.Base):
     REFERENCE_FIELD_NUMBER: _t.ClassVar[int]
     REFUSE_DUPLICATES_FIELD_NUMBER: _t.ClassVar[int]
     CAPTURE_FIELD_NUMBER: _t.ClassVar[int]
+    DOCUMENT_FIELD_NUMBER: _t.ClassVar[int]
+    AGE_FIELD_NUMBER: _t.ClassVar[int]
     REHEARSAL_FIELD_NUMBER: _t.ClassVar[int]
     purpose: str
     """The purpose under which the endpoint asks."""
@@ -260,6 +316,13 @@ class BulkEnrolRequest(_protobuf.Message, _checks.Base):
         """Optional: a live capture of the applicant, if reference is a photograph that they brought. The photograph
         is then stored only if it passes as in Compare. The purpose needs `morphs`. The capture is not enrolled."""
     @property
+    def document(self) -> Document:
+        """Optional, in place of capture: the person's document. reference is then the live capture, and is stored
+        only if it matches the document, as in Compare or VerifyDocument."""
+    @property
+    def age(self) -> _matching_service.Age:
+        """The person's age, for the comparison with document or capture."""
+    @property
     def rehearsal(self) -> _common.Rehearsal:
         """For a purpose with `rehearsal`: the answer that is wanted."""
     def __init__(
@@ -273,10 +336,12 @@ class BulkEnrolRequest(_protobuf.Message, _checks.Base):
         reference: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
         refuse_duplicates: _checks.Lenient[bool | None] = ...,
         capture: _checks.Lenient[_common.Probe | _types.ProbeDict | None] = ...,
+        document: _checks.Lenient[Document | _types.DocumentDict | None] = ...,
+        age: _checks.Lenient[_matching_service.Age | _types.AgeDict | None] = ...,
         rehearsal: _checks.Lenient[_common.Rehearsal | _types.RehearsalDict | None] = ...,
     ) -> None: ...
-    def HasField(self, field_name: _checks.Lenient[_t.Literal["encounter", "reference", "capture", "rehearsal"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "request_id", "gallery", "subject_id", "encounter", "reference", "refuse_duplicates", "capture", "rehearsal"]]) -> None: ...
+    def HasField(self, field_name: _checks.Lenient[_t.Literal["encounter", "reference", "capture", "document", "age", "rehearsal"]]) -> bool: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["purpose", "request_id", "gallery", "subject_id", "encounter", "reference", "refuse_duplicates", "capture", "document", "age", "rehearsal"]]) -> None: ...
 
 class BulkEnrolError(_protobuf.Message, _checks.Base):
     """Why a face was not stored: what Enrol would have failed with."""
@@ -615,7 +680,7 @@ class UpdateEncounterResponse(_protobuf.Message, _checks.Base):
     superseded: int
     """Encounters erased because a newer one of their type replaces them, if the purpose has supersede."""
     case_id: str
-    """The case that was opened for an officer, for FACES_DIFFER; empty for none."""
+    """The case for an officer, as for Enrol; empty for none."""
     renew: bool
     """True if a poor picture was stored, as for Enrol."""
     @property

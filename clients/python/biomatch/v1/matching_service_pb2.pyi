@@ -203,7 +203,7 @@ class VerifyRequest(_protobuf.Message, _checks.Base):
         """For the error rates of groups of people; optional."""
     @property
     def age(self) -> Age:
-        """The person's age; without it, the purpose's rules about age do not apply."""
+        """The person's age. Without it, `min_age` does not apply, and `max_reference_age` has its longest limit."""
     @property
     def rehearsal(self) -> _common.Rehearsal:
         """For a purpose with `rehearsal`: the answer that is wanted."""
@@ -311,7 +311,7 @@ class CompareRequest(_protobuf.Message, _checks.Base):
         """The picture it is compared with."""
     @property
     def age(self) -> Age:
-        """The person's age; without it, the purpose's rules about age do not apply."""
+        """The person's age. Without it, `min_age` does not apply, and `max_reference_age` has its longest limit."""
     @property
     def reference_captured_at(self) -> _protobuf.Timestamp:
         """When the reference was captured, for `max_reference_age`; optional."""

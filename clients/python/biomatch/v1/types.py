@@ -43,6 +43,9 @@ ErrorReason = _t.Literal[
     "MORPH_SUSPECTED",
     "PHOTOGRAPH_DIFFERS",
     "EARLIER_FINDING",
+    "DUPLICATE",
+    "DOCUMENT_NEEDED",
+    "DOCUMENT_UNTRUSTED",
     "NO_REFERENCE",
     "REFERENCE_EXPIRED",
     "INVALID_ARGUMENT",
@@ -184,6 +187,9 @@ ReasonName = _t.Literal[
     "REASON_MORPH_SUSPECTED",
     "REASON_PHOTOGRAPH_DIFFERS",
     "REASON_EARLIER_FINDING",
+    "REASON_DUPLICATE",
+    "REASON_DOCUMENT_NEEDED",
+    "REASON_DOCUMENT_UNTRUSTED",
 ]
 
 ScoreBandName = _t.Literal[
@@ -280,6 +286,23 @@ CaseQuestionName = _t.Literal[
     "CASE_QUESTION_DUPLICATE",
     "CASE_QUESTION_FURTHER_FACE",
     "CASE_QUESTION_APPLICATION",
+]
+
+WriteKindName = _t.Literal[
+    "WRITE_KIND_UNSPECIFIED",
+    "WRITE_KIND_ENROL",
+    "WRITE_KIND_UPDATE",
+    "WRITE_KIND_MOVE",
+    "WRITE_KIND_MERGE",
+    "WRITE_KIND_COPY",
+]
+
+WriteStateName = _t.Literal[
+    "WRITE_STATE_UNSPECIFIED",
+    "WRITE_STATE_WAITING",
+    "WRITE_STATE_APPLIED",
+    "WRITE_STATE_DROPPED",
+    "WRITE_STATE_REFERRED",
 ]
 
 CasePictureName = _t.Literal[
@@ -577,6 +600,20 @@ StandingReferralDict = _t.TypedDict("StandingReferralDict", {
     "rank": "_checks.Lenient[int | None]",
     "since": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
     "until": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "reason": "_checks.Lenient[_common.Reason | ReasonName | None]",
+}, total=False)
+
+CaseWriteDict = _t.TypedDict("CaseWriteDict", {
+    "kind": "_checks.Lenient[_case_service.WriteKind | WriteKindName | None]",
+    "state": "_checks.Lenient[_case_service.WriteState | WriteStateName | None]",
+    "encounter_id": "_checks.Lenient[str | None]",
+    "cause": "_checks.Lenient[str | None]",
+    "next_case_id": "_checks.Lenient[str | None]",
+    "gallery": "_checks.Lenient[str | None]",
+    "is_stored_face": "_checks.Lenient[bool | None]",
+    "digest": "_checks.Lenient[bytes | None]",
+    "applied_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "encounters": "_checks.Lenient[int | None]",
 }, total=False)
 
 CaseDict = _t.TypedDict("CaseDict", {
@@ -618,6 +655,9 @@ CaseDict = _t.TypedDict("CaseDict", {
     "officer_key": "_checks.Lenient[str | None]",
     "photograph_digest": "_checks.Lenient[bytes | None]",
     "moved_encounter_id": "_checks.Lenient[str | None]",
+    "write": "_checks.Lenient[_case_service.CaseWrite | CaseWriteDict | None]",
+    "joined_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+    "gallery_on_file": "_checks.Lenient[str | None]",
 }, total=False)
 
 AwaitCaseRequestDict = _t.TypedDict("AwaitCaseRequestDict", {
@@ -630,6 +670,7 @@ AwaitCaseRequestDict = _t.TypedDict("AwaitCaseRequestDict", {
 AwaitCaseResponseDict = _t.TypedDict("AwaitCaseResponseDict", {
     "state": "_checks.Lenient[_case_service.CaseState | CaseStateName | None]",
     "finding": "_checks.Lenient[_case_service.CaseFinding | CaseFindingName | None]",
+    "write": "_checks.Lenient[_case_service.CaseWrite | CaseWriteDict | None]",
     "rehearsed": "_checks.Lenient[bool | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
@@ -1069,6 +1110,14 @@ EncounterDict = _t.TypedDict("EncounterDict", {
     "status": "_checks.Lenient[_enrolment_service.EncounterStatus | EncounterStatusName | None]",
 }, total=False)
 
+DocumentDict = _t.TypedDict("DocumentDict", {
+    "picture": "_checks.Lenient[_common.Probe | ProbeDict | None]",
+    "dg2": "_checks.Lenient[bytes | None]",
+    "sod": "_checks.Lenient[bytes | None]",
+    "dg1": "_checks.Lenient[bytes | None]",
+    "captured_at": "_checks.Lenient[_protobuf.Timestamp | TimestampDict | None]",
+}, total=False)
+
 EnrolRequestDict = _t.TypedDict("EnrolRequestDict", {
     "purpose": "_checks.Lenient[str | None]",
     "request_id": "_checks.Lenient[str | None]",
@@ -1078,6 +1127,8 @@ EnrolRequestDict = _t.TypedDict("EnrolRequestDict", {
     "reference": "_checks.Lenient[_common.Probe | ProbeDict | None]",
     "refuse_duplicates": "_checks.Lenient[bool | None]",
     "capture": "_checks.Lenient[_common.Probe | ProbeDict | None]",
+    "document": "_checks.Lenient[_enrolment_service.Document | DocumentDict | None]",
+    "age": "_checks.Lenient[_matching_service.Age | AgeDict | None]",
     "rehearsal": "_checks.Lenient[_common.Rehearsal | RehearsalDict | None]",
 }, total=False)
 
@@ -1097,6 +1148,8 @@ EnrolResponseDict = _t.TypedDict("EnrolResponseDict", {
     "capture": "_checks.Lenient[_common.ProbeReport | ProbeReportDict | None]",
     "reason_is_capture": "_checks.Lenient[bool | None]",
     "renew": "_checks.Lenient[bool | None]",
+    "comparison": "_checks.Lenient[_matching_service.CompareResponse | CompareResponseDict | None]",
+    "document": "_checks.Lenient[_matching_service.DocumentVerdict | DocumentVerdictDict | None]",
     "rehearsed": "_checks.Lenient[bool | None]",
     "receipt": "_checks.Lenient[_common.Receipt | ReceiptDict | None]",
 }, total=False)
@@ -1110,6 +1163,8 @@ BulkEnrolRequestDict = _t.TypedDict("BulkEnrolRequestDict", {
     "reference": "_checks.Lenient[_common.Probe | ProbeDict | None]",
     "refuse_duplicates": "_checks.Lenient[bool | None]",
     "capture": "_checks.Lenient[_common.Probe | ProbeDict | None]",
+    "document": "_checks.Lenient[_enrolment_service.Document | DocumentDict | None]",
+    "age": "_checks.Lenient[_matching_service.Age | AgeDict | None]",
     "rehearsal": "_checks.Lenient[_common.Rehearsal | RehearsalDict | None]",
 }, total=False)
 

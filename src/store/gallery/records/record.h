@@ -39,7 +39,8 @@
  * liveness thresholds, ended sign-ins and revocation lists; an older store is given an empty log,
  * the order, no holds, the proofs, the sums and the tally when it is opened to be written.
  *
- * Release 1.2.0 wrote those four kinds under version 13, so they are read in every store.
+ * Release 1.2.0 wrote those four kinds under version 13, so they are read in every store. Version
+ * 14 also has barred ids and remembered faces.
  * A released version never gets another kind of record, because its release would open the store
  * and ignore the record. tests/e2e/released_records_test.py checks this.
  */

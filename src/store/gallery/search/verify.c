@@ -34,8 +34,12 @@ struct meeting {
 static bool counts(const struct gallery_references *references,
 		   const struct stored_encounter *encounter)
 {
-	char type[GALLERY_TYPE_MAX + 1];
+	char type[GALLERY_TYPE_MAX + 1], id[GALLERY_ENCOUNTER_MAX + 1];
 
+	text_load(id, encounter->id, GALLERY_ENCOUNTER_MAX);
+	if ((enrolment_is_inactive(encounter->enrolment) && !references->set_aside) ||
+	    (references->except && !strcmp(id, references->except)))
+		return false;
 	text_load(type, encounter->type, GALLERY_TYPE_MAX);
 	for (size_t i = 0; i < references->n_types; i++) {
 		if (!strcmp(type, references->types[i]))
@@ -90,7 +94,7 @@ static int verify_choose_all(const struct gallery_record *gallery, const struct 
 	for (uint16_t i = 0; i < subject->n; i++) {
 		const struct stored_encounter *encounter = &subject->encounters[i];
 
-		if (enrolment_is_inactive(encounter->enrolment) || !counts(references, encounter))
+		if (!counts(references, encounter))
 			continue;
 		if (encounter->expires_ms > now_ms)
 			verify_choose(chosen, references->max, encounter);

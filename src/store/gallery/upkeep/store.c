@@ -273,6 +273,16 @@ int gallery_snapshot_open(struct gallery_store *store, struct gallery_snapshot *
 	return 0;
 }
 
+struct gallery_snapshot *gallery_snapshot_of(struct gallery_store *store, const struct db_txn *txn,
+					     struct arena *arena)
+{
+	struct gallery_snapshot *view = arena_alloc(arena, sizeof(*view));
+
+	if (view)
+		*view = (struct gallery_snapshot){store, *txn};
+	return view;
+}
+
 void gallery_snapshot_close(struct gallery_snapshot *snapshot)
 {
 	if (!snapshot)

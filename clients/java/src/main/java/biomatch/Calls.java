@@ -389,7 +389,10 @@ public abstract sealed class Calls permits Client {
     return releaseCaseAsync(request.build());
   }
 
-  /** Stores what the officer who claimed the case decided. */
+  /**
+   * Stores what the officer who claimed the case decided. The final verdict applies or drops
+   * the case's write.
+   */
   public DecideCaseResponse decideCase(DecideCaseRequest request) {
     return Tasks.await(decideCaseAsync(request));
   }
@@ -490,7 +493,8 @@ public abstract sealed class Calls permits Client {
 
   /**
    * Stores that two subjects look alike and are different people, or withdraws that. DIFFERENT
-   * in the case of a duplicate stores the same.
+   * in the case of a duplicate stores the same. If duplicates need two officers, only their
+   * finding lets a look-alike pass the duplicate check.
    */
   public SetLookAlikesResponse setLookAlikes(SetLookAlikesRequest request) {
     return Tasks.await(setLookAlikesAsync(request));

@@ -54,7 +54,7 @@ public final class Constants {
   /** The frames of one capture do not show the same face. */
   public static final biomatch.v1.Common.Reason REASON_FRAMES_DIFFER =
       biomatch.v1.Common.Reason.REASON_FRAMES_DIFFER;
-  /** The endpoint has used up its attempts on the subject; nothing was compared. */
+  /** The attempts on the subject, the reference or the face are used up; nothing was compared. */
   public static final biomatch.v1.Common.Reason REASON_ATTEMPTS_EXCEEDED =
       biomatch.v1.Common.Reason.REASON_ATTEMPTS_EXCEEDED;
   /**
@@ -96,7 +96,7 @@ public final class Constants {
   public static final biomatch.v1.Common.Reason REASON_REFERENCE_TOO_OLD =
       biomatch.v1.Common.Reason.REASON_REFERENCE_TOO_OLD;
   /**
-   * The face is clearly not the one that the subject has, and is not stored. An officer
+   * The face does not match the one that the subject has, and is not stored. An officer
    * decides.
    */
   public static final biomatch.v1.Common.Reason REASON_FACES_DIFFER =
@@ -125,15 +125,34 @@ public final class Constants {
    */
   public static final biomatch.v1.Common.Reason REASON_MORPH_SUSPECTED =
       biomatch.v1.Common.Reason.REASON_MORPH_SUSPECTED;
-  /** The photograph to be enrolled does not show the person of the live capture. */
+  /**
+   * The photograph to be enrolled, or the document, does not show the person of the live
+   * capture.
+   */
   public static final biomatch.v1.Common.Reason REASON_PHOTOGRAPH_DIFFERS =
       biomatch.v1.Common.Reason.REASON_PHOTOGRAPH_DIFFERS;
   /**
-   * An officer's finding in an earlier case refers this subject at every gate, for a time.
-   * Another capture will not help. In Verify, the band says how the faces compare.
+   * An officer's finding, a clear attack or used-up attempts refer this subject at every
+   * endpoint, for a time. For a write, so does the case of an earlier write. Another capture
+   * will not help. In Verify, the band says how the faces compare.
    */
   public static final biomatch.v1.Common.Reason REASON_EARLIER_FINDING =
       biomatch.v1.Common.Reason.REASON_EARLIER_FINDING;
+  /** The face is enrolled under another id. Enrol answers with the outcome DUPLICATE instead. */
+  public static final biomatch.v1.Common.Reason REASON_DUPLICATE =
+      biomatch.v1.Common.Reason.REASON_DUPLICATE;
+  /**
+   * The purpose enrols only a face that has matched a document. Send the document with the
+   * capture.
+   */
+  public static final biomatch.v1.Common.Reason REASON_DOCUMENT_NEEDED =
+      biomatch.v1.Common.Reason.REASON_DOCUMENT_NEEDED;
+  /**
+   * The chip that came with an enrolment was not found authentic; <code>document</code> in the
+   * answer says why.
+   */
+  public static final biomatch.v1.Common.Reason REASON_DOCUMENT_UNTRUSTED =
+      biomatch.v1.Common.Reason.REASON_DOCUMENT_UNTRUSTED;
   /**
    */
   public static final biomatch.v1.Common.ScoreBand SCORE_BAND_UNSPECIFIED =
@@ -322,7 +341,10 @@ public final class Constants {
   /** An officer has decided it. */
   public static final biomatch.v1.CaseServiceOuterClass.CaseState CASE_STATE_DECIDED =
       biomatch.v1.CaseServiceOuterClass.CaseState.CASE_STATE_DECIDED;
-  /** Nobody decided it in time. */
+  /**
+   * Nobody decided it in time. An officer can still claim and decide it, if it has a
+   * <code>write</code> or <code>refer_seconds</code>.
+   */
   public static final biomatch.v1.CaseServiceOuterClass.CaseState CASE_STATE_EXPIRED =
       biomatch.v1.CaseServiceOuterClass.CaseState.CASE_STATE_EXPIRED;
   /**
@@ -378,6 +400,47 @@ public final class Constants {
   /** Does the photograph show the applicant and nobody else? */
   public static final biomatch.v1.CaseServiceOuterClass.CaseQuestion CASE_QUESTION_APPLICATION =
       biomatch.v1.CaseServiceOuterClass.CaseQuestion.CASE_QUESTION_APPLICATION;
+  /**
+   */
+  public static final biomatch.v1.CaseServiceOuterClass.WriteKind WRITE_KIND_UNSPECIFIED =
+      biomatch.v1.CaseServiceOuterClass.WriteKind.WRITE_KIND_UNSPECIFIED;
+  /** Enrol or BulkEnrol. */
+  public static final biomatch.v1.CaseServiceOuterClass.WriteKind WRITE_KIND_ENROL =
+      biomatch.v1.CaseServiceOuterClass.WriteKind.WRITE_KIND_ENROL;
+  /** UpdateEncounter or UpdateEncounterStatus. */
+  public static final biomatch.v1.CaseServiceOuterClass.WriteKind WRITE_KIND_UPDATE =
+      biomatch.v1.CaseServiceOuterClass.WriteKind.WRITE_KIND_UPDATE;
+  /** MoveEncounter. */
+  public static final biomatch.v1.CaseServiceOuterClass.WriteKind WRITE_KIND_MOVE =
+      biomatch.v1.CaseServiceOuterClass.WriteKind.WRITE_KIND_MOVE;
+  /** MergeSubjects. */
+  public static final biomatch.v1.CaseServiceOuterClass.WriteKind WRITE_KIND_MERGE =
+      biomatch.v1.CaseServiceOuterClass.WriteKind.WRITE_KIND_MERGE;
+  /** UpdateEncounterGalleries. */
+  public static final biomatch.v1.CaseServiceOuterClass.WriteKind WRITE_KIND_COPY =
+      biomatch.v1.CaseServiceOuterClass.WriteKind.WRITE_KIND_COPY;
+  /**
+   */
+  public static final biomatch.v1.CaseServiceOuterClass.WriteState WRITE_STATE_UNSPECIFIED =
+      biomatch.v1.CaseServiceOuterClass.WriteState.WRITE_STATE_UNSPECIFIED;
+  /** It waits for the verdict. */
+  public static final biomatch.v1.CaseServiceOuterClass.WriteState WRITE_STATE_WAITING =
+      biomatch.v1.CaseServiceOuterClass.WriteState.WRITE_STATE_WAITING;
+  /** The verdict has allowed it, and it is stored. */
+  public static final biomatch.v1.CaseServiceOuterClass.WriteState WRITE_STATE_APPLIED =
+      biomatch.v1.CaseServiceOuterClass.WriteState.WRITE_STATE_APPLIED;
+  /**
+   * Nothing is stored: the verdict was against it, or <code>cause</code> says what was in its
+   * way.
+   */
+  public static final biomatch.v1.CaseServiceOuterClass.WriteState WRITE_STATE_DROPPED =
+      biomatch.v1.CaseServiceOuterClass.WriteState.WRITE_STATE_DROPPED;
+  /**
+   * The verdict has allowed it, but another check has referred it. Wait for
+   * <code>next_case_id</code>.
+   */
+  public static final biomatch.v1.CaseServiceOuterClass.WriteState WRITE_STATE_REFERRED =
+      biomatch.v1.CaseServiceOuterClass.WriteState.WRITE_STATE_REFERRED;
   /**
    */
   public static final biomatch.v1.CaseServiceOuterClass.CasePicture CASE_PICTURE_UNSPECIFIED =

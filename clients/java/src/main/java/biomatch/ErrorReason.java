@@ -85,6 +85,15 @@ public enum ErrorReason {
   PHOTOGRAPH_DIFFERS,
   /** FAILED_PRECONDITION: a finding in an earlier case refers this subject; an officer decides. */
   EARLIER_FINDING,
+  /** FAILED_PRECONDITION: the face is enrolled under another id; an officer decides. */
+  DUPLICATE,
+  /**
+   * FAILED_PRECONDITION: the purpose enrols only a face that has matched a document; send the
+   * document, too.
+   */
+  DOCUMENT_NEEDED,
+  /** FAILED_PRECONDITION: the chip was not found authentic; an officer examines the document. */
+  DOCUMENT_UNTRUSTED,
   /** NOT_FOUND: the subject is not in the gallery. */
   NO_REFERENCE,
   /** FAILED_PRECONDITION: every reference of the subject has expired; enrol a new one. */

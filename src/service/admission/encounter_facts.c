@@ -76,9 +76,9 @@ int encounter_facts_read_status(struct service_call *call, const char *field,
 	}
 }
 
-int encounter_facts_limit(struct service_call *call, int64_t now, struct gallery_encounter *to)
+int encounter_facts_limit(struct service_call *call, const struct policy_purpose *purpose,
+			  int64_t now, struct gallery_encounter *to)
 {
-	const struct policy_purpose *purpose = call->purpose;
 	int64_t from = to->captured_ms < to->enrolled_ms ? to->captured_ms : to->enrolled_ms;
 	int64_t latest = from + (int64_t)purpose->retention_ms;
 
@@ -125,21 +125,4 @@ int encounter_facts_add_owner(struct service_call *call, struct db_txn *txn,
 	call->job.owners = owners;
 	call->job.n_owners++;
 	return 0;
-}
-
-int encounter_facts_keep_image(struct service_call *call, struct db_txn *txn,
-			       const struct gallery_change *made, const char *encounter,
-			       struct bytes picture)
-{
-	struct gallery_change change = {
-		.kind = GALLERY_KEEP_IMAGE,
-		.gallery = made->gallery,
-		.subject = made->subject,
-		.image = picture,
-		.now_ms = made->now_ms,
-	};
-	struct gallery_outcome kept;
-
-	strcpy(change.encounter.id, encounter);
-	return gallery_apply(call->service->options.store, txn, &change, &kept);
 }

@@ -1,6 +1,6 @@
 /*
- * Attempts on a subject that did not end in a match, counted for each endpoint and
- * purpose over a window. What answers without limit can be climbed: docs/accuracy.md#attempts.
+ * Attempts on a subject that did not end in a match, counted under a name
+ * over a window. What answers without limit can be climbed: docs/accuracy.md#attempts.
  *
  * Kept in memory of a fixed size, and forgotten when the daemon ends, but for those that other
  * daemons count, too. Where there is
@@ -9,8 +9,8 @@
  *
  * Thread: any.  Errors: BM_ENOMEM.
  */
-#ifndef SERVICE_DECIDE_ATTEMPT_COUNTS_H
-#define SERVICE_DECIDE_ATTEMPT_COUNTS_H
+#ifndef SERVICE_STANDING_ATTEMPT_COUNTS_H
+#define SERVICE_STANDING_ATTEMPT_COUNTS_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -30,6 +30,9 @@ void attempt_counts_close(struct attempt_counts *attempts);
 uint32_t attempt_counts_take(struct attempt_counts *attempts,
 			     const uint8_t name[KEYS_PSEUDONYM_LEN], unsigned limit,
 			     uint64_t window_ms, int64_t now_ns);
+/* Returns how many attempts have failed or are under way. */
+unsigned attempt_counts_get(struct attempt_counts *attempts,
+			    const uint8_t name[KEYS_PSEUDONYM_LEN]);
 /* Returns an attempt that revealed nothing about the subject. */
 void attempt_counts_return(struct attempt_counts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN]);
 /*

@@ -1,7 +1,7 @@
 #include "newest.h"
 
 #include "base/clock.h"
-#include "further.h"
+#include "checks.h"
 
 /* Whether another encounter of the same type wins. One that has expired wins over none. */
 static bool newest_is_beaten(const struct gallery_faces *has, const struct gallery_encounter *one,

@@ -1,8 +1,8 @@
 /*
  * What Enrol and UpdateEncounter share: the facts of an encounter, and what is kept with it.
  */
-#ifndef SERVICE_REGISTER_ENCOUNTER_FACTS_H
-#define SERVICE_REGISTER_ENCOUNTER_FACTS_H
+#ifndef SERVICE_ADMISSION_ENCOUNTER_FACTS_H
+#define SERVICE_ADMISSION_ENCOUNTER_FACTS_H
 
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "service/core/call.h"
@@ -17,15 +17,11 @@ int encounter_facts_read_status(struct service_call *call, const char *field,
  * Ends it when the purpose's retention does, which counts from the capture, or from the enrolment
  * where that is said to have come first. One that would be over already is refused.
  */
-int encounter_facts_limit(struct service_call *call, int64_t now,
-			  struct gallery_encounter *to) BM_MUST_CHECK;
+int encounter_facts_limit(struct service_call *call, const struct policy_purpose *purpose,
+			  int64_t now, struct gallery_encounter *to) BM_MUST_CHECK;
 
 /* BM_EFULL where the store has no room for another reference. */
 int encounter_facts_check_room(struct service_call *call) BM_MUST_CHECK;
-/* Keeps the picture of an encounter that a change has made, in the same transaction. */
-int encounter_facts_keep_image(struct service_call *call, struct db_txn *txn,
-			       const struct gallery_change *made, const char *encounter,
-			       struct bytes picture) BM_MUST_CHECK;
 /*
  * Has the remembered answer erased with this encounter, of which it tells; owners has room for
  * another.

@@ -7,8 +7,8 @@
  *
  * Thread: any.  Errors: BM_ENOMEM.
  */
-#ifndef SERVICE_DECIDE_FACE_COUNTS_H
-#define SERVICE_DECIDE_FACE_COUNTS_H
+#ifndef SERVICE_STANDING_FACE_COUNTS_H
+#define SERVICE_STANDING_FACE_COUNTS_H
 
 #include "service/core/input.h"
 
@@ -35,6 +35,7 @@ bool face_counts_remain(struct face_counts *counts, const struct face_attempt *a
 			int64_t now_ns);
 /* The attempt does not count. Those before it stay. */
 void face_counts_return(struct face_counts *counts, uint64_t ticket);
+void face_counts_clear(struct face_counts *counts, uint64_t owner);
 /* Wipes the faces whose windows have ended. */
 void face_counts_expire(struct face_counts *counts, int64_t now_ns);
 

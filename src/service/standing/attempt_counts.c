@@ -119,6 +119,18 @@ uint32_t attempt_counts_take(struct attempt_counts *attempts,
 	return wait;
 }
 
+unsigned attempt_counts_get(struct attempt_counts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN])
+{
+	const struct count *count;
+	unsigned n;
+
+	pthread_mutex_lock(&attempts->lock);
+	count = attempt_counts_find(attempts, name);
+	n = count ? count->taken + count->shared : 0;
+	pthread_mutex_unlock(&attempts->lock);
+	return n;
+}
+
 void attempt_counts_return(struct attempt_counts *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN])
 {
 	struct count *count;

@@ -167,6 +167,18 @@ void face_counts_return(struct face_counts *counts, uint64_t ticket)
 	pthread_mutex_unlock(&counts->lock);
 }
 
+void face_counts_clear(struct face_counts *counts, uint64_t owner)
+{
+	struct face_count **set = counts->sets[owner % FACES_SETS];
+
+	pthread_mutex_lock(&counts->lock);
+	for (size_t i = 0; i < FACES_WAYS; i++) {
+		if (set[i] && set[i]->owner == owner)
+			face_counts_drop(&set[i]);
+	}
+	pthread_mutex_unlock(&counts->lock);
+}
+
 void face_counts_expire(struct face_counts *counts, int64_t now_ns)
 {
 	pthread_mutex_lock(&counts->lock);

@@ -2,8 +2,8 @@
  * Under a purpose with supersede, a subject keeps the newest capture of each type, in whatever
  * order they arrive. A legal hold keeps all. Other purposes pass here without effect.
  */
-#ifndef SERVICE_REGISTER_NEWEST_H
-#define SERVICE_REGISTER_NEWEST_H
+#ifndef SERVICE_ADMISSION_NEWEST_H
+#define SERVICE_ADMISSION_NEWEST_H
 
 #include "service/core/call.h"
 #include "store/gallery/faces.h"

@@ -1,0 +1,58 @@
+/* The parts of an admission, for this folder alone. All of them work on call->admission. */
+#ifndef SERVICE_ADMISSION_CHECKS_H
+#define SERVICE_ADMISSION_CHECKS_H
+
+#include "admission.h"
+#include "service/decide/claim.h"
+
+/* further.c */
+int further_load(struct service_call *call, struct db_txn *txn, const char *gallery,
+		 const char *subject, struct gallery_faces *out) BM_MUST_CHECK;
+/* Returns whether an encounter of the source is part of the write. */
+bool further_is_written(const struct admission *write, const struct gallery_encounter *encounter);
+/* Returns whether a subject has a reference that a search can find. */
+bool further_has_reference(const struct gallery_faces *faces);
+/*
+ * Compares each face of the write with a subject, as Verify does, and returns the claim that fared
+ * worst. That has compared nothing if the subject has no face. `except` may be NULL.
+ */
+int further_compare(struct service_call *call, struct db_txn *txn,
+		    const struct policy_purpose *rules, const struct gallery_faces *with,
+		    const char *except, struct claim *out) BM_MUST_CHECK;
+/* The same with the target's subject, in the first gallery of its standing that has them. */
+int further_judge(struct service_call *call, struct db_txn *txn,
+		  const struct admission_target *target, struct claim *out) BM_MUST_CHECK;
+
+/* doubles.c */
+int doubles_plan(struct service_call *call, struct db_txn *txn,
+		 struct admission_target *target) BM_MUST_CHECK;
+/* Returns BM_EDUPLICATE, with the result's candidates. If the id is barred, it has that case. */
+int doubles_check(struct service_call *call, struct db_txn *txn,
+		  struct admission_target *target) BM_MUST_CHECK;
+
+/* earlier.c */
+int earlier_make_digests(struct service_call *call) BM_MUST_CHECK;
+/* Returns whether a case is in the target's gallery, and about this very face. */
+bool earlier_is_about(const struct admission *write, const struct admission_target *target,
+		      const Biomatch__V1__Case *message);
+/* Returns the case whose verdict has made this write or this encounter already, or NULL. */
+Biomatch__V1__Case *earlier_applied(const struct admission *write,
+				    const struct admission_target *target);
+/* Returns the case of this face that waits or has refused it, or NULL. `matters` has a bit each. */
+Biomatch__V1__Case *earlier_unsettled(const struct admission *write,
+				      const struct admission_target *target, unsigned matters);
+/* Returns the latest case in which an officer has allowed this face for the subject, or NULL. */
+Biomatch__V1__Case *earlier_allowing(const struct admission *write,
+				     const struct admission_target *target);
+/* Finds a case in which an officer has refused the face; with any_picture, also another of it. */
+int earlier_refusing(struct service_call *call, struct db_txn *txn,
+		     const struct admission_target *target, bool any_picture,
+		     Biomatch__V1__Case **out) BM_MUST_CHECK;
+/* Returns BM_EEARLIER if the subject or the source has a referral or a case from after a time. */
+int earlier_check_standing(struct service_call *call, struct db_txn *txn,
+			   const struct admission_target *target, int64_t after_ms) BM_MUST_CHECK;
+
+/* write.c: makes a write that has passed. */
+int write_make(struct service_call *call, struct db_txn *txn) BM_MUST_CHECK;
+
+#endif

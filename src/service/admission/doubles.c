@@ -1,0 +1,295 @@
+/* The duplicate check: would this write give a face a second id? */
+#include <sys/param.h>
+
+#include "base/clock.h"
+#include "checks.h"
+#include "service/decide/sieve.h"
+#include "service/standing/referrals.h"
+#include "store/gallery/lookalikes.h"
+
+/* Candidates of earlier cases that an answer names beside those of its search. */
+#define DOUBLES_EARLIER_MAX 16
+
+static bool doubles_is_wanted(const struct admission *write, const struct admission_target *target)
+{
+	return write->asks_search || target->rules.duplicate_check == POLICY_CHECK_ALWAYS ||
+	       (target->rules.duplicate_check && !further_has_reference(&target->has));
+}
+
+/* A move or a merge brings no face into its gallery, so it needs no search. */
+static bool doubles_is_internal(const struct admission *write)
+{
+	return write->kind == WRITE_KIND(MOVE) || write->kind == WRITE_KIND(MERGE);
+}
+
+/*
+ * A poor picture must not get a face past the check for duplicates. So a shortfall of quality does
+ * not raise the threshold of that search, and an unreadable face is referred.
+ */
+static void doubles_choose_face(const struct service_call *call, struct admission *write)
+{
+	const struct gallery_faces *from = &write->from;
+	const struct gallery_encounter *stored = gallery_faces_find(from, write->encounter.id);
+	struct probe *probe = write->probe;
+
+	if (probe) {
+		if (probe->shortfall == BM_EUNRECOGNISABLE)
+			probe_refer(probe, BM_EUNRECOGNISABLE);
+		write->searched = *probe;
+		if (probe->shortfall == BM_ELOWQUALITY)
+			write->searched.recognisability = probe->report->recognisability;
+	} else if (stored && from->pack == call->pack) {
+		write->searched.embedding =
+			from->templates + (size_t)(stored - from->encounters) * call->pack->dim;
+		write->searched.recognisability = stored->recognisability;
+	}
+}
+
+int doubles_plan(struct service_call *call, struct db_txn *txn, struct admission_target *target)
+{
+	struct admission *write = call->admission;
+	uint8_t owner[REQUESTS_OWNER_LEN];
+	char name[ITEM_NAME_LEN] = "";
+	size_t room = target->rules.max_candidates;
+	int error;
+
+	if (doubles_is_internal(write) || !doubles_is_wanted(write, target))
+		return 0;
+	doubles_choose_face(call, write);
+	error = gallery_owner(call->service->options.store, txn, target->gallery, write->subject,
+			      owner);
+	if (error || !write->searched.embedding)
+		return error;
+	/* Candidates whom officers have cleared must not push the others off the list. */
+	if (gallery_next_item_of(txn, owner, "", name))
+		room = MIN(room + LOOKALIKES_MAX, POLICY_MAX_CANDIDATES);
+	target->search = (struct search){.names = &target->gallery,
+					 .n_names = 1,
+					 .field = "gallery",
+					 .probe = &write->searched,
+					 .max_candidates = room,
+					 .other_than = write->subject,
+					 .with_lookalikes = target->rules.cases.second_officer &
+							    1u << POLICY_CASE_DUPLICATE};
+	return 0;
+}
+
+/*
+ * A duplicate that was deleted since the search does not count, and one that it kept out of the
+ * list may: then everything is searched again.
+ */
+static int doubles_check_found(struct service_call *call, struct db_txn *txn, struct search *search)
+{
+	struct gallery_encounter encounter;
+	int error = 0;
+
+	for (size_t i = 0; !error && i < search->n_found; i++) {
+		const struct gallery_candidate *candidate = search->found[i].candidate;
+
+		error = gallery_encounter_in(call->service->options.store, txn, search->names[0],
+					     candidate->subject, candidate->encounter, &encounter);
+		if (!error && (encounter.inactive || encounter.expires_ms <= clock_wall_ms()))
+			error = BM_ENOREFERENCE;
+	}
+	if (error != BM_ENOREFERENCE && error != BM_ENOENCOUNTER)
+		return error;
+	search->n_found = 0;
+	search->compared = search->next_row = 0;
+	return 0;
+}
+
+/*
+ * What was enrolled between the search and this transaction is searched now:
+ * every such row is at or above next_row, and no other write can come between.
+ */
+static int doubles_search_newcomers(struct service_call *call, struct db_txn *txn,
+				    struct search *search)
+{
+	struct gallery_search how = {
+		.probe = search->probe->embedding,
+		.dim = call->pack->dim,
+		.digest = call->pack->digest,
+		.recognisability = search->probe->recognisability,
+		.threshold = search->how.threshold,
+		.now_ms = clock_wall_ms(),
+		.other_than = search->other_than,
+		.with_lookalikes = search->with_lookalikes,
+		.from_row = search->next_row,
+		.arena = &call->arena,
+	};
+	struct sieve sieve;
+	int error;
+
+	sieve_open(&sieve, call, &search->galleries[0], &search->how);
+	how.max_candidates = sieve_room(&sieve, search->max_candidates);
+	gallery_identify_in(call->service->options.store, txn, search->names[0], &how);
+	error = sieve_apply_in(&sieve, txn, &how, search->max_candidates);
+	sieve_close(&sieve);
+	return error ? error : search_merge(call, search, search->names[0], &how.result);
+}
+
+/* If duplicates need two officers, one alone cannot make look-alikes that pass this check. */
+static int doubles_are_lookalikes(struct service_call *call, struct db_txn *txn,
+				  const struct admission_target *target, const char *other,
+				  bool *out)
+{
+	const struct gallery_store *store = call->service->options.store;
+	uint8_t owners[2][REQUESTS_OWNER_LEN];
+	char name[ITEM_NAME_LEN];
+	ProtobufCMessage *pair;
+	int error = gallery_owner(store, txn, target->gallery, call->admission->subject, owners[0])
+			    ?: gallery_owner(store, txn, target->gallery, other, owners[1]);
+
+	if (error)
+		return error;
+	lookalikes_name(owners[0], owners[1], name);
+	error = items_get(call->service, txn, name, &biomatch__v1__look_alikes__descriptor,
+			  &call->arena, &pair);
+	*out = !error && pair &&
+	       (*((Biomatch__V1__LookAlikes *)pair)->case_id ||
+		!(target->rules.cases.second_officer & 1u << POLICY_CASE_DUPLICATE));
+	return error == BM_ECORRUPT ? txn->error : error;
+}
+
+static int doubles_is_cleared(struct service_call *call, struct db_txn *txn,
+			      const struct admission_target *target, const char *other, bool *out)
+{
+	*out = true;
+	for (const struct history *h = target->history; h; h = h->next) {
+		const Biomatch__V1__Case *c = h->message;
+
+		if (case_matter(c) == CASE_OF_DUPLICATE && case_allows(c) &&
+		    earlier_is_about(call->admission, target, c) &&
+		    case_lists(c->candidates, c->n_candidates, other))
+			return 0;
+	}
+	return doubles_are_lookalikes(call, txn, target, other, out);
+}
+
+static int doubles_search(struct service_call *call, struct db_txn *txn,
+			  struct admission_target *target)
+{
+	struct admission_result *result = &call->admission->result;
+	struct search *search = &target->search;
+	size_t n = 0;
+	int error;
+
+	if (!search->probe)
+		return call_fail(call, BM_EBUSY, NULL,
+				 "the subject was deleted meanwhile, and needs the duplicate "
+				 "check; try again");
+	error = doubles_check_found(call, txn, search)
+			?: doubles_search_newcomers(call, txn, search);
+	for (size_t i = 0; !error && i < search->n_found && n < target->rules.max_candidates; i++) {
+		bool is_cleared;
+
+		error = doubles_is_cleared(call, txn, target, search->found[i].candidate->subject,
+					   &is_cleared);
+		if (!is_cleared)
+			search->found[n++] = search->found[i];
+	}
+	result->n_candidates = search->n_found = n;
+	return error || !n ? error
+			   : search_candidates(call, search, &call->outcome, &result->candidates);
+}
+
+/* Adds a candidate whom no search has found, unless they are cleared or no longer enrolled. */
+static int doubles_add(struct service_call *call, struct db_txn *txn,
+		       const struct admission_target *target, char *other)
+{
+	struct admission_result *result = &call->admission->result;
+	const size_t n = result->n_candidates;
+	Biomatch__V1__Candidate **all;
+	struct gallery_faces faces;
+	bool is_cleared;
+	int error;
+
+	for (size_t i = 0; i < n; i++) {
+		if (n >= DOUBLES_EARLIER_MAX || !strcmp(result->candidates[i]->subject_id, other))
+			return 0;
+	}
+	error = doubles_is_cleared(call, txn, target, other, &is_cleared)
+			?: further_load(call, txn, target->gallery, other, &faces);
+	if (error || is_cleared || !faces.n || !strcmp(other, call->admission->subject))
+		return error;
+	all = call_alloc(call, (n + 1) * sizeof(*all));
+	if (!all || !(all[n] = call_message(call, &biomatch__v1__candidate__descriptor)))
+		return BM_ENOMEM;
+	for (size_t i = 0; i < n; i++)
+		all[i] = result->candidates[i];
+	all[n]->gallery = target->gallery;
+	all[n]->subject_id = other;
+	result->candidates = all;
+	result->n_candidates++;
+	return 0;
+}
+
+/* The search may miss with another picture, so the candidates of the id's earlier cases stay. */
+static int doubles_recall(struct service_call *call, struct db_txn *txn,
+			  const struct admission_target *target)
+{
+	int error = 0;
+
+	for (const struct history *h = target->history; !error && h; h = h->next) {
+		const Biomatch__V1__Case *c = h->message;
+
+		if (case_matter(c) != CASE_OF_DUPLICATE ||
+		    strcmp(c->gallery, target->gallery) != 0 || !history_holds(target->history, c))
+			continue;
+		for (size_t i = 0; !error && i < c->n_candidates; i++)
+			error = doubles_add(call, txn, target, c->candidates[i]);
+	}
+	return error;
+}
+
+static int doubles_check_barred(struct service_call *call, struct db_txn *txn,
+				const struct admission_target *target)
+{
+	struct admission *write = call->admission;
+	struct referrals_walk walk = referrals_barring(call, txn, target->gallery, write->subject);
+	const Biomatch__V1__StandingReferral *bar;
+
+	if (!referrals_next(&walk))
+		return walk.error;
+	bar = referrals_read(&walk);
+	if (bar)
+		write->result.case_id = bar->case_id;
+	return walk.error ?: BM_EDUPLICATE;
+}
+
+/* A move makes a duplicate if the source keeps another picture of the same face. */
+static int doubles_check_source(struct service_call *call, struct db_txn *txn,
+				const struct admission_target *target)
+{
+	const struct admission *write = call->admission;
+	struct claim *claim = call_alloc(call, sizeof(*claim));
+	const int error = claim ? further_compare(call, txn, &target->rules, &write->from,
+						  write->encounter.id, claim)
+				: BM_ENOMEM;
+
+	return error || !claim->judged.band || claim->judged.score < claim->judged.threshold
+		       ? error
+		       : doubles_add(call, txn, target, write->source);
+}
+
+int doubles_check(struct service_call *call, struct db_txn *txn, struct admission_target *target)
+{
+	const struct admission *write = call->admission;
+	const bool is_new = !further_has_reference(&target->has);
+	const bool is_wanted = doubles_is_wanted(write, target);
+	int error = 0;
+
+	/* The source ceases to exist, so the face has no more ids than before. */
+	if (write->kind == WRITE_KIND(MERGE) || (doubles_is_internal(write) && write->from.n == 1))
+		return 0;
+	if (doubles_is_internal(write)) {
+		error = is_wanted && is_new ? doubles_check_source(call, txn, target) : 0;
+	} else {
+		error = is_wanted ? doubles_search(call, txn, target) : 0;
+		if (!error && is_new && (is_wanted || target->rules.has_standing))
+			error = doubles_recall(call, txn, target);
+	}
+	if (!error && is_new)
+		error = doubles_check_barred(call, txn, target);
+	return error || !write->result.n_candidates ? error : BM_EDUPLICATE;
+}

@@ -1,0 +1,228 @@
+/* What the earlier cases of a subject mean for a write. */
+#include "checks.h"
+#include "policy/galleries.h"
+#include "service/decide/remembered.h"
+#include "service/standing/standing.h"
+
+struct earlier_digest {
+	const struct keys *keys;
+	uint8_t *value;
+	int error;
+};
+
+static struct earlier_digest earlier_begin(struct service_call *call, ProtobufCBinaryData *out)
+{
+	*out = (ProtobufCBinaryData){KEYS_PSEUDONYM_LEN, call_alloc(call, KEYS_PSEUDONYM_LEN)};
+	return (struct earlier_digest){call->service->options.keys, out->data,
+				       out->data ? 0 : BM_ENOMEM};
+}
+
+static void earlier_add(struct earlier_digest *digest, const void *data, size_t len)
+{
+	uint8_t before[KEYS_PSEUDONYM_LEN];
+	const struct bytes parts[] = {{before, sizeof(before)}, {data, len}};
+
+	if (digest->error)
+		return;
+	memcpy(before, digest->value, sizeof(before));
+	digest->error = keys_pseudonym(digest->keys, KEYS_REQUEST, parts, 2, digest->value);
+}
+
+static void earlier_add_text(struct earlier_digest *digest, const char *text)
+{
+	earlier_add(digest, text, strlen(text));
+}
+
+static void earlier_add_pictures(struct earlier_digest *digest, const struct probe *probe)
+{
+	const struct probe *pictures = NULL;
+	const size_t n = probe ? probe_pictures(probe, &pictures) : 0;
+
+	for (size_t i = 0; i < n; i++) {
+		if (pictures[i].hash)
+			earlier_add(digest, pictures[i].hash, AUDIT_HASH_LEN);
+	}
+}
+
+/*
+ * Names the face and who is to get it. Stored cases have this digest, so it must not change. An
+ * encounter whose picture is replaced gets another time of enrolment.
+ */
+static int earlier_digest_face(struct service_call *call, struct admission *write)
+{
+	struct earlier_digest digest = earlier_begin(call, &write->face);
+
+	earlier_add_text(&digest, write->subject);
+	earlier_add_pictures(&digest, write->probe);
+	if (!write->probe)
+		earlier_add_text(&digest, write->source);
+	for (size_t i = 0; !write->probe && i < write->from.n; i++) {
+		const struct gallery_encounter *e = &write->from.encounters[i];
+
+		if (!further_is_written(write, e))
+			continue;
+		earlier_add_text(&digest, e->id);
+		earlier_add(&digest, &e->enrolled_ms, sizeof(e->enrolled_ms));
+	}
+	return digest.error;
+}
+
+int earlier_make_digests(struct service_call *call)
+{
+	struct admission *write = call->admission;
+	struct earlier_digest digest;
+
+	if (write->asked.len)
+		return 0;
+	digest = earlier_begin(call, &write->asked);
+	earlier_add_text(&digest, write->method);
+	earlier_add_text(&digest, write->source ?: "");
+	earlier_add_text(&digest, write->encounter.id);
+	earlier_add_pictures(&digest, write->probe);
+	return digest.error ?: earlier_digest_face(call, write);
+}
+
+bool earlier_is_about(const struct admission *write, const struct admission_target *target,
+		      const Biomatch__V1__Case *message)
+{
+	return case_same_digest(message->face, write->face) &&
+	       !strcmp(message->gallery, target->gallery);
+}
+
+/* Returns whether the register is still as the verdict has left it. */
+static bool earlier_is_in_place(const struct admission *write,
+				const struct admission_target *target,
+				const Biomatch__V1__Case *message)
+{
+	const char *id = message->write->encounter_id;
+	const struct gallery_encounter *stored = gallery_faces_find(&target->has, id);
+
+	if (write->kind == WRITE_KIND(MERGE))
+		return !write->from.n && target->has.n;
+	if (!write->probe)
+		return stored && !gallery_faces_find(&write->from, id);
+	return stored && stored->enrolled_ms == case_ms(message->write->applied_at);
+}
+
+Biomatch__V1__Case *earlier_applied(const struct admission *write,
+				    const struct admission_target *target)
+{
+	for (const struct history *h = target->history; h; h = h->next) {
+		Biomatch__V1__Case *c = h->message;
+
+		if (c->write && c->write->state == WRITE_STATE(APPLIED) && case_allows(c) &&
+		    (case_same_digest(c->write->digest, write->asked) ||
+		     (write->kind == WRITE_KIND(ENROL) &&
+		      !strcmp(c->write->encounter_id, write->encounter.id))) &&
+		    !strcmp(c->gallery, target->gallery) && earlier_is_in_place(write, target, c))
+			return c;
+	}
+	return NULL;
+}
+
+Biomatch__V1__Case *earlier_unsettled(const struct admission *write,
+				      const struct admission_target *target, unsigned matters)
+{
+	for (const struct history *h = target->history; h; h = h->next) {
+		Biomatch__V1__Case *c = h->message;
+
+		if (matters >> case_matter(c) & 1 && earlier_is_about(write, target, c) &&
+		    (case_waits(c->state) || case_refuses(c)))
+			return c;
+	}
+	return NULL;
+}
+
+Biomatch__V1__Case *earlier_allowing(const struct admission *write,
+				     const struct admission_target *target)
+{
+	Biomatch__V1__Case *latest = NULL;
+
+	for (const struct history *h = target->history; h; h = h->next) {
+		Biomatch__V1__Case *c = h->message;
+
+		if (case_matter(c) == CASE_OF_FACE && case_allows(c) &&
+		    earlier_is_about(write, target, c) &&
+		    (!latest || case_latest_ms(c) > case_latest_ms(latest)))
+			latest = c;
+	}
+	return latest;
+}
+
+int earlier_refusing(struct service_call *call, struct db_txn *txn,
+		     const struct admission_target *target, bool any_picture,
+		     Biomatch__V1__Case **out)
+{
+	const struct admission *write = call->admission;
+	int error = 0;
+
+	*out = NULL;
+	for (const struct history *h = target->history; !error && !*out && h; h = h->next) {
+		Biomatch__V1__Case *c = h->message;
+		enum remembered_likeness likeness = REMEMBERED_UNKNOWN;
+
+		if (case_matter(c) == CASE_OF_DUPLICATE || !case_refuses(c))
+			continue;
+		if (any_picture && case_matter(c) == CASE_OF_FACE)
+			error = remembered_compare(call, txn, REMEMBERED_CASE_PREFIX, c->case_id,
+						   write->probe, &likeness);
+		if (likeness == REMEMBERED_SAME || case_same_digest(c->face, write->face))
+			*out = c;
+	}
+	return error;
+}
+
+/*
+ * A comparison has asked for no write. A duplicate in the same gallery is a matter for the
+ * duplicate check, unless it is undecided and that check does not apply.
+ */
+static bool earlier_holds_id(const struct history *all, const struct gallery_faces *faces,
+			     bool is_source, int64_t after_ms)
+{
+	for (const struct history *h = all; h; h = h->next) {
+		const Biomatch__V1__Case *c = h->message;
+
+		if (case_matter(c) == CASE_OF_APPLICATION && !c->write)
+			continue;
+		if (case_matter(c) == CASE_OF_DUPLICATE && !strcmp(c->gallery, faces->gallery) &&
+		    (c->decided_at || !(is_source || further_has_reference(faces))))
+			continue;
+		if (history_time_ms(c) > after_ms && history_holds(all, c))
+			return true;
+	}
+	return false;
+}
+
+/* Within one gallery, the referrals of a subject follow it in a merge. */
+static int earlier_check_source(struct service_call *call, struct db_txn *txn,
+				const struct admission_target *target, int64_t after_ms)
+{
+	const struct admission *write = call->admission;
+	const bool has_standing = policy_standing(call->policy->policy, write->gallery);
+	struct history *history = NULL;
+	int error = 0;
+
+	if (has_standing)
+		error = history_read(call, txn, write->gallery, write->source, &history);
+	else if (write->kind == WRITE_KIND(MERGE) || !target->rules.refers_other_face)
+		return 0;
+	if (!error && earlier_holds_id(history, &write->from, true, after_ms))
+		return BM_EEARLIER;
+	return error ?: standing_check(call, txn, write->gallery, write->source, after_ms);
+}
+
+int earlier_check_standing(struct service_call *call, struct db_txn *txn,
+			   const struct admission_target *target, int64_t after_ms)
+{
+	const struct admission *write = call->admission;
+	const struct policy_purpose *rules = &target->rules;
+	int error = 0;
+
+	if (rules->has_standing && earlier_holds_id(target->history, &target->has, false, after_ms))
+		return BM_EEARLIER;
+	if (rules->has_standing || rules->refers_other_face)
+		error = standing_check(call, txn, target->gallery, write->subject, after_ms);
+	if (error || !write->source || write->kind == WRITE_KIND(UPDATE))
+		return error;
+	return earlier_check_source(call, txn, target, after_ms);
+}

@@ -1,0 +1,151 @@
+/* Judges a further face of a subject with the matcher of Verify, so that two people stay two. */
+#include "base/clock.h"
+#include "checks.h"
+#include "service/core/ids.h"
+#include "service/core/packs.h"
+#include "service/decide/naming.h"
+
+int further_load(struct service_call *call, struct db_txn *txn, const char *gallery,
+		 const char *subject, struct gallery_faces *out)
+{
+	return gallery_faces(call->service->options.store, txn, gallery, subject, &call->arena,
+			     out);
+}
+
+bool further_is_written(const struct admission *write, const struct gallery_encounter *encounter)
+{
+	return write->kind == WRITE_KIND(MERGE) || !strcmp(encounter->id, write->encounter.id);
+}
+
+static bool further_has(const struct gallery_faces *faces, const char *except, bool set_aside)
+{
+	for (size_t i = 0; i < faces->n; i++) {
+		const struct gallery_encounter *e = &faces->encounters[i];
+
+		if (e->expires_ms > clock_wall_ms() && (set_aside || !e->inactive) &&
+		    (!except || strcmp(except, e->id) != 0))
+			return true;
+	}
+	return false;
+}
+
+bool further_has_reference(const struct gallery_faces *faces)
+{
+	return further_has(faces, NULL, false);
+}
+
+/*
+ * References of every type count. The loader has not checked a purpose without Verify for several
+ * references, so the rate is limited to what the calibration supports.
+ */
+static int further_decide(struct claim *claim, struct gallery_snapshot *snapshot,
+			  const struct gallery_info *gallery, const struct model_view *view)
+{
+	const struct policy_purpose *stated = claim->terms.purpose;
+	const double least = view->pack->calibration[view->pack->calibration_len - 1].fmr;
+	struct policy_purpose rules = *stated;
+	int error;
+
+	rules.n_reference_types = 0;
+	rules.refer_fmr = 0;
+	claim->terms.purpose = &rules;
+	error = naming_judge(claim, snapshot, gallery, view);
+	if (error == BM_ETARGET) {
+		rules.target_fmr = least * (double)claim->how.attempts;
+		error = naming_judge(claim, snapshot, gallery, view);
+	}
+	claim->terms.purpose = stated;
+	return error;
+}
+
+static int further_decide_new(const struct service_call *call, struct gallery_snapshot *snapshot,
+			      const struct gallery_info *gallery, struct claim *claim)
+{
+	const struct probe *probe = call->admission->probe;
+	const struct model_view first = probe_face(call->pack, probe);
+	int error = BM_EMODEL;
+
+	if (probe->second.pack && packs_second_decides(call, snapshot))
+		error = further_decide(claim, snapshot, gallery, &probe->second);
+	return claim_is_undecided(error) ? further_decide(claim, snapshot, gallery, &first) : error;
+}
+
+/* Faces that are set aside are judged, too, because they can be used again. */
+static int further_decide_stored(const struct admission *write, struct gallery_snapshot *snapshot,
+				 const struct gallery_info *gallery, struct claim *worst)
+{
+	const struct gallery_faces *from = &write->from;
+	const struct claim asked = *worst;
+	int error = 0;
+
+	for (size_t i = 0; !error && i < from->n; i++) {
+		const struct gallery_encounter *e = &from->encounters[i];
+		const struct model_view view = {from->pack, from->templates + i * from->pack->dim,
+						e->recognisability};
+		struct claim claim = asked;
+
+		if (!further_is_written(write, e) || e->expires_ms <= clock_wall_ms())
+			continue;
+		error = further_decide(&claim, snapshot, gallery, &view);
+		if (!worst->compared || claim_matched(worst) ||
+		    (!claim_matched(&claim) && claim.judged.score < worst->judged.score))
+			*worst = claim;
+		bytes_wipe(&claim, sizeof(claim));
+	}
+	return error;
+}
+
+int further_compare(struct service_call *call, struct db_txn *txn,
+		    const struct policy_purpose *rules, const struct gallery_faces *with,
+		    const char *except, struct claim *out)
+{
+	const struct admission *write = call->admission;
+	struct gallery_snapshot *snapshot;
+	struct gallery_info gallery;
+	int error;
+
+	/* A picture may be set aside because it is wrong, so it counts only if there is no other.
+	 */
+	*out = (struct claim){.terms = {call->service, rules, write->endpoint, with->gallery,
+					probe_attempts(call)},
+			      .subject = with->subject,
+			      .except = except,
+			      .with_set_aside = !further_has(with, except, false)};
+	/* The store refuses templates of different models. */
+	if (!further_has(with, except, true) || !with->pack ||
+	    with->pack != (write->probe ? call->pack : write->from.pack))
+		return 0;
+	snapshot = gallery_snapshot_of(call->service->options.store, txn, &call->arena);
+	error = snapshot ? gallery_find(snapshot, with->gallery, &gallery) : BM_ENOMEM;
+	if (error)
+		return error;
+	return write->probe ? further_decide_new(call, snapshot, &gallery, out)
+			    : further_decide_stored(write, snapshot, &gallery, out);
+}
+
+/* A picture that is replaced counts only if the subject has no other in use. */
+static const char *further_left_out(const struct admission *write, const struct gallery_faces *has)
+{
+	const char *id = write->encounter.id;
+
+	if (write->kind != WRITE_KIND(UPDATE))
+		return NULL;
+	return further_has(has, id, !write->probe) ? id : NULL;
+}
+
+int further_judge(struct service_call *call, struct db_txn *txn,
+		  const struct admission_target *target, struct claim *out)
+{
+	const struct admission *write = call->admission;
+	struct gallery_target place;
+	struct gallery_faces other;
+	size_t at = 1;
+	int error = further_compare(call, txn, &target->rules, &target->has,
+				    further_left_out(write, &target->has), out);
+
+	while (!out->compared &&
+	       ids_next_sharing(call, txn, target->gallery, write->subject, &at, &place, &error))
+		error = further_load(call, txn, place.gallery, place.subject, &other)
+				?: further_compare(call, txn, &target->rules, &other, NULL, out);
+	return error;
+}

@@ -1,0 +1,168 @@
+#include "effects.h"
+
+#include "base/clock.h"
+#include "casework.h"
+#include "policy/galleries.h"
+#include "service/admission/matched.h"
+#include "service/standing/attempts.h"
+#include "service/standing/standing.h"
+
+/* How long the id of a confirmed duplicate is barred: the life of a passport. */
+#define EFFECTS_BARRED_MS (INT64_C(3653) * CLOCK_DAY_MS)
+
+/* A write that a verdict has dropped is kept for a review. */
+bool effects_has_write(const Biomatch__V1__Case *message)
+{
+	const Biomatch__V1__CaseWrite *write = message->write;
+
+	return write && (write->state == WRITE_STATE(WAITING) ||
+			 (write->state == WRITE_STATE(DROPPED) && !*write->cause));
+}
+
+int effects_refer(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *decided,
+		  Biomatch__V1__Reason reason, int64_t for_ms)
+{
+	Biomatch__V1__StandingReferral referral = BIOMATCH__V1__STANDING_REFERRAL__INIT;
+	const int64_t now_ms = clock_wall_ms();
+
+	referral.gallery = decided->gallery;
+	referral.subject_id = decided->subject_id;
+	referral.case_id = decided->case_id;
+	referral.finding = decided->finding;
+	referral.officer = decided->officer;
+	referral.rank = case_highest_rank(decided);
+	referral.reason = reason;
+	return referrals_begin(call->service, txn, referral, now_ms, now_ms + for_ms);
+}
+
+/* An application shows only that a person fits their own photograph, and not whose the id is. */
+static bool effects_clears_id(const Biomatch__V1__Case *decided)
+{
+	return case_allows(decided) &&
+	       (case_matter(decided) == CASE_OF_GATE || case_matter(decided) == CASE_OF_FACE);
+}
+
+static int effects_of_refusal(struct service_call *call, struct db_txn *txn,
+			      const Biomatch__V1__Case *decided)
+{
+	if (case_matter(decided) == CASE_OF_DUPLICATE &&
+	    policy_standing(call->policy->policy, decided->gallery))
+		return effects_refer(call, txn, decided, BIOMATCH__V1__REASON__REASON_DUPLICATE,
+				     EFFECTS_BARRED_MS);
+	if (!case_is_of_gate(decided) || !decided->refer_seconds)
+		return 0;
+	return referrals_end(referrals_of(call, txn, decided->gallery, decided->subject_id),
+			     decided->case_id)
+		       ?: effects_refer(call, txn, decided,
+					BIOMATCH__V1__REASON__REASON_UNSPECIFIED,
+					INT64_C(1000) * decided->refer_seconds);
+}
+
+/* A review that confirms an adverse finding does not bring back a referral that was lifted. */
+static int effects_on_standing(struct service_call *call, struct db_txn *txn, bool refused,
+			       const Biomatch__V1__Case *decided)
+{
+	const char *gallery = decided->gallery, *subject = decided->subject_id;
+	int error = 0;
+
+	if (case_refuses(decided))
+		return refused ? 0 : effects_of_refusal(call, txn, decided);
+	if (case_allows(decided) || (refused && case_is_of_gate(decided)))
+		error = referrals_end(referrals_of(call, txn, gallery, subject), decided->case_id);
+	if (!error && refused)
+		error = referrals_end(referrals_barring(call, txn, gallery, subject),
+				      decided->case_id);
+	return error || !effects_clears_id(decided)
+		       ? error
+		       : standing_clear(call, txn, gallery, subject, case_latest_ms(decided));
+}
+
+/* A kiosk that has compared in one call enrols the cleared applicant in its next. */
+static int effects_on_comparison(struct service_call *call, struct db_txn *txn,
+				 const Biomatch__V1__Case *decided)
+{
+	const struct policy_purpose *purpose =
+		policy_find(call->policy->policy, decided->opened_for);
+	Biomatch__Node__V1__RememberedFace *face = NULL;
+	int error = 0;
+
+	if (purpose && purpose->enrols_matched && decided->is_application && case_allows(decided))
+		error = remembered_read(call, txn, REMEMBERED_CASE_PREFIX, decided->case_id, &face);
+	return face ? matched_put(call, txn, decided->endpoint, decided->opened_for, face) : error;
+}
+
+/* If the write opens a further case, that shows the same picture. */
+static int effects_pass_picture(struct service_call *call, struct db_txn *txn,
+				const Biomatch__V1__Case *decided, struct probe *probe)
+{
+	const int error = case_read_image(call->service, txn, &call->arena, decided->case_id,
+					  &probe->picture);
+
+	probe->portrait = probe->picture;
+	return error == BM_ECORRUPT ? txn->error : error;
+}
+
+/* The write's templates and picture leave the case. An applicant's face stays, to be known again.
+ */
+static int effects_forget_write(struct service_call *call, struct db_txn *txn,
+				const Biomatch__V1__Case *decided)
+{
+	Biomatch__Node__V1__RememberedFace *face = NULL;
+	int error = 0;
+
+	if (decided->is_application)
+		error = remembered_read(call, txn, REMEMBERED_CASE_PREFIX, decided->case_id, &face);
+	if (face)
+		face->write = NULL;
+	return error
+		       ?: case_write_face(call->service, txn, &call->arena, decided, face,
+					  (struct bytes){0});
+}
+
+static int effects_on_write(struct service_call *call, struct db_txn *txn, struct pending *pending,
+			    Biomatch__V1__Case **decided)
+{
+	Biomatch__V1__CaseWrite *write = (*decided)->write;
+	int error;
+
+	if (!case_allows(*decided)) {
+		write->state = WRITE_STATE(DROPPED);
+		return 0;
+	}
+	error = case_write(call->service, txn, &call->arena, *decided);
+	if (!error)
+		error = effects_pass_picture(call, txn, *decided, &pending->probe);
+	if (!error)
+		error = pending_apply(call, txn, pending, *decided);
+	if (!error)
+		error = case_find_in(call, txn, decided);
+	if (error)
+		return error;
+	(*decided)->write = write;
+	return effects_forget_write(call, txn, *decided);
+}
+
+int effects_apply(struct service_call *call, struct db_txn *txn, bool refused,
+		  struct pending *pending, Biomatch__V1__Case **decided)
+{
+	const int error =
+		*(*decided)->subject_id ? effects_on_standing(call, txn, refused, *decided) : 0;
+
+	if (error)
+		return error;
+	if (!(*decided)->write)
+		return effects_on_comparison(call, txn, *decided);
+	return effects_has_write(*decided) ? effects_on_write(call, txn, pending, decided) : 0;
+}
+
+void effects_settle(struct service_call *call, const Biomatch__V1__Case *decided)
+{
+	admission_settle(call);
+	if (!case_allows(decided) || !policy_standing(call->policy->policy, decided->gallery))
+		return;
+	if (effects_clears_id(decided) ||
+	    (decided->write && decided->write->state == WRITE_STATE(APPLIED)))
+		attempts_forget_subject(call, decided->gallery, decided->subject_id);
+	if (case_is_of_gate(decided))
+		attempts_forget_faces(call, decided->endpoint, decided->opened_for);
+}

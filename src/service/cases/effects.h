@@ -1,0 +1,22 @@
+/* What a verdict does beyond its case: to the subject's standing, and to the write that waits. */
+#ifndef SERVICE_CASES_EFFECTS_H
+#define SERVICE_CASES_EFFECTS_H
+
+#include "cases.h"
+#include "service/admission/pending.h"
+
+/* Returns whether a verdict for the person would apply the case's write. */
+bool effects_has_write(const Biomatch__V1__Case *message);
+/* The writer's thread: refers or bars the subject of a decided case from now on. */
+int effects_refer(struct service_call *call, struct db_txn *txn, const Biomatch__V1__Case *decided,
+		  Biomatch__V1__Reason reason, int64_t for_ms) BM_MUST_CHECK;
+/*
+ * The writer's thread: makes all that follows from a new verdict. The caller stores the case.
+ * A merge changes the case, so *decided may be replaced. `refused` is about the verdict before.
+ */
+int effects_apply(struct service_call *call, struct db_txn *txn, bool refused,
+		  struct pending *pending, Biomatch__V1__Case **decided) BM_MUST_CHECK;
+/* After the commit. */
+void effects_settle(struct service_call *call, const Biomatch__V1__Case *decided);
+
+#endif

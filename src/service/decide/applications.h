@@ -1,0 +1,15 @@
+/* A verdict about an application holds when its photograph comes again. */
+#ifndef SERVICE_DECIDE_APPLICATIONS_H
+#define SERVICE_DECIDE_APPLICATIONS_H
+
+#include "compare.h"
+
+/*
+ * After morph_judge. If officers have decided about this photograph and this face, their verdict
+ * replaces the judgement, and *case_id gets their case. With a standing, a photograph that they are
+ * examining or have refused is referred with any other capture, too.
+ */
+int applications_recall(struct service_call *call, struct compare *compare,
+			struct judgement *judged, char **case_id) BM_MUST_CHECK;
+
+#endif

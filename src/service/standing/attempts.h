@@ -1,0 +1,68 @@
+/*
+ * The attempts of a call, where its purpose limits them: one on each subject that it
+ * names, and one on each reference that it brings. If the gallery has a standing, all
+ * endpoints count together. docs/accuracy.md#attempts.
+ *
+ * They are taken before any work, so that calls under way at once cannot take more than
+ * there are, and settled once the entry of the decision is on disk: who leaves before
+ * that cannot read the decision from the count.
+ */
+#ifndef SERVICE_STANDING_ATTEMPTS_H
+#define SERVICE_STANDING_ATTEMPTS_H
+
+#include "service/core/call.h"
+
+/* The most subjects that one call may name where attempts are limited. */
+#define ATTEMPTS_MAX 64
+
+/* Takes one on a subject. Where there is none left, call->attempts.wait_ms is set. */
+int attempts_take_subject(struct service_call *call, const char *gallery, const char *subject);
+/* The same on a picture or template. */
+int attempts_take_input(struct service_call *call, struct bytes data);
+/*
+ * A call that has taken some also takes one on its capture's face, if the purpose has
+ * fresh_captures. Under attempts_guard_liveness, so does any call whose face looks presented.
+ */
+int attempts_take_face(struct service_call *call, const struct probe *capture) BM_MUST_CHECK;
+/* Whether that would find one left. The capture has a template. */
+bool attempts_remain_for_face(const struct service_call *call, const struct probe *capture);
+
+/* Returns whether no call of the purpose may learn for free whether a face looks live. */
+static inline bool attempts_guard_liveness(const struct service_call *call)
+{
+	const struct policy_purpose *purpose = call->purpose;
+
+	return purpose->has_standing && purpose->attempts.limit &&
+	       (purpose->pad == POLICY_PAD_REFER || purpose->pad == POLICY_PAD_REJECT);
+}
+
+/* Returns the one subject whom a call names, or NULL. */
+const char *attempts_sole_subject(const struct service_call *call);
+
+/* What becomes of an attempt. */
+enum attempt_end {
+	ATTEMPT_STAYS,
+	ATTEMPT_RETURNED, /* it told nothing about the subject */
+	ATTEMPT_FORGOTTEN /* with all before it: it was the subject */
+};
+void attempts_end(struct service_call *call, enum attempt_end end);
+/* After that: returns whether the call uses the last attempt that all endpoints had on a subject.
+ */
+bool attempts_use_last(const struct service_call *call);
+/* An officer has cleared the call's subject, who gets new attempts. So does a face at its gate. */
+void attempts_forget_subject(const struct service_call *call, const char *gallery,
+			     const char *subject);
+void attempts_forget_faces(const struct service_call *call, const char *endpoint,
+			   const char *purpose);
+/* This subject alone was matched. */
+void attempts_match(struct service_call *call, const char *gallery, const char *subject);
+/* Makes the counts say so; after the commit. */
+void attempts_settle(struct service_call *call);
+/* Returns them all, of a call from which nobody has learnt anything. */
+void attempts_return(struct service_call *call);
+
+/* What all daemons have counted together; ctx is a struct attempt_counts. */
+void attempts_count_shared(void *attempts, const uint8_t name[KEYS_PSEUDONYM_LEN], uint64_t n,
+			   int64_t ends_ms);
+
+#endif

@@ -1,0 +1,102 @@
+#include "history.h"
+
+#include "service/core/feature.h"
+#include "service/core/ids.h"
+
+enum case_matter case_matter(const Biomatch__V1__Case *message)
+{
+	if (message->is_application)
+		return CASE_OF_APPLICATION;
+	if (!message->reason)
+		return CASE_OF_DUPLICATE;
+	return message->face.len ? CASE_OF_FACE : CASE_OF_GATE;
+}
+
+/* A duplicate is cleared only if every candidate is. */
+bool case_allows(const Biomatch__V1__Case *message)
+{
+	const Biomatch__V1__CaseOpinion *last =
+		message->n_opinions ? message->opinions[message->n_opinions - 1] : NULL;
+
+	if (case_matter(message) != CASE_OF_DUPLICATE)
+		return message->finding == FINDING(SAME) || message->finding == FINDING(ENROL);
+	for (size_t i = 0; last && i < last->n_candidate_findings; i++) {
+		if (last->candidate_findings[i] != FINDING(DIFFERENT))
+			return false;
+	}
+	return message->finding == FINDING(DIFFERENT);
+}
+
+bool case_refuses(const Biomatch__V1__Case *message)
+{
+	if (case_matter(message) == CASE_OF_DUPLICATE)
+		return message->finding == FINDING(SAME);
+	return message->finding == FINDING(DIFFERENT) || message->finding == FINDING(ATTACK) ||
+	       message->finding == FINDING(TURNED_AWAY);
+}
+
+int64_t case_ms(const Google__Protobuf__Timestamp *time)
+{
+	int64_t ms = 0;
+
+	return !time || wire_time_ms(time, &ms) ? 0 : ms;
+}
+
+int64_t case_latest_ms(const Biomatch__V1__Case *message)
+{
+	return case_ms(message->joined_at ?: message->opened_at);
+}
+
+bool case_lists(char *const *list, size_t n, const char *text)
+{
+	for (size_t i = 0; i < n; i++) {
+		if (!strcmp(list[i], text))
+			return true;
+	}
+	return false;
+}
+
+static bool history_wants(const void *subject, const Biomatch__V1__Case *message)
+{
+	return case_matter(message) != CASE_OF_GATE && !strcmp(message->subject_id, subject);
+}
+
+int history_read(struct service_call *call, struct db_txn *txn, const char *gallery,
+		 const char *subject, struct history **out)
+{
+	struct gallery_target place;
+	size_t at = 0;
+	int error = 0;
+
+	*out = NULL;
+	while (ids_next_sharing(call, txn, gallery, subject, &at, &place, &error))
+		error = FEATURES_ASK(call->service, subject_cases, call, txn, &place, history_wants,
+				     place.subject, out);
+	return error;
+}
+
+int64_t history_time_ms(const Biomatch__V1__Case *message)
+{
+	if (message->decided_at && message->n_opinions)
+		return case_ms(message->opinions[message->n_opinions - 1]->given_at);
+	return case_ms(message->decided_at ?: message->opened_at);
+}
+
+/* A verdict about a face clears the id, but it does not answer whether that is a duplicate. */
+static bool history_answers(const Biomatch__V1__Case *later, const Biomatch__V1__Case *earlier)
+{
+	if (case_matter(later) == CASE_OF_FACE)
+		return case_matter(earlier) != CASE_OF_DUPLICATE;
+	return case_matter(later) == case_matter(earlier) &&
+	       !strcmp(later->gallery, earlier->gallery);
+}
+
+bool history_holds(const struct history *all, const Biomatch__V1__Case *message)
+{
+	for (; all; all = all->next) {
+		if (case_allows(all->message) && history_answers(all->message, message) &&
+		    history_time_ms(all->message) >= history_time_ms(message))
+			return false;
+	}
+	return true;
+}

@@ -1,0 +1,53 @@
+/*
+ * Standing referrals: findings and suspicions that send a subject to an officer, for a time.
+ *
+ * Each is an item "referral/END-RANDOM" of its subject, so it can outlive its case. The name has
+ * the end, so a gate's decision decrypts nothing, and the first in order is the first to be erased.
+ * The id of a confirmed duplicate is barred by an item of the same form.
+ */
+#ifndef SERVICE_STANDING_REFERRALS_H
+#define SERVICE_STANDING_REFERRALS_H
+
+#include "biomatch/v1/case_service.pb-c.h"
+#include "service/core/call.h"
+#include "service/core/items.h"
+
+#define REFERRALS_PREFIX "referral/"
+#define BARRED_PREFIX    "barred/"
+
+/* A walk through the referrals in force. In each gallery, those that end first come first. */
+struct referrals_walk {
+	struct service_call *call;
+	struct db_txn *txn;
+	const char *prefix;
+	const char *gallery, *subject; /* with NULL for the subject, it meets everybody's */
+	bool is_shared;                /* it continues in the galleries with the same standing */
+
+	int error;
+	size_t at;
+	uint8_t owner[REQUESTS_OWNER_LEN];
+	char name[ITEM_NAME_LEN];
+};
+
+/* Begins a walk through all that refers a subject. */
+struct referrals_walk referrals_of(struct service_call *call, struct db_txn *txn,
+				   const char *gallery, const char *subject);
+/* Begins a walk through all that bars an id in a gallery. */
+struct referrals_walk referrals_barring(struct service_call *call, struct db_txn *txn,
+					const char *gallery, const char *subject);
+/* Returns false at the end, and once the walk has an error. */
+bool referrals_next(struct referrals_walk *walk);
+/* Returns NULL for a damaged referral, which still refers, and after an error. */
+Biomatch__V1__StandingReferral *referrals_read(struct referrals_walk *walk);
+bool referrals_is_of_case(const struct referrals_walk *walk, const char *case_id);
+
+/* The writer's thread: removes the referral at hand. */
+void referrals_remove(struct referrals_walk *walk);
+/* The same for all that a case has begun, or with NULL for all. */
+int referrals_end(struct referrals_walk walk, const char *case_id) BM_MUST_CHECK;
+/* The writer's thread: stores a referral with these times. With the reason DUPLICATE, it bars. */
+int referrals_begin(const struct service *service, struct db_txn *txn,
+		    Biomatch__V1__StandingReferral referral, int64_t since_ms,
+		    int64_t until_ms) BM_MUST_CHECK;
+
+#endif

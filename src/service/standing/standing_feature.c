@@ -1,0 +1,69 @@
+/*
+ * Standing: the referrals, earlier cases and attempts of a subject.
+ *
+ * Page: docs/guards.md
+ * Tests: loopback/climb_test e2e/standing_test
+ */
+#include "attempt_counts.h"
+#include "attempts.h"
+#include "base/clock.h"
+#include "face_counts.h"
+#include "service/core/backlog.h"
+#include "service/core/feature.h"
+#include "standing.h"
+
+static const char *const standing_prefixes[] = {REFERRALS_PREFIX, BARRED_PREFIX, NULL};
+
+static bool standing_has_ended(void *ctx, struct db_txn *txn)
+{
+	(void)ctx;
+	return items_have_ended(txn, standing_prefixes);
+}
+
+static int standing_erase_ended(struct job_step *step)
+{
+	return items_erase_ended(step, standing_prefixes);
+}
+
+static const struct job old_referrals_job = {
+	.name = "old_referrals",
+	.place = JOB_SHARED,
+	.is_due = standing_has_ended,
+	.step = standing_erase_ended,
+};
+
+static int standing_open_all(struct service *service)
+{
+	int error = attempt_counts_open(&service->attempts);
+
+	if (!error)
+		error = face_counts_open(&service->face_counts);
+	if (!error)
+		writer_listen_attempts(service->options.writer, attempts_count_shared,
+				       service->attempts);
+	return error ?: standing_open(service);
+}
+
+static void standing_tick(struct service *service)
+{
+	face_counts_expire(service->face_counts, clock_monotonic_ns());
+}
+
+static void standing_close(struct service *service)
+{
+	writer_listen_attempts(service->options.writer, NULL, NULL);
+	attempt_counts_close(service->attempts);
+	face_counts_close(service->face_counts);
+	backlog_free(service->suspicions);
+}
+
+const struct feature standing_feature = {
+	.rpcs = (const struct rpc *const[]){NULL},
+	.jobs = FEATURE_JOBS(&old_referrals_job, &suspicions_job),
+	.open = standing_open_all,
+	.tick = standing_tick,
+	.close = standing_close,
+	.call_undone = attempts_return,
+	.call_settled = attempts_settle,
+	.call_ends = standing_remember,
+};
