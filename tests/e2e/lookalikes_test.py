@@ -48,8 +48,11 @@ class LookAlikesTest(Lanes):
     def test_a_decided_duplicate_is_not_reported_again(self):
         self.lane.enrol("ada", picture(self.ada[0]))
         self.find_different("forgetful")
+        self.assertEqual(self.lane.enrol("twin", picture(self.ada[0]), "other picture", unique=True).outcome, enrolment.ENROL_OUTCOME_DUPLICATE)
+        self.lane.call(ENROLMENT + "DeleteSubject", enrolment.DeleteSubjectRequest(
+            purpose="gate", request_id="erase", gallery="people", subject_id="twin"), enrolment.DeleteSubjectResponse)
         case = self.find_different("desk")
-        self.assertEqual(self.lane.enrol("twin", picture(self.ada[1]), unique=True).outcome, enrolment.ENROL_OUTCOME_CREATED)
+        self.assertEqual(self.lane.enrol("twin", picture(self.ada[0]), unique=True).outcome, enrolment.ENROL_OUTCOME_CREATED)
         self.assertEqual(self.lane.enrol("third", picture(self.ada[1]), unique=True).outcome, enrolment.ENROL_OUTCOME_DUPLICATE)
         self.assertEqual(self.findings(), [("Chan", case)])
 

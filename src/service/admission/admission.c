@@ -127,10 +127,11 @@ bool admission_refers(int error)
 static int admission_refer_again(struct admission *write, Biomatch__V1__Case *earlier)
 {
 	write->result.case_id = earlier->case_id;
-	if (case_matter(earlier) == CASE_OF_FACE)
-		return report_finding(earlier->reason) == BM_EEARLIER ? BM_EEARLIER
-								      : BM_EFACESDIFFER;
-	return earlier->is_application ? BM_EUNCERTAIN : BM_EDUPLICATE;
+	if (earlier->is_application)
+		return BM_EUNCERTAIN;
+	if (case_matter(earlier) == CASE_OF_DUPLICATE)
+		return BM_EDUPLICATE;
+	return report_finding(earlier->reason) == BM_EEARLIER ? BM_EEARLIER : BM_EFACESDIFFER;
 }
 
 /* Returns the reason, unless the case cannot be made. on_file is NULL for the target's gallery. */
@@ -202,10 +203,12 @@ static int admission_check_subject(struct service_call *call, struct db_txn *txn
 				   const struct admission_target *target)
 {
 	struct admission *write = call->admission;
-	Biomatch__V1__Case *allowing = earlier_allowing(write, target), *refusing = NULL;
+	Biomatch__V1__Case *allowing = NULL, *refusing = NULL;
 	struct claim *claim = call_alloc(call, sizeof(*claim));
 	int error = claim ? further_judge(call, txn, target, claim) : BM_ENOMEM;
 
+	if (!error)
+		error = earlier_allowing(call, txn, target, &allowing);
 	if (!error && target->rules.has_standing)
 		error = earlier_refusing(call, txn, target,
 					 !claim_matched(claim) ||

@@ -41,9 +41,9 @@ Biomatch__V1__Case *earlier_applied(const struct admission *write,
 /* Returns the case of this face that waits or has refused it, or NULL. `matters` has a bit each. */
 Biomatch__V1__Case *earlier_unsettled(const struct admission *write,
 				      const struct admission_target *target, unsigned matters);
-/* Returns the latest case in which an officer has allowed this face for the subject, or NULL. */
-Biomatch__V1__Case *earlier_allowing(const struct admission *write,
-				     const struct admission_target *target);
+/* Finds the latest case in which an officer has allowed this face for the subject. */
+int earlier_allowing(struct service_call *call, struct db_txn *txn,
+		     const struct admission_target *target, Biomatch__V1__Case **out) BM_MUST_CHECK;
 /* Finds a case in which an officer has refused the face; with any_picture, also another of it. */
 int earlier_refusing(struct service_call *call, struct db_txn *txn,
 		     const struct admission_target *target, bool any_picture,

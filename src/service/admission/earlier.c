@@ -133,20 +133,37 @@ Biomatch__V1__Case *earlier_unsettled(const struct admission *write,
 	return NULL;
 }
 
-Biomatch__V1__Case *earlier_allowing(const struct admission *write,
-				     const struct admission_target *target)
+/* A counter may verify before it enrols. Its verdict counts, unless the write needs more officers.
+ */
+static bool earlier_has_verified(const struct admission *write, const Biomatch__V1__Case *message)
 {
-	Biomatch__V1__Case *latest = NULL;
+	return case_matter(message) == CASE_OF_GATE &&
+	       !strcmp(message->opened_for, write->purpose->name) &&
+	       (message->needs_second_officer ||
+		!(write->purpose->cases.second_officer & 1u << POLICY_CASE_FACES_DIFFER));
+}
 
-	for (const struct history *h = target->history; h; h = h->next) {
+int earlier_allowing(struct service_call *call, struct db_txn *txn,
+		     const struct admission_target *target, Biomatch__V1__Case **out)
+{
+	const struct admission *write = call->admission;
+	int error = 0;
+
+	*out = NULL;
+	for (const struct history *h = target->history; !error && h; h = h->next) {
 		Biomatch__V1__Case *c = h->message;
+		enum remembered_likeness likeness = REMEMBERED_UNKNOWN;
 
-		if (case_matter(c) == CASE_OF_FACE && case_allows(c) &&
-		    earlier_is_about(write, target, c) &&
-		    (!latest || case_latest_ms(c) > case_latest_ms(latest)))
-			latest = c;
+		if (!case_allows(c) || (*out && case_latest_ms(c) <= case_latest_ms(*out)))
+			continue;
+		if (earlier_has_verified(write, c))
+			error = remembered_compare(call, txn, REMEMBERED_CASE_PREFIX, c->case_id,
+						   write->probe, &likeness);
+		if (likeness == REMEMBERED_SAME ||
+		    (case_matter(c) == CASE_OF_FACE && earlier_is_about(write, target, c)))
+			*out = c;
 	}
-	return latest;
+	return error;
 }
 
 int earlier_refusing(struct service_call *call, struct db_txn *txn,
@@ -163,7 +180,7 @@ int earlier_refusing(struct service_call *call, struct db_txn *txn,
 
 		if (case_matter(c) == CASE_OF_DUPLICATE || !case_refuses(c))
 			continue;
-		if (any_picture && case_matter(c) == CASE_OF_FACE)
+		if (any_picture && !c->is_application)
 			error = remembered_compare(call, txn, REMEMBERED_CASE_PREFIX, c->case_id,
 						   write->probe, &likeness);
 		if (likeness == REMEMBERED_SAME || case_same_digest(c->face, write->face))
@@ -173,7 +190,7 @@ int earlier_refusing(struct service_call *call, struct db_txn *txn,
 }
 
 /*
- * A comparison has asked for no write. A duplicate in the same gallery is a matter for the
+ * Verify and Compare have asked for no write. A duplicate in the same gallery is a matter for the
  * duplicate check, unless it is undecided and that check does not apply.
  */
 static bool earlier_holds_id(const struct history *all, const struct gallery_faces *faces,
@@ -182,7 +199,7 @@ static bool earlier_holds_id(const struct history *all, const struct gallery_fac
 	for (const struct history *h = all; h; h = h->next) {
 		const Biomatch__V1__Case *c = h->message;
 
-		if (case_matter(c) == CASE_OF_APPLICATION && !c->write)
+		if (case_matter(c) == CASE_OF_GATE || (c->is_application && !c->write))
 			continue;
 		if (case_matter(c) == CASE_OF_DUPLICATE && !strcmp(c->gallery, faces->gallery) &&
 		    (c->decided_at || !(is_source || further_has_reference(faces))))

@@ -33,7 +33,6 @@ static int pending_describe(struct service_call *call, Biomatch__V1__Case *messa
 	if (error || !message->write)
 		return error ?: BM_ENOMEM;
 	message->endpoint = (char *)(uintptr_t)write->endpoint;
-	message->subject_id = write->subject;
 	message->face = write->face;
 	if (write->kind == WRITE_KIND(MOVE) && message->reason)
 		message->moved_encounter_id = write->encounter.id;

@@ -187,8 +187,7 @@ int case_write(const struct service *service, struct db_txn *txn, struct arena *
 		return error;
 	if (strcmp(case_prefix(message), CASE_PREFIX) != 0)
 		error = case_remove_item(service, txn, CASE_PREFIX, message->case_id);
-	/* A gate's case needs its template only while captures can join it. */
-	if (!error && case_is_of_gate(message) && (message->decided_at || message->closed_at))
+	if (!error && message->closed_at)
 		error = case_write_face(service, txn, arena, message, NULL, (struct bytes){0});
 	if (!error)
 		error = case_write_item(service, txn, arena, case_prefix(message), "", message,

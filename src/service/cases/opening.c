@@ -281,12 +281,13 @@ static bool opening_is_possible(const struct service *service)
 	return db_room_grows(&room) && !writer_may_change(service->options.writer);
 }
 
-/* The case of a morph is in the gallery that was searched, and can keep only a write to that one.
- */
+/* The case of a morph may be about another gallery or applicant than the write is. */
 static bool opening_keeps_write(const struct service_call *call, const Biomatch__V1__Case *message)
 {
-	return call->admission &&
-	       (!message->is_application || !strcmp(message->gallery, call->admission->gallery));
+	const struct admission *write = call->admission;
+
+	return write && !strcmp(message->subject_id, write->subject) &&
+	       (!message->is_application || !strcmp(message->gallery, write->gallery));
 }
 
 int opening_refer(struct service_call *call, const struct referral *referral)

@@ -58,7 +58,9 @@ bool case_lists(char *const *list, size_t n, const char *text)
 
 static bool history_wants(const void *subject, const Biomatch__V1__Case *message)
 {
-	return case_matter(message) != CASE_OF_GATE && !strcmp(message->subject_id, subject);
+	return !strcmp(message->subject_id, subject) &&
+	       (case_matter(message) != CASE_OF_GATE || message->finding == FINDING(SAME) ||
+		message->finding == FINDING(DIFFERENT));
 }
 
 int history_read(struct service_call *call, struct db_txn *txn, const char *gallery,

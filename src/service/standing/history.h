@@ -1,4 +1,4 @@
-/* The cases that writes and applications have opened about an id, and what their verdicts mean. */
+/* The earlier cases of an id, and what their verdicts mean. */
 #ifndef SERVICE_STANDING_HISTORY_H
 #define SERVICE_STANDING_HISTORY_H
 
@@ -38,7 +38,8 @@ struct history {
 	Biomatch__V1__Case *message;
 };
 
-/* Reads the cases of an id in all galleries that share it, except those of gates. */
+/* Reads an id's cases in all galleries that share it. A gate's counts once it is SAME or DIFFERENT.
+ */
 int history_read(struct service_call *call, struct db_txn *txn, const char *gallery,
 		 const char *subject, struct history **out) BM_MUST_CHECK;
 /* Returns whether a case still holds its id: neither its verdict nor a later one has cleared it. */

@@ -57,6 +57,14 @@ static void standing_close(struct service *service)
 	backlog_free(service->suspicions);
 }
 
+/* A client repeats a write that the store could not take, and has learnt nothing from it. */
+static void standing_end_call(struct service_call *call, int error)
+{
+	standing_remember(call, error);
+	if (call->admission && bm_error_grpc(error) == GRPC_UNAVAILABLE)
+		attempts_return(call);
+}
+
 const struct feature standing_feature = {
 	.rpcs = (const struct rpc *const[]){NULL},
 	.jobs = FEATURE_JOBS(&old_referrals_job, &suspicions_job),
@@ -65,5 +73,5 @@ const struct feature standing_feature = {
 	.close = standing_close,
 	.call_undone = attempts_return,
 	.call_settled = attempts_settle,
-	.call_ends = standing_remember,
+	.call_ends = standing_end_call,
 };

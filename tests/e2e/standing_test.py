@@ -1,0 +1,115 @@
+#!/usr/bin/python3 -B
+# Needs: modules
+"""A clear attack, used-up attempts and an adverse finding refer a subject everywhere, and a verdict clears the holder."""
+import math
+import unittest
+
+from casework import FAY, GWEN, Officer
+from harness import wait_for
+from messages import common
+from refusals import GATE, PURPOSE, Refusals, word
+from served import picture
+
+ATTACK = common.Probe(image={"data": FAY, "camera_verdict": "CAMERA_VERDICT_ATTACK"})
+LIVE = ", pad: %s, pad_room: 1, raw_scores: true, pad_threshold: %f"
+
+
+class StandingTest(Refusals):
+    def setUp(self):
+        super().setUp()
+        for gallery in "people", "others", "apart":
+            self.put(self.holder, gallery=gallery)
+
+    def is_referred(self):
+        """Returns the holder's case at another endpoint and in another gallery."""
+        self.verify("MATCH", self.holder, gallery="apart")
+        self.expect("EARLIER_FINDING", "Identify", "counter", galleries=["people"], probe=self.shot(self.holder))
+        self.enrol("EARLIER_FINDING", self.holder, "import")
+        return self.verify("EARLIER_FINDING", self.holder, gallery="others", at=self.office)
+
+    def test_one_verdict_clears_the_holder_after_an_attack(self):
+        attack = self.verify("PRESENTATION_ATTACK", ATTACK)
+        self.decide(self.is_referred(), "UNDECIDED")
+        self.restart()
+        case = self.is_referred()
+        self.assertEqual(self.senior("GetCase", case).found.referral.case_id, attack)
+        self.decide(case, "SAME")
+        self.verify("MATCH", self.holder)
+        # A finding outlasts the next SAME, and only a senior ends it.
+        self.decide(attack, "ATTACK")
+        self.decide(self.is_referred(), "SAME")
+        self.is_referred()
+        self.expect("CASE_RANK", "LiftReferral", "desk", officer="Chan", rank=1)
+        self.senior("LiftReferral", gallery="others", subject_id="id")
+        self.verify("MATCH", self.holder)
+
+    def test_a_verdict_does_not_clear_a_later_attack(self):
+        self.verify("PRESENTATION_ATTACK", ATTACK)
+        case = self.is_referred()
+        self.verify("PRESENTATION_ATTACK", ATTACK)
+        self.decide(case, "SAME")
+        self.is_referred()
+
+    def test_an_attack_in_an_enrolment_refers_too(self):
+        self.enrol("PRESENTATION_ATTACK", ATTACK)
+        self.is_referred()
+        self.assertEqual(word(self.decide(self.enrol("EARLIER_FINDING", self.holder).case_id, "SAME").write), "APPLIED")
+        self.verify("MATCH", self.holder)
+
+    def test_all_gates_count_together(self):
+        self.assertFalse(self.verify("NO_MATCH", self.stranger))
+        self.assertFalse(self.verify("NO_MATCH", self.stranger, "hasty", gallery="others", at=self.office))
+        # A match with the stranger's own passport buys no new attempts.
+        self.enrol("FACES_DIFFER", self.stranger, "kiosk", document={"picture": self.shot(self.stranger)})
+        self.assertTrue(self.verify("NO_MATCH", self.stranger))
+        self.decide(self.verify("ATTEMPTS_EXCEEDED", self.holder, at=self.office), "SAME")
+        self.verify("MATCH", self.holder)
+        for _ in range(3):
+            self.verify("NO_MATCH", self.stranger)
+        self.restart()
+        self.is_referred()
+
+    def test_another_face_has_its_own_case(self):
+        self.put(picture(FAY), subject_id="fay")
+        last = [self.verify("NO_MATCH", picture(GWEN), subject_id="fay") for _ in range(3)][-1]
+        self.assertEqual(self.verify("ATTEMPTS_EXCEEDED", picture(GWEN), subject_id="fay"), last)
+        self.assertNotIn(self.verify("ATTEMPTS_EXCEEDED", picture(FAY), subject_id="fay"), ("", last))
+
+    def test_a_finding_after_the_gate_has_stopped_waiting(self):
+        for finding, then in ("SAME", "MATCH"), ("ATTACK", "EARLIER_FINDING"):
+            case = self.verify("PRESENTATION_ATTACK", ATTACK, "hasty")
+            self.expect("EXPIRED", "AwaitCase", "hasty", case_id=case, wait_ms=60000)
+            self.is_referred()
+            self.decide(case, finding)
+            self.assertFalse(self.expect("EXPIRED", "AwaitCase", "hasty", case_id=case).finding)
+            self.verify(then, self.holder)
+
+    def test_a_suspicion_ends_with_its_time(self):
+        self.verify("PRESENTATION_ATTACK", ATTACK, "fleeting")
+        wait_for(lambda: not Officer(self.office, "Chan", 1).ask("ListReferrals").referrals, "the referral's end")
+        self.verify("MATCH", self.holder)
+
+    def test_a_registrar_cannot_rename_a_referred_subject(self):
+        self.verify("PRESENTATION_ATTACK", ATTACK)
+        self.expect("EARLIER_FINDING", "MergeSubjects", "registrar", gallery="others", target_subject_id="new")
+        self.expect("EARLIER_FINDING", "MoveEncounter", "registrar", encounter_id=self.encounters()[0], target_subject_id="new")
+
+    def test_only_a_clear_attack_refers(self):
+        def serve(**purposes):
+            self.write("policy.yaml", self.policy + "".join(PURPOSE % (name, GATE % "refer_for: 1h" + LIVE % rule) for name, rule in purposes.items()))
+            self.restart()
+
+        def score(data):
+            return self.call("Verify", "look", gallery="apart", subject_id=str(len(data)), probe=picture(data)).probe.liveness.raw.score
+        serve(look=("record", 0.5))
+        least, data = min((found, data) for data in self.strangers if (found := score(data)) > 0.001)
+        narrow, clear = (1 / (1 + (1 / least - 1) * math.exp(-above)) for above in (1.8, 2.2))
+        serve(narrow=("refer", narrow), clear=("reject", clear))
+        self.verify("PRESENTATION_ATTACK", picture(data), "narrow")
+        self.verify("MATCH", self.holder)
+        self.verify("PRESENTATION_ATTACK", picture(data), "clear")
+        self.is_referred()
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
