@@ -68,7 +68,8 @@
 version: hongkong-1
 deployment: hongkong
 
-# These rules hold for every purpose that writes to the gallery (docs/guards.md). Galleries with the same standing share their ids.
+# These rules hold for every purpose that writes to the gallery (docs/guards.md); only the import searches for no duplicates.
+# Galleries with the same standing share their ids.
 galleries:
   arrivals: {standing: travel-documents, faces_differ: refer, target_fmr: 0.0005, retention: 180d}
   visitors: {standing: travel-documents, faces_differ: refer, target_fmr: 0.0001, duplicate_check: new_subjects}
@@ -323,7 +324,7 @@ purposes:
     priority: kiosk
 
   # The existing register is imported once, without a search for each person (docs/import.md). Remove this purpose afterwards,
-  # and look for duplicates.
+  # and look for duplicates. Until then `biomatch doctor` warns of it.
   - name: register-import
     legal_basis: Registration of Persons Ordinance (Cap. 177) and Regulations (Cap. 177A)
     classes: [admin]
@@ -451,7 +452,7 @@ purposes:
     officers: authenticated
     priority: bulk
 
-  # Officers looking into a case of several identities: exact scores.
+  # Officers looking into a case of several identities: exact scores. Every call needs a personal certificate.
   - name: investigation
     legal_basis: >-
       Immigration Ordinance (Cap. 115), investigation of multiple identities;
@@ -465,6 +466,7 @@ purposes:
     calibration: gallery
     max_candidates: 50
     raw_scores: true
+    officers: authenticated
     priority: bulk
 
 # When the endpoints have to be connected (docs/operate.md#estate). These hours are examples: put your own here. Other sites are

@@ -16,7 +16,7 @@
 #   suppliers        Only endpoints of these suppliers, as the estate names them. Default: all.
 #   operations       A list of the following. Required.
 #                    verify           is this the subject it claims to be? (1:1)
-#                    compare          do two pictures show the same person? (nothing is written to disk)
+#                    compare          do two pictures show the same person? (nobody is enrolled)
 #                    identify         who is this? (1:N)
 #                    enrol            store a face
 #                    read             which encounters does a subject have?
@@ -216,8 +216,11 @@
 #                    docs/lanes.md#look-alikes. One of remembered, forgotten. Default: remembered. For cases.
 #   officers         authenticated: cases, stored pictures, corrections, erasures, exports, approvals, the release of a
 #                    hold and changes of the policy need a personal certificate or a sign-in, and typed names are
-#                    refused. See docs/operate.md#officers. One of stated, authenticated. Default: stated. For delete,
-#                    admin, hold, image, update, propose_policy, approve_policy, cases, calibrate and export.
+#                    refused. If the purpose has no operation for such desk work, as in an investigation, every call
+#                    needs a personal certificate. See docs/operate.md#officers. One of stated, authenticated. Default:
+#                    stated. For verify, compare, identify, enrol, read, delete, analyse, extract, admin,
+#                    verify_document, hold, image, update, list, identify_stored, template, duplicates, propose_policy,
+#                    approve_policy, cases, calibrate, walk and export.
 #   senior_rank      The least rank that takes over a case, settles a disagreement, reviews a decision or lifts a
 #                    referral. Without it, that takes a higher rank than that of the officers concerned. See
 #                    docs/cases.md#seniors. From 1 to 99. Default: none. For cases.
@@ -291,6 +294,8 @@ version: example-1
 # The first part of every endpoint's URI; certificates of another deployment are refused.
 deployment: example
 
+# Here an enrolment searches for duplicates only if its caller asks, so that you can try one face under several ids. Before real
+# applicants come, give the registers `duplicate_check: new_subjects`, as hongkong.yaml does.
 galleries:
   arrivals: {standing: travel-documents, faces_differ: refer, target_fmr: 0.0001}
   drivers: {standing: driving-permits, faces_differ: refer, target_fmr: 0.0001}
@@ -305,10 +310,12 @@ purposes:
     galleries: [arrivals]
     target_fmr: 0.0001
     # If the gate states the traveller's age: children go to an officer, and their pictures serve for a shorter time.
+    # No picture serves for more than ten years.
     min_age: 7
     max_reference_age: {0: 2y, 11: 5y, 18: 10y}
     poor_pictures: compare
     # An officer decides each referral, also an uncertain score and used-up attempts. An adverse finding refers for a week.
+    # So do used-up attempts, until an officer finds the traveller to be the holder.
     attempts: {limit: 5, window: 10m}
     cases: {open: [refer], within: 10m, keep: 1d, keep_image: portrait, refer_for: 7d}
     priority: lane
@@ -325,7 +332,7 @@ purposes:
     # The head is stored, in about 25 KB, for officers and for a later model.
     keep_image: portrait
     faces_differ: refer
-    cases: {open: [faces_differ], keep: 30d, keep_image: portrait}
+    cases: {open: [faces_differ], keep: 30d, keep_image: portrait, refer_for: 7d}
     poor_pictures: compare
     priority: lane
 
@@ -381,7 +388,7 @@ purposes:
   - name: id-collection
     legal_basis: Registration of Persons Ordinance
     classes: [id-collection-kiosk]
-    operations: [verify]
+    operations: [verify, analyse]
     galleries: [residents]
     target_fmr: 0.0001
     min_age: 7
@@ -468,6 +475,7 @@ purposes:
     target_fpir: 0.05
     gallery_size: 20000
     max_candidates: 10
+    duplicate_check: new_subjects
     cases: {open: [duplicate, faces_differ], keep: 30d, keep_image: portrait, second_officer: [duplicate, faces_differ]}
     priority: bulk
 
@@ -494,7 +502,7 @@ purposes:
     operations: [audit, report]
     priority: bulk
 
-  # Officers looking into a case: exact scores, audited under their own certificate.
+  # Officers looking into a case: exact scores. Every call needs a personal certificate.
   - name: investigation
     legal_basis: Immigration Ordinance, investigation of multiple identities
     classes: [admin]
@@ -505,6 +513,7 @@ purposes:
     gallery_size: 20000
     max_candidates: 50
     raw_scores: true
+    officers: authenticated
     priority: bulk
 
   # Records moved in from another system, folder by folder.

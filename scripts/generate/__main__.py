@@ -8,6 +8,7 @@ import yaml
 import alerts
 import commands
 import configuration
+import guards
 import metrics
 import policy
 import reasons
@@ -22,7 +23,7 @@ def main() -> None:
     check = parser.parse_args().check
     files = Files()
     try:
-        for part in (commands, configuration, policy, metrics, alerts, records, reasons, version):
+        for part in (commands, configuration, policy, guards, metrics, alerts, records, reasons, version):
             part.generate(files)
     except (SourceError, OSError, yaml.YAMLError) as error:
         sys.exit(str(error))

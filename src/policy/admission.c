@@ -153,7 +153,7 @@ static void gallery_rules_put(const struct policy_option *option, const struct g
 			      FILE *out)
 {
 	if (!option->kind->put(option, &of->rules, out))
-		fputs("none", out);
+		fputs(option->unset, out);
 }
 
 static void gallery_rules_compare(const char *name, const struct gallery_rules *from,

@@ -27,4 +27,10 @@ const char *policy_why_unlisted(const struct policy *policy, const char *uri);
 /* Finds the first name that has the operation admin. Without an estate, its site is head-office. */
 bool policy_find_administrator(const struct policy *policy, char out[POLICY_URI_LEN]);
 
+/*
+ * Returns whether every call of a purpose needs an authenticated person. If the purpose also has
+ * desk work, only that does: machines may share such a purpose with officers.
+ */
+bool policy_is_personal(const struct policy_purpose *purpose);
+
 #endif

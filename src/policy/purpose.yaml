@@ -451,11 +451,12 @@ officers:
   kind: choice
   choices: [stated, authenticated]
   field: authenticates_officers
-  for: [cases, image, propose_policy, approve_policy, admin, export, delete, update, hold, calibrate]
+  for: [desk, captures, identifies, read, list, template]
   text: >-
     authenticated: cases, stored pictures, corrections, erasures, exports, approvals, the release of a hold and changes
     of the policy need a personal certificate or a sign-in,
-    and typed names are refused. See docs/operate.md#officers.
+    and typed names are refused. If the purpose has no operation for such desk work, as in an investigation, every
+    call needs a personal certificate. See docs/operate.md#officers.
 senior_rank:
   words: seniors from rank
   quiet: true

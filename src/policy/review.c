@@ -53,6 +53,12 @@ int policy_review(const struct policy *policy, char message[POLICY_MESSAGE_LEN])
 	return error;
 }
 
+static void review_log_guard(void *ctx, const char *found, const char *fix)
+{
+	(void)ctx;
+	log_warning("guard_ignored", "message=%s hint=%s", found, fix);
+}
+
 void policy_warn(const struct policy *policy)
 {
 	const struct yaml_value *map = review_list(yaml_tree_root(policy->tree), "purposes");
@@ -60,6 +66,7 @@ void policy_warn(const struct policy *policy)
 
 	if (policy_review(policy, message))
 		log_warning("policy_doubtful", "message=%s", message);
+	policy_review_guards(policy, &(struct policy_adviser){.say = review_log_guard});
 	for (size_t i = 0; i < policy->n_purposes; i++, map = map->next) {
 		const struct policy_purpose *p = &policy->purposes[i];
 

@@ -15,7 +15,8 @@ class GeneratedTest(unittest.TestCase):
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         for folder in ("src", "config", "proto", "docs/man"):
             shutil.copytree(f"{ROOT}/{folder}", self.root / folder)
-        shutil.copy(f"{ROOT}/docs/data.md", self.root / "docs")
+        for page in ("data", "guards"):
+            shutil.copy(f"{ROOT}/docs/{page}.md", self.root / "docs")
         shutil.copy(f"{ROOT}/VERSION", self.root)
 
     def generate(self, *options: str) -> subprocess.CompletedProcess[str]:
@@ -33,6 +34,7 @@ class GeneratedTest(unittest.TestCase):
             ("src/gateway/osia/options", "0.0.0.0:8446", "0.0.0.0:9446", ["docs/man/biomatch-osia.8", "config/osia.yaml"]),
             ("src/policy/purpose", "36525d", "36524d", ["config/policy.yaml"]),
             ("src/policy/operations", "read_policy", "view_policy", ["config/policy.yaml"]),
+            ("src/policy/guards", "expected_only", "max_frames", ["docs/guards.md"]),
             ("src/daemon/metrics", "Calls in progress", "Calls under way", ["docs/man/biomatchd.8"]),
             ("src/watch/alerts/rules", "0.85", "0.8125", ["config/prometheus/biomatchd.rules.yml"]),
         )
@@ -50,6 +52,8 @@ class GeneratedTest(unittest.TestCase):
             ("src/cli/commands.yaml", "\n  gallery list:", "\n  health:", "health is defined twice"),
             ("src/base/conf/options.yaml", " tuning: true", " tunning: true", "cannot have tunning"),
             ("src/policy/purpose.yaml", "for: compares", "for: comprares", "no operation or trait comprares"),
+            ("src/policy/guards.yaml", "lapses: [Walk]", "lapses: [Run]", "Run, which is no column"),
+            ("src/policy/guards.yaml", "operation: extract", "operation: analyse", "no column has the operation extract"),
             ("src/daemon/metrics.yaml", "biomatch_store_grows", "biomatch_grows", "no metric biomatch_store_grows"),
             ("src/store/gallery/records/kinds.c", "BEGINS,", ",", "mark of expiry needs one of the values LOSS_*"),
             ("src/store/db/db.h", "\tDB_TABLES\n", "\tDB_VISITS,\n\tDB_TABLES\n", "no row is about DB_VISITS"),

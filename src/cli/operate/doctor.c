@@ -672,6 +672,7 @@ static void doctor_configuration(struct doctor *d)
 				  "add the next CA's certificate to the file, then systemctl "
 				  "reload biomatchd");
 	X509_free(cert);
+	doctor_policy(d);
 	doctor_disk(d);
 	doctor_descriptors(d);
 	doctor_boot(d);

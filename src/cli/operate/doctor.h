@@ -27,6 +27,9 @@ bool doctor_has_units(const struct doctor *d);
 void doctor_estate(struct doctor *d, const json_t *table);
 void doctor_galleries(struct doctor *d, const struct reading *metrics);
 
+/* doctor_policy.c */
+void doctor_policy(struct doctor *d);
+
 /* doctor_feed.c */
 void doctor_feed(struct doctor *d, const struct reading *metrics);
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/clock.h"
+#include "policy/members.h"
 #include "signed_out.h"
 
 #define OFFICER_STATED_MAX 64
@@ -127,10 +128,17 @@ static int officer_refuse_title(struct service_call *call, const char *title, co
 	return *refusal ? 0 : BM_ENOMEM;
 }
 
+static bool officer_has_session(const struct service_call *call)
+{
+	const char *session = call_text(call, "session");
+
+	return session && *session;
+}
+
 int officer_authenticate(struct service_call *call, Biomatch__V1__Officer **out,
 			 const char **refusal)
 {
-	const bool has_session = *call_text(call, "session") != '\0';
+	const bool has_session = officer_has_session(call);
 	Biomatch__V1__Officer *officer = NULL;
 	int error = 0;
 
@@ -174,13 +182,21 @@ int officer_check_named(struct service_call *call)
 	const char *name = call_text(call, "officer");
 	const struct policy_purpose *purpose;
 
-	if (!name || *name || *call_text(call, "session") || call->client.person)
+	if (!name || *name || officer_has_session(call) || call->client.person)
 		return 0;
 	if (!policy_decide(call->policy->policy, call->client.uri, call_text(call, "purpose"),
 			   call->rpc->operation, NULL, &purpose) &&
 	    purpose->authenticates_officers)
 		return 0;
 	return call_fail(call, BM_EMISSING, "officer", NULL);
+}
+
+static bool officer_is_required(const struct service_call *call)
+{
+	const struct policy_purpose *purpose = call->purpose;
+
+	return purpose && purpose->authenticates_officers &&
+	       (call->rpc->officer == OFFICER_NEEDED || policy_is_personal(purpose));
 }
 
 int officer_conclude(struct service_call *call, int error)
@@ -191,13 +207,11 @@ int officer_conclude(struct service_call *call, int error)
 	bool insists;
 	int failure;
 
-	if (call->rpc->officer == OFFICER_NONE)
+	if (call->rpc->officer == OFFICER_NONE && !officer_is_required(call))
 		return error;
 	name = call_text(call, "officer");
 	rank = call_field(call->request.message, "rank");
-	insists = *call_text(call, "session") ||
-		  (call->rpc->officer == OFFICER_NEEDED && call->purpose &&
-		   call->purpose->authenticates_officers);
+	insists = officer_has_session(call) || officer_is_required(call);
 	failure = officer_authenticate(call, &known, &refusal);
 	if (failure)
 		return error ? error : failure;

@@ -73,6 +73,11 @@ int subcalls_open(struct service_call *stream, const struct rpc *rpc,
 		  const struct service_sink *sink, struct service_call **out)
 {
 	const struct service_peer peer = {.uri = stream->client.uri,
+					  .person = stream->client.person,
+					  .title = stream->client.title,
+					  .serial = stream->client.serial,
+					  .staff_id = stream->client.staff_id,
+					  .impersonal = stream->client.impersonal,
 					  .traceparent = stream->client.traceparent,
 					  .deadline_ns = stream->client.deadline_ns};
 	int error = stream->service->open_call(stream->service, rpc, &peer, sink, out);
