@@ -36,7 +36,7 @@ static void rehearsal_answer(struct timer *timer)
 	const struct rehearsal *rehearsal = (struct rehearsal *)timer;
 	struct service_call *call = rehearsal->call;
 
-	if (rehearsal->awaited.state)
+	if (rehearsal->awaited.end.state)
 		verdict_report(&rehearsal->awaited, (void *)call->outcome.response);
 	call_end(call, rehearsal->fault ? call_fail(call, rehearsal->fault, NULL, "rehearsed") : 0);
 }

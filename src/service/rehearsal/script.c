@@ -13,8 +13,7 @@
 #include "verdict.h"
 
 #define DECISION(name) BIOMATCH__V1__DECISION__DECISION_##name
-/* What stands for ids, and how long ATTEMPTS_EXCEEDED asks to wait. */
-#define SCRIPT_NAME    ((char *)(uintptr_t) "rehearsal")
+/* How long ATTEMPTS_EXCEEDED asks to wait. */
 #define SCRIPT_WAIT_MS 60000
 
 /* All that responses have of a decision. */
@@ -28,7 +27,8 @@ struct scene {
 	Biomatch__V1__StageTimes *times;
 	Biomatch__V1__Candidate **found; /* one */
 	uint32_t wait_ms;
-	char *case_id; /* NULL for no case */
+	char *case_id;                          /* NULL for no case */
+	const Biomatch__V1__Document *document; /* NULL unless an enrolment has one */
 };
 
 static int script_find_fault(struct service_call *call, const char *reason, int *fault)
@@ -118,6 +118,7 @@ static int script_open_case(struct service_call *call, struct scene *scene)
 {
 	const enum policy_operation operation = call->rpc->operation;
 	const bool is_duplicate = operation == POLICY_ENROL && scene->decision == DECISION(MATCH);
+	const enum staged_matter matter = is_duplicate ? STAGED_DUPLICATE : STAGED_FACE;
 
 	if (!*scene->script->verdict && !scene->script->verdict_after_ms)
 		return 0;
@@ -126,7 +127,9 @@ static int script_open_case(struct service_call *call, struct scene *scene)
 	if (scene->decision != DECISION(REFER) && !is_duplicate)
 		return call_fail(call, BM_EINVAL, "rehearsal.verdict",
 				 "only a REFER or a DUPLICATE opens a case");
-	return verdict_make_id(call, scene->script, &scene->case_id);
+	return verdict_make_id(call, scene->script,
+			       operation == POLICY_ENROL ? matter : STAGED_NO_WRITE,
+			       &scene->case_id);
 }
 
 /* Sets a field of a response that has it. */
@@ -227,12 +230,9 @@ static void *script_walk(struct service_call *call, struct scene *scene)
 	return out;
 }
 
-static int script_document(struct service_call *call, struct scene *scene,
-			   ProtobufCMessage **response)
+static int script_judge_chip(struct service_call *call, const char *wanted,
+			     Biomatch__V1__DocumentVerdict **out)
 {
-	Biomatch__V1__VerifyDocumentResponse *out =
-		script_respond(call, &biomatch__v1__verify_document_response__descriptor, scene);
-	const char *wanted = scene->script->document_finding;
 	const ProtobufCEnumValue *finding;
 	char name[96];
 
@@ -242,19 +242,76 @@ static int script_document(struct service_call *call, struct scene *scene,
 	if (!finding)
 		return call_fail(call, BM_EINVAL, "rehearsal.document_finding",
 				 "name a DocumentFinding without its prefix, as in SIGNATURE");
+	*out = call_message(call, &biomatch__v1__document_verdict__descriptor);
+	if (!*out)
+		return BM_ENOMEM;
+	(*out)->finding = (Biomatch__V1__DocumentFinding)finding->value;
+	(*out)->authentic = !finding->value;
+	(*out)->result = finding->value
+				 ? BIOMATCH__V1__DOCUMENT_RESULT__DOCUMENT_RESULT_NOT_AUTHENTIC
+				 : BIOMATCH__V1__DOCUMENT_RESULT__DOCUMENT_RESULT_AUTHENTIC;
+	return 0;
+}
+
+static int script_document(struct service_call *call, struct scene *scene,
+			   ProtobufCMessage **response)
+{
+	Biomatch__V1__VerifyDocumentResponse *out =
+		script_respond(call, &biomatch__v1__verify_document_response__descriptor, scene);
+
 	if (!out)
 		return BM_ENOMEM;
-	out->face = script_respond(call, &biomatch__v1__compare_response__descriptor, scene);
-	out->document = call_message(call, &biomatch__v1__document_verdict__descriptor);
-	if (!out->face || !out->document)
-		return BM_ENOMEM;
-	out->document->finding = (Biomatch__V1__DocumentFinding)finding->value;
-	out->document->authentic = !finding->value;
-	out->document->result =
-		finding->value ? BIOMATCH__V1__DOCUMENT_RESULT__DOCUMENT_RESULT_NOT_AUTHENTIC
-			       : BIOMATCH__V1__DOCUMENT_RESULT__DOCUMENT_RESULT_AUTHENTIC;
 	*response = &out->base;
-	return 0;
+	out->face = script_respond(call, &biomatch__v1__compare_response__descriptor, scene);
+	return out->face ? script_judge_chip(call, scene->script->document_finding, &out->document)
+			 : BM_ENOMEM;
+}
+
+/* Returns how a capture has compared with its document, if its enrolment ends with this finding. */
+static Biomatch__V1__Decision script_compared(int finding)
+{
+	if (!finding || finding == BM_EUNTRUSTED || finding == BM_EFACESDIFFER ||
+	    finding == BM_EEARLIER || finding == BM_ENEWER)
+		return DECISION(MATCH);
+	return finding == BM_EDIFFERS ? DECISION(NO_MATCH) : DECISION(REFER);
+}
+
+static int script_add_document(struct service_call *call, struct scene *scene,
+			       Biomatch__V1__EnrolResponse *out)
+{
+	const Biomatch__V1__Rehearsal plain = BIOMATCH__V1__REHEARSAL__INIT;
+	struct scene compared = {.script = &plain,
+				 .decision = script_compared(report_finding(out->reason))};
+	const int error = script_set_scene(call, &compared);
+
+	if (error)
+		return error;
+	out->comparison = script_respond(call, &biomatch__v1__compare_response__descriptor,
+					 compared.decision == DECISION(REFER) ? scene : &compared);
+	if (!out->comparison)
+		return BM_ENOMEM;
+	return scene->document->sod.len
+		       ? script_judge_chip(call, scene->script->document_finding, &out->document)
+		       : 0;
+}
+
+/* As in service, a chip that is not authentic refers whatever the face, and DUPLICATE is an
+ * outcome. */
+static void script_fit_enrolment(struct service_call *call, struct scene *scene,
+				 Biomatch__V1__Rehearsal *played)
+{
+	const Biomatch__V1__EnrolRequest *request = (const void *)call->request.message;
+
+	scene->document = request->document;
+	if (scene->document && scene->document->sod.len && *played->document_finding) {
+		played->reason = report_reason(BM_EUNTRUSTED);
+		scene->decision = DECISION(REFER);
+	} else if (played->reason == report_reason(BM_EUNTRUSTED)) {
+		played->document_finding = (char *)(uintptr_t) "SIGNATURE";
+	} else if (played->reason == report_reason(BM_EDUPLICATE)) {
+		played->reason = BIOMATCH__V1__REASON__REASON_UNSPECIFIED;
+		scene->decision = DECISION(MATCH);
+	}
 }
 
 static void *script_answer(struct service_call *call, struct scene *scene)
@@ -289,6 +346,8 @@ int script_play(struct service_call *call, const Biomatch__V1__Rehearsal *script
 		return script_find_fault(call, script->fault, fault);
 	if (!scene.decision && script->reason)
 		scene.decision = DECISION(REFER);
+	if (call->rpc->operation == POLICY_ENROL)
+		script_fit_enrolment(call, &scene, &played);
 	error = script_check(call, &scene);
 	if (!error)
 		error = script_open_case(call, &scene);
@@ -299,5 +358,7 @@ int script_play(struct service_call *call, const Biomatch__V1__Rehearsal *script
 	if (call->rpc->operation == POLICY_VERIFY_DOCUMENT)
 		return script_document(call, &scene, response);
 	*response = script_answer(call, &scene);
-	return *response ? 0 : BM_ENOMEM;
+	if (!*response)
+		return BM_ENOMEM;
+	return scene.document ? script_add_document(call, &scene, (void *)*response) : 0;
 }

@@ -7,6 +7,9 @@
 #include "biomatch/v1/common.pb-c.h"
 #include "service/core/call.h"
 
+/* What stands for ids. */
+#define SCRIPT_NAME ((char *)(uintptr_t) "rehearsal")
+
 /* Makes the response; or sets *fault to the error that the call is to fail with. */
 int script_play(struct service_call *call, const Biomatch__V1__Rehearsal *script,
 		ProtobufCMessage **response, int *fault) BM_MUST_CHECK;

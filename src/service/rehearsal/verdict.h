@@ -8,15 +8,27 @@
 #include "biomatch/v1/case_service.pb-c.h"
 #include "script.h"
 
-struct staged_case {
-	Biomatch__V1__CaseState state; /* at its end */
+/* What a case is about. That says which finding lets its write through. */
+enum staged_matter { STAGED_NO_WRITE, STAGED_FACE, STAGED_DUPLICATE };
+
+struct staged_end {
+	Biomatch__V1__CaseState state;
 	Biomatch__V1__CaseFinding finding;
-	int64_t end_ms; /* on the wall clock */
+};
+
+struct staged_case {
+	enum staged_matter matter;
+	struct staged_end end;
+	/* The end of a further case, or zeros. DECIDED without a finding drops the write instead.
+	 */
+	struct staged_end then;
+	int64_t end_ms;                 /* on the wall clock */
+	Biomatch__V1__CaseWrite *write; /* set by verdict_await; belongs to the call */
 };
 
 /* Makes the id of the case that a script asks for. It belongs to the call. */
 int verdict_make_id(struct service_call *call, const Biomatch__V1__Rehearsal *script,
-		    char **out) BM_MUST_CHECK;
+		    enum staged_matter matter, char **out) BM_MUST_CHECK;
 /* Reads the case of a call of AwaitCase, and works out when that call is answered. */
 int verdict_await(struct service_call *call, struct staged_case *out,
 		  int64_t *due_ns) BM_MUST_CHECK;
