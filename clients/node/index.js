@@ -144,8 +144,19 @@ class Client {
     const signal = signalOf('awaitVerdict', options);
     if (typeof timeout !== 'number' || !(timeout > 0))
       throw new TypeError('timeout must be a number of milliseconds above 0');
+    const end = performance.now() + timeout, verdict = await this.#awaitCase(purpose, caseId, end, signal);
+    while (verdict.write?.state === 'WRITE_STATE_REFERRED') {
+      const { write } = await this.#awaitCase(purpose, verdict.write.next_case_id, end, signal);
+      if (!write)
+        break;
+      verdict.write = write;
+    }
+    return verdict;
+  }
+
+  async #awaitCase(purpose, caseId, end, signal) {
     const method = services.CaseService.AwaitCase, packed = pack(method.requestType, { purpose, case_id: caseId });
-    const end = performance.now() + timeout, left = () => Math.max(0, end - performance.now());
+    const left = () => Math.max(0, end - performance.now());
     let failure;
     while (left()) {
       try { // the call is short, so that its pauses stay short during an outage

@@ -192,6 +192,8 @@ struct Biomatch__V1__AwaitCaseResponse; /* biomatch/v1/case_service.pb-c.h */
  * that of the call that returned case_id. A gate opens only for the finding SAME. Returns NULL
  * after a failure that is not retryable, or with GRPC_DEADLINE_EXCEEDED after timeout_ms. The reply
  * and the texts of status belong to the service, and last until its next wait.
+ *
+ * A write is followed through further cases. It is stored only if write->state is APPLIED.
  */
 const struct Biomatch__V1__AwaitCaseResponse *
 biomatch_service_await_verdict(struct biomatch_service *service, const char *purpose,

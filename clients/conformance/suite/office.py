@@ -21,7 +21,7 @@ purposes:
   - name: rehearsal
     legal_basis: tests without personal data
     classes: [lane]
-    operations: [verify, enrol, walk]
+    operations: [verify, compare, enrol, walk]
     galleries: ["*"]
     target_fmr: 0.0001
     target_fpir: 0.05

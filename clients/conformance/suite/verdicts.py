@@ -3,9 +3,11 @@ import time
 from typing import Any
 
 from biomatch.v1 import case_service_pb2 as cases
+from biomatch.v1.common_pb2 import DECISION_MATCH
+from biomatch.v1.enrolment_service_pb2 import EnrolResponse
 from biomatch.v1.matching_service_pb2 import VerifyResponse
 
-from .messages import LOST, verify
+from .messages import IMAGE, LOST, enrol, verify
 from .scene import LONG, SILENT, Scene, case, parsed, payload, require, same
 from .tap import Plan
 
@@ -38,6 +40,34 @@ def every_end_arrives(scene: Scene) -> None:
                             ("EXPIRED", (cases.CASE_STATE_EXPIRED, 0)), ("CLOSED", (cases.CASE_STATE_CLOSED, 0))):
         wait(scene, referred(scene, verdict, after=0.05))
         same("state and finding", ending(scene), wanted)
+
+
+@case()
+def write_is_followed_to_its_end(scene: Scene) -> None:
+    scene.open(scene.daemon)
+    for verdict, wanted in (("SAME", cases.WRITE_STATE_APPLIED), ("SAME,DIFFERENT", cases.WRITE_STATE_APPLIED),
+                            ("SAME,SAME", cases.WRITE_STATE_DROPPED), ("SAME,EXPIRED", cases.WRITE_STATE_REFERRED)):
+        request = enrol(document={"picture": {"image": IMAGE}}, rehearsal={"reason": "REASON_FACES_DIFFER", "verdict": verdict})
+        enrolled = parsed(EnrolResponse, scene.answer(request))
+        same("the comparison with the document", enrolled.comparison.decision, DECISION_MATCH)
+        wait(scene, enrolled.case_id)
+        answer = parsed(cases.AwaitCaseResponse, payload(scene.driver.read(), "ok"))
+        same(f"state, finding and write after {verdict}", (answer.state, answer.finding, answer.write.state), (*SAME, wanted))
+
+
+def passed_to(case_id: str) -> Plan:
+    write = cases.CaseWrite(state=cases.WRITE_STATE_REFERRED, next_case_id=case_id)
+    return Plan(rewrite=lambda _: cases.AwaitCaseResponse(state=SAME[0], finding=SAME[1], write=write).SerializeToString())
+
+
+@case()
+def write_is_followed_to_an_error(scene: Scene) -> None:
+    first, second = referred(scene), referred(scene, "DIFFERENT")
+    tap = scene.tap(passed_to(second), in_state(cases.CASE_STATE_OPEN), passed_to("erased"))
+    scene.open(tap)
+    wait(scene, first)
+    same("the error", scene.driver.read(), "error 5 CASE_UNKNOWN case_id 0 0")
+    same("the cases", [parsed(cases.AwaitCaseRequest, call.requests[0]).case_id for call in tap.calls], [first, second, second, "erased"])
 
 
 @case()

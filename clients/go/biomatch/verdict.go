@@ -12,8 +12,25 @@ import (
 // AwaitVerdict waits until a case of this endpoint has ended, also through restarts and fail-overs. The purpose is that
 // of the call that returned caseID. A gate opens only for the finding SAME.
 //
+// A write is followed through further cases. It is stored only if the state of Write is APPLIED.
+//
 // Only the context limits the wait. When it ends, the error matches the context's own in errors.Is.
 func (c *Client) AwaitVerdict(ctx context.Context, purpose, caseID string) (*v1.AwaitCaseResponse, error) {
+	verdict, err := c.awaitEnd(ctx, purpose, caseID)
+	for verdict.GetWrite().GetState() == v1.WriteState_WRITE_STATE_REFERRED {
+		further, err := c.awaitEnd(ctx, purpose, verdict.Write.NextCaseId)
+		if err != nil {
+			return nil, err
+		}
+		if further.Write == nil {
+			break
+		}
+		verdict.Write = further.Write
+	}
+	return verdict, err
+}
+
+func (c *Client) awaitEnd(ctx context.Context, purpose, caseID string) (*v1.AwaitCaseResponse, error) {
 	request := &v1.AwaitCaseRequest{Purpose: purpose, CaseId: caseID}
 	for {
 		// The call is short, so that its pauses stay short during an outage.

@@ -24,7 +24,7 @@ from .details_pb2 import HealthRequest, HealthResponse
 from .errors import Error, Unavailable, error_of
 from .requests import build, class_of, pack, path_of
 from .streams import Stream
-from .v1.case_service_pb2 import CASE_STATE_CLAIMED, CASE_STATE_OPEN, AwaitCaseRequest, AwaitCaseResponse
+from .v1.case_service_pb2 import CASE_STATE_CLAIMED, CASE_STATE_OPEN, WRITE_STATE_REFERRED, AwaitCaseRequest, AwaitCaseResponse
 
 HEALTH = "/grpc.health.v1.Health/Check"
 SERVING = 1
@@ -61,8 +61,18 @@ class Router(abc.ABC):
 
     async def await_verdict(self, purpose: str, case_id: str, timeout: float) -> AwaitCaseResponse:
         _check_seconds("timeout", timeout)
+        end = time.monotonic() + timeout
+        verdict = await self._await_case(purpose, case_id, end)
+        while verdict.write.state == WRITE_STATE_REFERRED:
+            further = await self._await_case(purpose, verdict.write.next_case_id, end)
+            if not further.HasField("write"):
+                break
+            verdict.write.CopyFrom(further.write)
+        return verdict
+
+    async def _await_case(self, purpose: str, case_id: str, end: float) -> AwaitCaseResponse:
         request = build(AwaitCaseRequest.DESCRIPTOR, {"purpose": purpose, "case_id": case_id}, {})
-        end, last = time.monotonic() + timeout, UNDECIDED
+        last = UNDECIDED
         while (left := end - time.monotonic()) > 0:
             try:  # the call is short, so that its pauses stay short during an outage
                 answer = await self._repeat(AWAIT_CASE, request, AwaitCaseResponse, min(left, self._one_try))

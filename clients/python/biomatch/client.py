@@ -59,6 +59,8 @@ class Client(Calls):
 
         purpose is that of the call that returned case_id. Returns the AwaitCaseResponse; a gate opens only for the
         finding SAME. After timeout seconds, raises biomatch.Unavailable with the code DEADLINE_EXCEEDED.
+
+        A write is followed through further cases. It is stored only if write.state is WRITE_STATE_APPLIED.
         """
         return _run(self._router.await_verdict(purpose, case_id, timeout))
 

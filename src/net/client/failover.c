@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "biomatch/v1/case_service.pb-c.h"
 #include "handle.h"
+#include "net/wire/wire.h"
 #include "request_id.h"
 
 #define ONE_TRY_MS       5000
@@ -22,7 +23,8 @@ struct biomatch_service {
 	uint32_t one_try_ms, all_tries_ms;
 	uint64_t position;    /* the highest that any address has reported */
 	struct arena copy;    /* holds the current request if it was given an id */
-	struct arena verdict; /* holds the last answer of a wait for a case */
+	struct arena asked;   /* holds the last answer about a case */
+	struct arena verdict; /* holds the result of the last wait */
 };
 
 int biomatch_service_open(const struct biomatch_options *options,
@@ -56,6 +58,7 @@ void biomatch_service_close(struct biomatch_service *service)
 		return;
 	addresses_deinit(&service->addresses);
 	arena_deinit(&service->copy);
+	arena_deinit(&service->asked);
 	arena_deinit(&service->verdict);
 	free(service);
 }
@@ -212,11 +215,11 @@ static const Biomatch__V1__AwaitCaseResponse *failover_ask_case(struct biomatch_
 
 	request.purpose = (char *)(uintptr_t)purpose;
 	request.case_id = (char *)(uintptr_t)case_id;
-	arena_reset(&service->verdict);
+	arena_reset(&service->asked);
 	return (const void *)failover_call(service, MIN(left_ms, service->one_try_ms),
 					   "/biomatch.v1.CaseService/AwaitCase", &request.base,
 					   &biomatch__v1__await_case_response__descriptor,
-					   &service->verdict, status);
+					   &service->asked, status);
 }
 
 static bool failover_case_waits(const Biomatch__V1__AwaitCaseResponse *reply)
@@ -225,12 +228,10 @@ static bool failover_case_waits(const Biomatch__V1__AwaitCaseResponse *reply)
 	       reply->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_CLAIMED;
 }
 
-const Biomatch__V1__AwaitCaseResponse *
-biomatch_service_await_verdict(struct biomatch_service *service, const char *purpose,
-			       const char *case_id, uint32_t timeout_ms,
-			       struct biomatch_status *status)
+static const Biomatch__V1__AwaitCaseResponse *
+failover_await_case(struct biomatch_service *service, const char *purpose, const char *case_id,
+		    int64_t end_ns, struct biomatch_status *status)
 {
-	const int64_t end_ns = clock_monotonic_ns() + timeout_ms * CLOCK_NS_PER_MS;
 	const char *const undecided = "the case has no verdict yet", *last = undecided;
 
 	while (clock_monotonic_ns() < end_ns) {
@@ -247,6 +248,55 @@ biomatch_service_await_verdict(struct biomatch_service *service, const char *pur
 	*status = failover_status_of(BM_EDEADLINE);
 	status->message = last;
 	return NULL;
+}
+
+/* Returns NULL if there is no memory. */
+static void *failover_copy(const ProtobufCMessage *message, struct arena *arena,
+			   struct biomatch_status *status)
+{
+	ProtobufCMessage *copy = NULL;
+	uint8_t *packed = NULL;
+	size_t len = 0;
+	int error = wire_pack(message, &packed, &len);
+
+	if (!error)
+		error = wire_unpack(message->descriptor, arena, (struct bytes){packed, len}, &copy);
+	bytes_discard(packed, len);
+	if (error)
+		*status = failover_status_of(error);
+	return error ? NULL : copy;
+}
+
+static bool failover_write_goes_on(const Biomatch__V1__CaseWrite *write)
+{
+	return write && write->state == BIOMATCH__V1__WRITE_STATE__WRITE_STATE_REFERRED;
+}
+
+const Biomatch__V1__AwaitCaseResponse *
+biomatch_service_await_verdict(struct biomatch_service *service, const char *purpose,
+			       const char *case_id, uint32_t timeout_ms,
+			       struct biomatch_status *status)
+{
+	const int64_t end_ns = clock_monotonic_ns() + timeout_ms * CLOCK_NS_PER_MS;
+	const Biomatch__V1__AwaitCaseResponse *reply =
+		failover_await_case(service, purpose, case_id, end_ns, status);
+	Biomatch__V1__AwaitCaseResponse *verdict;
+
+	if (!reply)
+		return NULL;
+	/* Not earlier, because case_id may be the next_case_id of the last result. */
+	arena_reset(&service->verdict);
+	verdict = failover_copy(&reply->base, &service->verdict, status);
+	while (verdict && failover_write_goes_on(verdict->write)) {
+		reply = failover_await_case(service, purpose, verdict->write->next_case_id, end_ns,
+					    status);
+		if (!reply || !reply->write)
+			return reply ? verdict : NULL;
+		verdict->write = failover_copy(&reply->write->base, &service->verdict, status);
+		if (!verdict->write)
+			return NULL;
+	}
+	return verdict;
 }
 
 /* Wraps the caller's stream, to add ids and to tell the caller's errors from the client's. */

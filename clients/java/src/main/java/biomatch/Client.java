@@ -50,7 +50,8 @@ public final class Client extends Calls implements AutoCloseable {
 
   /**
    * Waits until a case of this endpoint has ended, also through restarts and fail-overs. A gate
-   * opens only for the finding SAME.
+   * opens only for the finding SAME. A write is followed through further cases, and is stored only
+   * if its state is APPLIED.
    *
    * @param purpose that of the call that returned the id
    * @throws BiomatchException with DEADLINE_EXCEEDED after the timeout, or CANCELLED if interrupted
@@ -65,8 +66,9 @@ public final class Client extends Calls implements AutoCloseable {
     var request = AwaitCaseRequest.newBuilder().setPurpose(purpose).setCaseId(caseId).build();
     var times = new Backoff(oneTry, Builder.positive("timeout", timeout), false);
     // Each call is short, so that its pauses stay short during an outage.
-    return tasks.start(() -> new Verdicts(times, () -> repeat("biomatch.v1.CaseService/AwaitCase",
-        request, AwaitCaseResponse.getDefaultInstance(), times.nextTry())).run());
+    return tasks.start(() -> new Verdicts(times, caseId,
+        id -> repeat("biomatch.v1.CaseService/AwaitCase", request.toBuilder().setCaseId(id).build(),
+            AwaitCaseResponse.getDefaultInstance(), times.nextTry())).follow());
   }
 
   @Override

@@ -2,26 +2,47 @@ package biomatch;
 
 import biomatch.v1.CaseServiceOuterClass.AwaitCaseResponse;
 import biomatch.v1.CaseServiceOuterClass.CaseState;
+import biomatch.v1.CaseServiceOuterClass.WriteState;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
-/** Asks about a case until it has ended, or the time is over. */
+/** Asks about a case, and the further cases of its write, until they end or the time is over. */
 final class Verdicts extends Loop<AwaitCaseResponse> {
   private static final String UNDECIDED = "the case has no verdict yet";
 
   private final Backoff times;
-  private final Supplier<CompletableFuture<AwaitCaseResponse>> ask;
+  private final Function<String, CompletableFuture<AwaitCaseResponse>> ask;
+  private String caseId;
+  private AwaitCaseResponse verdict;
   private String last = UNDECIDED;
   private boolean over;
 
-  Verdicts(Backoff times, Supplier<CompletableFuture<AwaitCaseResponse>> ask) {
+  Verdicts(Backoff times, String caseId,
+      Function<String, CompletableFuture<AwaitCaseResponse>> ask) {
     this.times = times;
+    this.caseId = caseId;
     this.ask = ask;
+  }
+
+  /** Returns the verdict of the first case, with the write as the last case has left it. */
+  CompletableFuture<AwaitCaseResponse> follow() {
+    return run().thenApply(answer -> verdict);
+  }
+
+  private OptionalLong pauseAfterEnd(AwaitCaseResponse answer) {
+    if (verdict == null) {
+      verdict = answer;
+    } else if (answer.hasWrite()) {
+      verdict = verdict.toBuilder().setWrite(answer.getWrite()).build();
+    }
+    caseId = answer.getWrite().getNextCaseId();
+    boolean goesOn = answer.getWrite().getState() == WriteState.WRITE_STATE_REFERRED;
+    return goesOn ? OptionalLong.of(0) : OptionalLong.empty();
   }
 
   @Override
@@ -30,7 +51,7 @@ final class Verdicts extends Loop<AwaitCaseResponse> {
     if (over) {
       throw BiomatchException.of(Status.DEADLINE_EXCEEDED.withDescription(last), new Metadata());
     }
-    return ask.get();
+    return ask.apply(caseId);
   }
 
   @Override
@@ -39,7 +60,7 @@ final class Verdicts extends Loop<AwaitCaseResponse> {
       last = UNDECIDED;
       boolean waits = answer.getState() == CaseState.CASE_STATE_OPEN
           || answer.getState() == CaseState.CASE_STATE_CLAIMED;
-      return waits ? OptionalLong.of(times.rest(Duration.ZERO)) : OptionalLong.empty();
+      return waits ? OptionalLong.of(times.rest(Duration.ZERO)) : pauseAfterEnd(answer);
     }
     if (over || !error.isRetryable() || Context.current().isCancelled()) {
       throw error;
