@@ -57,13 +57,15 @@ struct options {
 	size_t n_args;
 
 	char *request_id, *encounter, *report, *output, *annotate, *dg1, *age, *capture;
+	const char *document, *dg2, *sod;
+	int64_t issued_s;
 	struct list types, sites, subjects, images, operations, outcomes, columns, signers, lists;
 	char *endpoint, *officer, *staff_id, *note, *month;
 	const char *gallery, *expected, *dates, *encoding;
 	const char *list, *signer; /* the first of lists and of signers */
 	int64_t captured_s, expires_s, from_s, before_s, until_s; /* Unix time; 0 for none */
 	struct list opened_for;
-	bool queue, take_over, review;
+	bool queue, take_over, review, stored;
 	bool force;
 	bool refuse_duplicates, ed25519, request, dry_run, replace, withdraw;
 	const char *config; /* of the service on this machine */

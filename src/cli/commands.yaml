@@ -155,6 +155,21 @@ options:
   age:
     value: AGE
     help: The person's years or date of birth (2015-01-31, 1950-06 or 1950), for rules about age
+  document:
+    value: FILE
+    help: The picture of the person's document; the face is stored only if it matches
+  dg2:
+    value: FILE
+    help: The EF.DG2 of the document's chip, in place of its picture
+  sod:
+    value: FILE
+    help: The EF.SOD of that chip
+  issued:
+    value: TIME
+    field: issued_s
+    help: When the document was issued, or its picture taken
+  stored:
+    help: Exit with 0 if the case's write is stored, 1 if it is dropped, and otherwise 3
   dg1:
     value: FILE
     help: "The chip's DG1: check its machine-readable zone and issuing state, too"
@@ -360,6 +375,12 @@ commands:
       - captured: When the picture was taken [now; in a folder, as its EXIF data says]
       - expires
       - refuse-duplicates
+      - document
+      - dg2
+      - sod
+      - dg1
+      - issued
+      - age
       - capture
       - encounter
       - request-id: Id under which the write can be repeated (one file only)
@@ -372,6 +393,8 @@ commands:
       - jobs
     examples:
       - enrol residents A123 passport.jpg --type=registration
+      - enrol arrivals K123 live.jpg --document=passport.jpg --age=34
+      - enrol arrivals K123 live.jpg --dg2=EF.DG2 --sod=EF.SOD --dg1=EF.DG1
       - enrol residents faces/ --jobs=8
       - enrol residents photos/ --list=people.csv --dry-run
     manual:
@@ -379,7 +402,12 @@ commands:
         Enrols the face as an encounter of the subject, which need not exist yet. Repeating the command with the same
         file within a day stores nothing more. The request id follows from the request by default, and the service makes
         the id of the encounter. Without `--request-id`, a request whose answer was erased, or that stored nothing and
-        opened no case, is sent once more under a new id, so that the answer is current.
+        opened no case, is sent once more under a new id, so that the answer is current. A failed comparison is not,
+        because that would use a second attempt.
+
+        With `--document`, or `--dg2` and `--sod`, FILE is the live capture. It is stored only if it matches the
+        document, and the chip is authentic. If the answer names a case, the verdict stores or drops the face. Wait for
+        it with `cases wait --stored`.
       GALLERY FOLDER: >-
         Enrols every picture of a folder that holds one folder for each subject, as in `folder/subject/picture.jpg`.
         With `--list`, a table in CSV names the subject of each file instead. Hidden files and those that systems leave,
@@ -1072,7 +1100,7 @@ commands:
     manual: >-
       Decides a case that was claimed before; the finding is `same`, `different` or `undecided`; if nobody is on file,
       `enrol`, `turned-away` or `undecided`; at a gate also `attack`. A duplicate gets a finding for each candidate. A
-      single finding is about the first candidate alone.
+      single finding is about the first candidate alone. The final verdict applies or drops the case's write.
 
   cases review:
     usage: [CASE FINDING, CASE CANDIDATE=FINDING...]
@@ -1088,19 +1116,24 @@ commands:
     usage: CASE
     summary: Wait for the verdict in a case that this endpoint has opened
     run: run_cases_wait
-    examples: cases wait CASE
+    options: [stored]
+    examples: [cases wait CASE, cases wait CASE --stored]
     manual: >-
       Waits until the case is decided, closed or expired. Name the purpose that opened it. The exit status is 0 for
       `same`, 1 for `different`, `attack` and `turned-away`, and 3 for any other end.
 
+      If a write has opened the case, the command follows it through further cases, and prints what became of it. `same`
+      then gives 3 unless the write is stored. Use `--stored` for a write, since `different` clears a duplicate.
+
   cases referrals:
     usage: ["[GALLERY]", GALLERY SUBJECT]
-    summary: List the subjects whom a finding refers at every gate
+    summary: List the subjects whom a finding or a suspicion refers everywhere
     run: run_cases_referrals
     examples: cases referrals residents
     manual: >-
       Prints a line with tabs for each standing referral: gallery, subject, end, finding and case. With `--json`, each
-      is a JSON object.
+      is a JSON object. In place of the finding, a suspicion has PRESENTATION_ATTACK or ATTEMPTS_EXCEEDED. The barred id
+      of a confirmed duplicate has DUPLICATE, and is listed only if SUBJECT names it.
 
   cases lift:
     usage: GALLERY SUBJECT

@@ -1,15 +1,27 @@
 #!/usr/bin/python3 -B
-"""VerifyDocument: passports of a made-up state, signed with OpenSSL, and what a forger would try."""
+"""VerifyDocument and Enrol: passports of a made-up state, signed with OpenSSL, and what a forger would try."""
 import json
 import os
+import time
 import unittest
 
 import grpc
 
 from country import Country
 from harness import BUILD, run, wait_for
-from messages import common, matching
-from served import MATCHING, PEOPLE, POLICY, Served, dg2, picture
+from messages import common, enrolment, matching
+from served import ENROLMENT, MATCHING, PEOPLE, POLICY, Served, dg2, picture, tlv
+
+CREATED = enrolment.ENROL_OUTCOME_CREATED
+
+
+def zone(age):
+    """Returns the DG1 of a passport whose holder is so many years old."""
+    def checked(text):
+        return text + str(sum(int(c.replace("<", "0"), 36) * (7, 3, 1)[i % 3] for i, c in enumerate(text)) % 10)
+    number, born, expiry, optional = map(checked, ("E12345678", "%02d0101" % ((time.gmtime().tm_year - age) % 100), "330101", "<" * 14))
+    second = number + "CHN" + born + "F" + expiry + optional + checked(number + born + expiry + optional)[-1]
+    return tlv("61", tlv("5f1f", ("P<CHNSPECIMEN<<TEST".ljust(44, "<") + second).encode()))
 
 
 class PassportTest(Served):
@@ -131,6 +143,70 @@ class PassportTest(Served):
         self.assertEqual([(entry["document"], entry["outcome"]) for entry in entries],
                          [("AUTHENTIC", "MATCH"), ("AUTHENTIC", "NO_MATCH"), ("DIGEST", "MATCH"), ("AUTHENTIC", "MATCH")])
         self.assertTrue(all(len(entry["inputs"]) == 3 for entry in entries))
+
+
+class EnrolTest(Served):
+    workers = 1
+    policy = POLICY + """  - {name: kiosk, legal_basis: test, classes: [lane], operations: [enrol, verify_document], galleries: [people],
+     priority: lane, target_fmr: 0.001, min_age: 7, max_reference_age: {0: 10y}}
+"""
+
+    def configuration(self, more=""):
+        return super().configuration(more) + "documents:\n  csca: country/csca.pem\n"
+
+    def start(self, **options):
+        self.country = Country(self.path("country"), "CN")
+        return super().start(**options)
+
+    def chip(self, dg1=b""):
+        return {"dg2": dg2(self.ada[1]), "sod": self.country.sign(dg2(self.ada[1]), dg1=dg1), "dg1": dg1}
+
+    def enrol(self, document, face=None, purpose="kiosk", **more):
+        return self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
+            purpose=purpose, request_id=os.urandom(8).hex(), gallery="people", subject_id="ada", reference=picture(face or self.ada[0]),
+            document=document, **more), enrolment.EnrolResponse)
+
+    def test_only_the_holder_of_an_authentic_chip_is_stored(self):
+        chip, stranger, untrusted = self.chip(), self.strangers[0], common.REASON_DOCUMENT_UNTRUSTED
+        foreign = Country(self.path("other")).sign(chip["dg2"])
+        for changed, face, wanted in (({}, stranger, (common.REASON_PHOTOGRAPH_DIFFERS, common.DECISION_NO_MATCH, 0)),
+                                      ({"dg2": dg2(stranger)}, stranger, (untrusted, common.DECISION_MATCH, matching.DOCUMENT_FINDING_DIGEST)),
+                                      ({"sod": foreign}, None, (untrusted, common.DECISION_MATCH, matching.DOCUMENT_FINDING_SIGNER_UNKNOWN))):
+            answer = self.enrol({**chip, **changed}, face)
+            self.assertEqual((answer.reason, answer.comparison.decision, answer.document.finding), wanted)
+        child = self.chip(zone(5))
+        self.assertEqual(self.enrol(child, age={"years": 30}).reason, common.REASON_UNDER_AGE)
+        self.assertEqual(self.enrol({**child, "dg1": zone(30)}).reason, untrusted)
+        self.assertEqual(self.lane.verify("ada", picture(self.ada[0])).reason, common.REASON_NO_REFERENCE)
+        answer = self.enrol(self.chip(zone(30)), age={"years": 5})
+        self.assertEqual((answer.outcome, answer.document.authentic, answer.comparison.decision), (CREATED, True, common.DECISION_MATCH))
+        capture, photograph = (self.lane.verify("ada", picture(face)).raw.score for face in self.ada)
+        self.assertGreater(capture, photograph)
+
+    def test_wrong_requests(self):
+        chip, page, invalid = self.chip(), {"picture": picture(self.ada[1])}, grpc.StatusCode.INVALID_ARGUMENT
+        for name in "sod", "dg2":
+            self.refused(invalid, "FIELD_MISSING", "document." + name, self.enrol, {**chip, name: b""})
+        for document in enrolment.Document(), {**chip, **page}:
+            self.refused(invalid, "INVALID_ARGUMENT", "document", self.enrol, document)
+        self.refused(invalid, "INVALID_ARGUMENT", "capture", self.enrol, chip, capture=page["picture"])
+        for document, purpose in (chip, "gate"), (page, "kiosk"):
+            self.refused(grpc.StatusCode.PERMISSION_DENIED, "PURPOSE_DENIED", "", self.enrol, document, purpose=purpose)
+
+    def test_command_line(self):
+        for name, data in self.chip(zone(5)).items():
+            with open(self.path(name), "wb") as file:
+                file.write(data)
+        chip = "--dg2=dg2 --sod=sod "
+        for words, status, printed in ((chip + "--dg1=dg1", 3, "UNDER_AGE"), (chip + "--age=5", 3, "UNDER_AGE"),
+                                       (chip + "--issued=2001-01-01", 3, "REFERENCE_TOO_OLD"), ("--dg2=dg2 --sod=dg1", 3, "document +MALFORMED"),
+                                       (chip, 0, "(?s)CREATED.*document +AUTHENTIC.*comparison +MATCH"), ("--dg2=dg2", 2, "needs both"),
+                                       (chip + "--document=dg2", 2, "only one"), ("--age=5", 2, "--age needs"),
+                                       ("--dg2=dg2 --sod=lost", 6, "read the SOD")):
+            done = run(BUILD + "/biomatch", "enrol", "people", "ada", PEOPLE + "/ada/01.jpg", *words.split(), "--purpose=kiosk",
+                       *self.client_options(self.daemon.port, "lane"), cwd=self.path("."))
+            self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+            self.assertRegex(done.stdout + done.stderr, printed)
 
 
 class NoTrustTest(Served):

@@ -125,6 +125,41 @@ class RehearsalTest(Lanes):
         for script in {"reason": 1, "verdict": "OPEN"}, {"reason": 1, "verdict_after_ms": 1}, {"decision": MATCH, "verdict": "SAME"}:
             self.refused(INVALID, "INVALID_ARGUMENT", "rehearsal.verdict", lambda: self.verify(**script))
 
+    def enrol(self, document=None, **script):
+        request = enrolment.EnrolRequest(purpose="stage", request_id="same", gallery="people", subject_id="ada", reference=ANYTHING,
+                                         document=document, rehearsal=script)
+        return self.lane.call(ENROLMENT + "Enrol", request, enrolment.EnrolResponse)
+
+    def test_enrolment_with_a_document(self):
+        page, chip, untrusted = {"picture": ANYTHING}, {"dg2": b"unread", "sod": b"unread"}, common.REASON_DOCUMENT_UNTRUSTED
+        for document, script, wanted in (
+                (None, {"reason": "REASON_DOCUMENT_NEEDED"}, ("REFER", common.REASON_DOCUMENT_NEEDED, 0, False, 0)),
+                (page, {"reason": "REASON_DUPLICATE"}, ("DUPLICATE", 0, MATCH, False, 0)),
+                (page, {"reason": "REASON_PHOTOGRAPH_DIFFERS"}, ("REFER", common.REASON_PHOTOGRAPH_DIFFERS, NO_MATCH, False, 0)),
+                (page, {"reason": "REASON_NO_FACE"}, ("REFER", common.REASON_NO_FACE, REFER, False, 0)),
+                (chip, {"decision": NO_MATCH}, ("CREATED", 0, MATCH, True, 0)),
+                (chip, {"reason": untrusted}, ("REFER", untrusted, MATCH, False, matching.DOCUMENT_FINDING_SIGNATURE)),
+                (chip, {"document_finding": "DIGEST"}, ("REFER", untrusted, MATCH, False, matching.DOCUMENT_FINDING_DIGEST))):
+            answer = self.enrol(document, **script)
+            self.assertEqual((answer.outcome, answer.reason, answer.comparison.decision, answer.document.authentic, answer.document.finding),
+                             (getattr(enrolment, "ENROL_OUTCOME_" + wanted[0]), *wanted[1:]), script)
+
+    def test_verdicts_with_their_writes(self):
+        """The statuses are those of `cases wait` without and with --stored."""
+        for reason, verdict, printed, statuses in (
+                ("UNCERTAIN", "SAME", "ENROL APPLIED\nencounter +rehearsal", [0, 0]), ("UNCERTAIN", "DIFFERENT", "DROPPED\nreceipt", [1, 1]),
+                ("DUPLICATE", "SAME", "DROPPED", [3, 1]), ("DUPLICATE", "DIFFERENT", "APPLIED", [1, 0]),
+                ("UNCERTAIN", "SAME,DROPPED", "DROPPED\ncause +NEWER_CAPTURE", [3, 1]), ("UNCERTAIN", "SAME,DIFFERENT", "APPLIED", [0, 0]),
+                ("DUPLICATE", "DIFFERENT,DIFFERENT", "DROPPED", [1, 1]), ("UNCERTAIN", "SAME,EXPIRED", "REFERRED\nnext case", [3, 3]),
+                ("UNCERTAIN", "EXPIRED", "EXPIRED\n$", [3, 3])):
+            case = self.enrol(reason="REASON_" + reason, verdict=verdict).case_id
+            done = [run(BUILD + "/biomatch", "cases", "wait", case, "--purpose=stage", *more, *self.client_options(self.daemon.port, "lane"))
+                    for more in ([], ["--stored"])]
+            self.assertEqual([one.returncode for one in done], statuses, (reason, verdict, done[0].stderr))
+            self.assertRegex(done[0].stdout, printed)
+        for call, verdict in (self.enrol, "DIFFERENT,SAME"), (self.enrol, "SAME,"), (self.enrol, "DROPPED"), (self.verify, "SAME,SAME"):
+            self.refused(INVALID, "INVALID_ARGUMENT", "rehearsal.verdict", lambda: call(reason=1, verdict=verdict))
+
     def test_real_purposes_and_rehearsals_do_not_mix(self):
         self.refused(grpc.StatusCode.PERMISSION_DENIED, "PURPOSE_DENIED", "rehearsal", self.verify, purpose="gate", decision=MATCH)
         self.refused(INVALID, "FIELD_MISSING", "rehearsal", self.verify)

@@ -70,6 +70,18 @@ bool reason_is_finding(const char *reason)
 	return false;
 }
 
+static bool connect_refers_write(const char *reason)
+{
+	static const int referrals[] = {BM_EFACESDIFFER, BM_ENEWER, BM_EDUPLICATE, BM_EEARLIER,
+					BM_EUNCERTAIN};
+
+	for (size_t i = 0; i < sizeof(referrals) / sizeof(referrals[0]); i++) {
+		if (!strcmp(reason, bm_error_reason(referrals[i])))
+			return true;
+	}
+	return false;
+}
+
 static void connect_print_failure_json(const struct failure *f)
 {
 	json_t *root = json_pack("{s:{s:s*,s:s*,s:o,s:s*,s:s*}}", "error", "status", f->status,
@@ -143,9 +155,7 @@ int cli_fail_status(const struct cli *cli, const struct method *method,
 				&(struct failure){.message = "who decides? Give --officer=NAME"});
 	if (method->missing_is_no && status->code == GRPC_NOT_FOUND)
 		code = EXIT_NO;
-	else if (reason_is_finding(status->reason) ||
-		 !strcmp(status->reason, bm_error_reason(BM_EFACESDIFFER)) ||
-		 !strcmp(status->reason, bm_error_reason(BM_ENEWER)))
+	else if (reason_is_finding(status->reason) || connect_refers_write(status->reason))
 		code = EXIT_REFER;
 	return cli_fail(cli, code, &failure);
 }

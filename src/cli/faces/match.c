@@ -5,7 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/file.h"
-#include "cli/cli.h"
+#include "cli/core/document.h"
 #include "net/wire/wire.h"
 
 static const struct method verify_method = {"/biomatch.v1.MatchingService/Verify",
@@ -38,39 +38,6 @@ void print_decision(Biomatch__V1__Decision decision)
 		   enum_text(&biomatch__v1__decision__descriptor, (int)decision, "DECISION_"));
 }
 
-/* What a request says about ages. It borrows from the options. */
-struct match_ages {
-	Biomatch__V1__Age age;
-	Google__Protobuf__Timestamp captured;
-};
-
-/* Returns the person's age, or NULL without --age. The service checks its value. */
-static Biomatch__V1__Age *match_age(const struct options *options, struct match_ages *ages)
-{
-	char *text = options->age;
-
-	if (!text)
-		return NULL;
-	ages->age = (Biomatch__V1__Age)BIOMATCH__V1__AGE__INIT;
-	if (*text && strlen(text) <= 3 && !text[strspn(text, "0123456789")]) {
-		ages->age.kind_case = BIOMATCH__V1__AGE__KIND_YEARS;
-		ages->age.years = (uint32_t)strtoul(text, NULL, 10);
-	} else {
-		ages->age.kind_case = BIOMATCH__V1__AGE__KIND_DATE_OF_BIRTH;
-		ages->age.date_of_birth = text;
-	}
-	return &ages->age;
-}
-
-/* Returns the time of the reference, or NULL without --captured. */
-static Google__Protobuf__Timestamp *match_captured(const struct options *options,
-						   struct match_ages *ages)
-{
-	ages->captured = (Google__Protobuf__Timestamp)GOOGLE__PROTOBUF__TIMESTAMP__INIT;
-	ages->captured.seconds = options->captured_s;
-	return options->captured_s ? &ages->captured : NULL;
-}
-
 static void match_print_renew(bool renew, Biomatch__V1__Reason reason)
 {
 	if (renew)
@@ -80,21 +47,13 @@ static void match_print_renew(bool renew, Biomatch__V1__Reason reason)
 				   : "the reference is poor, or a good picture matched narrowly");
 }
 
-static void match_print_band(Biomatch__V1__ScoreBand band)
-{
-	if (band != BIOMATCH__V1__SCORE_BAND__SCORE_BAND_UNSPECIFIED)
-		print_fact(
-			"band", "%s",
-			enum_text(&biomatch__v1__score_band__descriptor, (int)band, "SCORE_BAND_"));
-}
-
 static void match_print_verified(const Biomatch__V1__VerifyResponse *r, int64_t elapsed_us)
 {
 	print_decision(r->decision);
 	print_reason("reason", r->reason);
 	print_hint(r->hint);
 	match_print_renew(r->renew, r->reason);
-	match_print_band(r->band);
+	document_print_band(r->band);
 	if (*r->encounter_id)
 		print_fact("encounter", "%s", r->encounter_id);
 	print_raw(r->raw);
@@ -109,7 +68,7 @@ int run_verify(struct cli *cli)
 	Biomatch__V1__VerifyRequest request = BIOMATCH__V1__VERIFY_REQUEST__INIT;
 	const Biomatch__V1__VerifyResponse *response;
 	ProtobufCMessage *reply;
-	struct match_ages ages;
+	struct document_ages ages;
 	struct capture capture;
 	int result = capture_read(&cli->options, cli->options.args[2], &capture);
 
@@ -119,7 +78,7 @@ int run_verify(struct cli *cli)
 	request.gallery = cli->options.args[0];
 	request.subject_id = cli->options.args[1];
 	request.probe = &capture.message;
-	request.age = match_age(&cli->options, &ages);
+	request.age = document_age(&cli->options, &ages);
 	result = cli_call(cli, &verify_method, &request.base, &reply);
 	capture_free(&capture);
 	if (result)
@@ -144,7 +103,7 @@ static void match_print_compared(const Biomatch__V1__CompareResponse *r, int64_t
 	if (*r->case_id)
 		print_fact("case", "%s", r->case_id);
 	match_print_renew(r->renew, r->reason);
-	match_print_band(r->band);
+	document_print_band(r->band);
 	print_raw(r->raw);
 	print_basis(r->basis, "FMR");
 	print_report("first file", r->probe);
@@ -159,7 +118,7 @@ int run_compare(struct cli *cli)
 	const Biomatch__V1__CompareResponse *response;
 	ProtobufCMessage *reply;
 	struct probe probe, reference;
-	struct match_ages ages;
+	struct document_ages ages;
 	int result = probe_read(cli->options.args[0], &probe);
 
 	if (result)
@@ -172,8 +131,8 @@ int run_compare(struct cli *cli)
 	request.purpose = (char *)cli->options.purpose;
 	request.probe = &probe.message;
 	request.reference = &reference.message;
-	request.age = match_age(&cli->options, &ages);
-	request.reference_captured_at = match_captured(&cli->options, &ages);
+	request.age = document_age(&cli->options, &ages);
+	request.reference_captured_at = document_time(cli->options.captured_s, &ages);
 	result = cli_call(cli, &compare_method, &request.base, &reply);
 	probe_free(&probe);
 	probe_free(&reference);
@@ -191,33 +150,6 @@ int run_compare(struct cli *cli)
 			      2)
 		       ? EXIT_LOCAL
 		       : result;
-}
-
-/* What was found beside the first line's finding, which comes first there. */
-static void match_print_remarks(const Biomatch__V1__DocumentVerdict *document)
-{
-	for (size_t i = 0; i < document->n_remarks; i++) {
-		const Biomatch__V1__DocumentRemark *remark = document->remarks[i];
-
-		if (remark->finding != document->finding)
-			print_fact("remark", "%s",
-				   enum_text(&biomatch__v1__document_finding__descriptor,
-					     (int)remark->finding, "DOCUMENT_FINDING_"));
-	}
-}
-
-static void match_print_document(const Biomatch__V1__DocumentVerdict *document)
-{
-	const bool undetermined =
-		document->result == BIOMATCH__V1__DOCUMENT_RESULT__DOCUMENT_RESULT_UNDETERMINED;
-
-	print_fact("document", "%s%s%s%s",
-		   document->authentic ? "AUTHENTIC"
-				       : enum_text(&biomatch__v1__document_finding__descriptor,
-						   (int)document->finding, "DOCUMENT_FINDING_"),
-		   undetermined ? " (undetermined)" : "", *document->country ? ", " : "",
-		   document->country);
-	match_print_remarks(document);
 }
 
 /* Both verdicts must hold; a document that nobody could judge is for a person to look at. */
@@ -243,7 +175,7 @@ static int match_print_verified_document(const struct cli *cli, const ProtobufCM
 		if (print_json(reply))
 			return EXIT_LOCAL;
 	} else {
-		match_print_document(r->document);
+		document_print_verdict(r->document);
 		match_print_compared(r->face, cli->elapsed_us);
 		print_receipt(r->receipt);
 	}
@@ -253,44 +185,33 @@ static int match_print_verified_document(const struct cli *cli, const ProtobufCM
 int run_verify_document(struct cli *cli)
 {
 	Biomatch__V1__VerifyDocumentRequest request = BIOMATCH__V1__VERIFY_DOCUMENT_REQUEST__INIT;
-	char *const *files = cli->options.args;
+	const struct options *o = &cli->options;
+	Biomatch__V1__Document chip = BIOMATCH__V1__DOCUMENT__INIT;
 	ProtobufCMessage *reply;
-	struct match_ages ages;
+	struct document_ages ages;
 	struct probe probe;
-	int error, result;
+	int result = document_read_chip(cli, o->args[0], o->args[1], &chip);
 
-	error = file_read(files[0], CLI_MAX_PICTURE, &request.dg2.data, &request.dg2.len);
-	if (error)
-		return cli_fail_file(cli, "read the DG2", error);
-	error = file_read(files[1], CLI_MAX_PICTURE, &request.sod.data, &request.sod.len);
-	if (error) {
-		result = cli_fail_file(cli, "read the SOD", error);
+	if (result)
+		goto out;
+	result = probe_read(o->args[2], &probe);
+	if (result) {
+		result = cli_fail_file(cli, "read the picture", result);
 		goto out;
 	}
-	error = cli->options.dg1 ? file_read(cli->options.dg1, CLI_MAX_PICTURE, &request.dg1.data,
-					     &request.dg1.len)
-				 : 0;
-	if (error) {
-		result = cli_fail_file(cli, "read the DG1", error);
-		goto out;
-	}
-	error = probe_read(files[2], &probe);
-	if (error) {
-		result = cli_fail_file(cli, "read the picture", error);
-		goto out;
-	}
-	request.purpose = (char *)cli->options.purpose;
-	request.age = match_age(&cli->options, &ages);
-	request.reference_captured_at = match_captured(&cli->options, &ages);
+	request.purpose = (char *)o->purpose;
+	request.dg2 = chip.dg2;
+	request.sod = chip.sod;
+	request.dg1 = chip.dg1;
+	request.age = document_age(o, &ages);
+	request.reference_captured_at = document_time(o->captured_s, &ages);
 	request.probe = &probe.message;
 	result = cli_call(cli, &verify_document_method, &request.base, &reply);
 	probe_free(&probe);
 	if (!result)
 		result = match_print_verified_document(cli, reply);
 out:
-	free(request.dg2.data);
-	free(request.sod.data);
-	bytes_discard(request.dg1.data, request.dg1.len);
+	document_free_chip(&chip);
 	return result;
 }
 

@@ -2,7 +2,19 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/cli.h"
+#include "biomatch/v1/case_service.pb-c.h"
+#include "cli/core/document.h"
+
+static void enrol_print_comparison(const Biomatch__V1__CompareResponse *r)
+{
+	print_fact("comparison", "%s%s",
+		   enum_text(&biomatch__v1__decision__descriptor, (int)r->decision, "DECISION_"),
+		   r->reason_is_reference ? ", because of the document's picture" : "");
+	document_print_band(r->band);
+	print_raw(r->raw);
+	print_basis(r->basis, "FMR");
+	print_report("photograph", r->reference);
+}
 
 static void enrol_print_enrolled(const Biomatch__V1__EnrolResponse *r, int64_t elapsed_us)
 {
@@ -20,6 +32,10 @@ static void enrol_print_enrolled(const Biomatch__V1__EnrolResponse *r, int64_t e
 	if (r->renew)
 		print_fact("renew", "the picture is poor; enrol a better one when you can");
 	print_further(r->faces_differ, r->superseded);
+	if (r->document)
+		document_print_verdict(r->document);
+	if (r->comparison)
+		enrol_print_comparison(r->comparison);
 	print_basis(r->basis, "FPIR");
 	print_report("picture", r->probe);
 	if (r->capture)
@@ -43,25 +59,61 @@ static int enrol_print(const struct cli *cli, const ProtobufCMessage *reply)
 										: EXIT_REFER;
 }
 
+/* The service remembers an answer for a day, and does not say when it repeats one. */
+enum enrol_next {
+	ENROL_PRINT,     /* the answer is current */
+	ENROL_SEND_SAME, /* the service recognises the request, and returns the verdict's outcome */
+	ENROL_SEND_NAMED, /* the first request id names the encounter, so that it is stored once */
+};
+
+/* A case of an older release keeps no write. Its face is stored when it is sent after SAME. */
+static enum enrol_next enrol_after_case(struct cli *cli, const Biomatch__V1__EnrolResponse *r)
+{
+	Biomatch__V1__AwaitCaseRequest request = BIOMATCH__V1__AWAIT_CASE_REQUEST__INIT;
+	const Biomatch__V1__AwaitCaseResponse *verdict = NULL;
+	struct biomatch_status status;
+	ProtobufCMessage *reply;
+
+	request.purpose = (char *)(uintptr_t)cli->options.purpose;
+	request.case_id = r->case_id;
+	request.wait_ms = 1;
+	if (!biomatch_client_call(cli->client, "/biomatch.v1.CaseService/AwaitCase", &request.base,
+				  &biomatch__v1__await_case_response__descriptor,
+				  cli->options.timeout_ms, &cli->arena, &reply, &status) &&
+	    status.code == GRPC_OK)
+		verdict = (const void *)reply;
+	if (verdict && !verdict->finding)
+		return ENROL_PRINT;
+	if (verdict && verdict->write)
+		return ENROL_SEND_SAME;
+	return r->reason == BIOMATCH__V1__REASON__REASON_FACES_DIFFER ? ENROL_SEND_NAMED
+								      : ENROL_PRINT;
+}
+
 /*
- * The service remembers an answer for a day, and does not say when it repeats one. A refusal may be
- * from before its cause was removed. A duplicate that has opened a case is left to the officer. A
- * face that differs opens no second case, and is stored once the officer has accepted it.
+ * A refusal may be from before its cause was removed. A failed comparison is not sent again,
+ * because that would use a second attempt.
  */
-static bool enrol_may_be_outdated(const ProtobufCMessage *reply,
-				  const struct biomatch_status *status)
+static enum enrol_next enrol_after_answer(struct cli *cli, const ProtobufCMessage *reply,
+					  const struct biomatch_status *status)
 {
 	const Biomatch__V1__EnrolResponse *r = (const Biomatch__V1__EnrolResponse *)reply;
 
 	if (status->code != GRPC_OK)
-		return !strcmp(status->reason, bm_error_reason(BM_EERASED));
-	return r->outcome != BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED &&
-	       (!*r->case_id || r->reason == BIOMATCH__V1__REASON__REASON_FACES_DIFFER);
+		return !strcmp(status->reason, bm_error_reason(BM_EERASED)) ? ENROL_SEND_NAMED
+									    : ENROL_PRINT;
+	if (r->outcome == BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED)
+		return ENROL_PRINT;
+	if (*r->case_id)
+		return enrol_after_case(cli, r);
+	if (r->reason == BIOMATCH__V1__REASON__REASON_PHOTOGRAPH_DIFFERS ||
+	    (r->comparison && r->comparison->decision != BIOMATCH__V1__DECISION__DECISION_MATCH))
+		return ENROL_PRINT;
+	return ENROL_SEND_NAMED;
 }
 
-/* Under a new request id. The first one names the encounter, so a repetition stores nothing more.
- */
-static int enrol_send_anew(struct cli *cli, struct enrolment *e)
+/* Sends the request under a new id. */
+static int enrol_send_anew(struct cli *cli, struct enrolment *e, enum enrol_next next)
 {
 	Biomatch__V1__EnrolResponse stored = BIOMATCH__V1__ENROL_RESPONSE__INIT;
 	Biomatch__V1__EnrolRequest request = e->message;
@@ -70,7 +122,7 @@ static int enrol_send_anew(struct cli *cli, struct enrolment *e)
 	ProtobufCMessage *reply;
 	int result = cli_request_id(cli, id, &request.request_id);
 
-	if (!cli->options.encounter)
+	if (next == ENROL_SEND_NAMED && !cli->options.encounter)
 		e->encounter.encounter_id = e->request_id;
 	if (!result)
 		result = cli_try(cli, &enrol_method, &request.base, &reply, &status);
@@ -90,6 +142,7 @@ static int enrol_send(struct cli *cli, struct enrolment *e)
 	char *given = cli->options.request_id;
 	struct biomatch_status status;
 	ProtobufCMessage *reply;
+	enum enrol_next next;
 	int result = given ? 0 : request_id_of(&e->message.base, "", e->request_id);
 
 	if (result)
@@ -98,8 +151,9 @@ static int enrol_send(struct cli *cli, struct enrolment *e)
 	result = cli_try(cli, &enrol_method, &e->message.base, &reply, &status);
 	if (result)
 		return result;
-	if (!given && enrol_may_be_outdated(reply, &status))
-		return enrol_send_anew(cli, e);
+	next = given ? ENROL_PRINT : enrol_after_answer(cli, reply, &status);
+	if (next != ENROL_PRINT)
+		return enrol_send_anew(cli, e, next);
 	return status.code == GRPC_OK ? enrol_print(cli, reply)
 				      : cli_fail_status(cli, &enrol_method, &status);
 }
@@ -118,9 +172,30 @@ static int enrol_send_application(struct cli *cli, struct enrolment *e)
 	return result;
 }
 
+static int enrol_send_document(struct cli *cli, struct enrolment *e, struct document_ages *ages)
+{
+	const struct options *o = &cli->options;
+	Biomatch__V1__Document document = BIOMATCH__V1__DOCUMENT__INIT;
+	struct probe picture;
+	int result = o->document ? probe_read(o->document, &picture) : 0;
+
+	if (result)
+		return cli_fail_file(cli, "read the document's picture", result);
+	document.picture = o->document ? &picture.message : NULL;
+	document.captured_at = document_time(o->issued_s, ages);
+	e->message.document = &document;
+	result = document_read_chip(cli, o->dg2, o->sod, &document) ?: enrol_send(cli, e);
+	e->message.document = NULL;
+	document_free_chip(&document);
+	if (document.picture)
+		probe_free(&picture);
+	return result;
+}
+
 static int enrol_file(struct cli *cli)
 {
 	struct options *o = &cli->options;
+	struct document_ages ages;
 	struct enrolment e;
 	struct probe probe;
 	int result = probe_read(o->args[2], &probe);
@@ -130,15 +205,35 @@ static int enrol_file(struct cli *cli)
 	enrolment_init(&e, o, o->args[1], &probe);
 	if (o->encounter)
 		e.encounter.encounter_id = o->encounter;
-	result = o->capture ? enrol_send_application(cli, &e) : enrol_send(cli, &e);
+	e.message.age = document_age(o, &ages);
+	if (o->document || o->dg2)
+		result = enrol_send_document(cli, &e, &ages);
+	else
+		result = o->capture ? enrol_send_application(cli, &e) : enrol_send(cli, &e);
 	probe_free(&probe);
 	return result;
+}
+
+/* Returns what is wrong with the options about a second picture, or NULL. */
+static const char *enrol_check_document(const struct options *o)
+{
+	const bool has_document = o->document || o->dg2;
+
+	if (!o->dg2 != !o->sod || (o->dg1 && !o->dg2))
+		return "a chip needs both --dg2 and --sod";
+	if ((o->document && o->dg2) || (has_document && o->capture))
+		return "give only one of --document, --dg2 and --capture";
+	if (has_document)
+		return o->n_args == 2 ? "--document and --dg2 are for one file" : NULL;
+	if (o->issued_s)
+		return "--issued needs --document or --dg2";
+	return o->age && !o->capture ? "--age needs --document, --dg2 or --capture" : NULL;
 }
 
 int run_enrol(struct cli *cli)
 {
 	struct options *o = &cli->options;
-	const char *wrong = NULL;
+	const char *wrong = enrol_check_document(o);
 
 	if (o->types.n > 1 || o->sites.n > 1)
 		wrong = "an encounter has one --type and one --site";

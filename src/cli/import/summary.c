@@ -141,7 +141,7 @@ void summary_print(const struct summary *summary, const char *report)
 		summary_print_outcome(summary, "duplicate", OUTCOME_DUPLICATE,
 				      "another subject has the face; a person decides");
 		summary_print_outcome(summary, "referred", OUTCOME_REFER,
-				      "they need another picture");
+				      "they need another picture, or the verdict in their case");
 	}
 	summary_print_outcome(summary, "refused", OUTCOME_REFUSED,
 			      "correct them, and run the command again");

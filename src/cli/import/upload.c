@@ -16,8 +16,9 @@ static void upload_read_response(struct item *item, const Biomatch__V1__EnrolRes
 	else if (r->reason == BIOMATCH__V1__REASON__REASON_NEWER_CAPTURE)
 		item->outcome = OUTCOME_OUTDATED;
 	else if (r->outcome == BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_DUPLICATE)
-		item_end(item, OUTCOME_DUPLICATE, "", "the face is enrolled as %s",
-			 r->n_candidates ? r->candidates[0]->subject_id : "another subject");
+		item_end(item, OUTCOME_DUPLICATE, "", "the face is enrolled as %s%s%s",
+			 r->n_candidates ? r->candidates[0]->subject_id : "another subject",
+			 *r->case_id ? "; case " : "", r->case_id);
 	else
 		item_end(item, OUTCOME_REFER, reason, "%s%s%s", *text ? text : reason,
 			 *r->case_id ? "; case " : "", r->case_id);

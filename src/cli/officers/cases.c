@@ -6,8 +6,10 @@
 #include "base/file.h"
 #include "biomatch/v1/case_service.pb-c.h"
 #include "cli/command.h"
+#include "net/wire/wire.h"
 
-#define CASES_PAGE 1000
+#define CASES_PAGE         1000
+#define CASES_WRITE(state) BIOMATCH__V1__WRITE_STATE__WRITE_STATE_##state
 
 #define CASES_METHOD(Name, name)                                                                   \
 	(&(const struct method){"/biomatch.v1.CaseService/" #Name,                                 \
@@ -173,6 +175,38 @@ static void cases_print_opinions(const Biomatch__V1__Case *found)
 	}
 }
 
+static void cases_print_write(const Biomatch__V1__CaseWrite *write)
+{
+	if (!write)
+		return;
+	print_fact(
+		"write", "%s %s",
+		enum_text(&biomatch__v1__write_kind__descriptor, (int)write->kind, "WRITE_KIND_"),
+		enum_text(&biomatch__v1__write_state__descriptor, (int)write->state,
+			  "WRITE_STATE_"));
+	cases_print_text("encounter", write->encounter_id);
+	if (*write->cause)
+		print_fact("cause", "%s: %s", write->cause, reason_text(write->cause));
+	cases_print_text("next case", write->next_case_id);
+}
+
+/* Returns the reason of a suspicion or a bar, and otherwise the officer's finding. */
+static const char *cases_referral_cause(const Biomatch__V1__StandingReferral *referral)
+{
+	return referral->reason ? enum_text(&biomatch__v1__reason__descriptor,
+					    (int)referral->reason, "REASON_")
+				: cases_finding_text(referral->finding);
+}
+
+static void cases_print_standing(const Biomatch__V1__StandingReferral *referral)
+{
+	const bool is_bar = referral->reason == BIOMATCH__V1__REASON__REASON_DUPLICATE;
+
+	if (referral->reason && !is_bar)
+		print_fact("suspicion", "%s", cases_referral_cause(referral));
+	cases_print_time(is_bar ? "barred until" : "referred until", referral->until);
+}
+
 static void cases_print_case(const Biomatch__V1__Case *found)
 {
 	print_fact("case", "%s", found->case_id);
@@ -187,6 +221,7 @@ static void cases_print_case(const Biomatch__V1__Case *found)
 	print_fact("opened by", "%s", found->endpoint);
 	if (found->nobody_on_file)
 		print_fact("on file", "nobody");
+	cases_print_text("on file in", found->gallery_on_file);
 	cases_print_time("opened", found->opened_at);
 	cases_print_time("decide by", found->decide_by);
 	if (found->min_rank)
@@ -204,8 +239,9 @@ static void cases_print_case(const Biomatch__V1__Case *found)
 	cases_print_text("note", found->note);
 	cases_print_time("decided", found->decided_at);
 	cases_print_time("closed", found->closed_at);
+	cases_print_write(found->write);
 	if (found->referral)
-		cases_print_time("referred until", found->referral->until);
+		cases_print_standing(found->referral);
 }
 
 /* is_kept says whether the case has it. what is "picture" or "photograph". */
@@ -438,16 +474,25 @@ static int cases_print_verdict(const struct cli *cli,
 			     "CASE_STATE_"));
 	if (response->finding) {
 		print_fact("finding", "%s", cases_finding_text(response->finding));
+		cases_print_write(response->write);
 		print_receipt(response->receipt);
 	}
 	return EXIT_DONE;
 }
 
-static int cases_verdict_exit(Biomatch__V1__CaseFinding finding)
+static int cases_write_exit(const Biomatch__V1__CaseWrite *write)
 {
-	switch (finding) {
-	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_SAME:
+	if (write && write->state == CASES_WRITE(APPLIED))
 		return EXIT_DONE;
+	return write && write->state == CASES_WRITE(DROPPED) ? EXIT_NO : EXIT_REFER;
+}
+
+/* SAME never gives EXIT_NO, from which a script would conclude that a duplicate is cleared. */
+static int cases_verdict_exit(const Biomatch__V1__AwaitCaseResponse *verdict)
+{
+	switch (verdict->finding) {
+	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_SAME:
+		return verdict->write && cases_write_exit(verdict->write) ? EXIT_REFER : EXIT_DONE;
 	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_DIFFERENT:
 	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_TURNED_AWAY:
 	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_ATTACK:
@@ -457,10 +502,25 @@ static int cases_verdict_exit(Biomatch__V1__CaseFinding finding)
 	}
 }
 
-int run_cases_wait(struct cli *cli)
+/* Returns NULL if there is no memory. */
+static void *cases_copy(const ProtobufCMessage *message, struct arena *arena)
+{
+	ProtobufCMessage *copy = NULL;
+	uint8_t *packed = NULL;
+	size_t len = 0;
+	int error = wire_pack(message, &packed, &len);
+
+	if (!error)
+		error = wire_unpack(message->descriptor, arena, (struct bytes){packed, len}, &copy);
+	bytes_discard(packed, len);
+	return error ? NULL : copy;
+}
+
+/* Waits until one case has ended, and copies the answer into kept. Returns an exit code. */
+static int cases_await(struct cli *cli, char *case_id, struct arena *kept,
+		       Biomatch__V1__AwaitCaseResponse **out)
 {
 	Biomatch__V1__AwaitCaseRequest request = BIOMATCH__V1__AWAIT_CASE_REQUEST__INIT;
-	const Biomatch__V1__AwaitCaseResponse *response;
 	struct method method = *CASES_METHOD(AwaitCase, await_case);
 	ProtobufCMessage *reply;
 	int result;
@@ -468,17 +528,45 @@ int run_cases_wait(struct cli *cli)
 	/* A case that is gone is no adverse finding. */
 	method.missing_is_no = false;
 	request.purpose = (char *)(uintptr_t)cli->options.purpose;
-	request.case_id = cli->options.args[0];
+	request.case_id = case_id;
 	do {
 		arena_reset(&cli->arena);
 		result = cli_call(cli, &method, &request.base, &reply);
 		if (result)
 			return result;
-		response = (const void *)reply;
-	} while (response->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_OPEN ||
-		 response->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_CLAIMED);
-	result = cases_print_verdict(cli, response);
-	return result ? result : cases_verdict_exit(response->finding);
+		*out = (void *)reply;
+	} while ((*out)->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_OPEN ||
+		 (*out)->state == BIOMATCH__V1__CASE_STATE__CASE_STATE_CLAIMED);
+	*out = cases_copy(reply, kept);
+	return *out ? EXIT_DONE : cli_fail_file(cli, "keep the verdict", BM_ENOMEM);
+}
+
+/* The verdict stays that of the named case. Only its write comes from further cases. */
+static int cases_follow(struct cli *cli, struct arena *kept)
+{
+	Biomatch__V1__AwaitCaseResponse *verdict = NULL, *further = NULL;
+	int result = cases_await(cli, cli->options.args[0], kept, &verdict);
+
+	while (!result && verdict->write && verdict->write->state == CASES_WRITE(REFERRED)) {
+		result = cases_await(cli, verdict->write->next_case_id, kept, &further);
+		if (result || !further->write)
+			break;
+		verdict->write = further->write;
+	}
+	if (!result)
+		result = cases_print_verdict(cli, verdict);
+	if (result)
+		return result;
+	return cli->options.stored ? cases_write_exit(verdict->write) : cases_verdict_exit(verdict);
+}
+
+int run_cases_wait(struct cli *cli)
+{
+	struct arena kept = {0};
+	const int result = cases_follow(cli, &kept);
+
+	arena_deinit(&kept);
+	return result;
 }
 
 static int cases_print_referral(const struct cli *cli,
@@ -490,7 +578,7 @@ static int cases_print_referral(const struct cli *cli,
 		return cases_print_json(cli, &referral->base);
 	time_format(referral->until, until);
 	printf("%s\t%s\t%s\t%s\t%s\n", referral->gallery, text_id(referral->subject_id, subject),
-	       until, cases_finding_text(referral->finding), referral->case_id);
+	       until, cases_referral_cause(referral), referral->case_id);
 	return EXIT_DONE;
 }
 
