@@ -27,7 +27,8 @@ def setUpModule() -> None:
     unittest.addModuleCleanup(shutil.rmtree, HOME)
     made(ROOT + "/scripts/clients", str(HOME))
     shutil.copytree(ROOT + "/tests/e2e/typed", HOME, dirs_exist_ok=True, copy_function=shutil.copyfile)
-    shutil.copy(ROOT + "/docs/examples/python/lane.py", HOME)
+    for name in "lane.py", "kiosk.py":
+        shutil.copy(f"{ROOT}/docs/examples/python/{name}", HOME)
     for number, page in enumerate(PAGES):
         for name, text in pages.files(pages.read(page)).items():
             (HOME / f"page{number}_{name}").write_text(text)
