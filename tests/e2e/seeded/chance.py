@@ -21,7 +21,7 @@ COSTLY = {
     "change_pages": 0.3, "crowd_out_backup": 0.3, "scatter_pictures": 0.1, "flip": 1.5, "ruin": 0.3,
 }
 TABLES = ("galleries", "subjects", "tail", "segments", "images", "holds", "items", "changes", "requests")
-SERIES = {"twins": 10, "overtaking": 5, "morph": 5, "verdict": 4, "lost_link": 0.4, "snapshot": 0.4, "ruins": 0.1, "crowd": 0.2}
+SERIES = {"twins": 10, "overtaking": 5, "morph": 5, "verdict": 4, "waiting": 10, "lost_link": 0.4, "snapshot": 0.4, "ruins": 0.1, "crowd": 0.2}
 
 
 class Chance(random.Random):
@@ -84,6 +84,15 @@ class Chance(random.Random):
         """Two captures lead to an adverse finding, and then something happens to its subject."""
         capture, finding = ("come_to_gate", PEOPLE, self.subject(PEOPLE), self.choice(GATES)), ("decide", PEOPLE, "DIFFERENT")
         return [capture, capture, finding, finding, *self.sample(("merge", "move", "erase", "export", "review", "pass_time", "lift"), 3)]
+
+    def waiting(self, _):
+        """The register changes while a write waits for its verdict."""
+        face, captured = self.face("A1")
+        is_searched = self.random() < 0.5
+        write = "enrol", PEOPLE, "B1", "e%d" % self.randrange(40), face, "card", captured, self.randrange(3), "careful", is_searched, "Enrol"
+        return [self.arrive("A1", (0, self.score()), 30), self.arrive("B1", (1, self.score()), 30), write,
+                *self.sample(("merge", "move", "erase", "hold", "pass_time", "rotate", "kill", "set_status"), 2),
+                *[("decide", PEOPLE, "DIFFERENT")] * is_searched, ("decide", PEOPLE, "SAME"), write]
 
     def lost_link(self, _):
         return ["back_up", "spoil_backup", "enrol", "restore"]

@@ -20,7 +20,7 @@ class Faces:
     """A face is named as a photograph, as "P3", or as its person and its score in thousandths, as (1, 875)."""
 
     def __init__(self, site, pack):
-        self.seal = Seal(site.path("store.key"), pack)
+        self.seal, self.sealed = Seal(site.path("store.key"), pack), {}
         self.pictures = self.take_pictures()
         self.vectors = {name: self.seal.face(site.call("Extract", image={"data": data}).template)[:self.dimension] for name, data in self.pictures.items()}
         self.probes = [self.seal.probe(self.vectors["P%d" % person]) for person in range(PERSONS)]
@@ -36,10 +36,11 @@ class Faces:
 
     def face(self, name):
         person = PICTURES[name][0] if name in PICTURES else name[0]
-        return Face(name, person, float(self.vector(name) @ self.vectors["P%d" % person]), name in PICTURES)
+        return Face(name, person, float(self.vector(name) @ self.vectors["P%d" % person]), name in PICTURES, tuple(self.vector(name).tolist()))
 
     def reference(self, name):
-        return picture(self.pictures[name]) if name in PICTURES else self.seal.probe(self.vector(name))
+        """A face always has the same bytes, by which a case knows it."""
+        return picture(self.pictures[name]) if name in PICTURES else self.sealed.setdefault(name, self.seal.probe(self.vector(name)))
 
     def stranger(self, number, score):
         """A probe with this score against one of a crowd, whose faces have something in common."""

@@ -14,7 +14,7 @@ from seeded.dials import ENDLESS, dials
 from seeded.disks import Disks
 from seeded.faces import PICTURES
 from seeded.officers import Officers
-from seeded.plain import Encounter, Gallery, Refused
+from seeded.plain import Encounter, Gallery, Refused, Write
 from seeded.reads import GALLERIES, decision
 from seeded.table import ID_RULE, PERIOD, Table
 from served import read
@@ -43,7 +43,7 @@ class Writes(Table):
         by_policy = unique and purpose == "plain"  # the purpose asks for the search, in place of the caller
         answer = self.to_subject(rpc, gallery, subject, refuse_duplicates=unique and not by_policy,
                                  **self.facts(encounter, face, "searched" if by_policy else purpose, captured, encounter_type=kind, **expiry))
-        self.agree(answer, lambda model: model.galleries[gallery].enrol(getattr(answer, "case_id", ""), subject, new, purpose, unique))
+        self.agree(answer, lambda model: model.galleries[gallery].enrol(getattr(answer, "case_id", ""), subject, Write(subject, None, [new], unique), purpose))
 
     def replace(self, gallery, subject, encounter, face, captured, purpose):
         self.agree(self.to_subject("UpdateEncounter", gallery, subject, **self.facts(encounter, face, purpose, captured)),
@@ -75,19 +75,15 @@ class Writes(Table):
                    lambda model: model.galleries[gallery].merge(subject, target, purpose))
 
     def refer_merge(self, gallery, subject, target):
-        """A merge of two people is refused, and opens a case unless one is open for the same encounters."""
+        """A merge of two people waits in a new case, unless one is open for the same encounters."""
         held = self.model.galleries[gallery]
         if subject == target or not held.differ(held.in_use(held.encounters(subject)), held.encounters(target)):
             return
         self.before_several_writes()
         answer = self.to_subject("MergeSubjects", gallery, subject, target_subject_id=target, purpose="careful")
-        self.agree(answer, lambda model: model.galleries[gallery].merge(subject, target, "strict"))
-        held = self.model.galleries[gallery]
-        known = [case.id for case in held.cases]
-        for case in self.site().call("ListCases").cases:
-            if case.gallery == gallery and case.case_id not in known:
-                held.open_case(case.case_id, target, [subject], about="merge")
-        self.assertTrue(answer != "FACES_DIFFER" or any(case.subject == target and case.about == "merge" for case in held.cases))
+        opened = {case.case_id for case in self.site().call("ListCases", gallery=gallery).cases} - {case.id for case in held.cases}
+        write = Write(target, subject, held.encounters(subject))
+        self.agree(answer, lambda model: model.galleries[gallery].refer_merge(min(opened, default=""), subject, target, write))
 
     def spread(self, gallery, subject, encounter, galleries, purpose):
         self.agree(self.to_subject("UpdateEncounterGalleries", gallery, subject, encounter_id=encounter, galleries=galleries, purpose=purpose),
@@ -279,6 +275,8 @@ class Upkeep(Table):
         self.await_templates(self.site().call("GetModels").staged.all_references)
         self.need("DropModel", model=self.faces.seal.model)
         self.model.second_model = "alone"
+        for case in [case for gallery in self.model.galleries.values() for case in gallery.cases if case.write]:
+            case.is_readable = case.write.encounters[0].face.has_picture
         for site in self.pair.running():
             self.until(lambda: site.call("Extract", image={"data": self.faces.pictures["P0"]}).template.model == "turned/2.0", "the new model")
         self.faces = self.sites.faces(self.pair.leader, self.path("turned"))

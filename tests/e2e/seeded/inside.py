@@ -58,7 +58,7 @@ class Inside(Player):
         self.stop(signal.SIGKILL)
 
     def transmit(self, who, path, request):
-        call = library().inside_send(self.daemon, path.encode(), CALLERS[who].encode(), request, len(request))
+        call = library().inside_send(self.daemon, path.encode(), CALLERS.get(who, who).encode(), request, len(request))
 
         def answer():
             if not library().inside_await(call, 50):

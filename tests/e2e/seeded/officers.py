@@ -1,4 +1,5 @@
 """The steps from a referral at a gate to the officers' verdict, and its review."""
+from messages import cases
 from seeded.plain import GATES
 from seeded.reads import FINDINGS, decision
 from seeded.table import Table
@@ -6,12 +7,17 @@ from seeded.table import Table
 # Those who give the first, second and third opinion.
 OFFICERS = ({"officer": "Chan", "rank": 1}, {"officer": "Lee", "rank": 1}, {"officer": "Wong", "rank": 2})
 SENIOR = {"officer": "Ho", "rank": 3}
+STATES = {getattr(cases, "WRITE_STATE_" + name): name for name in ("WAITING", "APPLIED", "DROPPED", "REFERRED")}
+
+
+def state(case):
+    """What became of the case's write, in the model's words."""
+    name = STATES.get(case.write.state, "done")
+    return "REFUSED" if name == "DROPPED" and not case.write.cause else name
 
 
 def opinion(case, finding):
     """Returns the finding that suits the case, the candidates whom it clears, and the fields of the request."""
-    if case.about == "merge":
-        finding = "DIFFERENT"  # the model does not know what SAME would let in
     if case.about in GATES and finding == "SAME":
         finding = "UNDECIDED"  # nobody may be on file
     if not case.is_duplicate:
@@ -38,10 +44,13 @@ class Officers(Table):
     def decide(self, gallery, finding):
         """The newest case that can still be decided gets its next opinion."""
         for case in [case for case in self.model.galleries[gallery].cases if not case.finding and case.ends > self.period][-1:]:
-            (finding, cleared, fields), officer = opinion(case, finding), OFFICERS[len(case.opinions)]
+            officer = OFFICERS[len(case.opinions)]
             self.before_several_writes()
-            self.need("ClaimCase", case_id=case.id, **officer)
-            self.agree(self.ask("DecideCase", case_id=case.id, **officer, **fields), lambda model: model.galleries[gallery].decide(case.id, finding, cleared))
+            claimed = self.need("ClaimCase", case_id=case.id, **officer).claimed
+            finding, cleared, fields = opinion(case, "ENROL" if case.write and FINDINGS[finding] not in claimed.findings else finding)
+            self.free_disk()  # for the case's write
+            decided = self.need("DecideCase", case_id=case.id, **officer, **fields).decided
+            self.agree(state(decided), lambda model: model.galleries[gallery].decide(case.id, finding, cleared, decided.write.next_case_id))
             if case.about in GATES:
                 self.assertEqual(self.site().call("AwaitCase", purpose=case.about, case_id=case.id, wait_ms=1).finding,
                                  FINDINGS[self.model.galleries[gallery].case(case.id).finding])
@@ -51,8 +60,10 @@ class Officers(Table):
         for case in [case for case in self.model.galleries[gallery].cases
                      if case.finding and not case.is_reviewed and case.ends > self.period and (case.is_duplicate or case.about in GATES)][-1:]:
             finding, cleared, fields = opinion(case, finding)
+            self.free_disk()
             answer = self.need("ReviewCase", case_id=case.id, note="seen again", **SENIOR, **fields)
-            self.model.galleries[gallery].review(case.id, finding, cleared, answer.encounters_since)
+            self.agree(state(answer.reviewed),
+                       lambda model: model.galleries[gallery].review(case.id, finding, cleared, answer.reviewed.write.next_case_id, answer.encounters_since))
 
     def lift(self, gallery, subject):
         self.agree(self.to_subject("LiftReferral", gallery, subject, officer="Ng", rank=4), lambda model: model.galleries[gallery].lift(subject))

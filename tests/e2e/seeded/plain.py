@@ -5,13 +5,28 @@ that person's probe. Faces of one person match each other, and those of two pers
 """
 import collections
 import dataclasses
+import itertools
 
 CASE_PERIODS = 3  # for which a case is kept
 REFERRAL_PERIODS = 2  # for which an adverse finding refers its subject
 GATES = ("gate", "guarded")  # purposes; the second needs two officers
 TIE = 1e-4  # scores that are closer than this may come in either order
 
-Face = collections.namedtuple("Face", "name person score has_picture")
+REFERRING = ("strict", "careful")  # purposes that refer a further face; the second opens cases
+CLOCK = itertools.count(1)  # orders enrolments and verdicts
+
+Face = collections.namedtuple("Face", "name person score has_picture vector")
+# An enrolment has no source, and one encounter. `subject` and `source` are the ids of the request, whatever is merged later.
+Write = collections.namedtuple("Write", "subject source encounters unique", defaults=[False])
+
+
+def faces_of(write):
+    """What a verdict about this write covers."""
+    return write.subject, write.source, {(one.id, one.enrolled) if write.source else one.face.name for one in write.encounters}
+
+
+def best_score(face, encounters):
+    return max((sum(a * b for a, b in zip(face.vector, one.face.vector)) for one in encounters if one.face.person == face.person), default=0)
 
 
 class Refused(Exception):
@@ -33,6 +48,7 @@ class Encounter:
     captured: int
     expires: int  # the first period in which it is not used; 0 for never
     active: bool = True
+    enrolled: int = dataclasses.field(default_factory=CLOCK.__next__)
 
 
 @dataclasses.dataclass
@@ -41,8 +57,12 @@ class Case:
     subject: str
     candidates: set
     ends: int
-    about: object = None  # the face that differs from the subject's, "merge", "morph", or the purpose of a gate or a duplicate
-    is_duplicate: bool = False
+    about: str  # "morph", the purpose of a gate, or the reason for which a write was referred
+    write: Write = None
+    state: str = "WAITING"  # of the write; also REFUSED by the verdict, APPLIED, REFERRED or DROPPED
+    is_readable: bool = True  # the model of its template is still in use
+    referrals: frozenset = frozenset()  # at its latest capture
+    time: int = dataclasses.field(default_factory=CLOCK.__next__)  # of the opening, and then of the verdict
     finding: str = ""
     opinions: tuple = ()
     joined: int = 0
@@ -51,8 +71,17 @@ class Case:
     def people(self):
         return self.candidates | {self.subject}
 
+    @property
+    def is_duplicate(self):
+        return self.about == "DUPLICATE"
+
+    def allows(self):
+        return self.finding in (("DIFFERENT",) if self.is_duplicate else ("SAME", "ENROL"))
+
 
 class Gallery:
+    tie = TIE  # by which a look-alike has to fit a further face better; the table tries both signs
+
     def __init__(self):
         self.now = 0
         self.subjects = {}  # id: {encounter id: Encounter}
@@ -109,9 +138,19 @@ class Gallery:
         if any(subject in self.holds for subject in subjects):
             raise Refused("LEGAL_HOLD")
 
+    def on_file(self, encounters):
+        """Pictures that are set aside count if there is no other."""
+        return self.in_use(encounters) or [one for one in encounters if not self.is_due(one)]
+
     def differ(self, new, others):
-        persons = {one.face.person for one in self.in_use(others)}
-        return bool(persons) and any(one.face.person not in persons for one in new)
+        persons = {one.face.person for one in self.on_file(others)}
+        return bool(persons) and any(one.face.person not in persons for one in new if not self.is_due(one))
+
+    def fails(self, subject, new, others):
+        """Whether Verify would refuse one of the new faces."""
+        own, rivals = self.on_file(others), [one for other in self.look_alikes(subject) for one in self.in_use(self.encounters(other))]
+        return self.differ(new, others) or any(best_score(one.face, rivals) > best_score(one.face, own) + self.tie
+                                               for one in new if own and not self.is_due(one))
 
     def rank(self, encounter):
         return not self.is_due(encounter), encounter.captured, encounter.id
@@ -148,33 +187,69 @@ class Gallery:
     def open_case(self, name, subject, candidates=(), **more):
         self.cases.append(Case(name, subject, set(candidates), self.now + CASE_PERIODS, **more))
 
+    def waiting(self, subject):
+        """The cases that a capture may join."""
+        return [case for case in self.cases if (case.subject, case.finding, case.ends) == (subject, "", self.now + CASE_PERIODS)]
+
     def join_case(self, name, subject, candidates, about):
-        """A gate's referral or a duplicate joins the latest case of the same attempt, or opens one."""
-        earlier = [case for case in self.cases if (case.subject, case.about, case.finding, case.ends) == (subject, about, "", self.now + CASE_PERIODS)
-                   and (about in GATES or case.candidates >= candidates)]
+        """A gate's referral joins the latest case of the same attempt, or opens one."""
+        earlier = [case for case in self.waiting(subject) if case.about == about]
         if earlier:
             earlier[-1].joined += 1
         else:
-            self.open_case(name, subject, candidates, about=about, is_duplicate=about not in GATES)
+            self.open_case(name, subject, candidates, about=about)
 
-    def refers_face(self, name, subject, face):
-        """Opens a case for a face that differs, unless there is one. An officer's SAME lets the face in."""
-        findings = {case.finding for case in self.cases if (case.subject, case.about) == (subject, face) and case.ends > self.now}
-        if not findings:
-            self.open_case(name, subject, about=face)
-        return "SAME" not in findings
+    def history(self, subject, of_duplicates, write=None):
+        return [case for case in self.cases if case.write and (case.subject, case.is_duplicate) == (subject, of_duplicates) and case.ends > self.now
+                and (not write or faces_of(case.write) == faces_of(write))]
 
-    def enrol(self, name, subject, new, purpose, unique):
-        doubles = set(self.search(new.face.person, self.subjects)) - {subject, *self.look_alikes(subject)} if unique else ()
-        if doubles:
-            if purpose == "careful":
-                self.join_case(name, subject, doubles, purpose + "-kept" * new.face.has_picture)
-            return "DUPLICATE"
-        if new.id in self.subjects.get(subject, {}):
-            raise Refused("ALREADY_EXISTS")
-        differs = self.differ([new], self.encounters(subject))
-        if differs and purpose == "careful" and self.refers_face(name, subject, new.face):
+    def applied(self, subject):
+        return [case.write for case in self.history(subject, False) + self.history(subject, True) if case.state == "APPLIED" and case.allows()]
+
+    def refer(self, name, subject, candidates, write, reason, purpose):
+        """The write waits in a case, unless its face has one already. A retake joins. Returns the reason of the answer."""
+        def retaken(write):
+            return faces_of(write) if write.source else [(one.id, one.face.person, one.face.has_picture) for one in write.encounters]
+        for case in self.history(subject, reason == "DUPLICATE", write):
+            if case.finding == "SAME" if case.is_duplicate else case.finding in ("", "DIFFERENT"):
+                return case.about
+        if purpose != "careful":
+            return reason
+        for case in reversed(self.history(subject, reason == "DUPLICATE")):
+            if case in self.waiting(subject) and retaken(case.write) == retaken(write) and case.candidates >= candidates:
+                case.joined, case.referrals = case.joined + 1, frozenset(self.referrals)
+                return reason
+        self.open_case(name, subject, candidates, about=reason, write=write, referrals=frozenset(self.referrals))
+        return reason
+
+    def doubles(self, subject, write):
+        """A new id keeps the candidates of its earlier cases, until a verdict clears it."""
+        found, earlier = set(self.search(write.encounters[0].face.person, self.subjects)), self.history(subject, True)
+        cleared_at = max((case.time for case in earlier if case.allows()), default=0)
+        if not self.in_use(self.encounters(subject)):
+            found.update(*(case.candidates & set(self.subjects) for case in earlier if case.time > cleared_at))
+        return found.difference({subject}, self.look_alikes(subject), *(case.candidates for case in self.history(subject, True, write) if case.allows()))
+
+    def objection(self, subject, write, others, referrals=()):
+        """Why a purpose that refers further faces refers this write, or None. `referrals` are those of its source."""
+        allowing = [case for case in self.history(subject, False, write) if case.allows()][-1:]
+        if self.fails(subject, write.encounters, others) and [case.finding for case in allowing] != ["SAME"]:
             return "FACES_DIFFER"
+        return "EARLIER_FINDING" if {*self.referrals_of(subject), *referrals}.difference(*(case.referrals for case in allowing)) else None
+
+    def enrol(self, name, subject, write, purpose):
+        (new,), has = write.encounters, self.encounters(subject)
+        stored = self.subjects.get(subject, {}).get(new.id)
+        if stored:
+            made = [one for one in self.applied(subject) if not one.source and one.encounters[0].enrolled == stored.enrolled]
+            if made and self.on_file(has) and not self.fails(subject, [new], has):
+                return "done"
+            raise Refused("ALREADY_EXISTS")
+        doubles = self.doubles(subject, write) if write.unique else set()
+        reason = "DUPLICATE" if doubles else purpose in REFERRING and self.objection(subject, write, has)
+        if reason:
+            return self.refer(name, subject, doubles, write, reason, purpose)
+        differs = self.differ([new], has)
         supersedes = purpose == "newest" and subject not in self.holds
         if supersedes and self.is_late(subject, new):
             return "NEWER_CAPTURE"
@@ -184,10 +259,10 @@ class Gallery:
             self.supersede(subject, new)
         return "differs" if differs and purpose != "careful" else "done"
 
-    def judge(self, differs, purpose):
-        if differs and purpose == "strict":
-            raise Refused("FACES_DIFFER")
-        return "differs" if differs else "done"
+    def judge(self, write, others, purpose, referrals=()):
+        if purpose == "strict" and (reason := self.objection(write.subject, write, others, referrals)):
+            raise Refused(self.refer("", write.subject, set(), write, reason, purpose))
+        return "differs" if purpose not in REFERRING and self.differ(write.encounters, others) else "done"
 
     def others(self, subject, encounter):
         return [one for one in self.encounters(subject) if one.id != encounter]
@@ -197,8 +272,8 @@ class Gallery:
         if self.is_due(old):
             raise Refused("INVALID_ARGUMENT")  # the new reference would have expired already
         self.need_free(subject)
-        new = dataclasses.replace(old, face=face, captured=captured)
-        outcome = self.judge(self.differ([new], self.in_use(self.others(subject, encounter)) or [old]), purpose)
+        new = dataclasses.replace(old, face=face, captured=captured, enrolled=next(CLOCK))
+        outcome = self.judge(Write(subject, None, [new]), self.in_use(self.others(subject, encounter)) or self.encounters(subject), purpose)
         if purpose == "newest" and (self.is_late(subject, new) or old.captured > captured):
             return "NEWER_CAPTURE"
         self.put(subject, new)
@@ -219,7 +294,7 @@ class Gallery:
         old = self.find(subject, encounter)
         new = dataclasses.replace(old, active=active)
         self.put(subject, new)
-        return self.judge(not old.active and self.differ(self.in_use([new]), self.others(subject, encounter)), purpose)
+        return active and not old.active and self.judge(Write(subject, subject, [new]), self.on_file(self.others(subject, encounter)) or [new], purpose)
 
     def erase(self, subject):
         self.need_known(subject)
@@ -240,11 +315,15 @@ class Gallery:
         else:
             self.erase(subject)
 
-    def take(self, target, moved, holds, purpose):
-        """Encounters come from another subject or gallery, with the holds that were on them."""
+    def need_unused(self, target, moved):
         if any(one.id in self.subjects.get(target, {}) for one in moved):
             raise Refused("ALREADY_EXISTS")
-        outcome = self.judge(self.differ(self.in_use(moved), self.encounters(target)), purpose)
+
+    def take(self, write, holds, purpose, referrals=()):
+        """Encounters come from another subject or gallery, with the holds that were on them."""
+        target, moved = write.subject, write.encounters
+        self.need_unused(target, moved)
+        outcome = self.judge(write, self.encounters(target), purpose, referrals)
         for one in moved:
             self.put(target, one)
         if holds:
@@ -264,7 +343,7 @@ class Gallery:
 
     def move(self, subject, encounter, target, purpose):
         moved = self.find(subject, encounter)
-        outcome = self.take(target, [moved], self.holds.get(subject), purpose)
+        outcome = self.take(Write(target, subject, [moved]), self.holds.get(subject), purpose, self.referrals_of(subject))
         supersedes = purpose == "newest" and target not in self.holds
         if supersedes and self.is_late(target, moved):
             raise Refused("NEWER_CAPTURE")
@@ -276,15 +355,22 @@ class Gallery:
         return outcome
 
     def merge(self, subject, target, purpose):
-        self.need_known(subject)
         moved = self.encounters(subject)
-        outcome = self.take(target, moved, self.holds.get(subject), purpose)
+        if not moved and target in self.subjects and any(write.source == subject for write in self.applied(target)):
+            return "done"
+        outcome = self.take(Write(target, subject, moved), self.holds.get(subject), purpose)
+        self.need_known(subject)
         self.continue_as(subject, target)
         for one in moved:
             self.remove(subject, one.id)
         for kind in {one.type for one in moved if purpose == "newest" and target not in self.holds}:
             self.supersede(target, max((one for one in self.encounters(target) if one.type == kind), key=self.rank))
         return outcome
+
+    def refer_merge(self, name, subject, target, write):
+        self.need_unused(target, write.encounters)
+        reason = self.objection(target, write, self.encounters(target))
+        return self.refer(name, target, {subject}, write, reason, "careful") if reason else self.merge(subject, target, "careful")
 
     def hold(self, subject, matter):
         if subject not in self.subjects:
@@ -324,16 +410,43 @@ class Gallery:
             self.referrals.pop(case.id, None)
         elif case.about in GATES and case.finding != "DIFFERENT":
             self.referrals[case.id] = case.subject, self.now + REFERRAL_PERIODS
-        case.finding = finding
+        case.finding, case.time = finding, next(CLOCK)
         self.pairs |= {frozenset((case.subject, other)) for other in cleared - {case.subject}}
 
-    def decide(self, name, finding, cleared):
+    def resume(self, case, next_name):
+        """Admits a case's write against the register as it is now."""
+        write = case.write
+        if not write.source:
+            if self.is_due(write.encounters[0]) or not case.is_readable:
+                raise Refused()
+            return self.enrol(next_name, case.subject, write, "careful")
+        (source,) = case.candidates
+        now = write._replace(encounters=self.encounters(source))
+        if source == case.subject or faces_of(now) != faces_of(write):
+            raise Refused()
+        return self.refer_merge(next_name, source, case.subject, now)
+
+    def complete(self, case, next_name):
+        """A verdict applies or drops the write. Only a write that officers have refused is kept for a review. Returns its state."""
+        def captures():
+            return sum(1 + one.joined for one in self.cases)
+        if case.write and case.state in ("WAITING", "REFUSED"):
+            before = captures()
+            try:
+                case.state = ("REFUSED" if not case.allows() else "APPLIED" if self.resume(case, next_name) == "done"
+                              else "REFERRED" if captures() > before else "DROPPED")
+            except Refused:
+                case.state = "DROPPED"
+        return case.write and case.state
+
+    def decide(self, name, finding, cleared, next_name):
         case = self.case(name)
         case.opinions += (finding,)
         if case.about != "guarded" or case.opinions.count(finding) == 2:
             self.conclude(case, finding, cleared)
+        return self.complete(case, next_name)
 
-    def review(self, name, finding, cleared, has_enrolled):
+    def review(self, name, finding, cleared, next_name, has_enrolled):
         case = self.case(name)
         case.is_reviewed = True
         self.conclude(case, finding, cleared)
@@ -341,6 +454,7 @@ class Gallery:
             self.pairs -= {frozenset((case.subject, other)) for other in case.candidates - cleared}
         if has_enrolled:
             self.referrals[name] = case.subject, self.now + CASE_PERIODS
+        return self.complete(case, next_name)
 
     def lift(self, subject):
         if not self.referrals_of(subject):
@@ -435,7 +549,7 @@ class Register:
         one, outcome = here.find(subject, encounter), "done"
         is_there, stays, goes = encounter in there.subjects.get(subject, {}), source in names, set(names) != {source}
         if goes and not is_there:
-            outcome = there.take(subject, [one], here.holds.get(subject), purpose)
+            outcome = there.take(Write(subject, subject, [one]), here.holds.get(subject), purpose, here.referrals_of(subject))
         if not goes and is_there:
             there.delete(subject, encounter)
         if not stays and is_there:

@@ -6,7 +6,7 @@ GALLERIES = ("people", "others")
 SUBJECTS = {"people": ("A1", "A2", "A3", "B1", "B2"), "others": ("A1", "B1")}
 LISTS = ("first", "second")
 WORDS = {value: name.split("_", 1)[1] for name, value in vars(common).items() if name.startswith("REASON_")}
-FINDINGS = {"": 0, "SAME": cases.CASE_FINDING_SAME, "DIFFERENT": cases.CASE_FINDING_DIFFERENT, "UNDECIDED": cases.CASE_FINDING_UNDECIDED}
+FINDINGS = {"": 0, **{name.removeprefix("CASE_FINDING_"): value for name, value in vars(cases).items() if name.startswith("CASE_FINDING_")}}
 
 
 def decision(response):

@@ -12,7 +12,7 @@ import time
 import harness
 from harness import Place
 from seeded.dials import ENDLESS, dials
-from seeded.plain import CASE_PERIODS, REFERRAL_PERIODS, Refused, Register
+from seeded.plain import CASE_PERIODS, REFERRAL_PERIODS, TIE, Gallery, Refused, Register
 from seeded.reads import GALLERIES, WORDS, differences, news, reads
 
 NOW_AND_THEN = 6  # steps between two ticks, and between two comparisons of a follower that is in step
@@ -59,12 +59,13 @@ def furnish(faces):
     for name in "ab":
         place.cert("audit", place.path("pki/audit-" + name))
     place.key_pair("pki/seal")
-    place.write("policy.yaml", POLICY)
     faces.make_packs(place)
     return place
 
 
 class Table(Place):
+    policy = POLICY
+
     def configuration(self, more=""):
         packs = self.path("turned") if self.model.second_model == "alone" else "%s\n  staged: %s" % (self.path("pack"), self.path("turned"))
         text = re.sub("pack: .*", "pack: " + packs, super().configuration(more + "changes:\n  age: 40d\nmatch:\n  readers: 1\n"))
@@ -73,8 +74,9 @@ class Table(Place):
     def lay(self):
         self.dir = tempfile.mkdtemp(prefix="biomatch-seeded-")
         self.addCleanup(shutil.rmtree, self.dir)
-        for name in ("pki", "policy.yaml", "pack", "turned"):
+        for name in ("pki", "pack", "turned"):
             os.symlink(furnish(self.sites.faces).path(name), self.path(name))
+        self.write("policy.yaml", self.policy)
         self.write("store.key", "0" * 32)  # the order of pseudonyms is the same when a game is played again
         os.chmod(self.path("store.key"), 0o600)
 
@@ -161,12 +163,15 @@ class Table(Place):
             reason = getattr(answer, "reason", 0)
             answer = (WORDS[reason] if reason else "DUPLICATE" if getattr(answer, "candidates", ())
                       else "differs" if getattr(answer, "faces_differ", False) else "done")
-        changed = self.model.copy()
-        try:
-            outcome = change(changed) or "done"
-            self.model = changed
-        except Refused as refusal:
-            outcome = str(refusal)
+        for Gallery.tie in (-TIE, TIE):
+            changed = self.model.copy()
+            try:
+                outcome = change(changed) or "done"
+            except Refused as refusal:
+                outcome, changed = str(refusal), self.model
+            if answer == outcome:
+                break
+        self.model = changed
         assert answer == outcome, "the daemon says %s, the model %s" % (answer, outcome)
 
     def before_several_writes(self):
@@ -179,7 +184,7 @@ class Table(Place):
         self.mend()
         self.before_several_writes()
         self.pair.leader.tick()
-        self.until(lambda: not self.pair.leader.has_backlog("retention", "old_lists", "old_cases", "old_referrals"), "the upkeep")
+        self.until(lambda: not self.pair.leader.has_backlog("retention", "old_lists", "old_cases", "old_referrals", "old_faces"), "the upkeep")
         for gallery in self.model.galleries.values():
             gallery.erase_due()
 
@@ -243,6 +248,7 @@ class Table(Place):
 
     def play(self, step):
         before = self.model.copy()
+        dials.shift_ms += 1  # the daemon orders verdicts and referrals by their milliseconds
         if step[0] not in BESIDE_DAMAGE:
             self.mend()
         getattr(self, step[0])(*step[1:])
