@@ -58,6 +58,7 @@ lint-c: layers $(OWN:%=$B/lib/lib%.a) check-format
 	tests/lint/circles $B
 	tests/lint/lengths
 	tests/lint/statics
+	tests/lint/guards
 
 lint: lint-c $(GEN)/descriptor_set.pb
 	$(GENERATE) --check
