@@ -142,6 +142,30 @@ static void gaps_report_case(const struct policy_adviser *to, const struct polic
 		p->name, kind);
 }
 
+/* The line repeats the terms of the largest search that enrols in the purpose's galleries. */
+static void gaps_report_unsearched(const struct policy *policy, const struct policy_purpose *p,
+				   const char *gallery, const struct policy_adviser *to)
+{
+	const struct policy_purpose *like = &(struct policy_purpose){
+		.target_fpir = 0.05, .gallery_size = 1000, .max_candidates = 5};
+	char fix[POLICY_MESSAGE_LEN];
+
+	for (size_t i = 0; i < policy->n_purposes; i++) {
+		const struct policy_purpose *other = &policy->purposes[i];
+
+		if (other->operations & BIT(ENROL) && other->gallery_size > like->gallery_size &&
+		    (policy_has_gallery(other, gallery) || policy_has_gallery(p, "*")))
+			like = other;
+	}
+	snprintf(fix, sizeof(fix),
+		 "if it is for an import, remove it afterwards; otherwise add `target_fpir: %g`, "
+		 "`gallery_size: %" PRIu64 "`, `max_candidates: %u`%s",
+		 like->target_fpir, like->gallery_size, like->max_candidates,
+		 policy_goes_by_gallery(like) ? ", `calibration: gallery`" : "");
+	policy_advise(to, fix, "purpose %s writes to gallery %s without its duplicate check",
+		      p->name, gallery);
+}
+
 static void gaps_review_writer(const struct policy *policy, const struct policy_purpose *p,
 			       const struct policy_adviser *to)
 {
@@ -155,12 +179,7 @@ static void gaps_review_writer(const struct policy *policy, const struct policy_
 		refers |= gallery->standing || gallery->rules.refers_other_face;
 		searches |= gallery->rules.duplicate_check && p->target_fpir;
 		if (gallery->rules.duplicate_check && !p->target_fpir)
-			policy_advise(to,
-				      "if it is for an import, remove it afterwards; otherwise add "
-				      "`target_fpir: 0.05`, `max_candidates: 5` and your "
-				      "`gallery_size: 5000`",
-				      "purpose %s writes to gallery %s without its duplicate check",
-				      p->name, gallery->name);
+			gaps_report_unsearched(policy, p, gallery->name, to);
 	}
 	if (refers && !(p->cases.open & BIT(CASE_FACES_DIFFER)))
 		gaps_report_case(to, p, "faces_differ",

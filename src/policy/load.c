@@ -12,15 +12,6 @@
 
 #define BIT(operation) (1u << (operation))
 
-const struct policy_option *policy_find_option(const char *key)
-{
-	for (const struct policy_option *o = policy_options; o->key; o++) {
-		if (!strcmp(o->key, key))
-			return o;
-	}
-	return NULL;
-}
-
 /* What is there must have a use, and what is needed must be there. */
 static int check_options(struct policy_loader *l, const struct yaml_value *map,
 			 const struct policy_purpose *p)

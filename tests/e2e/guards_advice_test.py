@@ -53,10 +53,13 @@ class AdviceTest(Place):
         said = ""
         for path in ("1.0.0+90de61d/config/hongkong.yaml", "0.1.0/config/policy.yaml"):
             policy = yaml.load(read(ROOT + "/tests/released/" + path), yaml.CBaseLoader)
-            for _ in range(3):
+            # A rule of a gallery calls for a search, and that calls for cases.
+            for _ in range(4):
                 advice = self.advice(yaml.dump(policy, sort_keys=False))
                 said += "\n".join(advice)
                 advice.pop(IMPORT, None)
+                if not advice:
+                    break
                 for found, fix in advice.items():
                     if "does not apply" not in found:
                         follow(policy, found, fix)
