@@ -53,8 +53,18 @@ accuracy-people: all
 	rm -f build/accuracy/people.shelf*
 	TMPDIR=/dev/shm tests/accuracy/people.py $B $(dir $(FACES)) "$(CUHK)" "$(FGNET)" "$(FIW)" $(or $(NUMBERS),odd) $(PARTS)
 
-accuracy-journeys: all
-	TMPDIR=/dev/shm tests/accuracy/journeys.py $B $(dir $(FACES)) "$(or $(SETS),build/sets)" build/accuracy $(PARTS)
+# The release that the journeys are compared with. `make former` does not optimise, so its builds cannot be timed.
+BEFORE ?= build/accuracy/90de61d
+
+build/accuracy/%/build/release/biomatchd: | all
+	mkdir -p build/accuracy/$*/build
+	git archive $* | tar -x -C build/accuracy/$*
+	cp -r build/uplot build/packs build/accuracy/$*/build/
+	$(MAKE) -C build/accuracy/$* MODE=release build/release/biomatch-face
+	$(MAKE) -C build/accuracy/$* MODE=release build/release/biomatchd
+
+accuracy-journeys: all $(BEFORE)/build/release/biomatchd
+	TMPDIR=/dev/shm tests/accuracy/journeys.py $B "$(BEFORE)" $(dir $(FACES)) "$(or $(SETS),build/sets)" build/accuracy $(PARTS)
 
 accuracy-liveness: all
 	$(if $(and $(MSU),$(NUAA)),,$(error name the folders, as in "make $@ MSU=DIR NUAA=DIR"; see tests/accuracy/liveness.py))

@@ -1,49 +1,58 @@
 #!/usr/bin/python3 -B
 """Who gets through each whole transaction of config/hongkong.yaml: the figures and the chart of docs/accuracy.md#journeys.
 
-Usage: journeys.py BUILD_DIR FACES SETS OUT [PART...]
+Usage: journeys.py BUILD_DIR FORMER FACES SETS OUT [PART...]
 
+FORMER  is a checkout of the release to compare with, built with optimisation. It runs with its own config/hongkong.yaml
 FACES   has lfw_dev and london, each with a folder for each person
 SETS    has these research sets in folders of their names, at any depth. A set that is missing is named and left out.
           nuaa     the NUAA Photograph Imposter Database: ClientRaw/0001/0001_00_00_01_0.jpg, ImposterRaw/...
           caltech  the category Faces of Caltech 101: Faces/image_0001.jpg, ...
           muct     the MUCT Face Database: i000qa-fn.jpg, ...
           cuhk     the student photographs of the CUHK Face Sketch database, who are the others in the register
+          fgnet    the FG-NET Aging Database: 001A02.JPG, ...
           msu      single frames of MSU-MFSD: real_client001_android_SD_scene01.jpg, attack_client001_..._printed_photo_scene01.jpg
-OUT     gets journeys.svg
+OUT     gets journeys.svg, drawn from the latest results of the parts cameras and press
 
-The parts are journeys, liveness and faults. Of numbered people, only the odd ones are used; MSU is used whole.
+The parts are cameras, press, strangers, duplicates, returning, cost, attacks, liveness and faults.
+Of numbered people, only the odd ones are used; MSU is used whole.
 Every decision is a daemon's, with the pack sface unless TEST_PACK names the other. Draws are always the same.
 """
 
 import collections
+import concurrent.futures
 import glob
+import itertools
+import json
 import math
 import os
 import random
 import re
+import statistics
 import subprocess
 import sys
 import tempfile
 
 import face_sets
 
-if len(sys.argv) < 5:
+PARTS = {**{part: "Compared.test_" + part for part in ("cameras", "press", "strangers", "duplicates", "returning", "cost")},
+         "attacks": "Attacks", "liveness": "Commissioned", "faults": "Faults"}
+if len(sys.argv) < 6 or set(sys.argv[6:]) - set(PARTS):
     sys.exit(__doc__)
-FACES, SETS, OUT = map(os.path.abspath, sys.argv[2:5])
-PARTS = {"journeys": "Shipped", "liveness": "Commissioned", "faults": "Faults"}
-sys.argv[2:] = [PARTS[part] for part in sys.argv[5:] or PARTS]
+FORMER, FACES, SETS, OUT = map(os.path.abspath, sys.argv[2:6])
+sys.argv[2:] = [PARTS[part] for part in sys.argv[6:] or PARTS]
 sys.path.insert(0, os.path.join(face_sets.HERE, "../e2e"))
 os.environ.setdefault("TEST_PACK", "sface")
 
 import unittest  # noqa: E402
 
+import admission  # noqa: E402
 import journeys_chart  # noqa: E402
 import learnt  # noqa: E402
 from harness import ROOT  # noqa: E402
 from messages import admin, matching  # noqa: E402
 from served import ADMIN, MATCHING, picture, read  # noqa: E402
-from border import AGAIN, BUDGETS, THROUGH, Border, Traveller, encoded, opened, taken, word  # noqa: E402
+from border import AGAIN, BUDGETS, THROUGH, Border, Traveller, comparing, encoded, enrolling, opened, prepared, taken, word  # noqa: E402
 
 # The first picture of each person of Caltech's set, model-labelled. 388 to 392 are single pictures and drawings.
 CALTECH = (1, 22, 42, 47, 69, 90, 113, 133, 138, 159, 164, 169, 174, 194, 215, 240, 262, 267, 286, 306, 326, 346, 366, 393, 398, 418)
@@ -51,13 +60,15 @@ SHOWN = {"printed_photo": "print", "iphone_video": "telephone", "ipad_video": "t
 ROUNDS = {"NUAA": 6, "Caltech": 4, "MUCT": 2}
 OTHERS = 400  # of LFW, in the register
 PRESS = 80  # people of LFW who travel
+DUPLICATES = 60  # people of LFW who apply under a second number
+TEMPLATES = {}  # by path; each is extracted once, for both daemons
 HEAD = ("people", "journeys", "first try, %", "within three, %", "at least, %", "what stopped the rest")
 FAULTY = slice(40, 64)  # of the people of scripts/faults; the margin of unreadable faces was chosen on the first 36
 
 
 def find(name, pattern):
-    paths = sorted(glob.glob("%s/%s/**/*.jpg" % (glob.escape(SETS), name), recursive=True))
-    found = [match for path in paths if (match := re.search(pattern + r"\.jpg$", path))]
+    paths = sorted(glob.glob("%s/%s/**/*.[jJ][pP][gG]" % (glob.escape(SETS), name), recursive=True))
+    found = [match for path in paths if (match := re.search(pattern + r"\.(?:jpg|JPG)$", path))]
     if not found:
         print("%s/%s has no pictures, and is left out" % (SETS, name))
     return found
@@ -125,6 +136,42 @@ def passed(all_tries):
     return "%d of %d" % (sum(tries[-1] == THROUGH for tries in all_tries), len(all_tries)) if all_tries else ""
 
 
+def cases_per_1000(played):
+    return "%.0f" % (1000 * sum(len(tries.cases) for _, tries in played) / len(played))
+
+
+def share(events):
+    """Formats a list of (person, whether it happened). The interval takes each person as one trial."""
+    count, people = sum(happened for _, happened in events), len({person for person, _ in events})
+    low, high = interval(people * count / len(events), people)
+    return "%d of %d, %.1f %% (%.1f to %.1f)" % (count, len(events), 100 * count / len(events), max(low, 0), high)
+
+
+def chart(part, rows):
+    os.makedirs(OUT, exist_ok=True)
+    with open("%s/%s.json" % (OUT, part), "w", encoding="utf-8") as file:
+        json.dump(rows, file)
+    panels = ("Cameras and studios", OUT + "/cameras.json", BUDGETS), ("Press photographs", OUT + "/press.json", {})
+    journeys_chart.draw(OUT + "/journeys.svg", [(title, json.loads(read(path)), budgets) for title, path, budgets in panels if os.path.exists(path)])
+
+
+def others():
+    return face_sets.first(face_sets.lfw(FACES + "/lfw_dev"), 1)[:OTHERS]
+
+
+def students():
+    return face_sets.cuhk(SETS + "/cuhk", {1}) if find("cuhk", "") else []
+
+
+def often_photographed():
+    """Returns seven paths each of people of LFW who are not in the register. The pictures are small, and of different days."""
+    people = collections.defaultdict(list)
+    for one in face_sets.by_folder(FACES + "/lfw_dev"):
+        people[one.person].append(one.path)
+    right = {one.person for one in face_sets.lfw(FACES + "/lfw_dev")} - {one.person for one in others()}
+    return [(person, paths[:7]) for person, paths in people.items() if len(paths) >= 7 and person in right]
+
+
 class Measure(Border):
     def best(self, paths):
         """A person's most recognisable picture of some is the document."""
@@ -133,7 +180,7 @@ class Measure(Border):
             return seen.usable, sum(one.value for one in seen.quality if one.component in (1, 22))
         return max(paths[::max(len(paths) // 4, 1)], key=worth)
 
-    def people(self):
+    def people(self, rounds=None):
         """Yields a list of travellers for each set and round."""
         caltech = [match for match in find("caltech", r"/Faces/image_(\d{4})") if not 388 <= int(match[1]) <= 392]
         sets = {"NUAA": nuaa("ClientRaw"), "Caltech": by_person(caltech, lambda match: sum(first <= int(match[1]) for first in CALTECH)),
@@ -142,7 +189,7 @@ class Measure(Border):
         for name, people in sets.items():
             sources = {person: self.best(paths) for person, paths in people.items()}
             documents = {person: self.document(opened(path)) for person, path in sources.items()}
-            for _ in range(ROUNDS[name]):
+            for _ in range(rounds or ROUNDS[name]):
                 visits = {person: (video_visits if name == "NUAA" else photograph_visits)(paths, sources[person], draw) for person, paths in people.items()}
                 yield [Traveller(name + str(person), (name,), documents[person],
                                  *([[opened(path) for path in frames] for frames in visit] for visit in visits[person]), False) for person in people]
@@ -163,7 +210,9 @@ class Measure(Border):
             if word(self.office.enrols("preparation", "drivers", "shown-%d" % number, read(reference))) == THROUGH:
                 yield kind, person, "shown-%d" % number, [[opened(path) for path in frames] for frames in tries]
 
-    def attacks(self):
+
+class Attacks(Measure):
+    def test_attacks(self):
         """Prints and screens that show an enrolled driver, and pictures that no camera has just taken. An attacker uses every try."""
         results = collections.defaultdict(list)
         for kind, _, subject, tries in self.presented():
@@ -180,46 +229,146 @@ class Measure(Border):
             results["the document's picture as the capture"].append([word(self.next("arrival-counter").compares("arrival", copy, who.document))])
         print_table(("attack", "gets through", "what stops the rest"),
                     [(kind, passed(results[kind]), tally(tries[-1] for tries in results[kind])) for kind in sorted(results)])
-        return {kind: passed(tries) for kind, tries in sorted(results.items())}
 
 
-class Shipped(Measure):
-    def press(self, known):
-        """People of LFW who are not in the register. Their pictures are small, and of different days."""
-        people = collections.defaultdict(list)
-        for one in face_sets.by_folder(FACES + "/lfw_dev"):
-            people[one.person].append(one.path)
-        right = {one.person for one in face_sets.lfw(FACES + "/lfw_dev")} - known
-        for person in [person for person, paths in people.items() if len(paths) >= 7 and person in right][:PRESS]:
-            paths = people[person][:7]
+class Former(Border):
+    """The release whose endpoints compare with the document first, and enrol in a second call."""
+
+    installed = FORMER + "/build/release"
+
+    @property
+    def policy(self):
+        return admission.with_templates(prepared(read(FORMER + "/config/hongkong.yaml").decode()))
+
+    def with_document(self, purpose, gallery, subject, document):
+        return [comparing(purpose, document), enrolling(purpose, gallery, subject)]
+
+
+class Compared(Measure):
+    """This build and the former one, with the same register and the same captures."""
+
+    policy = admission.with_templates(Measure.policy)
+
+    def setUp(self):
+        super().setUp()
+        self.former = Former()
+        self.addCleanup(self.former.doCleanups)
+        self.former.setUp()
+
+    def both(self, measure, *arguments):
+        """Returns the results of this build and of the former one."""
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            return list(pool.map(lambda border: measure(border, *arguments), (self, self.former)))
+
+    def templates(self, paths):
+        """Unusable pictures are left out."""
+        TEMPLATES.update({path: self.office.extracts(read(path)) for path in paths if path not in TEMPLATES})
+        return [TEMPLATES[path] for path in paths if TEMPLATES[path]]
+
+    def fill_both(self, *galleries):
+        self.both(Border.fill, self.templates([one.path for one in students() + others()]), galleries)
+
+    def press(self):
+        for person, paths in often_photographed()[:PRESS]:
             source = self.best(paths)
             pictures = [[opened(path)] for path in paths if path != source]
             yield Traveller(person, ("LFW",), self.document(opened(source)), pictures[:3], pictures[3:], False)
 
-    def play(self, title, rounds):
-        """Prints a table, and returns the rows of the chart and all journeys."""
-        own, strangers = collections.defaultdict(list), collections.defaultdict(list)
+    def travel(self, rounds):
+        """Returns, by transaction, the journeys now and before, and the tries of one stranger for each person."""
+        now, before, strangers = (collections.defaultdict(list) for _ in range(3))
+        met = set()
         for travellers in rounds:
-            for at, who in enumerate(travellers):
-                honest, other = self.journey(who, travellers[at - 1])
-                for name, tries in honest.items():
-                    own[name].append((who._replace(document=None, counter=None, gate=None), tries))
-                    strangers[name] += [other[name]] if name in other else []
-        names = [name for name in BUDGETS if name in own]
-        print_table((title, *HEAD, "strangers through"), [(name, *summary(own[name]), passed(strangers[name])) for name in names])
-        return [(name, *(sum(tries[at] == THROUGH for _, tries in own[name]) / len(own[name]) for at in (0, -1)), passed(strangers[name]))
-                for name in names], [row for rows in own.values() for row in rows]
+            pairs = [(who, None if who.person in met else travellers[at - 1]) for at, who in enumerate(travellers)]
+            met |= {who.person for who in travellers}
+            played = self.both(lambda border, pairs=pairs: [border.journey(who, other if border is self else None) for who, other in pairs])
+            for own, journeys in zip((now, before), played):
+                for who, (honest, other) in zip(travellers, journeys):
+                    for name, tries in honest.items():
+                        own[name].append((who._replace(document=None, counter=None, gate=None), tries))
+                        strangers[name] += [other[name]] if name in other else []
+        return now, before, strangers
 
-    def test_journeys(self):
-        cuhk = face_sets.cuhk(SETS + "/cuhk", {1}) if find("cuhk", "") else []
-        others = face_sets.first(face_sets.lfw(FACES + "/lfw_dev"), 1)[:OTHERS]
-        self.fill([one.path for one in cuhk + others])
-        press, _ = self.play("press photographs", [list(self.press({one.person for one in others}))])
-        cameras, everybody = self.play("cameras", self.people())
+    def play(self, title, rounds):
+        """Prints the tables, draws the chart, and returns all journeys."""
+        self.fill_both("arrivals", "visitors", "drivers", "residents")
+        now, before, strangers = self.travel(rounds)
+        names = [name for name in BUDGETS if name in now]
+        for own in now, before:
+            own["all"] = [row for name in names for row in own[name]]
+        print_table((title, *HEAD, "cases for 1,000", "strangers through", "before: within three, %", "what stopped the rest", "cases for 1,000"),
+                    [(name, *summary(now[name]), cases_per_1000(now[name]), passed(strangers[name]), *summary(before[name])[3::2],
+                      cases_per_1000(before[name])) for name in (*names, "all")])
+        print_table(("referred by admission", "now", "before"),
+                    [(name, *(share([(who.person, tries[-1] in admission.REFERRED) for who, tries in own[name]]) for own in (now, before)))
+                     for name in ("next arrival", "registration", "card application")])
+        chart(title, [(name, *(sum(tries[at] == THROUGH for _, tries in now[name]) / len(now[name]) for at in (0, -1)), passed(strangers[name]))
+                      for name in names])
+        return now["all"]
+
+    def test_cameras(self):
+        everybody = self.play("cameras", self.people(rounds=2))
         groups = sorted({group for who, _ in everybody for group in who.groups})
         print_table(("group, all transactions", *HEAD), [(group, *summary([row for row in everybody if group in row[0].groups])) for group in groups])
-        os.makedirs(OUT, exist_ok=True)
-        journeys_chart.draw(OUT + "/journeys.svg", [("Cameras and studios", cameras, BUDGETS), ("Press photographs", press, {})], self.attacks())
+
+    def test_press(self):
+        self.play("press", [list(self.press())])
+
+    def test_strangers(self):
+        """A face counts as stored unless it is refused for itself. So an id that an earlier stranger's case holds hides nothing."""
+        faces, rows = self.templates([one.path for one in students()]), []
+        if not faces:
+            self.skipTest("it needs CUHK")
+        self.fill_both("residents")
+        for build, seen in zip(("now", "before"), self.both(admission.strangers, faces)):
+            stored = [matched for matched, said in seen.elements() if said not in admission.OTHER_FACE]
+            rows.append((build, seen.total(), sum(matched for matched, _ in seen.elements()), len(stored), stored.count(False),
+                         tally(said for _, said in seen.elements())))
+        print_table(("%d students claim each other's ids" % len(faces), "pairs", "matched by Verify", "stored", "of these, not matched", "refusals"), rows)
+
+    def test_duplicates(self):
+        self.fill_both("residents")
+        people = [list(map(read, paths[:6])) for _, paths in often_photographed()[:DUPLICATES]]
+        print_table(("confirmed duplicates", "now", "before"),
+                    [("get in under that id", *(share(list(enumerate(got_in))) for got_in in self.both(admission.duplicates, people)))])
+
+    def returning(self):
+        for who in itertools.chain.from_iterable(self.people(rounds=2)):
+            if face := self.office.extracts(encoded(who.gate[0][0])):
+                yield admission.Return("cameras", who.person, face, who.counter[0][0])
+        for group, earlier, later in admission.years_apart(face_sets.fgnet(SETS + "/fgnet", {1}) if find("fgnet", "") else []):
+            for face in self.templates([earlier.path]):
+                yield admission.Return(group, later.person, face, opened(later.path))
+
+    def test_returning(self):
+        """A capture that is refused for its quality does not reach admission, and is left out."""
+        def play(border, people, counter):
+            return [(who.person, *admission.come_back(border, at, who, *counter)) for at, who in enumerate(people)]
+
+        def referred(played):
+            return share([(person, said != THROUGH) for person, said, _ in played if said in (THROUGH, *admission.REFERRED)])
+
+        self.fill_both("arrivals", "residents")
+        rows = []
+        for group, some in itertools.groupby(self.returning(), lambda who: who.group):
+            people = list(some)
+            for counter in ("arrival-counter", "arrival", "arrivals"), (admission.COUNTER, "id-application", "residents"):
+                now, before = self.both(play, people, counter)
+                rows.append((group, counter[1], len({who.person for who in people}), referred(now), referred(before),
+                             sum(applied for _, _, applied in now), tally(said for _, said, _ in now)))
+        print_table(("Enrol alone, one try", "purpose", "people", "referred", "before", "stored by one verdict", "answers"), rows)
+
+    def test_cost(self):
+        self.fill_both("arrivals")
+        people = list(self.sitters(FACES + "/london"))
+        self.both(lambda border: [border.office.enrols("preparation", "arrivals", who.person, who.document) for who in people])
+        self.both(lambda border: border.daemon.wait_until_idle())
+        # The first round opens the connections. 2.26 is Student's t for the other ten.
+        rounds = [admission.verify_in_turns([self, self.former], [(who.person, taken(who.counter[0][0])) for who in people]) for _ in range(11)][1:]
+        now, before = (1000 * statistics.mean(seconds) / len(people) for seconds in zip(*rounds))
+        half = 2.26 * statistics.stdev(a / b for a, b in rounds) / math.sqrt(len(rounds))
+        print_table(("processor time", "now, ms", "before, ms", "ratio"),
+                    [("Verify", "%.1f" % now, "%.1f" % before, "%.3f (%.3f to %.3f)" % (now / before, now / before - half, now / before + half))])
 
 
 class Commissioned(Measure):

@@ -1,4 +1,4 @@
-"""The chart of journeys.py: who is stopped in each transaction, beside the strangers and attacks that get through."""
+"""The chart of journeys.py: who is stopped in each transaction, beside the strangers who get through."""
 import math
 import os
 import sys
@@ -27,7 +27,7 @@ def panel(top, title, rows, budgets, most):
     return parts, bottom + 44
 
 
-def draw(path, panels, attacks):
+def draw(path, panels):
     """A panel has a title, its rows, and their budgets."""
     most = 5 * math.ceil(20 * max(1 - row[1] for _, rows, _ in panels for row in rows) + 1)
     parts, top = [text(LEFT, 20, "Honest adults who are stopped", more=BOLD), text(WIDTH - 10, 20, "Strangers through", "end", BOLD),
@@ -36,9 +36,6 @@ def draw(path, panels, attacks):
     for title, rows, budgets in panels:
         more, top = panel(top, title, rows, budgets, most)
         parts += more
-    parts.append(text(WIDTH - 10, top, "Attacks through, before the cameras are commissioned", "end", BOLD))
-    for at, (name, through) in enumerate(attacks.items(), 1):
-        parts += [text(LEFT + BAR + 60, top + 20 * at, name, "end"), text(WIDTH - 10, top + 20 * at, through, "end")]
-    height = top + 20 * len(attacks) + 12
+    parts.append(text(WIDTH - 10, top, "Until the cameras are commissioned, most prints and screens get through, too.", "end", BOLD))
     with open(path, "w", encoding="utf-8") as file:
-        file.write(document(WIDTH, height, parts))
+        file.write(document(WIDTH, top + 12, parts))

@@ -4,13 +4,14 @@ import csv
 import io
 import itertools
 import uuid
+import zlib
 
 import grpc
 import numpy
 import yaml
 from PIL import Image
 
-from harness import ROOT, Place, new_pack, wait_for
+from harness import BUILD, ROOT, Place, new_pack, wait_for
 from messages import admin, analysis, common, enrolment, matching
 from served import ADMIN, ANALYSIS, ENROLMENT, MATCHING, Client, picture, read
 
@@ -19,9 +20,9 @@ GALLERIES = ("arrivals", "visitors", "drivers", "residents")
 THROUGH = "through"
 # After these answers an endpoint captures again, three times at most.
 AGAIN = ("NO_FACE", "SEVERAL_FACES", "FACE_TOO_SMALL", "FACE_INCOMPLETE", "FRAMES_DIFFER", "LIVENESS_NOT_JUDGED", "FACE_NOT_RECOGNISABLE",
-         "LOW_QUALITY", "NO_MATCH")
+         "LOW_QUALITY", "NO_MATCH", "PHOTOGRAPH_DIFFERS")
 # The least share of honest adults who get through within three tries.
-BUDGETS = {"arrival": 0.99, "departure": 0.99, "registration": 0.95, "registered departure": 0.99, "vehicle": 0.99,
+BUDGETS = {"arrival": 0.99, "departure": 0.99, "next arrival": 0.985, "registration": 0.95, "registered departure": 0.99, "vehicle": 0.99,
            "first card application": 0.98, "card application": 0.98, "card collection": 0.99, "passport kiosk": 0.98}
 # Only this purpose is added, to fill the galleries with other people and to cut documents.
 PREPARATION = "  - {name: preparation, legal_basis: test, classes: [admin], operations: [enrol, analyse, extract], galleries: ['*'], priority: kiosk}\n"
@@ -31,6 +32,18 @@ SEEDS = itertools.count()
 # The document is a file. A visit has up to three tries, and a try has the frames of one capture. `portrait` says whether the
 # document meets the rules for passports.
 Traveller = collections.namedtuple("Traveller", "person groups document counter gate portrait")
+
+
+class Tries(list):
+    """The word of each try of a transaction, and the cases that these tries have opened."""
+
+    def __init__(self):
+        super().__init__()
+        self.cases = set()
+
+
+def prepared(profile):
+    return profile.replace("\npurposes:\n", "\npurposes:\n" + PREPARATION)
 
 
 def opened(path):
@@ -44,11 +57,16 @@ def encoded(image, quality=92):
     return out.getvalue()
 
 
-def taken(image):
+def taken(image, seed=None):
     """With other noise of the sensor each time, so that one picture of a set can serve as a capture in several transactions."""
     pixels = numpy.asarray(image)
-    noise = numpy.random.default_rng(next(SEEDS)).integers(-1, 2, pixels.shape[:2] + (1,), numpy.int16)
+    noise = numpy.random.default_rng(zlib.crc32(repr(seed).encode()) if seed else next(SEEDS)).integers(-1, 2, pixels.shape[:2] + (1,), numpy.int16)
     return encoded(Image.fromarray((pixels + noise).clip(0, 255).astype(numpy.uint8)), 95)
+
+
+def reissued(document):
+    """Returns the same JPEG with a comment of its own, since attempts on a document are counted by its bytes."""
+    return document[:2] + b"\xff\xfe\x00\x22" + uuid.uuid4().hex.encode() + document[2:]
 
 
 def scene(*people, size=(1280, 720)):
@@ -61,7 +79,9 @@ def scene(*people, size=(1280, 720)):
 
 
 def probe(capture):
-    """Of a picture, or of a list of frames."""
+    """Of a picture, or of a list of frames. A probe is returned as it is."""
+    if isinstance(capture, common.Probe):
+        return capture
     if isinstance(capture, bytes):
         return picture(capture)
     return common.Probe(frames={"frames": [{"image": {"data": frame}} for frame in capture]})
@@ -90,10 +110,24 @@ class Endpoint(Client):
         return self.call(MATCHING + "Compare", matching.CompareRequest(purpose=purpose, probe=probe(capture), reference=picture(document)),
                          matching.CompareResponse)
 
-    def enrols(self, purpose, gallery, subject, reference):
+    def enrols(self, purpose, gallery, subject, reference, **more):
         return self.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
             purpose=purpose, request_id=str(uuid.uuid4()), gallery=gallery, subject_id=subject,
-            reference=reference if isinstance(reference, common.Probe) else probe(reference)), enrolment.EnrolResponse)
+            reference=probe(reference), **more), enrolment.EnrolResponse)
+
+    def erases(self, gallery, subject):
+        self.call(ENROLMENT + "DeleteSubject", enrolment.DeleteSubjectRequest(
+            purpose="administration", request_id=str(uuid.uuid4()), gallery=gallery, subject_id=subject), enrolment.DeleteSubjectResponse)
+
+    def extracts(self, data):
+        """Returns a probe with the template, or None if the picture is unusable."""
+        try:
+            return common.Probe(template=self.call(ANALYSIS + "Extract", analysis.ExtractRequest(purpose="preparation", image={"data": data}),
+                                                   analysis.ExtractResponse).template)
+        except grpc.RpcError as error:
+            if error.code() != grpc.StatusCode.FAILED_PRECONDITION:
+                raise
+            return None
 
     def analyses(self, purpose, data, **image):
         return self.call(ANALYSIS + "Analyse", analysis.AnalyseRequest(purpose=purpose, image={"data": data, **image}), analysis.AnalyseResponse)
@@ -102,18 +136,19 @@ class Endpoint(Client):
 class Border(Place):
     """A daemon with the shipped policy and a new pack. Travellers go to the sites of a class in turn, so all suppliers' endpoints are used."""
 
-    policy = PROFILE.replace("\npurposes:\n", "\npurposes:\n" + PREPARATION)
+    policy = prepared(PROFILE)
 
     @property
     def pack(self):
         return new_pack()
 
     def configuration(self, more=""):
-        return super().configuration(more).replace("64MiB", "4GiB")
+        return super().configuration(more).replace("64MiB", "4GiB").replace(BUILD + "/", self.installed + "/")
 
     def setUp(self):
         super().setUp()
-        self.daemon = self.start()
+        self.daemon = self.start(build=self.installed)
+        self.journeys = itertools.count()
         groups = [group for entry in yaml.safe_load(PROFILE)["estate"] for group in entry.get("groups", [entry])]
         places = collections.defaultdict(list)
         for number, group in itertools.product(range(1, 5), groups):
@@ -130,19 +165,13 @@ class Border(Place):
             self.endpoints[where] = Endpoint(self, *where)
         return self.endpoints[where]
 
-    def fill(self, paths):
-        """Enrols other people in every gallery, and waits until they correct the scores."""
-        for number, path in enumerate(paths):
-            try:
-                template = self.office.call(ANALYSIS + "Extract", analysis.ExtractRequest(purpose="preparation", image={"data": read(path)}),
-                                            analysis.ExtractResponse).template
-            except grpc.RpcError as error:
-                self.assertEqual(error.code(), grpc.StatusCode.FAILED_PRECONDITION, error.details())
-                continue
-            subject, face = "other-%d" % number, common.Probe(template=template)
-            for gallery in GALLERIES:
+    def fill(self, faces, galleries=GALLERIES):
+        """Enrols other people by their templates, and waits until they correct the scores."""
+        for number, face in enumerate(filter(None, faces)):
+            subject = "other-%d" % number
+            for gallery in galleries:
                 self.office.enrols("preparation", gallery, subject, face)
-        for gallery in GALLERIES:
+        for gallery in galleries:
             wait_for(lambda name=gallery: self.office.verify(subject, face, gallery=name, purpose="investigation").basis.sample_id,
                      "the sample of " + gallery)
 
@@ -154,71 +183,33 @@ class Border(Place):
         box = max(x - high * 7 / 18, 0), max(y - 0.46 * high, 0), min(x + high * 7 / 18, image.width), min(y + 0.54 * high, image.height)
         return encoded(image.resize((round((box[2] - box[0]) * 617 / high), round((box[3] - box[1]) * 617 / high)), Image.LANCZOS, box=box))
 
-    def transact(self, kind, tries, *steps, frames=1, again=AGAIN):
-        """Returns the word of each try. All steps of a try get the same capture."""
-        endpoint, words = self.next(kind), []
+    def transact(self, kind, tries, *steps, frames=1, again=AGAIN, seed=None):
+        """Returns the Tries. All steps of a try get the same capture, and the same seed makes the same captures."""
+        endpoint, words = self.next(kind), Tries()
         for images in tries:
-            capture = [taken(image) for image in images[:frames]]
-            words.append(THROUGH)
+            capture = [taken(image, seed and (seed, len(words), at)) for at, image in enumerate(images[:frames])]
             for step in steps:
-                words[-1] = word(step(endpoint, capture if len(capture) > 1 else capture[0]))
-                if words[-1] != THROUGH:
+                answer = step(endpoint, capture if len(capture) > 1 else capture[0])
+                words.cases |= {answer.case_id} - {""}
+                if word(answer) != THROUGH:
                     break
+            words.append(word(answer))
             if words[-1] not in again:
                 break
         return words
 
+    def with_document(self, purpose, gallery, subject, document):
+        """Returns the steps that store a capture if it matches the document."""
+        return [lambda endpoint, capture: endpoint.enrols(purpose, gallery, subject, capture, document={"picture": picture(document)})]
+
     def journey(self, who, stranger=None):
-        """Returns the tries of each transaction, and those of a stranger who comes first with the same papers. Erases the traveller.
-
-        In a first application, the stranger is the traveller, who applies again under another number."""
-        subject, own, other = str(uuid.uuid4()), {}, {}
-
-        def verify(purpose, gallery):
-            return lambda endpoint, capture: endpoint.verifies(purpose, gallery, subject, capture)
-
-        def enrol(purpose, gallery, name=subject):
-            return lambda endpoint, capture: endpoint.enrols(purpose, gallery, name, capture)
-
-        def compare(purpose):
-            return lambda endpoint, capture: endpoint.compares(purpose, capture, who.document)
-
-        def play(name, kind, tries, *steps, frames=1):
-            if stranger:
-                other[name] = self.transact(kind, stranger.counter, steps[0], frames=frames)
-            own[name] = self.transact(kind, tries, *steps, frames=frames)
-            return own[name][-1] == THROUGH
-
-        def erase(gallery, name=subject):
-            self.office.call(ENROLMENT + "DeleteSubject", enrolment.DeleteSubjectRequest(
-                purpose="administration", request_id=str(uuid.uuid4()), gallery=gallery, subject_id=name), enrolment.DeleteSubjectResponse)
-
-        def put_on_file(gallery):
-            self.assertEqual(word(self.office.enrols("preparation", gallery, subject, who.document)), THROUGH, who.person)
-
-        if play("arrival", "arrival-counter", who.counter, compare("arrival"), enrol("arrival", "arrivals")):
-            play("departure", "echannel-departure", who.gate, verify("departure", "arrivals"), frames=3)
-            erase("arrivals")
-        if play("registration", "registration-kiosk", who.counter, compare("visitor-registration"), enrol("visitor-registration", "visitors")):
-            play("registered departure", "echannel-departure", who.gate, verify("registered-departure", "visitors"), frames=3)
-            erase("visitors")
-        own["first card application"] = self.transact("id-registration-counter", who.counter, enrol("id-first-application", "residents"))
-        if own["first card application"][-1] == THROUGH:
-            if stranger:
-                other["first card application"] = self.transact("id-registration-counter", who.gate, enrol("id-first-application", "residents", "again"))
-                if other["first card application"][-1] == THROUGH:
-                    erase("residents", "again")
-            play("card collection", "id-collection-kiosk", who.gate, verify("id-collection", "residents"))
-            erase("residents")
-        put_on_file("drivers")
-        play("vehicle", "vehicle-echannel", who.counter, verify("vehicle-clearance", "drivers"), frames=3)
-        erase("drivers")
-        put_on_file("residents")
-        if who.portrait:
-            play("passport kiosk", "passport-application-kiosk", who.counter, compare("passport-photo"))
-        play("card application", "id-registration-counter", who.counter, verify("id-application", "residents"), enrol("id-application", "residents"))
-        erase("residents")
-        return own, other
+        """Returns the Tries of each transaction, and those of a stranger with the same papers. Erases the traveller."""
+        journey = Journey(self, who, stranger)
+        for part in journey.visit, journey.come_back, journey.register, journey.drive, journey.apply_first, journey.apply_again:
+            part(str(uuid.uuid4()))
+            while journey.stored:
+                self.office.erases(*journey.stored.pop())
+        return journey.own, journey.other
 
     def sitters(self, folder):
         """London's people. The neutral portrait is the document and the capture at a gate, the smiling one that at a counter."""
@@ -228,3 +219,91 @@ class Border(Place):
             neutral, smiling = (opened("{0}/{1}/{1}_{2}.jpg".format(folder, row["person"], look)) for look in ("neutral", "smiling"))
             groups = ("London", "London, " + {"female": "women", "male": "men"}[row["sex"]], "London, " + row["origin"].replace("_", " "))
             yield Traveller("london" + row["person"], groups, self.document(neutral), [[smiling]], [[neutral]], True)
+
+
+def verifying(purpose, gallery, subject):
+    return lambda endpoint, capture: endpoint.verifies(purpose, gallery, subject, capture)
+
+
+def enrolling(purpose, gallery, subject):
+    return lambda endpoint, capture: endpoint.enrols(purpose, gallery, subject, capture)
+
+
+def comparing(purpose, document):
+    return lambda endpoint, capture: endpoint.compares(purpose, capture, document)
+
+
+class Journey:
+    """One traveller's transactions. A stranger's failures count against the id and the document, so the stranger comes second,
+    and each part has its own id and its own copy of the document."""
+
+    def __init__(self, border, who, stranger):
+        self.border, self.who, self.stranger, self.number = border, who, stranger, next(border.journeys)
+        self.own, self.other, self.stored = {}, {}, set()
+
+    def play(self, name, kind, tries, steps, stores=None, frames=1, honest=True):
+        words = self.border.transact(kind, tries, *steps, frames=frames, seed=(self.number, name, honest))
+        (self.own if honest else self.other)[name] = words
+        if stores and words[-1] == THROUGH:
+            self.stored.add(stores)
+        return words[-1] == THROUGH
+
+    def play_both(self, name, kind, tries, step, frames=1):
+        self.play(name, kind, tries, [step], frames=frames)
+        if self.stranger:
+            self.play(name, kind, self.stranger.counter, [step], frames=frames, honest=False)
+
+    def show_document(self, name, kind, purpose, place, person, owner):
+        return person and self.play(name, kind, person.counter, self.border.with_document(purpose, *place, reissued(owner.document)),
+                                    place, honest=person is self.who)
+
+    def put_on_file(self, gallery, subject, pictures):
+        """Stores the first usable picture."""
+        self.border.assertIn(THROUGH, (word(self.border.office.enrols("preparation", gallery, subject, data)) for data in pictures), self.who.person)
+        self.stored.add((gallery, subject))
+
+    def arrive_earlier(self, subject):
+        self.put_on_file("arrivals", subject, itertools.chain((encoded(frames[0]) for frames in self.who.gate), [self.who.document]))
+
+    def visit(self, subject):
+        counter = "arrival", "arrival-counter", "arrival"
+        if self.show_document(*counter, ("arrivals", subject), self.who, self.who):
+            self.play_both("departure", "echannel-departure", self.who.gate, verifying("departure", "arrivals", subject), 3)
+        self.show_document(*counter, ("arrivals", subject + "-2"), self.stranger, self.who)
+
+    def come_back(self, subject):
+        """The stranger shows their own document, and the counter sends the traveller's id."""
+        self.arrive_earlier(subject)
+        for person in self.who, self.stranger:
+            self.show_document("next arrival", "arrival-counter", "arrival", ("arrivals", subject), person, person)
+
+    def register(self, subject):
+        kiosk = "registration", "registration-kiosk", "visitor-registration"
+        self.arrive_earlier(subject)
+        if self.show_document(*kiosk, ("visitors", subject), self.who, self.who):
+            self.play_both("registered departure", "echannel-departure", self.who.gate, verifying("registered-departure", "visitors", subject), 3)
+        self.show_document(*kiosk, ("visitors", subject + "-2"), self.stranger, self.who)
+
+    def drive(self, subject):
+        self.put_on_file("drivers", subject, [self.who.document])
+        self.play_both("vehicle", "vehicle-echannel", self.who.counter, verifying("vehicle-clearance", "drivers", subject), 3)
+
+    def apply_first(self, subject):
+        """In the application, the stranger is the traveller, who applies again under another number."""
+        def apply(name, tries):
+            return self.play("first card application", "id-registration-counter", tries, [enrolling("id-first-application", "residents", name)],
+                             ("residents", name), honest=name == subject)
+        if apply(subject, self.who.counter):
+            self.play_both("card collection", "id-collection-kiosk", self.who.gate, verifying("id-collection", "residents", subject))
+            if self.stranger:
+                apply(subject + "-2", self.who.gate)
+
+    def apply_again(self, subject):
+        """The stranger's counter leaves out Verify."""
+        self.put_on_file("residents", subject, [self.who.document])
+        if self.who.portrait:
+            self.play_both("passport kiosk", "passport-application-kiosk", self.who.counter, comparing("passport-photo", self.who.document))
+        steps = [step("id-application", "residents", subject) for step in (verifying, enrolling)]
+        self.play("card application", "id-registration-counter", self.who.counter, steps)
+        if self.stranger:
+            self.play("card application", "id-registration-counter", self.stranger.counter, steps[1:], honest=False)

@@ -11,13 +11,14 @@ import unittest
 from border import BUDGETS, THROUGH, Border, scene, taken, word
 from casework import DECIDED, DIFFERENT, SAME, Officer, awaited, verdict
 from harness import DATA
+from served import read
 
 FACES = DATA + "/faces"
 
 
 class JourneysTest(Border):
     def test_budgets(self):
-        self.fill(sorted(glob.glob(FACES + "/lfw_dev/*/*_0001.jpg"))[:150])
+        self.fill(self.office.extracts(read(path)) for path in sorted(glob.glob(FACES + "/lfw_dev/*/*_0001.jpg"))[:150])
         people = list(self.sitters(FACES + "/london"))
         self.assertEqual(len(people), 50)
         stopped, strangers = collections.defaultdict(dict), []
