@@ -6,6 +6,7 @@ import random
 import sys
 import threading
 import time
+from pathlib import Path
 from typing import Any, NamedTuple
 
 import grpc
@@ -49,8 +50,16 @@ ENROLLERS = {"arrivals": ("arrival-counter", "arrival"), "visitors": ("registrat
 class Person:
     def __init__(self, number: int, who: Traveller) -> None:
         self.subject, self.earlier, self.now = "T%09d" % number, film(who.earlier, "1080p"), film(who.now, "1080p", 3)
-        with Image.open(who.earlier) as image:
-            self.document = encode(image.resize((image.width * 600 // image.height, 600)))
+        self.document, self.later_document = scan(who.earlier), scan(who.now)
+
+    def enrolment(self, gallery: str) -> dict[str, Any]:
+        """Returns the pictures of an Enrol. A kiosk needs a document, whose picture must not be the capture."""
+        return {"reference": capture(self.earlier), "document": {"picture": probe([self.later_document])} if gallery == "visitors" else None}
+
+
+def scan(path: Path) -> bytes:
+    with Image.open(path) as image:
+        return encode(image.resize((image.width * 600 // image.height, 600)))
 
 
 def capture(frames: list[bytes]) -> dict[str, Any]:
@@ -71,7 +80,7 @@ class Crowd:
     def register(self) -> None:
         for gallery, (kind, purpose) in ENROLLERS.items():
             answers = [outcome(self.endpoints[kind][0].call("Enrol", purpose=purpose, gallery=gallery, subject_id=who.subject,
-                                                            reference=capture(who.earlier))) for who in self.people]
+                                                            **who.enrolment(gallery))) for who in self.people]
             self.enrolled[gallery] = [who for who, answer in zip(self.people, answers) if answer == "CREATED"]
             if not self.enrolled[gallery]:
                 sys.exit("no traveller was enrolled in %s: %s" % (gallery, answers[0]))
@@ -89,7 +98,7 @@ class Crowd:
     def enrol(self, endpoint: Endpoint, work: Work, who: Person) -> Any:
         """The few real faces are on file already, so a search for duplicates opens a case."""
         subject = "N%09d" % next(self.numbers)
-        answer = endpoint.call("Enrol", purpose=work.purpose, gallery=work.gallery, subject_id=subject, reference=capture(who.earlier))
+        answer = endpoint.call("Enrol", purpose=work.purpose, gallery=work.gallery, subject_id=subject, **who.enrolment(work.gallery))
         if work.gallery == "arrivals":
             self.visitors.append((subject, who))
         return answer

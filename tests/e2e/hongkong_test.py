@@ -8,6 +8,7 @@ import json
 import os
 import re
 import unittest
+import uuid
 
 import grpc
 import numpy
@@ -88,10 +89,10 @@ class Endpoint(Client):
         return self.call(MATCHING + "Identify", matching.IdentifyRequest(
             purpose=self.purpose, galleries=[gallery], probe=picture(capture(path))), matching.IdentifyResponse)
 
-    def enrols(self, subject, path, gallery, kind="", unique=False):
+    def enrols(self, subject, path, gallery, kind="", unique=False, document=None):
         return self.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
-            purpose=self.purpose, request_id="%s/%s/%s" % (subject, gallery, path[-20:]), gallery=gallery,
-            subject_id=subject, reference=picture(capture(path)), refuse_duplicates=unique,
+            purpose=self.purpose, request_id=str(uuid.uuid4()), gallery=gallery,
+            subject_id=subject, reference=picture(capture(path)), refuse_duplicates=unique, document=document and {"picture": picture(read(document))},
             encounter=enrolment.Encounter(encounter_type=kind)), enrolment.EnrolResponse)
 
     def judges(self, path):
@@ -153,19 +154,20 @@ class HongKongTest(Revocable, Place):
         self.stops(gate.verifies("visitor", STRANGERS[0], "arrivals"))
         self.refers(gate.verifies("never-arrived", ADA[1], "arrivals"), common.REASON_NO_REFERENCE)
         self.refers(gate.verifies("visitor", GROUP, "arrivals"), common.REASON_SEVERAL_FACES)
-        # Five passages that end without a match are an officer's from then on, even for the visitor.
-        other = self.endpoint("lo-wu", "echannel-departure", 81, "departure")
-        for _ in range(5):
-            self.stops(other.verifies("visitor", STRANGERS[0], "arrivals"))
-        refused = other.verifies("visitor", ADA[1], "arrivals")
-        self.refers(refused, common.REASON_ATTEMPTS_EXCEEDED)
-        self.assertTrue(0 < refused.retry_after_ms <= 600000)
         passage = [ADA[1]] * 3
         self.passes(gate.verifies_frames("visitor", passage, "arrivals"))
         self.stops(gate.verifies_frames("visitor", [STRANGERS[0]] * 3, "arrivals"))
         self.refers(gate.verifies_frames("visitor", [STRANGERS[0], ADA[1]], "arrivals"), common.REASON_FRAMES_DIFFER)
         self.refused(grpc.StatusCode.INVALID_ARGUMENT, "TOO_MANY_FRAMES", "probe", gate.verifies_frames, "visitor",
                      passage + [ADA[1]], "arrivals")
+        # After five passages without a match, at whichever gates, an officer decides, even about the visitor.
+        self.passes(gate.verifies("visitor", ADA[1], "arrivals"))
+        other = self.endpoint("lo-wu", "echannel-departure", 81, "departure")
+        for tried in gate, other, gate, other, other:
+            self.stops(tried.verifies("visitor", STRANGERS[0], "arrivals"))
+        refused = gate.verifies("visitor", ADA[1], "arrivals")
+        self.refers(refused, common.REASON_ATTEMPTS_EXCEEDED)
+        self.assertTrue(0 < refused.retry_after_ms <= 600000)
 
     def test_unattended(self):
         """Every unattended endpoint wants a live face, with room around it, that its camera has just taken."""
@@ -187,7 +189,8 @@ class HongKongTest(Revocable, Place):
             self.assertTrue(attack.case_id)
             self.refers(gate.verifies("ada", stamped(cut(read(live), box, 1.2)), gallery), common.REASON_LIVENESS_NOT_JUDGED)
         # An attack uses up attempts, even if it is referred as stale.
-        gate.verifies("june", read(shown), gallery)
+        gate.verifies("nobody", read(shown), gallery)
+        other = self.endpoint(site, kind, 3, purpose)
         for reason in [common.REASON_CAPTURE_NOT_FRESH] * 5 + [common.REASON_ATTEMPTS_EXCEEDED]:
             self.refers(other.verifies("june", read(shown), gallery), reason)
         for kind in ("registration-kiosk", "passport-application-kiosk"):
@@ -238,11 +241,12 @@ class HongKongTest(Revocable, Place):
                          enrolment.ENROL_OUTCOME_CREATED)
         found = kiosk.identifies(ADA[0], "visitors")
         self.assertEqual([c.subject_id for c in found.candidates], ["first"])
-        again = kiosk.enrols("second", ADA[0], "visitors", "registration", unique=True)
+        self.assertEqual(kiosk.enrols("unmatched", STRANGERS[0], "visitors").reason, common.REASON_DOCUMENT_NEEDED)
+        again = kiosk.enrols("second", ADA[0], "visitors", "registration", unique=True, document=ADA[1])
         self.assertEqual((again.outcome, [c.subject_id for c in again.candidates]),
                          (enrolment.ENROL_OUTCOME_DUPLICATE, ["first"]))
-        self.assertEqual(kiosk.enrols("other", STRANGERS[0], "visitors", "registration", unique=True).outcome,
-                         enrolment.ENROL_OUTCOME_CREATED)
+        other = kiosk.enrols("other", moved(read(STRANGERS[0])), "visitors", "registration", unique=True, document=STRANGERS[0])
+        self.assertEqual(other.outcome, enrolment.ENROL_OUTCOME_CREATED)
         # Whoever has registered uses the gates of every site.
         gate = self.endpoint("hong-kong-zhuhai-macao-bridge", "echannel-departure", 40, "registered-departure")
         self.passes(gate.verifies("first", ADA[0], "visitors"))
@@ -301,6 +305,7 @@ class HongKongTest(Revocable, Place):
                  "--image=" + self.shot(ADA[1])),
                 (3, "echannel-departure", 40, "departure", "verify", "arrivals", "nobody", ADA[1]),
                 (1, "registration-kiosk", 2, "visitor-registration", "identify", "visitors", ADA[0]),
+                (0, "registration-kiosk", 2, "visitor-registration", "compare", ADA[0], ADA[1]),
                 (0, "registration-kiosk", 2, "visitor-registration", "enrol", "visitors", "visitor", ADA[0]),
                 (0, "registration-kiosk", 2, "visitor-registration", "identify", "visitors", self.shot(ADA[1]))):
             status, answer = self.third_supplier(*call)

@@ -31,6 +31,7 @@ BEA = PEOPLE + "/bea/01.jpg"
 DRAWING = {"name": "drawing", "legal_basis": "test", "classes": ["admin"], "operations": ["enrol", "extract", "analyse"],
            "galleries": ["*"], "priority": "kiosk"}
 DRAWN = "drawn"
+CASE_ID = r"[0-9a-f]+-[0-9a-f]{16}"
 # The class, the purpose and the command of each task. The number tells two people apart.
 TASKS = """registrar/1 registrar subject show residents a
 registrar/1 registrar subject image residents a a a.jpg
@@ -106,15 +107,25 @@ class Example(Place):
         return run(BUILD + "/biomatch", *words, "--purpose=" + purpose, "--target=127.0.0.1:%d" % self.daemon.port, "--ca=pki/ca.pem",
                    "--cert=%s.pem" % name, "--key=%s.key" % name, cwd=self.dir)
 
+    def case_of(self, task: str) -> str:
+        done = self.command(task)
+        self.assertRegex(done.stderr, CASE_ID)
+        return str(re.findall(CASE_ID, done.stderr)[0])
+
     def having(self, operation: str) -> list[Purpose]:
         return [purpose for purpose in self.purposes.values() if operation in purpose["operations"] and "rehearsal" not in purpose]
 
     def enrol(self, purpose: Purpose, gallery: str, subject: str, path: str, **more: Any) -> Any:
+        if "enrols" in purpose:
+            more["document"] = {"picture": picture(moved(read(path)))}
         return self.call(purpose, "Enrolment.Enrol", gallery=gallery, subject_id=subject, reference=picture(anew(read(path))), **more)
 
-    def put_on_file(self, gallery: str, subject: str, path: str) -> None:
+    def put_on_file(self, gallery: str, subject: str, path: str) -> str:
+        """Returns the encounter's id."""
         purpose = next(purpose for purpose in self.having("enrol") if gallery in purpose["galleries"])
-        self.assertEqual(self.enrol(purpose, gallery, subject, path).outcome, enrolment.ENROL_OUTCOME_CREATED)
+        answer = self.enrol(purpose, gallery, subject, path)
+        self.assertEqual((answer.outcome, answer.reason), (enrolment.ENROL_OUTCOME_CREATED, 0))
+        return str(answer.encounter_id)
 
     def verify(self, purpose: Purpose, gallery: str, subject: str, path: str, number: int = 1) -> Any:
         return self.call(purpose, "Matching.Verify", number, gallery=gallery, subject_id=subject, probe=picture(anew(read(path))))
@@ -128,7 +139,7 @@ class Example(Place):
     def look(self, number: int, case: Any) -> None:
         """The officer gets every picture of the case, and at least two unless a subject is drawn."""
         named = [subject for subject in (case.subject_id, *case.candidates) if subject]
-        views = [("CAPTURE", "")] * case.has_image + [("PHOTOGRAPH", "")] * case.has_photograph
+        views = [("CAPTURE", "")] * (case.has_image or case.write.is_stored_face) + [("PHOTOGRAPH", "")] * case.has_photograph
         views += [("ON_FILE", subject) for subject in named if not subject.startswith((DRAWN, "applicant"))]
         self.assertGreaterEqual(len(views), 2 - case.subject_id.startswith(DRAWN), case)
         for which, subject in views:
@@ -152,13 +163,18 @@ class Example(Place):
         answers = [self.verify(purpose, gallery, "ada", BEA) for _ in range(int(purpose["attempts"]["limit"]) + 1)]
         self.assertEqual(answers[-1].reason, common.REASON_ATTEMPTS_EXCEEDED)
         self.decide(purpose, answers[-1].case_id, DIFFERENT)
-        self.assertEqual(self.verify(purpose, gallery, "ada", ADA[0], 2).reason, common.REASON_EARLIER_FINDING)
+        self.assertEqual(self.verify(purpose, gallery, "ada", ADA[0], 2).reason, common.REASON_ATTEMPTS_EXCEEDED)
+        referrals = self.call(self.purposes["casework"], "Case.ListReferrals", 3).referrals
+        self.assertIn(("ada", DIFFERENT), [(one.subject_id, one.finding) for one in referrals])
         self.call(self.purposes["casework"], "Case.LiftReferral", 3, gallery=gallery, subject_id="ada")
         self.assertEqual(self.verify(purpose, gallery, "ada", ADA[0], 2).decision, common.DECISION_MATCH)
 
     def play_uncertain(self, purpose: Purpose, gallery: str) -> None:
         if "morphs" in purpose:
             self.play_application(purpose, gallery)
+            return
+        if "verify" not in purpose["operations"]:
+            self.play_last_attempt(purpose, gallery)
             return
         face, low, high = self.face(read(FAY)), 0.0, 0.8
         other = numpy.random.default_rng(1).normal(size=len(face))
@@ -172,6 +188,11 @@ class Example(Place):
         self.assertEqual(answer.reason, common.REASON_UNCERTAIN)
         self.decide(purpose, answer.case_id, SAME)
 
+    def play_last_attempt(self, purpose: Purpose, gallery: str) -> None:
+        answers = [self.call(purpose, "Enrolment.Enrol", gallery=gallery, subject_id="applicant-" + purpose["name"], reference=picture(anew(read(BEA))),
+                             document={"picture": picture(read(FAY))}) for _ in range(int(purpose["attempts"]["limit"]))]
+        self.decide(purpose, answers[-1].case_id, DIFFERENT)
+
     def play_application(self, purpose: Purpose, gallery: str) -> None:
         """The second person in the photograph is all that it has beyond the capture."""
         eyes = self.call(DRAWING, "Analysis.Analyse", image={"data": read(FAY)}).report.faces[0].landmarks[:2]
@@ -184,7 +205,14 @@ class Example(Place):
         self.decide(purpose, answer.case_id, DIFFERENT)
 
     def play_duplicate(self, purpose: Purpose, gallery: str) -> None:
-        self.decide(purpose, self.enrol(purpose, gallery, "applicant", ADA[0], refuse_duplicates=True).case_id, SAME, officers=2)
+        """The id of a confirmed duplicate stays barred, so each purpose has its own. A registrar's move would give the face a second id."""
+        subject = "applicant-2-" + purpose["name"]
+        if "enrol" in purpose["operations"]:
+            case_id = self.enrol(purpose, gallery, subject, ADA[0], refuse_duplicates=True).case_id
+        else:
+            encounter = self.put_on_file(gallery, "ada", ADA[0])
+            case_id = self.case_of("%s/1 %s encounter move %s ada %s %s" % (purpose["classes"][0], purpose["name"], gallery, encounter, subject))
+        self.decide(purpose, case_id, SAME, officers=2)
 
     def play_faces_differ(self, purpose: Purpose, gallery: str) -> None:
         if "enrol" in purpose["operations"]:
@@ -192,7 +220,7 @@ class Example(Place):
             return
         self.put_on_file(gallery, "fay", FAY)
         merge = "%s/1 %s subject merge %s fay ada" % (purpose["classes"][0], purpose["name"], gallery)
-        self.decide(purpose, re.findall(r"[0-9a-f]+-[0-9a-f]{16}", self.command(merge).stderr)[0], SAME, officers=2)
+        self.decide(purpose, self.case_of(merge), SAME, officers=2)
         self.assertEqual(self.command(merge).returncode, 0)
 
     def test_from_referral_to_verdict(self) -> None:
