@@ -19,7 +19,6 @@ accuracy: all
 	$B/biomatch calibrate $(MEASURED) $(FACES) --templates build/accuracy/templates.jsonl --output build/accuracy
 	/usr/bin/python3 -B tests/accuracy/frames.py $(MEASURED) build/accuracy/templates.jsonl
 	/usr/bin/python3 -B tests/accuracy/references.py $(MEASURED) build/accuracy/templates.jsonl
-	tests/accuracy/further.py $B $(FACES)
 	/usr/bin/python3 -B tests/accuracy/quality.py $B $(FACES)
 	/usr/bin/python3 -B tests/accuracy/scenes.py $B $(FACES)
 

@@ -14,7 +14,7 @@ import grpc
 import numpy
 
 from country import Country
-from harness import BUILD, DATA, ROOT, WAIT, Place, needs, run, wait_for
+from harness import BUILD, DATA, FETCHED, PACK, ROOT, WAIT, Place, needs, run, wait_for
 from messages import admin, analysis, common, enrolment, matching
 from revocable import Revocable
 from served import ADMIN, ANALYSIS, ENROLMENT, GROUP, MATCHING, PEOPLE, Client, dg2, picture, read, refused
@@ -102,6 +102,11 @@ class Endpoint(Client):
 
 class HongKongTest(Revocable, Place):
     refused = refused
+
+    @property
+    def pack(self):
+        """The live sample and the shown one were chosen with one liveness network."""
+        return FETCHED if "unattended" in self.id() else PACK
 
     def configuration(self, more=""):
         return super().configuration(more).replace("64MiB", "1GiB") + "documents:\n  csca: country/csca.pem\n"
