@@ -45,7 +45,7 @@ class JourneysTest(Border):
             return taken(scene((visit[0][0], 1, 960), size=(1920, 1080)))
 
         self.assertEqual(word(self.next("arrival-counter").enrols("arrival", "arrivals", "visitor", frame(visitor.counter))), THROUGH)
-        for who, words, finding in (stranger, ["NO_MATCH"] * 5 + ["ATTEMPTS_EXCEEDED"], DIFFERENT), (visitor, ["EARLIER_FINDING"], SAME):
+        for who, words, finding in (stranger, ["NO_MATCH"] * 5 + ["ATTEMPTS_EXCEEDED"], DIFFERENT), (visitor, ["ATTEMPTS_EXCEEDED"], SAME):
             gate = self.next("echannel-departure")
             answers = [gate.verifies("departure", "arrivals", "visitor", [frame(who.gate) for _ in range(3)]) for _ in words]
             self.assertEqual([word(answer) for answer in answers], words)
@@ -56,6 +56,8 @@ class JourneysTest(Border):
                 self.assertEqual(officer.ask("GetCasePicture", case, picture=which, subject_id=subject, for_display=True).data[:2], b"\xff\xd8")
             officer.ask("DecideCase", case, finding=finding)
             self.assertEqual(verdict(waiting), (DECIDED, finding))
+        # The second verdict has given the attempts back, but only a senior ends the first finding.
+        self.assertEqual(word(gate.verifies("departure", "arrivals", "visitor", frame(visitor.gate))), "EARLIER_FINDING")
 
 
 if __name__ == "__main__":
