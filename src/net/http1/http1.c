@@ -10,7 +10,8 @@ struct http1_reader {
 	void (*body)(void *ctx, struct bytes piece);
 	void *ctx;
 	struct http1_head head;
-	bool has_head, is_after_cr;
+	bool has_head;
+	uint8_t last; /* the latest byte of the head */
 	size_t max_head, head_bytes;
 	size_t len, part; /* the bytes in text, and where its unfinished string begins */
 	char text[];      /* the target, then names and values, each with a NUL */
@@ -145,13 +146,14 @@ static enum http1_event http1_finish_head(struct http1_reader *reader)
 	return HTTP1_HEAD;
 }
 
-/* Before version 9, llhttp accepts a lone CR or LF in some places of a head. */
+/* Before version 9, llhttp accepts a lone CR or LF in some places of a head, and folded lines. */
 static bool http1_check_line_ends(struct http1_reader *reader, struct bytes part)
 {
 	for (size_t i = 0; i < part.len; i++) {
-		if (reader->is_after_cr != (part.data[i] == '\n'))
+		if ((reader->last == '\r') != (part.data[i] == '\n') ||
+		    (reader->last == '\n' && isblank(part.data[i])))
 			return false;
-		reader->is_after_cr = part.data[i] == '\r';
+		reader->last = part.data[i];
 	}
 	return true;
 }

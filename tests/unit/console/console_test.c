@@ -164,6 +164,8 @@ static void test_hosts(void **state)
 		{"Host: localhost:8444", "200"},
 		{"Host: biomatchd", "200"},
 		{"X: y", "400"},
+		{"Host: here\r\nX: y\r\n z", "400"},
+		{"Host: here\r\nX:\r\n\tz", "400"},
 		{"Host: here\r\nHost: evil.example", "400"},
 		{"Host: h\x01", "400"},
 	};
