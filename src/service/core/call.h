@@ -131,6 +131,7 @@ struct service_call {
 	int denied;              /* what policy said; 0 where it allowed */
 	bool counted;            /* the denial, with others of the endpoint: no entry of its own */
 	bool recorded;           /* its entry is on disk, or cannot be written */
+	bool has_caught_up;      /* it has begun again, at the head of the shared log */
 	Biomatch__V1__AuditEntry *entry;
 	uint8_t *reply; /* the response, packed */
 	size_t reply_len;

@@ -139,6 +139,37 @@ static struct service_call *ending_call(struct writer_job *job)
 	return (void *)((char *)job - offsetof(struct service_call, job));
 }
 
+/* An optional job may take half of the caller's time. */
+static int64_t ending_half_time_ns(const struct service_call *call)
+{
+	const int64_t now_ns = clock_monotonic_ns();
+
+	return now_ns + (call->client.deadline_ns - now_ns) / 2;
+}
+
+/*
+ * If the change of a decision cannot be stored now, this writes the decision without it, and
+ * returns true. The call then belongs to the writer again.
+ */
+static bool ending_forgo(struct service_call *call, int error)
+{
+	const struct outcome_change *change = call->outcome.change;
+
+	if (!error || !change || !call->job.optional_ns)
+		return false;
+	if (error != BM_ELOG && error != BM_EBUSY && error != BM_EFULL &&
+	    error != writer_may_change(call->service->options.writer))
+		return false;
+	if (change->forgo)
+		change->forgo(change);
+	call->outcome.change = NULL;
+	call->outcome.case_id = NULL;
+	call->job = (struct writer_job){0};
+	ending_wipe(&call->reply, call->reply_len);
+	call_conclude(call);
+	return true;
+}
+
 void call_write(struct service_call *call)
 {
 	struct writer *writer = call->service->options.writer;
@@ -147,7 +178,7 @@ void call_write(struct service_call *call)
 	call->times.submitted_ns = clock_monotonic_ns();
 	/* Refused at once, so that the client can ask another node before its deadline. */
 	error = writer_hangs(writer) ? BM_EIO : writer_submit(writer, &call->job);
-	if (error) {
+	if (error && !ending_forgo(call, error)) {
 		call->recorded = true;
 		call_end(call, error);
 	}
@@ -219,17 +250,11 @@ static void ending_record(struct service_call *call, int error)
 		call_write(call);
 }
 
-/*
- * Where the galleries have got another model since the call began, it begins again under that one.
- * Nobody has learnt anything of it yet. Else returns why it ends.
- */
+/* Nobody has learnt anything of the call yet. */
 static int ending_begin_again(struct service_call *call)
 {
 	const struct call_request *request = &call->request;
 
-	packs_turn(call->service);
-	if (call->rpc->stream || call->pack == service_pack(call->service))
-		return BM_EMODEL;
 	FEATURES_CALL(call->service, call_undone, call);
 	ending_wipe(&call->reply, call->reply_len);
 	call->pack = service_pack(call->service);
@@ -245,6 +270,56 @@ static int ending_begin_again(struct service_call *call)
 	call->entry = NULL;
 	call->stage = 0;
 	return call_submit(call, call->service->prepare);
+}
+
+/* If the galleries have got another model since the call began, it begins again under that one. */
+static int ending_change_model(struct service_call *call)
+{
+	packs_turn(call->service);
+	if (call->rpc->stream || call->pack == service_pack(call->service))
+		return BM_EMODEL;
+	return ending_begin_again(call);
+}
+
+static int ending_apply_nothing(struct writer_job *job, struct gallery_store *store,
+				struct db_txn *txn)
+{
+	(void)job;
+	(void)store;
+	(void)txn;
+	return 0;
+}
+
+static void ending_caught_up(struct writer_job *job, int error)
+{
+	struct service_call *call = ending_call(job);
+
+	if (!error)
+		error = ending_begin_again(call);
+	if (error)
+		call_end(call, error);
+}
+
+/*
+ * A case may have been opened at another node. An empty write brings this node to the head of the
+ * shared log, and then the call begins again. Returns false if there is no need for that.
+ */
+static bool ending_catch_up(struct service_call *call)
+{
+	struct writer_log_stat log;
+
+	writer_log_stat(call->service->options.writer, &log);
+	if (!log.is_shared || call->has_caught_up || call->recorded || call->job.shared)
+		return false;
+	call->has_caught_up = true;
+	call->outcome = (struct outcome){0};
+	call->job = (struct writer_job){.shared = true,
+					.apply = ending_apply_nothing,
+					.done = ending_caught_up,
+					.deadline_ns = CLOCK_FOREVER,
+					.optional_ns = ending_half_time_ns(call)};
+	call_write(call);
+	return true;
 }
 
 static void ending_send_reply(struct service_call *call)
@@ -267,10 +342,15 @@ void call_end(struct service_call *call, int error)
 {
 	/* What the log calls refused stays so. */
 	if (error == BM_EMODEL && !call->recorded) {
-		error = ending_begin_again(call);
+		error = ending_change_model(call);
 		if (!error)
 			return;
 	}
+	if (error == BM_ECASE && ending_catch_up(call))
+		return;
+	/* A stale standby cannot know that a case does not exist. */
+	if (error == BM_ECASE && !call->recorded)
+		error = call_may_read(call) ?: error;
 	if (error && ending_is_recorded(call, error)) {
 		ending_record(call, error);
 		return;
@@ -353,6 +433,8 @@ static void ending_done(struct writer_job *job, int error)
 {
 	struct service_call *call = ending_call(job);
 
+	if (ending_forgo(call, error))
+		return;
 	call->times.commit_ns = clock_monotonic_ns() - call->times.submitted_ns;
 	if (!error) {
 		call->recorded = true;
@@ -405,6 +487,8 @@ void call_conclude(struct service_call *call)
 		return;
 	}
 	call->job.shared = call->rpc->shared || call->outcome.change;
+	if (call->outcome.change && !call->rpc->apply)
+		call->job.optional_ns = ending_half_time_ns(call);
 	call->job.kind = call->item.priority != BATCH_BULK ? WRITER_URGENT
 			 : call->rpc->apply                ? WRITER_BULK
 							   : WRITER_PLAIN;

@@ -23,7 +23,10 @@ struct service_call;
 struct outcome_change {
 	int (*apply)(struct service_call *call, struct db_txn *txn,
 		     const struct outcome_change *change);
-	/* Takes the change out of the response, so that the decision stands without it; or NULL. */
+	/*
+	 * The decision of an RPC that is no write stands even if its change cannot be stored. This
+	 * then takes the change out of the response. It is NULL if the response does not show it.
+	 */
 	void (*forgo)(const struct outcome_change *change);
 };
 

@@ -67,6 +67,7 @@ struct writer {
 	struct job_queue queue;
 	struct writer_task *task;
 	struct writer_wait *waits;
+	int64_t overdue_ns; /* when the time of an optional job may be over */
 	bool closing;
 	struct writer_stat stat;
 
@@ -137,6 +138,8 @@ void upkeep_end(struct writer *writer);
 int64_t writer_next_wait_ns(const struct writer *writer);
 /* Tells those whose wait is over. */
 void writer_end_waits(struct writer *writer);
+/* Ends the optional jobs whose time is over. */
+void overdue_end(struct writer *writer);
 
 /* As writer_may_read, as far as the role goes. */
 int role_may_read(const struct writer *writer) BM_MUST_CHECK;
@@ -151,7 +154,9 @@ int log_thread_wants(const struct log_thread *sharing, const struct writer_job *
 /* Jobs for the shared log. */
 int log_thread_submit(struct log_thread *sharing, struct writer_job *job) BM_MUST_CHECK;
 /* Finishes the jobs already submitted, or gives them up where the log cannot be reached. */
-void log_thread_close(struct log_thread *sharing);
+void log_thread_stop(struct log_thread *sharing);
+/* Call it once the writer's thread has ended, too. */
+void log_thread_free(struct log_thread *sharing);
 unsigned log_thread_waiting(struct log_thread *sharing);
 
 #endif

@@ -13,9 +13,6 @@
 #include "round.h"
 #include "store/audit/audit.h"
 
-/* From one look at the log to the next, and from one proof that the look was true to the next. */
-#define LOOK_MS 100
-#define BEAT_MS 1000
 /*
  * Of the changes a node keeps these: the log has them all. Most of what a new node takes over is
  * thereby never written to its disk.
@@ -52,14 +49,21 @@ int log_thread_wants(const struct log_thread *sharing, const struct writer_job *
 
 int log_thread_submit(struct log_thread *sharing, struct writer_job *job)
 {
-	int error = 0;
+	int64_t due_ns;
+	int error;
 
 	job->submitted_ns = clock_monotonic_ns();
+	error = overdue_limit(sharing, job);
+	if (error)
+		return error;
+	due_ns = job->optional_ns;
 	pthread_mutex_lock(&sharing->lock);
 	error = sharing->closing
 			? BM_EDRAIN
 			: job_queue_add(&sharing->queue, job, sharing->writer->options.capacity);
 	pthread_mutex_unlock(&sharing->lock);
+	if (!error && due_ns)
+		overdue_watch(sharing->writer, due_ns);
 	if (!error)
 		log_thread_wake(sharing);
 	return error;
@@ -201,6 +205,24 @@ static int64_t log_thread_patience(const struct log_thread *sharing)
 	return end > least ? end : least;
 }
 
+/*
+ * These two enclose every wait for the server. Between them, optional jobs may leave the group
+ * (overdue.c). The first returns the deadline of the wait, and the second passes its result on.
+ */
+static int64_t log_thread_pause(struct log_thread *sharing)
+{
+	const int64_t deadline_ns = log_thread_patience(sharing);
+
+	pthread_mutex_unlock(&sharing->group_lock);
+	return deadline_ns;
+}
+
+static int log_thread_resume(struct log_thread *sharing, int result)
+{
+	pthread_mutex_lock(&sharing->group_lock);
+	return result;
+}
+
 /* Whether what was read continues what this node has. */
 static bool log_thread_fits(struct log_thread *sharing, const struct sharedlog_view *view,
 			    const struct changes_place *place)
@@ -256,7 +278,8 @@ static int log_thread_read(struct log_thread *sharing, uint64_t after,
 	size_t max =
 		writer_may_read(sharing->writer) ? SHAREDLOG_MAX_ENTRIES : SHAREDLOG_FEW_ENTRIES;
 
-	return sharedlog_read(sharing->log, after, max, log_thread_patience(sharing), view);
+	return log_thread_resume(
+		sharing, sharedlog_read(sharing->log, after, max, log_thread_pause(sharing), view));
 }
 
 /* Reads what comes next while the writer applies what was read. */
@@ -303,7 +326,8 @@ static void log_thread_doubt(struct log_thread *sharing, int error)
 		sharing->group[i].in_doubt = true;
 	sharing->must_settle = true;
 	if (error == BM_EBUSY)
-		error = sharedlog_await(sharing->log, log_thread_patience(sharing));
+		error = log_thread_resume(sharing,
+					  sharedlog_await(sharing->log, log_thread_pause(sharing)));
 	if (!error)
 		return;
 	log_warning("log_commit_in_doubt", "jobs=%u reason=%s", sharing->n,
@@ -324,8 +348,8 @@ static int log_thread_lock(struct log_thread *sharing, const struct changes_plac
 		if (sharing->group[i].job->has_request)
 			ids[n++] = &sharing->group[i].job->id;
 	}
-	error = sharedlog_lock(sharing->log, place->sequence, ids, n, log_thread_patience(sharing),
-			       view);
+	error = log_thread_resume(sharing, sharedlog_lock(sharing->log, place->sequence, ids, n,
+							  log_thread_pause(sharing), view));
 	free(ids);
 	for (unsigned i = 0; !error && i < sharing->n; i++) {
 		struct member *member = &sharing->group[i];
@@ -361,7 +385,6 @@ static void log_thread_write_round(struct log_thread *sharing, const struct chan
 	/* Short of the head, the entries may end in the middle of a write. */
 	round.n_entries = is_near ? round.view->n : 0;
 	round.group = sharing->group;
-	round.n = is_near && round.settles == doubts ? sharing->n : 0;
 	round.is_locked = !round.settles;
 	round.locked_ns = clock_monotonic_ns();
 	/*
@@ -370,11 +393,13 @@ static void log_thread_write_round(struct log_thread *sharing, const struct chan
 	 */
 	if (round.settles) {
 		sharedlog_clear(sharing->log);
-		if (sharedlog_commit(sharing->log, place->sequence, log_thread_patience(sharing))) {
+		if (log_thread_resume(sharing, sharedlog_commit(sharing->log, place->sequence,
+								log_thread_pause(sharing)))) {
 			log_thread_lost(sharing);
 			return;
 		}
 	}
+	round.n = is_near && round.settles == doubts ? sharing->n : 0;
 	log_thread_run_round(sharing, &round, asked_ns);
 	if (round.end == ROUND_IN_DOUBT) {
 		log_thread_doubt(sharing, round.error);
@@ -464,8 +489,9 @@ static bool log_thread_gather(struct log_thread *sharing, const struct sharedlog
 			atomic_store(&sharing->fresh_ns, clock_monotonic_ns() - too_old_ns);
 			break;
 		}
-		if (sharedlog_read(sharing->log, last->sequence, SHAREDLOG_MAX_ENTRIES,
-				   log_thread_patience(sharing), view)) {
+		if (log_thread_resume(sharing, sharedlog_read(sharing->log, last->sequence,
+							      SHAREDLOG_MAX_ENTRIES,
+							      log_thread_pause(sharing), view))) {
 			log_thread_lost(sharing);
 			return false;
 		}
@@ -501,7 +527,8 @@ static void log_thread_take_over(struct log_thread *sharing, const struct change
 	if (!sharing->must_settle)
 		is_whole = log_thread_ship_audit(sharing, view);
 	log_thread_add_counts(sharing);
-	if (sharedlog_commit(sharing->log, place->sequence, log_thread_patience(sharing))) {
+	if (log_thread_resume(sharing, sharedlog_commit(sharing->log, place->sequence,
+							log_thread_pause(sharing)))) {
 		log_thread_lost(sharing);
 		return;
 	}
@@ -553,7 +580,9 @@ static bool log_thread_wait(struct log_thread *sharing, uint32_t ms, bool for_jo
 		pthread_mutex_unlock(&sharing->lock);
 		if (closing || has_news || (for_jobs && has_jobs) || clock_monotonic_ns() >= end)
 			return !closing || has_jobs;
-		has_news = sharedlog_listen(sharing->log, sharing->wake_fd, end);
+		log_thread_pause(sharing);
+		has_news = log_thread_resume(sharing,
+					     sharedlog_listen(sharing->log, sharing->wake_fd, end));
 		/* Before the queue is looked at again. */
 		(void)eventfd_read(sharing->wake_fd, &ignored);
 	}
@@ -584,8 +613,8 @@ static void log_thread_renew(struct log_thread *sharing)
 	    now - sharing->renewed_ns < BEAT_MS * CLOCK_NS_PER_MS)
 		return;
 	sharing->renewed_ns = now;
-	error = sharedlog_renew(sharing->log, sharing->options.dated_ms,
-				log_thread_patience(sharing));
+	error = log_thread_resume(sharing, sharedlog_renew(sharing->log, sharing->options.dated_ms,
+							   log_thread_pause(sharing)));
 	if (error == BM_ELOG) {
 		log_thread_lost(sharing);
 		return;
@@ -600,7 +629,9 @@ static bool log_thread_step(struct log_thread *sharing)
 {
 	struct changes_place place;
 
-	if (sharedlog_connect(sharing->log, log_thread_in_ms(CONNECT_MS)) ||
+	log_thread_pause(sharing);
+	if (log_thread_resume(sharing,
+			      sharedlog_connect(sharing->log, log_thread_in_ms(CONNECT_MS))) ||
 	    log_thread_place(sharing, &place)) {
 		log_thread_lost(sharing);
 		return false;
@@ -644,6 +675,7 @@ static void *log_thread_run(void *arg)
 	bool reached = true;
 
 	pthread_setname_np(pthread_self(), "sharedlog");
+	pthread_mutex_lock(&sharing->group_lock);
 	while (log_thread_wait(sharing,
 			       !reached ? backoff_ms(RETRY_MS, 2 * RETRY_MS, failures - 1)
 			       : sharing->is_behind ? 0
@@ -662,14 +694,18 @@ static void *log_thread_run(void *arg)
 	sharing->beat_ns = 0;
 	if (reached)
 		(void)log_thread_step(sharing);
+	pthread_mutex_unlock(&sharing->group_lock);
 	return NULL;
 }
 
-static void log_thread_free(struct log_thread *sharing)
+void log_thread_free(struct log_thread *sharing)
 {
+	if (!sharing)
+		return;
 	if (sharing->wake_fd >= 0)
 		close(sharing->wake_fd);
 	pthread_mutex_destroy(&sharing->lock);
+	pthread_mutex_destroy(&sharing->group_lock);
 	free(sharing->group);
 	free(sharing->known);
 	free(sharing);
@@ -694,6 +730,7 @@ int writer_share(struct writer *writer, struct sharedlog *log, const struct writ
 	/* Nothing that is here was ever compared with the log. */
 	atomic_init(&sharing->fresh_ns, INT64_MIN / 2);
 	pthread_mutex_init(&sharing->lock, NULL);
+	pthread_mutex_init(&sharing->group_lock, NULL);
 	sharing->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	sharing->group = calloc(options->max_group, sizeof(*sharing->group));
 	sharing->known = calloc(options->max_group, sizeof(*sharing->known));
@@ -713,7 +750,7 @@ int writer_share(struct writer *writer, struct sharedlog *log, const struct writ
 	return error;
 }
 
-void log_thread_close(struct log_thread *sharing)
+void log_thread_stop(struct log_thread *sharing)
 {
 	if (!sharing)
 		return;
@@ -723,5 +760,4 @@ void log_thread_close(struct log_thread *sharing)
 	pthread_mutex_unlock(&sharing->lock);
 	pthread_join(sharing->thread, NULL);
 	sharedlog_disconnect(sharing->log);
-	log_thread_free(sharing);
 }

@@ -10,6 +10,10 @@
 #include "group.h"
 #include "store/sharedlog/sharedlog.h"
 
+/* From one look at the log to the next, and from one proof that the look was true to the next. */
+#define LOOK_MS 100
+#define BEAT_MS 1000
+
 /* Changes of counts of attempts; while the log is away, of so many names. */
 #define COUNTS_MAX 4096
 struct counts {
@@ -40,6 +44,11 @@ struct log_thread {
 	_Atomic int64_t fresh_ns; /* when this node had all that the log had */
 	_Atomic uint64_t head_sequence, audit_sequence;
 
+	/* The thread holds this lock, except while it waits for the server or for work. */
+	pthread_mutex_t group_lock;
+	struct member *group; /* taken from the queue */
+	unsigned n;
+
 	/* The thread's own. */
 	struct {
 		const struct sharedlog_view *view; /* NULL for none */
@@ -47,9 +56,7 @@ struct log_thread {
 		int64_t asked_ns;
 	} ahead;                   /* what was read while a round applied what comes before */
 	struct counts sent_counts; /* with the commit under way */
-	struct member *group;      /* taken from the queue */
 	struct requests_record *known;
-	unsigned n;
 	bool must_settle; /* a commit is in doubt, if only from before the start */
 	bool is_behind;   /* there is more to read or to bring than one commit takes */
 	/* The disk is so slow that for so many rounds the writer's thread comes before the lock. */
@@ -71,6 +78,11 @@ static inline void log_thread_wake(const struct log_thread *sharing)
 {
 	(void)eventfd_write(sharing->wake_fd, 1);
 }
+
+/* Limits the wait of an optional job. Returns BM_ELOG if the log has been silent for longer. */
+int overdue_limit(const struct log_thread *sharing, struct writer_job *job) BM_MUST_CHECK;
+/* Has the writer's thread look for overdue jobs at this time. Any thread. */
+void overdue_watch(struct writer *writer, int64_t due_ns);
 
 /* Attempts that the log does not have yet (counts.c): adds them to its next commit. */
 bool log_thread_has_counts(struct log_thread *sharing);

@@ -67,7 +67,7 @@ static bool writer_take_group(struct writer *writer, unsigned *taken)
 
 	pthread_mutex_lock(&writer->lock);
 	while (!writer_is_wanted(writer)) {
-		int64_t until_ns = writer_next_wait_ns(writer), wait_ns;
+		int64_t until_ns = MIN(writer_next_wait_ns(writer), writer->overdue_ns), wait_ns;
 
 		if (writer->queue.bulk)
 			until_ns = MIN(until_ns, writer->pace.rest_until_ns);
@@ -174,6 +174,7 @@ static void *writer_run(void *arg)
 		while (writer_run_task(writer))
 			;
 		writer_end_waits(writer);
+		overdue_end(writer);
 		jobs += n;
 		if (++since_upkeep < UPKEEP_COMMITS && jobs < UPKEEP_JOBS &&
 		    writer_is_called(writer))
@@ -235,6 +236,7 @@ int writer_open(struct db *db, struct gallery_store *store, const struct keys *k
 	writer->store = store;
 	writer->keys = keys;
 	writer->options = *options;
+	writer->overdue_ns = CLOCK_FOREVER;
 	error = writer_read_position(writer);
 	if (error) {
 		free(writer);
@@ -261,13 +263,14 @@ void writer_close(struct writer *writer)
 {
 	if (!writer)
 		return;
-	log_thread_close(writer->sharing);
+	log_thread_stop(writer->sharing);
 	pthread_mutex_lock(&writer->lock);
 	writer->closing = true;
 	pthread_cond_signal(&writer->work);
 	pthread_mutex_unlock(&writer->lock);
 	pthread_join(writer->thread, NULL);
 	assert(!writer->waits);
+	log_thread_free(writer->sharing);
 	writer_free(writer);
 }
 

@@ -65,6 +65,13 @@ struct writer_job {
 	bool repeated;        /* reply is the first answer */
 	int64_t deadline_ns;  /* monotonic; a job not begun by then is BM_EDEADLINE */
 	int64_t submitted_ns; /* the writer's */
+	/*
+	 * If not 0, the caller can do without this job, which has no request key. It then waits for
+	 * a shared log until this monotonic time at most, and ends with BM_ELOG; a commit that is
+	 * under way may still succeed. The writer lowers the time, or clears it if every job needs
+	 * the log.
+	 */
+	int64_t optional_ns;
 };
 
 struct writer_options {
