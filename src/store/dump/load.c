@@ -11,6 +11,7 @@
 #include "net/wire/wire.h"
 #include "store/audit/audit.h"
 #include "store/gallery/carry.h"
+#include "store/gallery/kinds.h"
 #include "stream.h"
 
 /* Encounters that one transaction takes. */
@@ -438,9 +439,22 @@ static int load_item(struct loader *loader, const Biomatch__V1__DumpItem *from)
 	if (!error)
 		error = carry_put(loader->store, &loader->txn, loader->gallery.name, &item,
 				  loader->now_ms);
-	loader->stream.counts.items++;
 	loader->in_batch += (unsigned)(PICTURE_COUNTS * item.content.len / GALLERY_IMAGE_MAX);
 	return error == BM_EINVAL ? BM_EDUMP : error ? error : end_batch(loader);
+}
+
+static int load_items(struct loader *loader, const Biomatch__V1__DumpRecord *record)
+{
+	int error = 0;
+
+	loader->stream.counts.items += record->n_items;
+	for (size_t i = 0; !error && i < record->n_items; i++)
+		error = load_item(loader, record->items[i]);
+	for (size_t i = 0; !error && i < record->n_optional_items; i++) {
+		if (kind_of(bytes_of_text(record->optional_items[i]->name)))
+			error = load_item(loader, record->optional_items[i]);
+	}
+	return error;
 }
 
 /* The trace of where all this came from, in the transaction that completes it. */
@@ -508,7 +522,7 @@ static int load_record(struct loader *loader, const Biomatch__V1__DumpRecord *re
 	case BIOMATCH__V1__DUMP_RECORD__KIND_END:
 		return load_end(loader, record->end);
 	default:
-		return record->n_items ? 0 : BM_EDUMP;
+		return record->n_items || record->n_optional_items ? 0 : BM_EDUMP;
 	}
 }
 
@@ -534,8 +548,8 @@ int dump_load(struct gallery_store *store, struct db *db, int64_t now_ms, uint64
 		error = read_record(loader, &record);
 		if (!error)
 			error = load_record(loader, record);
-		for (size_t i = 0; !error && i < record->n_items; i++)
-			error = load_item(loader, record->items[i]);
+		if (!error)
+			error = load_items(loader, record);
 	}
 	error = load_commit(loader, error);
 	gallery_store_keep_changes(store, true);

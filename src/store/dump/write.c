@@ -4,6 +4,7 @@
 #include "base/version.h"
 #include "net/wire/wire.h"
 #include "store/gallery/carry.h"
+#include "store/gallery/kinds.h"
 #include "store/gallery/mend.h"
 #include "stream.h"
 
@@ -11,6 +12,8 @@
 #define ITEMS_AT_ONCE 384
 /* The tag and the length before an item. */
 #define ITEM_FRAME 8
+/* An item with so much content fits into a record beside any other. */
+#define ITEM_SMALL ((DUMP_RECORD_MAX - GALLERY_IMAGE_MAX) / 4)
 
 /* What a subject's record is made in. */
 struct writer {
@@ -40,6 +43,16 @@ static int write_record(struct dump_stream *stream, const Biomatch__V1__DumpReco
 	return error;
 }
 
+static bool write_is_optional(const struct carried *item)
+{
+	return kind_of(bytes_of_text(item->name))->dump == DUMP_OPTIONAL;
+}
+
+static size_t write_count_items(const Biomatch__V1__DumpRecord *record)
+{
+	return record->n_items + record->n_optional_items;
+}
+
 /* Copies an item into the record's arena, unless it is larger than the room. */
 static int add_item(struct writer *writer, const struct carried *from, size_t *room,
 		    Biomatch__V1__DumpRecord *record)
@@ -66,9 +79,32 @@ static int add_item(struct writer *writer, const struct carried *from, size_t *r
 	protobuf_c_message_pack(&item.base, packed);
 	error = wire_unpack(item.base.descriptor, &writer->record, (struct bytes){packed, len},
 			    &copy);
-	if (!error)
+	if (!error && write_is_optional(from))
+		record->optional_items[record->n_optional_items++] = (Biomatch__V1__DumpItem *)copy;
+	else if (!error)
 		record->items[record->n_items++] = (Biomatch__V1__DumpItem *)copy;
 	return error;
+}
+
+/*
+ * Release 1.2 refuses a record in which it knows nothing. So a record that would begin with an
+ * optional item first repeats a small ordinary item of the gallery.
+ */
+static int write_lead_item(struct writer *writer, size_t *room, Biomatch__V1__DumpRecord *record)
+{
+	struct carry_place place = writer->items;
+	struct carried item;
+	int error = carry_next(writer->snapshot, &writer->gallery, &place, &writer->item, &item);
+
+	if (error || !write_is_optional(&item))
+		return error == BM_ENOREFERENCE ? 0 : error;
+	place = (struct carry_place){0};
+	while (!error && (write_is_optional(&item) || item.content.len > ITEM_SMALL))
+		error = carry_next(writer->snapshot, &writer->gallery, &place, &writer->item,
+				   &item);
+	if (error)
+		return error == BM_ENOREFERENCE ? 0 : error;
+	return add_item(writer, &item, room, record);
 }
 
 /*
@@ -78,13 +114,16 @@ static int add_item(struct writer *writer, const struct carried *from, size_t *r
 static int write_with_items(struct writer *writer, Biomatch__V1__DumpRecord *record)
 {
 	size_t room = DUMP_RECORD_MAX - protobuf_c_message_get_packed_size(&record->base);
-	Biomatch__V1__DumpItem *items[ITEMS_AT_ONCE];
+	Biomatch__V1__DumpItem *items[ITEMS_AT_ONCE], *optional[ITEMS_AT_ONCE];
 	struct carry_place next = writer->items;
 	struct carried item;
 	int error = 0;
 
 	record->items = items;
-	while (!error && writer->has_items && record->n_items < ITEMS_AT_ONCE) {
+	record->optional_items = optional;
+	if (!record->kind_case)
+		error = write_lead_item(writer, &room, record);
+	while (!error && writer->has_items && write_count_items(record) < ITEMS_AT_ONCE) {
 		error = carry_next(writer->snapshot, &writer->gallery, &next, &writer->item, &item);
 		writer->has_items = error != BM_ENOREFERENCE;
 		if (!error)
@@ -94,9 +133,10 @@ static int write_with_items(struct writer *writer, Biomatch__V1__DumpRecord *rec
 	}
 	writer->stream.counts.items += record->n_items;
 	if (!error || error == BM_ENOREFERENCE || error == BM_ETOOBIG)
-		error = record->kind_case || record->n_items ? write_record(&writer->stream, record)
-							     : 0;
-	record->items = NULL;
+		error = record->kind_case || write_count_items(record)
+				? write_record(&writer->stream, record)
+				: 0;
+	record->items = record->optional_items = NULL;
 	arena_reset(&writer->item);
 	arena_reset(&writer->record);
 	return error;

@@ -55,6 +55,7 @@ enum kind_dump {
 	DUMP_NO,       /* no */
 	DUMP_YES,      /* yes */
 	DUMP_IF_NAMED, /* if ids are known */
+	DUMP_OPTIONAL, /* yes; 1.2 skips it */
 };
 
 enum kind_digest {

@@ -16,6 +16,7 @@ class DumpRecord(_protobuf.Message, _checks.Base):
     END_FIELD_NUMBER: _t.ClassVar[int]
     IMAGE_FIELD_NUMBER: _t.ClassVar[int]
     ITEMS_FIELD_NUMBER: _t.ClassVar[int]
+    OPTIONAL_ITEMS_FIELD_NUMBER: _t.ClassVar[int]
     @property
     def header(self) -> DumpHeader:
         """The first record."""
@@ -33,7 +34,11 @@ class DumpRecord(_protobuf.Message, _checks.Base):
         """A picture of the subject before it."""
     @property
     def items(self) -> _protobuf.Messages[DumpItem]:
-        """Items of this gallery, or of the gallery before this record."""
+        """Items of this gallery, or of the gallery before this record. An item may be repeated."""
+    @property
+    def optional_items(self) -> _protobuf.Messages[DumpItem]:
+        """More such items, which a loader skips if it does not know their kind, and which DumpEnd does not count.
+        "barred" has a StandingReferral as its content, "case-face" a case's templates and waiting write."""
     def __init__(
         self,
         *,
@@ -43,9 +48,10 @@ class DumpRecord(_protobuf.Message, _checks.Base):
         end: _checks.Lenient[DumpEnd | _types.DumpEndDict | None] = ...,
         image: _checks.Lenient[DumpImage | _types.DumpImageDict | None] = ...,
         items: _checks.Lenient[_t.Iterable[DumpItem | _types.DumpItemDict] | None] = ...,
+        optional_items: _checks.Lenient[_t.Iterable[DumpItem | _types.DumpItemDict] | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.Literal["header", "gallery", "subject", "end", "image", "kind"]]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["header", "gallery", "subject", "end", "image", "items", "kind"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["header", "gallery", "subject", "end", "image", "items", "optional_items", "kind"]]) -> None: ...
     def WhichOneof(self, oneof_group: _checks.Lenient[_t.Literal["kind"]]) -> _checks.OrNone[_t.Literal["header", "gallery", "subject", "end", "image"]]: ...
 
 class DumpHeader(_protobuf.Message, _checks.Base):
@@ -201,6 +207,7 @@ class DumpEnd(_protobuf.Message, _checks.Base):
     SHA256_FIELD_NUMBER: _t.ClassVar[int]
     IMAGES_FIELD_NUMBER: _t.ClassVar[int]
     ITEMS_FIELD_NUMBER: _t.ClassVar[int]
+    OPTIONAL_ITEMS_FIELD_NUMBER: _t.ClassVar[int]
     galleries: int
     """Galleries."""
     subjects: int
@@ -213,6 +220,10 @@ class DumpEnd(_protobuf.Message, _checks.Base):
     """Kept pictures."""
     items: int
     """Items."""
+    @property
+    def optional_items(self) -> _protobuf.Messages[DumpItem]:
+        """More such items, which a loader skips if it does not know their kind, and which DumpEnd does not count.
+        "barred" has a StandingReferral as its content, "case-face" a case's templates and waiting write."""
     def __init__(
         self,
         *,
@@ -222,6 +233,7 @@ class DumpEnd(_protobuf.Message, _checks.Base):
         sha256: _checks.Lenient[bytes | None] = ...,
         images: _checks.Lenient[int | None] = ...,
         items: _checks.Lenient[int | None] = ...,
+        optional_items: _checks.Lenient[_t.Iterable[DumpItem | _types.DumpItemDict] | None] = ...,
     ) -> None: ...
     def HasField(self, field_name: _checks.Lenient[_t.NoReturn]) -> bool: ...
-    def ClearField(self, field_name: _checks.Lenient[_t.Literal["galleries", "subjects", "encounters", "sha256", "images", "items"]]) -> None: ...
+    def ClearField(self, field_name: _checks.Lenient[_t.Literal["galleries", "subjects", "encounters", "sha256", "images", "items", "optional_items"]]) -> None: ...

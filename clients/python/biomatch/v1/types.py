@@ -2180,6 +2180,7 @@ DumpRecordDict = _t.TypedDict("DumpRecordDict", {
     "end": "_checks.Lenient[_dump.DumpEnd | DumpEndDict | None]",
     "image": "_checks.Lenient[_dump.DumpImage | DumpImageDict | None]",
     "items": "_checks.Lenient[_t.Iterable[_dump.DumpItem | DumpItemDict] | None]",
+    "optional_items": "_checks.Lenient[_t.Iterable[_dump.DumpItem | DumpItemDict] | None]",
 }, total=False)
 
 DumpHeaderDict = _t.TypedDict("DumpHeaderDict", {
@@ -2227,6 +2228,7 @@ DumpEndDict = _t.TypedDict("DumpEndDict", {
     "sha256": "_checks.Lenient[bytes | None]",
     "images": "_checks.Lenient[int | None]",
     "items": "_checks.Lenient[int | None]",
+    "optional_items": "_checks.Lenient[_t.Iterable[_dump.DumpItem | DumpItemDict] | None]",
 }, total=False)
 
 LearntThresholdDict = _t.TypedDict("LearntThresholdDict", {
