@@ -9,11 +9,13 @@ import unittest
 
 from casework import DESK, FAY, NOBODY, Officer, opening
 from daemons import Site, follow
+from dumps import records, unseal
 from harness import BUILD, FACEPLUGIN, ROOT, digests, needs, wait_for
+from lasting import GALLERIES, LASTING, Lasting, encounters, gate, level, settle
 from messages import cases, common
 from persons import STANDBY
 from postgres import Postgres
-from served import POLICY, Served, picture
+from served import POLICY, Served, picture, read
 
 REFERS = ", refer_for: 7d"
 NEWER = "the store was made by a newer version"
@@ -126,6 +128,50 @@ class WithReferrals(Served):
 class BeforeReferrals(WithReferrals):
     former = ROOT + "/build/former/f59ed65/build/release"
     knows_referrals = False
+
+
+class BeforeWaitingWrites(Lasting):
+    pack = FACEPLUGIN
+
+    def install_former(self, site: Site) -> Site:
+        site.stop()
+        site.write("policy.yaml", LASTING.replace(GALLERIES, "").replace(", enrols: matched", ""))
+        return site.install(WithReferrals.former)
+
+    def install_this(self, site: Site) -> Site:
+        site.stop()
+        site.write("policy.yaml", LASTING)
+        return site.install(BUILD)
+
+    def test_a_dump_keeps_cases_and_suspicions(self) -> None:
+        site = self.begin(Site(self, "site"))
+        self.leave_all(site)
+        # A record has room for only one of these pictures, so some waiting writes need records of their own.
+        large = [site.desk.enrol("large-%d" % i, picture(FAY.ljust(1700000, b"\0"))).case_id for i in range(3)]
+        self.save(site, "--dump")
+        dumped = records(unseal(read(self.path("saved")), read(self.path("backup.key"))))
+        self.assertTrue([at for at, record in dumped if record.optional_items and not record.WhichOneof("kind")])
+        self.bring_back(self.install_former(site), "--load")
+        self.assertEqual([site.desk.case(case)[1] for case in large], ["fay"] * 3)
+        self.assertEqual((gate(site, "fay"), gate(site, "bea")), ("MATCH", "EARLIER_FINDING"))
+        site.offline("--fsck")
+        # The waiting write is lost, and a verdict after the next update says so.
+        self.serve(self.install_this(site))
+        self.assertEqual((settle(site, self.further).write.state, encounters(site, "fay")), (cases.WRITE_STATE_DROPPED, 1))
+        self.bring_back(site, "--load")
+        self.find_all(site, has_note=False)
+
+    @needs("postgres")
+    def test_an_older_node_keeps_everything(self) -> None:
+        self.postgres = Postgres(self)
+        first, last = (Site(self, name).share() for name in ("first", "last"))
+        self.install_former(last).offline("--log-init")
+        self.begin(last)
+        self.leave_all(self.serve(first))
+        level(first, last)
+        self.assertEqual(gate(last, "bea"), "EARLIER_FINDING")
+        self.find_all(self.serve(self.install_this(last)))
+        self.assertEqual(*digests(first, last)[1])
 
 
 if __name__ == "__main__":
