@@ -38,7 +38,7 @@ $B/bench/$1: $(patsubst %,$B/obj/bench/%.o,$1.c $(OBJ_$1)) $(patsubst %,$B/lib/l
 endef
 $(foreach p,$(BENCHES),$(eval $(call bench_rule,$p)))
 
-.PHONY: bench soak $(addprefix bench-,attack audit beside cases cluster face fleet packs misses nation serve smoke start store strict upgrade worker writer)
+.PHONY: bench soak $(addprefix bench-,attack audit beside cases cluster face fleet log-sizes packs misses nation serve smoke start store strict upgrade worker writer)
 
 $B/bench/camera.jpg: $B/bench/camera build/samples/people/ada/01.jpg
 	$^ $@
@@ -86,6 +86,9 @@ bench-writer: $B/bench/writer ## measure durable writes on this disk, in groups 
 
 bench-cluster: $B/bench/cluster ## measure enrolments through a shared log beside those of a store alone; BENCH_ARGS=ENROLMENTS
 	bench/cluster $< $(BENCH_ARGS)
+
+bench-log-sizes: all ## measure what an arrival, a decision and a referral add to PostgreSQL; BENCH_ARGS=CALLS
+	bench/log-sizes $B $(BENCH_ARGS)
 
 bench-attack: all $B/bench/honest ## honest endpoints beside a hostile one, for each kind of attack; BENCH_ARGS="SECONDS KIND..."
 	TMPDIR=/dev/shm bench/attack $B $(BENCH_ARGS)
