@@ -7,7 +7,7 @@ import os
 import unittest
 
 from daemons import Site, follow
-from harness import MODEL, digests, wait_for
+from harness import BUILD, MODEL, digests, run, wait_for
 from lasting import Lasting, attack, compare, encounters, face, gate, level, said, settle, verify
 from messages import cases
 from persons import Desk
@@ -23,12 +23,13 @@ class Store(Lasting):
     def test_a_crash_a_rotation_a_hold_and_a_restore(self) -> None:
         self.leave_all(self.site)
         self.site.kill()
+        self.assertEqual(run(BUILD + "/biomatch", "key", "add", self.site.path("store.key")).returncode, 0)
         self.site.start()
         done = self.site.ask("key", "rotate", "people")
         self.assertEqual(done.returncode, 0, done.stderr)
         wait_for(lambda: self.site.daemon.events("gallery_reencoded"), "the end of the rotation")
         for subject in "fay", "bea", "hana":
-            self.site.desk.does("Enrolment.PlaceLegalHold", subject_id=subject, matter="inquiry")
+            self.site.desk.does("Admin.PlaceLegalHold", subject_id=subject, matter="inquiry")
         self.save(self.site, "--backup")
         self.bring_back(self.site, "--restore")
         self.find_all(self.site)
