@@ -1,7 +1,7 @@
 """Makes each call of the service a method of both clients. calls.pyi is generated, and has the types of the methods."""
 from __future__ import annotations
 
-from typing import Any, Callable
+from typing import TYPE_CHECKING, Any, Callable
 
 from google.protobuf.descriptor import MethodDescriptor
 from google.protobuf.message import Message
@@ -13,6 +13,10 @@ from .v1.services import METHODS
 class _Methods:
     call: Callable[..., Any]
     _stream: Callable[..., Any]
+
+    if TYPE_CHECKING:  # a checker that reads this file in place of calls.pyi cannot see the methods of _define
+        def __getattr__(self, name: str) -> Callable[..., Any]:
+            raise AttributeError(name)
 
     def Walk(self, frames: object) -> Any:
         """Sends frames, each a WalkRequest or a dict of its fields, and yields every WalkResponse as it comes.
