@@ -53,14 +53,14 @@ class Writes(Served):
             self.assertIn("ENROL WAITING", self.desk("show", case))
             self.assertIn("ENROL APPLIED", self.decide(case, finding))
             self.cli(0, "cases", "wait", case, "--stored")
-            for _ in range(2):
-                self.cli(0, "enrol", "people", subject, face)
+            for more in [], [], ["--encounter=as-released-programs-name-it-anew"]:
+                self.cli(0, "enrol", "people", subject, face, *more)
                 self.assertEqual(self.stored(subject), encounters)
 
     def test_suspicions_and_bars(self) -> None:
         encounter = re.findall(r"encounter +(\S+)", self.cli(0, "enrol", "people", "ada", ADA))[0]
         case = case_in(self.cli(3, "enrol", "people", "alias", HER_DOCUMENT))
-        self.assertIn("ENROL DROPPED", self.decide(case, "same"))
+        self.assertRegex(self.decide(case, "same"), "ENROL DROPPED\nbarred until")
         self.assertIn("ENROL DROPPED", self.cli(3, "cases", "wait", case))
         self.assertIn("\tDUPLICATE\t" + case, self.desk("referrals", "people", "alias"))
         # One command uses one of the two attempts.

@@ -284,7 +284,8 @@ static int admission_find_applied(struct service_call *call, struct db_txn *txn,
 	int error;
 
 	*out = earlier_applied(call->admission, target);
-	if (!*out || case_same_digest((*out)->write->digest, call->admission->asked))
+	if (!*out || case_same_digest((*out)->write->digest, call->admission->asked) ||
+	    earlier_is_about(call->admission, target, *out))
 		return 0;
 	error = finding ? 0 : further_judge(call, txn, target, &claim);
 	if (!claim_matched(&claim))

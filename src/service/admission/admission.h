@@ -19,6 +19,7 @@ struct admission_target {
 	char *gallery;
 	struct policy_purpose rules;
 	struct search search; /* for duplicates; it has no probe if none was planned */
+	bool is_vouched;      /* the face is the subject's by a verdict alone */
 	/* As the writer's transaction has them. */
 	struct gallery_faces has;
 	struct history *history;

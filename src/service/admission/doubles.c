@@ -10,10 +10,16 @@
 /* Candidates of earlier cases that an answer names beside those of its search. */
 #define DOUBLES_EARLIER_MAX 16
 
+/* Returns whether no search has covered this face under this id. */
+static bool doubles_is_new(const struct admission_target *target)
+{
+	return target->is_vouched || !further_has_reference(&target->has);
+}
+
 static bool doubles_is_wanted(const struct admission *write, const struct admission_target *target)
 {
 	return write->asks_search || target->rules.duplicate_check == POLICY_CHECK_ALWAYS ||
-	       (target->rules.duplicate_check && !further_has_reference(&target->has));
+	       (target->rules.duplicate_check && doubles_is_new(target));
 }
 
 /* A move or a merge brings no face into its gallery, so it needs no search. */
@@ -45,6 +51,31 @@ static void doubles_choose_face(const struct service_call *call, struct admissio
 	}
 }
 
+/* One officer's SAME must not give a face a second id, so a face that needs it is searched. */
+static int doubles_find_vouched(struct service_call *call, struct db_txn *txn,
+				struct admission_target *target)
+{
+	struct admission *write = call->admission;
+	const bool is_resumed = write->method != call->rpc->path;
+	Biomatch__V1__Case *allowing = NULL;
+	struct claim claim = {0};
+	int error = 0;
+
+	if (!target->rules.has_standing || !target->rules.duplicate_check || doubles_is_new(target))
+		return 0;
+	if (!is_resumed && write->probe)
+		error = history_read(call, txn, target->gallery, write->subject, &target->history);
+	if (!error && target->history)
+		error = earlier_make_digests(call)
+				?: earlier_allowing(call, txn, target, &allowing);
+	if (error || !(is_resumed || allowing))
+		return error;
+	error = further_judge(call, txn, target, &claim);
+	target->is_vouched = !claim_matched(&claim);
+	bytes_wipe(&claim, sizeof(claim));
+	return error;
+}
+
 int doubles_plan(struct service_call *call, struct db_txn *txn, struct admission_target *target)
 {
 	struct admission *write = call->admission;
@@ -53,8 +84,11 @@ int doubles_plan(struct service_call *call, struct db_txn *txn, struct admission
 	size_t room = target->rules.max_candidates;
 	int error;
 
-	if (doubles_is_internal(write) || !doubles_is_wanted(write, target))
+	if (doubles_is_internal(write))
 		return 0;
+	error = doubles_find_vouched(call, txn, target);
+	if (error || !doubles_is_wanted(write, target))
+		return error;
 	doubles_choose_face(call, write);
 	error = gallery_owner(call->service->options.store, txn, target->gallery, write->subject,
 			      owner);
@@ -275,13 +309,13 @@ static int doubles_check_source(struct service_call *call, struct db_txn *txn,
 int doubles_check(struct service_call *call, struct db_txn *txn, struct admission_target *target)
 {
 	const struct admission *write = call->admission;
-	const bool is_new = !further_has_reference(&target->has);
+	const bool is_new = doubles_is_new(target);
 	const bool is_wanted = doubles_is_wanted(write, target);
 	int error = 0;
 
 	/* The source ceases to exist, so the face has no more ids than before. */
 	if (write->kind == WRITE_KIND(MERGE) || (doubles_is_internal(write) && write->from.n == 1))
-		return 0;
+		return is_new && write->from.n ? doubles_check_barred(call, txn, target) : 0;
 	if (doubles_is_internal(write)) {
 		error = is_wanted && is_new ? doubles_check_source(call, txn, target) : 0;
 	} else {

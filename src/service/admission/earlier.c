@@ -113,7 +113,8 @@ Biomatch__V1__Case *earlier_applied(const struct admission *write,
 		if (c->write && c->write->state == WRITE_STATE(APPLIED) && case_allows(c) &&
 		    (case_same_digest(c->write->digest, write->asked) ||
 		     (write->kind == WRITE_KIND(ENROL) &&
-		      !strcmp(c->write->encounter_id, write->encounter.id))) &&
+		      (!strcmp(c->write->encounter_id, write->encounter.id) ||
+		       case_same_digest(c->face, write->face)))) &&
 		    !strcmp(c->gallery, target->gallery) && earlier_is_in_place(write, target, c))
 			return c;
 	}
@@ -194,7 +195,7 @@ int earlier_refusing(struct service_call *call, struct db_txn *txn,
  * duplicate check, unless it is undecided and that check does not apply.
  */
 static bool earlier_holds_id(const struct history *all, const struct gallery_faces *faces,
-			     bool is_source, int64_t after_ms)
+			     bool is_unsearched, int64_t after_ms)
 {
 	for (const struct history *h = all; h; h = h->next) {
 		const Biomatch__V1__Case *c = h->message;
@@ -202,7 +203,7 @@ static bool earlier_holds_id(const struct history *all, const struct gallery_fac
 		if (case_matter(c) == CASE_OF_GATE || (c->is_application && !c->write))
 			continue;
 		if (case_matter(c) == CASE_OF_DUPLICATE && !strcmp(c->gallery, faces->gallery) &&
-		    (c->decided_at || !(is_source || further_has_reference(faces))))
+		    (c->decided_at || !(is_unsearched || further_has_reference(faces))))
 			continue;
 		if (history_time_ms(c) > after_ms && history_holds(all, c))
 			return true;
@@ -233,9 +234,11 @@ int earlier_check_standing(struct service_call *call, struct db_txn *txn,
 {
 	const struct admission *write = call->admission;
 	const struct policy_purpose *rules = &target->rules;
+	const bool is_moved = write->kind == WRITE_KIND(MOVE) || write->kind == WRITE_KIND(MERGE);
 	int error = 0;
 
-	if (rules->has_standing && earlier_holds_id(target->history, &target->has, false, after_ms))
+	if (rules->has_standing &&
+	    earlier_holds_id(target->history, &target->has, is_moved, after_ms))
 		return BM_EEARLIER;
 	if (rules->has_standing || rules->refers_other_face)
 		error = standing_check(call, txn, target->gallery, write->subject, after_ms);

@@ -34,8 +34,8 @@ static int case_picture_prepare(struct service_call *call)
 }
 
 /* Reads the kept picture of the call's subject. The audit entry names the gallery that has it. */
-static int case_picture_kept(struct service_call *call, const char *gallery, struct bytes *picture,
-			     Google__Protobuf__Timestamp **taken)
+static int case_picture_kept(struct service_call *call, const char *gallery, const char *except,
+			     struct bytes *picture, Google__Protobuf__Timestamp **taken)
 {
 	int64_t captured_ms = 0;
 	int error = allow_operation(call, POLICY_CASES, gallery);
@@ -44,11 +44,23 @@ static int case_picture_kept(struct service_call *call, const char *gallery, str
 	if (!error && !case_picture_may_see_file(call->purpose))
 		error = BM_ENOIMAGE;
 	if (!error)
-		error = image_of_subject(call, gallery, picture, &captured_ms);
+		error = image_of_subject(call, gallery, except, picture, &captured_ms);
 	if (error)
 		return error == BM_ENOENCOUNTER ? BM_ENOIMAGE : error;
 	*taken = time_to_wire(call, captured_ms);
 	return *taken ? 0 : BM_ENOMEM;
+}
+
+/* Returns the encounter that has the new face, or "". It must not be compared with itself. */
+static const char *case_picture_in_question(const Biomatch__V1__Case *found, const char *subject)
+{
+	const Biomatch__V1__CaseWrite *write = found->write;
+
+	if (write && write->state == WRITE_STATE(APPLIED))
+		return strcmp(subject, found->subject_id) ? "" : write->encounter_id;
+	return write && write->is_stored_face && !strcmp(subject, pending_source(found) ?: "")
+		       ? write->encounter_id
+		       : "";
 }
 
 static int case_picture_on_file(struct service_call *call, const Biomatch__V1__Case *found,
@@ -64,7 +76,8 @@ static int case_picture_on_file(struct service_call *call, const Biomatch__V1__C
 	if (*found->moved_encounter_id && !is_subject)
 		call->request.encounter = found->moved_encounter_id;
 	return case_picture_kept(call, is_subject ? case_gallery_on_file(found) : found->gallery,
-				 picture, taken);
+				 case_picture_in_question(found, request->subject_id), picture,
+				 taken);
 }
 
 /* The picture is read where it is stored, so it is gone once its encounter is erased. */
@@ -72,10 +85,15 @@ static int case_picture_of_write(struct service_call *call, const Biomatch__V1__
 				 struct bytes *picture, Google__Protobuf__Timestamp **taken)
 {
 	const Biomatch__V1__CaseWrite *write = found->write;
+	const bool is_applied = write->state == WRITE_STATE(APPLIED);
 
-	call->request.subject = pending_source(found) ?: found->subject_id;
+	/* After a merge, nothing says which pictures were the source's. */
+	if (is_applied && write->kind == WRITE_KIND(MERGE))
+		return BM_ENOIMAGE;
+	call->request.subject = (is_applied ? NULL : pending_source(found)) ?: found->subject_id;
 	call->request.encounter = *write->encounter_id ? write->encounter_id : NULL;
-	return case_picture_kept(call, write->gallery, picture, taken);
+	return case_picture_kept(call, is_applied ? found->gallery : write->gallery, "", picture,
+				 taken);
 }
 
 static int case_picture_of_call(struct service_call *call, struct db_txn *txn,

@@ -77,11 +77,8 @@ static void case_hide_first_opinion(Biomatch__V1__Case *message)
 }
 
 /* A damaged referral still refers, so its subject's cases have to stay decidable. */
-static int case_show_referral(struct service_call *call, struct db_txn *txn,
-			      Biomatch__V1__Case *message)
+static int case_show_latest(struct referrals_walk walk, Biomatch__V1__Case *message)
 {
-	struct referrals_walk walk = referrals_of(call, txn, message->gallery, message->subject_id);
-
 	while (referrals_next(&walk)) {
 		Biomatch__V1__StandingReferral *found = referrals_read(&walk);
 
@@ -90,6 +87,15 @@ static int case_show_referral(struct service_call *call, struct db_txn *txn,
 			message->referral = found;
 	}
 	return walk.error;
+}
+
+static int case_show_referral(struct service_call *call, struct db_txn *txn,
+			      Biomatch__V1__Case *message)
+{
+	const char *gallery = message->gallery, *subject = message->subject_id;
+
+	return case_show_latest(referrals_of(call, txn, gallery, subject), message)
+		       ?: case_show_latest(referrals_barring(call, txn, gallery, subject), message);
 }
 
 int case_present(struct service_call *call, struct db_txn *txn, Biomatch__V1__Case *message)

@@ -199,6 +199,9 @@ static void ending_done_refusal(struct writer_job *job, int error)
 {
 	struct service_call *call = ending_call(job);
 
+	/* The refusal may have joined an earlier case since its text was made. */
+	if (!error && call->admission && call->outcome.change && *call->outcome.case_id)
+		call_failf(call, call->outcome.reason, NULL, "case %s", call->outcome.case_id);
 	call_end(call, error ? error : call->outcome.reason);
 }
 

@@ -16,7 +16,8 @@ static int image_prepare(struct service_call *call)
 
 /* Finds the encounter that the call names, or else the latest that has a picture. */
 static int image_find_encounter(struct service_call *call, struct gallery_snapshot *snapshot,
-				const struct gallery_info *gallery, int64_t *captured_ms)
+				const struct gallery_info *gallery, const char *except,
+				int64_t *captured_ms)
 {
 	const char *named = call->request.encounter;
 	const struct gallery_encounter *latest = NULL;
@@ -29,6 +30,8 @@ static int image_find_encounter(struct service_call *call, struct gallery_snapsh
 	for (size_t i = 0; i < subject.n; i++) {
 		const struct gallery_encounter *one = &subject.encounters[i];
 
+		if (!named && !strcmp(one->id, except))
+			continue;
 		if (named ? !strcmp(named, one->id)
 			  : one->has_image && (!latest || one->captured_ms >= latest->captured_ms))
 			latest = one;
@@ -42,8 +45,8 @@ static int image_find_encounter(struct service_call *call, struct gallery_snapsh
 	return 0;
 }
 
-int image_of_subject(struct service_call *call, const char *name, struct bytes *out,
-		     int64_t *captured_ms)
+int image_of_subject(struct service_call *call, const char *name, const char *except,
+		     struct bytes *out, int64_t *captured_ms)
 {
 	struct gallery_snapshot *snapshot;
 	struct gallery_info gallery;
@@ -53,7 +56,7 @@ int image_of_subject(struct service_call *call, const char *name, struct bytes *
 		return error;
 	error = find_gallery(call, snapshot, name, "gallery", &gallery);
 	if (!error)
-		error = image_find_encounter(call, snapshot, &gallery, captured_ms);
+		error = image_find_encounter(call, snapshot, &gallery, except, captured_ms);
 	if (!error)
 		error = gallery_image(snapshot, &gallery, call->request.subject,
 				      call->request.encounter, &call->arena, out);
@@ -68,7 +71,8 @@ static int get_image(struct service_call *call, struct outcome *outcome)
 		call_message(call, &biomatch__v1__get_image_response__descriptor);
 	struct bytes picture = {0};
 	int64_t unused;
-	int error = out ? image_of_subject(call, request->gallery, &picture, &unused) : BM_ENOMEM;
+	int error =
+		out ? image_of_subject(call, request->gallery, "", &picture, &unused) : BM_ENOMEM;
 
 	if (error)
 		return error;

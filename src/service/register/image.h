@@ -10,7 +10,8 @@
  * Reads the picture of the call's subject and encounter in the gallery of this name. Without an
  * encounter it takes the latest that has a picture.
  */
-int image_of_subject(struct service_call *call, const char *name, struct bytes *out,
+int image_of_subject(struct service_call *call, const char *name,
+		     const char *except /* an encounter, or "" */, struct bytes *out,
 		     int64_t *captured_ms) BM_MUST_CHECK;
 
 #endif

@@ -86,7 +86,12 @@ static int update_admit(struct service_call *call, struct db_txn *txn, struct up
 	if (!error && update->reference.embedding)
 		error = encounter_facts_add_owner(call, txn, owner, write->subject,
 						  write->encounter.id);
-	return error ? error : admission_apply(call, txn, update->reference.finding);
+	if (!error)
+		error = admission_apply(call, txn, update->reference.finding);
+	/* A referral must outlast the former picture, which its verdict may replace. */
+	if (owner && admission_refers(error))
+		*owner->tag = '\0';
+	return error;
 }
 
 static int update_answer(struct service_call *call, const struct update *update, int finding,
