@@ -69,6 +69,10 @@ int endpoint_check(const struct endpoint_service *service, char message[256]) BM
 void endpoint_set(ProtobufCMessage *request, const char *name, const char *text);
 /* The name of a biomatch.v1.Reason, as in "NO_FACE". */
 const char *endpoint_reason(int reason);
+/* Returns why an EnrolResponse has stored nothing, as a biomatch.v1.Reason; 0 if it has. */
+int endpoint_enrol_reason(const ProtobufCMessage *reply);
+/* Returns the text of a reason that is about the person and not the picture; otherwise NULL. */
+const char *endpoint_objection(int reason);
 
 /* What others send. */
 

@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "biomatch/v1/common.pb-c.h"
+#include "biomatch/v1/enrolment_service.pb-c.h"
 #include "endpoint.h"
 
 void endpoint_set(ProtobufCMessage *request, const char *name, const char *text)
@@ -22,4 +22,25 @@ const char *endpoint_reason(int reason)
 		protobuf_c_enum_descriptor_get_value(&biomatch__v1__reason__descriptor, reason);
 
 	return value ? value->name + strlen("REASON_") : "UNKNOWN";
+}
+
+int endpoint_enrol_reason(const ProtobufCMessage *reply)
+{
+	const Biomatch__V1__EnrolResponse *made = (const void *)reply;
+
+	return made->outcome == BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_DUPLICATE
+		       ? BIOMATCH__V1__REASON__REASON_DUPLICATE
+		       : (int)made->reason;
+}
+
+const char *endpoint_objection(int reason)
+{
+	static const int objections[] = {BM_EDUPLICATE, BM_EFACESDIFFER, BM_EEARLIER,
+					 BM_ENEWER,     BM_EATTEMPTS,    BM_ENODOCUMENT};
+
+	for (size_t i = 0; i < sizeof(objections) / sizeof(objections[0]); i++) {
+		if (!strcmp(endpoint_reason(reason), bm_error_reason(objections[i])))
+			return bm_error_text(objections[i]);
+	}
+	return NULL;
 }

@@ -2,16 +2,18 @@
 # Needs: activemq, modules
 """MOSIP's ABIS interface as its registration processor sees it: the real gateway between a real broker and the real daemon."""
 import json
+import re
 import signal
 import unittest
 
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
 
+from casework import DESK, DIFFERENT, FAY, GWEN, SAME, Officer
 from harness import WAIT, needs, own_port, wait_for
-from messages import admin
+from messages import admin, enrolment
 from mosip import FROM, TO, Artemis, Mosip, Processor, bir, cbeff, face, person, seal
-from served import ADMIN, png
+from served import ADMIN, ENROLMENT, png
 from softhsm import Token
 
 GOOD = {"returnValue": "1"}
@@ -161,6 +163,31 @@ class MosipTest(Mosip):
             self.assertEqual(self.ask("ping"), GOOD)
         dead = Processor(self, TO, "/queue/ActiveMQ.DLQ")
         self.assertEqual([len(dead.answers.get(timeout=WAIT)["text"]) for _ in range(2)], [3 << 20] * 2)
+
+
+class AdmissionTest(Mosip):
+    policy = Mosip.policy.replace(
+        "  - name: mosip\n", "  - name: mosip\n    faces_differ: refer\n    cases: {open: [duplicate, faces_differ], keep: 1h}\n") + DESK + """galleries:
+  people: {standing: cards, faces_differ: refer, duplicate_check: new_subjects}
+  others: {standing: cards}
+"""
+
+    def refer(self, reference, data, reason, finding):
+        self.assertEqual(self.insert(reference, data, requestId=reason), failed(2))
+        case = re.search(r'"reason":"%s".*"case":"(.+?)"' % reason, self.mosip_log()).group(1)
+        Officer(self.office, "Chan", 1).settle(case, finding)
+
+    def test_a_referred_insertion_is_neither_poor_nor_there(self):
+        self.assertEqual(self.insert("fay", FAY), GOOD)
+        self.refer("twin", FAY, "DUPLICATE", DIFFERENT)
+        self.assertEqual([self.insert("twin", FAY, requestId=name) for name in ("DUPLICATE", "new")], [GOOD, failed(10)])
+        self.office.call(ADMIN + "CreateGallery", admin.CreateGalleryRequest(purpose="office", request_id="o", name="others"), admin.CreateGalleryResponse)
+        self.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
+            purpose="gate", request_id="a", gallery="others", subject_id="ada", reference={"image": {"data": self.ada[0]}}), enrolment.EnrolResponse)
+        self.refer("ada", GWEN, "FACES_DIFFER", DIFFERENT)
+        self.assertEqual([self.insert("ada", GWEN, requestId=name) for name in ("FACES_DIFFER", "newer")], [failed(2)] * 2)
+        self.refer("ada", self.ada[1], "EARLIER_FINDING", SAME)
+        self.assertEqual(self.ask("referenceCount"), {**GOOD, "count": "3"})
 
 
 class FaultTest(Mosip):

@@ -101,6 +101,7 @@ class Receiver:
                 body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
                 self.send_response(receiver.statuses.pop(0) if receiver.statuses else 204)
                 self.end_headers()
+                receiver.headers = self.headers
                 receiver.calls.append((address.path, dict(urllib.parse.parse_qsl(address.query)),
                                        self.headers["Content-Type"], self.headers["Biomatch-Reason"], body))
 

@@ -197,6 +197,14 @@ static enum failure work_fetch(struct worker *worker, const struct job *job, str
 	return FAILURE_NONE;
 }
 
+/* MOSIP's answers have no place for the reason or the case, so the log has them. */
+static enum failure work_refuse(const struct job *job, int reason, const char *case_id)
+{
+	log_notice("mosip_refused", "reason=%s operation=%s case=%s", endpoint_reason(reason),
+		   job_kind_name(job->kind), *case_id ? case_id : "none");
+	return endpoint_objection(reason) ? FAILURE_ABORTED : FAILURE_QUALITY;
+}
+
 static enum failure work_insert(struct worker *worker, struct job *job)
 {
 	Biomatch__V1__Encounter encounter = BIOMATCH__V1__ENCOUNTER__INIT;
@@ -220,12 +228,12 @@ static enum failure work_insert(struct worker *worker, struct job *job)
 		log_warning("mosip_faces_differ", "operation=%s", job_kind_name(job->kind));
 	if (failure || made->outcome == BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED)
 		return failure;
-	log_notice("mosip_refused", "reason=%s", endpoint_reason(made->reason));
-	/* Another insertion has made the reference meanwhile. */
-	return made->reason == BIOMATCH__V1__REASON__REASON_FACES_DIFFER ||
-			       made->reason == BIOMATCH__V1__REASON__REASON_NEWER_CAPTURE
-		       ? FAILURE_EXISTS
-		       : FAILURE_QUALITY;
+	failure = work_refuse(job, endpoint_enrol_reason(&made->base), made->case_id);
+	if (failure == FAILURE_QUALITY)
+		return failure;
+	/* Another insertion or a verdict may have made the reference meanwhile. */
+	failure = work_find_encounter(worker, job, &done);
+	return failure || done ? failure : FAILURE_ABORTED;
 }
 
 /* Identify. */
@@ -336,7 +344,7 @@ static enum failure work_identify_face(struct worker *worker, struct job *job,
 	document_release(&face.face);
 	/* An empty list would say that nobody was found. */
 	if (!failure && found->decision == BIOMATCH__V1__DECISION__DECISION_REFER)
-		failure = FAILURE_QUALITY;
+		failure = work_refuse(job, found->reason, "");
 	if (!failure)
 		failure = work_check_rate(job, found->basis);
 	return failure ? failure

@@ -78,6 +78,8 @@ struct ask {
 	const char *referred; /* why a verification decides nothing, or a warning; or NULL */
 	const char *reason;   /* of a refusal, stable */
 	const char *message;  /* of a refusal, for people */
+	const char *case_id;  /* in which officers decide; NULL or "" for none */
+	bool is_waiting;      /* the refused write waits for the verdict in that case */
 	unsigned retry_after; /* seconds */
 };
 

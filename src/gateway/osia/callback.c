@@ -85,10 +85,20 @@ static bool transfer_add_header(struct transfer *transfer, const char *name, con
 	return longer;
 }
 
+static bool transfer_add_reason(struct transfer *transfer)
+{
+	const char *reason = transfer_text(transfer, "reason");
+	const char *case_id = transfer_text(transfer, "case") ?: "";
+
+	return (!reason || transfer_add_header(transfer, "Biomatch-Reason: ", reason)) &&
+	       (!*case_id || transfer_add_header(transfer, "Biomatch-Case: ", case_id)) &&
+	       (!json_is_true(json_object_get(transfer->task, "is_waiting")) ||
+		transfer_add_header(transfer, "Biomatch-Write: ", "WAITING"));
+}
+
 static bool transfer_prepare(struct transfer *transfer)
 {
 	bool is_error = json_is_true(json_object_get(transfer->task, "is_error"));
-	const char *reason = transfer_text(transfer, "reason");
 
 	transfer->address = curl_url();
 	transfer->body = json_dumps(json_object_get(transfer->task, "result"),
@@ -102,8 +112,7 @@ static bool transfer_prepare(struct transfer *transfer)
 	       transfer_add_header(transfer, "Content-Type: ",
 				   is_error ? "application/error+json" : "application/json") &&
 	       /* A callback must not have to ask for the body. */
-	       transfer_add_header(transfer, "Expect:", "") &&
-	       (!reason || transfer_add_header(transfer, "Biomatch-Reason: ", reason));
+	       transfer_add_header(transfer, "Expect:", "") && transfer_add_reason(transfer);
 }
 
 static CURL *transfer_handle(const struct callbacks *callbacks, struct transfer *transfer)

@@ -113,12 +113,12 @@ int encounter_read_all(struct ask *ask)
 
 int encounter_delete(struct ask *ask)
 {
-	return rpc_each(ask, &encounter_erase);
+	return rpc_each(ask, &encounter_erase, 0);
 }
 
 int encounter_delete_all(struct ask *ask)
 {
-	return rpc_each(ask, &encounter_erase_all);
+	return rpc_each(ask, &encounter_erase_all, 0);
 }
 
 int encounter_update_status(struct ask *ask)
@@ -135,8 +135,8 @@ int encounter_update_status(struct ask *ask)
 		request.status =
 			is_active ? BIOMATCH__V1__ENCOUNTER_STATUS__ENCOUNTER_STATUS_ACTIVE
 				  : BIOMATCH__V1__ENCOUNTER_STATUS__ENCOUNTER_STATUS_INACTIVE;
-		status = rpc_ask(ask, &encounter_set_status, ask->options->galleries[i],
-				 &request.base, NULL);
+		status = rpc_write(ask, &encounter_set_status, ask->options->galleries[i],
+				   &request.base, NULL);
 		if (status && status != 404)
 			return status;
 		done |= !status;
@@ -147,15 +147,17 @@ int encounter_update_status(struct ask *ask)
 /*
  * Each gallery merges or moves by itself: a conflict in one must be found before any is changed. Of
  * those that an interrupted request has changed already, none has the encounters on both sides.
+ * Galleries that have the target come first, because they can refuse the face.
  */
-static int encounter_check_conflict(struct ask *ask)
+static int encounter_transfer(struct ask *ask, const struct endpoint_method *method)
 {
 	const char *only = ask->values.encounter_id;
 	struct person source, target;
+	unsigned first = 0;
 	int status;
 
 	if (ask->options->n_galleries == 1)
-		return 0;
+		return rpc_each(ask, method, 0);
 	status = person_read(ask, ask->values.person_id, &source);
 	if (!status)
 		status = person_read(ask, ask->values.target_id, &target);
@@ -168,21 +170,19 @@ static int encounter_check_conflict(struct ask *ask)
 			status = ask_refuse(ask, 409, bm_error_reason(BM_EEXISTS),
 					    "both persons have an encounter of this id");
 	}
-	return status;
+	for (size_t i = 0; !status && i < target.n; i++)
+		first |= target.encounters[i].galleries;
+	return status ? status : rpc_each(ask, method, first);
 }
 
 int encounter_merge(struct ask *ask)
 {
-	int status = encounter_check_conflict(ask);
-
-	return status ? status : rpc_each(ask, &encounter_merge_all);
+	return encounter_transfer(ask, &encounter_merge_all);
 }
 
 int encounter_move(struct ask *ask)
 {
-	int status = encounter_check_conflict(ask);
-
-	return status ? status : rpc_each(ask, &encounter_move_one);
+	return encounter_transfer(ask, &encounter_move_one);
 }
 
 int encounter_template(struct ask *ask)

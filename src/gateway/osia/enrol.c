@@ -12,6 +12,8 @@ static const struct endpoint_method enrol_again =
 	ENDPOINT_METHOD("EnrolmentService", "UpdateEncounter", update_encounter);
 static const struct endpoint_method enrol_place =
 	ENDPOINT_METHOD("EnrolmentService", "UpdateEncounterGalleries", update_encounter_galleries);
+static const struct endpoint_method enrol_undo =
+	ENDPOINT_METHOD("EnrolmentService", "DeleteEncounter", delete_encounter);
 
 /* An OSIA Encounter, read. */
 struct enrol_wish {
@@ -21,17 +23,6 @@ struct enrol_wish {
 	size_t n;
 	unsigned bits; /* of options->galleries */
 };
-
-static int enrol_refuse_picture(struct ask *ask, Biomatch__V1__Reason reason)
-{
-	const char *message = "the picture cannot be used as a reference";
-
-	if (reason == BIOMATCH__V1__REASON__REASON_FACES_DIFFER)
-		message = bm_error_text(BM_EFACESDIFFER);
-	else if (reason == BIOMATCH__V1__REASON__REASON_NEWER_CAPTURE)
-		message = bm_error_text(BM_ENEWER);
-	return ask_refuse(ask, 400, endpoint_reason(reason), message);
-}
 
 /* The gallery's place among those of the gateway, or -1. */
 static int enrol_find_gallery(const struct ask *ask, const char *name)
@@ -136,7 +127,7 @@ static int enrol_set_galleries(struct ask *ask, const struct enrol_wish *wish, c
 	request.encounter_id = (char *)encounter_id;
 	request.galleries = wish->galleries;
 	request.n_galleries = wish->n;
-	return rpc_ask(ask, &enrol_place, from, &request.base, NULL);
+	return rpc_write(ask, &enrol_place, from, &request.base, NULL);
 }
 
 /* The same person each time that the transaction is repeated, as a UUID of version 8. */
@@ -173,6 +164,39 @@ static int enrol_check_id(struct ask *ask, const struct enrol_wish *wish)
 			  "the person has an encounter of this id");
 }
 
+/* Returns whether a gallery has refused the person, and no verdict is to come. */
+static bool enrol_is_refused(const struct ask *ask)
+{
+	static const int refusals[] = {BM_EDUPLICATE, BM_EFACESDIFFER, BM_EEARLIER, BM_EIDPATTERN};
+
+	for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++) {
+		if (!strcmp(ask->reason, bm_error_reason(refusals[i])))
+			return !ask->is_waiting;
+	}
+	return false;
+}
+
+/*
+ * Copies a new encounter to its further galleries, and erases it if one refuses it. It stays if it
+ * has replaced the person's former picture, or if officers have allowed it: their case would be
+ * erased with the person.
+ */
+static int enrol_spread(struct ask *ask, const struct enrol_wish *wish,
+			const Biomatch__V1__EnrolResponse *made)
+{
+	Biomatch__V1__DeleteEncounterRequest request = BIOMATCH__V1__DELETE_ENCOUNTER_REQUEST__INIT;
+	const int status = enrol_set_galleries(ask, wish, wish->galleries[0], made->encounter_id);
+	const char *reason = ask->reason, *message = ask->message, *case_id = ask->case_id;
+
+	if (!status || !enrol_is_refused(ask) || made->superseded || *made->case_id)
+		return status;
+	request.encounter_id = made->encounter_id;
+	if (rpc_ask(ask, &enrol_undo, wish->galleries[0], &request.base, NULL) == 500)
+		return 500;
+	ask->case_id = case_id;
+	return ask_refuse(ask, status, reason, message);
+}
+
 int encounter_create(struct ask *ask)
 {
 	Biomatch__V1__EnrolRequest request = BIOMATCH__V1__ENROL_REQUEST__INIT;
@@ -190,13 +214,11 @@ int encounter_create(struct ask *ask)
 		return status;
 	request.encounter = &wish.facts;
 	request.reference = wish.probe;
-	status = rpc_ask(ask, &enrol_new, wish.galleries[0], &request.base, &made);
+	status = rpc_write(ask, &enrol_new, wish.galleries[0], &request.base, &made);
 	if (status)
 		return status;
-	if (made->outcome != BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED)
-		return enrol_refuse_picture(ask, made->reason);
 	if (wish.n > 1)
-		status = enrol_set_galleries(ask, &wish, wish.galleries[0], made->encounter_id);
+		status = enrol_spread(ask, &wish, made);
 	return status ? status : enrol_answer(ask, made->encounter_id);
 }
 
@@ -204,15 +226,10 @@ static int enrol_update_one(struct ask *ask, const struct enrol_wish *wish, cons
 {
 	Biomatch__V1__UpdateEncounterRequest request = BIOMATCH__V1__UPDATE_ENCOUNTER_REQUEST__INIT;
 	Biomatch__V1__Encounter facts = wish->facts;
-	Biomatch__V1__UpdateEncounterResponse *made;
-	int status;
 
 	request.encounter = &facts;
 	request.reference = wish->probe;
-	status = rpc_ask(ask, &enrol_again, gallery, &request.base, &made);
-	if (!status && made->reason)
-		return enrol_refuse_picture(ask, made->reason);
-	return status;
+	return rpc_write(ask, &enrol_again, gallery, &request.base, NULL);
 }
 
 /* Updates it where it is to stay, or in one gallery that it leaves, and then moves it. */

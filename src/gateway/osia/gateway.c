@@ -62,6 +62,8 @@ static void gateway_reply(struct ask *ask, int status)
 {
 	struct http_reply reply = {.status = status,
 				   .reason = gateway_reason(ask, status),
+				   .case_id = ask->case_id,
+				   .is_waiting = ask->is_waiting,
 				   .retry_after = status >= 400 ? ask->retry_after : 0};
 	json_t *error = status == 400 || status == 500 ? gateway_error(ask, status) : NULL;
 	json_t *body = status >= 400 ? error : ask->result;
@@ -87,13 +89,15 @@ static void gateway_call_back(struct ask *ask, int status)
 	json_t *body = is_error      ? gateway_error(ask, status)
 		       : ask->result ? json_incref(ask->result)
 				     : json_string("OK");
-	int error =
-		tasks_finish(ask->tasks, ask->task_id, is_error, gateway_reason(ask, status), body);
+	json_t *answer = json_pack("{s:b, s:s*, s:s*, s:b, s:o}", "is_error", is_error, "reason",
+				   gateway_reason(ask, status), "case", ask->case_id, "is_waiting",
+				   ask->is_waiting, "result", body);
+	int error = answer ? tasks_finish(ask->tasks, ask->task_id, answer) : BM_ENOMEM;
 
 	if (error)
 		log_error("osia_task_not_kept", "task=%.8s reason=%s", ask->task_id,
 			  bm_error_reason(error));
-	json_decref(body);
+	json_decref(answer);
 }
 
 static void gateway_answer(struct ask *ask, int status)

@@ -40,7 +40,7 @@ struct exchange {
 	struct http_server *server;
 	struct evhttp_request *event;
 	struct http_reply reply;
-	char reason[64];
+	char reason[64], case_id[64];
 	struct exchange *next;
 };
 
@@ -380,7 +380,7 @@ static void http_add_origin(struct evkeyvalq *headers, const struct exchange *ex
 		evhttp_add_header(headers, "Access-Control-Max-Age", "3600");
 	} else {
 		evhttp_add_header(headers, "Access-Control-Expose-Headers",
-				  "Biomatch-Reason, Retry-After");
+				  "Biomatch-Reason, Retry-After, Biomatch-Case, Biomatch-Write");
 	}
 }
 
@@ -396,6 +396,10 @@ static void http_add_headers(struct evkeyvalq *headers, const struct exchange *e
 		evhttp_add_header(headers, "Content-Type", reply->type);
 	if (*exchange->reason)
 		evhttp_add_header(headers, "Biomatch-Reason", exchange->reason);
+	if (*exchange->case_id)
+		evhttp_add_header(headers, "Biomatch-Case", exchange->case_id);
+	if (reply->is_waiting)
+		evhttp_add_header(headers, "Biomatch-Write", "WAITING");
 	if (reply->status == 401)
 		evhttp_add_header(headers, "WWW-Authenticate", "Bearer");
 	if (reply->retry_after) {
@@ -473,6 +477,7 @@ void http_answer(struct http_request *request, const struct http_reply *reply)
 	exchange->reply = *reply;
 	snprintf(exchange->reason, sizeof(exchange->reason), "%s",
 		 reply->reason ? reply->reason : "");
+	snprintf(exchange->case_id, sizeof(exchange->case_id), "%s", reply->case_id ?: "");
 	pthread_mutex_lock(&server->lock);
 	exchange->next = server->answered;
 	server->answered = exchange;

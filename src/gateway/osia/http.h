@@ -33,6 +33,8 @@ struct http_reply {
 	int status;
 	const char *type;     /* Content-Type; NULL without a body */
 	const char *reason;   /* the header Biomatch-Reason; NULL for none */
+	const char *case_id;  /* the header Biomatch-Case; NULL for none */
+	bool is_waiting;      /* adds the header Biomatch-Write */
 	unsigned retry_after; /* seconds; 0 for no such header */
 	void *body;           /* from malloc; freed here */
 	size_t len;

@@ -5,6 +5,10 @@
 
 #include "base/bytes.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
+#include "referred.h"
+
+/* One write passes no more cases than this. */
+#define RPC_MAX_CASES 8
 
 /* Each part with its NUL, so that no two lists of parts are the same bytes. */
 void rpc_derive_id(const struct ask *ask, const char *what, const char *gallery, char out[65])
@@ -62,15 +66,16 @@ static bool rpc_faces_differ(const ProtobufCMessage *reply)
 	       *(const protobuf_c_boolean *)(const void *)((const char *)reply + field->offset);
 }
 
-int rpc_ask(struct ask *ask, const struct endpoint_method *method, const char *gallery,
-	    ProtobufCMessage *request, void *reply)
+/* step distinguishes the request ids of one transaction in one gallery. */
+static int rpc_send(struct ask *ask, const struct endpoint_method *method, const char *gallery,
+		    const char *step, ProtobufCMessage *request, void *reply)
 {
 	struct biomatch_status status;
 	ProtobufCMessage *message;
 	char id[65];
 	int error;
 
-	rpc_derive_id(ask, method->path, gallery, id);
+	rpc_derive_id(ask, step, gallery, id);
 	endpoint_set(request, "purpose", ask->options->service.purpose);
 	endpoint_set(request, "request_id", id);
 	endpoint_set(request, "gallery", gallery);
@@ -84,6 +89,7 @@ int rpc_ask(struct ask *ask, const struct endpoint_method *method, const char *g
 		return ask_refuse(ask, 500, bm_error_reason(error), bm_error_text(error));
 	}
 	if (status.code != GRPC_OK) {
+		ask->case_id = referred_case_of(&status);
 		ask->retry_after = (status.retry_ms + 999) / 1000;
 		return ask_refuse(ask,
 				  rpc_names_nobody(request, &status) ? 404 : rpc_status(&status),
@@ -93,7 +99,39 @@ int rpc_ask(struct ask *ask, const struct endpoint_method *method, const char *g
 		ask->referred = bm_error_reason(BM_EFACESDIFFER);
 	if (reply)
 		*(ProtobufCMessage **)reply = message;
-	return 0;
+	return referred_check(ask, message);
+}
+
+int rpc_ask(struct ask *ask, const struct endpoint_method *method, const char *gallery,
+	    ProtobufCMessage *request, void *reply)
+{
+	return rpc_send(ask, method, gallery, method->path, request, reply);
+}
+
+/*
+ * The service remembers a referral under its request id, whatever the verdict. So once a verdict
+ * has allowed the write, the request is sent under an id that is derived from the case.
+ */
+int rpc_write(struct ask *ask, const struct endpoint_method *method, const char *gallery,
+	      ProtobufCMessage *request, void *reply)
+{
+	ProtobufCMessage *copy = ask_alloc(ask, method->request->sizeof_message);
+	const char *step = method->path;
+	bool is_allowed = true;
+	int status = 0;
+
+	if (!copy)
+		return ask_no_memory(ask);
+	for (unsigned i = 0; is_allowed && i < RPC_MAX_CASES; i++) {
+		memcpy(copy, request, method->request->sizeof_message);
+		ask->case_id = "";
+		status = rpc_send(ask, method, gallery, step, copy, reply);
+		if (!*ask->case_id)
+			break;
+		step = ask->case_id;
+		status = referred_ask(ask, &is_allowed) ?: status;
+	}
+	return status;
 }
 
 int rpc_ask_plain(struct ask *ask, const struct endpoint_method *method, const char *gallery)
@@ -103,16 +141,18 @@ int rpc_ask_plain(struct ask *ask, const struct endpoint_method *method, const c
 	if (!request)
 		return ask_no_memory(ask);
 	protobuf_c_message_init(method->request, request);
-	return rpc_ask(ask, method, gallery, request, NULL);
+	return rpc_write(ask, method, gallery, request, NULL);
 }
 
-int rpc_each(struct ask *ask, const struct endpoint_method *method)
+int rpc_each(struct ask *ask, const struct endpoint_method *method, unsigned first)
 {
 	bool done = false;
 
-	for (unsigned i = 0; i < ask->options->n_galleries; i++) {
+	for (unsigned left = (1u << ask->options->n_galleries) - 1; left;) {
+		const int i = __builtin_ctz((left & first) ?: left);
 		int status = rpc_ask_plain(ask, method, ask->options->galleries[i]);
 
+		left &= ~(1u << i);
 		if (status && status != 404)
 			return status;
 		done |= !status;

@@ -20,11 +20,15 @@
  */
 int rpc_ask(struct ask *ask, const struct endpoint_method *method, const char *gallery,
 	    ProtobufCMessage *request, void *reply);
+/* The same for a write of a face. If it stores nothing, the request is refused with its case. */
+int rpc_write(struct ask *ask, const struct endpoint_method *method, const char *gallery,
+	      ProtobufCMessage *request, void *reply);
 /* The same for a message that has no other fields. */
 int rpc_ask_plain(struct ask *ask, const struct endpoint_method *method, const char *gallery);
 
-/* Does it in every gallery that has the subject or encounter. 404 where none has. */
-int rpc_each(struct ask *ask, const struct endpoint_method *method);
+/* Does it in every gallery that has the subject or encounter. 404 where none has. The galleries
+ * whose bits are in first come before the others. */
+int rpc_each(struct ask *ask, const struct endpoint_method *method, unsigned first);
 
 /* An id of the transaction's own, the same each time: 64 hexadecimal digits. */
 void rpc_derive_id(const struct ask *ask, const char *what, const char *gallery, char out[65]);

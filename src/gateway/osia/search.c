@@ -169,7 +169,8 @@ int search_identify(struct ask *ask)
 	/* An empty list would say that nobody was found. */
 	if (found->decision == BIOMATCH__V1__DECISION__DECISION_REFER)
 		return ask_refuse(ask, 400, endpoint_reason(found->reason),
-				  "the picture cannot be searched with");
+				  endpoint_objection(found->reason)
+					  ?: "the picture cannot be searched with");
 	return search_answer(ask, found->candidates, found->n_candidates);
 }
 
@@ -248,6 +249,7 @@ int search_verify(struct ask *ask)
 	if (!found || found->reason == BIOMATCH__V1__REASON__REASON_NO_REFERENCE)
 		return ask_refuse(ask, 404, bm_error_reason(BM_ENOREFERENCE),
 				  bm_error_text(BM_ENOREFERENCE));
+	ask->case_id = found->case_id;
 	if (found->band)
 		score = json_pack("[{s:f, s:s, s:s}]", "score",
 				  search_score(found->raw, found->band), "encounterId",
@@ -268,6 +270,7 @@ int search_compare(struct ask *ask)
 		status = rpc_ask(ask, &search_two, "", &request.base, &found);
 	if (status)
 		return status;
+	ask->case_id = found->case_id;
 	if (found->band)
 		score = json_pack("[{s:f, s:s}]", "score", search_score(found->raw, found->band),
 				  "biometricType", "FACE");

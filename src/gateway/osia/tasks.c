@@ -146,10 +146,10 @@ static void tasks_unlink(struct tasks *tasks, struct task *task)
 	free(task);
 }
 
-/* A result for the callback, beside what the record has of its request. */
-static int tasks_set_result(json_t *record, bool is_error, const char *reason, json_t *result)
+/* An error for the callback, beside what the record has of its request. */
+static int tasks_set_error(json_t *record, const char *reason, json_t *result)
 {
-	return json_object_update_new(record, json_pack("{s:b, s:s*, s:o}", "is_error", is_error,
+	return json_object_update_new(record, json_pack("{s:b, s:s*, s:o}", "is_error", true,
 							"reason", reason, "result", result))
 		       ? BM_ENOMEM
 		       : 0;
@@ -161,7 +161,7 @@ static int tasks_interrupt(struct tasks *tasks, struct task *task, json_t *recor
 	json_t *result = json_pack("{s:i, s:s}", "code", 500, "message",
 				   "the gateway was restarted before the request was done; repeat "
 				   "it with the same transactionId");
-	int error = tasks_set_result(record, true, "INTERRUPTED", result);
+	int error = tasks_set_error(record, "INTERRUPTED", result);
 
 	task->state = TASK_RESPONSE_SCHEDULED;
 	return error ? error : tasks_write(tasks, task, record);
@@ -288,8 +288,7 @@ int tasks_add(struct tasks *tasks, const char *callback, const char *transaction
 	return error;
 }
 
-int tasks_finish(struct tasks *tasks, const char *id, bool is_error, const char *reason,
-		 const json_t *result)
+int tasks_finish(struct tasks *tasks, const char *id, json_t *answer)
 {
 	struct task *task;
 	json_t *record;
@@ -299,7 +298,7 @@ int tasks_finish(struct tasks *tasks, const char *id, bool is_error, const char 
 	task = tasks_find(tasks, id);
 	record = task ? tasks_read(tasks, task) : NULL;
 	if (record)
-		error = tasks_set_result(record, is_error, reason, json_deep_copy(result));
+		error = json_object_update(record, answer) ? BM_ENOMEM : 0;
 	if (!error) {
 		task->state = TASK_RESPONSE_SCHEDULED;
 		error = tasks_write(tasks, task, record);

@@ -48,9 +48,8 @@ void tasks_close(struct tasks *tasks);
 /* A new task that is pending. Returns once it is on disk. */
 int tasks_add(struct tasks *tasks, const char *callback, const char *transaction_id,
 	      char id[TASK_ID_LEN + 1]) BM_MUST_CHECK;
-/* Its result, which the callback gets as it is: the JSON, and the reason or NULL. */
-int tasks_finish(struct tasks *tasks, const char *id, bool is_error, const char *reason,
-		 const json_t *result) BM_MUST_CHECK;
+/* Stores its answer: an object with is_error, is_waiting and result, and maybe reason and case. */
+int tasks_finish(struct tasks *tasks, const char *id, json_t *answer) BM_MUST_CHECK;
 
 /* TASK_STATES where there is no such task. */
 enum task_state tasks_state(struct tasks *tasks, const char *id);
@@ -61,8 +60,8 @@ bool tasks_redeliver(struct tasks *tasks, const char *id);
 void tasks_count(struct tasks *tasks, unsigned counts[TASK_STATES]);
 
 /*
- * The next result that is due, or NULL: an object with id, callback, transaction, is_error, reason
- * and result. It is the caller's, who then says what came of it.
+ * The next result that is due, or NULL: an object with id, callback, transaction and the members
+ * of its answer. It is the caller's, who then says what came of it.
  */
 json_t *tasks_take(struct tasks *tasks);
 void tasks_delivered(struct tasks *tasks, const char *id, bool accepted);

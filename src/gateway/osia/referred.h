@@ -1,0 +1,23 @@
+/*
+ * Writes that the service has referred to officers. The write waits in its case, and the gateway
+ * keeps no record of it. A repeated request learns the outcome from the service.
+ *
+ * Thread: that of the request.
+ * Errors: an HTTP status, as in ask.h.
+ */
+#ifndef GATEWAY_OSIA_REFERRED_H
+#define GATEWAY_OSIA_REFERRED_H
+
+#include "ask.h"
+
+/* Returns the case that the text of an error names, or "". */
+const char *referred_case_of(const struct biomatch_status *status);
+/* Refuses the request if the reply is one of Enrol or UpdateEncounter that has stored nothing. */
+int referred_check(struct ask *ask, const ProtobufCMessage *reply);
+/*
+ * Asks whether the write waits in the answer's case, or has been allowed. Neither holds if the case
+ * is erased or another endpoint's.
+ */
+int referred_ask(struct ask *ask, bool *is_allowed);
+
+#endif
