@@ -102,7 +102,7 @@ async function gate() {
   await want('verify', 'gwen', 'gwen', 'pier');
   await everybody((page) => page.click('#tab-referrals'));
   await everybody((page) => says(page, 'cases', 'Finding of Chan: Different people.'));
-  assert.deepEqual(await everybody((page) => page.locator('#cases button').count()), [0, 0, 1]);
+  assert.deepEqual(await everybody((page) => page.locator('#cases .do button').count()), [0, 0, 1]);
   await fits(ho, 'referrals');
   await click(ho, 'Lift');
   await click(ho, 'Lift the referral', 'dialog');
@@ -158,12 +158,12 @@ async function duplicates() {
 
 // Both officers clear a duplicate, who is then enrolled. The senior reverses that.
 async function review() {
-  const apply = () => want('enrol', 'gwyn', 'gwen', 'JPEG', 'people', true), id = await apply();
+  const id = await want('enrol', 'gwyn', 'gwen', 'JPEG', 'people', true);
   for (const page of [chan, wong]) {
     await next(page, 2);
     await decide(page, 'd', 'Recorded');
   }
-  assert.equal(await apply(), '');
+  await says(wong, 'done', 'The picture is enrolled.');
   await ho.click('#tab-history');
   await hasRows(ho, 3);
   await fits(ho, 'history');
@@ -225,9 +225,8 @@ async function mergeAndMove(yip) {
   await says(yip, 'notice', 'The faces differ');
   await next(chan, 2);
   assert.match(await text(chan, '#pictures'), /On file: fay[^]*On file: gwen/);
-  await decide(chan, 's', 'same person');
-  await act(yip, 'Move', 'gwen');
-  await click(yip, 'Move', 'dialog');
+  await decide(chan, 's', 'The encounter is moved.');
+  await find(yip, 'gwen');
   await says(yip, 'records', 'gwen in people');
   await says(yip, 'records', 'Encounters (2)');
   await act(yip, 'Erase');

@@ -10,12 +10,13 @@ import signal
 import subprocess
 import unittest
 
+import grpc
 from PIL import Image
 from google.protobuf.json_format import MessageToDict
 
 import provider
 from applications import KIOSK, MORPHS, blend
-from casework import FAY, GWEN, NOBODY, SERVICE, Cases, opening
+from casework import FAY, GWEN, NOBODY, SAME, SERVICE, Cases, Officer, awaited, opening
 from harness import BUILD, ROOT, WAIT, needs, own_port, run
 from messages import admin, audit, cases, enrolment, matching, officers
 from served import ADMIN, ENROLMENT, MATCHING, PEOPLE, POLICY, Client, picture, read
@@ -107,7 +108,7 @@ class PageTest(OfficersTest):
 
     def erase(self):
         self.decided, *self.gwens = [self.get(case).found for case in (self.twin, *self.gwens)]
-        for subject in ("gil", "gwen"):
+        for subject in ("gil", "gwen", "twin"):
             self.lane.call(ENROLMENT + "DeleteSubject", enrolment.DeleteSubjectRequest(
                 purpose="gate", request_id="d" + subject, gallery="people", subject_id=subject), enrolment.DeleteSubjectResponse)
 
@@ -157,7 +158,7 @@ class PageTest(OfficersTest):
         self.assertEqual(found["typed"]["asked"], "Same person?")
         self.assertEqual(found["list"]["faces"], 0, "no row shows the face of somebody whom it does not name")
         self.assertTrue(all(scale > 1.2 for scale in found["zoomed"]["scales"]) and len(found["zoomed"]["scales"]) == 2)
-        self.assertEqual((found["decided"]["done"], found["decided"]["pictures"]), ("Recorded: different people.", 0))
+        self.assertEqual((found["decided"]["done"], found["decided"]["pictures"]), ("Recorded: different people. The picture is enrolled.", 0))
         self.assertEqual(found["came back"]["done"], "Recorded: same person.")
         self.assertEqual(found["erased"]["notice"], "This case has been erased. Your decision was not stored.")
         self.assertIn("Some cases need at least 2.", found["ranks"]["told"])
@@ -182,7 +183,7 @@ class PageTest(OfficersTest):
         self.assertAlmostEqual(live["scale"] / kept["scale"], 2, delta=0.25)
         self.assertRegex(live["caption"] + kept["caption"], r"現場拍攝\s+20\d\d-\d\d-\d\d .*檔案相片：fay\s+20\d\d-")
         self.assertEqual((found["aligned"]["beyond"], found["aligned"]["complaints"]), (0, []))
-        self.assertEqual(found["aligned"]["done"], "已記錄：同一人。")
+        self.assertEqual(found["aligned"]["done"], "已記錄：同一人。 請求已取消，未有儲存任何資料。")
         self.assertEqual(found["card"]["who"], "Ho Mei Ling，职级 4")
         self.assertEqual(found["without rights"]["notice"], "This workplace has no right to work on cases. Ask your administrator.")
         self.assertIn("net::ERR_", found["without certificate"]["error"])
@@ -253,6 +254,61 @@ class TeamTest(OfficersTest):
         self.assertEqual([act for act, officer in acts if not officer], [])
         self.assertLess({("MergeSubjects", "Yip"), ("MoveEncounter", "Yip"), ("DeleteEncounter", "Yip"), ("DeleteSubject", "Yip"),
                          ("ApproveSubjectExport", "Yip"), ("ExportSubject", "Ho"), ("GetImage", "Yip")}, acts)
+
+
+@needs("browser", "node", "user-namespaces")
+class WritesTest(OfficersTest):
+    """The script has the assertions. Every case expires after a second."""
+    writes = """galleries: [people, others], target_fpir: 0.002, gallery_size: 10, max_candidates: 5, keep_image: true, priority: bulk,
+     faces_differ: refer, cases: {open: [duplicate, faces_differ], within: 1s, keep: 1d, keep_image: true}"""
+    policy = POLICY + opening("watched", "open: [refer], within: 1s, keep: 1d, keep_image: true, refer_for: 7d") + """    attempts: {limit: 1, window: 1h}
+  - {name: desk, legal_basis: test, classes: [admin], operations: [cases], galleries: ["*"], pictures_on_file: true, senior_rank: 5, priority: bulk}
+  - {name: registrar, legal_basis: test, classes: [admin], operations: [read, image, cases, update], %s}
+  - {name: counter, legal_basis: test, classes: [lane], operations: [enrol, update, delete], %s}
+  - {name: import, legal_basis: test, classes: [lane], operations: [enrol], galleries: [people], keep_image: true, priority: bulk}
+galleries:
+  people: {standing: cards, faces_differ: refer, duplicate_check: new_subjects}
+  others: {standing: cards, faces_differ: refer}
+""" % (writes, writes)
+
+    def change(self, method, subject, **more):
+        request = getattr(enrolment, method + "Request")(
+            **{"purpose": "counter", "gallery": "people", **more}, request_id=os.urandom(8).hex(), subject_id=subject)
+        return self.lane.call(ENROLMENT + method, request, getattr(enrolment, method + "Response"))
+
+    def case_of(self, *call, **more):
+        with self.assertRaises(grpc.RpcError) as caught:
+            self.change(*call, **more)
+        return caught.exception.details().split()[-1]
+
+    def enrol(self, subject, face, gallery="people", purpose="counter"):
+        file, whole, width = io.BytesIO(), Image.open(io.BytesIO(FACES[face])), 300 + 10 * list(FACES).index(face)
+        whole.resize((width, whole.height * width // whole.width)).save(file, "JPEG", quality=92)
+        return self.change("Enrol", subject, gallery=gallery, purpose=purpose, reference=picture(file.getvalue()),
+                           encounter={"encounter_id": subject + face}).case_id
+
+    def copy(self, subject):
+        return self.case_of("UpdateEncounterGalleries", subject, gallery="others", encounter_id=subject + "fay", galleries=["others", "people"])
+
+    def use_again(self, subject, face):
+        self.change("UpdateEncounterStatus", subject, encounter_id=subject + face, status="ENCOUNTER_STATUS_INACTIVE")
+        return self.case_of("UpdateEncounterStatus", subject, encounter_id=subject + face, status="ENCOUNTER_STATUS_ACTIVE")
+
+    def erase(self, subject, face):
+        self.change("DeleteEncounter", subject, encounter_id=subject + face)
+
+    def allow(self, case):
+        Officer(self.office, "Chan", 1).settle(case, SAME)
+
+    def use_up_attempts(self, subject):
+        case = self.lane.verify(subject, picture(self.ada[0]), purpose="watched").case_id
+        self.assertEqual(awaited(self.lane, case).result().state, cases.CASE_STATE_EXPIRED)
+
+    def test_writes(self):
+        self.cert("endpoint", self.path("pki/ca"), self.path("pki/Ho"), "biomatch://example/hall/admin/5", "--officer=Ho", "--rank=5")
+        self.home("Ho", "Ho")
+        self.assertEqual(self.ask(self.daemon, "gallery", "create", "others", "--purpose=office"), 0)
+        self.browse("officers_writes.mjs")
 
 
 class PortTest(OfficersTest):

@@ -4,7 +4,7 @@ import { choose, drawCase, drawTimes, peopleOf } from './findings.js';
 import { t } from './language.js';
 import { DECIDED } from './messages.js';
 import { $, input, notify, onSubmit, show, thisVisit } from './view.js';
-import { explain, findingText, isDuplicate } from './words.js';
+import { explain, findingText, isDuplicate, writeResult } from './words.js';
 
 // A desk that fails keeps a traveller waiting for one claim at most.
 const CLAIM_SECONDS = 60, RENEW_MS = 15000;
@@ -126,8 +126,10 @@ async function send({ found, people, findings, requestId, isReview }, note) {
   const since = 'encountersSince' in answer ? answer.encountersSince : [], stored = answer.found ?? found;
   if (stored.state !== DECIDED)
     return ['', t(stored.opinions.length > 1 ? 'Recorded. The findings differ, so a senior decides.' : 'Recorded. A second officer decides next.')];
-  return [since.length ? t('{0} was enrolled after the first decision. Ask a registrar to merge or erase: {1}.', found.subjectId, since.join(', ')) : '',
-    t('Recorded: {0}.', findingText(stored.finding, found).toLowerCase())];
+  const recorded = t('Recorded: {0}.', findingText(stored.finding, found).toLowerCase());
+  if (since.length)
+    return [t('{0} was enrolled after the first decision. Ask a registrar to merge or erase: {1}.', found.subjectId, since.join(', ')), recorded];
+  return stored.write?.cause || stored.write?.nextCaseId ? [writeResult(stored), recorded] : ['', `${recorded} ${writeResult(stored)}`.trim()];
 }
 
 /** @type {(work: Work, error: unknown) => Promise<void>} */

@@ -1,11 +1,11 @@
 // What a registrar changes or exports. Each function asks first, and resolves to undefined if the registrar cancels.
-import { ask, desk, except, registrarMay } from './desk.js';
+import { ask, desk, except, reasonOf, registrarMay } from './desk.js';
 import { confirmAction, field } from './dialog.js';
 import { t } from './language.js';
 import { element, fillOnSight, image } from './view.js';
 import { explain, moment } from './words.js';
 
-/** @typedef {Promise<{ done: string, warning?: string, subjectId?: string, files?: File[] } | undefined>} Outcome */
+/** @typedef {Promise<{ done: string, warning?: string, subjectId?: string, caseId?: string, files?: File[] } | undefined>} Outcome */
 
 const KEY_BYTES = 1024;
 
@@ -41,6 +41,15 @@ function chooseTarget(subject, mayBeNew) {
 const moveWarning = ({ facesDiffer, superseded }) => [facesDiffer ? t('The pictures of this record show different people.') : '',
   superseded ? t('Older encounters that were replaced and erased: {0}.', superseded) : ''].join(' ').trim();
 
+/** @type {(error: unknown) => { done: string, warning: string, caseId?: string }} Accepts only a referral, whose text names its case. */
+function referred(error) {
+  if (!['FACES_DIFFER', 'DUPLICATE', 'EARLIER_FINDING'].includes(reasonOf(error)))
+    throw error;
+  const caseId = /case ([0-9a-f-]+)$/.exec(String(error))?.[1];
+  const next = caseId ? t('The verdict in case {0} makes this change or drops it. Do not repeat it.', caseId) : t('Nothing was changed.');
+  return { done: '', warning: `${explain(error)} ${next}`, caseId };
+}
+
 /** @type {(subject: Subject, encounter?: Encounter) => Outcome} Moves one encounter, or merges all, after showing both faces. */
 export async function transfer(subject, encounter) {
   const target = await chooseTarget(subject, Boolean(encounter));
@@ -53,9 +62,9 @@ export async function transfer(subject, encounter) {
   return confirmAction({ title: titleOf(subject), body, verb: t(encounter ? 'Move' : 'Merge') }, async (requestId) => {
     const request = { ...subject, requestId, targetSubjectId: to };
     const answer = await (encounter ? ask(desk.registrar, 'MoveEncounter', { ...request, encounterId: encounter.encounterId })
-      : ask(desk.registrar, 'MergeSubjects', request)).catch(except('FACES_DIFFER'));
-    if (!answer)
-      return { done: '', warning: t('The faces differ, so nothing was changed. If a case was opened, try again once it is decided.') };
+      : ask(desk.registrar, 'MergeSubjects', request)).catch(referred);
+    if ('warning' in answer)
+      return answer;
     return { done: t(encounter ? 'The encounter was moved from {0} to {1}.' : '{0} was merged into {1}.', from, to), warning: moveWarning(answer), subjectId: to };
   });
 }

@@ -53,9 +53,9 @@ export async function allPages(fetchPage) {
 export const casesOf = async (rights, subject) => (await allPages((pageToken) => ask(rights, 'ListCases', { ...subject, pageToken })))
   .flatMap(({ cases }) => cases);
 
-/** @type {(rights: Rights | undefined, subject: Subject) => Promise<Referral[]>} */
+/** @type {(rights: Rights | undefined, subject: Subject) => Promise<Referral[]>} Leaves out those of galleries that share the id. */
 export const referralsOf = async (rights, subject) => (await allPages((pageToken) => ask(rights, 'ListReferrals', { ...subject, pageToken })))
-  .flatMap(({ referrals }) => referrals);
+  .flatMap(({ referrals }) => referrals).filter(({ gallery }) => gallery === subject.gallery);
 
 /** @type {(rank: number) => boolean} Only chooses which buttons are offered; the service decides. */
 export const isSeniorTo = (rank) => Boolean(desk.casework && desk.officer && desk.officer.rank >= (desk.casework.seniorRank || rank + 1));

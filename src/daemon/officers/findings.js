@@ -5,7 +5,8 @@ import { CAPTURE, ON_FILE, PHOTOGRAPH, UNDECIDED } from './messages.js';
 import { areShown, figure, resetLook } from './pictures.js';
 import { $, button, element, fact, input, show } from './view.js';
 import {
-  candidateTexts, duration, findingText, isDuplicate, moment, ms, opinionLines, partners, person, place, reasonText, referralText, timeLeft,
+  candidateTexts, duration, findingText, isDuplicate, moment, ms, opinionLines, outlastsWait, partners, person, place, reasonText, referralText, timeLeft,
+  writePlan, writeResult,
 } from './words.js';
 
 /** @type {(found: Case) => boolean} In a move or a merge there is no capture, and the new face is the candidate's. */
@@ -23,7 +24,9 @@ const keyHint = (key) => Object.assign(element('kbd', '', key), { ariaHidden: 't
 
 /** @type {(work: Work, picture: number) => HTMLElement} */
 function figureOf({ found, people, at }, picture) {
-  const { caseId, candidates } = found, subjectId = people[at], none = t('No picture of this call is kept.');
+  const { caseId, candidates, write } = found, subjectId = people[at], none = t('No picture of this call is kept.');
+  if (picture === CAPTURE && write?.isStoredFace)
+    return figure('live', isMove(found) ? t('On file: {0}', candidates[0]) : t('Stored picture from {0}', write.gallery), { caseId, picture });
   if (picture === CAPTURE && isMove(found))
     return figure('live', t('On file: {0}', candidates[0]), { caseId, picture: ON_FILE, subjectId: candidates[0] });
   if (picture === CAPTURE)
@@ -32,13 +35,16 @@ function figureOf({ found, people, at }, picture) {
     return figure('brought', t('Photograph that was brought'), found.hasPhotograph ? { caseId, picture } : none);
   if (!subjectId)
     return figure('kept', t('On file'), t('The applicant was not found on file.'));
+  if (found.galleryOnFile && subjectId === found.subjectId)
+    return figure('kept', t('On file: {0}', t('{0} in {1}', subjectId, found.galleryOnFile)), { caseId, picture, subjectId });
   return figure('kept', candidates.length ? t('On file: {0}', subjectId) : t('On file'), { caseId, picture, subjectId });
 }
 
 /** @type {(work: Work) => void} */
 export function drawTimes({ found, isReview }) {
+  const left = outlastsWait(found) && ms(found.decideBy) <= Date.now() ? t('expired, but your finding still counts') : timeLeft(found);
   $('times').replaceChildren(...isReview ? [fact(t('Opened'), moment(found.openedAt))]
-    : [fact(t('Waiting for'), duration(Date.now() - ms(found.openedAt))), fact(t('Time left'), timeLeft(found))]);
+    : [fact(t('Waiting for'), duration(Date.now() - ms(found.openedAt))), fact(t('Time left'), left)]);
 }
 
 /** @type {(work: Work) => string} */
@@ -54,7 +60,7 @@ function stageText({ found, isReview }) {
 
 /** @type {(work: Work) => void} */
 function drawFacts(work) {
-  const { found } = work, stage = stageText(work);
+  const { found } = work, stage = [stageText(work), writeResult(found), writePlan(found)].filter(Boolean).join(' ');
   $('case-title').textContent = reasonText(found);
   $('facts').replaceChildren(fact(t('Person'), person(found)), ...partners(found).map((id) => fact(t('Second person'), id)),
     fact(t('Where'), place(found.endpoint)), fact(t('Purpose'), found.openedFor), fact(t('Further captures'), String(found.joined || '')));

@@ -140,23 +140,24 @@ export async function nextCase(hasWaited = false) {
 function turnTo(pages) {
   tokens = pages;
   nextToken = '';
+  $('list-name').textContent = t(list === 'history' && sought ? 'Cases' : LISTS[list].title);
   $('filters').hidden = list === 'referrals' || Boolean(sought);
   scrollTo(0, 0);
   refresh();
 }
 
-/** @type {(name: keyof typeof LISTS, isReturn: boolean) => void} On the return from a case, page and search are kept. */
-export function openList(name, isReturn) {
+/** @type {(name: keyof typeof LISTS, isReturn: boolean, id?: string) => void} On the return from a case, page and search are kept. */
+export function openList(name, isReturn, id = '') {
   list = name;
   show('list', name);
   setWaiting(false);
   offerFilter('sites', [desk.site]);
   offerFilter('openedFor', []);
-  $('list-name').textContent = t(LISTS[name].title);
   $('next').hidden = $('list-keys').hidden = name !== 'queue';
+  $('barred').hidden = name !== 'referrals';
   $('seek').hidden = name === 'queue';
   $('pager').hidden = true;
-  input('sought').value = sought = isReturn ? sought : '';
+  input('sought').value = sought = isReturn ? sought : id;
   input('sought').placeholder = $('sought').ariaLabel = t(name === 'history' ? 'Id of a person or a case' : 'Id of the person');
   $(name === 'queue' ? 'next' : 'list-title').focus();
   turnTo(isReturn ? tokens : ['']);

@@ -2,7 +2,8 @@
 
 export const OPEN = 1, CLAIMED = 2, DECIDED = 3, EXPIRED = 4;
 export const CAPTURE = 1, PHOTOGRAPH = 2, ON_FILE = 3;
-export const UNDECIDED = 3;
+export const SAME = 1, DIFFERENT = 2, UNDECIDED = 3, ENROL = 4;
+export const WAITING = 1, APPLIED = 2, DROPPED = 3;
 export const INACTIVE = 2;
 
 /** @type {<const F extends Fields>(fields: F) => F} */
@@ -14,15 +15,20 @@ const OPINION = message({
   8: ['note', 'text'], 9: ['isReview', 'number'],
 });
 const REFERRAL = message({
-  1: ['gallery', 'text'], 2: ['subjectId', 'text'], 4: ['finding', 'number'], 5: ['officer', 'text'], 6: ['rank', 'number'], 8: ['until', TIME],
+  1: ['gallery', 'text'], 2: ['subjectId', 'text'], 3: ['caseId', 'text'], 4: ['finding', 'number'], 5: ['officer', 'text'], 6: ['rank', 'number'],
+  8: ['until', TIME], 9: ['reason', 'number'],
+});
+const CASE_WRITE = message({
+  1: ['kind', 'number'], 2: ['state', 'number'], 4: ['cause', 'text'], 5: ['nextCaseId', 'text'], 6: ['gallery', 'text'], 7: ['isStoredFace', 'number'],
 });
 const CASE = message({
   1: ['caseId', 'text'], 2: ['state', 'number'], 3: ['openedFor', 'text'], 4: ['endpoint', 'text'], 5: ['gallery', 'text'],
   6: ['subjectId', 'text'], 7: ['reason', 'number'], 8: ['candidates', ['text']], 9: ['openedAt', TIME], 10: ['decideBy', TIME],
-  11: ['minRank', 'number'], 12: ['hasImage', 'number'], 13: ['officer', 'text'], 14: ['rank', 'number'], 17: ['finding', 'number'],
+  11: ['minRank', 'number'], 12: ['hasImage', 'number'], 13: ['officer', 'text'], 14: ['rank', 'number'], 16: ['claimedUntil', TIME], 17: ['finding', 'number'],
   18: ['note', 'text'], 19: ['decidedAt', TIME], 22: ['nobodyOnFile', 'number'], 24: ['isApplication', 'number'],
   25: ['hasPhotograph', 'number'], 31: ['question', 'number'], 33: ['findings', ['number']], 34: ['joined', 'number'],
-  36: ['needsSecondOfficer', 'number'], 37: ['opinions', [OPINION]], 39: ['referral', REFERRAL],
+  36: ['needsSecondOfficer', 'number'], 37: ['opinions', [OPINION]], 39: ['referral', REFERRAL], 40: ['referSeconds', 'number'],
+  44: ['write', CASE_WRITE], 46: ['galleryOnFile', 'text'],
 });
 const ENCOUNTER = message({
   1: ['encounterId', 'text'], 2: ['encounterType', 'text'], 3: ['site', 'text'], 4: ['capturedAt', TIME], 5: ['expiresAt', TIME],

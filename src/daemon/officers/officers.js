@@ -16,13 +16,13 @@ const TABS = /** @type {const} */ (['queue', 'history', 'referrals', 'people']);
 let tab = 'queue';
 let lastActed = Date.now();
 
-/** @type {(name: typeof tab, isReturn?: boolean) => void} */
-function openTab(name, isReturn = false) {
+/** @type {(name: typeof tab, isReturn?: boolean, id?: string) => void} */
+function openTab(name, isReturn = false, id = '') {
   tab = name;
   if (name === 'people')
     showPerson(isReturn ? undefined : '');
   else
-    openList(name, isReturn);
+    openList(name, isReturn, id);
 }
 
 // After a reload the officer continues with the same case.
@@ -66,6 +66,10 @@ document.addEventListener('keydown', onKey);
 $('resume').addEventListener('click', () => openTab(tab));
 addEventListener('identified', beginWork);
 addEventListener('left', () => openTab(tab, true));
+addEventListener('seek', (event) => {
+  notify('');
+  openTab('history', false, /** @type {CustomEvent<string>} */ (event).detail);
+});
 setInterval(checkIdle, 1000);
 
 translatePage();

@@ -3,7 +3,7 @@ import { approveExport, erase, eraseEncounter, exportSubject, photo, placeHold, 
 import { ask, call, casesOf, desk, except, reasonOf, referralsOf, registrarMay } from './desk.js';
 import { t } from './language.js';
 import { INACTIVE } from './messages.js';
-import { historyTable, liftButton } from './rows.js';
+import { caseButton, historyTable, liftButton } from './rows.js';
 import { $, button, element, fact, input, notify, onSubmit, show, thisVisit } from './view.js';
 import { explain, moment, ms, referralText } from './words.js';
 
@@ -24,6 +24,8 @@ async function correct(act) {
   if (!outcome)
     return;
   notify(outcome.warning ?? '', outcome.done);
+  if (outcome.caseId)
+    $('notice').append(caseButton(outcome.caseId));
   if (outcome.files)
     $('done').append(...outcome.files.map((file) => button('plain', () => save(file), file.name)));
   else

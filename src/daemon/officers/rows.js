@@ -6,7 +6,9 @@ import { confirmAction } from './dialog.js';
 import { t } from './language.js';
 import { CLAIMED, DECIDED, EXPIRED, ON_FILE, OPEN } from './messages.js';
 import { button, element, fillOnSight, image, notify } from './view.js';
-import { duration, explain, isDuplicate, moment, ms, opinionLines, partners, person, place, reasonText, referralText, timeLeft } from './words.js';
+import {
+  duration, explain, isBar, isDuplicate, moment, ms, opinionLines, outlastsWait, partners, person, place, reasonText, referralText, timeLeft, writeResult,
+} from './words.js';
 
 /** @type {Map<string, Child>} The small pictures of the queue's page, by case. */
 const faces = new Map();
@@ -54,9 +56,16 @@ async function takeOver(found) {
     await openCase({ caseId: found.caseId, takeOver: 1 });
 }
 
+/** @type {(found: Case) => number} An expired case that can still be decided counts as open or claimed. */
+function stateForOfficer(found) {
+  if (found.state !== EXPIRED || !outlastsWait(found))
+    return found.state;
+  return ms(found.claimedUntil) > Date.now() ? CLAIMED : OPEN;
+}
+
 /** @type {(found: Case) => Child} */
 function caseAction(found) {
-  const { caseId, state, minRank } = found;
+  const { caseId, minRank } = found, state = stateForOfficer(found);
   /** @type {(text: English, act: () => unknown) => Child} */
   const offer = (text, act) => Object.assign(button('', act, t(text)),
     { value: caseId, ariaLabel: `${t(text)}: ${person(found)}, ${reasonText(found)}, ${place(found.endpoint)}` });
@@ -73,13 +82,14 @@ function caseAction(found) {
 }
 
 /** @type {(found: Case) => string} */
-function stateText({ state, officer, opinions }) {
+function stateText(found) {
+  const { officer, opinions } = found, state = stateForOfficer(found);
   if (state === CLAIMED)
     return t('with {0}', officer);
   if (state === OPEN && opinions.length)
     return t(opinions.length > 1 ? 'officers differ' : 'needs a second officer');
   if (state === OPEN)
-    return t('waiting');
+    return t(found.state === EXPIRED ? 'expired, can still be decided' : 'waiting');
   return t(state === EXPIRED ? 'expired' : 'closed: the person has passed');
 }
 
@@ -102,13 +112,15 @@ export const queueTable = (cases) => table('queue', ['', t('Person'), t('Where')
 
 /** @type {(cases: Case[]) => HTMLElement} */
 export const historyTable = (cases) => table('history', [t('Person'), t('Where'), t('Opened'), t('Finding'), ''], cases.map((found) => [
-  ...whoAndWhere(found, ''), element('td', 'until', moment(found.openedAt)),
+  ...whoAndWhere(found, writeResult(found) && element('small', '', writeResult(found))), element('td', 'until', moment(found.openedAt)),
   element('td', 'result', ...found.state === DECIDED ? opinionLines(found) : [stateTag(found)]), element('td', 'do', caseAction(found))]));
 
 /** @type {(referral: Referral) => Promise<void>} */
 async function lift(referral) {
   const { gallery, subjectId } = referral;
-  const body = [element('p', '', referralText(referral)), element('p', '', t('The gates will decide about this person again. The finding stays.'))];
+  const effect = isBar(referral) ? 'The id is no longer barred. The finding stays, and the duplicate check still applies.'
+    : referral.finding ? 'The gates will decide about this person again. The finding stays.' : 'The gates will decide about this person again.';
+  const body = [referralText(referral), t(effect), t('Any other referral of this id ends, too.')].map((text) => element('p', '', text));
   if (await confirmAction({ title: subjectId, body, verb: t('Lift the referral') },
     (requestId) => ask(desk.casework, 'LiftReferral', { requestId, gallery, subjectId }))) {
     notify('', t('The referral of {0} is lifted.', subjectId));
@@ -119,7 +131,11 @@ async function lift(referral) {
 /** @type {(referral: Referral) => Child} */
 export const liftButton = (referral) => (isSeniorTo(referral.rank) ? button('', () => lift(referral), t('Lift')) : '');
 
+/** @type {(caseId: string) => Child} The page gets the event `seek`. */
+export const caseButton = (caseId) => (caseId && desk.casework
+  ? button('plain', () => dispatchEvent(new CustomEvent('seek', { detail: caseId })), t('Show the case')) : '');
+
 /** @type {(referrals: Referral[]) => HTMLElement} */
 export const referralTable = (referrals) => table('history', [t('Person'), t('Finding'), ''], referrals.map((one) => [
   element('td', 'who', element('strong', '', one.subjectId), element('small', '', one.gallery)),
-  element('td', 'result', referralText(one)), element('td', 'do', liftButton(one))]));
+  element('td', 'result', referralText(one), ' ', caseButton(one.caseId)), element('td', 'do', liftButton(one))]));

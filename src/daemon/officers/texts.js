@@ -191,10 +191,47 @@ export const TEXTS = {
     ['{0} 的所有登記紀錄、個案及法律保留將轉移至 {1}，{0} 將不再存在。', '{0} 的所有登记记录、个案和法律保留将转移至 {1}，{0} 将不再存在。'],
   'The encounter was moved from {0} to {1}.': ['登記紀錄已由 {0} 轉移至 {1}。', '登记记录已从 {0} 转移至 {1}。'],
   '{0} was merged into {1}.': ['{0} 已併入 {1}。', '{0} 已并入 {1}。'],
-  'The faces differ, so nothing was changed. If a case was opened, try again once it is decided.':
-    ['人臉不符，因此未作任何更改。如已開立個案，請在裁定後重試。', '人脸不符，因此未作任何更改。如已建立个案，请在裁定后重试。'],
   'Older encounters that were replaced and erased: {0}.':
     ['已被取代並刪除的較舊登記紀錄：{0} 項。', '已被取代并删除的较旧登记记录：{0} 条。'],
+
+  'The faces differ.': ['人臉不符。', '人脸不符。'],
+  'The face is enrolled under another id.': ['此人臉已以另一編號登記。', '此人脸已以另一编号登记。'],
+  'This person is referred to an officer.': ['此人須轉交人員處理。', '此人须转交人工处理。'],
+  'A newer picture is on file.': ['檔案中已有較新的相片。', '档案中已有较新的照片。'],
+  'Nothing was changed.': ['未作任何更改。', '未作任何更改。'],
+  'The verdict in case {0} makes this change or drops it. Do not repeat it.':
+    ['系統會按個案 {0} 的裁定執行或取消此更改，無須重複提交。', '系统会按个案 {0} 的裁定执行或取消此更改，无须重复提交。'],
+  '“{0}” enrols the picture for {1}.': ['如裁定「{0}」，便會為 {1}登記此相片。', '如裁定“{0}”，将为 {1}登记此照片。'],
+  '“{0}” puts the picture into use for {1}.': ['如裁定「{0}」，便會為 {1}啟用此相片。', '如裁定“{0}”，将为 {1}启用此照片。'],
+  '“{0}” moves the encounter from {2} to {1}.': ['如裁定「{0}」，登記紀錄便會由 {2} 轉移至 {1}。', '如裁定“{0}”，登记记录将从 {2} 转移至 {1}。'],
+  '“{0}” merges {2} into {1}.': ['如裁定「{0}」，{2} 便會併入 {1}。', '如裁定“{0}”，{2} 将并入 {1}。'],
+  '“{0}” adds the encounter to {1}.': ['如裁定「{0}」，登記紀錄便會加入 {1}。', '如裁定“{0}”，登记记录将加入 {1}。'],
+  'Every candidate needs that finding.': ['每名相似人士均須獲此裁定。', '每名相似人员均须得到此裁定。'],
+  'Any other finding drops the request.': ['其他裁定均會取消此請求。', '其他裁定都会取消此请求。'],
+  'The picture is enrolled.': ['相片已登記。', '照片已登记。'],
+  'The encounter is updated.': ['登記紀錄已更新。', '登记记录已更新。'],
+  'The encounter is moved.': ['登記紀錄已轉移。', '登记记录已转移。'],
+  'The records are merged.': ['檔案已合併。', '档案已合并。'],
+  'The encounter is added to the gallery.': ['登記紀錄已加入資料庫。', '登记记录已加入人像库。'],
+  'Nothing is stored yet: the request waits in a further case, {0}.':
+    ['尚未儲存：此請求須待另一宗個案 {0} 裁定。', '尚未保存：此请求须等待另一个案 {0} 的裁定。'],
+  'The request was allowed, but could not be carried out: {0}':
+    ['請求已獲准，但未能執行：{0}', '请求已获准，但未能执行：{0}'],
+  'The request is dropped, and nothing is stored.': ['請求已取消，未有儲存任何資料。', '请求已取消，未保存任何数据。'],
+  'Stored picture from {0}': ['{0} 內已保存的相片', '{0} 中已保存的照片'],
+  'expired, but your finding still counts': ['已逾期，但你的裁定仍然有效', '已逾期，但您的裁定仍然有效'],
+  'expired, can still be decided': ['已逾期，仍可裁定', '已逾期，仍可裁定'],
+  'Show the case': ['查看個案', '查看个案'],
+  'This id cannot be enrolled until {0}. {1} has confirmed a duplicate.':
+    ['此編號在 {0} 前不得登記。{1} 已確認屬重複登記。', '此编号在 {0} 前不得登记。{1} 已确认属于重复登记。'],
+  'To see whether an id is barred as a duplicate, search for it.':
+    ['如要查看某編號是否因重複登記而被禁用，請搜尋該編號。', '如需查看某编号是否因重复登记而被禁用，请搜索该编号。'],
+  'Referred at every gate until {0}, unless an officer clears the person. Suspicion: {1}.':
+    ['除非經人員核實身分，否則在所有通道均須轉交人員處理，直至 {0}。疑點：{1}。', '除非经人工核实身份，否则在所有通道均须转交人工处理，直至 {0}。疑点：{1}。'],
+  'The id is no longer barred. The finding stays, and the duplicate check still applies.':
+    ['此編號將不再被禁用。裁定維持不變，登記時仍會檢查是否重複。', '此编号将不再被禁用。裁定保持不变，登记时仍会检查是否重复。'],
+  'The gates will decide about this person again.': ['通道將恢復自動核實此人。', '通道将恢复自动核验此人。'],
+  'Any other referral of this id ends, too.': ['此編號的其他轉交亦會一併解除。', '此编号的其他转交也会一并解除。'],
 
   Erase: ['刪除', '删除'],
   'Erase the record': ['刪除檔案', '删除档案'],

@@ -1,6 +1,6 @@
 // Refusals, times and cases in the officer's words.
 import { inLanguage, t } from './language.js';
-import { DECIDED } from './messages.js';
+import { APPLIED, DECIDED, DIFFERENT, DROPPED, ENROL, SAME, WAITING } from './messages.js';
 import { element } from './view.js';
 
 /** @type {Record<string, English>} Other refusals are shown with the service's own text. */
@@ -15,10 +15,23 @@ const REFUSALS = {
   REFERRAL_UNKNOWN: 'This person is no longer referred.',
   IMAGE_NOT_KEPT: 'No picture of this person is kept.',
   NO_REFERENCE: 'This person is not on file.',
+  FACES_DIFFER: 'The faces differ.',
+  DUPLICATE: 'The face is enrolled under another id.',
+  EARLIER_FINDING: 'This person is referred to an officer.',
+  NEWER_CAPTURE: 'A newer picture is on file.',
   LEGAL_HOLD: 'A legal hold prevents this.',
   APPROVAL_MISSING: 'Another officer has to approve this export first, with the same key file.',
   APPROVAL_EXPIRED: 'The approval has expired. Ask for a new one.',
   APPROVAL_OWN: 'Approval and export need two officers at two workplaces.',
+};
+
+/** @type {Record<number, [English, English]>} By the kind of a write: what a finding will do, and what it has done. */
+const WRITES = {
+  1: ['“{0}” enrols the picture for {1}.', 'The picture is enrolled.'],
+  2: ['“{0}” puts the picture into use for {1}.', 'The encounter is updated.'],
+  3: ['“{0}” moves the encounter from {2} to {1}.', 'The encounter is moved.'],
+  4: ['“{0}” merges {2} into {1}.', 'The records are merged.'],
+  5: ['“{0}” adds the encounter to {1}.', 'The encounter is added to the gallery.'],
 };
 
 /** @type {(error: unknown) => string} */
@@ -69,7 +82,7 @@ export const isDuplicate = (found) => QUESTIONS[found.question].name === 'DUPLIC
 export const person = (found) => found.subjectId || t('Applicant who is not on file');
 /** @type {(found: Case) => string[]} Whom the photograph of a suspected morph shows beside the applicant. */
 export const partners = (found) => (found.isApplication ? found.candidates : []);
-/** @type {(found: Case) => string} A newer node may have stored a reason that this one does not know. */
+/** @type {(found: { reason: number }) => string} A newer node may have stored a reason that this one does not know. */
 export const reasonText = (found) => inLanguage(REASONS[found.reason]?.text ?? [t('Referred')]);
 
 /** @type {(finding: number, found?: Case) => string} In the words of the case's question, if it has that finding. */
@@ -92,6 +105,41 @@ export function opinionLines(found) {
   });
 }
 
+/** @type {(found: Case) => boolean} Whether a finding still has an effect after the endpoint has stopped waiting. */
+export const outlastsWait = (found) => Boolean(found.write || found.referSeconds);
+
+/** @type {(found: Case) => string} What the verdict will do. A review can still allow a write that a finding has dropped. */
+export function writePlan(found) {
+  const { write, subjectId, gallery, candidates } = found;
+  if (!write || !WRITES[write.kind] || !(write.state === WAITING || (write.state === DROPPED && !write.cause)))
+    return '';
+  const allowing = findingText(isDuplicate(found) ? DIFFERENT : found.nobodyOnFile ? ENROL : SAME, found);
+  return [t(WRITES[write.kind][0], allowing, t('{0} in {1}', subjectId, gallery), candidates[0]),
+    ...isDuplicate(found) && candidates.length > 1 ? [t('Every candidate needs that finding.')] : [], t('Any other finding drops the request.')].join(' ');
+}
+
+/** @type {(found: Case) => string} What became of the write; '' if there is none, or if it waits. */
+export function writeResult({ write }) {
+  if (!write || !WRITES[write.kind] || write.state === WAITING)
+    return '';
+  if (write.state === APPLIED)
+    return t(WRITES[write.kind][1]);
+  if (write.nextCaseId)
+    return t('Nothing is stored yet: the request waits in a further case, {0}.', write.nextCaseId);
+  if (write.cause)
+    return t('The request was allowed, but could not be carried out: {0}', write.cause in REFUSALS ? t(REFUSALS[write.cause]) : write.cause);
+  return t('The request is dropped, and nothing is stored.');
+}
+
+/** @type {(referral: Referral) => boolean} */
+export const isBar = ({ reason }) => REASONS[reason]?.name === 'DUPLICATE';
+
 /** @type {(referral: Referral) => string} */
-export const referralText = ({ until, officer, finding }) => t('Referred at every gate until {0}. Finding of {1}: {2}.',
-  moment(until), officer, findingText(finding));
+export function referralText(referral) {
+  const { until, officer, finding } = referral;
+  if (isBar(referral))
+    return t('This id cannot be enrolled until {0}. {1} has confirmed a duplicate.', moment(until), officer);
+  if (!finding)
+    return t('Referred at every gate until {0}, unless an officer clears the person. Suspicion: {1}.', moment(until), reasonText(referral));
+  return t('Referred at every gate until {0}. Finding of {1}: {2}.', moment(until), officer, findingText(finding));
+}
