@@ -112,7 +112,24 @@ class EstateTest(Commissioning):
 
 
 class NoEstateTest(Commissioning):
-    policy = FOLLOW_POLICY + PURPOSES
+    policy = FOLLOW_POLICY + PURPOSES + """\
+  - {name: kiosk, legal_basis: test, classes: [lane], operations: [compare, enrol], galleries: [people], target_fmr: 0.001, priority: kiosk,
+     target_fpir: 0.01, gallery_size: 20, max_candidates: 2, pad: refer, pad_bpcer: 0.2, pad_room: 1}
+"""
+
+    def test_a_kiosk_that_compares_and_enrols_in_one_call(self):
+        def enrol(subject, capture, document=None):
+            return self.a.lane.call(ENROLMENT + "Enrol", enrolment.EnrolRequest(
+                purpose="kiosk", request_id="kiosk " + subject, gallery="people", subject_id=subject, reference=capture,
+                document=document and {"picture": document}, refuse_duplicates=not document), enrolment.EnrolResponse)
+        self.assertEqual(enrol("first", self.live).outcome, enrolment.ENROL_OUTCOME_CREATED)
+        self.assertEqual(enrol("thief", self.live, self.shown).reason, common.REASON_PHOTOGRAPH_DIFFERS)
+        for person in range(4):
+            self.assertEqual(enrol("person-%d" % person, self.live, picture(self.ada[1])).outcome, enrolment.ENROL_OUTCOME_CREATED)
+        self.assertEqual(self.groups("accept", PERIOD, "--force")["hall/lane"]["people"], 4)
+        for subject, document in (("print", self.live), ("print alone", None)):
+            self.assertEqual(enrol(subject, self.shown, document).reason, common.REASON_PRESENTATION_ATTACK)
+        self.assertIn("5 (1 referred)", self.liveness("show", PERIOD))
 
     def test_a_threshold_belongs_to_networks_and_cut(self):
         self.assertIn("No cameras learn", self.liveness("show"))

@@ -11,6 +11,7 @@ import unittest
 
 import grpc
 
+from casework import DESK, DIFFERENT, Officer
 from country import Country
 from facefirst import MATCH, MONTHLY, Lanes, Walk, opened, saved, scene
 from harness import BUILD, ROOT, WAIT, moved_clock, run, wait_for
@@ -61,10 +62,12 @@ class Endpoint(Client):
 
 
 class TravellersTest(Lanes):
-    policy = POLICY + MONTHLY + "".join(PURPOSE % row for row in (
+    policy = POLICY + DESK + MONTHLY + "".join(PURPOSE % row for row in (
         ("channel", "channel", "lane", "verify", PEOPLE + COMPARES),
         ("counter", "counter", "lane", "verify, verify_document, enrol", PEOPLE + COMPARES),
         ("kiosk", "kiosk", "kiosk", "compare, identify, enrol", PEOPLE + COMPARES + ", " + SEARCHES),
+        ("single", "single", "kiosk", "compare, verify_document, enrol", PEOPLE + COMPARES + ", " + SEARCHES
+         + ", enrols: matched, duplicate_check: new_subjects, cases: {open: [duplicate], keep: 1h}"),
         ("booth", "booth", "kiosk", "compare", COMPARES),
         ("portraits", "portraits", "kiosk", "compare", COMPARES + ", portrait: true"),
         ("corridor", "corridor", "lane", "walk", PEOPLE + SEARCHES + ", max_frames: 3, decide_within: 10m"),
@@ -161,6 +164,24 @@ class TravellersTest(Lanes):
         self.assertEqual(kiosk.enrols("alias", self.elsa, refuse_duplicates=True).outcome, enrolment.ENROL_OUTCOME_DUPLICATE)
         self.restart()
         self.assertEqual(self.funnels(), {"kiosk, hall": (5, 2, 3, {"DUPLICATE": 2})})
+
+    def test_one_call(self):
+        kiosk, chip = Endpoint(self, "hall", "single"), dg2(self.elsa)
+        ada, bea = ({"picture": picture(data)} for data in (self.ada[0], self.bea))
+        kiosk.enrols("bea", self.bea, document=bea)
+        for capture in (self.bea, self.elsa):
+            kiosk.enrols("elsa", capture, document={"dg2": chip, "sod": self.country.sign(chip)})
+        # The enrolment that is sent again after its verdict is no further traveller.
+        case = kiosk.enrols("twin", self.ada[1], document=ada).case_id
+        kiosk.enrols("thief", self.elsa, document=bea)
+        Officer(self.office, "Chan", 1).settle(case, DIFFERENT)
+        again = kiosk.enrols("twin", self.ada[1], document=ada)
+        self.assertEqual((again.outcome, again.case_id), (enrolment.ENROL_OUTCOME_CREATED, case))
+        kiosk.enrols("forger", self.elsa, document={"dg2": chip, "sod": self.country.sign(dg2(self.bea))})
+        kiosk.enrols("nobody", self.strangers[2])
+        self.assertEqual(sum(n for (method, _), n in self.measured("biomatch_score_bands_total").items() if method == "Enrol"), 7)
+        self.restart()
+        self.assertEqual(self.funnels(), {"single, hall": (6, 1, 2, {"DUPLICATE": 1, "NO_MATCH": 1, "DOCUMENT_NOT_AUTHENTIC": 1, "DOCUMENT_NEEDED": 1})})
 
     def test_passport_kiosks(self):
         booth, strict = Endpoint(self, "hall", "booth"), Endpoint(self, "hall", "portraits")

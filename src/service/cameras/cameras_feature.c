@@ -29,6 +29,9 @@ static void cameras_note_call(struct service_call *call)
 {
 	const struct probe *probe = call->request.probes;
 
+	/* An applicant's photograph comes before the capture. */
+	if (probe && probe->role == PROBE_GIVEN && probe->next)
+		probe = probe->next;
 	if (call->purpose && call->purpose->compare_cameras && probe && probe->report &&
 	    !call->job.repeated)
 		cameras_count(call, "", probe,

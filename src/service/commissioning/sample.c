@@ -27,11 +27,23 @@ static uint64_t live_capture_person(const Biomatch__V1__AuditEntry *entry)
 	return bytes_checksum(name.data, name.len);
 }
 
-/* An enrolment or an analysis never matches, so its referrals must not count either. */
+/*
+ * An analysis or an enrolment of one picture never matches, so its referrals must not count either.
+ * A referred enrolment names a calibration only if it has a second picture.
+ */
 static bool live_capture_could_match(const Biomatch__V1__AuditEntry *entry)
 {
 	return strstr(entry->operation, ".MatchingService/") ||
-	       strstr(entry->operation, ".LaneService/");
+	       strstr(entry->operation, ".LaneService/") ||
+	       (strstr(entry->operation, ".EnrolmentService/") && *entry->calibration_id);
+}
+
+/* The score of a comparison with a document names no subject. */
+static bool live_capture_matched(const Biomatch__V1__AuditEntry *entry)
+{
+	return !strcmp(entry->outcome, "MATCH") ||
+	       (!strcmp(entry->outcome, "CREATED") && entry->n_scores &&
+		!entry->scores[0]->subject.len);
 }
 
 bool live_capture_read(const Biomatch__V1__AuditEntry *entry, struct live_capture *out)
@@ -49,7 +61,7 @@ bool live_capture_read(const Biomatch__V1__AuditEntry *entry, struct live_captur
 		.is_referred = liveness->score < liveness->threshold && entry->n_reasons &&
 			       !strcmp(entry->reasons[0], bm_error_reason(BM_EATTACK)),
 	};
-	return out->is_referred || !strcmp(entry->outcome, "MATCH");
+	return out->is_referred || live_capture_matched(entry);
 }
 
 static int live_sample_by_person(const void *one, const void *other)

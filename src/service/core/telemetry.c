@@ -82,11 +82,19 @@ static void telemetry_hint(struct service_call *call, const ProtobufCMessage *re
 		    1);
 }
 
+/* An enrolment has the band in its comparison with a document. */
+static const char *telemetry_band(const struct service_call *call, const ProtobufCMessage *response)
+{
+	const ProtobufCMessage *const *inner =
+		call->rpc->operation == POLICY_ENROL ? call_field(response, "comparison") : NULL;
+
+	return telemetry_enum(inner && *inner ? *inner : response, "band", "SCORE_BAND_");
+}
+
 void telemetry_response(struct service_call *call, const ProtobufCMessage *response)
 {
 	struct metrics *metrics = call->service->options.metrics;
-	const char *method = telemetry_method(call),
-		   *band = telemetry_enum(response, "band", "SCORE_BAND_");
+	const char *method = telemetry_method(call), *band = telemetry_band(call, response);
 	const char *decision = telemetry_enum(response, "decision", "DECISION_");
 	const char *reason = telemetry_enum(response, "reason", "REASON_");
 	static const char unset[] = "UNSPECIFIED";

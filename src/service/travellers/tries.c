@@ -43,13 +43,22 @@ static bool tries_has_verdict(const struct service_call *call, const char *verdi
 	return call->outcome.verdict && !strcmp(call->outcome.verdict, verdict);
 }
 
+/* A traveller whose enrolment a verdict has allowed was counted with the referral. */
+static bool tries_follows_verdict(const struct service_call *call)
+{
+	const Biomatch__V1__EnrolResponse *answer = (const void *)call->outcome.response;
+
+	return call->rpc->request == TRIES_REQUEST(enrol) && answer && *answer->case_id &&
+	       answer->outcome == BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED;
+}
+
 static bool tries_is_answer(const struct service_call *call, int error)
 {
 	if (error)
 		return !tries_is_repeat(error) && bm_error_grpc(error) != GRPC_PERMISSION_DENIED;
 	/* A passage is answered by its last search. Nobody waits for a capture that comes late. */
 	return !call->job.repeated && !tries_has_verdict(call, "UNDECIDED") &&
-	       call->outcome.reason != BM_ENEWER;
+	       !tries_follows_verdict(call) && call->outcome.reason != BM_ENEWER;
 }
 
 static bool tries_allows(const struct service_call *call, enum policy_operation operation)
@@ -64,14 +73,22 @@ static bool tries_seeks_duplicates(const struct service_call *call, enum travell
 	       !call->request.expected_list && !call->request.n_subjects;
 }
 
+/* Returns a message in the answer, or NULL. */
+static const void *tries_part(const struct service_call *call, const char *name)
+{
+	const ProtobufCMessage *answer = call->outcome.response;
+	const ProtobufCMessage *const *part = answer ? call_field(answer, name) : NULL;
+
+	return part ? *part : NULL;
+}
+
 static const char *tries_document_stop(const struct service_call *call)
 {
-	const Biomatch__V1__VerifyDocumentResponse *answer = (const void *)call->outcome.response;
+	const Biomatch__V1__DocumentVerdict *chip = tries_part(call, "document");
 
-	if (call->rpc->request != TRIES_REQUEST(verify_document) || answer->document->authentic)
+	if (!chip || chip->authentic)
 		return NULL;
-	return answer->document->result ==
-			       BIOMATCH__V1__DOCUMENT_RESULT__DOCUMENT_RESULT_UNDETERMINED
+	return chip->result == BIOMATCH__V1__DOCUMENT_RESULT__DOCUMENT_RESULT_UNDETERMINED
 		       ? "DOCUMENT_UNDETERMINED"
 		       : "DOCUMENT_NOT_AUTHENTIC";
 }
@@ -83,6 +100,9 @@ static const char *tries_stop(const struct service_call *call, enum traveller_st
 
 	if (document)
 		return document;
+	/* The reason is the same whether an endpoint compares and enrols in one call or in two. */
+	if (call->outcome.reason == BM_EDIFFERS && tries_part(call, "comparison"))
+		return "NO_MATCH";
 	if (call->outcome.reason)
 		return bm_error_reason(call->outcome.reason);
 	if (tries_seeks_duplicates(call, step))
