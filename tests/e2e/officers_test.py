@@ -36,6 +36,7 @@ HEADERS = ("sec-fetch-site: same-origin", "x-grpc-web: 1", "content-type: applic
 class OfficersTest(Cases):
     """Cases, with a page for them."""
     policy = Cases.policy.replace("operations: [cases, hold]", "operations: [cases, hold, image]").replace(
+        "target_fpir: 0.1\n    gallery_size: 100", "target_fpir: 0.002\n    gallery_size: 10").replace(
         "  - name: watched\n", "  - name: watched\n    keep_image: true\n") + KIOSK % ("kiosk", MORPHS) + provider.RANKS
 
     def configuration(self, more=""):
@@ -201,6 +202,7 @@ class PageTest(OfficersTest):
         self.assertEqual([(entry.operation.rsplit("/", 1)[1], entry.outcome, entry.officer, entry.endpoint) for entry in entries
                           if entry.officer and entry.outcome != "REFUSED"],
                          [("NextCase", "DONE", "Chan", "biomatch://example/test/admin/1"),
+                          ("Enrol", "CREATED", "Chan", "biomatch://example/hall/lane/1"),
                           ("DecideCase", "DIFFERENT", "Chan", "biomatch://example/test/admin/1")])
 
 
