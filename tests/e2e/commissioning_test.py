@@ -111,7 +111,8 @@ class EstateTest(Commissioning):
         self.assertIn("PURPOSE_DENIED", self.a.ask_as("lane", "learns", "liveness", "withdraw", "hall").stderr)
 
 
-class NoEstateTest(Commissioning):
+class KioskTest(Commissioning):
+    pack = FETCHED  # the two scores are those of its network
     policy = FOLLOW_POLICY + PURPOSES + """\
   - {name: kiosk, legal_basis: test, classes: [lane], operations: [compare, enrol], galleries: [people], target_fmr: 0.001, priority: kiosk,
      target_fpir: 0.01, gallery_size: 20, max_candidates: 2, pad: refer, pad_bpcer: 0.2, pad_room: 1}
@@ -130,6 +131,10 @@ class NoEstateTest(Commissioning):
         for subject, document in (("print", self.live), ("print alone", None)):
             self.assertEqual(enrol(subject, self.shown, document).reason, common.REASON_PRESENTATION_ATTACK)
         self.assertIn("5 (1 referred)", self.liveness("show", PERIOD))
+
+
+class NoEstateTest(Commissioning):
+    policy = FOLLOW_POLICY + PURPOSES
 
     def test_a_threshold_belongs_to_networks_and_cut(self):
         self.assertIn("No cameras learn", self.liveness("show"))
