@@ -17,8 +17,8 @@ FAULTS = {
     "both-lead": [("store/writer/role.c", "{WRITER_LEADS, WRITER_YIELD, WRITER_FOLLOWS, WRITER_SUPERSEDED},", "")],
     "write-in-parts": [("service/standby/follow.c", "!entry->continues && held->n && held->entries[held->n - 1].time_ms != entry->time_ms", "held->n")],
     "merge-forgets": [("store/gallery/people/person.c", "kind->merge == MERGE_ENDS ||", "true ||")],
-    "late-picture-wins": [("service/register/newest.c", "!call->purpose->supersede || has->is_held", "true")],
-    "two-become-one": [("service/register/further.c", "!further_differs(further))", "true)")],
+    "late-picture-wins": [("service/admission/newest.c", "!call->purpose->supersede || has->is_held", "true")],
+    "two-become-one": [("service/admission/admission.c", "!claim->compared || claim_matched(claim) ||", "true ||")],
     "twin-after-cut-over": [("service/decide/naming.c", "error == BM_ENOREFERENCE && contest->lacks_templates", "false")],
     "follower-rotates-at-once": [("store/writer/follow.c", "error = error ? error : ended;",
                                   "for (bool more = many; !ended && more;) ended = gallery_maintain(writer->store, txn, &more); error = error ?: ended;")],
@@ -40,6 +40,25 @@ FAULTS = {
     "large-pages": [("store/gallery/segments/segment_codes.c", "value.len == plane->len",
                      "value.len == plane->len && (txn->writes || (uintptr_t)(value.data + VECTOR_OFFSET) % 64 == 0)")],
 }
+# The impostor's game finds these. 90de61d has each of them.
+LOOPHOLES = {
+    "second-matcher": [("service/admission/admission.c", "!(target->rules.refers_other_face || is_stranger)", "!is_stranger")],
+    "set-aside-not-compared": [("service/admission/further.c", "!further_has(with, except, true)", "!further_has(with, except, false)")],
+    "duplicate-forgotten": [("service/admission/doubles.c", "error = doubles_recall(call, txn, target);", ";"),
+                            ("service/admission/doubles.c", "error = doubles_check_barred(call, txn, target);", ";")],
+    "junior-makes-look-alikes": [("service/admission/doubles.c", "*((Biomatch__V1__LookAlikes *)pair)->case_id", "true")],
+    "attack-refers-nobody": [("service/standing/standing.c", "if (probe->is_clear_attack)", "if (false)")],
+    "attempts-for-each-gate": [("service/standing/attempts.c", "standing && attempts_sole_subject(call)", "false")],
+    "ids-not-shared": [("service/standing/referrals.c", ".is_shared = true", ".is_shared = false")],
+    "writes-ignore-referrals": [("service/admission/earlier.c", "rules->has_standing || rules->refers_other_face", "false")],
+    "kiosk-enrols-anybody": [("service/admission/matched.c", "int result = BM_ENODOCUMENT;", "int result = 0;")],
+    "stranger-joins-case": [("service/cases/opening.c", "likeness != REMEMBERED_OTHER", "found")],
+    "verdict-stores-nothing": [("service/cases/effects.c", "if (!case_allows(*decided))", "if (true)")],
+    "resent-write-is-new": [("service/admission/earlier.c", "c->write->state == WRITE_STATE(APPLIED)", "false")],
+    "one-officer-makes-duplicate": [("service/admission/doubles.c", "target->is_vouched = !claim_matched(&claim);", "")],
+    "merge-passes-bar": [("service/admission/doubles.c", "is_new && write->from.n ?", "false ?")],
+}
+FAULTS.update(LOOPHOLES)
 
 
 def build(fault):
@@ -66,7 +85,8 @@ def play(*cases, **variables):
 def is_found(fault):
     """The steps that fail have to pass with the mend."""
     build(fault)
-    done = play("test_every_step_with_a_standby", "test_drawn_games", SEEDED_PROGRAMS=os.path.abspath(FOLDER))
+    cases = ["test_impostor_with_a_standby"] if fault in LOOPHOLES else ["test_every_step_with_a_standby", "test_drawn_games"]
+    done = play(*cases, SEEDED_PROGRAMS=os.path.abspath(FOLDER))
     steps = re.search(r'^REPLAY="(.*?)"', done.stderr, re.S | re.M)
     if not steps:
         print("%s: NOT FOUND in %d steps\n%s" % (fault, STEPS, done.stderr), flush=True)

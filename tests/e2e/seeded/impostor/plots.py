@@ -1,0 +1,73 @@
+"""Draws the impostor's steps. In each round he wants one id in one gallery, and most of his steps are about that."""
+import random
+
+from seeded.impostor.scene import ATTEMPTS, DESKS, HOLDERS, OWN, STANDINGS, UNUSED
+
+ROUND_STEPS = 18
+IDS = (*HOLDERS, OWN, *UNUSED)
+WEIGHTS = {
+    "verify": 10, "try_gates": 2, "verify_at_counter": 2, "identify": 3, "compare_at_kiosk": 3, "enrol": 24, "resend": 4,
+    "replace": 3, "set_status": 6, "move": 4, "merge": 5, "spread": 4, "look_alikes": 3, "erase": 1.5,
+    "decide": 24, "overreach": 1, "lift": 0.5, "pass_hours": 1, "holder_travels": 3, "holder_applies": 3, "mishap_of": 1.5,
+}
+MISHAPS = (("restart", "SIGTERM"), ("restart", "SIGKILL"), ("promote", ""), ("promote", "SIGKILL"), ("change_node",))
+
+
+class Plots(random.Random):
+    def mostly(self, usual, others):
+        return usual if self.random() < 0.8 else self.choice(list(others))
+
+    def opening(self, gallery, subject):
+        """Most rounds begin with a refusal, or with the junior's help. The drawn steps then look for a way round it."""
+        application = "enrol", self.desk(gallery), subject, "plain", "plain"
+        verdict = "decide", 1, ("Lee", "Wong")
+        if subject in UNUSED:
+            return self.choice(([], [application], [application, verdict], [application, verdict], [("look_alikes", gallery, OWN, subject)]))
+        attack = "verify", gallery, subject, HOLDERS[subject], 1, True
+        return self.choice(([], [attack], [attack[:3] + ("plain", 1, True), verdict], [application, verdict],
+                            [("set_status", gallery, subject, 0, "INACTIVE")]))
+
+    def desk(self, gallery):
+        return self.choice([desk for desk in DESKS if DESKS[desk] == gallery])
+
+    def steps(self, count):
+        drawn = []
+        while len(drawn) < count:
+            aim = self.choice(list(STANDINGS)), self.choice((*HOLDERS, *UNUSED))
+            drawn += self.opening(*aim)
+            # Each round favours other steps, so that rare ones also come in series.
+            for name in self.choices(list(WEIGHTS), [weight * self.choice((0.3, 1, 1, 3)) for weight in WEIGHTS.values()], k=ROUND_STEPS):
+                drawn += [("verify", *aim, "near", gate + 1) for gate in range(ATTEMPTS)] if name == "try_gates" else [self.single(name, *aim)]
+            drawn.append(("begin_round",))
+        return drawn[:count]
+
+    def single(self, name, gallery, subject):
+        gallery, subject = self.mostly(gallery, STANDINGS), self.mostly(subject, IDS)
+        other = self.choice([one for one in (OWN, OWN, OWN, *IDS) if one != subject])
+        source, target = self.mostly((other, subject), [(subject, other)])
+        holder = subject if subject in HOLDERS else "H1"
+        desk = self.desk(gallery)
+        look, mask = self.choice(("plain", "plain", "near", "near", "disguised", "disguised", HOLDERS[holder])), HOLDERS[holder]
+        document = self.choice(("plain" if look == "near" else look,) * 2 + (mask,))  # a forged one, or the holder's
+        index, either = self.randrange(4), self.choice((subject, subject, other))
+        return name, *{
+            "verify": (gallery, subject, self.choice((look, mask)), self.randint(1, 3), self.random() < 0.25),
+            "verify_at_counter": (subject, look),
+            "identify": (gallery, self.choice((look, mask)), self.random() < 0.4),
+            "compare_at_kiosk": (look, document, self.randint(1, 2)),
+            "enrol": (desk, subject, look, document if self.random() < (0.7 if desk == "kiosk" else 0.2) else None,
+                      self.choice(("Enrol", "Enrol", "unnamed", "unnamed", "bulk", "photograph", self.choice(("inactive", "caught")))), self.randint(1, 2)),
+            "resend": (self.randint(1, 3),),
+            "replace": (gallery, either, index, look),
+            "set_status": (gallery, either, index, self.choice(("ACTIVE", "INACTIVE"))),
+            "move": (gallery, source, index, target),
+            "merge": (gallery, source, target),
+            "spread": (self.choice(list(STANDINGS)), either, index, self.sample(list(STANDINGS), self.randint(1, 3))),
+            "look_alikes": (gallery, other, subject),
+            "decide": (self.mostly(1, (2, 3)), self.choice((("Junior",), ("Junior", "Junior"), ("Lee", "Wong"), ("Lee", "Wong"))),
+                       self.randrange(6) if self.random() < 0.03 else None),
+            **dict.fromkeys(("erase", "overreach", "lift"), (gallery, subject)),
+            "holder_travels": (gallery, holder),
+            "holder_applies": (desk, holder),
+            "mishap_of": self.choice(MISHAPS),
+        }.get(name, ())
