@@ -237,13 +237,19 @@ class Gallery:
             return "FACES_DIFFER"
         return "EARLIER_FINDING" if {*self.referrals_of(subject), *referrals}.difference(*(case.referrals for case in allowing)) else None
 
+    def repeats(self, subject, write, made):
+        """Whether a verdict has stored this picture, or this encounter with a face that matches."""
+        has = self.encounters(subject)
+        if made.source or made.encounters[0].enrolled not in [one.enrolled for one in has]:
+            return False
+        return faces_of(made) == faces_of(write) or (
+            made.encounters[0].id == write.encounters[0].id and self.on_file(has) and not self.fails(subject, write.encounters, has))
+
     def enrol(self, name, subject, write, purpose):
         (new,), has = write.encounters, self.encounters(subject)
-        stored = self.subjects.get(subject, {}).get(new.id)
-        if stored:
-            made = [one for one in self.applied(subject) if not one.source and one.encounters[0].enrolled == stored.enrolled]
-            if made and self.on_file(has) and not self.fails(subject, [new], has):
-                return "done"
+        if any(self.repeats(subject, write, made) for made in self.applied(subject)):
+            return "done"
+        if new.id in self.subjects.get(subject, {}):
             raise Refused("ALREADY_EXISTS")
         doubles = self.doubles(subject, write) if write.unique else set()
         reason = "DUPLICATE" if doubles else purpose in REFERRING and self.objection(subject, write, has)
