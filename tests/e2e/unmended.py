@@ -15,7 +15,7 @@ FAULTS = {
     "follower-derives": [("store/gallery/write/primitive.c", "change->replica->result != CHANGE_LEFT_UNKNOWN", "false"),
                          ("store/gallery/write/primitive.c", " && !remove_is_superseded(txn, change)", "")],
     "both-lead": [("store/writer/role.c", "{WRITER_LEADS, WRITER_YIELD, WRITER_FOLLOWS, WRITER_SUPERSEDED},", "")],
-    "write-in-parts": [("service/standby/follow.c", "!entry->continues && held->n && held->entries[held->n - 1].time_ms != entry->time_ms", "held->n")],
+    "write-in-parts": [("service/standby/follow.c", "writer_is_new_write(&follow->held.entries[follow->held.n - 1], &entry)", "true")],
     "merge-forgets": [("store/gallery/people/person.c", "kind->merge == MERGE_ENDS ||", "true ||")],
     "late-picture-wins": [("service/admission/newest.c", "!call->purpose->supersede || has->is_held", "true")],
     "two-become-one": [("service/admission/admission.c", "!claim->compared || claim_matched(claim) ||", "true ||")],

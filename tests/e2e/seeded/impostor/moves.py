@@ -176,6 +176,8 @@ class Endpoints(Stage):
             fields["document"] = {"picture": self.capture(document)}
         answer = self.send("BulkEnrol" if form == "bulk" else "Enrol", [face_of(look)], document, fields)
         assert is_created(answer) == bool(self.new), "the answer does not say what was stored"
+        if desk == "kiosk" and not document and answer.case_id:  # a verdict in that case would store the face
+            self.referee.check_kiosk(fields["who"], face_of(look))
         if form == "caught" and answer.reason == common.REASON_PRESENTATION_ATTACK:
             self.referee.refer(DESKS[desk], self.id(subject))
         return answer

@@ -23,7 +23,7 @@ class Plots(random.Random):
         verdict = "decide", 1, ("Lee", "Wong")
         if subject in UNUSED:
             return self.choice(([], [application], [application, verdict], [application, verdict], [("look_alikes", gallery, OWN, subject)]))
-        attack = "verify", gallery, subject, HOLDERS[subject], 1, True
+        attack = "verify", self.choice([one for one in STANDINGS if STANDINGS[one] == STANDINGS[gallery]]), subject, HOLDERS[subject], 1, True
         return self.choice(([], [attack], [attack[:3] + ("plain", 1, True), verdict], [application, verdict],
                             [("set_status", gallery, subject, 0, "INACTIVE")]))
 

@@ -133,7 +133,7 @@ class Referee:
 
     def check_kiosk(self, kiosk, face):
         assert (kiosk, face) in self.matched or any(file.case.is_application and face in file.faces for file in self.verdicts(True)), \
-            "a kiosk stores a face that has matched no document"
+            "a kiosk accepts a face that has matched no document"
 
     def check_match(self, gallery, subject, face):
         assert face in self.faces(gallery, subject, True), "a stranger gets MATCH as " + subject
