@@ -541,14 +541,15 @@ export interface RehearsalInput {
   /** Of Verify: the MATCH has `renew`. */
   renew?: boolean | null | undefined;
   /**
-   * Of VerifyDocument: the name of a DocumentFinding without its prefix, as in "SIGNATURE", which makes the
+   * Of a call with a chip: the name of a DocumentFinding without its prefix, as in "SIGNATURE", which makes the
    * document NOT_AUTHENTIC. Empty for an authentic one.
    */
   document_finding?: string | null | undefined;
   documentFinding?: string | null | undefined;
   /**
    * Gives a REFER or DUPLICATE a `case_id`, and says how AwaitCase ends: the name of a CaseFinding without its
-   * prefix, as in "SAME", or "EXPIRED" or "CLOSED". Empty for no case.
+   * prefix, as in "SAME", or "EXPIRED" or "CLOSED". Empty for no case. For Enrol, a second word drops the write or
+   * ends a further case, as in "SAME,DROPPED" or "SAME,DIFFERENT".
    */
   verdict?: string | null | undefined;
   /**

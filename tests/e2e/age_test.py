@@ -83,7 +83,7 @@ class AgeTest(Lanes):
     def test_reference_by_the_age_at_its_capture(self):
         cases = [(born(9), 1.9, True), (born(9), 2.1, False), (born(13), 2.1, False), (born(14), 2.9, True), (born(14), 3.1, False),
                  (born(17), 4.9, True), (born(17), 5.1, False), (born(24), 5.9, True), (born(24), 6.1, False), (born(80), 9.9, True),
-                 (born(80), 10.1, False), (born(14.9), 3.5, True), ({"years": 14}, 3.5, False), (None, 30, True)]
+                 (born(80), 10.1, False), (born(14.9), 3.5, True), ({"years": 14}, 3.5, False), (None, 9.9, True), (None, 10.1, False)]
         for number, (age, years, serves) in enumerate(cases):
             with self.subTest(age=age, years=years):
                 self.lane.enrol("s%d" % number, self.reference, captured_at=stamp(years))

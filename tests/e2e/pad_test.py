@@ -6,7 +6,7 @@ import unittest
 
 import grpc
 
-from harness import PACK, run, BUILD
+from harness import FETCHED, PACK, run, BUILD
 from messages import analysis, audit, common, enrolment, matching
 from served import ANALYSIS, ENROLMENT, MATCHING, PEOPLE, POLICY, Client, Served, picture, read
 from shots import cut
@@ -24,6 +24,7 @@ def purpose(name, pad, threshold, raw="true"):
 class PadTest(Served):
     """The model takes ada's first picture for live (0.97), and june's for presented (0.05)."""
 
+    pack = FETCHED  # three networks take no sample for presented; ensemble_test.py has their cases
     policy = (POLICY + purpose("refers", "refer", 0.5) + purpose("rejects", "reject", 0.5, "false")
               + purpose("lenient", "refer", 0.01) + purpose("records", "record", 0.5) + "    max_frames: 2\n"
               + purpose("any-room", "refer", 0.001) + "    pad_room: 1\n")

@@ -6,7 +6,7 @@
 #include "service/core/allow.h"
 #include "service/core/feature.h"
 
-static struct gallery_change write_change(const struct admission *write,
+static struct gallery_change write_describe(const struct admission *write,
 					  enum gallery_change_kind kind, const char *gallery)
 {
 	return (struct gallery_change){.kind = kind,
@@ -32,7 +32,7 @@ static int write_apply(struct service_call *call, struct db_txn *txn,
 static int write_picture(struct service_call *call, struct db_txn *txn, const char *encounter)
 {
 	const struct admission *write = call->admission;
-	struct gallery_change change = write_change(write, GALLERY_KEEP_IMAGE, write->gallery);
+	struct gallery_change change = write_describe(write, GALLERY_KEEP_IMAGE, write->gallery);
 
 	change.encounter = (struct gallery_encounter){0};
 	strcpy(change.encounter.id, encounter);
@@ -47,7 +47,7 @@ static int write_face(struct service_call *call, struct db_txn *txn)
 	struct admission_result *result = &write->result;
 	const bool is_new = write->kind == WRITE_KIND(ENROL);
 	struct gallery_change change =
-		write_change(write, is_new ? GALLERY_PUT : GALLERY_REPLACE, write->gallery);
+		write_describe(write, is_new ? GALLERY_PUT : GALLERY_REPLACE, write->gallery);
 	struct gallery_outcome *made = call_alloc(call, sizeof(*made));
 	int error = made ? encounter_facts_check_room(call) : BM_ENOMEM;
 
@@ -80,7 +80,7 @@ static int write_move(struct service_call *call, struct db_txn *txn)
 	const struct gallery_faces *from = &write->from;
 	const bool is_merge = write->kind == WRITE_KIND(MERGE);
 	struct gallery_change change =
-		write_change(write, is_merge ? GALLERY_MERGE : GALLERY_MOVE, write->gallery);
+		write_describe(write, is_merge ? GALLERY_MERGE : GALLERY_MOVE, write->gallery);
 	int error = encounter_facts_check_room(call);
 
 	change.to = (struct gallery_target){write->gallery, write->subject};
@@ -100,7 +100,7 @@ static int write_limit_copy(struct service_call *call, struct db_txn *txn,
 	const struct admission *write = call->admission;
 	const struct gallery_encounter *copied =
 		gallery_faces_find(&write->from, write->encounter.id);
-	struct gallery_change change = write_change(write, GALLERY_REVISE, target->gallery);
+	struct gallery_change change = write_describe(write, GALLERY_REVISE, target->gallery);
 	int error;
 
 	if (!copied || target->rules.retention_ms == write->purpose->retention_ms)
@@ -130,7 +130,7 @@ static int write_copies(struct service_call *call, struct db_txn *txn, bool *mov
 	*moved = n && !case_lists(write->galleries, write->n_galleries, write->gallery);
 	error = n ? encounter_facts_check_room(call) : 0;
 	for (size_t i = 0; !error && i < n; i++) {
-		struct gallery_change change = write_change(
+		struct gallery_change change = write_describe(
 			write, *moved && i + 1 == n ? GALLERY_MOVE : GALLERY_COPY, write->gallery);
 
 		change.to = (struct gallery_target){lacking[i]->gallery, write->subject};
@@ -149,7 +149,7 @@ static int write_leave(struct service_call *call, struct db_txn *txn, const char
 		       bool *was_there)
 {
 	const struct admission *write = call->admission;
-	const struct gallery_change change = write_change(write, GALLERY_DELETE_ENCOUNTER, gallery);
+	const struct gallery_change change = write_describe(write, GALLERY_DELETE_ENCOUNTER, gallery);
 	struct gallery_encounter found;
 	int error = gallery_encounter_in(call->service->options.store, txn, gallery, write->subject,
 					 write->encounter.id, &found);
@@ -209,7 +209,7 @@ static int write_spread(struct service_call *call, struct db_txn *txn)
 int write_make(struct service_call *call, struct db_txn *txn)
 {
 	const struct admission *write = call->admission;
-	const struct gallery_change revision = write_change(write, GALLERY_REVISE, write->gallery);
+	const struct gallery_change revision = write_describe(write, GALLERY_REVISE, write->gallery);
 
 	if (write->probe)
 		return write_face(call, txn);

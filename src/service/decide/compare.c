@@ -5,7 +5,7 @@
 #include "face/pack/pack.h"
 #include "hint.h"
 #include "match.h"
-#include "neighbourhood.h"
+#include "claim.h"
 #include "report.h"
 #include "service/core/feature.h"
 #include "service/core/times.h"
@@ -105,7 +105,7 @@ static struct judgement compare_judge(const struct compare *compare, const struc
 				given = probe_face(how->pack, reference);
 	struct judgement judged = probe->finding || reference->finding
 					  ? match_refer(reference->finding)
-					  : neighbourhoods_compare(&live, &given, terms, how);
+					  : claim_compare_faces(&live, &given, terms, how);
 
 	match_name_shortfall(&judged, probe->shortfall ?: reference->shortfall);
 	match_overrule(&judged, age_finding(&compare->age, probe->finding ?: too_old));

@@ -8,6 +8,7 @@
 #include "fresh.h"
 #include "recent.h"
 #include "service/core/feature.h"
+#include "service/standing/attempts.h"
 
 extern const struct rpc analyse_rpc, extract_rpc, compare_rpc, verify_document_rpc,
 	find_duplicates_rpc, identify_rpc, verify_rpc;
@@ -17,6 +18,14 @@ static const struct rpc *const rpcs[] = {
 	&find_duplicates_rpc, &identify_rpc, &verify_rpc,  NULL,
 };
 
+static void decide_hear(void *ctx, const uint8_t name[KEYS_PSEUDONYM_LEN], uint64_t n, int64_t ends_ms)
+{
+	struct service *service = ctx;
+
+	if (!fresh_hear(service, name, ends_ms))
+		attempts_count_shared(service->attempts, name, n, ends_ms);
+}
+
 static int decide_open(struct service *service)
 {
 	int error = recent_open(&service->recent);
@@ -25,6 +34,8 @@ static int decide_open(struct service *service)
 		error = camera_faults_open(&service->stale_endpoints);
 	if (!error)
 		error = camera_faults_open(&service->unjudged_cameras);
+	if (!error)
+		writer_listen_attempts(service->options.writer, decide_hear, service);
 	return error;
 }
 
@@ -45,6 +56,7 @@ static const struct job heads_job = {
 
 static void decide_close(struct service *service)
 {
+	writer_listen_attempts(service->options.writer, NULL, NULL);
 	recent_close(service->recent);
 	camera_faults_close(service->stale_endpoints);
 	camera_faults_close(service->unjudged_cameras);

@@ -16,6 +16,8 @@
 #define FRESH_STILL_NS (2 * CLOCK_NS_PER_SEC)
 /* If a camera's own clock stands, that time counts from arrival, for more repeats than these. */
 #define FRESH_STILL_FRAMES 5
+/* A shared log keeps a used picture's checksum this long, for nodes that are away. */
+#define FRESH_SHARED_MS (INT64_C(10) * 60 * 1000)
 
 /* The call's probe of a role, once it was looked at; otherwise NULL. */
 static struct probe *fresh_find_probe(const struct service_call *call, enum probe_role role)
@@ -330,6 +332,43 @@ static bool fresh_has_succeeded(const struct outcome *outcome)
 	return outcome->encounter || (outcome->verdict && !strcmp(outcome->verdict, "MATCH"));
 }
 
+/* A used picture, as the nodes tell each other of it in the place of an attempt's name. */
+struct fresh_used {
+	char mark[8];
+	uint64_t picture, use;
+	uint32_t endpoint, question;
+};
+_Static_assert(sizeof(struct fresh_used) == KEYS_PSEUDONYM_LEN, "it is sent as a name");
+#define FRESH_MARK "capture"
+
+/* Older nodes would count the name as an attempt. They cannot load a policy with a standing. */
+static void fresh_use_up(const struct service_call *call, uint64_t picture)
+{
+	const struct fresh_used used = {FRESH_MARK, picture, fresh_use(call, picture),
+					fresh_endpoint(call), fresh_question(call)};
+
+	recent_add(call->service->recent, used.use, used.question, clock_monotonic_ns());
+	if (call->purpose->has_standing)
+		writer_share_name(call->service->options.writer, (const uint8_t *)&used,
+				  clock_wall_ms() + FRESH_SHARED_MS);
+}
+
+bool fresh_hear(struct service *service, const uint8_t name[KEYS_PSEUDONYM_LEN], int64_t ends_ms)
+{
+	const int64_t ago_ms = clock_wall_ms() - (ends_ms - FRESH_SHARED_MS);
+	const int64_t used_ns = clock_monotonic_ns() - ago_ms * CLOCK_NS_PER_MS;
+	struct fresh_used used;
+
+	memcpy(&used, name, sizeof(used));
+	if (memcmp(used.mark, FRESH_MARK, sizeof(used.mark)) != 0)
+		return false;
+	if (!recent_find(service->recent, used.use).times) {
+		recent_add(service->recent, used.picture, used.endpoint, used_ns);
+		recent_add(service->recent, used.use, used.question, used_ns);
+	}
+	return true;
+}
+
 /* A file that the capture has twice is used once. */
 static void fresh_use_unread(const struct service_call *call, const struct probe *capture)
 {
@@ -340,8 +379,7 @@ static void fresh_use_unread(const struct service_call *call, const struct probe
 		while (fresh_file(&capture->frames[first]) != file)
 			first++;
 		if (first == i)
-			recent_add(call->service->recent, fresh_use(call, file),
-				   fresh_question(call), clock_monotonic_ns());
+			fresh_use_up(call, file);
 	}
 }
 
@@ -362,8 +400,6 @@ void fresh_settle(struct service_call *call)
 	n = probe_pictures(capture, &pictures);
 	for (size_t i = 0; i < n; i++) {
 		if (pictures[i].finding != BM_ENOTFRESH)
-			recent_add(call->service->recent,
-				   fresh_use(call, pictures[i].report->pixels),
-				   fresh_question(call), clock_monotonic_ns());
+			fresh_use_up(call, pictures[i].report->pixels);
 	}
 }

@@ -32,6 +32,8 @@ int fresh_check_subject(struct service_call *call, struct probe *capture, const 
 			const char *subject) BM_MUST_CHECK;
 /* After the commit: a capture that has succeeded is used up. */
 void fresh_settle(struct service_call *call);
+/* The same for another node's capture. Returns false if the name is that of an attempt instead. */
+bool fresh_hear(struct service *service, const uint8_t name[KEYS_PSEUDONYM_LEN], int64_t ends_ms);
 
 /* BM_ENOTFRESH if a template of the call's pack is a copy of a reference. Opens a snapshot. */
 int fresh_check_reference(struct service_call *call, const char *gallery, const char *subject,

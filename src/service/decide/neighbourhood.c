@@ -162,22 +162,3 @@ int neighbourhoods_deduct_row(const struct neighbourhoods *all,
 	bytes_wipe(template, sizeof(template));
 	return error;
 }
-
-struct judgement neighbourhoods_compare(const struct model_view *probe,
-					const struct model_view *reference,
-					const struct terms *terms, struct strictness *how)
-{
-	const struct neighbours_face faces[] = {{.template = probe->embedding},
-						{.template = reference->embedding}};
-	const float margin =
-		pack_margin(how->pack, probe->recognisability, reference->recognisability);
-	struct neighbourhoods neighbourhoods;
-	float score, deduction;
-
-	score = pack_score(how->pack, probe->embedding, reference->embedding, margin);
-	neighbourhoods_open(&neighbourhoods, terms, NULL, how);
-	deduction = neighbourhoods_deduct(&neighbourhoods, score, &faces[0], &faces[1]);
-	neighbourhoods_close(&neighbourhoods);
-	return match_judge(how, score, deduction, probe->recognisability,
-			   reference->recognisability);
-}

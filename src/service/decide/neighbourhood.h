@@ -47,11 +47,6 @@ float neighbourhoods_deduct(const struct neighbourhoods *all, float score,
 			    const struct neighbours_face *probe,
 			    const struct neighbours_face *reference);
 
-/* Compares two faces that are in no gallery. how is from strictness_of_comparison. */
-struct judgement neighbourhoods_compare(const struct model_view *probe,
-					const struct model_view *reference,
-					const struct terms *terms, struct strictness *how);
-
 /* A probe that has met the references of a gallery in a transaction. */
 struct neighbourhoods_probe {
 	struct gallery_store *store;

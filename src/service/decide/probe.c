@@ -276,7 +276,7 @@ int probe_look_again(struct service_call *call, struct probe *probe)
 	struct face_report *report;
 	struct fusion *fusion;
 
-	if (!call->second || probe->finding || probe != call->request.probes ||
+	if (!call->second || probe->finding || probe->role != call->request.probes->role ||
 	    !(1u << call->rpc->operation & PROBE_BY_BOTH))
 		return 0;
 	report = call_alloc(call, sizeof(*report));

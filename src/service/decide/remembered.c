@@ -2,7 +2,7 @@
 
 #include <stdio.h>
 
-#include "neighbourhood.h"
+#include "claim.h"
 #include "policy/galleries.h"
 #include "probe.h"
 #include "service/core/items.h"
@@ -80,7 +80,7 @@ static enum remembered_likeness remembered_judge(const struct service_call *call
 	if (!now->embedding || !before->embedding ||
 	    strictness_of_comparison(&terms, call->pack, 1, &how))
 		return REMEMBERED_UNKNOWN;
-	judged = neighbourhoods_compare(now, before, &terms, &how);
+	judged = claim_compare_faces(now, before, &terms, &how);
 	if (judged.finding)
 		return REMEMBERED_UNKNOWN;
 	return judged.score >= judged.threshold ? REMEMBERED_SAME : REMEMBERED_OTHER;

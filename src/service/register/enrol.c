@@ -216,7 +216,7 @@ static int enrol_own_answer(struct service_call *call, struct db_txn *txn,
 					 result->encounter ?: "");
 }
 
-static int enrol_answer_referred(struct service_call *call, const struct enrol *enrol, int finding,
+static int enrol_respond_referred(struct service_call *call, const struct enrol *enrol, int finding,
 				 Biomatch__V1__EnrolResponse *out)
 {
 	const Biomatch__V1__CompareResponse *compared =
@@ -241,7 +241,7 @@ static int enrol_answer_referred(struct service_call *call, const struct enrol *
 	return out->hint ? 0 : BM_ENOMEM;
 }
 
-static int enrol_answer(struct service_call *call, const struct enrol *enrol, int finding,
+static int enrol_respond(struct service_call *call, const struct enrol *enrol, int finding,
 			Biomatch__V1__EnrolResponse *out)
 {
 	const struct admission_result *result = &enrol->write.result;
@@ -256,7 +256,7 @@ static int enrol_answer(struct service_call *call, const struct enrol *enrol, in
 		return 0;
 	}
 	if (finding)
-		return enrol_answer_referred(call, enrol, finding, out);
+		return enrol_respond_referred(call, enrol, finding, out);
 	out->outcome = BIOMATCH__V1__ENROL_OUTCOME__ENROL_OUTCOME_CREATED;
 	out->encounter_id = result->encounter;
 	out->image_kept = call->purpose->keep_image;
@@ -301,7 +301,7 @@ static int enrol_apply(struct service_call *call, struct db_txn *txn, struct out
 	if (!finding || !enrol->write.probe->finding)
 		error = enrol_own_answer(call, txn, &enrol->write);
 	if (!error)
-		error = enrol_answer(call, enrol, finding, out);
+		error = enrol_respond(call, enrol, finding, out);
 	return error ? error : enrol_report(call, enrol, out);
 }
 

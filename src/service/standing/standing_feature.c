@@ -38,9 +38,6 @@ static int standing_open_all(struct service *service)
 
 	if (!error)
 		error = face_counts_open(&service->face_counts);
-	if (!error)
-		writer_listen_attempts(service->options.writer, attempts_count_shared,
-				       service->attempts);
 	return error ?: standing_open(service);
 }
 
@@ -51,7 +48,6 @@ static void standing_tick(struct service *service)
 
 static void standing_close(struct service *service)
 {
-	writer_listen_attempts(service->options.writer, NULL, NULL);
 	attempt_counts_close(service->attempts);
 	face_counts_close(service->face_counts);
 	backlog_free(service->suspicions);

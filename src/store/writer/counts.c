@@ -22,19 +22,16 @@ static struct sharedlog_attempts *counts_find(struct counts *counts, const uint8
 	return NULL;
 }
 
-void writer_share_attempt(struct writer *writer, const uint8_t name[KEYS_PSEUDONYM_LEN],
-			  int64_t ends_ms, bool matched)
+static void counts_add(struct log_thread *sharing, const uint8_t name[KEYS_PSEUDONYM_LEN],
+		       int64_t ends_ms, bool matched, size_t room)
 {
-	struct log_thread *sharing = writer->sharing;
 	struct sharedlog_attempts *found;
 	struct counts *waiting;
 
-	if (!sharing)
-		return;
 	pthread_mutex_lock(&sharing->lock);
 	waiting = &sharing->waiting_counts;
 	found = counts_find(waiting, name);
-	if (!found && waiting->n < COUNTS_MAX) {
+	if (!found && waiting->n < room) {
 		found = &waiting->list[waiting->n++];
 		*found = (struct sharedlog_attempts){0};
 		memcpy(found->name, name, KEYS_PSEUDONYM_LEN);
@@ -46,7 +43,21 @@ void writer_share_attempt(struct writer *writer, const uint8_t name[KEYS_PSEUDON
 		found->n = matched ? 0 : found->n + 1;
 	}
 	pthread_mutex_unlock(&sharing->lock);
-	log_thread_wake(sharing);
+}
+
+void writer_share_attempt(struct writer *writer, const uint8_t name[KEYS_PSEUDONYM_LEN],
+			  int64_t ends_ms, bool matched)
+{
+	if (!writer->sharing)
+		return;
+	counts_add(writer->sharing, name, ends_ms, matched, COUNTS_MAX);
+	log_thread_wake(writer->sharing);
+}
+
+void writer_share_name(struct writer *writer, const uint8_t name[KEYS_PSEUDONYM_LEN], int64_t ends_ms)
+{
+	if (writer->sharing)
+		counts_add(writer->sharing, name, ends_ms, false, COUNTS_MAX / 4);
 }
 
 bool log_thread_has_counts(struct log_thread *sharing)

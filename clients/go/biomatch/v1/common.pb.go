@@ -2304,11 +2304,12 @@ type Rehearsal struct {
 	SubjectId string `protobuf:"bytes,6,opt,name=subject_id,json=subjectId,proto3" json:"subject_id,omitempty"`
 	// Of Verify: the MATCH has `renew`.
 	Renew bool `protobuf:"varint,7,opt,name=renew,proto3" json:"renew,omitempty"`
-	// Of VerifyDocument: the name of a DocumentFinding without its prefix, as in "SIGNATURE", which
+	// Of a call with a chip: the name of a DocumentFinding without its prefix, as in "SIGNATURE", which
 	// makes the document NOT_AUTHENTIC. Empty for an authentic one.
 	DocumentFinding string `protobuf:"bytes,8,opt,name=document_finding,json=documentFinding,proto3" json:"document_finding,omitempty"`
 	// Gives a REFER or DUPLICATE a `case_id`, and says how AwaitCase ends: the name of a CaseFinding
-	// without its prefix, as in "SAME", or "EXPIRED" or "CLOSED". Empty for no case.
+	// without its prefix, as in "SAME", or "EXPIRED" or "CLOSED". Empty for no case. For Enrol, a second word
+	// drops the write or ends a further case, as in "SAME,DROPPED" or "SAME,DIFFERENT".
 	Verdict string `protobuf:"bytes,9,opt,name=verdict,proto3" json:"verdict,omitempty"`
 	// How long after the answer that case ends, in milliseconds. It is OPEN until then, but CLAIMED
 	// for the last two seconds before a finding.

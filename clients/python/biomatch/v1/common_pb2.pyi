@@ -872,11 +872,12 @@ class Rehearsal(_protobuf.Message, _checks.Base):
     renew: bool
     """Of Verify: the MATCH has `renew`."""
     document_finding: str
-    """Of VerifyDocument: the name of a DocumentFinding without its prefix, as in "SIGNATURE", which makes the
-    document NOT_AUTHENTIC. Empty for an authentic one."""
+    """Of a call with a chip: the name of a DocumentFinding without its prefix, as in "SIGNATURE", which makes
+    the document NOT_AUTHENTIC. Empty for an authentic one."""
     verdict: str
     """Gives a REFER or DUPLICATE a `case_id`, and says how AwaitCase ends: the name of a CaseFinding without its
-    prefix, as in "SAME", or "EXPIRED" or "CLOSED". Empty for no case."""
+    prefix, as in "SAME", or "EXPIRED" or "CLOSED". Empty for no case. For Enrol, a second word drops the
+    write or ends a further case, as in "SAME,DROPPED" or "SAME,DIFFERENT"."""
     verdict_after_ms: int
     """How long after the answer that case ends, in milliseconds. It is OPEN until then, but CLAIMED for the last
     two seconds before a finding."""
