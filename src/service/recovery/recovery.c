@@ -3,7 +3,8 @@
 #include "service/core/allow.h"
 #include "service/core/items.h"
 
-#define PICTURE_PREFIX RECOVERY_CASES "-image/"
+#define OPEN_PREFIX    RECOVERY_CASES "/"
+#define DECIDED_PREFIX RECOVERY_CASES "-decided/"
 
 int recovery_allow(struct service_call *call, const char *gallery)
 {
@@ -29,7 +30,8 @@ int recovery_read_case(const struct service_call *call, struct db_txn *txn, cons
 	ProtobufCMessage *message = NULL;
 	int error = 0;
 
-	if (strncmp(item, PICTURE_PREFIX, strlen(PICTURE_PREFIX)) != 0)
+	if (!strncmp(item, OPEN_PREFIX, strlen(OPEN_PREFIX)) ||
+	    !strncmp(item, DECIDED_PREFIX, strlen(DECIDED_PREFIX)))
 		error = items_get(call->service, txn, item, &biomatch__v1__case__descriptor, arena,
 				  &message);
 	*out = error ? NULL : (const Biomatch__V1__Case *)message;

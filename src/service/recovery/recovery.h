@@ -15,7 +15,7 @@
 int recovery_allow(struct service_call *call, const char *gallery) BM_MUST_CHECK;
 int recovery_unseal(struct service_call *call, const char *field, ProtobufCBinaryData sealed,
 		    Biomatch__V1__RecoveryHandle **out) BM_MUST_CHECK;
-/* Reads an item into the arena. *out is NULL if it is a case's picture, or is damaged. */
+/* Reads an item into the arena. *out is NULL if it is not the case itself, or is damaged. */
 int recovery_read_case(const struct service_call *call, struct db_txn *txn, const char *item,
 		       struct arena *arena, const Biomatch__V1__Case **out) BM_MUST_CHECK;
 
