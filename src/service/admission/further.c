@@ -1,6 +1,7 @@
 /* Judges a further face of a subject with the matcher of Verify, so that two people stay two. */
 #include "base/clock.h"
 #include "checks.h"
+#include "policy/galleries.h"
 #include "service/core/ids.h"
 #include "service/core/packs.h"
 #include "service/decide/naming.h"
@@ -104,8 +105,7 @@ int further_compare(struct service_call *call, struct db_txn *txn,
 	struct gallery_info gallery;
 	int error;
 
-	/* A picture may be set aside because it is wrong, so it counts only if there is no other.
-	 */
+	/* A picture that was set aside may be wrong, so it counts only if there is no other. */
 	*out = (struct claim){.terms = {call->service, rules, write->endpoint, with->gallery,
 					probe_attempts(call)},
 			      .subject = with->subject,
@@ -133,19 +133,38 @@ static const char *further_left_out(const struct admission *write, const struct 
 	return further_has(has, id, !write->probe) ? id : NULL;
 }
 
+/*
+ * A picture in another gallery is compared at that gallery's rate. A stricter one would only stop
+ * honest people, because a face that passes there can become the reference there.
+ */
+static int further_judge_elsewhere(struct service_call *call, struct db_txn *txn,
+				   const struct admission_target *target,
+				   const struct gallery_target *place, struct claim *out)
+{
+	struct policy_purpose *rules = call_alloc(call, sizeof(*rules));
+	struct gallery_faces other;
+
+	if (!rules)
+		return BM_ENOMEM;
+	*rules = target->rules;
+	rules->target_fmr = 0;
+	rules->target_fmr =
+		policy_admission(call->policy->policy, rules, place->gallery).target_fmr;
+	return further_load(call, txn, place->gallery, place->subject, &other)
+		       ?: further_compare(call, txn, rules, &other, NULL, out);
+}
+
 int further_judge(struct service_call *call, struct db_txn *txn,
 		  const struct admission_target *target, struct claim *out)
 {
 	const struct admission *write = call->admission;
 	struct gallery_target place;
-	struct gallery_faces other;
 	size_t at = 1;
 	int error = further_compare(call, txn, &target->rules, &target->has,
 				    further_left_out(write, &target->has), out);
 
 	while (!out->compared &&
 	       ids_next_sharing(call, txn, target->gallery, write->subject, &at, &place, &error))
-		error = further_load(call, txn, place.gallery, place.subject, &other)
-				?: further_compare(call, txn, &target->rules, &other, NULL, out);
+		error = further_judge_elsewhere(call, txn, target, &place, out);
 	return error;
 }
