@@ -1122,8 +1122,8 @@ commands:
       Waits until the case is decided, closed or expired. Name the purpose that opened it. The exit status is 0 for
       `same`, 1 for `different`, `attack` and `turned-away`, and 3 for any other end.
 
-      If a write has opened the case, the command follows it through further cases, and prints what became of it. `same`
-      then gives 3 unless the write is stored. Use `--stored` for a write, since `different` clears a duplicate.
+      If a write has opened the case, the command follows it through further cases, and prints what became of it.
+      Use `--stored` for a write, since `different` clears a duplicate, and a write can be dropped after `same`.
 
   cases referrals:
     usage: ["[GALLERY]", GALLERY SUBJECT]

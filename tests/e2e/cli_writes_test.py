@@ -61,7 +61,8 @@ class Writes(Served):
         encounter = re.findall(r"encounter +(\S+)", self.cli(0, "enrol", "people", "ada", ADA))[0]
         case = case_in(self.cli(3, "enrol", "people", "alias", HER_DOCUMENT))
         self.assertRegex(self.decide(case, "same"), "ENROL DROPPED\nbarred until")
-        self.assertIn("ENROL DROPPED", self.cli(3, "cases", "wait", case))
+        self.assertIn("ENROL DROPPED", self.cli(0, "cases", "wait", case))
+        self.cli(1, "cases", "wait", case, "--stored")
         self.assertIn("\tDUPLICATE\t" + case, self.desk("referrals", "people", "alias"))
         # One command uses one of the two attempts.
         misuse = "enrol", "people", "ada", BEA, "--document=" + HER_DOCUMENT

@@ -487,12 +487,11 @@ static int cases_write_exit(const Biomatch__V1__CaseWrite *write)
 	return write && write->state == CASES_WRITE(DROPPED) ? EXIT_NO : EXIT_REFER;
 }
 
-/* SAME never gives EXIT_NO, from which a script would conclude that a duplicate is cleared. */
 static int cases_verdict_exit(const Biomatch__V1__AwaitCaseResponse *verdict)
 {
 	switch (verdict->finding) {
 	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_SAME:
-		return verdict->write && cases_write_exit(verdict->write) ? EXIT_REFER : EXIT_DONE;
+		return EXIT_DONE;
 	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_DIFFERENT:
 	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_TURNED_AWAY:
 	case BIOMATCH__V1__CASE_FINDING__CASE_FINDING_ATTACK:
