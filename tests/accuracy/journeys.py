@@ -15,6 +15,7 @@ SETS    has these research sets in folders of their names, at any depth. A set t
 OUT     gets journeys.svg, drawn from the latest results of the parts cameras and press
 
 The parts are cameras, press, strangers, duplicates, returning, cost, attacks, liveness and faults.
+`journeys` stands for cameras, press and attacks.
 Of numbered people, only the odd ones are used; MSU is used whole.
 Every decision is a daemon's, with the pack sface unless TEST_PACK names the other. Draws are always the same.
 """
@@ -37,6 +38,8 @@ import face_sets
 
 PARTS = {**{part: "Compared.test_" + part for part in ("cameras", "press", "strangers", "duplicates", "returning", "cost")},
          "attacks": "Attacks", "liveness": "Commissioned", "faults": "Faults"}
+if "journeys" in sys.argv[6:]:
+    sys.argv[6:] = [part for part in sys.argv[6:] if part != "journeys"] + ["cameras", "press", "attacks"]
 if len(sys.argv) < 6 or set(sys.argv[6:]) - set(PARTS):
     sys.exit(__doc__)
 FORMER, FACES, SETS, OUT = map(os.path.abspath, sys.argv[2:6])

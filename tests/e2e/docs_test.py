@@ -84,7 +84,7 @@ class LinksTest(unittest.TestCase):
 
     def test_routes(self):
         """ARCHITECTURE.md writes the route of some calls as the functions that struct rpc names."""
-        lines = re.findall(r"^- \*\*(\w+)\*\*: (.*→.*)$", text_of(ROOT + "/ARCHITECTURE.md"), re.M)
+        lines = re.findall(r"^- \*\*(\w+)\*\*: (.*→.*(?:\n  .*)?)$", text_of(ROOT + "/ARCHITECTURE.md"), re.M)
         sources = "".join(text_of(path) for path in glob.glob(ROOT + "/src/service/**/*.c", recursive=True))
         self.assertGreater(len(lines), 4)
         for method, line in lines:

@@ -10,7 +10,7 @@ import unittest
 
 import grpc
 
-from harness import stopped, wait_for
+from harness import FETCHED, PACK, stopped, wait_for
 from messages import audit, common
 from served import GROUP, PEOPLE, POLICY, Client, Served, dg2, picture, png, read
 from shots import stamped
@@ -32,6 +32,11 @@ def fates(answer):
 
 class EarlyTest(Served):
     policy = POLICY + "".join(PURPOSE % each for each in PURPOSES.items())
+
+    @property
+    def pack(self):
+        """Three networks take no sample for presented; ensemble_test.py has their cases."""
+        return FETCHED if "liveness" in self.id() else PACK
 
     def configuration(self, more=""):
         return super().configuration(more).replace("server:\n", "server:\n  queue: 4\n")

@@ -7,7 +7,7 @@ import unittest
 
 import grpc
 
-from harness import PACK, WAIT, wait_for
+from harness import FETCHED, PACK, WAIT, wait_for
 from messages import common, enrolment, matching
 from served import GROUP, MATCHING, PEOPLE, POLICY, Served, pack_with, picture, png, read
 from shots import blurred, darkened, masked
@@ -51,8 +51,13 @@ def told(answer):
 class FramesTest(Served):
     policy = FRAMES
 
+    @property
+    def pack(self):
+        """Three networks take no sample for presented; ensemble_test.py has their cases."""
+        return FETCHED if self.id().endswith(("no_attack", "judged_once", "presented")) else PACK
+
     def configuration(self, more=""):
-        return super().configuration(more).replace(PACK, pack_with(self))  # scores are cosines
+        return super().configuration(more).replace(self.pack, pack_with(self))  # scores are cosines
 
     def setUp(self):
         super().setUp()

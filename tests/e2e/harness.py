@@ -95,9 +95,9 @@ def new_pack(weights=MINIVISION):
 PACK = new_pack(MINIVISION if os.path.isdir(DATA) else None) if IS_TEST and FETCHED == SFACE else FETCHED
 
 
-def link_networks(to):
-    """Makes a folder with all that PACK has, except a manifest."""
-    shutil.copytree(PACK, to, copy_function=os.symlink, dirs_exist_ok=True, ignore=shutil.ignore_patterns("manifest.yaml"))
+def link_networks(to, pack=PACK):
+    """Makes a folder with all that the pack has, except a manifest."""
+    shutil.copytree(pack, to, copy_function=os.symlink, dirs_exist_ok=True, ignore=shutil.ignore_patterns("manifest.yaml"))
 
 
 @functools.cache

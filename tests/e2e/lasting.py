@@ -18,6 +18,7 @@ LASTING = (POLICY.replace("purposes:\n", GALLERIES + "purposes:\n") + STANDBY
            + PURPOSE % ("desk", SEARCH + "operations: [verify, enrol, update, read, delete, hold, cases, admin], faces_differ: refer,"
                         " cases: {open: [duplicate, faces_differ], keep: 1d, keep_image: true}")
            + PURPOSE % ("kiosk", SEARCH + "operations: [compare, enrol], enrols: matched")
+           + PURPOSE % ("fresh", "operations: [verify], fresh_captures: true")
            + PURPOSE % ("border", "operations: [verify], attempts: {limit: 3, window: 1h}, cases: {open: [refer], keep: 1d, refer_for: 1d}"))
 
 

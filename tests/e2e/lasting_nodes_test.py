@@ -16,7 +16,7 @@ from harness import WAIT, digests, wait_for
 from lasting import Lasting, attack, claim, compare, decide, encounters, face, gate, level, said, settle, sign_up, verify
 from messages import admin, cases
 from postgres import Postgres
-from served import ADMIN
+from served import ADMIN, PEOPLE, picture, read
 
 
 @contextlib.contextmanager
@@ -67,6 +67,21 @@ class Nodes(Lasting):
         settle(self.two, holder.case_id)
         level(self.one, self.two)
         wait_for(lambda: gate(self.one, "fay") == "MATCH", "the holder to pass")
+
+    def test_a_capture_passes_at_one_node_only(self) -> None:
+        self.one.desk.enrol("ada", face("ada"))
+        level(self.one, self.two)
+        capture = picture(read(PEOPLE + "/ada/02.jpg"))
+
+        def sent_to(site: Site, subject: str) -> str:
+            return said(site.desk.does("Matching.Verify", purpose="fresh", subject_id=subject, probe=capture))
+        self.assertEqual(sent_to(self.one, "ada"), "MATCH")
+        # Counts travel in order, so the capture is known once these attempts are.
+        for _ in range(3):
+            gate(self.one, "fay", "iris")
+        level(self.one, self.two)
+        wait_for(lambda: gate(self.two, "fay") == "ATTEMPTS_EXCEEDED", "the counts")
+        self.assertEqual(sent_to(self.two, "bea"), "CAPTURE_NOT_FRESH")
 
     def answers_without_the_log(self) -> None:
         """The gates have their answers while a write, which came first, is still waiting."""

@@ -169,6 +169,7 @@ class PadTest(Served):
 class ThresholdsTest(Served):
     """Thresholds for classes and suppliers."""
 
+    pack = FETCHED
     policy = POLICY + purpose("refers", "refer", 0.5).replace("[lane]", "[lane, kiosk]") + """\
     pad_thresholds:
       - {class: kiosk, threshold: 0.25}

@@ -55,8 +55,8 @@ def png(width, height):
 def pack_with(place, crowds=""):
     """A copy of the pack that takes nothing off cosines, or only this."""
     pack = place.path("pack")
-    link_networks(pack)
-    with open(os.path.join(PACK, "manifest.yaml"), encoding="utf-8") as file:
+    link_networks(pack, place.pack)
+    with open(os.path.join(place.pack, "manifest.yaml"), encoding="utf-8") as file:
         head, calibration = file.read().split("\ncalibration:", 1)
     with open(os.path.join(pack, "manifest.yaml"), "w", encoding="utf-8") as file:
         file.write(head.split("\ncrowds:")[0] + "\n" + crowds + "calibration:" + calibration)
