@@ -332,7 +332,7 @@ test-threads: ## run the tests of all that has threads under ThreadSanitizer
 test-crash: ## check 100,000 images that power cuts may leave
 test-cluster: ## let 300 faults happen to three machines that share a log, and check what clients saw (root; an hour)
 test-seeded: ## play 100,000 seeded steps of all features against a plain model (STEPS=, SEED=; half an hour)
-test-unmended: ## show that the seeded test finds former faults, with their mends taken out one by one (ten minutes)
+test-unmended: ## show that the seeded test finds former faults, with their mends taken out one by one
 test-keycloak: ## sign in at a real Keycloak as docs/operate.md says (Java, Maven)
 test-search: ## compare 10,000 random galleries with a search by brute force
 test-memory: ## fail each allocation once: starts, calls, reloads (an hour)
@@ -371,7 +371,7 @@ accuracy-packs: ## compare the packs sface and faceplugin on those faces
 accuracy-morphs: ## measure the morph check through a daemon, on BIOMATCH_DATA; MORE=DIR adds people to its gallery
 accuracy-portraits: ## measure what stored portraits cost a later model, on BIOMATCH_DATA; MUCT=DIR adds that set
 accuracy-people: ## measure for whom the rates hold, on BIOMATCH_DATA and the folders CUHK, FGNET and FIW; NUMBERS=even, PARTS="pack rules"
-accuracy-journeys: ## play every transaction of config/hongkong.yaml, on BIOMATCH_DATA and the research sets in the folder SETS; PARTS=journeys
+accuracy-journeys: ## play every transaction of config/hongkong.yaml, on BIOMATCH_DATA and the research sets in the folder SETS; PARTS="cameras press"
 accuracy-liveness: ## measure APCER and BPCER on the public sets in the folders MSU and NUAA
 accuracy-lanes: ## measure expected travellers, walk-through, cameras and hints on the labelled faces in BIOMATCH_DATA; PARTS="walk hints"
 
