@@ -7,7 +7,7 @@
 #include "service/core/feature.h"
 
 static struct gallery_change write_describe(const struct admission *write,
-					  enum gallery_change_kind kind, const char *gallery)
+					    enum gallery_change_kind kind, const char *gallery)
 {
 	return (struct gallery_change){.kind = kind,
 				       .gallery = gallery,
@@ -149,7 +149,8 @@ static int write_leave(struct service_call *call, struct db_txn *txn, const char
 		       bool *was_there)
 {
 	const struct admission *write = call->admission;
-	const struct gallery_change change = write_describe(write, GALLERY_DELETE_ENCOUNTER, gallery);
+	const struct gallery_change change =
+		write_describe(write, GALLERY_DELETE_ENCOUNTER, gallery);
 	struct gallery_encounter found;
 	int error = gallery_encounter_in(call->service->options.store, txn, gallery, write->subject,
 					 write->encounter.id, &found);
@@ -209,7 +210,8 @@ static int write_spread(struct service_call *call, struct db_txn *txn)
 int write_make(struct service_call *call, struct db_txn *txn)
 {
 	const struct admission *write = call->admission;
-	const struct gallery_change revision = write_describe(write, GALLERY_REVISE, write->gallery);
+	const struct gallery_change revision =
+		write_describe(write, GALLERY_REVISE, write->gallery);
 
 	if (write->probe)
 		return write_face(call, txn);

@@ -76,8 +76,8 @@ int claim_refer(struct claim *claim, const struct pack *pack, int finding)
 }
 
 struct judgement claim_compare_faces(const struct model_view *probe,
-					const struct model_view *reference,
-					const struct terms *terms, struct strictness *how)
+				     const struct model_view *reference, const struct terms *terms,
+				     struct strictness *how)
 {
 	const struct neighbours_face faces[] = {{.template = probe->embedding},
 						{.template = reference->embedding}};

@@ -32,7 +32,9 @@ bool claim_is_undecided(int error);
 /* Refers it without a comparison. BM_ETARGET. */
 int claim_refer(struct claim *claim, const struct pack *pack, int finding) BM_MUST_CHECK;
 /* Decides with a reference that is in no gallery. how is from strictness_of_comparison. */
-struct judgement claim_compare_faces(const struct model_view *probe, const struct model_view *reference, const struct terms *terms, struct strictness *how);
+struct judgement claim_compare_faces(const struct model_view *probe,
+				     const struct model_view *reference, const struct terms *terms,
+				     struct strictness *how);
 
 static inline bool claim_matched(const struct claim *claim)
 {

@@ -2,10 +2,10 @@
 
 #include "applications.h"
 #include "base/clock.h"
+#include "claim.h"
 #include "face/pack/pack.h"
 #include "hint.h"
 #include "match.h"
-#include "claim.h"
 #include "report.h"
 #include "service/core/feature.h"
 #include "service/core/times.h"

@@ -18,7 +18,8 @@ static const struct rpc *const rpcs[] = {
 	&find_duplicates_rpc, &identify_rpc, &verify_rpc,  NULL,
 };
 
-static void decide_hear(void *ctx, const uint8_t name[KEYS_PSEUDONYM_LEN], uint64_t n, int64_t ends_ms)
+static void decide_hear(void *ctx, const uint8_t name[KEYS_PSEUDONYM_LEN], uint64_t n,
+			int64_t ends_ms)
 {
 	struct service *service = ctx;
 

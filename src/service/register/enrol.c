@@ -217,7 +217,7 @@ static int enrol_own_answer(struct service_call *call, struct db_txn *txn,
 }
 
 static int enrol_respond_referred(struct service_call *call, const struct enrol *enrol, int finding,
-				 Biomatch__V1__EnrolResponse *out)
+				  Biomatch__V1__EnrolResponse *out)
 {
 	const Biomatch__V1__CompareResponse *compared =
 		finding == enrol->finding ? enrol->comparison : NULL;
@@ -242,7 +242,7 @@ static int enrol_respond_referred(struct service_call *call, const struct enrol 
 }
 
 static int enrol_respond(struct service_call *call, const struct enrol *enrol, int finding,
-			Biomatch__V1__EnrolResponse *out)
+			 Biomatch__V1__EnrolResponse *out)
 {
 	const struct admission_result *result = &enrol->write.result;
 

@@ -54,7 +54,8 @@ void writer_share_attempt(struct writer *writer, const uint8_t name[KEYS_PSEUDON
 	log_thread_wake(writer->sharing);
 }
 
-void writer_share_name(struct writer *writer, const uint8_t name[KEYS_PSEUDONYM_LEN], int64_t ends_ms)
+void writer_share_name(struct writer *writer, const uint8_t name[KEYS_PSEUDONYM_LEN],
+		       int64_t ends_ms)
 {
 	if (writer->sharing)
 		counts_add(writer->sharing, name, ends_ms, false, COUNTS_MAX / 4);

@@ -211,7 +211,8 @@ void writer_share_attempt(struct writer *writer, const uint8_t name[KEYS_PSEUDON
  * Tells the other daemons a name in the same way, with the next exchange. Such names get only a
  * quarter of the room, so that they cannot push attempts out while the log is away.
  */
-void writer_share_name(struct writer *writer, const uint8_t name[KEYS_PSEUDONYM_LEN], int64_t ends_ms);
+void writer_share_name(struct writer *writer, const uint8_t name[KEYS_PSEUDONYM_LEN],
+		       int64_t ends_ms);
 /*
  * Reports the counts that other nodes have changed, on a thread of the writer's. After a call that
  * sets it to NULL has returned, it is not called any more.

@@ -11,8 +11,8 @@
 #include "match/score/score.h"
 #include "service/decide/camera_faults.h"
 #include "service/decide/copies.h"
-#include "service/standing/face_counts.h"
 #include "service/decide/recent.h"
+#include "service/standing/face_counts.h"
 
 #define DIM    64
 #define MINUTE (60 * CLOCK_NS_PER_SEC)
