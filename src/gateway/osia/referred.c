@@ -2,14 +2,9 @@
 
 #include <string.h>
 
-#include "biomatch/v1/case_service.pb-c.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
-#include "rpc.h"
 
 #define REFERRED_MARK "case "
-
-static const struct endpoint_method referred_await =
-	ENDPOINT_METHOD("CaseService", "AwaitCase", await_case);
 
 const char *referred_case_of(const struct biomatch_status *status)
 {
@@ -39,24 +34,4 @@ int referred_check(struct ask *ask, const ProtobufCMessage *reply)
 	return ask_refuse(ask, 400, endpoint_reason(reason),
 			  endpoint_objection(reason)
 				  ?: "the picture cannot be used as a reference");
-}
-
-int referred_ask(struct ask *ask, bool *is_allowed)
-{
-	Biomatch__V1__AwaitCaseRequest request = BIOMATCH__V1__AWAIT_CASE_REQUEST__INIT;
-	const char *reason = ask->reason, *message = ask->message, *case_id = ask->case_id;
-	Biomatch__V1__AwaitCaseResponse *found;
-	int status;
-
-	request.case_id = (char *)case_id;
-	request.wait_ms = 1;
-	status = rpc_ask(ask, &referred_await, "", &request.base, &found);
-	ask->case_id = case_id;
-	*is_allowed = false;
-	if (status)
-		return status == 404 ? ask_refuse(ask, 0, reason, message) : status;
-	ask->is_waiting = found->state != BIOMATCH__V1__CASE_STATE__CASE_STATE_DECIDED;
-	*is_allowed = found->write &&
-		      found->write->state != BIOMATCH__V1__WRITE_STATE__WRITE_STATE_DROPPED;
-	return 0;
 }

@@ -14,10 +14,5 @@
 const char *referred_case_of(const struct biomatch_status *status);
 /* Refuses the request if the reply is one of Enrol or UpdateEncounter that has stored nothing. */
 int referred_check(struct ask *ask, const ProtobufCMessage *reply);
-/*
- * Asks whether the write waits in the answer's case, or has been allowed. Neither holds if the case
- * is erased or another endpoint's.
- */
-int referred_ask(struct ask *ask, bool *is_allowed);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/bytes.h"
+#include "biomatch/v1/case_service.pb-c.h"
 #include "biomatch/v1/enrolment_service.pb-c.h"
 #include "referred.h"
 
@@ -108,6 +109,33 @@ int rpc_ask(struct ask *ask, const struct endpoint_method *method, const char *g
 	return rpc_send(ask, method, gallery, method->path, request, reply);
 }
 
+static const struct endpoint_method rpc_await =
+	ENDPOINT_METHOD("CaseService", "AwaitCase", await_case);
+
+/*
+ * Asks whether the write waits in the answer's case, or has been allowed. Neither holds if the case
+ * is erased or another endpoint's.
+ */
+static int rpc_ask_verdict(struct ask *ask, bool *is_allowed)
+{
+	Biomatch__V1__AwaitCaseRequest request = BIOMATCH__V1__AWAIT_CASE_REQUEST__INIT;
+	const char *reason = ask->reason, *message = ask->message, *case_id = ask->case_id;
+	Biomatch__V1__AwaitCaseResponse *found;
+	int status;
+
+	request.case_id = (char *)case_id;
+	request.wait_ms = 1;
+	status = rpc_ask(ask, &rpc_await, "", &request.base, &found);
+	ask->case_id = case_id;
+	*is_allowed = false;
+	if (status)
+		return status == 404 ? ask_refuse(ask, 0, reason, message) : status;
+	ask->is_waiting = found->state != BIOMATCH__V1__CASE_STATE__CASE_STATE_DECIDED;
+	*is_allowed = found->write &&
+		      found->write->state != BIOMATCH__V1__WRITE_STATE__WRITE_STATE_DROPPED;
+	return 0;
+}
+
 /*
  * The service remembers a referral under its request id, whatever the verdict. So once a verdict
  * has allowed the write, the request is sent under an id that is derived from the case.
@@ -129,7 +157,7 @@ int rpc_write(struct ask *ask, const struct endpoint_method *method, const char 
 		if (!*ask->case_id)
 			break;
 		step = ask->case_id;
-		status = referred_ask(ask, &is_allowed) ?: status;
+		status = rpc_ask_verdict(ask, &is_allowed) ?: status;
 	}
 	return status;
 }
