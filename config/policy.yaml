@@ -502,7 +502,7 @@ purposes:
     operations: [audit, report]
     priority: bulk
 
-  # Officers looking into a case: exact scores. Every call needs a personal certificate.
+  # Officers looking into a case: exact scores. Add `officers: authenticated` once they have personal certificates.
   - name: investigation
     legal_basis: Immigration Ordinance, investigation of multiple identities
     classes: [admin]
@@ -513,7 +513,6 @@ purposes:
     gallery_size: 20000
     max_candidates: 50
     raw_scores: true
-    officers: authenticated
     priority: bulk
 
   # Records moved in from another system, folder by folder.
