@@ -151,13 +151,17 @@ int rpc_write(struct ask *ask, const struct endpoint_method *method, const char 
 	if (!copy)
 		return ask_no_memory(ask);
 	for (unsigned i = 0; is_allowed && i < RPC_MAX_CASES; i++) {
+		int failure;
+
 		memcpy(copy, request, method->request->sizeof_message);
 		ask->case_id = "";
 		status = rpc_send(ask, method, gallery, step, copy, reply);
 		if (!*ask->case_id)
 			break;
 		step = ask->case_id;
-		status = rpc_ask_verdict(ask, &is_allowed) ?: status;
+		failure = rpc_ask_verdict(ask, &is_allowed);
+		if (failure)
+			return failure;
 	}
 	return status;
 }

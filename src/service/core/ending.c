@@ -353,7 +353,7 @@ void call_end(struct service_call *call, int error)
 		return;
 	/* A stale standby cannot know that a case does not exist. */
 	if (error == BM_ECASE && !call->recorded)
-		error = call_may_read(call) ?: error;
+		error = call_may_read(call) ?: BM_ECASE;
 	if (error && ending_is_recorded(call, error)) {
 		ending_record(call, error);
 		return;
