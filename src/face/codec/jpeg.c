@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 /* This declares the interfaces between the modules of libjpeg. */
 #ifndef WITHOUT_JPEGINT

@@ -79,8 +79,9 @@ static void png_read_text(struct bytes chunk, bool packed, struct picture_view *
 	}
 }
 
-/* Returns whether the file ends with IEND. */
-static bool read_chunks(const uint8_t *data, size_t len, struct picture_view *view)
+/* Returns whether the file ends with IEND. *odd gets a whole eXIf chunk that begins as in JPEG. */
+static bool read_chunks(const uint8_t *data, size_t len, struct picture_view *view,
+			struct bytes *odd)
 {
 	for (size_t at = 8; len - at >= 12;) {
 		uint32_t size = bytes_get_be32(data + at);
@@ -94,6 +95,8 @@ static bool read_chunks(const uint8_t *data, size_t len, struct picture_view *vi
 		if (!memcmp(type, "eXIf", 4)) {
 			view->orientation = 1; /* it overrules a profile */
 			exif_read_view(chunk, view);
+			if (size >= 4 && !memcmp(chunk.data, "Exif", 4))
+				*odd = (struct bytes){data + at, 12 + (size_t)size};
 		} else if (!memcmp(type, "tEXt", 4) || !memcmp(type, "zTXt", 4)) {
 			png_read_text(chunk, *type == 'z', view);
 		} else if (!memcmp(type, "pHYs", 4) && size >= 8) {
@@ -120,18 +123,39 @@ static int png_take(struct bytes file, png_image *png, struct picture *out)
 	return png_image_finish_read(png, &white, out->pixels, 0, NULL) ? 0 : BM_EIMGCORRUPT;
 }
 
-int png_decode(struct bytes file, struct picture *out, struct picture_view *view)
+static int png_decode_whole(struct bytes file, struct picture *out)
 {
-	const uint8_t *data = file.data;
-	size_t len = file.len;
 	png_image png = {.version = PNG_IMAGE_VERSION};
-	const bool ends = read_chunks(data, len, view);
 	int error = BM_EIMGCORRUPT;
 
-	if (png_image_begin_read_from_memory(&png, data, len))
+	if (png_image_begin_read_from_memory(&png, file.data, file.len))
 		error = png_take(file, &png, out);
 	png_image_free(&png);
-	if (error == BM_EIMGCORRUPT && !ends)
-		error = BM_EIMGTRUNC;
 	return error;
+}
+
+/* libpng 1.6.37 loses its place in the file at an eXIf chunk that it does not understand. */
+static int png_decode_without(struct bytes file, struct bytes chunk, struct picture *out)
+{
+	const size_t head = (size_t)(chunk.data - file.data), len = file.len - chunk.len;
+	uint8_t *rest = malloc(len);
+	int error;
+
+	if (!rest)
+		return BM_ENOMEM;
+	memcpy(rest, file.data, head);
+	memcpy(rest + head, chunk.data + chunk.len, len - head);
+	error = png_decode_whole((struct bytes){rest, len}, out);
+	free(rest);
+	return error;
+}
+
+int png_decode(struct bytes file, struct picture *out, struct picture_view *view)
+{
+	struct bytes odd = {0};
+	const bool ends = read_chunks(file.data, file.len, view, &odd);
+	const int error =
+		odd.len ? png_decode_without(file, odd, out) : png_decode_whole(file, out);
+
+	return error == BM_EIMGCORRUPT && !ends ? BM_EIMGTRUNC : error;
 }
