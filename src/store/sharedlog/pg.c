@@ -20,6 +20,9 @@ int pg_fail(struct pg *pg, const char *what)
 	char text[PG_ERROR_MAX];
 
 	snprintf(text, sizeof(text), "%s", what && *what ? what : "the connection was lost");
+	/* Before version 14, libpq names the server only in indented lines. */
+	for (char *at = text; PQlibVersion() < 140000 && (at = strstr(at, "\n\t"));)
+		at[0] = at[1] = ' ';
 	/* One line: the server adds its own ends of lines and hints. */
 	text[strcspn(text, "\r\n")] = '\0';
 	memcpy(pg->error, text, sizeof(pg->error));
