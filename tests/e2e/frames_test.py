@@ -57,7 +57,7 @@ class FramesTest(Served):
         return FETCHED if self.id().endswith(("no_attack", "judged_once", "presented")) else PACK
 
     def configuration(self, more=""):
-        return super().configuration(more).replace(self.pack, pack_with(self))  # scores are cosines
+        return super().configuration(more).replace(self.pack, pack_with(self, source=self.pack))  # scores are cosines
 
     def setUp(self):
         super().setUp()

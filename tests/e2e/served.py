@@ -52,11 +52,11 @@ def png(width, height):
             + chunk(b"IDAT", body) + chunk(b"IEND", b""))
 
 
-def pack_with(place, crowds=""):
+def pack_with(place, crowds="", source=PACK):
     """A copy of the pack that takes nothing off cosines, or only this."""
     pack = place.path("pack")
-    link_networks(pack, place.pack)
-    with open(os.path.join(place.pack, "manifest.yaml"), encoding="utf-8") as file:
+    link_networks(pack, source)
+    with open(os.path.join(source, "manifest.yaml"), encoding="utf-8") as file:
         head, calibration = file.read().split("\ncalibration:", 1)
     with open(os.path.join(pack, "manifest.yaml"), "w", encoding="utf-8") as file:
         file.write(head.split("\ncrowds:")[0] + "\n" + crowds + "calibration:" + calibration)
