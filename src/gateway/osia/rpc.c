@@ -120,7 +120,7 @@ static int rpc_ask_verdict(struct ask *ask, bool *is_allowed)
 {
 	Biomatch__V1__AwaitCaseRequest request = BIOMATCH__V1__AWAIT_CASE_REQUEST__INIT;
 	const char *reason = ask->reason, *message = ask->message, *case_id = ask->case_id;
-	Biomatch__V1__AwaitCaseResponse *found;
+	Biomatch__V1__AwaitCaseResponse *found = NULL;
 	int status;
 
 	request.case_id = (char *)case_id;
@@ -128,7 +128,7 @@ static int rpc_ask_verdict(struct ask *ask, bool *is_allowed)
 	status = rpc_ask(ask, &rpc_await, "", &request.base, &found);
 	ask->case_id = case_id;
 	*is_allowed = false;
-	if (status)
+	if (!found)
 		return status == 404 ? ask_refuse(ask, 0, reason, message) : status;
 	ask->is_waiting = found->state != BIOMATCH__V1__CASE_STATE__CASE_STATE_DECIDED;
 	*is_allowed = found->write &&

@@ -348,9 +348,9 @@ void call_end(struct service_call *call, int error)
 		error = ending_change_model(call);
 		if (!error)
 			return;
-	}
-	if (error == BM_ECASE && ending_catch_up(call))
+	} else if (error == BM_ECASE && ending_catch_up(call)) {
 		return;
+	}
 	/* A stale standby cannot know that a case does not exist. */
 	if (error == BM_ECASE && !call->recorded)
 		error = call_may_read(call) ?: BM_ECASE;

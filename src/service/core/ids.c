@@ -371,7 +371,8 @@ int ids_check_subject(struct service_call *call, struct db_txn *txn, const char 
 bool ids_next_sharing(struct service_call *call, struct db_txn *txn, const char *gallery,
 		      const char *subject, size_t *at, struct gallery_target *out, int *error)
 {
-	while (!*error && (out->gallery = policy_next_sharing(call->policy->policy, gallery, at))) {
+	while (subject && !*error &&
+	       (out->gallery = policy_next_sharing(call->policy->policy, gallery, at))) {
 		struct ids_place place = {.call = call, .txn = txn, .gallery = out->gallery};
 
 		out->subject = subject;
