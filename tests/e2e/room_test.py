@@ -87,14 +87,14 @@ class RoomTest(Served):
 
 class MapTest(RoomTest):
     def use_up(self):
-        """Decides until the reserve is gone, too, and the daemon says so."""
+        """Decides until the reserve is gone, too, and both probes say so. Pages that a reader held can come back in between."""
         verify = self.lane.method(MATCHING + "Verify", matching.VerifyResponse)
         request = matching.VerifyRequest(purpose="gate", gallery="people", subject_id="ada", probe=self.probe)
         for _ in range(1000):
             for call in [verify.future(request, timeout=WAIT) for _ in range(100)]:
                 if call.exception():
                     self.assertEqual(told(call.exception())[0], "STORE_MAP_FULL")
-            if self.ready() == (503, ["STORE_MAP_FULL"]):
+            if self.ready() == (503, ["STORE_MAP_FULL"]) and self.ask(self.daemon, "health") == 4:
                 return
         self.fail("the store takes every decision")
 
@@ -122,7 +122,6 @@ class MapTest(RoomTest):
         self.assertEqual(self.ready(), (200, []))
         self.assertEqual(self.ask(self.daemon, "health"), 0)
         self.use_up()
-        self.assertEqual(self.ask(self.daemon, "health"), 4)
         self.write("biomatchd.yaml", self.configuration().replace(self.size, "64MiB"))
         self.daemon.process.send_signal(signal.SIGHUP)
         wait_for(lambda: self.ready() == (200, []), "the daemon to be ready again")
