@@ -148,9 +148,9 @@ class RehearsalTest(Lanes):
         """The statuses are those of `cases wait` without and with --stored."""
         for reason, verdict, printed, statuses in (
                 ("UNCERTAIN", "SAME", "ENROL APPLIED\nencounter +rehearsal", [0, 0]), ("UNCERTAIN", "DIFFERENT", "DROPPED\nreceipt", [1, 1]),
-                ("DUPLICATE", "SAME", "DROPPED", [3, 1]), ("DUPLICATE", "DIFFERENT", "APPLIED", [1, 0]),
-                ("UNCERTAIN", "SAME,DROPPED", "DROPPED\ncause +NEWER_CAPTURE", [3, 1]), ("UNCERTAIN", "SAME,DIFFERENT", "APPLIED", [0, 0]),
-                ("DUPLICATE", "DIFFERENT,DIFFERENT", "DROPPED", [1, 1]), ("UNCERTAIN", "SAME,EXPIRED", "REFERRED\nnext case", [3, 3]),
+                ("DUPLICATE", "SAME", "DROPPED", [0, 1]), ("DUPLICATE", "DIFFERENT", "APPLIED", [1, 0]),
+                ("UNCERTAIN", "SAME,DROPPED", "DROPPED\ncause +NEWER_CAPTURE", [0, 1]), ("UNCERTAIN", "SAME,DIFFERENT", "APPLIED", [0, 0]),
+                ("DUPLICATE", "DIFFERENT,DIFFERENT", "DROPPED", [1, 1]), ("UNCERTAIN", "SAME,EXPIRED", "REFERRED\nnext case", [0, 3]),
                 ("UNCERTAIN", "EXPIRED", "EXPIRED\n$", [3, 3])):
             case = self.enrol(reason="REASON_" + reason, verdict=verdict).case_id
             done = [run(BUILD + "/biomatch", "cases", "wait", case, "--purpose=stage", *more, *self.client_options(self.daemon.port, "lane"))
