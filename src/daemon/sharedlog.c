@@ -127,6 +127,7 @@ static int seed_add_changes(struct seed *seed, uint64_t after, uint64_t last)
 	int error = 0;
 
 	sharedlog_clear(seed->log);
+	db_forget(&seed->txn);
 	for (uint64_t i = after + 1; !error && i <= last && i <= after + SEED_ENTRIES &&
 				     sharedlog_added(seed->log) < SEED_BYTES;
 	     i++) {

@@ -55,9 +55,7 @@ int items_get(const struct service *service, struct db_txn *txn, const char *nam
 
 bool items_have(struct db_txn *txn, const char *name)
 {
-	struct bytes value;
-
-	return db_get(txn, DB_ITEMS, bytes_of_text(name), &value);
+	return db_get(txn, DB_ITEMS, bytes_of_text(name), NULL);
 }
 
 bool items_next(struct db_txn *txn, const char *prefix, char name[ITEM_NAME_LEN])

@@ -6,6 +6,7 @@
 #include "base/version.h"
 #include "entry.h"
 #include "net/wire/wire.h"
+#include "store/db/dirty.h"
 
 #define ENTRY_ARENA (64 * AUDIT_ENTRY_MAX)
 
@@ -333,10 +334,12 @@ int audit_prune(struct db_txn *txn, const struct audit_receipt *checkpoint, uint
 	if (error)
 		return error;
 	before = checkpoint->sequence - first;
-	*pruned = before < max ? before : max;
+	for (*pruned = 0; *pruned < before && *pruned < max && !txn->error;) {
+		db_delete(txn, DB_AUDIT, key_of(first + (*pruned)++, &key));
+		if (db_has_freed_enough(txn))
+			break;
+	}
 	*left = before - *pruned;
-	for (uint64_t i = 0; i < *pruned && !txn->error; i++)
-		db_delete(txn, DB_AUDIT, key_of(first + i, &key));
 	if (*left)
 		db_put(txn, DB_META, pruning_key(), key_of(first + *pruned, &key));
 	else

@@ -162,7 +162,8 @@ static int link_take_table(struct link_writer *w, struct db_txn *txn, enum db_ta
 		memcpy(w->key.data + prefix, each.key.data, each.key.len);
 		w->key.len = prefix + each.key.len;
 		w->value = each.value;
-		db_read_ahead(txn, each.value);
+		if (!db_is_copy(txn, each.value))
+			db_read_ahead(txn, each.value);
 		error = link_take_record(w);
 	}
 	db_each_close(&each);

@@ -59,6 +59,7 @@ int changes_head(struct db_txn *txn, struct changes_place *out)
 	if (key.len != sizeof(struct change_key))
 		return BM_ECORRUPT;
 	error = change_parse_place(txn, bytes_get_be64(key.data), value, &record, &entry);
+	db_release(txn, value);
 	if (!error)
 		*out = entry.place;
 	return error;
@@ -93,16 +94,20 @@ int changes_get(struct db_txn *txn, uint64_t sequence, struct changes_entry *out
 	return BM_ECORRUPT;
 }
 
-/* Like changes_get, but a damaged change has its place, too. */
+/* Like changes_get without the body. A damaged change has its place, too. */
 static int log_get_place(struct db_txn *txn, uint64_t sequence, struct changes_entry *out)
 {
 	struct change_record record;
 	struct change_key key;
 	struct bytes value;
+	int error;
 
 	if (!db_get(txn, DB_CHANGES, change_key(sequence, &key), &value))
 		return txn->error ? txn->error : missing(txn, sequence);
-	return change_parse_place(txn, sequence, value, &record, out);
+	error = change_parse_place(txn, sequence, value, &record, out);
+	out->sealed = (struct bytes){0};
+	db_release(txn, value);
+	return error;
 }
 
 bool change_entry_is_stray(struct db_txn *txn, struct bytes key)
@@ -110,12 +115,15 @@ bool change_entry_is_stray(struct db_txn *txn, struct bytes key)
 	struct change_record record;
 	struct changes_entry entry;
 	struct bytes value;
+	bool is_intact;
 
 	if (key.len != sizeof(struct owner_key) ||
 	    !db_get(txn, DB_CHANGES, (struct bytes){key.data + CHANGES_OWNER_LEN, sizeof(uint64_t)},
 		    &value))
 		return true;
-	return !change_parse(0, value, &record, &entry) &&
+	is_intact = !change_parse(0, value, &record, &entry);
+	db_release(txn, value);
+	return is_intact &&
 	       (!record.has_owner || memcmp(record.owner, key.data, CHANGES_OWNER_LEN) != 0);
 }
 
@@ -131,6 +139,7 @@ bool changes_owner(struct db_txn *txn, uint64_t sequence, uint8_t owner[CHANGES_
 	if (!db_get(txn, DB_CHANGES, change_key(sequence, &key), &value) ||
 	    change_parse(sequence, value, &record, &entry) || !record.has_owner)
 		return false;
+	db_release(txn, value);
 	memcpy(owner, record.owner, CHANGES_OWNER_LEN);
 	return db_get(txn, DB_CHANGE_OWNERS, owner_key(owner, sequence, &place), tag);
 }
@@ -273,7 +282,7 @@ static bool log_next_unproven(struct db_txn *txn, uint64_t *sequence)
 	bool found = false;
 
 	db_each_open(txn, DB_CHANGES, change_key(*sequence + 1, &key), 0, &each);
-	while (!found && db_each_next(&each))
+	while (!found && db_each_next_key(&each))
 		found = each.key.len == sizeof(key) &&
 			each.value.len == sizeof(struct change_record);
 	if (found)
@@ -350,6 +359,7 @@ static int prune_change(struct db_txn *txn, uint64_t sequence, const struct chan
 		return txn->error;
 	}
 	error = change_parse_place(txn, sequence, value, &record, &entry);
+	db_release(txn, value);
 	if (error || !beyond(limits, &entry, head, now_ms))
 		return error;
 	if (record.has_owner)

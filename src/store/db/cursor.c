@@ -80,6 +80,16 @@ static int cursor_move_both(struct db_cursor *cursor, MDB_cursor_op op, MDB_val 
 	return key->mv_size > DB_KEY_MAX ? MDB_CORRUPTED : 0;
 }
 
+static bool cursor_read(struct db_cursor *cursor, struct bytes *value)
+{
+	struct pieces_stub stub;
+
+	*value = cursor->stored;
+	if (pieces_find_stub(*value, &stub))
+		*value = pieces_join(cursor->txn, &stub);
+	return !cursor->txn->error;
+}
+
 static bool cursor_move(struct db_cursor *cursor, MDB_val k, MDB_cursor_op op, struct bytes *found,
 			struct bytes *value)
 {
@@ -97,10 +107,10 @@ static bool cursor_move(struct db_cursor *cursor, MDB_val k, MDB_cursor_op op, s
 	}
 	memcpy(cursor->key, k.mv_data, k.mv_size);
 	*found = env_bytes(k);
-	*value = env_bytes(v);
-	if (value->len <= INLINE_MOST)
-		db_read_ahead(cursor->txn, *value);
-	return true;
+	cursor->stored = env_bytes(v);
+	if (v.mv_size <= INLINE_MOST)
+		db_read_ahead(cursor->txn, cursor->stored);
+	return !value || cursor_read(cursor, value);
 }
 
 bool db_cursor_seek(struct db_cursor *cursor, struct bytes key, struct bytes *found,
@@ -133,8 +143,8 @@ void db_each_open(struct db_txn *txn, enum db_table table, struct bytes from, si
 	each->prefix_len = prefix;
 	db_cursor_open(txn, table, &each->cursor);
 	each->is_ahead = true;
-	each->more =
-		cursor_move(&each->cursor, env_val(from), MDB_SET_RANGE, &each->key, &each->value);
+	each->value = (struct bytes){0};
+	each->more = cursor_move(&each->cursor, env_val(from), MDB_SET_RANGE, &each->key, NULL);
 }
 
 void db_each_open_all(struct db_txn *txn, enum db_table table, struct db_each *each)
@@ -143,13 +153,41 @@ void db_each_open_all(struct db_txn *txn, enum db_table table, struct db_each *e
 	db_each_open(txn, table, (struct bytes){(const uint8_t *)"", 1}, 0, each);
 }
 
-bool db_each_next(struct db_each *each)
+static bool cursor_step_each(struct db_each *each)
 {
+	db_release(each->cursor.txn, each->value);
+	each->value = (struct bytes){0};
 	if (!each->is_ahead)
-		each->more = db_cursor_next(&each->cursor, &each->key, &each->value);
+		each->more = db_cursor_next(&each->cursor, &each->key, NULL);
 	each->is_ahead = false;
 	return each->more && each->key.len >= each->prefix_len &&
 	       !memcmp(each->key.data, each->prefix, each->prefix_len);
+}
+
+bool db_each_next(struct db_each *each)
+{
+	return cursor_step_each(each) && cursor_read(&each->cursor, &each->value);
+}
+
+bool db_each_next_key(struct db_each *each)
+{
+	struct pieces_stub stub;
+
+	if (!cursor_step_each(each))
+		return false;
+	each->value.len =
+		pieces_find_stub(each->cursor.stored, &stub) ? stub.len : each->cursor.stored.len;
+	return true;
+}
+
+void db_fetch_add(struct db_fetch *fetch, const struct db_each *each)
+{
+	struct pieces_stub stub;
+
+	if (pieces_find_stub(each->cursor.stored, &stub))
+		pieces_fetch(each->cursor.txn, &stub, fetch);
+	else
+		resident_add(fetch, each->cursor.stored);
 }
 
 void db_each_close(struct db_each *each)

@@ -408,7 +408,7 @@ static int txn_begin(struct db *db, MDB_txn *parent, unsigned flags, struct db_t
 	if (rc == MDB_READERS_FULL && !clear_dead_readers(db))
 		rc = mdb_txn_begin(db->env, parent, flags, &handle);
 
-	*txn = (struct db_txn){.db = db, .writes = !(flags & MDB_RDONLY)};
+	*txn = (struct db_txn){.db = db, .top = txn, .writes = !(flags & MDB_RDONLY)};
 	if (rc) {
 		if (!parent)
 			db_leave(db);
@@ -422,7 +422,7 @@ static int txn_begin(struct db *db, MDB_txn *parent, unsigned flags, struct db_t
 int db_begin_read(struct db *db, struct db_txn *txn)
 {
 	if (db->frozen) {
-		*txn = (struct db_txn){.db = db, .handle = db->frozen};
+		*txn = (struct db_txn){.db = db, .top = txn, .handle = db->frozen};
 		return 0;
 	}
 	db_enter(db);
@@ -475,7 +475,7 @@ int db_begin_write(struct db *db, struct db_txn *txn)
 {
 	int error;
 
-	*txn = (struct db_txn){.db = db, .error = BM_EREADONLY};
+	*txn = (struct db_txn){.db = db, .top = txn, .error = BM_EREADONLY};
 	if (db_is_read_only(db))
 		return BM_EREADONLY;
 	db_enter(db);
@@ -542,9 +542,12 @@ int db_scrub(struct db *db, bool *more)
 
 int db_begin_nested(struct db_txn *parent, struct db_txn *txn)
 {
-	int error = txn_begin(parent->db, parent->handle, 0, txn);
+	int error;
 
+	pieces_flush(parent);
+	error = txn_begin(parent->db, parent->handle, 0, txn);
 	txn->parent = parent;
+	txn->top = parent->top;
 	return error;
 }
 
@@ -561,6 +564,8 @@ int db_commit(struct db_txn *txn)
 	size_t id;
 	int rc;
 
+	pieces_flush(txn);
+	pieces_end(txn);
 	if (txn->error || !handle || txn->db->frozen) {
 		db_abort(txn);
 		return txn->error;
@@ -596,6 +601,7 @@ int db_commit(struct db_txn *txn)
 
 void db_abort(struct db_txn *txn)
 {
+	pieces_end(txn);
 	if (txn->handle && txn->db->frozen)
 		txn->handle = NULL;
 	if (!txn->handle)
@@ -617,7 +623,7 @@ static int open_env(struct db *db, const char *dir, const struct db_options *opt
 	if (!rc)
 		rc = mdb_env_set_mapsize(db->env, options->map_size);
 	if (!rc)
-		rc = mdb_env_set_maxdbs(db->env, DB_TABLES + FRONTS);
+		rc = mdb_env_set_maxdbs(db->env, DB_TABLES + FRONTS + 1);
 	if (!rc)
 		rc = mdb_env_set_maxreaders(db->env, MAX_READERS);
 	if (!rc)
@@ -655,6 +661,8 @@ static int open_tables(struct db *db, bool create)
 		db->tables[i] = open_table(&txn, table_names[i]);
 	for (int i = 0; i < FRONTS; i++)
 		db->fronts[i] = open_table(&txn, front_names[i]);
+	db->pieces = open_table(&txn, PIECES_TABLE);
+	db->page_size = env_stat_table(&txn, 0).ms_psize;
 	return db_commit(&txn);
 }
 
@@ -697,7 +705,8 @@ static int open_scrub(struct db *db, enum db_scrubbing scrubbing, bool was_unscr
 {
 	/*
 	 * The keys of these tables name no subject, and an erasure removes no value of the first
-	 * four. In a segment, every value with a person's data has 2 KiB or more.
+	 * four. In a segment, every value with a person's data has a page of its own, as each piece
+	 * has.
 	 */
 	static const struct scrub_spared spared[] = {
 		{"audit", SPARED_ALL},
@@ -705,6 +714,7 @@ static int open_scrub(struct db *db, enum db_scrubbing scrubbing, bool was_unscr
 		{"audit_index", SPARED_ALL},
 		{"galleries", SPARED_ALL},
 		{"segments", SPARED_TREE},
+		{PIECES_TABLE, SPARED_TREE},
 		{"tail", SPARED_BRANCHES},
 		{"changes", SPARED_BRANCHES},
 		{"requests", SPARED_BRANCHES},
@@ -811,7 +821,7 @@ static int db_open_view(struct db *db)
 	if (!rc)
 		rc = mdb_env_set_mapsize(db->env, info.me_mapsize);
 	if (!rc)
-		rc = mdb_env_set_maxdbs(db->env, DB_TABLES + FRONTS);
+		rc = mdb_env_set_maxdbs(db->env, DB_TABLES + FRONTS + 1);
 	if (!rc)
 		rc = mdb_env_open(db->env, db_path(db->live), flags, 0600);
 	if (!rc)

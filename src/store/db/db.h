@@ -9,7 +9,8 @@
  * Errors: BM_ENOREFERENCE never; a missing key is not an error (db_get returns
  * false). BM_EIO, BM_EFULL, BM_EMAPFULL, BM_ECORRUPT, BM_ELOCKED, BM_ENOMEM, BM_EREADONLY.
  * Owns: values are borrowed from the map until the transaction's end or, in a
- * write transaction, until its next write.
+ * write transaction, until its next write. A value longer than a page may be a copy that was
+ * joined from pieces (pieces.h). A transaction that reads many of them calls db_release.
  */
 #ifndef STORE_DB_DB_H
 #define STORE_DB_DB_H
@@ -56,6 +57,9 @@ struct db_txn {
 	bool has_changes; /* it has added to the change log, which marks what belongs together */
 	unsigned open_fronts;  /* a bit for each front that accepts entries */
 	struct db_txn *parent; /* of a nested one */
+	/* The outermost transaction, which must not move. Its copies and children use its lists. */
+	struct db_txn *top;
+	struct pieces_value *joined, *reserved;
 };
 
 struct db_cursor {
@@ -64,6 +68,7 @@ struct db_cursor {
 	enum db_table table;
 	bool is_in_front;
 	struct bytes front_key, front_value; /* the front's next entry; no key if it has none */
+	struct bytes stored;                 /* the current value, or its stub */
 	size_t key_len;
 	uint8_t key[DB_KEY_MAX]; /* of the current entry */
 };
@@ -195,8 +200,14 @@ int db_commit(struct db_txn *txn) BM_MUST_CHECK;
 /* Ends a transaction without keeping anything. Harmless after db_commit. */
 void db_abort(struct db_txn *txn);
 
-/* True with *value set when the key is there. */
+/* True with *value set when the key is there. value may be NULL, here and for cursors. */
 bool db_get(struct db_txn *txn, enum db_table table, struct bytes key, struct bytes *value);
+/* Returns whether a value that was read is a joined copy, and not in the map. */
+bool db_is_copy(struct db_txn *txn, struct bytes value);
+/* Frees a value that was read, if it is a copy. */
+void db_release(struct db_txn *txn, struct bytes value);
+/* Frees all joined values. No db_each may be open. */
+void db_forget(struct db_txn *txn);
 /*
  * Of bytes of a value in the map: whether all are in memory, and a hint to the kernel to
  * read them from disk before they are looked at.
@@ -214,7 +225,8 @@ void db_put(struct db_txn *txn, enum db_table table, struct bytes key, struct by
 /* Like db_put, for keys that come in ascending order. It fills pages completely. */
 void db_put_ascending(struct db_txn *txn, enum db_table table, struct bytes key,
 		      struct bytes value);
-/* Adds or replaces a value of len bytes that the caller fills in place; NULL on error. */
+/* Adds or replaces a value of len bytes that the caller fills before its next write; NULL on error.
+ */
 void *db_reserve(struct db_txn *txn, enum db_table table, struct bytes key, size_t len);
 /* True when there was such a key. */
 bool db_delete(struct db_txn *txn, enum db_table table, struct bytes key);
@@ -235,7 +247,7 @@ void db_cursor_delete(struct db_cursor *cursor);
 /*
  * The entries of a table in order, for reading: while (db_each_next(&each)) with each.key and
  * each.value. From the first key at or after `from` on, as long as keys begin with the first
- * `prefix` bytes of it.
+ * `prefix` bytes of it. Each step releases the value before it.
  */
 struct db_each {
 	struct bytes key, value;
@@ -248,7 +260,19 @@ void db_each_open(struct db_txn *txn, enum db_table table, struct bytes from, si
 		  struct db_each *each);
 void db_each_open_all(struct db_txn *txn, enum db_table table, struct db_each *each);
 bool db_each_next(struct db_each *each);
+/* The same step, but it reads only the length of the value. */
+bool db_each_next_key(struct db_each *each);
 void db_each_close(struct db_each *each);
+
+/* Collects hints to read values from disk, so that adjacent ones are read together. */
+struct db_fetch {
+	struct bytes run;
+	bool was_cold;
+};
+/* Adds the current value of a walk. */
+void db_fetch_add(struct db_fetch *fetch, const struct db_each *each);
+/* Returns whether any of the values was not in memory. */
+bool db_fetch_end(struct db_fetch *fetch);
 
 /* The number of a table's entries; 0 on error. */
 uint64_t db_count(struct db_txn *txn, enum db_table table);

@@ -20,6 +20,8 @@
 #define DIRTY_LEAF   0x12
 /* The flag of a large value's first page. */
 #define DIRTY_RUN 0x04
+/* One page lists 509 freed ones. The rest is left for the last write and for the commit. */
+#define DIRTY_FREED_ENOUGH 400
 
 struct dirty_page {
 	size_t number;
@@ -41,7 +43,8 @@ struct dirty_txn {
 	void *parent, *child;
 	size_t next_page, id;
 	MDB_env *env;
-	void *freed, *loose;
+	size_t *freed; /* a count, and then the numbers of the pages */
+	void *loose;
 	int n_loose;
 	void *spilled;
 	struct dirty_entry *dirty;
@@ -74,6 +77,18 @@ uint64_t db_dirty_pages(const struct db_txn *txn)
 			pages += list[i].page->flags & DIRTY_RUN ? list[i].page->run : 1;
 	}
 	return pages;
+}
+
+bool db_has_freed_enough(struct db_txn *txn)
+{
+	size_t freed = 0;
+
+	for (const struct db_txn *at = txn; at && at->handle && at->writes; at = at->parent) {
+		if (dirty_list(at->db->env, at->handle, at->parent ? at->parent->handle : NULL)
+			    ->number)
+			freed += ((const struct dirty_txn *)at->handle)->freed[0];
+	}
+	return freed >= DIRTY_FREED_ENOUGH && env_has_long_free_list(txn);
 }
 
 /*

@@ -13,5 +13,10 @@
  * LMDB that dirty.c does not know.
  */
 uint64_t db_dirty_pages(const struct db_txn *txn);
+/*
+ * Returns whether work that can continue in the next transaction should do so. A commit stores the
+ * numbers of its freed pages as one value, which needs a run of pages if there are too many.
+ */
+bool db_has_freed_enough(struct db_txn *txn);
 
 #endif

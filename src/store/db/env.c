@@ -13,6 +13,8 @@
 #define ENV_SPLIT_FREES 192
 /* A page is split by size if the new entry needs more than this share of it. */
 #define ENV_SPLIT_SHARE 16
+/* A table of free pages with this many pages of its own lists about 16,000. */
+#define ENV_SHORT_FREE_LIST 32
 
 /* A line for each slot: process, thread, and the transaction or "-"; one of titles before. */
 static int env_count_reader(const char *line, void *ctx)
@@ -52,6 +54,13 @@ MDB_stat env_stat_table(struct db_txn *txn, MDB_dbi dbi)
 	if (rc)
 		txn_fail(txn, rc, "count");
 	return stat;
+}
+
+bool env_has_long_free_list(struct db_txn *txn)
+{
+	const MDB_stat list = env_stat_table(txn, 0);
+
+	return list.ms_leaf_pages + list.ms_overflow_pages > ENV_SHORT_FREE_LIST;
 }
 
 /* The key and the value may be in the page that the first step changes, so both are copied. */
@@ -102,6 +111,11 @@ int env_put(struct db_txn *txn, MDB_dbi dbi, MDB_val *key, MDB_val *value, unsig
 
 	return rc == MDB_KEYEXIST ? env_insert(txn, dbi, key, value, flags & ~(unsigned)MDB_APPEND)
 				  : rc;
+}
+
+int env_delete(struct db_txn *txn, MDB_dbi dbi, MDB_val *key)
+{
+	return mdb_del(txn->handle, dbi, key, NULL);
 }
 
 int env_seek(MDB_cursor *cursor, MDB_cursor_op op, MDB_val *key, MDB_val *value)

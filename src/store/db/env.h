@@ -11,12 +11,14 @@
 
 #include "db.h"
 #include "front.h"
+#include "pieces.h"
 #include "rest.h"
 #include "scrub.h"
 
 struct db {
 	MDB_env *env;
-	MDB_dbi tables[DB_TABLES], fronts[FRONTS];
+	MDB_dbi tables[DB_TABLES], fronts[FRONTS], pieces;
+	size_t page_size;
 	int lock_fd, dir_fd;
 	atomic_bool read_only;
 	struct scrub *scrub; /* the writer's; NULL where deleted data stay in the file */
@@ -69,9 +71,12 @@ static inline struct bytes env_bytes(MDB_val v)
 
 /* Returns zeros for DB_NO_TABLE, and after an error, which sticks to the transaction. */
 MDB_stat env_stat_table(struct db_txn *txn, MDB_dbi dbi);
+/* Returns whether so many pages are free that the search for a run of them may take long. */
+bool env_has_long_free_list(struct db_txn *txn);
 /* Like mdb_put, but MDB_APPEND is a hint: a key that is not the greatest is stored, too. */
 int env_put(struct db_txn *txn, MDB_dbi dbi, MDB_val *key, MDB_val *value,
 	    unsigned flags) BM_MUST_CHECK;
+int env_delete(struct db_txn *txn, MDB_dbi dbi, MDB_val *key) BM_MUST_CHECK;
 /* Like mdb_cursor_get, but MDB_NEXT finds the entry after *key, wherever the cursor is. */
 int env_seek(MDB_cursor *cursor, MDB_cursor_op op, MDB_val *key, MDB_val *value) BM_MUST_CHECK;
 
@@ -82,5 +87,6 @@ void txn_fail(struct db_txn *txn, int rc, const char *what);
 
 /* db_prefetch without a log line, for a caller that may take no lock. Returns an errno. */
 int resident_prefetch(struct bytes part);
+void resident_add(struct db_fetch *fetch, struct bytes part);
 
 #endif

@@ -142,13 +142,11 @@ int front_place(struct db_txn *txn, enum db_table table, struct bytes key, size_
 		struct front_slot *slot)
 {
 	const unsigned bit = 1u << front_of(table);
-	struct db_txn *top = txn;
+	struct db_txn *top = txn->top;
 	MDB_val value;
 	bool admits;
 	int rc;
 
-	while (top->parent)
-		top = top->parent;
 	front_slot_behind(txn, table, key, slot);
 	admits = top->open_fronts & bit && key.len < DB_KEY_MAX;
 	/* A table of one page costs no more than a front. */

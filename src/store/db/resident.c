@@ -10,6 +10,8 @@
 /* Linux cuts a hint to the size of the disk's requests or of its readahead, which may be so small.
  */
 #define PREFETCH_BYTES ((size_t)128 << 10)
+/* Values with at most this many bytes between them are read from disk together. */
+#define PREFETCH_GAP ((size_t)8 << 10)
 
 /* The pages that bytes in the map are on. */
 static struct bytes pages_of(struct bytes part)
@@ -58,4 +60,25 @@ void db_prefetch(struct bytes part)
 	/* Where the hint is refused the bytes are read when they are looked at. */
 	if (rc)
 		log_debug("prefetch_failed", "error=%s", strerror(rc));
+}
+
+bool db_fetch_end(struct db_fetch *fetch)
+{
+	if (fetch->run.len && !db_is_resident(fetch->run)) {
+		db_prefetch(fetch->run);
+		fetch->was_cold = true;
+	}
+	return fetch->was_cold;
+}
+
+void resident_add(struct db_fetch *fetch, struct bytes part)
+{
+	const uintptr_t gap = (uintptr_t)part.data - ((uintptr_t)fetch->run.data + fetch->run.len);
+
+	if (fetch->run.len && gap <= PREFETCH_GAP) {
+		fetch->run.len += gap + part.len;
+	} else {
+		(void)db_fetch_end(fetch);
+		fetch->run = part;
+	}
 }

@@ -79,19 +79,38 @@ static bool table_find(struct db_txn *txn, enum db_table table, struct bytes key
 
 bool db_get(struct db_txn *txn, enum db_table table, struct bytes key, struct bytes *value)
 {
+	struct pieces_stub stub;
 	struct front_slot slot;
 	MDB_val found;
 
 	if (!table_find(txn, table, key, &slot, &found))
 		return false;
+	if (!value)
+		return true;
 	*value = env_bytes(found);
-	db_read_ahead(txn, *value);
-	return true;
+	if (pieces_find_stub(*value, &stub))
+		*value = pieces_join(txn, &stub);
+	else
+		db_read_ahead(txn, *value);
+	return !txn->error;
 }
 
-/* With MDB_RESERVE, returns the room for the value. Returns NULL on error. */
-static void *table_put(struct db_txn *txn, enum db_table table, struct bytes key, MDB_val value,
-		       unsigned flags)
+/* Returns whether the key is there. If its value has pieces, they are deleted. */
+static bool table_vacate(struct db_txn *txn, enum db_table table, struct bytes key,
+			 struct front_slot *slot)
+{
+	struct pieces_stub stub;
+	MDB_val old;
+
+	if (!table_find(txn, table, key, slot, &old))
+		return false;
+	if (pieces_find_stub(env_bytes(old), &stub))
+		pieces_delete(txn, &stub);
+	return !txn->error;
+}
+
+static void *table_put_whole(struct db_txn *txn, enum db_table table, struct bytes key,
+			     MDB_val value, unsigned flags)
 {
 	struct front_slot slot;
 	int rc;
@@ -103,6 +122,26 @@ static void *table_put(struct db_txn *txn, enum db_table table, struct bytes key
 		rc = env_put(txn, slot.dbi, &slot.key, &value, flags);
 	if (rc)
 		txn_fail(txn, rc, flags & MDB_RESERVE ? "reserve" : "put");
+	return txn->error ? NULL : value.mv_data;
+}
+
+/* With MDB_RESERVE, returns the room for the value. Returns NULL on error. */
+static void *table_put(struct db_txn *txn, enum db_table table, struct bytes key, MDB_val value,
+		       unsigned flags)
+{
+	struct pieces_stub stub;
+	struct front_slot slot;
+
+	pieces_flush(txn);
+	if (env_stat_table(txn, txn->db->pieces).ms_entries)
+		(void)table_vacate(txn, table, key, &slot);
+	if (txn->error || !pieces_are_due(txn, table, value.mv_size))
+		return table_put_whole(txn, table, key, value, flags);
+	if (flags & MDB_RESERVE)
+		value.mv_data = pieces_reserve(txn, value.mv_size, &stub);
+	else
+		stub = pieces_put(txn, env_bytes(value));
+	(void)table_put_whole(txn, table, key, (MDB_val){sizeof(stub), &stub}, flags & MDB_APPEND);
 	return txn->error ? NULL : value.mv_data;
 }
 
@@ -126,12 +165,12 @@ void *db_reserve(struct db_txn *txn, enum db_table table, struct bytes key, size
 bool db_delete(struct db_txn *txn, enum db_table table, struct bytes key)
 {
 	struct front_slot slot;
-	MDB_val value;
 	int rc;
 
-	if (!table_find(txn, table, key, &slot, &value))
+	pieces_flush(txn);
+	if (!table_vacate(txn, table, key, &slot))
 		return false;
-	rc = mdb_del(txn->handle, slot.dbi, &slot.key, NULL);
+	rc = env_delete(txn, slot.dbi, &slot.key);
 	if (rc)
 		txn_fail(txn, rc, "delete");
 	return !rc;

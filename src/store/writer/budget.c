@@ -2,9 +2,9 @@
 #include "group.h"
 #include "store/db/dirty.h"
 
-bool budget_is_spent(const struct writer *writer, const struct db_txn *txn)
+bool budget_is_spent(const struct writer *writer, struct db_txn *txn)
 {
-	return db_dirty_pages(txn) >= atomic_load(&writer->budget) / 2;
+	return db_dirty_pages(txn) >= atomic_load(&writer->budget) / 2 || db_has_freed_enough(txn);
 }
 
 int budget_commit(struct writer *writer, struct db_txn *txn)

@@ -123,7 +123,7 @@ void writer_note_group(struct writer *writer, const struct member *group, unsign
 void writer_tell_group(struct member *group, unsigned n, int error);
 
 /* Returns whether the transaction should take no further write. */
-bool budget_is_spent(const struct writer *writer, const struct db_txn *txn);
+bool budget_is_spent(const struct writer *writer, struct db_txn *txn);
 /* Commits, and notes the size of the transaction. */
 int budget_commit(struct writer *writer, struct db_txn *txn) BM_MUST_CHECK;
 

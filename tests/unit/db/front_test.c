@@ -42,8 +42,8 @@ static void check_value(unsigned t, unsigned i, struct bytes value)
 static void write_one(struct db_txn *txn)
 {
 	const unsigned t = draw(TABLES), i = draw(KEYS), how = draw(6);
-	const uint16_t len = (uint16_t)(1 + draw(draw(30) ? 120 : 5000));
-	uint8_t value[5000];
+	const uint16_t len = (uint16_t)(1 + draw(draw(30) ? 120 : 20000));
+	uint8_t value[20000];
 
 	memset(value, len, len);
 	if (how == 0)

@@ -122,6 +122,9 @@ static unsigned count_remains(unsigned fresh, unsigned *live, unsigned *back)
 	for (at = data; (at = memmem(at, len - (size_t)(at - data), "<entry ", 7)); at++) {
 		if ((size_t)(at - data) + MARK > len)
 			break;
+		/* The end of a piece may cut a mark. */
+		if (at[MARK - 1] != '>' || memchr(at, 0, MARK))
+			continue;
 		n = number_at(at + 7);
 		version = number_at(at + 17);
 		if (n < ENTRIES && entries[n].version == version) {

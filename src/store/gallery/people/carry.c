@@ -148,7 +148,7 @@ static int carry_take(struct carry *carry, const struct carry_place *place, stru
 {
 	const char *name = (const char *)place->key + REQUESTS_OWNER_LEN;
 	struct bytes owners;
-	int error = item_owners(carry->txn, name, &owners);
+	int error = item_owners(carry->txn, name, carry->arena, &owners);
 
 	*out = (struct carried){.list = (char *)(uintptr_t) ""};
 	carry->kind = kind_of(bytes_of_text(name));
@@ -285,7 +285,7 @@ int carry_digest(struct gallery_snapshot *snapshot, int (*visit)(void *ctx, stru
 		if (kind && kind->digest == DIGEST_NO)
 			continue;
 		parts[0] = bytes_of_text(name);
-		error = item_owners(&snapshot->txn, name, &parts[1]);
+		error = item_owners(&snapshot->txn, name, &arena, &parts[1]);
 		if (!error)
 			error = gallery_item(snapshot->store, &snapshot->txn, name, &arena,
 					     &parts[2]);

@@ -147,6 +147,7 @@ bool item_people(struct db_txn *txn, struct bytes name, struct item_people *out)
 	if (!db_get(txn, DB_ITEMS, name, &value))
 		return false;
 	item_load_people(txn, name, value, out);
+	db_release(txn, value);
 	return !txn->error;
 }
 
@@ -309,24 +310,32 @@ int gallery_item(const struct gallery_store *store, struct db_txn *txn, const ch
 	if (!db_get(txn, DB_ITEMS, bytes_of_text(name), &value))
 		return txn->error;
 	error = item_read(store, bytes_of_text(name), value, arena, &item);
+	db_release(txn, value);
 	if (!error)
 		*out = item.content;
 	return error == BM_ECORRUPT ? item_damaged(txn, bytes_of_text(name)) : error;
 }
 
-int item_owners(struct db_txn *txn, const char *name, struct bytes *out)
+int item_owners(struct db_txn *txn, const char *name, struct arena *arena, struct bytes *out)
 {
 	struct bytes value;
 	struct item item;
+	uint8_t *copy;
 	int error;
 
 	*out = (struct bytes){0};
 	if (!db_get(txn, DB_ITEMS, bytes_of_text(name), &value))
 		return txn->error;
 	error = item_load(value, &item);
-	if (!error)
-		*out = (struct bytes){item.owners, item.n_owners * (size_t)OWNER_LEN};
-	return error;
+	if (error)
+		return error;
+	out->len = item.n_owners * (size_t)OWNER_LEN;
+	copy = arena_alloc(arena, out->len + 1);
+	if (!copy)
+		return BM_ENOMEM;
+	out->data = memcpy(copy, item.owners, out->len);
+	db_release(txn, value);
+	return 0;
 }
 
 size_t gallery_count_items(struct db_txn *txn, const char *prefix)
@@ -335,7 +344,7 @@ size_t gallery_count_items(struct db_txn *txn, const char *prefix)
 	size_t n = 0;
 
 	db_each_open(txn, DB_ITEMS, bytes_of_text(prefix), strlen(prefix), &items);
-	while (db_each_next(&items))
+	while (db_each_next_key(&items))
 		n++;
 	db_each_close(&items);
 	return n;
@@ -376,14 +385,14 @@ bool item_is_kept(struct db_txn *txn, const char *name)
 bool gallery_next_item(struct db_txn *txn, const char *prefix, char name[GALLERY_ITEM_MAX + 1],
 		       bool *is_held)
 {
-	struct bytes found, value;
+	struct bytes found;
 	struct db_cursor cursor;
 	bool more;
 
 	db_cursor_open(txn, DB_ITEMS, &cursor);
-	more = db_cursor_seek(&cursor, bytes_of_text(name), &found, &value);
+	more = db_cursor_seek(&cursor, bytes_of_text(name), &found, NULL);
 	if (more && found.len == strlen(name) && !memcmp(found.data, name, found.len))
-		more = db_cursor_next(&cursor, &found, &value);
+		more = db_cursor_next(&cursor, &found, NULL);
 	more = more && found.len <= GALLERY_ITEM_MAX && found.len >= strlen(prefix) &&
 	       !memcmp(found.data, prefix, strlen(prefix));
 	if (more) {
@@ -494,7 +503,7 @@ uint64_t item_mend_index(struct db_txn *txn)
 	uint64_t n = damage_sweep(txn, DB_ITEM_OWNERS, item_entry_is_stray);
 	struct db_each items;
 
-	for (db_each_open_all(txn, DB_ITEMS, &items); db_each_next(&items);)
+	for (db_each_open_all(txn, DB_ITEMS, &items); db_each_next_key(&items);)
 		n += item_add_entries(txn, (struct bytes){items.cursor.key, items.key.len});
 	db_each_close(&items);
 	return n;

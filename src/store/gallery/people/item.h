@@ -12,8 +12,9 @@ int item_apply(const struct gallery_store *store, struct db_txn *txn,
 /* Erases what belongs to an owner, or to all that begin so, as part of the caller's change. */
 int item_erase_owned(const struct gallery_store *store, struct db_txn *txn,
 		     struct bytes owner) BM_MUST_CHECK;
-/* The owners of an item, one behind the other, in the map. None where there is no such item. */
-int item_owners(struct db_txn *txn, const char *name, struct bytes *out) BM_MUST_CHECK;
+/* The owners of an item, one behind the other, in the arena. None if there is no such item. */
+int item_owners(struct db_txn *txn, const char *name, struct arena *arena,
+		struct bytes *out) BM_MUST_CHECK;
 /* A copy of an item's owners. Those of a damaged item are from the index, in another order. */
 struct item_people {
 	uint8_t owners[GALLERY_ITEM_OWNERS][REQUESTS_OWNER_LEN];

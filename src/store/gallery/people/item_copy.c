@@ -10,7 +10,7 @@ int item_copy_read(const struct gallery_store *store, struct db_txn *txn, const 
 {
 	const struct kind *kind = kind_of(bytes_of_text(name));
 	struct bytes owners;
-	int error = item_owners(txn, name, &owners);
+	int error = item_owners(txn, name, arena, &owners);
 
 	if (!error)
 		error = gallery_item(store, txn, name, arena, &out->content);

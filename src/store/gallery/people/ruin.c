@@ -35,7 +35,7 @@ static void ruin_erase_images(struct db_txn *txn, const struct record_key *perso
 	struct db_each each;
 
 	db_each_open(txn, DB_IMAGES, key_bytes(person), person->len, &each);
-	while (db_each_next(&each))
+	while (db_each_next_key(&each))
 		db_cursor_delete(&each.cursor);
 	db_each_close(&each);
 }

@@ -29,9 +29,8 @@ bool image_exists(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym
 		  const struct stored_encounter *encounter)
 {
 	struct record_key key = image_key(gallery, pseudonym, encounter);
-	struct bytes value;
 
-	return db_get(txn, DB_IMAGES, key_bytes(&key), &value);
+	return db_get(txn, DB_IMAGES, key_bytes(&key), NULL);
 }
 
 int image_keep(const struct gallery_store *store, struct db_txn *txn, uint32_t gallery,
@@ -86,6 +85,7 @@ int image_read(const struct gallery_store *store, struct db_txn *txn, uint32_t g
 	if (!picture)
 		return BM_ENOMEM;
 	error = keys_unseal(store->keys, KEYS_IMAGE, key_bytes(&key), sealed, picture);
+	db_release(txn, value);
 	*out = (struct bytes){picture, sealed.len - KEYS_SEAL_OVERHEAD};
 	return error == BM_ETEMPLATE ? BM_ECORRUPT : error;
 }

@@ -110,9 +110,13 @@ int subject_read(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym,
 	const struct record_key key = subject_key(gallery, pseudonym);
 	struct subject_record head;
 	struct bytes value;
-	const int error = subject_find(txn, gallery, pseudonym, &value, &head);
+	int error = subject_find(txn, gallery, pseudonym, &value, &head);
 
-	return error ? error : subject_parse(txn, &key, head, value, out);
+	if (error)
+		return error;
+	error = subject_parse(txn, &key, head, value, out);
+	db_release(txn, value);
+	return error;
 }
 
 int subject_recover(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym,
@@ -183,6 +187,7 @@ int subject_name(const struct gallery_store *store, struct db_txn *txn, uint32_t
 	error = keys_unseal(store->keys, KEYS_SUBJECT, context,
 			    (struct bytes){value.data + sizeof(head), head.sealed_len},
 			    (uint8_t *)out);
+	db_release(txn, value);
 	return error == BM_ETEMPLATE ? BM_ECORRUPT : error;
 }
 

@@ -18,7 +18,7 @@ static uint64_t tally_add_up(struct db_txn *txn)
 	struct db_each items;
 	uint64_t names = 0;
 
-	for (db_each_open_all(txn, DB_ITEMS, &items); db_each_next(&items);)
+	for (db_each_open_all(txn, DB_ITEMS, &items); db_each_next_key(&items);)
 		names += bytes_checksum(items.key.data, items.key.len);
 	db_each_close(&items);
 	return names;

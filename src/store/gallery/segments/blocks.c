@@ -193,7 +193,7 @@ int blocks_write(struct db_txn *txn, const struct gallery_record *gallery, struc
 	return txn->error;
 }
 
-const uint8_t *blocks_row(struct segment_reader *reader, uint32_t at)
+static const uint8_t *blocks_row(struct segment_reader *reader, uint32_t at)
 {
 	const struct segment *segment = reader->segment;
 	const uint32_t rows = segment->shape.block_rows, block = at / rows;
@@ -207,6 +207,34 @@ const uint8_t *blocks_row(struct segment_reader *reader, uint32_t at)
 	reader->part_index = block;
 	return reader->part ? reader->part + at % rows * blocks_row_len(&segment->shape, dim)
 			    : NULL;
+}
+
+/* A reader is never closed, so it does not keep a block that was joined from pieces. */
+bool blocks_read(struct segment_reader *reader, uint32_t at, struct row_facts *facts,
+		 struct row *values)
+{
+	const size_t dim = reader->gallery->dim;
+	const uint8_t *row = blocks_row(reader, at);
+	const struct bytes block = {reader->part, blocks_rows_len(reader->segment, dim)};
+	const bool is_copy = db_is_copy(reader->txn, block);
+
+	if (!row)
+		return false;
+	memcpy(facts, row, sizeof(*facts));
+	row += sizeof(*facts);
+	if (values && reader->segment->shape.value_bits == NARROW_BITS) {
+		narrow_unpack(row, dim, values->copy);
+		values->floats = values->copy;
+	} else if (values && is_copy) {
+		values->floats = memcpy(values->copy, row, dim * sizeof(float));
+	} else if (values) {
+		row_point_to(values, row, dim);
+	}
+	if (is_copy) {
+		db_release(reader->txn, block);
+		reader->part = NULL;
+	}
+	return true;
 }
 
 void blocks_erase(struct db_txn *txn, const struct gallery_record *gallery,

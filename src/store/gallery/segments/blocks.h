@@ -29,8 +29,9 @@ uint8_t *blocks_add(struct db_txn *txn, struct record_key key, size_t len);
 /* Writes a new segment: its head, whose shape is set here, and the blocks of these rows. */
 int blocks_write(struct db_txn *txn, const struct gallery_record *gallery, struct segment *segment,
 		 const struct row_facts *facts, const float *floats) BM_MUST_CHECK;
-/* Returns a row in the map, which is its facts and then its values, or NULL. */
-const uint8_t *blocks_row(struct segment_reader *reader, uint32_t at);
+/* Reads a row's facts and, unless `values` is NULL, its floats. */
+bool blocks_read(struct segment_reader *reader, uint32_t at, struct row_facts *facts,
+		 struct row *values);
 void blocks_erase(struct db_txn *txn, const struct gallery_record *gallery,
 		  const struct segment *segment, uint32_t at);
 

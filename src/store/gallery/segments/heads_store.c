@@ -115,7 +115,7 @@ bool heads_store_has(struct db_txn *txn, const struct gallery_record *gallery,
 	bool found;
 
 	heads_store_from(txn, gallery, segment, 0, &each);
-	found = db_each_next(&each);
+	found = db_each_next_key(&each);
 	db_each_close(&each);
 	return found;
 }
@@ -171,7 +171,7 @@ static void heads_store_clear(struct db_txn *txn, const struct gallery_record *g
 
 	do {
 		heads_store_from(txn, gallery, segment, 0, &each);
-		found = db_each_next(&each);
+		found = db_each_next_key(&each);
 		if (found)
 			db_cursor_delete(&each.cursor);
 		db_each_close(&each);
@@ -225,6 +225,7 @@ void heads_store_erase(struct db_txn *txn, const struct gallery_record *gallery,
 		else if (stored.first <= at)
 			len = each.value.len;
 	}
+	db_release(txn, each.value);
 	db_each_close(&each);
 	if (!len)
 		return;

@@ -132,9 +132,11 @@ bool segment_is_suspect(const struct db_txn *txn, uint32_t set, const struct seg
 
 bool segment_facts(struct segment_reader *reader, uint32_t at, struct row_facts *out)
 {
-	const uint8_t *facts = segment_has_blocks(reader->segment) ? blocks_row(reader, at)
-								   : planes_facts(reader, at);
+	const uint8_t *facts;
 
+	if (segment_has_blocks(reader->segment))
+		return blocks_read(reader, at, out, NULL);
+	facts = planes_facts(reader, at);
 	if (facts)
 		memcpy(out, facts, sizeof(*out));
 	return facts;
@@ -142,22 +144,14 @@ bool segment_facts(struct segment_reader *reader, uint32_t at, struct row_facts 
 
 bool segment_row(struct segment_reader *reader, uint32_t at, struct row *out)
 {
-	const size_t dim = reader->gallery->dim;
-	const uint8_t *values;
+	const uint8_t *floats;
 
-	if (!segment_facts(reader, at, &out->facts))
-		return false;
-	values = segment_has_blocks(reader->segment) ? blocks_row(reader, at) + sizeof(out->facts)
-						     : planes_floats(reader, at);
-	if (!values)
-		return false;
-	if (reader->segment->shape.value_bits == NARROW_BITS) {
-		narrow_unpack(values, dim, out->copy);
-		out->floats = out->copy;
-	} else {
-		row_point_to(out, values, dim);
-	}
-	return true;
+	if (segment_has_blocks(reader->segment))
+		return blocks_read(reader, at, &out->facts, out);
+	floats = segment_facts(reader, at, &out->facts) ? planes_floats(reader, at) : NULL;
+	if (floats)
+		row_point_to(out, floats, reader->gallery->dim);
+	return floats;
 }
 
 /* Reads a row's number, and returns whether it can be trusted. */
@@ -277,7 +271,7 @@ void segment_drop(struct db_txn *txn, struct gallery_record *gallery, const stru
 {
 	const uint64_t last_row = segment->head.last_row;
 	struct record_key key = plane_key(gallery->set, last_row, PLANE_HEAD, 0);
-	struct bytes found, value;
+	struct bytes found;
 	struct db_cursor cursor;
 
 	gallery->segments--;
@@ -286,7 +280,7 @@ void segment_drop(struct db_txn *txn, struct gallery_record *gallery, const stru
 	for (enum plane plane = PLANE_SIGNS; plane <= PLANE_ROWS; plane++)
 		segment_prefetch(txn, gallery, segment, plane);
 	db_cursor_open(txn, DB_SEGMENTS, &cursor);
-	while (db_cursor_seek(&cursor, key_bytes(&key), &found, &value) &&
+	while (db_cursor_seek(&cursor, key_bytes(&key), &found, NULL) &&
 	       key_in_gallery(found, gallery->set) && key_row(found) == last_row)
 		db_cursor_delete(&cursor);
 	db_cursor_close(&cursor);

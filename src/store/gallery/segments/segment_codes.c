@@ -19,7 +19,7 @@ static bool codes_move(struct segment_codes *codes, struct codes_plane *plane, u
 	if (!is_near)
 		ok = db_cursor_seek(&plane->cursor, key_bytes(&key), &found, value);
 	for (uint32_t at = plane->next; is_near && ok && at <= block; at++)
-		ok = db_cursor_next(&plane->cursor, &found, value);
+		ok = db_cursor_next(&plane->cursor, &found, at == block ? value : NULL);
 	plane->next = block + 1;
 	return ok && found.len == key.len && !memcmp(found.data, key.data, key.len);
 }
@@ -100,10 +100,22 @@ bool segment_codes_open(struct db_txn *txn, const struct gallery_record *gallery
 	return true;
 }
 
+static void codes_close_plane(struct segment_codes *codes, struct codes_plane *plane)
+{
+	db_cursor_close(&plane->cursor);
+	if (!plane->next || !codes->txn->top->joined)
+		return;
+	for (size_t i = (codes->scan.rows + plane->rows - 1) / plane->rows; i--;) {
+		if (plane->blocks[i])
+			db_release(codes->txn,
+				   (struct bytes){plane->blocks[i] - VECTOR_OFFSET, plane->len});
+	}
+}
+
 void segment_codes_close(struct segment_codes *codes)
 {
-	db_cursor_close(&codes->signs.cursor);
-	db_cursor_close(&codes->nibbles.cursor);
+	codes_close_plane(codes, &codes->nibbles);
+	codes_close_plane(codes, &codes->signs);
 }
 
 static bool codes_plane_agrees(struct segment_codes *codes, struct codes_plane *plane,

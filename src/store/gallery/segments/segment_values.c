@@ -1,9 +1,6 @@
 /* The stored values of a segment, whatever its layout. */
 #include "segment.h"
 
-/* Values with at most this many bytes between them are read from disk together. */
-#define PREFETCH_GAP (2 * STORE_PAGE)
-
 void segment_write_head(struct db_txn *txn, uint32_t gallery, const struct segment *segment)
 {
 	struct record_key key = plane_key(gallery, segment->head.last_row, PLANE_HEAD, 0);
@@ -39,36 +36,22 @@ uint8_t *segment_rewrite(struct db_txn *txn, struct record_key key, size_t len)
 		db_prefetch((struct bytes){old, len});
 	/* The old bytes stay readable: LMDB reuses no page within a transaction. */
 	value = db_reserve(txn, DB_SEGMENTS, key_bytes(&key), len);
-	return value && value != old ? memmove(value, old, len) : value;
-}
-
-static bool segment_prefetch_run(struct bytes run)
-{
-	if (!run.len || db_is_resident(run))
-		return false;
-	db_prefetch(run);
-	return true;
+	if (value && value != old)
+		memmove(value, old, len);
+	db_release(txn, (struct bytes){old, len});
+	return value;
 }
 
 bool segment_prefetch(struct db_txn *txn, const struct gallery_record *gallery,
 		      const struct segment *segment, enum plane plane)
 {
 	const struct record_key key = plane_key(gallery->set, segment->head.last_row, plane, 0);
-	struct bytes run = {0};
+	struct db_fetch fetch = {0};
 	struct db_each each;
-	bool was_cold = false;
 
 	db_each_open(txn, DB_SEGMENTS, key_bytes(&key), key.len - sizeof(uint32_t), &each);
-	while (db_each_next(&each)) {
-		const uintptr_t gap = (uintptr_t)each.value.data - ((uintptr_t)run.data + run.len);
-
-		if (run.len && gap <= PREFETCH_GAP) {
-			run.len += gap + each.value.len;
-		} else {
-			was_cold |= segment_prefetch_run(run);
-			run = each.value;
-		}
-	}
+	while (db_each_next_key(&each))
+		db_fetch_add(&fetch, &each);
 	db_each_close(&each);
-	return segment_prefetch_run(run) || was_cold;
+	return db_fetch_end(&fetch);
 }

@@ -92,7 +92,7 @@ int gallery_next_unstaged(struct gallery_snapshot *snapshot, struct gallery_plac
 			     &images);
 	else
 		db_each_open_all(&snapshot->txn, DB_IMAGES, &images);
-	while (error == BM_EEXISTS && looked < IMAGE_LOOK_AT && db_each_next(&images)) {
+	while (error == BM_EEXISTS && looked < IMAGE_LOOK_AT && db_each_next_key(&images)) {
 		if (images.key.len == place->len &&
 		    !memcmp(images.key.data, place->key, place->len))
 			continue;

@@ -1,6 +1,7 @@
 #include "drop.h"
 
 #include "base/log.h"
+#include "store/db/dirty.h"
 #include "store/gallery/people/encounter.h"
 #include "store/gallery/people/expiry.h"
 #include "store/gallery/people/item.h"
@@ -139,21 +140,23 @@ static void drop_entries(struct db_txn *txn, enum db_table table, uint32_t numbe
 static bool drop_erase_some(const struct gallery_store *store, struct db_txn *txn,
 			    enum db_table table, uint32_t number)
 {
+	struct db_fetch fetch = {0};
 	struct db_each each;
 	size_t n = 0, bytes = 0;
 
 	/* LMDB reads the first page of each value that it frees. */
 	drop_entries(txn, table, number, &each);
 	for (; n < drop_limit(store, DROP_VALUES) && bytes < drop_limit(store, DROP_BYTES) &&
-	       db_each_next(&each);
+	       db_each_next_key(&each);
 	     n++) {
-		db_prefetch((struct bytes){each.value.data, 1});
+		db_fetch_add(&fetch, &each);
 		bytes += each.value.len;
 	}
 	db_each_close(&each);
-	for (size_t i = 0; i < n; i++) {
+	(void)db_fetch_end(&fetch);
+	for (size_t i = 0; i < n && !(i && db_has_freed_enough(txn)); i++) {
 		drop_entries(txn, table, number, &each);
-		if (db_each_next(&each))
+		if (db_each_next_key(&each))
 			db_cursor_delete(&each.cursor);
 		db_each_close(&each);
 	}
@@ -211,7 +214,9 @@ static int drop_erase_step(struct gallery_store *store, struct db_txn *txn, uint
 		return txn->error;
 	}
 	db_want_scrub(txn->db);
-	for (size_t i = 0; !error && more && i < drop_limit(store, DROP_SUBJECTS); i++)
+	for (size_t i = 0; !error && more && i < drop_limit(store, DROP_SUBJECTS) &&
+			   !(i && db_has_freed_enough(txn));
+	     i++)
 		error = drop_erase_subject(store, txn, gallery, &more);
 	*is_done = !error && !more;
 	return error;
