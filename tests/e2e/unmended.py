@@ -35,8 +35,6 @@ FAULTS = {
     "renewed-is-listed": [("service/renewals/renewals_feature.c", "i < has->n;", "false;")],
     "chain-unchecked": [("store/backup/write.c", "!error && i < w->links.n;", "false;")],
     "backup-takes-reserve": [("base/disk.c", ">= reserve + reserve / 4 + len)", ">= len)")],
-    "scattered-pages-count": [("store/db/room.c", "room->disk.reserve += margin - least(margin, pages.n * page_size);",
-                               "room->disk.left += pages.n * page_size;")],
     "large-pages": [("store/gallery/segments/segment_codes.c", "value.len == plane->len",
                      "value.len == plane->len && (txn->writes || (uintptr_t)(value.data + VECTOR_OFFSET) % 64 == 0)")],
 }

@@ -29,31 +29,17 @@ static struct db_space space_of(uint64_t size, uint64_t left)
 		.left = left, .reserve = reserve, .last = least(reserve / 2, MOST_LAST)};
 }
 
-/* Pages that were in use and can be again: no reader still sees what was on them. */
-struct free_pages {
-	uint64_t n;
-	size_t missing_run; /* the length of a run of pages that is looked for; 0 once it is found
-			     */
-};
-
-/* A list has its length, and then page numbers in descending order. */
-static void room_count_list(const MDB_val *list, struct free_pages *pages)
+/* A list has its length, and then page numbers. */
+static uint64_t room_count_list(const MDB_val *list)
 {
-	const uint8_t *numbers = list->mv_data;
-	size_t n, high, low;
+	size_t n;
 
-	memcpy(&n, numbers, sizeof(n));
-	n = least(n, list->mv_size / sizeof(n) - 1);
-	pages->n += n;
-	for (size_t i = 0; pages->missing_run && i + pages->missing_run <= n; i++) {
-		memcpy(&high, numbers + (i + 1) * sizeof(n), sizeof(n));
-		memcpy(&low, numbers + (i + pages->missing_run) * sizeof(n), sizeof(n));
-		if (high - low + 1 == pages->missing_run)
-			pages->missing_run = 0;
-	}
+	memcpy(&n, list->mv_data, sizeof(n));
+	return least(n, list->mv_size / sizeof(n) - 1);
 }
 
-static int count_free_in(MDB_txn *txn, size_t oldest_reader, struct free_pages *pages)
+/* Counts the pages that can be used again, because no reader still sees what was on them. */
+static int count_free_in(MDB_txn *txn, size_t oldest_reader, uint64_t *pages)
 {
 	MDB_cursor *cursor;
 	MDB_val key, list;
@@ -61,19 +47,19 @@ static int count_free_in(MDB_txn *txn, size_t oldest_reader, struct free_pages *
 
 	if (rc)
 		return rc;
-	while (pages->n < MOST_COUNTED && !(rc = mdb_cursor_get(cursor, &key, &list, MDB_NEXT))) {
+	while (*pages < MOST_COUNTED && !(rc = mdb_cursor_get(cursor, &key, &list, MDB_NEXT))) {
 		size_t freed_by;
 
 		memcpy(&freed_by, key.mv_data, sizeof(freed_by));
 		if (freed_by >= oldest_reader)
 			break;
-		room_count_list(&list, pages);
+		*pages += room_count_list(&list);
 	}
 	mdb_cursor_close(cursor);
 	return rc == MDB_NOTFOUND ? 0 : rc;
 }
 
-static int count_free(MDB_env *env, struct free_pages *pages)
+static int count_free(MDB_env *env, uint64_t *pages)
 {
 	struct env_readers readers;
 	MDB_txn *txn;
@@ -106,29 +92,21 @@ static int measure_disk(int dir_fd, uint64_t used, uint64_t *size, uint64_t *lef
 }
 
 /*
- * Free pages may be scattered, and a picture needs a run of them.
- *
- * So they never count as space on the disk. Galleries stop growing a margin before its reserve, and
- * free pages replace only that margin, so that enrolments continue after deletions.
- *
- * In the map they count, because decisions can use them. But all are reserved once no long run is
- * left, either among them or at the map's end.
+ * Free pages count as room in the map. They never count as space on the disk, because a reader can
+ * make the file grow in spite of them. Galleries stop growing a margin before the disk's reserve,
+ * and free pages replace only that margin, so that enrolments continue after deletions.
  */
 static int room_add_free_pages(MDB_env *env, size_t page_size, struct db_room *room)
 {
 	const uint64_t margin = room->disk.reserve / 8;
-	struct free_pages pages = {0};
+	uint64_t pages = 0;
 	int rc;
 
 	if (room->map.left >= room->map.reserve && room->disk.left >= room->disk.reserve + margin)
 		return 0;
-	if (room->map.left < room->map.last)
-		pages.missing_run = room->map.last / page_size;
 	rc = count_free(env, &pages);
-	room->disk.reserve += margin - least(margin, pages.n * page_size);
-	room->map.left += pages.n * page_size;
-	if (pages.missing_run && room->map.left >= room->map.reserve)
-		room->map.reserve = room->map.left + 1;
+	room->disk.reserve += margin - least(margin, pages * page_size);
+	room->map.left += pages * page_size;
 	return rc;
 }
 
