@@ -1,5 +1,5 @@
 # Programs for measurements, not installed: bench/x.c with further files OBJ_x, the modules USES_x and the libraries LIBS_bench_x.
-REMOTE  := serve corrected soak fleet honest strict nation nation_fill
+REMOTE  := serve corrected soak fleet honest strict nation nation_fill years scattered
 BENCHES := align embed face camera worker identify writer cluster audit audit_search siblings $(REMOTE)
 
 USES_align    := face
@@ -17,10 +17,14 @@ OBJ_identify  := set.c peer.c
 OBJ_serve     := fill.c
 OBJ_nation    := nation_store.c nation_log.c nation_calls.c
 OBJ_nation_fill := nation_store.c
+OBJ_scattered := nation_store.c nation_log.c years_writes.c
+OBJ_years     := $(OBJ_scattered) process.c
 OBJ_soak      := process.c
 OBJ_fleet     := fill.c process.c transact.c tally.c line.c timeline.c
 $(foreach p,$(REMOTE),$(eval USES_$p := gallery client accuracy)$(eval OBJ_$p += remote.c set.c))
 USES_nation += audit
+USES_scattered += audit
+USES_years += writer backup
 LIBS_bench_camera   := -lturbojpeg
 LIBS_bench_fleet    := -lcairo
 $B/bench/fleet: $B/obj/tools/calibrate/plot_files.c.o
@@ -38,7 +42,7 @@ $B/bench/$1: $(patsubst %,$B/obj/bench/%.o,$1.c $(OBJ_$1)) $(patsubst %,$B/lib/l
 endef
 $(foreach p,$(BENCHES),$(eval $(call bench_rule,$p)))
 
-.PHONY: bench soak $(addprefix bench-,attack audit beside cases cluster face fleet log-sizes packs misses nation serve smoke start store strict upgrade worker writer)
+.PHONY: bench soak $(addprefix bench-,attack audit beside cases cluster face fleet log-sizes packs misses nation serve smoke start store strict upgrade worker writer years)
 
 $B/bench/camera.jpg: $B/bench/camera build/samples/people/ada/01.jpg
 	$^ $@
@@ -120,6 +124,9 @@ build/test-packs/sface-1.0.0:
 
 bench-nation: all $B/bench/nation $B/bench/nation_fill $(NATION_PACK) ## a register of 8 million and a day of its endpoints; BENCH_ARGS="--people=N --entries=N --seconds=S"
 	bench/nation $B $(NATION_PACK) $(BENCH_ARGS)
+
+bench-years: $B/biomatch $B/bench/years $B/bench/scattered $(NATION_PACK) ## three years of the store; BENCH_ARGS="--share=N --months=N" or --scattered=PAGES
+	$(if $(findstring --scattered,$(BENCH_ARGS)),,TMPDIR=$${TMPDIR:-/dev/shm}) bench/years $B $(NATION_PACK) $(BENCH_ARGS)
 
 # The filler, built from the sources of a released commit, in place of a program that each of them has.
 $B/bench/nation_fill-%: $(addprefix bench/,nation_fill.c nation_store.c nation.h)

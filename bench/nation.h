@@ -9,6 +9,8 @@
 #define NATION_SUBJECT    "P%09" PRIu64
 #define NATION_IN_ONE_TXN 32768
 
+struct db_txn;
+
 struct nation_store {
 	struct pack *pack;
 	struct keys *keys;
@@ -26,6 +28,8 @@ void nation_face(const char *gallery, uint64_t person, size_t dim, float *out);
  * portrait, unless that is empty.
  */
 void nation_fill(const char *gallery, uint64_t n, int64_t expires_ms, struct bytes portrait);
+/* Logs the departure of one person, drawn at random from `travellers`. */
+void nation_log_crossing(const struct nation_store *o, struct db_txn *txn, uint64_t travellers);
 /* Appends n crossings to the audit log, by people drawn from `travellers`. */
 void nation_log(uint64_t n, uint64_t travellers);
 

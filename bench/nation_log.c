@@ -7,8 +7,7 @@
 #include "store/audit/audit.h"
 #include "store/audit/index.h"
 
-/* Logs the departure of one person, drawn at random from `travellers`. */
-static void log_crossing(const struct nation_store *o, struct db_txn *txn, uint64_t travellers)
+void nation_log_crossing(const struct nation_store *o, struct db_txn *txn, uint64_t travellers)
 {
 	static char gallery[] = "arrivals", *galleries[] = {gallery};
 	uint64_t traveller = (uint64_t)lrand48() % travellers;
@@ -51,7 +50,7 @@ void nation_log(uint64_t n, uint64_t travellers)
 	while (n) {
 		must(db_begin_write(o.db, &txn), "begin");
 		for (size_t i = 0; n && i < NATION_IN_ONE_TXN; i++, n--)
-			log_crossing(&o, &txn, travellers);
+			nation_log_crossing(&o, &txn, travellers);
 		for (bool more = true; more;)
 			must(audit_index_step(&txn, &more), "index");
 		must(db_commit(&txn), "commit");
