@@ -13,7 +13,7 @@
 #include "file.h"
 #include "priority.h"
 
-/* Each run is longer than the one before, so that their number grows with the square root. */
+/* Later runs are longer than earlier ones, so that their number grows with the square root. */
 #define FIRST_RUN  ((size_t)1 << 20)
 #define RUN_GROWTH ((size_t)64 << 10)
 #define BLOCK      ((size_t)32 << 10)
@@ -222,6 +222,17 @@ static int sorter_write_run(struct sorter *s)
 	return error;
 }
 
+/* Empties the buffer. New memory costs a page fault for each page, so it grows only by halves. */
+static int sorter_make_room(struct sorter *s, size_t len)
+{
+	const int error = s->n ? sorter_write_run(s) : 0;
+	const size_t room = FIRST_RUN + s->n_runs * RUN_GROWTH;
+
+	if (error || (len <= s->room && room < s->room + s->room / 2))
+		return error;
+	return sorter_resize(s, room + len);
+}
+
 int sorter_add(struct sorter *s, const uint8_t key[SORTER_KEY_LEN], const struct bytes *parts,
 	       size_t n)
 {
@@ -232,11 +243,8 @@ int sorter_add(struct sorter *s, const uint8_t key[SORTER_KEY_LEN], const struct
 	for (size_t i = 0; i < n; i++)
 		len += parts[i].len;
 	assert(!s->is_read && len <= UINT32_MAX);
-	if (s->len + sizeof(head) + len > s->room) {
-		error = s->n ? sorter_write_run(s) : 0;
-		if (!error)
-			error = sorter_resize(s, FIRST_RUN + s->n_runs * RUN_GROWTH + len);
-	}
+	if (s->len + sizeof(head) + len > s->room)
+		error = sorter_make_room(s, sizeof(head) + len);
 	if (error)
 		return error;
 	memcpy(head.key, key, SORTER_KEY_LEN);

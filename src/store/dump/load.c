@@ -2,6 +2,7 @@
  * A dump has its subjects in the order of the pseudonyms of the store that it came from. Under
  * another key that order is random, and each subject would cost a page of the store. So the records
  * of a gallery's subjects and pictures are sorted by their new pseudonyms before they are applied.
+ * The pictures follow all subjects, so that templates are rotated and sealed in large batches.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,13 +17,18 @@
 
 /* Encounters that one transaction takes. */
 #define AT_ONCE 2048
-/* A picture counts like so many. */
-#define PICTURE_COUNTS 256
+/* The largest picture counts like this many, and a smaller one in proportion. */
+#define PICTURE_COUNTS 1024
 /* Templates that are rotated together, which is several times as fast as one by one. */
 #define ROTATED_AT_ONCE 64
 #define ROTATED_MAX     (ROTATED_AT_ONCE + GALLERY_MAX_ENCOUNTERS)
 
 _Static_assert(SORTER_KEY_LEN == KEYS_PSEUDONYM_LEN, "records are sorted by pseudonym");
+
+/* A picture follows this in its sorter. */
+struct load_picture {
+	char subject[GALLERY_SUBJECT_MAX + 1], encounter[GALLERY_ENCOUNTER_MAX + 1];
+};
 
 struct loader {
 	struct gallery_store *store;
@@ -40,13 +46,13 @@ struct loader {
 	bool began, ended;
 	uint64_t changes_kept;
 
-	struct sorter *sorter; /* the records of the gallery; NULL before its first subject */
-	uint8_t owner[REQUESTS_OWNER_LEN]; /* the owner key of the last subject read */
+	struct sorter *subjects, *pictures; /* of the gallery; NULL before its first subject */
+	uint8_t owner[REQUESTS_OWNER_LEN];  /* the owner key of the last subject read */
 
 	/* Subjects that wait for the rotation of their templates. */
 	const Biomatch__V1__DumpSubject *waiting[ROTATED_AT_ONCE];
 	size_t n_waiting, n_templates;
-	struct arena sorted; /* holds the waiting subjects, or a picture */
+	struct arena sorted; /* holds the waiting subjects */
 	float templates[ROTATED_MAX * PACK_MAX_DIM], rotated[ROTATED_MAX * PACK_MAX_DIM];
 };
 
@@ -342,21 +348,21 @@ static int load_add_waiting(struct loader *loader, const Biomatch__V1__DumpSubje
 	return loader->n_templates < ROTATED_AT_ONCE ? 0 : load_waiting(loader);
 }
 
-static int load_image(struct loader *loader, const Biomatch__V1__DumpImage *from)
+static int load_sorted_picture(struct loader *loader, struct bytes value)
 {
+	const struct load_picture *from = (const struct load_picture *)value.data;
 	struct gallery_change change = {
 		.kind = GALLERY_KEEP_IMAGE,
 		.gallery = loader->gallery.name,
-		.subject = loader->subject,
-		.image = {from->data.data, from->data.len},
+		.subject = from->subject,
+		.image = {value.data + sizeof(*from), value.len - sizeof(*from)},
 		.now_ms = loader->now_ms,
 	};
 	struct gallery_outcome outcome;
-	int error = take_text(from->encounter_id, 1, GALLERY_ENCOUNTER_MAX, change.encounter.id);
+	int error;
 
-	if (error)
-		return error;
-	loader->in_batch += PICTURE_COUNTS;
+	memcpy(change.encounter.id, from->encounter, sizeof(from->encounter));
+	loader->in_batch += (unsigned)(PICTURE_COUNTS * change.image.len / GALLERY_IMAGE_MAX);
 	error = load_apply(loader, &change, &outcome);
 	if (error == BM_ENOENCOUNTER || error == BM_EEXISTS || error == BM_EIMGSIZE)
 		error = BM_EDUMP;
@@ -364,7 +370,7 @@ static int load_image(struct loader *loader, const Biomatch__V1__DumpImage *from
 }
 
 /* A long record is unpacked alone, so that the arena has room for it. */
-static int load_sorted_record(struct loader *loader, struct bytes packed)
+static int load_sorted_subject(struct loader *loader, struct bytes packed)
 {
 	const Biomatch__V1__DumpRecord *record;
 	int error = packed.len > DUMP_MEMORY / ROTATED_AT_ONCE / 16 ? load_waiting(loader) : 0;
@@ -373,39 +379,64 @@ static int load_sorted_record(struct loader *loader, struct bytes packed)
 		arena_reset(&loader->sorted);
 	if (!error)
 		error = load_unpack(&loader->sorted, packed, &record);
-	if (error)
-		return error;
-	if (record->kind_case == BIOMATCH__V1__DUMP_RECORD__KIND_SUBJECT)
-		return load_add_waiting(loader, record->subject);
-	error = load_waiting(loader);
-	return error ? error : load_image(loader, record->image);
+	return error ? error : load_add_waiting(loader, record->subject);
+}
+
+/* Applies the values of a sorter in order, and closes it. */
+static int load_drain(struct loader *loader, struct sorter **sorter,
+		      int (*apply)(struct loader *loader, struct bytes value))
+{
+	const uint8_t *key;
+	struct bytes value;
+	int error;
+
+	while (!(error = sorter_next(*sorter, &key, &value)) && key &&
+	       !(error = apply(loader, value)))
+		continue;
+	sorter_close(*sorter);
+	*sorter = NULL;
+	return error;
 }
 
 /* Applies the sorted records, at the end of their gallery. */
 static int load_sorted(struct loader *loader)
 {
 	const struct dump_counts *counts = &loader->stream.counts;
-	const uint8_t *key;
-	struct bytes packed;
 	int error;
 
-	if (!loader->sorter)
+	if (!loader->subjects)
 		return 0;
 	/* The daemon would prune such a log at once. */
 	if (counts->encounters + counts->images > loader->changes_kept)
 		gallery_store_keep_changes(loader->store, false);
-	while (!(error = sorter_next(loader->sorter, &key, &packed)) && key &&
-	       !(error = load_sorted_record(loader, packed)))
-		continue;
-	sorter_close(loader->sorter);
-	loader->sorter = NULL;
-	return error ? error : load_waiting(loader);
+	error = load_drain(loader, &loader->subjects, load_sorted_subject);
+	if (!error)
+		error = load_waiting(loader);
+	return error ? error : load_drain(loader, &loader->pictures, load_sorted_picture);
 }
 
-/* Adds the current record to the sorter. A picture has its subject's key, and so stays after it. */
-static int load_put_aside(struct loader *loader)
+static int load_open_sorters(struct loader *loader)
 {
-	return sorter_add(loader->sorter, loader->owner + sizeof(uint32_t), &loader->packed, 1);
+	const int error = sorter_open(db_path(loader->db), &loader->subjects);
+
+	return error ? error : sorter_open(db_path(loader->db), &loader->pictures);
+}
+
+/* A picture belongs to the subject before it. */
+static int load_put_picture_aside(struct loader *loader, const Biomatch__V1__DumpImage *from)
+{
+	struct load_picture head = {0};
+	const struct bytes parts[] = {{(const uint8_t *)&head, sizeof(head)},
+				      {from->data.data, from->data.len}};
+	int error = take_text(from->encounter_id, 1, GALLERY_ENCOUNTER_MAX, head.encounter);
+
+	if (error || !loader->pictures || !from->data.len)
+		return BM_EDUMP;
+	loader->stream.counts.images++;
+	strcpy(head.subject, loader->subject);
+	error = sorter_add(loader->pictures, loader->owner + sizeof(uint32_t), parts, 2);
+	bytes_wipe(&head, sizeof(head));
+	return error;
 }
 
 static int load_put_subject_aside(struct loader *loader, const Biomatch__V1__DumpSubject *from)
@@ -417,14 +448,16 @@ static int load_put_subject_aside(struct loader *loader, const Biomatch__V1__Dum
 		return BM_EDUMP;
 	loader->stream.counts.subjects++;
 	loader->stream.counts.encounters += from->n_encounters;
-	if (!loader->sorter)
-		error = sorter_open(db_path(loader->db), &loader->sorter);
+	if (!loader->subjects)
+		error = load_open_sorters(loader);
 	if (!error && !loader->in_txn)
 		error = load_begin(loader);
 	if (!error)
 		error = gallery_owner(loader->store, &loader->txn, loader->gallery.name,
 				      loader->subject, loader->owner);
-	return error ? error : load_put_aside(loader);
+	return error ? error
+		     : sorter_add(loader->subjects, loader->owner + sizeof(uint32_t),
+				  &loader->packed, 1);
 }
 
 static int load_item(struct loader *loader, const Biomatch__V1__DumpItem *from)
@@ -517,8 +550,7 @@ static int load_record(struct loader *loader, const Biomatch__V1__DumpRecord *re
 	case BIOMATCH__V1__DUMP_RECORD__KIND_SUBJECT:
 		return load_put_subject_aside(loader, record->subject);
 	case BIOMATCH__V1__DUMP_RECORD__KIND_IMAGE:
-		loader->stream.counts.images++;
-		return loader->sorter ? load_put_aside(loader) : BM_EDUMP;
+		return load_put_picture_aside(loader, record->image);
 	case BIOMATCH__V1__DUMP_RECORD__KIND_END:
 		return load_end(loader, record->end);
 	default:
@@ -553,7 +585,8 @@ int dump_load(struct gallery_store *store, struct db *db, int64_t now_ms, uint64
 	}
 	error = load_commit(loader, error);
 	gallery_store_keep_changes(store, true);
-	sorter_close(loader->sorter);
+	sorter_close(loader->subjects);
+	sorter_close(loader->pictures);
 	arena_deinit(&loader->sorted);
 	*counts = loader->stream.counts;
 	stream_close(&loader->stream);
