@@ -479,7 +479,7 @@ static int scrape_list_galleries(const struct ops *ops, struct galleries *all)
 	do {
 		error = gallery_list(snapshot, after, page, PAGE, &n);
 		for (size_t i = 0; !error && i < n; i++) {
-			error = gallery_rows_to_reencode(snapshot, &page[i], &old_rows);
+			error = gallery_references_to_reencode(snapshot, &page[i], &old_rows);
 			if (!error)
 				error = gallery_rows_to_convert(snapshot, &page[i], &to_convert);
 			all->to_convert += to_convert;

@@ -77,7 +77,7 @@ static int galleries_report(struct service_call *call, struct gallery_snapshot *
 	*out = galleries_to_wire(call, from);
 	if (!*out)
 		return BM_ENOMEM;
-	error = gallery_rows_to_reencode(snapshot, from, &(*out)->references_to_reencode);
+	error = gallery_references_to_reencode(snapshot, from, &(*out)->references_to_reencode);
 	return error ? error
 		     : gallery_rows_to_convert(snapshot, from, &(*out)->templates_to_convert);
 }

@@ -17,7 +17,8 @@
 /* A message ends behind the change that reaches this, far below what clients take at once. */
 #define FEED_BYTES   ((size_t)1 << 20)
 #define FEED_CHANGES 1000
-#define FEED_MEMORY  ((size_t)1 << 20)
+/* The fields of a message, and copies of its bodies after a key rotation. */
+#define FEED_MEMORY (((size_t)1 << 20) + FEED_BYTES + CHANGES_BODY_MAX)
 /* After so long without a change a standby hears that there is none. */
 #define FEED_HEARTBEAT_NS (CLOCK_NS_PER_SEC / 2)
 
@@ -69,10 +70,11 @@ static Biomatch__V1__Change *feed_item_to_wire(struct feed_item *item)
 }
 
 /* Adds the changes from `next` on, as many as fit into a message. */
-static int feed_read(struct arena *arena, struct db_txn *txn, uint64_t next, uint64_t last,
+static int feed_read(struct feeder *feeder, struct db_txn *txn, uint64_t next, uint64_t last,
 		     Biomatch__V1__StreamChangesResponse *out)
 {
 	size_t n = last + 1 - next < FEED_CHANGES ? last + 1 - next : FEED_CHANGES, bytes = 0;
+	struct arena *arena = &feeder->arena;
 	struct feed_item *items = arena_alloc(arena, (n + 1) * sizeof(*items));
 
 	out->changes = arena_alloc(arena, (n + 1) * sizeof(*out->changes));
@@ -82,6 +84,8 @@ static int feed_read(struct arena *arena, struct db_txn *txn, uint64_t next, uin
 		struct feed_item *item = &items[out->n_changes];
 		int error = changes_get(txn, next + out->n_changes, &item->entry);
 
+		if (!error)
+			error = changes_export(feeder->service->options.keys, arena, &item->entry);
 		if (error)
 			return error;
 		out->changes[out->n_changes] = feed_item_to_wire(item);
@@ -105,7 +109,7 @@ static int feed_send(struct feeder *feeder, const struct feed_stream *stream, ui
 		return error;
 	error = changes_head(&txn, &head);
 	if (!error)
-		error = feed_read(&feeder->arena, &txn, stream->next, head.sequence, &out);
+		error = feed_read(feeder, &txn, stream->next, head.sequence, &out);
 	if (!error) {
 		place_to_wire(&head, &place);
 		out.head = &place;

@@ -26,6 +26,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "biomatch/arena.h"
 #include "biomatch/error.h"
 #include "store/db/db.h"
 #include "store/keys/keys.h"
@@ -50,6 +51,7 @@ struct changes_entry {
 	struct bytes sealed; /* for changes_unseal; empty once it was erased */
 	struct bytes proof;  /* that it was erased; empty before */
 	bool continues;      /* it was written in the same transaction as the change before it */
+	unsigned generation; /* of the key that seals it; 0 outside its store */
 };
 
 /* Copies of changes that wait until their write is whole. Empty when all zeros. */
@@ -71,6 +73,7 @@ struct changes_new {
 	struct bytes tag;
 	/* The log begins behind it: neither it nor what was there before is kept. */
 	bool is_passed;
+	unsigned generation; /* of the key that seals it */
 };
 
 /* What the log has been told of its daemon's role; it outlives restarts. */
@@ -136,6 +139,15 @@ int changes_proof(const struct keys *keys, const struct changes_entry *entry,
 /* The body of an entry; out has room for sealed.len - KEYS_SEAL_OVERHEAD. */
 int changes_unseal(const struct keys *keys, const struct changes_entry *entry,
 		   uint8_t *out) BM_MUST_CHECK;
+/* Applies keys_reseal to a copy of a stored change, and leaves its checksum to the caller. */
+int changes_reseal(const struct keys *keys, unsigned generation, struct bytes key, uint8_t *value,
+		   size_t len) BM_MUST_CHECK;
+/*
+ * Prepares an entry for a standby or a shared log. Followers of every version read the first
+ * generation of the key, so a body under a later one is copied to the arena and sealed again.
+ */
+int changes_export(const struct keys *keys, struct arena *arena,
+		   struct changes_entry *entry) BM_MUST_CHECK;
 
 int changes_append(struct db_txn *txn, const struct keys *keys,
 		   const struct changes_new *change) BM_MUST_CHECK;

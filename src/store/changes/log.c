@@ -164,7 +164,8 @@ int changes_unseal(const struct keys *keys, const struct changes_entry *entry, u
 	struct seal_context facts;
 	struct bytes context =
 		seal_context(entry->place.sequence, entry->place.epoch, entry->time_ms, &facts);
-	int error = keys_unseal(keys, KEYS_CHANGE, context, entry->sealed, out);
+	int error =
+		keys_unseal_in(keys, entry->generation, KEYS_CHANGE, context, entry->sealed, out);
 
 	return error == BM_ETEMPLATE ? BM_ECORRUPT : error;
 }
@@ -181,9 +182,9 @@ static int write_change(struct db_txn *txn, const struct keys *keys, uint64_t se
 
 	if (!value)
 		return txn->error;
-	error = keys_seal(keys, KEYS_CHANGE,
-			  seal_context(sequence, record->epoch, record->time_ms, &facts), body,
-			  value + sizeof(*record));
+	error = keys_seal_in(keys, record->generation, KEYS_CHANGE,
+			     seal_context(sequence, record->epoch, record->time_ms, &facts), body,
+			     value + sizeof(*record));
 	memcpy(value, record, sizeof(*record));
 	db_record_stamp(value, len);
 	return error;
@@ -201,8 +202,10 @@ static bool log_continues(struct db_txn *txn)
 static int append(struct db_txn *txn, const struct keys *keys, const struct changes_place *before,
 		  uint64_t epoch, const struct changes_new *change)
 {
-	struct change_record record = {
-		.epoch = epoch, .time_ms = change->time_ms, .continues = log_continues(txn)};
+	struct change_record record = {.epoch = epoch,
+				       .time_ms = change->time_ms,
+				       .generation = (uint8_t)change->generation,
+				       .continues = log_continues(txn)};
 	struct owner_key key;
 	int error;
 

@@ -66,6 +66,7 @@ static void change_take_apart(uint64_t sequence, struct bytes value, struct chan
 	out->place = (struct changes_place){.sequence = sequence, .epoch = record->epoch};
 	memcpy(out->place.hash, record->hash, CHANGES_HASH_LEN);
 	out->time_ms = record->time_ms;
+	out->generation = record->generation;
 	out->continues = record->continues;
 	value = (struct bytes){value.data + sizeof(*record), value.len - sizeof(*record)};
 	out->sealed = out->proof = (struct bytes){0};

@@ -33,7 +33,8 @@ struct change_record {
 	uint8_t hash[CHANGES_HASH_LEN];
 	/* The change's place in change_owners; zero where it has none. */
 	uint8_t owner[CHANGES_OWNER_LEN];
-	uint16_t has_owner;
+	uint8_t has_owner;
+	uint8_t generation; /* of the key; 0 before store version 14 */
 	uint8_t is_erased, continues;
 	/* sealed body; of one erased the proof of it */
 };

@@ -157,7 +157,13 @@ int gallery_models(struct gallery_snapshot *snapshot, struct gallery_models *out
 bool gallery_staged(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 		    struct gallery_info *out);
 
-/* The references that are still under an older generation of the key than the gallery. */
+/*
+ * The progress of a key rotation, in references. In a gallery with pictures, the template and the
+ * picture each count half. The count is 0 only when the items and the change log have moved, too.
+ */
+int gallery_references_to_reencode(struct gallery_snapshot *snapshot,
+				   const struct gallery_info *gallery, uint64_t *n) BM_MUST_CHECK;
+/* The templates that are still under an older generation of the key than the gallery. */
 int gallery_rows_to_reencode(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,
 			     uint64_t *rows) BM_MUST_CHECK;
 

@@ -25,9 +25,10 @@
 /* So many dated keys are derived from one at most: a number that is not true takes no time. */
 #define DATED_AHEAD 10000
 
-/* What is derived of a generation's key for rotations; its fingerprint. */
+/* What is derived of a generation's key for rotations and seals; its fingerprint. */
 struct generation {
 	uint8_t rotation[KEY_LEN];
+	uint8_t aead[KEYS_USES][KEY_LEN];
 	uint8_t fingerprint[16];
 };
 
@@ -41,7 +42,6 @@ struct dated_key {
 struct keys {
 	struct dated_key oldest, last; /* the oldest dated key, and the one that was last used */
 	uint8_t hmac[KEYS_USES][KEY_LEN];
-	uint8_t aead[KEYS_USES][KEY_LEN];
 	struct generation generations[KEYS_GENERATIONS];
 	atomic_uint n_generations; /* grows behind what it counts */
 	uint8_t signing[KEYS_SIGNING_LEN];
@@ -75,6 +75,8 @@ static int derive_generation(const uint8_t master[KEYS_MASTER_LEN], struct gener
 	int error =
 		keys_derive(master, "fingerprint", 0, out->fingerprint, sizeof(out->fingerprint));
 
+	for (int use = 0; !error && use < KEYS_USES; use++)
+		error = keys_derive(master, "aead", use, out->aead[use], KEY_LEN);
 	return error ? error : keys_derive(master, "hmac", KEYS_ROTATION, out->rotation, KEY_LEN);
 }
 
@@ -82,11 +84,8 @@ static int derive_uses(const uint8_t master[KEYS_MASTER_LEN], struct keys *keys)
 {
 	int error = 0;
 
-	for (int use = 0; !error && use < KEYS_USES; use++) {
+	for (int use = 0; !error && use < KEYS_USES; use++)
 		error = keys_derive(master, "hmac", use, keys->hmac[use], KEY_LEN);
-		if (!error)
-			error = keys_derive(master, "aead", use, keys->aead[use], KEY_LEN);
-	}
 	return error;
 }
 
@@ -331,10 +330,18 @@ int keys_seal_under(const uint8_t key[KEYS_MASTER_LEN], struct bytes context, st
 	return ok ? 0 : BM_ENOMEM;
 }
 
+int keys_seal_in(const struct keys *keys, unsigned generation, enum keys_use use,
+		 struct bytes context, struct bytes in, uint8_t *out)
+{
+	if (generation >= keys_generations(keys))
+		return BM_EKEY;
+	return keys_seal_under(keys->generations[generation].aead[use], context, in, out);
+}
+
 int keys_seal(const struct keys *keys, enum keys_use use, struct bytes context, struct bytes in,
 	      uint8_t *out)
 {
-	return keys_seal_under(keys->aead[use], context, in, out);
+	return keys_seal_in(keys, 0, use, context, in, out);
 }
 
 /* Only the tag, at the end, judges the text: what fails before lacks memory. */
@@ -372,10 +379,35 @@ int keys_unseal_under(const uint8_t key[KEYS_MASTER_LEN], struct bytes context, 
 	return error;
 }
 
+int keys_unseal_in(const struct keys *keys, unsigned generation, enum keys_use use,
+		   struct bytes context, struct bytes in, uint8_t *out)
+{
+	if (generation >= keys_generations(keys))
+		return BM_EKEY;
+	return keys_unseal_under(keys->generations[generation].aead[use], context, in, out);
+}
+
 int keys_unseal(const struct keys *keys, enum keys_use use, struct bytes context, struct bytes in,
 		uint8_t *out)
 {
-	return keys_unseal_under(keys->aead[use], context, in, out);
+	return keys_unseal_in(keys, 0, use, context, in, out);
+}
+
+int keys_reseal(const struct keys *keys, unsigned from, unsigned to, enum keys_use use,
+		struct bytes context, uint8_t *sealed, size_t len)
+{
+	int error;
+
+	if (from == to)
+		return BM_EKEYNEWEST;
+	if (len < KEYS_SEAL_OVERHEAD)
+		return BM_ETEMPLATE;
+	error = keys_unseal_in(keys, from, use, context, (struct bytes){sealed, len},
+			       sealed + NONCE_LEN);
+	return error ? error
+		     : keys_seal_in(keys, to, use, context,
+				    (struct bytes){sealed + NONCE_LEN, len - KEYS_SEAL_OVERHEAD},
+				    sealed);
 }
 
 int keys_open_dated(struct keys *keys, const char *path)

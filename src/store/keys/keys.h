@@ -6,8 +6,8 @@
  * can be told before there is a store and outlives a change of the store key.
  *
  * A key file holds generations, one 32-byte key behind another. The first is the
- * store's for ever: its pseudonyms and seals are under it. Each gallery is
- * rotated under one of them, and a later one can take its place.
+ * store's for ever: its pseudonyms and the seals of ids are under it. Templates,
+ * pictures, items and the change log move to later ones.
  *
  * Thread: any once open and given its signing key; keys_reload, which only adds
  * generations, from one at a time.
@@ -82,6 +82,17 @@ int keys_seal(const struct keys *keys, enum keys_use use, struct bytes context, 
 /* The reverse; out has room for in.len - KEYS_SEAL_OVERHEAD. BM_ETEMPLATE if altered. */
 int keys_unseal(const struct keys *keys, enum keys_use use, struct bytes context, struct bytes in,
 		uint8_t *out) BM_MUST_CHECK;
+/* Those two use the first generation, and these use any. BM_EKEY if the file lacks it. */
+int keys_seal_in(const struct keys *keys, unsigned generation, enum keys_use use,
+		 struct bytes context, struct bytes in, uint8_t *out) BM_MUST_CHECK;
+int keys_unseal_in(const struct keys *keys, unsigned generation, enum keys_use use,
+		   struct bytes context, struct bytes in, uint8_t *out) BM_MUST_CHECK;
+/*
+ * Moves sealed bytes to another generation, in place. Returns BM_EKEYNEWEST if both are the same.
+ * After any other error the caller wipes the bytes.
+ */
+int keys_reseal(const struct keys *keys, unsigned from, unsigned to, enum keys_use use,
+		struct bytes context, uint8_t *sealed, size_t len) BM_MUST_CHECK;
 
 /*
  * Dated keys: what a shared log holds is under one of them, too (docs/cluster.md). Each is derived

@@ -20,8 +20,8 @@ static struct bytes audit_context(uint64_t sequence, struct audit_context *conte
 	return (struct bytes){context->data, sizeof(context->data)};
 }
 
-void sharedlog_add_entry(struct sharedlog *log, const struct changes_entry *entry,
-			 const uint8_t *owner, struct bytes tag)
+static void commit_add_exported(struct sharedlog *log, const struct changes_entry *entry,
+				const uint8_t *owner, struct bytes tag)
 {
 	struct additions *a = &log->added;
 
@@ -41,6 +41,18 @@ void sharedlog_add_entry(struct sharedlog *log, const struct changes_entry *entr
 		pg_array_add_null(&a->entries.owners);
 		pg_array_add_null(&a->entries.tags);
 	}
+}
+
+void sharedlog_add_entry(struct sharedlog *log, const struct changes_entry *entry,
+			 const uint8_t *owner, struct bytes tag)
+{
+	struct changes_entry exported = *entry;
+	struct arena arena = {0};
+
+	if (changes_export(log->options.keys, &arena, &exported))
+		log->added.entries.bodies.failed = true;
+	commit_add_exported(log, &exported, owner, tag);
+	arena_deinit(&arena);
 }
 
 void sharedlog_add_request(struct sharedlog *log, const struct requests_record *record,

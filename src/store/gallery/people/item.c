@@ -17,6 +17,7 @@
 #include "store/gallery/kinds.h"
 #include "store/gallery/records/change.h"
 #include "store/gallery/records/record.h"
+#include "store/gallery/records/sealing.h"
 #include "store/gallery/records/tally.h"
 
 #define OWNER_LEN REQUESTS_OWNER_LEN
@@ -26,6 +27,7 @@ struct item {
 	uint32_t n_owners;
 	const uint8_t *owners;
 	struct bytes content;
+	unsigned generation; /* of the key, if the content is sealed */
 };
 
 static struct record_key item_owner_key(const uint8_t *owner, struct bytes name)
@@ -80,7 +82,7 @@ static int item_unpack(struct bytes packed, struct item *out)
 		return BM_ECORRUPT;
 	memcpy(&out->n_owners, packed.data, sizeof(out->n_owners));
 	head = sizeof(out->n_owners) + out->n_owners * (size_t)OWNER_LEN;
-	if (packed.len < head)
+	if (packed.len < head || out->n_owners > UINT16_MAX)
 		return BM_ECORRUPT;
 	out->owners = packed.data + sizeof(out->n_owners);
 	out->content = (struct bytes){packed.data + head, packed.len - head};
@@ -101,7 +103,8 @@ static int item_load(struct bytes value, struct item *out)
 		return BM_ECORRUPT;
 	*out = (struct item){record.n_owners,
 			     value.data + sizeof(record),
-			     {value.data + head, value.len - head}};
+			     {value.data + head, value.len - head},
+			     record.generation};
 	return 0;
 }
 
@@ -176,7 +179,9 @@ static int item_remove(const struct gallery_store *store, struct db_txn *txn, st
 static int item_write(const struct gallery_store *store, struct db_txn *txn, struct bytes name,
 		      const struct item *item)
 {
-	struct item_record record = {.version = STORE_VERSION, .n_owners = item->n_owners};
+	struct item_record record = {.version = STORE_VERSION,
+				     .n_owners = (uint16_t)item->n_owners,
+				     .generation = (uint16_t)sealing_generation(store, txn)};
 	size_t owners = item->n_owners * (size_t)OWNER_LEN, head = sizeof(record) + owners;
 	size_t len = head + KEYS_SEAL_OVERHEAD + item->content.len;
 	uint8_t *value;
@@ -188,7 +193,8 @@ static int item_write(const struct gallery_store *store, struct db_txn *txn, str
 		return txn->error;
 	memcpy(value, &record, sizeof(record));
 	memcpy(value + sizeof(record), item->owners, owners);
-	error = keys_seal(store->keys, KEYS_ITEM, name, item->content, value + head);
+	error = keys_seal_in(store->keys, record.generation, KEYS_ITEM, name, item->content,
+			     value + head);
 	db_record_stamp(value, len);
 	for (uint32_t i = 0; i < item->n_owners; i++) {
 		struct record_key key = item_owner_key(item->owners + i * (size_t)OWNER_LEN, name);
@@ -294,9 +300,26 @@ static int item_read(const struct gallery_store *store, struct bytes name, struc
 	content = arena_alloc(arena, out->content.len - KEYS_SEAL_OVERHEAD + 1);
 	if (!content)
 		return BM_ENOMEM;
-	error = keys_unseal(store->keys, KEYS_ITEM, name, out->content, content);
+	error = keys_unseal_in(store->keys, out->generation, KEYS_ITEM, name, out->content,
+			       content);
 	out->content = (struct bytes){content, out->content.len - KEYS_SEAL_OVERHEAD};
 	return error == BM_ETEMPLATE ? BM_ECORRUPT : error;
+}
+
+int item_reseal(const struct keys *keys, unsigned generation, struct bytes name, uint8_t *value,
+		size_t len)
+{
+	struct item_record record;
+	struct item item;
+	const int error = item_load((struct bytes){value, len}, &item);
+
+	if (error)
+		return error;
+	memcpy(&record, value, sizeof(record));
+	record.generation = (uint16_t)generation;
+	memcpy(value, &record, sizeof(record));
+	return keys_reseal(keys, item.generation, generation, KEYS_ITEM, name,
+			   value + len - item.content.len, item.content.len);
 }
 
 int gallery_item(const struct gallery_store *store, struct db_txn *txn, const char *name,

@@ -28,6 +28,9 @@ uint64_t item_mend_index(struct db_txn *txn);
 /* Unseals every item; reports the damaged ones, or an empty name for a wrong index. */
 int item_check(const struct gallery_store *store, struct db_txn *txn, struct arena *arena,
 	       void (*report)(void *ctx, struct bytes name), void *ctx) BM_MUST_CHECK;
+/* Applies keys_reseal to a copy of a stored item, and leaves its checksum to the caller. */
+int item_reseal(const struct keys *keys, unsigned generation, struct bytes name, uint8_t *value,
+		size_t len) BM_MUST_CHECK;
 /* Whether a legal hold keeps the item. */
 bool item_is_kept(struct db_txn *txn, const char *name);
 

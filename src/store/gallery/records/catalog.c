@@ -2,6 +2,7 @@
 
 #include "handle.h"
 #include "record.h"
+#include "sealing.h"
 #include "store/db/damage.h"
 
 static const char store_key_name[] = "store";
@@ -132,6 +133,7 @@ void catalog_remove(struct db_txn *txn, const struct gallery_record *gallery)
 	text_load(name, gallery->name, GALLERY_NAME_MAX);
 	db_delete(txn, DB_GALLERIES, bytes_of_text(name));
 	db_delete(txn, DB_META, key_bytes(&key));
+	sealing_end(txn, gallery->id);
 }
 
 void catalog_to_info(const struct gallery_record *record, struct gallery_info *info)

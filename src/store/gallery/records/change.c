@@ -8,6 +8,7 @@
 
 #include "handle.h"
 #include "record.h"
+#include "sealing.h"
 
 struct body_head {
 	uint32_t kind, gallery, dim, text_len;
@@ -119,6 +120,13 @@ static bool change_has_image(uint32_t kind)
 	       kind == GALLERY_SET_ID_RULE;
 }
 
+/* Nobody can follow an own change that the log does not keep, so its picture is not hashed. */
+static struct bytes change_content(const struct gallery_store *store,
+				   const struct gallery_change *change)
+{
+	return store->passes_changes && !change->replica ? (struct bytes){0} : change->image;
+}
+
 int change_log(const struct gallery_store *store, struct db_txn *txn, const struct logged *l)
 {
 	const struct gallery_replica *replica = l->change->replica;
@@ -132,9 +140,10 @@ int change_log(const struct gallery_store *store, struct db_txn *txn, const stru
 	const struct bytes parts[] = {
 		bytes_of_text(text ? text : ""),
 		{(const uint8_t *)l->stored, l->stored ? l->gallery->dim * sizeof(float) : 0},
-		change_has_image(l->change->kind) ? l->change->image : rows,
+		change_has_image(l->change->kind) ? change_content(store, l->change) : rows,
 	};
 	struct changes_new change = {.time_ms = l->change->now_ms,
+				     .generation = sealing_generation(store, txn),
 				     .is_passed = store->passes_changes};
 	struct body_head head;
 	struct record_key owner;

@@ -11,6 +11,7 @@
 #include "catalog.h"
 #include "handle.h"
 #include "record.h"
+#include "sealing.h"
 #include "subjects.h"
 
 static struct record_key image_key(uint32_t gallery, const uint8_t *pseudonym,
@@ -38,7 +39,8 @@ int image_keep(const struct gallery_store *store, struct db_txn *txn, uint32_t g
 	       struct bytes picture)
 {
 	struct record_key key = image_key(gallery, pseudonym, encounter);
-	struct image_record record = {.version = STORE_VERSION};
+	struct image_record record = {.version = STORE_VERSION,
+				      .generation = sealing_generation(store, txn)};
 	size_t len = sizeof(record) + KEYS_SEAL_OVERHEAD + picture.len;
 	uint8_t *value;
 	int error;
@@ -50,8 +52,8 @@ int image_keep(const struct gallery_store *store, struct db_txn *txn, uint32_t g
 	value = db_reserve(txn, DB_IMAGES, key_bytes(&key), len);
 	if (!value)
 		return txn->error;
-	error = keys_seal(store->keys, KEYS_IMAGE, key_bytes(&key), picture,
-			  value + sizeof(record));
+	error = keys_seal_in(store->keys, record.generation, KEYS_IMAGE, key_bytes(&key), picture,
+			     value + sizeof(record));
 	memcpy(value, &record, sizeof(record));
 	db_record_stamp(value, len);
 	return error;
@@ -66,28 +68,54 @@ void image_drop(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym,
 		db_want_scrub(txn->db);
 }
 
+static int image_unseal(const struct keys *keys, struct bytes key, struct bytes value,
+			struct arena *arena, struct bytes *out)
+{
+	struct image_record record;
+	const struct bytes sealed = {value.data + sizeof(record), value.len - sizeof(record)};
+	uint8_t *picture = arena_alloc(arena, sealed.len - KEYS_SEAL_OVERHEAD);
+	int error;
+
+	if (!picture)
+		return BM_ENOMEM;
+	memcpy(&record, value.data, sizeof(record));
+	error = keys_unseal_in(keys, record.generation, KEYS_IMAGE, key, sealed, picture);
+	*out = (struct bytes){picture, sealed.len - KEYS_SEAL_OVERHEAD};
+	return error == BM_ETEMPLATE ? BM_ECORRUPT : error;
+}
+
 int image_read(const struct gallery_store *store, struct db_txn *txn, uint32_t gallery,
 	       const uint8_t *pseudonym, const struct stored_encounter *encounter,
 	       struct arena *arena, struct bytes *out)
 {
 	struct record_key key = image_key(gallery, pseudonym, encounter);
-	struct bytes value, sealed;
-	uint8_t *picture;
+	struct bytes value;
 	int error;
 
 	if (!db_get(txn, DB_IMAGES, key_bytes(&key), &value))
 		return txn->error ? txn->error : BM_ENOIMAGE;
 	if (db_record_check(value, sizeof(struct image_record) + KEYS_SEAL_OVERHEAD))
-		return catalog_damaged(txn, "picture", DB_IMAGES, key_bytes(&key));
-	sealed = (struct bytes){value.data + sizeof(struct image_record),
-				value.len - sizeof(struct image_record)};
-	picture = arena_alloc(arena, sealed.len - KEYS_SEAL_OVERHEAD);
-	if (!picture)
-		return BM_ENOMEM;
-	error = keys_unseal(store->keys, KEYS_IMAGE, key_bytes(&key), sealed, picture);
+		error = catalog_damaged(txn, "picture", DB_IMAGES, key_bytes(&key));
+	else
+		error = image_unseal(store->keys, key_bytes(&key), value, arena, out);
 	db_release(txn, value);
-	*out = (struct bytes){picture, sealed.len - KEYS_SEAL_OVERHEAD};
-	return error == BM_ETEMPLATE ? BM_ECORRUPT : error;
+	return error;
+}
+
+int image_reseal(const struct keys *keys, unsigned generation, struct bytes key, uint8_t *value,
+		 size_t len)
+{
+	struct image_record record;
+	int error;
+
+	if (db_record_check((struct bytes){value, len}, sizeof(record)))
+		return BM_ECORRUPT;
+	memcpy(&record, value, sizeof(record));
+	error = keys_reseal(keys, record.generation, generation, KEYS_IMAGE, key,
+			    value + sizeof(record), len - sizeof(record));
+	record.generation = generation;
+	memcpy(value, &record, sizeof(record));
+	return error;
 }
 
 int gallery_image(struct gallery_snapshot *snapshot, const struct gallery_info *gallery,

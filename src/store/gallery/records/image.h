@@ -19,5 +19,8 @@ bool image_exists(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym
 int image_read(const struct gallery_store *store, struct db_txn *txn, uint32_t gallery,
 	       const uint8_t *pseudonym, const struct stored_encounter *encounter,
 	       struct arena *arena, struct bytes *out) BM_MUST_CHECK;
+/* Applies keys_reseal to a copy of a stored picture, and leaves its checksum to the caller. */
+int image_reseal(const struct keys *keys, unsigned generation, struct bytes key, uint8_t *value,
+		 size_t len) BM_MUST_CHECK;
 
 #endif

@@ -9,6 +9,7 @@
  *              "deleted-", "dropped-", a number  -> see drop.h
  *              "axes-", set                      -> see heads_store.h
  *              "items"                           -> see tally.h
+ *              "sealing-", "resealing-", number  -> see sealing.h
  *              "sparse"                          -> see segment.h
  *   subjects   gallery, pseudonym                -> struct subject_record, sealed id,
  *                                                   the encounters (packed.h)
@@ -171,14 +172,17 @@ struct stored_hold {
 
 struct image_record {
 	uint64_t sum;
-	uint32_t version, reserved;
-	/* sealed picture */
+	uint32_t version;
+	uint32_t generation; /* of the key; 0 before version 14 */
+			     /* sealed picture */
 };
 
 struct item_record {
 	uint64_t sum;
-	uint32_t version, n_owners;
-	/* owners, then the sealed content */
+	uint32_t version;
+	uint16_t n_owners;
+	uint16_t generation; /* of the key; 0 before version 14 */
+			     /* owners, then the sealed content */
 };
 
 /*

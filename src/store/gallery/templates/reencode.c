@@ -2,17 +2,18 @@
  * Moves a gallery to a later generation of the key: its rows, a few in each transaction, become
  * rows of the tail under the new rotation, first those of the tail itself, then one segment after
  * the other. What a row is under is in its number, so whoever stops here goes on from there.
+ * The pictures follow (upkeep/reseal.h).
  */
 #include "reencode.h"
 
 #include <stdio.h>
 
-#include "base/log.h"
 #include "move.h"
 #include "rotation.h"
 #include "store/gallery/records/catalog.h"
 #include "store/gallery/records/handle.h"
 #include "store/gallery/records/record.h"
+#include "store/gallery/records/sealing.h"
 #include "store/gallery/segments/heads_store.h"
 #include "store/gallery/segments/row.h"
 #include "store/gallery/segments/segment.h"
@@ -55,6 +56,17 @@ int reencode_check_keys(struct gallery_store *store, struct db_txn *txn,
 		     : check_generation(store, txn, row_generation(rows_first(txn, gallery)));
 }
 
+int reencode_check_seals(struct gallery_store *store, struct db_txn *txn)
+{
+	int error = 0;
+
+	for (unsigned generation = 1; !error && generation < KEYS_GENERATIONS; generation++) {
+		if (sealing_uses(txn, generation))
+			error = check_generation(store, txn, generation);
+	}
+	return error;
+}
+
 int reencode_begin(struct gallery_store *store, struct db_txn *txn, struct gallery_record *gallery,
 		   unsigned generation)
 {
@@ -73,6 +85,7 @@ int reencode_begin(struct gallery_store *store, struct db_txn *txn, struct galle
 	gallery->next_row = row_under(gallery->next_row, generation);
 	gallery->version = STORE_VERSION;
 	catalog_write(txn, gallery);
+	sealing_begin(txn, gallery, false);
 	return txn->error;
 }
 
@@ -110,17 +123,10 @@ static int move_segment(struct gallery_store *store, struct db_txn *txn,
 
 int reencode_step(struct gallery_store *store, struct db_txn *txn, struct gallery_record *gallery)
 {
-	unsigned generation = row_generation(gallery->next_row);
 	uint64_t rows[STEP_ROWS];
-	char name[GALLERY_NAME_MAX + 1];
 	size_t n =
 		old_tail_rows(txn, gallery, rows, store->is_gentle ? STEP_ROWS_GENTLE : STEP_ROWS);
 	int error = n ? rows_move(store, txn, gallery, rows, n) : move_segment(store, txn, gallery);
 
-	if (!error && !reencode_wanted(txn, gallery)) {
-		text_load(name, gallery->name, GALLERY_NAME_MAX);
-		log_notice("gallery_reencoded", "gallery=%s key_generation=%u", name,
-			   generation + 1);
-	}
 	return error ? error : txn->error;
 }

@@ -17,5 +17,7 @@ int reencode_step(struct gallery_store *store, struct db_txn *txn,
 /* BM_EKEY unless the key file has the generations that the gallery is under. */
 int reencode_check_keys(struct gallery_store *store, struct db_txn *txn,
 			const struct gallery_record *gallery) BM_MUST_CHECK;
+/* The same for the generations that have sealed records, whose galleries may be gone. */
+int reencode_check_seals(struct gallery_store *store, struct db_txn *txn) BM_MUST_CHECK;
 
 #endif

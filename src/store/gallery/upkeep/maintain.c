@@ -1,6 +1,7 @@
 #include "store/gallery/maintain.h"
 
 #include "convert.h"
+#include "reseal.h"
 #include "store/gallery/records/catalog.h"
 #include "store/gallery/records/handle.h"
 #include "store/gallery/records/record.h"
@@ -15,6 +16,8 @@
 
 /* A reader that is this many commits behind pins freed pages, so rewriting grows the file. */
 #define MAINTAIN_MAX_LAG 16
+/* A rotation that waits for room looks again after this time, even if nothing is written. */
+#define MAINTAIN_WAIT_MS 100
 
 /* Whether two neighbours fit into one segment; rows of a generation stay among themselves. */
 static bool maintain_fits(const struct gallery_store *store, const struct segment *a,
@@ -200,6 +203,16 @@ static int maintain_heads(struct job_step *step)
 	return maintain_has_room(step->txn) ? maintain_first(step, heads_save) : 0;
 }
 
+static int maintain_resealing(struct job_step *step)
+{
+	if (!reseal_is_wanted(step->txn))
+		return step->txn->error;
+	if (maintain_has_room(step->txn))
+		return maintain_first(step, reseal_step);
+	step->rest_ms = MAINTAIN_WAIT_MS;
+	return 0;
+}
+
 /* Adds up a count over all galleries that can be read. */
 static uint64_t maintain_count(struct gallery_store *store, struct db_txn *txn,
 			       int (*count)(struct gallery_snapshot *snapshot,
@@ -261,6 +274,11 @@ static uint64_t maintain_count_unconverted(void *ctx, struct db_txn *txn)
 	return maintain_count(ctx, txn, gallery_rows_to_convert);
 }
 
+static uint64_t maintain_count_old_seals(void *ctx, struct db_txn *txn)
+{
+	return maintain_count(ctx, txn, reseal_count);
+}
+
 const struct job gallery_jobs[] = {
 	{.name = "segments", .backlog = maintain_count_unsealed, .step = maintain_sealing},
 	{.name = "spellings",
@@ -284,6 +302,11 @@ const struct job gallery_jobs[] = {
 	 .backlog = maintain_count_unconverted,
 	 .step = maintain_conversion},
 	{.name = "saved_heads", .yields = true, .step = maintain_heads},
+	/* It may take a day, so no other job waits for it. */
+	{.name = "resealing",
+	 .yields = true,
+	 .backlog = maintain_count_old_seals,
+	 .step = maintain_resealing},
 	{0},
 };
 

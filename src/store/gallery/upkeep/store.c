@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "convert.h"
 #include "repair.h"
+#include "reseal.h"
 #include "store/db/damage.h"
 #include "store/gallery/labels.h"
 #include "store/gallery/people/expiry.h"
@@ -105,6 +106,8 @@ static int store_upgrade(struct gallery_store *store, struct store_record *recor
 		tally_build(&txn);
 	if (!error && store->version < 12)
 		error = store_begin_conversion(&txn);
+	if (!error && store->version < 14)
+		error = reseal_upgrade(&txn);
 	error = store_commit(&txn, error);
 	if (!error)
 		log_notice("store_upgraded", "from=%u to=%u", store->version, STORE_VERSION);
@@ -165,6 +168,8 @@ static int prepare_rotations(struct gallery_store *store)
 	struct db_txn txn;
 	int error = db_begin_read(store->db, &txn);
 
+	if (!error)
+		error = reencode_check_seals(store, &txn);
 	while (!error && !(error = catalog_next(&txn, name, &gallery))) {
 		error = prepare_rotation(store, &txn, &gallery);
 		text_load(name, gallery.name, GALLERY_NAME_MAX);
