@@ -933,8 +933,8 @@ commands:
     options: [request-id]
     examples: key rotate residents
     manual: >-
-      Moves a gallery to the newest generation of the store key, while it is in use. `gallery show` reports the
-      progress.
+      Moves a gallery's templates and pictures to the newest generation of the store key, while it is in use. The
+      store's cases and change log move, too. `gallery show` reports the progress.
 
   liveness show:
     usage: "[CAMERAS]"

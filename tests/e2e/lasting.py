@@ -1,11 +1,12 @@
 """What the tests share that take a waiting write, a bar, a suspicion and a comparison's note through other features."""
 from __future__ import annotations
 
+import shutil
 from typing import Any
 
 from casework import DIFFERENT, SAME
 from daemons import Site
-from harness import Place, wait_for
+from harness import BUILD, Place, digests, run, wait_for
 from messages import cases, common
 from persons import STANDBY
 from served import PEOPLE, POLICY, picture, read
@@ -119,6 +120,26 @@ class Lasting(Place):
         self.assertEqual([encounters(site, subject) for subject in ("fay", "twin")], [2, 1])
         self.assertEqual(gate(site, "fay", "iris"), "MATCH")
         site.offline("--fsck")
+
+    def rotate(self, leader: Site, *others: Site) -> None:
+        """Gives all sites a new key, and waits until the leader has moved everything to it."""
+        self.assertEqual(run(BUILD + "/biomatch", "key", "add", leader.path("store.key")).returncode, 0)
+        for site in others:
+            site.stop()
+            shutil.copy(leader.path("store.key"), site.dir)
+        done = self.serve(leader).ask("key", "rotate", "people")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        wait_for(lambda: leader.daemon.events("gallery_reencoded"), "the end of the rotation")
+
+    def follow_a_rotation(self, leader: Site, follower: Site) -> None:
+        """The follower is away, so it gets changes that the leader holds under the new key."""
+        follower.stop()
+        self.leave_all(leader)
+        self.rotate(leader, follower)
+        self.assertEqual(said(leader.desk.enrol("hana", face("hana"))), "CREATED")
+        level(leader, self.serve(follower))
+        wait_for(lambda: follower.daemon.events("gallery_reencoded"), "the end of the follower's rotation")
+        self.assertEqual(*digests(leader, follower)[1])
 
     def save(self, site: Site, option: str) -> None:
         site.offline(option + "=" + self.path("saved"), "--key=" + self.path("backup.pub"))

@@ -49,6 +49,10 @@ class Nodes(Lasting):
         self.find_all(self.two)
         self.assertEqual(*digests(self.one, self.two)[1])
 
+    def test_another_node_follows_a_rotation(self) -> None:
+        self.follow_a_rotation(self.one, self.two)
+        self.find_all(self.two)
+
     def test_simultaneous_verdicts_apply_once(self) -> None:
         case = self.one.desk.enrol("fay", face("iris")).case_id
         claim(self.two, case)

@@ -59,6 +59,12 @@ class Store(Lasting):
         self.assertEqual(gate(self.serve(standby), "hana"), "EARLIER_FINDING")
         self.find_all(standby)
 
+    def test_a_standby_follows_a_rotation(self) -> None:
+        self.follow_a_rotation(self.site, Site(self, "standby", follow(self.site)).copy_from(self.site))
+        self.save(self.site, "--dump")
+        self.bring_back(self.site, "--load")
+        self.find_all(self.site, has_note=False)
+
     def test_a_stale_standby_calls_no_case_unknown(self) -> None:
         standby = Site(self, "standby", follow(self.site)).copy_from(self.site)
         request = cases.GetCaseRequest(purpose="desk", case_id=attack(self.site, "bea").case_id)
