@@ -265,12 +265,76 @@ static void test_digest(void **state)
 	test_store_deinit(&b);
 }
 
+static void put_with_portrait(struct test_store *s, unsigned n)
+{
+	static uint8_t portrait[24000];
+	char name[32];
+	const struct gallery_change change = {.kind = GALLERY_KEEP_IMAGE,
+					      .gallery = "g",
+					      .subject = name,
+					      .encounter = {.id = "e"},
+					      .image = {portrait, sizeof(portrait)}};
+	struct gallery_outcome outcome;
+
+	name_of(n, name);
+	memset(portrait, (int)n, sizeof(portrait));
+	put(s, n);
+	assert_int_equal(test_apply(s, &change, &outcome), 0);
+}
+
+static void check_portraits(struct test_store *s, unsigned people)
+{
+	struct gallery_snapshot *snapshot;
+	struct gallery_info gallery;
+	struct arena arena = {0};
+	struct bytes portrait;
+	char name[32];
+
+	assert_int_equal(gallery_snapshot_open(s->store, &snapshot), 0);
+	assert_int_equal(gallery_find(snapshot, "g", &gallery), 0);
+	for (unsigned n = 0; n < people; n++) {
+		name_of(n, name);
+		assert_int_equal(gallery_image(snapshot, &gallery, name, "e", &arena, &portrait),
+				 0);
+		assert_int_equal(portrait.data[portrait.len - 1], n);
+		arena_reset(&arena);
+	}
+	gallery_snapshot_close(snapshot);
+}
+
+/* The portraits fill several runs of the sorter. An open reader counts the commits. */
+static void test_portraits_share_commits(void **state)
+{
+	const unsigned people = 250;
+	const int fd = memfd_create("dump", MFD_CLOEXEC);
+	struct test_store *s = *state, loaded;
+	struct dump_counts counts;
+	struct db_txn reader;
+	struct db_stat stat;
+
+	for (unsigned n = 0; n < people; n++)
+		put_with_portrait(s, n);
+	assert_int_equal(dump_write(s->store, NOW_MS, fd, &counts), 0);
+	assert_int_equal(lseek(fd, 0, SEEK_SET), 0);
+	test_store_init(&loaded, 64 << 20);
+	assert_int_equal(db_begin_read(loaded.db, &reader), 0);
+	assert_int_equal(dump_load(loaded.store, loaded.db, NOW_MS, 10, fd, &counts), 0);
+	assert_int_equal(db_stat(loaded.db, &stat), 0);
+	db_abort(&reader);
+	assert_in_range(stat.oldest_reader, 2, 10);
+	check_portraits(&loaded, people);
+	test_check(&loaded, 0);
+	test_store_deinit(&loaded);
+	close(fd);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_loaded_whole),
 		cmocka_unit_test(test_loaded_with_either_pack),
 		cmocka_unit_test(test_digest),
+		STORE_TEST(test_portraits_share_commits, test_gallery_setup),
 		cmocka_unit_test(test_cut_or_changed_anywhere),
 	};
 
