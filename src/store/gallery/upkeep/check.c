@@ -225,7 +225,7 @@ static uint64_t count_records(struct check *check, enum db_table table, uint32_t
 	uint64_t n = 0;
 
 	db_each_open(check->txn, table, key_bytes(&key), sizeof(gallery), &each);
-	while (db_each_next(&each))
+	while (db_each_next_key(&each))
 		n++;
 	db_each_close(&each);
 	return n;

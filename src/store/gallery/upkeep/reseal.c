@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "store/db/damage.h"
+#include "store/db/dirty.h"
 #include "store/gallery/people/item.h"
 #include "store/gallery/records/catalog.h"
 #include "store/gallery/records/image.h"
@@ -120,6 +121,7 @@ static int reseal_next(struct resealing *r, size_t *bytes)
 		if (each.value.len > STORE_PAGE && !db_is_copy(r->txn, each.value))
 			db_prefetch(each.value);
 		error = reseal_record(r, each.value);
+		db_release(r->txn, each.value);
 	}
 	db_each_close(&each);
 	return r->txn->error ? r->txn->error : error;
@@ -133,7 +135,7 @@ static int reseal_some(struct resealing *r, const struct reseal_table *of, const
 	int error = 0;
 
 	r->of = of;
-	for (size_t bytes = 0; !error && bytes < most;)
+	for (size_t bytes = 0; !error && bytes < most && !db_has_freed_enough(r->txn);)
 		error = reseal_next(r, &bytes);
 	if (error == BM_ENOREFERENCE) {
 		r->note.tables_done++;
