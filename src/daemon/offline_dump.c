@@ -1,4 +1,4 @@
-/* --dump and --load. A second thread encrypts or decrypts, behind a pipe. */
+/* --dump and --load. A dump is made on a second thread, and encrypted behind a pipe. */
 #include <fcntl.h>
 #include <inttypes.h>
 #include <pthread.h>
@@ -12,11 +12,12 @@
 #include "store/dump/dump.h"
 #include "store/gallery/mend.h"
 
-/* The work of the second thread, which closes its end of the pipe. */
+/* The source of a dump. The second thread closes its end of the pipe. */
 struct feed {
 	struct offline_store *offline;
 	struct dump_counts counts;
 	const struct envelope_key *key;
+	struct envelope *envelope; /* of a load */
 	int in, to, error;
 };
 
@@ -98,28 +99,26 @@ int offline_dump(const struct conf *conf, const char *file, const char *public_k
 	return error;
 }
 
-static void *offline_feed_load(void *arg)
+static struct bytes offline_feed_load(void *ctx)
 {
-	struct feed *feed = arg;
+	struct feed *feed = ctx;
+	struct bytes chunk = {0};
 
-	feed->error = envelope_open_file(feed->in, feed->to, feed->key);
-	close(feed->to);
-	return NULL;
+	if (!feed->error)
+		feed->error = envelope_read(feed->envelope, &chunk);
+	return chunk;
 }
 
 static int offline_read_dump(struct feed *feed, const struct conf *conf, const char *file)
 {
 	struct offline_store *offline = feed->offline;
-	pthread_t thread;
-	int from, error = offline_start_feed(feed, offline_feed_load, &thread, &from);
+	int error;
 
-	if (error)
-		return offline_fail(offline, error, file);
-	error = dump_load(offline->store, offline->db, clock_wall_ms(), conf->changes.entries, from,
-			  &feed->counts);
-	close(from);
-	pthread_join(thread, NULL);
-	/* A seal that is wrong ends the dump early; a pipe that nobody reads any more, the seal. */
+	feed->error = envelope_begin_reading(feed->in, feed->key, &feed->envelope);
+	error = dump_load_from(offline->store, offline->db, clock_wall_ms(), conf->changes.entries,
+			       (struct dump_source){offline_feed_load, feed}, &feed->counts);
+	envelope_free(feed->envelope);
+	/* A wrong seal ends the dump early. */
 	if ((!error || error == BM_EDUMP) && feed->error && feed->error != BM_EIO)
 		error = feed->error;
 	return offline_fail_sorting(offline, error, file);

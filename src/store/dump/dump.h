@@ -43,4 +43,14 @@ int dump_digest(struct gallery_store *store, uint8_t out[DUMP_SHA256_LEN],
 int dump_load(struct gallery_store *store, struct db *db, int64_t now_ms, uint64_t changes_kept,
 	      int fd, struct dump_counts *counts) BM_MUST_CHECK;
 
+/* next returns bytes that are valid until its next call; none at the end, or after a failure. */
+struct dump_source {
+	struct bytes (*next)(void *ctx);
+	void *ctx;
+};
+/* Like dump_load, for a dump that is decrypted on the way. */
+int dump_load_from(struct gallery_store *store, struct db *db, int64_t now_ms,
+		   uint64_t changes_kept, struct dump_source source,
+		   struct dump_counts *counts) BM_MUST_CHECK;
+
 #endif

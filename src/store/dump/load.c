@@ -1,8 +1,8 @@
 /*
  * A dump has its subjects in the order of the pseudonyms of the store that it came from. Under
  * another key that order is random, and each subject would cost a page of the store. So the records
- * of a gallery's subjects and pictures are sorted by their new pseudonyms before they are applied.
- * The pictures follow all subjects, so that templates are rotated and sealed in large batches.
+ * of a gallery's subjects are sorted by their new pseudonyms before they are applied. A picture is
+ * written at once, and only its ticket is sorted (gallery/stowed.h).
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +13,7 @@
 #include "store/audit/audit.h"
 #include "store/gallery/carry.h"
 #include "store/gallery/kinds.h"
+#include "store/gallery/stowed.h"
 #include "stream.h"
 
 /* Encounters that one transaction takes. */
@@ -25,9 +26,10 @@
 
 _Static_assert(SORTER_KEY_LEN == KEYS_PSEUDONYM_LEN, "records are sorted by pseudonym");
 
-/* A picture follows this in its sorter. */
+/* A picture's ticket follows this in the sorter. */
 struct load_picture {
-	char subject[GALLERY_SUBJECT_MAX + 1], encounter[GALLERY_ENCOUNTER_MAX + 1];
+	size_t len;
+	char encounter[GALLERY_ENCOUNTER_MAX + 1];
 };
 
 struct loader {
@@ -38,7 +40,7 @@ struct loader {
 	struct bytes packed; /* the current record */
 	int64_t now_ms;
 	struct gallery_info gallery; /* that subjects are added to; no name before the first */
-	char subject[GALLERY_SUBJECT_MAX + 1]; /* that pictures are added to; "" for none */
+	char subject[GALLERY_SUBJECT_MAX + 1]; /* the id of the current subject */
 	struct db_txn txn;
 	bool in_txn;
 	unsigned in_batch;
@@ -47,6 +49,7 @@ struct loader {
 	uint64_t changes_kept;
 
 	struct sorter *subjects, *pictures; /* of the gallery; NULL before its first subject */
+	const uint8_t *sorted_key;          /* of the value that is being applied */
 	uint8_t owner[REQUESTS_OWNER_LEN];  /* the owner key of the last subject read */
 
 	/* Subjects that wait for the rotation of their templates. */
@@ -348,24 +351,34 @@ static int load_add_waiting(struct loader *loader, const Biomatch__V1__DumpSubje
 	return loader->n_templates < ROTATED_AT_ONCE ? 0 : load_waiting(loader);
 }
 
+/* The daemon would prune a longer change log at once. */
+static bool load_is_logged(const struct loader *loader)
+{
+	return loader->stream.counts.encounters + loader->stream.counts.images <=
+	       loader->changes_kept;
+}
+
+static void load_count_bytes(struct loader *loader, size_t len)
+{
+	loader->in_batch += (unsigned)(PICTURE_COUNTS * len / GALLERY_IMAGE_MAX);
+}
+
 static int load_sorted_picture(struct loader *loader, struct bytes value)
 {
-	const struct load_picture *from = (const struct load_picture *)value.data;
-	struct gallery_change change = {
-		.kind = GALLERY_KEEP_IMAGE,
-		.gallery = loader->gallery.name,
-		.subject = from->subject,
-		.image = {value.data + sizeof(*from), value.len - sizeof(*from)},
-		.now_ms = loader->now_ms,
-	};
-	struct gallery_outcome outcome;
-	int error;
+	struct load_picture head;
+	const struct stowed_image image = {&loader->gallery,
+					   loader->sorted_key,
+					   head.encounter,
+					   {value.data + sizeof(head), value.len - sizeof(head)}};
+	int error = load_begin(loader);
 
-	memcpy(change.encounter.id, from->encounter, sizeof(from->encounter));
-	loader->in_batch += (unsigned)(PICTURE_COUNTS * change.image.len / GALLERY_IMAGE_MAX);
-	error = load_apply(loader, &change, &outcome);
-	if (error == BM_ENOENCOUNTER || error == BM_EEXISTS || error == BM_EIMGSIZE)
-		error = BM_EDUMP;
+	memcpy(&head, value.data, sizeof(head));
+	if (load_is_logged(loader))
+		load_count_bytes(loader, head.len);
+	if (!error)
+		error = gallery_attach_image(loader->store, &loader->txn, &image, loader->now_ms);
+	if (error == BM_ENOENCOUNTER || error == BM_EEXISTS)
+		return BM_EDUMP;
 	return error ? error : end_batch(loader);
 }
 
@@ -386,11 +399,10 @@ static int load_sorted_subject(struct loader *loader, struct bytes packed)
 static int load_drain(struct loader *loader, struct sorter **sorter,
 		      int (*apply)(struct loader *loader, struct bytes value))
 {
-	const uint8_t *key;
 	struct bytes value;
 	int error;
 
-	while (!(error = sorter_next(*sorter, &key, &value)) && key &&
+	while (!(error = sorter_next(*sorter, &loader->sorted_key, &value)) && loader->sorted_key &&
 	       !(error = apply(loader, value)))
 		continue;
 	sorter_close(*sorter);
@@ -401,14 +413,11 @@ static int load_drain(struct loader *loader, struct sorter **sorter,
 /* Applies the sorted records, at the end of their gallery. */
 static int load_sorted(struct loader *loader)
 {
-	const struct dump_counts *counts = &loader->stream.counts;
 	int error;
 
 	if (!loader->subjects)
 		return 0;
-	/* The daemon would prune such a log at once. */
-	if (counts->encounters + counts->images > loader->changes_kept)
-		gallery_store_keep_changes(loader->store, false);
+	gallery_store_keep_changes(loader->store, load_is_logged(loader));
 	error = load_drain(loader, &loader->subjects, load_sorted_subject);
 	if (!error)
 		error = load_waiting(loader);
@@ -425,18 +434,27 @@ static int load_open_sorters(struct loader *loader)
 /* A picture belongs to the subject before it. */
 static int load_put_picture_aside(struct loader *loader, const Biomatch__V1__DumpImage *from)
 {
-	struct load_picture head = {0};
-	const struct bytes parts[] = {{(const uint8_t *)&head, sizeof(head)},
-				      {from->data.data, from->data.len}};
+	struct load_picture head = {.len = from->data.len};
+	struct stowed_image image = {.gallery = &loader->gallery,
+				     .pseudonym = loader->owner + sizeof(uint32_t),
+				     .encounter = head.encounter};
 	int error = take_text(from->encounter_id, 1, GALLERY_ENCOUNTER_MAX, head.encounter);
 
-	if (error || !loader->pictures || !from->data.len)
+	if (error || !loader->pictures)
 		return BM_EDUMP;
 	loader->stream.counts.images++;
-	strcpy(head.subject, loader->subject);
-	error = sorter_add(loader->pictures, loader->owner + sizeof(uint32_t), parts, 2);
-	bytes_wipe(&head, sizeof(head));
-	return error;
+	load_count_bytes(loader, head.len);
+	error = load_begin(loader);
+	if (!error)
+		error = gallery_stow_image(loader->store, &loader->txn,
+					   (struct bytes){from->data.data, head.len},
+					   &loader->arena, &image);
+	if (!error) {
+		const struct bytes parts[] = {{(const uint8_t *)&head, sizeof(head)}, image.ticket};
+
+		error = sorter_add(loader->pictures, image.pseudonym, parts, 2);
+	}
+	return error == BM_EIMGSIZE ? BM_EDUMP : error ? error : end_batch(loader);
 }
 
 static int load_put_subject_aside(struct loader *loader, const Biomatch__V1__DumpSubject *from)
@@ -472,7 +490,7 @@ static int load_item(struct loader *loader, const Biomatch__V1__DumpItem *from)
 	if (!error)
 		error = carry_put(loader->store, &loader->txn, loader->gallery.name, &item,
 				  loader->now_ms);
-	loader->in_batch += (unsigned)(PICTURE_COUNTS * item.content.len / GALLERY_IMAGE_MAX);
+	load_count_bytes(loader, item.content.len);
 	return error == BM_EINVAL ? BM_EDUMP : error ? error : end_batch(loader);
 }
 
@@ -558,8 +576,8 @@ static int load_record(struct loader *loader, const Biomatch__V1__DumpRecord *re
 	}
 }
 
-int dump_load(struct gallery_store *store, struct db *db, int64_t now_ms, uint64_t changes_kept,
-	      int fd, struct dump_counts *counts)
+int dump_load_from(struct gallery_store *store, struct db *db, int64_t now_ms,
+		   uint64_t changes_kept, struct dump_source source, struct dump_counts *counts)
 {
 	struct loader *loader = calloc(1, sizeof(*loader));
 	const Biomatch__V1__DumpRecord *record;
@@ -575,7 +593,8 @@ int dump_load(struct gallery_store *store, struct db *db, int64_t now_ms, uint64
 	arena_init(&loader->sorted, DUMP_RECORD_MAX + 2 * DUMP_MEMORY);
 	arena_init(&loader->arena, DUMP_RECORD_MAX + DUMP_MEMORY);
 	gallery_defer_expiry(store);
-	error = stream_open(&loader->stream, fd);
+	error = stream_open(&loader->stream, -1);
+	loader->stream.source = source;
 	while (!error && !loader->ended) {
 		error = read_record(loader, &record);
 		if (!error)
@@ -592,5 +611,16 @@ int dump_load(struct gallery_store *store, struct db *db, int64_t now_ms, uint64
 	stream_close(&loader->stream);
 	arena_deinit(&loader->arena);
 	bytes_discard(loader, sizeof(*loader));
+	return error;
+}
+
+int dump_load(struct gallery_store *store, struct db *db, int64_t now_ms, uint64_t changes_kept,
+	      int fd, struct dump_counts *counts)
+{
+	struct dump_stream file = {.fd = fd};
+	const int error = dump_load_from(store, db, now_ms, changes_kept,
+					 (struct dump_source){stream_next_of_file, &file}, counts);
+
+	stream_close(&file);
 	return error;
 }

@@ -47,25 +47,28 @@ int stream_write(struct dump_stream *stream, const void *data, size_t len)
 	return error;
 }
 
-/* Whoever feeds the stream knows why it ended early. */
-static int stream_fill(struct dump_stream *stream)
+struct bytes stream_next_of_file(void *file)
 {
+	struct dump_stream *stream = file;
 	const ssize_t n =
 		TEMP_FAILURE_RETRY(read(stream->fd, stream->buffer, sizeof(stream->buffer)));
 
-	stream->at = 0;
-	stream->len = n > 0 ? (size_t)n : 0;
-	return n > 0 ? 0 : BM_EDUMP;
+	return (struct bytes){stream->buffer, n > 0 ? (size_t)n : 0};
 }
 
+/* The owner of the source knows why it ended early. */
 int stream_read(struct dump_stream *stream, void *data, size_t len)
 {
+	struct bytes *unread = &stream->unread;
+
 	for (size_t at = 0, n; at < len; at += n) {
-		if (stream->at == stream->len && stream_fill(stream))
+		if (!unread->len)
+			*unread = stream->source.next(stream->source.ctx);
+		if (!unread->len)
 			return BM_EDUMP;
-		n = len - at < stream->len - stream->at ? len - at : stream->len - stream->at;
-		memcpy((uint8_t *)data + at, stream->buffer + stream->at, n);
-		stream->at += n;
+		n = len - at < unread->len ? len - at : unread->len;
+		memcpy((uint8_t *)data + at, unread->data, n);
+		*unread = (struct bytes){unread->data + n, unread->len - n};
 	}
 	return stream_take(stream, data, len);
 }

@@ -26,7 +26,9 @@ struct dump_stream {
 	int fd; /* negative for the digest alone */
 	EVP_MD_CTX *digest;
 	struct dump_counts counts;
-	size_t at, len; /* the buffer's read position and filled length */
+	struct dump_source source; /* of a stream that is read */
+	struct bytes unread;
+	size_t len; /* the bytes in the buffer that are not written yet */
 	uint8_t buffer[32768];
 };
 
@@ -34,10 +36,12 @@ int stream_open(struct dump_stream *stream, int fd) BM_MUST_CHECK;
 void stream_close(struct dump_stream *stream);
 /* Takes bytes that were read or are to be written into the digest. */
 int stream_take(struct dump_stream *stream, const void *data, size_t len) BM_MUST_CHECK;
-/* These pass the bytes through the buffer and the digest. The input's end is BM_EDUMP. */
+/* These pass the bytes through the digest. The input's end is BM_EDUMP. */
 int stream_write(struct dump_stream *stream, const void *data, size_t len) BM_MUST_CHECK;
 int stream_flush(struct dump_stream *stream) BM_MUST_CHECK;
 int stream_read(struct dump_stream *stream, void *data, size_t len) BM_MUST_CHECK;
+/* A dump_source that reads the file of another stream into its buffer. */
+struct bytes stream_next_of_file(void *file);
 /* The digest of what has passed by now. */
 int stream_digest(const struct dump_stream *stream, uint8_t out[DUMP_DIGEST_LEN]) BM_MUST_CHECK;
 

@@ -514,7 +514,7 @@ int envelope_seal_bytes(struct bytes in, struct bytes public_key, uint8_t **out,
 	return error;
 }
 
-int envelope_open_file(int in, int out, const struct envelope_key *recipient)
+static int envelope_open_file(int in, int out, const struct envelope_key *recipient)
 {
 	struct envelope *e;
 	struct bytes chunk;

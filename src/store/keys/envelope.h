@@ -74,6 +74,5 @@ int envelope_seal_bytes(struct bytes in, struct bytes public_key, uint8_t **out,
  * an error is authentic, but not whole.
  */
 int envelope_open(int in, int out, const char *private_key) BM_MUST_CHECK;
-int envelope_open_file(int in, int out, const struct envelope_key *recipient) BM_MUST_CHECK;
 
 #endif

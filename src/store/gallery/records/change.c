@@ -120,13 +120,6 @@ static bool change_has_image(uint32_t kind)
 	       kind == GALLERY_SET_ID_RULE;
 }
 
-/* Nobody can follow an own change that the log does not keep, so its picture is not hashed. */
-static struct bytes change_content(const struct gallery_store *store,
-				   const struct gallery_change *change)
-{
-	return store->passes_changes && !change->replica ? (struct bytes){0} : change->image;
-}
-
 int change_log(const struct gallery_store *store, struct db_txn *txn, const struct logged *l)
 {
 	const struct gallery_replica *replica = l->change->replica;
@@ -140,7 +133,7 @@ int change_log(const struct gallery_store *store, struct db_txn *txn, const stru
 	const struct bytes parts[] = {
 		bytes_of_text(text ? text : ""),
 		{(const uint8_t *)l->stored, l->stored ? l->gallery->dim * sizeof(float) : 0},
-		change_has_image(l->change->kind) ? change_content(store, l->change) : rows,
+		change_has_image(l->change->kind) ? l->change->image : rows,
 	};
 	struct changes_new change = {.time_ms = l->change->now_ms,
 				     .generation = sealing_generation(store, txn),

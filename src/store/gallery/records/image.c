@@ -14,8 +14,8 @@
 #include "sealing.h"
 #include "subjects.h"
 
-static struct record_key image_key(uint32_t gallery, const uint8_t *pseudonym,
-				   const struct stored_encounter *encounter)
+struct record_key image_key(uint32_t gallery, const uint8_t *pseudonym,
+			    const struct stored_encounter *encounter)
 {
 	struct record_key key = subject_key(gallery, pseudonym);
 	char id[GALLERY_ENCOUNTER_MAX + 1];
@@ -34,29 +34,33 @@ bool image_exists(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym
 	return db_get(txn, DB_IMAGES, key_bytes(&key), NULL);
 }
 
+int image_seal(const struct keys *keys, unsigned generation, struct bytes key, struct bytes picture,
+	       uint8_t *value)
+{
+	const struct image_record record = {.version = STORE_VERSION, .generation = generation};
+	const int error =
+		keys_seal_in(keys, generation, KEYS_IMAGE, key, picture, value + sizeof(record));
+
+	memcpy(value, &record, sizeof(record));
+	db_record_stamp(value, IMAGE_OVERHEAD + picture.len);
+	return error;
+}
+
 int image_keep(const struct gallery_store *store, struct db_txn *txn, uint32_t gallery,
 	       const uint8_t *pseudonym, const struct stored_encounter *encounter,
 	       struct bytes picture)
 {
-	struct record_key key = image_key(gallery, pseudonym, encounter);
-	struct image_record record = {.version = STORE_VERSION,
-				      .generation = sealing_generation(store, txn)};
-	size_t len = sizeof(record) + KEYS_SEAL_OVERHEAD + picture.len;
+	const struct record_key key = image_key(gallery, pseudonym, encounter);
+	const unsigned generation = sealing_generation(store, txn);
 	uint8_t *value;
-	int error;
 
-	if (!picture.len || picture.len > GALLERY_IMAGE_MAX)
+	if (!image_fits(picture))
 		return BM_EIMGSIZE;
 	if (image_exists(txn, gallery, pseudonym, encounter))
 		return BM_EEXISTS;
-	value = db_reserve(txn, DB_IMAGES, key_bytes(&key), len);
-	if (!value)
-		return txn->error;
-	error = keys_seal_in(store->keys, record.generation, KEYS_IMAGE, key_bytes(&key), picture,
-			     value + sizeof(record));
-	memcpy(value, &record, sizeof(record));
-	db_record_stamp(value, len);
-	return error;
+	value = db_reserve(txn, DB_IMAGES, key_bytes(&key), IMAGE_OVERHEAD + picture.len);
+	return value ? image_seal(store->keys, generation, key_bytes(&key), picture, value)
+		     : txn->error;
 }
 
 void image_drop(struct db_txn *txn, uint32_t gallery, const uint8_t *pseudonym,
@@ -94,7 +98,7 @@ int image_read(const struct gallery_store *store, struct db_txn *txn, uint32_t g
 
 	if (!db_get(txn, DB_IMAGES, key_bytes(&key), &value))
 		return txn->error ? txn->error : BM_ENOIMAGE;
-	if (db_record_check(value, sizeof(struct image_record) + KEYS_SEAL_OVERHEAD))
+	if (db_record_check(value, IMAGE_OVERHEAD))
 		error = catalog_damaged(txn, "picture", DB_IMAGES, key_bytes(&key));
 	else
 		error = image_unseal(store->keys, key_bytes(&key), value, arena, out);
